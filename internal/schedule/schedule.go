@@ -1,15 +1,11 @@
 // Package schedule computes the ticks of a cron expression in a time zone.
 //
-// A tick is every minute at which the zone's wall clock matches the expression. So a time that the
-// change to daylight saving time skips has no tick, and a time that the change back repeats has
-// two.
+// A tick is every minute at which the zone's wall clock matches the expression. A time that a
+// daylight saving change repeats has two ticks. Times that a change skips share one tick at the
+// moment of the change, so that a daily schedule does not lose a day.
 //
 // As in Jenkins, H in the field of the minute or of the hour stands for a number that each resource has for
 // itself, so that a thousand resources with the same schedule do not all start a Job in the same minute.
-//
-// robfig/cron parses the expression. Its Next is not used: on the day of a change it left out ticks
-// in Africa/Cairo, and in some zones it returned the same time again, so the operator would have
-// looked at its resources in a loop. The tests of this package step through those zones.
 package schedule
 
 import (
@@ -29,8 +25,7 @@ const ReasonInvalidSchedule = "InvalidSchedule"
 // year, eight years pass between two 29 February.
 const horizon = 9 * 366 * 24 * time.Hour
 
-// cronStar is the bit with which robfig/cron marks a field that was written as a star.
-const cronStar = 1 << 63
+const day = 24 * time.Hour
 
 // Error says which part of a schedule is wrong and what a right one looks like.
 type Error struct {
@@ -47,6 +42,8 @@ func (e *Error) Error() string { return e.Message }
 type Schedule struct {
 	spec *cron.SpecSchedule
 	zone *time.Location
+	// sparsest is spec with the values of H that give the fewest ticks.
+	sparsest *cron.SpecSchedule
 }
 
 // Parse reads a cron expression of five fields, or one of @yearly, @annually,
@@ -63,7 +60,11 @@ func Parse(expression, timeZone string, own int) (*Schedule, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Schedule{spec: spec, zone: zone}
+	sparsest, err := parseExpression(expression, lastOfStep)
+	if err != nil {
+		return nil, err
+	}
+	s := &Schedule{spec: spec, zone: zone, sparsest: sparsest}
 	// Any start is right: a schedule that fires at all fires within the horizon.
 	if s.Next(time.Date(2024, time.January, 1, 0, 0, 0, 0, time.UTC)).IsZero() {
 		return nil, invalid("the schedule %q never fires: no month has the day that it names; write for example \"0 3 1 * *\"", expression)
@@ -83,6 +84,9 @@ func loadZone(name string) (*time.Location, error) {
 	return zone, nil
 }
 
+// lastOfStep, in place of a minute of the day, starts each H/n at n-1.
+const lastOfStep = -1
+
 // replaceOwn writes the resource's numbers for H.
 func replaceOwn(expression string, own int) (string, error) {
 	fields := strings.Fields(expression)
@@ -91,11 +95,14 @@ func replaceOwn(expression string, own int) (string, error) {
 			break
 		}
 		if fields[n] == "H" {
-			fields[n] = strconv.Itoa(field.value)
+			fields[n] = strconv.Itoa(max(field.value, 0))
 		} else if step, found := strings.CutPrefix(fields[n], "H/"); found {
 			apart, err := strconv.Atoi(step)
 			if err != nil || apart < 1 || apart > field.length {
 				return "", invalid("the schedule %q has H with the step %q; write a number from 1 to %d, for example H/%d", expression, step, field.length, field.length/4)
+			}
+			if own == lastOfStep {
+				field.value = apart - 1
 			}
 			fields[n] = fmt.Sprintf("%d-%d/%d", field.value%apart, field.length-1, apart)
 		}
@@ -129,107 +136,119 @@ func invalid(format string, args ...any) *Error {
 // Next returns the first tick after the given time, in UTC. It is the zero time only
 // for a schedule that never fires, which Parse refuses.
 func (s *Schedule) Next(after time.Time) time.Time {
-	t := after.In(s.zone)
-	t = startOfMinute(t).Add(time.Minute)
-	for limit := after.Add(horizon); !t.After(limit); {
-		unit := s.mismatch(t)
-		if unit == none {
-			return t.UTC()
+	// The library can skip ticks or loop forever across offset changes (Africa/Cairo, Pacific/Apia),
+	// so query it separately for each period with a constant offset.
+	spec := *s.spec
+	for from := after.Add(time.Nanosecond); from.Sub(after) < horizon; {
+		offset := s.offsetAt(from)
+		if before := s.offsetAt(from.Add(-time.Nanosecond)); before < offset {
+			if skipped := firstTick(spec, from, before); !skipped.IsZero() && skipped.Sub(from) < offset-before {
+				return from.UTC()
+			}
 		}
-		next := startOfNext(unit, t)
-		// The wall clock is only continuous up to the next change of the offset.
-		if _, end := t.ZoneBounds(); !end.IsZero() && end.Before(next) {
-			next = end
+		end := s.offsetValidUntil(from)
+		if tick := firstTick(spec, from, offset); !tick.IsZero() && tick.Before(end) {
+			return tick
 		}
-		t = next
+		from = end
 	}
 	return time.Time{}
+}
+
+// firstTick returns the first tick at or after from on a clock with a fixed UTC offset, or the zero
+// time if there is no tick within five years.
+func firstTick(spec cron.SpecSchedule, from time.Time, offset time.Duration) time.Time {
+	spec.Location = time.FixedZone("", int(offset.Seconds()))
+	return spec.Next(from.Add(-time.Nanosecond)).UTC()
+}
+
+func (s *Schedule) offsetAt(t time.Time) time.Duration {
+	_, seconds := t.In(s.zone).Zone()
+	return time.Duration(seconds) * time.Second
+}
+
+// offsetValidUntil returns a time strictly after t until which the zone's offset does not change.
+func (s *Schedule) offsetValidUntil(t time.Time) time.Time {
+	switch _, end := t.In(s.zone).ZoneBounds(); {
+	case end.IsZero():
+		return t.Add(365 * day)
+	case !end.After(t):
+		// With Go's embedded zone data, ZoneBounds ends a leap year one day early.
+		return t.Add(day)
+	default:
+		return end
+	}
 }
 
 // Latest returns the last tick that is later than after and not later than now, in UTC, and whether
 // there is one. Its work is limited, however long ago after is.
 func (s *Schedule) Latest(after, now time.Time) (time.Time, bool) {
-	t := startOfMinute(now.In(s.zone))
 	if limit := now.Add(-horizon); after.Before(limit) {
 		after = limit
 	}
-	for t.After(after) {
-		unit := s.mismatch(t)
-		if unit == none {
-			return t.UTC(), true
+	latest := s.Next(after)
+	if latest.IsZero() || latest.After(now) {
+		return time.Time{}, false
+	}
+	// The library only searches forward, so bisect. There is no tick in (end, now].
+	for end := now; end.Sub(latest) >= time.Minute; {
+		middle := latest.Add(end.Sub(latest) / 2)
+		if tick := s.Next(middle); tick.After(middle) && !tick.After(now) {
+			latest = tick
+		} else {
+			end = middle
 		}
-		last := startOf(unit, t).Add(-time.Minute)
-		if start, _ := t.ZoneBounds(); !start.IsZero() && start.Add(-time.Minute).After(last) {
-			last = start.Add(-time.Minute)
+	}
+	return latest, true
+}
+
+// LongestInterval returns the longest time between consecutive ticks, for any value of H. It does
+// not depend on the current time. In a zone with daylight saving time it assumes that the clock is
+// set back during the longest interval, so it may be too long by that shift.
+func (s *Schedule) LongestInterval() time.Duration {
+	var longest int
+	first, last := -1, -1 // minutes of the day
+	for minute := range 24 * 60 {
+		if s.sparsest.Hour&(1<<(minute/60)) == 0 || s.sparsest.Minute&(1<<(minute%60)) == 0 {
+			continue
 		}
-		t = last
+		if first < 0 {
+			first, last = minute, minute
+		}
+		longest, last = max(longest, minute-last), minute
 	}
-	return time.Time{}, false
+	interval := max(time.Duration(longest)*time.Minute, s.longestDayGap()-time.Duration(last-first)*time.Minute)
+	if interval <= time.Hour {
+		return interval + s.daylightShift()%time.Hour // A repeated hour repeats its ticks.
+	}
+	return interval + s.daylightShift()
 }
 
-// unit is a part of the calendar.
-type unit int
+// reference is the fixed date from which LongestInterval examines the calendar and the zone.
+var reference = time.Date(2026, time.January, 1, 0, 0, 0, 0, time.UTC)
 
-const (
-	none unit = iota
-	minute
-	hour
-	day
-	month
-)
-
-// mismatch returns the largest unit in which t's wall clock does not match.
-func (s *Schedule) mismatch(t time.Time) unit {
-	switch {
-	case s.spec.Month&(1<<uint(t.Month())) == 0:
-		return month
-	case !s.matchesDay(t):
-		return day
-	case s.spec.Hour&(1<<uint(t.Hour())) == 0:
-		return hour
-	case s.spec.Minute&(1<<uint(t.Minute())) == 0:
-		return minute
+// longestDayGap returns the longest time between the starts of consecutive days that have ticks.
+func (s *Schedule) longestDayGap() time.Duration {
+	const allDays, allMonths = 1<<32 - 2, 1<<13 - 2
+	midnights := *s.spec
+	midnights.Hour, midnights.Minute = 1, 1
+	end := reference.AddDate(28, 0, 0) // Dates and weekdays repeat after 28 years.
+	if midnights.Dom&allDays == allDays && midnights.Month&allMonths == allMonths {
+		end = reference.Add(7 * day)
 	}
-	return none
+	var longest time.Duration
+	for tick := firstTick(midnights, reference, 0); !tick.IsZero() && tick.Before(end); {
+		next := firstTick(midnights, tick.Add(day), 0)
+		longest, tick = max(longest, next.Sub(tick)), next
+	}
+	return longest
 }
 
-// matchesDay follows cron: when both day fields are restricted, either may match.
-func (s *Schedule) matchesDay(t time.Time) bool {
-	ofMonth := s.spec.Dom&(1<<uint(t.Day())) != 0
-	ofWeek := s.spec.Dow&(1<<uint(t.Weekday())) != 0
-	if s.spec.Dom&cronStar != 0 || s.spec.Dow&cronStar != 0 {
-		return ofMonth && ofWeek
+// daylightShift returns the difference between the zone's largest and smallest offset in a year.
+func (s *Schedule) daylightShift() time.Duration {
+	least, most := s.offsetAt(reference), s.offsetAt(reference)
+	for t := reference; t.Year() == reference.Year(); t = s.offsetValidUntil(t) {
+		least, most = min(least, s.offsetAt(t)), max(most, s.offsetAt(t))
 	}
-	return ofMonth || ofWeek
-}
-
-// startOf returns the start of t's unit, as if the offset of t had always applied.
-func startOf(u unit, t time.Time) time.Time {
-	t = startOfMinute(t)
-	back := time.Duration(0)
-	if u >= hour {
-		back += time.Duration(t.Minute()) * time.Minute
-	}
-	if u >= day {
-		back += time.Duration(t.Hour()) * time.Hour
-	}
-	if u >= month {
-		back += time.Duration(t.Day()-1) * 24 * time.Hour
-	}
-	return t.Add(-back)
-}
-
-// startOfNext returns the start of the unit after t's, as if the offset of t always applied.
-func startOfNext(u unit, t time.Time) time.Time {
-	lengths := map[unit]time.Duration{minute: time.Minute, hour: time.Hour, day: 24 * time.Hour}
-	length, ok := lengths[u]
-	if !ok {
-		daysInMonth := time.Date(t.Year(), t.Month()+1, 0, 0, 0, 0, 0, time.UTC).Day()
-		length = time.Duration(daysInMonth) * 24 * time.Hour
-	}
-	return startOf(u, t).Add(length)
-}
-
-func startOfMinute(t time.Time) time.Time {
-	return t.Add(-time.Duration(t.Second())*time.Second - time.Duration(t.Nanosecond()))
+	return most - least
 }

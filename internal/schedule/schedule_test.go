@@ -2,12 +2,29 @@ package schedule
 
 import (
 	"errors"
+	"log"
+	"os"
+	"os/exec"
+	"path/filepath"
 	"sort"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/messaginginbox/operator/test/must"
 )
+
+// TestMain selects the zone data that time/tzdata embeds and the image uses. It describes current
+// years by rules, whereas most systems list each transition, and package time treats the two differently.
+func TestMain(m *testing.M) {
+	root, err := exec.Command("go", "env", "GOROOT").Output()
+	zones := filepath.Join(strings.TrimSpace(string(root)), "lib", "time", "zoneinfo.zip")
+	_, missing := os.Stat(zones)
+	if err = errors.Join(err, missing, os.Setenv("ZONEINFO", zones)); err != nil {
+		log.Fatal(err)
+	}
+	m.Run()
+}
 
 func TestParseSaysWhatIsWrongAndShowsARightOne(t *testing.T) {
 	cases := []struct {
@@ -56,18 +73,20 @@ func TestNext(t *testing.T) {
 		{"a fraction of a second before", "@hourly", "UTC", "2026-03-01T09:59:59.999999999Z", []string{"2026-03-01T10:00:00Z"}},
 		{"daily in a zone", "0 3 * * *", "Asia/Kolkata", "2026-03-01T00:00:00Z", []string{"2026-03-01T21:30:00Z"}},
 		{"over the end of a year", "@yearly", "UTC", "2026-01-01T00:00:00Z", []string{"2027-01-01T00:00:00Z"}},
+		{"over the end of a leap year", "@yearly", "Europe/Berlin", "2028-01-01T00:00:00Z",
+			[]string{"2028-12-31T23:00:00Z", "2029-12-31T23:00:00Z"}},
 		{"either day field", "0 0 13 * 5", "UTC", "2026-02-06T00:00:00Z", []string{"2026-02-13T00:00:00Z", "2026-02-20T00:00:00Z"}},
 		{"29 February", "0 0 29 2 *", "UTC", "2024-03-01T00:00:00Z", []string{"2028-02-29T00:00:00Z"}},
 		{"29 February around a century", "0 0 29 2 *", "UTC", "2096-03-01T00:00:00Z", []string{"2104-02-29T00:00:00Z"}},
-		{"a reading that is skipped has no tick", "30 2 * * *", "Europe/Berlin", "2026-03-28T02:00:00Z",
-			[]string{"2026-03-30T00:30:00Z"}},
+		{"a reading that is skipped ticks at the change", "30 2 * * *", "Europe/Berlin", "2026-03-28T02:00:00Z",
+			[]string{"2026-03-29T01:00:00Z", "2026-03-30T00:30:00Z"}},
 		{"a reading that is repeated has two", "30 2 * * *", "Europe/Berlin", "2026-10-24T02:00:00Z",
 			[]string{"2026-10-25T00:30:00Z", "2026-10-25T01:30:00Z", "2026-10-26T01:30:00Z"}},
 		{"noon before and after the change", "0 12 * * *", "Europe/Berlin", "2026-03-28T00:00:00Z",
 			[]string{"2026-03-28T11:00:00Z", "2026-03-29T10:00:00Z"}},
 		{"a day without a midnight", "0 12 * * 5", "Africa/Cairo", "2026-04-23T12:00:00Z", []string{"2026-04-24T09:00:00Z"}},
 		{"a change of half an hour", "15 2 * * *", "Australia/Lord_Howe", "2026-10-03T00:00:00Z",
-			[]string{"2026-10-04T15:15:00Z"}},
+			[]string{"2026-10-03T15:30:00Z", "2026-10-04T15:15:00Z"}},
 	}
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
@@ -119,7 +138,7 @@ func TestLatest(t *testing.T) {
 		{"since the zero time", "0 0 29 2 *", "UTC", "0001-01-01T00:00:00Z", "2104-02-28T00:00:00Z", "2096-02-29T00:00:00Z"},
 		{"the second of two readings", "30 2 * * *", "Europe/Berlin", "2026-10-25T00:30:00Z", "2026-10-25T12:00:00Z", "2026-10-25T01:30:00Z"},
 		{"the first of two readings", "30 2 * * *", "Europe/Berlin", "2026-10-24T12:00:00Z", "2026-10-25T01:29:00Z", "2026-10-25T00:30:00Z"},
-		{"a skipped reading", "30 2 * * *", "Europe/Berlin", "2026-03-28T12:00:00Z", "2026-03-29T12:00:00Z", ""},
+		{"a skipped reading", "30 2 * * *", "Europe/Berlin", "2026-03-28T12:00:00Z", "2026-03-29T12:00:00Z", "2026-03-29T01:00:00Z"},
 	}
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
@@ -160,11 +179,58 @@ func TestTicksAgreeWithAScanOfEveryMinute(t *testing.T) {
 func scan(s *Schedule, from, to time.Time) []time.Time {
 	var ticks []time.Time
 	for at := from.Add(time.Minute); !at.After(to); at = at.Add(time.Minute) {
-		if s.mismatch(at.In(s.zone)) == none {
+		wall := at.Add(s.offsetAt(at))
+		found := matches(s, wall)
+		for skipped := at.Add(s.offsetAt(at.Add(-time.Minute))); skipped.Before(wall); skipped = skipped.Add(time.Minute) {
+			found = found || matches(s, skipped)
+		}
+		if found {
 			ticks = append(ticks, at)
 		}
 	}
 	return ticks
+}
+
+func matches(s *Schedule, wall time.Time) bool {
+	const star = 63
+	has := func(set uint64, n int) bool { return set&(1<<n) != 0 }
+	date, weekday := has(s.spec.Dom, wall.Day()), has(s.spec.Dow, int(wall.Weekday()))
+	return has(s.spec.Minute, wall.Minute()) && has(s.spec.Hour, wall.Hour()) && has(s.spec.Month, int(wall.Month())) &&
+		(date && weekday || (date || weekday) && !has(s.spec.Dom|s.spec.Dow, star))
+}
+
+func TestLongestInterval(t *testing.T) {
+	for _, c := range []struct {
+		expression, zone string
+		want             time.Duration
+	}{
+		{"* * * * *", "UTC", time.Minute},
+		{"H/15 * * * *", "Europe/Berlin", 15 * time.Minute},
+		{"H/45 * * * *", "UTC", time.Hour},
+		{"H * * * *", "Australia/Lord_Howe", 90 * time.Minute},
+		{"0 H/7 * * *", "UTC", 10 * time.Hour},
+		{"0 1,23 * * *", "Asia/Kolkata", 22 * time.Hour},
+		{"H H * * *", "Europe/Berlin", 25 * time.Hour},
+		{"@daily", "Africa/Cairo", 25 * time.Hour},
+		{"0 9-17 * * 1-5", "UTC", 64 * time.Hour},
+		{"@weekly", "America/New_York", 169 * time.Hour},
+		{"0 0 31 * *", "UTC", 61 * day},
+		{"@yearly", "Europe/Berlin", 366*day + time.Hour},
+		{"0 0 29 2 *", "UTC", 1461 * day},
+	} {
+		for _, own := range []int{0, 2*60 + 30, 6*60 + 44} {
+			s := must.Get(Parse(c.expression, c.zone, own)).Or(t)
+			must.Equal(t, s.LongestInterval(), c.want, c.expression)
+			tick := s.Next(instant(t, "2028-03-01T00:00:00Z"))
+			for n := 0; n < 25_000 && tick.Year() < 2033; n++ {
+				next := s.Next(tick)
+				if gap := next.Sub(tick); gap <= 0 || gap > c.want {
+					t.Fatalf("%q in %s: the tick after %s is %s", c.expression, c.zone, tick, next)
+				}
+				tick = next
+			}
+		}
+	}
 }
 
 // compareWithScan compares the last tick in (from, at] and the first one after at.
