@@ -163,6 +163,13 @@ func TestADeclaredWindowThatIsTooShortIsDoubted(t *testing.T) {
 	mustBe(t, RetentionSafe(spec, Requirement(spec)), metav1.ConditionTrue, v1alpha1.ReasonCoversWindow, "a declares a window of 1m, but its broker and its retries alone take up to 2h0m8.8s")
 }
 
+func TestRetentionSafe_CountsRetriesBeyondDeclaredWindow(t *testing.T) {
+	spec := declared(t, "transports: [{name: a, type: custom, redelivery: {window: 48h, "+
+		"retryStrategy: {maxRetries: 10, delay: 24h, multiplier: 1, jitter: 0}}}]")
+	mustBe(t, RetentionSafe(spec, Requirement(spec)), metav1.ConditionFalse, v1alpha1.ReasonTooShort,
+		"the window of a counts as 240h")
+}
+
 // How late Kafka redelivers, and for how long a failed message may stay, are two questions: both answers count.
 func TestADeclaredWindowDoesNotReplaceTheStayBehindIt(t *testing.T) {
 	spec := declared(t, "transports: [{name: a, type: custom, failureTransport: f, redelivery: {window: 1h}}, {name: f, type: amqp, inbox: false, redelivery: {maxAge: 720h}}]")

@@ -178,7 +178,8 @@ func LongestStay(failure *v1alpha1.Transport) (field string, longest *v1alpha1.D
 	switch {
 	case failure.Redelivery == nil:
 		return "", nil
-	case failure.Redelivery.Window != nil:
+	case failure.Redelivery.Window != nil &&
+		setting(failure.Redelivery.Window).Value >= setting(failure.Redelivery.MaxAge).Value:
 		return "window", failure.Redelivery.Window
 	default:
 		return "maxAge", failure.Redelivery.MaxAge

@@ -116,8 +116,15 @@ func coverage(spec *v1alpha1.MessagingInboxSpec, requirement redelivery.Requirem
 func doubtfulWindows(requirement redelivery.Requirement) string {
 	var doubts []string
 	for _, window := range requirement.Windows {
+		for _, raised := range window.Raised {
+			doubt := fmt.Sprintf("the window of %s counts as %s, the sum of its other settings",
+				raised.Transport, redelivery.Human(raised.Value))
+			if window.Covered && !slices.Contains(doubts, doubt) {
+				doubts = append(doubts, doubt)
+			}
+		}
 		declared := slices.IndexFunc(window.Terms, func(term redelivery.Term) bool { return term.Name == redelivery.TermDeclaredWindow })
-		if declared >= 0 && window.ShorterThan != nil {
+		if declared >= 0 && window.ShorterThan != nil && len(window.Raised) == 0 {
 			doubts = append(doubts, fmt.Sprintf("%s declares a window of %s, but its broker and its retries alone take up to %s", window.Transport, redelivery.Human(window.Terms[declared].Value), redelivery.Human(*window.ShorterThan)))
 		}
 	}

@@ -32,3 +32,45 @@ func TestDeclaredWindowThatIsShorterThanItsOwnRedelivery(t *testing.T) {
 		})
 	}
 }
+
+func TestRequire_DeclaredWindowNeverHidesLongerSettings(t *testing.T) {
+	long := Declared(240 * hour)
+	daily := RetryStrategy{
+		MaxRetries: DeclaredCount(10), Delay: Declared(24 * hour), Multiplier: new(One), Jitter: new(Ratio(0)),
+	}
+	for name, hop := range map[string]Transport{
+		"custom retries": {Type: Custom, Retry: daily},
+		"amqp retries":   {Type: AMQP, Retry: daily},
+		"retry service":  {Type: Doctrine, Retry: RetryStrategy{Service: "app.retry", MaxTotal: long}},
+		"broker timeout": {Type: Redis, RedeliverTimeout: long, Retry: RetryStrategy{Service: "app.retry"}},
+		"DSN timeout":    {Type: Beanstalkd, TTR: Setting{Value: long.Value, Origin: OriginDSN}},
+		"lost acks":      {Type: Doctrine, LostAcks: DeclaredCount(240)},
+		"downtime":       {Type: Custom, MaxDowntime: long},
+		"replay":         {Type: Custom, ReplayWindow: long},
+		"sum":            {Type: Beanstalkd, TTR: Declared(120 * hour), ReplayWindow: Declared(120 * hour)},
+	} {
+		hop.Window = Declared(48 * hour)
+		for role, w := range map[string]Window{
+			"transport": windowIn(at("orders", hop)),
+			"outbox":    windowIn(at("orders", Transport{Type: AMQP, Outbox: "hop"}), at("hop", hop)),
+			"failure":   windowIn(at("orders", Transport{Type: AMQP, FailureTransport: "hop"}), at("hop", hop)),
+		} {
+			if w.Duration < long.Value {
+				t.Errorf("%s of the %s: window = %s, want at least %s", name, role, w.Duration, long.Value)
+			}
+		}
+	}
+
+	failed := at("failed", Transport{Type: Doctrine, Window: Declared(hour), MaxAge: long})
+	if w := windowIn(at("orders", Transport{Type: AMQP, FailureTransport: "failed"}), failed); w.Duration < long.Value {
+		t.Errorf("maxAge: window = %s", w.Duration)
+	}
+	slow := Transport{Type: Custom, Window: Declared(hour), MaxHandlerTime: long}
+	if w := windowIn(at("orders", slow)); w.Duration < long.Value {
+		t.Errorf("maxHandlerTime: window = %s", w.Duration)
+	}
+	endless := Transport{Type: Custom, Window: Declared(hour), Retry: RetryStrategy{MaxRetries: DeclaredCount(1000)}}
+	if w := windowIn(at("orders", endless)); w.Bounded {
+		t.Errorf("overflowing retries: window = %s, want unbounded", w.Duration)
+	}
+}

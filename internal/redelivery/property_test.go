@@ -46,7 +46,7 @@ var (
 func drawTransport(t *rapid.T, name string) Transport {
 	transport := at(name, Transport{Type: anyType.Draw(t, name+" type")})
 	for _, field := range settingNames {
-		// A declared window hides all else: most transports have none.
+		// A declared window hides defaults: most transports have none.
 		if field != "window" || rapid.IntRange(0, 9).Draw(t, name+" has a window") == 0 {
 			*settings(&transport)[field] = Setting{Value: anyDuration.Draw(t, name+" "+field), Origin: setBy.Draw(t, name+" "+field+" origin")}
 		}

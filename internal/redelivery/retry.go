@@ -8,7 +8,7 @@ func strategyDelays(t Transport) part {
 	slowest := backoffOf(t)
 	total := slowest.total(slowest.retries)
 	if total.Value == overflow {
-		return unknown(retryField(t, "maxDelay"))
+		return known(total).plus(unknown(retryField(t, "maxDelay")))
 	}
 	return known(total)
 }

@@ -119,7 +119,7 @@ type Transport struct {
 	// downtime. On an outbox it stands for k * R + D of that outbox. On a failure
 	// transport it stands for all of that transport's part, F + D + k * R: it says how
 	// long after its first entry a message can still come back from there. The other
-	// transports on the way are always added.
+	// transports on the way are always added. Settings that add up to more override it.
 	Window Setting
 
 	// RedeliverTimeout of a doctrine, redis, mongodb or ampSQL transport.

@@ -79,6 +79,9 @@ type Window struct {
 	Undeclared []string
 	// ShorterThan is k * R + D of the transport when its declared window is shorter, else nil.
 	ShorterThan *time.Duration
+	// Raised lists the declared windows on the route that longer settings override, with the
+	// transport's name and the value that counts.
+	Raised []Term
 	// FailureTransports are the names of those in which a message of the transport can stay
 	// and from which it can come back: the chain of its outbox, then its own, each in the
 	// order in which the message goes on. One can be in both.
@@ -139,7 +142,7 @@ func (w *Window) addHop(t, hop Transport, names hopTerms) {
 		name = hop.Name
 	}
 	if hop.Window.IsSet() {
-		w.add(hop, Term{Name: names.window, Transport: name}, known(hop.Window.or(0)))
+		w.add(hop, Term{Name: names.window, Transport: name}, w.declaredWindow(t, hop, names))
 		return
 	}
 	if hop.Type.HasBroker() {
@@ -149,6 +152,37 @@ func (w *Window) addHop(t, hop Transport, names hopTerms) {
 		w.add(hop, Term{Name: names.redelivery, Transport: name}, redelivery(hop).times(lostAcks(t, hop)))
 	}
 	w.add(hop, Term{Name: names.retries, Transport: name}, retryDelays(hop))
+}
+
+// declaredWindow returns the hop's declared window or, if longer, the sum of the terms that the
+// window replaces. The window overrides only terms that are unknown or consist of defaults.
+func (w *Window) declaredWindow(t, hop Transport, names hopTerms) part {
+	replaced := []part{retryDelays(hop)}
+	if hop.Type.HasBroker() {
+		replaced = append(replaced, redelivery(hop).times(lostAcks(t, hop)))
+	}
+	if names.stay != "" {
+		replaced = append(replaced, stay(hop))
+	}
+	if names == ownTerms {
+		handlers := hop.MaxHandlerTime.or(0)
+		handlers.Value = UntilCommit(handlers.Value)
+		replaced = append(replaced, known(handlers), known(hop.ReplayWindow.or(0)), known(hop.MaxDowntime.or(0)))
+	}
+	var sum Setting
+	for _, term := range replaced {
+		if term.known.Value == overflow {
+			return term
+		}
+		if term.known.Origin != OriginDefault {
+			sum = sum.plus(term.known)
+		}
+	}
+	if declared := hop.Window.or(0); sum.Value <= declared.Value {
+		return known(declared)
+	}
+	w.Raised = append(w.Raised, Term{Name: names.window, Transport: hop.Name, Value: sum.Value, Origin: sum.Origin})
+	return known(sum)
 }
 
 // addChain adds F + k * R + D of every link. F is added once for each: it is declared from
@@ -227,7 +261,7 @@ func shorterThan(t Transport) *time.Duration {
 // that never loses an acknowledgement would need no inbox.
 func lostAcks(t, hop Transport) Count {
 	k, other := t.LostAcks.or(DefaultLostAcks), hop.LostAcks.or(DefaultLostAcks)
-	if other.Value > k.Value {
+	if other.Value > k.Value || hop.Window.IsSet() && k.Origin == OriginDefault {
 		k = other
 	}
 	k.Value = max(k.Value, 1)

@@ -42,7 +42,7 @@ func TestRedeliveryOfEachType(t *testing.T) {
 		"redis, maxPending observed": {Transport{Type: Redis, MaxPending: Count{7, OriginObserved}, ClaimInterval: Declared(minute)}, (3600 + 7*(60+60)) * second, OriginObserved},
 
 		"amqp by default: a hung worker":                 {Transport{Type: AMQP}, 7201100 * time.Millisecond, OriginDefault},
-		"amqp, a short maxWorkerHang":                    {Transport{Type: AMQP, MaxWorkerHang: Declared(minute)}, (1860*1000 + 1100) * time.Millisecond, OriginDefault},
+		"amqp, a short maxWorkerHang":                    {Transport{Type: AMQP, MaxWorkerHang: Declared(minute)}, (1860*1000 + 1100) * time.Millisecond, OriginDeclared},
 		"amqp, maxWorkerHang":                            {Transport{Type: AMQP, MaxWorkerHang: Declared(3 * hour)}, (10800*1000 + 1100) * time.Millisecond, OriginDeclared},
 		"amqp, consumerTimeout":                          {Transport{Type: AMQP, ConsumerTimeout: Declared(4 * hour)}, (14460*1000 + 1100) * time.Millisecond, OriginDeclared},
 		"amqp, consumerTimeout that does not decide":     {Transport{Type: AMQP, ConsumerTimeout: Declared(minute)}, 7201100 * time.Millisecond, OriginDefault},
@@ -219,7 +219,7 @@ func TestWindowAddsItsTerms(t *testing.T) {
 			slices.Concat(first, []Term{term(TermOutboxWindow, 2*hour, OriginDeclared, "relay"), around[1]})},
 
 		"custom with a declared window": {at("orders", Transport{Type: Custom, Window: Declared(96 * hour), MaxDowntime: Declared(hour)}), nil, []Term{term(TermDeclaredWindow, 96*hour, OriginDeclared)}},
-		"a declared window replaces only what the transport itself needs": {at("orders", Transport{Type: Custom, Window: Declared(96 * hour), LostAcks: DeclaredCount(2), MaxDowntime: Declared(500 * hour), ReplayWindow: Declared(500 * hour), Outbox: "db_outbox", FailureTransport: "failed"}), []Transport{outbox, failed},
+		"a declared window replaces only what the transport itself needs": {at("orders", Transport{Type: Custom, Window: Declared(96 * hour), LostAcks: DeclaredCount(2), MaxDowntime: Declared(50 * hour), ReplayWindow: Declared(40 * hour), Outbox: "db_outbox", FailureTransport: "failed"}), []Transport{outbox, failed},
 			slices.Concat(first, ofOutbox, []Term{term(TermDeclaredWindow, 96*hour, OriginDeclared)}, ofFailed, []Term{term(TermDowntime, 24*hour, OriginDefault)})},
 		"sync with a declared window": {at("orders", Transport{Type: Sync, Window: Declared(hour)}), nil, []Term{term(TermDeclaredWindow, hour, OriginDeclared)}},
 		"a negative declared window":  {at("orders", Transport{Type: Custom, Window: Declared(-hour)}), nil, []Term{term(TermDeclaredWindow, 0, OriginDeclared)}},

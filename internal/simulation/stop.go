@@ -66,9 +66,42 @@ func stopOf(t redelivery.Transport, p place, longest time.Duration) *stop {
 	if !s.brokered && !t.SyncRetry {
 		s.retry.retries = 0
 	}
+	if s.opaque {
+		s.window = max(s.window, s.declaredDelay(t))
+	}
 	noStay := p.failure && !t.MaxAge.IsSet()
 	s.unbounded = !s.opaque && (s.broker == nil || noStay || s.opaqueService(t))
 	return s
+}
+
+// declaredDelay is how long an opaque transport holds a message when it uses up every declared
+// setting. Symfony and the broker follow their settings, whatever window the manifest declares.
+func (s *stop) declaredDelay(t redelivery.Transport) time.Duration {
+	played := *s
+	if played.broker == nil {
+		played.broker = inProcess{}
+	}
+	var total, delays time.Duration
+	if t.Retry.MaxRetries.IsSet() || t.Retry.Delay.IsSet() || t.Retry.MaxDelay.IsSet() ||
+		t.Retry.Multiplier != nil || t.Retry.Jitter != nil || t.Retry.MaxTotal.IsSet() {
+		for retry := range s.retry.retries {
+			delay := played.delayOf(retry, delays, Latest{})
+			delays += delay
+			total += played.waitsFor(delay) + played.wakeUp(Latest{})
+		}
+	}
+	if s.broker != nil {
+		timeout, stock := s.redelivery(Latest{}), brokerOf(redelivery.Transport{Type: t.Type}, maxHandlerTime)
+		if t.LostAcks.IsSet() || timeout > stock.redelivery(Latest{}) {
+			total += time.Duration(s.lostAcks) * timeout
+		}
+	}
+	if s.failure {
+		total += s.stay
+	} else if !s.relays {
+		total += 2*or(t.MaxHandlerTime, 0) + or(t.MaxDowntime, 0) + or(t.ReplayWindow, 0)
+	}
+	return total
 }
 
 // waits is how long a message that has already waited stands here without workers or

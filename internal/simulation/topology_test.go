@@ -50,7 +50,7 @@ func topology(t *rapid.T, cycles bool) []redelivery.Transport {
 	all = append(all, outbox)
 	for i, name := range failures {
 		failure := link(t, name)
-		if !failure.Window.IsSet() {
+		if !failure.Window.IsSet() || rapid.Bool().Draw(t, "maxAge beside a window") {
 			failure.MaxAge = redelivery.Declared(span(t, "maxAge", 30*24*time.Hour))
 		}
 		next := slices.Clone(failures[i+1:])

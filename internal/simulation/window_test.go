@@ -78,6 +78,9 @@ func alike(transports []redelivery.Transport) []redelivery.Transport {
 		if t.Inbox {
 			t.Window = redelivery.Setting{} // how long a declared one is, is not the formula's
 		}
+		if t.Window.IsSet() {
+			t.Type = redelivery.Custom // The simulator plays only timeouts above the default within a window.
+		}
 		if !hasBroker(t.Type) {
 			t.Type = redelivery.Beanstalkd
 		}

@@ -80,6 +80,7 @@ func TestEngineeredWorstCases(t *testing.T) {
 			{Name: "outbox", Type: redelivery.Doctrine, ReplayWindow: declared(72 * time.Hour)},
 			failing("failed", "", 48*time.Hour),
 		},
+		"retries beyond a declared window": {{Type: redelivery.Custom, Window: declared(48 * time.Hour), Retry: hourly(8)}},
 		"a downtime of the outbox alone": {
 			lean(redelivery.Transport{Type: redelivery.AMQP, Outbox: "outbox"}),
 			{Name: "outbox", Type: redelivery.Doctrine, MaxDowntime: declared(96 * time.Hour)},
