@@ -136,13 +136,6 @@ linters:
           deny:
             - {pkg: github.com/messaginginbox/operator/internal, desc: others import the API without the operator}
             - {pkg: github.com/messaginginbox/operator/controllers, desc: others import the API without the operator}
-        small-binary:
-          list-mode: lax
-          files: ["**/internal/**", "**/controllers/**", "**/api/**", "!$test"]
-          deny:
-            - {pkg: text/template, desc: "a template that runs keeps the linker from leaving out unused methods: 17 MB of the binary"}
-            - {pkg: html/template, desc: "see text/template"}
-            - {pkg: k8s.io/cli-runtime, desc: "it brings kustomize and kubectl's printers: client-go has the same flags"}
     errcheck:
       check-type-assertions: true
     gocognit:

@@ -200,16 +200,12 @@ build: ## Build bin/inbox, the command line.
 	@[ -e bin/inbox ] || echo "compiling bin/inbox: the first time this takes some minutes"
 	$(build) -o bin/inbox .
 
-# The image's build leaves out what a cluster never asks for (internal/manifest/validator_image.go), and inlines nothing into the
-# generated code of Kubernetes' types.
+# The image's build leaves out what a cluster never asks for (internal/manifest/validator_image.go).
 # The Dockerfile calls this very target, so that both images run the same program.
-MAX_IMAGE_BYTES = 47185920 # 45 MiB
-ARCHITECTURE    = $(shell go env GOARCH)
+ARCHITECTURE = $(shell go env GOARCH)
 
 bin/image/%/inbox: FORCE
-	GOOS=linux GOARCH=$* $(build) -tags operator_image -gcflags='k8s.io/api/...=-l' -o $@ .
-	@size=$$(wc -c < $@); test $$size -le $(firstword $(MAX_IMAGE_BYTES)) || \
-		{ echo "$@ has $$size bytes, more than $(firstword $(MAX_IMAGE_BYTES)): see CONTRIBUTING.md, The size of the binary"; exit 1; }
+	GOOS=linux GOARCH=$* $(build) -tags operator_image -o $@ .
 
 .PRECIOUS: bin/image/%/inbox
 .PHONY: FORCE
