@@ -2,6 +2,7 @@ package redelivery
 
 import (
 	"math/bits"
+	"slices"
 	"time"
 )
 
@@ -18,16 +19,39 @@ type Requirement struct {
 	Deciding string
 	// Undeclared are the fields to declare to make the requirement bounded.
 	Undeclared []string
+	// Scans is the argument of RequireWithRenewal, or zero.
+	Scans Scans
+
+	// inMemory is the longest time that a worker holds a message.
+	inMemory time.Duration
 }
 
-// Require works out the window of each transport, and what they require together.
+// Require computes the window of each transport, and the retention that they require together.
 func Require(transports []Transport) Requirement {
+	return requirementOf(windowsOf(transports))
+}
+
+func windowsOf(transports []Transport) []Window {
 	named := withLongestHandlers(transports)
-	r := Requirement{Bounded: true}
+	var windows []Window
+	auxiliary := map[string]bool{} // outboxes and failure transports are part of other windows
 	for _, t := range transports {
-		w := windowOf(named[t.Name], named)
-		r.Windows = append(r.Windows, w)
-		if w.Covered {
+		windows = append(windows, windowOf(named[t.Name], named))
+		auxiliary[t.Outbox], auxiliary[t.FailureTransport] = true, true
+	}
+	// The routing is unknown, so any transport may share a route with a covered one.
+	if slices.ContainsFunc(windows, func(w Window) bool { return w.Covered }) {
+		for i, w := range windows {
+			windows[i].Redispatches = !w.Covered && !auxiliary[w.Transport] && len(w.FailureTransports) > 0
+		}
+	}
+	return windows
+}
+
+func requirementOf(windows []Window) Requirement {
+	r := Requirement{Bounded: true, Windows: windows}
+	for _, w := range windows {
+		if w.Counts() {
 			r.include(w)
 		}
 	}

@@ -19,7 +19,7 @@ func (r Requirement) Shorten(effective time.Duration, marginPercent int64) (long
 	}
 	to, most := longest.Value, LongestWindow(effective, marginPercent)
 	for _, w := range r.Windows {
-		if !w.Covered || w.Duration <= most {
+		if !w.Counts() || w.Duration <= most {
 			continue
 		}
 		value, times := time.Duration(0), time.Duration(0)

@@ -155,6 +155,11 @@ type Transport struct {
 	// Messenger/EventListener/SendFailedMessageToFailureTransportListener.php), so there a
 	// clean-up of rows older than A makes this up to (1 + maxRetries) * A, and more with skips.
 	MaxAge Setting
+	// Scanned reports that the records of the messages that wait here are renewed. Only
+	// RequireWithRenewal honors it.
+	Scanned bool
+	// scanInterval is Scans.Interval, or 0 without renewal.
+	scanInterval time.Duration
 
 	// LostAcks is k; below 1 it counts as 1. An outbox and a failure transport use the
 	// larger of their own and the transport's.

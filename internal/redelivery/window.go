@@ -31,6 +31,10 @@ const (
 
 	TermReplay   = "replay window"
 	TermDowntime = "downtime"
+
+	TermScanInterval = "scan interval" // replaces the stay in a scanned failure transport
+	TermRedispatch   = "redispatch between two scans"
+	TermRenewal      = "renewal threshold and next scan"
 )
 
 // hopTerms are the names of the terms of one transport on the way. Stay is "" where a
@@ -67,6 +71,9 @@ type Window struct {
 	Transport string
 	// Covered says that the inbox records the transport's messages.
 	Covered bool
+	// Redispatches reports that the transport is not covered, but its failed messages can reach a
+	// covered one: messenger:failed:retry --redispatch sends a message to its whole route again.
+	Redispatches bool
 	// Bounded is false when a term is unknown, and when the sum exceeds time.Duration.
 	Bounded bool
 	// Duration is the sum of the terms; 0 when the window is unbounded.
@@ -94,6 +101,9 @@ type Window struct {
 		field string
 	}
 }
+
+// Counts reports whether the retention must cover the window.
+func (w Window) Counts() bool { return w.Covered || w.Redispatches }
 
 func windowOf(t Transport, transports map[string]Transport) Window {
 	w := Window{Transport: t.Name, Covered: t.Inbox && (!t.BatchHandlers || t.OrdinaryHandlers), Bounded: true}
@@ -140,6 +150,10 @@ func (w *Window) addHop(t, hop Transport, names hopTerms) {
 	name := ""
 	if names != ownTerms {
 		name = hop.Name
+	}
+	if names.stay != "" && hop.Scanned && hop.scanInterval > 0 {
+		w.add(hop, Term{Name: TermScanInterval, Transport: name}, known(byDefault(hop.scanInterval)))
+		names.stay = ""
 	}
 	if hop.Window.IsSet() {
 		w.add(hop, Term{Name: names.window, Transport: name}, w.declaredWindow(t, hop, names))
