@@ -115,9 +115,9 @@ type TableSpec struct {
 	// +kubebuilder:validation:MaxLength=64
 	TimeZone string `json:"timeZone"`
 
-	// timestampIndex is the name of the index on processedAt. Set it when a
+	// timestampIndex is the name of the index on transport and processedAt. Set it when a
 	// migration of the application makes that index, so that both use the same one.
-	// Default: the table's name followed by _handled_at_idx.
+	// Default: the name that Doctrine generates for Symfony's index.
 	// +optional
 	TimestampIndex Identifier `json:"timestampIndex,omitempty"`
 }

@@ -18,8 +18,7 @@ spec:
     urlSecretRef:
       name: shop-database
   schema:
-    # The operator makes the table. Symfony adds it to Doctrine's schema, too: exclude it there with schema_filter.
-    # Or let a migration make it, and write Observe here (docs/database.md).
+    # The operator creates the table. Set Observe if a Doctrine migration creates it (docs/database.md).
     policy: Apply
   retention:
     period: 120h

@@ -44,7 +44,7 @@ func (t *target) addFlags(command *cobra.Command) {
 	flags.StringVar(&t.contract.MessageID, "message-id-column", "message_id", "column with the message's id")
 	flags.StringVar(&t.contract.ProcessedAt, "processed-at-column", "handled_at", "column with the time at which the message was handled")
 	flags.StringVar(&t.contract.TimeZone, "time-zone", "UTC", "time zone in which a processed-at column without time zone is written: an IANA name")
-	flags.StringVar(&t.contract.TimestampIndex, "timestamp-index", "", "name of the index on the processed-at column (default: the table's name followed by _handled_at_idx)")
+	flags.StringVar(&t.contract.TimestampIndex, "timestamp-index", "", "name of the index on the transport and processed-at columns (default: Doctrine's generated name)")
 }
 
 // connect opens a connection with the URL, and the certificate authorities when there

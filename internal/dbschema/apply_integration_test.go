@@ -32,7 +32,7 @@ func TestApplyCreatesTheTable(t *testing.T) {
 	if !o.MadeByOperator() {
 		t.Errorf("comment is %q", o.Comment)
 	}
-	if index, found := o.TimestampIndex(defaultContract); !found || index.Name != "messenger_inbox_handled_at_idx" {
+	if index, found := o.TransportIndex(defaultContract); !found || index.Name != "idx_45cfa50d705b37276f4b26c" {
 		t.Errorf("timestamp index is %+v", index)
 	}
 	var types []string
@@ -89,7 +89,7 @@ func TestApplyAdoptsATableOfDoctrineAsItIs(t *testing.T) {
 	if verdict := Compare(c, o); len(verdict.Findings) > 0 {
 		t.Errorf("findings %+v", verdict.Findings)
 	}
-	if index, _ := o.TimestampIndex(c); index.Name != "idx_processed" {
+	if index, _ := o.TransportIndex(c); index.Name != "idx_processed" {
 		t.Errorf("timestamp index is %+v", index)
 	}
 	if o.MadeByOperator() || db.count("SELECT count(*) FROM messenger_inbox") != 1 || db.count("SELECT count(*) FROM pg_class WHERE relname = 'messenger_inbox' AND reloptions IS NOT NULL") != 0 {

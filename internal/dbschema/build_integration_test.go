@@ -138,7 +138,7 @@ func TestABuildMakesWayForAMigration(t *testing.T) {
 	if failure := Classify(err); failure.Class != database.Transient || failure.Reason != database.ReasonLockTimeout {
 		t.Errorf("%+v", failure)
 	}
-	must.Say(t, fmt.Sprint(err), `index "messenger_inbox_handled_at_idx"`, "made way for another session")
+	must.Say(t, fmt.Sprint(err), `index "idx_45cfa50d705b37276f4b26c"`, "made way for another session")
 	b.recovers()
 	must.Succeed(t, <-migrated)
 }
@@ -228,15 +228,15 @@ func TestADuplicateThatComesMeanwhileEndsTheBuildOfTheKey(t *testing.T) {
 }
 
 func TestAnIndexThatBecameValidIsNotDropped(t *testing.T) {
-	db := newDatabase(t, symfony.InboxTable, "CREATE INDEX messenger_inbox_handled_at_idx ON messenger_inbox (handled_at)")
-	drop := Step{Kind: DropInvalidIndex, SQL: "DROP INDEX CONCURRENTLY public.messenger_inbox_handled_at_idx", Concurrent: true, index: "messenger_inbox_handled_at_idx"}
+	db := newDatabase(t, symfony.InboxTable, symfony.InboxIndex)
+	drop := Step{Kind: DropInvalidIndex, SQL: "DROP INDEX CONCURRENTLY public.idx_45cfa50d705b37276f4b26c", Concurrent: true, index: "idx_45cfa50d705b37276f4b26c"}
 	must.Succeed(t, applyConcurrently(t.Context(), db.Conn, defaultContract, drop, ApplyOptions{}.withDefaults()))
 	assertReasons(t, db.compare(defaultContract))
 }
 
 func TestABuildOnAnotherTableIsNotTakenForOne(t *testing.T) {
-	db := newDatabase(t, symfony.InboxTable, "CREATE INDEX messenger_inbox_handled_at_idx ON messenger_inbox (handled_at)",
-		"UPDATE pg_index SET indisvalid = false WHERE indexrelid = 'messenger_inbox_handled_at_idx'::regclass", "CREATE TABLE other (a int)")
+	db := newDatabase(t, symfony.InboxTable, symfony.InboxIndex,
+		"UPDATE pg_index SET indisvalid = false WHERE indexrelid = 'idx_45cfa50d705b37276f4b26c'::regclass", "CREATE TABLE other (a int)")
 	watcher := connectAs(t, postgres.NewRole(t, db.url))
 	writer := postgres.Connect(t, db.url)
 	postgres.Execute(t, writer, "BEGIN; INSERT INTO other VALUES (1)")
@@ -258,7 +258,7 @@ func TestApplySeesAnIndexThatAppearsMeanwhile(t *testing.T) {
 	db := newDatabase(t, symfony.InboxTable)
 	digest := db.compare(defaultContract).Plan.Digest()
 	other := postgres.Connect(t, db.url)
-	postgres.Execute(t, other, "BEGIN; CREATE INDEX messenger_inbox_handled_at_idx ON messenger_inbox (handled_at)")
+	postgres.Execute(t, other, "BEGIN; "+symfony.InboxIndex)
 	applied := db.applyBehindAnother(digest)
 	postgres.Execute(t, other, "COMMIT")
 	var changed *PlanChangedError
@@ -270,7 +270,7 @@ func TestApplySeesAnIndexThatAppearsMeanwhile(t *testing.T) {
 
 // Dropping one of them would make the REINDEX fail.
 func TestTheIndexesOfARunningReindexAreNoLeftovers(t *testing.T) {
-	db := newDatabase(t, symfony.InboxTable, "CREATE INDEX messenger_inbox_handled_at_idx ON messenger_inbox (handled_at)")
+	db := newDatabase(t, symfony.InboxTable, symfony.InboxIndex)
 	writer := postgres.Connect(t, db.url)
 	postgres.Execute(t, writer, "BEGIN", oneRecord)
 	builder := postgres.Connect(t, db.url)

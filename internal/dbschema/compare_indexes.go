@@ -126,18 +126,14 @@ func whyNotTheKey(index Index) string {
 	}
 }
 
-// compareTimestampIndex returns the findings about the index on the time. planned says that
-// building one would resolve them. None of them is blocking: without the index, pruning reads the
-// whole table, or goes through it by the index that Symfony makes.
+// compareTimestampIndex reports a missing index for pruning, and whether building one is planned.
+// The findings never block: without the index, pruning reads the whole table.
 func compareTimestampIndex(c Contract, o Observed) (findings []Finding, planned bool) {
-	if _, found := o.TimestampIndex(c); found {
+	if slices.ContainsFunc(o.Indexes, func(index Index) bool { return servesPruning(c, index) }) {
 		return nil, false
 	}
-	consequence := "pruning reads the whole table"
-	if _, found := o.TransportIndex(c); found {
-		consequence = "skipped redeliveries are not counted"
-	}
-	missing := fmt.Sprintf("%s has no index that begins with %s, so %s", c.qualifiedTable(), quote(c.ProcessedAt), consequence)
+	missing := fmt.Sprintf("%s has no index on (%s, %s), so pruning reads the whole table",
+		c.qualifiedTable(), quote(c.Transport), quote(c.ProcessedAt))
 	wanted := wantedTimestampIndex(c, o)
 	if index, found := wanted.building(c, o); found {
 		return []Finding{remark(ReasonTimestampIndexMissing, "%s; index %s is being built at this moment.", missing, quote(index.Name))}, false
@@ -154,6 +150,16 @@ func compareTimestampIndex(c Contract, o Observed) (findings []Finding, planned 
 func timestampNameTaken(c Contract, taken string) Finding {
 	return remark(ReasonIndexNameTaken, "The name %s of the timestamp index is taken by %s: set spec.table.timestampIndex to another name.",
 		quote(c.TimestampIndexName()), taken)
+}
+
+// servesPruning reports whether the index finds expired records without a table scan.
+func servesPruning(c Contract, index Index) bool {
+	return isTransportIndex(c, index) || servesTimestamp(c, index)
+}
+
+func isTransportIndex(c Contract, index Index) bool {
+	usable := index.Method == methodBtree && index.Valid && index.Ready && !index.Partial
+	return usable && len(index.Columns) > 1 && index.Columns[0] == c.Transport && index.Columns[1] == c.ProcessedAt
 }
 
 func isUniqueKey(c Contract, index Index) bool {

@@ -14,7 +14,7 @@ func key() Index {
 }
 
 func timestampIndex() Index {
-	return Index{Name: "inbox_handled_at_idx", Method: "btree", Columns: []string{"handled_at"}, Valid: true, Ready: true, Immediate: true}
+	return Index{Name: "idx_7e11f339705b37276f4b26c", Method: "btree", Columns: []string{"consumer", "handled_at"}, Valid: true, Ready: true, Immediate: true}
 }
 
 // complete is a table that meets the contract with nothing to remark.
@@ -110,9 +110,7 @@ func TestCompare(t *testing.T) {
 			o.Comment, o.StorageParameters = ownershipMark, []string{"autovacuum_analyze_scale_factor", "autovacuum_vacuum_scale_factor"}
 		}, met: true},
 		{name: "no timestamp index", change: func(o *Observed) { o.Indexes = o.Indexes[:1] }, met: true, reasons: []string{ReasonTimestampIndexMissing}, steps: []StepKind{CreateTimestampIndex}},
-		{name: "time in second place", change: func(o *Observed) {
-			o.Indexes[1].Name, o.Indexes[1].Columns = "x", []string{"consumer", "handled_at"}
-		}, met: true, reasons: []string{ReasonTimestampIndexMissing}, steps: []StepKind{CreateTimestampIndex}},
+		{name: "index on the time alone", change: func(o *Observed) { o.Indexes[1].Columns = []string{"handled_at"} }, met: true},
 		{name: "hash index on the time", change: func(o *Observed) { o.Indexes[1].Name, o.Indexes[1].Method = "x", "hash" }, met: true, reasons: []string{ReasonTimestampIndexMissing}, steps: []StepKind{CreateTimestampIndex}},
 		{name: "leftover of the timestamp index", change: func(o *Observed) { o.Indexes[1] = invalid(timestampIndex()) }, met: true, reasons: []string{ReasonTimestampIndexMissing}, steps: []StepKind{DropInvalidIndex, CreateTimestampIndex}},
 		{name: "an invalid index that is not ours has the name", change: func(o *Observed) { o.Indexes[1] = invalid(timestampIndex()); o.Indexes[1].Columns[0] = "transport" }, met: true, reasons: []string{ReasonIndexNameTaken, ReasonInvalidIndex}},
@@ -182,9 +180,11 @@ func TestATableThatSymfonyCannotWriteSaysHowItCould(t *testing.T) {
 
 func TestABtreeServesTheTimestampBetterThanABrin(t *testing.T) {
 	o := complete()
-	brin := timestampIndex()
+	btree := timestampIndex()
+	btree.Columns = []string{"handled_at"}
+	brin := btree
 	brin.Name, brin.Method = "a_brin", "brin"
-	o.Indexes = []Index{brin, timestampIndex()}
+	o.Indexes = []Index{brin, btree}
 	if index, found := o.TimestampIndex(contract()); !found || index.Method != "btree" {
 		t.Errorf("index is %+v", index)
 	}
@@ -201,7 +201,7 @@ func TestPlanOfANewTable(t *testing.T) {
 			`"handled_at" timestamp(0) without time zone NOT NULL, PRIMARY KEY ("consumer", "message_id")) ` +
 			`WITH (autovacuum_vacuum_scale_factor = 0.02, autovacuum_analyze_scale_factor = 0.02)`,
 		`COMMENT ON TABLE "app"."inbox" IS 'Consumer inbox: a row proves that a message was handled. Made by the messaging inbox operator (messaginginbox.dev).'`,
-		`CREATE INDEX "inbox_handled_at_idx" ON "app"."inbox" ("handled_at")`,
+		`CREATE INDEX "idx_7e11f339705b37276f4b26c" ON "app"."inbox" ("consumer", "handled_at")`,
 	}
 	for i, step := range plan.Steps {
 		if step.SQL != want[i] || step.Concurrent {
@@ -210,26 +210,25 @@ func TestPlanOfANewTable(t *testing.T) {
 	}
 }
 
-func TestPlanOfAnAdoptedTableWarnsOfDoctrine(t *testing.T) {
+func TestCompare_BuildsIndexesConcurrentlyOnExistingTable(t *testing.T) {
 	o := complete()
 	withoutIndexes(&o)
 	plan := Compare(contract(), o).Plan
 	want := []string{
 		`CREATE UNIQUE INDEX CONCURRENTLY "inbox_consumer_message_id_key" ON "app"."inbox" ("consumer", "message_id")`,
-		`CREATE INDEX CONCURRENTLY "inbox_handled_at_idx" ON "app"."inbox" ("handled_at")`,
+		`CREATE INDEX CONCURRENTLY "idx_7e11f339705b37276f4b26c" ON "app"."inbox" ("consumer", "handled_at")`,
 	}
 	for i, step := range plan.Steps {
 		if step.SQL != want[i] || !step.Concurrent {
 			t.Errorf("step %d is %s, concurrent %t", i, step.SQL, step.Concurrent)
 		}
-		must.Say(t, step.Description, "migrations:diff proposes DROP INDEX")
 	}
 }
 
 func TestDigestIdentifiesWhatIsBuilt(t *testing.T) {
 	o := Observed{SchemaExists: true, TimeZoneValid: true}
 	created := Compare(contract(), o).Plan.Digest()
-	must.Equal(t, created, "sha256:a7ab500bd26c6d25697d2e4b77c90c226a7cec1a5949aceaa4b0747defe8b010", "digest: an approval given to the last version no longer counts")
+	must.Equal(t, created, "sha256:4fbca79c46f7c4b96528514d8ff0368edc5e12f58d31bf53ec5dfa8db0513430", "digest: an approval given to the last version no longer counts")
 	renamed := contract()
 	renamed.TimestampIndex = "other"
 	if Compare(renamed, o).Plan.Digest() == created {

@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"strings"
 	"unicode/utf8"
 
@@ -33,17 +34,19 @@ type Contract struct {
 	// TimeZone in which a ProcessedAt column without time zone is written, as in
 	// pg_timezone_names. Empty: UTC.
 	TimeZone string
-	// TimestampIndex is the name of the index on ProcessedAt. Empty: the table's name
-	// followed by _handled_at_idx, shortened to fit.
+	// TimestampIndex is the name of the index on Transport and ProcessedAt. If empty, the name
+	// that Doctrine generates is used.
 	TimestampIndex string
 }
 
-// TimestampIndexName is the name that the index on ProcessedAt gets when it is made.
+// TimestampIndexName returns the name for a new index on Transport and ProcessedAt. Symfony leaves
+// that index unnamed, so Doctrine joins the unpadded CRC-32 sums of the table and column names.
 func (c Contract) TimestampIndexName() string {
 	if c.TimestampIndex != "" {
 		return c.TimestampIndex
 	}
-	return deriveName(c.Table, "_handled_at_idx")
+	sum := func(name string) uint32 { return crc32.ChecksumIEEE([]byte(name)) }
+	return fmt.Sprintf("idx_%x%x%x", sum(c.Table), sum(c.Transport), sum(c.ProcessedAt))
 }
 
 // UniqueIndexName is the name that the unique index on transport and message id gets

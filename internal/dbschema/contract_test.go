@@ -24,13 +24,13 @@ func contract() Contract {
 
 func TestIndexNamesFitPostgreSQL(t *testing.T) {
 	for _, test := range []struct{ name, table, want string }{
-		{"short", "messenger_inbox", "messenger_inbox_handled_at_idx"},
-		{"just fits", strings.Repeat("a", 48), strings.Repeat("a", 48) + "_handled_at_idx"},
-		{"one byte too long", strings.Repeat("a", 49), strings.Repeat("a", 39) + "_8f9bec6a_handled_at_idx"},
-		{"cut between two characters", strings.Repeat("ü", 31), strings.Repeat("ü", 19) + "_31102692_handled_at_idx"},
+		{"short", "messenger_inbox", "messenger_inbox_consumer_message_id_key"},
+		{"just fits", strings.Repeat("a", 39), strings.Repeat("a", 39) + "_consumer_message_id_key"},
+		{"one byte too long", strings.Repeat("a", 40), strings.Repeat("a", 30) + "_e33cdf9c_consumer_message_id_key"},
+		{"cut between two characters", "a" + strings.Repeat("ü", 31), "a" + strings.Repeat("ü", 14) + "_3cdfac39_consumer_message_id_key"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			name := Contract{Table: test.table}.TimestampIndexName()
+			name := Contract{Table: test.table}.UniqueIndexName()
 			must.Equal(t, name, test.want, "name")
 			if len(name) > 63 || !utf8.ValidString(name) {
 				t.Errorf("%q has %d bytes", name, len(name))

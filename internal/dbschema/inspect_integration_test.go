@@ -44,17 +44,6 @@ func TestInspectDescribesATableOfDoctrine(t *testing.T) {
 	}
 }
 
-func TestInspectLeavesTheStatisticsOfTheKeyAlone(t *testing.T) {
-	db := newDatabase(t, symfony.InboxTable, "INSERT INTO messenger_inbox SELECT 'orders', n::text, now() FROM generate_series(1, 1000) n", "ANALYZE messenger_inbox")
-	for range 20 {
-		db.inspect(defaultContract)
-	}
-	postgres.FlushStatistics(t, db)
-	if scans := db.count("SELECT coalesce(sum(idx_scan + idx_tup_read), 0)::bigint FROM pg_stat_user_indexes"); scans != 0 {
-		t.Errorf("the indexes were read %d times", scans)
-	}
-}
-
 func TestInspectNeedsNoPrivilegeOnTheTable(t *testing.T) {
 	o := connectAs(t, postgres.NewRole(t, newDatabase(t, symfony.InboxTable).url)).inspect(defaultContract)
 	if verdict := Compare(defaultContract, o); !verdict.Met() || o.Bytes == 0 {
@@ -105,8 +94,7 @@ func TestFindingsOnRealTables(t *testing.T) {
 			met: true, reasons: []string{ReasonAmbiguousTable}, message: "do not use \"public\".\"messenger_inbox\" but app.messenger_inbox"},
 		{name: "a table of another schema behind it", statements: []string{symfony.InboxTable, timestampIndex, "CREATE SCHEMA app", "CREATE TABLE app.messenger_inbox (id int)", "SET search_path = public, app"}, met: true},
 		{name: "Doctrine's table with an index", statements: []string{symfony.InboxTable, timestampIndex}, met: true},
-		{name: "Symfony's table with its own index", statements: []string{symfony.InboxTable, symfony.InboxIndex}, met: true, reasons: []string{ReasonTimestampIndexMissing}, steps: []StepKind{CreateTimestampIndex},
-			message: "so skipped redeliveries are not counted"},
+		{name: "Symfony's table with its own index", statements: []string{symfony.InboxTable, symfony.InboxIndex}, met: true},
 		{name: "Doctrine's table", statements: []string{symfony.InboxTable}, met: true, reasons: []string{ReasonTimestampIndexMissing}, steps: []StepKind{CreateTimestampIndex}},
 		{name: "mapped columns", statements: []string{"CREATE TABLE messenger_inbox (id bigserial PRIMARY KEY, receiver text NOT NULL, uid uuid NOT NULL, at timestamptz(3) NOT NULL, UNIQUE (uid, receiver))",
 			"CREATE INDEX ON messenger_inbox USING brin (at)"}, contract: func(c *Contract) { c.Transport, c.MessageID, c.ProcessedAt = "receiver", "uid", "at" }, met: true},
@@ -150,14 +138,14 @@ func TestFindingsOnRealTables(t *testing.T) {
 			reasons: []string{ReasonUniqueKeyTooNarrow, ReasonUniqueKeyMissing}, steps: []StepKind{CreateUniqueIndex}, message: "messenger_inbox_pkey"},
 		{name: "duplicates", statements: []string{keyless, "INSERT INTO messenger_inbox VALUES ('a', '1', now()), ('a', '1', now()), ('a', '1', now()), ('b', '1', now()), ('b', '2', now()), ('b', '2', now())"},
 			reasons: []string{ReasonDuplicateRecords, ReasonTimestampIndexMissing}, message: "2 messages are recorded more than once, in 5 rows"},
-		{name: "index name taken", statements: []string{symfony.InboxTable, "CREATE TABLE other (a int)", "CREATE INDEX messenger_inbox_handled_at_idx ON other (a)"},
+		{name: "index name taken", statements: []string{symfony.InboxTable, "CREATE TABLE other (a int)", "CREATE INDEX idx_45cfa50d705b37276f4b26c ON other (a)"},
 			met: true, reasons: []string{ReasonIndexNameTaken}, message: "an index of other"},
-		{name: "index name taken on the table itself", statements: []string{symfony.InboxTable, "CREATE INDEX messenger_inbox_handled_at_idx ON messenger_inbox (message_id)"},
+		{name: "index name taken on the table itself", statements: []string{symfony.InboxTable, "CREATE INDEX idx_45cfa50d705b37276f4b26c ON messenger_inbox (message_id)"},
 			met: true, reasons: []string{ReasonIndexNameTaken}, message: "another index of this table"},
 		{name: "unique index name taken", statements: []string{keyless, timestampIndex, "CREATE VIEW messenger_inbox_consumer_message_id_key AS SELECT 1"},
 			reasons: []string{ReasonUniqueKeyMissing, ReasonIndexNameTaken}},
 		{name: "index named like the table", contract: func(c *Contract) { c.TimestampIndex = c.Table }, reasons: []string{ReasonTableMissing, ReasonIndexNameTaken}, steps: []StepKind{CreateTable, MarkTable}},
-		{name: "index name taken by an expression", statements: []string{symfony.InboxTable, "CREATE INDEX messenger_inbox_handled_at_idx ON messenger_inbox (lower(message_id))"},
+		{name: "index name taken by an expression", statements: []string{symfony.InboxTable, "CREATE INDEX idx_45cfa50d705b37276f4b26c ON messenger_inbox (lower(message_id))"},
 			met: true, reasons: []string{ReasonIndexNameTaken}, message: "another index of this table, on (an expression)"},
 		{name: "an index of two columns", statements: []string{symfony.InboxTable, "CREATE INDEX ON messenger_inbox (handled_at, consumer)"}, met: true},
 		{name: "partial timestamp index", statements: []string{symfony.InboxTable, "CREATE INDEX p ON messenger_inbox (handled_at) WHERE consumer = 'x'"}, met: true, reasons: []string{ReasonTimestampIndexMissing}, steps: []StepKind{CreateTimestampIndex}},

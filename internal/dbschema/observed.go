@@ -272,8 +272,7 @@ func (o Observed) TimestampIndex(c Contract) (Index, bool) {
 // partial btree whose first columns are Transport and ProcessedAt.
 func (o Observed) TransportIndex(c Contract) (Index, bool) {
 	for _, index := range o.Indexes {
-		usable := index.Method == methodBtree && index.Valid && index.Ready && !index.Partial
-		if usable && len(index.Columns) > 1 && index.Columns[0] == c.Transport && index.Columns[1] == c.ProcessedAt {
+		if isTransportIndex(c, index) {
 			return index, true
 		}
 	}

@@ -62,14 +62,13 @@ func (p Plan) Digest() string {
 // ownershipMark in a table's comment says that Apply created the table.
 const ownershipMark = "messaginginbox.dev"
 
-// planTable creates the table with the types of Symfony's own: its varchar lengths, and timestamp(0) without time zone, which
-// is Doctrine's datetime_immutable. The index is another one, since Symfony's serves no order of time.
+// planTable creates the same table and index as Symfony. Doctrine's schema comparison ignores the
+// table comment and the storage parameters.
 func planTable(c Contract, withIndex bool) []Step {
 	table := c.qualifiedTable()
 	steps := []Step{{
-		Kind: CreateTable,
-		Description: fmt.Sprintf("create table %s (if Doctrine migrates this database, exclude the table with schema_filter: "+
-			"otherwise migrations:diff proposes to replace its index by Symfony's)", table),
+		Kind:        CreateTable,
+		Description: "create table " + table,
 		SQL: fmt.Sprintf("CREATE TABLE %s (%s varchar(190) NOT NULL, %s varchar(190) NOT NULL, "+
 			"%s timestamp(0) without time zone NOT NULL, PRIMARY KEY (%s, %s)) "+
 			"WITH (%s)",
@@ -86,7 +85,8 @@ func planTable(c Contract, withIndex bool) []Step {
 	return append(steps, Step{
 		Kind:        CreateTimestampIndex,
 		Description: fmt.Sprintf("create index %s on the new table, for pruning", quote(c.TimestampIndexName())),
-		SQL:         fmt.Sprintf("CREATE INDEX %s ON %s (%s)", quote(c.TimestampIndexName()), table, quote(c.ProcessedAt)),
+		SQL: fmt.Sprintf("CREATE INDEX %s ON %s (%s, %s)",
+			quote(c.TimestampIndexName()), table, quote(c.Transport), quote(c.ProcessedAt)),
 	})
 }
 
@@ -110,8 +110,9 @@ func wantedUniqueIndex(c Contract, o Observed) wantedIndex {
 
 func wantedTimestampIndex(c Contract, o Observed) wantedIndex {
 	return wantedIndex{
-		kind: CreateTimestampIndex, name: c.TimestampIndexName(), columns: []string{c.ProcessedAt},
-		purpose: "so that pruning finds expired records without reading the whole table", takenBy: o.TimestampIndexNameTakenBy, serves: servesTimestamp,
+		kind: CreateTimestampIndex, name: c.TimestampIndexName(), columns: []string{c.Transport, c.ProcessedAt},
+		purpose: "so that pruning finds expired records without reading the whole table",
+		takenBy: o.TimestampIndexNameTakenBy, serves: servesPruning,
 	}
 }
 
@@ -132,9 +133,6 @@ func (w wantedIndex) steps(c Contract, o Observed) []Step {
 		unique = "UNIQUE "
 	}
 	description := fmt.Sprintf("create %sindex %s while readers and writers go on, %s", strings.ToLower(unique), quote(w.name), w.purpose)
-	if !o.MadeByOperator() {
-		description += " (if Doctrine migrates this table, the next migrations:diff proposes DROP INDEX, unless schema_filter excludes the table)"
-	}
 	return append(steps, Step{
 		Kind:        w.kind,
 		Description: description,

@@ -28,7 +28,6 @@ func Document(configuration *messenger.Configuration, declarations []Declaration
 		return nil, err
 	}
 	spec := buildSpec(table, declarations, options, chosen.connection)
-	askOwner(spec, configuration, declarations, chosen)
 	imported, err := specJSON(spec)
 	if err != nil {
 		return nil, err

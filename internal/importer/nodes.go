@@ -41,16 +41,6 @@ func get(node *yaml.Node, key string) *yaml.Node {
 	return nil
 }
 
-// keyOf returns the node of the key itself, which has the comments above it; nil when the map has none.
-func keyOf(node *yaml.Node, key string) *yaml.Node {
-	for i := 0; i+1 < len(node.Content); i += 2 {
-		if node.Content[i].Value == key {
-			return node.Content[i]
-		}
-	}
-	return nil
-}
-
 func set(node *yaml.Node, key string, value *yaml.Node) {
 	for i := 0; i+1 < len(node.Content); i += 2 {
 		if node.Content[i].Value == key {

@@ -107,7 +107,6 @@ func (m *Manifest) Update(imported *yaml.Node) ([]string, error) {
 	theirSpec := get(theirs, "spec")
 	update := &updating{accepted: acceptedIn(annotations)}
 	update.mapping(ours, base, theirSpec, "spec")
-	askOwnerAgain(ours, theirSpec)
 	updateHeader(m.object.Content[0], theirs.Content[0])
 	if annotations == nil || annotations.Kind != yaml.MappingNode {
 		annotations = mapping()
@@ -169,7 +168,7 @@ func stripComments(node *yaml.Node) {
 		var lines []string
 		for line := range strings.SplitSeq(*comment, "\n") {
 			text := strings.TrimSpace(strings.TrimPrefix(strings.TrimSpace(line), "#"))
-			if !ownerLines.MatchString(strings.TrimSpace(line)) && !originPattern.MatchString(text) && !strings.HasPrefix(text, notePrefix) && text != prunesByDefault {
+			if !originPattern.MatchString(text) && !strings.HasPrefix(text, notePrefix) && text != prunesByDefault {
 				lines = append(lines, line)
 			}
 		}

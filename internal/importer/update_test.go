@@ -130,18 +130,6 @@ func TestImportingAgain(t *testing.T) {
 			edit: texts{"metadata:\n  name: shop\n  annotations:\n", "metadata:\n  name: shop\n  annotations:\n    messaginginbox.dev/keep: mail/type, failed/redelivery.maxAge\n"},
 			has:  []string{"TODO(import) redelivery.window"}, not: []string{"TODO(import) redelivery.maxAge", "TODO(import) type"},
 		},
-		"nobody said who makes the table": {
-			change: texts{"\nframework:", "\n\n\nframework:"},
-			has:    []string{"spec:\n  # Who makes the table? Symfony", "#   schema: {policy: Observe}", "~^(?!messenger_inbox$)~", "looks.\n  database:"},
-		},
-		"the person said who makes the table": {
-			edit: texts{"  retention:\n", "  schema: {policy: Observe}\n  retention:\n"},
-			has:  []string{"  schema: {policy: Observe}\n", "spec:\n  database:"}, not: []string{"Who makes the table", "policy: Apply"},
-		},
-		"Doctrine leaves the table out": {
-			change: texts{"\nframework:", "\ndoctrine: { dbal: { schema_filter: '~^(?!messenger_inbox$)~' } }\nframework:"},
-			not:    []string{"Who makes the table", "policy: Apply"},
-		},
 		"a transport is new": {
 			change: texts{"            failed: '", "            sms: 'beanstalkd://b'\n            failed: '"},
 			has:    []string{"- name: sms\n      type: beanstalkd"},

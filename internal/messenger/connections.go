@@ -1,9 +1,6 @@
 package messenger
 
-import (
-	"cmp"
-	"strings"
-)
+import "cmp"
 
 // Doctrine is what the sources say of Doctrine's connections; empty when no source
 // holds the section doctrine.
@@ -13,22 +10,15 @@ type Doctrine struct {
 	defaultConnection string
 	defaultManager    string
 	managers          map[string]string
-	filters           map[string]string // schema_filter of each connection; "" is the default one
 }
 
 func (d *Doctrine) merge(block *Value) {
 	d.Declared = true
 	if d.managers == nil {
-		d.managers, d.filters = map[string]string{}, map[string]string{}
+		d.managers = map[string]string{}
 	}
 	dbal := block.Get("dbal")
 	d.defaultConnection = cmp.Or(textOf(dbal.Get("default_connection")), d.defaultConnection)
-	d.filters[""] = cmp.Or(textOf(dbal.Get("schema_filter")), d.filters[""])
-	if connections := dbal.Get("connections"); connections != nil {
-		for _, entry := range connections.Entries {
-			d.filters[entry.Key] = cmp.Or(textOf(entry.Value.Get("schema_filter")), d.filters[entry.Key])
-		}
-	}
 	orm := block.Get("orm")
 	d.defaultManager = cmp.Or(textOf(orm.Get("default_entity_manager")), d.defaultManager)
 	if managers := orm.Get("entity_managers"); managers != nil {
@@ -51,15 +41,6 @@ func textOf(value *Value) string {
 
 // DefaultConnection is the name of the connection that counts when none is named.
 func (d *Doctrine) DefaultConnection() string { return cmp.Or(d.defaultConnection, "default") }
-
-// Filters says whether the connection's schema_filter is about the table: Doctrine then leaves it alone.
-func (d *Doctrine) Filters(connection, table string) bool {
-	filter := d.filters[connection]
-	if connection == d.DefaultConnection() {
-		filter = cmp.Or(filter, d.filters[""])
-	}
-	return strings.Contains(filter, table)
-}
 
 // ConnectionOf is the connection of an entity manager, "" being the default one. It is
 // false when the sources do not say.

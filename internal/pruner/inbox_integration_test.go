@@ -61,7 +61,7 @@ func newInboxAt(t testing.TB, url string, c dbschema.Contract, columnType string
 	}
 	i.exec(fmt.Sprintf("CREATE TABLE %s (%s varchar(190) NOT NULL, %s varchar(255) NOT NULL, %s %s NOT NULL, PRIMARY KEY (%s, %s))",
 		i.table, quote(c.Transport), quote(c.MessageID), quote(c.ProcessedAt), columnType, quote(c.Transport), quote(c.MessageID)))
-	i.exec(fmt.Sprintf("CREATE INDEX %s ON %s (%s)", quote(c.TimestampIndexName()), i.table, quote(c.ProcessedAt)))
+	i.exec(fmt.Sprintf("CREATE INDEX ON %s (%s)", i.table, quote(c.ProcessedAt)))
 	return i
 }
 
