@@ -11,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/jobconfig"
 	"github.com/messaginginbox/operator/test/brokers"
 	"github.com/messaginginbox/operator/test/certificates"
 	"github.com/messaginginbox/operator/test/must"
@@ -113,7 +114,7 @@ func TestAFailureTransportInAnotherDatabaseWithAPrivateAuthority(t *testing.T) {
 		inbox, authority string // of spec.database
 		ofTheJob         string
 	}{
-		"of its own":               {postgres.Shared(t).NewDatabase(t), "", "INBOX_GUARD_0_CA failed"},
+		"of its own":               {postgres.Shared(t).NewDatabase(t), "", "INBOX_QUEUE_FAILED_CA failed"},
 		"that is also the inbox's": {withoutOptions(server.NewDatabase(t)), ", caSecretRef: {name: authority, key: inbox}", "INBOX_DATABASE_CA inbox"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -133,7 +134,7 @@ func TestAFailureTransportInAnotherDatabaseWithAPrivateAuthority(t *testing.T) {
 				t.Errorf("messages %+v", found.Messages)
 			}
 			// The pruning run reads the authority from the same Secret.
-			job := pruningJob(get(t, inbox), JobImage{}, time.Now(), time.Hour)
+			job := pruningJob(get(t, inbox), JobImage{}, time.Now(), jobconfig.ForPrune(get(t, inbox)))
 			must.Equal(t, authoritiesOf(job.Spec.Template.Spec.Containers[0].Env), tested.ofTheJob, "the authorities of the Job")
 		})
 	}

@@ -16,6 +16,7 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/assessment"
+	"github.com/messaginginbox/operator/internal/jobconfig"
 )
 
 // Refusal is why no Job may be created now. Asking again is refused, too, until somebody
@@ -54,13 +55,9 @@ func PruneNow(ctx context.Context, kube client.Client, inbox *v1alpha1.Messaging
 	if err = noneAtWork(ctx, kube, jobs); err != nil {
 		return nil, err
 	}
-	required, err := requiredRetention(inbox)
-	if err != nil {
-		return nil, err
-	}
-	asked := inbox.DeepCopy()
-	asked.Spec.Pruning.DryRun = dryRun || inbox.Spec.Pruning.DryRun
-	job := pruningJob(asked, image, time.Time{}, required)
+	config := jobconfig.ForPrune(inbox)
+	config.Prune.DryRun = config.Prune.DryRun || dryRun
+	job := pruningJob(inbox, image, time.Time{}, config)
 	job.Name = jobName(inbox, purposePrune, nameByHand(inbox, jobs))
 	return createByHand(ctx, kube, job)
 }
@@ -215,19 +212,27 @@ func WhyNotStarted(ctx context.Context, kube client.Reader, job *batchv1.Job) (s
 	return why, err
 }
 
-// NewestJobImage is the image of the newest Job that was made for the resource, with the arguments that the Job has. Its
-// Boundary is empty: the caller knows which arguments belong to it.
-func NewestJobImage(ctx context.Context, kube client.Reader, inbox *v1alpha1.MessagingInbox) (image JobImage, arguments []string, found bool, err error) {
+// NewestJobImage returns the image and the inherited settings of the resource's newest Job, and
+// whether there is such a Job.
+func NewestJobImage(ctx context.Context, kube client.Reader, inbox *v1alpha1.MessagingInbox) (JobImage, bool, error) {
 	for _, purpose := range []string{purposePrune, purposeDrill, purposeMigrate} {
 		jobs, err := jobsOf(ctx, kube, inbox, purpose)
 		if err != nil {
-			return JobImage{}, nil, false, err
+			return JobImage{}, false, err
 		}
-		if len(jobs) > 0 {
-			newest := &jobs[len(jobs)-1]
-			container := newest.Spec.Template.Spec.Containers[0]
-			return JobImage{Name: container.Image, PullPolicy: container.ImagePullPolicy, Defaults: newest.Annotations[annotationDefaults]}, asWritten(container.Args), true, nil
+		if len(jobs) == 0 {
+			continue
 		}
+		newest := &jobs[len(jobs)-1]
+		container := newest.Spec.Template.Spec.Containers[0]
+		config, err := jobconfig.FromArgs(container.Args)
+		if err != nil {
+			return JobImage{}, false, fmt.Errorf("cannot read Job %s (is the plugin of the operator's version?): %w", newest.Name, err)
+		}
+		return JobImage{
+			Name: container.Image, PullPolicy: container.ImagePullPolicy,
+			Network: config.Network, Defaults: newest.Annotations[annotationDefaults],
+		}, true, nil
 	}
-	return JobImage{}, nil, false, nil
+	return JobImage{}, false, nil
 }

@@ -15,6 +15,7 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/drill"
+	"github.com/messaginginbox/operator/internal/jobconfig"
 	"github.com/messaginginbox/operator/internal/pruner"
 	"github.com/messaginginbox/operator/test/apiserver"
 	"github.com/messaginginbox/operator/test/must"
@@ -150,9 +151,9 @@ func TestADrillByHandNeedsNoSchedule(t *testing.T) {
 	s.runDrill(t, job)
 	s.step(t)
 	s.proven(t, metav1.ConditionTrue, v1alpha1.ReasonProven)
-	image, arguments, found, err := NewestJobImage(t.Context(), kube, s.inbox)
-	if err != nil || !found || image.Name != "localhost/inbox:test" || image.Defaults != `{"podLabels": {"team": "platform"}}` || arguments[0] != "drill" {
-		t.Errorf("the newest Job's image is %v with %q (found: %t, %v)", image, arguments, found, err)
+	image, found, err := NewestJobImage(t.Context(), kube, s.inbox)
+	if err != nil || !found || image.Name != "localhost/inbox:test" || image.Defaults != `{"podLabels": {"team": "platform"}}` {
+		t.Errorf("the newest Job's image is %v (found: %t, %v)", image, found, err)
 	}
 }
 
@@ -184,7 +185,7 @@ func TestTheOperatorLooksAtAJobByHandAtOnce(t *testing.T) {
 	t.Parallel()
 	inbox := declare(t, postgres.Shared(t).NewDatabase(t), once)
 	ready := awaitReady(t, inbox)
-	job := pruningJob(ready, JobImage{Name: "localhost/inbox:test"}, time.Time{}, time.Hour)
+	job := pruningJob(ready, JobImage{Name: "localhost/inbox:test"}, time.Time{}, jobconfig.ForPrune(ready))
 	delete(job.Annotations, annotationTick)
 	job.Annotations[annotationGeneration] = "0" // of a spec that nobody declares any more
 	must.Succeed(t, kube.Create(t.Context(), job))

@@ -1,9 +1,6 @@
 package controllers
 
 import (
-	"slices"
-	"strings"
-
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -12,6 +9,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/jobconfig"
 )
 
 // CacheOptions keep the manager's memory small: of Jobs only those with the operator's label, and of each object only
@@ -45,7 +43,7 @@ func onlyWhatIsRead(object any) (any, error) {
 	case *metav1.PartialObjectMetadata:
 		object.Labels, object.Annotations = nil, nil
 	case *batchv1.Job:
-		return pack(readOfJob(object))
+		return readOfJob(object), nil
 	case *v1alpha1.MessagingInbox:
 		keepIndexed(object)
 	}
@@ -74,18 +72,13 @@ func endOnly(pod *corev1.Pod) {
 	pod.Status = corev1.PodStatus{Phase: pod.Status.Phase, ContainerStatuses: endsOf(pod.Status.ContainerStatuses)}
 }
 
-// readOfPod keeps the arguments that are read again.
+// readOfPod reduces a pod spec to the fields of its pruning configuration that the reconciler reads.
+// All of them have a fixed size.
 func readOfPod(spec *corev1.PodSpec) corev1.PodSpec {
 	kept := corev1.Container{Name: containerName}
-	for i := range spec.Containers {
-		if spec.Containers[i].Name != containerName {
-			continue
-		}
-		for _, argument := range spec.Containers[i].Args {
-			if len(argument) <= maxRead && slices.ContainsFunc([]string{argumentRetention, argumentDryRun, argumentZoneMargin}, func(read string) bool { return strings.HasPrefix(argument, read) }) {
-				kept.Args = append(kept.Args, argument)
-			}
-		}
+	if config := pruneConfigOf(*spec); config != nil {
+		prune := &jobconfig.Prune{Retention: config.Retention, ZoneMargin: config.ZoneMargin, DryRun: config.DryRun}
+		kept.Args = jobconfig.Config{Version: jobconfig.Version, Prune: prune}.Args()
 	}
 	return corev1.PodSpec{Containers: []corev1.Container{kept}}
 }

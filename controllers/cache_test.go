@@ -1,7 +1,6 @@
 package controllers
 
 import (
-	"maps"
 	"reflect"
 	"slices"
 	"strings"
@@ -15,6 +14,7 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/assessment"
+	"github.com/messaginginbox/operator/internal/jobconfig"
 	"github.com/messaginginbox/operator/test/must"
 )
 
@@ -24,7 +24,7 @@ func TestTheCacheKeepsWhatARunIsToldFrom(t *testing.T) {
 	inbox.Spec.Retention.Period.Duration.Duration = 240 * time.Hour
 	inbox.Spec.Pruning.DryRun = true
 	inbox.Status.Retention = &v1alpha1.RetentionStatus{KeptFor: &metav1.Duration{Duration: 266 * time.Hour}}
-	job := pruningJob(inbox, JobImage{Name: "inbox:1"}, time.Unix(600, 0), time.Hour)
+	job := pruningJob(inbox, JobImage{Name: "inbox:1"}, time.Unix(600, 0), jobconfig.ForPrune(inbox))
 	job.UID, job.ManagedFields = "2", []metav1.ManagedFieldsEntry{{Manager: "us"}}
 	job.Status = batchv1.JobStatus{Failed: 1, Conditions: []batchv1.JobCondition{{
 		Type: batchv1.JobFailed, Status: corev1.ConditionTrue, Reason: "BackoffLimitExceeded", LastTransitionTime: metav1.Unix(864000, 0),
@@ -43,7 +43,7 @@ func TestTheCacheKeepsWhatARunIsToldFrom(t *testing.T) {
 	start := assessment.StartFacts{Job: job.DeepCopy()}
 	before, _ := assessment.NotStarted(start, time.Now())
 
-	job, _ = jobIn(keep(t, job))
+	job = keep(t, job)
 	endOnly(&pod)
 	if kept := runOf(job, []corev1.Pod{pod}); !reflect.DeepEqual(run, kept) {
 		t.Errorf("the run is %+v, from the cache %+v", run, kept)
@@ -55,7 +55,7 @@ func TestTheCacheKeepsWhatARunIsToldFrom(t *testing.T) {
 		t.Errorf("the start is %q, from the cache %q", before, after)
 	}
 	must.Equal(t, zoneMarginOf(job), 26*time.Hour, "by how much longer the run keeps records, from the cache")
-	if job.ManagedFields != nil || job.Spec.Template.Spec.Containers[0].Env != nil || len(job.Spec.Template.Spec.Containers[0].Args) != 3 {
+	if job.ManagedFields != nil || job.Spec.Template.Spec.Containers[0].Env != nil || configOf(t, job).Prune.Resource != "" {
 		t.Errorf("nobody reads all of %+v", job)
 	}
 }
@@ -63,15 +63,15 @@ func TestTheCacheKeepsWhatARunIsToldFrom(t *testing.T) {
 // Anybody who may create Jobs can give them the operator's labels.
 func TestAForeignJobTakesLittleOfTheCache(t *testing.T) {
 	long := strings.Repeat("a", 200_000)
-	job := pruningJob(&v1alpha1.MessagingInbox{}, JobImage{Name: long}, time.Unix(600, 0), time.Hour)
+	job := pruningJob(&v1alpha1.MessagingInbox{}, JobImage{Name: long}, time.Unix(600, 0), jobconfig.ForPrune(&v1alpha1.MessagingInbox{}))
 	job.Labels["a"], job.Annotations[annotationTick], job.Annotations["a"], job.GenerateName, job.Finalizers = "b", long, long, long, []string{long}
 	job.OwnerReferences[0].Name = long
 	container := &job.Spec.Template.Spec.Containers[0]
-	container.Args = append(container.Args, argumentRetention+long)
+	container.Args = jobconfig.Config{Version: jobconfig.Version, Prune: &jobconfig.Prune{Transports: []string{long}}}.Args()
 	job.Spec.Template.Spec.Containers = append(job.Spec.Template.Spec.Containers, corev1.Container{Name: long})
 	job.Status.Conditions = []batchv1.JobCondition{{Type: batchv1.JobFailed, Status: corev1.ConditionTrue, Message: long}, {Type: batchv1.JobConditionType(long)}}
-	if kept := keep(t, job).(*packedJob); len(kept.encoded) > 3<<10 { //nolint:errcheck,forcetypeassert // a test may panic
-		t.Errorf("%d bytes are kept", len(kept.encoded))
+	if kept := keep(t, job); kept.Size() > 3<<10 {
+		t.Errorf("%d bytes are kept", kept.Size())
 	}
 }
 
@@ -100,19 +100,7 @@ func TestTheCacheKeepsWhatAResourceIsFoundBy(t *testing.T) {
 	}
 }
 
-// The cache itself selects Jobs by labels, and the controller finds their resource.
-func TestAPackedJobIsFoundLikeAJob(t *testing.T) {
-	inbox := &v1alpha1.MessagingInbox{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "orders", UID: "1"}}
-	job := pruningJob(inbox, JobImage{Name: "inbox:1"}, time.Unix(600, 0), time.Hour)
-	job.UID, job.ResourceVersion = "2", "7"
-	kept := keep(t, job.DeepCopy())
-	if !maps.Equal(kept.GetLabels(), job.Labels) || !metav1.IsControlledBy(kept, inbox) ||
-		kept.GetName() != job.Name || kept.GetNamespace() != "shop" || kept.GetUID() != "2" || kept.GetResourceVersion() != "7" {
-		t.Errorf("the cache has %+v", kept)
-	}
-}
-
-func keep(t *testing.T, object any) client.Object {
+func keep[T client.Object](t *testing.T, object T) T {
 	t.Helper()
-	return must.Get(onlyWhatIsRead(object)).Or(t).(client.Object) //nolint:errcheck,forcetypeassert // a test may panic
+	return must.Get(onlyWhatIsRead(object)).Or(t).(T) //nolint:errcheck,forcetypeassert // a test may panic
 }

@@ -11,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/jobconfig"
 	"github.com/messaginginbox/operator/test/brokers"
 	"github.com/messaginginbox/operator/test/certificates"
 	"github.com/messaginginbox/operator/test/must"
@@ -71,9 +72,9 @@ func TestJobsReceiveTheCertificateOfTheirRole(t *testing.T) {
   transports:
   - {name: failed, type: redis, inbox: false, redelivery: {maxAge: 336h}, observe: {urlSecretRef: {name: redis}, clientCertificateSecretRef: {name: broker}}}
   - {name: orders, type: amqp, failureTransport: failed}`)
-	const pruning = "INBOX_DATABASE_CERTIFICATE pruner/tls.crt, INBOX_DATABASE_KEY pruner/tls.key, INBOX_GUARD_0_CERTIFICATE broker/tls.crt, INBOX_GUARD_0_KEY broker/tls.key, " +
-		"INBOX_GUARD_DATABASE_CERTIFICATE client/tls.crt, INBOX_GUARD_DATABASE_KEY client/tls.key"
-	container := pruningJob(inbox, JobImage{}, time.Now(), time.Hour).Spec.Template.Spec.Containers[0]
+	const pruning = "INBOX_DATABASE_CERTIFICATE pruner/tls.crt, INBOX_DATABASE_KEY pruner/tls.key, INBOX_QUEUE_FAILED_CERTIFICATE broker/tls.crt, INBOX_QUEUE_FAILED_KEY broker/tls.key, " +
+		"INBOX_SCAN_DATABASE_CERTIFICATE client/tls.crt, INBOX_SCAN_DATABASE_KEY client/tls.key"
+	container := pruningJob(inbox, JobImage{}, time.Now(), jobconfig.ForPrune(inbox)).Spec.Template.Spec.Containers[0]
 	must.Equal(t, certificatesOf(container.Env), pruning, "certificates of the pruning Job")
 	must.Equal(t, certificatesOf(connectionEnv(inbox, migrationConnection(&inbox.Spec))), "INBOX_DATABASE_CERTIFICATE client/tls.crt, INBOX_DATABASE_KEY client/tls.key", "certificates of the migration Job")
 	must.Equal(t, strings.Join(secretsOf(inbox), " "), "broker client database migration pruner pruning redis", "watched Secrets")

@@ -4,7 +4,6 @@ package controllers
 
 import (
 	"fmt"
-	"slices"
 	"testing"
 	"time"
 
@@ -42,8 +41,8 @@ func TestAManagerWhoseClockIsAheadStillKeepsWhatWasNeededBefore(t *testing.T) {
 	s.getAhead(t, longAhead)
 	s.step(t)
 	jobs := s.jobs(t)
-	if arguments := jobs[len(jobs)-1].Spec.Template.Spec.Containers[0].Args; finished(&jobs[len(jobs)-1]) || !slices.Contains(arguments, argumentRetention+needed.String()) {
-		t.Errorf("records are not kept for %s: %s", needed, arguments)
+	if job := &jobs[len(jobs)-1]; finished(job) || configOf(t, job).Prune.Retention.Duration != needed {
+		t.Errorf("records are not kept for %s: %+v", needed, configOf(t, job).Prune)
 	}
 }
 

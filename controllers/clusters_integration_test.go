@@ -90,7 +90,7 @@ func TestTwoClustersOnOneDatabase(t *testing.T) {
 	green.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonTooShortForOthers)
 	redate(1)
 	green.step(t)
-	if jobs := green.jobs(t); len(jobs) != 1 || !strings.Contains(strings.Join(jobs[0].Spec.Template.Spec.Containers[0].Args, " "), "--resource-uid="+string(green.inbox.UID)) {
+	if jobs := green.jobs(t); len(jobs) != 1 || configOf(t, &jobs[0]).Prune.Resource != string(green.inbox.UID) {
 		t.Errorf("green made %d Jobs after blue was gone for longer than its window:\n%s", len(jobs), describe(green.inbox))
 	}
 	if known := green.inbox.Status.Retention.NeededElsewhere; len(known) != 0 {
@@ -267,9 +267,7 @@ func TestAnOldNoticeOfItsOwnDoesNotRefuseARun(t *testing.T) {
 		Contract: assessment.Contract(&s.inbox.Spec), Retention: 168 * time.Hour, Required: 110 * time.Hour, ZoneMargin: new(time.Duration),
 		BatchSize: 1000, MaxDuration: time.Minute, Resource: string(s.inbox.UID), Transports: []string{"orders"},
 	}
-	if known, told := argumentOf(s.mustHaveJobs(t, 1)[0].Spec.Template.Spec, "--own-notices-after="); told {
-		options.OwnNoticesAfter = must.Get(time.Parse(time.RFC3339, known)).Or(t)
-	}
+	options.OwnNoticesAfter = configOf(t, &s.mustHaveJobs(t, 1)[0]).Prune.OwnNoticesAfter
 	report := must.Get(pruner.Prune(t.Context(), connect.Open(t, role.URL), options, nil)).Or(t)
 	must.Equal(t, report.RowsDeleted, 100, "records deleted: "+report.Message)
 	must.Equal(t, postgres.ValueAt[int64](t, target, noticesThere), 1, "notices, which other clusters heed")

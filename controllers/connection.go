@@ -9,6 +9,7 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/database"
+	"github.com/messaginginbox/operator/internal/jobconfig"
 )
 
 // connection has the URL of one role, and the certificates for it.
@@ -72,7 +73,7 @@ func keysOf(reference v1alpha1.ClientCertificateReference) (certificate, key v1a
 // environment hands the credentials to a pod by reference, in variables that begin with the
 // prefix: they appear in no argument and in no object but the Secret.
 func (c connection) environment(prefix string) []corev1.EnvVar {
-	return append([]corev1.EnvVar{fromSecret(prefix+"_URL", c.url)}, certificateEnv(prefix, c.certificate)...)
+	return append([]corev1.EnvVar{fromSecret(prefix+jobconfig.URLSuffix, c.url)}, certificateEnv(prefix, c.certificate)...)
 }
 
 func certificateEnv(prefix string, reference *v1alpha1.ClientCertificateReference) []corev1.EnvVar {
@@ -80,5 +81,8 @@ func certificateEnv(prefix string, reference *v1alpha1.ClientCertificateReferenc
 		return nil
 	}
 	certificate, key := keysOf(*reference)
-	return []corev1.EnvVar{fromSecret(prefix+"_CERTIFICATE", certificate), fromSecret(prefix+"_KEY", key)}
+	return []corev1.EnvVar{
+		fromSecret(prefix+jobconfig.CertificateSuffix, certificate),
+		fromSecret(prefix+jobconfig.KeySuffix, key),
+	}
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"time"
 
 	batchv1 "k8s.io/api/batch/v1"
@@ -17,6 +18,7 @@ import (
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/assessment"
 	"github.com/messaginginbox/operator/internal/drill"
+	"github.com/messaginginbox/operator/internal/jobconfig"
 	"github.com/messaginginbox/operator/internal/schedule"
 )
 
@@ -164,17 +166,14 @@ func (s *scope) lastDrill(jobs []batchv1.Job) time.Time {
 
 // drillJob drills the inbox's connection and those of the handlers.
 func drillJob(inbox *v1alpha1.MessagingInbox, image JobImage, tick time.Time, subject, suffix string) *batchv1.Job {
-	job := newJob(inbox, image, purposeDrill, suffix)
+	job := newJob(inbox, image, purposeDrill, suffix, jobconfig.ForDrill(&inbox.Spec))
 	job.Annotations[annotationTick], job.Annotations[annotationSubject] = tick.UTC().Format(time.RFC3339), subject
 	job.Spec.ActiveDeadlineSeconds = seconds(drill.MaxDuration*(backoffLimit+1) + deadlineSlack)
 
 	container := &job.Spec.Template.Spec.Containers[0]
-	container.Args = append([]string{"drill"}, contractArguments(assessment.Contract(&inbox.Spec))...)
-	container.Args = append(container.Args, "--termination-log=/dev/termination-log")
-	container.Args = append(container.Args, image.boundary()...)
 	container.Env = append(container.Env, connectionEnv(inbox, inboxConnection(&inbox.Spec))...)
 	for i, reference := range inbox.Spec.Database.HandlerURLSecretRefs {
-		container.Env = append(container.Env, fromSecret(fmt.Sprintf("INBOX_HANDLER_URL_%d", i), reference))
+		container.Env = append(container.Env, fromSecret(jobconfig.HandlerURLPrefix+strconv.Itoa(i), reference))
 	}
 	return job
 }

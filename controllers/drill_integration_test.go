@@ -75,7 +75,7 @@ func TestADrillAtOnceAtEachTickAndAfterEachChangeOfTheTable(t *testing.T) {
 	s.step(t) // a second look, and a second leader, make no second Job
 	job := s.theOneDrill(t)
 	container := job.Spec.Template.Spec.Containers[0]
-	if container.Args[0] != "drill" || !slices.Contains(container.Args, "--table=messenger_inbox") {
+	if config := configOf(t, job); config.Drill == nil || config.Table.Table != "messenger_inbox" {
 		t.Errorf("the arguments are %q", container.Args)
 	}
 	if env := container.Env; len(env) != 3 || env[1].Name != "INBOX_DATABASE_URL" || env[2].Name != "INBOX_HANDLER_URL_0" || env[2].ValueFrom.SecretKeyRef.Name != "database" {

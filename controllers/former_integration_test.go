@@ -3,7 +3,6 @@
 package controllers
 
 import (
-	"slices"
 	"testing"
 	"time"
 
@@ -11,6 +10,7 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/redelivery"
+	"github.com/messaginginbox/operator/test/must"
 )
 
 // A message that failed before the change still lies in the transport that is no longer named, and is retried from there as late
@@ -30,9 +30,7 @@ func TestAShorterRetentionWaitsForTheMessagesFromBeforeTheChange(t *testing.T) {
 		s.later(t, time.Minute)
 		jobs := s.jobs(t)
 		job := &jobs[len(jobs)-1]
-		if arguments := job.Spec.Template.Spec.Containers[0].Args; !slices.Contains(arguments, argumentRetention+want.String()) {
-			t.Errorf("records are not kept for %s: %s", want, arguments)
-		}
+		must.Equal(t, configOf(t, job).Prune.Retention.Duration, want, "retention of the Job")
 		s.endJobs(t)
 	}
 	kept(needed)

@@ -3,7 +3,6 @@
 package controllers
 
 import (
-	"strings"
 	"testing"
 	"time"
 
@@ -15,6 +14,7 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/database"
+	"github.com/messaginginbox/operator/internal/jobconfig"
 	"github.com/messaginginbox/operator/internal/pruner"
 	"github.com/messaginginbox/operator/test/must"
 	"github.com/messaginginbox/operator/test/postgres"
@@ -91,10 +91,7 @@ func TestAJobPrunesOnlyTheCoveredTransports(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "transports: [{name: orders, type: amqp}, {name: '$(INBOX_DATABASE_URL)', type: amqp}, {name: bulk, type: amqp, batchHandlers: true}]\n  pruning: {schedule: '* * * * *'}")
 	s.step(t)
-	arguments := strings.Join(s.jobs(t)[0].Spec.Template.Spec.Containers[0].Args, " ")
-	if !strings.Contains(arguments, "--transport=orders --transport=$$(INBOX_DATABASE_URL)") || strings.Contains(arguments, "bulk") {
-		t.Errorf("the arguments are %s", arguments)
-	}
+	must.EqualList(t, configOf(t, &s.jobs(t)[0]).Prune.Transports, []string{"orders", "$(INBOX_DATABASE_URL)"})
 }
 
 func TestTheOtherRolesMustReachTheInboxsOwnDatabase(t *testing.T) {
@@ -172,7 +169,7 @@ func TestAMigrationAtWorkEndsWhenItIsSuspended(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "")
 	s.step(t)
-	job := newJob(s.inbox, s.Image, purposeMigrate, "earlier")
+	job := newJob(s.inbox, s.Image, purposeMigrate, "earlier", jobconfig.Config{})
 	must.Succeed(t, kube.Create(t.Context(), job))
 	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) { spec.Suspend = true })
 	s.step(t)

@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -18,6 +19,7 @@ import (
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/assessment"
 	"github.com/messaginginbox/operator/internal/dbschema"
+	"github.com/messaginginbox/operator/internal/jobconfig"
 	"github.com/messaginginbox/operator/internal/tracing"
 	"github.com/messaginginbox/operator/internal/writerclock"
 )
@@ -57,88 +59,59 @@ const (
 	// deadlineSlack is what a pod may take beside its own time limit: to be scheduled,
 	// to pull the image and to be tried again.
 	deadlineSlack = 10 * time.Minute
-	// migrationDeadline is the longest that an index build may take.
-	migrationDeadline = 24 * time.Hour
 	// migrationTimeToLive is how long a migration Job stays after its end.
 	migrationTimeToLive = 10 * time.Minute
 )
 
-// pruningJob is the Job of one tick. Its name follows from the tick, so that two
-// leaders cannot run one tick twice.
-func pruningJob(inbox *v1alpha1.MessagingInbox, image JobImage, tick time.Time, required time.Duration) *batchv1.Job {
-	pruning := inbox.Spec.Pruning
-	job := newJob(inbox, image, purposePrune, fmt.Sprintf("%d", tick.Unix()/60))
+// pruningJob builds the Job of one tick. The name derives from the tick, so that two leaders cannot
+// run a tick twice.
+func pruningJob(inbox *v1alpha1.MessagingInbox, image JobImage, tick time.Time, config jobconfig.Config) *batchv1.Job {
+	job := newJob(inbox, image, purposePrune, fmt.Sprintf("%d", tick.Unix()/60), config)
 	job.Annotations[annotationTick] = tick.UTC().Format(time.RFC3339)
-	deadline := pruning.MaxDuration.Duration.Duration*(backoffLimit+1) + deadlineSlack
-	job.Spec.ActiveDeadlineSeconds = seconds(deadline)
+	job.Spec.ActiveDeadlineSeconds = seconds(config.Prune.MaxDuration.Duration*(backoffLimit+1) + deadlineSlack)
 
 	container := &job.Spec.Template.Spec.Containers[0]
-	container.Args = append([]string{"prune"}, contractArguments(assessment.Contract(&inbox.Spec))...)
-	container.Args = append(container.Args,
-		fmt.Sprintf("--retention=%s", assessment.OwnPeriod(&inbox.Spec, inbox.Status.Retention)),
-		fmt.Sprintf("--required-window=%s", required),
-		fmt.Sprintf("--resource-uid=%s", inbox.UID),
-		fmt.Sprintf("--batch-size=%d", pruning.BatchSize),
-		fmt.Sprintf("--max-duration=%s", pruning.MaxDuration.Duration.Duration),
-		fmt.Sprintf("--min-share-percent=%d", pruning.MinSharePercent),
-		fmt.Sprintf("--max-share-percent=%d", pruning.MaxSharePercent),
-		fmt.Sprintf("--workers=%d", pruning.Workers),
-		fmt.Sprintf("--dry-run=%t", pruning.DryRun),
-		fmt.Sprintf("--vacuum=%s", pruning.Vacuum),
-		"--time-limit-exit-code=0", // work that is left for the next tick is no failed Job
-		"--termination-log=/dev/termination-log",
-	)
-	if margin, known := assessment.ZoneMargin(inbox); known {
-		container.Args = append(container.Args, fmt.Sprintf("%s%s", argumentZoneMargin, margin), "--zone-margin-type="+assessment.ZoneMarginType(inbox))
-	}
-	for _, transport := range assessment.CoveredTransports(&inbox.Spec) {
-		container.Args = append(container.Args, "--transport="+literally(transport))
-	}
-	if pace := pruning.Pace; pace != nil && !hasOldDefaults(&pruning) {
-		container.Args = append(container.Args, fmt.Sprintf("--pace=%s", pace.Duration.Duration))
-	}
-	if lag := pruning.MaxReplicaLag; lag != nil {
-		container.Args = append(container.Args, fmt.Sprintf("--max-replica-lag=%s", lag.Duration.Duration))
-	}
-	container.Args = append(container.Args, image.boundary()...)
 	container.Env = append(container.Env, connectionEnv(inbox, pruningConnection(&inbox.Spec))...)
-	addGuards(inbox, container)
+	container.Env = append(container.Env, queueEnv(&inbox.Spec, config.Prune.Queues)...)
 	return job
 }
 
-// zoneMarginOf is by how much longer than the period a pruning Job was told to keep records.
-func zoneMarginOf(job *batchv1.Job) time.Duration {
-	value, told := argumentOf(job.Spec.Template.Spec, argumentZoneMargin)
-	if !told { // the run decides by itself, and nothing is verified for it
-		return writerclock.WidestDifference
+// pruneConfigOf returns the pruning configuration of a pod, or nil if it has no valid one.
+func pruneConfigOf(pod corev1.PodSpec) *jobconfig.Prune {
+	for i := range pod.Containers {
+		if config, err := jobconfig.FromArgs(pod.Containers[i].Args); err == nil {
+			return config.Prune
+		}
 	}
-	margin, _ := time.ParseDuration(value) // 0 of what the operator did not write
-	return margin
+	return nil
 }
 
-// hasOldDefaults is true when nobody declared a pace: before a run found its own, the API server stored these two values in each resource,
-// and there they stay after an upgrade.
-func hasOldDefaults(pruning *v1alpha1.PruningSpec) bool {
-	return pruning.BatchSize == 5000 && pruning.Pace.Duration.Duration == 10*time.Millisecond
+// zoneMarginOf returns how much longer than the retention a pruning Job keeps records.
+func zoneMarginOf(job *batchv1.Job) time.Duration {
+	switch config := pruneConfigOf(job.Spec.Template.Spec); {
+	case config == nil:
+		return 0
+	case config.ZoneMargin == nil:
+		return writerclock.WidestDifference
+	default:
+		return config.ZoneMargin.Duration
+	}
 }
 
 // migrationJob applies one plan. Its name follows from the plan's digest.
 func migrationJob(inbox *v1alpha1.MessagingInbox, image JobImage, plan dbschema.Plan) *batchv1.Job {
-	digest := plan.Digest()
-	job := newJob(inbox, image, purposeMigrate, strings.TrimPrefix(digest, "sha256:")[:10])
-	job.Spec.ActiveDeadlineSeconds = seconds(migrationDeadline)
+	config := jobconfig.ForMigrate(&inbox.Spec, plan)
+	job := newJob(inbox, image, purposeMigrate, strings.TrimPrefix(plan.Digest(), "sha256:")[:10], config)
+	job.Spec.ActiveDeadlineSeconds = seconds(config.Migrate.BuildTimeout.Duration)
 	timeToLive := int32(migrationTimeToLive / time.Second)
 	job.Spec.TTLSecondsAfterFinished = &timeToLive
 
 	container := &job.Spec.Template.Spec.Containers[0]
-	container.Args = append([]string{"migrate"}, contractArguments(assessment.Contract(&inbox.Spec))...)
-	container.Args = append(container.Args, "--approved-plan="+digest, fmt.Sprintf("--build-timeout=%s", migrationDeadline))
-	container.Args = append(container.Args, image.boundary()...)
 	container.Env = append(container.Env, connectionEnv(inbox, migrationConnection(&inbox.Spec))...)
 	return job
 }
 
-func newJob(inbox *v1alpha1.MessagingInbox, image JobImage, purpose, suffix string) *batchv1.Job {
+func newJob(inbox *v1alpha1.MessagingInbox, image JobImage, purpose, suffix string, config jobconfig.Config) *batchv1.Job {
 	labels, settings := jobLabels(inbox, purpose), image.jobSettings(inbox.Spec.Pruning.Job)
 	limit := int32(backoffLimit)
 	job := &batchv1.Job{
@@ -158,6 +131,8 @@ func newJob(inbox *v1alpha1.MessagingInbox, image JobImage, purpose, suffix stri
 			},
 		},
 	}
+	config.Network, config.ReportFile = image.Network, corev1.TerminationMessagePathDefault
+	job.Spec.Template.Spec.Containers[0].Args = config.Args()
 	if image.Defaults != "" {
 		job.Annotations[annotationDefaults] = image.Defaults
 	}
@@ -214,41 +189,35 @@ func ownerReference(inbox *v1alpha1.MessagingInbox) metav1.OwnerReference {
 	return *reference
 }
 
-// contractArguments name the table.
-func contractArguments(contract dbschema.Contract) []string {
-	arguments := []string{
-		"--schema=" + contract.Schema,
-		"--table=" + contract.Table,
-		"--transport-column=" + contract.Transport,
-		"--message-id-column=" + contract.MessageID,
-		"--processed-at-column=" + contract.ProcessedAt,
-		"--time-zone=" + contract.TimeZone,
-		"--timestamp-index=" + contract.TimestampIndexName(),
-	}
-	for i := range arguments {
-		arguments[i] = literally(arguments[i])
-	}
-	return arguments
-}
-
-// literally doubles each dollar sign: the kubelet would put the value of an environment
-// variable, such as the connection URL, in the place of "$(NAME)".
-func literally(argument string) string { return strings.ReplaceAll(argument, "$", "$$") }
-
-// asWritten are the arguments of a Job as its process gets them.
-func asWritten(arguments []string) []string {
-	written := make([]string, 0, len(arguments))
-	for _, argument := range arguments {
-		written = append(written, strings.ReplaceAll(argument, "$$", "$"))
-	}
-	return written
-}
-
 // connectionEnv is the connection of a Job, and the authorities that it trusts.
 func connectionEnv(inbox *v1alpha1.MessagingInbox, through connection) []corev1.EnvVar {
-	env := through.environment("INBOX_DATABASE")
+	env := through.environment(jobconfig.DatabasePrefix)
 	if authority := inbox.Spec.Database.CASecretRef; authority != nil {
-		env = append(env, fromSecret("INBOX_DATABASE_CA", *authority))
+		env = append(env, fromSecret(jobconfig.DatabasePrefix+jobconfig.CASuffix, *authority))
+	}
+	return env
+}
+
+// queueEnv references the Secrets that a run needs to scan the queues.
+func queueEnv(spec *v1alpha1.MessagingInboxSpec, queues []jobconfig.Queue) []corev1.EnvVar {
+	var env []corev1.EnvVar
+	add := func(name string, reference *v1alpha1.SecretKeyReference) {
+		if reference != nil {
+			env = append(env, fromSecret(name, *reference))
+		}
+	}
+	for _, queue := range queues {
+		i := slices.IndexFunc(spec.Transports, func(t v1alpha1.Transport) bool { return string(t.Name) == queue.Name })
+		if observe := spec.Transports[i].Observe; observe != nil {
+			add(queue.EnvPrefix+jobconfig.URLSuffix, observe.URLSecretRef)
+			add(queue.EnvPrefix+jobconfig.CASuffix, observe.CASecretRef)
+			add(queue.EnvPrefix+jobconfig.SentinelPasswordSuffix, observe.SentinelPasswordSecretRef)
+			env = append(env, certificateEnv(queue.EnvPrefix, observe.ClientCertificateSecretRef)...)
+		}
+	}
+	if len(queues) > 0 && spec.Database.PruningURLSecretRef != nil {
+		// The pruning role need not be able to read messages.
+		env = append(env, inboxConnection(spec).environment(jobconfig.ScanDatabasePrefix)...)
 	}
 	return env
 }

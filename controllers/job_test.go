@@ -2,35 +2,52 @@ package controllers
 
 import (
 	"errors"
-	"slices"
+	"reflect"
 	"testing"
 	"time"
 
+	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/dbschema"
+	"github.com/messaginginbox/operator/internal/jobconfig"
 	"github.com/messaginginbox/operator/test/must"
 )
 
-// Every Job connects to no other servers than the manager does.
-func TestAJobConnectsWhereTheManagerDoes(t *testing.T) {
-	image := JobImage{Boundary: "--allowed-hosts=*.svc,$db --local-files=false --otlp-endpoint=http://collector:4318"}
+func configOf(t *testing.T, job *batchv1.Job) jobconfig.Config {
+	t.Helper()
+	return must.Get(jobconfig.FromArgs(job.Spec.Template.Spec.Containers[0].Args)).Or(t)
+}
+
+func TestJobs_InheritManagerNetwork(t *testing.T) {
+	image := JobImage{Network: jobconfig.Network{AllowedHosts: []string{"*.svc"}, OTLPEndpoint: "http://collector:4318"}}
 	inbox := &v1alpha1.MessagingInbox{}
-	for name, arguments := range map[string][]string{
-		"prune":   pruningJob(inbox, image, time.Unix(0, 0), time.Hour).Spec.Template.Spec.Containers[0].Args,
-		"migrate": migrationJob(inbox, image, dbschema.Plan{}).Spec.Template.Spec.Containers[0].Args,
-		"drill":   drillJob(inbox, image, time.Unix(0, 0), "subject", "1").Spec.Template.Spec.Containers[0].Args,
+	for _, job := range []*batchv1.Job{
+		pruningJob(inbox, image, time.Unix(0, 0), jobconfig.ForPrune(inbox)),
+		migrationJob(inbox, image, dbschema.Plan{}),
+		drillJob(inbox, image, time.Unix(0, 0), "subject", "1"),
 	} {
-		if arguments[0] != name || !slices.Contains(arguments, "--allowed-hosts=*.svc,$$db") || !slices.Contains(arguments, "--local-files=false") {
-			t.Errorf("%s has the arguments %q", name, arguments)
-		}
-		if written := asWritten(arguments); !slices.Contains(written, "--allowed-hosts=*.svc,$db") {
-			t.Errorf("the process of %s gets the arguments %q", name, written)
+		if got := configOf(t, job).Network; !reflect.DeepEqual(got, image.Network) {
+			t.Errorf("Job %s has the network settings %+v", job.Name, got)
 		}
 	}
+}
+
+func TestQueueEnv_ReferencesOnlyDeclaredSecrets(t *testing.T) {
+	spec := &v1alpha1.MessagingInboxSpec{Transports: []v1alpha1.Transport{
+		{Name: "outbox", Type: "doctrine"},
+		{Name: "failed", Type: "redis", Observe: &v1alpha1.ObserveSpec{
+			URLSecretRef:              &v1alpha1.SecretKeyReference{Name: "redis", Key: "url"},
+			SentinelPasswordSecretRef: &v1alpha1.SecretKeyReference{Name: "sentinel", Key: "password"},
+		}},
+	}}
+	var got []string
+	for _, variable := range queueEnv(spec, jobconfig.Queues(spec)) {
+		got = append(got, variable.Name+" "+variable.ValueFrom.SecretKeyRef.Name+"/"+variable.ValueFrom.SecretKeyRef.Key)
+	}
+	must.EqualList(t, got, []string{"INBOX_QUEUE_FAILED_URL redis/url", "INBOX_QUEUE_FAILED_SENTINEL_PASSWORD sentinel/password"})
 }
 
 func TestAJobStaysBelowItsMemoryLimit(t *testing.T) {
@@ -44,7 +61,7 @@ func TestAJobStaysBelowItsMemoryLimit(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			inbox := &v1alpha1.MessagingInbox{Spec: v1alpha1.MessagingInboxSpec{Pruning: v1alpha1.PruningSpec{Job: v1alpha1.JobSpec{Resources: test.resources}}}}
-			job := pruningJob(inbox, JobImage{}, time.Unix(0, 0), time.Hour)
+			job := pruningJob(inbox, JobImage{}, time.Unix(0, 0), jobconfig.ForPrune(inbox))
 			limit, url := "", false
 			for _, variable := range job.Spec.Template.Spec.Containers[0].Env {
 				if variable.Name == "GOMEMLIMIT" {
@@ -54,29 +71,6 @@ func TestAJobStaysBelowItsMemoryLimit(t *testing.T) {
 			}
 			if limit != test.want || !url {
 				t.Errorf("GOMEMLIMIT is %q, want %q; the URL of the database is there: %t", limit, test.want, url)
-			}
-		})
-	}
-}
-
-// The API server stored the defaults of its time, and an upgrade leaves them.
-func TestAPaceThatNobodyDeclaredIsNoFixedPause(t *testing.T) {
-	for name, test := range map[string]struct {
-		batchSize int32
-		pace      time.Duration
-		fixed     bool
-	}{
-		"both older defaults": {5000, 10 * time.Millisecond, false},
-		"another pace":        {5000, 20 * time.Millisecond, true},
-		"another batch":       {1000, 10 * time.Millisecond, true},
-	} {
-		t.Run(name, func(t *testing.T) {
-			inbox := &v1alpha1.MessagingInbox{}
-			inbox.Spec.Pruning.BatchSize = test.batchSize
-			inbox.Spec.Pruning.Pace = &v1alpha1.Duration{Duration: metav1.Duration{Duration: test.pace}}
-			arguments := pruningJob(inbox, JobImage{}, time.Unix(0, 0), time.Hour).Spec.Template.Spec.Containers[0].Args
-			if fixed := slices.Contains(arguments, "--pace="+test.pace.String()); fixed != test.fixed {
-				t.Errorf("a fixed pause: %t, want %t, in %q", fixed, test.fixed, arguments)
 			}
 		})
 	}

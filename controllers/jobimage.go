@@ -15,14 +15,15 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/assessment"
+	"github.com/messaginginbox/operator/internal/jobconfig"
 )
 
 // JobImage is the image of the Jobs' pods, and what else they all get from the operator.
 type JobImage struct {
 	Name       string
 	PullPolicy corev1.PullPolicy
-	// Boundary are the arguments that say to which servers the Jobs connect, separated by spaces.
-	Boundary string
+	// Network is the manager's egress policy and trace collector.
+	Network jobconfig.Network
 	// Defaults of the pods, as ParseJobDefaults reads them.
 	Defaults string
 }
@@ -35,9 +36,6 @@ func (i JobImage) mark() string {
 	digest := sha256.Sum256([]byte(i.Defaults))
 	return i.Name + " " + hex.EncodeToString(digest[:5])
 }
-
-// boundary are the arguments as a Job has them.
-func (i JobImage) boundary() []string { return strings.Fields(literally(i.Boundary)) }
 
 // ParseJobDefaults reads the settings of the Jobs' pods for resources that do not declare them: a JSON object with the fields of
 // spec.pruning.job; empty: none. The error names the field that is unknown, or that the API server would refuse.

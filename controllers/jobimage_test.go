@@ -9,6 +9,7 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/dbschema"
+	"github.com/messaginginbox/operator/internal/jobconfig"
 	"github.com/messaginginbox/operator/test/must"
 )
 
@@ -28,7 +29,7 @@ func TestTheJobsOfAResourceThatDeclaresNothingHaveTheOperatorsDefaults(t *testin
 
 	inbox := &v1alpha1.MessagingInbox{}
 	for purpose, job := range map[string]*batchv1.Job{
-		"prune":   pruningJob(inbox, image, time.Unix(0, 0), time.Hour),
+		"prune":   pruningJob(inbox, image, time.Unix(0, 0), jobconfig.ForPrune(inbox)),
 		"migrate": migrationJob(inbox, image, dbschema.Plan{}),
 		"drill":   drillJob(inbox, image, time.Unix(0, 0), "subject", "1"),
 	} {
@@ -66,10 +67,10 @@ func TestWrongDefaultsAreNamed(t *testing.T) {
 func TestAJobWithFormerDefaultsIsOutdated(t *testing.T) {
 	r := &Reconciler{Image: JobImage{Name: "inbox:1"}}
 	look := newScope(&v1alpha1.MessagingInbox{}, time.Unix(0, 0))
-	job, _ := jobIn(keep(t, drillJob(look.inbox, r.Image, look.now, "subject", "1")))
+	job := keep(t, drillJob(look.inbox, r.Image, look.now, "subject", "1"))
 	must.Equal(t, r.isOutdated(look, job), false, "outdated with the same defaults")
 	r.Image.Defaults = everySetting
 	must.Equal(t, r.isOutdated(look, job), true, "outdated with new defaults")
-	job, _ = jobIn(keep(t, drillJob(look.inbox, r.Image, look.now, "subject", "1")))
+	job = keep(t, drillJob(look.inbox, r.Image, look.now, "subject", "1"))
 	must.Equal(t, r.isOutdated(look, job), false, "outdated once it has them")
 }

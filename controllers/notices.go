@@ -8,12 +8,12 @@ import (
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
-	batchv1 "k8s.io/api/batch/v1"
 	"sigs.k8s.io/controller-runtime/pkg/log"
 
 	"github.com/messaginginbox/operator/internal/assessment"
 	"github.com/messaginginbox/operator/internal/database"
 	"github.com/messaginginbox/operator/internal/inspection"
+	"github.com/messaginginbox/operator/internal/jobconfig"
 	"github.com/messaginginbox/operator/internal/notices"
 	"github.com/messaginginbox/operator/internal/tablestats"
 )
@@ -99,12 +99,11 @@ func (r *Reconciler) writeNotices(ctx context.Context, s *scope) (written bool) 
 // passOverOwnNotices lets a run go on although the resource once said that it needs more than the present retention, when it may not
 // write that it needs less by now. The old notice stays: it still keeps other clusters from pruning too early. One that is written
 // later ends the run as always.
-func (s *scope) passOverOwnNotices(job *batchv1.Job) {
+func (s *scope) passOverOwnNotices(config *jobconfig.Prune) {
 	if s.unannounced == "" || s.notices == nil {
 		return
 	}
-	container := &job.Spec.Template.Spec.Containers[0]
-	container.Args = append(container.Args, "--own-notices-after="+s.notices.Clock.UTC().Format(time.RFC3339))
+	config.OwnNoticesAfter = s.notices.Clock.UTC().Truncate(time.Second)
 }
 
 // announce writes through the pruning role's connection: it may delete from the table anyway, and

@@ -14,6 +14,7 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/assessment"
+	"github.com/messaginginbox/operator/internal/jobconfig"
 	"github.com/messaginginbox/operator/internal/probe"
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
@@ -53,7 +54,7 @@ func (r *Reconciler) probeTarget(ctx context.Context, s *scope, transport *v1alp
 	if err != nil {
 		return probe.Target{}, err
 	}
-	name, place := string(transport.Name), placeOf(observe)
+	name, place := string(transport.Name), jobconfig.Place(observe)
 	transportType := redelivery.Type(transport.Type)
 	var target probe.Target
 	if lost := s.database.Connection; lost != nil && s.config == nil && strings.HasPrefix(strings.TrimSpace(url), "doctrine:") {
@@ -92,13 +93,10 @@ func (r *Reconciler) withSentinelLogin(ctx context.Context, namespace string, ta
 	return target, nil
 }
 
-// inboxsOwnDSN is a DSN whose connection is taken to be the inbox's own database.
-const inboxsOwnDSN = "doctrine://default"
-
 // observedURL is the URL of its Secret; without one the transport is in the inbox's own database.
 func (r *Reconciler) observedURL(ctx context.Context, namespace string, observe *v1alpha1.ObserveSpec) (string, error) {
 	if observe.URLSecretRef == nil {
-		return inboxsOwnDSN, nil
+		return jobconfig.InboxDSN, nil
 	}
 	url, failure := r.secretValue(ctx, namespace, *observe.URLSecretRef, maxURL)
 	if failure != nil {
@@ -131,13 +129,6 @@ func (r *Reconciler) withCertificates(ctx context.Context, namespace string, tar
 		return probe.Target{}, ofURL(observe, err)
 	}
 	return target, nil
-}
-
-func placeOf(observe *v1alpha1.ObserveSpec) probe.Place {
-	return probe.Place{
-		VirtualHost: observe.VirtualHost, Queue: observe.Queue, Stream: observe.Stream, Group: observe.Group,
-		Table: string(observe.Table), QueueName: observe.QueueName,
-	}
 }
 
 // ofURL names the Secret with the URL, when there is one.

@@ -98,10 +98,10 @@ func TestTransportsAreObserved(t *testing.T) {
 	t.Run("and guard the pruning Job, with URLs from the Secrets only", func(t *testing.T) {
 		job := awaitPruningJob(t, namespace)
 		container := job.Spec.Template.Spec.Containers[0]
-		if !slices.Contains(container.Args, "--guard=transport=failed&type=doctrine") {
+		if queues := pruneConfigOf(job.Spec.Template.Spec).Queues; len(queues) != 1 || queues[0].Name != "failed" {
 			t.Errorf("arguments %q", container.Args)
 		}
-		index := slices.IndexFunc(container.Env, func(e corev1.EnvVar) bool { return e.Name == "INBOX_GUARD_0_URL" })
+		index := slices.IndexFunc(container.Env, func(e corev1.EnvVar) bool { return e.Name == "INBOX_QUEUE_FAILED_URL" })
 		if index < 0 || container.Env[index].ValueFrom.SecretKeyRef.Name != "failed" {
 			t.Errorf("environment %+v", container.Env)
 		}

@@ -18,6 +18,7 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/assessment"
+	"github.com/messaginginbox/operator/internal/jobconfig"
 	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/internal/schedule"
 	"github.com/messaginginbox/operator/internal/shards"
@@ -218,25 +219,11 @@ func overdueRun(s *scope, jobs []batchv1.Job) string {
 	return ""
 }
 
-func (r *Reconciler) createPruningJob(ctx context.Context, s *scope, tick time.Time) error {
-	required, err := requiredRetention(s.inbox)
-	if err != nil {
-		return err
-	}
-	job := pruningJob(s.inbox, r.Image, tick, required)
-	s.passOverOwnNotices(job)
-	s.pruning.JobRejected, err = r.createJob(ctx, s, job)
+func (r *Reconciler) createPruningJob(ctx context.Context, s *scope, tick time.Time) (err error) {
+	config := jobconfig.ForPrune(s.inbox)
+	s.passOverOwnNotices(config.Prune)
+	s.pruning.JobRejected, err = r.createJob(ctx, s, pruningJob(s.inbox, r.Image, tick, config))
 	return err
-}
-
-// requiredRetention is what the Job's own retention is checked against once more, next to
-// the database: the requirement of the operator's newest assessment, with what it observed.
-func requiredRetention(inbox *v1alpha1.MessagingInbox) (time.Duration, error) {
-	status := inbox.Status.Retention
-	if status == nil || status.RequiredWithMargin == nil {
-		return 0, fmt.Errorf("the required window of %s is unbounded, yet its retention was found safe", client.ObjectKeyFromObject(inbox))
-	}
-	return status.RequiredWithMargin.Duration, nil
 }
 
 // removeOldJobs keeps the newest ended Jobs, for their logs. The status has taken up the others. It keeps none that was in the status as it was

@@ -129,11 +129,13 @@ func TestOneJobATickAndItsReportInTheStatus(t *testing.T) {
 		t.Errorf("owner = %+v", owner)
 	}
 	arguments := job.Spec.Template.Spec.Containers[0].Args
-	for _, want := range []string{"prune", "--table=messenger_inbox", "--retention=168h0m0s", "--required-window=28h38m21.68s", "--batch-size=100", "--max-duration=2m0s", "--max-replica-lag=30s"} {
-		if !slices.Contains(arguments, want) {
-			t.Errorf("arguments %q lack %q", arguments, want)
-		}
-	}
+	config := configOf(t, &job)
+	must.Equal(t, config.Table.Table, "messenger_inbox")
+	must.Equal(t, config.Prune.Retention.Duration, 168*time.Hour)
+	must.Equal(t, *config.Prune.Required, *s.inbox.Status.Retention.RequiredWithMargin)
+	must.Equal(t, config.Prune.BatchSize, 100)
+	must.Equal(t, config.Prune.MaxDuration.Duration, 2*time.Minute)
+	must.Equal(t, config.Prune.MaxReplicaLag.Duration, 30*time.Second)
 	if strings.Contains(strings.Join(arguments, " "), "postgresql://") {
 		t.Errorf("a connection URL is in the arguments: %q", arguments)
 	}
@@ -173,7 +175,7 @@ func TestARunOfAnEarlierSpecIsEndedAndStartedAgain(t *testing.T) {
 	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) { spec.Retention.Period.Duration.Duration = 1000 * time.Hour })
 	s.step(t)
 	jobs := s.jobs(t)
-	if len(jobs) != 1 || jobs[0].UID == before.UID || !slices.Contains(jobs[0].Spec.Template.Spec.Containers[0].Args, "--retention=1000h0m0s") {
+	if len(jobs) != 1 || jobs[0].UID == before.UID || configOf(t, &jobs[0]).Prune.Retention.Duration != 1000*time.Hour {
 		t.Errorf("the Job of the earlier spec was not replaced: %d Jobs", len(jobs))
 	}
 }

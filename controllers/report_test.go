@@ -1,8 +1,6 @@
 package controllers
 
 import (
-	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -24,21 +22,6 @@ func TestTheStatusTellsHowMuchOfItsTimeARunWorked(t *testing.T) {
 	refused := &v1alpha1.PruningRun{}
 	if takeUp(refused, pruner.Report{Result: pruner.ResultRefused}); refused.WorkedPercent != nil || refused.Behind != nil {
 		t.Errorf("a run that never began: %+v", refused)
-	}
-}
-
-func TestAJobHasAPaceOnlyWhereOneIsDeclared(t *testing.T) {
-	inbox := &v1alpha1.MessagingInbox{Spec: v1alpha1.MessagingInboxSpec{Pruning: v1alpha1.PruningSpec{MinSharePercent: 3, MaxSharePercent: 40}}}
-	arguments := func() []string {
-		return pruningJob(inbox, JobImage{}, time.Unix(0, 0), time.Hour).Spec.Template.Spec.Containers[0].Args
-	}
-	automatic := arguments()
-	if strings.Contains(strings.Join(automatic, " "), "--pace") || !slices.Contains(automatic, "--min-share-percent=3") || !slices.Contains(automatic, "--max-share-percent=40") {
-		t.Errorf("without a pace: %q", automatic)
-	}
-	inbox.Spec.Pruning.Pace = new(v1alpha1.Duration)
-	if fixed := arguments(); !slices.Contains(fixed, "--pace=0s") {
-		t.Errorf("with a pace of 0s: %q", fixed)
 	}
 }
 

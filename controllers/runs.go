@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"strings"
 	"time"
 
 	batchv1 "k8s.io/api/batch/v1"
@@ -152,38 +151,18 @@ func runOfStopped(status *v1alpha1.PruningStatus, pods []corev1.Pod) *v1alpha1.P
 	return run
 }
 
-// The arguments of a pruning pod that are read again: the first two tell of its run when its report is missing, the last whether
-// the run is outdated. The cache keeps no others.
-const (
-	argumentRetention  = "--retention="
-	argumentDryRun     = "--dry-run="
-	argumentZoneMargin = "--zone-margin="
-)
-
-// latestCutoff is the latest cutoff that a run with these arguments could have had.
+// latestCutoff returns the latest cutoff that the pod's run could have used.
 func latestCutoff(pod corev1.PodSpec, end time.Time) *metav1.Time {
-	value, found := argumentOf(pod, argumentRetention)
-	retention, err := time.ParseDuration(value)
-	if !found || err != nil {
+	config := pruneConfigOf(pod)
+	if config == nil {
 		return nil
 	}
-	return &metav1.Time{Time: end.Add(-retention).Truncate(time.Second).Add(time.Second)}
+	return &metav1.Time{Time: end.Add(-config.Retention.Duration).Truncate(time.Second).Add(time.Second)}
 }
 
 func isDryRun(pod corev1.PodSpec) bool {
-	value, _ := argumentOf(pod, argumentDryRun)
-	return value == "true"
-}
-
-func argumentOf(pod corev1.PodSpec, prefix string) (value string, found bool) {
-	for i := range pod.Containers {
-		for _, argument := range pod.Containers[i].Args {
-			if value, found = strings.CutPrefix(argument, prefix); found {
-				return value, true
-			}
-		}
-	}
-	return "", false
+	config := pruneConfigOf(pod)
+	return config != nil && config.DryRun
 }
 
 // stoppedJustNow says that a run was stopped whose pod may still be at work: it has half a

@@ -149,12 +149,12 @@ func (r *Reconciler) readersOfSecret(ctx context.Context, secret client.Object) 
 func jobsOfConcern() predicate.Predicate {
 	return predicate.Funcs{
 		CreateFunc: func(create event.CreateEvent) bool {
-			job, isJob := jobIn(create.Object)
+			job, isJob := create.Object.(*batchv1.Job)
 			return isJob && !finished(job) && isByHand(job)
 		},
 		UpdateFunc: func(update event.UpdateEvent) bool {
-			before, wasJob := jobIn(update.ObjectOld)
-			after, isJob := jobIn(update.ObjectNew)
+			before, wasJob := update.ObjectOld.(*batchv1.Job)
+			after, isJob := update.ObjectNew.(*batchv1.Job)
 			return wasJob && isJob && !finished(before) && (finished(after) || after.Status.Failed > before.Status.Failed)
 		},
 		DeleteFunc: func(event.DeleteEvent) bool { return true },

@@ -37,12 +37,11 @@ func (s *stepped) writers() *v1alpha1.WriterClockStatus { return s.inbox.Status.
 // margin is how much longer than the retention a Job keeps records.
 func margin(t *testing.T, job *batchv1.Job) string {
 	t.Helper()
-	arguments := job.Spec.Template.Spec.Containers[0].Args
-	i := slices.IndexFunc(arguments, func(argument string) bool { return strings.HasPrefix(argument, "--zone-margin=") })
-	if i < 0 {
-		t.Fatalf("the Job is not told for how long records are kept: %q", arguments)
+	config := configOf(t, job).Prune
+	if config.ZoneMargin == nil {
+		t.Fatalf("the Job has no zone margin: %+v", config)
 	}
-	return strings.TrimPrefix(arguments[i], "--zone-margin=")
+	return config.ZoneMargin.Duration.String()
 }
 
 const (

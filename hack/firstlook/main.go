@@ -39,8 +39,8 @@ var beforeTheTable = []scene{
 		"inbox window -f $WORK/inbox.yaml",
 	}},
 	{"The table is planned, then made, in the database that INBOX_DATABASE_URL names", []string{
-		"inbox migrate",
-		"inbox migrate --approved-plan $(inbox migrate | grep -o 'sha256:[0-9a-f]*' | head -n 1)",
+		"inbox migrate -f $WORK/inbox.yaml --dry-run",
+		"inbox migrate -f $WORK/inbox.yaml",
 	}},
 }
 
@@ -48,11 +48,11 @@ var afterIt = []scene{
 	{"A thousand proofs of today and a thousand of last month are in the table. What would the operator say of it?", []string{
 		"inbox check -f $WORK/inbox.yaml",
 	}},
-	{"What would a run of pruning delete? 83h is the required window with its margin, rounded up, that \"inbox window\" printed", []string{
-		"inbox prune --retention 168h --required-window 83h --transport async --dry-run",
+	{"What would a pruning run delete?", []string{
+		"inbox prune -f $WORK/inbox.yaml --dry-run",
 	}},
 	{"A retention that is shorter than the window is refused", []string{
-		"inbox prune --retention 24h --required-window 83h --transport async || echo \"exit code $?\"",
+		`sed 's/maxAge: 48h/maxAge: 480h/' $WORK/inbox.yaml | inbox prune -f - || echo "exit code $?"`,
 	}},
 }
 

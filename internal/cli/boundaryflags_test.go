@@ -1,26 +1,23 @@
 package cli
 
 import (
-	"strings"
+	"reflect"
 	"testing"
 
-	"github.com/spf13/pflag"
-
+	"github.com/messaginginbox/operator/internal/jobconfig"
 	"github.com/messaginginbox/operator/test/must"
 )
 
-// A Job that is made by hand connects to no other servers than the manager's own Jobs do.
-func TestAJobGetsEveryFlagThatSaysWhereTheManagerConnects(t *testing.T) {
-	var flags boundaryFlags
-	flags.add(pflag.NewFlagSet("manager", pflag.ContinueOnError))
-	manager := []string{"manager", "--leader-elect", "--resync", "1m"}
-	flags.handedOn.VisitAll(func(flag *pflag.Flag) {
-		value := map[string]string{"bool": "true", "stringSlice": "10.0.0.0/8,$db", "string": "http://collector:4318"}[flag.Value.Type()]
-		manager = append(manager, "--"+flag.Name+"="+value)
-	})
-	ofJob := must.Get(boundaryArguments(manager)).Or(t)
-	must.Equal(t, ofJob, "--allow-link-local=true --allowed-hosts=10.0.0.0/8,$db --denied-cidrs=10.0.0.0/8,$db --local-files=false --otlp-endpoint=http://collector:4318")
-	job := append([]string{"prune", "--schema=public", "--dry-run=true", "--transport=a b"}, strings.Fields(ofJob)...)
-	must.Equal(t, must.Get(boundaryArguments(job)).Or(t), ofJob, "the arguments of a Job after that Job")
-	must.Equal(t, must.Get(boundaryArguments([]string{"manager"})).Or(t), "--local-files=false", "the arguments when the manager has none")
+func TestManagerNetwork_ParsesEveryFlag(t *testing.T) {
+	got := must.Get(managerNetwork([]string{
+		"manager", "--leader-elect", "--resync", "1m", "--allow-link-local", "--allowed-hosts=*.svc,db",
+		"--denied-cidrs", "10.0.0.0/8", "--otlp-endpoint=http://collector:4318",
+	})).Or(t)
+	want := jobconfig.Network{
+		AllowLinkLocal: true, AllowedHosts: []string{"*.svc", "db"},
+		DeniedCIDRs: []string{"10.0.0.0/8"}, OTLPEndpoint: "http://collector:4318",
+	}
+	if !reflect.DeepEqual(got, want) {
+		t.Errorf("got %+v, want %+v", got, want)
+	}
 }

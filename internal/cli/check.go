@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -13,15 +12,14 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/assessment"
+	"github.com/messaginginbox/operator/internal/check"
+	"github.com/messaginginbox/operator/internal/jobconfig"
 	"github.com/messaginginbox/operator/internal/manifest"
 	"github.com/messaginginbox/operator/internal/redelivery"
-	"github.com/messaginginbox/operator/internal/schedule"
 )
 
 func newCheckCommand() *cobra.Command {
@@ -36,9 +34,9 @@ func newCheckCommand() *cobra.Command {
 		Short: "Evaluate manifests as the operator would, without a cluster",
 		Long: `Evaluates MessagingInbox manifests with the operator's own code and prints the
 conditions that they would get. With --database-url, or the environment variable
-INBOX_DATABASE_URL, it also inspects that database, and changes nothing there; the variable
-INBOX_DATABASE_CA may hold the certificate authorities of the server, in PEM, and
-INBOX_DATABASE_CERTIFICATE and INBOX_DATABASE_KEY a client certificate and its key.
+INBOX_DATABASE_URL, it also inspects that database and probes the queues. It changes nothing.
+
+` + environmentHelp + `
 
 Manifests that name one table are compared, too: one whose retention is too short for another's
 messages would not be allowed to prune. Without a database URL, one table means the same Secret.
@@ -80,8 +78,8 @@ manifest would be refused, or the table could not be read, for example because i
 	return command
 }
 
-// check is the verdict on one resource.
-type check struct {
+// checkReport is the verdict on one resource.
+type checkReport struct {
 	Namespace string `json:"namespace,omitempty"`
 	Name      string `json:"name"`
 	Ready     bool   `json:"ready"`
@@ -96,72 +94,30 @@ type check struct {
 	nameless bool
 }
 
-func checkAll(ctx context.Context, inboxes []*v1alpha1.MessagingInbox, databaseURL string) []check {
-	checks := make([]check, 0, len(inboxes))
-	all := ofOneCluster(inboxes)
-	for i := range all {
-		checks = append(checks, evaluate(ctx, &all[i], ofItsTable(&all[i], all, databaseURL), databaseURL))
-		checks[i].nameless = inboxes[i].UID == ""
-	}
-	return checks
-}
-
-// evaluate judges one manifest beside all of its table, and the database behind the URL unless that is empty.
-func evaluate(ctx context.Context, inbox *v1alpha1.MessagingInbox, all []v1alpha1.MessagingInbox, databaseURL string) check {
-	spec := &inbox.Spec
-	var seen inspected
+func checkAll(ctx context.Context, inboxes []*v1alpha1.MessagingInbox, databaseURL string) []checkReport {
+	var env jobconfig.Env
 	if databaseURL != "" {
-		seen = inspectDatabase(ctx, inbox, specsOfTable(inbox, all), databaseURL)
+		env = jobconfig.ProcessEnv()
+		env[databaseURLVariable] = databaseURL
 	}
-	facts := seen.facts
-	pruning := seen.pruning
-	pruning.TooShortForOthers = cmp.Or(assessment.TooShortForOthers(inbox, all), pruning.TooShortForOthers)
-	pruning.ScheduleError = scheduleError(string(spec.Pruning.Schedule), spec.Pruning.TimeZone)
-	var drills assessment.DrillFacts
-	if ticks := spec.Drill.Schedule; ticks != nil {
-		drills.ScheduleError = scheduleError(string(*ticks), spec.Pruning.TimeZone)
+	reports := make([]checkReport, 0, len(inboxes))
+	for _, result := range check.Manifests(ctx, inboxes, env) {
+		inbox := result.Inbox
+		reports = append(reports, checkReport{
+			Namespace:         inbox.Namespace,
+			Name:              inbox.Name,
+			Ready:             result.Ready(),
+			DatabaseInspected: env != nil,
+			Conditions:        inbox.Status.Conditions,
+			NeededElsewhere:   inbox.Status.Retention.NeededElsewhere,
+			Unread:            result.Unread,
+			nameless:          inbox.UID == "",
+		})
 	}
-	safe := assessment.WatchWritersOnce(assessment.RetentionSafe(spec, assessment.Requirement(spec)), spec, seen.writers, seen.ahead, time.Now())
-	if safe.Status != metav1.ConditionTrue {
-		pruning.Blocker = &safe
-	}
-	conditions := []metav1.Condition{
-		safe,
-		assessment.DatabaseReachable(facts),
-		assessment.SchemaBeforeApply(spec, facts),
-		assessment.PruningHealthy(spec, pruning),
-		assessment.CoverageComplete(spec, seen.coverage),
-		assessment.TransportsObserved(spec, assessment.Observations{}), // a check goes to no broker
-		assessment.TransactionShared(spec, nil),                        // a manifest has no more than the names of the handlers' Secrets
-		assessment.BusinessKeysEnforced(spec, seen.keys),
-		assessment.ContractProven(spec, drills),
-	}
-	sums := assessment.Summarize(conditions, facts.Connection, facts.Schema.Failure)
-	if ready := &sums[0]; ready.Status == metav1.ConditionTrue && len(seen.unread) > 0 {
-		ready.Status, ready.Reason, ready.Message = metav1.ConditionUnknown, seen.whyUnread, seen.unread[0]
-	}
-	conditions = append(sums, conditions...)
-	return check{
-		Namespace:         inbox.Namespace,
-		Name:              inbox.Name,
-		Ready:             meta.IsStatusConditionTrue(conditions, v1alpha1.ConditionReady),
-		DatabaseInspected: databaseURL != "",
-		Conditions:        conditions,
-		NeededElsewhere:   assessment.NeededElsewhere(seen.notices),
-		Unread:            seen.unread,
-	}
+	return reports
 }
 
-func scheduleError(expression, timeZone string) *schedule.Error {
-	_, err := schedule.Parse(expression, timeZone, 0)
-	var refused *schedule.Error
-	if err != nil && !errors.As(err, &refused) {
-		refused = &schedule.Error{Reason: v1alpha1.ReasonInvalidSchedule, Message: err.Error()}
-	}
-	return refused
-}
-
-func printChecks(out io.Writer, format string, checks []check) error {
+func printChecks(out io.Writer, format string, checks []checkReport) error {
 	allReady := true
 	for _, one := range checks {
 		allReady = allReady && one.Ready
@@ -169,8 +125,8 @@ func printChecks(out io.Writer, format string, checks []check) error {
 	var err error
 	if format == outputJSON {
 		err = printJSON(out, struct {
-			Ready   bool    `json:"ready"`
-			Inboxes []check `json:"inboxes"`
+			Ready   bool          `json:"ready"`
+			Inboxes []checkReport `json:"inboxes"`
 		}{allReady, checks})
 	} else {
 		err = printCheckTable(out, checks)
@@ -184,7 +140,7 @@ func printChecks(out io.Writer, format string, checks []check) error {
 	return nil
 }
 
-func printCheckTable(out io.Writer, checks []check) error {
+func printCheckTable(out io.Writer, checks []checkReport) error {
 	for i, one := range checks {
 		if i > 0 {
 			_, _ = fmt.Fprintln(out) // the table's own writer reports a broken output

@@ -35,7 +35,7 @@ func TestACheckTrustsTheAuthorityOfTheEnvironment(t *testing.T) {
 		"":                     "DatabaseReachable     False",
 	} {
 		checked := command(target.String(), "check", "-f", manifest)
-		checked.Env = append(checked.Env, databaseCAVariable+"="+authority)
+		checked.Env = append(checked.Env, "INBOX_DATABASE_CA="+authority)
 		if ended := finish(t, checked, nil); !strings.Contains(ended.stdout, says) {
 			t.Errorf("with an authority of %d bytes: exit code %d\n%s%s", len(authority), ended.code, ended.stdout, ended.stderr)
 		}

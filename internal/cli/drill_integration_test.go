@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/messaginginbox/operator/internal/drill"
+	"github.com/messaginginbox/operator/internal/jobconfig"
 	"github.com/messaginginbox/operator/test/must"
 	"github.com/messaginginbox/operator/test/postgres"
 	"github.com/messaginginbox/operator/test/symfony"
@@ -31,7 +32,7 @@ func drillReport(t *testing.T, text string) drill.Report {
 
 func withHandlers(c *exec.Cmd, urls ...string) *exec.Cmd {
 	for i, url := range urls {
-		c.Env = append(c.Env, handlerURLPrefix+string(rune('0'+i))+"="+url)
+		c.Env = append(c.Env, jobconfig.HandlerURLPrefix+string(rune('0'+i))+"="+url)
 	}
 	return c
 }
@@ -56,7 +57,8 @@ func TestDrillAsAProcess(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			log := filepath.Join(t.TempDir(), "termination-log")
-			ended := finish(t, withHandlers(command(test.url, "drill", "--termination-log", log), test.handlers...), nil)
+			config := jobconfig.Config{Version: jobconfig.Version, Table: symfonyTable, ReportFile: log, Drill: &jobconfig.Drill{}}
+			ended := finish(t, withHandlers(command(test.url, config.Args()...), test.handlers...), nil)
 			report := drillReport(t, ended.stdout)
 			if ended.code != test.code || report.Reason != test.reason {
 				t.Errorf("exit code %d, reason %s, want %d, %s: %s%s", ended.code, report.Reason, test.code, test.reason, ended.stdout, ended.stderr)
@@ -76,8 +78,10 @@ func TestDrillAsAProcess(t *testing.T) {
 }
 
 func TestDrillAsATable(t *testing.T) {
-	ended := finish(t, command(drilledDatabase(t, symfony.InboxTable), "drill", "-o", "table"), nil)
+	ended := finish(t, command(drilledDatabase(t, symfony.InboxTable), "drill"), nil)
 	ended.must(t, 0, "CONNECTION", "two workers, first commits", "passed", "Proven. All 7 checks passed.")
+	other := drilledDatabase(t, symfony.InboxTable, "ALTER TABLE messenger_inbox RENAME TO other")
+	finish(t, command(other, "drill", "-f", writeManifest(t, "table: {name: other}")), nil).must(t, 0, "Proven.")
 	finish(t, command("", "drill", "-o", "yaml"), nil).must(t, 1, "--output")
 }
 
@@ -85,7 +89,7 @@ func TestDrillThatIsTerminatedStopsAndLeavesNothing(t *testing.T) {
 	url := drilledDatabase(t, symfony.InboxTable)
 	holder := postgres.Connect(t, url)
 	postgres.Execute(t, holder, `BEGIN; LOCK TABLE messenger_inbox`)
-	ended := finish(t, command(url, "drill"), func(process *os.Process) {
+	ended := finish(t, command(url, "drill", "-o", "json"), func(process *os.Process) {
 		wait.Until(t, "the drill waits for the table", func() bool {
 			return postgres.Value[bool](t, holder, `SELECT EXISTS (SELECT FROM pg_locks WHERE NOT granted AND relation = 'messenger_inbox'::regclass)`)
 		})

@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -31,10 +32,7 @@ func jobImage(ctx context.Context, kube client.Reader, inbox *v1alpha1.Messaging
 
 // operatorsImage is that of the resource's newest Job, else what the operator's Deployment would use.
 func operatorsImage(ctx context.Context, kube client.Reader, inbox *v1alpha1.MessagingInbox) (controllers.JobImage, error) {
-	image, arguments, found, err := controllers.NewestJobImage(ctx, kube, inbox)
-	if found {
-		image.Boundary, err = boundaryArguments(arguments)
-	}
+	image, found, err := controllers.NewestJobImage(ctx, kube, inbox)
 	if err != nil || found {
 		return image, err
 	}
@@ -76,15 +74,15 @@ func deployedImages(deployments []appsv1.Deployment) ([]controllers.JobImage, er
 			if !runsManager(&container) {
 				continue
 			}
-			bounds, err := boundaryArguments(container.Args)
+			network, err := managerNetwork(container.Args)
 			if err != nil {
 				return nil, err
 			}
-			image := controllers.JobImage{Name: container.Image, PullPolicy: container.ImagePullPolicy, Boundary: bounds, Defaults: valueOf(container.Args, jobDefaultsFlag)}
+			image := controllers.JobImage{Name: container.Image, PullPolicy: container.ImagePullPolicy, Network: network, Defaults: valueOf(container.Args, jobDefaultsFlag)}
 			if declared := valueOf(container.Args, "job-image"); declared != "" {
 				image.Name, image.PullPolicy = declared, ""
 			}
-			if !slices.Contains(images, image) {
+			if !slices.ContainsFunc(images, func(known controllers.JobImage) bool { return reflect.DeepEqual(known, image) }) {
 				images = append(images, image)
 			}
 		}

@@ -1,13 +1,14 @@
 package cli
 
 import (
-	"slices"
+	"reflect"
 	"testing"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/messaginginbox/operator/controllers"
+	"github.com/messaginginbox/operator/internal/jobconfig"
 )
 
 func deployment(containers ...corev1.Container) appsv1.Deployment {
@@ -15,7 +16,7 @@ func deployment(containers ...corev1.Container) appsv1.Deployment {
 }
 
 func TestTheImageThatADeployedOperatorGivesItsJobs(t *testing.T) {
-	const noFiles = "--local-files=false"
+	network := jobconfig.Network{AllowedHosts: []string{"*.svc"}, DeniedCIDRs: []string{"10.0.0.0/8", "fd00::/8"}}
 	manager := corev1.Container{Image: "inbox:v1", ImagePullPolicy: corev1.PullAlways, Args: []string{"manager", "--leader-elect"}}
 	newer := corev1.Container{Image: "inbox:v2", Args: []string{"manager"}}
 	other := corev1.Container{Image: "inbox:v1", Args: []string{"manager", "--job-image=mirror/inbox:v1"}}
@@ -27,15 +28,15 @@ func TestTheImageThatADeployedOperatorGivesItsJobs(t *testing.T) {
 		want        []controllers.JobImage
 	}{
 		"none":                         {nil, nil},
-		"the manager's, not a proxy's": {[]appsv1.Deployment{deployment(sidecar, manager)}, []controllers.JobImage{{Name: "inbox:v1", PullPolicy: corev1.PullAlways, Boundary: noFiles}}},
-		"the declared one":             {[]appsv1.Deployment{deployment(other)}, []controllers.JobImage{{Name: "mirror/inbox:v1", Boundary: noFiles}}},
-		"with its defaults":            {[]appsv1.Deployment{deployment(tolerant)}, []controllers.JobImage{{Name: "mirror/inbox:v1", Boundary: noFiles, Defaults: `{"tolerations": []}`}}},
-		"where it may connect":         {[]appsv1.Deployment{deployment(bounded)}, []controllers.JobImage{{Name: "inbox:v1", Boundary: "--allowed-hosts=*.svc --denied-cidrs=10.0.0.0/8,fd00::/8 " + noFiles}}},
-		"two operators of one image":   {[]appsv1.Deployment{deployment(manager), deployment(manager)}, []controllers.JobImage{{Name: "inbox:v1", PullPolicy: corev1.PullAlways, Boundary: noFiles}}},
-		"two operators of two images":  {[]appsv1.Deployment{deployment(manager), deployment(newer)}, []controllers.JobImage{{Name: "inbox:v1", PullPolicy: corev1.PullAlways, Boundary: noFiles}, {Name: "inbox:v2", Boundary: noFiles}}},
+		"the manager's, not a proxy's": {[]appsv1.Deployment{deployment(sidecar, manager)}, []controllers.JobImage{{Name: "inbox:v1", PullPolicy: corev1.PullAlways}}},
+		"the declared one":             {[]appsv1.Deployment{deployment(other)}, []controllers.JobImage{{Name: "mirror/inbox:v1"}}},
+		"with its defaults":            {[]appsv1.Deployment{deployment(tolerant)}, []controllers.JobImage{{Name: "mirror/inbox:v1", Defaults: `{"tolerations": []}`}}},
+		"where it may connect":         {[]appsv1.Deployment{deployment(bounded)}, []controllers.JobImage{{Name: "inbox:v1", Network: network}}},
+		"two operators of one image":   {[]appsv1.Deployment{deployment(manager), deployment(manager)}, []controllers.JobImage{{Name: "inbox:v1", PullPolicy: corev1.PullAlways}}},
+		"two operators of two images":  {[]appsv1.Deployment{deployment(manager), deployment(newer)}, []controllers.JobImage{{Name: "inbox:v1", PullPolicy: corev1.PullAlways}, {Name: "inbox:v2"}}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if got, err := deployedImages(test.deployments); err != nil || !slices.Equal(got, test.want) {
+			if got, err := deployedImages(test.deployments); err != nil || !reflect.DeepEqual(got, test.want) {
 				t.Errorf("got %v, %v; want %v", got, err, test.want)
 			}
 		})

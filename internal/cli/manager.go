@@ -122,7 +122,7 @@ func runManager(ctx context.Context, o managerOptions) error {
 	if err != nil {
 		return err
 	}
-	image.Boundary, image.Defaults = o.boundary.arguments(), o.jobDefaults
+	image.Network, image.Defaults = o.boundary.Network, o.jobDefaults
 	if err = checkDefinition(ctx, config, log); err != nil {
 		return err
 	}

@@ -1,18 +1,34 @@
 package cli
 
 import (
+	"errors"
 	"fmt"
+	"path/filepath"
+	"strings"
 
 	"github.com/spf13/cobra"
+
+	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/jobconfig"
 )
 
 const (
 	// databaseURLVariable holds the connection URL, which belongs in no argument.
-	databaseURLVariable = "INBOX_DATABASE_URL"
+	databaseURLVariable = jobconfig.DatabasePrefix + jobconfig.URLSuffix
 
 	outputTable = "table"
 	outputJSON  = "json"
 )
+
+// environmentHelp describes the variables that take the place of a manifest's Secrets.
+const environmentHelp = `Environment variables take the place of the manifest's Secrets:
+
+  INBOX_DATABASE_URL      the inbox's database, including the Doctrine queues in it
+  INBOX_QUEUE_<NAME>_URL  a transport with observe.urlSecretRef; <NAME> is its name in
+                          upper case, with _ for characters other than letters and digits
+
+For TLS, replace _URL with _CA, _CERTIFICATE and _KEY (all in PEM). For Redis sentinels,
+replace it with _SENTINEL_PASSWORD.`
 
 // addManifestFlags adds what the commands have in common that read manifests.
 func addManifestFlags(command *cobra.Command, files *[]string, output *string) {
@@ -31,4 +47,47 @@ func qualified(namespace, name string) string {
 		return name
 	}
 	return namespace + "/" + name
+}
+
+// addSingleManifestFlags is addManifestFlags for a command that works on one table.
+func addSingleManifestFlags(command *cobra.Command, files *[]string, output *string) {
+	addManifestFlags(command, files, output)
+	command.Flag("filename").Usage = "a manifest with one MessagingInbox, or - for standard input"
+}
+
+// readManifest returns the only MessagingInbox in the files.
+func readManifest(files []string) (*v1alpha1.MessagingInbox, error) {
+	if len(files) == 0 {
+		return nil, errors.New("no manifest given; name one with -f FILE")
+	}
+	inboxes, err := readManifests(files)
+	if err != nil {
+		return nil, err
+	}
+	if len(inboxes) != 1 {
+		return nil, fmt.Errorf("found %d MessagingInbox resources; run the command once for each", len(inboxes))
+	}
+	return inboxes[0], nil
+}
+
+// noResource refuses the name of a resource where the plugin's command of the same name was
+// meant, which is called as clusterCommand says.
+func noResource(clusterCommand string) cobra.PositionalArgs {
+	return func(command *cobra.Command, arguments []string) error {
+		if len(arguments) == 0 {
+			return nil
+		}
+		if strings.Contains(arguments[0], "://") {
+			return fmt.Errorf("%s takes no URL as an argument: set the environment variable %s to it", command.CommandPath(), databaseURLVariable)
+		}
+		if extension := filepath.Ext(arguments[0]); extension == ".yaml" || extension == ".yml" {
+			return fmt.Errorf("%s takes no arguments; name the manifest with -f", command.CommandPath())
+		}
+		return onADatabase(command, fmt.Sprintf(clusterCommand, arguments[0]))
+	}
+}
+
+func onADatabase(command *cobra.Command, clusterCommand string) error {
+	return fmt.Errorf("%[1]s works on the database of %[2]s, and knows no resources; for a resource of a cluster, say: kubectl inbox %[3]s (or inbox kubectl %[3]s)",
+		command.CommandPath(), databaseURLVariable, clusterCommand)
 }

@@ -5,94 +5,124 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os/signal"
-	"syscall"
-	"time"
+	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
-	"github.com/messaginginbox/operator/internal/database"
+	"github.com/messaginginbox/operator/internal/assessment"
 	"github.com/messaginginbox/operator/internal/dbschema"
+	"github.com/messaginginbox/operator/internal/jobconfig"
+	"github.com/messaginginbox/operator/internal/jobrun"
 )
 
-// migration is what the command migrate is told.
-type migration struct {
-	target
-	approvedPlan string
-	buildTimeout time.Duration
-	dryRun       bool
+// migrateFlags are the flags of inbox migrate.
+type migrateFlags struct {
+	files  []string
+	output string
+	dryRun bool
 }
 
 func newMigrateCommand() *cobra.Command {
-	m := &migration{}
+	m := &migrateFlags{}
 	command := &cobra.Command{
-		Use:   "migrate [--approved-plan DIGEST]",
-		Short: "Bring the inbox table to the contract, by additive steps only",
-		Long: `Compares the table with the contract, and applies the steps that are missing: create
-the table, build an index concurrently. It alters and drops nothing that is there, but
-an invalid index that an interrupted build left.
+		Use:   "migrate -f FILE",
+		Short: "Create the inbox table of a manifest, or add its missing indexes",
+		Long: `Compares the table with the manifest and applies the missing steps, as the operator does: it
+creates the table or builds an index concurrently. It drops only an invalid index that an
+interrupted build left behind.
 
-With --dry-run, or without --approved-plan, it only prints the plan and its digest. The
-connection URL comes from the environment variable ` + databaseURLVariable + `.
+spec.schema.policy, spec.schema.approvedPlan and spec.suspend decide whether the plan may be
+applied. The connection URL comes from the environment variable ` + databaseURLVariable + `.
 
-Exit code 0: the table keeps the contract, or the plan was printed. 4: refused, since
-the table needs a person. 1: an error.`,
-		Example: `  inbox migrate
-  inbox migrate --approved-plan sha256:...`,
+Exit code 0: the table is up to date, or --dry-run printed a plan. 4: the manifest does not
+permit the plan, or the table needs a manual change. 1: an error.`,
+		Example: `  inbox migrate -f inbox.yaml --dry-run
+  inbox migrate -f inbox.yaml`,
 		Args: cobra.NoArgs,
 		RunE: func(command *cobra.Command, _ []string) error { return m.run(command) },
 	}
-	m.addFlags(command)
-	flags := command.Flags()
-	flags.StringVar(&m.approvedPlan, "approved-plan", "", "digest of the plan that may be applied")
-	flags.DurationVar(&m.buildTimeout, "build-timeout", 30*time.Minute, "longest time that one index build may take")
-	flags.BoolVar(&m.dryRun, "dry-run", false, "only print the plan")
+	addSingleManifestFlags(command, &m.files, &m.output)
+	command.Flags().BoolVar(&m.dryRun, "dry-run", false, "print the plan and change nothing")
 	return command
 }
 
-func (m *migration) run(command *cobra.Command) error {
-	ctx, stop := signal.NotifyContext(command.Context(), syscall.SIGTERM, syscall.SIGINT)
-	defer stop()
-	connection, err := m.connect(ctx, database.Limits{ApplicationName: "messaging-inbox migrate"})
+func (m *migrateFlags) run(command *cobra.Command) error {
+	inbox, err := readManifest(m.files)
 	if err != nil {
 		return err
 	}
-	defer func() { _ = connection.Close(context.WithoutCancel(ctx)) }() // every step is done or undone by now
-
-	out := command.OutOrStdout()
-	if m.dryRun || m.approvedPlan == "" {
-		observed, inspectErr := dbschema.Inspect(ctx, connection, m.contract)
-		if inspectErr != nil {
-			return errors.New(dbschema.Classify(inspectErr).Message)
-		}
-		return printPlan(out, dbschema.Compare(m.contract, observed))
-	}
-	observed, err := dbschema.Apply(ctx, connection, m.contract, m.approvedPlan, dbschema.ApplyOptions{
-		BuildTimeout: m.buildTimeout,
-		Progress: func(progress dbschema.BuildProgress) {
-			_, _ = fmt.Fprintf(command.ErrOrStderr(), "%s: %d of %d blocks\n", progress.Phase, progress.BlocksDone, progress.BlocksTotal)
-		},
-	})
+	ctx, stop := untilSignal(command.Context())
+	defer stop()
+	spec := &inbox.Spec
+	verdict, err := jobrun.Plan(ctx, assessment.Contract(spec), jobconfig.ProcessEnv())
 	if err != nil {
-		return errors.New(dbschema.Classify(err).Message)
+		return err
 	}
-	return printPlan(out, dbschema.Compare(m.contract, observed))
+	if !m.dryRun && assessment.MayApply(spec, verdict) {
+		return runMigration(ctx, command, jobconfig.ForMigrate(spec, verdict.Plan), m.output)
+	}
+	if err := printSchema(command.OutOrStdout(), m.output, verdict, ""); err != nil || m.dryRun || verdict.Plan.Empty() {
+		return err
+	}
+	facts := assessment.DatabaseFacts{Inspected: true, Schema: assessment.SchemaFacts{Verdict: verdict}}
+	return &exitError{code: exitRefused, err: fmt.Errorf("refused: %s", assessment.SchemaReady(spec, facts).Message)}
 }
 
-func printPlan(out io.Writer, verdict dbschema.Verdict) error {
+// runMigration executes the configuration and shows the progress on standard error.
+func runMigration(ctx context.Context, command *cobra.Command, config jobconfig.Config, format string) error {
+	verdict, err := jobrun.Migrate(ctx, config, jobconfig.ProcessEnv(), func(progress dbschema.BuildProgress) {
+		command.PrintErrf("%s: %d of %d blocks\n", progress.Phase, progress.BlocksDone, progress.BlocksTotal)
+	})
+	if err != nil {
+		return err
+	}
+	return printSchema(command.OutOrStdout(), format, verdict, config.Migrate.ApprovedPlan)
+}
+
+// schemaReport is the output of inbox migrate.
+type schemaReport struct {
+	// Ready is true if the table can serve as an inbox.
+	Ready    bool     `json:"ready"`
+	Findings []string `json:"findings,omitempty"`
+	// AppliedPlan and PendingPlan are digests.
+	AppliedPlan string   `json:"appliedPlan,omitempty"`
+	PendingPlan string   `json:"pendingPlan,omitempty"`
+	PendingSQL  []string `json:"pendingSQL,omitempty"`
+}
+
+func (r schemaReport) text() string {
+	lines := slices.Concat(r.Findings, r.PendingSQL)
+	if r.AppliedPlan != "" {
+		lines = append(lines, "Applied plan "+r.AppliedPlan)
+	}
+	if r.PendingPlan != "" {
+		lines = append(lines, "Pending plan "+r.PendingPlan)
+	} else if r.Ready {
+		lines = append(lines, "The table is up to date.")
+	}
+	return strings.Join(lines, "\n")
+}
+
+// printSchema prints the state of the table. It returns a refusal if no plan can fix the table.
+func printSchema(out io.Writer, format string, verdict dbschema.Verdict, appliedPlan string) (err error) {
+	report := schemaReport{Ready: verdict.Met(), AppliedPlan: appliedPlan}
 	for _, finding := range verdict.Findings {
-		_, _ = fmt.Fprintf(out, "%s: %s\n", finding.Reason, finding.Message)
+		report.Findings = append(report.Findings, finding.Reason+": "+finding.Message)
 	}
 	for _, step := range verdict.Plan.Steps {
-		_, _ = fmt.Fprintf(out, "\n-- %s\n%s;\n", step.Description, step.SQL)
+		report.PendingSQL = append(report.PendingSQL, fmt.Sprintf("-- %s\n%s;", step.Description, step.SQL))
 	}
-	switch {
-	case !verdict.Plan.Empty():
-		_, _ = fmt.Fprintf(out, "\nApply with --approved-plan %s\n", verdict.Plan.Digest())
-	case verdict.Met():
-		_, _ = fmt.Fprintln(out, "The table keeps the contract.")
-	default:
-		return &exitError{code: exitRefused, err: errors.New("the table needs a person; nothing was changed")}
+	if !verdict.Plan.Empty() {
+		report.PendingPlan = verdict.Plan.Digest()
 	}
-	return nil
+	if format == outputJSON {
+		err = printJSON(out, report)
+	} else {
+		err = say(out, "%s", report.text())
+	}
+	if err == nil && !report.Ready && verdict.Plan.Empty() {
+		return &exitError{code: exitRefused, err: errors.New("the table needs a manual change; see the findings")}
+	}
+	return err
 }

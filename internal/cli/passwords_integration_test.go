@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/messaginginbox/operator/internal/jobconfig"
 	"github.com/messaginginbox/operator/test/brokers"
 	"github.com/messaginginbox/operator/test/must"
 	"github.com/messaginginbox/operator/test/postgres"
@@ -25,11 +26,12 @@ var yielded = regexp.MustCompile(`,"yieldedTo":"[A-Za-z]+"`)
 func said(t *testing.T, database, broker string, arguments ...string) string {
 	t.Helper()
 	termination := filepath.Join(t.TempDir(), "termination-log")
-	if arguments[0] == "prune" || arguments[0] == "drill" {
-		arguments = append(arguments, "--termination-log", termination)
+	if config, err := jobconfig.FromArgs(arguments); err == nil {
+		config.ReportFile = termination
+		arguments = config.Args()
 	}
 	c := command(database, arguments...)
-	c.Env = append(c.Env, "INBOX_GUARD_0_URL="+broker, handlerURLPrefix+"0="+database)
+	c.Env = append(c.Env, "INBOX_QUEUE_FAILED_URL="+broker, jobconfig.HandlerURLPrefix+"0="+database)
 	o := finish(t, c, nil)
 	report, err := os.ReadFile(termination)
 	if err != nil && !os.IsNotExist(err) {
@@ -52,10 +54,14 @@ func TestNoCommandSaysMoreOfOnePasswordThanOfAnother(t *testing.T) {
 	must.Succeed(t, os.WriteFile(manifest, []byte("apiVersion: messaginginbox.dev/v1alpha1\nkind: MessagingInbox\nmetadata: {name: orders}\nspec: {database: {urlSecretRef: {name: database}}, transports: [{name: orders, type: amqp}]}\n"), 0o600))
 
 	const refuse = `CREATE FUNCTION refuse() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RAISE EXCEPTION ''a password is wrong''; END'; CREATE TRIGGER refuse BEFORE INSERT OR DELETE ON messenger_inbox FOR EACH ROW EXECUTE FUNCTION refuse()`
+	const withRedis = `pruning: {dryRun: true}, transports: [{name: orders, type: amqp, failureTransport: failed},
+		{name: failed, type: redis, inbox: false, redelivery: {maxAge: 24h}, observe: {urlSecretRef: {name: redis}, stream: failed}}]`
 	commands := map[string][]string{
-		"prune": {"prune", "--retention=1h", "--required-window=0s", "--all-transports", "--zone-margin=0s", "--dry-run", "--guard=transport=failed&type=redis&stream=failed&group=workers"},
-		"drill": {"drill"}, "migrate": {"migrate"}, "check": {"check", "-f", manifest},
-		"prune for good": {"prune", "--retention=1h", "--required-window=0s", "--all-transports", "--zone-margin=0s"},
+		"prune":          pruneConfig(t, withRedis).Args(),
+		"prune for good": pruneArgs(t, ""),
+		"drill":          jobconfig.Config{Version: jobconfig.Version, Table: symfonyTable, Drill: &jobconfig.Drill{}}.Args(),
+		"migrate":        {"migrate", "-f", manifest},
+		"check":          {"check", "-f", writeManifest(t, withRedis)},
 	}
 	everything := func(password string) map[string]string {
 		all := map[string]string{}

@@ -18,6 +18,7 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/controllers"
+	"github.com/messaginginbox/operator/internal/jobconfig"
 	"github.com/messaginginbox/operator/test/apiserver"
 	"github.com/messaginginbox/operator/test/must"
 	"github.com/messaginginbox/operator/test/wait"
@@ -115,7 +116,7 @@ func TestPruneNowCreatesTheSchedulesJobAndShowsItsResult(t *testing.T) {
 		t.Fatalf("%v: %s", err, out.stdout)
 	}
 	container := job.Spec.Template.Spec.Containers[0]
-	if container.Image != "inbox:test" || !slices.Contains(container.Args, "--dry-run=true") {
+	if container.Image != "inbox:test" || !configOf(t, &job).Prune.DryRun {
 		t.Errorf("the image is %s and the arguments are %q", container.Image, container.Args)
 	}
 }
@@ -129,12 +130,10 @@ func awaitJob(t *testing.T, namespace string) *batchv1.Job {
 
 func checkPruningJob(t *testing.T, inbox *v1alpha1.MessagingInbox, job *batchv1.Job) {
 	t.Helper()
-	container := job.Spec.Template.Spec.Containers[0]
-	for _, argument := range []string{"prune", "--retention=168h0m0s", "--required-window=29h0m0s", "--dry-run=false"} {
-		if !slices.Contains(container.Args, argument) {
-			t.Errorf("the arguments %q lack %s", container.Args, argument)
-		}
-	}
+	config := configOf(t, job).Prune
+	must.Equal(t, config.Retention.Duration, 168*time.Hour)
+	must.Equal(t, config.Required.Duration, 29*time.Hour)
+	must.Equal(t, config.DryRun, false)
 	if !metav1.IsControlledBy(job, inbox) {
 		t.Errorf("the owners are %+v", job.OwnerReferences)
 	}
@@ -191,14 +190,14 @@ func TestANamedImageChangesNothingElseOfAJob(t *testing.T) {
 	namespace := newNamespace(t)
 	inbox := resource(t, namespace, "orders", "")
 	assessed(t, inbox)
-	settings := controllers.JobImage{Name: "inbox:v1", Boundary: "--denied-cidrs=10.0.0.0/8 --local-files=false", Defaults: `{"nodeSelector": {"pool": "batch"}}`}
+	settings := controllers.JobImage{Name: "inbox:v1", Network: jobconfig.Network{DeniedCIDRs: []string{"10.0.0.0/8"}}, Defaults: `{"nodeSelector": {"pool": "batch"}}`}
 	first := must.Get(controllers.DrillNow(t.Context(), kubeClient(t), reread(t, inbox), settings)).Or(t)
 	apiserver.EndJob(t, kubeClient(t), first, 0, `{"result":"Proven"}`)
 
 	runPlugin(t, "drill", "orders", "--image", "mirror/inbox:v1", "--wait=false", "-n", namespace).must(t, exitDone)
 	for _, job := range jobsIn(t, namespace) {
 		pod := job.Spec.Template.Spec
-		if job.Name != first.Name && (pod.Containers[0].Image != "mirror/inbox:v1" || !slices.Contains(pod.Containers[0].Args, "--denied-cidrs=10.0.0.0/8") || pod.NodeSelector["pool"] != "batch") {
+		if job.Name != first.Name && (pod.Containers[0].Image != "mirror/inbox:v1" || !slices.Contains(configOf(t, &job).Network.DeniedCIDRs, "10.0.0.0/8") || pod.NodeSelector["pool"] != "batch") {
 			t.Errorf("the second Job's pod is %+v", pod)
 		}
 	}
@@ -211,8 +210,8 @@ func TestDrillNow(t *testing.T) {
 	assessed(t, inbox)
 	finish(t, plugin(t, "drill", "orders", "--image", "inbox:test", "-n", namespace), func(*os.Process) {
 		job := awaitJob(t, namespace)
-		if container := job.Spec.Template.Spec.Containers[0]; container.Args[0] != "drill" {
-			t.Errorf("the arguments are %q", container.Args)
+		if config := configOf(t, job); config.Drill == nil {
+			t.Errorf("the configuration is %+v", config)
 		}
 		apiserver.EndJob(t, kubeClient(t), job, 4, `{"result":"Broken","reason":"DuplicateAccepted","message":"A second record was accepted.","checks":[
 			{"name":"redelivery","connection":"inbox","passed":false,"reason":"DuplicateAccepted","expected":"a refusal","happened":"it was accepted","seconds":0.004},
@@ -316,4 +315,9 @@ func TestWindowAndCompletionReadTheCluster(t *testing.T) {
 		t.Errorf("the completions are\n%s", out.stdout)
 	}
 	runPlugin(t, "__complete", "pause", "-n", namespace, "").must(t, exitDone, "newsletter\norders\n:4\n")
+}
+
+func configOf(t *testing.T, job *batchv1.Job) jobconfig.Config {
+	t.Helper()
+	return must.Get(jobconfig.FromArgs(job.Spec.Template.Spec.Containers[0].Args)).Or(t)
 }

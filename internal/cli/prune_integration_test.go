@@ -17,6 +17,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/messaginginbox/operator/internal/check"
+	"github.com/messaginginbox/operator/internal/jobconfig"
+	"github.com/messaginginbox/operator/internal/manifest"
 	"github.com/messaginginbox/operator/internal/pruner"
 	"github.com/messaginginbox/operator/internal/tracing"
 	"github.com/messaginginbox/operator/test/collector"
@@ -103,66 +106,110 @@ func awaitDeletion(t *testing.T, url string) {
 	wait.Until(t, "the run deletes something", func() bool { return recordsLeft(t, url) < 3010 })
 }
 
-func TestPruneExitCodesAndReports(t *testing.T) {
-	cases := []struct {
-		name      string
-		arguments []string
-		code      int
-		result    string
-		reason    string
-		deleted   int64
-		left      int64
-	}{
-		{"all that is expired", []string{"--retention=168h", "--required-window=140h", "--all-transports"}, 0, "Done", "Completed", 3000, 10},
-		{"a dry run", []string{"--retention=168h", "--required-window=168h", "--all-transports", "--dry-run"}, 0, "Done", "Completed", 3000, 3010},
-		{"a window of 0 when nothing comes back", []string{"--retention=1h", "--required-window=0s", "--all-transports"}, 0, "Done", "Completed", 3000, 10},
-		{"a retention below the window", []string{"--retention=168h", "--required-window=169h", "--all-transports"}, 4, "Refused", "TooShort", 0, 3010},
-		{"another table", []string{"--retention=168h", "--required-window=140h", "--all-transports", "--table=outbox"}, 4, "Refused", "TableMissing", 0, 3010},
+// writeManifest writes a manifest with the given spec fields and returns its path. By default it
+// declares the transports of expireInbox.
+func writeManifest(t *testing.T, spec string) string {
+	t.Helper()
+	if !strings.Contains(spec, "transports:") {
+		spec = "discardsFailedMessages: true, transports: [{name: orders, type: amqp}, {name: mails, type: amqp}], " + spec
 	}
-	for _, c := range cases {
-		t.Run(c.name, func(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "inbox.yaml")
+	must.Succeed(t, os.WriteFile(path, []byte(`{apiVersion: messaginginbox.dev/v1alpha1, kind: MessagingInbox,
+		metadata: {name: orders}, spec: {database: {urlSecretRef: {name: database}}, `+spec+"}}"), 0o600))
+	return path
+}
+
+// pruneArgs returns the arguments that prune with a manifest and print JSON.
+func pruneArgs(t *testing.T, spec string, flags ...string) []string {
+	t.Helper()
+	return append([]string{"prune", "-f", writeManifest(t, spec), "-o", "json"}, flags...)
+}
+
+// pruneConfig returns the configuration of a manifest's pruning Job.
+func pruneConfig(t *testing.T, spec string) jobconfig.Config {
+	t.Helper()
+	inboxes := must.Get(manifest.Read(writeManifest(t, spec))).Or(t)
+	return jobconfig.ForPrune(check.Manifests(t.Context(), inboxes, nil)[0].Inbox)
+}
+
+func TestPrune_ExitCodesAndReports(t *testing.T) {
+	for name, test := range map[string]struct {
+		spec          string
+		flags         []string
+		code          int
+		reason        string
+		deleted, left int64
+	}{
+		"expired records":   {"", nil, exitDone, "Completed", 3000, 10},
+		"dry run by flag":   {"", []string{"--dry-run"}, exitDone, "Completed", 3000, 3010},
+		"dry run by spec":   {"pruning: {dryRun: true}", nil, exitDone, "Completed", 3000, 3010},
+		"short retention":   {"retention: {period: 1h}", nil, exitRefused, "TooShort", 0, 3010},
+		"unbounded window":  {"transports: [{name: orders, type: amqp}]", nil, exitRefused, "Unbounded", 0, 3010},
+		"suspended":         {"suspend: true", nil, exitRefused, "Suspended", 0, 3010},
+		"pruning suspended": {"pruning: {suspend: true}", nil, exitRefused, "Suspended", 0, 3010},
+		"missing table":     {"table: {name: other}", nil, exitRefused, "PlanPending", 0, 3010},
+	} {
+		t.Run(name, func(t *testing.T) {
 			url := newExpiredInbox(t, 3000)
-			o := finish(t, command(url, append([]string{"prune"}, c.arguments...)...), nil)
-			r := o.report(t)
-			if o.code != c.code || r.Result != c.result || r.Reason != c.reason || r.RowsDeleted != c.deleted {
-				t.Errorf("exit code %d, %s/%s, %d rows; want %d, %s/%s, %d\n%s%s", o.code, r.Result, r.Reason, r.RowsDeleted, c.code, c.result, c.reason, c.deleted, o.stdout, o.stderr)
-			}
-			must.Equal(t, recordsLeft(t, url), c.left, "records are left")
-			if c.code != 0 && !strings.Contains(o.stderr, r.Message) {
-				t.Errorf("standard error does not say why: %s", o.stderr)
+			o := finish(t, command(url, pruneArgs(t, test.spec, test.flags...)...), nil).must(t, test.code)
+			report := o.report(t)
+			must.Equal(t, report.Reason, test.reason)
+			must.Equal(t, report.RowsDeleted, test.deleted)
+			must.Equal(t, recordsLeft(t, url), test.left, "remaining records")
+			if test.code != exitDone {
+				must.Say(t, o.stderr, report.Message)
 			}
 		})
 	}
 }
 
-// A run deletes nothing under a misspelt name, and that must not look like a table without expired records.
-func TestPruneSaysWhichNamesTheTableDoesNotHave(t *testing.T) {
-	for name, index := range map[string]string{"the operator's index": "(handled_at)", "Symfony's index": "(consumer, handled_at)"} {
-		t.Run(name, func(t *testing.T) {
-			target := postgres.Shared(t).NewDatabase(t)
-			postgres.ExecuteAt(t, target, `CREATE TABLE messenger_inbox (consumer varchar(190), message_id varchar(190), handled_at timestamptz NOT NULL, PRIMARY KEY (consumer, message_id))`,
-				`CREATE INDEX ON messenger_inbox `+index, `INSERT INTO messenger_inbox VALUES ('orders', '1', now() - interval '400 hours'), ('mail', '1', now())`)
-			run := func(transports ...string) pruner.Report {
-				return finish(t, command(target, append([]string{"prune", "--retention=168h", "--required-window=100h"}, transports...)...), nil).report(t)
-			}
-			must.Say(t, run("--transport=mail", "--transport=ordrs").Message, `the table has no record of transports ["ordrs"], but of others such as ["orders"]. deleted 0 records`)
-			if report := run("--transport=mail", "--transport=orders"); report.RowsDeleted != 1 || strings.Contains(report.Message, "has no record") {
-				t.Errorf("with the right names: %+v", report)
-			}
-		})
+func TestPrune_PrintsTextByDefault(t *testing.T) {
+	o := finish(t, command(newExpiredInbox(t, 30), "prune", "-f", writeManifest(t, "")), nil)
+	o.must(t, exitDone, "Done: deleted 30 records")
+	must.Equal(t, o.stderr, "")
+}
+
+func TestJob_DeletesNothingWithUnsafeConfiguration(t *testing.T) {
+	url := newExpiredInbox(t, 30)
+	for says, test := range map[string]struct {
+		edit func(*jobconfig.Config)
+		code int
+	}{
+		"has version 2":         {func(c *jobconfig.Config) { c.Version = 2 }, exitRefused},
+		"no transport":          {func(c *jobconfig.Config) { c.Prune.Transports = nil }, exitRefused},
+		"no required retention": {func(c *jobconfig.Config) { c.Prune.Required = nil }, exitRefused},
+		"TooShort":              {func(c *jobconfig.Config) { c.Prune.Retention.Duration = time.Hour }, exitRefused},
+		"--denied-cidrs":        {func(c *jobconfig.Config) { c.Network.DeniedCIDRs = []string{"127.0.0.0/8"} }, exitFailure},
+	} {
+		config := pruneConfig(t, "")
+		test.edit(&config)
+		finish(t, command(url, config.Args()...), nil).must(t, test.code, says)
 	}
+	must.Equal(t, recordsLeft(t, url), 40, "remaining records")
+}
+
+func TestJob_RejectsLocalFiles(t *testing.T) {
+	const url = "postgresql://app@db/app?sslmode=verify-full&sslrootcert=/etc/passwd"
+	finish(t, command(url, pruneConfig(t, "").Args()...), nil).must(t, exitFailure, "sslrootcert", "caSecretRef")
+}
+
+func TestPrune_KeepsAndNamesUndeclaredTransports(t *testing.T) {
+	url := newExpiredInbox(t, 30)
+	o := finish(t, command(url, pruneArgs(t, "discardsFailedMessages: true, transports: [{name: ordrs, type: amqp}]")...), nil)
+	must.Say(t, o.stderr, "Warning:", "ordrs", "orders")
+	must.Equal(t, recordsLeft(t, url), 40, "remaining records")
 }
 
 func TestPruneStopsAtItsTimeLimit(t *testing.T) {
 	url := newExpiredInbox(t, 3000)
-	arguments := []string{"prune", "--retention=168h", "--required-window=140h", "--all-transports", "--batch-size=50", "--pace=1s", "--max-duration=4s"}
-	o := finish(t, command(url, arguments...), nil)
+	const spec = "pruning: {batchSize: 100, pace: 1s, maxDuration: 4s}"
+	o := finish(t, command(url, pruneArgs(t, spec)...), nil)
 	if r := o.report(t); o.code != 3 || r.Result != "TimeLimit" || r.RowsDeleted == 0 || r.RowsDeleted == 3000 {
 		t.Errorf("exit code %d, %s%s", o.code, o.stdout, o.stderr)
 	}
-	o = finish(t, command(url, append(arguments, "--time-limit-exit-code=0")...), nil)
+	o = finish(t, command(url, pruneConfig(t, spec).Args()...), nil)
 	if r := o.report(t); o.code != 0 || r.Result != "TimeLimit" {
-		t.Errorf("with --time-limit-exit-code=0: exit code %d, %s%s", o.code, o.stdout, o.stderr)
+		t.Errorf("as a Job: exit code %d, %s%s", o.code, o.stdout, o.stderr)
 	}
 }
 
@@ -170,7 +217,7 @@ func TestPruneStopsCleanlyOnASignal(t *testing.T) {
 	for _, signal := range []syscall.Signal{syscall.SIGTERM, syscall.SIGINT} {
 		t.Run(signal.String(), func(t *testing.T) {
 			url := newExpiredInbox(t, 3000)
-			c := command(url, "prune", "--retention=168h", "--required-window=140h", "--all-transports", "--batch-size=20", "--pace=100ms")
+			c := command(url, pruneArgs(t, "pruning: {batchSize: 20, pace: 100ms}")...)
 			o := finish(t, c, func(process *os.Process) {
 				awaitDeletion(t, url)
 				must.Succeed(t, process.Signal(signal))
@@ -186,7 +233,7 @@ func TestPruneStopsCleanlyOnASignal(t *testing.T) {
 // A database that no longer answers must not use up the time that a pod has to end.
 func TestPruneEndsSoonThoughTheServerStandsStill(t *testing.T) {
 	url := newExpiredInbox(t, 3000)
-	c := command(url, "prune", "--retention=168h", "--required-window=140h", "--all-transports", "--batch-size=20", "--pace=10ms")
+	c := command(url, pruneConfig(t, "pruning: {batchSize: 20, pace: 10ms}").Args()...)
 	var stopped time.Time
 	o := finish(t, c, func(process *os.Process) {
 		awaitDeletion(t, url)
@@ -208,7 +255,9 @@ func TestPruneEndsSoonThoughTheServerStandsStill(t *testing.T) {
 func TestPruneWritesTheTerminationLog(t *testing.T) {
 	url := newExpiredInbox(t, 5)
 	log := filepath.Join(t.TempDir(), "termination-log")
-	o := finish(t, command(url, "prune", "--retention=168h", "--required-window=140h", "--all-transports", "--termination-log="+log), nil)
+	config := pruneConfig(t, "")
+	config.ReportFile = log
+	o := finish(t, command(url, config.Args()...), nil)
 	written, err := os.ReadFile(log) // #nosec G304 -- our own file
 	if err != nil || string(written)+"\n" != o.stdout {
 		t.Errorf("%v: %s, standard output %s", err, written, o.stdout)
@@ -217,7 +266,9 @@ func TestPruneWritesTheTerminationLog(t *testing.T) {
 
 func TestARunIsPartOfItsReconcilesTrace(t *testing.T) {
 	traces := collector.Start(t, http.StatusOK)
-	c := command(newExpiredInbox(t, 30), "prune", "--retention=168h", "--required-window=140h", "--all-transports", "--otlp-endpoint="+traces.URL)
+	config := pruneConfig(t, "")
+	config.Network.OTLPEndpoint = traces.URL
+	c := command(newExpiredInbox(t, 30), config.Args()...)
 	c.Env = append(c.Env, tracing.ParentVariable+"=00-0123456789abcdef0123456789abcdef-0123456789abcdef-01")
 	must.Equal(t, finish(t, c, nil).code, exitDone)
 	run := traces.Spans(t, "prune")[0]
@@ -238,7 +289,7 @@ func TestPruneNeverShowsThePassword(t *testing.T) {
 		"database is gone": server.URLFor(postgres.Superuser, server.Password(), "gone"),
 	} {
 		t.Run(name, func(t *testing.T) {
-			o := finish(t, command(url, "prune", "--retention=168h", "--required-window=140h", "--all-transports"), nil)
+			o := finish(t, command(url, pruneArgs(t, "")...), nil)
 			r := o.report(t)
 			if o.code != 1 || r.Result != "Failed" || r.Reason == "" || r.Message == "" || o.stderr == "" {
 				t.Errorf("exit code %d: %s%s", o.code, o.stdout, o.stderr)
@@ -252,26 +303,16 @@ func TestPruneNeverShowsThePassword(t *testing.T) {
 	}
 }
 
-func TestPruneUsage(t *testing.T) {
-	for name, c := range map[string]struct {
-		arguments []string
-		says      string
-	}{
-		"no retention":      {[]string{"--required-window=1h"}, "retention"},
-		"no window":         {[]string{"--retention=1h"}, "required-window"},
-		"no transport":      {[]string{"--retention=1h", "--required-window=1h"}, "say whose proofs may be deleted"},
-		"one and all":       {[]string{"--retention=1h", "--required-window=1h", "--transport=orders", "--all-transports"}, "say whose proofs may be deleted"},
-		"not a duration":    {[]string{"--retention=7d", "--required-window=1h", "--all-transports"}, "7d"},
-		"an argument":       {[]string{"--retention=1h", "--required-window=1h", "--all-transports", "orders"}, "orders"},
-		"no such exit code": {[]string{"--retention=1h", "--required-window=1h", "--all-transports", "--time-limit-exit-code=300"}, "300"},
+func TestPrune_RejectsInvalidUsage(t *testing.T) {
+	file := writeManifest(t, "")
+	for says, arguments := range map[string][]string{
+		"name one with -f":            {"prune"},
+		"name the manifest with -f":   {"prune", file},
+		"found 2 MessagingInbox":      {"prune", "-f", file, "-f", file},
+		"INBOX_DATABASE_URL is empty": {"prune", "-f", file},
 	} {
-		t.Run(name, func(t *testing.T) {
-			finish(t, command("", append([]string{"prune"}, c.arguments...)...), nil).must(t, 1, c.says)
-		})
+		finish(t, command("", arguments...), nil).must(t, exitFailure, says)
 	}
-	t.Run("no URL", func(t *testing.T) {
-		finish(t, command("", "prune", "--retention=1h", "--required-window=1h", "--all-transports", "--database-url-env=OTHER_URL"), nil).must(t, 1, "OTHER_URL")
-	})
 }
 
 func TestPruneVerifiesTheServerWithTheGivenAuthority(t *testing.T) {
@@ -279,12 +320,12 @@ func TestPruneVerifiesTheServerWithTheGivenAuthority(t *testing.T) {
 	postgres.ExecuteAt(t, server.URL("postgres"), `CREATE TABLE messenger_inbox (consumer varchar(190), message_id varchar(190), handled_at timestamptz NOT NULL, PRIMARY KEY (consumer, message_id))`)
 	// Without sslrootcert the authority comes from the environment alone.
 	url := strings.Split(server.URL("postgres"), "?")[0] + "?sslmode=verify-full"
-	arguments := []string{"prune", "--retention=1h", "--required-window=1h", "--all-transports"}
+	arguments := pruneArgs(t, "")
 	if o := finish(t, command(url, arguments...), nil); o.code != 1 || o.report(t).Reason != "TLSFailed" {
 		t.Errorf("without the authority: exit code %d, %s%s", o.code, o.stdout, o.stderr)
 	}
 	trusting := command(url, arguments...)
-	trusting.Env = append(trusting.Env, databaseCAVariable+"="+string(server.CAPEM()))
+	trusting.Env = append(trusting.Env, "INBOX_DATABASE_CA="+string(server.CAPEM()))
 	if o := finish(t, trusting, nil); o.code != 0 {
 		t.Errorf("with the authority: exit code %d, %s%s", o.code, o.stdout, o.stderr)
 	}

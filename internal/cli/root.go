@@ -27,6 +27,7 @@ checks the retention against it, keeps the table in shape and prunes what expire
 	root.SetFlagErrorFunc(flagError)
 	root.AddCommand(
 		newManagerCommand(),
+		newJobCommand(),
 		newPruneCommand(),
 		newMigrateCommand(),
 		newDrillCommand(),

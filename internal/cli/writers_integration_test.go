@@ -54,7 +54,7 @@ func TestACheckNamesRowLevelSecurityWithItsCure(t *testing.T) {
 
 func TestPruneByHandKeepsLongerUntilItIsTold(t *testing.T) {
 	const rows = `INSERT INTO messenger_inbox SELECT 'orders', 'young-' || n, (now() AT TIME ZONE 'UTC') - interval '8 days' FROM generate_series(1, 50) n`
-	prune := []string{"prune", "--retention=168h", "--required-window=140h", "--all-transports"}
+	prune := pruneArgs(t, "")
 	target := newExpiredInbox(t, 100)
 	postgres.ExecuteAt(t, target, rows)
 	o := finish(t, command(target, prune...), nil)

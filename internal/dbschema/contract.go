@@ -22,21 +22,21 @@ const maxIdentifierBytes = 63
 // Contract names the inbox table and what its columns mean.
 type Contract struct {
 	// Schema of the table. It must exist; it is never created.
-	Schema string
+	Schema string `json:"schema,omitempty"`
 	// Table name.
-	Table string
+	Table string `json:"table,omitempty"`
 	// Transport is the column with the name of the transport.
-	Transport string
+	Transport string `json:"transport,omitempty"`
 	// MessageID is the column with the id of the message.
-	MessageID string
+	MessageID string `json:"messageID,omitempty"`
 	// ProcessedAt is the column with the time at which the message was handled.
-	ProcessedAt string
+	ProcessedAt string `json:"processedAt,omitempty"`
 	// TimeZone in which a ProcessedAt column without time zone is written, as in
 	// pg_timezone_names. Empty: UTC.
-	TimeZone string
+	TimeZone string `json:"timeZone,omitempty"`
 	// TimestampIndex is the name of the index on Transport and ProcessedAt. If empty, the name
 	// that Doctrine generates is used.
-	TimestampIndex string
+	TimestampIndex string `json:"timestampIndex,omitempty"`
 }
 
 // TimestampIndexName returns the name for a new index on Transport and ProcessedAt. Symfony leaves

@@ -18,12 +18,12 @@ import (
 // Place says where on the broker the messages are. What is empty follows from the URL,
 // else from Symfony's defaults.
 type Place struct {
-	VirtualHost string // of an amqp queue
-	Queue       string // of an amqp or sqs transport, the tube of beanstalkd
-	Stream      string // of redis
-	Group       string // of redis
-	Table       string // of doctrine, schema.table when a dot is in it
-	QueueName   string // of doctrine
+	VirtualHost string `json:"virtualHost,omitempty"` // of an amqp queue
+	Queue       string `json:"queue,omitempty"`       // of an amqp or sqs transport, the tube of beanstalkd
+	Stream      string `json:"stream,omitempty"`      // of redis
+	Group       string `json:"group,omitempty"`       // of redis
+	Table       string `json:"table,omitempty"`       // of doctrine, schema.table when a dot is in it
+	QueueName   string `json:"queueName,omitempty"`   // of doctrine
 }
 
 // Target is one transport to look at. It holds credentials and shows them nowhere.

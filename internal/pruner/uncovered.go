@@ -74,9 +74,6 @@ func (r *run) noteUncovered(ctx context.Context, t table, c cutoff) error {
 	}
 	r.report.Uncovered = found.Most
 	how := "declare each with inbox: true, and one that has batch handlers also with ordinaryHandlers: true"
-	if r.options.Resource == "" { // a person runs it, and no manifest counts
-		how = "name each with --transport, once --required-window covers its window"
-	}
 	r.report.note("kept %d%s expired records of transports that have no window here: %s. To have them deleted, %s", found.Records, more, strings.Join(names, ", "), how)
 	instant, err := instantOf(ctx, r.session, t, *oldest)
 	if remaining := r.report.OldestRemaining; err == nil && (remaining == nil || instant.Before(*remaining)) {

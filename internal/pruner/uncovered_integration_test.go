@@ -28,7 +28,7 @@ func TestOnlyTheProofsOfCoveredTransportsGo(t *testing.T) {
 			if !walk.indexed {
 				return
 			}
-			must.Say(t, report.Message, `kept 1250 expired records of transports that have no window here: "forgotten" (1250). To have them deleted, name each with --transport`)
+			must.Say(t, report.Message, `kept 1250 expired records of transports that have no window here: "forgotten" (1250). To have them deleted, declare each with inbox: true`)
 			if want := []Uncovered{{Transport: "forgotten", Records: 1250}}; !slices.Equal(report.Uncovered, want) {
 				t.Errorf("the report counts %+v, want %+v", report.Uncovered, want)
 			}

@@ -63,6 +63,7 @@ func (l loop) required(ctx context.Context, kind brokers.Kind) (time.Duration, e
 // judgement is what "inbox check" says of a retention.
 type judgement struct {
 	required, retention time.Duration
+	manifest            string
 	reason              string
 	code                int
 }
@@ -78,7 +79,7 @@ func (l loop) judge(ctx context.Context, a *application, longer time.Duration) (
 		return judgement{}, err
 	}
 	reason, code, err := l.inbox.retentionSafe(ctx, a.url, path)
-	return judgement{required: required, retention: required + longer, reason: reason, code: code}, err
+	return judgement{required: required, retention: required + longer, manifest: path, reason: reason, code: code}, err
 }
 
 // justAbove prunes with a retention one second above the required window.
@@ -89,7 +90,7 @@ func (l loop) justAbove(ctx context.Context, a *application) (check, error) {
 	}
 	deleted := 0
 	err = a.whilePruning(ctx, time.Second, func(ctx context.Context) error {
-		report, failure := l.inbox.prune(ctx, a.url, judged.retention, judged.required)
+		report, failure := l.inbox.prune(ctx, a.url, judged.manifest)
 		deleted += report.RowsDeleted
 		if failure == nil && report.code != exitDone {
 			failure = fmt.Errorf("inbox prune: %s, %s", report.Result, report.Reason)
@@ -118,7 +119,7 @@ func (l loop) justBelow(ctx context.Context, a *application) (check, error) {
 	if _, err = a.db.Exec(ctx, `INSERT INTO messenger_inbox SELECT $1, 'old-' || n, localtimestamp - interval '1 day' FROM generate_series(1, 10) n`, transport); err != nil {
 		return check{}, err
 	}
-	report, err := l.inbox.prune(ctx, a.url, judged.retention, judged.required)
+	report, err := l.inbox.prune(ctx, a.url, judged.manifest)
 	if err != nil {
 		return check{}, err
 	}

@@ -128,8 +128,8 @@ type pruned struct {
 	code int
 }
 
-func (p *product) prune(ctx context.Context, databaseURL string, retention, required time.Duration) (pruned, error) {
-	output, code, err := p.run(ctx, databaseURL, "prune", "--retention", retention.String(), "--required-window", required.String(), "--all-transports", "--zone-margin=0s")
+func (p *product) prune(ctx context.Context, databaseURL, manifest string) (pruned, error) {
+	output, code, err := p.run(ctx, databaseURL, "prune", "-f", manifest, "-o", "json", "--zone-margin=0s")
 	if err != nil {
 		return pruned{}, err
 	}

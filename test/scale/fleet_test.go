@@ -16,6 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/jobconfig"
 	"github.com/messaginginbox/operator/internal/manifest"
 	"github.com/messaginginbox/operator/test/must"
 	"github.com/messaginginbox/operator/test/postgres"
@@ -91,9 +92,8 @@ func endedRun(ctx context.Context, kube client.Client, inbox *v1alpha1.Messaging
 	labels := map[string]string{
 		"app.kubernetes.io/managed-by": "messaging-inbox-operator", "messaginginbox.dev/inbox-uid": string(inbox.UID), "messaginginbox.dev/purpose": "prune",
 	}
-	container := corev1.Container{Name: "inbox", Image: "localhost/inbox:1", Args: []string{"prune", "--schema=public", "--table=" + string(inbox.Spec.Table.Name), "--transport-column=transport",
-		"--message-id-column=message_id", "--processed-at-column=handled_at", "--retention=168h0m0s", "--required-window=110h0m0s", "--resource-uid=" + string(inbox.UID), "--dry-run=false"}}
-	for _, name := range []string{"INBOX_DATABASE_URL", "INBOX_GUARD_URL"} {
+	container := corev1.Container{Name: "inbox", Image: "localhost/inbox:1", Args: jobconfig.ForPrune(inbox).Args()}
+	for _, name := range []string{"INBOX_DATABASE_URL", "INBOX_QUEUE_FAILED_URL"} {
 		container.Env = append(container.Env, corev1.EnvVar{Name: name, ValueFrom: &corev1.EnvVarSource{SecretKeyRef: &corev1.SecretKeySelector{LocalObjectReference: corev1.LocalObjectReference{Name: inbox.Name}, Key: "url"}}})
 	}
 	pod := corev1.PodSpec{RestartPolicy: corev1.RestartPolicyNever, Containers: []corev1.Container{container}}

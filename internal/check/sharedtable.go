@@ -1,4 +1,4 @@
-package cli
+package check
 
 import (
 	"slices"
@@ -29,10 +29,10 @@ func ofOneCluster(inboxes []*v1alpha1.MessagingInbox) []v1alpha1.MessagingInbox 
 }
 
 // ofItsTable are the manifests that can mean the table of one of them, that one included.
-func ofItsTable(inbox *v1alpha1.MessagingInbox, all []v1alpha1.MessagingInbox, databaseURL string) []v1alpha1.MessagingInbox {
+func ofItsTable(inbox *v1alpha1.MessagingInbox, all []v1alpha1.MessagingInbox, oneDatabase bool) []v1alpha1.MessagingInbox {
 	var same []v1alpha1.MessagingInbox
 	for _, other := range all {
-		if other.UID != inbox.UID && !mayShareTable(inbox, &other, databaseURL) {
+		if other.UID != inbox.UID && !mayShareTable(inbox, &other, oneDatabase) {
 			continue
 		}
 		if other.Namespace == "" || inbox.Namespace == "" {
@@ -45,11 +45,11 @@ func ofItsTable(inbox *v1alpha1.MessagingInbox, all []v1alpha1.MessagingInbox, d
 
 // mayShareTable compares two manifests. All are checked against the one database that is given; without one, only the same
 // Secret says that two databases are the same. A manifest without a namespace can be for any.
-func mayShareTable(one, other *v1alpha1.MessagingInbox, databaseURL string) bool {
+func mayShareTable(one, other *v1alpha1.MessagingInbox, oneDatabase bool) bool {
 	if one.Spec.Database.Schema != other.Spec.Database.Schema || one.Spec.Table.Name != other.Spec.Table.Name {
 		return false
 	}
-	if databaseURL != "" {
+	if oneDatabase {
 		return true
 	}
 	inOneNamespace := one.Namespace == other.Namespace || one.Namespace == "" || other.Namespace == ""

@@ -1,8 +1,9 @@
-package cli
+package check
 
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -10,7 +11,9 @@ import (
 	"github.com/messaginginbox/operator/internal/assessment"
 	"github.com/messaginginbox/operator/internal/database"
 	"github.com/messaginginbox/operator/internal/inspection"
+	"github.com/messaginginbox/operator/internal/jobconfig"
 	"github.com/messaginginbox/operator/internal/notices"
+	"github.com/messaginginbox/operator/internal/probe"
 	"github.com/messaginginbox/operator/internal/writerclock"
 )
 
@@ -18,6 +21,8 @@ import (
 type inspected struct {
 	facts assessment.DatabaseFacts
 	keys  assessment.BusinessKeyFacts
+	// probes are the results of probing the transports.
+	probes []probe.Result
 	// writers and ahead tell how the newest records are dated.
 	writers *writerclock.State
 	ahead   time.Duration
@@ -32,13 +37,12 @@ type inspected struct {
 }
 
 // inspectDatabase also tells what is wrong with the URL, as the operator would of a Secret.
-func inspectDatabase(ctx context.Context, inbox *v1alpha1.MessagingInbox, others []*v1alpha1.MessagingInboxSpec, url string) (seen inspected) {
+func inspectDatabase(ctx context.Context, inbox *v1alpha1.MessagingInbox, others []*v1alpha1.MessagingInboxSpec, env jobconfig.Env) (seen inspected) {
 	spec, facts := &inbox.Spec, &seen.facts
 	facts.Inspected = true
-	target, err := parseTarget(url)
+	target, err := env.Database()
 	if err != nil {
 		failure := database.Classify(err)
-		failure.Message = "The database URL of the check: " + failure.Message
 		facts.Connection = &failure
 		return seen
 	}
@@ -54,6 +58,7 @@ func inspectDatabase(ctx context.Context, inbox *v1alpha1.MessagingInbox, others
 		facts.Schema = inspection.Schema(ctx, connection, spec)
 		seen.keys = inspection.BusinessKeys(ctx, connection, spec)
 		seen.readRecords(ctx, connection, inbox, others)
+		seen.probes = probeTransports(ctx, spec, env)
 	}
 	return seen
 }
@@ -86,4 +91,35 @@ func (seen *inspected) readRecords(ctx context.Context, on database.Beginner, in
 func (seen *inspected) miss(what string, failure *database.Failure) {
 	seen.whyUnread = cmp.Or(seen.whyUnread, failure.Reason)
 	seen.unread = append(seen.unread, fmt.Sprintf("It is not known %s: %s", what, failure.Message))
+}
+
+// probeTransports probes each transport that the controller observes. A missing URL is a failed
+// probe, as a missing Secret is for the controller.
+func probeTransports(ctx context.Context, spec *v1alpha1.MessagingInboxSpec, env jobconfig.Env) []probe.Result {
+	pools := database.NewPools(database.PoolOptions{MaxConns: 1})
+	defer pools.Close()
+	var results []probe.Result
+	for i, queue := range jobconfig.Queues(spec) {
+		transport := &spec.Transports[i]
+		if transport.Observe == nil {
+			continue
+		}
+		target, err := env.Target(queue, pools)
+		if err != nil {
+			cause := database.Classify(err)
+			failure := &probe.Failure{Reason: cause.Reason, Message: cause.Message}
+			results = append(results, probe.Result{Transport: queue.Name, Failure: failure})
+			continue
+		}
+		if declared := transport.Redelivery; declared != nil && declared.RedeliverTimeout != nil {
+			target.DeclareRedeliverTimeout(declared.RedeliverTimeout.Duration.Duration)
+		}
+		seen, err := probe.Probe(ctx, target)
+		result := probe.Result{Transport: queue.Name, Declared: target.Declared(), Settings: seen.Settings, At: time.Now()}
+		if !errors.As(err, &result.Failure) {
+			result.Seen = &seen
+		}
+		results = append(results, result)
+	}
+	return results
 }

@@ -1,0 +1,23 @@
+package check
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/assessment"
+	"github.com/messaginginbox/operator/test/must"
+)
+
+func TestEvaluate_SetsEveryCondition(t *testing.T) {
+	var got []string
+	for _, condition := range evaluate(t.Context(), &v1alpha1.MessagingInbox{}, nil, nil).Inbox.Status.Conditions {
+		if !assessment.IsSum(condition.Type) {
+			got = append(got, condition.Type)
+		}
+	}
+	want := assessment.Checks()
+	slices.Sort(got)
+	slices.Sort(want)
+	must.EqualList(t, got, want, "condition types")
+}

@@ -1,0 +1,83 @@
+// Package jobrun executes a jobconfig.Config, in a Job or from the command line.
+package jobrun
+
+import (
+	"context"
+	"errors"
+
+	"github.com/jackc/pgx/v5"
+	"go.opentelemetry.io/otel/attribute"
+
+	"github.com/messaginginbox/operator/internal/database"
+	"github.com/messaginginbox/operator/internal/dbschema"
+	"github.com/messaginginbox/operator/internal/drill"
+	"github.com/messaginginbox/operator/internal/jobconfig"
+	"github.com/messaginginbox/operator/internal/tracing"
+)
+
+// Migrate applies the approved plan and returns the resulting state of the table.
+func Migrate(
+	ctx context.Context, config jobconfig.Config, env jobconfig.Env, progress func(dbschema.BuildProgress),
+) (dbschema.Verdict, error) {
+	return withTable(ctx, config.Table, env, func(conn *pgx.Conn) (dbschema.Observed, error) {
+		options := dbschema.ApplyOptions{BuildTimeout: config.Migrate.BuildTimeout.Duration, Progress: progress}
+		return dbschema.Apply(ctx, conn, config.Table, config.Migrate.ApprovedPlan, options)
+	})
+}
+
+// Plan returns the state of the table and the steps that a migration would apply. It only reads.
+func Plan(ctx context.Context, table dbschema.Contract, env jobconfig.Env) (dbschema.Verdict, error) {
+	return withTable(ctx, table, env, func(conn *pgx.Conn) (dbschema.Observed, error) {
+		return dbschema.Inspect(ctx, conn, table)
+	})
+}
+
+// withTable calls observe on a new connection and compares its result with the contract.
+func withTable(
+	ctx context.Context, table dbschema.Contract, env jobconfig.Env, observe func(*pgx.Conn) (dbschema.Observed, error),
+) (dbschema.Verdict, error) {
+	conn, err := connect(ctx, env, database.Limits{ApplicationName: "messaging-inbox migrate"})
+	if err != nil {
+		return dbschema.Verdict{}, err
+	}
+	defer func() { _ = conn.Close(context.WithoutCancel(ctx)) }() // No transaction is open.
+	observed, err := observe(conn)
+	if err != nil {
+		return dbschema.Verdict{}, errors.New(dbschema.Classify(err).Message)
+	}
+	return dbschema.Compare(table, observed), nil
+}
+
+// Drill tests the inbox's contract on the table, through every connection in the environment.
+func Drill(ctx context.Context, table dbschema.Contract, env jobconfig.Env) (report drill.Report) {
+	ctx, end := tracing.Begin(ctx, "drill")
+	defer func() { end(nil, attribute.String("result", report.Result), attribute.String("reason", report.Reason)) }()
+
+	options := drill.Options{Contract: table}
+	var err error
+	if options.Inbox, err = env.Database(); err == nil {
+		options.Handlers, err = env.Handlers()
+	}
+	if err != nil {
+		failure := database.Classify(err)
+		return drill.Report{
+			Result: drill.ResultNotTried, Reason: failure.Reason, Message: "The contract could not be tried: " + failure.Message,
+		}
+	}
+	return drill.Run(ctx, options)
+}
+
+func connect(ctx context.Context, env jobconfig.Env, limits database.Limits) (*pgx.Conn, error) {
+	config, err := env.Database()
+	if err != nil {
+		return nil, err
+	}
+	conn, err := config.Connect(ctx, limits)
+	if err != nil {
+		return nil, err
+	}
+	if err := database.CheckSearchPath(ctx, conn); err != nil {
+		return nil, errors.Join(err, conn.Close(context.WithoutCancel(ctx)))
+	}
+	return conn, nil
+}

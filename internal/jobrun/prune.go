@@ -1,0 +1,96 @@
+package jobrun
+
+import (
+	"context"
+
+	"go.opentelemetry.io/otel/attribute"
+
+	"github.com/messaginginbox/operator/internal/database"
+	"github.com/messaginginbox/operator/internal/jobconfig"
+	"github.com/messaginginbox/operator/internal/probe"
+	"github.com/messaginginbox/operator/internal/pruner"
+	"github.com/messaginginbox/operator/internal/tracing"
+)
+
+// maxRedisMessage is the size in bytes of the largest Redis message that a scan reads.
+const maxRedisMessage = 16 << 20
+
+// Prune executes a pruning run. The report is valid even if the error is not nil.
+func Prune(
+	ctx context.Context, config jobconfig.Config, env jobconfig.Env, progress func(pruner.Progress),
+) (report pruner.Report, err error) {
+	ctx, end := tracing.Begin(ctx, "prune")
+	defer func() {
+		report.DryRun = config.Prune.DryRun
+		end(err, attribute.String("result", report.Result), attribute.String("reason", report.Reason),
+			attribute.Int64("rows.deleted", report.RowsDeleted))
+	}()
+	if config.Prune.Required == nil || len(config.Prune.Transports) == 0 {
+		return pruner.Report{
+			Result: pruner.ResultRefused, Reason: pruner.ReasonInvalidOptions,
+			Message: "the configuration has no transport or no required retention; run inbox check on the manifest",
+		}, nil
+	}
+
+	limits := database.Limits{ApplicationName: "messaging-inbox prune"}
+	pools := database.NewPools(database.PoolOptions{MaxConns: 1, Limits: limits})
+	defer func() {
+		if ctx.Err() == nil { // After a signal, do not wait for an unresponsive server.
+			pools.Close()
+		}
+	}()
+	if _, err = scanTargets(config.Prune.Queues, env, pools); err != nil {
+		return failed(err), err
+	}
+	conn, err := connect(ctx, env, limits)
+	if err != nil {
+		return failed(err), err
+	}
+	defer func() { _ = conn.Close(context.WithoutCancel(ctx)) }() // No transaction is open.
+	return pruner.Prune(ctx, conn, prunerOptions(config), progress)
+}
+
+func prunerOptions(config jobconfig.Config) pruner.Options {
+	prune := config.Prune
+	options := pruner.Options{
+		Contract:        config.Table,
+		Transports:      prune.Transports,
+		Retention:       prune.Retention.Duration,
+		Required:        prune.Required.Duration,
+		ZoneMarginType:  prune.ZoneMarginType,
+		Resource:        prune.Resource,
+		OwnNoticesAfter: prune.OwnNoticesAfter,
+		DryRun:          prune.DryRun,
+		BatchSize:       prune.BatchSize,
+		MaxDuration:     prune.MaxDuration.Duration,
+		MinSharePercent: prune.MinSharePercent,
+		MaxSharePercent: prune.MaxSharePercent,
+		MaxReplicaLag:   prune.MaxReplicaLag.Duration,
+	}
+	if prune.ZoneMargin != nil {
+		options.ZoneMargin = &prune.ZoneMargin.Duration
+	}
+	if prune.Pace != nil {
+		options.Pace = &prune.Pace.Duration
+	}
+	return options
+}
+
+// scanTargets resolves the queues and keeps their order.
+func scanTargets(queues []jobconfig.Queue, env jobconfig.Env, pools *database.Pools) ([]probe.Target, error) {
+	targets := make([]probe.Target, 0, len(queues))
+	for _, queue := range queues {
+		target, err := env.Target(queue, pools)
+		if err != nil {
+			return nil, err
+		}
+		target.LargestReply = maxRedisMessage
+		targets = append(targets, target)
+	}
+	return targets, nil
+}
+
+func failed(err error) pruner.Report {
+	failure := database.Classify(err)
+	return pruner.Report{Result: pruner.ResultFailed, Reason: failure.Reason, Message: failure.Message}
+}
