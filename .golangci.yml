@@ -59,7 +59,6 @@ linters:
             - "**/internal/symfonyyaml/**"
             - "**/internal/tablestats/**"
             - "**/internal/tracing/**"
-            - "**/internal/vacuum/**"
             - "**/internal/waiting/**"
             - "**/internal/writerclock/**"
           deny:
@@ -113,7 +112,6 @@ linters:
             - "**/internal/symfonyyaml/**"
             - "**/internal/tablestats/**"
             - "**/internal/tracing/**"
-            - "**/internal/vacuum/**"
             - "**/internal/writerclock/**"
           deny:
             - {pkg: github.com/messaginginbox/operator/internal/assessment, desc: imports run downwards only}

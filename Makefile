@@ -154,8 +154,6 @@ bench: ## Measure what docs/benchmarks.md reports (hours), and write its tables 
 	go run ./test/deletion -records 1000000 -write docs/benchmarks.md -picture docs/images/deletion.svg
 	go run ./test/deletion -records 10000000 -write docs/benchmarks.md
 	go test -tags integration -run '^$$' -bench . -benchtime 4x -timeout 60m ./internal/pruner
-	go test -tags integration -run '^$$' -bench Month -benchtime 1x -timeout 3h ./internal/vacuum
-	go test -tags integration -run '^$$' -bench GuardedPrune -benchtime 2x -timeout 2h ./internal/cli
 	go test -tags integration -run '^$$' -bench Probe -benchtime 3x ./internal/probe
 	go test -tags bench -run '^$$' -bench 'ToReady' -benchtime 10x -timeout 30m -v ./test/bench
 	go test -tags bench -run '^$$' -bench 'TenQuietMinutes' -benchtime 1x -timeout 30m -v ./test/bench

@@ -67,7 +67,6 @@ func snapshotOf(inbox *v1alpha1.MessagingInbox, history *tablestats.History, obs
 			snapshot.Pruning.LastEnd = run.CompletedAt.Time
 			snapshot.Pruning.LastCutoff = instant(run.Cutoff)
 			snapshot.Pruning.LastDuration = duration(run.Duration)
-			snapshot.HeldProofs = run.Held
 		}
 	}
 	if drill := status.Drill; drill != nil {

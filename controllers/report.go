@@ -125,10 +125,6 @@ func takeUp(run *v1alpha1.PruningRun, report pruner.Report) {
 	if report.Cutoff != nil {
 		run.Cutoff = timestamp(report.Cutoff)
 	}
-	if report.Vacuum != nil {
-		run.Vacuum = report.Vacuum.Message
-	}
-	run.Held, run.HeldSince = report.Held, timestamp(report.HeldSince)
 	for _, kept := range report.Uncovered[:min(len(report.Uncovered), maxUncovered)] {
 		run.Uncovered = append(run.Uncovered, v1alpha1.UncoveredRecords(kept))
 	}

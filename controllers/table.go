@@ -41,7 +41,7 @@ func (r *Reconciler) measureTable(ctx context.Context, s *scope) {
 	counters.Live = max(counters.Live-own, 0)
 	table.Rows, table.Bytes = max(counters.Rows-own, 0), counters.Bytes
 	table.OldestRecord, table.NewestRecord = timestamp(ages.Oldest), timestamp(ages.Newest)
-	table.IndexBytes, table.DeadRows, table.BloatBytes = counters.IndexBytes, counters.Dead, counters.Bloat()
+	table.IndexBytes, table.DeadRows = counters.IndexBytes, counters.Dead
 	table.Indexes = nil
 	for _, index := range counters.Indexes {
 		table.Indexes = append(table.Indexes, v1alpha1.IndexSize(index))

@@ -14,18 +14,6 @@ import (
 // +kubebuilder:validation:XValidation:rule="self.matches('^(@(yearly|annually|monthly|weekly|daily|midnight|hourly)|[0-9A-Za-z*/,?-]+( +[0-9A-Za-z*/,?-]+){4})$')",message="must be a cron expression of five fields, such as H/15 * * * *, or one of @hourly, @daily, @weekly, @monthly, @yearly; the time zone has its own field"
 type Schedule string
 
-// VacuumPolicy says whether a run of pruning may vacuum the table.
-//
-// +kubebuilder:validation:Enum=Auto;Never
-type VacuumPolicy string
-
-const (
-	// VacuumAuto lets a run vacuum the table when much of it is dead and autovacuum would not come by itself.
-	VacuumAuto VacuumPolicy = "Auto"
-	// VacuumNever leaves the table to autovacuum.
-	VacuumNever VacuumPolicy = "Never"
-)
-
 // PruningSpec says when and how expired proofs are deleted.
 //
 // +kubebuilder:validation:XValidation:rule="!has(self.minSharePercent) || !has(self.maxSharePercent) || self.minSharePercent <= self.maxSharePercent",message="minSharePercent (5 by default) must be at most maxSharePercent (30 by default)"
@@ -83,25 +71,11 @@ type PruningSpec struct {
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=100
 	MaxSharePercent int32 `json:"maxSharePercent"`
-	// workers is how many sessions delete at the same time at most, while nobody else is at work
-	// on the server. The run tries whether more make it faster. With a fixed pace, and through a
-	// pooler, it is always one.
-	// +optional
-	// +default=4
-	// +kubebuilder:validation:Minimum=1
-	// +kubebuilder:validation:Maximum=4
-	Workers int32 `json:"workers"`
 	// maxReplicaLag makes a run wait while a streaming replica is further behind than
 	// this. Default: the run does not look at replicas.
 	// +optional
 	// +kubebuilder:validation:XValidation:rule="duration(self) > duration('0s')",message="maxReplicaLag must be more than 0s: leave it out when replicas are not to be looked at"
 	MaxReplicaLag *Duration `json:"maxReplicaLag,omitempty"`
-	// vacuum makes the space of deleted records usable again. Auto: at the end of a run, when at
-	// least a tenth of the table's rows are dead and autovacuum would not come by itself. Never:
-	// only autovacuum does it.
-	// +optional
-	// +default="Auto"
-	Vacuum VacuumPolicy `json:"vacuum"`
 	// job has settings for the pods of the operator's Jobs. Whoever runs the operator can set defaults for
 	// all resources (--job-defaults).
 	// +optional

@@ -96,25 +96,13 @@ type PruningRun struct {
 	// latest time that the Job's arguments allow.
 	// +optional
 	Cutoff *metav1.Time `json:"cutoff,omitempty"`
-	// held is the number of expired records that were kept because their messages still
-	// wait in a failure transport or an outbox. Unset when no such queue is observed, and
-	// when the run ended before it had compared them.
-	// +optional
-	Held *int64 `json:"held,omitempty"`
-	// heldSince is the time of the oldest of these records.
-	// +optional
-	HeldSince *metav1.Time `json:"heldSince,omitempty"`
 	// uncovered are the transports without a window that have the most expired records.
 	// These records were kept, because nobody declared when they may be deleted. Left out
-	// without a btree index on the time.
+	// if no btree index orders the records by time.
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=16
 	Uncovered []UncoveredRecords `json:"uncovered,omitempty"`
-	// vacuum says what became of the space of the deleted records: whether the run vacuumed the
-	// table, or when autovacuum will. Left out when nothing was deleted.
-	// +optional
-	Vacuum string `json:"vacuum,omitempty"`
 }
 
 // UncoveredRecords counts the expired records that were kept under the name of a transport

@@ -88,10 +88,6 @@ type TableStatus struct {
 	// deadRows wait for a vacuum: deleted records, and inserts that were rolled back.
 	// +optional
 	DeadRows int64 `json:"deadRows"`
-	// bloatBytes is an estimate of the table's space, without its indexes, that holds no
-	// record; left out until the table was analyzed.
-	// +optional
-	BloatBytes *int64 `json:"bloatBytes,omitempty"`
 	// lastVacuum is the end of the last vacuum, by hand or automatic.
 	// +optional
 	LastVacuum *metav1.Time `json:"lastVacuum,omitempty"`

@@ -760,15 +760,6 @@ func (in *PruningRun) DeepCopyInto(out *PruningRun) {
 		in, out := &in.Cutoff, &out.Cutoff
 		*out = (*in).DeepCopy()
 	}
-	if in.Held != nil {
-		in, out := &in.Held, &out.Held
-		*out = new(int64)
-		**out = **in
-	}
-	if in.HeldSince != nil {
-		in, out := &in.HeldSince, &out.HeldSince
-		*out = (*in).DeepCopy()
-	}
 	if in.Uncovered != nil {
 		in, out := &in.Uncovered, &out.Uncovered
 		*out = make([]UncoveredRecords, len(*in))
@@ -1154,11 +1145,6 @@ func (in *TableStatus) DeepCopyInto(out *TableStatus) {
 		in, out := &in.Indexes, &out.Indexes
 		*out = make([]IndexSize, len(*in))
 		copy(*out, *in)
-	}
-	if in.BloatBytes != nil {
-		in, out := &in.BloatBytes, &out.BloatBytes
-		*out = new(int64)
-		**out = **in
 	}
 	if in.LastVacuum != nil {
 		in, out := &in.LastVacuum, &out.LastVacuum

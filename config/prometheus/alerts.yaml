@@ -120,7 +120,6 @@ spec:
       expr: >-
         messaginginbox_prune_last_cutoff_timestamp_seconds - on (cluster, namespace, exported_namespace, name) messaginginbox_table_oldest_record_timestamp_seconds > 21600
         and on (cluster, namespace, exported_namespace, name) messaginginbox_prune_next_run_timestamp_seconds
-        unless on (cluster, namespace, exported_namespace, name) messaginginbox_held_proofs > 0
       for: 1h
       labels:
         severity: warning

@@ -305,18 +305,6 @@ tests:
     values: 0x1500
   - series: messaginginbox_prune_next_run_timestamp_seconds{namespace="shop",name="orders"}
     values: 900x1500
-  - series: messaginginbox_table_oldest_record_timestamp_seconds{namespace="shop",name="held"}
-    values: -630000x1500
-  - series: messaginginbox_retention_kept_seconds{namespace="shop",name="held"}
-    values: 604800x1500
-  - series: messaginginbox_prune_last_cutoff_timestamp_seconds{namespace="shop",name="held"}
-    values: -604800x1500
-  - series: messaginginbox_prune_last_end_timestamp_seconds{namespace="shop",name="held"}
-    values: 0x1500
-  - series: messaginginbox_prune_next_run_timestamp_seconds{namespace="shop",name="held"}
-    values: 900x1500
-  - series: messaginginbox_held_proofs{namespace="shop",name="held"}
-    values: 5x1500
   - series: messaginginbox_table_oldest_record_timestamp_seconds{namespace="shop",name="suspended"}
     values: -630000x1500
   - series: messaginginbox_retention_kept_seconds{namespace="shop",name="suspended"}

@@ -17,7 +17,7 @@ func TableFigures(table *v1alpha1.TableStatus) *figures.Table {
 		return nil
 	}
 	return &figures.Table{
-		Bytes: table.Bytes, IndexBytes: table.IndexBytes, Rows: table.Rows, DeadRows: table.DeadRows, BloatBytes: table.BloatBytes,
+		Bytes: table.Bytes, IndexBytes: table.IndexBytes, Rows: table.Rows, DeadRows: table.DeadRows,
 		Oldest: instant(table.OldestRecord), LastVacuum: instant(table.LastVacuum),
 		GrowthPerDay: table.GrowthPerDay, GrowthBytesPerDay: table.GrowthBytesPerDay, ProjectedBytes: table.ProjectedBytes,
 	}

@@ -2,7 +2,6 @@ package assessment
 
 import (
 	"testing"
-	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -15,8 +14,6 @@ func kept(transport string, records int64, atLeast bool) v1alpha1.PruningRun {
 
 func TestPruningHealthyTellsOfTheLastRun(t *testing.T) {
 	spec := declared(t, "transports: [{name: orders, type: amqp}, {name: bulk, type: amqp, batchHandlers: true}, {name: mail, type: amqp, inbox: false}]")
-	held, none := int64(3), int64(0)
-	since := &metav1.Time{Time: time.Date(2020, 2, 2, 2, 2, 2, 0, time.UTC)}
 	for name, test := range map[string]struct {
 		run    v1alpha1.PruningRun
 		status metav1.ConditionStatus
@@ -24,9 +21,7 @@ func TestPruningHealthyTellsOfTheLastRun(t *testing.T) {
 		says   string
 	}{
 		"done":                              {v1alpha1.PruningRun{Result: v1alpha1.RunDone, RowsDeleted: 5}, metav1.ConditionTrue, v1alpha1.ReasonRunSucceeded, "Job a: 5 expired records deleted."},
-		"with none held":                    {v1alpha1.PruningRun{Result: v1alpha1.RunDone, RowsDeleted: 5, Held: &none}, metav1.ConditionTrue, v1alpha1.ReasonRunSucceeded, "Job a: 5 expired records deleted."},
 		"a dry run":                         {v1alpha1.PruningRun{Result: v1alpha1.RunDone, RowsDeleted: 5, DryRun: true}, metav1.ConditionTrue, v1alpha1.ReasonRunSucceeded, "5 records are expired, none was deleted"},
-		"with proofs held":                  {v1alpha1.PruningRun{Result: v1alpha1.RunDone, RowsDeleted: 5, Held: &held, HeldSince: since}, metav1.ConditionTrue, v1alpha1.ReasonRunSucceeded, "5 expired records deleted; 3 more are kept, the oldest from 2020-02-02T02:02:02Z, because their messages still wait"},
 		"with batch handlers' records kept": {kept("bulk", 250, false), metav1.ConditionTrue, v1alpha1.ReasonRunSucceeded, `5 expired records deleted; other expired records are kept, because their transport has no window: 250 under "bulk" (batch handlers: set ordinaryHandlers: true, which gives them its window).`},
 		"with records kept without inbox":   {kept("mail", 250, false), metav1.ConditionTrue, v1alpha1.ReasonRunSucceeded, `250 under "mail" (inbox is false: set inbox: true, which gives them its window).`},
 		"with undeclared records kept":      {kept("old\u202e", 100_000, true), metav1.ConditionTrue, v1alpha1.ReasonRunSucceeded, `100000 or more under "old\u202e" (not declared: declare it; if the transport no longer exists, with type custom, redelivery.window and its failureTransport; if it got another name, copy its proofs to that name).`},

@@ -8,7 +8,6 @@ import "time"
 // zero, is not known.
 type Table struct {
 	Bytes, IndexBytes, Rows, DeadRows   int64
-	BloatBytes                          *int64
 	Oldest, LastVacuum                  time.Time
 	GrowthPerDay, GrowthBytesPerDay     *int64
 	ProjectedBytes                      *int64
@@ -56,10 +55,6 @@ var OfTable = []Figure{
 	{
 		Metric: "table_index_size_bytes", Help: "Size of the table's indexes.",
 		Read: func(t *Table) (float64, bool) { return Number(t.IndexBytes) },
-	},
-	{
-		Metric: "table_bloat_bytes", Help: "Estimate of the table's space, without its indexes, that holds no record.",
-		Read: func(t *Table) (float64, bool) { return Maybe(t.BloatBytes) },
 	},
 	{
 		Metric: "table_dead_rows", Help: "Dead rows that wait for a vacuum.",

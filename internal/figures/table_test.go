@@ -20,7 +20,7 @@ func (plainWords) Ago(at time.Time) string { return at.UTC().Format(time.TimeOnl
 // known is a table of which everything is known, each number another one.
 func known() *Table {
 	return &Table{
-		Bytes: 1, IndexBytes: 2, Rows: 3, DeadRows: 4, BloatBytes: ptr[int64](5), Oldest: time.Unix(6, 0), LastVacuum: time.Unix(7, 0),
+		Bytes: 1, IndexBytes: 2, Rows: 3, DeadRows: 4, Oldest: time.Unix(6, 0), LastVacuum: time.Unix(7, 0),
 		GrowthPerDay: ptr[int64](8), GrowthBytesPerDay: ptr[int64](9), ProjectedBytes: ptr[int64](10),
 		ForeignDeletes: ptr[int64](11), SkippedRedeliveries: ptr[int64](12), ObservedRetention: ptr(13 * time.Second),
 	}
@@ -39,7 +39,7 @@ func TestEveryFigureReadsANumberOfItsOwn(t *testing.T) {
 		}
 		read[value] = figure.Metric
 	}
-	must.Equal(t, len(read), 13, "numbers of the table have a figure")
+	must.Equal(t, len(read), 12, "numbers of the table have a figure")
 }
 
 func TestWhatTheScreenSays(t *testing.T) {

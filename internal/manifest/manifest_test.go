@@ -46,7 +46,7 @@ func TestTheSmallestManifestGetsEveryDefault(t *testing.T) {
 	if !spec.Transports[0].Inbox || spec.Transports[0].BatchHandlers {
 		t.Errorf("transport = %+v", spec.Transports[0])
 	}
-	if spec.Pruning.Schedule != "H/15 * * * *" || spec.Pruning.BatchSize != 20000 || spec.Pruning.MaxDuration != minutes(10) || spec.Pruning.Pace != nil || spec.Pruning.MaxSharePercent != 30 || spec.Pruning.Vacuum != v1alpha1.VacuumAuto {
+	if spec.Pruning.Schedule != "H/15 * * * *" || spec.Pruning.BatchSize != 20000 || spec.Pruning.MaxDuration != minutes(10) || spec.Pruning.Pace != nil || spec.Pruning.MaxSharePercent != 30 {
 		t.Errorf("pruning = %+v", spec.Pruning)
 	}
 }

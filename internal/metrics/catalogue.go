@@ -33,7 +33,6 @@ var resourceMetrics = append(tableMetrics(), []metric[Snapshot]{
 	{name: "retention_effective_seconds", kind: gauge, help: "The shorter of spec.retention.period and applicationPeriod.", read: func(s *Snapshot) (float64, bool) { return figures.Seconds(&s.Effective) }},
 	{name: "required_window_seconds", kind: gauge, help: "Longest time after a message was handled at which it can come back; +Inf when nothing bounds it.", read: (*Snapshot).window},
 	{name: "retention_margin_seconds", kind: gauge, help: "Effective retention minus required window; below 0, a message can come back after its proof was deleted; -Inf when nothing bounds the window.", read: (*Snapshot).margin},
-	{name: "held_proofs", kind: gauge, help: "Expired proofs that are kept because their message still waits in a failure transport or an outbox.", read: func(s *Snapshot) (float64, bool) { return figures.Maybe(s.HeldProofs) }},
 	{name: "pruned_rows_total", kind: counter, help: "Records that the operator has pruned since the resource was created.", read: func(s *Snapshot) (float64, bool) { return figures.Number(s.Pruning.RowsDeleted) }},
 	{name: "prune_last_duration_seconds", kind: gauge, help: "Duration of the last pruning run.", read: func(s *Snapshot) (float64, bool) { return figures.Seconds(s.Pruning.LastDuration) }},
 	{name: "prune_last_end_timestamp_seconds", kind: gauge, help: "End of the last pruning run, successful or not.", read: func(s *Snapshot) (float64, bool) { return figures.Instant(s.Pruning.LastEnd) }},

@@ -35,13 +35,13 @@ func whole() *Snapshot {
 	at := time.Unix(1_750_000_000, 500_000_000)
 	return &Snapshot{
 		Table: &figures.Table{
-			Bytes: 4096, IndexBytes: 1024, Rows: 100, DeadRows: 7, BloatBytes: ptr[int64](512), Oldest: at, LastVacuum: at.Add(time.Second),
+			Bytes: 4096, IndexBytes: 1024, Rows: 100, DeadRows: 7, Oldest: at, LastVacuum: at.Add(time.Second),
 			GrowthPerDay: ptr[int64](50), GrowthBytesPerDay: ptr[int64](1600), ProjectedBytes: ptr[int64](8192), ForeignDeletes: ptr[int64](3), SkippedRedeliveries: ptr[int64](9),
 			ObservedRetention: ptr(time.Hour),
 		},
 		SchemaInspected:  ptr(true),
 		DatabaseAnswered: func() time.Time { return at.Add(-time.Second) },
-		Period:           168 * time.Hour, Kept: 194 * time.Hour, Effective: 160 * time.Hour, ApplicationPeriod: ptr(160 * time.Hour), Required: 30 * time.Hour, MaxTableBytes: ptr[int64](1 << 20), HeldProofs: ptr[int64](2),
+		Period:           168 * time.Hour, Kept: 194 * time.Hour, Effective: 160 * time.Hour, ApplicationPeriod: ptr(160 * time.Hour), Required: 30 * time.Hour, MaxTableBytes: ptr[int64](1 << 20),
 		Lost:       &Lost{Until: at.Add(time.Hour)},
 		Pruning:    Pruning{RowsDeleted: 77, LastDuration: ptr(1500 * time.Millisecond), LastEnd: at, NextRun: at.Add(time.Minute), LastCutoff: at.Add(-194 * time.Hour)},
 		Drill:      Drill{LastEnd: at, LastDuration: ptr(250 * time.Millisecond), LockWait: ptr(60 * time.Millisecond)},

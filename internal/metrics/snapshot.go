@@ -28,8 +28,6 @@ type Snapshot struct {
 	Unbounded bool
 	// MaxTableBytes is spec.retention.maxTableSize.
 	MaxTableBytes *int64
-	// HeldProofs are the expired proofs that are kept because their message still waits.
-	HeldProofs *int64
 	// Lost tells of proofs that are gone and not acknowledged; nil: of none.
 	Lost *Lost
 	// Pruning tells of the runs.

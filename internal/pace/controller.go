@@ -127,9 +127,6 @@ func (c *Controller) Succeeded(s Slice) time.Duration {
 	return c.rest(s, time.Duration(c.brief.value()*effort))
 }
 
-// Alone says whether the run goes by what it sees, and sees nobody else at work.
-func (c *Controller) Alone(now time.Time) bool { return c.limits.Pause == nil && !c.accompanied(now) }
-
 // accompanied says whether other sessions are at work.
 func (c *Controller) accompanied(now time.Time) bool {
 	return !c.company.IsZero() && now.Sub(c.company) < calm

@@ -37,7 +37,7 @@ func newBenchmarkInbox(b *testing.B, partitions ...string) *inbox {
 	i.fill(benchmarkRecords, 0)
 	// Indexes are built faster than filled.
 	i.exec("ALTER TABLE " + i.table + " ADD PRIMARY KEY (consumer, message_id)")
-	i.exec("CREATE INDEX ON " + i.table + " (handled_at)")
+	i.exec("CREATE INDEX ON " + i.table + " (consumer, handled_at)")
 	i.exec("VACUUM (ANALYZE) " + i.table)
 	i.exec("CHECKPOINT")
 	return i
@@ -53,23 +53,6 @@ func BenchmarkPrunePartitions(b *testing.B) {
 	} {
 		b.Run(name, func(b *testing.B) {
 			compareRuns(b, plain, func(b *testing.B) deletion { return pruneOnce(b, newBenchmarkInbox(b, partitions...)) })
-		})
-	}
-}
-
-// BenchmarkPrunePartitionsByThemselves compares a run that visits one partition after the other to one whose role has no
-// rights on the partitions, so that each slice takes records of all of them.
-func BenchmarkPrunePartitionsByThemselves(b *testing.B) {
-	for _, count := range []int{8, 32} {
-		b.Run(fmt.Sprint("hash=", count), func(b *testing.B) {
-			together := func(b *testing.B) deletion {
-				i := newBenchmarkInbox(b, hashPartitions(count)...)
-				i.url = i.as("GRANT SELECT, DELETE ON messenger_inbox TO {role}").URL
-				return pruneOnce(b, i)
-			}
-			compareRuns(b, together, func(b *testing.B) deletion {
-				return pruneOnce(b, newBenchmarkInbox(b, hashPartitions(count)...))
-			})
 		})
 	}
 }
@@ -135,11 +118,6 @@ func pruneOnce(b *testing.B, i *inbox) deletion {
 	}
 	i.exec("DROP TABLE " + i.table)
 	return deletion{seconds: report.DurationSeconds, processor: processorTime(b, conn), longest: report.LongestTransactionSeconds}
-}
-
-func (i *inbox) expired() int64 {
-	i.t.Helper()
-	return i.number("SELECT count(*) FROM " + i.table + " WHERE handled_at < now() - interval '7 days'")
 }
 
 // insertWhile returns the latencies of the inserts made while work runs.

@@ -85,18 +85,3 @@ func instantOf(ctx context.Context, db *session, t table, position time.Time) (t
 	err := db.read(ctx, &instant, `SELECT $1::timestamp AT TIME ZONE $2::text`, t.value(position), t.timeZone)
 	return instant.UTC(), err
 }
-
-// newestInFuture returns the time of the newest record if it is more than futureTolerance
-// ahead of the database's clock. It needs the index.
-func newestInFuture(ctx context.Context, db *session, t table, c cutoff) (*time.Time, error) {
-	var newest *time.Time
-	err := db.read(ctx, &newest, t.sql(`SELECT (SELECT {time} FROM {table} WHERE {time} < 'infinity' AND {time} > '-infinity' ORDER BY {time} DESC LIMIT 1)`))
-	if err != nil || newest == nil {
-		return nil, err
-	}
-	instant, err := instantOf(ctx, db, t, *newest)
-	if err != nil || !instant.After(c.now.Add(futureTolerance)) {
-		return nil, err
-	}
-	return &instant, nil
-}

@@ -5,7 +5,6 @@ package pruner
 import (
 	"context"
 	"fmt"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -15,7 +14,7 @@ import (
 )
 
 // Records are placed around an exact cutoff. The server's clock cannot be set, so the
-// walk gets the cutoff that the clock would give.
+// layout gets the cutoff that the clock would give.
 func TestRecordAtTheCutoffStays(t *testing.T) {
 	cases := []struct {
 		name, columnType, zone, cutoff string
@@ -41,14 +40,14 @@ func TestRecordAtTheCutoffStays(t *testing.T) {
 			[]string{"2026-03-29 01:59:59", "2026-03-29 02:59:59"}, []string{"2026-03-29 03:00:00"}},
 	}
 	for _, c := range cases {
-		for _, walk := range walks {
-			t.Run(c.name+" "+walk.name, func(t *testing.T) {
-				i := newInbox(t, c.columnType)
+		for _, layout := range layouts {
+			t.Run(c.name+" "+layout.name, func(t *testing.T) {
+				i := layout.newInbox(t, c.columnType)
 				for n, at := range append(append([]string{}, c.expired...), c.kept...) {
 					i.exec(`INSERT INTO messenger_inbox VALUES ('orders', $1, '`+at+`')`, fmt.Sprint(n))
 				}
 				i.contract.TimeZone = c.zone
-				i.pruneBefore(c.cutoff, walk.indexed)
+				i.pruneBefore(c.cutoff)
 				if left, kept := i.count(), i.number(`SELECT count(*) FROM messenger_inbox WHERE message_id::int >= $1`, len(c.expired)); left != int64(len(c.kept)) || kept != left {
 					t.Errorf("%d records are left, %d of those that must stay; want %d", left, kept, len(c.kept))
 				}
@@ -59,23 +58,22 @@ func TestRecordAtTheCutoffStays(t *testing.T) {
 
 // pruneBefore visits the whole table with a given cutoff, in a session whose own time zone
 // must not matter.
-func (i *inbox) pruneBefore(cutoff string, ordered bool) {
+func (i *inbox) pruneBefore(cutoff string) {
 	i.t.Helper()
 	ctx := context.Background()
 	conn := i.connect(i.url)
 	must.Get(conn.Exec(ctx, "SET TimeZone = 'Pacific/Auckland'")).Or(i.t)
 	tab := must.Get(preflight(ctx, conn, i.options())).Or(i.t)
-	tab.ordered = ordered
 	instant := must.Get(time.Parse(time.RFC3339, cutoff)).Or(i.t)
 	r := newRun(conn, i.options(), nil)
-	r.session = &session{conn: conn, written: &atomic.Int64{}, pooled: true, lockTimeout: time.Second, statementTimeout: 10 * time.Second}
+	r.session = &session{conn: conn, pooled: true, lockTimeout: time.Second, statementTimeout: 10 * time.Second}
 	position := instant
 	if tab.zoneless {
 		position = must.Get(earliestReading(ctx, r.session, instant, tab.timeZone)).Or(i.t)
 	}
-	r.visitor = &visitor{shared: &shared{}, session: r.session, table: tab}
-	w := must.Get(newWalk(ctx, r.visitor, cutoffAt(instant, position))).Or(i.t)
-	if err := r.walk(ctx, w); err != nil || r.report.Result != ResultDone {
+	r.deleter = &deleter{session: r.session, table: tab}
+	w := must.Get(newScanner(ctx, r.deleter, cutoffAt(instant, position))).Or(i.t)
+	if err := r.scan(ctx, w); err != nil || r.report.Result != ResultDone {
 		i.t.Fatal(err, r.report)
 	}
 }

@@ -5,7 +5,6 @@ package pruner
 import (
 	"context"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -58,9 +57,9 @@ func TestRunRefusesBeforeItTouchesAnything(t *testing.T) {
 }
 
 func TestRoleWithSelectAndDeleteIsEnough(t *testing.T) {
-	for _, walk := range ways {
-		t.Run(walk.name, func(t *testing.T) {
-			i := walk.newInbox(t, "timestamp(0) without time zone")
+	for _, layout := range layouts {
+		t.Run(layout.name, func(t *testing.T) {
+			i := layout.newInbox(t, "timestamp(0) without time zone")
 			i.fill(1000, week+time.Hour)
 			i.url = i.as("GRANT SELECT, DELETE ON messenger_inbox TO {role}").URL
 			i.expect(i.prune(i.options()), ResultDone, ReasonCompleted, 1000)
@@ -151,9 +150,9 @@ func execLater(t *testing.T, after time.Duration, conn *pgx.Conn, statement stri
 }
 
 func TestLockedRecordsStayAndTheOthersGo(t *testing.T) {
-	for _, walk := range ways {
-		t.Run(walk.name, func(t *testing.T) {
-			i := walk.newInbox(t, "timestamptz")
+	for _, layout := range layouts {
+		t.Run(layout.name, func(t *testing.T) {
+			i := layout.newInbox(t, "timestamptz")
 			i.fill(8000, week+time.Hour)
 			worker := i.connect(i.url)
 			postgres.Execute(t, worker, "BEGIN", "SELECT 1 FROM (SELECT * FROM messenger_inbox ORDER BY handled_at LIMIT 3 OFFSET 4000) old, messenger_inbox i WHERE i.message_id = old.message_id FOR UPDATE OF i")
@@ -216,21 +215,18 @@ func TestStatementTimeoutMakesSlicesSmaller(t *testing.T) {
 
 // The server's clock cannot be set, so the run believes that it has seen a later time.
 func TestClockSetBackEndsTheRunBeforeItDeletes(t *testing.T) {
-	for _, walk := range walks {
-		t.Run(walk.name, func(t *testing.T) {
-			i := newInbox(t, "timestamptz")
+	for _, layout := range layouts {
+		t.Run(layout.name, func(t *testing.T) {
+			i := layout.newInbox(t, "timestamptz")
 			i.exec(`INSERT INTO messenger_inbox SELECT 'orders', n::text, '2026-01-01' FROM generate_series(1, 2000) n`)
 			conn := i.connect(i.url)
 			tab := must.Get(preflight(t.Context(), conn, i.options())).Or(t)
-			if !walk.indexed {
-				tab.ordered, tab.walk = false, WalkPages
-			}
 			r := newRun(conn, i.options(), nil)
-			r.session = &session{conn: conn, written: &atomic.Int64{}, lockTimeout: time.Second, statementTimeout: 10 * time.Second}
-			r.visitor = &visitor{shared: &shared{}, session: r.session, table: tab}
-			w := must.Get(newWalk(t.Context(), r.visitor, cutoffAt(time.Now(), time.Now()))).Or(t)
+			r.session = &session{conn: conn, lockTimeout: time.Second, statementTimeout: 10 * time.Second}
+			r.deleter = &deleter{session: r.session, table: tab}
+			w := must.Get(newScanner(t.Context(), r.deleter, cutoffAt(time.Now(), time.Now()))).Or(t)
 			r.session.earliest = time.Now().Add(time.Minute)
-			report, err := r.complete(t.Context(), r.walk(t.Context(), w))
+			report, err := r.complete(t.Context(), r.scan(t.Context(), w))
 			if err != nil || report.Result != ResultRefused || report.Reason != ReasonClockMovedBack || i.count() != 2000 {
 				t.Errorf("%d of 2000 records are left, %v, %+v", i.count(), err, report)
 			}
@@ -264,12 +260,11 @@ func TestARunStandsWhenItsDescriptionTakesTooLong(t *testing.T) {
 	i := newInbox(t, "timestamptz")
 	i.exec("ALTER TABLE messenger_inbox SET (autovacuum_enabled = false)")
 	i.fill(100_000, week+time.Hour)
-	i.exec("DELETE FROM messenger_inbox WHERE handled_at < (SELECT max(handled_at) FROM messenger_inbox)")
 	o := i.options()
-	o.Walk = WalkPages
 	r := newRun(i.connect(i.url), o, nil)
 	must.Succeed(t, r.begin(t.Context()))
 	w := must.Get(r.prepare(t.Context())).Or(t)
+	i.exec("DELETE FROM messenger_inbox WHERE handled_at < (SELECT max(handled_at) FROM messenger_inbox)")
 	r.stop(ReasonTimeLimit) // before the first slice
 	r.session.statementTimeout = time.Millisecond
 	report, err := r.complete(t.Context(), r.conclude(t.Context(), w))

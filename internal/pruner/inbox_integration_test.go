@@ -115,3 +115,34 @@ func (i *inbox) expect(r Report, result, reason string, rows int64) {
 		i.t.Errorf("%s/%s with %d rows (%s), want %s/%s with %d", r.Result, r.Reason, r.RowsDeleted, r.Message, result, reason, rows)
 	}
 }
+
+// indexLayout is the index that a test table has besides its primary key.
+type indexLayout struct {
+	name    string
+	columns string // empty for no index
+}
+
+var (
+	symfonyLayout   = indexLayout{"Symfony's index", "consumer, handled_at"}
+	timeLayout      = indexLayout{"time index", "handled_at"}
+	unindexedLayout = indexLayout{name: "no index"}
+
+	indexedLayouts = []indexLayout{symfonyLayout, timeLayout}
+	layouts        = []indexLayout{symfonyLayout, timeLayout, unindexedLayout}
+)
+
+// newInbox creates an inbox table with this layout.
+func (l indexLayout) newInbox(t testing.TB, columnType string) *inbox {
+	t.Helper()
+	i := newInbox(t, columnType)
+	i.exec("DROP INDEX messenger_inbox_handled_at_idx")
+	l.createIndex(i)
+	return i
+}
+
+func (l indexLayout) createIndex(i *inbox) {
+	i.t.Helper()
+	if l.columns != "" {
+		i.exec("CREATE INDEX ON messenger_inbox (" + l.columns + ")")
+	}
+}

@@ -32,7 +32,7 @@ func TestAZoneThatIsNotVerifiedCostsNoProof(t *testing.T) {
 			o := i.options()
 			o.ZoneMargin = nil
 			report := i.prune(o)
-			if report.Result != ResultDone || !strings.Contains(report.Message, "26h0m0s longer than the retention") || !strings.Contains(report.Message, "--zone-margin=0s") {
+			if report.Result != ResultDone || !strings.Contains(report.Message, "26h0m0s longer than the retention") || !strings.Contains(report.Message, "not been verified") {
 				t.Errorf("%s: %s", report.Result, report.Message)
 			}
 			// The records of the last 168 hours and one minute, numbered by their age.
@@ -86,8 +86,8 @@ func TestTheZoneMargin(t *testing.T) {
 		deleted int64
 		says    string
 	}{
-		"of a column without time zone":                  {"timestamp", nil, 241 - 194, "--zone-margin=0s"},
-		"of a column with time zone":                     {"timestamptz", nil, 241 - 194, "--zone-margin=0s"},
+		"of a column without time zone":                  {"timestamp", nil, 241 - 194, "not been verified"},
+		"of a column with time zone":                     {"timestamptz", nil, 241 - 194, "not been verified"},
 		"none, since the times are verified":             {"timestamptz", hours(0), 241 - 168, ""},
 		"none, since the zone is verified":               {"timestamp", hours(0), 241 - 168, ""},
 		"more, since records are misdated by three days": {"timestamptz", hours(72), 1, "72h0m0s longer"},

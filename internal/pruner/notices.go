@@ -21,7 +21,7 @@ var errNoticesChanged = errors.New("a resource said how long it needs the proofs
 func (r *run) heedNotices(ctx context.Context) error {
 	var found []notices.Notice
 	var clock time.Time
-	err := r.patiently(ctx, func() error {
+	err := r.retry(ctx, func() error {
 		found = nil
 		return r.session.transaction(ctx,
 			statement{sql: `SELECT clock_timestamp()`, row: []any{&clock}},
@@ -39,9 +39,9 @@ func (r *run) heedNotices(ctx context.Context) error {
 	if !verdict.Clear() {
 		return r.refuseFor(verdict, reader)
 	}
-	r.visitor.heeded, r.removable = make([]string, 0, len(found)), verdict.Removable
+	r.deleter.knownLeases, r.removable = make([]string, 0, len(found)), verdict.Removable
 	for _, n := range found {
-		r.visitor.heeded = append(r.visitor.heeded, n.ID)
+		r.deleter.knownLeases = append(r.deleter.knownLeases, n.ID)
 	}
 	return nil
 }
@@ -63,24 +63,24 @@ func (r *run) refuseFor(verdict notices.Verdict, reader notices.Reader) *refusal
 
 // checkRefused is called after a DELETE that removed nothing: it may have been refused because of a
 // notice that the run has not heeded. The error is then errNoticesChanged.
-func (v *visitor) checkRefused(ctx context.Context) error {
-	if v.dryRun {
+func (d *deleter) checkRefused(ctx context.Context) error {
+	if d.dryRun {
 		return nil
 	}
 	var changed bool
-	if err := v.session.transaction(ctx, v.lookForNotices(&changed)); err != nil {
+	if err := d.session.transaction(ctx, d.lookForNotices(&changed)); err != nil {
 		return err
 	}
 	if changed {
 		return errNoticesChanged
 	}
-	return v.session.checkUnchanged(ctx, v.table)
+	return d.session.checkUnchanged(ctx, d.table)
 }
 
 // lookForNotices asks whether there is a notice that the run has not heeded.
-func (v *visitor) lookForNotices(found *bool) statement {
-	where := area{condition: "true"}.and(v.table.notices.Another(), v.heeded)
-	return statement{sql: v.table.sql("SELECT " + where.condition), arguments: where.arguments, row: []any{found}}
+func (d *deleter) lookForNotices(found *bool) statement {
+	where := predicate{condition: "true"}.and(d.table.notices.Another(), d.knownLeases)
+	return statement{sql: d.table.sql("SELECT " + where.condition), arguments: where.arguments, row: []any{found}}
 }
 
 // removeNotices deletes the notices that say nothing any more and are older than the cutoff, as
@@ -90,8 +90,8 @@ func (r *run) removeNotices(ctx context.Context) error {
 		return nil
 	}
 	var rows int64
-	where := area{condition: `{time} < $1`, arguments: []any{r.table.value(r.cutoff.position)}}.and(r.table.notices.IsOneOf(), r.removable)
-	err := r.patiently(ctx, func() error { return r.session.transaction(ctx, r.visitor.delete(where, &rows)) })
+	where := predicate{condition: `{time} < $1`, arguments: []any{r.table.value(r.cutoff.position)}}.and(r.table.notices.IsOneOf(), r.removable)
+	err := r.retry(ctx, func() error { return r.session.transaction(ctx, r.deleter.delete(where, &rows)) })
 	var early *stopped
 	if errors.As(err, &early) {
 		return nil // the next run removes them

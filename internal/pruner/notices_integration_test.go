@@ -140,20 +140,18 @@ func TestTheStatementAsksForNotices(t *testing.T) {
 	const byPages, oneMoment = "DROP INDEX messenger_inbox_handled_at_idx", "UPDATE messenger_inbox SET handled_at = '2020-01-01'"
 	for name, test := range map[string]struct {
 		prepare   string // after the table was filled
-		waiting   bool
 		needs     time.Duration
 		transport string
 		stops     bool
 	}{
-		"by time":                            {"", false, 300 * time.Hour, "orders", true},
-		"by pages":                           {byPages, false, 300 * time.Hour, "orders", true},
-		"by pages, id first":                 {byPages + "; ALTER TABLE messenger_inbox DROP CONSTRAINT messenger_inbox_pkey, ADD PRIMARY KEY (message_id, consumer)", false, 300 * time.Hour, "orders", true},
-		"a crowd of one time":                {oneMoment, false, 300 * time.Hour, "orders", true},
-		"with messages that wait":            {"", true, 300 * time.Hour, "orders", true},
-		"one that needs them less long":      {"", false, 100 * time.Hour, "orders", false},
-		"one that needs another transport's": {"", false, 300 * time.Hour, "mail", false},
-		"less long, a crowd":                 {oneMoment, false, 100 * time.Hour, "orders", false},
-		"less long, by pages":                {byPages, false, 100 * time.Hour, "orders", false},
+		"by time":                            {"", 300 * time.Hour, "orders", true},
+		"by pages":                           {byPages, 300 * time.Hour, "orders", true},
+		"by pages, id first":                 {byPages + "; ALTER TABLE messenger_inbox DROP CONSTRAINT messenger_inbox_pkey, ADD PRIMARY KEY (message_id, consumer)", 300 * time.Hour, "orders", true},
+		"a crowd of one time":                {oneMoment, 300 * time.Hour, "orders", true},
+		"one that needs them less long":      {"", 100 * time.Hour, "orders", false},
+		"one that needs another transport's": {"", 300 * time.Hour, "mail", false},
+		"less long, a crowd":                 {oneMoment, 100 * time.Hour, "orders", false},
+		"less long, by pages":                {byPages, 100 * time.Hour, "orders", false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			i := newInbox(t, "timestamptz")
@@ -161,11 +159,6 @@ func TestTheStatementAsksForNotices(t *testing.T) {
 			i.exec(test.prepare, pgx.QueryExecModeSimpleProtocol)
 			o := i.options()
 			o.BatchSize, o.Transports = 100, []string{"orders"}
-			if test.waiting {
-				o.Waiting = func(_ context.Context, take func([]string) error) (Waiting, error) {
-					return Waiting{}, take([]string{"m"})
-				}
-			}
 			report, thereThen := i.pruneWhile(o, func() { i.say(green, test.needs, test.transport) })
 			if !test.stops {
 				i.expect(report, ResultDone, ReasonCompleted, 2000)
@@ -230,8 +223,8 @@ func TestADeleteAloneHeedsANotice(t *testing.T) {
 	}
 }
 
-// deletion is a visitor that heeds no notice, and its DELETE of all expired records.
-func (i *inbox) deletion() (*visitor, statement) {
+// deletion is a deleter that heeds no notice, and its DELETE of all expired records.
+func (i *inbox) deletion() (*deleter, statement) {
 	i.t.Helper()
 	conn := i.connect(i.url)
 	o := i.options().withDefaults()
@@ -243,10 +236,10 @@ func (i *inbox) deletion() (*visitor, statement) {
 	if err != nil {
 		i.t.Fatal(err)
 	}
-	v := &visitor{shared: &shared{heeded: []string{}}, session: db, table: table}
+	v := &deleter{knownLeases: []string{}, session: db, table: table}
 	var rows int64
-	where := area{condition: `{time} < $1`, arguments: []any{table.value(time.Now().Add(-week))}}
-	deletion := v.delete(table.coveredIn(where), &rows)
+	where := predicate{condition: `{time} < $1`, arguments: []any{table.value(time.Now().Add(-week))}}
+	deletion := v.delete(table.onlyCovered(where), &rows)
 	return v, deletion
 }
 
@@ -258,7 +251,7 @@ func TestTheQuestionIsAskedOncePerStatement(t *testing.T) {
 	i.exec("VACUUM ANALYZE messenger_inbox")
 	i.say(green, time.Hour, "orders")
 	v, deletion := i.deletion()
-	v.heeded = []string{"x"}
+	v.knownLeases = []string{"x"}
 	var plan []string
 	must.Succeed(t, v.session.transaction(context.Background(), statementOf("EXPLAIN (ANALYZE, BUFFERS) "+deletion.sql, deletion.arguments, &plan)))
 	text := strings.Join(plan, "\n")

@@ -14,7 +14,7 @@ import (
 // Where a DELETE succeeds and does nothing, the run has to see it.
 func TestATriggerThatKeepsRecordsIsNamed(t *testing.T) {
 	const keep = `CREATE FUNCTION keep() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN CASE WHEN OLD.consumer <> ''mails'' THEN OLD END; END'; `
-	for _, walk := range walks {
+	for _, layout := range layouts {
 		for name, c := range map[string]struct {
 			partitions []string
 			sql        string
@@ -25,12 +25,10 @@ func TestATriggerThatKeepsRecordsIsNamed(t *testing.T) {
 			"of some records": {nil, keep + `CREATE TRIGGER keep BEFORE DELETE ON messenger_inbox FOR EACH ROW EXECUTE FUNCTION keep()`, `keep on messenger_inbox`, 600},
 			"of a partition":  {fourByHash, keep + `CREATE TRIGGER keep BEFORE DELETE ON part2 FOR EACH ROW EXECUTE FUNCTION keep()`, `keep on part2`, -1},
 		} {
-			t.Run(name+", "+walk.name, func(t *testing.T) {
-				i := newInbox(t, "timestamptz")
+			t.Run(name+", "+layout.name, func(t *testing.T) {
+				i := layout.newInbox(t, "timestamptz")
 				if c.partitions != nil {
-					i.partitioned("HASH (message_id)", walk.indexed, c.partitions...)
-				} else if !walk.indexed {
-					i.exec("DROP INDEX messenger_inbox_handled_at_idx")
+					i.partitioned("HASH (message_id)", layout, c.partitions...)
 				}
 				// A crowd, and records of many times.
 				i.exec(`INSERT INTO messenger_inbox SELECT transport, n::text, '2026-01-01' FROM generate_series(1, 300) n, unnest(ARRAY['orders', 'mails']) transport`)
@@ -52,16 +50,20 @@ func TestATriggerThatKeepsRecordsIsNamed(t *testing.T) {
 // A run that went through the whole table counts what a trigger kept. One that had to end before did not, and must not take
 // what it visited for deleted.
 func TestARunWithoutTimeNamesTheOldestRecordThatATriggerKept(t *testing.T) {
-	i := newInbox(t, "timestamptz")
-	i.exec(`INSERT INTO messenger_inbox SELECT 'orders', n::text, timestamptz '2026-01-01 00:00:00+00' + n * interval '1 second' FROM generate_series(0, 999) n`)
-	i.exec(`CREATE FUNCTION keep() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN CASE WHEN OLD.message_id <> ''0'' THEN OLD END; END'`)
-	i.exec(`CREATE TRIGGER keep BEFORE DELETE ON messenger_inbox FOR EACH ROW EXECUTE FUNCTION keep()`)
-	o := i.options()
-	o.BatchSize, o.MaxDuration = 100, time.Second
-	r, err := Prune(t.Context(), i.connect(i.url), o, func(Progress) { time.Sleep(o.MaxDuration) })
-	must.Succeed(t, err)
-	if first := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC); r.Result != ResultTimeLimit || r.OldestRemaining == nil || !r.OldestRemaining.Equal(first) {
-		t.Errorf("%s, the oldest is of %v, want %s: %s", r.Result, r.OldestRemaining, first, r.Message)
+	for _, layout := range indexedLayouts {
+		t.Run(layout.name, func(t *testing.T) {
+			i := layout.newInbox(t, "timestamptz")
+			i.exec(`INSERT INTO messenger_inbox SELECT 'orders', n::text, timestamptz '2026-01-01 00:00:00+00' + n * interval '1 second' FROM generate_series(0, 999) n`)
+			i.exec(`CREATE FUNCTION keep() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN CASE WHEN OLD.message_id <> ''0'' THEN OLD END; END'`)
+			i.exec(`CREATE TRIGGER keep BEFORE DELETE ON messenger_inbox FOR EACH ROW EXECUTE FUNCTION keep()`)
+			o := i.options()
+			o.BatchSize, o.MaxDuration = 100, time.Second
+			r, err := Prune(t.Context(), i.connect(i.url), o, func(Progress) { time.Sleep(o.MaxDuration) })
+			must.Succeed(t, err)
+			if first := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC); r.Result != ResultTimeLimit || r.OldestRemaining == nil || !r.OldestRemaining.Equal(first) {
+				t.Errorf("%s, the oldest is of %v, want %s: %s", r.Result, r.OldestRemaining, first, r.Message)
+			}
+		})
 	}
 }
 
@@ -102,9 +104,9 @@ func TestARuleInThePlaceOfADeleteIsRefused(t *testing.T) {
 
 // Records that are expired when they come in, where the run has been.
 func TestRecordsThatComeInBehindTheRunAreSaidToBeLeft(t *testing.T) {
-	for _, walk := range ways {
-		t.Run(walk.name, func(t *testing.T) {
-			i := walk.newInbox(t, "timestamptz")
+	for _, layout := range layouts {
+		t.Run(layout.name, func(t *testing.T) {
+			i := layout.newInbox(t, "timestamptz")
 			i.exec(`INSERT INTO messenger_inbox SELECT 'orders', n::text, timestamptz '2026-01-01' + n * interval '1 second' FROM generate_series(1, 1000) n`)
 			added := false
 			o := i.options()
@@ -153,8 +155,10 @@ func TestAPublicationThatComesDuringTheRunEndsIt(t *testing.T) {
 			i.exec("CREATE PUBLICATION all_of_it FOR TABLE messenger_inbox")
 		}
 	})
-	must.Succeed(t, err)
-	i.expect(r, ResultRefused, dbschema.ReasonReplicaIdentityMissing, 100)
+	if err == nil || r.Result != ResultFailed {
+		t.Errorf("result %s, error %v; want a failure", r.Result, err)
+	}
+	i.expect(i.prune(o), ResultRefused, dbschema.ReasonReplicaIdentityMissing, 0)
 	if !strings.Contains(r.Message, "100 records were deleted before") || i.count() != 900 {
 		t.Errorf("%d records and %s", i.count(), r.Message)
 	}

@@ -7,12 +7,9 @@
 package pruner
 
 import (
-	"context"
 	"fmt"
 	"slices"
 	"time"
-
-	"github.com/jackc/pgx/v5"
 
 	"github.com/messaginginbox/operator/internal/dbschema"
 	"github.com/messaginginbox/operator/internal/notices"
@@ -48,8 +45,7 @@ type Options struct {
 	// 1. A run deletes fewer at once while that takes long. Without an index on the timestamp
 	// the number is approximate, because a transaction takes whole pages of the table.
 	BatchSize int
-	// MaxDuration ends the run. The next run deletes what is left. The time in which Waiting reads does
-	// not count: each run has to begin with it, and could otherwise delete nothing.
+	// MaxDuration ends the run. The next run deletes what is left.
 	MaxDuration time.Duration
 	// Pace is a fixed pause between two transactions. Nil: by what the run sees. Alone on the
 	// server it then works without a pause, and beside other sessions in short slices, for a
@@ -59,37 +55,14 @@ type Options struct {
 	// while other sessions are at work, from 1 to 100. They do not matter with a fixed Pace.
 	// 0: DefaultMinSharePercent and DefaultMaxSharePercent.
 	MinSharePercent, MaxSharePercent int
-	// Walk is the way through the table: WalkTime, WalkPages or WalkBRIN. Empty: what the statistics
-	// suggest.
-	Walk string
-	// Workers is how many sessions delete at the same time at most, from 1 to MaxWorkers, while nobody else is at work
-	// on the server. The run tries whether more make it faster. 0: MaxWorkers. With a fixed Pace, in a dry run, through
-	// a pooler and without Connect it is always one.
-	Workers int
-	// Connect opens a further connection to the same database. The run closes it. Nil: the run has only its own.
-	Connect func(context.Context) (*pgx.Conn, error)
 	// MaxReplicaLag makes the run wait while a replica is further behind than this. 0: no check.
 	MaxReplicaLag time.Duration
 	// DryRun counts the expired records and deletes nothing.
 	DryRun bool
-	// Waiting, when not nil, reads the ids of the messages that still wait in a failure
-	// transport or an outbox, and passes them to take, some at a time. It is called once,
-	// before the first record is deleted. The proofs of these messages are kept, however old
-	// they are. take does not keep the slice; if it returns an error, Waiting must stop and
-	// return.
-	Waiting func(ctx context.Context, take func(ids []string) error) (Waiting, error)
 	// LockTimeout is how long one statement waits for a lock. 0: 500 ms.
 	LockTimeout time.Duration
 	// StatementTimeout is how long one statement may take. 0: 10 s.
 	StatementTimeout time.Duration
-}
-
-// Waiting is what a reading of the queues returns besides the ids.
-type Waiting struct {
-	// Refusal, when not empty, says why the ids are not complete. The run then deletes nothing.
-	Refusal string
-	// Note is added to the report's message.
-	Note string
 }
 
 // Defaults of the options for the pace.
@@ -97,9 +70,6 @@ const (
 	DefaultMinSharePercent = 5
 	DefaultMaxSharePercent = 30
 )
-
-// MaxWorkers is how many sessions of one run delete at the same time at most.
-const MaxWorkers = 4
 
 const (
 	defaultLockTimeout      = 500 * time.Millisecond
@@ -112,9 +82,6 @@ func (o Options) withDefaults() Options {
 	}
 	if o.StatementTimeout == 0 {
 		o.StatementTimeout = defaultStatementTimeout
-	}
-	if o.Workers == 0 {
-		o.Workers = MaxWorkers
 	}
 	if o.MinSharePercent == 0 {
 		o.MinSharePercent = DefaultMinSharePercent
@@ -141,14 +108,10 @@ func (o Options) check() *refusal {
 		return refuse(ReasonInvalidOptions, "the transport name %s is reserved for notices, which are no proofs", notices.TransportName)
 	case o.BatchSize < 1:
 		return refuse(ReasonInvalidOptions, "the batch size is %d; it must be at least 1", o.BatchSize)
-	case !slices.Contains([]string{"", WalkTime, WalkPages, WalkBRIN}, o.Walk):
-		return refuse(ReasonInvalidOptions, "the walk is %q; it must be %s, %s or %s", o.Walk, WalkTime, WalkPages, WalkBRIN)
 	case o.MaxDuration <= 0:
 		return refuse(ReasonInvalidOptions, "the maximum duration is %s; it must be positive", o.MaxDuration)
 	case o.MinSharePercent < 1 || o.MaxSharePercent < o.MinSharePercent || o.MaxSharePercent > 100:
 		return refuse(ReasonInvalidOptions, "the share of the time beside other sessions is from %d %% to %d %%; it must be from 1 %% to 100 %%, with the smaller number first", o.MinSharePercent, o.MaxSharePercent)
-	case o.Workers < 1 || o.Workers > MaxWorkers:
-		return refuse(ReasonInvalidOptions, "the number of workers is %d; it must be from 1 to %d", o.Workers, MaxWorkers)
 	case (o.Pace != nil && *o.Pace < 0) || o.MaxReplicaLag < 0 || o.LockTimeout < 0 || o.StatementTimeout < 0:
 		return refuse(ReasonInvalidOptions, "pace, replica lag and time-outs must not be negative")
 	}

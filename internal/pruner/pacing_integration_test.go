@@ -39,7 +39,7 @@ func TestTheServerIsSeenWithoutRights(t *testing.T) {
 	r := newRun(conn, i.options(), nil)
 	r.session = must.Get(openSession(t.Context(), conn, r.options)).Or(t)
 	for deadline := time.Now().Add(time.Minute); ; {
-		seen, err := r.look(t.Context())
+		seen, err := r.readActivity(t.Context())
 		if err != nil || time.Now().After(deadline) {
 			t.Fatalf("%+v, %v", seen, err)
 		}
@@ -75,24 +75,4 @@ func TestARunThatIsBehindSaysHowFar(t *testing.T) {
 	if r.Reason != ReasonTimeLimit || r.BehindSeconds < 5 || r.YieldedTo != YieldedToPace || !strings.Contains(r.Message, "the rest takes about") {
 		t.Errorf("%+v", r)
 	}
-}
-
-func TestAWalkThatIsAskedFor(t *testing.T) {
-	i := newInbox(t, "timestamptz")
-	i.fill(20_000, 0)
-	i.exec("VACUUM (ANALYZE) messenger_inbox")
-	o := i.options()
-	choice := must.Get(Explain(context.Background(), i.connect(i.url), o)).Or(t)
-	if choice.Walk != WalkTime || choice.Records != 20_000 || choice.Pages < 100 || choice.Partitions != 1 || choice.Expired < 9_000 || choice.Expired > 11_000 ||
-		choice.Correlation == nil || *choice.Correlation < 0.99 {
-		t.Errorf("%+v", choice)
-	}
-	o.Walk = WalkPages
-	r := i.prune(o)
-	if r.Result != ResultDone || r.OldestRemaining == nil || r.OldestRemaining.Before(*r.Cutoff) || i.number("SELECT count(*) FROM messenger_inbox WHERE handled_at < $1", *r.Cutoff) != 0 {
-		t.Errorf("%+v", r)
-	}
-	i.exec("DROP INDEX messenger_inbox_handled_at_idx")
-	o.Walk = WalkTime
-	i.expect(i.prune(o), ResultRefused, ReasonInvalidOptions, 0)
 }

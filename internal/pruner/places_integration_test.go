@@ -16,7 +16,7 @@ import (
 )
 
 // partitioned replaces the table of the test by one that is partitioned.
-func (i *inbox) partitioned(by string, indexed bool, partitions ...string) {
+func (i *inbox) partitioned(by string, layout indexLayout, partitions ...string) {
 	i.t.Helper()
 	i.exec("DROP TABLE messenger_inbox")
 	i.exec(`CREATE TABLE messenger_inbox (consumer varchar(190) NOT NULL, message_id varchar(190) NOT NULL, handled_at timestamptz NOT NULL,
@@ -24,19 +24,17 @@ func (i *inbox) partitioned(by string, indexed bool, partitions ...string) {
 	for n, bound := range partitions {
 		i.exec(fmt.Sprintf(`CREATE TABLE part%d PARTITION OF messenger_inbox %s`, n, bound))
 	}
-	if indexed {
-		i.exec("CREATE INDEX ON messenger_inbox (handled_at)")
-	}
+	layout.createIndex(i)
 }
 
 var fourByHash = []string{"FOR VALUES WITH (MODULUS 4, REMAINDER 0)", "FOR VALUES WITH (MODULUS 4, REMAINDER 1)", "FOR VALUES WITH (MODULUS 4, REMAINDER 2)", "FOR VALUES WITH (MODULUS 4, REMAINDER 3)"}
 
 // In each partition records lie at the same places.
 func TestOneTimestampInPartitionsByTransport(t *testing.T) {
-	for _, walk := range walks {
-		t.Run(walk.name, func(t *testing.T) {
+	for _, layout := range layouts {
+		t.Run(layout.name, func(t *testing.T) {
 			i := newInbox(t, "timestamptz")
-			i.partitioned("LIST (consumer)", walk.indexed, "FOR VALUES IN ('orders')", "FOR VALUES IN ('newsletter')", "DEFAULT")
+			i.partitioned("LIST (consumer)", layout, "FOR VALUES IN ('orders')", "FOR VALUES IN ('newsletter')", "DEFAULT")
 			i.exec(`INSERT INTO messenger_inbox SELECT transport, n::text, '2026-01-01 10:00:00.123456+00' FROM generate_series(1, 3000) n, unnest(ARRAY['orders', 'newsletter']) transport`)
 			o := i.options()
 			o.BatchSize, o.Transports = 100, []string{"orders"}
@@ -48,104 +46,55 @@ func TestOneTimestampInPartitionsByTransport(t *testing.T) {
 	}
 }
 
-func TestGuardedRecordsOfOneTimestampInPartitionsByHash(t *testing.T) {
-	for _, walk := range walks {
-		t.Run(walk.name, func(t *testing.T) {
-			i := newInbox(t, "timestamptz")
-			i.partitioned("HASH (message_id)", walk.indexed, fourByHash...)
-			i.exec(`INSERT INTO messenger_inbox SELECT 'orders', n::text, '2026-01-01 10:00:00.123456+00' FROM generate_series(1, 3000) n`)
-			var waiting []string
-			for n := range 500 {
-				waiting = append(waiting, fmt.Sprint(6*n+1))
-			}
-			o := i.options()
-			o.BatchSize, o.Waiting = 100, waitingFor(waiting...)
-			r := i.prune(o)
-			i.expect(r, ResultDone, ReasonCompleted, 2500)
-			i.expectHeld(r, 500)
-			if kept := i.number("SELECT count(*) FROM messenger_inbox WHERE message_id::int % 6 = 1"); kept != 500 || i.count() != 500 {
-				t.Errorf("%d of the guarded proofs are left, want 500 of %d", kept, i.count())
-			}
-		})
-	}
-}
-
-// Records of other transports, and those that are held, are many more than one look picks.
-func TestACrowdOfWhichMostStay(t *testing.T) {
-	i := newInbox(t, "timestamptz")
-	i.exec(`INSERT INTO messenger_inbox SELECT 'orders', n::text, '2026-01-01' FROM generate_series(1, 3000) n`)
-	var waiting []string
-	for n := range 3000 {
-		if n%10 != 0 {
-			waiting = append(waiting, fmt.Sprint(n))
-		}
-	}
+// More ties survive the DELETE than one listing holds. The scan must still reach the others.
+func TestPrune_GetsPastTiesThatATriggerKeeps(t *testing.T) {
+	i := symfonyLayout.newInbox(t, "timestamptz")
+	i.exec(`INSERT INTO messenger_inbox SELECT 'orders', n::text, '2026-01-01' FROM generate_series(1, 500) n`)
+	i.exec(`CREATE FUNCTION keep() RETURNS trigger LANGUAGE plpgsql
+		AS 'BEGIN RETURN CASE WHEN OLD.message_id::int > 450 THEN OLD END; END'`)
+	i.exec(`CREATE TRIGGER keep BEFORE DELETE ON messenger_inbox FOR EACH ROW EXECUTE FUNCTION keep()`)
 	o := i.options()
-	o.BatchSize, o.Waiting = 1, waitingFor(waiting...) // one look picks 50
-	r := i.prune(o)
-	i.expect(r, ResultDone, ReasonCompleted, 300)
-	i.expectHeld(r, 2700)
+	o.BatchSize = 1
+	i.expect(i.prune(o), ResultRefused, ReasonDeleteSwallowed, 50)
 }
 
-// A worker changes an expired record while the run waits for its lock. What the record is
-// then decides.
-func TestARecordThatIsChangedMeanwhileIsAskedAgain(t *testing.T) {
-	crowded := "'2026-01-01'"
-	spread := "timestamptz '2026-01-01' + n * interval '1 second'"
-	for name, table := range map[string]struct {
-		times   string
-		indexed bool
-	}{"a slice of time": {spread, true}, "a crowd": {crowded, true}, "pages": {spread, false}} {
-		for change, c := range map[string]struct {
-			set    string
-			stays  bool
-			guards bool
-		}{
-			"its time is renewed":                    {"handled_at = now()", true, false},
-			"its time is renewed, guarded":           {"handled_at = now()", true, true},
-			"its transport becomes another":          {"consumer = 'newsletter'", true, false},
-			"its transport becomes another, guarded": {"consumer = 'newsletter'", true, true},
-			"its id becomes one that waits":          {"message_id = 'waits'", true, true},
-			"nothing that matters changes":           {"message_id = message_id", false, true},
+// The DELETE waits for the lock on an expired record, and must then evaluate the new row version.
+func TestPrune_RechecksConcurrentlyUpdatedRecord(t *testing.T) {
+	for _, layout := range layouts {
+		for name, times := range map[string]string{
+			"ties":           "'2026-01-01'",
+			"distinct times": "timestamptz '2026-01-01' + n * interval '1 second'",
 		} {
-			t.Run(name+", "+change, func(t *testing.T) {
-				i := newInbox(t, "timestamptz")
-				if !table.indexed {
-					i.exec("DROP INDEX messenger_inbox_handled_at_idx")
-				}
-				i.exec(`INSERT INTO messenger_inbox SELECT 'orders', n::text, ` + table.times + ` FROM generate_series(1, 300) n`)
-				r := i.pruneBeside("UPDATE messenger_inbox SET "+c.set+" WHERE message_id = '50'", c.guards)
-				left, want := i.count(), int64(0)
-				if c.stays {
-					want = 1
-				}
-				// The newest version can lie where the run has been, and is then left for the next one.
-				if !c.stays && left == 1 && name != "a slice of time" {
-					i.expect(r, ResultTimeLimit, ReasonRecordsLeft, 299)
-					return
-				}
-				i.expect(r, ResultDone, ReasonCompleted, 300-want)
-				if left != want {
-					t.Errorf("%d records are left, want %d", left, want)
-				}
-			})
+			for update, kept := range map[string]int64{
+				"handled_at = now()": 1, "consumer = 'newsletter'": 1, "message_id = message_id": 0,
+			} {
+				t.Run(layout.name+", "+name+", "+update, func(t *testing.T) {
+					i := layout.newInbox(t, "timestamptz")
+					i.exec(`INSERT INTO messenger_inbox SELECT 'orders', n::text, ` + times + ` FROM generate_series(1, 300) n`)
+					i.expectKeptAfterUpdate(update, kept, name == "ties" || layout.columns == "")
+				})
+			}
 		}
 	}
 }
 
-// pruneBeside prunes while a worker's transaction changes a record, until the run waits for it.
-func (i *inbox) pruneBeside(change string, guards bool) Report {
+// expectKeptAfterUpdate prunes 300 records while another transaction updates one of them.
+func (i *inbox) expectKeptAfterUpdate(update string, kept int64, byLocation bool) {
 	i.t.Helper()
 	worker := i.connect(i.url)
-	postgres.Execute(i.t, worker, "BEGIN")
-	postgres.Execute(i.t, worker, change)
+	postgres.Execute(i.t, worker, "BEGIN", "UPDATE messenger_inbox SET "+update+" WHERE message_id = '50'")
 	o := i.options()
 	o.BatchSize, o.LockTimeout, o.Transports = 100, time.Minute, []string{"orders"}
-	if guards {
-		o.Waiting = waitingFor("waits")
-	}
 	commitWhenWaitedFor(i, worker)
-	return i.prune(o)
+	r := i.prune(o)
+	if byLocation && kept == 0 && i.count() == 1 { // the update moved the record
+		i.expect(r, ResultTimeLimit, ReasonRecordsLeft, 299)
+		return
+	}
+	i.expect(r, ResultDone, ReasonCompleted, 300-kept)
+	if left := i.count(); left != kept {
+		i.t.Errorf("%d records remain, want %d", left, kept)
+	}
 }
 
 // commitWhenWaitedFor ends the worker's transaction as soon as another session waits for it.

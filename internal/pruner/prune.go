@@ -9,7 +9,6 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/messaginginbox/operator/internal/database"
-	"github.com/messaginginbox/operator/internal/pace"
 	"github.com/messaginginbox/operator/internal/tracing"
 )
 
@@ -17,8 +16,8 @@ import (
 //
 // It refuses to start unless the retention covers the required window, the table meets
 // the contract, the database accepts writes, and the role may SELECT and DELETE. When ctx
-// ends, the slice under way is finished and the run stops. progress, when not nil, is
-// called after every slice.
+// ends, the batch under way is finished and the run stops. progress, when not nil, is
+// called after every batch.
 //
 // The connection must be used for nothing else meanwhile. The error is not nil exactly when
 // the result is Failed; the report then also says what was deleted before.
@@ -32,7 +31,6 @@ func newRun(conn *pgx.Conn, o Options, progress func(Progress)) *run {
 	o = o.withDefaults()
 	started := time.Now()
 	r := &run{options: o, conn: conn, progress: progress, started: started, until: started.Add(o.MaxDuration), yielded: map[string]time.Duration{}, report: Report{DryRun: o.DryRun}}
-	r.workers.team = pace.NewTeam(o.Workers)
 	if r.progress == nil {
 		r.progress = func(Progress) {}
 	}
@@ -48,13 +46,9 @@ type run struct {
 	until     time.Time // the time limit
 	session   *session
 	table     table
-	leaves    []partition // that the run knows, visited together or not
 	cutoff    cutoff
-	visitor   *visitor
-	left      []string                 // names of partitions that other sessions had locked
+	deleter   *deleter
 	removable []string                 // ids of notices that say nothing any more
-	workers   workers                  // further sessions
-	uncounted bool                     // one of them lost its connection during a DELETE
 	yielded   map[string]time.Duration // by cause
 	report    Report
 }
@@ -67,10 +61,10 @@ func (r *run) begin(ctx context.Context) (err error) {
 	if r.session, err = openSession(ctx, r.conn, r.options); err != nil {
 		return err
 	}
-	return r.patiently(ctx, func() (err error) {
-		exchange, done := r.session.exchange(ctx, r.session.timeFor(preflightStatements))
+	return r.retry(ctx, func() (err error) {
+		request, done := r.session.requestContext(ctx, r.session.timeFor(preflightStatements))
 		defer done()
-		r.table, err = preflight(exchange, r.conn, r.options)
+		r.table, err = preflight(request, r.conn, r.options)
 		return err
 	})
 }
@@ -88,78 +82,49 @@ func (r *run) prune(ctx context.Context) (err error) {
 			err = unlockErr
 		}
 	}()
-	var w walk
+	var s scanner
 	if err = tracing.Do(ctx, "prepare", func(ctx context.Context) (err error) {
-		w, err = r.prepare(ctx)
+		s, err = r.prepare(ctx)
 		return err
 	}); err != nil {
 		return err
 	}
-	if err = tracing.Do(ctx, "delete", func(ctx context.Context) error { return r.walk(ctx, w) }); err != nil {
-		return r.explain(ctx, err)
+	if err = tracing.Do(ctx, "delete", func(ctx context.Context) error { return r.scan(ctx, s) }); err != nil {
+		return err
 	}
-	return tracing.Do(ctx, "conclude", func(ctx context.Context) error { return r.conclude(ctx, w) })
+	return tracing.Do(ctx, "conclude", func(ctx context.Context) error { return r.conclude(ctx, s) })
 }
 
 // takeCutoff finds out what is expired.
 func (r *run) takeCutoff(ctx context.Context) error {
 	margin, _ := r.options.zoneMargin(r.table)
-	return r.patiently(ctx, func() (err error) {
+	return r.retry(ctx, func() (err error) {
 		r.cutoff, err = readCutoff(ctx, r.session, r.table, r.options.Retention+margin)
 		return err
 	})
 }
 
-// prepare finds out what is expired, who else needs the proofs, which messages wait, and where to begin.
-func (r *run) prepare(ctx context.Context) (w walk, err error) {
+// prepare finds out what is expired, who else needs the proofs, and where to begin.
+func (r *run) prepare(ctx context.Context) (s scanner, err error) {
 	if err = r.takeCutoff(ctx); err != nil {
 		return nil, err
 	}
 	r.session.earliest = r.cutoff.now
 	r.report.Cutoff = &r.cutoff.instant
-	err = r.patiently(ctx, func() error {
-		choice, failure := r.chooseWalk(ctx)
-		r.table.walk, r.leaves = choice.Walk, choice.leaves
-		if choice.Together == "" {
-			r.table.partitions = choice.leaves
-		}
-		return failure
-	})
-	if err != nil {
-		return nil, err
-	}
-	r.visitor = &visitor{shared: &shared{dryRun: r.options.DryRun}, session: r.session, table: r.table}
+	r.deleter = &deleter{dryRun: r.options.DryRun, session: r.session, table: r.table}
 	if err = r.heedNotices(ctx); err != nil {
 		return nil, err
 	}
-	if r.visitor.waiting, err = r.readWaiting(ctx); err != nil {
-		return nil, err
-	}
-	r.visitor.filter = newFilter(r.visitor.waiting)
-	err = r.patiently(ctx, func() (err error) {
-		w, err = newWalk(ctx, r.visitor, r.cutoff)
+	err = r.retry(ctx, func() (err error) {
+		s, err = newScanner(ctx, r.deleter, r.cutoff)
 		return err
 	})
-	return w, err
-}
-
-func newWalk(ctx context.Context, v *visitor, c cutoff) (walk, error) {
-	switch {
-	case len(v.table.partitions) > 0:
-		return newPartitionsWalk(ctx, v, c)
-	case v.table.walk == WalkTime && v.table.each:
-		return &transportsWalk{visitor: v, cutoff: c.position, ahead: v.table.covered}, nil
-	case v.table.walk == WalkTime:
-		return newTimeWalk(ctx, v, c.position)
-	default:
-		return newHeapWalk(ctx, v, c.position)
-	}
+	return s, err
 }
 
 // complete adds to the report how the run ended.
 func (r *run) complete(ctx context.Context, err error) (Report, error) {
 	report := &r.report
-	report.TimeLeft = time.Until(r.until)
 	report.DurationSeconds = time.Since(r.started).Seconds()
 	r.describePace()
 	if r.session != nil {
@@ -169,9 +134,8 @@ func (r *run) complete(ctx context.Context, err error) (Report, error) {
 		refused *refusal
 		early   *stopped
 		unknown *unknownOutcome
-		unread  *unreadError
 	)
-	report.OutcomeUnknown = errors.As(err, &unknown) || r.uncounted
+	report.OutcomeUnknown = errors.As(err, &unknown)
 	switch {
 	case err == nil:
 		return *report, nil
@@ -189,7 +153,7 @@ func (r *run) complete(ctx context.Context, err error) (Report, error) {
 		report.Result, report.Reason = ResultRefused, ReasonClockMovedBack
 		report.note("%v during the run; check the clock, the next run starts with its new time", err)
 		return *report, nil
-	case ctx.Err() != nil && !report.OutcomeUnknown && (report.Cutoff == nil || codeOf(err) == "" || codeOf(err) == queryCanceled):
+	case ctx.Err() != nil && !report.OutcomeUnknown && (report.Cutoff == nil || sqlState(err) == "" || sqlState(err) == queryCanceled):
 		r.stop(ReasonInterrupted)
 		return *report, nil
 	}
@@ -198,17 +162,13 @@ func (r *run) complete(ctx context.Context, err error) (Report, error) {
 	case ctx.Err() != nil && report.OutcomeUnknown:
 		report.Reason = ReasonInterrupted
 		report.note("the run was asked to stop, but the database did not answer within a second; check the database")
-	case errors.As(err, &unread):
-		report.Reason = ReasonQueuesUnread
-		report.note("%v", unread)
-		return *report, err
 	default:
 		report.Reason = failure.Reason
 		report.note("%s", failure.Message)
 	}
 	report.note("%d records were deleted before the failure", report.RowsDeleted)
 	if report.OutcomeUnknown {
-		report.note("it is not known whether the last slice was deleted too; it had only expired records")
+		report.note("it is not known whether the last batch was deleted too; it had only expired records")
 	}
-	return *report, fmt.Errorf("prune %s: %w", pgx.Identifier{r.options.Contract.Schema, r.options.Contract.Table}.Sanitize(), err)
+	return *report, fmt.Errorf("prune %s: %s", pgx.Identifier{r.options.Contract.Schema, r.options.Contract.Table}.Sanitize(), err)
 }

@@ -5,51 +5,20 @@ package pruner
 import (
 	"context"
 	"encoding/json"
-	"fmt"
 	"regexp"
-	"slices"
-	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/jackc/pgx/v5"
 
 	"github.com/messaginginbox/operator/test/must"
-	"github.com/messaginginbox/operator/test/symfony"
 )
 
-// walks are the two ways through a table that need to know no transports.
-var walks = []walkOf{{name: "with an index on the timestamp", indexed: true}, {name: "without one"}}
-
-// ways are these, and the one by the index that Symfony makes.
-var ways = append(slices.Clip(walks), walkOf{name: "with Symfony's index", ofSymfony: true})
-
-// walkOf is a way in which a run goes through a table.
-type walkOf struct {
-	name      string
-	indexed   bool
-	ofSymfony bool
-}
-
-// newInbox makes a table with the walk's index. With Symfony's, its options name the transports.
-func (w walkOf) newInbox(t testing.TB, columnType string) *inbox {
-	t.Helper()
-	i := newInbox(t, columnType)
-	if !w.indexed {
-		i.exec("DROP INDEX messenger_inbox_handled_at_idx")
-	}
-	if w.ofSymfony {
-		i.exec(symfony.InboxIndex)
-		i.transports = []string{"newsletter", "orders", "mails", "nothing"}
-	}
-	return i
-}
-
 func TestExactlyTheExpiredRecordsGo(t *testing.T) {
-	for _, walk := range ways {
+	for _, layout := range layouts {
 		for _, columnType := range []string{"timestamptz", "timestamp(0) without time zone", "timestamp(6) without time zone"} {
-			t.Run(walk.name+", "+columnType, func(t *testing.T) {
-				i := walk.newInbox(t, columnType)
+			t.Run(layout.name+", "+columnType, func(t *testing.T) {
+				i := layout.newInbox(t, columnType)
 				i.exec(`INSERT INTO messenger_inbox SELECT 'orders', 'expired ' || n, now() - interval '7 days 2 seconds' - n * interval '1 minute' FROM generate_series(0, 12344) n`)
 				i.exec(`INSERT INTO messenger_inbox SELECT 'orders', 'kept ' || n, now() - interval '6 days 23:59' + n * interval '1 minute' FROM generate_series(0, 3000) n`)
 				i.exec(`INSERT INTO messenger_inbox VALUES ('orders', 'kept for ever', 'infinity'), ('orders', 'kept too', '-infinity'), ('orders', 'kept as well', now() + interval '1 year')`)
@@ -64,9 +33,9 @@ func TestExactlyTheExpiredRecordsGo(t *testing.T) {
 }
 
 func TestDryRunCountsAndDeletesNothing(t *testing.T) {
-	for _, walk := range ways {
-		t.Run(walk.name, func(t *testing.T) {
-			i := walk.newInbox(t, "timestamp(0) without time zone")
+	for _, layout := range layouts {
+		t.Run(layout.name, func(t *testing.T) {
+			i := layout.newInbox(t, "timestamp(0) without time zone")
 			i.fill(20000, 0)
 			i.exec(`INSERT INTO messenger_inbox SELECT 'orders', 'same ' || n, '2020-01-01' FROM generate_series(1, 777) n`)
 			o := i.options()
@@ -85,9 +54,9 @@ func TestDryRunCountsAndDeletesNothing(t *testing.T) {
 }
 
 func TestTimeLimitLeavesWorkForTheNextRun(t *testing.T) {
-	for _, walk := range ways {
-		t.Run(walk.name, func(t *testing.T) {
-			i := walk.newInbox(t, "timestamptz")
+	for _, layout := range layouts {
+		t.Run(layout.name, func(t *testing.T) {
+			i := layout.newInbox(t, "timestamptz")
 			i.fill(5000, week+time.Hour)
 			o := i.options()
 			o.BatchSize, o.Pace, o.MaxDuration = 100, new(time.Second), 4*time.Second
@@ -173,25 +142,33 @@ func TestSecondRunAtOnceIsRefused(t *testing.T) {
 }
 
 func TestEqualTimestampsFarAboveTheBatch(t *testing.T) {
-	i := newInbox(t, "timestamp(0) without time zone")
-	i.exec(`INSERT INTO messenger_inbox SELECT 'orders', n::text, '2026-01-01' FROM generate_series(1, 60000) n`)
-	i.exec(`INSERT INTO messenger_inbox SELECT 'mails', n::text, timestamp '2026-01-01' + (n - 50) * interval '1 second' FROM generate_series(1, 100) n`)
-	o := i.options()
-	o.BatchSize = 1000
-	r := i.prune(o)
-	i.expect(r, ResultDone, ReasonCompleted, 60100)
-	if r.Slices < 60 {
-		t.Errorf("%d slices for 60100 records in batches of 1000", r.Slices)
+	for _, layout := range indexedLayouts {
+		t.Run(layout.name, func(t *testing.T) {
+			i := layout.newInbox(t, "timestamp(0) without time zone")
+			i.exec(`INSERT INTO messenger_inbox SELECT 'orders', n::text, '2026-01-01' FROM generate_series(1, 60000) n`)
+			i.exec(`INSERT INTO messenger_inbox SELECT 'mails', n::text, timestamp '2026-01-01' + (n - 50) * interval '1 second' FROM generate_series(1, 100) n`)
+			o := i.options()
+			o.BatchSize = 1000
+			r := i.prune(o)
+			i.expect(r, ResultDone, ReasonCompleted, 60100)
+			if r.Slices < 60 {
+				t.Errorf("%d slices for 60100 records in batches of 1000", r.Slices)
+			}
+		})
 	}
 }
 
 func TestBatchOfOne(t *testing.T) {
-	i := newInbox(t, "timestamptz")
-	i.fill(50, week+time.Hour)
-	i.exec(`INSERT INTO messenger_inbox SELECT 'mails', n::text, '2026-01-01' FROM generate_series(1, 20) n`)
-	o := i.options()
-	o.BatchSize = 1
-	i.expect(i.prune(o), ResultDone, ReasonCompleted, 70)
+	for _, layout := range indexedLayouts {
+		t.Run(layout.name, func(t *testing.T) {
+			i := layout.newInbox(t, "timestamptz")
+			i.fill(50, week+time.Hour)
+			i.exec(`INSERT INTO messenger_inbox SELECT 'mails', n::text, '2026-01-01' FROM generate_series(1, 20) n`)
+			o := i.options()
+			o.BatchSize = 1
+			i.expect(i.prune(o), ResultDone, ReasonCompleted, 70)
+		})
+	}
 }
 
 func TestEmptyTable(t *testing.T) {
@@ -210,10 +187,10 @@ func TestPagesByListForServersWithoutRangeScan(t *testing.T) {
 	i.fill(9000, 0)
 	conn := i.connect(i.url)
 	tab := must.Get(preflight(context.Background(), conn, i.options())).Or(t)
-	tab.ordered, tab.pageRange = false, pageRangeByList
+	tab.pageRange = pageRangeByList
 	expired := i.number(`SELECT count(*) FROM messenger_inbox WHERE handled_at < now() - interval '7 days'`)
-	db := &session{conn: conn, written: &atomic.Int64{}, lockTimeout: time.Second, statementTimeout: 10 * time.Second}
-	w := must.Get(newHeapWalk(context.Background(), &visitor{shared: &shared{}, session: db, table: tab}, time.Now().Add(-week))).Or(t)
+	db := &session{conn: conn, lockTimeout: time.Second, statementTimeout: 10 * time.Second}
+	w := must.Get(newPageScanner(context.Background(), &deleter{session: db, table: tab}, time.Now().Add(-week))).Or(t)
 	rows := int64(0)
 	for !w.finished() {
 		n := must.Get(w.step(context.Background(), 1000)).Or(t)
@@ -225,18 +202,10 @@ func TestPagesByListForServersWithoutRangeScan(t *testing.T) {
 }
 
 func TestPartitionedTable(t *testing.T) {
-	for _, walk := range walks {
-		t.Run(walk.name, func(t *testing.T) {
+	for _, layout := range layouts {
+		t.Run(layout.name, func(t *testing.T) {
 			i := newInbox(t, "timestamptz")
-			i.exec("DROP TABLE messenger_inbox")
-			i.exec(`CREATE TABLE messenger_inbox (consumer varchar(190) NOT NULL, message_id varchar(190) NOT NULL, handled_at timestamptz NOT NULL,
-				PRIMARY KEY (consumer, message_id)) PARTITION BY HASH (message_id)`)
-			for n := range 3 {
-				i.exec(fmt.Sprintf(`CREATE TABLE part%d PARTITION OF messenger_inbox FOR VALUES WITH (MODULUS 3, REMAINDER %d)`, n, n))
-			}
-			if walk.indexed {
-				i.exec("CREATE INDEX ON messenger_inbox (handled_at)")
-			}
+			i.partitioned("HASH (message_id)", layout, fourByHash...)
 			i.fill(9000, week+time.Hour)
 			i.exec(`INSERT INTO messenger_inbox SELECT 'mails', n::text, now() - interval '6 days' FROM generate_series(1, 500) n`)
 			i.expect(i.prune(i.options()), ResultDone, ReasonCompleted, 9000)
@@ -267,10 +236,14 @@ func TestConcurrentInsertsAreNeverLost(t *testing.T) {
 }
 
 func TestFutureRecordIsReported(t *testing.T) {
-	i := newInbox(t, "timestamptz")
-	i.exec(`INSERT INTO messenger_inbox VALUES ('orders', 'ahead', now() + interval '150 minutes')`)
-	if r := i.prune(i.options()); !regexp.MustCompile(`which is 2h\d+m\d+s ahead of the database's clock`).MatchString(r.Message) {
-		t.Errorf("message: %s", r.Message)
+	for _, layout := range indexedLayouts {
+		t.Run(layout.name, func(t *testing.T) {
+			i := layout.newInbox(t, "timestamptz")
+			i.exec(`INSERT INTO messenger_inbox VALUES ('orders', 'ahead', now() + interval '150 minutes')`)
+			if r := i.prune(i.options()); !regexp.MustCompile(`which is 2h\d+m\d+s ahead of the database's clock`).MatchString(r.Message) {
+				t.Errorf("message: %s", r.Message)
+			}
+		})
 	}
 }
 

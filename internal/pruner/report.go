@@ -38,7 +38,6 @@ const (
 	ReasonTooShortForOthers = "TooShortForOthers"            // a resource that is not known here needs the proofs for longer than the retention
 	ReasonNoticeUnreadable  = "NoticeUnreadable"             // for how long other resources need the proofs could not be read
 	ReasonRetentionZero     = "RetentionZero"                // the retention is zero or negative
-	ReasonMessagesWait      = "TooManyMessagesWait"          // more messages wait in queues than can be compared with the proofs
 	ReasonQueuesUnread      = "QueuesUnread"                 // which messages wait in queues could not be read
 	ReasonInvalidOptions    = "InvalidOptions"               // another option is out of its range
 )
@@ -73,20 +72,10 @@ type Report struct {
 	// OldestRemaining is the time of the oldest record after the run. Unset when the table is
 	// empty or has no btree index on the time.
 	OldestRemaining *time.Time `json:"oldestRemaining,omitempty"`
-	// Held is the number of expired records that were kept because their messages still
-	// wait in a queue. Unset when the run has no queue to look into, and when it ended
-	// before all of them were compared.
-	Held *int64 `json:"held,omitempty"`
-	// HeldSince is the processed-at time of the oldest of them.
-	HeldSince *time.Time `json:"heldSince,omitempty"`
 	// Uncovered are the transports without a window that have the most expired records. These
 	// records were kept. Unset without a btree index on the time: counting them would mean
 	// reading the whole table once more.
 	Uncovered []Uncovered `json:"uncovered,omitempty"`
-	// Vacuum says what became of the space of the deleted records. Unset when nothing was deleted or nobody asked.
-	Vacuum *Vacuum `json:"vacuum,omitempty"`
-	// TimeLeft is how much of MaxDuration the run did not use. A vacuum may take it.
-	TimeLeft time.Duration `json:"-"`
 	// DurationSeconds of the run.
 	DurationSeconds float64 `json:"durationSeconds"`
 	// LongestTransactionSeconds is the longest time that a transaction of the run held locks.
@@ -121,7 +110,7 @@ type Progress struct {
 // report. A time before the year 1 or after 9999 is replaced by the nearest one that JSON can
 // express.
 func (r Report) JSON() ([]byte, error) {
-	r.Cutoff, r.OldestRemaining, r.HeldSince = tellable(r.Cutoff), tellable(r.OldestRemaining), tellable(r.HeldSince)
+	r.Cutoff, r.OldestRemaining = tellable(r.Cutoff), tellable(r.OldestRemaining)
 	if err := r.boundUncovered(); err != nil {
 		return nil, err
 	}

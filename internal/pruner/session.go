@@ -7,24 +7,25 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"sync/atomic"
 	"time"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 )
 
-// errClockMovedBack says that the clock may have been wrong when the cutoff was read from it.
+// errClockMovedBack means that the clock may have been wrong when the cutoff was computed.
 var errClockMovedBack = errors.New("the clock of the database was set back")
 
-// settings apply to one transaction only, so that they also work behind a pooler and do not
-// stay there. No commit has to wait for the disk: the next run repeats deletes that a crash of
-// the server loses. The planner must use the timestamp index or the page ranges, whatever the
-// statistics say, and must not use parallel workers.
-const settings = `SELECT clock_timestamp(), pg_snapshot_xmax(pg_current_snapshot())::text::bigint,
+// transactionSettingsSQL starts every transaction, and returns the clock and the next transaction
+// id. The settings are local, so they work behind a pooler. Commits are asynchronous, because the
+// next run repeats any deletion lost in a crash. The planner must use an index or a TID scan
+// regardless of the statistics.
+const transactionSettingsSQL = `SELECT clock_timestamp(), pg_snapshot_xmax(pg_current_snapshot())::text::bigint,
 	set_config('lock_timeout', $1, true), set_config('statement_timeout', $2, true),
-	set_config('synchronous_commit', 'off', true), set_config('row_security', 'off', true), set_config('enable_seqscan', 'off', true),
-	set_config('plan_cache_mode', 'force_generic_plan', true), set_config('jit', 'off', true), set_config('max_parallel_workers_per_gather', '0', true)`
+	set_config('synchronous_commit', 'off', true), set_config('row_security', 'off', true),
+	set_config('enable_seqscan', 'off', true),
+	set_config('plan_cache_mode', 'force_generic_plan', true), set_config('jit', 'off', true),
+	set_config('max_parallel_workers_per_gather', '0', true)`
 
 // clockTolerance is how far time synchronisation may set the clock back.
 const clockTolerance = time.Second
@@ -32,31 +33,31 @@ const clockTolerance = time.Second
 // session runs short transactions.
 type session struct {
 	conn             *pgx.Conn
-	pooled           bool // a pooler may give every transaction another session of the server
+	pooled           bool // a pooler may run each transaction in a different server session
 	lockTimeout      time.Duration
 	statementTimeout time.Duration
 	earliest         time.Time     // the database's clock must not show an earlier time
-	longest          time.Duration // of all transactions
-	roundTrip        time.Duration // of an exchange for which the server has nothing to do
-	others           others
-	written          *atomic.Int64 // transactions of all sessions of the run that wrote, or may have
+	longest          time.Duration // duration of the longest transaction
+	roundTrip        time.Duration // shortest observed network round trip
+	writes           writeCounter
 }
 
-// openSession finds out whether the connection leads to a pooler: a pooler gives its clients a
-// process id that is not the server's. A handler that deletes old records, too, can wait for the run while the run waits for it. The run gives way
-// before PostgreSQL would end one of the two transactions, which could be the handler's.
+// openSession prepares a connection for a run. It detects a pooler by its process id, which differs
+// from the backend's. It also keeps the lock timeout below deadlock_timeout, so that in a deadlock
+// with Symfony's GC the run yields before PostgreSQL aborts the handler.
 func openSession(ctx context.Context, conn *pgx.Conn, o Options) (*session, error) {
-	s := &session{conn: conn, lockTimeout: o.LockTimeout, statementTimeout: o.StatementTimeout, written: &atomic.Int64{}}
-	exchange, done := s.exchange(ctx, s.timeFor(1))
+	s := &session{conn: conn, lockTimeout: o.LockTimeout, statementTimeout: o.StatementTimeout}
+	request, done := s.requestContext(ctx, s.timeFor(1))
 	var deadlockTimeout int64
-	err := conn.QueryRow(exchange, `SELECT pg_backend_pid() <> $1::bigint, setting::bigint FROM pg_settings WHERE name = 'deadlock_timeout'`, int64(conn.PgConn().PID())).Scan(&s.pooled, &deadlockTimeout)
+	const sql = `SELECT pg_backend_pid() <> $1::bigint, setting::bigint FROM pg_settings WHERE name = 'deadlock_timeout'`
+	err := conn.QueryRow(request, sql, int64(conn.PgConn().PID())).Scan(&s.pooled, &deadlockTimeout)
 	done()
 	if err != nil {
-		return nil, fmt.Errorf("ask for the process of the session: %w", err)
+		return nil, fmt.Errorf("read the session settings: %w", err)
 	}
 	s.lockTimeout = min(s.lockTimeout, time.Duration(deadlockTimeout)*time.Millisecond/2)
 	if !s.pooled {
-		err = s.setLifetime(ctx)
+		err = s.setKeepalive(ctx)
 	}
 	if err == nil {
 		err = s.measureRoundTrip(ctx)
@@ -64,34 +65,36 @@ func openSession(ctx context.Context, conn *pgx.Conn, o Options) (*session, erro
 	return s, err
 }
 
-// lifetime has the settings that keep the session while the run waits for queues, replicas or its pace, and end it about a minute
-// after the run's machine was lost: until then it has the lock of the run, by PostgreSQL's own settings for hours. A server
-// has only some of them. Each role may set them, and over a Unix socket the last four do nothing.
-const lifetime = `SELECT count(set_config(name, value, false)) FROM pg_settings JOIN (VALUES ('idle_session_timeout', '0'),
-	('tcp_keepalives_idle', '30'), ('tcp_keepalives_interval', '10'), ('tcp_keepalives_count', '3'), ('tcp_user_timeout', '60000')) AS wanted (name, value) USING (name)`
+// keepaliveSQL keeps the session open while the run pauses, and ends it about a minute after the
+// client is lost. With PostgreSQL's defaults, a lost client would hold the advisory lock for hours.
+// The join omits settings that the server lacks.
+const keepaliveSQL = `SELECT count(set_config(name, value, false)) FROM pg_settings
+	JOIN (VALUES ('idle_session_timeout', '0'),
+		('tcp_keepalives_idle', '30'), ('tcp_keepalives_interval', '10'), ('tcp_keepalives_count', '3'),
+		('tcp_user_timeout', '60000')) AS wanted (name, value) USING (name)`
 
-// setLifetime must not be called behind a pooler: the settings would also apply to the next user of the session. They are not needed there, because
-// the pooler replaces sessions that ended. A run also works without them, so it is no error when the server refuses.
-func (s *session) setLifetime(ctx context.Context) error {
-	exchange, done := s.exchange(ctx, s.timeFor(1))
+// setKeepalive must not be called behind a pooler, where the settings would leak to other clients.
+// The settings are optional, so a refusal by the server is ignored.
+func (s *session) setKeepalive(ctx context.Context) error {
+	request, done := s.requestContext(ctx, s.timeFor(1))
 	defer done()
 	var refused *pgconn.PgError
-	if _, err := s.conn.Exec(exchange, lifetime); err != nil && !errors.As(err, &refused) {
-		return fmt.Errorf("set the lifetime of the session: %w", err)
+	if _, err := s.conn.Exec(request, keepaliveSQL); err != nil && !errors.As(err, &refused) {
+		return fmt.Errorf("configure keepalives: %w", err)
 	}
 	return nil
 }
 
-// timeFor is for how long the run waits for the answers to some statements: a second more than the server allows, so that
-// its own answer to a statement that takes too long arrives.
+// timeFor returns the client-side timeout for a number of statements. It exceeds the server's
+// timeout, so that the server's error arrives first.
 func (s *session) timeFor(statements int) time.Duration {
 	return time.Duration(statements)*s.statementTimeout + time.Second
 }
 
-// measureRoundTrip takes the shortest of a few, because other clients can hold one up. Any transaction would be too long
-// a measure: on a near server, its settings alone take longer than the way there and back.
+// measureRoundTrip records the shortest of several pings. A transaction would overestimate the round
+// trip to a nearby server.
 func (s *session) measureRoundTrip(ctx context.Context) error {
-	ctx, done := s.exchange(ctx, s.statementTimeout) // a Ping that ctx ends would close the connection
+	ctx, done := s.requestContext(ctx, s.statementTimeout) // canceling a Ping would close the connection
 	defer done()
 	const tries = 5
 	for range tries {
@@ -118,13 +121,13 @@ func (s *session) prepare(ctx context.Context, sql string) (string, error) {
 	return name, err
 }
 
-// statement is one statement of a transaction and where its outcome goes.
+// statement is an SQL statement and the destination of its result: one of deletes, row and each.
 type statement struct {
 	sql       string
 	arguments []any
 	deletes   *int64               // receives the number of deleted records
-	row       []any                // or: receive the values of its only row
-	each      func(pgx.Rows) error // or: is called for each of its rows
+	row       []any                // receives the values of the only row
+	each      func(pgx.Rows) error // is called for each row
 }
 
 func (s statement) receive(results pgx.BatchResults) error {
@@ -150,19 +153,22 @@ func (s statement) receive(results pgx.BatchResults) error {
 	}
 }
 
-// read scans the one value of one row; pgx.ErrNoRows says that there is none.
+// read scans the result of a single-value query. It returns pgx.ErrNoRows if there is no row.
 func (s *session) read(ctx context.Context, value any, sql string, arguments ...any) error {
 	return s.transaction(ctx, statement{sql: sql, arguments: arguments, row: []any{value}})
 }
 
-// transaction runs the settings and the statements in one round trip. The server runs what is
-// sent together as one transaction, and commits it at the end. An error of type
-// *unknownOutcome says that records may have been deleted nevertheless.
+// transaction runs the statements as one implicit transaction, in one round trip. After an
+// *unknownOutcome error, the transaction may have committed.
 func (s *session) transaction(ctx context.Context, statements ...statement) error {
-	ctx, done := s.exchange(ctx, s.timeFor(len(statements)+1))
+	ctx, done := s.requestContext(ctx, s.timeFor(len(statements)+1))
 	defer done()
 	batch, deletes := &pgx.Batch{}, false
-	all := append([]statement{{sql: settings, arguments: []any{milliseconds(s.lockTimeout), milliseconds(s.statementTimeout)}}}, statements...)
+	settings := statement{
+		sql:       transactionSettingsSQL,
+		arguments: []any{milliseconds(s.lockTimeout), milliseconds(s.statementTimeout)},
+	}
+	all := append([]statement{settings}, statements...)
 	for _, statement := range all {
 		name, err := s.prepare(ctx, statement.sql)
 		if err != nil {
@@ -172,9 +178,9 @@ func (s *session) transaction(ctx context.Context, statements ...statement) erro
 		deletes = deletes || statement.deletes != nil
 	}
 
-	started, written := time.Now(), s.written.Load()
+	started := time.Now()
 	results := s.conn.SendBatch(ctx, batch)
-	clock, next, err := receiveFirst(results)
+	clock, nextXID, err := receiveSettings(results)
 	for _, statement := range statements {
 		if err == nil {
 			err = statement.receive(results)
@@ -184,45 +190,44 @@ func (s *session) transaction(ctx context.Context, statements ...statement) erro
 		err = closeErr
 	}
 	took := time.Since(started)
-	s.longest, s.roundTrip = max(s.longest, took), min(s.roundTrip, took) // the way there and back is a part of it
-	s.others.saw(next, written)
-	if wrote(statements, err) {
-		s.written.Add(1)
-	}
+	s.longest, s.roundTrip = max(s.longest, took), min(s.roundTrip, took)
+	s.writes.observe(nextXID, wrote(statements, err))
 	switch {
 	case err != nil && deletes && !rolledBack(err):
 		return &unknownOutcome{cause: err}
 	case err == nil && clock.Add(clockTolerance).Before(s.earliest):
-		return fmt.Errorf("%w from %s to %s", errClockMovedBack, s.earliest.UTC().Format(time.RFC3339), clock.UTC().Format(time.RFC3339))
+		return fmt.Errorf("%w from %s to %s", errClockMovedBack,
+			s.earliest.UTC().Format(time.RFC3339), clock.UTC().Format(time.RFC3339))
 	}
 	return err
 }
 
-// wrote says whether the transaction changed anything, or may have before it failed.
+// wrote reports whether the transaction changed any row, or may have done so before it failed.
 func wrote(statements []statement, err error) bool {
-	return slices.ContainsFunc(statements, func(s statement) bool { return s.deletes != nil && (err != nil || *s.deletes > 0) })
+	return slices.ContainsFunc(statements, func(s statement) bool {
+		return s.deletes != nil && (err != nil || *s.deletes > 0)
+	})
 }
 
-// receiveFirst returns what the settings tell of the server: its clock, and its counter of
-// transactions.
-func receiveFirst(results pgx.BatchResults) (clock time.Time, next int64, err error) {
+// receiveSettings reads the result of transactionSettingsSQL.
+func receiveSettings(results pgx.BatchResults) (clock time.Time, nextXID int64, err error) {
 	rows, err := results.Query()
 	if err != nil {
-		return clock, next, err
+		return clock, nextXID, err
 	}
 	values, err := pgx.CollectExactlyOneRow(rows, func(row pgx.CollectableRow) ([]any, error) { return row.Values() })
 	if err != nil {
-		return clock, next, err
+		return clock, nextXID, err
 	}
 	clock, isTime := values[0].(time.Time)
-	next, isNumber := values[1].(int64)
+	nextXID, isNumber := values[1].(int64)
 	if !isTime || !isNumber {
-		return clock, next, fmt.Errorf("the database's clock is %T and its counter of transactions %T", values[0], values[1])
+		return clock, nextXID, fmt.Errorf("unexpected types: clock %T, transaction id %T", values[0], values[1])
 	}
-	return clock, next, nil
+	return clock, nextXID, nil
 }
 
-// unknownOutcome says that a DELETE was sent, but no answer says whether it was committed.
+// unknownOutcome means that a DELETE was sent, but neither a commit nor a rollback was confirmed.
 type unknownOutcome struct {
 	cause error
 }
@@ -233,14 +238,50 @@ func (e *unknownOutcome) Error() string { return e.cause.Error() }
 // Unwrap returns the cause.
 func (e *unknownOutcome) Unwrap() error { return e.cause }
 
-// rolledBack says whether the server reported the error and kept the session: then it rolled
-// the transaction back. If it ended the session, it may have committed before.
+// rolledBack reports whether the error implies a rollback. A FATAL error can follow a commit.
 func rolledBack(err error) bool {
-	var answer *pgconn.PgError
-	return errors.As(err, &answer) && answer.SeverityUnlocalized == "ERROR"
+	var pgErr *pgconn.PgError
+	return errors.As(err, &pgErr) && pgErr.SeverityUnlocalized == "ERROR"
 }
 
 // milliseconds rounds up: 0 would mean no limit.
 func milliseconds(d time.Duration) string {
 	return strconv.FormatInt(int64((d+time.Millisecond-1)/time.Millisecond), 10)
+}
+
+// An interrupted run first waits for the pending response. After cancelAfter it cancels the
+// statement, which the server rolls back. After a further abandonAfter it closes the connection.
+const (
+	cancelAfter  = 350 * time.Millisecond
+	abandonAfter = 350 * time.Millisecond
+)
+
+// requestContext returns the context for one request to the server. It ends after the timeout, or
+// within a second of ctx. The caller must call done after the request.
+func (s *session) requestContext(ctx context.Context, timeout time.Duration) (_ context.Context, done func()) {
+	request, cancel := context.WithTimeout(context.WithoutCancel(ctx), timeout)
+	stop := context.AfterFunc(ctx, func() {
+		if !sleepContext(request, cancelAfter) {
+			return
+		}
+		// The server may not pgErr the cancel request either, so do not wait for it.
+		go func() { _ = s.conn.PgConn().CancelRequest(request) }()
+		if sleepContext(request, abandonAfter) {
+			cancel()
+		}
+	})
+	return request, func() {
+		stop()
+		cancel()
+	}
+}
+
+// sleepContext waits for d. It returns false if ctx ends first.
+func sleepContext(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-time.After(d):
+		return true
+	case <-ctx.Done():
+		return false
+	}
 }

@@ -1,6 +1,8 @@
 package pruner
 
 import (
+	"cmp"
+	"context"
 	"fmt"
 	"strings"
 	"time"
@@ -12,108 +14,77 @@ import (
 	"github.com/messaginginbox/operator/internal/notices"
 )
 
-// tidRangeScan is the first version that finds a range of pages without reading the others.
-const tidRangeScan = 140000
+// indexKind is the kind of btree index that orders a table's records by time.
+type indexKind int
 
-// Access methods of indexes. Only a btree returns records in their order.
 const (
-	btree = "btree"
-	brin  = "brin"
+	noIndex        indexKind = iota
+	timeIndex                // on the time column
+	transportIndex           // on the transport and time columns, as in Symfony's table
 )
 
-// Conditions for the pages from $1 up to $2, without $2.
-const (
-	pageRangeByBounds = `ctid >= ('(' || $1::bigint || ',0)')::tid AND ctid < ('(' || $2::bigint || ',0)')::tid`
-	// A page has no more records than its bytes divided by 28: each takes a pointer of 4
-	// and a header of 24.
-	pageRangeByList = `ctid = ANY (ARRAY(SELECT ('(' || page || ',' || record || ')')::tid
-		FROM generate_series($1::bigint, $2::bigint - 1) page, generate_series(1, current_setting('block_size')::int / 28) record))`
-)
-
-// table is what the statements need to know of the inbox table, or of one of its partitions.
+// table describes the inbox table as the preflight found it.
 type table struct {
-	name      string   // quoted and qualified, for statements and messages
-	inbox     string   // the same of the inbox table, also for one of its partitions
-	column    string   // quoted processed-at column
-	digest    string   // of the message's id, as an expression
+	name      string   // quoted and schema-qualified
+	column    string   // quoted time column
 	transport string   // quoted transport column
 	messageID string   // quoted message id column
-	covered   []string // transports whose records may go; nil: all
+	covered   []string // transports whose records may be deleted; nil means all
 	notices   notices.Table
 	oid       uint32
-	inboxOID  uint32
-	timeName  string // processed-at column, not quoted
-	timeType  uint32 // oid of its type
-	zoneless  bool   // the column has no time zone
-	timeZone  string // in which a column without time zone is written
-	index     string // serves the time; empty: none does
-	method    string // of that index
-	ordered   bool   // an index returns the records in the order of time
-	each      bool   // the index does so only for each transport by itself
-	own       string // the one transport whose records are meant; empty: all
-	walk      string // WalkTime, WalkPages or WalkBRIN
-	pageRange string
-	files     string // whose pages are visited; empty: the walk is not by pages
-	// partitions, when they are visited one after the other.
-	partitions []partition
+	timeName  string // unquoted time column
+	timeType  uint32 // OID of the time column's type
+	zoneless  bool   // the time column has no time zone
+	timeZone  string // zone in which a zoneless column is written
+	index     indexKind
+	pageRange string // pageRangeByBounds or pageRangeByList
+	files     string // result of tableFilesSQL during a page scan, otherwise empty
 }
 
-// newTable describes the inbox table. covered are the transports whose records may go; nil: all.
 func newTable(c dbschema.Contract, o dbschema.Observed, serverVersion int, covered []string) table {
 	t := table{
 		name:      pgx.Identifier{c.Schema, c.Table}.Sanitize(),
 		column:    pgx.Identifier{c.ProcessedAt}.Sanitize(),
-		covered:   covered,
 		transport: pgx.Identifier{c.Transport}.Sanitize(),
 		messageID: pgx.Identifier{c.MessageID}.Sanitize(),
+		covered:   covered,
 		notices:   notices.Of(c, o),
-		digest:    recordDigest(pgx.Identifier{c.MessageID}.Sanitize()),
 		oid:       o.OID,
-		inboxOID:  o.OID,
 		timeName:  c.ProcessedAt,
-		timeZone:  c.TimeZone,
+		timeZone:  cmp.Or(c.TimeZone, "UTC"),
+		index:     usableIndex(c, o),
 		pageRange: pageRangeByBounds,
-		walk:      WalkPages,
-	}
-	t.inbox = t.name
-	if t.timeZone == "" {
-		t.timeZone = "UTC"
 	}
 	if column, found := o.Column(c.ProcessedAt); found {
 		t.zoneless, t.timeType = column.WithoutTimeZone(), column.TypeOID
 	}
-	if index, found := o.TimestampIndex(c); found {
-		t.index, t.method, t.ordered = index.Name, index.Method, index.Method == btree
-	}
-	if index, found := o.TransportIndex(c); found && !t.ordered && t.covered != nil {
-		t.index, t.method, t.each = index.Name, index.Method, true
-	}
-	if t.ordered {
-		t.walk = WalkTime
-	}
-	if serverVersion < tidRangeScan {
+	if serverVersion < tidRangeScanVersion {
 		t.pageRange = pageRangeByList
 	}
 	return t
 }
 
-// sql fills in the names of the table and of its columns.
-func (t table) sql(statement string) string {
-	return strings.NewReplacer("{table}", t.name, "{inbox}", t.inbox, "{time}", t.column, "{digest}", t.digest, "{transport}", t.transport, "{id}", t.messageID).Replace(statement)
-}
-
-// reading fills in {own}, a condition that narrows a statement to the own transport, and sql's names.
-func (t table) reading(statement string, arguments ...any) (string, []any) {
-	own := ""
-	if t.own != "" {
-		arguments = append(arguments, t.own)
-		own = fmt.Sprintf("{transport} = $%d AND ", len(arguments))
+func usableIndex(c dbschema.Contract, o dbschema.Observed) indexKind {
+	if index, found := o.TimestampIndex(c); found && index.Method == "btree" {
+		return timeIndex
 	}
-	return t.sql(strings.Replace(statement, "{own}", own, 1)), arguments
+	// A scan by transport would miss records whose transport is NULL.
+	transport, _ := o.Column(c.Transport)
+	if _, found := o.TransportIndex(c); found && !transport.Nullable {
+		return transportIndex
+	}
+	return noIndex
 }
 
-// value is a position as a parameter of exactly the column's type. A parameter of another type
-// would be converted by the session's time zone.
+// sql replaces the table and column placeholders in a statement with quoted identifiers.
+func (t table) sql(statement string) string {
+	return strings.NewReplacer(
+		"{table}", t.name, "{inbox}", t.name, "{time}", t.column, "{transport}", t.transport, "{id}", t.messageID,
+	).Replace(statement)
+}
+
+// value converts a time to a parameter of exactly the column's type. PostgreSQL would convert any
+// other type using the session's time zone.
 func (t table) value(position time.Time) any {
 	if t.zoneless {
 		return pgtype.Timestamp{Time: position.UTC(), Valid: true}
@@ -121,16 +92,47 @@ func (t table) value(position time.Time) any {
 	return pgtype.Timestamptz{Time: position, Valid: true}
 }
 
-// coveredIn narrows the area to the transports whose proofs may go. Notices are not proofs. The expression prevents the
-// planner from using the index of the unique key: the operator reads from that index's
-// statistics how many redeliveries the application skipped.
-func (t table) coveredIn(where area) area {
-	if t.own != "" { // with the time, another index serves better
-		return where.and(`{transport} = $%d`, t.own)
-	}
+// onlyCovered restricts a predicate to the covered transports, which excludes leases. The added
+// condition is not indexable, so the planner cannot prefer the unique key to the batch's own bounds.
+func (t table) onlyCovered(where predicate) predicate {
 	if t.covered == nil {
 		where.condition += " AND " + notices.IsNone
 		return where
 	}
 	return where.and(`({transport} || '') = ANY ($%d::text[])`, t.covered)
+}
+
+// errTableChanged ends a run whose preflight no longer describes the table.
+var errTableChanged = &stopped{reason: ReasonTableChanged}
+
+// tableUnchangedSQL is true while the name still refers to the table that the preflight checked,
+// the time column has the same type and, in a page scan, the table has the same files. Its
+// parameter is table.identity. The statement's own table lock keeps the result valid until commit.
+const tableUnchangedSQL = `EXISTS (
+	SELECT FROM pg_attribute, (
+		SELECT v[1] AS name, v[2]::oid AS root, v[3] AS time_name, v[4]::oid AS time_type, v[5] AS files
+		FROM (SELECT $%d::text[] AS v) AS identity) AS expected
+	WHERE attrelid = root AND attrelid = to_regclass(name)
+		AND attname = time_name AND atttypid = time_type
+		AND (files = '' OR files = ` + tableFilesSQL + `))`
+
+// tableFilesSQL fingerprints the files of the table "root" and its partitions. VACUUM FULL and
+// CLUSTER write new files, and can move a record to a page that was already scanned.
+const tableFilesSQL = `(
+	SELECT coalesce(sum(pg_relation_filenode(oid)::bigint), 0)::text
+	FROM (SELECT root::oid AS oid UNION SELECT relid FROM pg_partition_tree(root::oid::regclass)) AS parts)`
+
+// identity returns the parameter of tableUnchangedSQL.
+func (t table) identity() []string {
+	return []string{t.name, fmt.Sprint(t.oid), t.timeName, fmt.Sprint(t.timeType), t.files}
+}
+
+// checkUnchanged returns errTableChanged if the table has changed since the preflight.
+func (s *session) checkUnchanged(ctx context.Context, t table) error {
+	var same bool
+	err := s.read(ctx, &same, "SELECT "+fmt.Sprintf(tableUnchangedSQL, 1), t.identity())
+	if err == nil && !same {
+		return errTableChanged
+	}
+	return err
 }

@@ -3,13 +3,10 @@
 package pruner
 
 import (
-	"context"
-	"fmt"
 	"testing"
 	"time"
 
 	"github.com/messaginginbox/operator/test/must"
-	"github.com/messaginginbox/operator/test/postgres"
 )
 
 // during prunes in small slices, and changes the database after the first.
@@ -27,33 +24,30 @@ func (i *inbox) during(o Options, change func()) Report {
 
 // With another type PostgreSQL would compare by the session's time zone, here twelve hours too late.
 func TestTheTypeOfTheTimeChangesDuringTheRun(t *testing.T) {
-	for _, walk := range ways {
-		for name, guard := range map[string]func(context.Context, func([]string) error) (Waiting, error){"": nil, ", with waiting messages": waitingFor("nobody")} {
-			t.Run(walk.name+name, func(t *testing.T) {
-				i := walk.newInbox(t, "timestamptz")
-				i.fill(4000, week-100*time.Hour)
-				const inside = "SELECT count(*) FROM messenger_inbox WHERE handled_at > now() - interval '7 days' + interval '1 minute'"
-				kept := i.number(inside)
-				o := i.options()
-				o.Waiting = guard
-				r := i.during(o, func() {
-					i.exec("ALTER TABLE messenger_inbox ALTER handled_at TYPE timestamp USING handled_at AT TIME ZONE 'Etc/GMT+12'")
-				})
-				i.expect(r, ResultTimeLimit, ReasonTableChanged, r.RowsDeleted)
-				i.exec("ALTER TABLE messenger_inbox ALTER handled_at TYPE timestamptz USING handled_at AT TIME ZONE 'Etc/GMT+12'")
-				if left := i.number(inside); left < kept-1 {
-					t.Errorf("of %d records inside the retention %d are left", kept, left)
-				}
+	for _, layout := range layouts {
+		t.Run(layout.name, func(t *testing.T) {
+			i := layout.newInbox(t, "timestamptz")
+			i.fill(4000, week-100*time.Hour)
+			const inside = "SELECT count(*) FROM messenger_inbox WHERE handled_at > now() - interval '7 days' + interval '1 minute'"
+			kept := i.number(inside)
+			o := i.options()
+			r := i.during(o, func() {
+				i.exec("ALTER TABLE messenger_inbox ALTER handled_at TYPE timestamp USING handled_at AT TIME ZONE 'Etc/GMT+12'")
 			})
-		}
+			i.expect(r, ResultTimeLimit, ReasonTableChanged, r.RowsDeleted)
+			i.exec("ALTER TABLE messenger_inbox ALTER handled_at TYPE timestamptz USING handled_at AT TIME ZONE 'Etc/GMT+12'")
+			if left := i.number(inside); left < kept-1 {
+				t.Errorf("of %d records inside the retention %d are left", kept, left)
+			}
+		})
 	}
 }
 
 func TestTheInboxIsReplacedDuringTheRun(t *testing.T) {
-	for _, walk := range walks {
-		t.Run(walk.name, func(t *testing.T) {
+	for _, layout := range layouts {
+		t.Run(layout.name, func(t *testing.T) {
 			i := newInbox(t, "timestamptz")
-			i.partitioned("HASH (message_id)", walk.indexed, fourByHash...)
+			i.partitioned("HASH (message_id)", layout, fourByHash...)
 			i.fill(4000, week+time.Hour)
 			archived := int64(0)
 			r := i.during(i.options(), func() {
@@ -73,26 +67,21 @@ func TestTheInboxIsReplacedDuringTheRun(t *testing.T) {
 func TestTheTableIsRewrittenDuringTheRun(t *testing.T) {
 	for name, test := range map[string]struct {
 		partitions []string
-		guard      func(context.Context, func([]string) error) (Waiting, error)
+		layout     indexLayout
 	}{
-		"a table":                  {nil, nil},
-		"with messages that wait":  {nil, waitingFor("nobody")},
-		"a table with partitions":  {fourByHash, nil},
-		"by the index on the time": {nil, nil},
+		"page scan":               {nil, unindexedLayout},
+		"page scan of partitions": {fourByHash, unindexedLayout},
+		"index scan":              {nil, symfonyLayout},
 	} {
 		t.Run(name, func(t *testing.T) {
-			i := newInbox(t, "timestamptz")
+			i := test.layout.newInbox(t, "timestamptz")
 			if test.partitions != nil {
-				i.partitioned("HASH (message_id)", true, test.partitions...)
+				i.partitioned("HASH (message_id)", test.layout, test.partitions...)
 			}
 			i.fill(4000, week+time.Hour)
-			o, byTime := i.options(), name == "by the index on the time"
-			o.Waiting = test.guard
-			if o.Walk = WalkPages; byTime {
-				o.Walk = WalkTime
-			}
+			o := i.options()
 			r := i.during(o, func() { i.exec("VACUUM FULL messenger_inbox") })
-			if byTime {
+			if test.layout != unindexedLayout {
 				i.expect(r, ResultDone, ReasonCompleted, 4000)
 				return
 			}
@@ -106,24 +95,14 @@ func TestTheTableIsRewrittenDuringTheRun(t *testing.T) {
 }
 
 func TestAPartitionWithExpiredRecordsIsAttachedDuringTheRun(t *testing.T) {
-	for _, locked := range []bool{false, true} {
-		t.Run(fmt.Sprintf("locked=%t", locked), func(t *testing.T) {
-			i := newInbox(t, "timestamptz")
-			i.partitioned("LIST (consumer)", true, "FOR VALUES IN ('orders')")
-			i.fill(1000, week+time.Hour)
-			i.exec("CREATE TABLE more (LIKE messenger_inbox)")
-			i.exec("INSERT INTO more SELECT 'mails', message_id, handled_at FROM messenger_inbox")
-			other, o := i.connect(i.url), i.options()
-			o.Transports = []string{"orders", "mails"}
-			r := i.during(o, func() {
-				i.exec("ALTER TABLE messenger_inbox ATTACH PARTITION more FOR VALUES IN ('mails')")
-				if locked {
-					postgres.Execute(t, other, "BEGIN", "LOCK TABLE more")
-				}
-			})
-			i.expect(r, ResultTimeLimit, ReasonTableChanged, 1000)
-			postgres.Execute(t, other, "ROLLBACK")
-			i.expect(i.prune(o), ResultDone, ReasonCompleted, 1000)
-		})
-	}
+	i := newInbox(t, "timestamptz")
+	i.partitioned("LIST (consumer)", symfonyLayout, "FOR VALUES IN ('orders')")
+	i.fill(1000, week+time.Hour)
+	i.exec("CREATE TABLE more (LIKE messenger_inbox)")
+	i.exec("INSERT INTO more SELECT 'mails', message_id, handled_at FROM messenger_inbox")
+	r := i.during(i.options(), func() {
+		i.exec("ALTER TABLE messenger_inbox ATTACH PARTITION more FOR VALUES IN ('mails')")
+	})
+	i.expect(r, ResultTimeLimit, ReasonRecordsLeft, 1000)
+	i.expect(i.prune(i.options()), ResultDone, ReasonCompleted, 1000)
 }

@@ -3,7 +3,6 @@ package pruner
 import (
 	"encoding/json"
 	"errors"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -11,23 +10,6 @@ import (
 
 	"github.com/messaginginbox/operator/test/must"
 )
-
-func TestRangesOfPagesAreVisitedFromAPageOn(t *testing.T) {
-	ranges := appendRange(appendRange(appendRange(nil, span[int64]{0, 128}), span[int64]{128, 256}), span[int64]{512, 600})
-	if len(ranges) != 2 || lengthOf(ranges) != 344 {
-		t.Fatalf("the ranges are %v", ranges)
-	}
-	for start, want := range map[int64][]span[int64]{
-		0:   {{0, 256}, {512, 600}},
-		100: {{100, 256}, {512, 600}, {0, 100}},
-		256: {{512, 600}, {0, 256}},
-		550: {{550, 600}, {0, 256}, {512, 550}},
-	} {
-		if got := wrap(ranges, start); !slices.Equal(got, want) {
-			t.Errorf("from page %d: %v, want %v", start, got, want)
-		}
-	}
-}
 
 func TestExpiryIsAWholeSecondNotAfterTheRetention(t *testing.T) {
 	cases := []struct{ now, want string }{
@@ -60,18 +42,18 @@ func TestNoRoundingOfTheWriterExpiresARecordEarly(t *testing.T) {
 }
 
 func TestSpansVisitEverythingOnceAndThenWhatWasPassed(t *testing.T) {
-	s := spans[int]{open: []span[int]{{0, 10}, {20, 30}}}
+	s := spans[int]{pending: []span[int]{{0, 10}, {20, 30}}}
 	s.advance(4, false)
-	s.pass(10, true)
+	s.skipTo(10, true)
 	s.advance(30, true)
-	if !s.finished() || len(s.left()) != 1 || s.left()[0] != (span[int]{4, 10}) {
-		t.Errorf("left: %v", s.left())
+	if !s.finished() || len(s.remaining()) != 1 || s.remaining()[0] != (span[int]{4, 10}) {
+		t.Errorf("left: %v", s.remaining())
 	}
-	if !s.reopen() || s.finished() || s.open[0] != (span[int]{4, 10}) {
-		t.Errorf("reopened: %v", s.open)
+	if !s.requeueSkipped() || s.finished() || s.pending[0] != (span[int]{4, 10}) {
+		t.Errorf("reopened: %v", s.pending)
 	}
 	s.advance(10, true)
-	if s.reopen() {
+	if s.requeueSkipped() {
 		t.Error("nothing was passed, and something reopened")
 	}
 }
@@ -149,4 +131,16 @@ func TestAClockThatIsFarAheadIsNotPrunedBy(t *testing.T) {
 			t.Errorf("a database that is %s ahead: %v, want refused = %t", ahead, err, refused)
 		}
 	}
+}
+
+func TestWriteCounter_ExcludesOwnTransactions(t *testing.T) {
+	var c writeCounter
+	c.observe(1000, true)
+	c.observe(1001, true)
+	must.Equal(t, c.take(), 0, "transactions of other sessions")
+	c.observe(1007, false)
+	c.observe(0, false) // no response
+	c.observe(1008, false)
+	must.Equal(t, c.take(), 6, "transactions of other sessions")
+	must.Equal(t, c.take(), 0, "transactions after take")
 }

@@ -28,10 +28,6 @@ func TestAServerThatEndsIdleSessionsDoesNotEndTheRun(t *testing.T) {
 	i.exec(`ALTER DATABASE ` + pgx.Identifier{i.conn.Config().Database}.Sanitize() + ` SET idle_session_timeout = '200ms'`)
 	o := i.options()
 	o.BatchSize, o.Pace = 200, new(300*time.Millisecond)
-	o.Waiting = func(context.Context, func([]string) error) (Waiting, error) {
-		time.Sleep(500 * time.Millisecond)
-		return Waiting{}, nil
-	}
 	i.expect(i.prune(o), ResultDone, ReasonCompleted, 600)
 }
 
@@ -62,21 +58,24 @@ func TestAPoolerInTransactionMode(t *testing.T) {
 	endsIdleSessions := postgres.Knows(t, "idle_session_timeout")
 	i := newInbox(t, "timestamptz")
 	database := i.conn.Config().Database
-	i.exec(`INSERT INTO messenger_inbox SELECT 'orders', n::text, timestamptz '2026-01-01' + n / 4000 * interval '1 day' FROM generate_series(1, 6000) n`)
 	if endsIdleSessions {
 		i.exec(`ALTER DATABASE ` + pgx.Identifier{database}.Sanitize() + ` SET idle_session_timeout = '20min'`)
 	}
 	pooler := pgbouncer.Run(t, postgres.Shared(t), pgbouncer.Options{Mode: pgbouncer.Transaction})
 	i.url = pooler.URL(database)
-	for _, walk := range walks {
-		t.Run(walk.name, func(*testing.T) {
+	for _, layout := range layouts {
+		t.Run(layout.name, func(*testing.T) {
+			i.exec("DROP INDEX IF EXISTS messenger_inbox_handled_at_idx, messenger_inbox_consumer_handled_at_idx")
+			layout.createIndex(i)
+			i.exec(`INSERT INTO messenger_inbox
+				SELECT 'orders', n::text, timestamptz '2026-01-01' + n / 4000 * interval '1 day'
+				FROM generate_series(1, 6000) n`)
 			o := i.options()
-			o.BatchSize, o.Waiting, o.DryRun = 1000, waitingFor(numbered(1000, 3)...), walk.indexed
-			r := i.prune(o)
-			i.expect(r, ResultDone, ReasonCompleted, 5000)
-			i.expectHeld(r, 1000)
+			o.BatchSize = 1000
+			for _, o.DryRun = range []bool{true, false} {
+				i.expect(i.prune(o), ResultDone, ReasonCompleted, 6000)
+			}
 		})
-		i.exec("DROP INDEX IF EXISTS messenger_inbox_handled_at_idx")
 	}
 	if !endsIdleSessions {
 		return
@@ -88,10 +87,10 @@ func TestAPoolerInTransactionMode(t *testing.T) {
 }
 
 func TestATableThatIsLockedWhenTheRunBeginsIsWaitedFor(t *testing.T) {
-	for _, walk := range ways {
+	for _, layout := range layouts {
 		for _, mode := range []string{"ACCESS EXCLUSIVE", "SHARE"} {
-			t.Run(mode+", "+walk.name, func(t *testing.T) {
-				i := walk.newInbox(t, "timestamptz")
+			t.Run(mode+", "+layout.name, func(t *testing.T) {
+				i := layout.newInbox(t, "timestamptz")
 				waitsForTheTable(t, i, mode)
 			})
 		}
@@ -122,7 +121,7 @@ func waitsForTheTable(t *testing.T, i *inbox, mode string) {
 	waits := 0
 	o.MaxDuration = time.Minute
 	r, err := Prune(t.Context(), i.connect(i.url), o, func(p Progress) {
-		if p.Waiting == forLock {
+		if p.Waiting == waitingForLock {
 			if waits++; waits == 3 {
 				postgres.Execute(t, worker, "COMMIT")
 			}

@@ -29,9 +29,6 @@ func (i *inbox) watched(seen func(sql string, arguments []any)) *pgx.Conn {
 
 func deletes(sql string) bool { return strings.HasPrefix(sql, "DELETE") }
 
-// looks says whether the statement asks which records there are.
-func looks(sql string) bool { return strings.Contains(sql, "tableoid::bigint") }
-
 func (w *witness) TraceBatchStart(ctx context.Context, _ *pgx.Conn, data pgx.TraceBatchStartData) context.Context {
 	for _, query := range data.Batch.QueuedQueries {
 		w.seen(w.prepared[query.SQL], query.Arguments)

@@ -109,9 +109,6 @@ func RunOutcome(run *v1alpha1.PruningRun) string {
 		outcome += " in " + run.Duration.Duration.String()
 	}
 	outcome += paceOf(run)
-	if run.Held != nil && run.HeldSince != nil {
-		outcome += fmt.Sprintf(", %s expired rows held since %s for messages that wait", grouped(*run.Held), run.HeldSince.UTC().Format(time.DateOnly))
-	}
 	var uncovered int64
 	var names []string
 	for _, kept := range run.Uncovered {
@@ -123,9 +120,6 @@ func RunOutcome(run *v1alpha1.PruningRun) string {
 	}
 	if uncovered > 0 {
 		outcome += fmt.Sprintf(", %s expired rows kept of transports without a window (%s)", grouped(uncovered), strings.Join(names, ", "))
-	}
-	if run.Vacuum != "" {
-		outcome += "; " + printable(run.Vacuum)
 	}
 	return outcome
 }

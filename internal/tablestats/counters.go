@@ -50,30 +50,16 @@ type Counters struct {
 	// LastVacuum is the end of the last vacuum, manual or automatic; nil: none is known. For a
 	// partitioned table it is that of the partition that was vacuumed longest ago.
 	LastVacuum *time.Time `json:"lastVacuum"`
-	// HeapBytes is the size of the table without its indexes, IndexBytes that of its indexes.
-	HeapBytes  int64 `json:"heapBytes"`
+	// IndexBytes is the total size of the table's indexes.
 	IndexBytes int64 `json:"indexBytes"`
 	// Indexes of the table by name. One that only a partition has is in IndexBytes alone.
 	Indexes []IndexSize `json:"indexes"`
-	// NeededHeapBytes is what the live rows would need in a new table, computed from their
-	// average width; nil before the first ANALYZE.
-	NeededHeapBytes *int64 `json:"neededHeapBytes"`
 }
 
 // IndexSize is the size of one index with all its partitions.
 type IndexSize struct {
 	Name  string `json:"name"`
 	Bytes int64  `json:"bytes"`
-}
-
-// Bloat estimates how many bytes of the table, without its indexes, hold no live row. Nil when it
-// is not known.
-func (c Counters) Bloat() *int64 {
-	if c.NeededHeapBytes == nil {
-		return nil
-	}
-	bloat := max(0, c.HeapBytes-*c.NeededHeapBytes)
-	return &bloat
 }
 
 //go:embed counters.sql

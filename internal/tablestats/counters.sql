@@ -12,22 +12,14 @@ WITH leaves AS (
 ), tables AS (
 	SELECT l.oid,
 		pg_catalog.pg_stat_get_live_tuples(l.oid) AS live,
-		c.reltuples,
-		pg_catalog.pg_relation_size(l.oid) AS bytes,
-		-- Bytes of one row with its header, as of the last ANALYZE. The view asks for the privilege on each column that it
-		-- reads: joined instead, it would read those of the whole database.
-		(SELECT 28 + 8 * ceil((sum(s.avg_width * (1 - s.null_frac)) + 4) / 8) FROM pg_catalog.pg_stats s
-			WHERE s.schemaname = c.nspname AND s.tablename = c.relname) AS row_bytes,
-		coalesce((SELECT option_value::int FROM pg_catalog.pg_options_to_table(c.reloptions) WHERE option_name = 'fillfactor'), 100) AS fill
+		c.reltuples
 	FROM leaves l, LATERAL (
-		SELECT c.reltuples, c.reloptions, c.relname, n.nspname FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
+		SELECT c.reltuples FROM pg_catalog.pg_class c
 		WHERE c.oid = l.oid OFFSET 0) c -- OFFSET keeps the index on oid in use: PostgreSQL expects 500 partitions
 ), indexes AS (
 	SELECT c.relname AS name, (SELECT coalesce(sum(pg_catalog.pg_table_size(part.oid)), 0)::bigint FROM (
 		SELECT relid AS oid FROM pg_catalog.pg_partition_tree(c.oid::regclass) WHERE isleaf UNION SELECT c.oid WHERE c.relkind = 'i') part) AS bytes
 	FROM pg_catalog.pg_index i JOIN pg_catalog.pg_class c ON c.oid = i.indexrelid WHERE i.indrelid = $1::oid
-), page AS (
-	SELECT current_setting('block_size')::numeric AS bytes
 )
 SELECT json_build_object(
 	'clock', clock_timestamp(),
@@ -49,11 +41,7 @@ SELECT json_build_object(
 	'indexScans', (SELECT coalesce(sum(pg_catalog.pg_stat_get_numscans(oid)), 0)::bigint FROM keys),
 	'indexReads', (SELECT coalesce(sum(pg_catalog.pg_stat_get_tuples_returned(oid)), 0)::bigint FROM keys),
 	'lastVacuum', min(greatest(pg_catalog.pg_stat_get_last_vacuum_time(t.oid), pg_catalog.pg_stat_get_last_autovacuum_time(t.oid))),
-	'heapBytes', coalesce(sum(t.bytes), 0)::bigint,
 	'indexBytes', coalesce(sum(pg_catalog.pg_indexes_size(t.oid)), 0)::bigint,
-	'indexes', (SELECT coalesce(json_agg(json_build_object('name', name, 'bytes', bytes) ORDER BY name), '[]') FROM indexes),
-	-- Null until every table that has rows was analyzed.
-	'neededHeapBytes', CASE WHEN bool_and(t.row_bytes IS NOT NULL OR t.live = 0)
-		THEN coalesce(sum(ceil(t.live / greatest(floor((page.bytes - 24) * t.fill / 100 / t.row_bytes), 1)) * page.bytes), 0)::bigint END
+	'indexes', (SELECT coalesce(json_agg(json_build_object('name', name, 'bytes', bytes) ORDER BY name), '[]') FROM indexes)
 )
-FROM tables t, page
+FROM tables t

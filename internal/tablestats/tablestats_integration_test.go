@@ -175,7 +175,7 @@ func TestDeletionsByOthers(t *testing.T) {
 	}
 }
 
-func TestSizesBloatAndVacuum(t *testing.T) {
+func TestCounters_ReportSizesAndDeadRows(t *testing.T) {
 	w := watch(t, table)
 	if c := w.counters(); c.LastVacuum != nil || c.Live != 0 {
 		t.Errorf("a new table: %+v", c)
@@ -193,16 +193,10 @@ func TestSizesBloatAndVacuum(t *testing.T) {
 	if full.Indexes[1].Bytes <= full.Indexes[0].Bytes {
 		t.Errorf("the index of 50,000 hashes is not larger than that of one time: %+v", full.Indexes)
 	}
-	if bloat := full.Bloat(); bloat == nil || *bloat > full.HeapBytes/10 {
-		t.Errorf("a full table of %d bytes has a bloat of %v", full.HeapBytes, valueOr(bloat))
-	}
 	w.session(func(run func(string, ...any)) { run("DELETE FROM messenger_inbox WHERE message_id < '8'") })
 	half := w.counters()
 	if half.Dead+half.Live != 50_000 || half.Dead < 20_000 || half.Rows != half.Live {
 		t.Errorf("half a table: %+v", half)
-	}
-	if bloat := half.Bloat(); bloat == nil || *bloat < half.HeapBytes*4/10 || *bloat > half.HeapBytes*6/10 {
-		t.Errorf("half a table of %d bytes has a bloat of %v", half.HeapBytes, valueOr(bloat))
 	}
 }
 
@@ -278,7 +272,7 @@ func TestARoleThatMayOnlySelectSeesTheSameNumbers(t *testing.T) {
 	postgres.Execute(t, w.operator, "SET ROLE "+role.Name)
 	got := w.counters()
 	want.Clock = got.Clock
-	if want.Inserted != 100 || want.NeededHeapBytes == nil || !reflect.DeepEqual(got, want) {
+	if want.Inserted != 100 || !reflect.DeepEqual(got, want) {
 		t.Errorf("the observer sees %+v, the owner %+v", got, want)
 	}
 }

@@ -39,7 +39,7 @@ func (r results) picture() string {
 	for _, ratio := range []float64{0.5, 1, 2, 5, 10, 100} {
 		text(30, place(ratio, leastRatio, bottom, top)+4, "black", fmt.Sprintf("%g", ratio))
 	}
-	colours := []string{"#555555", "#1b7837", "#5aae61", "#762a83", "#b35806", "#e08214", "#2166ac"}
+	colours := []string{"#555555", "#1b7837", "#762a83", "#b35806", "#e08214", "#2166ac"}
 	for n, w := range r.ways {
 		f := r.figuresOf(w.name)
 		x, y := place(f.beside.middle, leastRate, left, right), place(f.p99.middle, leastRatio, bottom, top)

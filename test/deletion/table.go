@@ -86,7 +86,7 @@ func (t templates) prepare(ctx context.Context, name, key string, statements []s
 	}
 	for _, statement := range []string{
 		fmt.Sprintf("ALTER TABLE %s ADD PRIMARY KEY (%s)", table, key), // indexes are built faster than filled
-		fmt.Sprintf("CREATE INDEX ON %s (handled_at)", table),
+		fmt.Sprintf("CREATE INDEX ON %s (consumer, handled_at)", table),
 		fmt.Sprintf("VACUUM (ANALYZE) %s", table),
 	} {
 		if _, err = conn.Exec(ctx, statement); err != nil {

@@ -34,8 +34,7 @@ const batch = 5000
 func ways() []way {
 	return []way{
 		{bare, plain, repeat(fmt.Sprintf("DELETE FROM %s WHERE %s", table, expired), 1)},
-		{"`inbox prune --workers=1`", plain, prune(1)},
-		{"`inbox prune --workers=2`", plain, prune(2)},
+		{"`inbox prune`", plain, prune},
 		{"a DELETE for each hour, as a cron job makes it", plain, repeat(fmt.Sprintf(
 			"DELETE FROM %[1]s WHERE %[2]s AND handled_at < (SELECT min(handled_at) FROM %[1]s) + interval '1 hour'", table, expired), 0)},
 		{fmt.Sprintf("a loop over the primary key, %d at a time", batch), plain, repeat(fmt.Sprintf(
@@ -82,27 +81,24 @@ func dropDays(ctx context.Context, url string, _ time.Duration) error {
 	})
 }
 
-func prune(workers int) func(context.Context, string, time.Duration) error {
-	return func(ctx context.Context, url string, limit time.Duration) error {
-		config, err := database.Parse(url)
-		if err != nil {
-			return err
-		}
-		o := pruner.Options{
-			Contract:  dbschema.Contract{Schema: "public", Table: table, Transport: "consumer", MessageID: "message_id", ProcessedAt: "handled_at"},
-			Retention: retentionDays * 24 * time.Hour, ZoneMargin: new(time.Duration), BatchSize: 20_000, MaxDuration: limit, Workers: workers,
-			Connect: func(ctx context.Context) (*pgx.Conn, error) { return config.Connect(ctx, database.Limits{}) },
-		}
-		conn, err := o.Connect(ctx)
-		if err != nil {
-			return err
-		}
-		report, err := pruner.Prune(ctx, conn, o, nil)
-		if report.Result == pruner.ResultRefused {
-			err = errors.New(report.Message)
-		}
-		return errors.Join(err, conn.Close(context.WithoutCancel(ctx)))
+func prune(ctx context.Context, url string, limit time.Duration) error {
+	config, err := database.Parse(url)
+	if err != nil {
+		return err
 	}
+	o := pruner.Options{
+		Contract:  dbschema.Contract{Schema: "public", Table: table, Transport: "consumer", MessageID: "message_id", ProcessedAt: "handled_at"},
+		Retention: retentionDays * 24 * time.Hour, ZoneMargin: new(time.Duration), BatchSize: 20_000, MaxDuration: limit,
+	}
+	conn, err := config.Connect(ctx, database.Limits{})
+	if err != nil {
+		return err
+	}
+	report, err := pruner.Prune(ctx, conn, o, nil)
+	if report.Result == pruner.ResultRefused {
+		err = errors.New(report.Message)
+	}
+	return errors.Join(err, conn.Close(context.WithoutCancel(ctx)))
 }
 
 func connected(ctx context.Context, url string, do func(*pgx.Conn) error) error {

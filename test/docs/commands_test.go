@@ -25,8 +25,6 @@ var elsewhere = map[string]string{
 	"kubectl apply --server-side -f dist/install.yaml":                                    "TestAPodPrunesWhatExpiredAndReportsIt",
 	"kubectl -n messaging-inbox-system rollout status deployment/messaging-inbox-manager": "TestAPodPrunesWhatExpiredAndReportsIt",
 	"kubectl delete -f dist/install.yaml":                                                 "TestTheTutorialLeadsToAPrunedTable",
-	"export INBOX_DATABASE_URL=postgresql://user:password@host/app":                       "TestPruneExplainsItsWayAndDeletesNothing",
-	"inbox prune --retention 168h --required-window 140h --all-transports --explain":      "TestPruneExplainsItsWayAndDeletesNothing",
 	`inbox grants -f inbox.yaml --handler-role=shop | psql "$DATABASE_URL"`:               "TestUnderTheLeastRightsEverythingWorks",
 	"kubectl apply --server-side -f inbox.yaml":                                           "TestApplyingTheSameAgainChangesNothing",
 	"kubectl -n shop wait --for=condition=Ready inbox/orders --timeout=5m":                "TestWorkersWaitUntilTheirInboxIsReady",

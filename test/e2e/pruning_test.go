@@ -152,8 +152,7 @@ pruning:
 	}
 }
 
-// The kernel ends a container that needs more than its limit. A run keeps no records, and of each message
-// that waits only digests.
+// The kernel ends a container that needs more than its limit.
 func TestAPodNeedsLittleMemory(t *testing.T) {
 	t.Parallel()
 	const failed = "- {name: failed, type: doctrine, inbox: false, redelivery: {maxAge: 48h}, observe: {urlSecretRef: {name: failed}}}"

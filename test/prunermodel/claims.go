@@ -8,27 +8,6 @@ import (
 	"github.com/messaginginbox/operator/internal/pruner"
 )
 
-// heldCounts checks what a finished run says of the records that it held.
-func (v *verdict) heldCounts(touched int64) {
-	r := v.told.report
-	if (r.Held != nil) != (v.job.Guard != nil) {
-		v.complain("held is %v, with a guard: %v", r.Held, v.job.Guard != nil)
-	}
-	if r.Held == nil {
-		return
-	}
-	if count := int64(len(v.held)); *r.Held > count || *r.Held < count-touched {
-		v.complain("the run says that it held %d, and it is %d", *r.Held, count)
-	}
-	since, found := v.held.oldest()
-	if touched == 0 && found != (r.HeldSince != nil) {
-		v.complain("held since %v, and there is an oldest one: %v", r.HeldSince, found)
-	}
-	if touched == 0 && found && r.HeldSince != nil && !v.same(*r.HeldSince, since) {
-		v.complain("held since %s, and the oldest is of %s", r.HeldSince, since)
-	}
-}
-
 // same says whether the instant of a report is that of a value of the column. What is shown
 // twice, or was shown before there were time zones, has more than one. JSON has no digits for
 // times before the year 1 and after 9999.
@@ -48,7 +27,7 @@ func (v *verdict) same(reported, at time.Time) bool {
 
 var (
 	deletedInWords   = regexp.MustCompile(`(?:deleted|would delete) (\d+) records from`)
-	uncoveredInWords = regexp.MustCompile(`kept (\d+) expired records of transports that have no window here`)
+	uncoveredInWords = regexp.MustCompile(`kept (\d+) expired records of transports without a window`)
 )
 
 // inWords is the number that a message says.

@@ -59,9 +59,6 @@ func (e *episode) runs(ctx context.Context) (wrong []string, err error) {
 	}
 	last := part{episode: e, job: e.job, disturbance: disturbance{kind: nothing}, obstacle: obstacles[0]}
 	last.job.DryRun, last.job.MaxDuration = false, time.Minute
-	if g := e.job.Guard; g != nil {
-		last.job.Guard = &guard{IDs: g.IDs}
-	}
 	return last.play(ctx)
 }
 

@@ -38,8 +38,6 @@ type law struct {
 	zone *time.Location
 	// covered are the transports whose window is known; nil: all.
 	covered []string
-	// waiting are the ids of messages that still wait in queues.
-	waiting []string
 }
 
 // cutoffAt is the instant before which a run that reads the clock at now calls records
@@ -97,26 +95,20 @@ func (l law) covers(k key) bool {
 	return l.covered == nil || !k.noTransport && slices.Contains(l.covered, k.transport)
 }
 
-// split sorts the records: what is due goes, what is held is kept only because its message
-// waits, what is uncovered is expired and kept because nobody declared its transport.
-func (l law) split(all records) (due, held, uncovered records) {
-	due, held, uncovered = records{}, records{}, records{}
-	waits := map[string]bool{}
-	for _, id := range l.waiting {
-		waits[plain(id)] = true
-	}
+// split returns the expired records that a run must delete, and those that it must keep because
+// their transport is not covered.
+func (l law) split(all records) (due, uncovered records) {
+	due, uncovered = records{}, records{}
 	for k, m := range all {
 		switch {
 		case !l.expired(m):
 		case !l.covers(k):
 			uncovered[k] = m
-		case !k.noID && waits[plain(k.id)]:
-			held[k] = m
 		default:
 			due[k] = m
 		}
 	}
-	return due, held, uncovered
+	return due, uncovered
 }
 
 // plain is an id without what different writers of one id do differently: dashes and the

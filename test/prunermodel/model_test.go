@@ -54,16 +54,15 @@ func parse(t *testing.T, text string) time.Time {
 func TestTheModelSplitsWhatIsExpired(t *testing.T) {
 	cutoff := time.Date(2026, 7, 1, 10, 0, 0, 0, time.UTC)
 	old, young := moment{at: cutoff.Add(-time.Second)}, moment{at: cutoff}
-	goes, waits, other, nobody := key{transport: "orders", id: "a"}, key{transport: "orders", id: "0F-9a"}, key{transport: "mails", id: "a"}, key{noTransport: true, id: "a"}
+	goes, other, nobody := key{transport: "orders", id: "a"}, key{transport: "mails", id: "a"}, key{noTransport: true, id: "a"}
 	nameless := key{transport: "orders", noID: true}
-	all := records{goes: old, waits: old, other: old, nobody: old, nameless: old, {transport: "orders", id: "b"}: young}
-	l := law{cutoff: cutoff, covered: []string{"orders"}, waiting: []string{"0f9A", "", "b"}}
-	due, held, uncovered := l.split(all)
+	all := records{goes: old, other: old, nobody: old, nameless: old, {transport: "orders", id: "b"}: young}
+	l := law{cutoff: cutoff, covered: []string{"orders"}}
+	due, uncovered := l.split(all)
 	expectKeys(t, "due", due, goes, nameless)
-	expectKeys(t, "held", held, waits)
 	expectKeys(t, "uncovered", uncovered, other, nobody)
-	due, _, uncovered = law{cutoff: cutoff}.split(all)
-	expectKeys(t, "due without a list of transports", due, goes, waits, other, nobody, nameless)
+	due, uncovered = law{cutoff: cutoff}.split(all)
+	expectKeys(t, "due without a list of transports", due, goes, other, nobody, nameless)
 	expectKeys(t, "uncovered without a list of transports", uncovered)
 }
 

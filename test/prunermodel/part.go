@@ -28,9 +28,6 @@ func (p *part) play(ctx context.Context) (wrong []string, err error) {
 	}
 	seen := observation{job: p.job, ordered: p.table.ordered(), obstacle: p.obstacle, disturbed: nothing, snapshots: p.stage.snapshots}
 	seen.law = law{zone: p.zone, covered: p.job.Transports}
-	if p.job.Guard != nil {
-		seen.law.waiting = p.job.Guard.IDs
-	}
 	if seen.before, seen.began, err = p.look(ctx); err != nil {
 		return nil, err
 	}

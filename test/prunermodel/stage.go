@@ -87,10 +87,6 @@ func (s *stage) set(ctx context.Context, d dice, t table, c *content) error {
 		fmt.Sprintf("ALTER ROLE %s SET TimeZone = %s", role, literal(pick(d, "UTC", "Asia/Tokyo", "America/Los_Angeles"))),
 		fmt.Sprintf("ALTER ROLE %s SET DateStyle = %s", role, literal(pick(d, "ISO, MDY", "German", "SQL, DMY"))),
 		fmt.Sprintf("ALTER ROLE %s SET default_transaction_isolation = %s", role, literal(isolation)))
-	if d.chance(75) {
-		// Then a run visits one partition after the other.
-		statements = append(statements, t.sql("GRANT SELECT, DELETE ON ALL TABLES IN SCHEMA {schema} TO "+role))
-	}
 	if t.garbage > 0 {
 		// Their places are free, so that old records lie among new ones.
 		statements = append(statements,

@@ -60,7 +60,7 @@ func randomTable(d dice, schema string) table {
 		time:      pick(d, "timestamptz", "timestamptz(0)", "timestamp(0)", "timestamp(0)", "timestamp", "timestamp(3)"),
 		nullable:  d.chance(20),
 		key:       pick(d, "PRIMARY KEY (%[1]s, %[2]s)", "PRIMARY KEY (%[2]s, %[1]s)", "UNIQUE (%[1]s, %[2]s)"),
-		index:     pick(d, btree, btree, btree, descending, brin, noIndex, ofSymfony),
+		index:     pick(d, ofSymfony, ofSymfony, ofSymfony, btree, descending, brin, noIndex),
 		parts:     partitions{kind: unpartitioned, count: d.between(2, 5), shuffled: d.chance(40)},
 		fill:      pick(d, 100, 100, 50, 10),
 		garbage:   pick(d, 0, 0, 300),
@@ -89,7 +89,9 @@ var zones = []string{"", "UTC", "Europe/Berlin", "America/New_York", "Asia/Tokyo
 func (t table) aware() bool { return strings.HasPrefix(t.time, "timestamptz") }
 
 // ordered says whether an index tells the order of time.
-func (t table) ordered() bool { return t.index == btree || t.index == descending }
+func (t table) ordered() bool {
+	return t.index == btree || t.index == descending || t.index == ofSymfony && !t.nullable
+}
 
 func (t table) name() string { return pgx.Identifier{t.contract.Schema, t.contract.Table}.Sanitize() }
 

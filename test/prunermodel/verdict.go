@@ -33,7 +33,7 @@ type observation struct {
 func judge(o observation) []string {
 	v := &verdict{observation: o}
 	v.cutoff()
-	v.due, v.held, v.uncovered = v.law.split(o.before.proofs())
+	v.due, v.uncovered = v.law.split(o.before.proofs())
 	v.spent = v.law.spent(o.before, o.began)
 	v.went = o.before.without(o.after)
 	v.table()
@@ -58,11 +58,11 @@ func judge(o observation) []string {
 
 type verdict struct {
 	observation
-	due, held, uncovered records // of those before
-	spent                records // notices that a run may delete
-	forbidden            bool    // another resource needs the proofs
-	went                 records
-	wrong                []string
+	due, uncovered records // of those before
+	spent          records // notices that a run may delete
+	forbidden      bool    // another resource needs the proofs
+	went           records
+	wrong          []string
 }
 
 func (v *verdict) complain(format string, arguments ...any) {
@@ -116,9 +116,6 @@ func (v *verdict) table() {
 }
 
 func (v *verdict) why(k key) string {
-	if _, found := v.held[k]; found {
-		return "its message waits"
-	}
 	if _, found := v.uncovered[k]; found {
 		return "its transport is not declared"
 	}
@@ -146,9 +143,9 @@ func (v *verdict) counts() {
 	}
 }
 
-// slice is how many records one transaction can delete: whole pages, unless the run had to go by time.
+// slice is how many records one transaction can delete: whole pages, unless an index orders them.
 func (v *verdict) slice() int64 {
-	if v.job.Walk == pruner.WalkTime {
+	if v.ordered {
 		return int64(v.job.BatchSize)
 	}
 	return int64(len(v.due))
@@ -183,7 +180,6 @@ func (v *verdict) result() {
 		if due := int64(len(v.due)); v.job.DryRun && (r.RowsDeleted > due || r.RowsDeleted < due-touched) {
 			v.complain("the dry run counts %d records, and %d are due", r.RowsDeleted, due)
 		}
-		v.heldCounts(touched)
 	case pruner.ResultRefused:
 		if r.RowsDeleted != 0 && !v.obstacle.keepsSome() && v.disturbed != spokenUp {
 			v.complain("the run was refused after it deleted %d records", r.RowsDeleted)
@@ -204,15 +200,11 @@ func (v *verdict) result() {
 func (v *verdict) undisturbed() {
 	r := v.told.report
 	want := pruner.ResultDone
-	switch guard := v.job.Guard; {
+	switch {
 	case v.obstacle.refused, v.forbidden:
 		want = pruner.ResultRefused
 	case v.obstacle.keepsSome() && r.Result == pruner.ResultRefused:
 		return // before or after it deleted what it could
-	case guard != nil && guard.Failure != "":
-		want = pruner.ResultFailed
-	case guard != nil && guard.Refusal != "":
-		want = pruner.ResultRefused
 	case v.obstacle.keepsSome() && !v.job.DryRun && len(v.left()) > 0:
 		if r.Result == pruner.ResultDone || r.Message == "" {
 			v.complain("%d due records stay because %s, and the run is %s: %s", len(v.left()), v.obstacle.name, r.Result, r.Message)

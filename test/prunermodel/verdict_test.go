@@ -13,33 +13,31 @@ var (
 	cut     = noon.Add(-time.Hour)
 	oldOne  = key{transport: "orders", id: "old"}
 	oldTwo  = key{transport: "orders", id: "older"}
-	waits   = key{transport: "orders", id: "waits"}
 	foreign = key{transport: "mails", id: "old"}
 	young   = key{transport: "orders", id: "young"}
 )
 
-// faultless is what a run of two due records looks like, beside three that must stay.
+// faultless is what a run of two due records looks like, beside two that must stay.
 func faultless() observation {
-	expired, held := int64(2), int64(1)
-	heldAt := cut.Add(-time.Minute)
+	expired := int64(2)
 	o := observation{
-		job:       job{Walk: pruner.WalkTime, Retention: time.Hour, ZoneMargin: new(time.Duration), BatchSize: 1, MaxDuration: time.Minute, Guard: &guard{IDs: []string{"WAITS"}}, Transports: []string{"orders"}},
-		law:       law{covered: []string{"orders"}, waiting: []string{"WAITS"}},
+		job:       job{Retention: time.Hour, ZoneMargin: new(time.Duration), BatchSize: 1, MaxDuration: time.Minute, Transports: []string{"orders"}},
+		law:       law{covered: []string{"orders"}},
 		began:     noon,
 		ended:     noon.Add(time.Second),
 		ordered:   true,
 		disturbed: nothing,
 		before: records{
 			oldOne: {at: cut.Add(-time.Second)}, oldTwo: {at: cut.Add(-2 * time.Second)},
-			waits: {at: heldAt}, foreign: {at: cut.Add(-time.Hour)}, young: {at: cut},
+			foreign: {at: cut.Add(-time.Hour)}, young: {at: cut},
 		},
 		inserted: map[key]bool{}, renewed: map[key]bool{}, unsure: map[key]bool{},
 	}
-	o.after = records{waits: o.before[waits], foreign: o.before[foreign], young: o.before[young]}
+	o.after = records{foreign: o.before[foreign], young: o.before[young]}
 	oldest := o.before[foreign].at
 	o.told = told{rows: expired, report: &pruner.Report{
-		Result: pruner.ResultDone, Reason: pruner.ReasonCompleted, RowsDeleted: expired, Cutoff: &cut, Held: &held, HeldSince: &heldAt, OldestRemaining: &oldest,
-		Message: `deleted 2 records from "public"."messenger_inbox". kept 1 expired records of transports that have no window here`,
+		Result: pruner.ResultDone, Reason: pruner.ReasonCompleted, RowsDeleted: expired, Cutoff: &cut, OldestRemaining: &oldest,
+		Message: `deleted 2 records from "public"."messenger_inbox". kept 1 expired records of transports without a window`,
 	}}
 	return o
 }
@@ -58,7 +56,6 @@ func TestWhatIsWrongIsFound(t *testing.T) {
 		says  string
 	}{
 		{"a record at the cutoff went", func(o *observation) { delete(o.after, young) }, "not expired"},
-		{"a held record went", func(o *observation) { delete(o.after, waits) }, "its message waits"},
 		{"a record of an undeclared transport went", func(o *observation) { delete(o.after, foreign) }, "its transport is not declared"},
 		{"a renewed record went", func(o *observation) { o.renewed[oldOne] = true }, "was renewed"},
 		{"a new record went", func(o *observation) { o.inserted[key{id: "new"}] = true }, "inserted during the run"},
@@ -88,10 +85,6 @@ func TestWhatIsWrongIsFound(t *testing.T) {
 		{"another number of one transport", func(o *observation) {
 			o.told.report.Uncovered = []pruner.Uncovered{{Transport: "mails", Records: 2}}
 		}, "2 records of the transport \"mails\", and there are 1"},
-		{"held too few", func(o *observation) { *o.told.report.Held = 0 }, "held 0, and it is 1"},
-		{"held too many", func(o *observation) { *o.told.report.Held = 2 }, "held 2, and it is 1"},
-		{"held unknown", func(o *observation) { o.told.report.Held = nil }, "held is"},
-		{"held since another time", func(o *observation) { o.told.report.HeldSince = &noon }, "held since"},
 		{"another oldest record", func(o *observation) { o.told.report.OldestRemaining = &noon }, "the oldest remaining"},
 		{"no oldest record", func(o *observation) { o.told.report.OldestRemaining = nil }, "no oldest remaining"},
 		{"more left than there is", func(o *observation) { o.told.report.Left = 7 }, "7 due records are left"},
@@ -159,9 +152,9 @@ func TestWhatAFaultExcuses(t *testing.T) {
 		*o.told.report = pruner.Report{Result: pruner.ResultFailed, OutcomeUnknown: true, RowsDeleted: 1}
 		expectNothing(t, o)
 	})
-	t.Run("a page more after a kill, where the run chose its way", func(t *testing.T) {
+	t.Run("a page more after a kill, without an index", func(t *testing.T) {
 		o := faultless()
-		o.job.Walk, o.disturbed, o.told = "", killed, told{}
+		o.ordered, o.disturbed, o.told = false, killed, told{}
 		expectNothing(t, o)
 	})
 	t.Run("deletes that a crash of the server lost", func(t *testing.T) {

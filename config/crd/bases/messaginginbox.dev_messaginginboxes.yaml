@@ -581,26 +581,6 @@ spec:
                     maxLength: 64
                     minLength: 1
                     type: string
-                  vacuum:
-                    default: Auto
-                    description: |-
-                      vacuum makes the space of deleted records usable again. Auto: at the end of a run, when at
-                      least a tenth of the table's rows are dead and autovacuum would not come by itself. Never:
-                      only autovacuum does it.
-                    enum:
-                    - Auto
-                    - Never
-                    type: string
-                  workers:
-                    default: 4
-                    description: |-
-                      workers is how many sessions delete at the same time at most, while nobody else is at work
-                      on the server. The run tries whether more make it faster. With a fixed pace, and through a
-                      pooler, it is always one.
-                    format: int32
-                    maximum: 4
-                    minimum: 1
-                    type: integer
                 type: object
                 x-kubernetes-validations:
                 - message: minSharePercent (5 by default) must be at most maxSharePercent
@@ -1681,18 +1661,6 @@ spec:
                       duration:
                         description: duration of the run.
                         type: string
-                      held:
-                        description: |-
-                          held is the number of expired records that were kept because their messages still
-                          wait in a failure transport or an outbox. Unset when no such queue is observed, and
-                          when the run ended before it had compared them.
-                        format: int64
-                        type: integer
-                      heldSince:
-                        description: heldSince is the time of the oldest of these
-                          records.
-                        format: date-time
-                        type: string
                       job:
                         description: job is the name of the run's Job.
                         type: string
@@ -1732,7 +1700,7 @@ spec:
                         description: |-
                           uncovered are the transports without a window that have the most expired records.
                           These records were kept, because nobody declared when they may be deleted. Left out
-                          without a btree index on the time.
+                          if no btree index orders the records by time.
                         items:
                           description: |-
                             UncoveredRecords counts the expired records that were kept under the name of a transport
@@ -1757,11 +1725,6 @@ spec:
                         maxItems: 16
                         type: array
                         x-kubernetes-list-type: atomic
-                      vacuum:
-                        description: |-
-                          vacuum says what became of the space of the deleted records: whether the run vacuumed the
-                          table, or when autovacuum will. Left out when nothing was deleted.
-                        type: string
                       workedPercent:
                         description: |-
                           workedPercent is the share of its duration in which the run worked. It paused or waited
@@ -1804,18 +1767,6 @@ spec:
                       duration:
                         description: duration of the run.
                         type: string
-                      held:
-                        description: |-
-                          held is the number of expired records that were kept because their messages still
-                          wait in a failure transport or an outbox. Unset when no such queue is observed, and
-                          when the run ended before it had compared them.
-                        format: int64
-                        type: integer
-                      heldSince:
-                        description: heldSince is the time of the oldest of these
-                          records.
-                        format: date-time
-                        type: string
                       job:
                         description: job is the name of the run's Job.
                         type: string
@@ -1855,7 +1806,7 @@ spec:
                         description: |-
                           uncovered are the transports without a window that have the most expired records.
                           These records were kept, because nobody declared when they may be deleted. Left out
-                          without a btree index on the time.
+                          if no btree index orders the records by time.
                         items:
                           description: |-
                             UncoveredRecords counts the expired records that were kept under the name of a transport
@@ -1880,11 +1831,6 @@ spec:
                         maxItems: 16
                         type: array
                         x-kubernetes-list-type: atomic
-                      vacuum:
-                        description: |-
-                          vacuum says what became of the space of the deleted records: whether the run vacuumed the
-                          table, or when autovacuum will. Left out when nothing was deleted.
-                        type: string
                       workedPercent:
                         description: |-
                           workedPercent is the share of its duration in which the run worked. It paused or waited
@@ -2213,12 +2159,6 @@ spec:
                     - rolledBack
                     - updated
                     type: object
-                  bloatBytes:
-                    description: |-
-                      bloatBytes is an estimate of the table's space, without its indexes, that holds no
-                      record; left out until the table was analyzed.
-                    format: int64
-                    type: integer
                   bytes:
                     description: bytes of the table with its indexes.
                     format: int64

@@ -1,0 +1,187 @@
+package pruner
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/messaginginbox/operator/internal/database"
+)
+
+// scanner divides the expired records into batches and deletes them.
+type scanner interface {
+	// step deletes about size records and advances. After an error the position is unchanged.
+	step(ctx context.Context, size int) (int64, error)
+	// skip advances by about size records without deleting them.
+	skip(ctx context.Context, size int) error
+	// finished reports whether every range has been scanned or skipped.
+	finished() bool
+	// requeueSkipped makes the skipped ranges pending again, and reports whether there are any.
+	requeueSkipped() bool
+	// fraction estimates the progress, from 0 to 1.
+	fraction() float64
+	// rescanCost estimates how many records a second scan would read. Deleted records count,
+	// because they stay in the table and its indexes until it is vacuumed.
+	rescanCost(deleted int64) int64
+}
+
+// newScanner returns the scanner that suits the table's indexes.
+func newScanner(ctx context.Context, d *deleter, c cutoff) (scanner, error) {
+	switch d.table.index {
+	case transportIndex:
+		return newTransportScanner(ctx, d, c.position)
+	case timeIndex:
+		return newTimeScanner(ctx, d, nil, c.position)
+	default:
+		return newPageScanner(ctx, d, c.position)
+	}
+}
+
+// span is a half-open range of times or page numbers.
+type span[T any] struct {
+	from, to T
+}
+
+// spans tracks the position of a scan.
+type spans[T any] struct {
+	pending []span[T] // the current range comes first
+	skipped []span[T] // ranges with locked records
+}
+
+func (s *spans[T]) finished() bool { return len(s.pending) == 0 }
+
+// advance moves the start of the current range, or removes the range if last is true.
+func (s *spans[T]) advance(to T, last bool) {
+	if last {
+		s.pending = s.pending[1:]
+		return
+	}
+	s.pending[0].from = to
+}
+
+// skipTo is like advance, but records the range in between as skipped.
+func (s *spans[T]) skipTo(to T, last bool) {
+	s.skipped = append(s.skipped, span[T]{from: s.pending[0].from, to: to})
+	s.advance(to, last)
+}
+
+func (s *spans[T]) requeueSkipped() bool {
+	s.pending, s.skipped = s.remaining(), nil
+	return len(s.pending) > 0
+}
+
+func (s *spans[T]) remaining() []span[T] { return slices.Concat(s.pending, s.skipped) }
+
+// scanPasses is the number of passes over the table. Later passes retry only the skipped ranges.
+const scanPasses = 2
+
+// scan deletes batches until no expired record is left or the run must stop, and sets the result.
+func (r *run) scan(ctx context.Context, s scanner) error {
+	pacing, retries := newPacer(r.options), newRetryState()
+	for range scanPasses {
+		for !s.finished() {
+			reason, err := r.runBatch(ctx, s, pacing, &retries)
+			if err != nil {
+				return err
+			}
+			if reason != "" {
+				r.stopScan(ctx, s, reason)
+				return nil
+			}
+		}
+		if !s.requeueSkipped() {
+			r.report.Result, r.report.Reason = ResultDone, ReasonCompleted
+			return nil
+		}
+	}
+	r.stopScan(ctx, s, ReasonRecordsLocked)
+	return nil
+}
+
+// runBatch deletes one batch and pauses. It returns the reason to stop, if any.
+func (r *run) runBatch(ctx context.Context, s scanner, p *pacer, retries *retryState) (reason string, err error) {
+	if reason, err = r.awaitReplicas(ctx, &p.replicas); reason != "" || err != nil {
+		return reason, err
+	}
+	if err = r.sampleActivity(ctx, p); err != nil {
+		return "", err
+	}
+	switch reason = r.stopReason(ctx); {
+	case reason == ReasonTimeLimit && retries.locked:
+		return ReasonLockTimeout, nil
+	case reason != "":
+		return reason, nil
+	}
+	started := time.Now()
+	rows, err := s.step(ctx, p.Size())
+	if err != nil {
+		return r.handleBatchError(ctx, s, p, retries, err)
+	}
+	pause := r.pauseAfter(p, time.Since(started), rows)
+	*retries = newRetryState()
+	r.report.RowsDeleted += rows
+	r.report.Slices++
+	r.progress(Progress{RowsDeleted: r.report.RowsDeleted, Fraction: s.fraction()})
+	if !s.finished() {
+		r.sleep(ctx, p.cause(), pause)
+	}
+	return "", nil
+}
+
+// stopped is the error that ends a run early, possibly with expired records left.
+type stopped struct {
+	reason string
+}
+
+// Error returns the reason.
+func (s *stopped) Error() string { return s.reason }
+
+// stopReason returns the reason why the run must stop now, or "" if it may continue.
+func (r *run) stopReason(ctx context.Context) string {
+	switch {
+	case ctx.Err() != nil:
+		return ReasonInterrupted
+	case !time.Now().Before(r.until):
+		return ReasonTimeLimit
+	}
+	return ""
+}
+
+// stop records in the report that the run ended early.
+func (r *run) stop(reason string) {
+	r.report.Result, r.report.Reason = ResultTimeLimit, reason
+	r.report.note("%s; the next run continues", map[string]string{
+		ReasonTimeLimit:     "the time limit of " + r.options.MaxDuration.String() + " was reached",
+		ReasonInterrupted:   "the run was interrupted",
+		ReasonRecordsLocked: "some expired records were locked by other sessions",
+		ReasonLockTimeout:   "the run timed out waiting for a lock on the table or its records",
+		ReasonTableChanged:  "the table was altered or replaced during the run",
+		ReasonReplicaLag: "a replica or an inactive slot in pg_replication_slots lagged by more than " +
+			r.options.MaxReplicaLag.String() + " until the time limit",
+	}[reason])
+}
+
+// stopScan is like stop, and also reports the lock holders or the estimated remaining time.
+func (r *run) stopScan(ctx context.Context, s scanner, reason string) {
+	r.stop(reason)
+	switch done := s.fraction(); {
+	case reason == ReasonLockTimeout || reason == ReasonRecordsLocked:
+		r.noteLocks(ctx)
+	case reason == ReasonTimeLimit && done > 0 && done < 1:
+		behind := time.Duration(float64(time.Since(r.started)) * (1 - done) / done)
+		r.report.BehindSeconds = behind.Seconds()
+		r.report.note("At this rate, deleting the rest takes about %s", behind.Round(time.Second))
+	}
+}
+
+// noteLocks reports the sessions that have locked the table or a partition. It is best effort.
+func (r *run) noteLocks(ctx context.Context) {
+	if r.conn.IsClosed() || ctx.Err() != nil {
+		return
+	}
+	ctx, done := r.session.requestContext(ctx, r.session.statementTimeout)
+	defer done()
+	if holders, err := database.LockHolders(ctx, r.conn, r.table.oid); err == nil && holders != "" {
+		r.report.note("Locked by %s", holders)
+	}
+}

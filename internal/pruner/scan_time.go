@@ -1,0 +1,244 @@
+package pruner
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgtype"
+)
+
+// timestampResolution is the resolution of PostgreSQL's timestamps.
+const timestampResolution = time.Microsecond
+
+// nthTimeSQL returns the time of the matching record at an offset, or NULL if there is none.
+const nthTimeSQL = `SELECT (SELECT {time} FROM {table} WHERE %s ORDER BY {time} OFFSET %s LIMIT 1)`
+
+// timeScanner deletes ranges of an index, oldest records first. Its positions are values of the
+// time column; a value without a time zone is represented as UTC.
+type timeScanner struct {
+	spans[time.Time]
+	*deleter
+	transport *string       // the covered transport to scan with a transportIndex; nil with a timeIndex
+	next      *batchEnd     // end of the next batch, if already known
+	ties      *ties         // timestamp ties at the current position, if any
+	total     time.Duration // from the oldest record to the cutoff
+}
+
+// batchEnd is the exclusive upper bound of a batch.
+type batchEnd struct {
+	at   *time.Time // nil means the end of the current range
+	size int        // the batch size for which the bound was computed
+}
+
+// newTimeScanner starts at the oldest record. Records dated -infinity have no age and are kept.
+func newTimeScanner(ctx context.Context, d *deleter, transport *string, cutoff time.Time) (*timeScanner, error) {
+	s := &timeScanner{deleter: d, transport: transport}
+	expired := predicate{condition: `{time} > '-infinity' AND {time} < $1`, arguments: []any{d.table.value(cutoff)}}
+	var oldest *time.Time
+	if err := d.session.transaction(ctx, s.nthTime(expired, 0, &oldest)); err != nil {
+		return nil, fmt.Errorf("find the oldest record of %s: %w", d.table.name, err)
+	}
+	if oldest != nil {
+		s.total = cutoff.Sub(*oldest)
+		s.pending = []span[time.Time]{{from: *oldest, to: cutoff}}
+	}
+	return s, nil
+}
+
+// between selects the records in a half-open time range.
+func (s *timeScanner) between(from, to time.Time) predicate {
+	return predicate{
+		condition: `{time} >= $1 AND {time} < $2`,
+		arguments: []any{s.table.value(from), s.table.value(to)},
+	}
+}
+
+// deletable restricts a predicate to the transports whose records this scanner deletes.
+func (s *timeScanner) deletable(where predicate) predicate {
+	if s.transport != nil {
+		return where.and(`{transport} = $%d`, *s.transport)
+	}
+	return s.table.onlyCovered(where)
+}
+
+// nthTime builds nthTimeSQL. It filters on indexed columns only, to allow an index-only scan.
+func (s *timeScanner) nthTime(where predicate, offset int, result **time.Time) statement {
+	if s.transport != nil {
+		where = s.deletable(where)
+	}
+	sql := fmt.Sprintf(nthTimeSQL, where.condition, where.bind("$%d", int64(offset)))
+	return statement{sql: s.table.sql(sql), arguments: where.arguments, row: []any{result}}
+}
+
+// nextBatch returns the end of a batch of size records at the current position. last reports that
+// the batch ends the current range, and tied that more than size records share its first timestamp.
+func (s *timeScanner) nextBatch(ctx context.Context, size int) (end time.Time, last, tied bool, err error) {
+	current, next := s.pending[0], s.next
+	s.next = nil
+	if next == nil || next.size > size+size/2 {
+		next = &batchEnd{size: size}
+		query := s.nthTime(s.between(current.from, current.to), size, &next.at)
+		if err = s.session.transaction(ctx, query); err != nil {
+			return time.Time{}, false, false, err
+		}
+	}
+	switch {
+	case next.at == nil:
+		return current.to, true, false, nil
+	case next.at.Equal(current.from):
+		return current.from.Add(timestampResolution), false, true, nil
+	}
+	return *next.at, false, false, nil
+}
+
+func (s *timeScanner) step(ctx context.Context, size int) (int64, error) {
+	if s.ties != nil {
+		return s.stepTies(ctx, size)
+	}
+	end, last, tied, err := s.nextBatch(ctx, size)
+	if err != nil {
+		return 0, err
+	}
+	if tied && !s.dryRun {
+		s.ties = &ties{}
+		return s.stepTies(ctx, size)
+	}
+	current := s.pending[0]
+	var next *batchEnd
+	var prefetch []statement
+	if !last {
+		// Find the end of the following batch in the same round trip, before any record is locked.
+		next = &batchEnd{size: size}
+		prefetch = []statement{s.nthTime(s.between(end, current.to), size, &next.at)}
+	}
+	rows, err := s.deleteBatch(ctx, s.deletable(s.between(current.from, end)), prefetch...)
+	if err != nil {
+		return 0, err
+	}
+	s.advance(end, last)
+	s.next = next
+	return rows, nil
+}
+
+func (s *timeScanner) skip(ctx context.Context, size int) error {
+	if s.ties != nil {
+		s.ties.skipped = true
+		s.advanceTies(len(s.ties.nextBatch(size)), 0)
+		return nil
+	}
+	end, last, _, err := s.nextBatch(ctx, size)
+	if err == nil {
+		s.skipTo(end, last)
+	}
+	return err
+}
+
+func (s *timeScanner) fraction() float64 {
+	if s.total == 0 {
+		return 1
+	}
+	var left time.Duration
+	for _, r := range s.remaining() {
+		left += r.to.Sub(r.from)
+	}
+	return 1 - float64(left)/float64(s.total)
+}
+
+func (s *timeScanner) rescanCost(deleted int64) int64 { return deleted }
+
+// One query lists the ties for up to batchesPerListing batches, and at most maxListedTies records
+// (12 bytes each). Listings are large because each has to read past the ties deleted before it.
+const (
+	batchesPerListing = 400
+	maxListedTies     = 100_000
+)
+
+const listTiesSQL = `SELECT tableoid, ctid FROM {table} WHERE %s LIMIT %s`
+
+// tiesAtLocations selects listed ties. It checks the time again, because a location can hold another
+// record by now. IS DISTINCT FROM is not indexable, which forces a TID scan.
+const tiesAtLocations = `tableoid = $1::bigint::oid AND ctid = ANY ($2::tid[]) AND NOT ({time} IS DISTINCT FROM $3)`
+
+// ties tracks records that share one timestamp and exceed the batch size, as renewed records do. No
+// time range can divide them, so they are listed and then deleted by physical location.
+type ties struct {
+	listed   []location // not yet deleted or skipped
+	complete bool       // the last listing reached the end of the ties
+	kept     int        // listed records that were not deleted, and may be listed again
+	skipped  bool       // some records were locked
+}
+
+// location is the physical address of a record.
+type location struct {
+	partition uint32 // OID of the table or partition
+	tid       pgtype.TID
+}
+
+// nextBatch returns the TIDs of up to size listed records, all in the same partition.
+func (t *ties) nextBatch(size int) []pgtype.TID {
+	var tids []pgtype.TID
+	for _, l := range t.listed {
+		if len(tids) == size || l.partition != t.listed[0].partition {
+			break
+		}
+		tids = append(tids, l.tid)
+	}
+	return tids
+}
+
+func (s *timeScanner) listTies(ctx context.Context, size int) error {
+	limit := s.ties.kept + min(size*batchesPerListing, maxListedTies)
+	where := s.deletable(predicate{condition: `{time} = $1`, arguments: []any{s.table.value(s.pending[0].from)}})
+	sql := s.table.sql(fmt.Sprintf(listTiesSQL, where.condition, where.bind("$%d", int64(limit))))
+	listed := make([]location, 0, limit)
+	var l location
+	err := s.session.transaction(ctx, statement{sql: sql, arguments: where.arguments, each: func(rows pgx.Rows) error {
+		err := rows.Scan(&l.partition, &l.tid)
+		listed = append(listed, l)
+		return err
+	}})
+	if err == nil {
+		s.ties.listed, s.ties.complete = listed, len(listed) < limit
+	}
+	return err
+}
+
+// stepTies deletes up to size of the ties at the current position.
+func (s *timeScanner) stepTies(ctx context.Context, size int) (rows int64, err error) {
+	if len(s.ties.listed) == 0 {
+		if err = s.listTies(ctx, size); err != nil {
+			return 0, err
+		}
+	}
+	tids := s.ties.nextBatch(size)
+	if len(tids) > 0 {
+		rows, err = s.deleteBatch(ctx, s.table.onlyCovered(predicate{
+			condition: tiesAtLocations,
+			arguments: []any{int64(s.ties.listed[0].partition), tids, s.table.value(s.pending[0].from)},
+		}))
+		if err != nil {
+			return 0, err
+		}
+	}
+	s.advanceTies(len(tids), int(rows))
+	return rows, nil
+}
+
+// advanceTies drops the processed records from the list, and moves past the timestamp after the last.
+func (s *timeScanner) advanceTies(processed, deleted int) {
+	s.ties.listed = s.ties.listed[processed:]
+	s.ties.kept += processed - deleted
+	if len(s.ties.listed) > 0 || !s.ties.complete {
+		return
+	}
+	end := s.pending[0].from.Add(timestampResolution)
+	last := !end.Before(s.pending[0].to)
+	if s.ties.skipped {
+		s.skipTo(end, last)
+	} else {
+		s.advance(end, last)
+	}
+	s.ties = nil
+}

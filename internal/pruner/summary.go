@@ -1,0 +1,172 @@
+package pruner
+
+import (
+	"context"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/messaginginbox/operator/internal/notices"
+)
+
+// Limits of the report on uncovered transports.
+const (
+	maxSampled        = 100_000 // expired records read, oldest first
+	maxUncoveredNames = 5
+	maxNameLength     = 190 // characters, as in the API
+)
+
+// minTimestamp is a lower bound for the times of all records.
+var minTimestamp = time.Date(-4712, 1, 1, 0, 0, 0, 0, time.UTC)
+
+// Uncovered counts the expired records that were kept because their transport has no known window.
+type Uncovered struct {
+	// Transport is the name in the table, truncated to 190 characters.
+	Transport string `json:"transport"`
+	// Records is the number of expired records.
+	Records int64 `json:"records"`
+	// AtLeast is true if counting stopped early, so that Records is a lower bound.
+	AtLeast bool `json:"atLeast,omitempty"`
+}
+
+// These queries return the transport ("name") and the time ("at") of the first records in time order.
+// Their operands are a transport condition, a time condition, the direction and the limit.
+const (
+	firstByTimeIndexSQL = `SELECT {transport} AS name, {time} AS at FROM {table}
+		WHERE %[1]s AND %[2]s ORDER BY 2 %[3]s LIMIT %[4]d`
+
+	firstByTransportIndexSQL = withTransportsSQL + `
+		SELECT t.name, head.at
+		FROM (SELECT {transport} AS name FROM transports WHERE %[1]s) t, LATERAL (
+			SELECT {time} AS at FROM {table} r
+			WHERE r.{transport} = t.name AND %[2]s ORDER BY 1 %[3]s LIMIT %[4]d) head
+		ORDER BY 2 %[3]s LIMIT %[4]d`
+)
+
+// firstRecords returns the query for the first records in time order that suits the table's index.
+func (t table) firstRecords(transports, times, direction string, limit int) string {
+	if t.index == transportIndex {
+		return fmt.Sprintf(firstByTransportIndexSQL, transports, times, direction, limit)
+	}
+	return fmt.Sprintf(firstByTimeIndexSQL, transports, times, direction, limit)
+}
+
+// summarize adds to the report what was deleted and what remains.
+func (r *run) summarize(ctx context.Context) error {
+	verb := "deleted"
+	if r.options.DryRun {
+		verb = "dry run, nothing deleted: would delete"
+	}
+	r.report.note("%s %d records from %s that were older than %s",
+		verb, r.report.RowsDeleted, r.table.name, r.cutoff.instant.Format(time.RFC3339))
+	if margin, why := r.options.zoneMargin(r.table); margin > 0 {
+		r.report.note("kept records %s longer than the retention, because %s", margin, why)
+	}
+	if r.table.index == noIndex {
+		r.report.note("no btree index on %s, so the run had to scan the table", r.table.column)
+		return nil
+	}
+
+	from, err := r.noteUncovered(ctx)
+	if err != nil {
+		return err
+	}
+	if !r.deletedAll() {
+		from = minTimestamp
+	}
+	if r.report.OldestRemaining, err = r.firstTime(ctx, from, "ASC"); err != nil {
+		return fmt.Errorf("find the oldest remaining record of %s: %w", r.table.name, err)
+	}
+
+	newest, err := r.firstTime(ctx, r.cutoff.position, "DESC")
+	if err != nil {
+		return fmt.Errorf("find the newest record of %s: %w", r.table.name, err)
+	}
+	if newest != nil && newest.Sub(r.cutoff.now) > futureTolerance+time.Since(r.started) {
+		r.report.note("the newest record is dated %s, which is %s ahead of the database's clock; "+
+			"check the clocks and the time zone of the workers",
+			newest.Format(time.RFC3339), newest.Sub(r.cutoff.now).Round(time.Second))
+	}
+	return nil
+}
+
+// firstTime returns the instant of the oldest (ASC) or newest (DESC) record at or after a value of
+// the time column, or nil if there is none. The lower bound avoids reading past deleted records.
+func (r *run) firstTime(ctx context.Context, from time.Time, direction string) (*time.Time, error) {
+	sql := r.table.sql(r.table.firstRecords(notices.IsNone, `{time} >= $1 AND {time} < 'infinity'`, direction, 1))
+	var at *time.Time
+	err := r.session.read(ctx, &at, `SELECT min(at) FROM (`+sql+`) AS found`, r.table.value(from))
+	if err != nil || at == nil {
+		return nil, err
+	}
+	instant, err := instantOf(ctx, r.session, r.table, *at)
+	if err != nil {
+		return nil, err
+	}
+	return &instant, nil
+}
+
+// countUncoveredSQL groups a sample of the expired records by transport, excluding the covered
+// transports $2. Every row repeats the totals: sample size, transports, records and oldest time.
+const countUncoveredSQL = `WITH sample AS (%s)
+	SELECT left(coalesce(name::text, ''), %d), count(*),
+		(SELECT count(*) FROM sample), count(*) OVER (), (sum(count(*)) OVER ())::bigint, min(min(at)) OVER ()
+	FROM sample
+	WHERE (name::text = ANY ($2::text[])) IS NOT TRUE
+	GROUP BY name
+	ORDER BY 2 DESC, 1 LIMIT %d`
+
+// noteUncovered reports the expired records of transports that the run does not cover. It returns
+// the time column's value for the oldest of them, or the cutoff if there is none.
+func (r *run) noteUncovered(ctx context.Context) (oldest time.Time, err error) {
+	oldest = r.cutoff.position
+	if r.table.covered == nil {
+		return oldest, nil
+	}
+	transports := notices.IsNone
+	if r.table.index == transportIndex { // this index can bypass the covered transports
+		transports += ` AND {transport}::text <> ALL ($2::text[])`
+	}
+	sample := r.table.firstRecords(transports, `{time} < $1 AND {time} > '-infinity'`, "ASC", maxSampled)
+	var largest []Uncovered
+	var sampled, names, records int64
+	err = r.session.transaction(ctx, statement{
+		sql:       r.table.sql(fmt.Sprintf(countUncoveredSQL, sample, maxNameLength, maxUncoveredNames)),
+		arguments: []any{r.table.value(r.cutoff.position), r.table.covered},
+		each: func(rows pgx.Rows) error {
+			var u Uncovered
+			scanErr := rows.Scan(&u.Transport, &u.Records, &sampled, &names, &records, &oldest)
+			u.AtLeast = sampled == maxSampled
+			largest = append(largest, u)
+			return scanErr
+		},
+	})
+	if err != nil {
+		return oldest, fmt.Errorf("count the records of uncovered transports in %s: %w", r.table.name, err)
+	}
+	if records == 0 {
+		return oldest, nil
+	}
+	var list []string
+	for _, u := range largest {
+		list = append(list, fmt.Sprintf("%q (%d)", u.Transport, u.Records))
+	}
+	if names > maxUncoveredNames {
+		list = append(list, fmt.Sprintf("and %d more", names-maxUncoveredNames))
+	}
+	r.report.Uncovered = largest
+	r.report.note("kept %s expired records of transports without a window: %s. "+
+		"To prune them, declare each with inbox: true (and ordinaryHandlers: true if it has batch handlers)",
+		formatCount(records, sampled == maxSampled), strings.Join(list, ", "))
+	return oldest, nil
+}
+
+func formatCount(count int64, lowerBound bool) string {
+	if lowerBound {
+		return fmt.Sprintf("%d or more", count)
+	}
+	return strconv.FormatInt(count, 10)
+}

@@ -1,0 +1,117 @@
+package pruner
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+)
+
+const (
+	// maxLeft is where the count of leftover records stops.
+	maxLeft = 10_000
+	// maxRescanCost is the number of records above which the search for leftovers is omitted, unless
+	// a trigger may have kept some. Reading a deleted record costs a quarter as much as deleting it.
+	maxRescanCost = 100_000
+)
+
+// deleteTriggersSQL names up to five triggers of the table and its partitions that can cancel the
+// deletion of a record. In tgtype, 1 is FOR EACH ROW, 2 is BEFORE and 8 is DELETE.
+const deleteTriggersSQL = `SELECT coalesce(array_agg(name), '{}') FROM (
+	SELECT DISTINCT quote_ident(tgname) || ' on ' || tgrelid::regclass AS name
+	FROM pg_catalog.pg_trigger
+	WHERE (tgrelid = $1::bigint::oid OR tgrelid IN (SELECT relid FROM pg_partition_tree($1::bigint::oid::regclass)))
+		AND tgtype & 11 = 11 AND NOT tgisinternal AND tgenabled IN ('O', 'A')
+	ORDER BY name LIMIT 5) AS found`
+
+// conclude verifies a completed scan, removes expired leases and adds the summary to the report.
+func (r *run) conclude(ctx context.Context, s scanner) error {
+	if r.report.Result == ResultDone {
+		// A dry run executes no DELETE that would have detected the change.
+		if err := r.session.checkUnchanged(ctx, r.deleter.table); err != nil && !isContention(err) {
+			return err
+		}
+	}
+	if r.deletedAll() {
+		if err := r.checkLeftovers(ctx, s); err != nil {
+			return err
+		}
+	}
+	if r.deletedAll() {
+		if err := r.removeNotices(ctx); err != nil {
+			return err
+		}
+	}
+	report := r.report
+	err := r.retry(ctx, func() error {
+		r.report = report
+		return r.summarize(ctx)
+	})
+	var early *stopped
+	if errors.As(err, &early) || ctx.Err() != nil || sqlState(err) == queryCanceled {
+		// The summary is optional, and its queries can time out reading past deleted records.
+		err = nil
+	}
+	return err
+}
+
+// deletedAll reports whether no expired record of a covered transport is known to remain.
+func (r *run) deletedAll() bool { return r.report.Result == ResultDone && !r.options.DryRun }
+
+// checkLeftovers changes the result if expired records survived a complete scan. A trigger can keep
+// a record silently, and another session can write one into a range that was already scanned.
+func (r *run) checkLeftovers(ctx context.Context, s scanner) error {
+	var triggers []string
+	err := r.retry(ctx, func() error { return r.session.read(ctx, &triggers, deleteTriggersSQL, int64(r.table.oid)) })
+	if err != nil {
+		return fmt.Errorf("read the triggers of %s: %w", r.table.name, err)
+	}
+	if len(triggers) == 0 && s.rescanCost(r.report.RowsDeleted) > maxRescanCost {
+		return nil
+	}
+	left, err := r.countLeftovers(ctx)
+	var early *stopped
+	switch {
+	case errors.As(err, &early) && len(triggers) == 0:
+		return nil
+	case err != nil || left == 0:
+		return err
+	}
+	r.report.Left = left
+	count := formatCount(left, left == maxLeft)
+	if len(triggers) > 0 {
+		r.report.Result, r.report.Reason = ResultRefused, ReasonDeleteSwallowed
+		r.report.note("%s expired records remain in %s because a BEFORE DELETE trigger returned NULL. "+
+			"Make the trigger return OLD for expired records: %s", count, r.table.name, strings.Join(triggers, ", "))
+		return nil
+	}
+	r.report.Result, r.report.Reason = ResultTimeLimit, ReasonRecordsLeft
+	r.report.note("%s expired records were written to %s during the run; the next run deletes them", count, r.table.name)
+	return nil
+}
+
+// countLeftovers repeats the scan as a dry run, and counts up to maxLeft records.
+func (r *run) countLeftovers(ctx context.Context) (left int64, err error) {
+	var s scanner
+	err = r.retry(ctx, func() (err error) {
+		s, err = newScanner(ctx, &deleter{session: r.session, table: r.table, dryRun: true}, r.cutoff)
+		return err
+	})
+	for size := r.options.BatchSize; err == nil && !s.finished() && left < maxLeft; {
+		if reason := r.stopReason(ctx); reason != "" {
+			return left, &stopped{reason: reason}
+		}
+		err = r.retry(ctx, func() error {
+			rows, stepErr := s.step(ctx, size)
+			left += rows
+			return stepErr
+		})
+		if sqlState(err) == queryCanceled && size > 1 {
+			size, err = max(size/8, 1), nil
+		}
+	}
+	if err != nil {
+		return 0, fmt.Errorf("count the remaining expired records in %s: %w", r.table.name, err)
+	}
+	return min(left, maxLeft), nil
+}
