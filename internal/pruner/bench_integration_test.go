@@ -20,8 +20,8 @@ import (
 // Half of the records are expired.
 const benchmarkRecords = 3_000_000
 
-// newBenchmarkInbox is a table with its records in the order of time, freshly vacuumed. With
-// partitions, the first is how the table is partitioned, and the others are the bounds.
+// newBenchmarkInbox creates a vacuumed table with records in time order. The optional arguments are
+// the PARTITION BY clause, followed by the partition bounds.
 func newBenchmarkInbox(b *testing.B, partitions ...string) *inbox {
 	b.Helper()
 	i := newInbox(b, "timestamp(0) without time zone")
@@ -65,36 +65,36 @@ func hashPartitions(count int) []string {
 	return clauses
 }
 
-// deletion is what it took to delete the expired records.
+// deletion holds the measurements of one run, in seconds.
 type deletion struct {
-	seconds, processor, longest float64
+	seconds, cpu, longest float64
 }
 
-// compareRuns reports medians of the rounds: how many times as fast as the first way the second one is.
+// compareRuns reports the median speed of second relative to first.
 func compareRuns(b *testing.B, first, second func(*testing.B) deletion) {
 	b.Helper()
-	var speed, processor, seconds, longest []float64
+	var speed, cpu, seconds, longest []float64
 	for n := range b.N {
 		var one, other deletion
 		steps := []func(){func() { one = first(b) }, func() { other = second(b) }}
-		if n%2 == 1 { // neither always has the warmer cache
+		if n%2 == 1 { // alternate the order to even out cache effects
 			slices.Reverse(steps)
 		}
 		for _, step := range steps {
 			step()
 		}
-		speed, processor = append(speed, one.seconds/other.seconds), append(processor, one.processor/other.processor)
+		speed, cpu = append(speed, one.seconds/other.seconds), append(cpu, one.cpu/other.cpu)
 		seconds, longest = append(seconds, other.seconds), append(longest, other.longest)
 	}
 	b.ReportMetric(median(speed), "speed")
-	b.ReportMetric(median(processor), "processor")
+	b.ReportMetric(median(cpu), "cpu")
 	b.ReportMetric(median(seconds), "prune-s")
 	b.ReportMetric(slices.Max(longest)*1000, "longest-transaction-ms")
 	b.ReportMetric(0, "ns/op")
 }
 
-// processorTime of the server's process for a session, in seconds.
-func processorTime(t testing.TB, conn *pgx.Conn) float64 {
+// cpuTime returns the CPU seconds used by a session's backend.
+func cpuTime(t testing.TB, conn *pgx.Conn) float64 {
 	t.Helper()
 	content := must.Get(os.ReadFile(fmt.Sprintf("/proc/%d/schedstat", conn.PgConn().PID()))).Or(t)
 	var nanoseconds int64
@@ -117,7 +117,7 @@ func pruneOnce(b *testing.B, i *inbox) deletion {
 		b.Fatalf("%+v", report)
 	}
 	i.exec("DROP TABLE " + i.table)
-	return deletion{seconds: report.DurationSeconds, processor: processorTime(b, conn), longest: report.LongestTransactionSeconds}
+	return deletion{seconds: report.DurationSeconds, cpu: cpuTime(b, conn), longest: report.LongestTransactionSeconds}
 }
 
 // insertWhile returns the latencies of the inserts made while work runs.

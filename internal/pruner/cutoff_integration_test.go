@@ -13,9 +13,34 @@ import (
 	"github.com/messaginginbox/operator/test/must"
 )
 
-// Records are placed around an exact cutoff. The server's clock cannot be set, so the
-// layout gets the cutoff that the clock would give.
-func TestRecordAtTheCutoffStays(t *testing.T) {
+// pruneBefore visits the whole table with a given cutoff, in a session whose own time zone
+// must not matter.
+func (i *inbox) pruneBefore(cutoff string) {
+	i.t.Helper()
+	ctx := context.Background()
+	conn := i.connect(i.url)
+	must.Get(conn.Exec(ctx, "SET TimeZone = 'Pacific/Auckland'")).Or(i.t)
+	tab := must.Get(preflight(ctx, conn, i.options())).Or(i.t)
+	instant := must.Get(time.Parse(time.RFC3339, cutoff)).Or(i.t)
+	r := newRun(conn, i.options(), nil)
+	r.session = &session{conn: conn, pooled: true, lockTimeout: time.Second, statementTimeout: 10 * time.Second}
+	position := instant
+	if tab.zoneless {
+		position = must.Get(earliestReading(ctx, r.session, instant, tab.timeZone)).Or(i.t)
+	}
+	r.deleter = &deleter{session: r.session, table: tab}
+	w := must.Get(newScanner(ctx, r.deleter, cutoffAt(instant, position))).Or(i.t)
+	if err := r.scan(ctx, w); err != nil || r.report.Result != ResultDone {
+		i.t.Fatal(err, r.report)
+	}
+}
+
+func cutoffAt(instant, position time.Time) cutoff {
+	return cutoff{instant: instant, position: position}
+}
+
+// The server's clock cannot be set, so the test passes an exact cutoff to the scanner.
+func TestPrune_KeepsRecordAtCutoff(t *testing.T) {
 	cases := []struct {
 		name, columnType, zone, cutoff string
 		expired, kept                  []string
@@ -56,37 +81,13 @@ func TestRecordAtTheCutoffStays(t *testing.T) {
 	}
 }
 
-// pruneBefore visits the whole table with a given cutoff, in a session whose own time zone
-// must not matter.
-func (i *inbox) pruneBefore(cutoff string) {
-	i.t.Helper()
-	ctx := context.Background()
-	conn := i.connect(i.url)
-	must.Get(conn.Exec(ctx, "SET TimeZone = 'Pacific/Auckland'")).Or(i.t)
-	tab := must.Get(preflight(ctx, conn, i.options())).Or(i.t)
-	instant := must.Get(time.Parse(time.RFC3339, cutoff)).Or(i.t)
-	r := newRun(conn, i.options(), nil)
-	r.session = &session{conn: conn, pooled: true, lockTimeout: time.Second, statementTimeout: 10 * time.Second}
-	position := instant
-	if tab.zoneless {
-		position = must.Get(earliestReading(ctx, r.session, instant, tab.timeZone)).Or(i.t)
-	}
-	r.deleter = &deleter{session: r.session, table: tab}
-	w := must.Get(newScanner(ctx, r.deleter, cutoffAt(instant, position))).Or(i.t)
-	if err := r.scan(ctx, w); err != nil || r.report.Result != ResultDone {
-		i.t.Fatal(err, r.report)
-	}
-}
-
-func cutoffAt(instant, position time.Time) cutoff {
-	return cutoff{instant: instant, position: position}
-}
-
-func TestDefaultTimeZonesOfServerAndRoleDoNotMatter(t *testing.T) {
-	i := newInbox(t, "timestamp(0) without time zone")
+func TestPrune_IgnoresSessionTimeZone(t *testing.T) {
+	i := symfonyLayout.newInbox(t, "timestamp(0) without time zone")
 	i.contract.TimeZone = "Asia/Tokyo"
 	i.exec(`ALTER DATABASE ` + pgx.Identifier{i.conn.Config().Database}.Sanitize() + ` SET TimeZone = 'America/Los_Angeles'`)
-	i.exec(`INSERT INTO messenger_inbox VALUES ('orders', 'expired', (now() - interval '7 days 2 s') AT TIME ZONE 'Asia/Tokyo'), ('orders', 'kept', (now() - interval '6 days 23:59:30') AT TIME ZONE 'Asia/Tokyo')`)
+	i.exec(`INSERT INTO messenger_inbox
+		VALUES ('orders', 'expired', (now() - interval '7 days 2 s') AT TIME ZONE 'Asia/Tokyo'),
+		('orders', 'kept', (now() - interval '6 days 23:59:30') AT TIME ZONE 'Asia/Tokyo')`)
 	r := i.prune(i.options())
 	i.expect(r, ResultDone, ReasonCompleted, 1)
 	if i.number(`SELECT count(*) FROM messenger_inbox WHERE message_id = 'kept'`) != 1 {

@@ -19,7 +19,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	// As durable as in production, or the benchmarks would flatter the one that writes less.
+	// Use production durability, so that the benchmarks include the cost of writes.
 	settings := map[string]string{"fsync": "on", "full_page_writes": "on", "shared_buffers": "1GB", "max_wal_size": "8GB"}
 	os.Exit(postgres.Main(m, postgres.Options{Settings: settings}))
 }
@@ -86,7 +86,7 @@ func (i *inbox) fill(count int, from time.Duration) {
 		ORDER BY n DESC`, i.table), count, int64(from.Seconds()), int64((2 * week).Seconds()))
 }
 
-// number returns the one number that a query answers.
+// number returns the result of a single-value query.
 func (i *inbox) number(query string, arguments ...any) int64 {
 	i.t.Helper()
 	return postgres.Value[int64](i.t, i.conn, query, arguments...)
@@ -97,7 +97,8 @@ func (i *inbox) count() int64 {
 	return i.number("SELECT count(*) FROM " + i.table)
 }
 
-// options are those of most tests. A run takes a second or two, and on a busy machine, to which it yields, much longer.
+// options returns the default test options. The time limit is generous, because a run yields on a
+// busy machine.
 func (i *inbox) options() Options {
 	return Options{Contract: i.contract, Transports: i.transports, Retention: week, ZoneMargin: new(time.Duration), Required: week, BatchSize: 5000, MaxDuration: 10 * time.Minute, LockTimeout: 50 * time.Millisecond}
 }
@@ -108,7 +109,7 @@ func (i *inbox) prune(o Options) Report {
 	return must.Get(Prune(context.Background(), i.connect(i.url), o, nil)).Or(i.t)
 }
 
-// expect compares the parts of a report that every run has.
+// expect checks the result, reason and row count of a report.
 func (i *inbox) expect(r Report, result, reason string, rows int64) {
 	i.t.Helper()
 	if r.Result != result || r.Reason != reason || r.RowsDeleted != rows {
@@ -145,4 +146,10 @@ func (l indexLayout) createIndex(i *inbox) {
 	if l.columns != "" {
 		i.exec("CREATE INDEX ON messenger_inbox (" + l.columns + ")")
 	}
+}
+
+// as creates a role in the inbox's database.
+func (i *inbox) as(statements ...string) postgres.Role {
+	i.t.Helper()
+	return postgres.NewRole(i.t, i.url, statements...)
 }

@@ -13,17 +13,18 @@ import (
 	"github.com/messaginginbox/operator/test/must"
 )
 
-// Records of each hour up to ten days, written in one zone and read in another.
+// inZone creates one record per hour for ten days, written in one zone and declared in another.
 func inZone(t *testing.T, columnType, written, mapped string) *inbox {
 	t.Helper()
 	c := defaultContract
 	c.TimeZone = mapped
 	i := newInboxOf(t, c, columnType)
-	i.exec(`INSERT INTO messenger_inbox SELECT 'orders', n::text, (clock_timestamp() - n * interval '1 hour' - interval '1 minute') AT TIME ZONE $1::text FROM generate_series(0, 240) AS n`, written)
+	i.exec(`INSERT INTO messenger_inbox
+		SELECT 'orders', n::text, (clock_timestamp() - n * interval '1 hour' - interval '1 minute') AT TIME ZONE $1::text FROM generate_series(0, 240) AS n`, written)
 	return i
 }
 
-func TestAZoneThatIsNotVerifiedCostsNoProof(t *testing.T) {
+func TestPrune_KeepsRecordsInUnverifiedZone(t *testing.T) {
 	for _, zones := range []struct{ written, mapped string }{
 		{"UTC", "Europe/Rome"}, {"UTC", "Asia/Tokyo"}, {"Asia/Tokyo", "UTC"}, {"Etc/GMT+12", "Etc/GMT-14"}, {"Etc/GMT-14", "Etc/GMT+12"},
 	} {
@@ -37,7 +38,7 @@ func TestAZoneThatIsNotVerifiedCostsNoProof(t *testing.T) {
 			}
 			// The records of the last 168 hours and one minute, numbered by their age.
 			if early := 168 - i.number(`SELECT count(*) FROM messenger_inbox WHERE message_id::int < 168`); early != 0 {
-				t.Errorf("%d proofs went early", early)
+				t.Errorf("%d records were deleted early", early)
 			}
 			if report.RowsDeleted == 0 {
 				t.Error("nothing was deleted")
@@ -46,16 +47,16 @@ func TestAZoneThatIsNotVerifiedCostsNoProof(t *testing.T) {
 	}
 }
 
-// The zone was taken from the column after the operator had verified its times, and before the run began.
-func TestAMarginOfAnotherTypeOfColumnDoesNotCount(t *testing.T) {
+// The column's type changes between the verification of its time zone and the run.
+func TestPrune_IgnoresMarginOfOtherColumnType(t *testing.T) {
 	for _, changed := range []bool{false, true} {
 		t.Run(fmt.Sprintf("changed=%t", changed), func(t *testing.T) {
-			i := newInbox(t, "timestamptz")
+			i := symfonyLayout.newInbox(t, "timestamptz")
 			i.exec("INSERT INTO messenger_inbox SELECT 'orders', n::text, clock_timestamp() - n * interval '1 hour' - interval '1 minute' FROM generate_series(0, 240) AS n")
 			deleted := int64(241 - 168)
 			if changed {
 				i.exec("ALTER TABLE messenger_inbox ALTER handled_at TYPE timestamp USING handled_at AT TIME ZONE 'Etc/GMT+5'") // and read as UTC
-				deleted = 241 - 189                                                                                             // 194 hours, less the five that they are dated too early
+				deleted = 241 - 189                                                                                             // 194 hours, minus the 5-hour offset
 			}
 			o := i.options()
 			o.ZoneMarginType = dbschema.TimeWithZone
@@ -68,17 +69,18 @@ func TestAMarginOfAnotherTypeOfColumnDoesNotCount(t *testing.T) {
 	}
 }
 
-// PHP writes UTC without an offset, as Doctrine's type datetime does, and the server's time zone is Tokyo's.
-func TestATextWithoutOffsetInAColumnWithTimeZoneCostsNoProof(t *testing.T) {
-	i := newInbox(t, "timestamptz")
+// Doctrine's datetime type writes UTC without an offset, which this session reads as Tokyo time.
+func TestPrune_KeepsRecordsWrittenWithoutOffset(t *testing.T) {
+	i := symfonyLayout.newInbox(t, "timestamptz")
 	i.exec("SET timezone = 'Asia/Tokyo'")
-	i.exec(`INSERT INTO messenger_inbox SELECT 'orders', n::text, to_char(clock_timestamp() AT TIME ZONE 'UTC' - n * interval '1 hour' - interval '1 minute', 'YYYY-MM-DD HH24:MI:SS')::timestamptz FROM generate_series(150, 240) n`)
+	i.exec(`INSERT INTO messenger_inbox
+		SELECT 'orders', n::text, to_char(clock_timestamp() AT TIME ZONE 'UTC' - n * interval '1 hour' - interval '1 minute', 'YYYY-MM-DD HH24:MI:SS')::timestamptz FROM generate_series(150, 240) n`)
 	o := i.options()
 	o.ZoneMargin = nil
-	i.expect(i.prune(o), ResultDone, ReasonCompleted, 241-185) // 194 hours, less the nine that they are dated too early
+	i.expect(i.prune(o), ResultDone, ReasonCompleted, 241-185) // 194 hours, minus the 9-hour offset
 }
 
-func TestTheZoneMargin(t *testing.T) {
+func TestPrune_AppliesZoneMargin(t *testing.T) {
 	hours := func(n int) *time.Duration { d := time.Duration(n) * time.Hour; return &d }
 	for name, test := range map[string]struct {
 		column  string
@@ -107,7 +109,7 @@ func TestTheZoneMargin(t *testing.T) {
 		})
 	}
 	t.Run("that is negative", func(t *testing.T) {
-		i := newInbox(t, "timestamp")
+		i := symfonyLayout.newInbox(t, "timestamp")
 		o := i.options()
 		o.ZoneMargin = hours(-1)
 		report := must.Get(Prune(context.Background(), i.connect(i.url), o, nil)).Or(t)

@@ -8,13 +8,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/messaginginbox/operator/internal/database"
 	"github.com/messaginginbox/operator/test/beside"
 	"github.com/messaginginbox/operator/test/must"
 	"github.com/messaginginbox/operator/test/postgres"
 )
 
-func TestARunBesideOthersYieldsToThem(t *testing.T) {
-	i := newInbox(t, "timestamptz")
+func TestPrune_YieldsToOtherSessions(t *testing.T) {
+	i := symfonyLayout.newInbox(t, "timestamptz")
 	i.fill(30_000, week+time.Hour)
 	var r Report
 	insertWhile(i, func() { r = i.prune(i.options()) })
@@ -24,9 +25,8 @@ func TestARunBesideOthersYieldsToThem(t *testing.T) {
 	}
 }
 
-// A role that may not see what others do sees that they are at work.
-func TestTheServerIsSeenWithoutRights(t *testing.T) {
-	i := newInbox(t, "timestamptz")
+func TestReadActivity_NeedsNoPrivileges(t *testing.T) {
+	i := symfonyLayout.newInbox(t, "timestamptz")
 	reader := i.connect(i.url)
 	beside.Run(t, func(ctx context.Context) error {
 		_, err := reader.Exec(ctx, "SELECT pg_sleep(600)")
@@ -49,9 +49,9 @@ func TestTheServerIsSeenWithoutRights(t *testing.T) {
 	}
 }
 
-// With too long a round trip, no slice would seem to take the server any time, and no pause would follow.
-func TestARoundTripThatWasMeasuredInABusyMomentIsCorrected(t *testing.T) {
-	i := newInbox(t, "timestamptz")
+// An overestimate would make batches look free, so that the run would never pause.
+func TestSession_CorrectsOverestimatedRoundTrip(t *testing.T) {
+	i := symfonyLayout.newInbox(t, "timestamptz")
 	s := must.Get(openSession(t.Context(), i.connect(i.url), i.options().withDefaults())).Or(t)
 	s.roundTrip = time.Hour
 	var one int
@@ -62,12 +62,12 @@ func TestARoundTripThatWasMeasuredInABusyMomentIsCorrected(t *testing.T) {
 	s.roundTrip = time.Hour
 	must.Succeed(t, s.measureRoundTrip(t.Context()))
 	if s.roundTrip == time.Hour {
-		t.Error("it was measured again, and stayed")
+		t.Error("the round trip was not updated")
 	}
 }
 
-func TestARunThatIsBehindSaysHowFar(t *testing.T) {
-	i := newInbox(t, "timestamptz")
+func TestPrune_EstimatesRemainingTime(t *testing.T) {
+	i := symfonyLayout.newInbox(t, "timestamptz")
 	i.fill(5000, week+time.Hour)
 	o := i.options()
 	o.BatchSize, o.Pace, o.MaxDuration = 100, new(2*time.Second), 5*time.Second
@@ -75,4 +75,45 @@ func TestARunThatIsBehindSaysHowFar(t *testing.T) {
 	if r.Reason != ReasonTimeLimit || r.BehindSeconds < 5 || r.YieldedTo != YieldedToPace || !strings.Contains(r.Message, "the rest takes about") {
 		t.Errorf("%+v", r)
 	}
+}
+
+func TestPrune_WaitsForLaggingReplica(t *testing.T) {
+	i := symfonyLayout.newInbox(t, "timestamptz")
+	i.fill(3000, week+time.Hour)
+	replica := postgres.Shared(t).RunReplica(t, postgres.Options{})
+	follower := i.connect(replica.URL("postgres"))
+	postgres.Execute(t, follower, "SELECT pg_wal_replay_pause()")
+	o := i.options()
+	o.BatchSize, o.MaxReplicaLag, o.MaxDuration = 200, 500*time.Millisecond, 4*time.Second
+	o.Pace = new(300 * time.Millisecond)
+	r := i.prune(o)
+	if r.Result != ResultTimeLimit || r.Reason != ReasonReplicaLag || r.YieldedSeconds == 0 {
+		t.Errorf("with a paused replica: %+v", r)
+	}
+	execLater(t, time.Second, follower, "SELECT pg_wal_replay_resume()")
+	o.MaxDuration = time.Minute
+	if r = i.prune(o); r.Result != ResultDone {
+		t.Errorf("after the replica resumed: %+v", r)
+	}
+
+	i.url = i.as("GRANT SELECT, DELETE ON messenger_inbox TO {role}").URL
+	r = i.prune(o)
+	i.expect(r, ResultRefused, database.ReasonPermissionDenied, 0)
+	must.Say(t, r.Message, "pg_monitor")
+}
+
+func TestPrune_WaitsForInactiveReplicationSlot(t *testing.T) {
+	i := newInboxAt(t, postgres.Run(t, postgres.Options{}).URL("postgres"), defaultContract, "timestamptz")
+	i.fill(3000, week+time.Hour)
+	i.exec("SELECT pg_create_physical_replication_slot('away', true)")
+	o := i.options()
+	o.BatchSize, o.MaxReplicaLag, o.MaxDuration, o.Pace = 200, 500*time.Millisecond, 4*time.Second, new(300*time.Millisecond)
+	r := i.prune(o)
+	if r.Result != ResultTimeLimit || r.Reason != ReasonReplicaLag {
+		t.Errorf("with an inactive slot: %+v", r)
+	}
+	must.Say(t, r.Message, "pg_replication_slots")
+	i.exec("SELECT pg_drop_replication_slot('away')")
+	o.MaxDuration = time.Minute
+	must.Equal(t, i.prune(o).Result, ResultDone, "without the slot")
 }

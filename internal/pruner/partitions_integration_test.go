@@ -3,91 +3,13 @@
 package pruner
 
 import (
+	"fmt"
 	"testing"
 	"time"
-
-	"github.com/jackc/pgx/v5"
 
 	"github.com/messaginginbox/operator/test/must"
 	"github.com/messaginginbox/operator/test/postgres"
 )
-
-// The pages that a run accesses hardly depend on how busy the machine is.
-func TestPartitionsCostNoMorePagesThanAPlainTable(t *testing.T) {
-	const records = 120_000
-	pages := func(partitions ...string) float64 {
-		i := newInbox(t, "timestamptz")
-		if len(partitions) > 0 {
-			i.partitioned(partitions[0], symfonyLayout, partitions[1:]...)
-		}
-		i.fill(records, 0)
-		i.exec("VACUUM ANALYZE " + i.table)
-		conn := i.connect(i.url)
-		before := i.accessed(conn)
-		r := must.Get(Prune(t.Context(), conn, i.options(), nil)).Or(t)
-		if r.Result != ResultDone || r.RowsDeleted < records/2-10 {
-			t.Fatalf("%+v", r)
-		}
-		return float64(i.accessed(conn)-before) / float64(r.RowsDeleted)
-	}
-	plain, list, hash := pages(), pages("LIST (consumer)", "FOR VALUES IN ('orders')", "DEFAULT"), pages(append([]string{"HASH (message_id)"}, fourByHash...)...)
-	t.Logf("pages for each deleted record: plain %.3f, LIST %.3f, HASH %.3f", plain, list, hash)
-	// On a busy machine the slices are smaller, and each costs some pages of every partition.
-	if list > 1.3*plain || hash > 1.3*plain {
-		t.Errorf("pages for each deleted record: plain %.3f, LIST %.3f, HASH %.3f, want at most 1.3 times those of the plain table", plain, list, hash)
-	}
-}
-
-// accessed is how many pages the given session and that of the test accessed, once both have said so.
-func (i *inbox) accessed(conn *pgx.Conn) int64 {
-	i.t.Helper()
-	for _, session := range []*pgx.Conn{conn, i.conn} {
-		postgres.FlushStatistics(i.t, session)
-	}
-	return i.number(`SELECT sum(heap_blks_read + heap_blks_hit + coalesce(idx_blks_read + idx_blks_hit, 0))::bigint FROM pg_statio_user_tables`)
-}
-
-// A role may have rights on the inbox and none on its partitions. Then each slice takes records of all of them.
-func TestARoleWithoutRightsOnThePartitions(t *testing.T) {
-	i := newInbox(t, "timestamptz")
-	i.partitioned("HASH (message_id)", symfonyLayout, fourByHash...)
-	i.fill(3000, week+time.Hour)
-	role := i.as("GRANT SELECT, DELETE ON messenger_inbox TO {role}")
-	i.expect(must.Get(Prune(t.Context(), i.connect(role.URL), i.options(), nil)).Or(t), ResultDone, ReasonCompleted, 3000)
-}
-
-// What happens once for each DELETE by the name of the inbox also happens while a run prunes it.
-func TestATriggerForEachStatementStillRuns(t *testing.T) {
-	i := newInbox(t, "timestamptz")
-	i.partitioned("HASH (message_id)", symfonyLayout, fourByHash...)
-	i.fill(3000, week+time.Hour)
-	i.exec(`CREATE TABLE audit (records bigint)`)
-	i.exec(`CREATE FUNCTION audit() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN INSERT INTO audit SELECT count(*) FROM gone; RETURN NULL; END'`)
-	i.exec(`CREATE TRIGGER audit AFTER DELETE ON messenger_inbox REFERENCING OLD TABLE AS gone FOR EACH STATEMENT EXECUTE FUNCTION audit()`)
-	i.expect(i.prune(i.options()), ResultDone, ReasonCompleted, 3000)
-	if audited := i.number("SELECT sum(records)::bigint FROM audit"); audited != 3000 {
-		t.Errorf("the trigger saw %d deleted records, want 3000", audited)
-	}
-}
-
-// An interrupted DETACH CONCURRENTLY leaves a partition that is no longer part of the inbox, for as long as nobody ends it.
-func TestAPartitionWhoseDetachWasInterrupted(t *testing.T) {
-	if postgres.MajorVersion(t) < 14 {
-		t.Skip("this version detaches in one transaction")
-	}
-	i := newInbox(t, "timestamptz")
-	i.partitioned("HASH (message_id)", symfonyLayout, fourByHash...)
-	i.fill(3000, week+time.Hour)
-	reader, other := i.connect(i.url), i.connect(i.url)
-	postgres.Execute(t, reader, "BEGIN", "SELECT FROM messenger_inbox")
-	postgres.Execute(t, other, "SET statement_timeout = '500ms'")
-	_, err := other.Exec(t.Context(), "ALTER TABLE messenger_inbox DETACH PARTITION part1 CONCURRENTLY")
-	must.Equal(t, sqlState(err), queryCanceled)
-	postgres.Execute(t, reader, "COMMIT")
-	archived := i.number("SELECT count(*) FROM part1")
-	i.expect(i.prune(i.options()), ResultDone, ReasonCompleted, 3000-archived)
-	must.Equal(t, i.number("SELECT count(*) FROM part1"), archived, "records of the partition that left")
-}
 
 func TestPrune_KeepsRecordsOfDetachedPartition(t *testing.T) {
 	for _, layout := range layouts {
@@ -122,6 +44,135 @@ func TestPrune_ReportsLockedPartition(t *testing.T) {
 			must.Say(t, r.Message, "Lock on part1")
 			postgres.Execute(t, other, "COMMIT")
 			i.expect(i.prune(i.options()), ResultDone, ReasonCompleted, 200)
+		})
+	}
+}
+
+var fourByHash = []string{"FOR VALUES WITH (MODULUS 4, REMAINDER 0)", "FOR VALUES WITH (MODULUS 4, REMAINDER 1)", "FOR VALUES WITH (MODULUS 4, REMAINDER 2)", "FOR VALUES WITH (MODULUS 4, REMAINDER 3)"}
+
+// partitioned replaces the inbox table with a partitioned table.
+func (i *inbox) partitioned(by string, layout indexLayout, partitions ...string) {
+	i.t.Helper()
+	i.exec("DROP TABLE messenger_inbox")
+	i.exec(`CREATE TABLE messenger_inbox (consumer varchar(190) NOT NULL, message_id varchar(190) NOT NULL, handled_at timestamptz NOT NULL,
+		PRIMARY KEY (consumer, message_id)) PARTITION BY ` + by)
+	for n, bound := range partitions {
+		i.exec(fmt.Sprintf(`CREATE TABLE part%d PARTITION OF messenger_inbox %s`, n, bound))
+	}
+	layout.createIndex(i)
+}
+
+func TestPrune_DeletesFromAllPartitions(t *testing.T) {
+	for _, layout := range layouts {
+		t.Run(layout.name, func(t *testing.T) {
+			i := newInbox(t, "timestamptz")
+			i.partitioned("HASH (message_id)", layout, fourByHash...)
+			i.fill(9000, week+time.Hour)
+			i.exec(`INSERT INTO messenger_inbox SELECT 'mails', n::text, now() - interval '6 days'
+				FROM generate_series(1, 500) n`)
+			i.expect(i.prune(i.options()), ResultDone, ReasonCompleted, 9000)
+			if left := i.count(); left != 500 {
+				t.Errorf("%d records are left, want 500", left)
+			}
+		})
+	}
+}
+
+// Unlike durations, page accesses barely depend on the machine's load.
+func TestPrune_PartitionsAddFewPageAccesses(t *testing.T) {
+	const records = 120_000
+	pages := func(partitions ...string) float64 {
+		i := newInbox(t, "timestamptz")
+		if len(partitions) > 0 {
+			i.partitioned(partitions[0], symfonyLayout, partitions[1:]...)
+		}
+		i.fill(records, 0)
+		i.exec("VACUUM ANALYZE " + i.table)
+		conn := i.connect(i.url)
+		before := i.accessed(conn)
+		r := must.Get(Prune(t.Context(), conn, i.options(), nil)).Or(t)
+		if r.Result != ResultDone || r.RowsDeleted < records/2-10 {
+			t.Fatalf("%+v", r)
+		}
+		return float64(i.accessed(conn)-before) / float64(r.RowsDeleted)
+	}
+	plain, list, hash := pages(), pages("LIST (consumer)", "FOR VALUES IN ('orders')", "DEFAULT"), pages(append([]string{"HASH (message_id)"}, fourByHash...)...)
+	t.Logf("pages for each deleted record: plain %.3f, LIST %.3f, HASH %.3f", plain, list, hash)
+	// On a busy machine the batches are smaller, and each costs some pages of every partition.
+	if list > 1.3*plain || hash > 1.3*plain {
+		t.Errorf("pages for each deleted record: plain %.3f, LIST %.3f, HASH %.3f, want at most 1.3 times those of the plain table", plain, list, hash)
+	}
+}
+
+func TestPrune_NeedsNoPrivilegesOnPartitions(t *testing.T) {
+	i := newInbox(t, "timestamptz")
+	i.partitioned("HASH (message_id)", symfonyLayout, fourByHash...)
+	i.fill(3000, week+time.Hour)
+	role := i.as("GRANT SELECT, DELETE ON messenger_inbox TO {role}")
+	i.expect(must.Get(Prune(t.Context(), i.connect(role.URL), i.options(), nil)).Or(t), ResultDone, ReasonCompleted, 3000)
+}
+
+func TestPrune_FiresStatementTriggersOfParent(t *testing.T) {
+	i := newInbox(t, "timestamptz")
+	i.partitioned("HASH (message_id)", symfonyLayout, fourByHash...)
+	i.fill(3000, week+time.Hour)
+	i.exec(`CREATE TABLE audit (records bigint)`)
+	i.exec(`CREATE FUNCTION audit() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN INSERT INTO audit SELECT count(*)
+		FROM gone; RETURN NULL; END'`)
+	i.exec(`CREATE TRIGGER audit AFTER DELETE ON messenger_inbox REFERENCING OLD TABLE AS gone
+		FOR EACH STATEMENT EXECUTE FUNCTION audit()`)
+	i.expect(i.prune(i.options()), ResultDone, ReasonCompleted, 3000)
+	if audited := i.number("SELECT sum(records)::bigint FROM audit"); audited != 3000 {
+		t.Errorf("the trigger saw %d deleted records, want 3000", audited)
+	}
+}
+
+// After an interrupted DETACH CONCURRENTLY, the partition no longer belongs to the inbox.
+func TestPrune_KeepsRecordsOfPartitionPendingDetach(t *testing.T) {
+	if postgres.MajorVersion(t) < 14 {
+		t.Skip("this version detaches in one transaction")
+	}
+	i := newInbox(t, "timestamptz")
+	i.partitioned("HASH (message_id)", symfonyLayout, fourByHash...)
+	i.fill(3000, week+time.Hour)
+	reader, other := i.connect(i.url), i.connect(i.url)
+	postgres.Execute(t, reader, "BEGIN", "SELECT FROM messenger_inbox")
+	postgres.Execute(t, other, "SET statement_timeout = '500ms'")
+	_, err := other.Exec(t.Context(), "ALTER TABLE messenger_inbox DETACH PARTITION part1 CONCURRENTLY")
+	must.Equal(t, sqlState(err), queryCanceled)
+	postgres.Execute(t, reader, "COMMIT")
+	archived := i.number("SELECT count(*) FROM part1")
+	i.expect(i.prune(i.options()), ResultDone, ReasonCompleted, 3000-archived)
+	must.Equal(t, i.number("SELECT count(*) FROM part1"), archived, "records of the partition that left")
+}
+
+func TestPrune_ReportsRecordsOfAttachedPartition(t *testing.T) {
+	i := newInbox(t, "timestamptz")
+	i.partitioned("LIST (consumer)", symfonyLayout, "FOR VALUES IN ('orders')")
+	i.fill(1000, week+time.Hour)
+	i.exec("CREATE TABLE more (LIKE messenger_inbox)")
+	i.exec("INSERT INTO more SELECT 'mails', message_id, handled_at FROM messenger_inbox")
+	r := i.during(i.options(), func() {
+		i.exec("ALTER TABLE messenger_inbox ATTACH PARTITION more FOR VALUES IN ('mails')")
+	})
+	i.expect(r, ResultTimeLimit, ReasonRecordsLeft, 1000)
+	i.expect(i.prune(i.options()), ResultDone, ReasonCompleted, 1000)
+}
+
+// Records in different partitions have the same ctid.
+func TestPrune_DistinguishesTiesByPartition(t *testing.T) {
+	for _, layout := range layouts {
+		t.Run(layout.name, func(t *testing.T) {
+			i := newInbox(t, "timestamptz")
+			i.partitioned("LIST (consumer)", layout, "FOR VALUES IN ('orders')", "FOR VALUES IN ('newsletter')", "DEFAULT")
+			i.exec(`INSERT INTO messenger_inbox SELECT transport, n::text, '2026-01-01 10:00:00.123456+00'
+				FROM generate_series(1, 3000) n, unnest(ARRAY['orders', 'newsletter']) transport`)
+			o := i.options()
+			o.BatchSize, o.Transports = 100, []string{"orders"}
+			i.expect(i.prune(o), ResultDone, ReasonCompleted, 3000)
+			if kept := i.number("SELECT count(*) FROM messenger_inbox WHERE consumer = 'newsletter'"); kept != 3000 || i.count() != 3000 {
+				t.Errorf("%d records of the transport that is not pruned are left, want 3000 of %d", kept, i.count())
+			}
 		})
 	}
 }

@@ -4,24 +4,30 @@ package pruner
 
 import (
 	"context"
-	"encoding/json"
-	"regexp"
+	"fmt"
+	"slices"
 	"testing"
 	"time"
 
 	"github.com/jackc/pgx/v5"
 
 	"github.com/messaginginbox/operator/test/must"
+	"github.com/messaginginbox/operator/test/postgres"
 )
 
-func TestExactlyTheExpiredRecordsGo(t *testing.T) {
+func TestPrune_DeletesExactlyExpiredRecords(t *testing.T) {
 	for _, layout := range layouts {
 		for _, columnType := range []string{"timestamptz", "timestamp(0) without time zone", "timestamp(6) without time zone"} {
 			t.Run(layout.name+", "+columnType, func(t *testing.T) {
 				i := layout.newInbox(t, columnType)
-				i.exec(`INSERT INTO messenger_inbox SELECT 'orders', 'expired ' || n, now() - interval '7 days 2 seconds' - n * interval '1 minute' FROM generate_series(0, 12344) n`)
-				i.exec(`INSERT INTO messenger_inbox SELECT 'orders', 'kept ' || n, now() - interval '6 days 23:59' + n * interval '1 minute' FROM generate_series(0, 3000) n`)
-				i.exec(`INSERT INTO messenger_inbox VALUES ('orders', 'kept for ever', 'infinity'), ('orders', 'kept too', '-infinity'), ('orders', 'kept as well', now() + interval '1 year')`)
+				i.exec(`INSERT INTO messenger_inbox
+					SELECT 'orders', 'expired ' || n, now() - interval '7 days 2 seconds' - n * interval '1 minute'
+					FROM generate_series(0, 12344) n`)
+				i.exec(`INSERT INTO messenger_inbox
+					SELECT 'orders', 'kept ' || n, now() - interval '6 days 23:59' + n * interval '1 minute'
+					FROM generate_series(0, 3000) n`)
+				i.exec(`INSERT INTO messenger_inbox VALUES ('orders', 'kept for ever', 'infinity'),
+					('orders', 'kept too', '-infinity'), ('orders', 'kept as well', now() + interval '1 year')`)
 				i.expect(i.prune(i.options()), ResultDone, ReasonCompleted, 12345)
 				if expired, kept := i.number(`SELECT count(*) FROM messenger_inbox WHERE message_id LIKE 'expired%'`), i.count(); expired != 0 || kept != 3004 {
 					t.Errorf("%d expired records of %d are left, want 0 of 3004", expired, kept)
@@ -32,7 +38,45 @@ func TestExactlyTheExpiredRecordsGo(t *testing.T) {
 	}
 }
 
-func TestDryRunCountsAndDeletesNothing(t *testing.T) {
+func TestPrune_KeepsUncoveredTransports(t *testing.T) {
+	for _, layout := range layouts {
+		t.Run(layout.name, func(t *testing.T) {
+			i := layout.newInbox(t, "timestamp(0) without time zone")
+			i.exec(`INSERT INTO messenger_inbox
+				SELECT CASE n % 4 WHEN 0 THEN 'forgotten' WHEN 1 THEN 'exports' ELSE 'orders' END, 'm' || n, '2020-01-01'::timestamp + (n / 7) * interval '1 second' FROM generate_series(1, 4000) n`)
+			i.exec(`INSERT INTO messenger_inbox
+				SELECT CASE n % 2 WHEN 0 THEN 'forgotten' ELSE 'orders' END, 'same' || n, '2020-02-01'
+				FROM generate_series(1, 500) n`)
+			o := i.options()
+			o.BatchSize, o.Transports = 100, []string{"orders", "exports"}
+			report := i.prune(o)
+			i.expect(report, ResultDone, ReasonCompleted, 3250)
+			if kept := i.number("SELECT count(*) FROM messenger_inbox WHERE consumer = 'forgotten'"); kept != 1250 || i.count() != 1250 {
+				t.Errorf("%d of 1250 records of the other transport are left, and %d of all", kept, i.count())
+			}
+			// Without an index, uncovered records are not counted.
+			if layout == unindexedLayout {
+				return
+			}
+			must.Say(t, report.Message, `kept 1250 expired records of transports without a window: "forgotten" (1250). To prune them, declare`)
+			if want := []Uncovered{{Transport: "forgotten", Records: 1250}}; !slices.Equal(report.Uncovered, want) {
+				t.Errorf("the report counts %+v, want %+v", report.Uncovered, want)
+			}
+		})
+	}
+}
+
+func TestPrune_CoversAllTransportsByDefault(t *testing.T) {
+	for _, layout := range indexedLayouts {
+		t.Run(layout.name, func(t *testing.T) {
+			i := layout.newInbox(t, "timestamptz")
+			i.exec(`INSERT INTO messenger_inbox SELECT 'transport ' || n, 'm', '2020-01-01' FROM generate_series(1, 50) n`)
+			i.expect(i.prune(i.options()), ResultDone, ReasonCompleted, 50)
+		})
+	}
+}
+
+func TestPrune_DryRunOnlyCounts(t *testing.T) {
 	for _, layout := range layouts {
 		t.Run(layout.name, func(t *testing.T) {
 			i := layout.newInbox(t, "timestamp(0) without time zone")
@@ -53,7 +97,7 @@ func TestDryRunCountsAndDeletesNothing(t *testing.T) {
 	}
 }
 
-func TestTimeLimitLeavesWorkForTheNextRun(t *testing.T) {
+func TestPrune_StopsAtTimeLimit(t *testing.T) {
 	for _, layout := range layouts {
 		t.Run(layout.name, func(t *testing.T) {
 			i := layout.newInbox(t, "timestamptz")
@@ -70,14 +114,14 @@ func TestTimeLimitLeavesWorkForTheNextRun(t *testing.T) {
 	}
 }
 
-func TestStoppedRunFinishesItsSlice(t *testing.T) {
-	i := newInbox(t, "timestamptz")
+func TestPrune_FinishesBatchWhenInterrupted(t *testing.T) {
+	i := symfonyLayout.newInbox(t, "timestamptz")
 	i.fill(5000, week+time.Hour)
 	ctx, cancel := context.WithCancel(context.Background())
 	o := i.options()
 	o.BatchSize = 500
 	conn := i.connect(i.url)
-	deleted := int64(0) // when it is asked to stop: slices are smaller on a busy machine
+	deleted := int64(0) // at the interruption; batches are smaller on a busy machine
 	r, err := Prune(ctx, conn, o, func(p Progress) {
 		if p.RowsDeleted >= 1500 && deleted == 0 {
 			deleted = p.RowsDeleted
@@ -91,10 +135,11 @@ func TestStoppedRunFinishesItsSlice(t *testing.T) {
 	}
 }
 
-func TestKilledRunHasDeletedOnlyExpiredRecords(t *testing.T) {
-	i := newInbox(t, "timestamptz")
+func TestPrune_DeletesOnlyExpiredRecordsWhenKilled(t *testing.T) {
+	i := symfonyLayout.newInbox(t, "timestamptz")
 	i.fill(30000, week+time.Hour)
-	i.exec(`INSERT INTO messenger_inbox SELECT 'mails', n::text, now() - interval '6 days 23 hours' FROM generate_series(1, 1000) n`)
+	i.exec(`INSERT INTO messenger_inbox SELECT 'mails', n::text, now() - interval '6 days 23 hours'
+		FROM generate_series(1, 1000) n`)
 	for attempt := range 8 {
 		conn := i.connect(i.url)
 		pid := conn.PgConn().PID()
@@ -113,7 +158,7 @@ func TestKilledRunHasDeletedOnlyExpiredRecords(t *testing.T) {
 			t.Fatalf("result %s with error %v", r.Result, err)
 		}
 		if deleted := before - i.count(); r.Result == ResultFailed && (deleted < r.RowsDeleted || deleted > r.RowsDeleted+200) {
-			t.Errorf("%d records went, the report says %d: %s", deleted, r.RowsDeleted, r.Message)
+			t.Errorf("%d records were deleted, the report says %d: %s", deleted, r.RowsDeleted, r.Message)
 		}
 	}
 	if r := i.prune(i.options()); r.Result != ResultDone {
@@ -124,54 +169,7 @@ func TestKilledRunHasDeletedOnlyExpiredRecords(t *testing.T) {
 	}
 }
 
-func TestSecondRunAtOnceIsRefused(t *testing.T) {
-	i := newInbox(t, "timestamptz")
-	i.fill(2000, week+time.Hour)
-	o := i.options()
-	o.BatchSize = 1000
-	refused := false
-	r, err := Prune(context.Background(), i.connect(i.url), o, func(Progress) {
-		if !refused {
-			refused = true
-			i.expect(i.prune(o), ResultRefused, ReasonAlreadyRunning, 0)
-		}
-	})
-	must.Succeed(t, err)
-	i.expect(r, ResultDone, ReasonCompleted, 2000)
-	i.expect(i.prune(o), ResultDone, ReasonCompleted, 0) // the lock was given back
-}
-
-func TestEqualTimestampsFarAboveTheBatch(t *testing.T) {
-	for _, layout := range indexedLayouts {
-		t.Run(layout.name, func(t *testing.T) {
-			i := layout.newInbox(t, "timestamp(0) without time zone")
-			i.exec(`INSERT INTO messenger_inbox SELECT 'orders', n::text, '2026-01-01' FROM generate_series(1, 60000) n`)
-			i.exec(`INSERT INTO messenger_inbox SELECT 'mails', n::text, timestamp '2026-01-01' + (n - 50) * interval '1 second' FROM generate_series(1, 100) n`)
-			o := i.options()
-			o.BatchSize = 1000
-			r := i.prune(o)
-			i.expect(r, ResultDone, ReasonCompleted, 60100)
-			if r.Slices < 60 {
-				t.Errorf("%d slices for 60100 records in batches of 1000", r.Slices)
-			}
-		})
-	}
-}
-
-func TestBatchOfOne(t *testing.T) {
-	for _, layout := range indexedLayouts {
-		t.Run(layout.name, func(t *testing.T) {
-			i := layout.newInbox(t, "timestamptz")
-			i.fill(50, week+time.Hour)
-			i.exec(`INSERT INTO messenger_inbox SELECT 'mails', n::text, '2026-01-01' FROM generate_series(1, 20) n`)
-			o := i.options()
-			o.BatchSize = 1
-			i.expect(i.prune(o), ResultDone, ReasonCompleted, 70)
-		})
-	}
-}
-
-func TestEmptyTable(t *testing.T) {
+func TestPrune_AcceptsEmptyTable(t *testing.T) {
 	i := newInbox(t, "timestamptz")
 	r := i.prune(i.options())
 	i.expect(r, ResultDone, ReasonCompleted, 0)
@@ -182,41 +180,7 @@ func TestEmptyTable(t *testing.T) {
 	i.expect(i.prune(i.options()), ResultDone, ReasonCompleted, 0)
 }
 
-func TestPagesByListForServersWithoutRangeScan(t *testing.T) {
-	i := newInbox(t, "timestamptz")
-	i.fill(9000, 0)
-	conn := i.connect(i.url)
-	tab := must.Get(preflight(context.Background(), conn, i.options())).Or(t)
-	tab.pageRange = pageRangeByList
-	expired := i.number(`SELECT count(*) FROM messenger_inbox WHERE handled_at < now() - interval '7 days'`)
-	db := &session{conn: conn, lockTimeout: time.Second, statementTimeout: 10 * time.Second}
-	w := must.Get(newPageScanner(context.Background(), &deleter{session: db, table: tab}, time.Now().Add(-week))).Or(t)
-	rows := int64(0)
-	for !w.finished() {
-		n := must.Get(w.step(context.Background(), 1000)).Or(t)
-		rows += n
-	}
-	if rows < expired || rows > expired+1 {
-		t.Errorf("%d of %d expired records were deleted", rows, expired)
-	}
-}
-
-func TestPartitionedTable(t *testing.T) {
-	for _, layout := range layouts {
-		t.Run(layout.name, func(t *testing.T) {
-			i := newInbox(t, "timestamptz")
-			i.partitioned("HASH (message_id)", layout, fourByHash...)
-			i.fill(9000, week+time.Hour)
-			i.exec(`INSERT INTO messenger_inbox SELECT 'mails', n::text, now() - interval '6 days' FROM generate_series(1, 500) n`)
-			i.expect(i.prune(i.options()), ResultDone, ReasonCompleted, 9000)
-			if left := i.count(); left != 500 {
-				t.Errorf("%d records are left, want 500", left)
-			}
-		})
-	}
-}
-
-func TestWeirdIdentifiers(t *testing.T) {
+func TestPrune_QuotesIdentifiers(t *testing.T) {
 	c := defaultContract
 	c.Schema, c.Table, c.ProcessedAt, c.MessageID, c.Transport = `Sch"ema`, `in'box; DROP TABLE {time}`, `{table} "at" ž`, "id $1", "прт"
 	i := newInboxOf(t, c, "timestamptz")
@@ -224,8 +188,8 @@ func TestWeirdIdentifiers(t *testing.T) {
 	i.expect(i.prune(i.options()), ResultDone, ReasonCompleted, 300)
 }
 
-func TestConcurrentInsertsAreNeverLost(t *testing.T) {
-	i := newInbox(t, "timestamp(0) without time zone")
+func TestPrune_KeepsConcurrentInserts(t *testing.T) {
+	i := symfonyLayout.newInbox(t, "timestamp(0) without time zone")
 	i.fill(60000, week+time.Hour)
 	latencies := insertWhile(i, func() {
 		i.expect(i.prune(i.options()), ResultDone, ReasonCompleted, 60000)
@@ -235,24 +199,28 @@ func TestConcurrentInsertsAreNeverLost(t *testing.T) {
 	}
 }
 
-func TestFutureRecordIsReported(t *testing.T) {
-	for _, layout := range indexedLayouts {
-		t.Run(layout.name, func(t *testing.T) {
-			i := layout.newInbox(t, "timestamptz")
-			i.exec(`INSERT INTO messenger_inbox VALUES ('orders', 'ahead', now() + interval '150 minutes')`)
-			if r := i.prune(i.options()); !regexp.MustCompile(`which is 2h\d+m\d+s ahead of the database's clock`).MatchString(r.Message) {
-				t.Errorf("message: %s", r.Message)
-			}
-		})
+// The contract allows nullable columns if the unique key is NULLS NOT DISTINCT.
+func TestPrune_HandlesNulls(t *testing.T) {
+	if !postgres.Knows(t, "NULLS NOT DISTINCT") {
+		t.Skip("this version lacks NULLS NOT DISTINCT")
 	}
-}
-
-func TestReportIsOneSmallObject(t *testing.T) {
 	i := newInbox(t, "timestamptz")
-	i.fill(10, week+time.Hour)
-	encoded := must.Get(i.prune(i.options()).JSON()).Or(t)
-	var object map[string]any
-	if err := json.Unmarshal(encoded, &object); err != nil || object["result"] != "Done" || object["rowsDeleted"] != 10.0 || object["cutoff"] == nil {
-		t.Errorf("%v: %s", err, encoded)
+	i.exec(`DROP TABLE messenger_inbox`)
+	i.exec(`CREATE TABLE messenger_inbox (consumer text, message_id text, handled_at timestamptz, UNIQUE NULLS NOT DISTINCT (consumer, message_id))`)
+	i.exec(`CREATE INDEX ON messenger_inbox (handled_at)`)
+	i.exec(`INSERT INTO messenger_inbox VALUES ('orders', 'a', now() - interval '8 days'), ('orders', NULL, now() - interval '8 days'),
+		(NULL, 'b', now() - interval '9 days'), ('orders', 'timeless', NULL)`)
+	o := i.options()
+	o.BatchSize, o.Transports = 10, []string{"orders"}
+	for n := range 30 { // more ties than fit in a batch
+		name := fmt.Sprint("orders ", n)
+		i.exec(`INSERT INTO messenger_inbox VALUES ($1, NULL, '2026-01-01')`, name)
+		o.Transports = append(o.Transports, name)
+	}
+	report := i.prune(o)
+	i.expect(report, ResultDone, ReasonCompleted, 32)
+	must.Say(t, report.Message, "kept 1 expired records of transports without a window")
+	if left := i.count(); left != 2 {
+		t.Errorf("%d records are left, want those with a NULL transport or time", left)
 	}
 }

@@ -1,0 +1,177 @@
+//go:build integration
+
+package pruner
+
+import (
+	"context"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/messaginginbox/operator/internal/database"
+	"github.com/messaginginbox/operator/internal/dbschema"
+	"github.com/messaginginbox/operator/test/must"
+	"github.com/messaginginbox/operator/test/postgres"
+)
+
+func TestPrune_RefusesInvalidOptionsAndTables(t *testing.T) {
+	i := symfonyLayout.newInbox(t, "timestamptz")
+	i.fill(100, week+time.Hour)
+	i.exec("CREATE VIEW a_view AS SELECT * FROM messenger_inbox")
+	i.exec("CREATE TABLE no_key (LIKE messenger_inbox)")
+	i.exec("CREATE TABLE naive (LIKE messenger_inbox INCLUDING INDEXES)")
+	i.exec("ALTER TABLE naive ALTER handled_at TYPE timestamp")
+	cases := []struct {
+		name   string
+		change func(*Options)
+		reason string
+		says   string
+	}{
+		{"retention one nanosecond below the window", func(o *Options) { o.Required = week + 1 }, ReasonTooShort, "168h0m0.000000001s"},
+		{"retention of 0", func(o *Options) { o.Retention, o.Required = 0, 0 }, ReasonRetentionZero, "every proof"},
+		{"negative retention", func(o *Options) { o.Retention, o.Required = -time.Hour, -time.Hour }, ReasonRetentionZero, "-1h"},
+		{"negative window", func(o *Options) { o.Required = -1 }, ReasonInvalidOptions, "negative"},
+		{"batch of 0", func(o *Options) { o.BatchSize = 0 }, ReasonInvalidOptions, "at least 1"},
+		{"no time", func(o *Options) { o.MaxDuration = 0 }, ReasonInvalidOptions, "must be positive"},
+		{"a view", func(o *Options) { o.Contract.Table = "a_view" }, dbschema.ReasonNotATable, "view"},
+		{"a table without the unique key", func(o *Options) { o.Contract.Table = "no_key" }, dbschema.ReasonUniqueKeyMissing, "no_key"},
+		{"no table", func(o *Options) { o.Contract.Table = "nothing" }, dbschema.ReasonTableMissing, "nothing"},
+		{"another column", func(o *Options) { o.Contract.ProcessedAt = "processed_at" }, dbschema.ReasonColumnMissing, "processed_at"},
+		{"an unknown time zone", func(o *Options) { o.Contract.Table, o.Contract.TimeZone = "naive", "Europe/Bielefeld" }, dbschema.ReasonInvalidTimeZone, "Europe/Bielefeld"},
+	}
+	for _, c := range cases {
+		t.Run(c.name, func(t *testing.T) {
+			o := i.options()
+			c.change(&o)
+			r := i.prune(o)
+			i.expect(r, ResultRefused, c.reason, 0)
+			must.Say(t, r.Message, c.says)
+			if left := i.count(); left != 100 {
+				t.Errorf("%d records are left, want all 100", left)
+			}
+		})
+	}
+}
+
+func TestPrune_NeedsOnlySelectAndDelete(t *testing.T) {
+	for _, layout := range layouts {
+		t.Run(layout.name, func(t *testing.T) {
+			i := layout.newInbox(t, "timestamp(0) without time zone")
+			i.fill(1000, week+time.Hour)
+			i.url = i.as("GRANT SELECT, DELETE ON messenger_inbox TO {role}").URL
+			i.expect(i.prune(i.options()), ResultDone, ReasonCompleted, 1000)
+		})
+	}
+}
+
+func TestPrune_NamesMissingPrivilege(t *testing.T) {
+	i := symfonyLayout.newInbox(t, "timestamptz")
+	i.url = i.as("GRANT SELECT ON messenger_inbox TO {role}").URL
+	r := i.prune(i.options())
+	i.expect(r, ResultRefused, database.ReasonPermissionDenied, 0)
+	if !strings.Contains(r.Message, "lacks DELETE on") || !strings.Contains(r.Message, `GRANT SELECT, DELETE ON "public"."messenger_inbox" TO "r_`) {
+		t.Errorf("message: %s", r.Message)
+	}
+}
+
+func TestPrune_RefusesReadOnlyServer(t *testing.T) {
+	i := symfonyLayout.newInbox(t, "timestamptz")
+	t.Run("a replica", func(t *testing.T) {
+		replica := postgres.Shared(t).RunReplica(t, postgres.Options{})
+		conn := i.connect(replica.URL(i.conn.Config().Database))
+		r := must.Get(Prune(context.Background(), conn, i.options(), nil)).Or(t)
+		i.expect(r, ResultRefused, database.ReasonReadOnly, 0)
+		must.Say(t, r.Message, "replica")
+	})
+	t.Run("a role that is read-only by default", func(*testing.T) {
+		i.url = i.as("GRANT SELECT, DELETE ON messenger_inbox TO {role}", "ALTER ROLE {role} SET default_transaction_read_only = on").URL
+		i.expect(i.prune(i.options()), ResultRefused, database.ReasonReadOnly, 0)
+	})
+}
+
+func TestPrune_RefusesRowLevelSecurity(t *testing.T) {
+	for name, test := range map[string]struct {
+		statements []string
+		advice     string // "" when the run deletes all that is expired
+	}{
+		"a policy by transport":   {[]string{`CREATE POLICY tenant ON messenger_inbox USING (consumer = 'mails')`}, "BYPASSRLS"},
+		"a policy that shows all": {[]string{`CREATE POLICY tenant ON messenger_inbox USING (true)`}, "not even USING (true)"},
+		"BYPASSRLS":               {[]string{`CREATE POLICY tenant ON messenger_inbox USING (false)`, `ALTER ROLE {role} BYPASSRLS`}, ""},
+		"the owner":               {[]string{`CREATE POLICY tenant ON messenger_inbox USING (false)`, `ALTER TABLE messenger_inbox OWNER TO {role}`}, ""},
+		"the owner, forced":       {[]string{`ALTER TABLE messenger_inbox OWNER TO {role}`, `ALTER TABLE messenger_inbox FORCE ROW LEVEL SECURITY`}, "NO FORCE ROW LEVEL SECURITY"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			i := symfonyLayout.newInbox(t, "timestamptz")
+			i.fill(3000, week+24*time.Hour)
+			role := i.as(append([]string{`GRANT SELECT, DELETE ON messenger_inbox TO {role}`, `ALTER TABLE messenger_inbox ENABLE ROW LEVEL SECURITY`}, test.statements...)...)
+			report := must.Get(Prune(context.Background(), i.connect(role.URL), i.options(), nil)).Or(t)
+			if test.advice == "" {
+				i.expect(report, ResultDone, ReasonCompleted, 3000)
+				return
+			}
+			i.expect(report, ResultRefused, database.ReasonRowLevelSecurity, 0)
+			must.Say(t, report.Message, test.advice)
+			if left := i.count(); left != 3000 {
+				t.Errorf("%d records are left, want all 3000", left)
+			}
+		})
+	}
+}
+
+// With such a rule, the server would report the row count of the rule's statement.
+func TestPrune_RefusesInsteadRule(t *testing.T) {
+	for name, rule := range map[string]string{
+		"nothing instead":              `DO INSTEAD NOTHING`,
+		"another DELETE instead":       `DO INSTEAD DELETE FROM other WHERE message_id = OLD.message_id`,
+		"something instead for some":   `WHERE OLD.consumer = 'mails' DO INSTEAD NOTHING`,
+		"an UPDATE of another instead": `DO INSTEAD UPDATE other SET consumer = 'gone' WHERE message_id = OLD.message_id`,
+	} {
+		t.Run(name, func(t *testing.T) {
+			i := symfonyLayout.newInbox(t, "timestamptz")
+			i.exec("CREATE TABLE other (LIKE messenger_inbox)")
+			i.fill(3000, week+time.Hour)
+			i.exec("INSERT INTO other SELECT * FROM messenger_inbox")
+			i.exec(`CREATE RULE "Keep" AS ON DELETE TO messenger_inbox ` + rule)
+			r := i.prune(i.options())
+			i.expect(r, ResultRefused, ReasonDeleteSwallowed, 0)
+			if !strings.Contains(r.Message, `DROP RULE "Keep" ON "public"."messenger_inbox"`) || i.count() != 3000 || i.number("SELECT count(*) FROM other WHERE consumer = 'orders'") != 3000 {
+				t.Errorf("%d records are left: %s", i.count(), r.Message)
+			}
+			i.exec(`DROP RULE "Keep" ON messenger_inbox`)
+			i.exec(`CREATE RULE also AS ON DELETE TO messenger_inbox DO ALSO DELETE
+				FROM other WHERE message_id = OLD.message_id`)
+			i.expect(i.prune(i.options()), ResultDone, ReasonCompleted, 3000)
+		})
+	}
+}
+
+func TestPrune_RefusesMissingReplicaIdentity(t *testing.T) {
+	i := symfonyLayout.newInbox(t, "timestamptz")
+	i.exec("ALTER TABLE messenger_inbox REPLICA IDENTITY NOTHING; CREATE PUBLICATION all_of_it FOR TABLE messenger_inbox")
+	i.fill(100, week+time.Hour)
+	r := i.prune(i.options())
+	i.expect(r, ResultRefused, dbschema.ReasonReplicaIdentityMissing, 0)
+	advice := "ALTER TABLE public.messenger_inbox REPLICA IDENTITY DEFAULT"
+	if !strings.Contains(r.Message, advice) || i.count() != 100 {
+		t.Fatalf("%d records and %s", i.count(), r.Message)
+	}
+	i.exec(advice)
+	i.expect(i.prune(i.options()), ResultDone, ReasonCompleted, 100)
+}
+
+func TestPrune_RefusesConcurrentRun(t *testing.T) {
+	i := symfonyLayout.newInbox(t, "timestamptz")
+	i.fill(2000, week+time.Hour)
+	o := i.options()
+	o.BatchSize = 1000
+	refused := false
+	r, err := Prune(context.Background(), i.connect(i.url), o, func(Progress) {
+		if !refused {
+			refused = true
+			i.expect(i.prune(o), ResultRefused, ReasonAlreadyRunning, 0)
+		}
+	})
+	must.Succeed(t, err)
+	i.expect(r, ResultDone, ReasonCompleted, 2000)
+	i.expect(i.prune(o), ResultDone, ReasonCompleted, 0) // the lock was released
+}
