@@ -11,12 +11,11 @@ import (
 
 // drilled is one connection under test. Two workers, each with its own session, drill it.
 type drilled struct {
-	run       *run
-	name      string
-	config    *database.Config
-	mayDelete bool // its role has DELETE, as the inbox's must and a handler's need not
-	first     *worker
-	second    *worker
+	run    *run
+	name   string
+	config *database.Config
+	first  *worker
+	second *worker
 }
 
 // drill makes all checks on the connection, with a session for each worker. The error is
@@ -151,50 +150,28 @@ func (d *drilled) redeliveryAfterCommit(ctx context.Context) (string, error) {
 	if err := d.second.begin(ctx); err != nil {
 		return "", err
 	}
-	again, err := d.second.insert(ctx, d.run.table.insert, proofID)
+	again, err := d.second.insert(ctx, proofID)
 	if err != nil {
 		return "", err
 	}
-	if !again.refused() {
+	if !again.duplicate {
 		return "", d.accepted(ctx, again)
 	}
-	if err := d.second.rollback(ctx); err != nil {
-		return "", err
-	}
-	if err := d.ignoredDuplicate(ctx); err != nil {
+	// Symfony skips the handlers of a duplicate and commits.
+	if err := d.second.commit(ctx); err != nil {
 		return "", err
 	}
 	return again.String(), d.mustSee(ctx, 1, ReasonDuplicateAccepted, "after the redelivery", proofID)
 }
 
-// ignoredDuplicate tries the redelivery with ON CONFLICT DO NOTHING.
-func (d *drilled) ignoredDuplicate(ctx context.Context) error {
-	if err := d.second.begin(ctx); err != nil {
-		return err
-	}
-	again, tried, err := d.second.insertOrIgnore(ctx, proofID)
-	switch {
-	case err != nil:
-		return err
-	case tried && again.err != nil:
-		return violated(ReasonSerializationFailure, "with ON CONFLICT DO NOTHING %s", again)
-	case tried && again.rows != 0:
-		return violated(ReasonDuplicateAccepted, "with ON CONFLICT DO NOTHING %s", again)
-	}
-	return d.second.rollback(ctx)
-}
-
 // accepted finds out what happens to a duplicate that its INSERT did not refuse.
 func (d *drilled) accepted(ctx context.Context, again outcome) error {
 	if !again.stored() {
-		if again.err != nil {
-			return violated(ReasonSerializationFailure, "%s", again)
-		}
 		return violated(ReasonInsertSwallowed, "%s, so a consumer takes the message for a new one: %s", again, d.run.suspects())
 	}
 	err := d.second.commit(ctx)
 	switch {
-	case hasState(err, uniqueViolation):
+	case isDuplicate(err):
 		return violated(ReasonKeyDeferrable, "the duplicate was refused only at the commit, after the handlers had run: the unique key is deferrable")
 	case err != nil:
 		return err
@@ -220,25 +197,8 @@ func (d *drilled) retryAfterRollback(ctx context.Context) (string, error) {
 	if err := d.second.commit(ctx); err != nil {
 		return "", err
 	}
-	if err := d.mustSee(ctx, 2, ReasonProofNotStored, "after the retry", effectID, proofID); err != nil {
-		return "", err
-	}
-	// A consumer may do the work first and record the message last: the refusal must undo the work.
-	if err := d.first.record(ctx, secondEffect); err != nil {
-		return "", err
-	}
-	again, err := d.first.insert(ctx, d.run.table.insert, proofID)
-	if err != nil {
-		return "", err
-	}
-	if !again.refused() {
-		return "", violated(ReasonDuplicateAccepted, "a redelivery after the retry: %s", again)
-	}
-	if err := d.first.rollback(ctx); err != nil {
-		return "", err
-	}
-	return "both were gone, the retry stored both, and a redelivery after it left no second effect",
-		d.mustSee(ctx, 0, ReasonNotRolledBack, "after a redelivery was refused", secondEffect)
+	return "the rollback removed both, and the retry stored both",
+		d.mustSee(ctx, 2, ReasonProofNotStored, "after the retry", effectID, proofID)
 }
 
 // mustSee looks from another session, through the inbox's own connection.

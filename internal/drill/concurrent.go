@@ -19,44 +19,21 @@ const (
 	watchLimit = 2 * time.Second
 )
 
-// firstCommits tries both ways to write a consumer: only ON CONFLICT DO NOTHING shows that a
-// stricter isolation level turns a duplicate into a serialization failure.
+// firstCommits checks that the second worker gets a unique violation and can still commit. With a
+// plain INSERT this holds at every isolation level.
 func (d *drilled) firstCommits(ctx context.Context) (string, error) {
-	second, err := d.compete(ctx, d.plainInsert, d.first.commit)
-	switch {
-	case err != nil:
+	second, err := d.compete(ctx, d.first.commit)
+	if err != nil {
 		return "", err
-	case second.err != nil && !second.refused():
-		return "", violated(ReasonSerializationFailure, "%s", second)
-	case !second.refused():
+	}
+	if !second.duplicate {
 		return "", violated(ReasonDuplicateAccepted, "after the first committed, %s", second)
 	}
-	if err = d.reset(ctx); err != nil {
-		return "", err
-	}
-	tried := true
-	ignored, err := d.compete(ctx, func(ctx context.Context) (result outcome, err error) {
-		result, tried, err = d.second.insertOrIgnore(ctx, proofID)
-		return result, err
-	}, d.first.commit)
-	switch {
-	case !tried:
-	case err != nil:
-		return "", err
-	case ignored.err != nil:
-		return "", violated(ReasonSerializationFailure, "with ON CONFLICT DO NOTHING %s: its transaction is not read committed, so it cannot see what the first committed", ignored)
-	case ignored.rows != 0:
-		return "", violated(ReasonDuplicateAccepted, "with ON CONFLICT DO NOTHING, after the first committed, %s", ignored)
-	}
-	return fmt.Sprintf("it waited %.3f s; %s", second.seconds, second), nil
-}
-
-func (d *drilled) plainInsert(ctx context.Context) (outcome, error) {
-	return d.second.insert(ctx, d.run.table.insert, proofID)
+	return fmt.Sprintf("it waited %.3f s; %s", second.seconds, second), d.second.commit(ctx)
 }
 
 func (d *drilled) firstRollsBack(ctx context.Context) (string, error) {
-	second, err := d.compete(ctx, d.plainInsert, d.first.rollback)
+	second, err := d.compete(ctx, d.first.rollback)
 	if err != nil {
 		return "", err
 	}
@@ -71,7 +48,7 @@ func (d *drilled) firstRollsBack(ctx context.Context) (string, error) {
 
 // compete lets the second worker insert the record that the first has inserted but not yet
 // committed, checks that it waits, ends the first, and returns the outcome of the second.
-func (d *drilled) compete(ctx context.Context, insert func(context.Context) (outcome, error), end func(context.Context) error) (outcome, error) {
+func (d *drilled) compete(ctx context.Context, end func(context.Context) error) (outcome, error) {
 	if err := d.first.record(ctx, proofID); err != nil {
 		return outcome{}, err
 	}
@@ -80,7 +57,7 @@ func (d *drilled) compete(ctx context.Context, insert func(context.Context) (out
 	}
 	ended := make(chan competitor, 1)
 	go func() {
-		result, err := insert(ctx)
+		result, err := d.second.insert(ctx, proofID)
 		ended <- competitor{result, err}
 	}()
 	early, watchErr := d.watch(ctx, ended)

@@ -52,8 +52,8 @@ type Options struct {
 	Contract dbschema.Contract
 	// Inbox is the inbox's own connection. Its role needs SELECT, INSERT and DELETE.
 	Inbox *database.Config
-	// Handlers are the connections that handlers write through. Their roles need SELECT
-	// and INSERT.
+	// Handlers are the connections that handlers write through. Their roles need the same
+	// privileges.
 	Handlers []*database.Config
 }
 
@@ -121,7 +121,7 @@ func (r *run) runAlone(ctx context.Context) error {
 
 // drillAll drills the inbox's connection and then each of the handlers'.
 func (r *run) drillAll(ctx context.Context) error {
-	inbox := &drilled{run: r, name: inboxName, config: r.options.Inbox, mayDelete: true}
+	inbox := &drilled{run: r, name: inboxName, config: r.options.Inbox}
 	if err := inbox.drill(ctx); err != nil {
 		return err
 	}

@@ -49,6 +49,20 @@ func TestContractIsProvenOnEveryTableThatKeepsIt(t *testing.T) {
 	}
 }
 
+func TestRun_PassesAtEveryIsolationLevel(t *testing.T) {
+	for _, level := range []string{"read committed", "repeatable read", "serializable"} {
+		t.Run(level, func(t *testing.T) {
+			inbox := newInbox(t, symfony.InboxTable, symfony.InboxIndex)
+			role := postgres.NewRole(t, inbox, `GRANT SELECT, INSERT, DELETE ON messenger_inbox TO {role}`,
+				`ALTER ROLE {role} SET default_transaction_isolation = '`+level+`'`)
+			report := run(t, role.URL, role.URL)
+			wantResult(t, report, drill.ResultProven, drill.ReasonProven)
+			must.Say(t, report.Checks[1].Happened, "default_transaction_isolation="+level)
+			wantNothingLeft(t, inbox)
+		})
+	}
+}
+
 func TestRecordsOfOthersStay(t *testing.T) {
 	inbox := newInbox(t, symfony.InboxTable, `INSERT INTO messenger_inbox SELECT 'orders', i::text, now() FROM generate_series(1, 100) i`)
 	wantResult(t, run(t, inbox), drill.ResultProven, drill.ReasonProven)
@@ -91,7 +105,7 @@ func TestWhatBreaksTheContractIsNamed(t *testing.T) {
 		"a deferrable key, initially immediate": {[]string{keyless, `ALTER TABLE messenger_inbox ADD UNIQUE (consumer, message_id) DEFERRABLE`},
 			[]string{"UniqueKeyDeferrable"}, "is deferrable"},
 		"a deferrable key, initially deferred": {[]string{keyless, `ALTER TABLE messenger_inbox ADD UNIQUE (consumer, message_id) DEFERRABLE INITIALLY DEFERRED`},
-			[]string{"UniqueKeyDeferrable", "DuplicateAccepted", "NoLockWait"}, "only at the commit"},
+			[]string{"UniqueKeyDeferrable", "NoLockWait"}, "only at the commit"},
 		"a partial unique index": {[]string{keyless, `CREATE UNIQUE INDEX ON messenger_inbox (consumer, message_id) WHERE consumer = 'orders'`},
 			[]string{"UniqueKeyMissing", "DuplicateAccepted", "NoLockWait"}, "is partial"},
 		"a rule that swallows the insert": {[]string{symfony.InboxTable, `CREATE RULE swallow AS ON INSERT TO messenger_inbox DO INSTEAD NOTHING`},
@@ -107,7 +121,7 @@ func TestWhatBreaksTheContractIsNamed(t *testing.T) {
 		"a trigger that drops duplicates in silence": {[]string{symfony.InboxTable, `CREATE FUNCTION once() RETURNS trigger LANGUAGE plpgsql AS
 			'BEGIN IF EXISTS (SELECT FROM messenger_inbox WHERE message_id = NEW.message_id) THEN RETURN NULL; END IF; RETURN NEW; END'`,
 			`CREATE TRIGGER once BEFORE INSERT ON messenger_inbox FOR EACH ROW EXECUTE FUNCTION once()`},
-			[]string{"InsertSwallowed", "DuplicateAccepted"}, "takes the message for a new one"},
+			[]string{"InsertSwallowed"}, "takes the message for a new one"},
 		"a rule that keeps expired records": {[]string{symfony.InboxTable, `CREATE RULE keeps AS ON DELETE TO messenger_inbox DO INSTEAD NOTHING`},
 			[]string{"DeleteSwallowed"}, `rule "keeps"`},
 		"a foreign key that deletes proofs": {[]string{`CREATE TABLE other (consumer varchar(190) PRIMARY KEY)`, `INSERT INTO other VALUES ('messaginginbox.drill')`,
@@ -157,11 +171,7 @@ func TestSettingsThatEndangerTheContractAreNamedWithTheirLevel(t *testing.T) {
 		"for the database":            {`ALTER DATABASE app SET synchronous_commit = off`, `ALTER DATABASE app RESET ALL`, worker, []string{"AsynchronousCommit"}, "set for the database"},
 		"in the URL":                  {``, ``, worker + "&options=-csynchronous_commit%3Doff", []string{"AsynchronousCommit"}, "set by the connection URL"},
 		"a weaker but durable commit": {`ALTER ROLE worker SET synchronous_commit = local`, `ALTER ROLE worker RESET ALL`, worker, nil, ""},
-		"repeatable read": {`ALTER ROLE worker SET default_transaction_isolation = 'repeatable read'`, `ALTER ROLE worker RESET ALL`, worker,
-			[]string{"NotReadCommitted", "SerializationFailure"}, "repeatable read"},
-		"serializable": {`ALTER ROLE worker SET default_transaction_isolation = 'serializable'`, `ALTER ROLE worker RESET ALL`, worker,
-			[]string{"NotReadCommitted", "SerializationFailure"}, "serializable"},
-		"triggers off": {``, ``, admin + "&options=-csession_replication_role%3Dreplica", []string{"SessionReplicationRole"}, "replica"},
+		"triggers off":                {``, ``, admin + "&options=-csession_replication_role%3Dreplica", []string{"SessionReplicationRole"}, "replica"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if test.set != "" {

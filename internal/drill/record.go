@@ -2,8 +2,8 @@ package drill
 
 import "context"
 
-// recordIsKept stores a record in a transaction that is rolled back; on the inbox's own connection
-// it also deletes it. Deferred triggers fire in the transaction.
+// recordIsKept runs Symfony's INSERT, garbage collection and forget (a DELETE by key) in a
+// transaction that is rolled back. Deferred triggers fire in the transaction.
 func (d *drilled) recordIsKept(ctx context.Context) (string, error) {
 	if err := d.first.record(ctx, proofID); err != nil {
 		return "", err
@@ -23,8 +23,8 @@ func (d *drilled) recordIsKept(ctx context.Context) (string, error) {
 	if err = d.timeIsKept(ctx); err != nil {
 		return "", err
 	}
-	if !d.mayDelete {
-		return "the record was stored", nil
+	if _, err = d.first.tx.Exec(ctx, d.run.table.gc, d.run.table.arguments(proofID)...); err != nil {
+		return "", err
 	}
 	tag, err := d.first.tx.Exec(ctx, d.run.table.remove, TransportName, allMessageIDs)
 	if err != nil {

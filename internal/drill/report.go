@@ -38,9 +38,7 @@ const (
 	ReasonDuplicateAccepted      = "DuplicateAccepted"            // the second record of one message was stored
 	ReasonProofNotStored         = "ProofNotStored"               // a committed record is not there
 	ReasonNotRolledBack          = "NotRolledBack"                // a record of a transaction that was rolled back is there
-	ReasonSerializationFailure   = "SerializationFailure"         // SQLSTATE 40001 instead of a duplicate
 	ReasonAsynchronousCommit     = "AsynchronousCommit"           // synchronous_commit is off
-	ReasonIsolation              = "NotReadCommitted"             // default_transaction_isolation is another level
 	ReasonSessionReplicationRole = "SessionReplicationRole"       // triggers and foreign keys are off
 	ReasonNoWait                 = "NoLockWait"                   // the second session did not wait for the first
 )

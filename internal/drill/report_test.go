@@ -83,7 +83,7 @@ func TestConclusion(t *testing.T) {
 }
 
 func TestSettingsAreJudgedWithTheirLevel(t *testing.T) {
-	good := []setting{{"default_transaction_isolation", "read committed", "default"}, {"fsync", "off", "command line"}, {"session_replication_role", "origin", "default"}, {"synchronous_commit", "local", "user"}}
+	good := []setting{{"default_transaction_isolation", "serializable", "user"}, {"fsync", "off", "command line"}, {"session_replication_role", "origin", "default"}, {"synchronous_commit", "local", "user"}}
 	if problems := judgeSettings(good); problems != nil {
 		t.Errorf("got %+v", problems)
 	}
@@ -94,7 +94,6 @@ func TestSettingsAreJudgedWithTheirLevel(t *testing.T) {
 		{setting{"synchronous_commit", "off", "database user"}, ReasonAsynchronousCommit, "ALTER ROLE IN DATABASE"},
 		{setting{"synchronous_commit", "off", "new in PostgreSQL 30"}, ReasonAsynchronousCommit, "source: new in PostgreSQL 30"},
 		{setting{"session_replication_role", "replica", "session"}, ReasonSessionReplicationRole, "pooler"},
-		{setting{"default_transaction_isolation", "serializable", "configuration file"}, ReasonIsolation, "whole server"},
 	} {
 		problems := judgeSettings([]setting{test.setting})
 		if len(problems) != 1 || problems[0].reason != test.reason || !strings.Contains(problems[0].happened, test.says) {

@@ -9,7 +9,7 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-const expectedSettings = "transactions are read committed and survive a crash, and triggers fire"
+const expectedSettings = "transactions survive a crash, and triggers fire"
 
 // sources explains where a setting comes from, by the source in pg_settings.
 // https://www.postgresql.org/docs/current/view-pg-settings.html
@@ -91,10 +91,6 @@ func judgeSettings(settings []setting) []violation {
 		case s.Name == "session_replication_role" && s.Value != "origin":
 			problems = append(problems, violation{ReasonSessionReplicationRole,
 				s.String() + ": ordinary triggers and foreign keys are off, and a deferrable key is not checked at all. Set it to origin"})
-		case s.Name == "default_transaction_isolation" && s.Value != "read committed":
-			problems = append(problems, violation{ReasonIsolation,
-				s.String() + ": with two workers, a transaction can fail with a serialization failure (SQLSTATE 40001) instead of a duplicate (23505), " +
-					"which a consumer treats as an error of its handler. Set it to read committed"})
 		}
 	}
 	return problems

@@ -16,8 +16,7 @@ import (
 var (
 	proofID       = messageID("proof")
 	effectID      = messageID("effect")
-	secondEffect  = messageID("effect of a redelivery")
-	allMessageIDs = []string{proofID, effectID, secondEffect}
+	allMessageIDs = []string{proofID, effectID}
 )
 
 func messageID(purpose string) string {
@@ -35,7 +34,7 @@ type table struct {
 	oid    uint32
 	name   string // quoted and qualified
 	insert string
-	ignore string // the insert with ON CONFLICT DO NOTHING
+	gc     string // Symfony's garbage collection, limited to one id so that it never scans the table
 	count  string
 	time   string // whether the time of a record is that of its transaction, the time, and the clock
 	remove string
@@ -58,7 +57,8 @@ func newTable(c dbschema.Contract, o dbschema.Observed) table {
 		"{transportType}", o.ParameterType(c.Transport), "{idType}", o.ParameterType(c.MessageID),
 	)
 	t.insert = fill.Replace(`INSERT INTO {table} ({transport}, {id}, {time}) VALUES ($1::{transportType}, $2::{idType}, {clock})`)
-	t.ignore = t.insert + " ON CONFLICT DO NOTHING"
+	t.gc = fill.Replace(`DELETE FROM {table}
+		WHERE {transport} = $1::{transportType} AND {id} = $2::{idType} AND {time} < {clock} - interval '7 days'`)
 	condition := fill.Replace(` FROM {table} WHERE {transport} = $1::{transportType} AND {id} = ANY ($2::{idType}[])`)
 	// Compared in the column's type: when clocks are put back, a time without zone means two moments.
 	t.time = fill.Replace(`SELECT coalesce(record.{time} BETWEEN least(clocks.began, clocks.now) - {tolerance} AND greatest(clocks.began, clocks.now) + {tolerance}, false),

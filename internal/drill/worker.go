@@ -13,13 +13,8 @@ import (
 	"github.com/messaginginbox/operator/internal/database"
 )
 
-// SQLSTATEs. https://www.postgresql.org/docs/current/errcodes-appendix.html
-const (
-	uniqueViolation      = "23505"
-	serializationFailure = "40001"
-	featureNotSupported  = "0A000"
-	wrongState           = "55000" // object_not_in_prerequisite_state
-)
+// uniqueViolation is the SQLSTATE of a duplicate key.
+const uniqueViolation = "23505"
 
 // violation is a claim of the contract that did not hold.
 type violation struct {
@@ -91,22 +86,18 @@ func (w *worker) rollback(ctx context.Context) error {
 
 // outcome of an INSERT.
 type outcome struct {
-	rows    int64
-	seconds float64
-	err     error // nil, or a duplicate, or a serialization failure
+	rows      int64
+	seconds   float64
+	duplicate bool // the INSERT failed with a unique violation
 }
 
-func (o outcome) stored() bool { return o.err == nil && o.rows == 1 }
-
-func (o outcome) refused() bool { return hasState(o.err, uniqueViolation) }
+func (o outcome) stored() bool { return !o.duplicate && o.rows == 1 }
 
 // String describes the outcome for a report.
 func (o outcome) String() string {
 	switch {
-	case o.refused():
+	case o.duplicate:
 		return "it was refused as a duplicate (SQLSTATE 23505)"
-	case o.err != nil:
-		return "it failed with a serialization failure (SQLSTATE 40001) instead of a duplicate"
 	case o.rows == 0:
 		return "it stored nothing, without an error"
 	default:
@@ -114,18 +105,25 @@ func (o outcome) String() string {
 	}
 }
 
-// insert runs one of the table's inserts. A duplicate or a serialization failure is an outcome,
-// because a worker must expect it. Any other failure is an error, because the drill cannot go on.
-func (w *worker) insert(ctx context.Context, statement, id string) (outcome, error) {
+// insert writes a record as Symfony does: a plain INSERT in a savepoint, which is rolled back on a
+// unique violation. Any other failure is an error.
+func (w *worker) insert(ctx context.Context, id string) (outcome, error) {
 	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
 	defer cancel()
-	started := time.Now()
-	tag, err := w.tx.Exec(ctx, statement, w.run.table.arguments(id)...)
-	result := outcome{rows: tag.RowsAffected(), seconds: time.Since(started).Seconds(), err: err}
-	if err == nil || hasState(err, uniqueViolation, serializationFailure) {
-		return result, nil
+	savepoint, err := w.tx.Begin(ctx)
+	if err != nil {
+		return outcome{}, err
 	}
-	return result, w.run.refusal(err)
+	started := time.Now()
+	tag, err := savepoint.Exec(ctx, w.run.table.insert, w.run.table.arguments(id)...)
+	result := outcome{rows: tag.RowsAffected(), seconds: time.Since(started).Seconds(), duplicate: isDuplicate(err)}
+	switch {
+	case result.duplicate:
+		return result, savepoint.Rollback(ctx)
+	case err != nil:
+		return result, w.run.refusal(err)
+	}
+	return result, savepoint.Commit(ctx)
 }
 
 // refusal makes an obstacle from the error of a table that refuses the drill's record.
@@ -139,52 +137,27 @@ func (r *run) refusal(err error) error {
 	return err
 }
 
-// insertOrIgnore inserts with ON CONFLICT DO NOTHING, the other way to write a consumer. tried is
-// false when PostgreSQL does not support it for a table with rules: then no consumer can use it.
-func (w *worker) insertOrIgnore(ctx context.Context, id string) (result outcome, tried bool, err error) {
-	result, err = w.insert(ctx, w.run.table.ignore, id)
-	switch {
-	case hasState(err, featureNotSupported):
-		return result, false, nil
-	case hasState(err, wrongState):
-		return result, true, violated(ReasonKeyDeferrable, "ON CONFLICT DO NOTHING is refused, because it cannot use a deferrable unique key")
-	}
-	return result, true, err
-}
-
 // record begins a transaction and stores new records in it. It is an error if that fails.
 func (w *worker) record(ctx context.Context, ids ...string) error {
 	if err := w.begin(ctx); err != nil {
 		return err
 	}
-	return w.store(ctx, ids...)
-}
-
-func (w *worker) store(ctx context.Context, ids ...string) error {
 	for _, id := range ids {
-		result, err := w.insert(ctx, w.run.table.insert, id)
+		result, err := w.insert(ctx, id)
 		switch {
 		case err != nil:
 			return err
-		case result.stored():
-		case result.err == nil:
+		case result.duplicate:
+			return hinder(ReasonInsertRefused, "%s refuses a new record as a duplicate (SQLSTATE 23505): "+
+				"check its unique indexes", w.run.table.name)
+		case !result.stored():
 			return violated(ReasonInsertSwallowed, "the INSERT of a new record reported %d rows: %s", result.rows, w.run.suspects())
-		default:
-			return w.run.refusal(result.err)
 		}
 	}
 	return nil
 }
 
-func hasState(err error, states ...string) bool {
+func isDuplicate(err error) bool {
 	var server *pgconn.PgError
-	if !errors.As(err, &server) {
-		return false
-	}
-	for _, state := range states {
-		if server.Code == state {
-			return true
-		}
-	}
-	return false
+	return errors.As(err, &server) && server.Code == uniqueViolation
 }
