@@ -20,10 +20,10 @@ type Doctrine struct {
 	redeliverTimeout time.Duration
 }
 
-// stamps are the headers of a message, as JSON.
+// stamps are the headers of a message. The id is where Symfony's interop serializer puts it.
 type stamps struct {
-	MessageID string `json:"messageId"`
-	Retries   int    `json:"retries"`
+	MessageID string `json:"message_id"`
+	Retries   int    `json:"retries,string"`
 }
 
 // utc is the database's clock as the table writes it.

@@ -2,9 +2,12 @@ package consumer
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"time"
 
 	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/messaginginbox/operator/internal/dbschema"
 )
@@ -14,15 +17,50 @@ var DefaultInbox = dbschema.Contract{
 	Schema: "public", Table: "messenger_inbox", Transport: "consumer", MessageID: "message_id", ProcessedAt: "handled_at",
 }
 
-// record writes the proof that the message is handled, and says whether it is the first.
-// While another transaction writes the proof of the same message it waits for the end
-// of that one. The table must exist: the operator makes it, never the consumer.
+const (
+	// retention is the default of Symfony's inbox.retention.
+	retention = 7 * 24 * time.Hour
+	// uniqueViolation is the SQLSTATE of a duplicate key.
+	uniqueViolation = "23505"
+)
+
+// now returns the time that Symfony writes: the worker's clock in UTC, in whole seconds.
+func now() time.Time { return time.Now().UTC().Truncate(time.Second) }
+
+// record inserts an inbox record in a savepoint and reports whether the message is new. It blocks
+// while another transaction holds an uncommitted record of the same message.
 func record(ctx context.Context, tx pgx.Tx, transport, messageID string) (bool, error) {
-	// The session's time zone is UTC, so this also fits a timestamp with time zone.
-	tag, err := tx.Exec(ctx, `INSERT INTO messenger_inbox (consumer, message_id, handled_at) VALUES ($1, $2, clock_timestamp() AT TIME ZONE 'UTC')
-		ON CONFLICT (consumer, message_id) DO NOTHING`, transport, messageID)
+	err := pgx.BeginFunc(ctx, tx, func(savepoint pgx.Tx) error {
+		_, err := savepoint.Exec(ctx,
+			`INSERT INTO messenger_inbox (consumer, message_id, handled_at) VALUES ($1, $2, $3)`,
+			transport, messageID, now())
+		return err
+	})
+	var pgErr *pgconn.PgError
+	if errors.As(err, &pgErr) && pgErr.Code == uniqueViolation {
+		return false, nil
+	}
 	if err != nil {
 		return false, fmt.Errorf("record message %s of transport %s in the inbox: %w", messageID, transport, err)
 	}
-	return tag.RowsAffected() == 1, nil
+	return true, nil
+}
+
+// collectGarbage deletes the transport's records that are older than Symfony's default retention.
+func collectGarbage(ctx context.Context, tx pgx.Tx, transport string) error {
+	_, err := tx.Exec(ctx, `DELETE FROM messenger_inbox WHERE consumer = $1 AND handled_at < $2`,
+		transport, now().Add(-retention))
+	if err != nil {
+		return fmt.Errorf("delete expired records of transport %s: %w", transport, err)
+	}
+	return nil
+}
+
+// forget deletes a record in the transaction that inserted it.
+func forget(ctx context.Context, tx pgx.Tx, transport, messageID string) error {
+	_, err := tx.Exec(ctx, `DELETE FROM messenger_inbox WHERE consumer = $1 AND message_id = $2`, transport, messageID)
+	if err != nil {
+		return fmt.Errorf("forget message %s of transport %s: %w", messageID, transport, err)
+	}
+	return nil
 }

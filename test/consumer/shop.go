@@ -104,8 +104,7 @@ func (s Shop) Stock(ctx context.Context) (stock Stock, err error) {
 		if stock.Waiting, err = broker.Waiting(ctx); err != nil {
 			return err
 		}
-		// The unique key is left alone: the operator takes what is found through it for skipped redeliveries.
-		return connection.QueryRow(ctx, "SELECT count(*) FROM messenger_inbox WHERE consumer || '' = $1", s.Queue).Scan(&stock.Proofs)
+		return connection.QueryRow(ctx, "SELECT count(*) FROM messenger_inbox WHERE consumer = $1", s.Queue).Scan(&stock.Proofs)
 	})
 	return stock, err
 }

@@ -62,6 +62,17 @@ func TestAFailingHandlerIsRetriedAndItsMessageThenDiscarded(t *testing.T) {
 	expect(t, shop, consumer.Stock{})
 }
 
+func TestWork_CollectsExpiredRecordsOfItsTransport(t *testing.T) {
+	shop := open(t, 1, symfony.InboxTable, `INSERT INTO messenger_inbox VALUES
+		('orders', 'expired', now() - interval '8 days'),
+		('orders', 'recent', now() - interval '6 days'),
+		('mail', 'other', now() - interval '8 days')`)
+	must.Get(shop.Work(t.Context())).Or(t)
+	kept := postgres.ValueAt[string](t, shop.DatabaseURL, `SELECT string_agg(message_id, ' ' ORDER BY message_id)
+		FROM messenger_inbox WHERE handled_at < now() - interval '1 day'`)
+	must.Equal(t, kept, "other recent", "old records")
+}
+
 func TestTheConsumerDoesNotMakeTheInbox(t *testing.T) {
 	_, err := open(t, 1).Work(t.Context())
 	must.Fail(t, err, "SQLSTATE 42P01", "in the inbox")

@@ -20,6 +20,8 @@ const (
 	Handled Outcome = "handled"
 	// Skipped: the inbox had the proof, so the message was only acknowledged.
 	Skipped Outcome = "skipped"
+	// Buffered: a batch handler buffered the message, which has no record and no acknowledgement.
+	Buffered Outcome = "buffered"
 	// Retried: the handler failed, and the message was sent again.
 	Retried Outcome = "retried"
 	// Discarded: the handler failed once too often, and there is no failure transport.
@@ -27,6 +29,9 @@ const (
 	// SentToFailure: the handler failed once too often, and the failure transport has the message.
 	SentToFailure Outcome = "sent to failure transport"
 )
+
+// ErrBuffered is returned by a batch handler that buffered the message instead of handling it.
+var ErrBuffered = errors.New("message is buffered")
 
 // Step is a moment in the handling of one delivery, between two of which a crash can fall.
 type Step string
@@ -80,7 +85,7 @@ func (w *Worker) HandleNext(ctx context.Context) (Outcome, error) {
 		// must not do so for ever, so a redelivery uses up a retry.
 		return w.retry(ctx, delivery)
 	}
-	first, err := w.process(ctx, delivery)
+	outcome, err := w.process(ctx, delivery)
 	var failed *handlerError
 	switch {
 	case errors.As(err, &failed):
@@ -90,7 +95,9 @@ func (w *Worker) HandleNext(ctx context.Context) (Outcome, error) {
 		return w.retry(ctx, delivery)
 	case err != nil:
 		return Idle, err
-	case !first:
+	case outcome == Buffered:
+		return Buffered, nil
+	case outcome == Skipped:
 		return Skipped, w.Broker.Acknowledge(ctx, delivery)
 	}
 	w.trace(StepCommitted, delivery)
@@ -101,25 +108,34 @@ func (w *Worker) HandleNext(ctx context.Context) (Outcome, error) {
 	return Handled, nil
 }
 
-// process says whether this was the first time that the message was handled.
-func (w *Worker) process(ctx context.Context, delivery Delivery) (bool, error) {
-	first := false
+// process runs Symfony's statement sequence in one transaction and returns Handled, Skipped or
+// Buffered. Symfony collects garbage for one new message in 1000; process does so for every one.
+func (w *Worker) process(ctx context.Context, delivery Delivery) (Outcome, error) {
+	outcome := Handled
 	err := pgx.BeginFunc(ctx, w.Database, func(tx pgx.Tx) error {
-		var err error
-		if first, err = record(ctx, tx, w.Transport, delivery.ID); err != nil {
+		isNew, err := record(ctx, tx, w.Transport, delivery.ID)
+		if err != nil {
 			return err
 		}
 		w.trace(StepRecorded, delivery)
-		if !first {
+		if !isNew {
+			outcome = Skipped
 			return nil
 		}
-		if err = w.Handle(ctx, tx, delivery.Message); err != nil {
+		if err = collectGarbage(ctx, tx, w.Transport); err != nil {
+			return err
+		}
+		switch err = w.Handle(ctx, tx, delivery.Message); {
+		case errors.Is(err, ErrBuffered):
+			outcome = Buffered
+			return forget(ctx, tx, w.Transport, delivery.ID)
+		case err != nil:
 			return &handlerError{messageID: delivery.ID, cause: err}
 		}
 		w.trace(StepWorked, delivery)
 		return nil
 	})
-	return first, err
+	return outcome, err
 }
 
 func (w *Worker) trace(step Step, delivery Delivery) {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 	"time"
 
 	"github.com/messaginginbox/operator/test/consumer"
@@ -77,6 +78,35 @@ func failBeforeCommit(ctx context.Context, a *application) (check, error) {
 		"effect and proof of the failed attempt are gone; the retry leaves one of each",
 		a.failures() == 1 && between.effects == 0 && between.proofs == 0 && after.exact(),
 		"%d attempt failed after its work, then %d effects and %d proofs; after the retry %s", a.failures(), between.effects, between.proofs, after), err
+}
+
+// loseBatch kills a worker whose batch handler has buffered a message.
+func loseBatch(ctx context.Context, a *application) (check, error) {
+	if err := a.publish(ctx, 1, 1); err != nil {
+		return check{}, err
+	}
+	buffered := make(chan struct{})
+	signal := sync.OnceFunc(func() { close(buffered) })
+	p, err := a.start("worker", func(config *worker.Config) { config.Buffer = true }, func(event worker.Event) {
+		if event.Outcome == consumer.Buffered {
+			signal()
+		}
+	})
+	if err != nil {
+		return check{}, err
+	}
+	if err = await(ctx, buffered, "the message to be buffered"); err != nil {
+		return check{}, errors.Join(err, p.Stop())
+	}
+	if _, err = p.Kill(); err != nil {
+		return check{}, err
+	}
+	if err = a.drain(ctx, nil); err != nil {
+		return check{}, err
+	}
+	after, err := a.balance(ctx)
+	return verdict("worker killed before a batch is flushed",
+		"the buffered message leaves no record, so its redelivery has one effect", after.exact(), "%s", after), err
 }
 
 // meet lets two workers handle two messages with one id at once. The first holds its

@@ -29,6 +29,7 @@ func (p plan) trials() []trial {
 	trials := []trial{
 		{"lost acknowledgement", loseAcknowledgement},
 		{"exception", failBeforeCommit},
+		{"lost batch", loseBatch},
 		{"two consumers, commit", func(ctx context.Context, a *application) (check, error) { return meet(ctx, a, false) }},
 		{"two consumers, rollback", func(ctx context.Context, a *application) (check, error) { return meet(ctx, a, true) }},
 		{"external effect", func(ctx context.Context, a *application) (check, error) { return charge(ctx, a, false) }},

@@ -72,6 +72,12 @@ func (s soak) refill(ctx context.Context, a *application, idle bool) error {
 	if err != nil || (waiting >= backlog && !idle) {
 		return err
 	}
+	// The final balance is exact only if the workers' garbage collection deletes this record.
+	_, err = a.db.Exec(ctx, `INSERT INTO messenger_inbox VALUES ($1, $2, now() - interval '8 days')`,
+		transport, consumer.NewMessageID())
+	if err != nil {
+		return err
+	}
 	return a.publish(ctx, backlog, s.copies)
 }
 

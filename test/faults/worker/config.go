@@ -32,6 +32,8 @@ type Config struct {
 	// Hold keeps the transaction of a first attempt open after the work, for as long as another session of the database has the
 	// advisory lock HoldLock.
 	Hold bool
+	// Buffer makes the handler a batch handler that never flushes.
+	Buffer bool
 	// FailFirst makes the first attempt fail after its work, before the commit.
 	FailFirst bool
 	// ChargeURL makes the handler charge the order there first; "" does not.

@@ -127,6 +127,9 @@ func (s *session) trace(step consumer.Step, delivery consumer.Delivery) {
 
 // handle ships the order, and does what the configuration wants to go wrong.
 func (c Config) handle(ctx context.Context, tx pgx.Tx, message consumer.Message) error {
+	if c.Buffer {
+		return consumer.ErrBuffered
+	}
 	if c.ChargeURL != "" {
 		key := ""
 		if c.IdempotencyKey {
