@@ -42,8 +42,7 @@ func newCluster(t *testing.T, target, spec string) *stepped {
 	return s
 }
 
-// noticesThere leaves the unique key alone: what is found through it counts as a skipped redelivery, which the status tells.
-const noticesThere = "SELECT count(*) FROM messenger_inbox WHERE consumer || '' = '" + notices.TransportName + "'"
+const noticesThere = "SELECT count(*) FROM messenger_inbox WHERE consumer = '" + notices.TransportName + "'"
 
 // pruneByHand is "inbox prune" by a person, who knows of no resource.
 func pruneByHand(t *testing.T, s *stepped, target string) pruner.Report {

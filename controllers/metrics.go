@@ -91,7 +91,7 @@ func tableSnapshot(table *v1alpha1.TableStatus, history *tablestats.History) *fi
 	snapshot.GrowthPerDay = nil
 	if history != nil {
 		snapshot.GrowthPerDay = history.GrowthPerDay
-		snapshot.ForeignDeletes, snapshot.SkippedRedeliveries = &history.ForeignDeletes, &history.Skips
+		snapshot.ForeignDeletes, snapshot.DuplicatesAndRollbacks = &history.ForeignDeletes, &history.DuplicatesAndRollbacks
 		if history.Vanished != nil {
 			snapshot.ObservedRetention = &history.Vanished.Age
 		}

@@ -15,7 +15,6 @@ import (
 	"github.com/messaginginbox/operator/internal/inspection"
 	"github.com/messaginginbox/operator/internal/jobconfig"
 	"github.com/messaginginbox/operator/internal/notices"
-	"github.com/messaginginbox/operator/internal/tablestats"
 )
 
 // reconcileNotices reads what all resources say in the table, and says what this one needs. It comes
@@ -67,14 +66,6 @@ func (s *scope) countNotices() int64 {
 		return 0
 	}
 	return int64(len(s.notices.Notices))
-}
-
-// noticedSince is how many notices were inserted since the last look. They are dated in whole seconds.
-func (s *scope) noticedSince(history *tablestats.History) int64 {
-	if s.notices == nil || history == nil {
-		return 0
-	}
-	return notices.WrittenSince(s.notices.Notices, history.Last.Clock.Truncate(time.Second).Add(-time.Nanosecond))
 }
 
 // writeNotices says in the table what the resource needs: when nobody said it yet, when it changed,

@@ -37,9 +37,11 @@ func (r *Reconciler) measureTable(ctx context.Context, s *scope) {
 		return
 	}
 	table := s.tableStatus()
-	own := s.countNotices()
-	counters.Live = max(counters.Live-own, 0)
-	table.Rows, table.Bytes = max(counters.Rows-own, 0), counters.Bytes
+	counters.Leases = s.countNotices()
+	if s.notices == nil && s.history != nil {
+		counters.Leases = s.history.Last.Leases
+	}
+	table.Rows, table.Bytes = max(counters.Rows-counters.Leases, 0), counters.Bytes
 	table.OldestRecord, table.NewestRecord = timestamp(ages.Oldest), timestamp(ages.Newest)
 	table.IndexBytes, table.DeadRows = counters.IndexBytes, counters.Dead
 	table.Indexes = nil
@@ -48,24 +50,24 @@ func (r *Reconciler) measureTable(ctx context.Context, s *scope) {
 	}
 	table.LastVacuum = timestamp(counters.LastVacuum)
 	s.look = &tablestats.Sample{Counters: counters, Ages: ages, Protected: assessment.ProtectedAge(&s.inbox.Spec, s.requirement)}
-	r.callWitnesses(ctx, s)
+	r.checkCanaries(ctx, s)
 }
 
-// callWitnesses asks whether the records of the last look are still there.
-func (r *Reconciler) callWitnesses(ctx context.Context, s *scope) {
-	question := tablestats.Question{Now: s.look.Clock, Protected: s.look.Protected, Transports: assessment.CoveredTransports(&s.inbox.Spec)}
+// checkCanaries asks whether the records of the last look are still there.
+func (r *Reconciler) checkCanaries(ctx context.Context, s *scope) {
+	question := tablestats.CanaryQuery{Now: s.look.Clock, Protected: s.look.Protected, Transports: assessment.CoveredTransports(&s.inbox.Spec)}
 	if s.history != nil {
-		question.Earlier = s.history.Witnesses
+		question.Earlier, question.Oldest = s.history.Canaries, s.history.OldestKey
 	}
-	roll, err := tablestats.CallWitnesses(ctx, s.pool, assessment.Contract(&s.inbox.Spec), s.database.Schema.Observed, question)
+	check, err := tablestats.CheckCanaries(ctx, s.pool, assessment.Contract(&s.inbox.Spec), s.database.Schema.Observed, question)
 	switch {
 	case err != nil:
 		s.unwatched = classified(err).Message
 		log.FromContext(ctx).Info("whether proofs are gone is unknown", "reason", s.unwatched)
-	case !roll.Known:
-		s.unwatched = "it needs a btree index on the time of the records, or, in a table with fewer than 1000 transports, one on the transport and the time."
+	case !check.Known:
+		s.unwatched = "it needs a btree index on the transport and the time."
 	}
-	s.look.Roll = roll
+	s.look.Check = check
 }
 
 func (s *scope) tableStatus() *v1alpha1.TableStatus {
@@ -86,7 +88,6 @@ func (r *Reconciler) compareTable(ctx context.Context, s *scope, runs takenUpRun
 			return err
 		}
 		s.look.Quiet, s.look.Drilled = quiet, drilled
-		s.look.Noticed = s.noticedSince(s.history)
 		own := ownDeletions(s.tableUsers(), s.history)
 		s.look.Pruned, s.look.Cutoffs = own.rows, own.cutoffs
 		s.look.PrunedKnown = !r.histories.uncounted(key, runs.uncounted || own.uncounted, quiet)

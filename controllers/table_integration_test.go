@@ -284,13 +284,13 @@ func TestADrillsOwnTracesAreNotCounted(t *testing.T) {
 	awaitStatistics(t, s.target(t)) // in a cluster a look waits for them by itself
 	s.step(t)
 	drilled := history().Last
-	if drilled.Deleted == 0 || drilled.IndexReads == 0 {
+	if drilled.Deleted == 0 || drilled.Inserted == 0 {
 		t.Fatalf("the drill left no traces to leave out: %+v", drilled)
 	}
-	postgres.ExecuteAt(t, s.target(t), "INSERT INTO messenger_inbox SELECT 'orders', n::text, now() FROM generate_series(1, 10) n; DELETE FROM messenger_inbox WHERE (consumer || '') = 'orders' AND message_id < '3'")
+	postgres.ExecuteAt(t, s.target(t), "INSERT INTO messenger_inbox SELECT 'orders', n::text, now() FROM generate_series(1, 10) n; DELETE FROM messenger_inbox WHERE consumer = 'orders' AND message_id < '3'")
 	s.stepUntil(t, func() bool { return history().Last.Deleted > drilled.Deleted })
-	if found := history(); found.ForeignDeletes != 3 || found.Skips != 0 { // 1, 10 and 2
-		t.Errorf("%d foreign deletions and %d skips, want 3 and 0", found.ForeignDeletes, found.Skips)
+	if found := history(); found.ForeignDeletes != 3 || found.DuplicatesAndRollbacks != 0 { // 1, 10 and 2
+		t.Errorf("%d foreign deletions and %d skips, want 3 and 0", found.ForeignDeletes, found.DuplicatesAndRollbacks)
 	}
 }
 
@@ -299,7 +299,7 @@ func TestADrillsOwnTracesAreNotCounted(t *testing.T) {
 // sessions late, too.
 func awaitStatistics(t *testing.T, target string) {
 	t.Helper()
-	const numbers = "SELECT n_tup_del + n_tup_ins + (SELECT sum(idx_tup_read)::bigint FROM pg_stat_user_indexes WHERE relname = 'messenger_inbox') FROM pg_stat_user_tables WHERE relname = 'messenger_inbox'"
+	const numbers = "SELECT n_tup_del + n_tup_ins FROM pg_stat_user_tables WHERE relname = 'messenger_inbox'"
 	last, since := postgres.ValueAt[int64](t, target, numbers), time.Now()
 	for deadline := time.Now().Add(patience); time.Now().Before(deadline); time.Sleep(100 * time.Millisecond) {
 		if now := postgres.ValueAt[int64](t, target, numbers); now != last || now == 0 {

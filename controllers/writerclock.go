@@ -34,20 +34,18 @@ func (r *Reconciler) watchWriters(ctx context.Context, s *scope) {
 		}
 		s.writers = writerclock.Begin(s.writers, subject, s.clock, retention)
 	}
-	possible := writerclock.Possible(contract, schema.Observed)
-	if !possible {
-		s.writers = s.writers.Unwatched()
-	}
 	key := client.ObjectKeyFromObject(s.inbox)
-	if last := r.writerLooks.of(key, s.inbox.UID, subject); possible && s.now.Sub(last.at) >= writerLookInterval {
-		look, err := writerclock.Take(ctx, s.pool, contract, schema.Observed, assessment.WrittenTransports(&s.inbox.Spec))
+	if last := r.writerLooks.of(key, s.inbox.UID, subject); s.now.Sub(last.at) >= writerLookInterval {
+		transports := assessment.CoveredTransports(&s.inbox.Spec)
+		look, err := writerclock.TakeInserted(ctx, s.pool, contract, schema.Observed, transports, last.look)
 		if err != nil {
 			log.FromContext(ctx).Info("the newest records could not be read", "reason", classified(err).Message)
+			r.writerLooks.forget(key) // the previous ids may not fit a changed column type
 		} else {
-			if last.look != nil {
-				s.writers = s.writers.Advance(*last.look, look, redelivery.UntilCommit(assessment.MaxHandlerTime(&s.inbox.Spec)), retention)
-			}
-			r.writerLooks.set(key, writerLook{uid: s.inbox.UID, subject: subject, at: s.now, look: &look})
+			untilCommit := redelivery.UntilCommit(assessment.MaxHandlerTime(&s.inbox.Spec))
+			s.writers = s.writers.Advance(last.look, look, untilCommit, retention)
+			look.Times = nil // the next sample needs only the keys
+			r.writerLooks.set(key, writerLook{uid: s.inbox.UID, subject: subject, at: s.now, look: look})
 		}
 	}
 	assessment.SaveWriterState(s.tableStatus(), s.writers)
@@ -66,7 +64,7 @@ type writerLook struct {
 	uid     types.UID
 	subject writerclock.Subject
 	at      time.Time // by the manager's clock
-	look    *writerclock.Look
+	look    writerclock.Look
 }
 
 // writerLooks holds the last looks. After a restart the first look begins anew; what the

@@ -123,18 +123,13 @@ func TestRecordsAreKeptLongerUntilTheirTimeZoneIsVerified(t *testing.T) {
 	}
 }
 
-// Without an index nobody looks at new records, and an application that changes its zone would go unnoticed.
-func TestATimeZoneThatNobodyWatchesAnyMoreIsNotVerified(t *testing.T) {
+func TestWriterClock_NeedsOnlyTheUniqueKey(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, hourly+"\n  schema: {policy: Observe}")
-	postgres.ExecuteAt(t, s.target(t), symfony.InboxTable, symfony.InboxIndex)
+	postgres.ExecuteAt(t, s.target(t), symfony.InboxTable)
 	s.step(t)
 	s.looks(t, 3, inUTC)
-	must.Equal(t, s.writers().State, v1alpha1.WriterClockVerified, "state with Symfony's index")
-	postgres.ExecuteAt(t, s.target(t), "DROP INDEX idx_45cfa50d705b37276f4b26c")
-	s.later(t, time.Minute)
-	must.Equal(t, s.writers().State, v1alpha1.WriterClockUnverified, "state without it")
-	must.Equal(t, s.inbox.Status.Retention.KeptFor.Duration, 194*time.Hour, "keptFor")
+	must.Equal(t, s.writers().State, v1alpha1.WriterClockVerified, "state")
 }
 
 // A Job waits for its node while a migration takes the time zone from the column.

@@ -107,11 +107,10 @@ type TableStatus struct {
 	// operator first looked; as of lookedAt.
 	// +optional
 	ForeignDeletes int64 `json:"foreignDeletes"`
-	// skippedRedeliveries is an estimate of how many redeliveries found their proof and
-	// were skipped since the operator first looked; as of lookedAt. docs/metrics.md has
-	// its limits.
+	// duplicatesAndRollbacks counts skipped duplicates plus rolled-back handlers, as of lookedAt.
+	// PostgreSQL's counters cannot tell the two apart. See docs/metrics.md.
 	// +optional
-	SkippedRedeliveries int64 `json:"skippedRedeliveries"`
+	DuplicatesAndRollbacks int64 `json:"duplicatesAndRollbacks"`
 	// observedRetention is the smallest age at which somebody else was seen to delete records
 	// before their time, or a little more than that age; left out while nobody does.
 	// +optional
@@ -122,8 +121,7 @@ type TableStatus struct {
 	LostProofs *LostProofs `json:"lostProofs,omitempty"`
 	// uncoveredTransports are transport names that records of the table have although no
 	// transport with a window is declared under them, neither here nor by another resource of
-	// the table. Such records are never pruned. A name that is not here may be in the table all
-	// the same: only the newest and the oldest records are looked at.
+	// the table. Such records are never pruned.
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=10
@@ -186,38 +184,31 @@ type IndexSize struct {
 type TableBaseline struct {
 	// oid of the table.
 	OID int64 `json:"oid"`
-	// indexOID of its unique index.
-	IndexOID int64 `json:"indexOID"`
 	// files is the sum of the numbers of the table's files.
 	// +optional
 	Files int64 `json:"files,omitempty"`
 	// serverStart is when the server began to run.
 	// +optional
 	ServerStart *metav1.MicroTime `json:"serverStart,omitempty"`
-	// witnesses are a few records that must be there at the next look, as hashes.
+	// canaries are the encoded keys of a few records that must still exist at the next check.
 	// +optional
-	Witnesses []byte `json:"witnesses,omitempty"`
+	Canaries []byte `json:"canaries,omitempty"`
 	// statsReset is when the statistics were last reset.
 	// +optional
 	StatsReset *metav1.MicroTime `json:"statsReset,omitempty"`
 	// inserted rows.
 	Inserted int64 `json:"inserted"`
-	// updated rows.
-	Updated int64 `json:"updated"`
 	// deleted rows.
 	Deleted int64 `json:"deleted"`
 	// live rows.
 	Live int64 `json:"live"`
 	// recounts by vacuum and analyze.
 	Recounts int64 `json:"recounts"`
-	// indexScans of the unique index.
-	IndexScans int64 `json:"indexScans"`
-	// indexReads are the entries that the scans found.
-	IndexReads int64 `json:"indexReads"`
+	// leases is how many of the live rows are retention leases.
+	// +optional
+	Leases int64 `json:"leases,omitempty"`
 	// pruned is the number of rows that the operator deleted since the resource was created.
 	Pruned int64 `json:"pruned"`
-	// rolledBack is the number of rolled-back inserts whose retries may still come.
-	RolledBack int64 `json:"rolledBack"`
 	// oldest record.
 	// +optional
 	Oldest *metav1.MicroTime `json:"oldest,omitempty"`

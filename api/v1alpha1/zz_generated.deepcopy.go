@@ -1082,8 +1082,8 @@ func (in *TableBaseline) DeepCopyInto(out *TableBaseline) {
 		in, out := &in.ServerStart, &out.ServerStart
 		*out = (*in).DeepCopy()
 	}
-	if in.Witnesses != nil {
-		in, out := &in.Witnesses, &out.Witnesses
+	if in.Canaries != nil {
+		in, out := &in.Canaries, &out.Canaries
 		*out = make([]byte, len(*in))
 		copy(*out, *in)
 	}

@@ -173,7 +173,7 @@ func (d *demo) prune(ctx context.Context) error {
 		return err
 	}
 	fmt.Println("The operator looks at the table, and finds by PostgreSQL's statistics how many redeliveries were skipped:")
-	if err := d.show(ctx, "-n", namespace, "wait", fmt.Sprintf("--for=jsonpath={.status.table.skippedRedeliveries}=%d", d.skipped), "inbox/shop", "--timeout="+patience.String()); err != nil {
+	if err := d.show(ctx, "-n", namespace, "wait", fmt.Sprintf("--for=jsonpath={.status.table.duplicatesAndRollbacks}=%d", d.skipped), "inbox/shop", "--timeout="+patience.String()); err != nil {
 		return err
 	}
 	fmt.Println("Waiting for the next minute's Job ...")

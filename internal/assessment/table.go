@@ -104,20 +104,19 @@ func History(table *v1alpha1.TableStatus) *tablestats.History {
 	saved := table.Baseline
 	history := &tablestats.History{
 		Last: tablestats.Counters{
-			Clock: table.LookedAt.Time, Table: uint32(saved.OID), Index: uint32(saved.IndexOID), //nolint:gosec // written from these types
-			Inserted: saved.Inserted, Updated: saved.Updated, Deleted: saved.Deleted, Live: saved.Live,
-			Recounts: saved.Recounts, IndexScans: saved.IndexScans, IndexReads: saved.IndexReads, Files: saved.Files,
+			Clock: table.LookedAt.Time, Table: uint32(saved.OID), //nolint:gosec // written from this type
+			Inserted: saved.Inserted, Deleted: saved.Deleted, Live: saved.Live,
+			Recounts: saved.Recounts, Leases: saved.Leases, Files: saved.Files,
 		},
-		Pruned:         saved.Pruned,
-		Retention:      saved.Retention.Duration,
-		Protected:      saved.Protected.Duration,
-		RolledBack:     saved.RolledBack,
-		ForeignDeletes: table.ForeignDeletes,
-		Skips:          table.SkippedRedeliveries,
-		DayStart:       saved.DayStart.Time,
-		Added:          saved.Added,
-		GrowthPerDay:   table.GrowthPerDay,
-		Extrapolated:   saved.Extrapolated,
+		Pruned:                 saved.Pruned,
+		Retention:              saved.Retention.Duration,
+		Protected:              saved.Protected.Duration,
+		ForeignDeletes:         table.ForeignDeletes,
+		DuplicatesAndRollbacks: table.DuplicatesAndRollbacks,
+		DayStart:               saved.DayStart.Time,
+		Added:                  saved.Added,
+		GrowthPerDay:           table.GrowthPerDay,
+		Extrapolated:           saved.Extrapolated,
 	}
 	if saved.StatsReset != nil {
 		history.Last.StatsReset = &saved.StatsReset.Time
@@ -125,8 +124,7 @@ func History(table *v1alpha1.TableStatus) *tablestats.History {
 	if saved.ServerStart != nil {
 		history.Last.ServerStart = &saved.ServerStart.Time
 	}
-	// Somebody edited the saved witnesses when they cannot be read: the operator begins anew.
-	history.Witnesses, _ = tablestats.DecodeWitnesses(saved.Witnesses)
+	history.DecodeCanaries(saved.Canaries)
 	history.Lost = lossOf(table.LostProofs)
 	if saved.Oldest != nil {
 		history.Oldest = &saved.Oldest.Time
@@ -142,16 +140,15 @@ func SaveHistory(table *v1alpha1.TableStatus, history *tablestats.History) {
 	last := history.Last
 	table.LookedAt = wholeSeconds(last.Clock)
 	table.ForeignDeletes = history.ForeignDeletes
-	table.SkippedRedeliveries = history.Skips
+	table.DuplicatesAndRollbacks = history.DuplicatesAndRollbacks
 	table.GrowthPerDay = history.GrowthPerDay
 	table.ObservedRetention = nil
 	table.Baseline = &v1alpha1.TableBaseline{
-		OID: int64(last.Table), IndexOID: int64(last.Index),
-		Inserted: last.Inserted, Updated: last.Updated, Deleted: last.Deleted, Live: last.Live,
-		Recounts: last.Recounts, IndexScans: last.IndexScans, IndexReads: last.IndexReads, Files: last.Files,
-		Witnesses:    history.Witnesses.Encode(),
+		OID:      int64(last.Table),
+		Inserted: last.Inserted, Deleted: last.Deleted, Live: last.Live,
+		Recounts: last.Recounts, Leases: last.Leases, Files: last.Files,
+		Canaries:     history.EncodeCanaries(),
 		Pruned:       history.Pruned,
-		RolledBack:   history.RolledBack,
 		Retention:    metav1.Duration{Duration: history.Retention},
 		Protected:    metav1.Duration{Duration: history.Protected},
 		DayStart:     *wholeSeconds(history.DayStart),

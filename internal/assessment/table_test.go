@@ -64,11 +64,12 @@ func TestTheHistorySurvivesTheStatus(t *testing.T) {
 	instant := time.Date(2026, 5, 4, 12, 0, 0, 123_456_000, time.UTC)
 	whole, growth := instant.Truncate(time.Second), int64(250)
 	history := &tablestats.History{
-		Last: tablestats.Counters{Clock: whole, Table: 1, Index: 2, StatsReset: &instant, ServerStart: &instant, Files: 22, Inserted: 3, Updated: 4, Deleted: 5, Live: 6,
-			Recounts: 7, IndexScans: 8, IndexReads: 9},
-		Oldest: &instant, Pruned: 10, Retention: time.Hour, Protected: time.Minute, RolledBack: 11, ForeignDeletes: 12, Skips: 13, DayStart: whole, Added: 14,
+		Last: tablestats.Counters{Clock: whole, Table: 1, StatsReset: &instant, ServerStart: &instant, Files: 22, Inserted: 3, Deleted: 5, Live: 6,
+			Recounts: 7, Leases: 8},
+		Oldest: &instant, Pruned: 10, Retention: time.Hour, Protected: time.Minute, ForeignDeletes: 12, DuplicatesAndRollbacks: 13, DayStart: whole, Added: 14,
 		GrowthPerDay: &growth, Extrapolated: true, Vanished: &tablestats.Vanishing{Age: time.Minute, SeenAt: whole},
-		Witnesses: tablestats.Witnesses{Column: 15, Records: []tablestats.Witness{{Position: -16, Mark: -17, Transport: 18}, {Position: 19, Mark: 20, Transport: 21}}},
+		OldestKey: tablestats.Key{Transport: "mail", ID: "15"},
+		Canaries:  []tablestats.Canary{{Key: tablestats.Key{Transport: "orders", ID: "16"}, Handled: instant}},
 		Lost:      &tablestats.Loss{ID: "lost-20260504-120000", FoundAt: whole, From: whole.Add(-time.Hour), To: whole.Add(-time.Minute), Cause: tablestats.CauseDeleted},
 	}
 	var saved, restored v1alpha1.TableStatus

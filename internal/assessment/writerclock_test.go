@@ -31,7 +31,7 @@ func TestRecordsThatAreDatedOtherwiseMakeTheRetentionUnsafe(t *testing.T) {
 	}{
 		"nobody looked": {spec, nil, metav1.ConditionTrue, v1alpha1.ReasonCoversWindow, nil, 0},
 		"unverified": {spec, &writerclock.State{Subject: rome, Verdict: writerclock.Unverified, Fitting: 2}, metav1.ConditionTrue, v1alpha1.ReasonCoversWindow,
-			[]string{"It is not verified yet that handled_at is written in the time zone Europe/Rome", "26h longer, until they are 194h old", "(2 so far)", "through its own index or Symfony's"}, 194 * time.Hour},
+			[]string{"It is not verified yet that handled_at is written in the time zone Europe/Rome", "26h longer, until they are 194h old", "(2 so far)"}, 194 * time.Hour},
 		"unverified, with time zone": {spec, &writerclock.State{Subject: aware, Verdict: writerclock.Unverified}, metav1.ConditionTrue, v1alpha1.ReasonCoversWindow,
 			[]string{"handled_at is written with an offset, or in the time zone of the session", "26h longer, until they are 194h old", "(0 so far)"}, 194 * time.Hour},
 		"verified": {spec, &writerclock.State{Subject: rome, Verdict: writerclock.Verified}, metav1.ConditionTrue, v1alpha1.ReasonCoversWindow, nil, 168 * time.Hour},

@@ -7,11 +7,11 @@ import "time"
 // Table is what was measured in the database. A pointer that is nil, or a time that is
 // zero, is not known.
 type Table struct {
-	Bytes, IndexBytes, Rows, DeadRows   int64
-	Oldest, LastVacuum                  time.Time
-	GrowthPerDay, GrowthBytesPerDay     *int64
-	ProjectedBytes                      *int64
-	ForeignDeletes, SkippedRedeliveries *int64
+	Bytes, IndexBytes, Rows, DeadRows      int64
+	Oldest, LastVacuum                     time.Time
+	GrowthPerDay, GrowthBytesPerDay        *int64
+	ProjectedBytes                         *int64
+	ForeignDeletes, DuplicatesAndRollbacks *int64
 	// ObservedRetention is the age at which records vanish before their time.
 	ObservedRetention *time.Duration
 }
@@ -96,8 +96,8 @@ var OfTable = []Figure{
 		Read: func(t *Table) (float64, bool) { return Seconds(t.ObservedRetention) },
 	},
 	{
-		Metric: "skipped_redeliveries_total", Counter: true, Help: "Estimate of the redeliveries that found their proof and were skipped, since the operator first looked.",
-		Read: func(t *Table) (float64, bool) { return Maybe(t.SkippedRedeliveries) },
+		Metric: "duplicates_and_rollbacks_total", Counter: true, Help: "Skipped duplicates plus rolled-back handlers, estimated from the table's insert and live-row counters.",
+		Read: func(t *Table) (float64, bool) { return Maybe(t.DuplicatesAndRollbacks) },
 	},
 }
 

@@ -22,7 +22,7 @@ func known() *Table {
 	return &Table{
 		Bytes: 1, IndexBytes: 2, Rows: 3, DeadRows: 4, Oldest: time.Unix(6, 0), LastVacuum: time.Unix(7, 0),
 		GrowthPerDay: ptr[int64](8), GrowthBytesPerDay: ptr[int64](9), ProjectedBytes: ptr[int64](10),
-		ForeignDeletes: ptr[int64](11), SkippedRedeliveries: ptr[int64](12), ObservedRetention: ptr(13 * time.Second),
+		ForeignDeletes: ptr[int64](11), DuplicatesAndRollbacks: ptr[int64](12), ObservedRetention: ptr(13 * time.Second),
 	}
 }
 

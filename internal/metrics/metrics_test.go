@@ -36,7 +36,7 @@ func whole() *Snapshot {
 	return &Snapshot{
 		Table: &figures.Table{
 			Bytes: 4096, IndexBytes: 1024, Rows: 100, DeadRows: 7, Oldest: at, LastVacuum: at.Add(time.Second),
-			GrowthPerDay: ptr[int64](50), GrowthBytesPerDay: ptr[int64](1600), ProjectedBytes: ptr[int64](8192), ForeignDeletes: ptr[int64](3), SkippedRedeliveries: ptr[int64](9),
+			GrowthPerDay: ptr[int64](50), GrowthBytesPerDay: ptr[int64](1600), ProjectedBytes: ptr[int64](8192), ForeignDeletes: ptr[int64](3), DuplicatesAndRollbacks: ptr[int64](9),
 			ObservedRetention: ptr(time.Hour),
 		},
 		SchemaInspected:  ptr(true),

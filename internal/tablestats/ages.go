@@ -2,6 +2,7 @@ package tablestats
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -20,14 +21,23 @@ type Ages struct {
 	Known bool
 	// Oldest and Newest are nil when the table is empty, and when they are not known.
 	Oldest, Newest *time.Time
+	// OldestKey is the key of the oldest record, unless the status cannot hold it.
+	OldestKey Key
 }
 
-// The times of the first and the last record, of all transports or of each one of $1.
+// The oldest record and the newest time: of all transports except $1, or of each transport of $1.
 const (
-	endsOfAll  = `SELECT min({time}) AS low, max({time}) AS high FROM {table} WHERE ` + notices.IsNone
-	endsOfEach = `SELECT min(low) AS low, max(high) AS high FROM unnest($1::{type}[]) AS name, LATERAL (SELECT
-		(SELECT {time} FROM {table} WHERE {transport} = name AND {time} IS NOT NULL ORDER BY {time} LIMIT 1) AS low,
-		(SELECT {time} FROM {table} WHERE {transport} = name AND {time} IS NOT NULL ORDER BY {time} DESC LIMIT 1) AS high) AS of_one`
+	endsOfAll = `SELECT {transport}::text, {id}::text, {time},
+			(SELECT max({time}) FROM {table} WHERE {transport} IS DISTINCT FROM $1::text)
+		FROM {table} WHERE {transport} IS DISTINCT FROM $1::text AND {time} IS NOT NULL ORDER BY {time} LIMIT 1`
+	endsOfEach = `SELECT name::text, oldest.id, oldest.at, max(newest.at) OVER () FROM unnest($1::{type}[]) AS name,
+		LATERAL (SELECT {id}::text AS id, {time} AS at FROM {table}
+			WHERE {transport} = name AND {time} IS NOT NULL ORDER BY {time} LIMIT 1) AS oldest,
+		LATERAL (SELECT {time} AS at FROM {table}
+			WHERE {transport} = name AND {time} IS NOT NULL ORDER BY {time} DESC LIMIT 1) AS newest
+		ORDER BY oldest.at LIMIT 1`
+	finiteEnds = `SELECT isfinite(low), CASE WHEN isfinite(low) THEN %s END, CASE WHEN isfinite(high) THEN %s END,
+		coalesce(transport, ''), coalesce(id, '') FROM (%s) AS ends (transport, id, low, high)`
 )
 
 // Measure reads both ends of the timestamp index, without notices, or those of each transport in the index
@@ -41,22 +51,26 @@ func Measure(ctx context.Context, on database.Beginner, contract dbschema.Contra
 	}
 	var ages Ages
 	err := byOrder(ctx, on, database.Limits{}, func(tx pgx.Tx) error {
-		ends, given := endsOfAll, arguments{}
+		ends, given := endsOfAll, arguments{notices.TransportName}
 		if !order.ofAll {
 			transports, all, err := order.transports(ctx, tx)
 			if err != nil || !all {
 				return err
 			}
 			ends = endsOfEach
-			given.add(slices.DeleteFunc(transports, func(name string) bool { return name == notices.TransportName }))
+			given[0] = slices.DeleteFunc(transports, func(name string) bool { return name == notices.TransportName })
 		}
-		instant := "%s"
-		if column, _ := observed.Column(contract.ProcessedAt); column.WithoutTimeZone() {
-			instant = "%s AT TIME ZONE " + given.add(contract.TimeZone)
+		query := fmt.Sprintf(finiteEnds, order.inZone(&given, "low"), order.inZone(&given, "high"), ends)
+		var key Key
+		err := tx.QueryRow(ctx, order.fill(query), given...).Scan(&ages.Known, &ages.Oldest, &ages.Newest, &key.Transport, &key.ID)
+		if errors.Is(err, pgx.ErrNoRows) {
+			ages.Known = true
+			return nil
 		}
-		query := fmt.Sprintf("SELECT coalesce(isfinite(low), true), CASE WHEN isfinite(low) THEN "+instant+" END, CASE WHEN isfinite(high) THEN "+instant+" END FROM (%s) AS ends",
-			"low", "high", ends)
-		return tx.QueryRow(ctx, order.fill(query), given...).Scan(&ages.Known, &ages.Oldest, &ages.Newest)
+		if key.storable() {
+			ages.OldestKey = key
+		}
+		return err
 	})
 	if err != nil {
 		return Ages{}, fmt.Errorf("reading the ages of %s.%s: %w", contract.Schema, contract.Table, err)

@@ -13,16 +13,12 @@ import (
 
 // Counters is what PostgreSQL's cumulative statistics say about the table at one moment.
 // A session reports to them up to a second late, at the latest when it ends. The numbers of
-// partitions are added up. The statistics are in shared memory: no record is read. The unique
-// index is not used, because its counters measure redeliveries.
+// partitions are added up. The statistics are in shared memory: no record is read.
 type Counters struct {
 	// Clock is the database's own.
 	Clock time.Time `json:"clock"`
-	// Table and Index are the oids of the table and of its unique index; the counters of another table or
-	// index start again. Index is 0 when the operator itself uses the index: in a table without a btree index
-	// on the time it searches notices by it, and after a change of the collation it tries it.
+	// Table is the oid of the table. The counters of another table start from zero.
 	Table uint32 `json:"table"`
-	Index uint32 `json:"index"`
 	// Files is the sum of the file numbers of the table and its partitions. TRUNCATE changes it.
 	// A rewrite that loses no record changes it too.
 	Files int64 `json:"files"`
@@ -31,9 +27,8 @@ type Counters struct {
 	ServerStart *time.Time `json:"serverStart"`
 	// StatsReset is when somebody reset the database's statistics; nil: never.
 	StatsReset *time.Time `json:"statsReset"`
-	// Inserted, Updated and Deleted rows, including those of transactions that were rolled back.
+	// Inserted and Deleted rows, including those of transactions that were rolled back.
 	Inserted int64 `json:"inserted"`
-	Updated  int64 `json:"updated"`
 	Deleted  int64 `json:"deleted"`
 	// Live and Dead rows: exact between two recounts, an estimate after one.
 	Live int64 `json:"live"`
@@ -44,9 +39,8 @@ type Counters struct {
 	Bytes int64 `json:"bytes"`
 	// Recounts is the number of vacuums and analyzes, each of which estimates Live anew.
 	Recounts int64 `json:"recounts"`
-	// IndexScans of the unique index, and the entries that they found.
-	IndexScans int64 `json:"indexScans"`
-	IndexReads int64 `json:"indexReads"`
+	// Leases is how many of the live rows are retention leases. The caller sets it.
+	Leases int64 `json:"-"`
 	// LastVacuum is the end of the last vacuum, manual or automatic; nil: none is known. For a
 	// partitioned table it is that of the partition that was vacuumed longest ago.
 	LastVacuum *time.Time `json:"lastVacuum"`
@@ -68,12 +62,8 @@ var countersSQL string
 // ReadCounters reads the statistics. It needs no privilege except to connect. It waits while
 // another session holds an exclusive lock on the table. Errors are PostgreSQL's, wrapped.
 func ReadCounters(ctx context.Context, q database.Querier, contract dbschema.Contract, observed dbschema.Observed) (Counters, error) {
-	key, _ := observed.UniqueKey(contract)
-	if index, _ := observed.TimestampIndex(contract); index.Method != "btree" || key.CollationChanged { // then each look tries the key
-		key.Name = ""
-	}
 	var encoded []byte
-	if err := q.QueryRow(ctx, countersSQL, database.Planned{}, observed.OID, key.Name).Scan(&encoded); err != nil {
+	if err := q.QueryRow(ctx, countersSQL, database.Planned{}, observed.OID).Scan(&encoded); err != nil {
 		return Counters{}, fmt.Errorf("reading the statistics of %s.%s: %w", contract.Schema, contract.Table, err)
 	}
 	var counters Counters

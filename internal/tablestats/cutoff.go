@@ -13,8 +13,8 @@ type Cutoff struct {
 }
 
 // pruned says whether a run may have deleted a record of this time and transport.
-func pruned(runs []Cutoff, handled time.Time, transport uint8) bool {
+func pruned(runs []Cutoff, handled time.Time, transport string) bool {
 	return slices.ContainsFunc(runs, func(run Cutoff) bool {
-		return handled.Before(run.Before) && slices.ContainsFunc(run.Transports, func(name string) bool { return shortHash(name) == transport })
+		return handled.Before(run.Before) && slices.Contains(run.Transports, transport)
 	})
 }

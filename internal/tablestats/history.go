@@ -29,9 +29,6 @@ type Sample struct {
 	// PrunedKnown is false when a run since the last look deleted an unknown number of rows,
 	// because its pod died or a transaction was tried again.
 	PrunedKnown bool
-	// Noticed is the number of notices that were inserted since the last look. Live does not count
-	// notices.
-	Noticed int64
 	// Drilled says that the operator drilled the table since the last look. The numbers of this
 	// interval are ignored, because they include the drill's inserts, redeliveries and
 	// deletions.
@@ -41,8 +38,8 @@ type Sample struct {
 	// Retention is how long a record should stay: the shortest of the operator's retention, the
 	// application's declared one, and those of others that may prune the table.
 	Retention time.Duration
-	// Roll says which records of the last look are still there.
-	Roll RollCall
+	// Check says which records of the last look are still there.
+	Check CanaryCheck
 	// Protected is the age below which nobody may delete a proof: the required window with its
 	// margin, or the retention if that is shorter.
 	Protected time.Duration
@@ -59,16 +56,15 @@ type History struct {
 	Last Counters
 	// Oldest record at the last look; nil: none, or not known.
 	Oldest *time.Time
+	// OldestKey is the key of that record.
+	OldestKey Key
 	// Pruned, Retention and Protected of the last look.
 	Pruned               int64
 	Retention, Protected time.Duration
-	// RolledBack is the number of rolled-back inserts before the last look whose retries may
-	// still come.
-	RolledBack int64
 	// ForeignDeletes is how many rows were deleted by anybody else than the operator.
 	ForeignDeletes int64
-	// Skips is the estimated number of skipped redeliveries.
-	Skips int64
+	// DuplicatesAndRollbacks counts inserts that the unique key refused or that were rolled back.
+	DuplicatesAndRollbacks int64
 	// DayStart is the start of the day that is being measured, Added the number of rows added
 	// since then.
 	DayStart time.Time
@@ -80,8 +76,8 @@ type History struct {
 	Extrapolated bool
 	// Vanished describes records that somebody deleted too early; nil: none.
 	Vanished *Vanishing
-	// Witnesses must still be there at the next look.
-	Witnesses Witnesses
+	// Canaries must still be there at the next look.
+	Canaries []Canary
 	// Lost describes proofs that are missing while their messages can come back; nil: none.
 	Lost *Loss
 }
@@ -102,9 +98,12 @@ func Advance(history *History, look Sample) *History {
 		if !look.Quiet {
 			return nil
 		}
-		return &History{Last: look.Counters, Oldest: look.Oldest, Pruned: look.Pruned, Retention: look.Retention, Protected: look.Protected, DayStart: look.Clock, Witnesses: look.Roll.Next}
+		return &History{
+			Last: look.Counters, Oldest: look.Oldest, OldestKey: look.OldestKey, Pruned: look.Pruned,
+			Retention: look.Retention, Protected: look.Protected, DayStart: look.Clock, Canaries: look.Check.Next,
+		}
 	}
-	since := between(history.Last, look.Counters, look.Noticed)
+	since := between(history.Last, look.Counters)
 	lost := losses(history, since, look)
 	if !look.Quiet {
 		return history.withLoss(lost, look)
@@ -114,11 +113,8 @@ func Advance(history *History, look Sample) *History {
 	}
 	next := *history
 	next.Last, next.Oldest, next.Pruned, next.Retention, next.Protected = look.Counters, look.Oldest, look.Pruned, look.Retention, look.Protected
-	if look.Index != 0 {
-		skips, rolledBack := since.skips(history.RolledBack)
-		next.Skips += skips
-		next.RolledBack = rolledBack
-	}
+	next.OldestKey = look.OldestKey
+	next.DuplicatesAndRollbacks += since.aborted
 	if look.PrunedKnown {
 		next.ForeignDeletes += max(0, since.deleted-(look.Pruned-history.Pruned))
 	}
@@ -126,15 +122,15 @@ func Advance(history *History, look Sample) *History {
 	next.Vanished = history.Vanished
 	// A new loss also explains the records that vanished since the look before it.
 	if next.Lost = lost; lost == nil || lost.FoundAt.Before(history.Last.Clock.Truncate(time.Second)) {
-		next.Vanished = vanishing(history, since, look)
+		next.Vanished = vanishing(history, look)
 	}
-	if look.Roll.Known {
-		next.Witnesses = look.Roll.Next
+	if look.Check.Known {
+		next.Canaries = look.Check.Next
 	}
 	return &next
 }
 
-// withLoss is the history after a look that is not quiet: its numbers do not change. The witnesses
+// withLoss is the history after a look that is not quiet: its numbers do not change. The canaries
 // are replaced, so that a loss is found only once.
 func (h *History) withLoss(lost *Loss, look Sample) *History {
 	if sameLoss(h.Lost, lost) {
@@ -142,8 +138,8 @@ func (h *History) withLoss(lost *Loss, look Sample) *History {
 	}
 	next := *h
 	next.Lost = lost
-	if look.Roll.Known {
-		next.Witnesses = look.Roll.Next
+	if look.Check.Known {
+		next.Canaries = look.Check.Next
 	}
 	return &next
 }
@@ -202,16 +198,17 @@ func (h *History) WorthSaving(saved *History) bool {
 		return true
 	case !sameVanishing(saved.Vanished, h.Vanished), !sameLoss(saved.Lost, h.Lost):
 		return true
-	case len(saved.Witnesses.Records) == 0 && len(h.Witnesses.Records) > 0:
+	case len(saved.Canaries) == 0 && len(h.Canaries) > 0:
 		return true
-	case Round(saved.Skips) != Round(h.Skips), Round(saved.ForeignDeletes) != Round(h.ForeignDeletes):
+	case Round(saved.DuplicatesAndRollbacks) != Round(h.DuplicatesAndRollbacks),
+		Round(saved.ForeignDeletes) != Round(h.ForeignDeletes):
 		return true
 	case h.GrowthPerDay != nil && (saved.GrowthPerDay == nil || *saved.GrowthPerDay != *h.GrowthPerDay):
 		return true
 	}
-	// The operator's own search for a transport's first record scans the unique index and finds nothing.
-	unchanged := saved.Last.Inserted == h.Last.Inserted && saved.Last.Updated == h.Last.Updated && saved.Last.Deleted == h.Last.Deleted &&
-		saved.Last.IndexReads == h.Last.IndexReads && saved.Pruned == h.Pruned && saved.Retention == h.Retention && saved.Protected == h.Protected && sameInstant(saved.Oldest, h.Oldest)
+	unchanged := saved.Last.Inserted == h.Last.Inserted && saved.Last.Deleted == h.Last.Deleted &&
+		saved.Pruned == h.Pruned && saved.Retention == h.Retention && saved.Protected == h.Protected &&
+		sameInstant(saved.Oldest, h.Oldest)
 	return !unchanged && h.Last.Clock.Sub(saved.Last.Clock) >= SaveInterval
 }
 

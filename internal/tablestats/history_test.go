@@ -12,7 +12,8 @@ var start = time.Date(2026, 5, 4, 12, 0, 0, 0, time.UTC)
 // at is a quiet look so long after the start, at a table whose retention is a fortnight.
 func at(elapsed time.Duration, edit func(*Sample)) Sample {
 	look := Sample{
-		Counters:    Counters{Clock: start.Add(elapsed), Table: 1, Index: 2},
+		Counters:    Counters{Clock: start.Add(elapsed), Table: 1},
+		Check:       CanaryCheck{OldestGone: true},
 		Ages:        Ages{Known: true},
 		Quiet:       true,
 		PrunedKnown: true,
@@ -67,8 +68,8 @@ func TestRecordsThatVanishBeforeTheirTime(t *testing.T) {
 			[]Sample{at(0, oldest(week)), at(time.Hour, func(look *Sample) { look.Known = false })}, 0},
 		"another table of the same name": {
 			[]Sample{at(0, oldest(week)), at(time.Hour, func(look *Sample) { look.Table = 9 })}, 0},
-		"a consumer that renews its records": {
-			[]Sample{at(0, oldest(week)), at(time.Hour, func(look *Sample) { oldest(day)(look); look.Updated = 10 })}, 0},
+		"a renewal while other records are deleted": {
+			[]Sample{at(0, oldest(week)), at(time.Hour, func(look *Sample) { oldest(day)(look); look.Check.OldestGone, look.Deleted = false, 10 })}, 0},
 		"a reset of the statistics hides nothing": {
 			[]Sample{at(0, func(look *Sample) { oldest(week)(look); look.Inserted = 100 }), at(time.Hour, oldest(day))}, week + time.Hour},
 		"a look while a Job is at work is not compared": {
@@ -159,7 +160,7 @@ func TestGrowthIsOfWholeDays(t *testing.T) {
 
 func TestAHistoryIsSavedHourlyOrWhenSomethingIsFound(t *testing.T) {
 	saved := follow(at(0, oldest(day)))
-	skipped := func(look *Sample) { oldest(day + time.Minute)(look); look.IndexScans, look.IndexReads = 1, 1 }
+	skipped := func(look *Sample) { oldest(day + time.Minute)(look); look.Inserted = 1 }
 	deleted := func(look *Sample) { oldest(day + time.Minute)(look); look.Deleted = 1 }
 	for name, test := range map[string]struct {
 		next Sample
@@ -167,7 +168,6 @@ func TestAHistoryIsSavedHourlyOrWhenSomethingIsFound(t *testing.T) {
 		want bool
 	}{
 		"nothing changed for a week":         {at(7*day, oldest(8*day)), 0, false},
-		"only scans that found nothing":      {at(7*day, func(look *Sample) { oldest(8 * day)(look); look.IndexScans = 9 }), 0, false},
 		"rows came, within the hour":         {at(59*time.Minute, func(look *Sample) { oldest(day + 59*time.Minute)(look); look.Inserted, look.Live = 1, 1 }), 0, false},
 		"rows came an hour ago":              {at(time.Hour, func(look *Sample) { oldest(day + time.Hour)(look); look.Inserted, look.Live = 1, 1 }), 0, true},
 		"records vanished a minute ago":      {at(time.Minute, oldest(time.Hour)), 0, true},
@@ -181,7 +181,7 @@ func TestAHistoryIsSavedHourlyOrWhenSomethingIsFound(t *testing.T) {
 			// Idle days pass without a word: the growth is known to be nothing.
 			zero := int64(0)
 			before := *saved
-			before.GrowthPerDay, before.Skips, before.ForeignDeletes = &zero, test.seen, test.seen
+			before.GrowthPerDay, before.DuplicatesAndRollbacks, before.ForeignDeletes = &zero, test.seen, test.seen
 			next := Advance(&before, test.next)
 			must.Equal(t, next.WorthSaving(&before), test.want, "worth saving")
 		})
@@ -194,50 +194,23 @@ func TestAHistoryIsSavedHourlyOrWhenSomethingIsFound(t *testing.T) {
 	}
 }
 
-func TestSkips(t *testing.T) {
+func TestBetween_ClassifiesChanges(t *testing.T) {
+	before := Counters{Live: 100, Leases: 2}
 	for name, test := range map[string]struct {
-		interval interval
-		carried  int64
-		skips    int64
-		carry    int64
+		after Counters
+		want  interval
 	}{
-		"a consumer that looks first":            {interval{inserted: 100, scans: 150, reads: 50}, 0, 50, 0},
-		"a consumer that inserts and is refused": {interval{inserted: 150, undone: 50}, 0, 50, 0},
-		"a rolled-back handler and its retry":    {interval{inserted: 110, undone: 10, scans: 110, reads: 10}, 0, 0, 0},
-		"a retry that comes later":               {interval{inserted: 110, undone: 10, scans: 110}, 0, 0, 10},
-		"and its retry, then":                    {interval{inserted: 10, scans: 10, reads: 10}, 10, 0, 0},
-		"a rollback whose retry never came":      {interval{}, 10, 0, 0},
-		"rollbacks and real skips":               {interval{inserted: 110, undone: 10, scans: 140, reads: 40}, 0, 30, 0},
+		"records and duplicates": {Counters{Inserted: 30, Live: 120, Leases: 2}, interval{added: 20, aborted: 10}},
+		"duplicates and GC":      {Counters{Inserted: 10, Deleted: 50, Live: 50, Leases: 2}, interval{deleted: 50, aborted: 10}},
+		"recount":                {Counters{Inserted: 10, Live: 90, Recounts: 1, Leases: 2}, interval{added: 10}},
+		"truncate":               {Counters{Inserted: 10, Files: 1}, interval{added: 10}},
+		"leases added":           {Counters{Inserted: 53, Live: 153, Leases: 5}, interval{added: 50}},
+		"leases deleted":         {Counters{Deleted: 2, Live: 98}, interval{}},
+		"leases not yet counted": {Counters{Live: 100, Leases: 5}, interval{}},
 	} {
-		t.Run(name, func(t *testing.T) {
-			if skips, carry := test.interval.skips(test.carried); skips != test.skips || carry != test.carry {
-				t.Errorf("skips = %d, carry = %d; want %d and %d", skips, carry, test.skips, test.carry)
-			}
-		})
+		test.want.known = true
+		must.Equal(t, between(before, test.after), test.want, name)
 	}
-}
-
-// A look counts notices apart from the live rows.
-func TestNoticesAreNeitherGrowthNorSkips(t *testing.T) {
-	for name, test := range map[string]struct {
-		inserted, live, noticed int64
-		growth                  int64
-	}{
-		"notices alone":            {3, 0, 3, 0},
-		"and records":              {53, 50, 3, 50},
-		"seen before they counted": {0, 0, 3, 0},
-	} {
-		history := follow(at(0, nil), at(day, func(look *Sample) { look.Inserted, look.Live, look.Noticed = test.inserted, test.live, test.noticed }))
-		if history.GrowthPerDay == nil || *history.GrowthPerDay != test.growth || history.Skips != 0 {
-			t.Errorf("%s: growth %v, want %d; %d skips", name, history.GrowthPerDay, test.growth, history.Skips)
-		}
-	}
-}
-
-// The operator itself uses the unique index of a table without a btree index on the time.
-func TestSkipsAreNotCountedByAnIndexThatTheOperatorUses(t *testing.T) {
-	history := follow(at(0, func(look *Sample) { look.Index = 0 }), at(time.Hour, func(look *Sample) { look.Index, look.IndexScans, look.IndexReads = 0, 100, 100 }))
-	must.Equal(t, history.Skips, 0, "skips")
 }
 
 func TestRound(t *testing.T) {

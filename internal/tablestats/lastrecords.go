@@ -11,16 +11,30 @@ import (
 // The newest record of each transport of $1 by the time: that of each one in the index that Symfony makes, or
 // of those among the newest records of the table. Two bounds and no equality: by that an index on the time
 // alone would serve, too, and PostgreSQL would go through all of it for a transport without records.
+//
+// A renewal is no sign of a running worker. It locks each row before the UPDATE, which leaves a
+// nonzero xmax in the new row version until VACUUM freezes it. One run writes a single time, so
+// newestOfEach skips a whole run per step. If it finds only renewals, it returns the earliest.
 const (
-	newestOfEach = `SELECT name::text, at FROM unnest($1::text[]::{type}[]) AS name, LATERAL (SELECT {time} AS at FROM {table}
-		WHERE {transport} >= name AND {transport} <= name AND {time} > '-infinity' AND {time} < 'infinity' ORDER BY {transport} %s, {time} DESC LIMIT 1) AS newest`
-	newestOfAll = `SELECT name, max(at) AS at FROM (SELECT {transport}::text AS name, {time} AS at FROM {table}
-		WHERE {time} > '-infinity' AND {time} < 'infinity' ORDER BY {time} DESC LIMIT %d) AS newest WHERE name = ANY ($1::text[]) GROUP BY name`
+	newestOfEach = `SELECT name::text, at FROM unnest($1::text[]::{type}[]) AS name, LATERAL (
+		WITH RECURSIVE steps (at, renewed, step) AS (
+			(SELECT {time}, NOT xmax = 0, 1 FROM {table}
+				WHERE {transport} >= name AND {transport} <= name AND {time} > '-infinity' AND {time} < 'infinity'
+				ORDER BY {transport} %[1]s, {time} DESC LIMIT 1)
+			UNION ALL
+			SELECT older.*, step + 1 FROM steps, LATERAL (SELECT {time}, NOT xmax = 0 FROM {table}
+				WHERE {transport} = name AND {time} > '-infinity' AND {time} < steps.at
+				ORDER BY {time} DESC LIMIT 1) AS older
+			WHERE renewed AND step < %[2]d)
+		SELECT min(at) AS at FROM steps) AS newest`
+	newestOfAll = `SELECT name, max(at) AS at FROM (
+			SELECT {transport}::text AS name, {time} AS at, NOT xmax = 0 AS renewed FROM {table}
+			WHERE {time} > '-infinity' AND {time} < 'infinity' ORDER BY {time} DESC LIMIT %d) AS newest
+		WHERE name = ANY ($1::text[]) AND NOT renewed GROUP BY name`
 )
 
-// anyOfEach finds any record of a transport by the unique key. The statistics of that index measure
-// redeliveries, so it is for transports of which no record was ever found: it finds one entry of each, once.
-// A condition on the time would let PostgreSQL go through the index on that instead.
+// anyOfEach finds an arbitrary record of a transport by the unique key, which only shows that the
+// transport has records. A condition on the time would let PostgreSQL scan the time index instead.
 const anyOfEach = `SELECT name::text, at FROM unnest($1::text[]::{type}[]) AS name, LATERAL (SELECT {time} AS at FROM {table}
 	WHERE {transport} = name LIMIT 1) AS one`
 
@@ -32,7 +46,7 @@ func (o order) lastRecords(ctx context.Context, tx pgx.Tx, names Names) (map[str
 		if index, _ := o.observed.TransportIndex(o.contract); index.Opposed {
 			direction = "ASC"
 		}
-		return last, o.readTimes(ctx, tx, last, fmt.Sprintf(newestOfEach, direction), names.Covered)
+		return last, o.readTimes(ctx, tx, last, fmt.Sprintf(newestOfEach, direction, maxSteps), names.Covered)
 	}
 	if o.ofAll {
 		if err := o.readTimes(ctx, tx, last, fmt.Sprintf(newestOfAll, endRecords), names.Covered); err != nil {
@@ -57,10 +71,8 @@ func (o order) readTimes(ctx context.Context, tx pgx.Tx, into map[string]time.Ti
 	if len(names) == 0 {
 		return nil
 	}
-	given, at := arguments{names}, "at"
-	if column, _ := o.observed.Column(o.contract.ProcessedAt); column.WithoutTimeZone() {
-		at = "at AT TIME ZONE " + given.add(o.contract.TimeZone)
-	}
+	given := arguments{names}
+	at := o.inZone(&given, "at")
 	rows, err := tx.Query(ctx, o.fill(fmt.Sprintf("SELECT name, %s FROM (%s) AS found WHERE isfinite(at)", at, statement)), given...)
 	if err != nil {
 		return err

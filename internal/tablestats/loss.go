@@ -79,13 +79,13 @@ func losses(history *History, since interval, look Sample) *Loss {
 // missed searches the records of the last look in this one. complete is true when at least one
 // record had to be there.
 func missed(history *History, since interval, look Sample) (found *Loss, complete bool) {
-	var due []Called
-	for _, record := range look.Roll.Called {
+	var due []Checked
+	for _, record := range look.Check.Checked {
 		if mustBePresent(history, look, record) {
 			due = append(due, record)
 		}
 	}
-	isGone := func(record Called) bool { return !record.Present }
+	isGone := func(record Checked) bool { return !record.Present }
 	first := slices.IndexFunc(due, isGone)
 	if first < 0 {
 		return nil, len(due) > 0
@@ -111,8 +111,8 @@ func missed(history *History, since interval, look Sample) (found *Loss, complet
 // goneByTime says whether all records of a time span are missing, whatever their transport. Then
 // the present records before and after the span are bounds of the loss. If only some records of the
 // span are missing, the loss may cover the whole protected time.
-func goneByTime(due, span []Called) bool {
-	transports, lost := map[uint8]bool{}, map[uint8]bool{}
+func goneByTime(due, span []Checked) bool {
+	transports, lost := map[string]bool{}, map[string]bool{}
 	for _, record := range due {
 		transports[record.Transport] = true
 	}
@@ -127,7 +127,7 @@ func goneByTime(due, span []Called) bool {
 
 // mustBePresent says whether the record must still be there: nobody may delete it yet, and no
 // failover can have lost it.
-func mustBePresent(history *History, look Sample, record Called) bool {
+func mustBePresent(history *History, look Sample, record Checked) bool {
 	if look.Clock.Sub(record.Handled)+clockSlack >= min(look.Protected, history.Protected) {
 		return false
 	}
@@ -137,7 +137,7 @@ func mustBePresent(history *History, look Sample, record Called) bool {
 	// A promoted replica may lack the newest records. It lacks the work of their handlers too, so
 	// it is right to handle their messages again.
 	otherServer := !sameInstant(history.Last.ServerStart, look.ServerStart)
-	return !otherServer || history.Last.Clock.Sub(record.Handled) >= youngWitness
+	return !otherServer || history.Last.Clock.Sub(record.Handled) >= youngCanary
 }
 
 // oldestProtected is the earliest handling time of a message whose proof must be there.
@@ -168,10 +168,10 @@ func (h *History) Held(newest *time.Time, now time.Time, protected time.Duration
 	if newest != nil {
 		return now.Sub(*newest) < protected
 	}
-	return h.Last.Live > 0 && now.Sub(h.Last.Clock) < protected
+	return h.Last.Live > h.Last.Leases && now.Sub(h.Last.Clock) < protected
 }
 
-// TableGone adds to the history that the table itself is gone. The witnesses of the last look are
+// TableGone adds to the history that the table itself is gone. The canaries of the last look are
 // kept: if the table comes back with them, nothing is lost.
 func (h *History) TableGone(now time.Time, protected time.Duration) *History {
 	if h.Lost != nil && h.Lost.Cause == CauseDropped {

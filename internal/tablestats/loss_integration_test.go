@@ -101,13 +101,13 @@ func (g *guarded) look() *History {
 	ages := must.Get(Measure(g.t.Context(), g.conn, g.contract, observed)).Or(g.t)
 	counters := must.Get(ReadCounters(g.t.Context(), g.conn, g.contract, observed)).Or(g.t)
 	counters.Clock = g.now
-	question := Question{Now: g.now, Protected: g.window, Transports: g.transports}
+	question := CanaryQuery{Now: g.now, Protected: g.window, Transports: g.transports}
 	if g.history != nil {
-		question.Earlier = g.history.Witnesses
+		question.Earlier, question.Oldest = g.history.Canaries, g.history.OldestKey
 	}
-	roll := must.Get(CallWitnesses(g.t.Context(), g.conn, g.contract, observed, question)).Or(g.t)
+	check := must.Get(CheckCanaries(g.t.Context(), g.conn, g.contract, observed, question)).Or(g.t)
 	g.history = Advance(g.history, Sample{
-		Counters: counters, Ages: ages, Roll: roll, Quiet: true, Pruned: g.pruned, PrunedKnown: true, Cutoffs: g.cutoffs,
+		Counters: counters, Ages: ages, Check: check, Quiet: true, Pruned: g.pruned, PrunedKnown: true, Cutoffs: g.cutoffs,
 		Retention: g.period, Protected: g.window, Window: &g.window,
 	})
 	if g.history.WorthSaving(g.saved) {
@@ -120,10 +120,8 @@ func (g *guarded) look() *History {
 func (g *guarded) save() {
 	g.t.Helper()
 	saved := *g.history
-	var err error
-	if saved.Witnesses, err = DecodeWitnesses(saved.Witnesses.Encode()); err != nil {
-		g.t.Fatal(err)
-	}
+	saved.Canaries, saved.OldestKey = nil, Key{}
+	saved.DecodeCanaries(g.history.EncodeCanaries())
 	g.saved = &saved
 }
 
@@ -149,7 +147,7 @@ func (g *guarded) fill(from time.Time) {
 }
 
 func TestLostProofsAreFoundAtTheNextLook(t *testing.T) {
-	const awareShape = `CREATE TABLE %s (consumer text NOT NULL, message_id uuid_like NOT NULL, handled_at timestamptz NOT NULL,
+	const awareShape = `CREATE TABLE %s (consumer text NOT NULL, message_id char(36) NOT NULL, handled_at timestamptz NOT NULL,
 		PRIMARY KEY (consumer, message_id)); CREATE INDEX ON %[1]s (handled_at)`
 	const partitionedShape = `CREATE TABLE %s (consumer varchar(190) NOT NULL, message_id varchar(190) NOT NULL, handled_at timestamp NOT NULL,
 		PRIMARY KEY (consumer, message_id)) PARTITION BY HASH (consumer, message_id); CREATE INDEX ON %[1]s (handled_at);
@@ -157,7 +155,7 @@ func TestLostProofsAreFoundAtTheNextLook(t *testing.T) {
 	tables := map[string]struct{ shape, zone string }{
 		"naive in UTC":   {naiveShape, "UTC"},
 		"naive in Tokyo": {naiveShape, "Asia/Tokyo"},
-		"aware":          {strings.ReplaceAll(awareShape, "uuid_like", "bigint"), "UTC"},
+		"aware":          {awareShape, "UTC"},
 		"partitioned":    {partitionedShape, "UTC"},
 	}
 	now := func(g *guarded, ago time.Duration) string { return g.literal(g.now.Add(-ago)) }

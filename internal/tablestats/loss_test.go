@@ -2,6 +2,7 @@ package tablestats
 
 import (
 	"reflect"
+	"strings"
 	"testing"
 	"time"
 
@@ -10,11 +11,11 @@ import (
 
 // guardedLook is a look at a table whose proofs must stay for ten days, and whose retention is
 // a fortnight.
-func guardedLook(elapsed time.Duration, called []Called, edit func(*Sample)) Sample {
+func guardedLook(elapsed time.Duration, called []Checked, edit func(*Sample)) Sample {
 	return at(elapsed, func(look *Sample) {
 		window := 10 * day
 		look.Protected, look.Window = 10*day, &window
-		look.Roll = RollCall{Known: true, Called: called, Next: Witnesses{Column: 1, Records: []Witness{{Position: look.Clock.UnixMicro()}}}}
+		look.Check = CanaryCheck{Known: true, OldestGone: true, Checked: called, Next: []Canary{{Handled: look.Clock}}}
 		if edit != nil {
 			edit(look)
 		}
@@ -22,16 +23,16 @@ func guardedLook(elapsed time.Duration, called []Called, edit func(*Sample)) Sam
 }
 
 // records are of the ages that the records have at the start; a negative one is gone.
-func records(ages ...time.Duration) []Called {
-	var called []Called
+func records(ages ...time.Duration) []Checked {
+	var called []Checked
 	for _, age := range ages {
-		called = append(called, Called{Handled: start.Add(-age.Abs()), Present: age > 0})
+		called = append(called, Checked{Handled: start.Add(-age.Abs()), Present: age > 0})
 	}
 	return called
 }
 
 // ofTransports gives each record a transport.
-func ofTransports(called []Called, transports ...uint8) []Called {
+func ofTransports(called []Checked, transports ...string) []Checked {
 	for i := range called {
 		called[i].Transport = transports[i]
 	}
@@ -43,7 +44,7 @@ func TestWhichProofsAreGone(t *testing.T) {
 	server, other := start.Add(-99*day), start.Add(-time.Hour)
 	on := func(server time.Time) func(*Sample) { return func(look *Sample) { look.ServerStart = &server } }
 	for name, test := range map[string]struct {
-		called []Called
+		called []Checked
 		edit   func(*Sample)
 		// from and to are ages at the start; the look is an hour later. Both 0: nothing is gone.
 		from, to time.Duration
@@ -55,16 +56,16 @@ func TestWhichProofsAreGone(t *testing.T) {
 		"the old ones":                             {records(-9*day, -5*day, day, hour), nil, 10*day - hour, day},
 		"some in the middle":                       {records(9*day, -5*day, -4*day, day, hour), nil, 9 * day, day},
 		"the youngest, a few minutes old":          {records(9*day, -2*time.Minute), nil, 9 * day, -hour},
-		"one of many transports, bounded by none":  {ofTransports(records(9*day, -5*day, day), 1, 2, 3), nil, 10*day - hour, -hour},
+		"one of many transports, bounded by none":  {ofTransports(records(9*day, -5*day, day), "a", "b", "c"), nil, 10*day - hour, -hour},
 		"here and there, bounded by none":          {records(9*day, -5*day, 4*day, -3*day, hour), nil, 10*day - hour, -hour},
-		"those of two transports, bounded by time": {ofTransports(records(9*day, -5*day, -4*day, day), 1, 2, 3, 1), nil, 9 * day, day},
+		"those of two transports, bounded by time": {ofTransports(records(9*day, -5*day, -4*day, day), "a", "b", "c", "a"), nil, 9 * day, day},
 		"one that is older than the window":        {records(-11*day, 5*day), nil, 0, 0},
 		"one that gets as old before the look":     {records(-(10*day - 30*time.Minute), 5*day), nil, 0, 0},
 		"within the slack of two clocks":           {records(-(10*day - hour - 4*time.Minute), 5*day), nil, 0, 0},
-		"one before the cutoff of a run of its transport": {ofTransports(records(-9*day, 5*day), shortHash("orders"), shortHash("orders")), func(look *Sample) {
+		"one before the cutoff of a run of its transport": {ofTransports(records(-9*day, 5*day), "orders", "orders"), func(look *Sample) {
 			look.Cutoffs = []Cutoff{{Before: start.Add(-8 * day), Transports: []string{"mail", "orders"}}}
 		}, 0, 0},
-		"one before the cutoff of a run of other transports": {ofTransports(records(-9*day, 5*day), shortHash("orders"), shortHash("orders")), func(look *Sample) {
+		"one before the cutoff of a run of other transports": {ofTransports(records(-9*day, 5*day), "orders", "orders"), func(look *Sample) {
 			look.Cutoffs = []Cutoff{{Before: start.Add(-8 * day), Transports: []string{"mail"}}}
 		}, 10*day - hour, 5 * day},
 		"another resource's retention does not count":           {records(9*day, -5*day, day), func(look *Sample) { look.Retention = 2 * day }, 9 * day, day},
@@ -126,7 +127,7 @@ func TestHowALossGoesOn(t *testing.T) {
 		"without a bound for ever":                                  {[]Sample{first, guardedLook(999*day, records(day), func(look *Sample) { look.Window = nil })}, "lost-20260504-130000", 9 * day},
 		"the next one spans both while nobody dealt with the first": {[]Sample{first, guardedLook(2*hour, records(-hour), nil)}, "lost-20260504-140000", 10*day - 2*hour},
 		"the next one is told alone after an acknowledgement": {
-			[]Sample{first, guardedLook(2*hour, ofTransports(records(day, -hour), 1, 1), acknowledged("lost-20260504-130000"))}, "lost-20260504-140000", day},
+			[]Sample{first, guardedLook(2*hour, ofTransports(records(day, -hour), "a", "a"), acknowledged("lost-20260504-130000"))}, "lost-20260504-140000", day},
 	} {
 		t.Run(name, func(t *testing.T) {
 			history := follow(append([]Sample{guardedLook(0, nil, nil)}, test.looks...)...)
@@ -209,35 +210,34 @@ func TestALossIsSavedAtOnce(t *testing.T) {
 		t.Error("a loss waits for the hour")
 	}
 	none := *saved
-	none.Witnesses = Witnesses{}
+	none.Canaries = nil
 	if !saved.WorthSaving(&none) {
-		t.Error("the first witnesses wait for the hour")
+		t.Error("the first canaries wait for the hour")
 	}
 }
 
-func TestWitnessesSurviveTheStatus(t *testing.T) {
-	full := Witnesses{Column: 0xfedcba98}
-	for i := range maxWitnesses {
-		full.Records = append(full.Records, Witness{Position: int64(i) - 5, Mark: int32(-i), Transport: uint8(250 + i)}) //nolint:gosec // small numbers
-	}
-	encoded := full.Encode()
-	must.Equal(t, len(encoded), 316, "bytes")
-	if decoded, err := DecodeWitnesses(encoded); err != nil || !reflect.DeepEqual(decoded, full) {
-		t.Errorf("decoded = %+v, %v", decoded, err)
-	}
-	if decoded, err := DecodeWitnesses(nil); err != nil || len(decoded.Records) != 0 {
-		t.Errorf("nothing = %+v, %v", decoded, err)
-	}
-	for name, broken := range map[string][]byte{"a byte is missing": encoded[:315], "too short": {1, 2}, "too many": append(encoded, encoded[4:17]...)} {
-		if _, err := DecodeWitnesses(broken); err == nil {
-			t.Errorf("%s: it was taken", name)
+func TestDecodeCanaries_RestoresOnlyValidInput(t *testing.T) {
+	saved := History{OldestKey: Key{"mail", "1"}, Canaries: []Canary{{Key{"orders", `"ü`}, start}}}
+	tooMany := History{Canaries: make([]Canary, maxCanaries+1)}
+	for name, test := range map[string]struct {
+		encoded []byte
+		want    History
+	}{
+		"valid":     {saved.EncodeCanaries(), saved},
+		"empty":     {},
+		"truncated": {encoded: saved.EncodeCanaries()[:50]},
+		"too many":  {encoded: tooMany.EncodeCanaries()},
+	} {
+		var got History
+		if got.DecodeCanaries(test.encoded); !reflect.DeepEqual(got, test.want) {
+			t.Errorf("%s: got %+v, want %+v", name, got, test.want)
 		}
 	}
 }
 
 func TestTheWantedAgesReachFromAMinuteToTheWindow(t *testing.T) {
 	ages := wantedAges(120 * time.Hour)
-	if len(ages) != maxWitnesses || ages[0] != minWitnessAge {
+	if len(ages) != maxCanaries || ages[0] != minCanaryAge {
 		t.Fatalf("%d ages from %s", len(ages), ages[0])
 	}
 	young, previous := 0, time.Duration(0)
@@ -258,29 +258,26 @@ func TestTheWantedAgesReachFromAMinuteToTheWindow(t *testing.T) {
 	}
 }
 
-func TestEachTransportHasItsWitnesses(t *testing.T) {
-	var candidates []candidate
-	for slot := range maxWitnesses {
-		for transport, name := range []string{"much", "little"} {
+func TestChoose_BalancesTransportsAndSkipsUnsuitableRecords(t *testing.T) {
+	candidates := []candidate{
+		{Canary: Canary{Key{"young", "1"}, start.Add(-time.Second)}},
+		{Canary: Canary{Key{"old", "1"}, start.Add(-31 * day)}},
+		{Canary: Canary{Key{"binary", "\xff"}, start.Add(-day)}},
+		{Canary: Canary{Key{"long", strings.Repeat("a", maxKeyBytes)}, start.Add(-day)}},
+	}
+	for slot := range maxCanaries {
+		for _, name := range []string{"busy", "quiet"} {
 			handled := start.Add(-time.Duration(slot+2) * time.Hour)
-			candidates = append(candidates, candidate{Witness: Witness{Position: handled.UnixMicro() + int64(transport), Transport: uint8(transport)}, slot: slot, transport: name, handled: handled})
+			candidates = append(candidates, candidate{Canary{Key{name, handled.String()}, handled}, slot})
 		}
 	}
-	candidates = append(candidates, candidate{Witness: Witness{Position: 1}, transport: "rare", handled: start.Add(-time.Second)},
-		candidate{Witness: Witness{Position: 2}, transport: "old", handled: start.Add(-31 * day)})
-	perTransport := map[uint8]int{}
-	chosen := choose(candidates, start, 30*day)
-	for i, witness := range chosen {
-		perTransport[witness.Transport]++
-		if i > 0 && chosen[i-1].Position >= witness.Position {
-			t.Error("they are not in the order of time")
-		}
+	perTransport := map[string]int{}
+	for _, canary := range choose(candidates, start, 30*day) {
+		perTransport[canary.Transport]++
 	}
-	if len(chosen) != maxWitnesses || perTransport[0] != maxWitnesses/2 || perTransport[1] != maxWitnesses/2 {
-		t.Errorf("%d witnesses, by transport %v", len(chosen), perTransport)
+	if !reflect.DeepEqual(perTransport, map[string]int{"busy": maxCanaries / 2, "quiet": maxCanaries / 2}) {
+		t.Errorf("canaries by transport: %v", perTransport)
 	}
-	crowd := []candidate{{Witness: Witness{Position: 7, Mark: 1}, slot: 1, handled: start.Add(-day)}, {Witness: Witness{Position: 7, Mark: 2}, slot: 2, handled: start.Add(-day)}}
-	if one := choose(crowd, start, 30*day); len(one) != 1 {
-		t.Errorf("%d witnesses of one moment", len(one))
-	}
+	same := Canary{Key{"orders", "1"}, start.Add(-day)}
+	must.Equal(t, len(choose([]candidate{{same, 1}, {same, 2}}, start, 30*day)), 1, "canaries of one record")
 }

@@ -80,7 +80,7 @@ func (m *month) mustLoseNothing() {
 		}
 	}
 	t.Logf("%d records were asked for, at least %d at a look", m.called, m.fewest)
-	if m.fewest < maxWitnesses/2 {
+	if m.fewest < maxCanaries/2 {
 		t.Errorf("only %d records were asked for at a look: the watch was blind", m.fewest)
 	}
 	m.run("DELETE FROM messenger_inbox WHERE handled_at > " + m.literal(m.now.Add(-3*time.Hour)))
@@ -98,7 +98,7 @@ func newMonth(t *testing.T, seed uint64, shape string) *month {
 	t.Helper()
 	server := must.Get(postgres.Start(t.Context(), postgres.Options{})).Or(t)
 	t.Logf("seed %d", seed)
-	m := &month{random: rand.New(rand.NewPCG(seed, 0)), server: server, fewest: maxWitnesses}
+	m := &month{random: rand.New(rand.NewPCG(seed, 0)), server: server, fewest: maxCanaries}
 	t.Cleanup(func() { _ = m.server.Stop() })
 	m.guarded = &guarded{t: t, contract: contract, now: time.Date(2026, 3, 2, 0, 0, 0, 0, time.UTC), window: guardedWindow, period: applicationPurge, transports: declared}
 	m.connect()
@@ -117,7 +117,7 @@ func (m *month) connect() {
 // watch looks once, and counts whom it asked for.
 func (m *month) watch() {
 	m.t.Helper()
-	asked := len(m.history.Witnesses.Records)
+	asked := len(m.history.Canaries)
 	m.look()
 	m.called, m.fewest = m.called+asked, min(m.fewest, asked)
 }

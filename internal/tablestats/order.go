@@ -33,8 +33,8 @@ func orderOf(contract dbschema.Contract, observed dbschema.Observed) order {
 func (o order) possible() bool { return o.ofAll || o.ofEach }
 
 // byOrder calls read in a transaction in which PostgreSQL takes the index that returns records in the wanted
-// order, whatever it expects of others: it neither reads the table nor uses the unique key, whose statistics
-// measure redeliveries. Row-level security makes it report an error instead of hiding records.
+// order, whatever it expects of others.
+// Row-level security makes it report an error instead of hiding records.
 func byOrder(ctx context.Context, on database.Beginner, limits database.Limits, read func(pgx.Tx) error) error {
 	return limits.Read(ctx, on, func(tx pgx.Tx) error {
 		_, err := tx.Exec(ctx, `SELECT set_config(name, 'off', true) FROM unnest(ARRAY['enable_seqscan', 'enable_sort', 'enable_incremental_sort']) AS name`)
@@ -49,7 +49,8 @@ func byOrder(ctx context.Context, on database.Beginner, limits database.Limits, 
 func (o order) fill(statement string) string {
 	quote := func(name string) string { return pgx.Identifier{name}.Sanitize() }
 	return strings.NewReplacer("{table}", pgx.Identifier{o.contract.Schema, o.contract.Table}.Sanitize(), "{time}", quote(o.contract.ProcessedAt),
-		"{transport}", quote(o.contract.Transport), "{id}", quote(o.contract.MessageID), "{type}", o.observed.ParameterType(o.contract.Transport)).Replace(statement)
+		"{transport}", quote(o.contract.Transport), "{id}", quote(o.contract.MessageID), "{type}", o.observed.ParameterType(o.contract.Transport),
+		"{idType}", o.observed.ParameterType(o.contract.MessageID)).Replace(statement)
 }
 
 // stepwise goes from each transport's name to the next one in an index that begins with it. The last name is
@@ -91,12 +92,19 @@ func (o order) records(given *arguments, transports []string) string {
 		return "{table}"
 	}
 	names := given.add(transports)
-	// Without a transport the first name is NULL, which no record has.
-	ofEach := make([]string, max(len(transports), 1))
+	ofEach := make([]string, len(transports))
 	for n := range ofEach {
 		ofEach[n] = fmt.Sprintf("(SELECT {transport}, {id}, {time} FROM {table} WHERE {transport} = (%s::{type}[])[%d] ORDER BY {time} DESC)", names, n+1)
 	}
-	return "(" + strings.Join(ofEach, " UNION ALL ") + ") AS records"
+	return "(" + strings.Join(ofEach, " UNION ALL ") + ")"
+}
+
+// inZone converts between an instant and a value of the time column, in either direction.
+func (o order) inZone(given *arguments, value string) string {
+	if column, _ := o.observed.Column(o.contract.ProcessedAt); column.WithoutTimeZone() {
+		return value + " AT TIME ZONE " + given.add(o.contract.TimeZone)
+	}
+	return value
 }
 
 // arguments are those of one statement.

@@ -38,7 +38,7 @@ type twin struct {
 	*testing.T
 	conn     *pgx.Conn
 	mapping  dbschema.Contract
-	question Question
+	question CanaryQuery
 	gone     int // records that were missing at a look
 }
 
@@ -56,7 +56,7 @@ func TestBothIndexesTellTheSame(t *testing.T) {
 			t.Parallel()
 			now := time.Date(2026, 3, 2, 12, 0, 0, 0, time.UTC)
 			b := &twin{T: t, conn: postgres.Connect(t, postgres.Shared(t).NewDatabase(t)), mapping: contract,
-				question: Question{Now: now, Protected: guardedWindow, Transports: []string{"a", "b", "c", "d", "e", "f", "messaginginbox.notice"}}}
+				question: CanaryQuery{Now: now, Protected: guardedWindow, Transports: []string{"a", "b", "c", "d", "e", "f", "messaginginbox.notice"}}}
 			b.mapping.TimeZone = "Asia/Tokyo"
 			postgres.Execute(t, b.conn, fmt.Sprintf(`CREATE TABLE messenger_inbox (consumer %s NOT NULL, message_id varchar(190) NOT NULL, handled_at %s NOT NULL, PRIMARY KEY (consumer, message_id));
 				CREATE INDEX ON messenger_inbox (handled_at); CREATE INDEX ON messenger_inbox (consumer, %s)`, test.transport, test.time, test.second))
@@ -83,16 +83,16 @@ func (b *twin) mustTellTheSame() {
 	if other := must.Get(Measure(b.Context(), b.conn, b.mapping, ofEach)).Or(b); !ages.Known || !reflect.DeepEqual(other, ages) {
 		b.Fatalf("by the index of Symfony %+v\nby that on the time %+v", other, ages)
 	}
-	roll := must.Get(CallWitnesses(b.Context(), b.conn, b.mapping, byTime, b.question)).Or(b)
-	if other := must.Get(CallWitnesses(b.Context(), b.conn, b.mapping, ofEach, b.question)).Or(b); !roll.Known || !reflect.DeepEqual(other, roll) {
-		b.Fatalf("by the index of Symfony %+v\nby that on the time %+v", other, roll)
+	check := must.Get(CheckCanaries(b.Context(), b.conn, b.mapping, byTime, b.question)).Or(b)
+	if other := must.Get(CheckCanaries(b.Context(), b.conn, b.mapping, ofEach, b.question)).Or(b); !check.Known || !reflect.DeepEqual(other, check) {
+		b.Fatalf("by the index of Symfony %+v\nby that on the time %+v", other, check)
 	}
-	for _, called := range roll.Called {
+	for _, called := range check.Checked {
 		if !called.Present {
 			b.gone++
 		}
 	}
-	b.question.Earlier = roll.Next
+	b.question.Earlier = check.Next
 }
 
 // change writes records, each with a time of its own, and deletes some at random and perhaps all of a transport.
@@ -103,14 +103,13 @@ func (b *twin) change(random *rand.Rand) {
 		fmt.Sprintf(`DELETE FROM messenger_inbox WHERE abs(hashtext(message_id)) %% 20 = %d OR consumer = '%c'`, random.IntN(20), 'a'+random.IntN(12)))
 }
 
-// A look at a table of a hundred million records must not cost more than one at a small table. The unique
-// index is not read at all: its statistics tell of redeliveries.
+// A look at a table of a hundred million records must not cost more than one at a small table.
 func TestALookReadsAFewPagesHoweverLargeTheTableIs(t *testing.T) {
 	for name, columns := range indexes {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			w := watch(t, indexed(table, columns))
-			question := Question{Now: time.Now(), Protected: 72 * time.Hour, Transports: []string{"orders", "mail", "payments"}}
+			question := CanaryQuery{Now: time.Now(), Protected: 72 * time.Hour, Transports: []string{"orders", "mail", "payments"}}
 			pagesOf := func(records int) int64 {
 				w.session(func(run func(string, ...any)) {
 					run("TRUNCATE messenger_inbox")
@@ -118,14 +117,14 @@ func TestALookReadsAFewPagesHoweverLargeTheTableIs(t *testing.T) {
 						now() - n * interval '90 hours' / %[1]d FROM generate_series(1, %[1]d) n`, records))
 					run("VACUUM ANALYZE messenger_inbox")
 				})
-				question.Earlier = must.Get(CallWitnesses(t.Context(), w.operator, contract, w.observed(), question)).Or(t).Next
-				question.Earlier.Records[0].Mark++ // one that is missing is looked for among the newest
+				question.Earlier = must.Get(CheckCanaries(t.Context(), w.operator, contract, w.observed(), question)).Or(t).Next
+				question.Earlier[0].ID = "missing"
 				postgres.FlushStatistics(t, w.operator)
 				before := postgres.Value[int64](t, w.operator, pagesRead)
 				must.Get(Measure(t.Context(), w.operator, contract, w.observed())).Or(t)
 				must.Get(ReadTransports(t.Context(), w.operator, contract, w.observed(), Names{Covered: question.Transports})).Or(t)
-				if roll := must.Get(CallWitnesses(t.Context(), w.operator, contract, w.observed(), question)).Or(t); len(roll.Called) != maxWitnesses || len(roll.Next.Records) != maxWitnesses {
-					t.Fatalf("%d records were searched, %d chosen", len(roll.Called), len(roll.Next.Records))
+				if check := must.Get(CheckCanaries(t.Context(), w.operator, contract, w.observed(), question)).Or(t); len(check.Checked) != maxCanaries || len(check.Next) != maxCanaries {
+					t.Fatalf("%d records were searched, %d chosen", len(check.Checked), len(check.Next))
 				}
 				postgres.FlushStatistics(t, w.operator)
 				return postgres.Value[int64](t, w.operator, pagesRead) - before
@@ -135,7 +134,6 @@ func TestALookReadsAFewPagesHoweverLargeTheTableIs(t *testing.T) {
 			if large > 2*small || small == 0 {
 				t.Errorf("%d pages of a table with 10,000 records were read, and %d of one with 200,000", small, large)
 			}
-			must.Equal(t, postgres.Value[int64](t, w.operator, "SELECT idx_scan FROM pg_stat_user_indexes WHERE indexrelname = 'messenger_inbox_pkey'"), 0, "scans of the unique index")
 		})
 	}
 }
@@ -150,10 +148,10 @@ func BenchmarkLook(b *testing.B) {
 			conn := postgres.Connect(b, postgres.Shared(b).NewDatabase(b))
 			postgres.Execute(b, conn, indexed(table, columns), "INSERT INTO messenger_inbox SELECT 'orders', md5(n::text), now() - n * interval '1 second' FROM generate_series(1, 500000) n", "ANALYZE messenger_inbox")
 			observed := must.Get(dbschema.Inspect(b.Context(), conn, contract)).Or(b)
-			question := Question{Now: time.Now(), Protected: 120 * time.Hour, Transports: []string{"orders"}}
+			question := CanaryQuery{Now: time.Now(), Protected: 120 * time.Hour, Transports: []string{"orders"}}
 			for b.Loop() {
-				roll := must.Get(CallWitnesses(b.Context(), conn, contract, observed, question)).Or(b)
-				question.Earlier = roll.Next
+				check := must.Get(CheckCanaries(b.Context(), conn, contract, observed, question)).Or(b)
+				question.Earlier = check.Next
 				must.Get(Measure(b.Context(), conn, contract, observed)).Or(b)
 				must.Get(ReadCounters(b.Context(), conn, contract, observed)).Or(b)
 			}

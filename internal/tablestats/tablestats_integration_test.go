@@ -13,7 +13,6 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/messaginginbox/operator/internal/dbschema"
-	"github.com/messaginginbox/operator/internal/notices"
 	"github.com/messaginginbox/operator/test/must"
 	"github.com/messaginginbox/operator/test/postgres"
 	"github.com/messaginginbox/operator/test/wait"
@@ -90,56 +89,15 @@ func (w *watched) observed() dbschema.Observed {
 func (w *watched) look(pruned int64) *History {
 	w.t.Helper()
 	ages := must.Get(Measure(w.t.Context(), w.operator, contract, w.observed())).Or(w.t)
+	var query CanaryQuery
+	if w.history != nil {
+		query.Oldest = w.history.OldestKey
+	}
+	check := must.Get(CheckCanaries(w.t.Context(), w.operator, contract, w.observed(), query)).Or(w.t)
 	w.history = Advance(w.history, Sample{
-		Counters: w.counters(), Ages: ages, Quiet: true, Pruned: pruned, PrunedKnown: true, Retention: 14 * day,
+		Counters: w.counters(), Ages: ages, Check: check, Quiet: true, Pruned: pruned, PrunedKnown: true, Retention: 14 * day,
 	})
 	return w.history
-}
-
-// The operator looks every few minutes: its own looks must leave no trace in what it reads. The notices,
-// whose time is the same on each day, are among the newest 500 records at any time of day.
-func TestLookingLeavesTheIndexStatisticsAlone(t *testing.T) {
-	for name, columns := range indexes {
-		t.Run(name, func(t *testing.T) { mustLeaveNoTrace(t, columns) })
-	}
-}
-
-func mustLeaveNoTrace(t *testing.T, columns string) {
-	t.Helper()
-	w := watch(t, indexed(table, columns)+"; INSERT INTO messenger_inbox SELECT 'orders', n::text, now() - n * interval '3 minutes' FROM generate_series(1, 5000) n; ANALYZE messenger_inbox")
-	before := w.keyReads()
-	pid := w.operator.PgConn().PID()
-	question := Question{Now: time.Now(), Protected: 72 * time.Hour, Transports: []string{"orders"}}
-	said := notices.Of(contract, w.observed())
-	need := notices.Need{UID: "3f2a91bc-07d1-4c2e-9f3a-000000000001", Transports: []string{"orders", "mail"}, For: time.Hour}
-	must.Succeed(t, notices.Write(t.Context(), w.operator, said, notices.DueNow(nil, need, time.Now())))
-	for range 20 {
-		w.look(0)
-		if orderOf(contract, w.observed()).ofAll { // otherwise notices are read by the unique key, and nothing is concluded from its statistics
-			if reading, err := notices.Read(t.Context(), w.operator, said); err != nil || len(reading.Notices) != 2 {
-				t.Fatalf("%d notices, %v", len(reading.Notices), err)
-			}
-		}
-		roll, err := CallWitnesses(t.Context(), w.operator, contract, w.observed(), question)
-		if err != nil || len(roll.Next.Records) < maxWitnesses-2 {
-			t.Fatalf("%d witnesses, %v", len(roll.Next.Records), err)
-		}
-		if found, err := ReadTransports(t.Context(), w.operator, contract, w.observed(), Names{Covered: []string{"orders"}, Unseen: []string{"orders"}}); err != nil || len(found.Others) != 2 || len(found.LastRecords) != 1 {
-			t.Fatalf("the transports are %q, %v", found.Others, err)
-		}
-		question.Earlier = roll.Next
-		question.Earlier.Records[0].Mark++ // one that is missing is looked for among the newest
-	}
-	must.Succeed(t, w.operator.Close(t.Context()))
-	w.operator = w.connect()
-	w.gone(pid)
-	must.Equal(t, w.keyReads(), before, "scans of the unique index, and what they found")
-}
-
-// keyReads are the scans of the unique index, and the entries that they found.
-func (w *watched) keyReads() int64 {
-	w.t.Helper()
-	return postgres.Value[int64](w.t, w.operator, "SELECT idx_scan + idx_tup_read FROM pg_stat_user_indexes WHERE indexrelname = 'messenger_inbox_pkey'")
 }
 
 func TestDeletionsByOthers(t *testing.T) {
@@ -217,16 +175,18 @@ func TestPartitionsAreSummedUp(t *testing.T) {
 	w := watch(t, `CREATE TABLE messenger_inbox (consumer varchar(190) NOT NULL, message_id varchar(190) NOT NULL, handled_at timestamp(0) NOT NULL,
 		PRIMARY KEY (consumer, message_id)) PARTITION BY HASH (consumer, message_id);
 		CREATE INDEX ON messenger_inbox (handled_at);
-		CREATE TABLE part_0 PARTITION OF messenger_inbox FOR VALUES WITH (MODULUS 2, REMAINDER 0);
-		CREATE TABLE part_1 PARTITION OF messenger_inbox FOR VALUES WITH (MODULUS 2, REMAINDER 1)`)
+		CREATE TABLE part_0 PARTITION OF messenger_inbox FOR VALUES WITH (MODULUS 2, REMAINDER 0) WITH (autovacuum_enabled = off);
+		CREATE TABLE part_1 PARTITION OF messenger_inbox FOR VALUES WITH (MODULUS 2, REMAINDER 1) WITH (autovacuum_enabled = off)`)
 	w.session(func(run func(string, ...any)) {
 		run("INSERT INTO messenger_inbox SELECT 'orders', n::text, now() FROM generate_series(1, 1000) n")
-		run("INSERT INTO messenger_inbox SELECT 'orders', n::text, now() FROM generate_series(1, 100) n ON CONFLICT DO NOTHING")
+		for n := range 100 {
+			run("INSERT INTO messenger_inbox VALUES ('orders', $1::text, now())", n+1)
+		}
 	})
 	history := w.look(0)
 	mustAddUp(t, history.Last, "messenger_inbox_handled_at_idx", "messenger_inbox_pkey")
-	if history.Last.Inserted != 1000 || history.Last.Live != 1000 || history.Skips != 100 {
-		t.Errorf("inserted %d, live %d, skips %d", history.Last.Inserted, history.Last.Live, history.Skips)
+	if history.Last.Inserted != 1100 || history.Last.Live != 1000 || history.DuplicatesAndRollbacks != 100 {
+		t.Errorf("inserted %d, live %d, skips %d", history.Last.Inserted, history.Last.Live, history.DuplicatesAndRollbacks)
 	}
 }
 
@@ -250,7 +210,7 @@ func TestWhatCannotBeFoundCheaplyIsNotRead(t *testing.T) {
 		"the index of Symfony, a record at -infinity":     {keyed + one + ofEach + never, false, true},
 		"the index of Symfony, a record of no transport":  {strings.NewReplacer(" NOT NULL", "", "PRIMARY KEY", "UNIQUE").Replace(keyed) + one + ofEach + `INSERT INTO messenger_inbox VALUES (NULL, '1', now())`, true, true},
 		"an index on the time, a thousand transports":     {keyed + one + byTime + many, true, true},
-		"the index of Symfony, a thousand transports":     {keyed + one + ofEach + many, false, false},
+		"the index of Symfony, a thousand transports":     {keyed + one + ofEach + many, false, true},
 		"the index of Symfony, nearly as many transports": {keyed + ofEach + many + `DELETE FROM messenger_inbox WHERE consumer = 't1'`, true, true},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -259,8 +219,8 @@ func TestWhatCannotBeFoundCheaplyIsNotRead(t *testing.T) {
 			if ages.Known != test.known || (ages.Oldest != nil) != test.known {
 				t.Errorf("ages = %+v, want them known: %t", ages, test.known)
 			}
-			question := Question{Now: time.Now(), Protected: time.Hour, Transports: []string{"orders"}}
-			must.Equal(t, must.Get(CallWitnesses(t.Context(), w.operator, contract, w.observed(), question)).Or(t).Known, test.calls, "witnesses are called")
+			question := CanaryQuery{Now: time.Now(), Protected: time.Hour, Transports: []string{"orders"}}
+			must.Equal(t, must.Get(CheckCanaries(t.Context(), w.operator, contract, w.observed(), question)).Or(t).Known, test.calls, "canaries are called")
 		})
 	}
 }

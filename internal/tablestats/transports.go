@@ -49,8 +49,8 @@ type Names struct {
 }
 
 // byTime reads the newest and the oldest records. A transport at work writes new ones. One that nobody
-// prunes has the oldest ones, because those of the others are deleted. The unique key would find every name, but
-// the statistics of that index measure redeliveries.
+// prunes has the oldest ones, because those of the others are deleted.
+// It is the fallback for a table in which no index begins with the transport.
 const byTime = `WITH newest AS MATERIALIZED (SELECT {transport}::text AS name FROM {table} ORDER BY {time} DESC LIMIT %[1]d),
 	oldest AS MATERIALIZED (SELECT {transport}::text AS name FROM {table} ORDER BY {time} LIMIT %[1]d),
 	found (name) AS (SELECT name FROM newest UNION SELECT name FROM oldest)
@@ -64,15 +64,15 @@ const otherNames = `(SELECT coalesce(array_agg(name ORDER BY name), '{}')
 	FROM (SELECT DISTINCT left(name::text, %d) COLLATE "C" AS name FROM found WHERE name IS NOT NULL AND name::text <> ALL ($1::text[]) ORDER BY name LIMIT %d) AS others)`
 
 // ReadTransports looks for transport names beside the known ones, and for the newest records of the covered
-// ones, without a search through the table: by the index that Symfony makes, or else by a btree index on the
-// time, or by a unique key that begins with the transport. With none of them it finds nothing. It needs
+// ones, without a search through the table: by the index that Symfony makes, or else by a unique key that begins
+// with the transport, or by a btree index on the time. With none of them it finds nothing. It needs
 // SELECT on the table. Errors are PostgreSQL's, wrapped.
 func ReadTransports(ctx context.Context, on database.Beginner, contract dbschema.Contract, observed dbschema.Observed, names Names) (Transports, error) {
 	order := orderOf(contract, observed)
 	key, _ := observed.UniqueKey(contract)
 	var statement string
 	switch {
-	case order.ofEach, !order.ofAll && len(key.Columns) > 0 && key.Columns[0] == contract.Transport:
+	case order.ofEach, len(key.Columns) > 0 && key.Columns[0] == contract.Transport:
 		statement = order.stepwise() + fmt.Sprintf(byName, maxSteps)
 	case order.ofAll:
 		statement = fmt.Sprintf(byTime, endRecords)

@@ -34,8 +34,8 @@ func TestTheTransportsThatNobodyKnowsAreFoundWithoutReadingTheTable(t *testing.T
 		want  []string
 		all   bool
 	}{
-		"the ends by time":          {keyFirst + time + many, []string{"new", "old"}, false},
-		"of partitions":             {byHash + time + many, []string{"new", "old"}, false},
+		"the ends by time":          {idFirst + time + many, []string{"new", "old"}, false},
+		"of partitions":             {byHash + time + many, []string{"hidden", "new", "old"}, true},
 		"a small table":             {idFirst + time + few, []string{"mail", "old"}, true},
 		"an empty table":            {keyFirst + time, []string{}, true},
 		"by the unique key":         {keyFirst + brin + many, []string{"hidden", "new", "old"}, true},

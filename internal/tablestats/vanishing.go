@@ -9,12 +9,12 @@ import (
 // when it is gone, somebody deleted it; if it was younger than the retention, that was not the
 // operator. A finding is kept until records grow older than the age at which those vanished, or
 // until nothing has confirmed it for eight days.
-func vanishing(history *History, since interval, look Sample) *Vanishing {
+func vanishing(history *History, look Sample) *Vanishing {
 	found := history.Vanished
 	if found != nil && (found.Age >= look.Retention || outlived(found, look) || look.Clock.Sub(found.SeenAt) > forgetAfter) {
 		found = nil
 	}
-	age, early := vanishedEarly(history, since, look)
+	age, early := vanishedEarly(history, look)
 	if !early {
 		return found
 	}
@@ -32,23 +32,22 @@ func outlived(found *Vanishing, look Sample) bool {
 
 // vanishedEarly returns, if the last look's oldest record was deleted before the retention, an
 // upper bound of the age that it reached.
-func vanishedEarly(history *History, since interval, look Sample) (time.Duration, bool) {
+func vanishedEarly(history *History, look Sample) (time.Duration, bool) {
 	watermark := history.Oldest
 	if watermark == nil || !look.Known || history.Last.Table != look.Table {
 		return 0, false
 	}
-	if look.Oldest != nil && !look.Oldest.After(*watermark) {
+	// A renewal also moves the oldest time forward, but keeps the record.
+	if !look.Check.OldestGone || look.Oldest != nil && !look.Oldest.After(*watermark) {
 		return 0, false
 	}
 	age := look.Clock.Sub(*watermark)
 	if age < minVanishedAge || age+clockSlack >= min(history.Retention, look.Retention) {
 		return 0, false
 	}
-	// Nobody knows the transport of the oldest record, so any run may have deleted it.
+	// A pruning run may have deleted the record.
 	if slices.ContainsFunc(look.Cutoffs, func(run Cutoff) bool { return watermark.Before(run.Before) }) {
 		return 0, false
 	}
-	// A consumer that renews the time of a record moves the watermark and deletes nothing.
-	renewed := since.known && since.updated > 0 && since.deleted <= look.Pruned-history.Pruned
-	return age, !renewed
+	return age, true
 }

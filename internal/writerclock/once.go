@@ -10,8 +10,8 @@ import "time"
 func Ahead(look Look) time.Duration {
 	var farthest time.Duration
 	count := 0
-	for _, record := range look.Records {
-		if ahead := record.At.Sub(look.End); ahead > clockSlack && ahead <= WidestDifference {
+	for _, at := range look.Times {
+		if ahead := at.Sub(look.End); ahead > clockSlack && ahead <= WidestDifference {
 			count, farthest = count+1, max(farthest, ahead)
 		}
 	}

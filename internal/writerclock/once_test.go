@@ -9,14 +9,14 @@ import (
 )
 
 func TestRecordsAheadOfTheClockAreSeenAtOnce(t *testing.T) {
-	records := func(deviations ...time.Duration) (made []Record) {
-		for i, deviation := range deviations {
-			made = append(made, Record{ID: int64(i), At: start.Add(deviation)})
+	records := func(deviations ...time.Duration) (made []time.Time) {
+		for _, deviation := range deviations {
+			made = append(made, start.Add(deviation))
 		}
 		return made
 	}
 	for name, test := range map[string]struct {
-		records []Record
+		records []time.Time
 		turning bool
 		want    time.Duration
 		fits    string
@@ -33,7 +33,7 @@ func TestRecordsAheadOfTheClockAreSeenAtOnce(t *testing.T) {
 		"dated too early is not so sure": {records(-9*hour, -9*hour, -9*hour), false, 0, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			ahead := Ahead(Look{Start: start, End: start, Records: test.records, Turning: test.turning})
+			ahead := Ahead(Look{Start: start, End: start, Times: test.records, Turning: test.turning})
 			must.Equal(t, ahead, test.want, "ahead")
 			if zones := ZonesAhead("UTC", ahead, start); ahead > 0 && slices.Contains(zones, test.fits) != (test.fits != "") {
 				t.Errorf("%q would fit, want %q", zones, test.fits)

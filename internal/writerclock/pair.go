@@ -13,25 +13,18 @@ const (
 	finestZone = 15 * time.Minute
 )
 
-// Record is one of the newest records.
-type Record struct {
-	// ID is a digest of transport and message id.
-	ID int64
-	// At is the time of the record, as the mapping reads it.
-	At time.Time
-}
-
-// Look is a reading of the newest records at one moment.
+// Look is one sample of the table.
 type Look struct {
 	// Start and End are the database's clock before and after the records were read.
 	Start, End time.Time
-	// Records are the newest ones, the newest first, without those of drills.
-	Records []Record
-	// All says that the table has no other records.
-	All bool
+	// Times are the times of the sampled records, read in the declared zone.
+	Times []time.Time
 	// Turning says that the zone's clock is put forward or back at most 26 hours before or after
 	// the look. A time may then mean two moments, so nothing is concluded.
 	Turning bool
+
+	// ranges are the sampled keys by transport. See TakeInserted.
+	ranges map[string]keyRange
 }
 
 // Range of deviations: how much later than its real time a record is dated. With a negative
@@ -69,11 +62,11 @@ func compare(before, after Look, untilCommit time.Duration) evidence {
 	if after.Turning || before.Turning || after.Start.Before(before.End) {
 		return found
 	}
-	for _, record := range appeared(before, after) {
+	for _, at := range after.Times {
 		// It was dated at the earliest so long before the first look, and at the latest at the second look.
 		deviation := Range{
-			Least: record.At.Sub(after.End) - clockSlack,
-			Most:  record.At.Sub(before.Start) + untilCommit + clockSlack,
+			Least: at.Sub(after.End) - clockSlack,
+			Most:  at.Sub(before.Start) + untilCommit + clockSlack,
 		}
 		switch {
 		case !deviation.contains(0):
@@ -95,26 +88,3 @@ func (e *evidence) addOff(deviation Range) {
 		e.common, e.agree = e.common.meet(deviation)
 	}
 }
-
-// appeared are the records of the second look that were not yet there at the first one.
-func appeared(before, after Look) []Record {
-	known := make(map[Record]bool, len(before.Records))
-	for _, record := range before.Records {
-		known[normal(record)] = true
-	}
-	var records []Record
-	for _, record := range after.Records {
-		if known[normal(record)] {
-			continue
-		}
-		// A record that is older than all of the first look may have been there, but not among the newest.
-		if !before.All && (len(before.Records) == 0 || !record.At.After(before.Records[len(before.Records)-1].At)) {
-			continue
-		}
-		records = append(records, record)
-	}
-	return records
-}
-
-// normal makes equal records comparable.
-func normal(record Record) Record { return Record{record.ID, record.At.UTC().Round(0)} }

@@ -70,17 +70,6 @@ func Begin(former *State, subject Subject, now time.Time, retention time.Duratio
 	return next
 }
 
-// Unwatched returns the state when no look is possible any more, because the index is gone: the writers could change their zone
-// unnoticed, so what was verified no longer is.
-func (s *State) Unwatched() *State {
-	if s.Verdict != Verified {
-		return s
-	}
-	next := *s
-	next.Verdict, next.Fitting = Unverified, 0
-	return &next
-}
-
 // Advance adds the records that appeared between two looks. handler is the longest time from when
 // a record is dated until it is committed, retention is how long a record is kept.
 func (s State) Advance(before, after Look, handler, retention time.Duration) *State {

@@ -19,11 +19,10 @@ const (
 
 // world is a table with its writers, and a manager that looks at it every five minutes.
 type world struct {
-	now     time.Time
-	records []Record
-	next    int64
-	last    Look
-	state   *State
+	now      time.Time
+	inserted []time.Time // since the last sample
+	last     Look
+	state    *State
 }
 
 // zoned is a column without time zone that is read in a zone.
@@ -37,8 +36,7 @@ func newWorld(subject Subject) *world {
 
 // write is a record that appears now and is dated so much later than now.
 func (w *world) write(deviation time.Duration) {
-	w.next++
-	w.records = append(w.records, Record{ID: w.next, At: w.now.Add(deviation).Round(time.Second)})
+	w.inserted = append(w.inserted, w.now.Add(deviation).Round(time.Second))
 }
 
 // traffic is a record a minute for so long, while the manager looks every five.
@@ -55,8 +53,9 @@ func (w *world) traffic(d time.Duration, deviations ...time.Duration) {
 }
 
 func (w *world) look() Look {
-	newestFirst := slices.SortedFunc(slices.Values(w.records), func(a, b Record) int { return b.At.Compare(a.At) })
-	return Look{Start: w.now, End: w.now.Add(10 * time.Millisecond), Records: newestFirst[:min(len(newestFirst), newest)], All: len(newestFirst) < newest}
+	look := Look{Start: w.now, End: w.now.Add(10 * time.Millisecond), Times: w.inserted}
+	w.inserted = nil
+	return look
 }
 
 func (w *world) advance() {
@@ -73,38 +72,37 @@ func TestWhatTheLooksTell(t *testing.T) {
 		offset  time.Duration // of a contradiction
 		margin  time.Duration
 	}{
-		"nothing":                                            {func(*world) {}, Unverified, 0, 26 * hour},
-		"a quiet table, looked at for a day":                 {func(w *world) { w.write(0); w.last = w.look(); w.traffic(24 * hour) }, Unverified, 0, 26 * hour},
-		"records that are dated when they appear":            {func(w *world) { w.traffic(hour, 0) }, Verified, 0, 0},
-		"three messages a day":                               {func(w *world) { rarely(w, 3, 0) }, Verified, 0, 0},
-		"two messages a day":                                 {func(w *world) { rarely(w, 2, 0) }, Unverified, 0, 26 * hour},
-		"records of handlers that take a minute":             {func(w *world) { w.traffic(hour, -minute) }, Verified, 0, 0},
-		"an application's clock that is two minutes behind":  {func(w *world) { w.traffic(hour, -2*minute) }, Verified, 0, 0},
-		"written in UTC, read as Rome in winter":             {func(w *world) { w.traffic(hour, -hour) }, Contradicted, -hour, 26 * hour},
-		"written in UTC, read as Tokyo":                      {func(w *world) { w.traffic(hour, -9*hour) }, Contradicted, -9 * hour, 26 * hour},
-		"written in Rome, read as UTC":                       {func(w *world) { w.traffic(hour, hour) }, Contradicted, hour, 26 * hour},
-		"the closest two zones":                              {func(w *world) { w.traffic(hour, -15*minute) }, Contradicted, -15 * minute, 26 * hour},
-		"the farthest two zones":                             {func(w *world) { w.traffic(hour, -26*hour) }, Contradicted, -26 * hour, 26 * hour},
-		"a wrong zone, three messages a day":                 {func(w *world) { rarely(w, 3, -hour) }, Contradicted, -hour, 26 * hour},
-		"two writers, one of them wrong":                     {func(w *world) { w.traffic(hour, 0, -hour) }, Contradicted, -hour, 26 * hour},
-		"a wrong writer that is rare beside right ones":      {nowAndThen, Contradicted, -hour, 26 * hour},
-		"a clock that is twenty minutes behind":              {func(w *world) { w.traffic(hour, -20*minute) }, Contradicted, -19 * minute, 26 * hour},
-		"one record by hand, in another zone":                {func(w *world) { w.traffic(hour, 0); w.write(-hour); w.traffic(10*minute, 0) }, Verified, 0, 0},
-		"one record by hand before anything is verified":     {func(w *world) { w.write(-hour); w.traffic(2*hour, 0) }, Verified, 0, 0},
-		"one record by hand that is right, beside wrong":     {func(w *world) { w.write(0); w.traffic(10*minute, -hour) }, Unverified, 0, 26 * hour},
-		"a record by hand in the year 2100":                  {func(w *world) { w.write(70 * 365 * 24 * hour); w.last = w.look(); w.traffic(hour, 0) }, Verified, 0, 0},
-		"old records that a migration brings at once":        {func(w *world) { backfill(w, 500); w.traffic(2*hour, 0) }, Verified, 0, 0},
-		"old records that come for an hour beside new ones":  {func(w *world) { w.traffic(hour, 0); w.traffic(hour, 0, -300*hour, -47*hour, -7*minute-hour) }, Verified, 0, 0},
-		"records that consumers renew":                       {func(w *world) { w.traffic(hour, 0); renew(w) }, Verified, 0, 0},
-		"a zone that is put right in the application":        {func(w *world) { w.traffic(hour, -hour); w.traffic(2*hour, 0) }, Verified, 0, 26 * hour},
-		"the same, once the wrong records have expired":      {func(w *world) { w.traffic(hour, -hour); w.traffic(2*hour, 0); w.now = w.now.Add(kept + 27*hour) }, Verified, 0, 0},
-		"a clock that is put right after being days behind":  {func(w *world) { w.traffic(hour, -72*hour); w.traffic(2*hour, 0) }, Verified, 0, 73 * hour},
-		"a verified writer that changes its zone":            {func(w *world) { w.traffic(hour, 0); w.traffic(hour, -hour) }, Contradicted, -hour, 26 * hour},
-		"looks while the zone's clock is put back":           {func(w *world) { w.traffic(hour, 0); turning(w, hour) }, Verified, 0, 0},
-		"the same before anything is verified":               {func(w *world) { turning(w, 0) }, Unverified, 0, 26 * hour},
-		"a database's clock that is set back between looks":  {func(w *world) { w.now = w.now.Add(-3 * hour); w.write(0); w.advance() }, Unverified, 0, 26 * hour},
-		"more traffic between two looks than one look reads": {func(w *world) { w.traffic(hour, slices.Repeat([]time.Duration{0}, 50)...) }, Verified, 0, 0},
-		"the same in a wrong zone":                           {func(w *world) { w.traffic(hour, slices.Repeat([]time.Duration{-hour}, 50)...) }, Contradicted, -hour, 26 * hour},
+		"nothing":                                           {func(*world) {}, Unverified, 0, 26 * hour},
+		"a quiet table, looked at for a day":                {func(w *world) { w.write(0); w.last = w.look(); w.traffic(24 * hour) }, Unverified, 0, 26 * hour},
+		"records that are dated when they appear":           {func(w *world) { w.traffic(hour, 0) }, Verified, 0, 0},
+		"three messages a day":                              {func(w *world) { rarely(w, 3, 0) }, Verified, 0, 0},
+		"two messages a day":                                {func(w *world) { rarely(w, 2, 0) }, Unverified, 0, 26 * hour},
+		"records of handlers that take a minute":            {func(w *world) { w.traffic(hour, -minute) }, Verified, 0, 0},
+		"an application's clock that is two minutes behind": {func(w *world) { w.traffic(hour, -2*minute) }, Verified, 0, 0},
+		"written in UTC, read as Rome in winter":            {func(w *world) { w.traffic(hour, -hour) }, Contradicted, -hour, 26 * hour},
+		"written in UTC, read as Tokyo":                     {func(w *world) { w.traffic(hour, -9*hour) }, Contradicted, -9 * hour, 26 * hour},
+		"written in Rome, read as UTC":                      {func(w *world) { w.traffic(hour, hour) }, Contradicted, hour, 26 * hour},
+		"the closest two zones":                             {func(w *world) { w.traffic(hour, -15*minute) }, Contradicted, -15 * minute, 26 * hour},
+		"the farthest two zones":                            {func(w *world) { w.traffic(hour, -26*hour) }, Contradicted, -26 * hour, 26 * hour},
+		"a wrong zone, three messages a day":                {func(w *world) { rarely(w, 3, -hour) }, Contradicted, -hour, 26 * hour},
+		"two writers, one of them wrong":                    {func(w *world) { w.traffic(hour, 0, -hour) }, Contradicted, -hour, 26 * hour},
+		"a wrong writer that is rare beside right ones":     {nowAndThen, Contradicted, -hour, 26 * hour},
+		"a clock that is twenty minutes behind":             {func(w *world) { w.traffic(hour, -20*minute) }, Contradicted, -19 * minute, 26 * hour},
+		"one record by hand, in another zone":               {func(w *world) { w.traffic(hour, 0); w.write(-hour); w.traffic(10*minute, 0) }, Verified, 0, 0},
+		"one record by hand before anything is verified":    {func(w *world) { w.write(-hour); w.traffic(2*hour, 0) }, Verified, 0, 0},
+		"one record by hand that is right, beside wrong":    {func(w *world) { w.write(0); w.traffic(10*minute, -hour) }, Unverified, 0, 26 * hour},
+		"a record by hand in the year 2100":                 {func(w *world) { w.write(70 * 365 * 24 * hour); w.last = w.look(); w.traffic(hour, 0) }, Verified, 0, 0},
+		"old records that a migration brings at once":       {func(w *world) { backfill(w, 500); w.traffic(2*hour, 0) }, Verified, 0, 0},
+		"old records that come for an hour beside new ones": {func(w *world) { w.traffic(hour, 0); w.traffic(hour, 0, -300*hour, -47*hour, -7*minute-hour) }, Verified, 0, 0},
+		"a zone that is put right in the application":       {func(w *world) { w.traffic(hour, -hour); w.traffic(2*hour, 0) }, Verified, 0, 26 * hour},
+		"the same, once the wrong records have expired":     {func(w *world) { w.traffic(hour, -hour); w.traffic(2*hour, 0); w.now = w.now.Add(kept + 27*hour) }, Verified, 0, 0},
+		"a clock that is put right after being days behind": {func(w *world) { w.traffic(hour, -72*hour); w.traffic(2*hour, 0) }, Verified, 0, 73 * hour},
+		"a verified writer that changes its zone":           {func(w *world) { w.traffic(hour, 0); w.traffic(hour, -hour) }, Contradicted, -hour, 26 * hour},
+		"looks while the zone's clock is put back":          {func(w *world) { w.traffic(hour, 0); turning(w, hour) }, Verified, 0, 0},
+		"the same before anything is verified":              {func(w *world) { turning(w, 0) }, Unverified, 0, 26 * hour},
+		"a database's clock that is set back between looks": {func(w *world) { w.now = w.now.Add(-3 * hour); w.write(0); w.advance() }, Unverified, 0, 26 * hour},
+		"heavy traffic with hundreds of records per sample": {func(w *world) { w.traffic(hour, slices.Repeat([]time.Duration{0}, 50)...) }, Verified, 0, 0},
+		"the same in a wrong zone":                          {func(w *world) { w.traffic(hour, slices.Repeat([]time.Duration{-hour}, 50)...) }, Contradicted, -hour, 26 * hour},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(zoned)
@@ -151,17 +149,6 @@ func backfill(w *world, count int) {
 		w.write(-time.Duration(i) * 17 * minute)
 	}
 	w.advance()
-}
-
-// renew dates the same records anew, again and again.
-func renew(w *world) {
-	for range 12 {
-		w.now = w.now.Add(5 * minute)
-		for i := range w.records[:10] {
-			w.records[i].At = w.now
-		}
-		w.advance()
-	}
 }
 
 // turning is traffic in the days around a change of the zone's clock.

@@ -12,14 +12,13 @@ import (
 	"github.com/messaginginbox/operator/internal/dbschema"
 )
 
-// newest is how many records a look reads. Up to 63 records that are dated in the future leave
-// room for at least one new record.
+// newest is how many records Take reads.
 const newest = 64
 
 // lookTimeout limits each statement of a look.
 const lookTimeout = 2 * time.Second
 
-// Possible says whether a look is cheap: it needs a btree index on the time, or the one that Symfony makes, to find the newest
+// Possible reports whether Take is cheap: it needs a btree index on the time, or the one that Symfony makes, to find the newest
 // records. Without one they could be anywhere in the table.
 func Possible(contract dbschema.Contract, observed dbschema.Observed) bool {
 	_, ofEach := observed.TransportIndex(contract)
@@ -53,28 +52,36 @@ type Transports struct {
 	Declared []string
 }
 
-// Take reads the newest records. It needs SELECT on the table. Errors are PostgreSQL's, wrapped.
+// Take reads the times of the newest records, for Ahead. It needs SELECT on the table.
 func Take(ctx context.Context, on database.Beginner, contract dbschema.Contract, observed dbschema.Observed, transports Transports) (Look, error) {
+	statement, names := ofAll, transports.Reserved
+	if !ordered(contract, observed) {
+		statement, names = ofEach, transports.Declared
+	}
+	return sample(ctx, on, contract, observed, func(tx pgx.Tx, look *Look) error {
+		rows, err := tx.Query(ctx, fill(statement, contract, observed), Zone(contract, observed), newest, names)
+		if err != nil {
+			return err
+		}
+		look.Times, err = pgx.CollectRows(rows, pgx.RowTo[time.Time])
+		return err
+	})
+}
+
+// sample calls read between two readings of the database's clock.
+func sample(ctx context.Context, on database.Beginner, contract dbschema.Contract, observed dbschema.Observed,
+	read func(pgx.Tx, *Look) error,
+) (Look, error) {
 	var look Look
-	zone := Zone(contract, observed)
 	limits := database.Limits{StatementTimeout: lookTimeout, LockTimeout: lookTimeout / 2}
 	err := limits.Read(ctx, on, func(tx pgx.Tx) error {
 		if err := tx.QueryRow(ctx, `SELECT clock_timestamp()`).Scan(&look.Start); err != nil {
 			return err
 		}
-		statement, arguments := readNewest(contract, observed, ofAll, transports.Reserved)
-		if !ordered(contract, observed) {
-			statement, arguments = readNewest(contract, observed, ofEach, transports.Declared)
-		}
-		rows, err := tx.Query(ctx, statement, arguments...)
-		if err != nil {
+		if err := read(tx, &look); err != nil {
 			return err
 		}
-		if look.Records, err = pgx.CollectRows(rows, pgx.RowToStructByPos[Record]); err != nil {
-			return err
-		}
-		look.All = len(look.Records) < newest
-		return look.end(ctx, tx, zone)
+		return look.end(ctx, tx, Zone(contract, observed))
 	})
 	if err != nil {
 		return Look{}, fmt.Errorf("reading the newest records of %s.%s: %w", contract.Schema, contract.Table, err)
@@ -82,26 +89,28 @@ func Take(ctx context.Context, on database.Beginner, contract dbschema.Contract,
 	return look, nil
 }
 
-// The newest records of all transports but $1, and of the transports $1. Both prevent the planner from using the index of the
-// unique key, because the statistics of that index measure redeliveries.
+// The times of the newest $2 records: of all transports except $3, and of the transports $3.
 const (
-	ofAll = `SELECT {transport}::text AS transport, {id}::text AS id, {time} AS at FROM {table}
-		WHERE {time} > '-infinity' AND {time} < 'infinity' AND ({transport} || '') <> ALL ($1::text[]) ORDER BY {time} DESC LIMIT $2::bigint`
-	ofEach = `SELECT name AS transport, id, at FROM unnest($1::{type}[]) AS name, LATERAL (SELECT {id}::text AS id, {time} AS at FROM {table}
-		WHERE {transport} = name AND {time} > '-infinity' AND {time} < 'infinity' ORDER BY {time} DESC LIMIT $2::bigint) AS of_one ORDER BY at DESC LIMIT $2::bigint`
+	ofAll = `SELECT {instant} FROM {table}
+		WHERE {time} > '-infinity' AND {time} < 'infinity' AND {transport} <> ALL ($3::text[])
+		ORDER BY {time} DESC LIMIT $2::bigint`
+	ofEach = `SELECT at FROM unnest($3::{type}[]) AS name, LATERAL (
+			SELECT {instant} AS at FROM {table} WHERE {transport} = name AND {time} > '-infinity' AND {time} < 'infinity'
+			ORDER BY {time} DESC LIMIT $2::bigint) AS newest
+		ORDER BY at DESC LIMIT $2::bigint`
 )
 
-// readNewest is the statement that reads records, ofAll or ofEach, in the form of Record.
-func readNewest(contract dbschema.Contract, observed dbschema.Observed, records string, names []string) (statement string, arguments []any) {
-	at, arguments := "at", []any{names, newest}
-	if zone := Zone(contract, observed); zone != "" {
-		at, arguments = "at AT TIME ZONE $3::text", append(arguments, zone)
-	}
+// fill substitutes names and types into a statement whose $1 is the result of Zone.
+func fill(statement string, contract dbschema.Contract, observed dbschema.Observed) string {
 	quote := func(name string) string { return pgx.Identifier{name}.Sanitize() }
+	instant := fmt.Sprintf("CASE WHEN $1::text = '' THEN %[1]s::timestamptz ELSE %[1]s AT TIME ZONE $1 END",
+		quote(contract.ProcessedAt))
 	return strings.NewReplacer(
-		"{table}", pgx.Identifier{contract.Schema, contract.Table}.Sanitize(), "{time}", quote(contract.ProcessedAt),
-		"{transport}", quote(contract.Transport), "{id}", quote(contract.MessageID), "{at}", at, "{type}", observed.ParameterType(contract.Transport),
-	).Replace(`SELECT hashtextextended(transport || ' ' || id, 0), {at} FROM (` + records + `) AS newest`), arguments
+		"{table}", pgx.Identifier{contract.Schema, contract.Table}.Sanitize(),
+		"{time}", quote(contract.ProcessedAt), "{instant}", instant,
+		"{transport}", quote(contract.Transport), "{type}", observed.ParameterType(contract.Transport),
+		"{id}", quote(contract.MessageID), "{idType}", observed.ParameterType(contract.MessageID),
+	).Replace(statement)
 }
 
 // end reads the database's clock again, and whether the zone's clock is put forward or back near

@@ -62,10 +62,10 @@ func (b *table) look() Look {
 // verdict is that of five looks, with some records before each.
 func (b *table) verdict(written string) *State {
 	b.t.Helper()
-	state, last := Begin(nil, Subject{Table: "t", Zone: b.contract.TimeZone}, time.Now(), kept), b.look()
+	state, last := Begin(nil, Subject{Table: "t", Zone: b.contract.TimeZone}, time.Now(), kept), b.inserted(Look{})
 	for i := range 4 {
-		b.exec(fmt.Sprintf(`INSERT INTO messenger_inbox SELECT 'orders', '%d-' || n, %s FROM generate_series(1, 30) AS n`, i, written))
-		look := b.look()
+		b.exec(fmt.Sprintf(`INSERT INTO messenger_inbox SELECT 'orders', 'a%d-' || n, %s FROM generate_series(1, 30) AS n`, i, written))
+		look := b.inserted(last)
 		state, last = state.Advance(last, look, handler, kept), look
 	}
 	return state
@@ -103,22 +103,21 @@ func TestTheZoneThatRealRecordsAreWrittenIn(t *testing.T) {
 
 func TestALookReadsTheNewestRecordsAndNoneOfADrill(t *testing.T) {
 	b := newTable(t, "timestamp(3)", "Europe/Rome", "")
-	if look := b.look(); len(look.Records) != 0 || !look.All || look.End.Before(look.Start) {
+	if look := b.look(); len(look.Times) != 0 || look.End.Before(look.Start) {
 		t.Errorf("of an empty table %+v", look)
 	}
 	b.exec(`INSERT INTO messenger_inbox VALUES ('orders', 'never', '-infinity'), ('orders', 'ever', 'infinity'), ('messaginginbox.drill', 'a', '2026-01-01 13:00:00.5'), ('orders', 'b', '2026-01-01 12:00:00.25')`)
 	look := b.look()
-	if len(look.Records) != 1 || !look.All || !look.Records[0].At.Equal(time.Date(2026, 1, 1, 11, 0, 0, 250_000_000, time.UTC)) {
+	if len(look.Times) != 1 || !look.Times[0].Equal(time.Date(2026, 1, 1, 11, 0, 0, 250_000_000, time.UTC)) {
 		t.Errorf("%+v, want one record of 11:00 in UTC", look)
 	}
 	b.exec(`INSERT INTO messenger_inbox SELECT 'orders', n::text, timestamp '2025-01-01' + n * interval '1 second' FROM generate_series(1, 100000) AS n; ANALYZE messenger_inbox`)
 	look = b.look()
-	if len(look.Records) != newest || look.All || look.Records[1].At.Before(look.Records[newest-1].At) {
-		t.Errorf("%d records, all %t", len(look.Records), look.All)
+	if len(look.Times) != newest || look.Times[1].Before(look.Times[newest-1]) {
+		t.Errorf("%d records", len(look.Times))
 	}
-	// The unique key's statistics tell of redeliveries: a look must not count as one.
 	observed := b.observed()
-	statement, arguments := readNewest(b.contract, observed, ofAll, transports.Reserved)
+	statement, arguments := fill(ofAll, b.contract, observed), []any{"UTC", newest, transports.Reserved}
 	plan := strings.Join(postgres.Values[string](t, b.conn, "EXPLAIN "+statement, arguments...), "\n")
 	index, _ := observed.TimestampIndex(b.contract)
 	if !strings.Contains(plan, index.Name) || strings.Contains(plan, "pkey") || strings.Contains(plan, "Sort") {
@@ -133,10 +132,10 @@ func TestALookByTheIndexOfSymfony(t *testing.T) {
 			b.exec("DROP INDEX messenger_inbox_handled_at_idx; ALTER TABLE messenger_inbox ALTER consumer TYPE " + transport + "; " + symfony.InboxIndex)
 			b.exec(`INSERT INTO messenger_inbox SELECT name, n::text, timestamp '2025-01-01' + n * interval '1 second' FROM generate_series(1, 50000) AS n, unnest(ARRAY['orders', 'mails', 'messaginginbox.drill']) AS name; ANALYZE messenger_inbox`)
 			look := b.look()
-			if len(look.Records) != newest || !look.Records[0].At.Equal(time.Date(2025, 1, 1, 13, 53, 20, 0, time.UTC)) || !look.Records[newest-1].At.Equal(time.Date(2025, 1, 1, 13, 52, 49, 0, time.UTC)) {
-				t.Errorf("%d records from %v on, want the newest 32 of each transport", len(look.Records), look.Records)
+			if len(look.Times) != newest || !look.Times[0].Equal(time.Date(2025, 1, 1, 13, 53, 20, 0, time.UTC)) || !look.Times[newest-1].Equal(time.Date(2025, 1, 1, 13, 52, 49, 0, time.UTC)) {
+				t.Errorf("%d records from %v on, want the newest 32 of each transport", len(look.Times), look.Times)
 			}
-			statement, arguments := readNewest(b.contract, b.observed(), ofEach, transports.Declared)
+			statement, arguments := fill(ofEach, b.contract, b.observed()), []any{"UTC", newest, transports.Declared}
 			plan := strings.Join(postgres.Values[string](t, b.conn, "EXPLAIN "+statement, arguments...), "\n")
 			if !strings.Contains(plan, "idx_45cfa50d705b37276f4b26c") || strings.Contains(plan, "pkey") {
 				t.Errorf("the plan is not that of Symfony's index:\n%s", plan)

@@ -2053,6 +2053,11 @@ spec:
                         description: added rows since dayStart.
                         format: int64
                         type: integer
+                      canaries:
+                        description: canaries are the encoded keys of a few records
+                          that must still exist at the next check.
+                        format: byte
+                        type: string
                       dayStart:
                         description: dayStart is the start of the day whose growth
                           is being measured.
@@ -2071,20 +2076,13 @@ spec:
                           files.
                         format: int64
                         type: integer
-                      indexOID:
-                        description: indexOID of its unique index.
-                        format: int64
-                        type: integer
-                      indexReads:
-                        description: indexReads are the entries that the scans found.
-                        format: int64
-                        type: integer
-                      indexScans:
-                        description: indexScans of the unique index.
-                        format: int64
-                        type: integer
                       inserted:
                         description: inserted rows.
+                        format: int64
+                        type: integer
+                      leases:
+                        description: leases is how many of the live rows are retention
+                          leases.
                         format: int64
                         type: integer
                       live:
@@ -2115,11 +2113,6 @@ spec:
                       retention:
                         description: retention that was in force.
                         type: string
-                      rolledBack:
-                        description: rolledBack is the number of rolled-back inserts
-                          whose retries may still come.
-                        format: int64
-                        type: integer
                       serverStart:
                         description: serverStart is when the server began to run.
                         format: date-time
@@ -2128,36 +2121,22 @@ spec:
                         description: statsReset is when the statistics were last reset.
                         format: date-time
                         type: string
-                      updated:
-                        description: updated rows.
-                        format: int64
-                        type: integer
                       vanishedAt:
                         description: vanishedAt is when records were last seen to
                           vanish before their time.
                         format: date-time
-                        type: string
-                      witnesses:
-                        description: witnesses are a few records that must be there
-                          at the next look, as hashes.
-                        format: byte
                         type: string
                     required:
                     - added
                     - dayStart
                     - deleted
                     - extrapolated
-                    - indexOID
-                    - indexReads
-                    - indexScans
                     - inserted
                     - live
                     - oid
                     - pruned
                     - recounts
                     - retention
-                    - rolledBack
-                    - updated
                     type: object
                   bytes:
                     description: bytes of the table with its indexes.
@@ -2166,6 +2145,12 @@ spec:
                   deadRows:
                     description: 'deadRows wait for a vacuum: deleted records, and
                       inserts that were rolled back.'
+                    format: int64
+                    type: integer
+                  duplicatesAndRollbacks:
+                    description: |-
+                      duplicatesAndRollbacks counts skipped duplicates plus rolled-back handlers, as of lookedAt.
+                      PostgreSQL's counters cannot tell the two apart. See docs/metrics.md.
                     format: int64
                     type: integer
                   foreignDeletes:
@@ -2292,19 +2277,11 @@ spec:
                       records.
                     format: int64
                     type: integer
-                  skippedRedeliveries:
-                    description: |-
-                      skippedRedeliveries is an estimate of how many redeliveries found their proof and
-                      were skipped since the operator first looked; as of lookedAt. docs/metrics.md has
-                      its limits.
-                    format: int64
-                    type: integer
                   uncoveredTransports:
                     description: |-
                       uncoveredTransports are transport names that records of the table have although no
                       transport with a window is declared under them, neither here nor by another resource of
-                      the table. Such records are never pruned. A name that is not here may be in the table all
-                      the same: only the newest and the oldest records are looked at.
+                      the table. Such records are never pruned.
                     items:
                       description: UncoveredTransport is a transport name of records
                         that are never pruned.
