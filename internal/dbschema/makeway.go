@@ -20,7 +20,7 @@ func executeConcurrently(ctx context.Context, conn *pgx.Conn, c Contract, step S
 	defer end()
 	madeWay := make(chan bool, 1)
 	go func() {
-		waits := database.AwaitWaiter(watched, conn.Config(), conn.PgConn().PID(), database.WaitersThatStopWriters) == nil
+		waits := database.AwaitWaiter(watched, conn.Config(), conn.PgConn().PID()) == nil
 		if waits {
 			cancelStatement(ctx, conn)
 		}
