@@ -57,7 +57,7 @@ func (r *Reconciler) clientCertificate(ctx context.Context, namespace string, re
 	parsed, err := database.ParseClientCertificate(certificate, key, r.Clock())
 	var wrong *database.ClientCertificateError
 	switch {
-	case errors.As(err, &wrong) && wrong.OfKey:
+	case errors.As(err, &wrong) && wrong.InKey:
 		return nil, inSecret(ofKey, err)
 	case err != nil:
 		return nil, inSecret(ofCertificate, err)

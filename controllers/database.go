@@ -79,7 +79,7 @@ func (r *Reconciler) openPool(ctx context.Context, s *scope) (*database.Failure,
 	}
 	s.config = config
 	s.database.Target = config.String()
-	if s.endTurn = r.Pools.Turn(owner(client.ObjectKeyFromObject(s.inbox)), config); s.endTurn == nil {
+	if s.endTurn = r.Pools.TryAcquire(owner(client.ObjectKeyFromObject(s.inbox)), config); s.endTurn == nil {
 		return nil, errNotItsTurn
 	}
 	pool, err := r.Pools.Get(ctx, owner(client.ObjectKeyFromObject(s.inbox)), config)

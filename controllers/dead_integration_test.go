@@ -53,7 +53,7 @@ func TestNobodyWaitsForTheDead(t *testing.T) {
 	apply(t, before)
 
 	// So long that waiting for a few of the dead takes longer than the test is patient.
-	pools := database.NewPools(database.PoolOptions{Limits: database.Limits{ConnectTimeout: time.Minute, AnswerTimeout: time.Minute}})
+	pools := database.NewPools(database.PoolOptions{Limits: database.Limits{ConnectTimeout: time.Minute, ResponseTimeout: time.Minute}})
 	t.Cleanup(pools.Close)
 	started := time.Now()
 	startManagerAs(t, apiConfig, func(r *Reconciler) { r.Pools = pools }, namespace)

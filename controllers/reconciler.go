@@ -233,7 +233,7 @@ func (r *Reconciler) silence(s *scope) time.Duration {
 	if s.config == nil || s.database.Connection == nil {
 		return 0
 	}
-	return r.Pools.Wait(s.config)
+	return r.Pools.RetryAfter(s.config)
 }
 
 // owner is the key of a resource's connection pool.

@@ -145,7 +145,7 @@ func (r *Reconciler) migrationSession(ctx context.Context, s *scope, tableExists
 		}
 	}
 	limits := database.Short()
-	limits.AnswerTimeout = 0
+	limits.ResponseTimeout = 0
 	connection, err := config.Connect(ctx, limits)
 	if err != nil {
 		return nil, nil, classified(err)

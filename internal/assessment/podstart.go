@@ -255,8 +255,8 @@ var withoutSecrets = []struct {
 	what *regexp.Regexp
 	with string
 }{
-	{regexp.MustCompile(`://[^/\s@]*@`), "://" + boundary.Replacement + "@"},
-	{regexp.MustCompile(`(://[^\s"'?]*)\?[^\s"']*`), "$1?" + boundary.Replacement},
+	{regexp.MustCompile(`://[^/\s@]*@`), "://" + boundary.Redacted + "@"},
+	{regexp.MustCompile(`(://[^\s"'?]*)\?[^\s"']*`), "$1?" + boundary.Redacted},
 	{regexp.MustCompile(`[0-9a-fA-F.:\[\]]+:[0-9]+->`), ""},                            // the port of our end of a connection
 	{regexp.MustCompile(`[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}`), "(id)"}, // of a request
 }
@@ -276,5 +276,5 @@ func cleaned(words string) string {
 // clause makes another's words a part of a sentence: one short printable line.
 func clause(words string) string {
 	words = cleaned(words)
-	return boundary.Words(strings.TrimRight(strings.TrimSpace(words), "."))
+	return boundary.Printable(strings.TrimRight(strings.TrimSpace(words), "."))
 }

@@ -12,7 +12,7 @@ const deepestJSON = 32
 
 // CheckJSON checks a document before it is decoded, because a few bytes can become a large value in
 // memory. The document may have at most the given number of names, values, brackets and braces.
-// The error is an *AnswerError.
+// The error is an *ResponseError.
 func CheckJSON(document []byte, most int) error {
 	decoder := json.NewDecoder(bytes.NewReader(document))
 	depth := 0
@@ -22,7 +22,7 @@ func CheckJSON(document []byte, most int) error {
 			return nil
 		}
 		if err != nil {
-			return &AnswerError{Problem: "the answer is not JSON: check host and port"}
+			return &ResponseError{Problem: "the answer is not JSON: check host and port"}
 		}
 		switch token {
 		case json.Delim('{'), json.Delim('['):
@@ -31,7 +31,7 @@ func CheckJSON(document []byte, most int) error {
 			depth--
 		}
 		if tokens > most || depth > deepestJSON {
-			return &AnswerError{Problem: "the answer has too many values, or too deeply nested ones: check that the URL names the right server"}
+			return &ResponseError{Problem: "the answer has too many values, or too deeply nested ones: check that the URL names the right server"}
 		}
 	}
 }

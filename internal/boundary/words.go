@@ -8,12 +8,12 @@ import (
 // mostRunes is how many characters of another program's text are repeated.
 const mostRunes = 300
 
-// Replacement is shown instead of a secret.
-const Replacement = "(redacted)"
+// Redacted is shown instead of a secret.
+const Redacted = "(redacted)"
 
-// Words makes another program's text safe for a condition, an event or a log: one printable line of
+// Printable makes another program's text safe for a condition, an event or a log: one printable line of
 // limited length. It hides no secret, so the text must not contain one.
-func Words(text string) string {
+func Printable(text string) string {
 	text = strings.Map(func(r rune) rune {
 		if unicode.IsPrint(r) {
 			return r

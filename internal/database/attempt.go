@@ -90,7 +90,7 @@ func (p *Pools) leave(owner string, a *attempt) error {
 // Wait is how long nothing new can be learned of a target by calling Get, because it gave no
 // answer, or a late refusal, and is left alone, or because the owner is told how the attempt
 // under way ends. 0: Get may be called at any time.
-func (p *Pools) Wait(c *Config) time.Duration {
+func (p *Pools) RetryAfter(c *Config) time.Duration {
 	p.mutex.Lock()
 	defer p.mutex.Unlock()
 	fingerprint := c.Fingerprint()

@@ -46,20 +46,20 @@ func TestWhileWatchedASilentTargetIsNotWaitedFor(t *testing.T) {
 	if _, err := p.Get(t.Context(), "a", silent); !errors.Is(err, database.ErrConnecting) {
 		t.Fatalf("during the attempt: %v", err)
 	}
-	if rest := p.Wait(silent); rest <= 0 || rest > 10*time.Second {
+	if rest := p.RetryAfter(silent); rest <= 0 || rest > 10*time.Second {
 		t.Errorf("during the attempt the wait is %s", rest)
 	}
 	must.Equal(t, <-told, "a", "told of the end")
 	_, err := p.Get(t.Context(), "a", silent)
 	wantNoAnswer(t, err, address)
-	must.Equal(t, p.Wait(silent), 15*time.Second, "after the attempt the wait")
+	must.Equal(t, p.RetryAfter(silent), 15*time.Second, "after the attempt the wait")
 
 	// Another attempt that ends like the one before is no news.
 	clock.advance(15 * time.Second)
 	before := connections.Load()
 	_, err = p.Get(t.Context(), "a", silent)
 	wantNoAnswer(t, err, address)
-	wait.Until(t, "the end of the second attempt", func() bool { return p.Wait(silent) == 30*time.Second })
+	wait.Until(t, "the end of the second attempt", func() bool { return p.RetryAfter(silent) == 30*time.Second })
 	must.Equal(t, connections.Load()-before, 1, "connections in the second attempt")
 	select {
 	case owner := <-told:
@@ -94,7 +94,7 @@ func TestWhileWatchedAServerThatIsBackIsTold(t *testing.T) {
 			return false
 		}
 	})
-	must.Equal(t, p.Wait(c), 0, "the wait for a server that answers")
+	must.Equal(t, p.RetryAfter(c), 0, "the wait for a server that answers")
 	get(t, p, "a", c)
 }
 
@@ -145,11 +145,11 @@ func TestWhileWatchedALateRefusalReachesWhoAskedBefore(t *testing.T) {
 			t.Errorf("after the attempt: %v", err)
 		}
 	}
-	must.Equal(t, p.Wait(far), 15*time.Second, "after the attempt the wait")
+	must.Equal(t, p.RetryAfter(far), 15*time.Second, "after the attempt the wait")
 	must.Equal(t, logins.Load(), 1, "logins")
 	clock.advance(15 * time.Second)
 	if _, err := p.Get(t.Context(), "a", far); database.Classify(err).Reason != database.ReasonAuthenticationFailed {
 		t.Errorf("during the second attempt: %v", err)
 	}
-	wait.Until(t, "the end of the second attempt", func() bool { return p.Wait(far) == 30*time.Second })
+	wait.Until(t, "the end of the second attempt", func() bool { return p.RetryAfter(far) == 30*time.Second })
 }

@@ -9,27 +9,27 @@ import (
 	"weak"
 )
 
-// Authorities are the certificate authorities of a bundle in PEM; nil: none are declared. Those of equal
+// CABundle are the certificate authorities of a bundle in PEM; nil: none are declared. Those of equal
 // bundles are one value while somebody keeps it, since hundreds of connections can name one bundle of
 // hundreds of kilobytes.
-type Authorities struct {
+type CABundle struct {
 	pool   *x509.CertPool
 	digest string
 }
 
-var parsedAuthorities sync.Map // from the digest to a weak.Pointer[Authorities]
+var parsedAuthorities sync.Map // from the digest to a weak.Pointer[CABundle]
 
-// ParseAuthorities returns nil when no certificate is in the bundle.
-func ParseAuthorities(pem []byte) *Authorities {
+// ParseCABundle returns nil when no certificate is in the bundle.
+func ParseCABundle(pem []byte) *CABundle {
 	sum := sha256.Sum256(pem)
 	digest := hex.EncodeToString(sum[:])
 	if known, found := parsedAuthorities.Load(digest); found {
-		pointer, _ := known.(weak.Pointer[Authorities])
+		pointer, _ := known.(weak.Pointer[CABundle])
 		if authorities := pointer.Value(); authorities != nil {
 			return authorities
 		}
 	}
-	authorities := &Authorities{pool: x509.NewCertPool(), digest: digest}
+	authorities := &CABundle{pool: x509.NewCertPool(), digest: digest}
 	if !authorities.pool.AppendCertsFromPEM(pem) {
 		return nil
 	}
@@ -40,7 +40,7 @@ func ParseAuthorities(pem []byte) *Authorities {
 }
 
 // Pool is what crypto/tls takes for the authorities: nil, which stands for the system's, when none are declared.
-func (a *Authorities) Pool() *x509.CertPool {
+func (a *CABundle) Pool() *x509.CertPool {
 	if a == nil {
 		return nil
 	}
@@ -48,7 +48,7 @@ func (a *Authorities) Pool() *x509.CertPool {
 }
 
 // Digest tells the authorities from others.
-func (a *Authorities) Digest() string {
+func (a *CABundle) Digest() string {
 	if a == nil {
 		return ""
 	}

@@ -33,7 +33,7 @@ const (
 )
 
 // largeAnswers are those of servers whose answers are limited.
-var largeAnswers = boundary.NewLargeAnswers(4)
+var largeAnswers = boundary.NewResponseLimiter(4)
 
 // The types of messages that a server of protocol 3 may send first, before it accepts a session,
 // and afterwards.
@@ -75,7 +75,7 @@ type boundedConn struct {
 	names    map[string]bool // of the reported parameters
 	begun    bool            // a first message has arrived
 	weight   int64           // of the messages since the last command; before the login, of all
-	place    *boundary.Place
+	slot     *boundary.Slot
 
 	// pgx reads in the background while it writes a command for which the network takes long.
 	loggedIn  atomic.Bool
@@ -87,9 +87,9 @@ type boundedConn struct {
 }
 
 func newBoundedConn(connection net.Conn, limits Limits) *boundedConn {
-	c := &boundedConn{Conn: connection, limits: limits.withDefaults(), names: map[string]bool{}, place: largeAnswers.Place()}
-	if limits.AnswerTimeout > 0 {
-		c.timer = time.AfterFunc(limits.AnswerTimeout, c.timeIsUp)
+	c := &boundedConn{Conn: connection, limits: limits.withDefaults(), names: map[string]bool{}, slot: largeAnswers.NewSlot()}
+	if limits.ResponseTimeout > 0 {
+		c.timer = time.AfterFunc(limits.ResponseTimeout, c.timeIsUp)
 		c.timer.Stop()
 	}
 	return c
@@ -100,7 +100,7 @@ func (c *boundedConn) Write(p []byte) (int, error) {
 	if c.loggedIn.Load() {
 		c.commanded.Store(true)
 		if c.timer != nil {
-			c.timer.Reset(c.limits.AnswerTimeout)
+			c.timer.Reset(c.limits.ResponseTimeout)
 		}
 	}
 	return c.Conn.Write(p)
@@ -135,7 +135,7 @@ func (c *boundedConn) Read(p []byte) (int, error) {
 
 // Close is net.Conn's.
 func (c *boundedConn) Close() error {
-	c.place.Close() // not sooner, after a failure: until now the driver has kept what arrived
+	c.slot.Close() // not sooner, after a failure: until now the driver has kept what arrived
 	if c.timer != nil {
 		c.timer.Stop()
 	}
@@ -158,7 +158,7 @@ func (c *boundedConn) fail(err error) {
 
 // timeIsUp ends the read that waits.
 func (c *boundedConn) timeIsUp() {
-	c.fail(&boundary.AnswerError{Slow: true, Problem: "the server did not answer within " + c.limits.AnswerTimeout.String() +
+	c.fail(&boundary.ResponseError{Slow: true, Problem: "the server did not answer within " + c.limits.ResponseTimeout.String() +
 		": look for load or locks there; it is tried again"})
 	_ = c.SetReadDeadline(time.Unix(1, 0)) // fails only for a closed connection, which needs no deadline
 }
@@ -187,7 +187,7 @@ func (c *boundedConn) inspect(arrived []byte) error {
 		c.pass(arrived[:taken])
 		arrived = arrived[taken:]
 		if !strings.ContainsRune(c.types(), rune(c.header[0])) {
-			return boundary.NotOfProtocol("PostgreSQL")
+			return boundary.WrongProtocol("PostgreSQL")
 		}
 		if c.read == len(c.header) {
 			c.read = 0
@@ -222,9 +222,9 @@ func (c *boundedConn) types() string {
 // begin checks the length in a message's header against the limits, before its body is read.
 func (c *boundedConn) begin(kind byte, length int64) error {
 	if length < 4 || (length == 4 && kind == errorResponse) {
-		return boundary.NotOfProtocol("PostgreSQL")
+		return boundary.WrongProtocol("PostgreSQL")
 	}
-	largest, most := c.limits.MaxMessage, c.limits.MaxAnswer
+	largest, most := c.limits.MaxMessage, c.limits.MaxResponse
 	switch {
 	case !c.loggedIn.Load():
 		largest, most = maxLogin, maxLogin
@@ -249,14 +249,14 @@ func (c *boundedConn) begin(kind byte, length int64) error {
 		return boundary.TooLarge(most)
 	}
 	if most > 0 {
-		if err := cmp.Or(c.place.Weigh(c.weight), c.failure()); err != nil { // the time may have ended during the wait
+		if err := cmp.Or(c.slot.Reserve(c.weight), c.failure()); err != nil { // the time may have ended during the wait
 			return err
 		}
 	}
 	c.rest, c.text, c.begun = int(length)-4, nil, true
 	if kind == 'Z' {
 		c.loggedIn.Store(true)
-		c.place.Leave()
+		c.slot.Release()
 		if c.timer != nil {
 			c.timer.Stop()
 		}

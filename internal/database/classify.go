@@ -125,7 +125,7 @@ func classifyTLS(err error) (Failure, bool) {
 	case strings.Contains(err.Error(), "server refused TLS connection"):
 		message = "the server does not offer TLS, which the URL's sslmode requires: turn ssl on at the server, or use sslmode=prefer if an unencrypted connection is acceptable"
 	case errors.As(err, &header), strings.Contains(err.Error(), "tls: "):
-		message = "the TLS handshake failed (" + boundary.Words(lastWords(err)) + "): check the TLS settings of the URL and the server"
+		message = "the TLS handshake failed (" + boundary.Printable(lastWords(err)) + "): check the TLS settings of the URL and the server"
 	default:
 		return Failure{}, false
 	}
@@ -140,13 +140,13 @@ func classifyNetwork(err error) Failure {
 	unreachable := func(message string) Failure { return Failure{Transient, ReasonUnreachable, message} }
 	switch {
 	case errors.As(err, &name) && name.IsNotFound:
-		return unreachable(fmt.Sprintf("the host name %q does not resolve: check the URL, and the DNS of the cluster", boundary.Words(name.Name)))
+		return unreachable(fmt.Sprintf("the host name %q does not resolve: check the URL, and the DNS of the cluster", boundary.Printable(name.Name)))
 	case errors.Is(err, context.Canceled):
 		return Failure{Transient, ReasonUnexpectedError, "the operation was cancelled: it is tried again"}
 	case timedOut(err):
 		return unreachable("no answer in time: check host, port, network policies, the server's load, and that a pooler in between can reach it")
 	case errors.As(err, &network):
-		return unreachable("cannot reach the server (" + boundary.Words(lastWords(err)) + "): check host, port, network policies, and that the server runs")
+		return unreachable("cannot reach the server (" + boundary.Printable(lastWords(err)) + "): check host, port, network policies, and that the server runs")
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, net.ErrClosed), errors.Is(err, pgconn.ErrConnClosed):
 		return unreachable("the connection was lost: the server or something in between ended it; it is tried again")
 	case strings.Contains(err.Error(), "too many failed attempts acquiring connection"): // pgxpool has no error value for this text
@@ -154,7 +154,7 @@ func classifyNetwork(err error) Failure {
 	case errors.Is(err, errClosed), errors.Is(err, puddle.ErrClosedPool):
 		return unreachable("the connection pool was closed or replaced meanwhile: it is tried again")
 	default:
-		return Failure{Transient, ReasonUnexpectedError, unexpected + boundary.Words(err.Error())}
+		return Failure{Transient, ReasonUnexpectedError, unexpected + boundary.Printable(err.Error())}
 	}
 }
 

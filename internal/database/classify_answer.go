@@ -14,7 +14,7 @@ import (
 // exchange.
 func classifyAnswer(err error) (Failure, bool) {
 	var (
-		answer  *boundary.AnswerError
+		answer  *boundary.ResponseError
 		refused *boundary.RefusedError
 		path    *SearchPathError
 		scan    pgx.ScanArgError

@@ -42,8 +42,8 @@ func (c *ClientCertificate) Content() []byte { return bytes.Clone(c.content) }
 
 // ClientCertificateError is why a certificate cannot be used. No content is in its text.
 type ClientCertificateError struct {
-	// OfKey says that the private key is wrong, else the certificate is.
-	OfKey bool
+	// InKey says that the private key is wrong, else the certificate is.
+	InKey bool
 	// Reason is InvalidURL for content that is none, TLSFailed for a certificate that is not valid now.
 	Reason string
 	// Message says what is wrong and what to do.
@@ -60,7 +60,7 @@ func ParseClientCertificate(certificate, key []byte, now time.Time) (*ClientCert
 		return &ClientCertificateError{Reason: reason, Message: fmt.Sprintf(format, arguments...)}
 	}
 	ofKey := func(format string, arguments ...any) error {
-		return &ClientCertificateError{OfKey: true, Reason: ReasonInvalidURL, Message: fmt.Sprintf(format, arguments...)}
+		return &ClientCertificateError{InKey: true, Reason: ReasonInvalidURL, Message: fmt.Sprintf(format, arguments...)}
 	}
 	switch {
 	case len(certificate) > maxClientCertificate:

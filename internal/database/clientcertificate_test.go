@@ -40,8 +40,8 @@ func TestClientCertificatesThatCannotBeUsed(t *testing.T) {
 			if !errors.As(err, &wrong) {
 				t.Fatalf("the error is %v", err)
 			}
-			if wrong.OfKey != tested.ofKey || wrong.Reason != tested.reason || !strings.Contains(wrong.Message, tested.says) {
-				t.Errorf("of the key %t, reason %s: %s", wrong.OfKey, wrong.Reason, wrong.Message)
+			if wrong.InKey != tested.ofKey || wrong.Reason != tested.reason || !strings.Contains(wrong.Message, tested.says) {
+				t.Errorf("of the key %t, reason %s: %s", wrong.InKey, wrong.Reason, wrong.Message)
 			}
 			if strings.Contains(wrong.Message, "hunter2") || strings.Contains(wrong.Message, "aHVu") {
 				t.Errorf("the content is in the message: %s", wrong.Message)

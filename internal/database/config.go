@@ -24,7 +24,7 @@ import (
 type Config struct {
 	settings       map[string]string // by libpq keyword
 	connectTimeout time.Duration     // 0 when the URL has none
-	ca             *Authorities
+	ca             *CABundle
 	client         *ClientCertificate
 	pgx            *pgx.ConnConfig
 }
@@ -95,10 +95,10 @@ func (c *Config) Fingerprint() string {
 // does not want an unencrypted connection. It is an error if sslmode is disable, because the
 // authorities would be unused, or if the PEM has no certificate.
 func (c *Config) WithCA(pem []byte) (*Config, error) {
-	return c.trusting(ParseAuthorities(pem))
+	return c.trusting(ParseCABundle(pem))
 }
 
-func (c *Config) trusting(authorities *Authorities) (*Config, error) {
+func (c *Config) trusting(authorities *CABundle) (*Config, error) {
 	if c.settings["sslmode"] == "disable" {
 		return nil, invalid("sslmode=disable leaves the CA certificate unused: remove sslmode from the URL, set it to verify-full, or remove the CA")
 	}

@@ -24,16 +24,16 @@ type Limits struct {
 	// look like rows that do not exist.
 	FilteredRows bool
 
-	AnswerTimeout time.Duration // for the whole answer to one command, by the client's clock; default: none
-	MaxMessage    int64         // bytes of one message of the protocol, such as a row; default 16 MiB
-	MaxAnswer     int64         // bytes of the whole answer to one command; default: any number
+	ResponseTimeout time.Duration // for the whole answer to one command, by the client's clock; default: none
+	MaxMessage      int64         // bytes of one message of the protocol, such as a row; default 16 MiB
+	MaxResponse     int64         // bytes of the whole answer to one command; default: any number
 }
 
 // Short are the limits of a process that serves many databases: no database may use up its
 // memory or its time. No catalogue has answers of this size. The time is longer than
 // statement_timeout, which a server may ignore.
 func Short() Limits {
-	return Limits{AnswerTimeout: 15 * time.Second, MaxMessage: 1 << 20, MaxAnswer: 4 << 20}
+	return Limits{ResponseTimeout: 15 * time.Second, MaxMessage: 1 << 20, MaxResponse: 4 << 20}
 }
 
 func (l Limits) withDefaults() Limits {

@@ -54,7 +54,7 @@ func newCrowdedServer(t *testing.T, settings map[string]string, o database.PoolO
 // use does what a look at a resource does.
 func (s crowdedServer) use(t *testing.T, owner string) {
 	t.Helper()
-	end := s.pools.Turn(owner, s.of[owner])
+	end := s.pools.TryAcquire(owner, s.of[owner])
 	defer end()
 	pool := must.Get(s.pools.Await(t.Context(), owner, s.of[owner])).Or(t)
 	must.Get(database.ReadFacts(t.Context(), pool)).Or(t)
@@ -64,7 +64,7 @@ func (s crowdedServer) use(t *testing.T, owner string) {
 func (s crowdedServer) turns() int {
 	var ends []func()
 	for owner, config := range s.of {
-		if end := s.pools.Turn(owner, config); end != nil {
+		if end := s.pools.TryAcquire(owner, config); end != nil {
 			ends = append(ends, end)
 		}
 	}
@@ -150,14 +150,14 @@ func TestTheSilenceOfACrowdedServerIsRemembered(t *testing.T) {
 		if pool, err := s.pools.Get(t.Context(), "db05", s.of["db05"]); err == nil {
 			_ = pool.Ping(t.Context())
 		}
-		return s.pools.Wait(s.of["db05"]) > 0
+		return s.pools.RetryAfter(s.of["db05"]) > 0
 	})
 }
 
 // As when a firewall has forgotten one of them.
 func TestAConnectionThatHangsSaysNothingOfOtherDatabases(t *testing.T) {
 	s := newCrowdedServer(t, small(), database.PoolOptions{Limits: database.Limits{ConnectTimeout: time.Second}})
-	end := s.pools.Turn("db05", s.of["db05"])
+	end := s.pools.TryAcquire("db05", s.of["db05"])
 	defer end()
 	look := must.Get(s.pools.Await(t.Context(), "db05", s.of["db05"])).Or(t)
 	var stopped []int
@@ -169,7 +169,7 @@ func TestAConnectionThatHangsSaysNothingOfOtherDatabases(t *testing.T) {
 	wait.Until(t, "db03 is left alone", func() bool {
 		pool, err := s.pools.Get(t.Context(), "db03", s.of["db03"])
 		if err != nil {
-			return s.pools.Wait(s.of["db03"]) > 0
+			return s.pools.RetryAfter(s.of["db03"]) > 0
 		}
 		connection, err := pool.Acquire(t.Context())
 		if err == nil {
@@ -179,7 +179,7 @@ func TestAConnectionThatHangsSaysNothingOfOtherDatabases(t *testing.T) {
 			connection.Release()
 			_ = pool.Ping(t.Context()) // by another connection when the watch has closed this one: then once more
 		}
-		return s.pools.Wait(s.of["db03"]) > 0
+		return s.pools.RetryAfter(s.of["db03"]) > 0
 	})
 	must.Succeed(t, look.Ping(t.Context()))
 }
@@ -197,22 +197,22 @@ func TestTheSilenceOfAServerBehindAPoolerIsRemembered(t *testing.T) {
 		if pool, err := p.Get(t.Context(), "one", config); err == nil {
 			_ = pool.Ping(t.Context())
 		}
-		return p.Wait(config) > 0
+		return p.RetryAfter(config) > 0
 	})
 }
 
 func TestNoMoreThanTwoOwnersUseADatabaseAtOnce(t *testing.T) {
 	config := connect.Config(t, postgres.Shared(t).NewDatabase(t))
 	p := pools(t, database.PoolOptions{})
-	endA, endB := p.Turn("a", config), p.Turn("b", config)
+	endA, endB := p.TryAcquire("a", config), p.TryAcquire("b", config)
 	for _, owner := range []string{"c", "d", "e", "f"} {
-		must.Equal(t, p.Turn(owner, config) == nil, true, owner+" waits")
+		must.Equal(t, p.TryAcquire(owner, config) == nil, true, owner+" waits")
 	}
 	endA()
 	endB()
 	turns := 0
 	for _, owner := range []string{"f", "c", "d", "e"} { // f asks before it is called
-		if p.Turn(owner, config) != nil {
+		if p.TryAcquire(owner, config) != nil {
 			turns++
 		}
 	}
@@ -227,7 +227,7 @@ func TestOwnersThatComeAndGo(t *testing.T) {
 		owners.Go(func() {
 			for round := range 100 {
 				owner := fmt.Sprintf("db%02d", (n+round)%databases)
-				if end := s.pools.Turn(owner, s.of[owner]); end != nil {
+				if end := s.pools.TryAcquire(owner, s.of[owner]); end != nil {
 					if pool, err := s.pools.Get(t.Context(), owner, s.of[owner]); err == nil {
 						_ = pool.Ping(t.Context())
 					}
@@ -259,20 +259,20 @@ func TestOnlyOwnersThatWaitAreCalled(t *testing.T) {
 	wait.Until(t, "the watch runs", func() bool { return p.Watched() })
 	waits := func(owner string) {
 		t.Helper()
-		must.Equal(t, p.Turn(owner, config) == nil, true, owner+" waits")
+		must.Equal(t, p.TryAcquire(owner, config) == nil, true, owner+" waits")
 	}
 	hears := func(owners ...string) {
 		t.Helper()
 		wait.Until(t, fmt.Sprintf("%v are told", owners), func() bool { return slices.Equal(heard.sorted(), owners) })
 	}
-	endA, endB := p.Turn("a", config), p.Turn("b", config)
+	endA, endB := p.TryAcquire("a", config), p.TryAcquire("b", config)
 	waits("deleted")
 	waits("c")
 	waits("d")
 	p.Forget("deleted")
 	endA()
 	hears("c")
-	endD := p.Turn("d", config) // it asks by itself, a moment before c
+	endD := p.TryAcquire("d", config) // it asks by itself, a moment before c
 	waits("c")
 	endB()
 	hears("c", "c")

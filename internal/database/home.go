@@ -61,7 +61,7 @@ func (p *Pools) closeSpare() {
 // does not follow from the number of owners. When it is
 // not the owner's turn, end is nil: while Watch runs, the owner is told when to ask again. Ask again
 // after some time, too, because who is told and does not ask keeps the others waiting.
-func (p *Pools) Turn(owner string, c *Config) (end func()) {
+func (p *Pools) TryAcquire(owner string, c *Config) (end func()) {
 	p.mutex.Lock()
 	defer p.mutex.Unlock()
 	h := p.homeOf(c)
@@ -76,7 +76,7 @@ func (p *Pools) Turn(owner string, c *Config) (end func()) {
 	h.server.turns++
 	p.stopWaiting(owner)
 	return sync.OnceFunc(func() {
-		p.Rest(owner)
+		p.Trim(owner)
 		p.mutex.Lock()
 		defer p.mutex.Unlock()
 		h.turns--
@@ -88,7 +88,7 @@ func (p *Pools) Turn(owner string, c *Config) (end func()) {
 
 // Rest says that the owner does not use its pool for now. Where many pools share a database or a server, its
 // connections are closed; the pool opens new ones when it is used again.
-func (p *Pools) Rest(owner string) {
+func (p *Pools) Trim(owner string) {
 	p.mutex.Lock()
 	defer p.mutex.Unlock()
 	if e := p.byOwner[owner]; e != nil && e.isCrowded() {

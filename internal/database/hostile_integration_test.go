@@ -24,7 +24,7 @@ const atOnce = 16 << 20
 // hostileLimits are the manager's, with less patience.
 func hostileLimits() database.Limits {
 	limits := database.Short()
-	limits.ConnectTimeout, limits.AnswerTimeout = 2*time.Second, 2*time.Second
+	limits.ConnectTimeout, limits.ResponseTimeout = 2*time.Second, 2*time.Second
 	return limits
 }
 

@@ -28,7 +28,7 @@ func checkLogin(text []byte) error {
 		return nil // the driver refuses it
 	}
 	if count, err := strconv.ParseInt(string(found[1]), 10, 64); err != nil || count > maxIterations {
-		return &boundary.AnswerError{Problem: fmt.Sprintf("the server wants the password to be hashed more than %d times: check that the URL names the right server, or lower its scram_iterations", maxIterations)}
+		return &boundary.ResponseError{Problem: fmt.Sprintf("the server wants the password to be hashed more than %d times: check that the URL names the right server, or lower its scram_iterations", maxIterations)}
 	}
 	return nil
 }

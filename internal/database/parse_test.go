@@ -190,8 +190,8 @@ func TestWithCARefuses(t *testing.T) {
 // Hundreds of connections can name one bundle.
 func TestEqualAuthoritiesAreOneInMemory(t *testing.T) {
 	pem := certificates.New(t).PEM
-	first := ParseAuthorities(pem)
-	if second := ParseAuthorities(slices.Clone(pem)); first == nil || first != second {
+	first := ParseCABundle(pem)
+	if second := ParseCABundle(slices.Clone(pem)); first == nil || first != second {
 		t.Errorf("%p and %p", first, second)
 	}
 }

@@ -65,12 +65,12 @@ const needsTLS = "the server accepts only encrypted connections: remove sslmode=
 func classifyState(e *pgconn.PgError) Failure {
 	failure := meaning(e)
 	if e.ConstraintName != "" {
-		failure.Message += fmt.Sprintf(" (constraint %q)", boundary.Words(e.ConstraintName))
+		failure.Message += fmt.Sprintf(" (constraint %q)", boundary.Printable(e.ConstraintName))
 	}
 	if e.Message != "" && e.Message != withheld {
-		failure.Message = fmt.Sprintf("%s; the server says %q", failure.Message, boundary.Words(e.Message))
+		failure.Message = fmt.Sprintf("%s; the server says %q", failure.Message, boundary.Printable(e.Message))
 	}
-	failure.Message += fmt.Sprintf(" (SQLSTATE %s)", boundary.Words(e.Code))
+	failure.Message += fmt.Sprintf(" (SQLSTATE %s)", boundary.Printable(e.Code))
 	return failure
 }
 

@@ -17,7 +17,7 @@ const maxIdentifier = 63
 func cleanedMessage(body []byte) ([]byte, error) {
 	var arrived pgproto3.ErrorResponse
 	if err := arrived.Decode(body); err != nil {
-		return nil, boundary.NotOfProtocol("PostgreSQL")
+		return nil, boundary.WrongProtocol("PostgreSQL")
 	}
 	clean := cleaned(pgconn.ErrorResponseToPgError(&arrived))
 	return (&pgproto3.ErrorResponse{
@@ -38,7 +38,7 @@ func cleaned(e *pgconn.PgError) *pgconn.PgError {
 		}
 	}
 	if len(e.ConstraintName) <= maxIdentifier {
-		clean.ConstraintName = boundary.Words(e.ConstraintName) // a name from the catalogue, like others that are shown
+		clean.ConstraintName = boundary.Printable(e.ConstraintName) // a name from the catalogue, like others that are shown
 	}
 	if e.Routine == refusesToFilter {
 		clean.Routine = refusesToFilter

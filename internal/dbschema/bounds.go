@@ -21,7 +21,7 @@ const (
 // status, and everybody who watches the resource would have to keep it.
 func (o *Observed) check() error {
 	if len(o.Columns) > mostColumns || max(len(o.Indexes), len(o.Triggers), len(o.Rules), len(o.ReplacingRules), len(o.ReferencedBy)) > mostOthers {
-		return &boundary.AnswerError{Problem: fmt.Sprintf("the table has more than %d columns, or more than %d indexes, triggers, rules or references: check that the URL names the right server", mostColumns, mostOthers)}
+		return &boundary.ResponseError{Problem: fmt.Sprintf("the table has more than %d columns, or more than %d indexes, triggers, rules or references: check that the URL names the right server", mostColumns, mostOthers)}
 	}
 	names := slices.Concat([]string{o.Owner, o.Meant, string(o.Kind), string(o.Persistence), o.TimestampIndexNameTakenBy, o.UniqueIndexNameTakenBy}, o.Triggers, o.Rules, o.ReferencedBy)
 	for _, column := range o.Columns {
@@ -38,7 +38,7 @@ func (o *Observed) check() error {
 	o.Comment = cut(o.Comment)
 	for _, name := range names {
 		if len(name) > longestName {
-			return &boundary.AnswerError{Problem: fmt.Sprintf("a name in the catalogue has %d bytes, more than PostgreSQL allows: check that the URL names the right server", len(name))}
+			return &boundary.ResponseError{Problem: fmt.Sprintf("a name in the catalogue has %d bytes, more than PostgreSQL allows: check that the URL names the right server", len(name))}
 		}
 	}
 	return nil

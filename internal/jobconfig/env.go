@@ -162,7 +162,7 @@ func (e Env) clientCertificate(prefix string) (*database.ClientCertificate, erro
 	var invalid *database.ClientCertificateError
 	if errors.As(err, &invalid) {
 		variable := prefix + CertificateSuffix
-		if invalid.OfKey {
+		if invalid.InKey {
 			variable = prefix + KeySuffix
 		}
 		invalid.Message = fmt.Sprintf("environment variable %s: %s", variable, invalid.Message)

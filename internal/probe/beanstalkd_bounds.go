@@ -33,7 +33,7 @@ func (c *beanstalkdConn) begins(line []byte) error {
 			return nil
 		}
 	}
-	return boundary.NotOfProtocol("beanstalkd")
+	return boundary.WrongProtocol("beanstalkd")
 }
 
 func (c *beanstalkdConn) take(line []byte) (body int64, err error) {
@@ -44,11 +44,11 @@ func (c *beanstalkdConn) take(line []byte) (body int64, err error) {
 	size, err := strconv.ParseInt(string(words[len(words)-1]), 10, 64)
 	switch {
 	case err != nil || size < 0:
-		return 0, boundary.NotOfProtocol("beanstalkd")
+		return 0, boundary.WrongProtocol("beanstalkd")
 	case size > largestReply:
 		return 0, boundary.TooLarge(largestReply)
 	}
-	return size + 2, c.place.Weigh(size)
+	return size + 2, c.slot.Reserve(size)
 }
 
-func (c *beanstalkdConn) passed() { c.place.Leave() }
+func (c *beanstalkdConn) passed() { c.slot.Release() }

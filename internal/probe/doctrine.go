@@ -72,7 +72,7 @@ func doctrine(ctx context.Context, target Target) (Observation, error) {
 	if err != nil {
 		return Observation{}, databaseFailure(target, "", err)
 	}
-	defer target.database.pools.Rest(target.database.owner)
+	defer target.database.pools.Trim(target.database.owner)
 	table, queueName := target.DoctrineTable()
 	look := tableLook{pool, table, queueName, target.RedeliverTimeout}
 	var seen Observation

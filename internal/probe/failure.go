@@ -58,7 +58,7 @@ func asFailure(target Target, err error) *Failure {
 		operation  *net.OpError
 		resolution *net.DNSError
 		refused    *boundary.RefusedError
-		answer     *boundary.AnswerError
+		answer     *boundary.ResponseError
 		reply      redis.Error
 	)
 	if errors.As(err, &ours) {
@@ -130,7 +130,7 @@ func encryptionProblem(err error) string {
 	case refused:
 		return certificate
 	case strings.Contains(text, "tls: "):
-		return "the TLS handshake failed (" + boundary.Words(text[strings.LastIndex(text, "tls: "):]) + "): check which TLS versions and ciphers the server takes, and whether it asks for a certificate of its clients"
+		return "the TLS handshake failed (" + boundary.Printable(text[strings.LastIndex(text, "tls: "):]) + "): check which TLS versions and ciphers the server takes, and whether it asks for a certificate of its clients"
 	}
 	return ""
 }

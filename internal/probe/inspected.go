@@ -22,14 +22,14 @@ type protocol interface {
 type inspectedConn struct {
 	net.Conn
 	protocol
-	place *boundary.Place
-	line  []byte
-	body  int64 // bytes that are still to come
-	err   error // the first one: what follows it has no meaning
+	slot *boundary.Slot
+	line []byte
+	body int64 // bytes that are still to come
+	err  error // the first one: what follows it has no meaning
 }
 
 func inspected(connection net.Conn) inspectedConn {
-	return inspectedConn{Conn: connection, place: largeReplies.Place()}
+	return inspectedConn{Conn: connection, slot: largeReplies.NewSlot()}
 }
 
 // Read is net.Conn's. Of an answer that breaks a limit it hands nothing over.
@@ -75,6 +75,6 @@ func (c *inspectedConn) inspect(arrived []byte) (err error) {
 
 // Close is net.Conn's.
 func (c *inspectedConn) Close() error {
-	c.place.Close()
+	c.slot.Close()
 	return c.Conn.Close()
 }

@@ -88,7 +88,7 @@ func Probe(ctx context.Context, target Target) (Observation, error) {
 func withoutPanic(ctx context.Context, target Target, look func(context.Context, Target) (Observation, error)) (seen Observation, err error) {
 	defer func() {
 		if recover() != nil {
-			seen, err = Observation{}, &boundary.AnswerError{Problem: "the client library cannot cope with the server's answer: check that the URL names the right server"}
+			seen, err = Observation{}, &boundary.ResponseError{Problem: "the client library cannot cope with the server's answer: check that the URL names the right server"}
 		}
 	}()
 	return look(ctx, target)

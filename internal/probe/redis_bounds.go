@@ -20,7 +20,7 @@ const (
 	elementWeight = 64
 )
 
-var largeReplies = boundary.NewLargeAnswers(4)
+var largeReplies = boundary.NewResponseLimiter(4)
 
 // respConn inspects redis's protocol: a length can announce a text or an array.
 type respConn struct {
@@ -42,7 +42,7 @@ func newRESPConn(connection net.Conn, limit int64) *respConn {
 func (c *respConn) begins(line []byte) error {
 	switch {
 	case bytes.IndexByte([]byte("+-:$*"), line[0]) < 0:
-		return boundary.NotOfProtocol("redis")
+		return boundary.WrongProtocol("redis")
 	case len(line) > longestLine:
 		return boundary.TooLarge(longestLine)
 	}
@@ -61,14 +61,14 @@ func (c *respConn) take(line []byte) (body int64, err error) {
 	announced, err := strconv.ParseInt(text, 10, 64)
 	switch {
 	case err != nil || announced < -1:
-		return 0, boundary.NotOfProtocol("redis")
+		return 0, boundary.WrongProtocol("redis")
 	case announced > c.limit: // before it is multiplied
 		return 0, boundary.TooLarge(c.limit)
 	case kind == '$' && announced >= 0:
 		return announced + 2, c.add(announced)
 	case kind == '*' && announced > 0:
 		if len(c.open) == deepest {
-			return 0, boundary.NotOfProtocol("redis")
+			return 0, boundary.WrongProtocol("redis")
 		}
 		c.open = append(c.open, announced)
 		return 0, c.add(announced * elementWeight)
@@ -81,7 +81,7 @@ func (c *respConn) add(weight int64) error {
 	if c.weight += weight; c.weight > c.limit {
 		return boundary.TooLarge(c.limit)
 	}
-	return c.place.Weigh(c.weight)
+	return c.slot.Reserve(c.weight)
 }
 
 // passed is called after each value; with the last of a reply its weight is gone.
@@ -94,11 +94,11 @@ func (c *respConn) passed() {
 		c.open = c.open[:last]
 	}
 	c.weight = 0
-	c.place.Leave()
+	c.slot.Release()
 }
 
 // tooLarge says whether the error is about an answer's size.
 func tooLarge(err error) bool {
-	var answer *boundary.AnswerError
+	var answer *boundary.ResponseError
 	return errors.As(err, &answer) && !answer.Slow
 }

@@ -43,7 +43,7 @@ func TestRepliesOfRedisAreWeighedWhateverTheirPieces(t *testing.T) {
 // passed lets the stream pass in pieces of a size, up to the first error.
 func passed(stream string, piece int) (*respConn, error) {
 	connection := newRESPConn(nil, 0)
-	defer connection.place.Leave()
+	defer connection.slot.Release()
 	for rest := []byte(stream); len(rest) > 0; {
 		next := min(piece, len(rest))
 		if err := connection.inspect(rest[:next]); err != nil {

@@ -45,7 +45,7 @@ func (fewNodes) ProcessHook(next redis.ProcessHook) redis.ProcessHook {
 		if len(nodes) <= mostNodes {
 			return nil
 		}
-		slots.SetErr(&boundary.AnswerError{Problem: fmt.Sprintf("the cluster names %d nodes, and the operator knows at most %d: check that the URL names the right server", len(nodes), mostNodes)})
+		slots.SetErr(&boundary.ResponseError{Problem: fmt.Sprintf("the cluster names %d nodes, and the operator knows at most %d: check that the URL names the right server", len(nodes), mostNodes)})
 		return slots.Err()
 	}
 }
@@ -59,7 +59,7 @@ func checkNode(address string) error {
 	host, port, err := net.SplitHostPort(address)
 	_, notNumber := strconv.ParseUint(port, 10, 16)
 	if err != nil || notNumber != nil || !hostName.MatchString(host) {
-		return boundary.NotOfProtocol("redis")
+		return boundary.WrongProtocol("redis")
 	}
 	return nil
 }

@@ -44,7 +44,7 @@ type Target struct {
 	dsn         *messenger.Transport
 	management  *url.URL // of RabbitMQ, when the URL is that of its management API
 	database    *pooled  // of a doctrine transport
-	authorities *database.Authorities
+	authorities *database.CABundle
 	client      *database.ClientCertificate // nil: none is shown
 	sentinel    sentinelLogin               // zero: none is sent
 	before      *Observation                // of the last look that succeeded; nil: none is known
@@ -141,7 +141,7 @@ func (t Target) WithAuthorities(pem []byte) (Target, error) {
 		t.database = t.database.with(config)
 		return t, nil
 	}
-	if t.authorities = database.ParseAuthorities(pem); t.authorities == nil {
+	if t.authorities = database.ParseCABundle(pem); t.authorities == nil {
 		return Target{}, failed(ReasonInvalidURL, "no certificate in PEM: it must begin with -----BEGIN CERTIFICATE-----")
 	}
 	return t, nil

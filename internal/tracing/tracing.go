@@ -78,7 +78,7 @@ func Begin(ctx context.Context, name string, attributes ...attribute.KeyValue) (
 	return ctx, func(err error, outcome ...attribute.KeyValue) {
 		span.SetAttributes(outcome...)
 		if err != nil {
-			span.SetStatus(codes.Error, boundary.Words(err.Error()))
+			span.SetStatus(codes.Error, boundary.Printable(err.Error()))
 		}
 		span.End()
 	}
