@@ -39,6 +39,7 @@ linters:
           files:
             - "**/internal/boundary/**"
             - "**/internal/database/**"
+            - "**/internal/broker/**"
             - "**/internal/businesskeys/**"
             - "**/internal/collation/**"
             - "**/internal/dbschema/**"
@@ -91,6 +92,7 @@ linters:
         below-assessment:
           list-mode: lax
           files:
+            - "**/internal/broker/**"
             - "**/internal/businesskeys/**"
             - "**/internal/collation/**"
             - "**/internal/dbschema/**"

@@ -4,7 +4,6 @@ import "github.com/messaginginbox/operator/internal/redelivery"
 
 func init() {
 	register(redelivery.AmpSQL, kind{
-		schemes: []string{"amp-postgres://", "amp-mysql://", "amp-sqlite://"},
 		options: map[string]optionIs{
 			"auto_setup": text, "busy_timeout": number, "idle_timeout": number, "max_connections": number, "queue_name": text,
 			"redeliver_timeout": number, "sslmode": text, "table_name": text, "tls_ca": text, "tls_cert": text, "tls_key": text,

@@ -11,8 +11,7 @@ var amqpPorts = map[string]string{"amqp": "5672", "amqps": "5671"}
 
 func init() {
 	register(redelivery.AMQP, kind{
-		schemes: []string{"amqp://", "amqps://"},
-		ports:   amqpPorts,
+		ports: amqpPorts,
 		options: map[string]optionIs{
 			"auto_setup": text, "cacert": text, "cert": text, "channel_max": number, "confirm_timeout": number,
 			"connect_timeout": number, "connection_name": text, "delay": text, "exchange": text, "frame_max": number,
@@ -70,23 +69,12 @@ func (t *Transport) Queues() []string {
 	if names := t.names("queues"); len(names) > 0 {
 		return names
 	}
-	return []string{t.exchangeInPath()}
+	_, exchange := t.Address.parsed.AMQPPath()
+	return []string{t.DSN.Value.of(exchange).String()}
 }
 
 // VirtualHost of an amqp transport: of the option vhost, else of the DSN's path, else /.
 func (t *Transport) VirtualHost() string {
-	host, _, _ := strings.Cut(strings.Trim(t.Address.Path.text, "/"), "/")
-	return t.setting("vhost", cmp.Or(t.DSN.Value.of(unescape(host)).String(), "/"))
-}
-
-// Exchange of an amqp transport: of the options, else of the DSN's path.
-func (t *Transport) Exchange() string { return cmp.Or(t.sub("exchange", "name"), t.exchangeInPath()) }
-
-// exchangeInPath follows the virtual host in the DSN's path; without one it is messages.
-func (t *Transport) exchangeInPath() string {
-	path := strings.Split(strings.Trim(t.Address.Path.text, "/"), "/")
-	if len(path) < 2 {
-		return "messages"
-	}
-	return cmp.Or(t.DSN.Value.of(path[1]).String(), "messages")
+	virtualHost, _ := t.Address.parsed.AMQPPath()
+	return t.setting("vhost", t.DSN.Value.of(virtualHost).String())
 }

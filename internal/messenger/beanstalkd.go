@@ -4,7 +4,6 @@ import "github.com/messaginginbox/operator/internal/redelivery"
 
 func init() {
 	register(redelivery.Beanstalkd, kind{
-		schemes:    []string{"beanstalkd://"},
 		ports:      map[string]string{"beanstalkd": "11300"},
 		options:    map[string]optionIs{"bury_on_reject": text, "timeout": number, "ttr": number, "tube_name": text},
 		optionsWin: true,

@@ -5,6 +5,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/messaginginbox/operator/internal/broker/dsn"
 )
 
 // Configuration is what the sources declare together.
@@ -77,7 +79,7 @@ func (f Field) IsUnknown() bool {
 }
 
 // IsTrue says that the field is on; unknown is not.
-func (f Field) IsTrue() bool { return IsTrue(f.Text()) }
+func (f Field) IsTrue() bool { return dsn.IsTrue(f.Text()) }
 
 // shownSources is the number of sources that a message names.
 const shownSources = 5

@@ -85,22 +85,5 @@ func (t *Transport) names(option string) []string {
 	return names
 }
 
-// sub is a text below an option; the query counts before options.
-func (t *Transport) sub(option, key string) string {
-	for _, queried := range slices.Backward(t.queried) {
-		if queried.Name == option && len(queried.Sub) == 1 && queried.Sub[0] == key {
-			return queried.Value()
-		}
-	}
-	for _, declared := range t.declared {
-		if declared.Name == option {
-			if value := declared.Nested.Get(key); !value.IsNull() {
-				return value.Text.String()
-			}
-		}
-	}
-	return ""
-}
-
 // Value is the option's text as in the configuration.
 func (o Option) Value() string { return o.Field.Value.String() }

@@ -8,7 +8,6 @@ import (
 
 func init() {
 	register(redelivery.Doctrine, kind{
-		schemes: []string{"doctrine://"},
 		options: map[string]optionIs{
 			"auto_setup": text, "check_delayed_interval": number, "get_notify_timeout": number, "queue_name": text,
 			"redeliver_timeout": number, "table_name": text, "use_notify": text,

@@ -4,17 +4,18 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/messaginginbox/operator/internal/broker/dsn"
 	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/test/must"
 )
 
-func transportOf(t *testing.T, dsn, options string) *Transport {
+func transportOf(t *testing.T, raw, options string) *Transport {
 	t.Helper()
-	return load(t, "framework: { messenger: { transports: { a: { dsn: '"+dsn+"', options: {"+options+"} } } } }").Transports[0]
+	return load(t, "framework: { messenger: { transports: { a: { dsn: '"+raw+"', options: {"+options+"} } } } }").Transports[0]
 }
 
 func TestTypesFollowFromTheScheme(t *testing.T) {
-	for dsn, want := range map[string]struct {
+	for raw, want := range map[string]struct {
 		kind  redelivery.Type
 		known bool
 	}{
@@ -49,15 +50,15 @@ func TestTypesFollowFromTheScheme(t *testing.T) {
 		"no scheme at all":                          {redelivery.Custom, false},
 		"amqp://%env(USER)%@host":                   {redelivery.AMQP, true},
 	} {
-		transport := transportOf(t, dsn, "")
+		transport := transportOf(t, raw, "")
 		if transport.Type() != want.kind || transport.TypeKnown() != want.known {
-			t.Errorf("%s is %s (known: %t), want %s (%t)", dsn, transport.Type(), transport.TypeKnown(), want.kind, want.known)
+			t.Errorf("%s is %s (known: %t), want %s (%t)", raw, transport.Type(), transport.TypeKnown(), want.kind, want.known)
 		}
 	}
 }
 
 func TestWhichOptionCounts(t *testing.T) {
-	for _, test := range []struct{ dsn, options, name, want, key string }{
+	for _, test := range []struct{ raw, options, name, want, key string }{
 		{"doctrine://default?redeliver_timeout=1", "redeliver_timeout: 2", "redeliver_timeout", "1", "transports.a.dsn (query redeliver_timeout)"},
 		{"redis://h?redeliver_timeout=1", "redeliver_timeout: 2", "redeliver_timeout", "1", "transports.a.dsn (query redeliver_timeout)"},
 		{"amqp://h?heartbeat=1", "heartbeat: 2", "heartbeat", "1", "transports.a.dsn (query heartbeat)"},
@@ -82,9 +83,9 @@ func TestWhichOptionCounts(t *testing.T) {
 		{"redis://h/m?consumer=%env(HOSTNAME)%", "", "consumer", "%env(HOSTNAME)%", "transports.a.dsn (query consumer)"},
 		{"doctrine://default?queue_name=a#fragment", "", "queue_name", "a", "transports.a.dsn (query queue_name)"},
 	} {
-		option, ok := transportOf(t, test.dsn, test.options).Option(test.name)
+		option, ok := transportOf(t, test.raw, test.options).Option(test.name)
 		if !ok || option.Value() != test.want || option.Field.Key != test.key {
-			t.Errorf("%s with {%s}: %s is %q from %s, want %q from %s", test.dsn, test.options, test.name, option.Value(), option.Field.Key, test.want, test.key)
+			t.Errorf("%s with {%s}: %s is %q from %s, want %q from %s", test.raw, test.options, test.name, option.Value(), option.Field.Key, test.want, test.key)
 		}
 	}
 	if _, ok := transportOf(t, "redis:///run/redis.sock", "").Option("stream"); ok {
@@ -94,7 +95,7 @@ func TestWhichOptionCounts(t *testing.T) {
 
 func TestDestinations(t *testing.T) {
 	for _, test := range []struct {
-		dsn, options string
+		raw, options string
 		want         []Destination
 	}{
 		{"doctrine://default", "", []Destination{{"default", "messenger_messages, queue_name default"}}},
@@ -131,15 +132,15 @@ func TestDestinations(t *testing.T) {
 		{"amqp://%env(HOST)%/%2f/x", "", []Destination{{"%env(HOST)%/", "x"}}},
 		{"amqp://user:a/b/S3cr3t@h/%2f/x", "", []Destination{{"h:5672/", "x"}}},
 	} {
-		if got := transportOf(t, test.dsn, test.options).Destinations(); !slices.Equal(got, test.want) {
-			t.Errorf("%s with {%s}: %q, want %q", test.dsn, test.options, got, test.want)
+		if got := transportOf(t, test.raw, test.options).Destinations(); !slices.Equal(got, test.want) {
+			t.Errorf("%s with {%s}: %q, want %q", test.raw, test.options, got, test.want)
 		}
 	}
 }
 
 func TestCredentialsAreRecognised(t *testing.T) {
 	for _, test := range []struct {
-		dsn, options string
+		raw, options string
 		credentials  bool
 		secrets      []string
 	}{
@@ -155,9 +156,9 @@ func TestCredentialsAreRecognised(t *testing.T) {
 		{"redis://redis", "auth: hidden", true, []string{"hidden"}},
 		{"redis://a:one@h1,redis://b:two@h2", "", true, []string{"one", "two"}},
 	} {
-		transport := transportOf(t, test.dsn, test.options)
+		transport := transportOf(t, test.raw, test.options)
 		if got := transport.Secrets(); transport.HasCredentials() != test.credentials || !slices.Equal(got, test.secrets) {
-			t.Errorf("%s with {%s}: %t %q, want %t %q", test.dsn, test.options, transport.HasCredentials(), got, test.credentials, test.secrets)
+			t.Errorf("%s with {%s}: %t %q, want %t %q", test.raw, test.options, transport.HasCredentials(), got, test.credentials, test.secrets)
 		}
 	}
 }
@@ -165,7 +166,7 @@ func TestCredentialsAreRecognised(t *testing.T) {
 // As PHP reads a switch of a sync transport.
 func TestSwitchesOfASyncTransport(t *testing.T) {
 	for _, test := range []struct {
-		dsn, options string
+		raw, options string
 		on, known    bool
 	}{
 		{"sync://", "", false, true},
@@ -181,9 +182,9 @@ func TestSwitchesOfASyncTransport(t *testing.T) {
 		{"sync://?retry=true", "retry: false", false, true},
 		{"sync://?retry=%env(RETRY)%", "", false, false},
 	} {
-		on, known, err := transportOf(t, test.dsn, test.options).Switched("retry")
+		on, known, err := transportOf(t, test.raw, test.options).Switched("retry")
 		if err != nil || on != test.on || known != test.known {
-			t.Errorf("%s with {%s}: on %t, known %t, %v", test.dsn, test.options, on, known, err)
+			t.Errorf("%s with {%s}: on %t, known %t, %v", test.raw, test.options, on, known, err)
 		}
 	}
 	if _, _, err := transportOf(t, "sync://?retry=maybe", "").Switched("retry"); err == nil || err.Error() != "m.yaml:1:51: transports.a.dsn (query retry) is neither true nor false" {
@@ -203,5 +204,29 @@ func TestRedeliveredMessagesReachTheHandlersOnlyWhenNothingRejectsThem(t *testin
 		"reject_redelivered_messages: false, default_bus: a, buses: { a: ~, b: { middleware: [reject_redelivered_message_middleware] } }": false,
 	} {
 		must.Equal(t, load(t, "framework: { messenger: { "+content+" } }").HandlesRedelivered(), want, content, "handled at once")
+	}
+}
+
+// The operator sees only the DSN, while the CLI merges it with options. Without options they must agree.
+func TestTransport_AgreesWithPlainDSN(t *testing.T) {
+	for raw, keepsHandled := range map[string]bool{
+		"amqp://h/shop/orders": false,
+		"amqp://h/shop?vhost=other&queues[a][flags]=1&queues[b]":  false,
+		"amqp://h?queues[a][arguments][x-dead-letter-exchange]=x": true,
+		"beanstalkd://h?bury_on_reject=no":                        false,
+		"beanstalkd://h?bury_on_reject=maybe":                     true,
+		"redis://h/s?stream=other&delete_after_ack=1":             false,
+		"redis://h?stream=a&stream=b&delete_after_ack=":           true,
+		"redis://h?delete_after_reject=false":                     true,
+		"sqs://default/account/q?queue_name=other":                false,
+	} {
+		transport, plain := transportOf(t, raw, ""), dsn.Parse(raw)
+		must.Equal(t, plain.KeepsHandled(), keepsHandled, raw)
+		must.Equal(t, len(transport.KeepsHandled()) > 0, keepsHandled, raw)
+		must.Equal(t, plain.VirtualHost(), transport.VirtualHost(), raw)
+		must.EqualList(t, plain.Queues(), transport.Queues(), raw)
+		for _, name := range []string{"stream", "queue_name"} {
+			must.Equal(t, plain.Option(name), transport.Setting(name).Text(), raw, name)
+		}
 	}
 }

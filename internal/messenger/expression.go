@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"strconv"
 	"strings"
+
+	"github.com/messaginginbox/operator/internal/broker/dsn"
 )
 
 // Expression is a text that may hold parts which only the application's environment
@@ -23,14 +25,9 @@ type part struct {
 	processor string
 }
 
-const (
-	opening = '\uFDD0'
-	closing = '\uFDD1'
-)
-
 func literal(text string) Expression {
 	return Expression{text: strings.Map(func(r rune) rune {
-		if r == opening || r == closing || r == 0 {
+		if r == dsn.PlaceholderStart || r == dsn.PlaceholderEnd || r == 0 {
 			return '\uFFFD'
 		}
 		return r
@@ -49,7 +46,7 @@ func unknownVariable(expression string) Expression {
 }
 
 func placeholder(number int) string {
-	return string(opening) + strconv.Itoa(number) + string(closing)
+	return string(dsn.PlaceholderStart) + strconv.Itoa(number) + string(dsn.PlaceholderEnd)
 }
 
 // expressionBuilder joins expressions.
@@ -76,12 +73,12 @@ func (e Expression) replace(with func(number int) string) string {
 	var written strings.Builder
 	rest := e.text
 	for {
-		before, after, found := strings.Cut(rest, string(opening))
+		before, after, found := strings.Cut(rest, string(dsn.PlaceholderStart))
 		written.WriteString(before)
 		if !found {
 			return written.String()
 		}
-		digits, tail, _ := strings.Cut(after, string(closing))
+		digits, tail, _ := strings.Cut(after, string(dsn.PlaceholderEnd))
 		if number, err := strconv.Atoi(digits); err == nil && number < len(e.parts) {
 			written.WriteString(with(number))
 		}
@@ -91,7 +88,7 @@ func (e Expression) replace(with func(number int) string) string {
 
 // of is a part of the expression's own text, such as a piece between two slashes.
 func (e Expression) of(text string) Expression {
-	if !strings.ContainsRune(text, opening) {
+	if !strings.ContainsRune(text, dsn.PlaceholderStart) {
 		return Expression{text: text}
 	}
 	return Expression{text: text, parts: e.parts}
@@ -99,10 +96,10 @@ func (e Expression) of(text string) Expression {
 
 // Known returns the text, and false when a part of it is unknown.
 func (e Expression) Known() (string, bool) {
-	return e.text, !strings.ContainsRune(e.text, opening)
+	return e.text, !strings.ContainsRune(e.text, dsn.PlaceholderStart)
 }
 
-func (e Expression) hasUnknown() bool { return strings.ContainsRune(e.text, opening) }
+func (e Expression) hasUnknown() bool { return strings.ContainsRune(e.text, dsn.PlaceholderStart) }
 
 // String is the text with unknown parts as they are in the configuration.
 func (e Expression) String() string {

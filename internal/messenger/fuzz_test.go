@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"golang.org/x/tools/txtar"
+
+	"github.com/messaginginbox/operator/internal/broker/dsn"
 )
 
 // fuzzLimit is processor time, more than ten times what the slowest input needs: 0.8 s, on a busy machine
@@ -45,22 +47,22 @@ func FuzzLoad(f *testing.F) {
 }
 
 func FuzzDSN(f *testing.F) {
-	for _, dsn := range []string{
+	for _, raw := range []string{
 		"", "amqp://user:pa%24s@rabbit:5672/%2f/orders?heartbeat=60&queues[a][binding_keys][0]=b#x",
 		"redis://a:1/s/g/c,redis://b:2?x=,c:3", "redis:?host[h:1]&host[]=b", "redis:///run/x.sock?stream=a",
 		"doctrine://default?queue_name=a&queue_name[]=b", "sqs://key:secret@default/q", "https://sqs.eu-west-3.amazonaws.com/1/q",
 		"%env(A)%://%env(int:B)%@%env(C)%?%env(D)%=%env(E)%", "://", "a:b:c@d@e//", "x?%EF%B7%90=1&a[[]]=%",
 	} {
-		f.Add(dsn, "value")
+		f.Add(raw, "value")
 	}
-	f.Fuzz(func(t *testing.T, dsn, option string) {
+	f.Fuzz(func(t *testing.T, raw, option string) {
 		within(t, func() {
 			failures := Errors{}
 			resolver := parameters{
 				values: map[string]*Value{}, variables: map[string]string{"A": option}, resolved: map[string]*Value{},
 				open: map[string]bool{}, failures: &failures, defaults: map[string]Position{}, given: map[string]bool{},
 			}
-			resolved := resolver.resolve(&Value{Kind: Text, Text: literal(dsn), size: 1})
+			resolved := resolver.resolve(&Value{Kind: Text, Text: literal(raw), size: 1})
 			transport := &Transport{Name: "t", DSN: fieldOf("transports.t.dsn", resolved)}
 			transport.setDeclared(Option{Name: "queue_name", Field: Field{Key: "k", Kind: Text, Value: literal(option)}})
 			transport.describe()
@@ -95,7 +97,7 @@ func useEverything(t *testing.T, configuration *Configuration, transport *Transp
 	configuration.FailureTransportOf(transport)
 	for _, unrecognized := range slices.Concat(configuration.Unrecognized, transport.Unrecognized()) {
 		text := unrecognized.String()
-		if strings.ContainsRune(text, opening) {
+		if strings.ContainsRune(text, dsn.PlaceholderStart) {
 			t.Errorf("%q shows the mark of an unknown part", text)
 		}
 		if shown := loginOfDSN.FindString(text); shown != "" && shown != "://"+Masked+"@" {
@@ -121,7 +123,7 @@ func useEverything(t *testing.T, configuration *Configuration, transport *Transp
 
 func checkText(t *testing.T, expression Expression) {
 	t.Helper()
-	if strings.ContainsRune(expression.String(), opening) {
+	if strings.ContainsRune(expression.String(), dsn.PlaceholderStart) {
 		t.Errorf("%q shows the mark of an unknown part", expression.String())
 	}
 	if _, known := expression.Known(); known && len(expression.Variables()) > 0 {

@@ -1,26 +1,13 @@
 package messenger
 
-import (
-	"slices"
-	"strings"
-
-	"github.com/messaginginbox/operator/internal/redelivery"
-)
+import "github.com/messaginginbox/operator/internal/redelivery"
 
 // kind is what Symfony's bridge for one transport type makes of a DSN and of options. Each
 // type has a file of its own, named after it, which registers it here; nothing else in this
 // package asks for a type.
 type kind struct {
-	// schemes with which a DSN of the type begins; the case counts.
-	schemes []string
-	// takes recognises a DSN that none of the schemes does; nil is none.
-	takes func(dsn string) bool
 	// ports by default, by scheme.
 	ports map[string]string
-	// addresses takes a list of addresses apart; nil when a DSN has one.
-	addresses func(rest string) []string
-	// loginIsPassword says that a login without a colon is the password.
-	loginIsPassword bool
 
 	// options that it knows, in any version up to Symfony 8.2.
 	options map[string]optionIs
@@ -32,9 +19,6 @@ type kind struct {
 	anyOption bool
 	// optionsWin says that options count before the DSN's query; else the query does.
 	optionsWin bool
-	// path makes options of the DSN's path, which count first; nil when it holds none. The
-	// segments begin after the first slash.
-	path func(t *Transport, segments []string)
 
 	// keepsHandled are the options by which the broker keeps messages that can have been handled; nil when none does.
 	keepsHandled func(*Transport) []Field
@@ -91,17 +75,6 @@ func (t *Transport) Place() []PlaceField {
 		return place(t)
 	}
 	return nil
-}
-
-// typeOf knows the DSNs that Symfony's own bridges support.
-func typeOf(dsn string) redelivery.Type {
-	for is, known := range kinds { // no DSN is of two types
-		if slices.ContainsFunc(known.schemes, func(scheme string) bool { return strings.HasPrefix(dsn, scheme) }) ||
-			known.takes != nil && known.takes(dsn) {
-			return is
-		}
-	}
-	return redelivery.Custom
 }
 
 // IsSecretOption says whether an option of this name holds a credential in a transport of

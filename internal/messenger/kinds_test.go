@@ -1,7 +1,6 @@
 package messenger
 
 import (
-	"strings"
 	"testing"
 
 	"github.com/messaginginbox/operator/internal/redelivery"
@@ -14,25 +13,6 @@ func TestAnOptionIsACredentialByItsNameAlone(t *testing.T) {
 			if is != secret && isCredential(name) {
 				t.Errorf("%s: the option %s is no credential, but another type or its name hides it", transportType, name)
 			}
-		}
-	}
-}
-
-func TestADSNIsOfOneTypeOnly(t *testing.T) {
-	owners := map[string]redelivery.Type{}
-	for transportType, known := range kinds {
-		for _, scheme := range known.schemes {
-			for other, owner := range owners {
-				if strings.HasPrefix(scheme, other) || strings.HasPrefix(other, scheme) {
-					t.Errorf("a DSN that begins with %s is of %s and of %s", scheme, transportType, owner)
-				}
-			}
-			if found := typeOf(scheme + "host"); found != transportType {
-				t.Errorf("%s is of the type %s, not %s", scheme, found, transportType)
-			}
-		}
-		for _, scheme := range known.schemes {
-			owners[scheme] = transportType
 		}
 	}
 }

@@ -4,6 +4,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/messaginginbox/operator/internal/broker/dsn"
 )
 
 // Masked stands for a text that is not shown.
@@ -58,15 +60,15 @@ func MaskText(text string) string { return dsnInText.ReplaceAllStringFunc(text, 
 
 // maskDSN hides everything up to the last @, and in the query the values of the options that
 // are credentials. A text that is no DSN is hidden wholly.
-func maskDSN(dsn string) string {
-	start := dsnStart.FindString(dsn)
-	rest := dsn[len(start):]
+func maskDSN(text string) string {
+	start := dsnStart.FindString(text)
+	rest := text[len(start):]
 	if start == "" || !strings.HasSuffix(start, "//") && rest != "" && rest[0] != '?' && rest[0] != '/' && !strings.Contains(rest, "@") {
 		return Masked
 	}
 	if at := strings.LastIndexByte(rest, '@'); at >= 0 {
 		start, rest = start+Masked+"@", rest[at+1:]
-	} else if !plainHosts.MatchString(references.ReplaceAllString(authorityOf(rest), "0")) {
+	} else if !plainHosts.MatchString(references.ReplaceAllString(dsn.Authority(rest), "0")) {
 		return start + Masked
 	}
 	rest, _, hasFragment := strings.Cut(rest, "#")
@@ -81,13 +83,6 @@ func maskDSN(dsn string) string {
 	return masked
 }
 
-func authorityOf(address string) string {
-	if end := strings.IndexAny(address, "/?#"); end >= 0 {
-		return address[:end]
-	}
-	return address
-}
-
 // maskQuery hides also what is no option: it may be the rest of a credential that has an
 // unescaped & in it.
 func maskQuery(query string) string {
@@ -99,7 +94,7 @@ func maskQuery(query string) string {
 		case !hasValue && !isOption(name):
 			pairs[i] = Masked
 		case onlyReferences(value):
-		case slices.ContainsFunc(namesIn(name), isCredential) || hasValue && Shown(unescape(value)) != unescape(value):
+		case slices.ContainsFunc(namesIn(name), isCredential) || hasValue && Shown(dsn.Unescape(value)) != dsn.Unescape(value):
 			pairs[i] = name + "=" + Masked
 		}
 	}
@@ -111,7 +106,7 @@ func onlyReferences(value string) bool { return references.ReplaceAllString(valu
 
 // namesIn takes a[b][c] apart. In a line of YAML a percent sign can stand twice.
 func namesIn(name string) []string {
-	return strings.FieldsFunc(unescape(strings.ReplaceAll(name, "%%", "%")), func(r rune) bool { return r == '[' || r == ']' })
+	return strings.FieldsFunc(dsn.Unescape(strings.ReplaceAll(name, "%%", "%")), func(r rune) bool { return r == '[' || r == ']' })
 }
 
 // isOption says whether a transport of any type knows an option of this name.

@@ -3,6 +3,8 @@ package messenger
 import (
 	"slices"
 	"strings"
+
+	"github.com/messaginginbox/operator/internal/broker/dsn"
 )
 
 // mergeMessenger merges one resolved framework.messenger block over what the blocks
@@ -18,7 +20,7 @@ func (l *loader) mergeMessenger(block *Value) {
 		configuration.Enabled = true
 		return
 	case Bool:
-		configuration.Enabled = IsTrue(block.Text.text)
+		configuration.Enabled = dsn.IsTrue(block.Text.text)
 		return
 	case List:
 		if len(block.Items) > 0 {

@@ -8,7 +8,6 @@ import (
 
 func init() {
 	register(redelivery.MongoDB, kind{
-		schemes:    []string{"mongodb://", "mongodb+srv://"},
 		ports:      map[string]string{"mongodb": "27017"},
 		options:    map[string]optionIs{"collection_name": text, "database": text, "queue_name": text, "redeliver_timeout": number},
 		anyOption:  true, // it hands the others to its driver

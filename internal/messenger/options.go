@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/messaginginbox/operator/internal/broker/dsn"
 )
 
 // Knows says whether Symfony's own transport of this type has an option of this name.
@@ -26,7 +28,7 @@ func (t *Transport) Unrecognized() []Unrecognized {
 	var found []Unrecognized
 	add := func(key string, at Position, place, name string, options map[string]optionIs) {
 		candidates := slices.Sorted(maps.Keys(options))
-		if !slices.Contains(candidates, name) && !strings.ContainsRune(name, opening) {
+		if !slices.Contains(candidates, name) && !strings.ContainsRune(name, dsn.PlaceholderStart) {
 			found = append(found, Unrecognized{Key: key, At: at, Place: place, Suggestion: resembling(name, candidates)})
 		}
 	}

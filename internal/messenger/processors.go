@@ -3,10 +3,11 @@ package messenger
 import (
 	"encoding/base64"
 	"net/url"
-	"regexp"
 	"strconv"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/messaginginbox/operator/internal/broker/dsn"
 )
 
 // workedOut are the processors whose result follows from the variable alone.
@@ -64,7 +65,7 @@ func process(processor string, value *Value, text string, at Position) (result *
 		}
 		return scalar(Text, decoded)
 	case "int", "float":
-		number, ok := filterNumber(text)
+		number, ok := dsn.ParseNumber(text)
 		switch {
 		case value.Kind == Null:
 			number = 0
@@ -75,7 +76,7 @@ func process(processor string, value *Value, text string, at Position) (result *
 		result.fraction = processor == "float"
 		return result, found, refusal
 	case "bool", "not":
-		return scalar(Bool, strconv.FormatBool(IsTrue(text) != (processor == "not")))
+		return scalar(Bool, strconv.FormatBool(dsn.IsTrue(text) != (processor == "not")))
 	case "json":
 		return processJSON(text, at)
 	case "url":
@@ -88,18 +89,6 @@ func process(processor string, value *Value, text string, at Position) (result *
 	return nil, opaque, ""
 }
 
-var filterPattern = regexp.MustCompile(`^[+-]?(?:[0-9]+(?:\.[0-9]*)?|\.[0-9]+)(?:[eE][+-]?[0-9]+)?$`)
-
-// filterNumber is PHP's FILTER_VALIDATE_FLOAT, which takes whole numbers too.
-func filterNumber(text string) (float64, bool) {
-	trimmed := strings.Trim(text, " \t\n\r\v\x00")
-	if !filterPattern.MatchString(trimmed) {
-		return 0, false
-	}
-	number, err := strconv.ParseFloat(trimmed, 64)
-	return number, err == nil
-}
-
 func numberText(processor, text string, number float64) string {
 	if processor == "float" {
 		return strconv.FormatFloat(number, 'f', -1, 64)
@@ -108,16 +97,6 @@ func numberText(processor, text string, number float64) string {
 		return strconv.FormatInt(whole, 10)
 	}
 	return strconv.FormatInt(int64(number), 10)
-}
-
-// IsTrue is PHP's FILTER_VALIDATE_BOOLEAN; any other number than 0 counts as true as well.
-func IsTrue(text string) bool {
-	switch strings.ToLower(strings.TrimSpace(text)) {
-	case "1", "true", "on", "yes":
-		return true
-	}
-	number, ok := filterNumber(text)
-	return ok && number != 0
 }
 
 // decodeBase64 passes over what is not base64, as PHP does.

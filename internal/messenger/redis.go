@@ -2,36 +2,19 @@ package messenger
 
 import (
 	"cmp"
-	"regexp"
-	"strings"
 
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
-var redisScheme = regexp.MustCompile(`^(?:redis|valkey)s?:`)
-
 func init() {
 	register(redelivery.Redis, kind{
-		schemes:         []string{"redis:", "rediss:", "valkey:", "valkeys:"},
-		ports:           map[string]string{"redis": "6379", "rediss": "6379", "valkey": "6379", "valkeys": "6379"},
-		addresses:       redisNodes,
-		loginIsPassword: true,
+		ports: map[string]string{"redis": "6379", "rediss": "6379", "valkey": "6379", "valkeys": "6379"},
 		options: map[string]optionIs{
 			"auth": secret, "auto_setup": text, "claim_interval": number, "consumer": text, "dbindex": number,
 			"delete_after_ack": text, "delete_after_reject": text, "group": text, "host": text, "lazy": text,
 			"persistent_id": text, "port": number, "read_timeout": number, "redeliver_timeout": number,
 			"redis_sentinel": text, "retry_interval": number, "sentinel_master": text, "serializer": text, "ssl": text,
 			"stream": text, "stream_max_entries": number, "timeout": number, "tls": text,
-		},
-		path: func(t *Transport, segments []string) {
-			if t.Address.Host.text == "" {
-				return // the path is a socket
-			}
-			for i, name := range []string{"stream", "group", "consumer"} {
-				if i < len(segments) {
-					t.addPath(name, segments[i])
-				}
-			}
 		},
 		destinations: func(t *Transport) []Destination {
 			broker := cmp.Or(t.broker(), t.Address.Address.String())
@@ -58,19 +41,4 @@ func (t *Transport) keptEntries() []Field {
 		}
 	}
 	return kept
-}
-
-// redisNodes are the addresses of a cluster, or of sentinels.
-func redisNodes(rest string) []string {
-	parts := strings.SplitN(rest, ",", maxNodes)
-	nodes := []string{parts[0]}
-	for _, node := range parts[1:] {
-		node = strings.TrimSpace(node)
-		if last := &nodes[len(nodes)-1]; !redisScheme.MatchString(node) && isInLogin(authorityOf(strings.TrimPrefix(*last, "//"))) {
-			*last += "," + node // the comma is the password's
-			continue
-		}
-		nodes = append(nodes, "//"+strings.TrimPrefix(redisScheme.ReplaceAllString(node, ""), "//")) // before 7.3 it needed no scheme
-	}
-	return nodes
 }

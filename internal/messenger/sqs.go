@@ -1,25 +1,14 @@
 package messenger
 
-import (
-	"regexp"
-
-	"github.com/messaginginbox/operator/internal/redelivery"
-)
-
-var sqsURL = regexp.MustCompile(`^https://sqs\.[\w-]+\.amazonaws\.(com|com\.cn|eu)/.+`)
+import "github.com/messaginginbox/operator/internal/redelivery"
 
 func init() {
 	register(redelivery.SQS, kind{
-		schemes: []string{"sqs://"},
-		takes:   sqsURL.MatchString,
 		options: map[string]optionIs{
 			"access_key": secret, "account": text, "auto_setup": text, "buffer_size": number, "debug": text,
 			"delete_on_rejection": text, "endpoint": text, "poll_timeout": number, "queue_attributes": text,
 			"queue_name": text, "queue_tags": text, "region": text, "retry_delay": number, "secret_key": secret,
 			"session_token": secret, "sslmode": text, "visibility_timeout": number, "wait_time": number,
-		},
-		path: func(t *Transport, segments []string) {
-			t.addPath("queue_name", segments[len(segments)-1])
 		},
 		destinations: func(t *Transport) []Destination {
 			return []Destination{{t.Address.Host.String(), t.setting("queue_name", "messages")}}

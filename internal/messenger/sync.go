@@ -4,7 +4,6 @@ import "github.com/messaginginbox/operator/internal/redelivery"
 
 func init() {
 	register(redelivery.Sync, kind{
-		schemes:    []string{"sync://"},
 		options:    map[string]optionIs{"failure_transport": text, "retry": text},
 		anyOption:  true,
 		optionsWin: true,

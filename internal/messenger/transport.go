@@ -3,8 +3,8 @@ package messenger
 import (
 	"cmp"
 	"slices"
-	"strings"
 
+	"github.com/messaginginbox/operator/internal/broker/dsn"
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
@@ -134,29 +134,6 @@ func (t *Transport) AssumeType(declared redelivery.Type) {
 	}
 }
 
-// describe takes the DSN apart once all sources are merged.
-func (t *Transport) describe() {
-	t.Address = ParseDSN(t.DSN.Value)
-	for _, option := range t.Address.Query {
-		t.queried = append(t.queried, Option{Name: option.Name, Sub: option.Sub, fromDSN: true, Field: t.partOfDSN("query "+option.Name, option.Value)})
-	}
-	path := strings.TrimRight(t.Address.Path.text, "/")
-	if readPath := kinds[t.Type()].path; readPath != nil && path != "" {
-		readPath(t, strings.Split(path, "/")[1:])
-	}
-}
-
-// addPath adds an option of the DSN's path, unless that leaves it out.
-func (t *Transport) addPath(name, text string) {
-	if text != "" {
-		t.path = append(t.path, Option{Name: name, Field: t.partOfDSN("path", t.DSN.Value.of(text))})
-	}
-}
-
-func (t *Transport) partOfDSN(what string, value Expression) Field {
-	return Field{Key: t.DSN.Key + " (" + what + ")", Value: value, Kind: Text, At: t.DSN.At}
-}
-
 // Option returns the option that counts: Symfony prefers the DSN's path to its query
 // and its query to options, but for the types in which options win.
 func (t *Transport) Option(name string) (Option, bool) {
@@ -225,11 +202,8 @@ func (t *Transport) Switched(name string) (on, known bool, err error) {
 	case field.IsUnknown():
 		return false, false, nil
 	}
-	switch strings.ToLower(strings.TrimSpace(field.Text())) {
-	case "true", "on", "yes", "1":
-		return true, true, nil
-	case "false", "off", "no", "0", "":
-		return false, true, nil
+	if value, valid := dsn.ParseBool(field.Text()); valid {
+		return value, true, nil
 	}
 	return false, true, &Error{At: field.At, Message: field.Key + " is neither true nor false"}
 }

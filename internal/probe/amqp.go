@@ -27,7 +27,7 @@ func init() {
 			switch {
 			case t.management != nil && t.management.Scheme != "https":
 				return "begin it with https://"
-			case t.management == nil && t.dsn.Address.Scheme != "amqps":
+			case t.management == nil && t.dsn.Scheme != "amqps":
 				return "begin it with amqps://, or name the management API by https://"
 			}
 			return ""
@@ -91,9 +91,9 @@ func (l *queueLook) connect() error {
 		user = management.User.Username()
 		address = management.Scheme + "://" + management.Host + strings.TrimSuffix(management.Path, "/")
 	} else {
-		dsn := &l.target.dsn.Address
+		dsn := l.target.dsn
 		user, password = dsn.Login()
-		host, _, err := net.SplitHostPort(withPort(dsn.Host.String(), "5672"))
+		host, _, err := net.SplitHostPort(withPort(dsn.Host, "5672"))
 		if err != nil || host == "" {
 			return failed(ReasonInvalidURL, "the DSN names no host: expected %s", kinds[l.target.Type].url)
 		}

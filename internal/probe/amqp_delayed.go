@@ -42,9 +42,9 @@ func (l *queueLook) readDelayQueues() error {
 // with the exchange's name and anything for the rest.
 func (l *queueLook) delayQueues() string {
 	pattern := defaultDelayPattern
-	for _, option := range l.target.dsn.Address.Query {
+	for _, option := range l.target.dsn.Query {
 		if option.Name == "delay" && len(option.Sub) == 1 && option.Sub[0] == "queue_name_pattern" {
-			pattern = option.Value.String()
+			pattern = option.Value
 		}
 	}
 	expression := regexp.QuoteMeta(pattern)

@@ -22,7 +22,7 @@ func init() {
 // beanstalkd asks for the tube's statistics, and for those of the job at its head, which
 // stays where it is.
 func beanstalkd(ctx context.Context, target Target) (Observation, error) {
-	connection, err := boundary.Current().Dial(ctx, "tcp", withPort(target.dsn.Address.Host.String(), "11300"))
+	connection, err := boundary.Current().Dial(ctx, "tcp", withPort(target.dsn.Host, "11300"))
 	if err != nil {
 		return Observation{}, err
 	}

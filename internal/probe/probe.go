@@ -76,7 +76,7 @@ func Probe(ctx context.Context, target Target) (Observation, error) {
 		return Observation{}, failed(ReasonNotObservable, "a transport of type %s cannot be looked at: remove observe", target.Type)
 	}
 	observation, err := withoutPanic(limited, target, look)
-	observation.Settings.KeepsHandled = observation.Settings.KeepsHandled || len(target.dsn.KeepsHandled()) > 0
+	observation.Settings.KeepsHandled = observation.Settings.KeepsHandled || target.dsn.KeepsHandled()
 	if err != nil {
 		return Observation{Settings: observation.Settings}, asFailure(target, err)
 	}

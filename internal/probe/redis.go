@@ -33,10 +33,10 @@ func init() {
 		},
 		url: "redis://host:6379/stream/group, or rediss:// with TLS, or valkey:// or valkeys://",
 		broker: func(t Target) string {
-			if hosts := t.dsn.Address.Host.String(); hosts != "" {
-				return t.dsn.Address.Scheme + "://" + hosts
+			if hosts := t.dsn.Host; hosts != "" {
+				return t.dsn.Scheme + "://" + hosts
 			}
-			return t.dsn.Address.Scheme + "://" + strings.Join(redisAddresses(t), ",")
+			return t.dsn.Scheme + "://" + strings.Join(redisAddresses(t), ",")
 		},
 		sharedBroker: func(t Target) string { // each master behind sentinels is a broker, and a port with TLS another than without
 			return fmt.Sprintf("%s %s %t", t.Broker(), t.masterName(), t.encryption() != nil)

@@ -38,7 +38,7 @@ func NewRedis(target Target) (redis.UniversalClient, error) {
 	if err != nil {
 		return nil, failed(ReasonInvalidURL, "dbindex in the DSN is not a number")
 	}
-	user, password := target.dsn.Address.Login()
+	user, password := target.dsn.Login()
 	if auth := target.option("auth", ""); auth != "" { // Symfony prefers it
 		user, password = "", auth
 	}
@@ -81,14 +81,14 @@ func (t Target) masterName() string {
 // isCluster says whether the target is a cluster of redis, as Symfony reads its DSN.
 func (t Target) isCluster() bool {
 	return t.masterName() == "" &&
-		(len(redisAddresses(t)) > 1 || len(t.subOptions("host")) > 0 || t.dsn.Setting("redis_cluster").IsTrue())
+		(len(redisAddresses(t)) > 1 || len(t.subOptions("host")) > 0 || dsn.IsTrue(t.dsn.Option("redis_cluster")))
 }
 
 // redisAddresses reads the hosts before the path, else those of host[...] in the query,
 // else the path of a socket.
 func redisAddresses(target Target) []string {
 	var addresses []string
-	for host := range strings.SplitSeq(target.dsn.Address.Host.String(), ",") {
+	for host := range strings.SplitSeq(target.dsn.Host, ",") {
 		if host = strings.TrimSpace(host); host != "" {
 			addresses = append(addresses, redisAddress(host))
 		}
@@ -100,7 +100,7 @@ func redisAddresses(target Target) []string {
 		addresses = append(addresses, redisAddress(host))
 	}
 	slices.Sort(addresses)
-	if socket := target.dsn.Address.Path.String(); len(addresses) == 0 && socket != "" {
+	if socket := target.dsn.Path; len(addresses) == 0 && socket != "" {
 		addresses = append(addresses, socket)
 	}
 	return addresses

@@ -11,8 +11,8 @@ import (
 	"slices"
 
 	"github.com/messaginginbox/operator/internal/boundary"
+	"github.com/messaginginbox/operator/internal/broker/dsn"
 	"github.com/messaginginbox/operator/internal/database"
-	"github.com/messaginginbox/operator/internal/messenger"
 )
 
 // encryption is what the DSN asks of a server's certificate, by the options that PHP has
@@ -32,12 +32,12 @@ type encryption struct {
 func (t Target) encryption() *encryption {
 	options := t.subOptions("ssl")
 	secure := []string{"rediss", "valkeys"}
-	if !slices.Contains(secure, t.dsn.Address.Scheme) && !t.dsn.Setting("tls").IsTrue() && len(options) == 0 {
+	if !slices.Contains(secure, t.dsn.Scheme) && !dsn.IsTrue(t.dsn.Option("tls")) && len(options) == 0 {
 		return nil
 	}
 	isOff := func(name string) bool {
 		value, found := options[name]
-		return found && !messenger.IsTrue(value)
+		return found && !dsn.IsTrue(value)
 	}
 	trusting := t.authorities == nil
 	return &encryption{
@@ -46,7 +46,7 @@ func (t Target) encryption() *encryption {
 		name:         options["peer_name"],
 		anyAuthority: trusting && isOff("verify_peer"),
 		anyName:      isOff("verify_peer_name"),
-		selfSigned:   trusting && messenger.IsTrue(options["allow_self_signed"]),
+		selfSigned:   trusting && dsn.IsTrue(options["allow_self_signed"]),
 	}
 }
 

@@ -90,9 +90,9 @@ var serviceHost = regexp.MustCompile(`^sqs\.([\w-]+)\.amazonaws\.(?:com|com\.cn|
 
 // readSQS reads the DSN as Symfony's SQS transport does.
 func readSQS(target Target) (sqsPlace, error) {
-	dsn := &target.dsn.Address
+	dsn := target.dsn
 	user, password := dsn.Login()
-	host, parts := dsn.Host.String(), strings.Split(strings.Trim(dsn.Path.String(), "/"), "/")
+	host, parts := dsn.Host, strings.Split(strings.Trim(dsn.Path, "/"), "/")
 	place := sqsPlace{
 		region:  target.option("region", "eu-west-1"),
 		account: target.option("account", ""),

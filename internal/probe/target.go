@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/messaginginbox/operator/internal/broker/dsn"
 	"github.com/messaginginbox/operator/internal/database"
-	"github.com/messaginginbox/operator/internal/messenger"
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
@@ -41,7 +41,7 @@ type Target struct {
 	LargestReply int64
 
 	rawURL      string
-	dsn         *messenger.Transport
+	dsn         *dsn.DSN
 	management  *url.URL // of RabbitMQ, when the URL is that of its management API
 	database    *pooled  // of a doctrine transport
 	authorities *database.CABundle
@@ -59,7 +59,7 @@ func NewTarget(name string, transportType redelivery.Type, rawURL string, place 
 	if !InDatabase(transportType) && isAmbiguous(transportType, rawURL) { // the DSN of a doctrine transport has no login
 		return Target{}, failed(ReasonInvalidURL, "the URL is ambiguous: in a user name, password or option write @ as %%40, / as %%2F, ? as %%3F, # as %%23 and , as %%2C")
 	}
-	target.rawURL, target.dsn = rawURL, messenger.NewTransport(name, rawURL)
+	target.rawURL, target.dsn = rawURL, dsn.Parse(rawURL)
 	if readURL := kinds[transportType].readURL; readURL != nil {
 		understood, err := readURL(&target, rawURL)
 		if err != nil {
@@ -69,7 +69,7 @@ func NewTarget(name string, transportType redelivery.Type, rawURL string, place 
 			return target, nil
 		}
 	}
-	if found := target.dsn.Type(); found != transportType {
+	if found := target.dsn.Type; found != transportType {
 		return Target{}, failed(ReasonInvalidURL, "the URL is not one of a transport of type %s: expected %s", transportType, kinds[transportType].url)
 	}
 	if timeout := target.duration(redelivery.RedeliverTimeout); timeout != nil {
@@ -88,7 +88,7 @@ func (t Target) Broker() string {
 	case kinds[t.Type].broker != nil:
 		return kinds[t.Type].broker(t)
 	default:
-		return t.dsn.Address.Scheme + "://" + cmp.Or(t.dsn.Address.Host.String(), t.dsn.Address.Path.String())
+		return t.dsn.Scheme + "://" + cmp.Or(t.dsn.Host, t.dsn.Path)
 	}
 }
 
@@ -115,15 +115,15 @@ func (t Target) GoString() string { return t.String() }
 
 // option of the DSN, else the default.
 func (t Target) option(name, byDefault string) string {
-	return cmp.Or(t.dsn.Setting(name).Text(), byDefault)
+	return cmp.Or(t.dsn.Option(name), byDefault)
 }
 
 // subOptions are the options NAME[KEY] of the DSN by their keys.
 func (t Target) subOptions(name string) map[string]string {
 	values := map[string]string{}
-	for _, option := range t.dsn.Address.Query {
+	for _, option := range t.dsn.Query {
 		if option.Name == name && len(option.Sub) == 1 {
-			values[option.Sub[0]] = option.Value.String()
+			values[option.Sub[0]] = option.Value
 		}
 	}
 	return values

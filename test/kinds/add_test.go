@@ -11,7 +11,7 @@ import (
 	"github.com/messaginginbox/operator/test/must"
 )
 
-// A transport type is added by its name in the API, by one new file in each room, and by
+// A transport type is added by its name in the API, by its DSN prefix, by one new file in each room, and by
 // docs: "How to add a transport" in CONTRIBUTING.md. The new type pigeon is laid over the code
 // in this way and in no other. The walk through the rooms, the window's tests and its
 // independent check must then pass with it.
@@ -26,6 +26,13 @@ func TestATransportTypeIsAddedByItsNameAndAFilePerRoom(t *testing.T) {
 		}
 		replace[absolute(t, filepath.Join(root, "internal", room, "pigeon.go"))] = absolute(t, added)
 	}
+	dsnSource := filepath.Join(root, "internal/broker/dsn/dsn.go")
+	withPrefix := strings.Replace(string(must.Get(os.ReadFile(dsnSource)).Or(t)),
+		"redelivery.Sync:", `redelivery.Pigeon: {"pigeon://"}, redelivery.Sync:`, 1)
+	patched := filepath.Join(t.TempDir(), "dsn.go")
+	must.Succeed(t, os.WriteFile(patched, []byte(withPrefix), 0o600))
+	replace[absolute(t, dsnSource)] = patched
+
 	original := must.Get(os.ReadFile(filepath.Join(root, definition))).Or(t)
 	// What make generate writes when the markers of the API name the type.
 	generated := filepath.Join(t.TempDir(), "crd.yaml")
@@ -40,7 +47,7 @@ func TestATransportTypeIsAddedByItsNameAndAFilePerRoom(t *testing.T) {
 	laidOver := filepath.Join(t.TempDir(), "overlay.json")
 	must.Succeed(t, os.WriteFile(laidOver, content, 0o600))
 	command := exec.CommandContext(t.Context(), "go", "test", "-v", "-overlay", laidOver, "-run", "EveryRoom|TheAPITakes|EachType|OneTypeOnly|Settings|Window",
-		"./test/kinds", "./internal/redelivery", "./internal/messenger", "./internal/simulation")
+		"./test/kinds", "./internal/redelivery", "./internal/broker/dsn", "./internal/messenger", "./internal/simulation")
 	command.Env = append(os.Environ(), overlayVariable+"="+laidOver)
 	command.Dir = root
 	output, err := command.CombinedOutput()

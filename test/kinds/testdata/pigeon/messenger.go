@@ -4,7 +4,6 @@ import "github.com/messaginginbox/operator/internal/redelivery"
 
 func init() {
 	register(redelivery.Pigeon, kind{
-		schemes: []string{"pigeon://"},
 		options: map[string]optionIs{"loft": text, "redeliver_timeout": number, "whistle": secret},
 		destinations: func(t *Transport) []Destination {
 			return []Destination{{t.broker(), t.setting("loft", "messages")}}
