@@ -14,14 +14,19 @@ const Redacted = "(redacted)"
 // Printable makes another program's text safe for a condition, an event or a log: one printable line of
 // limited length. It hides no secret, so the text must not contain one.
 func Printable(text string) string {
-	text = strings.Map(func(r rune) rune {
+	text = OneLine(text)
+	if runes := []rune(text); len(runes) > mostRunes {
+		return string(runes[:mostRunes]) + "..."
+	}
+	return text
+}
+
+// OneLine replaces unprintable characters, such as newlines and terminal escapes, with spaces.
+func OneLine(text string) string {
+	return strings.Map(func(r rune) rune {
 		if unicode.IsPrint(r) {
 			return r
 		}
 		return ' '
 	}, text)
-	if runes := []rune(text); len(runes) > mostRunes {
-		return string(runes[:mostRunes]) + "..."
-	}
-	return text
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/messaginginbox/operator/internal/boundary"
 	"github.com/messaginginbox/operator/internal/importer"
 	"github.com/messaginginbox/operator/internal/manifest"
 	"github.com/messaginginbox/operator/internal/messenger"
@@ -126,7 +127,7 @@ func ofUnknownBrokers(configuration *messenger.Configuration) []*messenger.Trans
 func notCompared(unknown []*messenger.Transport) []string {
 	var notes []string
 	for _, transport := range unknown {
-		notes = append(notes, messenger.Printable(fmt.Sprintf("note: %s: the broker of %s is not known, so its type and what its DSN sets were not compared%s",
+		notes = append(notes, boundary.OneLine(fmt.Sprintf("note: %s: the broker of %s is not known, so its type and what its DSN sets were not compared%s",
 			transport.At, transport.Name, answer(transport))))
 	}
 	return notes
@@ -135,7 +136,7 @@ func notCompared(unknown []*messenger.Transport) []string {
 func namesOf(transports []*messenger.Transport) []string {
 	names := []string{}
 	for _, transport := range transports {
-		names = append(names, messenger.Printable(transport.Name))
+		names = append(names, boundary.OneLine(transport.Name))
 	}
 	return names
 }
@@ -151,7 +152,7 @@ func answer(transport *messenger.Transport) string {
 func pathsOf(differences []importer.Difference) []string {
 	paths := make([]string, 0, len(differences))
 	for _, difference := range differences {
-		paths = append(paths, messenger.Printable(difference.Path()))
+		paths = append(paths, boundary.OneLine(difference.Path()))
 	}
 	return paths
 }

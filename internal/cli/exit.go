@@ -51,14 +51,14 @@ func Main(arguments []string) int {
 func withoutCredentials(message string, arguments []string) string {
 	for _, argument := range arguments {
 		if _, address, isURL := strings.Cut(argument, "://"); isURL {
-			shown := strings.TrimPrefix(messenger.Shown("url://"+address), "url://")
+			shown := strings.TrimPrefix(messenger.MaskValue("url://"+address), "url://")
 			message = replaceWritten(message, "://"+address, "://"+shown)
 		}
 		if _, password, isSetting := strings.Cut(argument, "password="); isSetting {
 			message = replaceWritten(message, "password="+password, "password="+messenger.Masked)
 		}
 		if strings.Contains(argument, "@") { // a URL with a typing error, such as postgresql:/user:password@host
-			message = replaceWritten(message, argument, messenger.Shown(argument))
+			message = replaceWritten(message, argument, messenger.MaskValue(argument))
 		}
 	}
 	return message

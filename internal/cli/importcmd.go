@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/messaginginbox/operator/internal/boundary"
 	"github.com/messaginginbox/operator/internal/importer"
 	"github.com/messaginginbox/operator/internal/manifest"
 	"github.com/messaginginbox/operator/internal/messenger"
@@ -205,7 +206,7 @@ func report(messages io.Writer, configuration *messenger.Configuration, readingN
 		unrecognized = append(unrecognized, transport.Unrecognized()...)
 	}
 	for _, name := range unrecognized {
-		lines = append(lines, fmt.Sprintf("warning: %s: %s", name.At, messenger.Printable(name.String())))
+		lines = append(lines, fmt.Sprintf("warning: %s: %s", name.At, boundary.OneLine(name.String())))
 	}
 	for _, declaration := range declarations {
 		for _, remark := range declaration.Remarks {
@@ -217,7 +218,7 @@ func report(messages io.Writer, configuration *messenger.Configuration, readingN
 		lines = append(lines, fmt.Sprintf("warning: %s: %s is imported there and was not read: name it too if it concerns Messenger", imported.At, messenger.MaskText(imported.Value.String())))
 	}
 	for _, name := range configuration.VariableNames() {
-		lines = append(lines, fmt.Sprintf("note: %s was not given, so its default at %s counts: use --set-env if it is set where the application runs", messenger.Shown(name), configuration.DefaultedVariables[name]))
+		lines = append(lines, fmt.Sprintf("note: %s was not given, so its default at %s counts: use --set-env if it is set where the application runs", messenger.MaskValue(name), configuration.DefaultedVariables[name]))
 	}
 	for _, edit := range kept {
 		lines = append(lines, "kept: "+edit)

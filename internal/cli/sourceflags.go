@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/boundary"
 	"github.com/messaginginbox/operator/internal/importer"
 	"github.com/messaginginbox/operator/internal/messenger"
 	"github.com/messaginginbox/operator/internal/project"
@@ -104,7 +105,7 @@ func (f *sourceFlags) readSources(files []string) ([]messenger.Source, error) {
 	}
 	if !slices.ContainsFunc(sources, func(source messenger.Source) bool { return !holdsInbox.Match(source.Content) }) {
 		return nil, fmt.Errorf("%s holds a %s, but this command reads Symfony's configuration, such as messenger.yaml; for the manifest, say: inbox check -f %s",
-			messenger.Printable(sources[0].Name), v1alpha1.Kind, messenger.Printable(files[0]))
+			boundary.OneLine(sources[0].Name), v1alpha1.Kind, boundary.OneLine(files[0]))
 	}
 	return sources, nil
 }
@@ -152,7 +153,7 @@ func (f *sourceFlags) readingNotes(configuration *messenger.Configuration) []str
 	if f.project == nil && configuration.Declared {
 		for _, name := range configuration.Unused {
 			notes = append(notes, fmt.Sprintf("note: nothing in %s counts: it has no framework.messenger, messenger, parameters, doctrine or imports for --env %s",
-				messenger.Printable(name), configuration.Environment))
+				boundary.OneLine(name), configuration.Environment))
 		}
 	}
 	for _, key := range configuration.UnknownKeys {
@@ -167,12 +168,12 @@ func (f *sourceFlags) projectNotes(configuration *messenger.Configuration) []str
 		return nil
 	}
 	read := append(configuration.Contributing(), f.project.DotenvFiles...)
-	notes := []string{fmt.Sprintf("note: read for --env %s: %s", configuration.Environment, cmp.Or(messenger.Printable(strings.Join(read, ", ")), "no file that concerns Messenger"))}
+	notes := []string{fmt.Sprintf("note: read for --env %s: %s", configuration.Environment, cmp.Or(boundary.OneLine(strings.Join(read, ", ")), "no file that concerns Messenger"))}
 	if others := len(configuration.Unused); others > 0 {
 		notes = append(notes, fmt.Sprintf("note: other files that were read: %d; nothing in them concerns Messenger", others))
 	}
 	for _, unread := range f.project.Unread {
-		notes = append(notes, fmt.Sprintf("warning: %s was not read: %s", messenger.Printable(unread.Name), unread.Why))
+		notes = append(notes, fmt.Sprintf("warning: %s was not read: %s", boundary.OneLine(unread.Name), unread.Why))
 	}
 	if configuration.Declared && slices.ContainsFunc(f.project.Unread, func(unread project.Unread) bool { return filepath.Ext(unread.Name) == ".php" }) {
 		notes = append(notes, "note: if the PHP configures Messenger, let Symfony write the whole with "+messenger.DebugConfig+", and name messenger.yaml in the place of --project")
@@ -185,7 +186,7 @@ func (f *sourceFlags) dotenvNote(configuration *messenger.Configuration) []strin
 	var names []string
 	for _, name := range slices.Sorted(maps.Keys(configuration.GivenVariables)) {
 		if f.project != nil && f.project.OnlyInDotenv(name) {
-			names = append(names, messenger.Shown(name))
+			names = append(names, messenger.MaskValue(name))
 		}
 	}
 	if len(names) == 0 {
@@ -198,11 +199,11 @@ func (f *sourceFlags) dotenvNote(configuration *messenger.Configuration) []strin
 func (f *sourceFlags) unread(configuration *messenger.Configuration) []string {
 	var names []string
 	for _, imported := range configuration.Imports {
-		names = append(names, messenger.Shown(imported.Value.String()))
+		names = append(names, messenger.MaskValue(imported.Value.String()))
 	}
 	if f.project != nil {
 		for _, unread := range f.project.Unread {
-			names = append(names, messenger.Printable(unread.Name))
+			names = append(names, boundary.OneLine(unread.Name))
 		}
 	}
 	return names

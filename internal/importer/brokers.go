@@ -10,11 +10,11 @@ import (
 func (d *declaring) noteAccess() {
 	noted := map[bool]bool{}
 	for _, file := range d.transport.CertificateFiles() {
-		if noted[file.IsAuthority] {
+		if noted[file.IsCA] {
 			continue
 		}
-		noted[file.IsAuthority] = true
-		if file.IsAuthority {
+		noted[file.IsCA] = true
+		if file.IsCA {
 			d.note("observe.caSecretRef", file.At, "%s names a file of the application: put the authorities in it, in PEM, into a Secret, and name it here", file.Key)
 			continue
 		}

@@ -225,7 +225,7 @@ func (c *comparing) field(declaration *Declaration, node *yaml.Node, path string
 			if side.Value == "" {
 				side.Value = "none"
 			}
-			side.Value = messenger.Shown(side.Value)
+			side.Value = messenger.MaskValue(side.Value)
 		}
 		c.differences = append(c.differences, difference)
 	}

@@ -19,7 +19,7 @@ func (d *declaring) noteCooldown() {
 	at := cooldown.Enabled.At
 	switch service := cooldown.Service(); {
 	case service.IsSet():
-		d.note(maxDowntime, at, "the service %s decides for how long failures stop the workers, and what they left comes back only afterwards: declare the longest time, unless it is below the %s that count by default", messenger.Shown(service.Value.String()), counted)
+		d.note(maxDowntime, at, "the service %s decides for how long failures stop the workers, and what they left comes back only afterwards: declare the longest time, unless it is below the %s that count by default", messenger.MaskValue(service.Value.String()), counted)
 	case limited:
 		d.note(maxDowntime, at, "failures can stop the workers for %s, and what they left comes back only afterwards: declare at least that, since %s count by default", redelivery.Human(longest), counted)
 	default:

@@ -122,13 +122,13 @@ func (d *declaring) unknown(field string, value messenger.Field) {
 	variables, processor := value.Value.Variables(), value.Value.OpaqueProcessor()
 	switch {
 	case processor != "":
-		d.note(field, value.At, "%s is behind the processor %s:, which is not worked out here: declare it", value.Key, messenger.Shown(processor))
+		d.note(field, value.At, "%s is behind the processor %s:, which is not worked out here: declare it", value.Key, messenger.MaskValue(processor))
 		return
 	case len(variables) > 0:
 		d.note(field, value.At, "%s is behind %s: import again with --set-env or --env-file, or declare it", value.Key, strings.Join(variables, ", "))
 		return
 	}
-	d.note(field, value.At, "%s is %s, which these files do not explain: declare it", value.Key, messenger.Shown(value.Value.String()))
+	d.note(field, value.At, "%s is %s, which these files do not explain: declare it", value.Key, messenger.MaskValue(value.Value.String()))
 }
 
 func (d *declaring) declareType() {
@@ -154,11 +154,11 @@ func (d *declaring) whyUnknown() string {
 	case !dsn.IsSet():
 		return "the transport has no DSN in these files, so its broker is not known"
 	case processor != "":
-		return fmt.Sprintf("the scheme of the DSN is behind the processor %s:, which is not worked out here: declare the type", messenger.Shown(processor))
+		return fmt.Sprintf("the scheme of the DSN is behind the processor %s:, which is not worked out here: declare the type", messenger.MaskValue(processor))
 	case len(variables) > 0:
 		return fmt.Sprintf("the scheme of the DSN is behind %s: import again with --set-env or --env-file", strings.Join(variables, ", "))
 	case dsn.IsUnknown():
-		return fmt.Sprintf("the DSN is %s, which these files do not explain: declare the type", messenger.Shown(dsn.Value.String()))
+		return fmt.Sprintf("the DSN is %s, which these files do not explain: declare the type", messenger.MaskValue(dsn.Value.String()))
 	case dsn.Text() == "":
 		return "the DSN is empty in these files: give its variable with --set-env or --env-file"
 	}
@@ -211,7 +211,7 @@ func (d *declaring) declareTargets() error {
 		case name == d.transport.Name:
 			return &messenger.Error{At: target.field.At, Message: fmt.Sprintf("%s names the transport itself", target.field.Key)}
 		case d.configuration.Transport(name) == nil:
-			return &messenger.Error{At: target.field.At, Message: fmt.Sprintf("%s names %q, which is not a declared transport", target.field.Key, messenger.Shown(name))}
+			return &messenger.Error{At: target.field.At, Message: fmt.Sprintf("%s names %q, which is not a declared transport", target.field.Key, messenger.MaskValue(name))}
 		case target.path == "failureTransport" && !d.forwards():
 			// It handles messages in the process that dispatched them, and sends none there.
 		default:
@@ -226,7 +226,7 @@ func (d *declaring) forwards() bool {
 	if d.transport.Type().HasBroker() {
 		return true
 	}
-	on, known, err := d.transport.Switched(redelivery.SyncFailureTransport.Option)
+	on, known, err := d.transport.BoolOption(redelivery.SyncFailureTransport.Option)
 	return d.transport.Type().CanReturn() && (on || !known || err != nil)
 }
 

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/messaginginbox/operator/internal/boundary"
 	"github.com/messaginginbox/operator/internal/messenger"
 )
 
@@ -69,7 +70,7 @@ const (
 
 func origin(at messenger.Position, key string) string {
 	at.Column = 0
-	return messenger.Printable(fmt.Sprintf("%s %s", at, key))
+	return boundary.OneLine(fmt.Sprintf("%s %s", at, key))
 }
 
 // Note is something that the configuration does not say and a person has to declare.
@@ -85,7 +86,7 @@ type Note struct {
 }
 
 // Comment is the note in the manifest.
-func (n Note) Comment() string { return notePrefix + n.Field + ": " + messenger.Printable(n.Message) }
+func (n Note) Comment() string { return notePrefix + n.Field + ": " + boundary.OneLine(n.Message) }
 
 func (n Note) String() string {
 	subject := n.Field
@@ -95,7 +96,7 @@ func (n Note) String() string {
 	case n.Transport != "":
 		subject = n.Transport + ": " + n.Field
 	}
-	return messenger.Printable(fmt.Sprintf("%s: %s: %s", n.At, subject, n.Message))
+	return boundary.OneLine(fmt.Sprintf("%s: %s: %s", n.At, subject, n.Message))
 }
 
 // Declaration is one transport.

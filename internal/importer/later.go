@@ -40,7 +40,7 @@ func counting(declarations []Declaration) map[string]bool {
 			covered = append(covered, declaration.Name)
 		}
 	}
-	return messenger.Reached(covered, func(name string) []string {
+	return messenger.Reachable(covered, func(name string) []string {
 		var targets []string
 		for _, path := range []string{"outbox", "failureTransport"} {
 			if target, named := byName[name].Field(path); named {

@@ -10,6 +10,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/boundary"
 	"github.com/messaginginbox/operator/internal/messenger"
 )
 
@@ -57,9 +58,9 @@ func header(configuration *messenger.Configuration) string {
 	lines := []string{fmt.Sprintf(importedFrom+`%s for the environment %s.
 # Import again with --write to bring it up to date: what a person has set stays.
 # batchHandlers, dispatchesAfterCurrentBus and handler times are decided in PHP, so
-# they are not imported: declare them where they differ from the defaults.`, messenger.Printable(strings.Join(configuration.Contributing(), ", ")), messenger.Printable(configuration.Environment))}
+# they are not imported: declare them where they differ from the defaults.`, boundary.OneLine(strings.Join(configuration.Contributing(), ", ")), boundary.OneLine(configuration.Environment))}
 	for _, key := range configuration.UnknownKeys {
-		lines = append(lines, "# "+notePrefix+messenger.Printable(fmt.Sprintf("%s: %s", key.At, UnknownKey(key))))
+		lines = append(lines, "# "+notePrefix+boundary.OneLine(fmt.Sprintf("%s: %s", key.At, UnknownKey(key))))
 	}
 	return strings.Join(lines, "\n")
 }
@@ -73,7 +74,7 @@ func buildSpec(table Declaration, declarations []Declaration, options Options, c
 	spec := mapping()
 	secret := setPath(spec, "database.urlSecretRef.name", options.Secret, Text)
 	if connection != "" {
-		secret.LineComment = "# has the URL of the Doctrine connection " + messenger.Printable(connection)
+		secret.LineComment = "# has the URL of the Doctrine connection " + boundary.OneLine(connection)
 	}
 	setPath(spec, "database.urlSecretRef.key", secretKey, Text)
 	for _, field := range table.Fields {

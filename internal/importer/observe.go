@@ -18,7 +18,7 @@ func (d *declaring) declareObserve() {
 	switch {
 	case !transport.Type().HasBroker() || !transport.TypeKnown():
 		return
-	case messenger.SecretHolds(transport.Type()) == "":
+	case messenger.SecretPlaceholder(transport.Type()) == "":
 		d.remark(transport.DSN.At, "it is not observed: the operator cannot look at %s, so it neither counts the messages that wait there nor keeps their proofs longer than declared", transport.BrokerName())
 		return
 	case len(transport.Destinations()) > 1:
@@ -37,7 +37,7 @@ func (d *declaring) declareObserve() {
 		d.set("observe.urlSecretRef.key", secretKey, Text, transport.DSN)
 	}
 	d.noteAccess()
-	for _, place := range transport.Place() {
+	for _, place := range transport.ObserveFields() {
 		if !d.setKnown("observe."+place.Field, place.Value) && place.Needed {
 			d.note("observe."+place.Field, transport.DSN.At, "its name is not known from these files: declare it")
 		}
@@ -111,7 +111,7 @@ func Secrets(declarations []Declaration, options Options) []string {
 	for _, declaration := range declarations {
 		if name, ok := declaration.Field("observe.urlSecretRef.name"); ok {
 			kind, _ := declaration.Field("type")
-			commands = append(commands, SecretCommand(options.Namespace, name.Value, messenger.SecretHolds(redelivery.Type(kind.Value))))
+			commands = append(commands, SecretCommand(options.Namespace, name.Value, messenger.SecretPlaceholder(redelivery.Type(kind.Value))))
 		}
 	}
 	return commands
@@ -123,7 +123,7 @@ var symfonysSerializers = []string{"messenger.default_serializer", "messenger.tr
 // remarkOnMessages says what a reader should know of how messages are kept and written.
 func (d *declaring) remarkOnMessages() {
 	transport := d.transport
-	if kept := transport.Setting("delete_after_ack"); transport.Knows("delete_after_ack") && kept.IsSet() && !kept.IsUnknown() && !kept.IsTrue() {
+	if kept := transport.Setting("delete_after_ack"); transport.SupportsOption("delete_after_ack") && kept.IsSet() && !kept.IsUnknown() && !kept.IsTrue() {
 		d.remark(kept.At, "delete_after_ack is off, so handled messages stay in the stream: the counts of what waits are too high")
 	}
 	for _, holdsUp := range []messenger.Field{transport.RateLimiter, transport.Setting("prefetch_count")} {
@@ -132,6 +132,6 @@ func (d *declaring) remarkOnMessages() {
 		}
 	}
 	if own := transport.Serializer; transport.Inbox.IsTrue() && own.IsSet() && !slices.Contains(symfonysSerializers, own.Text()) {
-		d.remark(own.At, "the serializer %s must keep the stamps of a message: one of them carries the id by which the inbox recognises it", messenger.Shown(own.Value.String()))
+		d.remark(own.At, "the serializer %s must keep the stamps of a message: one of them carries the id by which the inbox recognises it", messenger.MaskValue(own.Value.String()))
 	}
 }

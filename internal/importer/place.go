@@ -64,7 +64,7 @@ type choices struct{ names, users []string }
 func (c *choices) add(name string, transport *messenger.Transport) {
 	if !slices.Contains(c.names, name) {
 		c.names = append(c.names, name)
-		c.users = append(c.users, fmt.Sprintf("%s (%s, %s)", messenger.Shown(name), transport.Name, transport.Inbox.At))
+		c.users = append(c.users, fmt.Sprintf("%s (%s, %s)", messenger.MaskValue(name), transport.Name, transport.Inbox.At))
 	}
 }
 

@@ -90,7 +90,7 @@ func (d *declaring) declareInProcess() error {
 
 // declareSwitch returns whether the option is on, or may be.
 func (d *declaring) declareSwitch(option, path string) (on bool, err error) {
-	on, known, err := d.transport.Switched(option)
+	on, known, err := d.transport.BoolOption(option)
 	if err != nil {
 		return false, err
 	}
@@ -207,7 +207,7 @@ func (d *declaring) declareRetryStrategy() error {
 	retry := d.transport.Retry
 	if retry.Service.IsSet() {
 		d.set(retryStrategy+"service", retry.Service.Value.String(), Text, retry.Service)
-		d.note(retryStrategy+"maxTotal", retry.Service.At, "how long can all the delays of one message be together? The service %s decides it, and without a bound no proof can be pruned", messenger.Shown(retry.Service.Value.String()))
+		d.note(retryStrategy+"maxTotal", retry.Service.At, "how long can all the delays of one message be together? The service %s decides it, and without a bound no proof can be pruned", messenger.MaskValue(retry.Service.Value.String()))
 		return nil
 	}
 	if err := d.setNumber(retryStrategy+"maxRetries", retry.MaxRetries, Integer, maxRetries); err != nil {

@@ -6,6 +6,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/messaginginbox/operator/internal/boundary"
 	"github.com/messaginginbox/operator/internal/messenger"
 )
 
@@ -69,7 +70,7 @@ const maxExcerpt = 160
 
 // excerpt is a line as it may be shown.
 func excerpt(line string, secrets []string) string {
-	text := []rune(messenger.Printable(hide(messenger.MaskLine(line), secrets)))
+	text := []rune(boundary.OneLine(hide(messenger.MaskLine(line), secrets)))
 	if len(text) > maxExcerpt {
 		text = append(text[:maxExcerpt:maxExcerpt], '…')
 	}

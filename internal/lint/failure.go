@@ -76,7 +76,7 @@ var failureTransportUndeclared = &Rule{
 		}
 		for _, field := range fields {
 			if name := field.Text(); name != "" && s.Transport(name) == nil {
-				report(field.At, field.Key, fmt.Sprintf("%s is not a declared transport", messenger.Shown(name)))
+				report(field.At, field.Key, fmt.Sprintf("%s is not a declared transport", messenger.MaskValue(name)))
 			}
 		}
 	},
@@ -151,7 +151,7 @@ func (s *subject) counting() map[string]bool {
 	for _, transport := range s.protected() {
 		protected = append(protected, transport.Name)
 	}
-	return messenger.Reached(protected, func(name string) []string {
+	return messenger.Reachable(protected, func(name string) []string {
 		transport := s.Transport(name)
 		switch {
 		case transport == nil:
@@ -192,7 +192,7 @@ var retryServiceOpaque = &Rule{
 	check: func(s *subject, report reporter) {
 		for _, transport := range s.covered() {
 			if service := transport.Retry.Service; service.IsSet() && !s.facts.Transports[transport.Name].RetriesBounded {
-				report(service.At, service.Key, fmt.Sprintf("the retry strategy of %s is the service %s", transport.Name, messenger.Shown(service.Value.String())))
+				report(service.At, service.Key, fmt.Sprintf("the retry strategy of %s is the service %s", transport.Name, messenger.MaskValue(service.Value.String())))
 			}
 		}
 	},

@@ -3,6 +3,7 @@ package lint
 import (
 	"fmt"
 
+	"github.com/messaginginbox/operator/internal/boundary"
 	"github.com/messaginginbox/operator/internal/messenger"
 )
 
@@ -17,10 +18,10 @@ var fileNotRead = &Rule{
 	Fix:      "Name the file, too, if it concerns Messenger. If it is PHP, let Symfony write the whole with " + messenger.DebugConfig + " and name messenger.yaml alone. With --strict this is an error.",
 	check: func(s *subject, report reporter) {
 		for _, imported := range s.Imports {
-			report(imported.At, "", fmt.Sprintf("%s is imported here and was not read", messenger.Shown(imported.Value.String())))
+			report(imported.At, "", fmt.Sprintf("%s is imported here and was not read", messenger.MaskValue(imported.Value.String())))
 		}
 		for _, file := range s.facts.Unread {
-			report(messenger.Position{File: messenger.Printable(file.Name)}, "", "it was not read: "+file.Why)
+			report(messenger.Position{File: boundary.OneLine(file.Name)}, "", "it was not read: "+file.Why)
 		}
 	},
 }

@@ -122,7 +122,7 @@ var inboxOnAnotherConnection = &Rule{
 				field = transport.InboxConnection
 			}
 			report(field.At, field.Key, fmt.Sprintf("the inbox of %s is on the connection %s, the transaction of the bus %s on %s (%s)",
-				transport.Name, messenger.Shown(inbox), s.handlingBus().Name, messenger.Shown(transactions[0].connection), transactions[0].at))
+				transport.Name, messenger.MaskValue(inbox), s.handlingBus().Name, messenger.MaskValue(transactions[0].connection), transactions[0].at))
 		}
 	},
 }
@@ -140,7 +140,7 @@ var workInTwoDatabases = &Rule{
 		}
 		for _, other := range transactions[1:] {
 			if first := transactions[0]; other.connection != first.connection {
-				report(other.at, "buses."+s.handlingBus().Name, fmt.Sprintf("the bus %s has a transaction on %s, and another one on %s", s.handlingBus().Name, messenger.Shown(first.connection), messenger.Shown(other.connection)))
+				report(other.at, "buses."+s.handlingBus().Name, fmt.Sprintf("the bus %s has a transaction on %s, and another one on %s", s.handlingBus().Name, messenger.MaskValue(first.connection), messenger.MaskValue(other.connection)))
 				return
 			}
 		}

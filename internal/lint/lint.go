@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/messaginginbox/operator/internal/boundary"
 	"github.com/messaginginbox/operator/internal/messenger"
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
@@ -134,7 +135,7 @@ func Refused(failures messenger.Errors) []Finding {
 }
 
 func (r *Rule) finding(at messenger.Position, key, message string) Finding {
-	return Finding{Rule: r.ID, Severity: r.Severity, At: at, Key: key, Message: messenger.Printable(message), Why: r.Why, Fix: r.Fix}
+	return Finding{Rule: r.ID, Severity: r.Severity, At: at, Key: key, Message: boundary.OneLine(message), Why: r.Why, Fix: r.Fix}
 }
 
 func order(findings []Finding, sources []messenger.Source) {
@@ -208,6 +209,6 @@ func maybeOn(transport *messenger.Transport, toggle *redelivery.Switch) bool {
 	if !slices.Contains(transport.Type().Switches(), toggle) {
 		return false
 	}
-	on, known, err := transport.Switched(toggle.Option)
+	on, known, err := transport.BoolOption(toggle.Option)
 	return err == nil && (on || !known)
 }

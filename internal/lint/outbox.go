@@ -41,7 +41,7 @@ var outboxUndeclared = &Rule{
 			case name == transport.Name:
 				report(transport.Outbox.At, transport.Outbox.Key, fmt.Sprintf("the outbox of %s is %s itself", transport.Name, name))
 			case s.Transport(name) == nil:
-				report(transport.Outbox.At, transport.Outbox.Key, fmt.Sprintf("the outbox of %s is %s, which is not a declared transport", transport.Name, messenger.Shown(name)))
+				report(transport.Outbox.At, transport.Outbox.Key, fmt.Sprintf("the outbox of %s is %s, which is not a declared transport", transport.Name, messenger.MaskValue(name)))
 			}
 		}
 	},

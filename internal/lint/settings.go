@@ -46,7 +46,7 @@ var autoSetupInProduction = &Rule{
 			return
 		}
 		for _, transport := range s.Transports {
-			if !transport.Knows("auto_setup") {
+			if !transport.SupportsOption("auto_setup") {
 				continue
 			}
 			setup := transport.Setting("auto_setup")

@@ -59,7 +59,7 @@ var optionNotANumber = &Rule{
 	Fix:      "Write a number without a unit, 0 or more.",
 	check: func(s *subject, report reporter) {
 		for _, transport := range s.Transports {
-			for _, option := range transport.NotNumbers() {
+			for _, option := range transport.InvalidNumbers() {
 				report(option.Field.At, option.Field.Key, fmt.Sprintf("%s of %s is no number from 0", option.Name, transport.Name))
 			}
 		}

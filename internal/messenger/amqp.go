@@ -36,12 +36,12 @@ func init() {
 		},
 		keepsHandled: (*Transport).deadLetters,
 		lookThrough:  "<URL of the management API, such as http://user:password@rabbitmq:15672>",
-		place: func(t *Transport) []PlaceField {
+		place: func(t *Transport) []ObserveField {
 			queues := t.Queues()
 			if len(queues) != 1 {
 				return nil
 			}
-			return []PlaceField{{Field: "virtualHost", Value: t.VirtualHost(), Needed: true}, {Field: "queue", Value: queues[0], Needed: true}}
+			return []ObserveField{{Field: "virtualHost", Value: t.VirtualHost(), Needed: true}, {Field: "queue", Value: queues[0], Needed: true}}
 		},
 	})
 }

@@ -11,14 +11,14 @@ func init() {
 			return []Destination{{t.broker(), t.setting("tube_name", "default")}}
 		},
 		keepsHandled: func(t *Transport) []Field {
-			if buries, known, err := t.Switched("bury_on_reject"); buries || !known || err != nil {
+			if buries, known, err := t.BoolOption("bury_on_reject"); buries || !known || err != nil {
 				return []Field{t.Setting("bury_on_reject")}
 			}
 			return nil
 		},
 		lookThrough: "<the DSN of beanstalkd>",
-		place: func(t *Transport) []PlaceField {
-			return []PlaceField{{Field: "queue", Value: t.Setting("tube_name").Text()}}
+		place: func(t *Transport) []ObserveField {
+			return []ObserveField{{Field: "queue", Value: t.Setting("tube_name").Text()}}
 		},
 	})
 }

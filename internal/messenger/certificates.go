@@ -5,8 +5,8 @@ type CertificateFile struct {
 	// Key is its path, as it may be shown, and At where it stands.
 	Key string
 	At  Position
-	// IsAuthority says that the file holds certificate authorities, not what a client shows.
-	IsAuthority bool
+	// IsCA says that the file holds certificate authorities, not what a client shows.
+	IsCA bool
 }
 
 // certificateOptions are the options of Symfony's AMQP and redis transports that name such files, those of
@@ -20,11 +20,11 @@ func (t *Transport) CertificateFiles() []CertificateFile {
 	var files []CertificateFile
 	add := func(name, key string, at Position) {
 		if isAuthority, names := certificateOptions[name]; names {
-			files = append(files, CertificateFile{Key: key, At: at, IsAuthority: isAuthority})
+			files = append(files, CertificateFile{Key: key, At: at, IsCA: isAuthority})
 		}
 	}
 	for _, option := range t.written() {
-		if t.Knows(option.Name) && option.Field.IsSet() && len(option.Sub) == 0 {
+		if t.SupportsOption(option.Name) && option.Field.IsSet() && len(option.Sub) == 0 {
 			add(option.Name, option.shownKey(), option.keyAt())
 		}
 		for _, below := range option.below() {

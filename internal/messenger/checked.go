@@ -49,7 +49,7 @@ func (l *loader) claimCheck(path string, entry Entry) {
 			l.number(field, child.Value, claimSize)
 			l.checkRange(field, claimSize)
 		default:
-			l.failures.add(child.At, "%s", Unrecognized{Key: path + "." + Shown(child.Key), Place: "key of a claim check", Suggestion: resembling(child.Key, []string{"cache_pool", "max_size"})})
+			l.failures.add(child.At, "%s", Unrecognized{Key: path + "." + MaskValue(child.Key), Place: "key of a claim check", Suggestion: resembling(child.Key, []string{"cache_pool", "max_size"})})
 		}
 	}
 }

@@ -18,8 +18,8 @@ func init() {
 			return []Destination{{connection, t.setting("table_name", messagesTable) + ", queue_name " + t.setting("queue_name", "default")}}
 		},
 		lookThrough: "<the DATABASE_URL of its Doctrine connection>",
-		place: func(t *Transport) []PlaceField {
-			return []PlaceField{{Field: "table", Value: t.setting("table_name", messagesTable), Needed: true}, {Field: "queueName", Value: t.setting("queue_name", "default"), Needed: true}}
+		place: func(t *Transport) []ObserveField {
+			return []ObserveField{{Field: "table", Value: t.setting("table_name", messagesTable), Needed: true}, {Field: "queueName", Value: t.setting("queue_name", "default"), Needed: true}}
 		},
 	})
 }

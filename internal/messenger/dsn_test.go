@@ -182,12 +182,12 @@ func TestSwitchesOfASyncTransport(t *testing.T) {
 		{"sync://?retry=true", "retry: false", false, true},
 		{"sync://?retry=%env(RETRY)%", "", false, false},
 	} {
-		on, known, err := transportOf(t, test.raw, test.options).Switched("retry")
+		on, known, err := transportOf(t, test.raw, test.options).BoolOption("retry")
 		if err != nil || on != test.on || known != test.known {
 			t.Errorf("%s with {%s}: on %t, known %t, %v", test.raw, test.options, on, known, err)
 		}
 	}
-	if _, _, err := transportOf(t, "sync://?retry=maybe", "").Switched("retry"); err == nil || err.Error() != "m.yaml:1:51: transports.a.dsn (query retry) is neither true nor false" {
+	if _, _, err := transportOf(t, "sync://?retry=maybe", "").BoolOption("retry"); err == nil || err.Error() != "m.yaml:1:51: transports.a.dsn (query retry) is neither true nor false" {
 		t.Errorf("got %v", err)
 	}
 }

@@ -70,7 +70,7 @@ func (p *parameters) variable(expression string, at Position, depth int) (*Value
 	}
 	result, found, refusal := process(processor, value, text, at)
 	if refusal != "" { // the value is not quoted: it may be a password
-		p.failures.add(at, "the variable %s %s", Shown(lastName(rest)), refusal)
+		p.failures.add(at, "the variable %s %s", MaskValue(lastName(rest)), refusal)
 	}
 	return result, found
 }
@@ -145,7 +145,7 @@ func (p *parameters) withDefault(rest string, at Position, depth int) (*Value, f
 func (p *parameters) keyOf(rest string, at Position, depth int) (*Value, finding) {
 	key, variable, ok := strings.Cut(rest, ":")
 	if !ok {
-		p.failures.add(at, "%%env(key:%s)%% must be %%env(key:KEY:VARIABLE)%%", Shown(rest))
+		p.failures.add(at, "%%env(key:%s)%% must be %%env(key:KEY:VARIABLE)%%", MaskValue(rest))
 		return nil, opaque
 	}
 	value, found := p.variable(variable, at, depth+1)
@@ -159,7 +159,7 @@ func (p *parameters) keyOf(rest string, at Position, depth int) (*Value, finding
 	}
 	if value.Kind != List && value.Kind != Map {
 		if !value.Text.hasUnknown() {
-			p.failures.add(at, "the variable %s is no list or map that could have the key %s", Shown(lastName(variable)), Shown(key))
+			p.failures.add(at, "the variable %s is no list or map that could have the key %s", MaskValue(lastName(variable)), MaskValue(key))
 		}
 		return nil, opaque
 	}
@@ -169,7 +169,7 @@ func (p *parameters) keyOf(rest string, at Position, depth int) (*Value, finding
 // resolveVariable puts parameters in the place of %name%, and a percent sign in that of %%.
 func (p *parameters) resolveVariable(value *Value, name string, at Position) (*Value, finding) {
 	if value.Kind == List || value.Kind == Map {
-		p.failures.add(at, "the variable %s is %s, which resolve: cannot take", Shown(lastName(name)), value.Kind)
+		p.failures.add(at, "the variable %s is %s, which resolve: cannot take", MaskValue(lastName(name)), value.Kind)
 		return nil, opaque
 	}
 	if len(p.open) > maxDepth {
@@ -178,7 +178,7 @@ func (p *parameters) resolveVariable(value *Value, name string, at Position) (*V
 	}
 	open := "resolve " + name
 	if p.open[open] {
-		p.failures.add(at, "the variable %s refers to itself", Shown(lastName(name)))
+		p.failures.add(at, "the variable %s refers to itself", MaskValue(lastName(name)))
 		return nil, opaque
 	}
 	p.open[open] = true
@@ -197,7 +197,7 @@ func (p *parameters) resolveVariable(value *Value, name string, at Position) (*V
 		target := p.lookUp(text[place[2]:place[3]], at)
 		switch target.Kind {
 		case List, Map:
-			p.failures.add(at, "a parameter in the variable %s is %s, which cannot stand inside a text", Shown(lastName(name)), target.Kind)
+			p.failures.add(at, "a parameter in the variable %s is %s, which cannot stand inside a text", MaskValue(lastName(name)), target.Kind)
 		case Opaque:
 			result.add(unknown("%env(resolve:"+name+")%", lastName(name)))
 		default:

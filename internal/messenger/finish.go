@@ -10,7 +10,7 @@ func (l *loader) finish() {
 	configuration := l.configuration
 	if bus := configuration.DefaultBus; bus.Text() != "" && (len(configuration.Buses) > 0 || bus.Text() != "messenger.bus.default" && !configuration.mayDeclareMore()) &&
 		!slices.ContainsFunc(configuration.Buses, func(b *Bus) bool { return b.Name == bus.Text() }) {
-		l.failures.add(bus.At, "default_bus is %q, but no bus of this name is declared", Shown(bus.Text()))
+		l.failures.add(bus.At, "default_bus is %q, but no bus of this name is declared", MaskValue(bus.Text()))
 	}
 	if len(configuration.Buses) > 1 && !configuration.DefaultBus.IsSet() {
 		l.failures.add(configuration.Buses[1].At, "there are %d buses and no default_bus: Symfony asks for one", len(configuration.Buses))
@@ -34,7 +34,7 @@ func (l *loader) finishRoutes() {
 	configuration := l.configuration
 	for _, route := range configuration.Routes {
 		if len(route.Senders) == 0 {
-			l.failures.add(route.At, "routing.%s names no transport: Symfony asks for at least one", Shown(route.Message))
+			l.failures.add(route.At, "routing.%s names no transport: Symfony asks for at least one", MaskValue(route.Message))
 		}
 	}
 	if len(configuration.UnknownKeys) > 0 || configuration.mayDeclareMore() || !configuration.Enabled {
@@ -44,7 +44,7 @@ func (l *loader) finishRoutes() {
 		for _, sender := range route.Senders {
 			name := strings.TrimPrefix(sender.Text(), "messenger.transport.")
 			if name != "" && configuration.Transport(name) == nil && configuration.Transport(sender.Text()) == nil {
-				l.failures.add(sender.At, "routing.%s names the transport %q, which is not declared: Symfony refuses it; name the file that declares it too", Shown(route.Message), Shown(name))
+				l.failures.add(sender.At, "routing.%s names the transport %q, which is not declared: Symfony refuses it; name the file that declares it too", MaskValue(route.Message), MaskValue(name))
 			}
 		}
 	}

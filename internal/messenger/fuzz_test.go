@@ -104,7 +104,7 @@ func useEverything(t *testing.T, configuration *Configuration, transport *Transp
 			t.Errorf("%q shows the login of a DSN", text)
 		}
 	}
-	for _, option := range transport.NotNumbers() {
+	for _, option := range transport.InvalidNumbers() {
 		if _, err := strconv.ParseFloat(option.Field.Text(), 64); err == nil && option.Field.Kind == Number && !strings.HasPrefix(option.Field.Text(), "-") {
 			t.Errorf("%q is no number", option.Field.Text())
 		}

@@ -71,7 +71,7 @@ func (l *loader) importOne(one Import, field Field) error {
 	}
 	for _, source := range sources {
 		if slices.Contains(l.reading, source.Name) {
-			return errorAt(one.At, "%s imports itself: Symfony refuses a circular import", Shown(source.Name))
+			return errorAt(one.At, "%s imports itself: Symfony refuses a circular import", MaskValue(source.Name))
 		}
 		l.configuration.Sources = append(l.configuration.Sources, source)
 		if err := l.read(source); err != nil {

@@ -24,7 +24,7 @@ func (t *Transport) deadLetters() []Field {
 			found = append(found, option.Field)
 		case option.Nested != nil:
 			for _, queue := range option.Nested.Entries {
-				if field := fieldBelow(option.Field.Key+"."+Shown(queue.Key), queue.Value, below); field.IsSet() {
+				if field := fieldBelow(option.Field.Key+"."+MaskValue(queue.Key), queue.Value, below); field.IsSet() {
 					found = append(found, field)
 				}
 			}

@@ -30,7 +30,7 @@ type kind struct {
 	// "" when the operator cannot look, or needs no Secret of its own for that.
 	lookThrough string
 	// place says where on the broker to look, by the fields of observe; nil when the Secret says it all.
-	place func(*Transport) []PlaceField
+	place func(*Transport) []ObserveField
 }
 
 // optionIs says what an option's value is.
@@ -51,8 +51,8 @@ type nested struct {
 	options map[string]optionIs
 }
 
-// PlaceField is a field of observe that says where on its broker a transport is.
-type PlaceField struct {
+// ObserveField is a field of observe that says where on its broker a transport is.
+type ObserveField struct {
 	Field, Value string
 	// Needed says that the Secret does not hold it.
 	Needed bool
@@ -65,12 +65,12 @@ func register(t redelivery.Type, k kind) { kinds.Add(t, k) }
 // Types are all transport types that the package knows, in alphabetical order.
 func Types() []redelivery.Type { return kinds.Types() }
 
-// SecretHolds says what the user puts into the Secret through which the operator looks at a
+// SecretPlaceholder says what the user puts into the Secret through which the operator looks at a
 // transport of the type; "" when there is none.
-func SecretHolds(t redelivery.Type) string { return kinds[t].lookThrough }
+func SecretPlaceholder(t redelivery.Type) string { return kinds[t].lookThrough }
 
 // Place is where on its broker the transport is, as far as the configuration says it.
-func (t *Transport) Place() []PlaceField {
+func (t *Transport) ObserveFields() []ObserveField {
 	if place := kinds[t.Type()].place; place != nil {
 		return place(t)
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/messaginginbox/operator/internal/boundary"
 	"github.com/messaginginbox/operator/internal/broker/dsn"
 )
 
@@ -39,11 +40,11 @@ func isCredential(name string) bool {
 	return IsSecretOption(name) || credentialName.MatchString(name)
 }
 
-// Shown is a text as a message may quote it: a DSN without its credentials, and any other
+// MaskValue is a text as a message may quote it: a DSN without its credentials, and any other
 // text as it is, unless it could be a login or command a terminal.
-func Shown(text string) string {
+func MaskValue(text string) string {
 	switch {
-	case Printable(text) != text:
+	case boundary.OneLine(text) != text:
 		return Masked
 	case !strings.ContainsAny(references.ReplaceAllString(text, ""), ":?@#"):
 		return text // neither a login nor a query
@@ -94,7 +95,7 @@ func maskQuery(query string) string {
 		case !hasValue && !isOption(name):
 			pairs[i] = Masked
 		case onlyReferences(value):
-		case slices.ContainsFunc(namesIn(name), isCredential) || hasValue && Shown(dsn.Unescape(value)) != dsn.Unescape(value):
+		case slices.ContainsFunc(namesIn(name), isCredential) || hasValue && MaskValue(dsn.Unescape(value)) != dsn.Unescape(value):
 			pairs[i] = name + "=" + Masked
 		}
 	}

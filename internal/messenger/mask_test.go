@@ -61,7 +61,7 @@ func TestShownNames(t *testing.T) {
 		"failed": true, `App\Retry\Slow`: true, "%env(NAME)%": true, "!php/const App\\Retry::DELAY": true, "1m30.5s": true, "messages, group app:high": true,
 		"amqp://h": true, "u:p@h": false, "%env(SCHEME)%://h": true, "amqp://u:p@h": false, "shop/orders": true, "order.#": true, "redis:?auth=x": false, "a\x1b[31m": false,
 	} {
-		must.Equal(t, Shown(text) == text, shown, text, "is shown as", Shown(text))
+		must.Equal(t, MaskValue(text) == text, shown, text, "is shown as", MaskValue(text))
 	}
 }
 

@@ -72,7 +72,7 @@ func (m *lineMasker) scalar() {
 		m.masked.WriteString(Masked)
 		return
 	default:
-		m.masked.WriteString(maskValue(m.key, text))
+		m.masked.WriteString(maskScalar(m.key, text))
 	}
 	m.masked.WriteString(quote)
 }
@@ -81,17 +81,17 @@ func maskKey(key string) string {
 	if environments.MatchString(key) {
 		return key
 	}
-	return Shown(key)
+	return MaskValue(key)
 }
 
-func maskValue(key, value string) string {
+func maskScalar(key, value string) string {
 	switch {
 	case switchWord.MatchString(value) || onlyReferences(value):
 		return value
 	case isCredential(strings.ReplaceAll(key, "-", "_")):
 		return Masked
 	}
-	return Shown(value)
+	return MaskValue(value)
 }
 
 // cutScalar takes the first scalar off a text. A quote that is never closed reaches to the end.

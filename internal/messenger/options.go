@@ -10,8 +10,8 @@ import (
 	"github.com/messaginginbox/operator/internal/broker/dsn"
 )
 
-// Knows says whether Symfony's own transport of this type has an option of this name.
-func (t *Transport) Knows(option string) bool {
+// SupportsOption says whether Symfony's own transport of this type has an option of this name.
+func (t *Transport) SupportsOption(option string) bool {
 	_, known := kinds[t.Type()].options[option]
 	return known
 }
@@ -51,7 +51,7 @@ func (o Option) shownKey() string {
 	if o.fromDSN {
 		return strings.TrimSuffix(o.Field.Key, o.Name+")") + shownName(o.Name) + ")"
 	}
-	return strings.TrimSuffix(o.Field.Key, o.Name) + Shown(o.Name)
+	return strings.TrimSuffix(o.Field.Key, o.Name) + MaskValue(o.Name)
 }
 
 // keyAt is where the option's name stands.
@@ -86,18 +86,18 @@ func (o Option) below() []belowOption {
 	}
 	var names []belowOption
 	for _, entry := range o.Nested.Entries {
-		key := o.Field.Key + "." + Shown(entry.Key)
+		key := o.Field.Key + "." + MaskValue(entry.Key)
 		names = append(names, belowOption{path: []string{entry.Key}, key: key, at: entry.At})
 		for _, deeper := range entry.Value.Entries {
-			names = append(names, belowOption{path: []string{entry.Key, deeper.Key}, key: key + "." + Shown(deeper.Key), at: deeper.At})
+			names = append(names, belowOption{path: []string{entry.Key, deeper.Key}, key: key + "." + MaskValue(deeper.Key), at: deeper.At})
 		}
 	}
 	return names
 }
 
-// NotNumbers are the options of which PHP expects a number from 0 and finds something
+// InvalidNumbers are the options of which PHP expects a number from 0 and finds something
 // else, which it takes for 0 or refuses.
-func (t *Transport) NotNumbers() []Option {
+func (t *Transport) InvalidNumbers() []Option {
 	var wrong []Option
 	for _, option := range t.written() {
 		if kinds[t.Type()].options[option.Name] == number && len(option.Sub) == 0 && option.Field.IsSet() && !option.Field.IsUnknown() && !option.isNumber() {

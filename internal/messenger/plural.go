@@ -69,7 +69,7 @@ func (l *loader) namedChildren(attribute, key string, entry Entry) []Entry {
 				return nil
 			}
 			if taken[children[i].Key] {
-				l.failures.add(child.At, "%s has two items of the name %s", key, Shown(children[i].Key))
+				l.failures.add(child.At, "%s has two items of the name %s", key, MaskValue(children[i].Key))
 				return nil
 			}
 		}

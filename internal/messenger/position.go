@@ -4,7 +4,8 @@ import (
 	"cmp"
 	"fmt"
 	"strings"
-	"unicode"
+
+	"github.com/messaginginbox/operator/internal/boundary"
 )
 
 // Position is a place in a source. Line and Column count from 1; 0 is unknown.
@@ -50,20 +51,9 @@ func (e Errors) Error() string {
 }
 
 func (e *Errors) add(at Position, format string, arguments ...any) {
-	*e = append(*e, &Error{At: at, Message: Printable(MaskText(fmt.Sprintf(format, arguments...)))})
+	*e = append(*e, &Error{At: at, Message: boundary.OneLine(MaskText(fmt.Sprintf(format, arguments...)))})
 }
 
 func errorAt(at Position, format string, arguments ...any) error {
-	return &Error{At: at, Message: Printable(MaskText(fmt.Sprintf(format, arguments...)))}
-}
-
-// Printable makes one line of a text that a configuration may have filled with
-// anything: line ends would break a comment, and escapes could command a terminal.
-func Printable(text string) string {
-	return strings.Map(func(r rune) rune {
-		if unicode.IsPrint(r) {
-			return r
-		}
-		return ' '
-	}, text)
+	return &Error{At: at, Message: boundary.OneLine(MaskText(fmt.Sprintf(format, arguments...)))}
 }

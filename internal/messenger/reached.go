@@ -1,7 +1,7 @@
 package messenger
 
-// Reached are the names that some lead to, with these: next says to which names one leads.
-func Reached(from []string, next func(name string) []string) map[string]bool {
+// Reachable are the names that some lead to, with these: next says to which names one leads.
+func Reachable(from []string, next func(name string) []string) map[string]bool {
 	reached := map[string]bool{}
 	for open := from; len(open) > 0; {
 		name := open[0]

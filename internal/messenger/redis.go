@@ -25,8 +25,8 @@ func init() {
 		},
 		keepsHandled: (*Transport).keptEntries,
 		lookThrough:  "<the DSN of redis, with user and password>",
-		place: func(t *Transport) []PlaceField {
-			return []PlaceField{{Field: "stream", Value: t.Setting("stream").Text()}, {Field: "group", Value: t.Setting("group").Text()}}
+		place: func(t *Transport) []ObserveField {
+			return []ObserveField{{Field: "stream", Value: t.Setting("stream").Text()}, {Field: "group", Value: t.Setting("group").Text()}}
 		},
 	})
 }
@@ -36,7 +36,7 @@ func init() {
 func (t *Transport) keptEntries() []Field {
 	var kept []Field
 	for _, name := range []string{"delete_after_ack", "delete_after_reject"} {
-		if deletes, known, err := t.Switched(name); t.Setting(name).IsSet() && (!deletes || !known || err != nil) {
+		if deletes, known, err := t.BoolOption(name); t.Setting(name).IsSet() && (!deletes || !known || err != nil) {
 			kept = append(kept, t.Setting(name))
 		}
 	}

@@ -14,8 +14,8 @@ func init() {
 			return []Destination{{t.Address.Host.String(), t.setting("queue_name", "messages")}}
 		},
 		lookThrough: "<the DSN of sqs, with its keys>",
-		place: func(t *Transport) []PlaceField {
-			return []PlaceField{{Field: "queue", Value: t.Setting("queue_name").Text()}}
+		place: func(t *Transport) []ObserveField {
+			return []ObserveField{{Field: "queue", Value: t.Setting("queue_name").Text()}}
 		},
 	})
 }

@@ -53,7 +53,7 @@ func (l *loader) mergeStrategy(node strategyNode, field func(key string) *Field,
 }
 
 func (l *loader) refuseOption(node strategyNode, path string, child Entry) {
-	unknown := Unrecognized{Key: path + "." + Shown(child.Key), Place: "option of " + node.what, Suggestion: resembling(child.Key, node.keys())}
+	unknown := Unrecognized{Key: path + "." + MaskValue(child.Key), Place: "option of " + node.what, Suggestion: resembling(child.Key, node.keys())}
 	if unknown.Suggestion != "" {
 		l.failures.add(child.At, "%s", unknown)
 		return

@@ -118,7 +118,7 @@ func (t *Transport) Type() redelivery.Type { return t.Address.Type }
 // scheme of a DSN that is of none of Symfony's own.
 func (t *Transport) BrokerName() string {
 	if t.Type() == redelivery.Custom && t.Address.Scheme != "" {
-		return Shown(t.Address.Scheme)
+		return MaskValue(t.Address.Scheme)
 	}
 	return string(t.Type())
 }
@@ -190,10 +190,10 @@ func (t *Transport) Setting(name string) Field {
 	return option.Field
 }
 
-// Switched reads an option that Symfony takes for a switch, as PHP does: the texts true,
+// BoolOption reads an option that Symfony takes for a switch, as PHP does: the texts true,
 // on, yes and 1 are on, false, off, no, 0 and "" are off. Known is false for what only the
 // application knows; the error says that PHP refuses the value.
-func (t *Transport) Switched(name string) (on, known bool, err error) {
+func (t *Transport) BoolOption(name string) (on, known bool, err error) {
 	option, set := t.Option(name)
 	field := option.Field
 	switch {

@@ -45,7 +45,7 @@ func (l *loader) recognize(known []string, place, path string, entry Entry) {
 		return
 	}
 	l.configuration.Unrecognized = append(l.configuration.Unrecognized, Unrecognized{
-		Key: path + Shown(entry.Key), At: entry.At, Place: place, Suggestion: resembling(entry.Key, known),
+		Key: path + MaskValue(entry.Key), At: entry.At, Place: place, Suggestion: resembling(entry.Key, known),
 	})
 }
 

@@ -83,7 +83,7 @@ func TestOptionsThatAreNoNumbers(t *testing.T) {
 		"'beanstalkd://h?ttr=NaN'":                                              "transports.t (query ttr)",
 	} {
 		var got []string
-		for _, option := range load(t, "framework: { messenger: { transports: { t: "+transport+" } } }").Transports[0].NotNumbers() {
+		for _, option := range load(t, "framework: { messenger: { transports: { t: "+transport+" } } }").Transports[0].InvalidNumbers() {
 			got = append(got, option.Field.Key)
 		}
 		must.Equal(t, strings.Join(got, ", "), want, transport)

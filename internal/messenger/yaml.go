@@ -31,7 +31,7 @@ func syntaxError(source Source, err error) error {
 	at := Position{File: source.Name, Line: refused.At.Line, Column: refused.At.Column}
 	if errors.Is(err, symfonyyaml.ErrRepeated) {
 		first := Position{File: source.Name, Line: refused.First.Line, Column: refused.First.Column}
-		return errorAt(at, "the key %q is repeated: it is already at %s, and Symfony refuses a key that comes twice", Shown(refused.Key), first)
+		return errorAt(at, "the key %q is repeated: it is already at %s, and Symfony refuses a key that comes twice", MaskValue(refused.Key), first)
 	}
 	return errorAt(at, "%s", refused.Message)
 }

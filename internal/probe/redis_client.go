@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/redis/go-redis/v9"
+
+	"github.com/messaginginbox/operator/internal/broker/dsn"
 )
 
 // quiet drops what the client library logs by itself: each failure is in a status.

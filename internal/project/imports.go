@@ -28,7 +28,7 @@ func (p *Project) Import(one messenger.Import) ([]messenger.Source, bool, error)
 		return nil, false, &messenger.Error{At: one.At, Message: err.Error()}
 	}
 	if len(names) == 0 && !isPattern && !one.IgnoreMissing {
-		return nil, false, &messenger.Error{At: one.At, Message: fmt.Sprintf("%s does not exist: Symfony refuses the import; with ignore_errors: not_found it would not", messenger.Shown(p.shown(name)))}
+		return nil, false, &messenger.Error{At: one.At, Message: fmt.Sprintf("%s does not exist: Symfony refuses the import; with ignore_errors: not_found it would not", messenger.MaskValue(p.shown(name)))}
 	}
 	var sources []messenger.Source
 	read := true
@@ -53,14 +53,14 @@ func (p *Project) matches(name string) (names []string, isPattern bool, err erro
 		if _, err := fs.Stat(p.files, name); errors.Is(err, fs.ErrNotExist) {
 			return nil, false, nil
 		} else if err != nil {
-			return nil, false, fmt.Errorf("%s cannot be read: %w", messenger.Shown(p.shown(name)), err)
+			return nil, false, fmt.Errorf("%s cannot be read: %w", messenger.MaskValue(p.shown(name)), err)
 		}
 		return []string{name}, false, nil
 	}
 	for _, pattern := range alternatives(name, maxFiles) {
 		found, err := fs.Glob(p.files, pattern)
 		if err != nil {
-			return nil, true, fmt.Errorf("the pattern %s cannot be understood: %w", messenger.Shown(pattern), err)
+			return nil, true, fmt.Errorf("the pattern %s cannot be understood: %w", messenger.MaskValue(pattern), err)
 		}
 		for _, name := range found {
 			if info, err := fs.Stat(p.files, name); err == nil && !info.IsDir() && !slices.Contains(names, name) {
