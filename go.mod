@@ -24,14 +24,14 @@ require (
 	github.com/spf13/cobra v1.10.2 // the command line
 	github.com/spf13/pflag v1.0.10 // its flags
 	go.opentelemetry.io/otel v1.44.0 // traces, on request
-	go.opentelemetry.io/otel/exporters/otlp/otlptrace v1.44.0 // their form for a collector
+	go.opentelemetry.io/otel/exporters/otlp/otlptrace/otlptracehttp v1.44.0 // exports traces
 	go.opentelemetry.io/otel/sdk v1.44.0 // their queue
 	go.opentelemetry.io/otel/trace v1.44.0 // their spans
-	go.opentelemetry.io/proto/otlp v1.10.0 // their bytes
+	go.opentelemetry.io/proto/otlp v1.10.0 // tests: the trace collector
 	go.yaml.in/yaml/v3 v3.0.5 // imported manifests, whose comments and edits stay
 	golang.org/x/term v0.45.0 // the width of the screen
 	golang.org/x/tools v0.48.0 // tests: the txtar corpus
-	google.golang.org/protobuf v1.36.12-0.20260120151049-f2248ac996af // the encoding of traces
+	google.golang.org/protobuf v1.36.12-0.20260120151049-f2248ac996af // tests: decodes traces
 	k8s.io/api v0.37.2 // Jobs, Pods, Secrets
 	k8s.io/apiextensions-apiserver v0.37.2 // the CRD's rules, for check and its like
 	k8s.io/apimachinery v0.37.2 // the API
@@ -90,6 +90,7 @@ require (
 	github.com/x448/float16 v0.8.4 // indirect
 	go.opentelemetry.io/auto/sdk v1.2.1 // indirect
 	go.opentelemetry.io/contrib/instrumentation/net/http/otelhttp v0.69.0 // indirect
+	go.opentelemetry.io/otel/exporters/otlp/otlptrace v1.44.0 // indirect
 	go.opentelemetry.io/otel/exporters/otlp/otlptrace/otlptracegrpc v1.44.0 // indirect
 	go.opentelemetry.io/otel/metric v1.44.0 // indirect
 	go.uber.org/atomic v1.12.0 // indirect
@@ -109,6 +110,7 @@ require (
 	gopkg.in/inf.v0 v0.9.1 // indirect
 	k8s.io/component-base v0.37.2 // indirect
 	k8s.io/kube-openapi v0.0.0-20260721132016-d427ff9ee9ad // indirect
+	k8s.io/streaming v0.37.2 // indirect
 	k8s.io/utils v0.0.0-20260626114624-be93311217bd // indirect
 	sigs.k8s.io/apiserver-network-proxy/konnectivity-client v0.36.0 // indirect
 	sigs.k8s.io/json v0.0.0-20250730193827-2d320260d730 // indirect

@@ -13,7 +13,7 @@ import (
 	"go.opentelemetry.io/otel"
 	"go.opentelemetry.io/otel/attribute"
 	"go.opentelemetry.io/otel/codes"
-	"go.opentelemetry.io/otel/exporters/otlp/otlptrace"
+	"go.opentelemetry.io/otel/exporters/otlp/otlptrace/otlptracehttp"
 	"go.opentelemetry.io/otel/propagation"
 	"go.opentelemetry.io/otel/sdk/resource"
 	sdktrace "go.opentelemetry.io/otel/sdk/trace"
@@ -45,7 +45,14 @@ func Start(ctx context.Context, endpoint, version string, lost func(error)) erro
 	if err != nil || target.Host == "" || target.User != nil || target.RawQuery != "" || (target.Scheme != "http" && target.Scheme != "https") {
 		return errors.New("the collector of traces must be a URL without credentials or a query, such as http://collector:4318")
 	}
-	exporter, err := otlptrace.New(ctx, &upload{url: target.JoinPath("v1/traces").String(), client: http.Client{Timeout: exportLimit, CheckRedirect: stay}})
+	exporter, err := otlptracehttp.New(ctx,
+		otlptracehttp.WithEndpointURL(target.JoinPath("v1/traces").String()),
+		otlptracehttp.WithRetry(otlptracehttp.RetryConfig{Enabled: false}),
+		otlptracehttp.WithHTTPClient(&http.Client{
+			Timeout: exportLimit,
+			// A collector must not redirect the operator to other hosts.
+			CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+		}))
 	if err != nil {
 		return fmt.Errorf("preparing the export of traces: %w", err)
 	}

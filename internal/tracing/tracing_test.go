@@ -44,13 +44,13 @@ func TestATraceGoesOnInAnotherProcess(t *testing.T) {
 }
 
 func TestLostTracesAreTold(t *testing.T) {
-	traces := collector.Start(t, http.StatusServiceUnavailable)
+	traces := collector.Start(t, http.StatusInternalServerError)
 	var lost error
 	must.Succeed(t, tracing.Start(t.Context(), traces.URL, "v1", func(err error) { lost = err }))
 	_, end := tracing.Begin(t.Context(), "reconcile")
 	end(nil)
 	tracing.Stop()
-	must.Fail(t, lost, "HTTP status 503")
+	must.Fail(t, lost, "500 Internal Server Error")
 }
 
 func TestACollectorIsAURLWithoutCredentials(t *testing.T) {
@@ -68,7 +68,7 @@ func TestACollectorLeadsNowhereElse(t *testing.T) {
 	_, end := tracing.Begin(t.Context(), "reconcile")
 	end(nil)
 	tracing.Stop()
-	must.Fail(t, lost, "HTTP status 307")
+	must.Fail(t, lost, "307 Temporary Redirect")
 }
 
 // A server's error can have a quarter of a megabyte, and two thousand spans wait for a slow collector.
