@@ -109,7 +109,6 @@ linters:
             - "**/internal/redelivery/**"
             - "**/internal/samedatabase/**"
             - "**/internal/schedule/**"
-            - "**/internal/shards/**"
             - "**/internal/simulation/**"
             - "**/internal/symfonyyaml/**"
             - "**/internal/tablestats/**"

@@ -14,11 +14,13 @@ import (
 
 // CacheOptions keep the manager's memory small: of Jobs only those with the operator's label, and of each object only
 // what is read. Pods are not in the cache: podWatch hears of them.
-func CacheOptions(namespaces ...string) cache.Options {
+// The selector restricts the MessagingInbox resources; nil selects all.
+func CacheOptions(selector labels.Selector, namespaces ...string) cache.Options {
 	options := cache.Options{
 		DefaultTransform: onlyWhatIsRead,
 		ByObject: map[client.Object]cache.ByObject{
-			&batchv1.Job{}: {Label: labels.SelectorFromSet(labels.Set{LabelManagedBy: ManagedBy})},
+			&v1alpha1.MessagingInbox{}: {Label: selector},
+			&batchv1.Job{}:             {Label: labels.SelectorFromSet(labels.Set{LabelManagedBy: ManagedBy})},
 		},
 	}
 	for _, namespace := range namespaces {

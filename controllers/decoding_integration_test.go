@@ -6,6 +6,7 @@ import (
 	"errors"
 	"strings"
 	"testing"
+	"time"
 
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -48,24 +49,53 @@ func TestTheAPIServerStoresNoSpecThatTheManagerCannotRead(t *testing.T) {
 	}
 }
 
-func TestAStatusThatDoesNotDecodeCountsAsNone(t *testing.T) {
+func TestUndecodableStatus_KeepsListsAndValidHolds(t *testing.T) {
 	t.Parallel()
 	inbox := orders(t, newNamespace(t), "")
 	apply(t, inbox)
-	must.Succeed(t, kube.Status().Patch(t.Context(), inbox, client.RawPatch(types.MergePatchType, []byte(`{"status": {"observedGeneration": 1, "database": {"lastAnswer": "2026-01-01t00:00:00z"}}}`))))
+	must.Succeed(t, kube.Status().Patch(t.Context(), inbox, client.RawPatch(types.MergePatchType, []byte(`{"status": {"observedGeneration": 1,
+		"retention": {"formerNeed": {"keep": "400h", "until": "2026-01-01T00:00:00Z"}},
+		"database": {"lastAnswer": "2026-01-01t00:00:00z"}}}`))))
 	var all v1alpha1.MessagingInboxList
 	must.Succeed(t, kube.List(t.Context(), &all, client.InNamespace(inbox.Namespace)))
 	must.Equal(t, len(all.Items), 1, "resources")
 	must.Equal(t, all.Items[0].Status.ObservedGeneration, 0, "the generation")
+	must.Equal(t, all.Items[0].Status.Retention.FormerNeed.Keep.Duration, 400*time.Hour, "previous retention")
 }
 
-// What stayed of it would hide the rest of each status to come, such as proofs that are lost.
-func TestAStatusThatDoesNotDecodeIsReplaced(t *testing.T) {
+func TestUndecodableStatus_StopsDeletionUntilAcknowledged(t *testing.T) {
+	t.Parallel()
+	s := newStepped(t, "pruning: {schedule: '* * * * *'}")
+	s.step(t)
+	for range 2 { // The first acknowledgement must not cover the second error.
+		s.later(t, 2*time.Minute)
+		s.mustHaveJobs(t, 1)
+		must.Succeed(t, kube.Status().Patch(t.Context(), s.inbox.DeepCopy(), client.RawPatch(types.MergePatchType,
+			[]byte(`{"status": {"retention": {"formerNeed": {"keep": "400h", "until": "2099-01-01t00:00:00z"}}}}`))))
+		must.Get(PruneNow(t.Context(), kube, get(t, s.inbox), s.Image, false)).Fails(t)
+		s.step(t)
+		id := s.inbox.Status.ResetID
+		s.restart(t)
+		s.later(t, 2*time.Minute)
+		s.mustBe(t, v1alpha1.ConditionRetentionSafe, metav1.ConditionFalse, v1alpha1.ReasonStatusUnreadable, id)
+		s.mustHaveJobs(t, 0)
+
+		s.acknowledge(t, id)
+		s.step(t)
+		s.mustBeSafe(t)
+		must.Equal(t, s.inbox.Status.ResetID, "")
+	}
+}
+
+func TestUndecodableStatus_DoesNotRecreateTable(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "pruning: {suspend: true}")
-	s.step(t)
 	must.Succeed(t, kube.Status().Patch(t.Context(), s.inbox.DeepCopy(), client.RawPatch(types.MergePatchType,
-		[]byte(`{"status": {"table": {"lostProofs": {"id": "lost-20260101-000000", "cause": "TableDropped", "foundAt": "2026-01-01t00:00:00z", "from": "2026-01-01T00:00:00Z", "to": "2026-01-01T00:00:00Z"}}}}`))))
+		[]byte(`{"status": {"table": {"lostProofs": {"id": "lost-20260101-000000", "cause": "TableDropped",
+			"foundAt": "2026-01-01t00:00:00z", "from": "2026-01-01T00:00:00Z", "to": "2026-01-01T00:00:00Z"}}}}`))))
+	s.step(t)
+	s.mustBe(t, v1alpha1.ConditionSchemaReady, metav1.ConditionFalse, v1alpha1.ReasonTableVanished)
+	s.acknowledge(t, s.inbox.Status.ResetID)
 	s.step(t)
 	s.mustBe(t, v1alpha1.ConditionReady, metav1.ConditionTrue, v1alpha1.ReasonAllChecksPassed)
 }

@@ -127,7 +127,7 @@ func (r *Reconciler) takeUpPod(ctx context.Context, pod *corev1.Pod, queue workq
 	}
 	endOnly(pod)
 	for i := range inboxes.Items {
-		if inbox := &inboxes.Items[i]; r.isOurs(client.ObjectKeyFromObject(inbox)) && r.pods.remember(inbox, pod) {
+		if inbox := &inboxes.Items[i]; r.pods.remember(inbox, pod) {
 			queue.Add(reconcile.Request{NamespacedName: client.ObjectKeyFromObject(inbox)})
 		}
 	}

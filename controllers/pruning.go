@@ -3,6 +3,8 @@ package controllers
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"slices"
@@ -21,7 +23,6 @@ import (
 	"github.com/messaginginbox/operator/internal/jobconfig"
 	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/internal/schedule"
-	"github.com/messaginginbox/operator/internal/shards"
 )
 
 // finishedJobsKept is how many ended pruning Jobs stay, for their logs.
@@ -117,10 +118,10 @@ func (r *Reconciler) followSchedule(ctx context.Context, s *scope, jobs []batchv
 	return r.createPruningJob(ctx, s, tick)
 }
 
-// ownMinute is the minute of the day for which H stands in the resource's schedules: always the same, and another hash than
-// that of its shard, or each manager would start its Jobs in a few minutes only.
+// ownMinute returns the minute of the day that H stands for in the resource's schedules.
 func ownMinute(inbox *v1alpha1.MessagingInbox) int {
-	return shards.Of("minute/"+inbox.Namespace, inbox.Name, 24*60)
+	digest := sha256.Sum256([]byte(inbox.Namespace + "/" + inbox.Name))
+	return int(binary.BigEndian.Uint32(digest[:]) % (24 * 60))
 }
 
 // stopOutdatedRuns removes the Jobs at work that were made from another spec, or before records had to be kept as long as now, or that are

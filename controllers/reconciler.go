@@ -7,9 +7,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
+	"sync"
 	"time"
 
 	"go.opentelemetry.io/otel/attribute"
+	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/tools/events"
 	ctrl "sigs.k8s.io/controller-runtime"
@@ -58,9 +61,8 @@ type Reconciler struct {
 	SecretsUnwatched bool
 	// Namespaces that are watched; none: all.
 	Namespaces []string
-	// Shard says whether this manager looks after a resource; nil: after all. The cache has the others,
-	// too, because resources of one table heed each other.
-	Shard func(namespace, name string) bool
+	// Selector restricts the reconciler to resources with matching labels. Nil selects all.
+	Selector labels.Selector
 	// Metrics are told of each resource; nil: nobody asks for metrics.
 	Metrics *metrics.Collector
 
@@ -69,6 +71,8 @@ type Reconciler struct {
 	created     newJobs
 	writerLooks writerLooks
 	observer    *probe.Observer
+	// active maps the request of each running reconcile to its start time.
+	active sync.Map
 }
 
 // stillConnecting is when a database is asked for again if the news of it was missed. An
@@ -81,9 +85,8 @@ const timeLimit = 2 * time.Minute
 // Reconcile runs the phases in order. When a phase fails, the later phases work with the
 // facts that it found: the retention is judged also while the database is down.
 func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (_ ctrl.Result, err error) {
-	if !r.isOurs(request.NamespacedName) {
-		return ctrl.Result{}, nil
-	}
+	r.active.Store(request, r.Clock())
+	defer r.active.Delete(request)
 	ctx, end := tracing.Begin(ctx, "reconcile", attribute.String("k8s.namespace.name", request.Namespace), attribute.String("messaginginbox.name", request.Name))
 	defer func() { end(err) }()
 	inbox := &v1alpha1.MessagingInbox{}
@@ -93,6 +96,11 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (_ ctr
 			return ctrl.Result{}, nil
 		}
 		return ctrl.Result{}, fmt.Errorf("reading %s: %w", request, err)
+	}
+	if r.Selector != nil && !r.Selector.Matches(labels.Set(inbox.Labels)) {
+		// The resource moved to another shard, or the event came from a Job of another shard.
+		r.forget(request.NamespacedName)
+		return ctrl.Result{}, nil
 	}
 	if !inbox.DeletionTimestamp.IsZero() {
 		// Somebody else's finalizer holds the resource. We have nothing to clean up: its
@@ -152,8 +160,20 @@ const (
 	priorityLast = -200
 )
 
-func (r *Reconciler) isOurs(name types.NamespacedName) bool {
-	return r.Shard == nil || r.Shard(name.Namespace, name.Name)
+// stuckAfter is how long a reconcile may run before the manager fails its liveness probe.
+const stuckAfter = 5 * timeLimit
+
+// CheckLiveness fails while a reconcile runs far past its deadline. Only a restart can stop a
+// goroutine that ignores its context.
+func (r *Reconciler) CheckLiveness(*http.Request) error {
+	for request, value := range r.active.Range {
+		if started, ok := value.(time.Time); ok && r.Clock().Sub(started) > stuckAfter {
+			err := fmt.Errorf("the reconcile of %s has been running for more than %s", request, stuckAfter)
+			ctrl.Log.Error(err, "liveness check failed") // The probe's response omits the reason.
+			return err
+		}
+	}
+	return nil
 }
 
 // forget drops what the manager holds of a resource that is gone.
@@ -172,6 +192,9 @@ func (r *Reconciler) forget(name types.NamespacedName) {
 // in one reconcile.
 func (r *Reconciler) assessDeclaration(_ context.Context, s *scope) {
 	spec := &s.inbox.Spec
+	if s.status().ResetID == spec.Retention.AcknowledgedLoss {
+		s.status().ResetID = ""
+	}
 	s.history = r.histories.of(client.ObjectKeyFromObject(s.inbox), s.inbox.UID, assessment.History(s.status().Table))
 	s.writers = assessment.WriterState(s.status().Table)
 	if pruning := s.status().Pruning; pruning != nil {

@@ -180,13 +180,13 @@ const wrongClock = 5 * time.Minute
 
 // startOf is when the API server created a Job. When its clock was ahead, that is the Job's end: otherwise no later run would be newer until
 // that time has come, and nobody would hear what became of them.
-func startOf(job *batchv1.Job) *metav1.Time { return startBefore(job, endOf(job)) }
+func startOf(job *batchv1.Job) metav1.Time { return startBefore(job, endOf(job)) }
 
-func startBefore(job *batchv1.Job, end metav1.Time) *metav1.Time {
+func startBefore(job *batchv1.Job, end metav1.Time) metav1.Time {
 	if job.CreationTimestamp.Sub(end.Time) >= wrongClock {
-		return &end
+		return end
 	}
-	return &job.CreationTimestamp
+	return job.CreationTimestamp
 }
 
 func joined(sentences ...string) string {

@@ -44,26 +44,6 @@ func TestTheReportIsThatOfTheRunAndNotOfAProxy(t *testing.T) {
 	}
 }
 
-// An earlier version of the operator did not store when a run started.
-func TestARunOfAnEarlierVersionIsOrderedByItsTick(t *testing.T) {
-	tick := time.Date(2026, time.December, 23, 14, 0, 0, 0, time.UTC)
-	for name, test := range map[string]struct {
-		result    v1alpha1.RunResult
-		ended     time.Time
-		began, of time.Time
-		want      bool
-	}{
-		"the next of its tick, begun before the stopped one ended": {v1alpha1.RunStopped, tick.Add(30 * time.Second), tick.Add(10 * time.Second), tick, false},
-		"the same run":   {v1alpha1.RunDone, tick.Add(30 * time.Second), tick.Add(time.Second), tick, true},
-		"the run before": {v1alpha1.RunStopped, tick.Add(30 * time.Second), tick.Add(-time.Hour), tick.Add(-time.Hour), true},
-		"the run after":  {v1alpha1.RunDone, tick.Add(30 * time.Second), tick.Add(time.Hour), tick.Add(time.Hour), false},
-		"the run after one whose clock was ahead": {v1alpha1.RunDone, tick.Add(-time.Hour), tick.Add(-time.Minute), tick.Add(-time.Minute), false},
-	} {
-		last := &v1alpha1.PruningRun{Result: test.result, Tick: metav1.NewTime(tick), CompletedAt: metav1.NewTime(test.ended)}
-		must.Equal(t, isTakenUp(last, test.began, test.of), test.want, name)
-	}
-}
-
 // One of several API servers had a clock that was a day ahead.
 func TestRunsAfterAWrongClockOfAnAPIServerAreTakenUp(t *testing.T) {
 	right := time.Date(2026, time.December, 23, 14, 0, 0, 0, time.UTC)

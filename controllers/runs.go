@@ -91,22 +91,8 @@ func isTakenUp(last *v1alpha1.PruningRun, started, tick time.Time) bool {
 	if last == nil {
 		return false
 	}
-	order := cmp.Or(compareStart(started, last), tick.Compare(last.Tick.Time))
+	order := cmp.Or(started.Compare(last.StartedAt.Time), tick.Compare(last.Tick.Time))
 	return order < 0 || (order == 0 && last.Result != v1alpha1.RunStopped)
-}
-
-// compareStart is 0 when the start of the last run is not known, because an earlier version of the operator put it into the status.
-// Its end does not order the runs: the pod of a stopped one may end after the next began. It has to do where the tick is wrong, because
-// the run ended before it.
-func compareStart(started time.Time, last *v1alpha1.PruningRun) int {
-	switch {
-	case last.StartedAt != nil:
-		return started.Compare(last.StartedAt.Time)
-	case last.Tick.After(last.CompletedAt.Time):
-		return started.Compare(last.CompletedAt.Time)
-	default:
-		return 0
-	}
 }
 
 // rememberStopped puts a run in the status whose Job the operator removed a moment ago.

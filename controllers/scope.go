@@ -102,6 +102,9 @@ func (s *scope) set(conditions ...metav1.Condition) {
 // retentionSafe judges the declared retention, whether records live that long, and whether
 // their times fit the mapping.
 func (s *scope) retentionSafe() metav1.Condition {
+	if id := s.status().ResetID; id != "" {
+		return assessment.StatusUnreadable(id)
+	}
 	window := assessment.WindowWithMargin(&s.inbox.Spec, s.requirement)
 	verdict := assessment.WatchApplication(s.declared, &s.inbox.Spec, s.status().Retention)
 	verdict = assessment.WatchRetention(verdict, &s.inbox.Spec, s.history, window, s.passed)

@@ -77,9 +77,10 @@ func (r *Reconciler) writeStatus(ctx context.Context, s *scope) error {
 	return fmt.Errorf("the resource changed %d times while its status was written: it is looked at again", statusTries)
 }
 
-// statusPatch replaces a status that is empty: it may be one that did not decode, and whatever stayed of that would hide the new one.
+// statusPatch returns a merge patch, or replaces the whole status if the stored one may be
+// undecodable: merging would leave the invalid value in place.
 func statusPatch(s *scope) (client.Patch, error) {
-	if !equality.Semantic.DeepEqual(s.before.Status, v1alpha1.MessagingInboxStatus{}) {
+	if s.before.Status.ResetID == "" {
 		return client.MergeFromWithOptions(s.before, client.MergeFromWithOptimisticLock{}), nil
 	}
 	content, err := json.Marshal([]map[string]any{

@@ -85,7 +85,7 @@ func runManager(t *testing.T, rights *rest.Config, configure func(*ctrl.Options)
 	skipNameValidation, untilAllHasEnded := true, time.Duration(-1)
 	options := ctrl.Options{
 		Scheme:  kube.Scheme(),
-		Cache:   CacheOptions(namespaces...),
+		Cache:   CacheOptions(nil, namespaces...),
 		Metrics: server.Options{BindAddress: "0"},
 		Logger:  logr.Discard(),
 		// One process runs a manager for each test, each with a controller of the same name.

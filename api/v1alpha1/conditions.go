@@ -87,7 +87,6 @@ const (
 	ReasonTimestampIndexMissing = "TimestampIndexMissing"
 	ReasonInvalidIndex          = "InvalidIndex"
 	ReasonTriggersOrRules       = "TriggersOrRules"
-	ReasonOlderColumns          = "OlderColumns" // Symfony writes others
 
 	// RetentionSafe.
 	ReasonCoversWindow   = "CoversWindow"
@@ -99,7 +98,8 @@ const (
 	ReasonApplicationPeriodUnknown = "ApplicationPeriodUnknown"
 	ReasonForeignPurge             = "ForeignPurge" // somebody else deletes records younger than the retention
 	ReasonProofsLost               = "ProofsLost"   // records are gone whose messages can still come back
-	ReasonWindowGrew               = "WindowGrew"   // it now needs proofs that were pruned under a smaller window
+	ReasonStatusUnreadable         = "StatusUnreadable"
+	ReasonWindowGrew               = "WindowGrew" // it now needs proofs that were pruned under a smaller window
 	// New records are dated otherwise than spec.table.timeZone says, or than the clock.
 	ReasonTimeZoneContradicted = "TimeZoneContradicted"
 	ReasonWriterClockWrong     = "WriterClockWrong"

@@ -140,8 +140,9 @@ type RetentionSpec struct {
 	// resource is then safe again, and a table that vanished may be created again. A later
 	// loss has another id and is not acknowledged by this one. The id in the message about messages from before the spec
 	// changed (status.retention.formerNeed) says that none of them comes back: pruning then keeps to the period at once.
+	// The value of status.resetID resumes deletion after a status could not be decoded.
 	// +optional
-	// +kubebuilder:validation:Pattern=`^(lost|pruned|former)-[0-9]{8}-[0-9]{6}$`
+	// +kubebuilder:validation:Pattern=`^((lost|pruned|former)-[0-9]{8}-[0-9]{6}|status-[0-9a-f]{12})$`
 	AcknowledgedLoss string `json:"acknowledgedLoss,omitempty"`
 	// maxTableSize is a size of the table with its indexes, such as 20Gi. The operator warns
 	// when the table will become larger at the current growth and retention. It only warns:

@@ -63,9 +63,9 @@ type PruningRun struct {
 	// +optional
 	Message string `json:"message,omitempty"`
 	// startedAt is when the run's Job was created, by the API server's clock. It puts the runs in
-	// their order. Unset in a run that an earlier version of the operator wrote.
+	// their order.
 	// +optional
-	StartedAt *metav1.Time `json:"startedAt,omitempty"`
+	StartedAt metav1.Time `json:"startedAt,omitzero"`
 	// completedAt is when the run ended.
 	CompletedAt metav1.Time `json:"completedAt"`
 	// duration of the run.

@@ -1,6 +1,9 @@
 package v1alpha1
 
 import (
+	"crypto/sha256"
+	"fmt"
+
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/json"
 )
@@ -39,14 +42,41 @@ type MessagingInboxStatus struct {
 	// drill describes the last drill.
 	// +optional
 	Drill *DrillStatus `json:"drill,omitempty"`
+	// resetID is set when a stored status could not be decoded, so that safety holds may be lost.
+	// No record is deleted until spec.retention.acknowledgedLoss has this value.
+	// +optional
+	ResetID string `json:"resetID,omitempty"`
 }
 
-// UnmarshalJSON takes a status that Go does not decode for none: it would blind the operator to all resources. The API server
-// stores one, since it takes some times for valid that Go does not, from whoever may write a status.
+// UnmarshalJSON reports an undecodable status through ResetID instead of an error, which would fail
+// every list of resources. The API server accepts some timestamps and durations that Go rejects.
 func (s *MessagingInboxStatus) UnmarshalJSON(content []byte) error {
 	type plain MessagingInboxStatus
-	if json.Unmarshal(content, (*plain)(s)) != nil {
-		*s = MessagingInboxStatus{}
+	if json.Unmarshal(content, (*plain)(s)) == nil {
+		return nil
+	}
+	var holds struct {
+		Retention ifValid[RetentionStatus] `json:"retention"`
+		Table     ifValid[TableStatus]     `json:"table"`
+		Pruning   ifValid[PruningStatus]   `json:"pruning"`
+	}
+	_ = json.Unmarshal(content, &holds) // Best effort: ResetID stops deletion either way.
+	digest := sha256.Sum256(content)
+	*s = MessagingInboxStatus{
+		ResetID:   fmt.Sprintf("status-%x", digest[:6]),
+		Retention: holds.Retention.value, Table: holds.Table.value, Pruning: holds.Pruning.value,
+	}
+	return nil
+}
+
+// ifValid decodes an invalid value as nil.
+// +kubebuilder:object:generate=false
+type ifValid[T any] struct{ value *T }
+
+// UnmarshalJSON implements json.Unmarshaler.
+func (v *ifValid[T]) UnmarshalJSON(content []byte) error {
+	if json.Unmarshal(content, &v.value) != nil {
+		v.value = nil
 	}
 	return nil
 }

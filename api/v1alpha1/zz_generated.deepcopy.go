@@ -736,10 +736,7 @@ func (in *PlanStep) DeepCopy() *PlanStep {
 func (in *PruningRun) DeepCopyInto(out *PruningRun) {
 	*out = *in
 	in.Tick.DeepCopyInto(&out.Tick)
-	if in.StartedAt != nil {
-		in, out := &in.StartedAt, &out.StartedAt
-		*out = (*in).DeepCopy()
-	}
+	in.StartedAt.DeepCopyInto(&out.StartedAt)
 	in.CompletedAt.DeepCopyInto(&out.CompletedAt)
 	if in.Duration != nil {
 		in, out := &in.Duration, &out.Duration

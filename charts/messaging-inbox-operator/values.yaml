@@ -34,6 +34,10 @@ namespaced: false
 # PodDisruptionBudget, which lets a drained node take one at a time.
 replicas: 1
 
+# Names of additional shards, such as [a, b]. Each gets a Deployment that reconciles the resources
+# labelled messaginginbox.dev/shard=NAME. The main Deployment reconciles all other resources.
+shards: []
+
 metrics:
   enabled: true
   # TLS, and only for who may get /metrics. That is a cluster-wide question: with namespaced, secure metrics are off.

@@ -181,8 +181,8 @@ spec:
     - alert: InboxOperatorDown
       # A manager that is ended again and again, by its memory limit for example, leads for a moment each time, and is never absent for long.
       expr: >-
-        absent(leader_election_master_status{name="manager.messaginginbox.dev"} == 1)
-        or sum_over_time((max(leader_election_master_status{name="manager.messaginginbox.dev"}) == bool 1)[10m:1m]) < 5
+        absent(leader_election_master_status{name=~"manager.messaginginbox.dev.*"} == 1)
+        or sum_over_time((max(leader_election_master_status{name=~"manager.messaginginbox.dev.*"}) == bool 1)[10m:1m]) < 5
       for: 10m
       labels:
         severity: warning
@@ -192,15 +192,3 @@ spec:
           For 10 minutes, Prometheus has had no metrics of a leading manager, or only now and then. Nothing is pruned or watched, and no other alert about an
           inbox can fire. Look at the Deployment messaging-inbox-manager and its restarts, and at its target in Prometheus.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/runbook.md#inboxoperatordown
-    - alert: InboxShardWithoutManager
-      # A manager that is ended again and again has its shard for a moment each time.
-      expr: max(max_over_time(messaginginbox_vacant_shards[5m])) > 0
-      for: 10m
-      labels:
-        severity: warning
-      annotations:
-        summary: Nobody looks after some of the inboxes.
-        description: >-
-          For 10 minutes, {{ $value }} of the shards had no manager. Their inboxes are not pruned or watched, keep their last status, and no other alert about them can
-          fire. Run at least as many managers as --shards says.
-        runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/runbook.md#inboxshardwithoutmanager

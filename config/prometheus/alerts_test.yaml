@@ -527,53 +527,12 @@ tests:
   input_series:
   - series: leader_election_master_status{name="manager.messaginginbox.dev",pod="a"}
     values: 1x10 stale
-  - series: leader_election_master_status{name="manager.messaginginbox.dev",pod="b"}
+  - series: leader_election_master_status{name="manager.messaginginbox.dev-0a1b2c3d",pod="b"}
     values: 0x12 1x60
   alert_rule_test:
   - alertname: InboxOperatorDown
     eval_time: 30m
     exp_alerts: []
-
-- name: three pods for two shards, and later only one that can be scheduled
-  interval: 1m
-  input_series:
-  - series: messaginginbox_vacant_shards{pod="a"}
-    values: 0x10 1x60
-  - series: messaginginbox_vacant_shards{pod="b"}
-    values: 0x10 stale
-  - series: messaginginbox_vacant_shards{pod="c"}
-    values: 0x10 stale
-  alert_rule_test:
-  - alertname: InboxShardWithoutManager
-    eval_time: 20m
-    exp_alerts: []
-  - alertname: InboxShardWithoutManager
-    eval_time: 21m
-    exp_alerts:
-    - exp_labels: {severity: warning}
-      exp_annotations:
-        summary: Nobody looks after some of the inboxes.
-        description: >-
-          For 10 minutes, 1 of the shards had no manager. Their inboxes are not pruned or watched, keep their last status, and no other alert about them can
-          fire. Run at least as many managers as --shards says.
-        runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/runbook.md#inboxshardwithoutmanager
-
-- name: the manager of the second shard is ended again and again
-  interval: 1m
-  input_series:
-  - series: messaginginbox_vacant_shards{pod="a"}
-    values: 0x10 1 1 1 0 1 1 1 1 0 1 1 1 1 0 1 1 1 1 0
-  alert_rule_test:
-  - alertname: InboxShardWithoutManager
-    eval_time: 24m
-    exp_alerts:
-    - exp_labels: {severity: warning}
-      exp_annotations:
-        summary: Nobody looks after some of the inboxes.
-        description: >-
-          For 10 minutes, 1 of the shards had no manager. Their inboxes are not pruned or watched, keep their last status, and no other alert about them can
-          fire. Run at least as many managers as --shards says.
-        runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/runbook.md#inboxshardwithoutmanager
 
 - name: inboxes of one name in two namespaces, in a Prometheus that gives their metrics the manager's namespace
   interval: 1m

@@ -161,8 +161,8 @@ func TestAlertsUseMetricsThatExist(t *testing.T) {
 	}
 }
 
-// ofTheManager are metrics that tell of no resource, and their labels. TestTheMetricsTellThatAManagerLeads reads them.
-var ofTheManager = map[string][]string{"leader_election_master_status": {"__name__", "name"}, "messaginginbox_vacant_shards": {"__name__"}}
+// ofTheManager are metrics that tell of no resource, and their labels. TestManager_ElectsOneLeaderPerSelector reads them.
+var ofTheManager = map[string][]string{"leader_election_master_status": {"__name__", "name"}}
 
 // mustExist fails for each metric of a query that the operator does not expose, or does
 // not expose with a label that the query selects.

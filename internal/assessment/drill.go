@@ -132,7 +132,7 @@ func lockWait(last *v1alpha1.DrillStatus) string {
 const onServer = "@"
 
 // Drilled says whether the subject of a drill is the table as it is now. A subject without its server
-// fits every server: an earlier version of the operator wrote it, or a role that may not ask, or no longer.
+// fits every server: the role may lack the privilege to read the system identifier.
 func Drilled(subject, now string) bool {
 	drilled, its, _ := strings.Cut(subject, onServer)
 	digest, server, _ := strings.Cut(now, onServer)

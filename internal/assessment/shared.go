@@ -127,7 +127,7 @@ func HarmedBy(inbox *v1alpha1.MessagingInbox, all []v1alpha1.MessagingInbox) []*
 // the manager of its shard may be away.
 func neededBy(inbox *v1alpha1.MessagingInbox) *metav1.Duration {
 	status := inbox.Status.Retention
-	if status.RequiredWithMargin == nil {
+	if status.RequiredWithMargin == nil || inbox.Status.ResetID != "" {
 		return nil
 	}
 	needed := status.RequiredWithMargin.Duration

@@ -3,11 +3,15 @@
 package cli
 
 import (
+	"bytes"
+	"os"
+	"path/filepath"
 	"testing"
 
 	"github.com/go-logr/logr"
 	"k8s.io/client-go/rest"
 
+	"github.com/messaginginbox/operator/config/crd"
 	"github.com/messaginginbox/operator/test/apiserver"
 	"github.com/messaginginbox/operator/test/must"
 	"github.com/messaginginbox/operator/test/wait"
@@ -16,7 +20,9 @@ import (
 // Whoever upgrades the operator and not the definition would have one that forgets what it pruned.
 func TestTheManagerAsksForADefinitionOfItsVersion(t *testing.T) {
 	must.Succeed(t, checkDefinition(t.Context(), published(t, apiserver.Run(t)), logr.Discard()))
-	older := published(t, apiserver.RunWith(t, "../../controllers/testdata/older/crd.yaml"))
+	path := filepath.Join(t.TempDir(), "crd.yaml")
+	must.Succeed(t, os.WriteFile(path, bytes.Replace(crd.Definition, []byte(" businessKeys:"), []byte(" other:"), 1), 0o600))
+	older := published(t, apiserver.RunWith(t, path))
 	must.Fail(t, checkDefinition(t.Context(), older, logr.Discard()), "older than this operator", "such as spec.", "first apply the definition")
 }
 

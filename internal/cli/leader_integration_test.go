@@ -18,23 +18,31 @@ import (
 	"github.com/messaginginbox/operator/test/wait"
 )
 
-// The alerts InboxOperatorDown and InboxShardWithoutManager ask for these metrics. The first is not of our own making.
-func TestTheMetricsTellThatAManagerLeads(t *testing.T) {
+// The alert InboxOperatorDown depends on this metric and on the prefix of the Lease name.
+func TestManager_ElectsOneLeaderPerSelector(t *testing.T) {
 	kubeClient(t)
-	address := fmt.Sprintf("127.0.0.1:%d", must.Get(process.FreePorts(t.Context(), "127.0.0.1", 1)).Or(t)[0])
-	// Out of a cluster, only the Lease of shards knows its namespace.
-	command := exec.CommandContext(context.Background(), os.Args[0], "manager", "--leader-elect", "--shards=2", "--job-image=inbox", "--metrics-secure=false", "--metrics-bind-address="+address, "--health-probe-bind-address=0")
-	command.Dir = t.TempDir() // for its log
-	command.Env = append(os.Environ(), runAsCommand+"=1", "KUBECONFIG="+apiServer.kubeconfig, "POD_NAMESPACE="+newNamespace(t))
-	manager := must.Get(process.Start(command, "manager")).Or(t)
-	must.End(t, func() error { return manager.Stop() })
+	namespace := newNamespace(t)
+	for _, test := range []struct{ selector, series string }{
+		{"", `{name="manager.messaginginbox.dev"} 1`},
+		{"shard=a", `{name="manager.messaginginbox.dev-3d8dfb26"} 1`},
+		{"shard = a", `{name="manager.messaginginbox.dev-3d8dfb26"} 0`},
+	} {
+		ports := must.Get(process.FreePorts(t.Context(), "127.0.0.1", 2)).Or(t)
+		address, health := fmt.Sprint("127.0.0.1:", ports[0]), fmt.Sprint("127.0.0.1:", ports[1])
+		command := exec.CommandContext(context.Background(), os.Args[0], "manager", "--leader-elect",
+			"--watch-label-selector="+test.selector, "--namespace="+namespace, "--job-image=inbox",
+			"--metrics-secure=false", "--metrics-bind-address="+address, "--health-probe-bind-address="+health)
+		command.Dir = t.TempDir() // for its log
+		command.Env = append(os.Environ(), runAsCommand+"=1", "KUBECONFIG="+apiServer.kubeconfig, "POD_NAMESPACE="+namespace)
+		manager := must.Get(process.Start(command, "manager")).Or(t)
+		must.End(t, func() error { return manager.Stop() })
 
-	var metrics string
-	if !wait.Within(3*time.Minute, 200*time.Millisecond, func() bool {
-		metrics = read(t, "http://"+address+"/metrics")
-		return strings.Contains(metrics, "\nleader_election_master_status{name=\""+leaderElectionID+"\"} 1\n") && strings.Contains(metrics, "\nmessaginginbox_vacant_shards 1\n")
-	}) {
-		t.Errorf("the metrics do not tell that the manager leads, and has one of two shards:\n%s\n%s", metrics, manager.Output())
+		if !wait.Within(3*time.Minute, 200*time.Millisecond, func() bool {
+			return strings.Contains(read(t, "http://"+address+"/metrics"), "\nleader_election_master_status"+test.series)
+		}) {
+			t.Fatalf("selector %q: no series %s:\n%s", test.selector, test.series, manager.Output())
+		}
+		must.Equal(t, read(t, "http://"+health+"/healthz/reconciles"), "ok")
 	}
 }
 

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"crypto/sha256"
 	"crypto/tls"
 	"fmt"
 	"io"
@@ -15,28 +16,36 @@ import (
 	"github.com/go-logr/logr"
 	"github.com/spf13/cobra"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime"
 	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
 	"k8s.io/client-go/rest"
 	"k8s.io/klog/v2"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/healthz"
 	"sigs.k8s.io/controller-runtime/pkg/manager"
 	ctrlmetrics "sigs.k8s.io/controller-runtime/pkg/metrics"
+	"sigs.k8s.io/controller-runtime/pkg/metrics/filters"
 	"sigs.k8s.io/controller-runtime/pkg/metrics/server"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/controllers"
 	"github.com/messaginginbox/operator/internal/database"
 	"github.com/messaginginbox/operator/internal/metrics"
-	"github.com/messaginginbox/operator/internal/metricsauth"
-	"github.com/messaginginbox/operator/internal/shards"
 	"github.com/messaginginbox/operator/internal/version"
 )
 
-// leaderElectionID is the name of the lease. The Role of config/rbac allows no other.
+// leaderElectionID is the name of the Lease of a manager without a label selector.
 const leaderElectionID = "manager.messaginginbox.dev"
+
+// leaseName returns the name of the Lease that managers with this selector compete for.
+func leaseName(selector labels.Selector) string {
+	if selector.Empty() {
+		return leaderElectionID
+	}
+	digest := sha256.Sum256([]byte(selector.String()))
+	return fmt.Sprintf("%s-%x", leaderElectionID, digest[:4])
+}
 
 // slowRecheck is how soon a resource that waits on a person is looked at again.
 const slowRecheck = time.Minute
@@ -52,7 +61,7 @@ type managerOptions struct {
 	probeAddress   string
 	pprofAddress   string
 	leaderElect    bool
-	shards         int
+	labelSelector  string
 	namespaces     string
 	jobImage       string
 	jobDefaults    string
@@ -80,7 +89,8 @@ func newManagerCommand() *cobra.Command {
 	flags.StringVar(&o.probeAddress, "health-probe-bind-address", ":8081", "address of the health and readiness probes")
 	flags.StringVar(&o.pprofAddress, "pprof-bind-address", "", "address of Go's profiles (/debug/pprof), such as 127.0.0.1:6060, which kubectl port-forward reaches; empty: off. They ask for no login and show the process's memory: keep to the loopback")
 	flags.BoolVar(&o.leaderElect, "leader-elect", false, "reconcile only while holding the lease "+leaderElectionID)
-	flags.IntVar(&o.shards, "shards", 1, "divide the resources among so many managers, which all have the same number here; needs --leader-elect, and at least as many replicas")
+	flags.StringVar(&o.labelSelector, "watch-label-selector", "",
+		"reconcile only resources with matching labels, such as messaginginbox.dev/shard=a; each selector has its own leader")
 	flags.StringVar(&o.namespaces, "namespace", os.Getenv("WATCH_NAMESPACE"), "namespaces to watch, separated by commas; empty: all (default from WATCH_NAMESPACE)")
 	flags.StringVar(&o.jobImage, "job-image", "", "image of the Jobs; default: that of the manager's own pod, found through POD_NAME and POD_NAMESPACE")
 	flags.StringVar(&o.jobDefaults, jobDefaultsFlag, "", `settings of the Jobs' pods for each resource that does not declare them itself: a JSON object with the fields of spec.pruning.job, such as {"tolerations": [{"key": "batch", "operator": "Exists"}]}`)
@@ -107,6 +117,10 @@ func runManager(ctx context.Context, o managerOptions) error {
 	if err := o.boundary.trace(ctx, func(err error) { log.V(1).Info("traces were lost", "error", err.Error()) }); err != nil {
 		return err
 	}
+	selector, err := labels.Parse(o.labelSelector)
+	if err != nil {
+		return fmt.Errorf("--watch-label-selector: %w", err)
+	}
 	scheme, err := newScheme()
 	if err != nil {
 		return err
@@ -126,30 +140,23 @@ func runManager(ctx context.Context, o managerOptions) error {
 	if err = checkDefinition(ctx, config, log); err != nil {
 		return err
 	}
-	lock, err := o.shardLock(config, log)
-	if err != nil {
-		return err
-	}
 	collector := &metrics.Collector{}
 	options := ctrl.Options{
 		Scheme:                        scheme,
-		Cache:                         controllers.CacheOptions(splitNamespaces(o.namespaces)...),
+		Cache:                         controllers.CacheOptions(selector, splitNamespaces(o.namespaces)...),
 		Metrics:                       o.metricsServer(collector),
 		HealthProbeBindAddress:        o.probeAddress,
 		PprofBindAddress:              o.pprofAddress,
 		LeaderElection:                o.leaderElect,
-		LeaderElectionID:              leaderElectionID,
+		LeaderElectionID:              leaseName(selector),
+		LeaderElectionNamespace:       os.Getenv("POD_NAMESPACE"),
 		LeaderElectionReleaseOnCancel: true, // the process ends right after the manager does
-	}
-	if lock != nil {
-		options.LeaderElectionResourceLockInterface = lock
-		ctrlmetrics.Registry.MustRegister(vacantShards(lock))
 	}
 	operator, err := ctrl.NewManager(config, options)
 	if err != nil {
 		return fmt.Errorf("making the manager: %w", err)
 	}
-	if err := assemble(ctx, operator, image, lock, collector, o); err != nil {
+	if err := assemble(ctx, operator, image, selector, collector, o); err != nil {
 		return err
 	}
 	log.Info("starting", "version", version.String(), "jobImage", image.Name, "namespaces", o.namespaces)
@@ -168,7 +175,7 @@ func (o managerOptions) metricsServer(resources *metrics.Collector) server.Optio
 		}}
 	}
 	guarded := func(config *rest.Config, direct *http.Client) (server.Filter, error) {
-		guard, err := metricsauth.Filter(config, direct)
+		guard, err := filters.WithAuthenticationAndAuthorization(config, direct)
 		return func(log logr.Logger, _ http.Handler) (http.Handler, error) { return guard(log, all) }, err
 	}
 	return server.Options{
@@ -181,7 +188,7 @@ func (o managerOptions) metricsServer(resources *metrics.Collector) server.Optio
 }
 
 // assemble adds the controller, the pools' housekeeping and the probes to the manager.
-func assemble(ctx context.Context, operator ctrl.Manager, image controllers.JobImage, lock *shards.Lock, collector *metrics.Collector, o managerOptions) error {
+func assemble(ctx context.Context, operator ctrl.Manager, image controllers.JobImage, selector labels.Selector, collector *metrics.Collector, o managerOptions) error {
 	// A pool that is closed between two looks is not watched meanwhile.
 	pools := database.NewPools(database.PoolOptions{Limits: database.Short(), IdleTimeout: max(10*time.Minute, 2*o.recheck)})
 	reconciler := &controllers.Reconciler{
@@ -194,11 +201,9 @@ func assemble(ctx context.Context, operator ctrl.Manager, image controllers.JobI
 		Recheck:          o.recheck,
 		SecretsUnwatched: !o.watchSecrets,
 		Namespaces:       splitNamespaces(o.namespaces),
+		Selector:         selector,
 		SlowRecheck:      min(slowRecheck, o.recheck),
 		Metrics:          collector,
-	}
-	if lock != nil {
-		reconciler.Shard = lock.Has
 	}
 	if err := reconciler.SetupWithManager(ctx, operator, o.maxConcurrent); err != nil {
 		return err
@@ -206,7 +211,7 @@ func assemble(ctx context.Context, operator ctrl.Manager, image controllers.JobI
 	if err := operator.Add(closeIdlePools(pools)); err != nil {
 		return fmt.Errorf("adding the pools' housekeeping: %w", err)
 	}
-	if err := operator.AddHealthzCheck("ping", healthz.Ping); err != nil {
+	if err := operator.AddHealthzCheck("reconciles", reconciler.CheckLiveness); err != nil {
 		return fmt.Errorf("adding the health probe: %w", err)
 	}
 	if err := operator.AddReadyzCheck("cache", cacheSynced(operator)); err != nil {

@@ -22,8 +22,9 @@ func compareColumns(c Contract, o Observed) []Finding {
 		}
 	}
 	if len(missing) > 0 {
-		return []Finding{blocking(ReasonColumnMissing, "%s has no column %s; it has %s. %s",
-			c.qualifiedTable(), strings.Join(missing, ", "), columnList(o), mappingAdvice(o))}
+		return []Finding{blocking(ReasonColumnMissing, "%s has no column %s; it has %s. "+
+			"Map spec.table.columns to the columns that hold the transport, the message id and the time.",
+			c.qualifiedTable(), strings.Join(missing, ", "), columnList(o))}
 	}
 	transport, _ := o.Column(c.Transport)
 	messageID, _ := o.Column(c.MessageID)
@@ -37,7 +38,6 @@ func compareColumns(c Contract, o Observed) []Finding {
 	}
 	findings = append(findings, compareNullability(c, o, transport, messageID, processedAt)...)
 	findings = append(findings, compareInsert(c, o)...)
-	findings = append(findings, compareDefaults(c)...)
 	if processedAt.WithoutTimeZone() && !o.TimeZoneValid {
 		findings = append(findings, invalidTimeZone(c))
 	}

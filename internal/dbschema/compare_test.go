@@ -146,38 +146,6 @@ func TestCompare(t *testing.T) {
 	}
 }
 
-// olderTable is one that an operator made before Symfony's names were the default.
-func olderTable() Observed {
-	o := complete()
-	o.Columns[0].Name, o.Columns[2].Name = "transport", "processed_at"
-	o.Indexes[0].Columns, o.Indexes[1].Columns = []string{"transport", "message_id"}, []string{"processed_at"}
-	return o
-}
-
-func olderContract() Contract {
-	c := contract()
-	c.Transport, c.ProcessedAt = "transport", "processed_at"
-	return c
-}
-
-// Another tool applied the manifest, or the table's columns were renamed, and the defaults do not fit any more.
-func TestMissingColumnsAreAnsweredWithTheLineToWrite(t *testing.T) {
-	for line, finding := range map[string]Finding{
-		"spec.table.columns: {transport: transport, messageID: message_id, processedAt: processed_at}": Compare(contract(), olderTable()).Findings[0],
-		"spec.table.columns: {transport: consumer, messageID: message_id, processedAt: handled_at}":    Compare(olderContract(), complete()).Findings[0],
-	} {
-		must.Equal(t, finding.Reason, ReasonColumnMissing, "reason")
-		must.Say(t, finding.Message, line)
-	}
-}
-
-func TestATableThatSymfonyCannotWriteSaysHowItCould(t *testing.T) {
-	verdict := Compare(olderContract(), olderTable())
-	must.Equal(t, verdict.Met(), true, "met")
-	must.Equal(t, len(verdict.Findings), 1, "findings")
-	must.Say(t, verdict.Findings[0].Message, `ALTER TABLE "app"."inbox" RENAME transport TO consumer`, `ALTER TABLE "app"."inbox" RENAME processed_at TO handled_at`)
-}
-
 func TestABtreeServesTheTimestampBetterThanABrin(t *testing.T) {
 	o := complete()
 	btree := timestampIndex()

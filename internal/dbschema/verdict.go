@@ -33,7 +33,6 @@ const (
 	ReasonTimestampIndexMissing = "TimestampIndexMissing"
 	ReasonInvalidIndex          = "InvalidIndex"
 	ReasonTriggersOrRules       = "TriggersOrRules"
-	ReasonOlderColumns          = "OlderColumns"
 )
 
 // Finding is one difference between the table and the contract.

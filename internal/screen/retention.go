@@ -49,7 +49,7 @@ func origin(status *v1alpha1.RetentionStatus, margin int32) string {
 	return fmt.Sprintf(": %s of transport %s + %d %%, rounded up", redelivery.Briefly(status.Required.Duration, status.Effective.Duration), printable(status.DecidingTransport), margin)
 }
 
-// needed is the retention that is safe, as "kubectl get" has it. Earlier versions did not round it up.
+// needed is the retention that is safe, as "kubectl get" has it.
 func needed(status *v1alpha1.RetentionStatus) string {
 	if status.Recommended != nil {
 		return duration(status.Recommended.Duration)

@@ -122,6 +122,10 @@ func TestTheChartInstallsWhatKustomizeInstalls(t *testing.T) {
 		not                []string // objects that only kustomize has
 		into               string
 	}{
+		{
+			name: "shards", values: "{shards: [a], replicas: 2}", base: "default",
+			components: []string{"high-availability", "shards"}, not: []string{"Namespace " + namespace},
+		},
 		{name: "the defaults", base: "default", not: []string{"Namespace " + namespace}},
 		{
 			name: "every component", base: "default", components: []string{"high-availability", "network-policy", "job-admission", "secrets-per-namespace"},
@@ -197,7 +201,7 @@ func around(lines []string, i int) string {
 }
 
 func TestHelmHasNothingToSayAgainstTheChart(t *testing.T) {
-	for _, with := range []string{"", "{namespaced: true}", "{replicas: 0, extraArgs: [--shards=2]}", "{replicas: 3, networkPolicy: {enabled: true}, jobAdmission: {enabled: true}, metrics: {serviceMonitor: {enabled: true}, alerts: {enabled: true}}}"} {
+	for _, with := range []string{"", "{namespaced: true}", "{replicas: 0, shards: [a, b]}", "{replicas: 3, networkPolicy: {enabled: true}, jobAdmission: {enabled: true}, metrics: {serviceMonitor: {enabled: true}, alerts: {enabled: true}}}"} {
 		lint := action.NewLint()
 		lint.Strict, lint.Namespace, lint.KubeVersion = true, namespace, kubernetes(t)
 		result := lint.Run([]string{chartFolder}, values(t, with))
@@ -223,8 +227,7 @@ func TestWrongValuesAreRefused(t *testing.T) {
 		"{extraArgs: [denied-cidrs=::1/128]}":                "extraArgs",
 		"{jobDefaults: {toleration: []}}":                    "jobDefaults",
 		"{goMemoryLimit: 104Mi}":                             "goMemoryLimit",
-		// Nobody would look after the resources of the second shard.
-		"{replicas: 1, extraArgs: [--shards=2]}": "extraArgs has --shards=2",
+		"{shards: [a, a]}":                                   "shards",
 		// Without metrics no alert could ever fire.
 		"{metrics: {enabled: false, alerts: {enabled: true}}}":           "metrics.enabled=true",
 		"{namespaced: true, metrics: {alerts: {enabled: true}}}":         "metrics.secure=false",
@@ -241,7 +244,7 @@ func TestTheValuesReachTheManager(t *testing.T) {
 image: {repository: example.org/inbox, tag: v1, digest: "sha256:`+strings.Repeat("a", 64)+`"}
 imagePullSecrets: [{name: registry}]
 replicas: 2
-extraArgs: ["--denied-cidrs=169.254.0.0/16", "--allowed-hosts=*.example.org", "--shards=2"]
+extraArgs: ["--denied-cidrs=169.254.0.0/16", "--allowed-hosts=*.example.org"]
 extraEnv: [{name: HTTPS_PROXY, value: "http://proxy:3128"}, {name: GOGC, value: "75"}]
 extraVolumes: [{name: certificate, secret: {secretName: inbox-metrics-tls}}]
 extraVolumeMounts: [{name: certificate, mountPath: /etc/metrics, readOnly: true}]
@@ -259,7 +262,7 @@ metrics: {serviceMonitor: {enabled: true, labels: {release: prometheus, app.kube
 	found := objects(t, manifest)
 	image := "example.org/inbox:v1@sha256:" + strings.Repeat("a", 64)
 	must.Say(t, found["Deployment messaging-inbox-manager"],
-		"image: "+image, "- name: registry", "- --denied-cidrs=169.254.0.0/16", "- --allowed-hosts=*.example.org", "- --shards=2", "name: HTTPS_PROXY", "value: 200MiB",
+		"image: "+image, "- name: registry", "- --denied-cidrs=169.254.0.0/16", "- --allowed-hosts=*.example.org", "name: HTTPS_PROXY", "value: 200MiB",
 		`'--job-defaults={"podAnnotations":{"note":"a: b #c"},"tolerations":[{"key":"batch","operator":"Exists"}]}'`, "secretName: inbox-metrics-tls", "mountPath: /etc/metrics",
 		`note: "yes"`, "team: platform", "disk: ssd", "key: infra", "nodeAffinity", "priorityClassName: system-cluster-critical")
 	must.Equal(t, strings.Count(found["Deployment messaging-inbox-manager"], "name: GOGC"), 1, "variables GOGC")
@@ -274,7 +277,7 @@ metrics: {serviceMonitor: {enabled: true, labels: {release: prometheus, app.kube
 
 // With an operator in each namespace, that of another team must not hide that this one is down.
 func TestAnOperatorOfOneNamespaceHasAnAlertOfItsOwn(t *testing.T) {
-	const leads = `leader_election_master_status{name="manager.messaginginbox.dev"`
+	const leads = `leader_election_master_status{name=~"manager.messaginginbox.dev.*"`
 	for with, want := range map[string]string{"namespaced: true": leads + `,namespace="team"}`, "namespaced: false": leads + "}"} {
 		found := objects(t, must.Get(rendered(t, "team", "{metrics: {secure: false, alerts: {enabled: true}}, "+with+"}")).Or(t))
 		must.Equal(t, strings.Count(found["PrometheusRule messaging-inbox-alerts"], want), 2, with)

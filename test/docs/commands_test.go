@@ -39,7 +39,6 @@ var unrun = []string{
 	`sudo ln -s "$(command -v inbox)" /usr/local/bin/kubectl_complete-inbox`,
 	"git tag v0.1.0", "make release IMG=your.registry/messaging-inbox-operator:v0.1.0",
 	`make install-manifest COMPONENTS="high-availability shards" IMG=...`,
-	"kubectl -n messaging-inbox-system get lease manager.messaginginbox.dev -o yaml",
 	`kubectl -n messaging-inbox-system logs -l app.kubernetes.io/component=manager --tail=-1 | grep '"name":"orders"'`,
 	"kubectl apply --server-side -k dist/shop",
 	"kubectl apply --server-side --field-manager=messaging-inbox-operator -k config/argocd",

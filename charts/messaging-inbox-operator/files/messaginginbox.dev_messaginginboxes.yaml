@@ -668,7 +668,8 @@ spec:
                       resource is then safe again, and a table that vanished may be created again. A later
                       loss has another id and is not acknowledged by this one. The id in the message about messages from before the spec
                       changed (status.retention.formerNeed) says that none of them comes back: pruning then keeps to the period at once.
-                    pattern: ^(lost|pruned|former)-[0-9]{8}-[0-9]{6}$
+                      The value of status.resetID resumes deletion after a status could not be decoded.
+                    pattern: ^((lost|pruned|former)-[0-9]{8}-[0-9]{6}|status-[0-9a-f]{12})$
                     type: string
                   applicationPeriod:
                     description: |-
@@ -1684,7 +1685,7 @@ spec:
                       startedAt:
                         description: |-
                           startedAt is when the run's Job was created, by the API server's clock. It puts the runs in
-                          their order. Unset in a run that an earlier version of the operator wrote.
+                          their order.
                         format: date-time
                         type: string
                       tick:
@@ -1790,7 +1791,7 @@ spec:
                       startedAt:
                         description: |-
                           startedAt is when the run's Job was created, by the API server's clock. It puts the runs in
-                          their order. Unset in a run that an earlier version of the operator wrote.
+                          their order.
                         format: date-time
                         type: string
                       tick:
@@ -1866,6 +1867,11 @@ spec:
                     format: int64
                     type: integer
                 type: object
+              resetID:
+                description: |-
+                  resetID is set when a stored status could not be decoded, so that safety holds may be lost.
+                  No record is deleted until spec.retention.acknowledgedLoss has this value.
+                type: string
               retention:
                 description: retention compares the period with the required window.
                 properties:

@@ -1,8 +1,11 @@
 {{- $metrics := include "metrics" . -}}
+{{- range $shard := prepend .Values.shards "" }}
+{{- with $ }}
+---
 apiVersion: apps/v1
 kind: Deployment
 metadata:
-  name: messaging-inbox-manager
+  name: messaging-inbox-manager{{ with $shard }}-{{ . }}{{ end }}
   namespace: {{ .Release.Namespace }}
   labels:
     {{- include "manager.labels" . | nindent 4 }}
@@ -11,10 +14,16 @@ spec:
   selector:
     matchLabels:
       {{- include "manager.labels" . | nindent 6 }}
+      {{- with $shard }}
+      messaginginbox.dev/shard: {{ quote . }}
+      {{- end }}
   template:
     metadata:
       labels:
         {{- include "manager.labels" . | nindent 8 }}
+        {{- with $shard }}
+        messaginginbox.dev/shard: {{ quote . }}
+        {{- end }}
         {{- with .Values.podLabels }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
@@ -72,10 +81,12 @@ spec:
         - {{ printf "--job-defaults=%s" (toJson .) | toYaml }}
         {{- end }}
         {{- range .Values.extraArgs }}
-        {{- if and $.Values.replicas (gt (regexFind "^--shards=[0-9]+$" . | trimPrefix "--shards=" | int) (int $.Values.replicas)) }}
-        {{- fail (printf "extraArgs has %s: set replicas to at least as many, since nobody looks after the resources of a shard without a manager" .) }}
-        {{- end }}
         - {{ toYaml . }}
+        {{- end }}
+        {{- if $shard }}
+        - --watch-label-selector=messaginginbox.dev/shard={{ $shard }}
+        {{- else if .Values.shards }}
+        - --watch-label-selector=messaginginbox.dev/shard notin ({{ join "," .Values.shards }})
         {{- end }}
         env:
         {{- $replaced := dict }}
@@ -121,6 +132,8 @@ spec:
       volumes:
       {{- toYaml . | nindent 6 }}
       {{- end }}
+{{- end }}
+{{- end }}
 {{- if gt (int .Values.replicas) 1 }}
 ---
 apiVersion: policy/v1

@@ -96,7 +96,7 @@ spec:
 {{- $alerts := .Files.Get "files/alerts.yaml" }}
 {{- if .Values.namespaced }}
 {{- /* The operators of other namespaces do not stand in for this one. */ -}}
-{{- $leader := "name=\"manager.messaginginbox.dev\"" }}
+{{- $leader := "name=~\"manager.messaginginbox.dev.*\"" }}
 {{- $alerts = replace $leader (printf "%s,namespace=%q" $leader .Release.Namespace) $alerts }}
 {{- end }}
 ---

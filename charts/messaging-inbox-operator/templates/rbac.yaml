@@ -45,6 +45,10 @@ metadata:
   namespace: {{ .Release.Namespace }}
   labels: {{- toYaml $labels | nindent 4 }}
 rules: {{- toYaml (.Files.Get "files/own_namespace_role.yaml" | fromYaml).rules | nindent 0 }}
+{{- if .Values.shards }}
+# Each selector has its own Lease, whose name ends in a hash.
+- {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [get, update]}
+{{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

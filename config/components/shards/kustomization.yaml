@@ -1,10 +1,19 @@
-# Two managers that share the resources, and a third that stands by for both: for more resources than
-# one manager can look after (docs/scaling.md). For more shards, change both numbers: there must be at
-# least as many replicas as shards. It goes after high-availability, whose disruption budget fits, too.
+# A second manager for the resources labelled messaginginbox.dev/shard=a (docs/scaling.md).
+# List this component last: it copies the first manager as the other components leave it.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
+components:
+- copy
 patches:
-- target: {kind: Deployment, labelSelector: app.kubernetes.io/component=manager}
+- target: {kind: Deployment, name: messaging-inbox-manager}
   patch: |-
-    - {op: replace, path: /spec/replicas, value: 3}
-    - {op: add, path: /spec/template/spec/containers/0/args/-, value: --shards=2}
+    - {op: add, path: /spec/template/spec/containers/0/args/-, value: "--watch-label-selector=messaginginbox.dev/shard notin (a)"}
+- target: {kind: Deployment, name: messaging-inbox-manager-a}
+  patch: |-
+    - {op: add, path: /spec/template/spec/containers/0/args/-, value: "--watch-label-selector=messaginginbox.dev/shard=a"}
+    - {op: add, path: /spec/selector/matchLabels/messaginginbox.dev~1shard, value: a}
+    - {op: add, path: /spec/template/metadata/labels/messaginginbox.dev~1shard, value: a}
+# Each selector has its own Lease, whose name ends in a hash.
+- target: {kind: Role, name: messaging-inbox-manager-own-namespace}
+  patch: |-
+    - {op: add, path: /rules/-, value: {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [get, update]}}
