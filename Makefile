@@ -146,7 +146,7 @@ SOAK_EPISODES ?= 1000
 
 .PHONY: soak
 soak: ## Let the random tests search for longer than make test does (SOAK_TOPOLOGIES=1000000 SOAK_EPISODES=5000 for even longer).
-	go test -count=1 -timeout 60m -run Window ./internal/simulation -rapid.checks=$(SOAK_TOPOLOGIES)
+	go test -count=1 -timeout 60m -run 'Window|Renewal' ./internal/simulation -rapid.checks=$(SOAK_TOPOLOGIES)
 	PRUNER_EPISODES=$(SOAK_EPISODES) go test -count=1 -tags integration -timeout 8h -run Episodes ./test/prunermodel
 
 .PHONY: bench

@@ -28,10 +28,26 @@
 // take as long as the longest of the messages that are handled there (way.go, chain.go).
 //
 // Require sums up all transports: the retention must reach the largest window of
-// those that the inbox covers. A window that something undeclared decides is
+// those that count. A window that something undeclared decides is
 // unbounded, and names the fields to declare; nothing is guessed. So is one with a cycle
 // of failure transports, in which a message can go round for ever, and a sum that
 // a time.Duration cannot hold (292 years). All values are pure, all arithmetic is
 // in integers, and every rounding is upwards: a window may be a little too
 // long, never too short.
+//
+// A window counts if the inbox covers its transport. It also counts if the transport has a failure
+// transport, because a redispatch sends a failed message to all transports of its route again.
+//
+// # Renewal
+//
+// Scans renew the records of waiting messages, so RequireWithRenewal measures a window from the
+// last renewal. With I the scan interval and G the renewal threshold:
+//
+//	W' = W, with I instead of F for each scanned failure transport
+//	   + the longest route through a scanned failure transport    one unseen redispatch
+//	   + G + 2 * I
+//
+// If one snapshot shows all queues, no redispatch is unseen, and a window that already contains I
+// adds only G + I. RenewalPolicy turns complete scans into a safe cutoff for pruning, and into the
+// deadline for the next scan. Package simulation checks all of this independently.
 package redelivery

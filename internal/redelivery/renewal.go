@@ -35,39 +35,60 @@ func RequireWithRenewal(transports []Transport, scans Scans) Requirement {
 	}
 	windows := windowsOf(transports)
 
-	// A message can be redispatched before any scan has seen it, and then travels a second route.
-	var redispatch, inMemory time.Duration
-	for i, w := range windows {
-		if w.Counts() && !scans.OneSnapshot {
-			redispatch = max(redispatch, w.unseenRoute())
+	var inMemory time.Duration
+	for i, t := range transports {
+		inMemory = max(inMemory, UntilCommit(t.MaxHandlerTime.or(DefaultMaxHandlerTime).Value))
+		w := &windows[i]
+		if !w.Counts() {
+			continue
 		}
-		inMemory = max(inMemory, UntilCommit(transports[i].MaxHandlerTime.or(DefaultMaxHandlerTime).Value))
-	}
-	for i := range windows {
-		if w := &windows[i]; w.Counts() {
-			w.add(transports[i], Term{Name: TermRedispatch}, known(byDefault(redispatch)))
-			w.add(transports[i], Term{Name: TermRenewal}, known(byDefault(add(scans.Threshold, scans.Interval))))
+		if !scans.OneSnapshot {
+			w.add(t, Term{Name: TermRedispatch}, known(byDefault(w.unseenRoute(windows))))
 		}
+		w.add(t, Term{Name: TermRenewal}, known(byDefault(w.renewalDelay(scans))))
 	}
 	r := requirementOf(windows)
 	r.Scans, r.inMemory = scans, inMemory
 	return r
 }
 
-// unseenRoute returns the time that a message needs to enter and leave the scanned failure
-// transports of the window between scans, or 0 if there are none. It omits the terms that count
-// only once in a message's life.
-func (w Window) unseenRoute() time.Duration {
-	if !slices.ContainsFunc(w.Terms, func(term Term) bool { return term.Name == TermScanInterval }) {
-		return 0
+// renewalDelay returns the threshold plus two intervals: a message can stay for one interval after
+// the last scan that saw it, and a safe cutoff must remain valid for another. With one snapshot no
+// stay goes unseen, so the scan interval of a failure transport serves as the first.
+func (w Window) renewalDelay(scans Scans) time.Duration {
+	if scans.OneSnapshot && w.sumOf(TermScanInterval) > 0 {
+		return add(scans.Threshold, scans.Interval)
 	}
+	return add(scans.Threshold, multiply(scans.Interval, 2))
+}
+
+// sumOf returns the sum of the terms with these names.
+func (w Window) sumOf(termNames ...string) time.Duration {
 	var sum time.Duration
 	for _, term := range w.Terms {
-		if !slices.Contains([]string{TermDowntime, TermReplay, TermFailureStay, TermOutboxFailureStay}, term.Name) {
+		if slices.Contains(termNames, term.Name) {
 			sum += term.Value
 		}
 	}
 	return sum
+}
+
+// unseenRoute returns the longest time that a message can spend on an earlier route, from whose
+// scanned failure transport it is redispatched to w before any scan has seen it.
+func (w Window) unseenRoute(windows []Window) time.Duration {
+	var result time.Duration
+	for _, earlier := range windows {
+		if !earlier.Counts() || earlier.sumOf(TermScanInterval) == 0 {
+			continue
+		}
+		// A maxAge includes redispatches, so the earlier window covers such a stay by itself.
+		route := earlier.sum() - earlier.sumOf(TermFailureStay, TermOutboxFailureStay, TermRedispatch, TermRenewal)
+		for _, once := range []string{TermDowntime, TermReplay} { // only the longer of the two routes' counts
+			route -= min(earlier.sumOf(once), w.sumOf(once))
+		}
+		result = max(result, route)
+	}
+	return result
 }
 
 // RenewalPolicy holds the durations that turn scans into a safe cutoff.
@@ -93,7 +114,7 @@ func (r Requirement) RenewalPolicy(marginPercent int64) RenewalPolicy {
 		return p
 	}
 	p.Lag = required - p.Interval // the last interval lasts until the next scan
-	p.Hold = p.Lag - p.Threshold
+	p.Hold = p.Lag - p.Threshold - p.Interval
 	if r.Scans.OneSnapshot { // a scan can miss only a copy in a worker's memory
 		p.Hold, _ = Requirement{Bounded: true, Required: r.inMemory}.WithMargin(marginPercent)
 	}
@@ -145,9 +166,12 @@ func (p RenewalPolicy) Advance(state ScanState, scan Scan) ScanState {
 // Deadline returns the time by which the next scan must complete, so that the application's
 // garbage collection cannot delete a needed record. It does not cover messages that left their
 // queue before the first scan. state.LastScan must be set.
+//
+// Without a safe cutoff, and with one that may stem from a declared maxAge, the deadline counts
+// from the last scan. It then does not cover a second gap during a hold.
 func (p RenewalPolicy) Deadline(state ScanState, applicationPeriod time.Duration) time.Time {
 	cutoff := state.SafeCutoff
-	if cutoff.IsZero() {
+	if cutoff.IsZero() || p.Declared > 0 {
 		cutoff = state.LastScan.Add(-p.Lag)
 	}
 	collected := cutoff.Add(applicationPeriod)
@@ -155,8 +179,8 @@ func (p RenewalPolicy) Deadline(state ScanState, applicationPeriod time.Duration
 	if collected.Before(withoutGap) {
 		return collected
 	}
-	// A later scan ends a gap, and the records must then also outlast the hold.
-	return later(withoutGap, collected.Add(-p.Hold))
+	// A later scan ends a gap. The records must then outlast the hold and the scan that follows it.
+	return later(withoutGap, collected.Add(-p.Hold).Add(-p.Interval))
 }
 
 func later(a, b time.Time) time.Time {

@@ -10,5 +10,8 @@
 // the latest one comes shortly before it. docs/simulation.md says which rule stands
 // where, what is modelled and what is not.
 //
+// The tests also use these rules to simulate renewal: scans, redispatches, operator outages,
+// pruning and Symfony's garbage collection (episode_test.go).
+//
 // The sections that comments name are those of docs/simulation.md.
 package simulation

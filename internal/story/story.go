@@ -108,4 +108,17 @@ var sayings = map[string]saying{
 
 	redelivery.TermReplay:   {"It is kept for LASTS, until somebody replays it.", "replayed"},
 	redelivery.TermDowntime: {"No worker runs, or the workers have to catch up, for LASTS.", "no worker"},
+
+	redelivery.TermScanInterval: {
+		"The last retry fails, too. The message waits in NAME for LASTS; any longer, and a scan would renew its record.",
+		"waits in NAME between scans",
+	},
+	redelivery.TermRedispatch: {
+		"The message is redispatched before a scan has seen it. The additional route takes LASTS.",
+		"redispatched between scans",
+	},
+	redelivery.TermRenewal: {
+		"Renewal adds LASTS: a scan skips recent records, and the message can leave its queue just before the next scan.",
+		"renewal delay",
+	},
 }

@@ -92,6 +92,16 @@ func TestAMessageThatDoesNotComeBackHasNoStory(t *testing.T) {
 	}
 }
 
+func TestOf_DescribesRenewal(t *testing.T) {
+	requirement := redelivery.RequireWithRenewal([]redelivery.Transport{
+		{Name: "orders", Type: redelivery.AMQP, Inbox: true, FailureTransport: "failed"},
+		{Name: "failed", Type: redelivery.Doctrine, Scanned: true},
+	}, redelivery.Scans{Interval: time.Hour, Threshold: 12 * time.Hour})
+	s := Of(requirement.Windows[0], 168*time.Hour)
+	must.Say(t, s.Text(), "waits in failed for 1h;", "is redispatched", "Renewal adds 14h:", "the work is skipped")
+	must.Equal(t, s.Steps[len(s.Steps)-1].At, requirement.Required)
+}
+
 func TestEveryTermHasItsSentence(t *testing.T) {
 	source := must.Get(os.ReadFile("../redelivery/window.go")).Or(t)
 	found := regexp.MustCompile(`(?m)^\s+Term\w+\s+= "([^"]+)"`).FindAllStringSubmatch(string(source), -1)

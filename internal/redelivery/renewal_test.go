@@ -1,0 +1,171 @@
+package redelivery
+
+import (
+	"testing"
+	"time"
+
+	"github.com/messaginginbox/operator/test/must"
+)
+
+// atHour returns a time so many hours after a fixed one, or the zero time for 0.
+func atHour(hours time.Duration) time.Time {
+	if hours == 0 {
+		return time.Time{}
+	}
+	return time.Date(2026, time.January, 1, 0, 0, 0, 0, time.UTC).Add(hours * hour)
+}
+
+func scanState(lastScan, safeCutoff, holdUntil time.Duration) ScanState {
+	return ScanState{LastScan: atHour(lastScan), SafeCutoff: atHour(safeCutoff), HoldUntil: atHour(holdUntil)}
+}
+
+func stockTransports(workQueue Type) []Transport {
+	return []Transport{
+		{Name: "orders", Type: workQueue, Inbox: true, FailureTransport: "failed"},
+		{Name: "failed", Type: Doctrine, Scanned: true},
+	}
+}
+
+func TestNewScans(t *testing.T) {
+	for name, test := range map[string]struct{ period, downtime, interval, threshold time.Duration }{
+		"defaults":      {15 * time.Minute, 24 * hour, 135 * time.Minute, 12 * hour},
+		"daily":         {24 * hour, 24 * hour, 36 * hour, 12 * hour},
+		"long downtime": {hour, 240 * hour, 3 * hour, 12 * hour},
+		"short windows": {time.Minute, 2 * time.Second, 90 * time.Second, time.Second},
+	} {
+		want := Scans{Interval: test.interval, Threshold: test.threshold, OneSnapshot: true}
+		must.Equal(t, NewScans(test.period, test.downtime, true), want, name)
+	}
+}
+
+func TestRequireWithRenewal_Terms(t *testing.T) {
+	// Each queue adds exactly one hour to a route.
+	queue := func(name, failureTransport string, downtime time.Duration) Transport {
+		return Transport{
+			Name: name, Type: Beanstalkd, FailureTransport: failureTransport,
+			Inbox: name == "orders", Scanned: name == "failed",
+			TTR: Declared(hour), Retry: RetryStrategy{MaxRetries: DeclaredCount(0)},
+			MaxHandlerTime: Declared(0), MaxDowntime: Declared(downtime * hour), MaxAge: Declared(100 * hour),
+		}
+	}
+	for name, test := range map[string]struct {
+		ordersFailInto              string
+		mailDowntime                time.Duration
+		oneSnapshot                 bool
+		redispatch, renewal, window time.Duration
+	}{
+		"scanned failure queue":              {"failed", 24, false, 5, 18, 52},
+		"unscanned failure queue":            {"parked", 24, false, 5, 18, 149},
+		"longer downtime on the other route": {"", 30, false, 11, 18, 54},
+		"one snapshot":                       {"failed", 24, true, 0, 15, 44},
+		"one snapshot, no failure queue":     {"", 24, true, 0, 18, 43},
+	} {
+		w := RequireWithRenewal([]Transport{
+			queue("mail", "failed", test.mailDowntime), queue("orders", test.ordersFailInto, 24),
+			queue("failed", "", 0), queue("parked", "", 0),
+		}, Scans{Interval: 3 * hour, Threshold: 12 * hour, OneSnapshot: test.oneSnapshot}).Windows[1]
+		must.Equal(t, w.sumOf(TermRedispatch), test.redispatch*hour, name)
+		must.Equal(t, w.sumOf(TermRenewal), test.renewal*hour, name)
+		must.Equal(t, w.Duration, test.window*hour, name)
+	}
+}
+
+func TestRequire_CountsFailureQueueOfUncoveredTransport(t *testing.T) {
+	transports := []Transport{
+		{Name: "billing", Type: Doctrine, Inbox: true, FailureTransport: "billing_failed"},
+		{Name: "billing_failed", Type: Doctrine, MaxAge: Declared(48 * hour)},
+		{Name: "mail", Type: Doctrine, FailureTransport: "mail_failed"},
+		{Name: "mail_failed", Type: Doctrine, MaxAge: Declared(720 * hour), Scanned: true},
+	}
+	scans := NewScans(15*time.Minute, DefaultMaxDowntime, false)
+	for name, test := range map[string]struct {
+		requirement Requirement
+		deciding    string
+		want        time.Duration
+	}{
+		"billing alone": {Require(transports[:2]), "billing", 82 * hour},
+		"mail alone":    {Require(transports[2:]), "", 0},
+		"by maxAge":     {Require(transports), "mail", 821 * hour},
+		"by renewal":    {RequireWithRenewal(transports, scans), "billing", 105 * hour},
+	} {
+		got, _ := test.requirement.Recommended(10, 0)
+		must.Equal(t, got, test.want, name)
+		must.Equal(t, test.requirement.Deciding, test.deciding, name)
+	}
+}
+
+func TestRenewalPolicy_Durations(t *testing.T) {
+	for name, test := range map[string]struct {
+		bounded, oneSnapshot bool
+		lag, hold            time.Duration
+	}{
+		"unbounded":       {false, false, 0, 0},
+		"separate queues": {true, false, 108 * hour, 94 * hour},
+		"one snapshot":    {true, true, 108 * hour, 66 * time.Minute},
+	} {
+		scans := Scans{Interval: 2 * hour, Threshold: 12 * hour, OneSnapshot: test.oneSnapshot}
+		r := Requirement{Bounded: test.bounded, Required: 100 * hour, Scans: scans, inMemory: hour}
+		want := RenewalPolicy{Interval: 2 * hour, Threshold: 12 * hour, Lag: test.lag, Hold: test.hold}
+		must.Equal(t, r.RenewalPolicy(10), want, name)
+	}
+}
+
+func TestAdvance(t *testing.T) {
+	for name, test := range map[string]struct {
+		before, want  ScanState
+		declared      time.Duration
+		exceedsMaxAge bool
+	}{
+		"first scan":             {want: scanState(200, 0, 231)},
+		"longest regular scan":   {before: scanState(198, 148, 0), want: scanState(200, 150, 0)},
+		"gap":                    {before: scanState(197, 147, 0), want: scanState(200, 147, 231)},
+		"gap during a hold":      {before: scanState(197, 100, 210), want: scanState(200, 100, 231)},
+		"starts during the hold": {before: scanState(199, 100, 201), want: scanState(200, 100, 201)},
+		"starts after the hold":  {before: scanState(199, 100, 200), want: scanState(200, 150, 0)},
+		"clock moved backwards":  {before: scanState(205, 155, 0), want: scanState(200, 150, 231)},
+		"window has grown":       {before: scanState(199, 180, 210), want: scanState(200, 150, 210)},
+		"declared maxAge":        {declared: 80, want: scanState(200, 120, 231)},
+		"contradicted maxAge":    {declared: 80, exceedsMaxAge: true, want: scanState(200, 0, 231)},
+		"gap, declared maxAge":   {declared: 80, before: scanState(197, 147, 0), want: scanState(200, 147, 231)},
+	} {
+		p := RenewalPolicy{Interval: 3 * hour, Lag: 50 * hour, Hold: 30 * hour, Declared: test.declared * hour}
+		scan := Scan{Start: atHour(200), End: atHour(201), ExceedsMaxAge: test.exceedsMaxAge}
+		must.Equal(t, p.Advance(test.before, scan), test.want, name)
+		must.Equal(t, RenewalPolicy{}.Advance(test.before, scan), ScanState{}, name+", unbounded")
+	}
+}
+
+func TestDeadline(t *testing.T) {
+	for name, test := range map[string]struct {
+		state                  ScanState
+		declared, period, want time.Duration
+	}{
+		"regular scans":                {scanState(200, 150, 0), 0, 168, 285},
+		"first hold":                   {scanState(200, 0, 231), 0, 168, 285},
+		"first hold, declared maxAge":  {scanState(200, 32, 231), 168, 168, 285},
+		"hold after a gap":             {scanState(200, 100, 231), 0, 168, 235},
+		"no time for a gap":            {scanState(200, 150, 0), 0, 60, 203},
+		"hold after a missed deadline": {scanState(200, 10, 231), 0, 168, 178},
+	} {
+		p := RenewalPolicy{Interval: 3 * hour, Lag: 50 * hour, Hold: 30 * hour, Declared: test.declared * hour}
+		must.Equal(t, p.Deadline(test.state, test.period*hour), atHour(test.want), name)
+	}
+}
+
+func TestDeadline_DefaultsTolerateWeekendOutage(t *testing.T) {
+	const period, weekend = 15 * time.Minute, 63 * hour
+	for workQueue, documented := range map[Type]time.Duration{Doctrine: 121 * hour, AMQP: 71 * hour} {
+		scans := NewScans(period, DefaultMaxDowntime, workQueue == Doctrine)
+		p := RequireWithRenewal(stockTransports(workQueue), scans).RenewalPolicy(10)
+		for _, p.Declared = range []time.Duration{0, DefaultInboxRetention} {
+			var state ScanState
+			for now := atHour(1); now.Before(atHour(100)); now = now.Add(period) { // beyond the first hold
+				state = p.Advance(state, Scan{Start: now, End: now.Add(time.Minute)})
+				outage := p.Deadline(state, DefaultInboxRetention).Sub(now)
+				if outage < weekend || outage.Truncate(hour) != documented {
+					t.Fatalf("%s, %+v: the tolerated outage is %s, want %s", workQueue, state, outage, documented)
+				}
+			}
+		}
+	}
+}

@@ -1,0 +1,330 @@
+package simulation
+
+import (
+	"fmt"
+	"math"
+	"time"
+
+	"github.com/messaginginbox/operator/internal/redelivery"
+)
+
+const (
+	never           = time.Duration(math.MaxInt64)
+	maxRedispatches = 12
+)
+
+// The invariants that an episode can violate.
+const (
+	pruned      = "pruning deleted a needed record"
+	collected   = "Symfony's garbage collection deleted a needed record"
+	stalled     = "the safe cutoff does not advance although scans are regular"
+	unreachable = "regular scans cannot meet the deadline although all earlier deadlines were met"
+)
+
+// epoch is the time at which the record is written. Times of type time.Duration count from it.
+var epoch = time.Date(2026, time.January, 1, 0, 0, 0, 0, time.UTC)
+
+// deployment is an application together with the operator under test.
+type deployment struct {
+	transports []redelivery.Transport
+	routes     []Route // the message is routed to all of them
+	covered    map[string]bool
+	scanned    map[string]bool
+	scans      redelivery.Scans
+	// honorsMaxAge makes messages obey maxAge in scanned queues too.
+	honorsMaxAge bool
+
+	policy              redelivery.RenewalPolicy
+	required, retention time.Duration
+	// applicationPeriod is Symfony's retention. If set, outages end by the published deadline.
+	// If 0, Symfony deletes nothing and outages have any length.
+	applicationPeriod time.Duration
+
+	skipRenewal bool
+	advance     func(redelivery.RenewalPolicy, redelivery.ScanState, redelivery.Scan) redelivery.ScanState
+	deadline    func(redelivery.RenewalPolicy, redelivery.ScanState, time.Duration) time.Time
+}
+
+// episode simulates one record, the scans, and one copy of the message (section 9). A single copy
+// is the worst case, because further copies could only cause more renewals.
+type episode struct {
+	deployment
+	*Random
+	now       time.Duration
+	violation string
+	log       []Event
+
+	handledAt time.Duration
+	deletedBy string // pruned, collected or empty
+	collects  bool   // the deadline covers the record
+
+	state              redelivery.ScanState
+	scanStart, scanEnd time.Duration // the next complete scan
+	regularSince       time.Duration
+	outages            int
+	outageOdds         int // one scan in so many is followed by an outage
+
+	where        string
+	visibleSince time.Duration // never while the copy is outside the scanned queues
+	seen         bool          // a scan saw the copy since visibleSince
+	used         allowances
+}
+
+// allowances tracks the declared limits that the copy has used since a scan last saw it.
+type allowances struct {
+	downtime         time.Duration
+	inMemory         bool
+	unseenRedispatch bool
+	maxAgeEnd        time.Duration // set on entering a queue that relies on maxAge
+	lastDelivery     time.Duration // maxAgeEnd at the time of a redispatch
+}
+
+var unused = allowances{maxAgeEnd: never, lastDelivery: never}
+
+func play(d deployment, seed uint64) *episode {
+	e := &episode{deployment: d, Random: NewRandom(seed), visibleSince: never, used: unused}
+	if e.oneIn(2) {
+		e.late = 1
+	}
+	e.outageOdds = 2 << e.dice.IntN(10)
+	// The resource is created before or after the record.
+	e.scanStart = time.Duration(e.dice.Int64N(int64(4*d.required))) - 2*d.required
+	e.scanEnd = e.scanStart + e.upTo(d.scans.Interval/2)
+	e.regularSince = e.scanEnd
+
+	route := e.anyRoute()
+	e.holdInMemory(route)
+	var replay time.Duration
+	for _, s := range route.stops() {
+		if s.brokered {
+			replay = max(replay, s.replay)
+		}
+	}
+	e.wait(e.upTo(replay))
+	for i := 0; i < maxRedispatches && e.violation == "" && e.travel(route); i++ {
+		route = e.anyRoute()
+	}
+	return e
+}
+
+// travel moves the copy along a route, and reports whether it was redispatched.
+func (e *episode) travel(route Route) bool {
+	stops, _ := chain(route.handlers)
+	if route.entry != route.handlers {
+		relays, _ := chain(route.entry)
+		stops = append(relays, stops...)
+	}
+	for i, s := range stops {
+		if s.relays && s.failure && e.oneIn(4) {
+			continue
+		}
+		e.visit(s)
+		if e.scanned[s.name] && !e.used.inMemory && e.oneIn(4) {
+			e.holdInMemory(route)
+		}
+		if !s.relays && e.covered[route.handlers.name] {
+			e.needRecord()
+		}
+		if s.failure && (i == len(stops)-1 || e.oneIn(4)) && e.redispatch() {
+			return true
+		}
+	}
+	return false
+}
+
+// visit keeps the copy in one transport until its last delivery there.
+func (e *episode) visit(s *stop) {
+	e.where = s.name
+	e.note("arrives")
+	switch {
+	case !e.scanned[s.name]:
+		e.visibleSince, e.seen = never, false
+	case !e.scans.OneSnapshot || e.visibleSince == never:
+		e.visibleSince, e.seen = e.now, false
+	}
+	if e.scanned[s.name] && !e.honorsMaxAge && (s.failure || e.scans.OneSnapshot) {
+		e.stayUnbounded()
+		return
+	}
+	stay := s.stay
+	if s.opaque {
+		stay = s.window
+	}
+	if s.failure {
+		e.used.maxAgeEnd = e.now + stay
+	}
+	e.wait(e.upTo(stay))
+	if s.failure && e.oneIn(2) {
+		return
+	}
+	if !s.opaque {
+		e.failDeliveries(s)
+	}
+	downtime := s.waits(e.used.downtime, InDowntime, e)
+	e.used.downtime += downtime
+	e.wait(downtime)
+}
+
+func (e *episode) failDeliveries(s *stop) {
+	for range s.lostAcks {
+		e.wait(s.redelivery(e))
+	}
+	var delays time.Duration
+	for retry := range s.retry.retries {
+		delay := s.delayOf(retry, delays, e)
+		delays += delay
+		e.wait(s.waitsFor(delay) + s.wakeUp(e))
+	}
+}
+
+// stayUnbounded waits for any time, and usually ends just before or after a scan sees the copy.
+func (e *episode) stayUnbounded() {
+	if e.oneIn(3) {
+		e.wait(e.upTo(2 * max(e.required, e.applicationPeriod)))
+	}
+	if e.oneIn(8) {
+		return
+	}
+	for e.scanStart < e.visibleSince || e.oneIn(3) {
+		e.wait(e.scanEnd - e.now)
+	}
+	if !e.oneIn(8) {
+		e.wait(e.scanEnd - e.now - 1)
+	}
+}
+
+// holdInMemory leaves the only copy with a worker, after another worker acknowledged the message.
+func (e *episode) holdInMemory(route Route) {
+	e.note("is only in a worker's memory")
+	e.visibleSince, e.seen, e.used.inMemory = never, false, true
+	if s := route.handlers; s.brokered && !s.opaque {
+		e.wait(e.upTo(2 * s.handlerTime))
+	}
+}
+
+// redispatch reports whether the documented limits allow a redispatch, and if so performs it.
+func (e *episode) redispatch() bool {
+	if e.used.maxAgeEnd == never && !e.seen && !e.scans.OneSnapshot {
+		if e.used.unseenRedispatch {
+			return false
+		}
+		e.used.unseenRedispatch = true
+	}
+	e.used.lastDelivery = min(e.used.lastDelivery, e.used.maxAgeEnd)
+	e.note("is redispatched")
+	e.needRecord() // a covered transport may deliver its copy at once
+	return e.now <= e.used.lastDelivery
+}
+
+func (e *episode) needRecord() {
+	if e.deletedBy != "" && e.now <= e.used.lastDelivery {
+		e.violate(e.deletedBy)
+	}
+}
+
+// wait advances the clock and completes the scans that end in the meantime.
+func (e *episode) wait(d time.Duration) {
+	until := e.now + d
+	for e.scanEnd <= until {
+		e.now = e.scanEnd
+		e.deleteExpired()
+		e.completeScan()
+		e.scheduleScan()
+	}
+	e.now = until
+	e.deleteExpired()
+}
+
+// deleteExpired deletes the record as early as possible. Pruning continues between complete scans,
+// as it does after an incomplete scan.
+func (e *episode) deleteExpired() {
+	switch age := e.now - e.handledAt; {
+	case e.deletedBy != "":
+		return
+	case age > e.retention && epoch.Add(e.handledAt).Before(e.state.SafeCutoff):
+		e.deletedBy = pruned
+	case e.collects && age > e.applicationPeriod:
+		e.deletedBy = collected
+	default:
+		return
+	}
+	e.note(fmt.Sprintf("loses its record of %s", e.handledAt))
+}
+
+// completeScan sees the copy only if it was visible from the scan's start to its end.
+func (e *episode) completeScan() {
+	stale := e.scanStart - e.scans.Threshold
+	if e.visibleSince <= e.scanStart && e.now <= e.used.lastDelivery {
+		e.seen = true
+		if !e.honorsMaxAge {
+			e.used = unused
+		}
+		if e.handledAt < stale && !e.skipRenewal {
+			e.handledAt = e.scanStart
+		}
+	}
+	if e.state.LastScan.IsZero() {
+		e.note("first scan")
+		e.collects = e.applicationPeriod > 0 && e.handledAt >= stale
+	}
+	e.state = e.advance(e.policy, e.state, redelivery.Scan{Start: epoch.Add(e.scanStart), End: epoch.Add(e.scanEnd)})
+
+	settled := e.honorsMaxAge || e.scanStart-e.regularSince >= max(e.required, e.policy.Hold)
+	if settled && e.state.SafeCutoff.Before(epoch.Add(e.scanStart-e.required)) {
+		e.violate(stalled)
+	}
+}
+
+// scheduleScan picks the next complete scan. An outage is any time without a complete scan.
+func (e *episode) scheduleScan() {
+	half, due := e.scans.Interval/2, e.scanStart+e.scans.Interval
+	longestOutage := 3 * e.required
+	if e.applicationPeriod > 0 {
+		longestOutage = e.deadline(e.policy, e.state, e.applicationPeriod).Sub(epoch) - due
+		if longestOutage < 0 {
+			e.violate(unreachable)
+		}
+		if e.state.SafeCutoff.IsZero() && e.outages > 0 {
+			longestOutage = 0 // the deadline covers only one outage during the first hold
+		}
+	}
+	e.scanEnd = due - half + 1 + e.upTo(half-1)
+	if longestOutage > 0 && e.oneIn(e.outageOdds) {
+		e.scanEnd = due + e.upTo(longestOutage)
+		e.regularSince = e.scanEnd
+		e.outages++
+		e.note("outage until " + e.scanEnd.String())
+	}
+	e.scanStart = e.scanEnd
+	if e.oneIn(2) {
+		e.scanStart -= e.upTo(min(half, e.scanEnd-e.now))
+	}
+}
+
+func (e *episode) violate(invariant string) {
+	if e.violation == "" {
+		e.note(invariant)
+		e.violation = invariant
+	}
+}
+
+func (e *episode) note(what string) {
+	if e.violation == "" {
+		e.log = append(e.log, Event{At: e.now, Where: e.where, What: what})
+	}
+}
+
+func (e *episode) String() string {
+	text := fmt.Sprintf("%s\nrequired %s, retention %s, application %s, %+v, %+v, scanned %v\n",
+		e.violation, e.required, e.retention, e.applicationPeriod, e.scans, e.policy, e.scanned)
+	for _, event := range e.log {
+		text += fmt.Sprintf("%24s  %-8s %s\n", event.At, event.Where, event.What)
+	}
+	return text
+}
+
+func (e *episode) anyRoute() Route { return e.routes[e.dice.IntN(len(e.routes))] }
+
+func (e *episode) oneIn(n int) bool { return e.dice.IntN(n) == 0 }
+
+func (e *episode) upTo(limit time.Duration) time.Duration { return e.Takes(InFailureTransport, limit) }
