@@ -98,7 +98,7 @@ func (s *stepped) guardJobs(t *testing.T, answer func(http.ResponseWriter, admis
 	must.Succeed(t, kube.Create(t.Context(), webhook))
 	t.Cleanup(func() { _ = kube.Delete(context.WithoutCancel(t.Context()), webhook) }) // it concerns this test's namespace only
 	if !wait.Within(patience, 50*time.Millisecond, func() bool {
-		return kube.Create(t.Context(), pruningJob(s.inbox, s.Image, time.Unix(0, 0), jobconfig.ForPrune(s.inbox)), client.DryRunAll) != nil
+		return kube.Create(t.Context(), pruningJob(s.inbox, s.Image, time.Unix(0, 0), jobconfig.ForPrune(s.inbox, time.Now())), client.DryRunAll) != nil
 	}) {
 		t.Fatal("the API server does not ask the webhook")
 	}

@@ -134,7 +134,7 @@ func TestAFailureTransportInAnotherDatabaseWithAPrivateAuthority(t *testing.T) {
 				t.Errorf("messages %+v", found.Messages)
 			}
 			// The pruning run reads the authority from the same Secret.
-			job := pruningJob(get(t, inbox), JobImage{}, time.Now(), jobconfig.ForPrune(get(t, inbox)))
+			job := pruningJob(get(t, inbox), JobImage{}, time.Now(), jobconfig.ForPrune(get(t, inbox), time.Now()))
 			must.Equal(t, authoritiesOf(job.Spec.Template.Spec.Containers[0].Env), tested.ofTheJob, "the authorities of the Job")
 		})
 	}

@@ -55,7 +55,7 @@ func PruneNow(ctx context.Context, kube client.Client, inbox *v1alpha1.Messaging
 	if err = noneAtWork(ctx, kube, jobs); err != nil {
 		return nil, err
 	}
-	config := jobconfig.ForPrune(inbox)
+	config := jobconfig.ForPrune(inbox, time.Now())
 	config.Prune.DryRun = config.Prune.DryRun || dryRun
 	job := pruningJob(inbox, image, time.Time{}, config)
 	job.Name = jobName(inbox, purposePrune, nameByHand(inbox, jobs))
@@ -136,7 +136,7 @@ func whyNotPrune(inbox *v1alpha1.MessagingInbox) string {
 // onlyTheOperatorSees are the reasons of PruningHealthy that stop a run by hand, too. The
 // caller may have no right to see all resources of the table, or to use the pruning role's connection.
 var onlyTheOperatorSees = []string{
-	v1alpha1.ReasonTooShortForOthers, v1alpha1.ReasonNoticeUnreadable, v1alpha1.ReasonPruningElsewhere, v1alpha1.ReasonPermissionDenied, v1alpha1.ReasonRowLevelSecurity,
+	v1alpha1.ReasonTooShortForOthers, v1alpha1.ReasonLeaseUnreadable, v1alpha1.ReasonPruningElsewhere, v1alpha1.ReasonPermissionDenied, v1alpha1.ReasonRowLevelSecurity,
 }
 
 // whyNotByOperator refuses for what the operator knows about the pruning role and the other

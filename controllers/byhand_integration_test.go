@@ -160,7 +160,7 @@ func TestADrillByHandNeedsNoSchedule(t *testing.T) {
 // needsLonger makes the messages of a resource come back later.
 func needsLonger(spec *v1alpha1.MessagingInboxSpec) {
 	spec.Retention.Period.Duration.Duration = 500 * time.Hour
-	spec.Retention.ApplicationPeriod = &spec.Retention.Period
+	spec.Retention.ApplicationPeriod = v1alpha1.ApplicationNeverDeletes
 	spec.Transports[0].Redelivery = &v1alpha1.TransportRedelivery{Window: &v1alpha1.Duration{Duration: metav1.Duration{Duration: 300 * time.Hour}}}
 }
 
@@ -185,7 +185,7 @@ func TestTheOperatorLooksAtAJobByHandAtOnce(t *testing.T) {
 	t.Parallel()
 	inbox := declare(t, postgres.Shared(t).NewDatabase(t), once)
 	ready := awaitReady(t, inbox)
-	job := pruningJob(ready, JobImage{Name: "localhost/inbox:test"}, time.Time{}, jobconfig.ForPrune(ready))
+	job := pruningJob(ready, JobImage{Name: "localhost/inbox:test"}, time.Time{}, jobconfig.ForPrune(ready, time.Now()))
 	delete(job.Annotations, annotationTick)
 	job.Annotations[annotationGeneration] = "0" // of a spec that nobody declares any more
 	must.Succeed(t, kube.Create(t.Context(), job))

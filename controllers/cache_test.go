@@ -24,7 +24,7 @@ func TestTheCacheKeepsWhatARunIsToldFrom(t *testing.T) {
 	inbox.Spec.Retention.Period.Duration.Duration = 240 * time.Hour
 	inbox.Spec.Pruning.DryRun = true
 	inbox.Status.Retention = &v1alpha1.RetentionStatus{KeptFor: &metav1.Duration{Duration: 266 * time.Hour}}
-	job := pruningJob(inbox, JobImage{Name: "inbox:1"}, time.Unix(600, 0), jobconfig.ForPrune(inbox))
+	job := pruningJob(inbox, JobImage{Name: "inbox:1"}, time.Unix(600, 0), jobconfig.ForPrune(inbox, time.Now()))
 	job.UID, job.ManagedFields = "2", []metav1.ManagedFieldsEntry{{Manager: "us"}}
 	job.Status = batchv1.JobStatus{Failed: 1, Conditions: []batchv1.JobCondition{{
 		Type: batchv1.JobFailed, Status: corev1.ConditionTrue, Reason: "BackoffLimitExceeded", LastTransitionTime: metav1.Unix(864000, 0),
@@ -55,7 +55,7 @@ func TestTheCacheKeepsWhatARunIsToldFrom(t *testing.T) {
 		t.Errorf("the start is %q, from the cache %q", before, after)
 	}
 	must.Equal(t, zoneMarginOf(job), 26*time.Hour, "by how much longer the run keeps records, from the cache")
-	if job.ManagedFields != nil || job.Spec.Template.Spec.Containers[0].Env != nil || configOf(t, job).Prune.Resource != "" {
+	if job.ManagedFields != nil || job.Spec.Template.Spec.Containers[0].Env != nil || configOf(t, job).Prune.Lease != "" {
 		t.Errorf("nobody reads all of %+v", job)
 	}
 }
@@ -63,7 +63,7 @@ func TestTheCacheKeepsWhatARunIsToldFrom(t *testing.T) {
 // Anybody who may create Jobs can give them the operator's labels.
 func TestAForeignJobTakesLittleOfTheCache(t *testing.T) {
 	long := strings.Repeat("a", 200_000)
-	job := pruningJob(&v1alpha1.MessagingInbox{}, JobImage{Name: long}, time.Unix(600, 0), jobconfig.ForPrune(&v1alpha1.MessagingInbox{}))
+	job := pruningJob(&v1alpha1.MessagingInbox{}, JobImage{Name: long}, time.Unix(600, 0), jobconfig.ForPrune(&v1alpha1.MessagingInbox{}, time.Now()))
 	job.Labels["a"], job.Annotations[annotationTick], job.Annotations["a"], job.GenerateName, job.Finalizers = "b", long, long, long, []string{long}
 	job.OwnerReferences[0].Name = long
 	container := &job.Spec.Template.Spec.Containers[0]

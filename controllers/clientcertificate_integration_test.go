@@ -74,7 +74,7 @@ func TestJobsReceiveTheCertificateOfTheirRole(t *testing.T) {
   - {name: orders, type: amqp, failureTransport: failed}`)
 	const pruning = "INBOX_DATABASE_CERTIFICATE pruner/tls.crt, INBOX_DATABASE_KEY pruner/tls.key, INBOX_QUEUE_FAILED_CERTIFICATE broker/tls.crt, INBOX_QUEUE_FAILED_KEY broker/tls.key, " +
 		"INBOX_SCAN_DATABASE_CERTIFICATE client/tls.crt, INBOX_SCAN_DATABASE_KEY client/tls.key"
-	container := pruningJob(inbox, JobImage{}, time.Now(), jobconfig.ForPrune(inbox)).Spec.Template.Spec.Containers[0]
+	container := pruningJob(inbox, JobImage{}, time.Now(), jobconfig.ForPrune(inbox, time.Now())).Spec.Template.Spec.Containers[0]
 	must.Equal(t, certificatesOf(container.Env), pruning, "certificates of the pruning Job")
 	must.Equal(t, certificatesOf(connectionEnv(inbox, migrationConnection(&inbox.Spec))), "INBOX_DATABASE_CERTIFICATE client/tls.crt, INBOX_DATABASE_KEY client/tls.key", "certificates of the migration Job")
 	must.Equal(t, strings.Join(secretsOf(inbox), " "), "broker client database migration pruner pruning redis", "watched Secrets")

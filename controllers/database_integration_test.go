@@ -16,7 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/notices"
+	"github.com/messaginginbox/operator/internal/lease"
 	"github.com/messaginginbox/operator/test/must"
 	"github.com/messaginginbox/operator/test/postgres"
 	"github.com/messaginginbox/operator/test/symfony"
@@ -28,7 +28,7 @@ func TestAnAppliedResourceMakesItsTableAndIsReady(t *testing.T) {
 	inbox := declare(t, target, "")
 
 	ready := awaitReady(t, inbox)
-	if count := postgres.ValueAt[int64](t, target, "SELECT count(*) FROM public.messenger_inbox WHERE consumer <> '"+notices.TransportName+"'"); count != 0 {
+	if count := postgres.ValueAt[int64](t, target, "SELECT count(*) FROM public.messenger_inbox WHERE consumer <> '"+lease.TransportName+"'"); count != 0 {
 		t.Errorf("the new table has %d rows", count)
 	}
 	for conditionType, status := range map[string]metav1.ConditionStatus{

@@ -17,7 +17,7 @@ import (
 // as ever.
 func TestAShorterRetentionWaitsForTheMessagesFromBeforeTheChange(t *testing.T) {
 	t.Parallel()
-	s := newStepped(t, "transports: [{name: orders, type: amqp, failureTransport: failed}, {name: failed, type: doctrine, inbox: false, redelivery: {maxAge: 100h}}]\n  pruning: {schedule: '* * * * *'}")
+	s := newStepped(t, "transports: [{name: orders, type: amqp, failureTransport: failed}, {name: failed, type: doctrine, scan: false, inbox: false, redelivery: {maxAge: 100h}}]\n  pruning: {schedule: '* * * * *'}")
 	s.step(t)
 	needed := redelivery.RoundUp(s.inbox.Status.Retention.RequiredWithMargin.Duration)
 	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) {

@@ -201,7 +201,7 @@ func TestAWindowThatGrowsBeyondWhatWasPrunedStopsUntilItIsDealtWith(t *testing.T
 
 	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) {
 		spec.Retention.Period = v1alpha1.Duration{Duration: metav1.Duration{Duration: 1000 * time.Hour}}
-		spec.Retention.ApplicationPeriod = &spec.Retention.Period
+		spec.Retention.ApplicationPeriod = v1alpha1.ApplicationNeverDeletes
 		spec.Redelivery.ReplayWindow = v1alpha1.Duration{Duration: metav1.Duration{Duration: 700 * time.Hour}}
 	})
 	s.step(t)
@@ -224,7 +224,7 @@ func TestAWindowThatGrowsBeyondWhatTheApplicationPurgedIsNotSafe(t *testing.T) {
 	s.mustBe(t, v1alpha1.ConditionRetentionSafe, metav1.ConditionTrue, v1alpha1.ReasonCoversWindow)
 
 	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) {
-		spec.Retention.ApplicationPeriod = &spec.Retention.Period
+		spec.Retention.ApplicationPeriod = v1alpha1.ApplicationNeverDeletes
 		spec.Redelivery.ReplayWindow = v1alpha1.Duration{Duration: metav1.Duration{Duration: 700 * time.Hour}}
 	})
 	s.step(t)
@@ -241,7 +241,7 @@ func TestAWindowThatGrowsWhileARunIsAtWorkIsNotSafe(t *testing.T) {
 	must.Succeed(t, kube.Status().Update(t.Context(), &job))
 	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) {
 		spec.Retention.Period = v1alpha1.Duration{Duration: metav1.Duration{Duration: 1000 * time.Hour}}
-		spec.Retention.ApplicationPeriod = &spec.Retention.Period
+		spec.Retention.ApplicationPeriod = v1alpha1.ApplicationNeverDeletes
 		spec.Redelivery.ReplayWindow = v1alpha1.Duration{Duration: metav1.Duration{Duration: 700 * time.Hour}}
 	})
 	s.step(t)

@@ -41,7 +41,7 @@ func TestInvalidJobsAreThoseThatTheAPIServerRefuses(t *testing.T) {
 	} {
 		inbox := orders(t, s.inbox.Namespace, "pruning: {job: "+test.job+"}")
 		inbox.UID, inbox.Name = s.inbox.UID, fmt.Sprintf("orders-%d", i)
-		rejected := must.Get(s.createJob(t.Context(), newScope(inbox, s.now), pruningJob(inbox, s.Image, time.Unix(0, 0), jobconfig.ForPrune(inbox)))).Or(t)
+		rejected := must.Get(s.createJob(t.Context(), newScope(inbox, s.now), pruningJob(inbox, s.Image, time.Unix(0, 0), jobconfig.ForPrune(inbox, time.Now())))).Or(t)
 		must.Equal(t, rejected != "", test.refused, test.job, "the API server says", rejected)
 		if problem := assessment.InvalidJob(&inbox.Spec); (problem != "") != test.refused {
 			t.Errorf("%s: InvalidJob says %q", test.job, problem)

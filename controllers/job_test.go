@@ -25,7 +25,7 @@ func TestJobs_InheritManagerNetwork(t *testing.T) {
 	image := JobImage{Network: jobconfig.Network{AllowedHosts: []string{"*.svc"}, OTLPEndpoint: "http://collector:4318"}}
 	inbox := &v1alpha1.MessagingInbox{}
 	for _, job := range []*batchv1.Job{
-		pruningJob(inbox, image, time.Unix(0, 0), jobconfig.ForPrune(inbox)),
+		pruningJob(inbox, image, time.Unix(0, 0), jobconfig.ForPrune(inbox, time.Now())),
 		migrationJob(inbox, image, dbschema.Plan{}),
 		drillJob(inbox, image, time.Unix(0, 0), "subject", "1"),
 	} {
@@ -61,7 +61,7 @@ func TestAJobStaysBelowItsMemoryLimit(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			inbox := &v1alpha1.MessagingInbox{Spec: v1alpha1.MessagingInboxSpec{Pruning: v1alpha1.PruningSpec{Job: v1alpha1.JobSpec{Resources: test.resources}}}}
-			job := pruningJob(inbox, JobImage{}, time.Unix(0, 0), jobconfig.ForPrune(inbox))
+			job := pruningJob(inbox, JobImage{}, time.Unix(0, 0), jobconfig.ForPrune(inbox, time.Now()))
 			limit, url := "", false
 			for _, variable := range job.Spec.Template.Spec.Containers[0].Env {
 				if variable.Name == "GOMEMLIMIT" {

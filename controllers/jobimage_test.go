@@ -29,7 +29,7 @@ func TestTheJobsOfAResourceThatDeclaresNothingHaveTheOperatorsDefaults(t *testin
 
 	inbox := &v1alpha1.MessagingInbox{}
 	for purpose, job := range map[string]*batchv1.Job{
-		"prune":   pruningJob(inbox, image, time.Unix(0, 0), jobconfig.ForPrune(inbox)),
+		"prune":   pruningJob(inbox, image, time.Unix(0, 0), jobconfig.ForPrune(inbox, time.Now())),
 		"migrate": migrationJob(inbox, image, dbschema.Plan{}),
 		"drill":   drillJob(inbox, image, time.Unix(0, 0), "subject", "1"),
 	} {

@@ -39,8 +39,8 @@ func snapshotOf(inbox *v1alpha1.MessagingInbox, history *tablestats.History, obs
 		Conditions: map[string]float64{},
 		Transports: transportSnapshots(inbox, observations, now),
 	}
-	if declared := retention.ApplicationPeriod; declared != nil {
-		snapshot.ApplicationPeriod = &declared.Duration.Duration
+	if retention.ApplicationPeriod != v1alpha1.ApplicationNeverDeletes {
+		snapshot.ApplicationPeriod = new(retention.ApplicationPeriod.Duration())
 	}
 	if limit := retention.MaxTableSize; limit != nil {
 		bytes := limit.Value()

@@ -33,7 +33,7 @@ const observed = `
   pruning: {schedule: '* * * * *'}
   transports:
   - {name: orders, type: redis, failureTransport: failed, observe: {urlSecretRef: {name: redis}}}
-  - {name: failed, type: doctrine, inbox: false, redelivery: {maxAge: 336h}, observe: {urlSecretRef: {name: failed}}}`
+  - {name: failed, type: doctrine, scan: false, inbox: false, redelivery: {maxAge: 336h}, observe: {urlSecretRef: {name: failed}}}`
 
 // The commonest shape: the failure transport is a table beside the inbox, and the Secret of the
 // database is the only one.
@@ -48,7 +48,7 @@ func TestATableBesideTheInboxIsObservedWithoutASecretOfItsOwn(t *testing.T) {
   retention: {period: 1000h, applicationPeriod: 1000h}
   transports:
   - {name: orders, type: amqp, failureTransport: failed}
-  - {name: failed, type: doctrine, inbox: false, redelivery: {maxAge: 336h}, observe: {table: messenger_messages, queueName: failed}}`)
+  - {name: failed, type: doctrine, scan: false, inbox: false, redelivery: {maxAge: 336h}, observe: {table: messenger_messages, queueName: failed}}`)
 	apply(t, inbox)
 	await(t, inbox, v1alpha1.ConditionTransportsObserved, metav1.ConditionFalse, v1alpha1.ReasonProbeFailed,
 		"failed (SecretNotFound): it is in the inbox's own database: Secret database does not exist in namespace "+namespace+". Create it; the operator notices it at once.")

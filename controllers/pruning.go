@@ -101,7 +101,7 @@ func (r *Reconciler) followSchedule(ctx context.Context, s *scope, jobs []batchv
 		return err
 	}
 	s.pruning.Overdue = overdueRun(s, jobs)
-	if whyNotPrune(s.inbox) != "" || s.pruning.ForOthers() || s.pruning.Elsewhere != "" || s.pruning.Denied != nil {
+	if !s.mayDelete() && !s.mayRenew() || s.pruning.Elsewhere != "" || s.pruning.Denied != nil {
 		return nil
 	}
 	if s.pruning.NextRun = ticks.Next(s.now); !s.pruning.NextRun.IsZero() {
@@ -109,6 +109,10 @@ func (r *Reconciler) followSchedule(ctx context.Context, s *scope, jobs []batchv
 	}
 
 	tick, due := ticks.Latest(s.lastTick(jobs), s.now)
+	if !due && status.LastRun == nil && len(jobs) == 0 && s.mayRenew() {
+		// Symfony may delete the record of a waiting message at any moment, so do not wait for a tick.
+		tick, due = s.inbox.CreationTimestamp.Time, true
+	}
 	if !due || slices.ContainsFunc(jobs, atWork) {
 		return nil
 	}
@@ -116,6 +120,16 @@ func (r *Reconciler) followSchedule(ctx context.Context, s *scope, jobs []batchv
 		return nil // the first look is under way; it reconciles again when it ends
 	}
 	return r.createPruningJob(ctx, s, tick)
+}
+
+func (s *scope) mayDelete() bool { return whyNotPrune(s.inbox) == "" && !s.pruning.ForOthers() }
+
+// mayRenew does not depend on RetentionSafe, because renewal only keeps records longer.
+func (s *scope) mayRenew() bool {
+	spec, conditions := &s.inbox.Spec, s.status().Conditions
+	return !spec.Suspend && !spec.Pruning.DryRun && assessment.Renews(spec) && assessment.InvalidJob(spec) == "" &&
+		meta.IsStatusConditionTrue(conditions, v1alpha1.ConditionDatabaseReachable) &&
+		meta.IsStatusConditionTrue(conditions, v1alpha1.ConditionSchemaReady)
 }
 
 // ownMinute returns the minute of the day that H stands for in the resource's schedules.
@@ -133,6 +147,9 @@ func (r *Reconciler) stopOutdatedRuns(ctx context.Context, s *scope, jobs []batc
 		!meta.IsStatusConditionTrue(s.status().Conditions, v1alpha1.ConditionRetentionSafe)
 	margin, _ := assessment.ZoneMargin(s.inbox)
 	return r.stopRuns(ctx, s, jobs, func(job *batchv1.Job) bool {
+		if isRenewOnly(job.Spec.Template.Spec) {
+			return isOfFormerSpec(s.inbox, job) || s.pruning.Elsewhere != ""
+		}
 		return forbidden || isOfFormerSpec(s.inbox, job) || zoneMarginOf(job) < margin
 	})
 }
@@ -221,8 +238,8 @@ func overdueRun(s *scope, jobs []batchv1.Job) string {
 }
 
 func (r *Reconciler) createPruningJob(ctx context.Context, s *scope, tick time.Time) (err error) {
-	config := jobconfig.ForPrune(s.inbox)
-	s.passOverOwnNotices(config.Prune)
+	config := jobconfig.ForPrune(s.inbox, s.now)
+	config.Prune.Lease, config.Prune.RenewOnly = s.leaseID, !s.mayDelete()
 	s.pruning.JobRejected, err = r.createJob(ctx, s, pruningJob(s.inbox, r.Image, tick, config))
 	return err
 }

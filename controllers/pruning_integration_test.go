@@ -278,7 +278,7 @@ func TestNoJobWithoutASafeRetention(t *testing.T) {
 		"too short":                       {"retention: {period: 24h}", v1alpha1.ReasonTooShort, []string{"orders", "26h3m", "29h"}},
 		"shortened by the application":    {"retention: {period: 168h, applicationPeriod: 24h}", v1alpha1.ReasonTooShort, []string{"spec.retention.applicationPeriod is 24h"}},
 		"zero":                            {"retention: {period: 0s}", v1alpha1.ReasonRetentionZero, []string{"0s"}},
-		"a failure queue without an end":  {"transports: [{name: orders, type: amqp, failureTransport: failed}, {name: failed, type: doctrine}]", v1alpha1.ReasonUnbounded, []string{"spec.transports[failed].redelivery.maxAge"}},
+		"a failure queue without an end":  {"transports: [{name: orders, type: amqp, failureTransport: failed}, {name: failed, type: doctrine, scan: false}]", v1alpha1.ReasonUnbounded, []string{"spec.transports[failed].redelivery.maxAge"}},
 		"a retry service without a bound": {"transports: [{name: orders, type: redis, redelivery: {retryStrategy: {service: app.retry}}}]", v1alpha1.ReasonUnbounded, []string{"spec.transports[orders].redelivery.retryStrategy.maxTotal"}},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -31,6 +31,7 @@ import (
 // +kubebuilder:rbac:groups=messaginginbox.dev,resources=messaginginboxes,verbs=get;list;watch
 // +kubebuilder:rbac:groups=messaginginbox.dev,resources=messaginginboxes/status,verbs=patch
 // +kubebuilder:rbac:groups="",resources=secrets,verbs=get;list;watch
+// +kubebuilder:rbac:groups="",resources=namespaces,verbs=get
 // +kubebuilder:rbac:groups="",resources=pods,verbs=list;watch
 // +kubebuilder:rbac:groups=batch,resources=jobs,verbs=get;list;watch;create;delete
 // +kubebuilder:rbac:groups=events.k8s.io,resources=events,verbs=create;patch
@@ -122,8 +123,12 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (_ ctr
 		// than one that is some seconds late. The watch on the databases wakes us.
 		return ctrl.Result{RequeueAfter: stillConnecting}, r.stopFormerRuns(bounded, s)
 	}
+	if err = r.findLeaseID(bounded, s); err != nil {
+		return ctrl.Result{}, err
+	}
 	r.look(bounded, s)
 	jobsErr := errors.Join(r.reconcilePruning(bounded, s), r.reconcileDrill(bounded, s))
+	s.assessRenewal()
 	s.summarize()
 	r.publish(s)
 	if err = errors.Join(jobsErr, r.transientError(s)); err != nil {
@@ -142,7 +147,7 @@ func (r *Reconciler) look(ctx context.Context, s *scope) {
 		{"assess declaration", r.assessDeclaration},
 		{"reconcile schema", r.reconcileSchema},
 		{"look at pruning role", r.lookAtPruningRole},
-		{"reconcile notices", r.reconcileNotices},
+		{"reconcile lease", r.reconcileLease},
 		{"measure table", r.measureTable},
 		{"watch writers", r.watchWriters},
 		{"reconcile promises", r.reconcilePromises},
@@ -209,7 +214,7 @@ func (r *Reconciler) assessDeclaration(_ context.Context, s *scope) {
 	s.status().Retention = assessment.RetentionStatus(spec, s.requirement)
 	s.status().Retention.FormerNeed = assessment.FormerNeed(last, s.status().Retention, s.status().ObservedGeneration != s.inbox.Generation, spec.Retention.AcknowledgedLoss, s.clock)
 	if last != nil {
-		s.status().Retention.NeededElsewhere = last.NeededElsewhere // until the table was read again
+		s.status().Retention.Lease, s.status().Retention.OtherLeases = last.Lease, last.OtherLeases // until the table was read again
 	}
 	s.findKeptFor()
 	s.status().Transports = assessment.TransportStatuses(s.requirement)

@@ -76,6 +76,7 @@ func runOf(job *batchv1.Job, pods []corev1.Pod) *v1alpha1.PruningRun {
 		CompletedAt: endOf(job),
 		Result:      v1alpha1.RunDone,
 		Uncounted:   true,
+		RenewOnly:   isRenewOnly(job.Spec.Template.Spec),
 		DryRun:      isDryRun(job.Spec.Template.Spec),
 	}
 	run.Cutoff = latestCutoff(job.Spec.Template.Spec, run.CompletedAt.Time)
@@ -122,7 +123,8 @@ func takeUp(run *v1alpha1.PruningRun, report pruner.Report) {
 	run.RowsDeleted = report.RowsDeleted
 	run.Duration = inMilliseconds(report.DurationSeconds)
 	takeUpPace(run, report)
-	if report.Cutoff != nil {
+	run.Scan = assessment.ScanResult(report.Scan)
+	if report.Cutoff != nil || report.Reason == pruner.ReasonHeld {
 		run.Cutoff = timestamp(report.Cutoff)
 	}
 	for _, kept := range report.Uncovered[:min(len(report.Uncovered), maxUncovered)] {

@@ -140,10 +140,15 @@ func runOfStopped(status *v1alpha1.PruningStatus, pods []corev1.Pod) *v1alpha1.P
 // latestCutoff returns the latest cutoff that the pod's run could have used.
 func latestCutoff(pod corev1.PodSpec, end time.Time) *metav1.Time {
 	config := pruneConfigOf(pod)
-	if config == nil {
+	if config == nil || config.RenewOnly {
 		return nil
 	}
 	return &metav1.Time{Time: end.Add(-config.Retention.Duration).Truncate(time.Second).Add(time.Second)}
+}
+
+func isRenewOnly(pod corev1.PodSpec) bool {
+	config := pruneConfigOf(pod)
+	return config != nil && config.RenewOnly
 }
 
 func isDryRun(pod corev1.PodSpec) bool {

@@ -11,7 +11,6 @@ import (
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/assessment"
 	"github.com/messaginginbox/operator/internal/inspection"
-	"github.com/messaginginbox/operator/internal/notices"
 	"github.com/messaginginbox/operator/internal/samedatabase"
 	"github.com/messaginginbox/operator/internal/tablestats"
 )
@@ -33,7 +32,7 @@ func (r *Reconciler) findOthers(ctx context.Context, s *scope) error {
 	others = r.withoutCopies(ctx, s, others)
 	s.others, s.harmed = assessment.SameTable(s.inbox, others), assessment.HarmedBy(s.inbox, others)
 	s.pruning.TooShortForOthers = assessment.TooShortForOthers(s.inbox, others)
-	s.heedNotices()
+	s.evaluateLeases()
 	if s.pool == nil {
 		return nil // a copy could not be told from this table
 	}
@@ -123,14 +122,13 @@ func (s *scope) tableUsers() []*v1alpha1.MessagingInbox {
 // which no status tells to other namespaces, or if it wrote a notice into this very table.
 func (s *scope) sharers() []*v1alpha1.MessagingInbox {
 	return slices.DeleteFunc(slices.Clone(s.others), func(other *v1alpha1.MessagingInbox) bool {
-		return other.Namespace != s.inbox.Namespace && !assessment.OnOneServer(s.inbox, other) && !s.mayHaveNoticeOf(other)
+		return other.Namespace != s.inbox.Namespace && !assessment.OnOneServer(s.inbox, other) && !s.mayHaveLeaseOf(other)
 	})
 }
 
-// mayHaveNoticeOf is also true while the notices cannot be read: a false alarm needs a person to end it.
-func (s *scope) mayHaveNoticeOf(other *v1alpha1.MessagingInbox) bool {
-	writer := notices.WriterOf(string(other.UID))
-	return s.notices == nil || slices.ContainsFunc(s.notices.Notices, func(notice notices.Notice) bool { return notice.Readable && notice.Writer == writer })
+// mayHaveLeaseOf is also true while the leases cannot be read, because only a person can end a false alarm.
+func (s *scope) mayHaveLeaseOf(other *v1alpha1.MessagingInbox) bool {
+	return s.leases == nil || s.leases.Retention(assessment.LeaseID(other)) > 0
 }
 
 // deletions are what the operator itself deleted from a table, for whichever resource.

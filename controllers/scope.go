@@ -12,7 +12,7 @@ import (
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/assessment"
 	"github.com/messaginginbox/operator/internal/database"
-	"github.com/messaginginbox/operator/internal/notices"
+	"github.com/messaginginbox/operator/internal/lease"
 	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/internal/tablestats"
 	"github.com/messaginginbox/operator/internal/writerclock"
@@ -47,14 +47,14 @@ type scope struct {
 	// others are the other resources of the same table.
 	others []*v1alpha1.MessagingInbox
 	// harmed are the resources for whose sake this one may not prune.
-	harmed []*v1alpha1.MessagingInbox
-	// notices are what all resources say in the table; nil: they were not read.
-	notices *notices.Reading
-	// elsewhere is what follows from them: what the resources need that this operator does not see.
-	elsewhere notices.Verdict
-	// unannounced is why the resources of other clusters do not learn what this one needs; empty:
-	// they do.
-	unannounced string
+	harmed  []*v1alpha1.MessagingInbox
+	leaseID string
+	// leases are the leases in the table, or nil if they were not read.
+	leases *lease.Set
+	// elsewhere is the verdict on the leases of other resources.
+	elsewhere lease.Verdict
+	// leaseProblem says why the lease cannot be written, or is empty.
+	leaseProblem string
 	// history is the result of all looks at the table; nil: there was none yet.
 	history *tablestats.History
 
@@ -110,7 +110,7 @@ func (s *scope) retentionSafe() metav1.Condition {
 	verdict = assessment.WatchRetention(verdict, &s.inbox.Spec, s.history, window, s.passed)
 	verdict = assessment.WatchWriters(verdict, &s.inbox.Spec, assessment.OwnPeriod(&s.inbox.Spec, s.status().Retention), s.writers, s.passed)
 	verdict = assessment.WatchGrowth(verdict, &s.inbox.Spec, s.status().Pruning, window, s.passed)
-	return assessment.Remark(verdict, assessment.KeptSinceChange(&s.inbox.Spec, s.status().Retention), assessment.OthersPrune(s.inbox, s.sharers()), assessment.Unwatched(s.unwatched), assessment.Unannounced(s.unannounced))
+	return assessment.Remark(verdict, assessment.KeptSinceChange(&s.inbox.Spec, s.status().Retention), assessment.OthersPrune(s.inbox, s.sharers()), assessment.Unwatched(s.unwatched), assessment.LeaseUnpublished(s.leaseProblem))
 }
 
 // summarize sets Ready. Reconciling and Stalled are present only while they are True,

@@ -45,7 +45,7 @@ func TestShards_ProtectSharedTable(t *testing.T) {
 	// Shard b does not see the resource of shard a, only its retention lease.
 	short, _ := start("b", "retention: {period: 48h}")
 	short = await(t, short, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonTooShortForOthers)
-	must.Equal(t, len(short.Status.Retention.NeededElsewhere), 1, "leases of other shards")
+	must.Equal(t, len(short.Status.Retention.OtherLeases), 1, "leases of other shards")
 
 	// Changing the label is enough to move a resource.
 	change(t, long, func(spec *v1alpha1.MessagingInboxSpec) { spec.Pruning.Suspend = true })

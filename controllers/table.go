@@ -37,8 +37,8 @@ func (r *Reconciler) measureTable(ctx context.Context, s *scope) {
 		return
 	}
 	table := s.tableStatus()
-	counters.Leases = s.countNotices()
-	if s.notices == nil && s.history != nil {
+	counters.Leases = s.leaseRows()
+	if s.leases == nil && s.history != nil {
 		counters.Leases = s.history.Last.Leases
 	}
 	table.Rows, table.Bytes = max(counters.Rows-counters.Leases, 0), counters.Bytes

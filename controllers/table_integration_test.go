@@ -96,7 +96,7 @@ func mustFindThePurge(t *testing.T, s *stepped) {
 	must.Equal(t, len(s.jobs(t)), 0, "a pruning Job was created although records vanish too early")
 
 	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) {
-		spec.Retention.ApplicationPeriod = &v1alpha1.Duration{Duration: metav1.Duration{Duration: 167 * time.Hour}}
+		spec.Retention.ApplicationPeriod = "167h"
 	})
 	s.step(t)
 	if !meta.IsStatusConditionTrue(s.inbox.Status.Conditions, v1alpha1.ConditionRetentionSafe) || s.inbox.Status.Table.ObservedRetention != nil {
@@ -229,7 +229,7 @@ func TestATableTooLargeWarnsAndStaysReady(t *testing.T) {
 
 func TestMetricsComeAndGoWithTheirResource(t *testing.T) {
 	t.Parallel()
-	s := newStepped(t, `transports: [{name: orders, type: amqp, failureTransport: failed}, {name: failed, type: doctrine, inbox: false, redelivery: {maxAge: 24h}}]`)
+	s := newStepped(t, `transports: [{name: orders, type: amqp, failureTransport: failed}, {name: failed, type: doctrine, scan: false, inbox: false, redelivery: {maxAge: 24h}}]`)
 	s.Metrics = &metrics.Collector{}
 	names := func() []string { return slices.Collect(maps.Keys(scraped(t, s.Metrics))) }
 	s.step(t)

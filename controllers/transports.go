@@ -42,7 +42,7 @@ func (r *Reconciler) lookAtTransports(ctx context.Context, s *scope) {
 		return
 	}
 	assessment.SaveLastRecords(spec, statuses, found.LastRecords, s.observations)
-	if s.notices != nil { // without them, the transports of other clusters would look forgotten
+	if s.leases != nil { // without them, the transports of other clusters would look forgotten
 		table := s.tableStatus()
 		table.UncoveredTransports = assessment.UncoveredTransports(table.UncoveredTransports, found, known, s.elsewhere, assessment.EffectiveRetention(spec), s.now)
 	}

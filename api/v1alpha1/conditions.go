@@ -14,6 +14,7 @@ const (
 	ConditionBusinessKeysEnforced = "BusinessKeysEnforced"
 	ConditionContractProven       = "ContractProven"
 	ConditionTransportsObserved   = "TransportsObserved"
+	ConditionRecordsRenewed       = "RecordsRenewed"
 	ConditionPruningHealthy       = "PruningHealthy"
 )
 
@@ -89,17 +90,15 @@ const (
 	ReasonTriggersOrRules       = "TriggersOrRules"
 
 	// RetentionSafe.
-	ReasonCoversWindow   = "CoversWindow"
-	ReasonTooShort       = "TooShort"
-	ReasonUnbounded      = "Unbounded"
-	ReasonRetentionZero  = "RetentionZero"
-	ReasonMaxAgeExceeded = "MaxAgeExceeded"
-	// The application may delete proofs too early: nothing says when it does.
-	ReasonApplicationPeriodUnknown = "ApplicationPeriodUnknown"
-	ReasonForeignPurge             = "ForeignPurge" // somebody else deletes records younger than the retention
-	ReasonProofsLost               = "ProofsLost"   // records are gone whose messages can still come back
-	ReasonStatusUnreadable         = "StatusUnreadable"
-	ReasonWindowGrew               = "WindowGrew" // it now needs proofs that were pruned under a smaller window
+	ReasonCoversWindow     = "CoversWindow"
+	ReasonTooShort         = "TooShort"
+	ReasonUnbounded        = "Unbounded"
+	ReasonRetentionZero    = "RetentionZero"
+	ReasonMaxAgeExceeded   = "MaxAgeExceeded"
+	ReasonForeignPurge     = "ForeignPurge" // somebody else deletes records younger than the retention
+	ReasonProofsLost       = "ProofsLost"   // records are gone whose messages can still come back
+	ReasonStatusUnreadable = "StatusUnreadable"
+	ReasonWindowGrew       = "WindowGrew" // it now needs proofs that were pruned under a smaller window
 	// New records are dated otherwise than spec.table.timeZone says, or than the clock.
 	ReasonTimeZoneContradicted = "TimeZoneContradicted"
 	ReasonWriterClockWrong     = "WriterClockWrong"
@@ -140,6 +139,11 @@ const (
 	ReasonContractBroken = "ContractBroken"
 	ReasonDrillNotTried  = "DrillNotTried"
 
+	// RecordsRenewed.
+	ReasonRenewed           = "Renewed"
+	ReasonRenewalIncomplete = "RenewalIncomplete"
+	ReasonRenewalOverdue    = "RenewalOverdue"
+
 	// PruningHealthy.
 	ReasonRunSucceeded      = "RunSucceeded"
 	ReasonAwaitingRun       = "AwaitingFirstRun"
@@ -155,6 +159,6 @@ const (
 	ReasonRunOverdue        = "RunOverdue"
 	ReasonPodNotStarted     = "PodNotStarted" // also of drills and migrations
 	ReasonTooShortForOthers = "TooShortForOthers"
-	ReasonNoticeUnreadable  = "NoticeUnreadable"
+	ReasonLeaseUnreadable   = "LeaseUnreadable"
 	ReasonTableGrows        = "TableGrowsTooLarge" // a warning: the condition stays True
 )

@@ -1,6 +1,9 @@
 package v1alpha1
 
 import (
+	"math"
+	"time"
+
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
@@ -14,4 +17,26 @@ import (
 // +kubebuilder:validation:XValidation:rule="self.matches('^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$') ? duration(self) >= duration('0s') : false",message="must be a duration that is not negative, such as 90s, 15m or 168h"
 type Duration struct {
 	metav1.Duration `json:",inline"`
+}
+
+// ApplicationPeriod is a duration such as 168h, or Never.
+//
+// +kubebuilder:validation:MaxLength=40
+// +kubebuilder:validation:XValidation:rule="self.matches('^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$') ? duration(self) >= duration('0s') : self == 'Never'",message="must be Never or a duration that is not negative, such as 168h"
+type ApplicationPeriod string
+
+// ApplicationNeverDeletes declares that the application deletes no records.
+const ApplicationNeverDeletes ApplicationPeriod = "Never"
+
+// Duration returns the period: the longest duration for Never, Symfony's default if it is empty, and
+// 0 if it is invalid.
+func (p ApplicationPeriod) Duration() time.Duration {
+	switch p {
+	case ApplicationNeverDeletes:
+		return math.MaxInt64
+	case "":
+		return 168 * time.Hour
+	}
+	d, _ := time.ParseDuration(string(p))
+	return d
 }

@@ -129,12 +129,11 @@ type RetentionSpec struct {
 	// +kubebuilder:validation:Minimum=0
 	// +kubebuilder:validation:Maximum=1000
 	MarginPercent int32 `json:"marginPercent"`
-	// applicationPeriod is the retention with which the application itself prunes the
-	// table: Symfony's inbox.retention. The shorter of the two retentions counts. Without it,
-	// a window that needs more than Symfony's default of 168h is not safe. For an application
-	// that never prunes, set it to the period.
+	// applicationPeriod is the age at which the application itself deletes records: Symfony's
+	// inbox.retention, or Never. The shorter of period and applicationPeriod protects a record.
 	// +optional
-	ApplicationPeriod *Duration `json:"applicationPeriod,omitempty"`
+	// +default="168h"
+	ApplicationPeriod ApplicationPeriod `json:"applicationPeriod,omitempty"`
 	// acknowledgedLoss is the id of a loss of proofs that a person has dealt with: the value
 	// of status.table.lostProofs.id, or the id in the message of the reason WindowGrew. The
 	// resource is then safe again, and a table that vanished may be created again. A later

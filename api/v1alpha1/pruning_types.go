@@ -30,7 +30,7 @@ type PruningSpec struct {
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=64
 	TimeZone string `json:"timeZone"`
-	// suspend stops pruning only; everything else goes on.
+	// suspend stops deletion. Jobs still renew the records of waiting messages.
 	// +optional
 	// +default=false
 	Suspend bool `json:"suspend"`

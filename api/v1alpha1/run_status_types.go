@@ -85,6 +85,12 @@ type PruningRun struct {
 	// dryRun runs delete nothing.
 	// +optional
 	DryRun bool `json:"dryRun,omitempty"`
+	// renewOnly runs renew records and delete none, because deletion is suspended or refused.
+	// +optional
+	RenewOnly bool `json:"renewOnly,omitempty"`
+	// scan describes the scan of the failure queues and outboxes.
+	// +optional
+	Scan *ScanResult `json:"scan,omitempty"`
 	// rowsDeleted by the run; under dryRun, the rows that it would have deleted.
 	// +optional
 	RowsDeleted int64 `json:"rowsDeleted"`

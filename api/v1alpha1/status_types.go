@@ -39,6 +39,9 @@ type MessagingInboxStatus struct {
 	// pruning describes the last and the next run.
 	// +optional
 	Pruning *PruningStatus `json:"pruning,omitempty"`
+	// renewal describes the scans of the failure queues and outboxes.
+	// +optional
+	Renewal *RenewalStatus `json:"renewal,omitempty"`
 	// drill describes the last drill.
 	// +optional
 	Drill *DrillStatus `json:"drill,omitempty"`
@@ -119,12 +122,14 @@ type RetentionStatus struct {
 	// decidingTransport is the transport whose window is the required one.
 	// +optional
 	DecidingTransport string `json:"decidingTransport,omitempty"`
-	// neededElsewhere has the resources that this operator does not see, such as those of another
-	// cluster, and that need proofs of this table: at most five, the longest need first.
+	// lease is the id of this resource's retention lease in the inbox table.
+	// +optional
+	Lease string `json:"lease,omitempty"`
+	// otherLeases are the leases of other resources in the table, longest retention first.
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=5
-	NeededElsewhere []ForeignNeed `json:"neededElsewhere,omitempty"`
+	OtherLeases []Lease `json:"otherLeases,omitempty"`
 }
 
 // FormerNeed is for how long proofs were needed before the spec changed.
@@ -138,20 +143,13 @@ type FormerNeed struct {
 	Kept *metav1.Duration `json:"kept,omitempty"`
 }
 
-// ForeignNeed is for how long a resource that this operator does not see needs the proofs. That
-// resource's own operator writes it into the table.
-type ForeignNeed struct {
-	// uid is how the metadata.uid of the resource begins.
-	// +required
-	// +kubebuilder:validation:MaxLength=11
-	UID string `json:"uid"`
-	// needs is for how long the resource needs the proofs. Unset: nothing bounds it.
+// Lease is the retention lease of a resource, which may be in another cluster.
+type Lease struct {
+	// id is the status.retention.lease of that resource.
+	ID string `json:"id"`
+	// retention is the required retention. If unset, it is unbounded.
 	// +optional
-	Needs *metav1.Duration `json:"needs,omitempty"`
-	// renewed is when this was last written, by the database's clock.
-	// +required
-	Renewed metav1.Time `json:"renewed"`
-	// expires is when this no longer counts, unless it is renewed before.
-	// +required
+	Retention *metav1.Duration `json:"retention,omitempty"`
+	// expires is when the lease ends unless it is refreshed.
 	Expires metav1.Time `json:"expires"`
 }

@@ -30,13 +30,13 @@ const ReservedTransportName = "messaginginbox.drill"
 // +kubebuilder:validation:Pattern=`^[^\x00-\x1f\x7f-\x9f]+$`
 type TransportName string
 
-// ReservedNoticeTransportName is the transport name of the records by which the resources of
+// ReservedLeaseTransportName is the transport name of the records by which the resources of
 // different clusters learn of each other in a common table. No transport can have it.
-const ReservedNoticeTransportName = "messaginginbox.notice"
+const ReservedLeaseTransportName = "messaginginbox.lease"
 
 // ReservedTransportNames are those of the records that the operator itself writes.
 func ReservedTransportNames() []string {
-	return []string{ReservedTransportName, ReservedNoticeTransportName}
+	return []string{ReservedTransportName, ReservedLeaseTransportName}
 }
 
 // RedeliverySpec holds the settings of all transports; a transport can override each of them.
@@ -74,7 +74,7 @@ type RedeliverySpec struct {
 //
 // +kubebuilder:validation:XValidation:rule="self.type != 'custom' || (has(self.redelivery) && has(self.redelivery.window))",message="a custom transport must declare redelivery.window: the operator knows no broker behind it",messageExpression="'transport ' + self.name + ': a custom transport must declare redelivery.window: the operator knows no broker behind it'"
 // +kubebuilder:validation:XValidation:rule="self.name != 'messaginginbox.drill'",message="the transport name messaginginbox.drill is reserved for drills",messageExpression="'transport ' + self.name + ': the transport name messaginginbox.drill is reserved for drills'"
-// +kubebuilder:validation:XValidation:rule="self.name != 'messaginginbox.notice'",message="the transport name messaginginbox.notice is reserved for notices",messageExpression="'transport ' + self.name + ': the transport name messaginginbox.notice is reserved for notices'"
+// +kubebuilder:validation:XValidation:rule="self.name != 'messaginginbox.lease'",message="the transport name messaginginbox.lease is reserved for leases",messageExpression="'transport ' + self.name + ': the transport name messaginginbox.lease is reserved for notices'"
 // +kubebuilder:validation:XValidation:rule="!has(self.redelivery) || !has(self.redelivery.redeliverTimeout) || self.type in ['doctrine', 'redis', 'mongodb', 'ampSQL']",message="redelivery.redeliverTimeout is an option of doctrine, redis, mongodb and ampSQL transports",messageExpression="'transport ' + self.name + ': redelivery.redeliverTimeout is an option of doctrine, redis, mongodb and ampSQL transports'"
 // +kubebuilder:validation:XValidation:rule="!has(self.redelivery) || !has(self.redelivery.checkDelayedInterval) || self.type == 'doctrine'",message="redelivery.checkDelayedInterval is an option of doctrine transports",messageExpression="'transport ' + self.name + ': redelivery.checkDelayedInterval is an option of doctrine transports'"
 // +kubebuilder:validation:XValidation:rule="!has(self.redelivery) || !(has(self.redelivery.claimInterval) || has(self.redelivery.maxPending)) || self.type == 'redis'",message="redelivery.claimInterval and redelivery.maxPending are options of redis transports",messageExpression="'transport ' + self.name + ': redelivery.claimInterval and redelivery.maxPending are options of redis transports'"
@@ -136,6 +136,14 @@ type Transport struct {
 	// +optional
 	Redelivery *TransportRedelivery `json:"redelivery,omitempty"`
 
+	// scan set to false switches off renewal for this failure transport or outbox; a failure
+	// transport then needs redelivery.maxAge. By default, pruning runs scan a doctrine transport, and a
+	// redis transport with observe.urlSecretRef, and renew the records of the waiting messages. A
+	// doctrine transport is expected in the table messenger_messages of the inbox's database. If it
+	// is elsewhere, set observe or set scan to false.
+	// +optional
+	Scan *bool `json:"scan,omitempty"`
+
 	// observe says where the operator may look at the transport.
 	// +optional
 	Observe *ObserveSpec `json:"observe,omitempty"`
@@ -193,8 +201,9 @@ type TransportRedelivery struct {
 	// retryStrategy of the transport. Default: the framework's.
 	// +optional
 	RetryStrategy *RetryStrategy `json:"retryStrategy,omitempty"`
-	// maxAge is how long a message may stay in this failure transport, counted
-	// from its first entry. Nothing in Symfony bounds it, so it has no default.
+	// maxAge is the longest time from a message's first entry into this failure transport until it
+	// is handled or removed, including redispatches. It is required unless the transport is scanned.
+	// For a scanned transport, it sets the alert threshold and covers messages with unreadable ids.
 	// +optional
 	MaxAge *Duration `json:"maxAge,omitempty"`
 	// lostAcks overrides spec.redelivery.lostAcks. For an outbox or a failure transport the

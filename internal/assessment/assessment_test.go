@@ -111,7 +111,7 @@ func TestAShorterStayInAFailureTransportIsTheOtherWayOut(t *testing.T) {
 
 // symfony is the advice where nothing says when the application deletes proofs.
 func symfony(atLeast string) string {
-	return "Symfony deletes proofs, too, by default after 168h: first set the inbox.retention of each transport to " + atLeast + " or more, and then declare it in spec.retention.applicationPeriod."
+	return "The application prunes the table, too: first set the inbox.retention of each transport to " + atLeast + " or more, and then spec.retention.applicationPeriod."
 }
 
 // Symfony always deletes old proofs. What nobody declared is its default, which is shorter than this window.
@@ -119,7 +119,8 @@ func TestAnUndeclaredRetentionOfTheApplicationIsSymfonys(t *testing.T) {
 	const spec = "retention: {period: 720h%s}\n  transports: [{name: a, type: custom, redelivery: {window: %s}}]"
 	for name, test := range map[string]struct{ declared, window, reason, message string }{
 		"a window that the default covers":       {"", "150h", v1alpha1.ReasonCoversWindow, "covers the 165h"},
-		"a longer window":                        {"", "153h", v1alpha1.ReasonApplicationPeriodUnknown, symfony("608400 (169h)") + " If the application deletes none, declare 720h there."},
+		"a longer window":                        {"", "153h", v1alpha1.ReasonTooShort, symfony("608400 (169h)")},
+		"an application that never deletes":      {", applicationPeriod: Never", "600h", v1alpha1.ReasonCoversWindow, ""},
 		"the application's own, long enough":     {", applicationPeriod: 169h", "153h", v1alpha1.ReasonCoversWindow, ""},
 		"the application's own, a bit too short": {", applicationPeriod: 168h", "153h", v1alpha1.ReasonTooShort, "The application prunes the table, too: first set the inbox.retention of each transport to 608400 (169h) or more"},
 	} {

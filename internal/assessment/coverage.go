@@ -34,7 +34,7 @@ func isCovered(transport *v1alpha1.Transport) bool {
 func FailureTransports(spec *v1alpha1.MessagingInboxSpec) map[string][]string {
 	chains := map[string][]string{}
 	for _, window := range Requirement(spec).Windows {
-		if window.Covered {
+		if window.Counts() {
 			chains[window.Transport] = window.FailureTransports
 		}
 	}

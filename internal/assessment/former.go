@@ -73,10 +73,7 @@ func WatchApplication(verdict metav1.Condition, spec *v1alpha1.MessagingInboxSpe
 	if verdict.Status != metav1.ConditionTrue || status == nil || status.FormerNeed == nil || status.FormerNeed.Kept == nil {
 		return verdict
 	}
-	former, application, declared := status.FormerNeed, redelivery.DefaultInboxRetention, "is not declared, and Symfony deletes proofs by default after "
-	if spec.Retention.ApplicationPeriod != nil {
-		application, declared = spec.Retention.ApplicationPeriod.Duration.Duration, "is "
-	}
+	former, application, declared := status.FormerNeed, spec.Retention.ApplicationPeriod.Duration(), "is "
 	if application >= min(former.Keep.Duration, former.Kept.Duration) {
 		return verdict
 	}
@@ -96,8 +93,8 @@ func KeptSinceChange(spec *v1alpha1.MessagingInboxSpec, status *v1alpha1.Retenti
 	until := instantText(status.FormerNeed.Until.Time)
 	text := fmt.Sprintf("Until %s, pruning keeps records for %s, because messages from before the spec changed can still come back. If you know that none will, set spec.retention.acknowledgedLoss to %s.",
 		until, redelivery.Human(kept), formerID(status.FormerNeed))
-	if application := spec.Retention.ApplicationPeriod; application != nil && application.Duration.Duration < kept {
-		text += fmt.Sprintf(" The application deletes records after %s: set its inbox.retention to %d (%s) or more until then.", redelivery.Human(application.Duration.Duration), int64(kept.Seconds()), redelivery.Human(kept))
+	if application := spec.Retention.ApplicationPeriod.Duration(); application < kept {
+		text += fmt.Sprintf(" The application deletes records after %s: set its inbox.retention to %d (%s) or more until then.", redelivery.Human(application), int64(kept.Seconds()), redelivery.Human(kept))
 	}
 	return text
 }

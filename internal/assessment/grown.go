@@ -50,13 +50,10 @@ func PrunedBefore(before *metav1.Time, run *v1alpha1.PruningRun) *metav1.Time {
 // PurgedBefore is PrunedBefore with what the application deletes by itself, which no run tells of: the records that are older than
 // its own retention. Only where others were seen to delete records is that more than a possibility.
 func PurgedBefore(before *metav1.Time, spec *v1alpha1.MessagingInboxSpec, history *tablestats.History, now time.Time) *metav1.Time {
-	if history == nil || history.ForeignDeletes == 0 {
+	if history == nil || history.ForeignDeletes == 0 || spec.Retention.ApplicationPeriod == v1alpha1.ApplicationNeverDeletes {
 		return before
 	}
-	kept := redelivery.DefaultInboxRetention
-	if declared := spec.Retention.ApplicationPeriod; declared != nil {
-		kept = declared.Duration.Duration
-	}
+	kept := spec.Retention.ApplicationPeriod.Duration()
 	if purged := wholeSeconds(now.Add(-kept)); before == nil || before.Before(purged) {
 		return purged
 	}

@@ -160,7 +160,7 @@ func exceeded(spec *v1alpha1.MessagingInboxSpec, observations Observations) []st
 	for i := range spec.Transports {
 		failure := &spec.Transports[i]
 		field, longest := LongestStay(failure)
-		if longest == nil || !slices.Contains(behind, string(failure.Name)) {
+		if longest == nil || canScan(failure) || !slices.Contains(behind, string(failure.Name)) {
 			continue
 		}
 		if observations.wait(string(failure.Name)) <= longest.Duration.Duration {

@@ -39,9 +39,11 @@ type PruningFacts struct {
 	Blocker *metav1.Condition
 	// TooShortForOthers says for whom this retention is too short; empty for nobody.
 	TooShortForOthers string
-	// NoticeUnreadable says why it is not known what the resources of other clusters need; empty
+	// LeaseUnreadable says why it is not known what the resources of other clusters need; empty
 	// when it is.
-	NoticeUnreadable string
+	LeaseUnreadable string
+	// HeldBy is the id of another lease whose safe cutoff keeps expired records, or empty.
+	HeldBy string
 	// Elsewhere says that the pruning connection does not reach the inbox's table; empty
 	// when it does.
 	Elsewhere string
@@ -63,7 +65,7 @@ type PruningFacts struct {
 }
 
 // ForOthers says whether pruning is refused for the sake of other resources of the table.
-func (f PruningFacts) ForOthers() bool { return f.TooShortForOthers != "" || f.NoticeUnreadable != "" }
+func (f PruningFacts) ForOthers() bool { return f.TooShortForOthers != "" || f.LeaseUnreadable != "" }
 
 // PruningHealthy says whether expired records are being deleted.
 func PruningHealthy(spec *v1alpha1.MessagingInboxSpec, facts PruningFacts) metav1.Condition {
@@ -92,16 +94,19 @@ func PruningHealthy(spec *v1alpha1.MessagingInboxSpec, facts PruningFacts) metav
 	case facts.Overdue != "":
 		return isFalse(conditionType, v1alpha1.ReasonRunOverdue, "%s", facts.Overdue)
 	case facts.TooShortForOthers != "":
-		return isFalse(conditionType, v1alpha1.ReasonTooShortForOthers, "No pruning Job is created: %s", facts.TooShortForOthers)
-	case facts.NoticeUnreadable != "":
-		return isFalse(conditionType, v1alpha1.ReasonNoticeUnreadable, "No pruning Job is created: %s", facts.NoticeUnreadable)
+		return isFalse(conditionType, v1alpha1.ReasonTooShortForOthers, "Nothing is deleted: %s", facts.TooShortForOthers)
+	case facts.LeaseUnreadable != "":
+		return isFalse(conditionType, v1alpha1.ReasonLeaseUnreadable, "Nothing is deleted: %s", facts.LeaseUnreadable)
 	case facts.JobRejected != "":
 		return isFalse(conditionType, v1alpha1.ReasonJobRejected, "The pruning Job was not accepted: %s", facts.JobRejected)
-	case facts.LastRun == nil:
+	case facts.LastRun == nil || facts.LastRun.RenewOnly && facts.LastRun.Result == v1alpha1.RunDone:
 		return isUnknown(conditionType, v1alpha1.ReasonAwaitingRun, "No run has ended yet; the schedule is %s (%s).", spec.Pruning.Schedule, spec.Pruning.TimeZone)
 	case facts.LastRun.DryRun && !spec.Pruning.DryRun:
 		return isUnknown(conditionType, v1alpha1.ReasonAwaitingRun, "Job %s was a dry run, and no run has deleted expired records since spec.pruning.dryRun became false; the schedule is %s (%s).",
 			facts.LastRun.Job, spec.Pruning.Schedule, spec.Pruning.TimeZone)
+	case facts.HeldBy != "":
+		return Remark(afterRun(spec, *facts.LastRun),
+			"Deletion is on hold until lease "+facts.HeldBy+" of another MessagingInbox advances.")
 	default:
 		return afterRun(spec, *facts.LastRun)
 	}
@@ -115,7 +120,7 @@ func blocked(blocker *metav1.Condition) metav1.Condition {
 		status = metav1.ConditionUnknown
 	}
 	return condition(v1alpha1.ConditionPruningHealthy, status, v1alpha1.ReasonNotSafe,
-		"No pruning Job is created while %s is %s (%s).", blocker.Type, blocker.Status, blocker.Reason)
+		"Nothing is deleted while %s is %s (%s).", blocker.Type, blocker.Status, blocker.Reason)
 }
 
 func afterRun(spec *v1alpha1.MessagingInboxSpec, run v1alpha1.PruningRun) metav1.Condition {

@@ -14,6 +14,11 @@ import (
 // ObservedRequirement is Requirement with what was observed where that is larger. It
 // returns one sentence for each declared value that an observed one has overruled.
 func ObservedRequirement(spec *v1alpha1.MessagingInboxSpec, observations Observations) (redelivery.Requirement, []string) {
+	transports, overruled := observedTransports(spec, observations)
+	return require(spec, transports), overruled
+}
+
+func observedTransports(spec *v1alpha1.MessagingInboxSpec, observations Observations) ([]redelivery.Transport, []string) {
 	transports, delivering := declaredTransports(spec), delivering(spec)
 	var overruled []string
 	for i := range transports {
@@ -28,15 +33,15 @@ func ObservedRequirement(spec *v1alpha1.MessagingInboxSpec, observations Observa
 		r.applyToWindow()
 		overruled = append(overruled, r.overruled...)
 	}
-	return redelivery.Require(transports), overruled
+	return transports, overruled
 }
 
 // delivering are the covered transports and their outboxes: what waits there is a message
 // that their workers have yet to deliver, maybe for the second time.
 func delivering(spec *v1alpha1.MessagingInboxSpec) map[v1alpha1.TransportName]bool {
-	found := map[v1alpha1.TransportName]bool{}
+	found, chains := map[v1alpha1.TransportName]bool{}, FailureTransports(spec)
 	for i := range spec.Transports {
-		if transport := &spec.Transports[i]; isCovered(transport) {
+		if transport := &spec.Transports[i]; isCovered(transport) || len(chains[string(transport.Name)]) > 0 {
 			found[transport.Name], found[transport.Outbox] = true, true
 		}
 	}

@@ -14,15 +14,12 @@ import (
 
 // effectivePeriod is the retention that protects: whoever prunes first decides.
 func effectivePeriod(retention v1alpha1.RetentionSpec) time.Duration {
-	if application := retention.ApplicationPeriod; application != nil {
-		return min(retention.Period.Duration.Duration, application.Duration.Duration)
-	}
-	return retention.Period.Duration.Duration
+	return min(retention.Period.Duration.Duration, retention.ApplicationPeriod.Duration())
 }
 
 // effectiveField is the field that the effective period came from.
 func effectiveField(retention v1alpha1.RetentionSpec) string {
-	if application := retention.ApplicationPeriod; application != nil && application.Duration.Duration < retention.Period.Duration.Duration {
+	if retention.ApplicationPeriod.Duration() < retention.Period.Duration.Duration {
 		return "spec.retention.applicationPeriod"
 	}
 	return "spec.retention.period"
@@ -50,16 +47,16 @@ func RetentionSafe(spec *v1alpha1.MessagingInboxSpec, requirement redelivery.Req
 			"The window of transport %s is longer than 292 years. spec.transports has a placeholder for it, such as the 2562047h of inbox import, or a period that is far too long. Declare how late a message can come back.", requirement.Deciding)
 	}
 	if !redelivery.Protects(effective, requirement, margin) {
+		if scheduleTooRare(spec) {
+			return isFalse(v1alpha1.ConditionRetentionSafe, v1alpha1.ReasonTooShort,
+				"The schedule %q is too rare to renew records within the retention of %s. Set spec.pruning.schedule to \"H/15 * * * *\".",
+				spec.Pruning.Schedule, redelivery.Human(effective))
+		}
 		return isFalse(v1alpha1.ConditionRetentionSafe, v1alpha1.ReasonTooShort,
 			"%s is %s, but a message of transport %s can come back %s after it was handled; with a margin of %d %% it needs %s. %s%s",
 			field, redelivery.Human(effective), requirement.Deciding, redelivery.Briefly(requirement.Required, effective), margin, redelivery.Human(recommended), toRaise(spec.Retention, requirement)+toShorten(spec.Retention, requirement), doubtfulWindows(requirement))
 	}
-	if spec.Retention.ApplicationPeriod == nil && !redelivery.Protects(redelivery.DefaultInboxRetention, requirement, margin) {
-		return isFalse(v1alpha1.ConditionRetentionSafe, v1alpha1.ReasonApplicationPeriodUnknown,
-			"%s is %s, but the application may delete proofs earlier, and a message of transport %s can come back %s after it was handled. %s If the application deletes none, declare %[2]s there.%[6]s",
-			field, redelivery.Human(effective), requirement.Deciding, redelivery.Briefly(requirement.Required, effective), toRaise(spec.Retention, requirement), doubtfulWindows(requirement))
-	}
-	return isTrue(v1alpha1.ConditionRetentionSafe, v1alpha1.ReasonCoversWindow, "%s%s", coverage(spec, requirement, effective, recommended), doubtfulWindows(requirement))
+	return isTrue(v1alpha1.ConditionRetentionSafe, v1alpha1.ReasonCoversWindow, "%s%s", coverage(spec, requirement, effective, recommended)+unverifiedMaxAges(requirement), doubtfulWindows(requirement))
 }
 
 // keptMessages says why a replayWindow is missed, which nobody misses who replays nothing.
@@ -81,10 +78,7 @@ func toRaise(retention v1alpha1.RetentionSpec, requirement redelivery.Requiremen
 		raise = append(raise, fmt.Sprintf("Set spec.retention.period to %s or more.", redelivery.Human(recommended)))
 	}
 	first := fmt.Sprintf("first set the inbox.retention of each transport to %d (%s) or more, and then", int64(recommended/time.Second), redelivery.Human(recommended))
-	switch application := retention.ApplicationPeriod; {
-	case application == nil && !redelivery.Protects(redelivery.DefaultInboxRetention, requirement, margin):
-		raise = append(raise, fmt.Sprintf("Symfony deletes proofs, too, by default after %s: %s declare it in spec.retention.applicationPeriod.", redelivery.Human(redelivery.DefaultInboxRetention), first))
-	case application != nil && !redelivery.Protects(application.Duration.Duration, requirement, margin):
+	if !redelivery.Protects(retention.ApplicationPeriod.Duration(), requirement, margin) {
 		raise = append(raise, "The application prunes the table, too: "+first+" spec.retention.applicationPeriod.")
 	}
 	return strings.Join(raise, " ")

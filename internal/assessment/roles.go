@@ -47,7 +47,11 @@ func roleOf(spec *v1alpha1.MessagingInboxSpec, transport *v1alpha1.Transport, ch
 			meaning = append(meaning, of.meaning(transport, part))
 		}
 	}
-	add("failure transport", declaredOr(transport, "maxAge"), asFailure)
+	stay := "maxAge"
+	if canScan(transport) {
+		stay = "scan interval"
+	}
+	add("failure transport", declaredOr(transport, stay), asFailure)
 	add("outbox", declaredOr(transport, "redelivery"), asOutbox)
 	switch {
 	case len(is) > 0:

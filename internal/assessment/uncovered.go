@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/notices"
+	"github.com/messaginginbox/operator/internal/lease"
 	"github.com/messaginginbox/operator/internal/tablestats"
 )
 
@@ -34,8 +34,8 @@ func TransportsWithAWindow(spec *v1alpha1.MessagingInboxSpec, others ...*v1alpha
 // UncoveredTransports adds what a look found in the table to the names that are known to be there without a window. known are
 // those of TransportsWithAWindow, elsewhere is what the resources of other clusters say. A look does not see every record, so
 // a name stays for as long as its last record may wait to expire; after that, a run of pruning counts the record.
-func UncoveredTransports(before []v1alpha1.UncoveredTransport, found tablestats.Transports, known []string, elsewhere notices.Verdict, retention time.Duration, now time.Time) []v1alpha1.UncoveredTransport {
-	hasWindow := func(name string) bool { return slices.Contains(known, name) || elsewhere.Concerns(name) }
+func UncoveredTransports(before []v1alpha1.UncoveredTransport, found tablestats.Transports, known []string, elsewhere lease.Verdict, retention time.Duration, now time.Time) []v1alpha1.UncoveredTransport {
+	hasWindow := func(name string) bool { return slices.Contains(known, name) || elsewhere.Covers(name) }
 	var uncovered []v1alpha1.UncoveredTransport
 	for _, old := range before {
 		seen := slices.Contains(found.Others, old.Name)
@@ -43,17 +43,17 @@ func UncoveredTransports(before []v1alpha1.UncoveredTransport, found tablestats.
 			continue
 		}
 		if seen && now.Sub(old.LastSeen.Time) >= seenAgain {
-			old.LastSeen = asTime(now)
+			old.LastSeen = *wholeSeconds(now)
 		}
 		uncovered = append(uncovered, old)
 	}
-	if elsewhere.Unreadable > 0 || elsewhere.TooMany {
+	if elsewhere.Unreadable {
 		return uncovered // a new name may be that of another resource
 	}
 	for _, name := range found.Others {
 		isOld := slices.ContainsFunc(uncovered, func(old v1alpha1.UncoveredTransport) bool { return old.Name == name })
 		if !isOld && !hasWindow(name) && len(uncovered) < maxUncovered {
-			uncovered = append(uncovered, v1alpha1.UncoveredTransport{Name: name, LastSeen: asTime(now)})
+			uncovered = append(uncovered, v1alpha1.UncoveredTransport{Name: name, LastSeen: *wholeSeconds(now)})
 		}
 	}
 	slices.SortFunc(uncovered, func(a, b v1alpha1.UncoveredTransport) int { return cmp.Compare(a.Name, b.Name) })

@@ -1,7 +1,6 @@
 package assessment
 
 import (
-	"crypto/sha256"
 	"fmt"
 	"strings"
 	"testing"
@@ -10,7 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/notices"
+	"github.com/messaginginbox/operator/internal/lease"
 	"github.com/messaginginbox/operator/internal/tablestats"
 	"github.com/messaginginbox/operator/test/must"
 )
@@ -23,22 +22,18 @@ func TestWhichTransportsOfATableHaveNoWindow(t *testing.T) {
 	}
 	spec := declared(t, "transports: [{name: orders, type: amqp}, {name: failed, type: doctrine, inbox: false}]")
 	shop := declared(t, "transports: [{name: shop, type: amqp}]")
-	// What a resource of another cluster writes that needs the proofs of mail for an hour.
-	notice := fmt.Sprintf("1b01%07x%05x%x3f2a91bc07", 3600, 0, sha256.Sum256([]byte("mail")))
-	notice = notice[:22] + notice[len(notice)-10:]
-	elsewhere := notices.Judge([]notices.Notice{notices.Parse(notice, now.Add(-time.Hour))}, notices.Reader{}, now)
-	must.Equal(t, elsewhere.Concerns("mail"), true, "another cluster's resource needs mail")
+	elsewhere := lease.Verdict{Others: []lease.Lease{{Transport: lease.TransportDigest("mail")}}}
 	for name, test := range map[string]struct {
 		before    []v1alpha1.UncoveredTransport
 		found     tablestats.Transports
-		elsewhere notices.Verdict
+		elsewhere lease.Verdict
 		want      string
 	}{
 		"nothing was found":                     {nil, tablestats.Transports{}, elsewhere, ""},
 		"one that nobody declared":              {nil, tablestats.Transports{Others: []string{"audit"}}, elsewhere, "audit 0s"},
 		"declared without an inbox":             {nil, tablestats.Transports{Others: []string{"failed"}}, elsewhere, "failed 0s"},
-		"of other resources of the table":       {nil, tablestats.Transports{Others: []string{"mail", "orders", "shop", "messaginginbox.drill", "messaginginbox.notice"}}, elsewhere, ""},
-		"of which other resources is not known": {ago(time.Hour), tablestats.Transports{Others: []string{"mail"}}, notices.Verdict{Unreadable: 1}, "audit 1h0m0s"},
+		"of other resources of the table":       {nil, tablestats.Transports{Others: []string{"mail", "orders", "shop", "messaginginbox.drill", "messaginginbox.lease"}}, elsewhere, ""},
+		"of which other resources is not known": {ago(time.Hour), tablestats.Transports{Others: []string{"mail"}}, lease.Verdict{Unreadable: true}, "audit 1h0m0s"},
 		"one that this look did not see":        {ago(170 * time.Hour), tablestats.Transports{Others: []string{"zoo"}}, elsewhere, "audit 170h0m0s, zoo 0s"},
 		"one whose last record has expired":     {ago(193 * time.Hour), tablestats.Transports{}, elsewhere, ""},
 		"one whose records somebody deleted":    {ago(time.Hour), tablestats.Transports{All: true}, elsewhere, ""},

@@ -13,7 +13,7 @@ import (
 
 // Requirement computes the redelivery windows that the spec declares.
 func Requirement(spec *v1alpha1.MessagingInboxSpec) redelivery.Requirement {
-	return redelivery.Require(declaredTransports(spec))
+	return require(spec, declaredTransports(spec))
 }
 
 func declaredTransports(spec *v1alpha1.MessagingInboxSpec) []redelivery.Transport {
@@ -62,6 +62,7 @@ func declaredTransport(transport *v1alpha1.Transport, common v1alpha1.Redelivery
 		SyncFailureTransport: own.Sync != nil && own.Sync.FailureTransport,
 		Retry:                retryStrategy(own.RetryStrategy),
 		MaxAge:               setting(own.MaxAge),
+		Scanned:              canScan(transport),
 		LostAcks:             countOr(own.LostAcks, common.LostAcks, defaultRedelivery.LostAcks),
 		MaxDowntime:          settingOr(own.MaxDowntime, common.MaxDowntime, defaultRedelivery.MaxDowntime),
 		ReplayWindow:         settingOr(own.ReplayWindow, common.ReplayWindow, defaultRedelivery.ReplayWindow),

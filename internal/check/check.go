@@ -78,7 +78,9 @@ func evaluate(
 	observations := assessment.Observe(seen.probes, nil, now)
 	requirement, overruled := assessment.ObservedRequirement(spec, observations)
 	inbox.Status.Retention = assessment.RetentionStatus(spec, requirement)
-	inbox.Status.Retention.NeededElsewhere = assessment.NeededElsewhere(seen.notices)
+	inbox.Status.Retention.OtherLeases = assessment.OtherLeases(seen.leases)
+	inbox.Status.Transports = assessment.TransportStatuses(requirement)
+	assessment.ShowObserved(inbox.Status.Transports, observations, now)
 
 	safe := assessment.ObservedRetentionSafe(spec, requirement, observations, overruled)
 	conditions := []metav1.Condition{
@@ -96,6 +98,7 @@ func evaluate(
 	}
 	conditions = append(conditions,
 		assessment.PruningHealthy(spec, pruning),
+		assessment.RecordsRenewed(spec, nil, nil, now),
 		assessment.CoverageComplete(spec, seen.coverage),
 		assessment.TransportsObserved(spec, observations),
 		assessment.TransactionShared(spec, nil), // The handlers' URLs are in Secrets.

@@ -12,7 +12,7 @@ import (
 	"github.com/messaginginbox/operator/internal/database"
 	"github.com/messaginginbox/operator/internal/inspection"
 	"github.com/messaginginbox/operator/internal/jobconfig"
-	"github.com/messaginginbox/operator/internal/notices"
+	"github.com/messaginginbox/operator/internal/lease"
 	"github.com/messaginginbox/operator/internal/probe"
 	"github.com/messaginginbox/operator/internal/writerclock"
 )
@@ -26,8 +26,8 @@ type inspected struct {
 	// writers and ahead tell how the newest records are dated.
 	writers *writerclock.State
 	ahead   time.Duration
-	// notices of other resources, and what of them forbids to prune.
-	notices notices.Verdict
+	// leases of other resources, and what of them forbids to prune.
+	leases  lease.Verdict
 	pruning assessment.PruningFacts
 	// coverage is what the table has of the declared transports, and of others.
 	coverage assessment.CoverageFacts
@@ -71,18 +71,20 @@ func (seen *inspected) readRecords(ctx context.Context, on database.Beginner, in
 	if seen.writers, seen.ahead, failure = inspection.Writers(ctx, on, spec, schema); failure != nil {
 		seen.miss("how the newest records are dated", failure)
 	}
-	if seen.notices, failure = inspection.Notices(ctx, on, inbox, schema, &seen.pruning); failure != nil {
-		// Without the notices, the transports of other resources would look forgotten.
+	leases, failure := inspection.Leases(ctx, on, spec, schema)
+	if failure != nil {
+		// Without the leases, the transports of other resources would look forgotten.
 		seen.miss("what other resources need of this table, and whether it has transports that nobody declared", failure)
 		return
 	}
+	seen.leases = assessment.EvaluateLeases(&seen.pruning, inbox, leases)
 	known := assessment.TransportsWithAWindow(spec, others...)
 	found, failure := inspection.Transports(ctx, on, spec, schema, assessment.NamesToLookFor(spec, known, nil))
 	if failure != nil {
 		seen.miss("whether the table has transports that nobody declared", failure)
 	}
 	seen.coverage = assessment.CoverageFacts{
-		Uncovered:   assessment.UncoveredTransports(nil, found, known, seen.notices, assessment.EffectiveRetention(spec), time.Now()),
+		Uncovered:   assessment.UncoveredTransports(nil, found, known, seen.leases, assessment.EffectiveRetention(spec), time.Now()),
 		LastRecords: found.LastRecords, New: true, // as the resource would be
 	}
 }

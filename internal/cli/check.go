@@ -86,11 +86,11 @@ type checkReport struct {
 	// DatabaseInspected is false when the verdict is about the manifest alone.
 	DatabaseInspected bool               `json:"databaseInspected"`
 	Conditions        []metav1.Condition `json:"conditions"`
-	// NeededElsewhere are the resources that say in the table for how long they need its proofs.
-	NeededElsewhere []v1alpha1.ForeignNeed `json:"neededElsewhere,omitempty"`
+	// OtherLeases are the resources that say in the table for how long they need its proofs.
+	OtherLeases []v1alpha1.Lease `json:"otherLeases,omitempty"`
 	// Unread says what of the table could not be read, and why. The conditions are without it, but Ready is not True then.
 	Unread []string `json:"unread,omitempty"`
-	// nameless: the manifest has no UID, so one of NeededElsewhere may be the resource itself.
+	// nameless: the manifest has no UID, so one of OtherLeases may be the resource itself.
 	nameless bool
 }
 
@@ -109,7 +109,7 @@ func checkAll(ctx context.Context, inboxes []*v1alpha1.MessagingInbox, databaseU
 			Ready:             result.Ready(),
 			DatabaseInspected: env != nil,
 			Conditions:        inbox.Status.Conditions,
-			NeededElsewhere:   inbox.Status.Retention.NeededElsewhere,
+			OtherLeases:       inbox.Status.Retention.OtherLeases,
 			Unread:            result.Unread,
 			nameless:          inbox.UID == "",
 		})
@@ -154,10 +154,10 @@ func printCheckTable(out io.Writer, checks []checkReport) error {
 		if err := table.Flush(); err != nil {
 			return fmt.Errorf("printing the conditions: %w", err)
 		}
-		for _, other := range one.NeededElsewhere {
+		for _, other := range one.OtherLeases {
 			_, _ = fmt.Fprintln(out, elsewhereLine(other))
 		}
-		if one.nameless && len(one.NeededElsewhere) > 0 {
+		if one.nameless && len(one.OtherLeases) > 0 {
 			_, _ = fmt.Fprintln(out, "If that is the resource of this manifest, name it with --resource-uid: then it does not count.")
 		}
 		for _, unread := range one.Unread {
@@ -168,13 +168,13 @@ func printCheckTable(out io.Writer, checks []checkReport) error {
 }
 
 // elsewhereLine tells of a resource that needs proofs of the table.
-func elsewhereLine(other v1alpha1.ForeignNeed) string {
+func elsewhereLine(other v1alpha1.Lease) string {
 	needs := "without a bound"
-	if other.Needs != nil {
-		needs = "for " + redelivery.Human(other.Needs.Duration)
+	if other.Retention != nil {
+		needs = "for " + redelivery.Human(other.Retention.Duration)
 	}
-	return fmt.Sprintf("The MessagingInbox whose UID begins with %s needs proofs of this table %s (said at %s, holds until %s).",
-		other.UID, needs, other.Renewed.UTC().Format(time.RFC3339), other.Expires.UTC().Format(time.RFC3339))
+	return fmt.Sprintf("Lease %s needs records of this table %s (expires at %s).",
+		other.ID, needs, other.Expires.UTC().Format(time.RFC3339))
 }
 
 // readManifests reads every file, and joins what is wrong in any of them.

@@ -92,7 +92,7 @@ func (p *pruneFlags) prune(command *cobra.Command, inbox *v1alpha1.MessagingInbo
 	if coverage.Status == metav1.ConditionFalse {
 		command.PrintErrln("Warning:", coverage.Message)
 	}
-	config := jobconfig.ForPrune(result.Inbox)
+	config := jobconfig.ForPrune(result.Inbox, time.Now())
 	if command.Flags().Changed("zone-margin") {
 		config.Prune.ZoneMargin = &metav1.Duration{Duration: p.zoneMargin}
 	}

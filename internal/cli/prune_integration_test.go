@@ -129,7 +129,7 @@ func pruneArgs(t *testing.T, spec string, flags ...string) []string {
 func pruneConfig(t *testing.T, spec string) jobconfig.Config {
 	t.Helper()
 	inboxes := must.Get(manifest.Read(writeManifest(t, spec))).Or(t)
-	return jobconfig.ForPrune(check.Manifests(t.Context(), inboxes, nil)[0].Inbox)
+	return jobconfig.ForPrune(check.Manifests(t.Context(), inboxes, nil)[0].Inbox, time.Now())
 }
 
 func TestPrune_ExitCodesAndReports(t *testing.T) {

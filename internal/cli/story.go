@@ -46,7 +46,7 @@ func printStory(out io.Writer, format, transport string, inbox *v1alpha1.Messagi
 	names := make([]string, 0, len(requirement.Windows))
 	for _, window := range requirement.Windows {
 		if window.Transport == transport {
-			_, err := fmt.Fprint(out, told(format, window, keptFor(&inbox.Spec)))
+			_, err := fmt.Fprint(out, told(format, window, assessment.EffectiveRetention(&inbox.Spec)))
 			if safe := retentionSafe(inbox, requirement); err == nil && format == outputTable && safe.Status != metav1.ConditionTrue {
 				// The operator may know more than this one way of a message: of lost proofs, for example.
 				_, err = fmt.Fprintf(out, "\nRetentionSafe: %s (%s). %s\n", safe.Status, safe.Reason, safe.Message)
@@ -59,15 +59,6 @@ func printStory(out io.Writer, format, transport string, inbox *v1alpha1.Messagi
 		names = append(names, window.Transport)
 	}
 	return fmt.Errorf("%s has no transport %q; it has %s", qualified(inbox.Namespace, inbox.Name), transport, strings.Join(names, ", "))
-}
-
-// keptFor is for how long a proof is there for certain. Symfony deletes proofs by itself, and where nobody declared when, its default counts.
-func keptFor(spec *v1alpha1.MessagingInboxSpec) time.Duration {
-	kept := assessment.EffectiveRetention(spec)
-	if spec.Retention.ApplicationPeriod == nil {
-		kept = min(kept, redelivery.DefaultInboxRetention)
-	}
-	return kept
 }
 
 func told(format string, window redelivery.Window, kept time.Duration) string {

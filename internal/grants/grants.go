@@ -3,9 +3,12 @@
 package grants
 
 import (
+	"cmp"
+	"slices"
 	"strings"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/assessment"
 )
 
 // Roles are the names of the database roles behind the resource's connection URLs. The names
@@ -126,12 +129,15 @@ func (d *duties) observe() {
 		d.onTable(d.roles.Observe, "INSERT", "drills the contract on the real table")
 		d.onTable(d.roles.Observe, "DELETE", "removes what a drill wrote")
 	}
+	scanned := assessment.ScannedTransports(d.spec)
 	for i := range d.spec.Transports {
 		transport := &d.spec.Transports[i]
-		if transport.Observe == nil || transport.Observe.URLSecretRef != nil {
-			continue // another database, or a broker
+		observe := cmp.Or(transport.Observe, &v1alpha1.ObserveSpec{})
+		isRead := transport.Observe != nil || slices.Contains(scanned, transport)
+		if !isRead || observe.URLSecretRef != nil {
+			continue
 		}
-		on := messages(transport.Observe)
+		on := messages(observe)
 		if on.Schema != "" {
 			d.add(d.roles.Observe, "USAGE", Object{Kind: Schema, Name: on.Schema}, "finds "+on.Name)
 		}
@@ -156,7 +162,8 @@ func (d *duties) prune() {
 	d.connect(d.roles.Prune)
 	d.onTable(d.roles.Prune, "SELECT", "finds the expired records")
 	d.onTable(d.roles.Prune, "DELETE", "deletes the expired records")
-	d.onTable(d.roles.Prune, "INSERT", "says to other clusters how long the proofs are needed")
+	d.onTable(d.roles.Prune, "INSERT", "creates the retention lease")
+	d.onTable(d.roles.Prune, "UPDATE", "renews the lease and the records of waiting messages")
 	if lag := d.spec.Pruning.MaxReplicaLag; lag != nil && lag.Duration.Duration > 0 {
 		d.add(d.roles.Prune, "MEMBER", Object{Kind: Membership, Name: "pg_monitor"}, "sees how far the replicas are behind (pruning.maxReplicaLag)")
 	}

@@ -16,7 +16,7 @@ import (
 	"github.com/messaginginbox/operator/internal/dbschema"
 	"github.com/messaginginbox/operator/internal/drill"
 	"github.com/messaginginbox/operator/internal/inspection"
-	"github.com/messaginginbox/operator/internal/notices"
+	"github.com/messaginginbox/operator/internal/lease"
 	"github.com/messaginginbox/operator/internal/probe"
 	pruning "github.com/messaginginbox/operator/internal/pruner"
 	"github.com/messaginginbox/operator/internal/waiting"
@@ -126,7 +126,7 @@ func (h *house) probe(t *testing.T, config *database.Config) string {
 	if _, err := probe.Probe(t.Context(), target); err != nil {
 		return probe.Explain(target, err).Error()
 	}
-	if _, err := waiting.Read(t.Context(), []probe.Target{target}, waiting.Limit, func([]string) error { return nil }); err != nil {
+	if _, err := waiting.Scan(t.Context(), []probe.Target{target}, func(waiting.Message) error { return nil }); err != nil {
 		return err.Error()
 	}
 	return ""
@@ -175,7 +175,7 @@ func (h *house) announce(t *testing.T) string {
 		return dbschema.Classify(err).Message
 	}
 	defer func() { _ = connection.Close(context.Background()) }()
-	if missing := inspection.MayInsert(t.Context(), connection, &h.inbox.Spec); missing != nil {
+	if missing := inspection.MayWriteLease(t.Context(), connection, &h.inbox.Spec); missing != nil {
 		return missing.Message
 	}
 	contract := assessment.Contract(&h.inbox.Spec)
@@ -183,12 +183,8 @@ func (h *house) announce(t *testing.T) string {
 	if err != nil {
 		return dbschema.Classify(err).Message
 	}
-	table := notices.Of(contract, observed)
-	reading, err := notices.Read(t.Context(), connection, table)
-	if err == nil {
-		need := notices.Need{UID: "3f2a91bc-07d1-4c2e-9f3a-000000000001", Transports: []string{"orders"}, For: time.Hour}
-		err = notices.Write(t.Context(), connection, table, notices.DueNow(reading.Notices, need, reading.Clock))
-	}
+	claim := lease.Claim{ID: "3f2a91bc07", Transports: []string{"orders"}, Retention: time.Hour}
+	err = lease.NewTable(contract, observed).Publish(t.Context(), connection, claim)
 	if err != nil {
 		return dbschema.Classify(err).Message
 	}

@@ -82,8 +82,8 @@ func (d *declaring) declare() (Declaration, error) {
 		return d.result, &messenger.Error{At: transport.At, Message: fmt.Sprintf("the transport's name has %d characters; a resource holds 1 to %d", len([]rune(transport.Name)), maxTransportName)}
 	case strings.ContainsFunc(transport.Name, unicode.IsControl):
 		return d.result, &messenger.Error{At: transport.At, Message: "the transport's name has a control character, such as the end of a line, which no resource holds"}
-	case transport.Name == v1alpha1.ReservedNoticeTransportName:
-		return d.result, &messenger.Error{At: transport.At, Message: "the transport name " + transport.Name + " is reserved for notices"}
+	case transport.Name == v1alpha1.ReservedLeaseTransportName:
+		return d.result, &messenger.Error{At: transport.At, Message: "the transport name " + transport.Name + " is reserved for leases"}
 	case transport.Name == v1alpha1.ReservedTransportName:
 		return d.result, &messenger.Error{At: transport.At, Message: "the transport name " + transport.Name + " is reserved for drills"}
 	}

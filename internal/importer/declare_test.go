@@ -51,7 +51,7 @@ func TestWhatNoManifestCanHold(t *testing.T) {
 		strings.Repeat("x", 191) + ": 'sync://'": "the transport's name has 191 characters",
 		`"\e[31mred": 'sync://'`:                 "the transport's name has a control character",
 		"messaginginbox.drill: 'sync://'":        "is reserved for drills",
-		"messaginginbox.notice: 'sync://'":       "is reserved for notices",
+		"messaginginbox.lease: 'sync://'":        "is reserved for leases",
 		"a: { dsn: 'amqp://h', retry_strategy: { multiplier: 1001 } }":         `retry_strategy.multiplier is "1001"`,
 		"a: { dsn: 'amqp://h', retry_strategy: { max_retries: 1000001 } }":     `retry_strategy.max_retries is "1000001"`,
 		"a: { dsn: 'amqp://h', retry_strategy: { delay: 99999999999999999 } }": `retry_strategy.delay is "99999999999999999"`,

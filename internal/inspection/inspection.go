@@ -47,7 +47,7 @@ func SchemaOf(ctx context.Context, q database.Querier, spec *v1alpha1.MessagingI
 	if facts.Verdict.Met() {
 		wanted := []string{"SELECT"}
 		if spec.Database.PruningURLSecretRef == nil { // otherwise another role prunes
-			wanted = append(wanted, "DELETE")
+			wanted = pruningPrivileges(spec)
 		}
 		facts.Failure = missingPrivileges(ctx, q, spec, wanted...)
 	}
@@ -89,12 +89,6 @@ func missingPrivileges(ctx context.Context, q database.Querier, spec *v1alpha1.M
 		Message: fmt.Sprintf("The role lacks %s on %s.%s. Run as the table's owner: %s. The operator notices the grant within a minute.",
 			strings.Join(missing, " and "), spec.Database.Schema, spec.Table.Name, grants(ctx, q, spec, missing)),
 	}
-}
-
-// MayInsert returns a failure that names the GRANT which the connection's role lacks to write
-// notices; nil if it lacks none.
-func MayInsert(ctx context.Context, q database.Querier, spec *v1alpha1.MessagingInboxSpec) *database.Failure {
-	return missingPrivileges(ctx, q, spec, "INSERT")
 }
 
 // grants are the statements that give the connection's role the missing privileges.

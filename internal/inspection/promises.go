@@ -36,7 +36,7 @@ func Pruner(ctx context.Context, inbox samedatabase.Beginner, pruner *database.C
 	if verdict, failure = compare(ctx, inbox, connection, spec); failure != nil || !IsInboxsOwn(verdict) {
 		return verdict, nil, failure
 	}
-	if denied = missingPrivileges(ctx, connection, spec, "SELECT", "DELETE"); denied == nil {
+	if denied = missingPrivileges(ctx, connection, spec, pruningPrivileges(spec)...); denied == nil {
 		denied = hiddenRecords(ctx, connection, spec)
 	}
 	if denied != nil && denied.Class == database.Transient {

@@ -15,19 +15,19 @@ import (
 	"github.com/messaginginbox/operator/internal/dbschema"
 	"github.com/messaginginbox/operator/internal/probe"
 	"github.com/messaginginbox/operator/internal/redelivery"
-	"github.com/messaginginbox/operator/internal/waiting"
 )
 
 // buildTimeout limits each index build of a migration.
 const buildTimeout = 24 * time.Hour
 
 // ForPrune builds the configuration of a pruning run from the spec and the current status.
-func ForPrune(inbox *v1alpha1.MessagingInbox) Config {
+func ForPrune(inbox *v1alpha1.MessagingInbox, now time.Time) Config {
 	spec, pruning := &inbox.Spec, &inbox.Spec.Pruning
 	prune := &Prune{
 		Transports:      assessment.CoveredTransports(spec),
 		Retention:       metav1.Duration{Duration: assessment.OwnPeriod(spec, inbox.Status.Retention)},
-		Resource:        string(inbox.UID),
+		Lease:           assessment.LeaseID(inbox),
+		Renewal:         assessment.PlanRenewal(spec, assessment.LastSeen(inbox, now)),
 		Queues:          scannedQueues(spec),
 		DryRun:          pruning.DryRun,
 		BatchSize:       int(pruning.BatchSize),
@@ -99,50 +99,12 @@ func Place(observe *v1alpha1.ObserveSpec) probe.Place {
 	}
 }
 
-// scannedQueues returns the failure queues and outboxes that a run scans. They are sorted in the
-// direction in which messages move, so that a message that moves during the scan is not missed.
+// scannedQueues returns the queues of assessment.ScannedTransports.
 func scannedQueues(spec *v1alpha1.MessagingInboxSpec) []Queue {
-	position := scanOrder(spec)
+	all := Queues(spec)
 	var scanned []Queue
-	for i, queue := range Queues(spec) {
-		transport := &spec.Transports[i]
-		if _, behind := position[transport.Name]; behind && transport.Observe != nil && waiting.Supported(queue.Type) {
-			scanned = append(scanned, queue)
-		}
+	for _, transport := range assessment.ScannedTransports(spec) {
+		scanned = append(scanned, all[slices.IndexFunc(all, func(q Queue) bool { return q.Name == string(transport.Name) })])
 	}
-	slices.SortStableFunc(scanned, func(a, b Queue) int {
-		return position[v1alpha1.TransportName(a.Name)] - position[v1alpha1.TransportName(b.Name)]
-	})
 	return scanned
-}
-
-// scanOrder assigns a position to each failure queue and outbox of a covered transport. A queue
-// comes after all queues from which messages move to it.
-func scanOrder(spec *v1alpha1.MessagingInboxSpec) map[v1alpha1.TransportName]int {
-	position := map[v1alpha1.TransportName]int{}
-	chains := assessment.FailureTransports(spec)
-	for _, chain := range chains {
-		for _, failure := range chain {
-			position[v1alpha1.TransportName(failure)] = 0
-		}
-	}
-	type move struct{ from, to v1alpha1.TransportName }
-	var moves []move
-	for i := range spec.Transports {
-		transport := &spec.Transports[i]
-		moves = append(moves, move{transport.Name, transport.FailureTransport})
-		if _, covered := chains[string(transport.Name)]; covered && transport.Outbox != "" {
-			position[transport.Outbox] = 0
-			moves = append(moves, move{transport.Outbox, transport.FailureTransport})
-		}
-	}
-	for range position { // No path has more steps than there are queues.
-		for _, m := range moves {
-			before, known := position[m.from]
-			if after, behind := position[m.to]; known && behind && m.from != m.to {
-				position[m.to] = max(after, before+1)
-			}
-		}
-	}
-	return position
 }

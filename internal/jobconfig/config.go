@@ -9,10 +9,10 @@ import (
 	"errors"
 	"fmt"
 	"strings"
-	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/messaginginbox/operator/internal/assessment"
 	"github.com/messaginginbox/operator/internal/dbschema"
 	"github.com/messaginginbox/operator/internal/probe"
 	"github.com/messaginginbox/operator/internal/redelivery"
@@ -59,14 +59,15 @@ type Prune struct {
 	Retention  metav1.Duration `json:"retention"`
 	// Required is the required retention, including the margin. If nil, the window is unbounded and
 	// the run is refused.
-	Required        *metav1.Duration `json:"required,omitempty"`
-	ZoneMargin      *metav1.Duration `json:"zoneMargin,omitempty"`
-	ZoneMarginType  string           `json:"zoneMarginType,omitempty"`
-	Resource        string           `json:"resource,omitempty"`
-	OwnNoticesAfter time.Time        `json:"ownNoticesAfter,omitzero"`
+	Required       *metav1.Duration `json:"required,omitempty"`
+	ZoneMargin     *metav1.Duration `json:"zoneMargin,omitempty"`
+	ZoneMarginType string           `json:"zoneMarginType,omitempty"`
+	Lease          string           `json:"lease,omitempty"`
+	RenewOnly      bool             `json:"renewOnly,omitempty"`
 
 	// Queues are scanned for waiting messages, in this order.
-	Queues []Queue `json:"queues,omitempty"`
+	Queues  []Queue                `json:"queues,omitempty"`
+	Renewal assessment.RenewalPlan `json:"renewal,omitzero"`
 
 	DryRun          bool             `json:"dryRun,omitempty"`
 	BatchSize       int              `json:"batchSize,omitempty"`

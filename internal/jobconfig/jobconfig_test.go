@@ -4,6 +4,7 @@ import (
 	"reflect"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/dbschema"
@@ -21,7 +22,7 @@ func parse(t *testing.T, spec string) *v1alpha1.MessagingInbox {
 func TestArgs_RoundTripWithoutDollarSigns(t *testing.T) {
 	inbox := parse(t, `pruning: {pace: 0s, maxReplicaLag: 30s}, transports: [
 		{name: '\$(INBOX_DATABASE_URL)', type: amqp, failureTransport: f}, {name: f, type: doctrine, observe: {queueName: $$}}]`)
-	for _, config := range []Config{ForPrune(inbox), ForMigrate(&inbox.Spec, dbschema.Plan{}), ForDrill(&inbox.Spec)} {
+	for _, config := range []Config{ForPrune(inbox, time.Now()), ForMigrate(&inbox.Spec, dbschema.Plan{}), ForDrill(&inbox.Spec)} {
 		args := config.Args()
 		if strings.Contains(args[1], "$") {
 			t.Errorf("the kubelet would expand %s", args[1])
@@ -49,8 +50,8 @@ func TestDecode_RejectsInvalidInput(t *testing.T) {
 
 func TestForPrune_DistinguishesZeroPaceFromUnset(t *testing.T) {
 	const transports = "transports: [{name: a, type: amqp}]"
-	must.Equal(t, ForPrune(parse(t, transports)).Prune.Pace, nil)
-	must.Equal(t, ForPrune(parse(t, transports+", pruning: {pace: 0s}")).Prune.Pace.Duration, 0)
+	must.Equal(t, ForPrune(parse(t, transports), time.Now()).Prune.Pace, nil)
+	must.Equal(t, ForPrune(parse(t, transports+", pruning: {pace: 0s}"), time.Now()).Prune.Pace.Duration, 0)
 }
 
 func TestQueues_HaveDistinctVariables(t *testing.T) {
@@ -81,7 +82,7 @@ func TestForPrune_OrdersScannedQueues(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			var names []string
-			for _, queue := range ForPrune(parse(t, "transports: ["+test.transports+"]")).Prune.Queues {
+			for _, queue := range ForPrune(parse(t, "transports: ["+test.transports+"]"), time.Now()).Prune.Queues {
 				names = append(names, queue.Name)
 			}
 			must.Equal(t, strings.Join(names, " "), test.want, "scanned queues")

@@ -10,6 +10,7 @@ import (
 	"github.com/messaginginbox/operator/internal/probe"
 	"github.com/messaginginbox/operator/internal/pruner"
 	"github.com/messaginginbox/operator/internal/tracing"
+	"github.com/messaginginbox/operator/internal/waiting"
 )
 
 // maxRedisMessage is the size in bytes of the largest Redis message that a scan reads.
@@ -25,7 +26,7 @@ func Prune(
 		end(err, attribute.String("result", report.Result), attribute.String("reason", report.Reason),
 			attribute.Int64("rows.deleted", report.RowsDeleted))
 	}()
-	if config.Prune.Required == nil || len(config.Prune.Transports) == 0 {
+	if config.Prune.Required == nil && !config.Prune.RenewOnly || len(config.Prune.Transports) == 0 {
 		return pruner.Report{
 			Result: pruner.ResultRefused, Reason: pruner.ReasonInvalidOptions,
 			Message: "the configuration has no transport or no required retention; run inbox check on the manifest",
@@ -39,7 +40,8 @@ func Prune(
 			pools.Close()
 		}
 	}()
-	if _, err = scanTargets(config.Prune.Queues, env, pools); err != nil {
+	targets, err := scanTargets(config.Prune.Queues, env, pools)
+	if err != nil {
 		return failed(err), err
 	}
 	conn, err := connect(ctx, env, limits)
@@ -47,25 +49,35 @@ func Prune(
 		return failed(err), err
 	}
 	defer func() { _ = conn.Close(context.WithoutCancel(ctx)) }() // No transaction is open.
-	return pruner.Prune(ctx, conn, prunerOptions(config), progress)
+	return pruner.Prune(ctx, conn, prunerOptions(config, targets), progress)
 }
 
-func prunerOptions(config jobconfig.Config) pruner.Options {
+func prunerOptions(config jobconfig.Config, targets []probe.Target) pruner.Options {
 	prune := config.Prune
 	options := pruner.Options{
 		Contract:        config.Table,
 		Transports:      prune.Transports,
 		Retention:       prune.Retention.Duration,
-		Required:        prune.Required.Duration,
 		ZoneMarginType:  prune.ZoneMarginType,
-		Resource:        prune.Resource,
-		OwnNoticesAfter: prune.OwnNoticesAfter,
+		Lease:           prune.Lease,
+		RenewOnly:       prune.RenewOnly,
 		DryRun:          prune.DryRun,
 		BatchSize:       prune.BatchSize,
 		MaxDuration:     prune.MaxDuration.Duration,
 		MinSharePercent: prune.MinSharePercent,
 		MaxSharePercent: prune.MaxSharePercent,
 		MaxReplicaLag:   prune.MaxReplicaLag.Duration,
+	}
+	if prune.Required != nil {
+		options.Required = prune.Required.Duration
+	}
+	if len(targets) > 0 {
+		options.Renewal = &pruner.Renewal{
+			Policy: prune.Renewal.Policy, Scope: prune.Renewal.Scope, MaxAge: prune.Renewal.MaxAge,
+			Scan: func(ctx context.Context, visit func(waiting.Message) error) ([]string, error) {
+				return waiting.Scan(ctx, targets, visit)
+			},
+		}
 	}
 	if prune.ZoneMargin != nil {
 		options.ZoneMargin = &prune.ZoneMargin.Duration

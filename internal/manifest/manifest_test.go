@@ -32,7 +32,7 @@ func TestTheSmallestManifestGetsEveryDefault(t *testing.T) {
 	if spec.Table.Name != "messenger_inbox" || spec.Table.Columns != (v1alpha1.ColumnsSpec{Transport: "consumer", MessageID: "message_id", ProcessedAt: "handled_at"}) || spec.Table.TimeZone != "UTC" {
 		t.Errorf("table = %+v", spec.Table)
 	}
-	if spec.Retention.Period != hours(168) || spec.Retention.MarginPercent != 10 || spec.Retention.ApplicationPeriod != nil {
+	if spec.Retention.Period != hours(168) || spec.Retention.MarginPercent != 10 || spec.Retention.ApplicationPeriod != "168h" {
 		t.Errorf("retention = %+v", spec.Retention)
 	}
 	if spec.Schema.Policy != v1alpha1.SchemaPolicyApply || spec.Suspend {
@@ -90,7 +90,7 @@ func TestWhatIsRefusedAndWhy(t *testing.T) {
 		"a dispatch after the current bus without outbox":   {"  transports: [{name: a, type: amqp, dispatchesAfterCurrentBus: [b]}, {name: b, type: amqp}]", "transport a: each transport in dispatchesAfterCurrentBus must be declared in spec.transports and have an outbox: Symfony refuses"},
 		"a dispatch after the current bus to nowhere":       {"  transports: [{name: a, type: amqp, dispatchesAfterCurrentBus: [mail]}]", "transport a: each transport in dispatchesAfterCurrentBus must be declared"},
 		"a custom transport without window":                 {"  transports: [{name: a, type: custom}]", "transport a: a custom transport must declare redelivery.window"},
-		"the reserved name of notices":                      {"  transports: [{name: messaginginbox.notice, type: amqp}]", "is reserved for notices"},
+		"the reserved name of notices":                      {"  transports: [{name: messaginginbox.lease, type: amqp}]", "is reserved for leases"},
 		"the reserved name":                                 {"  transports: [{name: messaginginbox.drill, type: amqp}]", "is reserved for drills"},
 		"an unknown type":                                   {"  transports: [{name: a, type: kafka}]", `supported values: "amqp"`},
 		"sync options on amqp":                              {"  transports: [{name: a, type: amqp, redelivery: {sync: {retry: true}}}]", "redelivery.sync holds options of sync transports"},

@@ -52,6 +52,9 @@ func NewDoctrineTarget(name, rawURL string, place Place, inbox *database.Config,
 	return target, nil
 }
 
+// InInboxDatabase reports whether a Doctrine target uses the inbox's own connection.
+func (t Target) InInboxDatabase() bool { return t.rawURL != "" }
+
 // Open returns the pool of the database of a doctrine transport. It waits for a first connection:
 // looks are made in the background, and one that ends early would say that the database is out of
 // reach.

@@ -40,17 +40,17 @@ func checkClock(database, client time.Time) error {
 	return nil
 }
 
-// readCutoff asks the database for its time and, for a column without time zone, for the
-// cutoff's reading on the wall clock of the table's zone.
-func readCutoff(ctx context.Context, db *session, t table, retention time.Duration) (cutoff, error) {
-	var c cutoff
-	if err := db.read(ctx, &c.now, `SELECT clock_timestamp()`); err != nil {
-		return cutoff{}, fmt.Errorf("read the database's clock: %w", err)
+// readClock returns the database's time, after checkClock.
+func readClock(ctx context.Context, db *session) (now time.Time, err error) {
+	if err = db.read(ctx, &now, `SELECT clock_timestamp()`); err != nil {
+		return now, fmt.Errorf("read the database's clock: %w", err)
 	}
-	if err := checkClock(c.now, time.Now()); err != nil {
-		return cutoff{}, err
-	}
-	c.instant = expiry(c.now, retention)
+	return now, checkClock(now, time.Now())
+}
+
+// newCutoff returns the cutoff for records that are older than age.
+func newCutoff(ctx context.Context, db *session, t table, now time.Time, age time.Duration) (cutoff, error) {
+	c := cutoff{now: now, instant: expiry(now, age)}
 	c.position = c.instant
 	if !t.zoneless {
 		return c, nil

@@ -78,7 +78,7 @@ func (d *deleter) delete(where predicate, rows *int64) statement {
 	sql := strings.NewReplacer(
 		"{batch}", where.condition,
 		"{cutoff_read_at}", where.bind(`$%d::timestamptz`, d.session.earliest.Add(-clockTolerance)),
-		"{unknown_lease}", where.bind(d.table.notices.Another(), d.knownLeases),
+		"{unknown_lease}", where.bind(d.table.leases.Changed(), d.knownLeases),
 		"{table_unchanged}", where.bind(tableUnchangedSQL, d.table.identity()),
 	).Replace(deleteSQL)
 	return statement{sql: d.table.sql(sql), arguments: where.arguments, deletes: rows}
@@ -88,5 +88,5 @@ func (d *deleter) delete(where predicate, rows *int64) statement {
 func (d *deleter) probeTableLocks(ctx context.Context) error {
 	var rows int64
 	var changed bool
-	return d.session.transaction(ctx, d.deleteOrCount(predicate{condition: "false"}, &rows), d.lookForNotices(&changed))
+	return d.session.transaction(ctx, d.deleteOrCount(predicate{condition: "false"}, &rows), d.leasesChanged(&changed))
 }

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/messaginginbox/operator/internal/dbschema"
-	"github.com/messaginginbox/operator/internal/notices"
+	"github.com/messaginginbox/operator/internal/lease"
 )
 
 // Options says what a run may delete, and how much it may load the database.
@@ -35,12 +35,12 @@ type Options struct {
 	// window is part of Required. It is not known how late a message of another transport can
 	// come back, so its proof is kept. Nil: all transports.
 	Transports []string
-	// Resource is the UID of the MessagingInbox for which the run prunes; empty: for none. Its notices are its own: the run
-	// removes those that say nothing any more, and ends when the resource needs more than Retention by now.
-	Resource string
-	// OwnNoticesAfter is until when the notices of Resource were known when Retention was declared safe: only later ones end the
-	// run. Zero: all do.
-	OwnNoticesAfter time.Time
+	// Lease is the id of the run's own lease. If empty, all leases belong to other resources.
+	Lease string
+	// Renewal, if set, renews records before any is deleted. It requires Lease and Transports.
+	Renewal *Renewal
+	// RenewOnly ends the run after the renewal. Retention and Required are then ignored.
+	RenewOnly bool
 	// BatchSize is the largest number of records that one transaction deletes, at least
 	// 1. A run deletes fewer at once while that takes long. Without an index on the timestamp
 	// the number is approximate, because a transaction takes whole pages of the table.
@@ -95,6 +95,10 @@ func (o Options) withDefaults() Options {
 // check refuses options with which no run may start. It does not ask the database.
 func (o Options) check() *refusal {
 	switch {
+	case o.Renewal != nil && (!lease.ValidID(o.Lease) || o.Renewal.Scope == "" || len(o.Transports) == 0):
+		return refuse(ReasonInvalidOptions, "renewal needs a lease id, a scope and a transport")
+	case o.RenewOnly:
+		return nil
 	case o.Retention <= 0:
 		return refuse(ReasonRetentionZero, "the retention is %s, so every proof would be deleted; declare a retention that is at least as long as a message can come back", o.Retention)
 	case o.Required < 0:
@@ -104,8 +108,8 @@ func (o Options) check() *refusal {
 			o.Retention, o.Required, o.Required)
 	case o.ZoneMargin != nil && *o.ZoneMargin < 0:
 		return refuse(ReasonInvalidOptions, "the zone margin is %s; it must not be negative", *o.ZoneMargin)
-	case slices.Contains(o.Transports, notices.TransportName):
-		return refuse(ReasonInvalidOptions, "the transport name %s is reserved for notices, which are no proofs", notices.TransportName)
+	case slices.Contains(o.Transports, lease.TransportName):
+		return refuse(ReasonInvalidOptions, "the transport name %s is reserved for leases, which are no proofs", lease.TransportName)
 	case o.BatchSize < 1:
 		return refuse(ReasonInvalidOptions, "the batch size is %d; it must be at least 1", o.BatchSize)
 	case o.MaxDuration <= 0:

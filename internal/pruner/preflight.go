@@ -50,17 +50,24 @@ func checkDatabase(ctx context.Context, conn pgx.Tx, o Options) (table, error) {
 		}
 	}
 	t := newTable(o.Contract, observed, facts.VersionNum, o.Transports)
-	missing, err := database.MissingPrivileges(ctx, conn, o.Contract.Schema, o.Contract.Table, "SELECT", "DELETE")
+	privileges := []string{"SELECT"}
+	if o.Renewal != nil && !o.DryRun {
+		privileges = append(privileges, "INSERT", "UPDATE")
+	}
+	if !o.RenewOnly {
+		privileges = append(privileges, "DELETE")
+	}
+	missing, err := database.MissingPrivileges(ctx, conn, o.Contract.Schema, o.Contract.Table, privileges...)
 	if err != nil {
 		return table{}, err
 	}
 	if len(missing) > 0 {
 		return table{}, refuse(database.ReasonPermissionDenied, "the role %s lacks %s on %s. "+
-			"Run: GRANT USAGE ON SCHEMA %s TO %[1]s; GRANT SELECT, DELETE ON %[3]s TO %[1]s",
+			"Run: GRANT USAGE ON SCHEMA %s TO %[1]s; GRANT %[5]s ON %[3]s TO %[1]s",
 			pgx.Identifier{facts.User}.Sanitize(), strings.Join(missing, " and "), t.name,
-			pgx.Identifier{o.Contract.Schema}.Sanitize())
+			pgx.Identifier{o.Contract.Schema}.Sanitize(), strings.Join(privileges, ", "))
 	}
-	if o.MaxReplicaLag > 0 {
+	if o.MaxReplicaLag > 0 && !o.RenewOnly {
 		return t, checkReplicasVisible(ctx, conn, facts.User)
 	}
 	return t, nil

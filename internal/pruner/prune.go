@@ -39,18 +39,18 @@ func newRun(conn *pgx.Conn, o Options, progress func(Progress)) *run {
 
 // run is one run under way.
 type run struct {
-	options   Options
-	conn      *pgx.Conn
-	progress  func(Progress)
-	started   time.Time
-	until     time.Time // the time limit
-	session   *session
-	table     table
-	cutoff    cutoff
-	deleter   *deleter
-	removable []string                 // ids of notices that say nothing any more
-	yielded   map[string]time.Duration // by cause
-	report    Report
+	options       Options
+	conn          *pgx.Conn
+	progress      func(Progress)
+	started       time.Time
+	until         time.Time // the time limit
+	session       *session
+	table         table
+	cutoff        cutoff
+	deleter       *deleter
+	expiredLeases []string                 // message ids of expired lease rows
+	yielded       map[string]time.Duration // by cause
+	report        Report
 }
 
 // begin checks whether the run may start.
@@ -72,6 +72,16 @@ func (r *run) begin(ctx context.Context) (err error) {
 func (r *run) prune(ctx context.Context) (err error) {
 	if err = r.begin(ctx); err != nil {
 		return err
+	}
+	if r.options.Renewal != nil {
+		// Renewal needs no lock, so a run of another resource cannot prevent it.
+		if err = tracing.Do(ctx, "renew", r.renew); err != nil {
+			return err
+		}
+	}
+	if r.options.RenewOnly {
+		r.report.Result, r.report.Reason = ResultDone, ReasonCompleted
+		return nil
 	}
 	unlock, err := takeLock(ctx, r.session, r.table)
 	if err != nil {
@@ -95,26 +105,37 @@ func (r *run) prune(ctx context.Context) (err error) {
 	return tracing.Do(ctx, "conclude", func(ctx context.Context) error { return r.conclude(ctx, s) })
 }
 
-// takeCutoff finds out what is expired.
+// takeCutoff sets the cutoff to the earlier of the retention and the leases' safe cutoff.
 func (r *run) takeCutoff(ctx context.Context) error {
-	margin, _ := r.options.zoneMargin(r.table)
-	return r.retry(ctx, func() (err error) {
-		r.cutoff, err = readCutoff(ctx, r.session, r.table, r.options.Retention+margin)
+	now, err := readClock(ctx, r.session)
+	if err != nil {
 		return err
-	})
+	}
+	r.session.earliest = now
+	safe, err := r.readLeases(ctx)
+	if err != nil {
+		return err
+	}
+	age := r.options.Retention
+	if safe.why != "" && now.Sub(safe.at) > age {
+		if safe.at.IsZero() {
+			return fmt.Errorf("%w %s", errHeld, safe.why)
+		}
+		age = now.Sub(safe.at)
+		r.report.note("records from %s on are kept %s", safe.at.Format(time.RFC3339), safe.why)
+	}
+	margin, _ := r.options.zoneMargin(r.table)
+	r.cutoff, err = newCutoff(ctx, r.session, r.table, now, age+margin)
+	return err
 }
 
-// prepare finds out what is expired, who else needs the proofs, and where to begin.
+// prepare determines the cutoff and where the scan of the table begins.
 func (r *run) prepare(ctx context.Context) (s scanner, err error) {
+	r.deleter = &deleter{dryRun: r.options.DryRun, session: r.session, table: r.table}
 	if err = r.takeCutoff(ctx); err != nil {
 		return nil, err
 	}
-	r.session.earliest = r.cutoff.now
 	r.report.Cutoff = &r.cutoff.instant
-	r.deleter = &deleter{dryRun: r.options.DryRun, session: r.session, table: r.table}
-	if err = r.heedNotices(ctx); err != nil {
-		return nil, err
-	}
 	err = r.retry(ctx, func() (err error) {
 		s, err = newScanner(ctx, r.deleter, r.cutoff)
 		return err
@@ -138,6 +159,10 @@ func (r *run) complete(ctx context.Context, err error) (Report, error) {
 	report.OutcomeUnknown = errors.As(err, &unknown)
 	switch {
 	case err == nil:
+		return *report, nil
+	case errors.Is(err, errHeld):
+		report.Result, report.Reason = ResultDone, ReasonHeld
+		report.note("%v", err)
 		return *report, nil
 	case errors.As(err, &refused):
 		report.Result, report.Reason = ResultRefused, refused.reason

@@ -23,6 +23,7 @@ const (
 // the packages database and dbschema.
 const (
 	ReasonCompleted         = "Completed"
+	ReasonHeld              = "Held"                         // a safe cutoff permits no deletion yet
 	ReasonTimeLimit         = "TimeLimit"                    // MaxDuration has passed
 	ReasonInterrupted       = "Interrupted"                  // the caller asked the run to stop
 	ReasonRecordsLocked     = "RecordsLocked"                // other sessions held locks on expired records
@@ -36,7 +37,7 @@ const (
 	ReasonClockSkew         = "ClockSkew"                    // the database's clock is far ahead of the pod's
 	ReasonTooShort          = "TooShort"                     // the retention does not cover the required window
 	ReasonTooShortForOthers = "TooShortForOthers"            // a resource that is not known here needs the proofs for longer than the retention
-	ReasonNoticeUnreadable  = "NoticeUnreadable"             // for how long other resources need the proofs could not be read
+	ReasonLeaseUnreadable   = "LeaseUnreadable"              // for how long other resources need the proofs could not be read
 	ReasonRetentionZero     = "RetentionZero"                // the retention is zero or negative
 	ReasonQueuesUnread      = "QueuesUnread"                 // which messages wait in queues could not be read
 	ReasonInvalidOptions    = "InvalidOptions"               // another option is out of its range
@@ -55,6 +56,8 @@ type Report struct {
 	Message string `json:"message"`
 	// DryRun runs delete nothing.
 	DryRun bool `json:"dryRun"`
+	// Scan describes the renewal. It is nil if the run scanned no queue.
+	Scan *ScanReport `json:"scan,omitempty"`
 	// RowsDeleted is how many records the run deleted; under DryRun, how many it would have
 	// deleted. It is the number that the database reported, so it does not include records
 	// that a trigger kept. After a crash of the server the last deleted records can be there
@@ -111,6 +114,7 @@ type Progress struct {
 // express.
 func (r Report) JSON() ([]byte, error) {
 	r.Cutoff, r.OldestRemaining = tellable(r.Cutoff), tellable(r.OldestRemaining)
+	r.boundScan()
 	if err := r.boundUncovered(); err != nil {
 		return nil, err
 	}
@@ -148,6 +152,25 @@ func (r *Report) boundUncovered() error {
 			return err
 		}
 		r.Uncovered = r.Uncovered[:len(r.Uncovered)-1]
+	}
+}
+
+// boundScan shortens a copy of the scan report to at most 1500 bytes.
+func (r *Report) boundScan() {
+	if r.Scan == nil {
+		return
+	}
+	scan := *r.Scan
+	r.Scan = &scan
+	for {
+		if encoded, _ := json.Marshal(scan); len(encoded) <= 1500 { // the caller reports an error
+			return
+		}
+		if len(scan.Queues) > 0 {
+			scan.Queues = scan.Queues[:len(scan.Queues)*3/4]
+		} else {
+			scan.Problem = cutText(scan.Problem, len(scan.Problem)/2)
+		}
 	}
 }
 

@@ -84,8 +84,8 @@ func (r *run) handleBatchError(
 ) (reason string, err error) {
 	code := sqlState(cause)
 	switch {
-	case errors.Is(cause, errNoticesChanged):
-		return "", r.heedNotices(ctx)
+	case errors.Is(cause, errLeasesChanged):
+		return "", r.recheckLeases(ctx)
 	case code == featureNotSupported:
 		return "", cmp.Or(r.session.checkUnchanged(ctx, r.table), cause)
 	case !isContention(cause) && code != queryCanceled:

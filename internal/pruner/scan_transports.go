@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/messaginginbox/operator/internal/notices"
+	"github.com/messaginginbox/operator/internal/lease"
 )
 
 // withTransportsSQL defines "transports", the distinct transport names followed by a NULL, with one
@@ -19,7 +19,7 @@ const withTransportsSQL = `WITH RECURSIVE transports AS (
 		FROM transports t WHERE t.{transport} IS NOT NULL)`
 
 const listTransportsSQL = withTransportsSQL + `
-	SELECT array_agg({transport}::text) FROM transports WHERE {transport} IS NOT NULL AND ` + notices.IsNone
+	SELECT array_agg({transport}::text) FROM transports WHERE {transport} IS NOT NULL AND ` + lease.IsRecord
 
 // transportScanner runs one timeScanner per transport, because Symfony's index orders the records
 // by time only within a transport.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/messaginginbox/operator/internal/notices"
+	"github.com/messaginginbox/operator/internal/lease"
 )
 
 // Limits of the report on uncovered transports.
@@ -96,7 +96,7 @@ func (r *run) summarize(ctx context.Context) error {
 // firstTime returns the instant of the oldest (ASC) or newest (DESC) record at or after a value of
 // the time column, or nil if there is none. The lower bound avoids reading past deleted records.
 func (r *run) firstTime(ctx context.Context, from time.Time, direction string) (*time.Time, error) {
-	sql := r.table.sql(r.table.firstRecords(notices.IsNone, `{time} >= $1 AND {time} < 'infinity'`, direction, 1))
+	sql := r.table.sql(r.table.firstRecords(lease.IsRecord, `{time} >= $1 AND {time} < 'infinity'`, direction, 1))
 	var at *time.Time
 	err := r.session.read(ctx, &at, `SELECT min(at) FROM (`+sql+`) AS found`, r.table.value(from))
 	if err != nil || at == nil {
@@ -126,7 +126,7 @@ func (r *run) noteUncovered(ctx context.Context) (oldest time.Time, err error) {
 	if r.table.covered == nil {
 		return oldest, nil
 	}
-	transports := notices.IsNone
+	transports := lease.IsRecord
 	if r.table.index == transportIndex { // this index can bypass the covered transports
 		transports += ` AND {transport}::text <> ALL ($2::text[])`
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/jackc/pgx/v5/pgtype"
 
 	"github.com/messaginginbox/operator/internal/dbschema"
-	"github.com/messaginginbox/operator/internal/notices"
+	"github.com/messaginginbox/operator/internal/lease"
 )
 
 // indexKind is the kind of btree index that orders a table's records by time.
@@ -30,7 +30,8 @@ type table struct {
 	transport string   // quoted transport column
 	messageID string   // quoted message id column
 	covered   []string // transports whose records may be deleted; nil means all
-	notices   notices.Table
+	leases    lease.Table
+	idType    string // SQL type of a message id parameter
 	oid       uint32
 	timeName  string // unquoted time column
 	timeType  uint32 // OID of the time column's type
@@ -48,7 +49,8 @@ func newTable(c dbschema.Contract, o dbschema.Observed, serverVersion int, cover
 		transport: pgx.Identifier{c.Transport}.Sanitize(),
 		messageID: pgx.Identifier{c.MessageID}.Sanitize(),
 		covered:   covered,
-		notices:   notices.Of(c, o),
+		leases:    lease.NewTable(c, o),
+		idType:    o.ParameterType(c.MessageID),
 		oid:       o.OID,
 		timeName:  c.ProcessedAt,
 		timeZone:  cmp.Or(c.TimeZone, "UTC"),
@@ -96,7 +98,7 @@ func (t table) value(position time.Time) any {
 // condition is not indexable, so the planner cannot prefer the unique key to the batch's own bounds.
 func (t table) onlyCovered(where predicate) predicate {
 	if t.covered == nil {
-		where.condition += " AND " + notices.IsNone
+		where.condition += " AND " + lease.IsRecord
 		return where
 	}
 	return where.and(`({transport} || '') = ANY ($%d::text[])`, t.covered)

@@ -38,7 +38,7 @@ func (r *run) conclude(ctx context.Context, s scanner) error {
 		}
 	}
 	if r.deletedAll() {
-		if err := r.removeNotices(ctx); err != nil {
+		if err := r.deleteExpiredLeases(ctx); err != nil {
 			return err
 		}
 	}

@@ -5,19 +5,19 @@ import (
 	"time"
 )
 
-// neededElsewhere is one line for each resource of another cluster that needs proofs of the table.
-func (s *screen) neededElsewhere() {
-	for i := range s.inbox.Status.Retention.NeededElsewhere {
-		other := &s.inbox.Status.Retention.NeededElsewhere[i]
+// otherLeases is one line for each resource of another cluster that needs proofs of the table.
+func (s *screen) otherLeases() {
+	for i := range s.inbox.Status.Retention.OtherLeases {
+		other := &s.inbox.Status.Retention.OtherLeases[i]
 		needs, style := "without a bound", red
-		if other.Needs != nil {
-			needs = "for " + duration(other.Needs.Duration)
-			if other.Needs.Duration <= s.inbox.Spec.Retention.Period.Duration.Duration {
+		if other.Retention != nil {
+			needs = "for " + duration(other.Retention.Duration)
+			if other.Retention.Duration <= s.inbox.Spec.Retention.Period.Duration.Duration {
 				style = plain
 			}
 		}
-		text := fmt.Sprintf("%s..., a UID that is not known here, needs proofs %s (said %s, holds until %s)",
-			printable(other.UID), needs, s.ago(&other.Renewed), other.Expires.UTC().Format(time.RFC3339))
+		text := fmt.Sprintf("lease %s needs records %s (expires at %s)",
+			printable(other.ID), needs, other.Expires.UTC().Format(time.RFC3339))
 		s.text.WriteString("  other     " + s.paint(style, text) + "\n")
 	}
 }

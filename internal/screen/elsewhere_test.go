@@ -18,14 +18,14 @@ func TestResourcesOfOtherClustersAreShown(t *testing.T) {
 		needs *metav1.Duration
 		want  string
 	}{
-		"with a bound":    {&metav1.Duration{Duration: 300 * time.Hour}, "needs proofs for 300h (said 120m ago"},
-		"without a bound": {nil, "needs proofs without a bound (said 120m ago"},
+		"with a bound":    {&metav1.Duration{Duration: 300 * time.Hour}, "needs records for 300h (said 120m ago"},
+		"without a bound": {nil, "needs records without a bound (said 120m ago"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inbox := read(t, "ready")
-			inbox.Status.Retention.NeededElsewhere = []v1alpha1.ForeignNeed{{UID: "3f2a91bc-07", Needs: test.needs, Renewed: at(-2), Expires: at(400)}}
+			inbox.Status.Retention.OtherLeases = []v1alpha1.Lease{{ID: "3f2a91bc07", Retention: test.needs, Expires: at(400)}}
 			shown := show(t, inbox, options())
-			must.Say(t, shown, "\n  other     3f2a91bc-07..., a UID that is not known here, "+test.want, "holds until "+at(400).UTC().Format(time.RFC3339))
+			must.Say(t, shown, "\n  other     lease 3f2a91bc07 "+test.want, "expires at "+at(400).UTC().Format(time.RFC3339))
 		})
 	}
 }

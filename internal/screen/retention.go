@@ -39,7 +39,7 @@ func (s *screen) retention() {
 		{{text: "required"}, {requiredBar, plain}, {text: explained}},
 	})
 	s.writerClock()
-	s.neededElsewhere()
+	s.otherLeases()
 }
 
 func origin(status *v1alpha1.RetentionStatus, margin int32) string {

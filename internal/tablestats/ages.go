@@ -11,7 +11,7 @@ import (
 
 	"github.com/messaginginbox/operator/internal/database"
 	"github.com/messaginginbox/operator/internal/dbschema"
-	"github.com/messaginginbox/operator/internal/notices"
+	"github.com/messaginginbox/operator/internal/lease"
 )
 
 // Ages are the times of the earliest and the latest record.
@@ -51,14 +51,14 @@ func Measure(ctx context.Context, on database.Beginner, contract dbschema.Contra
 	}
 	var ages Ages
 	err := byOrder(ctx, on, database.Limits{}, func(tx pgx.Tx) error {
-		ends, given := endsOfAll, arguments{notices.TransportName}
+		ends, given := endsOfAll, arguments{lease.TransportName}
 		if !order.ofAll {
 			transports, all, err := order.transports(ctx, tx)
 			if err != nil || !all {
 				return err
 			}
 			ends = endsOfEach
-			given[0] = slices.DeleteFunc(transports, func(name string) bool { return name == notices.TransportName })
+			given[0] = slices.DeleteFunc(transports, func(name string) bool { return name == lease.TransportName })
 		}
 		query := fmt.Sprintf(finiteEnds, order.inZone(&given, "low"), order.inZone(&given, "high"), ends)
 		var key Key

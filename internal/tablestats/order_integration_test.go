@@ -56,7 +56,7 @@ func TestBothIndexesTellTheSame(t *testing.T) {
 			t.Parallel()
 			now := time.Date(2026, 3, 2, 12, 0, 0, 0, time.UTC)
 			b := &twin{T: t, conn: postgres.Connect(t, postgres.Shared(t).NewDatabase(t)), mapping: contract,
-				question: CanaryQuery{Now: now, Protected: guardedWindow, Transports: []string{"a", "b", "c", "d", "e", "f", "messaginginbox.notice"}}}
+				question: CanaryQuery{Now: now, Protected: guardedWindow, Transports: []string{"a", "b", "c", "d", "e", "f", "messaginginbox.lease"}}}
 			b.mapping.TimeZone = "Asia/Tokyo"
 			postgres.Execute(t, b.conn, fmt.Sprintf(`CREATE TABLE messenger_inbox (consumer %s NOT NULL, message_id varchar(190) NOT NULL, handled_at %s NOT NULL, PRIMARY KEY (consumer, message_id));
 				CREATE INDEX ON messenger_inbox (handled_at); CREATE INDEX ON messenger_inbox (consumer, %s)`, test.transport, test.time, test.second))
@@ -98,7 +98,7 @@ func (b *twin) mustTellTheSame() {
 // change writes records, each with a time of its own, and deletes some at random and perhaps all of a transport.
 func (b *twin) change(random *rand.Rand) {
 	b.Helper()
-	postgres.Execute(b, b.conn, fmt.Sprintf(`INSERT INTO messenger_inbox SELECT (ARRAY['a', 'a', 'a', 'a', 'a', 'a', 'b', 'b', 'c', 'd', 'e', 'f', 'messaginginbox.notice'])[1 + abs(hashint4(n)) %% 13], n::text,
+	postgres.Execute(b, b.conn, fmt.Sprintf(`INSERT INTO messenger_inbox SELECT (ARRAY['a', 'a', 'a', 'a', 'a', 'a', 'b', 'b', 'c', 'd', 'e', 'f', 'messaginginbox.lease'])[1 + abs(hashint4(n)) %% 13], n::text,
 		timestamp '2026-03-02 21:00' - n %% 7200 * interval '1 minute' - n / 7200 * interval '1 second' FROM generate_series(%[1]d, %[1]d + %[2]d) n ON CONFLICT DO NOTHING`, random.IntN(50_000), random.IntN(1000)),
 		fmt.Sprintf(`DELETE FROM messenger_inbox WHERE abs(hashtext(message_id)) %% 20 = %d OR consumer = '%c'`, random.IntN(20), 'a'+random.IntN(12)))
 }

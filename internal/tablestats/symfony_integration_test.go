@@ -9,7 +9,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/messaginginbox/operator/internal/notices"
+	"github.com/messaginginbox/operator/internal/lease"
 	"github.com/messaginginbox/operator/test/must"
 	"github.com/messaginginbox/operator/test/postgres"
 	"github.com/messaginginbox/operator/test/symfony"
@@ -135,7 +135,7 @@ func TestAdvance_SymfonyGCIsNoLossOrPurge(t *testing.T) {
 func TestMeasure_IgnoresLeases(t *testing.T) {
 	forEachIndex(t, func(t *testing.T, g *guarded) {
 		g.run(fmt.Sprintf("INSERT INTO messenger_inbox VALUES ('%[1]s', 'a', '-infinity'), ('%[1]s', 'b', '2100-01-01')",
-			notices.TransportName))
+			lease.TransportName))
 		ages := must.Get(Measure(t.Context(), g.conn, g.contract, g.observed())).Or(t)
 		must.Equal(t, ages.OldestKey, Key{"orders", "1"}, "oldest record")
 		must.Equal(t, g.now.Sub(*ages.Oldest), guardedPeriod, "age of the oldest record")

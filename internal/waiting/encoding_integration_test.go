@@ -34,9 +34,9 @@ func TestMessagesOfInvalidUTF8InATable(t *testing.T) {
 	}); err != nil || seen.Pending != 5 {
 		t.Errorf("seen %+v, %v; want 5 pending", seen, err)
 	}
-	messages := mustRead(t, 10, target)
+	messages := mustScan(t, target)
 	// JSON replaces what is not UTF-8: an id that no proof has.
-	if want := []string{"serialized", "stamped", "\ufffd"}; !slices.Equal(messages.IDs, want) || messages.Unidentified != 2 {
-		t.Errorf("ids %q and %d unidentified, want %q and 2", messages.IDs, messages.Unidentified, want)
+	if want := []string{"serialized", "stamped", "\ufffd"}; !slices.Equal(messages.IDs, want) || messages.Unreadable != 2 {
+		t.Errorf("ids %q and %d unidentified, want %q and 2", messages.IDs, messages.Unreadable, want)
 	}
 }

@@ -50,7 +50,7 @@ func TestAQueueThatIsSeenInPartIsNotRead(t *testing.T) {
 			target := fiveHundred(t, test.setUp)
 			err := inTime(func() error {
 				taken = 0
-				_, err := Read(t.Context(), []probe.Target{target}, Limit, func(ids []string) error { taken += len(ids); return nil })
+				_, err := Scan(t.Context(), []probe.Target{target}, func(m Message) error { taken += len(m.IDs); return nil })
 				return err
 			})
 			if test.reason == "" {

@@ -21,12 +21,12 @@ func TestNoHostileRedisHoldsUpARun(t *testing.T) {
 	for name, address := range hostile.Run(t, hostile.Redis()) {
 		target := must.Get(probe.NewTarget("failed", redelivery.Redis, "redis://"+address+"/failed", probe.Place{})).Or(t)
 		runs.Go(func() {
-			found, err := waiting.Read(t.Context(), []probe.Target{target}, waiting.Limit, func([]string) error { return nil })
+			found, err := waiting.Scan(t.Context(), []probe.Target{target}, func(waiting.Message) error { return nil })
 			if err == nil {
 				t.Errorf("%s: %+v", name, found)
 				return
 			}
-			if !strings.Contains(err.Error(), "transport failed") || !strings.Contains(err.Error(), address) || strings.Contains(err.Error(), "banner") {
+			if !strings.Contains(err.Error(), `transport "failed"`) || !strings.Contains(err.Error(), address) || strings.Contains(err.Error(), "banner") {
 				t.Errorf("%s: %v", name, err)
 			}
 		})

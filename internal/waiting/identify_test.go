@@ -15,70 +15,68 @@ const id = "0f9a3b5c7d1e2f4a6b8c0d1e2f3a4b5c"
 // envelope is one that PHP serialized.
 var envelope = symfony.Envelope(id)
 
-func TestAMessageIsIdentified(t *testing.T) {
+func TestIdentify_FindsID(t *testing.T) {
 	headers, body := symfony.JSON(id)
-	for name, message := range map[string]struct {
-		headers, body string
-		want          []string
-	}{
-		"by Symfony's JSON headers of one that could not be decoded":        {`[]`, symfony.UndecodedJSON(id), []string{id}},
-		"by Symfony's JSON headers":                                         {headers, body, []string{id}},
-		"by two stamps":                                                     {`{"X-Message-Stamp-App\\MessageIdStamp":"[{\"id\":\"a\"},{\"id\":\"b\"}]"}`, `{}`, []string{"a", "b"}},
-		"by a body that PHP serialized, as the doctrine transport keeps it": {`[]`, symfony.AddSlashes(envelope), []string{id}},
-		"by such a body without slashes":                                    {`[]`, envelope, []string{id}},
-		"by such a body in base64": {`[]`, base64.StdEncoding.EncodeToString([]byte(symfony.AddSlashes(strings.ReplaceAll(envelope, "a'b", "a\xffb")))),
-			[]string{id}},
-		"by the body of one that could not be decoded":         {`[]`, symfony.Undecoded(symfony.AddSlashes(envelope)), []string{id}},
-		"by a number in a stamp":                               {`{"X-Message-Stamp-App\\MessageIdStamp":"[{\"id\":5}]"}`, `{}`, []string{"5"}},
-		"by an object in a stamp":                              {`{"X-Message-Stamp-App\\MessageIdStamp":"[{\"id\":{\"uid\":\"a\"}}]"}`, `{}`, []string{"a"}},
-		"by a stamp of PHP with other properties":              {`[]`, `O:14:"MessageIdStamp":4:{s:4:"none";N;s:5:"count";i:7;s:4:"list";a:1:{i:0;b:1;}s:2:"id";s:1:"a";}`, []string{"7", "a"}},
-		"by a uid of PHP":                                      {`[]`, "O:14:\"MessageIdStamp\":1:{s:2:\"id\";O:28:\"Symfony\\Component\\Uid\\UuidV7\":1:{s:6:\"\x00*\x00uid\";s:1:\"a\";}}", []string{"a"}},
-		"by an id of more than 255 bytes":                      {`{"message_id":"` + strings.Repeat("é", 255) + `"}`, `{}`, []string{strings.Repeat("é", 255)}},
-		"by a plain header that is a number":                   {`{"message_id":5}`, `{}`, []string{"5"}},
-		"by a plain header that is a list":                     {`{"message_id":["a","b"]}`, `{}`, []string{"a", "b"}},
-		"not by a list of PHP without end":                     {`[]`, `O:14:"MessageIdStamp":1:{s:2:"id";a:9:{i:0;}`, nil},
-		"by a plain header":                                    {`{"message_id":"order-5"}`, `{"order":5}`, []string{"order-5"}},
-		"by a plain header of another spelling":                {`{"X-Message-Id":"order-5"}`, `{}`, []string{"order-5"}},
-		"by a stamp of PHP beside the id of a trace":           {`{"id":"trace-1"}`, envelope, []string{"trace-1", id}},
-		"by a plain body beside the id of a trace":             {`{"X-Message-Id":"trace-1"}`, "order-5", []string{"trace-1", "order-5"}},
-		"by the stamp alone, whatever the body is":             {`{"X-Message-Stamp-App\\MessageIdStamp":"[{\"id\":\"a\"}]"}`, "order-5", []string{"a"}},
-		"by a plain body":                                      {``, " order-5\n", []string{"order-5"}},
-		"not by another stamp":                                 {`{"X-Message-Stamp-Symfony\\Component\\Messenger\\Stamp\\TransportMessageIdStamp":"[{\"id\":\"7\"}]"}`, `{}`, nil},
-		"not by headers that are no JSON":                      {`{"message_id": `, `{}`, nil},
-		"not by headers that are a list":                       {`["message_id"]`, `{}`, nil},
-		"not by a stamp that is no JSON":                       {`{"X-Message-Stamp-App\\MessageIdStamp":"[{"}`, `{}`, nil},
-		"not by a stamp without text":                          {`{"X-Message-Stamp-App\\MessageIdStamp":"[{\"id\":null}]"}`, `{}`, nil},
-		"not by a body of invalid UTF-8":                       {``, "\xff\xfe", nil},
-		"not by a body with a length that lies":                {`[]`, strings.Replace(envelope, "s:32:", "s:99999:", 1), nil},
-		"not by a body that ends in the middle":                {`[]`, envelope[:strings.Index(envelope, id)+9] + "}", nil},
-		"by an id that fits into an index compressed":          {`{"message_id":"` + strings.Repeat("x", 255*2704) + `"}`, `{}`, []string{strings.Repeat("x", 255*2704)}},
-		"not by one that no index takes":                       {`{"message_id":"` + strings.Repeat("x", 255*2704+1) + `"}`, `{}`, nil},
-		"not by a long word, which is encoded content":         {``, strings.Repeat("x", 2705), nil},
-		"not by an id with a NUL, which PostgreSQL cannot say": {`{"message_id":"a\u0000b"}`, `{}`, nil},
+	binary := symfony.AddSlashes(strings.ReplaceAll(envelope, "a'b", "a\xffb"))
+	uid := strings.Replace(envelope, `s:32:"`+id+`";`, `O:4:"Uuid":1:{s:3:"uid";s:32:"`+id+`";}`, 1)
+	for name, message := range map[string][2]string{
+		"JSON serializer":           {headers, body},
+		"JSON stamp with an object": {`{"X-Message-Stamp-App\\MessageIdStamp":"[{\"id\":{\"uid\":\"` + id + `\"}}]"}`, body},
+		"interop serializer":        {`{"message_id":"` + id + `"}`, body},
+		"PHP serializer":            {"[]", symfony.AddSlashes(envelope)},
+		"PHP without slashes":       {"[]", envelope},
+		"PHP in base64":             {"[]", base64.StdEncoding.EncodeToString([]byte(binary))},
+		"PHP stamp with an object":  {"[]", symfony.AddSlashes(uid)},
+		"undecodable PHP message":   {"[]", symfony.Undecoded(symfony.AddSlashes(envelope))},
+		"undecodable JSON message":  {"[]", symfony.UndecodedJSON(id)},
 	} {
-		t.Run(name, func(t *testing.T) {
-			must.EqualList(t, Identify([]byte(message.headers), []byte(message.body)), message.want, "ids")
-		})
+		ids, unreadable := Identify([]byte(message[0]), []byte(message[1]))
+		must.EqualList(t, ids, []string{id}, name)
+		must.Equal(t, unreadable, false, name)
 	}
 }
 
-func TestAnEntryOfARedisStreamIsUnwrapped(t *testing.T) {
-	message := `{"body":"{}","headers":{"X-Message-Stamp-App\\MessageIdStamp":"[{\"id\":\"a\"}]"}}`
-	for name, value := range map[string]string{
-		"as JSON":                          message,
-		"as PHP's serialized text of JSON": `s:` + "86" + `:"` + message + `";`,
+func TestIdentify_TellsAbsentFromUnreadableID(t *testing.T) {
+	withoutID := strings.ReplaceAll(envelope, "MessageIdStamp", "SomeOtherStamp")
+	allTypes := strings.Replace(withoutID, `s:3:"a'b";`,
+		`a:6:{i:0;N;i:1;b:1;i:2;d:0.5;i:3;r:2;i:4;E:3:"A:B";i:5;C:1:"A":2:{}}}}`, 1)
+	for name, test := range map[string]struct {
+		headers, body string
+		unreadable    bool
+	}{
+		"PHP envelope from before Symfony 8.2": {"[]", symfony.AddSlashes(withoutID), false},
+		"all PHP types":                        {"[]", symfony.AddSlashes(allTypes), false},
+		"JSON with a similar stamp":            {`{"X-Message-Stamp-A\\TransportMessageIdStamp":"[{\"id\":7}]"}`, "{}", false},
+		"truncated envelope":                   {"[]", withoutID[:len(withoutID)-1], true},
+		"truncated id":                         {"[]", envelope[:strings.Index(envelope, id)+9], true},
+		"wrong length":                         {"[]", strings.Replace(envelope, "s:32:", "s:99999:", 1), true},
+		"stamp in XML":                         {`{"X-Message-Stamp-A\\MessageIdStamp":"<id>a</id>"}`, "", true},
+		"custom serializer":                    {`{"type":"order"}`, `{"id":5}`, true},
+		"opaque reference":                     {"[]", "order-5", true},
+		"claim check":                          {`{"X-Message-Stamp-A\\ClaimCheckStamp":"[{}]"}`, "{}", true},
+		"undecodable opaque message":           {"[]", symfony.Undecoded("opaque"), true},
+		"id with a NUL":                        {`{"message_id":"a\u0000b"}`, "{}", true},
 	} {
-		must.EqualList(t, identifyEntry(map[string]any{"message": strings.Replace(value, "s:86", "s:"+strconv.Itoa(len(message)), 1)}), []string{"a"}, name, "ids")
+		ids, unreadable := Identify([]byte(test.headers), []byte(test.body))
+		must.EqualList(t, ids, nil, name)
+		must.Equal(t, unreadable, test.unreadable, name)
 	}
-	must.EqualList(t, identifyEntry(map[string]any{"message": symfony.Entry(symfony.PHP(id))}), []string{id}, "with a body that PHP serialized: ids")
-	must.EqualList(t, identifyEntry(map[string]any{"message_id": "b", "amount": "5"}), []string{"b"}, "by a plain field: ids")
+}
+
+func TestIdentifyEntry_UnwrapsRedisEntry(t *testing.T) {
+	entry := symfony.Entry(symfony.PHP(id))
+	for _, value := range []string{entry, "s:" + strconv.Itoa(len(entry)) + `:"` + entry + `";`} {
+		ids, _ := identifyEntry(value)
+		must.EqualList(t, ids, []string{id})
+	}
 }
 
 func FuzzIdentify(f *testing.F) {
 	f.Add([]byte(`{"message_id":"a"}`), []byte(envelope))
 	f.Fuzz(func(t *testing.T, headers, body []byte) {
-		for _, found := range Identify(headers, body) {
-			if found == "" || len(found) > maxID {
+		ids, _ := Identify(headers, body)
+		for _, found := range ids {
+			if found == "" || len(found) > maxIDBytes {
 				t.Errorf("id %q", found)
 			}
 		}

@@ -55,9 +55,9 @@ func seedFailed(t *testing.T, client redis.UniversalClient) (ids []string) {
 
 func mustReadExactly(t *testing.T, target probe.Target, want []string) {
 	t.Helper()
-	messages := mustRead(t, Limit, target)
-	if !slices.Equal(messages.IDs, want) || messages.Unidentified != 0 || messages.Exceeded != "" {
-		t.Errorf("%d ids of %d, %d unidentified, exceeded %q", len(messages.IDs), len(want), messages.Unidentified, messages.Exceeded)
+	messages := mustScan(t, target)
+	if !slices.Equal(messages.IDs, want) || messages.Unreadable != 0 {
+		t.Errorf("%d ids of %d, %d unreadable", len(messages.IDs), len(want), messages.Unreadable)
 	}
 }
 
@@ -86,7 +86,7 @@ func TestAStreamThroughTLS(t *testing.T) {
 	server := brokers.RunRedisTLS(t, *certificate)
 	ids := seedFailed(t, server.Client())
 	mustReadExactly(t, redisTarget(t, server.URL(), certificate), ids)
-	mustNotRead(t, redisTarget(t, server.URL(), nil), probe.ReasonTLSFailed, "transport failed", "not trusted", "observe.caSecretRef")
+	mustNotRead(t, redisTarget(t, server.URL(), nil), probe.ReasonTLSFailed, `transport "failed"`, "not trusted", "observe.caSecretRef")
 }
 
 func TestAStreamBehindASentinel(t *testing.T) {
@@ -128,7 +128,7 @@ func TestAStreamOfACluster(t *testing.T) {
 			target := redisTarget(t, strings.Join(hosts, ","), certificate)
 			mustReadExactly(t, target, ids)
 			must.Succeed(t, delayed.Kill())
-			mustNotRead(t, target, probe.ReasonUnreachable, "transport failed", "the node "+delayed.Address())
+			mustNotRead(t, target, probe.ReasonUnreachable, `transport "failed"`, "the node "+delayed.Address())
 		})
 	}
 }
@@ -141,6 +141,6 @@ func TestATableOfAnotherDatabaseThroughTLS(t *testing.T) {
 	t.Cleanup(pools.Close)
 	bare, _, _ := strings.Cut(url, "?")
 	target := must.Get(probe.NewDoctrineTarget("failed", bare+"?sslmode=verify-full", probe.Place{QueueName: "failed"}, connect.Config(t, postgres.Shared(t).URL("postgres")), pools, "test")).Or(t)
-	mustNotRead(t, target, probe.ReasonTLSFailed, "transport failed", "not trusted", "observe.caSecretRef")
+	mustNotRead(t, target, probe.ReasonTLSFailed, `transport "failed"`, "not trusted", "observe.caSecretRef")
 	mustReadExactly(t, must.Get(target.WithAuthorities(server.CAPEM())).Or(t), []string{"a"})
 }

@@ -2,83 +2,118 @@ package waiting
 
 import (
 	"bytes"
-	"regexp"
 	"strconv"
 )
 
-// maxDepth of objects and lists within a stamp.
-const maxDepth = 16
+// maxDepth is PHP's default unserialize_max_depth.
+const maxDepth = 4096
 
-// scalarOrStart matches a value of PHP that is not a text: null, a number, a boolean, or the start
-// of an array or an object with the number of its properties.
-var scalarOrStart = regexp.MustCompile(`^(?:N;|([idb]):([^;]{1,64});|(?:a|O:\d+:"[^"]*"):(\d+):\{)`)
-
-// valuesOf reads the given number of serialized properties, each a name and a value. It returns the
-// values that are texts or whole numbers, also those within objects and arrays. It stops at the
-// first text that it cannot read.
-func valuesOf(serialized []byte, properties int) []string {
-	r := propertyReader{rest: serialized, left: []int{2 * properties}}
-	for more := true; more && len(r.left) > 0; {
-		more = r.next()
-	}
-	return r.ids
-}
-
-// propertyReader goes through names and values.
-type propertyReader struct {
+// phpParser reads the format of PHP's serialize(). Each method consumes one element and reports
+// whether it was well-formed. Libraries for this format build the whole value in memory and cannot
+// start in the middle of a truncated text.
+type phpParser struct {
 	rest []byte
-	left []int // how many names and values each open object or list still has
-	ids  []string
 }
 
-// next reads one name or value, or the end of an object or list; false when it is neither.
-func (r *propertyReader) next() bool {
-	last := len(r.left) - 1
-	if r.left[last] == 0 {
-		var closed bool
-		r.rest, closed = bytes.CutPrefix(r.rest, []byte("}"))
-		r.left = r.left[:last]
-		return closed
+// value consumes any value, and calls scalar for the strings and integers in it other than keys.
+func (p *phpParser) value(depth int, scalar func([]byte)) bool {
+	if text, ok := p.str(); ok {
+		scalar(text)
+		return true
 	}
-	isName := r.left[last]%2 == 0
-	r.left[last]--
-	text, rest, isText := cutString(r.rest)
-	if !isText {
-		return r.scalarOrStart(isName)
+	switch {
+	case p.skip("N;"):
+		return true
+	case p.skip("i:"):
+		digits, ok := p.until(';')
+		scalar(digits)
+		return ok
+	case p.skip("b:"), p.skip("d:"), p.skip("r:"), p.skip("R:"):
+		_, ok := p.until(';')
+		return ok
+	case p.skip("a:"):
+		return p.members(depth, scalar)
+	case p.skip("O:"):
+		_, ok := p.counted(`"`, `":`)
+		return ok && p.members(depth, scalar)
+	case p.skip("E:"): // an enum case
+		_, ok := p.counted(`"`, `";`)
+		return ok
+	case p.skip("C:"): // an object with its own format
+		_, class := p.counted(`"`, `":`)
+		_, content := p.counted(`{`, `}`)
+		return class && content
 	}
-	r.rest = rest
-	if !isName {
-		r.ids = appendID(r.ids, text)
-	}
-	return true
+	return false
 }
 
-func (r *propertyReader) scalarOrStart(isName bool) bool {
-	found := scalarOrStart.FindSubmatch(r.rest)
-	if found == nil {
+// members consumes COUNT:{KEY VALUE ...}, the content of an array or object.
+func (p *phpParser) members(depth int, scalar func([]byte)) bool {
+	count, ok := p.length()
+	if !ok || depth > maxDepth || !p.skip("{") {
 		return false
 	}
-	if !isName && string(found[1]) == "i" {
-		r.ids = appendID(r.ids, string(found[2]))
-	}
-	if size := string(found[3]); size != "" {
-		properties, err := strconv.Atoi(size)
-		if err != nil || properties > len(r.rest) || len(r.left) > maxDepth {
+	for range count {
+		if !p.value(depth+1, ignore) || !p.value(depth+1, scalar) {
 			return false
 		}
-		r.left = append(r.left, 2*properties)
 	}
-	r.rest = r.rest[len(found[0]):]
-	return true
+	return p.skip("}")
 }
 
-// cutString removes s:LENGTH:"TEXT"; from the front. The length is in bytes.
-func cutString(serialized []byte) (text string, rest []byte, ok bool) {
-	after, found := bytes.CutPrefix(serialized, []byte("s:"))
-	digits, tail, complete := bytes.Cut(after, []byte(`:"`))
-	length, err := strconv.Atoi(string(digits))
-	if !found || !complete || err != nil || length < 0 || length > len(tail)-2 || !bytes.HasPrefix(tail[length:], []byte(`";`)) {
-		return "", nil, false
+func ignore([]byte) {}
+
+// str consumes s:LENGTH:"TEXT"; and consumes nothing if that is malformed.
+func (p *phpParser) str() (text []byte, ok bool) {
+	attempt := *p
+	if attempt.skip("s:") {
+		if text, ok = attempt.counted(`"`, `";`); ok {
+			*p = attempt
+		}
 	}
-	return string(tail[:length]), tail[length+2:], true
+	return text, ok
+}
+
+// counted consumes LENGTH: and that many bytes between the delimiters.
+func (p *phpParser) counted(opening, closing string) ([]byte, bool) {
+	length, ok := p.length()
+	if !ok || !p.skip(opening) || length > len(p.rest) {
+		return nil, false
+	}
+	text := p.rest[:length]
+	p.rest = p.rest[length:]
+	return text, p.skip(closing)
+}
+
+func (p *phpParser) length() (int, bool) {
+	digits, ok := p.until(':')
+	n, err := strconv.Atoi(string(digits))
+	return n, ok && err == nil && n >= 0
+}
+
+func (p *phpParser) until(end byte) (text []byte, ok bool) {
+	text, p.rest, ok = bytes.Cut(p.rest, []byte{end})
+	return text, ok
+}
+
+func (p *phpParser) skip(prefix string) (ok bool) {
+	p.rest, ok = bytes.CutPrefix(p.rest, []byte(prefix))
+	return ok
+}
+
+// stripSlashes is PHP's stripslashes().
+func stripSlashes(text []byte) []byte {
+	stripped := make([]byte, 0, len(text))
+	for i := 0; i < len(text); i++ {
+		c := text[i]
+		if c == '\\' && i+1 < len(text) {
+			if i++; text[i] == '0' {
+				c = 0
+			} else {
+				c = text[i]
+			}
+		}
+		stripped = append(stripped, c)
+	}
+	return stripped
 }

@@ -3,7 +3,9 @@ package waiting
 import (
 	"context"
 	"encoding/json"
+	"strconv"
 	"strings"
+	"time"
 
 	"github.com/redis/go-redis/v9"
 
@@ -11,52 +13,53 @@ import (
 	"github.com/messaginginbox/operator/internal/probe"
 )
 
-// readStream reads the stream from its oldest entry, and then the delayed messages. It finds a
-// message that is retried meanwhile at least once: the message gets a later entry, or a place among
-// the delayed ones, before its old entry is removed. A message that moves from the delayed ones to
-// the stream could be missed between the two readings, so the end of the stream is read again.
-func readStream(ctx context.Context, target probe.Target, c *collection) error {
+// scanStream reads a stream and its delayed messages. Symfony writes the next copy of a retried
+// message before it removes the old one, so a message that moves is seen at least once. The end of
+// the stream is read again for delayed messages that became due during the scan.
+func scanStream(ctx context.Context, target probe.Target, visit func(Message) error) (source string, err error) {
 	client, err := probe.NewRedis(target)
 	if err != nil {
-		return err
+		return "", err
 	}
-	defer func() { _ = client.Close() }() // it only read, so an error does not matter
-	stream, delayed, _ := target.StreamKeys()
-	if err = refuseReplica(ctx, target, client); err != nil {
-		return probe.Explain(target, err)
-	}
-	last, err := readEntries(ctx, client, stream, "-", c)
-	if err == nil {
-		err = readDelayed(ctx, client, delayed, c)
-	}
-	if err == nil {
-		_, err = readEntries(ctx, client, stream, last, c)
-	}
-	if err != nil {
-		return probe.Explain(target, err)
-	}
-	return nil
-}
-
-// refuseReplica refuses a server that copies another one.
-func refuseReplica(ctx context.Context, target probe.Target, client redis.UniversalClient) error {
+	defer func() { _ = client.Close() }() // nothing was written
 	replica, err := probe.IsReplica(ctx, client)
-	if replica {
-		return &probe.Failure{Reason: database.ReasonReadOnly, Message: target.Broker() + " is a replica, which may lack messages: point the URL at its master"}
+	if err != nil {
+		return "", err
 	}
-	return err
+	if replica {
+		return "", &probe.Failure{
+			Reason:  database.ReasonReadOnly,
+			Message: target.Broker() + " is a replica and may lack messages: point the URL at its master",
+		}
+	}
+
+	stream, delayed, _ := target.StreamKeys()
+	source = "stream " + stream + " at " + target.Broker()
+	visitEntry := func(row, entry string) error {
+		m := Message{Source: source, Queue: target.Transport, Row: row, Created: entryTime(row)}
+		m.IDs, m.Unreadable = identifyEntry(entry)
+		return visit(m)
+	}
+	next, err := scanEntries(ctx, client, stream, "-", visitEntry)
+	if err == nil {
+		err = scanDelayed(ctx, client, delayed, visitEntry)
+	}
+	if err == nil {
+		_, err = scanEntries(ctx, client, stream, next, visitEntry)
+	}
+	return source, err
 }
 
-// readEntries returns where the next reading continues.
-func readEntries(ctx context.Context, client redis.UniversalClient, stream, start string, c *collection) (string, error) {
+type entryVisitor func(row, entry string) error
+
+// scanEntries reads from start to the end of the stream, and returns where to continue.
+func scanEntries(ctx context.Context, client redis.UniversalClient, stream, start string, visit entryVisitor) (string, error) {
 	for entry, err := range probe.Entries(ctx, client, stream, start, "+") {
 		if err != nil {
 			return "", err
 		}
-		if c.full() {
-			break
-		}
-		if err = c.add(identifyEntry(entry.Values)); err != nil {
+		message, _ := entry.Values["message"].(string) //nolint:errcheck // an entry without it is unreadable
+		if err = visit(entry.ID, message); err != nil {
 			return "", err
 		}
 		start = "(" + entry.ID
@@ -64,11 +67,11 @@ func readEntries(ctx context.Context, client redis.UniversalClient, stream, star
 	return start, nil
 }
 
-// readDelayed reads the set by rank, from the end. Messages that become due meanwhile leave at the
-// front, so the messages that are still to be read keep their ranks.
-func readDelayed(ctx context.Context, client redis.UniversalClient, key string, c *collection) error {
+// scanDelayed reads the sorted set from its end. Due messages leave at the front, so the unread
+// ones keep their ranks.
+func scanDelayed(ctx context.Context, client redis.UniversalClient, key string, visit entryVisitor) error {
 	pages := &probe.Pages{}
-	for start := int64(0); !c.full(); {
+	for start := int64(0); ; {
 		page := pages.Next()
 		members, err := client.ZRevRange(ctx, key, start, start+page-1).Result()
 		if pages.Smaller(err) {
@@ -78,7 +81,7 @@ func readDelayed(ctx context.Context, client redis.UniversalClient, key string, 
 			return err
 		}
 		for _, member := range members {
-			if err = c.add(identifyEntry(map[string]any{"message": member})); err != nil {
+			if err = visit("(delayed)", member); err != nil {
 				return err
 			}
 			pages.Saw(len(member))
@@ -88,35 +91,31 @@ func readDelayed(ctx context.Context, client redis.UniversalClient, key string, 
 		}
 		start += page
 	}
-	return nil
 }
 
-// identifyEntry reads Symfony's field "message". It contains headers and body as JSON, which PHP's
-// redis extension may have serialized again. Without that field it reads the plain fields.
-func identifyEntry(fields map[string]any) []string {
-	raw, found := fields["message"].(string)
-	if !found {
-		plainFields, err := json.Marshal(fields)
-		if err != nil {
-			return nil
-		}
-		ids, _ := fromHeaders(plainFields)
-		return ids
+// entryTime returns the time in the id of a stream entry, or the zero time.
+func entryTime(id string) time.Time {
+	digits, _, _ := strings.Cut(id, "-")
+	milliseconds, err := strconv.ParseInt(digits, 10, 64)
+	if err != nil {
+		return time.Time{}
 	}
-	if text, _, serialized := cutString([]byte(raw)); serialized && strings.HasPrefix(raw, "s:") {
+	return time.UnixMilli(milliseconds)
+}
+
+// identifyEntry is Identify for Symfony's field "message": headers and body as JSON, which PHP's
+// Redis extension may have serialized again.
+func identifyEntry(entry string) (ids []string, unreadable bool) {
+	raw := []byte(entry)
+	if text, ok := (&phpParser{rest: raw}).str(); ok {
 		raw = text
 	}
 	var message struct {
-		Body    json.RawMessage `json:"body"`
+		Body    string          `json:"body"`
 		Headers json.RawMessage `json:"headers"`
 	}
-	if json.Unmarshal([]byte(raw), &message) != nil {
-		return Identify(nil, []byte(raw))
+	if json.Unmarshal(raw, &message) != nil {
+		return nil, true
 	}
-	body := []byte(message.Body)
-	var text string
-	if json.Unmarshal(message.Body, &text) == nil {
-		body = []byte(text)
-	}
-	return Identify(message.Headers, body)
+	return Identify(message.Headers, []byte(message.Body))
 }

@@ -3,79 +3,97 @@ package waiting
 import (
 	"context"
 	"fmt"
+	"slices"
+	"strings"
 
 	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgtype"
 
 	"github.com/messaginginbox/operator/internal/database"
 	"github.com/messaginginbox/operator/internal/probe"
+	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
-// waitingMessages selects headers and bodies as bytes: a database without an encoding can contain
-// texts that are not UTF-8, and the server would refuse to send those as text. To search the headers takes longer than to send a small
-// body, so only a large one is left out where the headers have the stamp.
-const waitingMessages = `
-	SELECT convert_to(headers, encoding), CASE WHEN octet_length(body) > 8192 AND headers ~ $3 THEN '' ELSE convert_to(body, encoding) END
-	FROM %s, (SELECT CASE getdatabaseencoding() WHEN 'SQL_ASCII' THEN 'SQL_ASCII' ELSE 'UTF8' END::name AS encoding) AS database
-	WHERE queue_name = $1 LIMIT $2`
+// maxTextLength is the number of characters that are read of the headers and of the body. PHP
+// serializes the stamps before the message, so a longer body usually still yields its id.
+const maxTextLength = 1 << 20
 
-// stampedHeaders matches headers among which is the stamp's own. Other stamps have names that only end like its name, and
-// any header can mention it.
-const stampedHeaders = `"` + stampHeader + `([^"]*\\)?` + stampClass + `" *:`
+// selectMessages returns headers and bodies as bytes, because a SQL_ASCII database can hold text
+// that is not valid UTF-8.
+const selectMessages = `
+SELECT id::text, left(queue_name, 190), created_at,
+       convert_to(CASE WHEN octet_length(headers) > $1 THEN substr(headers, 1, $1) ELSE headers END, encoding),
+       convert_to(CASE WHEN octet_length(body) > $1 THEN substr(body, 1, $1) ELSE body END, encoding)
+FROM %s, (
+    SELECT CASE getdatabaseencoding() WHEN 'SQL_ASCII' THEN 'SQL_ASCII' ELSE 'UTF8' END::name AS encoding OFFSET 0
+) AS database`
 
-// readTable reads one queue of a doctrine transport. It uses one statement and so one snapshot, in
-// which a message that is being retried is either still its old row or already its new one. The transaction keeps the table from being replaced,
-// and fails if it could not see all rows, because a message that is not seen loses its proof.
-func readTable(ctx context.Context, target probe.Target, c *collection) error {
-	pool, err := target.Open(ctx)
-	if err != nil {
-		return probe.Explain(target, err)
+const selectIsSubscribed = `
+SELECT EXISTS (SELECT FROM pg_catalog.pg_subscription_rel WHERE srrelid = $1::text::regclass)`
+
+func sameTable(a, b probe.Target) bool {
+	if a.Type != redelivery.Doctrine || b.Type != redelivery.Doctrine {
+		return false
 	}
-	table, queueName := target.DoctrineTable()
-	err = database.Limits{StatementTimeout: timeLimit}.Read(ctx, pool, func(tx pgx.Tx) error {
-		held, holdErr := holdQueue(ctx, tx, table)
-		if holdErr != nil {
-			return holdErr
-		}
-		rows, queryErr := tx.Query(ctx, fmt.Sprintf(waitingMessages, held), queueName, int64(c.limit-c.seen+1), stampedHeaders)
-		if queryErr != nil {
-			return queryErr
-		}
-		defer rows.Close()
-		var headers, body []byte
-		for rows.Next() {
-			if scanErr := rows.Scan(&headers, &body); scanErr != nil {
-				return scanErr
-			}
-			if addErr := c.add(Identify(headers, body)); addErr != nil {
-				return addErr
-			}
-		}
-		return rows.Err()
-	})
-	if err != nil {
-		return probe.Explain(target, err)
-	}
-	return nil
+	tableA, _ := a.DoctrineTable()
+	tableB, _ := b.DoctrineTable()
+	return a.Broker() == b.Broker() && slices.Equal(tableA, tableB)
 }
 
-// holdQueue holds the table, and refuses a copy: a replica, or the table of a subscription. A copy may stand still for days, and nobody
-// who asks it can tell.
-func holdQueue(ctx context.Context, tx pgx.Tx, table pgx.Identifier) (held string, err error) {
-	facts, err := database.ReadFacts(ctx, tx)
-	if err == nil && facts.InRecovery {
-		err = &database.ReadOnlyError{InRecovery: true}
-	}
-	if err == nil {
-		held, err = database.HoldTable(ctx, tx, table)
-	}
+// scanTable reads all queues of a Doctrine table in one snapshot, in which a message that moves
+// between them is either still its old row or already its new one.
+func scanTable(ctx context.Context, target probe.Target, visit func(Message) error) (source string, err error) {
+	pool, err := target.Open(ctx)
 	if err != nil {
 		return "", err
 	}
-	var copied bool
-	err = tx.QueryRow(ctx, `SELECT EXISTS (SELECT FROM pg_catalog.pg_subscription_rel WHERE srrelid = $1::text::regclass)`, held).Scan(&copied)
-	if err == nil && copied {
-		err = &database.TableError{Reason: database.ReasonNotATable,
-			Message: held + " is filled by a subscription, which may lack messages: point the URL at the database that publishes them, or drop a subscription that is no longer used"}
+	name, _ := target.DoctrineTable()
+	// The transaction is idle while visit handles the rows that the server has already sent.
+	limits := database.Limits{StatementTimeout: timeout, IdleInTransactionTimeout: timeout}
+	err = limits.Read(ctx, pool, func(tx pgx.Tx) error {
+		table, err := lockTable(ctx, tx, name)
+		if err != nil {
+			return err
+		}
+		source = strings.ReplaceAll(table, `"`, "")
+		if !target.InInboxDatabase() {
+			source += " at " + target.Broker()
+		}
+		rows, err := tx.Query(ctx, fmt.Sprintf(selectMessages, table), int32(maxTextLength))
+		if err != nil {
+			return err
+		}
+		m := Message{Source: source}
+		var headers, body pgtype.DriverBytes
+		_, err = pgx.ForEachRow(rows, []any{&m.Row, &m.Queue, &m.Created, &headers, &body}, func() error {
+			m.IDs, m.Unreadable = Identify(headers, body)
+			return visit(m)
+		})
+		return err
+	})
+	return source, err
+}
+
+// lockTable keeps the table from being replaced and returns its quoted name. It refuses a table
+// that may lack messages: a replica or a subscription can be stalled for days.
+func lockTable(ctx context.Context, tx pgx.Tx, name pgx.Identifier) (string, error) {
+	facts, err := database.ReadFacts(ctx, tx)
+	if err != nil {
+		return "", err
 	}
-	return held, err
+	if facts.InRecovery {
+		return "", &database.ReadOnlyError{InRecovery: true}
+	}
+	table, err := database.HoldTable(ctx, tx, name)
+	if err != nil {
+		return "", err
+	}
+	var subscribed bool
+	if err = tx.QueryRow(ctx, selectIsSubscribed, table).Scan(&subscribed); err == nil && subscribed {
+		err = &database.TableError{
+			Reason:  database.ReasonNotATable,
+			Message: table + " is filled by a subscription and may lack messages: point the URL at the publisher",
+		}
+	}
+	return table, err
 }

@@ -82,7 +82,7 @@ func TestTakeInserted_ReportsOnlyNewRecordsWithBoundedReads(t *testing.T) {
 				INSERT INTO messenger_inbox VALUES
 					('orders', 'ffffffffffffffffffffffffffffffff', now()),
 					('orders', 'fffffffffffffffffffffffffffffffe', 'infinity'),
-					('messaginginbox.notice', 'ffffffffffffffffffffffffffffffff', now())`)
+					('messaginginbox.lease', 'ffffffffffffffffffffffffffffffff', now())`)
 			must.Equal(t, len(b.inserted(first).Times), 1, "inserted records")
 		})
 	}

@@ -22,7 +22,7 @@ func TestMain(m *testing.M) { os.Exit(postgres.Main(m, postgres.Options{})) }
 
 var inboxContract = dbschema.Contract{Schema: "public", Table: "messenger_inbox", Transport: "consumer", MessageID: "message_id", ProcessedAt: "handled_at"}
 
-var transports = Transports{Reserved: []string{"messaginginbox.drill", "messaginginbox.notice"}, Declared: []string{"mails", "orders"}}
+var transports = Transports{Reserved: []string{"messaginginbox.drill", "messaginginbox.lease"}, Declared: []string{"mails", "orders"}}
 
 // table is an inbox on a real server.
 type table struct {

@@ -142,7 +142,7 @@ func (made team) count(t *testing.T, query string) int64 {
 // proofs are the records of the team's table without the manager's notice of what it protects.
 func (made team) proofs(t *testing.T) int64 {
 	t.Helper()
-	return made.count(t, "SELECT count(*) FROM messenger_inbox WHERE consumer <> '"+v1alpha1.ReservedNoticeTransportName+"'")
+	return made.count(t, "SELECT count(*) FROM messenger_inbox WHERE consumer <> '"+v1alpha1.ReservedLeaseTransportName+"'")
 }
 
 func (made team) text(t *testing.T, query string) string {

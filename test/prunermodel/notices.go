@@ -15,7 +15,7 @@ import (
 
 // noticeTransport is the reserved transport name of what resources of other clusters say in the
 // table. This file is written from docs/clusters.md.
-const noticeTransport = "messaginginbox.notice"
+const noticeTransport = "messaginginbox.lease"
 
 // intruder is the resource that speaks up during a run.
 const intruder = "feedfeed00"

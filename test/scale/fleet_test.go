@@ -92,7 +92,7 @@ func endedRun(ctx context.Context, kube client.Client, inbox *v1alpha1.Messaging
 	labels := map[string]string{
 		"app.kubernetes.io/managed-by": "messaging-inbox-operator", "messaginginbox.dev/inbox-uid": string(inbox.UID), "messaginginbox.dev/purpose": "prune",
 	}
-	container := corev1.Container{Name: "inbox", Image: "localhost/inbox:1", Args: jobconfig.ForPrune(inbox).Args()}
+	container := corev1.Container{Name: "inbox", Image: "localhost/inbox:1", Args: jobconfig.ForPrune(inbox, time.Now()).Args()}
 	for _, name := range []string{"INBOX_DATABASE_URL", "INBOX_QUEUE_FAILED_URL"} {
 		container.Env = append(container.Env, corev1.EnvVar{Name: name, ValueFrom: &corev1.EnvVarSource{SecretKeyRef: &corev1.SecretKeySelector{LocalObjectReference: corev1.LocalObjectReference{Name: inbox.Name}, Key: "url"}}})
 	}

@@ -572,8 +572,8 @@ spec:
                         +[0-9A-Za-z*/,?-]+){4})$')
                   suspend:
                     default: false
-                    description: suspend stops pruning only; everything else goes
-                      on.
+                    description: suspend stops deletion. Jobs still renew the records
+                      of waiting messages.
                     type: boolean
                   timeZone:
                     default: UTC
@@ -672,18 +672,17 @@ spec:
                     pattern: ^((lost|pruned|former)-[0-9]{8}-[0-9]{6}|status-[0-9a-f]{12})$
                     type: string
                   applicationPeriod:
+                    default: 168h
                     description: |-
-                      applicationPeriod is the retention with which the application itself prunes the
-                      table: Symfony's inbox.retention. The shorter of the two retentions counts. Without it,
-                      a window that needs more than Symfony's default of 168h is not safe. For an application
-                      that never prunes, set it to the period.
+                      applicationPeriod is the age at which the application itself deletes records: Symfony's
+                      inbox.retention, or Never. The shorter of period and applicationPeriod protects a record.
                     maxLength: 40
                     type: string
                     x-kubernetes-validations:
-                    - message: must be a duration that is not negative, such as 90s,
-                        15m or 168h
+                    - message: must be Never or a duration that is not negative, such
+                        as 168h
                       rule: 'self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
-                        ? duration(self) >= duration(''0s'') : false'
+                        ? duration(self) >= duration(''0s'') : self == ''Never'''
                   marginPercent:
                     default: 10
                     description: marginPercent is added to the required window before
@@ -1090,8 +1089,9 @@ spec:
                           type: integer
                         maxAge:
                           description: |-
-                            maxAge is how long a message may stay in this failure transport, counted
-                            from its first entry. Nothing in Symfony bounds it, so it has no default.
+                            maxAge is the longest time from a message's first entry into this failure transport until it
+                            is handled or removed, including redispatches. It is required unless the transport is scanned.
+                            For a scanned transport, it sets the alert threshold and covers messages with unreadable ids.
                           maxLength: 40
                           type: string
                           x-kubernetes-validations:
@@ -1310,6 +1310,14 @@ spec:
                             rule: 'self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
                               ? duration(self) >= duration(''0s'') : false'
                       type: object
+                    scan:
+                      description: |-
+                        scan set to false switches off renewal for this failure transport or outbox; a failure
+                        transport then needs redelivery.maxAge. By default, pruning runs scan a doctrine transport, and a
+                        redis transport with observe.urlSecretRef, and renew the records of the waiting messages. A
+                        doctrine transport is expected in the table messenger_messages of the inbox's database. If it
+                        is elsewhere, set observe or set scan to false.
+                      type: boolean
                     type:
                       description: type of the transport. A custom transport must
                         declare redelivery.window.
@@ -1341,11 +1349,11 @@ spec:
                     messageExpression: '''transport '' + self.name + '': the transport
                       name messaginginbox.drill is reserved for drills'''
                     rule: self.name != 'messaginginbox.drill'
-                  - message: the transport name messaginginbox.notice is reserved
-                      for notices
+                  - message: the transport name messaginginbox.lease is reserved for
+                      leases
                     messageExpression: '''transport '' + self.name + '': the transport
-                      name messaginginbox.notice is reserved for notices'''
-                    rule: self.name != 'messaginginbox.notice'
+                      name messaginginbox.lease is reserved for notices'''
+                    rule: self.name != 'messaginginbox.lease'
                   - message: redelivery.redeliverTimeout is an option of doctrine,
                       redis, mongodb and ampSQL transports
                     messageExpression: '''transport '' + self.name + '': redelivery.redeliverTimeout
@@ -1668,6 +1676,10 @@ spec:
                       message:
                         description: message says what happened.
                         type: string
+                      renewOnly:
+                        description: renewOnly runs renew records and delete none,
+                          because deletion is suspended or refused.
+                        type: boolean
                       result:
                         description: result of the run.
                         enum:
@@ -1682,6 +1694,52 @@ spec:
                           that it would have deleted.
                         format: int64
                         type: integer
+                      scan:
+                        description: scan describes the scan of the failure queues
+                          and outboxes.
+                        properties:
+                          problem:
+                            description: problem says why the scan is incomplete.
+                            type: string
+                          queues:
+                            description: queues are the scanned queues with the oldest
+                              messages.
+                            items:
+                              description: ScannedQueue describes the messages of
+                                one queue.
+                              properties:
+                                messages:
+                                  description: messages is the number of messages.
+                                  format: int64
+                                  type: integer
+                                oldestMessage:
+                                  description: oldestMessage is when the oldest message
+                                    entered the queue.
+                                  format: date-time
+                                  type: string
+                                queue:
+                                  description: queue is the queue_name in a table,
+                                    or the transport of a stream. It is unset for
+                                    an empty source.
+                                  type: string
+                                source:
+                                  description: source is the table or stream that
+                                    was scanned.
+                                  type: string
+                              required:
+                              - messages
+                              - source
+                              type: object
+                            type: array
+                            x-kubernetes-list-type: atomic
+                          recordsRenewed:
+                            description: recordsRenewed is the number of records that
+                              the run renewed, or would renew in a dry run.
+                            format: int64
+                            type: integer
+                        required:
+                        - recordsRenewed
+                        type: object
                       startedAt:
                         description: |-
                           startedAt is when the run's Job was created, by the API server's clock. It puts the runs in
@@ -1774,6 +1832,10 @@ spec:
                       message:
                         description: message says what happened.
                         type: string
+                      renewOnly:
+                        description: renewOnly runs renew records and delete none,
+                          because deletion is suspended or refused.
+                        type: boolean
                       result:
                         description: result of the run.
                         enum:
@@ -1788,6 +1850,52 @@ spec:
                           that it would have deleted.
                         format: int64
                         type: integer
+                      scan:
+                        description: scan describes the scan of the failure queues
+                          and outboxes.
+                        properties:
+                          problem:
+                            description: problem says why the scan is incomplete.
+                            type: string
+                          queues:
+                            description: queues are the scanned queues with the oldest
+                              messages.
+                            items:
+                              description: ScannedQueue describes the messages of
+                                one queue.
+                              properties:
+                                messages:
+                                  description: messages is the number of messages.
+                                  format: int64
+                                  type: integer
+                                oldestMessage:
+                                  description: oldestMessage is when the oldest message
+                                    entered the queue.
+                                  format: date-time
+                                  type: string
+                                queue:
+                                  description: queue is the queue_name in a table,
+                                    or the transport of a stream. It is unset for
+                                    an empty source.
+                                  type: string
+                                source:
+                                  description: source is the table or stream that
+                                    was scanned.
+                                  type: string
+                              required:
+                              - messages
+                              - source
+                              type: object
+                            type: array
+                            x-kubernetes-list-type: atomic
+                          recordsRenewed:
+                            description: recordsRenewed is the number of records that
+                              the run renewed, or would renew in a dry run.
+                            format: int64
+                            type: integer
+                        required:
+                        - recordsRenewed
+                        type: object
                       startedAt:
                         description: |-
                           startedAt is when the run's Job was created, by the API server's clock. It puts the runs in
@@ -1867,6 +1975,32 @@ spec:
                     format: int64
                     type: integer
                 type: object
+              renewal:
+                description: renewal describes the scans of the failure queues and
+                  outboxes.
+                properties:
+                  deadline:
+                    description: |-
+                      deadline is the time by which the next scan must complete. After it, Symfony's garbage
+                      collection can delete a needed record. It is unset if applicationPeriod is Never.
+                    format: date-time
+                    type: string
+                  holdUntil:
+                    description: |-
+                      holdUntil is set while expired records are kept after the first scan or a gap in the scans.
+                      The first run after this time deletes them.
+                    format: date-time
+                    type: string
+                  lastScan:
+                    description: lastScan is the start of the last complete scan.
+                    format: date-time
+                    type: string
+                  safeCutoff:
+                    description: safeCutoff is the time before which this resource
+                      needs no record. If unset, nothing is deleted.
+                    format: date-time
+                    type: string
+                type: object
               resetID:
                 description: |-
                   resetID is set when a stored status could not be decoded, so that safety holds may be lost.
@@ -1910,38 +2044,32 @@ spec:
                       keptFor is how long the operator's own pruning keeps a proof: the period or formerNeed, and 26h more
                       while the time zone of its time is not verified (status.table.writerClock).
                     type: string
-                  neededElsewhere:
-                    description: |-
-                      neededElsewhere has the resources that this operator does not see, such as those of another
-                      cluster, and that need proofs of this table: at most five, the longest need first.
+                  lease:
+                    description: lease is the id of this resource's retention lease
+                      in the inbox table.
+                    type: string
+                  otherLeases:
+                    description: otherLeases are the leases of other resources in
+                      the table, longest retention first.
                     items:
-                      description: |-
-                        ForeignNeed is for how long a resource that this operator does not see needs the proofs. That
-                        resource's own operator writes it into the table.
+                      description: Lease is the retention lease of a resource, which
+                        may be in another cluster.
                       properties:
                         expires:
-                          description: expires is when this no longer counts, unless
-                            it is renewed before.
+                          description: expires is when the lease ends unless it is
+                            refreshed.
                           format: date-time
                           type: string
-                        needs:
-                          description: 'needs is for how long the resource needs the
-                            proofs. Unset: nothing bounds it.'
+                        id:
+                          description: id is the status.retention.lease of that resource.
                           type: string
-                        renewed:
-                          description: renewed is when this was last written, by the
-                            database's clock.
-                          format: date-time
-                          type: string
-                        uid:
-                          description: uid is how the metadata.uid of the resource
-                            begins.
-                          maxLength: 11
+                        retention:
+                          description: retention is the required retention. If unset,
+                            it is unbounded.
                           type: string
                       required:
                       - expires
-                      - renewed
-                      - uid
+                      - id
                       type: object
                     maxItems: 5
                     type: array

@@ -16,7 +16,8 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/assessment"
-	"github.com/messaginginbox/operator/internal/notices"
+	"github.com/messaginginbox/operator/internal/dbschema"
+	"github.com/messaginginbox/operator/internal/lease"
 	"github.com/messaginginbox/operator/internal/pruner"
 	"github.com/messaginginbox/operator/test/connect"
 	"github.com/messaginginbox/operator/test/must"
@@ -42,7 +43,7 @@ func newCluster(t *testing.T, target, spec string) *stepped {
 	return s
 }
 
-const noticesThere = "SELECT count(*) FROM messenger_inbox WHERE consumer = '" + notices.TransportName + "'"
+const countLeaseRows = "SELECT count(*) FROM messenger_inbox WHERE consumer = '" + lease.TransportName + "'"
 
 // pruneByHand is "inbox prune" by a person, who knows of no resource.
 func pruneByHand(t *testing.T, s *stepped, target string) pruner.Report {
@@ -58,16 +59,16 @@ func TestTwoClustersOnOneDatabase(t *testing.T) {
 	target := postgres.Shared(t).NewDatabase(t)
 	blue := newCluster(t, target, "retention: {period: 400h, applicationPeriod: 400h}\n  transports: [{name: orders, type: amqp, redelivery: {window: 300h}}]")
 	blue.step(t)
-	if there := postgres.ValueAt[int64](t, target, noticesThere); there != 1 {
-		t.Fatalf("%d notices of blue, want 1:\n%s", there, describe(blue.inbox))
+	if there := postgres.ValueAt[int64](t, target, countLeaseRows); there != 1 {
+		t.Fatalf("%d leases of blue, want 1:\n%s", there, describe(blue.inbox))
 	}
 	green := newCluster(t, target, "retention: {period: 48h}\n  pruning: {schedule: '* * * * *'}")
 	green.step(t)
 	postgres.ExecuteAt(t, target, hourlyRecords)
 	green.later(t, 2*time.Minute)
 
-	uid := string(blue.inbox.UID)[:11]
-	green.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonTooShortForOthers, "metadata.uid begins with "+uid, `transport "orders" for 330h`, "retention is 48h", "If none of its messages can come back any more, wait until ", "DELETE FROM")
+	uid := blue.inbox.Status.Retention.Lease
+	green.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonTooShortForOthers, "Lease "+uid, "a retention of 330h")
 	green.mustKnow(t, uid, 330*time.Hour)
 	green.mustHaveJobs(t, 0)
 	must.Get(PruneNow(t.Context(), green.Client, green.inbox, green.Image, false)).Fails(t, "330h")
@@ -76,23 +77,23 @@ func TestTwoClustersOnOneDatabase(t *testing.T) {
 	}
 	blue.step(t)
 	blue.mustBeSafe(t)
-	blue.mustKnow(t, string(green.inbox.UID)[:11], green.inbox.Status.Retention.RequiredWithMargin.Duration)
+	blue.mustKnow(t, green.inbox.Status.Retention.Lease, green.inbox.Status.Retention.RequiredWithMargin.Duration)
 
-	// Blue is gone: nobody renews. Its window is 330 hours, and a notice holds two days longer.
+	// Blue is gone: nobody renews. Its window is 330 hours, and a lease holds two days longer.
 	must.Succeed(t, kube.Delete(t.Context(), blue.inbox))
 	redate := func(days int) {
 		postgres.ExecuteAt(t, target, fmt.Sprintf("UPDATE messenger_inbox SET handled_at = handled_at - %d * interval '1 day' WHERE consumer = '%s' AND message_id LIKE '%%%s'",
-			days, notices.TransportName, strings.ReplaceAll(uid, "-", "")))
+			days, lease.TransportName, uid))
 	}
 	redate(15)
 	green.step(t)
 	green.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonTooShortForOthers)
 	redate(1)
 	green.step(t)
-	if jobs := green.jobs(t); len(jobs) != 1 || configOf(t, &jobs[0]).Prune.Resource != string(green.inbox.UID) {
+	if jobs := green.jobs(t); len(jobs) != 1 || configOf(t, &jobs[0]).Prune.Lease != green.inbox.Status.Retention.Lease {
 		t.Errorf("green made %d Jobs after blue was gone for longer than its window:\n%s", len(jobs), describe(green.inbox))
 	}
-	if known := green.inbox.Status.Retention.NeededElsewhere; len(known) != 0 {
+	if known := green.inbox.Status.Retention.OtherLeases; len(known) != 0 {
 		t.Errorf("green's status still knows %+v", known)
 	}
 	if report := pruneByHand(t, green, target); report.Result != pruner.ResultDone || report.RowsDeleted < 2 {
@@ -121,12 +122,12 @@ func TestATransportThatAnotherResourceNoLongerNamesKeepsItsProofs(t *testing.T) 
 	for _, other := range []*stepped{green, beside} {
 		other.now = time.Now().Add(2 * time.Minute)
 		other.step(t)
-		other.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonTooShortForOthers, `transport "mail" for 330h`)
+		other.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonTooShortForOthers, "a retention of 330h")
 		other.mustHaveJobs(t, 0)
 	}
 }
 
-// What another cluster needs stays known while somebody locks the table, so that its notices cannot be read.
+// What another cluster needs stays known while somebody locks the table, so that its leases cannot be read.
 func TestALockedTableDoesNotEndARefusalForAnotherCluster(t *testing.T) {
 	t.Parallel()
 	target := postgres.Shared(t).NewDatabase(t)
@@ -147,12 +148,12 @@ func TestALockedTableDoesNotEndARefusalForAnotherCluster(t *testing.T) {
 // mustKnow checks what the status shows of the one other resource.
 func (s *stepped) mustKnow(t *testing.T, uid string, needs time.Duration) {
 	t.Helper()
-	if known := s.inbox.Status.Retention.NeededElsewhere; len(known) != 1 || known[0].UID != uid || known[0].Needs.Round(time.Second) != needs.Round(time.Second) {
+	if known := s.inbox.Status.Retention.OtherLeases; len(known) != 1 || known[0].ID != uid || known[0].Retention.Round(time.Second) != needs.Round(time.Second) {
 		t.Errorf("the status knows %+v, want %s with %s", known, uid, needs)
 	}
 }
 
-func TestANoticeIsWrittenOnlyWhenItSaysSomethingNew(t *testing.T) {
+func TestALeaseIsWrittenOnlyWhenItSaysSomethingNew(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "retention: {period: 400h, applicationPeriod: 400h}\n  suspend: true\n  schema: {policy: Observe}\n  transports: [{name: orders, type: amqp, redelivery: {window: 300h}}, {name: mail, type: amqp}]")
 	target := s.target(t)
@@ -160,8 +161,8 @@ func TestANoticeIsWrittenOnlyWhenItSaysSomethingNew(t *testing.T) {
 	expect := func(want int64, when string) {
 		t.Helper()
 		s.step(t)
-		if there := postgres.ValueAt[int64](t, target, noticesThere); there != want {
-			t.Fatalf("%d notices %s, want %d:\n%s", there, when, want, describe(s.inbox))
+		if there := postgres.ValueAt[int64](t, target, countLeaseRows); there != want {
+			t.Fatalf("%d leases %s, want %d:\n%s", there, when, want, describe(s.inbox))
 		}
 	}
 	expect(2, "of a resource that is suspended and only observes")
@@ -174,42 +175,42 @@ func TestANoticeIsWrittenOnlyWhenItSaysSomethingNew(t *testing.T) {
 	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) {
 		spec.Transports[0].Redelivery.Window.Duration.Duration = 310 * time.Hour
 	})
-	expect(4, "when the need grew")
-	// In the next second, since within one second the same notice has the same id.
-	postgres.ExecuteAt(t, target, "WITH waited AS MATERIALIZED (SELECT pg_sleep(1.1)) UPDATE messenger_inbox SET handled_at = handled_at - interval '1 day' FROM waited")
-	expect(6, "a day later")
+	expect(2, "after the window grew")
+	must.Equal(t, s.readLeases(t).Retention(s.inbox.Status.Retention.Lease), 341*time.Hour)
+	postgres.ExecuteAt(t, target, "UPDATE messenger_inbox SET handled_at = handled_at - interval '30 days'")
+	expect(2, "after a refresh")
+	must.Equal(t, s.readLeases(t).Retention(s.inbox.Status.Retention.Lease), 341*time.Hour)
 	s.stepUntil(t, func() bool { return s.inbox.Status.Table.Rows == 0 })
 	if table := s.inbox.Status.Table; table.Rows != 0 || table.OldestRecord != nil || table.NewestRecord != nil {
-		t.Errorf("the notices are shown as records: %+v", table)
+		t.Errorf("the leases are shown as records: %+v", table)
 	}
-	postgres.ExecuteAt(t, target, "SELECT pg_sleep(1.1)")
 	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) { spec.Transports = spec.Transports[:1] })
-	expect(6, "when a transport went: its last one holds until no message can come back")
+	expect(2, "when a transport went: its last one holds until no message can come back")
 }
 
 const observedTable = `CREATE TABLE messenger_inbox (consumer varchar(190) NOT NULL, message_id varchar(190) NOT NULL,
 	handled_at timestamp(0) NOT NULL, PRIMARY KEY (consumer, message_id)); CREATE INDEX idx_inbox_time ON messenger_inbox (handled_at)`
 
 // A resource that cannot say what it needs says that, and its own pruning goes on.
-func TestWhoCannotWriteANoticeSaysSo(t *testing.T) {
+func TestWhoCannotWriteALeaseSaysSo(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {
 		table, cure string
 		want        []string
 	}{
 		"no right to INSERT": {observedTable, `GRANT INSERT ON messenger_inbox TO cleaner`,
-			[]string{"cannot see for how long this one needs its proofs", "The role lacks INSERT on public.messenger_inbox", `GRANT INSERT ON "public"."messenger_inbox" TO "cleaner"`}},
+			[]string{"lease cannot be written", "The role lacks INSERT on public.messenger_inbox", `GRANT INSERT ON "public"."messenger_inbox" TO "cleaner"`}},
 		"no partition": {strings.Replace(observedTable, "message_id));", "message_id)) PARTITION BY LIST (consumer); CREATE TABLE orders PARTITION OF messenger_inbox FOR VALUES IN ('orders');", 1) + "; GRANT INSERT ON messenger_inbox TO cleaner",
-			`CREATE TABLE others PARTITION OF messenger_inbox DEFAULT`, []string{"has no partition for the transport messaginginbox.notice", "FOR VALUES IN ('messaginginbox.notice')"}},
+			`CREATE TABLE others PARTITION OF messenger_inbox DEFAULT`, []string{"has no partition for the transport messaginginbox.lease", "FOR VALUES IN ('messaginginbox.lease')"}},
 		"a constraint": {strings.Replace(observedTable, "PRIMARY KEY", "CONSTRAINT known CHECK (consumer = 'orders'), PRIMARY KEY", 1) + "; GRANT INSERT ON messenger_inbox TO cleaner",
-			`ALTER TABLE messenger_inbox DROP CONSTRAINT known`, []string{"stores no records of the transport messaginginbox.notice"}},
+			`ALTER TABLE messenger_inbox DROP CONSTRAINT known`, []string{"stores no records of the transport messaginginbox.lease"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newStepped(t, "database: {urlSecretRef: {name: database}, pruningURLSecretRef: {name: pruning}}\n  schema: {policy: Observe}\n  retention: {period: 400h}\n  pruning: {schedule: '* * * * *'}")
 			target := s.target(t)
 			postgres.ExecuteAt(t, target, "DO $$ BEGIN CREATE ROLE cleaner LOGIN PASSWORD 'cleaner'; EXCEPTION WHEN duplicate_object THEN NULL; END $$")
 			postgres.ExecuteAt(t, target, test.table)
-			postgres.ExecuteAt(t, target, "GRANT SELECT, DELETE ON messenger_inbox TO cleaner")
+			postgres.ExecuteAt(t, target, "GRANT SELECT, UPDATE, DELETE ON messenger_inbox TO cleaner")
 			putSecretValues(t, s.inbox.Namespace, "pruning", map[string]string{"url": edited(target, func(u *url.URL) { u.User = url.UserPassword("cleaner", "cleaner") })})
 			s.later(t, 2*time.Minute)
 			s.mustBeSafe(t)
@@ -219,11 +220,11 @@ func TestWhoCannotWriteANoticeSaysSo(t *testing.T) {
 			s.mustHaveJobs(t, 1)
 			postgres.ExecuteAt(t, target, test.cure)
 			s.step(t)
-			if said := meta.FindStatusCondition(s.inbox.Status.Conditions, v1alpha1.ConditionRetentionSafe).Message; strings.Contains(said, "cannot see for how long") {
+			if said := meta.FindStatusCondition(s.inbox.Status.Conditions, v1alpha1.ConditionRetentionSafe).Message; strings.Contains(said, "lease cannot be written") {
 				t.Errorf("after %s it still says: %s", test.cure, said)
 			}
-			if there := postgres.ValueAt[int64](t, target, noticesThere); there == 0 {
-				t.Error("no notice was written after the cure")
+			if there := postgres.ValueAt[int64](t, target, countLeaseRows); there == 0 {
+				t.Error("no lease was written after the cure")
 			}
 		})
 	}
@@ -239,44 +240,46 @@ func TestWhoseColumnsAreWrongSaysThatOthersCannotSeeItsNeed(t *testing.T) {
 	s.step(t)
 	s.mustBe(t, v1alpha1.ConditionSchemaReady, metav1.ConditionFalse, v1alpha1.ReasonColumnMissing, "processedAt: handled_at")
 	s.mustBeSafe(t)
-	mustSay(t, s.inbox, v1alpha1.ConditionRetentionSafe, "cannot see for how long this one needs its proofs")
+	mustSay(t, s.inbox, v1alpha1.ConditionRetentionSafe, "lease cannot be written")
 }
 
-// The role lost INSERT, so the notice of a need that has become smaller stays.
-func TestAnOldNoticeOfItsOwnDoesNotRefuseARun(t *testing.T) {
-	t.Parallel()
-	s := newStepped(t, "retention: {period: 400h, applicationPeriod: 400h}\n  pruning: {schedule: '* * * * *'}\n  transports: [{name: orders, type: amqp, redelivery: {window: 300h}}]")
-	s.now = s.inbox.CreationTimestamp.Time // no tick is due yet
-	s.step(t)
-	target := s.target(t)
-	postgres.ExecuteAt(t, target, "INSERT INTO messenger_inbox SELECT 'orders', n::text, now() - interval '30 days' FROM generate_series(1, 100) n")
-	role := postgres.NewRole(t, target, "GRANT SELECT, DELETE ON messenger_inbox TO {role}")
-	putSecretValues(t, s.inbox.Namespace, "pruning", map[string]string{"url": role.URL})
-	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) {
-		spec.Database.PruningURLSecretRef = &v1alpha1.SecretKeyReference{Name: "pruning", Key: "url"}
-		spec.Retention.Period.Duration.Duration = 168 * time.Hour
-		spec.Transports[0].Redelivery.Window.Duration.Duration = 100 * time.Hour
-	})
-	s.step(t)
-	former := s.inbox.Status.Retention.FormerNeed.Until.UTC().Format("former-20060102-150405")
-	mustSay(t, s.inbox, v1alpha1.ConditionRetentionSafe, "set spec.retention.acknowledgedLoss to "+former)
-	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) { spec.Retention.AcknowledgedLoss = former })
-	s.later(t, 2*time.Minute)
-	options := pruner.Options{
-		Contract: assessment.Contract(&s.inbox.Spec), Retention: 168 * time.Hour, Required: 110 * time.Hour, ZoneMargin: new(time.Duration),
-		BatchSize: 1000, MaxDuration: time.Minute, Resource: string(s.inbox.UID), Transports: []string{"orders"},
-	}
-	options.OwnNoticesAfter = configOf(t, &s.mustHaveJobs(t, 1)[0]).Prune.OwnNoticesAfter
-	report := must.Get(pruner.Prune(t.Context(), connect.Open(t, role.URL), options, nil)).Or(t)
-	must.Equal(t, report.RowsDeleted, 100, "records deleted: "+report.Message)
-	must.Equal(t, postgres.ValueAt[int64](t, target, noticesThere), 1, "notices, which other clusters heed")
-}
-
-func TestANoticeThatCannotBeReadStopsPruning(t *testing.T) {
+func TestALeaseThatCannotBeReadStopsPruning(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "retention: {period: 400h}")
 	s.step(t)
 	postgres.ExecuteAt(t, s.target(t), "INSERT INTO messenger_inbox SELECT consumer, 'who knows', handled_at FROM messenger_inbox")
 	s.step(t)
-	s.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonNoticeUnreadable, "1 records under the transport name messaginginbox.notice")
+	s.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonLeaseUnreadable, "rows under the transport name messaginginbox.lease")
+}
+
+func (s *stepped) readLeases(t *testing.T) lease.Set {
+	t.Helper()
+	conn, contract := connect.Open(t, s.target(t)), assessment.Contract(&s.inbox.Spec)
+	observed := must.Get(dbschema.Inspect(t.Context(), conn, contract)).Or(t)
+	return must.Get(lease.NewTable(contract, observed).Read(t.Context(), conn)).Or(t)
+}
+
+func TestLease_IsInheritedBySuccessor(t *testing.T) {
+	t.Parallel()
+	for name, test := range map[string]struct {
+		predecessor string
+		retention   time.Duration
+	}{
+		"unbounded":     {"transports: [{name: orders, type: amqp, failureTransport: f}, {name: f, type: amqp}]", 168 * time.Hour},
+		"longer window": {"transports: [{name: orders, type: amqp, redelivery: {window: 300h}}]", 330 * time.Hour},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newStepped(t, test.predecessor)
+			s.step(t)
+			must.Equal(t, len(s.readLeases(t).RowIDs) > 0, true, "the predecessor has a lease")
+			must.Succeed(t, kube.Delete(t.Context(), s.inbox))
+
+			s.inbox = orders(t, s.inbox.Namespace, "pruning: {schedule: '* * * * *'}")
+			apply(t, s.inbox)
+			s.later(t, 10*time.Minute)
+			postgres.ExecuteAt(t, s.target(t), "INSERT INTO messenger_inbox VALUES ('orders', 'old', now() - interval '30 days')")
+			must.Equal(t, configOf(t, &s.mustHaveJobs(t, 1)[0]).Prune.Retention.Duration, test.retention)
+			must.Equal(t, s.runJob(t).RowsDeleted, 1)
+		})
+	}
 }

@@ -41,7 +41,6 @@ func table(t *testing.T, messages ...[2]string) (probe.Target, *pgx.Conn) {
 	for _, message := range messages {
 		insert(message[0], message[1], "failed")
 	}
-	insert(fmt.Sprintf(stamped, "of another queue"), "", "other")
 	return failedIn(t, url), conn
 }
 
@@ -60,11 +59,11 @@ func stream(t *testing.T) (probe.Target, *redis.Client) {
 	return must.Get(probe.NewTarget("failed", redelivery.Redis, broker.URL()+"/failed", probe.Place{})).Or(t), brokers.Dial(t, broker.URL())
 }
 
-// readMessages are what was read, with the ids.
-type readMessages struct {
-	Messages
-
-	IDs []string
+// scanned sums up a scan.
+type scanned struct {
+	IDs        []string // sorted
+	Unreadable int
+	Sources    []string
 }
 
 // inTime reads until no time limit of the product was over, which an honest server can miss on a busy machine. It returns the last error.
@@ -81,46 +80,33 @@ func inTime(read func() error) (err error) {
 func failureOf(t *testing.T, target probe.Target) error {
 	t.Helper()
 	return inTime(func() error {
-		_, err := Read(t.Context(), []probe.Target{target}, Limit, nobody)
+		_, err := Scan(t.Context(), []probe.Target{target}, func(Message) error { return nil })
 		return err
 	})
 }
 
-func mustRead(t *testing.T, limit int, targets ...probe.Target) readMessages {
+func mustScan(t *testing.T, targets ...probe.Target) (result scanned) {
 	t.Helper()
-	var (
-		ids      []string
-		messages Messages
-	)
 	must.Succeed(t, inTime(func() (err error) {
-		ids = nil
-		messages, err = Read(t.Context(), targets, limit, func(some []string) error {
-			ids = append(ids, some...)
+		result = scanned{}
+		result.Sources, err = Scan(t.Context(), targets, func(m Message) error {
+			result.IDs = append(result.IDs, m.IDs...)
+			if m.Unreadable {
+				result.Unreadable++
+			}
 			return nil
 		})
 		return err
 	}))
-	inForms := 0
-	for _, id := range ids {
-		if len(inEachForm(id)) > 1 {
-			inForms++
-		}
-	}
-	if handed := len(ids) - inForms + inForms/len(uidForms); handed != messages.IDs {
-		t.Errorf("%d ids were handed over, %d were counted", handed, messages.IDs)
-	}
-	slices.Sort(ids)
-	return readMessages{Messages: messages, IDs: ids}
+	slices.Sort(result.IDs)
+	return result
 }
-
-// nobody takes ids where none are expected.
-func nobody([]string) error { return nil }
 
 func TestAReaderThatFailsEndsTheReading(t *testing.T) {
 	failed, _ := table(t, [2]string{fmt.Sprintf(stamped, "a"), "{}"})
 	full := errors.New("the reader is full")
 	if err := inTime(func() error {
-		_, err := Read(t.Context(), []probe.Target{failed}, 10, func([]string) error { return full })
+		_, err := Scan(t.Context(), []probe.Target{failed}, func(Message) error { return full })
 		return err
 	}); !errors.Is(err, full) {
 		t.Errorf("error %v, want that of the reader", err)
@@ -143,48 +129,32 @@ func TestTheWaitingMessagesOfAllQueues(t *testing.T) {
 		t.Fatal(err) // c is delivered and not acknowledged: it still waits
 	}
 	must.Succeed(t, client.ZAdd(t.Context(), "failed__queue", redis.Z{Score: float64(time.Now().Add(time.Hour).UnixMilli()), Member: entry("f")}).Err())
-	messages := mustRead(t, 100, failed, outbox)
-	must.EqualList(t, messages.IDs, []string{"0FK8XNRZ8Y5X56Q30D3RQKMJTW", id, "2vkHMGMzanYGxViy1hfVx7", "a", "b", "c", "d", "e", "f"}, "ids")
-	if messages.Unidentified != 2 || messages.Exceeded != "" {
-		t.Errorf("%d unidentified, exceeded %q; want 2 and none", messages.Unidentified, messages.Exceeded)
-	}
+	messages := mustScan(t, failed, outbox)
+	must.EqualList(t, messages.IDs, []string{id, "a", "b", "c", "d", "f"}, "ids")
+	must.Equal(t, messages.Unreadable, 3)
 }
 
-// Only the stamp's own header makes the body superfluous.
-func TestTheBodyIsReadUnlessTheStampIsAHeader(t *testing.T) {
-	serialized := symfony.AddSlashes(envelope)
-	for name, headers := range map[string]string{
-		"the id of a trace":             `{"Message-Id":"trace"}`,
-		"a stamp with a similar name":   `{"X-Message-Stamp-Symfony\\Component\\Messenger\\Stamp\\TransportMessageIdStamp":"[{\"id\":7}]","id":"trace"}`,
-		"a text that mentions the name": `{"id":"trace","note":"X-Message-Stamp-App\\MessageIdStamp"}`,
-	} {
-		t.Run(name, func(t *testing.T) {
-			failed, _ := table(t, [2]string{headers, serialized})
-			if messages := mustRead(t, 10, failed); !slices.Contains(messages.IDs, id) || !slices.Contains(messages.IDs, "trace") {
-				t.Errorf("ids %q, want that of the body and that of the trace", messages.IDs)
-			}
-		})
-	}
+func TestScan_ReadsEveryQueueOfATableOnce(t *testing.T) {
+	failed, conn := table(t, [2]string{fmt.Sprintf(stamped, "a"), "{}"})
+	postgres.Execute(t, conn, `UPDATE messenger_messages SET queue_name = 'another name'`)
+	result := mustScan(t, failed, failed)
+	must.EqualList(t, result.IDs, []string{"a"})
+	must.EqualList(t, result.Sources, []string{"public.messenger_messages"})
 }
 
-func TestMoreThanTheLimitIsSaid(t *testing.T) {
-	var rows [][2]string
-	for n := range 11 {
-		rows = append(rows, [2]string{fmt.Sprintf(stamped, fmt.Sprint(n)), ""})
-	}
-	failed, conn := table(t, rows...)
-	if messages := mustRead(t, 10, failed); messages.Exceeded != "failed" {
-		t.Errorf("exceeded %q by 11 of 10", messages.Exceeded)
-	}
-	postgres.Execute(t, conn, `DELETE FROM messenger_messages WHERE id = 1`)
-	if messages := mustRead(t, 10, failed); messages.Exceeded != "" || len(messages.IDs) != 10 {
-		t.Errorf("exceeded %q by 10 of 10", messages.Exceeded)
-	}
+func TestScan_ReadsTheStartOfOversizedMessages(t *testing.T) {
+	padding := strings.Repeat("x", 20<<20)
+	failed, _ := table(t,
+		[2]string{"[]", symfony.AddSlashes(strings.Replace(envelope, `3:"a'b`, fmt.Sprintf(`%d:"%s`, len(padding), padding), 1))},
+		[2]string{"[]", padding + symfony.AddSlashes(envelope)})
+	result := mustScan(t, failed)
+	must.EqualList(t, result.IDs, []string{id})
+	must.Equal(t, result.Unreadable, 1)
 }
 
 func TestAnEmptyOrMissingStreamHasNoMessages(t *testing.T) {
 	target, _ := stream(t)
-	if messages := mustRead(t, 10, target); len(messages.IDs) != 0 || messages.Unidentified != 0 {
+	if messages := mustScan(t, target); len(messages.IDs) != 0 || messages.Unreadable != 0 {
 		t.Errorf("messages %+v", messages)
 	}
 }

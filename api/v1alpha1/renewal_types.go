@@ -1,0 +1,50 @@
+package v1alpha1
+
+import (
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+)
+
+// RenewalStatus is the result of all scans of the failure queues and outboxes.
+type RenewalStatus struct {
+	// lastScan is the start of the last complete scan.
+	// +optional
+	LastScan *metav1.Time `json:"lastScan,omitempty"`
+	// safeCutoff is the time before which this resource needs no record. If unset, nothing is deleted.
+	// +optional
+	SafeCutoff *metav1.Time `json:"safeCutoff,omitempty"`
+	// holdUntil is set while expired records are kept after the first scan or a gap in the scans.
+	// The first run after this time deletes them.
+	// +optional
+	HoldUntil *metav1.Time `json:"holdUntil,omitempty"`
+	// deadline is the time by which the next scan must complete. After it, Symfony's garbage
+	// collection can delete a needed record. It is unset if applicationPeriod is Never.
+	// +optional
+	Deadline *metav1.Time `json:"deadline,omitempty"`
+}
+
+// ScanResult describes the scan of one run.
+type ScanResult struct {
+	// recordsRenewed is the number of records that the run renewed, or would renew in a dry run.
+	RecordsRenewed int64 `json:"recordsRenewed"`
+	// problem says why the scan is incomplete.
+	// +optional
+	Problem string `json:"problem,omitempty"`
+	// queues are the scanned queues with the oldest messages.
+	// +optional
+	// +listType=atomic
+	Queues []ScannedQueue `json:"queues,omitempty"`
+}
+
+// ScannedQueue describes the messages of one queue.
+type ScannedQueue struct {
+	// source is the table or stream that was scanned.
+	Source string `json:"source"`
+	// queue is the queue_name in a table, or the transport of a stream. It is unset for an empty source.
+	// +optional
+	Queue string `json:"queue,omitempty"`
+	// messages is the number of messages.
+	Messages int64 `json:"messages"`
+	// oldestMessage is when the oldest message entered the queue.
+	// +optional
+	OldestMessage *metav1.Time `json:"oldestMessage,omitempty"`
+}

@@ -1,0 +1,165 @@
+package controllers
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
+	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/log"
+
+	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/assessment"
+	"github.com/messaginginbox/operator/internal/database"
+	"github.com/messaginginbox/operator/internal/inspection"
+	"github.com/messaginginbox/operator/internal/lease"
+)
+
+// findLeaseID derives the lease id. It is never taken from the status, which a backup tool may have
+// copied from another cluster.
+func (r *Reconciler) findLeaseID(ctx context.Context, s *scope) error {
+	var namespace corev1.Namespace
+	if err := r.Live.Get(ctx, client.ObjectKey{Name: s.inbox.Namespace}, &namespace); err != nil {
+		return fmt.Errorf("reading namespace %s: %w", s.inbox.Namespace, err)
+	}
+	s.leaseID = lease.ID(string(namespace.UID), s.inbox.Name)
+	return nil
+}
+
+// reconcileLease reads all leases and publishes the resource's own. It never fails the reconcile,
+// because each run reads the leases again. Pruning continues if the lease cannot be written:
+// stopping it would protect no record.
+func (r *Reconciler) reconcileLease(ctx context.Context, s *scope) {
+	schema := s.database.Schema
+	if s.pool == nil || !schema.Observed.Exists {
+		return
+	}
+	if !schema.Verdict.Met() {
+		s.leaseProblem = "SchemaReady says what is wrong with the table."
+		return
+	}
+	if s.readLeases(ctx); s.leases == nil {
+		return
+	}
+	if retention := s.status().Retention; retention.Lease != s.leaseID {
+		retention.Lease = s.leaseID
+		assessment.InheritLease(s.inbox, *s.leases, assessment.LeaseClaim(s.inbox, s.observations))
+		s.findKeptFor()
+	}
+	claim := assessment.LeaseClaim(s.inbox, s.observations)
+	if !s.leases.Outdated(claim) {
+		return
+	}
+	if failure := r.publishLease(ctx, s, claim); failure != nil {
+		log.FromContext(ctx).Info("cannot write the lease", "reason", failure.Message)
+		if failure.Class != database.Transient {
+			s.leaseProblem = failure.Message
+		}
+		return
+	}
+	s.readLeases(ctx)
+}
+
+func (s *scope) readLeases(ctx context.Context) {
+	leases, err := s.leaseTable().Read(ctx, s.pool)
+	if err != nil {
+		log.FromContext(ctx).Info("cannot read the leases", "reason", classified(err).Message)
+		return
+	}
+	s.leases = &leases
+}
+
+func (s *scope) leaseTable() lease.Table {
+	return lease.NewTable(assessment.Contract(&s.inbox.Spec), s.database.Schema.Observed)
+}
+
+// evaluateLeases compares the retention with the leases of other resources.
+func (s *scope) evaluateLeases() {
+	if s.leases == nil {
+		assessment.KeepRefusal(&s.pruning, s.before)
+		return
+	}
+	s.elsewhere = assessment.EvaluateLeases(&s.pruning, s.inbox, *s.leases)
+	s.status().Retention.OtherLeases = assessment.OtherLeases(s.elsewhere)
+}
+
+// assessRenewal sets status.renewal and RecordsRenewed. The last known state stays while the leases
+// cannot be read.
+func (s *scope) assessRenewal() {
+	spec, status := &s.inbox.Spec, s.status()
+	if plan := assessment.PlanRenewal(spec, s.observations); plan.Scope == "" {
+		status.Renewal = nil
+	} else if s.leases != nil {
+		state := s.leases.ScanState(s.leaseID, plan.Scope)
+		status.Renewal = assessment.RenewalStatus(spec, plan.Policy, state, status.Renewal, s.clock)
+	}
+	var scan *v1alpha1.ScanResult
+	if run := s.pruningStatus().LastRun; run != nil && !run.DryRun {
+		scan = run.Scan
+	}
+	s.set(assessment.RecordsRenewed(spec, status.Renewal, scan, s.clock))
+}
+
+// leaseRows returns the number of lease rows in the table.
+func (s *scope) leaseRows() int64 {
+	if s.leases == nil {
+		return 0
+	}
+	return int64(len(s.leases.RowIDs))
+}
+
+// publishLease writes through the pruning role's connection: it may delete from the table anyway, and
+// the role that observes keeps to reading.
+func (r *Reconciler) publishLease(ctx context.Context, s *scope, claim lease.Claim) *database.Failure {
+	spec := &s.inbox.Spec
+	var through leaseWriter = s.pool
+	if spec.Database.PruningURLSecretRef != nil {
+		if s.pruning.Elsewhere != "" {
+			return &database.Failure{Class: database.WaitingOnUser, Message: "spec.database.pruningURLSecretRef: " + s.pruning.Elsewhere}
+		}
+		config, failure := r.databaseConfig(ctx, s.inbox, pruningConnection(spec))
+		if failure != nil {
+			return failure
+		}
+		connection, err := config.Connect(ctx, database.Short())
+		if err != nil {
+			return classified(err)
+		}
+		defer func() { _ = connection.Close(context.WithoutCancel(ctx)) }() // what it wrote is committed
+		through = connection
+	}
+	if missing := inspection.MayWriteLease(ctx, through, spec); missing != nil {
+		return missing
+	}
+	return explainLeaseError(s.leaseTable().Publish(ctx, through, claim), s)
+}
+
+// leaseWriter is a connection or a pool.
+type leaseWriter interface {
+	database.Beginner
+	database.Querier
+}
+
+// checkViolation is the SQLSTATE of a CHECK constraint that refuses a record, and of a partitioned
+// table without a partition for it.
+const checkViolation = "23514"
+
+// explainLeaseError says what a person can change.
+func explainLeaseError(err error, s *scope) *database.Failure {
+	var answer *pgconn.PgError
+	table := pgx.Identifier{string(s.inbox.Spec.Database.Schema), string(s.inbox.Spec.Table.Name)}.Sanitize()
+	switch {
+	case err == nil:
+		return nil
+	case errors.Is(err, lease.ErrSwallowed):
+		return &database.Failure{Class: database.WaitingOnUser, Message: fmt.Sprintf("In %s, %v.", table, err)}
+	case errors.As(err, &answer) && answer.Code == checkViolation && answer.ConstraintName == "":
+		return &database.Failure{Class: database.WaitingOnUser, Message: fmt.Sprintf("%s has no partition for the transport %s. Run CREATE TABLE with a name PARTITION OF %[1]s FOR VALUES IN ('%[2]s'), or make a DEFAULT partition.", table, lease.TransportName)}
+	}
+	failure := classified(err)
+	failure.Message = fmt.Sprintf("%s stores no records of the transport %s: %s", table, lease.TransportName, failure.Message)
+	return failure
+}

@@ -1,0 +1,111 @@
+//go:build integration
+
+package controllers
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/jobconfig"
+	"github.com/messaginginbox/operator/internal/jobrun"
+	"github.com/messaginginbox/operator/test/must"
+	"github.com/messaginginbox/operator/test/postgres"
+	"github.com/messaginginbox/operator/test/symfony"
+)
+
+const ordinaryApplication = `transports:
+  - {name: orders, type: doctrine, failureTransport: failed}
+  - {name: failed, type: doctrine, inbox: false}
+  redelivery: {maxHandlerTime: 1s}
+  `
+
+// newApplication creates Symfony's tables with 1000 expired records. The message of one of them has
+// waited in the failure queue for 40 days. No tick is due.
+func newApplication(t *testing.T, spec string) *stepped {
+	t.Helper()
+	s := newStepped(t, ordinaryApplication+spec)
+	s.now = s.inbox.CreationTimestamp.Time
+	conn := postgres.Connect(t, s.target(t))
+	postgres.Execute(t, conn, symfony.InboxTable+";"+symfony.InboxIndex+";"+symfony.MessagesTable)
+	postgres.Execute(t, conn, `INSERT INTO messenger_inbox
+		SELECT 'orders', n::text, now() - interval '40 days' FROM generate_series(1, 1000) n`)
+	headers, body := symfony.PHP("1")
+	must.Get(conn.Exec(t.Context(), `INSERT INTO messenger_messages (headers, body, queue_name, created_at)
+		VALUES ($1, $2, 'failed', now() - interval '40 days')`, headers, body)).Or(t)
+	return s
+}
+
+// runJob executes the active pruning Job in this process, and reconciles its result.
+func (s *stepped) runJob(t *testing.T) *v1alpha1.PruningRun {
+	t.Helper()
+	jobs := s.jobs(t)
+	i := slices.IndexFunc(jobs, atWork)
+	if i < 0 {
+		t.Fatalf("no active Job:\n%s", describe(s.inbox))
+	}
+	env := jobconfig.Env{jobconfig.DatabasePrefix + jobconfig.URLSuffix: s.target(t)}
+	report := must.Get(jobrun.Prune(t.Context(), configOf(t, &jobs[i]), env, nil)).Or(t)
+	s.end(t, &jobs[i], 0, &report)
+	s.step(t)
+	return s.inbox.Status.Pruning.LastRun
+}
+
+func TestRenewal_ProtectsOrdinaryApplication(t *testing.T) {
+	t.Parallel()
+	s := newApplication(t, "")
+	s.step(t)
+	run := s.runJob(t)
+	must.Equal(t, run.Scan.RecordsRenewed, 1)
+	must.Equal(t, run.RowsDeleted, 0)
+	s.mustBe(t, v1alpha1.ConditionReady, metav1.ConditionTrue, v1alpha1.ReasonAllChecksPassed)
+	s.mustBe(t, v1alpha1.ConditionRecordsRenewed, metav1.ConditionTrue, v1alpha1.ReasonRenewed,
+		"public.messenger_messages", "on hold until")
+
+	time.Sleep(time.Until(s.inbox.Status.Renewal.HoldUntil.Time)) // the hold runs on the database's clock
+	s.later(t, 15*time.Minute)
+	must.Equal(t, s.runJob(t).RowsDeleted, 999)
+	s.mustBe(t, v1alpha1.ConditionReady, metav1.ConditionTrue, v1alpha1.ReasonAllChecksPassed)
+	must.Equal(t, s.inbox.Status.Renewal.HoldUntil, nil)
+
+	s.now = s.inbox.Status.Renewal.Deadline.Add(time.Minute)
+	s.step(t)
+	s.mustBe(t, v1alpha1.ConditionRecordsRenewed, metav1.ConditionFalse, v1alpha1.ReasonRenewalOverdue)
+}
+
+func TestRenewal_ContinuesWhileDeletionIsStopped(t *testing.T) {
+	t.Parallel()
+	for _, spec := range []string{"pruning: {suspend: true}", "retention: {period: 1h}", "pruning: {schedule: '@weekly'}"} {
+		t.Run(spec, func(t *testing.T) {
+			s := newApplication(t, spec)
+			s.step(t)
+			s.step(t) // must not stop the Job
+			run := s.runJob(t)
+			must.Equal(t, run.RenewOnly, true)
+			must.Equal(t, run.Scan.RecordsRenewed, 1)
+			must.Equal(t, run.Cutoff, nil)
+		})
+	}
+}
+
+func TestRenewal_StopsWhileSuspended(t *testing.T) {
+	t.Parallel()
+	s := newApplication(t, "suspend: true")
+	s.later(t, time.Hour)
+	s.mustHaveJobs(t, 0)
+	s.mustBe(t, v1alpha1.ConditionRecordsRenewed, metav1.ConditionUnknown, v1alpha1.ReasonSuspended)
+}
+
+// Symfony creates the table with the first message, which may be after the rollout.
+func TestRenewal_MissingQueueTableHoldsDeletionButNotReady(t *testing.T) {
+	t.Parallel()
+	s := newApplication(t, "")
+	postgres.ExecuteAt(t, s.target(t), "DROP TABLE messenger_messages")
+	s.step(t)
+	must.Equal(t, s.runJob(t).RowsDeleted, 0)
+	s.mustBe(t, v1alpha1.ConditionRecordsRenewed, metav1.ConditionFalse, v1alpha1.ReasonRenewalIncomplete, "messenger_messages")
+	s.mustBe(t, v1alpha1.ConditionReady, metav1.ConditionTrue, v1alpha1.ReasonAllChecksPassed)
+}

@@ -1,0 +1,34 @@
+package inspection
+
+import (
+	"context"
+
+	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/assessment"
+	"github.com/messaginginbox/operator/internal/database"
+	"github.com/messaginginbox/operator/internal/lease"
+)
+
+// Leases reads the leases. The set is empty if the table does not meet the contract.
+func Leases(
+	ctx context.Context, db database.Beginner, spec *v1alpha1.MessagingInboxSpec, schema assessment.SchemaFacts,
+) (lease.Set, *database.Failure) {
+	if schema.Failure != nil || !schema.Observed.Exists || !schema.Verdict.Met() {
+		return lease.Set{}, nil
+	}
+	set, err := lease.NewTable(assessment.Contract(spec), schema.Observed).Read(ctx, db)
+	return set, failureOf(err)
+}
+
+// MayWriteLease returns a failure with the missing GRANT if the role cannot write a lease.
+func MayWriteLease(ctx context.Context, q database.Querier, spec *v1alpha1.MessagingInboxSpec) *database.Failure {
+	return missingPrivileges(ctx, q, spec, "INSERT", "UPDATE")
+}
+
+// pruningPrivileges are the privileges on the inbox table without which a run refuses to start.
+func pruningPrivileges(spec *v1alpha1.MessagingInboxSpec) []string {
+	if assessment.Renews(spec) {
+		return []string{"SELECT", "INSERT", "UPDATE", "DELETE"}
+	}
+	return []string{"SELECT", "DELETE"}
+}

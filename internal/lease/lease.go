@@ -1,0 +1,237 @@
+// Package lease stores in the inbox table which records each resource still needs, so that Jobs,
+// the CLI and operators in other clusters all honor it.
+//
+// A retention lease has two parts. The manager publishes the required retention of each transport.
+// Pruning runs store the state of their queue scans, which includes the safe cutoff. A lease that is
+// no longer refreshed expires.
+package lease
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/messaginginbox/operator/internal/redelivery"
+)
+
+// TransportName is the reserved transport name of lease rows.
+const TransportName = "messaginginbox.lease"
+
+// Unbounded is the required retention of a resource whose redelivery window has no bound.
+const Unbounded = time.Duration(math.MaxInt64)
+
+const (
+	day = 24 * time.Hour
+	// refreshInterval is the age at which an unchanged lease is written again.
+	refreshInterval = day
+	// gracePeriod extends every lease by one refresh interval and one day of failed writes.
+	gracePeriod = 2 * day
+	// scanLifetime is the minimum lifetime of a lease with scanned queues, whose messages can wait
+	// far longer than the required retention.
+	scanLifetime = 30 * day
+	maxLifetime  = 363 * day
+)
+
+// ID returns the lease id of a resource: ten hexadecimal digits. The UID of the namespace tells
+// clusters apart, and lets a recreated resource inherit its predecessor's lease.
+func ID(namespaceUID, name string) string { return digest(10, namespaceUID, name) }
+
+// ValidID reports whether id has the format of a lease id.
+func ValidID(id string) bool { return len(id) == 10 && strings.Trim(id, "0123456789abcdef") == "" }
+
+// Lease is what one resource requires for one transport.
+type Lease struct {
+	// ID identifies the resource.
+	ID string
+	// Retention is the required retention, or Unbounded.
+	Retention time.Duration
+	// Expires is when the lease ends unless it is refreshed.
+	Expires time.Time
+
+	// Transport is the TransportDigest of the transport.
+	Transport string
+}
+
+// Set is the content of all lease rows of a table.
+type Set struct {
+	// Now is the database's clock when the rows were read.
+	Now time.Time
+	// RowIDs are the message ids of the rows, including unreadable ones.
+	RowIDs []string
+
+	rows []row
+}
+
+// Retention returns the longest bounded retention of the lease, or 0 if it has none.
+func (s Set) Retention(id string) (longest time.Duration) {
+	for _, r := range s.rows {
+		if r.lease == id && r.field == fieldRetention && r.retention() != Unbounded && s.Now.Before(r.expires()) {
+			longest = max(longest, r.retention())
+		}
+	}
+	return longest
+}
+
+// ScanState returns the state of the lease's scans, or the zero state if they had another scope.
+func (s Set) ScanState(id, scope string) redelivery.ScanState {
+	return s.scanState(id, scopeDigest(scope))
+}
+
+func (s Set) scanState(id, scope string) redelivery.ScanState {
+	fields := map[string]row{}
+	for _, r := range s.rows {
+		if r.lease == id && r.field != fieldRetention {
+			fields[r.field] = r
+		}
+	}
+	const scanFields = 4
+	if len(fields) < scanFields || fields[fieldScanned].scope() != scope {
+		return redelivery.ScanState{}
+	}
+	return redelivery.ScanState{
+		LastScan:   fields[fieldLastScan].time(),
+		SafeCutoff: fields[fieldSafeCutoff].time(),
+		HoldUntil:  fields[fieldHoldUntil].time(),
+	}
+}
+
+func (s Set) find(like row) (row, bool) {
+	if i := slices.IndexFunc(s.rows, func(r row) bool { return r.key() == like.key() }); i >= 0 {
+		return s.rows[i], true
+	}
+	return row{}, false
+}
+
+// Claim is the part of a lease that the manager publishes.
+type Claim struct {
+	// ID is the lease id.
+	ID string
+	// Transports are the covered transports. The lease of a transport that is no longer listed
+	// remains until it expires, because its messages can still be redelivered.
+	Transports []string
+	// Retention is the required retention, or Unbounded.
+	Retention time.Duration
+	// Scope identifies the scanned queues and the transports whose records are renewed. If empty,
+	// nothing is scanned and the lease has no safe cutoff.
+	Scope string
+	// Provisional reports that pending probes may raise Retention, so it must not lower the lease.
+	Provisional bool
+}
+
+// Outdated reports whether the claim must be published: it has changed, or is due for a refresh.
+func (s Set) Outdated(c Claim) bool {
+	return slices.ContainsFunc(s.rowsFor(c), func(wanted row) bool {
+		stored, found := s.find(wanted)
+		return !found || stored.value != wanted.value || s.Now.Sub(stored.written) >= refreshInterval
+	})
+}
+
+func (s Set) rowsFor(c Claim) []row {
+	var rows []row
+	for _, transport := range c.Transports {
+		wanted := retentionRow(c.ID, transport, c.Retention, c.Scope)
+		if stored, found := s.find(wanted); found && c.Provisional && stored.retention() > c.Retention {
+			wanted = retentionRow(c.ID, transport, stored.retention(), c.Scope)
+		}
+		if !slices.Contains(rows, wanted) {
+			rows = append(rows, wanted)
+		}
+	}
+	return rows
+}
+
+// Deletion describes the records that a resource or a run wants to delete.
+type Deletion struct {
+	// ID is the caller's own lease id.
+	ID string
+	// Transports are the transports whose records are deleted. If nil, all are.
+	Transports []string
+	// Retention is the age from which records are deleted.
+	Retention time.Duration
+}
+
+// Verdict is the result of comparing a Deletion with all leases.
+type Verdict struct {
+	// Unreadable reports rows that this version cannot parse, or more rows than it reads.
+	Unreadable bool
+	// Blocking is the longest lease that requires more than the retention, or nil. It is the
+	// caller's own lease if the resource's window has grown since the run was configured.
+	Blocking *Lease
+	// SafeCutoff is the earliest safe cutoff of the other leases that share a transport, and HeldBy
+	// is the id of that lease. If HeldBy is empty, no such lease has a cutoff.
+	SafeCutoff time.Time
+	HeldBy     string
+	// Others are the unexpired leases of other resources, longest retention first.
+	Others []Lease
+	// Expired are the message ids of expired rows.
+	Expired []string
+}
+
+// Evaluate compares a deletion with all leases.
+func (s Set) Evaluate(d Deletion) Verdict {
+	v := Verdict{Unreadable: len(s.RowIDs) > min(len(s.rows), maxRows)}
+	shared := map[string]bool{}
+	for _, name := range d.Transports {
+		shared[TransportDigest(name)] = true
+	}
+	for _, r := range s.rows {
+		if !s.Now.Before(r.expires()) {
+			v.Expired = append(v.Expired, r.id())
+		} else if r.field == fieldRetention {
+			v.add(s, r, d, d.Transports == nil || shared[r.transport])
+		}
+	}
+	slices.SortFunc(v.Others, func(a, b Lease) int {
+		return cmp.Or(cmp.Compare(b.Retention, a.Retention), cmp.Compare(a.ID, b.ID), b.Expires.Compare(a.Expires))
+	})
+	return v
+}
+
+func (v *Verdict) add(s Set, r row, d Deletion, shared bool) {
+	l := Lease{ID: r.lease, Retention: r.retention(), Expires: r.expires(), Transport: r.transport}
+	if l.ID != d.ID {
+		v.Others = append(v.Others, l)
+	}
+	if !shared {
+		return
+	}
+	// Rows are rounded up to a second, which must not block the retention that they came from.
+	if l.Retention-time.Second >= d.Retention && (v.Blocking == nil || l.Retention > v.Blocking.Retention) {
+		v.Blocking = &l
+	}
+	if l.ID != d.ID && r.scope() != noScope {
+		if cutoff := s.scanState(l.ID, r.scope()).SafeCutoff; v.HeldBy == "" || cutoff.Before(v.SafeCutoff) {
+			v.SafeCutoff, v.HeldBy = cutoff, l.ID
+		}
+	}
+}
+
+// Covers reports whether another resource has a lease on the transport.
+func (v Verdict) Covers(transport string) bool {
+	return slices.ContainsFunc(v.Others, func(l Lease) bool { return l.Transport == TransportDigest(transport) })
+}
+
+// Refusal explains why the deletion is not allowed, or returns "" if it is.
+func (v Verdict) Refusal(d Deletion) string {
+	l := v.Blocking
+	switch {
+	case v.Unreadable:
+		return fmt.Sprintf("The table has rows under the transport name %s that this version cannot read. "+
+			"Upgrade to the newest operator version that uses this table.", TransportName)
+	case l == nil:
+		return ""
+	case l.ID == d.ID:
+		return fmt.Sprintf("The resource's own lease %s requires more than the retention of %s. "+
+			"Check RetentionSafe if the next run is refused too.", l.ID, redelivery.Human(d.Retention))
+	case l.Retention == Unbounded:
+		return fmt.Sprintf("Lease %s of another MessagingInbox has an unbounded window for a shared transport "+
+			"and expires at %s. Fix RetentionSafe of that resource.", l.ID, l.Expires.UTC().Format(time.RFC3339))
+	default:
+		return fmt.Sprintf("Lease %s of another MessagingInbox requires a retention of %s for a shared transport "+
+			"and expires at %s. Set spec.retention.period to %[2]s or more.",
+			l.ID, redelivery.Human(redelivery.RoundUp(l.Retention)), l.Expires.UTC().Format(time.RFC3339))
+	}
+}

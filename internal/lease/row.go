@@ -1,0 +1,122 @@
+package lease
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"regexp"
+	"strconv"
+	"time"
+
+	"github.com/messaginginbox/operator/internal/redelivery"
+)
+
+// A lease is stored as one row per field. The row's message id has 32 hexadecimal digits, so that
+// it fits every id type that the contract allows, including uuid:
+//
+//	prefix (3), field (1), value (12), transport digest (6), lease id (10)
+//
+// The row's time is when it was last written, always in UTC.
+const (
+	prefix     = "1b0"
+	rowPattern = "^" + prefix + "([1-5])([0-9a-f]{12})([0-9a-f]{6})([0-9a-f]{10})$"
+
+	fieldRetention  = "1" // seconds (8) and scope (4); one row per transport
+	fieldScanned    = "2" // digest of the scanned sources (8) and scope (4)
+	fieldLastScan   = "3" // Unix time, as are the next two; 0 is the zero time
+	fieldSafeCutoff = "4"
+	fieldHoldUntil  = "5"
+
+	noTransport      = "000000"
+	noScope          = "0000"
+	unboundedSeconds = 1<<32 - 1
+)
+
+var rowFormat = regexp.MustCompile(rowPattern)
+
+// row is one field of a lease.
+type row struct {
+	field, value, transport, lease string
+	written                        time.Time
+}
+
+func parseRow(id string, written time.Time) (row, bool) {
+	parts := rowFormat.FindStringSubmatch(id)
+	if parts == nil {
+		return row{}, false
+	}
+	return row{field: parts[1], value: parts[2], transport: parts[3], lease: parts[4], written: written}, true
+}
+
+func (r row) id() string { return prefix + r.field + r.value + r.transport + r.lease }
+
+// key identifies the row when its value changes.
+func (r row) key() string { return r.field + r.transport + r.lease }
+
+func (r row) scope() string { return r.value[8:] }
+
+func (r row) retention() time.Duration {
+	seconds, _ := strconv.ParseInt(r.value[:8], 16, 64) // validated by rowFormat
+	if seconds == unboundedSeconds {
+		return Unbounded
+	}
+	return time.Duration(seconds) * time.Second
+}
+
+func (r row) time() time.Time {
+	seconds, _ := strconv.ParseInt(r.value, 16, 64) // validated by rowFormat
+	if seconds == 0 {
+		return time.Time{}
+	}
+	return time.Unix(seconds, 0).UTC()
+}
+
+func (r row) expires() time.Time {
+	lifetime := min(r.retention(), maxLifetime)
+	switch {
+	case r.field != fieldRetention:
+		lifetime = scanLifetime
+	case r.scope() != noScope:
+		lifetime = max(lifetime, scanLifetime)
+	}
+	return r.written.Add(lifetime + gracePeriod)
+}
+
+// retentionRow rounds the retention up to whole seconds.
+func retentionRow(id, transport string, retention time.Duration, scope string) row {
+	seconds := int64(0)
+	if retention > 0 {
+		seconds = min(int64((retention-1)/time.Second)+1, unboundedSeconds)
+	}
+	value := fmt.Sprintf("%08x", seconds) + scopeDigest(scope)
+	return row{field: fieldRetention, value: value, transport: TransportDigest(transport), lease: id}
+}
+
+// scanRows rounds each time towards keeping records.
+func scanRows(id, scope string, sources []string, state redelivery.ScanState) []row {
+	field := func(name, value string) row {
+		return row{field: name, value: value, transport: noTransport, lease: id}
+	}
+	unix := func(t time.Time) string { return fmt.Sprintf("%012x", max(t.Unix(), 0)) }
+	return []row{
+		field(fieldScanned, digest(8, append([]string{scope}, sources...)...)+scopeDigest(scope)),
+		field(fieldLastScan, unix(state.LastScan)),
+		field(fieldSafeCutoff, unix(state.SafeCutoff)),
+		field(fieldHoldUntil, unix(state.HoldUntil.Add(time.Second-1))),
+	}
+}
+
+// TransportDigest identifies a transport in a lease. A collision only keeps records longer.
+func TransportDigest(name string) string { return digest(len(noTransport), name) }
+
+func scopeDigest(scope string) string {
+	if scope == "" {
+		return noScope
+	}
+	return max(digest(len(noScope), scope), "0001")
+}
+
+func digest(digits int, parts ...string) string {
+	sum := sha256.Sum256(fmt.Appendf(nil, "%q", parts))
+	return hex.EncodeToString(sum[:])[:digits]
+}

@@ -1,0 +1,116 @@
+package pruner
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/messaginginbox/operator/internal/lease"
+)
+
+// errLeasesChanged reports that a DELETE was blocked by a lease that the run has not evaluated.
+var errLeasesChanged = errors.New("a lease changed during the run")
+
+// errHeld ends a run, successfully, because a safe cutoff permits no further deletion.
+var errHeld = errors.New("deletion is on hold")
+
+// safeCutoff is the earliest safe cutoff of all leases.
+type safeCutoff struct {
+	at  time.Time // zero if any record may be needed
+	why string    // empty if no lease has a safe cutoff
+}
+
+// readLeases evaluates the leases, and lets the DELETE accept exactly these. The error is a *refusal
+// if a lease requires a longer retention.
+func (r *run) readLeases(ctx context.Context) (safe safeCutoff, err error) {
+	var set lease.Set
+	err = r.retry(ctx, func() (err error) {
+		request, done := r.session.requestContext(ctx, r.session.timeFor(2))
+		defer done()
+		set, err = r.table.leases.Read(request, r.conn)
+		return err
+	})
+	if err != nil {
+		return safe, err
+	}
+	deletion := lease.Deletion{ID: r.options.Lease, Transports: r.table.covered, Retention: r.options.Retention}
+	verdict := set.Evaluate(deletion)
+	if why := verdict.Refusal(deletion); why != "" {
+		reason := ReasonTooShortForOthers
+		if verdict.Unreadable {
+			reason = ReasonLeaseUnreadable
+		} else if verdict.Blocking.ID == deletion.ID {
+			reason = ReasonTooShort
+		}
+		return safe, refuse(reason, "%s", strings.TrimSuffix(why, "."))
+	}
+	r.deleter.knownLeases, r.expiredLeases = set.RowIDs, verdict.Expired
+
+	if verdict.HeldBy != "" {
+		safe = safeCutoff{verdict.SafeCutoff, "until lease " + verdict.HeldBy + " of another MessagingInbox advances"}
+	}
+	// A dry run never advances its own cutoff, so it shows what a run would delete after the hold.
+	if renewal := r.options.Renewal; renewal != nil && !r.options.DryRun {
+		if own := set.ScanState(r.options.Lease, renewal.Scope); safe.why == "" || !own.SafeCutoff.After(safe.at) {
+			safe = safeCutoff{own.SafeCutoff, "until a scan of the queues is complete"}
+			if r.report.Scan.Problem == "" && !own.HoldUntil.IsZero() {
+				safe.why = "until the first run after " + own.HoldUntil.Format(time.RFC3339)
+			}
+		}
+	}
+	return safe, nil
+}
+
+// recheckLeases ends the run if the leases no longer permit its cutoff.
+func (r *run) recheckLeases(ctx context.Context) error {
+	safe, err := r.readLeases(ctx)
+	margin, _ := r.options.zoneMargin(r.table)
+	if err == nil && safe.why != "" && safe.at.Before(r.cutoff.instant.Add(margin)) {
+		return fmt.Errorf("%w %s", errHeld, safe.why)
+	}
+	return err
+}
+
+// checkRefused finds out whether a DELETE that removed nothing was blocked by its preconditions.
+func (d *deleter) checkRefused(ctx context.Context) error {
+	if d.dryRun {
+		return nil
+	}
+	var changed bool
+	if err := d.session.transaction(ctx, d.leasesChanged(&changed)); err != nil {
+		return err
+	}
+	if changed {
+		return errLeasesChanged
+	}
+	return d.session.checkUnchanged(ctx, d.table)
+}
+
+func (d *deleter) leasesChanged(changed *bool) statement {
+	sql := d.table.sql("SELECT " + fmt.Sprintf(d.table.leases.Changed(), 1))
+	return statement{sql: sql, arguments: []any{d.knownLeases}, row: []any{changed}}
+}
+
+// deleteExpiredLeases deletes the expired lease rows that are older than the cutoff. They count as
+// deleted records, because the table's statistics count them too.
+func (r *run) deleteExpiredLeases(ctx context.Context) error {
+	if len(r.expiredLeases) == 0 {
+		return nil
+	}
+	var rows int64
+	where := predicate{condition: `{time} < $1`, arguments: []any{r.table.value(r.cutoff.position)}}.
+		and(r.table.leases.OneOf(), r.expiredLeases)
+	err := r.retry(ctx, func() error { return r.session.transaction(ctx, r.deleter.delete(where, &rows)) })
+	var early *stopped
+	if errors.As(err, &early) {
+		return nil // the next run deletes them
+	}
+	if err != nil {
+		return fmt.Errorf("delete expired leases from %s: %w", r.table.name, err)
+	}
+	r.report.RowsDeleted += rows
+	r.progress(Progress{RowsDeleted: r.report.RowsDeleted, Fraction: 1})
+	return nil
+}

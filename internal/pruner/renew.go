@@ -1,0 +1,232 @@
+package pruner
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgtype"
+
+	"github.com/messaginginbox/operator/internal/database"
+	"github.com/messaginginbox/operator/internal/lease"
+	"github.com/messaginginbox/operator/internal/redelivery"
+	"github.com/messaginginbox/operator/internal/waiting"
+)
+
+// Renewal configures the renewal of records whose messages wait in a queue.
+type Renewal struct {
+	// Scan streams the waiting messages and returns the sources that it read, like waiting.Scan.
+	// It must not use the run's connection.
+	Scan func(ctx context.Context, visit func(waiting.Message) error) (sources []string, err error)
+	// Policy turns complete scans into a safe cutoff.
+	Policy redelivery.RenewalPolicy
+	// Scope is lease.Claim.Scope.
+	Scope string
+	// MaxAge is the shortest declared maxAge of the scanned queues. It matters only if
+	// Policy.Declared is set.
+	MaxAge time.Duration
+}
+
+// ScanReport describes the renewal step of a run.
+type ScanReport struct {
+	// RecordsRenewed is the number of records that were renewed, or would be in a dry run.
+	RecordsRenewed int64 `json:"recordsRenewed"`
+	// Problem says why the scan is incomplete. If empty, the scan is complete.
+	Problem string `json:"problem,omitempty"`
+	// Queues are the scanned queues, oldest message first.
+	Queues []waiting.Queue `json:"queues,omitempty"`
+}
+
+// staleSQL matches the records of the transports $1 and the ids $2 that are older than $3. The
+// addition keeps the planner on the unique key.
+const staleSQL = `{transport} = ANY ($1) AND {id} = ANY ($2::text[]::%s[]) AND {time} + interval '0' < $3`
+
+// renewSQL moves stale records to the time $4. It skips locked records, because Symfony's garbage
+// collection holds its locks until the handler ends.
+const renewSQL = `
+	WITH stale AS MATERIALIZED (
+		SELECT tableoid, ctid FROM {table} WHERE ` + staleSQL + ` FOR NO KEY UPDATE SKIP LOCKED
+	)
+	UPDATE {table} AS record SET {time} = $4
+	FROM stale WHERE record.ctid = stale.ctid AND record.tableoid = stale.tableoid`
+
+const countStaleSQL = `SELECT count(*) FROM {table} WHERE ` + staleSQL
+
+const (
+	// renewBatchSize is the number of ids per transaction.
+	renewBatchSize = 1000
+	// renewAttempts is how often a batch is tried while stale records remain in it.
+	renewAttempts = 4
+)
+
+// renewer renews the records of the messages of one scan.
+type renewer struct {
+	*run
+	start time.Time
+	// Records before staleBefore are moved to renewTo. Both are values of the time column.
+	staleBefore, renewTo time.Time
+
+	pending       []string
+	queues        waiting.Summary
+	exceedsMaxAge bool
+	stale         int64 // records that could not be renewed
+	unreadable    int64
+	firstUnread   waiting.Message
+	renewErr      error
+}
+
+// renew scans the queues, renews the records of their messages and, if the scan is complete, advances
+// the lease. An incomplete scan is reported, but is not an error: the old safe cutoff stays valid.
+func (r *run) renew(ctx context.Context) error {
+	// Every run must begin with a whole scan, so it does not count towards MaxDuration.
+	defer func(started time.Time) { r.until = r.until.Add(time.Since(started)) }(time.Now())
+	renewal := r.options.Renewal
+	n, err := r.newRenewer(ctx)
+	if err != nil {
+		return err
+	}
+	report := &ScanReport{}
+	r.report.Scan = report
+	sources, err := renewal.Scan(ctx, func(m waiting.Message) error { return n.visit(ctx, m) })
+	if n.renewErr == nil {
+		n.renewErr = n.flush(ctx) // also after a failed scan
+	}
+	report.Queues, report.Problem = n.queues.Queues(sources), n.problem(err)
+	if err = errors.Join(n.renewErr, ctx.Err()); err != nil {
+		return err
+	}
+
+	if report.Problem == "" && !r.options.DryRun {
+		if err = n.advanceLease(ctx, sources); errors.Is(err, lease.ErrSwallowed) {
+			report.Problem = err.Error()
+		} else if err != nil {
+			return fmt.Errorf("store the safe cutoff in %s: %w", r.table.name, err)
+		}
+	}
+	if r.options.DryRun {
+		r.report.note("would renew %d records of waiting messages instead of deleting them", report.RecordsRenewed)
+	} else {
+		r.report.note("renewed %d records of waiting messages", report.RecordsRenewed)
+	}
+	if report.Problem != "" {
+		r.report.note("the scan is incomplete: %s", report.Problem)
+	}
+	return nil
+}
+
+func (r *run) newRenewer(ctx context.Context) (*renewer, error) {
+	now, err := readClock(ctx, r.session)
+	if err != nil {
+		return nil, err
+	}
+	start := now.Truncate(time.Second)
+	n := &renewer{run: r, start: start, renewTo: start, staleBefore: start.Add(-r.options.Renewal.Policy.Threshold)}
+	if r.table.zoneless {
+		// least() keeps a record from moving backwards when daylight saving time ends.
+		err = r.session.transaction(ctx, statement{
+			sql: `SELECT $1::timestamptz AT TIME ZONE $3::text,
+				least($1::timestamptz AT TIME ZONE $3::text, $2::timestamptz AT TIME ZONE $3::text)`,
+			arguments: []any{n.renewTo, n.staleBefore, r.table.timeZone},
+			row:       []any{&n.renewTo, &n.staleBefore},
+		})
+	}
+	return n, err
+}
+
+func (n *renewer) visit(ctx context.Context, m waiting.Message) error {
+	n.queues.Add(m)
+	renewal := n.options.Renewal
+	exceedsMaxAge := !m.Created.IsZero() && n.start.Sub(m.Created) > renewal.MaxAge
+	n.exceedsMaxAge = n.exceedsMaxAge || exceedsMaxAge
+	if m.Unreadable && (renewal.Policy.Declared == 0 || exceedsMaxAge) {
+		if n.unreadable++; n.unreadable == 1 {
+			n.firstUnread = m
+		}
+	}
+	for _, id := range m.IDs {
+		if n.table.idType != "uuid" {
+			n.pending = append(n.pending, id)
+		} else if uuid := (pgtype.UUID{}); uuid.Scan(id) == nil {
+			n.pending = append(n.pending, uuid.String())
+		}
+	}
+	if len(n.pending) >= renewBatchSize {
+		n.renewErr = n.flush(ctx)
+	}
+	return n.renewErr
+}
+
+// flush renews the records of the pending ids. It then counts the stale ones again, because an
+// UPDATE reports neither locked records nor the effect of triggers.
+func (n *renewer) flush(ctx context.Context) error {
+	if len(n.pending) == 0 {
+		return nil
+	}
+	defer func() { n.pending = n.pending[:0] }()
+	var renewed, stale int64
+	t := n.table
+	count := statement{
+		sql:       t.sql(fmt.Sprintf(countStaleSQL, t.idType)),
+		arguments: []any{t.covered, n.pending, t.value(n.staleBefore)},
+		row:       []any{&stale},
+	}
+	update := statement{
+		sql:       t.sql(fmt.Sprintf(renewSQL, t.idType)),
+		arguments: []any{t.covered, n.pending, t.value(n.staleBefore), t.value(n.renewTo)},
+		deletes:   &renewed,
+	}
+	if n.options.DryRun {
+		err := n.retry(ctx, func() error { return n.session.transaction(ctx, count) })
+		n.report.Scan.RecordsRenewed += stale
+		return err
+	}
+	for attempt := 1; ; attempt++ {
+		if err := n.retry(ctx, func() error { return n.session.transaction(ctx, update, count) }); err != nil {
+			return err
+		}
+		n.report.Scan.RecordsRenewed += renewed
+		// Once the scan is incomplete, waiting would only delay the remaining batches.
+		if stale == 0 || n.stale > 0 || attempt == renewAttempts {
+			n.stale += stale
+			return nil
+		}
+		n.sleep(ctx, YieldedToLocks, maxBackoff)
+	}
+}
+
+// problem says why the scan is incomplete, or returns "".
+func (n *renewer) problem(scanErr error) string {
+	switch {
+	case n.renewErr != nil:
+		return fmt.Sprintf("the UPDATE of %s failed: %s", n.table.name, database.Classify(n.renewErr).Message)
+	case scanErr != nil:
+		return scanErr.Error()
+	case n.stale > 0:
+		return fmt.Sprintf("%d records of %s are locked, or a trigger discards their UPDATE. "+
+			"Check the table's triggers if this persists", n.stale, n.table.name)
+	case n.unreadable > 0:
+		next := "Set redelivery.maxAge on the failure transport, within what the retention covers"
+		if n.options.Renewal.Policy.Declared > 0 {
+			next = "It is older than maxAge, so check whether it was handled before you retry or remove it"
+		}
+		return fmt.Sprintf("%d messages have no readable id, first row %.40s of queue %.60q in %s. %s",
+			n.unreadable, n.firstUnread.Row, n.firstUnread.Queue, n.firstUnread.Source, next)
+	}
+	return ""
+}
+
+func (n *renewer) advanceLease(ctx context.Context, sources []string) error {
+	if err := n.session.checkUnchanged(ctx, n.table); err != nil {
+		return err
+	}
+	renewal := n.options.Renewal
+	advance := func(state redelivery.ScanState, now time.Time) redelivery.ScanState {
+		return renewal.Policy.Advance(state, redelivery.Scan{Start: n.start, End: now, ExceedsMaxAge: n.exceedsMaxAge})
+	}
+	return n.retry(ctx, func() error {
+		request, done := n.session.requestContext(ctx, n.session.timeFor(preflightStatements))
+		defer done()
+		return n.table.leases.AdvanceScan(request, n.conn, n.options.Lease, renewal.Scope, sources, advance)
+	})
+}

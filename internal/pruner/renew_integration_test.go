@@ -1,0 +1,289 @@
+//go:build integration
+
+package pruner
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/messaginginbox/operator/internal/database"
+	"github.com/messaginginbox/operator/internal/lease"
+	"github.com/messaginginbox/operator/internal/probe"
+	"github.com/messaginginbox/operator/internal/redelivery"
+	"github.com/messaginginbox/operator/internal/waiting"
+	"github.com/messaginginbox/operator/test/connect"
+	"github.com/messaginginbox/operator/test/must"
+	"github.com/messaginginbox/operator/test/symfony"
+)
+
+const (
+	day       = 24 * time.Hour
+	waitingID = "0193f1c2-7a3b-7c4d-8e5f-0123456789ab"
+	scope     = "orders in messenger_messages"
+)
+
+// newApplication creates Symfony's tables with 1000 expired records. The message of one of them has
+// waited in the failure queue for 40 days.
+func newApplication(t testing.TB) (*inbox, Options) {
+	t.Helper()
+	i := symfonyLayout.newInbox(t, "timestamp(0)")
+	i.exec("SET TimeZone = 'UTC'")
+	i.exec(symfony.MessagesTable)
+	i.fill(999, week+day)
+	i.exec("INSERT INTO messenger_inbox VALUES ('orders', $1, now() - interval '40 days')", waitingID)
+	_, body := symfony.PHP(waitingID)
+	i.enqueue(body, 40*day)
+	return i, i.renewalOptions()
+}
+
+func (i *inbox) renewalOptions() Options {
+	pools := database.NewPools(database.PoolOptions{MaxConns: 1})
+	i.t.Cleanup(pools.Close)
+	config := connect.Config(i.t, i.url)
+	target := must.Get(probe.NewDoctrineTarget("failed", "doctrine://default", probe.Place{}, config, pools, "test")).Or(i.t)
+	o := i.options()
+	o.Lease, o.Transports = blue, []string{"orders", "billing"}
+	o.Renewal = &Renewal{
+		Scope:  scope,
+		Policy: redelivery.RenewalPolicy{Interval: time.Hour, Threshold: day / 2, Lag: 2 * day, Hold: day},
+		Scan: func(ctx context.Context, visit func(waiting.Message) error) ([]string, error) {
+			return waiting.Scan(ctx, []probe.Target{target}, visit)
+		},
+	}
+	return o
+}
+
+func (i *inbox) enqueue(body string, age time.Duration) {
+	i.t.Helper()
+	i.exec(`INSERT INTO messenger_messages (headers, body, queue_name, created_at)
+		VALUES ('[]', $1, 'failed', now() - $2::bigint * interval '1 second')`, body, int64(age.Seconds()))
+}
+
+// scannedAgo stores the state of a lease whose hold had passed at its last scan.
+func (i *inbox) scannedAgo(id string, ago time.Duration) {
+	i.t.Helper()
+	must.Succeed(i.t, i.leases().AdvanceScan(i.t.Context(), i.conn, id, scope, []string{"public.messenger_messages"},
+		func(_ redelivery.ScanState, now time.Time) redelivery.ScanState {
+			return redelivery.ScanState{LastScan: now.Add(-ago), SafeCutoff: now.Add(-ago - 2*day)}
+		}))
+}
+
+func (i *inbox) scanState() redelivery.ScanState {
+	i.t.Helper()
+	return must.Get(i.leases().Read(i.t.Context(), i.conn)).Or(i.t).ScanState(blue, scope)
+}
+
+// ageInHours returns the age of the waiting message's record, and fails if it is gone.
+func (i *inbox) ageInHours(transport string) int64 {
+	i.t.Helper()
+	return i.number(`SELECT round(extract(epoch FROM now() - handled_at) / 3600)::bigint FROM messenger_inbox
+		WHERE consumer = $1 AND message_id::text = $2`, transport, waitingID)
+}
+
+func TestPrune_RenewsAtOnceAndDeletesAfterTheHold(t *testing.T) {
+	for name, alter := range map[string]string{
+		"Symfony's table": "ALTER consumer SET NOT NULL",
+		"uuid":            "ALTER message_id TYPE uuid USING message_id::uuid, ALTER handled_at TYPE timestamptz",
+		"char":            "ALTER message_id TYPE char(40), ALTER consumer TYPE char(40)",
+		"id first":        "DROP CONSTRAINT messenger_inbox_pkey, ADD PRIMARY KEY (message_id, consumer)",
+	} {
+		t.Run(name, func(t *testing.T) {
+			i, o := newApplication(t)
+			i.exec("ALTER TABLE messenger_inbox " + alter)
+			_, neverHandled := symfony.PHP("no record")
+			i.enqueue(neverHandled, 0)
+
+			report := i.prune(o)
+			i.expect(report, ResultDone, ReasonHeld, 0)
+			must.Equal(t, report.Scan.RecordsRenewed, 1)
+			must.Equal(t, report.Scan.Queues[0].Source, "public.messenger_messages")
+			must.Say(t, report.Message, "on hold until the first run after")
+			i.expect(i.prune(o), ResultDone, ReasonHeld, 0)
+
+			i.scannedAgo(blue, time.Minute)
+			report = i.prune(o)
+			i.expect(report, ResultDone, ReasonCompleted, 999)
+			must.Equal(t, report.Scan.RecordsRenewed, 0, "renewals below the threshold")
+			must.Equal(t, i.ageInHours("orders"), 0)
+		})
+	}
+}
+
+func TestPrune_RenewsCoveredTransportsInTheColumnsZone(t *testing.T) {
+	i, o := newApplication(t)
+	o.Contract.TimeZone, o.Transports = "Asia/Tokyo", append(o.Transports, "future")
+	i.exec(`INSERT INTO messenger_inbox VALUES ('billing', $1, now() - interval '100 hours'),
+		('foreign', $1, now() - interval '100 hours'), ('future', $1, now() + interval '100 hours')`, waitingID)
+	i.prune(o)
+	for transport, age := range map[string]int64{"orders": -9, "billing": -9, "foreign": 100, "future": -100} {
+		must.Equal(t, i.ageInHours(transport), age, transport)
+	}
+}
+
+func TestPrune_KeepsRecordOfMessageThatLeftDuringGap(t *testing.T) {
+	i, o := newApplication(t)
+	i.exec("UPDATE messenger_inbox SET handled_at = now() - interval '10 days' WHERE message_id = $1", waitingID)
+	i.scannedAgo(blue, 10*day)
+	i.exec("DELETE FROM messenger_messages")
+	if report := i.prune(o); report.RowsDeleted == 0 {
+		t.Errorf("records before the old safe cutoff were kept: %s", report.Message)
+	}
+	must.Equal(t, i.ageInHours("orders"), 240)
+}
+
+func TestPrune_HoldsAgainWhenQueuesChange(t *testing.T) {
+	i, o := newApplication(t)
+	i.scannedAgo(blue, time.Minute)
+	o.Renewal.Scope = "other queues"
+	i.expect(i.prune(o), ResultDone, ReasonHeld, 0)
+}
+
+func TestPrune_IncompleteScanDoesNotAdvanceTheLease(t *testing.T) {
+	trigger := func(body string) func(*inbox) {
+		return func(i *inbox) {
+			i.exec("CREATE FUNCTION veto() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN " + body + "; END$$")
+			i.exec("CREATE TRIGGER veto BEFORE UPDATE ON messenger_inbox FOR EACH ROW EXECUTE FUNCTION veto()")
+		}
+	}
+	for name, test := range map[string]struct {
+		prepare func(*inbox)
+		problem string
+	}{
+		"missing table":    {func(i *inbox) { i.exec("DROP TABLE messenger_messages") }, `no table "messenger_messages"`},
+		"unreadable id":    {func(i *inbox) { i.enqueue("<order/>", 0) }, `row 2 of queue "failed" in public.messenger_messages`},
+		"swallowed UPDATE": {trigger("RETURN NULL"), "a trigger discards"},
+		"reverted UPDATE":  {trigger("RETURN OLD"), "a trigger discards"},
+		"locked record": {func(i *inbox) {
+			tx := must.Get(i.connect(i.url).Begin(i.t.Context())).Or(i.t)
+			must.Get(tx.Exec(i.t.Context(), "DELETE FROM messenger_inbox WHERE message_id = $1", waitingID)).Or(i.t)
+		}, "are locked"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			i, o := newApplication(t)
+			test.prepare(i)
+			report := i.prune(o)
+			i.expect(report, ResultDone, ReasonHeld, 0)
+			must.Say(t, report.Scan.Problem, test.problem)
+			must.Equal(t, i.scanState(), redelivery.ScanState{})
+		})
+	}
+}
+
+func TestPrune_FallsBackToDeclaredMaxAge(t *testing.T) {
+	for name, test := range map[string]struct {
+		failedAge, unreadableAge time.Duration
+		deleted                  int64
+		complete                 bool
+	}{
+		"not contradicted":       {day, day, 999, true},
+		"old message":            {40 * day, day, 0, true},
+		"old unreadable message": {day, 40 * day, 0, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			i, o := newApplication(t)
+			o.Renewal.MaxAge, o.Renewal.Policy.Declared = 5*day, week
+			i.exec("DELETE FROM messenger_messages")
+			_, body := symfony.PHP(waitingID)
+			i.enqueue(body, test.failedAge)
+			i.enqueue("<order/>", test.unreadableAge)
+			report := i.prune(o)
+			must.Equal(t, report.RowsDeleted, test.deleted)
+			must.Equal(t, report.Scan.Problem == "", test.complete, report.Scan.Problem)
+			must.Equal(t, i.ageInHours("orders"), 0)
+		})
+	}
+}
+
+func TestPrune_PrintsGrantForRoleWithoutUpdate(t *testing.T) {
+	i, o := newApplication(t)
+	role := i.as()
+	i.exec("GRANT SELECT, INSERT, DELETE ON messenger_inbox TO PUBLIC")
+	report := must.Get(Prune(t.Context(), i.connect(role.URL), o, nil)).Or(t)
+	i.expect(report, ResultRefused, database.ReasonPermissionDenied, 0)
+	_, grants, _ := strings.Cut(report.Message, "Run: ")
+	for grant := range strings.SplitSeq(grants, ";") {
+		i.exec(grant)
+	}
+	must.Get(Prune(t.Context(), i.connect(role.URL), o, nil)).Or(t)
+	must.Equal(t, i.ageInHours("orders"), 0)
+}
+
+func TestPrune_DryRunWritesNothing(t *testing.T) {
+	i, o := newApplication(t)
+	o.DryRun = true
+	must.Equal(t, i.prune(o).Scan.RecordsRenewed, 1)
+	must.Equal(t, i.ageInHours("orders"), 40*24)
+	must.Equal(t, i.count(), 1000)
+}
+
+func TestPrune_RenewOnlyDeletesNothing(t *testing.T) {
+	i, o := newApplication(t)
+	i.scannedAgo(blue, time.Minute)
+	o.RenewOnly, o.Retention = true, 0
+	i.expect(i.prune(o), ResultDone, ReasonCompleted, 0)
+	must.Equal(t, i.ageInHours("orders"), 0)
+}
+
+func TestPrune_HonorsSafeCutoffOfOtherLease(t *testing.T) {
+	i, _ := newApplication(t)
+	o := i.options()
+	o.BatchSize = 100
+	report, left := i.pruneWhile(o, func() {
+		claim := lease.Claim{ID: green, Transports: []string{"orders"}, Retention: 2 * day, Scope: scope}
+		must.Succeed(t, i.leases().Publish(t.Context(), i.conn, claim))
+	})
+	i.expect(report, ResultDone, ReasonHeld, 1000-left)
+	must.Say(t, report.Message, "lease "+green)
+
+	i.scannedAgo(green, 20*day)
+	i.expect(i.prune(o), ResultDone, ReasonCompleted, 0)
+	i.scannedAgo(green, time.Minute)
+	i.expect(i.prune(o), ResultDone, ReasonCompleted, left)
+}
+
+// BenchmarkRenewal deletes 1,000,000 expired records while messages wait whose records are all due
+// for renewal, and compares the time with an unscanned run and with a bare DELETE.
+func BenchmarkRenewal(b *testing.B) {
+	const expired = 1_000_000
+	for _, messages := range []int64{1000, 200_000} {
+		b.Run(fmt.Sprintf("waiting=%d", messages), func(b *testing.B) {
+			i := symfonyLayout.newInbox(b, "timestamp(0)")
+			i.exec("ALTER TABLE messenger_inbox SET (autovacuum_enabled = false)")
+			i.exec(symfony.MessagesTable)
+			placeholder := strings.Repeat("x", 32)
+			_, body := symfony.PHP(placeholder)
+			i.exec(`INSERT INTO messenger_messages (headers, body, queue_name)
+				SELECT '[]', replace($1, $2, md5($3::text || '/' || n)), 'failed'
+				FROM generate_series($3::bigint - 1, 0, -$3::bigint / $4::bigint) n`, body, placeholder, expired, messages)
+			scanned := i.renewalOptions()
+			scanned.Transports, scanned.BatchSize = []string{"orders"}, 20_000
+			unscanned := scanned
+			unscanned.Renewal = nil
+			timed := func(run func()) float64 {
+				i.exec("TRUNCATE messenger_inbox")
+				i.fill(expired, week+day)
+				i.scannedAgo(blue, time.Minute)
+				i.exec("VACUUM ANALYZE")
+				i.exec("CHECKPOINT")
+				started := time.Now()
+				run()
+				return time.Since(started).Seconds()
+			}
+			var bare, without, with float64
+			for b.Loop() {
+				bare += timed(func() {
+					i.exec("DELETE FROM messenger_inbox WHERE consumer = 'orders' AND handled_at < now() - interval '7 days'")
+				})
+				without += timed(func() { i.expect(i.prune(unscanned), ResultDone, ReasonCompleted, expired) })
+				with += timed(func() { i.expect(i.prune(scanned), ResultDone, ReasonCompleted, expired-messages) })
+			}
+			b.ReportMetric(with/float64(b.N), "s/run")
+			b.ReportMetric(with/without, "x-unscanned")
+			b.ReportMetric(with/bare, "x-bare-DELETE")
+			b.ReportMetric(without/bare, "unscanned-x-bare-DELETE")
+		})
+	}
+}
