@@ -120,7 +120,7 @@ linters:
             - {pkg: github.com/messaginginbox/operator/controllers, desc: imports run downwards only}
         assessment:
           list-mode: lax
-          files: ["**/internal/assessment/**"]
+          files: ["**/internal/assessment/**", "**/internal/check/**", "**/internal/jobconfig/**", "**/internal/jobrun/**"]
           deny:
             - {pkg: github.com/messaginginbox/operator/internal/cli, desc: imports run downwards only}
             - {pkg: github.com/messaginginbox/operator/controllers, desc: imports run downwards only}

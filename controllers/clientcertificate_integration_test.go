@@ -55,12 +55,12 @@ func TestClientCertificatesFromSecrets(t *testing.T) {
 	put(expired.Certificate, expired.Key)
 	unreachable("TLSFailed", "Secret client, key tls.crt", "has expired")
 	put(own.Certificate, own.Key)
-	await(t, inbox, v1alpha1.ConditionDatabaseReachable, metav1.ConditionTrue, v1alpha1.ReasonConnected)
+	awaitParity(t, inbox, v1alpha1.ConditionDatabaseReachable, metav1.ConditionTrue, v1alpha1.ReasonConnected)
 	if found := seen(t, inbox); found.Messages == nil || *found.Messages != (v1alpha1.MessageCounts{Pending: 50, InFlight: 10}) {
 		t.Errorf("messages %+v", found.Messages)
 	}
 	put(other.Certificate, other.Key) // a certificate of another role is no login of this one
-	await(t, inbox, v1alpha1.ConditionDatabaseReachable, metav1.ConditionFalse, "AuthenticationFailed", "client certificate")
+	awaitParity(t, inbox, v1alpha1.ConditionDatabaseReachable, metav1.ConditionFalse, "AuthenticationFailed", "client certificate")
 }
 
 // Each Job gets the certificate of the role that it connects as, by its environment.

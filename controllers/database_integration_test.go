@@ -27,7 +27,7 @@ func TestAnAppliedResourceMakesItsTableAndIsReady(t *testing.T) {
 	target := postgres.Shared(t).NewDatabase(t)
 	inbox := declare(t, target, "")
 
-	ready := awaitReady(t, inbox)
+	ready := awaitReadyParity(t, inbox)
 	if count := postgres.ValueAt[int64](t, target, "SELECT count(*) FROM public.messenger_inbox WHERE consumer <> '"+lease.TransportName+"'"); count != 0 {
 		t.Errorf("the new table has %d rows", count)
 	}
@@ -102,7 +102,7 @@ func TestADatabaseOutOfReachIsNamedAndRecovers(t *testing.T) {
 				t.Errorf("a password is in the status:\n%s", describe(broken))
 			}
 			putSecret(t, namespace, "url", good)
-			awaitReady(t, inbox)
+			awaitReadyParity(t, inbox)
 		})
 	}
 }
@@ -113,9 +113,9 @@ func TestAReplicaIsRefusedByName(t *testing.T) {
 	replica := server.RunReplica(t, postgres.Options{})
 	inbox := declare(t, replica.URL("postgres"), "")
 
-	await(t, inbox, v1alpha1.ConditionDatabaseReachable, metav1.ConditionFalse, v1alpha1.ReasonReadOnly, "replica")
+	awaitParity(t, inbox, v1alpha1.ConditionDatabaseReachable, metav1.ConditionFalse, v1alpha1.ReasonReadOnly, "replica")
 	putSecret(t, inbox.Namespace, "url", server.NewDatabase(t))
-	awaitReady(t, inbox)
+	awaitReadyParity(t, inbox)
 }
 
 func TestAMissingPrivilegeIsNamedAndFoundWhenGranted(t *testing.T) {
@@ -127,7 +127,7 @@ func TestAMissingPrivilegeIsNamedAndFoundWhenGranted(t *testing.T) {
 
 	await(t, inbox, v1alpha1.ConditionSchemaReady, metav1.ConditionFalse, v1alpha1.ReasonPermissionDenied, "CREATE", limited.Name, "public")
 	postgres.ExecuteAt(t, good, limited.In("GRANT CREATE ON SCHEMA public TO {role}"))
-	awaitReady(t, inbox)
+	awaitReadyParity(t, inbox)
 }
 
 func TestARoleThatCannotDeleteIsNamed(t *testing.T) {
@@ -138,9 +138,9 @@ func TestARoleThatCannotDeleteIsNamed(t *testing.T) {
 	reader := postgres.NewRole(t, good, "GRANT SELECT ON messenger_inbox TO {role}")
 	inbox := declare(t, reader.URL, "")
 
-	await(t, inbox, v1alpha1.ConditionSchemaReady, metav1.ConditionFalse, v1alpha1.ReasonPermissionDenied, "DELETE", "public.messenger_inbox", reader.In(`GRANT DELETE ON "public"."messenger_inbox" TO "{role}"`))
+	awaitParity(t, inbox, v1alpha1.ConditionSchemaReady, metav1.ConditionFalse, v1alpha1.ReasonPermissionDenied, "DELETE", "public.messenger_inbox", reader.In(`GRANT DELETE ON "public"."messenger_inbox" TO "{role}"`))
 	postgres.ExecuteAt(t, good, reader.In("GRANT DELETE ON messenger_inbox TO {role}"))
-	awaitReady(t, inbox)
+	awaitReadyParity(t, inbox)
 }
 
 func TestADatabaseThatIsDroppedWhileRunningIsNamedAndRecovers(t *testing.T) {
@@ -153,9 +153,9 @@ func TestADatabaseThatIsDroppedWhileRunningIsNamedAndRecovers(t *testing.T) {
 	name := postgres.DatabaseOf(t, target)
 	must.Succeed(t, server.DropDatabase(t.Context(), name))
 	// The recheck is five minutes away: the connection that closed tells.
-	await(t, inbox, v1alpha1.ConditionDatabaseReachable, metav1.ConditionFalse, v1alpha1.ReasonDatabaseNotFound)
+	awaitParity(t, inbox, v1alpha1.ConditionDatabaseReachable, metav1.ConditionFalse, v1alpha1.ReasonDatabaseNotFound)
 	must.Succeed(t, server.CreateDatabase(t.Context(), name))
-	awaitReady(t, inbox)
+	awaitReadyParity(t, inbox)
 }
 
 // Nobody edits the resource, and the recheck is five minutes away.
@@ -181,9 +181,9 @@ func TestARotatedSecretIsTakenUpAtOnce(t *testing.T) {
 
 	postgres.ExecuteAt(t, target, rotating.In("ALTER ROLE {role} PASSWORD 'second'"))
 	putSecret(t, inbox.Namespace, "url", as("wrong"))
-	await(t, inbox, v1alpha1.ConditionDatabaseReachable, metav1.ConditionFalse, v1alpha1.ReasonAuthenticationFailed)
+	awaitParity(t, inbox, v1alpha1.ConditionDatabaseReachable, metav1.ConditionFalse, v1alpha1.ReasonAuthenticationFailed)
 	putSecret(t, inbox.Namespace, "url", as("second"))
-	awaitReady(t, inbox)
+	awaitReadyParity(t, inbox)
 }
 
 func TestALockOnTheTableIsWaitedForBrieflyAndNamed(t *testing.T) {

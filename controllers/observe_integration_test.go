@@ -53,7 +53,7 @@ func TestATableBesideTheInboxIsObservedWithoutASecretOfItsOwn(t *testing.T) {
 	await(t, inbox, v1alpha1.ConditionTransportsObserved, metav1.ConditionFalse, v1alpha1.ReasonProbeFailed,
 		"failed (SecretNotFound): it is in the inbox's own database: Secret database does not exist in namespace "+namespace+". Create it; the operator notices it at once.")
 	putSecretValues(t, namespace, "database", map[string]string{"url": target})
-	seen := await(t, inbox, v1alpha1.ConditionTransportsObserved, metav1.ConditionTrue, v1alpha1.ReasonObserved)
+	seen := awaitParity(t, inbox, v1alpha1.ConditionTransportsObserved, metav1.ConditionTrue, v1alpha1.ReasonObserved)
 	if counts := seen.Status.Transports[1].Messages; counts == nil || *counts != (v1alpha1.MessageCounts{Pending: 2}) {
 		t.Errorf("failed: %+v, want 2 pending", counts)
 	}
@@ -76,7 +76,7 @@ func TestTransportsAreObserved(t *testing.T) {
 	inbox := orders(t, namespace, observed)
 	apply(t, inbox)
 
-	seen := await(t, inbox, v1alpha1.ConditionTransportsObserved, metav1.ConditionTrue, v1alpha1.ReasonObserved)
+	seen := awaitParity(t, inbox, v1alpha1.ConditionTransportsObserved, metav1.ConditionTrue, v1alpha1.ReasonObserved)
 	first, failed := seen.Status.Transports[0], seen.Status.Transports[1]
 	if *first.Messages != (v1alpha1.MessageCounts{Pending: 50, InFlight: 250}) || first.Observed.PendingEntries == nil || *first.Observed.PendingEntries != 250 {
 		t.Errorf("orders: %+v, %+v", first.Messages, first.Observed)
@@ -91,7 +91,7 @@ func TestTransportsAreObserved(t *testing.T) {
 	mustSay(t, seen, v1alpha1.ConditionRetentionSafe, "orders has a maxPending of 250, not 100")
 
 	t.Run("and nothing is written while nothing changes", func(t *testing.T) {
-		awaitReady(t, inbox)
+		awaitReadyParity(t, inbox)
 		// The minute's pruning tick may write; what was observed does not.
 		mustComeToRest(t, inbox, func(after *v1alpha1.MessagingInbox) any { return after.Status.Transports })
 	})
@@ -115,14 +115,14 @@ func overstays(t *testing.T, inbox *v1alpha1.MessagingInbox, target string) {
 	t.Helper()
 	postgres.ExecuteAt(t, target, `UPDATE messenger_messages SET created_at = '2020-02-02 02:02:02', available_at = '2020-02-02 02:02:02'`)
 	putSecretValues(t, inbox.Namespace, "failed", map[string]string{"url": "doctrine://default?queue_name=failed&look=again"}) // looks at once
-	await(t, inbox, v1alpha1.ConditionRetentionSafe, metav1.ConditionFalse, v1alpha1.ReasonMaxAgeExceeded, "maxAge is 336h", "2020-02-02T02:02:02Z")
+	awaitParity(t, inbox, v1alpha1.ConditionRetentionSafe, metav1.ConditionFalse, v1alpha1.ReasonMaxAgeExceeded, "maxAge is 336h", "2020-02-02T02:02:02Z")
 	// A look that fails refutes nothing.
 	putSecretValues(t, inbox.Namespace, "failed", map[string]string{"url": "doctrine://default?queue_name=failed&table_name=gone"})
 	blind := await(t, inbox, v1alpha1.ConditionTransportsObserved, metav1.ConditionFalse, v1alpha1.ReasonProbeFailed)
 	mustSay(t, blind, v1alpha1.ConditionRetentionSafe, "maxAge is 336h", "2020-02-02T02:02:02Z")
 	postgres.ExecuteAt(t, target, `DELETE FROM messenger_messages`)
 	putSecretValues(t, inbox.Namespace, "failed", map[string]string{"url": "doctrine://default?queue_name=failed&look=anew"})
-	awaitReady(t, inbox)
+	awaitReadyParity(t, inbox)
 }
 
 // waitsTooLong has workers stand still for 1100 hours.
@@ -132,15 +132,15 @@ func waitsTooLong(t *testing.T, inbox *v1alpha1.MessagingInbox, messages *redis.
 	add := &redis.XAddArgs{Stream: "late", ID: fmt.Sprintf("%d-0", since.UnixMilli()), Values: []any{"message", "{}"}}
 	must.Succeed(t, errors.Join(messages.XGroupCreateMkStream(t.Context(), "late", "workers", "0").Err(), messages.XAdd(t.Context(), add).Err()))
 	putSecretValues(t, inbox.Namespace, "redis", map[string]string{"url": brokerURL + "/late/workers"})
-	await(t, inbox, v1alpha1.ConditionRetentionSafe, metav1.ConditionFalse, v1alpha1.ReasonTooShort, "spec.retention.period is 1000h", "orders has a message that has waited for up to 1101h, longer than its maxDowntime of 24h")
+	awaitParity(t, inbox, v1alpha1.ConditionRetentionSafe, metav1.ConditionFalse, v1alpha1.ReasonTooShort, "spec.retention.period is 1000h", "orders has a message that has waited for up to 1101h, longer than its maxDowntime of 24h")
 	putSecretValues(t, inbox.Namespace, "redis", map[string]string{"url": brokerURL + "/orders/workers"})
-	awaitReady(t, inbox)
+	awaitReadyParity(t, inbox)
 }
 
 func brokerGoesDown(t *testing.T, inbox *v1alpha1.MessagingInbox, brokerURL string) {
 	t.Helper()
 	putSecretValues(t, inbox.Namespace, "redis", map[string]string{"url": "redis://:hunter2@127.0.0.1:1/orders/workers"})
-	down := await(t, inbox, v1alpha1.ConditionTransportsObserved, metav1.ConditionFalse, v1alpha1.ReasonProbeFailed, "orders (Unreachable)", "127.0.0.1:1")
+	down := awaitParity(t, inbox, v1alpha1.ConditionTransportsObserved, metav1.ConditionFalse, v1alpha1.ReasonProbeFailed, "orders (Unreachable)", "127.0.0.1:1")
 	if strings.Contains(describe(down), "hunter2") {
 		t.Error("a password is in the status")
 	}
@@ -148,7 +148,7 @@ func brokerGoesDown(t *testing.T, inbox *v1alpha1.MessagingInbox, brokerURL stri
 		t.Errorf("what was seen is forgotten: %+v", kept)
 	}
 	putSecretValues(t, inbox.Namespace, "redis", map[string]string{"url": brokerURL + "/orders/workers"})
-	await(t, inbox, v1alpha1.ConditionTransportsObserved, metav1.ConditionTrue, v1alpha1.ReasonObserved)
+	awaitParity(t, inbox, v1alpha1.ConditionTransportsObserved, metav1.ConditionTrue, v1alpha1.ReasonObserved)
 }
 
 func seedRedis(t *testing.T, messages *redis.Client, count int) {

@@ -58,19 +58,19 @@ func TestABusinessKeyWithoutAnIndexIsNamedWithTheStatementThatAddsIt(t *testing.
 	postgres.ExecuteAt(t, target, "CREATE TABLE payments (attempt text NOT NULL)")
 	inbox := declare(t, target, "businessKeys: [{table: payments, columns: [attempt]}]")
 
-	broken := await(t, inbox, v1alpha1.ConditionReady, metav1.ConditionFalse, v1alpha1.ReasonBusinessKeyMissing)
+	broken := awaitParity(t, inbox, v1alpha1.ConditionReady, metav1.ConditionFalse, v1alpha1.ReasonBusinessKeyMissing)
 	mustSay(t, broken, v1alpha1.ConditionBusinessKeysEnforced, `CREATE UNIQUE INDEX CONCURRENTLY ON "public"."payments" ("attempt")`)
 	postgres.ExecuteAt(t, target, `CREATE UNIQUE INDEX CONCURRENTLY ON "public"."payments" ("attempt")`)
-	awaitReady(t, inbox)
+	awaitReadyParity(t, inbox)
 }
 
 func TestFullCoverageCountsOnDemandOnly(t *testing.T) {
 	t.Parallel()
 	inbox := declare(t, postgres.Shared(t).NewDatabase(t), "transports: [{name: orders, type: amqp}, {name: reports, type: amqp, batchHandlers: true}]")
-	mustSay(t, awaitReady(t, inbox), v1alpha1.ConditionReady, "Not protected by the inbox: reports")
+	mustSay(t, awaitReadyParity(t, inbox), v1alpha1.ConditionReady, "Not protected by the inbox: reports")
 
 	change(t, inbox, func(spec *v1alpha1.MessagingInboxSpec) { spec.RequireFullCoverage = true })
-	await(t, inbox, v1alpha1.ConditionReady, metav1.ConditionFalse, v1alpha1.ReasonFullCoverageRequired)
+	awaitParity(t, inbox, v1alpha1.ConditionReady, metav1.ConditionFalse, v1alpha1.ReasonFullCoverageRequired)
 }
 
 // deafTo fails to read one Secret, as while the API server is away for a moment or makes a role anew.

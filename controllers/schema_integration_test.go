@@ -23,19 +23,19 @@ func TestPolicyPlanWaitsForTheApprovalOfThisVeryPlan(t *testing.T) {
 	target := postgres.Shared(t).NewDatabase(t)
 	inbox := declare(t, target, "schema: {policy: Plan}")
 
-	waiting := await(t, inbox, v1alpha1.ConditionSchemaReady, metav1.ConditionFalse, v1alpha1.ReasonPlanApproval)
+	waiting := awaitParity(t, inbox, v1alpha1.ConditionSchemaReady, metav1.ConditionFalse, v1alpha1.ReasonPlanApproval)
 	plan := waiting.Status.Schema.Plan
 	mustSay(t, waiting, v1alpha1.ConditionSchemaReady, "spec.schema.approvedPlan: "+plan.Digest)
 	must.Say(t, plan.Steps[0].SQL, "CREATE TABLE")
 	change(t, inbox, func(spec *v1alpha1.MessagingInboxSpec) {
 		spec.Schema.ApprovedPlan = "sha256:" + strings.Repeat("0", 64)
 	})
-	await(t, inbox, v1alpha1.ConditionSchemaReady, metav1.ConditionFalse, v1alpha1.ReasonPlanApproval)
+	awaitParity(t, inbox, v1alpha1.ConditionSchemaReady, metav1.ConditionFalse, v1alpha1.ReasonPlanApproval)
 	if tables := postgres.ValueAt[int64](t, target, "SELECT count(*) FROM pg_tables WHERE schemaname = 'public'"); tables != 0 {
 		t.Fatalf("%d tables were made without approval", tables)
 	}
 	change(t, inbox, func(spec *v1alpha1.MessagingInboxSpec) { spec.Schema.ApprovedPlan = plan.Digest })
-	if ready := awaitReady(t, inbox); ready.Status.Schema.Plan != nil {
+	if ready := awaitReadyParity(t, inbox); ready.Status.Schema.Plan != nil {
 		t.Errorf("a plan is left: %+v", ready.Status.Schema.Plan)
 	}
 }
@@ -45,9 +45,9 @@ func TestPolicyObserveLeavesTheTableToTheApplicationsMigration(t *testing.T) {
 	target := postgres.Shared(t).NewDatabase(t)
 	inbox := declare(t, target, "schema: {policy: Observe}")
 
-	await(t, inbox, v1alpha1.ConditionSchemaReady, metav1.ConditionFalse, v1alpha1.ReasonTableMissing, "Observe", "migrations")
+	awaitParity(t, inbox, v1alpha1.ConditionSchemaReady, metav1.ConditionFalse, v1alpha1.ReasonTableMissing, "Observe", "migrations")
 	postgres.ExecuteAt(t, target, doctrineTable) // the application's migration
-	awaitReady(t, inbox)
+	awaitReadyParity(t, inbox)
 }
 
 func TestATableOfTheApplicationIsAdoptedAsItIs(t *testing.T) {
@@ -59,12 +59,12 @@ func TestATableOfTheApplicationIsAdoptedAsItIs(t *testing.T) {
   database: {schema: app, urlSecretRef: {name: database}}`)
 	apply(t, inbox)
 
-	ready := awaitReady(t, inbox)
+	ready := awaitReadyParity(t, inbox)
 	var indexes []string
 	for _, index := range ready.Status.Schema.Indexes {
 		indexes = append(indexes, index.Definition)
 	}
-	if len(indexes) != 2 || !strings.Contains(strings.Join(indexes, "\n"), "(wann)") {
+	if len(indexes) != 2 || !strings.Contains(strings.Join(indexes, "\n"), "(von, wann)") {
 		t.Errorf("indexes = %q, want the primary key and one on wann", indexes)
 	}
 }
@@ -90,7 +90,7 @@ func TestWhatIsNotTheInboxIsRefusedAndLeftAlone(t *testing.T) {
 			postgres.ExecuteAt(t, target, table.sql)
 			inbox := declare(t, target, "")
 
-			refused := await(t, inbox, v1alpha1.ConditionSchemaReady, metav1.ConditionFalse, table.reason, table.says...)
+			refused := awaitParity(t, inbox, v1alpha1.ConditionSchemaReady, metav1.ConditionFalse, table.reason, table.says...)
 			if !meta.IsStatusConditionTrue(refused.Status.Conditions, v1alpha1.ConditionStalled) {
 				t.Errorf("only a person can mend this, so it is stalled:\n%s", describe(refused))
 			}
@@ -104,11 +104,11 @@ func TestSuspendObservesOnly(t *testing.T) {
 	target := postgres.Shared(t).NewDatabase(t)
 	inbox := declare(t, target, "suspend: true\n  pruning: {schedule: '* * * * *'}")
 
-	await(t, inbox, v1alpha1.ConditionSchemaReady, metav1.ConditionFalse, v1alpha1.ReasonTableMissing, "spec.suspend is true")
-	await(t, inbox, v1alpha1.ConditionPruningHealthy, metav1.ConditionUnknown, v1alpha1.ReasonSuspended)
+	awaitParity(t, inbox, v1alpha1.ConditionSchemaReady, metav1.ConditionFalse, v1alpha1.ReasonTableMissing, "spec.suspend is true")
+	awaitParity(t, inbox, v1alpha1.ConditionPruningHealthy, metav1.ConditionUnknown, v1alpha1.ReasonSuspended)
 	must.Equal(t, postgres.ValueAt[int64](t, target, "SELECT count(*) FROM pg_tables WHERE schemaname = 'public'"), 0, "tables were made")
 	change(t, inbox, func(spec *v1alpha1.MessagingInboxSpec) { spec.Suspend = false })
-	awaitReady(t, inbox)
+	awaitReadyParity(t, inbox)
 }
 
 func TestDeletingTheResourceLeavesTheDatabaseAloneAndCannotHang(t *testing.T) {

@@ -116,6 +116,8 @@ const (
 	ReasonUncoveredRecords = "UncoveredRecords"
 	// The same, when spec.requireFullCoverage makes it count.
 	ReasonFullCoverageRequired = "FullCoverageRequired"
+	// The inbox records none of the declared transports.
+	ReasonNothingProtected = "NothingProtected"
 	// No record of a transport was ever found: either it has handled nothing yet, or the application does not record it.
 	ReasonNoRecordsYet = "NoRecordsYet"
 	// The same, when spec.requireFullCoverage makes it count.

@@ -24,5 +24,5 @@ func TestTheFirstLookShowsWhatTheOperatorDecides(t *testing.T) {
 	var shown strings.Builder
 	must.Succeed(t, run(t.Context(), &shown))
 	must.Say(t, shown.String(),
-		"RetentionSafe: False (Unbounded)", "RetentionSafe: True (CoversWindow)", "The table keeps the contract.", "would delete 1000", "exit code 4")
+		"RetentionSafe: False (Unbounded)", "RetentionSafe: True (CoversWindow)", "The table is up to date.", "would delete 1000", "exit code 4")
 }

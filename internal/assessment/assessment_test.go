@@ -191,7 +191,7 @@ func TestCoverageNamesWhatTheInboxDoesNotProtect(t *testing.T) {
 		"batch and other handlers":           {"[{name: a, type: amqp, batchHandlers: true, ordinaryHandlers: true}]", metav1.ConditionFalse, "Not protected by the inbox: a: Symfony does not record messages of batch handlers, so make those handlers idempotent by a business key."},
 		"inbox off on sync that retries":     {"[{name: a, type: sync, inbox: false, redelivery: {sync: {retry: true}}}]", metav1.ConditionFalse, "a: inbox is false"},
 		"inbox off":                          {"[{name: a, type: amqp, inbox: false}]", metav1.ConditionFalse, "a: inbox is false"},
-		"inbox off where nothing comes back": {"[{name: a, type: sync, inbox: false}]", metav1.ConditionTrue, ""},
+		"inbox off where nothing comes back": {"[{name: covered, type: amqp}, {name: a, type: sync, inbox: false}]", metav1.ConditionTrue, ""},
 		"inbox off behind an outbox":         {"[{name: a, type: sync, inbox: false, outbox: o}, {name: o, type: doctrine, inbox: false}]", metav1.ConditionFalse, "a: inbox is false"},
 		"an outbox and a failure transport":  {"[{name: a, type: amqp, outbox: o, failureTransport: f}, {name: o, type: doctrine, inbox: false}, {name: f, type: doctrine, inbox: false, redelivery: {maxAge: 1h}}]", metav1.ConditionTrue, ""},
 		"a second failure transport":         {"[{name: a, type: amqp, failureTransport: f}, {name: f, type: amqp, inbox: false, failureTransport: g}, {name: g, type: amqp, inbox: false}]", metav1.ConditionFalse, "a: a message that is retried from g is handled again"},

@@ -44,7 +44,7 @@ var kinds = []conditionKind{
 	{conditionType: v1alpha1.ConditionSchemaReady, role: decides, announced: true, section: "SchemaReady"},
 	{conditionType: v1alpha1.ConditionPruningHealthy, role: decides, announced: true, inReadyMessage: true, section: "PruningHealthy"},
 	{conditionType: v1alpha1.ConditionRecordsRenewed, role: warns, decidingReasons: []string{v1alpha1.ReasonRenewalOverdue}, announced: true, inReadyMessage: true, section: "RecordsRenewed"},
-	{conditionType: v1alpha1.ConditionCoverageComplete, role: warns, decidingReasons: []string{v1alpha1.ReasonFullCoverageRequired, v1alpha1.ReasonRecordsRequired}, announced: true, inReadyMessage: true, section: "CoverageComplete"},
+	{conditionType: v1alpha1.ConditionCoverageComplete, role: warns, decidingReasons: []string{v1alpha1.ReasonNothingProtected, v1alpha1.ReasonFullCoverageRequired, v1alpha1.ReasonRecordsRequired}, announced: true, inReadyMessage: true, section: "CoverageComplete"},
 	{conditionType: v1alpha1.ConditionTransactionShared, role: promise, announced: true, section: "TransactionShared"},
 	{conditionType: v1alpha1.ConditionBusinessKeysEnforced, role: promise, announced: true, section: "BusinessKeysEnforced"},
 	{conditionType: v1alpha1.ConditionContractProven, role: promise, decidingReasons: []string{v1alpha1.ReasonInvalidSchedule}, announced: true, section: "ContractProven"},

@@ -1,6 +1,7 @@
 package assessment
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"time"
@@ -53,8 +54,9 @@ type CoverageFacts struct {
 }
 
 // CoverageComplete says which declared transports the inbox does not protect, and which names the table has without
-// a window. It is True only when a record of each transport was found. It is a warning, unless spec.requireFullCoverage
-// makes it count. A transport that handlers dispatch to after the current bus without an outbox cannot be declared: the
+// a window. It is True only when a record of each transport was found. It is a warning, unless no transport
+// is covered or spec.requireFullCoverage is set.
+// A transport that handlers dispatch to after the current bus without an outbox cannot be declared: the
 // CRD refuses it.
 func CoverageComplete(spec *v1alpha1.MessagingInboxSpec, facts CoverageFacts) metav1.Condition {
 	const conditionType = v1alpha1.ConditionCoverageComplete
@@ -97,6 +99,9 @@ func CoverageComplete(spec *v1alpha1.MessagingInboxSpec, facts CoverageFacts) me
 		unrecorded = neverRecorded(spec, facts.LastRecords)
 	}
 	switch {
+	case len(CoveredTransports(spec)) == 0:
+		return isFalse(conditionType, v1alpha1.ReasonNothingProtected, "The inbox protects no transport. %s",
+			cmp.Or(message, "Set inbox: true on a transport, in the application and here."))
 	case message != "" && spec.RequireFullCoverage:
 		return isFalse(conditionType, v1alpha1.ReasonFullCoverageRequired, "%s spec.requireFullCoverage is true, so Ready is False.", strings.TrimSpace(message+" "+unrecorded))
 	case message != "":

@@ -96,7 +96,7 @@ func TestBusinessKeysEnforced(t *testing.T) {
 }
 
 func TestFullCoverageCountsOnDemand(t *testing.T) {
-	const transports = "transports: [{name: a, type: amqp, batchHandlers: true}]"
+	const transports = "transports: [{name: covered, type: amqp}, {name: a, type: amqp, batchHandlers: true}]"
 	mustBe(t, coverageOf(declared(t, transports), nil), metav1.ConditionFalse, v1alpha1.ReasonNotAllCovered, "a: ")
 	mustBe(t, coverageOf(declared(t, "requireFullCoverage: true\n  "+transports), nil), metav1.ConditionFalse, v1alpha1.ReasonFullCoverageRequired, "a: ", "requireFullCoverage")
 	mustBe(t, coverageOf(declared(t, "requireFullCoverage: true\n  transports: [{name: a, type: amqp}]"), nil), metav1.ConditionTrue, v1alpha1.ReasonAllCovered)

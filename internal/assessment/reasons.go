@@ -108,6 +108,7 @@ var sections = []section{
 		v1alpha1.ReasonNotAllCovered:        ordinary,
 		v1alpha1.ReasonUncoveredRecords:     ordinary,
 		v1alpha1.ReasonFullCoverageRequired: needsAPerson,
+		v1alpha1.ReasonNothingProtected:     needsAPerson,
 		v1alpha1.ReasonNoRecordsYet:         ordinary,
 		v1alpha1.ReasonRecordsRequired:      ordinary, // the first message ends it
 	}},

@@ -1,0 +1,88 @@
+//go:build integration
+
+package controllers
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/check"
+	"github.com/messaginginbox/operator/internal/jobconfig"
+	"github.com/messaginginbox/operator/test/must"
+	"github.com/messaginginbox/operator/test/postgres"
+	"github.com/messaginginbox/operator/test/wait"
+)
+
+// awaitParity is await, and also requires that inbox check reaches the same verdict. Use it unless
+// the scenario depends on history or on another role, which inbox check cannot see.
+func awaitParity(
+	t *testing.T, inbox *v1alpha1.MessagingInbox, conditionType string, status metav1.ConditionStatus, reason string, says ...string,
+) *v1alpha1.MessagingInbox {
+	t.Helper()
+	var reconciled, checked *v1alpha1.MessagingInbox
+	// The controller probes in the background, so its other conditions can lag behind.
+	if !wait.Within(time.Minute, time.Second, func() bool {
+		reconciled = await(t, inbox, conditionType, status, reason, says...)
+		checked = runCheck(t, reconciled)
+		return verdictOf(reconciled, conditionType) == verdictOf(checked, conditionType)
+	}) {
+		t.Fatalf("the verdicts differ.\nController:\n%s%s\ninbox check:\n%s%s",
+			describe(reconciled), verdictOf(reconciled), describe(checked), verdictOf(checked))
+	}
+	return reconciled
+}
+
+func awaitReadyParity(t *testing.T, inbox *v1alpha1.MessagingInbox) *v1alpha1.MessagingInbox {
+	t.Helper()
+	return awaitParity(t, inbox, v1alpha1.ConditionReady, metav1.ConditionTrue, v1alpha1.ReasonAllChecksPassed)
+}
+
+// verdictOf formats the status and reason of Ready, of the pruning gates and of further conditions.
+func verdictOf(inbox *v1alpha1.MessagingInbox, further ...string) string {
+	var verdict strings.Builder
+	for _, conditionType := range append([]string{
+		v1alpha1.ConditionReady, v1alpha1.ConditionStalled,
+		v1alpha1.ConditionDatabaseReachable, v1alpha1.ConditionSchemaReady, v1alpha1.ConditionRetentionSafe,
+	}, further...) {
+		if found := meta.FindStatusCondition(inbox.Status.Conditions, conditionType); found != nil {
+			fmt.Fprintf(&verdict, "%s=%s/%s ", found.Type, found.Status, found.Reason)
+		}
+	}
+	return verdict.String()
+}
+
+// runCheck evaluates the resource as inbox check does, with its Secrets as environment variables.
+func runCheck(t *testing.T, inbox *v1alpha1.MessagingInbox) *v1alpha1.MessagingInbox {
+	t.Helper()
+	spec, env := &inbox.Spec, jobconfig.Env{}
+	for _, variable := range slices.Concat(connectionEnv(inbox, inboxConnection(spec)), queueEnv(spec, jobconfig.Queues(spec))) {
+		reference, secret := variable.ValueFrom.SecretKeyRef, &corev1.Secret{}
+		key := client.ObjectKey{Namespace: inbox.Namespace, Name: reference.Name}
+		must.Succeed(t, client.IgnoreNotFound(kube.Get(t.Context(), key, secret)))
+		env[variable.Name] = string(secret.Data[reference.Key])
+	}
+	return check.Manifests(t.Context(), []*v1alpha1.MessagingInbox{inbox}, env)[0].Inbox
+}
+
+func TestParity_Declarations(t *testing.T) {
+	t.Parallel()
+	for reason, spec := range map[string]string{
+		v1alpha1.ReasonNothingProtected: "transports: [{name: orders, type: amqp, inbox: false}]",
+		v1alpha1.ReasonTooShort:         "retention: {period: 1h}",
+		v1alpha1.ReasonUnbounded:        "transports: [{name: a, type: amqp, failureTransport: f}, {name: f, type: amqp, inbox: false}]",
+	} {
+		t.Run(reason, func(t *testing.T) {
+			inbox := declare(t, postgres.Shared(t).NewDatabase(t), spec)
+			awaitParity(t, inbox, v1alpha1.ConditionReady, metav1.ConditionFalse, reason)
+		})
+	}
+}
