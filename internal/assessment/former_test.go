@@ -74,8 +74,8 @@ func TestPruningKeepsWhatWasNeededBefore(t *testing.T) {
 	must.Say(t, TooShortForOthers(&inbox, []v1alpha1.MessagingInbox{other}), "needs the proofs for 150h")
 	inbox.Status.Retention.FormerNeed = other.Status.Retention.FormerNeed // both were changed
 	must.Equal(t, TooShortForOthers(&inbox, []v1alpha1.MessagingInbox{other}), "", "refused while both keep records for as long")
-	must.Equal(t, NoticeReader(&inbox, nil).Retention, 150*time.Hour, "compared with what other clusters need")
-	must.Equal(t, NoticeOf(&other, Requirement(&other.Spec), true).For, 150*time.Hour, "said to other clusters")
+	must.Equal(t, OwnPeriod(&inbox.Spec, inbox.Status.Retention), 150*time.Hour, "compared with what other clusters need")
+	must.Equal(t, LeaseClaim(&other, Observations{}).Retention, 150*time.Hour, "said to other clusters")
 }
 
 // The application is the one that deletes them, and no run of the operator can keep them from it.

@@ -34,12 +34,12 @@ func TestEachRoleGetsTheRightsOfItsDuties(t *testing.T) {
 		"three roles": {threeRoles, []string{
 			"migrate CONNECT", "migrate USAGE public", "migrate CREATE public",
 			"look CONNECT", "look USAGE public", "look SELECT messenger_inbox",
-			"prune CONNECT", "prune USAGE public", "prune SELECT messenger_inbox", "prune DELETE messenger_inbox", "prune INSERT messenger_inbox",
+			"prune CONNECT", "prune USAGE public", "prune SELECT messenger_inbox", "prune DELETE messenger_inbox", "prune INSERT messenger_inbox", "prune UPDATE messenger_inbox",
 			"app CONNECT", "app USAGE public", "app SELECT messenger_inbox", "app INSERT messenger_inbox", "app DELETE messenger_inbox",
 		}},
 		"the application owns the schema, so nobody migrates": {strings.Replace(threeRoles, "migrationURLSecretRef: {name: db, key: m}, ", "", 1) + "\n  schema: {policy: Observe}", []string{
 			"look CONNECT", "look USAGE public", "look SELECT messenger_inbox",
-			"prune CONNECT", "prune USAGE public", "prune SELECT messenger_inbox", "prune DELETE messenger_inbox", "prune INSERT messenger_inbox",
+			"prune CONNECT", "prune USAGE public", "prune SELECT messenger_inbox", "prune DELETE messenger_inbox", "prune INSERT messenger_inbox", "prune UPDATE messenger_inbox",
 			"app CONNECT", "app USAGE public", "app SELECT messenger_inbox", "app INSERT messenger_inbox", "app DELETE messenger_inbox",
 		}},
 		"drills, replicas, and failed messages in the same database": {`database: {schema: shop, urlSecretRef: {name: db, key: url}, migrationURLSecretRef: {name: db, key: m}, pruningURLSecretRef: {name: db, key: p}}
@@ -53,7 +53,7 @@ func TestEachRoleGetsTheRightsOfItsDuties(t *testing.T) {
 			"migrate CONNECT", "migrate USAGE shop", "migrate CREATE shop",
 			"look CONNECT", "look USAGE shop", "look SELECT proofs", "look INSERT proofs", "look DELETE proofs",
 			"look USAGE queue", "look SELECT messages", "look SELECT messenger_messages",
-			"prune CONNECT", "prune USAGE shop", "prune SELECT proofs", "prune DELETE proofs", "prune INSERT proofs", "prune MEMBER pg_monitor",
+			"prune CONNECT", "prune USAGE shop", "prune SELECT proofs", "prune DELETE proofs", "prune INSERT proofs", "prune UPDATE proofs", "prune MEMBER pg_monitor",
 			"app CONNECT", "app USAGE shop", "app SELECT proofs", "app INSERT proofs", "app DELETE proofs",
 		}},
 	} {
