@@ -17,8 +17,8 @@ import (
 const root = "../.."
 
 var (
-	testName = regexp.MustCompile("`(Test[A-Z][A-Za-z0-9]*)`")
-	testFunc = regexp.MustCompile(`(?m)^func (Test[A-Z][A-Za-z0-9]*)\(`)
+	testName = regexp.MustCompile("`(Test[A-Z][A-Za-z0-9_]*)`")
+	testFunc = regexp.MustCompile(`(?m)^func (Test[A-Z][A-Za-z0-9_]*)\(`)
 	link     = regexp.MustCompile(`\]\(([^)#:]*)(?:#([^)]*))?\)`)
 	heading  = regexp.MustCompile(`(?m)^#+ (.+)$`)
 	// named is a file of the repository in a comment or a page.
