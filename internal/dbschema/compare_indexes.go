@@ -6,11 +6,7 @@ import (
 	"strings"
 )
 
-// Access methods that can find expired records, by order (btree) or by ranges (brin).
-const (
-	methodBtree = "btree"
-	methodBrin  = "brin"
-)
+const methodBtree = "btree"
 
 // compareIndexes adds the findings about indexes to those of the table, and plans the indexes that
 // may be built. It plans nothing for a table that a person must repair first.
@@ -169,6 +165,6 @@ func isUniqueKey(c Contract, index Index) bool {
 }
 
 func servesTimestamp(c Contract, index Index) bool {
-	method := index.Method == methodBtree || index.Method == methodBrin
-	return method && index.Valid && index.Ready && !index.Partial && len(index.Columns) > 0 && index.Columns[0] == c.ProcessedAt
+	usable := index.Method == methodBtree && index.Valid && index.Ready && !index.Partial
+	return usable && len(index.Columns) > 0 && index.Columns[0] == c.ProcessedAt
 }

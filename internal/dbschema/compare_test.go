@@ -146,19 +146,11 @@ func TestCompare(t *testing.T) {
 	}
 }
 
-func TestABtreeServesTheTimestampBetterThanABrin(t *testing.T) {
+func TestCompare_BRINDoesNotServePruning(t *testing.T) {
 	o := complete()
-	btree := timestampIndex()
-	btree.Columns = []string{"handled_at"}
-	brin := btree
-	brin.Name, brin.Method = "a_brin", "brin"
-	o.Indexes = []Index{brin, btree}
-	if index, found := o.TimestampIndex(contract()); !found || index.Method != "btree" {
-		t.Errorf("index is %+v", index)
-	}
-	o.Indexes = o.Indexes[:1]
-	if index, found := o.TimestampIndex(contract()); !found || index.Method != "brin" {
-		t.Errorf("index is %+v", index)
+	o.Indexes[1].Name, o.Indexes[1].Method, o.Indexes[1].Columns = "x", "brin", []string{"handled_at"}
+	if steps := Compare(contract(), o).Plan.Steps; len(steps) != 1 || steps[0].Kind != CreateTimestampIndex {
+		t.Errorf("steps = %+v, want a new index", steps)
 	}
 }
 

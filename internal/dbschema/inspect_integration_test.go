@@ -97,7 +97,7 @@ func TestFindingsOnRealTables(t *testing.T) {
 		{name: "Symfony's table with its own index", statements: []string{symfony.InboxTable, symfony.InboxIndex}, met: true},
 		{name: "Doctrine's table", statements: []string{symfony.InboxTable}, met: true, reasons: []string{ReasonTimestampIndexMissing}, steps: []StepKind{CreateTimestampIndex}},
 		{name: "mapped columns", statements: []string{"CREATE TABLE messenger_inbox (id bigserial PRIMARY KEY, receiver text NOT NULL, uid uuid NOT NULL, at timestamptz(3) NOT NULL, UNIQUE (uid, receiver))",
-			"CREATE INDEX ON messenger_inbox USING brin (at)"}, contract: func(c *Contract) { c.Transport, c.MessageID, c.ProcessedAt = "receiver", "uid", "at" }, met: true},
+			"CREATE INDEX ON messenger_inbox (at)"}, contract: func(c *Contract) { c.Transport, c.MessageID, c.ProcessedAt = "receiver", "uid", "at" }, met: true},
 		{name: "freyr/message-broker", statements: []string{queue}, reasons: []string{ReasonForeignTable}, message: "freyr/message-broker"},
 		{name: "a queue that the contract maps", statements: []string{queue, "CREATE UNIQUE INDEX ON messenger_inbox (queue_name, body)"},
 			contract: func(c *Contract) { c.Transport, c.MessageID, c.ProcessedAt = "queue_name", "body", "created_at" }, reasons: []string{ReasonForeignTable}},

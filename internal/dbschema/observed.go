@@ -251,21 +251,14 @@ func (o Observed) UniqueKey(c Contract) (Index, bool) {
 	return Index{}, false
 }
 
-// TimestampIndex is an index that finds expired records without reading the whole table: a valid,
-// not partial btree or brin whose first column is ProcessedAt. A btree is preferred, because only
-// a btree also returns records in the order of time.
+// TimestampIndex returns a valid, non-partial btree whose first column is ProcessedAt.
 func (o Observed) TimestampIndex(c Contract) (Index, bool) {
-	var found Index
 	for _, index := range o.Indexes {
-		if !servesTimestamp(c, index) {
-			continue
-		}
-		if index.Method == methodBtree {
+		if servesTimestamp(c, index) {
 			return index, true
 		}
-		found = index
 	}
-	return found, found.Name != ""
+	return Index{}, false
 }
 
 // TransportIndex is an index that returns the records of each transport in the order of time, as Symfony makes it: a valid, not

@@ -10,8 +10,9 @@ import (
 type storageParameter struct{ name, value string }
 
 // storageParameters suit a table whose records are inserted once and deleted once, in the order of time: vacuum and
-// analyze start at 2 % of dead or changed rows instead of 20 % and 10 %. The other defaults fit. No
-// record is updated, so the pages may be full; and vacuums for dead rows come more often than those for inserted ones.
+// analyze start at 2 % of dead or changed rows instead of 20 % and 10 %. The other defaults fit. A
+// renewal changes an indexed column, so a lower fillfactor would not help;
+// and vacuums for dead rows come more often than those for inserted ones.
 var storageParameters = []storageParameter{
 	{"autovacuum_vacuum_scale_factor", "0.02"},
 	{"autovacuum_analyze_scale_factor", "0.02"},

@@ -25,9 +25,9 @@ type order struct {
 }
 
 func orderOf(contract dbschema.Contract, observed dbschema.Observed) order {
-	index, _ := observed.TimestampIndex(contract)
+	_, ofAll := observed.TimestampIndex(contract)
 	_, ofEach := observed.TransportIndex(contract)
-	return order{contract: contract, observed: observed, ofAll: index.Method == "btree", ofEach: ofEach}
+	return order{contract: contract, observed: observed, ofAll: ofAll, ofEach: ofEach}
 }
 
 func (o order) possible() bool { return o.ofAll || o.ofEach }

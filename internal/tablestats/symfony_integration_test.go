@@ -73,7 +73,7 @@ func (g *guarded) renewWhere(condition string) {
 	g.t.Helper()
 	scan := g.now.Add(-20 * time.Minute)
 	g.run(fmt.Sprintf(`UPDATE messenger_inbox SET handled_at = %s WHERE (consumer, message_id) IN (
-		SELECT consumer, message_id FROM messenger_inbox WHERE handled_at < %s AND %s FOR UPDATE SKIP LOCKED)`,
+		SELECT consumer, message_id FROM messenger_inbox WHERE handled_at < %s AND %s FOR NO KEY UPDATE SKIP LOCKED)`,
 		g.literal(scan), g.literal(scan.Add(-6*time.Hour)), condition))
 }
 

@@ -27,8 +27,8 @@ func Possible(contract dbschema.Contract, observed dbschema.Observed) bool {
 
 // ordered says whether an index returns the records of all transports together in the order of time.
 func ordered(contract dbschema.Contract, observed dbschema.Observed) bool {
-	index, found := observed.TimestampIndex(contract)
-	return found && index.Method == "btree"
+	_, found := observed.TimestampIndex(contract)
+	return found
 }
 
 // Zone is the time zone in which the column is read; "" for a column with time zone.
