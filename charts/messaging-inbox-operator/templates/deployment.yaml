@@ -1,5 +1,5 @@
 {{- $metrics := include "metrics" . -}}
-{{- range $shard := prepend .Values.shards "" }}
+{{- range $shard := prepend (.Values.shards | default list) "" }}
 {{- with $ }}
 ---
 apiVersion: apps/v1
