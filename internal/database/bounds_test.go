@@ -7,6 +7,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/messaginginbox/operator/test/must"
 )
@@ -59,4 +60,18 @@ func TestTwoReadTheAnswersOfAConnection(t *testing.T) {
 	}
 	readers.Wait()
 	must.Equal(t, total.Load(), int64(len(stream)), "bytes")
+}
+
+func TestBoundedConn_TimesOutWithoutResponse(t *testing.T) {
+	login := []byte("R\x00\x00\x00\x08\x00\x00\x00\x00Z\x00\x00\x00\x05I")
+	client, server := net.Pipe()
+	conn := newBoundedConn(client, Limits{ResponseTimeout: 50 * time.Millisecond})
+	must.End(t, conn.Close)
+	go func() {
+		_, _ = server.Write(login)
+		_, _ = io.Copy(io.Discard, server)
+	}()
+	must.Get(io.ReadFull(conn, make([]byte, len(login)))).Or(t)
+	must.Get(conn.Write([]byte("command"))).Or(t)
+	must.Get(conn.Read(make([]byte, 1))).Fails(t, "did not answer within 50ms")
 }

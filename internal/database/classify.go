@@ -38,9 +38,6 @@ func (e *ReadOnlyError) Error() string {
 	return "transactions are read-only here (default_transaction_read_only is on): turn it off for this role and database"
 }
 
-// errClosed says that the pools were closed, or that a pool was replaced during a call of Get.
-var errClosed = errors.New("the connection pool is closed")
-
 // Classify says what an error of this package or of pgx means, for a connection attempt and
 // for a query. The message names the target if the error knows it, as that of a failed
 // connection does. It repeats only those words of the server that knownWords keeps, and never

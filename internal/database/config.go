@@ -58,12 +58,6 @@ func (c Config) Database() string { return c.settings["dbname"] }
 // User is the name of the role that connects.
 func (c Config) User() string { return c.settings["user"] }
 
-// server names the hosts and ports.
-func (c Config) server() string { return c.settings["host"] + ":" + c.settings["port"] }
-
-// place names the database without the role that connects.
-func (c Config) place() string { return c.server() + "/" + c.Database() }
-
 func (c Config) hosts() []string { return strings.Split(c.settings["host"], ",") }
 
 // fingerprintKey makes fingerprints useless outside this process: without it a password

@@ -144,7 +144,7 @@ func (e *ConnectError) Unwrap() error { return e.cause }
 // statement (pgx.QueryExecModeExec), so they also work in PgBouncer's transaction mode.
 // The Go types determine the types of parameters: cast in SQL where another type is wanted.
 func (c *Config) Connect(ctx context.Context, limits Limits) (*pgx.Conn, error) {
-	ctx, cancel := context.WithTimeout(ctx, c.patience(limits))
+	ctx, cancel := context.WithTimeout(ctx, c.dialTimeout(limits))
 	defer cancel()
 	connection, err := pgx.ConnectConfig(ctx, c.connConfig(limits, false))
 	if refusesStartupParameter(err) {
@@ -186,7 +186,7 @@ func (c *Config) timeoutPerHost(limits Limits) time.Duration {
 }
 
 // patience limits a whole attempt to connect: name resolution and all hosts.
-func (c *Config) patience(limits Limits) time.Duration {
+func (c *Config) dialTimeout(limits Limits) time.Duration {
 	return c.timeoutPerHost(limits) * time.Duration(len(c.hosts()))
 }
 

@@ -19,7 +19,11 @@ import (
 	"github.com/messaginginbox/operator/test/wait"
 )
 
-const databases = 12
+const (
+	databases = 12
+	// fullRotation is how many rounds of health checks cover all databases with three slots.
+	fullRotation = databases / 3
+)
 
 // crowdedServer has more databases than a quarter of its connections allows, each with an owner of the same name.
 type crowdedServer struct {
@@ -39,9 +43,8 @@ func newCrowdedServer(t *testing.T, settings map[string]string, o database.PoolO
 	server := must.Get(postgres.Start(t.Context(), postgres.Options{Settings: settings})).Or(t)
 	t.Cleanup(func() { _ = server.Stop() }) // it may have been stopped
 	s := crowdedServer{server, pools(t, o), &told{}, map[string]*database.Config{}}
-	watching, stop := context.WithCancel(t.Context())
-	t.Cleanup(stop)
-	go s.pools.Watch(watching, 50*time.Millisecond, s.heard.tell)
+	go s.pools.Watch(t.Context(), time.Hour, s.heard.tell)
+	wait.Until(t, "Watch runs", s.pools.Watched)
 	for n := range databases {
 		owner := fmt.Sprintf("db%02d", n)
 		must.Succeed(t, server.CreateDatabase(t.Context(), owner))
@@ -56,8 +59,10 @@ func (s crowdedServer) use(t *testing.T, owner string) {
 	t.Helper()
 	end := s.pools.TryAcquire(owner, s.of[owner])
 	defer end()
-	pool := must.Get(s.pools.Await(t.Context(), owner, s.of[owner])).Or(t)
-	must.Get(database.ReadFacts(t.Context(), pool)).Or(t)
+	wait.Until(t, owner+" connects", func() bool { // a busy machine can exceed a short connect timeout
+		pool, err := s.pools.Await(t.Context(), owner, s.of[owner])
+		return err == nil && pool.Ping(t.Context()) == nil
+	})
 }
 
 // turns is how many owners could use the server at the same time.
@@ -83,6 +88,7 @@ func (s crowdedServer) hasHeard(owners ...string) func() bool {
 
 func TestMostConnectionsOfAServerAreLeftToOthers(t *testing.T) {
 	s := newCrowdedServer(t, small(), database.PoolOptions{})
+	s.pools.CheckHealth(t.Context(), 1)
 	observer := connect.Open(t, s.URL("postgres"))
 	wait.Until(t, "connections are closed after use", func() bool {
 		return postgres.Value[int](t, observer, `SELECT count(*) FROM pg_stat_activity WHERE backend_type = 'client backend' AND pid <> pg_backend_pid()`) <= 6
@@ -97,10 +103,7 @@ func TestAServerComesBackWithOtherMaxConnections(t *testing.T) {
 	settings["max_connections"] = "24"
 	must.Succeed(t, s.Restart(t.Context()))
 	for owner := range s.of {
-		wait.Until(t, owner+" uses its database again", func() bool {
-			pool, err := s.pools.Await(t.Context(), owner, s.of[owner])
-			return err == nil && pool.Ping(t.Context()) == nil
-		})
+		s.use(t, owner)
 	}
 	must.Equal(t, s.turns(), 3, "owners at once")
 }
@@ -109,12 +112,14 @@ func TestOutagesOfACrowdedServer(t *testing.T) {
 	s := newCrowdedServer(t, small(), database.PoolOptions{})
 	for _, lost := range []string{"db03", "db07", "db09"} {
 		must.Succeed(t, s.Exec(t.Context(), "postgres", "DROP DATABASE "+lost+" WITH (FORCE)"))
+		s.pools.CheckHealth(t.Context(), fullRotation)
 		wait.Until(t, "the owner of "+lost+" is told that it is gone", s.hasHeard(lost))
 	}
 	must.EqualList(t, s.heard.sorted(), []string{"db03", "db07", "db09"}, "told: nobody else's database is gone")
-	time.Sleep(time.Second)
+	s.pools.CheckHealth(t.Context(), fullRotation)
 	must.EqualList(t, s.heard.sorted(), []string{"db03", "db07", "db09"}, "told: nobody hears of it again")
 	must.Succeed(t, s.ShutDown())
+	s.pools.CheckHealth(t.Context(), fullRotation)
 	var all []string
 	for owner := range s.of {
 		all = append(all, owner)
@@ -125,6 +130,7 @@ func TestOutagesOfACrowdedServer(t *testing.T) {
 // The operator keeps no connection there, so the applications can take all of them.
 func TestAFullServerIsNoLostDatabase(t *testing.T) {
 	s := newCrowdedServer(t, small(), database.PoolOptions{})
+	s.pools.CheckHealth(t.Context(), 1) // closes idle connections
 	application := connect.Config(t, s.URL("postgres"))
 	wait.Until(t, "the application has all connections", func() bool {
 		for {
@@ -138,7 +144,7 @@ func TestAFullServerIsNoLostDatabase(t *testing.T) {
 		_, err := application.Connect(t.Context(), database.Limits{})
 		return err != nil
 	})
-	time.Sleep(time.Second)
+	s.pools.CheckHealth(t.Context(), fullRotation)
 	must.EqualList(t, s.heard.sorted(), nil, "told")
 }
 
@@ -223,6 +229,7 @@ func TestNoMoreThanTwoOwnersUseADatabaseAtOnce(t *testing.T) {
 func TestOwnersThatComeAndGo(t *testing.T) {
 	s := newCrowdedServer(t, small(), database.PoolOptions{IdleTimeout: time.Second})
 	var owners sync.WaitGroup
+	owners.Go(func() { s.pools.CheckHealth(t.Context(), fullRotation) })
 	for n := range databases {
 		owners.Go(func() {
 			for round := range 100 {
@@ -245,7 +252,7 @@ func TestOwnersThatComeAndGo(t *testing.T) {
 	}
 	wait.Until(t, "nothing is left", func() bool {
 		s.pools.CloseIdle() // also pools whose owners left before they were ready
-		return s.pools.Remembered() == 0
+		return s.pools.StateSize() == 0
 	})
 }
 

@@ -4,9 +4,7 @@ package database_test
 
 import (
 	"fmt"
-	"io"
 	"sync"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -41,31 +39,14 @@ func TestFewPoolsConnectToOneServerAtATimeUnlessItIsSilent(t *testing.T) {
 
 // After an outage, the databases of a whole server are tried again at the same time.
 func TestFewPoolsComeBackToAServerAtATime(t *testing.T) {
-	const targets = 40
+	const targets, timeout = 16, time.Second
 	clock := new(manualClock)
-	p := pools(t, database.PoolOptions{Clock: clock.now, Limits: database.Limits{ConnectTimeout: time.Second}})
-	listener := listen(t)
-	t.Cleanup(func() { _ = listener.Close() })
-	var connections, open, most atomic.Int64
-	go func() {
-		for {
-			connection, err := listener.Accept()
-			if err != nil {
-				return
-			}
-			connections.Add(1)
-			most.Store(max(most.Load(), open.Add(1)))
-			go func() {
-				_, _ = io.Copy(io.Discard, connection) // until the client leaves
-				open.Add(-1)
-				_ = connection.Close()
-			}()
-		}
-	}()
+	p := pools(t, database.PoolOptions{Clock: clock.now, Limits: database.Limits{ConnectTimeout: timeout}})
+	address, connections := countingSilentHost(t)
 	var callers sync.WaitGroup
 	ask := func() {
 		for n := range targets {
-			target := connect.Config(t, fmt.Sprintf("postgresql://u:p@%s/d%d?sslmode=disable", listener.Addr(), n))
+			target := connect.Config(t, fmt.Sprintf("postgresql://u:p@%s/d%d?sslmode=disable", address, n))
 			callers.Go(func() { _, _ = p.Get(t.Context(), target.Database(), target) })
 		}
 	}
@@ -73,13 +54,14 @@ func TestFewPoolsComeBackToAServerAtATime(t *testing.T) {
 	callers.Wait()
 	clock.advance(time.Minute)
 	first := connections.Load()
-	most.Store(0)
+	start := time.Now()
 	ask()
-	if !wait.Within(time.Minute, 10*time.Millisecond, func() bool { return connections.Load() >= first+targets }) {
-		t.Errorf("%d attempts, want %d more than %d", connections.Load(), targets, first)
-	}
-	if most.Load() >= targets/2 {
-		t.Errorf("%d connections at once, want about 8", most.Load())
-	}
+	wait.Until(t, "all targets are redialed", func() bool {
+		dials := connections.Load() - first
+		if dials > 8 && time.Since(start) < timeout {
+			t.Fatalf("%d dials before the first timeout, want at most 8", dials)
+		}
+		return dials >= targets
+	})
 	callers.Wait()
 }

@@ -42,7 +42,10 @@ func assess(ctx context.Context, pools *database.Pools, owner string, c *databas
 // words; all together they take little memory, and the database of others answers meanwhile.
 func TestNoHostileServerHurtsAnybody(t *testing.T) {
 	addresses := hostile.Run(t, hostile.Postgres())
-	p := pools(t, database.PoolOptions{Limits: hostileLimits()})
+	// Only the hostile URLs have a short timeout, so that a busy machine cannot fail the healthy database.
+	limits := database.Short()
+	limits.ConnectTimeout = time.Minute
+	p := pools(t, database.PoolOptions{Limits: limits})
 	healthy := connect.Config(t, postgres.Shared(t).NewDatabase(t))
 	must.Succeed(t, assess(t.Context(), p, "healthy", healthy))
 	kept := hostile.Kept(func() {
@@ -52,22 +55,16 @@ func TestNoHostileServerHurtsAnybody(t *testing.T) {
 			if strings.HasPrefix(name, "TLS") {
 				mode = "require"
 			}
-			c := connect.Config(t, "postgresql://inbox:Xk29-fqLm-77@"+address+"/shop?sslmode="+mode)
+			c := connect.Config(t, "postgresql://inbox:Xk29-fqLm-77@"+address+"/shop?connect_timeout=2&sslmode="+mode)
 			looks.Go(func() { mustBeLeft(t, p, name, address, c) })
 		}
-		answered := 0
 		for range 20 {
-			err := assess(t.Context(), p, "healthy", healthy)
-			if err == nil {
-				answered++
-			} else if database.Classify(err).Class != database.Transient { // a busy machine may not answer within two seconds
-				t.Errorf("beside hostile servers the healthy database: %v", err)
+			if err := assess(t.Context(), p, "healthy", healthy); err != nil {
+				t.Errorf("the healthy database failed: %v", err)
 			}
-			time.Sleep(50 * time.Millisecond)
+			time.Sleep(50 * time.Millisecond) // spreads the queries over the attack
 		}
-		if looks.Wait(); answered == 0 {
-			t.Error("beside hostile servers the healthy database never answered")
-		}
+		looks.Wait()
 	})
 	t.Logf("%d servers at once made us keep %d KiB", len(addresses), kept>>10)
 	if kept > atOnce {

@@ -1,52 +1,85 @@
 package database
 
 import (
+	"cmp"
 	"context"
 	"errors"
-	"maps"
 	"sync"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgxpool"
 )
 
-// PoolOptions configure Pools. A zero field means its default.
+const (
+	// firstDialWait is how long Get waits for a first dial while Watch runs. Most servers respond
+	// sooner.
+	firstDialWait = 50 * time.Millisecond
+	// redialWait is how long Await waits for a dial to a target that failed before.
+	redialWait = time.Second
+
+	minBackoff = 15 * time.Second
+	maxBackoff = time.Minute
+)
+
+// ErrConnecting means that the first dial to a target is still in progress. Watch notifies the owner
+// when it ends.
+var ErrConnecting = errors.New("still connecting")
+
+var errClosed = errors.New("the connection pool is closed")
+
+// PoolOptions configure Pools.
 type PoolOptions struct {
-	MaxConns    int32         // of each pool; default 2
-	IdleTimeout time.Duration // a pool that was not requested for this time is closed; default 10 minutes
-	Limits      Limits
-	Clock       func() time.Time // default time.Now
+	// MaxConns is the size of each pool. The default is 2.
+	MaxConns int32
+	// IdleTimeout is how long a pool may be unused before CloseIdle closes it. The default is 10m.
+	IdleTimeout time.Duration
+	// Limits apply to every connection.
+	Limits Limits
+	// Clock defaults to time.Now.
+	Clock func() time.Time
 }
 
-// Pools keeps one small pool for each target that its owners use. It is safe for concurrent
-// use. It holds no lock while it connects, so a slow host delays only its own callers.
+// Pools keeps one pgxpool per target, that is, per distinct Config. Callers identify themselves by
+// an owner key, such as a resource name, and owners with the same target share a pool.
+//
+// Pools is safe for concurrent use. Methods whose names end in Locked require mu, which is never
+// held during I/O.
 type Pools struct {
 	options PoolOptions
 
-	mutex    sync.Mutex
+	mu       sync.Mutex
 	closed   bool
-	byOwner  map[string]*entry
-	byTarget map[string]*entry                // by fingerprint
-	attempts map[string]*attempt              // by fingerprint: being connected and checked
-	silences map[string]silence               // by fingerprint: targets that gave no answer in time, or a late refusal
-	answers  map[string]*answer               // by owner: kept after the pool is closed
-	homes    map[string]*home                 // by place
-	servers  map[string]*server               // by name
-	doors    map[doorKey]*door                // those through which pools connect
-	told     func(owner string, answers bool) // of the end of attempts; nil while Watch does not run
+	targets  map[string]*target  // by fingerprint
+	owners   map[string]*target  // the last target that worked for each owner
+	limiters map[string]*limiter // by server or database address
+	queue    []slotRequest       // oldest first
+
+	notify func(owner string, reachable bool) // nil unless Watch runs
 }
 
-// entry is a pool that works, shared by the owners that have the same target.
-type entry struct {
+// target tracks one pool, which is first dialing, then open, then closed. A failed dial skips the
+// open state. A redial replaces the target, so that late errors of an old pool cannot close a new one.
+type target struct {
+	scope
 	fingerprint string
-	pool        *pgxpool.Pool
-	home        *home
-	owners      int
+	owners      map[string]bool
 	lastUsed    time.Time
-	tried       time.Time // by the watch
+
+	dialing  bool
+	dialDone chan struct{}
+	waiters  map[string]bool // owners to notify when the dial ends
+
+	pool        *pgxpool.Pool // nil unless open
+	checking    bool
+	lastChecked time.Time
+	unhealthy   bool
+
+	err     error // why the target is closed; while dialing, why its predecessor was
+	backoff time.Duration
+	retryAt time.Time
 }
 
-// NewPools makes an empty set of pools.
+// NewPools returns an empty set of pools.
 func NewPools(o PoolOptions) *Pools {
 	if o.MaxConns <= 0 {
 		o.MaxConns = 2
@@ -60,193 +93,217 @@ func NewPools(o PoolOptions) *Pools {
 	o.Limits = o.Limits.withDefaults()
 	return &Pools{
 		options:  o,
-		byOwner:  map[string]*entry{},
-		byTarget: map[string]*entry{},
-		attempts: map[string]*attempt{},
-		silences: map[string]silence{},
-		answers:  map[string]*answer{},
-		homes:    map[string]*home{},
-		servers:  map[string]*server{},
-		doors:    map[doorKey]*door{},
+		targets:  map[string]*target{},
+		owners:   map[string]*target{},
+		limiters: map[string]*limiter{},
 	}
 }
 
-// Get returns the owner's pool for a target. A new pool is first checked with one connection. If
-// that fails, Get returns a *ConnectError, and the owner's former pool stays open until a new one
-// works; it is not returned for the new target. If the check succeeds, the former pool is closed
-// as soon as its connections are released.
+// Get returns the pool for c, and dials in the background if there is none. Call Get for each use
+// instead of keeping the pool. The owner's previous pool is released only once the new one works.
 //
-// A check takes at most the connect timeout for each host of the URL. Few new pools at a time connect
-// to one server; the others wait for them while it answers. A target that gave no
-// answer in that time is not tried again for 15 s, then 30 s, then 60 s after each further such
-// failure; meanwhile Get returns the same error at once. When the target is tried again, Get
-// waits for at most a second. So a silent server does not delay callers that serve other
-// databases too. While Watch runs, Get waits for a first attempt for at most 50 ms and then
-// returns ErrConnecting, and for another one not at all; Watch tells the owner when it ended. Its
-// failure is then what Get returns, as long as that of a target that gave no answer.
-// A caller that is not told, and delays nobody, uses Await.
+// While Watch runs, Get blocks for at most 50ms. If the dial takes longer, Get returns the target's
+// previous error or ErrConnecting, and Watch notifies the owner later. Without Watch, Get is Await.
 //
-// Call Get for each use. Do not keep the pool: it is closed when it was not requested for
-// IdleTimeout and none of its connections is in use. A pool connects again by itself after a
-// restart of the server.
+// After a timeout or another slow failure, Get returns the same *ConnectError without dialing for
+// 15s. This backoff doubles with each failure, up to 1m.
 func (p *Pools) Get(ctx context.Context, owner string, c *Config) (*pgxpool.Pool, error) {
-	return p.get(ctx, owner, c, p.wait)
+	p.mu.Lock()
+	async := p.notify != nil
+	p.mu.Unlock()
+	return p.get(ctx, owner, c, async)
 }
 
-// Await is Get for a caller that has time: it waits for a first attempt until that ends, and for
-// another one for at most a second, also while Watch runs. It never returns ErrConnecting.
+// Await is like Get, but waits until a first dial ends, and up to 1s for a redial. It never returns
+// ErrConnecting.
 func (p *Pools) Await(ctx context.Context, owner string, c *Config) (*pgxpool.Pool, error) {
-	return p.get(ctx, owner, c, p.await)
+	return p.get(ctx, owner, c, false)
 }
 
-func (p *Pools) get(ctx context.Context, owner string, c *Config, wait func(context.Context, string, *attempt) error) (*pgxpool.Pool, error) {
+func (p *Pools) get(ctx context.Context, owner string, c *Config, async bool) (*pgxpool.Pool, error) {
 	fingerprint := c.Fingerprint()
-	for {
-		pool, pending, err := p.attach(owner, fingerprint, c)
-		if pool != nil || err != nil {
-			return pool, err
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for !p.closed {
+		t := p.targetLocked(fingerprint, c)
+		if t.dialing {
+			p.waitForDialLocked(ctx, t, async)
 		}
-		switch err := wait(ctx, owner, pending); {
-		case errors.Is(err, ErrConnecting):
-			return nil, err
-		case err != nil:
-			return nil, &ConnectError{config: c, cause: err}
+		if t.dialing && async {
+			t.waiters[owner] = true
 		}
+		switch {
+		case t.pool != nil:
+			if p.owners[owner] != t {
+				p.removeOwnerLocked(owner)
+				p.owners[owner], t.owners[owner] = t, true
+			}
+			return t.pool, nil
+		case errors.Is(t.err, errClosed):
+			continue // another owner closed the new pool before this goroutine woke up
+		case t.err != nil || ctx.Err() != nil:
+			return nil, &ConnectError{config: c, cause: cmp.Or(t.err, ctx.Err())}
+		default:
+			return nil, ErrConnecting
+		}
+	}
+	return nil, &ConnectError{config: c, cause: errClosed}
+}
+
+// targetLocked returns the target for c. It starts a dial if c is new or its backoff has expired.
+func (p *Pools) targetLocked(fingerprint string, c *Config) *target {
+	now := p.options.Clock()
+	existing := p.targets[fingerprint]
+	if existing != nil && (existing.dialing || existing.pool != nil || now.Before(existing.retryAt)) {
+		existing.lastUsed = now
+		return existing
+	}
+	t := &target{
+		scope:       p.scopeLocked(c),
+		fingerprint: fingerprint,
+		owners:      map[string]bool{},
+		dialing:     true,
+		dialDone:    make(chan struct{}),
+		waiters:     map[string]bool{},
+	}
+	if existing != nil {
+		t.err, t.backoff = existing.err, existing.backoff
+	}
+	p.targets[fingerprint] = t
+	t.database.active++ // the dial may outlive the caller's slot
+	go p.dial(t, c)
+	return t
+}
+
+// waitForDialLocked waits as documented for Get and Await. It unlocks mu meanwhile.
+func (p *Pools) waitForDialLocked(ctx context.Context, t *target, async bool) {
+	var timeout <-chan time.Time
+	switch redial := t.err != nil; {
+	case async && redial:
+		return
+	case async:
+		timeout = time.After(firstDialWait)
+	case redial:
+		timeout = time.After(redialWait)
+	}
+	p.mu.Unlock()
+	defer p.mu.Lock()
+	select {
+	case <-t.dialDone:
+	case <-timeout:
+	case <-ctx.Done():
 	}
 }
 
-// attach returns the pool of the target when there is one, else the attempt to make it.
-func (p *Pools) attach(owner, fingerprint string, c *Config) (*pgxpool.Pool, *attempt, error) {
-	p.mutex.Lock()
-	defer p.mutex.Unlock()
-	if p.closed {
-		return nil, nil, &ConnectError{config: c, cause: errClosed}
-	}
-	if e := p.byTarget[fingerprint]; e != nil {
-		e.lastUsed = p.options.Clock()
-		if former := p.byOwner[owner]; former != e {
-			e.owners++
-			p.byOwner[owner], p.answers[owner] = e, &e.home.answer
-			p.release(former)
-		}
-		return e.pool, nil, nil
-	}
-	before := p.silences[fingerprint]
-	if p.options.Clock().Before(before.until) {
-		return nil, nil, &ConnectError{config: c, cause: before.err}
-	}
-	a := p.attempts[fingerprint]
-	if a == nil {
-		a = &attempt{done: make(chan struct{}), former: before.err, left: map[string]bool{}}
-		p.attempts[fingerprint] = a
-		h := p.homeOf(c)
-		h.attempts++
-		go p.run(a, &entry{fingerprint: fingerprint, home: h}, c)
-	}
-	return nil, a, nil
-}
+// dial opens the target's pool. Callers share the dial, so it does not use their contexts.
+func (p *Pools) dial(t *target, c *Config) {
+	release := p.limitDial(t.server)
+	pool, err := poolHooks{pools: p, target: t, config: c}.open()
+	release(err)
 
-// run makes and checks a pool. It has its own time limit and not that of its first caller,
-// because other callers may wait for it too.
-func (p *Pools) run(a *attempt, e *entry, c *Config) {
-	leave := p.enter(c, a.former != nil)
-	pool, err := c.newPool(p.options, hearing{
-		answered:  func() { e.home.answer.note(p.options.Clock()) },
-		silent:    func(err error) { p.dropSilent(e, err) },
-		connected: func(most int) { p.allow(e.home.server, most) },
-	})
-	leave(err)
-	p.mutex.Lock()
-	defer p.mutex.Unlock()
-	delete(p.attempts, e.fingerprint)
-	e.home.attempts--
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	// Compare classified errors: the driver reports the same timeout in several ways.
+	if err == nil || t.err == nil || classifyLogin(err) != classifyLogin(t.err) {
+		p.notifyLocked(t.waiters, err == nil)
+	}
+	t.dialing, t.err, t.lastUsed = false, err, p.options.Clock()
 	switch {
-	case err != nil:
-		a.err = err
-		p.end(a, e.fingerprint)
-	case p.closed:
-		a.err = errClosed
-		go pool.Close()
-	default:
-		e.pool, e.lastUsed = pool, p.options.Clock()
-		p.byTarget[e.fingerprint], e.home.pools[e] = e, true
-		e.home.server.pools[e] = true
-		delete(p.silences, e.fingerprint)
-		if len(a.left) > 0 && e.isCrowded() {
-			pool.Reset() // who asked for it comes back later
+	case err == nil:
+		t.pool, t.backoff = pool, 0
+		t.addPools(1)
+		if p.closed {
+			p.removeLocked(t)
+		} else if len(t.waiters) > 0 {
+			t.trim()
 		}
+	case isUnresponsive(err) || len(t.waiters) > 0:
+		// Waiters must find this error when they return, or they would start dial after dial.
+		t.backOff(p.options.Clock())
+	default:
+		// A fast failure, such as a wrong password, is cheap to repeat.
+		delete(p.targets, t.fingerprint)
 	}
-	close(a.done)
-	p.tell(a)
-	p.callNext(e.home.server)
-	p.abandon(e.home)
+	close(t.dialDone)
+	t.database.active--
+	p.wakeQueueLocked(t.server)
 }
 
-// release removes one owner from a pool, and closes the pool after the last one. The caller holds
-// the mutex.
-func (p *Pools) release(e *entry) {
-	if e == nil {
+func (t *target) backOff(now time.Time) {
+	t.backoff = max(minBackoff, min(2*t.backoff, maxBackoff))
+	t.retryAt = now.Add(t.backoff)
+}
+
+func (t *target) closePool(cause error) {
+	if t.pool == nil {
 		return
 	}
-	if e.owners--; e.owners <= 0 {
-		p.discard(e)
+	go t.pool.Close() // blocks until all connections are released
+	t.pool, t.err = nil, cause
+	t.addPools(-1)
+}
+
+// RetryAfter returns how long to wait before calling Get for c again: the remaining backoff, or the
+// timeout of a dial whose result Watch will report. It returns 0 if there is no reason to wait.
+func (p *Pools) RetryAfter(c *Config) time.Duration {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	switch t := p.targets[c.Fingerprint()]; {
+	case t == nil:
+		return 0
+	case t.dialing && p.notify != nil:
+		return c.dialTimeout(p.options.Limits)
+	default:
+		return max(0, t.retryAt.Sub(p.options.Clock()))
 	}
 }
 
-// discard closes a pool in the background: Close waits for connections that are in use.
-func (p *Pools) discard(e *entry) {
-	delete(p.byTarget, e.fingerprint)
-	delete(e.home.pools, e)
-	delete(e.home.server.pools, e)
-	p.abandon(e.home)
-	go e.pool.Close()
-}
-
-// Forget releases an owner's pool when the owner no longer exists. An unknown owner is no error.
+// Forget removes an owner, and closes its pool unless other owners share it.
 func (p *Pools) Forget(owner string) {
-	p.mutex.Lock()
-	defer p.mutex.Unlock()
-	p.release(p.byOwner[owner])
-	delete(p.byOwner, owner)
-	delete(p.answers, owner)
-	p.stopWaiting(owner)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.removeOwnerLocked(owner)
+	p.dequeueLocked(owner)
 }
 
-// CloseIdle closes the pools that were not requested for IdleTimeout and are not in use now.
-// It must be called regularly.
+func (p *Pools) removeOwnerLocked(owner string) {
+	t := p.owners[owner]
+	if t == nil {
+		return
+	}
+	delete(p.owners, owner)
+	delete(t.owners, owner)
+	if t.pool != nil && len(t.owners) == 0 {
+		p.removeLocked(t)
+	}
+}
+
+func (p *Pools) removeLocked(t *target) {
+	t.closePool(errClosed)
+	delete(p.targets, t.fingerprint)
+}
+
+// CloseIdle closes pools that have been unused for IdleTimeout and frees their state. A long-running
+// process must call it periodically.
 func (p *Pools) CloseIdle() {
-	p.mutex.Lock()
-	defer p.mutex.Unlock()
-	oldest := p.options.Clock().Add(-p.options.IdleTimeout)
-	for _, e := range p.byTarget {
-		if e.lastUsed.Before(oldest) && e.pool.Stat().AcquiredConns() == 0 {
-			p.discard(e)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	cutoff := p.options.Clock().Add(-p.options.IdleTimeout)
+	for _, t := range p.targets {
+		busy := t.dialing || t.pool != nil && t.pool.Stat().AcquiredConns() > 0
+		if !busy && t.lastUsed.Before(cutoff) {
+			p.removeLocked(t)
 		}
 	}
-	p.disown()
-	maps.DeleteFunc(p.silences, func(_ string, s silence) bool { return s.until.Before(oldest) })
+	p.deleteUnusedLimitersLocked()
 }
 
-// disown removes closed pools from their owners. The caller holds the mutex.
-func (p *Pools) disown() {
-	maps.DeleteFunc(p.byOwner, func(_ string, e *entry) bool { return p.byTarget[e.fingerprint] != e })
-}
-
-// Close closes each pool as soon as its connections are released, and does not wait for that.
-// Get fails from now on.
+// Close closes all pools in the background. Later calls to Get fail.
 func (p *Pools) Close() {
-	p.mutex.Lock()
-	defer p.mutex.Unlock()
+	p.mu.Lock()
+	defer p.mu.Unlock()
 	p.closed = true
-	for _, e := range p.byTarget {
-		p.discard(e)
+	for _, t := range p.targets {
+		p.removeLocked(t)
 	}
-	clear(p.byOwner)
-}
-
-// Len is the number of open pools.
-func (p *Pools) Len() int {
-	p.mutex.Lock()
-	defer p.mutex.Unlock()
-	return len(p.byTarget)
 }

@@ -46,14 +46,14 @@ func TestADatabaseThatEndsAndComesBackIsToldToItsOwnersOnly(t *testing.T) {
 	defer stop()
 	heard := &told{}
 	go p.Watch(watching, 50*time.Millisecond, heard.tell)
-	time.Sleep(300 * time.Millisecond)
+	p.CheckHealth(t.Context(), 3)
 	if owners := heard.sorted(); len(owners) != 0 {
 		t.Fatalf("told of %v while all databases answer", owners)
 	}
 	must.Succeed(t, dying.ShutDown())
 	want := []string{"one", "two"}
 	wait.Until(t, "both owners are told of the end", func() bool { return slices.Equal(heard.sorted(), want) })
-	time.Sleep(300 * time.Millisecond)
+	p.CheckHealth(t.Context(), 3)
 	must.EqualList(t, heard.sorted(), want, "told: each owner must be told once, and nobody else")
 	must.Succeed(t, dying.StartAgain(t.Context()))
 	want = []string{"one", "one", "two", "two"}
@@ -75,7 +75,7 @@ func TestADatabaseThatFallsSilentIsTold(t *testing.T) {
 	if last.IsZero() {
 		t.Fatal("when it answered is forgotten with its pool")
 	}
-	time.Sleep(200 * time.Millisecond)
+	p.CheckHealth(t.Context(), 1)
 	if got := p.LastAnswer("one"); !got.Equal(last) {
 		t.Errorf("a silent database answered at %s, after %s", got, last)
 	}

@@ -7,16 +7,16 @@ import (
 	"fmt"
 	"maps"
 	"net/url"
-	"os"
 	"strconv"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 
-	"github.com/beanstalkd/go-beanstalk"
+	"github.com/jackc/pgx/v5"
 
 	"github.com/messaginginbox/operator/internal/probe"
+	"github.com/messaginginbox/operator/test/connect"
 	"github.com/messaginginbox/operator/test/must"
 	"github.com/messaginginbox/operator/test/postgres"
 	"github.com/messaginginbox/operator/test/wait"
@@ -46,9 +46,7 @@ func TestAHundredResourcesShareOneConnectionToEachBroker(t *testing.T) {
 	}
 	highest := watched.stop()
 	t.Logf("at most %v", highest)
-	// A pool may have two connections, and the server of a busy machine ends a session some time after its client. With pools of
-	// their own there would be a hundred.
-	for name, allowed := range map[string]int{"doctrine": 8, "redis": 1, "amqp": 1, "beanstalkd": 1, "sqs": 1} {
+	for name, allowed := range map[string]int{"doctrine": 2, "redis": 1, "amqp": 1, "beanstalkd": 1, "sqs": 1} {
 		if highest[name] < 1 || highest[name] > allowed {
 			t.Errorf("at most %d connections of %s at once, want from 1 to %d", highest[name], name, allowed)
 		}
@@ -84,10 +82,15 @@ func (s *servers) connections(t testing.TB) map[string]func() int {
 	t.Cleanup(func() { _ = tubes.Close() })
 	return map[string]func() int{
 		"doctrine": func() (count int) {
-			// Processes that help with a query count too.
-			row := database.QueryRow(context.Background(), `SELECT count(*) FROM pg_stat_activity WHERE datname = current_database() AND pid <> pg_backend_pid() AND application_name LIKE 'messaging-inbox%'`)
-			if err := row.Scan(&count); err != nil {
+			rows, _ := database.Query(context.Background(), `SELECT client_port FROM pg_stat_activity
+				WHERE datname = current_database() AND pid <> pg_backend_pid()
+					AND backend_type = 'client backend' AND application_name LIKE 'messaging-inbox%'`)
+			ports, err := pgx.CollectRows(rows, pgx.RowTo[int])
+			if err != nil {
 				t.Error(err)
+			}
+			for _, port := range ports {
+				count += min(1, connect.Count(t, port)) // 0 if the client has already closed the session
 			}
 			return count
 		},
@@ -98,9 +101,9 @@ func (s *servers) connections(t testing.TB) map[string]func() int {
 			}
 			return number(t, statistics["current-connections"]) - 1
 		},
-		"redis": func() int { return established(t, portOf(t, s.redis.URL())) },
-		"amqp":  func() int { return established(t, portOf(t, s.rabbitmq.ManagementURL())) },
-		"sqs":   func() int { return established(t, portOf(t, s.aws)) },
+		"redis": func() int { return connect.Count(t, portOf(t, s.redis.URL())) },
+		"amqp":  func() int { return connect.Count(t, portOf(t, s.rabbitmq.ManagementURL())) },
+		"sqs":   func() int { return connect.Count(t, portOf(t, s.aws)) },
 	}
 }
 
@@ -118,42 +121,6 @@ func portOf(t testing.TB, address string) int {
 		t.Error(err)
 	}
 	return number(t, parsed.Port())
-}
-
-// established counts the connections that the kernel has for a server on the port. It tells
-// of one after the other while they come and go: of those in one answer one at least was
-// there, those in two answers were there at the same time.
-func established(t testing.TB, port int) int {
-	first, second := clientsOf(t, port), clientsOf(t, port)
-	together := 0
-	for client := range first {
-		if second[client] {
-			together++
-		}
-	}
-	return max(together, min(len(first), 1))
-}
-
-// clientsOf are the addresses of the clients of a server on the port.
-func clientsOf(t testing.TB, port int) map[string]bool {
-	const localAddress, remoteAddress, state, isEstablished = 1, 2, 3, "01"
-	server, clients := fmt.Sprintf(":%04X", port), map[string]bool{}
-	for _, table := range []string{"/proc/net/tcp", "/proc/net/tcp6"} {
-		text, err := os.ReadFile(table)
-		if err != nil {
-			t.Error(err)
-		}
-		for line := range strings.Lines(string(text)) {
-			if !strings.Contains(line, server) {
-				continue
-			}
-			fields := strings.Fields(line)
-			if fields[state] == isEstablished && strings.HasSuffix(fields[localAddress], server) {
-				clients[fields[remoteAddress]] = true
-			}
-		}
-	}
-	return clients
 }
 
 // watch samples the servers until it is stopped.

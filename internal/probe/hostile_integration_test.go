@@ -73,18 +73,19 @@ func TestNoHostileServerHurtsAnybody(t *testing.T) {
 				mustBeLeft(t, name, there)
 			})
 		}
-		seen := 0
+		// The probe timeout is fixed, so allow for a busy machine stalling a single probe.
+		timeouts := 0
 		for range 20 {
-			_, err := probe.Probe(t.Context(), healthy)
-			if err == nil {
-				seen++
-			} else if !isLate(err) {
-				t.Errorf("beside hostile servers the healthy redis: %v", err)
+			if _, err := probe.Probe(t.Context(), healthy); isLate(err) {
+				timeouts++
+			} else if err != nil {
+				t.Errorf("the healthy Redis failed: %v", err)
 			}
 			time.Sleep(50 * time.Millisecond)
 		}
-		if looks.Wait(); seen == 0 {
-			t.Error("beside hostile servers the healthy redis was never seen")
+		looks.Wait()
+		if timeouts > 1 {
+			t.Errorf("%d of 20 probes of the healthy Redis timed out", timeouts)
 		}
 	})
 	t.Logf("%d servers, %d at once, made us keep %d KiB", len(targets), observedAtOnce, kept>>10)
