@@ -1,4 +1,3 @@
-// Package boundary protects the operator from the servers that a resource names, which may be
-// hostile. It decides to which addresses the operator connects, and which of a server's words it
-// repeats. Each protocol limits the size of answers itself, with the error of this package.
+// Package boundary protects the operator from the servers that resources name, which may be hostile.
+// It provides the egress policy, and the response limits and errors that protocol clients share.
 package boundary

@@ -11,24 +11,22 @@ import (
 	"syscall"
 )
 
-// Policy says to which addresses the process connects for a resource. The zero value refuses
-// link-local addresses, those of a cloud's metadata, and files and sockets of the process's
-// own machine.
+// Policy restricts the addresses that the process connects to on behalf of a resource. The zero
+// value refuses link-local and cloud metadata addresses, local files and Unix sockets.
 type Policy struct {
-	// AllowLinkLocal allows link-local addresses and those of a cloud's metadata.
+	// AllowLinkLocal allows link-local and cloud metadata addresses.
 	AllowLinkLocal bool
-	// AllowedHosts, if not empty, are the only allowed hosts: names, "*." with the parent of
-	// names, addresses and networks.
+	// AllowedHosts lists host names, wildcards such as "*.shop.svc", IP addresses and CIDRs. If
+	// empty, all hosts are allowed.
 	AllowedHosts []string
 	// Denied networks are refused even if the host is allowed.
 	Denied []netip.Prefix
-	// LocalFiles allows sockets, and URLs that name files of certificates and keys. In the
-	// manager and its Jobs these would be files of their Pods.
+	// LocalFiles allows Unix sockets, and certificate and key paths in URLs.
 	LocalFiles bool
 }
 
-// current is the process's policy. By default it allows local files, because people run commands on
-// their own machine with their own files.
+// current is the process-wide policy. The default suits the CLI, whose users may name their own
+// files.
 var current atomic.Pointer[Policy]
 
 func init() { current.Store(&Policy{LocalFiles: true}) }
@@ -39,28 +37,28 @@ func Use(policy Policy) { current.Store(&policy) }
 // Current is the process's policy.
 func Current() Policy { return *current.Load() }
 
-// RefusedError says that the policy forbids an address.
+// RefusedError means that the policy forbids an address.
 type RefusedError struct {
-	// Host as in the URL; an address when only that is known.
+	// Host is the host from the URL, or its address if the name is unknown.
 	Host string
 	why  string
 }
 
-// Error says why, and what to do.
 func (e *RefusedError) Error() string { return fmt.Sprintf("the host %s %s", e.Host, e.why) }
 
-// The reasons of refusals.
+// Explanations for a RefusedError.
 const (
-	isLinkLocal = "is a link-local address or a cloud's metadata address, which the operator refuses: correct the host, or start the manager with --allow-link-local"
-	isDenied    = "is in one of the networks of the manager's --denied-cidrs: correct the host, or ask the operator's administrator"
-	isNoAllowed = "is none of the manager's --allowed-hosts: correct the host, or ask the operator's administrator"
-	isSocket    = "is a socket of the operator's own Pod: name a host"
+	isLinkLocal  = "is a link-local or cloud metadata address: correct the host, or start the manager with --allow-link-local"
+	isDenied     = "is in the manager's --denied-cidrs: correct the host, or ask the operator's administrator"
+	isNotAllowed = "is not in the manager's --allowed-hosts: correct the host, or ask the operator's administrator"
+	isSocket     = "is a socket of the operator's own Pod: use a TCP host"
 )
 
-// metadata are addresses outside the link-local networks where clouds give out credentials: those
-// of AWS, Google, Azure, Alibaba and Oracle.
+// metadata lists the credential endpoints of AWS, Google, Azure, Alibaba and Oracle that are not
+// link-local.
 var metadata = []netip.Prefix{
-	netip.MustParsePrefix("fd00:ec2::/32"), netip.MustParsePrefix("fd20:ce::254/128"), netip.MustParsePrefix("168.63.129.16/32"),
+	netip.MustParsePrefix("fd00:ec2::/32"), netip.MustParsePrefix("fd20:ce::254/128"),
+	netip.MustParsePrefix("168.63.129.16/32"),
 	netip.MustParsePrefix("100.100.100.200/32"), netip.MustParsePrefix("192.0.0.192/32"),
 }
 
@@ -71,8 +69,8 @@ var (
 	embedding = netip.MustParsePrefix("::/96") // IPv4-compatible
 )
 
-// forms are an address and the IPv4 address that it contains, if any.
-func forms(address netip.Addr) []netip.Addr {
+// withEmbeddedIPv4 returns the address, followed by the IPv4 address that it embeds, if any.
+func withEmbeddedIPv4(address netip.Addr) []netip.Addr {
 	address = address.Unmap().WithZone("")
 	if address.Is4() {
 		return []netip.Addr{address}
@@ -87,10 +85,10 @@ func forms(address netip.Addr) []netip.Addr {
 	return []netip.Addr{address}
 }
 
-// refuses says why the policy forbids an address; "" when it does not. host is its name in the URL.
-func (p Policy) refuses(host string, address netip.Addr) string {
+// refusal returns why the policy forbids an address that host resolved to, or "" if it is allowed.
+func (p Policy) refusal(host string, address netip.Addr) string {
 	allowed := len(p.AllowedHosts) == 0 || p.allowsName(host)
-	for _, form := range forms(address) {
+	for _, form := range withEmbeddedIPv4(address) {
 		if !p.AllowLinkLocal && (form.IsLinkLocalUnicast() || form.IsLinkLocalMulticast() || within(metadata, form)) {
 			return isLinkLocal
 		}
@@ -100,7 +98,7 @@ func (p Policy) refuses(host string, address netip.Addr) string {
 		allowed = allowed || p.allowsAddress(form)
 	}
 	if !allowed {
-		return isNoAllowed
+		return isNotAllowed
 	}
 	return ""
 }
@@ -118,7 +116,8 @@ func (p Policy) allowsName(host string) bool {
 	host = strings.ToLower(strings.TrimSuffix(host, "."))
 	for _, allowed := range p.AllowedHosts {
 		allowed = strings.ToLower(strings.TrimSuffix(allowed, "."))
-		if parent, isWildcard := strings.CutPrefix(allowed, "*."); host == allowed || isWildcard && strings.HasSuffix(host, "."+parent) {
+		if parent, isWildcard := strings.CutPrefix(allowed, "*."); host == allowed || isWildcard &&
+			strings.HasSuffix(host, "."+parent) {
 			return true
 		}
 	}
@@ -137,8 +136,8 @@ func (p Policy) allowsAddress(address netip.Addr) bool {
 	return false
 }
 
-// Dial connects if the policy allows it. It judges the address to which it really connects, so a
-// name that later resolves to another address cannot evade the policy.
+// Dial connects if the policy allows it. It checks the address actually dialed, which defeats DNS
+// rebinding.
 func (p Policy) Dial(ctx context.Context, network, address string) (net.Conn, error) {
 	if network == "unix" {
 		if !p.LocalFiles {
@@ -150,7 +149,10 @@ func (p Policy) Dial(ctx context.Context, network, address string) (net.Conn, er
 	if err != nil {
 		return nil, err
 	}
-	dialer := &net.Dialer{Control: func(_, resolved string, _ syscall.RawConn) error { return p.judge(host, resolved) }}
+	dialer := &net.Dialer{Control: func(_, resolved string,
+		_ syscall.RawConn) error {
+		return p.checkAddress(host, resolved)
+	}}
 	connection, err := dialer.DialContext(ctx, network, address)
 	if refused := (*RefusedError)(nil); errors.As(err, &refused) {
 		return nil, refused
@@ -158,13 +160,13 @@ func (p Policy) Dial(ctx context.Context, network, address string) (net.Conn, er
 	return connection, err
 }
 
-// judge refuses a resolved address with its port.
-func (p Policy) judge(host, resolved string) error {
+// checkAddress returns a *RefusedError if the policy forbids the resolved ip:port.
+func (p Policy) checkAddress(host, resolved string) error {
 	address, err := netip.ParseAddrPort(resolved)
 	if err != nil {
 		return err
 	}
-	if why := p.refuses(host, address.Addr()); why != "" {
+	if why := p.refusal(host, address.Addr()); why != "" {
 		return &RefusedError{Host: host, why: why}
 	}
 	return nil
@@ -179,7 +181,7 @@ func (p Policy) Lookup(ctx context.Context, host string) ([]string, error) {
 	}
 	allowed, why := make([]string, 0, len(found)), ""
 	for _, address := range found {
-		if refusal := p.refuses(host, address); refusal != "" {
+		if refusal := p.refusal(host, address); refusal != "" {
 			why = refusal
 			continue
 		}

@@ -9,7 +9,7 @@ import (
 	"github.com/messaginginbox/operator/test/must"
 )
 
-func TestWhichAddressesAreRefused(t *testing.T) {
+func TestPolicy_RefusesAddresses(t *testing.T) {
 	private := []netip.Prefix{netip.MustParsePrefix("10.0.0.0/8"), netip.MustParsePrefix("fd00:1::/32")}
 	tests := []struct {
 		name    string
@@ -30,29 +30,31 @@ func TestWhichAddressesAreRefused(t *testing.T) {
 		{"the metadata of AWS over IPv6", Policy{}, "db", "fd00:ec2::254", isLinkLocal},
 		{"the metadata of Azure", Policy{}, "db", "168.63.129.16", isLinkLocal},
 		{"the metadata, allowed", Policy{AllowLinkLocal: true}, "db", "169.254.169.254", ""},
-		{"the metadata, as allowed host", Policy{AllowedHosts: []string{"169.254.0.0/16"}}, "db", "169.254.169.254", isLinkLocal},
+		{"the metadata, as allowed host", Policy{AllowedHosts: []string{"169.254.0.0/16"}}, "db", "169.254.169.254",
+			isLinkLocal},
 		{"a denied network", Policy{Denied: private}, "db", "10.1.2.3", isDenied},
 		{"a denied network, mapped", Policy{Denied: private}, "db", "::ffff:10.1.2.3", isDenied},
 		{"a denied network of IPv6", Policy{Denied: private}, "db", "fd00:1::5", isDenied},
 		{"beside a denied network", Policy{Denied: private}, "db", "11.1.2.3", ""},
 		{"an allowed name", Policy{AllowedHosts: []string{"db.shop.svc"}}, "DB.shop.svc.", "10.1.2.3", ""},
 		{"a name below an allowed one", Policy{AllowedHosts: []string{"*.shop.svc"}}, "db.shop.svc", "10.1.2.3", ""},
-		{"a name that only ends like an allowed one", Policy{AllowedHosts: []string{"*.shop.svc"}}, "evilshop.svc", "10.1.2.3", isNoAllowed},
-		{"another name", Policy{AllowedHosts: []string{"db.shop.svc"}}, "db.other.svc", "10.1.2.3", isNoAllowed},
+		{"a name that only ends like an allowed one", Policy{AllowedHosts: []string{"*.shop.svc"}}, "evilshop.svc",
+			"10.1.2.3", isNotAllowed},
+		{"another name", Policy{AllowedHosts: []string{"db.shop.svc"}}, "db.other.svc", "10.1.2.3", isNotAllowed},
 		{"an address of an allowed network", Policy{AllowedHosts: []string{"10.1.0.0/16"}}, "db", "10.1.2.3", ""},
 		{"an allowed address", Policy{AllowedHosts: []string{"10.1.2.3"}}, "db", "::ffff:10.1.2.3", ""},
-		{"an allowed name in a denied network", Policy{AllowedHosts: []string{"db"}, Denied: private}, "db", "10.1.2.3", isDenied},
+		{"an allowed name in a denied network", Policy{AllowedHosts: []string{"db"}, Denied: private}, "db",
+			"10.1.2.3", isDenied},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			must.Equal(t, test.policy.refuses(test.host, netip.MustParseAddr(test.address)), test.why)
+			must.Equal(t, test.policy.refusal(test.host, netip.MustParseAddr(test.address)), test.why)
 		})
 	}
 }
 
-// The address is judged after the name was resolved, by the very attempt to connect: a name
-// that first has a good address and then another gains nothing.
-func TestANameIsJudgedByTheAddressItHas(t *testing.T) {
+// Checking the dialed address defeats DNS rebinding.
+func TestPolicy_ChecksResolvedAddress(t *testing.T) {
 	listener := must.Get(new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")).Or(t)
 	defer func() { _ = listener.Close() }()
 	_, port, _ := net.SplitHostPort(listener.Addr().String())
@@ -70,11 +72,11 @@ func TestANameIsJudgedByTheAddressItHas(t *testing.T) {
 	_ = connection.Close()
 }
 
-func TestASocketOfThePodIsRefused(t *testing.T) {
+func TestPolicy_RefusesUnixSocket(t *testing.T) {
 	_, err := Policy{}.Dial(t.Context(), "unix", "/run/secret.sock")
 	must.Fail(t, err, "a socket of the operator's own Pod")
 	_, err = Policy{LocalFiles: true}.Dial(t.Context(), "unix", "/run/secret.sock")
 	if refused := (*RefusedError)(nil); err == nil || errors.As(err, &refused) {
-		t.Error("a person may name a socket of their own:", err)
+		t.Error("LocalFiles should allow sockets:", err)
 	}
 }

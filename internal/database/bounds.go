@@ -5,7 +5,10 @@ import (
 	"cmp"
 	"context"
 	"encoding/binary"
+	"fmt"
 	"net"
+	"regexp"
+	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -17,26 +20,25 @@ import (
 )
 
 const (
-	// maxLogin is how much a server may send before it accepts a session, in bytes. PostgreSQL
-	// sends about one KiB.
+	// maxLogin limits the bytes that a server sends before login completes. PostgreSQL sends about 1
+	// KiB.
 	maxLogin = 64 << 10
-	// maxDescription limits the description of an answer's columns, and maxWords an error with
-	// its details, in bytes. Each takes several times as much in memory.
+	// maxDescription and maxErrorSize limit the bytes of a RowDescription and of an error or notice.
+	// Decoded, these take several times as much memory.
 	maxDescription = 64 << 10
-	maxWords       = 256 << 10
-	// maxParameter is the largest parameter of a session that the server may report, in bytes,
-	// and maxParameters how many of them: pgx keeps the newest value of each.
+	maxErrorSize   = 256 << 10
+	// maxParameter and maxParameters limit the size and number of reported session parameters, all
+	// of which pgx keeps.
 	maxParameter  = 4 << 10
 	maxParameters = 128
-	// rowWeight is more than what a row takes in memory in addition to its bytes.
-	rowWeight = 128
+	// rowOverhead is an upper bound on the memory that a row takes beyond its data.
+	rowOverhead = 128
 )
 
-// largeAnswers are those of servers whose answers are limited.
-var largeAnswers = boundary.NewResponseLimiter(4)
+// largeResponses is shared by all connections that set Limits.MaxResponse.
+var largeResponses = boundary.NewResponseLimiter(4)
 
-// The types of messages that a server of protocol 3 may send first, before it accepts a session,
-// and afterwards.
+// The message types of protocol 3 that a server may send first, during login, and after login.
 const (
 	errorResponse = 'E'
 
@@ -45,60 +47,59 @@ const (
 	messageTypes = "123ACDEGHIKNRSTVWZcdnstv"
 )
 
-// bound makes a connection keep no more of the server's answers than the limits allow, and wait
-// no longer for them.
-func bound(config *pgconn.Config, limits Limits) {
+// applyEgressLimits applies the egress policy and the response limits to a connection.
+func applyEgressLimits(config *pgconn.Config, limits Limits) {
 	policy := boundary.Current()
 	config.LookupFunc = policy.Lookup
 	config.DialFunc = policy.DialResolved
-	config.AfterNetConnect = func(_ context.Context, _ *pgconn.Config, connection net.Conn) (net.Conn, error) {
-		return newBoundedConn(connection, limits), nil
+	config.AfterNetConnect = func(_ context.Context, _ *pgconn.Config, conn net.Conn) (net.Conn, error) {
+		return newBoundedConn(conn, limits), nil
 	}
 	// pgx would keep notifications that nothing reads.
 	config.OnNotification = func(*pgconn.PgConn, *pgconn.Notification) {}
 }
 
-// boundedConn reads the headers of the messages that pass through it. After the first violation
-// every read fails with that same error, because the rest of the stream has no meaning.
+// boundedConn parses the server's message stream to enforce Limits and to redact errors before pgx
+// sees them. After a violation, every read fails with the same error.
 type boundedConn struct {
 	net.Conn
 	limits Limits
 
-	reading  sync.Mutex      // protects what follows: pgx reads the rest of a connection that it gives up while an earlier read may still wait
-	header   [5]byte         // the type and the length of the present message
-	read     int             // how many bytes of the header have arrived
-	rest     int             // bytes of its body that have not arrived yet
-	text     []byte          // the body so far, of the types that body reads
-	replaces bool            // the arrived bytes contain a part of an error
-	passed   []byte          // what the reader gets instead of the arrived bytes
-	waiting  []byte          // the end of passed, which did not fit into the reader's buffer
-	names    map[string]bool // of the reported parameters
-	begun    bool            // a first message has arrived
-	weight   int64           // of the messages since the last command; before the login, of all
-	slot     *boundary.Slot
+	readMu    sync.Mutex      // guards this group; pgx may drain a connection during another read
+	header    [5]byte         // type and length of the current message
+	headerLen int             // header bytes received
+	remaining int             // body bytes not yet received
+	payload   []byte          // body received so far, for the types that readBody inspects
+	rewriting bool            // the current chunk contains part of an error
+	rewritten []byte          // replacement for the current chunk
+	pending   []byte          // rewritten bytes not yet returned
+	names     map[string]bool // names of the reported parameters
+	begun     bool            // a first message has arrived
+	size      int64           // estimated memory use of the current response
+	slot      *boundary.Slot
 
-	// pgx reads in the background while it writes a command for which the network takes long.
-	loggedIn  atomic.Bool
-	commanded atomic.Bool // since the last message
+	// Write uses these fields concurrently with pgx's background reader.
+	loggedIn    atomic.Bool
+	commandSent atomic.Bool // a command was sent since the last message
 
-	mutex sync.Mutex // protects err, which the timer can set at any time
+	errMu sync.Mutex // protects err, which the timer can set at any time
 	err   error
 	timer *time.Timer
 }
 
-func newBoundedConn(connection net.Conn, limits Limits) *boundedConn {
-	c := &boundedConn{Conn: connection, limits: limits.withDefaults(), names: map[string]bool{}, slot: largeAnswers.NewSlot()}
+func newBoundedConn(conn net.Conn, limits Limits) *boundedConn {
+	c := &boundedConn{Conn: conn, limits: limits.withDefaults(), names: map[string]bool{}, slot: largeResponses.NewSlot()}
 	if limits.ResponseTimeout > 0 {
-		c.timer = time.AfterFunc(limits.ResponseTimeout, c.timeIsUp)
+		c.timer = time.AfterFunc(limits.ResponseTimeout, c.onTimeout)
 		c.timer.Stop()
 	}
 	return c
 }
 
-// Write sends a command. From now on its answer is measured and timed.
+// Write sends a command and restarts the size and time limits for its response.
 func (c *boundedConn) Write(p []byte) (int, error) {
 	if c.loggedIn.Load() {
-		c.commanded.Store(true)
+		c.commandSent.Store(true)
 		if c.timer != nil {
 			c.timer.Reset(c.limits.ResponseTimeout)
 		}
@@ -106,13 +107,11 @@ func (c *boundedConn) Write(p []byte) (int, error) {
 	return c.Conn.Write(p)
 }
 
-// Read is net.Conn's. It returns nothing of an answer that breaks a limit. Of an error of the
-// server it returns only what cleaned keeps, so that no log and no report can contain other
-// words of the server.
+// Read returns the server's messages with errors redacted. It fails as soon as a limit is exceeded.
 func (c *boundedConn) Read(p []byte) (int, error) {
-	c.reading.Lock()
-	defer c.reading.Unlock()
-	for len(c.waiting) == 0 {
+	c.readMu.Lock()
+	defer c.readMu.Unlock()
+	for len(c.pending) == 0 {
 		n, err := c.Conn.Read(p)
 		if failed := c.failure(); failed != nil {
 			return 0, failed
@@ -121,21 +120,20 @@ func (c *boundedConn) Read(p []byte) (int, error) {
 			c.fail(violation)
 			return 0, violation
 		}
-		if !c.replaces {
+		if !c.rewriting {
 			return n, err
 		}
-		if c.waiting, c.passed = c.passed, nil; len(c.waiting) == 0 && err != nil {
-			return 0, err // an error that came together with bytes comes again with the next read
+		if c.pending, c.rewritten = c.rewritten, nil; len(c.pending) == 0 && err != nil {
+			return 0, err // with bytes pending, the next read reports the error again
 		}
 	}
-	n := copy(p, c.waiting)
-	c.waiting = c.waiting[n:]
+	n := copy(p, c.pending)
+	c.pending = c.pending[n:]
 	return n, nil
 }
 
-// Close is net.Conn's.
 func (c *boundedConn) Close() error {
-	c.slot.Close() // not sooner, after a failure: until now the driver has kept what arrived
+	c.slot.Close() // even after a violation, pgx holds the received data until now
 	if c.timer != nil {
 		c.timer.Stop()
 	}
@@ -143,55 +141,56 @@ func (c *boundedConn) Close() error {
 }
 
 func (c *boundedConn) failure() error {
-	c.mutex.Lock()
-	defer c.mutex.Unlock()
+	c.errMu.Lock()
+	defer c.errMu.Unlock()
 	return c.err
 }
 
 func (c *boundedConn) fail(err error) {
-	c.mutex.Lock()
-	defer c.mutex.Unlock()
+	c.errMu.Lock()
+	defer c.errMu.Unlock()
 	if c.err == nil {
 		c.err = err
 	}
 }
 
-// timeIsUp ends the read that waits.
-func (c *boundedConn) timeIsUp() {
-	c.fail(&boundary.ResponseError{Slow: true, Problem: "the server did not answer within " + c.limits.ResponseTimeout.String() +
-		": look for load or locks there; it is tried again"})
+// onTimeout fails the connection and interrupts a blocked read.
+func (c *boundedConn) onTimeout() {
+	c.fail(&boundary.ResponseError{Slow: true,
+		Problem: "the server did not answer within " + c.limits.ResponseTimeout.String() +
+			": check it for load or locks"})
 	_ = c.SetReadDeadline(time.Unix(1, 0)) // fails only for a closed connection, which needs no deadline
 }
 
-// inspect reads the arrived bytes. When they contain a part of an error, it sets passed to what
-// the reader gets instead.
-func (c *boundedConn) inspect(arrived []byte) error {
-	whole := arrived
-	c.replaces = c.header[0] == errorResponse && (c.read > 0 || c.rest > 0)
-	for len(arrived) > 0 {
-		if c.read == 0 && c.rest == 0 && arrived[0] == errorResponse && !c.replaces {
-			c.passed = append(c.passed, whole[:len(whole)-len(arrived)]...)
-			c.replaces = true
+// inspect parses a received chunk. If the chunk contains part of an error, inspect builds its
+// replacement in c.rewritten.
+func (c *boundedConn) inspect(chunk []byte) error {
+	whole := chunk
+	c.rewriting = c.header[0] == errorResponse && (c.headerLen > 0 || c.remaining > 0)
+	for len(chunk) > 0 {
+		if c.headerLen == 0 && c.remaining == 0 && chunk[0] == errorResponse && !c.rewriting {
+			c.rewritten = append(c.rewritten, whole[:len(whole)-len(chunk)]...)
+			c.rewriting = true
 		}
-		if c.rest > 0 {
-			part := arrived[:min(c.rest, len(arrived))]
-			if err := c.body(part); err != nil {
+		if c.remaining > 0 {
+			part := chunk[:min(c.remaining, len(chunk))]
+			if err := c.readBody(part); err != nil {
 				return err
 			}
-			c.pass(part)
-			arrived = arrived[len(part):]
+			c.forward(part)
+			chunk = chunk[len(part):]
 			continue
 		}
-		taken := copy(c.header[c.read:], arrived)
-		c.read += taken
-		c.pass(arrived[:taken])
-		arrived = arrived[taken:]
-		if !strings.ContainsRune(c.types(), rune(c.header[0])) {
+		taken := copy(c.header[c.headerLen:], chunk)
+		c.headerLen += taken
+		c.forward(chunk[:taken])
+		chunk = chunk[taken:]
+		if !strings.ContainsRune(c.allowedTypes(), rune(c.header[0])) {
 			return boundary.WrongProtocol("PostgreSQL")
 		}
-		if c.read == len(c.header) {
-			c.read = 0
-			if err := c.begin(c.header[0], int64(binary.BigEndian.Uint32(c.header[1:]))); err != nil {
+		if c.headerLen == len(c.header) {
+			c.headerLen = 0
+			if err := c.beginMessage(c.header[0], int64(binary.BigEndian.Uint32(c.header[1:]))); err != nil {
 				return err
 			}
 		}
@@ -199,16 +198,15 @@ func (c *boundedConn) inspect(arrived []byte) error {
 	return nil
 }
 
-// pass adds bytes of the present message to passed, unless it is an error: body adds that as a
-// whole.
-func (c *boundedConn) pass(part []byte) {
-	if c.replaces && c.header[0] != errorResponse {
-		c.passed = append(c.passed, part...)
+// forward copies part of the current message to c.rewritten. It skips errors, which readBody appends
+// once they are complete.
+func (c *boundedConn) forward(part []byte) {
+	if c.rewriting && c.header[0] != errorResponse {
+		c.rewritten = append(c.rewritten, part...)
 	}
 }
 
-// types of messages that may come now.
-func (c *boundedConn) types() string {
+func (c *boundedConn) allowedTypes() string {
 	switch {
 	case c.loggedIn.Load():
 		return messageTypes
@@ -219,41 +217,41 @@ func (c *boundedConn) types() string {
 	}
 }
 
-// begin checks the length in a message's header against the limits, before its body is read.
-func (c *boundedConn) begin(kind byte, length int64) error {
+// beginMessage checks a message's announced length before its body is read.
+func (c *boundedConn) beginMessage(kind byte, length int64) error {
 	if length < 4 || (length == 4 && kind == errorResponse) {
 		return boundary.WrongProtocol("PostgreSQL")
 	}
-	largest, most := c.limits.MaxMessage, c.limits.MaxResponse
+	maxMessage, maxResponse := c.limits.MaxMessage, c.limits.MaxResponse
 	switch {
 	case !c.loggedIn.Load():
-		largest, most = maxLogin, maxLogin
+		maxMessage, maxResponse = maxLogin, maxLogin
 	case kind == 'S':
-		largest = maxParameter
+		maxMessage = maxParameter
 	case kind == 'T':
-		largest = maxDescription
+		maxMessage = maxDescription
 	case kind == errorResponse || kind == 'N':
-		largest = min(largest, maxWords)
+		maxMessage = min(maxMessage, maxErrorSize)
 	}
-	if c.commanded.Swap(false) {
-		c.weight = 0
+	if c.commandSent.Swap(false) {
+		c.size = 0
 	}
-	c.weight += length
+	c.size += length
 	if kind == 'D' {
-		c.weight += rowWeight
+		c.size += rowOverhead
 	}
-	if length > largest {
-		return boundary.TooLarge(largest)
+	if length > maxMessage {
+		return boundary.TooLarge(maxMessage)
 	}
-	if most > 0 && c.weight > most {
-		return boundary.TooLarge(most)
+	if maxResponse > 0 && c.size > maxResponse {
+		return boundary.TooLarge(maxResponse)
 	}
-	if most > 0 {
-		if err := cmp.Or(c.slot.Reserve(c.weight), c.failure()); err != nil { // the time may have ended during the wait
+	if maxResponse > 0 {
+		if err := cmp.Or(c.slot.Reserve(c.size), c.failure()); err != nil { // Reserve may outlast the timeout
 			return err
 		}
 	}
-	c.rest, c.text, c.begun = int(length)-4, nil, true
+	c.remaining, c.payload, c.begun = int(length)-4, nil, true
 	if kind == 'Z' {
 		c.loggedIn.Store(true)
 		c.slot.Release()
@@ -264,31 +262,54 @@ func (c *boundedConn) begin(kind byte, length int64) error {
 	return nil
 }
 
-// body takes a part of a message's body. Only the bodies of parameters, of errors and of the
-// login are read.
-func (c *boundedConn) body(part []byte) error {
-	c.rest -= len(part)
+// readBody consumes part of a message body. It inspects only parameters, errors and authentication
+// requests.
+func (c *boundedConn) readBody(part []byte) error {
+	c.remaining -= len(part)
 	kind := c.header[0]
 	if kind != 'S' && kind != 'R' && kind != errorResponse {
 		return nil
 	}
-	if c.text = append(c.text, part...); c.rest > 0 {
+	if c.payload = append(c.payload, part...); c.remaining > 0 {
 		return nil
 	}
-	text := c.text
-	c.text = nil
+	payload := c.payload
+	c.payload = nil
 	switch kind {
 	case 'R':
-		return checkLogin(text)
+		return checkLogin(payload)
 	case errorResponse:
-		clean, err := cleanedMessage(text)
-		c.passed = append(c.passed, clean...)
+		clean, err := redactErrorResponse(payload)
+		c.rewritten = append(c.rewritten, clean...)
 		return err
 	}
-	name, _, _ := bytes.Cut(text, []byte{0})
+	name, _, _ := bytes.Cut(payload, []byte{0})
 	c.names[string(name)] = true
 	if len(c.names) > maxParameters {
 		return boundary.TooLarge(maxParameters * maxParameter)
+	}
+	return nil
+}
+
+// maxIterations limits SCRAM hashing. PostgreSQL defaults to 4096; a million take about a second.
+const maxIterations = 1_000_000
+
+// iterations matches the iteration count in a SCRAM server-first-message.
+var iterations = regexp.MustCompile(`,i=([0-9]{1,18})`)
+
+// checkLogin rejects an authentication request that would take too much CPU time.
+func checkLogin(text []byte) error {
+	const saslContinue = 11
+	if len(text) < 4 || binary.BigEndian.Uint32(text) != saslContinue {
+		return nil
+	}
+	found := iterations.FindSubmatch(text)
+	if found == nil {
+		return nil // the driver refuses it
+	}
+	if count, err := strconv.ParseInt(string(found[1]), 10, 64); err != nil || count > maxIterations {
+		return &boundary.ResponseError{Problem: fmt.Sprintf("the server requests more than %d SCRAM iterations: "+
+			"lower its scram_iterations", maxIterations)}
 	}
 	return nil
 }

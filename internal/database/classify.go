@@ -9,67 +9,141 @@ import (
 	"net"
 	"strings"
 
+	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/puddle/v2"
 
 	"github.com/messaginginbox/operator/internal/boundary"
 )
 
-// UnsupportedServerError says that the server's version is too old.
+// Failure reasons. They duplicate the API's condition reasons, which this package must not import.
+const (
+	ReasonInvalidURL           = "InvalidURL"
+	ReasonUnsupportedDatabase  = "UnsupportedDatabase"
+	ReasonUnreachable          = "Unreachable"
+	ReasonTLSFailed            = "TLSFailed"
+	ReasonAuthenticationFailed = "AuthenticationFailed"
+	ReasonDatabaseNotFound     = "DatabaseNotFound"
+	ReasonReadOnly             = "ReadOnly"
+	ReasonTooManyConnections   = "TooManyConnections"
+	ReasonUnsupportedServer    = "UnsupportedServer"
+	ReasonStatementTimeout     = "StatementTimeout"
+	ReasonLockTimeout          = "LockTimeout"
+	ReasonPermissionDenied     = "PermissionDenied"
+	ReasonRowLevelSecurity     = "RowLevelSecurity"
+	ReasonNotATable            = "NotATable"
+	ReasonAmbiguousTable       = "AmbiguousTable"
+	ReasonUnexpectedError      = "UnexpectedError"
+	ReasonProtocolViolation    = "ProtocolViolation"
+	ReasonAddressNotAllowed    = "AddressNotAllowed"
+	ReasonUnsafeSearchPath     = "UnsafeSearchPath"
+)
+
+// Class says who must act on a failure.
+type Class int
+
+const (
+	// Transient failures resolve on their own: retry with backoff.
+	Transient Class = iota
+	// WaitingOnUser failures need a changed Secret, a GRANT or another target: retry slowly.
+	WaitingOnUser
+	// Terminal failures need another server or another version of the operator: report the
+	// resource as stalled, and retry slowly.
+	Terminal
+)
+
+// String is the name of the class.
+func (c Class) String() string {
+	switch c {
+	case Transient:
+		return "Transient"
+	case WaitingOnUser:
+		return "WaitingOnUser"
+	default:
+		return "Terminal"
+	}
+}
+
+// Failure is a classified error.
+type Failure struct {
+	Class   Class
+	Reason  string // one of the Reason constants
+	Message string // what failed, on which target (without the password), and what to do next
+}
+
+// queryError is a query error together with its target.
+type queryError struct {
+	config *Config
+	cause  error
+}
+
+func (e *queryError) Error() string { return Classify(e).Message }
+
+func (e *queryError) Unwrap() error { return e.cause }
+
+// At adds the target to a query error, so that its message names the database. It returns nil and
+// connection errors, which already name their target, unchanged.
+func At(c *Config, err error) error {
+	var (
+		connectErr *ConnectError
+		driver     *pgconn.ConnectError
+	)
+	if err == nil || errors.As(err, &connectErr) || errors.As(err, &driver) {
+		return err
+	}
+	return &queryError{config: c, cause: err}
+}
+
+// UnsupportedServerError means that the server is older than MinimumMajor.
 type UnsupportedServerError struct {
 	VersionNum int // server_version_num, such as 120022
 }
 
-// Error names the version and what is needed.
 func (e *UnsupportedServerError) Error() string {
 	return fmt.Sprintf("the server is PostgreSQL %d, %d or later is needed: upgrade it", e.VersionNum/10000, MinimumMajor)
 }
 
-// ReadOnlyError says that the server takes no writes.
+// ReadOnlyError means that the server does not accept writes.
 type ReadOnlyError struct {
 	InRecovery bool // the server is a standby; if false, default_transaction_read_only is on
 }
 
-// Error says why, and what to do.
 func (e *ReadOnlyError) Error() string {
 	if e.InRecovery {
-		return "the server is a read-only replica (in recovery): point the URL at the primary, or add target_session_attrs=read-write to a URL with several hosts"
+		return "the server is a read-only replica (in recovery): point the URL at the primary"
 	}
-	return "transactions are read-only here (default_transaction_read_only is on): turn it off for this role and database"
+	return "transactions are read-only (default_transaction_read_only is on): turn it off for this role and database"
 }
 
-// Classify says what an error of this package or of pgx means, for a connection attempt and
-// for a query. The message names the target if the error knows it, as that of a failed
-// connection does. It repeats only those words of the server that knownWords keeps, and never
-// contains the password. For nil it returns the zero Failure.
+// Classify converts a connection or query error into a Failure, and nil into the zero Failure. The
+// message names the target if the error carries one, and never contains the password.
 func Classify(err error) Failure {
 	if err == nil {
 		return Failure{}
 	}
 	var (
-		ours   *ConnectError
-		driver *pgconn.ConnectError
-		query  *queryError
+		connectErr *ConnectError
+		driver     *pgconn.ConnectError
+		query      *queryError
 	)
 	switch {
-	case errors.As(err, &ours):
-		return classifyLogin(ours.cause).on(ours.config.String())
+	case errors.As(err, &connectErr):
+		return classifyLogin(connectErr.cause).withTarget(connectErr.config.String())
 	case errors.As(err, &driver):
-		return classifyLogin(err).on(targetOf(driver.Config))
+		return classifyLogin(err).withTarget(targetOf(driver.Config))
 	case errors.As(err, &query):
-		return classify(query.cause).on(query.config.String())
+		return classify(query.cause).withTarget(query.config.String())
 	default:
 		return classify(err)
 	}
 }
 
-// on names the target.
-func (f Failure) on(target string) Failure {
+func (f Failure) withTarget(target string) Failure {
 	f.Message = target + ": " + f.Message
 	return f
 }
 
-// unexpected begins the message about an unknown error.
+// unexpected is the message prefix for unrecognized errors.
 const unexpected = "unexpected error: "
 
 func classify(err error) Failure {
@@ -81,7 +155,7 @@ func classify(err error) Failure {
 		certificate *ClientCertificateError
 		server      *pgconn.PgError
 	)
-	if failure, found := classifyAnswer(err); found {
+	if failure, found := classifyRejection(err); found {
 		return failure
 	}
 	switch {
@@ -102,7 +176,7 @@ func classify(err error) Failure {
 	case errors.As(err, &server):
 		return classifyState(server)
 	case strings.Contains(err.Error(), "ValidateConnect failed"):
-		return Failure{WaitingOnUser, ReasonReadOnly, "no host of the URL fulfils target_session_attrs (for example, none is a primary that accepts writes): " +
+		return Failure{WaitingOnUser, ReasonReadOnly, "no host in the URL satisfies target_session_attrs: " +
 			"check the hosts, or wait for the failover to end"}
 	}
 	if failure, found := classifyTLS(err); found {
@@ -112,7 +186,8 @@ func classify(err error) Failure {
 }
 
 func classifyTLS(err error) (Failure, bool) {
-	message, found := DescribeCertificate(err, "give the right CA certificate", "connect by a name in the certificate, or use sslmode=verify-ca")
+	message, found := DescribeCertificate(err, "provide the correct CA certificate",
+		"connect by a name in the certificate, or use sslmode=verify-ca")
 	if !found {
 		message, found = DescribeRefusedCertificate(err, "clientCertificateSecretRef")
 	}
@@ -120,9 +195,10 @@ func classifyTLS(err error) (Failure, bool) {
 	switch {
 	case found:
 	case strings.Contains(err.Error(), "server refused TLS connection"):
-		message = "the server does not offer TLS, which the URL's sslmode requires: turn ssl on at the server, or use sslmode=prefer if an unencrypted connection is acceptable"
+		message = "the server does not offer TLS, which the URL's sslmode requires: enable ssl on the server"
 	case errors.As(err, &header), strings.Contains(err.Error(), "tls: "):
-		message = "the TLS handshake failed (" + boundary.Printable(lastWords(err)) + "): check the TLS settings of the URL and the server"
+		message = "the TLS handshake failed (" + boundary.Printable(rootCause(err)) +
+			"): check the TLS settings of the URL and the server"
 	default:
 		return Failure{}, false
 	}
@@ -137,32 +213,34 @@ func classifyNetwork(err error) Failure {
 	unreachable := func(message string) Failure { return Failure{Transient, ReasonUnreachable, message} }
 	switch {
 	case errors.As(err, &name) && name.IsNotFound:
-		return unreachable(fmt.Sprintf("the host name %q does not resolve: check the URL, and the DNS of the cluster", boundary.Printable(name.Name)))
+		return unreachable(fmt.Sprintf("the host name %q does not resolve: check the URL and the cluster's DNS",
+			boundary.Printable(name.Name)))
 	case errors.Is(err, context.Canceled):
-		return Failure{Transient, ReasonUnexpectedError, "the operation was cancelled: it is tried again"}
+		return Failure{Transient, ReasonUnexpectedError, "the operation was canceled and can be retried"}
 	case timedOut(err):
-		return unreachable("no answer in time: check host, port, network policies, the server's load, and that a pooler in between can reach it")
+		return unreachable("no answer in time: check the host, port, network policies, server load and any pooler")
 	case errors.As(err, &network):
-		return unreachable("cannot reach the server (" + boundary.Printable(lastWords(err)) + "): check host, port, network policies, and that the server runs")
-	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, net.ErrClosed), errors.Is(err, pgconn.ErrConnClosed):
-		return unreachable("the connection was lost: the server or something in between ended it; it is tried again")
-	case strings.Contains(err.Error(), "too many failed attempts acquiring connection"): // pgxpool has no error value for this text
-		return unreachable("one connection after the other was lost: the server or something in between ended them; it is tried again")
+		return unreachable("cannot reach the server (" + boundary.Printable(rootCause(err)) +
+			"): check the host, port and network policies, and that the server is running")
+	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, net.ErrClosed),
+		errors.Is(err, pgconn.ErrConnClosed):
+		return unreachable("the connection was lost: if this persists, check the logs of the server and any proxy")
+	case strings.Contains(err.Error(), "too many failed attempts acquiring connection"): // pgxpool has no sentinel
+		return unreachable("several connections in a row were lost: check the logs of the server and any proxy")
 	case errors.Is(err, errClosed), errors.Is(err, puddle.ErrClosedPool):
-		return unreachable("the connection pool was closed or replaced meanwhile: it is tried again")
+		return unreachable("the connection pool was closed or replaced; the operation can be retried")
 	default:
 		return Failure{Transient, ReasonUnexpectedError, unexpected + boundary.Printable(err.Error())}
 	}
 }
 
-// timedOut says whether an answer of the server or the network did not come in time.
 func timedOut(err error) bool {
 	var network net.Error
 	return errors.Is(err, context.DeadlineExceeded) || pgconn.Timeout(err) || errors.As(err, &network) && network.Timeout()
 }
 
-// lastWords is the text of the innermost error: the outer ones repeat addresses.
-func lastWords(err error) string {
+// rootCause returns the text of the innermost error. The outer errors only repeat addresses.
+func rootCause(err error) string {
 	for {
 		switch wrapper := err.(type) { //nolint:errorlint // this walks the chain itself
 		case interface{ Unwrap() error }:
@@ -192,4 +270,34 @@ func targetOf(config *pgconn.Config) string {
 	return Config{settings: map[string]string{
 		"host": strings.Join(hosts, ","), "port": strings.Join(ports, ","), "dbname": config.Database, "user": config.User,
 	}}.String()
+}
+
+// classifyRejection classifies errors with which the operator rejected a server or its response.
+func classifyRejection(err error) (Failure, bool) {
+	var (
+		response *boundary.ResponseError
+		refused  *boundary.RefusedError
+		path     *SearchPathError
+		scan     pgx.ScanArgError
+	)
+	switch {
+	case errors.As(err, &path):
+		return Failure{WaitingOnUser, ReasonUnsafeSearchPath, path.Error()}, true
+	case errors.As(err, &refused):
+		return Failure{WaitingOnUser, ReasonAddressNotAllowed, refused.Error()}, true
+	case errors.As(err, &response) && response.Slow:
+		return Failure{Transient, ReasonUnreachable, response.Problem}, true
+	case errors.As(err, &response):
+		return Failure{WaitingOnUser, ReasonProtocolViolation, response.Problem}, true
+	case errors.As(err, &scan):
+		// The driver's text contains the value.
+		return Failure{WaitingOnUser, ReasonProtocolViolation,
+			fmt.Sprintf("column %d of the response has an unexpected type: check that the URL names the right server",
+				scan.ColumnIndex+1)}, true
+	case errors.Is(err, pgx.ErrNoRows),
+		strings.Contains(err.Error(), "number of field descriptions must equal"): // pgx has no sentinel
+		return Failure{WaitingOnUser, ReasonProtocolViolation,
+			"the response has unexpected rows or columns: check that the URL names the right server"}, true
+	}
+	return Failure{}, false
 }

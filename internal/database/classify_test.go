@@ -17,7 +17,7 @@ import (
 	"github.com/messaginginbox/operator/test/must"
 )
 
-func TestClassifySQLSTATE(t *testing.T) {
+func TestClassify_SQLSTATE(t *testing.T) {
 	tests := []struct {
 		code, message string
 		class         Class
@@ -27,9 +27,12 @@ func TestClassifySQLSTATE(t *testing.T) {
 		{"28P01", "password authentication failed", WaitingOnUser, ReasonAuthenticationFailed},
 		{"28000", "role is not permitted to log in", WaitingOnUser, ReasonAuthenticationFailed},
 		{"57P05", `terminating connection due to idle-session timeout`, Transient, ReasonUnreachable},
-		{"28000", `no pg_hba.conf entry for host "10.0.0.1", user "u", database "d", no encryption`, WaitingOnUser, ReasonTLSFailed},
-		{"28000", `no pg_hba.conf entry for host "10.0.0.1", user "u", database "d", SSL off`, WaitingOnUser, ReasonTLSFailed},
-		{"28000", `no pg_hba.conf entry for host "10.0.0.1", user "u", database "d", SSL encryption`, WaitingOnUser, ReasonAuthenticationFailed},
+		{"28000", `no pg_hba.conf entry for host "10.0.0.1", user "u", database "d", no encryption`, WaitingOnUser,
+			ReasonTLSFailed},
+		{"28000", `no pg_hba.conf entry for host "10.0.0.1", user "u", database "d", SSL off`, WaitingOnUser,
+			ReasonTLSFailed},
+		{"28000", `no pg_hba.conf entry for host "10.0.0.1", user "u", database "d", SSL encryption`, WaitingOnUser,
+			ReasonAuthenticationFailed},
 		{"3D000", "database does not exist", WaitingOnUser, ReasonDatabaseNotFound},
 		{"57P04", "database was dropped", WaitingOnUser, ReasonDatabaseNotFound},
 		{"42501", "permission denied for table inbox", WaitingOnUser, ReasonPermissionDenied},
@@ -75,39 +78,52 @@ func TestClassifySQLSTATE(t *testing.T) {
 	}
 }
 
-func TestClassifyOtherErrors(t *testing.T) {
+func TestClassify_OtherErrors(t *testing.T) {
 	tests := []struct {
-		name   string
-		err    error
-		class  Class
-		reason string
-		says   string
+		name     string
+		err      error
+		class    Class
+		reason   string
+		wantText string
 	}{
 		{"a URL", invalid("the URL is empty"), WaitingOnUser, ReasonInvalidURL, "the URL is empty"},
-		{"a URL of another database", &URLError{Reason: ReasonUnsupportedDatabase, Message: "MySQL"}, Terminal, ReasonUnsupportedDatabase, "MySQL"},
-		{"an old server", Facts{VersionNum: 120022}.Check(), Terminal, ReasonUnsupportedServer, "PostgreSQL 12, 13 or later is needed"},
-		{"a replica", Facts{VersionNum: 150000, InRecovery: true, ReadOnly: true}.Check(), WaitingOnUser, ReasonReadOnly, "read-only replica"},
-		{"a read-only role", Facts{VersionNum: 150000, ReadOnly: true}.Check(), WaitingOnUser, ReasonReadOnly, "default_transaction_read_only"},
-		{"a refused connection", &net.OpError{Op: "dial", Err: syscall.ECONNREFUSED}, Transient, ReasonUnreachable, "connection refused"},
-		{"a name that does not resolve", &net.DNSError{Name: "db", IsNotFound: true}, Transient, ReasonUnreachable, `"db" does not resolve`},
-		{"a name server that does not answer", &net.DNSError{Name: "db", IsTimeout: true}, Transient, ReasonUnreachable, "no answer in time"},
+		{"a URL of another database", &URLError{Reason: ReasonUnsupportedDatabase, Message: "MySQL"}, Terminal,
+			ReasonUnsupportedDatabase, "MySQL"},
+		{"an old server", Facts{VersionNum: 120022}.Check(), Terminal, ReasonUnsupportedServer,
+			"PostgreSQL 12, 13 or later is needed"},
+		{"a replica", Facts{VersionNum: 150000, InRecovery: true, ReadOnly: true}.Check(), WaitingOnUser,
+			ReasonReadOnly, "read-only replica"},
+		{"a read-only role", Facts{VersionNum: 150000, ReadOnly: true}.Check(), WaitingOnUser, ReasonReadOnly,
+			"default_transaction_read_only"},
+		{"a refused connection", &net.OpError{Op: "dial", Err: syscall.ECONNREFUSED}, Transient, ReasonUnreachable,
+			"connection refused"},
+		{"a name that does not resolve", &net.DNSError{Name: "db", IsNotFound: true}, Transient, ReasonUnreachable,
+			`"db" does not resolve`},
+		{"a name server that does not answer", &net.DNSError{Name: "db", IsTimeout: true}, Transient,
+			ReasonUnreachable, "no answer in time"},
 		{"a deadline", context.DeadlineExceeded, Transient, ReasonUnreachable, "no answer in time"},
-		{"a cancelled context", context.Canceled, Transient, ReasonUnexpectedError, "cancelled"},
+		{"a cancelled context", context.Canceled, Transient, ReasonUnexpectedError, "canceled"},
 		{"a lost connection", io.ErrUnexpectedEOF, Transient, ReasonUnreachable, "the connection was lost"},
 		{"a closed connection", pgconn.ErrConnClosed, Transient, ReasonUnreachable, "the connection was lost"},
-		{"a pool whose connections are all lost", errors.New("pgxpool: too many failed attempts acquiring connection; likely bug in PrepareConn, BeforeAcquire, or ShouldPing hook"),
-			Transient, ReasonUnreachable, "one connection after the other was lost"},
+		{"a pool whose connections are all lost",
+			errors.New("pgxpool: too many failed attempts acquiring connection; likely bug in PrepareConn, " +
+				"BeforeAcquire, or ShouldPing hook"),
+			Transient, ReasonUnreachable, "several connections in a row were lost"},
 		{"a closed pool", puddle.ErrClosedPool, Transient, ReasonUnreachable, "pool was closed"},
-		{"an expired certificate", x509.CertificateInvalidError{Cert: &x509.Certificate{}, Reason: x509.Expired}, WaitingOnUser, ReasonTLSFailed, "expired"},
-		{"an alert of TLS", errors.New("remote error: tls: protocol version not supported"), WaitingOnUser, ReasonTLSFailed, "protocol version not supported"},
-		{"a certificate that is missing", errors.New("remote error: tls: certificate required"), WaitingOnUser, ReasonTLSFailed, "clientCertificateSecretRef"},
-		{"a certificate that is refused", errors.New("remote error: tls: revoked certificate"), WaitingOnUser, ReasonTLSFailed, "refuses the client certificate (revoked certificate)"},
+		{"an expired certificate", x509.CertificateInvalidError{Cert: &x509.Certificate{}, Reason: x509.Expired},
+			WaitingOnUser, ReasonTLSFailed, "expired"},
+		{"an alert of TLS", errors.New("remote error: tls: protocol version not supported"), WaitingOnUser,
+			ReasonTLSFailed, "protocol version not supported"},
+		{"a certificate that is missing", errors.New("remote error: tls: certificate required"), WaitingOnUser,
+			ReasonTLSFailed, "clientCertificateSecretRef"},
+		{"a certificate that is refused", errors.New("remote error: tls: revoked certificate"), WaitingOnUser,
+			ReasonTLSFailed, "refuses the client certificate (revoked certificate)"},
 		{"anything else", errors.New("what\nis this"), Transient, ReasonUnexpectedError, "what is this"},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			f := Classify(fmt.Errorf("inspect: %w", test.err))
-			if f.Class != test.class || f.Reason != test.reason || !strings.Contains(f.Message, test.says) {
+			if f.Class != test.class || f.Reason != test.reason || !strings.Contains(f.Message, test.wantText) {
 				t.Errorf("got %s, %s: %s", f.Class, f.Reason, f.Message)
 			}
 		})
@@ -115,15 +131,16 @@ func TestClassifyOtherErrors(t *testing.T) {
 	must.Equal(t, Classify(nil), Failure{}, "no error")
 }
 
-func TestLongServerTextIsCut(t *testing.T) {
+func TestClassify_TruncatesServerText(t *testing.T) {
 	f := Classify(&pgconn.PgError{Code: "XX000", Message: strings.Repeat("x", 10_000)})
 	if len(f.Message) > 500 {
 		t.Errorf("%d characters", len(f.Message))
 	}
 }
 
-func TestTargetOfPgxIsThatOfTheConfig(t *testing.T) {
-	for _, raw := range []string{"postgresql://u:p@h/d", "postgresql://u:p@a,b:5433/d", "postgresql://u:p@[::1]/d?sslmode=disable"} {
+func TestTargetOf_MatchesConfigString(t *testing.T) {
+	for _, raw := range []string{"postgresql://u:p@h/d", "postgresql://u:p@a,b:5433/d",
+		"postgresql://u:p@[::1]/d?sslmode=disable"} {
 		c := must.Get(Parse(raw)).Or(t)
 		if got := targetOf(&c.pgx.Config); got != c.String() {
 			t.Errorf("got %s, want %s", got, c)

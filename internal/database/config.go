@@ -1,6 +1,5 @@
-// Package database connects to PostgreSQL: connection URLs, bounded pools that follow a
-// rotated Secret, what an error means and who must act, the facts about a server and the
-// privileges of a role.
+// Package database connects to PostgreSQL. It parses connection URLs, manages bounded connection
+// pools, limits and redacts server responses, classifies errors, and runs shared catalog queries.
 package database
 
 import (
@@ -60,16 +59,15 @@ func (c Config) User() string { return c.settings["user"] }
 
 func (c Config) hosts() []string { return strings.Split(c.settings["host"], ",") }
 
-// fingerprintKey makes fingerprints useless outside this process: without it a password
-// could be guessed from a fingerprint in a log.
+// fingerprintKey is random per process, so that a logged fingerprint cannot be used to guess a
+// password.
 var fingerprintKey = func() []byte {
 	key := make([]byte, sha256.Size)
-	_, _ = rand.Read(key) // never fails: crypto/rand ends the program instead
+	_, _ = rand.Read(key) // never returns an error
 	return key
 }()
 
-// Fingerprint identifies the target with all its credentials. In one process, equal targets have
-// equal fingerprints. In another process, the same target has another fingerprint.
+// Fingerprint identifies the target, including its credentials. It is stable only within a process.
 func (c *Config) Fingerprint() string {
 	mac := hmac.New(sha256.New, fingerprintKey)
 	for _, key := range slices.Sorted(maps.Keys(c.settings)) {
@@ -82,21 +80,20 @@ func (c *Config) Fingerprint() string {
 	return hex.EncodeToString(mac.Sum(nil)[:16])
 }
 
-// WithCA returns the same target with the certificate authorities that it trusts, in PEM.
-// They replace sslrootcert. The server's certificate must be signed by one of them; with
-// sslmode=verify-full it must also name the host. libpq does the same for require and verify-ca.
-// Here it also holds for prefer, allow and no sslmode, because somebody who declares an authority
-// does not want an unencrypted connection. It is an error if sslmode is disable, because the
-// authorities would be unused, or if the PEM has no certificate.
+// WithCA returns a copy of c that trusts the given PEM certificates instead of sslrootcert.
+//
+// The copy always verifies the server's certificate, and with sslmode=verify-full also its host
+// name. Unlike in libpq, this includes sslmode=prefer and allow: a user who supplies a CA does not
+// want plaintext. It is an error if sslmode is disable or pem contains no certificate.
 func (c *Config) WithCA(pem []byte) (*Config, error) {
-	return c.trusting(ParseCABundle(pem))
+	return c.withBundle(ParseCABundle(pem))
 }
 
-func (c *Config) trusting(authorities *CABundle) (*Config, error) {
+func (c *Config) withBundle(bundle *CABundle) (*Config, error) {
 	if c.settings["sslmode"] == "disable" {
-		return nil, invalid("sslmode=disable leaves the CA certificate unused: remove sslmode from the URL, set it to verify-full, or remove the CA")
+		return nil, invalid("sslmode=disable leaves the CA certificate unused: set sslmode=verify-full")
 	}
-	if authorities == nil {
+	if bundle == nil {
 		return nil, invalid("the CA is not a certificate in PEM: it must begin with -----BEGIN CERTIFICATE-----")
 	}
 	settings := maps.Clone(c.settings)
@@ -106,22 +103,22 @@ func (c *Config) trusting(authorities *CABundle) (*Config, error) {
 		settings["sslmode"] = "verify-full"
 	}
 	delete(settings, "sslrootcert")
-	trusting, err := newConfig(settings)
+	clone, err := newConfig(settings)
 	if err != nil {
 		return nil, err
 	}
-	trusting.ca, trusting.client = authorities, c.client
-	trusting.secure()
-	return trusting, nil
+	clone.ca, clone.client = bundle, c.client
+	clone.applyTLS()
+	return clone, nil
 }
 
-// secure makes TLS use the authorities and the client's certificate, where there are any.
-func (c *Config) secure() {
+// applyTLS installs the CA bundle and the client certificate, if set.
+func (c *Config) applyTLS() {
 	configs := []*tls.Config{c.pgx.TLSConfig}
 	for _, fallback := range c.pgx.Fallbacks {
 		configs = append(configs, fallback.TLSConfig)
 	}
-	// The check of verify-ca reads RootCAs from these very values: set them, do not copy.
+	// Modify the configs in place: pgx's verify-ca callback reads RootCAs through these pointers.
 	for _, config := range configs {
 		if config != nil && c.ca != nil {
 			config.RootCAs = c.ca.Pool()
@@ -132,18 +129,18 @@ func (c *Config) secure() {
 	}
 }
 
-// WithCAOf returns the target with the authorities of another one, as WithCA does. A target
-// whose own URL has sslrootcert or sslmode=disable is returned unchanged.
+// WithCAOf is like WithCA, but takes the CA bundle from other. It returns c unchanged if c sets
+// sslrootcert or sslmode=disable.
 func (c *Config) WithCAOf(other *Config) (*Config, error) {
 	if other.ca == nil || c.settings["sslrootcert"] != "" || c.settings["sslmode"] == "disable" {
 		return c, nil
 	}
-	return c.trusting(other.ca)
+	return c.withBundle(other.ca)
 }
 
-// ambient are the settings that pgx would otherwise take from the environment and the home
-// directory of the process: an operator's own environment says nothing about its users' databases.
-var ambient = map[string]string{
+// defaultSettings keep pgx from reading the process's environment and home directory, which are
+// unrelated to the users' databases.
+var defaultSettings = map[string]string{
 	"password": "", "passfile": "", "sslmode": "prefer", "sslcert": "", "sslkey": "", "sslrootcert": "",
 	"sslpassword": "", "sslcertmode": "allow", "sslsni": "1", "sslnegotiation": "", "channel_binding": "",
 	"require_auth": "", "target_session_attrs": "any",
@@ -157,7 +154,7 @@ func newConfig(settings map[string]string) (*Config, error) {
 		return nil, err
 	}
 	c.connectTimeout = timeout
-	all := maps.Clone(ambient)
+	all := maps.Clone(defaultSettings)
 	maps.Copy(all, settings)
 	delete(all, "connect_timeout")
 	var keywords strings.Builder
@@ -165,12 +162,13 @@ func newConfig(settings map[string]string) (*Config, error) {
 	for _, key := range slices.Sorted(maps.Keys(all)) {
 		_, _ = fmt.Fprintf(&keywords, "%s='%s' ", key, quote.Replace(all[key])) // a Builder never fails to write
 	}
-	// pgx's own error can quote the input, and so the password: it is not passed on.
+	// Do not return the pgx error: it can quote the password.
 	c.pgx, err = pgx.ParseConfig(keywords.String())
 	if err != nil {
-		return nil, invalid("the URL's TLS or protocol options are refused: the files of sslrootcert, sslcert and sslkey must exist and be PEM, and sslcert needs sslkey")
+		return nil, invalid("the URL's TLS or protocol options are invalid: " +
+			"sslrootcert, sslcert and sslkey must name PEM files, and sslcert requires sslkey")
 	}
-	// Results are read as text, and pgx can only read dates in ISO style. A role may have another one.
+	// Override the role's settings: pgx parses text dates only in ISO style.
 	c.pgx.RuntimeParams = map[string]string{"client_encoding": "UTF8", "timezone": "UTC", "datestyle": "ISO"}
 	for _, key := range []string{"application_name", "options"} {
 		if value := settings[key]; value != "" {

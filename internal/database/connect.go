@@ -12,26 +12,25 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 )
 
-// Limits bound what a session may take. A zero field means its default.
+// Limits bound the time and memory that a session may use. A zero field selects its default.
 type Limits struct {
 	ConnectTimeout           time.Duration // for each host; default 5 s. A shorter connect_timeout of the URL wins
 	StatementTimeout         time.Duration // default 10 s
 	LockTimeout              time.Duration // default 2 s
 	IdleInTransactionTimeout time.Duration // default 30 s
 	ApplicationName          string        // default "messaging-inbox"; one in the URL wins
-	// FilteredRows lets row-level security leave rows out, as it does for an application. If
-	// false, PostgreSQL refuses a statement whose rows it would filter, because filtered rows
-	// look like rows that do not exist.
+	// FilteredRows lets row-level security filter rows, as it does for an application. By default
+	// such a statement fails, because a hidden row would look like a missing one.
 	FilteredRows bool
 
-	ResponseTimeout time.Duration // for the whole answer to one command, by the client's clock; default: none
-	MaxMessage      int64         // bytes of one message of the protocol, such as a row; default 16 MiB
-	MaxResponse     int64         // bytes of the whole answer to one command; default: any number
+	ResponseTimeout time.Duration // per command, measured by the client; default unlimited
+	MaxMessage      int64         // bytes per protocol message, such as a row; default 16 MiB
+	MaxResponse     int64         // bytes per response; default unlimited
 }
 
-// Short are the limits of a process that serves many databases: no database may use up its
-// memory or its time. No catalogue has answers of this size. The time is longer than
-// statement_timeout, which a server may ignore.
+// Short returns the limits for the manager, where no single database may exhaust memory or time.
+// Catalog queries stay well below them. The response timeout covers servers that ignore
+// statement_timeout.
 func Short() Limits {
 	return Limits{ResponseTimeout: 15 * time.Second, MaxMessage: 1 << 20, MaxResponse: 4 << 20}
 }
@@ -39,7 +38,7 @@ func Short() Limits {
 func (l Limits) withDefaults() Limits {
 	for _, field := range []struct {
 		value    *time.Duration
-		byItself time.Duration
+		fallback time.Duration
 	}{
 		{&l.ConnectTimeout, 5 * time.Second},
 		{&l.StatementTimeout, 10 * time.Second},
@@ -47,7 +46,7 @@ func (l Limits) withDefaults() Limits {
 		{&l.IdleInTransactionTimeout, 30 * time.Second},
 	} {
 		if *field.value <= 0 {
-			*field.value = field.byItself
+			*field.value = field.fallback
 		}
 	}
 	if l.MaxMessage <= 0 {
@@ -59,15 +58,15 @@ func (l Limits) withDefaults() Limits {
 	return l
 }
 
-// parameters are the server's settings for the limits.
+// parameters returns the server settings that implement the limits.
 func (l Limits) parameters() map[string]string {
 	l = l.withDefaults()
 	parameters := map[string]string{
 		"statement_timeout":                   milliseconds(l.StatementTimeout),
 		"lock_timeout":                        milliseconds(l.LockTimeout),
 		"idle_in_transaction_session_timeout": milliseconds(l.IdleInTransactionTimeout),
-		// Queries of the catalogue are estimated to be so expensive that they would be compiled, which
-		// takes seconds on a busy server; they run in milliseconds.
+		// Catalog queries run in milliseconds, but their cost estimates trigger JIT compilation,
+		// which takes seconds on a busy server.
 		"jit": "off",
 	}
 	if !l.FilteredRows {
@@ -76,9 +75,9 @@ func (l Limits) parameters() map[string]string {
 	return parameters
 }
 
-// NoTransactionTimeout is an expression that lifts the session's transaction_timeout, from the next
-// transaction on. PostgreSQL has it since version 17. Set for a role or a database, it would end each vacuum
-// and each build of an index that takes longer, and a build leaves an invalid index then.
+// NoTransactionTimeout is a SQL expression that disables transaction_timeout (PostgreSQL 17 and
+// later) for the session's following transactions. The timeout would abort a long index build and
+// leave an invalid index.
 const NoTransactionTimeout = `(SELECT set_config(name, '0', false) FROM pg_catalog.pg_settings WHERE name = 'transaction_timeout')`
 
 // milliseconds rounds up: a limit under a millisecond must not become 0, which means no limit.
@@ -89,12 +88,12 @@ func milliseconds(d time.Duration) string {
 // ApplyLocal sets the limits for the current transaction only. Behind a pooler, limits reach the
 // server only in this way, so a transaction that relies on a limit calls it first.
 func (l Limits) ApplyLocal(ctx context.Context, tx Querier) error {
-	_, err := tx.Exec(ctx, l.local())
+	_, err := tx.Exec(ctx, l.setLocalSQL())
 	return err
 }
 
-// local are the statements that set the limits for one transaction. All words and numbers in them are our own.
-func (l Limits) local() string {
+// setLocalSQL returns the SET LOCAL statements for the limits. They contain no user input.
+func (l Limits) setLocalSQL() string {
 	var statements []string
 	for name, value := range l.parameters() {
 		statements = append(statements, fmt.Sprintf("SET LOCAL %s = '%s'", name, value))
@@ -102,9 +101,9 @@ func (l Limits) local() string {
 	return strings.Join(statements, "; ")
 }
 
-// Read calls read in a read-only transaction with the limits. To begin it and to set them takes one round trip.
-func (l Limits) Read(ctx context.Context, on Beginner, read func(pgx.Tx) error) error {
-	return pgx.BeginTxFunc(ctx, on, pgx.TxOptions{BeginQuery: "BEGIN READ ONLY; " + l.local()}, read)
+// Read calls read in a read-only transaction to which the limits apply.
+func (l Limits) Read(ctx context.Context, db Beginner, read func(pgx.Tx) error) error {
+	return pgx.BeginTxFunc(ctx, db, pgx.TxOptions{BeginQuery: "BEGIN READ ONLY; " + l.setLocalSQL()}, read)
 }
 
 // Beginner begins transactions: a connection or a pool.
@@ -119,17 +118,15 @@ type Querier interface {
 	Exec(ctx context.Context, sql string, args ...any) (pgconn.CommandTag, error)
 }
 
-// ConnectError is a failure to connect. Its text is the message of Classify: what failed, on
-// which target (without the password), and what to do next. Unwrap returns the cause.
+// ConnectError is a failure to connect. Its text is the redacted message from Classify, and it wraps
+// the driver's error.
 type ConnectError struct {
 	config *Config
 	cause  error
 }
 
-// Error is the message of the failure.
 func (e *ConnectError) Error() string { return Classify(e).Message }
 
-// Unwrap is the driver's error.
 func (e *ConnectError) Unwrap() error { return e.cause }
 
 // Connect opens one connection. The error is a *ConnectError.
@@ -146,21 +143,22 @@ func (e *ConnectError) Unwrap() error { return e.cause }
 func (c *Config) Connect(ctx context.Context, limits Limits) (*pgx.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, c.dialTimeout(limits))
 	defer cancel()
-	connection, err := pgx.ConnectConfig(ctx, c.connConfig(limits, false))
+	conn, err := pgx.ConnectConfig(ctx, c.connConfig(limits, false))
 	if refusesStartupParameter(err) {
-		connection, err = pgx.ConnectConfig(ctx, c.connConfig(limits, true))
+		conn, err = pgx.ConnectConfig(ctx, c.connConfig(limits, true))
 	}
 	if err != nil {
 		return nil, &ConnectError{config: c, cause: err}
 	}
-	return connection, nil
+	return conn, nil
 }
 
-// connConfig is pgx's configuration. pooler says that the server refuses limits at startup.
+// connConfig returns the pgx configuration. If pooler is true, it omits the startup parameters that
+// PgBouncer rejects.
 func (c *Config) connConfig(limits Limits, pooler bool) *pgx.ConnConfig {
 	limits = limits.withDefaults()
 	config := c.pgx.Copy()
-	bound(&config.Config, limits)
+	applyEgressLimits(&config.Config, limits)
 	config.ConnectTimeout = c.timeoutPerHost(limits)
 	config.DefaultQueryExecMode = pgx.QueryExecModeExec
 	config.StatementCacheCapacity = 0
@@ -172,7 +170,7 @@ func (c *Config) connConfig(limits Limits, pooler bool) *pgx.ConnConfig {
 		for key, value := range limits.parameters() {
 			config.RuntimeParams[key] = value
 		}
-		config.RuntimeParams["extra_float_digits"] = "1" // numbers with all digits, whatever the role's setting
+		config.RuntimeParams["extra_float_digits"] = "1" // full precision, regardless of the role's setting
 	}
 	return config
 }
@@ -185,13 +183,46 @@ func (c *Config) timeoutPerHost(limits Limits) time.Duration {
 	return timeout
 }
 
-// patience limits a whole attempt to connect: name resolution and all hosts.
+// dialTimeout limits a whole connection attempt, including DNS and all hosts.
 func (c *Config) dialTimeout(limits Limits) time.Duration {
 	return c.timeoutPerHost(limits) * time.Duration(len(c.hosts()))
 }
 
-// refusesStartupParameter recognises PgBouncer's answer to a parameter that it does not keep.
+// refusesStartupParameter reports whether PgBouncer rejected a startup parameter.
 func refusesStartupParameter(err error) bool {
 	var server *pgconn.PgError
 	return errors.As(err, &server) && server.Code == "08P01" && strings.Contains(server.Message, "startup parameter")
+}
+
+// Planned, passed as the first query argument, prepares the statement once per session. Use it for
+// frequent queries that take longer to plan than to run. It has no effect behind a pooler.
+type Planned struct{}
+
+// RewriteQuery implements pgx.QueryRewriter. pgx uses a prepared statement whose name equals the
+// SQL.
+func (Planned) RewriteQuery(ctx context.Context, conn *pgx.Conn, sql string, arguments []any) (string, []any, error) {
+	direct, err := IsDirect(ctx, conn)
+	if err == nil && direct {
+		_, err = conn.Prepare(ctx, sql, sql) // a no-op if already prepared
+	}
+	return sql, arguments, err
+}
+
+// directKey caches the result of IsDirect in a connection's custom data.
+const directKey = "direct"
+
+// IsDirect reports whether the connection reaches PostgreSQL without a pooler, which would announce
+// a different process ID than the backend's. The result is cached per connection.
+func IsDirect(ctx context.Context, conn *pgx.Conn) (bool, error) {
+	data := conn.PgConn().CustomData()
+	if cached, ok := data[directKey].(bool); ok {
+		return cached, nil
+	}
+	var pid uint32
+	if err := conn.QueryRow(ctx, "SELECT pg_backend_pid()").Scan(&pid); err != nil {
+		return false, err
+	}
+	isDirect := pid == conn.PgConn().PID()
+	data[directKey] = isDirect
+	return isDirect, nil
 }

@@ -2,6 +2,7 @@ package database
 
 import (
 	"context"
+	"strings"
 	"time"
 )
 
@@ -13,19 +14,21 @@ type Facts struct {
 	VersionNum       int    // server_version_num, such as 150018 for 15.18
 	InRecovery       bool   // a standby
 	ReadOnly         bool   // a new transaction cannot write: a standby, or default_transaction_read_only
-	SystemIdentifier string // of the cluster, shared with its replicas and clones; empty when the role may not read it
+	SystemIdentifier string // shared with replicas and clones; empty if the role may not read it
 	Database         string
 	User             string
 	Now              time.Time // the server's clock, in UTC
 }
 
-// ReadFacts asks the server for the facts.
+const factsSQL = `SELECT current_setting('server_version_num')::int, pg_is_in_recovery(),
+	current_setting('transaction_read_only')::bool, current_database()::text, current_user::text,
+	clock_timestamp(), has_function_privilege('pg_control_system()', 'EXECUTE')`
+
+// ReadFacts queries the server's Facts.
 func ReadFacts(ctx context.Context, q Querier) (Facts, error) {
 	var f Facts
 	var identifiable bool
-	err := q.QueryRow(ctx, `SELECT current_setting('server_version_num')::int, pg_is_in_recovery(),
-		current_setting('transaction_read_only')::bool, current_database()::text, current_user::text,
-		clock_timestamp(), has_function_privilege('pg_control_system()', 'EXECUTE')`).
+	err := q.QueryRow(ctx, factsSQL).
 		Scan(&f.VersionNum, &f.InRecovery, &f.ReadOnly, &f.Database, &f.User, &f.Now, &identifiable)
 	if err != nil {
 		return Facts{}, err
@@ -37,8 +40,8 @@ func ReadFacts(ctx context.Context, q Querier) (Facts, error) {
 	return f, err
 }
 
-// Check says whether the server can be written to by this version of the operator. The
-// error is an *UnsupportedServerError or a *ReadOnlyError.
+// Check returns an *UnsupportedServerError or a *ReadOnlyError unless the server is supported and
+// writable.
 func (f Facts) Check() error {
 	if f.VersionNum < MinimumMajor*10000 {
 		return &UnsupportedServerError{VersionNum: f.VersionNum}
@@ -47,4 +50,31 @@ func (f Facts) Check() error {
 		return &ReadOnlyError{InRecovery: f.InRecovery}
 	}
 	return nil
+}
+
+// SearchPathError means that search_path has another schema before pg_catalog.
+type SearchPathError struct{}
+
+func (*SearchPathError) Error() string {
+	return "search_path lists a schema before pg_catalog, where it could shadow built-in functions: " +
+		"remove pg_catalog from the search_path of the URL or the role"
+}
+
+// CheckSearchPath returns a *SearchPathError if another schema could shadow pg_catalog. It does not
+// change search_path: behind a pooler that would affect other clients, and the path may be needed to
+// find the application's tables.
+func CheckSearchPath(ctx context.Context, q Querier) error {
+	var schemas []string
+	if err := q.QueryRow(ctx, "SELECT pg_catalog.current_schemas(true)").Scan(&schemas); err != nil {
+		return err
+	}
+	for _, schema := range schemas {
+		if schema == "pg_catalog" {
+			return nil
+		}
+		if !strings.HasPrefix(schema, "pg_temp") { // neither functions nor operators are looked up there
+			return &SearchPathError{}
+		}
+	}
+	return &SearchPathError{}
 }

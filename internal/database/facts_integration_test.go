@@ -13,11 +13,12 @@ import (
 	"github.com/messaginginbox/operator/test/postgres"
 )
 
-func TestFactsOfAPrimaryAndItsReplica(t *testing.T) {
+func TestReadFacts_PrimaryAndReplica(t *testing.T) {
 	s := postgres.Shared(t)
 	replica := s.RunReplica(t, postgres.Options{})
 	primary := must.Get(database.ReadFacts(t.Context(), connect.Open(t, s.URL("postgres")))).Or(t)
-	if primary.VersionNum < 130000 || primary.InRecovery || primary.ReadOnly || primary.Database != "postgres" || primary.User != "postgres" {
+	if primary.VersionNum < 130000 || primary.InRecovery || primary.ReadOnly || primary.Database != "postgres" ||
+		primary.User != "postgres" {
 		t.Errorf("the primary's facts are %+v", primary)
 	}
 	if difference := time.Since(primary.Now); difference.Abs() > time.Minute || primary.Now.Location() != time.UTC {
@@ -29,7 +30,8 @@ func TestFactsOfAPrimaryAndItsReplica(t *testing.T) {
 
 	standby := connect.Open(t, replica.URL("postgres"))
 	facts := must.Get(database.ReadFacts(t.Context(), standby)).Or(t)
-	if !facts.InRecovery || !facts.ReadOnly || facts.SystemIdentifier == "" || facts.SystemIdentifier != primary.SystemIdentifier {
+	if !facts.InRecovery || !facts.ReadOnly || facts.SystemIdentifier == "" ||
+		facts.SystemIdentifier != primary.SystemIdentifier {
 		t.Errorf("the replica's facts are %+v, the primary's %+v", facts, primary)
 	}
 	if f := database.Classify(facts.Check()); f.Reason != database.ReasonReadOnly || f.Class != database.WaitingOnUser {
@@ -41,10 +43,11 @@ func TestFactsOfAPrimaryAndItsReplica(t *testing.T) {
 	}
 }
 
-func TestFactsOfALimitedRole(t *testing.T) {
-	modest := postgres.NewRole(t, postgres.Shared(t).NewDatabase(t), "REVOKE EXECUTE ON FUNCTION pg_control_system() FROM PUBLIC")
-	facts, err := database.ReadFacts(t.Context(), connect.Open(t, modest.URL))
-	if err != nil || facts.SystemIdentifier != "" || facts.User != modest.Name {
+func TestReadFacts_UnprivilegedRole(t *testing.T) {
+	role := postgres.NewRole(t, postgres.Shared(t).NewDatabase(t),
+		"REVOKE EXECUTE ON FUNCTION pg_control_system() FROM PUBLIC")
+	facts, err := database.ReadFacts(t.Context(), connect.Open(t, role.URL))
+	if err != nil || facts.SystemIdentifier != "" || facts.User != role.Name {
 		t.Errorf("got %+v, %v", facts, err)
 	}
 }
@@ -52,7 +55,8 @@ func TestFactsOfALimitedRole(t *testing.T) {
 func TestMissingPrivileges(t *testing.T) {
 	url := postgres.Shared(t).NewDatabase(t)
 	owner := connect.Open(t, url)
-	role := postgres.NewRole(t, url, `CREATE SCHEMA "odd.""schema"`, `CREATE TABLE "odd.""schema"."in box" (id int)`, `GRANT SELECT ON "odd.""schema"."in box" TO {role}`)
+	role := postgres.NewRole(t, url, `CREATE SCHEMA "odd.""schema"`, `CREATE TABLE "odd.""schema"."in box" (id int)`,
+		`GRANT SELECT ON "odd.""schema"."in box" TO {role}`)
 	pruner := connect.Open(t, role.URL)
 	missing := func(q database.Querier, wanted ...string) []string {
 		t.Helper()
@@ -69,7 +73,8 @@ func TestMissingPrivileges(t *testing.T) {
 		t.Errorf("nothing wanted: %v", got)
 	}
 	for _, names := range [][2]string{{"no_such", "in box"}, {`odd."schema`, "no_such"}} {
-		if _, err := database.MissingPrivileges(t.Context(), pruner, names[0], names[1], "SELECT"); !errors.Is(err, database.ErrNotFound) {
+		if _, err := database.MissingPrivileges(t.Context(), pruner, names[0], names[1], "SELECT"); !errors.Is(err,
+			database.ErrNotFound) {
 			t.Errorf("%v: got %v", names, err)
 		}
 	}

@@ -18,17 +18,17 @@ import (
 	"github.com/messaginginbox/operator/test/postgres"
 )
 
-// atOnce is how much all hostile servers together may make the operator keep, in bytes.
-const atOnce = 16 << 20
+// maxRetained limits the bytes retained for all hostile servers together.
+const maxRetained = 16 << 20
 
-// hostileLimits are the manager's, with less patience.
+// hostileLimits returns the manager's limits with shorter timeouts.
 func hostileLimits() database.Limits {
 	limits := database.Short()
 	limits.ConnectTimeout, limits.ResponseTimeout = 2*time.Second, 2*time.Second
 	return limits
 }
 
-// assess is what the manager does with a database first.
+// assess runs the first queries of a reconcile.
 func assess(ctx context.Context, pools *database.Pools, owner string, c *database.Config) error {
 	pool, err := pools.Get(ctx, owner, c)
 	if err != nil {
@@ -38,9 +38,9 @@ func assess(ctx context.Context, pools *database.Pools, owner string, c *databas
 	return err
 }
 
-// Each hostile server is left in time, with a reason that says whose server it is and none of its
-// words; all together they take little memory, and the database of others answers meanwhile.
-func TestNoHostileServerHurtsAnybody(t *testing.T) {
+// Each hostile server must fail in time, with a message that names the server but does not quote it.
+// Meanwhile memory stays bounded, and every query to a healthy database succeeds.
+func TestPools_IsolateHostileServers(t *testing.T) {
 	addresses := hostile.Run(t, hostile.Postgres())
 	// Only the hostile URLs have a short timeout, so that a busy machine cannot fail the healthy database.
 	limits := database.Short()
@@ -49,14 +49,14 @@ func TestNoHostileServerHurtsAnybody(t *testing.T) {
 	healthy := connect.Config(t, postgres.Shared(t).NewDatabase(t))
 	must.Succeed(t, assess(t.Context(), p, "healthy", healthy))
 	kept := hostile.Kept(func() {
-		var looks sync.WaitGroup
+		var group sync.WaitGroup
 		for name, address := range addresses {
 			mode := "disable"
 			if strings.HasPrefix(name, "TLS") {
 				mode = "require"
 			}
 			c := connect.Config(t, "postgresql://inbox:Xk29-fqLm-77@"+address+"/shop?connect_timeout=2&sslmode="+mode)
-			looks.Go(func() { mustBeLeft(t, p, name, address, c) })
+			group.Go(func() { mustFailCleanly(t, p, name, address, c) })
 		}
 		for range 20 {
 			if err := assess(t.Context(), p, "healthy", healthy); err != nil {
@@ -64,24 +64,24 @@ func TestNoHostileServerHurtsAnybody(t *testing.T) {
 			}
 			time.Sleep(50 * time.Millisecond) // spreads the queries over the attack
 		}
-		looks.Wait()
+		group.Wait()
 	})
-	t.Logf("%d servers at once made us keep %d KiB", len(addresses), kept>>10)
-	if kept > atOnce {
-		t.Errorf("%d MiB were kept, more than %d", kept>>20, atOnce>>20)
+	t.Logf("%d servers retained %d KiB", len(addresses), kept>>10)
+	if kept > maxRetained {
+		t.Errorf("%d MiB were kept, more than %d", kept>>20, maxRetained>>20)
 	}
 }
 
-func mustBeLeft(t *testing.T, p *database.Pools, name, address string, c *database.Config) {
+func mustFailCleanly(t *testing.T, p *database.Pools, name, address string, c *database.Config) {
 	started := time.Now()
 	err := assess(t.Context(), p, name, c)
 	if err == nil {
-		t.Errorf("%s: taken for a database", name)
+		t.Errorf("%s: got no error", name)
 		return
 	}
-	// Connecting and asking have two seconds each. A server that drips could hold who waits for it for ever, a busy machine for some seconds.
+	// The timeouts are much shorter. The margin is for a busy machine.
 	if took := time.Since(started); took > time.Minute {
-		t.Errorf("%s: left after %s", name, took)
+		t.Errorf("%s: failed only after %s", name, took)
 	}
 	f := database.Classify(database.At(c, err))
 	t.Logf("%s: %s, %s", name, f.Reason, f.Message)
@@ -96,9 +96,8 @@ func mustBeLeft(t *testing.T, p *database.Pools, name, address string, c *databa
 	}
 }
 
-// As many servers as there are reconciles, each of which sends as much as one server may: together they
-// take no more memory than all others.
-func TestManyAnswersWithinTheLimitsAreReadFewAtATime(t *testing.T) {
+// There is one server per concurrent reconcile, and each sends the largest allowed message.
+func TestPools_LimitConcurrentLargeResponses(t *testing.T) {
 	servers := map[string]hostile.Behaviour{}
 	for i := range 32 {
 		servers[fmt.Sprint(i)] = hostile.Postgres()["query: a row of nearly 1 MB without its end"]
@@ -106,40 +105,40 @@ func TestManyAnswersWithinTheLimitsAreReadFewAtATime(t *testing.T) {
 	p := pools(t, database.PoolOptions{Limits: hostileLimits()})
 	addresses := hostile.Run(t, servers)
 	kept := hostile.Kept(func() {
-		var looks sync.WaitGroup
+		var group sync.WaitGroup
 		for name, address := range addresses {
 			c := connect.Config(t, "postgresql://inbox:Xk29-fqLm-77@"+address+"/shop?sslmode=disable")
-			looks.Go(func() { mustBeLeft(t, p, name, address, c) })
+			group.Go(func() { mustFailCleanly(t, p, name, address, c) })
 		}
-		looks.Wait()
+		group.Wait()
 	})
-	t.Logf("%d servers at once made us keep %d KiB", len(addresses), kept>>10)
-	if kept > atOnce {
-		t.Errorf("%d MiB were kept, more than %d", kept>>20, atOnce>>20)
+	t.Logf("%d servers retained %d KiB", len(addresses), kept>>10)
+	if kept > maxRetained {
+		t.Errorf("%d MiB were kept, more than %d", kept>>20, maxRetained>>20)
 	}
 }
 
-// Who is sent away because a hostile server takes its time gets the answer when it comes back, and
-// is not sent away again: else its resource would never have a condition.
-func TestNoHostileServerIsConnectedToForEver(t *testing.T) {
+// An owner that got ErrConnecting must get a result after its notification. Otherwise its resource
+// would never get a condition.
+func TestGet_ReportsResultForHostileServers(t *testing.T) {
 	p := pools(t, database.PoolOptions{Limits: hostileLimits(), Clock: new(manualClock).now})
-	told := watched(t, p)
-	sentAway := map[string]*database.Config{}
+	notified := startWatch(t, p)
+	connecting := map[string]*database.Config{}
 	for name, address := range hostile.Run(t, hostile.Postgres()) {
 		c := connect.Config(t, "postgresql://inbox:Xk29-fqLm-77@"+address+"/shop")
 		if _, err := p.Get(t.Context(), name, c); errors.Is(err, database.ErrConnecting) {
-			sentAway[name] = c
+			connecting[name] = c
 		}
 	}
-	for range sentAway {
-		name := <-told
-		if _, err := p.Get(t.Context(), name, sentAway[name]); errors.Is(err, database.ErrConnecting) {
-			t.Errorf("%s: sent away again", name)
+	for range connecting {
+		name := <-notified
+		if _, err := p.Get(t.Context(), name, connecting[name]); errors.Is(err, database.ErrConnecting) {
+			t.Errorf("%s: got ErrConnecting again", name)
 		}
 	}
 }
 
-func TestASearchPathThatHidesPostgreSQLIsRefused(t *testing.T) {
+func TestGet_RejectsUnsafeSearchPath(t *testing.T) {
 	url := postgres.Shared(t).NewDatabase(t)
 	p := pools(t, database.PoolOptions{})
 	for path, refused := range map[string]bool{

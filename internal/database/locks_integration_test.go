@@ -11,11 +11,13 @@ import (
 )
 
 // Such a transaction has no session, and its locks outlive even a restart of the server.
-func TestAPreparedTransactionWithALockIsNamed(t *testing.T) {
+func TestLockHolders_NamesPreparedTransaction(t *testing.T) {
 	url := postgres.Run(t, postgres.Options{Settings: map[string]string{"max_prepared_transactions": "1"}}).URL("postgres")
 	conn := postgres.Connect(t, url)
-	postgres.Execute(t, conn, "CREATE TABLE inbox (id int)", "BEGIN", "LOCK TABLE inbox IN SHARE MODE", "PREPARE TRANSACTION 'forgotten'")
-	holders := must.Get(database.LockHolders(t.Context(), conn, postgres.Value[uint32](t, conn, "SELECT 'inbox'::regclass::oid"))).Or(t)
+	postgres.Execute(t, conn, "CREATE TABLE inbox (id int)", "BEGIN", "LOCK TABLE inbox IN SHARE MODE",
+		"PREPARE TRANSACTION 'forgotten'")
+	holders := must.Get(database.LockHolders(t.Context(), conn,
+		postgres.Value[uint32](t, conn, "SELECT 'inbox'::regclass::oid"))).Or(t)
 	must.Equal(t, holders, "the prepared transaction 'forgotten' (role postgres, application ?, ShareLock on inbox)")
 	postgres.Execute(t, conn, "ROLLBACK PREPARED 'forgotten'")
 }

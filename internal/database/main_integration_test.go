@@ -29,12 +29,12 @@ func withOption(t *testing.T, raw, key, value string) string {
 	return u.String()
 }
 
-// failure connects, which must fail, and says what the failure means.
+// failure expects Connect to fail, and classifies the error.
 func failure(t *testing.T, c *database.Config) database.Failure {
 	t.Helper()
-	connection, err := c.Connect(t.Context(), database.Limits{ConnectTimeout: 3 * time.Second})
+	conn, err := c.Connect(t.Context(), database.Limits{ConnectTimeout: 3 * time.Second})
 	if err == nil {
-		t.Fatal("connected", connection.Close(t.Context()))
+		t.Fatal("connected", conn.Close(t.Context()))
 	}
 	return database.Classify(err)
 }
@@ -52,8 +52,8 @@ func silentHost(t *testing.T) string {
 	return listener.Addr().String()
 }
 
-// closedPort is an address where nobody listens, and nobody can until the test ends: the port is
-// bound, so that the kernel gives it to no other test meanwhile.
+// closedPort returns an address that refuses connections. The port stays bound so that no other test
+// can take it.
 func closedPort(t *testing.T) string {
 	t.Helper()
 	socket := must.Get(syscall.Socket(syscall.AF_INET, syscall.SOCK_STREAM, 0)).Or(t)

@@ -4,11 +4,13 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/messaginginbox/operator/internal/boundary"
 )
 
-// libpqOptions are the options that have an effect, with their possible values; nil: any.
-// They are the options of https://www.postgresql.org/docs/current/libpq-connect.html that pgx
-// implements, without those that read credentials from the process's own files.
+// libpqOptions maps each supported option to its valid values; nil allows any value. These are the
+// options of https://www.postgresql.org/docs/current/libpq-connect.html that pgx implements, except
+// for password and service files.
 var libpqOptions = map[string][]string{
 	"host": nil, "port": nil, "user": nil, "password": nil, "dbname": nil,
 	"application_name": nil, "connect_timeout": nil, "options": nil,
@@ -22,8 +24,8 @@ var libpqOptions = map[string][]string{
 	"target_session_attrs": {"any", "read-write", "read-only", "primary", "standby", "prefer-standby"},
 }
 
-// ignoredOptions have no effect here: Doctrine's own options, and those of libpq that tune
-// sockets or choose between behaviours of which pgx has only one.
+// ignoredOptions are accepted but have no effect: Doctrine's own options, and libpq options that pgx
+// does not implement.
 var ignoredOptions = []string{
 	"serverVersion", "server_version", "charset", "driver", "driverClass", "driver_class", "wrapperClass",
 	"wrapper_class", "platform", "persistent", "default_dbname", "defaultTableOptions", "driverOptions",
@@ -62,7 +64,8 @@ func keepKnown(settings map[string]string) (map[string]string, error) {
 		case slices.Contains([]string{"sslcrl", "sslcrldir"}, key):
 			return nil, invalid(key + " is not supported, because revocation lists are not checked: remove it")
 		case !isIgnored(key):
-			return nil, invalid("the URL has an unknown option: remove it, or correct its spelling (options have libpq's names, such as sslmode)")
+			return nil, invalid("the URL has an unknown option: " +
+				"remove it, or correct its spelling (options have libpq's names, such as sslmode)")
 		}
 	}
 	return kept, nil
@@ -78,17 +81,18 @@ func isIgnored(key string) bool {
 func complete(settings map[string]string) error {
 	hosts := strings.Split(settings["host"], ",")
 	if slices.Contains(hosts, "") {
-		return invalid("the URL names no host, or an empty one in a list: expected one such as " + example)
+		return invalid("the URL names no host, or an empty one in a list: expected a URL such as " + example)
 	}
 	if settings["user"] == "" {
-		return invalid("the URL names no user: expected one such as " + example)
+		return invalid("the URL names no user: expected a URL such as " + example)
 	}
 	if settings["port"] == "" {
 		settings["port"] = "5432"
 	}
 	ports := strings.Split(settings["port"], ",")
 	if len(ports) != 1 && len(ports) != len(hosts) {
-		return invalid("the URL has " + strconv.Itoa(len(hosts)) + " hosts but " + strconv.Itoa(len(ports)) + " ports: give one port, or one for each host")
+		return invalid("the URL has " + strconv.Itoa(len(hosts)) + " hosts but " + strconv.Itoa(len(ports)) +
+			" ports: give one port, or one for each host")
 	}
 	for _, port := range ports {
 		if number, err := strconv.ParseUint(port, 10, 16); err != nil || number == 0 {
@@ -97,6 +101,32 @@ func complete(settings map[string]string) error {
 	}
 	if settings["dbname"] == "" {
 		settings["dbname"] = settings["user"]
+	}
+	return nil
+}
+
+// refuseLocalFiles rejects sockets and file paths unless the policy allows them. Otherwise a Secret
+// could probe the Pod's file system or authenticate with the Pod's keys.
+func refuseLocalFiles(settings map[string]string, policy boundary.Policy) error {
+	if policy.LocalFiles {
+		return nil
+	}
+	for _, option := range []string{"sslcert", "sslkey", "sslpassword"} {
+		if settings[option] != "" {
+			return invalid(option +
+				" names a file in the operator's Pod, which is not allowed: " +
+				"replace it with spec.database.clientCertificateSecretRef (for a transport: " +
+				"observe.clientCertificateSecretRef)")
+		}
+	}
+	if root := settings["sslrootcert"]; root != "" && root != "system" {
+		return invalid("sslrootcert names a file in the operator's Pod, which is not allowed: " +
+			"replace it with spec.database.caSecretRef (for a transport: observe.caSecretRef)")
+	}
+	for host := range strings.SplitSeq(settings["host"], ",") {
+		if strings.HasPrefix(host, "/") || strings.HasPrefix(host, "@") {
+			return invalid("the URL's host is a socket in the operator's Pod, which is not allowed: use a TCP host")
+		}
 	}
 	return nil
 }

@@ -9,14 +9,13 @@ import (
 	"github.com/messaginginbox/operator/internal/boundary"
 )
 
-// URLError says why a connection URL cannot be used. Its text has only fixed phrases and known
-// option names. It has no part of the URL, and so no part of a password.
+// URLError describes an unusable connection URL. It never quotes the URL, so it cannot leak a
+// password.
 type URLError struct {
 	Reason  string // ReasonInvalidURL or ReasonUnsupportedDatabase
 	Message string
 }
 
-// Error is the message.
 func (e *URLError) Error() string { return e.Message }
 
 func invalid(message string) *URLError { return &URLError{Reason: ReasonInvalidURL, Message: message} }
@@ -24,7 +23,8 @@ func invalid(message string) *URLError { return &URLError{Reason: ReasonInvalidU
 const example = "postgresql://user:password@host:5432/database" // #nosec G101 -- an example
 
 // encodeHint is the advice for a URL whose parts are ambiguous.
-const encodeHint = "the URL is ambiguous: in a user name, password or option write @ as %40, / as %2F, ? as %3F, # as %23 and % as %25"
+const encodeHint = "the URL is ambiguous: in a user name, password or option write @ as %40, / as %2F, ? as %3F, " +
+	"# as %23 and % as %25"
 
 // Parse reads a connection target in one of the forms that libpq and Doctrine accept:
 //
@@ -60,7 +60,7 @@ func Parse(raw string) (*Config, error) {
 
 func parseSettings(raw string) (map[string]string, error) {
 	if raw == "" {
-		return nil, invalid("the URL is empty: expected one such as " + example)
+		return nil, invalid("the URL is empty: expected a URL such as " + example)
 	}
 	scheme, rest, isURL := strings.Cut(raw, "://")
 	if !isURL || strings.ContainsAny(scheme, "= '\t\n") {
@@ -72,11 +72,13 @@ func parseSettings(raw string) (map[string]string, error) {
 		return parseURL(rest)
 	}
 	if name, known := otherDatabases[scheme]; known {
-		return nil, &URLError{Reason: ReasonUnsupportedDatabase, Message: name + " is not supported: the inbox needs PostgreSQL 13 or later, with a URL such as " + example}
+		return nil, &URLError{Reason: ReasonUnsupportedDatabase,
+			Message: name + " is not supported: the inbox needs PostgreSQL 13 or later, with a URL such as " + example}
 	}
 	return nil, &URLError{
-		Reason:  ReasonUnsupportedDatabase,
-		Message: "the URL's scheme is not supported: expected postgresql, postgres, pgsql or pdo-pgsql, in a URL such as " + example,
+		Reason: ReasonUnsupportedDatabase,
+		Message: "the URL's scheme is not supported: " +
+			"expected postgresql, postgres, pgsql or pdo-pgsql, in a URL such as " + example,
 	}
 }
 
@@ -169,7 +171,8 @@ func parseKeywords(raw string) (map[string]string, error) {
 		key, rest, found := strings.Cut(raw, "=")
 		key = strings.TrimSpace(key)
 		if !found || key == "" || strings.ContainsAny(key, whitespace) {
-			return nil, invalid("this is neither a URL such as " + example + " nor keywords such as host=db user=inbox dbname=shop; a value with spaces is written in single quotes")
+			return nil, invalid("this is neither a URL such as " + example +
+				" nor keywords such as host=db user=inbox dbname=shop; a value with spaces is written in single quotes")
 		}
 		if _, twice := settings[key]; twice {
 			return nil, invalid("a keyword appears twice: remove one, or write a value with spaces in single quotes")

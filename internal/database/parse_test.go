@@ -13,7 +13,7 @@ import (
 	"github.com/messaginginbox/operator/test/must"
 )
 
-func TestParseAccepts(t *testing.T) {
+func TestParse_AcceptsValidInput(t *testing.T) {
 	tests := []struct {
 		name, raw, target, password string
 	}{
@@ -23,8 +23,10 @@ func TestParseAccepts(t *testing.T) {
 		{"Doctrine's pgsql", "pgsql://inbox:secret@db:5432/shop", "db:5432/shop as inbox", "secret"},
 		{"Doctrine's pdo-pgsql", "pdo-pgsql://inbox:secret@db/shop", "db:5432/shop as inbox", "secret"},
 		{"Doctrine's pdo_pgsql", "pdo_pgsql://inbox:secret@db/shop", "db:5432/shop as inbox", "secret"},
-		{"Symfony's default", "postgresql://app:!ChangeMe!@127.0.0.1:5432/app?serverVersion=16&charset=utf8", "127.0.0.1:5432/app as app", "!ChangeMe!"},
-		{"Doctrine's nested options", "postgresql://u:p@h/d?driverOptions[12]=1&options%5B3%5D=x&persistent=1", "h:5432/d as u", "p"},
+		{"Symfony's default", "postgresql://app:!ChangeMe!@127.0.0.1:5432/app?serverVersion=16&charset=utf8",
+			"127.0.0.1:5432/app as app", "!ChangeMe!"},
+		{"Doctrine's nested options", "postgresql://u:p@h/d?driverOptions[12]=1&options%5B3%5D=x&persistent=1",
+			"h:5432/d as u", "p"},
 		{"an encoded password", "postgresql://u:p%40s%2Fs%3Aw%3Fr%23d%25@h/d", "h:5432/d as u", "p@s/s:w?r#d%"},
 		{"a colon in the password", "postgresql://u:a:b@h/d", "h:5432/d as u", "a:b"},
 		{"a plus is a plus", "postgresql://u:a+b@h/d", "h:5432/d as u", "a+b"},
@@ -56,9 +58,9 @@ func TestParseAccepts(t *testing.T) {
 	}
 }
 
-func TestParseRefuses(t *testing.T) {
+func TestParse_RejectsInvalidInput(t *testing.T) {
 	tests := []struct {
-		name, raw, reason, says string
+		name, raw, reason, wantText string
 	}{
 		{"nothing", " \n", ReasonInvalidURL, "empty"},
 		{"MySQL", "mysql://u:hunter22@h/d", ReasonUnsupportedDatabase, "MySQL is not supported: the inbox needs PostgreSQL"},
@@ -68,7 +70,8 @@ func TestParseRefuses(t *testing.T) {
 		{"SQLite", "sqlite:///%kernel.project_dir%/var/data.db", ReasonUnsupportedDatabase, "SQLite"},
 		{"SQL Server", "sqlsrv://u:hunter22@h/d", ReasonUnsupportedDatabase, "SQL Server"},
 		{"Oracle", "oci8://u:hunter22@h/d", ReasonUnsupportedDatabase, "Oracle"},
-		{"an unknown scheme", "hunter22://u:hunter22@h/d", ReasonUnsupportedDatabase, "expected postgresql, postgres, pgsql or pdo-pgsql"},
+		{"an unknown scheme", "hunter22://u:hunter22@h/d", ReasonUnsupportedDatabase,
+			"expected postgresql, postgres, pgsql or pdo-pgsql"},
 		{"a bare word", "hunter22", ReasonInvalidURL, "neither a URL"},
 		{"no scheme", "u:hunter22@h/d", ReasonInvalidURL, "neither a URL"},
 		{"@ in the password", "postgresql://u:hunter22@x@h/d", ReasonInvalidURL, "%40"},
@@ -78,7 +81,8 @@ func TestParseRefuses(t *testing.T) {
 		{"% in the password", "postgresql://u:hunter22%x@h/d", ReasonInvalidURL, "%25"},
 		{"%% of a YAML file", "postgresql://u:hunter22%%40@h/d", ReasonInvalidURL, "%25"},
 		{"a password where the port belongs", "postgresql://u:hunter22/d", ReasonInvalidURL, "names no user"},
-		{"a password where the port belongs, and a user", "postgresql://u:hunter22/d?user=u", ReasonInvalidURL, "port is not a number"},
+		{"a password where the port belongs, and a user", "postgresql://u:hunter22/d?user=u", ReasonInvalidURL,
+			"port is not a number"},
 		{"a port out of range", "postgresql://u:hunter22@h:65536/d", ReasonInvalidURL, "1 to 65535"},
 		{"port 0", "postgresql://u:hunter22@h:0/d", ReasonInvalidURL, "1 to 65535"},
 		{"more ports than hosts", "host=h port=1,2 user=u", ReasonInvalidURL, "1 hosts but 2 ports"},
@@ -90,9 +94,11 @@ func TestParseRefuses(t *testing.T) {
 		{"NUL", "postgresql://u:hunter22%00@h/d", ReasonInvalidURL, "NUL"},
 		{"an option without value", "postgresql://u:p@h/d?hunter22", ReasonInvalidURL, "?name=value"},
 		{"a misspelt option", "postgresql://u:p@h/d?ssl_mode=hunter22", ReasonInvalidURL, "unknown option"},
-		{"a wrong sslmode", "postgresql://u:p@h/d?sslmode=hunter22", ReasonInvalidURL, "sslmode must be one of disable, allow"},
+		{"a wrong sslmode", "postgresql://u:p@h/d?sslmode=hunter22", ReasonInvalidURL,
+			"sslmode must be one of disable, allow"},
 		{"a wrong connect_timeout", "postgresql://u:p@h/d?connect_timeout=hunter22", ReasonInvalidURL, "connect_timeout"},
-		{"a missing CA file", "postgresql://u:p@h/d?sslmode=verify-full&sslrootcert=/hunter22", ReasonInvalidURL, "sslrootcert"},
+		{"a missing CA file", "postgresql://u:p@h/d?sslmode=verify-full&sslrootcert=/hunter22", ReasonInvalidURL,
+			"sslrootcert"},
 		{"a file of passwords", "postgresql://u@h/d?passfile=/hunter22", ReasonInvalidURL, "passfile is not supported"},
 		{"a service file", "service=hunter22", ReasonInvalidURL, "service is not supported"},
 		{"a revocation list", "postgresql://u@h/d?sslcrl=/hunter22", ReasonInvalidURL, "sslcrl is not supported"},
@@ -109,7 +115,7 @@ func TestParseRefuses(t *testing.T) {
 			if !errors.As(err, &refused) {
 				t.Fatalf("got %v, %v", c, err)
 			}
-			if refused.Reason != test.reason || !strings.Contains(refused.Message, test.says) {
+			if refused.Reason != test.reason || !strings.Contains(refused.Message, test.wantText) {
 				t.Errorf("got %s: %s", refused.Reason, refused.Message)
 			}
 			if strings.Contains(err.Error(), "hunter22") {
@@ -119,22 +125,25 @@ func TestParseRefuses(t *testing.T) {
 	}
 }
 
-func TestParseTakesNothingFromTheEnvironment(t *testing.T) {
+func TestParse_IgnoresEnvironment(t *testing.T) {
 	for name, value := range map[string]string{
-		"PGPASSWORD": "theirs", "PGSSLMODE": "verify-full", "PGOPTIONS": "-c x=y", "PGTZ": "CET", "PGAPPNAME": "theirs", "PGCONNECT_TIMEOUT": "77",
+		"PGPASSWORD": "theirs", "PGSSLMODE": "verify-full", "PGOPTIONS": "-c x=y", "PGTZ": "CET",
+		"PGAPPNAME": "theirs", "PGCONNECT_TIMEOUT": "77",
 	} {
 		t.Setenv(name, value)
 	}
 	c := must.Get(Parse("postgresql://u@h/d?sslmode=disable")).Or(t)
 	config := c.connConfig(Limits{}, false)
 	got := fmt.Sprintf("%q %t %s %v", config.Password, config.TLSConfig == nil, config.ConnectTimeout, config.RuntimeParams)
-	want := `"" true 5s map[application_name:messaging-inbox client_encoding:UTF8 datestyle:ISO extra_float_digits:1 idle_in_transaction_session_timeout:30000ms ` +
+	want := `"" true 5s map[application_name:messaging-inbox client_encoding:UTF8 datestyle:ISO extra_float_digits:1 ` +
+		`idle_in_transaction_session_timeout:30000ms ` +
 		`jit:off lock_timeout:2000ms row_security:off statement_timeout:10000ms timezone:UTC]`
 	must.Equal(t, got, want)
 }
 
-func TestOptionsOfTheURLReachTheConnection(t *testing.T) {
-	c := must.Get(Parse("postgresql://u:p@h/d?application_name=shop&connect_timeout=3&options=-c%20search_path%3Dx&sslmode=verify-full")).Or(t)
+func TestParse_AppliesOptions(t *testing.T) {
+	c := must.Get(Parse("postgresql://u:p@h/d?application_name=shop&connect_timeout=3" +
+		"&options=-c%20search_path%3Dx&sslmode=verify-full")).Or(t)
 	config := c.connConfig(Limits{ApplicationName: "inbox"}, true)
 	must.Equal(t, config.RuntimeParams["application_name"], "shop", "application_name")
 	must.Equal(t, config.RuntimeParams["options"], "-c search_path=x", "options")
@@ -147,7 +156,7 @@ func TestOptionsOfTheURLReachTheConnection(t *testing.T) {
 	}
 }
 
-func TestConfigIsRedactedHoweverItIsPrinted(t *testing.T) {
+func TestConfig_NeverPrintsPassword(t *testing.T) {
 	c := must.Get(Parse("postgresql://u:hunter22@h/d")).Or(t)
 	for _, verb := range []string{"%v", "%+v", "%#v", "%s", "%q"} {
 		for _, value := range []any{c, *c, []any{c}, struct{ C *Config }{c}} {
@@ -158,10 +167,11 @@ func TestConfigIsRedactedHoweverItIsPrinted(t *testing.T) {
 	}
 }
 
-func TestFingerprintFollowsEveryPartOfTheTarget(t *testing.T) {
+func TestFingerprint_CoversAllSettings(t *testing.T) {
 	seen := map[string]string{}
 	for _, raw := range []string{
-		"postgresql://u:p@h/d", "postgresql://u:q@h/d", "postgresql://v:p@h/d", "postgresql://u:p@i/d", "postgresql://u:p@h/e",
+		"postgresql://u:p@h/d", "postgresql://u:q@h/d", "postgresql://v:p@h/d", "postgresql://u:p@i/d",
+		"postgresql://u:p@h/e",
 		"postgresql://u:p@h:1/d", "postgresql://u:p@h/d?sslmode=require",
 	} {
 		c := must.Get(Parse(raw)).Or(t)
@@ -174,21 +184,21 @@ func TestFingerprintFollowsEveryPartOfTheTarget(t *testing.T) {
 	must.Equal(t, seen[same.Fingerprint()], "postgresql://u:p@h/d", "the same target in keywords has another fingerprint")
 }
 
-func TestWithCARefuses(t *testing.T) {
-	tests := []struct{ name, raw, pem, says string }{
-		{"a CA that would be unused", "postgresql://u:p@h/d?sslmode=disable", "", "sslmode=disable leaves the CA certificate unused"},
+func TestWithCA_RejectsInvalidInput(t *testing.T) {
+	tests := []struct{ name, raw, pem, wantText string }{
+		{"a CA that would be unused", "postgresql://u:p@h/d?sslmode=disable", "",
+			"sslmode=disable leaves the CA certificate unused"},
 		{"text that is not PEM", "postgresql://u:p@h/d", "certificate", "not a certificate in PEM"},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			c := must.Get(Parse(test.raw)).Or(t)
-			must.Get(c.WithCA([]byte(test.pem))).Fails(t, test.says)
+			must.Get(c.WithCA([]byte(test.pem))).Fails(t, test.wantText)
 		})
 	}
 }
 
-// Hundreds of connections can name one bundle.
-func TestEqualAuthoritiesAreOneInMemory(t *testing.T) {
+func TestParseCABundle_SharesEqualBundles(t *testing.T) {
 	pem := certificates.New(t).PEM
 	first := ParseCABundle(pem)
 	if second := ParseCABundle(slices.Clone(pem)); first == nil || first != second {
@@ -196,8 +206,8 @@ func TestEqualAuthoritiesAreOneInMemory(t *testing.T) {
 	}
 }
 
-// FuzzParse: no input makes Parse panic, no error and no printed target has the password in
-// it, and a password that was encoded as it should be comes out as it went in.
+// FuzzParse checks that Parse never panics, never reveals the password, and decodes a correctly
+// encoded password.
 func FuzzParse(f *testing.F) {
 	schemes := []string{"postgresql", "mysql", "pdo-pgsql", "postgres", "unknown"}
 	f.Add(uint8(0), "u", "secret", "h:5432", "d", "sslmode=require")
@@ -212,7 +222,8 @@ func FuzzParse(f *testing.F) {
 			t.Skip()
 		}
 		password = mark + password + mark
-		encoded := scheme + "://" + url.QueryEscape(user) + ":" + encode(password) + "@" + hosts + "/" + url.QueryEscape(database) + "?" + query
+		encoded := scheme + "://" + url.QueryEscape(user) + ":" + encode(password) + "@" + hosts + "/" +
+			url.QueryEscape(database) + "?" + query
 		raw := scheme + "://" + user + ":" + password + "@" + hosts + "/" + database + "?" + query
 		keywords := "host=h port=1 user=u dbname=d password=" + password + " " + query
 		for _, input := range []string{encoded, raw, keywords} {

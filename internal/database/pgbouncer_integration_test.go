@@ -14,7 +14,7 @@ import (
 	"github.com/messaginginbox/operator/test/postgres"
 )
 
-func TestThroughPgBouncerInTransactionMode(t *testing.T) {
+func TestConnect_ThroughPgBouncer(t *testing.T) {
 	s := postgres.Shared(t)
 	direct := connect.Config(t, s.NewDatabase(t))
 	address := pgbouncer.Run(t, s, pgbouncer.Options{Mode: pgbouncer.Transaction, PoolSize: 1}).Address()
@@ -23,34 +23,36 @@ func TestThroughPgBouncerInTransactionMode(t *testing.T) {
 	}
 	c := through(s.Password(), direct.Database())
 
-	connection := connect.Limited(t, c, database.Limits{ApplicationName: "inbox"})
+	conn := connect.Limited(t, c, database.Limits{ApplicationName: "inbox"})
 	for i := range 3 {
 		var sum int
 		var at time.Time
 		var names []string
-		err := connection.QueryRow(t.Context(), "SELECT $1::int + 1, $2::timestamptz, $3::text[]", i, time.Unix(int64(i), 0), []string{"a", "b"}).
+		err := conn.QueryRow(t.Context(), "SELECT $1::int + 1, $2::timestamptz, $3::text[]", i,
+			time.Unix(int64(i), 0), []string{"a", "b"}).
 			Scan(&sum, &at, &names)
 		if err != nil || sum != i+1 || at.Unix() != int64(i) || len(names) != 2 {
 			t.Errorf("got %d, %s, %v, %v", sum, at, names, err)
 		}
 	}
-	must.Equal(t, show(t, connection, "application_name"), "inbox", "application_name")
+	must.Equal(t, show(t, conn, "application_name"), "inbox", "application_name")
 
-	tx := must.Get(connection.Begin(t.Context())).Or(t)
+	tx := must.Get(conn.Begin(t.Context())).Or(t)
 	must.Succeed(t, (database.Limits{}).ApplyLocal(t.Context(), tx))
 	if timeout := show(t, tx, "lock_timeout"); timeout != "2s" {
 		t.Errorf("lock_timeout is %s in our transaction", timeout)
 	}
 	must.Succeed(t, tx.Commit(t.Context()))
 
-	// The pooler has one connection to the server: what we left on it hits the next client.
+	// The pooler has one server connection, so any leaked setting would reach the next client.
 	other := get(t, pools(t, database.PoolOptions{}), "other", c)
 	for _, setting := range []string{"lock_timeout", "statement_timeout"} {
 		if timeout := show(t, other, setting); timeout != "0" {
 			t.Errorf("%s is %s for another client", setting, timeout)
 		}
 	}
-	if missing, err := database.MissingPrivileges(t.Context(), other, "pg_catalog", "pg_class", "SELECT"); err != nil || len(missing) != 0 {
+	if missing, err := database.MissingPrivileges(t.Context(), other, "pg_catalog", "pg_class",
+		"SELECT"); err != nil || len(missing) != 0 {
 		t.Errorf("missing %v, %v", missing, err)
 	}
 
@@ -58,10 +60,13 @@ func TestThroughPgBouncerInTransactionMode(t *testing.T) {
 		c      *database.Config
 		reason string
 	}{
-		"a wrong password":      {through("wrong", direct.Database()), database.ReasonAuthenticationFailed},
-		"an unknown database":   {through(s.Password(), "no_such"), database.ReasonDatabaseNotFound},
-		"an option it refuses":  {connect.Config(t, fmt.Sprintf("postgresql://postgres:%s@%s/postgres?options=-cgeqo%%3Doff&sslmode=disable", s.Password(), address)), database.ReasonInvalidURL},
-		"a TLS that it has not": {connect.Config(t, fmt.Sprintf("postgresql://postgres:%s@%s/postgres?sslmode=require", s.Password(), address)), database.ReasonTLSFailed},
+		"a wrong password":    {through("wrong", direct.Database()), database.ReasonAuthenticationFailed},
+		"an unknown database": {through(s.Password(), "no_such"), database.ReasonDatabaseNotFound},
+		"a rejected option": {connect.Config(t,
+			fmt.Sprintf("postgresql://postgres:%s@%s/postgres?options=-cgeqo%%3Doff&sslmode=disable", s.Password(),
+				address)), database.ReasonInvalidURL},
+		"unsupported TLS": {connect.Config(t, fmt.Sprintf("postgresql://postgres:%s@%s/postgres?sslmode=require",
+			s.Password(), address)), database.ReasonTLSFailed},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if f := failure(t, test.c); f.Reason != test.reason {

@@ -36,7 +36,7 @@ func isClosed(t *testing.T, pool *pgxpool.Pool) bool {
 	return pool.Ping(t.Context()) != nil
 }
 
-func TestOwnersOfOneTargetShareAPool(t *testing.T) {
+func TestGet_SharesPoolBetweenOwners(t *testing.T) {
 	url := postgres.Shared(t).NewDatabase(t)
 	p := pools(t, database.PoolOptions{})
 	first, second := get(t, p, "a", connect.Config(t, url)), get(t, p, "b", connect.Config(t, url))
@@ -53,13 +53,14 @@ func TestOwnersOfOneTargetShareAPool(t *testing.T) {
 	wait.Until(t, "the pool is closed", func() bool { return isClosed(t, first) })
 }
 
-func TestPoolIsSmallAndItsSessionsAreLimited(t *testing.T) {
-	pool := get(t, pools(t, database.PoolOptions{Limits: database.Limits{LockTimeout: 3 * time.Second}}), "a", connect.Config(t, postgres.Shared(t).NewDatabase(t)))
+func TestGet_AppliesLimits(t *testing.T) {
+	pool := get(t, pools(t, database.PoolOptions{Limits: database.Limits{LockTimeout: 3 * time.Second}}), "a",
+		connect.Config(t, postgres.Shared(t).NewDatabase(t)))
 	must.Equal(t, pool.Config().MaxConns, 2, "connections")
 	must.Equal(t, show(t, pool, "lock_timeout"), "3s", "lock_timeout")
 }
 
-func TestRotationReplacesThePoolOnceTheNewPasswordWorks(t *testing.T) {
+func TestGet_ReplacesPoolOnceNewPasswordWorks(t *testing.T) {
 	url := postgres.Shared(t).NewDatabase(t)
 	role := postgres.NewRole(t, url)
 	p := pools(t, database.PoolOptions{})
@@ -88,8 +89,8 @@ func TestRotationReplacesThePoolOnceTheNewPasswordWorks(t *testing.T) {
 	wait.Until(t, "the old pool is closed", func() bool { return isClosed(t, before) })
 }
 
-// The Jobs and the workers, which connect anew, cannot log in any more.
-func TestAnOpenSessionDoesNotHideThatNobodyCanLogIn(t *testing.T) {
+// An open session must not hide that Jobs and workers can no longer log in.
+func TestPools_DetectChangedPassword(t *testing.T) {
 	url := postgres.Shared(t).NewDatabase(t)
 	role := postgres.NewRole(t, url)
 	pool := get(t, pools(t, database.PoolOptions{IdleTimeout: 100 * time.Millisecond}), "a", connect.Config(t, role.URL))
@@ -99,7 +100,7 @@ func TestAnOpenSessionDoesNotHideThatNobodyCanLogIn(t *testing.T) {
 	})
 }
 
-func TestPoolRecoversFromARestartByItself(t *testing.T) {
+func TestPools_RecoverFromRestart(t *testing.T) {
 	s := postgres.Run(t, postgres.Options{})
 	p := pools(t, database.PoolOptions{})
 	c := connect.Config(t, s.URL("postgres"))
@@ -110,29 +111,30 @@ func TestPoolRecoversFromARestartByItself(t *testing.T) {
 	}
 }
 
-func TestSessionEndedByTheServerIsTransient(t *testing.T) {
+func TestClassify_TerminatedSession(t *testing.T) {
 	url := postgres.Shared(t).NewDatabase(t)
-	connection := connect.Open(t, url)
+	conn := connect.Open(t, url)
 	admin := connect.Open(t, url)
-	if _, err := admin.Exec(t.Context(), "SELECT pg_terminate_backend($1)", int32(connection.PgConn().PID())); err != nil { //nolint:gosec // a process id
+	if _, err := admin.Exec(t.Context(), "SELECT pg_terminate_backend($1)",
+		int32(conn.PgConn().PID())); err != nil { //nolint:gosec // a process id
 		t.Fatal(err)
 	}
-	for range 2 { // the server's farewell first, then the closed connection
-		_, err := connection.Exec(t.Context(), "SELECT 1")
+	for range 2 { // first the server's FATAL error, then the closed connection
+		_, err := conn.Exec(t.Context(), "SELECT 1")
 		if f := database.Classify(err); f.Class != database.Transient || f.Reason != database.ReasonUnreachable {
 			t.Errorf("got %+v", f)
 		}
 	}
 }
 
-func TestIdlePoolIsClosed(t *testing.T) {
+func TestCloseIdle_ClosesUnusedPool(t *testing.T) {
 	var now atomic.Int64
 	p := pools(t, database.PoolOptions{IdleTimeout: time.Minute, Clock: func() time.Time { return time.Unix(now.Load(), 0) }})
 	c := connect.Config(t, postgres.Shared(t).NewDatabase(t))
 	pool := get(t, p, "a", c)
 	now.Store(60)
 	p.CloseIdle()
-	must.Equal(t, p.Len(), 1, "closed before its time")
+	must.Equal(t, p.Len(), 1, "pools before the idle timeout")
 	user := must.Get(pool.Acquire(t.Context())).Or(t)
 	now.Store(61)
 	p.CloseIdle()
@@ -144,7 +146,7 @@ func TestIdlePoolIsClosed(t *testing.T) {
 	}
 }
 
-func TestSilentHostDelaysNobodyElse(t *testing.T) {
+func TestGet_IsolatesUnresponsiveHost(t *testing.T) {
 	const timeout = 60 * time.Second
 	p := pools(t, database.PoolOptions{Limits: database.Limits{ConnectTimeout: timeout}})
 	listener := listen(t)
@@ -156,8 +158,8 @@ func TestSilentHostDelaysNobodyElse(t *testing.T) {
 		_, err := p.Get(impatient, "slow", silent)
 		ended <- err
 	}()
-	connection := must.Get(listener.Accept()).Or(t) // now it connects, and gets no answer
-	t.Cleanup(func() { _ = connection.Close() })
+	conn := must.Get(listener.Accept()).Or(t) // now it connects, and gets no answer
+	t.Cleanup(func() { _ = conn.Close() })
 
 	start := time.Now()
 	get(t, p, "fast", connect.Config(t, postgres.Shared(t).NewDatabase(t)))
@@ -170,9 +172,10 @@ func TestSilentHostDelaysNobodyElse(t *testing.T) {
 	}
 }
 
-func TestManyOwnersAtOnce(t *testing.T) {
+func TestGet_ConcurrentOwners(t *testing.T) {
 	s := postgres.Shared(t)
-	targets := []*database.Config{connect.Config(t, s.NewDatabase(t)), connect.Config(t, s.NewDatabase(t)), connect.Config(t, s.NewDatabase(t))}
+	targets := []*database.Config{connect.Config(t, s.NewDatabase(t)), connect.Config(t, s.NewDatabase(t)),
+		connect.Config(t, s.NewDatabase(t))}
 	p := pools(t, database.PoolOptions{})
 	var owners sync.WaitGroup
 	for i := range 30 {
@@ -185,8 +188,10 @@ func TestManyOwnersAtOnce(t *testing.T) {
 					t.Error(err)
 					return
 				}
-				// Another goroutine may rotate this owner meanwhile: then its pool is closed, and only that may happen.
-				if _, err := database.ReadFacts(t.Context(), pool); err != nil && database.Classify(err).Class != database.Transient {
+				// Another goroutine may switch this owner's target and close the pool, which is a
+				// transient error.
+				if _, err := database.ReadFacts(t.Context(), pool); err != nil &&
+					database.Classify(err).Class != database.Transient {
 					t.Error(err)
 				}
 				p.CloseIdle()

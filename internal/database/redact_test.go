@@ -17,10 +17,11 @@ import (
 	"github.com/messaginginbox/operator/test/must"
 )
 
-// failuresToConnect are what an honest server, an honest pooler and the network say.
+// failuresToConnect are typical errors from servers, poolers and the network.
 var failuresToConnect = []error{
 	&pgconn.PgError{Severity: "FATAL", Code: "28P01", Message: `password authentication failed for user "inbox"`},
-	&pgconn.PgError{Severity: "FATAL", Code: "28000", Message: `no pg_hba.conf entry for host "10.0.0.1", user "inbox", database "shop", no encryption`},
+	&pgconn.PgError{Severity: "FATAL", Code: "28000",
+		Message: `no pg_hba.conf entry for host "10.0.0.1", user "inbox", database "shop", no encryption`},
 	&pgconn.PgError{Severity: "FATAL", Code: "3D000", Message: `database "shop" does not exist`},
 	&pgconn.PgError{Severity: "FATAL", Code: "53300", Message: "sorry, too many clients already"},
 	&pgconn.PgError{Severity: "FATAL", Code: "57P03", Message: "the database system is starting up"},
@@ -32,11 +33,12 @@ var failuresToConnect = []error{
 	errors.New("expected AuthenticationSASLFinal message but received unexpected message *pgproto3.DataRow"),
 }
 
-// passwords of any content: also those that our own words have in them.
+// passwords generates arbitrary passwords, including words from the operator's own messages.
 func passwords() *rapid.Generator[string] {
 	return rapid.OneOf(
 		rapid.StringN(1, 40, -1),
-		rapid.SampledFrom([]string{"a", "e", "wrong", "password", "no such user", "server", "(redacted)", "inbox", "shop", "28P01", "pg_hba.conf", "%s", "Xk29-fqLm-77"}),
+		rapid.SampledFrom([]string{"a", "e", "wrong", "password", "no such user", "server", "(redacted)", "inbox",
+			"shop", "28P01", "pg_hba.conf", "%s", "Xk29-fqLm-77"}),
 	)
 }
 
@@ -49,9 +51,8 @@ func messageWith(t *rapid.T, password string, cause error) string {
 	return Classify(fmt.Errorf("assess: %w", &ConnectError{config: c, cause: cause})).Message
 }
 
-// The message of a failure to connect is the same whatever the password is: no part of it can be
-// guessed from what is replaced or left out.
-func TestNoMessageDiffersBetweenTwoPasswords(t *testing.T) {
+// If the message depended on the password, its gaps would reveal the password.
+func TestClassify_IsIndependentOfPassword(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		cause := rapid.SampledFrom(failuresToConnect).Draw(t, "failure")
 		one, other := passwords().Draw(t, "one"), passwords().Draw(t, "other")
@@ -61,9 +62,7 @@ func TestNoMessageDiffersBetweenTwoPasswords(t *testing.T) {
 	})
 }
 
-// A server that repeats the password while it refuses the login tells it to nobody: the message is
-// the same for any two passwords.
-func TestAServerThatRepeatsThePasswordTellsItToNobody(t *testing.T) {
+func TestClassify_OmitsEchoedPassword(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		one, other := passwords().Draw(t, "one"), passwords().Draw(t, "other")
 		for _, code := range []string{"28000", "3D000", "42501", "XX000", "P0001", "", "not a code"} {
@@ -77,9 +76,7 @@ func TestAServerThatRepeatsThePasswordTellsItToNobody(t *testing.T) {
 	})
 }
 
-// Words that PostgreSQL's own messages are made of are shown; all that could be a name, a value
-// or a credential is not.
-func TestOfAServersWordsThoseThatPostgreSQLUsesAreShown(t *testing.T) {
+func TestRedactError_KeepsOnlyVocabulary(t *testing.T) {
 	for words, want := range map[string]string{
 		`permission denied for table orders`:                             `permission denied for table …`,
 		`relation "public.orders" does not exist`:                        `relation … does not exist`,
@@ -92,37 +89,37 @@ func TestOfAServersWordsThoseThatPostgreSQLUsesAreShown(t *testing.T) {
 		`"unbalanced and so on`:                                          `…`,
 		`Zugriff verweigert`:                                             `…`,
 		``:                                                               ``,
-		strings.Repeat("no table ", 100_000):                             strings.Repeat("no table ", mostWords/2) + "…",
+		strings.Repeat("no table ", 100_000):                             strings.Repeat("no table ", maxWords/2) + "…",
 	} {
-		arrived := &pgconn.PgError{Severity: "ERROR", Code: "XX000", Message: words, Detail: "hunter2", Hint: "hunter2", Where: "hunter2", TableName: "hunter2", Routine: "hunter2"}
-		arrived = cleaned(arrived)
-		if *arrived != (pgconn.PgError{Severity: "ERROR", SeverityUnlocalized: "ERROR", Code: "XX000", Message: want}) {
-			t.Errorf("of %.100q is left %+v, want %q", words, *arrived, want)
+		received := &pgconn.PgError{Severity: "ERROR", Code: "XX000", Message: words, Detail: "hunter2",
+			Hint: "hunter2", Where: "hunter2", TableName: "hunter2", Routine: "hunter2"}
+		received = redactError(received)
+		if *received != (pgconn.PgError{Severity: "ERROR", SeverityUnlocalized: "ERROR", Code: "XX000", Message: want}) {
+			t.Errorf("redactError(%.100q) = %+v, want %q", words, *received, want)
 		}
-		again := *arrived
-		again = *cleaned(&again)
-		must.Equal(t, again, *arrived, "a second time leaves", again.Message)
+		again := *received
+		again = *redactError(&again)
+		must.Equal(t, again, *received, "redacted twice:", again.Message)
 	}
 }
 
-// What tells errors apart survives, also where the words do not.
-func TestErrorsAreToldApartWhateverTheirWordsAre(t *testing.T) {
-	arrived := &pgconn.PgError{Severity: "FATAL", Code: "08P01", Message: "xyz: unsupported startup parameter: hunter2"}
-	arrived = cleaned(arrived)
-	must.Equal(t, arrived.Severity, "FATAL", "the session would go on after a fatal error")
-	if !refusesStartupParameter(arrived) {
-		t.Errorf("the pooler's refusal is not known any more: %s", arrived.Message)
+func TestRedactError_PreservesClassification(t *testing.T) {
+	received := &pgconn.PgError{Severity: "FATAL", Code: "08P01", Message: "xyz: unsupported startup parameter: hunter2"}
+	received = redactError(received)
+	must.Equal(t, received.Severity, "FATAL", "the session would go on after a fatal error")
+	if !refusesStartupParameter(received) {
+		t.Errorf("the pooler's refusal is not known any more: %s", received.Message)
 	}
-	if strings.Contains(arrived.Message, "hunter2") {
-		t.Errorf("the words are repeated: %s", arrived.Message)
+	if strings.Contains(received.Message, "hunter2") {
+		t.Errorf("the error is not redacted: %s", received.Message)
 	}
 	policy := &pgconn.PgError{Severity: "ERROR", Code: "42501", Message: "x", Routine: "check_enable_rls"}
-	if !HidesRows(cleaned(policy)) {
+	if !HidesRows(redactError(policy)) {
 		t.Error("row-level security is not recognised any more")
 	}
 }
 
-func TestAnUnexpectedErrorIsCleanToo(t *testing.T) {
+func TestClassify_RedactsUnexpectedError(t *testing.T) {
 	c := must.Get(Parse("postgresql://inbox:hunter22x@db/shop")).Or(t)
 	message := Classify(&ConnectError{config: c, cause: errors.New("got hunter22x and a half")}).Message
 	if message != "db:5432/shop as inbox: unexpected error: … and a …" {

@@ -6,12 +6,26 @@ import (
 	"testing"
 
 	"github.com/messaginginbox/operator/internal/boundary"
+	"github.com/messaginginbox/operator/test/must"
 )
 
-func TestFilesOfThePodAreRefusedInASecret(t *testing.T) {
+func TestConnect_RefusesCloudMetadata(t *testing.T) {
+	for _, host := range []string{"169.254.169.254", "[::ffff:169.254.169.254]", "[fd00:ec2::254]",
+		"169.254.169.254,169.254.170.2"} {
+		c := must.Get(Parse("postgresql://inbox:Xk29-fqLm-77@" + host + "/shop?sslmode=disable")).Or(t)
+		_, err := c.Connect(t.Context(), Limits{})
+		f := Classify(err)
+		if f.Reason != ReasonAddressNotAllowed || f.Class != WaitingOnUser ||
+			!strings.Contains(f.Message, "--allow-link-local") || !strings.HasPrefix(f.Message, c.String()+": ") {
+			t.Errorf("%s: %s, %s", host, f.Reason, f.Message)
+		}
+	}
+}
+
+func TestParse_RejectsLocalFiles(t *testing.T) {
 	before := boundary.Current()
 	t.Cleanup(func() { boundary.Use(before) })
-	for query, says := range map[string]string{
+	for query, wantText := range map[string]string{
 		"postgresql://u:p@h/d?sslrootcert=/var/run/ca.crt":             "caSecretRef",
 		"postgresql://u:p@h/d?sslcert=/a&sslkey=/b":                    "sslcert names a file",
 		"postgresql://u:p@h/d?sslkey=/var/run/secrets/key":             "sslkey names a file",
@@ -26,16 +40,16 @@ func TestFilesOfThePodAreRefusedInASecret(t *testing.T) {
 		boundary.Use(boundary.Policy{})
 		_, err := Parse(query)
 		var refused *URLError
-		if !errors.As(err, &refused) || !strings.Contains(err.Error(), says) {
+		if !errors.As(err, &refused) || !strings.Contains(err.Error(), wantText) {
 			t.Errorf("%s: %v", query, err)
 		}
 	}
 	boundary.Use(boundary.Policy{})
 	if _, err := Parse("postgresql://u:p@h/d?sslrootcert=system&sslmode=verify-full"); err != nil {
-		t.Error("the system's authorities are no file of a Secret's choice:", err)
+		t.Error("sslrootcert=system was rejected:", err)
 	}
 	boundary.Use(boundary.Policy{LocalFiles: true})
 	if _, err := Parse("host=/var/run/postgresql user=u dbname=d"); err != nil {
-		t.Error("a person may name a socket:", err)
+		t.Error("LocalFiles should allow sockets:", err)
 	}
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/messaginginbox/operator/test/wait"
 )
 
-func TestAServerThatKnowsItsClientsByTheirCertificates(t *testing.T) {
+func TestConnect_ClientCertificate(t *testing.T) {
 	clients, strangers := certificates.New(t), certificates.New(t)
 	s := postgres.Run(t, postgres.Options{TLS: true, ClientAuthority: clients.PEM, HBA: []string{"hostssl all app all cert"}})
 	postgres.ExecuteAt(t, s.URL("postgres"), "CREATE ROLE app LOGIN")
@@ -28,9 +28,9 @@ func TestAServerThatKnowsItsClientsByTheirCertificates(t *testing.T) {
 	}
 	own := must.Get(clients.IssueClient("app")).Or(t)
 	for name, config := range map[string]*database.Config{
-		"with the authority":       with(t, bare+"?sslmode=verify-full", s.CAPEM(), own),
-		"without the authority":    with(t, bare, nil, own),
-		"the authority comes last": withCA(t, with(t, bare, nil, own), s.CAPEM()),
+		"with the CA":       with(t, bare+"?sslmode=verify-full", s.CAPEM(), own),
+		"without the CA":    with(t, bare, nil, own),
+		"the CA comes last": withCA(t, with(t, bare, nil, own), s.CAPEM()),
 	} {
 		t.Run(name, func(t *testing.T) {
 			var user, subject string
@@ -42,23 +42,28 @@ func TestAServerThatKnowsItsClientsByTheirCertificates(t *testing.T) {
 		})
 	}
 	for name, tested := range map[string]struct {
-		config *database.Config
-		reason string
-		says   string
+		config   *database.Config
+		reason   string
+		wantText string
 	}{
-		"no certificate":                   {connect.Config(t, bare+"?sslmode=require"), database.ReasonAuthenticationFailed, "clientCertificateSecretRef"},
-		"one of another authority":         {with(t, bare, nil, must.Get(strangers.IssueClient("app")).Or(t)), database.ReasonTLSFailed, "refuses the client certificate"},
-		"one of another role":              {with(t, bare, nil, must.Get(clients.IssueClient("other")).Or(t)), database.ReasonAuthenticationFailed, "certificate"},
-		"a good one for an unknown server": {with(t, bare, strangers.PEM, own), database.ReasonTLSFailed, "authority that is not trusted"},
+		"no certificate": {connect.Config(t, bare+"?sslmode=require"),
+			database.ReasonAuthenticationFailed, "clientCertificateSecretRef"},
+		"certificate from another CA": {with(t, bare, nil, must.Get(strangers.IssueClient("app")).Or(t)),
+			database.ReasonTLSFailed, "refuses the client certificate"},
+		"certificate for another role": {with(t, bare, nil, must.Get(clients.IssueClient("other")).Or(t)),
+			database.ReasonAuthenticationFailed, "certificate"},
+		"untrusted server": {with(t, bare, strangers.PEM, own), database.ReasonTLSFailed,
+			"authority that is not trusted"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var f database.Failure
-			// The server closes the connection right after its refusal, which can be lost by that: it is tried again.
+			// Retry, because the connection reset can overtake the server's TLS alert.
 			wait.Until(t, "the server's answer arrives", func() bool {
 				f = failure(t, tested.config)
 				return f.Reason != database.ReasonUnreachable
 			})
-			if f.Class != database.WaitingOnUser || f.Reason != tested.reason || !strings.Contains(f.Message, tested.says) {
+			if f.Class != database.WaitingOnUser || f.Reason != tested.reason ||
+				!strings.Contains(f.Message, tested.wantText) {
 				t.Errorf("got %s, %s: %s", f.Class, f.Reason, f.Message)
 			}
 		})

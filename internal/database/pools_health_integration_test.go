@@ -16,25 +16,25 @@ import (
 	"github.com/messaginginbox/operator/test/wait"
 )
 
-// told collects the owners that a watch tells of.
-type told struct {
+// notifications records the owners that Watch notifies.
+type notifications struct {
 	mutex  sync.Mutex
 	owners []string
 }
 
-func (l *told) tell(owner string, _ bool) {
+func (l *notifications) record(owner string, _ bool) {
 	l.mutex.Lock()
 	defer l.mutex.Unlock()
 	l.owners = append(l.owners, owner)
 }
 
-func (l *told) sorted() []string {
+func (l *notifications) sorted() []string {
 	l.mutex.Lock()
 	defer l.mutex.Unlock()
 	return slices.Sorted(slices.Values(l.owners))
 }
 
-func TestADatabaseThatEndsAndComesBackIsToldToItsOwnersOnly(t *testing.T) {
+func TestWatch_NotifiesOwnersOfOutageAndRecovery(t *testing.T) {
 	dying := must.Get(postgres.Start(t.Context(), postgres.Options{})).Or(t)
 	t.Cleanup(func() { _ = dying.Stop() }) // it may have been stopped
 	p := pools(t, database.PoolOptions{})
@@ -44,36 +44,36 @@ func TestADatabaseThatEndsAndComesBackIsToldToItsOwnersOnly(t *testing.T) {
 
 	watching, stop := context.WithCancel(t.Context())
 	defer stop()
-	heard := &told{}
-	go p.Watch(watching, 50*time.Millisecond, heard.tell)
+	notified := &notifications{}
+	go p.Watch(watching, 50*time.Millisecond, notified.record)
 	p.CheckHealth(t.Context(), 3)
-	if owners := heard.sorted(); len(owners) != 0 {
-		t.Fatalf("told of %v while all databases answer", owners)
+	if owners := notified.sorted(); len(owners) != 0 {
+		t.Fatalf("notified %v while all databases are healthy", owners)
 	}
 	must.Succeed(t, dying.ShutDown())
 	want := []string{"one", "two"}
-	wait.Until(t, "both owners are told of the end", func() bool { return slices.Equal(heard.sorted(), want) })
+	wait.Until(t, "both owners are notified", func() bool { return slices.Equal(notified.sorted(), want) })
 	p.CheckHealth(t.Context(), 3)
-	must.EqualList(t, heard.sorted(), want, "told: each owner must be told once, and nobody else")
+	must.EqualList(t, notified.sorted(), want, "notified owners")
 	must.Succeed(t, dying.StartAgain(t.Context()))
 	want = []string{"one", "one", "two", "two"}
-	wait.Until(t, "both owners are told that it is back", func() bool { return slices.Equal(heard.sorted(), want) })
+	wait.Until(t, "both owners are notified that it is back", func() bool { return slices.Equal(notified.sorted(), want) })
 }
 
-func TestADatabaseThatFallsSilentIsTold(t *testing.T) {
+func TestWatch_DetectsHungServer(t *testing.T) {
 	frozen := must.Get(postgres.Start(t.Context(), postgres.Options{})).Or(t)
 	must.End(t, frozen.Stop)
 	p := pools(t, database.PoolOptions{})
 	get(t, p, "one", connect.Config(t, frozen.URL("postgres")))
 	watching, stop := context.WithCancel(t.Context())
 	defer stop()
-	heard := &told{}
-	go p.Watch(watching, 50*time.Millisecond, heard.tell)
+	notified := &notifications{}
+	go p.Watch(watching, 50*time.Millisecond, notified.record)
 	must.Succeed(t, frozen.Pause())
-	wait.Until(t, "its owner is told", func() bool { return slices.Equal(heard.sorted(), []string{"one"}) })
+	wait.Until(t, "its owner is notified", func() bool { return slices.Equal(notified.sorted(), []string{"one"}) })
 	last := p.LastAnswer("one")
 	if last.IsZero() {
-		t.Fatal("when it answered is forgotten with its pool")
+		t.Fatal("LastAnswer was lost with the pool")
 	}
 	p.CheckHealth(t.Context(), 1)
 	if got := p.LastAnswer("one"); !got.Equal(last) {
@@ -81,7 +81,7 @@ func TestADatabaseThatFallsSilentIsTold(t *testing.T) {
 	}
 }
 
-func TestTheWatchKeepsTheLastAnswerFresh(t *testing.T) {
+func TestWatch_AdvancesLastAnswer(t *testing.T) {
 	p := pools(t, database.PoolOptions{})
 	get(t, p, "one", connect.Config(t, postgres.Shared(t).NewDatabase(t)))
 	asked := p.LastAnswer("one")
@@ -91,12 +91,37 @@ func TestTheWatchKeepsTheLastAnswerFresh(t *testing.T) {
 	watching, stop := context.WithCancel(t.Context())
 	defer stop()
 	go p.Watch(watching, 50*time.Millisecond, func(string, bool) {})
-	wait.Until(t, "an answer to the watch counts", func() bool { return p.LastAnswer("one").After(asked) })
+	wait.Until(t, "a health check advances LastAnswer", func() bool { return p.LastAnswer("one").After(asked) })
 	if at := p.LastAnswer("unknown"); !at.IsZero() {
 		t.Errorf("an unknown owner's database answered at %s", at)
 	}
 	p.Forget("one")
 	if at := p.LastAnswer("one"); !at.IsZero() {
 		t.Errorf("an owner that is gone is remembered: %s", at)
+	}
+}
+
+// idle_session_timeout closes pooled connections. That must not fail the next reconcile.
+func TestPools_ReplaceClosedIdleConnection(t *testing.T) {
+	url := postgres.Shared(t).NewDatabase(t)
+	admin := connect.Open(t, url)
+	brief := postgres.NewRole(t, url, "ALTER ROLE {role} SET idle_session_timeout = '1s'")
+	config := connect.Config(t, brief.URL)
+	p := pools(t, database.PoolOptions{})
+	for round := range 3 {
+		pool, err := p.Get(t.Context(), "owner", config)
+		if err != nil {
+			t.Fatalf("round %d: %v", round, err)
+		}
+		if err := pool.QueryRow(t.Context(), "SELECT 1").Scan(new(int)); err != nil {
+			t.Fatalf("round %d: %v", round, err)
+		}
+		wait.Until(t, "the server closes the connection", func() bool {
+			return postgres.Value[bool](t, admin,
+				"SELECT NOT EXISTS (SELECT FROM pg_stat_activity WHERE usename = $1)", brief.Name)
+		})
+		if pool.Stat().IdleConns() == 0 {
+			t.Fatalf("round %d: no idle connection in the pool: nothing was tried", round)
+		}
 	}
 }
