@@ -123,7 +123,7 @@ func TestEveryReasonStandsInTheTableAndInTheRunbookOnce(t *testing.T) {
 // The packages below do not import the API, and so repeat the reasons that they need.
 func TestEveryReasonOfAFailureIsOneOfTheAPI(t *testing.T) {
 	known := constantsIn(t, apiFile, "reason")
-	for _, file := range []string{"../database/reasons.go", "../dbschema/verdict.go", "../dbschema/errors.go", "../schedule/schedule.go"} {
+	for _, file := range []string{"../database/classify.go", "../dbschema/verdict.go", "../dbschema/errors.go", "../schedule/schedule.go"} {
 		for reason, name := range constantsIn(t, file, "reason") {
 			if _, exists := known[reason]; !exists {
 				t.Errorf("%s: %s is %q, which the API does not have", file, name, reason)
