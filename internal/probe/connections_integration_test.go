@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/beanstalkd/go-beanstalk"
 	"github.com/jackc/pgx/v5"
 
 	"github.com/messaginginbox/operator/internal/probe"
