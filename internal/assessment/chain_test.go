@@ -14,9 +14,9 @@ import (
 func TestRetentionCoversEveryLinkOfTheFailureChains(t *testing.T) {
 	const transports = `transports:
   - {name: orders, type: amqp, outbox: outbox, failureTransport: failed}
-  - {name: outbox, type: doctrine, inbox: false, failureTransport: outbox_failed}
-  - {name: outbox_failed, type: doctrine, inbox: false, redelivery: {maxAge: 240h}}
-  - {name: failed, type: doctrine, inbox: false, failureTransport: parked, redelivery: {maxAge: 48h}}
+  - {name: outbox, type: doctrine, scan: false, inbox: false, failureTransport: outbox_failed}
+  - {name: outbox_failed, type: doctrine, scan: false, inbox: false, redelivery: {maxAge: 240h}}
+  - {name: failed, type: doctrine, scan: false, inbox: false, failureTransport: parked, redelivery: {maxAge: 48h}}
   `
 	for name, test := range map[string]struct {
 		rest   string
@@ -24,13 +24,13 @@ func TestRetentionCoversEveryLinkOfTheFailureChains(t *testing.T) {
 		says   string
 	}{
 		// The window is 2225951.6 s (TestEveryLinkOfTheChainsCounts works it out), 680h9m6.76s with 10 %.
-		"covered": {"- {name: parked, type: doctrine, inbox: false, redelivery: {maxAge: 300h}}\n  retention: {period: 681h, applicationPeriod: 681h}", metav1.ConditionTrue,
+		"covered": {"- {name: parked, type: doctrine, scan: false, inbox: false, redelivery: {maxAge: 300h}}\n  retention: {period: 681h, applicationPeriod: 681h}", metav1.ConditionTrue,
 			"spec.retention.period is 681h and covers the 681h that a message of transport orders needs (618h20m and a margin of 10 %, rounded up)."},
-		"too short for the last link": {"- {name: parked, type: doctrine, inbox: false, redelivery: {maxAge: 300h}}\n  retention: {period: 336h, applicationPeriod: 681h}", metav1.ConditionFalse,
+		"too short for the last link": {"- {name: parked, type: doctrine, scan: false, inbox: false, redelivery: {maxAge: 300h}}\n  retention: {period: 336h, applicationPeriod: 681h}", metav1.ConditionFalse,
 			"spec.retention.period is 336h, but a message of transport orders can come back 618h20m after it was handled; with a margin of 10 % it needs 681h. Set spec.retention.period to 681h or more."},
-		"a link without maxAge": {"- {name: parked, type: doctrine, inbox: false}", metav1.ConditionFalse,
+		"a link without maxAge": {"- {name: parked, type: doctrine, scan: false, inbox: false}", metav1.ConditionFalse,
 			"Nothing bounds how late a message can come back. Declare spec.transports[parked].redelivery.maxAge."},
-		"a cycle": {"- {name: parked, type: doctrine, inbox: false, failureTransport: failed, redelivery: {maxAge: 300h}}", metav1.ConditionFalse,
+		"a cycle": {"- {name: parked, type: doctrine, scan: false, inbox: false, failureTransport: failed, redelivery: {maxAge: 300h}}", metav1.ConditionFalse,
 			"Nothing bounds how late a message can come back. Declare, or correct, spec.transports[parked].failureTransport (it closes the cycle failed -> parked -> failed)."},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -48,16 +48,16 @@ func TestAFailureTransportMustBeDeclaredOrDenied(t *testing.T) {
 	const (
 		answer  = ".failureTransport (who takes its failed messages; if nobody does, spec.discardsFailedMessages: true)"
 		orTaker = ".inbox: false (if it takes only what failed elsewhere; otherwise its failureTransport, or spec.discardsFailedMessages: true)"
-		failed  = "{name: failed, type: doctrine, inbox: false, redelivery: {maxAge: 24h}}"
+		failed  = "{name: failed, type: doctrine, scan: false, inbox: false, redelivery: {maxAge: 24h}}"
 	)
 	for transports, undeclared := range map[string][]string{
 		"{name: orders, type: amqp}":                                      {"spec.transports[orders]" + answer},
 		"{name: orders, type: amqp, failureTransport: failed}, " + failed: nil,
-		"{name: orders, type: amqp, outbox: o, failureTransport: failed}, {name: o, type: doctrine, inbox: false, failureTransport: failed}, {name: mail, type: redis}, " + failed: {"spec.transports[mail]" + answer},
-		"{name: orders, type: amqp, outbox: o, failureTransport: failed}, {name: o, type: doctrine, inbox: false}, " + failed:                                                      {"spec.transports[o]" + answer},
+		"{name: orders, type: amqp, outbox: o, failureTransport: failed}, {name: o, type: doctrine, scan: false, inbox: false, failureTransport: failed}, {name: mail, type: redis}, " + failed: {"spec.transports[mail]" + answer},
+		"{name: orders, type: amqp, outbox: o, failureTransport: failed}, {name: o, type: doctrine, scan: false, inbox: false}, " + failed:                                                      {"spec.transports[o]" + answer},
 		// Their own messages go on to a transport that nobody declared.
 		"{name: orders, type: amqp, failureTransport: slow}, {name: slow, type: amqp, redelivery: {maxAge: 24h}}": {"spec.transports[slow]" + orTaker},
-		"{name: reports, type: amqp, inbox: false, outbox: o}, {name: o, type: doctrine}":                         {"spec.transports[o]" + answer},
+		"{name: reports, type: amqp, inbox: false, outbox: o}, {name: o, type: doctrine, scan: false}":            {"spec.transports[o]" + answer},
 		"{name: orders, type: sync}, {name: reports, type: amqp, inbox: false}":                                   nil,
 	} {
 		t.Run(transports, func(t *testing.T) {
@@ -71,7 +71,7 @@ func TestAFailureTransportMustBeDeclaredOrDenied(t *testing.T) {
 
 // A sync transport that retries, or has a failure transport of its own, comes back.
 func TestRetentionOfSyncThatRetries(t *testing.T) {
-	const failed = ", {name: failed, type: doctrine, inbox: false, redelivery: {maxAge: 200h}}]"
+	const failed = ", {name: failed, type: doctrine, scan: false, inbox: false, redelivery: {maxAge: 200h}}]"
 	for options, want := range map[string]time.Duration{
 		"":                                      0,
 		"retry: false, failureTransport: false": 0,
@@ -87,7 +87,7 @@ func TestRetentionOfSyncThatRetries(t *testing.T) {
 }
 
 func TestAMessageOlderThanItsMaxAgeCountsInEveryLink(t *testing.T) {
-	spec := declared(t, "retention: {period: 2000h}\n  transports: [{name: a, type: amqp, failureTransport: f}, {name: f, type: doctrine, inbox: false, failureTransport: p, redelivery: {maxAge: 48h}}, {name: p, type: doctrine, inbox: false, redelivery: {maxAge: 72h}}]")
+	spec := declared(t, "retention: {period: 2000h}\n  transports: [{name: a, type: amqp, failureTransport: f}, {name: f, type: doctrine, scan: false, inbox: false, failureTransport: p, redelivery: {maxAge: 48h}}, {name: p, type: doctrine, scan: false, inbox: false, redelivery: {maxAge: 72h}}]")
 	observations := Observations{Oldest: map[string]time.Time{"p": noon.Add(-73 * time.Hour)}, Now: noon}
 	requirement, overruled := ObservedRequirement(spec, observations)
 	if safe := ObservedRetentionSafe(spec, requirement, observations, overruled); safe.Reason != v1alpha1.ReasonMaxAgeExceeded {

@@ -16,8 +16,8 @@ var someLoss = tablestats.Loss{
 	ID: "lost-20260504-120000", FoundAt: start, From: start.Add(-50 * time.Hour), To: start.Add(-2 * time.Hour), Cause: tablestats.CauseEmptied,
 }
 
-const lossSpec = "retention: {period: 336h}\n  transports: [{name: orders, type: amqp, outbox: outbox, failureTransport: failed}, {name: failed, type: doctrine, inbox: false, failureTransport: parked, redelivery: {maxAge: 24h}}, " +
-	"{name: parked, type: doctrine, inbox: false, redelivery: {maxAge: 24h}}, {name: outbox, type: doctrine, inbox: false, failureTransport: outbox_failed}, {name: outbox_failed, type: doctrine, inbox: false, redelivery: {maxAge: 24h}}]"
+const lossSpec = "retention: {period: 336h}\n  transports: [{name: orders, type: amqp, outbox: outbox, failureTransport: failed}, {name: failed, type: doctrine, scan: false, inbox: false, failureTransport: parked, redelivery: {maxAge: 24h}}, " +
+	"{name: parked, type: doctrine, scan: false, inbox: false, redelivery: {maxAge: 24h}}, {name: outbox, type: doctrine, scan: false, inbox: false, failureTransport: outbox_failed}, {name: outbox_failed, type: doctrine, scan: false, inbox: false, redelivery: {maxAge: 24h}}]"
 
 func TestLostProofsAreToldWithWhatToDo(t *testing.T) {
 	spec := declared(t, lossSpec)
@@ -94,7 +94,7 @@ func TestForHowLongNoProofMayGo(t *testing.T) {
 		"the window with its margin":        {"retention: {period: 168h, marginPercent: 10}\n  transports: [{name: orders, type: amqp, redelivery: {window: 100h}}]", 110 * time.Hour},
 		"the retention while it is shorter": {"retention: {period: 48h}\n  transports: [{name: orders, type: amqp, redelivery: {window: 100h}}]", 48 * time.Hour},
 		"the application's retention":       {"retention: {period: 168h, applicationPeriod: 60h}\n  transports: [{name: orders, type: amqp, redelivery: {window: 100h}}]", 60 * time.Hour},
-		"without a bound, the retention":    {"retention: {period: 168h}\n  transports: [{name: orders, type: amqp, failureTransport: failed}, {name: failed, type: doctrine, inbox: false}]", 168 * time.Hour},
+		"without a bound, the retention":    {"retention: {period: 168h}\n  transports: [{name: orders, type: amqp, failureTransport: failed}, {name: failed, type: doctrine, scan: false, inbox: false}]", 168 * time.Hour},
 		"nothing needs a proof":             {"retention: {period: 168h}\n  transports: [{name: orders, type: amqp, inbox: false}]", 0},
 	} {
 		t.Run(name, func(t *testing.T) {

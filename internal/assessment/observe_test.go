@@ -139,16 +139,16 @@ func TestAMessageThatWaitsForLongerThanTheDowntimeRaisesTheWindow(t *testing.T) 
 		origin    redelivery.Origin
 		says      string
 	}{
-		"just as long":                                              {"{name: a, type: doctrine}", day, day, redelivery.OriginDefault, ""},
-		"a second longer":                                           {"{name: a, type: doctrine}", day + time.Second, 25 * time.Hour, redelivery.OriginObserved, "a has a message that has waited for up to 25h, longer than its maxDowntime of 24h"},
+		"just as long":                                              {"{name: a, type: doctrine, scan: false}", day, day, redelivery.OriginDefault, ""},
+		"a second longer":                                           {"{name: a, type: doctrine, scan: false}", day + time.Second, 25 * time.Hour, redelivery.OriginObserved, "a has a message that has waited for up to 25h, longer than its maxDowntime of 24h"},
 		"a week, by whole hours":                                    {"{name: a, type: redis}", 7*day + time.Minute, 7*day + time.Hour, redelivery.OriginObserved, "up to 169h, longer than its maxDowntime of 24h"},
 		"longer than the transport declares":                        {"{name: a, type: redis, redelivery: {maxDowntime: 1h}}", 90 * time.Minute, 2 * time.Hour, redelivery.OriginObserved, "up to 2h, longer than its maxDowntime of 1h"},
 		"not so long as the transport says":                         {"{name: a, type: redis, redelivery: {maxDowntime: 72h}}", 2 * day, 3 * day, redelivery.OriginDeclared, ""},
 		"longer than the whole window":                              {"{name: a, type: redis, redelivery: {window: 48h}}", 50 * time.Hour, 50 * time.Hour, redelivery.OriginObserved, "up to 50h, longer than its window of 48h"},
 		"in RabbitMQ, where an age includes a message's own delays": {"{name: a, type: amqp}", 3 * day, day, redelivery.OriginDefault, ""},
-		"in an outbox":                                              {"{name: b, type: beanstalkd, outbox: a}, {name: a, type: doctrine, inbox: false}", day + time.Second, 25 * time.Hour, redelivery.OriginObserved, "a has a message that has waited for up to 25h, longer than its maxDowntime of 24h"},
-		"in a failure transport, where it may stay":                 {"{name: b, type: beanstalkd, failureTransport: a}, {name: a, type: doctrine, inbox: false, redelivery: {maxAge: 72h}}", 2 * day, day, redelivery.OriginDefault, ""},
-		"in a transport that nothing protects":                      {"{name: a, type: doctrine, inbox: false}", 3 * day, day, redelivery.OriginDefault, ""},
+		"in an outbox":                                              {"{name: b, type: beanstalkd, outbox: a}, {name: a, type: doctrine, scan: false, inbox: false}", day + time.Second, 25 * time.Hour, redelivery.OriginObserved, "a has a message that has waited for up to 25h, longer than its maxDowntime of 24h"},
+		"in a failure transport, where it may stay":                 {"{name: b, type: beanstalkd, failureTransport: a}, {name: a, type: doctrine, scan: false, inbox: false, redelivery: {maxAge: 72h}}", 2 * day, day, redelivery.OriginDefault, ""},
+		"in a transport that nothing protects":                      {"{name: a, type: doctrine, scan: false, inbox: false}", 3 * day, day, redelivery.OriginDefault, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			spec := declared(t, "transports: ["+test.transport+"]")
@@ -202,8 +202,8 @@ func TestAMessageOlderThanItsMaxAgeMakesTheRetentionUnsafe(t *testing.T) {
 	const transports = `retention: {period: 1000h, applicationPeriod: 1000h}
   transports:
   - {name: a, type: amqp, failureTransport: failed}
-  - {name: failed, type: doctrine, inbox: false, redelivery: {maxAge: 336h}}
-  - {name: lonely, type: doctrine, inbox: false, redelivery: {maxAge: 1h}}`
+  - {name: failed, type: doctrine, scan: false, inbox: false, redelivery: {maxAge: 336h}}
+  - {name: lonely, type: doctrine, scan: false, inbox: false, redelivery: {maxAge: 1h}}`
 	spec := declared(t, transports)
 	judge := func(transport string, age time.Duration) metav1.Condition {
 		observations := Observe([]probe.Result{seen(transport, probe.Observation{Pending: 1, Oldest: of(noon.Add(-age))})}, nil, noon)

@@ -81,7 +81,7 @@ func TestResourcesOfOneTable(t *testing.T) {
 
 // pg_upgrade keeps the oids and changes the system identifier. A resource whose connection is broken still tells the old one.
 func TestAnUpgradedServerIsNotAnotherOneWhileAResourceCannotSeeIt(t *testing.T) {
-	const spec = "transports: [{name: orders, type: amqp}]\n  retention: {period: 200h}"
+	const spec = "transports: [{name: orders, type: amqp}]\n  retention: {period: 200h, applicationPeriod: Never}"
 	const refused = "MessagingInbox other names the same table and transports and needs the proofs for 300h, but spec.retention.period is 200h here. " +
 		"Set it to 300h or more. If both mean the same queue, declare it in one resource only, with the longer settings. " +
 		"If two applications only use the same name, give one of them a table of its own (inbox.table_name). " +
@@ -110,7 +110,7 @@ func TestAnUpgradedServerIsNotAnotherOneWhileAResourceCannotSeeIt(t *testing.T) 
 }
 
 func TestWhoIsKeptFromHarmIsToldOfIt(t *testing.T) {
-	const spec = "transports: [{name: orders, type: amqp}]\n  retention: {period: 200h}"
+	const spec = "transports: [{name: orders, type: amqp}]\n  retention: {period: 200h, applicationPeriod: Never}"
 	for name, test := range map[string]struct {
 		edit func(*v1alpha1.MessagingInbox)
 		want string // empty: it is not harmed

@@ -15,7 +15,7 @@ import (
 )
 
 func TestRecordsThatVanishMakeTheRetentionUnsafe(t *testing.T) {
-	spec := declared(t, "retention: {period: 336h}\n  transports: [{name: orders, type: amqp}]")
+	spec := declared(t, "retention: {period: 336h, applicationPeriod: Never}\n  transports: [{name: orders, type: amqp}]")
 	verdict := RetentionSafe(spec, Requirement(spec))
 	if watched := WatchRetention(verdict, spec, &tablestats.History{ForeignDeletes: 12_345}, nil, start); !reflect.DeepEqual(watched, verdict) {
 		t.Errorf("deletions of expired records are no harm, yet RetentionSafe = %s (%s)", watched.Status, watched.Reason)
