@@ -25,7 +25,7 @@ func TestRetentionCoversEveryLinkOfTheFailureChains(t *testing.T) {
 	}{
 		// The window is 2225951.6 s (TestEveryLinkOfTheChainsCounts works it out), 680h9m6.76s with 10 %.
 		"covered": {"- {name: parked, type: doctrine, scan: false, inbox: false, redelivery: {maxAge: 300h}}\n  retention: {period: 681h, applicationPeriod: 681h}", metav1.ConditionTrue,
-			"spec.retention.period is 681h and covers the 681h that a message of transport orders needs (618h20m and a margin of 10 %, rounded up)."},
+			"spec.retention.period is 681h and covers the 681h that a message of transport orders needs (618h20m and a margin of 10 %, rounded up). The maxAge of outbox_failed, failed, parked is declared but not verified by a scan."},
 		"too short for the last link": {"- {name: parked, type: doctrine, scan: false, inbox: false, redelivery: {maxAge: 300h}}\n  retention: {period: 336h, applicationPeriod: 681h}", metav1.ConditionFalse,
 			"spec.retention.period is 336h, but a message of transport orders can come back 618h20m after it was handled; with a margin of 10 % it needs 681h. Set spec.retention.period to 681h or more."},
 		"a link without maxAge": {"- {name: parked, type: doctrine, scan: false, inbox: false}", metav1.ConditionFalse,
