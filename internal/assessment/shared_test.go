@@ -31,7 +31,7 @@ func ofTable(t *testing.T, name, spec string, required time.Duration, edit func(
 }
 
 func TestResourcesOfOneTable(t *testing.T) {
-	const both = "transports: [{name: orders, type: amqp}, {name: mail, type: amqp}]\n  retention: {period: 168h}"
+	const both = "transports: [{name: orders, type: amqp}, {name: mail, type: amqp}]\n  retention: {period: 168h, applicationPeriod: Never}"
 	elsewhere := func(inbox *v1alpha1.MessagingInbox) { inbox.Namespace = "secret" }
 	for name, test := range map[string]struct {
 		other   v1alpha1.MessagingInbox
@@ -41,17 +41,17 @@ func TestResourcesOfOneTable(t *testing.T) {
 	}{
 		"enough for both": {ofTable(t, "other", both, 100*time.Hour, nil), "",
 			"MessagingInbox other prunes proofs of the same transports in this table after 168h.", 168 * time.Hour},
-		"a longer window, one common transport": {ofTable(t, "other", "transports: [{name: mail, type: amqp}]\n  retention: {period: 400h}", 300*time.Hour, nil),
+		"a longer window, one common transport": {ofTable(t, "other", "transports: [{name: mail, type: amqp}]\n  retention: {period: 400h, applicationPeriod: Never}", 300*time.Hour, nil),
 			"MessagingInbox other names the same table and transports and needs the proofs for 300h, but spec.retention.period is 200h here", "proofs of the same transports in this table after 400h", 200 * time.Hour},
-		"a longer window, no common transport": {ofTable(t, "other", "transports: [{name: reports, type: amqp}]\n  retention: {period: 400h}", 300*time.Hour, nil),
+		"a longer window, no common transport": {ofTable(t, "other", "transports: [{name: reports, type: amqp}]\n  retention: {period: 400h, applicationPeriod: Never}", 300*time.Hour, nil),
 			"", "proofs of other transports in this table after 400h", 200 * time.Hour},
-		"a shorter retention, no common transport": {ofTable(t, "other", "transports: [{name: reports, type: amqp}]\n  retention: {period: 24h}", 20*time.Hour, nil),
+		"a shorter retention, no common transport": {ofTable(t, "other", "transports: [{name: reports, type: amqp}]\n  retention: {period: 24h, applicationPeriod: Never}", 20*time.Hour, nil),
 			"", "proofs of other transports in this table after 24h", 24 * time.Hour},
 		"without a bound": {ofTable(t, "other", both, 0, func(inbox *v1alpha1.MessagingInbox) { inbox.Status.Retention.RequiredWithMargin = nil }),
 			"nothing bounds how late its messages can come back", "prunes", 168 * time.Hour},
 		"in another namespace": {ofTable(t, "other", both, 300*time.Hour, elsewhere),
 			"A MessagingInbox of another namespace names the same table and transports and needs the proofs for 300h", "A MessagingInbox of another namespace prunes proofs of the same transports in this table after 168h.", 168 * time.Hour},
-		"too short for this one, and so refused": {ofTable(t, "other", "transports: [{name: mail, type: amqp}]\n  retention: {period: 90h}", 80*time.Hour, nil), "", "", 200 * time.Hour},
+		"too short for this one, and so refused": {ofTable(t, "other", "transports: [{name: mail, type: amqp}]\n  retention: {period: 90h, applicationPeriod: Never}", 80*time.Hour, nil), "", "", 200 * time.Hour},
 		"suspended":                              {ofTable(t, "other", both+"\n  suspend: true", 100*time.Hour, nil), "", "", 200 * time.Hour},
 		"a table of another server":              {ofTable(t, "other", both, 300*time.Hour, func(inbox *v1alpha1.MessagingInbox) { inbox.Status.Schema.SystemIdentifier = "7002" }), "", "", 200 * time.Hour},
 		"a server that nobody may ask for its name": {ofTable(t, "other", both, 300*time.Hour, func(inbox *v1alpha1.MessagingInbox) { inbox.Status.Schema.SystemIdentifier = "" }),
