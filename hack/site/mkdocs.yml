@@ -23,6 +23,7 @@ nav:
   - The contract: docs/contract.md
   - The safety case: docs/safety.md
   - The threat model: docs/security.md
+  - Renewal: docs/renewal.md
   - Several clusters: docs/clusters.md
   - Questions: docs/faq.md
   - Alternatives: docs/alternatives.md
