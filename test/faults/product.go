@@ -37,7 +37,6 @@ func buildProduct(ctx context.Context) (*product, error) {
 	if err == nil {
 		build := exec.CommandContext(ctx, "go", "build", "-o", p.program(), ".")
 		build.Dir = strings.TrimSpace(string(root))
-		build.Env = append(os.Environ(), "CGO_ENABLED=0")
 		var output []byte
 		if output, err = build.CombinedOutput(); err != nil {
 			err = fmt.Errorf("%w\n%s", err, output)
