@@ -3,7 +3,6 @@ package consumer
 import (
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -34,11 +33,12 @@ type Stock struct {
 	Waiting int64
 }
 
-// Publish sends orders, numbered from 1.
+// Publish sends count orders with unique numbers.
 func (s Shop) Publish(ctx context.Context, count int) error {
 	return s.visit(ctx, func(broker *Doctrine, _ *pgx.Conn) error {
-		for number := range count {
-			if err := broker.Publish(ctx, Message{ID: NewMessageID(), Body: fmt.Sprintf("order-%d", number+1)}, 0); err != nil {
+		for range count {
+			id := NewMessageID()
+			if err := broker.Publish(ctx, Message{ID: id, Body: "order-" + id}, 0); err != nil {
 				return err
 			}
 		}
