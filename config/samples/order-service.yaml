@@ -1,18 +1,10 @@
-# An order service on RabbitMQ. Its messages leave only after the transaction that caused
-# them: an outbox in PostgreSQL keeps them until a relay publishes them. What fails for
-# good waits in a failure queue. The Secret holds the application's own DATABASE_URL:
+# An order service on RabbitMQ, with an outbox and a failure queue in PostgreSQL. The Secret holds
+# the application's DATABASE_URL:
 #
 #   printf %s "$DATABASE_URL" | kubectl create secret generic order-service-database --from-file=url=/dev/stdin
 #
-# How late a message of `orders` can come back:
-#   handlers              2m      spec.redelivery.maxHandlerTime, twice
-#   outbox           1h4m15.7s    3662s redelivery + 193.7s of retries
-#   its failures    49h4m15.7s    48h in the failure queue, then its own retries and redelivery
-#   redelivery           4m6s     3 heartbeats + the first retry delay
-#   retries             35m6s     60s, 120s, 240s, 480s, 960s, each with jitter and rounded up
-#   failure queue   49h4m15.7s    the same for what the handlers cannot handle
-#   downtime              24h     spec.redelivery.maxDowntime
-#   together     123h53m59.1s, with the margin of 10 % 136h17m23.01s: 168h are safe.
+# The operator scans both Doctrine queues and renews the records of their messages. Run
+# `inbox window -f` on this file to see the required retention.
 apiVersion: messaginginbox.dev/v1alpha1
 kind: MessagingInbox
 metadata:
@@ -54,5 +46,3 @@ spec:
   - name: failed
     type: doctrine
     inbox: false
-    redelivery:
-      maxAge: 48h # a cron job removes what nobody has retried in two days

@@ -2,13 +2,8 @@
 #
 #   printf %s "$DATABASE_URL" | kubectl create secret generic shop-database --from-file=url=/dev/stdin
 #
-# The deciding transport is `imports`, whose handlers may run for an hour:
-#   handlers         2h           maxHandlerTime, twice
-#   redelivery       2h1m2s       redeliver_timeout 2h + check_delayed_interval 60s + 2s
-#   retries        3m13.7s        7.7s of delays, each of 3 retries may wait 62s for the next check
-#   failure queue  49h4m15.7s     48h, then its own retries and redelivery
-#   downtime        24h
-#   together       77h8m31.4s, with the margin of 10 % 84h51m22.54s: 120h are safe.
+# The operator renews the records of failed messages, so the failure queue needs no maxAge. Run
+# `inbox window -f` on this file to see the required retention.
 apiVersion: messaginginbox.dev/v1alpha1
 kind: MessagingInbox
 metadata:
@@ -21,7 +16,7 @@ spec:
     # The operator creates the table. Set Observe if a Doctrine migration creates it (docs/database.md).
     policy: Apply
   retention:
-    period: 120h
+    period: 168h
     applicationPeriod: 168h
   transports:
   - name: async
@@ -36,8 +31,6 @@ spec:
   - name: failed
     type: doctrine
     inbox: false
-    redelivery:
-      maxAge: 48h
   pruning:
     schedule: "*/30 1-5 * * *" # at night, when nobody shops
     timeZone: Europe/Berlin
