@@ -35,6 +35,9 @@ func (d *demo) createDatabases(ctx context.Context) error {
 		if err = d.env.Postgres.CreateDatabase(ctx, name); err != nil {
 			return err
 		}
+		if err = d.env.Postgres.Exec(ctx, name, symfony.MessagesTable); err != nil {
+			return err
+		}
 		if err = d.env.PutSecret(ctx, namespace, name+"-database", "url", d.env.Postgres.URL(name)); err != nil {
 			return err
 		}

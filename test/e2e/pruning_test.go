@@ -16,7 +16,6 @@ import (
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/test/must"
 	"github.com/messaginginbox/operator/test/postgres"
-	"github.com/messaginginbox/operator/test/symfony"
 )
 
 const (
@@ -94,7 +93,7 @@ func TestAPodWithOnlySelectAndDeletePrunes(t *testing.T) {
 func TestAnUnsafeRetentionGetsNoPodUntilItIsMended(t *testing.T) {
 	t.Parallel()
 	made := newTeam(t)
-	unsafe := "transports: [{name: orders, type: amqp, failureTransport: failed}, {name: failed, type: doctrine, inbox: false, redelivery: {maxAge: 336h}}]\n"
+	unsafe := "transports: [{name: orders, type: amqp, failureTransport: failed}, {name: failed, type: doctrine, inbox: false, scan: false, redelivery: {maxAge: 336h}}]\n"
 	made.apply(t, unsafe+everyMinute)
 	made.awaitCondition(t, v1alpha1.ConditionRetentionSafe, metav1.ConditionFalse, v1alpha1.ReasonTooShort)
 	made.awaitCondition(t, v1alpha1.ConditionSchemaReady, metav1.ConditionTrue, v1alpha1.ReasonContractMet)
@@ -152,26 +151,14 @@ pruning:
 	}
 }
 
-// The kernel ends a container that needs more than its limit.
-func TestAPodNeedsLittleMemory(t *testing.T) {
+// The kernel kills a container that exceeds its memory limit.
+func TestPrune_DeletesMillionRecordsIn30MiB(t *testing.T) {
 	t.Parallel()
-	const failed = "- {name: failed, type: doctrine, inbox: false, redelivery: {maxAge: 48h}, observe: {urlSecretRef: {name: failed}}}"
-	for name, test := range map[string]struct{ limit, transports string }{
-		"without a guard":           {"30Mi", "- {name: orders, type: amqp}"},
-		"guarding 200,000 messages": {"64Mi", "- {name: orders, type: amqp, failureTransport: failed}\n" + failed},
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			made := newTeam(t)
-			made.execute(t, symfony.MessagesTable)
-			made.execute(t, `INSERT INTO messenger_messages (queue_name, headers, body) SELECT 'failed', json_build_object('message_id', md5(n::text)), '{}' FROM generate_series(1, 200000) n`)
-			made.putSecret(t, "failed", "doctrine://default?queue_name=failed")
-			made.apply(t, "pruning: {schedule: '0 0 1 1 *', job: {resources: {requests: {memory: 30Mi}, limits: {memory: "+test.limit+"}}}}\ntransports:\n"+test.transports)
-			made.awaitReady(t)
-			made.execute(t, `INSERT INTO messenger_inbox SELECT 'orders', gen_random_uuid(), '2020-01-01'::timestamp + n * interval '1 s' FROM generate_series(1, 1000000) n`)
-			if run := made.prune(t).Status.Pruning.LastRun; run.Result != v1alpha1.RunDone || run.RowsDeleted != 1_000_000 {
-				t.Errorf("with a limit of %s: %+v", test.limit, run)
-			}
-		})
+	app := newTeam(t)
+	app.createExpiredRecords(t, 1_000_000)
+	app.apply(t, safe+"pruning: {"+idleSchedule()+", job: {resources: {requests: {memory: 30Mi}, limits: {memory: 30Mi}}}}")
+	app.awaitReady(t)
+	if run := app.prune(t); run.Result != v1alpha1.RunDone || run.RowsDeleted != 1_000_000 {
+		t.Errorf("run = %+v", run)
 	}
 }

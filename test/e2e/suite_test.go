@@ -69,6 +69,10 @@ func newTeam(t *testing.T) team {
 	must.Succeed(t, env.Postgres.CreateDatabase(t.Context(), name))
 	made := team{namespace: name, url: env.Postgres.URL(name)}
 	made.putSecret(t, "database", made.url)
+	// The Jobs of finished tests would slow down the remaining ones.
+	must.End(t, func() error {
+		return kube.DeleteAllOf(context.Background(), &v1alpha1.MessagingInbox{}, client.InNamespace(name))
+	})
 	return made
 }
 

@@ -1,0 +1,155 @@
+//go:build e2e
+
+package e2e
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/controllers"
+	"github.com/messaginginbox/operator/test/brokers"
+	"github.com/messaginginbox/operator/test/must"
+	"github.com/messaginginbox/operator/test/postgres"
+	"github.com/messaginginbox/operator/test/symfony"
+)
+
+// idleSchedule returns an hourly schedule whose next tick is at least 50 minutes away.
+func idleSchedule() string {
+	return fmt.Sprintf("schedule: '%d * * * *'", time.Now().UTC().Add(-5*time.Minute).Minute())
+}
+
+// prune creates a Job, as kubectl inbox prune does, and returns its run.
+func (made team) prune(t *testing.T) *v1alpha1.PruningRun {
+	t.Helper()
+	name, tag := imageOfManager(t)
+	image := controllers.JobImage{Name: name + ":" + tag, PullPolicy: corev1.PullIfNotPresent}
+	job := must.Get(controllers.PruneNow(t.Context(), kube, made.inbox(t), image, false)).Or(t)
+	return made.await(t, "the end of "+job.Name, func(inbox *v1alpha1.MessagingInbox) bool {
+		pruning := inbox.Status.Pruning
+		return pruning != nil && pruning.LastRun != nil && pruning.LastRun.Job == job.Name
+	}).Status.Pruning.LastRun
+}
+
+// createExpiredRecords creates Symfony's inbox table with the 40-day-old records "1" to count.
+func (made team) createExpiredRecords(t *testing.T, count int) {
+	t.Helper()
+	made.execute(t, symfony.InboxTable)
+	made.execute(t, `INSERT INTO messenger_inbox SELECT 'orders', n::text, now() - interval '40 days' - n * interval '1s'
+		FROM generate_series(1, $1::int) n`, count)
+	made.execute(t, symfony.InboxIndex)
+}
+
+func (made team) recordIDs(t *testing.T) string {
+	t.Helper()
+	return made.text(t, `SELECT coalesce(string_agg(message_id, ' ' ORDER BY message_id), '')
+		FROM messenger_inbox WHERE consumer = 'orders'`)
+}
+
+func wantRun(t *testing.T, run *v1alpha1.PruningRun, renewed, deleted int64) {
+	t.Helper()
+	if run.Result != v1alpha1.RunDone || run.Scan == nil || run.Scan.Problem != "" ||
+		run.Scan.RecordsRenewed != renewed || run.RowsDeleted != deleted {
+		t.Fatalf("run = %+v, scan = %+v, want %d records renewed and %d deleted", run, run.Scan, renewed, deleted)
+	}
+}
+
+// The pruning role has no privilege on the queue table.
+func TestRenewal_DeletesOtherRecordsAfterHold(t *testing.T) {
+	t.Parallel()
+	const password = "hunter2-of-the-pruner"
+	app := newTeam(t)
+	app.createExpiredRecords(t, 1000)
+	app.execute(t, symfony.MessagesTable)
+	const send = `INSERT INTO messenger_messages (queue_name, headers, body, created_at)
+		VALUES ($1, $2, $3, now() - interval '40 days')`
+	headers, body := symfony.PHP("1")
+	app.execute(t, send, "failed", headers, body)
+	headers, body = symfony.JSON("2")
+	app.execute(t, send, "undeclared", headers, body)
+	role := postgres.NewRole(t, app.url, "ALTER ROLE {role} PASSWORD '"+password+"'",
+		"GRANT SELECT, INSERT, UPDATE, DELETE ON messenger_inbox TO {role}")
+	app.putSecret(t, "pruner", postgres.As(t, app.url, role.Name, password))
+	app.apply(t, `pruning: {`+idleSchedule()+`}
+database: {urlSecretRef: {name: database}, pruningURLSecretRef: {name: pruner}}
+redelivery: {maxHandlerTime: 1s}
+transports:
+- {name: orders, type: doctrine, failureTransport: failed}
+- {name: failed, type: doctrine, inbox: false}`)
+	wantRun(t, app.awaitRun(t), 2, 0)
+	app.awaitReady(t)
+
+	app.await(t, "the end of the hold", func(inbox *v1alpha1.MessagingInbox) bool {
+		renewal := inbox.Status.Renewal
+		return renewal != nil && renewal.HoldUntil != nil && time.Since(renewal.HoldUntil.Time) > time.Second
+	})
+	wantRun(t, app.prune(t), 0, 998)
+	must.Equal(t, app.recordIDs(t), "1 2", "remaining records")
+	app.mustShowNo(t, env.Postgres.Password(), password)
+}
+
+func TestRenewal_ScansRedis(t *testing.T) {
+	t.Parallel()
+	const password = "hunter2-of-redis"
+	app, host := newTeam(t), env.Postgres.Host()
+	broker := brokers.RunRedis(t, "--bind", "127.0.0.1", host, "--protected-mode", "no")
+	admin := redis.NewClient(must.Get(redis.ParseURL(broker.URL())).Or(t))
+	must.End(t, admin.Close)
+	do := func(command ...any) {
+		t.Helper()
+		must.Succeed(t, admin.Do(t.Context(), command...).Err())
+	}
+	do("ACL", "SETUSER", "inbox", "on", ">"+password, "~failed", "~failed__queue",
+		"+xinfo|groups", "+xlen", "+xpending", "+xrange", "+zcount", "+zcard", "+zrevrange")
+	do("XGROUP", "CREATE", "failed", "symfony", "0", "MKSTREAM")
+	do("XADD", "failed", "*", "message", symfony.Entry(symfony.JSON("1")))
+	do("XREADGROUP", "GROUP", "symfony", "consumer", "STREAMS", "failed", ">")
+	do("XADD", "failed", "*", "message", symfony.Entry(symfony.PHP("2")))
+	do("ZADD", "failed__queue", time.Now().Add(time.Hour).UnixMilli(), symfony.Entry(symfony.JSON("3")))
+
+	app.createExpiredRecords(t, 1000)
+	url := strings.Replace(broker.URL(), "127.0.0.1", "inbox:"+password+"@"+host, 1)
+	app.putSecret(t, "failed", url+"/failed/symfony")
+	// The retention covers maxAge, so there is no initial hold.
+	app.apply(t, `pruning: {`+idleSchedule()+`}
+transports:
+- {name: orders, type: amqp, failureTransport: failed}
+- {name: failed, type: redis, inbox: false, redelivery: {maxAge: 48h}, observe: {urlSecretRef: {name: failed}}}`)
+	wantRun(t, app.awaitRun(t), 3, 997)
+	must.Equal(t, app.recordIDs(t), "1 2 3", "remaining records")
+
+	do("CONFIG", "SET", "bind", "127.0.0.1") // refuses connections from pods
+	run := app.prune(t)
+	app.awaitCondition(t, v1alpha1.ConditionRecordsRenewed, metav1.ConditionFalse, v1alpha1.ReasonRenewalIncomplete)
+	must.Say(t, run.Scan.Problem, host)
+
+	do("CONFIG", "SET", "bind", "127.0.0.1 "+host)
+	wantRun(t, app.prune(t), 0, 0)
+	app.awaitCondition(t, v1alpha1.ConditionRecordsRenewed, metav1.ConditionTrue, v1alpha1.ReasonRenewed)
+	app.mustShowNo(t, env.Postgres.Password(), password)
+}
+
+// The kernel kills a container that exceeds its memory limit.
+func TestRenewal_RenewsMillionRecordsIn64MiB(t *testing.T) {
+	t.Parallel()
+	const messages = 1_000_000
+	app := newTeam(t)
+	app.createExpiredRecords(t, messages)
+	app.execute(t, symfony.MessagesTable)
+	app.execute(t, `INSERT INTO messenger_messages (queue_name, headers, body)
+		SELECT 'failed', json_build_object('message_id', n::text), '{}' FROM generate_series(1, $1::int) n`, messages)
+	app.apply(t, `pruning: {`+idleSchedule()+`, job: {resources: {requests: {memory: 30Mi}, limits: {memory: 64Mi}}}}
+transports:
+- {name: orders, type: doctrine, failureTransport: failed}
+- {name: failed, type: doctrine, inbox: false}`)
+	// On a busy machine, this run takes longer than awaitRun waits.
+	kubectl(t, "-n", app.namespace, "wait", "--for=jsonpath={.status.pruning.lastRun.job}", "inbox/orders",
+		"--timeout=15m")
+	wantRun(t, app.awaitRun(t), messages, 0)
+}
