@@ -77,15 +77,15 @@ func TestNoMessageQuotesAValueFromTheWrongField(t *testing.T) {
 	const dsn, secret = "amqp://user:S3cr3t@rabbit/x", "S3cr3t"
 	parameters := "parameters: { dsn: '" + dsn + "' }\n"
 	for transports, want := range map[string]string{
-		"a: { dsn: 'amqp://h', failure_transport: '" + dsn + "' }":                 "m.yaml:2:81: transports.a.failure_transport holds a DSN, where a name belongs",
-		"a: { dsn: 'amqp://h', inbox: { connection: '%dsn%' } }":                   "transports.a.inbox.connection holds a DSN, where a name belongs",
-		"a: { dsn: 'amqp://h', retry_strategy: { service: '" + dsn + "' } }":       "transports.a.retry_strategy.service holds a DSN, where a name belongs",
-		"a: { dsn: 'amqp://h', retry_strategy: { service: '%dsn%' } }":             "transports.a.retry_strategy.service holds a DSN, where a name belongs",
+		"a: { dsn: 'amqp://h', failure_transport: '" + dsn + "' }":                 "m.yaml:2:81: transports.a.failure_transport must be a name, not a DSN",
+		"a: { dsn: 'amqp://h', inbox: { connection: '%dsn%' } }":                   "transports.a.inbox.connection must be a name, not a DSN",
+		"a: { dsn: 'amqp://h', retry_strategy: { service: '" + dsn + "' } }":       "transports.a.retry_strategy.service must be a name, not a DSN",
+		"a: { dsn: 'amqp://h', retry_strategy: { service: '%dsn%' } }":             "transports.a.retry_strategy.service must be a name, not a DSN",
 		"a: { dsn: 'amqp://h', retry_strategy: { delay: '%dsn%' } }":               "transports.a.retry_strategy.delay is not a number",
 		"a: { dsn: 'amqp://h', retry_strategy: { max_retries: 'S3cr3t' } }":        "transports.a.retry_strategy.max_retries is not a number",
-		"a: { dsn: 'amqp://h', retry_strategy: { '" + dsn + "': 1 } }":             "is no option of a retry strategy",
+		"a: { dsn: 'amqp://h', retry_strategy: { '" + dsn + "': 1 } }":             "is not a valid retry_strategy option",
 		"a: { dsn: 'doctrine://default', options: { redeliver_timeout: S3cr3t } }": "transports.a.options.redeliver_timeout is no number",
-		"'" + dsn + "': ~": "m.yaml:2:40: the name of a transport holds a DSN",
+		"'" + dsn + "': ~": "m.yaml:2:40: a transport name must not be a DSN",
 		"a: { dsn: 'amqp://h', failure_transport: 'user:S3cr3t@h' }": `failure_transport names "***"`,
 	} {
 		source := messenger.Source{Name: "m.yaml", Content: []byte(parameters + "framework: { messenger: { transports: {" + transports + "} } }")}

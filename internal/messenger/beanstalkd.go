@@ -5,7 +5,7 @@ import "github.com/messaginginbox/operator/internal/redelivery"
 func init() {
 	register(redelivery.Beanstalkd, kind{
 		ports:      map[string]string{"beanstalkd": "11300"},
-		options:    map[string]optionIs{"bury_on_reject": text, "timeout": number, "ttr": number, "tube_name": text},
+		options:    map[string]optionType{"bury_on_reject": text, "timeout": number, "ttr": number, "tube_name": text},
 		optionsWin: true,
 		destinations: func(t *Transport) []Destination {
 			return []Destination{{t.broker(), t.setting("tube_name", "default")}}
@@ -16,8 +16,8 @@ func init() {
 			}
 			return nil
 		},
-		lookThrough: "<the DSN of beanstalkd>",
-		place: func(t *Transport) []ObserveField {
+		secretPlaceholder: "<the Beanstalkd DSN>",
+		observeFields: func(t *Transport) []ObserveField {
 			return []ObserveField{{Field: "queue", Value: t.Setting("tube_name").Text()}}
 		},
 	})

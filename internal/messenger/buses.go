@@ -2,6 +2,48 @@ package messenger
 
 import "strconv"
 
+// Bus is one message bus.
+type Bus struct {
+	Name       string
+	At         Position
+	Middleware []Middleware
+	// WithoutDefaults is the default_middleware key if it is disabled. The bus then has only the
+	// listed middleware.
+	WithoutDefaults Field
+}
+
+// Middleware is one middleware of a bus.
+type Middleware struct {
+	Name      string
+	Arguments []*Value
+	At        Position
+}
+
+// Has returns the named middleware, or nil if the bus does not list it.
+func (b *Bus) Has(name string) *Middleware {
+	for i := range b.Middleware {
+		if b.Middleware[i].Name == name {
+			return &b.Middleware[i]
+		}
+	}
+	return nil
+}
+
+// Argument returns the middleware's first argument, or "".
+func (m *Middleware) Argument() string {
+	if len(m.Arguments) == 0 {
+		return ""
+	}
+	return textOf(m.Arguments[0])
+}
+
+// Route sends a message class to transports.
+type Route struct {
+	Message string
+	Senders []Field
+	At      Position
+}
+
 func (l *loader) mergeBuses(entry Entry) {
 	for _, bus := range l.namedChildren("name", "buses", entry) {
 		l.mergeBus(bus)
@@ -13,8 +55,8 @@ func (l *loader) mergeBuses(entry Entry) {
 }
 
 func (l *loader) mergeBus(entry Entry) {
-	if holdsDSN(entry.Key) {
-		l.failures.add(entry.At, "the name of a bus holds a DSN")
+	if containsDSN(entry.Key) {
+		l.failures.add(entry.At, "a bus name must not be a DSN")
 		return
 	}
 	var bus *Bus
@@ -30,8 +72,8 @@ func (l *loader) mergeBus(entry Entry) {
 	if entry.Value.Kind == Null {
 		return
 	}
-	for _, child := range l.plurals("buses."+entry.Key+".", normalize(l.children("buses."+entry.Key, entry)), busPlurals) {
-		l.recognize(busKeys, "key of a bus", "buses."+entry.Key+".", child)
+	for _, child := range l.pluralize("buses."+entry.Key+".", normalize(l.children("buses."+entry.Key, entry)), busPlurals) {
+		l.checkKey(busKeys, "bus key", "buses."+entry.Key+".", child)
 		switch path := "buses." + entry.Key + "." + child.Key; child.Key {
 		case "middleware":
 			bus.Middleware = l.middleware(path, child)
@@ -41,18 +83,19 @@ func (l *loader) mergeBus(entry Entry) {
 			l.checkMessages(path, child)
 		case "default_middleware":
 			if value := child.Value; value.Kind == Number || value.Kind == List && len(value.Items) > 0 {
-				l.failures.add(value.At, "%s is %s: Symfony allows true, false, allow_no_handlers or a map", path, value.Kind)
+				l.failures.add(value.At, "%s is %s: use true, false, allow_no_handlers or a map", path, value.Kind)
 				continue
 			}
 			bus.WithoutDefaults = Field{}
-			if value := enabledOf(child); value.Kind == Bool && value.Text.text == "false" || value.Kind == Text && value.Text.text != "allow_no_handlers" {
+			if value := enabledOf(child); value.Kind == Bool && value.Text.text == "false" ||
+				value.Kind == Text && value.Text.text != "allow_no_handlers" {
 				bus.WithoutDefaults = fieldOf(path, value)
 			}
 		}
 	}
 }
 
-// enabledOf is the value of a switch, also where it is a map.
+// enabledOf returns the enabled key if entry is a map that has one, and otherwise the entry's value.
 func enabledOf(entry Entry) *Value {
 	if enabled := entry.Value.Get("enabled"); entry.Value.Kind == Map && enabled != nil {
 		return enabled
@@ -63,56 +106,56 @@ func enabledOf(entry Entry) *Value {
 // middleware reads a name, a map of one name to its arguments, or a list of those.
 func (l *loader) middleware(path string, entry Entry) []Middleware {
 	value := entry.Value
-	if !l.providesOne(path, value) {
+	if !l.requireScalarType(path, value) {
 		return nil
 	}
 	switch {
 	case value.Kind == Null, value.Kind == Bool && value.Text.text == "true":
 		return nil
-	case value.Kind == Map && len(value.Entries) == 0: // so debug:config prints a bus without middleware of its own
+	case value.Kind == Map && len(value.Entries) == 0: // debug:config prints an empty list as {}
 		return nil
 	case value.Kind == Number, value.Kind == Bool, value.tagged:
-		l.failures.add(entry.At, "%s is %s, where Symfony expects a list of middleware", path, value.Kind)
+		l.failures.add(entry.At, "%s is %s, not a list of middleware", path, value.Kind)
 		return nil
 	}
 	var list []Middleware
 	items := itemsOf(value)
 	if value.Kind == Map && isIndex(value.Entries[0].Key) {
-		items = argumentsOf(value) // to PHP a map of numbers is a list
+		items = argumentsOf(value) // PHP treats a map with integer keys as a list
 	}
 	for _, item := range items {
-		one := Middleware{At: item.At}
+		parsed := Middleware{At: item.At}
 		var arguments *Value
 		switch {
 		case item.Kind == Text && item.Text.text != "", item.Kind == Opaque && !item.tagged:
-			one.Name = item.Text.String()
+			parsed.Name = item.Text.String()
 		case item.Kind == Map && !item.Get("id").IsNull():
-			one.Name, arguments = item.Get("id").Text.String(), l.argumentsBesideID(path+".", item)
+			parsed.Name, arguments = item.Get("id").Text.String(), l.explicitArguments(path+".", item)
 		case item.Kind == Map && len(item.Entries) == 1:
-			one.Name, arguments = item.Entries[0].Key, item.Entries[0].Value
+			parsed.Name, arguments = item.Entries[0].Key, item.Entries[0].Value
 		default:
-			l.failures.add(item.At, "%s: a middleware is a name, or a map of one name to its arguments", path)
+			l.failures.add(item.At, "%s: a middleware must be a name, or a map of one name to its arguments", path)
 			continue
 		}
 		if arguments != nil {
 			switch arguments.Kind {
 			case List, Map:
-				one.Arguments = argumentsOf(arguments)
+				parsed.Arguments = argumentsOf(arguments)
 			case Null, Opaque:
 			default:
-				l.failures.add(arguments.At, "%s: the arguments of a middleware are %s, where Symfony expects a list", path, arguments.Kind)
+				l.failures.add(arguments.At, "%s: middleware arguments must be a list, not %s", path, arguments.Kind)
 				continue
 			}
 		}
-		list = append(list, one)
+		list = append(list, parsed)
 	}
 	return list
 }
 
-// argumentsBesideID are those of a middleware that is written with its id; nil when there are none.
-func (l *loader) argumentsBesideID(path string, middleware *Value) (arguments *Value) {
-	for _, child := range l.plurals(path, middleware.Entries, middlewarePlurals) {
-		l.recognize([]string{"arguments", "id"}, "key of a middleware", path, child)
+// explicitArguments returns the arguments of a middleware written as {id, arguments}, or nil.
+func (l *loader) explicitArguments(path string, middleware *Value) (arguments *Value) {
+	for _, child := range l.pluralize(path, middleware.Entries, middlewarePlurals) {
+		l.checkKey([]string{"arguments", "id"}, "middleware key", path, child)
 		if child.Key == "arguments" {
 			arguments = child.Value
 		}
@@ -120,7 +163,7 @@ func (l *loader) argumentsBesideID(path string, middleware *Value) (arguments *V
 	return arguments
 }
 
-// isIndex says whether PHP takes a key for a number.
+// isIndex reports whether PHP converts an array key to an integer.
 func isIndex(key string) bool {
 	number, err := strconv.Atoi(key)
 	return err == nil && strconv.Itoa(number) == key
@@ -142,7 +185,7 @@ func (l *loader) mergeRoute(entry Entry) {
 		senders = argumentsOf(entry.Value)
 		if within := entry.Value.Get("senders"); !within.IsNull() {
 			if within.Kind != List && within.Kind != Map && !within.dynamic {
-				l.failures.add(entry.At, "%s.senders is %s, where Symfony expects a list", path, within.Kind)
+				l.failures.add(entry.At, "%s.senders is %s, not a list", path, within.Kind)
 				return
 			}
 			senders = argumentsOf(within)
@@ -152,10 +195,8 @@ func (l *loader) mergeRoute(entry Entry) {
 		switch {
 		case sender.Kind == Text, sender.Kind == Opaque && !sender.tagged:
 			route.Senders = append(route.Senders, fieldOf(path, sender))
-		case sender.Kind == List, sender.Kind == Map, sender.tagged:
-			l.failures.add(sender.At, "%s holds %s, where Symfony expects the name of a transport", path, sender.Kind)
 		default:
-			l.failures.add(sender.At, "%s holds %s: write the name of a transport", path, sender.Kind)
+			l.failures.add(sender.At, "%s contains %s, not a transport name", path, sender.Kind)
 		}
 	}
 	for i, known := range l.configuration.Routes {

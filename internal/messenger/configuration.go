@@ -9,61 +9,62 @@ import (
 	"github.com/messaginginbox/operator/internal/broker/dsn"
 )
 
-// Configuration is what the sources declare together.
+// Configuration is the merged Messenger configuration of all sources.
 type Configuration struct {
 	Sources     []Source
 	Environment string
 
-	// Unused are the sources of which nothing counts: they hold neither Messenger nor what it refers to,
-	// or only for other environments.
+	// Unused lists the sources that contribute nothing in this environment.
 	Unused []string
 
-	// Declared says that a source holds framework.messenger or messenger, and At where the first does.
+	// Declared is true if any source has a framework.messenger or messenger section. At is the
+	// position of the first such section.
 	Declared bool
 	At       Position
-	// Enabled is false after messenger: false.
+	// Enabled is false if Messenger is explicitly disabled.
 	Enabled bool
 
 	IdentityStamps   Field
 	DefaultBus       Field
 	FailureTransport Field
-	// RejectRedelivered is reject_redelivered_messages: it is on when it is not set.
+	// RejectRedelivered is reject_redelivered_messages, which defaults to true.
 	RejectRedelivered Field
 	Transports        []*Transport
 	Buses             []*Bus
-	// WithoutBus is buses where it is there and names none: Symfony then makes no bus of its own.
+	// WithoutBus is the buses key if it is present but empty. Symfony then creates no default bus.
 	WithoutBus Field
 	Routes     []Route
 	Doctrine   Doctrine
 
-	// Unrecognized are the keys of Messenger, its transports and buses that Symfony refuses.
+	// Unrecognized lists the keys that Symfony's configuration tree does not define.
 	Unrecognized []Unrecognized
-	// UnknownKeys are keys that are PHP constants, such as the name of a transport, and where they stand:
-	// Key is the path of the map. What belongs to them was not read.
+	// UnknownKeys lists map keys that are PHP constants, such as a transport name. Their values
+	// were skipped. Field.Key is the path of the enclosing map.
 	UnknownKeys []Field
-	// Imports are what the sources import and nobody read.
+	// Imports lists the imports that were not loaded.
 	Imports []Field
-	// Incomplete says that files which could not be read may declare more.
+	// Incomplete is true if unreadable files may contain more configuration.
 	Incomplete bool
-	// DefaultedVariables are variables that nobody gave, and where the default that was used stands.
+	// DefaultedVariables maps each variable that fell back to a default to the position of that default.
 	DefaultedVariables map[string]Position
-	// GivenVariables are the given variables whose values Messenger's configuration has.
+	// GivenVariables is the subset of Options.Variables that the Messenger configuration uses.
 	GivenVariables map[string]bool
 }
 
 // Field is one scalar of the configuration.
 type Field struct {
-	// Key is its path below framework.messenger, such as transports.orders.dsn; "" when it is not set.
+	// Key is the path under framework.messenger, such as transports.orders.dsn. It is empty if the
+	// field is absent.
 	Key   string
 	Value Expression
 	Kind  Kind
 	At    Position
 }
 
-// IsSet says whether the field has a value; null is none.
+// IsSet reports whether the field is present and not null.
 func (f Field) IsSet() bool { return f.Key != "" && f.Kind != Null }
 
-// Text is the field's known text; "" when it is not set or not known.
+// Text returns the field's value, or "" if it is unset or unknown.
 func (f Field) Text() string {
 	text, known := f.Value.Known()
 	if !known || !f.IsSet() || f.Kind == Opaque {
@@ -72,37 +73,39 @@ func (f Field) Text() string {
 	return text
 }
 
-// IsUnknown says that the field has a value which only the application knows.
+// IsUnknown reports whether the field's value can only be resolved by the running application.
 func (f Field) IsUnknown() bool {
 	_, known := f.Value.Known()
 	return f.IsSet() && (!known || f.Kind == Opaque)
 }
 
-// IsTrue says that the field is on; unknown is not.
+// IsTrue reports whether the field is known to be true.
 func (f Field) IsTrue() bool { return dsn.IsTrue(f.Text()) }
 
-// shownSources is the number of sources that a message names.
-const shownSources = 5
+// maxListedSources limits how many file names an error message lists.
+const maxListedSources = 5
 
-// Undeclared says that no source configures Messenger, and what may.
+// Undeclared returns the error to report when no source configures Messenger.
 func (c *Configuration) Undeclared() error {
 	if c.Incomplete {
-		return fmt.Errorf("no file that could be read holds framework.messenger or messenger for the environment %s: let Symfony write what the others say with %s, and name messenger.yaml in the place of --project", c.Environment, DebugConfig)
+		return fmt.Errorf("no readable file configures Messenger for environment %s: "+
+			"run %s and pass that file instead of --project", c.Environment, DebugConfig)
 	}
 	var names []string
-	for _, source := range c.Sources[:min(len(c.Sources), shownSources)] {
+	for _, source := range c.Sources[:min(len(c.Sources), maxListedSources)] {
 		names = append(names, source.Name)
 	}
-	if more := len(c.Sources) - shownSources; more > 0 {
+	if more := len(c.Sources) - maxListedSources; more > 0 {
 		names = append(names, fmt.Sprintf("%d more", more))
 	}
 	if len(names) == 0 {
 		names = []string{"the files"}
 	}
-	return fmt.Errorf("none of %s holds framework.messenger or messenger for the environment %s", strings.Join(names, ", "), c.Environment)
+	return fmt.Errorf("no framework.messenger or messenger section found in %s for environment %s",
+		strings.Join(names, ", "), c.Environment)
 }
 
-// Transport returns a transport by its name; nil when there is none.
+// Transport returns the named transport, or nil.
 func (c *Configuration) Transport(name string) *Transport {
 	for _, transport := range c.Transports {
 		if transport.Name == name {
@@ -112,7 +115,7 @@ func (c *Configuration) Transport(name string) *Transport {
 	return nil
 }
 
-// FailureTransportOf is the transport's own failure transport, else the global one.
+// FailureTransportOf returns the transport's own failure transport, falling back to the global one.
 func (c *Configuration) FailureTransportOf(transport *Transport) Field {
 	if transport.FailureTransport.IsSet() {
 		return transport.FailureTransport
@@ -123,18 +126,18 @@ func (c *Configuration) FailureTransportOf(transport *Transport) Field {
 // rejectRedelivered is the middleware that reject_redelivered_messages puts on every bus.
 const rejectRedelivered = "reject_redelivered_message_middleware"
 
-// HandlesRedelivered says that a message that RabbitMQ redelivers reaches the handlers, on
-// every bus: reject_redelivered_messages is off, and no bus has the middleware all the same.
+// HandlesRedelivered reports whether every bus passes messages that RabbitMQ redelivers to its
+// handlers: reject_redelivered_messages is false and no bus lists the middleware explicitly.
 func (c *Configuration) HandlesRedelivered() bool {
 	option := c.RejectRedelivered
 	return option.IsSet() && !option.IsUnknown() && !option.IsTrue() &&
 		!slices.ContainsFunc(c.Buses, func(bus *Bus) bool { return bus.Has(rejectRedelivered) != nil })
 }
 
-// mayDeclareMore says that transports and buses may stand in files that were not read.
+// mayDeclareMore reports whether files that were not loaded may declare transports or buses.
 func (c *Configuration) mayDeclareMore() bool { return c.Incomplete || len(c.Imports) > 0 }
 
-// Contributing are the names of the sources of which something counts.
+// Contributing returns the names of the sources that are not in Unused.
 func (c *Configuration) Contributing() []string {
 	var names []string
 	for _, source := range c.Sources {
@@ -145,17 +148,21 @@ func (c *Configuration) Contributing() []string {
 	return names
 }
 
-// Source returns a source by its name.
-func (c *Configuration) Source(name string) Source {
-	for _, source := range c.Sources {
-		if source.Name == name {
-			return source
-		}
-	}
-	return Source{Name: name}
-}
-
-// VariableNames are the names of the variables whose defaults were used, sorted.
+// VariableNames returns the sorted keys of DefaultedVariables.
 func (c *Configuration) VariableNames() []string {
 	return slices.Sorted(maps.Keys(c.DefaultedVariables))
+}
+
+// Reachable returns the set of names that can be reached by following next, including those in from.
+func Reachable(from []string, next func(name string) []string) map[string]bool {
+	reached := map[string]bool{}
+	for open := from; len(open) > 0; {
+		name := open[0]
+		open = open[1:]
+		if !reached[name] {
+			reached[name] = true
+			open = append(open, next(name)...)
+		}
+	}
+	return reached
 }

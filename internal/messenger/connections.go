@@ -2,10 +2,9 @@ package messenger
 
 import "cmp"
 
-// Doctrine is what the sources say of Doctrine's connections; empty when no source
-// holds the section doctrine.
+// Doctrine holds the connection settings from the doctrine section.
 type Doctrine struct {
-	// Declared says that a source holds the section.
+	// Declared is true if any source has a doctrine section.
 	Declared          bool
 	defaultConnection string
 	defaultManager    string
@@ -39,11 +38,11 @@ func textOf(value *Value) string {
 	return text
 }
 
-// DefaultConnection is the name of the connection that counts when none is named.
+// DefaultConnection returns the name of the default DBAL connection.
 func (d *Doctrine) DefaultConnection() string { return cmp.Or(d.defaultConnection, "default") }
 
-// ConnectionOf is the connection of an entity manager, "" being the default one. It is
-// false when the sources do not say.
+// ConnectionOf returns the connection of an entity manager, or false if the manager is not
+// declared. An empty name selects the default manager.
 func (d *Doctrine) ConnectionOf(manager string) (string, bool) {
 	manager = cmp.Or(manager, d.defaultManager, "default")
 	connection, declared := d.managers[manager]

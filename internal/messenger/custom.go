@@ -8,7 +8,7 @@ import (
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
-// A custom transport is one of a bridge that is not Symfony's own: its options can be any.
+// A custom transport uses a third-party bridge, so any option is accepted.
 func init() {
 	register(redelivery.Custom, kind{
 		anyOption: true,
@@ -16,23 +16,24 @@ func init() {
 			if !t.DSN.IsSet() {
 				return nil
 			}
-			return []Destination{{Broker: t.address() + " " + t.unknownQueue()}} // which part is the queue's name is not known
+			return []Destination{{Broker: t.address() + " " + t.optionsKey()}}
 		},
 	})
 }
 
-// unknownQueue tells the queues of one unknown broker apart by all options of its
-// transports: which of them names the queue is not known.
-func (t *Transport) unknownQueue() string {
+// optionsKey joins all options into one string. It identifies the queue of a custom transport,
+// where any option might be the queue name.
+func (t *Transport) optionsKey() string {
 	var named []string
-	for _, option := range t.written() {
-		named = append(named, strings.Join(append([]string{option.Name}, option.Sub...), ".")+" "+cmp.Or(option.Nested.flat(), option.Value()))
+	for _, option := range t.explicitOptions() {
+		named = append(named,
+			strings.Join(append([]string{option.Name}, option.Sub...), ".")+" "+cmp.Or(option.Nested.flat(), option.Value()))
 	}
 	slices.Sort(named)
 	return strings.Join(slices.Compact(named), ", ")
 }
 
-// flat is a list or map on one line; "" for none.
+// flat formats a list or map on one line. It returns "" for scalars and empty collections.
 func (v *Value) flat() string {
 	if v == nil {
 		return ""

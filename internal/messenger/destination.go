@@ -6,16 +6,15 @@ import (
 	"strings"
 )
 
-// Destination is where a transport's messages wait: a queue of a broker.
+// Destination identifies a queue on a broker.
 type Destination struct {
-	// Broker without credentials; as in the configuration where it is not known.
+	// Broker is the address without credentials. Unresolved variables appear as written.
 	Broker string
 	// Queue is the queue, stream, tube, or table and queue name.
 	Queue string
 }
 
-// Destinations are the queues that a worker of the transport reads. There is none for
-// transports without a broker, and for a custom one its options are the queue's name.
+// Destinations returns the queues that the transport's workers consume, or nil if it has no broker.
 func (t *Transport) Destinations() []Destination {
 	if destinations := kinds[t.Type()].destinations; destinations != nil {
 		return destinations(t)
@@ -23,26 +22,26 @@ func (t *Transport) Destinations() []Destination {
 	return nil
 }
 
-// broker is the host with its port, written the same way whether the DSN, an option or
-// nothing says them. A host that is not known stays as it is in the configuration.
+// broker returns the DSN's hosts in canonical form: lowercase and with ports. An unresolved host is
+// returned as written.
 func (t *Transport) broker() string {
 	hosts, known := t.Address.Host.Known()
 	if !known {
 		return t.Address.Host.String()
 	}
-	byDefault := kinds[t.Type()].ports[t.Address.Scheme]
-	if hosts == "" || byDefault == "" {
+	fallback := kinds[t.Type()].ports[t.Address.Scheme]
+	if hosts == "" || fallback == "" {
 		return hosts
 	}
 	nodes := strings.Split(strings.ToLower(hosts), ",")
 	for i, node := range nodes {
 		host, port := splitPort(node)
-		nodes[i] = host + ":" + cmp.Or(port, byDefault)
+		nodes[i] = host + ":" + cmp.Or(port, fallback)
 	}
 	return strings.Join(nodes, ",")
 }
 
-// splitPort leaves the brackets of an IPv6 address; the port is "" when there is none.
+// splitPort splits host[:port]. An IPv6 address keeps its brackets.
 func splitPort(node string) (host, port string) {
 	end := strings.LastIndexByte(node, ']') + 1
 	if colon := strings.IndexByte(node[end:], ':'); colon >= 0 {
@@ -51,7 +50,7 @@ func splitPort(node string) (host, port string) {
 	return node, ""
 }
 
-// address tells the brokers of two schemes apart.
+// address returns the DSN without its credentials and query.
 func (t *Transport) address() string {
 	if !t.Address.SchemeKnown {
 		return t.Address.Address.String()
@@ -59,16 +58,16 @@ func (t *Transport) address() string {
 	return t.Address.Scheme + "://" + t.Address.Address.String()
 }
 
-func (t *Transport) setting(name, byDefault string) string {
+func (t *Transport) setting(name, fallback string) string {
 	option, ok := t.Option(name)
 	if !ok {
-		return byDefault
+		return fallback
 	}
 	return option.Field.Value.String()
 }
 
-// names are the keys below an option, in options and in the query.
-func (t *Transport) names(option string) []string {
+// nestedNames returns the keys nested under an option, from both the options map and the query.
+func (t *Transport) nestedNames(option string) []string {
 	var names []string
 	for _, declared := range t.declared {
 		if declared.Name == option && declared.Nested != nil {
@@ -85,5 +84,5 @@ func (t *Transport) names(option string) []string {
 	return names
 }
 
-// Value is the option's text as in the configuration.
+// Value returns the option's value. Unresolved variables appear as written.
 func (o Option) Value() string { return o.Field.Value.String() }

@@ -1,9 +1,6 @@
-// Package messenger reads Symfony configuration files and says which transports,
-// buses and routes framework.messenger declares in them, as Symfony's own loader and
-// configuration tree would: files merged in order, when@ENV after the rest of its
-// file, parameters and environment variables resolved. Every value keeps the position
-// that it came from.
+// Package messenger loads the transports, buses and routes of Symfony Messenger from configuration
+// files. Like Symfony, it merges files in order, applies when@ENV after the rest of its file, and
+// resolves parameters and environment variables. Every value keeps its source position.
 //
-// It is pure: it reads the sources that it is given and nothing else, looks up no
-// variable of its own process, and executes nothing.
+// Load uses only its arguments. It neither reads the process environment nor executes anything.
 package messenger

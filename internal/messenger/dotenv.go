@@ -6,28 +6,29 @@ import (
 	"strings"
 )
 
-// Dotenv collects the variables of files in the syntax of Symfony's Dotenv component. A later file
-// overrides an earlier one; none overrides what is given where the application runs.
+// Dotenv collects variables from .env files in the syntax of Symfony's Dotenv component. Later
+// files override earlier files.
 type Dotenv struct {
 	given map[string]string
 	read  map[string]string
 }
 
-// NewDotenv takes the variables that are given, such as those of --set-env.
+// NewDotenv returns a Dotenv in which the given variables override all files, as the real
+// environment does in Symfony.
 func NewDotenv(given map[string]string) *Dotenv {
 	return &Dotenv{given: given, read: map[string]string{}}
 }
 
-// Variables are those of all files with those that were given.
+// Variables returns the variables from all files, merged with the given variables.
 func (d *Dotenv) Variables() map[string]string {
 	variables := maps.Clone(d.read)
 	maps.Copy(variables, d.given)
 	return variables
 }
 
-// Read adds a file. Command substitution is refused: nothing is executed.
+// Read parses a file and adds its variables. Command substitution is an error.
 func (d *Dotenv) Read(source Source) error {
-	if err := source.admit(); err != nil {
+	if err := source.validate(); err != nil {
 		return err
 	}
 	text := strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(string(source.Content))
@@ -52,7 +53,6 @@ type dotenvReader struct {
 	given, earlier, values map[string]string
 }
 
-// A value may follow the equals sign at once only; what is left of the line may be a comment.
 var (
 	assignmentPattern = regexp.MustCompile(`^(?:export[ \t]+)?(_?[A-Za-z][A-Za-z0-9_]*)=`)
 	emptyPattern      = regexp.MustCompile(`^[ \t]*(?:#[^\n]*)?(?:\n|$)`)
@@ -66,7 +66,7 @@ func (r *dotenvReader) fail(message string) error {
 	return errorAt(r.source.position(r.offset), "%s", message)
 }
 
-// skipBlank goes to the next assignment; false at the end.
+// skipBlank skips whitespace and comments, and reports whether any input remains.
 func (r *dotenvReader) skipBlank() bool {
 	r.offset += len(blankPattern.FindString(r.rest()))
 	return r.offset < len(r.text)
@@ -75,7 +75,7 @@ func (r *dotenvReader) skipBlank() bool {
 func (r *dotenvReader) assignment() error {
 	match := assignmentPattern.FindStringSubmatch(r.rest())
 	if match == nil {
-		return r.fail("NAME=VALUE was expected here, without a space before the equals sign")
+		return r.fail("expected NAME=VALUE, without a space before the equals sign")
 	}
 	r.offset += len(match[0])
 	value, err := r.value()
@@ -93,7 +93,7 @@ func (r *dotenvReader) value() (string, error) {
 		return "", nil
 	}
 	if strings.ContainsRune(" \t", rune(r.text[r.offset])) {
-		return "", r.fail("a space stands before the value, which Symfony refuses: write NAME=VALUE without spaces")
+		return "", r.fail("unexpected space before the value: use NAME=VALUE")
 	}
 	var value strings.Builder
 	for comment := false; r.offset < len(r.text) && r.text[r.offset] != '\n' && !comment; comment = r.comment() {
@@ -109,7 +109,7 @@ func (r *dotenvReader) value() (string, error) {
 	return value.String(), nil
 }
 
-// comment says whether one begins here. After a quote it does so only behind a space.
+// comment reports whether a comment starts here. A # directly after a quote does not start one.
 func (r *dotenvReader) comment() bool {
 	return strings.HasPrefix(r.rest(), "#") && strings.IndexByte(`"'`, r.text[r.offset-1]) < 0
 }
@@ -119,7 +119,7 @@ func (r *dotenvReader) piece() (string, error) {
 	case '\'':
 		end := strings.IndexByte(r.rest()[1:], '\'')
 		if end < 0 {
-			return "", r.fail("the quote is never closed")
+			return "", r.fail("unterminated quoted string")
 		}
 		text := r.rest()[1 : end+1]
 		r.offset += end + 2
@@ -133,7 +133,7 @@ func (r *dotenvReader) piece() (string, error) {
 func (r *dotenvReader) doubleQuoted() (string, error) {
 	end := dotenvQuoteEnd(r.rest())
 	if end < 0 {
-		return "", r.fail("the quote is never closed")
+		return "", r.fail("unterminated quoted string")
 	}
 	written := r.rest()[1:end]
 	text := strings.ReplaceAll(written, `\"`, `"`)
@@ -144,7 +144,7 @@ func (r *dotenvReader) doubleQuoted() (string, error) {
 	return resolved, err
 }
 
-// dotenvQuoteEnd is the place of the first double quote that is not escaped; -1 when there is none.
+// dotenvQuoteEnd returns the index of the unescaped closing double quote, or -1.
 func dotenvQuoteEnd(text string) int {
 	for i := 1; i < len(text); i++ {
 		if text[i] == '"' && (text[i-1] != '\\' || i > 1 && text[i-2] == '\\') {
@@ -154,7 +154,7 @@ func dotenvQuoteEnd(text string) int {
 	return -1
 }
 
-// unquoted reads up to a quote, the end of the line, or a comment, which needs a space in front.
+// unquoted reads up to a quote, the end of the line, or a # that follows whitespace.
 func (r *dotenvReader) unquoted() (string, error) {
 	start := r.offset
 	var text strings.Builder
@@ -187,27 +187,34 @@ func (r *dotenvReader) unquoted() (string, error) {
 	return resolved, nil
 }
 
-// variablePattern begins at a run of backslashes or at a dollar sign.
+// variablePattern matches a variable reference or the start of a command, with any leading backslashes.
 var variablePattern = regexp.MustCompile(`(\\*)\$(\(|(\{)?(_?[A-Za-z][A-Za-z0-9_]*)?(:[-=][^}]*)?(\})?)`)
 
-// resolve puts variables in the place of $NAME, ${NAME} and ${NAME:-default}. A backslash escapes a
-// dollar sign, and a pair of them is one.
+// resolve expands $NAME, ${NAME} and ${NAME:-default}. A backslash escapes a dollar sign or another
+// backslash.
 func (r *dotenvReader) resolve(text string) (string, error) {
 	if !strings.Contains(text, "$") {
 		return strings.ReplaceAll(text, `\\`, `\`), nil
 	}
 	var result strings.Builder
 	end := 0
-	for _, place := range variablePattern.FindAllStringSubmatchIndex(text, -1) {
-		result.WriteString(text[end:place[0]])
-		end = place[1]
+	for _, match := range variablePattern.FindAllStringSubmatchIndex(text, -1) {
+		result.WriteString(text[end:match[0]])
+		end = match[1]
 		part := func(group int) string {
-			if place[2*group] < 0 {
+			if match[2*group] < 0 {
 				return ""
 			}
-			return text[place[2*group]:place[2*group+1]]
+			return text[match[2*group]:match[2*group+1]]
 		}
-		resolved, err := r.variable(part(0), variable{backslashes: part(1), opening: part(3), name: part(4), byDefault: part(5), closing: part(6), command: part(2) == "("})
+		resolved, err := r.variable(part(0), variable{
+			backslashes: part(1),
+			opening:     part(3),
+			name:        part(4),
+			fallback:    part(5),
+			closing:     part(6),
+			command:     part(2) == "(",
+		})
 		if err != nil {
 			return "", err
 		}
@@ -220,33 +227,33 @@ func (r *dotenvReader) resolve(text string) (string, error) {
 	return strings.ReplaceAll(result.String(), `\\`, `\`), nil
 }
 
-// variable is one reference to a variable, in its parts.
+// variable holds the submatches of variablePattern.
 type variable struct {
-	backslashes, opening, name, byDefault, closing string
-	command                                        bool
+	backslashes, opening, name, fallback, closing string
+	command                                       bool
 }
 
 func (r *dotenvReader) variable(written string, v variable) (string, error) {
 	switch {
 	case v.command && v.backslashes == "":
 		r.offset += max(0, strings.Index(r.rest(), "$("))
-		return "", r.fail("a command substitution: nothing is executed here, give the variable with --set-env")
+		return "", r.fail("command substitution is not supported: pass the variable with --set-env")
 	case v.command:
 		return v.backslashes[1:] + "$(", nil
 	case len(v.backslashes)%2 == 1:
 		return written[1:], nil
-	case v.name == "" && v.byDefault == "" && v.closing == "":
+	case v.name == "" && v.fallback == "" && v.closing == "":
 		return written, nil
 	case v.opening != "" && v.closing == "":
-		return "", r.fail("${ is never closed: write ${NAME} or ${NAME:-default}")
+		return "", r.fail("unterminated ${: use ${NAME} or ${NAME:-default}")
 	}
-	value := r.lookUp(v.name)
-	if value == "" && v.byDefault != "" {
-		if strings.ContainsAny(v.byDefault, `'"{$`) {
-			return "", r.fail("the default of a variable holds a quote, a brace or a dollar sign, which Symfony refuses")
+	value := r.lookup(v.name)
+	if value == "" && v.fallback != "" {
+		if strings.ContainsAny(v.fallback, `'"{$`) {
+			return "", r.fail("a variable's default must not contain quotes, braces or dollar signs")
 		}
-		value = v.byDefault[2:]
-		if v.byDefault[1] == '=' {
+		value = v.fallback[2:]
+		if v.fallback[1] == '=' {
 			r.values[v.name] = value
 		}
 	}
@@ -256,8 +263,8 @@ func (r *dotenvReader) variable(written string, v variable) (string, error) {
 	return v.backslashes + value, nil
 }
 
-// lookUp prefers what is given where the application runs, then this file, then the files before it.
-func (r *dotenvReader) lookUp(name string) string {
+// lookup searches the given variables, then the current file, then earlier files.
+func (r *dotenvReader) lookup(name string) string {
 	for _, variables := range []map[string]string{r.given, r.values} {
 		if value, ok := variables[name]; ok {
 			return value

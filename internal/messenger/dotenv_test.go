@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestDotenv(t *testing.T) {
+func TestDotenv_ParsesAssignments(t *testing.T) {
 	dotenv := NewDotenv(map[string]string{"KNOWN": "known"})
 	err := dotenv.Read(Source{Name: ".env", Content: []byte(`# comment
 A=plain # comment
@@ -32,17 +32,18 @@ KNOWN=overridden
 	}
 }
 
-func TestDotenvMistakes(t *testing.T) {
+func TestDotenv_RejectsInvalidSyntax(t *testing.T) {
 	for content, want := range map[string]string{
-		"A=1\nnot an assignment": ".env:2:1: NAME=VALUE was expected here",
-		"A='open":                ".env:1:3: the quote is never closed",
-		"A=\"open":               ".env:1:3: the quote is never closed",
-		"A=$(id)":                ".env:1:3: a command substitution",
-		"A=\"x$(id)\"":           ".env:1:5: a command substitution",
+		"A=1\nnot an assignment": ".env:2:1: expected NAME=VALUE",
+		"A='open":                ".env:1:3: unterminated quoted string",
+		"A=\"open":               ".env:1:3: unterminated quoted string",
+		"A=$(id)":                ".env:1:3: command substitution",
+		"A=\"x$(id)\"":           ".env:1:5: command substitution",
 		"A=two words":            ".env:1:6: a value with spaces must be in quotes",
-		"A=\x00":                 ".env:1:3: the file holds a NUL byte",
+		"A=\x00":                 ".env:1:3: the file contains a NUL byte",
 	} {
-		if err := NewDotenv(nil).Read(Source{Name: ".env", Content: []byte(content)}); err == nil || !strings.HasPrefix(err.Error(), want) {
+		if err := NewDotenv(nil).Read(Source{Name: ".env", Content: []byte(content)}); err == nil ||
+			!strings.HasPrefix(err.Error(), want) {
 			t.Errorf("%q: %v, want %q", content, err, want)
 		}
 	}

@@ -29,29 +29,29 @@ type DSN struct {
 	parsed dsn.DSN
 }
 
-// describe sets t.Address and collects the options in the DSN. It runs after all sources are merged.
-func (t *Transport) describe() {
+// parseDSN sets t.Address and collects the options in the DSN. It runs after all sources are merged.
+func (t *Transport) parseDSN() {
 	source := t.DSN.Value
 	parsed := dsn.Parse(source.text)
 	t.Address = DSN{
 		Type:        parsed.Type,
 		SchemeKnown: parsed.Scheme != "",
 		Scheme:      parsed.Scheme,
-		Address:     source.of(parsed.Address),
-		Host:        source.of(parsed.Host),
-		Path:        source.of(parsed.Path),
+		Address:     source.substring(parsed.Address),
+		Host:        source.substring(parsed.Host),
+		Path:        source.substring(parsed.Path),
 		parsed:      *parsed,
 	}
 	for _, login := range parsed.RawLogins {
 		// Without a colon the whole login is secret, because Redis uses it as the password.
-		t.Address.addSecret(source.of(login[strings.IndexByte(login, ':')+1:]))
+		t.Address.addSecret(source.substring(login[strings.IndexByte(login, ':')+1:]))
 	}
 	for _, option := range parsed.Query {
 		field := t.dsnField("query "+option.Name, option.Value)
 		t.queried = append(t.queried, Option{Name: option.Name, Sub: option.Sub, Field: field, fromDSN: true})
 		if IsSecretOption(option.Name) {
 			t.Address.addSecret(field.Value)
-			t.Address.addSecret(source.of(option.RawValue))
+			t.Address.addSecret(source.substring(option.RawValue))
 		}
 	}
 	for _, option := range parsed.PathOptions() {
@@ -60,7 +60,7 @@ func (t *Transport) describe() {
 }
 
 func (t *Transport) dsnField(label, value string) Field {
-	return Field{Key: t.DSN.Key + " (" + label + ")", Value: t.DSN.Value.of(value), Kind: Text, At: t.DSN.At}
+	return Field{Key: t.DSN.Key + " (" + label + ")", Value: t.DSN.Value.substring(value), Kind: Text, At: t.DSN.At}
 }
 
 func (d *DSN) addSecret(value Expression) {

@@ -14,7 +14,7 @@ func transportOf(t *testing.T, raw, options string) *Transport {
 	return load(t, "framework: { messenger: { transports: { a: { dsn: '"+raw+"', options: {"+options+"} } } } }").Transports[0]
 }
 
-func TestTypesFollowFromTheScheme(t *testing.T) {
+func TestTransport_TypeFollowsScheme(t *testing.T) {
 	for raw, want := range map[string]struct {
 		kind  redelivery.Type
 		known bool
@@ -57,16 +57,28 @@ func TestTypesFollowFromTheScheme(t *testing.T) {
 	}
 }
 
-func TestWhichOptionCounts(t *testing.T) {
+func TestTransport_OptionPrecedence(t *testing.T) {
 	for _, test := range []struct{ raw, options, name, want, key string }{
-		{"doctrine://default?redeliver_timeout=1", "redeliver_timeout: 2", "redeliver_timeout", "1", "transports.a.dsn (query redeliver_timeout)"},
+		{
+			"doctrine://default?redeliver_timeout=1", "redeliver_timeout: 2", "redeliver_timeout", "1",
+			"transports.a.dsn (query redeliver_timeout)",
+		},
 		{"redis://h?redeliver_timeout=1", "redeliver_timeout: 2", "redeliver_timeout", "1", "transports.a.dsn (query redeliver_timeout)"},
 		{"amqp://h?heartbeat=1", "heartbeat: 2", "heartbeat", "1", "transports.a.dsn (query heartbeat)"},
-		{"sqs://default/q?visibility_timeout=1", "visibility_timeout: 2", "visibility_timeout", "1", "transports.a.dsn (query visibility_timeout)"},
+		{
+			"sqs://default/q?visibility_timeout=1", "visibility_timeout: 2", "visibility_timeout", "1",
+			"transports.a.dsn (query visibility_timeout)",
+		},
 		{"beanstalkd://h?ttr=1", "ttr: 2", "ttr", "2", "transports.a.options.ttr"},
-		{"mongodb://h/app?redeliver_timeout=1", "redeliver_timeout: 2", "redeliver_timeout", "2", "transports.a.options.redeliver_timeout"},
+		{
+			"mongodb://h/app?redeliver_timeout=1", "redeliver_timeout: 2", "redeliver_timeout", "2",
+			"transports.a.options.redeliver_timeout",
+		},
 		{"mongodb+srv://h/app?redeliver_timeout=1", "", "redeliver_timeout", "1", "transports.a.dsn (query redeliver_timeout)"},
-		{"amp-mysql://h/app?redeliver_timeout=1", "redeliver_timeout: 2", "redeliver_timeout", "1", "transports.a.dsn (query redeliver_timeout)"},
+		{
+			"amp-mysql://h/app?redeliver_timeout=1", "redeliver_timeout: 2", "redeliver_timeout", "1",
+			"transports.a.dsn (query redeliver_timeout)",
+		},
 		{"sync://?retry=true", "retry: false", "retry", "false", "transports.a.options.retry"},
 		{"beanstalkd://h?ttr=1", "ttr: ~", "ttr", "1", "transports.a.dsn (query ttr)"},
 		{"doctrine://default", "redeliver_timeout: 2", "redeliver_timeout", "2", "transports.a.options.redeliver_timeout"},
@@ -85,15 +97,16 @@ func TestWhichOptionCounts(t *testing.T) {
 	} {
 		option, ok := transportOf(t, test.raw, test.options).Option(test.name)
 		if !ok || option.Value() != test.want || option.Field.Key != test.key {
-			t.Errorf("%s with {%s}: %s is %q from %s, want %q from %s", test.raw, test.options, test.name, option.Value(), option.Field.Key, test.want, test.key)
+			t.Errorf("%s with {%s}: %s is %q from %s, want %q from %s", test.raw, test.options, test.name,
+				option.Value(), option.Field.Key, test.want, test.key)
 		}
 	}
 	if _, ok := transportOf(t, "redis:///run/redis.sock", "").Option("stream"); ok {
-		t.Error("the path of a socket is no stream")
+		t.Error("the path of a socket must not set the stream")
 	}
 }
 
-func TestDestinations(t *testing.T) {
+func TestTransport_Destinations(t *testing.T) {
 	for _, test := range []struct {
 		raw, options string
 		want         []Destination
@@ -116,10 +129,19 @@ func TestDestinations(t *testing.T) {
 		{"amqp://h", "exchange: { name: named }", []Destination{{"h:5672/", "messages"}}},
 		{"%env(DSN)%", "queue_name: q", []Destination{{"%env(DSN)% queue_name q", ""}}},
 		{"%env(DSN)%?queue_name=q", "", []Destination{{"%env(DSN)% queue_name q", ""}}},
-		{"gps://default", "topic: { name: orders }, subscription: { name: shop }", []Destination{{"gps://default subscription (name shop), topic (name orders)", ""}}},
+		{
+			"gps://default", "topic: { name: orders }, subscription: { name: shop }",
+			[]Destination{{"gps://default subscription (name shop), topic (name orders)", ""}},
+		},
 		{"sync://", "", nil},
-		{"mongodb://u:p@Mongo,other:27018/app?collection_name=c&replicaSet=r", "", []Destination{{"mongo:27017,other:27018 database app", "c, queue_name default"}}},
-		{"mongodb+srv://cluster.example/app", "database: named, queue_name: q", []Destination{{"cluster.example database named", "messenger_messages, queue_name q"}}},
+		{
+			"mongodb://u:p@Mongo,other:27018/app?collection_name=c&replicaSet=r", "",
+			[]Destination{{"mongo:27017,other:27018 database app", "c, queue_name default"}},
+		},
+		{
+			"mongodb+srv://cluster.example/app", "database: named, queue_name: q",
+			[]Destination{{"cluster.example database named", "messenger_messages, queue_name q"}},
+		},
 		{"amp-postgres://u:p@db/app?queue_name=q", "table_name: t", []Destination{{"amp-postgres://db/app", "t, queue_name q"}}},
 		{"amp-sqlite:////var/queue.db", "", []Destination{{"amp-sqlite:////var/queue.db", "messenger_amp_messages, queue_name default"}}},
 		{"kafka://k:9092", "", []Destination{{"kafka://k:9092 ", ""}}},
@@ -138,7 +160,7 @@ func TestDestinations(t *testing.T) {
 	}
 }
 
-func TestCredentialsAreRecognised(t *testing.T) {
+func TestTransport_FindsCredentials(t *testing.T) {
 	for _, test := range []struct {
 		raw, options string
 		credentials  bool
@@ -158,13 +180,13 @@ func TestCredentialsAreRecognised(t *testing.T) {
 	} {
 		transport := transportOf(t, test.raw, test.options)
 		if got := transport.Secrets(); transport.HasCredentials() != test.credentials || !slices.Equal(got, test.secrets) {
-			t.Errorf("%s with {%s}: %t %q, want %t %q", test.raw, test.options, transport.HasCredentials(), got, test.credentials, test.secrets)
+			t.Errorf("%s with {%s}: %t %q, want %t %q", test.raw, test.options, transport.HasCredentials(), got,
+				test.credentials, test.secrets)
 		}
 	}
 }
 
-// As PHP reads a switch of a sync transport.
-func TestSwitchesOfASyncTransport(t *testing.T) {
+func TestTransport_BoolOption(t *testing.T) {
 	for _, test := range []struct {
 		raw, options string
 		on, known    bool
@@ -187,12 +209,13 @@ func TestSwitchesOfASyncTransport(t *testing.T) {
 			t.Errorf("%s with {%s}: on %t, known %t, %v", test.raw, test.options, on, known, err)
 		}
 	}
-	if _, _, err := transportOf(t, "sync://?retry=maybe", "").BoolOption("retry"); err == nil || err.Error() != "m.yaml:1:51: transports.a.dsn (query retry) is neither true nor false" {
+	if _, _, err := transportOf(t, "sync://?retry=maybe", "").BoolOption("retry"); err == nil ||
+		err.Error() != "m.yaml:1:51: transports.a.dsn (query retry) is neither true nor false" {
 		t.Errorf("got %v", err)
 	}
 }
 
-func TestRedeliveredMessagesReachTheHandlersOnlyWhenNothingRejectsThem(t *testing.T) {
+func TestConfiguration_HandlesRedelivered(t *testing.T) {
 	for content, want := range map[string]bool{
 		"transports: {}":                                      false,
 		"reject_redelivered_messages: true":                   false,
@@ -201,7 +224,8 @@ func TestRedeliveredMessagesReachTheHandlersOnlyWhenNothingRejectsThem(t *testin
 		"reject_redelivered_messages: false":                  true,
 		"reject-redelivered-messages: false":                  true,
 		"reject_redelivered_messages: false, buses: { b: ~ }": true,
-		"reject_redelivered_messages: false, default_bus: a, buses: { a: ~, b: { middleware: [reject_redelivered_message_middleware] } }": false,
+		"reject_redelivered_messages: false, default_bus: a, buses: { a: ~, b: { middleware: " +
+			"[reject_redelivered_message_middleware] } }": false,
 	} {
 		must.Equal(t, load(t, "framework: { messenger: { "+content+" } }").HandlesRedelivered(), want, content, "handled at once")
 	}

@@ -5,16 +5,24 @@ import (
 	"strings"
 )
 
-// environment evaluates what is between the parentheses of %env(...)%: a variable behind any
-// number of processors. What reads a file, calls PHP or is random stays unknown.
+// environment evaluates the expression inside %env(...)%: any number of processors followed by a
+// variable name. Processors that read files, call PHP or use randomness yield an unknown value.
 func (p *parameters) environment(expression string, at Position) *Value {
 	if !environmentName.MatchString(expression) {
-		p.failures.add(at, "%%env(...)%% holds a character that Symfony refuses: letters, digits, hyphens, dots, backslashes and colons are allowed")
+		p.failures.add(at, "invalid character in %%env(...)%%: use letters, digits, underscores, hyphens, dots, "+
+			"backslashes and colons")
 		return &Value{At: at, size: 1}
 	}
 	value, found := p.variable(expression, at, 0)
 	if found != known {
-		return &Value{Kind: Text, Text: unknownVariable(expression), At: at, dynamic: true, types: typesOf(expression), size: 1}
+		return &Value{
+			Kind:    Text,
+			Text:    unknownVariable(expression),
+			At:      at,
+			dynamic: true,
+			types:   typesOf(expression),
+			size:    1,
+		}
 	}
 	evaluated := *value
 	evaluated.dynamic, evaluated.types = true, typesOf(expression)
@@ -23,25 +31,25 @@ func (p *parameters) environment(expression string, at Position) *Value {
 
 var environmentName = regexp.MustCompile(`^(?:[-.\w\\]*:)*\w*$`)
 
-func lastName(expression string) string {
+func variableName(expression string) string {
 	return expression[strings.LastIndexByte(expression, ':')+1:]
 }
 
-// finding is what became of a variable.
-type finding int
+// resolution is the outcome of evaluating a variable.
+type resolution int
 
 const (
-	known finding = iota
-	// opaque is a value that only the application knows.
+	known resolution = iota
+	// opaque means that only the running application can compute the value.
 	opaque
-	// missing is a variable, or a key in one, that nobody gave: default: stands in for it.
+	// missing means that the variable or key was not provided, so a default: processor applies.
 	missing
 )
 
-// maxProcessors is the longest chain of processors; Symfony's own code stays below 10.
+// maxProcessors limits the length of a processor chain. Symfony's own code uses fewer than 10.
 const maxProcessors = 32
 
-func (p *parameters) variable(expression string, at Position, depth int) (*Value, finding) {
+func (p *parameters) variable(expression string, at Position, depth int) (*Value, resolution) {
 	processor, rest, processed := strings.Cut(expression, ":")
 	switch {
 	case depth > maxProcessors:
@@ -61,28 +69,27 @@ func (p *parameters) variable(expression string, at Position, depth int) (*Value
 	if processor == "resolve" && value.Kind != Null {
 		return p.resolveVariable(value, rest, at)
 	}
-	text, whole := value.Text.Known()
-	if !whole && processor != "string" {
+	text, resolved := value.Text.Known()
+	if !resolved && processor != "string" {
 		return nil, opaque
 	}
-	if processor == "string" && !whole {
+	if processor == "string" && !resolved {
 		return value, known
 	}
-	result, found, refusal := process(processor, value, text, at)
-	if refusal != "" { // the value is not quoted: it may be a password
-		p.failures.add(at, "the variable %s %s", MaskValue(lastName(rest)), refusal)
+	result, found, problem := process(processor, value, text, at)
+	if problem != "" { // omit the value, which may be a password
+		p.failures.add(at, "the variable %s %s", MaskValue(variableName(rest)), problem)
 	}
 	return result, found
 }
 
-// plainVariable prefers what the user gave to the default of the parameter env(NAME). It is
-// always a text.
-func (p *parameters) plainVariable(name string, at Position) (*Value, finding) {
+// plainVariable returns a variable as a string, falling back to the env(NAME) parameter.
+func (p *parameters) plainVariable(name string, at Position) (*Value, resolution) {
 	if text, given := p.variables[name]; given {
 		p.given[name] = true
 		return &Value{Kind: Text, Text: literal(text), At: at, size: 1}, known
 	}
-	byDefault, ok := p.values["env("+name+")"]
+	fallback, ok := p.values["env("+name+")"]
 	switch {
 	case !ok:
 		return nil, missing
@@ -91,7 +98,7 @@ func (p *parameters) plainVariable(name string, at Position) (*Value, finding) {
 	}
 	p.open["env("+name+")"] = true
 	defer delete(p.open, "env("+name+")")
-	value := p.resolve(byDefault)
+	value := p.resolve(fallback)
 	switch value.Kind {
 	case Text:
 	case Null:
@@ -99,17 +106,17 @@ func (p *parameters) plainVariable(name string, at Position) (*Value, finding) {
 	case Opaque:
 		return nil, opaque
 	default:
-		p.failures.add(byDefault.At, "the default of a variable is %s: Symfony takes only a string or null here, so write it in quotes", value.Kind)
+		p.failures.add(fallback.At, "a variable's default must be a string or null, not %s: quote it", value.Kind)
 		return nil, opaque
 	}
-	p.defaults[name] = byDefault.At
+	p.defaults[name] = fallback.At
 	return value, known
 }
 
-// withDefault evaluates default:PARAMETER:REST: the parameter, or null when it has no
-// name, stands in for a variable that is not set or empty. A variable that nobody
-// gave may well be set where the application runs, so only the user can say that it is not.
-func (p *parameters) withDefault(rest string, at Position, depth int) (*Value, finding) {
+// withDefault evaluates default:PARAMETER:REST. If the variable is missing or empty, the result is
+// the parameter, or null if PARAMETER is empty. A missing variable may still be set in production,
+// so the fallback is recorded in p.defaults.
+func (p *parameters) withDefault(rest string, at Position, depth int) (*Value, resolution) {
 	parameter, variable, ok := strings.Cut(rest, ":")
 	if !ok {
 		p.failures.add(at, "%%env(default:%s)%% must be %%env(default:PARAMETER:VARIABLE)%%", rest)
@@ -122,19 +129,19 @@ func (p *parameters) withDefault(rest string, at Position, depth int) (*Value, f
 	case found == known && value.Kind != Null && (value.Kind != Text || value.Text.text != ""):
 		return value, known
 	}
-	name := lastName(variable)
+	name := variableName(variable)
 	_, given := p.variables[name]
-	nobodyGave := found == missing && !given
+	notProvided := found == missing && !given
 	if parameter == "" {
-		if nobodyGave {
-			return nil, missing // null is no default to count on: the variable is meant to be given
+		if notProvided {
+			return nil, missing // a null default suggests that production sets the variable
 		}
 		return &Value{Kind: Null, At: at, size: 1}, known
 	}
-	result := p.lookUp(parameter, at)
-	if nobodyGave {
+	result := p.lookup(parameter, at)
+	if notProvided {
 		if result.Text.hasUnknown() {
-			return nil, opaque // the variable would tell, and the parameter does not
+			return nil, opaque // report the variable as unknown, since the user can provide it
 		}
 		p.defaults[name] = at
 	}
@@ -142,7 +149,7 @@ func (p *parameters) withDefault(rest string, at Position, depth int) (*Value, f
 }
 
 // keyOf evaluates key:NAME:REST.
-func (p *parameters) keyOf(rest string, at Position, depth int) (*Value, finding) {
+func (p *parameters) keyOf(rest string, at Position, depth int) (*Value, resolution) {
 	key, variable, ok := strings.Cut(rest, ":")
 	if !ok {
 		p.failures.add(at, "%%env(key:%s)%% must be %%env(key:KEY:VARIABLE)%%", MaskValue(rest))
@@ -159,26 +166,28 @@ func (p *parameters) keyOf(rest string, at Position, depth int) (*Value, finding
 	}
 	if value.Kind != List && value.Kind != Map {
 		if !value.Text.hasUnknown() {
-			p.failures.add(at, "the variable %s is no list or map that could have the key %s", MaskValue(lastName(variable)), MaskValue(key))
+			p.failures.add(at, "the variable %s is not a list or map, so it has no key %s",
+				MaskValue(variableName(variable)), MaskValue(key))
 		}
 		return nil, opaque
 	}
 	return nil, missing
 }
 
-// resolveVariable puts parameters in the place of %name%, and a percent sign in that of %%.
-func (p *parameters) resolveVariable(value *Value, name string, at Position) (*Value, finding) {
+// resolveVariable implements the resolve: processor, which expands %name% and %% in a variable.
+func (p *parameters) resolveVariable(value *Value, name string, at Position) (*Value, resolution) {
 	if value.Kind == List || value.Kind == Map {
-		p.failures.add(at, "the variable %s is %s, which resolve: cannot take", MaskValue(lastName(name)), value.Kind)
+		p.failures.add(at, "the variable %s is %s, but the resolve processor needs a scalar",
+			MaskValue(variableName(name)), value.Kind)
 		return nil, opaque
 	}
 	if len(p.open) > maxDepth {
-		p.failures.add(at, "variables refer to each other more than %d deep", maxDepth)
+		p.failures.add(at, "variable references are nested more than %d levels deep", maxDepth)
 		return nil, opaque
 	}
 	open := "resolve " + name
 	if p.open[open] {
-		p.failures.add(at, "the variable %s refers to itself", MaskValue(lastName(name)))
+		p.failures.add(at, "the variable %s refers to itself", MaskValue(variableName(name)))
 		return nil, opaque
 	}
 	p.open[open] = true
@@ -187,19 +196,20 @@ func (p *parameters) resolveVariable(value *Value, name string, at Position) (*V
 	text := source.text
 	var result expressionBuilder
 	end := 0
-	for _, place := range parameterPattern.FindAllStringSubmatchIndex(text, -1) {
-		result.add(source.of(text[end:place[0]]))
-		end = place[1]
-		if place[2] < 0 {
+	for _, match := range parameterPattern.FindAllStringSubmatchIndex(text, -1) {
+		result.add(source.substring(text[end:match[0]]))
+		end = match[1]
+		if match[2] < 0 {
 			result.add(literal("%"))
 			continue
 		}
-		target := p.lookUp(text[place[2]:place[3]], at)
+		target := p.lookup(text[match[2]:match[3]], at)
 		switch target.Kind {
 		case List, Map:
-			p.failures.add(at, "a parameter in the variable %s is %s, which cannot stand inside a text", MaskValue(lastName(name)), target.Kind)
+			p.failures.add(at, "a parameter in the variable %s is %s, which cannot be embedded in a string",
+				MaskValue(variableName(name)), target.Kind)
 		case Opaque:
-			result.add(unknown("%env(resolve:"+name+")%", lastName(name)))
+			result.add(unknown("%env(resolve:"+name+")%", variableName(name)))
 		default:
 			result.add(asText(target))
 		}
@@ -207,11 +217,11 @@ func (p *parameters) resolveVariable(value *Value, name string, at Position) (*V
 			return p.tooLong(value), opaque
 		}
 	}
-	result.add(source.of(text[end:]))
+	result.add(source.substring(text[end:]))
 	return &Value{Kind: Text, Text: result.expression(), At: at, size: 1}, known
 }
 
-// asText is PHP's conversion of a scalar to a text.
+// asText implements PHP's cast of a scalar to a string.
 func asText(value *Value) Expression {
 	switch {
 	case value.Kind == Bool && value.Text.text == "true":
@@ -222,7 +232,7 @@ func asText(value *Value) Expression {
 	return value.Text
 }
 
-// pairsOf are the entries of a map, or the items of a list under their indexes.
+// pairsOf returns the entries of a map, or the items of a list keyed by index.
 func pairsOf(value *Value) []Entry {
 	if value.Kind != List {
 		return value.Entries

@@ -8,20 +8,20 @@ import (
 	"github.com/messaginginbox/operator/internal/broker/dsn"
 )
 
-// Expression is a text that may hold parts which only the application's environment
-// knows, such as %env(MESSENGER_TRANSPORT_DSN)%?queue_name=high.
+// Expression is a string that may contain parts that only the running application can resolve, such
+// as %env(MESSENGER_TRANSPORT_DSN)%?queue_name=high.
 type Expression struct {
-	// text holds each unknown part as opening, its number, closing. The two are
-	// noncharacters of Unicode, which no literal text keeps.
+	// text encodes each unknown part as its index in parts, between dsn.PlaceholderStart and
+	// dsn.PlaceholderEnd. The literal function replaces these delimiters in user input.
 	text  string
 	parts []part
 }
 
-// part is something unknown.
+// part is an unresolved variable or parameter.
 type part struct {
-	source   string // as in the configuration: %env(int:LIMIT)%
-	variable string // the environment variable; "" when it is not one
-	// processor is the one that cannot be worked out here, whatever the variable is; "" when there is none
+	source   string // as written, such as %env(int:LIMIT)%
+	variable string // empty for a parameter
+	// processor is the first processor that this package cannot evaluate, if any.
 	processor string
 }
 
@@ -38,11 +38,11 @@ func unknown(source, variable string) Expression {
 	return Expression{text: placeholder(0), parts: []part{{source: source, variable: variable}}}
 }
 
-// unknownVariable is what is between the parentheses of %env(...)%.
+// unknownVariable returns a placeholder for %env(expression)%.
 func unknownVariable(expression string) Expression {
-	made := unknown("%env("+expression+")%", lastName(expression))
-	made.parts[0].processor = opaqueProcessor(expression)
-	return made
+	result := unknown("%env("+expression+")%", variableName(expression))
+	result.parts[0].processor = opaqueProcessor(expression)
+	return result
 }
 
 func placeholder(number int) string {
@@ -65,7 +65,7 @@ func (b *expressionBuilder) expression() Expression {
 	return Expression{text: b.text.String(), parts: b.parts}
 }
 
-// replace writes each unknown part as another text.
+// replace returns the text with each placeholder replaced by the result of with.
 func (e Expression) replace(with func(number int) string) string {
 	if len(e.parts) == 0 {
 		return e.text
@@ -86,8 +86,8 @@ func (e Expression) replace(with func(number int) string) string {
 	}
 }
 
-// of is a part of the expression's own text, such as a piece between two slashes.
-func (e Expression) of(text string) Expression {
+// substring wraps a substring of e.text in an Expression, keeping its placeholders valid.
+func (e Expression) substring(text string) Expression {
 	if !strings.ContainsRune(text, dsn.PlaceholderStart) {
 		return Expression{text: text}
 	}
@@ -101,13 +101,13 @@ func (e Expression) Known() (string, bool) {
 
 func (e Expression) hasUnknown() bool { return strings.ContainsRune(e.text, dsn.PlaceholderStart) }
 
-// String is the text with unknown parts as they are in the configuration.
+// String returns the text with unknown parts as written in the configuration.
 func (e Expression) String() string {
 	return e.replace(func(number int) string { return e.parts[number].source })
 }
 
-// OpaqueProcessor is a processor, such as file, whose result these files and variables cannot tell;
-// "" when the variables alone would tell what is unknown.
+// OpaqueProcessor returns the first processor that this package cannot evaluate, such as file, or
+// "" if there is none.
 func (e Expression) OpaqueProcessor() string {
 	found := ""
 	e.replace(func(number int) string {
@@ -117,7 +117,7 @@ func (e Expression) OpaqueProcessor() string {
 	return found
 }
 
-// Variables are the environment variables that would have to be known, in order.
+// Variables returns the names of the unresolved environment variables, in order.
 func (e Expression) Variables() []string {
 	var names []string
 	e.replace(func(number int) string {

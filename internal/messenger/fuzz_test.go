@@ -16,11 +16,11 @@ import (
 	"github.com/messaginginbox/operator/internal/broker/dsn"
 )
 
-// fuzzLimit is processor time, more than ten times what the slowest input needs: 0.8 s, on a busy machine
-// with coverage.
+// fuzzLimit is the CPU time allowed per input. The slowest input took 0.8 s with coverage on a busy
+// machine.
 const fuzzLimit = 20 * time.Second
 
-// fuzzMemory is what one input may allocate in all, which is more than ever lives at once.
+// fuzzMemory limits the total bytes allocated per input.
 const fuzzMemory = 400 << 20
 
 func FuzzLoad(f *testing.F) {
@@ -40,7 +40,7 @@ func FuzzLoad(f *testing.F) {
 				return
 			}
 			for _, transport := range configuration.Transports {
-				useEverything(t, configuration, transport)
+				checkInvariants(t, configuration, transport)
 			}
 		})
 	})
@@ -65,8 +65,8 @@ func FuzzDSN(f *testing.F) {
 			resolved := resolver.resolve(&Value{Kind: Text, Text: literal(raw), size: 1})
 			transport := &Transport{Name: "t", DSN: fieldOf("transports.t.dsn", resolved)}
 			transport.setDeclared(Option{Name: "queue_name", Field: Field{Key: "k", Kind: Text, Value: literal(option)}})
-			transport.describe()
-			useEverything(t, &Configuration{}, transport)
+			transport.parseDSN()
+			checkInvariants(t, &Configuration{}, transport)
 		})
 	})
 }
@@ -83,11 +83,11 @@ func FuzzDotenv(f *testing.F) {
 	})
 }
 
-// loginOfDSN is the part of a DSN that names a user and a password.
+// loginOfDSN matches the user and password of a DSN.
 var loginOfDSN = regexp.MustCompile(`://.*@`)
 
-// useEverything calls what the commands call, and checks what must always hold.
-func useEverything(t *testing.T, configuration *Configuration, transport *Transport) {
+// checkInvariants calls the methods that the CLI uses and checks their invariants.
+func checkInvariants(t *testing.T, configuration *Configuration, transport *Transport) {
 	t.Helper()
 	transport.Destinations()
 	transport.Shadowed()
@@ -98,15 +98,16 @@ func useEverything(t *testing.T, configuration *Configuration, transport *Transp
 	for _, unrecognized := range slices.Concat(configuration.Unrecognized, transport.Unrecognized()) {
 		text := unrecognized.String()
 		if strings.ContainsRune(text, dsn.PlaceholderStart) {
-			t.Errorf("%q shows the mark of an unknown part", text)
+			t.Errorf("%q contains a placeholder delimiter", text)
 		}
 		if shown := loginOfDSN.FindString(text); shown != "" && shown != "://"+Masked+"@" {
 			t.Errorf("%q shows the login of a DSN", text)
 		}
 	}
 	for _, option := range transport.InvalidNumbers() {
-		if _, err := strconv.ParseFloat(option.Field.Text(), 64); err == nil && option.Field.Kind == Number && !strings.HasPrefix(option.Field.Text(), "-") {
-			t.Errorf("%q is no number", option.Field.Text())
+		if _, err := strconv.ParseFloat(option.Field.Text(), 64); err == nil && option.Field.Kind == Number &&
+			!strings.HasPrefix(option.Field.Text(), "-") {
+			t.Errorf("%q is not a number", option.Field.Text())
 		}
 	}
 	for _, name := range []string{"queue_name", "consumer", "redeliver_timeout"} {
@@ -124,10 +125,10 @@ func useEverything(t *testing.T, configuration *Configuration, transport *Transp
 func checkText(t *testing.T, expression Expression) {
 	t.Helper()
 	if strings.ContainsRune(expression.String(), dsn.PlaceholderStart) {
-		t.Errorf("%q shows the mark of an unknown part", expression.String())
+		t.Errorf("%q contains a placeholder delimiter", expression.String())
 	}
 	if _, known := expression.Known(); known && len(expression.Variables()) > 0 {
-		t.Errorf("%q is known, and yet it waits for %v", expression.String(), expression.Variables())
+		t.Errorf("%q is known, but depends on %v", expression.String(), expression.Variables())
 	}
 }
 
@@ -150,9 +151,9 @@ func within(t *testing.T, work func()) {
 	t.Helper()
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
-	start := processorTime()
+	start := cpuTime()
 	work()
-	if took := processorTime() - start; took > fuzzLimit {
+	if took := cpuTime() - start; took > fuzzLimit {
 		t.Errorf("took %s", took)
 	}
 	runtime.ReadMemStats(&after)

@@ -15,17 +15,16 @@ import (
 	"github.com/messaginginbox/operator/test/must"
 )
 
-// The promise of the command line is a second and 100 MB; the process itself needs
-// some 40 MB of these. The time is that of the processor, and more than ten times what
-// the slowest of these sources takes (0.8 s), so that a busy machine does not fail the
-// test; what grows with the square of the size takes minutes.
+// The CLI aims for one second and 100 MB, of which the process itself uses about 40 MB. The CPU
+// limit is over ten times the slowest case (0.8 s) to tolerate busy machines. It still catches
+// quadratic behavior, which takes minutes.
 const (
 	hostileTime   = 10 * time.Second
 	hostileMemory = 60 << 20
 )
 
-func TestHostileSources(t *testing.T) {
-	nested := func(levels, width int) string {
+func TestLoad_BoundsHostileInput(t *testing.T) {
+	aliasBomb := func(levels, width int) string {
 		var bomb strings.Builder
 		bomb.WriteString("a0: &a0 [x]\n")
 		for i := 1; i < levels; i++ {
@@ -46,40 +45,52 @@ func TestHostileSources(t *testing.T) {
 	}
 	const full = MaxBytes - 64
 	for name, test := range map[string]struct{ content, want string }{
-		"billion laughs":                {nested(12, 10), "written out, this is more than 100000 values"},
-		"two to the power of thousands": {nested(2000, 2), "m.yaml:66:12: lists and maps are repeated by more than 128 aliases"},
-		"merges of merges":              {merges(2000, 2000), "m.yaml:2130:12: lists and maps are repeated by more than 128 aliases"},
+		"billion laughs":                {aliasBomb(12, 10), "this expands to more than 100000 values"},
+		"two to the power of thousands": {aliasBomb(2000, 2), "m.yaml:66:12: more than 128 aliases refer to lists or maps"},
+		"merges of merges":              {merges(2000, 2000), "m.yaml:2130:12: more than 128 aliases refer to lists or maps"},
 		"an anchor in itself":           {"a: &a\n  b: &b\n    c: [*b, *a]", "contains itself"},
 		"a merge of itself":             {"a: &a\n  <<: *a", "contains itself"},
 		"50 MB":                         {strings.Repeat("a: b\n", 10<<20), "m.yaml: the file is larger than 2 MiB"},
-		"NUL bytes":                     {"a: b\n\x00\x00", "m.yaml:2:1: the file holds a NUL byte"},
+		"NUL bytes":                     {"a: b\n\x00\x00", "m.yaml:2:1: the file contains a NUL byte"},
 		"an image":                      {"\x89PNG\r\n\x1a\n", "m.yaml:1:1: the file is not valid UTF-8"},
-		"UTF-16":                        {"\xff\xfea\x00:\x00", "m.yaml:1:4: the file holds a NUL byte"},
+		"UTF-16":                        {"\xff\xfea\x00:\x00", "m.yaml:1:4: the file contains a NUL byte"},
 		"deep flow":                     {strings.Repeat("[", 100_000), "m.yaml:1:129: lists and maps are nested more than 128 deep"},
-		"deep flow, closed":             {strings.Repeat("[", 5000) + strings.Repeat("]", 5000), "m.yaml:1:129: lists and maps are nested more than 128 deep"},
-		"deep blocks":                   {strings.Repeat("- ", 70_000), "m.yaml:1:259: lists and maps are nested more than 128 deep"},
-		"deep maps":                     {strings.Repeat("{a: ", 30_000), "m.yaml:1:513: lists and maps are nested more than 128 deep"},
-		"many keys":                     {strings.Repeat("k: 1\n", 45_000), `the key "k" is repeated`},
-		"too many values":               {strings.Repeat("- a\n", full/4), "holds more than 100000 values"},
-		"many small values":             {"[" + strings.Repeat("a,", 98_000) + "]", "the file holds a list"},
-		"many aliases":                  {"a: &a x\nb: [" + strings.Repeat("*a,", 98_000) + "]", ""},
-		"one long line":                 {"a: " + strings.Repeat("x", full), ""},
-		"one long quoted line":          {"a: \"" + strings.Repeat(`\\`, full/2-8) + "\"", ""},
-		"an open quote":                 {"a: '" + strings.Repeat("x\n", 95_000), "m.yaml"},
-		"a long comment":                {"#" + strings.Repeat("x", full), ""},
-		"many comments":                 {strings.Repeat("# x\n", 45_000) + "a: b", ""},
-		"comments behind values":        {strings.Repeat("- a # x\n", 32_000), "the file holds a list"},
-		"blank lines":                   {strings.Repeat("\n", 99_000) + "a: b", ""},
-		"blanks":                        {strings.Repeat(" ", full) + "a: b", "m.yaml:1:1: neither a key"},
-		"tabs":                          {strings.Repeat("\t", full), "m.yaml:1:1: a tab in the indentation"},
-		"a tag without end":             {"a: !" + strings.Repeat("x", full), "m.yaml:1:4: a tag without a value"},
-		"block scalars":                 {strings.Repeat("- |\n x\n", 32_000), "the file holds a list"},
-		"question marks":                {strings.Repeat("? a\n", 45_000), "m.yaml:1:1: Symfony knows no keys that begin with a question mark"},
-		"percent signs":                 {"framework: { messenger: { transports: { a: '" + strings.Repeat("%", full-64) + "' } } }", "KiB together"},
-		"parameters in a row":           {"framework: { messenger: { transports: { a: '" + strings.Repeat("%a%", full/3-64) + "' } } }", "KiB together"},
-		"a query of a million options":  {"framework: { messenger: { transports: { a: 'amqp://h?" + strings.Repeat("a&", full/2-64) + "' } } }", ""},
-		"a list of a million nodes":     {"framework: { messenger: { transports: { a: 'redis://h" + strings.Repeat("+", full-200) + "' } } }", ""},
-		"brackets in a query":           {"framework: { messenger: { transports: { a: 'amqp://h?x" + strings.Repeat("[", 95_000) + "=1' } } }", ""},
+		"deep flow, closed": {
+			strings.Repeat("[", 5000) + strings.Repeat("]", 5000), "m.yaml:1:129: lists and maps are nested more than 128 deep",
+		},
+		"deep blocks":           {strings.Repeat("- ", 70_000), "m.yaml:1:259: lists and maps are nested more than 128 deep"},
+		"deep maps":             {strings.Repeat("{a: ", 30_000), "m.yaml:1:513: lists and maps are nested more than 128 deep"},
+		"many keys":             {strings.Repeat("k: 1\n", 45_000), `duplicate key "k"`},
+		"too many values":       {strings.Repeat("- a\n", full/4), "contains more than 100000 values"},
+		"many small values":     {"[" + strings.Repeat("a,", 98_000) + "]", "the file contains a list"},
+		"many aliases":          {"a: &a x\nb: [" + strings.Repeat("*a,", 98_000) + "]", ""},
+		"one long line":         {"a: " + strings.Repeat("x", full), ""},
+		"one long quoted line":  {"a: \"" + strings.Repeat(`\\`, full/2-8) + "\"", ""},
+		"an open quote":         {"a: '" + strings.Repeat("x\n", 95_000), "m.yaml"},
+		"a long comment":        {"#" + strings.Repeat("x", full), ""},
+		"many comments":         {strings.Repeat("# x\n", 45_000) + "a: b", ""},
+		"comments after values": {strings.Repeat("- a # x\n", 32_000), "the file contains a list"},
+		"blank lines":           {strings.Repeat("\n", 99_000) + "a: b", ""},
+		"blanks":                {strings.Repeat(" ", full) + "a: b", "m.yaml:1:1: expected a key"},
+		"tabs":                  {strings.Repeat("\t", full), "m.yaml:1:1: tab in indentation"},
+		"long tag":              {"a: !" + strings.Repeat("x", full), "m.yaml:1:4: missing value after the tag"},
+		"block scalars":         {strings.Repeat("- |\n x\n", 32_000), "the file contains a list"},
+		"question marks":        {strings.Repeat("? a\n", 45_000), "m.yaml:1:1: complex keys"},
+		"percent signs": {
+			"framework: { messenger: { transports: { a: '" + strings.Repeat("%", full-64) + "' } } }", "expands to more than 64 KiB",
+		},
+		"parameters in a row": {
+			"framework: { messenger: { transports: { a: '" + strings.Repeat("%a%", full/3-64) + "' } } }", "expands to more than 64 KiB",
+		},
+		"a query of a million options": {
+			"framework: { messenger: { transports: { a: 'amqp://h?" + strings.Repeat("a&", full/2-64) + "' } } }", "",
+		},
+		"a list of a million nodes": {
+			"framework: { messenger: { transports: { a: 'redis://h" + strings.Repeat("+", full-200) + "' } } }", "",
+		},
+		"brackets in a query": {
+			"framework: { messenger: { transports: { a: 'amqp://h?x" + strings.Repeat("[", 95_000) + "=1' } } }", "",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			source := Source{Name: "m.yaml", Content: []byte(test.content)}
@@ -98,14 +109,14 @@ func TestHostileSources(t *testing.T) {
 	}
 }
 
-func TestALargeFileIsNotReadToItsEnd(t *testing.T) {
+func TestReadSource_StopsAtSizeLimit(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "large.yaml")
 	file := must.Get(os.Create(path)).Or(t)
-	must.Succeed(t, file.Truncate(4<<30)) // sparse: it takes no space
+	must.Succeed(t, file.Truncate(4<<30)) // a sparse file
 	must.Succeed(t, file.Close())
 	var err error
 	duration, memory := measure(func() { _, err = ReadSource(path) })
-	if err == nil || err.Error() != path+": the file is larger than 2 MiB: this is no configuration of Messenger" {
+	if err == nil || err.Error() != path+": the file is larger than 2 MiB: pass only Symfony configuration files" {
 		t.Errorf("got %v", err)
 	}
 	if duration > hostileTime || memory > hostileMemory {
@@ -113,8 +124,7 @@ func TestALargeFileIsNotReadToItsEnd(t *testing.T) {
 	}
 }
 
-// measure returns the processor time that work takes and the most memory that lives meanwhile,
-// beyond what lived before.
+// measure returns the CPU time and peak heap growth of work.
 func measure(work func()) (time.Duration, uint64) {
 	defer debug.SetGCPercent(debug.SetGCPercent(20))
 	runtime.GC()
@@ -135,9 +145,9 @@ func measure(work func()) (time.Duration, uint64) {
 			}
 		}
 	}()
-	start := processorTime()
+	start := cpuTime()
 	work()
-	duration := processorTime() - start
+	duration := cpuTime() - start
 	close(stop)
 	<-stopped
 	if peak.Load() < before.HeapAlloc {
@@ -146,7 +156,7 @@ func measure(work func()) (time.Duration, uint64) {
 	return duration, peak.Load() - before.HeapAlloc
 }
 
-func processorTime() time.Duration {
+func cpuTime() time.Duration {
 	var usage syscall.Rusage
 	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &usage); err != nil {
 		panic(err)

@@ -2,32 +2,32 @@ package messenger
 
 import "slices"
 
-// Import is one entry of imports: in a source.
+// Import is one entry of a source's imports section.
 type Import struct {
-	// From is the name of the source that holds the entry.
+	// From is the name of the importing source.
 	From string
-	// Resource is a path or a glob pattern, relative to the folder of the source.
+	// Resource is a path or glob pattern, relative to the directory of From.
 	Resource string
-	// Type is the loader that the entry asks for; "" when the resource's ending decides.
+	// Type selects a loader. If empty, the file extension selects it.
 	Type string
-	// IgnoreMissing and IgnoreErrors come from ignore_errors: not_found, and true.
+	// IgnoreMissing is set by "ignore_errors: not_found". "ignore_errors: true" sets both fields.
 	IgnoreMissing, IgnoreErrors bool
 	At                          Position
 }
 
-// Importer reads the sources that an entry stands for. It says false when it cannot read them, because
-// they are PHP or XML: then the entry is in Configuration.Imports.
+// Importer loads the sources that an import refers to. It returns false for an unsupported import,
+// such as PHP or XML, which is then listed in Configuration.Imports.
 type Importer func(Import) (sources []Source, read bool, err error)
 
-// importAll reads what a block imports, before the block itself: what the block says counts more. The entries
-// may have names, which mean nothing.
+// importAll loads a block's imports. It runs first, so that the block overrides them. If imports is
+// a map, its keys are ignored.
 func (l *loader) importAll(content *Value) error {
 	imports := content.Get("imports")
 	if imports.IsNull() {
 		return nil
 	}
 	if imports.Kind != List && imports.Kind != Map {
-		return errorAt(imports.At, "imports is %s, where Symfony expects a list", imports.Kind)
+		return errorAt(imports.At, "imports is %s, not a list", imports.Kind)
 	}
 	for _, entry := range pairsOf(imports) {
 		resource, options := entry.Value, &Value{}
@@ -35,7 +35,7 @@ func (l *loader) importAll(content *Value) error {
 			resource, options = resource.Get("resource"), resource
 		}
 		if resource.IsNull() {
-			return errorAt(entry.Value.At, "an entry of imports has no resource: Symfony refuses it")
+			return errorAt(entry.Value.At, "this import has no resource")
 		}
 		l.used = true
 		if err := l.importOne(importOf(resource, options), fieldOf("imports", resource)); err != nil {
@@ -46,23 +46,23 @@ func (l *loader) importAll(content *Value) error {
 }
 
 func importOf(resource, options *Value) Import {
-	one := Import{From: resource.At.File, Resource: resource.Text.String(), At: resource.At}
+	spec := Import{From: resource.At.File, Resource: resource.Text.String(), At: resource.At}
 	if kind := options.Get("type"); !kind.IsNull() {
-		one.Type = kind.Text.String()
+		spec.Type = kind.Text.String()
 	}
 	if ignore := options.Get("ignore_errors"); !ignore.IsNull() {
-		one.IgnoreErrors = ignore.Kind == Bool && ignore.Text.String() == "true"
-		one.IgnoreMissing = one.IgnoreErrors || ignore.Text.String() == "not_found"
+		spec.IgnoreErrors = ignore.Kind == Bool && ignore.Text.String() == "true"
+		spec.IgnoreMissing = spec.IgnoreErrors || ignore.Text.String() == "not_found"
 	}
-	return one
+	return spec
 }
 
-func (l *loader) importOne(one Import, field Field) error {
+func (l *loader) importOne(spec Import, field Field) error {
 	if l.importer == nil || field.Kind != Text {
 		l.configuration.Imports = append(l.configuration.Imports, field)
 		return nil
 	}
-	sources, read, err := l.importer(one)
+	sources, read, err := l.importer(spec)
 	if !read && err == nil {
 		l.configuration.Imports = append(l.configuration.Imports, field)
 	}
@@ -70,12 +70,12 @@ func (l *loader) importOne(one Import, field Field) error {
 		return err
 	}
 	for _, source := range sources {
-		if slices.Contains(l.reading, source.Name) {
-			return errorAt(one.At, "%s imports itself: Symfony refuses a circular import", MaskValue(source.Name))
+		if slices.Contains(l.importStack, source.Name) {
+			return errorAt(spec.At, "%s imports itself: remove the circular import", MaskValue(source.Name))
 		}
 		l.configuration.Sources = append(l.configuration.Sources, source)
 		if err := l.read(source); err != nil {
-			if !one.IgnoreErrors {
+			if !spec.IgnoreErrors {
 				return err
 			}
 			l.configuration.Imports = append(l.configuration.Imports, field)

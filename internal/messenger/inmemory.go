@@ -4,7 +4,7 @@ import "github.com/messaginginbox/operator/internal/redelivery"
 
 func init() {
 	register(redelivery.InMemory, kind{
-		options:   map[string]optionIs{"serialize": text},
+		options:   map[string]optionType{"serialize": text},
 		anyOption: true,
 	})
 }

@@ -2,59 +2,57 @@ package messenger
 
 import "github.com/messaginginbox/operator/internal/redelivery"
 
-// kind is what Symfony's bridge for one transport type makes of a DSN and of options. Each
-// type has a file of its own, named after it, which registers it here; nothing else in this
-// package asks for a type.
+// kind describes how Symfony's bridge for one transport type interprets options. Each type
+// registers itself in a file named after it.
 type kind struct {
-	// ports by default, by scheme.
+	// ports maps schemes to default ports.
 	ports map[string]string
 
-	// options that it knows, in any version up to Symfony 8.2.
-	options map[string]optionIs
-	// notInDSN are those that it reads below options only, and refuses in a DSN.
+	// options lists the options supported in any version up to Symfony 8.2.
+	options map[string]optionType
+	// notInDSN lists the options that are valid in the options map but not in a DSN.
 	notInDSN []string
-	// below are the names that it knows below an option.
-	below map[string]nested
-	// anyOption says that it takes other options too.
+	// nested describes the options that have options of their own.
+	nested map[string]nestedOptions
+	// anyOption is true if the bridge also accepts unlisted options.
 	anyOption bool
-	// optionsWin says that options count before the DSN's query; else the query does.
+	// optionsWin is true if the options map overrides the DSN's query rather than the reverse.
 	optionsWin bool
 
-	// keepsHandled are the options by which the broker keeps messages that can have been handled; nil when none does.
+	// keepsHandled implements Transport.KeepsHandled. It may be nil.
 	keepsHandled func(*Transport) []Field
 
-	// destinations are the queues that a worker reads; nil when there is none.
+	// destinations implements Transport.Destinations. It is nil if the type has no broker.
 	destinations func(*Transport) []Destination
 
-	// lookThrough says what the Secret holds through which the operator looks at the transport;
-	// "" when the operator cannot look, or needs no Secret of its own for that.
-	lookThrough string
-	// place says where on the broker to look, by the fields of observe; nil when the Secret says it all.
-	place func(*Transport) []ObserveField
+	// secretPlaceholder is the result of SecretPlaceholder.
+	secretPlaceholder string
+	// observeFields implements Transport.ObserveFields. It may be nil.
+	observeFields func(*Transport) []ObserveField
 }
 
-// optionIs says what an option's value is.
-type optionIs int
+// optionType is the type of an option's value.
+type optionType int
 
 const (
-	text optionIs = iota
+	text optionType = iota
 	number
-	secret // a credential, which no message shows
+	secret // a credential, masked in all output
 )
 
-// nested are names below an option.
-type nested struct {
-	// what they are, for a message.
-	what string
-	// depth at which they stand: 1 directly below the option.
+// nestedOptions describes the keys that are valid under an option.
+type nestedOptions struct {
+	// label names these keys in messages.
+	label string
+	// depth is the nesting level of the keys: 1 is directly under the option.
 	depth   int
-	options map[string]optionIs
+	options map[string]optionType
 }
 
-// ObserveField is a field of observe that says where on its broker a transport is.
+// ObserveField is a field of a transport's observe section that locates its queue on the broker.
 type ObserveField struct {
 	Field, Value string
-	// Needed says that the Secret does not hold it.
+	// Needed is true if the operator cannot derive the value from the Secret.
 	Needed bool
 }
 
@@ -62,23 +60,23 @@ var kinds = redelivery.Registry[kind]{}
 
 func register(t redelivery.Type, k kind) { kinds.Add(t, k) }
 
-// Types are all transport types that the package knows, in alphabetical order.
+// Types returns the registered transport types in alphabetical order.
 func Types() []redelivery.Type { return kinds.Types() }
 
-// SecretPlaceholder says what the user puts into the Secret through which the operator looks at a
-// transport of the type; "" when there is none.
-func SecretPlaceholder(t redelivery.Type) string { return kinds[t].lookThrough }
+// SecretPlaceholder describes the Secret value that the operator needs to probe a transport of type
+// t. It returns "" if the type cannot be probed or needs no Secret.
+func SecretPlaceholder(t redelivery.Type) string { return kinds[t].secretPlaceholder }
 
-// Place is where on its broker the transport is, as far as the configuration says it.
+// ObserveFields returns the observe fields that can be derived from the configuration.
 func (t *Transport) ObserveFields() []ObserveField {
-	if place := kinds[t.Type()].place; place != nil {
-		return place(t)
+	if observeFields := kinds[t.Type()].observeFields; observeFields != nil {
+		return observeFields(t)
 	}
 	return nil
 }
 
-// IsSecretOption says whether an option of this name holds a credential in a transport of
-// any type: that of a transport is not always known.
+// IsSecretOption reports whether name is a credential option of any transport type. It checks all
+// types because a transport's type may be unknown.
 func IsSecretOption(name string) bool {
 	for _, known := range kinds {
 		if known.options[name] == secret {

@@ -6,23 +6,23 @@ import (
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
-// A message shows options by their names alone, since the type is not always known.
-func TestAnOptionIsACredentialByItsNameAlone(t *testing.T) {
+// Masking goes by option name alone, because a transport's type may be unknown.
+func TestKinds_AgreeOnCredentialNames(t *testing.T) {
 	for transportType, known := range kinds {
-		for name, is := range known.options {
-			if is != secret && isCredential(name) {
-				t.Errorf("%s: the option %s is no credential, but another type or its name hides it", transportType, name)
+		for name, valueType := range known.options {
+			if valueType != secret && isCredential(name) {
+				t.Errorf("%s: the option %s is masked but is not marked as secret", transportType, name)
 			}
 		}
 	}
 }
 
-// The settings of a type that have an option are options that its DSN takes, as numbers.
-func TestSettingsAreOptionsOfTheirType(t *testing.T) {
+// Every option that package redelivery refers to must be registered here.
+func TestKinds_CoverRedeliverySettings(t *testing.T) {
 	for _, transportType := range redelivery.Types() {
 		for _, setting := range transportType.Settings() {
-			if is := kinds[transportType].options[setting.Option]; setting.Option != "" && is != number {
-				t.Errorf("%s: the option %s of the setting %s is no number", transportType, setting.Option, setting.Field)
+			if valueType := kinds[transportType].options[setting.Option]; setting.Option != "" && valueType != number {
+				t.Errorf("%s: the option %s of the setting %s is not a number", transportType, setting.Option, setting.Field)
 			}
 		}
 		for _, toggle := range transportType.Switches() {

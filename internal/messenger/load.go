@@ -6,32 +6,39 @@ import (
 	"strings"
 )
 
-// Options say for which environment the configuration is read.
+// Options configures Load.
 type Options struct {
-	// Environment is the kernel's environment, whose when@ blocks count. Default: prod.
+	// Environment is the kernel environment, which selects when@ blocks. The default is prod.
 	Environment string
-	// Variables are the environment variables that are known; no others are looked up.
+	// Variables holds the known environment variables. The process environment is never read.
 	Variables map[string]string
-	// Importer reads what the sources import. Without one, nothing that is imported is read.
+	// Importer loads imported files. If nil, imports are only listed in Configuration.Imports.
 	Importer Importer
-	// Incomplete says that there are files which cannot be read here, such as PHP: they may declare more.
+	// Incomplete is true if the application has other files that cannot be loaded, such as PHP.
 	Incomplete bool
 }
 
-// Load reads the sources in order. An error holds Errors: each has the position of
-// something that cannot be read or that Symfony would refuse.
+// Load merges the sources in order. Invalid configuration is reported as Errors, with positions.
 func Load(sources []Source, options Options) (*Configuration, error) {
 	if options.Environment == "" {
 		options.Environment = "prod"
 	}
 	loader := &loader{
-		importer:      options.Importer,
-		configuration: &Configuration{Sources: slices.Clone(sources), Environment: options.Environment, Incomplete: options.Incomplete, Enabled: true, DefaultedVariables: map[string]Position{}, GivenVariables: map[string]bool{}},
+		importer: options.Importer,
+		configuration: &Configuration{
+			Sources:            slices.Clone(sources),
+			Environment:        options.Environment,
+			Incomplete:         options.Incomplete,
+			Enabled:            true,
+			DefaultedVariables: map[string]Position{},
+			GivenVariables:     map[string]bool{},
+		},
 	}
 	loader.parameters = parameters{
 		values:    map[string]*Value{"kernel.environment": textValue(options.Environment, Position{})},
 		variables: options.Variables, resolved: map[string]*Value{}, open: map[string]bool{},
-		failures: &loader.failures, defaults: loader.configuration.DefaultedVariables, given: loader.configuration.GivenVariables,
+		failures: &loader.failures, defaults: loader.configuration.DefaultedVariables,
+		given: loader.configuration.GivenVariables,
 	}
 	for _, source := range sources {
 		if err := loader.read(source); err != nil {
@@ -41,9 +48,9 @@ func Load(sources []Source, options Options) (*Configuration, error) {
 	for _, block := range loader.doctrine {
 		loader.configuration.Doctrine.merge(loader.parameters.resolve(block))
 	}
-	clear(loader.configuration.GivenVariables) // which database a connection reaches does not matter here
-	// Symfony 8.2 takes framework.messenger as an alias of messenger (UPGRADE-8.2.md). That what stands below
-	// messenger counts more is not confirmed.
+	clear(loader.configuration.GivenVariables) // do not report variables that only Doctrine uses
+	// Symfony 8.2 treats framework.messenger as an alias of messenger (UPGRADE-8.2.md). We assume
+	// that messenger takes precedence; this is unconfirmed.
 	for _, block := range slices.Concat(loader.framework, loader.messenger) {
 		loader.mergeMessenger(loader.parameters.resolve(block))
 	}
@@ -55,8 +62,8 @@ func Load(sources []Source, options Options) (*Configuration, error) {
 }
 
 func asErrors(err error) error {
-	if one, ok := errors.AsType[*Error](err); ok {
-		return Errors{one}
+	if single, ok := errors.AsType[*Error](err); ok {
+		return Errors{single}
 	}
 	return err
 }
@@ -68,12 +75,12 @@ type loader struct {
 	parameters    parameters
 	failures      Errors
 	framework     []*Value // framework.messenger
-	messenger     []*Value // messenger, which Symfony 8.2 brought
+	messenger     []*Value // the messenger root key, new in Symfony 8.2
 	doctrine      []*Value
-	used          bool // something of the present source counts
+	used          bool // the current source has contributed something
 	importer      Importer
-	reading       []string // the names of the sources that import each other just now
-	withinBlock   bool     // a when@ block is read: Symfony ignores those of the files that it imports
+	importStack   []string // the import stack, for cycle detection
+	inWhenBlock   bool     // inside a when@ block, where Symfony ignores when@ in imported files
 }
 
 func (l *loader) read(source Source) error {
@@ -83,19 +90,19 @@ func (l *loader) read(source Source) error {
 	}
 	importing := l.used
 	l.used = false
-	l.reading = append(l.reading, source.Name)
+	l.importStack = append(l.importStack, source.Name)
 	defer func() {
 		if !l.used {
 			l.configuration.Unused = append(l.configuration.Unused, source.Name)
 		}
 		l.used = importing
-		l.reading = l.reading[:len(l.reading)-1]
+		l.importStack = l.importStack[:len(l.importStack)-1]
 	}()
 	if root.Kind == Null {
 		return nil
 	}
 	if root.Kind != Map {
-		return errorAt(root.At, "the file holds %s, not a map: this is no configuration of Symfony", root.Kind)
+		return errorAt(root.At, "the file contains %s, but Symfony configuration must be a map", root.Kind)
 	}
 	if isDump(root) {
 		l.used = true
@@ -106,14 +113,14 @@ func (l *loader) read(source Source) error {
 		return err
 	}
 	block := root.Get("when@" + l.configuration.Environment)
-	if block.IsNull() || l.withinBlock {
+	if block.IsNull() || l.inWhenBlock {
 		return nil
 	}
 	if block.Kind != Map {
 		return errorAt(block.At, "when@%s is %s, not a map", l.configuration.Environment, block.Kind)
 	}
-	l.withinBlock = true
-	defer func() { l.withinBlock = false }()
+	l.inWhenBlock = true
+	defer func() { l.inWhenBlock = false }()
 	return l.collect(block)
 }
 
@@ -146,7 +153,8 @@ func (l *loader) collect(content *Value) error {
 	return nil
 }
 
-// blocks are the blocks of the key messenger, with the place of the key: an empty value has none.
+// blocks returns the values of parent's messenger key. They get the key's position, because an
+// empty value has no position of its own.
 func (l *loader) blocks(parent *Value) []*Value {
 	var blocks []*Value
 	for _, entry := range parent.Entries {
@@ -174,9 +182,8 @@ func fieldOf(key string, value *Value) Field {
 	return Field{Key: key, Value: value.Text, Kind: value.Kind, At: value.At}
 }
 
-// normalize is what Symfony's configuration tree makes of the keys of a node with
-// fixed children: dashes are underscores, unless the key has underscores already or
-// the normalised key is there too.
+// normalize replaces dashes in keys with underscores, as Symfony's configuration tree does. It
+// skips a key that already has an underscore or whose normalized form is also present.
 func normalize(entries []Entry) []Entry {
 	normalized := slices.Clone(entries)
 	present := map[string]bool{}

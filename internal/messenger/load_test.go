@@ -11,7 +11,7 @@ import (
 	"github.com/messaginginbox/operator/test/must"
 )
 
-func TestLaterBlocksAreMergedOverEarlierOnes(t *testing.T) {
+func TestLoad_MergesBlocksInOrder(t *testing.T) {
 	configuration, err := Load([]Source{
 		{Name: "a.yaml", Content: []byte(`
 framework:
@@ -77,7 +77,7 @@ framework:
 	}
 }
 
-func TestSwitches(t *testing.T) {
+func TestLoad_DeclaredAndEnabled(t *testing.T) {
 	for content, want := range map[string]struct{ declared, enabled bool }{
 		"messenger: false":                             {true, false},
 		"messenger: true":                              {true, true},
@@ -95,7 +95,7 @@ func TestSwitches(t *testing.T) {
 	}
 }
 
-func TestKeysAreNormalisedAsSymfonyDoes(t *testing.T) {
+func TestNormalize_ReplacesDashes(t *testing.T) {
 	got := normalize([]Entry{{Key: "max-retries"}, {Key: "a-b_c"}, {Key: "x-y"}, {Key: "x_y"}})
 	var keys []string
 	for _, entry := range got {
@@ -104,7 +104,7 @@ func TestKeysAreNormalisedAsSymfonyDoes(t *testing.T) {
 	must.EqualList(t, keys, []string{"max_retries", "a-b_c", "x-y", "x_y"})
 }
 
-func TestParametersAndVariables(t *testing.T) {
+func TestLoad_ResolvesParametersAndVariables(t *testing.T) {
 	const parameters = `
 parameters:
     dsn: 'redis://%host%/events'
@@ -153,9 +153,16 @@ parameters:
 		"%nested%":                            "redis://redis/events?stream=%env(STREAM)%",
 		"%env(SCHEME)%://x?a=%env(int:FIVE)%": "%env(SCHEME)%://x?a=5",
 	} {
-		configuration, err := Load([]Source{{Name: "m.yaml", Content: []byte(parameters + "framework: { messenger: { transports: { a: { dsn: 'x', options: { x: '" + value + "' } } } } }")}}, Options{
-			Variables: map[string]string{"GIVEN": "given", "FIVE": "5", "HALF": "0.5", "EMPTY": "", "SPACED": " x y ", "ENCODED": "aGVsbG8=",
-				"JSON": `{"a": "redis://%host%/x"}`, "TEMPLATE": "redis://%host%/%kernel.environment%?a=%env(MISSING)%"},
+		configuration, err := Load([]Source{
+			{
+				Name: "m.yaml",
+				Content: []byte(parameters + "framework: { messenger: { transports: { a: { dsn: 'x', options: { x: '" +
+					value + "' } } } } }"),
+			},
+		}, Options{
+			Variables: map[string]string{"GIVEN": "given", "FIVE": "5", "HALF": "0.5", "EMPTY": "", "SPACED": " x y ",
+				"ENCODED": "aGVsbG8=",
+				"JSON":    `{"a": "redis://%host%/x"}`, "TEMPLATE": "redis://%host%/%kernel.environment%?a=%env(MISSING)%"},
 		})
 		if err != nil {
 			t.Errorf("%s: %v", value, err)
@@ -165,16 +172,19 @@ parameters:
 	}
 }
 
-func TestNoVariableOfTheProcessIsLookedUp(t *testing.T) {
+func TestLoad_IgnoresProcessEnvironment(t *testing.T) {
 	t.Setenv("MESSENGER_TRANSPORT_DSN", "amqp://of-this-process")
 	configuration := load(t, "framework: { messenger: { transports: { a: '%env(MESSENGER_TRANSPORT_DSN)%' } } }")
-	if got := configuration.Transports[0].DSN; !got.IsUnknown() || !slices.Equal(got.Value.Variables(), []string{"MESSENGER_TRANSPORT_DSN"}) {
+	if got := configuration.Transports[0].DSN; !got.IsUnknown() ||
+		!slices.Equal(got.Value.Variables(), []string{"MESSENGER_TRANSPORT_DSN"}) {
 		t.Errorf("the DSN is %+v", got)
 	}
 }
 
-func TestDefaultsOfVariablesAreReported(t *testing.T) {
-	configuration := load(t, "parameters:\n  env(A): 'sync://'\n  dsn: 'sync://'\nframework: { messenger: { transports: { a: '%env(A)%', b: '%env(string:default:dsn:B)%', c: '%env(string:default::C)%' } } }")
+func TestLoad_RecordsDefaultPositions(t *testing.T) {
+	configuration := load(t,
+		"parameters:\n  env(A): 'sync://'\n  dsn: 'sync://'\nframework: { messenger: { transports: { a: '%env(A)%', "+
+			"b: '%env(string:default:dsn:B)%', c: '%env(string:default::C)%' } } }")
 	must.EqualList(t, slices.Sorted(maps.Keys(configuration.DefaultedVariables)), []string{"A", "B"})
 	must.Equal(t, configuration.DefaultedVariables["A"].String(), "m.yaml:2:11", "the default of A is at")
 	if dsn := configuration.Transport("c").DSN; !dsn.IsUnknown() {
@@ -182,18 +192,29 @@ func TestDefaultsOfVariablesAreReported(t *testing.T) {
 	}
 }
 
-func TestParametersThatGoWrong(t *testing.T) {
+func TestLoad_RejectsInvalidParameters(t *testing.T) {
 	growing := "parameters:\n  p0: 'xxxxxxxxxx'\n"
 	for i := 1; i < 30; i++ {
 		growing += fmt.Sprintf("  p%d: '%%p%d%%%%p%d%%'\n", i, i-1, i-1)
 	}
 	for name, test := range map[string]struct{ yaml, want string }{
-		"a percent sign":      {"framework: { messenger: { transports: { t: 'amqp://h/%2f/x?a=%env(A)%' } } }", "m.yaml:1:44: what is between two percent signs here would be a parameter"},
-		"a circle":            {"parameters: { a: '%b%', b: '%a%' }\nframework: { messenger: { transports: { t: '%a%' } } }", "refers to itself"},
-		"a list inside text":  {"parameters: { a: [1] }\nframework: { messenger: { transports: { t: 'x%a%' } } }", "%a% is a list, which cannot stand inside a text"},
-		"exponential growth":  {growing + "framework: { messenger: { transports: { t: '%p29%' } } }", "are longer than 64 KiB together"},
-		"default without end": {"framework: { messenger: { transports: { t: '%env(default:a)%' } } }", "must be %env(default:PARAMETER:VARIABLE)%"},
-		"too many processors": {"framework: { messenger: { transports: { t: '%env(" + strings.Repeat("trim:", 40) + "A)%' } } }", "chains more than 32 processors"},
+		"a percent sign": {
+			"framework: { messenger: { transports: { t: 'amqp://h/%2f/x?a=%env(A)%' } } }",
+			"m.yaml:1:44: Symfony reads text between two percent signs as a parameter",
+		},
+		"cycle": {"parameters: { a: '%b%', b: '%a%' }\nframework: { messenger: { transports: { t: '%a%' } } }", "refers to itself"},
+		"a list inside text": {
+			"parameters: { a: [1] }\nframework: { messenger: { transports: { t: 'x%a%' } } }",
+			"%a% is a list, which cannot be embedded in a string",
+		},
+		"exponential growth": {growing + "framework: { messenger: { transports: { t: '%p29%' } } }", "expands to more than 64 KiB"},
+		"default without a variable": {
+			"framework: { messenger: { transports: { t: '%env(default:a)%' } } }", "must be %env(default:PARAMETER:VARIABLE)%",
+		},
+		"too many processors": {
+			"framework: { messenger: { transports: { t: '%env(" + strings.Repeat("trim:", 40) + "A)%' } } }",
+			"chains more than 32 processors",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			must.Say(t, loadError(t, test.yaml), test.want)
@@ -201,13 +222,14 @@ func TestParametersThatGoWrong(t *testing.T) {
 	}
 }
 
-func TestNoErrorShowsAPartOfAPassword(t *testing.T) {
-	if got := loadError(t, "framework: { messenger: { transports: { t: 'amqp://u:p%40hidden@h/%2f/x' } } }"); strings.Contains(got, "hidden") {
+func TestLoad_OmitsPasswordsFromErrors(t *testing.T) {
+	if got := loadError(t,
+		"framework: { messenger: { transports: { t: 'amqp://u:p%40hidden@h/%2f/x' } } }"); strings.Contains(got, "hidden") {
 		t.Error(got)
 	}
 }
 
-func TestDurations(t *testing.T) {
+func TestField_Duration(t *testing.T) {
 	for _, test := range []struct {
 		text string
 		unit time.Duration
@@ -232,7 +254,7 @@ func TestDurations(t *testing.T) {
 	}
 }
 
-func TestConnectionsOfEntityManagers(t *testing.T) {
+func TestDoctrine_ConnectionOf(t *testing.T) {
 	configuration := load(t, `
 doctrine:
     dbal: { default_connection: main }
@@ -250,21 +272,34 @@ doctrine:
 	}
 }
 
-func TestBothRootKeysAreRead(t *testing.T) {
-	framework := Source{Name: "framework.yaml", Content: []byte("framework: { messenger: { transports: { orders: 'amqp://a' }, failure_transport: failed } }")}
-	root := Source{Name: "root.yaml", Content: []byte("messenger: { transports: { orders: { inbox: true }, failed: 'doctrine://default' }, failure_transport: ~ }")}
+func TestLoad_ReadsBothRootKeys(t *testing.T) {
+	framework := Source{
+		Name:    "framework.yaml",
+		Content: []byte("framework: { messenger: { transports: { orders: 'amqp://a' }, failure_transport: failed } }"),
+	}
+	root := Source{
+		Name:    "root.yaml",
+		Content: []byte("messenger: { transports: { orders: { inbox: true }, failed: 'doctrine://default' }, failure_transport: ~ }"),
+	}
 	both := Source{Name: "both.yaml", Content: slices.Concat(root.Content, []byte("\n"), framework.Content)}
-	when := Source{Name: "when.yaml", Content: []byte("when@prod: { messenger: { transports: { orders: { inbox: true }, failed: 'doctrine://default' }, failure_transport: ~ } }")}
-	other := Source{Name: "other.yaml", Content: []byte("when@dev: { messenger: { transports: { orders: { inbox: true } } } }\ntwig: { x: y }")}
+	when := Source{
+		Name: "when.yaml",
+		Content: []byte("when@prod: { messenger: { transports: { orders: { inbox: true }, " +
+			"failed: 'doctrine://default' }, failure_transport: ~ } }"),
+	}
+	other := Source{
+		Name:    "other.yaml",
+		Content: []byte("when@dev: { messenger: { transports: { orders: { inbox: true } } } }\ntwig: { x: y }"),
+	}
 	for name, test := range map[string]struct {
 		sources []Source
 		unused  []string
 	}{
-		"the root key last":           {sources: []Source{framework, root}},
-		"the root key first":          {sources: []Source{root, framework}},
-		"in one file":                 {sources: []Source{both}},
-		"in a block of a environment": {sources: []Source{framework, when}},
-		"and a file without any":      {sources: []Source{framework, other, root}, unused: []string{"other.yaml"}},
+		"the root key last":      {sources: []Source{framework, root}},
+		"the root key first":     {sources: []Source{root, framework}},
+		"in one file":            {sources: []Source{both}},
+		"in a when@ block":       {sources: []Source{framework, when}},
+		"with an unrelated file": {sources: []Source{framework, other, root}, unused: []string{"other.yaml"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			configuration := must.Get(Load(test.sources, Options{})).Or(t)
@@ -273,15 +308,15 @@ func TestBothRootKeysAreRead(t *testing.T) {
 				t.Fatalf("the transport is %+v", orders)
 			}
 			if configuration.Transport("failed") == nil || configuration.FailureTransport.IsSet() {
-				t.Errorf("the root key does not count last: the failure transport is %+v", configuration.FailureTransport)
+				t.Errorf("the root key does not take precedence: the failure transport is %+v", configuration.FailureTransport)
 			}
 			must.EqualList(t, configuration.Unused, test.unused, "unused")
 		})
 	}
 }
 
-// The note that a default counts is for variables that nobody gave, and whose default is known.
-func TestDefaultedVariables(t *testing.T) {
+// A variable is reported only if it was not provided and its default is known.
+func TestLoad_ReportsDefaultedVariables(t *testing.T) {
 	for value, want := range map[string]string{
 		"%env(WITH_DEFAULT)%":               "WITH_DEFAULT",
 		"%env(default:host:MISSING)%":       "MISSING",
@@ -295,7 +330,13 @@ func TestDefaultedVariables(t *testing.T) {
 		"%env(GIVEN)%":                      "",
 		"%env(MISSING)%":                    "",
 	} {
-		configuration, err := Load([]Source{{Name: "m.yaml", Content: []byte("parameters: { host: redis, env(WITH_DEFAULT): a, env(GIVEN): b }\nframework: { messenger: { transports: { a: { options: { x: '" + value + "' } } } } }")}}, Options{
+		configuration, err := Load([]Source{
+			{
+				Name: "m.yaml",
+				Content: []byte("parameters: { host: redis, env(WITH_DEFAULT): a, env(GIVEN): b }\n" +
+					"framework: { messenger: { transports: { a: { options: { x: '" + value + "' } } } } }"),
+			},
+		}, Options{
 			Variables: map[string]string{"GIVEN": "given", "EMPTY": ""},
 		})
 		if err != nil {
@@ -303,7 +344,7 @@ func TestDefaultedVariables(t *testing.T) {
 			continue
 		}
 		if got := strings.Join(configuration.VariableNames(), ","); got != want {
-			t.Errorf("%s: the default of %q counts, want %q", value, got, want)
+			t.Errorf("%s: defaulted variables are %q, want %q", value, got, want)
 		}
 	}
 }

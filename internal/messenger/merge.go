@@ -7,9 +7,8 @@ import (
 	"github.com/messaginginbox/operator/internal/broker/dsn"
 )
 
-// mergeMessenger merges one resolved framework.messenger block over what the blocks
-// before it declared: scalars and lists of middleware replace, transports, buses and
-// routes merge by name, each option of a transport replaces the whole option.
+// mergeMessenger merges a resolved messenger block into the configuration. Transports, buses and
+// routes merge by name. Scalars, middleware lists and individual transport options are replaced.
 func (l *loader) mergeMessenger(block *Value) {
 	configuration := l.configuration
 	if !configuration.Declared {
@@ -27,23 +26,23 @@ func (l *loader) mergeMessenger(block *Value) {
 			l.failures.add(block.At, "messenger is %s, not a map", block.Kind)
 			return
 		}
-	case Map: // without the key enabled it stays as it was
+	case Map: // Enabled changes only if the map has an enabled key
 	default:
 		l.failures.add(block.At, "messenger is %s, not a map", block.Kind)
 		return
 	}
-	for _, entry := range l.plurals("", normalize(block.Entries), messengerPlurals) {
-		l.recognize(messengerKeys, "key of messenger", "", entry)
+	for _, entry := range l.pluralize("", normalize(block.Entries), messengerPlurals) {
+		l.checkKey(messengerKeys, "messenger key", "", entry)
 		switch entry.Key {
 		case "enabled":
-			// A variable counts as true: Symfony looks at it before it has a value.
+			// A variable counts as true, because Symfony tests its placeholder before resolving it.
 			configuration.Enabled = l.boolean("enabled", entry).IsTrue() || entry.Value.dynamic
 		case "identity_stamps":
 			configuration.IdentityStamps = l.boolean("identity_stamps", entry)
 		case "default_bus":
-			configuration.DefaultBus = l.named(l.scalar("default_bus", entry))
+			configuration.DefaultBus = l.requireName(l.scalar("default_bus", entry))
 		case "failure_transport":
-			configuration.FailureTransport = l.named(l.scalar("failure_transport", entry))
+			configuration.FailureTransport = l.requireName(l.scalar("failure_transport", entry))
 		case "reject_redelivered_messages":
 			configuration.RejectRedelivered = l.boolean("reject_redelivered_messages", entry)
 		case "transports":
@@ -55,12 +54,12 @@ func (l *loader) mergeMessenger(block *Value) {
 		case "reset_on_message":
 			l.boolean("reset_on_message", entry)
 		case "serializer":
-			l.defaultSerializer(entry)
+			l.checkSerializer(entry)
 		case "deduplication":
-			l.deduplication(entry)
+			l.checkDeduplication(entry)
 		case "routing":
 			if entry.Value.Kind == List && len(entry.Value.Items) > 0 {
-				l.failures.add(entry.At, "routing is a list: write a map of message classes to transports")
+				l.failures.add(entry.At, "routing is a list: use a map of message classes to transports")
 				continue
 			}
 			for _, route := range l.children("routing", entry) {
@@ -70,8 +69,8 @@ func (l *loader) mergeMessenger(block *Value) {
 	}
 }
 
-// defaultSerializer checks what says how messages are written; nothing here depends on it.
-func (l *loader) defaultSerializer(entry Entry) {
+// checkSerializer validates the serializer section, whose values this package does not use.
+func (l *loader) checkSerializer(entry Entry) {
 	for _, child := range normalize(l.children("serializer", entry)) {
 		if child.Key == "default_serializer" {
 			l.scalar("serializer.default_serializer", child)
@@ -82,13 +81,13 @@ func (l *loader) defaultSerializer(entry Entry) {
 // scalar reads a node that Symfony declares as a scalar.
 func (l *loader) scalar(key string, entry Entry) Field {
 	switch {
-	case !l.providesOne(key, entry.Value):
+	case !l.requireScalarType(key, entry.Value):
 		return Field{}
 	case entry.Value.Kind == List, entry.Value.Kind == Map:
-		l.failures.add(entry.At, "%s is %s, where Symfony expects one value", key, entry.Value.Kind)
+		l.failures.add(entry.At, "%s is %s, not a scalar", key, entry.Value.Kind)
 		return Field{}
 	case entry.Value.tagged:
-		l.failures.add(entry.Value.At, "%s has a tag of the service container, where Symfony expects one value", key)
+		l.failures.add(entry.Value.At, "%s has a service container tag, but must be a scalar", key)
 		return Field{}
 	}
 	field := fieldOf(key, entry.Value)
@@ -98,20 +97,21 @@ func (l *loader) scalar(key string, entry Entry) Field {
 	return field
 }
 
-// named refuses a DSN where a name belongs: it would be quoted, and written to manifests.
-func (l *loader) named(field Field) Field {
-	if holdsDSN(field.Value.String()) {
-		l.failures.add(field.At, "%s holds a DSN, where a name belongs", field.Key)
+// requireName rejects a DSN in a field that should be a name. Names appear in messages and
+// manifests, so the DSN's credentials would leak.
+func (l *loader) requireName(field Field) Field {
+	if containsDSN(field.Value.String()) {
+		l.failures.add(field.At, "%s must be a name, not a DSN", field.Key)
 		return Field{}
 	}
 	return field
 }
 
-func holdsDSN(name string) bool { return strings.Contains(name, "://") }
+func containsDSN(name string) bool { return strings.Contains(name, "://") }
 
-// switched reads a node that can be true, false or a map with its own enabled.
-func (l *loader) switched(key string, entry Entry) Field {
-	if !l.providesNoMap(key, entry) {
+// enabledFlag reads a node that is true, false, or a map with an optional enabled key.
+func (l *loader) enabledFlag(key string, entry Entry) Field {
+	if !l.requireStatic(key, entry) {
 		return Field{}
 	}
 	if entry.Value.Kind != Map && (entry.Value.Kind != List || len(entry.Value.Items) > 0) {
@@ -122,7 +122,7 @@ func (l *loader) switched(key string, entry Entry) Field {
 			continue
 		}
 		enabled := l.boolean(key+".enabled", child)
-		if enabled.Key != "" && child.Value.dynamic { // it counts as true: Symfony looks at it before it has a value
+		if enabled.Key != "" && child.Value.dynamic { // Symfony tests the placeholder, which is truthy
 			enabled.Kind, enabled.Value = Bool, literal("true")
 		}
 		return enabled
@@ -130,38 +130,43 @@ func (l *loader) switched(key string, entry Entry) Field {
 	return Field{Key: key, Kind: Bool, Value: literal("true"), At: entry.At}
 }
 
-// boolean reads a node that Symfony declares as a boolean: it refuses a string or a
-// number, however true it looks. Null is true.
+// boolean reads a boolean node. Like Symfony, it rejects strings and numbers and treats null as true.
 func (l *loader) boolean(key string, entry Entry) Field {
 	field := l.scalar(key, entry)
 	switch {
-	case field.Key == "": // refused already
+	case field.Key == "": // already reported
 	case !entry.Value.provides("bool"):
-		l.failures.add(field.At, "%s is a variable that Symfony takes for a string: write %%env(bool:VARIABLE)%%", field.Key)
+		l.failures.add(field.At, "%s is a variable that is not a boolean: use %%env(bool:VARIABLE)%%", field.Key)
 	case field.Kind == Null:
 		field.Kind, field.Value = Bool, literal("true")
 	case field.Kind == Bool, field.IsUnknown(), entry.Value.dynamic:
 	default:
-		l.failures.add(field.At, "%s is %s: Symfony takes only true or false here, without quotes; in YAML 1.2, yes, no, on and off are strings", key, field.Kind)
+		l.failures.add(field.At, "%s is %s: use true or false without quotes (yes, no, on and off are strings)", key,
+			field.Kind)
 	}
 	return field
 }
 
-// sourceServes are the maps whose keys nobody else refers to by their value, so the source of a PHP constant
-// tells them apart as well.
-var sourceServes = []string{"buses", "routing"}
+// constantKeysAllowed lists the maps whose keys only need to be distinct, so that the source text
+// of a PHP constant can serve as the key.
+var constantKeysAllowed = []string{"buses", "routing"}
 
-// children reads a node of named children. To PHP a list is a map of its indexes.
+// children returns the entries of a map node. As in PHP, a list is a map keyed by index.
 func (l *loader) children(key string, entry Entry) []Entry {
-	if !l.providesNoMap(key, entry) {
+	if !l.requireStatic(key, entry) {
 		return nil
 	}
 	switch entry.Value.Kind {
 	case Map:
 		children := make([]Entry, 0, len(entry.Value.Entries))
 		for _, child := range entry.Value.Entries {
-			if child.Constant && !slices.Contains(sourceServes, key) { // the text would be taken for a name
-				l.configuration.UnknownKeys = append(l.configuration.UnknownKeys, Field{Key: key, Value: literal(child.Key), Kind: Opaque, At: child.At})
+			if child.Constant && !slices.Contains(constantKeysAllowed, key) { // the actual name is unknown
+				l.configuration.UnknownKeys = append(l.configuration.UnknownKeys, Field{
+					Key:   key,
+					Value: literal(child.Key),
+					Kind:  Opaque,
+					At:    child.At,
+				})
 				continue
 			}
 			children = append(children, child)
@@ -181,8 +186,8 @@ func (l *loader) children(key string, entry Entry) []Entry {
 }
 
 func (l *loader) mergeTransport(entry Entry) {
-	if holdsDSN(entry.Key) {
-		l.failures.add(entry.At, "the name of a transport holds a DSN: write NAME: 'DSN'")
+	if containsDSN(entry.Key) {
+		l.failures.add(entry.At, "a transport name must not be a DSN: use NAME: 'DSN'")
 		return
 	}
 	key := "transports." + entry.Key
@@ -195,18 +200,18 @@ func (l *loader) mergeTransport(entry Entry) {
 	switch {
 	case value.Kind == Null, value.Kind == Bool && value.Text.text == "true", value.Kind == List && len(value.Items) == 0:
 		return
-	case !l.providesOne(key, value):
+	case !l.requireScalarType(key, value):
 		return
 	case value.Kind == Text, value.Kind == Opaque && !value.tagged:
 		transport.DSN = fieldOf(key, value)
 		return
 	case value.Kind == Map:
 	default:
-		l.failures.add(entry.At, "%s is %s, where Symfony expects a DSN or a map", key, entry.Value.Kind)
+		l.failures.add(entry.At, "%s is %s, not a DSN or a map", key, entry.Value.Kind)
 		return
 	}
-	for _, child := range l.plurals(key+".", normalize(entry.Value.Entries), transportPlurals) {
-		l.recognize(transportKeys, "key of a transport", key+".", child)
+	for _, child := range l.pluralize(key+".", normalize(entry.Value.Entries), transportPlurals) {
+		l.checkKey(transportKeys, "transport key", key+".", child)
 		path := key + "." + child.Key
 		switch child.Key {
 		case "dsn":
@@ -214,7 +219,7 @@ func (l *loader) mergeTransport(entry Entry) {
 		case "options":
 			l.mergeOptions(transport, path, child)
 		case "failure_transport":
-			transport.FailureTransport = l.named(l.scalar(path, child))
+			transport.FailureTransport = l.requireName(l.scalar(path, child))
 		case "retry_strategy":
 			l.mergeStrategy(retryStrategy, transport.Retry.field, path, child)
 		case "cooldown_strategy":
@@ -234,16 +239,16 @@ func (l *loader) mergeTransport(entry Entry) {
 }
 
 func (l *loader) mergeOptions(transport *Transport, path string, entry Entry) {
-	if !l.providesNoMap(path, entry) {
+	if !l.requireStatic(path, entry) {
 		return
 	}
 	switch entry.Value.Kind {
 	case Text, Opaque:
-		if field := fieldOf(path, entry.Value); !entry.Value.tagged && field.IsUnknown() { // a parameter of another file
+		if field := fieldOf(path, entry.Value); !entry.Value.tagged && field.IsUnknown() { // a parameter from an unread file
 			transport.UnknownOptions = field
 			return
 		}
-		l.failures.add(entry.At, "%s is %s, where Symfony expects a map", path, entry.Value.Kind)
+		l.failures.add(entry.At, "%s is %s, not a map", path, entry.Value.Kind)
 		return
 	case Null:
 		return

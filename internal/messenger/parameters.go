@@ -5,11 +5,11 @@ import (
 	"strings"
 )
 
-// maxText is the longest text that parameters may add up to.
+// maxText limits the length of an expanded string, in bytes.
 const maxText = 64 << 10
 
-// parameters resolves %parameter% and %env(...)% as the service container does when
-// it is compiled, with the variables that the user gave and no others.
+// parameters resolves %parameter% and %env(...)% like Symfony's service container, using only the
+// variables that the user provided.
 type parameters struct {
 	values    map[string]*Value
 	variables map[string]string
@@ -20,11 +20,10 @@ type parameters struct {
 	given     map[string]bool     // variables whose given value was used
 }
 
-// %% is a percent sign; a name has no spaces and no percent sign; env(...) may have both.
+// parameterPattern matches %% (an escaped percent sign), %env(...)% and %name%.
 var parameterPattern = regexp.MustCompile(`%%|%(env\([^%]*\)|[^%\s]+)%`)
 
-// resolve returns the value with everything resolved that is known. What it cannot
-// resolve is a failure with the value's position.
+// resolve returns value with all known parameters and variables expanded. It adds errors to p.failures.
 func (p *parameters) resolve(value *Value) *Value {
 	seen := map[*Value]*Value{}
 	return p.resolveShared(value, seen)
@@ -52,7 +51,7 @@ func (p *parameters) resolveShared(value *Value, seen map[*Value]*Value) *Value 
 		}
 	}
 	if result.measure(); result.size > maxValues {
-		p.failures.add(value.At, "written out, this is more than %d values", maxValues)
+		p.failures.add(value.At, "this expands to more than %d values", maxValues)
 		result = &Value{At: value.At, size: 1}
 	}
 	seen[value] = result
@@ -67,7 +66,7 @@ func (p *parameters) resolveKey(entry Entry) string {
 	return resolved.Text.String()
 }
 
-// resolveText gives a parameter's own kind to a text that is nothing but the parameter.
+// resolveText expands a string. A string that is exactly one parameter takes that parameter's type.
 func (p *parameters) resolveText(value *Value) *Value {
 	text, _ := value.Text.Known()
 	if !strings.Contains(text, "%") {
@@ -76,29 +75,29 @@ func (p *parameters) resolveText(value *Value) *Value {
 	if len(text) > maxText {
 		return p.tooLong(value)
 	}
-	places := parameterPattern.FindAllStringSubmatchIndex(text, -1)
-	if len(places) == 0 {
+	matches := parameterPattern.FindAllStringSubmatchIndex(text, -1)
+	if len(matches) == 0 {
 		return value
 	}
-	if whole := places[0]; whole[0] == 0 && whole[1] == len(text) && whole[2] >= 0 {
-		target := *p.lookUp(text[whole[2]:whole[3]], value.At)
-		target.At = value.At // where it is used: that is the line to change
+	if whole := matches[0]; whole[0] == 0 && whole[1] == len(text) && whole[2] >= 0 {
+		target := *p.lookup(text[whole[2]:whole[3]], value.At)
+		target.At = value.At // report errors where the parameter is used
 		return &target
 	}
 	var result expressionBuilder
 	end := 0
-	for _, place := range places {
-		result.add(literal(text[end:place[0]]))
-		end = place[1]
-		if place[2] < 0 {
+	for _, match := range matches {
+		result.add(literal(text[end:match[0]]))
+		end = match[1]
+		if match[2] < 0 {
 			result.add(literal("%"))
 			continue
 		}
-		name := text[place[2]:place[3]]
-		found := p.lookUp(name, value.At)
+		name := text[match[2]:match[3]]
+		found := p.lookup(name, value.At)
 		switch found.Kind {
 		case List, Map:
-			p.failures.add(value.At, "%%%s%% is %s, which cannot stand inside a text", name, found.Kind)
+			p.failures.add(value.At, "%%%s%% is %s, which cannot be embedded in a string", name, found.Kind)
 		case Opaque:
 			result.add(unknown("%"+name+"%", ""))
 		default:
@@ -113,12 +112,12 @@ func (p *parameters) resolveText(value *Value) *Value {
 }
 
 func (p *parameters) tooLong(value *Value) *Value {
-	p.failures.add(value.At, "the parameters in this text are longer than %d KiB together", maxText>>10)
+	p.failures.add(value.At, "this string expands to more than %d KiB", maxText>>10)
 	return &Value{Kind: Null, At: value.At, size: 1}
 }
 
-// lookUp returns the value of a parameter or env(...), with the kind that it has.
-func (p *parameters) lookUp(name string, at Position) *Value {
+// lookup returns the resolved value of a parameter or env(...) expression.
+func (p *parameters) lookup(name string, at Position) *Value {
 	if expression, isEnv := strings.CutPrefix(name, "env("); isEnv && strings.HasSuffix(expression, ")") {
 		return p.environment(strings.TrimSuffix(expression, ")"), at)
 	}
@@ -128,14 +127,15 @@ func (p *parameters) lookUp(name string, at Position) *Value {
 	value, ok := p.values[name]
 	switch {
 	case !ok && strings.ContainsAny(name, "/?=&@"):
-		// The name is not shown: it may be a part of a password.
-		p.failures.add(at, "what is between two percent signs here would be a parameter: in YAML a percent sign of a DSN is written twice, as in %%%%2f, when another one follows")
+		// Omit the name, which may be part of a password.
+		p.failures.add(at, "Symfony reads text between two percent signs as a parameter: "+
+			"double each percent sign in the DSN, as in %%%%2f")
 		return &Value{At: at, size: 1}
 	case !ok:
-		// The kernel's own, or of a file that was not named: unknown, but not wrong.
+		// The kernel or an unread file may define the parameter, so this is not an error.
 		return &Value{Kind: Text, Text: unknown("%"+name+"%", ""), At: at, size: 1}
 	case len(p.open) > maxDepth:
-		p.failures.add(at, "parameters refer to each other more than %d deep", maxDepth)
+		p.failures.add(at, "parameter references are nested more than %d levels deep", maxDepth)
 		return &Value{At: at, size: 1}
 	case p.open[name]:
 		p.failures.add(at, "the parameter %q refers to itself", MaskValue(name))

@@ -6,8 +6,8 @@ import (
 	"github.com/messaginginbox/operator/test/must"
 )
 
-// Symfony takes one child, or a list, under the singular of a key: its XML was written so.
-func TestTheSingularIsReadAsSymfonyReadsIt(t *testing.T) {
+// Symfony accepts one child or a list under a singular key, a legacy of its XML format.
+func TestLoad_AcceptsSingularKeys(t *testing.T) {
 	configuration := load(t, `
 messenger:
     transport:
@@ -23,13 +23,16 @@ messenger:
 	must.Equal(t, configuration.Buses[0].Has("doctrine_transaction").Argument(), "ledger", "the connection of the transaction")
 }
 
-func TestTheSingularOfAMapOfNamesIsRefused(t *testing.T) {
+func TestLoad_RejectsInvalidSingularKeys(t *testing.T) {
 	for content, want := range map[string]string{
-		"{ transport: { orders: 'amqp://' } }":                        "m.yaml:1:14: transport is one of the transports, and has no key name: did you mean transports?",
-		"{ transport: 5 }":                                            "m.yaml:1:14: transport is a number, where Symfony expects a string, a list or a map",
-		"{ transport: [{ name: a }, { name: a }] }":                   "m.yaml:1:39: transports has two items of the name a",
-		"{ transport: a, transports: true }":                          "m.yaml:1:14: transport stands beside transports, which Symfony refuses unless that is a list or map",
-		"{ transports: { a: { dsn: 'amqp://', option: { x: 1 } } } }": "m.yaml:1:49: transports.a.option is one of the options, and has no key key: did you mean options?",
+		"{ transport: { orders: 'amqp://' } }": "m.yaml:1:14: transport declares one of the transports and " +
+			"needs the key \"name\": did you mean transports?",
+		"{ transport: 5 }":                          "m.yaml:1:14: transport is a number, not a string, list or map",
+		"{ transport: [{ name: a }, { name: a }] }": "m.yaml:1:39: transports has two items named a",
+		"{ transport: a, transports: true }": "m.yaml:1:14: transport can only be combined with transports " +
+			"if that is a list or map",
+		"{ transports: { a: { dsn: 'amqp://', option: { x: 1 } } } }": "m.yaml:1:49: " +
+			"transports.a.option declares one of the options and needs the key \"key\": did you mean options?",
 	} {
 		_, err := Load([]Source{{Name: "m.yaml", Content: []byte("messenger: " + content)}}, Options{})
 		if err == nil || err.Error() != want {

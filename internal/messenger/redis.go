@@ -9,7 +9,7 @@ import (
 func init() {
 	register(redelivery.Redis, kind{
 		ports: map[string]string{"redis": "6379", "rediss": "6379", "valkey": "6379", "valkeys": "6379"},
-		options: map[string]optionIs{
+		options: map[string]optionType{
 			"auth": secret, "auto_setup": text, "claim_interval": number, "consumer": text, "dbindex": number,
 			"delete_after_ack": text, "delete_after_reject": text, "group": text, "host": text, "lazy": text,
 			"persistent_id": text, "port": number, "read_timeout": number, "redeliver_timeout": number,
@@ -19,21 +19,23 @@ func init() {
 		destinations: func(t *Transport) []Destination {
 			broker := cmp.Or(t.broker(), t.Address.Address.String())
 			if database := t.setting("dbindex", "0"); database != "0" {
-				broker += " database " + database // each has streams of its own
+				broker += " database " + database // each database has its own streams
 			}
 			return []Destination{{broker, t.setting("stream", "messages") + ", group " + t.setting("group", "symfony")}}
 		},
-		keepsHandled: (*Transport).keptEntries,
-		lookThrough:  "<the DSN of redis, with user and password>",
-		place: func(t *Transport) []ObserveField {
-			return []ObserveField{{Field: "stream", Value: t.Setting("stream").Text()}, {Field: "group", Value: t.Setting("group").Text()}}
+		keepsHandled:      (*Transport).redisKeepOptions,
+		secretPlaceholder: "<the Redis DSN, including user and password>",
+		observeFields: func(t *Transport) []ObserveField {
+			return []ObserveField{
+				{Field: "stream", Value: t.Setting("stream").Text()}, {Field: "group", Value: t.Setting("group").Text()},
+			}
 		},
 	})
 }
 
-// keptEntries are the switches that leave messages in the stream once they are acknowledged or rejected:
-// a new consumer group gets all that the stream has.
-func (t *Transport) keptEntries() []Field {
+// redisKeepOptions returns the options that leave acknowledged or rejected messages in the stream,
+// where a new consumer group would receive them again.
+func (t *Transport) redisKeepOptions() []Field {
 	var kept []Field
 	for _, name := range []string{"delete_after_ack", "delete_after_reject"} {
 		if deletes, known, err := t.BoolOption(name); t.Setting(name).IsSet() && (!deletes || !known || err != nil) {

@@ -4,7 +4,7 @@ import "github.com/messaginginbox/operator/internal/redelivery"
 
 func init() {
 	register(redelivery.Sync, kind{
-		options:    map[string]optionIs{"failure_transport": text, "retry": text},
+		options:    map[string]optionType{"failure_transport": text, "retry": text},
 		anyOption:  true,
 		optionsWin: true,
 	})

@@ -17,84 +17,43 @@ type Transport struct {
 	FailureTransport Field
 	Retry            RetryStrategy
 	Cooldown         CooldownStrategy
-	// Outbox is the name of the transport through which messages reach this one, also where the sources hold its DSN.
+	// Outbox is the name of the outbox transport. If the source gives a DSN, this is the name of
+	// the transport that Symfony creates for it.
 	Outbox Field
-	// Inbox is on when handled messages are recorded.
+	// Inbox is true if handled messages are recorded.
 	Inbox Field
-	// InboxConnection is the Doctrine connection of the inbox; not set is the default one.
+	// InboxConnection is the inbox's Doctrine connection. If unset, the default connection applies.
 	InboxConnection Field
-	// InboxTable is the table of the inbox; not set is DefaultInboxTable.
+	// InboxTable is the inbox's table. If unset, DefaultInboxTable applies.
 	InboxTable Field
-	// InboxRetention is the number of seconds for which Symfony keeps its records; not set is
-	// redelivery.DefaultInboxRetention.
+	// InboxRetention is how many seconds Symfony keeps inbox records. If unset,
+	// redelivery.DefaultInboxRetention applies.
 	InboxRetention Field
-	// Serializer is the service that writes and reads its messages; not set is Symfony's default.
+	// Serializer is the serializer service. If unset, the default serializer applies.
 	Serializer Field
-	// RateLimiter is for what a worker waits after it received a message; not set is for nothing.
+	// RateLimiter is the rate limiter that a worker waits for after receiving a message, if any.
 	RateLimiter Field
-	// UnknownOptions is set when all options together come from one variable or tag.
+	// UnknownOptions is set if the whole options map is an unresolved parameter or constant.
 	UnknownOptions Field
 
-	// Address is the DSN, taken apart.
+	// Address is the parsed DSN.
 	Address DSN
 
-	declared []Option // by options
-	queried  []Option // by the DSN's query
-	path     []Option // by the DSN's path
-}
-
-// Bus is one message bus.
-type Bus struct {
-	Name       string
-	At         Position
-	Middleware []Middleware
-	// WithoutDefaults is default_middleware where it is off: the bus then has the middleware
-	// that it lists, and no other.
-	WithoutDefaults Field
-}
-
-// Middleware is one middleware of a bus.
-type Middleware struct {
-	Name      string
-	Arguments []*Value
-	At        Position
-}
-
-// Has returns the middleware of a name; nil when the bus has none.
-func (b *Bus) Has(name string) *Middleware {
-	for i := range b.Middleware {
-		if b.Middleware[i].Name == name {
-			return &b.Middleware[i]
-		}
-	}
-	return nil
-}
-
-// Argument is the middleware's first argument; "" when it has none.
-func (m *Middleware) Argument() string {
-	if len(m.Arguments) == 0 {
-		return ""
-	}
-	return textOf(m.Arguments[0])
-}
-
-// Route sends a message class to transports.
-type Route struct {
-	Message string
-	Senders []Field
-	At      Position
+	declared []Option // from the options map
+	queried  []Option // from the DSN's query
+	path     []Option // from the DSN's path
 }
 
 // Option is one option of a transport, from its options, its DSN's query or its DSN's path.
 type Option struct {
 	Name  string
 	Field Field
-	// At is where the name stands; unknown when it came from the DSN.
+	// At is the position of the name. It is zero for an option from the DSN.
 	At Position
-	// Nested is the whole value when it came from options and is a list or map.
+	// Nested is the full value, including children. It is nil for an option from the DSN.
 	Nested  *Value
 	fromDSN bool
-	// Sub has the keys below the name when it came from a query: queues[orders].
+	// Sub holds the bracketed keys of a query option, such as orders in queues[orders].
 	Sub []string
 }
 
@@ -108,14 +67,13 @@ func (t *Transport) setDeclared(option Option) {
 	t.declared = append(t.declared, option)
 }
 
-// Declared are the options below options, in their order.
+// Declared returns the entries of the options map, in order.
 func (t *Transport) Declared() []Option { return slices.Clone(t.declared) }
 
-// Type of the transport; Custom also when it is not known.
+// Type returns the transport type, or Custom if it is unknown.
 func (t *Transport) Type() redelivery.Type { return t.Address.Type }
 
-// BrokerName is what the transport's messages wait in, for a message: the type, or the
-// scheme of a DSN that is of none of Symfony's own.
+// BrokerName names the broker in messages: the transport type, or the scheme of a custom DSN.
 func (t *Transport) BrokerName() string {
 	if t.Type() == redelivery.Custom && t.Address.Scheme != "" {
 		return MaskValue(t.Address.Scheme)
@@ -123,24 +81,24 @@ func (t *Transport) BrokerName() string {
 	return string(t.Type())
 }
 
-// TypeKnown is false when the DSN, or its scheme, is not in the sources.
+// TypeKnown reports whether the DSN's scheme could be resolved.
 func (t *Transport) TypeKnown() bool { return t.Address.SchemeKnown }
 
-// AssumeType takes the type that a person declared for a transport whose DSN is not in the sources, so that its options
-// mean something. TypeKnown stays false.
+// AssumeType applies a user-declared type to a transport whose scheme is unknown, so that its
+// options can be interpreted. TypeKnown remains false.
 func (t *Transport) AssumeType(declared redelivery.Type) {
 	if !t.TypeKnown() && declared.HasBroker() {
 		t.Address.Type = declared
 	}
 }
 
-// Option returns the option that counts: Symfony prefers the DSN's path to its query
-// and its query to options, but for the types in which options win.
+// Option returns the effective option. The DSN's path overrides its query, which overrides the
+// options map, except for types that set kind.optionsWin.
 func (t *Transport) Option(name string) (Option, bool) {
 	for _, origin := range t.origins() {
-		// PHP keeps the last of a repeated option.
+		// The last occurrence wins, as in PHP.
 		for _, option := range slices.Backward(origin) {
-			if option.Name == name && len(option.Sub) == 0 && option.Field.Kind != Null && !t.refuses(option) {
+			if option.Name == name && len(option.Sub) == 0 && option.Field.Kind != Null && !t.invalidInDSN(option) {
 				return option, true
 			}
 		}
@@ -148,8 +106,8 @@ func (t *Transport) Option(name string) (Option, bool) {
 	return Option{}, false
 }
 
-// refuses says that Symfony takes the option below options only, and this one is in the DSN.
-func (t *Transport) refuses(option Option) bool {
+// invalidInDSN reports whether option is in the DSN but is valid only in the options map.
+func (t *Transport) invalidInDSN(option Option) bool {
 	return option.fromDSN && slices.Contains(kinds[t.Type()].notInDSN, option.Name)
 }
 
@@ -160,8 +118,8 @@ func (t *Transport) origins() [][]Option {
 	return [][]Option{t.path, t.queried, t.declared}
 }
 
-// Shadowed returns, for each option that the DSN and options set differently, the one
-// that counts and the one that does not.
+// Shadowed returns a pair {effective, overridden} for each option that has different values in the
+// DSN and the options map.
 func (t *Transport) Shadowed() [][2]Option {
 	var shadowed [][2]Option
 	for _, declared := range t.declared {
@@ -169,7 +127,8 @@ func (t *Transport) Shadowed() [][2]Option {
 			continue
 		}
 		for _, queried := range slices.Concat(t.path, t.queried) {
-			if queried.Name != declared.Name || len(queried.Sub) > 0 || queried.Field.Value.String() == declared.Field.Value.String() {
+			if queried.Name != declared.Name || len(queried.Sub) > 0 ||
+				queried.Field.Value.String() == declared.Field.Value.String() {
 				continue
 			}
 			winner, _ := t.Option(declared.Name)
@@ -184,15 +143,14 @@ func (t *Transport) Shadowed() [][2]Option {
 	return shadowed
 }
 
-// Setting is the field of an option; one that is not set has no key.
+// Setting returns the field of the effective option, or the zero Field if the option is unset.
 func (t *Transport) Setting(name string) Field {
 	option, _ := t.Option(name)
 	return option.Field
 }
 
-// BoolOption reads an option that Symfony takes for a switch, as PHP does: the texts true,
-// on, yes and 1 are on, false, off, no, 0 and "" are off. Known is false for what only the
-// application knows; the error says that PHP refuses the value.
+// BoolOption parses an option with dsn.ParseBool. An unset option is false. known is false if the
+// value is unresolved, and err is set if PHP would reject it.
 func (t *Transport) BoolOption(name string) (on, known bool, err error) {
 	option, set := t.Option(name)
 	field := option.Field
@@ -208,17 +166,17 @@ func (t *Transport) BoolOption(name string) (on, known bool, err error) {
 	return false, true, &Error{At: field.At, Message: field.Key + " is neither true nor false"}
 }
 
-// HasCredentials says that the DSN or an option carries a user, a password or a key.
+// HasCredentials reports whether the DSN or an option contains a user, password or key.
 func (t *Transport) HasCredentials() bool {
 	return t.Address.Credentials || slices.ContainsFunc(t.declared, func(option Option) bool {
 		return IsSecretOption(option.Name) && option.Field.IsSet()
 	})
 }
 
-// Secrets are all credentials that are known; never show them.
+// Secrets returns the literal credentials in the DSN and options. They must not be printed.
 func (t *Transport) Secrets() []string { return slices.Concat(t.Address.Secrets, t.OptionSecrets()) }
 
-// OptionSecrets are those that options hold.
+// OptionSecrets returns the literal credentials in the options map.
 func (t *Transport) OptionSecrets() []string {
 	var secrets []string
 	for _, option := range t.declared {

@@ -11,49 +11,45 @@ const (
 	Text
 	List
 	Map
-	// Opaque is a value that only PHP can know: a tag such as !php/const, or a
-	// variable that stands for a whole list or map.
+	// Opaque is a value that only PHP can evaluate, such as !php/const or a container tag.
 	Opaque
 )
 
 func (k Kind) String() string {
-	return [...]string{"null", "a boolean", "a number", "a string", "a list", "a map", "a value that only PHP knows"}[k]
+	return [...]string{"null", "a boolean", "a number", "a string", "a list", "a map", "a PHP constant or tagged value"}[k]
 }
 
-// Value is one node of a configuration. Values may share their children, since
-// anchors do: they are never changed.
+// Value is a configuration node. YAML aliases share nodes, so a Value must not be modified.
 type Value struct {
 	Kind Kind
-	// Text of a scalar: true or false, the number, the string. Of an Opaque value, its source.
+	// Text is the string form of a scalar, or the source text of an Opaque value.
 	Text    Expression
 	Items   []*Value
 	Entries []Entry
 	At      Position
 
-	// dynamic is set when the value came from an environment variable: Symfony judges
-	// its kind by its processors, not by its text.
+	// dynamic is true if the value came from an environment variable.
 	dynamic bool
-	// types are those that the variable behind a dynamic value may have.
+	// types lists the possible types of a dynamic value. See providedTypes.
 	types []string
-	// fraction is set for a number that Symfony takes for a float: 1.5, but also 1e3 and +1.
-	fraction bool
-	// tagged is set for an Opaque value with a tag of the service container: an object, which no
-	// scalar of the configuration may be.
+	// isFloat is true if Symfony parses the number as a float, which includes 1e3 and +1.
+	isFloat bool
+	// tagged is true for an Opaque value with a service container tag. Such a value is an object,
+	// so it is invalid in a scalar node.
 	tagged bool
-	size   int // the number of values when everything shared is written out
+	size   int // number of nodes with aliases expanded
 }
 
-// Entry is one key of a map.
+// Entry is a key-value pair of a map.
 type Entry struct {
 	Key   string
 	At    Position
 	Value *Value
-	// Constant says that only PHP knows the key: it is the value of !php/const or !php/enum, and Key
-	// its source.
+	// Constant is true if the key is a !php/const or !php/enum. Key then holds its source text.
 	Constant bool
 }
 
-// Get returns the value of a key; nil when the map has no such key.
+// Get returns the value of a key, or nil if the key is absent or v is nil.
 func (v *Value) Get(key string) *Value {
 	if v == nil {
 		return nil
@@ -66,10 +62,10 @@ func (v *Value) Get(key string) *Value {
 	return nil
 }
 
-// IsNull says whether the value is absent or null.
+// IsNull reports whether the value is absent or null.
 func (v *Value) IsNull() bool { return v == nil || v.Kind == Null }
 
-// measure computes the size of a list or map, at most maxValues+1.
+// measure sets v.size from the sizes of its children, capped at maxValues+1.
 func (v *Value) measure() {
 	v.size = 1
 	for _, item := range v.Items {

@@ -2,6 +2,8 @@ package messenger
 
 import (
 	"errors"
+	"path"
+	"regexp"
 	"strings"
 
 	"github.com/messaginginbox/operator/internal/symfonyyaml"
@@ -9,11 +11,12 @@ import (
 
 // parse reads one source as Symfony's YAML component would.
 func parse(source Source) (*Value, error) {
-	if err := source.admit(); err != nil {
+	if err := source.validate(); err != nil {
 		return nil, err
 	}
-	if language := source.foreign(); language != "" {
-		return nil, errorAt(Position{File: source.Name, Line: 1, Column: 1}, "this is %s, which is not executed here: let Symfony write it as YAML with %s, and name the file messenger.yaml instead", language, DebugConfig)
+	if language := source.unsupportedFormat(); language != "" {
+		return nil, errorAt(Position{File: source.Name, Line: 1, Column: 1},
+			"%s configuration is not supported: run %s and pass that file instead", language, DebugConfig)
 	}
 	node, err := symfonyyaml.Parse(withoutTitle(string(source.Content)))
 	if err != nil {
@@ -24,24 +27,24 @@ func parse(source Source) (*Value, error) {
 }
 
 func syntaxError(source Source, err error) error {
-	refused, ok := errors.AsType[*symfonyyaml.Error](err)
+	syntaxErr, ok := errors.AsType[*symfonyyaml.Error](err)
 	if !ok {
 		return errorAt(Position{File: source.Name}, "not valid YAML: %s", err)
 	}
-	at := Position{File: source.Name, Line: refused.At.Line, Column: refused.At.Column}
-	if errors.Is(err, symfonyyaml.ErrRepeated) {
-		first := Position{File: source.Name, Line: refused.First.Line, Column: refused.First.Column}
-		return errorAt(at, "the key %q is repeated: it is already at %s, and Symfony refuses a key that comes twice", MaskValue(refused.Key), first)
+	at := Position{File: source.Name, Line: syntaxErr.At.Line, Column: syntaxErr.At.Column}
+	if errors.Is(err, symfonyyaml.ErrDuplicateKey) {
+		first := Position{File: source.Name, Line: syntaxErr.First.Line, Column: syntaxErr.First.Column}
+		return errorAt(at, "duplicate key %q, first defined at %s: remove one of them", MaskValue(syntaxErr.Key), first)
 	}
-	return errorAt(at, "%s", refused.Message)
+	return errorAt(at, "%s", syntaxErr.Message)
 }
 
-// nodeReader turns nodes into values. An anchor is read once and shared, so a document of
-// nested aliases costs no more than its text.
+// nodeReader converts YAML nodes to values. It converts an anchored node once and shares the
+// result, so nested aliases cannot cause exponential work.
 type nodeReader struct {
 	file string
 	done map[*symfonyyaml.Node]*Value
-	// written counts values, and the entries that merge keys copied: copies are not shared.
+	// written counts values and map entries, including the copies made by merge keys.
 	written int
 }
 
@@ -55,13 +58,13 @@ func (r *nodeReader) read(node *symfonyyaml.Node) (*Value, error) {
 	}
 	value := &Value{At: r.at(node.At)}
 	if r.written += 1 + len(node.Entries); r.written > 2*maxValues {
-		return nil, errorAt(value.At, "written out, this is more than %d values", maxValues)
+		return nil, errorAt(value.At, "this expands to more than %d values", maxValues)
 	}
 	switch node.Kind {
 	case symfonyyaml.Bool:
 		value.Kind, value.Text = Bool, literal(node.Text)
 	case symfonyyaml.Int, symfonyyaml.Float:
-		value.Kind, value.Text, value.fraction = Number, literal(node.Text), node.Kind == symfonyyaml.Float
+		value.Kind, value.Text, value.isFloat = Number, literal(node.Text), node.Kind == symfonyyaml.Float
 	case symfonyyaml.Text:
 		value.Kind, value.Text = Text, literal(node.Text)
 	case symfonyyaml.Constant:
@@ -75,7 +78,7 @@ func (r *nodeReader) read(node *symfonyyaml.Node) (*Value, error) {
 		}
 	}
 	if value.measure(); value.size > maxValues {
-		return nil, errorAt(value.At, "written out, this is more than %d values", maxValues)
+		return nil, errorAt(value.At, "this expands to more than %d values", maxValues)
 	}
 	r.done[node] = value
 	return value, nil
@@ -98,7 +101,52 @@ func (r *nodeReader) readCollection(value *Value, node *symfonyyaml.Node) error 
 		if err != nil {
 			return err
 		}
-		value.Entries = append(value.Entries, Entry{Key: entry.Key, Constant: entry.Constant, At: r.at(entry.At), Value: read})
+		value.Entries = append(value.Entries, Entry{
+			Key:      entry.Key,
+			Constant: entry.Constant,
+			At:       r.at(entry.At),
+			Value:    read,
+		})
 	}
 	return nil
+}
+
+// DebugConfig is the command that exports Messenger's configuration as YAML. Before Symfony 8.2 its
+// argument was "framework messenger" (UPGRADE-8.2.md).
+const DebugConfig = "bin/console debug:config messenger --format=yaml --env=prod > messenger.yaml"
+
+// unsupportedFormat returns "PHP" or "XML" if the source is in that format, and "" otherwise.
+func (s Source) unsupportedFormat() string {
+	start := strings.TrimLeft(strings.TrimPrefix(string(s.Content[:min(len(s.Content), 512)]), "\ufeff"), " \t\r\n")
+	switch {
+	case strings.HasPrefix(start, "<?php"), path.Ext(s.Name) == ".php":
+		return "PHP"
+	case strings.HasPrefix(start, "<?xml"), strings.HasPrefix(start, "<container"), path.Ext(s.Name) == ".xml":
+		return "XML"
+	}
+	return ""
+}
+
+// titlePattern matches the heading that debug:config prints when run without --format.
+var titlePattern = regexp.MustCompile(`^\s*Current configuration for [^\n]*\n[ \t]*=+[ \t\r]*(?:\n|$)`)
+
+// withoutTitle replaces the debug:config heading with blank lines, which preserves line numbers.
+func withoutTitle(content string) string {
+	title := titlePattern.FindString(content)
+	return strings.Repeat("\n", strings.Count(title, "\n")) + content[len(title):]
+}
+
+// isDump reports whether root is debug:config output, which lacks the messenger root key. Symfony
+// would reject this layout in an application file, so it is unambiguous.
+func isDump(root *Value) bool {
+	if root.Get("transports").IsNull() && root.Get("buses").IsNull() {
+		return false
+	}
+	for _, entry := range root.Entries {
+		if entry.Key == "framework" || entry.Key == "messenger" || entry.Key == "imports" || entry.Key == "services" ||
+			strings.HasPrefix(entry.Key, "when@") {
+			return false
+		}
+	}
+	return true
 }

@@ -26,14 +26,20 @@ func loadError(t *testing.T, content string) string {
 	return err.Error()
 }
 
-func TestRepeatedKeys(t *testing.T) {
+func TestParse_DuplicateKeys(t *testing.T) {
 	for name, test := range map[string]struct{ yaml, want, refused string }{
-		"refused, with both places":             {yaml: "a: 1\nb: 2\na: 3", refused: `m.yaml:3:1: the key "a" is repeated: it is already at m.yaml:1:1`},
-		"refused in a flow mapping":             {yaml: "{a: 1, a: 2}", refused: `m.yaml:1:8: the key "a" is repeated`},
-		"refused also behind null":              {yaml: "a: ~\na: 3", refused: `m.yaml:2:1: the key "a" is repeated`},
-		"below a merge key the last one counts": {yaml: "x: &x {z: 1}\ny:\n  <<: *x\n  a: 1\n  a: 2\na: 5", want: "5"},
-		"above a merge key refused":             {yaml: "x: &x {z: 1}\ny:\n  a: 1\n  a: 2\n  <<: *x", refused: `m.yaml:4:3: the key "a" is repeated`},
-		"of different quoting are the same":     {yaml: "a: 1\n'a': 2", refused: `the key "a" is repeated`},
+		"reports both positions": {
+			yaml:    "a: 1\nb: 2\na: 3",
+			refused: `m.yaml:3:1: duplicate key "a", first defined at m.yaml:1:1`,
+		},
+		"rejected in a flow mapping":        {yaml: "{a: 1, a: 2}", refused: `m.yaml:1:8: duplicate key "a"`},
+		"rejected after null":               {yaml: "a: ~\na: 3", refused: `m.yaml:2:1: duplicate key "a"`},
+		"last value wins after a merge key": {yaml: "x: &x {z: 1}\ny:\n  <<: *x\n  a: 1\n  a: 2\na: 5", want: "5"},
+		"rejected before a merge key": {
+			yaml:    "x: &x {z: 1}\ny:\n  a: 1\n  a: 2\n  <<: *x",
+			refused: `m.yaml:4:3: duplicate key "a"`,
+		},
+		"quoting is ignored": {yaml: "a: 1\n'a': 2", refused: `duplicate key "a"`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			value, err := parse(Source{Name: "m.yaml", Content: []byte(test.yaml)})
@@ -51,7 +57,7 @@ func TestRepeatedKeys(t *testing.T) {
 	}
 }
 
-func TestMergeKeys(t *testing.T) {
+func TestParse_MergeKeys(t *testing.T) {
 	value, err := parse(Source{Content: []byte(`
 base: &base {a: base, b: base}
 more: &more {b: more, c: more}
@@ -74,13 +80,17 @@ written out: {<<: {a: inline}}
 		mapKey, key, _ := strings.Cut(path, "/")
 		must.Equal(t, value.Get(mapKey).Get(key).Text.String(), want, path)
 	}
-	if _, err := parse(Source{Name: "m.yaml", Content: []byte("a:\n  <<: text")}); err == nil || err.Error() != "m.yaml:2:3: the merge key << needs a map or a list of maps" {
+	if _, err := parse(Source{Name: "m.yaml", Content: []byte("a:\n  <<: text")}); err == nil ||
+		err.Error() != "m.yaml:2:3: the merge key << needs a map or a list of maps" {
 		t.Errorf("a merge of a text: %v", err)
 	}
 }
 
-func TestScalars(t *testing.T) {
-	value := must.Get(parse(Source{Content: []byte("a: ~\nb:\nc: null\nd: yes\ne: 'true'\nf: true\ng: 1_000\nh: 1.5\ni: !php/const A::B\nj: 2001-01-01\nk: \"x\\0y\"\n42: x\r\n")})).Or(t)
+func TestParse_Scalars(t *testing.T) {
+	value := must.Get(parse(Source{
+		Content: []byte("a: ~\nb:\nc: null\nd: yes\ne: 'true'\nf: true\ng: 1_000\nh: 1.5\ni: !php/const A::B\n" +
+			"j: 2001-01-01\nk: \"x\\0y\"\n42: x\r\n"),
+	})).Or(t)
 	for key, want := range map[string]struct {
 		kind Kind
 		text string
@@ -96,21 +106,21 @@ func TestScalars(t *testing.T) {
 	}
 }
 
-func TestEmptyAndForeignFiles(t *testing.T) {
+func TestLoad_UnrelatedAndMalformedFiles(t *testing.T) {
 	for _, content := range []string{"", "# nothing\n", "~", "twig: {}", "framework: ~", "framework: { secret: x }"} {
 		if configuration := load(t, content); configuration.Declared {
 			t.Errorf("%q declares messenger", content)
 		}
 	}
 	for content, want := range map[string]string{
-		"- a":                                "m.yaml:1:1: the file holds a list, not a map",
+		"- a":                                "m.yaml:1:1: the file contains a list",
 		"framework: [1]":                     "m.yaml:1:12: framework is a list, not a map",
 		"framework:\n  messenger: [1]":       "m.yaml:2:3: messenger is a list, not a map",
-		"a: 1\n---\nb: 2":                    "m.yaml:2:1: a second YAML document begins here",
-		"a: {\n":                             "m.yaml:1:4: a bracket is opened here and never closed",
-		"a:\n\tb: 1":                         "m.yaml:2:1: a tab in the indentation",
-		"a: 1\nb: \"x\n":                     "m.yaml:2:4: a quote is opened here and never closed",
-		"? [a]\n: b":                         "m.yaml:1:1: Symfony knows no keys that begin with a question mark",
+		"a: 1\n---\nb: 2":                    "m.yaml:2:1: multiple YAML documents",
+		"a: {\n":                             "m.yaml:1:4: unclosed bracket",
+		"a:\n\tb: 1":                         "m.yaml:2:1: tab in indentation",
+		"a: 1\nb: \"x\n":                     "m.yaml:2:4: unterminated quoted string",
+		"? [a]\n: b":                         "m.yaml:1:1: complex keys",
 		"parameters: 1":                      "m.yaml:1:13: parameters is a number, not a map",
 		"when@prod: 1":                       "m.yaml:1:12: when@prod is a number, not a map",
 		"a: *b":                              "unknown anchor",

@@ -7,7 +7,7 @@ import (
 	"github.com/messaginginbox/operator/internal/messenger"
 )
 
-// readDotenv follows Dotenv::loadEnv, but for the local files, which belong to one machine.
+// readDotenv follows Symfony's Dotenv::loadEnv, but skips the .local files unless options.Local is set.
 func (p *Project) readDotenv(options Options) error {
 	given := map[string]string{"APP_ENV": options.Environment}
 	for name, value := range options.Given {
@@ -24,25 +24,26 @@ func (p *Project) readDotenv(options Options) error {
 			return err
 		}
 		if err := dotenv.Read(source); err != nil {
-			return err // it has its position
+			return err
 		}
 		p.DotenvFiles = append(p.DotenvFiles, source.Name)
 	}
 	if _, err := fs.Stat(p.files, ".env.local.php"); err == nil {
-		p.unread(".env.local.php", "composer dump-env wrote it, and Symfony reads it in the place of all .env files")
+		p.unread(".env.local.php", "Symfony loads this output of composer dump-env instead of the .env files")
 	}
 	p.Variables = dotenv.Variables()
 	return nil
 }
 
-// OnlyInDotenv says that nobody gave a variable: where the application runs, its environment counts more than any .env file.
+// OnlyInDotenv reports whether a variable was not explicitly provided. The production environment
+// may then override its value from the .env files.
 func (p *Project) OnlyInDotenv(name string) bool {
 	_, given := p.given[name]
 	return !given
 }
 
-// dotenvNames are in the order of Symfony: a later file counts more. The environment test has no
-// .env.local, and .env.dist stands in for a .env that is missing.
+// dotenvNames returns the .env files in increasing order of precedence. As in Symfony, the test
+// environment skips .env.local, and .env.dist replaces a missing .env.
 func (p *Project) dotenvNames(options Options) []string {
 	names := []string{".env"}
 	if _, err := fs.Stat(p.files, ".env"); errors.Is(err, fs.ErrNotExist) {

@@ -1,6 +1,7 @@
 package project
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -12,29 +13,34 @@ import (
 	"github.com/messaginginbox/operator/internal/messenger"
 )
 
-// Import reads what an entry of imports: names: a file, or the files that a glob pattern finds. What is
-// PHP or XML, outside the folder of the project, or searched through folders below, is not read.
-func (p *Project) Import(one messenger.Import) ([]messenger.Source, bool, error) {
-	from, err := filepath.Rel(p.folder, one.From)
+// Import implements messenger.Importer for files and glob patterns. It does not load PHP or XML
+// files, directories, recursive patterns or paths outside the project.
+func (p *Project) Import(entry messenger.Import) ([]messenger.Source, bool, error) {
+	from, err := filepath.Rel(p.dir, entry.From)
 	if err != nil {
 		return nil, false, err
 	}
-	name := path.Join(path.Dir(filepath.ToSlash(from)), one.Resource)
-	if !fs.ValidPath(name) || path.IsAbs(one.Resource) || strings.Contains(one.Resource, "**") || strings.HasSuffix(one.Resource, "/") {
+	name := path.Join(path.Dir(filepath.ToSlash(from)), entry.Resource)
+	if !fs.ValidPath(name) || path.IsAbs(entry.Resource) || strings.Contains(entry.Resource, "**") ||
+		strings.HasSuffix(entry.Resource, "/") {
 		return nil, false, nil
 	}
 	names, isPattern, err := p.matches(name)
 	if err != nil {
-		return nil, false, &messenger.Error{At: one.At, Message: err.Error()}
+		return nil, false, &messenger.Error{At: entry.At, Message: err.Error()}
 	}
-	if len(names) == 0 && !isPattern && !one.IgnoreMissing {
-		return nil, false, &messenger.Error{At: one.At, Message: fmt.Sprintf("%s does not exist: Symfony refuses the import; with ignore_errors: not_found it would not", messenger.MaskValue(p.shown(name)))}
+	if len(names) == 0 && !isPattern && !entry.IgnoreMissing {
+		return nil, false, &messenger.Error{
+			At: entry.At,
+			Message: fmt.Sprintf("%s does not exist: fix the import or add ignore_errors: not_found",
+				messenger.MaskValue(p.displayPath(name))),
+		}
 	}
 	var sources []messenger.Source
 	read := true
 	for _, name := range names {
-		if path.Ext(name) != ".yaml" && path.Ext(name) != ".yml" && one.Type != "yaml" {
-			p.unread(name, "it is imported, and not YAML")
+		if path.Ext(name) != ".yaml" && path.Ext(name) != ".yml" && entry.Type != "yaml" {
+			p.unread(name, "only YAML imports are supported")
 			read = false
 			continue
 		}
@@ -47,20 +53,20 @@ func (p *Project) Import(one messenger.Import) ([]messenger.Source, bool, error)
 	return sources, read, nil
 }
 
-// matches are the files that a path or a glob pattern finds, in Symfony's order.
+// matches returns the files that match a path or glob pattern, in Symfony's load order.
 func (p *Project) matches(name string) (names []string, isPattern bool, err error) {
 	if !strings.ContainsAny(name, "*?{[") {
 		if _, err := fs.Stat(p.files, name); errors.Is(err, fs.ErrNotExist) {
 			return nil, false, nil
 		} else if err != nil {
-			return nil, false, fmt.Errorf("%s cannot be read: %w", messenger.MaskValue(p.shown(name)), err)
+			return nil, false, fmt.Errorf("%s cannot be read: %w", messenger.MaskValue(p.displayPath(name)), err)
 		}
 		return []string{name}, false, nil
 	}
-	for _, pattern := range alternatives(name, maxFiles) {
+	for _, pattern := range expandBraces(name, maxFiles) {
 		found, err := fs.Glob(p.files, pattern)
 		if err != nil {
-			return nil, true, fmt.Errorf("the pattern %s cannot be understood: %w", messenger.MaskValue(pattern), err)
+			return nil, true, fmt.Errorf("invalid glob pattern %s: %w", messenger.MaskValue(pattern), err)
 		}
 		for _, name := range found {
 			if info, err := fs.Stat(p.files, name); err == nil && !info.IsDir() && !slices.Contains(names, name) {
@@ -72,8 +78,8 @@ func (p *Project) matches(name string) (names []string, isPattern bool, err erro
 	return names, true, nil
 }
 
-// alternatives writes {a,b} out, up to a limit; braces in braces count as text.
-func alternatives(pattern string, limit int) []string {
+// expandBraces expands {a,b} into at most limit patterns. Nested braces are not expanded.
+func expandBraces(pattern string, limit int) []string {
 	open := strings.IndexByte(pattern, '{')
 	if open < 0 {
 		return []string{pattern}
@@ -84,11 +90,37 @@ func alternatives(pattern string, limit int) []string {
 	}
 	var written []string
 	for _, choice := range strings.Split(inside, ",") {
-		for _, rest := range alternatives(after, limit) {
+		for _, rest := range expandBraces(after, limit) {
 			if len(written) < limit {
 				written = append(written, pattern[:open]+choice+rest)
 			}
 		}
 	}
 	return written
+}
+
+// compareNaturally orders b2 before b10, like PHP's natsort, which Symfony applies to glob results.
+func compareNaturally(a, b string) int {
+	left, right := a, b
+	for left != "" && right != "" {
+		leftNumber, rightNumber := leadingDigits(left), leadingDigits(right)
+		if leftNumber == "" || rightNumber == "" {
+			if left[0] != right[0] {
+				return cmp.Compare(left[0], right[0])
+			}
+			left, right = left[1:], right[1:]
+			continue
+		}
+		leftValue, rightValue := strings.TrimLeft(leftNumber, "0"), strings.TrimLeft(rightNumber, "0")
+		if order := cmp.Or(cmp.Compare(len(leftValue), len(rightValue)), cmp.Compare(leftValue, rightValue)); order != 0 {
+			return order
+		}
+		left, right = left[len(leftNumber):], right[len(rightNumber):]
+	}
+	return cmp.Or(cmp.Compare(len(left), len(right)), cmp.Compare(a, b))
+}
+
+// leadingDigits returns the digits at the start of text.
+func leadingDigits(text string) string {
+	return text[:len(text)-len(strings.TrimLeft(text, "0123456789"))]
 }

@@ -1,6 +1,6 @@
-// Package project finds the configuration files of a Symfony application in its folder, as the kernel
-// does: the packages, the services with their parameters, what they import, and the files of Dotenv. It
-// executes nothing, and reads nothing outside the folder, not even through a symbolic link.
+// Package project finds the files that the kernel of a Symfony application loads: packages,
+// services, their imports and .env files. It executes nothing and reads nothing outside the project
+// directory, even through symbolic links.
 package project
 
 import (
@@ -16,72 +16,72 @@ import (
 	"github.com/messaginginbox/operator/internal/messenger"
 )
 
-// maxFiles is the largest number of files that are read of one project. Large applications have a tenth.
+// maxFiles limits the files read per project. Large applications have about 100.
 const maxFiles = 1000
 
-// Options say which files count.
+// Options configures Read.
 type Options struct {
 	// Environment is the kernel's environment, such as prod.
 	Environment string
-	// Local reads .env.local and .env.ENV.local too, which belong to one machine.
+	// Local includes the machine-specific files .env.local and .env.ENV.local.
 	Local bool
-	// Given are variables that are set where the application runs: no file overrides them.
+	// Given holds variables from the application's real environment, which override all files.
 	Given map[string]string
 }
 
-// Unread is a file that the kernel reads, but that cannot be read here.
+// Unread is a configuration file that was skipped, with the reason.
 type Unread struct {
 	Name string
 	Why  string
 }
 
-// Project is the folder of one application. Close it when everything is read.
+// Project is an open application directory. The caller must close it.
 type Project struct {
-	// Sources are the files that the kernel reads, in its order, without what they import.
+	// Sources lists the configuration files in the kernel's load order, excluding imports.
 	Sources []messenger.Source
-	// Variables are those of the files of Dotenv and those that are given.
+	// Variables holds the variables from the .env files, merged with Options.Given.
 	Variables map[string]string
-	// DotenvFiles are the names of the files of Dotenv that were read.
+	// DotenvFiles lists the .env files that were read.
 	DotenvFiles []string
-	// Unread are the files that cannot be read here.
+	// Unread lists the files that were skipped.
 	Unread []Unread
 
 	given       map[string]string
 	root        *os.Root
 	files       fs.FS
-	folder      string
+	dir         string
 	environment string
 	count       int
 }
 
-// Read opens the folder and reads what the kernel reads. The name of each source begins with folder.
-func Read(folder string, options Options) (*Project, error) {
-	root, err := os.OpenRoot(folder)
+// Read opens dir and reads its configuration files. Source names start with dir.
+func Read(dir string, options Options) (*Project, error) {
+	root, err := os.OpenRoot(dir)
 	if err != nil {
-		return nil, fmt.Errorf("--project needs the folder of an application: %w", err)
+		return nil, fmt.Errorf("--project must be an application directory: %w", err)
 	}
-	project := &Project{root: root, files: root.FS(), folder: folder, environment: options.Environment}
+	project := &Project{root: root, files: root.FS(), dir: dir, environment: options.Environment}
 	if err := errors.Join(project.readPackages(), project.readDotenv(options)); err != nil {
 		return nil, errors.Join(err, root.Close())
 	}
 	return project, nil
 }
 
-// Close ends the reading: nothing can be imported any more.
+// Close closes the directory. Import fails afterwards.
 func (p *Project) Close() error { return p.root.Close() }
 
 // readPackages follows MicroKernelTrait::configureContainer.
 func (p *Project) readPackages() error {
 	if info, err := fs.Stat(p.files, "config"); err != nil || !info.IsDir() {
-		return fmt.Errorf("%s has no folder config: name the folder of the application, in which config/packages stands", p.folder)
+		return fmt.Errorf("%s has no config directory: pass the directory that contains config/packages", p.dir)
 	}
 	if _, err := fs.Stat(p.files, "config/bundles.php"); err == nil {
-		if err := p.noteKernel(); err != nil {
+		if err := p.checkKernel(); err != nil {
 			return err
 		}
 	}
-	for _, folder := range []string{"config/packages", "config/packages/" + p.environment} {
-		names, err := p.names(folder)
+	for _, dir := range []string{"config/packages", "config/packages/" + p.environment} {
+		names, err := p.listFiles(dir)
 		if err != nil {
 			return err
 		}
@@ -97,8 +97,8 @@ func (p *Project) readPackages() error {
 	return nil
 }
 
-// noteKernel names a kernel that chooses its files itself.
-func (p *Project) noteKernel() error {
+// checkKernel adds the kernel to Unread if it customizes which files are loaded.
+func (p *Project) checkKernel() error {
 	content, err := fs.ReadFile(p.files, "src/Kernel.php")
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -106,39 +106,40 @@ func (p *Project) noteKernel() error {
 	if err != nil {
 		return err
 	}
-	if strings.Contains(string(content), "function configureContainer") || strings.Contains(string(content), "function registerContainerConfiguration") {
-		p.unread("src/Kernel.php", "this kernel chooses its configuration files in PHP, so others may count")
+	if strings.Contains(string(content), "function configureContainer") ||
+		strings.Contains(string(content), "function registerContainerConfiguration") {
+		p.unread("src/Kernel.php", "the kernel customizes configuration loading, so it may load other files")
 	}
 	return nil
 }
 
-// readServices reads config/services.yaml, or config/services.php in its place.
+// readServices reads the first file that exists with this name and a configuration extension.
 func (p *Project) readServices(name string) error {
-	for _, ending := range []string{".yaml", ".php", ".xml", ".yml"} {
-		_, err := fs.Stat(p.files, name+ending)
+	for _, extension := range []string{".yaml", ".php", ".xml", ".yml"} {
+		_, err := fs.Stat(p.files, name+extension)
 		if errors.Is(err, fs.ErrNotExist) {
 			continue
 		}
 		if err != nil {
-			return fmt.Errorf("%s: %w", p.shown(name+ending), err)
+			return fmt.Errorf("%s: %w", p.displayPath(name+extension), err)
 		}
-		return p.readAll([]string{name + ending})
+		return p.readAll([]string{name + extension})
 	}
 	return nil
 }
 
-// names are the files of a folder in the natural order in which Symfony loads them.
-func (p *Project) names(folder string) ([]string, error) {
-	entries, err := fs.ReadDir(p.files, folder)
+// listFiles returns the files in dir, in Symfony's load order.
+func (p *Project) listFiles(dir string) ([]string, error) {
+	entries, err := fs.ReadDir(p.files, dir)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", p.shown(folder), err)
+		return nil, fmt.Errorf("%s: %w", p.displayPath(dir), err)
 	}
 	var names []string
 	for _, entry := range entries {
-		name := path.Join(folder, entry.Name())
+		name := path.Join(dir, entry.Name())
 		if info, err := fs.Stat(p.files, name); err == nil && info.IsDir() || strings.HasPrefix(entry.Name(), ".") {
 			continue
 		}
@@ -148,10 +149,10 @@ func (p *Project) names(folder string) ([]string, error) {
 	return names, nil
 }
 
-// readAll reads the YAML files and notes the others.
+// readAll adds YAML files to Sources and files in other configuration formats to Unread.
 func (p *Project) readAll(names []string) error {
 	for _, name := range names {
-		if why := unreadable(name); why != "" {
+		if why := skipReason(name); why != "" {
 			p.unread(name, why)
 			continue
 		}
@@ -168,36 +169,40 @@ func (p *Project) readAll(names []string) error {
 }
 
 func (p *Project) unread(name, why string) {
-	p.Unread = append(p.Unread, Unread{Name: p.shown(name), Why: why})
+	p.Unread = append(p.Unread, Unread{Name: p.displayPath(name), Why: why})
 }
 
-// unreadable says why a file cannot be read here; "" when it can, or does not concern the kernel.
-func unreadable(name string) string {
+// skipReason explains why a configuration file is skipped. It returns "" for .yaml and unrelated files.
+func skipReason(name string) string {
 	switch path.Ext(name) {
 	case ".php":
-		return "it is PHP, which is not executed here"
+		return "PHP configuration is not supported"
 	case ".xml":
-		return "it is XML, which Symfony 8 no longer reads"
+		return "Symfony 8 no longer loads XML configuration"
 	case ".yml":
-		return "Symfony's kernel reads .yaml only: rename it if it should count"
+		return "Symfony's kernel ignores .yml files: rename it to .yaml to load it"
 	}
 	return ""
 }
 
 func (p *Project) read(name string) (messenger.Source, error) {
 	if p.count++; p.count > maxFiles {
-		return messenger.Source{}, fmt.Errorf("%s has more than %d configuration files: name those that concern Messenger in the place of --project", p.folder, maxFiles)
+		return messenger.Source{},
+			fmt.Errorf("%s has more than %d configuration files: pass the Messenger files instead of --project", p.dir,
+				maxFiles)
 	}
 	file, err := p.files.Open(name)
 	if err != nil {
-		return messenger.Source{}, fmt.Errorf("reading the project: %s: %w", p.shown(name), err)
+		return messenger.Source{}, fmt.Errorf("reading the project: %s: %w", p.displayPath(name), err)
 	}
-	defer func() { _ = file.Close() }() // only read
+	defer func() { _ = file.Close() }()
 	if info, err := file.Stat(); err != nil || !info.Mode().IsRegular() {
-		return messenger.Source{}, errors.Join(fmt.Errorf("%s is no ordinary file", p.shown(name)), err)
+		return messenger.Source{}, errors.Join(fmt.Errorf("%s is not a regular file", p.displayPath(name)), err)
 	}
-	return messenger.ReadSourceFrom(p.shown(name), file)
+	return messenger.ReadSourceFrom(p.displayPath(name), file)
 }
 
-// shown is the name of a file as the user would write it.
-func (p *Project) shown(name string) string { return filepath.Join(p.folder, filepath.FromSlash(name)) }
+// displayPath returns the path of a project file for use in messages.
+func (p *Project) displayPath(name string) string {
+	return filepath.Join(p.dir, filepath.FromSlash(name))
+}

@@ -12,7 +12,7 @@ import (
 	"github.com/messaginginbox/operator/test/must"
 )
 
-func TestFilesAreInNaturalOrder(t *testing.T) {
+func TestCompareNaturally_OrdersNumbersByValue(t *testing.T) {
 	want := []string{"a.yaml", "b", "b1.yaml", "b2.yaml", "b10.yaml", "b10_a.yaml", "c.yaml"}
 	got := slices.Clone(want)
 	random := rand.New(rand.NewPCG(1, 2)) // #nosec G404 -- reproducible on purpose
@@ -25,18 +25,18 @@ func TestFilesAreInNaturalOrder(t *testing.T) {
 	}
 }
 
-func TestAlternatives(t *testing.T) {
+func TestExpandBraces(t *testing.T) {
 	for pattern, want := range map[string][]string{
 		"a.yaml":          {"a.yaml"},
 		"{a,b}/*.{x,yml}": {"a/*.x", "a/*.yml", "b/*.x", "b/*.yml"},
 		"{a":              {"{a"},
 	} {
-		must.EqualList(t, alternatives(pattern, 10), want, pattern)
+		must.EqualList(t, expandBraces(pattern, 10), want, pattern)
 	}
-	must.Equal(t, len(alternatives(strings.Repeat("{a,b}", 20), 10)), 10, "alternatives, of which there are more")
+	must.Equal(t, len(expandBraces(strings.Repeat("{a,b}", 20), 10)), 10, "patterns at the limit")
 }
 
-func TestTheOrderOfDotenvFiles(t *testing.T) {
+func TestRead_DotenvPrecedence(t *testing.T) {
 	files := map[string]string{
 		".env": "A=env\nB=env\nC=env\nD=env\nAPP_ENV=dev", ".env.local": "B=local\nC=local\nD=local",
 		".env.prod": "C=prod\nD=prod", ".env.prod.local": "D=prod-local", "config/services.yaml": "services: {}",
@@ -46,10 +46,14 @@ func TestTheOrderOfDotenvFiles(t *testing.T) {
 		options Options
 		want    string // A B C D APP_ENV
 	}{
-		{"those of the repository", Options{Environment: "prod"}, "env env prod prod prod"},
-		{"those of a machine too", Options{Environment: "prod", Local: true}, "env local prod prod-local prod"},
+		{"committed files", Options{Environment: "prod"}, "env env prod prod prod"},
+		{"local files", Options{Environment: "prod", Local: true}, "env local prod prod-local prod"},
 		{"the environment test has no .env.local", Options{Environment: "test", Local: true}, "env env env env test"},
-		{"what is given counts most", Options{Environment: "prod", Local: true, Given: map[string]string{"D": "given", "APP_ENV": "staging"}}, "env local prod given staging"},
+		{
+			"given variables override files",
+			Options{Environment: "prod", Local: true, Given: map[string]string{"D": "given", "APP_ENV": "staging"}},
+			"env local prod given staging",
+		},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			project := readProject(t, files, test.options)
@@ -62,8 +66,7 @@ func TestTheOrderOfDotenvFiles(t *testing.T) {
 	}
 }
 
-// Their values are those of development until somebody says otherwise.
-func TestWhatOnlyDotenvGaveIsKnown(t *testing.T) {
+func TestProject_OnlyInDotenv(t *testing.T) {
 	files := map[string]string{".env": "DSN=doctrine://default\nRETRIES=3", "config/services.yaml": "services: {}"}
 	project := readProject(t, files, Options{Environment: "prod", Given: map[string]string{"DSN": "amqp://rabbit"}})
 	for name, want := range map[string]bool{"DSN": false, "RETRIES": true, "APP_ENV": false} {
@@ -71,35 +74,35 @@ func TestWhatOnlyDotenvGaveIsKnown(t *testing.T) {
 	}
 }
 
-func TestAKernelThatChoosesItsFilesIsTold(t *testing.T) {
+func TestRead_ReportsCustomKernel(t *testing.T) {
 	project := readProject(t, map[string]string{
 		"config/bundles.php": "<?php return [];", "config/packages/a.yaml": "", "config/packages/test/b.yaml": "",
 		"src/Kernel.php": "<?php class Kernel { private function configureContainer() {} }",
 	}, Options{Environment: "prod"})
 	if len(project.Unread) != 1 || !strings.Contains(project.Unread[0].Name, "Kernel.php") {
-		t.Errorf("unread are %v", project.Unread)
+		t.Errorf("Unread = %v", project.Unread)
 	}
 	if len(project.Sources) != 1 || filepath.Base(project.Sources[0].Name) != "a.yaml" {
-		t.Errorf("read were %v", project.Sources)
+		t.Errorf("Sources = %v", project.Sources)
 	}
 }
 
-func TestMoreFilesThanTheLimitAreRefused(t *testing.T) {
+func TestImport_EnforcesFileLimit(t *testing.T) {
 	project := readProject(t, map[string]string{"config/services.yaml": ""}, Options{Environment: "prod"})
 	project.count = maxFiles
-	_, _, err := project.Import(messenger.Import{From: project.shown("config/a.yaml"), Resource: "services.yaml"})
+	_, _, err := project.Import(messenger.Import{From: project.displayPath("config/a.yaml"), Resource: "services.yaml"})
 	must.Fail(t, err, "more than 1000 configuration files")
 }
 
 func readProject(t *testing.T, files map[string]string, options Options) *Project {
 	t.Helper()
-	folder := t.TempDir()
+	dir := t.TempDir()
 	for name, content := range files {
-		path := filepath.Join(folder, name)
+		path := filepath.Join(dir, name)
 		must.Succeed(t, os.MkdirAll(filepath.Dir(path), 0o700))
 		must.Succeed(t, os.WriteFile(path, []byte(content), 0o600))
 	}
-	project := must.Get(Read(folder, options)).Or(t)
+	project := must.Get(Read(dir, options)).Or(t)
 	must.End(t, project.Close)
 	return project
 }

@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// blockScalar reads a text below | or >. The header is what headerPattern found.
-func (b *block) blockScalar(header []string, at place) (*Node, error) {
+// blockScalar parses a | or > scalar. header holds the submatches of headerPattern.
+func (b *block) blockScalar(header []string, at location) (*Node, error) {
 	tag, style, modifiers := header[1], header[2], header[3]
 	content, err := b.blockText(style, strings.Trim(modifiers, "0123456789"), modifiers, at)
 	if err != nil {
@@ -23,7 +23,7 @@ func (b *block) blockScalar(header []string, at place) (*Node, error) {
 	return b.tagged(tag[1:], node, at), nil
 }
 
-func (b *block) blockText(style, chomping, modifiers string, at place) (string, error) {
+func (b *block) blockText(style, chomping, modifiers string, at location) (string, error) {
 	if !b.next() {
 		return "", nil
 	}
@@ -31,7 +31,7 @@ func (b *block) blockText(style, chomping, modifiers string, at place) (string, 
 	if digits := strings.Trim(modifiers, "+-"); digits != "" {
 		var err error
 		if indentation, err = strconv.Atoi(digits); err != nil || indentation > maxIndentation {
-			return "", b.fail(at, "the indentation of a text is more than 65535")
+			return "", b.fail(at, "block scalar indentation exceeds 65535")
 		}
 	}
 	lines, more := b.leadingBlanks()
@@ -53,24 +53,25 @@ func (b *block) blockText(style, chomping, modifiers string, at place) (string, 
 	} else if b.line().number+b.shift < b.total {
 		lines = append(lines, "")
 	}
-	whole := strings.Join(lines, "\n")
+	joined := strings.Join(lines, "\n")
 	if style == ">" {
-		whole = fold(lines)
+		joined = fold(lines)
 	}
-	trimmed := strings.TrimRight(whole, "\n")
+	trimmed := strings.TrimRight(joined, "\n")
 	switch {
 	case chomping == "-":
 		return trimmed, nil
-	case chomping == "" && trimmed != whole:
+	case chomping == "" && trimmed != joined:
 		return trimmed + "\n", nil
 	}
-	return whole, nil
+	return joined, nil
 }
 
-// maxIndentation is the largest number that a pattern of PHP can repeat.
+// maxIndentation is the largest repeat count in a PHP regular expression.
 const maxIndentation = 65535
 
-// leadingBlanks passes over the blank lines in front of a text. It says whether a line is left.
+// leadingBlanks consumes the blank lines at the start of a block scalar and reports whether any
+// lines remain.
 func (b *block) leadingBlanks() ([]string, bool) {
 	var lines []string
 	for b.line().isBlank() {
@@ -82,22 +83,22 @@ func (b *block) leadingBlanks() ([]string, bool) {
 	return lines, true
 }
 
-// fold joins lines as the style > asks for.
+// fold joins the lines of a folded (>) block scalar.
 func fold(lines []string) string {
-	var whole strings.Builder
+	var joined strings.Builder
 	afterIndented, afterBlank := false, false
-	for i, now := range lines {
+	for i, current := range lines {
 		switch {
-		case now == "":
-			whole.WriteByte('\n')
-		case now[0] == ' ', afterIndented:
-			whole.WriteByte('\n')
+		case current == "":
+			joined.WriteByte('\n')
+		case current[0] == ' ', afterIndented:
+			joined.WriteByte('\n')
 		case !afterBlank && i > 0:
-			whole.WriteByte(' ')
+			joined.WriteByte(' ')
 		}
-		whole.WriteString(now)
-		afterBlank = now == ""
-		afterIndented = now != "" && now[0] == ' '
+		joined.WriteString(current)
+		afterBlank = current == ""
+		afterIndented = current != "" && current[0] == ' '
 	}
-	return whole.String()
+	return joined.String()
 }

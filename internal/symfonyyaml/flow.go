@@ -5,19 +5,19 @@ import (
 	"strings"
 )
 
-// flow reads one text: a scalar, or a flow collection whose lines were joined.
+// flow parses a scalar or flow collection whose lines have been joined.
 type flow struct {
 	*parser
 	text inline
 	i    int
 }
 
-func (p *parser) inline(whole inline) (*Node, error) {
-	f := flow{parser: p, text: whole.trim()}
+func (p *parser) inline(joined inline) (*Node, error) {
+	f := flow{parser: p, text: joined.trim()}
 	if f.text.text == "" {
-		return p.at(&Node{Kind: Text}, whole.place(0)), nil
+		return p.at(&Node{Kind: Text}, joined.location(0)), nil
 	}
-	start := f.place()
+	start := f.location()
 	tag, tagged, err := f.tag()
 	if err != nil {
 		return nil, err
@@ -29,8 +29,8 @@ func (p *parser) inline(whole inline) (*Node, error) {
 	if err != nil {
 		return nil, err
 	}
-	if f.i < len(f.text.text) && hasMore(f.text.text[f.i:]) {
-		return nil, f.here("something follows the value: what holds brackets, quotes or # must be in quotes")
+	if f.i < len(f.text.text) && hasTrailingText(f.text.text[f.i:]) {
+		return nil, f.here("unexpected text after the value: quote values that contain brackets, quotes or #")
 	}
 	if tagged && tag != "" {
 		node = p.at(&Node{Kind: Tagged, Tag: tag, Value: node}, start)
@@ -38,22 +38,22 @@ func (p *parser) inline(whole inline) (*Node, error) {
 	return node, nil
 }
 
-func (f *flow) place() place { return f.text.place(f.i) }
+func (f *flow) location() location { return f.text.location(f.i) }
 
-func (f *flow) here(message string) error { return f.fail(f.place(), message) }
+func (f *flow) here(message string) error { return f.fail(f.location(), message) }
 
-// byte is 0 behind the end; no text holds NUL where it matters.
-func (f *flow) byte() byte {
+// peek returns the current byte, or 0 at the end of the input.
+func (f *flow) peek() byte {
 	if f.i < len(f.text.text) {
 		return f.text.text[f.i]
 	}
 	return 0
 }
 
-// tag reads a tag in front of a value. Those that are evaluated with their scalar are left there.
+// tag consumes the tag before a value. It leaves built-in scalar tags for evaluate.
 func (f *flow) tag() (tag string, tagged bool, err error) {
 	all := f.text.text
-	if f.byte() != '!' {
+	if f.peek() != '!' {
 		return "", false, nil
 	}
 	end := f.i + 1
@@ -67,25 +67,26 @@ func (f *flow) tag() (tag string, tagged bool, err error) {
 	}
 	hasNext := next < len(all)
 	if tag == "" && (!hasNext || strings.IndexByte("]},", all[next]) >= 0) {
-		return "", false, f.here("an exclamation mark alone is no value: write it in quotes")
+		return "", false, f.here("a lone exclamation mark must be quoted")
 	}
 	beforeCollection := hasNext && (all[next] == '[' || all[next] == '{')
-	if tag != "" && !beforeCollection && (tag[0] == '!' || tag == "str" || tag == "php/const" || tag == "php/enum" || tag == "php/object") {
+	if tag != "" && !beforeCollection &&
+		(tag[0] == '!' || tag == "str" || tag == "php/const" || tag == "php/enum" || tag == "php/object") {
 		return "", false, nil
 	}
 	switch {
 	case tag != "" && tag[0] == '!':
-		return "", false, f.here("a tag with two exclamation marks that Symfony does not know")
+		return "", false, f.here("unsupported !! tag")
 	case tag != "" && !hasNext:
-		return "", false, f.here("a tag without a value")
+		return "", false, f.here("missing value after the tag")
 	}
 	f.i = next
 	return tag, true, nil
 }
 
-// collection reads a list or a map with its closing bracket. It reads nothing when neither begins here.
+// collection parses a list or map, including its closing bracket, if one starts here.
 func (f *flow) collection() (node *Node, found bool, err error) {
-	switch f.byte() {
+	switch f.peek() {
 	case '[':
 		node, err = f.list()
 	case '{':
@@ -97,10 +98,10 @@ func (f *flow) collection() (node *Node, found bool, err error) {
 	return node, true, err
 }
 
-// plainOrQuoted reads a scalar that goes on to the end of the text.
+// plainOrQuoted parses a scalar that extends to the end of the input.
 func (f *flow) plainOrQuoted() (*Node, error) {
-	start := f.place()
-	if c := f.byte(); c == '"' || c == '\'' {
+	start := f.location()
+	if c := f.peek(); c == '"' || c == '\'' {
 		content, err := f.quoted()
 		return f.at(&Node{Kind: Text, Text: content}, start), err
 	}
@@ -117,24 +118,24 @@ func (f *flow) plainOrQuoted() (*Node, error) {
 
 var plainComment = regexp.MustCompile(`[ \t]+#`)
 
-// scalar reads a scalar up to a delimiter. A plain one behind a tag is not evaluated.
+// scalar parses a scalar up to one of the delimiters. If evaluate is false, it is always a string.
 func (f *flow) scalar(delimiters string, evaluate bool) (node *Node, quoted bool, err error) {
-	start := f.place()
-	if c := f.byte(); c == '"' || c == '\'' {
-		content, refused := f.quoted()
-		if refused != nil {
-			return nil, true, refused
+	start := f.location()
+	if c := f.peek(); c == '"' || c == '\'' {
+		content, syntaxErr := f.quoted()
+		if syntaxErr != nil {
+			return nil, true, syntaxErr
 		}
 		rest := strings.TrimLeft(f.text.text[f.i:], " \n")
 		if rest == "" || strings.IndexByte(delimiters, rest[0]) < 0 {
-			return nil, true, f.here("a comma, a colon or a closing bracket is missing behind the quotes")
+			return nil, true, f.here("expected a comma, colon or closing bracket after the quoted string")
 		}
 		return f.at(&Node{Kind: Text, Text: content}, start), true, nil
 	}
 	rest := f.text.text[f.i:]
 	end := strings.IndexAny(rest, delimiters)
 	if newline := strings.IndexByte(rest, '\n'); end < 0 || newline >= 0 && newline < end {
-		return nil, false, f.here("a flow map or list is not complete: a comma, a colon with a space behind it, or a closing bracket is missing")
+		return nil, false, f.here("malformed inline map or list: expected a comma, a colon and a space, or a closing bracket")
 	}
 	f.i += end
 	plain := strings.Trim(rest[:end], blanks)
@@ -148,7 +149,7 @@ func (f *flow) scalar(delimiters string, evaluate bool) (node *Node, quoted bool
 	return node, false, err
 }
 
-func (f *flow) reserved(plain string, at place) error {
+func (f *flow) reserved(plain string, at location) error {
 	if plain != "" && strings.IndexByte("@`|>%", plain[0]) >= 0 {
 		return f.fail(at, "a value that begins with "+plain[:1]+" must be in quotes")
 	}
@@ -156,7 +157,7 @@ func (f *flow) reserved(plain string, at place) error {
 }
 
 func (f *flow) list() (*Node, error) {
-	start := f.place()
+	start := f.location()
 	if err := f.enter(start); err != nil {
 		return nil, err
 	}
@@ -165,12 +166,12 @@ func (f *flow) list() (*Node, error) {
 	f.i++
 	separated, filled := false, false
 	for f.i < len(f.text.text) {
-		switch f.byte() {
+		switch f.peek() {
 		case ']':
 			return f.at(list, start), nil
 		case ',':
 			if separated || !filled {
-				list.Items = append(list.Items, f.at(&Node{}, f.place()))
+				list.Items = append(list.Items, f.at(&Node{}, f.location()))
 			} else {
 				separated = true
 			}
@@ -187,11 +188,11 @@ func (f *flow) list() (*Node, error) {
 		list.Items = append(list.Items, item)
 		separated, filled = false, true
 	}
-	return nil, f.fail(start, "a list in brackets is not complete")
+	return nil, f.fail(start, "unterminated inline list")
 }
 
 func (f *flow) listItem() (*Node, error) {
-	start := f.place()
+	start := f.location()
 	tag, tagged, err := f.tag()
 	if err != nil {
 		return nil, err
@@ -214,10 +215,10 @@ func (f *flow) listItem() (*Node, error) {
 	return node, nil
 }
 
-// plainItem reads [a: b] as [{a: b}], and gives an anchor its name.
+// plainItem parses [a: b] as [{a: b}], and registers the item's anchor if it has one.
 func (f *flow) plainItem(node *Node, begin int) (*Node, error) {
 	if strings.Contains(node.Text, ": ") {
-		from := f.text.place(begin)
+		from := f.text.location(begin)
 		from.offset--
 		inner := flow{parser: f.parser, text: inline{"{" + node.Text + "}", []mark{{0, from}}}}
 		return inner.mapping()
@@ -233,4 +234,139 @@ func (f *flow) anchoredText(node *Node) *Node {
 	named := &Node{Kind: Text, Text: match[2], At: node.At}
 	f.anchors[match[1]] = named
 	return named
+}
+
+func (f *flow) mapping() (*Node, error) {
+	start := f.location()
+	if err := f.enter(start); err != nil {
+		return nil, err
+	}
+	defer f.leave()
+	incomplete := func() error { return f.fail(start, "unterminated inline map") }
+	entries := newMapping()
+	f.i++
+	for f.i < len(f.text.text) {
+		switch f.peek() {
+		case ' ', ',', '\n':
+			f.i++
+			continue
+		case '}':
+			return f.at(&Node{Kind: Map, Entries: entries.entries}, start), nil
+		}
+		entry, err := f.flowKey()
+		if err != nil {
+			return nil, err
+		}
+		for f.i < len(f.text.text) && strings.IndexByte(": \n", f.peek()) >= 0 {
+			f.i++
+		}
+		if f.i >= len(f.text.text) {
+			return nil, incomplete()
+		}
+		if err := f.flowValue(entries, entry); err != nil {
+			return nil, err
+		}
+	}
+	return nil, incomplete()
+}
+
+// flowKey parses a key and advances to its colon. Like Symfony, it ignores anything in between.
+func (f *flow) flowKey() (Entry, error) {
+	at, begin := f.location(), f.i
+	key, quoted, err := f.scalar(": ", false)
+	if err != nil {
+		return Entry{}, err
+	}
+	if f.i == begin {
+		return Entry{}, f.here("missing key before the colon")
+	}
+	entry := Entry{Key: key.Text, At: f.columns.position(at)}
+	if key.Text == "!php/const" || key.Text == "!php/enum" {
+		name, err := f.constantKey()
+		if err != nil {
+			return Entry{}, err
+		}
+		entry.Key, entry.Constant = key.Text+" "+name, true
+	}
+	colon := strings.IndexByte(f.text.text[f.i:], ':')
+	if colon < 0 {
+		return Entry{}, f.fail(at, "missing colon after the key")
+	}
+	f.i += colon
+	if quoted {
+		return entry, nil
+	}
+	if !entry.Constant {
+		evaluated, err := f.evaluate(entry.Key, at)
+		if err != nil {
+			return Entry{}, err
+		}
+		if entry.Key != "" && evaluated.Kind != Text && evaluated.Kind != Int {
+			return Entry{}, f.fail(at, "a key must be a string or an integer: quote it")
+		}
+	}
+	if f.i+1 >= len(f.text.text) || strings.IndexByte(" ,[]{}\n", f.text.text[f.i+1]) < 0 {
+		return Entry{}, f.here("missing space after the colon in an inline map: add one or quote the text")
+	}
+	return entry, nil
+}
+
+// constantKey reads the A::B of a "!php/const A::B" key, up to the first single colon.
+func (f *flow) constantKey() (string, error) {
+	rest := f.text.text[f.i:]
+	for i := 0; i+1 < len(rest); i++ {
+		if rest[i] != ':' {
+			continue
+		}
+		if rest[i+1] == ':' {
+			i++
+			continue
+		}
+		f.i += i
+		return strings.Trim(rest[:i], blanks), nil
+	}
+	return "", f.here("missing colon after the key")
+}
+
+func (f *flow) flowValue(entries *mapping, entry Entry) error {
+	merge := entry.Key == "<<" && !entry.Constant
+	entries.merged = entries.merged || merge
+	start := f.location()
+	tag, tagged, err := f.tag()
+	if err != nil {
+		return err
+	}
+	quoted := false
+	value, collection, err := f.collection()
+	if err == nil && !collection {
+		value, quoted, err = f.scalar(",}\n", !tagged)
+	}
+	entry.Value = value
+	switch {
+	case err != nil:
+		return err
+	case merge:
+		return f.mergeFlow(entries, entry, collection)
+	case !collection && !quoted && entry.Value.Kind == Text:
+		entry.Value = f.anchoredText(entry.Value)
+	}
+	if tagged && (tag != "" || collection) {
+		entry.Value = f.at(&Node{Kind: Tagged, Tag: tag, Value: entry.Value}, start)
+	}
+	return entries.set(entry)
+}
+
+// mergeFlow applies a merge key. A literal list is merged item by item, any other value as a whole.
+func (f *flow) mergeFlow(entries *mapping, entry Entry, written bool) error {
+	sources := []*Node{entry.Value}
+	if written && entry.Value.Kind == List {
+		sources = entry.Value.Items
+	}
+	for _, source := range sources {
+		if source.Kind != List && source.Kind != Map {
+			return &Error{At: entry.At, Message: "the merge key << needs a map or a list of maps"}
+		}
+		entries.add(source)
+	}
+	return nil
 }

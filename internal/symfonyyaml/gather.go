@@ -2,16 +2,15 @@ package symfonyyaml
 
 import "strings"
 
-// gatherer puts a quoted text or a flow collection of several lines into one text.
+// gatherer joins the lines of a multiline quoted string or flow collection.
 type gatherer struct {
 	*block
 	cursor int
-	whole  text
+	joined textBuilder
 	depth  int
 }
 
-// gather reads from the cursor of the current line, and leaves the cursor behind the
-// closing quote or bracket.
+// gather reads from cursor in the current line and leaves cursor after the closing quote or bracket.
 func (b *block) gather(cursor *int) (inline, error) {
 	g := gatherer{block: b, cursor: *cursor}
 	var err error
@@ -22,22 +21,22 @@ func (b *block) gather(cursor *int) (inline, error) {
 		err = g.collection(first)
 	}
 	*cursor = g.cursor
-	return g.whole.inline(), err
+	return g.joined.inline(), err
 }
 
-func (g *gatherer) byte() (byte, bool) {
-	if now := g.line().text; g.cursor < len(now) {
-		return now[g.cursor], true
+func (g *gatherer) peek() (byte, bool) {
+	if current := g.line().text; g.cursor < len(current) {
+		return current[g.cursor], true
 	}
 	return 0, false
 }
 
 func (g *gatherer) take(count int) {
-	g.whole.piece(g.line(), g.cursor, g.cursor+count)
+	g.joined.piece(g.line(), g.cursor, g.cursor+count)
 	g.cursor += count
 }
 
-// advance goes to the next line; at the last one the cursor stays.
+// advance moves to the start of the next line. On the last line it does nothing and returns false.
 func (g *gatherer) advance() bool {
 	if !g.next() {
 		return false
@@ -56,9 +55,9 @@ func (g *gatherer) quoted(quote byte) error {
 		}
 		switch {
 		case g.line().isBlank():
-			g.whole.join("\n")
+			g.joined.join("\n")
 		case !afterBlank && !afterBackslash:
-			g.whole.join(" ")
+			g.joined.join(" ")
 		}
 		if g.restOfQuoted(quote) {
 			return nil
@@ -66,25 +65,25 @@ func (g *gatherer) quoted(quote byte) error {
 		afterBlank = g.line().isBlank()
 		afterBackslash = !afterBlank && strings.HasSuffix(g.line().text, `\`)
 	}
-	return g.fail(opening, "a quote is opened here and never closed")
+	return g.fail(opening, "unterminated quoted string")
 }
 
-// restOfQuoted takes what the line has of a quoted text, and says whether it ends there.
+// restOfQuoted consumes the current line's part of a quoted string and reports whether the string ended.
 func (g *gatherer) restOfQuoted(quote byte) bool {
 	for {
-		character, ok := g.byte()
+		character, ok := g.peek()
 		switch {
 		case !ok:
 			return false
 		case character == '\\' && quote == '"':
 			if g.cursor+1 == len(g.line().text) {
-				g.cursor++ // the line end is escaped
+				g.cursor++ // an escaped newline
 				return false
 			}
 			g.take(2)
 		case character == quote:
 			g.take(1)
-			if next, more := g.byte(); quote == '\'' && more && next == '\'' {
+			if next, more := g.peek(); quote == '\'' && more && next == '\'' {
 				g.take(1)
 				continue
 			}
@@ -103,7 +102,7 @@ func (g *gatherer) restOfQuoted(quote byte) bool {
 	}
 }
 
-// collection takes a flow collection and those in it.
+// collection consumes a flow collection, including nested collections.
 func (g *gatherer) collection(bracket byte) error {
 	opening := g.here(g.cursor)
 	if g.depth++; g.depth > MaxDepth {
@@ -116,9 +115,9 @@ func (g *gatherer) collection(bracket byte) error {
 	}
 	g.take(1)
 	for more := true; more; more = g.advance() {
-		g.blanks()
+		g.skipSpaces()
 		for {
-			character, ok := g.byte()
+			character, ok := g.peek()
 			if !ok || character == '#' {
 				break
 			}
@@ -129,12 +128,12 @@ func (g *gatherer) collection(bracket byte) error {
 			if err := g.token(character); err != nil {
 				return err
 			}
-			if g.blanks() {
-				g.whole.join(" ")
+			if g.skipSpaces() {
+				g.joined.join(" ")
 			}
 		}
 	}
-	return g.fail(opening, "a bracket is opened here and never closed")
+	return g.fail(opening, "unclosed bracket")
 }
 
 func (g *gatherer) token(character byte) error {
@@ -151,7 +150,7 @@ func (g *gatherer) token(character byte) error {
 	end := strings.IndexAny(rest, "[]{},: ")
 	switch {
 	case end == 0:
-		return g.fail(g.here(g.cursor), "this bracket closes what another kind of bracket opened")
+		return g.fail(g.here(g.cursor), "mismatched closing bracket")
 	case end < 0:
 		end = len(rest)
 	}
@@ -159,12 +158,12 @@ func (g *gatherer) token(character byte) error {
 	return nil
 }
 
-// blanks goes to the next character that is no blank, on another line if need be.
-func (g *gatherer) blanks() bool {
+// skipSpaces advances to the next non-space byte, across lines, and reports whether it skipped a space.
+func (g *gatherer) skipSpaces() bool {
 	passed := false
 	for {
 		for {
-			character, ok := g.byte()
+			character, ok := g.peek()
 			if !ok {
 				break
 			}

@@ -40,7 +40,8 @@ func TestFindKey(t *testing.T) {
 
 func TestCompactValue(t *testing.T) {
 	for text, want := range map[string]string{
-		"a: b ": "b", "a:": "", "a: >-": ">-", "'a: b': c": "c", "a:b": "none", "[a: b": "none", "'a' b: c": "none", "!t: b": "b", "": "none",
+		"a: b ": "b", "a:": "", "a: >-": ">-", "'a: b': c": "c", "a:b": "none", "[a: b": "none", "'a' b: c": "none",
+		"!t: b": "b", "": "none",
 	} {
 		value, isMap := compactValue(text)
 		if !isMap {

@@ -14,42 +14,42 @@ const (
 	Text
 	List
 	Map
-	// Constant is the value of a constant or a case of an enumeration, which only PHP knows.
+	// Constant is a PHP constant or enum case, which is not evaluated.
 	Constant
-	// Tagged is a value with a tag of the application or of the service container.
+	// Tagged is a value with a custom tag, such as a service container tag.
 	Tagged
 )
 
-// Node is one value. Nodes may be shared, since anchors are: they must not be changed.
+// Node is a YAML value. Aliases share nodes, so a Node must not be modified.
 type Node struct {
 	Kind Kind
-	// Text is true or false, a number in decimal notation, a text, or the source of a constant.
+	// Text is "true" or "false", a decimal number, a string, or the source text of a constant.
 	Text    string
 	Items   []*Node
 	Entries []Entry
-	// Tag is the name of a Tagged node without its exclamation mark, and Value what it stands before.
+	// Tag is the tag of a Tagged node without its exclamation mark. Value is the tagged value.
 	Tag   string
 	Value *Node
 	At    Position
 }
 
-// Entry is one key of a map.
+// Entry is a key-value pair of a map.
 type Entry struct {
 	Key string
-	// Constant says that the key is the value of a PHP constant; Key is then its source.
+	// Constant is true if the key is a PHP constant. Key then holds its source text.
 	Constant bool
 	At       Position
 	Value    *Node
 }
 
-// Position is a place in the text. Both count from 1; Column counts characters.
+// Position is a location in the document. Line and Column start at 1, and Column counts runes.
 type Position struct{ Line, Column int }
 
-// Error is what Symfony would refuse.
+// Error describes input that Symfony would reject.
 type Error struct {
 	At      Position
 	Message string
-	// Key is the repeated key, and First its earlier place, when Is(ErrRepeated).
+	// For ErrDuplicateKey, Key is the key and First is the position of its first occurrence.
 	Key   string
 	First Position
 	cause error
@@ -57,22 +57,22 @@ type Error struct {
 
 func (e *Error) Error() string { return e.Message }
 
-// Unwrap returns what the error is about: one of the errors below, or nil.
+// Unwrap returns the sentinel errors that e matches, or nil.
 func (e *Error) Unwrap() error { return e.cause }
 
-// What a caller may want to say in other words.
 var (
-	// ErrRepeated is a key that comes twice.
-	ErrRepeated = errors.New("a repeated key")
-	// ErrRepeatedNull is a key that comes twice, first with null: Symfony accepted it before version 8.
-	ErrRepeatedNull = errors.New("a repeated key without a value")
+	// ErrDuplicateKey means that a map has the same key twice.
+	ErrDuplicateKey = errors.New("duplicate key")
+	// ErrDuplicateNullKey accompanies ErrDuplicateKey if the first value is null. Symfony accepted
+	// this before version 8.
+	ErrDuplicateNullKey = errors.New("duplicate key after a null value")
 )
 
 // The limits of Symfony's own parser.
 const (
 	// MaxDepth is how deep lists and maps may be nested.
 	MaxDepth = 128
-	// MaxAliases is how many aliases of lists and maps one text may use.
+	// MaxAliases is how many aliases of lists and maps a document may contain.
 	MaxAliases = 128
 )
 
@@ -80,7 +80,7 @@ const (
 type mapping struct {
 	entries []Entry
 	index   map[string]int
-	// merged is set behind a merge key: keys may then be repeated.
+	// merged is true after a merge key, when Symfony allows duplicate keys.
 	merged bool
 }
 
@@ -95,17 +95,17 @@ func (m *mapping) set(entry Entry) error {
 	}
 	if !m.merged {
 		first := m.entries[i]
-		cause := ErrRepeated
+		cause := ErrDuplicateKey
 		if first.Value.Kind == Null {
-			cause = errors.Join(ErrRepeated, ErrRepeatedNull)
+			cause = errors.Join(ErrDuplicateKey, ErrDuplicateNullKey)
 		}
-		return &Error{At: entry.At, Message: "a key is repeated", Key: entry.Key, First: first.At, cause: cause}
+		return &Error{At: entry.At, Message: "duplicate key", Key: entry.Key, First: first.At, cause: cause}
 	}
 	m.entries[i] = entry
 	return nil
 }
 
-// add copies what the map does not have yet. The keys of a list are its indexes, as in PHP.
+// add copies the entries of node whose keys m lacks. As in PHP, a list is keyed by index.
 func (m *mapping) add(node *Node) {
 	for _, entry := range node.pairs() {
 		if _, exists := m.index[entry.Key]; !exists {

@@ -6,7 +6,7 @@ import (
 	"unicode/utf8"
 )
 
-// Parse reads a text. An error is an *Error; an empty text is Null.
+// Parse parses a YAML document. An empty document yields a Null node. Errors have type *Error.
 func Parse(content string) (*Node, error) {
 	if !utf8.ValidString(content) {
 		return nil, &Error{At: Position{1, 1}, Message: "the text is not valid UTF-8"}
@@ -17,31 +17,31 @@ func Parse(content string) (*Node, error) {
 		lines = append(lines, line{text: content, number: i + 1})
 	}
 	p := &parser{columns: columns{lines: source}, anchors: map[string]*Node{}}
-	lines = cleanUp(lines)
+	lines = stripMarkers(lines)
 	p.total = len(lines)
 	return p.block(lines, 0)
 }
 
-// parser is what all blocks of one text share.
+// parser holds the state shared by all blocks of a document.
 type parser struct {
 	columns columns
 	anchors map[string]*Node
 	open    []string // the anchors whose values are being read
 	depth   int
 	aliases int
-	total   int // lines, without what stands before the document
+	total   int // number of lines, excluding the document header
 }
 
-func (p *parser) fail(at place, message string) error {
+func (p *parser) fail(at location, message string) error {
 	return &Error{At: p.columns.position(at), Message: message}
 }
 
-func (p *parser) at(node *Node, at place) *Node {
+func (p *parser) at(node *Node, at location) *Node {
 	node.At = p.columns.position(at)
 	return node
 }
 
-func (p *parser) enter(at place) error {
+func (p *parser) enter(at location) error {
 	if p.depth++; p.depth > MaxDepth {
 		return p.fail(at, "lists and maps are nested more than 128 deep")
 	}
@@ -50,13 +50,13 @@ func (p *parser) enter(at place) error {
 
 func (p *parser) leave() { p.depth-- }
 
-// alias returns what an anchor names.
-func (p *parser) alias(name string, at place) (*Node, error) {
+// alias returns the node with the given anchor.
+func (p *parser) alias(name string, at location) (*Node, error) {
 	node, known := p.anchors[name]
 	switch {
 	case !known && slices.Contains(p.open, name):
-		return nil, p.fail(at, "the anchor that is used here contains itself")
-	case !known: // not quoted: what follows an asterisk may be a password
+		return nil, p.fail(at, "circular alias: the anchor contains itself")
+	case !known: // omit the name, which may be a password that starts with *
 		return nil, p.fail(at, "an alias refers to an unknown anchor")
 	}
 	target := node
@@ -65,15 +65,15 @@ func (p *parser) alias(name string, at place) (*Node, error) {
 	}
 	if target.Kind == List || target.Kind == Map {
 		if p.aliases++; p.aliases > MaxAliases {
-			return nil, p.fail(at, "lists and maps are repeated by more than 128 aliases")
+			return nil, p.fail(at, "more than 128 aliases refer to lists or maps")
 		}
 	}
 	return node, nil
 }
 
-// cleanUp takes off what may stand before a document, and the mark behind it. Symfony
-// does so for every block.
-func cleanUp(lines []line) []line {
+// stripMarkers removes a %YAML directive, leading comments and the --- and ... markers. Symfony
+// does this for every block.
+func stripMarkers(lines []line) []line {
 	if len(lines) > 1 && directive.MatchString(lines[0].text) {
 		lines = lines[1:]
 	}

@@ -8,34 +8,37 @@ import (
 	"github.com/messaginginbox/operator/test/must"
 )
 
-// What the values are is compared with Symfony itself, in test/symfony. Here is what Symfony does not tell.
+// test/symfony compares parsed values with Symfony's. These tests cover positions, which Symfony
+// does not report.
 
-func TestEveryValueHasItsPosition(t *testing.T) {
-	node, err := Parse("# c\na:\n    - { dsn: 'x', é: [1,\n        deep] }\n    - b: |\n          text\n      c: !t v\n'k': &n\n    x: *v\n")
-	if refused, ok := errors.AsType[*Error](err); !ok || refused.At != (Position{9, 8}) {
+func TestParse_RecordsPositions(t *testing.T) {
+	node, err := Parse("# c\na:\n    - { dsn: 'x', é: [1,\n        deep] }\n    - b: |\n          text\n" +
+		"      c: !t v\n'k': &n\n    x: *v\n")
+	if syntaxErr, ok := errors.AsType[*Error](err); !ok || syntaxErr.At != (Position{9, 8}) {
 		t.Fatalf("the unknown anchor is at %+v: %v", err, node)
 	}
-	node = must.Get(Parse("# c\na:\n    - { dsn: 'x', é: [1,\n        deep] }\n    - b: |\n          text\n      c: !t v\n'k': &n\n    x: y\n")).Or(t)
+	node = must.Get(Parse("# c\na:\n    - { dsn: 'x', é: [1,\n        deep] }\n    - b: |\n          text\n" +
+		"      c: !t v\n'k': &n\n    x: y\n")).Or(t)
 	list := node.Entries[0].Value
 	flow, block := list.Items[0], list.Items[1]
 	for name, test := range map[string]struct{ got, want Position }{
-		"a key":                        {node.Entries[0].At, Position{2, 1}},
-		"a quoted key":                 {node.Entries[1].At, Position{8, 1}},
-		"a flow map":                   {flow.At, Position{3, 7}},
-		"a key in it":                  {flow.Entries[0].At, Position{3, 9}},
-		"a quoted text in it":          {flow.Entries[0].Value.At, Position{3, 14}},
-		"behind a letter of two bytes": {flow.Entries[1].Value.At, Position{3, 22}},
-		"on its second line":           {flow.Entries[1].Value.Items[1].At, Position{4, 9}},
-		"a key behind a dash":          {block.Entries[0].At, Position{5, 7}},
-		"a block scalar":               {block.Entries[0].Value.At, Position{5, 10}},
-		"a tagged value":               {block.Entries[1].Value.At, Position{7, 10}},
-		"a value below an anchor":      {node.Entries[1].Value.Entries[0].Value.At, Position{9, 8}},
+		"a key":                   {node.Entries[0].At, Position{2, 1}},
+		"a quoted key":            {node.Entries[1].At, Position{8, 1}},
+		"a flow map":              {flow.At, Position{3, 7}},
+		"a key in it":             {flow.Entries[0].At, Position{3, 9}},
+		"a quoted text in it":     {flow.Entries[0].Value.At, Position{3, 14}},
+		"after a two-byte rune":   {flow.Entries[1].Value.At, Position{3, 22}},
+		"on its second line":      {flow.Entries[1].Value.Items[1].At, Position{4, 9}},
+		"a key after a dash":      {block.Entries[0].At, Position{5, 7}},
+		"a block scalar":          {block.Entries[0].Value.At, Position{5, 10}},
+		"a tagged value":          {block.Entries[1].Value.At, Position{7, 10}},
+		"a value below an anchor": {node.Entries[1].Value.Entries[0].Value.At, Position{9, 8}},
 	} {
 		must.Equal(t, test.got, test.want, name, "is at")
 	}
 }
 
-func TestAnErrorPointsAtItsToken(t *testing.T) {
+func TestParse_ReportsErrorPositions(t *testing.T) {
 	for content, want := range map[string]Position{
 		"a: 1\nb: {x: 1, y}":           {2, 11},
 		"a: {b:1}":                     {1, 6},
@@ -61,9 +64,9 @@ func TestAnErrorPointsAtItsToken(t *testing.T) {
 		"a:\n  - &y\n    b: {<<: *y }": {3, 13},
 	} {
 		_, err := Parse(content)
-		refused, ok := errors.AsType[*Error](err)
-		if !ok || refused.At != want {
-			t.Errorf("%.60q: %+v, want %+v", content, refused, want)
+		syntaxErr, ok := errors.AsType[*Error](err)
+		if !ok || syntaxErr.At != want {
+			t.Errorf("%.60q: %+v, want %+v", content, syntaxErr, want)
 		}
 	}
 }
@@ -80,15 +83,16 @@ func aliases(count int) string {
 
 func FuzzParse(f *testing.F) {
 	for _, content := range []string{
-		"a: {b: [c, 'd']}\ne: &x |\n  f\ng: *x\n", "- - a: b\n  - >+2\n    c\n\n", "a:\n  <<: [{b: 1}]\n  c: !t \"\\x41\n  d\"", "--- # c\n!t\n- &a\n  b: *a\n...", "a: !!binary YQ==\nb: 2001-01-01", "x\n y\\\n z",
+		"a: {b: [c, 'd']}\ne: &x |\n  f\ng: *x\n", "- - a: b\n  - >+2\n    c\n\n",
+		"a:\n  <<: [{b: 1}]\n  c: !t \"\\x41\n  d\"", "--- # c\n!t\n- &a\n  b: *a\n...", "a: !!binary YQ==\nb: 2001-01-01", "x\n y\\\n z",
 	} {
 		f.Add(content)
 	}
 	f.Fuzz(func(t *testing.T, content string) {
 		node, err := Parse(content)
 		if err != nil {
-			if refused, ok := errors.AsType[*Error](err); !ok || refused.Message == "" || refused.At.Line < 1 {
-				t.Errorf("%+v is no error with a position", err)
+			if syntaxErr, ok := errors.AsType[*Error](err); !ok || syntaxErr.Message == "" || syntaxErr.At.Line < 1 {
+				t.Errorf("%+v is not an error with a position", err)
 			}
 			return
 		}
@@ -104,7 +108,7 @@ func checkPositions(t *testing.T, node *Node, lines int, seen map[*Node]bool) {
 	}
 	seen[node] = true
 	if node.At.Line < 1 || node.At.Line > lines || node.At.Column < 1 {
-		t.Errorf("%+v stands nowhere in %d lines", node, lines)
+		t.Errorf("%+v has no valid position in %d lines", node, lines)
 	}
 	for _, child := range node.pairs() {
 		checkPositions(t, child.Value, lines, seen)

@@ -7,9 +7,9 @@ import (
 
 var headerPattern = regexp.MustCompile(`^(?:(![\w!./:-]+) +)?([|>])(\+|-|\d+|\+\d+|-\d+|\d+\+|\d+-)?(?: +#.*)?$`)
 
-// value reads a value that begins on the current line, behind a key or a dash.
+// value parses a value that starts on the current line, after a key or dash.
 func (b *block) value(value line) (*Node, error) {
-	at := place{value.number, value.start}
+	at := location{value.number, value.start}
 	switch value.text[0] {
 	case '*':
 		return b.alias(aliasName(value.text), at)
@@ -18,38 +18,38 @@ func (b *block) value(value line) (*Node, error) {
 			return b.blockScalar(header, at)
 		}
 	case '{', '[', '"', '\'':
-		return b.gathered(value)
+		return b.delimitedValue(value)
 	}
-	var whole text
-	whole.piece(value, 0, len(value.text))
+	var joined textBuilder
+	joined.piece(value, 0, len(value.text))
 	afterBlank := false
 	for b.next() {
-		now := b.line()
-		if now.indentation() == 0 {
+		current := b.line()
+		if current.indentation() == 0 {
 			b.current--
 			break
 		}
-		trimmed := strings.Trim(now.text, blanks)
+		trimmed := strings.Trim(current.text, blanks)
 		if trimmed == "" {
-			whole.join("\n")
+			joined.join("\n")
 			afterBlank = true
 			continue
 		}
 		if !afterBlank {
-			whole.join(" ")
+			joined.join(" ")
 		}
 		afterBlank = false
-		begin := len(now.text) - len(strings.TrimLeft(now.text, blanks))
-		whole.piece(now, begin, begin+len(trimmed))
+		begin := len(current.text) - len(strings.TrimLeft(current.text, blanks))
+		joined.piece(current, begin, begin+len(trimmed))
 	}
-	node, err := b.inline(whole.inline())
+	node, err := b.inline(joined.inline())
 	if err == nil && b.mapping != nil && node.Kind == Text && value.text[0] != '!' && strings.Contains(node.Text, ": ") {
-		return nil, b.fail(at, "a colon and a space in a value without quotes: write the value in quotes")
+		return nil, b.fail(at, "a value that contains a colon and a space must be quoted")
 	}
 	return node, err
 }
 
-// aliasName is the name behind an asterisk, without a comment.
+// aliasName returns the name in "*name # comment".
 func aliasName(text string) string {
 	if comment := strings.IndexByte(text, '#'); comment >= 0 {
 		return text[1:max(1, comment-1)]
@@ -57,57 +57,57 @@ func aliasName(text string) string {
 	return text[1:]
 }
 
-// gathered reads a quoted text or a flow collection, which may go on for several lines.
-func (b *block) gathered(value line) (*Node, error) {
-	cursor := len(right(b.line().text)) - len(right(value.text))
+// delimitedValue parses a quoted string or flow collection, which may span several lines.
+func (b *block) delimitedValue(value line) (*Node, error) {
+	cursor := len(trimRight(b.line().text)) - len(trimRight(value.text))
 	quoted := value.text[0] == '"' || value.text[0] == '\''
-	whole, err := b.gather(&cursor)
+	joined, err := b.gather(&cursor)
 	if err != nil {
 		return nil, err
 	}
-	node, err := b.inline(whole)
+	node, err := b.inline(joined)
 	if err != nil {
 		return nil, err
 	}
-	if quoted && cursor < len(b.line().text) && hasMore(b.line().text[cursor:]) {
-		return nil, b.fail(b.here(cursor), "something follows the closing quote")
+	if quoted && cursor < len(b.line().text) && hasTrailingText(b.line().text[cursor:]) {
+		return nil, b.fail(b.here(cursor), "unexpected text after the closing quote")
 	}
 	return node, nil
 }
 
 var commentPattern = regexp.MustCompile(`^[ \t\n\v\f\r]*(?:#.*)?$`)
 
-// hasMore says that something else than a comment follows. PHP takes "0" for nothing.
-func hasMore(rest string) bool { return rest != "0" && !commentPattern.MatchString(rest) }
+// hasTrailingText reports whether rest contains more than a comment. PHP treats "0" as empty.
+func hasTrailingText(rest string) bool { return rest != "0" && !commentPattern.MatchString(rest) }
 
-// alone reads a block that is one value.
-func (b *block) alone() (*Node, error) {
-	now := b.line()
+// standaloneValue parses a block that consists of a single value.
+func (b *block) standaloneValue() (*Node, error) {
+	current := b.line()
 	at := b.here(0)
 	inside := b.isList || b.mapping != nil
-	switch first := now.text[0]; {
+	switch first := current.text[0]; {
 	case strings.IndexByte(`"'{[`, first) >= 0:
 		if inside {
-			return nil, b.fail(at, "neither a key with its value nor an item of a list")
+			return nil, b.fail(at, "expected a key or a list item")
 		}
 		cursor := 0
-		whole, err := b.gather(&cursor)
+		joined, err := b.gather(&cursor)
 		if err != nil {
 			return nil, err
 		}
-		node, err := b.inline(whole)
+		node, err := b.inline(joined)
 		for err == nil && (first == '{' || first == '[') && b.next() {
 			if !b.line().isEmpty() {
-				err = b.fail(b.here(0), "something follows the closing bracket")
+				err = b.fail(b.here(0), "unexpected text after the closing bracket")
 			}
 		}
 		return node, err
-	case now.text == "---":
-		return nil, b.fail(at, "a second YAML document begins here: Symfony refuses a file of several documents")
-	case strings.HasPrefix(now.text, "? "):
-		return nil, b.fail(at, "Symfony knows no keys that begin with a question mark and a space")
+	case current.text == "---":
+		return nil, b.fail(at, "multiple YAML documents are not supported: use one per file")
+	case strings.HasPrefix(current.text, "? "):
+		return nil, b.fail(at, "complex keys (starting with a question mark) are not supported")
 	}
-	if single, ok := b.single(); ok {
+	if single, ok := b.onlyLine(); ok {
 		return b.inline(single.inline())
 	}
 	if b.current == 0 {
@@ -115,11 +115,12 @@ func (b *block) alone() (*Node, error) {
 			return node, err
 		}
 	}
-	return nil, b.fail(at, "neither a key with its value nor an item of a list")
+	return nil, b.fail(at, "expected a key or a list item")
 }
 
-// single is the line of a block that has no other, but blank ones.
-func (b *block) single() (line, bool) {
+// onlyLine returns the block's first line, and true if it has no surrounding whitespace and all
+// other lines are blank.
+func (b *block) onlyLine() (line, bool) {
 	for _, other := range b.lines[1:] {
 		if strings.Trim(other.text, blanks) != "" {
 			return line{}, false
@@ -128,40 +129,41 @@ func (b *block) single() (line, bool) {
 	return b.lines[0], b.lines[0].text == strings.Trim(b.lines[0].text, blanks)
 }
 
-// folded reads a block that is one text of several lines, nil when it is none.
+// folded parses the block as a multiline plain scalar. It returns nil if the block is not one.
 func (b *block) folded() (*Node, error) {
-	var whole text
+	var joined textBuilder
 	afterBlank, afterBackslash := false, false
-	for _, now := range b.lines {
-		trimmed := strings.Trim(now.text, blanks)
+	for _, current := range b.lines {
+		trimmed := strings.Trim(current.text, blanks)
 		switch {
 		case strings.HasPrefix(trimmed, "#"):
 			continue
-		case b.lines[0].number+b.shift == 1 && strings.HasPrefix(now.text, " "):
+		case b.lines[0].number+b.shift == 1 && strings.HasPrefix(current.text, " "):
 			return nil, nil
-		case strings.Contains(now.text, ": "):
-			return nil, b.fail(place{now.number, now.start}, "a colon and a space in a text of several lines: write it in quotes")
+		case strings.Contains(current.text, ": "):
+			return nil, b.fail(location{current.number, current.start},
+				"a multiline value that contains a colon and a space must be quoted")
 		case trimmed == "":
-			whole.join("\n")
+			joined.join("\n")
 		case !afterBlank && !afterBackslash:
-			whole.join(" ")
+			joined.join(" ")
 		}
-		afterBlank, afterBackslash = trimmed == "", strings.HasSuffix(now.text, `\`) && trimmed != ""
+		afterBlank, afterBackslash = trimmed == "", strings.HasSuffix(current.text, `\`) && trimmed != ""
 		if trimmed != "" {
-			begin := len(now.text) - len(strings.TrimLeft(now.text, blanks))
+			begin := len(current.text) - len(strings.TrimLeft(current.text, blanks))
 			end := begin + len(trimmed)
 			if afterBackslash {
-				end = len(now.text) - 1
+				end = len(current.text) - 1
 			}
-			whole.piece(now, begin, max(begin, end))
+			joined.piece(current, begin, max(begin, end))
 		}
 	}
-	node, err := b.inline(whole.inline())
+	node, err := b.inline(joined.inline())
 	if err == nil && node.Kind == Constant {
 		return b.at(&Node{}, b.here(0)), nil // Symfony evaluates neither constants nor tags here
 	}
 	if err != nil || node.Kind == Tagged {
-		return nil, nil //nolint:nilerr // Symfony names the line instead, as the caller does
+		return nil, nil //nolint:nilerr // like Symfony, the caller reports the line instead
 	}
 	return node, nil
 }

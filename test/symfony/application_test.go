@@ -13,7 +13,7 @@ import (
 	"github.com/messaginginbox/operator/test/must"
 )
 
-// corpus are the archives of test/corpus.
+// corpus returns the archives of test/corpus by name.
 func corpus(t *testing.T) map[string]*txtar.Archive {
 	t.Helper()
 	files, err := filepath.Glob("../corpus/testdata/*.txtar")
@@ -28,20 +28,20 @@ func corpus(t *testing.T) map[string]*txtar.Archive {
 	return archives
 }
 
-// reader reads the files that the script's import names, with its flags.
+// reader loads the files and applies the flags of a script's "inbox import" command.
 type reader struct {
 	*testing.T
-	folder   string
-	question application
-	options  messenger.Options
-	sources  []messenger.Source
+	dir     string
+	input   application
+	options messenger.Options
+	sources []messenger.Source
 }
 
 func readApplication(t *testing.T, archive *txtar.Archive) (application, *messenger.Configuration) {
 	t.Helper()
-	r := reader{T: t, folder: t.TempDir(), question: application{Environment: "prod", Variables: map[string]string{}}}
+	r := reader{T: t, dir: t.TempDir(), input: application{Environment: "prod", Variables: map[string]string{}}}
 	for _, file := range archive.Files {
-		path := filepath.Join(r.folder, file.Name)
+		path := filepath.Join(r.dir, file.Name)
 		must.Succeed(t, os.MkdirAll(filepath.Dir(path), 0o700))
 		must.Succeed(t, os.WriteFile(path, file.Data, 0o600))
 	}
@@ -56,16 +56,16 @@ func readApplication(t *testing.T, archive *txtar.Archive) (application, *messen
 		}
 		r.sources = append(r.sources, r.source(words[i]))
 	}
-	r.options.Environment, r.options.Variables = r.question.Environment, r.question.Variables
+	r.options.Environment, r.options.Variables = r.input.Environment, r.input.Variables
 	configuration := must.Get(messenger.Load(r.sources, r.options)).Or(t)
 	for _, source := range r.sources {
-		r.question.Sources = append(r.question.Sources, wholeFile(string(source.Content)))
+		r.input.Sources = append(r.input.Sources, wrapDump(string(source.Content)))
 	}
-	return r.question, configuration
+	return r.input, configuration
 }
 
 func (r *reader) source(name string) messenger.Source {
-	source, err := messenger.ReadSource(filepath.Join(r.folder, name))
+	source, err := messenger.ReadSource(filepath.Join(r.dir, name))
 	if err != nil {
 		r.Fatal(err)
 	}
@@ -75,41 +75,41 @@ func (r *reader) source(name string) messenger.Source {
 func (r *reader) flag(name, value string) {
 	switch name {
 	case "--env":
-		r.question.Environment = value
+		r.input.Environment = value
 	case "--set-env":
 		variable, content, _ := strings.Cut(value, "=")
-		r.question.Variables[variable] = content
+		r.input.Variables[variable] = content
 	case "--env-file":
-		dotenv := messenger.NewDotenv(r.question.Variables)
+		dotenv := messenger.NewDotenv(r.input.Variables)
 		if err := dotenv.Read(r.source(value)); err != nil {
 			r.Fatal(err)
 		}
-		r.question.Variables = dotenv.Variables()
+		r.input.Variables = dotenv.Variables()
 	case "--project":
 		r.project(value)
 	}
 }
 
-func (r *reader) project(folder string) {
-	found, err := project.Read(filepath.Join(r.folder, folder), project.Options{Environment: r.question.Environment})
+func (r *reader) project(dir string) {
+	found, err := project.Read(filepath.Join(r.dir, dir), project.Options{Environment: r.input.Environment})
 	if err != nil {
 		r.Fatal(err)
 	}
 	r.Cleanup(func() { _ = found.Close() })
-	r.sources, r.question.Variables = found.Sources, found.Variables
+	r.sources, r.input.Variables = found.Sources, found.Variables
 	r.options.Importer = func(one messenger.Import) ([]messenger.Source, bool, error) {
 		imported, read, err := found.Import(one)
-		for _, source := range imported { // in front of what imports it
-			r.question.Sources = append(r.question.Sources, string(source.Content))
+		for _, source := range imported { // imports precede the importing file
+			r.input.Sources = append(r.input.Sources, string(source.Content))
 		}
 		return imported, read, err
 	}
 }
 
-// wholeFile gives what debug:config prints the root keys of a file.
-func wholeFile(content string) string {
+// wrapDump nests debug:config output under framework.messenger. Other content is unchanged.
+func wrapDump(content string) string {
 	if _, dump, isDump := strings.Cut(content, "=\n\n"); isDump && strings.HasPrefix(content, "Current configuration") {
-		return belowMessenger(strings.ReplaceAll(dump, "{  }", "[]"))
+		return underMessenger(strings.ReplaceAll(dump, "{  }", "[]"))
 	}
 	return content
 }

@@ -9,88 +9,119 @@ import (
 	"github.com/messaginginbox/operator/internal/messenger"
 )
 
-// blockParameters stand in front of every generated configuration.
+// blockParameters starts every generated configuration.
 const blockParameters = "parameters: { number: 5, text: t, list: [a, b], map: { k: v }, fraction: 1.5, env(GIVEN): default }\n"
 
-// blockValues are what may stand behind a key; the first two are the usual ones. The values by which 8.2
-// and the packaged version differ are left out: newerTree has them.
+// blockValues lists candidate values per key. It omits the values in newerTree, which Symfony 8.2
+// and the installed version treat differently.
 var blockValues = map[string][]string{
-	"dsn":                {"'amqp://h'", "~", "5", "true", "[a]", "{}", "'%env(UNSET)%'", "'%env(GIVEN)%/x'", "'%text%://h/%%2f'", "'%env(json:UNSET)%'", "'%env(default:text:UNSET)%'", "'%env(string:UNSET)%'", "'%map%'", "''"},
-	"serializer":         {"s", "~", "[a]", "'%env(UNSET)%'", "5"},
-	"failure_transport":  {"b", "~", "{a: b}", "'%text%'", "'%env(UNSET)%'", "false"},
-	"options":            {"~", "{}", "{x: 1}", "{x: {y: 1, z: [1, 2]}, y: ~}", "{x: ~}", "{x: {w: 2}}", "{a-b: 1, a_b: 2}", "'%map%'", "'%list%'", "'%env(json:UNSET)%'", "[1, 2]", "text", "{x: '%env(int:UNSET)%', y: '%number%'}", "false", "true", "5"},
-	"option":             {"{key: x, value: 1}", "[{key: x, value: 1}, {key: y, z: 2}]", "{x: 1}", "[1, 2]", "text", "~", "{}", "5", "'%env(UNSET)%'", "'%map%'", "'%list%'", "{0: {key: x}, 1: 2}"},
-	"one transport":      {"{name: c, dsn: 'amqp://h'}", "[{name: c, value: 'amqp://h'}, {name: b, serializer: s}]", "{c: 'amqp://h'}", "'amqp://h'", "~", "[]", "true", "'%env(UNSET)%'", "'%list%'", "[{name: c}, {name: c}]"},
-	"one bus":            {"{name: one, middleware: m}", "[{name: one}, {name: two, middleware: [{id: m, argument: x}]}]", "{one: ~}", "one", "[{name: one, middleware: [{id: m, argument: {y: z}}]}]", "[{name: one, middleware: [{id: m, argument: ~}]}]"},
-	"max_retries":        {"0", "5", "'5'", "-1", "1.0", "~", "'%number%'", "'%fraction%'", "'%env(int:UNSET)%'", "'%env(UNSET)%'", "'%env(GIVEN)%'", "'%env(float:UNSET)%'", "'%env(default:number:UNSET)%'", "true", "[]"},
-	"delay":              {"500", "'%env(int:UNSET)%'", "1e3", "'%text%'"},
-	"multiplier":         {"1", "1.5", "0.5", "'2'", "'%env(float:UNSET)%'", "'%env(int:UNSET)%'", "'%env(UNSET)%'", "'%fraction%'", "'%number%'"},
+	"dsn": {
+		"'amqp://h'", "~", "5", "true", "[a]", "{}", "'%env(UNSET)%'", "'%env(GIVEN)%/x'", "'%text%://h/%%2f'",
+		"'%env(json:UNSET)%'", "'%env(default:text:UNSET)%'", "'%env(string:UNSET)%'", "'%map%'", "''",
+	},
+	"serializer":        {"s", "~", "[a]", "'%env(UNSET)%'", "5"},
+	"failure_transport": {"b", "~", "{a: b}", "'%text%'", "'%env(UNSET)%'", "false"},
+	"options": {
+		"~", "{}", "{x: 1}", "{x: {y: 1, z: [1, 2]}, y: ~}", "{x: ~}", "{x: {w: 2}}", "{a-b: 1, a_b: 2}", "'%map%'",
+		"'%list%'", "'%env(json:UNSET)%'", "[1, 2]", "text", "{x: '%env(int:UNSET)%', y: '%number%'}", "false", "true", "5",
+	},
+	"option": {
+		"{key: x, value: 1}", "[{key: x, value: 1}, {key: y, z: 2}]", "{x: 1}", "[1, 2]", "text", "~", "{}", "5",
+		"'%env(UNSET)%'", "'%map%'", "'%list%'", "{0: {key: x}, 1: 2}",
+	},
+	"one transport": {
+		"{name: c, dsn: 'amqp://h'}", "[{name: c, value: 'amqp://h'}, {name: b, serializer: s}]", "{c: 'amqp://h'}",
+		"'amqp://h'", "~", "[]", "true", "'%env(UNSET)%'", "'%list%'", "[{name: c}, {name: c}]",
+	},
+	"one bus": {
+		"{name: one, middleware: m}", "[{name: one}, {name: two, middleware: [{id: m, argument: x}]}]", "{one: ~}",
+		"one", "[{name: one, middleware: [{id: m, argument: {y: z}}]}]", "[{name: one, middleware: [{id: m, argument: ~}]}]",
+	},
+	"max_retries": {
+		"0", "5", "'5'", "-1", "1.0", "~", "'%number%'", "'%fraction%'", "'%env(int:UNSET)%'", "'%env(UNSET)%'",
+		"'%env(GIVEN)%'", "'%env(float:UNSET)%'", "'%env(default:number:UNSET)%'", "true", "[]",
+	},
+	"delay": {"500", "'%env(int:UNSET)%'", "1e3", "'%text%'"},
+	"multiplier": {
+		"1", "1.5", "0.5", "'2'", "'%env(float:UNSET)%'", "'%env(int:UNSET)%'", "'%env(UNSET)%'", "'%fraction%'", "'%number%'",
+	},
 	"max_delay":          {"0", "60000", "-5"},
 	"service":            {"s", "~", "'%env(UNSET)%'", "''"},
 	"retry_strategy":     {"~", "{}", "[]", "true", "false", "'%map%'", "5"},
 	"transport":          {"~", "'amqp://h'", "'%env(UNSET)%'", "'%text%'", "'%map%'", "true", "[]", "5", "false"},
 	"default_middleware": {"true", "false", "allow_no_handlers"},
-	"middleware":         {"m", "[m, n]", "[{m: [1, x]}]", "{m: [1]}", "[{id: m, arguments: [1]}]", "[{m: ~}]", "[{m: 1}]", "[{a: 1, b: 2}]", "'%text%'", "'%env(UNSET)%'", "'%list%'", "['%text%']", "~", "true", "false"},
-	"bus":                {"~", "{}", "[]", "true", "false", "text", "5"},
-	"sender":             {"a", "[a, b]", "[a]", "[]", "{senders: [a, b]}", "{senders: a}", "{senders: []}", "{x: a, y: b}", "'%text%'", "'%env(UNSET)%'", "[[a]]", "'%list%'"},
-	"default_bus":        {"one", "two", "~", "[a]", "'%text%'"},
-	"enabled":            {"true", "false", "~", "1", "'%env(UNSET)%'"},
-	"messenger":          {"~", "true", "false", "[]", "{}", "5", "text", "'%map%'"},
-	"transports":         {"~", "[]", "{}", "'%map%'", "text", "true"},
-	"buses":              {"{}", "[]"},
-	"routing":            {"~", "{}", "[]"},
+	"middleware": {
+		"m", "[m, n]", "[{m: [1, x]}]", "{m: [1]}", "[{id: m, arguments: [1]}]", "[{m: ~}]", "[{m: 1}]",
+		"[{a: 1, b: 2}]", "'%text%'", "'%env(UNSET)%'", "'%list%'", "['%text%']", "~", "true", "false",
+	},
+	"bus": {"~", "{}", "[]", "true", "false", "text", "5"},
+	"sender": {
+		"a", "[a, b]", "[a]", "[]", "{senders: [a, b]}", "{senders: a}", "{senders: []}", "{x: a, y: b}", "'%text%'",
+		"'%env(UNSET)%'", "[[a]]", "'%list%'",
+	},
+	"default_bus": {"one", "two", "~", "[a]", "'%text%'"},
+	"enabled":     {"true", "false", "~", "1", "'%env(UNSET)%'"},
+	"messenger":   {"~", "true", "false", "[]", "{}", "5", "text", "'%map%'"},
+	"transports":  {"~", "[]", "{}", "'%map%'", "text", "true"},
+	"buses":       {"{}", "[]"},
+	"routing":     {"~", "{}", "[]"},
 }
 
-func TestGeneratedBlocksAreProcessedAsSymfonyProcessesThem(t *testing.T) {
+func TestLoad_RandomInputMatchesSymfony(t *testing.T) {
 	random := rand.New(rand.NewPCG(14, 19)) // #nosec G404 -- reproducible on purpose
-	var questions []application
+	var inputs []application
 	for range 6000 {
 		source := blockParameters + "framework:\n" + generateMessenger(random)
 		more := ""
 		if random.IntN(2) == 0 {
 			more = "framework:\n" + generateMessenger(random)
 		}
-		questions = append(questions, application{Sources: []string{source, more}, Environment: "prod", Variables: map[string]string{"GIVEN": "given"}, Strip: []string{}})
+		inputs = append(inputs, application{
+			Sources:     []string{source, more},
+			Environment: "prod",
+			Variables:   map[string]string{"GIVEN": "given"},
+			Strip:       []string{},
+		})
 	}
 	accepted, different := 0, 0
-	for i, symfony := range askPHP[processedAnswer](t, "processed.php", questions) {
-		question := questions[i]
+	for i, symfony := range runPHP[processedResult](t, "processed.php", inputs) {
+		input := inputs[i]
 		var sources []messenger.Source
-		for number, content := range question.Sources {
+		for number, content := range input.Sources {
 			sources = append(sources, messenger.Source{Name: []string{"a.yaml", "b.yaml"}[number], Content: []byte(content)})
 		}
-		configuration, err := messenger.Load(sources, messenger.Options{Variables: question.Variables, Incomplete: true})
+		configuration, err := messenger.Load(sources, messenger.Options{Variables: input.Variables, Incomplete: true})
 		if err == nil && len(configuration.Unrecognized) > 0 {
 			err = errors.New(configuration.Unrecognized[0].String())
 		}
 		switch {
 		case err == nil && symfony.Refused == nil:
 			accepted++
-			if compareProcessed(t, strings.Join(question.Sources, "---\n"), processed(configuration), flatten(symfony.Tree)) {
+			if compareProcessed(t, strings.Join(input.Sources, "---\n"), processed(configuration), flatten(symfony.Tree)) {
 				continue
 			}
 		case err != nil && symfony.Refused != nil:
 			continue
 		case err != nil:
-			t.Errorf("%s\nSymfony accepts it, we do not: %v", strings.Join(question.Sources, "---\n"), err)
+			t.Errorf("%s\nSymfony accepts it, we do not: %v", strings.Join(input.Sources, "---\n"), err)
 		default:
-			t.Errorf("%s\nwe accept it, Symfony does not: %s", strings.Join(question.Sources, "---\n"), *symfony.Refused)
+			t.Errorf("%s\nwe accept it, Symfony does not: %s", strings.Join(input.Sources, "---\n"), *symfony.Refused)
 		}
 		if different++; different > 10 {
-			t.Fatal("and more")
+			t.Fatal("too many differences")
 		}
 	}
-	if accepted < len(questions)/8 {
-		t.Errorf("Symfony accepts %d of %d", accepted, len(questions))
+	if accepted < len(inputs)/8 {
+		t.Errorf("Symfony accepts %d of %d", accepted, len(inputs))
 	}
-	t.Logf("%d of %d accepted", accepted, len(questions))
+	t.Logf("%d of %d accepted", accepted, len(inputs))
 }
 
-// generateMessenger writes a block of messenger with a few keys, most of them valid.
+// generateMessenger returns a random, mostly valid messenger block.
 func generateMessenger(random *rand.Rand) string {
 	one := func(key string) string {
 		values := blockValues[key]
-		if random.IntN(3) > 0 { // the first ones are the usual
+		if random.IntN(3) > 0 { // prefer the first two values, which are typical
 			values = values[:min(2, len(values))]
 		}
 		return values[random.IntN(len(values))]

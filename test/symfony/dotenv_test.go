@@ -9,17 +9,17 @@ import (
 	"github.com/messaginginbox/operator/internal/messenger"
 )
 
-type dotenvQuestion struct {
+type dotenvInput struct {
 	Given map[string]string `json:"given"`
 	Files []string          `json:"files"`
 }
 
-type dotenvAnswer struct {
+type dotenvResult struct {
 	Refused   *string
 	Variables map[string]string
 }
 
-// dotenvFiles are written by hand; the random ones below are made of dotenvPieces.
+// dotenvFiles holds handwritten cases. Random cases are built from dotenvPieces.
 var dotenvFiles = [][]string{
 	{"A=1\nB=$A\nC=${A}x\nexport D='$A'\n"},
 	{"A=1 # comment\nB=a#b\nC=\"a # b\"\nD='a' # b\nE=#x\nF= # x\n"},
@@ -28,16 +28,21 @@ var dotenvFiles = [][]string{
 	{"A=one\nB=$A", "A=two\nC=$A", "D=$A$B"},
 	{"G=file\nA=$G", "B=$G"},
 	{"A= 1"}, {"A =1"}, {"export A"}, {"A"}, {"1A=1"}, {"A=a b"}, {"A=\"a"}, {"A='a"}, {"A=${B"}, {"A=${B:-$C}"}, {"A=${B-x}"},
-	{"A='a''b'\"c\"d\n"}, {"A=\"a\\\"b\\nc\\\\d\\$G\"\n"}, {"A=a\\ b\n"}, {"A=\\$G\\\\$G\n"}, {"A=\"x\ny\"\r\nB=1\r\n"}, {"_A=1\n__A=2\n"},
-	{"A=$G}\nB=$}\nC=${}\nD=$:-x\nE=$X:-y\n"}, {"\n\n# c\n   A=1\n"}, {"A=1   \nB='x'   \n"}, {"A=a'b c'd # e\n"}, {"A=\\$(x)\nB=\"\\$(x)\"\n"},
+	{"A='a''b'\"c\"d\n"}, {"A=\"a\\\"b\\nc\\\\d\\$G\"\n"}, {"A=a\\ b\n"}, {"A=\\$G\\\\$G\n"},
+	{"A=\"x\ny\"\r\nB=1\r\n"}, {"_A=1\n__A=2\n"},
+	{"A=$G}\nB=$}\nC=${}\nD=$:-x\nE=$X:-y\n"}, {"\n\n# c\n   A=1\n"}, {"A=1   \nB='x'   \n"}, {"A=a'b c'd # e\n"},
+	{"A=\\$(x)\nB=\"\\$(x)\"\n"},
 }
 
-var dotenvPieces = []string{"A=", "B=", "export C=", "G=", "_D=", "\n", "\n", "\n", "a", "1", " ", "#", "'", "\"", "$A", "${A}", "${G:-d}", "${M:-d}", "${M:=e}", "$", "{", "}", "\\", "\\\\", "\\n", ":-", "=", "%2f", "é", "\t", "\r\n"}
+var dotenvPieces = []string{
+	"A=", "B=", "export C=", "G=", "_D=", "\n", "\n", "\n", "a", "1", " ", "#", "'", "\"", "$A", "${A}", "${G:-d}",
+	"${M:-d}", "${M:=e}", "$", "{", "}", "\\", "\\\\", "\\n", ":-", "=", "%2f", "é", "\t", "\r\n",
+}
 
-func TestDotenvIsReadAsSymfonyReadsIt(t *testing.T) {
-	var questions []dotenvQuestion
+func TestDotenv_MatchesSymfony(t *testing.T) {
+	var inputs []dotenvInput
 	for _, files := range dotenvFiles {
-		questions = append(questions, dotenvQuestion{Given: map[string]string{"G": "given"}, Files: files})
+		inputs = append(inputs, dotenvInput{Given: map[string]string{"G": "given"}, Files: files})
 	}
 	random := rand.New(rand.NewPCG(14, 13)) // #nosec G404 -- reproducible on purpose
 	for range 10000 {
@@ -46,12 +51,12 @@ func TestDotenvIsReadAsSymfonyReadsIt(t *testing.T) {
 		for range 1 + random.IntN(9) {
 			text.WriteString(dotenvPieces[random.IntN(len(dotenvPieces))])
 		}
-		questions = append(questions, dotenvQuestion{Given: map[string]string{"G": "given"}, Files: []string{"A=first\nE=$A\n", text.String()}})
+		inputs = append(inputs, dotenvInput{Given: map[string]string{"G": "given"}, Files: []string{"A=first\nE=$A\n", text.String()}})
 	}
 	var accepted, different int
-	for i, symfony := range askPHP[dotenvAnswer](t, "dotenv.php", questions) {
-		question := questions[i]
-		variables, err := readDotenv(question)
+	for i, symfony := range runPHP[dotenvResult](t, "dotenv.php", inputs) {
+		input := inputs[i]
+		variables, err := readDotenv(input)
 		if symfony.Refused == nil {
 			accepted++
 		}
@@ -59,21 +64,21 @@ func TestDotenvIsReadAsSymfonyReadsIt(t *testing.T) {
 			continue
 		}
 		if different++; different <= 10 {
-			said := ""
+			reason := ""
 			if symfony.Refused != nil {
-				said = *symfony.Refused
+				reason = *symfony.Refused
 			}
-			t.Errorf("%q: %q, %v\nSymfony: %q %s", question.Files, variables, err, symfony.Variables, said)
+			t.Errorf("%q: %q, %v\nSymfony: %q %s", input.Files, variables, err, symfony.Variables, reason)
 		}
 	}
 	if different > 0 || accepted < 1000 {
-		t.Errorf("%d of %d differ; Symfony accepted %d", different, len(questions), accepted)
+		t.Errorf("%d of %d differ; Symfony accepted %d", different, len(inputs), accepted)
 	}
 }
 
-func readDotenv(question dotenvQuestion) (map[string]string, error) {
-	dotenv := messenger.NewDotenv(question.Given)
-	for _, file := range question.Files {
+func readDotenv(input dotenvInput) (map[string]string, error) {
+	dotenv := messenger.NewDotenv(input.Given)
+	for _, file := range input.Files {
 		if err := dotenv.Read(messenger.Source{Name: ".env", Content: []byte(file)}); err != nil {
 			return nil, err
 		}

@@ -11,36 +11,41 @@ import (
 	"github.com/messaginginbox/operator/internal/messenger"
 )
 
-type environmentQuestion struct {
+type environmentInput struct {
 	Expression string            `json:"expression"`
 	Variables  map[string]string `json:"variables"`
 	Parameters map[string]any    `json:"parameters"`
 }
 
-// environmentValues are what a variable may hold.
+// environmentValues lists the variable values to test.
 var environmentValues = []string{
-	"", " ", "0", "1", "-1", "+1", "007", "1.5", ".5", "1.", "1e3", "0x1F", "abc", "true", "off", "yes", "No", " 1 ", "1_0", "inf", "NaN", "0.0", "é", " a b ", "%p%", "%%", "50%%%p%", "%env(B)%x", "a,b,c", `"a b",c`, `a,"b""c", d`, ",", `"a"b,c`,
+	"", " ", "0", "1", "-1", "+1", "007", "1.5", ".5", "1.", "1e3", "0x1F", "abc", "true", "off", "yes", "No", " 1 ",
+	"1_0", "inf", "NaN", "0.0", "é", " a b ", "%p%", "%%", "50%%%p%", "%env(B)%x", "a,b,c", `"a b",c`, `a,"b""c", d`, ",", `"a"b,c`,
 	`{"a":1,"b":[true,null,"x"],"c":{"d":1.5}}`, "[]", "{}", "[1,2]", "null", "1", `"x"`, "{", `{"a":1}x`, `{"a":1,"a":2}`,
-	"amqp://user:p%40ss@rabbit:5672/vhost/orders?heartbeat=60&x=1#f", "amqp://h", "redis://h:6379", "redis://h/", "https://h?a", "//h/x", "mailto:x", "http://[::1]:80/x", "HTTP://Host/a%20b",
+	"amqp://user:p%40ss@rabbit:5672/vhost/orders?heartbeat=60&x=1#f", "amqp://h", "redis://h:6379", "redis://h/",
+	"https://h?a", "//h/x", "mailto:x", "http://[::1]:80/x", "HTTP://Host/a%20b",
 	"a=1&b[]=2&b[]=3&c[d]=4&e.f=5&g", "a=%20+x", "?a=1", "x?a=1#b", "YWJj", "YWI=", "YW-_", "!!", "YQ", "a\tb", "1 2",
 }
 
-var environmentProcessors = []string{"string", "trim", "int", "float", "bool", "not", "base64", "json", "csv", "query_string", "url", "resolve", "default:", "default:p", "default:list", "key:a", "key:host", "key:0", "key:user", "key:query"}
+var environmentProcessors = []string{
+	"string", "trim", "int", "float", "bool", "not", "base64", "json", "csv", "query_string", "url", "resolve",
+	"default:", "default:p", "default:list", "key:a", "key:host", "key:0", "key:user", "key:query",
+}
 
-func TestEnvironmentProcessorsAreThoseOfSymfony(t *testing.T) {
-	var questions []environmentQuestion
+func TestLoad_ProcessorsMatchSymfony(t *testing.T) {
+	var inputs []environmentInput
 	random := rand.New(rand.NewPCG(14, 3)) // #nosec G404 -- reproducible on purpose
-	ask := func(value string, processors ...string) {
-		questions = append(questions, environmentQuestion{
+	addInput := func(value string, processors ...string) {
+		inputs = append(inputs, environmentInput{
 			Expression: strings.Join(append(processors, "A"), ":"),
 			Variables:  map[string]string{"A": value, "B": "b"},
 			Parameters: map[string]any{"p": "parameter", "list": []string{"x"}, "env(C)": "default"},
 		})
 	}
 	for _, value := range environmentValues {
-		ask(value)
+		addInput(value)
 		for _, processor := range environmentProcessors {
-			ask(value, processor)
+			addInput(value, processor)
 		}
 	}
 	for range 6000 {
@@ -48,55 +53,58 @@ func TestEnvironmentProcessorsAreThoseOfSymfony(t *testing.T) {
 		for range 2 + random.IntN(3) {
 			processors = append(processors, environmentProcessors[random.IntN(len(environmentProcessors))])
 		}
-		ask(environmentValues[random.IntN(len(environmentValues))], processors...)
+		addInput(environmentValues[random.IntN(len(environmentValues))], processors...)
 	}
 	var different, accepted int
-	for i, answer := range askPHP[yamlAnswer](t, "environment.php", questions) {
-		question := questions[i]
+	for i, result := range runPHP[yamlResult](t, "environment.php", inputs) {
+		input := inputs[i]
 		var want any = "refused"
-		if answer.Refused == nil {
-			want = normalTree(answer.Tree)
+		if result.Refused == nil {
+			want = normalizeTree(result.Tree)
 			accepted++
 		}
-		got := evaluated(question)
-		if got == "refused" && strings.Contains(question.Expression, "base64:") {
-			continue // bytes that are no text: a TODO
+		got := evaluated(input)
+		if got == "refused" && strings.Contains(input.Expression, "base64:") {
+			continue // the loader treats binary data as unknown
 		}
-		if newerProcessor(t, question) || sortedJSON(t, got) == sortedJSON(t, want) {
+		if newerProcessor(t, input) || sortedJSON(t, got) == sortedJSON(t, want) {
 			continue
 		}
 		if different++; different > 20 {
-			t.Fatal("and more")
+			t.Fatal("too many differences")
 		}
-		t.Errorf("%s of %q\n   ours %s\nSymfony %s", question.Expression, question.Variables["A"], encodedJSON(t, got), encodedJSON(t, want))
+		t.Errorf("%s of %q\n   ours %s\nSymfony %s", input.Expression, input.Variables["A"], encodedJSON(t, got), encodedJSON(t, want))
 	}
-	if accepted < len(questions)/4 {
-		t.Errorf("Symfony accepts %d of %d", accepted, len(questions))
+	if accepted < len(inputs)/4 {
+		t.Errorf("Symfony accepts %d of %d", accepted, len(inputs))
 	}
 }
 
-// newerProcessor is where Symfony 8 differs from the packaged version: csv: of an empty text is an empty
-// list since 6.3, and no longer a list of null. It is not confirmed by sources of Symfony 8.
-func newerProcessor(t *testing.T, question environmentQuestion) bool {
+// newerProcessor reports whether the input applies csv: to an empty string. That yields [] since
+// Symfony 6.3, but [null] in the installed version. This is not confirmed against the Symfony 8
+// sources.
+func newerProcessor(t *testing.T, input environmentInput) bool {
 	t.Helper()
-	_, inner, of := strings.Cut(question.Expression, "csv:")
+	_, inner, of := strings.Cut(input.Expression, "csv:")
 	if !of {
 		return false
 	}
-	question.Expression = inner
-	switch encodedJSON(t, evaluated(question)) {
+	input.Expression = inner
+	switch encodedJSON(t, evaluated(input)) {
 	case `["text","\"\""]`, `["bool","false"]`:
 		return true
 	}
-	return newerProcessor(t, question)
+	return newerProcessor(t, input)
 }
 
-// evaluated is the value of an option that is nothing but the variable.
-func evaluated(question environmentQuestion) any {
+// evaluated returns our result for the input's %env(...)% expression.
+func evaluated(input environmentInput) any {
 	configuration, err := messenger.Load([]messenger.Source{{
-		Name:    "m.yaml",
-		Content: fmt.Appendf(nil, "parameters: { p: parameter, list: [x], env(C): default }\nframework: { messenger: { transports: { t: { options: { x: '%%env(%s)%%' } } } } }", question.Expression),
-	}}, messenger.Options{Variables: question.Variables})
+		Name: "m.yaml",
+		Content: fmt.Appendf(nil,
+			"parameters: { p: parameter, list: [x], env(C): default }\nframework: { messenger: { transports: { t: "+
+				"{ options: { x: '%%env(%s)%%' } } } } }", input.Expression),
+	}}, messenger.Options{Variables: input.Variables})
 	if err != nil {
 		return "refused"
 	}
@@ -107,7 +115,7 @@ func evaluated(question environmentQuestion) any {
 	return optionTree(option.Nested)
 }
 
-// sortedJSON puts maps in the order of their keys: that of a URL's parts means nothing.
+// sortedJSON encodes tree with sorted map keys, because the order of a URL's parts is irrelevant.
 func sortedJSON(t *testing.T, tree any) string {
 	t.Helper()
 	if parts, ok := tree.([]any); ok && len(parts) == 2 && parts[0] == "map" {

@@ -11,34 +11,34 @@ import (
 	"github.com/messaginginbox/operator/test/must"
 )
 
-// askPHP gives a script of testdata one JSON value a line, and returns its answers.
-func askPHP[Answer, Question any](t *testing.T, script string, questions []Question) []Answer {
+// runPHP runs a script from testdata, which reads and writes one JSON value per line.
+func runPHP[Result, Input any](t *testing.T, script string, inputs []Input) []Result {
 	t.Helper()
-	var input bytes.Buffer
-	encoder := json.NewEncoder(&input)
-	for _, question := range questions {
-		must.Succeed(t, encoder.Encode(question))
+	var stdin bytes.Buffer
+	encoder := json.NewEncoder(&stdin)
+	for _, input := range inputs {
+		must.Succeed(t, encoder.Encode(input))
 	}
-	command := exec.CommandContext(t.Context(), "php", "-d", "display_errors=stderr", "testdata/"+script) // #nosec G204 -- a script of this package
-	command.Stdin = &input
-	var complaints strings.Builder
-	command.Stderr = &complaints
+	command := exec.CommandContext(t.Context(), "php", "-d", "display_errors=stderr", "testdata/"+script)
+	command.Stdin = &stdin
+	var stderr strings.Builder
+	command.Stderr = &stderr
 	output, err := command.Output()
 	if err != nil {
-		t.Fatalf("php, of the packages that hack/install-dependencies names: %v\n%s", err, complaints.String())
+		t.Fatalf("running php (see hack/install-dependencies): %v\n%s", err, stderr.String())
 	}
-	var answers []Answer
+	var results []Result
 	lines := bufio.NewScanner(bytes.NewReader(output))
 	lines.Buffer(nil, 64<<20)
 	for lines.Scan() {
-		var answer Answer
-		if err := json.Unmarshal(lines.Bytes(), &answer); err != nil {
+		var result Result
+		if err := json.Unmarshal(lines.Bytes(), &result); err != nil {
 			t.Fatalf("%s: %v", lines.Bytes(), err)
 		}
-		answers = append(answers, answer)
+		results = append(results, result)
 	}
-	if err := lines.Err(); err != nil || len(answers) != len(questions) {
-		t.Fatalf("%d answers to %d questions: %v\n%s", len(answers), len(questions), err, complaints.String())
+	if err := lines.Err(); err != nil || len(results) != len(inputs) {
+		t.Fatalf("%d results for %d inputs: %v\n%s", len(results), len(inputs), err, stderr.String())
 	}
-	return answers
+	return results
 }

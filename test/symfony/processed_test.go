@@ -9,36 +9,36 @@ import (
 	"testing"
 )
 
-// newerKeys are the keys of Symfony 8.2 that the packaged version does not know. They are taken off before
-// it reads a configuration of the corpus. It must refuse each snippet, and the corpus must use each key.
+// newerKeys lists the Symfony 8.2 keys that the installed version lacks. They are stripped before
+// PHP loads a corpus file. The installed version must reject each snippet, and the corpus must use
+// each key.
 var newerKeys = []struct{ path, refused, why string }{
-	{"identity_stamps", "identity_stamps: true", "8.2 brought message ids for the inbox"},
+	{"identity_stamps", "identity_stamps: true", "8.2 added message ids for the inbox"},
 	{"deduplication", "deduplication: {lock_factory: f}", "8.2 names the factory of the locks"},
 	{"reject_redelivered_messages", "reject_redelivered_messages: false", "8.2 made the middleware an option"},
 	{"stop_worker_on_signals", "stop_worker_on_signals: [15]", "6.3 made the signals an option"},
-	{"transports.*.inbox", "transports: {a: {dsn: x, inbox: true}}", "8.2 brought the inbox"},
-	{"transports.*.outbox", "transports: {a: {dsn: x, outbox: b}}", "8.2 brought the outbox"},
-	{"transports.*.claim_check", "transports: {a: {dsn: x, claim_check: {cache_pool: p, max_size: 1}}}", "8.2 brought the claim check"},
+	{"transports.*.inbox", "transports: {a: {dsn: x, inbox: true}}", "8.2 added the inbox"},
+	{"transports.*.outbox", "transports: {a: {dsn: x, outbox: b}}", "8.2 added the outbox"},
+	{"transports.*.claim_check", "transports: {a: {dsn: x, claim_check: {cache_pool: p, max_size: 1}}}", "8.2 added the claim check"},
 	{"transports.*.cooldown_strategy", "transports: {a: {dsn: x, cooldown_strategy: true}}", "8.2 stops workers after failures"},
-	{"transports.*.sign", "transports: {a: {dsn: x, sign: true}}", "8.1 brought signed messages"},
+	{"transports.*.sign", "transports: {a: {dsn: x, sign: true}}", "8.1 added signed messages"},
 	{"transports.*.priority", "transports: {a: {dsn: x, priority: 5}}", "8.2 orders the transports of messenger:consume --all"},
-	{"transports.*.rate_limiter", "transports: {a: {dsn: x, rate_limiter: r}}", "6.2 brought the rate limiter"},
-	{"transports.*.retry_strategy.jitter", "transports: {a: {retry_strategy: {jitter: 0.1}}}", "7.1 brought the jitter"},
+	{"transports.*.rate_limiter", "transports: {a: {dsn: x, rate_limiter: r}}", "6.2 added the rate limiter"},
+	{"transports.*.retry_strategy.jitter", "transports: {a: {retry_strategy: {jitter: 0.1}}}", "7.1 added the jitter"},
 	{"buses.*.messages", "buses: {a: {messages: [App\\A]}}", "8.2 lists the messages of a bus"},
 	{"buses.*.unwrap_exceptions", "buses: {a: {unwrap_exceptions: true}}", "8.2 unwraps the exception of a handler"},
 }
 
-// newerShapes are what 8.2 writes in another shape than the packaged version. The script writes them in the
-// older shape, and names them.
+// newerShapes lists the Symfony 8.2 syntax that processed.php rewrites for the installed version.
 var newerShapes = map[string]string{
 	"messenger as a root key":     "8.2 has a bundle of its own for Messenger",
-	"default_middleware as a map": "6.3 brought its options; 8.2 prints it so",
+	"default_middleware as a map": "6.3 added its options; 8.2 prints it so",
 }
 
-// incompleteCorpus are configurations that PHP cannot read here, and why.
+// incompleteCorpus lists the configurations that PHP cannot load in this test, with the reason.
 var incompleteCorpus = map[string]string{
 	"constants-as-keys":    "PHP does not have the application's constants here",
-	"options-as-parameter": "a parameter stands in a file that is not there",
+	"options-as-parameter": "a parameter is defined in a missing file",
 	"php-constants":        "PHP does not have the application's constants here",
 	"whole-framework-file": "PHP does not have the application's constants here",
 }
@@ -50,32 +50,32 @@ type application struct {
 	Strip       []string          `json:"strip"`
 }
 
-type processedAnswer struct {
+type processedResult struct {
 	Tree     any
 	Stripped []string
 	Refused  *string
 }
 
-func TestTheCorpusIsProcessedAsSymfonyProcessesIt(t *testing.T) {
+func TestLoad_CorpusMatchesSymfony(t *testing.T) {
 	var names []string
-	var questions []application
+	var inputs []application
 	var ours []map[string]string
 	for name, archive := range corpus(t) {
-		question, configuration := readApplication(t, archive)
+		input, configuration := readApplication(t, archive)
 		for _, key := range newerKeys {
-			question.Strip = append(question.Strip, key.path)
+			input.Strip = append(input.Strip, key.path)
 		}
-		names, questions, ours = append(names, name), append(questions, question), append(ours, processed(configuration))
+		names, inputs, ours = append(names, name), append(inputs, input), append(ours, processed(configuration))
 	}
 	stripped := map[string]bool{}
-	for i, symfony := range askPHP[processedAnswer](t, "processed.php", questions) {
+	for i, symfony := range runPHP[processedResult](t, "processed.php", inputs) {
 		for _, key := range symfony.Stripped {
 			stripped[key] = true
 		}
 		why, newer := incompleteCorpus[names[i]]
 		switch {
 		case symfony.Refused == nil && newer:
-			t.Errorf("%s: no difference any more: %s", names[i], why)
+			t.Errorf("%s: the expected difference is gone: %s", names[i], why)
 		case symfony.Refused == nil:
 			compareProcessed(t, names[i], ours[i], flatten(symfony.Tree))
 		case !newer:
@@ -97,33 +97,33 @@ func TestTheCorpusIsProcessedAsSymfonyProcessesIt(t *testing.T) {
 		delete(stripped, key.path)
 	}
 	if len(stripped) > 0 {
-		t.Errorf("rewritten, and in no table: %v", slices.Sorted(maps.Keys(stripped)))
+		t.Errorf("rewritten but not in newerKeys or newerShapes: %v", slices.Sorted(maps.Keys(stripped)))
 	}
 }
 
-func TestThePackagedSymfonyDoesNotKnowTheNewerKeys(t *testing.T) {
-	var questions []application
+func TestInstalledSymfony_RejectsNewerKeys(t *testing.T) {
+	var inputs []application
 	for _, key := range newerKeys {
-		questions = append(questions, application{Sources: []string{belowMessenger(key.refused)}, Environment: "prod", Strip: []string{}})
+		inputs = append(inputs, application{Sources: []string{underMessenger(key.refused)}, Environment: "prod", Strip: []string{}})
 	}
-	for i, symfony := range askPHP[processedAnswer](t, "processed.php", questions) {
+	for i, symfony := range runPHP[processedResult](t, "processed.php", inputs) {
 		if symfony.Refused == nil {
-			t.Errorf("%s is accepted: no difference any more: %s", newerKeys[i].path, newerKeys[i].why)
+			t.Errorf("%s is accepted: the expected difference is gone: %s", newerKeys[i].path, newerKeys[i].why)
 		}
 	}
 }
 
-// compareProcessed says whether both have the same values.
+// compareProcessed reports differences as test errors and returns true if there are none.
 func compareProcessed(t *testing.T, name string, ours, symfony map[string]string) bool {
 	t.Helper()
 	same := true
 	for _, path := range slices.Sorted(maps.Keys(symfony)) {
-		if notRead(path) {
+		if isIgnored(path) {
 			continue
 		}
 		want := symfony[path]
 		if strings.HasSuffix(path, ".default_middleware") && want == `"allow_no_handlers"` {
-			want = "true" // all that counts here is whether it is off
+			want = "true" // the loader only tracks whether it is disabled
 		}
 		if ours[path] != want {
 			same = false
@@ -139,14 +139,13 @@ func compareProcessed(t *testing.T, name string, ours, symfony map[string]string
 	return same
 }
 
-// notRead are values on which nothing here depends: how messages are written by default, and the services
-// that are reset.
-func notRead(path string) bool {
+// isIgnored reports whether the loader discards the value at path.
+func isIgnored(path string) bool {
 	return strings.HasPrefix(path, "serializer.") || path == "reset_on_message"
 }
 
-// belowMessenger puts a text below framework.messenger.
-func belowMessenger(content string) string {
+// underMessenger nests content under framework.messenger.
+func underMessenger(content string) string {
 	lines := strings.Split(content, "\n")
 	for i := range lines {
 		lines[i] = "    " + lines[i]
@@ -154,7 +153,7 @@ func belowMessenger(content string) string {
 	return "framework:\n  messenger:\n" + strings.Join(lines, "\n")
 }
 
-// flatten writes a tree of PHP's as the paths of its values.
+// flatten converts a tree from PHP to a map from paths to values.
 func flatten(tree any) map[string]string {
 	values := map[string]string{}
 	flattenInto(values, "", tree)

@@ -9,19 +9,19 @@ import (
 	"github.com/messaginginbox/operator/internal/messenger"
 )
 
-// newerTree is what Symfony 8.2 accepts or refuses otherwise than the packaged version, and where we
-// are stricter on purpose.
+// newerTree lists the expected differences from the installed Symfony version: either 8.2 behaves
+// differently, or we are deliberately stricter.
 var newerTree = map[string]string{
 	"transports: {a: {retry_strategy: foo}}": "8.2 takes it for a service",
-	"routing: foo":                           "dropped without a word by the packaged version, refused by 8.2",
+	"routing: foo":                           "silently ignored by the installed version, refused by 8.2",
 	"routing: {A: ~}":                        "accepted by the tree, refused when the container is built: no transport has this name",
 	"routing: {A: 5}":                        "accepted by the tree, refused when the container is built: no transport has this name",
 	"routing: {A: true}":                     "accepted by the tree, refused when the container is built: no transport has this name",
-	"buses: {a: {middleware: {}}}":           "8.2 takes an empty list, which debug:config prints so",
+	"buses: {a: {middleware: {}}}":           "8.2 takes an empty list, which debug:config prints as {}",
 	"buses: {a: {middleware: []}}":           "8.2 takes an empty list",
 	"buses: {a: {default_middleware: ~}}":    "a map with defaults since 6.3",
-	"buses: {a: {default_middleware: foo}}":  "a text since 6.3, and off unless it is allow_no_handlers",
-	"buses: {a: {middleware: [5]}}":          "8.2 wraps only texts",
+	"buses: {a: {default_middleware: foo}}":  "a string since 6.3, and off unless it is allow_no_handlers",
+	"buses: {a: {middleware: [5]}}":          "8.2 wraps only strings",
 }
 
 var treeSnippets = []string{
@@ -165,35 +165,35 @@ var treeSnippets = []string{
 	"enabled: false",
 }
 
-func TestTheConfigurationTreeAcceptsWhatSymfonyAccepts(t *testing.T) {
-	type answer struct{ Refused *string }
-	for i, symfony := range askPHP[answer](t, "tree.php", treeSnippets) {
+func TestLoad_ValidationMatchesSymfony(t *testing.T) {
+	type result struct{ Refused *string }
+	for i, symfony := range runPHP[result](t, "tree.php", treeSnippets) {
 		snippet := treeSnippets[i]
-		refused := loadBelow(t, snippet)
+		refused := loadSnippet(t, snippet)
 		why, newer := newerTree[snippet]
 		same := (refused == nil) == (symfony.Refused == nil)
 		if same && newer {
-			t.Errorf("%q: no difference any more: %s", snippet, why)
+			t.Errorf("%q: the expected difference is gone: %s", snippet, why)
 		}
 		if !same && !newer {
-			said := "accepted"
+			reason := "accepted"
 			if symfony.Refused != nil {
-				said = *symfony.Refused
+				reason = *symfony.Refused
 			}
-			t.Errorf("%q: %v\nSymfony: %s", snippet, refused, said)
+			t.Errorf("%q: %v\nSymfony: %s", snippet, refused, reason)
 		}
 	}
 }
 
-// loadBelow says why what stands below framework.messenger is refused, or reported as unknown.
-func loadBelow(t *testing.T, content string) error {
+// loadSnippet loads content under framework.messenger. It treats an unrecognized key as an error.
+func loadSnippet(t *testing.T, content string) error {
 	t.Helper()
 	lines := strings.Split(content, "\n")
 	for i := range lines {
 		lines[i] = "    " + lines[i]
 	}
 	sources := []messenger.Source{{Name: "m.yaml", Content: []byte("framework:\n  messenger:\n" + strings.Join(lines, "\n"))}}
-	if strings.HasPrefix(content, "routing") { // a route to an undeclared transport is refused, by Symfony when it builds the container
+	if strings.HasPrefix(content, "routing") { // routes need declared transports
 		sources = append(sources, messenger.Source{Name: "t.yaml", Content: []byte("messenger: { transports: { x: ~, y: ~, a: ~ } }")})
 	}
 	configuration, err := messenger.Load(sources, messenger.Options{})

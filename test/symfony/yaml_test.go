@@ -14,33 +14,33 @@ import (
 	"github.com/messaginginbox/operator/test/must"
 )
 
-type yamlAnswer struct {
+type yamlResult struct {
 	Tree    any
 	Refused *string
 }
 
-// newerYAML is what Symfony 8 reads otherwise than the packaged version, and why. It is not confirmed by
-// sources of Symfony 8.
+// newerYAML lists the inputs that Symfony 8 parses differently from the installed version, with the
+// reason. These are not confirmed against the Symfony 8 sources.
 var newerYAML = map[string]string{
 	"a: ~\na: 3":             "8.0 refuses a repeated key also when its first value is null",
 	"{a: ~, a: 3}":           "8.0 refuses a repeated key also when its first value is null",
-	"a: 017":                 "6.0 made numbers with a leading zero texts",
-	"a: -017":                "6.0 made numbers with a leading zero texts",
-	"a: 0_17":                "6.0 made numbers with a leading zero texts",
-	"a: 00":                  "6.0 made numbers with a leading zero texts",
-	"a: !php/enum App\\A::B": "6.2 brought the tag, whose value PHP alone knows",
+	"a: 017":                 "6.0 made numbers with a leading zero strings",
+	"a: -017":                "6.0 made numbers with a leading zero strings",
+	"a: 0_17":                "6.0 made numbers with a leading zero strings",
+	"a: 00":                  "6.0 made numbers with a leading zero strings",
+	"a: !php/enum App\\A::B": "6.2 added the tag, whose value PHP alone knows",
 	"a: !php/const":          "6.0 refuses the tag without a value",
 }
 
-// faultsOfYAML are texts where Symfony drops all but the first line, by a fault: it compares that
-// line with the value that it read last. We refuse them.
-var faultsOfYAML = map[string]bool{"h: |\n  h: |\n!!int 1": true}
+// symfonyYAMLBugs lists inputs that we reject but Symfony truncates to their first line, because it
+// mistakenly compares that line with the last value it parsed.
+var symfonyYAMLBugs = map[string]bool{"h: |\n  h: |\n!!int 1": true}
 
-func TestYAMLIsReadAsSymfonyReadsIt(t *testing.T) {
+func TestYAML_SnippetsMatchSymfony(t *testing.T) {
 	compareYAML(t, yamlSnippets)
 }
 
-func TestGeneratedYAMLIsReadAsSymfonyReadsIt(t *testing.T) {
+func TestYAML_RandomInputMatchesSymfony(t *testing.T) {
 	const seed, count = 14, 60_000
 	random := rand.New(rand.NewPCG(seed, seed)) // #nosec G404 -- reproducible on purpose
 	texts := make([]string, 0, count)
@@ -49,26 +49,26 @@ func TestGeneratedYAMLIsReadAsSymfonyReadsIt(t *testing.T) {
 	}
 	accepted := compareYAML(t, texts)
 	if accepted < count/5 || accepted > count*4/5 {
-		t.Errorf("%d of %d generated texts are accepted: the generator no longer tries both", accepted, count)
+		t.Errorf("%d of %d generated texts are accepted: want a mix of valid and invalid input", accepted, count)
 	}
 }
 
-// compareYAML returns the number of texts that both accept.
+// compareYAML compares both parsers and returns the number of documents that both accept.
 func compareYAML(t *testing.T, texts []string) int {
 	t.Helper()
 	accepted, different := 0, 0
-	for i, answer := range askPHP[yamlAnswer](t, "yaml.php", texts) {
+	for i, result := range runPHP[yamlResult](t, "yaml.php", texts) {
 		why, newer := newerYAML[texts[i]]
 		node, err := symfonyyaml.Parse(texts[i])
-		if err != nil && faultsOfYAML[texts[i]] && answer.Refused == nil || errors.Is(err, symfonyyaml.ErrRepeatedNull) && !newer {
-			continue // a fault of Symfony, or what 8.0 refuses and 5.4 accepted: said in newerYAML
+		if err != nil && symfonyYAMLBugs[texts[i]] && result.Refused == nil || errors.Is(err, symfonyyaml.ErrDuplicateNullKey) && !newer {
+			continue // a known difference: see symfonyYAMLBugs and newerYAML
 		}
 		got, want := "refused", "refused"
 		if err == nil {
 			got = encodedJSON(t, treeOf(node))
 		}
-		if answer.Refused == nil {
-			want = encodedJSON(t, normalTree(answer.Tree))
+		if result.Refused == nil {
+			want = encodedJSON(t, normalizeTree(result.Tree))
 		}
 		if got == want && err == nil {
 			accepted++
@@ -77,7 +77,7 @@ func compareYAML(t *testing.T, texts []string) int {
 			continue
 		}
 		if different++; different > 20 {
-			t.Fatal("and more")
+			t.Fatal("too many differences")
 		}
 		t.Errorf("%q\n   ours %s (%v)\nSymfony %s\nnewer: %s", texts[i], got, err, want, why)
 	}
@@ -90,8 +90,8 @@ func encodedJSON(t *testing.T, value any) string {
 	return string(encoded)
 }
 
-// normalTree writes the numbers and texts of PHP's answer as ours are written.
-func normalTree(tree any) any {
+// normalizeTree converts the numbers and strings in PHP's result to the format of treeOf.
+func normalizeTree(tree any) any {
 	parts, ok := tree.([]any)
 	if !ok || len(parts) == 0 {
 		return tree
@@ -102,13 +102,13 @@ func normalTree(tree any) any {
 	case "text":
 		return []any{"text", decodedBase64(parts[1])}
 	case "tagged":
-		return []any{"tagged", decodedBase64(parts[1]), normalTree(parts[2])}
+		return []any{"tagged", decodedBase64(parts[1]), normalizeTree(parts[2])}
 	case "map":
 		pairs := []any{}
 		all, _ := parts[1].([]any)
 		for _, pair := range all {
 			both, _ := pair.([]any)
-			pairs = append(pairs, []any{decodedBase64(both[0]), normalTree(both[1])})
+			pairs = append(pairs, []any{decodedBase64(both[0]), normalizeTree(both[1])})
 		}
 		return []any{"map", pairs}
 	}
@@ -158,15 +158,19 @@ func treeOf(node *symfonyyaml.Node) any {
 	return []any{"map", pairs}
 }
 
-// yamlPieces are what a text is put together from at random: all that the parsers give a meaning.
-var yamlPieces = strings.Split("a|b|c|key|a: |b: |c: |- |- |: |:|, |,|{|}|[|]|[a, b]|{a: b}|{ dsn: redis://h?x=1, p: ^/x(/.*)?$ }|'|\"|'q'|\"q\"|''|\\|\\n|\\\"|"+
-	"#| # c|&x |*x|&y |*y|<<: |<<: *x|<<: [*x, *y]|!|!t |!!str |!!binary YQ==|!!float 1|!php/object x|!!int 1|~|null|true|False|yes|8|1|42|-1|+1|1_000|0o17|0x1F|1.5|1e3|.inf|-.inf|.5|2001-01-01|2001-12-14t21:59:43-05:00|"+
+// yamlPieces lists the tokens that random lines are built from.
+var yamlPieces = strings.Split("a|b|c|key|a: |b: |c: |- |- |: |:|, |,|{|}|[|]|[a, b]|{a: b}|{ dsn: redis://h?x=1, "+
+	"p: ^/x(/.*)?$ }|'|\"|'q'|\"q\"|''|\\|\\n|\\\"|"+
+	"#| # c|&x |*x|&y |*y|<<: |<<: *x|<<: [*x, *y]|!|!t |!!str |!!binary YQ==|!!float 1|!php/object x|!!int "+
+	"1|~|null|true|False|yes|8|1|42|-1|+1|1_000|0o17|0x1F|1.5|1e3|.inf|-.inf|.5|2001-01-01|2001-12-14t21:59:43-05:00|"+
 	"?|? |@|`|%|%p%|---|...|\t|$|=|PIPE|PIPE-|PIPE+|>|>-|PIPE2| | |  |é", "|")
 
-// yamlValues are whole values.
-var yamlValues = strings.Split("b#b c#'q'#\"q\"#[a, b]#{a: b}#{a: [b, {c: d}]}#~#true#yes#1#1e3#1.5#0o17#0x1F#*x#*y#!t b#!t {a: b}#!!str 1#|#>#|-#>-#|+##'a#b: c#[a#{a: b,#b]#b}#a: b# c#x ? y#a:b#!t#&x b#&y {a: 1, c: 2}#&x#2001-01-01#%a%#@a#{<<: *y, a: 2}#- a#-", "#")
+// yamlValues lists the values that follow a generated key or dash.
+var yamlValues = strings.Split("b#b c#'q'#\"q\"#[a, b]#{a: b}#{a: [b, {c: d}]}#~#true#yes#1#1e3#1.5#0o17#0x1F#*x#*y#"+
+	"!t b#!t {a: b}#!!str 1#|#>#|-#>-#|+##'a#b: c#[a#{a: b,#b]#b}#a: b# c#x ? y#a:b#!t#&x b#&y {a: 1, "+
+	"c: 2}#&x#2001-01-01#%a%#@a#{<<: *y, a: 2}#- a#-", "#")
 
-// generateYAML makes lines of a key or dash and a value, or of anything.
+// generateYAML returns a random document of either key-value and list lines, or arbitrary tokens.
 func generateYAML(random *rand.Rand) string {
 	var text strings.Builder
 	anything := random.IntN(4) == 0
@@ -208,7 +212,9 @@ func generateYAML(random *rand.Rand) string {
 func anyLine(random *rand.Rand, text *strings.Builder) {
 	text.WriteString(strings.Repeat(" ", []int{0, 0, 0, 2, 2, 4, 1}[random.IntN(7)]))
 	if random.IntN(3) > 0 {
-		text.WriteString([]string{"a: ", "b: ", "c:", "- ", "d: ", "'e': ", "f: {", "- a: ", "g: [", "-", "h: |", "i: >"}[random.IntN(12)])
+		text.WriteString([]string{
+			"a: ", "b: ", "c:", "- ", "d: ", "'e': ", "f: {", "- a: ", "g: [", "-", "h: |", "i: >",
+		}[random.IntN(12)])
 	}
 	for range random.IntN(5) {
 		piece := yamlPieces[random.IntN(len(yamlPieces))]

@@ -1,7 +1,7 @@
 <?php
 
-// Reads {"given": {NAME: value}, "files": [text]} in JSON, one a line, and writes the variables that Symfony's
-// Dotenv component makes of the files in their order.
+// Reads {"given": {NAME: value}, "files": [text]} as JSON lines. Writes the variables that
+// Symfony's Dotenv component loads from the files.
 
 use Symfony\Component\Dotenv\Dotenv;
 

@@ -1,7 +1,7 @@
 <?php
 
-// Reads {"expression", "variables", "parameters"} as JSON, one a line, and writes what Symfony's
-// processors make of %env(expression)%.
+// Reads {"expression", "variables", "parameters"} as JSON lines. Writes Symfony's result for
+// %env(expression)%.
 
 use Symfony\Component\DependencyInjection\ContainerBuilder;
 use Symfony\Component\DependencyInjection\EnvVarProcessor;

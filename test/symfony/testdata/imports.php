@@ -1,7 +1,7 @@
 <?php
 
-// Reads folders as JSON, one a line: {"folder", "environment"}. Loads main.yaml of each with Symfony's own loader,
-// and writes the parameter "seen", which the last file that counts has set.
+// Reads {"folder", "environment"} as JSON lines. Loads main.yaml from each directory with Symfony's
+// loader and writes the final value of the parameter "seen".
 
 use Symfony\Component\Config\FileLocator;
 use Symfony\Component\DependencyInjection\ContainerBuilder;

@@ -1,7 +1,7 @@
 <?php
 
-// The part messenger of the configuration tree of Symfony's FrameworkBundle, with one word of Symfony 8.2 that the
-// packaged version does not have: options name their keys with the attribute key.
+// Provides the messenger node of FrameworkBundle's configuration tree, with one change from Symfony
+// 8.2: transport options use "key" as their key attribute.
 
 use Symfony\Bundle\FrameworkBundle\DependencyInjection\Configuration;
 use Symfony\Component\Config\Definition\ArrayNode;
@@ -11,7 +11,7 @@ foreach (['Component/DependencyInjection', 'Bundle/FrameworkBundle', 'Component/
 }
 error_reporting(E_ALL & ~E_USER_DEPRECATED & ~E_DEPRECATED);
 
-/** Below framework. It is built once: all of the tree takes 20 ms each time. */
+/** The node is cached, because building the whole tree takes 20 ms. */
 function messengerTree(): ArrayNode
 {
     static $framework;

@@ -1,9 +1,8 @@
 <?php
 
-// Reads applications as JSON, one a line: {"sources", "environment", "variables", "strip"}. Writes what
-// Symfony's FrameworkBundle makes of framework.messenger: merged, with the defaults and the variables that
-// are given. The keys in strip, which the packaged version does not know, are taken off first; the answer
-// names those that were there.
+// Reads {"sources", "environment", "variables", "strip"} as JSON lines. Writes framework.messenger
+// after FrameworkBundle has merged it and applied defaults and variables. The keys in "strip",
+// which the installed version lacks, are removed first and listed in the result.
 
 use Symfony\Component\Config\Definition\Builder\TreeBuilder;
 use Symfony\Component\Config\Definition\ConfigurationInterface;
@@ -18,7 +17,7 @@ use Symfony\Component\Yaml\Yaml;
 
 require __DIR__.'/messenger.php';
 
-/** What Extension asks for: a tree with a builder around it. */
+/** Wraps a tree in the builder that Extension requires. */
 final class Tree extends TreeBuilder implements ConfigurationInterface
 {
     public function __construct()
@@ -37,7 +36,7 @@ final class Tree extends TreeBuilder implements ConfigurationInterface
     }
 }
 
-/** Keeps what the configuration tree makes of the blocks. */
+/** Captures the processed configuration. */
 final class Framework extends Extension
 {
     public array $processed = [];
@@ -76,7 +75,7 @@ function tree(mixed $value): mixed
     };
 }
 
-/** Takes a path such as transports.*.inbox off, and returns whether it was there. Dashes are underscores. */
+/** Removes a path such as transports.*.inbox and returns whether it existed. Dashes match underscores. */
 function strip(mixed &$block, array $path): bool
 {
     if (!is_array($block)) {
@@ -99,7 +98,7 @@ function strip(mixed &$block, array $path): bool
     return $stripped;
 }
 
-/** What Symfony 8.2 writes as a map has one value in the packaged version; an empty map of middleware is a dump's. */
+/** Rewrites Symfony 8.2 bus syntax, and the empty middleware map of a dump, for the installed version. */
 function rewrite(array &$block): array
 {
     $rewritten = [];
@@ -165,7 +164,7 @@ function process(array $question): array
     $container = new ContainerBuilder();
     $container->setParameter('kernel.environment', $question['environment']);
     foreach (['project_dir', 'secret', 'debug', 'cache_dir', 'logs_dir'] as $name) {
-        $container->setParameter("kernel.$name", "%%kernel.$name%%"); // the application's: left as it is
+        $container->setParameter("kernel.$name", "%%kernel.$name%%"); // leave it unresolved
     }
     foreach ($question['sources'] as $source) {
         $root = Yaml::parse($source, Yaml::PARSE_CONSTANT | Yaml::PARSE_CUSTOM_TAGS) ?? [];

@@ -1,7 +1,7 @@
 <?php
 
-// Reads what stands below framework.messenger as texts of YAML in JSON, one a line, and writes whether
-// the configuration tree of Symfony's FrameworkBundle accepts it.
+// Reads YAML snippets as JSON lines. Writes whether FrameworkBundle's configuration tree accepts
+// each snippet under framework.messenger.
 
 use Symfony\Component\Config\Definition\Processor;
 use Symfony\Component\Yaml\Yaml;

@@ -1,7 +1,7 @@
 <?php
 
-// Reads texts of YAML as JSON, one a line, and writes what Symfony's parser makes of each:
-// with the flags of the kernel's YamlFileLoader.
+// Reads YAML documents as JSON lines. Writes the result of Symfony's parser for each, using the
+// flags of the kernel's YamlFileLoader.
 
 use Symfony\Component\Yaml\Tag\TaggedValue;
 use Symfony\Component\Yaml\Yaml;

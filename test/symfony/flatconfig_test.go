@@ -8,19 +8,18 @@ import (
 	"github.com/messaginginbox/operator/internal/messenger"
 )
 
-// reading writes what was read as the paths that Symfony's configuration tree gives it, with the defaults
-// of the framework.
-type reading map[string]string
+// flatConfig maps paths in Symfony's configuration tree to our values, with Symfony's defaults applied.
+type flatConfig map[string]string
 
 func processed(configuration *messenger.Configuration) map[string]string {
-	values := reading{"enabled": strconv.FormatBool(configuration.Enabled)}
+	values := flatConfig{"enabled": strconv.FormatBool(configuration.Enabled)}
 	values.field("failure_transport", configuration.FailureTransport)
 	values.field("default_bus", configuration.DefaultBus)
 	for _, transport := range configuration.Transports {
 		if slices.ContainsFunc(configuration.Transports, func(other *messenger.Transport) bool {
 			return other.Outbox.IsSet() && other.Outbox.At == transport.DSN.At
 		}) {
-			continue // 8.2 makes it of the outbox's DSN when it builds the container
+			continue // an implicit outbox transport is not part of the configuration tree
 		}
 		values.transport("transports."+transport.Name, transport)
 	}
@@ -43,7 +42,7 @@ func processed(configuration *messenger.Configuration) map[string]string {
 	return values
 }
 
-func (r reading) transport(path string, transport *messenger.Transport) {
+func (r flatConfig) transport(path string, transport *messenger.Transport) {
 	if transport.DSN.Key != "" {
 		r.field(path+".dsn", transport.DSN)
 	}
@@ -74,7 +73,7 @@ func (r reading) transport(path string, transport *messenger.Transport) {
 	}
 }
 
-func (r reading) bus(path string, bus *messenger.Bus) {
+func (r flatConfig) bus(path string, bus *messenger.Bus) {
 	r[path+".default_middleware"] = strconv.FormatBool(bus.WithoutDefaults.Key == "")
 	for i, middleware := range bus.Middleware {
 		at := fmt.Sprintf("%s.middleware.%d", path, i)
@@ -87,17 +86,17 @@ func (r reading) bus(path string, bus *messenger.Bus) {
 	r.whenEmpty(path+".middleware", len(bus.Middleware))
 }
 
-func (r reading) whenEmpty(path string, count int) {
+func (r flatConfig) whenEmpty(path string, count int) {
 	if count == 0 {
 		r[path] = "{}"
 	}
 }
 
-func (r reading) field(path string, field messenger.Field) {
+func (r flatConfig) field(path string, field messenger.Field) {
 	r.scalar(path, field.Kind, field.Value)
 }
 
-func (r reading) scalar(path string, kind messenger.Kind, expression messenger.Expression) {
+func (r flatConfig) scalar(path string, kind messenger.Kind, expression messenger.Expression) {
 	text, known := expression.Known()
 	switch {
 	case !known || kind == messenger.Text:
@@ -113,7 +112,7 @@ func (r reading) scalar(path string, kind messenger.Kind, expression messenger.E
 	}
 }
 
-func (r reading) value(path string, value *messenger.Value) {
+func (r flatConfig) value(path string, value *messenger.Value) {
 	for i, item := range value.Items {
 		r.value(path+"."+strconv.Itoa(i), item)
 	}
