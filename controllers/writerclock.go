@@ -64,7 +64,7 @@ type writerLook struct {
 	uid     types.UID
 	subject writerclock.Subject
 	at      time.Time // by the manager's clock
-	look    writerclock.Look
+	look    writerclock.Sample
 }
 
 // writerLooks holds the last looks. After a restart the first look begins anew; what the

@@ -38,14 +38,14 @@ const highestKeys = `SELECT {id}::text, hashtextextended(concat({transport}, ' '
 // since the previous sample. A renewal changes no key, so it is never reported. The first sample,
 // for which previous is the zero value, has no times. It needs SELECT on the table.
 func TakeInserted(ctx context.Context, on database.Beginner, contract dbschema.Contract, observed dbschema.Observed,
-	transports []string, previous Look,
-) (Look, error) {
+	transports []string, previous Sample,
+) (Sample, error) {
 	names := transports
 	if key, found := observed.UniqueKey(contract); found && key.Columns[0] == contract.MessageID {
 		names = []string{allTransports}
 	}
 	statement, zone := fill(highestKeys, contract, observed), Zone(contract, observed)
-	return sample(ctx, on, contract, observed, func(tx pgx.Tx, look *Look) error {
+	return sample(ctx, on, contract, observed, func(tx pgx.Tx, look *Sample) error {
 		// With stale statistics, the planner would sort all records of a transport.
 		if _, err := tx.Exec(ctx, `SET LOCAL enable_sort = off`); err != nil {
 			return err

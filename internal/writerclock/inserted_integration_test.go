@@ -13,7 +13,7 @@ import (
 	"github.com/messaginginbox/operator/test/symfony"
 )
 
-func (b *table) inserted(previous Look) Look {
+func (b *table) inserted(previous Sample) Sample {
 	b.t.Helper()
 	return must.Get(TakeInserted(b.t.Context(), b.conn, b.contract, b.observed(), transports.Declared, previous)).Or(b.t)
 }
@@ -42,7 +42,7 @@ func TestTakeInserted_RenewalsAreNoEvidence(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			b := newSymfonyTable(t, test.zone, 2000)
-			state, last := Begin(nil, Subject{Zone: test.zone}, time.Now(), kept), b.inserted(Look{})
+			state, last := Begin(nil, Subject{Zone: test.zone}, time.Now(), kept), b.inserted(Sample{})
 			for run := range 4 {
 				start := fmt.Sprintf(`date_trunc('second', now() - interval '%s') AT TIME ZONE '%s'`, test.scanTime, test.zone)
 				b.exec(fmt.Sprintf(`UPDATE messenger_inbox SET handled_at = %[1]s
@@ -72,7 +72,7 @@ func TestTakeInserted_ReportsOnlyNewRecordsWithBoundedReads(t *testing.T) {
 			b.exec("ALTER TABLE messenger_inbox " + change)
 			postgres.FlushStatistics(t, b.conn)
 			before := postgres.Value[int64](t, b.conn, rowsRead)
-			first := b.inserted(Look{})
+			first := b.inserted(Sample{})
 			postgres.FlushStatistics(t, b.conn)
 			must.Equal(t, postgres.Value[int64](t, b.conn, rowsRead)-before, sampledKeys, "rows read")
 			must.Equal(t, len(first.Times), 0, "times in the first sample")

@@ -7,7 +7,7 @@ import "time"
 // exactly this much if a record was written a moment ago. It is 0 unless at least three records are
 // ahead by no more than the largest difference between two zones: one or two may have been written
 // by hand.
-func Ahead(look Look) time.Duration {
+func Ahead(look Sample) time.Duration {
 	var farthest time.Duration
 	count := 0
 	for _, at := range look.Times {

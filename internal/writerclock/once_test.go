@@ -33,7 +33,7 @@ func TestRecordsAheadOfTheClockAreSeenAtOnce(t *testing.T) {
 		"dated too early is not so sure": {records(-9*hour, -9*hour, -9*hour), false, 0, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			ahead := Ahead(Look{Start: start, End: start, Times: test.records, Turning: test.turning})
+			ahead := Ahead(Sample{Start: start, End: start, Times: test.records, Turning: test.turning})
 			must.Equal(t, ahead, test.want, "ahead")
 			if zones := ZonesAhead("UTC", ahead, start); ahead > 0 && slices.Contains(zones, test.fits) != (test.fits != "") {
 				t.Errorf("%q would fit, want %q", zones, test.fits)

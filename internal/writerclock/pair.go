@@ -13,8 +13,8 @@ const (
 	finestZone = 15 * time.Minute
 )
 
-// Look is one sample of the table.
-type Look struct {
+// Sample is one sample of the table.
+type Sample struct {
 	// Start and End are the database's clock before and after the records were read.
 	Start, End time.Time
 	// Times are the times of the sampled records, read in the declared zone.
@@ -57,7 +57,7 @@ type evidence struct {
 
 // compare judges the records that appeared between two looks. untilCommit is the longest time
 // from when a record is dated until it is committed.
-func compare(before, after Look, untilCommit time.Duration) evidence {
+func compare(before, after Sample, untilCommit time.Duration) evidence {
 	var found evidence
 	if after.Turning || before.Turning || after.Start.Before(before.End) {
 		return found

@@ -72,7 +72,7 @@ func Begin(former *State, subject Subject, now time.Time, retention time.Duratio
 
 // Advance adds the records that appeared between two looks. handler is the longest time from when
 // a record is dated until it is committed, retention is how long a record is kept.
-func (s State) Advance(before, after Look, handler, retention time.Duration) *State {
+func (s State) Advance(before, after Sample, handler, retention time.Duration) *State {
 	found := compare(before, after, handler)
 	switch {
 	case s.deviates(found):

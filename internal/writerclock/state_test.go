@@ -21,7 +21,7 @@ const (
 type world struct {
 	now      time.Time
 	inserted []time.Time // since the last sample
-	last     Look
+	last     Sample
 	state    *State
 }
 
@@ -52,8 +52,8 @@ func (w *world) traffic(d time.Duration, deviations ...time.Duration) {
 	}
 }
 
-func (w *world) look() Look {
-	look := Look{Start: w.now, End: w.now.Add(10 * time.Millisecond), Times: w.inserted}
+func (w *world) look() Sample {
+	look := Sample{Start: w.now, End: w.now.Add(10 * time.Millisecond), Times: w.inserted}
 	w.inserted = nil
 	return look
 }

@@ -53,12 +53,12 @@ type Transports struct {
 }
 
 // Take reads the times of the newest records, for Ahead. It needs SELECT on the table.
-func Take(ctx context.Context, on database.Beginner, contract dbschema.Contract, observed dbschema.Observed, transports Transports) (Look, error) {
+func Take(ctx context.Context, on database.Beginner, contract dbschema.Contract, observed dbschema.Observed, transports Transports) (Sample, error) {
 	statement, names := ofAll, transports.Reserved
 	if !ordered(contract, observed) {
 		statement, names = ofEach, transports.Declared
 	}
-	return sample(ctx, on, contract, observed, func(tx pgx.Tx, look *Look) error {
+	return sample(ctx, on, contract, observed, func(tx pgx.Tx, look *Sample) error {
 		rows, err := tx.Query(ctx, fill(statement, contract, observed), Zone(contract, observed), newest, names)
 		if err != nil {
 			return err
@@ -70,9 +70,9 @@ func Take(ctx context.Context, on database.Beginner, contract dbschema.Contract,
 
 // sample calls read between two readings of the database's clock.
 func sample(ctx context.Context, on database.Beginner, contract dbschema.Contract, observed dbschema.Observed,
-	read func(pgx.Tx, *Look) error,
-) (Look, error) {
-	var look Look
+	read func(pgx.Tx, *Sample) error,
+) (Sample, error) {
+	var look Sample
 	limits := database.Limits{StatementTimeout: lookTimeout, LockTimeout: lookTimeout / 2}
 	err := limits.Read(ctx, on, func(tx pgx.Tx) error {
 		if err := tx.QueryRow(ctx, `SELECT clock_timestamp()`).Scan(&look.Start); err != nil {
@@ -84,7 +84,7 @@ func sample(ctx context.Context, on database.Beginner, contract dbschema.Contrac
 		return look.end(ctx, tx, Zone(contract, observed))
 	})
 	if err != nil {
-		return Look{}, fmt.Errorf("reading the newest records of %s.%s: %w", contract.Schema, contract.Table, err)
+		return Sample{}, fmt.Errorf("reading the newest records of %s.%s: %w", contract.Schema, contract.Table, err)
 	}
 	return look, nil
 }
@@ -115,7 +115,7 @@ func fill(statement string, contract dbschema.Contract, observed dbschema.Observ
 
 // end reads the database's clock again, and whether the zone's clock is put forward or back near
 // the look.
-func (l *Look) end(ctx context.Context, tx pgx.Tx, zone string) error {
+func (l *Sample) end(ctx context.Context, tx pgx.Tx, zone string) error {
 	if zone == "" {
 		zone = "UTC"
 	}

@@ -50,7 +50,7 @@ func (b *table) observed() dbschema.Observed {
 	return must.Get(dbschema.Inspect(b.t.Context(), b.conn, b.contract)).Or(b.t)
 }
 
-func (b *table) look() Look {
+func (b *table) look() Sample {
 	b.t.Helper()
 	observed := b.observed()
 	if !Possible(b.contract, observed) {
@@ -62,7 +62,7 @@ func (b *table) look() Look {
 // verdict is that of five looks, with some records before each.
 func (b *table) verdict(written string) *State {
 	b.t.Helper()
-	state, last := Begin(nil, Subject{Table: "t", Zone: b.contract.TimeZone}, time.Now(), kept), b.inserted(Look{})
+	state, last := Begin(nil, Subject{Table: "t", Zone: b.contract.TimeZone}, time.Now(), kept), b.inserted(Sample{})
 	for i := range 4 {
 		b.exec(fmt.Sprintf(`INSERT INTO messenger_inbox SELECT 'orders', 'a%d-' || n, %s FROM generate_series(1, 30) AS n`, i, written))
 		look := b.inserted(last)
