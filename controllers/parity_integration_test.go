@@ -9,16 +9,21 @@ import (
 	"testing"
 	"time"
 
+	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/assessment"
 	"github.com/messaginginbox/operator/internal/check"
 	"github.com/messaginginbox/operator/internal/jobconfig"
+	"github.com/messaginginbox/operator/internal/jobrun"
+	"github.com/messaginginbox/operator/test/apiserver"
 	"github.com/messaginginbox/operator/test/must"
 	"github.com/messaginginbox/operator/test/postgres"
+	"github.com/messaginginbox/operator/test/symfony"
 	"github.com/messaginginbox/operator/test/wait"
 )
 
@@ -83,6 +88,63 @@ func TestParity_Declarations(t *testing.T) {
 		t.Run(reason, func(t *testing.T) {
 			inbox := declare(t, postgres.Shared(t).NewDatabase(t), spec)
 			awaitParity(t, inbox, v1alpha1.ConditionReady, metav1.ConditionFalse, reason)
+		})
+	}
+}
+
+func TestParity_Renewal(t *testing.T) {
+	t.Parallel()
+	const (
+		maxAge = "redelivery: {maxAge: 48h}, observe: {queueName: failed}"
+		ready  = "Ready=True/AllChecksPassed"
+	)
+	for name, test := range map[string]struct {
+		failed, sql string
+		want        []string
+	}{
+		"old message without maxAge": {"", "", []string{ready, "RecordsRenewed=True"}},
+		"beyond maxAge":              {maxAge, "", []string{ready, "RecordsRenewed=True"}},
+		"renewal off":                {"scan: false", "", []string{"Ready=False/Unbounded"}},
+		"renewal off, beyond maxAge": {"scan: false, " + maxAge, "", []string{"Ready=False/MaxAgeExceeded"}},
+		"role without UPDATE":        {"", "REVOKE UPDATE ON messenger_inbox FROM {role}", []string{"Ready=False/PermissionDenied"}},
+		"missing queue table":        {"", "DROP TABLE messenger_messages", []string{ready, "False/RenewalIncomplete"}},
+		"unreadable id":              {"", "UPDATE messenger_messages SET headers = '[]', body = 'x'", []string{ready, "False/RenewalIncomplete"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			url := postgres.Shared(t).NewDatabase(t)
+			role := postgres.NewRole(t, url, symfony.InboxTable, symfony.InboxIndex, symfony.MessagesTable,
+				`INSERT INTO messenger_inbox VALUES ('orders', '1', now() - interval '40 days')`,
+				`INSERT INTO messenger_messages (headers, body, queue_name, created_at, available_at)
+					VALUES ('{"message_id":"1"}', '{}', 'failed', now() - interval '40 days', now() - interval '40 days')`,
+				`GRANT ALL ON messenger_inbox, messenger_messages TO {role};`+test.sql)
+			inbox := declare(t, role.URL, `transports: [{name: orders, type: doctrine, failureTransport: failed},
+    {name: failed, type: doctrine, inbox: false, `+test.failed+`}]`)
+
+			// inbox check predicts the state after the first Job.
+			predicted := runCheck(t, inbox)
+			want := verdictOf(predicted, v1alpha1.ConditionRecordsRenewed)
+			must.Say(t, want, test.want...)
+			if assessment.MayRenew(&inbox.Spec, predicted.Status.Conditions) {
+				var jobs []batchv1.Job
+				wait.Until(t, "a Job is created", func() bool {
+					jobs = must.Get(jobsOf(t.Context(), kube, inbox, purposePrune)).Or(t)
+					return len(jobs) > 0
+				})
+				env := jobconfig.Env{jobconfig.DatabasePrefix + jobconfig.URLSuffix: role.URL}
+				report := must.Get(jobrun.Prune(t.Context(), configOf(t, &jobs[0]), env, nil)).Or(t)
+				apiserver.EndJob(t, kube, &jobs[0], 0, string(must.Get(report.JSON()).Or(t)))
+			}
+			if !wait.Within(time.Minute, 50*time.Millisecond, func() bool {
+				inbox = get(t, inbox)
+				return verdictOf(inbox, v1alpha1.ConditionRecordsRenewed) == want
+			}) {
+				t.Fatalf("inbox check predicted %s, but the controller reports\n%s", want, describe(inbox))
+			}
+			checked := runCheck(t, inbox) // now with the resource's lease
+			must.Equal(t, verdictOf(checked, v1alpha1.ConditionRecordsRenewed), want)
+			if required := inbox.Status.Retention.RequiredWithMargin; required != nil {
+				must.Equal(t, *checked.Status.Retention.RequiredWithMargin, *required)
+			}
 		})
 	}
 }

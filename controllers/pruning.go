@@ -124,13 +124,7 @@ func (r *Reconciler) followSchedule(ctx context.Context, s *scope, jobs []batchv
 
 func (s *scope) mayDelete() bool { return whyNotPrune(s.inbox) == "" && !s.pruning.ForOthers() }
 
-// mayRenew does not depend on RetentionSafe, because renewal only keeps records longer.
-func (s *scope) mayRenew() bool {
-	spec, conditions := &s.inbox.Spec, s.status().Conditions
-	return !spec.Suspend && !spec.Pruning.DryRun && assessment.Renews(spec) && assessment.InvalidJob(spec) == "" &&
-		meta.IsStatusConditionTrue(conditions, v1alpha1.ConditionDatabaseReachable) &&
-		meta.IsStatusConditionTrue(conditions, v1alpha1.ConditionSchemaReady)
-}
+func (s *scope) mayRenew() bool { return assessment.MayRenew(&s.inbox.Spec, s.status().Conditions) }
 
 // ownMinute returns the minute of the day that H stands for in the resource's schedules.
 func ownMinute(inbox *v1alpha1.MessagingInbox) int {

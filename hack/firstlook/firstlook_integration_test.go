@@ -24,5 +24,6 @@ func TestTheFirstLookShowsWhatTheOperatorDecides(t *testing.T) {
 	var shown strings.Builder
 	must.Succeed(t, run(t.Context(), &shown))
 	must.Say(t, shown.String(),
-		"RetentionSafe: False (Unbounded)", "RetentionSafe: True (CoversWindow)", "The table is up to date.", "would delete 1000", "exit code 4")
+		"RetentionSafe: True (CoversWindow)", "The table is up to date.", "Records renewed: 1",
+		"would delete 999", "Refused (Unbounded)", "exit code 4")
 }

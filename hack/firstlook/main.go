@@ -15,6 +15,7 @@ import (
 	"syscall"
 
 	"github.com/messaginginbox/operator/test/postgres"
+	"github.com/messaginginbox/operator/test/symfony"
 )
 
 // scene is a title and the commands below it, as a user would type them.
@@ -23,19 +24,19 @@ type scene struct {
 	commands []string
 }
 
-// expired are proofs of last month and of today.
-const expired = `INSERT INTO messenger_inbox SELECT 'async', md5(n::text), (now() AT TIME ZONE 'utc') - n % 2 * interval '30 days' FROM generate_series(1, 2000) n`
+// seed adds 1000 records of today, 1000 of last month, and a failed message of last month.
+const seed = symfony.MessagesTable + `;
+INSERT INTO messenger_inbox
+SELECT 'async', md5(n::text), (now() AT TIME ZONE 'utc') - n % 2 * interval '30 days' FROM generate_series(1, 2000) n;
+INSERT INTO messenger_messages (headers, body, queue_name, created_at)
+VALUES (json_build_object('message_id', md5('1')), '{}', 'failed', now() - interval '30 days')`
 
 var beforeTheTable = []scene{
 	{"The application's configuration becomes a manifest", []string{
 		"cat docs/examples/first-look/messenger.yaml",
 		"inbox import docs/examples/first-look/messenger.yaml --name shop > $WORK/inbox.yaml",
 	}},
-	{"Nothing bounds how long a message waits in the failure transport, so nobody can say how long its proof is needed", []string{
-		"inbox window -f $WORK/inbox.yaml",
-	}},
-	{"The team decides: after two days a failed message is retried or removed", []string{
-		`printf '      redelivery:\n        maxAge: 48h\n' >> $WORK/inbox.yaml`,
+	{"The window: how late a message can be redelivered. The failure queue is scanned, so it needs no maxAge", []string{
 		"inbox window -f $WORK/inbox.yaml",
 	}},
 	{"The table is planned, then made, in the database that INBOX_DATABASE_URL names", []string{
@@ -45,14 +46,17 @@ var beforeTheTable = []scene{
 }
 
 var afterIt = []scene{
-	{"A thousand proofs of today and a thousand of last month are in the table. What would the operator say of it?", []string{
+	{"The table has 1000 new and 1000 expired records. The message of one expired record is in the failure queue", []string{
 		"inbox check -f $WORK/inbox.yaml",
 	}},
-	{"What would a pruning run delete?", []string{
+	{"The first run renews that record, so that neither pruning nor Symfony deletes it", []string{
+		"inbox prune -f $WORK/inbox.yaml",
+	}},
+	{"After the initial hold, a run deletes the other 999", []string{
 		"inbox prune -f $WORK/inbox.yaml --dry-run",
 	}},
-	{"A retention that is shorter than the window is refused", []string{
-		`sed 's/maxAge: 48h/maxAge: 480h/' $WORK/inbox.yaml | inbox prune -f - || echo "exit code $?"`,
+	{"Without the scan, nothing limits how long a record is needed, and pruning is refused", []string{
+		`{ cat $WORK/inbox.yaml; echo '      scan: false'; } | inbox prune -f - || echo "exit code $?"`,
 	}},
 }
 
@@ -84,7 +88,7 @@ func run(ctx context.Context, output io.Writer) (err error) {
 	if err = play(ctx, output, variables, beforeTheTable); err != nil {
 		return err
 	}
-	if err = server.Exec(ctx, "shop", expired); err != nil {
+	if err = server.Exec(ctx, "shop", seed); err != nil {
 		return err
 	}
 	if err = play(ctx, output, variables, afterIt); err != nil {

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
@@ -49,6 +50,14 @@ func ScannedTransports(spec *v1alpha1.MessagingInboxSpec) []*v1alpha1.Transport 
 
 // Renews reports whether the resource has queues to scan.
 func Renews(spec *v1alpha1.MessagingInboxSpec) bool { return len(ScannedTransports(spec)) > 0 }
+
+// MayRenew reports whether a run may renew records. It does not depend on RetentionSafe, because
+// renewal only keeps records longer.
+func MayRenew(spec *v1alpha1.MessagingInboxSpec, conditions []metav1.Condition) bool {
+	return !spec.Suspend && !spec.Pruning.DryRun && Renews(spec) && InvalidJob(spec) == "" &&
+		meta.IsStatusConditionTrue(conditions, v1alpha1.ConditionDatabaseReachable) &&
+		meta.IsStatusConditionTrue(conditions, v1alpha1.ConditionSchemaReady)
+}
 
 func canScan(t *v1alpha1.Transport) bool {
 	if t.Scan != nil && !*t.Scan {

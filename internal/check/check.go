@@ -16,6 +16,8 @@ import (
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/assessment"
 	"github.com/messaginginbox/operator/internal/jobconfig"
+	"github.com/messaginginbox/operator/internal/jobrun"
+	"github.com/messaginginbox/operator/internal/lease"
 	"github.com/messaginginbox/operator/internal/pruner"
 	"github.com/messaginginbox/operator/internal/schedule"
 )
@@ -25,6 +27,8 @@ type Result struct {
 	// Inbox is a copy of the manifest with the conditions and the retention status that the
 	// controller would set.
 	Inbox *v1alpha1.MessagingInbox
+	// Scan is what the next run would find in the queues, or nil if they were not scanned.
+	Scan *v1alpha1.ScanResult
 	// Unread lists the queries that failed. If there are any, Ready is not True.
 	Unread []string
 }
@@ -34,53 +38,42 @@ func (r Result) Ready() bool {
 	return meta.IsStatusConditionTrue(r.Inbox.Status.Conditions, v1alpha1.ConditionReady)
 }
 
-// StopsPruning reports whether the controller would create no pruning Job, and returns the cause as
-// the report of a run.
-func (r Result) StopsPruning() (pruner.Report, bool) {
-	conditions := r.Inbox.Status.Conditions
-	cause := cmp.Or(assessment.Blocker(conditions, r.Inbox.Generation),
-		meta.FindStatusCondition(conditions, v1alpha1.ConditionPruningHealthy))
-	report := pruner.Report{
-		Result: pruner.ResultRefused, Reason: cause.Reason, Message: cause.Message, DryRun: r.Inbox.Spec.Pruning.DryRun,
-	}
-	switch {
-	case cause.Type == v1alpha1.ConditionDatabaseReachable:
-		report.Result = pruner.ResultFailed
-	case cause.Reason == v1alpha1.ReasonPlanPending:
-		report.Message = "The inbox table is missing or incomplete. Run inbox migrate with this manifest."
-	}
-	return report, cause.Reason != v1alpha1.ReasonAwaitingRun
-}
-
 // Manifests evaluates the manifests as resources of one cluster. It inspects the database and the
-// queues that env names. If env is nil, it opens no connection.
+// queues that env names. If env is nil, it opens no connection. Of a manifest's status it reads
+// only the lease id.
 func Manifests(ctx context.Context, inboxes []*v1alpha1.MessagingInbox, env jobconfig.Env) []Result {
 	results := make([]Result, 0, len(inboxes))
 	all := ofOneCluster(inboxes)
 	for i := range all {
-		result := evaluate(ctx, all[i].DeepCopy(), ofItsTable(&all[i], all, env != nil), env)
-		result.Inbox.UID = inboxes[i].UID // ofOneCluster may have set a placeholder.
-		results = append(results, result)
+		sharing := ofItsTable(&all[i], all, env != nil)
+		results = append(results, checker{env: env, scan: true}.evaluate(ctx, all[i].DeepCopy(), sharing))
 	}
 	return results
 }
 
+// checker evaluates manifests.
+type checker struct {
+	// env names the connections. If nil, none is opened.
+	env jobconfig.Env
+	// scan enables a read-only scan of the queues.
+	scan bool
+}
+
 // evaluate sets the status of inbox. all are the manifests that share its table.
-func evaluate(
-	ctx context.Context, inbox *v1alpha1.MessagingInbox, all []v1alpha1.MessagingInbox, env jobconfig.Env,
-) Result {
-	spec := &inbox.Spec
+func (c checker) evaluate(ctx context.Context, inbox *v1alpha1.MessagingInbox, all []v1alpha1.MessagingInbox) Result {
+	spec, status := &inbox.Spec, &inbox.Status
 	var seen inspected
-	if env != nil {
-		seen = inspectDatabase(ctx, inbox, specsOfTable(inbox, all), env)
+	if c.env != nil {
+		seen = inspectDatabase(ctx, inbox, specsOfTable(inbox, all), c.env)
 	}
 	facts, now := seen.facts, time.Now()
 	observations := assessment.Observe(seen.probes, nil, now)
 	requirement, overruled := assessment.ObservedRequirement(spec, observations)
-	inbox.Status.Retention = assessment.RetentionStatus(spec, requirement)
-	inbox.Status.Retention.OtherLeases = assessment.OtherLeases(seen.leases)
-	inbox.Status.Transports = assessment.TransportStatuses(requirement)
-	assessment.ShowObserved(inbox.Status.Transports, observations, now)
+	retention := assessment.RetentionStatus(spec, requirement)
+	retention.Lease = status.Retention.Lease
+	status.Retention, status.Transports = retention, assessment.TransportStatuses(requirement)
+	assessment.ShowObserved(status.Transports, observations, now)
+	pruning := applyLeases(inbox, seen.leases, observations)
 
 	safe := assessment.ObservedRetentionSafe(spec, requirement, observations, overruled)
 	conditions := []metav1.Condition{
@@ -88,7 +81,10 @@ func evaluate(
 		assessment.DatabaseReachable(facts),
 		assessment.SchemaBeforeApply(spec, facts),
 	}
-	pruning := seen.pruning
+	var scan *v1alpha1.ScanResult
+	if c.scan && assessment.MayRenew(spec, conditions) {
+		scan = c.scanQueues(ctx, inbox)
+	}
 	pruning.Blocker = expectedBlocker(conditions)
 	pruning.TooShortForOthers = cmp.Or(assessment.TooShortForOthers(inbox, all), pruning.TooShortForOthers)
 	pruning.ScheduleError = scheduleError(string(spec.Pruning.Schedule), spec.Pruning.TimeZone)
@@ -98,7 +94,7 @@ func evaluate(
 	}
 	conditions = append(conditions,
 		assessment.PruningHealthy(spec, pruning),
-		assessment.RecordsRenewed(spec, nil, nil, now),
+		assessment.RecordsRenewed(spec, status.Renewal, scan, now),
 		assessment.CoverageComplete(spec, seen.coverage),
 		assessment.TransportsObserved(spec, observations),
 		assessment.TransactionShared(spec, nil), // The handlers' URLs are in Secrets.
@@ -111,7 +107,36 @@ func evaluate(
 	}
 	inbox.Status.Conditions = slices.Concat(summary, conditions)
 	inbox.Generation = 0 // Matches the observedGeneration of the conditions.
-	return Result{Inbox: inbox, Unread: seen.unread}
+	return Result{Inbox: inbox, Scan: scan, Unread: seen.unread}
+}
+
+// applyLeases adds the leases to the status, and returns their effect on pruning.
+func applyLeases(
+	inbox *v1alpha1.MessagingInbox, leases lease.Set, observations assessment.Observations,
+) (facts assessment.PruningFacts) {
+	spec, status := &inbox.Spec, &inbox.Status
+	assessment.InheritLease(inbox, leases, assessment.LeaseClaim(inbox, observations))
+	verdict := assessment.EvaluateLeases(&facts, inbox, leases)
+	status.Retention.OtherLeases = assessment.OtherLeases(verdict)
+
+	// Without a lease id the scan state is that of manual runs, which is obsolete once an operator scans.
+	obsolete := status.Retention.Lease == "" && verdict.HeldBy != ""
+	plan := assessment.PlanRenewal(spec, observations)
+	if state := leases.ScanState(assessment.LeaseID(inbox), plan.Scope); !state.LastScan.IsZero() && !obsolete {
+		status.Renewal = assessment.RenewalStatus(spec, plan.Policy, state, nil, leases.Now)
+	}
+	return facts
+}
+
+// scanQueues executes the renewal step of the resource's Job as a dry run.
+func (c checker) scanQueues(ctx context.Context, inbox *v1alpha1.MessagingInbox) *v1alpha1.ScanResult {
+	config := jobconfig.ForPrune(inbox, time.Now())
+	config.Prune.RenewOnly, config.Prune.DryRun = true, true
+	report, _ := jobrun.Prune(ctx, config, c.env, nil) // The report describes the error.
+	if report.Result != pruner.ResultDone {
+		return &v1alpha1.ScanResult{Problem: report.Message}
+	}
+	return assessment.ScanResult(report.Scan)
 }
 
 // expectedBlocker returns the condition that would stop the controller from pruning. A gate that is

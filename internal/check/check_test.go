@@ -9,9 +9,9 @@ import (
 	"github.com/messaginginbox/operator/test/must"
 )
 
-func TestEvaluate_SetsEveryCondition(t *testing.T) {
+func TestManifests_SetsEveryCondition(t *testing.T) {
 	var got []string
-	for _, condition := range evaluate(t.Context(), &v1alpha1.MessagingInbox{}, nil, nil).Inbox.Status.Conditions {
+	for _, condition := range Manifests(t.Context(), []*v1alpha1.MessagingInbox{{}}, nil)[0].Inbox.Status.Conditions {
 		if !assessment.IsSum(condition.Type) {
 			got = append(got, condition.Type)
 		}

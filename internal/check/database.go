@@ -26,9 +26,8 @@ type inspected struct {
 	// writers and ahead tell how the newest records are dated.
 	writers *writerclock.State
 	ahead   time.Duration
-	// leases of other resources, and what of them forbids to prune.
-	leases  lease.Verdict
-	pruning assessment.PruningFacts
+	// leases are the retention leases in the table.
+	leases lease.Set
 	// coverage is what the table has of the declared transports, and of others.
 	coverage assessment.CoverageFacts
 	// unread says what of the table could not be read, and why; whyUnread is the reason of the first.
@@ -77,14 +76,15 @@ func (seen *inspected) readRecords(ctx context.Context, on database.Beginner, in
 		seen.miss("what other resources need of this table, and whether it has transports that nobody declared", failure)
 		return
 	}
-	seen.leases = assessment.EvaluateLeases(&seen.pruning, inbox, leases)
+	seen.leases = leases
+	leased := leases.Evaluate(lease.Deletion{ID: assessment.LeaseID(inbox)})
 	known := assessment.TransportsWithAWindow(spec, others...)
 	found, failure := inspection.Transports(ctx, on, spec, schema, assessment.NamesToLookFor(spec, known, nil))
 	if failure != nil {
 		seen.miss("whether the table has transports that nobody declared", failure)
 	}
 	seen.coverage = assessment.CoverageFacts{
-		Uncovered:   assessment.UncoveredTransports(nil, found, known, seen.leases, assessment.EffectiveRetention(spec), time.Now()),
+		Uncovered:   assessment.UncoveredTransports(nil, found, known, leased, assessment.EffectiveRetention(spec), time.Now()),
 		LastRecords: found.LastRecords, New: true, // as the resource would be
 	}
 }

@@ -23,6 +23,9 @@ func ofOneCluster(inboxes []*v1alpha1.MessagingInbox) []v1alpha1.MessagingInbox 
 			Schema:    &v1alpha1.SchemaStatus{TableID: "one table"}, // of those that ofItsTable returns together
 			Retention: assessment.RetentionStatus(&inbox.Spec, assessment.Requirement(&inbox.Spec)),
 		}
+		if retention := inbox.Status.Retention; retention != nil {
+			resource.Status.Retention.Lease = retention.Lease
+		}
 		all = append(all, resource)
 	}
 	return all

@@ -13,7 +13,6 @@ import (
 
 	"github.com/spf13/cobra"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/check"
@@ -27,22 +26,22 @@ func newCheckCommand() *cobra.Command {
 		files       []string
 		output      string
 		databaseURL string
-		uid         string
+		leaseID     string
 	)
 	command := &cobra.Command{
 		Use:   "check -f FILE...",
 		Short: "Evaluate manifests as the operator would, without a cluster",
 		Long: `Evaluates MessagingInbox manifests with the operator's own code and prints the
 conditions that they would get. With --database-url, or the environment variable
-INBOX_DATABASE_URL, it also inspects that database and probes the queues. It changes nothing.
+INBOX_DATABASE_URL, it also inspects that database and reads the queues. It changes nothing.
 
 ` + environmentHelp + `
 
 Manifests that name one table are compared, too: one whose retention is too short for another's
 messages would not be allowed to prune. Without a database URL, one table means the same Secret.
 
-A resource says in its table for how long it needs the proofs. After its window got smaller that is longer than its manifest says, for
-a while: name the resource with --resource-uid, and it does not count. A manifest that kubectl printed has the UID.
+For a manifest that is already deployed, pass its status.retention.lease as --lease. The check
+then reports an overdue renewal, and does not mistake that lease for another resource's.
 
 It does not know the past. When a window gets larger, proofs that it needs may have been pruned already: the resource then is not Ready for
 a while (WindowGrew).
@@ -51,17 +50,14 @@ Exit code 0: Ready would be True for every resource. Exit code 1: it would not, 
 manifest would be refused, or the table could not be read, for example because it is locked.`,
 		Example: `  inbox check -f inbox.yaml
   inbox check -f orders.yaml -f shop.yaml -o json
-  INBOX_DATABASE_URL=postgresql://... inbox check -f inbox.yaml --resource-uid="$(kubectl get inbox orders -o jsonpath={.metadata.uid})"`,
+  INBOX_DATABASE_URL=postgresql://... inbox check -f inbox.yaml --lease="$(kubectl get inbox orders -o jsonpath={.status.retention.lease})"`,
 		RunE: func(command *cobra.Command, arguments []string) error {
 			inboxes, err := readManifests(append(files, arguments...))
 			if err != nil {
 				return err
 			}
-			if uid != "" {
-				if len(inboxes) != 1 {
-					return fmt.Errorf("--resource-uid is that of one resource, but the files hold %d: check them one by one", len(inboxes))
-				}
-				inboxes[0].UID = types.UID(uid)
+			if err = useLease(leaseID, inboxes...); err != nil {
+				return err
 			}
 			if databaseURL == "" {
 				if command.Flags().Changed("database-url") { // a variable that a pipeline does not have
@@ -74,7 +70,7 @@ manifest would be refused, or the table could not be read, for example because i
 	}
 	addManifestFlags(command, &files, &output)
 	command.Flags().StringVar(&databaseURL, "database-url", "", "also inspect this database; prefer the environment variable "+databaseURLVariable+", since arguments show in the list of processes")
-	command.Flags().StringVar(&uid, "resource-uid", "", "the UID of the manifest's resource in its cluster: what it said in the table for itself does not count (default: the manifest's metadata.uid)")
+	addLeaseFlag(command, &leaseID)
 	return command
 }
 
@@ -90,8 +86,12 @@ type checkReport struct {
 	OtherLeases []v1alpha1.Lease `json:"otherLeases,omitempty"`
 	// Unread says what of the table could not be read, and why. The conditions are without it, but Ready is not True then.
 	Unread []string `json:"unread,omitempty"`
-	// nameless: the manifest has no UID, so one of OtherLeases may be the resource itself.
-	nameless bool
+	// Scan is what the next run would find in the queues.
+	Scan *v1alpha1.ScanResult `json:"scan,omitempty"`
+	// Renewal is the scan state in the resource's lease.
+	Renewal *v1alpha1.RenewalStatus `json:"renewal,omitempty"`
+	// leaseUnknown means that one of OtherLeases may be the resource's own.
+	leaseUnknown bool
 }
 
 func checkAll(ctx context.Context, inboxes []*v1alpha1.MessagingInbox, databaseURL string) []checkReport {
@@ -111,7 +111,9 @@ func checkAll(ctx context.Context, inboxes []*v1alpha1.MessagingInbox, databaseU
 			Conditions:        inbox.Status.Conditions,
 			OtherLeases:       inbox.Status.Retention.OtherLeases,
 			Unread:            result.Unread,
-			nameless:          inbox.UID == "",
+			leaseUnknown:      inbox.Status.Retention.Lease == "",
+			Scan:              result.Scan,
+			Renewal:           inbox.Status.Renewal,
 		})
 	}
 	return reports
@@ -154,11 +156,12 @@ func printCheckTable(out io.Writer, checks []checkReport) error {
 		if err := table.Flush(); err != nil {
 			return fmt.Errorf("printing the conditions: %w", err)
 		}
+		_, _ = fmt.Fprint(out, scanText(one.Scan, true))
 		for _, other := range one.OtherLeases {
 			_, _ = fmt.Fprintln(out, elsewhereLine(other))
 		}
-		if one.nameless && len(one.OtherLeases) > 0 {
-			_, _ = fmt.Fprintln(out, "If that is the resource of this manifest, name it with --resource-uid: then it does not count.")
+		if one.leaseUnknown && len(one.OtherLeases) > 0 {
+			_, _ = fmt.Fprintln(out, "If that is this resource's own lease, pass its id as --lease.")
 		}
 		for _, unread := range one.Unread {
 			_, _ = fmt.Fprintln(out, oneLine(unread))

@@ -51,7 +51,7 @@ func runJob(command *cobra.Command, config jobconfig.Config) error {
 		report := jobrun.Drill(ctx, config.Table, jobconfig.ProcessEnv())
 		return errors.Join(publish(command.OutOrStdout(), config.ReportFile, report), drillError(report, outputJSON))
 	default:
-		report, err := runPruning(ctx, command, config)
+		report, err := jobrun.Prune(ctx, config, jobconfig.ProcessEnv(), newProgressPrinter(command.ErrOrStderr()).show)
 		if report.Result != pruner.ResultTimeLimit { // Work left for the next run does not fail a Job.
 			err = pruneError(report, err)
 		}

@@ -2,20 +2,19 @@ package cli
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
-	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/assessment"
+	"github.com/messaginginbox/operator/internal/boundary"
 	"github.com/messaginginbox/operator/internal/check"
 	"github.com/messaginginbox/operator/internal/jobconfig"
-	"github.com/messaginginbox/operator/internal/jobrun"
 	"github.com/messaginginbox/operator/internal/pruner"
 	"github.com/messaginginbox/operator/internal/writerclock"
 )
@@ -25,6 +24,7 @@ type pruneFlags struct {
 	files      []string
 	output     string
 	dryRun     bool
+	leaseID    string
 	zoneMargin time.Duration
 }
 
@@ -37,6 +37,9 @@ func newPruneCommand() *cobra.Command {
 failure queue or an outbox, and deletes expired records in short transactions. The retention,
 the transports and the limits come from the manifest.
 
+If queues are scanned, run the command as often as spec.pruning.schedule says. The first run,
+and a run after a longer pause, can put deletion on hold; the output says until when.
+
 Records are kept 26h longer than the retention, because a single run cannot verify the time
 zone of their timestamps. Use --zone-margin=0s if you know that spec.table.timeZone is right.
 
@@ -46,7 +49,7 @@ use "kubectl inbox prune NAME --now".
 ` + environmentHelp + `
 
 Exit code 0: done. 3: stopped by spec.pruning.maxDuration or a signal, with work left.
-4: refused. 1: an error.`,
+4: deletion is refused; records are still renewed if possible. 1: an error or an incomplete scan.`,
 		Example: `  inbox prune -f inbox.yaml --dry-run
   INBOX_QUEUE_FAILED_URL=redis://redis/failed inbox prune -f inbox.yaml -o json`,
 		Args: noResource("prune %s --now"),
@@ -59,6 +62,7 @@ Exit code 0: done. 3: stopped by spec.pruning.maxDuration or a signal, with work
 		return flagError(command, err)
 	})
 	addSingleManifestFlags(command, &p.files, &p.output)
+	addLeaseFlag(command, &p.leaseID)
 	command.Flags().BoolVar(&p.dryRun, "dry-run", false, "count the expired records and change nothing")
 	command.Flags().DurationVar(&p.zoneMargin, "zone-margin", writerclock.WidestDifference,
 		"how much longer than the retention records are kept, in case their time zone is wrong")
@@ -70,42 +74,71 @@ func (p *pruneFlags) run(command *cobra.Command) error {
 	if err != nil {
 		return err
 	}
+	if err = useLease(p.leaseID, inbox); err != nil {
+		return err
+	}
 	inbox.Spec.Pruning.DryRun = inbox.Spec.Pruning.DryRun || p.dryRun
 	report, err := p.prune(command, inbox)
+	scan := assessment.ScanResult(report.Scan)
+	// An incomplete scan comes first, so that it decides the exit code.
+	err = errors.Join(scanError(scan), pruneError(report, err))
 	if p.output == outputJSON {
-		return errors.Join(publish(command.OutOrStdout(), "", report), pruneError(report, err))
+		return errors.Join(publish(command.OutOrStdout(), "", report), err)
 	}
+	outcome := fmt.Sprintf("%s (%s)", report.Result, report.Reason) // The error has the message.
 	if report.Result == pruner.ResultDone {
-		return say(command.OutOrStdout(), "Done: %s.", strings.TrimSuffix(report.Message, "."))
+		outcome = "Done: " + strings.TrimSuffix(report.Message, ".")
 	}
-	printErr := say(command.OutOrStdout(), "%s (%s).", report.Result, report.Reason)
-	return errors.Join(printErr, pruneError(report, err))
+	return errors.Join(say(command.OutOrStdout(), "%s%s.", scanText(scan, report.DryRun), outcome), err)
 }
 
 func (p *pruneFlags) prune(command *cobra.Command, inbox *v1alpha1.MessagingInbox) (pruner.Report, error) {
-	result := check.Manifests(command.Context(), []*v1alpha1.MessagingInbox{inbox}, jobconfig.ProcessEnv())[0]
-	if report, stopped := result.StopsPruning(); stopped {
-		return report, errors.New(report.Message)
+	env := jobconfig.ProcessEnv()
+	plan := check.PlanPruning(command.Context(), inbox, env)
+	if plan.Warning != "" {
+		command.PrintErrln("Warning:", plan.Warning)
 	}
-	// A misspelled transport would otherwise look like a table without expired records.
-	coverage := meta.FindStatusCondition(result.Inbox.Status.Conditions, v1alpha1.ConditionCoverageComplete)
-	if coverage.Status == metav1.ConditionFalse {
-		command.PrintErrln("Warning:", coverage.Message)
-	}
-	config := jobconfig.ForPrune(result.Inbox, time.Now())
-	if command.Flags().Changed("zone-margin") {
-		config.Prune.ZoneMargin = &metav1.Duration{Duration: p.zoneMargin}
+	if plan.Run != nil && command.Flags().Changed("zone-margin") {
+		plan.Run.Prune.ZoneMargin = &metav1.Duration{Duration: p.zoneMargin}
 	}
 	ctx, stop := untilSignal(command.Context())
 	defer stop()
-	return runPruning(ctx, command, config)
-}
-
-// runPruning executes the configuration and shows the progress on standard error.
-func runPruning(ctx context.Context, command *cobra.Command, config jobconfig.Config) (pruner.Report, error) {
 	progress := newProgressPrinter(command.ErrOrStderr())
 	defer progress.finish()
-	return jobrun.Prune(ctx, config, jobconfig.ProcessEnv(), progress.show)
+	return plan.Execute(ctx, env, progress.show)
+}
+
+// scanText formats a scan as whole lines. It returns "" for nil.
+func scanText(scan *v1alpha1.ScanResult, dryRun bool) string {
+	if scan == nil {
+		return ""
+	}
+	var text strings.Builder
+	for _, queue := range scan.Queues {
+		fmt.Fprintf(&text, "Messages in %s", boundary.OneLine(queue.Source))
+		if queue.Queue != "" {
+			fmt.Fprintf(&text, ", queue %q", queue.Queue)
+		}
+		fmt.Fprintf(&text, ": %d", queue.Messages)
+		if queue.OldestMessage != nil {
+			fmt.Fprintf(&text, " (oldest from %s)", queue.OldestMessage.UTC().Format(time.DateOnly))
+		}
+		text.WriteString("\n")
+	}
+	label := "Records renewed"
+	if dryRun {
+		label = "Records to renew"
+	}
+	fmt.Fprintf(&text, "%s: %d\n", label, scan.RecordsRenewed)
+	return text.String()
+}
+
+// scanError returns an error if the scan is incomplete.
+func scanError(scan *v1alpha1.ScanResult) error {
+	if scan == nil || scan.Problem == "" {
+		return nil
+	}
+	return &exitError{code: exitFailure, err: fmt.Errorf("the scan is incomplete: %s", boundary.OneLine(scan.Problem))}
 }
 
 // pruneError maps the outcome of a run to an error with an exit code.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/controllers"
+	"github.com/messaginginbox/operator/internal/boundary"
 	"github.com/messaginginbox/operator/internal/screen"
 )
 
@@ -34,7 +35,8 @@ run's in lastDryRun), and with --wait=false the Job.
 
 Exit code 0: nothing expired is left, or with --dry-run it was counted. 3: the run's time
 was up with work left for the next one, or --timeout was and the Job goes on. 4: refused,
-by a gate or by the pruner, or --now only counted, since spec.pruning.dryRun is true. 1: an error.`,
+by a gate or by the pruner, or --now only counted, since spec.pruning.dryRun is true. 1: an error,
+or an incomplete scan of the queues.`,
 		Example: `  kubectl inbox prune orders -n shop --dry-run
   kubectl inbox prune orders -n shop --now`,
 		Args:              exactlyOneName,
@@ -67,14 +69,18 @@ func (p *pruneNow) run(command *cobra.Command, name string) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(p.show(command, run), p.verdict(run))
+	return errors.Join(p.show(command, run), scanError(run.Scan), p.verdict(run))
 }
 
 func (p *pruneNow) show(command *cobra.Command, run *v1alpha1.PruningRun) error {
 	if !p.output.forPeople() {
 		return p.output.printValue(command.OutOrStdout(), run)
 	}
-	return say(command.OutOrStdout(), "%s", screen.RunOutcome(run))
+	text := scanText(run.Scan, run.DryRun) + screen.RunOutcome(run)
+	if run.Scan != nil && run.Result == v1alpha1.RunDone && run.RowsDeleted == 0 {
+		text += "\n" + boundary.OneLine(run.Message) // says whether deletion is on hold
+	}
+	return say(command.OutOrStdout(), "%s", text)
 }
 
 // verdict is the error with the exit code for the run.

@@ -30,6 +30,7 @@ checks the retention against it, keeps the table in shape and prunes what expire
 		newJobCommand(),
 		newPruneCommand(),
 		newMigrateCommand(),
+		newReleaseLeaseCommand(),
 		newDrillCommand(),
 		newCheckCommand(),
 		newWindowCommand(),

@@ -4,6 +4,7 @@ package jobrun
 import (
 	"context"
 	"errors"
+	"fmt"
 
 	"github.com/jackc/pgx/v5"
 	"go.opentelemetry.io/otel/attribute"
@@ -12,6 +13,7 @@ import (
 	"github.com/messaginginbox/operator/internal/dbschema"
 	"github.com/messaginginbox/operator/internal/drill"
 	"github.com/messaginginbox/operator/internal/jobconfig"
+	"github.com/messaginginbox/operator/internal/lease"
 	"github.com/messaginginbox/operator/internal/tracing"
 )
 
@@ -65,6 +67,27 @@ func Drill(ctx context.Context, table dbschema.Contract, env jobconfig.Env) (rep
 		}
 	}
 	return drill.Run(ctx, options)
+}
+
+// ReleaseLease removes a retention lease from the table. A missing lease is an error.
+func ReleaseLease(ctx context.Context, table dbschema.Contract, env jobconfig.Env, id string) error {
+	conn, err := connect(ctx, env, database.Limits{ApplicationName: "messaging-inbox release-lease"})
+	if err != nil {
+		return err
+	}
+	defer func() { _ = conn.Close(context.WithoutCancel(ctx)) }() // No transaction is open.
+	existed := false
+	observed, err := dbschema.Inspect(ctx, conn, table)
+	if err == nil {
+		existed, err = lease.NewTable(table, observed).Release(ctx, conn, id)
+	}
+	if err != nil {
+		return errors.New(dbschema.Classify(err).Message)
+	}
+	if !existed {
+		return fmt.Errorf("%s.%s has no lease %s; run inbox check to list the leases", table.Schema, table.Table, id)
+	}
+	return nil
 }
 
 func connect(ctx context.Context, env jobconfig.Env, limits database.Limits) (*pgx.Conn, error) {

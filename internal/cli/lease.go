@@ -1,0 +1,71 @@
+package cli
+
+import (
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/assessment"
+	"github.com/messaginginbox/operator/internal/jobconfig"
+	"github.com/messaginginbox/operator/internal/jobrun"
+	"github.com/messaginginbox/operator/internal/lease"
+)
+
+func newReleaseLeaseCommand() *cobra.Command {
+	var files []string
+	command := &cobra.Command{
+		Use:   "release-lease ID -f FILE",
+		Short: "Remove the retention lease of a deleted MessagingInbox",
+		Long: `Removes a retention lease from the inbox table of the manifest, before it expires. Other
+resources may then delete the records that it protected. Release a lease only if its resource
+is gone and none of its messages can be redelivered.
+
+"inbox check" and status.retention.otherLeases list the ids. The connection URL comes from the
+environment variable ` + databaseURLVariable + `; its role needs SELECT and DELETE.
+
+Exit code 0: the lease was removed. 1: there is no such lease, or an error.`,
+		Example: "  inbox release-lease 3f2a91bc07 -f inbox.yaml",
+		Args:    cobra.ExactArgs(1),
+		RunE: func(command *cobra.Command, arguments []string) error {
+			id := arguments[0]
+			if err := validateLeaseID(id); err != nil {
+				return err
+			}
+			inbox, err := readManifest(files)
+			if err != nil {
+				return err
+			}
+			err = jobrun.ReleaseLease(command.Context(), assessment.Contract(&inbox.Spec), jobconfig.ProcessEnv(), id)
+			if err != nil {
+				return err
+			}
+			return say(command.OutOrStdout(), "Released lease %s.", id)
+		},
+	}
+	command.Flags().StringArrayVarP(&files, "filename", "f", nil, "a manifest that names the table, or - for standard input")
+	return command
+}
+
+func addLeaseFlag(command *cobra.Command, id *string) {
+	command.Flags().StringVar(id, "lease", "", "act as the resource that has this id in status.retention.lease")
+}
+
+// useLease assigns the lease of --lease to the only manifest. It does nothing if id is empty.
+func useLease(id string, inboxes ...*v1alpha1.MessagingInbox) error {
+	if id == "" {
+		return nil
+	}
+	if len(inboxes) != 1 {
+		return fmt.Errorf("--lease identifies one resource, but the files contain %d; check them separately", len(inboxes))
+	}
+	inboxes[0].Status.Retention = &v1alpha1.RetentionStatus{Lease: id}
+	return validateLeaseID(id)
+}
+
+func validateLeaseID(id string) error {
+	if !lease.ValidID(id) {
+		return fmt.Errorf("%q is not a lease id; use the ten hexadecimal digits that inbox check prints", id)
+	}
+	return nil
+}

@@ -1,0 +1,47 @@
+//go:build integration
+
+package cli
+
+import (
+	"testing"
+	"time"
+
+	"github.com/messaginginbox/operator/internal/dbschema"
+	"github.com/messaginginbox/operator/internal/lease"
+	"github.com/messaginginbox/operator/test/must"
+	"github.com/messaginginbox/operator/test/postgres"
+)
+
+const testLease = "3f2a91bc07"
+
+// newLeasedInbox has ten records that are 240h old, and a lease that requires 300h.
+func newLeasedInbox(t *testing.T) string {
+	t.Helper()
+	url := newExpiredInbox(t, 10)
+	conn := postgres.Connect(t, url)
+	table := lease.NewTable(symfonyTable, must.Get(dbschema.Inspect(t.Context(), conn, symfonyTable)).Or(t))
+	claim := lease.Claim{ID: testLease, Transports: []string{"orders"}, Retention: 300 * time.Hour}
+	must.Succeed(t, table.Publish(t.Context(), conn, claim))
+	return url
+}
+
+func TestLease_BlocksOthersUntilReleased(t *testing.T) {
+	url, file := newLeasedInbox(t), writeManifest(t, "")
+	run := func(arguments ...string) outcome {
+		return finish(t, command(url, append(arguments, "-f", file)...), nil)
+	}
+	run("check").must(t, exitFailure, "TooShortForOthers", "Lease "+testLease, "--lease")
+	run("release-lease", "orders").must(t, exitFailure, "not a lease id")
+	run("release-lease", "0123456789").must(t, exitFailure, "has no lease 0123456789")
+	run("prune").must(t, exitRefused, "TooShortForOthers", "300h")
+	run("release-lease", testLease).must(t, exitDone, "Released")
+	run("prune").must(t, exitDone, "deleted 10 records")
+}
+
+func TestLease_OwnLeaseExtendsRetention(t *testing.T) {
+	url := newLeasedInbox(t)
+	finish(t, command(url, "check", "-f", writeManifest(t, ""), "--lease", testLease), nil).must(t, exitDone)
+	postgres.ExecuteAt(t, url, `INSERT INTO messenger_inbox VALUES ('orders', 'old', now() - interval '400 hours')`)
+	o := finish(t, command(url, pruneArgs(t, "", "--lease", testLease)...), nil).must(t, exitDone)
+	must.Equal(t, o.report(t).RowsDeleted, 1)
+}

@@ -1,0 +1,304 @@
+//go:build integration
+
+package cli
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"github.com/messaginginbox/operator/internal/dbschema"
+	"github.com/messaginginbox/operator/internal/jobconfig"
+	"github.com/messaginginbox/operator/internal/jobrun"
+	"github.com/messaginginbox/operator/internal/lease"
+	"github.com/messaginginbox/operator/internal/pruner"
+	"github.com/messaginginbox/operator/internal/redelivery"
+	"github.com/messaginginbox/operator/test/brokers"
+	"github.com/messaginginbox/operator/test/certificates"
+	"github.com/messaginginbox/operator/test/must"
+	"github.com/messaginginbox/operator/test/postgres"
+	"github.com/messaginginbox/operator/test/symfony"
+)
+
+// Failure transports for withFailureQueue.
+const (
+	inInboxDatabase = "type: doctrine"
+	inOtherDatabase = "type: doctrine, observe: {urlSecretRef: {name: failed}}"
+	inRedis         = "type: redis, observe: {urlSecretRef: {name: failed}, stream: failed}"
+)
+
+// withFailureQueue returns the spec of an application whose failure queue has no maxAge.
+func withFailureQueue(failed string) string {
+	return `redelivery: {maxHandlerTime: 1s},
+		transports: [{name: orders, type: doctrine, failureTransport: failed}, {name: failed, inbox: false, ` + failed + `}], `
+}
+
+// seedInbox creates Symfony's inbox table with 1000 records that are 40 days old.
+func seedInbox(t *testing.T, url string) string {
+	t.Helper()
+	postgres.ExecuteAt(t, url, symfony.InboxTable, symfony.InboxIndex,
+		`INSERT INTO messenger_inbox SELECT 'orders', n::text, now() - interval '40 days' FROM generate_series(1, 1000) n`)
+	return url
+}
+
+// seedTable creates a Doctrine queue in which message 42 failed 40 days ago.
+func seedTable(t *testing.T, url string) string {
+	t.Helper()
+	conn := postgres.Connect(t, url)
+	postgres.Execute(t, conn, symfony.MessagesTable)
+	headers, body := symfony.PHP("42")
+	must.Get(conn.Exec(t.Context(), `INSERT INTO messenger_messages (headers, body, queue_name, created_at, available_at)
+		VALUES ($1, $2, 'failed', now() - interval '40 days', now() - interval '40 days')`, headers, body)).Or(t)
+	return url
+}
+
+// seedStream is seedTable for Redis. It closes the client.
+func seedStream(t *testing.T, conn *redis.Client) {
+	t.Helper()
+	must.Succeed(t, conn.XAdd(t.Context(), &redis.XAddArgs{
+		Stream: "failed", ID: fmt.Sprintf("%d-0", time.Now().AddDate(0, 0, -40).UnixMilli()),
+		Values: []any{"message", `{"body":"{}","headers":{"message_id":"42"}}`},
+	}).Err())
+	must.Succeed(t, conn.Close())
+}
+
+func newApplication(t *testing.T) string {
+	t.Helper()
+	return seedTable(t, seedInbox(t, postgres.Shared(t).NewDatabase(t)))
+}
+
+func pruneWith(t *testing.T, url, spec string, env ...string) outcome {
+	t.Helper()
+	c := command(url, pruneArgs(t, spec)...)
+	c.Env = append(c.Env, env...)
+	return finish(t, c, nil)
+}
+
+// mustHaveRecords counts all records, and those that Symfony's garbage collection would keep.
+func mustHaveRecords(t *testing.T, url string, all, renewed int64) {
+	t.Helper()
+	const count = `SELECT count(*) FROM messenger_inbox WHERE consumer = 'orders'`
+	must.Equal(t, postgres.ValueAt[int64](t, url, count), all, "records")
+	must.Equal(t, postgres.ValueAt[int64](t, url, count+` AND handled_at > now() - interval '7 days'`), renewed, "renewed records")
+}
+
+// editScanState changes the scan state that the reported run has stored, to let time pass.
+func editScanState(t *testing.T, url, spec string, report pruner.Report, edit func(*redelivery.ScanState)) {
+	t.Helper()
+	conn, config := postgres.Connect(t, url), pruneConfig(t, spec).Prune
+	table := lease.NewTable(symfonyTable, must.Get(dbschema.Inspect(t.Context(), conn, symfonyTable)).Or(t))
+	must.Succeed(t, table.AdvanceScan(t.Context(), conn, config.Lease, config.Renewal.Scope, []string{report.Scan.Queues[0].Source},
+		func(state redelivery.ScanState, _ time.Time) redelivery.ScanState {
+			must.Equal(t, state.HoldUntil.After(state.LastScan), true, "the run has stored a hold")
+			edit(&state)
+			return state
+		}))
+}
+
+func TestPrune_RenewsWaitingMessageAndDeletesTheRest(t *testing.T) {
+	broker := brokers.RunRedis(t)
+	seedStream(t, broker.Client())
+	for name, test := range map[string]struct{ failed, queueURL string }{
+		"inbox database": {inInboxDatabase, ""},
+		"other database": {inOtherDatabase, seedTable(t, postgres.Shared(t).NewDatabase(t))},
+		"redis":          {inRedis, broker.URL()},
+	} {
+		t.Run(name, func(t *testing.T) {
+			url, spec := seedInbox(t, postgres.Shared(t).NewDatabase(t)), withFailureQueue(test.failed)
+			env := "INBOX_QUEUE_FAILED_URL=" + test.queueURL
+			first := func() pruner.Report {
+				return pruneWith(t, url, spec, env).must(t, exitDone, pruner.ReasonHeld).report(t)
+			}
+			if test.queueURL == "" {
+				seedTable(t, url)
+				first()
+				time.Sleep(4 * time.Second) // The hold is twice maxHandlerTime, plus margin and rounding.
+			} else { // The hold would last days.
+				editScanState(t, url, spec, first(), func(s *redelivery.ScanState) { s.HoldUntil = s.LastScan })
+			}
+			mustHaveRecords(t, url, 1000, 1)
+
+			must.Equal(t, pruneWith(t, url, spec, env).must(t, exitDone).report(t).RowsDeleted, 999)
+			// Symfony collects garbage, and then the message is retried.
+			conn := postgres.Connect(t, url)
+			postgres.Execute(t, conn, `DELETE FROM messenger_inbox WHERE consumer = 'orders' AND handled_at < now() - interval '7 days'`)
+			must.Get(conn.Exec(t.Context(), `INSERT INTO messenger_inbox VALUES ('orders', '42', now())`)).Fails(t, "23505")
+		})
+	}
+}
+
+func TestPrune_RenewsWhileDeletionIsRefused(t *testing.T) {
+	for spec, want := range map[string]struct {
+		code    int
+		renewed int64
+		says    []string
+	}{
+		"retention: {period: 1h}":  {exitRefused, 1, []string{"TooShort", "Records renewed: 1"}},
+		"pruning: {suspend: true}": {exitRefused, 1, []string{"Suspended", "Records renewed: 1"}},
+		"suspend: true":            {exitRefused, 0, []string{"Suspended"}},
+		"pruning: {dryRun: true}":  {exitDone, 0, []string{"would renew 1 "}},
+	} {
+		t.Run(spec, func(t *testing.T) {
+			url, file := newApplication(t), writeManifest(t, withFailureQueue(inInboxDatabase)+spec)
+			finish(t, command(url, "prune", "-f", file), nil).must(t, want.code, want.says...)
+			mustHaveRecords(t, url, 1000, want.renewed)
+		})
+	}
+}
+
+func TestPrune_FailsOnIncompleteScan(t *testing.T) {
+	url := seedInbox(t, postgres.Shared(t).NewDatabase(t))
+	local, remote := withFailureQueue(inInboxDatabase), withFailureQueue(inRedis)
+	pruneWith(t, url, local).must(t, exitFailure, "incomplete", "messenger_messages")
+	pruneWith(t, url, remote).must(t, exitFailure, "INBOX_QUEUE_FAILED_URL is empty")
+	o := pruneWith(t, url, remote, "INBOX_QUEUE_FAILED_URL=redis://:hunter2@127.0.0.1:1").must(t, exitFailure, `transport "failed"`)
+	must.Equal(t, strings.Contains(o.stdout+o.stderr, "hunter2"), false, "the password is shown")
+
+	role := postgres.NewRole(t, seedTable(t, url), `GRANT ALL ON messenger_inbox, messenger_messages TO {role}`,
+		`ALTER TABLE messenger_messages ENABLE ROW LEVEL SECURITY`)
+	pruneWith(t, role.URL, local).must(t, exitFailure, "BYPASSRLS")
+	mustHaveRecords(t, url, 1000, 0)
+	postgres.ExecuteAt(t, url, role.In(`ALTER ROLE {role} BYPASSRLS`))
+	pruneWith(t, role.URL, local).must(t, exitDone)
+	mustHaveRecords(t, url, 1000, 1)
+}
+
+func TestPrune_RenewsEveryFormOfAnID(t *testing.T) {
+	forms := []string{
+		"01563e3a-b5d3-d676-4c61-efb99302bd5b", "{01563E3A-B5D3-D676-4C61-EFB99302BD5B}", "01563e3ab5d3d6764c61efb99302bd5b",
+		"01ARZ3NDEKTSV4RRFFQ69G5FAV", "01arz3ndektsv4rrffq69g5fav", "1AaLyDYFxmKZxXbNo18znE",
+	}
+	long := []string{strings.Repeat("order 5 of 2026, ", 1000)}
+	config := pruneConfig(t, withFailureQueue(inInboxDatabase))
+	config.Prune.RenewOnly = true
+	for _, test := range []struct {
+		column            string
+		records, messages []string
+	}{{"text", forms, forms}, {"uuid", forms[:1], forms}, {"text", long, long}} {
+		url := drilledDatabase(t, symfony.InboxTable, symfony.MessagesTable,
+			fmt.Sprintf(`ALTER TABLE messenger_inbox ALTER message_id TYPE %s USING message_id::%[1]s`, test.column))
+		for _, id := range test.messages {
+			postgres.ExecuteAt(t, url, `TRUNCATE messenger_inbox, messenger_messages`,
+				fmt.Sprintf(`INSERT INTO messenger_messages (headers, body, queue_name) VALUES ('{"message_id":%q}', '{}', 'failed')`, id),
+				fmt.Sprintf(`INSERT INTO messenger_inbox SELECT 'orders', unnest(ARRAY['%s'])::%s, now() - interval '40 days'`,
+					strings.Join(test.records, "','"), test.column))
+			report := must.Get(jobrun.Prune(t.Context(), config, jobconfig.Env{databaseURLVariable: url}, nil)).Or(t)
+			must.Equal(t, report.Scan.RecordsRenewed, int64(len(test.records)), fmt.Sprintf("%.40s in a %s column", id, test.column))
+		}
+	}
+}
+
+func TestPrune_UsesCredentialsOfEachQueue(t *testing.T) {
+	ca := certificates.New(t)
+	broker := brokers.RunRedisTLS(t, must.Get(ca.Issue("127.0.0.1")).Or(t), "--tls-auth-clients", "yes")
+	seedStream(t, broker.Client())
+	sentinel := brokers.RunRedisSentinel(t, brokers.SentinelOptions{Password: "opensesame", Users: []string{"watcher on >lantern +@all"}})
+	seedStream(t, must.Get(sentinel.Master(t.Context())).Or(t).Client())
+	server := postgres.Run(t, postgres.Options{TLS: true})
+	messages, _, _ := strings.Cut(seedTable(t, server.NewDatabase(t)), "?")
+	reader := must.Get(ca.IssueClient("reader")).Or(t)
+
+	const prefix = "INBOX_QUEUE_FAILED"
+	const asWatcher = `type: redis, observe: {urlSecretRef: {name: failed}, stream: failed,
+		sentinelUsername: watcher, sentinelPasswordSecretRef: {name: sentinel}}`
+	ofTable := []string{prefix + "_URL=" + messages + "?sslmode=verify-full", prefix + "_CA=" + string(server.CAPEM())}
+	ofStream := append(certificateEnv(prefix, reader), prefix+"_URL="+broker.URL(), prefix+"_CA="+string(ca.PEM))
+	ofSentinel := []string{prefix + "_URL=redis://" + sentinel.Address() + "?sentinel=" + brokers.RedisMasterName}
+	for name, test := range map[string]struct {
+		failed            string
+		env               []string
+		override, problem string
+	}{
+		"database":                     {inOtherDatabase, ofTable, "", ""},
+		"database without CA":          {inOtherDatabase, ofTable, "_CA=", "not trusted"},
+		"redis":                        {inRedis, ofStream, "", ""},
+		"redis without CA":             {inRedis, ofStream, "_CA=", "not trusted"},
+		"redis with invalid CA":        {inRedis, ofStream, "_CA=none", prefix + "_CA"},
+		"redis without key":            {inRedis, ofStream, "_KEY=", prefix + "_KEY"},
+		"sentinel":                     {inRedis, ofSentinel, "_SENTINEL_PASSWORD=opensesame", ""},
+		"sentinel user":                {asWatcher, ofSentinel, "_SENTINEL_PASSWORD=lantern", ""},
+		"sentinel with wrong password": {asWatcher, ofSentinel, "_SENTINEL_PASSWORD=opensesame", "sentinelPasswordSecretRef"},
+		"sentinel without password":    {inRedis, ofSentinel, "", "sentinelPasswordSecretRef"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			url, env := seedInbox(t, postgres.Shared(t).NewDatabase(t)), slices.Clone(test.env)
+			if test.override != "" {
+				env = append(env, prefix+test.override)
+			}
+			mustRenewUnless(t, pruneWith(t, url, withFailureQueue(test.failed), env...), url, test.problem)
+		})
+	}
+}
+
+func TestPrune_UsesClientCertificateOfEachRole(t *testing.T) {
+	ca := certificates.New(t)
+	server := postgres.Run(t, postgres.Options{TLS: true, ClientAuthority: ca.PEM, HBA: []string{"hostssl all writer,reader all cert"}})
+	postgres.ExecuteAt(t, server.URL("postgres"), "CREATE ROLE writer LOGIN SUPERUSER; CREATE ROLE reader LOGIN SUPERUSER")
+	writer, reader := must.Get(ca.IssueClient("writer")).Or(t), must.Get(ca.IssueClient("reader")).Or(t)
+	for name, test := range map[string]struct {
+		prune, scan certificates.Certificate
+		problem     string
+	}{
+		"own certificates":    {writer, reader, ""},
+		"wrong certificate":   {writer, writer, "client certificate"},
+		"missing certificate": {writer, certificates.Certificate{}, "client certificate"},
+		"wrong key":           {certificates.Certificate{Certificate: writer.Certificate, Key: reader.Key}, reader, "INBOX_DATABASE_KEY"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			url := seedTable(t, seedInbox(t, server.NewDatabase(t)))
+			_, address, _ := strings.Cut(strings.Split(url, "?")[0], "@")
+			o := pruneWith(t, "postgresql://writer@"+address, withFailureQueue(inInboxDatabase), slices.Concat(
+				certificateEnv("INBOX_DATABASE", test.prune), certificateEnv("INBOX_SCAN_DATABASE", test.scan),
+				[]string{"INBOX_DATABASE_CA=" + string(server.CAPEM()), "INBOX_SCAN_DATABASE_URL=postgresql://reader@" + address})...)
+			mustRenewUnless(t, o, url, test.problem)
+			must.Equal(t, strings.Contains(o.stdout+o.stderr, strings.Split(string(reader.Key), "\n")[1]), false, "the key is shown")
+		})
+	}
+}
+
+func certificateEnv(prefix string, issued certificates.Certificate) []string {
+	return []string{prefix + "_CERTIFICATE=" + string(issued.Certificate), prefix + "_KEY=" + string(issued.Key)}
+}
+
+// mustRenewUnless expects a first run that renews one record, or that fails with the problem.
+func mustRenewUnless(t *testing.T, o outcome, url, problem string) {
+	t.Helper()
+	if problem != "" {
+		o.must(t, exitFailure, problem)
+		mustHaveRecords(t, url, 1000, 0)
+		return
+	}
+	o.must(t, exitDone)
+	mustHaveRecords(t, url, 1000, 1)
+}
+
+func TestCheck_ScansWithoutWriting(t *testing.T) {
+	url := newApplication(t)
+	finish(t, command(url, "check", "-f", writeManifest(t, withFailureQueue(inInboxDatabase))), nil).
+		must(t, exitDone, "public.messenger_messages", "Records to renew: 1")
+	const unscanned = "type: doctrine, scan: false, redelivery: {maxAge: 48h}, observe: {queueName: failed}"
+	finish(t, command(url, "check", "-f", writeManifest(t, withFailureQueue(unscanned))), nil).must(t, exitFailure, "MaxAgeExceeded")
+	pruneWith(t, url, withFailureQueue(unscanned)).must(t, exitRefused, "MaxAgeExceeded")
+	mustHaveRecords(t, url, 1000, 0)
+	must.Equal(t, recordsLeft(t, url), 1000, "rows, including leases")
+}
+
+func TestCheck_ReportsOverdueRenewal(t *testing.T) {
+	url, spec := newApplication(t), withFailureQueue(inInboxDatabase)
+	editScanState(t, url, spec, pruneWith(t, url, spec).report(t), func(s *redelivery.ScanState) {
+		s.LastScan = s.LastScan.AddDate(0, 0, -8)
+	})
+	run := func() outcome { return finish(t, command(url, "check", "-f", writeManifest(t, spec)), nil) }
+	run().must(t, exitFailure, "RenewalOverdue")
+
+	// An operator takes over from the manual runs.
+	conn := postgres.Connect(t, url)
+	table := lease.NewTable(symfonyTable, must.Get(dbschema.Inspect(t.Context(), conn, symfonyTable)).Or(t))
+	claim := lease.Claim{ID: testLease, Transports: []string{"orders"}, Retention: time.Hour, Scope: "failed"}
+	must.Succeed(t, table.Publish(t.Context(), conn, claim))
+	run().must(t, exitDone)
+}
