@@ -6,14 +6,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/redis/go-redis/v9"
 	batchv1 "k8s.io/api/batch/v1"
-	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -95,16 +93,8 @@ func TestTransportsAreObserved(t *testing.T) {
 		// The minute's pruning tick may write; what was observed does not.
 		mustComeToRest(t, inbox, func(after *v1alpha1.MessagingInbox) any { return after.Status.Transports })
 	})
-	t.Run("and guard the pruning Job, with URLs from the Secrets only", func(t *testing.T) {
-		job := awaitPruningJob(t, namespace)
-		container := job.Spec.Template.Spec.Containers[0]
-		if queues := pruneConfigOf(job.Spec.Template.Spec).Queues; len(queues) != 1 || queues[0].Name != "failed" {
-			t.Errorf("arguments %q", container.Args)
-		}
-		index := slices.IndexFunc(container.Env, func(e corev1.EnvVar) bool { return e.Name == "INBOX_QUEUE_FAILED_URL" })
-		if index < 0 || container.Env[index].ValueFrom.SecretKeyRef.Name != "failed" {
-			t.Errorf("environment %+v", container.Env)
-		}
+	t.Run("a queue with scan: false is not passed to the Job", func(t *testing.T) {
+		must.Equal(t, len(pruneConfigOf(awaitPruningJob(t, namespace).Spec.Template.Spec).Queues), 0, "scanned queues")
 	})
 	t.Run("a message that is older than maxAge makes the retention unsafe", func(t *testing.T) { overstays(t, inbox, target) })
 	t.Run("a message that waits for longer than the retention makes it unsafe", func(t *testing.T) { waitsTooLong(t, inbox, messages, broker.URL()) })

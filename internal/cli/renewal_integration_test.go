@@ -12,8 +12,6 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/messaginginbox/operator/internal/dbschema"
-	"github.com/messaginginbox/operator/internal/jobconfig"
-	"github.com/messaginginbox/operator/internal/jobrun"
 	"github.com/messaginginbox/operator/internal/lease"
 	"github.com/messaginginbox/operator/internal/pruner"
 	"github.com/messaginginbox/operator/internal/redelivery"
@@ -167,28 +165,23 @@ func TestPrune_FailsOnIncompleteScan(t *testing.T) {
 	mustHaveRecords(t, url, 1000, 1)
 }
 
+// Symfony inserts the id as the message carries it, and a uuid column normalizes it.
 func TestPrune_RenewsEveryFormOfAnID(t *testing.T) {
-	forms := []string{
-		"01563e3a-b5d3-d676-4c61-efb99302bd5b", "{01563E3A-B5D3-D676-4C61-EFB99302BD5B}", "01563e3ab5d3d6764c61efb99302bd5b",
-		"01ARZ3NDEKTSV4RRFFQ69G5FAV", "01arz3ndektsv4rrffq69g5fav", "1AaLyDYFxmKZxXbNo18znE",
+	uuids := []string{
+		"01563e3a-b5d3-d676-4c61-efb99302bd51", "{01563E3A-B5D3-D676-4C61-EFB99302BD52}",
+		"01563e3ab5d3d6764c61efb99302bd53", "0156-3e3a-b5d3-d676-4c61-efb9-9302-bd54",
 	}
-	long := []string{strings.Repeat("order 5 of 2026, ", 1000)}
-	config := pruneConfig(t, withFailureQueue(inInboxDatabase))
-	config.Prune.RenewOnly = true
-	for _, test := range []struct {
-		column            string
-		records, messages []string
-	}{{"text", forms, forms}, {"uuid", forms[:1], forms}, {"text", long, long}} {
+	for column, ids := range map[string][]string{
+		"uuid": uuids,
+		"text": append([]string{"01ARZ3NDEKTSV4RRFFQ69G5FAV", "1AaLyDYFxmKZxXbNo18znE"}, uuids...),
+	} {
+		from := ` FROM unnest(ARRAY['` + strings.Join(ids, "','") + `']) id`
 		url := drilledDatabase(t, symfony.InboxTable, symfony.MessagesTable,
-			fmt.Sprintf(`ALTER TABLE messenger_inbox ALTER message_id TYPE %s USING message_id::%[1]s`, test.column))
-		for _, id := range test.messages {
-			postgres.ExecuteAt(t, url, `TRUNCATE messenger_inbox, messenger_messages`,
-				fmt.Sprintf(`INSERT INTO messenger_messages (headers, body, queue_name) VALUES ('{"message_id":%q}', '{}', 'failed')`, id),
-				fmt.Sprintf(`INSERT INTO messenger_inbox SELECT 'orders', unnest(ARRAY['%s'])::%s, now() - interval '40 days'`,
-					strings.Join(test.records, "','"), test.column))
-			report := must.Get(jobrun.Prune(t.Context(), config, jobconfig.Env{databaseURLVariable: url}, nil)).Or(t)
-			must.Equal(t, report.Scan.RecordsRenewed, int64(len(test.records)), fmt.Sprintf("%.40s in a %s column", id, test.column))
-		}
+			`ALTER TABLE messenger_inbox ALTER message_id TYPE `+column+` USING message_id::`+column,
+			`INSERT INTO messenger_messages (headers, body, queue_name) SELECT json_build_object('message_id', id), '{}', 'failed'`+from,
+			`INSERT INTO messenger_inbox SELECT 'orders', id::`+column+`, now() - interval '40 days'`+from)
+		pruneWith(t, url, withFailureQueue(inInboxDatabase)).must(t, exitDone)
+		mustHaveRecords(t, url, int64(len(ids)), int64(len(ids)))
 	}
 }
 

@@ -58,7 +58,7 @@ func TestPruneByHandKeepsLongerUntilItIsTold(t *testing.T) {
 	target := newExpiredInbox(t, 100)
 	postgres.ExecuteAt(t, target, rows)
 	o := finish(t, command(target, prune...), nil)
-	if r := o.report(t); o.code != 0 || r.RowsDeleted != 100 || !strings.Contains(r.Message, "26h0m0s longer") || !strings.Contains(r.Message, "--zone-margin=0s") {
+	if r := o.report(t); o.code != 0 || r.RowsDeleted != 100 || !strings.Contains(r.Message, "26h0m0s longer") || !strings.Contains(r.Message, "not been verified") {
 		t.Errorf("exit code %d, report %s%s", o.code, o.stdout, o.stderr)
 	}
 	o = finish(t, command(target, append(prune, "--zone-margin=0s")...), nil)

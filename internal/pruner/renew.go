@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgtype"
@@ -59,6 +60,9 @@ const (
 	// renewAttempts is how often a batch is tried while stale records remain in it.
 	renewAttempts = 4
 )
+
+// uuidPunctuation removes the braces and hyphens that PostgreSQL accepts in a uuid, but pgx does not.
+var uuidPunctuation = strings.NewReplacer("{", "", "}", "", "-", "")
 
 // renewer renews the records of the messages of one scan.
 type renewer struct {
@@ -147,7 +151,7 @@ func (n *renewer) visit(ctx context.Context, m waiting.Message) error {
 	for _, id := range m.IDs {
 		if n.table.idType != "uuid" {
 			n.pending = append(n.pending, id)
-		} else if uuid := (pgtype.UUID{}); uuid.Scan(id) == nil {
+		} else if uuid := (pgtype.UUID{}); uuid.Scan(uuidPunctuation.Replace(id)) == nil {
 			n.pending = append(n.pending, uuid.String())
 		}
 	}
