@@ -63,7 +63,7 @@ func (v *verdict) claims() {
 			v.complain("the report says %d records of the transport %q, and there are %d", told.Records, told.Transport, kept)
 		}
 	}
-	oldest, found := v.after.proofs().oldest()
+	oldest, found := v.after.withoutLeases().oldest()
 	if at := r.OldestRemaining; at != nil && (!found || !v.same(*at, oldest)) {
 		v.complain("the oldest remaining is of %s, and in the table it is %v", at, oldest)
 	} else if at == nil && found && v.ordered && r.Result == pruner.ResultDone {

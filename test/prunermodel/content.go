@@ -98,7 +98,7 @@ func randomContent(d dice, t table, s scene) *content {
 			c.add(d, t, nil)
 		}
 	}
-	c.addNotices(d, s)
+	c.addLeases(d, s)
 	c.shuffle(d)
 	return c
 }

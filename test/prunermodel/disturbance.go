@@ -30,12 +30,12 @@ const (
 	recordsLocked = "another session locks records"
 	slowDeletes   = "deletes are slow, and the statement time-out is short"
 	damaged       = "a proxy"
-	spokenUp      = "a resource of another cluster says that it needs the proofs"
+	lateLease     = "another resource publishes an unbounded lease"
 )
 
 func randomDisturbance(d dice) disturbance {
 	x := disturbance{
-		kind:    pick(d, killed, killed, killed, stopped, terminated, terminated, restarted, crashed, tableLocked, partLocked, partLocked, recordsLocked, recordsLocked, slowDeletes, damaged, damaged, damaged, spokenUp, spokenUp),
+		kind:    pick(d, killed, killed, killed, stopped, terminated, terminated, restarted, crashed, tableLocked, partLocked, partLocked, recordsLocked, recordsLocked, slowDeletes, damaged, damaged, damaged, lateLease, lateLease),
 		after:   pick(d, 0, 1, 1, 2, 3, d.between(0, 30)),
 		delay:   pick(d, 0, d.within(2*time.Millisecond), d.within(20*time.Millisecond)),
 		hold:    pick(d, 30*time.Millisecond, 300*time.Millisecond, time.Hour),

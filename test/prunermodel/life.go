@@ -24,7 +24,7 @@ func live(ctx context.Context, url string, t table, before records, d dice) (lif
 	}
 	defer func() { _ = conn.Close(background) }() // it may be lost
 	keys := make([]key, 0, len(before))
-	for k := range before.proofs() {
+	for k := range before.withoutLeases() {
 		keys = append(keys, k)
 	}
 	for ctx.Err() == nil && err == nil {

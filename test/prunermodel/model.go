@@ -1,7 +1,7 @@
 // Package prunermodel checks the pruner against a model of what it may delete, in random
 // episodes on a real PostgreSQL: random tables, records, options and faults.
 //
-// The model is written from DESIGN.md, section 7, and docs/database.md, not from the
+// The model is written from docs/database.md, not from the
 // pruner's code, of which it uses only the public functions. It knows no SQL, no slices and
 // no index: it says which records are due, and what a report may claim.
 package prunermodel

@@ -49,7 +49,7 @@ func (p *part) play(ctx context.Context) (wrong []string, err error) {
 	if len(p.slow()) > 0 {
 		undo = []string{"DROP TRIGGER slow ON {table}"}
 	}
-	return judge(seen), errors.Join(p.stage.build(ctx, p.table, undo), p.stage.silence(ctx, p.table))
+	return judge(seen), errors.Join(p.stage.build(ctx, p.table, undo), p.stage.releaseLateLease(ctx, p.table))
 }
 
 // slow are the statements that make each DELETE take a while.
@@ -113,7 +113,7 @@ func (p *part) run(ctx context.Context, seen *observation) error {
 	if fired || p.disturbance.alwaysMet() {
 		seen.disturbed = p.disturbance.kind
 	}
-	seen.thereThen = s.thereThen
+	seen.atLateLease = s.atLateLease
 	err = errors.Join(err, strikeErr, endLife())
 	if ctx.Err() != nil {
 		err = errors.Join(err, fmt.Errorf("the run does not end: %w", ctx.Err()))

@@ -22,10 +22,10 @@ type striker struct {
 	progress chan struct{} // a sign of progress
 	ended    chan struct{} // the run has ended
 	fired    bool
-	// thereThen are the records at the moment at which a resource of another cluster spoke up.
-	thereThen records
-	err       error
-	done      chan struct{}
+	// atLateLease are the records at the moment at which a lease was published.
+	atLateLease records
+	err         error
+	done        chan struct{}
 }
 
 // start begins to wait for the moment.
@@ -103,8 +103,8 @@ func (s *striker) strike(ctx context.Context) (fired bool, err error) {
 		return s.lock(ctx, "LOCK TABLE "+s.table.anyPartition(s.records)+" IN "+lockMode(s.records)+" MODE")
 	case recordsLocked:
 		return s.lock(ctx, fmt.Sprintf("SELECT 1 FROM {table} ORDER BY {id} LIMIT %d FOR UPDATE", s.records))
-	case spokenUp:
-		return s.speakUp(ctx)
+	case lateLease:
+		return s.publishLateLease(ctx)
 	case damaged:
 		s.proxy.arm(s.damage)
 	}

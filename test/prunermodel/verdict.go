@@ -19,8 +19,8 @@ type observation struct {
 	ordered bool
 	// snapshots says that the statements of one transaction see the same.
 	snapshots bool
-	// thereThen are the records when a resource of another cluster spoke up during the run.
-	thereThen records
+	// atLateLease are the records when a lease was published during the run.
+	atLateLease records
 	// disturbed is the kind of what happened to the run; nothing when nothing did.
 	disturbed string
 	obstacle  obstacle
@@ -33,11 +33,11 @@ type observation struct {
 func judge(o observation) []string {
 	v := &verdict{observation: o}
 	v.cutoff()
-	v.due, v.uncovered = v.law.split(o.before.proofs())
-	v.spent = v.law.spent(o.before, o.began)
+	v.due, v.uncovered = v.law.split(o.before.withoutLeases())
+	v.expiredLeases = v.law.expiredLeases(o.before, o.began)
 	v.went = o.before.without(o.after)
 	v.table()
-	v.notices()
+	v.checkLeases()
 	v.counts()
 	if o.told.unwritten != "" {
 		v.complain("the report cannot be written: %s", o.told.unwritten)
@@ -59,8 +59,8 @@ func judge(o observation) []string {
 type verdict struct {
 	observation
 	due, uncovered records // of those before
-	spent          records // notices that a run may delete
-	forbidden      bool    // another resource needs the proofs
+	expiredLeases  records // lease rows that a run may delete
+	forbidden      bool    // a lease forbids deletion
 	went           records
 	wrong          []string
 }
@@ -87,13 +87,13 @@ func (v *verdict) cutoff() {
 func (v *verdict) table() {
 	for k, m := range v.went {
 		_, due := v.due[k]
-		_, spent := v.spent[k]
+		_, expiredLease := v.expiredLeases[k]
 		switch {
 		case v.job.DryRun:
 			v.complain("%v went in a dry run", k)
 		case v.renewed[k]:
 			v.complain("%v was renewed, and went", k)
-		case !due && !spent:
+		case !due && !expiredLease:
 			v.complain("%v of %s went, which is not due: %s", k, m, v.why(k))
 		}
 	}
@@ -101,7 +101,7 @@ func (v *verdict) table() {
 		was, found := v.before[k]
 		switch {
 		case v.unsure[k] || v.inserted[k] || v.renewed[k]:
-		case !found && k.isNotice() && v.disturbed == spokenUp:
+		case !found && k.isLease() && v.disturbed == lateLease:
 		case !found:
 			v.complain("%v appeared", k)
 		case m != was:
@@ -173,15 +173,15 @@ func (v *verdict) result() {
 		if left := len(v.left()); left > 0 && !v.job.DryRun && v.disturbed != crashed {
 			v.complain("the run is done, and %d of %d due records are left, such as %v", left, len(v.due), anyOf(v.left()))
 		}
-		if left := v.spent.without(v.went); len(left) > 0 && !v.job.DryRun && v.disturbed == nothing {
-			v.complain("the run is done, and %d notices are left that hold no more, such as %v", len(left), anyOf(left))
+		if left := v.expiredLeases.without(v.went); len(left) > 0 && !v.job.DryRun && v.disturbed == nothing {
+			v.complain("the run is done, and %d expired leases are left, such as %v", len(left), anyOf(left))
 		}
 		touched := int64(len(v.renewed) + len(v.unsure))
 		if due := int64(len(v.due)); v.job.DryRun && (r.RowsDeleted > due || r.RowsDeleted < due-touched) {
 			v.complain("the dry run counts %d records, and %d are due", r.RowsDeleted, due)
 		}
 	case pruner.ResultRefused:
-		if r.RowsDeleted != 0 && !v.obstacle.keepsSome() && v.disturbed != spokenUp {
+		if r.RowsDeleted != 0 && !v.obstacle.keepsSome() && v.disturbed != lateLease {
 			v.complain("the run was refused after it deleted %d records", r.RowsDeleted)
 		}
 	case pruner.ResultTimeLimit, pruner.ResultFailed:

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/messaginginbox/operator/internal/lease"
 	"github.com/messaginginbox/operator/internal/pruner"
 )
 
@@ -95,12 +96,12 @@ func TestWhatIsWrongIsFound(t *testing.T) {
 		{"done over an obstacle", func(o *observation) { o.obstacle = obstacle{name: "hidden", make: []string{"x"}, refused: true} }, "not Refused"},
 		{"a result that there is not", func(o *observation) { o.told.report.Result = "Well" }, `the result is "Well"`},
 		{"an error of a run that is done", func(o *observation) { o.told.err = "x" }, "the error"},
-		{"another resource needs the proofs for longer", func(o *observation) { says(o, 3601, noon.Add(-time.Minute)) }, "another resource needs them"},
-		{"another resource needs them for ever", func(o *observation) { says(o, unboundedSeconds, noon.Add(-300*24*time.Hour)) }, "another resource needs them"},
-		{"done although another resource needs them", func(o *observation) { says(o, 3601, noon.Add(-time.Minute)) }, "not Refused"},
-		{"a notice that holds went", func(o *observation) { delete(o.after, says(o, 3600, noon.Add(-49*time.Hour+2*time.Minute))) }, "which is not due"},
-		{"a notice that holds no more stays", func(o *observation) { says(o, 60, noon.Add(-50*time.Hour)) }, "1 notices are left"},
-		{"records went after a resource spoke up", func(o *observation) { o.disturbed, o.thereThen = spokenUp, o.before }, "after another resource said"},
+		{"longer lease", func(o *observation) { addLease(o, 3601, noon.Add(-time.Minute)) }, "despite a lease"},
+		{"unbounded lease", func(o *observation) { addLease(o, unboundedSeconds, noon.Add(-300*24*time.Hour)) }, "despite a lease"},
+		{"done despite a lease", func(o *observation) { addLease(o, 3601, noon.Add(-time.Minute)) }, "not Refused"},
+		{"valid lease deleted", func(o *observation) { delete(o.after, addLease(o, 3600, noon.Add(-49*time.Hour+2*time.Minute))) }, "which is not due"},
+		{"expired lease kept", func(o *observation) { addLease(o, 60, noon.Add(-50*time.Hour)) }, "1 expired leases are left"},
+		{"late lease ignored", func(o *observation) { o.disturbed, o.atLateLease = lateLease, o.before }, "after a lease was published"},
 		{"no report", func(o *observation) { o.told.report = nil }, "there is no report"},
 		{"a report that cannot be written", func(o *observation) { o.told.report, o.told.unwritten = nil, "year" }, "cannot be written"},
 	}
@@ -115,26 +116,22 @@ func TestWhatIsWrongIsFound(t *testing.T) {
 	}
 }
 
-// says adds a notice of a resource of another cluster.
-func says(o *observation, seconds int64, renewed time.Time) key {
-	n := notice{writer: "0123456789", transport: transportDigest("orders"), seconds: seconds, renewed: renewed}
-	k := key{transport: noticeTransport, id: n.id()}
-	o.before[k], o.after[k] = moment{at: momentBefore(renewed)}, moment{at: momentBefore(renewed)}
+// addLease adds a lease of another resource.
+func addLease(o *observation, seconds int64, written time.Time) key {
+	l := leaseRow{lease: "0123456789", transport: lease.TransportDigest("orders"), seconds: seconds}
+	k := key{transport: lease.TransportName, id: l.id()}
+	o.before[k], o.after[k] = moment{at: written}, moment{at: written}
 	return k
 }
 
-func TestWhatNoticesAllow(t *testing.T) {
+func TestJudge_AcceptsRunsThatHonorLeases(t *testing.T) {
 	for name, change := range map[string]func(*observation){
-		"another resource needs the proofs as long": func(o *observation) { says(o, 3600, noon.Add(-time.Minute)) },
-		"a notice that holds no more goes": func(o *observation) {
-			delete(o.after, says(o, 60, noon.Add(-50*time.Hour)))
+		"lease as long as the retention": func(o *observation) { addLease(o, 3600, noon.Add(-time.Minute)) },
+		"expired lease deleted": func(o *observation) {
+			delete(o.after, addLease(o, 60, noon.Add(-50*time.Hour)))
 			o.told.rows, o.told.report.RowsDeleted, o.told.report.Message = 3, 3, ""
 		},
-		"less was said later": func(o *observation) {
-			says(o, 7200, noon.Add(-2*time.Hour))
-			says(o, 1800, noon.Add(-time.Hour))
-		},
-		"nothing goes after a resource spoke up": func(o *observation) { o.disturbed, o.thereThen = spokenUp, o.after },
+		"late lease honored": func(o *observation) { o.disturbed, o.atLateLease = lateLease, o.after },
 	} {
 		t.Run(name, func(t *testing.T) {
 			o := faultless()

@@ -1,0 +1,174 @@
+package prunermodel
+
+import (
+	"context"
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/messaginginbox/operator/internal/lease"
+)
+
+const (
+	day = 24 * time.Hour
+	// lateLeaseID is the id of the lease that is published during a run.
+	lateLeaseID = "feedfeed00"
+	// unboundedSeconds encodes a retention without a bound.
+	unboundedSeconds = 0xffffffff
+)
+
+// leaseRow is the retention that a resource without scanned queues requires for one transport.
+// The model encodes and evaluates it independently of package lease.
+type leaseRow struct {
+	lease     string // ten hexadecimal digits
+	transport string // digest of the name
+	seconds   int64
+	written   time.Time
+}
+
+var leaseRowFormat = regexp.MustCompile(`^1b01([0-9a-f]{8})0000([0-9a-f]{6})([0-9a-f]{10})$`)
+
+func (l leaseRow) id() string {
+	return fmt.Sprintf("1b01%08x0000%s%s", l.seconds, l.transport, l.lease)
+}
+
+func parseLeaseRow(k key, m moment) (l leaseRow, ok bool) {
+	parts := leaseRowFormat.FindStringSubmatch(plain(k.id))
+	if parts == nil {
+		return leaseRow{}, false
+	}
+	seconds, _ := strconv.ParseInt(parts[1], 16, 64) // validated by leaseRowFormat
+	return leaseRow{lease: parts[3], transport: parts[2], seconds: seconds, written: m.at}, true
+}
+
+// leaseTime formats the time of a lease row. A column without a time zone ignores the offset.
+func leaseTime(at time.Time) string { return at.UTC().Format(time.DateTime) + "+00" }
+
+func (l leaseRow) retention() time.Duration { return time.Duration(l.seconds) * time.Second }
+
+func (l leaseRow) expired(now time.Time) bool {
+	return !now.Before(l.written.Add(min(l.retention(), 363*day) + 2*day))
+}
+
+// blocks reports whether the lease forbids the job to delete. Leases count in whole seconds.
+func (l leaseRow) blocks(j job, now time.Time) bool {
+	shared := j.Transports == nil ||
+		slices.ContainsFunc(j.Transports, func(name string) bool { return lease.TransportDigest(name) == l.transport })
+	return shared && !l.expired(now) && (l.seconds == unboundedSeconds || l.retention()-j.Retention >= time.Second)
+}
+
+func (k key) isLease() bool { return !k.noTransport && k.transport == lease.TransportName }
+
+func (r records) withoutLeases() records {
+	rest := records{}
+	for k, m := range r {
+		if !k.isLease() {
+			rest[k] = m
+		}
+	}
+	return rest
+}
+
+// forbidden reports whether a lease blocks the job or is unreadable.
+func (r records) forbidden(j job, now time.Time) bool {
+	for k, m := range r {
+		if l, ok := parseLeaseRow(k, m); k.isLease() && (!ok || l.blocks(j, now)) {
+			return true
+		}
+	}
+	return false
+}
+
+// expiredLeases returns the expired lease rows that are older than the cutoff.
+func (l law) expiredLeases(all records, now time.Time) records {
+	expired := records{}
+	for k, m := range all {
+		if row, ok := parseLeaseRow(k, m); k.isLease() && ok && row.expired(now) && l.expired(m) {
+			expired[k] = m
+		}
+	}
+	return expired
+}
+
+// addLeases adds random leases of other resources.
+func (c *content) addLeases(d dice, s scene) {
+	if !d.chance(40) {
+		return
+	}
+	add := func(id string, age time.Duration) {
+		c.transports, c.ids = append(c.transports, new(lease.TransportName)), append(c.ids, &id)
+		c.times = append(c.times, new(leaseTime(s.now.Add(-age))))
+	}
+	retention := int64(s.retention / time.Second)
+	names := append([]string{"never used", "elsewhere"}, transports...)
+	for range d.between(1, 6) {
+		l := leaseRow{
+			lease:     fmt.Sprintf("%010x", d.Uint64N(1<<40)),
+			transport: lease.TransportDigest(pick(d, names...)),
+			seconds:   pick(d, 1, retention/2, retention),
+		}
+		age := d.within(40 * time.Hour)
+		switch d.IntN(10) {
+		case 0: // longer than the retention
+			l.seconds = pick(d, retention+1, 2*retention, unboundedSeconds)
+		case 1, 2, 3: // expired
+			l.seconds = pick(d, 1, retention, 2*retention)
+			age = l.retention() + 49*time.Hour + d.within(200*day)
+		}
+		add(l.id(), age)
+	}
+	if d.chance(5) {
+		add(fmt.Sprintf("1b0f%028x", 1), time.Hour) // unreadable
+	}
+}
+
+// publishLateLease publishes an unbounded lease between two DELETEs, and takes a snapshot.
+func (s *striker) publishLateLease(ctx context.Context) (fired bool, err error) {
+	conn, err := s.stage.connect(ctx)
+	if err != nil {
+		return false, err
+	}
+	defer func() { _ = conn.Close(ctx) }() // the transaction has ended
+	err = pgx.BeginFunc(ctx, conn, func(tx pgx.Tx) error {
+		script := "SET lock_timeout = '5s'; LOCK TABLE {table} IN EXCLUSIVE MODE"
+		for _, name := range append([]string{"never used"}, transports...) {
+			l := leaseRow{lease: lateLeaseID, transport: lease.TransportDigest(name), seconds: unboundedSeconds}
+			script += fmt.Sprintf("; INSERT INTO {table} ({transport}, {id}, {time}) VALUES ('%s', '%s', '%s')",
+				lease.TransportName, l.id(), leaseTime(time.Now()))
+		}
+		if _, err = tx.Exec(ctx, s.table.sql(script)); err != nil {
+			return err
+		}
+		s.atLateLease, _, err = snapshot(ctx, conn, s.table)
+		return err
+	})
+	return err == nil, err
+}
+
+func (s *stage) releaseLateLease(ctx context.Context, t table) error {
+	return s.execute(ctx, t.sql(fmt.Sprintf("DELETE FROM {table} WHERE {transport} = '%s' AND right({id}::text, 10) = '%s'",
+		lease.TransportName, lateLeaseID)))
+}
+
+// checkLeases checks that the run deleted no record that a lease requires.
+func (v *verdict) checkLeases() {
+	v.forbidden = v.before.forbidden(v.job, v.began)
+	if v.forbidden && len(v.went) > 0 {
+		v.complain("%d records were deleted despite a lease, such as %v", len(v.went), anyOf(v.went))
+	}
+	if v.disturbed != lateLease || v.job.Transports != nil && len(v.job.Transports) == 0 {
+		return
+	}
+	// Above READ COMMITTED, one batch may have taken its snapshot before the lease was committed.
+	allowed := int64(0)
+	if v.snapshots {
+		allowed = v.slice()
+	}
+	if gone := v.atLateLease.withoutLeases().without(v.after); int64(len(gone)) > allowed {
+		v.complain("%d records were deleted after a lease was published, such as %v", len(gone), anyOf(gone))
+	}
+}
