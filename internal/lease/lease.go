@@ -61,6 +61,8 @@ type Set struct {
 	Now time.Time
 	// RowIDs are the message ids of the rows, including unreadable ones.
 	RowIDs []string
+	// Versions identify the state of each row for Table.Changed.
+	Versions []string
 
 	rows []row
 }

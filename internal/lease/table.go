@@ -25,9 +25,12 @@ const IsRecord = `{transport} IS DISTINCT FROM '` + TransportName + `'`
 // rowID is a row's message id as parseRow expects it.
 const rowID = `replace(left(coalesce({id}::text, ''), 64), '-', '')`
 
+// rowVersion includes the row's time, because refreshing an expired lease changes nothing else.
+const rowVersion = `concat({id}::varchar(64), '@', extract(epoch FROM {time}))`
+
 const (
 	selectClock = `SELECT clock_timestamp() FROM set_config('enable_seqscan', 'off', true)`
-	selectRows  = `SELECT ` + rowID + `, {time} FROM {table} WHERE {isLease} LIMIT $1`
+	selectRows  = `SELECT ` + rowID + `, ` + rowVersion + `, {time} FROM {table} WHERE {isLease} LIMIT $1`
 	lockLease   = `SELECT pg_advisory_xact_lock(hashtextextended('` + TransportName + `' || $1::text, 0))`
 	insertRow   = `
 INSERT INTO {table} ({transport}, {id}, {time})
@@ -77,10 +80,10 @@ func (t Table) sql(statement string) string {
 }
 
 // Changed returns an SQL condition that is true if a lease has changed since it was read. Its
-// parameter, whose number replaces %d, is Set.RowIDs. The caller fills in {table}, {transport} and
-// {id}. PostgreSQL evaluates it once per statement.
+// parameter, whose number replaces %d, is Set.Versions. The caller fills in {table}, {transport},
+// {id} and {time}. PostgreSQL evaluates it once per statement.
 func (t Table) Changed() string {
-	return `EXISTS (SELECT FROM {table} AS lease WHERE ` + t.isLease + ` AND ` + rowID + ` <> ALL ($%d::text[]))`
+	return `EXISTS (SELECT FROM {table} AS lease WHERE ` + t.isLease + ` AND ` + rowVersion + ` <> ALL ($%d::text[]))`
 }
 
 // OneOf returns an SQL condition for the lease rows with the given ids, to be filled in like Changed.
@@ -99,7 +102,7 @@ func (t Table) Read(ctx context.Context, db database.Beginner) (set Set, err err
 }
 
 func (t Table) read(ctx context.Context, tx pgx.Tx) (Set, error) {
-	set := Set{RowIDs: []string{}}
+	set := Set{Versions: []string{}}
 	if err := tx.QueryRow(ctx, selectClock).Scan(&set.Now); err != nil {
 		return Set{}, err
 	}
@@ -107,10 +110,10 @@ func (t Table) read(ctx context.Context, tx pgx.Tx) (Set, error) {
 	if err != nil {
 		return Set{}, err
 	}
-	var id string
+	var id, version string
 	var written time.Time
-	_, err = pgx.ForEachRow(rows, []any{&id, &written}, func() error {
-		set.RowIDs = append(set.RowIDs, id)
+	_, err = pgx.ForEachRow(rows, []any{&id, &version, &written}, func() error {
+		set.RowIDs, set.Versions = append(set.RowIDs, id), append(set.Versions, version)
 		if r, ok := parseRow(id, written); ok {
 			set.rows = append(set.rows, r)
 		}

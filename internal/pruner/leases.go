@@ -46,7 +46,7 @@ func (r *run) readLeases(ctx context.Context) (safe safeCutoff, err error) {
 		}
 		return safe, refuse(reason, "%s", strings.TrimSuffix(why, "."))
 	}
-	r.deleter.knownLeases, r.expiredLeases = set.RowIDs, verdict.Expired
+	r.deleter.knownLeases, r.expiredLeases = set.Versions, verdict.Expired
 
 	if verdict.HeldBy != "" {
 		safe = safeCutoff{verdict.SafeCutoff, "until lease " + verdict.HeldBy + " of another MessagingInbox advances"}

@@ -163,7 +163,18 @@ func TestPrune_HonorsLeaseWrittenDuringRun(t *testing.T) {
 	}
 }
 
-// The retention was raised while the node of an old run could reach the database and not the API server.
+func TestPrune_StopsWhenExpiredLeaseIsRefreshed(t *testing.T) {
+	i := symfonyLayout.newInbox(t, "timestamp(0)")
+	i.fill(2000, week+time.Hour)
+	i.publish(green, 300*time.Hour, "orders")
+	i.ago(15)
+	o := i.options()
+	o.BatchSize = 100
+	report, remaining := i.pruneWhile(o, func() { i.publish(green, 300*time.Hour, "orders") })
+	i.expect(report, ResultRefused, ReasonTooShortForOthers, 2000-remaining)
+}
+
+// A Job on a node that cannot reach the API server keeps running after the retention is raised.
 func TestPrune_StopsWhenOwnLeaseGrows(t *testing.T) {
 	i := newInbox(t, "timestamptz")
 	i.fill(2000, week+time.Hour)
