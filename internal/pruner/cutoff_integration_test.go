@@ -26,7 +26,7 @@ func (i *inbox) pruneBefore(cutoff string) {
 	r.session = &session{conn: conn, pooled: true, lockTimeout: time.Second, statementTimeout: 10 * time.Second}
 	position := instant
 	if tab.zoneless {
-		position = must.Get(earliestReading(ctx, r.session, instant, tab.timeZone)).Or(i.t)
+		position = must.Get(earliestWallTime(ctx, r.session, instant, tab.timeZone)).Or(i.t)
 	}
 	r.deleter = &deleter{session: r.session, table: tab}
 	w := must.Get(newScanner(ctx, r.deleter, cutoffAt(instant, position))).Or(i.t)

@@ -4,7 +4,6 @@ package pruner
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -32,19 +31,10 @@ func (i *inbox) publish(id string, retention time.Duration, transports ...string
 	must.Succeed(i.t, i.leases().Publish(i.t.Context(), i.conn, claim))
 }
 
-// ago backdates all leases.
-func (i *inbox) ago(days int) {
+func (i *inbox) backdateLeases(days int) {
 	i.t.Helper()
-	i.exec(fmt.Sprintf("UPDATE %s SET handled_at = handled_at - %d * interval '1 day' WHERE consumer = '%s'", i.table, days, lease.TransportName))
-}
-
-func (i *inbox) mustSay(r Report, parts ...string) {
-	i.t.Helper()
-	for _, part := range parts {
-		if !strings.Contains(r.Message, part) {
-			i.t.Errorf("the report does not say %q: %s", part, r.Message)
-		}
-	}
+	i.exec("UPDATE messenger_inbox SET handled_at = handled_at - $1::int * interval '1 day' WHERE consumer = $2",
+		days, lease.TransportName)
 }
 
 func TestPrune_HonorsOtherLeasesUntilTheyExpire(t *testing.T) {
@@ -55,29 +45,29 @@ func TestPrune_HonorsOtherLeasesUntilTheyExpire(t *testing.T) {
 			i.fill(expired, week+time.Hour)
 			i.exec("INSERT INTO messenger_inbox VALUES ('orders', 'young', now())")
 			i.publish(green, 300*time.Hour, "orders", "mail")
-			here := i.options()
-			here.Lease = blue
+			leased := i.options()
+			leased.Lease = blue
 
-			refused := i.prune(here)
+			refused := i.prune(leased)
 			i.expect(refused, ResultRefused, ReasonTooShortForOthers, 0)
-			i.mustSay(refused, "Lease "+green, "requires a retention of 300h")
-			byHand := i.options()
-			byHand.Transports = []string{"orders"}
-			byHand.ZoneMargin = nil
-			refused = i.prune(byHand)
+			must.Say(t, refused.Message, "Lease "+green, "requires a retention of 300h")
+			manual := i.options()
+			manual.Transports = []string{"orders"}
+			manual.ZoneMargin = nil
+			refused = i.prune(manual)
 			i.expect(refused, ResultRefused, ReasonTooShortForOthers, 0)
 			if !strings.HasPrefix(refused.Message, "Lease ") {
 				t.Errorf("the report does not begin with the cause: %s", refused.Message)
 			}
-			byHand.DryRun = true
-			i.expect(i.prune(byHand), ResultRefused, ReasonTooShortForOthers, 0)
+			manual.DryRun = true
+			i.expect(i.prune(manual), ResultRefused, ReasonTooShortForOthers, 0)
 
-			elsewhere := i.options()
-			elsewhere.Transports = []string{"reports"}
-			i.expect(i.prune(elsewhere), ResultDone, ReasonCompleted, 0)
+			unshared := i.options()
+			unshared.Transports = []string{"reports"}
+			i.expect(i.prune(unshared), ResultDone, ReasonCompleted, 0)
 
-			i.ago(15) // 360 hours: longer than its window and two days
-			i.expect(i.prune(here), ResultDone, ReasonCompleted, expired+2)
+			i.backdateLeases(15) // longer than the retention plus the grace period
+			i.expect(i.prune(leased), ResultDone, ReasonCompleted, expired+2)
 			if left := i.number("SELECT count(*) FROM messenger_inbox WHERE consumer = $1", lease.TransportName); left != 0 {
 				t.Errorf("%d expired leases are left", left)
 			}
@@ -88,9 +78,9 @@ func TestPrune_HonorsOtherLeasesUntilTheyExpire(t *testing.T) {
 func TestPrune_DoesNotTreatLeasesAsRecords(t *testing.T) {
 	i := newInbox(t, "timestamp(0)")
 	i.publish(green, 100*time.Hour, "orders")
-	i.ago(8) // it held until two days and a bit ago
+	i.backdateLeases(8) // green has expired
 	i.publish(blue, week, "orders", "mail")
-	i.ago(8) // it holds for another day
+	i.backdateLeases(8) // blue is valid for another day
 	all := i.options()
 	all.Lease = blue
 	report := i.prune(all)
@@ -104,17 +94,21 @@ func TestPrune_DoesNotTreatLeasesAsRecords(t *testing.T) {
 		t.Errorf("oldest %v, uncovered %+v, %d deleted", report.OldestRemaining, report.Uncovered, report.RowsDeleted)
 	}
 	if left := i.count(); left != 2 {
-		t.Errorf("%d leases are left, want the 2 that hold", left)
+		t.Errorf("%d leases are left, want the 2 unexpired ones", left)
 	}
 }
 
 func TestPrune_RefusesUnreadableLeases(t *testing.T) {
-	for name, id := range map[string]string{"of a later version": "1b0f" + strings.Repeat("0", 28), "of nobody": "'; DROP TABLE messenger_inbox; --"} {
+	for name, id := range map[string]string{
+		"later version": "1b0f" + strings.Repeat("0", 28),
+		"garbage":       "'; DROP TABLE messenger_inbox; --",
+	} {
 		t.Run(name, func(t *testing.T) {
 			i := newInbox(t, "timestamptz")
 			i.fill(100, week+time.Hour)
 			i.publish(green, time.Hour, "orders")
-			i.exec("INSERT INTO messenger_inbox SELECT consumer, $1, handled_at FROM messenger_inbox WHERE consumer = $2", id, lease.TransportName)
+			i.exec("INSERT INTO messenger_inbox SELECT consumer, $1, handled_at FROM messenger_inbox WHERE consumer = $2",
+				id, lease.TransportName)
 			report := i.prune(i.options())
 			i.expect(report, ResultRefused, ReasonLeaseUnreadable, 0)
 			if strings.Contains(report.Message, id) {
@@ -126,23 +120,26 @@ func TestPrune_RefusesUnreadableLeases(t *testing.T) {
 	}
 }
 
-// A lease that appears between the look of a run and its statement: the statement itself refuses.
 func TestPrune_HonorsLeaseWrittenDuringRun(t *testing.T) {
-	const byPages, oneMoment = "DROP INDEX messenger_inbox_handled_at_idx", "UPDATE messenger_inbox SET handled_at = '2020-01-01'"
+	const (
+		byPages = "DROP INDEX messenger_inbox_handled_at_idx"
+		ties    = "UPDATE messenger_inbox SET handled_at = '2020-01-01'"
+		idFirst = "; ALTER TABLE messenger_inbox DROP CONSTRAINT messenger_inbox_pkey, ADD PRIMARY KEY (message_id, consumer)"
+	)
 	for name, test := range map[string]struct {
 		prepare   string // after the table was filled
-		needs     time.Duration
+		retention time.Duration
 		transport string
 		stops     bool
 	}{
-		"by time":                            {"", 300 * time.Hour, "orders", true},
-		"by pages":                           {byPages, 300 * time.Hour, "orders", true},
-		"by pages, id first":                 {byPages + "; ALTER TABLE messenger_inbox DROP CONSTRAINT messenger_inbox_pkey, ADD PRIMARY KEY (message_id, consumer)", 300 * time.Hour, "orders", true},
-		"a crowd of one time":                {oneMoment, 300 * time.Hour, "orders", true},
-		"one that needs them less long":      {"", 100 * time.Hour, "orders", false},
-		"one that needs another transport's": {"", 300 * time.Hour, "mail", false},
-		"less long, a crowd":                 {oneMoment, 100 * time.Hour, "orders", false},
-		"less long, by pages":                {byPages, 100 * time.Hour, "orders", false},
+		"by time":                 {"", 300 * time.Hour, "orders", true},
+		"by pages":                {byPages, 300 * time.Hour, "orders", true},
+		"by pages, id first":      {byPages + idFirst, 300 * time.Hour, "orders", true},
+		"timestamp ties":          {ties, 300 * time.Hour, "orders", true},
+		"shorter lease":           {"", 100 * time.Hour, "orders", false},
+		"other transport":         {"", 300 * time.Hour, "mail", false},
+		"shorter lease, ties":     {ties, 100 * time.Hour, "orders", false},
+		"shorter lease, by pages": {byPages, 100 * time.Hour, "orders", false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			i := newInbox(t, "timestamptz")
@@ -150,14 +147,14 @@ func TestPrune_HonorsLeaseWrittenDuringRun(t *testing.T) {
 			i.exec(test.prepare, pgx.QueryExecModeSimpleProtocol)
 			o := i.options()
 			o.BatchSize, o.Transports = 100, []string{"orders"}
-			report, thereThen := i.pruneWhile(o, func() { i.publish(green, test.needs, test.transport) })
+			report, remaining := i.pruneWhile(o, func() { i.publish(green, test.retention, test.transport) })
 			if !test.stops {
 				i.expect(report, ResultDone, ReasonCompleted, 2000)
 				return
 			}
-			i.expect(report, ResultRefused, ReasonTooShortForOthers, 2000-thereThen)
-			if left := i.number("SELECT count(*) FROM messenger_inbox WHERE consumer = 'orders'"); thereThen == 0 || left != thereThen {
-				t.Errorf("%d records were there when the lease appeared, %d are left", thereThen, left)
+			i.expect(report, ResultRefused, ReasonTooShortForOthers, 2000-remaining)
+			if left := i.number("SELECT count(*) FROM messenger_inbox WHERE consumer = 'orders'"); remaining == 0 || left != remaining {
+				t.Errorf("%d records existed when the lease appeared, %d are left", remaining, left)
 			}
 		})
 	}
@@ -167,7 +164,7 @@ func TestPrune_StopsWhenExpiredLeaseIsRefreshed(t *testing.T) {
 	i := symfonyLayout.newInbox(t, "timestamp(0)")
 	i.fill(2000, week+time.Hour)
 	i.publish(green, 300*time.Hour, "orders")
-	i.ago(15)
+	i.backdateLeases(15)
 	o := i.options()
 	o.BatchSize = 100
 	report, remaining := i.pruneWhile(o, func() { i.publish(green, 300*time.Hour, "orders") })
@@ -181,50 +178,49 @@ func TestPrune_StopsWhenOwnLeaseGrows(t *testing.T) {
 	i.publish(blue, week, "orders")
 	o := i.options()
 	o.BatchSize, o.Transports, o.Lease = 100, []string{"orders"}, blue
-	report, thereThen := i.pruneWhile(o, func() { i.publish(blue, 4*week, "orders") })
-	i.expect(report, ResultRefused, ReasonTooShort, 2000-thereThen)
-	i.mustSay(report, "own lease "+blue, "168h")
-	if left := i.number("SELECT count(*) FROM messenger_inbox WHERE consumer = 'orders'"); thereThen == 0 || left != thereThen {
-		t.Errorf("%d records were there when the need grew, %d are left", thereThen, left)
+	report, remaining := i.pruneWhile(o, func() { i.publish(blue, 4*week, "orders") })
+	i.expect(report, ResultRefused, ReasonTooShort, 2000-remaining)
+	must.Say(t, report.Message, "own lease "+blue, "168h")
+	if left := i.number("SELECT count(*) FROM messenger_inbox WHERE consumer = 'orders'"); remaining == 0 || left != remaining {
+		t.Errorf("%d records existed when the lease grew, %d are left", remaining, left)
 	}
 	o.Retention = 4 * week
 	i.expect(i.prune(o), ResultDone, ReasonCompleted, 0)
 }
 
-// pruneWhile does something after the first slice of a run, and counts the records that are there then.
-func (i *inbox) pruneWhile(o Options, something func()) (report Report, thereThen int64) {
+// pruneWhile calls action after the first batch, and returns the number of records at that time.
+func (i *inbox) pruneWhile(o Options, action func()) (report Report, remaining int64) {
 	i.t.Helper()
 	done := false
 	report, err := Prune(context.Background(), i.connect(i.url), o, func(p Progress) {
 		if !done && p.RowsDeleted > 0 {
 			done = true
-			something()
-			thereThen = i.number("SELECT count(*) FROM messenger_inbox WHERE consumer = 'orders'")
+			action()
+			remaining = i.number("SELECT count(*) FROM messenger_inbox WHERE consumer = 'orders'")
 		}
 	})
 	if err != nil {
 		i.t.Fatal(err)
 	}
-	return report, thereThen
+	return report, remaining
 }
 
-// Without the look, the DELETE alone must not delete.
 func TestDelete_IsBlockedByUnknownLease(t *testing.T) {
 	i := newInbox(t, "timestamp(0)")
 	i.fill(100, week+time.Hour)
 	i.publish(green, 300*time.Hour, "orders")
-	v, deletion := i.deletion()
+	d, deletion := i.deletion()
 	var rows int64
 	deletion.deletes = &rows
-	if err := v.session.transaction(context.Background(), deletion); err != nil || rows != 0 {
+	if err := d.session.transaction(context.Background(), deletion); err != nil || rows != 0 {
 		t.Errorf("%d records are deleted: %v", rows, err)
 	}
-	if err := v.checkRefused(context.Background()); err != errLeasesChanged { //nolint:errorlint // it is not wrapped
-		t.Errorf("the check says %v", err)
+	if err := d.checkRefused(context.Background()); err != errLeasesChanged { //nolint:errorlint // it is not wrapped
+		t.Errorf("checkRefused returned %v, want errLeasesChanged", err)
 	}
 }
 
-// deletion is a deleter that heeds no lease, and its DELETE of all expired records.
+// deletion returns a deleter that knows no lease, and its DELETE of all expired records.
 func (i *inbox) deletion() (*deleter, statement) {
 	i.t.Helper()
 	conn := i.connect(i.url)
@@ -237,34 +233,32 @@ func (i *inbox) deletion() (*deleter, statement) {
 	if err != nil {
 		i.t.Fatal(err)
 	}
-	v := &deleter{knownLeases: []string{}, session: db, table: table}
+	d := &deleter{knownLeases: []string{}, session: db, table: table}
 	var rows int64
 	where := predicate{condition: `{time} < $1`, arguments: []any{table.value(time.Now().Add(-week))}}
-	deletion := v.delete(table.onlyCovered(where), &rows)
-	return v, deletion
+	deletion := d.delete(table.onlyCovered(where), &rows)
+	return d, deletion
 }
 
-// EXPLAIN shows that the question is asked once for a statement, by the index on the time, and not
-// for each record.
 func TestDelete_ChecksLeasesOncePerStatement(t *testing.T) {
 	i := newInbox(t, "timestamp(0)")
 	i.fill(20_000, 0)
 	i.exec("VACUUM ANALYZE messenger_inbox")
 	i.publish(green, time.Hour, "orders")
-	v, deletion := i.deletion()
-	v.knownLeases = []string{"x"}
+	d, deletion := i.deletion()
+	d.knownLeases = []string{"x"}
 	var plan []string
-	must.Succeed(t, v.session.transaction(context.Background(), statementOf("EXPLAIN (ANALYZE, BUFFERS) "+deletion.sql, deletion.arguments, &plan)))
+	must.Succeed(t, d.session.transaction(context.Background(), explainAnalyze(deletion, &plan)))
 	text := strings.Join(plan, "\n")
 	inner := slices.IndexFunc(plan, func(line string) bool { return strings.Contains(line, "on messenger_inbox lease") })
-	if inner < 0 || !strings.Contains(plan[inner], "loops=1)") || strings.Contains(plan[inner], "Seq Scan") || !strings.Contains(text, "One-Time Filter") {
+	if inner < 0 || !strings.Contains(plan[inner], "loops=1)") || strings.Contains(plan[inner], "Seq Scan") ||
+		!strings.Contains(text, "One-Time Filter") {
 		t.Errorf("the plan is\n%s", text)
 	}
-	t.Log(text)
 }
 
-func statementOf(sql string, arguments []any, lines *[]string) statement {
-	return statement{sql: sql, arguments: arguments, each: func(rows pgx.Rows) error {
+func explainAnalyze(s statement, lines *[]string) statement {
+	return statement{sql: "EXPLAIN ANALYZE " + s.sql, arguments: s.arguments, each: func(rows pgx.Rows) error {
 		var line string
 		err := rows.Scan(&line)
 		*lines = append(*lines, line)

@@ -14,13 +14,13 @@ import (
 
 // Prune deletes the expired records of the table, oldest first where an index allows it.
 //
-// It refuses to start unless the retention covers the required window, the table meets
-// the contract, the database accepts writes, and the role may SELECT and DELETE. When ctx
-// ends, the batch under way is finished and the run stops. progress, when not nil, is
-// called after every batch.
+// It refuses to start unless the retention covers the required window, the table meets the
+// contract, the database accepts writes, and the role has the necessary privileges. When ctx is
+// canceled, the run stops after the current batch. If progress is not nil, it is called after
+// every batch.
 //
-// The connection must be used for nothing else meanwhile. The error is not nil exactly when
-// the result is Failed; the report then also says what was deleted before.
+// Prune needs exclusive use of conn. It returns an error if and only if the result is Failed; the
+// report then counts the records that were deleted before the failure.
 func Prune(ctx context.Context, conn *pgx.Conn, o Options, progress func(Progress)) (Report, error) {
 	r := newRun(conn, o, progress)
 	err := r.prune(ctx)
@@ -30,14 +30,17 @@ func Prune(ctx context.Context, conn *pgx.Conn, o Options, progress func(Progres
 func newRun(conn *pgx.Conn, o Options, progress func(Progress)) *run {
 	o = o.withDefaults()
 	started := time.Now()
-	r := &run{options: o, conn: conn, progress: progress, started: started, until: started.Add(o.MaxDuration), yielded: map[string]time.Duration{}, report: Report{DryRun: o.DryRun}}
+	r := &run{
+		options: o, conn: conn, progress: progress, started: started, until: started.Add(o.MaxDuration),
+		yielded: map[string]time.Duration{}, report: Report{DryRun: o.DryRun},
+	}
 	if r.progress == nil {
 		r.progress = func(Progress) {}
 	}
 	return r
 }
 
-// run is one run under way.
+// run holds the state of one call to Prune.
 type run struct {
 	options       Options
 	conn          *pgx.Conn
@@ -105,8 +108,8 @@ func (r *run) prune(ctx context.Context) (err error) {
 	return tracing.Do(ctx, "conclude", func(ctx context.Context) error { return r.conclude(ctx, s) })
 }
 
-// takeCutoff sets the cutoff to the earlier of the retention and the leases' safe cutoff.
-func (r *run) takeCutoff(ctx context.Context) error {
+// setCutoff sets the cutoff to the earlier of the retention and the leases' safe cutoff.
+func (r *run) setCutoff(ctx context.Context) error {
 	now, err := readClock(ctx, r.session)
 	if err != nil {
 		return err
@@ -132,7 +135,7 @@ func (r *run) takeCutoff(ctx context.Context) error {
 // prepare determines the cutoff and where the scan of the table begins.
 func (r *run) prepare(ctx context.Context) (s scanner, err error) {
 	r.deleter = &deleter{dryRun: r.options.DryRun, session: r.session, table: r.table}
-	if err = r.takeCutoff(ctx); err != nil {
+	if err = r.setCutoff(ctx); err != nil {
 		return nil, err
 	}
 	r.report.Cutoff = &r.cutoff.instant
@@ -143,7 +146,7 @@ func (r *run) prepare(ctx context.Context) (s scanner, err error) {
 	return s, err
 }
 
-// complete adds to the report how the run ended.
+// complete sets the result and timings of the report from the error that ended the run.
 func (r *run) complete(ctx context.Context, err error) (Report, error) {
 	report := &r.report
 	report.DurationSeconds = time.Since(r.started).Seconds()
@@ -176,9 +179,10 @@ func (r *run) complete(ctx context.Context, err error) (Report, error) {
 		return *report, nil
 	case errors.Is(err, errClockMovedBack):
 		report.Result, report.Reason = ResultRefused, ReasonClockMovedBack
-		report.note("%v during the run; check the clock, the next run starts with its new time", err)
+		report.note("%v during the run. Check the database's clock", err)
 		return *report, nil
-	case ctx.Err() != nil && !report.OutcomeUnknown && (report.Cutoff == nil || sqlState(err) == "" || sqlState(err) == queryCanceled):
+	case ctx.Err() != nil && !report.OutcomeUnknown &&
+		(report.Cutoff == nil || sqlState(err) == "" || sqlState(err) == queryCanceled):
 		r.stop(ReasonInterrupted)
 		return *report, nil
 	}
@@ -186,14 +190,15 @@ func (r *run) complete(ctx context.Context, err error) (Report, error) {
 	switch failure := database.Classify(err); {
 	case ctx.Err() != nil && report.OutcomeUnknown:
 		report.Reason = ReasonInterrupted
-		report.note("the run was asked to stop, but the database did not answer within a second; check the database")
+		report.note("the run was interrupted, and the database did not respond within a second. Check the database")
 	default:
 		report.Reason = failure.Reason
 		report.note("%s", failure.Message)
 	}
 	report.note("%d records were deleted before the failure", report.RowsDeleted)
 	if report.OutcomeUnknown {
-		report.note("it is not known whether the last batch was deleted too; it had only expired records")
+		report.note("it is not known whether the last batch was committed; it contained only expired records")
 	}
-	return *report, fmt.Errorf("prune %s: %s", pgx.Identifier{r.options.Contract.Schema, r.options.Contract.Table}.Sanitize(), err)
+	name := pgx.Identifier{r.options.Contract.Schema, r.options.Contract.Table}.Sanitize()
+	return *report, fmt.Errorf("prune %s: %s", name, err)
 }

@@ -15,7 +15,7 @@ import (
 const (
 	ResultDone      = "Done"      // nothing expired is left
 	ResultTimeLimit = "TimeLimit" // expired records are left for the next run
-	ResultRefused   = "Refused"   // the run must not start, or must not go on
+	ResultRefused   = "Refused"   // the run was not allowed to start or continue
 	ResultFailed    = "Failed"    // an error ended the run
 )
 
@@ -27,93 +27,86 @@ const (
 	ReasonTimeLimit         = "TimeLimit"                    // MaxDuration has passed
 	ReasonInterrupted       = "Interrupted"                  // the caller asked the run to stop
 	ReasonRecordsLocked     = "RecordsLocked"                // other sessions held locks on expired records
-	ReasonLockTimeout       = database.ReasonLockTimeout     // another session held a lock on the table or its records until the time limit
+	ReasonLockTimeout       = database.ReasonLockTimeout     // a lock blocked the run until the time limit
 	ReasonReplicaLag        = "ReplicaLag"                   // a replica was behind until the time limit
-	ReasonAlreadyRunning    = "AlreadyRunning"               // another run is at this table
-	ReasonDeleteSwallowed   = dbschema.ReasonDeleteSwallowed // a trigger or a rule of the table keeps records from being deleted
-	ReasonRecordsLeft       = "RecordsLeft"                  // other sessions wrote or changed expired records in a part that the run had already visited
-	ReasonTableChanged      = "TableChanged"                 // during the run the table or a partition was replaced, renamed, attached, detached or dropped, or the type of the time changed
-	ReasonClockMovedBack    = "ClockMovedBack"               // the database's clock shows an earlier time than before
+	ReasonAlreadyRunning    = "AlreadyRunning"               // another run is pruning the table
+	ReasonDeleteSwallowed   = dbschema.ReasonDeleteSwallowed // a trigger or rule discards the DELETE
+	ReasonRecordsLeft       = "RecordsLeft"                  // expired records were written behind the scan
+	ReasonTableChanged      = "TableChanged"                 // the table, a partition or the time type changed
+	ReasonClockMovedBack    = "ClockMovedBack"               // the database's clock was set back
 	ReasonClockSkew         = "ClockSkew"                    // the database's clock is far ahead of the pod's
 	ReasonTooShort          = "TooShort"                     // the retention does not cover the required window
-	ReasonTooShortForOthers = "TooShortForOthers"            // a resource that is not known here needs the proofs for longer than the retention
-	ReasonLeaseUnreadable   = "LeaseUnreadable"              // for how long other resources need the proofs could not be read
+	ReasonTooShortForOthers = "TooShortForOthers"            // another resource's lease exceeds the retention
+	ReasonLeaseUnreadable   = "LeaseUnreadable"              // a lease row cannot be parsed
 	ReasonRetentionZero     = "RetentionZero"                // the retention is zero or negative
-	ReasonQueuesUnread      = "QueuesUnread"                 // which messages wait in queues could not be read
 	ReasonInvalidOptions    = "InvalidOptions"               // another option is out of its range
 )
 
 // maxReportBytes is the kubelet's limit of a termination message.
 const maxReportBytes = 4096
 
-// Report is what a run did. Its JSON form is the termination message of a pruning Job.
+// Report describes a finished run. Its JSON form is the termination message of a pruning Job.
 type Report struct {
 	// Result is Done, TimeLimit, Refused or Failed.
 	Result string `json:"result"`
-	// Reason is one word for the result.
+	// Reason is the machine-readable cause of the result.
 	Reason string `json:"reason"`
-	// Message says the same to a person.
+	// Message is the human-readable description of the result.
 	Message string `json:"message"`
-	// DryRun runs delete nothing.
+	// DryRun reports that the run changed nothing.
 	DryRun bool `json:"dryRun"`
 	// Scan describes the renewal. It is nil if the run scanned no queue.
 	Scan *ScanReport `json:"scan,omitempty"`
-	// RowsDeleted is how many records the run deleted; under DryRun, how many it would have
-	// deleted. It is the number that the database reported, so it does not include records
-	// that a trigger kept. After a crash of the server the last deleted records can be there
-	// again; the next run deletes them.
+	// RowsDeleted is the number of records that the database reported as deleted, or that a dry run
+	// would delete. A server crash can undo the last batches; the next run repeats them.
 	RowsDeleted int64 `json:"rowsDeleted"`
-	// OutcomeUnknown says that the connection ended while a slice was being deleted: its
-	// records may be deleted too. RowsDeleted does not count them.
+	// OutcomeUnknown reports that the connection was lost during a batch, which may have been
+	// committed. RowsDeleted excludes that batch.
 	OutcomeUnknown bool `json:"outcomeUnknown,omitempty"`
-	// Left is the number of expired records that are still there although the run went
-	// through the whole table; 10,000 means 10,000 or more. A run that ended earlier does not
-	// count them.
+	// Left is the number of expired records that remain after a full scan of the table, capped at
+	// 10,000. It is 0 if the run stopped early.
 	Left int64 `json:"left,omitempty"`
-	// Cutoff in UTC: records older than this were expired. Unset when the run did not start.
+	// Cutoff is the time, in UTC, before which records were expired. It is nil if deletion did not
+	// start.
 	Cutoff *time.Time `json:"cutoff,omitempty"`
 	// OldestRemaining is the time of the oldest record after the run. Unset when the table is
 	// empty or has no btree index on the time.
 	OldestRemaining *time.Time `json:"oldestRemaining,omitempty"`
-	// Uncovered are the transports without a window that have the most expired records. These
-	// records were kept. Unset without a btree index on the time: counting them would mean
-	// reading the whole table once more.
+	// Uncovered lists the uncovered transports with the most expired records, which were kept. It is
+	// empty without a btree index on the time, where counting would need another table scan.
 	Uncovered []Uncovered `json:"uncovered,omitempty"`
-	// DurationSeconds of the run.
+	// DurationSeconds is the duration of the run.
 	DurationSeconds float64 `json:"durationSeconds"`
 	// LongestTransactionSeconds is the longest time that a transaction of the run held locks.
 	LongestTransactionSeconds float64 `json:"longestTransactionSeconds"`
-	// YieldedSeconds is the time spent waiting: pace, replica lag and locks of others.
+	// YieldedSeconds is the time spent waiting for pacing, replicas and locks.
 	YieldedSeconds float64 `json:"yieldedSeconds"`
-	// YieldedTo is what the run waited for most of that time: OtherSessions, Pace, Locks or
-	// Replicas. Empty when it did not wait.
+	// YieldedTo is the main cause of waiting: OtherSessions, Pace, Locks or Replicas. It is empty if
+	// the run did not wait.
 	YieldedTo string `json:"yieldedTo,omitempty"`
-	// BehindSeconds is how much longer a run that reached its time limit would have needed at
-	// its rate.
+	// BehindSeconds estimates how much more time a run that reached its time limit needed.
 	BehindSeconds float64 `json:"behindSeconds,omitempty"`
-	// Slices is the number of transactions that succeeded.
+	// Slices is the number of successful batches.
 	Slices int `json:"slices"`
-	// Retries is the number of slices that had to be tried again.
+	// Retries is the number of failed batch attempts.
 	Retries int `json:"retries"`
 }
 
-// Progress of a run under way.
+// Progress describes a run that has not finished.
 type Progress struct {
 	// RowsDeleted so far.
 	RowsDeleted int64
-	// Fraction of the work that is done, from 0 to 1: by time with an index on the
-	// timestamp, by pages of the table without.
+	// Fraction is the completed part of the work, from 0 to 1. It is measured in time if the
+	// timestamp is indexed, and in pages otherwise.
 	Fraction float64
-	// Waiting says what the run waits for; empty while it works.
+	// Waiting names the cause of the current wait, or is empty.
 	Waiting string
 }
 
-// JSON is the report as one object on one line, shorter than 4096 bytes. A longer message is
-// cut. Names of transports are left out when they would take more than a quarter of the
-// report. A time before the year 1 or after 9999 is replaced by the nearest one that JSON can
-// express.
+// JSON encodes the report on one line of less than 4096 bytes. It truncates the message and the
+// lists to fit, and clamps times to the years 1 to 9999.
 func (r Report) JSON() ([]byte, error) {
-	r.Cutoff, r.OldestRemaining = tellable(r.Cutoff), tellable(r.OldestRemaining)
+	r.Cutoff, r.OldestRemaining = clampToRFC3339(r.Cutoff), clampToRFC3339(r.OldestRemaining)
 	r.boundScan()
 	if err := r.boundUncovered(); err != nil {
 		return nil, err
@@ -123,14 +116,14 @@ func (r Report) JSON() ([]byte, error) {
 		if err != nil || len(encoded) < maxReportBytes {
 			return encoded, err
 		}
-		// A byte of the message can take six bytes as JSON. So a sixth of the excess is never too much to cut at once.
+		// JSON can expand a byte to six, so cutting a sixth of the excess never cuts too much.
 		excess := max((len(encoded)-maxReportBytes)/6, 1)
-		r.Message = cutText(r.Message, len(r.Message)-excess-len(ellipsis))
+		r.Message = truncateText(r.Message, len(r.Message)-excess-len(ellipsis))
 	}
 }
 
-// tellable returns the nearest time that RFC 3339 has digits for.
-func tellable(at *time.Time) *time.Time {
+// clampToRFC3339 returns the nearest time that RFC 3339 can express.
+func clampToRFC3339(at *time.Time) *time.Time {
 	if at == nil {
 		return nil
 	}
@@ -144,7 +137,7 @@ func tellable(at *time.Time) *time.Time {
 	return at
 }
 
-// boundUncovered keeps the names with the most records that take at most a quarter of the report.
+// boundUncovered truncates Uncovered to a quarter of the maximum report size.
 func (r *Report) boundUncovered() error {
 	for {
 		encoded, err := json.Marshal(r.Uncovered)
@@ -169,15 +162,16 @@ func (r *Report) boundScan() {
 		if len(scan.Queues) > 0 {
 			scan.Queues = scan.Queues[:len(scan.Queues)*3/4]
 		} else {
-			scan.Problem = cutText(scan.Problem, len(scan.Problem)/2)
+			scan.Problem = truncateText(scan.Problem, len(scan.Problem)/2)
 		}
 	}
 }
 
 const ellipsis = "..."
 
-// cutText cuts text to at most length bytes, between two characters, and marks the cut.
-func cutText(text string, length int) string {
+// truncateText keeps at most length bytes, without splitting a character, and appends an
+// ellipsis.
+func truncateText(text string, length int) string {
 	text = strings.TrimSuffix(text, ellipsis)
 	length = min(max(length, 0), len(text))
 	for length > 0 && length < len(text) && !utf8.RuneStart(text[length]) {

@@ -14,29 +14,31 @@ import (
 	"github.com/messaginginbox/operator/test/symfony"
 )
 
-// A database without an encoding keeps whatever bytes it is given, also in a text.
-func TestMessagesOfInvalidUTF8InATable(t *testing.T) {
+// A SQL_ASCII database accepts any bytes in a text column.
+func TestScan_ToleratesInvalidUTF8(t *testing.T) {
 	url := postgres.Shared(t).NewDatabase(t, "TEMPLATE template0 ENCODING 'SQL_ASCII' LC_COLLATE 'C' LC_CTYPE 'C'")
 	conn := postgres.Connect(t, url)
 	postgres.Execute(t, conn, symfony.MessagesTable)
 	headers, body := symfony.JSON("stamped")
 	_, envelope := symfony.PHP("serialized")
 	for _, message := range [][2]string{
-		{headers, body + "\xff"}, {"[]", envelope[:len(envelope)-1] + "\xff}"}, {"\xff\xfe", "{}"}, {"[]", "\xff\xfe"}, {`{"message_id":"` + "\xff" + `"}`, "{}"},
+		{headers, body + "\xff"}, {"[]", envelope[:len(envelope)-1] + "\xff}"},
+		{"\xff\xfe", "{}"}, {"[]", "\xff\xfe"}, {`{"message_id":"` + "\xff" + `"}`, "{}"},
 	} {
-		must.Get(conn.Exec(t.Context(), `INSERT INTO messenger_messages (headers, body, queue_name) VALUES ($1, $2, 'failed')`, pgx.QueryExecModeExec, message[0], message[1])).Or(t)
+		must.Get(conn.Exec(t.Context(), `INSERT INTO messenger_messages (headers, body, queue_name) VALUES ($1, $2, 'failed')`,
+			pgx.QueryExecModeExec, message[0], message[1])).Or(t)
 	}
-	target := failedIn(t, url)
+	target := doctrineTarget(t, url)
 	var seen probe.Observation
-	if err := inTime(func() (err error) {
+	if err := retryTimeouts(func() (err error) {
 		seen, err = probe.Probe(t.Context(), target)
 		return err
 	}); err != nil || seen.Pending != 5 {
 		t.Errorf("seen %+v, %v; want 5 pending", seen, err)
 	}
 	messages := mustScan(t, target)
-	// JSON replaces what is not UTF-8: an id that no proof has.
+	// The JSON decoder replaces invalid UTF-8, which yields an id that matches no record.
 	if want := []string{"serialized", "stamped", "\ufffd"}; !slices.Equal(messages.IDs, want) || messages.Unreadable != 2 {
-		t.Errorf("ids %q and %d unidentified, want %q and 2", messages.IDs, messages.Unreadable, want)
+		t.Errorf("ids %q and %d unreadable, want %q and 2", messages.IDs, messages.Unreadable, want)
 	}
 }

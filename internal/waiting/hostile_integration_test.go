@@ -14,9 +14,9 @@ import (
 	"github.com/messaginginbox/operator/test/must"
 )
 
-// A redis that is giant, endless, dripping or none at all ends a run of pruning with an error that
-// names it: to go on would be to delete without knowing what waits.
-func TestNoHostileRedisHoldsUpARun(t *testing.T) {
+// Oversized, endless, slow and non-Redis responses must fail the scan with an error that names the
+// server and does not repeat its response.
+func TestScan_FailsOnHostileRedis(t *testing.T) {
 	var runs sync.WaitGroup
 	for name, address := range hostile.Run(t, hostile.Redis()) {
 		target := must.Get(probe.NewTarget("failed", redelivery.Redis, "redis://"+address+"/failed", probe.Place{})).Or(t)
@@ -26,7 +26,8 @@ func TestNoHostileRedisHoldsUpARun(t *testing.T) {
 				t.Errorf("%s: %+v", name, found)
 				return
 			}
-			if !strings.Contains(err.Error(), `transport "failed"`) || !strings.Contains(err.Error(), address) || strings.Contains(err.Error(), "banner") {
+			if !strings.Contains(err.Error(), `transport "failed"`) || !strings.Contains(err.Error(), address) ||
+				strings.Contains(err.Error(), "banner") {
 				t.Errorf("%s: %v", name, err)
 			}
 		})

@@ -16,23 +16,24 @@ import (
 	"github.com/messaginginbox/operator/test/must"
 )
 
-// longID fills up an id to the widest that the column of an inbox takes.
-var longID = strings.Repeat("x", 255-7)
+// idPadding and seven digits make an id of the maximum length.
+var idPadding = strings.Repeat("x", 255-7)
 
 // The ids alone take 64 MB, which is more than the scan may use.
 func TestScan_StreamsInBoundedMemory(t *testing.T) {
-	inTable, conn := table(t)
-	// The id has the width of the number, so that all are as long.
+	inTable, conn := newTable(t)
 	if _, err := conn.Exec(t.Context(), `INSERT INTO messenger_messages (headers, body, queue_name)
-		SELECT format($1, $2 || to_char(n, 'FM0000000')), '{}', 'failed' FROM generate_series(1, 250000) n`, stamped, longID); err != nil {
+		SELECT format($1, $2 || to_char(n, 'FM0000000')), '{}', 'failed' FROM generate_series(1, 250000) n`, stamped, idPadding); err != nil {
 		t.Fatal(err)
 	}
-	inStream, client := stream(t)
-	before, behind, _ := strings.Cut(`{"body":"{}","headers":`+fmt.Sprintf(stamped, longID+"NUMBER")+`}`, "NUMBER")
-	const part = 10_000 // redis answers nobody else while a script runs, and after five seconds says so
-	const fill = `for i = ARGV[3] + 1, ARGV[3] + ARGV[4] do redis.call('XADD', KEYS[1], '*', 'message', ARGV[1] .. string.format('%07d', i) .. ARGV[2]) end`
-	for done := 0; done < 250_000; done += part {
-		if err := client.Eval(t.Context(), fill, []string{"failed"}, before, behind, done, part).Err(); !errors.Is(err, redis.Nil) {
+	inStream, client := newStream(t)
+	before, after, _ := strings.Cut(`{"body":"{}","headers":`+fmt.Sprintf(stamped, idPadding+"NUMBER")+`}`, "NUMBER")
+	const batch = 10_000 // Redis reports BUSY once a script has run for five seconds
+	const fill = `for i = ARGV[3] + 1, ARGV[3] + ARGV[4] do
+		redis.call('XADD', KEYS[1], '*', 'message', ARGV[1] .. string.format('%07d', i) .. ARGV[2])
+	end`
+	for done := 0; done < 250_000; done += batch {
+		if err := client.Eval(t.Context(), fill, []string{"failed"}, before, after, done, batch).Err(); !errors.Is(err, redis.Nil) {
 			t.Fatal(err)
 		}
 	}
@@ -43,13 +44,16 @@ func TestScan_StreamsInBoundedMemory(t *testing.T) {
 	}
 }
 
-func TestLargeMessagesAreReadFewAtATime(t *testing.T) {
-	target, client := stream(t)
+func TestScan_ReadsLargeMessagesInBoundedMemory(t *testing.T) {
+	target, client := newStream(t)
 	body := strings.Repeat("x", 500_000)
 	for n := range 100 {
 		message := `{"body":"` + body + `","headers":` + fmt.Sprintf(stamped, fmt.Sprint(n)) + `}`
 		must.Succeed(t, client.XAdd(t.Context(), &redis.XAddArgs{Stream: "failed", Values: []any{"message", message}}).Err())
-		delayed := redis.Z{Score: float64(time.Now().Add(time.Hour).UnixMilli()), Member: strings.Replace(message, `"id\":\"`, `"id\":\"later `, 1)}
+		delayed := redis.Z{
+			Score:  float64(time.Now().Add(time.Hour).UnixMilli()),
+			Member: strings.Replace(message, `"id\":\"`, `"id\":\"later `, 1),
+		}
 		must.Succeed(t, client.ZAdd(t.Context(), "failed__queue", delayed).Err())
 	}
 	must.Equal(t, boundedScan(t, target), 200)
@@ -59,7 +63,7 @@ func TestLargeMessagesAreReadFewAtATime(t *testing.T) {
 func boundedScan(t *testing.T, target probe.Target) (ids int) {
 	t.Helper()
 	used := memory.Highest(func() {
-		must.Succeed(t, inTime(func() error {
+		must.Succeed(t, retryTimeouts(func() error {
 			ids = 0
 			_, err := Scan(t.Context(), []probe.Target{target}, func(m Message) error { ids += len(m.IDs); return nil })
 			return err

@@ -19,8 +19,8 @@ import (
 	"github.com/messaginginbox/operator/test/wait"
 )
 
-// A message that failed while the replica stood still would lose its proof.
-func TestAReplicaDoesNotTellWhichMessagesWait(t *testing.T) {
+// A stalled replica lacks recent messages, so their records would not be renewed.
+func TestScan_RefusesPostgresReplica(t *testing.T) {
 	primary := postgres.Run(t, postgres.Options{})
 	postgres.ExecuteAt(t, primary.URL("postgres"), symfony.MessagesTable)
 	replica := primary.RunReplica(t, postgres.Options{}).URL("postgres")
@@ -28,39 +28,40 @@ func TestAReplicaDoesNotTellWhichMessagesWait(t *testing.T) {
 		return postgres.ValueAt[bool](t, replica, "SELECT to_regclass('messenger_messages') IS NOT NULL")
 	})
 	postgres.ExecuteAt(t, replica, "SELECT pg_wal_replay_pause()")
-	postgres.ExecuteAt(t, primary.URL("postgres"), fmt.Sprintf(`INSERT INTO messenger_messages (headers, body, queue_name) VALUES ('%s', '', 'failed')`, fmt.Sprintf(stamped, "waits")))
+	postgres.ExecuteAt(t, primary.URL("postgres"), fmt.Sprintf(
+		`INSERT INTO messenger_messages (headers, body, queue_name) VALUES ('%s', '', 'failed')`, fmt.Sprintf(stamped, "waits")))
 
-	target := failedIn(t, replica)
-	err := failureOf(t, target)
+	target := doctrineTarget(t, replica)
+	err := scanError(t, target)
 	var failure *probe.Failure
 	if !errors.As(err, &failure) || failure.Reason != database.ReasonReadOnly {
 		t.Errorf("%v, want the reason %s", err, database.ReasonReadOnly)
 	}
 	var seen probe.Observation
-	must.Succeed(t, inTime(func() (err error) {
+	must.Succeed(t, retryTimeouts(func() (err error) {
 		seen, err = probe.Probe(t.Context(), target)
 		return err
 	}))
 	must.Say(t, fmt.Sprint(seen.Gaps), "read-only replica", "point the URL at the primary")
 }
 
-// A replica of redis also answers when it lost its master.
-func TestAReplicaOfRedisDoesNotTellWhichMessagesWait(t *testing.T) {
-	master, copied := brokers.RunRedis(t), brokers.RunRedis(t)
+// A Redis replica keeps serving stale data after it loses its master.
+func TestScan_RefusesRedisReplica(t *testing.T) {
+	master, replica := brokers.RunRedis(t), brokers.RunRedis(t)
 	host, port, err := net.SplitHostPort(master.Address())
 	must.Succeed(t, err)
-	must.Succeed(t, brokers.Dial(t, copied.URL()).Do(t.Context(), "REPLICAOF", host, port).Err())
-	for server, want := range map[*brokers.Redis]string{master: "", copied: database.ReasonReadOnly} {
+	must.Succeed(t, brokers.Dial(t, replica.URL()).Do(t.Context(), "REPLICAOF", host, port).Err())
+	for server, want := range map[*brokers.Redis]string{master: "", replica: database.ReasonReadOnly} {
 		target := must.Get(probe.NewTarget("failed", redelivery.Redis, server.URL()+"/failed", probe.Place{})).Or(t)
-		err := failureOf(t, target)
+		err := scanError(t, target)
 		var failure *probe.Failure
 		if errors.As(err, &failure) != (want != "") || failure != nil && failure.Reason != want {
 			t.Errorf("%v, want the reason %q", err, want)
 		}
 	}
 	must.Succeed(t, brokers.Dial(t, master.URL()).XGroupCreateMkStream(t.Context(), "failed", "symfony", "0").Err())
-	target := must.Get(probe.NewTarget("failed", redelivery.Redis, copied.URL()+"/failed", probe.Place{})).Or(t)
-	wait.Until(t, "a look at the replica says that it is one", func() bool {
+	target := must.Get(probe.NewTarget("failed", redelivery.Redis, replica.URL()+"/failed", probe.Place{})).Or(t)
+	wait.Until(t, "the probe reports the replica", func() bool {
 		seen, err := probe.Probe(t.Context(), target)
 		return err == nil && strings.Contains(fmt.Sprint(seen.Gaps), "this replica has not received")
 	})

@@ -29,57 +29,60 @@ func TestMain(m *testing.M) { os.Exit(postgres.Main(m, postgres.Options{})) }
 
 const stamped = `{"X-Message-Stamp-Symfony\\Component\\Messenger\\Stamp\\MessageIdStamp":"[{\"id\":\"%s\"}]"}`
 
-// table is a doctrine failure queue with these pairs of headers and body.
-func table(t *testing.T, messages ...[2]string) (probe.Target, *pgx.Conn) {
+// newTable creates a Doctrine failure queue with these pairs of headers and body.
+func newTable(t *testing.T, messages ...[2]string) (probe.Target, *pgx.Conn) {
 	t.Helper()
 	url := postgres.Shared(t).NewDatabase(t)
 	conn := postgres.Connect(t, url)
 	postgres.Execute(t, conn, symfony.MessagesTable)
 	insert := func(headers, body, queue string) {
-		must.Get(conn.Exec(t.Context(), `INSERT INTO messenger_messages (headers, body, queue_name) VALUES ($1, $2, $3)`, headers, body, queue)).Or(t)
+		must.Get(conn.Exec(t.Context(), `INSERT INTO messenger_messages (headers, body, queue_name) VALUES ($1, $2, $3)`,
+			headers, body, queue)).Or(t)
 	}
 	for _, message := range messages {
 		insert(message[0], message[1], "failed")
 	}
-	return failedIn(t, url), conn
+	return doctrineTarget(t, url), conn
 }
 
-// failedIn is the queue failed in the database of the URL.
-func failedIn(t *testing.T, url string) probe.Target {
+// doctrineTarget returns the queue "failed" of a database.
+func doctrineTarget(t *testing.T, url string) probe.Target {
 	t.Helper()
 	pools := database.NewPools(database.PoolOptions{MaxConns: 1})
 	t.Cleanup(pools.Close)
-	return must.Get(probe.NewDoctrineTarget("failed", "doctrine://default?queue_name=failed", probe.Place{}, connect.Config(t, url), pools, "test")).Or(t)
+	return must.Get(probe.NewDoctrineTarget("failed", "doctrine://default?queue_name=failed", probe.Place{},
+		connect.Config(t, url), pools, "test")).Or(t)
 }
 
-// stream is a redis failure transport.
-func stream(t *testing.T) (probe.Target, *redis.Client) {
+// newStream creates a Redis failure transport.
+func newStream(t *testing.T) (probe.Target, *redis.Client) {
 	t.Helper()
 	broker := brokers.RunRedis(t)
-	return must.Get(probe.NewTarget("failed", redelivery.Redis, broker.URL()+"/failed", probe.Place{})).Or(t), brokers.Dial(t, broker.URL())
+	return redisTarget(t, broker.URL()+"/failed", nil), brokers.Dial(t, broker.URL())
 }
 
-// scanned sums up a scan.
+// scanned summarizes a scan.
 type scanned struct {
 	IDs        []string // sorted
 	Unreadable int
 	Sources    []string
 }
 
-// inTime reads until no time limit of the product was over, which an honest server can miss on a busy machine. It returns the last error.
-func inTime(read func() error) (err error) {
+// retryTimeouts repeats read while it times out, as it can on a busy machine.
+func retryTimeouts(read func() error) (err error) {
 	wait.Within(2*time.Minute, 100*time.Millisecond, func() bool {
 		err = read()
 		var failure *probe.Failure
-		return !errors.As(err, &failure) || failure.Reason != probe.ReasonNoAnswer && !strings.Contains(failure.Message, "no answer in time")
+		return !errors.As(err, &failure) ||
+			failure.Reason != probe.ReasonNoAnswer && !strings.Contains(failure.Message, "no answer in time")
 	})
 	return err
 }
 
-// failureOf is how reading the target fails.
-func failureOf(t *testing.T, target probe.Target) error {
+// scanError returns the error of a scan of the target.
+func scanError(t *testing.T, target probe.Target) error {
 	t.Helper()
-	return inTime(func() error {
+	return retryTimeouts(func() error {
 		_, err := Scan(t.Context(), []probe.Target{target}, func(Message) error { return nil })
 		return err
 	})
@@ -87,7 +90,7 @@ func failureOf(t *testing.T, target probe.Target) error {
 
 func mustScan(t *testing.T, targets ...probe.Target) (result scanned) {
 	t.Helper()
-	must.Succeed(t, inTime(func() (err error) {
+	must.Succeed(t, retryTimeouts(func() (err error) {
 		result = scanned{}
 		result.Sources, err = Scan(t.Context(), targets, func(m Message) error {
 			result.IDs = append(result.IDs, m.IDs...)
@@ -102,40 +105,41 @@ func mustScan(t *testing.T, targets ...probe.Target) (result scanned) {
 	return result
 }
 
-func TestAReaderThatFailsEndsTheReading(t *testing.T) {
-	failed, _ := table(t, [2]string{fmt.Sprintf(stamped, "a"), "{}"})
-	full := errors.New("the reader is full")
-	if err := inTime(func() error {
-		_, err := Scan(t.Context(), []probe.Target{failed}, func(Message) error { return full })
+func TestScan_ReturnsVisitorError(t *testing.T) {
+	failed, _ := newTable(t, [2]string{fmt.Sprintf(stamped, "a"), "{}"})
+	visitErr := errors.New("visitor failed")
+	if err := retryTimeouts(func() error {
+		_, err := Scan(t.Context(), []probe.Target{failed}, func(Message) error { return visitErr })
 		return err
-	}); !errors.Is(err, full) {
-		t.Errorf("error %v, want that of the reader", err)
+	}); !errors.Is(err, visitErr) {
+		t.Errorf("error %v, want the visitor's error", err)
 	}
 }
 
-func TestTheWaitingMessagesOfAllQueues(t *testing.T) {
-	failed, _ := table(t,
+func TestScan_VisitsMessagesOfAllTargets(t *testing.T) {
+	failed, _ := newTable(t,
 		[2]string{fmt.Sprintf(stamped, "a"), "{}"},
 		[2]string{"[]", symfony.AddSlashes(envelope)},
 		[2]string{`{"message_id": "b"}`, "{}"},
 		[2]string{"no JSON", "{}"})
-	outbox, client := stream(t)
+	outbox, client := newStream(t)
 	must.Succeed(t, client.XGroupCreateMkStream(t.Context(), "failed", "symfony", "0").Err())
 	entry := func(id string) string { return `{"body":"{}","headers":` + fmt.Sprintf(stamped, id) + `}` }
 	for _, values := range [][]any{{"message", entry("c")}, {"message", entry("d")}, {"message", "\xff\xfe"}, {"message_id", "e"}} {
 		must.Succeed(t, client.XAdd(t.Context(), &redis.XAddArgs{Stream: "failed", Values: values}).Err())
 	}
-	if err := client.XReadGroup(t.Context(), &redis.XReadGroupArgs{Group: "symfony", Consumer: "one", Streams: []string{"failed", ">"}, Count: 1}).Err(); err != nil {
-		t.Fatal(err) // c is delivered and not acknowledged: it still waits
-	}
-	must.Succeed(t, client.ZAdd(t.Context(), "failed__queue", redis.Z{Score: float64(time.Now().Add(time.Hour).UnixMilli()), Member: entry("f")}).Err())
+	// c is delivered but not acknowledged, so it still waits.
+	read := &redis.XReadGroupArgs{Group: "symfony", Consumer: "one", Streams: []string{"failed", ">"}, Count: 1}
+	must.Succeed(t, client.XReadGroup(t.Context(), read).Err())
+	must.Succeed(t, client.ZAdd(t.Context(), "failed__queue",
+		redis.Z{Score: float64(time.Now().Add(time.Hour).UnixMilli()), Member: entry("f")}).Err())
 	messages := mustScan(t, failed, outbox)
 	must.EqualList(t, messages.IDs, []string{id, "a", "b", "c", "d", "f"}, "ids")
 	must.Equal(t, messages.Unreadable, 3)
 }
 
 func TestScan_ReadsEveryQueueOfATableOnce(t *testing.T) {
-	failed, conn := table(t, [2]string{fmt.Sprintf(stamped, "a"), "{}"})
+	failed, conn := newTable(t, [2]string{fmt.Sprintf(stamped, "a"), "{}"})
 	postgres.Execute(t, conn, `UPDATE messenger_messages SET queue_name = 'another name'`)
 	result := mustScan(t, failed, failed)
 	must.EqualList(t, result.IDs, []string{"a"})
@@ -144,7 +148,7 @@ func TestScan_ReadsEveryQueueOfATableOnce(t *testing.T) {
 
 func TestScan_ReadsTheStartOfOversizedMessages(t *testing.T) {
 	padding := strings.Repeat("x", 20<<20)
-	failed, _ := table(t,
+	failed, _ := newTable(t,
 		[2]string{"[]", symfony.AddSlashes(strings.Replace(envelope, `3:"a'b`, fmt.Sprintf(`%d:"%s`, len(padding), padding), 1))},
 		[2]string{"[]", padding + symfony.AddSlashes(envelope)})
 	result := mustScan(t, failed)
@@ -152,22 +156,17 @@ func TestScan_ReadsTheStartOfOversizedMessages(t *testing.T) {
 	must.Equal(t, result.Unreadable, 1)
 }
 
-func TestAnEmptyOrMissingStreamHasNoMessages(t *testing.T) {
-	target, _ := stream(t)
+func TestScan_TreatsMissingStreamAsEmpty(t *testing.T) {
+	target, _ := newStream(t)
 	if messages := mustScan(t, target); len(messages.IDs) != 0 || messages.Unreadable != 0 {
 		t.Errorf("messages %+v", messages)
 	}
 }
 
-func TestAQueueThatCannotBeReadIsAnError(t *testing.T) {
-	failed, conn := table(t)
+func TestScan_FailsOnUnreadableQueue(t *testing.T) {
+	failed, conn := newTable(t)
 	postgres.Execute(t, conn, `DROP TABLE messenger_messages`)
 	down := must.Get(probe.NewTarget("failed", redelivery.Redis, "redis://:hunter2@127.0.0.1:1/failed", probe.Place{})).Or(t)
-	for reason, target := range map[string]probe.Target{probe.ReasonQueueNotFound: failed, probe.ReasonUnreachable: down} {
-		err := failureOf(t, target)
-		var failure *probe.Failure
-		if !errors.As(err, &failure) || failure.Reason != reason || strings.Contains(err.Error(), "hunter2") {
-			t.Errorf("error %v, want one of reason %s", err, reason)
-		}
-	}
+	expectFailure(t, failed, probe.ReasonQueueNotFound)
+	expectFailure(t, down, probe.ReasonUnreachable)
 }
