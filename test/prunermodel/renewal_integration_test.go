@@ -1,0 +1,284 @@
+//go:build integration
+
+package prunermodel
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/messaginginbox/operator/internal/database"
+	"github.com/messaginginbox/operator/internal/dbschema"
+	"github.com/messaginginbox/operator/internal/lease"
+	"github.com/messaginginbox/operator/internal/probe"
+	"github.com/messaginginbox/operator/internal/pruner"
+	"github.com/messaginginbox/operator/internal/redelivery"
+	"github.com/messaginginbox/operator/internal/waiting"
+	"github.com/messaginginbox/operator/test/connect"
+	"github.com/messaginginbox/operator/test/must"
+	"github.com/messaginginbox/operator/test/postgres"
+	"github.com/messaginginbox/operator/test/symfony"
+)
+
+const (
+	// step is the model's unit of time, and the interval of the pruning schedule.
+	step = 6 * time.Hour
+	// busyPeriod is how long messages arrive and the operator has outages.
+	busyPeriod = 30 * day
+	// longOutageAt is when an outage begins that lasts until the renewal deadline.
+	longOutageAt = 6 * day
+)
+
+// deployment is the configuration of a renewal episode.
+type deployment struct {
+	workQueue         redelivery.Type // a scan sees the work queues only if this is Doctrine
+	applicationPeriod time.Duration   // retention of Symfony's GC
+	suspended         bool            // runs only renew, so only Symfony's GC deletes
+}
+
+var (
+	onDoctrine = deployment{workQueue: redelivery.Doctrine, applicationPeriod: 7 * day}
+	onAMQP     = deployment{workQueue: redelivery.AMQP, applicationPeriod: 14 * day}
+	suspended  = deployment{workQueue: redelivery.Doctrine, applicationPeriod: 7 * day, suspended: true}
+)
+
+func TestRenewal_KeepsExactlyTheNeededRecords(t *testing.T) {
+	server := postgres.Run(t, postgres.Options{})
+	seed := number(t, seedVariable, rand.Uint64N(1<<40))
+	t.Logf("%s=%d", seedVariable, seed)
+	for name, d := range map[string]deployment{"doctrine": onDoctrine, "amqp": onAMQP, "suspended": suspended} {
+		t.Run(name, func(t *testing.T) {
+			m := newRenewalModel(t, server, d, seed)
+			must.Succeed(t, m.play())
+			t.Logf("retention %s, %d redispatches, %d missed runs", m.options.Retention, m.redispatches, m.missedRuns)
+			if m.redispatches == 0 || m.missedRuns == 0 {
+				t.Error("the episode lacks a redispatch or an outage")
+			}
+			m.settle()
+			must.Succeed(t, m.checkRecords("the pruner"))
+			must.Equal(t, len(m.recordIDs()), len(m.messages), "records left")
+		})
+	}
+}
+
+func TestRenewal_ModelDetectsMutations(t *testing.T) {
+	server := postgres.Run(t, postgres.Options{})
+	noRenewal := func(m *renewalModel) { m.options.Renewal = nil }
+	for name, test := range map[string]struct {
+		deployment deployment
+		mutate     func(*renewalModel)
+		deletedBy  string
+	}{
+		"no renewal":            {onDoctrine, noRenewal, "the pruner"},
+		"no renewal, suspended": {suspended, noRenewal, "Symfony's GC"},
+		"no gap rule":           {onAMQP, func(m *renewalModel) { m.options.Renewal.Policy.Interval = 365 * day }, "the pruner"},
+		"missed deadline":       {onDoctrine, func(m *renewalModel) { m.overrun = 7 * day }, "Symfony's GC"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			m := newRenewalModel(t, server, test.deployment, 1)
+			test.mutate(m)
+			must.Fail(t, m.play(), test.deletedBy+" deleted")
+		})
+	}
+}
+
+// message is a committed message that can still be redelivered, and so needs its record.
+type message struct {
+	row     int // its id in messenger_messages
+	queue   string
+	leaveAt time.Duration
+}
+
+func (m *message) id() string { return fmt.Sprintf("%032x", m.row) }
+
+// renewalModel plays a Symfony application against the real pruner. Time passes by backdating.
+type renewalModel struct {
+	deployment
+	t                *testing.T
+	dice             dice
+	conn, prunerConn *pgx.Conn
+	leases           lease.Table
+	options          pruner.Options
+	renewal          pruner.Renewal // unaffected by mutations of options
+	overrun          time.Duration  // by how much an outage may exceed the deadline
+
+	// Times count from the start of the episode.
+	now, deadline, outageUntil        time.Duration
+	messages                          []*message
+	handled, redispatches, missedRuns int
+}
+
+func newRenewalModel(t *testing.T, server *postgres.Server, d deployment, seed uint64) *renewalModel {
+	t.Helper()
+	url := server.NewDatabase(t)
+	config := connect.Config(t, url)
+	m := &renewalModel{deployment: d, t: t, dice: newDice(seed), conn: postgres.Connect(t, url)}
+	m.prunerConn = connect.Limited(t, config, database.Limits{StatementTimeout: patience})
+	postgres.Execute(t, m.conn, "SET TimeZone = 'UTC'", symfony.MessagesTable,
+		`CREATE TABLE messenger_inbox (consumer varchar(190), message_id varchar(255),
+			handled_at timestamp(0) NOT NULL, PRIMARY KEY (consumer, message_id))`,
+		"CREATE INDEX ON messenger_inbox (consumer, handled_at)")
+	contract := dbschema.Contract{
+		Schema: "public", Table: "messenger_inbox", Transport: "consumer", MessageID: "message_id", ProcessedAt: "handled_at",
+	}
+	m.leases = lease.NewTable(contract, must.Get(dbschema.Inspect(t.Context(), m.conn, contract)).Or(t))
+
+	pools := database.NewPools(database.PoolOptions{MaxConns: 1})
+	t.Cleanup(pools.Close)
+	target := must.Get(probe.NewDoctrineTarget("failed", "doctrine://default", probe.Place{}, config, pools, "test")).Or(t)
+	requirement := redelivery.RequireWithRenewal([]redelivery.Transport{
+		{Name: "orders", Type: d.workQueue, Inbox: true, FailureTransport: "failed"},
+		{Name: "billing", Type: d.workQueue, Inbox: true, FailureTransport: "failed"},
+		{Name: "failed", Type: redelivery.Doctrine, Scanned: true},
+	}, redelivery.NewScans(step, redelivery.DefaultMaxDowntime, d.workQueue == redelivery.Doctrine))
+	m.renewal = pruner.Renewal{
+		Scope:  "model",
+		Policy: requirement.RenewalPolicy(0),
+		Scan: func(ctx context.Context, visit func(waiting.Message) error) ([]string, error) {
+			return waiting.Scan(ctx, []probe.Target{target}, visit)
+		},
+	}
+	m.options = pruner.Options{
+		Contract: contract, Transports: []string{"orders", "billing"},
+		Retention: requirement.Required, Required: requirement.Required, ZoneMargin: new(time.Duration),
+		Lease: lease.ID("namespace", "model"), Renewal: new(m.renewal), RenewOnly: d.suspended,
+		BatchSize: 1000, MaxDuration: patience, Pace: new(time.Duration),
+	}
+	return m
+}
+
+func (m *renewalModel) exec(sql string, arguments ...any) {
+	m.t.Helper()
+	must.Get(m.conn.Exec(m.t.Context(), sql, arguments...)).Or(m.t)
+}
+
+// play runs the busy period, and returns an error as soon as a needed record is missing.
+func (m *renewalModel) play() error {
+	for ; m.now < busyPeriod; m.advance() {
+		m.exec("DELETE FROM messenger_inbox WHERE consumer = ANY ($1) AND handled_at < now() - $2::interval",
+			m.options.Transports, m.applicationPeriod)
+		if err := m.checkRecords("Symfony's GC"); err != nil {
+			return err
+		}
+		m.runWorkers()
+		if m.operatorDown() {
+			m.missedRuns++
+			continue
+		}
+		m.prune()
+		if err := m.checkRecords("the pruner"); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// settle empties the work queues and prunes, without Symfony's GC, until the retention has passed.
+func (m *renewalModel) settle() {
+	m.exec("DELETE FROM messenger_messages WHERE queue_name <> 'failed'")
+	m.messages = slices.DeleteFunc(m.messages, func(msg *message) bool { return msg.queue != "failed" })
+	m.options.RenewOnly = false
+	for end := m.now + m.options.Retention + step; m.now < end; m.advance() {
+		m.prune()
+	}
+}
+
+// runWorkers delivers the messages that are due, and commits new ones whose ack is lost.
+func (m *renewalModel) runWorkers() {
+	m.messages = slices.DeleteFunc(m.messages, func(msg *message) bool {
+		return msg.leaveAt <= m.now && m.deliver(msg)
+	})
+	for range 4 {
+		m.handled++
+		msg, transport := &message{row: m.handled}, pick(m.dice, m.options.Transports...)
+		m.exec("INSERT INTO messenger_inbox VALUES ($1, $2, now())", transport, msg.id())
+		m.enqueue(msg, transport, redelivery.DefaultMaxDowntime)
+		m.messages = append(m.messages, msg)
+	}
+}
+
+// deliver takes a message from its queue, and reports whether it was acknowledged for good.
+func (m *renewalModel) deliver(msg *message) bool {
+	m.exec("DELETE FROM messenger_messages WHERE id = $1", msg.row)
+	switch {
+	case m.dice.chance(15):
+		return true
+	case msg.queue == "failed":
+		m.redispatches++
+		m.enqueue(msg, pick(m.dice, m.options.Transports...), redelivery.DefaultMaxDowntime)
+	default:
+		m.enqueue(msg, "failed", pick(m.dice, day, 7*day, busyPeriod))
+	}
+	return false
+}
+
+func (m *renewalModel) enqueue(msg *message, queue string, maxStay time.Duration) {
+	msg.queue, msg.leaveAt = queue, m.now+m.dice.within(maxStay)
+	if queue == "failed" || m.workQueue == redelivery.Doctrine {
+		headers, body := pick(m.dice, symfony.PHP, symfony.JSON)(msg.id())
+		m.exec("INSERT INTO messenger_messages (id, headers, body, queue_name) VALUES ($1, $2, $3, $4)",
+			msg.row, headers, body, queue)
+	}
+}
+
+// operatorDown reports whether this step's run is missed. Every outage ends before the deadline.
+func (m *renewalModel) operatorDown() bool {
+	if m.now == longOutageAt {
+		m.outageUntil = busyPeriod
+	} else if m.now > max(longOutageAt, m.outageUntil) && m.dice.chance(10) {
+		m.outageUntil = m.now + m.dice.within(7*day)
+	}
+	if m.now+step >= m.deadline+m.overrun {
+		m.outageUntil = 0
+	}
+	return m.now < m.outageUntil
+}
+
+func (m *renewalModel) prune() {
+	report := must.Get(pruner.Prune(m.t.Context(), m.prunerConn, m.options, nil)).Or(m.t)
+	if report.Result != pruner.ResultDone || report.Scan != nil && report.Scan.Problem != "" {
+		m.t.Fatalf("the run after %s ended as %s: %s", m.now, report.Result, report.Message)
+	}
+}
+
+// advance reads the deadline, then lets one step pass by backdating all rows and the scan state.
+func (m *renewalModel) advance() {
+	backdate := func(state redelivery.ScanState, now time.Time) redelivery.ScanState {
+		if !state.LastScan.IsZero() {
+			m.deadline = m.now + m.renewal.Policy.Deadline(state, m.applicationPeriod).Sub(now)
+		}
+		for _, at := range []*time.Time{&state.LastScan, &state.SafeCutoff, &state.HoldUntil} {
+			if !at.IsZero() {
+				*at = at.Add(-step)
+			}
+		}
+		return state
+	}
+	sources := []string{"public.messenger_messages"}
+	must.Succeed(m.t, m.leases.AdvanceScan(m.t.Context(), m.conn, m.options.Lease, m.renewal.Scope, sources, backdate))
+	m.exec("UPDATE messenger_inbox SET handled_at = handled_at - $1::interval", step)
+	m.exec("UPDATE messenger_messages SET created_at = created_at - $1::interval", step)
+	m.now += step
+}
+
+func (m *renewalModel) recordIDs() []string {
+	return postgres.Values[string](m.t, m.conn, "SELECT message_id FROM messenger_inbox WHERE consumer <> $1",
+		lease.TransportName)
+}
+
+// checkRecords checks the invariant: every message that can be redelivered has its record.
+func (m *renewalModel) checkRecords(lastDeleter string) error {
+	ids := m.recordIDs()
+	for _, msg := range m.messages {
+		if !slices.Contains(ids, msg.id()) {
+			return fmt.Errorf("after %s, %s deleted the record of message %d in queue %q",
+				m.now, lastDeleter, msg.row, msg.queue)
+		}
+	}
+	return nil
+}
