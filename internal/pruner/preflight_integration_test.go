@@ -28,7 +28,7 @@ func TestPrune_RefusesInvalidOptionsAndTables(t *testing.T) {
 		says   string
 	}{
 		{"retention one nanosecond below the window", func(o *Options) { o.Required = week + 1 }, ReasonTooShort, "168h0m0.000000001s"},
-		{"retention of 0", func(o *Options) { o.Retention, o.Required = 0, 0 }, ReasonRetentionZero, "every proof"},
+		{"retention of 0", func(o *Options) { o.Retention, o.Required = 0, 0 }, ReasonRetentionZero, "every record"},
 		{"negative retention", func(o *Options) { o.Retention, o.Required = -time.Hour, -time.Hour }, ReasonRetentionZero, "-1h"},
 		{"negative window", func(o *Options) { o.Required = -1 }, ReasonInvalidOptions, "negative"},
 		{"batch of 0", func(o *Options) { o.BatchSize = 0 }, ReasonInvalidOptions, "at least 1"},
