@@ -1,6 +1,6 @@
-// Package businesskeys finds out whether PostgreSQL itself refuses to do the same business twice.
-// An inbox recognises a repeated message, but not a repeated payment: if a producer sends two
-// messages for one payment, only a unique index on the payment's own key stops the second one.
+// Package businesskeys checks that unique indexes enforce the declared business keys. An inbox
+// detects a repeated message, but not a repeated payment: if a producer sends two messages for one
+// payment, only a unique index on the payment's key stops the second.
 package businesskeys
 
 import (
@@ -14,7 +14,7 @@ import (
 	"github.com/messaginginbox/operator/internal/database"
 )
 
-// Querier reads the catalogue, and begins the transaction in which an index is tried: a connection or a pool.
+// Querier is a connection or a pool.
 type Querier interface {
 	database.Querier
 	collation.Beginner
@@ -30,17 +30,17 @@ type Key struct {
 	Columns []string
 }
 
-// Table is what the catalogue says about a key's table.
+// Table describes a key's table, as read from the catalog.
 type Table struct {
-	// Kind is pg_class.relkind; empty when nothing has the name.
+	// Kind is pg_class.relkind, or empty if the relation does not exist.
 	Kind string `json:"kind"`
-	// Inherited says that other tables inherit from it. A unique index does not cover them.
+	// Inherited is true if the table has inheritance children, which its indexes do not cover.
 	Inherited bool `json:"inherited"`
-	// Columns by name; true when the column is NOT NULL.
+	// Columns maps each column name to whether the column is NOT NULL.
 	Columns map[string]bool `json:"columns"`
-	// Indexes that are unique.
+	// Indexes lists the unique indexes.
 	Indexes []Index `json:"indexes"`
-	// NullsNotDistinct says that the server knows NULLS NOT DISTINCT (PostgreSQL 15).
+	// NullsNotDistinct is true if the server supports NULLS NOT DISTINCT (PostgreSQL 15 or later).
 	NullsNotDistinct bool `json:"nullsNotDistinct"`
 }
 
@@ -48,8 +48,7 @@ type Table struct {
 type Index struct {
 	// Name of the index.
 	Name string `json:"name"`
-	// Columns of its key, without those that are only included. An expression is the
-	// empty string.
+	// Columns lists the key columns, without INCLUDE columns. An expression appears as "".
 	Columns []string `json:"columns"`
 	// Valid indexes are complete.
 	Valid bool `json:"valid"`
@@ -61,7 +60,7 @@ type Index struct {
 	Partial bool `json:"partial"`
 	// NullsNotDistinct indexes refuse a second NULL.
 	NullsNotDistinct bool `json:"nullsNotDistinct"`
-	// CollationChanged says that PostgreSQL may sort the key's texts otherwise than when it built the index.
+	// CollationChanged is true if a collation version changed, so the index order may be wrong.
 	CollationChanged bool `json:"collationChanged"`
 }
 
@@ -72,9 +71,11 @@ const inspectSQL = `WITH relation AS (
 )
 SELECT json_build_object(
 	'kind', coalesce((SELECT relkind::text FROM relation), ''),
-	'inherited', EXISTS (SELECT FROM pg_catalog.pg_inherits i JOIN relation r ON r.oid = i.inhparent WHERE r.relkind = 'r'),
+	'inherited', EXISTS (SELECT FROM pg_catalog.pg_inherits i JOIN relation r ON r.oid = i.inhparent
+		WHERE r.relkind = 'r'),
 	'nullsNotDistinct', current_setting('server_version_num')::int >= 150000,
-	'columns', coalesce((SELECT json_object_agg(a.attname, a.attnotnull) FROM pg_catalog.pg_attribute a JOIN relation r ON a.attrelid = r.oid
+	'columns', coalesce((SELECT json_object_agg(a.attname, a.attnotnull)
+		FROM pg_catalog.pg_attribute a JOIN relation r ON a.attrelid = r.oid
 		WHERE a.attnum > 0 AND NOT a.attisdropped), '{}'),
 	'indexes', coalesce((SELECT json_agg(json_build_object(
 			'name', c.relname,
@@ -93,9 +94,8 @@ SELECT json_build_object(
 		WHERE i.indisunique), '[]')
 )`
 
-// Check reads the catalogue and judges each key. It needs no privilege on the tables. The
-// error is PostgreSQL's, wrapped. A table is read only if its texts are sorted otherwise than when the key's index was built: then some
-// rows are searched by the key, if the role may do that.
+// Check evaluates each key against the catalog, which needs no table privileges. If an index's
+// collation changed and the role can read the table, Check also tests the index on a sample of rows.
 func Check(ctx context.Context, q Querier, keys []Key) ([]Finding, error) {
 	findings := make([]Finding, 0, len(keys))
 	for _, key := range keys {
@@ -107,7 +107,7 @@ func Check(ctx context.Context, q Querier, keys []Key) ([]Finding, error) {
 		if err := json.Unmarshal(document, &table); err != nil {
 			return nil, fmt.Errorf("read the description of table %s: %w", key.table(), err)
 		}
-		finding := Judge(key, table)
+		finding := Evaluate(key, table)
 		if finding.CollationChanged && collation.Try(ctx, q, key.table(), key.Columns...).Missed > 0 {
 			finding = missesRows(finding)
 		}

@@ -22,7 +22,7 @@ func newDatabase(t *testing.T) *pgx.Conn {
 	return connect.Open(t, postgres.Shared(t).NewDatabase(t))
 }
 
-// check judges one key of the table pay"ments, which needs quotes.
+// check evaluates one key of the table pay"ments, whose name needs quoting.
 func check(t *testing.T, connection *pgx.Conn, columns ...string) businesskeys.Finding {
 	t.Helper()
 	keys := []businesskeys.Key{{Schema: "public", Table: `pay"ments`, Columns: columns}}
@@ -31,19 +31,35 @@ func check(t *testing.T, connection *pgx.Conn, columns ...string) businesskeys.F
 
 const table = `CREATE TABLE "pay""ments" (id bigint PRIMARY KEY, attempt text NOT NULL, tenant text NOT NULL, note text)`
 
-func TestEnforcedKeys(t *testing.T) {
+func TestCheck_EnforcedKeys(t *testing.T) {
 	for name, test := range map[string]struct {
 		statements []string
 		columns    []string
 	}{
-		"a primary key":                           {[]string{table}, []string{"id"}},
-		"a unique constraint":                     {[]string{table, `ALTER TABLE "pay""ments" ADD UNIQUE (attempt)`}, []string{"attempt"}},
-		"a unique index":                          {[]string{table, `CREATE UNIQUE INDEX ON "pay""ments" (attempt)`}, []string{"attempt"}},
-		"columns in another order":                {[]string{table, `CREATE UNIQUE INDEX ON "pay""ments" (tenant, attempt)`}, []string{"attempt", "tenant"}},
-		"an index with included columns":          {[]string{table, `CREATE UNIQUE INDEX ON "pay""ments" (attempt) INCLUDE (note)`}, []string{"attempt"}},
-		"a nullable column with nulls equal":      {[]string{table, `CREATE UNIQUE INDEX ON "pay""ments" (note) NULLS NOT DISTINCT`}, []string{"note"}},
-		"a fit index beside a partial one":        {[]string{table, `CREATE UNIQUE INDEX a ON "pay""ments" (attempt) WHERE id > 1`, `CREATE UNIQUE INDEX b ON "pay""ments" (attempt)`}, []string{"attempt"}},
-		"a partitioned table with its key on all": {[]string{`CREATE TABLE "pay""ments" (attempt text PRIMARY KEY) PARTITION BY HASH (attempt)`}, []string{"attempt"}},
+		"a primary key": {[]string{table}, []string{"id"}},
+		"a unique constraint": {
+			[]string{table, `ALTER TABLE "pay""ments" ADD UNIQUE (attempt)`}, []string{"attempt"},
+		},
+		"a unique index": {
+			[]string{table, `CREATE UNIQUE INDEX ON "pay""ments" (attempt)`}, []string{"attempt"},
+		},
+		"columns in another order": {
+			[]string{table, `CREATE UNIQUE INDEX ON "pay""ments" (tenant, attempt)`}, []string{"attempt", "tenant"},
+		},
+		"an index with included columns": {
+			[]string{table, `CREATE UNIQUE INDEX ON "pay""ments" (attempt) INCLUDE (note)`}, []string{"attempt"},
+		},
+		"a nullable column with nulls equal": {
+			[]string{table, `CREATE UNIQUE INDEX ON "pay""ments" (note) NULLS NOT DISTINCT`}, []string{"note"},
+		},
+		"a full and a partial index": {
+			[]string{table, `CREATE UNIQUE INDEX a ON "pay""ments" (attempt) WHERE id > 1`,
+				`CREATE UNIQUE INDEX b ON "pay""ments" (attempt)`}, []string{"attempt"},
+		},
+		"a partitioned table with a key": {
+			[]string{`CREATE TABLE "pay""ments" (attempt text PRIMARY KEY) PARTITION BY HASH (attempt)`},
+			[]string{"attempt"},
+		},
 	} {
 		if !postgres.Knows(t, test.statements...) {
 			continue
@@ -51,32 +67,66 @@ func TestEnforcedKeys(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			connection := newDatabase(t)
 			postgres.Execute(t, connection, test.statements...)
-			if finding := check(t, connection, test.columns...); !finding.Enforced || finding.Index == "" || finding.Missing != "" {
+			if finding := check(t, connection, test.columns...); !finding.Enforced || finding.Index == "" ||
+				finding.Missing != "" {
 				t.Errorf("got %+v", finding)
 			}
 		})
 	}
 }
 
-func TestMissingPartsAndTheStatementThatAddsThem(t *testing.T) {
+func TestCheck_SuggestsWorkingFix(t *testing.T) {
 	for name, test := range map[string]struct {
 		statements []string
 		columns    []string
 		missing    string
 		sql        string
 	}{
-		"no index at all":             {[]string{table}, []string{"attempt"}, `no unique index on exactly ("attempt")`, `CREATE UNIQUE INDEX CONCURRENTLY ON "public"."pay""ments" ("attempt")`},
-		"an index that is not unique": {[]string{table, `CREATE INDEX ON "pay""ments" (attempt)`}, []string{"attempt"}, "no unique index", `CREATE UNIQUE INDEX CONCURRENTLY ON "public"."pay""ments" ("attempt")`},
-		"an index on more columns":    {[]string{table, `CREATE UNIQUE INDEX ON "pay""ments" (attempt, tenant)`}, []string{"attempt"}, "no unique index", `CREATE UNIQUE INDEX CONCURRENTLY ON "public"."pay""ments" ("attempt")`},
-		"an index on fewer columns":   {[]string{table, `CREATE UNIQUE INDEX ON "pay""ments" (attempt)`}, []string{"attempt", "tenant"}, "no unique index", `CREATE UNIQUE INDEX CONCURRENTLY ON "public"."pay""ments" ("attempt", "tenant")`},
-		"an index on an expression":   {[]string{table, `CREATE UNIQUE INDEX ON "pay""ments" (lower(attempt))`}, []string{"attempt"}, "no unique index", `CREATE UNIQUE INDEX CONCURRENTLY ON "public"."pay""ments" ("attempt")`},
-		"a partial index":             {[]string{table, `CREATE UNIQUE INDEX p ON "pay""ments" (attempt) WHERE tenant = 'a'`}, []string{"attempt"}, `"p" is partial`, `CREATE UNIQUE INDEX CONCURRENTLY ON "public"."pay""ments" ("attempt")`},
-		"a deferrable constraint":     {[]string{table, `ALTER TABLE "pay""ments" ADD CONSTRAINT d UNIQUE (attempt) DEFERRABLE`}, []string{"attempt"}, `"d" is deferrable`, `CREATE UNIQUE INDEX CONCURRENTLY ON "public"."pay""ments" ("attempt")`},
-		"an invalid index": {[]string{table, `CREATE UNIQUE INDEX i ON "pay""ments" (attempt)`, `UPDATE pg_index SET indisvalid = false WHERE indexrelid = 'i'::regclass`}, []string{"attempt"},
+		"no index at all": {
+			[]string{table}, []string{"attempt"}, `no unique index on exactly ("attempt")`,
+			`CREATE UNIQUE INDEX CONCURRENTLY ON "public"."pay""ments" ("attempt")`,
+		},
+		"an index that is not unique": {
+			[]string{table, `CREATE INDEX ON "pay""ments" (attempt)`}, []string{"attempt"}, "no unique index",
+			`CREATE UNIQUE INDEX CONCURRENTLY ON "public"."pay""ments" ("attempt")`,
+		},
+		"an index on more columns": {
+			[]string{table, `CREATE UNIQUE INDEX ON "pay""ments" (attempt, tenant)`}, []string{"attempt"},
+			"no unique index", `CREATE UNIQUE INDEX CONCURRENTLY ON "public"."pay""ments" ("attempt")`,
+		},
+		"an index on fewer columns": {
+			[]string{table, `CREATE UNIQUE INDEX ON "pay""ments" (attempt)`}, []string{"attempt", "tenant"},
+			"no unique index", `CREATE UNIQUE INDEX CONCURRENTLY ON "public"."pay""ments" ("attempt", "tenant")`,
+		},
+		"an index on an expression": {
+			[]string{table, `CREATE UNIQUE INDEX ON "pay""ments" (lower(attempt))`}, []string{"attempt"},
+			"no unique index", `CREATE UNIQUE INDEX CONCURRENTLY ON "public"."pay""ments" ("attempt")`,
+		},
+		"a partial index": {
+			[]string{table, `CREATE UNIQUE INDEX p ON "pay""ments" (attempt) WHERE tenant = 'a'`}, []string{"attempt"},
+			`"p" is partial`, `CREATE UNIQUE INDEX CONCURRENTLY ON "public"."pay""ments" ("attempt")`,
+		},
+		"a deferrable constraint": {
+			[]string{table, `ALTER TABLE "pay""ments" ADD CONSTRAINT d UNIQUE (attempt) DEFERRABLE`},
+			[]string{"attempt"}, `"d" is deferrable`,
+			`CREATE UNIQUE INDEX CONCURRENTLY ON "public"."pay""ments" ("attempt")`,
+		},
+		"an invalid index": {
+			[]string{table, `CREATE UNIQUE INDEX i ON "pay""ments" (attempt)`,
+				`UPDATE pg_index SET indisvalid = false WHERE indexrelid = 'i'::regclass`}, []string{"attempt"},
 			`"i" is invalid`, `CREATE UNIQUE INDEX CONCURRENTLY ON "public"."pay""ments" ("attempt")`},
-		"a nullable column":              {[]string{table, `CREATE UNIQUE INDEX n ON "pay""ments" (note)`}, []string{"note"}, `"note" can be NULL`, `ALTER TABLE "public"."pay""ments" ALTER COLUMN "note" SET NOT NULL`},
-		"a nullable column and no index": {[]string{table}, []string{"note"}, "can be NULL", `CREATE UNIQUE INDEX CONCURRENTLY ON "public"."pay""ments" ("note") NULLS NOT DISTINCT`},
-		"a partitioned table without":    {[]string{`CREATE TABLE "pay""ments" (attempt text NOT NULL) PARTITION BY HASH (attempt)`}, []string{"attempt"}, "no unique index", `CREATE UNIQUE INDEX ON "public"."pay""ments" ("attempt")`},
+		"a nullable column": {
+			[]string{table, `CREATE UNIQUE INDEX n ON "pay""ments" (note)`}, []string{"note"}, `"note" can be NULL`,
+			`ALTER TABLE "public"."pay""ments" ALTER COLUMN "note" SET NOT NULL`,
+		},
+		"a nullable column and no index": {
+			[]string{table}, []string{"note"}, "can be NULL",
+			`CREATE UNIQUE INDEX CONCURRENTLY ON "public"."pay""ments" ("note") NULLS NOT DISTINCT`,
+		},
+		"a partitioned table without a key": {
+			[]string{`CREATE TABLE "pay""ments" (attempt text NOT NULL) PARTITION BY HASH (attempt)`},
+			[]string{"attempt"}, "no unique index", `CREATE UNIQUE INDEX ON "public"."pay""ments" ("attempt")`,
+		},
 	} {
 		if !postgres.Knows(t, test.sql) {
 			continue
@@ -96,27 +146,31 @@ func TestMissingPartsAndTheStatementThatAddsThem(t *testing.T) {
 	}
 }
 
-func TestWhatNoIndexCouldMend(t *testing.T) {
+func TestCheck_UnsuitableTables(t *testing.T) {
 	for name, test := range map[string]struct {
 		statements []string
 		missing    string
 	}{
-		"no table":           {nil, "does not exist"},
-		"a view":             {[]string{`CREATE VIEW "pay""ments" AS SELECT 1 AS attempt`}, "is a view"},
-		"no such column":     {[]string{`CREATE TABLE "pay""ments" (id int)`}, `no column "attempt"`},
-		"a table with heirs": {[]string{table, `CREATE TABLE heir () INHERITS ("pay""ments")`, `CREATE UNIQUE INDEX ON "pay""ments" (attempt)`}, "inherit"},
+		"no table":       {nil, "does not exist"},
+		"a view":         {[]string{`CREATE VIEW "pay""ments" AS SELECT 1 AS attempt`}, "is a view"},
+		"no such column": {[]string{`CREATE TABLE "pay""ments" (id int)`}, `no column "attempt"`},
+		"a table with inheritance children": {
+			[]string{table, `CREATE TABLE heir () INHERITS ("pay""ments")`,
+				`CREATE UNIQUE INDEX ON "pay""ments" (attempt)`}, "inherit",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			connection := newDatabase(t)
 			postgres.Execute(t, connection, test.statements...)
-			if finding := check(t, connection, "attempt"); finding.Enforced || !strings.Contains(finding.Missing, test.missing) || finding.SQL != "" {
+			if finding := check(t, connection, "attempt"); finding.Enforced ||
+				!strings.Contains(finding.Missing, test.missing) || finding.SQL != "" {
 				t.Errorf("got %+v", finding)
 			}
 		})
 	}
 }
 
-func TestRoleWithoutAnyPrivilegeOnTheTableMayCheck(t *testing.T) {
+func TestCheck_NeedsNoTablePrivileges(t *testing.T) {
 	s := postgres.Run(t, postgres.Options{})
 	postgres.ExecuteAt(t, s.URL("postgres"), table, `REVOKE ALL ON SCHEMA public FROM PUBLIC`)
 	connection := postgres.Connect(t, postgres.NewRole(t, s.URL("postgres")).URL)
@@ -125,15 +179,18 @@ func TestRoleWithoutAnyPrivilegeOnTheTableMayCheck(t *testing.T) {
 	}
 }
 
-// An upgrade of the operating system or of ICU leaves a unique index in an order in which PostgreSQL does not search any more.
-func TestAnIndexWhoseOrderOfTextsHasChanged(t *testing.T) {
-	created := []string{"CREATE COLLATION sorted (provider = icu, locale = 'und')", `CREATE TABLE "pay""ments" (attempt text COLLATE sorted UNIQUE NULLS NOT DISTINCT, id int PRIMARY KEY)`}
+// After an operating system or ICU upgrade, an index's order may no longer match its collation.
+func TestCheck_DetectsCollationChange(t *testing.T) {
+	created := []string{"CREATE COLLATION sorted (provider = icu, locale = 'und')",
+		`CREATE TABLE "pay""ments" (attempt text COLLATE sorted UNIQUE NULLS NOT DISTINCT, id int PRIMARY KEY)`}
 	if !postgres.Knows(t, created...) {
 		t.Skip("this PostgreSQL has no ICU, or no NULLS NOT DISTINCT")
 	}
 	connection := newDatabase(t)
 	postgres.Execute(t, connection, created...)
-	postgres.Execute(t, connection, `INSERT INTO "pay""ments" SELECT nullif(word || n, 'a1'), row_number() OVER () FROM generate_series(1, 500) n, unnest('{a,B,c,D}'::text[]) word`)
+	postgres.Execute(t, connection,
+		`INSERT INTO "pay""ments" SELECT nullif(word || n, 'a1'), row_number() OVER ()
+			FROM generate_series(1, 500) n, unnest('{a,B,c,D}'::text[]) word`)
 	must.Equal(t, check(t, connection, "attempt").CollationChanged, false, "changed before the upgrade")
 
 	postgres.Execute(t, connection, "UPDATE pg_collation SET collversion = 'former' WHERE collname = 'sorted'")
@@ -143,19 +200,22 @@ func TestAnIndexWhoseOrderOfTextsHasChanged(t *testing.T) {
 	}
 	must.Equal(t, check(t, connection, "id").CollationChanged, false, "an index without texts has changed")
 
-	// The index gets the order of the bytes, and its collation back: that is what another version of ICU leaves.
+	// Simulate an ICU upgrade: build the index in byte order, then restore its collation.
 	postgres.Execute(t, connection, `ALTER TABLE "pay""ments" ALTER attempt TYPE text COLLATE "C"`,
-		`UPDATE pg_attribute SET attcollation = 'sorted'::regcollation WHERE attcollation = '"C"'::regcollation AND attrelid IN (SELECT indrelid FROM pg_index WHERE indnullsnotdistinct UNION SELECT indexrelid FROM pg_index WHERE indnullsnotdistinct)`,
+		`UPDATE pg_attribute SET attcollation = 'sorted'::regcollation WHERE attcollation = '"C"'::regcollation
+			AND attrelid IN (SELECT indrelid FROM pg_index WHERE indnullsnotdistinct UNION SELECT indexrelid
+			FROM pg_index WHERE indnullsnotdistinct)`,
 		"UPDATE pg_index SET indcollation = 'sorted'::regcollation::oid::text::oidvector WHERE indnullsnotdistinct")
 	later := postgres.Connect(t, connection.Config().ConnString())
 	again := must.Get(later.Begin(t.Context())).Or(t)
-	accepted := must.Get(again.Exec(t.Context(), `INSERT INTO "pay""ments" SELECT attempt, id + 10000 FROM "pay""ments" ON CONFLICT (attempt) DO NOTHING`)).Or(t)
+	accepted := must.Get(again.Exec(t.Context(),
+		`INSERT INTO "pay""ments" SELECT attempt, id + 10000 FROM "pay""ments" ON CONFLICT (attempt) DO NOTHING`)).Or(t)
 	must.Succeed(t, again.Rollback(t.Context()))
 	if accepted.RowsAffected() == 0 {
-		t.Fatal("PostgreSQL accepts no payment twice, so this is not what an upgrade leaves")
+		t.Fatal("the index still rejects duplicates, so the simulated upgrade had no effect")
 	}
 	finding = check(t, later, "attempt")
-	if finding.Enforced || !strings.Contains(finding.Missing, "does not find rows that are there") {
+	if finding.Enforced || !strings.Contains(finding.Missing, "does not find existing rows") {
 		t.Fatalf("an index that misses rows: %+v", finding)
 	}
 	postgres.Execute(t, later, finding.SQL, "ALTER COLLATION sorted REFRESH VERSION")

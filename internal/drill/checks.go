@@ -9,8 +9,8 @@ import (
 	"github.com/messaginginbox/operator/internal/samedatabase"
 )
 
-// drilled is one connection under test. Two workers, each with its own session, drill it.
-type drilled struct {
+// target is a connection configuration under test, with two workers in separate sessions.
+type target struct {
 	run    *run
 	name   string
 	config *database.Config
@@ -18,74 +18,76 @@ type drilled struct {
 	second *worker
 }
 
-// drill makes all checks on the connection, with a session for each worker. The error is
-// an obstacle.
-func (d *drilled) drill(ctx context.Context) error {
-	first, err := d.config.Connect(ctx, workerLimits())
+// drill connects both workers and runs all checks. Failed checks go into the report; an error means
+// that the drill could not continue.
+func (t *target) drill(ctx context.Context) error {
+	first, err := t.config.Connect(ctx, workerLimits())
 	if err != nil {
 		return err
 	}
 	defer closeQuietly(ctx, first)
-	second, err := d.config.Connect(ctx, workerLimits())
+	second, err := t.config.Connect(ctx, workerLimits())
 	if err != nil {
 		return err
 	}
 	defer closeQuietly(ctx, second)
-	d.first, d.second = &worker{run: d.run, conn: first}, &worker{run: d.run, conn: second}
-	return d.makeChecks(ctx)
+	t.first, t.second = &worker{run: t.run, conn: first}, &worker{run: t.run, conn: second}
+	return t.runChecks(ctx)
 }
 
-func (d *drilled) makeChecks(ctx context.Context) error {
-	if err := d.requirePrivileges(ctx); err != nil {
+func (t *target) runChecks(ctx context.Context) error {
+	if err := t.requirePrivileges(ctx); err != nil {
 		return err
 	}
-	if err := d.checkSettings(ctx); err != nil {
+	if err := t.checkSettings(ctx); err != nil {
 		return err
 	}
-	// Nothing is committed before this check has passed: the record might not be found again.
-	if kept, err := d.check(ctx, "record", "an INSERT stores the record as it is written", d.recordIsKept); err != nil || !kept {
+	// Commit nothing until this check passes: cleanup might not find an altered record.
+	const expected = "an INSERT stores the record as it is written"
+	if kept, err := t.check(ctx, "record", expected, t.recordIsKept); err != nil || !kept {
 		return err
 	}
-	for _, one := range []struct {
+	for _, step := range []struct {
 		name, expected string
 		try            func(context.Context) (string, error)
 	}{
-		{"redelivery after commit", "the record of a redelivered message is refused", d.redeliveryAfterCommit},
-		{"retry after rollback", "a rollback removes both the effect and the record, and the retry stores each once", d.retryAfterRollback},
-		{"two workers, first commits", "the second waits for the first and is refused", d.firstCommits},
-		{"two workers, first rolls back", "the second waits for the first and then stores its record", d.firstRollsBack},
+		{"redelivery after commit", "the record of a redelivered message is refused", t.redeliveryAfterCommit},
+		{"retry after rollback", "a rollback removes both the effect and the record, and the retry stores each once",
+			t.retryAfterRollback},
+		{"two workers, first commits", "the second waits for the first and is refused", t.firstCommits},
+		{"two workers, first rolls back", "the second waits for the first and then stores its record", t.firstRollsBack},
 	} {
-		if _, err := d.check(ctx, one.name, one.expected, one.try); err != nil {
+		if _, err := t.check(ctx, step.name, step.expected, step.try); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// check runs one check and then leaves both sessions without a transaction and the table
-// without a record of the drill.
-func (d *drilled) check(ctx context.Context, name, expected string, try func(context.Context) (string, error)) (passed bool, err error) {
+// check runs one check, then rolls back open transactions and deletes the drill's records.
+func (t *target) check(ctx context.Context, name, expected string, try func(context.Context) (string, error)) (passed bool, err error) {
 	started := time.Now()
 	happened, err := try(ctx)
-	result := Check{Name: name, Connection: d.name, Expected: expected, Happened: happened, Seconds: time.Since(started).Seconds()}
+	result := Check{Name: name, Connection: t.name, Expected: expected, Happened: happened,
+		Seconds: time.Since(started).Seconds()}
 	var broken *violation
 	switch {
 	case err == nil:
 		result.Passed = true
 	case errors.As(err, &broken):
-		if lost := d.run.stillAlone(ctx); lost != nil {
+		if lost := t.run.verifyLock(ctx); lost != nil {
 			return false, lost
 		}
 		result.Happened, result.Reason = broken.happened, broken.reason
 	default:
 		return false, err
 	}
-	d.run.report.Checks = append(d.run.report.Checks, result)
-	return result.Passed, d.reset(ctx)
+	t.run.report.Checks = append(t.run.report.Checks, result)
+	return result.Passed, t.reset(ctx)
 }
 
-func (d *drilled) reset(ctx context.Context) error {
-	for _, session := range []*worker{d.first, d.second} {
+func (t *target) reset(ctx context.Context) error {
+	for _, session := range []*worker{t.first, t.second} {
 		if session.tx == nil {
 			continue
 		}
@@ -93,122 +95,185 @@ func (d *drilled) reset(ctx context.Context) error {
 			return err
 		}
 	}
-	if !d.run.dirty {
+	if !t.run.dirty {
 		return nil
 	}
-	_, err := d.run.cleanUp(ctx)
+	_, err := t.run.cleanUp(ctx)
 	return err
 }
 
-func (d *drilled) requirePrivileges(ctx context.Context) error {
-	// Symfony deletes too, in the transaction of a handler: now and then what is old, and always the record of a message that a batch buffers.
+func (t *target) requirePrivileges(ctx context.Context) error {
+	// Symfony needs DELETE in the handler's transaction, for garbage collection and to remove the
+	// record of a message that a batch handler buffers.
 	wanted := []string{"SELECT", "INSERT", "DELETE"}
-	c := d.run.options.Contract
-	missing, err := database.MissingPrivileges(ctx, d.first.conn, c.Schema, c.Table, wanted...)
+	c := t.run.options.Contract
+	missing, err := database.MissingPrivileges(ctx, t.first.conn, c.Schema, c.Table, wanted...)
 	if err != nil {
 		return err
 	}
-	return lacks(d.config.User(), d.run.table, missing)
+	return privilegeError(t.config.User(), t.run.table, missing)
 }
 
-// sharesDatabase says whether the connection reaches the inbox's database. A drill must not write
-// to another database, where nothing would remove its records.
-func (d *drilled) sharesDatabase(ctx context.Context) (shared bool, err error) {
+// sharesDatabase reports whether the connection reaches the inbox's database. A drill must not write
+// to another database, where it could not clean up.
+func (t *target) sharesDatabase(ctx context.Context) (shared bool, err error) {
 	started := time.Now()
-	connection, err := d.config.Connect(ctx, limits())
+	connection, err := t.config.Connect(ctx, limits())
 	if err != nil {
 		return false, err
 	}
 	defer closeQuietly(ctx, connection)
-	c := d.run.options.Contract
-	verdict, err := samedatabase.Compare(ctx, d.run.cleaner, connection, c.Schema, c.Table)
+	c := t.run.options.Contract
+	verdict, err := samedatabase.Compare(ctx, t.run.cleaner, connection, c.Schema, c.Table)
 	if err != nil {
 		return false, err
 	}
 	check := Check{
-		Name: "shared transaction", Connection: d.name, Passed: verdict.Shared, Expected: "the handlers' transactions are in the inbox's database",
+		Name: "shared transaction", Connection: t.name, Passed: verdict.Shared,
+		Expected: "the handlers' transactions are in the inbox's database",
 		Happened: verdict.Message, Seconds: time.Since(started).Seconds(),
 	}
 	if !verdict.Shared {
 		check.Reason = verdict.Reason
 	}
-	d.run.report.Checks = append(d.run.report.Checks, check)
+	t.run.report.Checks = append(t.run.report.Checks, check)
 	return verdict.Shared, nil
 }
 
-// redeliveryAfterCommit is the first half of the contract: a handled message is recognised.
-func (d *drilled) redeliveryAfterCommit(ctx context.Context) (string, error) {
-	if err := d.first.record(ctx, proofID); err != nil {
+// redeliveryAfterCommit checks that a handled message is recognized as a duplicate.
+func (t *target) redeliveryAfterCommit(ctx context.Context) (string, error) {
+	if err := t.first.record(ctx, recordID); err != nil {
 		return "", err
 	}
-	if err := d.first.commit(ctx); err != nil {
+	if err := t.first.commit(ctx); err != nil {
 		return "", err
 	}
-	if err := d.mustSee(ctx, 1, ReasonProofNotStored, "after the commit", proofID); err != nil {
+	if err := t.expectCommitted(ctx, 1, ReasonProofNotStored, "after the commit", recordID); err != nil {
 		return "", err
 	}
-	if err := d.second.begin(ctx); err != nil {
+	if err := t.second.begin(ctx); err != nil {
 		return "", err
 	}
-	again, err := d.second.insert(ctx, proofID)
+	again, err := t.second.insert(ctx, recordID)
 	if err != nil {
 		return "", err
 	}
 	if !again.duplicate {
-		return "", d.accepted(ctx, again)
+		return "", t.diagnoseDuplicate(ctx, again)
 	}
 	// Symfony skips the handlers of a duplicate and commits.
-	if err := d.second.commit(ctx); err != nil {
+	if err := t.second.commit(ctx); err != nil {
 		return "", err
 	}
-	return again.String(), d.mustSee(ctx, 1, ReasonDuplicateAccepted, "after the redelivery", proofID)
+	return again.String(), t.expectCommitted(ctx, 1, ReasonDuplicateAccepted, "after the redelivery", recordID)
 }
 
-// accepted finds out what happens to a duplicate that its INSERT did not refuse.
-func (d *drilled) accepted(ctx context.Context, again outcome) error {
+// diagnoseDuplicate returns the violation for a duplicate INSERT that did not fail.
+func (t *target) diagnoseDuplicate(ctx context.Context, again outcome) error {
 	if !again.stored() {
-		return violated(ReasonInsertSwallowed, "%s, so a consumer takes the message for a new one: %s", again, d.run.suspects())
+		return violated(ReasonInsertSwallowed, "%s, so a consumer treats the message as new: %s", again, t.run.suspects())
 	}
-	err := d.second.commit(ctx)
+	err := t.second.commit(ctx)
 	switch {
 	case isDuplicate(err):
-		return violated(ReasonKeyDeferrable, "the duplicate was refused only at the commit, after the handlers had run: the unique key is deferrable")
+		return violated(ReasonKeyDeferrable,
+			"the duplicate was refused only at the commit, after the handlers had run: the unique key is deferrable")
 	case err != nil:
 		return err
 	}
-	return violated(ReasonDuplicateAccepted, "the duplicate was stored and committed: no immediate unique key covers transport and message id")
+	return violated(ReasonDuplicateAccepted,
+		"the duplicate was stored and committed: no immediate unique key covers transport and message id")
 }
 
-// retryAfterRollback is the second half of the contract: failed work leaves nothing that would
-// stop its retry. The effect is a second record, written in the same transaction.
-func (d *drilled) retryAfterRollback(ctx context.Context) (string, error) {
-	if err := d.first.record(ctx, effectID, proofID); err != nil {
+// retryAfterRollback checks that a failed handler leaves nothing behind that blocks its retry. A
+// second record in the same transaction represents the handler's effect.
+func (t *target) retryAfterRollback(ctx context.Context) (string, error) {
+	if err := t.first.record(ctx, effectID, recordID); err != nil {
 		return "", err
 	}
-	if err := d.first.rollback(ctx); err != nil {
+	if err := t.first.rollback(ctx); err != nil {
 		return "", err
 	}
-	if err := d.mustSee(ctx, 0, ReasonNotRolledBack, "after the rollback", effectID, proofID); err != nil {
+	if err := t.expectCommitted(ctx, 0, ReasonNotRolledBack, "after the rollback", effectID, recordID); err != nil {
 		return "", err
 	}
-	if err := d.second.record(ctx, effectID, proofID); err != nil {
+	if err := t.second.record(ctx, effectID, recordID); err != nil {
 		return "", err
 	}
-	if err := d.second.commit(ctx); err != nil {
+	if err := t.second.commit(ctx); err != nil {
 		return "", err
 	}
 	return "the rollback removed both, and the retry stored both",
-		d.mustSee(ctx, 2, ReasonProofNotStored, "after the retry", effectID, proofID)
+		t.expectCommitted(ctx, 2, ReasonProofNotStored, "after the retry", effectID, recordID)
 }
 
-// mustSee looks from another session, through the inbox's own connection.
-func (d *drilled) mustSee(ctx context.Context, want int64, reason, when string, ids ...string) error {
-	count, err := d.run.seen(ctx, ids...)
+// expectCommitted returns a violation unless a separate session sees exactly want of the records.
+func (t *target) expectCommitted(ctx context.Context, want int64, reason, when string, ids ...string) error {
+	count, err := t.run.countCommitted(ctx, ids...)
 	if err != nil {
 		return err
 	}
 	if count != want {
-		return violated(reason, "%s the inbox's connection sees %d records instead of %d: %s", when, count, want, d.run.suspects())
+		return violated(reason, "%s the inbox's connection sees %d records instead of %d: %s",
+			when, count, want, t.run.suspects())
+	}
+	return nil
+}
+
+// recordIsKept runs Symfony's INSERT, garbage collection and forget (a DELETE by key) in a
+// transaction that is rolled back. Deferred triggers fire in the transaction.
+func (t *target) recordIsKept(ctx context.Context) (string, error) {
+	if err := t.first.record(ctx, recordID); err != nil {
+		return "", err
+	}
+	ctx, cancel := context.WithTimeout(ctx, responseTimeout)
+	defer cancel()
+	if _, err := t.first.tx.Exec(ctx, `SET CONSTRAINTS ALL IMMEDIATE`); err != nil {
+		return "", t.run.insertError(err)
+	}
+	count, err := t.run.table.records(ctx, t.first.tx, recordID)
+	if err != nil {
+		return "", err
+	}
+	if count != 1 {
+		return "", violated(ReasonInsertSwallowed,
+			"the INSERT reported 1 row, but the table has %d with its transport and id: %s", count, t.run.suspects())
+	}
+	if err = t.timeIsKept(ctx); err != nil {
+		return "", err
+	}
+	if _, err = t.first.tx.Exec(ctx, t.run.table.gc, t.run.table.arguments(recordID)...); err != nil {
+		return "", err
+	}
+	tag, err := t.first.tx.Exec(ctx, t.run.table.remove, TransportName, allMessageIDs)
+	if err != nil {
+		return "", err
+	}
+	if count, err = t.run.table.records(ctx, t.first.tx, recordID); err != nil {
+		return "", err
+	}
+	if count != 0 {
+		return "", violated(ReasonDeleteSwallowed,
+			"a DELETE reported %d rows but left the record, so records cannot be pruned: %s",
+			tag.RowsAffected(), t.run.suspects())
+	}
+	return "the record was stored, and a DELETE removed it", nil
+}
+
+// timeIsKept checks that the record's timestamp, which pruning relies on, matches the database clock
+// in the contract's time zone.
+func (t *target) timeIsKept(ctx context.Context) error {
+	var right bool
+	var stored, clock string
+	row := t.first.tx.QueryRow(ctx, t.run.table.time, t.run.table.arguments(recordID)...)
+	if err := row.Scan(&right, &stored, &clock); err != nil {
+		return err
+	}
+	if !right {
+		return violated(ReasonTimeChanged,
+			"the record has the time %s although the database's clock shows %s, so records would be pruned at "+
+				"the wrong time: %s",
+			stored, clock, t.run.suspects())
 	}
 	return nil
 }

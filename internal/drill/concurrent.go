@@ -10,97 +10,98 @@ import (
 )
 
 const (
-	// holdOn is how long the first worker keeps its transaction open after the second waits for
-	// it.
-	holdOn = 50 * time.Millisecond
-	// watchInterval is the time between two looks at who waits.
+	// holdDuration is how long the first worker keeps its transaction open once it blocks the second.
+	holdDuration = 50 * time.Millisecond
+	// watchInterval is the polling interval for pg_blocking_pids.
 	watchInterval = 2 * time.Millisecond
-	// watchLimit is how long the second worker's INSERT may neither wait for the first nor end.
-	watchLimit = 2 * time.Second
+	// watchTimeout is the time within which the second INSERT must finish or block on the first.
+	watchTimeout = 2 * time.Second
 )
 
 // firstCommits checks that the second worker gets a unique violation and can still commit. With a
 // plain INSERT this holds at every isolation level.
-func (d *drilled) firstCommits(ctx context.Context) (string, error) {
-	second, err := d.compete(ctx, d.first.commit)
+func (t *target) firstCommits(ctx context.Context) (string, error) {
+	second, err := t.compete(ctx, t.first.commit)
 	if err != nil {
 		return "", err
 	}
 	if !second.duplicate {
 		return "", violated(ReasonDuplicateAccepted, "after the first committed, %s", second)
 	}
-	return fmt.Sprintf("it waited %.3f s; %s", second.seconds, second), d.second.commit(ctx)
+	return fmt.Sprintf("it waited %.3f s; %s", second.seconds, second), t.second.commit(ctx)
 }
 
-func (d *drilled) firstRollsBack(ctx context.Context) (string, error) {
-	second, err := d.compete(ctx, d.first.rollback)
+func (t *target) firstRollsBack(ctx context.Context) (string, error) {
+	second, err := t.compete(ctx, t.first.rollback)
 	if err != nil {
 		return "", err
 	}
 	if !second.stored() {
 		return "", violated(ReasonNotRolledBack, "after the first rolled back, %s", second)
 	}
-	if err := d.second.commit(ctx); err != nil {
+	if err := t.second.commit(ctx); err != nil {
 		return "", err
 	}
-	return fmt.Sprintf("it waited %.3f s; %s", second.seconds, second), d.mustSee(ctx, 1, ReasonProofNotStored, "after the second committed", proofID)
+	return fmt.Sprintf("it waited %.3f s; %s", second.seconds, second),
+		t.expectCommitted(ctx, 1, ReasonProofNotStored, "after the second committed", recordID)
 }
 
-// compete lets the second worker insert the record that the first has inserted but not yet
-// committed, checks that it waits, ends the first, and returns the outcome of the second.
-func (d *drilled) compete(ctx context.Context, end func(context.Context) error) (outcome, error) {
-	if err := d.first.record(ctx, proofID); err != nil {
+// compete has both workers insert the same record and checks that the second blocks. It then calls
+// end to finish the first transaction and returns the second worker's outcome.
+func (t *target) compete(ctx context.Context, end func(context.Context) error) (outcome, error) {
+	if err := t.first.record(ctx, recordID); err != nil {
 		return outcome{}, err
 	}
-	if err := d.second.begin(ctx); err != nil {
+	if err := t.second.begin(ctx); err != nil {
 		return outcome{}, err
 	}
-	ended := make(chan competitor, 1)
+	ended := make(chan insertResult, 1)
 	go func() {
-		result, err := d.second.insert(ctx, proofID)
-		ended <- competitor{result, err}
+		result, err := t.second.insert(ctx, recordID)
+		ended <- insertResult{result, err}
 	}()
-	early, watchErr := d.watch(ctx, ended)
+	early, watchErr := t.watch(ctx, ended)
 	if early != nil {
 		if early.err != nil {
 			return outcome{}, early.err
 		}
-		return outcome{}, violated(ReasonNoWait, "the second did not wait although the first's transaction was open: %s", early.outcome)
+		return outcome{}, violated(ReasonNoWait,
+			"the second did not wait although the first's transaction was open: %s", early.outcome)
 	}
 	if watchErr == nil {
-		time.Sleep(holdOn)
+		time.Sleep(holdDuration)
 		watchErr = end(ctx)
 	}
 	if watchErr != nil {
-		_ = d.first.rollback(ctx) // releases the second, if the session still exists
+		_ = t.first.rollback(ctx) // releases the second, if the session still exists
 	}
 	second := <-ended // limited by its lock timeout and its statement timeout
 	if watchErr != nil {
 		return outcome{}, watchErr
 	}
 	if second.err == nil {
-		d.run.report.LockWaitSeconds = max(d.run.report.LockWaitSeconds, second.outcome.seconds)
+		t.run.report.LockWaitSeconds = max(t.run.report.LockWaitSeconds, second.outcome.seconds)
 	}
 	return second.outcome, second.err
 }
 
-// competitor is how the second worker's INSERT ended.
-type competitor struct {
+// insertResult is the result of the second worker's INSERT.
+type insertResult struct {
 	outcome outcome
 	err     error
 }
 
-// watch returns when the second worker waits for the first. If it did not wait, early is its
-// answer.
-func (d *drilled) watch(ctx context.Context, ended <-chan competitor) (early *competitor, err error) {
-	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
+// watch waits until the first worker blocks the second. If the second INSERT finishes instead, watch
+// returns its result.
+func (t *target) watch(ctx context.Context, ended <-chan insertResult) (early *insertResult, err error) {
+	ctx, cancel := context.WithTimeout(ctx, responseTimeout)
 	defer cancel()
 	var waitsFor []int32
-	for started := time.Now(); time.Since(started) < watchLimit; {
-		if err := d.run.guard.QueryRow(ctx, `SELECT pg_blocking_pids($1::int)`, d.second.pid).Scan(&waitsFor); err != nil {
+	for started := time.Now(); time.Since(started) < watchTimeout; {
+		if err := t.run.lockTx.QueryRow(ctx, `SELECT pg_blocking_pids($1::int)`, t.second.pid).Scan(&waitsFor); err != nil {
 			return nil, err
 		}
-		if slices.Contains(waitsFor, d.first.pid) {
+		if slices.Contains(waitsFor, t.first.pid) {
 			return nil, nil
 		}
 		select {
@@ -110,7 +111,11 @@ func (d *drilled) watch(ctx context.Context, ended <-chan competitor) (early *co
 		}
 	}
 	if len(waitsFor) == 0 {
-		return nil, hinder(ReasonNoAnswer, "the second worker's INSERT got no answer within %s although it waits for no lock: check the load of the server", watchLimit)
+		return nil, abortf(ReasonNoAnswer,
+			"the second worker's INSERT got no answer within %s although it waits for no lock: "+
+				"check the load of the server", watchTimeout)
 	}
-	return nil, hinder(database.ReasonLockTimeout, "the second worker's INSERT waits for another session (pid %d) instead of the first worker's%s", waitsFor[0], d.run.lockHolder(ctx))
+	return nil, abortf(database.ReasonLockTimeout,
+		"the second worker's INSERT waits for another session (pid %d) instead of the first worker's%s",
+		waitsFor[0], t.run.lockHolder(ctx))
 }

@@ -1,10 +1,9 @@
-// Package drill proves the inbox's contract on the real table: what happens when a message
-// is redelivered, when its work fails, and when two workers have it at once.
+// Package drill verifies the inbox contract on the real table. It simulates a redelivery, a failed
+// handler, and two workers handling the same message concurrently.
 //
-// It writes records with a reserved transport name, a few fixed message ids, and the time of the
-// database's clock. It deletes committed records at once, and each run first deletes the records
-// that a killed run left. It creates no object in the database: a second record in the same table
-// stands for the business effect.
+// A drill writes records with a reserved transport name, fixed message IDs and the database's current
+// time. It deletes them after each check, and starts by deleting any that a killed drill left behind.
+// It creates no database objects: a second record represents the business effect.
 package drill
 
 import (
@@ -29,24 +28,25 @@ const (
 	MaxDuration = 2 * time.Minute
 	// cleanupDuration limits the removal of committed records.
 	cleanupDuration = 10 * time.Second
-	// answerTimeout limits one exchange with the server, in addition to the server's own limits:
-	// a pooler with no free server connection does not answer for minutes.
-	answerTimeout = 15 * time.Second
+	// responseTimeout is the client-side limit of one round trip. Server-side timeouts are not
+	// enough: a pooler without a free server connection can stall for minutes.
+	responseTimeout = 15 * time.Second
 )
 
-// limits of each transaction of a drill. A drill waits for a lock for at most the lock timeout.
+// limits returns the settings for each transaction of a drill.
 func limits() database.Limits {
-	return database.Limits{LockTimeout: 3 * time.Second, StatementTimeout: 10 * time.Second, ApplicationName: "messaging-inbox-drill"}
+	return database.Limits{LockTimeout: 3 * time.Second, StatementTimeout: 10 * time.Second,
+		ApplicationName: "messaging-inbox-drill"}
 }
 
-// workerLimits do not change row-level security, so that it is the same as for an application.
+// workerLimits is like limits, but lets row-level security apply as it does for the application.
 func workerLimits() database.Limits {
 	asApplication := limits()
 	asApplication.FilteredRows = true
 	return asApplication
 }
 
-// Options say what is drilled.
+// Options configures a drill.
 type Options struct {
 	// Contract names the table.
 	Contract dbschema.Contract
@@ -57,8 +57,8 @@ type Options struct {
 	Handlers []*database.Config
 }
 
-// Run drills the contract. The report says what is wrong; Report.Result sums it up. When ctx ends,
-// the drill stops, but still removes its committed records.
+// Run performs a drill and returns its report. If ctx is canceled, the drill stops but still deletes
+// its committed records.
 func Run(ctx context.Context, o Options) Report {
 	started := time.Now()
 	r := &run{options: o}
@@ -70,11 +70,11 @@ func Run(ctx context.Context, o Options) Report {
 	return r.report
 }
 
-// run is one drill under way.
+// run holds the state of one drill.
 type run struct {
 	options  Options
 	report   Report
-	guard    pgx.Tx    // holds the drill's lock, and watches the workers
+	lockTx   pgx.Tx    // holds the drill's lock, and watches the workers
 	cleaner  *pgx.Conn // counts and deletes committed records, through the inbox's connection
 	table    table
 	observed dbschema.Observed
@@ -87,31 +87,32 @@ func (r *run) run(ctx context.Context) (err error) {
 		return r.explain(ctx, inboxName, err)
 	}
 	defer func() { closeQuietly(ctx, r.cleaner) }()
-	if goOn, err := r.preflight(ctx); err != nil || !goOn {
+	if proceed, err := r.preflight(ctx); err != nil || !proceed {
 		return r.explain(ctx, inboxName, err)
 	}
-	return r.explain(ctx, inboxName, r.runAlone(ctx))
+	return r.explain(ctx, inboxName, r.runLocked(ctx))
 }
 
-// runAlone takes the drill's lock, drills, and removes all its records.
-func (r *run) runAlone(ctx context.Context) error {
+// runLocked takes the drill lock, runs the checks and cleans up.
+func (r *run) runLocked(ctx context.Context) error {
 	holder, err := r.options.Inbox.Connect(ctx, limits())
 	if err != nil {
 		return err
 	}
 	defer closeQuietly(ctx, holder) // this also releases the lock
-	if r.guard, err = takeLock(ctx, holder, r.table); err != nil {
+	if r.lockTx, err = takeLock(ctx, holder, r.table); err != nil {
 		return err
 	}
 	if r.report.LeftoversRemoved, err = r.cleanUp(ctx); err != nil {
 		return err
 	}
 	err = r.drillAll(ctx)
-	cleanupErr := r.cleanUpAtLast(ctx)
+	cleanupErr := r.finalCleanUp(ctx)
 	if cleanupErr == nil {
 		return err
 	}
-	r.report.note("The clean-up failed, so records with the transport name %[2]s may be left in %[1]s until the next drill removes them: %[3]s.",
+	r.report.note("The clean-up failed, so records with the transport name %[2]s may be left in %[1]s until the "+
+		"next drill removes them: %[3]s.",
 		r.table.name, TransportName, describe(cleanupErr))
 	if err == nil {
 		return cleanupErr
@@ -119,14 +120,14 @@ func (r *run) runAlone(ctx context.Context) error {
 	return err
 }
 
-// drillAll drills the inbox's connection and then each of the handlers'.
+// drillAll tests the inbox connection and then each handler connection.
 func (r *run) drillAll(ctx context.Context) error {
-	inbox := &drilled{run: r, name: inboxName, config: r.options.Inbox}
+	inbox := &target{run: r, name: inboxName, config: r.options.Inbox}
 	if err := inbox.drill(ctx); err != nil {
 		return err
 	}
 	for i, config := range r.options.Handlers {
-		handler := &drilled{run: r, name: fmt.Sprintf("handler %d", i), config: config}
+		handler := &target{run: r, name: fmt.Sprintf("handler %d", i), config: config}
 		if shared, err := handler.sharesDatabase(ctx); err != nil {
 			return r.explain(ctx, handler.name, err)
 		} else if !shared {
@@ -139,9 +140,9 @@ func (r *run) drillAll(ctx context.Context) error {
 	return nil
 }
 
-// preflight makes the checks that need no write. An error means that the contract cannot be tried;
-// a failed check means that the table breaks the contract.
-func (r *run) preflight(ctx context.Context) (goOn bool, err error) {
+// preflight runs the read-only checks and reports whether the drill can proceed. Contract violations
+// go into the report as failed checks.
+func (r *run) preflight(ctx context.Context) (proceed bool, err error) {
 	facts, err := database.ReadFacts(ctx, r.cleaner)
 	if err == nil {
 		err = facts.Check()
@@ -154,18 +155,19 @@ func (r *run) preflight(ctx context.Context) (goOn bool, err error) {
 		return false, err
 	}
 	r.table = newTable(r.options.Contract, r.observed)
-	if goOn, err = r.checkTable(ctx); err != nil || !goOn {
+	if proceed, err = r.checkTable(ctx); err != nil || !proceed {
 		return false, err
 	}
-	missing, err := database.MissingPrivileges(ctx, r.cleaner, r.options.Contract.Schema, r.options.Contract.Table, "SELECT", "INSERT", "DELETE")
+	missing, err := database.MissingPrivileges(ctx, r.cleaner, r.options.Contract.Schema, r.options.Contract.Table,
+		"SELECT", "INSERT", "DELETE")
 	if err != nil {
 		return false, err
 	}
-	return true, lacks(facts.User, r.table, missing)
+	return true, privilegeError(facts.User, r.table, missing)
 }
 
-// lacks is an obstacle when privileges are missing.
-func lacks(role string, t table, missing []string) error {
+// privilegeError returns an abortError that lists the missing privileges, or nil if none are missing.
+func privilegeError(role string, t table, missing []string) error {
 	if len(missing) == 0 {
 		return nil
 	}
@@ -173,7 +175,8 @@ func lacks(role string, t table, missing []string) error {
 	if missing[0] == "USAGE" {
 		grant = "GRANT USAGE ON the schema, and " + strings.Join(missing[1:], ", ") + " ON the table"
 	}
-	return hinder(database.ReasonPermissionDenied, "role %s lacks %s on %s, which a drill needs: %s", quote(role), strings.Join(missing, " and "), t.name, grant)
+	return abortf(database.ReasonPermissionDenied, "role %s lacks %s on %s, which a drill needs: %s",
+		quote(role), strings.Join(missing, " and "), t.name, grant)
 }
 
 func closeQuietly(ctx context.Context, connection *pgx.Conn) {

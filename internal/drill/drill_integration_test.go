@@ -18,23 +18,35 @@ import (
 	"github.com/messaginginbox/operator/test/wait"
 )
 
-func TestContractIsProvenOnEveryTableThatKeepsIt(t *testing.T) {
+func TestRun_PassesOnConformingTables(t *testing.T) {
 	for name, statements := range map[string][]string{
-		"as Doctrine makes it": {symfony.InboxTable},
-		"with a time zone":     {`CREATE TABLE messenger_inbox (consumer text NOT NULL, message_id text NOT NULL, handled_at timestamptz NOT NULL, UNIQUE (message_id, consumer))`},
-		"with uuid and char":   {`CREATE TABLE messenger_inbox (consumer char(190) NOT NULL, message_id uuid NOT NULL, handled_at timestamp NOT NULL, PRIMARY KEY (consumer, message_id))`},
-		"with more columns": {`CREATE TABLE messenger_inbox (id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY, consumer text NOT NULL, message_id text NOT NULL,
+		"created by Doctrine": {symfony.InboxTable},
+		"with a time zone": {
+			`CREATE TABLE messenger_inbox (consumer text NOT NULL, message_id text NOT NULL,
+				handled_at timestamptz NOT NULL, UNIQUE (message_id, consumer))`,
+		},
+		"with uuid and char": {
+			`CREATE TABLE messenger_inbox (consumer char(190) NOT NULL, message_id uuid NOT NULL,
+				handled_at timestamp NOT NULL, PRIMARY KEY (consumer, message_id))`,
+		},
+		"with more columns": {`CREATE TABLE messenger_inbox (id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY,
+			consumer text NOT NULL, message_id text NOT NULL,
 			handled_at timestamp NOT NULL, host text, tries int NOT NULL DEFAULT 1, UNIQUE (consumer, message_id))`},
-		"with a harmless trigger": {symfony.InboxTable, `CREATE FUNCTION harmless() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END'`,
+		"with a harmless trigger": {symfony.InboxTable,
+			`CREATE FUNCTION harmless() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END'`,
 			`CREATE TRIGGER harmless BEFORE INSERT ON messenger_inbox FOR EACH ROW EXECUTE FUNCTION harmless()`},
-		"with a trigger that writes the time itself": {symfony.InboxTable, `CREATE FUNCTION stamp() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN NEW.handled_at := now(); RETURN NEW; END'`,
+		"with a trigger that writes the time itself": {symfony.InboxTable,
+			`CREATE FUNCTION stamp() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN NEW.handled_at := now(); RETURN NEW; END'`,
 			`CREATE TRIGGER stamps BEFORE INSERT ON messenger_inbox FOR EACH ROW EXECUTE FUNCTION stamp()`},
-		"with a trigger that is slow once": {symfony.InboxTable, `CREATE SEQUENCE calls`, `CREATE FUNCTION slow() RETURNS trigger LANGUAGE plpgsql AS
+		"with a trigger that is slow once": {symfony.InboxTable, `CREATE SEQUENCE calls`,
+			`CREATE FUNCTION slow() RETURNS trigger LANGUAGE plpgsql AS
 			'BEGIN IF nextval(''calls'') = 1 THEN PERFORM pg_sleep(4); END IF; RETURN NEW; END'`,
 			`CREATE TRIGGER slow BEFORE INSERT ON messenger_inbox FOR EACH ROW EXECUTE FUNCTION slow()`},
-		"with names that a statement could mix up": {`CREATE TABLE messenger_inbox (consumer text, message_id text, handled_at timestamp NOT NULL,
+		"with ambiguous column names": {`CREATE TABLE messenger_inbox (consumer text, message_id text, handled_at timestamp NOT NULL,
 			now int, began int, clocks int, record int, PRIMARY KEY (consumer, message_id))`},
-		"with a rule on updates": {symfony.InboxTable, `CREATE RULE updates AS ON UPDATE TO messenger_inbox DO INSTEAD NOTHING`},
+		"with a rule on updates": {
+			symfony.InboxTable, `CREATE RULE updates AS ON UPDATE TO messenger_inbox DO INSTEAD NOTHING`,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inbox := newInbox(t, statements...)
@@ -63,13 +75,14 @@ func TestRun_PassesAtEveryIsolationLevel(t *testing.T) {
 	}
 }
 
-func TestRecordsOfOthersStay(t *testing.T) {
-	inbox := newInbox(t, symfony.InboxTable, `INSERT INTO messenger_inbox SELECT 'orders', i::text, now() FROM generate_series(1, 100) i`)
+func TestRun_KeepsOtherRecords(t *testing.T) {
+	inbox := newInbox(t, symfony.InboxTable,
+		`INSERT INTO messenger_inbox SELECT 'orders', i::text, now() FROM generate_series(1, 100) i`)
 	wantResult(t, run(t, inbox), drill.ResultProven, drill.ReasonProven)
 	must.Equal(t, postgres.ValueAt[int](t, inbox, `SELECT count(*) FROM messenger_inbox`), 100, "records")
 }
 
-func TestEveryHandlerConnectionIsDrilled(t *testing.T) {
+func TestRun_ChecksEveryHandlerConnection(t *testing.T) {
 	s := postgres.Shared(t)
 	inbox := newInbox(t, symfony.InboxTable)
 	name := postgres.DatabaseOf(t, inbox)
@@ -81,7 +94,7 @@ func TestEveryHandlerConnectionIsDrilled(t *testing.T) {
 	wantNothingLeft(t, inbox)
 }
 
-func TestHandlerThatCommitsElsewhereIsNotWrittenTo(t *testing.T) {
+func TestRun_DoesNotWriteToOtherDatabase(t *testing.T) {
 	inbox, other := newInbox(t, symfony.InboxTable), newInbox(t, symfony.InboxTable,
 		`CREATE FUNCTION refuse() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RAISE EXCEPTION ''written to''; END'`,
 		`CREATE TRIGGER refuse BEFORE INSERT ON messenger_inbox FOR EACH STATEMENT EXECUTE FUNCTION refuse()`)
@@ -94,50 +107,75 @@ func TestHandlerThatCommitsElsewhereIsNotWrittenTo(t *testing.T) {
 
 const swallow = `CREATE FUNCTION swallow() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END'`
 
-func TestWhatBreaksTheContractIsNamed(t *testing.T) {
+func TestRun_ReportsContractViolations(t *testing.T) {
 	keyless := strings.Replace(symfony.InboxTable, ", PRIMARY KEY (consumer, message_id)", "", 1)
 	for name, test := range map[string]struct {
 		statements []string
 		reasons    []string // of the failed checks, in their order
-		text       string   // in one of them
+		text       string   // expected in one failed check
 	}{
-		"no unique key": {[]string{keyless}, []string{"UniqueKeyMissing", "DuplicateAccepted", "NoLockWait"}, "no immediate unique key"},
-		"a deferrable key, initially immediate": {[]string{keyless, `ALTER TABLE messenger_inbox ADD UNIQUE (consumer, message_id) DEFERRABLE`},
+		"no unique key": {
+			[]string{keyless}, []string{"UniqueKeyMissing", "DuplicateAccepted", "NoLockWait"}, "no immediate unique key",
+		},
+		"a deferrable key, initially immediate": {
+			[]string{keyless, `ALTER TABLE messenger_inbox ADD UNIQUE (consumer, message_id) DEFERRABLE`},
 			[]string{"UniqueKeyDeferrable"}, "is deferrable"},
-		"a deferrable key, initially deferred": {[]string{keyless, `ALTER TABLE messenger_inbox ADD UNIQUE (consumer, message_id) DEFERRABLE INITIALLY DEFERRED`},
+		"a deferrable key, initially deferred": {
+			[]string{keyless,
+				`ALTER TABLE messenger_inbox ADD UNIQUE (consumer, message_id) DEFERRABLE INITIALLY DEFERRED`},
 			[]string{"UniqueKeyDeferrable", "NoLockWait"}, "only at the commit"},
-		"a partial unique index": {[]string{keyless, `CREATE UNIQUE INDEX ON messenger_inbox (consumer, message_id) WHERE consumer = 'orders'`},
+		"a partial unique index": {
+			[]string{keyless, `CREATE UNIQUE INDEX ON messenger_inbox (consumer, message_id) WHERE consumer = 'orders'`},
 			[]string{"UniqueKeyMissing", "DuplicateAccepted", "NoLockWait"}, "is partial"},
-		"a rule that swallows the insert": {[]string{symfony.InboxTable, `CREATE RULE swallow AS ON INSERT TO messenger_inbox DO INSTEAD NOTHING`},
+		"a rule that swallows the insert": {
+			[]string{symfony.InboxTable, `CREATE RULE swallow AS ON INSERT TO messenger_inbox DO INSTEAD NOTHING`},
 			[]string{"InsertSwallowed"}, `rule "swallow"`},
-		"a trigger that swallows the insert": {[]string{symfony.InboxTable, swallow, `CREATE TRIGGER drops BEFORE INSERT ON messenger_inbox FOR EACH ROW EXECUTE FUNCTION swallow()`},
+		"a trigger that swallows the insert": {
+			[]string{symfony.InboxTable, swallow,
+				`CREATE TRIGGER drops BEFORE INSERT ON messenger_inbox FOR EACH ROW EXECUTE FUNCTION swallow()`},
 			[]string{"InsertSwallowed"}, `trigger "drops"`},
-		"a trigger that changes the id": {[]string{symfony.InboxTable, `CREATE FUNCTION change() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN NEW.message_id := upper(NEW.message_id); RETURN NEW; END'`,
+		"a trigger that changes the id": {[]string{symfony.InboxTable,
+			`CREATE FUNCTION change() RETURNS trigger LANGUAGE plpgsql
+				AS 'BEGIN NEW.message_id := upper(NEW.message_id); RETURN NEW; END'`,
 			`CREATE TRIGGER changes BEFORE INSERT ON messenger_inbox FOR EACH ROW EXECUTE FUNCTION change()`},
 			[]string{"InsertSwallowed"}, `trigger "changes"`},
-		"a deferred trigger that deletes the record": {[]string{symfony.InboxTable, `CREATE FUNCTION lose() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN DELETE FROM messenger_inbox; RETURN NULL; END'`,
-			`CREATE CONSTRAINT TRIGGER loses AFTER INSERT ON messenger_inbox DEFERRABLE INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION lose()`},
+		"a deferred trigger that deletes the record": {[]string{symfony.InboxTable,
+			`CREATE FUNCTION lose() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN DELETE FROM messenger_inbox; RETURN NULL; END'`,
+			`CREATE CONSTRAINT TRIGGER loses AFTER INSERT ON messenger_inbox DEFERRABLE INITIALLY DEFERRED
+				FOR EACH ROW EXECUTE FUNCTION lose()`},
 			[]string{"InsertSwallowed"}, `trigger "loses"`},
-		"a trigger that drops duplicates in silence": {[]string{symfony.InboxTable, `CREATE FUNCTION once() RETURNS trigger LANGUAGE plpgsql AS
+		"a trigger that silently drops duplicates": {[]string{symfony.InboxTable,
+			`CREATE FUNCTION once() RETURNS trigger LANGUAGE plpgsql AS
 			'BEGIN IF EXISTS (SELECT FROM messenger_inbox WHERE message_id = NEW.message_id) THEN RETURN NULL; END IF; RETURN NEW; END'`,
 			`CREATE TRIGGER once BEFORE INSERT ON messenger_inbox FOR EACH ROW EXECUTE FUNCTION once()`},
-			[]string{"InsertSwallowed"}, "takes the message for a new one"},
-		"a rule that keeps expired records": {[]string{symfony.InboxTable, `CREATE RULE keeps AS ON DELETE TO messenger_inbox DO INSTEAD NOTHING`},
+			[]string{"InsertSwallowed"}, "treats the message as new"},
+		"a rule that keeps expired records": {
+			[]string{symfony.InboxTable, `CREATE RULE keeps AS ON DELETE TO messenger_inbox DO INSTEAD NOTHING`},
 			[]string{"DeleteSwallowed"}, `rule "keeps"`},
-		"a foreign key that deletes proofs": {[]string{`CREATE TABLE other (consumer varchar(190) PRIMARY KEY)`, `INSERT INTO other VALUES ('messaginginbox.drill')`,
-			symfony.InboxTable, `ALTER TABLE messenger_inbox ADD CONSTRAINT deletes FOREIGN KEY (consumer) REFERENCES other ON DELETE CASCADE`},
+		"a foreign key that deletes records": {[]string{`CREATE TABLE other (consumer varchar(190) PRIMARY KEY)`,
+			`INSERT INTO other VALUES ('messaginginbox.drill')`,
+			symfony.InboxTable,
+			`ALTER TABLE messenger_inbox ADD CONSTRAINT deletes FOREIGN KEY (consumer) REFERENCES other ON DELETE CASCADE`},
 			[]string{"ForeignKeyDeletes"}, "deletes (to other, ON DELETE CASCADE)"},
-		"a table that the consumers do not use": {[]string{symfony.InboxTable, `CREATE SCHEMA shop`, `CREATE TABLE shop.messenger_inbox (LIKE messenger_inbox INCLUDING ALL)`,
-			`DO $$ BEGIN EXECUTE format('ALTER DATABASE %I SET search_path = shop, public', current_database()); END $$`}, []string{"AmbiguousTable"}, "shop.messenger_inbox"},
-		"an unlogged table": {[]string{strings.Replace(symfony.InboxTable, "CREATE TABLE", "CREATE UNLOGGED TABLE", 1)}, []string{"UnloggedTable"}, "crash"},
-		"a view":            {[]string{`CREATE VIEW messenger_inbox AS SELECT 1 AS consumer`}, []string{"NotATable"}, "view"},
+		"a table that the consumers do not use": {[]string{symfony.InboxTable, `CREATE SCHEMA shop`,
+			`CREATE TABLE shop.messenger_inbox (LIKE messenger_inbox INCLUDING ALL)`,
+			`DO $$ BEGIN EXECUTE format('ALTER DATABASE %I SET search_path = shop, public', current_database()); END $$`},
+			[]string{"AmbiguousTable"}, "shop.messenger_inbox"},
+		"an unlogged table": {
+			[]string{strings.Replace(symfony.InboxTable, "CREATE TABLE", "CREATE UNLOGGED TABLE", 1)},
+			[]string{"UnloggedTable"}, "crash",
+		},
+		"a view": {
+			[]string{`CREATE VIEW messenger_inbox AS SELECT 1 AS consumer`}, []string{"NotATable"}, "view",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inbox := newInbox(t, test.statements...)
 			report := run(t, inbox)
 			wantResult(t, report, drill.ResultBroken, test.reasons[0])
 			must.EqualList(t, failedReasons(report), test.reasons, "the failed checks:", report.Checks)
-			if !slices.ContainsFunc(report.Checks, func(check drill.Check) bool { return !check.Passed && strings.Contains(check.Happened, test.text) }) {
+			if !slices.ContainsFunc(report.Checks,
+				func(check drill.Check) bool { return !check.Passed && strings.Contains(check.Happened, test.text) }) {
 				t.Errorf("no failed check says %q: %+v", test.text, report.Checks)
 			}
 			if test.reasons[0] != "NotATable" {
@@ -147,19 +185,22 @@ func TestWhatBreaksTheContractIsNamed(t *testing.T) {
 	}
 }
 
-// The application writes the schema, and another one has a table of the same name in public.
-func TestATableInASchemaThatIsDeclaredIsProven(t *testing.T) {
-	inbox := newInbox(t, symfony.InboxTable, `CREATE SCHEMA audit`, `CREATE TABLE audit.messenger_inbox (LIKE messenger_inbox INCLUDING ALL)`)
+// The application qualifies the table name, and public has an unrelated table of the same name.
+func TestRun_PassesInDeclaredSchema(t *testing.T) {
+	inbox := newInbox(t, symfony.InboxTable, `CREATE SCHEMA audit`,
+		`CREATE TABLE audit.messenger_inbox (LIKE messenger_inbox INCLUDING ALL)`)
 	declared := contract
 	declared.Schema = "audit"
-	wantResult(t, drill.Run(t.Context(), drill.Options{Contract: declared, Inbox: connect.Config(t, inbox)}), drill.ResultProven, drill.ReasonProven)
+	wantResult(t, drill.Run(t.Context(), drill.Options{Contract: declared, Inbox: connect.Config(t, inbox)}),
+		drill.ResultProven, drill.ReasonProven)
 }
 
-func TestSettingsThatEndangerTheContractAreNamedWithTheirLevel(t *testing.T) {
+func TestRun_ReportsUnsafeSettingsWithSource(t *testing.T) {
 	s := postgres.Run(t, postgres.Options{})
 	must.Succeed(t, s.CreateDatabase(t.Context(), "app"))
 	admin := s.URL("app")
-	postgres.ExecuteAt(t, admin, symfony.InboxTable, `CREATE ROLE worker LOGIN PASSWORD 'secret'`, `GRANT ALL ON messenger_inbox TO worker`)
+	postgres.ExecuteAt(t, admin, symfony.InboxTable, `CREATE ROLE worker LOGIN PASSWORD 'secret'`,
+		`GRANT ALL ON messenger_inbox TO worker`)
 	worker := s.URLFor("worker", "secret", "app")
 	for name, test := range map[string]struct {
 		set, reset string
@@ -167,11 +208,24 @@ func TestSettingsThatEndangerTheContractAreNamedWithTheirLevel(t *testing.T) {
 		reasons    []string
 		level      string
 	}{
-		"for the role":                {`ALTER ROLE worker SET synchronous_commit = off`, `ALTER ROLE worker RESET ALL`, worker, []string{"AsynchronousCommit"}, "set for the role"},
-		"for the database":            {`ALTER DATABASE app SET synchronous_commit = off`, `ALTER DATABASE app RESET ALL`, worker, []string{"AsynchronousCommit"}, "set for the database"},
-		"in the URL":                  {``, ``, worker + "&options=-csynchronous_commit%3Doff", []string{"AsynchronousCommit"}, "set by the connection URL"},
-		"a weaker but durable commit": {`ALTER ROLE worker SET synchronous_commit = local`, `ALTER ROLE worker RESET ALL`, worker, nil, ""},
-		"triggers off":                {``, ``, admin + "&options=-csession_replication_role%3Dreplica", []string{"SessionReplicationRole"}, "replica"},
+		"for the role": {
+			`ALTER ROLE worker SET synchronous_commit = off`, `ALTER ROLE worker RESET ALL`, worker,
+			[]string{"AsynchronousCommit"}, "set for the role",
+		},
+		"for the database": {
+			`ALTER DATABASE app SET synchronous_commit = off`, `ALTER DATABASE app RESET ALL`, worker,
+			[]string{"AsynchronousCommit"}, "set for the database",
+		},
+		"in the URL": {
+			``, ``, worker + "&options=-csynchronous_commit%3Doff",
+			[]string{"AsynchronousCommit"}, "set by the connection URL",
+		},
+		"a weaker but durable commit": {
+			`ALTER ROLE worker SET synchronous_commit = local`, `ALTER ROLE worker RESET ALL`, worker, nil, "",
+		},
+		"triggers off": {
+			``, ``, admin + "&options=-csession_replication_role%3Dreplica", []string{"SessionReplicationRole"}, "replica",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if test.set != "" {
@@ -186,14 +240,15 @@ func TestSettingsThatEndangerTheContractAreNamedWithTheirLevel(t *testing.T) {
 	}
 	t.Run("for the server", func(t *testing.T) {
 		postgres.ExecuteAt(t, admin, `ALTER SYSTEM SET synchronous_commit = off`, `SELECT pg_reload_conf()`)
-		wait.Until(t, "the setting is read", func() bool { return postgres.ValueAt[string](t, worker, `SHOW synchronous_commit`) == "off" })
+		wait.Until(t, "the setting is read",
+			func() bool { return postgres.ValueAt[string](t, worker, `SHOW synchronous_commit`) == "off" })
 		report := run(t, worker)
 		wantResult(t, report, drill.ResultBroken, "AsynchronousCommit")
 		must.Say(t, report.Message, "whole server")
 	})
 }
 
-func TestWhatKeepsADrillFromBeingTried(t *testing.T) {
+func TestRun_ExplainsWhyNotTried(t *testing.T) {
 	s := postgres.Shared(t)
 	t.Run("a role without INSERT", func(t *testing.T) {
 		inbox := newInbox(t, symfony.InboxTable)
@@ -213,31 +268,37 @@ func TestWhatKeepsADrillFromBeingTried(t *testing.T) {
 	})
 	t.Run("row-level security", func(t *testing.T) {
 		inbox := newInbox(t, symfony.InboxTable, `ALTER TABLE messenger_inbox ENABLE ROW LEVEL SECURITY`)
-		wantResult(t, run(t, postgres.NewRole(t, inbox, `GRANT ALL ON messenger_inbox TO {role}`).URL), drill.ResultNotTried, drill.ReasonRowSecurity)
+		wantResult(t, run(t, postgres.NewRole(t, inbox, `GRANT ALL ON messenger_inbox TO {role}`).URL),
+			drill.ResultNotTried, drill.ReasonRowSecurity)
 	})
 	t.Run("columns that a drill cannot fill", func(t *testing.T) {
-		inbox := newInbox(t, symfony.InboxTable, `ALTER TABLE messenger_inbox ADD tenant text NOT NULL, ADD "work er" text NOT NULL`)
+		inbox := newInbox(t, symfony.InboxTable,
+			`ALTER TABLE messenger_inbox ADD tenant text NOT NULL, ADD "work er" text NOT NULL`)
 		report := run(t, inbox)
 		wantResult(t, report, drill.ResultBroken, dbschema.ReasonColumnsWithoutDefault)
 		must.Say(t, report.Message, `"tenant", "work er"`)
 	})
 	t.Run("a publication that refuses to delete the record", func(t *testing.T) {
-		inbox := newInbox(t, symfony.InboxTable, `ALTER TABLE messenger_inbox REPLICA IDENTITY NOTHING`, `CREATE PUBLICATION feed FOR TABLE messenger_inbox`)
+		inbox := newInbox(t, symfony.InboxTable, `ALTER TABLE messenger_inbox REPLICA IDENTITY NOTHING`,
+			`CREATE PUBLICATION feed FOR TABLE messenger_inbox`)
 		report := run(t, inbox)
 		wantResult(t, report, drill.ResultBroken, dbschema.ReasonReplicaIdentityMissing)
 		wantNothingLeft(t, inbox)
 	})
 	t.Run("a constraint that refuses the record", func(t *testing.T) {
-		inbox := newInbox(t, symfony.InboxTable, `ALTER TABLE messenger_inbox ADD CONSTRAINT known CHECK (consumer IN ('orders'))`)
+		inbox := newInbox(t, symfony.InboxTable,
+			`ALTER TABLE messenger_inbox ADD CONSTRAINT known CHECK (consumer IN ('orders'))`)
 		report := run(t, inbox)
 		wantResult(t, report, drill.ResultNotTried, drill.ReasonInsertRefused)
 		must.Say(t, report.Message, "known")
 	})
 	t.Run("transactions that cannot write", func(t *testing.T) {
-		wantResult(t, run(t, newInbox(t, symfony.InboxTable)+"&options=-cdefault_transaction_read_only%3Don"), drill.ResultNotTried, database.ReasonReadOnly)
+		wantResult(t, run(t, newInbox(t, symfony.InboxTable)+"&options=-cdefault_transaction_read_only%3Don"),
+			drill.ResultNotTried, database.ReasonReadOnly)
 	})
 	t.Run("a wrong password", func(t *testing.T) {
-		wantResult(t, run(t, s.URLFor(postgres.Superuser, "wrong", "postgres")), drill.ResultNotTried, database.ReasonAuthenticationFailed)
+		wantResult(t, run(t, s.URLFor(postgres.Superuser, "wrong", "postgres")), drill.ResultNotTried,
+			database.ReasonAuthenticationFailed)
 	})
 	t.Run("a pooler with two server connections", func(t *testing.T) {
 		inbox := newInbox(t, symfony.InboxTable)

@@ -22,7 +22,7 @@ import (
 	"github.com/messaginginbox/operator/test/wait"
 )
 
-// victimURL makes the test binary a process that only drills, to be killed.
+// victimURL is the environment variable that makes the test binary run drills until it is killed.
 const victimURL = "DRILL_VICTIM_URL"
 
 func beVictim(url string) int {
@@ -39,7 +39,7 @@ func beVictim(url string) int {
 	return 0
 }
 
-// killAfter starts a drill in a process of its own and kills it.
+// killAfter starts a drill in a subprocess and kills it after delay.
 func killAfter(t *testing.T, url string, delay time.Duration) {
 	t.Helper()
 	victim := exec.CommandContext(t.Context(), os.Args[0])
@@ -54,7 +54,7 @@ func killAfter(t *testing.T, url string, delay time.Duration) {
 	_ = victim.Wait()
 }
 
-func TestKilledDrillLeavesNothingAfterTheNext(t *testing.T) {
+func TestRun_CleansUpAfterKilledDrill(t *testing.T) {
 	inbox := newInbox(t, symfony.InboxTable)
 	usual := run(t, inbox)
 	wantResult(t, usual, drill.ResultProven, drill.ReasonProven)
@@ -77,7 +77,7 @@ func TestKilledDrillLeavesNothingAfterTheNext(t *testing.T) {
 	t.Logf("%d records were left behind and removed", removed)
 }
 
-func TestTableLockedByAnotherSessionBoundsTheWaitAndNamesIt(t *testing.T) {
+func TestRun_TimesOutAndReportsLockHolder(t *testing.T) {
 	inbox := newInbox(t, symfony.InboxTable)
 	holder := connect.Open(t, inbox+"&application_name=migration")
 	tx := must.Get(holder.Begin(t.Context())).Or(t)
@@ -89,7 +89,7 @@ func TestTableLockedByAnotherSessionBoundsTheWaitAndNamesIt(t *testing.T) {
 	wantResult(t, run(t, inbox), drill.ResultProven, drill.ReasonProven)
 }
 
-func TestTableLockedInTheMiddleOfADrill(t *testing.T) {
+func TestRun_TableLockedMidway(t *testing.T) {
 	inbox := newInbox(t, symfony.InboxTable)
 	holder := connect.Open(t, inbox)
 	for range 5 {
@@ -107,7 +107,7 @@ func TestTableLockedInTheMiddleOfADrill(t *testing.T) {
 	}
 }
 
-func TestOnlyOneOfManyDrillsAtOnceRuns(t *testing.T) {
+func TestRun_ExcludesConcurrentDrills(t *testing.T) {
 	inbox := newInbox(t, symfony.InboxTable)
 	const atOnce = 6
 	var reports []<-chan drill.Report
@@ -125,16 +125,17 @@ func TestOnlyOneOfManyDrillsAtOnceRuns(t *testing.T) {
 	wantNothingLeft(t, inbox)
 }
 
-// Without its lock a drill may meet another one at its records, and must not take that for
-// a broken contract.
-func TestDrillThatLosesItsLockIsNotTried(t *testing.T) {
+// A drill that lost its lock may collide with another drill, and must not report that as a violation.
+func TestRun_NotTriedAfterLosingLock(t *testing.T) {
 	inbox := newInbox(t, symfony.InboxTable)
 	admin := connect.Open(t, inbox)
 	for range 5 {
 		reports := begin(t, inbox)
 		wait.Until(t, "the drill's lock is taken, and its session ended", func() bool {
-			tag, err := admin.Exec(t.Context(), `WITH holder AS MATERIALIZED (SELECT pid FROM pg_locks WHERE locktype = 'advisory' AND classid = x'6472696c'::int
-				AND granted AND database = (SELECT oid FROM pg_database WHERE datname = current_database())) SELECT pg_terminate_backend(pid) FROM holder`)
+			tag, err := admin.Exec(t.Context(),
+				`WITH holder AS MATERIALIZED (SELECT pid FROM pg_locks WHERE locktype = 'advisory' AND classid = x'6472696c'::int
+				AND granted AND database = (SELECT oid FROM pg_database WHERE datname = current_database()))
+					SELECT pg_terminate_backend(pid) FROM holder`)
 			if err != nil {
 				t.Error(err)
 			}
@@ -152,7 +153,7 @@ func TestDrillThatLosesItsLockIsNotTried(t *testing.T) {
 	}
 }
 
-func TestServerThatRestartsInTheMiddleOfADrill(t *testing.T) {
+func TestRun_ServerRestartsMidway(t *testing.T) {
 	s := postgres.Run(t, postgres.Options{})
 	inbox := s.URL("postgres")
 	postgres.ExecuteAt(t, inbox, symfony.InboxTable)
@@ -173,7 +174,7 @@ func TestServerThatRestartsInTheMiddleOfADrill(t *testing.T) {
 	t.Logf("%d of 5 drills were interrupted", interrupted)
 }
 
-func TestDrillThatIsAskedToStopRemovesItsRecords(t *testing.T) {
+func TestRun_CleansUpWhenCanceled(t *testing.T) {
 	inbox := newInbox(t, symfony.InboxTable)
 	for range 10 {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Duration(rand.IntN(200))*time.Millisecond)

@@ -27,7 +27,7 @@ var contract = dbschema.Contract{
 	Transport: "consumer", MessageID: "message_id", ProcessedAt: "handled_at", TimeZone: "UTC",
 }
 
-// newInbox is a database with what the statements make in it.
+// newInbox creates a database, runs the statements in it and returns its URL.
 func newInbox(t testing.TB, statements ...string) string {
 	t.Helper()
 	url := postgres.Shared(t).NewDatabase(t)
@@ -44,7 +44,7 @@ func run(t testing.TB, inbox string, handlers ...string) drill.Report {
 	return drill.Run(t.Context(), options)
 }
 
-// begin is run beside the test.
+// begin starts a drill in the background.
 func begin(t testing.TB, inbox string) <-chan drill.Report {
 	t.Helper()
 	options := drill.Options{Contract: contract, Inbox: connect.Config(t, inbox)}
@@ -54,11 +54,12 @@ func begin(t testing.TB, inbox string) <-chan drill.Report {
 func wantResult(t testing.TB, report drill.Report, result, reason string) {
 	t.Helper()
 	if report.Result != result || report.Reason != reason {
-		t.Fatalf("the result is %s (%s), want %s (%s): %s\n%+v", report.Result, report.Reason, result, reason, report.Message, report.Checks)
+		t.Fatalf("the result is %s (%s), want %s (%s): %s\n%+v", report.Result, report.Reason, result, reason,
+			report.Message, report.Checks)
 	}
 }
 
-// failedReasons of the checks, each once.
+// failedReasons returns the distinct reasons of the failed checks.
 func failedReasons(report drill.Report) []string {
 	var reasons []string
 	for _, check := range report.Checks {
@@ -69,12 +70,14 @@ func failedReasons(report drill.Report) []string {
 	return reasons
 }
 
-// wantNothingLeft looks for records and for objects that a drill could have made.
+// wantNothingLeft requires that the drill left no records or database objects behind.
 func wantNothingLeft(t testing.TB, url string) {
 	t.Helper()
 	conn := connect.Open(t, url)
-	records := postgres.Value[int64](t, conn, `SELECT count(*) FROM messenger_inbox WHERE consumer = 'messaginginbox.drill'`)
-	relations := postgres.Value[int64](t, conn, `SELECT count(*) FROM pg_class WHERE relkind = 'r' AND relname <> 'messenger_inbox'
+	records := postgres.Value[int64](t, conn,
+		`SELECT count(*) FROM messenger_inbox WHERE consumer = 'messaginginbox.drill'`)
+	relations := postgres.Value[int64](t, conn,
+		`SELECT count(*) FROM pg_class WHERE relkind = 'r' AND relname <> 'messenger_inbox'
 		AND relnamespace::regnamespace::text !~ '^(pg_|information_schema)' AND relname NOT LIKE 'other%'`)
 	if records != 0 || relations != 0 {
 		t.Errorf("%d records and %d tables are left", records, relations)

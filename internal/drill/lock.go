@@ -14,58 +14,59 @@ import (
 const (
 	// drillLock is held by a table's running drill.
 	drillLock = int32(0x6472696c) // "dril"
-	// writersLock is shared by the transactions of a drill that write. The clean-up takes it
-	// exclusively. So it waits for the last transaction of a killed drill, whose commit the
-	// server may not have read from its socket yet.
+	// writersLock is held in shared mode by the workers' transactions and exclusively by cleanup.
+	// Cleanup therefore waits for a killed drill whose COMMIT the server has not processed yet.
 	writersLock = int32(0x64726977) // "driw"
 )
 
-// cleanupInterval is the time between two tries to remove committed records.
+// cleanupInterval is the delay between cleanup attempts.
 const cleanupInterval = 250 * time.Millisecond
 
-// lockKey has the same bits as the oid: an oid is unsigned, a key is signed.
+// lockKey reinterprets the table's unsigned OID as a signed advisory lock key.
 func (t table) lockKey() int32 { return int32(t.oid) } // #nosec G115 -- different oids still have different keys
 
-// takeLock makes this the only drill of the table, until the transaction that it returns
-// ends. A lock of a transaction also holds behind a pooler.
+// takeLock excludes other drills of the table until the returned transaction ends. The lock is
+// transaction-scoped so that it works through a pooler.
 func takeLock(ctx context.Context, holder *pgx.Conn, t table) (pgx.Tx, error) {
 	tx, err := holder.BeginTx(ctx, pgx.TxOptions{IsoLevel: pgx.ReadCommitted})
 	if err != nil {
 		return nil, err
 	}
 	bounds := limits()
-	bounds.IdleInTransactionTimeout = MaxDuration + time.Minute // it holds no snapshot and no row meanwhile
+	bounds.IdleInTransactionTimeout = MaxDuration + time.Minute // the transaction holds no snapshot or row lock
 	if err := bounds.ApplyLocal(ctx, tx); err != nil {
 		return nil, err
 	}
 	var taken bool
-	if err := tx.QueryRow(ctx, `SELECT pg_try_advisory_xact_lock($1::int, $2::int)`, drillLock, t.lockKey()).Scan(&taken); err != nil {
+	row := tx.QueryRow(ctx, `SELECT pg_try_advisory_xact_lock($1::int, $2::int)`, drillLock, t.lockKey())
+	if err := row.Scan(&taken); err != nil {
 		return nil, err
 	}
 	if !taken {
-		return nil, hinder(ReasonAlreadyRunning, "another drill of %s is running: wait for its end", t.name)
+		return nil, abortf(ReasonAlreadyRunning, "another drill of %s is running: wait for it to finish", t.name)
 	}
 	return tx, nil
 }
 
-// stillAlone fails when the session with the drill's lock was lost. Then another drill may have
-// changed the same records, so the observations say nothing about the contract.
-func (r *run) stillAlone(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
+// verifyLock returns an error if the session that holds the drill lock was lost. Another drill may
+// then have changed the records, so a failed check would be meaningless.
+func (r *run) verifyLock(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, responseTimeout)
 	defer cancel()
-	_, err := r.guard.Exec(ctx, `SELECT 1`)
+	_, err := r.lockTx.Exec(ctx, `SELECT 1`)
 	return err
 }
 
-// cleanUp deletes the records of drills, and returns how many there were. It waits for the
-// transactions that could still commit one.
+// cleanUp waits for transactions that could still commit a drill record, then deletes all drill
+// records and returns their number.
 func (r *run) cleanUp(ctx context.Context) (removed int64, err error) {
-	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
+	ctx, cancel := context.WithTimeout(ctx, responseTimeout)
 	defer cancel()
-	err = pgx.BeginTxFunc(ctx, r.cleaner, pgx.TxOptions{IsoLevel: pgx.ReadCommitted, AccessMode: pgx.ReadWrite}, func(tx pgx.Tx) (failed error) {
-		removed, failed = r.removeRecords(ctx, tx)
-		return failed
-	})
+	err = pgx.BeginTxFunc(ctx, r.cleaner, pgx.TxOptions{IsoLevel: pgx.ReadCommitted, AccessMode: pgx.ReadWrite},
+		func(tx pgx.Tx) (failed error) {
+			removed, failed = r.removeRecords(ctx, tx)
+			return failed
+		})
 	if err == nil {
 		r.dirty = false
 	}
@@ -76,7 +77,7 @@ func (r *run) removeRecords(ctx context.Context, tx pgx.Tx) (removed int64, err 
 	if err = limits().ApplyLocal(ctx, tx); err != nil {
 		return 0, err
 	}
-	// The deletion need not wait for a standby: if a failover brings a record back, the next drill removes it.
+	// Do not wait for a standby. If a failover restores a record, the next drill deletes it.
 	if _, err = tx.Exec(ctx, `SET LOCAL synchronous_commit = local`); err != nil {
 		return 0, err
 	}
@@ -89,21 +90,22 @@ func (r *run) removeRecords(ctx context.Context, tx pgx.Tx) (removed int64, err 
 	}
 	left, err := r.table.records(ctx, tx, allMessageIDs...)
 	if err == nil && left > 0 {
-		err = hinder(ReasonDeleteSwallowed, "%d records of a drill cannot be deleted from %s: %s", left, r.table.name, r.suspects())
+		err = abortf(ReasonDeleteSwallowed, "%d records of a drill cannot be deleted from %s: %s",
+			left, r.table.name, r.suspects())
 	}
 	return tag.RowsAffected(), err
 }
 
-// cleanUpAtLast also works when the drill's time is over or its connection was lost, for example
-// by a restart of the server.
-func (r *run) cleanUpAtLast(ctx context.Context) error {
+// finalCleanUp runs cleanUp even if ctx is canceled. It reconnects and retries after transient errors
+// such as a server restart.
+func (r *run) finalCleanUp(ctx context.Context) error {
 	if !r.dirty {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupDuration)
 	defer cancel()
 	for {
-		err := r.cleanUpAfresh(ctx)
+		err := r.reconnectAndCleanUp(ctx)
 		if err == nil || database.Classify(err).Class != database.Transient {
 			return err
 		}
@@ -115,7 +117,7 @@ func (r *run) cleanUpAtLast(ctx context.Context) error {
 	}
 }
 
-func (r *run) cleanUpAfresh(ctx context.Context) error {
+func (r *run) reconnectAndCleanUp(ctx context.Context) error {
 	if r.cleaner.IsClosed() {
 		connection, err := r.options.Inbox.Connect(ctx, limits())
 		if err != nil {
@@ -127,16 +129,16 @@ func (r *run) cleanUpAfresh(ctx context.Context) error {
 	return err
 }
 
-// records counts those of the given ids that a statement on q can see.
+// records counts the drill records with the given IDs that are visible to q.
 func (t table) records(ctx context.Context, q database.Querier, ids ...string) (int64, error) {
 	var count int64
 	err := q.QueryRow(ctx, t.count, TransportName, ids).Scan(&count)
 	return count, err
 }
 
-// seen counts the records that are committed, through the inbox's own connection.
-func (r *run) seen(ctx context.Context, ids ...string) (count int64, err error) {
-	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
+// countCommitted counts committed drill records through the inbox connection.
+func (r *run) countCommitted(ctx context.Context, ids ...string) (count int64, err error) {
+	ctx, cancel := context.WithTimeout(ctx, responseTimeout)
 	defer cancel()
 	err = pgx.BeginTxFunc(ctx, r.cleaner, pgx.TxOptions{IsoLevel: pgx.ReadCommitted}, func(tx pgx.Tx) (failed error) {
 		if failed = limits().ApplyLocal(ctx, tx); failed == nil {
@@ -147,38 +149,40 @@ func (r *run) seen(ctx context.Context, ids ...string) (count int64, err error) 
 	return count, err
 }
 
-// isOver says whether the drill was asked to stop, or its time is over. A connection can notice
-// the end of the time a moment before the context's own timer does.
-func isOver(ctx context.Context) bool {
+// isDone reports whether ctx is canceled or past its deadline. A connection can hit the deadline just
+// before the context's timer fires.
+func isDone(ctx context.Context) bool {
 	deadline, limited := ctx.Deadline()
 	return ctx.Err() != nil || limited && !time.Now().Before(deadline)
 }
 
-// explain makes an obstacle from an error. It adds the connection, and for a lock the session that
-// holds it. An error that has them already is returned unchanged.
+// explain converts err into an abortError that names the connection and, after a lock timeout, the
+// lock holder. An error that was already converted is returned unchanged.
 func (r *run) explain(ctx context.Context, connection string, err error) error {
-	var known *obstacle
+	var known *abortError
 	isKnown := errors.As(err, &known)
 	if err == nil || isKnown && known.located {
 		return err
 	}
 	reason, message := reasonOf(err), describe(err)
 	switch {
-	case isOver(ctx):
-		reason, message = ReasonInterrupted, "the drill was asked to stop, or its time was over"
+	case isDone(ctx):
+		reason, message = ReasonInterrupted, "the drill was canceled or timed out"
 	case isKnown:
 	case errors.Is(err, context.DeadlineExceeded):
 		reason = ReasonNoAnswer
-		message = "the server or the pooler did not answer in time; a pooler needs three free server connections for a drill"
+		message = "the server or the pooler did not answer in time; " +
+			"a pooler needs three free server connections for a drill"
 	case reason == database.ReasonLockTimeout:
 		message += r.lockHolder(ctx)
 	}
-	return &obstacle{reason: reason, message: "on the " + connection + " connection: " + message, cause: err, located: true}
+	return &abortError{reason: reason, message: "on the " + connection + " connection: " + message, cause: err,
+		located: true}
 }
 
 // lockHolder names the sessions whose lock on the table prevents a drill from writing.
 func (r *run) lockHolder(ctx context.Context) string {
-	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
+	ctx, cancel := context.WithTimeout(ctx, responseTimeout)
 	defer cancel()
 	if r.cleaner.IsClosed() || r.table.oid == 0 {
 		return ""

@@ -17,8 +17,8 @@ const (
 	expectedTable  = "a logged table with an immediate unique key, from which only pruning deletes"
 )
 
-// untriable are the findings with which no record can be written.
-var untriable = []string{
+// fatalFindings are the schema findings that prevent a drill from writing records.
+var fatalFindings = []string{
 	dbschema.ReasonSchemaNotFound, dbschema.ReasonTableMissing, dbschema.ReasonNotATable, dbschema.ReasonForeignTable,
 	dbschema.ReasonColumnMissing, dbschema.ReasonColumnTypeMismatch, dbschema.ReasonInvalidTimeZone,
 	dbschema.ReasonColumnsWithoutDefault, dbschema.ReasonColumnGenerated,
@@ -26,13 +26,13 @@ var untriable = []string{
 	dbschema.ReasonReplicaIdentityMissing, dbschema.ReasonDeleteSwallowed, // the drill's own records could not be deleted
 }
 
-// checkTable compares the table's catalogue with the contract: one failed check for each problem,
-// or one passed check. goOn is false when no record could be written at all.
-func (r *run) checkTable(ctx context.Context) (goOn bool, err error) {
+// checkTable compares the catalog with the contract. It reports one failed check per problem, or one
+// passed check. proceed is false if the drill cannot write records.
+func (r *run) checkTable(ctx context.Context) (proceed bool, err error) {
 	started := time.Now()
-	problems, goOn := r.findings()
-	if goOn {
-		more, err := r.catalogueProblems(ctx)
+	problems, proceed := r.findings()
+	if proceed {
+		more, err := r.catalogProblems(ctx)
 		if err != nil {
 			return false, err
 		}
@@ -41,26 +41,31 @@ func (r *run) checkTable(ctx context.Context) (goOn bool, err error) {
 	seconds := time.Since(started).Seconds()
 	for _, problem := range problems {
 		r.report.Checks = append(r.report.Checks, Check{
-			Name: checkTableName, Connection: inboxName, Expected: expectedTable, Happened: problem.happened, Reason: problem.reason, Seconds: seconds,
+			Name: checkTableName, Connection: inboxName, Expected: expectedTable, Happened: problem.happened,
+			Reason: problem.reason, Seconds: seconds,
 		})
 	}
 	if len(problems) == 0 {
 		r.report.Checks = append(r.report.Checks, Check{
-			Name: checkTableName, Connection: inboxName, Passed: true, Expected: expectedTable, Happened: "the table is as expected", Seconds: seconds,
+			Name: checkTableName, Connection: inboxName, Passed: true, Expected: expectedTable,
+			Happened: "the table is as expected", Seconds: seconds,
 		})
 	}
-	return goOn, nil
+	return proceed, nil
 }
 
-// findings are the findings of dbschema that break the contract.
-func (r *run) findings() (problems []violation, goOn bool) {
-	goOn = r.observed.Exists
+// findings returns the dbschema findings that violate the contract.
+func (r *run) findings() (problems []violation, proceed bool) {
+	proceed = r.observed.Exists
 	for _, finding := range dbschema.Compare(r.options.Contract, r.observed).Findings {
-		// Where no handler's connection is given, the inbox's own stands for it: a proof in a table that they do not use is none. Another schema than
-		// the default one is declared on purpose: consumers then write it, too, or have a search_path of their own.
-		otherTable := finding.Reason == dbschema.ReasonAmbiguousTable && len(r.options.Handlers) == 0 && r.options.Contract.Schema == "public"
-		// A taken index name only prevents the plan. Row-level security is an obstacle, see catalogueProblems.
-		if !finding.Blocking && !otherTable || finding.Reason == dbschema.ReasonIndexNameTaken || finding.Reason == dbschema.ReasonRowLevelSecurity {
+		// Without handler connections, assume that consumers resolve the table name as the inbox
+		// connection does: testing a table that they do not use would prove nothing. A schema other
+		// than public is deliberate, so assume that consumers qualify the name or set a search_path.
+		otherTable := finding.Reason == dbschema.ReasonAmbiguousTable && len(r.options.Handlers) == 0 &&
+			r.options.Contract.Schema == "public"
+		// A taken index name only blocks migration. catalogProblems handles row-level security.
+		if !finding.Blocking && !otherTable || finding.Reason == dbschema.ReasonIndexNameTaken ||
+			finding.Reason == dbschema.ReasonRowLevelSecurity {
 			continue
 		}
 		reason := finding.Reason
@@ -68,9 +73,9 @@ func (r *run) findings() (problems []violation, goOn bool) {
 			reason = ReasonKeyDeferrable
 		}
 		problems = append(problems, violation{reason, finding.Message})
-		goOn = goOn && !slices.Contains(untriable, finding.Reason)
+		proceed = proceed && !slices.Contains(fatalFindings, finding.Reason)
 	}
-	return problems, goOn
+	return problems, proceed
 }
 
 func (r *run) keyIsDeferrable() bool {
@@ -81,24 +86,32 @@ func (r *run) keyIsDeferrable() bool {
 	})
 }
 
-// catalogueProblems finds foreign keys that remove proofs, which dbschema does not check. If
-// row-level security applies to the role, the error is an obstacle.
-func (r *run) catalogueProblems(ctx context.Context) ([]violation, error) {
+// cascadingKeysSQL describes the foreign keys of table $1 that delete or change its rows.
+const cascadingKeysSQL = `SELECT ARRAY(SELECT format('%I (to %s, ON DELETE %s)', k.conname, k.confrelid::regclass,
+			CASE k.confdeltype WHEN 'c' THEN 'CASCADE' WHEN 'n' THEN 'SET NULL' ELSE 'SET DEFAULT' END)
+		FROM pg_catalog.pg_constraint k
+		WHERE k.conrelid = c.oid AND k.contype = 'f' AND k.confdeltype IN ('c', 'n', 'd') ORDER BY k.conname)
+	FROM pg_catalog.pg_class c WHERE c.oid = $1::bigint::oid`
+
+// catalogProblems finds foreign keys that delete or change records, which dbschema does not check. It
+// returns an abortError if row-level security applies to the role.
+func (r *run) catalogProblems(ctx context.Context) ([]violation, error) {
 	if security := r.observed.RowSecurity; security.Active {
-		return nil, hinder(ReasonRowSecurity, "row-level security of %s applies to the drill's role, so the drill may not see or remove its own records: %s",
+		return nil, abortf(ReasonRowSecurity,
+			"row-level security of %s applies to the drill's role, so the drill may not see or remove its own "+
+				"records: %s",
 			r.table.name, database.RowSecurityAdvice(quote(security.Role), r.table.name, security.Owner))
 	}
 	var foreignKeys []string
-	err := r.cleaner.QueryRow(ctx, `SELECT ARRAY(SELECT format('%I (to %s, ON DELETE %s)', k.conname, k.confrelid::regclass,
-					CASE k.confdeltype WHEN 'c' THEN 'CASCADE' WHEN 'n' THEN 'SET NULL' ELSE 'SET DEFAULT' END)
-				FROM pg_catalog.pg_constraint k WHERE k.conrelid = c.oid AND k.contype = 'f' AND k.confdeltype IN ('c', 'n', 'd') ORDER BY k.conname)
-		FROM pg_catalog.pg_class c WHERE c.oid = $1::bigint::oid`, int64(r.table.oid)).Scan(&foreignKeys)
+	err := r.cleaner.QueryRow(ctx, cascadingKeysSQL, int64(r.table.oid)).Scan(&foreignKeys)
 	if err != nil {
 		return nil, err
 	}
 	var problems []violation
 	for _, key := range foreignKeys {
-		problems = append(problems, violation{ReasonProofsDeleted, fmt.Sprintf("foreign key %s of %s removes or changes proofs when the row that they point to is deleted: drop the foreign key", key, r.table.name)})
+		message := fmt.Sprintf("foreign key %s of %s removes or changes records when the referenced row is deleted: "+
+			"drop the foreign key", key, r.table.name)
+		problems = append(problems, violation{ReasonForeignKeyDeletes, message})
 	}
 	return problems, nil
 }

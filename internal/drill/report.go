@@ -24,20 +24,20 @@ const (
 // reasons of the packages database, dbschema and samedatabase.
 const (
 	ReasonProven                 = "Proven"
-	ReasonAlreadyRunning         = "AlreadyRunning"               // another drill is at this table
-	ReasonInterrupted            = "Interrupted"                  // the caller asked the drill to stop, or its time was over
+	ReasonAlreadyRunning         = "AlreadyRunning"               // another drill holds the table's drill lock
+	ReasonInterrupted            = "Interrupted"                  // the drill was canceled or timed out
 	ReasonNoAnswer               = "NoAnswer"                     // a connection was open but did not answer
 	ReasonNoSynchronousStandby   = "NoSynchronousStandby"         // a commit waits for a standby that does not confirm it
 	ReasonRowSecurity            = "RowSecurity"                  // policies may hide records from the drill's role
 	ReasonInsertRefused          = "InsertRefused"                // a constraint or a trigger refuses the drill's record
 	ReasonKeyDeferrable          = "UniqueKeyDeferrable"          // a duplicate may be refused only at the commit
-	ReasonProofsDeleted          = "ForeignKeyDeletes"            // a foreign key's ON DELETE removes or changes proofs
+	ReasonForeignKeyDeletes      = "ForeignKeyDeletes"            // an ON DELETE action removes or changes records
 	ReasonInsertSwallowed        = dbschema.ReasonInsertSwallowed // a rule or trigger drops or changes the record
 	ReasonTimeChanged            = "TimeChanged"                  // a trigger changes the time of the record
 	ReasonDeleteSwallowed        = dbschema.ReasonDeleteSwallowed // a rule or trigger keeps the record
 	ReasonDuplicateAccepted      = "DuplicateAccepted"            // the second record of one message was stored
-	ReasonProofNotStored         = "ProofNotStored"               // a committed record is not there
-	ReasonNotRolledBack          = "NotRolledBack"                // a record of a transaction that was rolled back is there
+	ReasonProofNotStored         = "ProofNotStored"               // a committed record is missing
+	ReasonNotRolledBack          = "NotRolledBack"                // a record survived a rollback
 	ReasonAsynchronousCommit     = "AsynchronousCommit"           // synchronous_commit is off
 	ReasonSessionReplicationRole = "SessionReplicationRole"       // triggers and foreign keys are off
 	ReasonNoWait                 = "NoLockWait"                   // the second session did not wait for the first
@@ -46,21 +46,20 @@ const (
 // maxReportBytes is the kubelet's limit of a termination message.
 const maxReportBytes = 4096
 
-// Report is what a drill found out. Its JSON form is the termination message of a drill Job.
+// Report is the outcome of a drill. Its JSON form is the termination message of a drill Job.
 type Report struct {
 	// Result is Proven, Broken, NotTried or Failed.
 	Result string `json:"result"`
-	// Reason is one word for the result.
+	// Reason is the machine-readable cause of the result.
 	Reason string `json:"reason"`
-	// Message says the same to a person.
+	// Message is a human-readable summary.
 	Message string `json:"message"`
-	// Checks in the order in which they were made.
+	// Checks lists the checks in execution order.
 	Checks []Check `json:"checks,omitempty"`
-	// ChecksOmitted is the number of checks that the JSON form has no room for. Passed checks
-	// are omitted first: a failed one is omitted only if no passed one is left.
+	// ChecksOmitted is the number of checks that JSON dropped to fit the size limit.
 	ChecksOmitted int `json:"checksOmitted,omitempty"`
-	// LockWaitSeconds is the longest time that a second session waited for the first. The
-	// first waits 50 ms before it ends; the rest is the database's own time.
+	// LockWaitSeconds is the longest time that the second worker was blocked. It includes the 50 ms
+	// for which the first worker deliberately holds its lock.
 	LockWaitSeconds float64 `json:"lockWaitSeconds,omitempty"`
 	// LeftoversRemoved is the number of records that an earlier, killed drill had left.
 	LeftoversRemoved int64 `json:"leftoversRemoved,omitempty"`
@@ -68,17 +67,17 @@ type Report struct {
 	DurationSeconds float64 `json:"durationSeconds"`
 }
 
-// Check is one claim of the contract on one connection.
+// Check is the result of testing one property of the contract on one connection.
 type Check struct {
 	// Name of the check.
 	Name string `json:"name"`
 	// Connection is "inbox" or "handler N", counted from 0.
 	Connection string `json:"connection"`
-	// Passed says whether the claim held.
+	// Passed is true if the property held.
 	Passed bool `json:"passed"`
-	// Expected is the claim.
+	// Expected describes the property.
 	Expected string `json:"expected,omitempty"`
-	// Happened is what was seen.
+	// Happened describes the observed behavior.
 	Happened string `json:"happened,omitempty"`
 	// Seconds that the check took.
 	Seconds float64 `json:"seconds"`
@@ -86,9 +85,9 @@ type Check struct {
 	Reason string `json:"reason,omitempty"`
 }
 
-// JSON is the report as one object on one line, shorter than 4096 bytes. If it is too long, these
-// are left out or cut, in this order: the texts of passed checks, long texts, passed checks, the
-// last of the failed checks.
+// JSON encodes the report on one line of less than 4096 bytes. Until the report fits, it drops the
+// texts of passed checks, truncates long texts, drops passed checks, and finally drops failed checks
+// from the end.
 func (r Report) JSON() ([]byte, error) {
 	checks := append([]Check(nil), r.Checks...)
 	r.Checks = checks
@@ -107,7 +106,7 @@ func (r Report) JSON() ([]byte, error) {
 	}
 }
 
-// The reductions say whether they made the report shorter.
+// Each reduction reports whether it shortened the report.
 
 func dropPassedTexts(r *Report) (shorter bool) {
 	for i := range r.Checks {
@@ -119,7 +118,7 @@ func dropPassedTexts(r *Report) (shorter bool) {
 	return shorter
 }
 
-// shortTextBytes is enough to understand each of the drill's sentences.
+// shortTextBytes is the length to which long texts are truncated.
 const shortTextBytes = 240
 
 func shortenTexts(r *Report) (shorter bool) {
@@ -164,8 +163,7 @@ func dropLastCheck(r *Report) bool {
 	return true
 }
 
-// round rounds to microseconds: more digits have no meaning, and need space in the termination
-// message.
+// round rounds durations to microseconds to save space in the termination message.
 func (r *Report) round() {
 	numbers := []*float64{&r.LockWaitSeconds, &r.DurationSeconds}
 	for i := range r.Checks {
@@ -183,7 +181,7 @@ func (r *Report) note(format string, arguments ...any) {
 	r.Message += fmt.Sprintf(format, arguments...)
 }
 
-// conclude sums up. A failed check decides the result even if an error follows it.
+// conclude sets the result, reason and message. A failed check takes precedence over a later error.
 func (r *Report) conclude(err error) {
 	var failed []Check
 	for _, check := range r.Checks {
@@ -195,8 +193,9 @@ func (r *Report) conclude(err error) {
 	switch {
 	case len(failed) > 0:
 		r.Result, r.Reason = ResultBroken, failed[0].Reason
-		_, _ = fmt.Fprintf(&first, "%d of %d checks failed; %s on the %s connection: expected %s; %s.", // a Builder never fails to write
-			len(failed), len(r.Checks), failed[0].Name, failed[0].Connection, failed[0].Expected, strings.TrimSuffix(failed[0].Happened, "."))
+		_, _ = fmt.Fprintf(&first, "%d of %d checks failed; %s on the %s connection: expected %s; %s.",
+			len(failed), len(r.Checks), failed[0].Name, failed[0].Connection, failed[0].Expected,
+			strings.TrimSuffix(failed[0].Happened, "."))
 		if err != nil {
 			_, _ = fmt.Fprintf(&first, " The drill ended early: %s.", describe(err))
 		}
@@ -219,25 +218,25 @@ func (r *Report) conclude(err error) {
 	r.Message = first.String()
 }
 
-// obstacle is why the contract could not be tried.
-type obstacle struct {
+// abortError describes why a drill could not run or finish. It implies no contract violation.
+type abortError struct {
 	reason, message string
 	cause           error
 	located         bool // the message names the connection
 }
 
 // Error returns the message.
-func (o *obstacle) Error() string { return o.message }
+func (o *abortError) Error() string { return o.message }
 
-// Unwrap returns the error behind the obstacle, or nil.
-func (o *obstacle) Unwrap() error { return o.cause }
+// Unwrap returns the cause, which may be nil.
+func (o *abortError) Unwrap() error { return o.cause }
 
-func hinder(reason, format string, arguments ...any) *obstacle {
-	return &obstacle{reason: reason, message: fmt.Sprintf(format, arguments...)}
+func abortf(reason, format string, arguments ...any) *abortError {
+	return &abortError{reason: reason, message: fmt.Sprintf(format, arguments...)}
 }
 
 func reasonOf(err error) string {
-	var known *obstacle
+	var known *abortError
 	if errors.As(err, &known) {
 		return known.reason
 	}
@@ -245,7 +244,7 @@ func reasonOf(err error) string {
 }
 
 func describe(err error) string {
-	var known *obstacle
+	var known *abortError
 	if errors.As(err, &known) {
 		return strings.TrimSuffix(known.message, ".")
 	}

@@ -40,34 +40,36 @@ func (s setting) String() string {
 
 // checkSettings adds a failed check for each setting that endangers the contract, or one passed
 // check.
-func (d *drilled) checkSettings(ctx context.Context) error {
+func (t *target) checkSettings(ctx context.Context) error {
 	started := time.Now()
-	settings, err := d.readSettings(ctx)
+	settings, err := t.readSettings(ctx)
 	if err != nil {
 		return err
 	}
 	seconds := time.Since(started).Seconds()
-	problems := judgeSettings(settings)
+	problems := evaluateSettings(settings)
 	for _, problem := range problems {
-		d.run.report.Checks = append(d.run.report.Checks, Check{
-			Name: "settings", Connection: d.name, Expected: expectedSettings, Happened: problem.happened, Reason: problem.reason, Seconds: seconds,
+		t.run.report.Checks = append(t.run.report.Checks, Check{
+			Name: "settings", Connection: t.name, Expected: expectedSettings, Happened: problem.happened,
+			Reason: problem.reason, Seconds: seconds,
 		})
 	}
 	if len(problems) == 0 {
-		d.run.report.Checks = append(d.run.report.Checks, Check{
-			Name: "settings", Connection: d.name, Passed: true, Expected: expectedSettings, Happened: inWords(settings), Seconds: seconds,
+		t.run.report.Checks = append(t.run.report.Checks, Check{
+			Name: "settings", Connection: t.name, Passed: true, Expected: expectedSettings,
+			Happened: formatSettings(settings), Seconds: seconds,
 		})
 	}
 	return nil
 }
 
-func (d *drilled) readSettings(ctx context.Context) ([]setting, error) {
-	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
+func (t *target) readSettings(ctx context.Context) ([]setting, error) {
+	ctx, cancel := context.WithTimeout(ctx, responseTimeout)
 	defer cancel()
-	if err := d.first.begin(ctx); err != nil {
+	if err := t.first.begin(ctx); err != nil {
 		return nil, err
 	}
-	rows, err := d.first.tx.Query(ctx, `SELECT name, setting, source FROM pg_catalog.pg_settings
+	rows, err := t.first.tx.Query(ctx, `SELECT name, setting, source FROM pg_catalog.pg_settings
 		WHERE name IN ('default_transaction_isolation', 'fsync', 'session_replication_role', 'synchronous_commit') ORDER BY name`)
 	if err != nil {
 		return nil, err
@@ -76,27 +78,29 @@ func (d *drilled) readSettings(ctx context.Context) ([]setting, error) {
 	if err != nil {
 		return nil, err
 	}
-	return settings, d.first.rollback(ctx)
+	return settings, t.first.rollback(ctx)
 }
 
-// judgeSettings returns the wrong settings. fsync=off is no violation and is only shown: a server
-// with this setting is meant to be disposable.
-func judgeSettings(settings []setting) []violation {
+// evaluateSettings returns the settings that violate the contract. fsync=off is reported but allowed,
+// because such a server is meant to be disposable.
+func evaluateSettings(settings []setting) []violation {
 	var problems []violation
 	for _, s := range settings {
 		switch {
 		case s.Name == "synchronous_commit" && s.Value == "off":
 			problems = append(problems, violation{ReasonAsynchronousCommit,
-				s.String() + ": a crash of the server can lose the last proofs and their work although the messages are acknowledged. Set it to on, local or stricter"})
+				s.String() + ": a server crash can lose the records and effects of acknowledged messages. " +
+					"Set it to on, local or stricter"})
 		case s.Name == "session_replication_role" && s.Value != "origin":
 			problems = append(problems, violation{ReasonSessionReplicationRole,
-				s.String() + ": ordinary triggers and foreign keys are off, and a deferrable key is not checked at all. Set it to origin"})
+				s.String() + ": ordinary triggers and foreign keys are off, and a deferrable key is not checked " +
+					"at all. Set it to origin"})
 		}
 	}
 	return problems
 }
 
-func inWords(settings []setting) string {
+func formatSettings(settings []setting) string {
 	words := make([]string, 0, len(settings))
 	for _, s := range settings {
 		words = append(words, s.Name+"="+s.Value)

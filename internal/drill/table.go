@@ -10,13 +10,12 @@ import (
 	"github.com/messaginginbox/operator/internal/dbschema"
 )
 
-// The message ids of a drill are always the same, so that the records of a killed drill are found
-// through the unique key, however large the table is. They have 32 hexadecimal digits, which fit
-// every type that the contract allows.
+// Message IDs are fixed, so that a killed drill's records can be found through the unique key in a
+// table of any size. Their 32 hexadecimal digits fit every supported column type.
 var (
-	proofID       = messageID("proof")
+	recordID      = messageID("proof")
 	effectID      = messageID("effect")
-	allMessageIDs = []string{proofID, effectID}
+	allMessageIDs = []string{recordID, effectID}
 )
 
 func messageID(purpose string) string {
@@ -24,8 +23,8 @@ func messageID(purpose string) string {
 	return hex.EncodeToString(sum[:16])
 }
 
-// timeTolerance is how far the time of a record may be from the clock: a column without
-// fractions of a second rounds.
+// timeTolerance is the allowed difference between a record's timestamp and the clock. It covers
+// columns that round to whole seconds.
 const timeTolerance = "interval '3 seconds'"
 
 // table has the statements for the inbox table. Parameters are $1 the transport, $2 the
@@ -36,7 +35,7 @@ type table struct {
 	insert string
 	gc     string // Symfony's garbage collection, limited to one id so that it never scans the table
 	count  string
-	time   string // whether the time of a record is that of its transaction, the time, and the clock
+	time   string // returns whether the timestamp is within tolerance, the timestamp, and the clock
 	remove string
 	zone   []any
 }
@@ -60,8 +59,10 @@ func newTable(c dbschema.Contract, o dbschema.Observed) table {
 	t.gc = fill.Replace(`DELETE FROM {table}
 		WHERE {transport} = $1::{transportType} AND {id} = $2::{idType} AND {time} < {clock} - interval '7 days'`)
 	condition := fill.Replace(` FROM {table} WHERE {transport} = $1::{transportType} AND {id} = ANY ($2::{idType}[])`)
-	// Compared in the column's type: when clocks are put back, a time without zone means two moments.
-	t.time = fill.Replace(`SELECT coalesce(record.{time} BETWEEN least(clocks.began, clocks.now) - {tolerance} AND greatest(clocks.began, clocks.now) + {tolerance}, false),
+	// Compare in the column's type: a time without a zone is ambiguous when daylight saving time
+	// ends.
+	t.time = fill.Replace(`SELECT coalesce(record.{time} BETWEEN least(clocks.began, clocks.now) - {tolerance}
+				AND greatest(clocks.began, clocks.now) + {tolerance}, false),
 			coalesce(record.{time}::text, 'NULL'), clocks.now::text
 		FROM {table} AS record, (SELECT {began} AS began, {clock} AS now) AS clocks
 		WHERE record.{transport} = $1::{transportType} AND record.{id} = $2::{idType}`)
@@ -69,7 +70,7 @@ func newTable(c dbschema.Contract, o dbschema.Observed) table {
 	return t
 }
 
-// arguments of an insert.
+// arguments returns the parameters of the insert, gc and time statements.
 func (t table) arguments(id string) []any {
 	return append([]any{TransportName, id}, t.zone...)
 }

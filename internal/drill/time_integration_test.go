@@ -14,25 +14,29 @@ import (
 	"github.com/messaginginbox/operator/test/symfony"
 )
 
-func TestTimeIsThatOfTheContractsZoneWhateverTheRoleHas(t *testing.T) {
+func TestRun_UsesContractTimeZone(t *testing.T) {
 	for _, zone := range []string{"", "UTC", "Europe/Paris", "Asia/Kolkata", "America/St_Johns"} {
 		for _, column := range []string{"timestamp(0)", "timestamp", "timestamptz(0)"} {
 			t.Run(zone+" "+column, func(t *testing.T) {
 				inbox := newInbox(t, strings.Replace(symfony.InboxTable, "timestamp(0)", column, 1))
-				postgres.ExecuteAt(t, inbox, fmt.Sprintf(`ALTER ROLE postgres IN DATABASE %q SET timezone = 'Asia/Tokyo'`, postgres.DatabaseOf(t, inbox)),
-					fmt.Sprintf(`ALTER ROLE postgres IN DATABASE %q SET datestyle = 'German'`, postgres.DatabaseOf(t, inbox)))
+				postgres.ExecuteAt(t, inbox,
+					fmt.Sprintf(`ALTER ROLE postgres IN DATABASE %q SET timezone = 'Asia/Tokyo'`,
+						postgres.DatabaseOf(t, inbox)),
+					fmt.Sprintf(`ALTER ROLE postgres IN DATABASE %q SET datestyle = 'German'`,
+						postgres.DatabaseOf(t, inbox)))
 				c := contract
 				c.TimeZone = zone
-				wantResult(t, drill.Run(t.Context(), drill.Options{Contract: c, Inbox: connect.Config(t, inbox)}), drill.ResultProven, drill.ReasonProven)
+				wantResult(t, drill.Run(t.Context(), drill.Options{Contract: c, Inbox: connect.Config(t, inbox)}),
+					drill.ResultProven, drill.ReasonProven)
 			})
 		}
 	}
 }
 
-// The other checks would write what is pruned at the wrong time, and are not made.
-func TestTriggerThatChangesTheTimeIsNamed(t *testing.T) {
+// The remaining checks are skipped, because they would commit records with a wrong timestamp.
+func TestRun_ReportsTriggerThatChangesTime(t *testing.T) {
 	for name, test := range map[string]struct {
-		column, time string // what the trigger writes into it
+		column, time string // time is the value that the trigger writes
 		says         string
 	}{
 		"older":            {"timestamp(0)", "NEW.handled_at - interval '30 days'", `trigger "changes"`},
@@ -43,9 +47,11 @@ func TestTriggerThatChangesTheTimeIsNamed(t *testing.T) {
 	} {
 		for _, deferred := range []bool{false, true} {
 			t.Run(fmt.Sprintf("%s, deferred %t", name, deferred), func(t *testing.T) {
-				body, trigger := "NEW.handled_at := "+test.time+"; RETURN NEW;", "TRIGGER changes BEFORE INSERT ON messenger_inbox"
+				body, trigger := "NEW.handled_at := "+test.time+"; RETURN NEW;", "TRIGGER changes BEFORE INSERT "+
+					"ON messenger_inbox"
 				if deferred {
-					body = "UPDATE messenger_inbox SET handled_at = " + test.time + " WHERE message_id = NEW.message_id; RETURN NULL;"
+					body = "UPDATE messenger_inbox SET handled_at = " + test.time + " WHERE message_id = " +
+						"NEW.message_id; RETURN NULL;"
 					trigger = "CONSTRAINT TRIGGER changes AFTER INSERT ON messenger_inbox DEFERRABLE INITIALLY DEFERRED"
 				}
 				inbox := newInbox(t, strings.Replace(symfony.InboxTable, "timestamp(0)", test.column, 1),
@@ -53,7 +59,8 @@ func TestTriggerThatChangesTheTimeIsNamed(t *testing.T) {
 					"CREATE "+trigger+" FOR EACH ROW EXECUTE FUNCTION change()")
 				report := run(t, inbox)
 				wantResult(t, report, drill.ResultBroken, drill.ReasonTimeChanged)
-				if reasons := failedReasons(report); !slices.Equal(reasons, []string{drill.ReasonTimeChanged}) || !strings.Contains(report.Message, test.says) {
+				if reasons := failedReasons(report); !slices.Equal(reasons, []string{drill.ReasonTimeChanged}) ||
+					!strings.Contains(report.Message, test.says) {
 					t.Errorf("the failed checks are %v: %s", reasons, report.Message)
 				}
 				wantNothingLeft(t, inbox)

@@ -16,19 +16,19 @@ import (
 // uniqueViolation is the SQLSTATE of a duplicate key.
 const uniqueViolation = "23505"
 
-// violation is a claim of the contract that did not hold.
+// violation is an observed breach of the contract.
 type violation struct {
 	reason, happened string
 }
 
-// Error says what happened.
+// Error describes the observed behavior.
 func (v *violation) Error() string { return v.happened }
 
 func violated(reason, format string, arguments ...any) *violation {
 	return &violation{reason, fmt.Sprintf(format, arguments...)}
 }
 
-// worker is one session that acts as a worker with a message.
+// worker is a session that simulates a Symfony worker.
 type worker struct {
 	run  *run
 	conn *pgx.Conn
@@ -39,7 +39,7 @@ type worker struct {
 // begin opens a transaction with the session's own defaults, because the drill also tests their
 // isolation level and durability.
 func (w *worker) begin(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
+	ctx, cancel := context.WithTimeout(ctx, responseTimeout)
 	defer cancel()
 	tx, err := w.conn.Begin(ctx)
 	if err != nil {
@@ -49,12 +49,13 @@ func (w *worker) begin(ctx context.Context) error {
 	if err := workerLimits().ApplyLocal(ctx, tx); err != nil {
 		return err
 	}
-	return tx.QueryRow(ctx, `SELECT pg_backend_pid(), pg_advisory_xact_lock_shared($1::int, $2::int)::text`, writersLock, w.run.table.lockKey()).
+	return tx.QueryRow(ctx, `SELECT pg_backend_pid(), pg_advisory_xact_lock_shared($1::int, $2::int)::text`,
+		writersLock, w.run.table.lockKey()).
 		Scan(&w.pid, new(string))
 }
 
 func (w *worker) commit(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
+	ctx, cancel := context.WithTimeout(ctx, responseTimeout)
 	defer cancel()
 	w.run.dirty = true
 	ended := make(chan error, 1)
@@ -62,7 +63,7 @@ func (w *worker) commit(ctx context.Context) error {
 	select {
 	case err := <-ended:
 		return err
-	case <-time.After(commitPatience):
+	case <-time.After(slowCommitAfter):
 	}
 	awaited := w.run.standbyAwaited(ctx, w.pid)
 	if awaited != nil && awaited.absent {
@@ -70,13 +71,13 @@ func (w *worker) commit(ctx context.Context) error {
 	}
 	err := <-ended
 	if err != nil && awaited != nil {
-		return awaited.obstacle(err)
+		return awaited.abortError(err)
 	}
 	return err
 }
 
 func (w *worker) rollback(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
+	ctx, cancel := context.WithTimeout(ctx, responseTimeout)
 	defer cancel()
 	if err := w.tx.Rollback(ctx); !errors.Is(err, pgx.ErrTxClosed) {
 		return err
@@ -108,7 +109,7 @@ func (o outcome) String() string {
 // insert writes a record as Symfony does: a plain INSERT in a savepoint, which is rolled back on a
 // unique violation. Any other failure is an error.
 func (w *worker) insert(ctx context.Context, id string) (outcome, error) {
-	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
+	ctx, cancel := context.WithTimeout(ctx, responseTimeout)
 	defer cancel()
 	savepoint, err := w.tx.Begin(ctx)
 	if err != nil {
@@ -121,23 +122,25 @@ func (w *worker) insert(ctx context.Context, id string) (outcome, error) {
 	case result.duplicate:
 		return result, savepoint.Rollback(ctx)
 	case err != nil:
-		return result, w.run.refusal(err)
+		return result, w.run.insertError(err)
 	}
 	return result, savepoint.Commit(ctx)
 }
 
-// refusal makes an obstacle from the error of a table that refuses the drill's record.
-func (r *run) refusal(err error) error {
+// insertError converts a data, constraint or trigger error into an abortError. Other errors are
+// returned unchanged.
+func (r *run) insertError(err error) error {
 	var server *pgconn.PgError
 	if errors.As(err, &server) && len(server.Code) == 5 && slices.Contains([]string{"22", "23", "P0"}, server.Code[:2]) {
-		refused := hinder(ReasonInsertRefused, "%s refuses the drill's record: %s", r.table.name, database.Classify(err).Message)
+		refused := abortf(ReasonInsertRefused, "%s refuses the drill's record: %s",
+			r.table.name, database.Classify(err).Message)
 		refused.cause = err
 		return refused
 	}
 	return err
 }
 
-// record begins a transaction and stores new records in it. It is an error if that fails.
+// record begins a transaction and inserts new records. It fails unless all of them are stored.
 func (w *worker) record(ctx context.Context, ids ...string) error {
 	if err := w.begin(ctx); err != nil {
 		return err
@@ -148,10 +151,11 @@ func (w *worker) record(ctx context.Context, ids ...string) error {
 		case err != nil:
 			return err
 		case result.duplicate:
-			return hinder(ReasonInsertRefused, "%s refuses a new record as a duplicate (SQLSTATE 23505): "+
+			return abortf(ReasonInsertRefused, "%s refuses a new record as a duplicate (SQLSTATE 23505): "+
 				"check its unique indexes", w.run.table.name)
 		case !result.stored():
-			return violated(ReasonInsertSwallowed, "the INSERT of a new record reported %d rows: %s", result.rows, w.run.suspects())
+			return violated(ReasonInsertSwallowed, "the INSERT of a new record reported %d rows: %s",
+				result.rows, w.run.suspects())
 		}
 	}
 	return nil
@@ -160,4 +164,47 @@ func (w *worker) record(ctx context.Context, ids ...string) error {
 func isDuplicate(err error) bool {
 	var server *pgconn.PgError
 	return errors.As(err, &server) && server.Code == uniqueViolation
+}
+
+// slowCommitAfter is how long a commit may take before the drill checks for a missing standby.
+const slowCommitAfter = 2 * time.Second
+
+// standby describes the synchronous standby that a commit waits for.
+type standby struct {
+	names     string // synchronous_standby_names
+	connected int64  // number of WAL receivers, including standbys
+	absent    bool   // no connected standby confirms commits
+}
+
+// standbySQL returns the fields of a standby, and whether backend $1 is waiting for it.
+const standbySQL = `SELECT current_setting('synchronous_standby_names'), count(r.pid),
+		count(*) FILTER (WHERE r.pid IS NOT NULL
+			AND coalesce(r.sync_state, 'hidden') IN ('sync', 'quorum', 'hidden')) = 0,
+		coalesce((SELECT a.wait_event = 'SyncRep' FROM pg_catalog.pg_stat_activity a WHERE a.pid = $1::int),
+			count(r.pid) = 0)
+	FROM pg_catalog.pg_stat_replication r`
+
+// standbyAwaited returns the synchronous standby that the session's commit is waiting for, or nil.
+// Without pg_read_all_stats, standby states and other roles' wait events are hidden, so the query
+// falls back to whether any standby is connected.
+func (r *run) standbyAwaited(ctx context.Context, pid int32) *standby {
+	var s standby
+	var waits bool
+	err := r.cleaner.QueryRow(ctx, standbySQL, pid).Scan(&s.names, &s.connected, &s.absent, &waits)
+	if err != nil || s.names == "" || !waits {
+		return nil
+	}
+	return &s
+}
+
+func (s *standby) abortError(cause error) *abortError {
+	why := "does not answer in time"
+	if s.absent {
+		why = fmt.Sprintf("is not connected (%d WAL receivers are connected)", s.connected)
+	}
+	found := abortf(ReasonNoSynchronousStandby,
+		"a commit waits for a synchronous standby that %s: "+
+			"start it again, or remove it from synchronous_standby_names, which is %q", why, s.names)
+	found.cause = cause
+	return found
 }

@@ -32,41 +32,43 @@ func publish(t testing.TB, channel *amqp.Channel, queue string, arguments amqp.T
 	}
 }
 
-func TestAMQP(t *testing.T) {
+func TestProbe_AMQP(t *testing.T) {
 	server := brokers.Run(t, brokers.StartRabbitMQ)
 	managePolicies(t, server)
 	for name, test := range map[string]func(*testing.T, *brokers.RabbitMQ){
-		"counts messages by state":                                    countsOfAMQP,
-		"says why it cannot look":                                     failuresOfAMQP,
-		"leaves no trace on a message":                                noTraceOfAMQP,
-		"takes the strictest of argument, policy and operator policy": policiesOfAMQP,
-		"looks through the transport's own DSN":                       dsnOfAMQP,
-		"notices that dead letters are kept":                          deadLettersOfAMQP,
-		"counts many messages":                                        manyOfAMQP,
-		"adds up many delay queues page by page":                      delayQueuesOfAMQP,
-		"looks at queues of each type":                                typesOfAMQP,
-		"takes no queue for empty whose numbers are not told":         withoutNumbersOfAMQP,
+		"counts messages by state":                                    testAMQPCounts,
+		"explains failures":                                           testAMQPFailures,
+		"does not mark messages as redelivered":                       testAMQPReadOnly,
+		"takes the strictest of argument, policy and operator policy": testAMQPPolicies,
+		"uses the transport's DSN":                                    testAMQPDSN,
+		"notices that dead letters are kept":                          testAMQPDeadLetters,
+		"counts many messages":                                        testAMQPLongQueue,
+		"adds up many delay queues page by page":                      testAMQPDelayQueues,
+		"probes each queue type":                                      testAMQPQueueTypes,
+		"does not treat missing counts as zero":                       testAMQPMissingCounts,
 	} {
 		t.Run(name, func(t *testing.T) {
-			t.Parallel() // most of the time they wait for the node's statistics
+			t.Parallel() // the subtests mostly wait for RabbitMQ's statistics
 			test(t, server)
 		})
 	}
 }
 
-func countsOfAMQP(t *testing.T, server *brokers.RabbitMQ) {
+func testAMQPCounts(t *testing.T, server *brokers.RabbitMQ) {
 	channel := channelOf(t, server.URL())
 	first := time.Unix(1700000000, 0).UTC()
 	var messages []amqp.Publishing
 	for n := range 7 {
-		messages = append(messages, amqp.Publishing{Timestamp: first.Add(time.Duration(n) * time.Second), Body: []byte("x")})
+		messages = append(messages,
+			amqp.Publishing{Timestamp: first.Add(time.Duration(n) * time.Second), Body: []byte("x")})
 	}
-	publish(t, channel, "orders", amqp.Table{"x-message-ttl": int64(7_200_000), "x-expires": int64(86_400_000), "x-consumer-timeout": int64(7_200_000)}, messages...)
+	publish(t, channel, "orders", amqp.Table{"x-message-ttl": int64(7_200_000), "x-expires": int64(86_400_000),
+		"x-consumer-timeout": int64(7_200_000)}, messages...)
 	publish(t, channel, "delay_orders__1000_delay", nil, amqp.Publishing{}, amqp.Publishing{})
 	publish(t, channel, "delay_orders_key_60000_retry", nil, amqp.Publishing{})
-	publish(t, channel, "delay_orders_7000", nil, amqp.Publishing{}) // no routing key between the underscores: another exchange's
+	publish(t, channel, "delay_orders_7000", nil, amqp.Publishing{}) // no routing key segment, so it does not match
 	publish(t, channel, "delay_payments__1000_delay", nil, amqp.Publishing{}, amqp.Publishing{})
-	for n := range 3 { // taken; one of them is given back, to its place, and taken again
+	for n := range 3 { // fetch messages; one is requeued and fetched again
 		delivery, ok, err := channel.Get("orders", false)
 		if err != nil || !ok {
 			t.Fatal(ok, err)
@@ -80,28 +82,31 @@ func countsOfAMQP(t *testing.T, server *brokers.RabbitMQ) {
 	}
 	want := probe.Observation{
 		Pending: 4, InFlight: 3, Delayed: 3, Oldest: of(first), Redelivered: of(int64(1)),
-		Settings: probe.Settings{MessageTTL: of(time.Hour), QueueExpiry: of(24 * time.Hour), ConsumerTimeout: of(2 * time.Hour)},
+		Settings: probe.Settings{MessageTTL: of(time.Hour), QueueExpiry: of(24 * time.Hour),
+			ConsumerTimeout: of(2 * time.Hour)},
 	}
 	eventually(t, target(t, redelivery.AMQP, server.ManagementURL(), probe.Place{Queue: "orders"}), want)
 }
 
-// typesOfAMQP looks at each type of queue after one of three messages was handled, and another one taken.
-// Only a stream keeps both.
-func typesOfAMQP(t *testing.T, server *brokers.RabbitMQ) {
+// testAMQPQueueTypes probes each queue type with three messages: one acknowledged, one in flight and
+// one ready. Only a stream keeps all three.
+func testAMQPQueueTypes(t *testing.T, server *brokers.RabbitMQ) {
 	first := time.Unix(1700000000, 0).UTC()
 	for kind, test := range map[string]struct {
-		consumer amqp.Table // its arguments
+		consumer amqp.Table // consumer arguments
 		want     probe.Observation
 	}{
 		"classic": {nil, probe.Observation{Pending: 1, InFlight: 1, Oldest: of(first)}},
 		"quorum": {nil, probe.Observation{Pending: 1, InFlight: 1, AgeUnknown: true, Gaps: []string{
-			"the age of the oldest message of a quorum is not known: its messages carry no timestamp, or a queue of type quorum does not tell it"}}},
+			"the age of the oldest message of a quorum is not known: its messages carry no timestamp, " +
+				"or a queue of type quorum does not report it"}}},
 		"stream": {amqp.Table{"x-stream-offset": "first"}, probe.Observation{Pending: 3, AgeUnknown: true, Gaps: []string{
-			"the queue a stream is of type stream, from which Symfony cannot take messages: declare a classic or a quorum queue. Its pending messages include those that were handled"}}},
+			"the queue a stream is of type stream, which Symfony cannot consume, and its pending count includes " +
+				"handled messages: declare a classic or quorum queue"}}},
 	} {
 		t.Run(kind, func(t *testing.T) {
 			t.Parallel()
-			// A host of its own: RabbitMQ lists no queues while one of another type than classic is being made.
+			// Use a separate virtual host: listing queues fails while a non-classic queue is created.
 			server.Manage(t, "vhosts/"+kind, "")
 			server.Manage(t, "permissions/"+kind+"/guest", `{"configure": ".*", "write": ".*", "read": ".*"}`)
 			channel, message := channelOf(t, server.URL()+kind), amqp.Publishing{Timestamp: first}
@@ -112,27 +117,30 @@ func typesOfAMQP(t *testing.T, server *brokers.RabbitMQ) {
 			must.Succeed(t, handled.Ack(false))
 			<-deliveries
 			test.want.Redelivered = of(int64(0))
-			eventually(t, target(t, redelivery.AMQP, server.ManagementURL(), probe.Place{VirtualHost: kind, Queue: "a " + kind}), test.want)
+			eventually(t, target(t, redelivery.AMQP, server.ManagementURL(),
+				probe.Place{VirtualHost: kind, Queue: "a " + kind}), test.want)
 		})
 	}
 }
 
-func noTraceOfAMQP(t *testing.T, server *brokers.RabbitMQ) {
+func testAMQPReadOnly(t *testing.T, server *brokers.RabbitMQ) {
 	channel := channelOf(t, server.URL())
 	publish(t, channel, "untouched", nil, amqp.Publishing{Body: []byte("x")})
-	there := target(t, redelivery.AMQP, server.ManagementURL(), probe.Place{Queue: "untouched"})
-	eventually(t, there, probe.Observation{Pending: 1, AgeUnknown: true, Redelivered: of(int64(0)), Gaps: []string{
-		"the age of the oldest message of untouched is not known: its messages carry no timestamp, or a queue of type classic does not tell it"}})
+	tgt := target(t, redelivery.AMQP, server.ManagementURL(), probe.Place{Queue: "untouched"})
+	eventually(t, tgt, probe.Observation{Pending: 1, AgeUnknown: true, Redelivered: of(int64(0)), Gaps: []string{
+		"the age of the oldest message of untouched is not known: its messages carry no timestamp, " +
+			"or a queue of type classic does not report it"}})
 	delivery, ok, err := channel.Get("untouched", true)
 	if err != nil || !ok || delivery.Redelivered {
 		t.Errorf("the message was marked: %v %v %v", ok, delivery.Redelivered, err)
 	}
 	must.Get(channel.QueueDelete("untouched", false, false, false)).Or(t)
-	mustFail(t, there, probe.ReasonQueueNotFound, "the queue untouched")
+	mustFail(t, tgt, probe.ReasonQueueNotFound, "the queue untouched")
 }
 
-func failuresOfAMQP(t *testing.T, server *brokers.RabbitMQ) {
-	publish(t, channelOf(t, server.URL()), "orders", amqp.Table{"x-message-ttl": int64(7_200_000), "x-expires": int64(86_400_000), "x-consumer-timeout": int64(7_200_000)})
+func testAMQPFailures(t *testing.T, server *brokers.RabbitMQ) {
+	publish(t, channelOf(t, server.URL()), "orders", amqp.Table{"x-message-ttl": int64(7_200_000),
+		"x-expires": int64(86_400_000), "x-consumer-timeout": int64(7_200_000)})
 	server.Manage(t, "vhosts/shop", "")
 	server.Manage(t, "users/untagged", `{"password": "hunter2", "tags": ""}`)
 	server.Manage(t, "users/stranger", `{"password": "hunter2", "tags": "management"}`)
@@ -147,16 +155,41 @@ func failuresOfAMQP(t *testing.T, server *brokers.RabbitMQ) {
 		reason string
 		says   []string
 	}{
-		"no such queue":                 {server.ManagementURL(), probe.Place{Queue: "nothing"}, probe.ReasonQueueNotFound, []string{"queue nothing"}},
-		"no such virtual host":          {server.ManagementURL(), probe.Place{Queue: "orders", VirtualHost: "nowhere"}, probe.ReasonQueueNotFound, []string{"virtual host nowhere"}},
-		"a queue of another host":       {server.ManagementURL(), probe.Place{Queue: "orders", VirtualHost: "shop"}, probe.ReasonQueueNotFound, []string{"shop"}},
-		"a wrong password":              {as("guest"), probe.Place{Queue: "orders"}, probe.ReasonAuthenticationFailed, []string{"user or the password"}},
-		"a user without the tag":        {as("untagged"), probe.Place{Queue: "orders"}, probe.ReasonAuthenticationFailed, []string{"monitoring"}},
-		"a user of no virtual host":     {as("stranger"), probe.Place{Queue: "orders"}, probe.ReasonPermissionDenied, []string{"permission", "/"}},
-		"nobody on the port":            {"http://guest:hunter2@127.0.0.1:1", probe.Place{Queue: "orders"}, probe.ReasonUnreachable, []string{"127.0.0.1:1"}},
-		"TLS that is not spoken":        {strings.Replace(server.ManagementURL(), "http:", "https:", 1), probe.Place{Queue: "orders"}, probe.ReasonTLSFailed, nil},
-		"a name that needs an escape":   {server.ManagementURL(), probe.Place{Queue: "or/de?rs%"}, probe.ReasonQueueNotFound, []string{"or/de?rs%"}},
-		"the broker's port, not HTTP's": {strings.Replace(strings.TrimSuffix(server.URL(), "/"), "amqp:", "http:", 1), probe.Place{Queue: "orders"}, probe.ReasonProtocolViolation, nil},
+		"no such queue": {
+			server.ManagementURL(), probe.Place{Queue: "nothing"}, probe.ReasonQueueNotFound, []string{"queue nothing"},
+		},
+		"no such virtual host": {
+			server.ManagementURL(), probe.Place{Queue: "orders", VirtualHost: "nowhere"}, probe.ReasonQueueNotFound,
+			[]string{"virtual host nowhere"},
+		},
+		"a queue of another host": {
+			server.ManagementURL(), probe.Place{Queue: "orders", VirtualHost: "shop"}, probe.ReasonQueueNotFound,
+			[]string{"shop"},
+		},
+		"a wrong password": {
+			as("guest"), probe.Place{Queue: "orders"}, probe.ReasonAuthenticationFailed, []string{"user or the password"},
+		},
+		"a user without the tag": {
+			as("untagged"), probe.Place{Queue: "orders"}, probe.ReasonAuthenticationFailed, []string{"monitoring"},
+		},
+		"no access to the virtual host": {
+			as("stranger"), probe.Place{Queue: "orders"}, probe.ReasonPermissionDenied, []string{"permission", "/"},
+		},
+		"connection refused": {
+			"http://guest:hunter2@127.0.0.1:1", probe.Place{Queue: "orders"}, probe.ReasonUnreachable,
+			[]string{"127.0.0.1:1"},
+		},
+		"TLS on a plaintext port": {
+			strings.Replace(server.ManagementURL(), "http:", "https:", 1), probe.Place{Queue: "orders"},
+			probe.ReasonTLSFailed, nil,
+		},
+		"a name that needs an escape": {
+			server.ManagementURL(), probe.Place{Queue: "or/de?rs%"}, probe.ReasonQueueNotFound, []string{"or/de?rs%"},
+		},
+		"the broker's port, not HTTP's": {
+			strings.Replace(strings.TrimSuffix(server.URL(), "/"), "amqp:", "http:", 1), probe.Place{Queue: "orders"},
+			probe.ReasonProtocolViolation, nil,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			mustFail(t, target(t, redelivery.AMQP, tested.url, tested.place), tested.reason, tested.says...)
@@ -164,31 +197,33 @@ func failuresOfAMQP(t *testing.T, server *brokers.RabbitMQ) {
 	}
 }
 
-// RabbitMQ itself keeps the counts, so its answer is as long for a million messages, as the
-// benchmark has, as for these.
-func manyOfAMQP(t *testing.T, server *brokers.RabbitMQ) {
+// RabbitMQ maintains the counts, so the response size does not depend on the queue length. The
+// benchmark covers a million messages.
+func testAMQPLongQueue(t *testing.T, server *brokers.RabbitMQ) {
 	fillQueue(t, server, "many", 100_000)
 }
 
-// fillQueue publishes so many messages, and returns once RabbitMQ has counted them.
+// fillQueue publishes messages and waits until RabbitMQ's statistics include them.
 func fillQueue(t testing.TB, server *brokers.RabbitMQ, queue string, messages int) probe.Target {
 	t.Helper()
 	channel := channelOf(t, server.URL())
 	publish(t, channel, queue, nil)
 	entered := time.Unix(1700000000, 0).UTC()
 	for range messages {
-		must.Succeed(t, channel.PublishWithContext(t.Context(), "", queue, false, false, amqp.Publishing{Body: []byte("x"), Timestamp: entered}))
+		must.Succeed(t, channel.PublishWithContext(t.Context(), "", queue, false, false,
+			amqp.Publishing{Body: []byte("x"), Timestamp: entered}))
 	}
-	there := target(t, redelivery.AMQP, server.ManagementURL(), probe.Place{Queue: queue})
-	eventually(t, there, probe.Observation{Pending: int64(messages), Redelivered: of(int64(0)), Oldest: &entered})
-	return there
+	tgt := target(t, redelivery.AMQP, server.ManagementURL(), probe.Place{Queue: queue})
+	eventually(t, tgt, probe.Observation{Pending: int64(messages), Redelivered: of(int64(0)), Oldest: &entered})
+	return tgt
 }
 
-func delayQueuesOfAMQP(t *testing.T, server *brokers.RabbitMQ) {
+func testAMQPDelayQueues(t *testing.T, server *brokers.RabbitMQ) {
 	channel := channelOf(t, server.URL())
 	publish(t, channel, "parcels", nil)
 	for n := range 110 {
 		publish(t, channel, fmt.Sprintf("delay_parcels__%d_delay", n+1), nil, amqp.Publishing{})
 	}
-	eventually(t, target(t, redelivery.AMQP, server.ManagementURL(), probe.Place{Queue: "parcels"}), probe.Observation{Delayed: 110, Redelivered: of(int64(0))})
+	eventually(t, target(t, redelivery.AMQP, server.ManagementURL(), probe.Place{Queue: "parcels"}),
+		probe.Observation{Delayed: 110, Redelivered: of(int64(0))})
 }

@@ -12,22 +12,22 @@ import (
 	"github.com/messaginginbox/operator/internal/boundary"
 )
 
-// RabbitMQ answers a list of queues with the status 500 while a queue that is not classic is being made or removed. A look asks again
-// busyTries times, and pauses longer each time: all together a second and a half.
+// Listing queues fails with status 500 while RabbitMQ creates or deletes a non-classic queue. A probe
+// retries with a linear backoff, for 1.5 seconds in total.
 const (
 	busyTries = 3
 	busyPause = 250 * time.Millisecond
 )
 
-// managementTransport gives the client library what it has not: a context and no method
-// but GET. It keeps the last answer, since the library drops some of its fields.
+// managementTransport adds a context to the client library's requests and allows only GET. It keeps
+// the last response body, because the library drops some fields.
 type managementTransport struct {
-	ctx    context.Context //nolint:containedctx // the library takes none
-	inner  *singleConnection
-	answer []byte
+	ctx      context.Context //nolint:containedctx // the library does not accept a context
+	inner    *singleConnection
+	lastBody []byte
 }
 
-// RoundTrip sends one request.
+// RoundTrip implements http.RoundTripper.
 func (t *managementTransport) RoundTrip(request *http.Request) (*http.Response, error) {
 	if request.Method != http.MethodGet {
 		return nil, fmt.Errorf("a probe only reads: %s was not sent", request.Method)
@@ -35,26 +35,27 @@ func (t *managementTransport) RoundTrip(request *http.Request) (*http.Response, 
 	request = request.WithContext(t.ctx)
 	request.Close = false
 	response, err := t.inner.RoundTrip(request)
-	for try := time.Duration(1); try <= busyTries && err == nil && response.StatusCode == http.StatusInternalServerError; try++ {
+	for try := time.Duration(1); try <= busyTries && err == nil &&
+		response.StatusCode == http.StatusInternalServerError; try++ {
 		select {
 		case <-t.ctx.Done():
 			return nil, t.ctx.Err()
 		case <-time.After(try * busyPause):
 		}
-		response, err = t.inner.RoundTrip(request) // its whole answer was read
+		response, err = t.inner.RoundTrip(request) // the previous body is already drained and closed
 	}
 	if err != nil {
 		return nil, err
 	}
-	if t.answer, err = io.ReadAll(response.Body); err != nil {
+	if t.lastBody, err = io.ReadAll(response.Body); err != nil {
 		return nil, err
 	}
-	if err := boundary.CheckJSON(t.answer, mostTokens); err != nil && response.StatusCode < http.StatusBadRequest {
-		return nil, err // the library reads JSON whatever the server calls it
+	if err := boundary.CheckJSON(t.lastBody, maxJSONTokens); err != nil && response.StatusCode < http.StatusBadRequest {
+		return nil, err // the library parses JSON regardless of Content-Type
 	}
-	response.Body = io.NopCloser(bytes.NewReader(t.answer))
+	response.Body = io.NopCloser(bytes.NewReader(t.lastBody))
 	return response, nil
 }
 
-// decodeLast reads the last answer again.
-func (t *managementTransport) decodeLast(into any) error { return json.Unmarshal(t.answer, into) }
+// decodeLast unmarshals the last response body.
+func (t *managementTransport) decodeLast(into any) error { return json.Unmarshal(t.lastBody, into) }

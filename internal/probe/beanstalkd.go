@@ -16,18 +16,17 @@ import (
 )
 
 func init() {
-	register(redelivery.Beanstalkd, kind{look: beanstalkd, url: "beanstalkd://host:11300"})
+	register(redelivery.Beanstalkd, kind{run: probeBeanstalkd, url: "beanstalkd://host:11300"})
 }
 
-// beanstalkd asks for the tube's statistics, and for those of the job at its head, which
-// stays where it is.
-func beanstalkd(ctx context.Context, target Target) (Observation, error) {
+// probeBeanstalkd reads the statistics of the tube and of its next jobs, without reserving them.
+func probeBeanstalkd(ctx context.Context, target Target) (Observation, error) {
 	connection, err := boundary.Current().Dial(ctx, "tcp", withPort(target.dsn.Host, "11300"))
 	if err != nil {
 		return Observation{}, err
 	}
 	client := beanstalk.NewConn(newBeanstalkdConn(connection))
-	defer func() { _ = client.Close() }() // nothing depends on a clean goodbye
+	defer func() { _ = client.Close() }()
 	if deadline, limited := ctx.Deadline(); limited {
 		if err = connection.SetDeadline(deadline); err != nil {
 			return Observation{}, err
@@ -38,7 +37,7 @@ func beanstalkd(ctx context.Context, target Target) (Observation, error) {
 	statistics, err := tube.Stats()
 	var observation Observation
 	if errors.Is(err, beanstalk.ErrNotFound) {
-		observation.gap(fmt.Sprintf("there is no tube %s: beanstalkd forgets an empty tube that nobody uses, so it is either empty or its name is wrong", name))
+		observation.addGap(fmt.Sprintf("there is no tube %s: it is either empty and unused, or its name is wrong", name))
 		return observation, nil
 	}
 	if err != nil {
@@ -49,20 +48,21 @@ func beanstalkd(ctx context.Context, target Target) (Observation, error) {
 		"current-jobs-reserved": &observation.InFlight, "current-jobs-buried": &observation.Stuck,
 	} {
 		if *count, err = strconv.ParseInt(statistics[key], 10, 64); err != nil {
-			return Observation{}, failed(ReasonUnexpectedError, "%s: the statistics of the tube %s have no number %s", target.Broker(), name, key)
+			return Observation{}, failed(ReasonUnexpectedError, "%s: the statistics of the tube %s have no number %s",
+				target.Broker(), name, key)
 		}
 	}
-	observation.Settings.KeepsHandled = observation.Stuck > 0 // somebody can kick them
-	err = readAges(client, tube, target.before, &observation)
+	observation.Settings.KeepsHandled = observation.Stuck > 0 // buried jobs can be kicked
+	err = readAges(client, tube, target.previous, &observation)
 	return observation, err
 }
 
-// readAges reads the age and the time to run of the next ready and the next buried job, and of the oldest one of the look before: while a
-// worker has a job, only who knows its id can ask for it.
-func readAges(client *beanstalk.Conn, tube *beanstalk.Tube, before *Observation, observation *Observation) error {
+// readAges reads the age and TTR of the next ready job, the next buried job, and the previous probe's
+// oldest job. The last may be reserved by now, and a reserved job can be found only by ID.
+func readAges(client *beanstalk.Conn, tube *beanstalk.Tube, previous *Observation, observation *Observation) error {
 	var jobs []uint64
-	if before != nil && before.oldestJob != 0 {
-		jobs = append(jobs, before.oldestJob)
+	if previous != nil && previous.oldestJob != 0 {
+		jobs = append(jobs, previous.oldestJob)
 	}
 	for _, peek := range []func() (uint64, []byte, error){tube.PeekReady, tube.PeekBuried} {
 		id, _, err := peek()
@@ -78,7 +78,7 @@ func readAges(client *beanstalk.Conn, tube *beanstalk.Tube, before *Observation,
 			return err
 		}
 	}
-	isFirst := before == nil || before.AgeUnknown
+	isFirst := previous == nil || previous.AgeUnknown
 	observation.AgeUnknown = isFirst && observation.Oldest == nil && observation.InFlight > 0
 	return nil
 }
@@ -91,25 +91,25 @@ func readAge(client *beanstalk.Conn, tube *beanstalk.Tube, id uint64, observatio
 	if err != nil {
 		return err
 	}
-	if !isIn(tube, job) {
-		return nil // a server that started again gave the id of the look before to another job
+	if !inTube(tube, job) {
+		return nil // the server restarted and reused the ID
 	}
 	if age, err := strconv.ParseInt(job["age"], 10, 32); err == nil {
-		// To the minute: an age in whole seconds makes the time of one job flicker.
+		// The age is in whole seconds. Truncate so that the result is stable between probes.
 		entered := time.Now().Add(-time.Duration(age) * time.Second).Truncate(time.Minute)
 		if observation.Oldest == nil || entered.Before(*observation.Oldest) {
 			observation.oldestJob = id
 		}
-		observation.sawOldest(entered)
+		observation.updateOldest(entered)
 	}
 	if ttr, err := strconv.ParseInt(job["ttr"], 10, 32); err == nil {
 		timeToRun := time.Duration(ttr) * time.Second
-		later(&observation.Settings.TTR, &timeToRun)
+		keepMax(&observation.Settings.TTR, &timeToRun)
 	}
 	return nil
 }
 
-// isIn says whether a job with these statistics is in the tube. Newer servers quote its name.
-func isIn(tube *beanstalk.Tube, job map[string]string) bool {
+// inTube reports whether the job belongs to tube. Newer servers quote the tube name.
+func inTube(tube *beanstalk.Tube, job map[string]string) bool {
 	return strings.Trim(job["tube"], `"`) == tube.Name
 }

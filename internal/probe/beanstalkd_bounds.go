@@ -8,35 +8,35 @@ import (
 	"github.com/messaginginbox/operator/internal/boundary"
 )
 
-// longestBeanstalkdLine is that of an answer without its body, in bytes.
-const longestBeanstalkdLine = 512
+// maxBeanstalkdLineBytes limits a response line, excluding the body.
+const maxBeanstalkdLineBytes = 512
 
-// beanstalkdWords begin the answers to what a look asks.
-var beanstalkdWords = [][]byte{
+// beanstalkdPrefixes are the valid starts of a response to a probe's commands.
+var beanstalkdPrefixes = [][]byte{
 	[]byte("OK "), []byte("FOUND "), []byte("USING "), []byte("NOT_FOUND"),
 	[]byte("OUT_OF_MEMORY"), []byte("INTERNAL_ERROR"), []byte("BAD_FORMAT"), []byte("UNKNOWN_COMMAND"), []byte("DRAINING"),
 }
 
-// beanstalkdConn inspects beanstalkd's protocol.
+// beanstalkdConn enforces response limits on a beanstalkd connection.
 type beanstalkdConn struct{ inspectedConn }
 
 func newBeanstalkdConn(connection net.Conn) *beanstalkdConn {
-	c := &beanstalkdConn{inspected(connection)}
+	c := &beanstalkdConn{newInspectedConn(connection)}
 	c.protocol = c
 	return c
 }
 
-func (c *beanstalkdConn) begins(line []byte) error {
-	for _, word := range beanstalkdWords {
+func (c *beanstalkdConn) checkPrefix(line []byte) error {
+	for _, word := range beanstalkdPrefixes {
 		length := min(len(word), len(line))
-		if bytes.Equal(line[:length], word[:length]) && len(line) <= longestBeanstalkdLine {
+		if bytes.Equal(line[:length], word[:length]) && len(line) <= maxBeanstalkdLineBytes {
 			return nil
 		}
 	}
 	return boundary.WrongProtocol("beanstalkd")
 }
 
-func (c *beanstalkdConn) take(line []byte) (body int64, err error) {
+func (c *beanstalkdConn) parseLine(line []byte) (body int64, err error) {
 	words := bytes.Fields(line)
 	if first := string(words[0]); first != "OK" && first != "FOUND" {
 		return 0, nil
@@ -45,10 +45,10 @@ func (c *beanstalkdConn) take(line []byte) (body int64, err error) {
 	switch {
 	case err != nil || size < 0:
 		return 0, boundary.WrongProtocol("beanstalkd")
-	case size > largestReply:
-		return 0, boundary.TooLarge(largestReply)
+	case size > maxReplyBytes:
+		return 0, boundary.TooLarge(maxReplyBytes)
 	}
 	return size + 2, c.slot.Reserve(size)
 }
 
-func (c *beanstalkdConn) passed() { c.slot.Release() }
+func (c *beanstalkdConn) endValue() { c.slot.Release() }

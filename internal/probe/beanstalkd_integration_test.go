@@ -18,7 +18,7 @@ import (
 	"github.com/messaginginbox/operator/test/wait"
 )
 
-func TestBeanstalkdCountsJobsByState(t *testing.T) {
+func TestBeanstalkd_CountsJobsByState(t *testing.T) {
 	t.Parallel()
 	server := brokers.Run(t, brokers.StartBeanstalkd)
 	connection := must.Get(beanstalk.Dial("tcp", server.Address())).Or(t)
@@ -48,27 +48,31 @@ func TestBeanstalkdCountsJobsByState(t *testing.T) {
 		"by the resource":    {"beanstalkd://" + server.Address(), probe.Place{Queue: "orders"}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			seen := look(t, target(t, redelivery.Beanstalkd, tested.dsn, tested.place))
-			if seen.Oldest == nil || seen.Oldest.Before(started.Add(-time.Minute-time.Second)) || seen.Oldest.After(started) {
-				t.Errorf("the oldest is of %v, want the minute of %s", seen.Oldest, started)
+			seen := mustProbe(t, target(t, redelivery.Beanstalkd, tested.dsn, tested.place))
+			if seen.Oldest == nil || seen.Oldest.Before(started.Add(-time.Minute-time.Second)) ||
+				seen.Oldest.After(started) {
+				t.Errorf("Oldest = %v, want the minute of %s", seen.Oldest, started)
 			}
 			seen.Oldest = nil
-			mustSee(t, seen, probe.Observation{Pending: 6, Delayed: 4, InFlight: 2, Stuck: 1, Settings: probe.Settings{TTR: of(10 * time.Minute), KeepsHandled: true}})
+			mustSee(t, seen, probe.Observation{Pending: 6, Delayed: 4, InFlight: 2, Stuck: 1,
+				Settings: probe.Settings{TTR: of(10 * time.Minute), KeepsHandled: true}})
 		})
 	}
-	t.Run("a tube that is not there", func(t *testing.T) {
-		seen := look(t, target(t, redelivery.Beanstalkd, "beanstalkd://"+server.Address()+"?tube_name=nothing", probe.Place{}))
+	t.Run("missing tube", func(t *testing.T) {
+		seen := mustProbe(t,
+			target(t, redelivery.Beanstalkd, "beanstalkd://"+server.Address()+"?tube_name=nothing", probe.Place{}))
 		if len(seen.Gaps) != 1 || !strings.Contains(seen.Gaps[0], "nothing") || seen.Pending != 0 {
-			t.Errorf("seen %s, want a gap that names the tube", shown(seen))
+			t.Errorf("got %s, want a gap that names the tube", formatObservation(seen))
 		}
 	})
-	t.Run("nobody on the port", func(t *testing.T) {
-		mustFail(t, target(t, redelivery.Beanstalkd, "beanstalkd://127.0.0.1:1", probe.Place{}), probe.ReasonUnreachable, "127.0.0.1:1")
+	t.Run("connection refused", func(t *testing.T) {
+		mustFail(t, target(t, redelivery.Beanstalkd, "beanstalkd://127.0.0.1:1", probe.Place{}),
+			probe.ReasonUnreachable, "127.0.0.1:1")
 	})
 }
 
-// While a worker has the only old message, its transport is as late as before.
-func TestTheAgeOfAJobCountsWhileAWorkerHasIt(t *testing.T) {
+// Reserving the only old job must not reset the transport's age.
+func TestBeanstalkd_TracksAgeOfReservedJob(t *testing.T) {
 	t.Parallel()
 	server := brokers.Run(t, brokers.StartBeanstalkd)
 	connection := must.Get(beanstalk.Dial("tcp", server.Address())).Or(t)
@@ -91,17 +95,20 @@ func TestTheAgeOfAJobCountsWhileAWorkerHasIt(t *testing.T) {
 	waiting := saw("a job waits", func(seen probe.Observation) bool { return seen.Pending == 1 })
 	id, _, err := connection.Reserve(time.Second)
 	must.Succeed(t, err)
-	if taken := saw("a worker has it", func(seen probe.Observation) bool { return seen.InFlight == 1 }); taken.Oldest == nil || taken.Oldest.Sub(*waiting.Oldest).Abs() > time.Minute {
-		t.Errorf("the oldest is of %v, and before it was of %s", taken.Oldest, waiting.Oldest)
+	if taken := saw("the job is reserved",
+		func(seen probe.Observation) bool { return seen.InFlight == 1 }); taken.Oldest == nil ||
+		taken.Oldest.Sub(*waiting.Oldest).Abs() > time.Minute {
+		t.Errorf("Oldest = %v, want %s as before", taken.Oldest, waiting.Oldest)
 	}
 	must.Succeed(t, connection.Delete(id))
-	if handled := saw("nobody has it", func(seen probe.Observation) bool { return seen.InFlight == 0 }); handled.Oldest != nil || handled.AgeUnknown {
-		t.Errorf("seen %s, want an empty tube", shown(handled))
+	if handled := saw("the job is no longer reserved",
+		func(seen probe.Observation) bool { return seen.InFlight == 0 }); handled.Oldest != nil || handled.AgeUnknown {
+		t.Errorf("got %s, want an empty tube", formatObservation(handled))
 	}
 }
 
-// A manager that has just started knows no job by its id.
-func TestAJobThatAWorkerHasAtTheFirstLookHasAnUnknownAge(t *testing.T) {
+// A newly started manager has no job ID from a previous probe.
+func TestBeanstalkd_ReservedJobAgeIsUnknownOnFirstProbe(t *testing.T) {
 	t.Parallel()
 	server := brokers.Run(t, brokers.StartBeanstalkd)
 	connection := must.Get(beanstalk.Dial("tcp", server.Address())).Or(t)
@@ -109,28 +116,30 @@ func TestAJobThatAWorkerHasAtTheFirstLookHasAnUnknownAge(t *testing.T) {
 	must.Get(connection.Put([]byte("old"), 1, 0, time.Hour)).Or(t)
 	_, _, err := connection.Reserve(time.Second)
 	must.Succeed(t, err)
-	must.Equal(t, look(t, target(t, redelivery.Beanstalkd, "beanstalkd://"+server.Address(), probe.Place{})).AgeUnknown, true, "AgeUnknown")
+	must.Equal(t, mustProbe(t, target(t, redelivery.Beanstalkd, "beanstalkd://"+server.Address(),
+		probe.Place{})).AgeUnknown, true, "AgeUnknown")
 }
 
-func TestBeanstalkdWithAMillionJobs(t *testing.T) {
+func TestBeanstalkd_CountsMillionJobs(t *testing.T) {
 	server := brokers.Run(t, brokers.StartBeanstalkd)
 	connection := dialBeanstalkd(t, server)
 	const jobs = 1_000_000
 	seed := "put 1 0 90 1\r\nx\r\n"
 	fillBeanstalkd(t, connection, seed, jobs)
-	if seen := measured(t, target(t, redelivery.Beanstalkd, "beanstalkd://"+server.Address(), probe.Place{})); seen.Pending != jobs {
-		t.Errorf("seen %s, want %d pending", shown(seen), jobs)
+	if seen := measured(t,
+		target(t, redelivery.Beanstalkd, "beanstalkd://"+server.Address(), probe.Place{})); seen.Pending != jobs {
+		t.Errorf("got %s, want %d pending", formatObservation(seen), jobs)
 	}
 }
 
-// fillBeanstalkd sends the commands without waiting for each answer in turn.
+// fillBeanstalkd pipelines count copies of command.
 func fillBeanstalkd(t testing.TB, connection net.Conn, command string, count int) {
 	t.Helper()
-	const atOnce = 10_000
+	const concurrency = 10_000
 	answers := bufio.NewReader(connection)
-	for range count / atOnce {
-		must.Get(connection.Write([]byte(strings.Repeat(command, atOnce)))).Or(t)
-		for range atOnce {
+	for range count / concurrency {
+		must.Get(connection.Write([]byte(strings.Repeat(command, concurrency)))).Or(t)
+		for range concurrency {
 			if answer, err := answers.ReadString('\n'); err != nil || !strings.HasPrefix(answer, "INSERTED") {
 				t.Fatalf("%q, %v", answer, err)
 			}

@@ -12,8 +12,9 @@ import (
 	"github.com/messaginginbox/operator/test/must"
 )
 
-// A beanstalkd without a log counts its jobs from 1 again after a restart: the oldest job of the last look can then be one of another tube.
-func TestAJobOfAnotherTubeIsNotTheOldest(t *testing.T) {
+// Without a binlog, beanstalkd reuses job IDs after a restart. The ID from the previous probe may
+// then belong to another tube.
+func TestBeanstalkd_IgnoresReusedJobID(t *testing.T) {
 	t.Parallel()
 	server := brokers.Run(t, brokers.StartBeanstalkd)
 	connection := must.Get(beanstalk.Dial("tcp", server.Address())).Or(t)
@@ -25,7 +26,7 @@ func TestAJobOfAnotherTubeIsNotTheOldest(t *testing.T) {
 	if seen.Oldest != nil || seen.oldestJob != 0 {
 		t.Errorf("the oldest job of orders is %d of %v", seen.oldestJob, seen.Oldest)
 	}
-	for _, name := range []string{"orders", `"orders"`} { // before and since beanstalkd quotes it
-		must.Equal(t, isIn(&beanstalk.Tube{Name: "orders"}, map[string]string{"tube": name}), true, name)
+	for _, name := range []string{"orders", `"orders"`} { // newer servers quote the name
+		must.Equal(t, inTube(&beanstalk.Tube{Name: "orders"}, map[string]string{"tube": name}), true, name)
 	}
 }

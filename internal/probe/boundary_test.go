@@ -9,8 +9,7 @@ import (
 	"github.com/messaginginbox/operator/test/must"
 )
 
-// No transport leads to a cloud's metadata, whatever speaks to it.
-func TestNoTransportLeadsToTheMetadataOfACloud(t *testing.T) {
+func TestProbe_RefusesCloudMetadataAddress(t *testing.T) {
 	for rawURL, kind := range map[string]redelivery.Type{
 		"redis://169.254.169.254:80/orders":                        redelivery.Redis,
 		"rediss://169.254.169.254:80/orders":                       redelivery.Redis,
@@ -25,13 +24,14 @@ func TestNoTransportLeadsToTheMetadataOfACloud(t *testing.T) {
 		target := must.Get(NewTarget("orders", kind, rawURL, Place{Queue: "orders"})).Or(t)
 		_, err := Probe(t.Context(), target)
 		var failure *Failure
-		if !errors.As(err, &failure) || failure.Reason != ReasonAddressNotAllowed || !strings.Contains(failure.Message, "--allow-link-local") {
+		if !errors.As(err, &failure) || failure.Reason != ReasonAddressNotAllowed ||
+			!strings.Contains(failure.Message, "--allow-link-local") {
 			t.Errorf("%s: %v", rawURL, err)
 		}
 	}
 }
 
-func TestAPageThatIsTooLargeIsTriedAgainSmaller(t *testing.T) {
+func TestPages_ShrinksOversizedPage(t *testing.T) {
 	pages, refused := &Pages{}, newRESPConn(nil, 0).inspect([]byte("$999999999\r\n"))
 	if pages.Next() != 1 || pages.Smaller(refused) {
 		t.Error("a page of one message cannot be smaller")

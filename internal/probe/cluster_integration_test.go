@@ -27,7 +27,7 @@ func owner(t testing.TB, cluster *brokers.RedisCluster, key string) *brokers.Red
 	return must.Get(cluster.Owner(t.Context(), key)).Or(t)
 }
 
-func TestRedisCluster(t *testing.T) {
+func TestRedis_Cluster(t *testing.T) {
 	t.Parallel()
 	cluster, addresses := runCluster(t, nil)
 	seedOrders(t, cluster.Client())
@@ -36,53 +36,60 @@ func TestRedisCluster(t *testing.T) {
 		t.Fatal("both keys are on one node")
 	}
 	for _, node := range cluster.Nodes() {
-		doOnce(t, node, "ACL SETUSER prober on >hunter2prober ~* +xinfo|groups +xlen +xpending +xrange +zcount +zcard +cluster|slots")
+		doOnce(t, node,
+			"ACL SETUSER prober on >hunter2prober ~* +xinfo|groups +xlen +xpending +xrange +zcount +zcard "+
+				"+cluster|slots")
 		doOnce(t, node, "ACL SETUSER blind on >hunter2blind ~* +xinfo|groups +xlen +xpending +xrange +zcount +zcard")
 	}
 	list := func(login string) string {
 		return "redis://" + login + strings.Join(addresses, ",redis://") + "/orders/workers"
 	}
 	for name, dsn := range map[string]string{
-		"by all its nodes":                list(""),
-		"by all its nodes, as a user":     list("prober:hunter2prober@"),
-		"by host[...]":                    "redis:?host[" + strings.Join(addresses, "]&host[") + "]&stream=orders&group=workers",
+		"by all its nodes":            list(""),
+		"by all its nodes, as a user": list("prober:hunter2prober@"),
+		"by host[...]": "redis:?host[" + strings.Join(addresses,
+			"]&host[") + "]&stream=orders&group=workers",
 		"by one host[...]":                "redis:?host[" + delayed.Address() + "]&stream=orders&group=workers",
 		"by one node, with redis_cluster": "redis://" + delayed.Address() + "/orders/workers?redis_cluster=1",
 		"with a node that is not there":   "redis://127.0.0.1:1," + stream.Address() + "/orders/workers",
 	} {
 		t.Run(name, func(t *testing.T) {
-			mustSee(t, look(t, target(t, redelivery.Redis, dsn, probe.Place{})), seeded(1))
+			mustSee(t, mustProbe(t, target(t, redelivery.Redis, dsn, probe.Place{})), seeded(1))
 		})
 	}
-	t.Run("a node of it, taken for a server", func(t *testing.T) {
-		mustFail(t, target(t, redelivery.Redis, "redis://"+delayed.Address()+"/orders/workers", probe.Place{}), probe.ReasonInvalidURL, "redis_cluster=1")
+	t.Run("cluster node without redis_cluster", func(t *testing.T) {
+		mustFail(t, target(t, redelivery.Redis, "redis://"+delayed.Address()+"/orders/workers", probe.Place{}),
+			probe.ReasonInvalidURL, "redis_cluster=1")
 	})
 	t.Run("a stream that no node has", func(t *testing.T) {
-		mustFail(t, target(t, redelivery.Redis, list(""), probe.Place{Stream: "nothing"}), probe.ReasonQueueNotFound, "no stream nothing")
+		mustFail(t, target(t, redelivery.Redis, list(""), probe.Place{Stream: "nothing"}), probe.ReasonQueueNotFound,
+			"no stream nothing")
 	})
-	t.Run("no right to find the nodes", func(t *testing.T) {
-		mustFail(t, target(t, redelivery.Redis, list("blind:hunter2blind@"), probe.Place{}), probe.ReasonPermissionDenied, "CLUSTER SLOTS", "+cluster|slots")
+	t.Run("CLUSTER SLOTS denied", func(t *testing.T) {
+		mustFail(t, target(t, redelivery.Redis, list("blind:hunter2blind@"), probe.Place{}),
+			probe.ReasonPermissionDenied, "CLUSTER SLOTS", "+cluster|slots")
 	})
-	there := target(t, redelivery.Redis, list(""), probe.Place{})
+	tgt := target(t, redelivery.Redis, list(""), probe.Place{})
 	t.Run("slots without a node", func(t *testing.T) {
 		for _, node := range cluster.Nodes() {
 			doOnce(t, node, "CLUSTER DELSLOTS 0")
 		}
-		mustFail(t, there, probe.ReasonUnreachable, "slots have no node", "redis-cli cluster info")
+		mustFail(t, tgt, probe.ReasonUnreachable, "slots have no node", "redis-cli cluster info")
 		doOnce(t, cluster.Nodes()[0], "CLUSTER ADDSLOTS 0")
 	})
 	t.Run("a node that is down", func(t *testing.T) {
 		kill(t, delayed)
-		want := "redis://" + strings.Join(addresses, ",") + ", the node " + delayed.Address() + ": the connection was refused"
-		for range 10 { // in the same words each time
-			mustFail(t, there, probe.ReasonUnreachable, want)
+		want := "redis://" + strings.Join(addresses,
+			",") + ", the node " + delayed.Address() + ": the connection was refused"
+		for range 10 { // the message must be stable
+			mustFail(t, tgt, probe.ReasonUnreachable, want)
 		}
 	})
 	t.Run("all its nodes are down", func(t *testing.T) {
 		kill(t, cluster.Nodes()...)
 		want := "redis://" + strings.Join(addresses, ",") + ": the connection was refused"
-		for range 10 { // in the same words each time
-			mustFail(t, there, probe.ReasonUnreachable, want)
+		for range 10 { // the message must be stable
+			mustFail(t, tgt, probe.ReasonUnreachable, want)
 		}
 	})
 }
@@ -101,13 +108,13 @@ func kill(t testing.TB, nodes ...*brokers.Redis) {
 	}
 }
 
-func TestRedisClusterThroughTLS(t *testing.T) {
+func TestRedis_ClusterWithTLS(t *testing.T) {
 	t.Parallel()
-	authority := certificates.New(t)
-	certificate := must.Get(authority.Issue("127.0.0.1")).Or(t)
+	ca := certificates.New(t)
+	certificate := must.Get(ca.Issue("127.0.0.1")).Or(t)
 	cluster, addresses := runCluster(t, &certificate)
 	seedOrders(t, cluster.Client())
-	there := target(t, redelivery.Redis, "rediss://"+strings.Join(addresses, ",rediss://")+"/orders/workers", probe.Place{})
-	mustSee(t, look(t, trusting(t, there, authority.PEM)), seeded(1))
-	mustFail(t, there, probe.ReasonTLSFailed, strings.Join(addresses, ","), untrusted, nextStep)
+	tgt := target(t, redelivery.Redis, "rediss://"+strings.Join(addresses, ",rediss://")+"/orders/workers", probe.Place{})
+	mustSee(t, mustProbe(t, withCA(t, tgt, ca.PEM)), seeded(1))
+	mustFail(t, tgt, probe.ReasonTLSFailed, strings.Join(addresses, ","), untrusted, nextStep)
 }

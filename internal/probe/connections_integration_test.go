@@ -23,9 +23,9 @@ import (
 	"github.com/messaginginbox/operator/test/wait"
 )
 
-// A hundred resources have three transports each, on one database and one broker of each
-// kind. The servers themselves say how many connections there are.
-func TestAHundredResourcesShareOneConnectionToEachBroker(t *testing.T) {
+// 100 resources with three transports each share one database and one broker of each type.
+// Connections are counted on the server side.
+func TestObserver_HundredResourcesShareConnections(t *testing.T) {
 	server := startServers(t)
 	const owners, rounds = 100, 2
 	ended := make(chan string, owners)
@@ -54,17 +54,18 @@ func TestAHundredResourcesShareOneConnectionToEachBroker(t *testing.T) {
 	}
 	delete(connections, "doctrine") // a pool keeps its connections
 	for name, count := range connections {
-		wait.Until(t, "no connection of "+name+" is left after the looks", func() bool { return count() == 0 })
+		wait.Until(t, "no connection of "+name+" is left after the probes", func() bool { return count() == 0 })
 	}
 }
 
-// mustBeSeen wants all transports of an owner seen. It returns false when a look took too long, and has the observer look again.
+// mustBeSeen requires an observation of each of the owner's transports. If a probe timed out, it
+// restarts the probes and returns false.
 func mustBeSeen(t testing.TB, observer *probe.Observer, owner string, server *servers) bool {
 	t.Helper()
 	targets := server.transportsOf(number(t, strings.TrimPrefix(owner, "shop/inbox-")))
 	for _, result := range observer.Results(owner, targets) {
-		if isTooLate(result) {
-			lookAgain(observer, owner, targets)
+		if resultTimedOut(result) {
+			restartProbes(observer, owner, targets)
 			return false
 		}
 		if result.Failure != nil || result.Seen == nil {
@@ -74,8 +75,7 @@ func mustBeSeen(t testing.TB, observer *probe.Observer, owner string, server *se
 	return true
 }
 
-// connections are functions that ask each server for its number of connections, without
-// the one that is asked through.
+// connections returns a function per server that counts its connections, excluding the test's own.
 func (s *servers) connections(t testing.TB) map[string]func() int {
 	t.Helper()
 	database := postgres.Connect(t, s.database)
@@ -135,7 +135,7 @@ type watch struct {
 
 func watchConnections(t testing.TB, connections map[string]func() int) *watch {
 	w := &watch{done: make(chan struct{}), highest: map[string]int{}}
-	t.Cleanup(func() { w.stop() }) // before the connections that it asks through are closed
+	t.Cleanup(func() { w.stop() }) // runs before the sampling connections are closed
 	for name, count := range connections {
 		w.running.Go(func() {
 			for {

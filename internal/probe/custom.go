@@ -2,5 +2,5 @@ package probe
 
 import "github.com/messaginginbox/operator/internal/redelivery"
 
-// Of a custom transport nothing is known, so nobody can look at it.
+// Custom transports cannot be probed: their protocol is unknown.
 func init() { register(redelivery.Custom, kind{}) }

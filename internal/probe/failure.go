@@ -19,7 +19,7 @@ import (
 	"github.com/messaginginbox/operator/internal/database"
 )
 
-// Reasons of a Failure. A doctrine transport can also fail with one of package database.
+// Reasons of a Failure. Doctrine transports can also fail with any reason of package database.
 const (
 	ReasonUnreachable          = database.ReasonUnreachable
 	ReasonAuthenticationFailed = database.ReasonAuthenticationFailed
@@ -30,115 +30,123 @@ const (
 	ReasonProtocolViolation    = database.ReasonProtocolViolation
 	ReasonAddressNotAllowed    = database.ReasonAddressNotAllowed
 	ReasonQueueNotFound        = "QueueNotFound" // no such table, stream, group, queue or virtual host
-	ReasonNoAnswer             = "NoAnswer"      // the time limit passed
-	ReasonNotObservable        = "NotObservable" // the transport's type has nothing to look at
+	ReasonNoAnswer             = "NoAnswer"      // the probe timed out
+	ReasonNotObservable        = "NotObservable" // the transport type cannot be probed
 )
 
-// Failure is why a transport could not be looked at. No credential is in its text.
+// Failure describes why a probe failed. It never contains credentials.
 type Failure struct {
-	// Reason is one of the constants.
+	// Reason is one of the Reason constants.
 	Reason string
 	// Message says what failed, where, and what to do.
 	Message string
 }
 
-// Error is the message.
+// Error returns the message.
 func (f *Failure) Error() string { return f.Message }
 
 func failed(reason, format string, args ...any) *Failure {
 	return &Failure{Reason: reason, Message: fmt.Sprintf(format, args...)}
 }
 
-// asFailure says what an error of the network or of a client means, in words that stay
-// the same from one look to the next.
+// asFailure converts a network or client error into a Failure. The message is stable between probes,
+// so a repeated failure causes no status update.
 func asFailure(target Target, err error) *Failure {
 	var (
-		ours       *Failure
+		failure    *Failure
 		node       *nodeError
 		operation  *net.OpError
 		resolution *net.DNSError
 		refused    *boundary.RefusedError
-		answer     *boundary.ResponseError
+		response   *boundary.ResponseError
 		reply      redis.Error
 	)
-	if errors.As(err, &ours) {
-		return ours
+	if errors.As(err, &failure) {
+		return failure
 	}
 	where := target.Broker()
 	if errors.As(err, &node) {
-		if err = node.cause; node.names() {
+		if err = node.cause; node.showNode() {
 			where += ", " + node.node
 		}
 	}
-	if problem := encryptionProblem(err); problem != "" {
+	if problem := describeTLSError(err); problem != "" {
 		return failed(ReasonTLSFailed, "%s: %s", where, problem)
 	}
 	switch {
 	case errors.As(err, &refused):
 		return failed(ReasonAddressNotAllowed, "%s: %s", where, refused)
-	case errors.As(err, &answer) && !answer.Slow:
-		return failed(ReasonProtocolViolation, "%s: %s", where, answer)
+	case errors.As(err, &response) && !response.Slow:
+		return failed(ReasonProtocolViolation, "%s: %s", where, response)
 	case errors.Is(err, errRedirected):
-		return failed(ReasonUnexpectedError, "%s answered with a redirection, which is not followed: name the address that it leads to", where)
+		return failed(ReasonUnexpectedError,
+			"%s responded with a redirect, which is not followed: use the final address in the URL", where)
 	case errors.As(err, &resolution) && !resolution.IsTimeout:
-		return failed(ReasonUnreachable, "%s: the host's name is not known", where)
-	case errors.Is(err, errNotConnected):
+		return failed(ReasonUnreachable, "%s: the host name cannot be resolved", where)
+	case errors.Is(err, errDialTimeout):
 		return failed(ReasonNoAnswer, "%s took longer than %s to connect", where, dialTimeout)
 	case timedOut(err):
-		if silent := kinds[target.Type].silent; silent != nil {
-			where = silent(target, where)
+		if timeoutSubject := kinds[target.Type].timeoutSubject; timeoutSubject != nil {
+			where = timeoutSubject(target, where)
 		}
 		return failed(ReasonNoAnswer, "%s did not answer within %s", where, DefaultTimeLimit)
 	case errors.As(err, &operation) && operation.Op == "dial":
 		return failed(ReasonUnreachable, "%s: the connection was refused: check host, port and network policy", where)
-	case errors.As(err, &operation), errors.Is(err, syscall.ECONNRESET), errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
-		return failed(ReasonUnreachable, "%s: the connection was lost; a port that speaks only TLS does that too to who speaks none", where)
+	case errors.As(err, &operation), errors.Is(err, syscall.ECONNRESET), errors.Is(err, io.EOF),
+		errors.Is(err, io.ErrUnexpectedEOF):
+		return failed(ReasonUnreachable, "%s: the connection was lost: check whether the port requires TLS", where)
 	case errors.As(err, &reply):
-		return failed(ReasonUnexpectedError, "%s answered with an error of its own%s: see its log", where, redisCode(reply))
+		return failed(ReasonUnexpectedError, "%s returned an error%s: see its log", where, redisCode(reply))
 	case errors.Is(err, context.Canceled):
-		return failed(ReasonUnexpectedError, "%s: the look was ended", where)
+		return failed(ReasonUnexpectedError, "%s: the probe was canceled", where)
 	default:
-		// What cannot be understood is not repeated: whatever listens there would speak to whoever
-		// may read a resource.
-		return failed(ReasonProtocolViolation, "%s: the answer is not understood: check that it is the address of a transport of type %s", where, target.Type)
+		// Never quote an unknown response. It would expose the output of an arbitrary server to
+		// everyone who can read the resource.
+		return failed(ReasonProtocolViolation,
+			"%s: the response is invalid: check that the URL points to a transport of type %s", where, target.Type)
 	}
 }
 
 func timedOut(err error) bool {
 	var network net.Error
-	return errors.Is(err, context.DeadlineExceeded) || errors.Is(err, os.ErrDeadlineExceeded) || errors.As(err, &network) && network.Timeout()
+	return errors.Is(err, context.DeadlineExceeded) || errors.Is(err, os.ErrDeadlineExceeded) ||
+		errors.As(err, &network) && network.Timeout()
 }
 
-// encryptionProblem says why an encrypted connection could not be made; "" when the error
-// is about something else.
-func encryptionProblem(err error) string {
-	problem, found := database.DescribeCertificate(err, "give the authority in a Secret, by observe.caSecretRef",
-		"connect by a name in the certificate (a redis DSN can also name it, by ssl[peer_name])")
+// describeTLSError returns a message for a TLS error, or "" for any other error.
+func describeTLSError(err error) string {
+	problem, found := database.DescribeCertificate(err, "provide the CA certificate through observe.caSecretRef",
+		"use a host name from the certificate (or set ssl[peer_name] in a Redis DSN)")
 	certificate, refused := database.DescribeRefusedCertificate(err, "observe.clientCertificateSecretRef")
 	var plain tls.RecordHeaderError
 	switch text := err.Error(); {
 	case found:
 		return problem
 	case errors.As(err, &plain), errors.Is(err, http.ErrSchemeMismatch):
-		return "no TLS is spoken at this port: correct the port or the URL's scheme"
-	case strings.Contains(text, `malformed HTTP response "\x15`): // an alert of TLS
-		return "TLS is spoken at this port: the URL's scheme must be https"
+		return "the port does not use TLS: correct the port or the URL's scheme"
+	case strings.Contains(text, `malformed HTTP response "\x15`): // a TLS alert record
+		return "the port requires TLS: the URL's scheme must be https"
 	case errors.Is(err, errClientCertificate):
-		return "the server asks for a certificate of its clients: give it in a Secret of the type kubernetes.io/tls, by observe.clientCertificateSecretRef"
+		return "the server requires a client certificate: " +
+			"set observe.clientCertificateSecretRef to a kubernetes.io/tls Secret"
 	case errors.Is(err, errCertificateRefused):
-		return "the server refuses the client certificate: have it issued, for client authentication, by an authority that the server trusts, and store it in the Secret of observe.clientCertificateSecretRef"
+		return "the server refuses the client certificate: set observe.clientCertificateSecretRef to a client " +
+			"certificate from a CA that the server trusts"
 	case refused:
 		return certificate
 	case strings.Contains(text, "tls: "):
-		return "the TLS handshake failed (" + boundary.Printable(text[strings.LastIndex(text, "tls: "):]) + "): check which TLS versions and ciphers the server takes, and whether it asks for a certificate of its clients"
+		detail := boundary.Printable(text[strings.LastIndex(text, "tls: "):])
+		return "the TLS handshake failed (" + detail + "): " +
+			"check the server's TLS versions, ciphers and client certificate settings"
 	}
 	return ""
 }
 
-// redisCodes are the words with which errors of redis begin, as far as they tell something.
-var redisCodes = []string{"ERR", "LOADING", "BUSY", "MASTERDOWN", "MISCONF", "OOM", "READONLY", "TRYAGAIN", "ASK", "NOPROTO", "DENIED"}
+// redisCodes are the Redis error prefixes that may appear in messages.
+var redisCodes = []string{"ERR", "LOADING", "BUSY", "MASTERDOWN", "MISCONF", "OOM", "READONLY", "TRYAGAIN", "ASK",
+	"NOPROTO", "DENIED"}
 
-// redisCode is the error's code in parentheses; "" when it is none that redis has.
+// redisCode returns the error's prefix in parentheses, or "" if the prefix is unknown.
 func redisCode(reply error) string {
 	if code, _, _ := strings.Cut(strings.TrimPrefix(reply.Error(), "-"), " "); slices.Contains(redisCodes, code) {
 		return " (" + code + ")"

@@ -22,34 +22,35 @@ import (
 	"github.com/messaginginbox/operator/test/wait"
 )
 
-func TestAQueueThatGoesMeanwhileAndComesBack(t *testing.T) {
+func TestProbe_QueueDeletedAndRecreated(t *testing.T) {
 	t.Parallel()
 	t.Run("a table of a doctrine transport", func(t *testing.T) {
 		database := sharedDatabase(t)
 		postgres.ExecuteAt(t, database, messagesTable)
-		there := inDatabase(t, "", database, probe.Place{})
-		mustSee(t, look(t, there), probe.Observation{})
+		tgt := inDatabase(t, "", database, probe.Place{})
+		mustSee(t, mustProbe(t, tgt), probe.Observation{})
 		postgres.ExecuteAt(t, database, "DROP TABLE messenger_messages")
-		mustFail(t, there, probe.ReasonQueueNotFound, "messenger_messages")
+		mustFail(t, tgt, probe.ReasonQueueNotFound, "messenger_messages")
 		postgres.ExecuteAt(t, database, messagesTable)
-		mustSee(t, look(t, there), probe.Observation{})
+		mustSee(t, mustProbe(t, tgt), probe.Observation{})
 	})
 	t.Run("a group of a redis stream", func(t *testing.T) {
 		server := brokers.RunRedis(t)
 		client := brokers.Dial(t, server.URL())
-		there := target(t, redelivery.Redis, server.URL()+"/orders", probe.Place{})
-		empty := probe.Observation{Redelivered: of(int64(0)), Settings: probe.Settings{PendingEntries: of(int64(0)), StreamLength: of(int64(0))}}
+		tgt := target(t, redelivery.Redis, server.URL()+"/orders", probe.Place{})
+		empty := probe.Observation{Redelivered: of(int64(0)),
+			Settings: probe.Settings{PendingEntries: of(int64(0)), StreamLength: of(int64(0))}}
 		do(t, client, "XGROUP CREATE orders symfony 0 MKSTREAM")
-		mustSee(t, look(t, there), empty)
+		mustSee(t, mustProbe(t, tgt), empty)
 		do(t, client, "XGROUP DESTROY orders symfony")
-		mustFail(t, there, probe.ReasonQueueNotFound, "no group symfony")
+		mustFail(t, tgt, probe.ReasonQueueNotFound, "no group symfony")
 		do(t, client, "XGROUP CREATE orders symfony 0")
-		mustSee(t, look(t, there), empty)
+		mustSee(t, mustProbe(t, tgt), empty)
 	})
 	t.Run("a tube of beanstalkd", func(t *testing.T) {
 		server := brokers.Run(t, brokers.StartBeanstalkd)
 		connection := dialBeanstalkd(t, server)
-		there := target(t, redelivery.Beanstalkd, "beanstalkd://"+server.Address()+"?tube_name=orders", probe.Place{})
+		tgt := target(t, redelivery.Beanstalkd, "beanstalkd://"+server.Address()+"?tube_name=orders", probe.Place{})
 		say := func(command, answer string) {
 			t.Helper()
 			must.Get(connection.Write([]byte(command + "\r\n"))).Or(t)
@@ -59,15 +60,16 @@ func TestAQueueThatGoesMeanwhileAndComesBack(t *testing.T) {
 			}
 		}
 		say("use orders", "USING orders")
-		mustSee(t, look(t, there), probe.Observation{})
+		mustSee(t, mustProbe(t, tgt), probe.Observation{})
 		say("use default", "USING default")
-		// It keeps the tube until it has noticed that the connection of the last look is closed.
-		wait.Until(t, "beanstalkd has forgotten the tube, which is a gap", func() bool { return len(look(t, there).Gaps) == 1 })
+		// beanstalkd keeps the tube until it notices that the last probe disconnected.
+		wait.Until(t, "beanstalkd has forgotten the tube, which is a gap",
+			func() bool { return len(mustProbe(t, tgt).Gaps) == 1 })
 	})
 }
 
-// RabbitMQ answers with the status 500 while a queue is being made or removed, which happens all the time where messages have delays.
-func TestAQueueThatIsBeingMadeDoesNotEndTheLook(t *testing.T) {
+// RabbitMQ returns status 500 while a queue is created or deleted, which is common with delay queues.
+func TestAMQP_RetriesWhileQueueIsCreated(t *testing.T) {
 	server := brokers.Run(t, brokers.StartRabbitMQ)
 	publish(t, channelOf(t, server.URL()), "orders", nil)
 	empty := probe.Observation{Redelivered: of(int64(0))}
@@ -82,40 +84,42 @@ func TestAQueueThatIsBeingMadeDoesNotEndTheLook(t *testing.T) {
 		answers.ServeHTTP(w, r)
 	}))
 	t.Cleanup(busy.Close)
-	there := target(t, redelivery.AMQP, strings.Replace(busy.URL, "http://", "http://guest:guest@", 1), probe.Place{Queue: "orders"})
-	mustSee(t, lookAfter(t, func() { lists.Store(0) }, there), empty)
+	tgt := target(t, redelivery.AMQP, strings.Replace(busy.URL, "http://", "http://guest:guest@", 1),
+		probe.Place{Queue: "orders"})
+	mustSee(t, mustProbeAfter(t, func() { lists.Store(0) }, tgt), empty)
 	must.Equal(t, lists.Load(), 3, "requests for the list of queues, of which two were refused")
 }
 
-// A broker that worked, and then takes ten seconds for each answer: who waited for it would see the queue.
-func TestABrokerThatBecomesSlowIsLeftAfterTheTimeLimit(t *testing.T) {
+// A healthy broker starts to take ten seconds per response. Without a timeout the probe would
+// succeed.
+func TestProbe_TimesOutWhenBrokerSlowsDown(t *testing.T) {
 	t.Run("redis", func(t *testing.T) {
 		t.Parallel()
 		server := brokers.RunRedis(t)
 		client := brokers.Dial(t, server.URL())
 		do(t, client, "XGROUP CREATE orders symfony 0 MKSTREAM")
-		there := target(t, redelivery.Redis, server.URL()+"/orders", probe.Place{})
-		look(t, there)
+		tgt := target(t, redelivery.Redis, server.URL()+"/orders", probe.Place{})
+		mustProbe(t, tgt)
 		do(t, client, "CLIENT PAUSE 10000 ALL")
-		mustFail(t, there, probe.ReasonNoAnswer)
+		mustFail(t, tgt, probe.ReasonNoAnswer)
 	})
 	t.Run("PostgreSQL", func(t *testing.T) {
 		t.Parallel()
 		server := postgres.Run(t, postgres.Options{})
 		postgres.ExecuteAt(t, server.URL("postgres"), messagesTable)
-		there := inDatabase(t, "", server.URL("postgres"), probe.Place{})
-		look(t, there)
+		tgt := inDatabase(t, "", server.URL("postgres"), probe.Place{})
+		mustProbe(t, tgt)
 		must.Succeed(t, server.Pause())
-		mustFail(t, there, probe.ReasonNoAnswer)
+		mustFail(t, tgt, probe.ReasonNoAnswer)
 	})
 	t.Run("a table that is locked", func(t *testing.T) {
 		t.Parallel()
 		database := sharedDatabase(t)
 		postgres.ExecuteAt(t, database, messagesTable)
-		there := inDatabase(t, "", database, probe.Place{})
+		tgt := inDatabase(t, "", database, probe.Place{})
 		connection := must.Get(pgx.Connect(t.Context(), database)).Or(t)
 		t.Cleanup(func() { _ = connection.Close(context.Background()) })
 		must.Get(connection.Exec(t.Context(), "BEGIN; LOCK TABLE messenger_messages IN ACCESS EXCLUSIVE MODE")).Or(t)
-		mustFail(t, there, "LockTimeout")
+		mustFail(t, tgt, "LockTimeout")
 	})
 }

@@ -15,19 +15,18 @@ import (
 )
 
 const (
-	// maxAnswer is the largest answer that is read over HTTP, in bytes, and maxHeaders that
-	// of its headers.
-	maxAnswer  = 1 << 20
-	maxHeaders = 64 << 10
-	// mostTokens of an answer in JSON.
-	mostTokens = 10_000
+	// Size limits of an HTTP response.
+	maxBodyBytes   = 1 << 20
+	maxHeaderBytes = 64 << 10
+	// maxJSONTokens limits the number of tokens in a JSON response.
+	maxJSONTokens = 10_000
 )
 
-// errRedirected says that the server named another address, to which nobody pointed us.
+// errRedirected is returned for an HTTP redirect.
 var errRedirected = errors.New("redirected")
 
-// singleConnection sends HTTP requests to each host through one connection, and reads no
-// more than maxAnswer. Close it after the look: a connection would stay open otherwise.
+// singleConnection is an http.RoundTripper that uses one connection per host and limits the response
+// size. The caller must close it after the probe.
 type singleConnection struct {
 	transport *http.Transport
 
@@ -36,17 +35,17 @@ type singleConnection struct {
 	opened []net.Conn
 }
 
-// newSingleConnection trusts certificates that the target's authorities signed, else the
-// system's, and shows the target's own to who asks for one.
+// newSingleConnection uses the target's client certificate and CA bundle. Without a bundle it trusts
+// the system CAs.
 func newSingleConnection(target Target) *singleConnection {
 	c := &singleConnection{}
-	encryption := &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: target.authorities.Pool()}
+	tlsConfig := &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: target.caBundle.Pool()}
 	if target.client != nil {
-		encryption.GetClientCertificate = target.client.TLS
+		tlsConfig.GetClientCertificate = target.client.TLS
 	}
 	c.transport = &http.Transport{
-		MaxConnsPerHost: 1, MaxResponseHeaderBytes: maxHeaders, Proxy: http.ProxyFromEnvironment, DialContext: c.dial,
-		TLSClientConfig: encryption,
+		MaxConnsPerHost: 1, MaxResponseHeaderBytes: maxHeaderBytes, Proxy: http.ProxyFromEnvironment, DialContext: c.dial,
+		TLSClientConfig: tlsConfig,
 	}
 	return c
 }
@@ -65,7 +64,7 @@ func (c *singleConnection) dial(ctx context.Context, network, address string) (n
 	return connection, nil
 }
 
-// RoundTrip sends one request and reads the whole answer.
+// RoundTrip sends one request and buffers the whole response.
 func (c *singleConnection) RoundTrip(request *http.Request) (*http.Response, error) {
 	response, err := c.transport.RoundTrip(request)
 	if err != nil {
@@ -74,7 +73,7 @@ func (c *singleConnection) RoundTrip(request *http.Request) (*http.Response, err
 	if response.StatusCode >= http.StatusMultipleChoices && response.StatusCode < http.StatusBadRequest {
 		return nil, errors.Join(errRedirected, response.Body.Close())
 	}
-	body, err := io.ReadAll(io.LimitReader(response.Body, maxAnswer+1))
+	body, err := io.ReadAll(io.LimitReader(response.Body, maxBodyBytes+1))
 	closeErr := response.Body.Close()
 	if err != nil {
 		return nil, err
@@ -82,11 +81,11 @@ func (c *singleConnection) RoundTrip(request *http.Request) (*http.Response, err
 	if closeErr != nil {
 		return nil, closeErr
 	}
-	if len(body) > maxAnswer {
-		return nil, boundary.TooLarge(maxAnswer)
+	if len(body) > maxBodyBytes {
+		return nil, boundary.TooLarge(maxBodyBytes)
 	}
 	if strings.Contains(response.Header.Get("Content-Type"), "json") {
-		if err := boundary.CheckJSON(body, mostTokens); err != nil {
+		if err := boundary.CheckJSON(body, maxJSONTokens); err != nil {
 			return nil, err
 		}
 	}
@@ -94,19 +93,20 @@ func (c *singleConnection) RoundTrip(request *http.Request) (*http.Response, err
 	return response, nil
 }
 
-// client follows no redirection: it would ask a host that nobody named.
+// client returns an HTTP client that does not follow redirects, which could lead to any host.
 func (c *singleConnection) client() *http.Client {
-	return &http.Client{Transport: c, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
+	return &http.Client{Transport: c,
+		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
 }
 
-// close returns when the connections are closed, unlike the transport's own way: the next
-// look at the broker must not add one.
+// close closes all connections synchronously, unlike CloseIdleConnections, so that they cannot
+// overlap with the next probe of the broker.
 func (c *singleConnection) close() {
 	c.mutex.Lock()
 	defer c.mutex.Unlock()
 	c.closed = true
 	for _, connection := range c.opened {
-		_ = connection.Close() // nothing depends on a clean goodbye
+		_ = connection.Close()
 	}
 	c.transport.CloseIdleConnections()
 }

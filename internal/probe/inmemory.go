@@ -2,5 +2,5 @@ package probe
 
 import "github.com/messaginginbox/operator/internal/redelivery"
 
-// An in-memory transport keeps its messages where nobody else can look.
+// In-memory transports cannot be probed: their messages exist only inside the application.
 func init() { register(redelivery.InMemory, kind{}) }

@@ -7,32 +7,33 @@ import (
 	"github.com/messaginginbox/operator/internal/boundary"
 )
 
-// protocol is one of lines, of which some announce a body.
+// protocol validates a line-based protocol in which a line may announce a body.
 type protocol interface {
-	// begins judges a line as far as it has arrived.
-	begins(line []byte) error
-	// take reads a whole line, and returns how many bytes follow it, with the end of their line; 0: none.
-	take(line []byte) (body int64, err error)
-	// passed is called after each body.
-	passed()
+	// checkPrefix validates a line that may still be incomplete.
+	checkPrefix(line []byte) error
+	// parseLine parses a complete line. It returns the length of the body that follows, including the
+	// line ending, or 0 if there is no body.
+	parseLine(line []byte) (body int64, err error)
+	// endValue is called after each body.
+	endValue()
 }
 
-// inspectedConn looks at a protocol as it passes, before the client library makes room for what
-// an answer announces.
+// inspectedConn validates responses as they are read, before the client library allocates memory for
+// the lengths that they announce.
 type inspectedConn struct {
 	net.Conn
 	protocol
 	slot *boundary.Slot
 	line []byte
-	body int64 // bytes that are still to come
-	err  error // the first one: what follows it has no meaning
+	body int64 // unread bytes of the current body
+	err  error // first violation, returned by every later Read
 }
 
-func inspected(connection net.Conn) inspectedConn {
+func newInspectedConn(connection net.Conn) inspectedConn {
 	return inspectedConn{Conn: connection, slot: largeReplies.NewSlot()}
 }
 
-// Read is net.Conn's. Of an answer that breaks a limit it hands nothing over.
+// Read implements net.Conn. It returns no more data once a response violates a limit.
 func (c *inspectedConn) Read(p []byte) (int, error) {
 	if c.err != nil {
 		return 0, c.err
@@ -44,13 +45,13 @@ func (c *inspectedConn) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// inspect says with an error that what arrived breaks a limit.
+// inspect returns an error if the bytes violate the protocol or a limit.
 func (c *inspectedConn) inspect(arrived []byte) (err error) {
 	for len(arrived) > 0 {
 		if c.body > 0 {
 			part := min(c.body, int64(len(arrived)))
 			if arrived, c.body = arrived[part:], c.body-part; c.body == 0 {
-				c.passed()
+				c.endValue()
 			}
 			continue
 		}
@@ -60,11 +61,11 @@ func (c *inspectedConn) inspect(arrived []byte) (err error) {
 			part = arrived
 		}
 		c.line, arrived = append(c.line, part...), arrived[len(part):]
-		if err = c.begins(c.line); err != nil {
+		if err = c.checkPrefix(c.line); err != nil {
 			return err
 		}
 		if end > 0 {
-			if c.body, err = c.take(c.line); err != nil {
+			if c.body, err = c.parseLine(c.line); err != nil {
 				return err
 			}
 			c.line = c.line[:0]
@@ -73,7 +74,7 @@ func (c *inspectedConn) inspect(arrived []byte) (err error) {
 	return nil
 }
 
-// Close is net.Conn's.
+// Close implements net.Conn.
 func (c *inspectedConn) Close() error {
 	c.slot.Close()
 	return c.Conn.Close()

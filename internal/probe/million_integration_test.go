@@ -23,8 +23,8 @@ import (
 
 const million = 1_000_000
 
-// BenchmarkProbeMillion looks at a million messages of each transport, and fails when a look
-// takes a second or 20 MB. The seeding takes some minutes.
+// BenchmarkProbeMillion probes a million messages on each transport type, and fails if a probe takes
+// one second or 20 MB. Seeding takes several minutes.
 func BenchmarkProbeMillion(b *testing.B) {
 	for _, one := range []struct {
 		name string
@@ -33,7 +33,8 @@ func BenchmarkProbeMillion(b *testing.B) {
 	}{
 		{"doctrine, index of Symfony 8", tableOf(indexOfSymfony8, "VACUUM ANALYZE messenger_messages"), pending},
 		{"doctrine, index of Symfony 8, never vacuumed", tableOf(indexOfSymfony8, ""), pending},
-		{"doctrine, indexes of older versions", tableOf(indexesOfOlderVersions, "VACUUM ANALYZE messenger_messages"), pending},
+		{"doctrine, indexes of older versions", tableOf(indexesOfOlderVersions, "VACUUM ANALYZE messenger_messages"),
+			pending},
 		{"doctrine, indexes of older versions, never vacuumed", tableOf(indexesOfOlderVersions, ""), pending},
 		{"redis, waiting", func(b *testing.B) probe.Target { return streamOf(b, 0) }, pending},
 		{"redis, waiting behind an unknown lag", streamWithoutLag, pending},
@@ -43,15 +44,15 @@ func BenchmarkProbeMillion(b *testing.B) {
 		{"sqs", sqsQueueOf, pending},
 	} {
 		b.Run(one.name, func(b *testing.B) {
-			there := one.seed(b)
+			tgt := one.seed(b)
 			b.ReportAllocs()
 			var slowest time.Duration
 			for b.Loop() {
 				started := time.Now()
-				seen := measured(b, there)
+				seen := measured(b, tgt)
 				slowest = max(slowest, time.Since(started))
 				if got := one.sees(seen); got != million {
-					b.Fatalf("seen %s, want %d", shown(seen), million)
+					b.Fatalf("got %s, want %d", formatObservation(seen), million)
 				}
 			}
 			b.ReportMetric(slowest.Seconds()*1000, "slowest-ms")
@@ -93,7 +94,7 @@ func streamOf(b *testing.B, delivered int) probe.Target {
 	return target(b, redelivery.Redis, server.URL()+"/orders", probe.Place{})
 }
 
-// streamWithoutLag has lost one of the messages that wait.
+// streamWithoutLag deletes an undelivered entry, so that Redis cannot compute the lag.
 func streamWithoutLag(b *testing.B) probe.Target {
 	server := brokers.RunRedis(b)
 	client := brokers.Dial(b, server.URL())
@@ -114,19 +115,21 @@ func tubeOf(b *testing.B) probe.Target {
 }
 
 func sqsQueueOf(b *testing.B) probe.Target {
-	const atOnce, batch = 8, 10 // the service takes no larger batch
+	const concurrency, batch = 8, 10 // 10 is the maximum SQS batch size
 	server := brokers.Run(b, brokers.StartSQS)
 	client, queue := sqsClient(server), createQueue(b, server, "orders", nil)
 	var entries []sqstypes.SendMessageBatchRequestEntry
 	for n := range batch {
-		entries = append(entries, sqstypes.SendMessageBatchRequestEntry{Id: aws.String(fmt.Sprint(n)), MessageBody: aws.String("x")})
+		entries = append(entries,
+			sqstypes.SendMessageBatchRequestEntry{Id: aws.String(fmt.Sprint(n)), MessageBody: aws.String("x")})
 	}
-	failures := make(chan error, atOnce)
+	failures := make(chan error, concurrency)
 	var senders sync.WaitGroup
-	for range atOnce {
+	for range concurrency {
 		senders.Go(func() {
-			for range million / batch / atOnce {
-				answer, err := client.SendMessageBatch(context.Background(), &sqs.SendMessageBatchInput{QueueUrl: queue, Entries: entries})
+			for range million / batch / concurrency {
+				answer, err := client.SendMessageBatch(context.Background(),
+					&sqs.SendMessageBatchInput{QueueUrl: queue, Entries: entries})
 				if err == nil && len(answer.Failed) > 0 {
 					err = fmt.Errorf("not sent: %s", aws.ToString(answer.Failed[0].Message))
 				}
@@ -142,5 +145,6 @@ func sqsQueueOf(b *testing.B) probe.Target {
 	for err := range failures {
 		b.Fatal(err)
 	}
-	return target(b, redelivery.SQS, "sqs://key:hunter2@"+strings.TrimPrefix(server.Address(), "http://")+"/orders?sslmode=disable", probe.Place{})
+	return target(b, redelivery.SQS,
+		"sqs://key:hunter2@"+strings.TrimPrefix(server.Address(), "http://")+"/orders?sslmode=disable", probe.Place{})
 }

@@ -2,5 +2,5 @@ package probe
 
 import "github.com/messaginginbox/operator/internal/redelivery"
 
-// The operator has no client for MongoDB: such a transport cannot be looked at.
+// MongoDB transports cannot be probed: the operator has no client for them.
 func init() { register(redelivery.MongoDB, kind{}) }

@@ -5,50 +5,50 @@ import (
 	"errors"
 	"reflect"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 )
 
-// atOnce is how many brokers are looked at at the same time.
-const atOnce = 16
+// maxProbes is the maximum number of concurrent probes.
+const maxProbes = 16
 
-// Result is the newest look at one target.
+// Result is the latest known state of one target.
 type Result struct {
 	Transport string
-	// Seen is the newest look that succeeded; nil before the first.
+	// Seen is the latest successful observation, or nil if no probe has succeeded.
 	Seen *Observation
-	// Declared is what the DSN declares.
+	// Declared holds the settings from the DSN.
 	Declared Declared
-	// Settings are those that the newest look saw, also when it failed.
+	// Settings holds the broker settings from the latest probe, even if it failed.
 	Settings Settings
-	// Failure is why the newest look failed; nil when it did not.
+	// Failure is the latest probe's error, or nil if it succeeded.
 	Failure *Failure
-	// At is when the newest look ended; zero before the first.
+	// At is when the latest probe ended. It is zero until the first probe ends.
 	At time.Time
-	// Failures counts the looks that failed since the target is known.
+	// Failures counts the failed probes since the target was added.
 	Failures int64
 }
 
-// Observer looks at the targets of many owners in the background, at each once per
-// interval, so that none waits for another's broker. It looks at one broker at a time
-// through one connection, which it closes after the look; when that broker is silent, all
-// who waited for their turn share the answer. It is safe for concurrent use.
+// Observer probes targets in the background, once per interval, so that callers never wait for a
+// broker. Targets are grouped by owner, a resource's "namespace/name". Probes of the same broker run
+// one at a time. An Observer is safe for concurrent use.
 type Observer struct {
 	interval time.Duration
 	changed  func(owner string)
 	clock    func() time.Time
 	slots    chan struct{}
-	ctx      context.Context //nolint:containedctx // the looks end with the observer
+	ctx      context.Context //nolint:containedctx // Close cancels the probes through it
 	cancel   context.CancelFunc
 	running  sync.WaitGroup
 
-	mutex   sync.Mutex
-	owners  map[string]*watch
-	brokers map[string]*broker
-	shares  map[string]*share // by namespace
+	mutex      sync.Mutex
+	owners     map[string]*watch
+	brokers    map[string]*broker
+	namespaces map[string]*namespaceLimiter
 }
 
-// watch is what is known of one owner's targets.
+// watch holds one owner's targets and their results.
 type watch struct {
 	identity []string
 	targets  []Target
@@ -57,52 +57,50 @@ type watch struct {
 	due      time.Time
 }
 
-// broker lets one look at a time pass.
+// broker serializes the probes of one broker.
 type broker struct {
-	turn  chan struct{}
-	users int
-	// silences is how many looks in a row got no answer, silence the newest of them and
-	// silentAt when it ended. They belong to who has the turn.
-	silences int
-	silence  *Failure
-	silentAt time.Time
+	lock chan struct{}
+	refs int
+	// timeouts counts consecutive probes that timed out. lock guards it and the fields below.
+	timeouts      int
+	lastTimeout   *Failure
+	lastTimeoutAt time.Time
 }
 
-// NewObserver makes an observer. It calls changed, from another goroutine, when a look
-// ended whose results tell something new. Close it.
+// NewObserver starts an Observer, which the caller must close. It calls changed from another
+// goroutine whenever an owner's results change.
 func NewObserver(interval time.Duration, clock func() time.Time, changed func(owner string)) *Observer {
 	ctx, cancel := context.WithCancel(context.Background())
 	o := &Observer{
-		interval: interval, changed: changed, clock: clock, slots: make(chan struct{}, atOnce), ctx: ctx, cancel: cancel,
-		owners: map[string]*watch{}, brokers: map[string]*broker{}, shares: map[string]*share{},
+		interval: interval, changed: changed, clock: clock, slots: make(chan struct{}, maxProbes), ctx: ctx, cancel: cancel,
+		owners: map[string]*watch{}, brokers: map[string]*broker{}, namespaces: map[string]*namespaceLimiter{},
 	}
-	o.running.Go(o.keepLooking)
+	o.running.Go(o.loop)
 	return o
 }
 
-// Results returns what is known of the owner's targets, without waiting. From now on it
-// looks at these, and no others, of the owner. What was seen in another place, or with
-// other credentials, is forgotten.
+// Results sets the owner's targets and returns their latest results without blocking. If any target
+// or its credentials changed, the owner's earlier results are discarded.
 func (o *Observer) Results(owner string, targets []Target) []Result {
 	o.mutex.Lock()
 	defer o.mutex.Unlock()
-	known := o.owners[owner]
+	w := o.owners[owner]
 	identity := identityOf(targets)
-	if known == nil || !slices.Equal(known.identity, identity) {
-		known = &watch{identity: identity, results: make([]Result, len(targets))}
+	if w == nil || !slices.Equal(w.identity, identity) {
+		w = &watch{identity: identity, results: make([]Result, len(targets))}
 		for i, target := range targets {
-			known.results[i] = Result{Transport: target.Transport, Declared: target.Declared()}
+			w.results[i] = Result{Transport: target.Transport, Declared: target.Declared()}
 		}
-		o.owners[owner] = known
-		known.targets = targets
-		o.start(owner, known)
+		o.owners[owner] = w
+		w.targets = targets
+		o.start(owner, w)
 	}
-	known.targets = targets
-	return slices.Clone(known.results)
+	w.targets = targets
+	return slices.Clone(w.results)
 }
 
-// keepLooking starts the looks that are due.
-func (o *Observer) keepLooking() {
+// loop starts probes as they become due.
+func (o *Observer) loop() {
 	ticker := time.NewTicker(min(o.interval, time.Second))
 	defer ticker.Stop()
 	for {
@@ -113,77 +111,78 @@ func (o *Observer) keepLooking() {
 		}
 		now := o.clock()
 		o.mutex.Lock()
-		for owner, known := range o.owners {
-			if len(known.targets) > 0 && !now.Before(known.due) {
-				o.start(owner, known)
+		for owner, w := range o.owners {
+			if len(w.targets) > 0 && !now.Before(w.due) {
+				o.start(owner, w)
 			}
 		}
 		o.mutex.Unlock()
 	}
 }
 
-// start looks at an owner's targets unless that is going on. The mutex is held.
-func (o *Observer) start(owner string, known *watch) {
-	if known.busy || len(known.targets) == 0 || o.ctx.Err() != nil {
+// start probes an owner's targets unless they are being probed already. The caller holds o.mutex.
+func (o *Observer) start(owner string, w *watch) {
+	if w.busy || len(w.targets) == 0 || o.ctx.Err() != nil {
 		return
 	}
-	known.busy, known.due = true, o.clock().Add(o.interval)
-	targets := slices.Clone(known.targets)
+	w.busy, w.due = true, o.clock().Add(o.interval)
+	targets := slices.Clone(w.targets)
 	for i := range targets {
-		targets[i].before = known.results[i].Seen
+		targets[i].previous = w.results[i].Seen
 	}
-	o.running.Go(func() { o.look(owner, known, targets) })
+	o.running.Go(func() { o.probeAll(owner, w, targets) })
 }
 
-// Forget drops an owner.
+// Forget stops probing an owner's targets and discards their results.
 func (o *Observer) Forget(owner string) {
 	o.mutex.Lock()
 	defer o.mutex.Unlock()
 	delete(o.owners, owner)
 }
 
-// Close ends all looks and waits for them.
+// Close cancels all probes and waits for them to end.
 func (o *Observer) Close() {
 	o.cancel()
 	o.running.Wait()
 }
 
-// look goes through the targets of one owner, all at once.
-func (o *Observer) look(owner string, known *watch, targets []Target) {
+// probeAll probes an owner's targets concurrently and stores the results.
+func (o *Observer) probeAll(owner string, w *watch, targets []Target) {
 	fresh := make([]Result, len(targets))
-	var looks sync.WaitGroup
+	var probes sync.WaitGroup
 	for i := range targets {
-		looks.Go(func() { fresh[i] = o.lookAt(owner, targets[i]) })
+		probes.Go(func() { fresh[i] = o.probeOne(owner, targets[i]) })
 	}
-	looks.Wait()
+	probes.Wait()
 
 	o.mutex.Lock()
-	news := false
+	changed := false
 	for i := range fresh {
-		before := known.results[i]
-		fresh[i].Failures += before.Failures
+		previous := w.results[i]
+		fresh[i].Failures += previous.Failures
 		if fresh[i].Seen == nil {
-			fresh[i].Seen = before.Seen // the last that is known
+			fresh[i].Seen = previous.Seen // keep the last successful observation
 		}
-		news = news || !reflect.DeepEqual(before.Seen, fresh[i].Seen) || !reflect.DeepEqual(before.Failure, fresh[i].Failure) || before.At.IsZero()
+		changed = changed || !reflect.DeepEqual(previous.Seen, fresh[i].Seen) ||
+			!reflect.DeepEqual(previous.Failure, fresh[i].Failure) || previous.At.IsZero()
 	}
-	known.results, known.busy = fresh, false
-	current := o.owners[owner] == known
+	w.results, w.busy = fresh, false
+	current := o.owners[owner] == w
 	o.mutex.Unlock()
-	if news && current && o.ctx.Err() == nil {
+	if changed && current && o.ctx.Err() == nil {
 		o.changed(owner)
 	}
 }
 
-func (o *Observer) lookAt(owner string, target Target) Result {
+func (o *Observer) probeOne(owner string, target Target) Result {
 	result := Result{Transport: target.Transport, Declared: target.Declared()}
-	asked := o.clock()
-	// The turn is waited for as long as it takes: the time limit is that of the look.
-	at, release, err := o.take(owner, target.sharedBroker())
+	queuedAt := o.clock()
+	// Time spent waiting here does not count toward the probe timeout.
+	b, release, err := o.acquire(owner, target.brokerKey())
 	var failure *Failure
 	if err == nil {
 		var seen Observation
-		if seen, err = o.lookUnlessSilent(target, at, asked); err == nil {
+		if seen, err = o.probeIfResponsive(target, b, queuedAt); err == nil {
 			result.Seen = &seen
 		}
 		result.Settings = seen.Settings
@@ -192,79 +191,116 @@ func (o *Observer) lookAt(owner string, target Target) Result {
 	if errors.As(err, &failure) {
 		result.Failure, result.Failures = failure, 1
 	} else if err != nil {
-		result.Failure = failed(ReasonUnexpectedError, "the look was ended") // the observer closes
+		result.Failure = failed(ReasonUnexpectedError, "the probe was canceled") // the observer is closing
 	}
 	result.At = o.clock()
 	return result
 }
 
-// silentFor is how many looks in a row must get no answer before the broker itself is taken
-// to be silent, and not only slow with what one of them asked.
-const silentFor = 2
+// unresponsiveAfter is the number of consecutive timeouts after which a broker counts as
+// unresponsive. A single timeout may be specific to one queue.
+const unresponsiveAfter = 2
 
-// lookUnlessSilent looks, unless others found the broker silent since this look was asked
-// for: a hundred who wait for a dead one would else wait for each other.
-func (o *Observer) lookUnlessSilent(target Target, at *broker, asked time.Time) (Observation, error) {
-	if at.silences >= silentFor && at.silentAt.After(asked) {
-		return Observation{}, at.silence
+// probeIfResponsive probes the target, unless the broker was found unresponsive while this probe was
+// queued. Otherwise every queued probe would wait for its own timeout in turn.
+func (o *Observer) probeIfResponsive(target Target, b *broker, queuedAt time.Time) (Observation, error) {
+	if b.timeouts >= unresponsiveAfter && b.lastTimeoutAt.After(queuedAt) {
+		return Observation{}, b.lastTimeout
 	}
 	seen, err := Probe(o.ctx, target)
 	var failure *Failure
-	if errors.As(err, &failure) && failure.Reason == ReasonNoAnswer && !target.silentAlone() {
-		at.silences, at.silence, at.silentAt = at.silences+1, failure, o.clock()
+	if errors.As(err, &failure) && failure.Reason == ReasonNoAnswer && !target.timesOutAlone() {
+		b.timeouts, b.lastTimeout, b.lastTimeoutAt = b.timeouts+1, failure, o.clock()
 	} else {
-		at.silences = 0
+		b.timeouts = 0
 	}
 	return seen, err
 }
 
-// take waits for a place of the team, then for the turn at the broker, and then for a slot: a
-// dead broker holds one. Who waits for a place holds up nobody else.
-func (o *Observer) take(owner, address string) (at *broker, release func(), err error) {
-	releaseShare, err := o.takeShare(o.ctx, owner)
+// acquire takes a namespace slot, the broker's lock and a global slot. With this order, a dead broker
+// occupies only one global slot, and a namespace at its limit blocks no other namespace.
+func (o *Observer) acquire(owner, address string) (b *broker, release func(), err error) {
+	releaseNamespace, err := o.acquireNamespace(o.ctx, owner)
 	if err != nil {
 		return nil, nil, err
 	}
-	at, releaseTurn, err := o.takeTurn(address)
+	b, releaseBroker, err := o.acquireBroker(address)
 	if err != nil {
-		releaseShare()
+		releaseNamespace()
 		return nil, nil, err
 	}
-	return at, func() { releaseTurn(); releaseShare() }, nil
+	return b, func() { releaseBroker(); releaseNamespace() }, nil
 }
 
-func (o *Observer) takeTurn(address string) (at *broker, release func(), err error) {
+func (o *Observer) acquireBroker(address string) (b *broker, release func(), err error) {
 	o.mutex.Lock()
-	at = o.brokers[address]
-	if at == nil {
-		at = &broker{turn: make(chan struct{}, 1)}
-		o.brokers[address] = at
+	b = o.brokers[address]
+	if b == nil {
+		b = &broker{lock: make(chan struct{}, 1)}
+		o.brokers[address] = b
 	}
-	at.users++
+	b.refs++
 	o.mutex.Unlock()
-	leave := func() {
+	unref := func() {
 		o.mutex.Lock()
 		defer o.mutex.Unlock()
-		if at.users--; at.users == 0 {
+		if b.refs--; b.refs == 0 {
 			delete(o.brokers, address)
 		}
 	}
 	select {
-	case at.turn <- struct{}{}:
+	case b.lock <- struct{}{}:
 	case <-o.ctx.Done():
-		leave()
+		unref()
 		return nil, nil, o.ctx.Err()
 	}
 	select {
 	case o.slots <- struct{}{}:
 	case <-o.ctx.Done():
-		<-at.turn
-		leave()
+		<-b.lock
+		unref()
 		return nil, nil, o.ctx.Err()
 	}
-	return at, func() {
+	return b, func() {
 		<-o.slots
-		<-at.turn
-		leave()
+		<-b.lock
+		unref()
 	}, nil
+}
+
+// maxProbesPerNamespace limits concurrent probes per namespace, so that one tenant's unresponsive
+// brokers do not delay other tenants.
+const maxProbesPerNamespace = maxProbes / 4
+
+// namespaceLimiter is a reference-counted semaphore for one namespace.
+type namespaceLimiter struct {
+	slots chan struct{}
+	refs  int
+}
+
+// acquireNamespace waits for a slot in the owner's namespace. Call release after the probe.
+func (o *Observer) acquireNamespace(ctx context.Context, owner string) (release func(), err error) {
+	namespace, _, _ := strings.Cut(owner, "/")
+	o.mutex.Lock()
+	limiter := o.namespaces[namespace]
+	if limiter == nil {
+		limiter = &namespaceLimiter{slots: make(chan struct{}, maxProbesPerNamespace)}
+		o.namespaces[namespace] = limiter
+	}
+	limiter.refs++
+	o.mutex.Unlock()
+	unref := func() {
+		o.mutex.Lock()
+		defer o.mutex.Unlock()
+		if limiter.refs--; limiter.refs == 0 {
+			delete(o.namespaces, namespace)
+		}
+	}
+	select {
+	case limiter.slots <- struct{}{}:
+		return func() { <-limiter.slots; unref() }, nil
+	case <-ctx.Done():
+		unref()
+		return nil, ctx.Err()
+	}
 }

@@ -25,23 +25,25 @@ import (
 	"github.com/messaginginbox/operator/test/wait"
 )
 
-// isTooLate says that the look ended with its time limit, as one can on a busy machine.
-func isTooLate(result probe.Result) bool { return result.Failure != nil && isLate(result.Failure) }
+// resultTimedOut reports whether the probe timed out, which can happen on a busy machine.
+func resultTimedOut(result probe.Result) bool {
+	return result.Failure != nil && isTimeout(result.Failure)
+}
 
-// lookAgain has an observer forget what it knows of the owner.
-func lookAgain(observer *probe.Observer, owner string, targets []probe.Target) {
+// restartProbes discards the owner's results, so that the observer probes its targets again.
+func restartProbes(observer *probe.Observer, owner string, targets []probe.Target) {
 	observer.Forget(owner)
 	observer.Results(owner, targets)
 }
 
-// silent is a broker that takes connections and never answers; it counts them.
-func silent(t testing.TB) (address string, most *atomic.Int64) {
+// unresponsiveBroker accepts connections and never responds. It tracks the peak connection count.
+func unresponsiveBroker(t testing.TB) (address string, most *atomic.Int64) {
 	t.Helper()
 	open, highest := &atomic.Int64{}, &atomic.Int64{}
 	servers := hostile.Run(t, map[string]hostile.Behaviour{"silent": func(ctx context.Context, connection net.Conn) {
 		open.Add(1)
 		defer open.Add(-1)
-		// That the client before has left may be noticed a moment later.
+		// The previous client's disconnect may be noticed slightly late.
 		wait.Within(time.Second, time.Millisecond, func() bool { return open.Load() == 1 })
 		highest.Store(max(highest.Load(), open.Load()))
 		hostile.Silence(ctx, connection)
@@ -49,36 +51,37 @@ func silent(t testing.TB) (address string, most *atomic.Int64) {
 	return servers["silent"], highest
 }
 
-func TestADeadBrokerDelaysNobodyElse(t *testing.T) {
+func TestObserver_DeadBrokerDoesNotDelayOthers(t *testing.T) {
 	server := brokers.Run(t, brokers.StartBeanstalkd)
-	dead, most := silent(t)
-	news := make(chan string, 100)
-	observer := probe.NewObserver(time.Hour, time.Now, func(owner string) { news <- owner })
+	dead, most := unresponsiveBroker(t)
+	changes := make(chan string, 100)
+	observer := probe.NewObserver(time.Hour, time.Now, func(owner string) { changes <- owner })
 	t.Cleanup(observer.Close)
 	for n := range 20 {
-		observer.Results(fmt.Sprintf("dead %d", n), []probe.Target{target(t, redelivery.Beanstalkd, "beanstalkd://"+dead, probe.Place{})})
+		observer.Results(fmt.Sprintf("dead %d", n),
+			[]probe.Target{target(t, redelivery.Beanstalkd, "beanstalkd://"+dead, probe.Place{})})
 	}
 	alive := []probe.Target{target(t, redelivery.Beanstalkd, "beanstalkd://"+server.Address(), probe.Place{})}
 	if results := observer.Results("alive", alive); results[0].Seen != nil || !results[0].At.IsZero() {
-		t.Errorf("a first look has results at once: %+v", results)
+		t.Errorf("got results before the first probe: %+v", results)
 	}
-	must.Equal(t, <-news, "alive", "the first news")
+	must.Equal(t, <-changes, "alive", "the first notification")
 	if results := observer.Results("alive", alive); results[0].Seen == nil {
 		t.Errorf("results %+v", results)
 	}
-	if owner := <-news; owner == "alive" {
-		t.Error("nothing new, yet there were news")
+	if owner := <-changes; owner == "alive" {
+		t.Error("got a notification without a change")
 	}
 	must.Equal(t, most.Load(), 1, "connections to one broker at once")
 }
 
-// Each of many resources has a transport at a silent broker and one at a broker that works.
-func TestASilentBrokerThatManyShareDelaysNoneOfThemForLong(t *testing.T) {
+// Each resource has one transport on a shared unresponsive broker and one on a healthy broker.
+func TestObserver_SharesTimeoutOfUnresponsiveBroker(t *testing.T) {
 	server := brokers.Run(t, brokers.StartBeanstalkd)
-	dead, _ := silent(t)
+	dead, _ := unresponsiveBroker(t)
 	const resources = 50
-	news := make(chan string, resources)
-	observer := probe.NewObserver(time.Hour, time.Now, func(owner string) { news <- owner })
+	changes := make(chan string, resources)
+	observer := probe.NewObserver(time.Hour, time.Now, func(owner string) { changes <- owner })
 	t.Cleanup(observer.Close)
 	targets := []probe.Target{
 		target(t, redelivery.Beanstalkd, "beanstalkd://"+dead, probe.Place{}),
@@ -89,10 +92,10 @@ func TestASilentBrokerThatManyShareDelaysNoneOfThemForLong(t *testing.T) {
 		observer.Results(fmt.Sprint(n), targets)
 	}
 	for left := resources; left > 0; left-- {
-		owner := <-news
+		owner := <-changes
 		results := observer.Results(owner, targets)
-		if isTooLate(results[1]) {
-			lookAgain(observer, owner, targets)
+		if resultTimedOut(results[1]) {
+			restartProbes(observer, owner, targets)
 			left++
 			continue
 		}
@@ -101,11 +104,11 @@ func TestASilentBrokerThatManyShareDelaysNoneOfThemForLong(t *testing.T) {
 		}
 	}
 	if took, each := time.Since(started), resources*probe.DefaultTimeLimit; took > each/2 {
-		t.Errorf("all were looked at after %s; one after the other they take %s", took, each)
+		t.Errorf("all probes took %s; sequential timeouts would take %s", took, each)
 	}
 }
 
-func TestNewsAreOnlyWhatIsNew(t *testing.T) {
+func TestObserver_NotifiesOnlyOnChange(t *testing.T) {
 	server := brokers.RunRedis(t)
 	client := brokers.Dial(t, server.URL())
 	do(t, client, "XGROUP CREATE orders symfony 0 MKSTREAM")
@@ -113,57 +116,59 @@ func TestNewsAreOnlyWhatIsNew(t *testing.T) {
 	observer := probe.NewObserver(50*time.Millisecond, time.Now, func(string) { count.Add(1) })
 	t.Cleanup(observer.Close)
 	targets := []probe.Target{target(t, redelivery.Redis, server.URL()+"/orders", probe.Place{})}
-	mustHear := func(want int64, what string) {
+	wantNotifications := func(want int64, what string) {
 		t.Helper()
 		wait.Until(t, what, func() bool { return count.Load() >= want })
-		time.Sleep(time.Second) // in which there are many looks
-		// A look that took too long is news, and so is the next one.
+		time.Sleep(time.Second) // spans many probes
+		// A timeout is a change, and so is the recovery from it.
 		spoiled := 2 * observer.Results("one", targets)[0].Failures
 		if heard := count.Load(); heard > want+spoiled {
 			t.Errorf("%d %s, want %d", heard, what, want)
 		}
 	}
 	observer.Results("one", targets)
-	mustHear(1, "news of a queue where nothing happens")
+	wantNotifications(1, "notifications for an idle queue")
 	do(t, client, "XADD orders * message x")
-	mustHear(2, "news after a message came")
+	wantNotifications(2, "notifications after a new message")
 	wait.Until(t, "the message is seen", func() bool { return observer.Results("one", targets)[0].Seen.Pending == 1 })
 	do(t, client, "DEL orders")
-	wait.Until(t, "the look fails since the stream is gone", func() bool {
+	wait.Until(t, "the probe fails on the deleted stream", func() bool {
 		result := observer.Results("one", targets)[0]
 		return result.Failure != nil && result.Failure.Reason == probe.ReasonQueueNotFound
 	})
-	if result := observer.Results("one", targets)[0]; result.Failures == 0 || result.Seen == nil || result.Seen.Pending != 1 {
-		t.Errorf("after the stream went: %d failures, seen %v; want the last look kept", result.Failures, result.Seen)
+	if result := observer.Results("one", targets)[0]; result.Failures == 0 || result.Seen == nil ||
+		result.Seen.Pending != 1 {
+		t.Errorf("after deleting the stream: %d failures, seen %v; want the last observation kept",
+			result.Failures, result.Seen)
 	}
 	moved := []probe.Target{target(t, redelivery.Redis, server.URL()+"/elsewhere", probe.Place{})}
 	if fresh := observer.Results("one", moved)[0]; fresh.Seen != nil || fresh.Failure != nil {
-		t.Errorf("what was seen in another place counts: %+v", fresh)
+		t.Errorf("the result survived a target change: %+v", fresh)
 	}
 }
 
-func TestAChangedAuthorityIsLookedAtAnew(t *testing.T) {
+func TestObserver_DiscardsResultsWhenCAChanges(t *testing.T) {
 	t.Parallel()
-	authority, stranger := certificates.New(t), certificates.New(t)
-	server := brokers.RunRedisTLS(t, must.Get(authority.Issue("127.0.0.1")).Or(t))
+	ca, stranger := certificates.New(t), certificates.New(t)
+	server := brokers.RunRedisTLS(t, must.Get(ca.Issue("127.0.0.1")).Or(t))
 	seedOrders(t, server.Client())
-	news := make(chan string, 10)
-	observer := probe.NewObserver(time.Hour, time.Now, func(owner string) { news <- owner })
+	changes := make(chan string, 10)
+	observer := probe.NewObserver(time.Hour, time.Now, func(owner string) { changes <- owner })
 	t.Cleanup(observer.Close)
-	there := target(t, redelivery.Redis, server.URL()+"/orders/workers", probe.Place{})
+	tgt := target(t, redelivery.Redis, server.URL()+"/orders/workers", probe.Place{})
 	for _, step := range []struct {
-		authority []byte
-		failed    bool
-	}{{nil, true}, {stranger.PEM, true}, {authority.PEM, false}, {stranger.PEM, true}} {
-		targets := []probe.Target{trusting(t, there, step.authority)}
+		ca     []byte
+		failed bool
+	}{{nil, true}, {stranger.PEM, true}, {ca.PEM, false}, {stranger.PEM, true}} {
+		targets := []probe.Target{withCA(t, tgt, step.ca)}
 		if fresh := observer.Results("one", targets)[0]; !fresh.At.IsZero() {
-			t.Fatalf("what was seen with another authority counts: %+v", fresh)
+			t.Fatalf("the result survived a CA change: %+v", fresh)
 		}
-		<-news
+		<-changes
 		result := observer.Results("one", targets)[0]
-		for ; isTooLate(result); result = observer.Results("one", targets)[0] {
-			lookAgain(observer, "one", targets)
-			<-news
+		for ; resultTimedOut(result); result = observer.Results("one", targets)[0] {
+			restartProbes(observer, "one", targets)
+			<-changes
 		}
 		if failed := result.Failure != nil; failed != step.failed {
 			t.Errorf("failure %v, want one: %t", result.Failure, step.failed)
@@ -171,14 +176,14 @@ func TestAChangedAuthorityIsLookedAtAnew(t *testing.T) {
 	}
 }
 
-// BenchmarkProbe has 100 resources with three transports each: of one type, and mixed. It
-// looks at all of them once per iteration and reports the share of one core that this costs
-// when it is done every 60 seconds: the process's own CPU time, kernel included, with all
-// that the clients do in the background. The brokers' own work is not in it.
+// BenchmarkProbe probes 100 resources with three transports each, of one type or mixed. It reports
+// the share of one core needed to do so every 60 seconds. That covers this process's user and system
+// CPU time, including background work of the clients, but not the brokers.
 func BenchmarkProbe(b *testing.B) {
 	server := startServers(b)
-	// The emulator alone: CloudWatch's answers would come from this very process.
-	server.targets["sqs"] = target(b, redelivery.SQS, "sqs://key:hunter2@"+server.queues.Address()+"/orders?sslmode=disable", probe.Place{})
+	// Omit the fake CloudWatch, which runs in this process and would distort the CPU time.
+	server.targets["sqs"] = target(b, redelivery.SQS,
+		"sqs://key:hunter2@"+server.queues.Address()+"/orders?sslmode=disable", probe.Place{})
 	same := func(one probe.Target) func(int) []probe.Target {
 		return func(int) []probe.Target { return []probe.Target{one, one, one} }
 	}
@@ -192,7 +197,7 @@ func BenchmarkProbe(b *testing.B) {
 			observer := probe.NewObserver(time.Hour, time.Now, func(owner string) { ended <- owner })
 			defer observer.Close()
 			for _, one := range transports(0) {
-				look(b, one)
+				mustProbe(b, one)
 			}
 			before := cpuTime(b)
 			for b.Loop() {
@@ -212,18 +217,18 @@ func BenchmarkProbe(b *testing.B) {
 	}
 }
 
-// servers are one of each kind, with some messages.
+// servers holds one seeded server of each type.
 type servers struct {
 	database   string
 	redis      *brokers.Redis
 	beanstalkd *brokers.Beanstalkd
 	rabbitmq   *brokers.RabbitMQ
 	queues     *brokers.SQS
-	aws        string // the queues and CloudWatch
+	aws        string // endpoint of SQS and CloudWatch
 	targets    map[string]probe.Target
 }
 
-// transportsOf the n-th resource: a table, a stream, and of the other types one in turn.
+// transportsOf returns the targets of resource n: Doctrine, Redis, and one other type in rotation.
 func (s *servers) transportsOf(n int) []probe.Target {
 	other := []string{"amqp", "beanstalkd", "sqs"}[n%3]
 	return []probe.Target{s.targets["doctrine"], s.targets["redis"], s.targets[other]}
@@ -231,7 +236,8 @@ func (s *servers) transportsOf(n int) []probe.Target {
 
 func startServers(t testing.TB) *servers {
 	t.Helper()
-	s := &servers{database: sharedDatabase(t), redis: brokers.RunRedis(t), beanstalkd: brokers.Run(t, brokers.StartBeanstalkd), rabbitmq: brokers.Run(t, brokers.StartRabbitMQ)}
+	s := &servers{database: sharedDatabase(t), redis: brokers.RunRedis(t),
+		beanstalkd: brokers.Run(t, brokers.StartBeanstalkd), rabbitmq: brokers.Run(t, brokers.StartRabbitMQ)}
 	postgres.ExecuteAt(t, s.database, messagesTable)
 	postgres.ExecuteAt(t, s.database, `INSERT INTO messenger_messages (body, headers, queue_name, created_at, available_at)
 		SELECT 'x', '{}', 'default', '2024-01-01', '2024-01-01' FROM generate_series(1, 1000)`)
@@ -244,7 +250,8 @@ func startServers(t testing.TB) *servers {
 	publish(t, channel, "orders", nil, rabbitmq.Publishing{Timestamp: published})
 	s.queues = brokers.Run(t, brokers.StartSQS)
 	sendToQueue(t, s.queues, "orders", 1)
-	metrics := &brokers.CloudWatch{Region: "eu-west-1", AccessKey: "key", SecretKey: "hunter2", Metrics: []brokers.MetricValue{sqsAge("orders", time.Now().Add(-time.Minute), 60)}}
+	metrics := &brokers.CloudWatch{Region: "eu-west-1", AccessKey: "key", SecretKey: "hunter2",
+		Metrics: []brokers.MetricValue{sqsAge("orders", time.Now().Add(-time.Minute), 60)}}
 	both := httptest.NewServer(metrics.BesideSQS(s.queues))
 	t.Cleanup(both.Close)
 	s.aws = both.URL
@@ -253,7 +260,8 @@ func startServers(t testing.TB) *servers {
 		"beanstalkd": target(t, redelivery.Beanstalkd, "beanstalkd://"+s.beanstalkd.Address(), probe.Place{}),
 		"doctrine":   inDatabase(t, "doctrine://default", s.database, probe.Place{}),
 		"amqp":       target(t, redelivery.AMQP, s.rabbitmq.ManagementURL(), probe.Place{Queue: "orders"}),
-		"sqs":        target(t, redelivery.SQS, strings.Replace(s.aws, "http://", "sqs://key:hunter2@", 1)+"/orders?sslmode=disable", probe.Place{}),
+		"sqs": target(t, redelivery.SQS,
+			strings.Replace(s.aws, "http://", "sqs://key:hunter2@", 1)+"/orders?sslmode=disable", probe.Place{}),
 	}
 	eventually(t, s.targets["amqp"], probe.Observation{Pending: 1, Redelivered: of(int64(0)), Oldest: of(published)})
 	return s

@@ -6,7 +6,9 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
+	"time"
 
 	"github.com/redis/go-redis/v9"
 
@@ -14,22 +16,22 @@ import (
 )
 
 const (
-	// scanPage is how many entries one command returns: redis serves nobody else meanwhile.
+	// scanPage is the number of entries per command. Redis blocks other clients while a command runs.
 	scanPage = 500
-	// scanLimit is how many entries one look goes through at most.
+	// scanLimit is the maximum number of entries that a probe reads from one range.
 	scanLimit = 10_000
-	// countBytes is how much one look fetches of messages that it only counts.
+	// countBytes limits the message data that a probe fetches to count one range.
 	countBytes = 2 << 20
 )
 
 func init() {
 	register(redelivery.Redis, kind{
-		look: redisStream,
-		withoutTLS: func(t Target) string {
-			if t.encryption() != nil {
+		run: probeRedis,
+		tlsHint: func(t Target) string {
+			if t.tlsOptions() != nil {
 				return ""
 			}
-			return "begin it with rediss:// or valkeys://"
+			return "use rediss:// or valkeys://"
 		},
 		url: "redis://host:6379/stream/group, or rediss:// with TLS, or valkey:// or valkeys://",
 		broker: func(t Target) string {
@@ -38,43 +40,46 @@ func init() {
 			}
 			return t.dsn.Scheme + "://" + strings.Join(redisAddresses(t), ",")
 		},
-		sharedBroker: func(t Target) string { // each master behind sentinels is a broker, and a port with TLS another than without
-			return fmt.Sprintf("%s %s %t", t.Broker(), t.masterName(), t.encryption() != nil)
+		brokerKey: func(t Target) string { // the master name and TLS also distinguish brokers
+			return fmt.Sprintf("%s %s %t", t.Broker(), t.masterName(), t.tlsOptions() != nil)
 		},
 		explain: func(t Target, err error) error {
-			look := &streamLook{target: t}
-			look.stream, look.delayed, look.group = t.StreamKeys()
-			return look.explain(err)
+			p := &redisProbe{target: t}
+			p.stream, p.delayed, p.group = t.StreamKeys()
+			return p.explain(err)
 		},
-		silent: func(t Target, address string) string {
+		timeoutSubject: func(t Target, address string) string {
 			if t.masterName() == "" {
 				return address
 			}
 			return fmt.Sprintf("%s, or the master %s behind it,", address, t.masterName())
 		},
-		silentAlone: Target.isCluster, // the node of one stream is silent, not that of the next
+		timesOutAlone: Target.isCluster, // other streams may be on healthy nodes
 	})
 }
 
-// redisStream looks at the stream, its consumer group and the set of delayed messages.
-func redisStream(ctx context.Context, target Target) (Observation, error) {
+// probeRedis reads the stream, its consumer group and the set of delayed messages.
+func probeRedis(ctx context.Context, target Target) (Observation, error) {
 	client, err := NewRedis(target)
 	if err != nil {
 		return Observation{}, err
 	}
-	defer func() { _ = client.Close() }() // nothing depends on a clean goodbye
-	look := &streamLook{client: client, target: target}
-	look.stream, look.delayed, look.group = target.StreamKeys()
-	for _, part := range []func(context.Context) error{look.readGroup, look.readRole, look.readLength, look.readPending, look.readWaiting, look.readDelayed, look.confirmEmpty} {
-		if err := part(ctx); err != nil {
-			return Observation{}, look.explain(err)
+	defer func() { _ = client.Close() }()
+	p := &redisProbe{client: client, target: target}
+	p.stream, p.delayed, p.group = target.StreamKeys()
+	steps := []func(context.Context) error{
+		p.readGroup, p.readRole, p.readLength, p.readPending, p.readWaiting, p.readDelayed, p.confirmEmpty,
+	}
+	for _, step := range steps {
+		if err := step(ctx); err != nil {
+			return Observation{}, p.explain(err)
 		}
 	}
-	return look.seen, nil
+	return p.seen, nil
 }
 
-// streamLook is one look under way.
-type streamLook struct {
+// redisProbe holds the state of one Redis probe.
+type redisProbe struct {
 	client                 redis.UniversalClient
 	target                 Target
 	stream, delayed, group string
@@ -83,54 +88,57 @@ type streamLook struct {
 	seen  Observation
 }
 
-func (l *streamLook) readGroup(ctx context.Context) error {
-	groups, err := l.client.XInfoGroups(ctx, l.stream).Result()
+func (p *redisProbe) readGroup(ctx context.Context) error {
+	groups, err := p.client.XInfoGroups(ctx, p.stream).Result()
 	if err != nil {
 		return err
 	}
-	index := slices.IndexFunc(groups, func(group redis.XInfoGroup) bool { return group.Name == l.group })
+	index := slices.IndexFunc(groups, func(group redis.XInfoGroup) bool { return group.Name == p.group })
 	if index < 0 {
-		return failed(ReasonQueueNotFound, "%s: the stream %s has no group %s: check observe.group, or the DSN's path /stream/group", l.target.Broker(), l.stream, l.group)
+		return failed(ReasonQueueNotFound,
+			"%s: the stream %s has no group %s: check observe.group, or the DSN's path /stream/group",
+			p.target.Broker(), p.stream, p.group)
 	}
-	l.state = groups[index]
-	l.seen.Settings.PendingEntries = &l.state.Pending
+	p.state = groups[index]
+	p.seen.Settings.PendingEntries = &p.state.Pending
 	return nil
 }
 
-// confirmEmpty makes sure that a stream in which nothing was found is still there: one that was removed during the
-// look answers like an empty one.
-func (l *streamLook) confirmEmpty(ctx context.Context) error {
-	if l.seen.Pending+l.seen.InFlight+l.seen.Stuck > 0 {
+// confirmEmpty checks that an apparently empty stream still exists. A stream that was deleted during
+// the probe gives the same replies as an empty stream.
+func (p *redisProbe) confirmEmpty(ctx context.Context) error {
+	if p.seen.Pending+p.seen.InFlight+p.seen.Stuck > 0 {
 		return nil
 	}
-	return l.readGroup(ctx)
+	return p.readGroup(ctx)
 }
 
-func (l *streamLook) readLength(ctx context.Context) error {
-	length, err := l.client.XLen(ctx, l.stream).Result()
-	l.seen.Settings.StreamLength = &length
+func (p *redisProbe) readLength(ctx context.Context) error {
+	length, err := p.client.XLen(ctx, p.stream).Result()
+	p.seen.Settings.StreamLength = &length
 	return err
 }
 
-// readPending sorts the entries that were delivered and not acknowledged.
-func (l *streamLook) readPending(ctx context.Context) error {
+// readPending classifies unacknowledged entries as in flight or stuck.
+func (p *redisProbe) readPending(ctx context.Context) error {
 	var read, redelivered int64
 	start := "-"
-	for read < min(l.state.Pending, scanLimit) {
-		entries, err := l.client.XPendingExt(ctx, &redis.XPendingExtArgs{Stream: l.stream, Group: l.group, Start: start, End: "+", Count: scanPage}).Result()
-		if missing := l.missingRight(err); missing || err != nil {
-			l.seen.InFlight, l.seen.AgeUnknown = l.state.Pending, missing
-			return unless(missing, err)
+	for read < min(p.state.Pending, scanLimit) {
+		entries, err := p.client.XPendingExt(ctx,
+			&redis.XPendingExtArgs{Stream: p.stream, Group: p.group, Start: start, End: "+", Count: scanPage}).Result()
+		if missing := p.recordDenied(err); missing || err != nil {
+			p.seen.InFlight, p.seen.AgeUnknown = p.state.Pending, missing
+			return ignoreIf(missing, err)
 		}
 		for _, entry := range entries {
-			if entry.Idle >= l.target.RedeliverTimeout {
-				l.seen.Stuck++
+			if entry.Idle >= p.target.RedeliverTimeout {
+				p.seen.Stuck++
 			}
 			if entry.RetryCount > 1 {
 				redelivered++
 			}
 			if entered, known := enteredAt(entry.ID); known {
-				l.seen.sawOldest(entered)
+				p.seen.updateOldest(entered)
 			}
 			start = "(" + entry.ID
 		}
@@ -139,67 +147,69 @@ func (l *streamLook) readPending(ctx context.Context) error {
 			break
 		}
 	}
-	l.seen.Redelivered = &redelivered
-	l.seen.InFlight = max(l.state.Pending-l.seen.Stuck, 0)
-	if l.state.Pending > scanLimit {
-		l.seen.gap(fmt.Sprintf("%s has more than %d pending entries: which of them are stuck was counted among the oldest %d only", l.stream, scanLimit, scanLimit))
+	p.seen.Redelivered = &redelivered
+	p.seen.InFlight = max(p.state.Pending-p.seen.Stuck, 0)
+	if p.state.Pending > scanLimit {
+		p.seen.addGap(fmt.Sprintf("%s has more than %d pending entries: "+
+			"stuck entries were counted among the oldest %d only", p.stream, scanLimit, scanLimit))
 	}
 	return nil
 }
 
-// readWaiting counts what was not delivered yet. Redis knows the lag but for a stream
-// from which entries were deleted in between; then the entries themselves are counted.
-func (l *streamLook) readWaiting(ctx context.Context) error {
-	first, err := l.client.XRangeN(ctx, l.stream, "("+l.state.LastDeliveredID, "+", 1).Result()
-	missing := l.missingRight(err)
+// readWaiting counts undelivered entries. It uses the group's lag if available. Redis cannot compute
+// the lag after entries were deleted from the middle of the stream.
+func (p *redisProbe) readWaiting(ctx context.Context) error {
+	first, err := p.client.XRangeN(ctx, p.stream, "("+p.state.LastDeliveredID, "+", 1).Result()
+	missing := p.recordDenied(err)
 	if err != nil && !missing {
 		return err
 	}
-	l.seen.AgeUnknown = l.seen.AgeUnknown || missing
+	p.seen.AgeUnknown = p.seen.AgeUnknown || missing
 	if len(first) > 0 {
 		if entered, known := enteredAt(first[0].ID); known {
-			l.seen.sawOldest(entered)
+			p.seen.updateOldest(entered)
 		}
 	}
-	// The client shows a lag that is not known as -1. A server before redis 7 tells neither the lag nor how
-	// many were read: both are 0 then.
-	if l.state.Lag < 0 || l.state.Lag == 0 && (len(first) > 0 || missing && l.state.EntriesRead == 0) {
-		return l.countWaiting(ctx)
+	// The client reports an unknown lag as -1. Before Redis 7, Lag and EntriesRead are both 0.
+	if p.state.Lag < 0 || p.state.Lag == 0 && (len(first) > 0 || missing && p.state.EntriesRead == 0) {
+		return p.countWaiting(ctx)
 	}
-	l.seen.Pending = l.state.Lag
+	p.seen.Pending = p.state.Lag
 	return nil
 }
 
-// countWaiting counts the entries after the last that was delivered. Where they are many it
-// counts those before instead: a worker deletes what it has acknowledged, so that these are
-// few.
-func (l *streamLook) countWaiting(ctx context.Context) error {
-	last, length := l.state.LastDeliveredID, *l.seen.Settings.StreamLength
-	waiting, complete, err := l.count(ctx, "("+last, "+")
+// countWaiting counts the entries after the last delivered ID. If there are too many, it subtracts
+// the delivered entries from the stream length instead. These are usually few, because workers delete
+// acknowledged entries.
+func (p *redisProbe) countWaiting(ctx context.Context) error {
+	last, length := p.state.LastDeliveredID, *p.seen.Settings.StreamLength
+	waiting, complete, err := p.count(ctx, "("+last, "+")
 	if err == nil && !complete {
 		var delivered int64
-		if delivered, complete, err = l.count(ctx, "-", last); complete {
+		if delivered, complete, err = p.count(ctx, "-", last); complete {
 			waiting = max(length-delivered, waiting)
 		}
 	}
-	// What is neither pending nor acknowledged and deleted waits.
-	most := max(length-l.state.Pending, waiting)
-	if missing := l.missingRight(err); missing || err != nil {
-		l.seen.Pending = most
-		return unless(missing, err)
+	// Upper bound: every entry that is not awaiting acknowledgment is undelivered.
+	limit := max(length-p.state.Pending, waiting)
+	if missing := p.recordDenied(err); missing || err != nil {
+		p.seen.Pending = limit
+		return ignoreIf(missing, err)
 	}
-	l.seen.Pending = waiting
+	p.seen.Pending = waiting
 	if !complete {
-		l.seen.Pending = most
-		l.seen.gap(fmt.Sprintf("redis does not know the lag of the group %s, and the messages are too many or too large to count them: those that wait are taken to be the stream's length without the pending entries, which counts too many unless delete_after_ack is on", l.group))
+		p.seen.Pending = limit
+		p.seen.addGap(fmt.Sprintf("redis does not know the lag of the group %s, and the messages are too many "+
+			"or too large to count: the backlog is estimated from the stream's length, "+
+			"and is too high unless delete_after_ack is on", p.group))
 	}
 	return nil
 }
 
-// count goes through the entries of a range; complete is false when that is given up.
-func (l *streamLook) count(ctx context.Context, start, end string) (count int64, complete bool, err error) {
+// count counts the entries in a range. complete is false if it reached scanLimit or countBytes.
+func (p *redisProbe) count(ctx context.Context, start, end string) (count int64, complete bool, err error) {
 	total := 0
-	for entry, err := range Entries(ctx, l.client, l.stream, start, end) {
+	for entry, err := range Entries(ctx, p.client, p.stream, start, end) {
 		if err != nil {
 			return 0, false, err
 		}
@@ -211,64 +221,177 @@ func (l *streamLook) count(ctx context.Context, start, end string) (count int64,
 	return count, true, nil
 }
 
-// missingRight notes what the user may not do.
-func (l *streamLook) missingRight(err error) bool {
+// recordDenied reports whether err is an ACL error, and if so records it as a gap.
+func (p *redisProbe) recordDenied(err error) bool {
 	if err == nil || !strings.HasPrefix(err.Error(), "NOPERM") {
 		return false
 	}
-	if gap := l.denied(err.Error()); !slices.Contains(l.seen.Gaps, gap) {
-		l.seen.gap(gap)
+	if gap := p.denied(err.Error()); !slices.Contains(p.seen.Gaps, gap) {
+		p.seen.addGap(gap)
 	}
 	return true
 }
 
-// deniedCommand is how an answer of redis names the command; without one it is about a key.
+// deniedCommand extracts the command from a NOPERM error. An error without one is about a key.
 var deniedCommand = regexp.MustCompile(`'([a-z|]+)' command`)
 
-// askedCommands are those of a look. Another one in an answer is a word of the server's own.
-var askedCommands = []string{"xinfo", "xinfo|groups", "xlen", "xpending", "xrange", "zcount", "zcard", "zrevrange", "cluster", "cluster|slots", "command", "select"}
+// probeCommands are the commands that may appear in messages. Other server text is never displayed.
+var probeCommands = []string{"xinfo", "xinfo|groups", "xlen", "xpending", "xrange", "zcount", "zcard", "zrevrange",
+	"cluster", "cluster|slots", "command", "select"}
 
-// denied says which right is missing, and how to grant it.
-func (l *streamLook) denied(answer string) string {
-	found := deniedCommand.FindStringSubmatch(answer)
-	if len(found) < 2 || !slices.Contains(askedCommands, found[1]) {
-		return fmt.Sprintf("the user may not read the keys %s and %s: grant them with ACL SETUSER (~%[1]s ~%[2]s)", l.stream, l.delayed)
+// denied describes the missing permission and how to grant it.
+func (p *redisProbe) denied(reply string) string {
+	found := deniedCommand.FindStringSubmatch(reply)
+	if len(found) < 2 || !slices.Contains(probeCommands, found[1]) {
+		return fmt.Sprintf("the user may not read the keys %s and %s: grant them with ACL SETUSER (~%[1]s ~%[2]s)",
+			p.stream, p.delayed)
 	}
-	return fmt.Sprintf("the user may not run %s on %s: grant it with ACL SETUSER (+%s)", strings.ToUpper(strings.ReplaceAll(found[1], "|", " ")), l.stream, found[1])
+	return fmt.Sprintf("the user may not run %s on %s: grant it with ACL SETUSER (+%s)",
+		strings.ToUpper(strings.ReplaceAll(found[1], "|", " ")), p.stream, found[1])
 }
 
-func unless(handled bool, err error) error {
+func ignoreIf(handled bool, err error) error {
 	if handled {
 		return nil
 	}
 	return err
 }
 
-// explain says what an answer of redis means here.
-func (l *streamLook) explain(err error) error {
-	var answer redis.Error
-	if !errors.As(err, &answer) {
+// explain converts a known Redis error into a Failure. Other errors are returned unchanged.
+func (p *redisProbe) explain(err error) error {
+	var reply redis.Error
+	if !errors.As(err, &reply) {
 		return err
 	}
-	text := answer.Error()
+	text := reply.Error()
 	word, _, _ := strings.Cut(text, " ")
 	switch {
 	case strings.Contains(text, "no such key"):
-		return failed(ReasonQueueNotFound, "%s has no stream %s: check observe.stream, or the DSN's path /stream/group; Symfony makes it with the first message", l.target.Broker(), l.stream)
+		return failed(ReasonQueueNotFound,
+			"%s has no stream %s: check observe.stream, or the DSN's path /stream/group; "+
+				"Symfony creates it with the first message", p.target.Broker(), p.stream)
 	case word == "WRONGTYPE":
-		return failed(ReasonQueueNotFound, "%s: the key %s is not a stream: check observe.stream, or the DSN's path /stream/group", l.target.Broker(), l.stream)
+		return failed(ReasonQueueNotFound,
+			"%s: the key %s is not a stream: check observe.stream, or the DSN's path /stream/group",
+			p.target.Broker(), p.stream)
 	case word == "NOGROUP":
-		return failed(ReasonQueueNotFound, "%s: the stream %s or its group %s was removed meanwhile", l.target.Broker(), l.stream, l.group)
+		return failed(ReasonQueueNotFound, "%s: the stream %s or its group %s was deleted during the probe",
+			p.target.Broker(), p.stream, p.group)
 	case word == "WRONGPASS", word == "NOAUTH", strings.HasPrefix(text, "ERR AUTH"):
-		return failed(ReasonAuthenticationFailed, "%s refused the user or the password of the DSN", l.target.Broker())
+		return failed(ReasonAuthenticationFailed, "%s refused the user or the password of the DSN", p.target.Broker())
 	case word == "NOPERM":
-		return failed(ReasonPermissionDenied, "%s: %s", l.target.Broker(), l.denied(text))
+		return failed(ReasonPermissionDenied, "%s: %s", p.target.Broker(), p.denied(text))
 	case word == "CLUSTERDOWN":
-		return failed(ReasonUnreachable, "%s: the cluster serves no keys while some of its slots have no node: redis-cli cluster info, and cluster nodes, say which", l.target.Broker())
+		return failed(ReasonUnreachable,
+			"%s: the cluster serves no keys while some of its slots have no node: check redis-cli cluster info",
+			p.target.Broker())
 	case strings.Contains(text, "cluster support disabled"):
-		return failed(ReasonInvalidURL, "%s is no cluster: several hosts, host[...] and redis_cluster in a DSN are for one; write a single host before the path", l.target.Broker())
+		return failed(ReasonInvalidURL,
+			"%s is not a cluster: use a single host in the DSN, without host[...] or redis_cluster", p.target.Broker())
 	case word == "MOVED":
-		return failed(ReasonInvalidURL, "%s is a node of a cluster: list its nodes in the DSN, or add redis_cluster=1", l.target.Broker())
+		return failed(ReasonInvalidURL, "%s is a node of a cluster: list its nodes in the DSN, or add redis_cluster=1",
+			p.target.Broker())
+	}
+	return err
+}
+
+// readDelayed counts the delayed messages. Due messages count as pending: they stay in the set until
+// a worker moves them to the stream.
+func (p *redisProbe) readDelayed(ctx context.Context) error {
+	now := time.Now()
+	counts, err := p.dueBefore(ctx, now)
+	due := counts[0]
+	if err == nil && due > 0 {
+		err = p.readOldestDue(ctx, now)
+	}
+	var all int64
+	if err == nil {
+		all, err = p.client.ZCard(ctx, p.delayed).Result()
+	}
+	if p.recordDenied(err) {
+		p.seen.AgeUnknown = true
+		return nil
+	}
+	p.seen.Pending += due
+	p.seen.Delayed = max(all-due, 0)
+	return err
+}
+
+// dueBefore returns the number of delayed messages due before each time, in one round trip.
+func (p *redisProbe) dueBefore(ctx context.Context, times ...time.Time) ([]int64, error) {
+	replies, err := p.client.Pipelined(ctx, func(pipe redis.Pipeliner) error {
+		for _, at := range times {
+			pipe.ZCount(ctx, p.delayed, "-inf", "("+strconv.FormatInt(at.UnixMilli(), 10))
+		}
+		return nil
+	})
+	counts := make([]int64, len(times))
+	for i, reply := range replies {
+		if count, ok := reply.(*redis.IntCmd); ok {
+			counts[i] = count.Val()
+		}
+	}
+	return counts, err
+}
+
+// searchFanout is the number of intervals per search step. Four steps find any minute since 1970.
+const searchFanout = 80
+
+// readOldestDue searches with ZCOUNT for the minute in which the oldest delayed message became due.
+// ZRANGE would fetch the message body and require another permission.
+func (p *redisProbe) readOldestDue(ctx context.Context, now time.Time) error {
+	minute := func(number int64) time.Time { return time.Unix(number*60, 0) }
+	for first, next := int64(0), now.Unix()/60+1; ; { // invariant: the minute is in [first, next)
+		if next-first <= 1 {
+			p.seen.updateOldest(minute(first))
+			return nil
+		}
+		var times []time.Time
+		step := (next - first + searchFanout - 1) / searchFanout
+		for number := first + step; number < next; number += step {
+			times = append(times, minute(number))
+		}
+		due, err := p.dueBefore(ctx, times...)
+		if err != nil {
+			return err
+		}
+		if found := slices.IndexFunc(due, func(count int64) bool { return count > 0 }); found >= 0 {
+			next = times[found].Unix() / 60
+			first = next - step
+		} else {
+			first = times[len(times)-1].Unix() / 60
+		}
+	}
+}
+
+// IsReplica reports whether the server is a replica, whose data may be arbitrarily stale. It uses
+// HELLO, which needs no ACL permission. Cluster clients always read from masters.
+func IsReplica(ctx context.Context, client redis.UniversalClient) (bool, error) {
+	server, single := client.(*redis.Client)
+	if !single {
+		return false, nil
+	}
+	reply, err := server.Do(ctx, "HELLO").Result()
+	var unknown redis.Error
+	if errors.As(err, &unknown) { // before redis 6.2
+		return false, nil
+	}
+	switch fields := reply.(type) {
+	case map[any]any:
+		return fields["role"] == "replica", err
+	case []any: // RESP2: alternating names and values
+		at := slices.Index(fields, any("role"))
+		return at >= 0 && at+1 < len(fields) && fields[at+1] == "replica", err
+	}
+	return false, err
+}
+
+// readRole records a gap if the server is a replica.
+func (p *redisProbe) readRole(ctx context.Context) error {
+	replica, err := IsReplica(ctx, p.client)
+	if replica {
+		p.seen.addGap("messages that this replica has not received yet. " +
+			"A replica cannot be scanned for renewal: point the URL at the master")
 	}
 	return err
 }

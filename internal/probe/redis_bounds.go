@@ -10,51 +10,51 @@ import (
 )
 
 const (
-	// largestReply of a server that one look reads, in bytes.
-	largestReply = 4 << 20
-	// longestLine of redis is an error, a status, a number or a length, in bytes.
-	longestLine = 8 << 10
-	// deepest is how many arrays within arrays there are at most.
-	deepest = 16
-	// elementWeight is what an element of an array takes in memory beside its bytes, and more.
+	// maxReplyBytes limits a Redis or beanstalkd reply.
+	maxReplyBytes = 4 << 20
+	// maxRESPLineBytes limits a RESP line: an error, status, integer or length.
+	maxRESPLineBytes = 8 << 10
+	// maxRESPDepth limits the nesting of arrays.
+	maxRESPDepth = 16
+	// elementWeight is an upper estimate of the memory overhead per array element, in bytes.
 	elementWeight = 64
 )
 
 var largeReplies = boundary.NewResponseLimiter(4)
 
-// respConn inspects redis's protocol: a length can announce a text or an array.
+// respConn enforces response limits on a Redis (RESP2) connection.
 type respConn struct {
 	inspectedConn
-	limit  int64 // of the weight of one reply
-	weight int64 // of the reply under way
-	open   []int64
+	limit  int64   // maximum weight of a reply
+	weight int64   // estimated memory use of the current reply, in bytes
+	open   []int64 // remaining elements of each unfinished array
 }
 
 func newRESPConn(connection net.Conn, limit int64) *respConn {
 	if limit == 0 {
-		limit = largestReply
+		limit = maxReplyBytes
 	}
-	c := &respConn{inspectedConn: inspected(connection), limit: limit}
+	c := &respConn{inspectedConn: newInspectedConn(connection), limit: limit}
 	c.protocol = c
 	return c
 }
 
-func (c *respConn) begins(line []byte) error {
+func (c *respConn) checkPrefix(line []byte) error {
 	switch {
 	case bytes.IndexByte([]byte("+-:$*"), line[0]) < 0:
 		return boundary.WrongProtocol("redis")
-	case len(line) > longestLine:
-		return boundary.TooLarge(longestLine)
+	case len(line) > maxRESPLineBytes:
+		return boundary.TooLarge(maxRESPLineBytes)
 	}
 	return nil
 }
 
-// take weighs a line: what it announces is asked for only when there is room for it.
-func (c *respConn) take(line []byte) (body int64, err error) {
+// parseLine reserves memory for the value that the line contains or announces.
+func (c *respConn) parseLine(line []byte) (body int64, err error) {
 	kind, text := line[0], string(bytes.TrimRight(line[1:], "\r\n"))
 	if kind != '$' && kind != '*' {
 		if err = c.add(int64(len(text)) + elementWeight); err == nil {
-			c.passed()
+			c.endValue()
 		}
 		return 0, err
 	}
@@ -62,18 +62,18 @@ func (c *respConn) take(line []byte) (body int64, err error) {
 	switch {
 	case err != nil || announced < -1:
 		return 0, boundary.WrongProtocol("redis")
-	case announced > c.limit: // before it is multiplied
+	case announced > c.limit: // also prevents an overflow below
 		return 0, boundary.TooLarge(c.limit)
 	case kind == '$' && announced >= 0:
 		return announced + 2, c.add(announced)
 	case kind == '*' && announced > 0:
-		if len(c.open) == deepest {
+		if len(c.open) == maxRESPDepth {
 			return 0, boundary.WrongProtocol("redis")
 		}
 		c.open = append(c.open, announced)
 		return 0, c.add(announced * elementWeight)
 	}
-	c.passed()
+	c.endValue()
 	return 0, nil
 }
 
@@ -84,8 +84,8 @@ func (c *respConn) add(weight int64) error {
 	return c.slot.Reserve(c.weight)
 }
 
-// passed is called after each value; with the last of a reply its weight is gone.
-func (c *respConn) passed() {
+// endValue is called after each value. At the end of a reply it releases the reserved memory.
+func (c *respConn) endValue() {
 	for len(c.open) > 0 {
 		last := len(c.open) - 1
 		if c.open[last]--; c.open[last] > 0 {
@@ -97,8 +97,8 @@ func (c *respConn) passed() {
 	c.slot.Release()
 }
 
-// tooLarge says whether the error is about an answer's size.
+// tooLarge reports whether err is a rejected response other than a timeout.
 func tooLarge(err error) bool {
-	var answer *boundary.ResponseError
-	return errors.As(err, &answer) && !answer.Slow
+	var reply *boundary.ResponseError
+	return errors.As(err, &reply) && !reply.Slow
 }

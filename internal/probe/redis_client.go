@@ -14,23 +14,23 @@ import (
 	"github.com/messaginginbox/operator/internal/broker/dsn"
 )
 
-// quiet drops what the client library logs by itself: each failure is in a status.
-type quiet struct{}
+// discardLogger silences the client library. Failures are reported in the resource's status.
+type discardLogger struct{}
 
 // Printf does nothing.
-func (quiet) Printf(context.Context, string, ...any) {}
+func (discardLogger) Printf(context.Context, string, ...any) {}
 
-func init() { redis.SetLogger(quiet{}) }
+func init() { redis.SetLogger(discardLogger{}) }
 
-// StreamKeys are a redis transport's stream, its set of delayed messages, and the group.
+// StreamKeys returns a Redis transport's stream key, delayed set key and consumer group.
 func (t Target) StreamKeys() (stream, delayed, group string) {
 	stream = cmp.Or(t.Place.Stream, t.option("stream", "messages"))
 	return stream, stream + "__queue", cmp.Or(t.Place.Group, t.option("group", "symfony"))
 }
 
-// NewRedis is a client with one connection to each node that it needs: to a single server,
-// to the master that sentinels name, or to nodes of a cluster. As for Symfony, several hosts
-// are those of a cluster, unless a master is named. It connects when it is first used. Close it.
+// NewRedis returns a client for a single server, a Sentinel-managed master or a cluster. As in
+// Symfony, several hosts mean a cluster unless the DSN names a master. The client connects lazily,
+// with one connection per node. The caller must close it.
 func NewRedis(target Target) (redis.UniversalClient, error) {
 	addresses := redisAddresses(target)
 	if len(addresses) == 0 {
@@ -41,10 +41,10 @@ func NewRedis(target Target) (redis.UniversalClient, error) {
 		return nil, failed(ReasonInvalidURL, "dbindex in the DSN is not a number")
 	}
 	user, password := target.dsn.Login()
-	if auth := target.option("auth", ""); auth != "" { // Symfony prefers it
+	if auth := target.option("auth", ""); auth != "" { // takes precedence, as in Symfony
 		user, password = "", auth
 	}
-	dialer := redisDialer{encryption: target.encryption(), largest: target.LargestReply}
+	dialer := redisDialer{tlsOptions: target.tlsOptions(), maxReply: target.LargestReply}
 	options := &redis.UniversalOptions{
 		Addrs:                 addresses[:1],
 		Dialer:                dialer.dial,
@@ -53,7 +53,7 @@ func NewRedis(target Target) (redis.UniversalClient, error) {
 		DB:                    database,
 		DialTimeout:           dialTimeout,
 		ReadTimeout:           DefaultTimeLimit,
-		MaxRetries:            -1, // the next look is the retry
+		MaxRetries:            -1, // the next probe is the retry
 		PoolSize:              1,
 		MaxActiveConns:        1,
 		DisableIdentity:       true,
@@ -63,31 +63,32 @@ func NewRedis(target Target) (redis.UniversalClient, error) {
 	}
 	switch master := target.masterName(); {
 	case master != "":
-		options.Dialer = (&sentinels{redisDialer: dialer, addresses: addresses, masterName: master, broker: target.Broker(), login: target.sentinel}).dial
+		options.Dialer = (&sentinelDialer{redisDialer: dialer, addresses: addresses, masterName: master,
+			broker: target.Broker(), login: target.sentinel}).dial
 	case target.isCluster():
 		options.Addrs, options.IsClusterMode = addresses, true
-		options.Dialer = (&cluster{redisDialer: dialer}).dial
+		options.Dialer = (&clusterDialer{redisDialer: dialer}).dial
 	}
 	client := redis.NewUniversalClient(options)
-	if ofCluster, ok := client.(*redis.ClusterClient); ok {
-		ofCluster.OnNewNode(func(node *redis.Client) { node.AddHook(fewNodes{}) })
+	if clusterClient, ok := client.(*redis.ClusterClient); ok {
+		clusterClient.OnNewNode(func(node *redis.Client) { node.AddHook(nodeLimitHook{}) })
 	}
 	return client, nil
 }
 
-// masterName is the name by which sentinels know the master; "" when there are none.
+// masterName returns the Sentinel master name, or "" if the DSN does not use Sentinel.
 func (t Target) masterName() string {
 	return t.option("sentinel", t.option("redis_sentinel", t.option("sentinel_master", "")))
 }
 
-// isCluster says whether the target is a cluster of redis, as Symfony reads its DSN.
+// isCluster reports whether Symfony would treat the DSN as a Redis cluster.
 func (t Target) isCluster() bool {
 	return t.masterName() == "" &&
 		(len(redisAddresses(t)) > 1 || len(t.subOptions("host")) > 0 || dsn.IsTrue(t.dsn.Option("redis_cluster")))
 }
 
-// redisAddresses reads the hosts before the path, else those of host[...] in the query,
-// else the path of a socket.
+// redisAddresses returns the DSN's hosts. It falls back to the host[...] options, then to a Unix
+// socket path.
 func redisAddresses(target Target) []string {
 	var addresses []string
 	for host := range strings.SplitSeq(target.dsn.Host, ",") {
@@ -110,7 +111,7 @@ func redisAddresses(target Target) []string {
 
 func redisAddress(host string) string {
 	if strings.HasPrefix(host, "/") {
-		return strings.TrimSuffix(host, ":") // Symfony's sign of a socket
+		return strings.TrimSuffix(host, ":") // Symfony marks a socket with a trailing colon
 	}
 	return withPort(host, "6379")
 }
@@ -122,7 +123,7 @@ func withPort(host, port string) string {
 	return net.JoinHostPort(strings.Trim(host, "[]"), port)
 }
 
-// enteredAt is the time in the id of a stream's entry; false when it has none.
+// enteredAt returns the timestamp in a stream entry ID, and whether the ID has one.
 func enteredAt(id string) (time.Time, bool) {
 	digits, _, _ := strings.Cut(id, "-")
 	milliseconds, err := strconv.ParseInt(digits, 10, 64)

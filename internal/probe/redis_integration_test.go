@@ -5,6 +5,8 @@ package probe_test
 import (
 	"errors"
 	"fmt"
+	"io"
+	"net"
 	"strconv"
 	"strings"
 	"testing"
@@ -29,7 +31,7 @@ func do(t testing.TB, client redis.UniversalClient, command string) {
 	}
 }
 
-// seedOrders makes the stream orders with the group workers, in every state that there is.
+// seedOrders creates the stream "orders" and the group "workers", with messages in every state.
 func seedOrders(t testing.TB, client redis.UniversalClient) {
 	t.Helper()
 	t.Cleanup(func() { _ = client.Close() })
@@ -40,13 +42,14 @@ func seedOrders(t testing.TB, client redis.UniversalClient) {
 	do(t, client, "XREADGROUP GROUP workers one COUNT 4 STREAMS orders >")
 	do(t, client, "XACK orders workers 1700000000001-0")
 	do(t, client, "XDEL orders 1700000000001-0")
-	// Two hours idle, after three deliveries: stuck behind a redeliver_timeout of one.
+	// Delivered three times and idle for two hours: stuck if redeliver_timeout is one hour.
 	do(t, client, "XCLAIM orders workers one 0 1700000000002-0 IDLE 7200000 RETRYCOUNT 3")
 	now := time.Now()
-	do(t, client, fmt.Sprintf("ZADD orders__queue %d later1 %d later2 %d due", now.Add(time.Hour).UnixMilli(), now.Add(time.Minute).UnixMilli(), now.Add(-time.Minute).UnixMilli()))
+	do(t, client, fmt.Sprintf("ZADD orders__queue %d later1 %d later2 %d due",
+		now.Add(time.Hour).UnixMilli(), now.Add(time.Minute).UnixMilli(), now.Add(-time.Minute).UnixMilli()))
 }
 
-// seeded is what seedOrders makes, behind a redeliver_timeout that so many outlasted.
+// seeded returns the expected observation after seedOrders, given the number of stuck messages.
 func seeded(stuck int64) probe.Observation {
 	return probe.Observation{
 		Pending: 6 + 1, Delayed: 2, InFlight: 3 - stuck, Stuck: stuck,
@@ -56,7 +59,7 @@ func seeded(stuck int64) probe.Observation {
 	}
 }
 
-func TestRedisCountsMessagesByState(t *testing.T) {
+func TestRedis_CountsMessagesByState(t *testing.T) {
 	t.Parallel()
 	server := brokers.RunRedis(t)
 	seedOrders(t, server.Client())
@@ -73,13 +76,13 @@ func TestRedisCountsMessagesByState(t *testing.T) {
 		"by its socket":                 {server.SocketURL() + "?stream=orders&group=workers", probe.Place{}, 1},
 	} {
 		t.Run(name, func(t *testing.T) {
-			mustSee(t, look(t, target(t, redelivery.Redis, tested.dsn, tested.place)), seeded(tested.stuck))
+			mustSee(t, mustProbe(t, target(t, redelivery.Redis, tested.dsn, tested.place)), seeded(tested.stuck))
 		})
 	}
 }
 
-// A group that is renamed, or made again, begins at the start of the stream, as Symfony makes it.
-func TestRedisHandsOutAgainWhatStaysInTheStream(t *testing.T) {
+// Symfony creates a renamed or recreated group at the start of the stream.
+func TestRedis_RedeliversRetainedEntries(t *testing.T) {
 	t.Parallel()
 	server := brokers.RunRedis(t)
 	client := brokers.Dial(t, server.URL())
@@ -88,16 +91,20 @@ func TestRedisHandsOutAgainWhatStaysInTheStream(t *testing.T) {
 	do(t, client, "XREADGROUP GROUP blue one COUNT 1 STREAMS orders >")
 	do(t, client, "XACK orders blue 1700000000001-0")
 	do(t, client, "XGROUP CREATE orders green 0")
-	must.Equal(t, look(t, target(t, redelivery.Redis, server.URL()+"/orders/blue", probe.Place{})).Pending, 0, "pending for the group that has handled the message")
-	must.Equal(t, look(t, target(t, redelivery.Redis, server.URL()+"/orders/green", probe.Place{})).Pending, 1, "pending for the new group")
+	must.Equal(t, mustProbe(t, target(t, redelivery.Redis, server.URL()+"/orders/blue", probe.Place{})).Pending, 0,
+		"pending for the group that has handled the message")
+	must.Equal(t, mustProbe(t, target(t, redelivery.Redis, server.URL()+"/orders/green", probe.Place{})).Pending, 1,
+		"pending for the new group")
 	for options, keeps := range map[string]bool{
-		"": false, "?delete_after_ack=true": false, "?delete_after_ack=0": true, "?delete_after_ack=1&delete_after_reject=false": true,
+		"": false, "?delete_after_ack=true": false, "?delete_after_ack=0": true,
+		"?delete_after_ack=1&delete_after_reject=false": true,
 	} {
-		must.Equal(t, look(t, target(t, redelivery.Redis, server.URL()+"/orders/blue"+options, probe.Place{})).Settings.KeepsHandled, keeps, "handled messages stay with "+options)
+		must.Equal(t, mustProbe(t, target(t, redelivery.Redis, server.URL()+"/orders/blue"+options,
+			probe.Place{})).Settings.KeepsHandled, keeps, "handled messages stay with "+options)
 	}
 }
 
-func TestRedisCountsWhatWaitsWhenItDoesNotKnowTheLag(t *testing.T) {
+func TestRedis_CountsBacklogWithUnknownLag(t *testing.T) {
 	t.Parallel()
 	server := brokers.RunRedis(t)
 	client := brokers.Dial(t, server.URL())
@@ -105,36 +112,39 @@ func TestRedisCountsWhatWaitsWhenItDoesNotKnowTheLag(t *testing.T) {
 	for id := 1; id <= 1200; id++ {
 		do(t, client, fmt.Sprintf("XADD messages 1700000000000-%d message x", id))
 	}
-	do(t, client, "XDEL messages 1700000000000-700") // a hole among what waits: the lag is unknown
+	do(t, client, "XDEL messages 1700000000000-700") // deleting an undelivered entry makes the lag unknown
 	groups, err := client.XInfoGroups(t.Context(), "messages").Result()
 	if err != nil || groups[0].Lag > 0 {
 		t.Fatalf("the lag is known: %+v, %v", groups, err)
 	}
-	if seen := look(t, target(t, redelivery.Redis, server.URL(), probe.Place{})); seen.Pending != 1199 || len(seen.Gaps) > 0 {
-		t.Errorf("seen %s, want 1199 pending", shown(seen))
+	if seen := mustProbe(t, target(t, redelivery.Redis, server.URL(), probe.Place{})); seen.Pending != 1199 ||
+		len(seen.Gaps) > 0 {
+		t.Errorf("got %s, want 1199 pending", formatObservation(seen))
 	}
 }
 
-// Only a worker moves a delayed message to the stream. While none is at work, a retry waits where it is,
-// however long ago it was due.
-func TestRedisKnowsSinceWhenARetryIsDue(t *testing.T) {
+// Only workers move delayed messages to the stream. Without a worker, an overdue retry stays in the
+// delayed set indefinitely.
+func TestRedis_ReportsAgeOfOverdueRetry(t *testing.T) {
 	t.Parallel()
 	server := brokers.RunRedis(t)
 	client := brokers.Dial(t, server.URL())
 	do(t, client, "XGROUP CREATE orders symfony 0 MKSTREAM")
 	due := time.Now().UTC().Truncate(time.Minute).Add(-72 * time.Hour)
-	do(t, client, fmt.Sprintf("ZADD orders__queue %d first %d second %d later", due.UnixMilli(), due.Add(time.Hour).UnixMilli(), time.Now().Add(time.Hour).UnixMilli()))
-	there := target(t, redelivery.Redis, server.URL()+"/orders", probe.Place{})
-	mustSee(t, look(t, there), probe.Observation{
-		Pending: 2, Delayed: 1, Oldest: &due, Redelivered: of(int64(0)), Settings: probe.Settings{PendingEntries: of(int64(0)), StreamLength: of(int64(0))},
+	do(t, client, fmt.Sprintf("ZADD orders__queue %d first %d second %d later",
+		due.UnixMilli(), due.Add(time.Hour).UnixMilli(), time.Now().Add(time.Hour).UnixMilli()))
+	tgt := target(t, redelivery.Redis, server.URL()+"/orders", probe.Place{})
+	mustSee(t, mustProbe(t, tgt), probe.Observation{
+		Pending: 2, Delayed: 1, Oldest: &due, Redelivered: of(int64(0)),
+		Settings: probe.Settings{PendingEntries: of(int64(0)), StreamLength: of(int64(0))},
 	})
 	do(t, client, "ZREM orders__queue first second")
-	if seen := look(t, there); seen.Oldest != nil || seen.Delayed != 1 {
-		t.Errorf("seen %s, want one that is not due yet", shown(seen))
+	if seen := mustProbe(t, tgt); seen.Oldest != nil || seen.Delayed != 1 {
+		t.Errorf("got %s, want one that is not due yet", formatObservation(seen))
 	}
 }
 
-func TestRedisThatCannotBeLookedAtSaysWhy(t *testing.T) {
+func TestRedis_ExplainsFailures(t *testing.T) {
 	t.Parallel()
 	server := brokers.RunRedis(t)
 	client := brokers.Dial(t, server.URL())
@@ -150,55 +160,74 @@ func TestRedisThatCannotBeLookedAtSaysWhy(t *testing.T) {
 		dsn, reason string
 		says        []string
 	}{
-		"no such stream":         {"redis://" + host + "/nothing", probe.ReasonQueueNotFound, []string{"no stream nothing", host}},
-		"a stream without group": {"redis://" + host + "/alone/workers", probe.ReasonQueueNotFound, []string{"no group workers"}},
-		"a key of another type":  {"redis://" + host + "/text", probe.ReasonQueueNotFound, []string{"not a stream"}},
-		"a wrong password":       {"redis://limited:hunter2wrong@" + host + "/orders", probe.ReasonAuthenticationFailed, nil},
-		"no right at all":        {"redis://blind:hunter2@" + host + "/orders", probe.ReasonPermissionDenied, []string{"+xinfo"}},
-		"a right to other keys":  {"redis://elsewhere:hunter2@" + host + "/orders", probe.ReasonPermissionDenied, []string{"~orders ~orders__queue"}},
-		"nobody on the port":     {"redis://:hunter2@127.0.0.1:1/orders", probe.ReasonUnreachable, []string{"127.0.0.1:1"}},
-		"TLS that is not spoken": {"rediss://" + host + "/orders", probe.ReasonNoAnswer, []string{host, "2s to connect"}},
-		"no cluster":             {"redis:?host[" + host + "]&stream=orders", probe.ReasonInvalidURL, []string{host, "no cluster"}},
-		"no sentinel":            {"redis://" + host + "?sentinel=mymaster", probe.ReasonInvalidURL, []string{host, "no sentinel", "26379"}},
+		"no such stream": {
+			"redis://" + host + "/nothing", probe.ReasonQueueNotFound, []string{"no stream nothing", host},
+		},
+		"a stream without group": {
+			"redis://" + host + "/alone/workers", probe.ReasonQueueNotFound, []string{"no group workers"},
+		},
+		"a key of another type": {"redis://" + host + "/text", probe.ReasonQueueNotFound, []string{"not a stream"}},
+		"a wrong password": {
+			"redis://limited:hunter2wrong@" + host + "/orders", probe.ReasonAuthenticationFailed, nil,
+		},
+		"no permissions": {
+			"redis://blind:hunter2@" + host + "/orders", probe.ReasonPermissionDenied, []string{"+xinfo"},
+		},
+		"access to other keys only": {
+			"redis://elsewhere:hunter2@" + host + "/orders", probe.ReasonPermissionDenied,
+			[]string{"~orders ~orders__queue"},
+		},
+		"connection refused": {
+			"redis://:hunter2@127.0.0.1:1/orders", probe.ReasonUnreachable, []string{"127.0.0.1:1"},
+		},
+		"TLS on a plaintext port": {
+			"rediss://" + host + "/orders", probe.ReasonNoAnswer, []string{host, "2s to connect"},
+		},
+		"not a cluster": {
+			"redis:?host[" + host + "]&stream=orders", probe.ReasonInvalidURL, []string{host, "not a cluster"},
+		},
+		"not a sentinel": {
+			"redis://" + host + "?sentinel=mymaster", probe.ReasonInvalidURL, []string{host, "not a sentinel", "26379"},
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			mustFail(t, target(t, redelivery.Redis, tested.dsn, probe.Place{}), tested.reason, tested.says...)
 		})
 	}
-	t.Run("one missing right", func(t *testing.T) {
+	t.Run("one missing permission", func(t *testing.T) {
 		do(t, client, "XADD orders * message x")
-		seen := look(t, target(t, redelivery.Redis, "redis://limited:hunter2@"+host+"/orders", probe.Place{}))
+		seen := mustProbe(t, target(t, redelivery.Redis, "redis://limited:hunter2@"+host+"/orders", probe.Place{}))
 		if len(seen.Gaps) != 1 || !strings.Contains(seen.Gaps[0], "+xrange") || seen.Pending != 1 {
-			t.Errorf("seen %s, want a gap that names XRANGE, and 1 pending", shown(seen))
+			t.Errorf("got %s, want a gap that names XRANGE, and 1 pending", formatObservation(seen))
 		}
 	})
 }
 
-func TestRedisStreamThatIsRemovedMeanwhile(t *testing.T) {
+func TestRedis_StreamDeletedDuringProbe(t *testing.T) {
 	t.Parallel()
 	server := brokers.RunRedis(t)
 	client := brokers.Dial(t, server.URL())
 	do(t, client, "XGROUP CREATE orders symfony 0 MKSTREAM")
-	there := target(t, redelivery.Redis, server.URL()+"/orders", probe.Place{})
-	look(t, there)
+	tgt := target(t, redelivery.Redis, server.URL()+"/orders", probe.Place{})
+	mustProbe(t, tgt)
 	do(t, client, "DEL orders")
-	mustFail(t, there, probe.ReasonQueueNotFound, "orders")
+	mustFail(t, tgt, probe.ReasonQueueNotFound, "orders")
 }
 
-func TestRedisWithAMillionMessages(t *testing.T) {
+func TestRedis_CountsMillionMessages(t *testing.T) {
 	server := brokers.RunRedis(t)
 	client := brokers.Dial(t, server.URL())
 	const million = 1_000_000
 	fillStream(t, client, million)
 	oldest := oldestOf(t, client)
 	orders := target(t, redelivery.Redis, server.URL()+"/orders", probe.Place{})
-	t.Run("that all wait", func(t *testing.T) {
+	t.Run("all undelivered", func(t *testing.T) {
 		mustSee(t, measured(t, orders), probe.Observation{
 			Pending: million, Oldest: oldest, Redelivered: of(int64(0)),
 			Settings: probe.Settings{PendingEntries: of(int64(0)), StreamLength: of(int64(million))},
 		})
 	})
-	t.Run("behind a lag that redis does not know", func(t *testing.T) {
+	t.Run("unknown lag", func(t *testing.T) {
 		deliver(t, client, "symfony", 1000, false)
 		waiting := must.Get(client.XRevRangeN(t.Context(), "orders", "+", "-", 10).Result()).Or(t)
 		do(t, client, "XDEL orders "+waiting[9].ID)
@@ -207,27 +236,30 @@ func TestRedisWithAMillionMessages(t *testing.T) {
 			Settings: probe.Settings{PendingEntries: of(int64(1000)), StreamLength: of(int64(million - 1))},
 		})
 	})
-	t.Run("behind such a lag, with too many before them", func(t *testing.T) {
+	t.Run("unknown lag and many delivered entries", func(t *testing.T) {
 		deliver(t, client, "symfony", 50_000, true)
 		seen := measured(t, orders)
 		// The 50,000 that were read without acknowledgement are still in the stream.
-		if seen.Pending != million-1001 || seen.InFlight != 1000 || len(seen.Gaps) != 1 || !strings.Contains(seen.Gaps[0], "counts too many") {
-			t.Errorf("seen %s, want %d pending and a gap that says that they are too many", shown(seen), million-1001)
+		if seen.Pending != million-1001 || seen.InFlight != 1000 || len(seen.Gaps) != 1 ||
+			!strings.Contains(seen.Gaps[0], "is too high") {
+			t.Errorf("got %s, want %d pending and a gap about the overestimate", formatObservation(seen), million-1001)
 		}
 	})
-	t.Run("that are all delivered and not acknowledged", func(t *testing.T) {
+	t.Run("all unacknowledged", func(t *testing.T) {
 		do(t, client, "XGROUP CREATE orders archive 0")
 		deliver(t, client, "archive", million, false)
-		mustSee(t, measured(t, target(t, redelivery.Redis, server.URL()+"/orders/archive", probe.Place{})), probe.Observation{
-			InFlight: million - 1, Oldest: oldest, Redelivered: of(int64(0)),
-			Settings: probe.Settings{PendingEntries: of(int64(million - 1)), StreamLength: of(int64(million - 1))},
-			Gaps:     []string{"orders has more than 10000 pending entries: which of them are stuck was counted among the oldest 10000 only"},
-		})
+		mustSee(t, measured(t, target(t, redelivery.Redis, server.URL()+"/orders/archive", probe.Place{})),
+			probe.Observation{
+				InFlight: million - 1, Oldest: oldest, Redelivered: of(int64(0)),
+				Settings: probe.Settings{PendingEntries: of(int64(million - 1)), StreamLength: of(int64(million - 1))},
+				Gaps: []string{"orders has more than 10000 pending entries: " +
+					"stuck entries were counted among the oldest 10000 only"},
+			})
 	})
 }
 
-// No more of large messages is fetched than a look may hold.
-func TestRedisWithLargeMessagesBehindAnUnknownLag(t *testing.T) {
+// Counting large messages must stay within the probe's memory limit.
+func TestRedis_LargeMessagesWithUnknownLag(t *testing.T) {
 	server := brokers.RunRedis(t)
 	client := brokers.Dial(t, server.URL())
 	do(t, client, "XGROUP CREATE orders symfony 0 MKSTREAM")
@@ -237,16 +269,18 @@ func TestRedisWithLargeMessagesBehindAnUnknownLag(t *testing.T) {
 	}
 	entries := must.Get(client.XRangeN(t.Context(), "orders", "-", "+", 300).Result()).Or(t)
 	do(t, client, "XDEL orders "+entries[299].ID)
-	if seen := measured(t, target(t, redelivery.Redis, server.URL()+"/orders", probe.Place{})); seen.Pending != 499 || len(seen.Gaps) > 0 {
-		t.Errorf("seen %s, want 499 pending", shown(seen))
+	if seen := measured(t, target(t, redelivery.Redis, server.URL()+"/orders", probe.Place{})); seen.Pending != 499 ||
+		len(seen.Gaps) > 0 {
+		t.Errorf("got %s, want 499 pending", formatObservation(seen))
 	}
 	deliver(t, client, "symfony", 100, false)
-	if seen := measured(t, target(t, redelivery.Redis, server.URL()+"/orders", probe.Place{})); seen.Pending != 399 || seen.InFlight != 100 || len(seen.Gaps) != 1 {
-		t.Errorf("seen %s, want 399 pending, which is not sure, and 100 in flight", shown(seen))
+	if seen := measured(t, target(t, redelivery.Redis, server.URL()+"/orders", probe.Place{})); seen.Pending != 399 ||
+		seen.InFlight != 100 || len(seen.Gaps) != 1 {
+		t.Errorf("got %s, want an estimated 399 pending and 100 in flight", formatObservation(seen))
 	}
 }
 
-// fillStream makes the stream orders with a group, and adds so many messages.
+// fillStream creates the stream "orders" with a group and the given number of messages.
 func fillStream(t testing.TB, client *redis.Client, messages int) {
 	t.Helper()
 	do(t, client, "XGROUP CREATE orders symfony 0 MKSTREAM")
@@ -254,9 +288,9 @@ func fillStream(t testing.TB, client *redis.Client, messages int) {
 	run(t, client, script, messages, strings.Repeat("x", 300))
 }
 
-// deliver hands messages of the stream orders to a worker, who acknowledges none of them.
-// Without a trace they are delivered, and nothing knows that they are not acknowledged.
-func deliver(t testing.TB, client *redis.Client, group string, messages int, withoutTrace bool) {
+// deliver reads messages from the stream "orders" without acknowledging them. With noAck, they are
+// not added to the pending entries list.
+func deliver(t testing.TB, client *redis.Client, group string, messages int, noAck bool) {
 	t.Helper()
 	const script = `
 		local left, trace = tonumber(ARGV[2]), ARGV[3]
@@ -270,26 +304,75 @@ func deliver(t testing.TB, client *redis.Client, group string, messages int, wit
 			left = left - count
 		end`
 	trace := "keep"
-	if withoutTrace {
+	if noAck {
 		trace = ""
 	}
 	run(t, client, script, group, messages, trace)
 }
 
-// run has redis itself do what would take as many commands.
+// run executes a Lua script, which saves many round trips.
 func run(t testing.TB, client *redis.Client, script string, arguments ...any) {
 	t.Helper()
 	patient := client.WithTimeout(time.Minute)
-	if err := patient.Eval(t.Context(), script, []string{"orders"}, arguments...).Err(); err != nil && !errors.Is(err, redis.Nil) {
+	if err := patient.Eval(t.Context(), script, []string{"orders"}, arguments...).Err(); err != nil &&
+		!errors.Is(err, redis.Nil) {
 		t.Fatal(err)
 	}
 }
 
-// oldestOf is when the first entry of the stream orders entered it.
+// oldestOf returns the timestamp of the first entry in the stream "orders".
 func oldestOf(t testing.TB, client *redis.Client) *time.Time {
 	t.Helper()
 	first := must.Get(client.XRangeN(t.Context(), "orders", "-", "+", 1).Result()).Or(t)
 	milliseconds, _, _ := strings.Cut(first[0].ID, "-")
 	number := must.Get(strconv.ParseInt(milliseconds, 10, 64)).Or(t)
 	return of(time.UnixMilli(number).UTC())
+}
+
+// The search must need few enough round trips to finish within the probe timeout.
+func TestRedis_FindsOverdueRetryWithHighLatency(t *testing.T) {
+	t.Parallel()
+	server := brokers.RunRedis(t)
+	client := brokers.Dial(t, server.URL())
+	do(t, client, "XGROUP CREATE orders symfony 0 MKSTREAM")
+	due := time.Now().UTC().Truncate(time.Minute).Add(-72 * time.Hour)
+	do(t, client, fmt.Sprintf("ZADD orders__queue %d first", due.UnixMilli()))
+	line := slowProxy(t, server.Address(), 100*time.Millisecond)
+	if seen := mustProbe(t, target(t, redelivery.Redis, "redis://"+line+"/orders",
+		probe.Place{})); seen.Oldest == nil || !seen.Oldest.Equal(due) {
+		t.Errorf("got %s, want one that is due since %s", formatObservation(seen), due)
+	}
+}
+
+// slowProxy returns the address of a proxy that delays each response from server.
+func slowProxy(t *testing.T, server string, delay time.Duration) string {
+	t.Helper()
+	listener := must.Get(net.Listen("tcp", "127.0.0.1:0")).Or(t)
+	t.Cleanup(func() { _ = listener.Close() })
+	go func() {
+		for {
+			near, err := listener.Accept()
+			if err != nil {
+				return
+			}
+			far, err := net.Dial("tcp", server)
+			if err != nil {
+				_ = near.Close()
+				continue
+			}
+			go func() { _, _ = io.Copy(far, near); _ = far.Close() }()
+			go func() {
+				defer func() { _ = near.Close() }()
+				answer := make([]byte, 64<<10)
+				for {
+					n, err := far.Read(answer)
+					time.Sleep(delay)
+					if _, failed := near.Write(answer[:n]); err != nil || failed != nil {
+						return
+					}
+				}
+			}()
+		}
+	}()
+	return listener.Addr().String()
 }

@@ -12,24 +12,23 @@ import (
 	"github.com/messaginginbox/operator/internal/boundary"
 )
 
-// mostNodes of a cluster are known at once. The client library keeps about 4 KiB for each, whether
-// it ever connects there or not.
-const mostNodes = 500
+// maxClusterNodes limits the cluster size. The client library keeps about 4 KiB per node, even
+// without connecting to it.
+const maxClusterNodes = 500
 
-// fewNodes is a hook that refuses a map of the cluster that names more nodes, before the client library
-// makes a client for each.
-type fewNodes struct{}
+// nodeLimitHook enforces maxClusterNodes before the library creates a client for each node.
+type nodeLimitHook struct{}
 
-// DialHook changes nothing.
-func (fewNodes) DialHook(next redis.DialHook) redis.DialHook { return next }
+// DialHook implements redis.Hook.
+func (nodeLimitHook) DialHook(next redis.DialHook) redis.DialHook { return next }
 
-// ProcessPipelineHook changes nothing: the map is never asked for in a pipeline.
-func (fewNodes) ProcessPipelineHook(next redis.ProcessPipelineHook) redis.ProcessPipelineHook {
+// ProcessPipelineHook implements redis.Hook. CLUSTER SLOTS is never pipelined.
+func (nodeLimitHook) ProcessPipelineHook(next redis.ProcessPipelineHook) redis.ProcessPipelineHook {
 	return next
 }
 
-// ProcessHook counts the nodes in the answer to CLUSTER SLOTS.
-func (fewNodes) ProcessHook(next redis.ProcessHook) redis.ProcessHook {
+// ProcessHook counts the nodes in a CLUSTER SLOTS reply.
+func (nodeLimitHook) ProcessHook(next redis.ProcessHook) redis.ProcessHook {
 	return func(ctx context.Context, command redis.Cmder) error {
 		err := next(ctx, command)
 		slots, isMap := command.(*redis.ClusterSlotsCmd)
@@ -42,19 +41,21 @@ func (fewNodes) ProcessHook(next redis.ProcessHook) redis.ProcessHook {
 				nodes[node.Addr] = true
 			}
 		}
-		if len(nodes) <= mostNodes {
+		if len(nodes) <= maxClusterNodes {
 			return nil
 		}
-		slots.SetErr(&boundary.ResponseError{Problem: fmt.Sprintf("the cluster names %d nodes, and the operator knows at most %d: check that the URL names the right server", len(nodes), mostNodes)})
+		slots.SetErr(&boundary.ResponseError{Problem: fmt.Sprintf("the cluster reports %d nodes, "+
+			"but the operator supports at most %d: check that the URL names the right server",
+			len(nodes), maxClusterNodes)})
 		return slots.Err()
 	}
 }
 
-// hostName is a name or an address without its port. It has no spaces, so none is a sentence.
+// hostName matches a host name or IP address without a port.
 var hostName = regexp.MustCompile(`^[A-Za-z0-9._:-]{1,253}$`)
 
-// checkNode refuses what a server names as the address of another one and is none: a socket of this
-// machine, or words for the readers of a status.
+// checkNode requires a server-supplied address to be host:port. This keeps a hostile server from
+// directing the client to a local socket or injecting text into the status.
 func checkNode(address string) error {
 	host, port, err := net.SplitHostPort(address)
 	_, notNumber := strconv.ParseUint(port, 10, 16)

@@ -8,42 +8,39 @@ import (
 )
 
 const (
-	// largestPage is how many messages one command returns at most: redis serves nobody
-	// else meanwhile.
-	largestPage = 1000
-	// pageBytes is what a page may hold, as far as the messages before it tell: all of a
-	// page is in memory at once.
+	// maxPageSize limits the messages per command. Redis blocks other clients while a command runs.
+	maxPageSize = 1000
+	// pageBytes is the target size of a page, which is held in memory as a whole.
 	pageBytes = 1 << 20
 )
 
-// Pages says how many messages to fetch at once: one at first, then more as long as the
-// largest so far would not fill the memory that a page may take.
-type Pages struct{ size, largest, most int }
+// Pages chooses how many messages to fetch per command. It starts with one and grows while a page of
+// the largest message so far would fit in pageBytes. The zero value is ready to use.
+type Pages struct{ size, largest, limit int }
 
-// Next is the size of the next page.
+// Next returns the size of the next page.
 func (p *Pages) Next() int64 {
-	p.size = max(min(max(4*p.size, 1), largestPage, pageBytes/max(p.largest, 1)), 1)
-	if p.most > 0 {
-		p.size = min(p.size, p.most)
+	p.size = max(min(max(4*p.size, 1), maxPageSize, pageBytes/max(p.largest, 1)), 1)
+	if p.limit > 0 {
+		p.size = min(p.size, p.limit)
 	}
 	return int64(p.size)
 }
 
-// Smaller says whether a page that could not be read can be tried again: it was too large, and
-// had more than one message. Those that follow are smaller too.
+// Smaller reports whether a failed page should be retried with fewer messages. If so, it also lowers
+// the size limit for all later pages.
 func (p *Pages) Smaller(err error) bool {
 	if !tooLarge(err) || p.size <= 1 {
 		return false
 	}
-	p.most = p.size / 4
+	p.limit = p.size / 4
 	return true
 }
 
-// Saw tells of the size of a message in bytes.
+// Saw records the size of a fetched message.
 func (p *Pages) Saw(bytes int) { p.largest = max(p.largest, bytes) }
 
-// Entries are those of a stream from start to end, as XRANGE takes them. After an error
-// there are no more.
+// Entries iterates over a stream from start to end, given in XRANGE syntax. It stops after an error.
 func Entries(ctx context.Context, client redis.UniversalClient, stream, start, end string) iter.Seq2[redis.XMessage, error] {
 	return func(yield func(redis.XMessage, error) bool) {
 		pages := &Pages{}
@@ -71,11 +68,11 @@ func Entries(ctx context.Context, client redis.UniversalClient, stream, start, e
 	}
 }
 
-// sizeOf is the length of all fields and values of an entry.
+// sizeOf returns the total length of an entry's fields and values.
 func sizeOf(entry redis.XMessage) int {
 	size := 0
 	for field, value := range entry.Values {
-		text, _ := value.(string) // redis has no other values in a stream
+		text, _ := value.(string) // stream values are always strings
 		size += len(field) + len(text)
 	}
 	return size

@@ -15,21 +15,20 @@ import (
 	"github.com/messaginginbox/operator/internal/database"
 )
 
-// encryption is what the DSN asks of a server's certificate, by the options that PHP has
-// for TLS.
-type encryption struct {
-	authorities  *x509.CertPool // nil: the system's
-	name         string         // that the certificate must have; "" is the host's
-	anyAuthority bool
-	anyName      bool
-	selfSigned   bool                        // is accepted too
-	client       *database.ClientCertificate // nil: none is shown
+// tlsOptions holds the TLS settings of a Redis DSN, which follow PHP's SSL context options.
+type tlsOptions struct {
+	caBundle   *x509.CertPool // nil for the system CAs
+	name       string         // expected certificate name; defaults to the host
+	skipCA     bool
+	skipName   bool
+	selfSigned bool                        // also accept self-signed certificates
+	client     *database.ClientCertificate // optional
 }
 
-// encryption is nil when the DSN asks for none: Symfony's redis transport speaks TLS by its
-// scheme, and also when it has options ssl[...]. Files that these name are the application's
-// own. Who gives the operator authorities wants them to count.
-func (t Target) encryption() *encryption {
+// tlsOptions returns nil if the DSN does not use TLS. As in Symfony, the scheme or any ssl[...]
+// option enables it. Options that name files are ignored, because the files belong to the
+// application. A CA bundle overrides verify_peer and allow_self_signed.
+func (t Target) tlsOptions() *tlsOptions {
 	options := t.subOptions("ssl")
 	secure := []string{"rediss", "valkeys"}
 	if !slices.Contains(secure, t.dsn.Scheme) && !dsn.IsTrue(t.dsn.Option("tls")) && len(options) == 0 {
@@ -39,45 +38,45 @@ func (t Target) encryption() *encryption {
 		value, found := options[name]
 		return found && !dsn.IsTrue(value)
 	}
-	trusting := t.authorities == nil
-	return &encryption{
-		authorities:  t.authorities.Pool(),
-		client:       t.client,
-		name:         options["peer_name"],
-		anyAuthority: trusting && isOff("verify_peer"),
-		anyName:      isOff("verify_peer_name"),
-		selfSigned:   trusting && dsn.IsTrue(options["allow_self_signed"]),
+	noBundle := t.caBundle == nil
+	return &tlsOptions{
+		caBundle:   t.caBundle.Pool(),
+		client:     t.client,
+		name:       options["peer_name"],
+		skipCA:     noBundle && isOff("verify_peer"),
+		skipName:   isOff("verify_peer_name"),
+		selfSigned: noBundle && dsn.IsTrue(options["allow_self_signed"]),
 	}
 }
 
-// dial opens an encrypted connection.
-func (e *encryption) dial(ctx context.Context, address string) (net.Conn, error) {
+// dial opens a TLS connection.
+func (o *tlsOptions) dial(ctx context.Context, address string) (net.Conn, error) {
 	host, _, err := net.SplitHostPort(address)
 	if err != nil {
 		return nil, err
 	}
-	config, asked := e.config(host), false
+	config, asked := o.config(host), false
 	config.GetClientCertificate = func(request *tls.CertificateRequestInfo) (*tls.Certificate, error) {
 		asked = true
-		if e.client != nil {
-			return e.client.TLS(request)
+		if o.client != nil {
+			return o.client.TLS(request)
 		}
-		return &tls.Certificate{}, nil // none
+		return &tls.Certificate{}, nil // send no certificate
 	}
 	connection, err := dialTLS(ctx, address, config)
 	switch {
 	case !asked:
 		return connection, err
 	case err != nil && !timedOut(err):
-		return nil, e.refused() // that of the server was good, or none would be asked of us
+		return nil, o.refused() // the server's certificate was already verified at this point
 	case err != nil:
 		return nil, err
 	}
-	return &askedConn{Conn: connection, refused: e.refused()}, nil
+	return &clientAuthConn{Conn: connection, refused: o.refused()}, nil
 }
 
-func (e *encryption) refused() error {
-	if e.client != nil {
+func (o *tlsOptions) refused() error {
+	if o.client != nil {
 		return errCertificateRefused
 	}
 	return errClientCertificate
@@ -90,86 +89,86 @@ func dialTLS(ctx context.Context, address string, config *tls.Config) (net.Conn,
 	}
 	encrypted := tls.Client(plain, config)
 	if err := encrypted.HandshakeContext(ctx); err != nil {
-		_ = plain.Close() // nothing depends on a clean goodbye
+		_ = plain.Close()
 		return nil, err
 	}
 	return encrypted, nil
 }
 
-// A server ended a connection after it asked for a certificate of the client, which showed
-// none, or one.
+// Errors for a server that closes the connection after requesting a client certificate.
 var (
 	errClientCertificate  = errors.New("no certificate of the client")
 	errCertificateRefused = errors.New("the certificate of the client is refused")
 )
 
-// askedConn is a connection whose server asked for a certificate of the client, and may do
-// without. If not, TLS 1.3 tells so only after the handshake, and what is sent meanwhile can
-// turn its words into a lost connection.
-type askedConn struct {
+// clientAuthConn is a connection whose server requested a client certificate. In TLS 1.3 a rejection
+// arrives after the handshake, and a concurrent write can turn the alert into a connection reset. A
+// connection lost before the first reply therefore counts as a rejection.
+type clientAuthConn struct {
 	net.Conn
-	refused  error // what a lost connection means
+	refused  error // returned if the connection is lost before the first reply
 	answered bool
 }
 
-// Read is net.Conn's.
-func (c *askedConn) Read(p []byte) (int, error) {
+// Read implements net.Conn.
+func (c *clientAuthConn) Read(p []byte) (int, error) {
 	read, err := c.Conn.Read(p)
 	c.answered = c.answered || read > 0
 	return read, c.explain(err)
 }
 
-// Write is net.Conn's.
-func (c *askedConn) Write(p []byte) (int, error) {
+// Write implements net.Conn.
+func (c *clientAuthConn) Write(p []byte) (int, error) {
 	written, err := c.Conn.Write(p)
 	return written, c.explain(err)
 }
 
-func (c *askedConn) explain(err error) error {
+func (c *clientAuthConn) explain(err error) error {
 	if err == nil || c.answered || timedOut(err) {
 		return err
 	}
 	return c.refused
 }
 
-// config is for a connection to the host.
-func (e *encryption) config(host string) *tls.Config {
-	name := cmp.Or(e.name, host)
-	config := &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: e.authorities, ServerName: name}
-	if e.anyAuthority || e.anyName || e.selfSigned {
-		config.InsecureSkipVerify = true // verify does what the DSN leaves of it
-		config.VerifyConnection = func(state tls.ConnectionState) error { return e.verify(name, state.PeerCertificates) }
+// config returns the TLS configuration for host.
+func (o *tlsOptions) config(host string) *tls.Config {
+	name := cmp.Or(o.name, host)
+	config := &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: o.caBundle, ServerName: name}
+	if o.skipCA || o.skipName || o.selfSigned {
+		config.InsecureSkipVerify = true // VerifyConnection runs the checks that remain enabled
+		config.VerifyConnection = func(state tls.ConnectionState) error { return o.verify(name, state.PeerCertificates) }
 	}
 	return config
 }
 
-// verify judges a server's certificates, of which the first is its own.
-func (e *encryption) verify(name string, chain []*x509.Certificate) error {
-	own := chain[0]
-	if e.anyAuthority {
-		if e.anyName {
+// verify checks the server's certificate chain, which starts with the leaf.
+func (o *tlsOptions) verify(name string, chain []*x509.Certificate) error {
+	leaf := chain[0]
+	if o.skipCA {
+		if o.skipName {
 			return nil
 		}
-		return own.VerifyHostname(name)
+		return leaf.VerifyHostname(name)
 	}
-	options := x509.VerifyOptions{Roots: e.authorities, Intermediates: x509.NewCertPool()}
-	if !e.anyName {
+	options := x509.VerifyOptions{Roots: o.caBundle, Intermediates: x509.NewCertPool()}
+	if !o.skipName {
 		options.DNSName = name
 	}
-	for _, above := range chain[1:] {
-		options.Intermediates.AddCert(above)
+	for _, intermediate := range chain[1:] {
+		options.Intermediates.AddCert(intermediate)
 	}
-	_, err := own.Verify(options)
+	_, err := leaf.Verify(options)
 	var unknown x509.UnknownAuthorityError
-	if errors.As(err, &unknown) && e.selfSigned && signsItself(own) {
+	if errors.As(err, &unknown) && o.selfSigned && isSelfSigned(leaf) {
 		options.Roots = x509.NewCertPool()
-		options.Roots.AddCert(own)
-		_, err = own.Verify(options)
+		options.Roots.AddCert(leaf)
+		_, err = leaf.Verify(options)
 	}
 	return err
 }
 
-func signsItself(certificate *x509.Certificate) bool {
+func isSelfSigned(certificate *x509.Certificate) bool {
 	return bytes.Equal(certificate.RawIssuer, certificate.RawSubject) &&
-		certificate.CheckSignature(certificate.SignatureAlgorithm, certificate.RawTBSCertificate, certificate.Signature) == nil
+		certificate.CheckSignature(certificate.SignatureAlgorithm, certificate.RawTBSCertificate,
+			certificate.Signature) == nil
 }

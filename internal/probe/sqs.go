@@ -24,119 +24,123 @@ import (
 
 func init() {
 	register(redelivery.SQS, kind{
-		look: sqsQueue,
-		withoutTLS: func(t Target) string {
-			if place, err := readSQS(t); err == nil && strings.HasPrefix(aws.ToString(place.endpoint)+place.url, "http://") {
-				return "remove sslmode=disable, and begin an endpoint with https://"
+		run: probeSQS,
+		tlsHint: func(t Target) string {
+			if q, err := parseSQS(t); err == nil && strings.HasPrefix(aws.ToString(q.endpoint)+q.url, "http://") {
+				return "remove sslmode=disable and use an https:// endpoint"
 			}
 			return ""
 		},
 		url: "https://sqs.REGION.amazonaws.com/ACCOUNT/QUEUE?access_key=...&secret_key=...",
-		sharedBroker: func(t Target) string { // each region and each endpoint is a broker
-			place, err := readSQS(t)
+		brokerKey: func(t Target) string { // each region and endpoint is a separate broker
+			q, err := parseSQS(t)
 			if err != nil {
 				return t.Broker()
 			}
-			return fmt.Sprintf("%s %s %s", t.Broker(), place.region, aws.ToString(place.endpoint))
+			return fmt.Sprintf("%s %s %s", t.Broker(), q.region, aws.ToString(q.endpoint))
 		},
 	})
 }
 
-// sqsQueue asks for the queue's attributes, and CloudWatch for the age of its oldest
-// message. The credentials are those of the DSN, never the operator's own: who may apply
-// a resource would else see any queue that the operator may.
-func sqsQueue(ctx context.Context, target Target) (Observation, error) {
-	place, err := readSQS(target)
+// probeSQS reads the queue's attributes from SQS and the age of its oldest message from CloudWatch.
+// It uses only the DSN's credentials. Using the operator's would give their access to everyone who
+// can create a resource.
+func probeSQS(ctx context.Context, target Target) (Observation, error) {
+	q, err := parseSQS(target)
 	if err != nil {
 		return Observation{}, err
 	}
 	connection := newSingleConnection(target)
 	defer connection.close()
-	place.http = connection.client()
+	q.http = connection.client()
 	client := sqs.New(sqs.Options{
-		Region: place.region, BaseEndpoint: place.endpoint, Credentials: place.credentials, HTTPClient: place.http,
-		Retryer: aws.NopRetryer{}, // the next look is the retry
+		Region: q.region, BaseEndpoint: q.endpoint, Credentials: q.credentials, HTTPClient: q.http,
+		Retryer: aws.NopRetryer{}, // the next probe is the retry
 	})
-	queueURL, err := place.queueURL(ctx, client)
+	queueURL, err := q.queueURL(ctx, client)
 	if err != nil {
-		return Observation{}, place.explain(target, err)
+		return Observation{}, q.explain(target, err)
 	}
-	answer, err := client.GetQueueAttributes(ctx, &sqs.GetQueueAttributesInput{
+	response, err := client.GetQueueAttributes(ctx, &sqs.GetQueueAttributesInput{
 		QueueUrl: queueURL, AttributeNames: []sqstypes.QueueAttributeName{sqstypes.QueueAttributeNameAll},
 	})
 	if err != nil {
-		return Observation{}, place.explain(target, err)
+		return Observation{}, q.explain(target, err)
 	}
-	observation, err := readAttributes(answer.Attributes)
+	observation, err := readAttributes(response.Attributes)
 	if err != nil {
-		return Observation{}, failed(ReasonUnexpectedError, "%s: the attributes of the queue %s: %s", target.Broker(), place.queue, err)
+		return Observation{}, failed(ReasonUnexpectedError, "%s: the attributes of the queue %s: %s",
+			target.Broker(), q.queue, err)
 	}
 	if observation.Pending+observation.InFlight > 0 {
-		place.readAge(ctx, &observation)
+		q.readAge(ctx, &observation)
 	}
 	return observation, nil
 }
 
-// sqsPlace is where an SQS queue is.
-type sqsPlace struct {
+// sqsQueue holds the location of an SQS queue and the credentials for it.
+type sqsQueue struct {
 	region, account, queue string
-	url                    string  // of the queue, when the DSN is that
-	endpoint               *string // nil: the service's own in the region
+	url                    string  // set if the DSN is a queue URL
+	endpoint               *string // nil for the default regional endpoint
 	credentials            aws.CredentialsProvider
 	http                   *http.Client
 }
 
 var serviceHost = regexp.MustCompile(`^sqs\.([\w-]+)\.amazonaws\.(?:com|com\.cn|eu)$`)
 
-// readSQS reads the DSN as Symfony's SQS transport does.
-func readSQS(target Target) (sqsPlace, error) {
+// parseSQS interprets the DSN as Symfony's SQS transport does.
+func parseSQS(target Target) (sqsQueue, error) {
 	dsn := target.dsn
 	user, password := dsn.Login()
 	host, parts := dsn.Host, strings.Split(strings.Trim(dsn.Path, "/"), "/")
-	place := sqsPlace{
+	q := sqsQueue{
 		region:  target.option("region", "eu-west-1"),
 		account: target.option("account", ""),
 		queue:   cmp.Or(target.Place.Queue, target.option("queue_name", "messages")),
 		credentials: credentials.NewStaticCredentialsProvider(
-			cmp.Or(user, target.option("access_key", "")), cmp.Or(password, target.option("secret_key", "")), target.option("session_token", "")),
+			cmp.Or(user, target.option("access_key", "")), cmp.Or(password, target.option("secret_key", "")),
+			target.option("session_token", "")),
 	}
 	if len(parts) == 2 {
-		place.account = parts[0]
+		q.account = parts[0]
 	}
 	if found := serviceHost.FindStringSubmatch(host); found != nil {
-		place.region = found[1]
+		q.region = found[1]
 		if len(parts) == 2 && target.Place.Queue == "" {
-			place.url = "https://" + host + "/" + strings.Join(parts, "/")
+			q.url = "https://" + host + "/" + strings.Join(parts, "/")
 		}
 	} else if host != "default" && host != "" {
 		scheme := "https://"
 		if target.option("sslmode", "") == "disable" {
 			scheme = "http://"
 		}
-		place.endpoint = aws.String(scheme + host)
+		q.endpoint = aws.String(scheme + host)
 	}
-	if endpoint := target.option("endpoint", ""); endpoint != "" && place.url == "" {
-		place.endpoint = aws.String(endpoint)
+	if endpoint := target.option("endpoint", ""); endpoint != "" && q.url == "" {
+		q.endpoint = aws.String(endpoint)
 	}
-	if retrieved, err := place.credentials.Retrieve(context.Background()); err != nil || !retrieved.HasKeys() {
-		return sqsPlace{}, failed(ReasonAuthenticationFailed, "the DSN has no access_key and secret_key: the operator looks with the Secret's own credentials only")
+	if retrieved, err := q.credentials.Retrieve(context.Background()); err != nil || !retrieved.HasKeys() {
+		return sqsQueue{}, failed(ReasonAuthenticationFailed,
+			"the DSN has no access_key and secret_key: "+
+				"add them, because the operator never uses its own AWS credentials")
 	}
-	return place, nil
+	return q, nil
 }
 
-func (p sqsPlace) queueURL(ctx context.Context, client *sqs.Client) (*string, error) {
-	if p.url != "" {
-		return &p.url, nil
+func (q sqsQueue) queueURL(ctx context.Context, client *sqs.Client) (*string, error) {
+	if q.url != "" {
+		return &q.url, nil
 	}
-	input := &sqs.GetQueueUrlInput{QueueName: &p.queue}
-	if p.account != "" {
-		input.QueueOwnerAWSAccountId = &p.account
+	input := &sqs.GetQueueUrlInput{QueueName: &q.queue}
+	if q.account != "" {
+		input.QueueOwnerAWSAccountId = &q.account
 	}
-	answer, err := client.GetQueueUrl(ctx, input)
+	response, err := client.GetQueueUrl(ctx, input)
 	if err != nil {
 		return nil, err
 	}
-	return answer.QueueUrl, nil
+	return response.QueueUrl, nil
 }
 
 func readAttributes(attributes map[string]string) (Observation, error) {
@@ -173,46 +177,56 @@ func readAttributes(attributes map[string]string) (Observation, error) {
 	return observation, nil
 }
 
-// explain says what an answer of the service means here.
-func (p sqsPlace) explain(target Target, err error) error {
+// explain converts an SQS API error into a Failure. Other errors are returned unchanged.
+func (q sqsQueue) explain(target Target, err error) error {
 	var (
-		missing *sqstypes.QueueDoesNotExist
-		answer  smithy.APIError
-		reply   *smithyhttp.ResponseError
+		missing  *sqstypes.QueueDoesNotExist
+		response smithy.APIError
+		reply    *smithyhttp.ResponseError
 	)
 	if errors.As(err, &missing) {
-		return failed(ReasonQueueNotFound, "%s has no queue %s in the region %s: check observe.queue, or the DSN's path", target.Broker(), p.queue, p.region)
+		return failed(ReasonQueueNotFound,
+			"%s has no queue %s in the region %s: check observe.queue, or the DSN's path",
+			target.Broker(), q.queue, q.region)
 	}
-	if !errors.As(err, &answer) {
+	if !errors.As(err, &response) {
 		return err
 	}
-	code := answer.ErrorCode()
+	code := response.ErrorCode()
 	switch {
 	case strings.Contains(code, "NonExistentQueue"), strings.Contains(code, "QueueDoesNotExist"):
-		return failed(ReasonQueueNotFound, "%s has no queue %s in the region %s: check observe.queue, or the DSN's path", target.Broker(), p.queue, p.region)
+		return failed(ReasonQueueNotFound,
+			"%s has no queue %s in the region %s: check observe.queue, or the DSN's path",
+			target.Broker(), q.queue, q.region)
 	case strings.Contains(code, "AccessDenied"):
-		return failed(ReasonPermissionDenied, "%s: allow sqs:GetQueueUrl and sqs:GetQueueAttributes on the queue %s to the user of the DSN", target.Broker(), p.queue)
-	case refusesCredentials(code):
-		return failed(ReasonAuthenticationFailed, "%s refused the credentials of the DSN (%s)", target.Broker(), credentialCodes.FindString(code))
+		return failed(ReasonPermissionDenied,
+			"%s: allow sqs:GetQueueUrl and sqs:GetQueueAttributes on the queue %s to the user of the DSN",
+			target.Broker(), q.queue)
+	case isCredentialError(code):
+		return failed(ReasonAuthenticationFailed, "%s refused the credentials of the DSN (%s)",
+			target.Broker(), credentialCodes.FindString(code))
 	case errors.As(err, &reply) && reply.HTTPStatusCode() >= 500:
 		return failed(ReasonUnexpectedError, "%s answered with the status %d", target.Broker(), reply.HTTPStatusCode())
 	}
-	return failed(ReasonUnexpectedError, "%s refused: %s", target.Broker(), shownCode(code))
+	return failed(ReasonUnexpectedError, "%s refused: %s", target.Broker(), displayCode(code))
 }
 
-// knownCodes are what SQS and CloudWatch refuse with beside what is explained. Another text is a
-// word of whatever server answers there.
-var knownCodes = regexp.MustCompile(`RequestThrottled|Throttl(ing|ed)(Exception)?|TooManyRequests(Exception)?|OverLimit|InternalFailure|InternalServiceFault|ServiceUnavailable|` +
-	`OptInRequired|RequestExpired|InvalidAction|InvalidAddress|InvalidAttributeName|InvalidParameter(Value|Combination)|InvalidQueryParameter|InvalidSecurity|` +
-	`MissingAction|MissingParameter|MissingRequiredParameter|UnsupportedOperation|ValidationError|KmsDisabled|KmsAccessDenied|KmsNotFound|KmsOptInRequired|KmsThrottled|KmsInvalidState|KmsInvalidKeyUsage`)
+// knownCodes matches the other SQS and CloudWatch error codes that may appear in messages. Arbitrary
+// server text is never displayed.
+var knownCodes = regexp.MustCompile(`RequestThrottled|Throttl(ing|ed)(Exception)?|TooManyRequests(Exception)?|` +
+	`OverLimit|InternalFailure|InternalServiceFault|ServiceUnavailable|OptInRequired|RequestExpired|InvalidAction|` +
+	`InvalidAddress|InvalidAttributeName|InvalidParameter(Value|Combination)|InvalidQueryParameter|InvalidSecurity|` +
+	`MissingAction|MissingParameter|MissingRequiredParameter|UnsupportedOperation|ValidationError|KmsDisabled|` +
+	`KmsAccessDenied|KmsNotFound|KmsOptInRequired|KmsThrottled|KmsInvalidState|KmsInvalidKeyUsage`)
 
-// shownCode is a code as it may be shown.
-func shownCode(code string) string {
-	return cmp.Or(knownCodes.FindString(code), "a code that it does not have at AWS")
+// displayCode returns the known part of an error code, or a placeholder.
+func displayCode(code string) string {
+	return cmp.Or(knownCodes.FindString(code), "an unknown error code")
 }
 
-// refusesCredentials says that the code of an answer of AWS is about them: a wrong key, a wrong
-// secret, an old token. Its services have several names for each.
-func refusesCredentials(code string) bool { return credentialCodes.MatchString(code) }
+// isCredentialError reports whether an AWS error code means a wrong key, a wrong secret or an expired
+// token. The codes vary between services.
+func isCredentialError(code string) bool { return credentialCodes.MatchString(code) }
 
-var credentialCodes = regexp.MustCompile("InvalidClientTokenId|UnrecognizedClient|InvalidSignature|SignatureDoesNotMatch|IncompleteSignature|MissingAuthenticationToken|ExpiredToken")
+var credentialCodes = regexp.MustCompile(`InvalidClientTokenId|UnrecognizedClient|InvalidSignature|` +
+	`SignatureDoesNotMatch|IncompleteSignature|MissingAuthenticationToken|ExpiredToken`)

@@ -17,7 +17,7 @@ import (
 	"github.com/messaginginbox/operator/test/must"
 )
 
-func TestSQSCountsMessagesByState(t *testing.T) {
+func TestSQS_CountsMessagesByState(t *testing.T) {
 	t.Parallel()
 	server := brokers.Run(t, brokers.StartSQS)
 	client := sqsClient(server)
@@ -34,7 +34,8 @@ func TestSQSCountsMessagesByState(t *testing.T) {
 		if n >= 6 {
 			delay = 900
 		}
-		must.Get(client.SendMessage(t.Context(), &sqs.SendMessageInput{QueueUrl: queue, MessageBody: aws.String(strconv.Itoa(n)), DelaySeconds: delay})).Or(t)
+		must.Get(client.SendMessage(t.Context(), &sqs.SendMessageInput{QueueUrl: queue,
+			MessageBody: aws.String(strconv.Itoa(n)), DelaySeconds: delay})).Or(t)
 	}
 	must.Get(client.ReceiveMessage(t.Context(), &sqs.ReceiveMessageInput{QueueUrl: queue, MaxNumberOfMessages: 2})).Or(t)
 	at := "@" + server.Address()
@@ -42,35 +43,46 @@ func TestSQSCountsMessagesByState(t *testing.T) {
 		dsn   string
 		place probe.Place
 	}{
-		"by the DSN's path":  {"sqs://key:hunter2" + at + "/orders?sslmode=disable", probe.Place{}},
-		"by the DSN's query": {"sqs://" + server.Address() + "?sslmode=disable&queue_name=orders&access_key=key&secret_key=hunter2", probe.Place{}},
-		"by an endpoint":     {"sqs://default/orders?access_key=key&secret_key=hunter2&endpoint=http://" + server.Address(), probe.Place{}},
-		"by the resource":    {"sqs://key:hunter2" + at + "?sslmode=disable", probe.Place{Queue: "orders"}},
+		"by the DSN's path": {"sqs://key:hunter2" + at + "/orders?sslmode=disable", probe.Place{}},
+		"by the DSN's query": {
+			"sqs://" + server.Address() + "?sslmode=disable&queue_name=orders&access_key=key&secret_key=hunter2",
+			probe.Place{},
+		},
+		"by an endpoint": {
+			"sqs://default/orders?access_key=key&secret_key=hunter2&endpoint=http://" + server.Address(), probe.Place{},
+		},
+		"by the resource": {"sqs://key:hunter2" + at + "?sslmode=disable", probe.Place{Queue: "orders"}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			mustSee(t, look(t, target(t, redelivery.SQS, tested.dsn, tested.place)), probe.Observation{
+			mustSee(t, mustProbe(t, target(t, redelivery.SQS, tested.dsn, tested.place)), probe.Observation{
 				Pending: 4, Delayed: 3, InFlight: 2,
-				Settings:   probe.Settings{VisibilityTimeout: of(90 * time.Minute), Retention: of(14 * 24 * time.Hour), DeliveryLimit: of(int64(7)), KeepsHandled: true},
+				Settings: probe.Settings{VisibilityTimeout: of(90 * time.Minute), Retention: of(14 * 24 * time.Hour),
+					DeliveryLimit: of(int64(7)), KeepsHandled: true},
 				AgeUnknown: true,
-				Gaps:       []string{"the age of the oldest message is not known: CloudWatch cannot be reached, or does not speak its protocol: check the network policy and, in a VPC, its endpoint for monitoring"},
+				Gaps: []string{"the age of the oldest message is not known: " +
+					"CloudWatch cannot be reached or sent an invalid response: " +
+					"check the network policy and any VPC endpoint for CloudWatch"},
 			})
 		})
 	}
 	t.Run("no such queue", func(t *testing.T) {
-		mustFail(t, target(t, redelivery.SQS, "sqs://key:hunter2"+at+"/nothing?sslmode=disable", probe.Place{}), probe.ReasonQueueNotFound, "nothing")
+		mustFail(t, target(t, redelivery.SQS, "sqs://key:hunter2"+at+"/nothing?sslmode=disable", probe.Place{}),
+			probe.ReasonQueueNotFound, "nothing")
 	})
 	t.Run("a queue that is deleted meanwhile", func(t *testing.T) {
-		there := target(t, redelivery.SQS, "sqs://key:hunter2"+at+"/dead?sslmode=disable", probe.Place{})
-		look(t, there)
+		tgt := target(t, redelivery.SQS, "sqs://key:hunter2"+at+"/dead?sslmode=disable", probe.Place{})
+		mustProbe(t, tgt)
 		url := queueURL(t, client, "dead")
 		must.Get(client.DeleteQueue(t.Context(), &sqs.DeleteQueueInput{QueueUrl: url})).Or(t)
-		mustFail(t, there, probe.ReasonQueueNotFound, "dead")
+		mustFail(t, tgt, probe.ReasonQueueNotFound, "dead")
 	})
 	t.Run("no credentials", func(t *testing.T) {
-		mustFail(t, target(t, redelivery.SQS, "sqs://"+server.Address()+"/orders?sslmode=disable", probe.Place{}), probe.ReasonAuthenticationFailed, "access_key")
+		mustFail(t, target(t, redelivery.SQS, "sqs://"+server.Address()+"/orders?sslmode=disable", probe.Place{}),
+			probe.ReasonAuthenticationFailed, "access_key")
 	})
-	t.Run("nobody on the port", func(t *testing.T) {
-		mustFail(t, target(t, redelivery.SQS, "sqs://key:hunter2@127.0.0.1:1/orders?sslmode=disable", probe.Place{}), probe.ReasonUnreachable, "127.0.0.1:1")
+	t.Run("connection refused", func(t *testing.T) {
+		mustFail(t, target(t, redelivery.SQS, "sqs://key:hunter2@127.0.0.1:1/orders?sslmode=disable", probe.Place{}),
+			probe.ReasonUnreachable, "127.0.0.1:1")
 	})
 }
 
@@ -89,6 +101,7 @@ func sqsClient(server *brokers.SQS) *sqs.Client {
 
 func createQueue(t testing.TB, server *brokers.SQS, name string, attributes map[string]string) *string {
 	t.Helper()
-	made := must.Get(sqsClient(server).CreateQueue(t.Context(), &sqs.CreateQueueInput{QueueName: &name, Attributes: attributes})).Or(t)
+	made := must.Get(sqsClient(server).CreateQueue(t.Context(),
+		&sqs.CreateQueueInput{QueueName: &name, Attributes: attributes})).Or(t)
 	return made.QueueUrl
 }

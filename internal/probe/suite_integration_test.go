@@ -26,29 +26,30 @@ func target(t testing.TB, transportType redelivery.Type, url string, place probe
 	return must.Get(probe.NewTarget("orders", transportType, url, place)).Or(t)
 }
 
-// patience is for a server that a busy machine holds up, or that has nothing to tell yet.
-const patience = 2 * time.Minute
+// retryTimeout is how long tests wait for a server that is slow or has no statistics yet.
+const retryTimeout = 2 * time.Minute
 
-// isLate says that a time limit of the look was over, which an honest server can miss on a busy machine.
-func isLate(err error) bool {
+// isTimeout reports whether a probe timed out, which a healthy server can cause on a busy machine.
+func isTimeout(err error) bool {
 	var failure *probe.Failure
-	return errors.As(err, &failure) && (failure.Reason == probe.ReasonNoAnswer || strings.Contains(failure.Message, "no answer in time"))
+	return errors.As(err, &failure) && (failure.Reason == probe.ReasonNoAnswer ||
+		strings.Contains(failure.Message, "no answer in time"))
 }
 
-// look looks until a look was in time. Gaps that tell of a time limit are expected ones.
-func look(t testing.TB, target probe.Target, expected ...string) probe.Observation {
+// mustProbe probes target and retries after timeouts. expected lists timeout gaps to accept.
+func mustProbe(t testing.TB, target probe.Target, expected ...string) probe.Observation {
 	t.Helper()
-	return lookAfter(t, func() {}, target, expected...)
+	return mustProbeAfter(t, func() {}, target, expected...)
 }
 
-// lookAfter is look with something that comes before each try.
-func lookAfter(t testing.TB, prepare func(), target probe.Target, expected ...string) (seen probe.Observation) {
+// mustProbeAfter is like mustProbe, but calls prepare before each attempt.
+func mustProbeAfter(t testing.TB, prepare func(), target probe.Target, expected ...string) (seen probe.Observation) {
 	t.Helper()
 	var err error
-	wait.Within(patience, 100*time.Millisecond, func() bool {
+	wait.Within(retryTimeout, 100*time.Millisecond, func() bool {
 		prepare()
 		seen, err = probe.Probe(t.Context(), target)
-		return !isLate(err) && !slices.ContainsFunc(seen.Gaps, func(gap string) bool {
+		return !isTimeout(err) && !slices.ContainsFunc(seen.Gaps, func(gap string) bool {
 			return strings.Contains(gap, "within 1s") && !slices.Contains(expected, gap)
 		})
 	})
@@ -56,8 +57,8 @@ func lookAfter(t testing.TB, prepare func(), target probe.Target, expected ...st
 	return seen
 }
 
-// mustFail expects a failure of the reason whose message has all of the words, and returns the message. A busy broker may first have
-// another one.
+// mustFail waits for a failure with the given reason whose message contains all of words, and returns
+// the message. A busy broker may fail differently at first.
 func mustFail(t testing.TB, target probe.Target, reason string, words ...string) string {
 	t.Helper()
 	var (
@@ -65,16 +66,17 @@ func mustFail(t testing.TB, target probe.Target, reason string, words ...string)
 		err     error
 		failure *probe.Failure
 	)
-	wait.Within(patience, 100*time.Millisecond, func() bool {
+	wait.Within(retryTimeout, 100*time.Millisecond, func() bool {
 		seen, err = probe.Probe(t.Context(), target)
 		if !errors.As(err, &failure) {
 			return true
 		}
-		isWanted := failure.Reason == reason && !slices.ContainsFunc(words, func(word string) bool { return !strings.Contains(failure.Message, word) })
-		return isWanted || !isLate(err) && failure.Reason != probe.ReasonUnexpectedError
+		isWanted := failure.Reason == reason &&
+			!slices.ContainsFunc(words, func(word string) bool { return !strings.Contains(failure.Message, word) })
+		return isWanted || !isTimeout(err) && failure.Reason != probe.ReasonUnexpectedError
 	})
 	if failure == nil || err == nil {
-		t.Fatalf("the probe saw %s and failed with %v, want a failure %s", shown(seen), err, reason)
+		t.Fatalf("the probe saw %s and failed with %v, want a failure %s", formatObservation(seen), err, reason)
 	}
 	if failure.Reason != reason {
 		t.Errorf("reason %s (%s), want %s", failure.Reason, failure.Message, reason)
@@ -86,13 +88,13 @@ func mustFail(t testing.TB, target probe.Target, reason string, words ...string)
 	return failure.Message
 }
 
-// mustSee compares everything that was seen.
+// mustSee requires the observations to be equal.
 func mustSee(t testing.TB, seen, want probe.Observation) {
 	t.Helper()
-	must.Equal(t, shown(seen), shown(want), "seen")
+	must.Equal(t, formatObservation(seen), formatObservation(want), "seen")
 }
 
-func shown(seen probe.Observation) string {
+func formatObservation(seen probe.Observation) string {
 	text, err := json.MarshalIndent(seen, "", " ")
 	if err != nil {
 		return err.Error()
@@ -102,8 +104,8 @@ func shown(seen probe.Observation) string {
 
 func of[T any](value T) *T { return &value }
 
-// measured expects that a look takes under 20 MB of memory even if none of it were ever
-// freed, and in a benchmark under a second: a test may run on a busy machine.
+// measured probes target and requires total allocations below 20 MB. The one-second limit applies
+// only in benchmarks, because tests may run on a busy machine.
 func measured(t testing.TB, target probe.Target) probe.Observation {
 	t.Helper()
 	var (
@@ -112,13 +114,13 @@ func measured(t testing.TB, target probe.Target) probe.Observation {
 		seen          probe.Observation
 		err           error
 	)
-	wait.Within(patience, 100*time.Millisecond, func() bool {
+	wait.Within(retryTimeout, 100*time.Millisecond, func() bool {
 		runtime.ReadMemStats(&before)
 		started := time.Now()
 		seen, err = probe.Probe(t.Context(), target)
 		took = time.Since(started)
 		runtime.ReadMemStats(&after)
-		return !isLate(err)
+		return !isTimeout(err)
 	})
 	must.Succeed(t, err)
 	_, timed := t.(*testing.B)
@@ -128,15 +130,14 @@ func measured(t testing.TB, target probe.Target) probe.Observation {
 	return seen
 }
 
-// eventually looks until the counts are the wanted ones: a broker's statistics lag, and those of a new queue
-// are missing at first.
+// eventually probes until the counts match. Broker statistics lag, and a new queue has none at first.
 func eventually(t testing.TB, target probe.Target, want probe.Observation) {
 	t.Helper()
 	var seen probe.Observation
 	var err error
-	wait.Within(patience, 100*time.Millisecond, func() bool {
+	wait.Within(retryTimeout, 100*time.Millisecond, func() bool {
 		seen, err = probe.Probe(t.Context(), target)
-		return err == nil && shown(seen) == shown(want)
+		return err == nil && formatObservation(seen) == formatObservation(want)
 	})
 	must.Succeed(t, err)
 	mustSee(t, seen, want)
@@ -147,13 +148,13 @@ func sharedDatabase(t testing.TB) string {
 	return postgres.Shared(t).NewDatabase(t)
 }
 
-// trusting is the target that trusts the authority; nil is none.
-func trusting(t testing.TB, target probe.Target, authority []byte) probe.Target {
+// withCA returns a copy of target that trusts the CA, which may be nil.
+func withCA(t testing.TB, target probe.Target, ca []byte) probe.Target {
 	t.Helper()
-	if authority == nil {
+	if ca == nil {
 		return target
 	}
-	return must.Get(target.WithAuthorities(authority)).Or(t)
+	return must.Get(target.WithAuthorities(ca)).Or(t)
 }
 
 const (

@@ -2,5 +2,5 @@ package probe
 
 import "github.com/messaginginbox/operator/internal/redelivery"
 
-// A sync transport keeps no messages at which one could look.
+// Sync transports cannot be probed: they store no messages.
 func init() { register(redelivery.Sync, kind{}) }

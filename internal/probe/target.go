@@ -2,75 +2,83 @@ package probe
 
 import (
 	"cmp"
+	"context"
 	"crypto/sha256"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"net/url"
+	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/messaginginbox/operator/internal/broker/dsn"
 	"github.com/messaginginbox/operator/internal/database"
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
-// Place says where on the broker the messages are. What is empty follows from the URL,
-// else from Symfony's defaults.
+// Place locates a transport's messages on its broker. Empty fields are taken from the URL, then from
+// Symfony's defaults.
 type Place struct {
-	VirtualHost string `json:"virtualHost,omitempty"` // of an amqp queue
-	Queue       string `json:"queue,omitempty"`       // of an amqp or sqs transport, the tube of beanstalkd
-	Stream      string `json:"stream,omitempty"`      // of redis
-	Group       string `json:"group,omitempty"`       // of redis
-	Table       string `json:"table,omitempty"`       // of doctrine, schema.table when a dot is in it
-	QueueName   string `json:"queueName,omitempty"`   // of doctrine
+	VirtualHost string `json:"virtualHost,omitempty"` // AMQP
+	Queue       string `json:"queue,omitempty"`       // AMQP or SQS queue, or beanstalkd tube
+	Stream      string `json:"stream,omitempty"`      // Redis
+	Group       string `json:"group,omitempty"`       // Redis
+	Table       string `json:"table,omitempty"`       // Doctrine: "table" or "schema.table"
+	QueueName   string `json:"queueName,omitempty"`   // Doctrine
 }
 
-// Target is one transport to look at. It holds credentials and shows them nowhere.
+// Target is a transport to probe. It holds credentials but never prints them.
 type Target struct {
-	// Transport is its name.
+	// Transport is the transport's name.
 	Transport string
 	// Type of the transport.
 	Type redelivery.Type
 	// Place on the broker.
 	Place Place
-	// RedeliverTimeout after which a delivered message of a doctrine or redis transport
-	// counts as stuck.
+	// RedeliverTimeout is the time after which a delivered Doctrine or Redis message counts as stuck.
 	RedeliverTimeout time.Duration
-	// LargestReply of redis that is read, in bytes; 0: what a look needs.
+	// LargestReply limits the size of a Redis reply, in bytes. If 0, the limit is 4 MiB.
 	LargestReply int64
 
-	rawURL      string
-	dsn         *dsn.DSN
-	management  *url.URL // of RabbitMQ, when the URL is that of its management API
-	database    *pooled  // of a doctrine transport
-	authorities *database.CABundle
-	client      *database.ClientCertificate // nil: none is shown
-	sentinel    sentinelLogin               // zero: none is sent
-	before      *Observation                // of the last look that succeeded; nil: none is known
+	rawURL     string
+	dsn        *dsn.DSN
+	management *url.URL // set if the URL is a RabbitMQ management API URL
+	database   *pooled  // set for Doctrine transports
+	caBundle   *database.CABundle
+	client     *database.ClientCertificate // optional
+	sentinel   sentinelLogin               // optional
+	previous   *Observation                // last successful observation, if any
 }
 
-// NewTarget understands the URL of a transport: its DSN with the query's options, or for
-// amqp also the URL of RabbitMQ's management API. For doctrine see NewDoctrineTarget. The
-// error is a *Failure.
+// NewTarget creates a Target from a transport's DSN or, for AMQP, a RabbitMQ management API URL. For
+// Doctrine, use NewDoctrineTarget. Errors are of type *Failure.
 func NewTarget(name string, transportType redelivery.Type, rawURL string, place Place) (Target, error) {
-	target := Target{Transport: name, Type: transportType, Place: place, RedeliverTimeout: redelivery.RedeliverTimeout.Default}
+	target := Target{Transport: name, Type: transportType, Place: place,
+		RedeliverTimeout: redelivery.RedeliverTimeout.Default}
 	rawURL = strings.TrimSpace(rawURL)
-	if !InDatabase(transportType) && isAmbiguous(transportType, rawURL) { // the DSN of a doctrine transport has no login
-		return Target{}, failed(ReasonInvalidURL, "the URL is ambiguous: in a user name, password or option write @ as %%40, / as %%2F, ? as %%3F, # as %%23 and , as %%2C")
+	if !InDatabase(transportType) && isAmbiguous(transportType, rawURL) { // Doctrine DSNs have no credentials
+		return Target{}, failed(ReasonInvalidURL,
+			"the URL is ambiguous: in a user name, password or option write @ as %%40, / as %%2F, ? as %%3F, "+
+				"# as %%23 and , as %%2C")
 	}
 	target.rawURL, target.dsn = rawURL, dsn.Parse(rawURL)
 	if readURL := kinds[transportType].readURL; readURL != nil {
-		understood, err := readURL(&target, rawURL)
+		recognized, err := readURL(&target, rawURL)
 		if err != nil {
 			return Target{}, err
 		}
-		if understood {
+		if recognized {
 			return target, nil
 		}
 	}
 	if found := target.dsn.Type; found != transportType {
-		return Target{}, failed(ReasonInvalidURL, "the URL is not one of a transport of type %s: expected %s", transportType, kinds[transportType].url)
+		return Target{}, failed(ReasonInvalidURL, "the URL is not valid for a transport of type %s: expected %s",
+			transportType, kinds[transportType].url)
 	}
 	if timeout := target.duration(redelivery.RedeliverTimeout); timeout != nil {
 		target.RedeliverTimeout = *timeout
@@ -78,7 +86,7 @@ func NewTarget(name string, transportType redelivery.Type, rawURL string, place 
 	return target, nil
 }
 
-// Broker is the address without credentials: targets with the same one share a broker.
+// Broker returns the broker's address without credentials.
 func (t Target) Broker() string {
 	switch {
 	case t.database != nil:
@@ -92,33 +100,33 @@ func (t Target) Broker() string {
 	}
 }
 
-// sharedBroker is the same for targets that are looked at one after the other, and whose
-// silence is one.
-func (t Target) sharedBroker() string {
-	if sharedBroker := kinds[t.Type].sharedBroker; sharedBroker != nil {
-		return sharedBroker(t)
+// brokerKey identifies the broker. Targets with the same key are probed one at a time and share a
+// timeout count.
+func (t Target) brokerKey() string {
+	if brokerKey := kinds[t.Type].brokerKey; brokerKey != nil {
+		return brokerKey(t)
 	}
 	return t.Broker()
 }
 
-// silentAlone says that others at the same broker may answer although this target does not.
-func (t Target) silentAlone() bool {
-	silentAlone := kinds[t.Type].silentAlone
-	return silentAlone != nil && silentAlone(t)
+// timesOutAlone reports whether t can time out while other targets on its broker respond.
+func (t Target) timesOutAlone() bool {
+	timesOutAlone := kinds[t.Type].timesOutAlone
+	return timesOutAlone != nil && timesOutAlone(t)
 }
 
-// String is the broker: a Target that is printed shows no credential.
+// String returns the transport name and broker address, without credentials.
 func (t Target) String() string { return t.Transport + " at " + t.Broker() }
 
 // GoString is String, so that %#v is redacted too.
 func (t Target) GoString() string { return t.String() }
 
-// option of the DSN, else the default.
-func (t Target) option(name, byDefault string) string {
-	return cmp.Or(t.dsn.Option(name), byDefault)
+// option returns a DSN option, or fallback if it is not set.
+func (t Target) option(name, fallback string) string {
+	return cmp.Or(t.dsn.Option(name), fallback)
 }
 
-// subOptions are the options NAME[KEY] of the DSN by their keys.
+// subOptions returns the DSN options of the form name[key], indexed by key.
 func (t Target) subOptions(name string) map[string]string {
 	values := map[string]string{}
 	for _, option := range t.dsn.Query {
@@ -129,9 +137,8 @@ func (t Target) subOptions(name string) map[string]string {
 	return values
 }
 
-// WithAuthorities returns the same target, of which the certificate must be signed by one
-// of the authorities, in PEM. Else the system's count, or for a database what its URL says.
-// The error is a *Failure.
+// WithAuthorities returns a copy of t that verifies the server against a PEM CA bundle, instead of
+// the system CAs or those in a database URL. Errors are of type *Failure.
 func (t Target) WithAuthorities(pem []byte) (Target, error) {
 	if t.database != nil {
 		config, err := t.database.config.WithCA(pem)
@@ -141,7 +148,7 @@ func (t Target) WithAuthorities(pem []byte) (Target, error) {
 		t.database = t.database.with(config)
 		return t, nil
 	}
-	if t.authorities = database.ParseCABundle(pem); t.authorities == nil {
+	if t.caBundle = database.ParseCABundle(pem); t.caBundle == nil {
 		return Target{}, failed(ReasonInvalidURL, "no certificate in PEM: it must begin with -----BEGIN CERTIFICATE-----")
 	}
 	return t, nil
@@ -150,8 +157,8 @@ func (t Target) WithAuthorities(pem []byte) (Target, error) {
 // Declared are the settings of the transport that its DSN declares.
 type Declared map[*redelivery.Definition]time.Duration
 
-// Declared reads the options of the DSN that decide windows. Symfony prefers them to
-// options in its configuration, but for the types in which options win.
+// Declared returns the DSN options that affect the redelivery window. For most transport types,
+// Symfony prefers them to the options in its configuration.
 func (t Target) Declared() Declared {
 	declared := Declared{}
 	for _, setting := range t.Type.Settings() {
@@ -165,8 +172,8 @@ func (t Target) Declared() Declared {
 	return declared
 }
 
-// DeclareRedeliverTimeout takes the one that is declared beside the URL. Of it and the DSN's
-// own the larger counts; the default counts only where neither is known.
+// DeclareRedeliverTimeout replaces the default timeout with the declared value. If the DSN also sets
+// a timeout, the larger value applies.
 func (t *Target) DeclareRedeliverTimeout(declared time.Duration) {
 	if t.duration(redelivery.RedeliverTimeout) == nil {
 		t.RedeliverTimeout = declared
@@ -174,13 +181,13 @@ func (t *Target) DeclareRedeliverTimeout(declared time.Duration) {
 	t.RedeliverTimeout = max(t.RedeliverTimeout, declared)
 }
 
-// duration is a setting in the DSN; nil when it is not there, or is no number that counts.
+// duration returns a setting's value in the DSN, or nil if it is missing or invalid.
 func (t Target) duration(setting *redelivery.Definition) *time.Duration {
-	own := t.time(setting.Option, setting.Unit)
+	own := t.durationOption(setting.Option, setting.Unit)
 	if setting.Beside == "" {
 		return own
 	}
-	beside := t.time(setting.Beside, setting.Unit)
+	beside := t.durationOption(setting.Beside, setting.Unit)
 	if own == nil && beside == nil {
 		return nil
 	}
@@ -188,10 +195,11 @@ func (t Target) duration(setting *redelivery.Definition) *time.Duration {
 	return &together
 }
 
-// time is an option of the DSN; nil like a duration.
-func (t Target) time(option string, unit time.Duration) *time.Duration {
+// durationOption parses a DSN option as a number of units. It returns nil if the option is missing or
+// invalid.
+func (t Target) durationOption(option string, unit time.Duration) *time.Duration {
 	number, err := strconv.ParseFloat(t.option(option, ""), 64)
-	// Beyond a hundred years it is no setting but a mistake, and would overflow.
+	// Reject more than 100 years, which is a mistake and could overflow.
 	if err != nil || number < 0 || number*unit.Seconds() > (100*365*24*time.Hour).Seconds() {
 		return nil
 	}
@@ -199,8 +207,7 @@ func (t Target) time(option string, unit time.Duration) *time.Duration {
 	return &duration
 }
 
-// identity is a digest of all that decides what a look sees, credentials and authorities
-// included.
+// identity returns a digest of every input of a probe, including credentials and CAs.
 func (t Target) identity() string {
 	inDatabase := ""
 	if t.database != nil {
@@ -210,7 +217,8 @@ func (t Target) identity() string {
 	if t.client != nil {
 		client = t.client.Content()
 	}
-	digest := sha256.Sum256(fmt.Appendf(nil, "%q %q %q %q %q %q %q %q %q %s", t.Transport, t.Type, t.rawURL, fmt.Sprint(t.Place), inDatabase, t.authorities.Digest(), client,
+	digest := sha256.Sum256(fmt.Appendf(nil, "%q %q %q %q %q %q %q %q %q %s",
+		t.Transport, t.Type, t.rawURL, fmt.Sprint(t.Place), inDatabase, t.caBundle.Digest(), client,
 		t.sentinel.username, t.sentinel.password, t.RedeliverTimeout))
 	return hex.EncodeToString(digest[:])
 }
@@ -221,4 +229,108 @@ func identityOf(targets []Target) []string {
 		identities[i] = target.identity()
 	}
 	return identities
+}
+
+// nextNode matches the start of each additional address in a Redis cluster DSN.
+var nextNode = regexp.MustCompile(`,\s*(?:redis|valkey)s?:`)
+
+// isAmbiguous reports whether part of an unescaped password could be parsed as a host, which would
+// then appear in messages. That is the case if an @ follows the end of the URL's authority, or if a
+// Redis option contains a comma.
+func isAmbiguous(transportType redelivery.Type, rawURL string) bool {
+	_, rest, _ := strings.Cut(rawURL, ":")
+	nodes, ends := []string{rest}, "/?#"
+	if transportType == redelivery.Redis {
+		nodes, ends = nextNode.Split(rest, -1), "/?#,"
+	}
+	return slices.ContainsFunc(nodes, func(node string) bool {
+		node = strings.TrimPrefix(node, "//")
+		end := strings.IndexAny(node, ends)
+		_, query, _ := strings.Cut(node, "?")
+		return end >= 0 && strings.Contains(node[end:], "@") ||
+			transportType == redelivery.Redis && strings.Contains(query, ",")
+	})
+}
+
+// WithClientCertificate returns a copy of t that presents certificate to the server. It returns a
+// *Failure if the URL does not use TLS.
+func (t Target) WithClientCertificate(certificate *database.ClientCertificate) (Target, error) {
+	if t.database != nil {
+		config, err := t.database.config.WithClientCertificate(certificate)
+		if err != nil {
+			return Target{}, failed(reasonOf(err), "%s", err)
+		}
+		t.database = t.database.with(config)
+		return t, nil
+	}
+	tlsHint := kinds[t.Type].tlsHint
+	if tlsHint == nil {
+		return Target{}, failed(ReasonInvalidURL,
+			"a transport of type %s does not support TLS: remove observe.clientCertificateSecretRef", t.Type)
+	}
+	if change := tlsHint(t); change != "" {
+		return Target{}, failed(ReasonInvalidURL,
+			"the URL has no TLS, which leaves the client certificate unused: "+
+				"%s, or remove observe.clientCertificateSecretRef", change)
+	}
+	t.client = certificate
+	return t, nil
+}
+
+// pooled holds the arguments for obtaining a database's connection pool.
+type pooled struct {
+	config *database.Config
+	pools  *database.Pools
+	owner  string
+}
+
+func (p pooled) with(config *database.Config) *pooled {
+	p.config = config
+	return &p
+}
+
+// NewDoctrineTarget creates a Target from a Doctrine DSN or a database URL. A DSN refers to a
+// connection that only the application knows, so the inbox database is assumed. A database URL
+// inherits the inbox's CA bundle unless it specifies otherwise. Connections are taken from pools on
+// behalf of owner.
+func NewDoctrineTarget(name, rawURL string, place Place, inbox *database.Config, pools *database.Pools, owner string) (Target, error) {
+	config, dsn := inbox, ""
+	if trimmed := strings.TrimSpace(rawURL); strings.HasPrefix(trimmed, "doctrine:") {
+		dsn = trimmed
+	} else {
+		parsed, err := database.Parse(trimmed)
+		if err == nil && inbox != nil {
+			parsed, err = parsed.WithCAOf(inbox)
+		}
+		if err != nil {
+			return Target{}, failed(reasonOf(err), "the URL must be %s: %s", kinds[redelivery.Doctrine].url, err)
+		}
+		config = parsed
+	}
+	target, err := NewTarget(name, redelivery.Doctrine, dsn, place)
+	if err != nil {
+		return Target{}, err
+	}
+	if config == nil {
+		return Target{}, failed(ReasonInvalidURL, "the DSN names no database, and the inbox database is unknown")
+	}
+	target.database = &pooled{config: config, pools: pools, owner: owner}
+	return target, nil
+}
+
+// InInboxDatabase reports whether a Doctrine target uses the inbox's own connection.
+func (t Target) InInboxDatabase() bool { return t.rawURL != "" }
+
+// Open returns the connection pool of a Doctrine target. It waits for the first connection, because
+// returning early would report the database as unreachable.
+func (t Target) Open(ctx context.Context) (*pgxpool.Pool, error) {
+	return t.database.pools.Await(ctx, t.database.owner, t.database.config)
+}
+
+func reasonOf(err error) string {
+	var invalid *database.URLError
+	if errors.As(err, &invalid) {
+		return invalid.Reason
+	}
+	return ReasonInvalidURL
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/messaginginbox/operator/test/must"
 )
 
-func TestAMessageIsStuckAfterTheRedeliverTimeoutThatIsKnown(t *testing.T) {
+func TestTarget_RedeliverTimeout(t *testing.T) {
 	for name, tested := range map[string]struct {
 		transportType redelivery.Type
 		url           string
@@ -17,11 +17,21 @@ func TestAMessageIsStuckAfterTheRedeliverTimeoutThatIsKnown(t *testing.T) {
 		want          time.Duration
 	}{
 		"neither declared nor in the DSN: Symfony's hour": {redelivery.Redis, "redis://host/orders", 0, time.Hour},
-		"in the DSN":                                 {redelivery.Redis, "redis://host/orders?redeliver_timeout=120", 0, 2 * time.Minute},
-		"declared shorter than the default":          {redelivery.Redis, "redis://host/orders", 2 * time.Minute, 2 * time.Minute},
-		"declared longer than the default":           {redelivery.Redis, "redis://host/orders", 2 * time.Hour, 2 * time.Hour},
-		"declared shorter than in the DSN":           {redelivery.Redis, "redis://host/orders?redeliver_timeout=300", 2 * time.Minute, 5 * time.Minute},
-		"declared longer than in the DSN":            {redelivery.Redis, "redis://host/orders?redeliver_timeout=60", 2 * time.Minute, 2 * time.Minute},
+		"in the DSN": {
+			redelivery.Redis, "redis://host/orders?redeliver_timeout=120", 0, 2 * time.Minute,
+		},
+		"declared shorter than the default": {
+			redelivery.Redis, "redis://host/orders", 2 * time.Minute, 2 * time.Minute,
+		},
+		"declared longer than the default": {
+			redelivery.Redis, "redis://host/orders", 2 * time.Hour, 2 * time.Hour,
+		},
+		"declared shorter than in the DSN": {
+			redelivery.Redis, "redis://host/orders?redeliver_timeout=300", 2 * time.Minute, 5 * time.Minute,
+		},
+		"declared longer than in the DSN": {
+			redelivery.Redis, "redis://host/orders?redeliver_timeout=60", 2 * time.Minute, 2 * time.Minute,
+		},
 		"declared, and no URL but that of the inbox": {redelivery.Doctrine, "", 2 * time.Minute, 2 * time.Minute},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -34,8 +44,8 @@ func TestAMessageIsStuckAfterTheRedeliverTimeoutThatIsKnown(t *testing.T) {
 	}
 }
 
-// The notification for which a doctrine worker waits never comes for a redelivery.
-func TestHowLongADoctrineWorkerWaitsByItsDSN(t *testing.T) {
+// A Doctrine worker waits for a NOTIFY, which a redelivery never sends.
+func TestTarget_DeclaredDoctrineWait(t *testing.T) {
 	for query, want := range map[string]Declared{
 		"":                             {},
 		"?check_delayed_interval=5000": {redelivery.CheckDelayedInterval: time.Minute},
@@ -48,37 +58,51 @@ func TestHowLongADoctrineWorkerWaitsByItsDSN(t *testing.T) {
 	}
 }
 
-// A broker that is silent for one transport is taken to be so for the others of its own only.
-func TestWhichTransportsShareABroker(t *testing.T) {
+// A timeout may be shared only between transports on the same broker.
+func TestTarget_BrokerKey(t *testing.T) {
 	const queue = "https://sqs.eu-west-1.amazonaws.com/123/orders?access_key=a&secret_key=b"
 	for name, tested := range map[string]struct {
 		transportType redelivery.Type
 		one, another  string
 		shared        bool
 	}{
-		"two streams of a redis":               {redelivery.Redis, "redis://host/orders", "redis://:secret@host/billing", true},
-		"redis with and without TLS":           {redelivery.Redis, "redis://host/orders", "redis://host/orders?ssl[verify_peer]=0", false},
-		"two masters behind the same sentinel": {redelivery.Redis, "redis://host:26379/a?sentinel=one", "redis://host:26379/a?sentinel=two", false},
-		"two queues of a region":               {redelivery.SQS, queue, queue + "&queue_name=b", true},
-		"two regions":                          {redelivery.SQS, "sqs://default?access_key=a&secret_key=b&region=eu-west-1", "sqs://default?access_key=a&secret_key=b&region=eu-west-3", false},
-		"the service and an endpoint":          {redelivery.SQS, "sqs://default?access_key=a&secret_key=b", "sqs://default?access_key=a&secret_key=b&endpoint=https://localhost:4566", false},
+		"two streams of a redis": {
+			redelivery.Redis, "redis://host/orders", "redis://:secret@host/billing", true,
+		},
+		"redis with and without TLS": {
+			redelivery.Redis, "redis://host/orders", "redis://host/orders?ssl[verify_peer]=0", false,
+		},
+		"two masters behind the same sentinel": {
+			redelivery.Redis, "redis://host:26379/a?sentinel=one", "redis://host:26379/a?sentinel=two", false,
+		},
+		"two queues of a region": {redelivery.SQS, queue, queue + "&queue_name=b", true},
+		"two regions": {
+			redelivery.SQS, "sqs://default?access_key=a&secret_key=b&region=eu-west-1",
+			"sqs://default?access_key=a&secret_key=b&region=eu-west-3", false,
+		},
+		"the service and an endpoint": {
+			redelivery.SQS, "sqs://default?access_key=a&secret_key=b",
+			"sqs://default?access_key=a&secret_key=b&endpoint=https://localhost:4566", false,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var brokers []string
 			for _, url := range []string{tested.one, tested.another} {
 				target := must.Get(NewTarget("orders", tested.transportType, url, Place{})).Or(t)
-				brokers = append(brokers, target.sharedBroker())
+				brokers = append(brokers, target.brokerKey())
 			}
 			must.Equal(t, brokers[0] == brokers[1], tested.shared, brokers, "shared")
 		})
 	}
 }
 
-// Of a URL that is not encoded, a piece of the password would pass for the host, which a status shows.
-func TestAnAmbiguousURLIsRefused(t *testing.T) {
+// Part of an unescaped password could be parsed as the host, which appears in the status.
+func TestNewTarget_RejectsAmbiguousURL(t *testing.T) {
 	for transportType, urls := range map[redelivery.Type][]string{
-		redelivery.AMQP:       {"http://monitor:81723#hunter2@rabbit:15672", "amqp://app:hunter/2@rabbit", "amqps://app:hunter?2@rabbit"},
-		redelivery.Redis:      {"redis://app:hunter,2@redis:6379/s", "rediss://hunter/2@redis", "redis://redis?auth=a,hunter2", "redis://a:6379,redis://app:hunter#2@b:6379"},
+		redelivery.AMQP: {"http://monitor:81723#hunter2@rabbit:15672", "amqp://app:hunter/2@rabbit",
+			"amqps://app:hunter?2@rabbit"},
+		redelivery.Redis: {"redis://app:hunter,2@redis:6379/s", "rediss://hunter/2@redis",
+			"redis://redis?auth=a,hunter2", "redis://a:6379,redis://app:hunter#2@b:6379"},
 		redelivery.Beanstalkd: {"beanstalkd://app:1234/hunter2@bean"},
 		redelivery.SQS:        {"sqs://key:hunter/2@default/orders"},
 	} {

@@ -21,7 +21,8 @@ func TestMain(m *testing.M) { os.Exit(postgres.Main(m, postgres.Options{})) }
 
 func compare(t *testing.T, inbox, handler string) samedatabase.Verdict {
 	t.Helper()
-	return must.Get(samedatabase.Compare(t.Context(), connect.Open(t, inbox), connect.Open(t, handler), "public", "messenger_inbox")).Or(t)
+	return must.Get(samedatabase.Compare(t.Context(), connect.Open(t, inbox), connect.Open(t, handler), "public",
+		"messenger_inbox")).Or(t)
 }
 
 func wantReason(t *testing.T, verdict samedatabase.Verdict, reason string) {
@@ -31,7 +32,7 @@ func wantReason(t *testing.T, verdict samedatabase.Verdict, reason string) {
 	}
 }
 
-func TestOneDatabaseByEveryWayToReachIt(t *testing.T) {
+func TestCompare_SameDatabaseByAnyRoute(t *testing.T) {
 	s := postgres.Shared(t)
 	direct := s.NewDatabase(t)
 	postgres.ExecuteAt(t, direct, symfony.InboxTable)
@@ -39,9 +40,10 @@ func TestOneDatabaseByEveryWayToReachIt(t *testing.T) {
 	bySession := pgbouncer.Run(t, s, pgbouncer.Options{Mode: pgbouncer.Session})
 	byTransaction := pgbouncer.Run(t, s, pgbouncer.Options{Mode: pgbouncer.Transaction, PoolSize: 2})
 	ways := map[string]string{
-		"by its address":                        direct,
-		"by another host name":                  strings.Replace(direct, "127.0.0.1", "localhost", 1),
-		"through the Unix socket":               fmt.Sprintf("host=%s port=%d user=%s password=%s dbname=%s", s.SocketDir(), s.Port(), postgres.Superuser, s.Password(), name),
+		"by its address":       direct,
+		"by another host name": strings.Replace(direct, "127.0.0.1", "localhost", 1),
+		"through the Unix socket": fmt.Sprintf("host=%s port=%d user=%s password=%s dbname=%s",
+			s.SocketDir(), s.Port(), postgres.Superuser, s.Password(), name),
 		"through PgBouncer in session mode":     bySession.URL(name),
 		"through PgBouncer in transaction mode": byTransaction.URL(name),
 	}
@@ -54,7 +56,7 @@ func TestOneDatabaseByEveryWayToReachIt(t *testing.T) {
 	}
 }
 
-func TestAnotherDatabaseOfTheServer(t *testing.T) {
+func TestCompare_OtherDatabase(t *testing.T) {
 	s := postgres.Shared(t)
 	inbox, other := s.NewDatabase(t), s.NewDatabase(t)
 	postgres.ExecuteAt(t, inbox, symfony.InboxTable)
@@ -66,27 +68,28 @@ func TestAnotherDatabaseOfTheServer(t *testing.T) {
 	wantReason(t, compare(t, inbox, pooler.URL(postgres.DatabaseOf(t, other))), samedatabase.ReasonOtherDatabase)
 }
 
-func TestAnotherServer(t *testing.T) {
+func TestCompare_OtherServer(t *testing.T) {
 	other := postgres.Run(t, postgres.Options{})
 	wantReason(t, compare(t, postgres.Shared(t).URL("postgres"), other.URL("postgres")), samedatabase.ReasonOtherServer)
 }
 
-// Its team can give it a function that refuses every lock.
-func TestAServerThatWantsToPassForTheInboxs(t *testing.T) {
+// The owner of a server can override the lock function to refuse every lock.
+func TestCompare_DetectsImpostor(t *testing.T) {
 	other := postgres.Run(t, postgres.Options{})
-	postgres.ExecuteAt(t, other.URL("postgres"), "CREATE FUNCTION public.pg_try_advisory_xact_lock(bigint) RETURNS boolean LANGUAGE sql AS 'SELECT false'",
+	postgres.ExecuteAt(t, other.URL("postgres"),
+		"CREATE FUNCTION public.pg_try_advisory_xact_lock(bigint) RETURNS boolean LANGUAGE sql AS 'SELECT false'",
 		"ALTER DATABASE postgres SET search_path TO public, pg_catalog")
 	wantReason(t, compare(t, postgres.Shared(t).URL("postgres"), other.URL("postgres")), samedatabase.ReasonOtherServer)
 }
 
-func TestReplicaAndThenItsPromotionToAClone(t *testing.T) {
+func TestCompare_ReplicaAndPromotedClone(t *testing.T) {
 	s := postgres.Run(t, postgres.Options{})
 	inbox := s.URL("postgres")
 	postgres.ExecuteAt(t, inbox, symfony.InboxTable)
 	replica := s.RunReplica(t, postgres.Options{})
 	wantReason(t, compare(t, inbox, replica.URL("postgres")), samedatabase.ReasonReplica)
 
-	// Now it has the same system identifier, names and oids, and takes writes.
+	// The promoted replica is writable and has the same system identifier, names and OIDs.
 	postgres.ExecuteAt(t, replica.URL("postgres"), "SELECT pg_promote()")
 	verdict := compare(t, inbox, replica.URL("postgres"))
 	wantReason(t, verdict, samedatabase.ReasonClone)
@@ -94,18 +97,20 @@ func TestReplicaAndThenItsPromotionToAClone(t *testing.T) {
 	wantReason(t, compare(t, inbox, pooler.URL("postgres")), samedatabase.ReasonClone)
 }
 
-func TestRoleThatMayNotReadTheSystemIdentifierStillFindsOut(t *testing.T) {
+func TestCompare_WithoutSystemIdentifier(t *testing.T) {
 	s := postgres.Run(t, postgres.Options{})
 	for _, name := range []string{"inbox", "other"} {
 		must.Succeed(t, s.CreateDatabase(t.Context(), name))
 		postgres.ExecuteAt(t, s.URL(name), symfony.InboxTable, "REVOKE EXECUTE ON FUNCTION pg_control_system() FROM PUBLIC")
 	}
 	postgres.ExecuteAt(t, s.URL("inbox"), "CREATE ROLE app LOGIN PASSWORD 'secret'")
-	wantReason(t, compare(t, s.URLFor("app", "secret", "inbox"), s.URLFor("app", "secret", "inbox")), samedatabase.ReasonShared)
-	wantReason(t, compare(t, s.URLFor("app", "secret", "inbox"), s.URLFor("app", "secret", "other")), samedatabase.ReasonOtherServer)
+	wantReason(t, compare(t, s.URLFor("app", "secret", "inbox"), s.URLFor("app", "secret", "inbox")),
+		samedatabase.ReasonShared)
+	wantReason(t, compare(t, s.URLFor("app", "secret", "inbox"), s.URLFor("app", "secret", "other")),
+		samedatabase.ReasonOtherServer)
 }
 
-func TestTableOfTheHandlersConnection(t *testing.T) {
+func TestCompare_ResolvesHandlerTable(t *testing.T) {
 	inbox := postgres.Shared(t).NewDatabase(t)
 	handler := inbox + "&options=-csearch_path%3Dapp,public"
 	postgres.ExecuteAt(t, inbox, "CREATE SCHEMA app")
@@ -121,13 +126,13 @@ func TestTableOfTheHandlersConnection(t *testing.T) {
 	must.Say(t, outside.Message, "not in the search_path")
 }
 
-func TestReadOnlyTransactionsOfTheHandlers(t *testing.T) {
+func TestCompare_ReadOnlyHandler(t *testing.T) {
 	inbox := postgres.Shared(t).NewDatabase(t)
 	postgres.ExecuteAt(t, inbox, symfony.InboxTable)
 	wantReason(t, compare(t, inbox, inbox+"&options=-cdefault_transaction_read_only%3Don"), samedatabase.ReasonReadOnly)
 }
 
-func TestPoolerWithOneServerConnectionForBothIsAnErrorInTime(t *testing.T) {
+func TestCompare_TimesOutOnExhaustedPooler(t *testing.T) {
 	s := postgres.Shared(t)
 	name := postgres.DatabaseOf(t, s.NewDatabase(t))
 	small := pgbouncer.Run(t, s, pgbouncer.Options{Mode: pgbouncer.Transaction, PoolSize: 1})
@@ -135,7 +140,7 @@ func TestPoolerWithOneServerConnectionForBothIsAnErrorInTime(t *testing.T) {
 	started := time.Now()
 	_, err := samedatabase.Compare(t.Context(), inbox, handler, "public", "messenger_inbox")
 	must.Fail(t, err, "two server connections")
-	if waited := time.Since(started); waited > time.Minute { // PgBouncer itself gives up after two
+	if waited := time.Since(started); waited > time.Minute { // PgBouncer's own timeout is two minutes
 		t.Errorf("it took %s", waited)
 	}
 }

@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// Reasons of a verdict. They are those of the condition TransactionShared.
+// Reasons of a Verdict, used in the TransactionShared condition.
 const (
 	ReasonShared        = "SharedTransaction"
 	ReasonReplica       = "Replica"       // a read-only copy that follows a primary
@@ -23,58 +23,70 @@ type Verdict struct {
 	Shared bool
 	// Reason is one of the Reason constants.
 	Reason string
-	// Message says what was seen and what to change.
+	// Message describes the finding and the next step.
 	Message string
 }
 
-// OtherDatabase says that the connections surely reach two databases, both of which take writes.
+// OtherDatabase reports whether the handlers use a different database that is not a replica.
 func (v Verdict) OtherDatabase() bool {
 	return slices.Contains([]string{ReasonOtherServer, ReasonOtherDatabase, ReasonClone}, v.Reason)
 }
 
-// Judge decides by the lock. System identifiers and names are only used to describe the other
-// database.
-func Judge(o Observation) Verdict {
+// Evaluate derives a verdict from o. The lock test decides whether the database is the same. System
+// identifiers and names only refine the reason and the message.
+func Evaluate(o Observation) Verdict {
 	switch {
 	case o.Handler.InRecovery:
-		return not(ReasonReplica, "the server%s is a read-only replica (in recovery), where handlers cannot record messages: point the URL at the primary", at(o.Handler))
+		return notShared(ReasonReplica,
+			"the server%s is a read-only replica (in recovery), where handlers cannot record messages: "+
+				"point the URL at the primary", at(o.Handler))
 	case !o.LockRefused:
-		return judgeOther(o)
+		return describeOther(o)
 	case o.Handler.ReadOnly:
-		return not(ReasonReadOnly, "it is the inbox's database, but transactions are read-only there (default_transaction_read_only is on for this role, this database or the whole server): turn it off")
+		return notShared(ReasonReadOnly,
+			"it is the inbox's database, but transactions are read-only there (default_transaction_read_only is "+
+				"on for this role, this database or the whole server): turn it off")
 	case o.Inbox.Table == 0:
-		return not(ReasonTableMissing, "it is the inbox's database, but it has no inbox table yet")
+		return notShared(ReasonTableMissing, "it is the inbox's database, but it has no inbox table yet")
 	case o.Handler.Found != 0 && o.Handler.Found != o.Inbox.Table:
-		return not(ReasonOtherTable, "it is the inbox's database, but by the search_path of this connection the name without schema means the table %s, "+
-			"so a handler that does not write the schema records its messages there. Set the role's search_path, or drop that table", o.Handler.FoundName)
+		return notShared(ReasonOtherTable,
+			"it is the inbox's database, but this connection's search_path resolves the unqualified name to the "+
+				"table %s, so handlers may write their records there. Set the role's search_path", o.Handler.FoundName)
 	case o.Handler.Found == 0:
-		return Verdict{true, ReasonShared, "the same running database; the inbox's schema is not in the search_path of this connection, so the application must write the schema"}
+		return Verdict{true, ReasonShared,
+			"the same running database; the inbox's schema is not in the search_path of this connection, " +
+				"so the application must qualify the table name"}
 	default:
 		return Verdict{true, ReasonShared, "the same running database and table"}
 	}
 }
 
-// judgeOther describes another database than the inbox's: the lock was granted a second time.
-func judgeOther(o Observation) Verdict {
+// describeOther returns the verdict for a connection that failed the lock test.
+func describeOther(o Observation) Verdict {
 	inbox, handler := o.Inbox, o.Handler
-	const advice = "commits there leave no proof in the inbox. Point the URL at the inbox's database, or spec.database.urlSecretRef at the handlers' database"
+	const advice = "commits there leave no record in the inbox. Point this URL and spec.database.urlSecretRef " +
+		"at the same database"
 	identified := inbox.SystemIdentifier != "" && handler.SystemIdentifier != ""
 	switch {
 	case identified && inbox.SystemIdentifier != handler.SystemIdentifier:
-		return not(ReasonOtherServer, "database %q%s is on another server (its system identifier is %s, the inbox's is %s): %s",
+		return notShared(ReasonOtherServer,
+			"database %q%s is on another server (its system identifier is %s, the inbox's is %s): %s",
 			handler.Database, at(handler), handler.SystemIdentifier, inbox.SystemIdentifier, advice)
 	case identified && inbox.DatabaseOID != handler.DatabaseOID:
-		return not(ReasonOtherDatabase, "database %q%s is not the inbox's database %q: %s", handler.Database, at(handler), inbox.Database, advice)
+		return notShared(ReasonOtherDatabase, "database %q%s is not the inbox's database %q: %s",
+			handler.Database, at(handler), inbox.Database, advice)
 	case identified:
-		return not(ReasonClone, "database %q%s is a copy of the inbox's, such as a restored backup or a promoted replica: its system identifier (%s) is the same, but an advisory lock of the inbox's database%s is free there. "+
-			"So %s", handler.Database, at(handler), handler.SystemIdentifier, at(inbox), advice)
+		return notShared(ReasonClone, "database %q%s is a copy of the inbox's database%s, "+
+			"such as a restored backup or a promoted replica (same system identifier %s): %s",
+			handler.Database, at(handler), at(inbox), handler.SystemIdentifier, advice)
 	default:
-		return not(ReasonOtherServer, "database %q%s is not the inbox's database %q%s, because an advisory lock held there is free here (a role that may execute pg_control_system() would show more): %s",
+		return notShared(ReasonOtherServer,
+			"database %q%s is not the inbox's database %q%s (details require EXECUTE on pg_control_system()): %s",
 			handler.Database, at(handler), inbox.Database, at(inbox), advice)
 	}
 }
 
-func not(reason, format string, arguments ...any) Verdict {
+func notShared(reason, format string, arguments ...any) Verdict {
 	return Verdict{Reason: reason, Message: fmt.Sprintf(format, arguments...)}
 }
 

@@ -15,11 +15,12 @@ import (
 	"github.com/messaginginbox/operator/test/wait"
 )
 
-func TestAMissingSynchronousStandbyIsNamedSoon(t *testing.T) {
+func TestRun_ReportsMissingSynchronousStandby(t *testing.T) {
 	s := postgres.Run(t, postgres.Options{})
 	must.Succeed(t, s.CreateDatabase(t.Context(), "app"))
 	admin := s.URL("app")
-	postgres.ExecuteAt(t, admin, symfony.InboxTable, `CREATE ROLE worker LOGIN PASSWORD 'secret'`, `GRANT ALL ON messenger_inbox TO worker`,
+	postgres.ExecuteAt(t, admin, symfony.InboxTable, `CREATE ROLE worker LOGIN PASSWORD 'secret'`,
+		`GRANT ALL ON messenger_inbox TO worker`,
 		`CREATE ROLE handler LOGIN PASSWORD 'secret'`, `GRANT ALL ON messenger_inbox TO handler`)
 	worker, handler := s.URLFor("worker", "secret", "app"), s.URLFor("handler", "secret", "app")
 	postgres.ExecuteAt(t, admin, `ALTER SYSTEM SET synchronous_standby_names = 'elsewhere'`, `SELECT pg_reload_conf()`)
@@ -29,7 +30,8 @@ func TestAMissingSynchronousStandbyIsNamedSoon(t *testing.T) {
 	for name, report := range map[string]drill.Report{"a superuser": run(t, admin), "another role": run(t, worker)} {
 		t.Run(name, func(t *testing.T) {
 			wantResult(t, report, drill.ResultNotTried, drill.ReasonNoSynchronousStandby)
-			must.Say(t, report.Message, "standby that is not connected (0 receivers of its log are)", `synchronous_standby_names, which is "elsewhere"`)
+			must.Say(t, report.Message, "standby that is not connected (0 WAL receivers are connected)",
+				`synchronous_standby_names, which is "elsewhere"`)
 			wantNothingLeft(t, admin)
 		})
 	}
@@ -40,10 +42,10 @@ func TestAMissingSynchronousStandbyIsNamedSoon(t *testing.T) {
 		wantNothingLeft(t, admin)
 	})
 	postgres.ExecuteAt(t, admin, `ALTER SYSTEM RESET synchronous_standby_names`, `SELECT pg_reload_conf()`)
-	wait.Until(t, "a drill gets to its end", func() bool { return run(t, worker, handler).Result == drill.ResultProven })
+	wait.Until(t, "a drill passes", func() bool { return run(t, worker, handler).Result == drill.ResultProven })
 }
 
-func TestStatementPoolingIsNamed(t *testing.T) {
+func TestRun_ReportsStatementPooling(t *testing.T) {
 	s := postgres.Shared(t)
 	inbox := newInbox(t, symfony.InboxTable)
 	statement := pgbouncer.Run(t, s, pgbouncer.Options{Mode: pgbouncer.Statement})
@@ -53,7 +55,8 @@ func TestStatementPoolingIsNamed(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			wantResult(t, report, drill.ResultNotTried, database.ReasonInvalidURL)
-			if !strings.Contains(report.Message, "the pooler is in statement mode") || !strings.Contains(report.Message, "set pool_mode to transaction or session") {
+			if !strings.Contains(report.Message, "the pooler is in statement mode") ||
+				!strings.Contains(report.Message, "set pool_mode to transaction or session") {
 				t.Errorf("the message is %s", report.Message)
 			}
 			wantNothingLeft(t, inbox)

@@ -10,17 +10,18 @@ import (
 
 // Finding says whether one key is enforced.
 type Finding struct {
-	// Key that was judged.
+	// Key is the evaluated key.
 	Key Key
-	// Enforced is true when PostgreSQL refuses a second row with the key at once.
+	// Enforced is true if PostgreSQL rejects a duplicate immediately.
 	Enforced bool
 	// Index that enforces the key.
 	Index string
-	// CollationChanged says that this index may miss rows, and then accepts them again.
+	// CollationChanged is true if the index may miss rows, and so accept duplicates.
 	CollationChanged bool
 	// Missing says why the key is not enforced.
 	Missing string
-	// SQL is the statement that enforces it, or that rebuilds the index after such a change; empty when a person must decide first, and when nothing is to be done.
+	// SQL is the statement that enforces the key or rebuilds its index. It is empty if no fix is
+	// needed or if the fix requires a human decision.
 	SQL string
 }
 
@@ -31,12 +32,13 @@ const (
 )
 
 var otherKinds = map[string]string{
-	"v": "a view", "m": "a materialized view", "f": "a foreign table", "S": "a sequence", "i": "an index", "I": "an index", "c": "a type",
+	"v": "a view", "m": "a materialized view", "f": "a foreign table", "S": "a sequence", "i": "an index",
+	"I": "an index", "c": "a type",
 }
 
-// Judge compares a key with its table. It is a pure function.
-func Judge(key Key, table Table) Finding {
-	if problem := unfit(key, table); problem != "" {
+// Evaluate determines whether table enforces key. It is a pure function.
+func Evaluate(key Key, table Table) Finding {
+	if problem := tableProblem(key, table); problem != "" {
 		return Finding{Key: key, Missing: problem}
 	}
 	var nullable []string
@@ -50,7 +52,7 @@ func Judge(key Key, table Table) Finding {
 		if !sameColumns(index.Columns, key.Columns) {
 			continue
 		}
-		flaw := flawOf(index)
+		flaw := indexProblem(index)
 		if flaw == "" && len(nullable) > 0 && !index.NullsNotDistinct {
 			return acceptsNulls(key, table, index, nullable)
 		}
@@ -62,8 +64,8 @@ func Judge(key Key, table Table) Finding {
 	return noIndex(key, table, flawed, len(nullable) > 0)
 }
 
-// unfit says why no index of the table can enforce the key; "" when one can.
-func unfit(key Key, table Table) string {
+// tableProblem returns why no index on the table could enforce the key, or "".
+func tableProblem(key Key, table Table) string {
 	if table.Kind == "" {
 		return fmt.Sprintf("table %s does not exist in the inbox's database", key.table())
 	}
@@ -90,19 +92,21 @@ func unfit(key Key, table Table) string {
 	}
 }
 
-// enforcedBy is the finding on an index that enforces the key, unless texts are sorted otherwise by now.
+// enforcedBy returns the finding for a suitable index. After a collation change it suggests REINDEX.
 func enforcedBy(index Index, key Key) Finding {
 	found := Finding{Key: key, Enforced: true, Index: index.Name, CollationChanged: index.CollationChanged}
 	if index.CollationChanged {
-		found.SQL = "REINDEX TABLE CONCURRENTLY " + key.table() // its other indexes are not better
+		found.SQL = "REINDEX TABLE CONCURRENTLY " + key.table() // the other indexes are affected too
 	}
 	return found
 }
 
-// missesRows is the finding on such an index that did not find a row of its table.
+// missesRows returns the finding for an index that failed to find an existing row.
 func missesRows(found Finding) Finding {
-	return Finding{Key: found.Key, SQL: found.SQL, Missing: fmt.Sprintf("unique index %s of %s does not find rows that are there, "+
-		"because the operating system or ICU sorts texts by another version than when PostgreSQL built it", quote(found.Index), found.Key.table())}
+	missing := fmt.Sprintf("unique index %s of %s does not find existing rows, "+
+		"because the operating system or ICU collation changed after the index was built",
+		quote(found.Index), found.Key.table())
+	return Finding{Key: found.Key, SQL: found.SQL, Missing: missing}
 }
 
 func acceptsNulls(key Key, table Table, index Index, nullable []string) Finding {
@@ -110,11 +114,13 @@ func acceptsNulls(key Key, table Table, index Index, nullable []string) Finding 
 	for _, column := range nullable {
 		changes = append(changes, fmt.Sprintf("ALTER COLUMN %s SET NOT NULL", column))
 	}
-	missing := fmt.Sprintf("unique index %s of %s treats two NULLs as different, and %s can be NULL", quote(index.Name), key.table(), strings.Join(nullable, ", "))
+	missing := fmt.Sprintf("unique index %s of %s treats two NULLs as different, and %s can be NULL",
+		quote(index.Name), key.table(), strings.Join(nullable, ", "))
 	if table.NullsNotDistinct {
 		missing += " (an index with NULLS NOT DISTINCT would also be enough)"
 	}
-	return Finding{Key: key, Missing: missing, SQL: fmt.Sprintf("ALTER TABLE %s %s", key.table(), strings.Join(changes, ", "))}
+	return Finding{Key: key, Missing: missing,
+		SQL: fmt.Sprintf("ALTER TABLE %s %s", key.table(), strings.Join(changes, ", "))}
 }
 
 func noIndex(key Key, table Table, flawed []string, nullable bool) Finding {
@@ -138,11 +144,13 @@ func noIndex(key Key, table Table, flawed []string, nullable bool) Finding {
 		}
 		missing += ", and one of its columns can be NULL"
 	}
-	return Finding{Key: key, Missing: missing, SQL: fmt.Sprintf("CREATE UNIQUE INDEX%s ON %s (%s)%s", concurrently, key.table(), list, nulls)}
+	return Finding{Key: key, Missing: missing,
+		SQL: fmt.Sprintf("CREATE UNIQUE INDEX%s ON %s (%s)%s", concurrently, key.table(), list, nulls)}
 }
 
-// flawOf says why an index over the right columns does not refuse a second row at once.
-func flawOf(index Index) string {
+// indexProblem returns why an index on the right columns does not reject duplicates immediately, or
+// "".
+func indexProblem(index Index) string {
 	switch {
 	case !index.Valid || !index.Ready:
 		return "is invalid (its build failed or is still running; drop it first if it is not being built)"
