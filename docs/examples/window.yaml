@@ -6,4 +6,4 @@ spec:
   retention: {period: 360h, applicationPeriod: 360h}
   transports:
   - {name: orders, type: doctrine, failureTransport: failed}
-  - {name: failed, type: doctrine, inbox: false, redelivery: {maxAge: 264h}}
+  - {name: failed, type: doctrine, inbox: false, scan: false, redelivery: {maxAge: 264h}}

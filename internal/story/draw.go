@@ -9,106 +9,106 @@ import (
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
-// Text is the story as a list, with the time of each step.
-func (s Story) Text() string {
+// Text renders the timeline as a list of steps.
+func (tl Timeline) Text() string {
 	var text strings.Builder
-	text.WriteString("How late a message of " + s.Transport + " comes back\n\n")
-	if len(s.Steps) == 0 && len(s.Undeclared) == 0 {
-		return text.String() + "It does not come back: nothing redelivers it.\n"
+	text.WriteString("Latest redelivery on transport " + tl.Transport + "\n\n")
+	if len(tl.Steps) == 0 && len(tl.Undeclared) == 0 {
+		return text.String() + "This transport never redelivers a message.\n"
 	}
 	width := 0
-	for _, step := range s.Steps {
-		width = max(width, len(s.after(step.At)))
+	for _, step := range tl.Steps {
+		width = max(width, len(tl.after(step.At)))
 	}
-	for _, step := range s.Steps {
-		fmt.Fprintf(&text, "%*s  %s\n", width, s.after(step.At), step.Text)
+	for _, step := range tl.Steps {
+		fmt.Fprintf(&text, "%*s  %s\n", width, tl.after(step.At), step.Text)
 	}
-	if len(s.Undeclared) > 0 {
-		fmt.Fprintf(&text, "\nThe story has no end, because nothing bounds it. Declare %s.\n", strings.Join(s.Undeclared, ", "))
+	if len(tl.Undeclared) > 0 {
+		fmt.Fprintf(&text, "\nThe window is unbounded. Declare %s.\n", strings.Join(tl.Undeclared, ", "))
 	}
 	return text.String()
 }
 
-// Mermaid is the story as a timeline for a pull request or a page.
-func (s Story) Mermaid() string {
+// Mermaid renders the timeline as a Mermaid diagram.
+func (tl Timeline) Mermaid() string {
 	var text strings.Builder
-	text.WriteString("timeline\n    title How late a message of " + label(s.Transport) + " comes back\n")
-	for _, step := range s.Steps {
-		fmt.Fprintf(&text, "    %s : %s\n", s.after(step.At), label(step.Short+lasting(step)))
+	text.WriteString("timeline\n    title Latest redelivery on transport " + label(tl.Transport) + "\n")
+	for _, step := range tl.Steps {
+		fmt.Fprintf(&text, "    %s : %s\n", tl.after(step.At), label(step.Short+durationSuffix(step)))
 	}
-	for _, field := range s.Undeclared {
-		fmt.Fprintf(&text, "    no end : declare %s\n", label(field))
+	for _, field := range tl.Undeclared {
+		fmt.Fprintf(&text, "    unbounded : declare %s\n", label(field))
 	}
 	return text.String()
 }
 
-// label has no colon, which separates the parts of a timeline, and no semicolon or number sign,
-// which end them.
+// label replaces the characters that are syntax in a Mermaid timeline.
 func label(text string) string { return strings.NewReplacer(":", ",", ";", ",", "#", "").Replace(text) }
 
-func lasting(step Step) string {
-	if step.Lasts == 0 {
+func durationSuffix(step Step) string {
+	if step.Duration == 0 {
 		return ""
 	}
-	return " (" + redelivery.Human(step.Lasts) + ")"
+	return " (" + redelivery.Human(step.Duration) + ")"
 }
 
-// after is a time as it is counted from the proof. In a story without an end it is the earliest
-// one, because the step that nothing bounds may come before.
-func (s Story) after(at time.Duration) string {
-	if len(s.Undeclared) > 0 && at > 0 {
+// after formats a time relative to the record's. In an unbounded timeline it is a lower bound.
+func (tl Timeline) after(at time.Duration) string {
+	if len(tl.Undeclared) > 0 && at > 0 {
 		return ">= +" + redelivery.Human(at)
 	}
 	return "+" + redelivery.Human(at)
 }
 
-// Measures of the picture, in pixels.
+// Dimensions of the SVG, in pixels.
 const (
-	rowHeight = 26
-	barLeft   = 330
-	barWidth  = 520
-	leastBar  = 2
+	rowHeight   = 26
+	barLeft     = 330
+	barWidth    = 520
+	minBarWidth = 2
 )
 
-// SVG is the story as a picture: a bar for each step, on one scale that ends with the window or the
-// retention, whichever is later.
-func (s Story) SVG() string {
-	var picture strings.Builder
-	height := (len(s.Steps)+len(s.Undeclared)+3)*rowHeight + 10
-	fmt.Fprintf(&picture, `<svg xmlns="http://www.w3.org/2000/svg" width="%d" height="%d" font-family="sans-serif" font-size="13">`+"\n", barLeft+barWidth+150, height)
-	picture.WriteString(`<rect width="100%" height="100%" fill="white"/>` + "\n")
-	write(&picture, 10, 0, "black", "How late a message of "+s.Transport+" comes back")
-	scale := max(s.Window, s.Kept, time.Second)
-	for i, step := range s.Steps {
-		write(&picture, 10, i+1, "black", step.Short)
+// SVG draws one bar per step, scaled to the longer of the window and the retention.
+func (tl Timeline) SVG() string {
+	var svg strings.Builder
+	height := (len(tl.Steps)+len(tl.Undeclared)+3)*rowHeight + 10
+	fmt.Fprintf(&svg, `<svg xmlns="http://www.w3.org/2000/svg" width="%d" height="%d" font-family="sans-serif" font-size="13">`+"\n",
+		barLeft+barWidth+150, height)
+	svg.WriteString(`<rect width="100%" height="100%" fill="white"/>` + "\n")
+	writeText(&svg, 10, 0, "black", "Latest redelivery on transport "+tl.Transport)
+	scale := max(tl.Window, tl.Retention, time.Second)
+	for i, step := range tl.Steps {
+		writeText(&svg, 10, i+1, "black", step.Short)
 		left := barLeft + pixels(step.At, scale)
 		color := "#5b8db8"
-		if step.Lasts == 0 {
+		if step.Duration == 0 {
 			color = "#2e7d32"
-			if !s.Safe() {
+			if !tl.Safe() {
 				color = "#c62828"
 			}
 		}
-		width := max(leastBar, pixels(step.Lasts, scale))
-		fmt.Fprintf(&picture, `<rect x="%d" y="%d" width="%d" height="14" fill="%s"/>`+"\n", left, (i+1)*rowHeight+8, width, color)
-		write(&picture, left+width+6, i+1, "black", strings.TrimSpace(s.after(step.At)+lasting(step)))
+		width := max(minBarWidth, pixels(step.Duration, scale))
+		fmt.Fprintf(&svg, `<rect x="%d" y="%d" width="%d" height="14" fill="%s"/>`+"\n",
+			left, (i+1)*rowHeight+8, width, color)
+		writeText(&svg, left+width+6, i+1, "black", strings.TrimSpace(tl.after(step.At)+durationSuffix(step)))
 	}
-	row := len(s.Steps) + 1
-	for _, field := range s.Undeclared {
-		write(&picture, 10, row, "#c62828", "no end: declare "+field)
+	row := len(tl.Steps) + 1
+	for _, field := range tl.Undeclared {
+		writeText(&svg, 10, row, "#c62828", "unbounded: declare "+field)
 		row++
 	}
-	write(&picture, 10, row, "black", "the proof is kept")
-	fmt.Fprintf(&picture, `<rect x="%d" y="%d" width="%d" height="14" fill="#bdbdbd"/>`+"\n", barLeft, row*rowHeight+8, max(leastBar, pixels(s.Kept, scale)))
-	write(&picture, barLeft+pixels(s.Kept, scale)+6, row, "black", redelivery.Human(s.Kept))
-	picture.WriteString("</svg>\n")
-	return picture.String()
+	writeText(&svg, 10, row, "black", "retention")
+	fmt.Fprintf(&svg, `<rect x="%d" y="%d" width="%d" height="14" fill="#bdbdbd"/>`+"\n",
+		barLeft, row*rowHeight+8, max(minBarWidth, pixels(tl.Retention, scale)))
+	writeText(&svg, barLeft+pixels(tl.Retention, scale)+6, row, "black", redelivery.Human(tl.Retention))
+	svg.WriteString("</svg>\n")
+	return svg.String()
 }
 
 func pixels(d, scale time.Duration) int { return int(float64(d) / float64(scale) * barWidth) }
 
-func write(picture *strings.Builder, x, row int, color, text string) {
-	fmt.Fprintf(picture, `<text x="%d" y="%d" fill="%s">`, x, row*rowHeight+20, color)
-	_ = xml.EscapeText(picture, []byte(text)) // a Builder takes everything
-	picture.WriteString("</text>\n")
+func writeText(svg *strings.Builder, x, row int, color, text string) {
+	fmt.Fprintf(svg, `<text x="%d" y="%d" fill="%s">`, x, row*rowHeight+20, color)
+	_ = xml.EscapeText(svg, []byte(text)) // writing to a Builder cannot fail
+	svg.WriteString("</text>\n")
 }
