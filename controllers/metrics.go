@@ -1,6 +1,7 @@
 package controllers
 
 import (
+	"cmp"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -8,18 +9,17 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/assessment"
-	"github.com/messaginginbox/operator/internal/figures"
 	"github.com/messaginginbox/operator/internal/metrics"
 	"github.com/messaginginbox/operator/internal/probe"
 	"github.com/messaginginbox/operator/internal/tablestats"
 )
 
-// publish hands the metrics what this reconcile found.
+// publish passes the results of this reconcile to the metrics collector.
 func (r *Reconciler) publish(s *scope) {
 	snapshot := snapshotOf(s.inbox, s.history, s.observations, s.now)
 	key := owner(client.ObjectKeyFromObject(s.inbox))
 	snapshot.DatabaseAnswered = func() time.Time { return r.Pools.LastAnswer(key) }
-	if s.pool == nil { // what answers now is not what is declared
+	if s.pool == nil { // a pool that still responds belongs to an earlier configuration
 		last := s.database.LastAnswer
 		snapshot.DatabaseAnswered = func() time.Time { return last }
 	} else {
@@ -29,13 +29,15 @@ func (r *Reconciler) publish(s *scope) {
 	r.Metrics.Set(s.inbox.Namespace, s.inbox.Name, snapshot)
 }
 
-// snapshotOf makes a snapshot of the status, and of the table's history and the looks at
-// the transports where they are finer.
-func snapshotOf(inbox *v1alpha1.MessagingInbox, history *tablestats.History, observations assessment.Observations, now time.Time) *metrics.Snapshot {
+// snapshotOf builds the metric values from the status, the table history and the probes.
+func snapshotOf(
+	inbox *v1alpha1.MessagingInbox, history *tablestats.History, observations assessment.Observations, now time.Time,
+) *metrics.Snapshot {
 	retention, status := inbox.Spec.Retention, &inbox.Status
 	snapshot := &metrics.Snapshot{
 		Period:     retention.Period.Duration.Duration,
 		Table:      tableSnapshot(status.Table, history),
+		Renewal:    renewalSnapshot(inbox, observations),
 		Conditions: map[string]float64{},
 		Transports: transportSnapshots(inbox, observations, now),
 	}
@@ -47,13 +49,13 @@ func snapshotOf(inbox *v1alpha1.MessagingInbox, history *tablestats.History, obs
 		snapshot.MaxTableBytes = &bytes
 	}
 	snapshot.Kept = snapshot.Period
-	if judged := status.Retention; judged != nil {
-		if judged.KeptFor != nil {
-			snapshot.Kept = judged.KeptFor.Duration
+	if evaluated := status.Retention; evaluated != nil {
+		if evaluated.KeptFor != nil {
+			snapshot.Kept = evaluated.KeptFor.Duration
 		}
-		snapshot.Unbounded = judged.Required == nil
-		snapshot.Required = value(judged.Required)
-		snapshot.Effective = value(judged.Effective)
+		snapshot.Unbounded = evaluated.Required == nil
+		snapshot.Required = value(evaluated.Required)
+		snapshot.Effective = value(evaluated.Effective)
 	}
 	for i := range status.Conditions {
 		snapshot.Conditions[status.Conditions[i].Type] = statusNumber(status.Conditions[i].Status)
@@ -70,9 +72,34 @@ func snapshotOf(inbox *v1alpha1.MessagingInbox, history *tablestats.History, obs
 		}
 	}
 	if drill := status.Drill; drill != nil {
-		snapshot.Drill = metrics.Drill{LastEnd: instant(drill.LastRun), LastDuration: duration(drill.Duration), LockWait: duration(drill.LockWait)}
+		snapshot.Drill = metrics.Drill{
+			LastEnd: instant(drill.LastRun), LastDuration: duration(drill.Duration), LockWait: duration(drill.LockWait),
+		}
 	}
 	return snapshot
+}
+
+func renewalSnapshot(inbox *v1alpha1.MessagingInbox, observations assessment.Observations) metrics.Renewal {
+	status := inbox.Status.Renewal
+	if status == nil {
+		return metrics.Renewal{}
+	}
+	renewal := metrics.Renewal{
+		LastScan: instant(status.LastScan),
+		Deadline: instant(status.Deadline),
+		Interval: new(assessment.PlanRenewal(&inbox.Spec, observations).Policy.Interval),
+	}
+	if scan := lastScanResult(&inbox.Status); scan != nil && !inbox.Status.Pruning.LastRun.DryRun {
+		renewal.Records = new(scan.RecordsRenewed)
+	}
+	return renewal
+}
+
+func lastScanResult(status *v1alpha1.MessagingInboxStatus) *v1alpha1.ScanResult {
+	if status.Pruning == nil || status.Pruning.LastRun == nil {
+		return nil
+	}
+	return status.Pruning.LastRun.Scan
 }
 
 func lostSnapshot(lost *v1alpha1.LostProofs, now time.Time) *metrics.Lost {
@@ -82,13 +109,16 @@ func lostSnapshot(lost *v1alpha1.LostProofs, now time.Time) *metrics.Lost {
 	return &metrics.Lost{Until: instant(lost.Until)}
 }
 
-// tableSnapshot prefers the history to the status, which has some figures of an earlier look.
-func tableSnapshot(table *v1alpha1.TableStatus, history *tablestats.History) *figures.Table {
-	snapshot := assessment.TableFigures(table)
-	if snapshot == nil {
+// tableSnapshot prefers the history to the status, whose counters can be an hour old.
+func tableSnapshot(table *v1alpha1.TableStatus, history *tablestats.History) *metrics.Table {
+	if table == nil {
 		return nil
 	}
-	snapshot.GrowthPerDay = nil
+	snapshot := &metrics.Table{
+		Bytes: table.Bytes, IndexBytes: table.IndexBytes, Rows: table.Rows, DeadRows: table.DeadRows,
+		Oldest: instant(table.OldestRecord), LastVacuum: instant(table.LastVacuum),
+		GrowthBytesPerDay: table.GrowthBytesPerDay, ProjectedBytes: table.ProjectedBytes,
+	}
 	if history != nil {
 		snapshot.GrowthPerDay = history.GrowthPerDay
 		snapshot.ForeignDeletes, snapshot.DuplicatesAndRollbacks = &history.ForeignDeletes, &history.DuplicatesAndRollbacks
@@ -109,6 +139,7 @@ func transportSnapshots(inbox *v1alpha1.MessagingInbox, observations assessment.
 			maxAges[declared.Name] = &longest.Duration.Duration
 		}
 	}
+	oldestScanned := oldestScannedMessages(&inbox.Spec, lastScanResult(&inbox.Status))
 	snapshots := make([]metrics.Transport, 0, len(inbox.Status.Transports))
 	for i := range inbox.Status.Transports {
 		status := &inbox.Status.Transports[i]
@@ -117,20 +148,60 @@ func transportSnapshots(inbox *v1alpha1.MessagingInbox, observations assessment.
 			Name: status.Name, Window: duration(status.Window),
 			Outbox: outboxes[name], Failure: failures[name], MaxAge: maxAges[name],
 		}
-		if result, asked := observations.Results[status.Name]; asked {
-			addLook(&snapshot, result, now)
+		if result, probed := observations.Results[status.Name]; probed {
+			addProbe(&snapshot, result, now)
+		}
+		oldest, scanned := oldestScanned[name]
+		snapshot.Scanned = scanned
+		if snapshot.Failure && snapshot.OldestAge == nil && oldest != nil {
+			snapshot.OldestAge = new(max(0, now.Sub(oldest.Time)))
 		}
 		snapshots = append(snapshots, snapshot)
 	}
 	return snapshots
 }
 
-// addLook adds the newest look at a transport. While its broker cannot be reached, the
-// figures of earlier looks are left out: they may not be true any more.
-func addLook(snapshot *metrics.Transport, result probe.Result, now time.Time) {
+// oldestScannedMessages maps each scanned transport to the time of its oldest message, or to nil if
+// the scan reported no message. The spec need not name a Doctrine queue, so a transport without a
+// match gets the oldest queue that belongs to no other transport.
+func oldestScannedMessages(
+	spec *v1alpha1.MessagingInboxSpec, scan *v1alpha1.ScanResult,
+) map[v1alpha1.TransportName]*metav1.Time {
+	owned := map[string]bool{"default": true} // Symfony's queue_name for a work queue
+	for i := range spec.Transports {
+		owned[scannedQueueName(&spec.Transports[i])] = true
+	}
+	byQueue := map[string]*metav1.Time{}
+	var unowned *metav1.Time
+	for _, queue := range cmp.Or(scan, &v1alpha1.ScanResult{}).Queues { // oldest first
+		byQueue[queue.Queue] = cmp.Or(byQueue[queue.Queue], queue.OldestMessage)
+		if !owned[queue.Queue] {
+			unowned = cmp.Or(unowned, queue.OldestMessage)
+		}
+	}
+	oldest := map[v1alpha1.TransportName]*metav1.Time{}
+	for _, t := range assessment.ScannedTransports(spec) {
+		oldest[t.Name] = byQueue[scannedQueueName(t)]
+		if t.Type == v1alpha1.TransportDoctrine {
+			oldest[t.Name] = cmp.Or(oldest[t.Name], unowned)
+		}
+	}
+	return oldest
+}
+
+func scannedQueueName(t *v1alpha1.Transport) string {
+	if t.Observe != nil && t.Observe.QueueName != "" {
+		return t.Observe.QueueName
+	}
+	return string(t.Name)
+}
+
+// addProbe adds the latest probe result. After a failed probe, earlier counts are omitted because
+// they may be stale.
+func addProbe(snapshot *metrics.Transport, result probe.Result, now time.Time) {
 	snapshot.ProbeFailures = &result.Failures
 	if result.Failure == nil && result.At.IsZero() {
-		return // nobody looked yet
+		return // not probed yet
 	}
 	succeeded := result.Failure == nil
 	snapshot.Observed = &succeeded
@@ -138,7 +209,8 @@ func addLook(snapshot *metrics.Transport, result probe.Result, now time.Time) {
 		return
 	}
 	seen := result.Seen
-	snapshot.Messages = &metrics.Messages{Pending: seen.Pending, Delayed: seen.Delayed, InFlight: seen.InFlight, Stuck: seen.Stuck}
+	snapshot.Pending, snapshot.Delayed = new(seen.Pending), new(seen.Delayed)
+	snapshot.InFlight, snapshot.Stuck = new(seen.InFlight), new(seen.Stuck)
 	snapshot.Redelivered = seen.Redelivered
 	if seen.AgeUnknown && seen.Oldest == nil {
 		return

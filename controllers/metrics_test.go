@@ -1,6 +1,7 @@
 package controllers
 
 import (
+	"cmp"
 	"testing"
 	"time"
 
@@ -8,12 +9,13 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/assessment"
+	"github.com/messaginginbox/operator/internal/manifest"
 	"github.com/messaginginbox/operator/internal/metrics"
 	"github.com/messaginginbox/operator/internal/probe"
 	"github.com/messaginginbox/operator/test/must"
 )
 
-func TestMetricsTellOnlyWhatTheNewestLookSaw(t *testing.T) {
+func TestAddProbe_UsesOnlyLatestResult(t *testing.T) {
 	now := time.Now()
 	entered := now.Add(-90 * time.Second)
 	seen := &probe.Observation{Pending: 3, Stuck: 1, Oldest: &entered}
@@ -23,22 +25,22 @@ func TestMetricsTellOnlyWhatTheNewestLookSaw(t *testing.T) {
 		pending  int64 // -1: no series
 		oldest   time.Duration
 	}{
-		"nobody looked yet":          {probe.Result{}, "not known", -1, -1},
-		"a look that succeeded":      {probe.Result{At: now, Seen: seen}, "yes", 3, 90 * time.Second},
+		"not probed yet":             {probe.Result{}, "not known", -1, -1},
+		"a probe that succeeded":     {probe.Result{At: now, Seen: seen}, "yes", 3, 90 * time.Second},
 		"an empty transport":         {probe.Result{At: now, Seen: &probe.Observation{}}, "yes", 0, 0},
-		"a look that failed":         {probe.Result{At: now, Failure: &probe.Failure{}, Failures: 4}, "no", -1, -1},
+		"a probe that failed":        {probe.Result{At: now, Failure: &probe.Failure{}, Failures: 4}, "no", -1, -1},
 		"a failure after a success":  {probe.Result{At: now, Seen: seen, Failure: &probe.Failure{}, Failures: 4}, "no", -1, -1},
 		"a Secret that is not there": {probe.Result{Failure: &probe.Failure{}}, "no", -1, -1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var snapshot metrics.Transport
-			addLook(&snapshot, test.result, now)
+			addProbe(&snapshot, test.result, now)
 			observed, pending, oldest := "not known", int64(-1), time.Duration(-1)
 			if snapshot.Observed != nil {
 				observed = map[bool]string{true: "yes", false: "no"}[*snapshot.Observed]
 			}
-			if snapshot.Messages != nil {
-				pending = snapshot.Messages.Pending
+			if snapshot.Pending != nil {
+				pending = *snapshot.Pending
 			}
 			if snapshot.OldestAge != nil {
 				oldest = *snapshot.OldestAge
@@ -51,7 +53,7 @@ func TestMetricsTellOnlyWhatTheNewestLookSaw(t *testing.T) {
 }
 
 // InboxPruningBehind compares the oldest record with it, also after the retention became shorter.
-func TestTheMetricsHaveTheCutoffThatTheLastRunHadItself(t *testing.T) {
+func TestSnapshot_UsesCutoffOfLastRun(t *testing.T) {
 	now := time.Now()
 	cutoff := now.Add(-194 * time.Hour)
 	inbox := &v1alpha1.MessagingInbox{Status: v1alpha1.MessagingInboxStatus{
@@ -59,4 +61,52 @@ func TestTheMetricsHaveTheCutoffThatTheLastRunHadItself(t *testing.T) {
 		Pruning:   &v1alpha1.PruningStatus{LastRun: &v1alpha1.PruningRun{CompletedAt: metav1.Time{Time: now}, Cutoff: &metav1.Time{Time: cutoff}}},
 	}}
 	must.Equal(t, snapshotOf(inbox, nil, assessment.Observations{}, now).Pruning.LastCutoff, cutoff, "the cutoff")
+}
+
+func TestSnapshot_ReportsScannedFailureQueue(t *testing.T) {
+	const day = 24 * time.Hour
+	const document = `apiVersion: messaginginbox.dev/v1alpha1
+kind: MessagingInbox
+metadata: {name: orders}
+spec:
+  database: {urlSecretRef: {name: database}}
+  transports:
+  - {name: orders, type: doctrine, failureTransport: failed}
+  - {name: failed, type: doctrine, inbox: false, redelivery: {maxAge: 48h}}`
+	now := time.Now()
+	for name, test := range map[string]struct {
+		queues  []string // their oldest messages are 40, 39, ... days old
+		observe *v1alpha1.ObserveSpec
+		want    time.Duration // -1: no series
+	}{
+		"transport name":       {[]string{"other", "failed"}, nil, 39 * day},
+		"declared queue name":  {[]string{"failed", "dead"}, &v1alpha1.ObserveSpec{QueueName: "dead"}, 39 * day},
+		"oldest unowned queue": {[]string{"orders", "default", "dead", "other"}, nil, 38 * day},
+		"work queues only":     {[]string{"orders", "default"}, nil, -1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			scan := &v1alpha1.ScanResult{RecordsRenewed: 7}
+			for i, queue := range test.queues {
+				oldest := metav1.NewTime(now.Add(time.Duration(i-40) * day))
+				scan.Queues = append(scan.Queues, v1alpha1.ScannedQueue{Queue: queue, OldestMessage: &oldest})
+			}
+			inbox := &v1alpha1.MessagingInbox{Spec: must.Get(manifest.Parse("inbox.yaml", []byte(document))).Or(t)[0].Spec}
+			inbox.Spec.Transports[1].Observe = test.observe
+			inbox.Status = v1alpha1.MessagingInboxStatus{
+				Renewal:    &v1alpha1.RenewalStatus{LastScan: &metav1.Time{Time: now}, Deadline: &metav1.Time{Time: now.Add(day)}},
+				Pruning:    &v1alpha1.PruningStatus{LastRun: &v1alpha1.PruningRun{Scan: scan}},
+				Transports: []v1alpha1.TransportStatus{{Name: "failed"}},
+			}
+			snapshot := snapshotOf(inbox, nil, assessment.Observations{}, now)
+
+			failed, renewal := snapshot.Transports[0], snapshot.Renewal
+			must.Equal(t, *cmp.Or(failed.OldestAge, new(time.Duration(-1))), test.want)
+			must.Equal(t, failed.Scanned, true)
+			must.Equal(t, *failed.MaxAge, 2*day)
+			must.Equal(t, renewal.Deadline.Sub(renewal.LastScan), day)
+			must.Equal(t, *renewal.Records, 7)
+			must.Equal(t, *renewal.Interval > 0, true)
+			must.Equal(t, *snapshot.ApplicationPeriod, 7*day, "the default, which silences InboxForeignDeletes")
+		})
+	}
 }

@@ -1,11 +1,10 @@
-# promtool unit tests of alerts.yaml: for each alert a case that fires, with the very text
-# that a person reads, and one that stays silent. A list of alerts is all that fire, so the
-# resources of a test that are not in it stay silent. Run by make test-alerts.
+# promtool unit tests of alerts.yaml (make test-alerts). Each alert has a firing and a silent case.
+# exp_alerts is exhaustive: a resource that is not listed must not fire.
 rule_files:
 - alerts.yaml
 evaluation_interval: 1m
 tests:
-- name: a retention that does not cover the window, one that does, one that nobody knows
+- name: unsafe, safe and unknown retention
   interval: 1m
   input_series:
   - series: messaginginbox_condition_status{namespace="shop",name="safe",condition="RetentionSafe"}
@@ -27,13 +26,12 @@ tests:
     exp_alerts:
     - exp_labels: {severity: critical, namespace: shop, name: orders, condition: RetentionSafe}
       exp_annotations:
-        summary: A proof of inbox shop/orders can be gone before its message comes back.
+        summary: Records of inbox shop/orders can be deleted before their messages are redelivered.
         description: >-
-          RetentionSafe is False. Effective retention minus required window is -2h 0m 0s. The operator prunes nothing meanwhile,
-          but an application that prunes by itself does. kubectl -n shop describe inbox orders names the field to change.
+          RetentionSafe is False. Effective retention minus required window is -2h 0m 0s. Pruning has stopped, but Symfony's garbage collection continues. kubectl -n shop describe inbox orders names the field to change.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/runbook.md#inboxretentionunsafe
 
-- name: an inbox that recognises no message, one that does, two of which nobody knows, one that was broken for a moment
+- name: broken, healthy, unknown and briefly broken inboxes
   interval: 1m
   input_series:
   - series: messaginginbox_condition_status{namespace="shop",name="orders",condition="SchemaReady"}
@@ -69,27 +67,27 @@ tests:
     exp_alerts:
     - exp_labels: {severity: critical, namespace: shop, name: orders, condition: SchemaReady}
       exp_annotations:
-        summary: Inbox shop/orders may not recognise a message that comes back.
+        summary: Inbox shop/orders may not detect redelivered messages.
         description: >-
           SchemaReady has been False for 5 minutes. Messages may be handled twice right now, or consumers may fail.
-          kubectl -n shop describe inbox orders has the cause and what to do.
+          kubectl -n shop describe inbox orders shows the cause.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/runbook.md#inboxunprotected
     - exp_labels: {severity: critical, namespace: shop, name: billing, condition: TransactionShared}
       exp_annotations:
-        summary: Inbox shop/billing may not recognise a message that comes back.
+        summary: Inbox shop/billing may not detect redelivered messages.
         description: >-
           TransactionShared has been False for 5 minutes. Messages may be handled twice right now, or consumers may fail.
-          kubectl -n shop describe inbox billing has the cause and what to do.
+          kubectl -n shop describe inbox billing shows the cause.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/runbook.md#inboxunprotected
     - exp_labels: {severity: critical, namespace: shop, name: billing, condition: ContractProven}
       exp_annotations:
-        summary: Inbox shop/billing may not recognise a message that comes back.
+        summary: Inbox shop/billing may not detect redelivered messages.
         description: >-
           ContractProven has been False for 5 minutes. Messages may be handled twice right now, or consumers may fail.
-          kubectl -n shop describe inbox billing has the cause and what to do.
+          kubectl -n shop describe inbox billing shows the cause.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/runbook.md#inboxunprotected
 
-- name: proofs that are gone, until their messages can come back no more; a loss without an end, acknowledged
+- name: lost records alert until the window ends or the loss is acknowledged
   interval: 1m
   input_series:
   - series: messaginginbox_lost_proofs_until_timestamp_seconds{namespace="shop",name="orders"}
@@ -102,23 +100,23 @@ tests:
     exp_alerts:
     - exp_labels: {severity: critical, namespace: shop, name: endless}
       exp_annotations:
-        summary: Proofs of inbox shop/endless are gone whose messages can still come back.
+        summary: Inbox shop/endless has lost records of messages that can still be redelivered.
         description: >-
-          Until +Inf a message that comes back can be handled twice. Pause the consumers; kubectl -n shop describe inbox endless
-          says which, and which messages it is about.
+          Until +Inf a redelivered message can be handled twice. Pause the consumers; kubectl -n shop describe inbox endless
+          names the affected transports.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/runbook.md#inboxproofslost
     - exp_labels: {severity: critical, namespace: shop, name: orders}
       exp_annotations:
-        summary: Proofs of inbox shop/orders are gone whose messages can still come back.
+        summary: Inbox shop/orders has lost records of messages that can still be redelivered.
         description: >-
-          Until 1970-01-01 00:10:00 +0000 UTC a message that comes back can be handled twice. Pause the consumers; kubectl -n shop
-          describe inbox orders says which, and which messages it is about.
+          Until 1970-01-01 00:10:00 +0000 UTC a redelivered message can be handled twice. Pause the consumers; kubectl -n shop
+          describe inbox orders names the affected transports.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/runbook.md#inboxproofslost
   - alertname: InboxProofsLost
     eval_time: 15m
     exp_alerts: []
 
-- name: a purge that is younger than the retention, then none
+- name: foreign purge starts and ends
   interval: 1m
   input_series:
   - series: messaginginbox_observed_retention_seconds{namespace="shop",name="orders"}
@@ -134,16 +132,15 @@ tests:
     exp_alerts:
     - exp_labels: {severity: critical, namespace: shop, name: orders}
       exp_annotations:
-        summary: Somebody else deletes proofs of inbox shop/orders before their time.
+        summary: Another client deletes records of inbox shop/orders too early.
         description: >-
-          Records vanish when they are at most 7d 0h 0m 0s old; the retention is 14d 0h 0m 0s. Nearly always it is the
-          application's own purge.
+          Records are deleted when they are at most 7d 0h 0m 0s old; the retention is 14d 0h 0m 0s. Check Symfony's inbox.retention.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/runbook.md#inboxforeignpurge
   - alertname: InboxForeignPurge
     eval_time: 15m
     exp_alerts: []
 
-- name: deletions by others, declared by one of two resources
+- name: foreign deletes with and without an application period
   interval: 1m
   input_series:
   - series: messaginginbox_foreign_deleted_rows_total{namespace="shop",name="orders"}
@@ -163,13 +160,13 @@ tests:
     exp_alerts:
     - exp_labels: {severity: warning, namespace: shop, name: orders}
       exp_annotations:
-        summary: Somebody else deletes records of inbox shop/orders.
+        summary: Another client deletes records of inbox shop/orders.
         description: >-
-          About 360 records in 6 hours were deleted by others than the operator. None was seen to be too young yet. If the
-          application prunes, declare its retention in spec.retention.applicationPeriod.
+          About 360 records were deleted in 6 hours, but spec.retention.applicationPeriod is Never.
+          Set it to the application's retention.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/runbook.md#inboxforeigndeletes
 
-- name: a failed message that grows old, and one that is young
+- name: old and recent failed messages in unscanned queues
   interval: 1m
   input_series:
   - series: messaginginbox_failure_oldest_message_age_seconds{namespace="shop",name="young",transport="failed"}
@@ -189,13 +186,12 @@ tests:
     exp_alerts:
     - exp_labels: {severity: warning, namespace: shop, name: orders, transport: failed}
       exp_annotations:
-        summary: A failed message of inbox shop/orders is close to the end of its time.
+        summary: A failed message of inbox shop/orders is near or past its maxAge.
         description: >-
-          The oldest message of failure transport failed is 19h 23m 20s old; its proof is kept for a maxAge of 1d 0h 0m 0s. Retry
-          it or remove it before then.
+          The oldest message of failure transport failed is 19h 23m 20s old; maxAge is 1d 0h 0m 0s. Check whether it was handled, then retry or remove it.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/runbook.md#inboxfailedmessageold
 
-- name: an outbox whose relay died, one whose relay is slow, and one that is at work
+- name: stopped, slow and healthy outbox relays
   interval: 1m
   input_series:
   - series: messaginginbox_outbox_pending_messages{namespace="shop",name="late",transport="outbox"}
@@ -227,16 +223,16 @@ tests:
       exp_annotations:
         summary: Messages do not leave the outbox outbox of inbox shop/orders.
         description: >-
-          40 messages wait, 3 are stuck and the oldest is 25m 0s old. Look whether its relay runs.
+          40 messages wait, 3 are stuck and the oldest is 25m 0s old. Check that the relay is running.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/runbook.md#inboxoutboxstuck
     - exp_labels: {severity: warning, namespace: shop, name: late, transport: outbox}
       exp_annotations:
         summary: Messages do not leave the outbox outbox of inbox shop/late.
         description: >-
-          7k messages wait, 0 are stuck and the oldest is 30m 1s old. Look whether its relay runs.
+          7k messages wait, 0 are stuck and the oldest is 30m 1s old. Check that the relay is running.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/runbook.md#inboxoutboxstuck
 
-- name: pruning that fails, pruning that an unsafe retention or a broken table stopped, or a table that the role may not read, and pruning that works
+- name: pruning failures alert unless a critical alert covers the cause
   interval: 1m
   input_series:
   - series: messaginginbox_condition_status{namespace="shop",name="works",condition="PruningHealthy"}
@@ -280,19 +276,19 @@ tests:
       exp_annotations:
         summary: Inbox shop/orders is not pruned.
         description: >-
-          PruningHealthy has been False for an hour; the table is 3GiB large and grows. No proof is lost by that. kubectl -n shop
-          describe inbox orders has the cause.
+          PruningHealthy has been False for an hour; the table is 3GiB and growing. kubectl -n shop
+          describe inbox orders shows the cause.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/runbook.md#inboxpruningfails
     - exp_labels: {severity: warning, namespace: shop, name: unseen, condition: PruningHealthy}
       exp_annotations:
         summary: Inbox shop/unseen is not pruned.
         description: >-
-          PruningHealthy has been False for an hour; the table is 1GiB large and grows. No proof is lost by that. kubectl -n shop
-          describe inbox unseen has the cause.
+          PruningHealthy has been False for an hour; the table is 1GiB and growing. kubectl -n shop
+          describe inbox unseen shows the cause.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/runbook.md#inboxpruningfails
 
 # promtool's clock starts at 0: a record of -630000 expired 630000 - 604800 = 25200 s (7 h) before it.
-- name: records that stay past their end, by accident or on purpose
+- name: expired records remain after a run
   interval: 1m
   input_series:
   - series: messaginginbox_table_oldest_record_timestamp_seconds{namespace="shop",name="orders"}
@@ -345,8 +341,8 @@ tests:
       exp_annotations:
         summary: Pruning of inbox shop/orders is behind.
         description: >-
-          When the last run began, the oldest record had been expired for 7h 0m 0s, and it is still there. If the last runs ended at
-          their time limit, raise spec.pruning.maxDuration or run more often.
+          When the last run began, the oldest record had been expired for 7h 0m 0s, and it still exists.
+          If runs reach their time limit, raise spec.pruning.maxDuration.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/runbook.md#inboxpruningbehind
   - alertname: InboxPruningBehind
     eval_time: 23h
@@ -355,8 +351,8 @@ tests:
       exp_annotations:
         summary: Pruning of inbox shop/orders is behind.
         description: >-
-          When the last run began, the oldest record had been expired for 7h 0m 0s, and it is still there. If the last runs ended at
-          their time limit, raise spec.pruning.maxDuration or run more often.
+          When the last run began, the oldest record had been expired for 7h 0m 0s, and it still exists.
+          If runs reach their time limit, raise spec.pruning.maxDuration.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/runbook.md#inboxpruningbehind
   - alertname: InboxPruningBehind
     eval_time: 24h59m
@@ -365,11 +361,11 @@ tests:
       exp_annotations:
         summary: Pruning of inbox shop/orders is behind.
         description: >-
-          When the last run began, the oldest record had been expired for 7h 0m 0s, and it is still there. If the last runs ended at
-          their time limit, raise spec.pruning.maxDuration or run more often.
+          When the last run began, the oldest record had been expired for 7h 0m 0s, and it still exists.
+          If runs reach their time limit, raise spec.pruning.maxDuration.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/runbook.md#inboxpruningbehind
 
-- name: a table on its way past its limit, one past it, one within
+- name: projected and actual table size against the limit
   interval: 1m
   input_series:
   - series: messaginginbox_table_projected_size_bytes{namespace="shop",name="orders"}
@@ -395,16 +391,16 @@ tests:
       exp_annotations:
         summary: The table of inbox shop/orders outgrows its limit.
         description: >-
-          It reaches 30GiB at its present growth and retention; spec.retention.maxTableSize is 20GiB.
+          The table will reach 30GiB at its current growth and retention; spec.retention.maxTableSize is 20GiB.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/runbook.md#inboxtableoutgrowslimit
     - exp_labels: {severity: warning, namespace: shop, name: past}
       exp_annotations:
         summary: The table of inbox shop/past outgrows its limit.
         description: >-
-          It reaches 30GiB at its present growth and retention; spec.retention.maxTableSize is 20GiB.
+          The table will reach 30GiB at its current growth and retention; spec.retention.maxTableSize is 20GiB.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/runbook.md#inboxtableoutgrowslimit
 
-- name: a table that its traffic does not explain
+- name: table much larger than projected
   interval: 1m
   input_series:
   - series: messaginginbox_table_size_bytes{namespace="shop",name="orders"}
@@ -426,10 +422,10 @@ tests:
       exp_annotations:
         summary: The table of inbox shop/orders is much larger than its traffic explains.
         description: >-
-          It has 5GiB; its growth and retention explain 2GiB. Either it is not pruned, or vacuum cannot free what is.
+          The table uses 5GiB; its projected size is 2GiB. Check pruning and autovacuum.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/runbook.md#inboxtablepastprojection
 
-- name: a broker that is down, and a database, and others that are not
+- name: unreachable broker and database
   interval: 1m
   input_series:
   - series: messaginginbox_condition_status{namespace="shop",name="up",condition="DatabaseReachable"}
@@ -449,10 +445,10 @@ tests:
     exp_alerts:
     - exp_labels: {severity: warning, namespace: shop, name: orders, transport: orders}
       exp_annotations:
-        summary: The operator cannot look at transport orders of inbox shop/orders.
+        summary: The operator cannot probe transport orders of inbox shop/orders.
         description: >-
-          Looks have failed for half an hour: what waits in the transport, and whether it fits the declared window, is not known.
-          The condition TransportsObserved has the cause.
+          Probes have failed for 30 minutes, so the declared window is not verified.
+          The condition TransportsObserved shows the cause.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/runbook.md#inboxprobeblind
   - alertname: InboxDatabaseUnreachable
     eval_time: 25m
@@ -464,11 +460,10 @@ tests:
       exp_annotations:
         summary: The operator cannot reach the database of inbox shop/orders.
         description: >-
-          DatabaseReachable has been False for 15 minutes: nothing is pruned or watched. kubectl -n shop describe inbox orders has
-          the cause.
+          DatabaseReachable has been False for 15 minutes: nothing is renewed, pruned or monitored. kubectl -n shop describe inbox orders shows the cause.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/runbook.md#inboxdatabaseunreachable
 
-- name: a manager that ends, and a stand-by that cannot lead
+- name: leader stops and the standby cannot take over
   interval: 1m
   input_series:
   - series: leader_election_master_status{name="manager.messaginginbox.dev",pod="a"}
@@ -486,13 +481,13 @@ tests:
     exp_alerts:
     - exp_labels: {severity: warning}
       exp_annotations:
-        summary: No messaging inbox operator is at work, or Prometheus does not see it.
+        summary: No messaging inbox operator is running, or Prometheus cannot scrape it.
         description: >-
-          For 10 minutes, Prometheus has had no metrics of a leading manager, or only now and then. Nothing is pruned or watched, and no other alert about an
-          inbox can fire. Look at the Deployment messaging-inbox-manager and its restarts, and at its target in Prometheus.
+          There has been no stable leader for 10 minutes, so nothing is renewed, pruned or monitored.
+          Check the Deployment messaging-inbox-manager and its Prometheus target.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/runbook.md#inboxoperatordown
 
-- name: a manager that is started, leads for a minute and is killed, again and again
+- name: manager in a crash loop
   interval: 1m
   input_series:
   - series: leader_election_master_status{name="manager.messaginginbox.dev",pod="a"}
@@ -506,13 +501,13 @@ tests:
     exp_alerts:
     - exp_labels: {severity: warning}
       exp_annotations:
-        summary: No messaging inbox operator is at work, or Prometheus does not see it.
+        summary: No messaging inbox operator is running, or Prometheus cannot scrape it.
         description: >-
-          For 10 minutes, Prometheus has had no metrics of a leading manager, or only now and then. Nothing is pruned or watched, and no other alert about an
-          inbox can fire. Look at the Deployment messaging-inbox-manager and its restarts, and at its target in Prometheus.
+          There has been no stable leader for 10 minutes, so nothing is renewed, pruned or monitored.
+          Check the Deployment messaging-inbox-manager and its Prometheus target.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/runbook.md#inboxoperatordown
 
-- name: a manager that was installed a moment ago
+- name: newly installed manager
   interval: 1m
   input_series:
   - series: leader_election_master_status{name="manager.messaginginbox.dev",pod="a"}
@@ -522,7 +517,7 @@ tests:
   - {alertname: InboxOperatorDown, eval_time: 8m, exp_alerts: []}
   - {alertname: InboxOperatorDown, eval_time: 12m, exp_alerts: []}
 
-- name: a stand-by that takes over
+- name: standby takes over
   interval: 1m
   input_series:
   - series: leader_election_master_status{name="manager.messaginginbox.dev",pod="a"}
@@ -534,7 +529,7 @@ tests:
     eval_time: 30m
     exp_alerts: []
 
-- name: inboxes of one name in two namespaces, in a Prometheus that gives their metrics the manager's namespace
+- name: same name in two namespaces without honor_labels
   interval: 1m
   input_series:
   - series: messaginginbox_condition_status{namespace="messaging-inbox-system",exported_namespace="shop",name="orders",condition="SchemaReady"}
@@ -557,23 +552,23 @@ tests:
     exp_alerts:
     - exp_labels: {severity: critical, namespace: messaging-inbox-system, exported_namespace: shop, name: orders, condition: SchemaReady}
       exp_annotations:
-        summary: Inbox shop/orders may not recognise a message that comes back.
+        summary: Inbox shop/orders may not detect redelivered messages.
         description: >-
           SchemaReady has been False for 5 minutes. Messages may be handled twice right now, or consumers may fail.
-          kubectl -n shop describe inbox orders has the cause and what to do.
+          kubectl -n shop describe inbox orders shows the cause.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/runbook.md#inboxunprotected
   - alertname: InboxForeignPurge
     eval_time: 6m
     exp_alerts:
     - exp_labels: {severity: critical, namespace: messaging-inbox-system, exported_namespace: shop, name: orders}
       exp_annotations:
-        summary: Somebody else deletes proofs of inbox shop/orders before their time.
+        summary: Another client deletes records of inbox shop/orders too early.
         description: >-
-          Records vanish when they are at most 1h 0m 0s old; the retention is 2h 0m 0s. Nearly always it is the application's own purge.
+          Records are deleted when they are at most 1h 0m 0s old; the retention is 2h 0m 0s. Check Symfony's inbox.retention.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/runbook.md#inboxforeignpurge
 
 # One Prometheus (Thanos, Mimir) that evaluates the rules for several clusters has an inbox of the same name in each.
-- name: an unsafe inbox of one cluster, and its namesake in another
+- name: same name in two clusters
   interval: 1m
   input_series:
   - series: messaginginbox_observed_retention_seconds{cluster="production",namespace="shop",name="orders"}
@@ -596,9 +591,9 @@ tests:
     exp_alerts:
     - exp_labels: {severity: critical, cluster: production, namespace: shop, name: orders}
       exp_annotations:
-        summary: Somebody else deletes proofs of inbox shop/orders before their time.
+        summary: Another client deletes records of inbox shop/orders too early.
         description: >-
-          Records vanish when they are at most 1h 0m 0s old; the retention is 2h 0m 0s. Nearly always it is the application's own purge.
+          Records are deleted when they are at most 1h 0m 0s old; the retention is 2h 0m 0s. Check Symfony's inbox.retention.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/runbook.md#inboxforeignpurge
   - alertname: InboxPruningFails
     eval_time: 90m
@@ -607,6 +602,167 @@ tests:
       exp_annotations:
         summary: Inbox shop/orders is not pruned.
         description: >-
-          PruningHealthy has been False for an hour; the table is 1MiB large and grows. No proof is lost by that.
-          kubectl -n shop describe inbox orders has the cause.
+          PruningHealthy has been False for an hour; the table is 1MiB and growing.
+          kubectl -n shop describe inbox orders shows the cause.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/runbook.md#inboxpruningfails
+
+- name: renewal deadline approaches while the operator runs
+  interval: 1m
+  input_series:
+  - series: leader_election_master_status{name="manager.messaginginbox.dev",pod="a"}
+    values: 1x120
+  - series: messaginginbox_renewal_deadline_timestamp_seconds{namespace="shop",name="orders"}
+    values: 176400x120
+  - series: messaginginbox_renewal_last_scan_timestamp_seconds{namespace="shop",name="orders"}
+    values: -259200x120
+  - series: messaginginbox_renewal_interval_seconds{namespace="shop",name="orders"}
+    values: 8100x120
+  - series: messaginginbox_renewal_deadline_timestamp_seconds{namespace="shop",name="never-scanned"}
+    values: 176400x120
+  - series: messaginginbox_renewal_deadline_timestamp_seconds{namespace="shop",name="on-hold"}
+    values: 8100x120
+  - series: messaginginbox_renewal_last_scan_timestamp_seconds{namespace="shop",name="on-hold"}
+    values: 0+60x120
+  - series: messaginginbox_renewal_interval_seconds{namespace="shop",name="on-hold"}
+    values: 8100x120
+  - series: messaginginbox_renewal_deadline_timestamp_seconds{namespace="shop",name="deleted"}
+    values: 176400x65 stale
+  - series: messaginginbox_renewal_last_scan_timestamp_seconds{namespace="shop",name="deleted"}
+    values: -259200x65 stale
+  - series: messaginginbox_renewal_interval_seconds{namespace="shop",name="deleted"}
+    values: 8100x65 stale
+  alert_rule_test:
+  - {alertname: InboxRenewalDue, eval_time: 1h, exp_alerts: []}
+  - alertname: InboxRenewalDue
+    eval_time: 90m
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: shop, name: orders}
+      exp_annotations:
+        summary: The records of inbox shop/orders are not being renewed.
+        description: >-
+          Unless a scan completes by 1970-01-03 01:00:00 +0000 UTC, Symfony can delete the records of waiting messages.
+          Check that the operator is running, then read the condition RecordsRenewed.
+        runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/runbook.md#inboxrenewaldue
+    - exp_labels: {severity: critical, namespace: shop, name: never-scanned}
+      exp_annotations:
+        summary: The records of inbox shop/never-scanned are not being renewed.
+        description: >-
+          Unless a scan completes by 1970-01-03 01:00:00 +0000 UTC, Symfony can delete the records of waiting messages.
+          Check that the operator is running, then read the condition RecordsRenewed.
+        runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/runbook.md#inboxrenewaldue
+
+- name: renewal deadline approaches during an operator outage with one failed restart
+  interval: 1m
+  input_series:
+  - series: leader_election_master_status{name="manager.messaginginbox.dev",pod="a"}
+    values: 1x45 stale _x52 1 1 1 stale
+  - series: leader_election_master_status{name="manager.messaginginbox.dev",pod="b"}
+    values: _x200 1x40
+  - series: messaginginbox_renewal_deadline_timestamp_seconds{namespace="shop",name="orders"}
+    values: 86400x45 stale
+  - series: messaginginbox_renewal_last_scan_timestamp_seconds{namespace="shop",name="orders"}
+    values: 0x45 stale
+  - series: messaginginbox_renewal_interval_seconds{namespace="shop",name="orders"}
+    values: 8100x45 stale
+  - series: messaginginbox_renewal_deadline_timestamp_seconds{namespace="shop",name="deleted"}
+    values: 86400x25 stale
+  - series: messaginginbox_renewal_last_scan_timestamp_seconds{namespace="shop",name="deleted"}
+    values: 0x25 stale
+  - series: messaginginbox_renewal_interval_seconds{namespace="shop",name="deleted"}
+    values: 8100x25 stale
+  - series: messaginginbox_renewal_deadline_timestamp_seconds{namespace="shop",name="orders",pod="b"}
+    values: _x200 447600x40
+  alert_rule_test:
+  - {alertname: InboxRenewalDue, eval_time: 135m, exp_alerts: []}
+  - alertname: InboxRenewalDue
+    eval_time: 3h
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: shop, name: orders}
+      exp_annotations:
+        summary: The records of inbox shop/orders are not being renewed.
+        description: >-
+          Unless a scan completes by 1970-01-02 00:00:00 +0000 UTC, Symfony can delete the records of waiting messages.
+          Check that the operator is running, then read the condition RecordsRenewed.
+        runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/runbook.md#inboxrenewaldue
+  - {alertname: InboxRenewalDue, eval_time: 205m, exp_alerts: []}
+
+- name: persistent and temporary renewal failures
+  interval: 1m
+  input_series:
+  - series: messaginginbox_condition_status{namespace="shop",name="orders",condition="RecordsRenewed"}
+    values: 0x60
+  - series: messaginginbox_condition_status{namespace="shop",name="temporary",condition="RecordsRenewed"}
+    values: 0x30 1x30
+  alert_rule_test:
+  - {alertname: InboxRenewalFails, eval_time: 59m, exp_alerts: []}
+  - alertname: InboxRenewalFails
+    eval_time: 1h
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: shop, name: orders, condition: RecordsRenewed}
+      exp_annotations:
+        summary: Renewal of inbox shop/orders is failing.
+        description: >-
+          RecordsRenewed has been False for an hour.
+          kubectl -n shop describe inbox orders shows the cause and the deadline.
+        runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/runbook.md#inboxrenewalfails
+
+- name: scanned queue alerts only beyond maxAge
+  interval: 1m
+  input_series:
+  - series: messaginginbox_failure_scanned{namespace="shop",name="orders",transport="failed"}
+    values: 1x60
+  - series: messaginginbox_failure_max_age_seconds{namespace="shop",name="orders",transport="failed"}
+    values: 86400x60
+  - series: messaginginbox_failure_oldest_message_age_seconds{namespace="shop",name="orders",transport="failed"}
+    values: 84600+60x60
+  alert_rule_test:
+  - {alertname: InboxFailedMessageOld, eval_time: 30m, exp_alerts: []}
+  - alertname: InboxFailedMessageOld
+    eval_time: 1h
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: shop, name: orders, transport: failed}
+      exp_annotations:
+        summary: A failed message of inbox shop/orders is near or past its maxAge.
+        description: >-
+          The oldest message of failure transport failed is 1d 0h 30m 0s old; maxAge is 1d 0h 0m 0s.
+          Check whether it was handled, then retry or remove it.
+        runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/runbook.md#inboxfailedmessageold
+
+- name: stock setup with Symfony's garbage collection, the initial hold and a 40-day-old failed message
+  interval: 1m
+  input_series:
+  - series: leader_election_master_status{name="manager.messaginginbox.dev",pod="a"}
+    values: 1x240
+  - series: messaginginbox_renewal_deadline_timestamp_seconds{namespace="shop",name="orders"}
+    values: 255600+60x240
+  - series: messaginginbox_renewal_last_scan_timestamp_seconds{namespace="shop",name="orders"}
+    values: 0+60x240
+  - series: messaginginbox_renewal_interval_seconds{namespace="shop",name="orders"}
+    values: 8100x240
+  - series: messaginginbox_condition_status{namespace="shop",name="orders",condition="RetentionSafe"}
+    values: 1x240
+  - series: messaginginbox_condition_status{namespace="shop",name="orders",condition="PruningHealthy"}
+    values: 1x240
+  - series: messaginginbox_condition_status{namespace="shop",name="orders",condition="RecordsRenewed"}
+    values: -1 1x239
+  - series: messaginginbox_failure_scanned{namespace="shop",name="orders",transport="failed"}
+    values: 1x240
+  - series: messaginginbox_failure_oldest_message_age_seconds{namespace="shop",name="orders",transport="failed"}
+    values: 3456000+60x240
+  - series: messaginginbox_foreign_deleted_rows_total{namespace="shop",name="orders"}
+    values: 0+100x240
+  - series: messaginginbox_retention_application_seconds{namespace="shop",name="orders"}
+    values: 604800x240
+  - series: messaginginbox_retention_effective_seconds{namespace="shop",name="orders"}
+    values: 604800x240
+  - series: messaginginbox_prune_next_run_timestamp_seconds{namespace="shop",name="orders"}
+    values: 900+60x240
+  # During the hold, runs have no cutoff and expired records remain.
+  - series: messaginginbox_prune_last_cutoff_timestamp_seconds{namespace="shop",name="orders"}
+    values: _x120 -597600+60x120
+  - series: messaginginbox_table_oldest_record_timestamp_seconds{namespace="shop",name="orders"}
+    values: -3456000x119 -597600+60x120
+  promql_expr_test:
+  - expr: count_over_time(ALERTS{alertstate="firing"}[4h])
+    eval_time: 4h
+    exp_samples: []

@@ -1,6 +1,5 @@
-// Package metrics tells Prometheus of each resource: a collector writes the newest
-// snapshot of each, so that a scrape asks neither the API server nor a database, and a
-// resource that is gone leaves no series behind.
+// Package metrics exposes the latest snapshot of each resource to Prometheus. A scrape queries
+// neither the API server nor a database, and a deleted resource leaves no series behind.
 package metrics
 
 import (
@@ -12,8 +11,8 @@ import (
 	"sync"
 )
 
-// Collector holds one snapshot per resource. Its zero value is ready for use, and nil
-// takes everything and tells nothing.
+// Collector holds one snapshot per resource. The zero value is ready for use. Set and Forget do
+// nothing on a nil Collector.
 type Collector struct {
 	mutex     sync.RWMutex
 	snapshots map[key]*Snapshot
@@ -44,15 +43,16 @@ func (c *Collector) Forget(namespace, name string) {
 	delete(c.snapshots, key{namespace, name})
 }
 
-// Description describes one metric for people.
+// Description documents one metric.
 type Description struct {
 	Name, Type, Help string
 	Labels           []string
 }
 
-// Descriptions are those of all metrics, by name.
+// Descriptions returns the descriptions of all metrics, sorted by name.
 func Descriptions() []Description {
 	all := slices.Concat(
+		descriptions(tableMetrics, "namespace", "name"),
 		descriptions(resourceMetrics, "namespace", "name"),
 		descriptions(transportMetrics, "namespace", "name", "transport"),
 		descriptions(conditionMetrics, "namespace", "name", "condition"))
@@ -60,15 +60,16 @@ func Descriptions() []Description {
 	return all
 }
 
-func descriptions[subject any](metrics []metric[subject], labels ...string) []Description {
+func descriptions[T any](metrics []metric[T], labels ...string) []Description {
 	list := make([]Description, 0, len(metrics))
-	for i := range metrics {
-		list = append(list, Description{Name: prefix + metrics[i].name, Type: metrics[i].kind.String(), Help: metrics[i].help, Labels: labels})
+	for _, m := range metrics {
+		kind := strings.ToLower(m.kind().String())
+		list = append(list, Description{Name: prefix + m.name, Type: kind, Help: m.help, Labels: labels})
 	}
 	return list
 }
 
-// all yields the snapshots in the order of their names.
+// all yields the snapshots, sorted by namespace and name.
 func (c *Collector) all() iter.Seq2[key, *Snapshot] {
 	c.mutex.RLock()
 	snapshots := maps.Clone(c.snapshots)
@@ -77,8 +78,8 @@ func (c *Collector) all() iter.Seq2[key, *Snapshot] {
 		return cmp.Or(strings.Compare(a.namespace, b.namespace), strings.Compare(a.name, b.name))
 	})
 	return func(yield func(key, *Snapshot) bool) {
-		for _, of := range order {
-			if !yield(of, snapshots[of]) {
+		for _, resource := range order {
+			if !yield(resource, snapshots[resource]) {
 				return
 			}
 		}

@@ -22,55 +22,64 @@ import (
 	"github.com/prometheus/common/expfmt"
 	"github.com/prometheus/common/model"
 
-	"github.com/messaginginbox/operator/internal/figures"
 	"github.com/messaginginbox/operator/test/must"
 )
 
 var update = flag.Bool("update", false, "write testdata/scrape.txt and the table of docs/metrics.md")
 
-func ptr[T any](value T) *T { return &value }
-
-// whole is a snapshot in which everything is known.
-func whole() *Snapshot {
+// fullSnapshot returns a snapshot with every value set.
+func fullSnapshot() *Snapshot {
 	at := time.Unix(1_750_000_000, 500_000_000)
 	return &Snapshot{
-		Table: &figures.Table{
+		Table: &Table{
 			Bytes: 4096, IndexBytes: 1024, Rows: 100, DeadRows: 7, Oldest: at, LastVacuum: at.Add(time.Second),
-			GrowthPerDay: ptr[int64](50), GrowthBytesPerDay: ptr[int64](1600), ProjectedBytes: ptr[int64](8192), ForeignDeletes: ptr[int64](3), DuplicatesAndRollbacks: ptr[int64](9),
-			ObservedRetention: ptr(time.Hour),
+			GrowthPerDay: new(int64(50)), GrowthBytesPerDay: new(int64(1600)), ProjectedBytes: new(int64(8192)),
+			ForeignDeletes: new(int64(3)), DuplicatesAndRollbacks: new(int64(9)),
+			ObservedRetention: new(time.Hour),
 		},
-		SchemaInspected:  ptr(true),
+		SchemaInspected:  new(true),
 		DatabaseAnswered: func() time.Time { return at.Add(-time.Second) },
-		Period:           168 * time.Hour, Kept: 194 * time.Hour, Effective: 160 * time.Hour, ApplicationPeriod: ptr(160 * time.Hour), Required: 30 * time.Hour, MaxTableBytes: ptr[int64](1 << 20),
-		Lost:       &Lost{Until: at.Add(time.Hour)},
-		Pruning:    Pruning{RowsDeleted: 77, LastDuration: ptr(1500 * time.Millisecond), LastEnd: at, NextRun: at.Add(time.Minute), LastCutoff: at.Add(-194 * time.Hour)},
-		Drill:      Drill{LastEnd: at, LastDuration: ptr(250 * time.Millisecond), LockWait: ptr(60 * time.Millisecond)},
+		Period:           168 * time.Hour, Kept: 194 * time.Hour, Effective: 160 * time.Hour,
+		ApplicationPeriod: new(160 * time.Hour), Required: 30 * time.Hour, MaxTableBytes: new(int64(1 << 20)),
+		Renewal: Renewal{
+			LastScan: at, Deadline: at.Add(121 * time.Hour), Interval: new(135 * time.Minute), Records: new(int64(6)),
+		},
+		Lost: &Lost{Until: at.Add(time.Hour)},
+		Pruning: Pruning{RowsDeleted: 77, LastDuration: new(1500 * time.Millisecond), LastEnd: at,
+			NextRun: at.Add(time.Minute), LastCutoff: at.Add(-194 * time.Hour)},
+		Drill:      Drill{LastEnd: at, LastDuration: new(250 * time.Millisecond), LockWait: new(60 * time.Millisecond)},
 		Conditions: map[string]float64{"RetentionSafe": 1, "PruningHealthy": 0, "ContractProven": -1},
 		Transports: []Transport{
-			{Name: "orders", Window: ptr(30 * time.Hour), Observed: ptr(true), ProbeFailures: ptr[int64](4), Messages: &Messages{Pending: 11, Delayed: 12, InFlight: 13, Stuck: 14}, OldestAge: ptr(time.Minute), Redelivered: ptr[int64](5)},
-			{Name: "db_outbox", Outbox: true, Observed: ptr(false), Messages: &Messages{Pending: 21, Stuck: 24}, OldestAge: ptr(2 * time.Minute)},
-			{Name: "failed", Failure: true, MaxAge: ptr(336 * time.Hour), Messages: &Messages{Pending: 31}, OldestAge: ptr(3 * time.Minute)},
+			{Name: "orders", Window: new(30 * time.Hour), Observed: new(true), ProbeFailures: new(int64(4)),
+				Pending: new(int64(11)), Delayed: new(int64(12)), InFlight: new(int64(13)), Stuck: new(int64(14)),
+				OldestAge: new(time.Minute), Redelivered: new(int64(5))},
+			{Name: "db_outbox", Outbox: true, Observed: new(false),
+				Pending: new(int64(21)), Stuck: new(int64(24)),
+				OldestAge: new(2 * time.Minute)},
+			{Name: "failed", Failure: true, Scanned: true, MaxAge: new(336 * time.Hour),
+				Pending:   new(int64(31)),
+				OldestAge: new(3 * time.Minute)},
 		},
 	}
 }
 
-// exposition is what Prometheus would read after the metrics of the process.
+// exposition scrapes the handler and returns the text after the process metrics.
 func exposition(t testing.TB, collector *Collector) []byte {
 	t.Helper()
-	const ofProcess = "# HELP up Another metric.\n# TYPE up gauge\nup 1\n"
+	const processMetrics = "# HELP up Another metric.\n# TYPE up gauge\nup 1\n"
 	registry, up := prometheus.NewRegistry(), prometheus.NewGauge(prometheus.GaugeOpts{Name: "up", Help: "Another metric."})
 	registry.MustRegister(up)
 	up.Set(1)
 	handler, response := collector.Handler(registry), httptest.NewRecorder()
 	handler.ServeHTTP(response, httptest.NewRequest(http.MethodGet, "/metrics", nil))
-	text, found := bytes.CutPrefix(response.Body.Bytes(), []byte(ofProcess))
+	text, found := bytes.CutPrefix(response.Body.Bytes(), []byte(processMetrics))
 	if response.Code != http.StatusOK || !found {
 		t.Fatalf("the scrape failed: %s", response.Body)
 	}
 	return text
 }
 
-// series are the lines of a scrape without its comments.
+// series returns the lines of a scrape without comments.
 func series(t testing.TB, collector *Collector) []string {
 	t.Helper()
 	lines := strings.Split(strings.TrimSpace(string(exposition(t, collector))), "\n")
@@ -80,9 +89,9 @@ func series(t testing.TB, collector *Collector) []string {
 // hack/promtool tests the alerts and the dashboard against this scrape.
 const scrapeFile = "testdata/scrape.txt"
 
-func TestEverySeriesOfAResource(t *testing.T) {
+func TestHandler_MatchesGoldenScrape(t *testing.T) {
 	collector := &Collector{}
-	collector.Set("shop", "orders", whole())
+	collector.Set("shop", "orders", fullSnapshot())
 	got := exposition(t, collector)
 	if *update {
 		must.Succeed(t, os.WriteFile(scrapeFile, got, 0o644))
@@ -93,14 +102,15 @@ func TestEverySeriesOfAResource(t *testing.T) {
 	}
 	for _, metric := range Descriptions() {
 		if !bytes.Contains(want, []byte("\n"+metric.Name+"{")) {
-			t.Errorf("%s has no series although everything is known", metric.Name)
+			t.Errorf("%s has no series in a full snapshot", metric.Name)
 		}
 	}
 }
 
-func TestWhatIsNotKnownHasNoSeries(t *testing.T) {
+func TestHandler_OmitsUnknownValues(t *testing.T) {
 	collector := &Collector{}
-	collector.Set("shop", "orders", &Snapshot{Period: time.Hour, Kept: 2 * time.Hour, Effective: time.Hour, Unbounded: true, Transports: []Transport{{Name: "ä"}}})
+	collector.Set("shop", "orders", &Snapshot{Period: time.Hour, Kept: 2 * time.Hour, Effective: time.Hour, Unbounded: true,
+		Transports: []Transport{{Name: "ä"}}})
 	want := []string{
 		`messaginginbox_retention_period_seconds{name="orders",namespace="shop"} 3600`,
 		`messaginginbox_retention_kept_seconds{name="orders",namespace="shop"} 7200`,
@@ -115,10 +125,10 @@ func TestWhatIsNotKnownHasNoSeries(t *testing.T) {
 	}
 }
 
-func TestSeriesVanishWithTheirResource(t *testing.T) {
+func TestForget_RemovesSeries(t *testing.T) {
 	collector := &Collector{}
-	collector.Set("shop", "orders", whole())
-	collector.Set("shop", "billing", whole())
+	collector.Set("shop", "orders", fullSnapshot())
+	collector.Set("shop", "billing", fullSnapshot())
 	both := len(series(t, collector))
 	collector.Forget("shop", "orders")
 	left := series(t, collector)
@@ -130,14 +140,14 @@ func TestSeriesVanishWithTheirResource(t *testing.T) {
 	must.Equal(t, len(left), 0, "series are left:", left)
 }
 
-func TestScrapesBesideReconciles(t *testing.T) {
+func TestCollector_AllowsConcurrentUse(t *testing.T) {
 	collector := &Collector{}
 	var reconciles sync.WaitGroup
 	for worker := range 4 {
 		reconciles.Go(func() {
 			for i := range 50 {
 				name := fmt.Sprintf("inbox-%d", (worker+i)%8)
-				collector.Set("shop", name, whole())
+				collector.Set("shop", name, fullSnapshot())
 				if i%5 == 0 {
 					collector.Forget("shop", name)
 				}
@@ -145,24 +155,25 @@ func TestScrapesBesideReconciles(t *testing.T) {
 		})
 	}
 	for range 20 {
-		exposition(t, collector) // fails on a series that is there twice
+		exposition(t, collector)
 	}
 	reconciles.Wait()
 }
 
-func TestNamesFollowPrometheus(t *testing.T) {
+func TestDescriptions_FollowConventions(t *testing.T) {
 	for _, metric := range Descriptions() {
 		if !strings.HasPrefix(metric.Name, "messaginginbox_") || (metric.Type == "counter") != strings.HasSuffix(metric.Name, "_total") {
 			t.Errorf("%s is a %s", metric.Name, metric.Type)
 		}
 		if !strings.HasSuffix(metric.Help, ".") {
-			t.Errorf("the help of %s is no sentence", metric.Name)
+			t.Errorf("the help of %s is not a sentence", metric.Name)
 		}
 	}
 }
 
-func TestTheDocumentationIsCurrent(t *testing.T) {
-	const file, begin, end = "../../docs/metrics.md", "<!-- generated: go test ./internal/metrics -run Documentation -update -->\n", "<!-- end -->"
+func TestDocumentation_ListsAllMetrics(t *testing.T) {
+	const file = "../../docs/metrics.md"
+	const begin, end = "<!-- generated: go test ./internal/metrics -run Documentation -update -->\n", "<!-- end -->"
 	page := must.Get(os.ReadFile(file)).Or(t)
 	before, rest, found := bytes.Cut(page, []byte(begin))
 	_, after, closed := bytes.Cut(rest, []byte(end))
@@ -171,7 +182,8 @@ func TestTheDocumentationIsCurrent(t *testing.T) {
 	}
 	table := "| metric | type | labels | meaning |\n|---|---|---|---|\n"
 	for _, metric := range Descriptions() {
-		table += "| `" + metric.Name + "` | " + strings.Join([]string{metric.Type, strings.Join(metric.Labels, ", "), metric.Help}, " | ") + " |\n"
+		table += "| `" + metric.Name + "` | " +
+			strings.Join([]string{metric.Type, strings.Join(metric.Labels, ", "), metric.Help}, " | ") + " |\n"
 	}
 	current := slices.Concat(before, []byte(begin), []byte(table), []byte(end), after)
 	if *update {
@@ -183,11 +195,10 @@ func TestTheDocumentationIsCurrent(t *testing.T) {
 	}
 }
 
-// Prometheus asks for a compressed page; its own parser must understand what comes.
-func TestACompressedScrapeIsWellFormed(t *testing.T) {
+func TestHandler_ServesValidGzip(t *testing.T) {
 	const name = "o\"r\\d\n"
 	collector := &Collector{}
-	collector.Set("shop", name, whole())
+	collector.Set("shop", name, fullSnapshot())
 	registry := prometheus.NewRegistry()
 	registry.MustRegister(collectors.NewGoCollector())
 	server := httptest.NewServer(collector.Handler(registry))
@@ -217,13 +228,16 @@ func TestACompressedScrapeIsWellFormed(t *testing.T) {
 	}
 }
 
-func TestAFailedScrapeStaysAnError(t *testing.T) {
-	handler := (&Collector{}).Handler(prometheus.GathererFunc(func() ([]*dto.MetricFamily, error) { return nil, errors.New("no metrics") }))
+func TestHandler_ReportsGatherError(t *testing.T) {
+	handler := (&Collector{}).Handler(prometheus.GathererFunc(func() ([]*dto.MetricFamily, error) {
+		return nil, errors.New("no metrics")
+	}))
 	request := httptest.NewRequest(http.MethodGet, "/metrics", nil)
 	request.Header.Set("Accept-Encoding", "gzip")
 	response := httptest.NewRecorder()
 	handler.ServeHTTP(response, request)
-	if response.Code != http.StatusInternalServerError || !strings.Contains(response.Body.String(), "no metrics") || response.Header().Get("Content-Encoding") != "" {
+	if response.Code != http.StatusInternalServerError || !strings.Contains(response.Body.String(), "no metrics") ||
+		response.Header().Get("Content-Encoding") != "" {
 		t.Errorf("the answer is %d %q", response.Code, response.Body)
 	}
 }
@@ -231,7 +245,7 @@ func TestAFailedScrapeStaysAnError(t *testing.T) {
 func BenchmarkScrape5000Resources(b *testing.B) {
 	collector := &Collector{}
 	for i := range 5000 {
-		collector.Set("shop", fmt.Sprintf("inbox-%d", i), whole())
+		collector.Set("shop", fmt.Sprintf("inbox-%d", i), fullSnapshot())
 	}
 	b.ReportAllocs()
 	for b.Loop() {

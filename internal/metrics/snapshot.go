@@ -1,88 +1,96 @@
 package metrics
 
-import (
-	"time"
+import "time"
 
-	"github.com/messaginginbox/operator/internal/figures"
-)
-
-// Snapshot is what the metrics tell of one resource. A pointer that is nil, or a time
-// that is zero, is not known: it has no series.
+// Snapshot holds the metric values of one resource. In it and its parts, a nil pointer or a zero
+// time is unknown and produces no series.
 type Snapshot struct {
-	// Table is what was measured in the database; nil before the first look.
-	Table *figures.Table
-	// SchemaInspected is whether the last look at the table's shape succeeded; nil: the database is out of reach.
+	// Table is nil until the table has been sampled.
+	Table *Table
+	// SchemaInspected reports whether the last inspection succeeded. It is nil while the database is
+	// unreachable.
 	SchemaInspected *bool
-	// DatabaseAnswered tells when the database answered last, at the time of the scrape; nil:
-	// not known.
+	// DatabaseAnswered returns the time of the database's last response. Each scrape calls it.
 	DatabaseAnswered func() time.Time
 	// Period is spec.retention.period, Effective the shorter of it and the application's.
 	Period, Effective time.Duration
-	// Kept is how long the operator's own pruning keeps a proof: never shorter than Period.
+	// Kept is how long pruning keeps a record. It is at least Period.
 	Kept time.Duration
 	// ApplicationPeriod is spec.retention.applicationPeriod.
 	ApplicationPeriod *time.Duration
 	// Required is the longest redelivery window of the covered transports.
 	Required time.Duration
-	// Unbounded says that nothing bounds the window: it and the margin are infinite.
+	// Unbounded reports that the window has no bound.
 	Unbounded bool
 	// MaxTableBytes is spec.retention.maxTableSize.
 	MaxTableBytes *int64
-	// Lost tells of proofs that are gone and not acknowledged; nil: of none.
-	Lost *Lost
-	// Pruning tells of the runs.
-	Pruning Pruning
-	// Conditions by their type: 1 True, 0 False, -1 Unknown.
+	Lost          *Lost
+	Renewal       Renewal
+	Pruning       Pruning
+	// Conditions maps condition types to 1 (True), 0 (False) or -1 (Unknown).
 	Conditions map[string]float64
-	// Drill is the last one that ended.
-	Drill Drill
-	// Transports by name.
+	Drill      Drill
 	Transports []Transport
 }
 
-// Lost tells of proofs that are gone while their messages can come back.
+// Lost describes an unacknowledged loss of records whose messages can still be redelivered.
 type Lost struct {
-	// Until the last of these messages can come back; zero: nothing bounds it.
+	// Until is the last possible redelivery. If zero, there is no bound.
 	Until time.Time
 }
 
-// Pruning tells of the pruning runs.
+// Pruning describes the pruning runs.
 type Pruning struct {
 	RowsDeleted      int64
 	LastDuration     *time.Duration
 	LastEnd, NextRun time.Time
-	// LastCutoff is that of the last run: what was older was expired.
+	// LastCutoff is the time before which the last run considered records expired.
 	LastCutoff time.Time
 }
 
-// Drill tells of the last drill.
+// Drill describes the last completed drill.
 type Drill struct {
 	LastEnd                time.Time
 	LastDuration, LockWait *time.Duration
 }
 
-// Transport is what is known of one transport.
+// Transport holds the metric values of one transport.
 type Transport struct {
 	Name string
-	// Window in which a message can come back; nil: unbounded.
+	// Window is the redelivery window, or nil if it is unbounded.
 	Window *time.Duration
-	// Outbox and Failure say what the transport is for others. MaxAge is the declared
-	// longest stay in a failure transport.
-	Outbox, Failure bool
-	MaxAge          *time.Duration
-	// Observed is whether the last look succeeded; nil: nobody is asked to look.
+	// Outbox and Failure are the transport's roles. Scanned reports that renewal reads it.
+	Outbox, Failure, Scanned bool
+	// MaxAge is the declared maximum age of a message in a failure transport.
+	MaxAge *time.Duration
+	// Observed reports whether the last probe succeeded.
 	Observed *bool
-	// ProbeFailures counts the looks that failed since the manager began.
+	// ProbeFailures counts the failed probes since the manager started.
 	ProbeFailures *int64
-	// Messages by state; nil: not observed.
-	Messages *Messages
-	// OldestAge of the oldest message that waits.
+	// Pending, Delayed, InFlight and Stuck count the messages by state.
+	Pending, Delayed, InFlight, Stuck *int64
+	// OldestAge is the age of the oldest waiting message.
 	OldestAge *time.Duration
-	// Redelivered messages that the broker tells of.
+	// Redelivered is the number of redeliveries that the broker reports.
 	Redelivered *int64
 }
 
-// Messages counts a transport's messages by state.
-type Messages struct {
-	Pending, Delayed, InFlight, Stuck int64
+// Table holds the statistics of the inbox table.
+type Table struct {
+	Bytes, IndexBytes, Rows, DeadRows      int64
+	Oldest, LastVacuum                     time.Time
+	GrowthPerDay, GrowthBytesPerDay        *int64
+	ProjectedBytes                         *int64
+	ForeignDeletes, DuplicatesAndRollbacks *int64
+	// ObservedRetention is the age at which another client deletes records too early.
+	ObservedRetention *time.Duration
+}
+
+// Renewal describes the scans of the queues. It is zero if no queue is scanned.
+type Renewal struct {
+	LastScan, Deadline time.Time
+	// Interval is the longest time between complete scans that is not a gap.
+	Interval *time.Duration
+	// Records is the number of records that the last run renewed.
+	Records *int64
 }

@@ -12,63 +12,99 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/assessment"
-	"github.com/messaginginbox/operator/internal/figures"
 )
 
-// activity shows the database, the table, the last and the next run, and the last drill, a line each.
+// activity writes one line each for the database, the table, renewal, pruning and the drill.
 func (s *screen) activity() {
 	s.text.WriteByte('\n')
-	s.labelled("Database  ", s.databaseLine())
-	s.labelled("Table     ", s.tableLine())
-	s.labelled("Pruning   ", s.pruningLine())
-	s.labelled("Drill     ", s.drillLine())
+	s.labeled("Database  ", s.databaseLine())
+	s.labeled("Table     ", s.tableLine())
+	if renewal := s.inbox.Status.Renewal; renewal != nil {
+		s.labeled("Renewal   ", s.renewalLine(renewal))
+	}
+	s.labeled("Pruning   ", s.pruningLine())
+	s.labeled("Drill     ", s.drillLine())
 }
 
-func (s *screen) labelled(label, text string) {
+func (s *screen) labeled(label, text string) {
 	wrapped := wrap(text, label, strings.Repeat(" ", len(label)), s.options.Width)
 	s.text.WriteString(s.paint(bold, strings.TrimRight(label, " ")) + strings.TrimPrefix(wrapped, strings.TrimRight(label, " ")))
 }
 
-// databaseLine says how fresh it is what the status says of the database.
+// databaseLine reports whether the database is reachable, and how current that result is.
 func (s *screen) databaseLine() string {
 	reachable := meta.FindStatusCondition(s.inbox.Status.Conditions, v1alpha1.ConditionDatabaseReachable)
 	switch {
 	case reachable == nil || reachable.Status == metav1.ConditionUnknown:
-		return "not looked at"
+		return "not checked"
 	case reachable.Status == metav1.ConditionTrue:
-		return fmt.Sprintf("answers; a failure is usually reported within %s", duration(assessment.DatabaseNoticed))
+		return fmt.Sprintf("reachable; a failure is usually reported within %s", duration(assessment.DatabaseNoticed))
 	}
-	line := "out of reach for " + age(s.options.Now.Sub(reachable.LastTransitionTime.Time))
+	line := "unreachable for " + age(s.options.Now.Sub(reachable.LastTransitionTime.Time))
 	if known := s.inbox.Status.Database; known != nil && known.LastAnswer != nil {
-		line += ", last answered " + s.ago(known.LastAnswer)
+		line += ", last response " + s.ago(known.LastAnswer)
 	}
 	return line
 }
 
 func (s *screen) tableLine() string {
 	name := printable(fmt.Sprintf("%s.%s", s.inbox.Spec.Database.Schema, s.inbox.Spec.Table.Name))
-	table := assessment.TableFigures(s.inbox.Status.Table)
+	table := s.inbox.Status.Table
 	if table == nil {
 		return name + ", not measured yet"
 	}
-	line := name
-	for _, figure := range figures.OfTable {
-		if figure.Say == nil {
-			continue
+	line := fmt.Sprintf("%s, about %s rows, %s including indexes", name, grouped(table.Rows), size(table.Bytes))
+	if table.OldestRecord != nil {
+		line += ", oldest record " + s.ago(table.OldestRecord)
+	}
+	if table.GrowthPerDay != nil {
+		line += ", grows by " + grouped(*table.GrowthPerDay) + " rows"
+		if table.GrowthBytesPerDay != nil {
+			line += " (" + size(*table.GrowthBytesPerDay) + ")"
 		}
-		if said := figure.Say(table, words{s.options.Now}); said != "" {
-			line += ", " + said
-		}
+		line += " per day"
 	}
 	return line
 }
 
-// words write the values of figures.
-type words struct{ now time.Time }
+// renewalLine describes the last scan, the hold and the deadline.
+func (s *screen) renewalLine(status *v1alpha1.RenewalStatus) string {
+	parts := []string{"no complete scan yet"}
+	if status.LastScan != nil {
+		parts[0] = "last complete scan " + s.ago(status.LastScan)
+	}
+	if p := s.inbox.Status.Pruning; p != nil && p.LastRun != nil && p.LastRun.Scan != nil && !p.LastRun.DryRun {
+		parts = append(parts, s.scanSummary(p.LastRun.Scan))
+	}
+	switch hold := status.HoldUntil; {
+	case hold == nil:
+	case hold.After(s.options.Now):
+		parts = append(parts, "deletion on hold for "+age(hold.Sub(s.options.Now)))
+	default:
+		parts = append(parts, "deletion on hold until the next complete scan")
+	}
+	switch deadline := status.Deadline; {
+	case deadline == nil:
+	case deadline.After(s.options.Now):
+		parts = append(parts, "deadline in "+age(deadline.Sub(s.options.Now)))
+	default:
+		parts = append(parts, "deadline missed "+s.ago(deadline))
+	}
+	return strings.Join(parts, "; ")
+}
 
-func (words) Count(rows int64) string   { return grouped(rows) }
-func (words) Size(bytes int64) string   { return size(bytes) }
-func (w words) Ago(at time.Time) string { return age(w.now.Sub(at)) + " ago" }
+func (s *screen) scanSummary(scan *v1alpha1.ScanResult) string {
+	if scan.Problem != "" {
+		return "the last attempt was incomplete"
+	}
+	summary := grouped(scan.RecordsRenewed) + " renewed"
+	for _, q := range scan.Queues { // oldest first
+		if q.OldestMessage != nil {
+			return fmt.Sprintf("%s, oldest message %s (queue %s in %s)", summary, s.ago(q.OldestMessage), q.Queue, q.Source)
+		}
+	}
+	return summary
+}
 
 func (s *screen) pruningLine() string {
 	status := s.inbox.Status.Pruning
@@ -85,18 +121,20 @@ func (s *screen) pruningLine() string {
 	return line + s.next(status.NextRun, s.whyNoPruning())
 }
 
-// whyNoPruning is said when no next run is known.
+// whyNoPruning explains why no run is scheduled.
 func (s *screen) whyNoPruning() string {
 	if s.inbox.Spec.Suspend || s.inbox.Spec.Pruning.Suspend {
 		return "paused"
 	}
-	return "none is planned"
+	return "not scheduled"
 }
 
-// RunOutcome is what a pruning run came to, in a few words.
+// RunOutcome summarizes a pruning run.
 func RunOutcome(run *v1alpha1.PruningRun) string {
 	outcome := fmt.Sprintf("%s, %s rows deleted", run.Result, grouped(run.RowsDeleted))
 	switch {
+	case run.RenewOnly:
+		outcome = string(run.Result) + ", renewal only"
 	case run.Uncounted && run.RowsDeleted == 0:
 		outcome = string(run.Result) + ", no deletion was reported"
 	case run.Uncounted:
@@ -119,29 +157,30 @@ func RunOutcome(run *v1alpha1.PruningRun) string {
 		names = append(names[:3], fmt.Sprintf("and %d more", more))
 	}
 	if uncovered > 0 {
-		outcome += fmt.Sprintf(", %s expired rows kept of transports without a window (%s)", grouped(uncovered), strings.Join(names, ", "))
+		outcome += fmt.Sprintf(", %s expired rows kept for uncovered transports (%s)",
+			grouped(uncovered), strings.Join(names, ", "))
 	}
 	return outcome
 }
 
-// yieldedTo says what a run waited for.
+// yieldedTo describes the values of PruningRun.YieldedTo.
 var yieldedTo = map[string]string{
-	"OtherSessions": "beside other sessions at work",
-	"Pace":          "with its fixed pace",
+	"OtherSessions": "yielding to other sessions",
+	"Pace":          "at a fixed pace",
 	"Locks":         "waiting for locks",
 	"Replicas":      "waiting for replicas",
 }
 
-// paceOf says which share of its time a run worked and why not more, and how far behind it was.
+// paceOf describes how much a run was throttled, and its backlog.
 func paceOf(run *v1alpha1.PruningRun) string {
-	said := ""
+	text := ""
 	if why, known := yieldedTo[run.YieldedTo]; known && run.WorkedPercent != nil {
-		said = fmt.Sprintf(", at work %d%% of the time %s", *run.WorkedPercent, why)
+		text = fmt.Sprintf(", active %d%% of the time, %s", *run.WorkedPercent, why)
 	}
 	if run.Behind != nil {
-		said += ", behind by " + run.Behind.Duration.String()
+		text += ", behind by " + run.Behind.Duration.String()
 	}
-	return said
+	return text
 }
 
 func (s *screen) drillLine() string {
@@ -151,16 +190,16 @@ func (s *screen) drillLine() string {
 		line = fmt.Sprintf("last %s: %s", s.ago(status.LastRun), drillOutcome(status))
 	}
 	if s.inbox.Spec.Drill.Schedule == nil {
-		return line + "; no schedule is declared"
+		return line + "; no schedule"
 	}
 	var next *metav1.Time
 	if status != nil {
 		next = status.NextRun
 	}
-	return line + s.next(next, "none is planned")
+	return line + s.next(next, "not scheduled")
 }
 
-// drillOutcome is what a drill came to, in a few words.
+// drillOutcome summarizes a drill.
 func drillOutcome(status *v1alpha1.DrillStatus) string {
 	outcome := DrillVerdict(string(status.Result), status.Reason)
 	if len(status.Checks) > 0 {
@@ -169,7 +208,7 @@ func drillOutcome(status *v1alpha1.DrillStatus) string {
 	return outcome
 }
 
-// DrillVerdict is the result, and its reason when that says more.
+// DrillVerdict returns the result, followed by the reason unless the drill passed.
 func DrillVerdict(result, reason string) string {
 	if result == string(v1alpha1.DrillProven) || reason == "" {
 		return result
@@ -201,10 +240,10 @@ func (s *screen) ago(at *metav1.Time) string { return ago(s.options.Now, at) }
 
 func ago(now time.Time, at *metav1.Time) string { return age(now.Sub(at.Time)) + " ago" }
 
-// age is as kubectl prints it: 3m5s, 6d, 2y.
+// age formats a duration like kubectl: 3m5s, 6d, 2y.
 func age(d time.Duration) string { return human.HumanDuration(max(d, 0)) }
 
-// grouped prints 1234567 as 1,234,567.
+// grouped formats 1234567 as 1,234,567.
 func grouped(n int64) string {
 	digits := strconv.FormatInt(n, 10)
 	first := 1
@@ -217,7 +256,7 @@ func grouped(n int64) string {
 	return digits
 }
 
-// size prints bytes in the largest binary unit of which there is at least one.
+// size formats bytes in binary units, such as 1.5 KiB.
 func size(bytes int64) string {
 	value, unit := float64(bytes), "B"
 	for _, larger := range []string{"KiB", "MiB", "GiB", "TiB"} {

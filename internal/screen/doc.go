@@ -1,4 +1,3 @@
-// Package screen shows the status of MessagingInbox resources to a person at a terminal:
-// the verdict first, and at the end what to do. It is text from plain values: the same
-// resource at the same time gives the same screen.
+// Package screen renders the status of MessagingInbox resources for a terminal: the verdict first,
+// the next steps last. The output depends only on the resource and the Options.
 package screen

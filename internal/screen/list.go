@@ -10,7 +10,7 @@ import (
 	"github.com/messaginginbox/operator/api/v1alpha1"
 )
 
-// List writes one line for each resource, with its namespace when they have several.
+// List writes one line for each resource.
 func List(out io.Writer, inboxes []v1alpha1.MessagingInbox, withNamespace bool, options Options) error {
 	rows := [][]cell{header(withNamespace, options.Wide)}
 	for i := range inboxes {
@@ -40,7 +40,7 @@ func header(withNamespace, wide bool) []cell {
 }
 
 func line(inbox *v1alpha1.MessagingInbox, withNamespace bool, options Options) []cell {
-	word, style, why := Verdict(inbox, options.Now)
+	word, style, why := verdictOf(inbox, options.Now)
 	reason := "-"
 	if ready := meta.FindStatusCondition(inbox.Status.Conditions, v1alpha1.ConditionReady); ready != nil {
 		reason = ready.Reason
@@ -67,7 +67,7 @@ func retentionCells(inbox *v1alpha1.MessagingInbox) (kept, required cell) {
 	}
 	kept.text, required.text = duration(status.Effective.Duration), "unbounded"
 	if status.RequiredWithMargin != nil {
-		required.text = needed(status)
+		required.text = requiredRetention(status)
 	}
 	return kept, required
 }

@@ -6,7 +6,7 @@ import (
 	"unicode/utf8"
 )
 
-// The colours are those of every terminal's own theme.
+// The styles are ANSI codes, so the terminal's theme chooses the colors.
 const (
 	plain  = ""
 	bold   = "1"
@@ -16,7 +16,7 @@ const (
 	faint  = "2"
 )
 
-// painter adds colours, when there are any.
+// painter applies styles if color is enabled.
 type painter struct{ color bool }
 
 func (p painter) paint(style, text string) string {
@@ -26,10 +26,10 @@ func (p painter) paint(style, text string) string {
 	return "\x1b[" + style + "m" + text + "\x1b[0m"
 }
 
-// cell is a text in a table with its style, which does not count as width.
+// cell is a table cell. Its style does not count towards the column width.
 type cell struct{ text, style string }
 
-// table writes rows in aligned columns, indented. The last column is as wide as it likes.
+// table writes indented rows in aligned columns. The last column is not padded.
 func (p painter) table(out *strings.Builder, indent string, rows [][]cell) {
 	var widths []int
 	for _, row := range rows {
@@ -53,8 +53,8 @@ func (p painter) table(out *strings.Builder, indent string, rows [][]cell) {
 	}
 }
 
-// printable keeps what a database or a broker said from commanding the terminal, and puts
-// it on one line.
+// printable collapses whitespace and replaces control characters, so that text from a database or
+// broker cannot control the terminal.
 func printable(text string) string {
 	shown := strings.Map(func(r rune) rune {
 		switch {
@@ -69,8 +69,8 @@ func printable(text string) string {
 	return strings.Join(strings.Fields(shown), " ")
 }
 
-// wrap breaks a text between words, so that each line has at most so many characters
-// with its indent. A longer word keeps its line to itself.
+// wrap breaks text between words into lines of at most width characters, including the prefix:
+// first for the first line, indent for the others. Long words are not split.
 func wrap(text, first, indent string, width int) string {
 	line, lines := first, []string{}
 	empty := true

@@ -13,22 +13,21 @@ import (
 	"github.com/messaginginbox/operator/internal/assessment"
 )
 
-// Options say how the text is laid out.
+// Options control the layout.
 type Options struct {
-	// Now is the time that ages are counted to.
+	// Now is the reference time for ages.
 	Now time.Time
-	// Color adds the terminal's colours.
+	// Color enables ANSI colors.
 	Color bool
-	// Width is the longest line of running text, in characters.
+	// Width is the column at which text wraps.
 	Width int
-	// Wide shows more: the terms of each window, and what every condition says.
+	// Wide adds the terms of each window and the message of each condition.
 	Wide bool
-	// Command is how the reader calls the commands that the screen recommends, such as
-	// "kubectl inbox".
+	// Command is the prefix of suggested commands, such as "kubectl inbox".
 	Command string
 }
 
-// screen is one resource being written down.
+// screen builds the status view of one resource.
 type screen struct {
 	painter
 	inbox   *v1alpha1.MessagingInbox
@@ -36,7 +35,7 @@ type screen struct {
 	text    strings.Builder
 }
 
-// Show writes one resource's screen.
+// Show writes the status view of one resource.
 func Show(out io.Writer, inbox *v1alpha1.MessagingInbox, options Options) error {
 	s := &screen{painter: painter{options.Color}, inbox: inbox, options: options}
 	s.verdict()
@@ -60,22 +59,25 @@ func (s *screen) heading(title string) {
 }
 
 func (s *screen) verdict() {
-	word, style, why := Verdict(s.inbox, s.options.Now)
+	word, style, why := verdictOf(s.inbox, s.options.Now)
 	s.text.WriteString(s.paint(bold, s.inbox.Namespace+"/"+s.inbox.Name) + "  " + s.paint(style, word) + "\n")
 	s.text.WriteString(wrap(why, "  ", "  ", s.options.Width))
 }
 
-// Verdict is the answer to "is it all right?": a word with its colour, and the reason.
-func Verdict(inbox *v1alpha1.MessagingInbox, now time.Time) (word, style, why string) {
+// verdictOf returns the resource's overall state, its style and an explanation.
+func verdictOf(inbox *v1alpha1.MessagingInbox, now time.Time) (word, style, why string) {
 	ready := meta.FindStatusCondition(inbox.Status.Conditions, v1alpha1.ConditionReady)
 	switch {
 	case ready == nil:
-		return "NOT ASSESSED", yellow, "No operator has looked at this resource yet. Does one run, and does it watch this namespace?"
+		return "NOT ASSESSED", yellow,
+			"This resource has not been reconciled. Check that an operator watches its namespace."
 	case inbox.Status.ObservedGeneration != inbox.Generation:
-		return "OUT OF DATE", yellow, fmt.Sprintf("The operator has yet to look at the newest spec (generation %d); what follows is about generation %d.", inbox.Generation, inbox.Status.ObservedGeneration)
+		return "OUT OF DATE", yellow, fmt.Sprintf("The spec is at generation %d, but this status describes generation %d.",
+			inbox.Generation, inbox.Status.ObservedGeneration)
 	}
-	if due, missed := missedLook(inbox, now); missed {
-		return "OUT OF DATE", yellow, fmt.Sprintf("The operator meant to look at this resource %s, and has not told of it; what follows is from before. Does it run?", ago(now, due))
+	if due, missed := missedReconcile(inbox, now); missed {
+		return "OUT OF DATE", yellow,
+			fmt.Sprintf("A status update was due %s. Check that the operator is running.", ago(now, due))
 	}
 	word, style = "UNKNOWN", yellow
 	switch ready.Status {
@@ -90,19 +92,19 @@ func Verdict(inbox *v1alpha1.MessagingInbox, now time.Time) (word, style, why st
 	return word, style, ready.Message
 }
 
-// lookSlack is what a look may be late for a reason: load, the next leader, a clock.
-const lookSlack = 5 * time.Minute
+// reconcileSlack allows for load, a leader change and clock skew.
+const reconcileSlack = 5 * time.Minute
 
-// missedLook says which look at the resource is overdue, by the next runs that the last one
-// announced. A status at rest is not written, so only that shows that nobody looks any more.
-func missedLook(inbox *v1alpha1.MessagingInbox, now time.Time) (due *metav1.Time, missed bool) {
+// missedReconcile reports whether the next scheduled run or drill is overdue. An unchanged status is
+// never rewritten, so this is the only sign that the operator has stopped.
+func missedReconcile(inbox *v1alpha1.MessagingInbox, now time.Time) (due *metav1.Time, missed bool) {
 	if pruning := inbox.Status.Pruning; pruning != nil {
 		due = pruning.NextRun
 	}
 	if drill := inbox.Status.Drill; drill != nil && drill.NextRun != nil && (due == nil || drill.NextRun.Before(due)) {
 		due = drill.NextRun
 	}
-	return due, due != nil && now.Sub(due.Time) > lookSlack
+	return due, due != nil && now.Sub(due.Time) > reconcileSlack
 }
 
 // transports shows each transport's window, and its messages when they are observed.
@@ -118,7 +120,8 @@ func (s *screen) transports() {
 	}
 	header := []cell{{"NAME", faint}, {"TYPE", faint}, {"PROTECTED", faint}, {"WINDOW", faint}}
 	if observed {
-		header = append(header, cell{"PENDING", faint}, cell{"DELAYED", faint}, cell{"IN FLIGHT", faint}, cell{"STUCK", faint}, cell{"OLDEST", faint})
+		header = append(header,
+			cell{"PENDING", faint}, cell{"DELAYED", faint}, cell{"IN FLIGHT", faint}, cell{"STUCK", faint}, cell{"OLDEST", faint})
 	}
 	rows := [][]cell{header}
 	roles := assessment.Roles(&s.inbox.Spec)
@@ -131,7 +134,7 @@ func (s *screen) transports() {
 	s.table("  ", rows)
 }
 
-// transport is one row. A transport that is not covered says what it is instead.
+// transport returns the row of one transport. An uncovered transport shows its role.
 func (s *screen) transport(status *v1alpha1.TransportStatus, role string, observed bool) []cell {
 	protected := cell{text: "no", style: faint}
 	switch {
@@ -165,7 +168,7 @@ func (s *screen) transport(status *v1alpha1.TransportStatus, role string, observ
 		cell{text: grouped(status.Messages.InFlight)}, stuck, oldest)
 }
 
-// mayLackRecords says that the table was not seen to have records of every transport: what is declared protects nothing by itself.
+// mayLackRecords reports that records have not been confirmed for every transport.
 func (s *screen) mayLackRecords() bool {
 	coverage := meta.FindStatusCondition(s.inbox.Status.Conditions, v1alpha1.ConditionCoverageComplete)
 	return coverage != nil && coverage.Status != metav1.ConditionTrue
@@ -187,10 +190,11 @@ func terms(status *v1alpha1.TransportStatus) [][]cell {
 		if term.Transport != "" {
 			origin = printable(term.Transport) + ", " + origin
 		}
-		rows = append(rows, []cell{{text: ""}, {text: ""}, {text: ""}, {text: fmt.Sprintf("  %s %s (%s)", duration(term.Value.Duration), term.Name, origin), style: faint}})
+		text := fmt.Sprintf("  %s %s (%s)", duration(term.Value.Duration), term.Name, origin)
+		rows = append(rows, []cell{{}, {}, {}, {text, faint}})
 	}
 	for _, field := range status.Undeclared {
-		rows = append(rows, []cell{{text: ""}, {text: ""}, {text: ""}, {text: "  undeclared: " + printable(field), style: red}})
+		rows = append(rows, []cell{{}, {}, {}, {text: "  undeclared: " + printable(field), style: red}})
 	}
 	return rows
 }
@@ -220,7 +224,7 @@ func (s *screen) conditions() {
 	s.table("  ", rows)
 }
 
-// whatToDo is the end of the screen: what a person reads who reads only the end.
+// whatToDo writes the next steps.
 func (s *screen) whatToDo() {
 	s.heading("What to do")
 	steps := s.steps()
@@ -234,7 +238,7 @@ func (s *screen) whatToDo() {
 		explanation, command, _ := strings.Cut(step, "\n")
 		s.text.WriteString(wrap(explanation, number, indent, s.options.Width))
 		if command != "" {
-			s.text.WriteString(indent + printable(command) + "\n") // on a line of its own, to copy
+			s.text.WriteString(indent + printable(command) + "\n") // not wrapped, so that it can be copied
 		}
 	}
 }
@@ -242,13 +246,15 @@ func (s *screen) whatToDo() {
 func (s *screen) steps() []string {
 	var steps []string
 	if s.inbox.Status.ObservedGeneration != s.inbox.Generation {
-		steps = append(steps, "Wait a moment. When this stays, find the operator:\nkubectl get pods -A -l app.kubernetes.io/name=messaging-inbox-operator")
+		steps = append(steps, "If this persists, check the operator:\n"+
+			"kubectl get pods -A -l app.kubernetes.io/name=messaging-inbox-operator")
 	}
 	for _, concern := range assessment.Concerns(s.inbox.Status.Conditions) {
 		steps = append(steps, printable(fmt.Sprintf("%s (%s): %s", concern.Type, concern.Reason, concern.Message)))
 	}
 	if s.inbox.Spec.Suspend {
-		steps = append(steps, fmt.Sprintf("It is paused. To go on:\n%s resume %s -n %s", s.options.Command, s.inbox.Name, s.inbox.Namespace))
+		steps = append(steps, fmt.Sprintf("Pruning and renewal are paused. To resume:\n%s resume %s -n %s",
+			s.options.Command, s.inbox.Name, s.inbox.Namespace))
 	}
 	return steps
 }

@@ -17,7 +17,7 @@ import (
 	"github.com/messaginginbox/operator/test/must"
 )
 
-var update = flag.Bool("update", false, "write the golden files anew")
+var update = flag.Bool("update", false, "rewrite the golden files")
 
 // now is the time of the golden files.
 var now = time.Date(2026, 11, 30, 12, 0, 0, 0, time.UTC)
@@ -40,7 +40,7 @@ func compare(t *testing.T, name, got string) {
 	}
 	want := must.Get(os.ReadFile(file)).Or(t)
 	if got != string(want) {
-		t.Errorf("got\n%s\nwant (%s; -update writes it anew)\n%s", got, file, want)
+		t.Errorf("got\n%s\nwant (%s; -update rewrites it)\n%s", got, file, want)
 	}
 }
 
@@ -51,8 +51,8 @@ func show(t *testing.T, inbox *v1alpha1.MessagingInbox, o Options) string {
 	return out.String()
 }
 
-func TestScreens(t *testing.T) {
-	for _, name := range []string{"ready", "too-short", "unbounded", "paused", "new", "out-of-date", "out-of-reach"} {
+func TestShow_MatchesGoldenFiles(t *testing.T) {
+	for _, name := range []string{"ready", "too-short", "unbounded", "paused", "new", "out-of-date", "unreachable"} {
 		t.Run(name, func(t *testing.T) { compare(t, name, show(t, read(t, name), options())) })
 	}
 	t.Run("wide", func(t *testing.T) {
@@ -62,8 +62,8 @@ func TestScreens(t *testing.T) {
 	})
 }
 
-// An operator that is gone leaves a status behind that says that all is well.
-func TestAnOverdueLookShowsThatNobodyLooks(t *testing.T) {
+// An operator that stops leaves its last status behind, which may be Ready.
+func TestShow_DetectsStaleStatus(t *testing.T) {
 	inbox := read(t, "ready") // its next run is at 12:12
 	for name, test := range map[string]struct {
 		at   time.Time
@@ -71,7 +71,8 @@ func TestAnOverdueLookShowsThatNobodyLooks(t *testing.T) {
 	}{
 		"before the run":           {now, "READY"},
 		"a run that is a bit late": {now.Add(16 * time.Minute), "READY"},
-		"long after":               {now.Add(42 * time.Minute), "OUT OF DATE\n  The operator meant to look at this resource 30m ago, and has not told of it; what follows is from\n  before. Does it run?"},
+		"long after": {now.Add(42 * time.Minute),
+			"OUT OF DATE\n  A status update was due 30m ago. Check that the operator is running."},
 	} {
 		t.Run(name, func(t *testing.T) {
 			o := options()
@@ -83,11 +84,11 @@ func TestAnOverdueLookShowsThatNobodyLooks(t *testing.T) {
 	}
 	inbox.Status.Pruning.NextRun = nil
 	o := options()
-	o.Now = now.Add(13 * time.Hour) // of the drill
+	o.Now = now.Add(13 * time.Hour) // the drill is overdue
 	must.Say(t, show(t, inbox, o), "OUT OF DATE")
 }
 
-func TestLists(t *testing.T) {
+func TestList_MatchesGoldenFiles(t *testing.T) {
 	var all []v1alpha1.MessagingInbox
 	for _, name := range []string{"ready", "too-short", "unbounded", "paused", "new"} {
 		all = append(all, *read(t, name))
@@ -105,7 +106,7 @@ func TestLists(t *testing.T) {
 	}
 }
 
-func TestColorsChangeNothingElse(t *testing.T) {
+func TestShow_ColorPreservesLayout(t *testing.T) {
 	o := options()
 	o.Color = true
 	colored := show(t, read(t, "too-short"), o)
@@ -114,10 +115,10 @@ func TestColorsChangeNothingElse(t *testing.T) {
 	for _, style := range []string{bold, red, green, yellow, faint, "0"} {
 		stripped = strings.ReplaceAll(stripped, "\x1b["+style+"m", "")
 	}
-	must.Equal(t, stripped, show(t, read(t, "too-short"), options()), "without its colours the screen")
+	must.Equal(t, stripped, show(t, read(t, "too-short"), options()), "output without colors")
 }
 
-func TestNothingThatWasReportedCommandsTheTerminal(t *testing.T) {
+func TestShow_RemovesControlCharacters(t *testing.T) {
 	inbox := read(t, "too-short")
 	for i := range inbox.Status.Conditions {
 		inbox.Status.Conditions[i].Message = "an\x1b[2Jerror\r\nof \u009b31m the database \u202e"
@@ -137,13 +138,13 @@ func TestBars(t *testing.T) {
 		wantKept       int
 		wantRequired   int
 	}{
-		"equal":                            {time.Hour, time.Hour, barWidth, barWidth},
-		"half is needed":                   {2 * time.Hour, time.Hour, barWidth, barWidth / 2},
-		"a second too short shows":         {100 * time.Hour, 100*time.Hour + time.Second, barWidth - 1, barWidth},
-		"a little is not nothing":          {1000 * time.Hour, time.Second, barWidth, 1},
-		"nothing is needed":                {time.Hour, 0, barWidth, 0},
-		"nothing is kept and none needed":  {0, 0, 0, 0},
-		"the longest of all does not wrap": {time.Duration(1<<63 - 1), time.Duration(1 << 62), barWidth, barWidth / 2},
+		"equal":                    {time.Hour, time.Hour, barWidth, barWidth},
+		"half is needed":           {2 * time.Hour, time.Hour, barWidth, barWidth / 2},
+		"one second too short":     {100 * time.Hour, 100*time.Hour + time.Second, barWidth - 1, barWidth},
+		"tiny duration is visible": {1000 * time.Hour, time.Second, barWidth, 1},
+		"nothing is needed":        {time.Hour, 0, barWidth, 0},
+		"both zero":                {0, 0, 0, 0},
+		"no overflow":              {time.Duration(1<<63 - 1), time.Duration(1 << 62), barWidth, barWidth / 2},
 	} {
 		t.Run(name, func(t *testing.T) {
 			kept, required := bars(test.kept, test.required)
@@ -157,34 +158,38 @@ func TestBars(t *testing.T) {
 	}
 }
 
-func TestNumbers(t *testing.T) {
-	for n, want := range map[int64]string{0: "0", 999: "999", 1000: "1,000", 1234567: "1,234,567", -1: "-1", -1000: "-1,000", -123456: "-123,456"} {
+func TestNumberFormats(t *testing.T) {
+	for n, want := range map[int64]string{
+		0: "0", 999: "999", 1000: "1,000", 1234567: "1,234,567", -1: "-1", -1000: "-1,000", -123456: "-123,456",
+	} {
 		if got := grouped(n); got != want {
 			t.Errorf("grouped(%d) is %s; want %s", n, got, want)
 		}
 	}
-	for n, want := range map[int64]string{0: "0 B", 1023: "1023 B", 1024: "1.0 KiB", 1536: "1.5 KiB", 300 << 20: "300 MiB", 5 << 40: "5.0 TiB"} {
+	for n, want := range map[int64]string{
+		0: "0 B", 1023: "1023 B", 1024: "1.0 KiB", 1536: "1.5 KiB", 300 << 20: "300 MiB", 5 << 40: "5.0 TiB",
+	} {
 		if got := size(n); got != want {
 			t.Errorf("size(%d) is %s; want %s", n, got, want)
 		}
 	}
 }
 
-func TestRunningTextBreaksBetweenWords(t *testing.T) {
+func TestWrap_BreaksBetweenWords(t *testing.T) {
 	got := wrap("one two three averyveryverylongword four", "1. ", "   ", 12)
 	want := "1. one two\n   three\n   averyveryverylongword\n   four\n"
 	must.Equal(t, got, want)
 }
 
-// What is declared protects nothing by itself.
-func TestATransportWithoutARecordIsNotCalledProtected(t *testing.T) {
+func TestShow_FlagsTransportWithoutRecords(t *testing.T) {
 	for reason, status := range map[string]metav1.ConditionStatus{
 		v1alpha1.ReasonNoRecordsYet:  metav1.ConditionUnknown,
 		v1alpha1.ReasonNotInspected:  metav1.ConditionUnknown,
 		v1alpha1.ReasonNotAllCovered: metav1.ConditionFalse, // because of another transport
 	} {
 		inbox := read(t, "ready")
-		meta.SetStatusCondition(&inbox.Status.Conditions, metav1.Condition{Type: v1alpha1.ConditionCoverageComplete, Status: status, Reason: reason})
+		meta.SetStatusCondition(&inbox.Status.Conditions,
+			metav1.Condition{Type: v1alpha1.ConditionCoverageComplete, Status: status, Reason: reason})
 		must.Say(t, show(t, inbox, options()), "no record seen")
 	}
 }

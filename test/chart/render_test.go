@@ -280,7 +280,7 @@ func TestAnOperatorOfOneNamespaceHasAnAlertOfItsOwn(t *testing.T) {
 	const leads = `leader_election_master_status{name=~"manager.messaginginbox.dev.*"`
 	for with, want := range map[string]string{"namespaced: true": leads + `,namespace="team"}`, "namespaced: false": leads + "}"} {
 		found := objects(t, must.Get(rendered(t, "team", "{metrics: {secure: false, alerts: {enabled: true}}, "+with+"}")).Or(t))
-		must.Equal(t, strings.Count(found["PrometheusRule messaging-inbox-alerts"], want), 2, with)
+		must.Equal(t, strings.Count(found["PrometheusRule messaging-inbox-alerts"], want), 4, with)
 	}
 }
 

@@ -1,8 +1,6 @@
-# Alerts that a person can act on. docs/runbook.md has a section for each; the tests are
-# in alerts_test.yaml (make test-alerts).
-# A Prometheus that does not honor labels gives each metric its own label namespace, that of the manager, and calls
-# that of the inbox exported_namespace. Elsewhere that label is empty. So is cluster, unless one Prometheus evaluates the rules
-# for several clusters: there, each can have an inbox of the same name.
+# docs/runbook.md has a section for each alert. The tests are in alerts_test.yaml (make test-alerts).
+# Without honor_labels, namespace is the manager's namespace and exported_namespace is the inbox's.
+# The cluster label distinguishes inboxes if one Prometheus evaluates the rules for several clusters.
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
@@ -17,15 +15,15 @@ spec:
       labels:
         severity: critical
       annotations:
-        summary: A proof of inbox {{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.name }} can be gone before its message comes back.
+        summary: Records of inbox {{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.name }} can be deleted before their messages are redelivered.
         description: >-
           RetentionSafe is False. Effective retention minus required window is
           {{ with printf `messaginginbox_retention_margin_seconds{cluster=%q,namespace=%q,exported_namespace=%q,name=%q}` $labels.cluster $labels.namespace $labels.exported_namespace $labels.name | query }}{{ . | first | value | humanizeDuration }}{{ end }}.
-          The operator prunes nothing meanwhile, but an application that prunes by itself does.
+          Pruning has stopped, but Symfony's garbage collection continues.
           kubectl -n {{ or $labels.exported_namespace $labels.namespace }} describe inbox {{ $labels.name }} names the field to change.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/runbook.md#inboxretentionunsafe
     - alert: InboxUnprotected
-      # SchemaReady is False also while the operator may not look at the table: then nothing is known to be wrong with it.
+      # SchemaReady is also False if the table cannot be inspected, which does not mean that it is broken.
       expr: >-
         messaginginbox_condition_status{condition=~"TransactionShared|ContractProven"} == 0
         or (messaginginbox_condition_status{condition="SchemaReady"} == 0 unless on (cluster, namespace, exported_namespace, name) messaginginbox_schema_inspected == 0)
@@ -33,31 +31,31 @@ spec:
       labels:
         severity: critical
       annotations:
-        summary: Inbox {{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.name }} may not recognise a message that comes back.
+        summary: Inbox {{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.name }} may not detect redelivered messages.
         description: >-
           {{ $labels.condition }} has been False for 5 minutes. Messages may be handled twice right now, or consumers may fail.
-          kubectl -n {{ or $labels.exported_namespace $labels.namespace }} describe inbox {{ $labels.name }} has the cause and what to do.
+          kubectl -n {{ or $labels.exported_namespace $labels.namespace }} describe inbox {{ $labels.name }} shows the cause.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/runbook.md#inboxunprotected
     - alert: InboxProofsLost
       expr: messaginginbox_lost_proofs_until_timestamp_seconds > time()
       labels:
         severity: critical
       annotations:
-        summary: Proofs of inbox {{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.name }} are gone whose messages can still come back.
+        summary: Inbox {{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.name }} has lost records of messages that can still be redelivered.
         description: >-
-          Until {{ $value | humanizeTimestamp }} a message that comes back can be handled twice. Pause the consumers;
-          kubectl -n {{ or $labels.exported_namespace $labels.namespace }} describe inbox {{ $labels.name }} says which, and which messages it is about.
+          Until {{ $value | humanizeTimestamp }} a redelivered message can be handled twice. Pause the consumers;
+          kubectl -n {{ or $labels.exported_namespace $labels.namespace }} describe inbox {{ $labels.name }} names the affected transports.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/runbook.md#inboxproofslost
     - alert: InboxForeignPurge
       expr: messaginginbox_observed_retention_seconds < on (cluster, namespace, exported_namespace, name) messaginginbox_retention_effective_seconds
       labels:
         severity: critical
       annotations:
-        summary: Somebody else deletes proofs of inbox {{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.name }} before their time.
+        summary: Another client deletes records of inbox {{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.name }} too early.
         description: >-
-          Records vanish when they are at most {{ $value | humanizeDuration }} old; the retention is
+          Records are deleted when they are at most {{ $value | humanizeDuration }} old; the retention is
           {{ with printf `messaginginbox_retention_effective_seconds{cluster=%q,namespace=%q,exported_namespace=%q,name=%q}` $labels.cluster $labels.namespace $labels.exported_namespace $labels.name | query }}{{ . | first | value | humanizeDuration }}{{ end }}.
-          Nearly always it is the application's own purge.
+          Check Symfony's inbox.retention.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/runbook.md#inboxforeignpurge
     - alert: InboxForeignDeletes
       expr: >-
@@ -68,22 +66,26 @@ spec:
       labels:
         severity: warning
       annotations:
-        summary: Somebody else deletes records of inbox {{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.name }}.
+        summary: Another client deletes records of inbox {{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.name }}.
         description: >-
-          About {{ $value | humanize }} records in 6 hours were deleted by others than the operator. None was seen to be
-          too young yet. If the application prunes, declare its retention in spec.retention.applicationPeriod.
+          About {{ $value | humanize }} records were deleted in 6 hours, but spec.retention.applicationPeriod is Never.
+          Set it to the application's retention.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/runbook.md#inboxforeigndeletes
     - alert: InboxFailedMessageOld
-      expr: messaginginbox_failure_oldest_message_age_seconds > 0.8 * messaginginbox_failure_max_age_seconds
+      # The records of a scanned queue are renewed, so it needs no early warning.
+      expr: >-
+        messaginginbox_failure_oldest_message_age_seconds > messaginginbox_failure_max_age_seconds
+        or (messaginginbox_failure_oldest_message_age_seconds > 0.8 * messaginginbox_failure_max_age_seconds
+        unless messaginginbox_failure_scanned == 1)
       for: 10m
       labels:
         severity: warning
       annotations:
-        summary: A failed message of inbox {{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.name }} is close to the end of its time.
+        summary: A failed message of inbox {{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.name }} is near or past its maxAge.
         description: >-
-          The oldest message of failure transport {{ $labels.transport }} is {{ $value | humanizeDuration }} old; its proof is kept for a maxAge of
+          The oldest message of failure transport {{ $labels.transport }} is {{ $value | humanizeDuration }} old; maxAge is
           {{ with printf `messaginginbox_failure_max_age_seconds{cluster=%q,namespace=%q,exported_namespace=%q,name=%q,transport=%q}` $labels.cluster $labels.namespace $labels.exported_namespace $labels.name $labels.transport | query }}{{ . | first | value | humanizeDuration }}{{ end }}.
-          Retry it or remove it before then.
+          Check whether it was handled, then retry or remove it.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/runbook.md#inboxfailedmessageold
     - alert: InboxOutboxStuck
       expr: >-
@@ -98,7 +100,7 @@ spec:
           {{ with printf `messaginginbox_outbox_pending_messages{cluster=%q,namespace=%q,exported_namespace=%q,name=%q,transport=%q}` $labels.cluster $labels.namespace $labels.exported_namespace $labels.name $labels.transport | query }}{{ . | first | value | humanize }}{{ end }} messages wait,
           {{ with printf `messaginginbox_outbox_stuck_messages{cluster=%q,namespace=%q,exported_namespace=%q,name=%q,transport=%q}` $labels.cluster $labels.namespace $labels.exported_namespace $labels.name $labels.transport | query }}{{ . | first | value | humanize }}{{ end }} are stuck
           and the oldest is {{ with printf `messaginginbox_outbox_oldest_message_age_seconds{cluster=%q,namespace=%q,exported_namespace=%q,name=%q,transport=%q}` $labels.cluster $labels.namespace $labels.exported_namespace $labels.name $labels.transport | query }}{{ . | first | value | humanizeDuration }}{{ end }} old.
-          Look whether its relay runs.
+          Check that the relay is running.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/runbook.md#inboxoutboxstuck
     - alert: InboxPruningFails
       expr: >-
@@ -112,11 +114,10 @@ spec:
         summary: Inbox {{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.name }} is not pruned.
         description: >-
           PruningHealthy has been False for an hour; the table is
-          {{ with printf `messaginginbox_table_size_bytes{cluster=%q,namespace=%q,exported_namespace=%q,name=%q}` $labels.cluster $labels.namespace $labels.exported_namespace $labels.name | query }}{{ . | first | value | humanize1024 }}B{{ end }} large and grows.
-          No proof is lost by that. kubectl -n {{ or $labels.exported_namespace $labels.namespace }} describe inbox {{ $labels.name }} has the cause.
+          {{ with printf `messaginginbox_table_size_bytes{cluster=%q,namespace=%q,exported_namespace=%q,name=%q}` $labels.cluster $labels.namespace $labels.exported_namespace $labels.name | query }}{{ . | first | value | humanize1024 }}B{{ end }} and growing. kubectl -n {{ or $labels.exported_namespace $labels.namespace }} describe inbox {{ $labels.name }} shows the cause.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/runbook.md#inboxpruningfails
     - alert: InboxPruningBehind
-      # The last run counts with the retention that it had itself: a shorter one of now is for the next run.
+      # Uses the last run's cutoff, so that a hold or a shortened retention does not fire the alert.
       expr: >-
         messaginginbox_prune_last_cutoff_timestamp_seconds - on (cluster, namespace, exported_namespace, name) messaginginbox_table_oldest_record_timestamp_seconds > 21600
         and on (cluster, namespace, exported_namespace, name) messaginginbox_prune_next_run_timestamp_seconds
@@ -126,8 +127,8 @@ spec:
       annotations:
         summary: Pruning of inbox {{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.name }} is behind.
         description: >-
-          When the last run began, the oldest record had been expired for {{ $value | humanizeDuration }}, and it is still there. If the last runs ended at
-          their time limit, raise spec.pruning.maxDuration or run more often.
+          When the last run began, the oldest record had been expired for {{ $value | humanizeDuration }}, and it still exists.
+          If runs reach their time limit, raise spec.pruning.maxDuration.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/runbook.md#inboxpruningbehind
     - alert: InboxTableOutgrowsLimit
       expr: >-
@@ -139,7 +140,7 @@ spec:
       annotations:
         summary: The table of inbox {{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.name }} outgrows its limit.
         description: >-
-          It reaches {{ $value | humanize1024 }}B at its present growth and retention; spec.retention.maxTableSize is
+          The table will reach {{ $value | humanize1024 }}B at its current growth and retention; spec.retention.maxTableSize is
           {{ with printf `messaginginbox_table_max_size_bytes{cluster=%q,namespace=%q,exported_namespace=%q,name=%q}` $labels.cluster $labels.namespace $labels.exported_namespace $labels.name | query }}{{ . | first | value | humanize1024 }}B{{ end }}.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/runbook.md#inboxtableoutgrowslimit
     - alert: InboxTablePastProjection
@@ -152,9 +153,9 @@ spec:
       annotations:
         summary: The table of inbox {{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.name }} is much larger than its traffic explains.
         description: >-
-          It has {{ $value | humanize1024 }}B; its growth and retention explain
+          The table uses {{ $value | humanize1024 }}B; its projected size is
           {{ with printf `messaginginbox_table_projected_size_bytes{cluster=%q,namespace=%q,exported_namespace=%q,name=%q}` $labels.cluster $labels.namespace $labels.exported_namespace $labels.name | query }}{{ . | first | value | humanize1024 }}B{{ end }}.
-          Either it is not pruned, or vacuum cannot free what is.
+          Check pruning and autovacuum.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/runbook.md#inboxtablepastprojection
     - alert: InboxProbeBlind
       expr: messaginginbox_transport_observed == 0
@@ -162,10 +163,10 @@ spec:
       labels:
         severity: warning
       annotations:
-        summary: The operator cannot look at transport {{ $labels.transport }} of inbox {{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.name }}.
+        summary: The operator cannot probe transport {{ $labels.transport }} of inbox {{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.name }}.
         description: >-
-          Looks have failed for half an hour: what waits in the transport, and whether it fits the declared window, is not known.
-          The condition TransportsObserved has the cause.
+          Probes have failed for 30 minutes, so the declared window is not verified.
+          The condition TransportsObserved shows the cause.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/runbook.md#inboxprobeblind
     - alert: InboxDatabaseUnreachable
       expr: messaginginbox_condition_status{condition="DatabaseReachable"} == 0
@@ -175,11 +176,11 @@ spec:
       annotations:
         summary: The operator cannot reach the database of inbox {{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.name }}.
         description: >-
-          DatabaseReachable has been False for 15 minutes: nothing is pruned or watched.
-          kubectl -n {{ or $labels.exported_namespace $labels.namespace }} describe inbox {{ $labels.name }} has the cause.
+          DatabaseReachable has been False for 15 minutes: nothing is renewed, pruned or monitored.
+          kubectl -n {{ or $labels.exported_namespace $labels.namespace }} describe inbox {{ $labels.name }} shows the cause.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/runbook.md#inboxdatabaseunreachable
     - alert: InboxOperatorDown
-      # A manager that is ended again and again, by its memory limit for example, leads for a moment each time, and is never absent for long.
+      # The second clause detects a crash loop, in which the manager leads briefly after each restart.
       expr: >-
         absent(leader_election_master_status{name=~"manager.messaginginbox.dev.*"} == 1)
         or sum_over_time((max(leader_election_master_status{name=~"manager.messaginginbox.dev.*"}) == bool 1)[10m:1m]) < 5
@@ -187,8 +188,52 @@ spec:
       labels:
         severity: warning
       annotations:
-        summary: No messaging inbox operator is at work, or Prometheus does not see it.
+        summary: No messaging inbox operator is running, or Prometheus cannot scrape it.
         description: >-
-          For 10 minutes, Prometheus has had no metrics of a leading manager, or only now and then. Nothing is pruned or watched, and no other alert about an
-          inbox can fire. Look at the Deployment messaging-inbox-manager and its restarts, and at its target in Prometheus.
+          There has been no stable leader for 10 minutes, so nothing is renewed, pruned or monitored.
+          Check the Deployment messaging-inbox-manager and its Prometheus target.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/runbook.md#inboxoperatordown
+    - alert: InboxRenewalFails
+      expr: messaginginbox_condition_status{condition="RecordsRenewed"} == 0
+      for: 1h
+      labels:
+        severity: warning
+      annotations:
+        summary: Renewal of inbox {{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.name }} is failing.
+        description: >-
+          RecordsRenewed has been False for an hour.
+          kubectl -n {{ or $labels.exported_namespace $labels.namespace }} describe inbox {{ $labels.name }} shows the cause and the deadline.
+        runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/runbook.md#inboxrenewalfails
+  - name: messaginginbox-deadline
+    interval: 3m # the rule reads a week of samples
+    rules:
+    - alert: InboxRenewalDue
+      # The series disappear with the operator, so the rule falls back to the deadlines that existed
+      # when a stable leader was last seen. That excludes deleted resources. During a hold the
+      # deadline can be close although scans succeed, so a recent scan suppresses the alert.
+      expr: |-
+        (
+          max by (cluster, namespace, exported_namespace, name) (messaginginbox_renewal_deadline_timestamp_seconds)
+          or max by (cluster, namespace, exported_namespace, name) (
+            last_over_time(messaginginbox_renewal_deadline_timestamp_seconds[7d:10m])
+            and max_over_time(timestamp(messaginginbox_renewal_deadline_timestamp_seconds > 0)[7d:10m])
+              >= on (cluster) group_left () max by (cluster) (max_over_time(timestamp(
+                leader_election_master_status{name=~"manager.messaginginbox.dev.*"} == 1
+                and leader_election_master_status{name=~"manager.messaginginbox.dev.*"} offset 5m == 1
+              )[7d:10m]))
+          )
+        ) < time() + 48 * 3600
+        unless on (cluster, namespace, exported_namespace, name)
+          time() - last_over_time(messaginginbox_renewal_last_scan_timestamp_seconds[2d:10m])
+            <= last_over_time(messaginginbox_renewal_interval_seconds[2d:10m])
+        unless on (cluster, namespace, exported_namespace, name)
+          time() - messaginginbox_renewal_last_scan_timestamp_seconds <= messaginginbox_renewal_interval_seconds
+      for: 15m
+      labels:
+        severity: critical
+      annotations:
+        summary: The records of inbox {{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.name }} are not being renewed.
+        description: >-
+          Unless a scan completes by {{ $value | humanizeTimestamp }}, Symfony can delete the records of waiting messages.
+          Check that the operator is running, then read the condition RecordsRenewed.
+        runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/runbook.md#inboxrenewaldue

@@ -1,0 +1,219 @@
+package metrics
+
+import (
+	"math"
+	"strings"
+	"time"
+
+	dto "github.com/prometheus/client_model/go"
+)
+
+const prefix = "messaginginbox_"
+
+// metric is a metric family whose values are read from a T.
+type metric[T any] struct {
+	// name omits the prefix. A name that ends in _total is a counter, any other a gauge.
+	name string
+	// value returns nil if the subject has no such series.
+	value func(subject *T) *float64
+	help  string
+}
+
+func (m metric[T]) kind() dto.MetricType {
+	if strings.HasSuffix(m.name, "_total") {
+		return dto.MetricType_COUNTER
+	}
+	return dto.MetricType_GAUGE
+}
+
+// tableMetrics have one series per resource whose table has been sampled.
+var tableMetrics = []metric[Table]{
+	{"table_rows", func(t *Table) *float64 { return count(&t.Rows) },
+		"Records in the table, as estimated by PostgreSQL."},
+	{"table_size_bytes", func(t *Table) *float64 { return count(&t.Bytes) },
+		"Size of the inbox table, including indexes."},
+	{"table_index_size_bytes", func(t *Table) *float64 { return count(&t.IndexBytes) },
+		"Size of the table's indexes."},
+	{"table_dead_rows", func(t *Table) *float64 { return count(&t.DeadRows) },
+		"Dead rows that have not been vacuumed."},
+	{"table_last_vacuum_timestamp_seconds", func(t *Table) *float64 { return unix(t.LastVacuum) },
+		"End of the table's last vacuum."},
+	{"table_oldest_record_timestamp_seconds", func(t *Table) *float64 { return unix(t.Oldest) },
+		"Time of the oldest record."},
+	{"table_daily_growth_rows", func(t *Table) *float64 { return count(t.GrowthPerDay) },
+		"Records added in the last full day, rounded. Extrapolated during the first day."},
+	{"table_daily_growth_bytes", func(t *Table) *float64 { return count(t.GrowthBytesPerDay) },
+		"Daily growth at the current size per record, including indexes and bloat."},
+	{"table_projected_size_bytes", func(t *Table) *float64 { return count(t.ProjectedBytes) },
+		"Size that the table and its indexes will reach at the current growth and retention, rounded."},
+	{"foreign_deleted_rows_total", func(t *Table) *float64 { return count(t.ForeignDeletes) },
+		"Records deleted by other clients, including Symfony's garbage collection."},
+	{"observed_retention_seconds", func(t *Table) *float64 { return seconds(t.ObservedRetention) },
+		"Upper bound of the age at which another client deletes records too early. Absent if none does."},
+	{"duplicates_and_rollbacks_total", func(t *Table) *float64 { return count(t.DuplicatesAndRollbacks) },
+		"Skipped duplicates plus rolled-back handlers, estimated from the table's insert and live-row counters."},
+}
+
+// resourceMetrics have one series per resource.
+var resourceMetrics = []metric[Snapshot]{
+	{"database_last_answer_timestamp_seconds", func(s *Snapshot) *float64 { return s.lastAnswer() },
+		"Time of the database's last response. The manager pings it every ten seconds."},
+	{"schema_inspected", func(s *Snapshot) *float64 { return boolean(s.SchemaInspected) },
+		"Whether the last schema inspection succeeded. Absent while the database is unreachable."},
+	{"table_max_size_bytes", func(s *Snapshot) *float64 { return count(s.MaxTableBytes) },
+		"spec.retention.maxTableSize."},
+	{"lost_proofs_until_timestamp_seconds", func(s *Snapshot) *float64 { return s.lostUntil() },
+		"Last possible redelivery of a message whose record is lost, or +Inf. Absent without an unacknowledged loss."},
+
+	{"retention_period_seconds", func(s *Snapshot) *float64 { return seconds(&s.Period) },
+		"spec.retention.period."},
+	{"retention_kept_seconds", func(s *Snapshot) *float64 { return seconds(&s.Kept) },
+		"The period, extended for an unverified time zone or a longer previous retention."},
+	{"retention_application_seconds", func(s *Snapshot) *float64 { return seconds(s.ApplicationPeriod) },
+		"spec.retention.applicationPeriod. Absent if it is Never."},
+	{"retention_effective_seconds", func(s *Snapshot) *float64 { return seconds(&s.Effective) },
+		"The shorter of spec.retention.period and applicationPeriod."},
+	{"required_window_seconds", func(s *Snapshot) *float64 { return new(s.window()) },
+		"Longest redelivery window, or +Inf if it is unbounded."},
+	{"retention_margin_seconds", func(s *Snapshot) *float64 { return new(s.Effective.Seconds() - s.window()) },
+		"Effective retention minus the required window. If negative, a record can be deleted too early."},
+
+	{"renewal_deadline_timestamp_seconds", func(s *Snapshot) *float64 { return unix(s.Renewal.Deadline) },
+		"Time by which the next scan must complete. Absent if applicationPeriod is Never."},
+	{"renewal_last_scan_timestamp_seconds", func(s *Snapshot) *float64 { return unix(s.Renewal.LastScan) },
+		"Start of the last complete scan of the queues."},
+	{"renewal_interval_seconds", func(s *Snapshot) *float64 { return seconds(s.Renewal.Interval) },
+		"Longest expected time between complete scans. A longer gap starts a hold."},
+	{"renewal_last_run_records", func(s *Snapshot) *float64 { return count(s.Renewal.Records) },
+		"Records that the last run renewed."},
+
+	{"pruned_rows_total", func(s *Snapshot) *float64 { return count(&s.Pruning.RowsDeleted) },
+		"Records that the operator has pruned since the resource was created."},
+	{"prune_last_duration_seconds", func(s *Snapshot) *float64 { return seconds(s.Pruning.LastDuration) },
+		"Duration of the last pruning run."},
+	{"prune_last_end_timestamp_seconds", func(s *Snapshot) *float64 { return unix(s.Pruning.LastEnd) },
+		"End of the last pruning run, successful or not."},
+	{"prune_last_cutoff_timestamp_seconds", func(s *Snapshot) *float64 { return unix(s.Pruning.LastCutoff) },
+		"Time before which the last pruning run considered records expired."},
+	{"prune_next_run_timestamp_seconds", func(s *Snapshot) *float64 { return unix(s.Pruning.NextRun) },
+		"Time of the next run. Absent if no run is scheduled."},
+
+	{"drill_last_end_timestamp_seconds", func(s *Snapshot) *float64 { return unix(s.Drill.LastEnd) },
+		"End of the last drill, successful or not."},
+	{"drill_last_duration_seconds", func(s *Snapshot) *float64 { return seconds(s.Drill.LastDuration) },
+		"Duration of the last drill."},
+	{"drill_lock_wait_seconds", func(s *Snapshot) *float64 { return seconds(s.Drill.LockWait) },
+		"Longest time that a second session waited for the first in the last drill."},
+}
+
+// transportMetrics have one series per transport.
+var transportMetrics = []metric[Transport]{
+	{"transport_window_seconds", func(t *Transport) *float64 { return new(t.window()) },
+		"Redelivery window of the transport, or +Inf if it is unbounded."},
+	{"transport_observed", func(t *Transport) *float64 { return boolean(t.Observed) },
+		"Whether the last probe succeeded. Absent without spec.transports[].observe."},
+	{"transport_probe_failures_total", func(t *Transport) *float64 { return count(t.ProbeFailures) },
+		"Failed probes since the manager started."},
+	{"transport_pending_messages", func(t *Transport) *float64 { return count(t.Pending) },
+		"Messages that are ready for delivery."},
+	{"transport_delayed_messages", func(t *Transport) *float64 { return count(t.Delayed) },
+		"Messages that are delayed and not yet due."},
+	{"transport_in_flight_messages", func(t *Transport) *float64 { return count(t.InFlight) },
+		"Messages that are delivered and not yet acknowledged."},
+	{"transport_stuck_messages", func(t *Transport) *float64 { return count(t.Stuck) },
+		"Messages that have been in flight for longer than the redelivery timeout."},
+	{"transport_oldest_message_age_seconds", func(t *Transport) *float64 { return seconds(t.OldestAge) },
+		"Age of the oldest waiting message."},
+	{"transport_redelivered_messages", func(t *Transport) *float64 { return count(t.Redelivered) },
+		"Redeliveries that the broker reports: RabbitMQ since its node started, Redis for the pending entries."},
+
+	{"outbox_pending_messages", func(t *Transport) *float64 { return when(t.Outbox, count(t.Pending)) },
+		"Messages that wait in an outbox to be published."},
+	{"outbox_stuck_messages", func(t *Transport) *float64 { return when(t.Outbox, count(t.Stuck)) },
+		"Messages that a relay took from an outbox and did not acknowledge in time."},
+	{"outbox_oldest_message_age_seconds", func(t *Transport) *float64 { return when(t.Outbox, seconds(t.OldestAge)) },
+		"Age of the oldest message that the last probe found in an outbox."},
+
+	{"failure_oldest_message_age_seconds", func(t *Transport) *float64 { return when(t.Failure, seconds(t.OldestAge)) },
+		"Age of the oldest message that the last probe or scan found in a failure transport."},
+	{"failure_max_age_seconds", func(t *Transport) *float64 { return when(t.Failure, seconds(t.MaxAge)) },
+		"The longer of a failure transport's declared window and maxAge."},
+	{"failure_scanned", func(t *Transport) *float64 { return when(t.Failure, boolean(&t.Scanned)) },
+		"Whether a failure transport is scanned for renewal."},
+}
+
+// conditionMetrics have one series per condition.
+var conditionMetrics = []metric[float64]{
+	{"condition_status", func(status *float64) *float64 { return status },
+		"Status of a condition: 1 True, 0 False, -1 Unknown."},
+}
+
+func (s *Snapshot) lastAnswer() *float64 {
+	if s.DatabaseAnswered == nil {
+		return nil
+	}
+	return unix(s.DatabaseAnswered())
+}
+
+func (s *Snapshot) window() float64 {
+	if s.Unbounded {
+		return math.Inf(1)
+	}
+	return s.Required.Seconds()
+}
+
+func (s *Snapshot) lostUntil() *float64 {
+	switch {
+	case s.Lost == nil:
+		return nil
+	case s.Lost.Until.IsZero():
+		return new(math.Inf(1))
+	default:
+		return unix(s.Lost.Until)
+	}
+}
+
+func (t *Transport) window() float64 {
+	if t.Window == nil {
+		return math.Inf(1)
+	}
+	return t.Window.Seconds()
+}
+
+func when(applies bool, value *float64) *float64 {
+	if !applies {
+		return nil
+	}
+	return value
+}
+
+func count(n *int64) *float64 {
+	if n == nil {
+		return nil
+	}
+	return new(float64(*n))
+}
+
+func seconds(d *time.Duration) *float64 {
+	if d == nil {
+		return nil
+	}
+	return new(d.Seconds())
+}
+
+func unix(t time.Time) *float64 {
+	if t.IsZero() {
+		return nil
+	}
+	return new(float64(t.UnixMilli()) / 1000)
+}
+
+func boolean(b *bool) *float64 {
+	if b == nil {
+		return nil
+	}
+	if *b {
+		return new(1.0)
+	}
+	return new(0.0)
+}
