@@ -21,8 +21,8 @@ const (
 // SQLSTATEs that Apply acts on.
 const (
 	uniqueViolation  = "23505"
-	duplicateTable   = "42P07" // also of an index
-	duplicateObject  = "42710" // a type of the table's name
+	duplicateTable   = "42P07" // also raised for an index
+	duplicateObject  = "42710" // a type has the table's name
 	lockNotAvailable = "55P03" // after lock_timeout
 )
 
@@ -36,8 +36,8 @@ type ApplyOptions struct {
 	LockTimeout time.Duration
 	// StatementTimeout limits each statement that is not concurrent. Default: 30 s.
 	StatementTimeout time.Duration
-	// BuildTimeout limits a concurrent build, including its wait for older transactions.
-	// Nobody has to wait for the build. Default: 30 min.
+	// BuildTimeout limits a concurrent build, including its wait for older transactions. The build
+	// does not block readers or writers. Default: 30 min.
 	BuildTimeout time.Duration
 	// Progress, if set, is called about once a second during a concurrent build, from another
 	// goroutine. It needs one more connection.
@@ -61,18 +61,15 @@ func (o ApplyOptions) withDefaults() ApplyOptions {
 	return o
 }
 
-// Apply applies the plan with the given digest, and returns the state afterwards, to be compared
-// again. It may be killed at any point, and several may run at once: a session advisory lock admits
-// one at a time. The plan is made again under the lock. If it is empty, somebody else has already
-// applied it, which is no error.
+// Apply applies the plan with the given digest and returns the resulting state. It is safe to kill
+// and to run concurrently: a session advisory lock serializes callers. Apply recomputes the plan
+// under that lock and succeeds if nothing is left to do.
 //
-// The connection must be a session of its own. Afterwards its lock_timeout and statement_timeout
-// are the same as when it connected. A running statement is cancelled when the context ends.
+// The connection must not go through a pooler. Apply resets its timeouts before returning, and
+// cancels a running statement when ctx ends.
 //
-// Errors, for Classify: ErrPooler; *LockedError if another Apply holds the lock too long;
-// *PlanChangedError if the table now needs another plan; *PrivilegeError if a privilege is missing;
-// *MadeWayError if another session waited for the build of an index;
-// otherwise PostgreSQL's, wrapped.
+// The error is ErrPooler, a *LockedError, *PlanChangedError, *PrivilegeError, *BuildYieldedError or
+// *SlowBuildError, or wraps a PostgreSQL error. See Classify.
 func Apply(ctx context.Context, conn *pgx.Conn, c Contract, digest string, options ApplyOptions) (Observed, error) {
 	if err := c.Validate(); err != nil {
 		return Observed{}, err
@@ -107,7 +104,7 @@ func Apply(ctx context.Context, conn *pgx.Conn, c Contract, digest string, optio
 	}
 	if err := applyPlan(ctx, conn, c, plan, options); err != nil {
 		if hasCode(err, duplicateTable, duplicateObject) || (hasCode(err, uniqueViolation) && !before.Exists) {
-			// Another program, which does not use the advisory lock, made the same object meanwhile.
+			// A client that does not take the advisory lock created the same object concurrently.
 			err = &PlanChangedError{Table: c.qualifiedTable(), Given: digest, Cause: err}
 		}
 		return before, err
@@ -155,8 +152,9 @@ func applyConcurrently(ctx context.Context, conn *pgx.Conn, c Contract, step Ste
 	if err != nil || skip {
 		return err
 	}
-	// lock_timeout would also limit the wait for older transactions, so that no build would succeed
-	// on a database with long transactions. probe has just had the lock itself.
+	// lock_timeout also limits the wait for older transactions, so a short value would fail every
+	// build on a database with long transactions. probe has just verified that the table lock is
+	// available.
 	if err = setTimeouts(ctx, conn, options.BuildTimeout, options.BuildTimeout); err != nil {
 		return err
 	}
@@ -164,7 +162,7 @@ func applyConcurrently(ctx context.Context, conn *pgx.Conn, c Contract, step Ste
 	err = executeConcurrently(ctx, conn, c, step)
 	stop()
 	if step.Kind == CreateUniqueIndex && hasCode(err, uniqueViolation) {
-		return duplicateMeanwhile(ctx, conn, c, step, err)
+		return dropAfterDuplicate(ctx, conn, c, step, err)
 	}
 	if hasCode(err, queryCanceled) && ctx.Err() == nil {
 		return slowBuild(ctx, conn, c, step, options.BuildTimeout, err)
@@ -174,6 +172,10 @@ func applyConcurrently(ctx context.Context, conn *pgx.Conn, c Contract, step Ste
 	}
 	return setTimeouts(ctx, conn, options.LockTimeout, options.StatementTimeout)
 }
+
+// indexNotInvalidSQL returns true if index $1 is valid or does not exist.
+const indexNotInvalidSQL = `SELECT NOT EXISTS (SELECT FROM pg_catalog.pg_index
+	WHERE indexrelid = to_regclass($1) AND NOT indisvalid)`
 
 // probe checks within lock_timeout that the step can get its lock on the table, because a failed
 // step would leave an invalid index. With the lock, it also checks again that an index to be
@@ -187,28 +189,32 @@ func probe(ctx context.Context, conn *pgx.Conn, c Contract, step Step) (skip boo
 		if step.Kind != DropInvalidIndex {
 			return nil
 		}
-		return tx.QueryRow(ctx, "SELECT NOT EXISTS (SELECT FROM pg_catalog.pg_index WHERE indexrelid = to_regclass($1) AND NOT indisvalid)",
+		return tx.QueryRow(ctx, indexNotInvalidSQL,
 			quote(c.Schema)+"."+quote(step.index)).Scan(&skip)
 	})
 	return skip, err
 }
 
-// lockTimeoutError adds which session held the lock, if that can still be seen.
+// lockTimeoutError names the session that holds the lock, if it is still visible.
 func lockTimeoutError(ctx context.Context, conn *pgx.Conn, c Contract, options ApplyOptions, cause error) error {
 	holder, err := tableLockHolder(ctx, conn, c)
 	if err != nil || holder == "" {
 		holder = "another session"
 	}
-	return fmt.Errorf("%s held a lock on the table for more than %s, so nothing was changed: end that session's transaction, or wait: %w", holder, options.LockTimeout, cause)
+	return fmt.Errorf("%s held a lock on the table for more than %s, so nothing was changed: "+
+		"end that session's transaction, or wait: %w", holder, options.LockTimeout, cause)
 }
 
-// duplicateMeanwhile removes the invalid unique index after its build found a duplicate.
-func duplicateMeanwhile(ctx context.Context, conn *pgx.Conn, c Contract, step Step, cause error) error {
-	err := executeConcurrently(ctx, conn, c, Step{SQL: fmt.Sprintf("DROP INDEX CONCURRENTLY IF EXISTS %s.%s", quote(c.Schema), quote(step.index)), index: step.index})
+// dropAfterDuplicate drops the invalid unique index after its build hit a duplicate.
+func dropAfterDuplicate(ctx context.Context, conn *pgx.Conn, c Contract, step Step, cause error) error {
+	err := executeConcurrently(ctx, conn, c, Step{SQL: fmt.Sprintf("DROP INDEX CONCURRENTLY IF EXISTS %s.%s",
+		quote(c.Schema), quote(step.index)), index: step.index})
 	if err != nil {
-		return fmt.Errorf("a message was recorded twice while the unique index was built (%w), and the invalid index could not be dropped: %w", cause, err)
+		return fmt.Errorf("a message was recorded twice while the unique index was built (%w), "+
+			"and the invalid index could not be dropped: %w", cause, err)
 	}
-	return fmt.Errorf("a message was recorded twice while the unique index was built, so the index was dropped again: %w", cause)
+	return fmt.Errorf("a message was recorded twice while the unique index was built, "+
+		"so the index was dropped again: %w", cause)
 }
 
 // refusePooler returns ErrPooler behind a pooler. In transaction
@@ -218,7 +224,7 @@ func refusePooler(ctx context.Context, conn *pgx.Conn) error {
 	direct, err := database.IsDirect(ctx, conn)
 	switch {
 	case err != nil:
-		return fmt.Errorf("look for a pooler before the server: %w", err)
+		return fmt.Errorf("detect a connection pooler: %w", err)
 	case !direct:
 		return ErrPooler
 	default:
@@ -227,7 +233,9 @@ func refusePooler(ctx context.Context, conn *pgx.Conn) error {
 }
 
 func setTimeouts(ctx context.Context, conn *pgx.Conn, lock, statement time.Duration) error {
-	_, err := conn.Exec(ctx, "SELECT set_config('lock_timeout', $1, false), set_config('statement_timeout', $2, false), "+database.NoTransactionTimeout,
+	_, err := conn.Exec(ctx,
+		"SELECT set_config('lock_timeout', $1, false), set_config('statement_timeout', "+
+			"$2, false), "+database.NoTransactionTimeout,
 		milliseconds(lock), milliseconds(statement))
 	if err != nil {
 		return fmt.Errorf("set lock_timeout and statement_timeout: %w", err)
@@ -235,14 +243,18 @@ func setTimeouts(ctx context.Context, conn *pgx.Conn, lock, statement time.Durat
 	return nil
 }
 
-// cleanupTimeout limits the clean-up of a session, also after a cancelled context.
+// cleanupTimeout limits the clean-up of a session, also after a canceled context.
 const cleanupTimeout = 5 * time.Second
+
+// resetTimeoutsSQL undoes setTimeouts. transaction_timeout exists since PostgreSQL 17.
+const resetTimeoutsSQL = `RESET lock_timeout; RESET statement_timeout; SELECT set_config(name, reset_val, false)
+	FROM pg_catalog.pg_settings WHERE name = 'transaction_timeout'`
 
 // resetTimeouts restores the session's timeouts. If that fails, it closes the session.
 func resetTimeouts(ctx context.Context, conn *pgx.Conn) {
 	cleanup, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
 	defer cancel()
-	if _, err := conn.Exec(cleanup, "RESET lock_timeout; RESET statement_timeout; SELECT set_config(name, reset_val, false) FROM pg_catalog.pg_settings WHERE name = 'transaction_timeout'"); err != nil {
+	if _, err := conn.Exec(cleanup, resetTimeoutsSQL); err != nil {
 		_ = conn.Close(cleanup)
 	}
 }

@@ -20,16 +20,17 @@ import (
 	"github.com/messaginginbox/operator/test/symfony"
 )
 
-const keylessTable = `CREATE TABLE messenger_inbox (consumer varchar(190) NOT NULL, message_id varchar(190) NOT NULL, handled_at timestamptz NOT NULL)`
+const keylessTable = `CREATE TABLE messenger_inbox (consumer varchar(190) NOT NULL, message_id varchar(190) NOT NULL,
+	handled_at timestamptz NOT NULL)`
 
-func TestApplyCreatesTheTable(t *testing.T) {
+func TestApply_CreatesTable(t *testing.T) {
 	db := newDatabase(t)
 	o := db.mustApply(defaultContract)
 
 	verdict := Compare(defaultContract, o)
 	assertReasons(t, verdict)
 	assertSteps(t, verdict)
-	if !o.MadeByOperator() {
+	if !o.CreatedByOperator() {
 		t.Errorf("comment is %q", o.Comment)
 	}
 	if index, found := o.TransportIndex(defaultContract); !found || index.Name != "idx_45cfa50d705b37276f4b26c" {
@@ -40,36 +41,43 @@ func TestApplyCreatesTheTable(t *testing.T) {
 		types = append(types, col.Type)
 	}
 	must.Equal(t, strings.Join(types, ", "), "character varying(190), character varying(190), timestamp(0) without time zone", "types")
-	must.Equal(t, db.count("SELECT count(*) FROM pg_class WHERE relname = 'messenger_inbox' AND 'autovacuum_vacuum_scale_factor=0.02' = ANY (reloptions)"), 1, "the storage parameters are not set")
+	must.Equal(t,
+		db.count("SELECT count(*) FROM pg_class WHERE relname = 'messenger_inbox' AND "+
+			"'autovacuum_vacuum_scale_factor=0.02' = ANY (reloptions)"), 1, "the storage parameters are not set")
 	db.run("INSERT INTO messenger_inbox VALUES ('orders', '1', now())")
 	_, err := db.Exec(t.Context(), "INSERT INTO messenger_inbox VALUES ('orders', '1', now())")
 	assertCode(t, err, uniqueViolation)
 }
 
-// Consumers write no schema. An empty table in front of theirs would take each redelivery for a new message.
-func TestNoTableIsMadeThatHidesTheProofsOfConsumers(t *testing.T) {
-	proof := "INSERT INTO messenger_inbox VALUES ('orders', '1', now())"
-	db := newDatabase(t, "CREATE SCHEMA app", "SET search_path = app", symfony.InboxTable, "SET search_path = public, app", proof)
+// Consumers use the unqualified name. If an empty table shadowed theirs, they would handle every
+// redelivery again.
+func TestApply_DoesNotShadowExistingTable(t *testing.T) {
+	insert := "INSERT INTO messenger_inbox VALUES ('orders', '1', now())"
+	db := newDatabase(t, "CREATE SCHEMA app", "SET search_path = app", symfony.InboxTable, "SET search_path = public, app", insert)
 	assertSteps(t, Compare(defaultContract, db.mustApply(defaultContract)))
-	_, err := db.Exec(t.Context(), proof)
+	_, err := db.Exec(t.Context(), insert)
 	assertCode(t, err, uniqueViolation)
 }
 
-func TestApplySetsOnlyStorageParametersThatNobodySet(t *testing.T) {
+func TestApply_SetsOnlyMissingStorageParameters(t *testing.T) {
 	db := newDatabase(t)
 	db.mustApply(defaultContract)
-	db.run("ALTER TABLE messenger_inbox RESET (autovacuum_analyze_scale_factor)", "ALTER TABLE messenger_inbox SET (autovacuum_vacuum_scale_factor = 0.3, fillfactor = 90)")
+	db.run("ALTER TABLE messenger_inbox RESET (autovacuum_analyze_scale_factor)",
+		"ALTER TABLE messenger_inbox SET (autovacuum_vacuum_scale_factor = 0.3, fillfactor = 90)")
 	plan := db.compare(defaultContract).Plan
-	if want := `ALTER TABLE "public"."messenger_inbox" SET (autovacuum_analyze_scale_factor = 0.02)`; len(plan.Steps) != 1 || plan.Steps[0].SQL != want {
+	want := `ALTER TABLE "public"."messenger_inbox" SET (autovacuum_analyze_scale_factor = 0.02)`
+	if len(plan.Steps) != 1 || plan.Steps[0].SQL != want {
 		t.Fatalf("steps %+v, want %s", plan.Steps, want)
 	}
 	assertSteps(t, Compare(defaultContract, db.mustApply(defaultContract)))
-	if set := postgres.Value[string](t, db, "SELECT array_to_string(reloptions, ' ') FROM pg_class WHERE relname = 'messenger_inbox'"); set != "autovacuum_vacuum_scale_factor=0.3 fillfactor=90 autovacuum_analyze_scale_factor=0.02" {
+	if set := postgres.Value[string](t, db,
+		"SELECT array_to_string(reloptions, ' ') FROM pg_class WHERE relname = "+
+			"'messenger_inbox'"); set != "autovacuum_vacuum_scale_factor=0.3 fillfactor=90 autovacuum_analyze_scale_factor=0.02" {
 		t.Errorf("the storage parameters are %s", set)
 	}
 }
 
-func TestApplyDoesNothingToACompleteTable(t *testing.T) {
+func TestApply_LeavesCompleteTableUnchanged(t *testing.T) {
 	db := newDatabase(t)
 	db.mustApply(defaultContract)
 	before := db.count("SELECT count(*) FROM pg_class")
@@ -81,7 +89,7 @@ func TestApplyDoesNothingToACompleteTable(t *testing.T) {
 	}
 }
 
-func TestApplyAdoptsATableOfDoctrineAsItIs(t *testing.T) {
+func TestApply_AdoptsDoctrineTable(t *testing.T) {
 	db := newDatabase(t, symfony.InboxTable, "INSERT INTO messenger_inbox VALUES ('orders', '1', now())")
 	c := defaultContract
 	c.TimestampIndex = "idx_processed"
@@ -92,12 +100,13 @@ func TestApplyAdoptsATableOfDoctrineAsItIs(t *testing.T) {
 	if index, _ := o.TransportIndex(c); index.Name != "idx_processed" {
 		t.Errorf("timestamp index is %+v", index)
 	}
-	if o.MadeByOperator() || db.count("SELECT count(*) FROM messenger_inbox") != 1 || db.count("SELECT count(*) FROM pg_class WHERE relname = 'messenger_inbox' AND reloptions IS NOT NULL") != 0 {
+	if o.CreatedByOperator() || db.count("SELECT count(*) FROM messenger_inbox") != 1 ||
+		db.count("SELECT count(*) FROM pg_class WHERE relname = 'messenger_inbox' AND reloptions IS NOT NULL") != 0 {
 		t.Error("more than the index was changed")
 	}
 }
 
-func TestApplyAddsTheKeyToATableWithoutDuplicates(t *testing.T) {
+func TestApply_AddsMissingUniqueKey(t *testing.T) {
 	db := newDatabase(t, keylessTable, "INSERT INTO messenger_inbox SELECT 'orders', n::text, now() FROM generate_series(1, 1000) n")
 	o := db.mustApply(defaultContract)
 	if verdict := Compare(defaultContract, o); len(verdict.Findings) > 0 {
@@ -105,15 +114,18 @@ func TestApplyAddsTheKeyToATableWithoutDuplicates(t *testing.T) {
 	}
 }
 
-func TestApplyQuotesEveryName(t *testing.T) {
+func TestApply_QuotesIdentifiers(t *testing.T) {
 	c := Contract{
 		Schema: `Sch"ema; DROP`, Table: strings.Repeat("ü", 20) + ` "T'able" %s --$1;/*`, Transport: `Trans"port`, MessageID: "message id",
 		ProcessedAt: "ORDER", TimeZone: "Europe/Paris", TimestampIndex: `i"x'`,
 	}
 	schema := "CREATE SCHEMA " + quote(c.Schema)
 	for name, statements := range map[string][]string{
-		"new":     {schema},
-		"adopted": {schema, fmt.Sprintf("CREATE TABLE %s (%s text NOT NULL, %s text NOT NULL, %s timestamp NOT NULL)", c.qualifiedTable(), quote(c.Transport), quote(c.MessageID), quote(c.ProcessedAt))},
+		"new": {schema},
+		"adopted": {
+			schema, fmt.Sprintf("CREATE TABLE %s (%s text NOT NULL, %s text NOT NULL, %s timestamp NOT NULL)",
+				c.qualifiedTable(), quote(c.Transport), quote(c.MessageID), quote(c.ProcessedAt)),
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			db := newDatabase(t, statements...)
@@ -124,7 +136,7 @@ func TestApplyQuotesEveryName(t *testing.T) {
 	}
 }
 
-func TestTenOperatorsApplyAtOnce(t *testing.T) {
+func TestApply_SerializesConcurrentCallers(t *testing.T) {
 	for name, statements := range map[string][]string{"new table": nil, "table without key and index": {keylessTable}} {
 		t.Run(name, func(t *testing.T) {
 			db := newDatabase(t, statements...)
@@ -149,7 +161,7 @@ func TestTenOperatorsApplyAtOnce(t *testing.T) {
 	}
 }
 
-func TestApplyRefusesAPlanThatWasNotApproved(t *testing.T) {
+func TestApply_RejectsUnapprovedPlan(t *testing.T) {
 	db := newDatabase(t)
 	approved := db.compare(defaultContract).Plan.Digest()
 	db.run(symfony.InboxTable)
@@ -161,13 +173,13 @@ func TestApplyRefusesAPlanThatWasNotApproved(t *testing.T) {
 	assertReasons(t, db.compare(defaultContract), ReasonTimestampIndexMissing)
 }
 
-func TestApplySeesATableThatAppearsMeanwhile(t *testing.T) {
+func TestApply_DetectsConcurrentlyCreatedTable(t *testing.T) {
 	db := newDatabase(t)
 	digest := db.compare(defaultContract).Plan.Digest()
 	other := postgres.Connect(t, db.url)
 	transaction := must.Get(other.Begin(t.Context())).Or(t)
 	postgres.Execute(t, transaction, symfony.InboxTable)
-	applied := db.applyBehindAnother(digest)
+	applied := db.startBlockedApply(digest)
 	must.Succeed(t, transaction.Commit(t.Context()))
 	err := <-applied
 	var changed *PlanChangedError
@@ -177,26 +189,27 @@ func TestApplySeesATableThatAppearsMeanwhile(t *testing.T) {
 	db.mustApply(defaultContract)
 }
 
-func TestApplyNamesWhoElseApplies(t *testing.T) {
+func TestApply_ReportsAdvisoryLockHolder(t *testing.T) {
 	db := newDatabase(t)
 	other := postgres.Connect(t, db.url)
 	postgres.Execute(t, other, "SET application_name = 'busy operator'")
 	release := must.Get(acquireLock(t.Context(), other, defaultContract, time.Second)).Or(t)
 	_, err := db.apply(defaultContract, ApplyOptions{AdvisoryLockTimeout: 50 * time.Millisecond})
 	var locked *LockedError
-	if !errors.As(err, &locked) || !strings.Contains(locked.Holder, fmt.Sprintf("pid %d (role postgres, application busy operator)", other.PgConn().PID())) {
+	if !errors.As(err, &locked) ||
+		!strings.Contains(locked.Holder, fmt.Sprintf("pid %d (role postgres, application busy operator)", other.PgConn().PID())) {
 		t.Errorf("error is %v", err)
 	}
 	another := defaultContract
 	another.Table = "another"
 	if _, err := db.apply(another, ApplyOptions{AdvisoryLockTimeout: 50 * time.Millisecond}); err != nil {
-		t.Errorf("the lock of one table keeps another from being made: %v", err)
+		t.Errorf("the lock blocks a different table: %v", err)
 	}
 	release()
 	db.mustApply(defaultContract)
 }
 
-func TestALockOnTheTableEndsApplyInTimeAndLeavesNothing(t *testing.T) {
+func TestApply_LockTimeoutLeavesNoIndex(t *testing.T) {
 	db := newDatabase(t, symfony.InboxTable)
 	digest := db.compare(defaultContract).Plan.Digest()
 	other := postgres.Connect(t, db.url)
@@ -211,7 +224,7 @@ func TestALockOnTheTableEndsApplyInTimeAndLeavesNothing(t *testing.T) {
 	db.mustApply(defaultContract)
 }
 
-func TestAStatementTimeoutLeavesNoTable(t *testing.T) {
+func TestApply_StatementTimeoutLeavesNoTable(t *testing.T) {
 	db := newDatabase(t)
 	other := postgres.Connect(t, db.url)
 	postgres.Execute(t, other, "BEGIN; "+symfony.InboxTable)
@@ -221,7 +234,7 @@ func TestAStatementTimeoutLeavesNoTable(t *testing.T) {
 	assertReasons(t, db.compare(defaultContract), ReasonTableMissing)
 }
 
-func TestApplyGivesTheSessionBackAsItWas(t *testing.T) {
+func TestApply_RestoresSession(t *testing.T) {
 	db := newDatabase(t)
 	config := db.Config()
 	config.RuntimeParams["statement_timeout"] = "77s"
@@ -231,7 +244,8 @@ func TestApplyGivesTheSessionBackAsItWas(t *testing.T) {
 	var statement, lock string
 	var locks int
 	if err := conn.QueryRow(t.Context(), "SELECT current_setting('statement_timeout'), current_setting('lock_timeout'), "+
-		"(SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND pid = pg_backend_pid())").Scan(&statement, &lock, &locks); err != nil {
+		"(SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND pid = pg_backend_pid())").Scan(&statement, &lock,
+		&locks); err != nil {
 		t.Fatal(err)
 	}
 	if statement != "77s" || lock != "0" || locks != 0 {
@@ -239,9 +253,8 @@ func TestApplyGivesTheSessionBackAsItWas(t *testing.T) {
 	}
 }
 
-// A pooler answers with a process id of its own, and may give each transaction another
-// session.
-func TestApplyRefusesAPooler(t *testing.T) {
+// A pooler reports its own process id, and may run each transaction in a different session.
+func TestApply_RejectsPooler(t *testing.T) {
 	db := newDatabase(t)
 	config := db.Config()
 	config.BuildFrontend = func(r io.Reader, w io.Writer) *pgproto3.Frontend {
@@ -249,7 +262,8 @@ func TestApplyRefusesAPooler(t *testing.T) {
 	}
 	conn := must.Get(pgx.ConnectConfig(t.Context(), config)).Or(t)
 	defer func() { _ = conn.Close(t.Context()) }()
-	if _, err := Apply(t.Context(), conn, defaultContract, db.compare(defaultContract).Plan.Digest(), ApplyOptions{}); !errors.Is(err, ErrPooler) {
+	if _, err := Apply(t.Context(), conn, defaultContract, db.compare(defaultContract).Plan.Digest(),
+		ApplyOptions{}); !errors.Is(err, ErrPooler) {
 		t.Errorf("error is %v", err)
 	}
 	assertReasons(t, db.compare(defaultContract), ReasonTableMissing)

@@ -7,23 +7,27 @@ import (
 	"github.com/messaginginbox/operator/internal/boundary"
 )
 
-// The most that is accepted from a catalogue. A table has at most 1600 columns. A name has at most
-// 63 bytes unless the server was compiled differently, and a description has several names.
+// Limits on the catalog data that a server may return. A table has at most 1600 columns. A name has
+// at most 63 bytes in a standard build, but some fields combine several names.
 const (
-	mostTokens  = 100_000 // of the document in JSON
-	mostColumns = 1600
-	mostOthers  = 1000
-	longestName = 512
-	longestText = 2000 // characters; longer definitions and comments are cut
+	maxTokens    = 100_000 // JSON tokens
+	maxColumns   = 1600
+	maxObjects   = 1000
+	maxNameBytes = 512
+	maxTextRunes = 2000 // characters; longer definitions and comments are cut
 )
 
-// check refuses a description that is larger than any real catalogue's: it would go into the
-// status, and everybody who watches the resource would have to keep it.
+// check rejects an implausibly large table description and truncates long text, so that a hostile
+// server cannot inflate the resource's status.
 func (o *Observed) check() error {
-	if len(o.Columns) > mostColumns || max(len(o.Indexes), len(o.Triggers), len(o.Rules), len(o.ReplacingRules), len(o.ReferencedBy)) > mostOthers {
-		return &boundary.ResponseError{Problem: fmt.Sprintf("the table has more than %d columns, or more than %d indexes, triggers, rules or references: check that the URL names the right server", mostColumns, mostOthers)}
+	if len(o.Columns) > maxColumns ||
+		max(len(o.Indexes), len(o.Triggers), len(o.Rules), len(o.ReplacingRules), len(o.ReferencedBy)) > maxObjects {
+		return &boundary.ResponseError{Problem: fmt.Sprintf("the table has more than %d columns, "+
+			"or more than %d indexes, triggers, rules or references: check that the URL names the right server",
+			maxColumns, maxObjects)}
 	}
-	names := slices.Concat([]string{o.Owner, o.Meant, string(o.Kind), string(o.Persistence), o.TimestampIndexNameTakenBy, o.UniqueIndexNameTakenBy}, o.Triggers, o.Rules, o.ReferencedBy)
+	names := slices.Concat([]string{o.Owner, o.ResolvedTable, string(o.Kind), string(o.Persistence),
+		o.TimestampIndexNameTakenBy, o.UniqueIndexNameTakenBy}, o.Triggers, o.Rules, o.ReferencedBy)
 	for _, column := range o.Columns {
 		names = append(names, column.Name, column.Type)
 	}
@@ -37,16 +41,17 @@ func (o *Observed) check() error {
 	}
 	o.Comment = cut(o.Comment)
 	for _, name := range names {
-		if len(name) > longestName {
-			return &boundary.ResponseError{Problem: fmt.Sprintf("a name in the catalogue has %d bytes, more than PostgreSQL allows: check that the URL names the right server", len(name))}
+		if len(name) > maxNameBytes {
+			return &boundary.ResponseError{Problem: fmt.Sprintf("a name in the catalog has %d bytes, "+
+				"more than PostgreSQL allows: check that the URL names the right server", len(name))}
 		}
 	}
 	return nil
 }
 
 func cut(text string) string {
-	if runes := []rune(text); len(runes) > longestText {
-		return string(runes[:longestText]) + "..."
+	if runes := []rune(text); len(runes) > maxTextRunes {
+		return string(runes[:maxTextRunes]) + "..."
 	}
 	return text
 }

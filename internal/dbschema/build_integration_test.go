@@ -19,8 +19,7 @@ import (
 	"github.com/messaginginbox/operator/test/symfony"
 )
 
-// build is an Apply in another session that cannot end, since a writer's transaction
-// is open.
+// build is a background Apply that is blocked by a writer's open transaction.
 type build struct {
 	db      *testDatabase
 	builder *pgx.Conn
@@ -32,11 +31,11 @@ type build struct {
 
 func startBuild(t *testing.T, db *testDatabase, options ApplyOptions) *build {
 	t.Helper()
-	return startBuildBy(t, db, db.url, options)
+	return startBuildAt(t, db, db.url, options)
 }
 
-// startBuildBy builds in a session of the URL.
-func startBuildBy(t *testing.T, db *testDatabase, url string, options ApplyOptions) *build {
+// startBuildAt is like startBuild, but the build connects to url.
+func startBuildAt(t *testing.T, db *testDatabase, url string, options ApplyOptions) *build {
 	t.Helper()
 	b := &build{db: db, builder: postgres.Connect(t, url), digest: db.compare(defaultContract).Plan.Digest()}
 	writer := must.Get(postgres.Connect(t, db.url).Begin(t.Context())).Or(t)
@@ -49,7 +48,8 @@ func startBuildBy(t *testing.T, db *testDatabase, url string, options ApplyOptio
 		_, err := Apply(ctx, b.builder, defaultContract, b.digest, options)
 		return err
 	})
-	db.eventually("the build waits for the writer", "SELECT EXISTS (SELECT FROM pg_stat_progress_create_index WHERE pid = $1::int AND phase LIKE 'waiting for writers%')",
+	db.eventually("the build waits for the writer",
+		"SELECT EXISTS (SELECT FROM pg_stat_progress_create_index WHERE pid = $1::int AND phase LIKE 'waiting for writers%')",
 		b.builder.PgConn().PID())
 	return b
 }
@@ -61,8 +61,7 @@ func (b *build) releaseWriter() {
 
 const oneRecord = "INSERT INTO messenger_inbox VALUES ('orders', 'written', now())"
 
-// recovers checks that an invalid index is left, and that the approval of the build
-// covers its repetition.
+// recovers checks that an invalid index remains and that a retry with the same digest replaces it.
 func (b *build) recovers() {
 	b.db.t.Helper()
 	b.db.eventually("the build has ended", "SELECT NOT EXISTS (SELECT FROM pg_stat_progress_create_index)")
@@ -70,7 +69,7 @@ func (b *build) recovers() {
 	verdict := b.db.compare(defaultContract)
 	assertSteps(b.db.t, verdict, DropInvalidIndex, CreateTimestampIndex)
 	if verdict.Plan.Digest() != b.digest {
-		b.db.t.Error("the repetition of the build needs another approval")
+		b.db.t.Error("retrying the build needs another approval")
 	}
 	if after := Compare(defaultContract, b.db.mustApply(defaultContract)); len(after.Findings) > 0 {
 		b.db.t.Errorf("findings %+v", after.Findings)
@@ -80,22 +79,23 @@ func (b *build) recovers() {
 	}
 }
 
-func TestABuildRecoversFromATerminatedSession(t *testing.T) {
+func TestIndexBuild_RecoversFromTerminatedSession(t *testing.T) {
 	b := startBuild(t, newDatabase(t, symfony.InboxTable), ApplyOptions{})
 	b.db.run("SELECT pg_terminate_backend(pid) FROM pg_stat_progress_create_index")
 	assertCode(t, <-b.done, "57P01")
 	b.recovers()
 }
 
-func TestABuildRecoversFromItsTimeout(t *testing.T) {
+func TestIndexBuild_RecoversFromTimeout(t *testing.T) {
 	b := startBuild(t, newDatabase(t, symfony.InboxTable), ApplyOptions{BuildTimeout: 15 * time.Second})
 	err := <-b.done
 	assertCode(t, err, queryCanceled)
-	must.Say(t, Classify(err).Message, "did not end within 15s", fmt.Sprintf("the oldest is that of pid %d (role postgres", b.writer.Conn().PgConn().PID()))
+	must.Say(t, Classify(err).Message, "timed out after 15s",
+		fmt.Sprintf("the oldest is in pid %d (role postgres", b.writer.Conn().PgConn().PID()))
 	b.recovers()
 }
 
-func TestABuildRecoversFromACancelledContext(t *testing.T) {
+func TestIndexBuild_RecoversFromCancellation(t *testing.T) {
 	b := startBuild(t, newDatabase(t, symfony.InboxTable), ApplyOptions{})
 	b.cancel()
 	if err := <-b.done; !errors.Is(err, context.Canceled) {
@@ -104,9 +104,9 @@ func TestABuildRecoversFromACancelledContext(t *testing.T) {
 	b.recovers()
 }
 
-// A transaction that is open for longer than lock_timeout must not end a build: it
-// would end every build on a database that has long transactions.
-func TestABuildOutlastsLongTransactions(t *testing.T) {
+// If lock_timeout applied to this wait, every build would fail on a database with long
+// transactions.
+func TestIndexBuild_WaitsForLongTransactions(t *testing.T) {
 	b := startBuild(t, newDatabase(t, symfony.InboxTable), ApplyOptions{LockTimeout: 50 * time.Millisecond})
 	select {
 	case err := <-b.done:
@@ -130,43 +130,43 @@ func (b *build) waitingFor(statement string) <-chan error {
 	return ended
 }
 
-// Each handler that records a message would wait behind the migration for as long as the build, which can wait for a report of an hour.
-func TestABuildMakesWayForAMigration(t *testing.T) {
+// Handlers would otherwise queue behind the migration for the rest of the build.
+func TestIndexBuild_YieldsToMigration(t *testing.T) {
 	b := startBuild(t, newDatabase(t, symfony.InboxTable), ApplyOptions{})
 	migrated := b.waitingFor("ALTER TABLE messenger_inbox ADD note text")
 	err := <-b.done
 	if failure := Classify(err); failure.Class != database.Transient || failure.Reason != database.ReasonLockTimeout {
 		t.Errorf("%+v", failure)
 	}
-	must.Say(t, fmt.Sprint(err), `index "idx_45cfa50d705b37276f4b26c"`, "made way for another session")
+	must.Say(t, fmt.Sprint(err), `index "idx_45cfa50d705b37276f4b26c"`, "yielded to another session")
 	b.recovers()
 	must.Succeed(t, <-migrated)
 }
 
-// Nobody has to wait behind a vacuum.
-func TestABuildGoesOnWhileAVacuumWaits(t *testing.T) {
+// A waiting VACUUM does not block writers.
+func TestIndexBuild_DoesNotYieldToVacuum(t *testing.T) {
 	b := startBuild(t, newDatabase(t, symfony.InboxTable), ApplyOptions{})
 	vacuumed := b.waitingFor("VACUUM messenger_inbox")
-	time.Sleep(time.Second) // the build is watched meanwhile
+	time.Sleep(time.Second) // give the monitor time to see the VACUUM
 	b.releaseWriter()
 	must.Succeed(t, <-b.done)
 	must.Succeed(t, <-vacuumed)
 }
 
-// An administrator limits the transactions of a whole database with it.
-func TestABuildOutlastsTransactionTimeout(t *testing.T) {
+// Administrators may set transaction_timeout for a whole database.
+func TestIndexBuild_IgnoresTransactionTimeout(t *testing.T) {
 	if postgres.MajorVersion(t) < 17 {
 		t.Skip("PostgreSQL has transaction_timeout since version 17")
 	}
 	db := newDatabase(t, symfony.InboxTable)
-	b := startBuildBy(t, db, db.url+"&options=-ctransaction_timeout%3D1s", ApplyOptions{})
+	b := startBuildAt(t, db, db.url+"&options=-ctransaction_timeout%3D1s", ApplyOptions{})
 	time.Sleep(1500 * time.Millisecond)
 	b.releaseWriter()
 	must.Succeed(t, <-b.done)
 	must.Equal(t, postgres.Value[string](t, b.builder, "SHOW transaction_timeout"), "1s", "afterwards")
 }
 
-func TestABuildOfAnotherSessionIsLeftAlone(t *testing.T) {
+func TestCompare_PlansNothingDuringIndexBuild(t *testing.T) {
 	db := newDatabase(t, symfony.InboxTable)
 	watcher := connectAs(t, postgres.NewRole(t, db.url))
 	b := startBuild(t, db, ApplyOptions{})
@@ -174,13 +174,13 @@ func TestABuildOfAnotherSessionIsLeftAlone(t *testing.T) {
 	verdict := db.compare(defaultContract)
 	assertReasons(t, verdict, ReasonTimestampIndexMissing)
 	assertSteps(t, verdict)
-	must.Say(t, verdict.Findings[0].Message, "is being built at this moment")
+	must.Say(t, verdict.Findings[0].Message, "is currently being built")
 	progress, err := IndexBuildProgress(t.Context(), db, defaultContract)
 	if err != nil || progress == nil || !strings.HasPrefix(progress.Phase, "waiting for writers") {
 		t.Errorf("progress is %+v, %v", progress, err)
 	}
 
-	// A role that may not see the other session's progress still sees that it builds.
+	// A role without access to the progress details still detects the build.
 	assertSteps(t, watcher.compare(defaultContract))
 	if progress, err := IndexBuildProgress(t.Context(), watcher, defaultContract); err != nil || progress == nil || progress.Phase != "" {
 		t.Errorf("progress is %+v, %v", progress, err)
@@ -194,7 +194,7 @@ func TestABuildOfAnotherSessionIsLeftAlone(t *testing.T) {
 	}
 }
 
-func TestAVacuumIsNotTakenForABuild(t *testing.T) {
+func TestInspect_DoesNotMistakeVacuumForBuild(t *testing.T) {
 	b := startBuild(t, newDatabase(t, symfony.InboxTable), ApplyOptions{})
 	b.db.run("SELECT pg_terminate_backend(pid) FROM pg_stat_progress_create_index")
 	assertCode(t, <-b.done, "57P01")
@@ -204,7 +204,7 @@ func TestAVacuumIsNotTakenForABuild(t *testing.T) {
 	assertSteps(t, b.db.compare(defaultContract), DropInvalidIndex, CreateTimestampIndex)
 }
 
-func TestProgressOfTheOwnBuildIsReported(t *testing.T) {
+func TestIndexBuild_ReportsProgress(t *testing.T) {
 	reports := make(chan BuildProgress, 100)
 	b := startBuild(t, newDatabase(t, symfony.InboxTable), ApplyOptions{Progress: func(p BuildProgress) { reports <- p }})
 	if progress := <-reports; !strings.HasPrefix(progress.Phase, "waiting for writers") {
@@ -214,7 +214,7 @@ func TestProgressOfTheOwnBuildIsReported(t *testing.T) {
 	must.Succeed(t, <-b.done)
 }
 
-func TestADuplicateThatComesMeanwhileEndsTheBuildOfTheKey(t *testing.T) {
+func TestIndexBuild_DropsIndexAfterConcurrentDuplicate(t *testing.T) {
 	db := newDatabase(t, keylessTable, oneRecord)
 	b := startBuild(t, db, ApplyOptions{})
 	b.releaseWriter()
@@ -227,14 +227,15 @@ func TestADuplicateThatComesMeanwhileEndsTheBuildOfTheKey(t *testing.T) {
 	}
 }
 
-func TestAnIndexThatBecameValidIsNotDropped(t *testing.T) {
+func TestApply_KeepsIndexThatBecameValid(t *testing.T) {
 	db := newDatabase(t, symfony.InboxTable, symfony.InboxIndex)
-	drop := Step{Kind: DropInvalidIndex, SQL: "DROP INDEX CONCURRENTLY public.idx_45cfa50d705b37276f4b26c", Concurrent: true, index: "idx_45cfa50d705b37276f4b26c"}
+	drop := Step{Kind: DropInvalidIndex, SQL: "DROP INDEX CONCURRENTLY public.idx_45cfa50d705b37276f4b26c",
+		Concurrent: true, index: "idx_45cfa50d705b37276f4b26c"}
 	must.Succeed(t, applyConcurrently(t.Context(), db.Conn, defaultContract, drop, ApplyOptions{}.withDefaults()))
 	assertReasons(t, db.compare(defaultContract))
 }
 
-func TestABuildOnAnotherTableIsNotTakenForOne(t *testing.T) {
+func TestInspect_IgnoresBuildOnOtherTable(t *testing.T) {
 	db := newDatabase(t, symfony.InboxTable, symfony.InboxIndex,
 		"UPDATE pg_index SET indisvalid = false WHERE indexrelid = 'idx_45cfa50d705b37276f4b26c'::regclass", "CREATE TABLE other (a int)")
 	watcher := connectAs(t, postgres.NewRole(t, db.url))
@@ -245,7 +246,9 @@ func TestABuildOnAnotherTableIsNotTakenForOne(t *testing.T) {
 		_, err := builder.Exec(ctx, "CREATE INDEX CONCURRENTLY ON other (a)")
 		return err
 	})
-	db.eventually("the other build waits", "SELECT EXISTS (SELECT FROM pg_stat_progress_create_index WHERE phase LIKE 'waiting for writers%' AND datname = current_database())")
+	db.eventually("the other build waits",
+		"SELECT EXISTS (SELECT FROM pg_stat_progress_create_index WHERE phase LIKE 'waiting for writers%' AND "+
+			"datname = current_database())")
 	assertSteps(t, watcher.compare(defaultContract), DropInvalidIndex, CreateTimestampIndex)
 	if progress, err := IndexBuildProgress(t.Context(), watcher, defaultContract); err != nil || progress != nil {
 		t.Errorf("progress is %+v, %v", progress, err)
@@ -254,12 +257,12 @@ func TestABuildOnAnotherTableIsNotTakenForOne(t *testing.T) {
 	must.Succeed(t, <-done)
 }
 
-func TestApplySeesAnIndexThatAppearsMeanwhile(t *testing.T) {
+func TestApply_DetectsConcurrentlyCreatedIndex(t *testing.T) {
 	db := newDatabase(t, symfony.InboxTable)
 	digest := db.compare(defaultContract).Plan.Digest()
 	other := postgres.Connect(t, db.url)
 	postgres.Execute(t, other, "BEGIN; "+symfony.InboxIndex)
-	applied := db.applyBehindAnother(digest)
+	applied := db.startBlockedApply(digest)
 	postgres.Execute(t, other, "COMMIT")
 	var changed *PlanChangedError
 	if err := <-applied; !errors.As(err, &changed) {
@@ -268,8 +271,8 @@ func TestApplySeesAnIndexThatAppearsMeanwhile(t *testing.T) {
 	assertReasons(t, db.compare(defaultContract))
 }
 
-// Dropping one of them would make the REINDEX fail.
-func TestTheIndexesOfARunningReindexAreNoLeftovers(t *testing.T) {
+// Dropping a transient index would make the REINDEX fail.
+func TestCompare_IgnoresRunningReindex(t *testing.T) {
 	db := newDatabase(t, symfony.InboxTable, symfony.InboxIndex)
 	writer := postgres.Connect(t, db.url)
 	postgres.Execute(t, writer, "BEGIN", oneRecord)
@@ -278,7 +281,8 @@ func TestTheIndexesOfARunningReindexAreNoLeftovers(t *testing.T) {
 		_, err := builder.Exec(ctx, "REINDEX TABLE CONCURRENTLY messenger_inbox")
 		return err
 	})
-	db.eventually("the REINDEX waits for the writer", "SELECT count(*) = 2 FROM pg_index WHERE NOT indisvalid AND indrelid = 'messenger_inbox'::regclass")
+	db.eventually("the REINDEX waits for the writer",
+		"SELECT count(*) = 2 FROM pg_index WHERE NOT indisvalid AND indrelid = 'messenger_inbox'::regclass")
 	assertReasons(t, db.compare(defaultContract))
 	postgres.Execute(t, writer, "ROLLBACK")
 	must.Succeed(t, <-done)

@@ -7,22 +7,23 @@ import (
 	"github.com/messaginginbox/operator/internal/database"
 )
 
-// Compare says how the observed table differs from the contract, and what may be done about it. It
-// is a pure function.
+// Compare returns the differences between the observed table and the contract, and a plan for those
+// that the operator can fix. It is a pure function.
 func Compare(c Contract, o Observed) Verdict {
 	switch {
 	case !o.SchemaExists:
-		return refuse(ReasonSchemaNotFound, "Schema %s does not exist: create it, or correct spec.database.schema.", quote(c.Schema))
+		return refuse(ReasonSchemaNotFound, "Schema %s does not exist: create it, or correct spec.database.schema.",
+			quote(c.Schema))
 	case !o.Exists:
 		return compareMissingTable(c, o)
 	case o.Kind != KindTable && o.Kind != KindPartitioned:
-		return refuse(ReasonNotATable, "%s is %s %s, and the inbox must be a table of its own: %s.",
+		return refuse(ReasonNotATable, "%s is %s %s, but the inbox must be a standalone table: %s.",
 			c.qualifiedTable(), o.Kind.article(), o.Kind, kindAdvice(o.Kind))
 	}
 	if columns := queueColumns(o); columns != nil {
 		return refuse(ReasonForeignTable, "%s belongs to another package: the columns %s are those of a message queue "+
 			"(messenger_messages of Symfony's Doctrine transport, or messenger_inbox of freyr/message-broker). "+
-			"Nothing is changed there; set spec.table.name to a table of the inbox's own.", c.qualifiedTable(), strings.Join(columns, ", "))
+			"Set spec.table.name to a dedicated table.", c.qualifiedTable(), strings.Join(columns, ", "))
 	}
 	findings := compareColumns(c, o)
 	findings = append(findings, compareTable(c, o)...)
@@ -40,19 +41,21 @@ func blocking(reason, format string, arguments ...any) Finding {
 	return Finding{Reason: reason, Message: fmt.Sprintf(format, arguments...), Blocking: true}
 }
 
-func remark(reason, format string, arguments ...any) Finding {
+func advisory(reason, format string, arguments ...any) Finding {
 	return Finding{Reason: reason, Message: fmt.Sprintf(format, arguments...)}
 }
 
 func compareMissingTable(c Contract, o Observed) Verdict {
-	if o.Meant != "" {
-		// Made in front of the other one in the search_path, the new table would hide the consumers' proofs.
-		return refuse(ReasonAmbiguousTable, "Table %s does not exist, but %s does, and that is what consumers use which write no schema. A new table could take its place, and none of its proofs would be found. "+
-			"If that is this inbox's, set spec.database.schema to its schema. If this inbox is to have a table of its own, make it in a migration.", c.qualifiedTable(), o.Meant)
+	if o.ResolvedTable != "" {
+		// A new table earlier in the search_path would shadow the consumers' existing records.
+		return refuse(ReasonAmbiguousTable,
+			"Table %s does not exist, but %s does, and a new table could hide its records from consumers. "+
+				"Set spec.database.schema to its schema, or create a separate table in a migration.",
+			c.qualifiedTable(), o.ResolvedTable)
 	}
 	missing := blocking(ReasonTableMissing, "Table %s does not exist.", c.qualifiedTable())
 	if !o.TimeZoneValid {
-		// Nobody could interpret the times in the new table.
+		// Without a valid time zone, timestamps in the new table could not be interpreted.
 		return Verdict{Findings: []Finding{invalidTimeZone(c), missing}}
 	}
 	verdict := Verdict{Findings: []Finding{missing}}
@@ -67,7 +70,7 @@ func compareMissingTable(c Contract, o Observed) Verdict {
 	return verdict
 }
 
-// kindAdvice says what to name instead.
+// kindAdvice returns the next step for a relation that cannot be an inbox.
 func kindAdvice(kind Kind) string {
 	switch kind {
 	case KindPartition:
@@ -75,14 +78,14 @@ func kindAdvice(kind Kind) string {
 	case KindInherited:
 		return "its unique key does not hold for the tables that inherit from it; set spec.table.name to another table"
 	case KindView, KindMaterializedView, KindForeign:
-		return "set spec.table.name to the table behind it"
+		return "set spec.table.name to the underlying table"
 	default:
 		return "set spec.table.name to another name"
 	}
 }
 
-// queueColumns returns the columns by which a queue of messages is recognised, or nil. Such a table
-// is refused even if the contract maps its columns, because pruning it would delete messages.
+// queueColumns returns the columns that identify the table as a message queue, or nil. A queue is
+// rejected even if the contract maps its columns, because pruning would delete messages.
 func queueColumns(o Observed) []string {
 	signature := []string{"body", "headers", "queue_name", "available_at", "delivered_at"}
 	for _, name := range signature {
@@ -96,25 +99,71 @@ func queueColumns(o Observed) []string {
 // compareTable compares the properties of the table as a whole.
 func compareTable(c Contract, o Observed) []Finding {
 	var findings []Finding
-	if o.Meant != "" {
-		findings = append(findings, remark(ReasonAmbiguousTable, "By the search_path of this connection, consumers that write no schema do not use %s but %s. "+
-			"If they are this inbox's, set spec.database.schema to its schema.", c.qualifiedTable(), o.Meant))
+	if o.ResolvedTable != "" {
+		findings = append(findings,
+			advisory(ReasonAmbiguousTable, "With this connection's search_path, unqualified queries do not use %s but %s. "+
+				"If consumers use that table, set spec.database.schema to its schema.", c.qualifiedTable(), o.ResolvedTable))
 	}
 	if o.Persistence != Permanent {
-		findings = append(findings, blocking(ReasonUnloggedTable, "%s is %s, so a crash of the server would delete every proof. "+
+		findings = append(findings, blocking(ReasonUnloggedTable, "%s is %s, so a server crash would delete every record. "+
 			"Run ALTER TABLE %s SET LOGGED.", c.qualifiedTable(), o.Persistence, c.qualifiedTable()))
 	}
 	if o.RowSecurity.Active {
-		findings = append(findings, blocking(ReasonRowLevelSecurity, "Row-level security of %s applies to the role %s, so hidden records would seem lost, and expired ones would never be deleted. "+
-			"Make all records visible: %s.", c.qualifiedTable(), quote(o.RowSecurity.Role), database.RowSecurityAdvice(quote(o.RowSecurity.Role), c.qualifiedTable(), o.RowSecurity.Owner)))
+		findings = append(findings,
+			blocking(ReasonRowLevelSecurity,
+				"Row-level security of %s applies to the role %s, so hidden records would seem lost, "+
+					"and expired ones would never be deleted. "+
+					"Make all records visible: %s.", c.qualifiedTable(), quote(o.RowSecurity.Role),
+				database.RowSecurityAdvice(quote(o.RowSecurity.Role), c.qualifiedTable(), o.RowSecurity.Owner)))
 	}
 	if len(o.ReferencedBy) > 0 {
-		findings = append(findings, blocking(ReasonReferencedTable, "The foreign key %[2]s references %[1]s, so pruning would fail or change other tables: "+
-			"drop it, or keep the reference in a column without a foreign key.", c.qualifiedTable(), strings.Join(o.ReferencedBy, ", ")))
+		findings = append(findings, blocking(ReasonReferencedTable,
+			"The foreign key %[2]s references %[1]s, so pruning would fail or change other tables: "+
+				"drop it, or keep the reference in a column without a foreign key.",
+			c.qualifiedTable(), strings.Join(o.ReferencedBy, ", ")))
 	}
 	if names := append(append([]string{}, o.Triggers...), o.Rules...); len(names) > 0 {
-		findings = append(findings, remark(ReasonTriggersOrRules, "%s has triggers or rules, which also run for each inserted or pruned record: %s.",
+		findings = append(findings, advisory(ReasonTriggersOrRules,
+			"%s has triggers or rules, which also run for each inserted or pruned record: %s.",
 			c.qualifiedTable(), strings.Join(names, ", ")))
 	}
 	return findings
+}
+
+// compareRules reports DO INSTEAD rules on INSERT or DELETE. With such a rule, the server returns
+// the result of the rule's statement instead of the original's.
+func compareRules(c Contract, o Observed) []Finding {
+	var findings []Finding
+	for _, rule := range o.ReplacingRules {
+		reason, consequence := ReasonInsertSwallowed, "consumers handle messages without recording them"
+		if rule.Statement == "DELETE" {
+			reason, consequence = ReasonDeleteSwallowed, "deletions cannot be verified and nothing is pruned"
+		}
+		findings = append(findings, blocking(reason, "The rule %s of %s replaces %s, so %s. Run DROP RULE %[1]s ON %[2]s.",
+			quote(rule.Name), c.qualifiedTable(), rule.Statement, consequence))
+	}
+	return findings
+}
+
+// compareCollation reports a unique key that was built under a different collation version. Such an
+// index can miss existing records, so a redelivered message would be handled again.
+func compareCollation(c Contract, o Observed) []Finding {
+	if key, found := o.UniqueKey(c); !found || !key.CollationChanged {
+		return nil
+	}
+	const changed = "The collation version changed after the indexes of %[1]s were built. "
+	if o.KeySearch.Missed > 0 {
+		return []Finding{blocking(ReasonCollationChanged,
+			changed+"The unique key misses existing records, so their messages would be handled again. "+
+				"Run REINDEX TABLE CONCURRENTLY %[1]s. If it reports duplicates, delete the extra rows first.",
+			c.qualifiedTable())}
+	}
+	// Omit counts: they vary between samples and would cause status updates.
+	tried := "The unique key found all sampled records, but may miss others"
+	if o.KeySearch.Sampled == 0 {
+		tried = "The unique key could not be tested and may miss records"
+	}
+	return []Finding{advisory(ReasonCollationChanged, changed+tried+", whose messages would be handled again. "+
+		"Run REINDEX TABLE CONCURRENTLY %[1]s. After reindexing all tables, run ALTER DATABASE or ALTER COLLATION "+
+		"with REFRESH VERSION.", c.qualifiedTable())}
 }

@@ -10,14 +10,16 @@ import (
 )
 
 func key() Index {
-	return Index{Name: "inbox_pkey", Method: "btree", Columns: []string{"consumer", "message_id"}, Unique: true, Primary: true, Valid: true, Ready: true, Immediate: true}
+	return Index{Name: "inbox_pkey", Method: "btree", Columns: []string{"consumer", "message_id"}, Unique: true,
+		Primary: true, Valid: true, Ready: true, Immediate: true}
 }
 
 func timestampIndex() Index {
-	return Index{Name: "idx_7e11f339705b37276f4b26c", Method: "btree", Columns: []string{"consumer", "handled_at"}, Valid: true, Ready: true, Immediate: true}
+	return Index{Name: "idx_7e11f339705b37276f4b26c", Method: "btree", Columns: []string{"consumer", "handled_at"},
+		Valid: true, Ready: true, Immediate: true}
 }
 
-// complete is a table that meets the contract with nothing to remark.
+// complete returns a table without findings.
 func complete() Observed {
 	return Observed{
 		SchemaExists: true, Exists: true, OID: 1, Kind: KindTable, Persistence: Permanent, TimeZoneValid: true,
@@ -57,45 +59,75 @@ func TestCompare(t *testing.T) {
 			o.Indexes[0].Columns, o.Indexes[0].IncludedColumns = []string{"message_id", "consumer"}, []string{"handled_at"}
 		}, met: true},
 		{name: "uuid id", change: func(o *Observed) { o.Columns[1] = Column{Name: "message_id", TypeOID: pgtype.UUIDOID} }, met: true},
-		{name: "uuid transport", change: func(o *Observed) { o.Columns[0] = Column{Name: "consumer", TypeOID: pgtype.UUIDOID} }, reasons: []string{ReasonColumnTypeMismatch}},
+		{name: "uuid transport",
+			change:  func(o *Observed) { o.Columns[0] = Column{Name: "consumer", TypeOID: pgtype.UUIDOID} },
+			reasons: []string{ReasonColumnTypeMismatch}},
 		{name: "id of just Symfony's length", change: func(o *Observed) { o.Columns[1].MaxLength = 32 }, met: true},
-		{name: "id shorter than Symfony's", change: func(o *Observed) { o.Columns[1].MaxLength = 31 }, reasons: []string{ReasonColumnTypeMismatch}},
+		{name: "id shorter than Symfony's", change: func(o *Observed) { o.Columns[1].MaxLength = 31 },
+			reasons: []string{ReasonColumnTypeMismatch}},
 		{name: "char(32) id", change: func(o *Observed) { o.Columns[1].TypeOID, o.Columns[1].MaxLength = pgtype.BPCharOID, 32 }, met: true},
-		{name: "integer id", change: func(o *Observed) { o.Columns[1] = Column{Name: "message_id", TypeOID: pgtype.Int8OID} }, reasons: []string{ReasonColumnTypeMismatch}},
-		{name: "integer time", change: func(o *Observed) { o.Columns[2].TypeOID = pgtype.Int8OID }, reasons: []string{ReasonColumnTypeMismatch}},
+		{name: "integer id",
+			change:  func(o *Observed) { o.Columns[1] = Column{Name: "message_id", TypeOID: pgtype.Int8OID} },
+			reasons: []string{ReasonColumnTypeMismatch}},
+		{name: "integer time", change: func(o *Observed) { o.Columns[2].TypeOID = pgtype.Int8OID },
+			reasons: []string{ReasonColumnTypeMismatch}},
 		{name: "date", change: func(o *Observed) { o.Columns[2].TypeOID = pgtype.DateOID }, reasons: []string{ReasonColumnTypeMismatch}},
-		{name: "time with zone in an unknown zone", change: func(o *Observed) { o.Columns[2].TypeOID, o.TimeZoneValid = pgtype.TimestamptzOID, false }, met: true},
-		{name: "time without zone in an unknown zone", change: func(o *Observed) { o.TimeZoneValid = false }, reasons: []string{ReasonInvalidTimeZone}},
+		{name: "time with zone in an unknown zone",
+			change: func(o *Observed) { o.Columns[2].TypeOID, o.TimeZoneValid = pgtype.TimestamptzOID, false }, met: true},
+		{name: "time without zone in an unknown zone", change: func(o *Observed) { o.TimeZoneValid = false },
+			reasons: []string{ReasonInvalidTimeZone}},
 		{name: "no schema", change: func(o *Observed) { *o = Observed{} }, reasons: []string{ReasonSchemaNotFound}},
-		{name: "no table", change: func(o *Observed) { *o = Observed{SchemaExists: true, TimeZoneValid: true} }, reasons: []string{ReasonTableMissing}, steps: []StepKind{CreateTable, MarkTable, CreateTimestampIndex}},
+		{name: "no table", change: func(o *Observed) { *o = Observed{SchemaExists: true, TimeZoneValid: true} },
+			reasons: []string{ReasonTableMissing}, steps: []StepKind{CreateTable, MarkTable, CreateTimestampIndex}},
 		{name: "no table, its index's name taken", change: func(o *Observed) {
 			*o = Observed{SchemaExists: true, TimeZoneValid: true, TimestampIndexNameTakenBy: "a view"}
 		}, reasons: []string{ReasonTableMissing, ReasonIndexNameTaken}, steps: []StepKind{CreateTable, MarkTable}},
 		{name: "temporary", change: func(o *Observed) { o.Persistence = Temporary }, reasons: []string{ReasonUnloggedTable}},
-		{name: "a blocked table is not touched", change: func(o *Observed) { o.Persistence = Unlogged; withoutIndexes(o) }, reasons: []string{ReasonUnloggedTable, ReasonUniqueKeyMissing, ReasonTimestampIndexMissing}},
-		{name: "no index", change: withoutIndexes, reasons: []string{ReasonUniqueKeyMissing, ReasonTimestampIndexMissing}, steps: []StepKind{CreateUniqueIndex, CreateTimestampIndex}},
-		{name: "no index, duplicates", change: func(o *Observed) { o.Indexes, o.Duplicates = nil, &DuplicateCount{Groups: 1, Rows: 2} }, reasons: []string{ReasonDuplicateRecords, ReasonTimestampIndexMissing}},
-		{name: "no index, duplicates unknown", change: func(o *Observed) { o.Indexes = nil }, reasons: []string{ReasonUniqueKeyMissing, ReasonTimestampIndexMissing}},
-		{name: "no index, too many records", change: func(o *Observed) { o.Indexes, o.Duplicates = nil, &DuplicateCount{TimedOut: true} }, reasons: []string{ReasonUniqueKeyMissing, ReasonTimestampIndexMissing}},
-		{name: "partitioned without index", change: func(o *Observed) { withoutIndexes(o); o.Kind = KindPartitioned }, reasons: []string{ReasonUniqueKeyMissing, ReasonTimestampIndexMissing}},
+		{name: "a blocked table is not touched",
+			change:  func(o *Observed) { o.Persistence = Unlogged; withoutIndexes(o) },
+			reasons: []string{ReasonUnloggedTable, ReasonUniqueKeyMissing, ReasonTimestampIndexMissing}},
+		{name: "no index", change: withoutIndexes,
+			reasons: []string{ReasonUniqueKeyMissing, ReasonTimestampIndexMissing},
+			steps:   []StepKind{CreateUniqueIndex, CreateTimestampIndex}},
+		{name: "no index, duplicates",
+			change:  func(o *Observed) { o.Indexes, o.Duplicates = nil, &DuplicateCount{Groups: 1, Rows: 2} },
+			reasons: []string{ReasonDuplicateRecords, ReasonTimestampIndexMissing}},
+		{name: "no index, duplicates unknown", change: func(o *Observed) { o.Indexes = nil },
+			reasons: []string{ReasonUniqueKeyMissing, ReasonTimestampIndexMissing}},
+		{name: "no index, too many records",
+			change:  func(o *Observed) { o.Indexes, o.Duplicates = nil, &DuplicateCount{TimedOut: true} },
+			reasons: []string{ReasonUniqueKeyMissing, ReasonTimestampIndexMissing}},
+		{name: "partitioned without index", change: func(o *Observed) { withoutIndexes(o); o.Kind = KindPartitioned },
+			reasons: []string{ReasonUniqueKeyMissing, ReasonTimestampIndexMissing}},
 		{name: "partitioned and complete", change: func(o *Observed) { o.Kind = KindPartitioned }, met: true},
 		{name: "key with a third column", change: func(o *Observed) {
 			withoutIndexes(o)
 			o.Indexes = []Index{key(), timestampIndex()}
 			o.Indexes[0].Columns = []string{"consumer", "message_id", "handled_at"}
 		}, reasons: []string{ReasonUniqueKeyMissing}, steps: []StepKind{CreateUniqueIndex}},
-		{name: "key not ready", change: func(o *Observed) { o.Indexes[0].Ready = false; o.Duplicates = &DuplicateCount{} }, reasons: []string{ReasonUniqueKeyMissing}, steps: []StepKind{CreateUniqueIndex}},
-		{name: "key not immediate", change: func(o *Observed) { o.Indexes[0].Immediate = false; o.Duplicates = &DuplicateCount{} }, reasons: []string{ReasonUniqueKeyMissing}, steps: []StepKind{CreateUniqueIndex}},
-		{name: "not a unique index", change: func(o *Observed) { o.Indexes[0].Unique = false; o.Duplicates = &DuplicateCount{} }, reasons: []string{ReasonUniqueKeyMissing}, steps: []StepKind{CreateUniqueIndex}},
-		{name: "key on an expression", change: func(o *Observed) { o.Indexes[0].Columns[1] = ""; o.Duplicates = &DuplicateCount{} }, reasons: []string{ReasonUniqueKeyMissing}, steps: []StepKind{CreateUniqueIndex}},
+		{name: "key not ready",
+			change:  func(o *Observed) { o.Indexes[0].Ready = false; o.Duplicates = &DuplicateCount{} },
+			reasons: []string{ReasonUniqueKeyMissing}, steps: []StepKind{CreateUniqueIndex}},
+		{name: "key not immediate",
+			change:  func(o *Observed) { o.Indexes[0].Immediate = false; o.Duplicates = &DuplicateCount{} },
+			reasons: []string{ReasonUniqueKeyMissing}, steps: []StepKind{CreateUniqueIndex}},
+		{name: "not a unique index",
+			change:  func(o *Observed) { o.Indexes[0].Unique = false; o.Duplicates = &DuplicateCount{} },
+			reasons: []string{ReasonUniqueKeyMissing}, steps: []StepKind{CreateUniqueIndex}},
+		{name: "key on an expression",
+			change:  func(o *Observed) { o.Indexes[0].Columns[1] = ""; o.Duplicates = &DuplicateCount{} },
+			reasons: []string{ReasonUniqueKeyMissing}, steps: []StepKind{CreateUniqueIndex}},
 		{name: "leftover of the key", change: func(o *Observed) {
 			o.Indexes, o.Duplicates = []Index{invalid(uniqueIndex), timestampIndex()}, &DuplicateCount{}
 		}, reasons: []string{ReasonUniqueKeyMissing}, steps: []StepKind{DropInvalidIndex, CreateUniqueIndex}},
 		{name: "invalid key of another name", change: func(o *Observed) {
 			o.Indexes, o.Duplicates = []Index{invalid(key()), timestampIndex()}, &DuplicateCount{}
 		}, reasons: []string{ReasonUniqueKeyMissing, ReasonInvalidIndex}, steps: []StepKind{CreateUniqueIndex}},
-		{name: "key being built under another name", change: func(o *Observed) { o.Indexes = []Index{building(key())} }, reasons: []string{ReasonUniqueKeyMissing, ReasonTimestampIndexMissing}},
-		{name: "name of the key taken", change: func(o *Observed) { withoutIndexes(o); o.UniqueIndexNameTakenBy = "a view" }, reasons: []string{ReasonUniqueKeyMissing, ReasonIndexNameTaken, ReasonTimestampIndexMissing}},
+		{name: "key being built under another name", change: func(o *Observed) { o.Indexes = []Index{building(key())} },
+			reasons: []string{ReasonUniqueKeyMissing, ReasonTimestampIndexMissing}},
+		{name: "name of the key taken",
+			change:  func(o *Observed) { withoutIndexes(o); o.UniqueIndexNameTakenBy = "a view" },
+			reasons: []string{ReasonUniqueKeyMissing, ReasonIndexNameTaken, ReasonTimestampIndexMissing}},
 		{name: "a second unique index on the id alone", change: func(o *Observed) {
 			o.Indexes = append(o.Indexes, Index{Name: "id", Columns: []string{"message_id"}, Unique: true, Valid: true})
 		}, reasons: []string{ReasonUniqueKeyTooNarrow}},
@@ -105,23 +137,35 @@ func TestCompare(t *testing.T) {
 		{name: "a unique index on a column of the application", change: func(o *Observed) {
 			o.Indexes = append(o.Indexes, Index{Name: "id", Columns: []string{"id"}, Unique: true, Valid: true})
 		}, met: true},
-		{name: "made by the operator, without storage parameters", change: func(o *Observed) { o.Comment = ownershipMark }, met: true, steps: []StepKind{SetStorageParameters}},
-		{name: "made by the operator, with values that a person set", change: func(o *Observed) {
+		{name: "created by the operator, without storage parameters",
+			change: func(o *Observed) { o.Comment = ownershipMark }, met: true, steps: []StepKind{SetStorageParameters}},
+		{name: "created by the operator, custom storage parameters", change: func(o *Observed) {
 			o.Comment, o.StorageParameters = ownershipMark, []string{"autovacuum_analyze_scale_factor", "autovacuum_vacuum_scale_factor"}
 		}, met: true},
-		{name: "no timestamp index", change: func(o *Observed) { o.Indexes = o.Indexes[:1] }, met: true, reasons: []string{ReasonTimestampIndexMissing}, steps: []StepKind{CreateTimestampIndex}},
+		{name: "no timestamp index", change: func(o *Observed) { o.Indexes = o.Indexes[:1] },
+			met: true, reasons: []string{ReasonTimestampIndexMissing}, steps: []StepKind{CreateTimestampIndex}},
 		{name: "index on the time alone", change: func(o *Observed) { o.Indexes[1].Columns = []string{"handled_at"} }, met: true},
-		{name: "hash index on the time", change: func(o *Observed) { o.Indexes[1].Name, o.Indexes[1].Method = "x", "hash" }, met: true, reasons: []string{ReasonTimestampIndexMissing}, steps: []StepKind{CreateTimestampIndex}},
-		{name: "leftover of the timestamp index", change: func(o *Observed) { o.Indexes[1] = invalid(timestampIndex()) }, met: true, reasons: []string{ReasonTimestampIndexMissing}, steps: []StepKind{DropInvalidIndex, CreateTimestampIndex}},
-		{name: "an invalid index that is not ours has the name", change: func(o *Observed) { o.Indexes[1] = invalid(timestampIndex()); o.Indexes[1].Columns[0] = "transport" }, met: true, reasons: []string{ReasonIndexNameTaken, ReasonInvalidIndex}},
+		{name: "hash index on the time", change: func(o *Observed) {
+			o.Indexes[1].Name, o.Indexes[1].Method = "x",
+				"hash"
+		}, met: true, reasons: []string{ReasonTimestampIndexMissing}, steps: []StepKind{CreateTimestampIndex}},
+		{name: "leftover of the timestamp index", change: func(o *Observed) { o.Indexes[1] = invalid(timestampIndex()) },
+			met: true, reasons: []string{ReasonTimestampIndexMissing}, steps: []StepKind{DropInvalidIndex, CreateTimestampIndex}},
+		{name: "an invalid index that is not ours has the name",
+			change: func(o *Observed) {
+				o.Indexes[1] = invalid(timestampIndex())
+				o.Indexes[1].Columns[0] = "transport"
+			}, met: true, reasons: []string{ReasonIndexNameTaken, ReasonInvalidIndex}},
 		{name: "invalid indexes beside valid ones", change: func(o *Observed) {
-			o.Indexes = append(o.Indexes, invalid(key()), invalid(timestampIndex()), Index{Name: "mine_ccnew", Columns: []string{"transport"}})
+			o.Indexes = append(o.Indexes, invalid(key()), invalid(timestampIndex()),
+				Index{Name: "mine_ccnew", Columns: []string{"transport"}})
 		}, met: true, reasons: []string{ReasonInvalidIndex, ReasonInvalidIndex, ReasonInvalidIndex}},
 		{name: "an index that some partitions lack", change: func(o *Observed) {
 			o.Kind, o.Indexes = KindPartitioned, append(o.Indexes, Index{Name: "only", Columns: []string{"transport"}})
 		}, met: true},
-		{name: "timestamp index being built", change: func(o *Observed) { o.Indexes[1] = building(timestampIndex()) }, met: true, reasons: []string{ReasonTimestampIndexMissing}},
-		{name: "remarks come after what blocks", change: func(o *Observed) {
+		{name: "timestamp index being built", change: func(o *Observed) { o.Indexes[1] = building(timestampIndex()) },
+			met: true, reasons: []string{ReasonTimestampIndexMissing}},
+		{name: "blocking findings come first", change: func(o *Observed) {
 			o.Triggers, o.ReferencedBy = []string{"t"}, []string{"f of x"}
 			o.Columns[2].Nullable = true
 		},
@@ -154,13 +198,14 @@ func TestCompare_BRINDoesNotServePruning(t *testing.T) {
 	}
 }
 
-func TestPlanOfANewTable(t *testing.T) {
+func TestCompare_PlansNewTable(t *testing.T) {
 	plan := Compare(contract(), Observed{SchemaExists: true, TimeZoneValid: true}).Plan
 	want := []string{
 		`CREATE TABLE "app"."inbox" ("consumer" varchar(190) NOT NULL, "message_id" varchar(190) NOT NULL, ` +
 			`"handled_at" timestamp(0) without time zone NOT NULL, PRIMARY KEY ("consumer", "message_id")) ` +
 			`WITH (autovacuum_vacuum_scale_factor = 0.02, autovacuum_analyze_scale_factor = 0.02)`,
-		`COMMENT ON TABLE "app"."inbox" IS 'Consumer inbox: a row proves that a message was handled. Made by the messaging inbox operator (messaginginbox.dev).'`,
+		`COMMENT ON TABLE "app"."inbox" IS 'Consumer inbox: a row proves that a message was handled. ` +
+			`Made by the messaging inbox operator (messaginginbox.dev).'`,
 		`CREATE INDEX "idx_7e11f339705b37276f4b26c" ON "app"."inbox" ("consumer", "handled_at")`,
 	}
 	for i, step := range plan.Steps {
@@ -185,10 +230,11 @@ func TestCompare_BuildsIndexesConcurrentlyOnExistingTable(t *testing.T) {
 	}
 }
 
-func TestDigestIdentifiesWhatIsBuilt(t *testing.T) {
+func TestDigest_IdentifiesPlan(t *testing.T) {
 	o := Observed{SchemaExists: true, TimeZoneValid: true}
 	created := Compare(contract(), o).Plan.Digest()
-	must.Equal(t, created, "sha256:4fbca79c46f7c4b96528514d8ff0368edc5e12f58d31bf53ec5dfa8db0513430", "digest: an approval given to the last version no longer counts")
+	must.Equal(t, created, "sha256:4fbca79c46f7c4b96528514d8ff0368edc5e12f58d31bf53ec5dfa8db0513430",
+		"digest (a change invalidates existing approvals)")
 	renamed := contract()
 	renamed.TimestampIndex = "other"
 	if Compare(renamed, o).Plan.Digest() == created {
@@ -197,5 +243,5 @@ func TestDigestIdentifiesWhatIsBuilt(t *testing.T) {
 	first, again := complete(), complete()
 	first.Indexes = first.Indexes[:1]
 	again.Indexes[1].Valid = false
-	must.Equal(t, Compare(contract(), first).Plan.Digest(), Compare(contract(), again).Plan.Digest(), "the repetition of an interrupted build has another digest")
+	must.Equal(t, Compare(contract(), first).Plan.Digest(), Compare(contract(), again).Plan.Digest(), "digest of a retried build")
 }

@@ -19,7 +19,7 @@ var ErrInvalidContract = errors.New("invalid table contract")
 // maxIdentifierBytes is PostgreSQL's NAMEDATALEN - 1.
 const maxIdentifierBytes = 63
 
-// Contract names the inbox table and what its columns mean.
+// Contract names the inbox table and maps its columns.
 type Contract struct {
 	// Schema of the table. It must exist; it is never created.
 	Schema string `json:"schema,omitempty"`
@@ -55,8 +55,8 @@ func (c Contract) UniqueIndexName() string {
 	return deriveName(c.Table, "_consumer_message_id_key")
 }
 
-// Validate reports names that PostgreSQL would cut or refuse, and columns that are mapped twice.
-// The error wraps ErrInvalidContract.
+// Validate rejects names that PostgreSQL would truncate or reject, and columns that are mapped
+// twice. The error wraps ErrInvalidContract.
 func (c Contract) Validate() error {
 	names := []struct{ role, name string }{
 		{"schema", c.Schema},
@@ -102,7 +102,7 @@ func (c Contract) timeZone() string {
 	return c.TimeZone
 }
 
-// maps says whether the contract gives the column a meaning.
+// maps reports whether column is one of the three mapped columns.
 func (c Contract) maps(column string) bool {
 	return column == c.Transport || column == c.MessageID || column == c.ProcessedAt
 }
@@ -128,8 +128,8 @@ func quoteAll(columns []string) string {
 	return strings.Join(quoted, ", ")
 }
 
-// deriveName appends suffix to base. If that is too long, base is cut between two characters, and a
-// hash of it is added so that different long names stay different.
+// deriveName appends suffix to base. If the result is too long, it truncates base at a rune
+// boundary and adds a hash to keep the name unique.
 func deriveName(base, suffix string) string {
 	if len(base)+len(suffix) <= maxIdentifierBytes {
 		return base + suffix

@@ -19,10 +19,11 @@ var (
 )
 
 func contract() Contract {
-	return Contract{Schema: "app", Table: "inbox", Transport: "consumer", MessageID: "message_id", ProcessedAt: "handled_at", TimeZone: "UTC"}
+	return Contract{Schema: "app", Table: "inbox", Transport: "consumer", MessageID: "message_id",
+		ProcessedAt: "handled_at", TimeZone: "UTC"}
 }
 
-func TestIndexNamesFitPostgreSQL(t *testing.T) {
+func TestContract_IndexNamesFitIdentifierLimit(t *testing.T) {
 	for _, test := range []struct{ name, table, want string }{
 		{"short", "messenger_inbox", "messenger_inbox_consumer_message_id_key"},
 		{"just fits", strings.Repeat("a", 39), strings.Repeat("a", 39) + "_consumer_message_id_key"},
@@ -46,7 +47,7 @@ func TestIndexNamesFitPostgreSQL(t *testing.T) {
 	}
 }
 
-func TestValidateRefusesNamesThatPostgreSQLCannotHold(t *testing.T) {
+func TestValidate_RejectsInvalidNames(t *testing.T) {
 	for _, test := range []struct {
 		name    string
 		change  func(*Contract)

@@ -1,11 +1,9 @@
-// Package dbschema compares the inbox table in PostgreSQL with the contract that
-// a consumer inbox relies on, and makes what is missing.
+// Package dbschema checks the inbox table against the contract that consumers rely on, and creates
+// a missing table or index.
 //
-// The catalogue is the only state: Inspect reads it, Compare decides from plain values what is
-// wrong and what may be done about it, and Apply does only that. Steps only add. A table of another
-// package, a wrong column, and a missing unique key on a table with duplicates are reported but not
-// changed.
+// The PostgreSQL catalog is the only state. Inspect reads it, Compare derives findings and a plan,
+// and Apply executes the plan. Plans are additive: a table of another package, an unsuitable column
+// or duplicate records are reported but never changed.
 //
-// It needs PostgreSQL 13 or newer. Apply needs a session of its own, so there must be no
-// transaction pooler between it and the server.
+// The package requires PostgreSQL 13 or newer. Apply requires a direct connection, not a pooler.
 package dbschema

@@ -11,7 +11,8 @@ import (
 	"github.com/messaginginbox/operator/test/symfony"
 )
 
-// doctrineDiff returns the SQL with which Doctrine DBAL would migrate the database to Symfony's table.
+// doctrineDiff returns the SQL with which Doctrine DBAL would migrate the database to Symfony's
+// table.
 func (db *testDatabase) doctrineDiff(table string) string {
 	db.t.Helper()
 	command := exec.CommandContext(db.t.Context(), "php", "testdata/diff.php", table)

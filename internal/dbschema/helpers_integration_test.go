@@ -55,7 +55,7 @@ func (db *testDatabase) compare(c Contract) Verdict {
 	return Compare(c, db.inspect(c))
 }
 
-// apply applies what the table calls for now.
+// apply applies the table's current plan.
 func (db *testDatabase) apply(c Contract, options ApplyOptions) (Observed, error) {
 	db.t.Helper()
 	return Apply(db.t.Context(), db.Conn, c, db.compare(c).Plan.Digest(), options)
@@ -66,16 +66,17 @@ func (db *testDatabase) mustApply(c Contract) Observed {
 	return must.Get(db.apply(c, ApplyOptions{})).Or(db.t)
 }
 
-// applyBehindAnother begins to apply a plan in a session of its own, and returns when that waits
-// for the lock of another session. The result comes through the channel.
-func (db *testDatabase) applyBehindAnother(digest string) <-chan error {
+// startBlockedApply starts Apply in a new session and returns once it blocks on a lock. The
+// channel receives the result.
+func (db *testDatabase) startBlockedApply(digest string) <-chan error {
 	db.t.Helper()
 	conn := postgres.Connect(db.t, db.url)
 	applied := beside.Run(db.t, func(ctx context.Context) error {
 		_, err := Apply(ctx, conn, defaultContract, digest, ApplyOptions{LockTimeout: time.Minute, StatementTimeout: time.Minute})
 		return err
 	})
-	db.eventually("Apply waits for another session", "SELECT EXISTS (SELECT FROM pg_locks WHERE NOT granted AND pid = $1::int)", conn.PgConn().PID())
+	db.eventually("Apply waits for another session",
+		"SELECT EXISTS (SELECT FROM pg_locks WHERE NOT granted AND pid = $1::int)", conn.PgConn().PID())
 	return applied
 }
 
@@ -84,7 +85,7 @@ func (db *testDatabase) count(query string) int64 {
 	return postgres.Value[int64](db.t, db, query)
 }
 
-// eventually waits for a state of the server that comes by itself.
+// eventually waits until query returns true.
 func (db *testDatabase) eventually(what, query string, arguments ...any) {
 	db.t.Helper()
 	wait.Until(db.t, what, func() bool { return postgres.Value[bool](db.t, db, query, arguments...) })

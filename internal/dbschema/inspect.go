@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -17,7 +18,7 @@ import (
 	"github.com/messaginginbox/operator/internal/database"
 )
 
-// Querier is what Inspect needs from a connection; *pgx.Conn, *pgxpool.Pool and pgx.Tx implement it.
+// Querier is implemented by *pgx.Conn, *pgxpool.Pool and pgx.Tx.
 type Querier interface {
 	QueryRow(ctx context.Context, sql string, arguments ...any) pgx.Row
 	Begin(ctx context.Context) (pgx.Tx, error)
@@ -28,18 +29,18 @@ var inspectTemplate string
 
 var inspectSQL = strings.Replace(inspectTemplate, "{collationChanged}", collation.Changed, 1)
 
-// duplicateCountLimit limits the only query of Inspect that reads the table itself.
+// duplicateCountLimit is the timeout for counting duplicates, which scans the table.
 const duplicateCountLimit = 5 * time.Second
 
 // queryCanceled is the SQLSTATE after a statement_timeout or a cancellation.
 const queryCanceled = "57014"
 
-// Inspect reads what the catalogue says about the contract's table, in one query. It changes
-// nothing, takes no lock that delays writers, and needs no privilege on the table. The table itself
-// is read only if it has the three columns but not the unique key: then its duplicates are counted,
-// for at most five seconds; or if texts are sorted otherwise than when the key was built: then the key is tried.
+// Inspect reads the table's definition from the catalog. That query is read-only, does not block
+// writers, and needs no privilege on the table.
 //
-// Errors are those of Contract.Validate and of PostgreSQL, wrapped.
+// Inspect reads the table itself in two cases. If the unique key is missing, it counts duplicates
+// for up to five seconds. If the key's collation version has changed, it looks up sample records
+// through the key.
 func Inspect(ctx context.Context, q Querier, c Contract) (Observed, error) {
 	return inspect(ctx, q, c, duplicateCountLimit)
 }
@@ -49,11 +50,12 @@ func inspect(ctx context.Context, q Querier, c Contract, countLimit time.Duratio
 		return Observed{}, err
 	}
 	var document []byte
-	err := q.QueryRow(ctx, inspectSQL, database.Planned{}, c.Schema, c.Table, c.TimestampIndexName(), c.UniqueIndexName(), c.timeZone()).Scan(&document)
+	err := q.QueryRow(ctx, inspectSQL, database.Planned{}, c.Schema, c.Table, c.TimestampIndexName(),
+		c.UniqueIndexName(), c.timeZone()).Scan(&document)
 	if err != nil {
 		return Observed{}, fmt.Errorf("inspect table %s: %w", c.qualifiedTable(), err)
 	}
-	if err = boundary.CheckJSON(document, mostTokens); err != nil {
+	if err = boundary.CheckJSON(document, maxTokens); err != nil {
 		return Observed{}, err
 	}
 	var o Observed
@@ -73,7 +75,7 @@ func inspect(ctx context.Context, q Querier, c Contract, countLimit time.Duratio
 	return o, err
 }
 
-// wantsDuplicateCount says whether duplicates decide if the unique key can be added.
+// wantsDuplicateCount reports whether adding the unique key depends on the duplicate count.
 func wantsDuplicateCount(c Contract, o Observed) bool {
 	if o.Kind != KindTable || o.RowSecurity.Active || queueColumns(o) != nil || anyBlocking(compareColumns(c, o)) {
 		return false
@@ -89,7 +91,8 @@ func countDuplicates(ctx context.Context, q Querier, c Contract, limit time.Dura
 	count := &DuplicateCount{Limit: limit}
 	err := pgx.BeginFunc(ctx, q, func(tx pgx.Tx) error {
 		// The lock_timeout distinguishes a locked table from one that is too large to count.
-		const bound = "SELECT set_config('statement_timeout', $1, true), set_config('lock_timeout', $2, true), set_config('row_security', 'off', true), set_config('jit', 'off', true)"
+		const bound = "SELECT set_config('statement_timeout', $1, true), set_config('lock_timeout', $2, true), " +
+			"set_config('row_security', 'off', true), set_config('jit', 'off', true)"
 		if _, err := tx.Exec(ctx, bound, milliseconds(limit), milliseconds(min(limit, defaultLockTimeout))); err != nil {
 			return err
 		}
@@ -108,15 +111,7 @@ func countDuplicates(ctx context.Context, q Querier, c Contract, limit time.Dura
 
 func hasCode(err error, codes ...string) bool {
 	var pgErr *pgconn.PgError
-	if !errors.As(err, &pgErr) {
-		return false
-	}
-	for _, code := range codes {
-		if pgErr.Code == code {
-			return true
-		}
-	}
-	return false
+	return errors.As(err, &pgErr) && slices.Contains(codes, pgErr.Code)
 }
 
 // milliseconds formats a timeout for PostgreSQL; 0 would mean no timeout.

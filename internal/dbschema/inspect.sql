@@ -1,4 +1,5 @@
--- What the catalogue says of one table, as one row of JSON and so in one snapshot.
+-- Describes one table as a single JSON value, read in one snapshot.
+--
 -- $1 schema, $2 table, $3 timestamp index, $4 unique index, $5 time zone.
 WITH RECURSIVE namespace AS (
 	SELECT oid FROM pg_catalog.pg_namespace WHERE nspname = $1::name
@@ -8,34 +9,39 @@ WITH RECURSIVE namespace AS (
 	-- pg_partition_tree would wait for a session that has locked a partition.
 	SELECT oid, relkind FROM relation
 	UNION ALL
-	SELECT c.oid, c.relkind FROM tree t JOIN pg_catalog.pg_inherits i ON i.inhparent = t.oid AND t.relkind = 'p' JOIN pg_catalog.pg_class c ON c.oid = i.inhrelid
+	SELECT c.oid, c.relkind FROM tree t JOIN pg_catalog.pg_inherits i ON i.inhparent = t.oid AND t.relkind = 'p'
+		JOIN pg_catalog.pg_class c ON c.oid = i.inhrelid
 ), leaves AS (
 	SELECT oid AS relid FROM tree WHERE relkind <> 'p'
 ), published AS (
-	-- The tables whose rows a DELETE removes, under each publication that wants to publish it: one names
-	-- the table or a table above it, their schema (PostgreSQL 15), or all tables.
+	-- Pairs each leaf table with the publications that publish its deletes. A publication may name
+	-- the table, an ancestor, their schema (PostgreSQL 15), or all tables.
 	SELECT l.relid, p.pubname FROM leaves l JOIN pg_catalog.pg_publication p ON p.pubdelete
 	WHERE p.puballtables OR EXISTS (
-		SELECT FROM (SELECT l.relid UNION SELECT relid FROM pg_catalog.pg_partition_ancestors(l.relid)) AS above JOIN pg_catalog.pg_class c ON c.oid = above.relid
+		SELECT FROM (SELECT l.relid UNION SELECT relid FROM pg_catalog.pg_partition_ancestors(l.relid)) AS above
+			JOIN pg_catalog.pg_class c ON c.oid = above.relid
 		WHERE EXISTS (SELECT FROM pg_catalog.pg_publication_rel pr WHERE pr.prpubid = p.oid AND pr.prrelid = c.oid)
-		-- Older servers have no pg_publication_namespace; its dependencies say the same everywhere.
-		OR EXISTS (SELECT FROM pg_catalog.pg_depend s JOIN pg_catalog.pg_depend d ON d.classid = s.classid AND d.objid = s.objid
+		-- Older servers lack pg_publication_namespace, so go through pg_depend.
+		OR EXISTS (SELECT FROM pg_catalog.pg_depend s JOIN pg_catalog.pg_depend d ON d.classid = s.classid
+			AND d.objid = s.objid
 			WHERE s.classid = to_regclass('pg_catalog.pg_publication_namespace')
 			AND s.refclassid = 'pg_catalog.pg_namespace'::regclass AND s.refobjid = c.relnamespace
 			AND d.refclassid = 'pg_catalog.pg_publication'::regclass AND d.refobjid = p.oid))
 ), unidentified AS (
-	-- Those from which PostgreSQL refuses the DELETE: no replica identity tells the row.
-	SELECT format('%I.%I', n.nspname, c.relname) AS name, (SELECT json_agg(DISTINCT pubname) FROM published p WHERE p.relid = c.oid) AS publications
+	-- Published tables without a replica identity. PostgreSQL rejects DELETE on them.
+	SELECT format('%I.%I', n.nspname, c.relname) AS name,
+		(SELECT json_agg(DISTINCT pubname) FROM published p WHERE p.relid = c.oid) AS publications
 	FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
 	WHERE c.oid IN (SELECT relid FROM published) AND c.relkind = 'r' AND c.relpersistence = 'p' AND c.relreplident <> 'f'
 	AND NOT EXISTS (SELECT FROM pg_catalog.pg_index i WHERE i.indrelid = c.oid AND i.indisvalid AND i.indimmediate
 		AND (c.relreplident = 'd' AND i.indisprimary OR c.relreplident = 'i' AND i.indisreplident))
 ), exclusive AS (
-	-- Sizes and definitions need a lock on the table, and would wait behind such a session.
+	-- Exclusively locked tables. Reading their sizes or index definitions would block.
 	SELECT DISTINCT l.relation AS oid FROM pg_catalog.pg_locks l JOIN tree t ON l.relation = t.oid
-	WHERE l.mode = 'AccessExclusiveLock' AND l.database = (SELECT oid FROM pg_catalog.pg_database WHERE datname = current_database())
+	WHERE l.mode = 'AccessExclusiveLock'
+		AND l.database = (SELECT oid FROM pg_catalog.pg_database WHERE datname = current_database())
 ), builders AS (
-	-- A session without pg_read_all_stats sees of other roles' builds only the pid.
+	-- Without pg_read_all_stats, only the pid of another role's build is visible.
 	SELECT p.pid, p.index_relid, p.command FROM pg_catalog.pg_stat_progress_create_index p
 	JOIN pg_catalog.pg_locks l ON l.pid = p.pid AND l.mode = 'ShareUpdateExclusiveLock'
 	JOIN relation r ON l.relation = r.oid
@@ -43,10 +49,12 @@ WITH RECURSIVE namespace AS (
 ), names AS (
 	-- Relations that already have the name of an index that may be built.
 	SELECT c.relname AS name, CASE c.relkind
-		WHEN 'i' THEN format('an index of %s', i.indrelid::regclass) WHEN 'I' THEN format('an index of %s', i.indrelid::regclass)
+		WHEN 'i' THEN format('an index of %s', i.indrelid::regclass) WHEN 'I'
+			THEN format('an index of %s', i.indrelid::regclass)
 		WHEN 'r' THEN 'a table' WHEN 'p' THEN 'a partitioned table' WHEN 'v' THEN 'a view' WHEN 'm' THEN 'a materialized view'
 		WHEN 'f' THEN 'a foreign table' WHEN 'S' THEN 'a sequence' ELSE 'another relation' END AS taken
-	FROM pg_catalog.pg_class c JOIN namespace n ON c.relnamespace = n.oid LEFT JOIN pg_catalog.pg_index i ON i.indexrelid = c.oid
+	FROM pg_catalog.pg_class c JOIN namespace n ON c.relnamespace = n.oid
+		LEFT JOIN pg_catalog.pg_index i ON i.indexrelid = c.oid
 	WHERE c.relname IN ($3::name, $4::name) AND NOT EXISTS (SELECT FROM relation r WHERE r.oid = i.indrelid)
 )
 SELECT json_build_object(
@@ -54,23 +62,29 @@ SELECT json_build_object(
 	'exists', EXISTS (SELECT FROM relation) OR EXISTS (
 		SELECT FROM pg_catalog.pg_type t JOIN namespace n ON t.typnamespace = n.oid
 		WHERE t.typname = $2::name AND t.typcategory <> 'A'),
-	-- What an application's statements use, which do not write the schema, where that is another table.
+	-- The table that the unqualified name resolves to, if that is a different table.
 	'meant', coalesce((
-		SELECT format('%I.%I', n.nspname, c.relname) FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
-		WHERE c.oid = to_regclass(quote_ident($2::text)) AND c.relkind IN ('r', 'p') AND c.relpersistence <> 't' AND c.oid NOT IN (SELECT oid FROM relation)), ''),
+		SELECT format('%I.%I', n.nspname, c.relname) FROM pg_catalog.pg_class c
+			JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
+		WHERE c.oid = to_regclass(quote_ident($2::text)) AND c.relkind IN ('r', 'p') AND c.relpersistence <> 't'
+			AND c.oid NOT IN (SELECT oid FROM relation)), ''),
 	'kind', coalesce((
 		SELECT CASE
 			WHEN relispartition THEN 'partition'
-			WHEN relkind = 'r' AND EXISTS (SELECT FROM pg_catalog.pg_inherits WHERE inhparent = relation.oid) THEN 'table with inheriting tables'
+			WHEN relkind = 'r' AND EXISTS (SELECT FROM pg_catalog.pg_inherits WHERE inhparent = relation.oid)
+				THEN 'table with inheriting tables'
 			ELSE CASE relkind
 				WHEN 'r' THEN 'table' WHEN 'p' THEN 'partitioned table' WHEN 'v' THEN 'view' WHEN 'm' THEN 'materialized view'
-				WHEN 'f' THEN 'foreign table' WHEN 'S' THEN 'sequence' WHEN 'i' THEN 'index' WHEN 'I' THEN 'index' WHEN 'c' THEN 'type'
+				WHEN 'f' THEN 'foreign table' WHEN 'S' THEN 'sequence' WHEN 'i' THEN 'index' WHEN 'I' THEN 'index'
+					WHEN 'c' THEN 'type'
 				ELSE 'object of another kind' END
 			END FROM relation), 'type'),
 	'oid', coalesce((SELECT oid::bigint FROM relation), 0),
-	'persistence', coalesce((SELECT CASE relpersistence WHEN 'p' THEN 'permanent' WHEN 'u' THEN 'unlogged' ELSE 'temporary' END FROM relation), ''),
+	'persistence', coalesce((SELECT CASE relpersistence WHEN 'p' THEN 'permanent' WHEN 'u' THEN 'unlogged'
+		ELSE 'temporary' END FROM relation), ''),
 	'owner', coalesce((SELECT pg_catalog.pg_get_userbyid(relowner) FROM relation), ''),
-	'rowSecurity', coalesce((SELECT json_build_object('active', row_security_active(oid), 'role', current_user, 'owner', pg_has_role(relowner, 'USAGE'))
+	'rowSecurity', coalesce((SELECT json_build_object('active', row_security_active(oid), 'role', current_user,
+		'owner', pg_has_role(relowner, 'USAGE'))
 		FROM relation WHERE relkind IN ('r', 'p')), '{}'),
 	'comment', coalesce((SELECT pg_catalog.obj_description(oid, 'pg_class') FROM relation), ''),
 	'storageParameters', coalesce((SELECT json_agg(p.option_name ORDER BY p.option_name)
@@ -78,7 +92,8 @@ SELECT json_build_object(
 	'bytes', coalesce((
 		SELECT sum(CASE WHEN l.relid IN (SELECT oid FROM exclusive)
 			THEN (SELECT sum(c.relpages) FROM pg_catalog.pg_class c WHERE c.oid = l.relid
-				OR c.oid IN (SELECT i.indexrelid FROM pg_catalog.pg_index i WHERE i.indrelid = l.relid)) * current_setting('block_size')::bigint
+				OR c.oid IN (SELECT i.indexrelid FROM pg_catalog.pg_index i
+					WHERE i.indrelid = l.relid)) * current_setting('block_size')::bigint
 			ELSE pg_catalog.pg_total_relation_size(l.relid) END)
 		FROM leaves l JOIN pg_catalog.pg_class c ON c.oid = l.relid WHERE c.relkind IN ('r', 'm')), 0)::bigint,
 	'columns', coalesce((
@@ -86,19 +101,24 @@ SELECT json_build_object(
 			'name', a.attname,
 			'type', pg_catalog.format_type(a.atttypid, a.atttypmod),
 			'typeOID', a.atttypid::bigint,
-			'maxLength', CASE WHEN a.atttypid IN ('varchar'::regtype, 'bpchar'::regtype) AND a.atttypmod > 4 THEN a.atttypmod - 4 ELSE 0 END,
+			'maxLength', CASE WHEN a.atttypid IN ('varchar'::regtype, 'bpchar'::regtype) AND a.atttypmod > 4
+				THEN a.atttypmod - 4 ELSE 0 END,
 			'nullable', NOT a.attnotnull,
-			'hasDefault', a.atthasdef OR a.attidentity <> '' OR EXISTS (SELECT FROM pg_catalog.pg_type t WHERE t.oid = a.atttypid AND t.typdefault IS NOT NULL),
+			'hasDefault', a.atthasdef OR a.attidentity <> ''
+				OR EXISTS (SELECT FROM pg_catalog.pg_type t WHERE t.oid = a.atttypid AND t.typdefault IS NOT NULL),
 			'constantDefault', EXISTS (SELECT FROM pg_catalog.pg_attrdef d WHERE d.adrelid = a.attrelid AND d.adnum = a.attnum
 				AND a.attgenerated = '' AND d.adbin::text LIKE '{CONST %'),
 			'domainNotNull', (WITH RECURSIVE domains AS (
 				SELECT t.typbasetype, t.typnotnull FROM pg_catalog.pg_type t WHERE t.oid = a.atttypid AND t.typtype = 'd'
-				UNION ALL SELECT t.typbasetype, t.typnotnull FROM domains d JOIN pg_catalog.pg_type t ON t.oid = d.typbasetype AND t.typtype = 'd')
+				UNION ALL SELECT t.typbasetype, t.typnotnull FROM domains d
+					JOIN pg_catalog.pg_type t ON t.oid = d.typbasetype AND t.typtype = 'd')
 				SELECT coalesce(bool_or(typnotnull), false) FROM domains),
 			'generated', a.attgenerated <> '' OR a.attidentity = 'a',
-			'nondeterministicCollation', NOT coalesce((SELECT collisdeterministic FROM pg_catalog.pg_collation WHERE oid = a.attcollation), true)
+			'nondeterministicCollation', NOT coalesce((SELECT collisdeterministic FROM pg_catalog.pg_collation
+				WHERE oid = a.attcollation), true)
 		) ORDER BY a.attnum)
-		FROM pg_catalog.pg_attribute a JOIN relation r ON a.attrelid = r.oid WHERE a.attnum > 0 AND NOT a.attisdropped), '[]'),
+		FROM pg_catalog.pg_attribute a JOIN relation r ON a.attrelid = r.oid
+			WHERE a.attnum > 0 AND NOT a.attisdropped), '[]'),
 	'indexes', coalesce((
 		SELECT json_agg(json_build_object(
 			'name', c.relname,
@@ -124,12 +144,14 @@ SELECT json_build_object(
 			'partial', i.indpred IS NOT NULL,
 			-- The column exists since PostgreSQL 15.
 			'nullsNotDistinct', coalesce((to_jsonb(i) ->> 'indnullsnotdistinct')::boolean, false),
-			'nondeterministicCollation', EXISTS (SELECT FROM pg_catalog.pg_collation WHERE oid = ANY (i.indcollation::oid[]) AND NOT collisdeterministic),
+			'nondeterministicCollation', EXISTS (SELECT FROM pg_catalog.pg_collation
+				WHERE oid = ANY (i.indcollation::oid[]) AND NOT collisdeterministic),
 			'collationChanged', {collationChanged},
-			-- A REINDEX has more indexes that are invalid for a while than the one that it is at.
+			-- During a REINDEX, indexes other than the current one are temporarily invalid too.
 			'beingBuilt', NOT i.indisvalid AND EXISTS (SELECT FROM builders b
 				WHERE coalesce(nullif(b.index_relid, 0), i.indexrelid) = i.indexrelid OR b.command LIKE 'REINDEX%'),
-			'definition', CASE WHEN i.indrelid IN (SELECT oid FROM exclusive) THEN '' ELSE coalesce(pg_catalog.pg_get_indexdef(i.indexrelid), '') END
+			'definition', CASE WHEN i.indrelid IN (SELECT oid FROM exclusive) THEN ''
+				ELSE coalesce(pg_catalog.pg_get_indexdef(i.indexrelid), '') END
 		) ORDER BY c.relname)
 		FROM pg_catalog.pg_index i JOIN relation r ON i.indrelid = r.oid
 		JOIN pg_catalog.pg_class c ON c.oid = i.indexrelid JOIN pg_catalog.pg_am m ON m.oid = c.relam), '[]'),
@@ -139,20 +161,25 @@ SELECT json_build_object(
 	-- tgtype: 1 for each row, 2 before, 4 on INSERT. ev_type 3: on INSERT.
 	'insertRewritten', EXISTS (SELECT FROM pg_catalog.pg_trigger t JOIN relation r ON t.tgrelid = r.oid
 		WHERE NOT t.tgisinternal AND t.tgenabled <> 'D' AND t.tgtype & 7 = 7)
-		OR EXISTS (SELECT FROM pg_catalog.pg_rewrite w JOIN relation r ON w.ev_class = r.oid WHERE w.ev_type = '3' AND w.ev_enabled <> 'D'),
-	'unidentified', coalesce((SELECT json_agg(json_build_object('table', name, 'publications', publications) ORDER BY name) FROM unidentified), '[]'),
+		OR EXISTS (SELECT FROM pg_catalog.pg_rewrite w JOIN relation r ON w.ev_class = r.oid
+			WHERE w.ev_type = '3' AND w.ev_enabled <> 'D'),
+	'unidentified', coalesce((SELECT json_agg(json_build_object('table', name, 'publications', publications)
+		ORDER BY name) FROM unidentified), '[]'),
 	'rules', coalesce((
 		SELECT json_agg(w.rulename ORDER BY w.rulename) FROM pg_catalog.pg_rewrite w JOIN relation r ON w.ev_class = r.oid
 		WHERE r.relkind IN ('r', 'p') AND w.ev_enabled <> 'D'), '[]'),
 	-- ev_type 3: on INSERT, 4: on DELETE.
 	'replacingRules', coalesce((
-		SELECT json_agg(json_build_object('name', w.rulename, 'statement', CASE w.ev_type WHEN '3' THEN 'INSERT' ELSE 'DELETE' END) ORDER BY w.ev_type, w.rulename)
+		SELECT json_agg(json_build_object('name', w.rulename, 'statement', CASE w.ev_type WHEN '3' THEN 'INSERT'
+			ELSE 'DELETE' END) ORDER BY w.ev_type, w.rulename)
 		FROM pg_catalog.pg_rewrite w JOIN relation r ON w.ev_class = r.oid
 		WHERE r.relkind IN ('r', 'p') AND w.ev_type IN ('3', '4') AND w.is_instead AND w.ev_enabled IN ('O', 'A')), '[]'),
 	'referencedBy', coalesce((
-		SELECT json_agg(format('%I of %s', k.conname, k.conrelid::regclass) ORDER BY k.conname) FROM pg_catalog.pg_constraint k JOIN relation r ON k.confrelid = r.oid
+		SELECT json_agg(format('%I of %s', k.conname, k.conrelid::regclass) ORDER BY k.conname)
+			FROM pg_catalog.pg_constraint k JOIN relation r ON k.confrelid = r.oid
 		WHERE k.contype = 'f' AND k.conparentid = 0), '[]'),
-	'timeZoneValid', $5::text = 'UTC' OR EXISTS (SELECT FROM pg_catalog.pg_timezone_names WHERE lower(name) = lower($5::text)),
+	'timeZoneValid', $5::text = 'UTC'
+		OR EXISTS (SELECT FROM pg_catalog.pg_timezone_names WHERE lower(name) = lower($5::text)),
 	'timestampIndexNameTakenBy', coalesce((SELECT taken FROM names WHERE name = $3::name), ''),
 	'uniqueIndexNameTakenBy', coalesce((SELECT taken FROM names WHERE name = $4::name), '')
 )

@@ -13,19 +13,21 @@ import (
 	"github.com/messaginginbox/operator/test/symfony"
 )
 
-func TestInspectDescribesATableOfDoctrine(t *testing.T) {
-	db := newDatabase(t, symfony.InboxTable, "COMMENT ON TABLE messenger_inbox IS 'proofs'",
+func TestInspect_DescribesDoctrineTable(t *testing.T) {
+	db := newDatabase(t, symfony.InboxTable, "COMMENT ON TABLE messenger_inbox IS 'records'",
 		"CREATE INDEX covering ON messenger_inbox (handled_at, lower(consumer)) INCLUDE (message_id) WHERE consumer <> ''",
 		"INSERT INTO messenger_inbox SELECT 'orders', n::text, now() FROM generate_series(1, 1000) n", "ANALYZE messenger_inbox")
 
 	o := db.inspect(defaultContract)
 
-	if !o.SchemaExists || !o.Exists || o.OID == 0 || o.Kind != KindTable || o.Persistence != Permanent || o.Owner != postgres.Superuser || o.Comment != "proofs" {
+	if !o.SchemaExists || !o.Exists || o.OID == 0 || o.Kind != KindTable || o.Persistence != Permanent ||
+		o.Owner != postgres.Superuser || o.Comment != "records" {
 		t.Errorf("table is %+v", o)
 	}
 	must.Equal(t, o.Bytes, db.count("SELECT pg_total_relation_size('messenger_inbox')"), "bytes")
 	transport, _ := o.Column("consumer")
-	if transport.Type != "character varying(190)" || transport.MaxLength != 190 || transport.Nullable || transport.HasDefault || transport.NondeterministicCollation {
+	if transport.Type != "character varying(190)" || transport.MaxLength != 190 || transport.Nullable ||
+		transport.HasDefault || transport.NondeterministicCollation {
 		t.Errorf("column is %+v", transport)
 	}
 	if len(o.Indexes) != 2 {
@@ -44,15 +46,16 @@ func TestInspectDescribesATableOfDoctrine(t *testing.T) {
 	}
 }
 
-func TestInspectNeedsNoPrivilegeOnTheTable(t *testing.T) {
+func TestInspect_NeedsNoTablePrivileges(t *testing.T) {
 	o := connectAs(t, postgres.NewRole(t, newDatabase(t, symfony.InboxTable).url)).inspect(defaultContract)
 	if verdict := Compare(defaultContract, o); !verdict.Met() || o.Bytes == 0 {
 		t.Errorf("findings %+v, %d bytes", verdict.Findings, o.Bytes)
 	}
 }
 
-func TestInspectDoesNotWaitForALockOnTheTable(t *testing.T) {
-	db := newDatabase(t, symfony.InboxTable, "INSERT INTO messenger_inbox SELECT 'orders', n::text, now() FROM generate_series(1, 1000) n", "VACUUM ANALYZE messenger_inbox")
+func TestInspect_DoesNotWaitForTableLock(t *testing.T) {
+	db := newDatabase(t, symfony.InboxTable,
+		"INSERT INTO messenger_inbox SELECT 'orders', n::text, now() FROM generate_series(1, 1000) n", "VACUUM ANALYZE messenger_inbox")
 	other := postgres.Connect(t, db.url)
 	postgres.Execute(t, other, "BEGIN; LOCK TABLE messenger_inbox")
 	db.run("SET lock_timeout = '1ms'")
@@ -61,7 +64,7 @@ func TestInspectDoesNotWaitForALockOnTheTable(t *testing.T) {
 	}
 }
 
-func TestInspectRefusesNamesThatPostgreSQLCannotHold(t *testing.T) {
+func TestInspect_RejectsInvalidNames(t *testing.T) {
 	db := newDatabase(t)
 	c := defaultContract
 	c.Table = "inbox\x00"
@@ -70,11 +73,12 @@ func TestInspectRefusesNamesThatPostgreSQLCannotHold(t *testing.T) {
 	}
 }
 
-// TestFindingsOnRealTables has one row per table that a person may point the operator at.
-func TestFindingsOnRealTables(t *testing.T) {
-	queue := "CREATE TABLE messenger_inbox (id bigserial PRIMARY KEY, body text NOT NULL, headers text NOT NULL, queue_name varchar(190) NOT NULL, " +
+func TestCompare_ReportsFindingsOnRealTables(t *testing.T) {
+	queue := "CREATE TABLE messenger_inbox (id bigserial PRIMARY KEY, body text NOT NULL, headers text NOT NULL, " +
+		"queue_name varchar(190) NOT NULL, " +
 		"created_at timestamp(0) NOT NULL, available_at timestamp(0) NOT NULL, delivered_at timestamp(0))"
-	keyless := "CREATE TABLE messenger_inbox (consumer varchar(190) NOT NULL, message_id varchar(190) NOT NULL, handled_at timestamptz NOT NULL)"
+	keyless := "CREATE TABLE messenger_inbox (consumer varchar(190) NOT NULL, message_id varchar(190) NOT NULL, " +
+		"handled_at timestamptz NOT NULL)"
 	timestampIndex := "CREATE INDEX ON messenger_inbox (handled_at)"
 	for _, test := range []struct {
 		name       string
@@ -83,106 +87,205 @@ func TestFindingsOnRealTables(t *testing.T) {
 		met        bool
 		reasons    []string
 		steps      []StepKind
-		message    string // part of the first finding's
+		message    string // substring of the first finding
 	}{
-		{name: "no time zone named", contract: func(c *Contract) { c.TimeZone = "" }, reasons: []string{ReasonTableMissing}, steps: []StepKind{CreateTable, MarkTable, CreateTimestampIndex}},
-		{name: "nothing", reasons: []string{ReasonTableMissing}, steps: []StepKind{CreateTable, MarkTable, CreateTimestampIndex}},
-		{name: "no schema", contract: func(c *Contract) { c.Schema = "absent" }, reasons: []string{ReasonSchemaNotFound}, message: `Schema "absent"`},
-		{name: "nothing, and the search_path finds a table of another schema", statements: []string{"CREATE SCHEMA app", "SET search_path = public, app", "CREATE TABLE app.messenger_inbox (id int)"},
-			reasons: []string{ReasonAmbiguousTable}, message: `Table "public"."messenger_inbox" does not exist, but app.messenger_inbox does`},
-		{name: "the search_path finds a table of another schema first", statements: []string{symfony.InboxTable, timestampIndex, "CREATE SCHEMA app", "SET search_path = app, public", symfony.InboxTable},
-			met: true, reasons: []string{ReasonAmbiguousTable}, message: "do not use \"public\".\"messenger_inbox\" but app.messenger_inbox"},
-		{name: "a table of another schema behind it", statements: []string{symfony.InboxTable, timestampIndex, "CREATE SCHEMA app", "CREATE TABLE app.messenger_inbox (id int)", "SET search_path = public, app"}, met: true},
+		{name: "no time zone named", contract: func(c *Contract) { c.TimeZone = "" },
+			reasons: []string{ReasonTableMissing}, steps: []StepKind{CreateTable, MarkTable, CreateTimestampIndex}},
+		{name: "no table", reasons: []string{ReasonTableMissing}, steps: []StepKind{CreateTable, MarkTable, CreateTimestampIndex}},
+		{name: "no schema", contract: func(c *Contract) { c.Schema = "absent" },
+			reasons: []string{ReasonSchemaNotFound}, message: `Schema "absent"`},
+		{name: "no table, and the search_path finds a table of another schema",
+			statements: []string{"CREATE SCHEMA app", "SET search_path = public, app", "CREATE TABLE app.messenger_inbox (id int)"},
+			reasons:    []string{ReasonAmbiguousTable},
+			message:    `Table "public"."messenger_inbox" does not exist, but app.messenger_inbox does`},
+		{name: "the search_path finds a table of another schema first",
+			statements: []string{symfony.InboxTable, timestampIndex, "CREATE SCHEMA app",
+				"SET search_path = app, public", symfony.InboxTable},
+			met: true, reasons: []string{ReasonAmbiguousTable},
+			message: "do not use \"public\".\"messenger_inbox\" but app.messenger_inbox"},
+		{name: "same name later in the search_path",
+			statements: []string{symfony.InboxTable, timestampIndex, "CREATE SCHEMA app",
+				"CREATE TABLE app.messenger_inbox (id int)", "SET search_path = public, app"}, met: true},
 		{name: "Doctrine's table with an index", statements: []string{symfony.InboxTable, timestampIndex}, met: true},
 		{name: "Symfony's table with its own index", statements: []string{symfony.InboxTable, symfony.InboxIndex}, met: true},
-		{name: "Doctrine's table", statements: []string{symfony.InboxTable}, met: true, reasons: []string{ReasonTimestampIndexMissing}, steps: []StepKind{CreateTimestampIndex}},
-		{name: "mapped columns", statements: []string{"CREATE TABLE messenger_inbox (id bigserial PRIMARY KEY, receiver text NOT NULL, uid uuid NOT NULL, at timestamptz(3) NOT NULL, UNIQUE (uid, receiver))",
-			"CREATE INDEX ON messenger_inbox (at)"}, contract: func(c *Contract) { c.Transport, c.MessageID, c.ProcessedAt = "receiver", "uid", "at" }, met: true},
+		{name: "Doctrine's table", statements: []string{symfony.InboxTable},
+			met: true, reasons: []string{ReasonTimestampIndexMissing}, steps: []StepKind{CreateTimestampIndex}},
+		{name: "mapped columns",
+			statements: []string{"CREATE TABLE messenger_inbox (id bigserial PRIMARY KEY, receiver text NOT NULL, " +
+				"uid uuid NOT NULL, at timestamptz(3) NOT NULL, UNIQUE (uid, receiver))",
+				"CREATE INDEX ON messenger_inbox (at)"},
+			contract: func(c *Contract) { c.Transport, c.MessageID, c.ProcessedAt = "receiver", "uid", "at" }, met: true},
 		{name: "freyr/message-broker", statements: []string{queue}, reasons: []string{ReasonForeignTable}, message: "freyr/message-broker"},
 		{name: "a queue that the contract maps", statements: []string{queue, "CREATE UNIQUE INDEX ON messenger_inbox (queue_name, body)"},
-			contract: func(c *Contract) { c.Transport, c.MessageID, c.ProcessedAt = "queue_name", "body", "created_at" }, reasons: []string{ReasonForeignTable}},
-		{name: "view", statements: []string{"CREATE VIEW messenger_inbox AS SELECT 'x' AS consumer"}, reasons: []string{ReasonNotATable}, message: "is a view"},
-		{name: "materialized view", statements: []string{"CREATE MATERIALIZED VIEW messenger_inbox AS SELECT 'x' AS consumer"}, reasons: []string{ReasonNotATable}, message: "is a materialized view"},
-		{name: "foreign table", statements: []string{"CREATE FOREIGN DATA WRAPPER w", "CREATE SERVER s FOREIGN DATA WRAPPER w", "CREATE FOREIGN TABLE messenger_inbox (consumer text) SERVER s"},
+			contract: func(c *Contract) { c.Transport, c.MessageID, c.ProcessedAt = "queue_name", "body", "created_at" },
+			reasons:  []string{ReasonForeignTable}},
+		{name: "view", statements: []string{"CREATE VIEW messenger_inbox AS SELECT 'x' AS consumer"},
+			reasons: []string{ReasonNotATable}, message: "is a view"},
+		{name: "materialized view",
+			statements: []string{"CREATE MATERIALIZED VIEW messenger_inbox AS SELECT 'x' AS consumer"},
+			reasons:    []string{ReasonNotATable}, message: "is a materialized view"},
+		{name: "foreign table", statements: []string{"CREATE FOREIGN DATA WRAPPER w",
+			"CREATE SERVER s FOREIGN DATA WRAPPER w", "CREATE FOREIGN TABLE messenger_inbox (consumer text) SERVER s"},
 			reasons: []string{ReasonNotATable}, message: "is a foreign table"},
-		{name: "sequence", statements: []string{"CREATE SEQUENCE messenger_inbox"}, reasons: []string{ReasonNotATable}, message: "is a sequence"},
-		{name: "index", statements: []string{"CREATE TABLE other (a int)", "CREATE INDEX messenger_inbox ON other (a)"}, reasons: []string{ReasonNotATable}, message: "is an index"},
-		{name: "enum type", statements: []string{"CREATE TYPE messenger_inbox AS ENUM ('a')"}, reasons: []string{ReasonNotATable}, message: "is a type"},
-		{name: "composite type", statements: []string{"CREATE TYPE messenger_inbox AS (a int)"}, reasons: []string{ReasonNotATable}, message: "is a type"},
-		{name: "partition", statements: []string{strings.Replace(symfony.InboxTable, "messenger_inbox", "whole", 1) + " PARTITION BY HASH (message_id)",
-			"CREATE TABLE messenger_inbox PARTITION OF whole FOR VALUES WITH (MODULUS 1, REMAINDER 0)"}, reasons: []string{ReasonNotATable}, message: "is a partition"},
-		{name: "inheritance", statements: []string{symfony.InboxTable, "CREATE TABLE child () INHERITS (messenger_inbox)"}, reasons: []string{ReasonNotATable}, message: "inheriting"},
+		{name: "sequence", statements: []string{"CREATE SEQUENCE messenger_inbox"},
+			reasons: []string{ReasonNotATable}, message: "is a sequence"},
+		{name: "index", statements: []string{"CREATE TABLE other (a int)", "CREATE INDEX messenger_inbox ON other (a)"},
+			reasons: []string{ReasonNotATable}, message: "is an index"},
+		{name: "enum type", statements: []string{"CREATE TYPE messenger_inbox AS ENUM ('a')"},
+			reasons: []string{ReasonNotATable}, message: "is a type"},
+		{name: "composite type", statements: []string{"CREATE TYPE messenger_inbox AS (a int)"},
+			reasons: []string{ReasonNotATable}, message: "is a type"},
+		{name: "partition",
+			statements: []string{strings.Replace(symfony.InboxTable, "messenger_inbox", "whole", 1) + " PARTITION BY HASH (message_id)",
+				"CREATE TABLE messenger_inbox PARTITION OF whole FOR VALUES WITH (MODULUS 1, REMAINDER 0)"},
+			reasons: []string{ReasonNotATable}, message: "is a partition"},
+		{name: "inheritance",
+			statements: []string{symfony.InboxTable, "CREATE TABLE child () INHERITS (messenger_inbox)"},
+			reasons:    []string{ReasonNotATable}, message: "inheriting"},
 		{name: "partitioned and complete", statements: []string{symfony.InboxTable + " PARTITION BY HASH (message_id)",
 			"CREATE TABLE part PARTITION OF messenger_inbox FOR VALUES WITH (MODULUS 1, REMAINDER 0)", timestampIndex}, met: true},
-		{name: "partitioned by time", statements: []string{keyless + " PARTITION BY RANGE (handled_at)", "CREATE UNIQUE INDEX ON messenger_inbox (consumer, message_id, handled_at)"},
+		{name: "partitioned by time", statements: []string{keyless + " PARTITION BY RANGE (handled_at)",
+			"CREATE UNIQUE INDEX ON messenger_inbox (consumer, message_id, handled_at)"},
 			reasons: []string{ReasonUniqueKeyMissing, ReasonTimestampIndexMissing}, message: "has more columns"},
-		{name: "unlogged", statements: []string{strings.Replace(symfony.InboxTable, "CREATE", "CREATE UNLOGGED", 1), timestampIndex}, reasons: []string{ReasonUnloggedTable}, message: "SET LOGGED"},
-		{name: "missing columns", statements: []string{`CREATE TABLE messenger_inbox (consumer text, "Mid" text)`}, reasons: []string{ReasonColumnMissing}, message: `has no column "message_id", "handled_at"; it has "consumer", "Mid"`},
-		{name: "no columns", statements: []string{"CREATE TABLE messenger_inbox ()"}, reasons: []string{ReasonColumnMissing}, message: "it has no columns"},
-		{name: "wrong types", statements: []string{"CREATE TABLE messenger_inbox (consumer name NOT NULL, message_id varchar(31) NOT NULL, handled_at date NOT NULL, PRIMARY KEY (consumer, message_id))", timestampIndex},
+		{name: "unlogged", statements: []string{strings.Replace(symfony.InboxTable, "CREATE", "CREATE UNLOGGED", 1),
+			timestampIndex}, reasons: []string{ReasonUnloggedTable}, message: "SET LOGGED"},
+		{name: "missing columns", statements: []string{`CREATE TABLE messenger_inbox (consumer text, "Mid" text)`},
+			reasons: []string{ReasonColumnMissing}, message: `has no column "message_id", "handled_at"; it has "consumer", "Mid"`},
+		{name: "no columns", statements: []string{"CREATE TABLE messenger_inbox ()"},
+			reasons: []string{ReasonColumnMissing}, message: "it has no columns"},
+		{name: "wrong types",
+			statements: []string{"CREATE TABLE messenger_inbox (consumer name NOT NULL, message_id varchar(31) NOT " +
+				"NULL, handled_at date NOT NULL, PRIMARY KEY (consumer, message_id))", timestampIndex},
 			reasons: []string{ReasonColumnTypeMismatch, ReasonColumnTypeMismatch, ReasonColumnTypeMismatch}, message: `"consumer"`},
-		{name: "a collation that ignores case", statements: []string{"CREATE COLLATION ci (provider = icu, locale = 'und-u-ks-level2', deterministic = false)",
-			"CREATE TABLE messenger_inbox (consumer text NOT NULL, message_id text COLLATE ci NOT NULL, handled_at timestamptz NOT NULL, PRIMARY KEY (consumer, message_id))", timestampIndex},
-			reasons: []string{ReasonColumnTypeMismatch, ReasonUniqueKeyTooNarrow, ReasonUniqueKeyMissing}, message: "deterministic collation"},
-		{name: "nullable key", statements: []string{keyless, "ALTER TABLE messenger_inbox ALTER message_id DROP NOT NULL", "CREATE UNIQUE INDEX ON messenger_inbox (consumer, message_id)", timestampIndex},
+		{name: "a collation that ignores case",
+			statements: []string{"CREATE COLLATION ci (provider = icu, locale = 'und-u-ks-level2', deterministic = false)",
+				"CREATE TABLE messenger_inbox (consumer text NOT NULL, message_id text COLLATE ci NOT NULL, " +
+					"handled_at timestamptz NOT NULL, PRIMARY KEY (consumer, message_id))", timestampIndex},
+			reasons: []string{ReasonColumnTypeMismatch, ReasonUniqueKeyTooNarrow, ReasonUniqueKeyMissing},
+			message: "deterministic collation"},
+		{name: "nullable key",
+			statements: []string{keyless, "ALTER TABLE messenger_inbox ALTER message_id DROP NOT NULL",
+				"CREATE UNIQUE INDEX ON messenger_inbox (consumer, message_id)", timestampIndex},
 			reasons: []string{ReasonColumnNullable}, message: "SET NOT NULL"},
-		{name: "nullable key, nulls not distinct", statements: []string{keyless, "ALTER TABLE messenger_inbox ALTER message_id DROP NOT NULL",
-			"CREATE UNIQUE INDEX ON messenger_inbox (consumer, message_id) NULLS NOT DISTINCT", timestampIndex}, met: true},
-		{name: "nullable time", statements: []string{symfony.InboxTable, "ALTER TABLE messenger_inbox ALTER handled_at DROP NOT NULL", timestampIndex}, met: true, reasons: []string{ReasonColumnNullable}, message: "never pruned"},
-		{name: "no key", statements: []string{keyless}, reasons: []string{ReasonUniqueKeyMissing, ReasonTimestampIndexMissing}, steps: []StepKind{CreateUniqueIndex, CreateTimestampIndex}, message: "no duplicates"},
-		{name: "deferrable key", statements: []string{keyless, "ALTER TABLE messenger_inbox ADD CONSTRAINT late UNIQUE (consumer, message_id) DEFERRABLE", timestampIndex},
+		{name: "nullable key, nulls not distinct",
+			statements: []string{keyless, "ALTER TABLE messenger_inbox ALTER message_id DROP NOT NULL",
+				"CREATE UNIQUE INDEX ON messenger_inbox (consumer, message_id) NULLS NOT DISTINCT", timestampIndex}, met: true},
+		{name: "nullable time",
+			statements: []string{symfony.InboxTable, "ALTER TABLE messenger_inbox ALTER handled_at DROP NOT NULL",
+				timestampIndex}, met: true, reasons: []string{ReasonColumnNullable}, message: "never pruned"},
+		{name: "no key", statements: []string{keyless},
+			reasons: []string{ReasonUniqueKeyMissing, ReasonTimestampIndexMissing},
+			steps:   []StepKind{CreateUniqueIndex, CreateTimestampIndex}, message: "no duplicates"},
+		{name: "deferrable key",
+			statements: []string{keyless,
+				"ALTER TABLE messenger_inbox ADD CONSTRAINT late UNIQUE (consumer, message_id) DEFERRABLE", timestampIndex},
 			reasons: []string{ReasonUniqueKeyMissing}, steps: []StepKind{CreateUniqueIndex}, message: `"late" is deferrable`},
-		{name: "partial key", statements: []string{keyless, "CREATE UNIQUE INDEX part ON messenger_inbox (consumer, message_id) WHERE consumer <> 'x'", timestampIndex},
+		{name: "partial key",
+			statements: []string{keyless,
+				"CREATE UNIQUE INDEX part ON messenger_inbox (consumer, message_id) WHERE consumer <> 'x'", timestampIndex},
 			reasons: []string{ReasonUniqueKeyMissing}, steps: []StepKind{CreateUniqueIndex}, message: `"part" is partial`},
-		{name: "key on the id alone", statements: []string{keyless, "ALTER TABLE messenger_inbox ADD PRIMARY KEY (message_id)", timestampIndex},
-			reasons: []string{ReasonUniqueKeyTooNarrow, ReasonUniqueKeyMissing}, steps: []StepKind{CreateUniqueIndex}, message: "messenger_inbox_pkey"},
-		{name: "duplicates", statements: []string{keyless, "INSERT INTO messenger_inbox VALUES ('a', '1', now()), ('a', '1', now()), ('a', '1', now()), ('b', '1', now()), ('b', '2', now()), ('b', '2', now())"},
-			reasons: []string{ReasonDuplicateRecords, ReasonTimestampIndexMissing}, message: "2 messages are recorded more than once, in 5 rows"},
-		{name: "index name taken", statements: []string{symfony.InboxTable, "CREATE TABLE other (a int)", "CREATE INDEX idx_45cfa50d705b37276f4b26c ON other (a)"},
+		{name: "key on the id alone",
+			statements: []string{keyless, "ALTER TABLE messenger_inbox ADD PRIMARY KEY (message_id)", timestampIndex},
+			reasons:    []string{ReasonUniqueKeyTooNarrow, ReasonUniqueKeyMissing}, steps: []StepKind{CreateUniqueIndex},
+			message: "messenger_inbox_pkey"},
+		{name: "duplicates",
+			statements: []string{keyless,
+				"INSERT INTO messenger_inbox VALUES ('a', '1', now()), ('a', '1', now()), ('a', '1', now()), ('b', " +
+					"'1', now()), ('b', '2', now()), ('b', '2', now())"},
+			reasons: []string{ReasonDuplicateRecords, ReasonTimestampIndexMissing},
+			message: "2 messages are recorded more than once, in 5 rows"},
+		{name: "index name taken", statements: []string{symfony.InboxTable, "CREATE TABLE other (a int)",
+			"CREATE INDEX idx_45cfa50d705b37276f4b26c ON other (a)"},
 			met: true, reasons: []string{ReasonIndexNameTaken}, message: "an index of other"},
-		{name: "index name taken on the table itself", statements: []string{symfony.InboxTable, "CREATE INDEX idx_45cfa50d705b37276f4b26c ON messenger_inbox (message_id)"},
-			met: true, reasons: []string{ReasonIndexNameTaken}, message: "another index of this table"},
-		{name: "unique index name taken", statements: []string{keyless, timestampIndex, "CREATE VIEW messenger_inbox_consumer_message_id_key AS SELECT 1"},
-			reasons: []string{ReasonUniqueKeyMissing, ReasonIndexNameTaken}},
-		{name: "index named like the table", contract: func(c *Contract) { c.TimestampIndex = c.Table }, reasons: []string{ReasonTableMissing, ReasonIndexNameTaken}, steps: []StepKind{CreateTable, MarkTable}},
-		{name: "index name taken by an expression", statements: []string{symfony.InboxTable, "CREATE INDEX idx_45cfa50d705b37276f4b26c ON messenger_inbox (lower(message_id))"},
-			met: true, reasons: []string{ReasonIndexNameTaken}, message: "another index of this table, on (an expression)"},
-		{name: "an index of two columns", statements: []string{symfony.InboxTable, "CREATE INDEX ON messenger_inbox (handled_at, consumer)"}, met: true},
-		{name: "partial timestamp index", statements: []string{symfony.InboxTable, "CREATE INDEX p ON messenger_inbox (handled_at) WHERE consumer = 'x'"}, met: true, reasons: []string{ReasonTimestampIndexMissing}, steps: []StepKind{CreateTimestampIndex}},
-		{name: "unknown zone of a naive column", statements: []string{symfony.InboxTable, timestampIndex}, contract: func(c *Contract) { c.TimeZone = "Europe/Pariss" }, reasons: []string{ReasonInvalidTimeZone}, message: "Europe/Pariss"},
-		{name: "unknown zone of a column with zone", statements: []string{keyless, "ALTER TABLE messenger_inbox ADD PRIMARY KEY (consumer, message_id)", timestampIndex}, contract: func(c *Contract) { c.TimeZone = "Europe/Pariss" }, met: true},
-		{name: "a zone that PostgreSQL would make up", statements: []string{symfony.InboxTable, timestampIndex}, contract: func(c *Contract) { c.TimeZone = "Paris+2" }, reasons: []string{ReasonInvalidTimeZone}},
-		{name: "unknown zone, nothing there", contract: func(c *Contract) { c.TimeZone = "Europe/Pariss" }, reasons: []string{ReasonInvalidTimeZone, ReasonTableMissing}},
-		{name: "a known zone", statements: []string{symfony.InboxTable, timestampIndex}, contract: func(c *Contract) { c.TimeZone = "Europe/Paris" }, met: true},
-		{name: "foreign key", statements: []string{symfony.InboxTable, timestampIndex, "CREATE TABLE payments (t varchar, m varchar, CONSTRAINT proof FOREIGN KEY (t, m) REFERENCES messenger_inbox ON DELETE CASCADE)"},
-			reasons: []string{ReasonReferencedTable}, message: "proof of payments"},
-		{name: "trigger and rule", statements: []string{symfony.InboxTable, timestampIndex, "CREATE TRIGGER watch BEFORE UPDATE ON messenger_inbox FOR EACH ROW EXECUTE FUNCTION suppress_redundant_updates_trigger()",
-			"CREATE RULE hush AS ON UPDATE TO messenger_inbox DO INSTEAD NOTHING"}, met: true, reasons: []string{ReasonTriggersOrRules}, message: "watch, hush"},
-		{name: "rules in the place of an INSERT and of a DELETE", statements: []string{symfony.InboxTable, timestampIndex, `CREATE RULE "Drop" AS ON INSERT TO messenger_inbox DO INSTEAD NOTHING`,
-			"CREATE RULE keep AS ON DELETE TO messenger_inbox WHERE OLD.consumer = 'mails' DO INSTEAD NOTHING"},
-			reasons: []string{ReasonInsertSwallowed, ReasonDeleteSwallowed, ReasonTriggersOrRules}, message: `DROP RULE "Drop" ON "public"."messenger_inbox"`},
-		{name: "rules that add something, or are off", statements: []string{symfony.InboxTable, timestampIndex, "CREATE RULE tell AS ON INSERT TO messenger_inbox DO ALSO NOTIFY inbox",
-			"CREATE RULE keep AS ON DELETE TO messenger_inbox DO INSTEAD NOTHING", "ALTER TABLE messenger_inbox DISABLE RULE keep"},
+		{name: "index name taken on the table itself",
+			statements: []string{symfony.InboxTable, "CREATE INDEX idx_45cfa50d705b37276f4b26c ON messenger_inbox (message_id)"},
+			met:        true, reasons: []string{ReasonIndexNameTaken}, message: "another index of this table"},
+		{name: "unique index name taken",
+			statements: []string{keyless, timestampIndex, "CREATE VIEW messenger_inbox_consumer_message_id_key AS SELECT 1"},
+			reasons:    []string{ReasonUniqueKeyMissing, ReasonIndexNameTaken}},
+		{name: "index named like the table", contract: func(c *Contract) { c.TimestampIndex = c.Table },
+			reasons: []string{ReasonTableMissing, ReasonIndexNameTaken}, steps: []StepKind{CreateTable, MarkTable}},
+		{name: "index name taken by an expression",
+			statements: []string{symfony.InboxTable, "CREATE INDEX idx_45cfa50d705b37276f4b26c ON messenger_inbox (lower(message_id))"},
+			met:        true, reasons: []string{ReasonIndexNameTaken}, message: "another index of this table, on (an expression)"},
+		{name: "an index of two columns",
+			statements: []string{symfony.InboxTable, "CREATE INDEX ON messenger_inbox (handled_at, consumer)"}, met: true},
+		{name: "partial timestamp index",
+			statements: []string{symfony.InboxTable,
+				"CREATE INDEX p ON messenger_inbox (handled_at) WHERE consumer = 'x'"},
+			met: true, reasons: []string{ReasonTimestampIndexMissing}, steps: []StepKind{CreateTimestampIndex}},
+		{name: "unknown zone of a naive column", statements: []string{symfony.InboxTable, timestampIndex},
+			contract: func(c *Contract) { c.TimeZone = "Europe/Pariss" },
+			reasons:  []string{ReasonInvalidTimeZone}, message: "Europe/Pariss"},
+		{name: "unknown zone of a column with zone",
+			statements: []string{keyless, "ALTER TABLE messenger_inbox ADD PRIMARY KEY (consumer, message_id)",
+				timestampIndex}, contract: func(c *Contract) { c.TimeZone = "Europe/Pariss" }, met: true},
+		{name: "POSIX-style zone", statements: []string{symfony.InboxTable, timestampIndex},
+			contract: func(c *Contract) { c.TimeZone = "Paris+2" }, reasons: []string{ReasonInvalidTimeZone}},
+		{name: "unknown zone, no table", contract: func(c *Contract) { c.TimeZone = "Europe/Pariss" },
+			reasons: []string{ReasonInvalidTimeZone, ReasonTableMissing}},
+		{name: "a known zone", statements: []string{symfony.InboxTable, timestampIndex},
+			contract: func(c *Contract) { c.TimeZone = "Europe/Paris" }, met: true},
+		{name: "foreign key",
+			statements: []string{symfony.InboxTable, timestampIndex,
+				"CREATE TABLE payments (t varchar, m varchar, CONSTRAINT inbox_fk FOREIGN KEY (t, " +
+					"m) REFERENCES messenger_inbox ON DELETE CASCADE)"},
+			reasons: []string{ReasonReferencedTable}, message: "inbox_fk of payments"},
+		{name: "trigger and rule",
+			statements: []string{symfony.InboxTable, timestampIndex,
+				"CREATE TRIGGER watch BEFORE UPDATE ON messenger_inbox FOR EACH ROW EXECUTE FUNCTION suppress_redundant_updates_trigger()",
+				"CREATE RULE hush AS ON UPDATE TO messenger_inbox DO INSTEAD NOTHING"},
+			met: true, reasons: []string{ReasonTriggersOrRules}, message: "watch, hush"},
+		{name: "DO INSTEAD rules",
+			statements: []string{symfony.InboxTable, timestampIndex,
+				`CREATE RULE "Drop" AS ON INSERT TO messenger_inbox DO INSTEAD NOTHING`,
+				"CREATE RULE keep AS ON DELETE TO messenger_inbox WHERE OLD.consumer = 'mails' DO INSTEAD NOTHING"},
+			reasons: []string{ReasonInsertSwallowed, ReasonDeleteSwallowed, ReasonTriggersOrRules},
+			message: `DROP RULE "Drop" ON "public"."messenger_inbox"`},
+		{name: "DO ALSO and disabled rules",
+			statements: []string{symfony.InboxTable, timestampIndex,
+				"CREATE RULE tell AS ON INSERT TO messenger_inbox DO ALSO NOTIFY inbox",
+				"CREATE RULE keep AS ON DELETE TO messenger_inbox DO INSTEAD NOTHING", "ALTER TABLE messenger_inbox DISABLE RULE keep"},
 			met: true, reasons: []string{ReasonTriggersOrRules}, message: "tell"},
-		{name: "column that nobody fills", statements: []string{symfony.InboxTable, timestampIndex, "ALTER TABLE messenger_inbox ADD tenant text NOT NULL"},
-			reasons: []string{ReasonColumnsWithoutDefault}, message: `ALTER COLUMN "tenant" SET DEFAULT`},
-		{name: "columns that fill themselves", statements: []string{symfony.InboxTable, timestampIndex, "CREATE DOMAIN zero AS int DEFAULT 0 NOT NULL",
-			"ALTER TABLE messenger_inbox ADD a int NOT NULL DEFAULT 1, ADD b int NOT NULL GENERATED ALWAYS AS IDENTITY, ADD c int NOT NULL GENERATED ALWAYS AS (1) STORED, ADD d zero NOT NULL, ADD e text"}, met: true},
-		{name: "column of a domain that refuses NULL", statements: []string{symfony.InboxTable, timestampIndex, "CREATE DOMAIN strict AS text NOT NULL", "CREATE DOMAIN stricter AS strict", "ALTER TABLE messenger_inbox ADD tenant stricter",
-			"CREATE TRIGGER fill BEFORE INSERT ON messenger_inbox FOR EACH ROW EXECUTE FUNCTION suppress_redundant_updates_trigger()"},
+		{name: "required column without default",
+			statements: []string{symfony.InboxTable, timestampIndex, "ALTER TABLE messenger_inbox ADD tenant text NOT NULL"},
+			reasons:    []string{ReasonColumnsWithoutDefault}, message: `ALTER COLUMN "tenant" SET DEFAULT`},
+		{name: "columns with defaults",
+			statements: []string{symfony.InboxTable, timestampIndex, "CREATE DOMAIN zero AS int DEFAULT 0 NOT NULL",
+				"ALTER TABLE messenger_inbox ADD a int NOT NULL DEFAULT 1, ADD b int NOT NULL GENERATED ALWAYS AS " +
+					"IDENTITY, ADD c int NOT NULL GENERATED ALWAYS AS (1) STORED, ADD d zero NOT NULL, ADD e text"}, met: true},
+		{name: "column of a domain that refuses NULL",
+			statements: []string{symfony.InboxTable, timestampIndex, "CREATE DOMAIN strict AS text NOT NULL",
+				"CREATE DOMAIN stricter AS strict", "ALTER TABLE messenger_inbox ADD tenant stricter",
+				"CREATE TRIGGER fill BEFORE INSERT ON messenger_inbox FOR EACH ROW EXECUTE FUNCTION suppress_redundant_updates_trigger()"},
 			reasons: []string{ReasonColumnsWithoutDefault, ReasonTriggersOrRules}, message: `"tenant"`},
-		{name: "column that a trigger may fill", statements: []string{symfony.InboxTable, timestampIndex, "ALTER TABLE messenger_inbox ADD tenant text NOT NULL",
-			"CREATE TRIGGER fill BEFORE INSERT ON messenger_inbox FOR EACH ROW EXECUTE FUNCTION suppress_redundant_updates_trigger()"},
+		{name: "column that a trigger may fill",
+			statements: []string{symfony.InboxTable, timestampIndex, "ALTER TABLE messenger_inbox ADD tenant text NOT NULL",
+				"CREATE TRIGGER fill BEFORE INSERT ON messenger_inbox FOR EACH ROW EXECUTE FUNCTION suppress_redundant_updates_trigger()"},
 			met: true, reasons: []string{ReasonColumnsWithoutDefault, ReasonTriggersOrRules}, message: "A drill shows"},
-		{name: "generated time", statements: []string{"CREATE TABLE messenger_inbox (consumer varchar(190) NOT NULL, message_id varchar(190) NOT NULL, made timestamp, handled_at timestamp GENERATED ALWAYS AS (made) STORED NOT NULL, PRIMARY KEY (consumer, message_id))", timestampIndex},
+		{name: "generated time",
+			statements: []string{"CREATE TABLE messenger_inbox (consumer varchar(190) NOT NULL, " +
+				"message_id varchar(190) NOT NULL, made timestamp, handled_at timestamp GENERATED ALWAYS AS (made) " +
+				"STORED NOT NULL, PRIMARY KEY (consumer, message_id))", timestampIndex},
 			reasons: []string{ReasonColumnGenerated}, message: `ALTER COLUMN "handled_at" DROP EXPRESSION`},
-		{name: "exclusion constraint on the id alone", statements: []string{symfony.InboxTable, timestampIndex, "ALTER TABLE messenger_inbox ADD CONSTRAINT one EXCLUDE (message_id WITH =)"},
+		{name: "exclusion constraint on the id alone",
+			statements: []string{symfony.InboxTable, timestampIndex,
+				"ALTER TABLE messenger_inbox ADD CONSTRAINT one EXCLUDE (message_id WITH =)"},
 			reasons: []string{ReasonUniqueKeyTooNarrow}, message: `Exclusion constraint "one"`},
-		{name: "interrupted key of another name", statements: []string{keyless, timestampIndex, "CREATE UNIQUE INDEX mine ON messenger_inbox (consumer, message_id)", "UPDATE pg_index SET indisvalid = false WHERE indexrelid = 'mine'::regclass"},
-			reasons: []string{ReasonUniqueKeyMissing, ReasonInvalidIndex}, steps: []StepKind{CreateUniqueIndex}, message: `DROP INDEX CONCURRENTLY "public"."mine"`},
-		{name: "interrupted index on the time of another name", statements: []string{symfony.InboxTable, "CREATE INDEX mine ON messenger_inbox (handled_at)", "UPDATE pg_index SET indisvalid = false WHERE indexrelid = 'mine'::regclass"},
+		{name: "interrupted key of another name",
+			statements: []string{keyless, timestampIndex,
+				"CREATE UNIQUE INDEX mine ON messenger_inbox (consumer, message_id)",
+				"UPDATE pg_index SET indisvalid = false WHERE indexrelid = 'mine'::regclass"},
+			reasons: []string{ReasonUniqueKeyMissing, ReasonInvalidIndex}, steps: []StepKind{CreateUniqueIndex},
+			message: `DROP INDEX CONCURRENTLY "public"."mine"`},
+		{name: "interrupted index on the time of another name",
+			statements: []string{symfony.InboxTable, "CREATE INDEX mine ON messenger_inbox (handled_at)",
+				"UPDATE pg_index SET indisvalid = false WHERE indexrelid = 'mine'::regclass"},
 			met: true, reasons: []string{ReasonTimestampIndexMissing, ReasonInvalidIndex}, steps: []StepKind{CreateTimestampIndex}},
-		{name: "what an interrupted REINDEX left", statements: []string{symfony.InboxTable, timestampIndex, "CREATE INDEX mine_ccnew ON messenger_inbox (handled_at)", "UPDATE pg_index SET indisvalid = false WHERE indexrelid = 'mine_ccnew'::regclass"},
+		{name: "interrupted REINDEX",
+			statements: []string{symfony.InboxTable, timestampIndex,
+				"CREATE INDEX mine_ccnew ON messenger_inbox (handled_at)",
+				"UPDATE pg_index SET indisvalid = false WHERE indexrelid = 'mine_ccnew'::regclass"},
 			met: true, reasons: []string{ReasonInvalidIndex}, message: `DROP INDEX CONCURRENTLY "public"."mine_ccnew"`},
 	} {
 		if !postgres.Knows(t, test.statements...) {
@@ -205,8 +308,10 @@ func TestFindingsOnRealTables(t *testing.T) {
 	}
 }
 
-func TestDuplicatesThatTakeTooLongToCountAreUnknown(t *testing.T) {
-	db := newDatabase(t, "CREATE TABLE messenger_inbox AS SELECT 'orders' AS consumer, n::text AS message_id, now() AS handled_at FROM generate_series(1, 500000) n",
+func TestInspect_BoundsDuplicateCount(t *testing.T) {
+	db := newDatabase(t,
+		"CREATE TABLE messenger_inbox AS SELECT 'orders' AS consumer, n::text AS message_id, "+
+			"now() AS handled_at FROM generate_series(1, 500000) n",
 		"ALTER TABLE messenger_inbox ALTER consumer SET NOT NULL, ALTER message_id SET NOT NULL")
 	o := must.Get(inspect(t.Context(), db, defaultContract, 20*time.Millisecond)).Or(t)
 	verdict := Compare(defaultContract, o)

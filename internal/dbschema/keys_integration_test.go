@@ -10,14 +10,14 @@ import (
 	"github.com/messaginginbox/operator/test/symfony"
 )
 
-// TestAKeyThatRefusesDifferentMessagesIsNamed compares the verdict with what PostgreSQL
-// says to the INSERT of two messages of one second.
-func TestAKeyThatRefusesDifferentMessagesIsNamed(t *testing.T) {
+// The verdict must agree with whether PostgreSQL accepts two distinct messages with equal
+// timestamps.
+func TestCompare_ReportsNarrowKeys(t *testing.T) {
 	const constant = "ADD tenant text NOT NULL DEFAULT 'a'"
 	for _, test := range []struct {
 		name    string
 		alter   string
-		message string // part of the finding; empty: the table is as it should be
+		message string // substring of the finding; empty if no finding is expected
 	}{
 		{"one record per second", "ADD UNIQUE (handled_at)", `Unique index "messenger_inbox_handled_at_key"`},
 		{"an exclusion of equal times", "ADD CONSTRAINT apart EXCLUDE (handled_at WITH =)", `Exclusion constraint "apart"`},
@@ -28,15 +28,19 @@ func TestAKeyThatRefusesDifferentMessagesIsNamed(t *testing.T) {
 		{"a column that is always the same, and the message", constant + ", ADD UNIQUE (tenant, consumer, message_id)", ""},
 		{"a column that differs", "ADD id uuid NOT NULL DEFAULT gen_random_uuid(), ADD UNIQUE (id)", ""},
 		{"a column that is always NULL", "ADD tenant text, ADD UNIQUE (tenant)", ""},
-		{"a column that is always NULL, equal to NULL", "ADD tenant text, ADD UNIQUE NULLS NOT DISTINCT (tenant)", `"messenger_inbox_tenant_key"`},
+		{"a column that is always NULL, equal to NULL", "ADD tenant text, ADD UNIQUE NULLS NOT DISTINCT (tenant)",
+			`"messenger_inbox_tenant_key"`},
 	} {
 		if !postgres.Knows(t, test.alter) {
 			continue
 		}
 		t.Run(test.name, func(t *testing.T) {
-			db := newDatabase(t, "CREATE EXTENSION btree_gist", symfony.InboxTable, "CREATE INDEX ON messenger_inbox (handled_at)", "ALTER TABLE messenger_inbox "+test.alter)
+			db := newDatabase(t, "CREATE EXTENSION btree_gist",
+				symfony.InboxTable, "CREATE INDEX ON messenger_inbox (handled_at)", "ALTER TABLE messenger_inbox "+test.alter)
 			verdict := db.compare(defaultContract)
-			_, err := db.Exec(t.Context(), "INSERT INTO messenger_inbox (consumer, message_id, handled_at) VALUES ('orders', '1', '2026-12-09'), ('mail', '2', '2026-12-09')")
+			_, err := db.Exec(t.Context(),
+				"INSERT INTO messenger_inbox (consumer, message_id, handled_at) VALUES ('orders', '1', "+
+					"'2026-12-09'), ('mail', '2', '2026-12-09')")
 			if test.message == "" {
 				assertReasons(t, verdict)
 				if err != nil {

@@ -13,9 +13,8 @@ import (
 	"github.com/messaginginbox/operator/internal/database"
 )
 
-// lockPollInterval is the time between two tries. A session that waited inside PostgreSQL would
-// hold a snapshot. The holder of the lock waits for such snapshots when it builds an index
-// concurrently, so the two sessions would wait for each other.
+// lockPollInterval is the delay between lock attempts. A blocking wait would hold a snapshot, and
+// the lock holder's concurrent index build waits for older snapshots, so the two would deadlock.
 const lockPollInterval = 100 * time.Millisecond
 
 // lockKey is the advisory lock of a table's schema changes.
@@ -60,12 +59,12 @@ func releaseLock(ctx context.Context, conn *pgx.Conn, key int64) {
 	}
 }
 
-// sessionDescription describes who has the lock l of pg_locks.
+// sessionDescription is a query fragment that describes the holder of the pg_locks row l.
 const sessionDescription = `format('%s (role %s, application %s)', ` + database.LockOwner + `)
 	FROM pg_catalog.pg_locks l` + database.LockOwners + `
 	WHERE l.granted AND l.database = (SELECT oid FROM pg_catalog.pg_database WHERE datname = current_database())`
 
-// lockHolder describes the session that has the advisory lock; empty when none has.
+// lockHolder describes the session that holds the advisory lock, or returns "" if it is free.
 func lockHolder(ctx context.Context, conn *pgx.Conn, key int64) (string, error) {
 	return describeSession(ctx, conn, "SELECT "+sessionDescription+
 		" AND l.locktype = 'advisory' AND l.objsubid = 1 AND (l.classid::bigint << 32 | l.objid::bigint) = $1 LIMIT 1", key)
@@ -83,7 +82,7 @@ func describeSession(ctx context.Context, conn *pgx.Conn, query string, argument
 	var holder string
 	err := conn.QueryRow(ctx, query, arguments...).Scan(&holder)
 	if err != nil && !errors.Is(err, pgx.ErrNoRows) {
-		return "", fmt.Errorf("look up who holds a lock: %w", err)
+		return "", fmt.Errorf("look up the lock holder: %w", err)
 	}
 	return holder, nil
 }

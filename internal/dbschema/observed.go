@@ -27,7 +27,7 @@ const (
 	KindOther            Kind = "object of another kind"
 )
 
-// Persistence says whether the table's rows survive a crash.
+// Persistence reports whether the table's rows survive a crash.
 type Persistence string
 
 // Persistences of a relation.
@@ -37,28 +37,28 @@ const (
 	Temporary Persistence = "temporary"
 )
 
-// Observed is what the catalogue says about the table at one moment.
+// Observed is a snapshot of the table's catalog entries.
 type Observed struct {
-	// SchemaExists says whether the contract's schema exists.
+	// SchemaExists reports whether the contract's schema exists.
 	SchemaExists bool `json:"schemaExists"`
-	// Exists says whether anything has the table's name, a table or not.
+	// Exists reports whether any relation or type has the table's name.
 	Exists bool `json:"exists"`
 	// OID of the relation; 0 when there is none.
 	OID uint32 `json:"oid"`
-	// Meant is the table, with its schema, that the name without schema means by the search_path of the connection, where
-	// that is another one; empty when it is not.
-	Meant string `json:"meant"`
+	// ResolvedTable is the table that the unqualified name resolves to through the connection's
+	// search_path. It is empty unless that is a different table.
+	ResolvedTable string `json:"meant"`
 	// Kind of the relation.
 	Kind Kind `json:"kind"`
 	// Persistence of the relation.
 	Persistence Persistence `json:"persistence"`
 	// Owner is the role that owns the relation.
 	Owner string `json:"owner"`
-	// RowSecurity says whether the connection's role sees all rows.
+	// RowSecurity reports whether the connection's role sees all rows.
 	RowSecurity RowSecurity `json:"rowSecurity"`
 	// Comment on the relation.
 	Comment string `json:"comment"`
-	// StorageParameters are the names of those that are set, whatever their value.
+	// StorageParameters are the names of the storage parameters that are set.
 	StorageParameters []string `json:"storageParameters"`
 	// Columns in the table's order.
 	Columns []Column `json:"columns"`
@@ -68,14 +68,14 @@ type Observed struct {
 	Triggers []string `json:"triggers"`
 	// Rules are the enabled rewrite rules, by name.
 	Rules []string `json:"rules"`
-	// ReplacingRules are the enabled rules that do something else instead of an INSERT or a DELETE.
+	// ReplacingRules are the enabled DO INSTEAD rules on INSERT or DELETE.
 	ReplacingRules []ReplacingRule `json:"replacingRules"`
-	// InsertRewritten says that a BEFORE INSERT trigger for each row, or a rule on INSERT, may
+	// InsertRewritten reports that a BEFORE INSERT trigger for each row, or a rule on INSERT, may
 	// set columns that the statement does not.
 	InsertRewritten bool `json:"insertRewritten"`
-	// Unidentified are those of the table and its partitions whose deletes a publication
-	// publishes although they have no replica identity: PostgreSQL refuses to delete from them.
-	Unidentified []Unidentified `json:"unidentified"`
+	// NoReplicaIdentity lists the table or partitions whose deletes are published but that have no
+	// replica identity.
+	NoReplicaIdentity []NoReplicaIdentity `json:"unidentified"`
 	// ReferencedBy are the foreign keys of other tables that point here, as
 	// "constraint of table".
 	ReferencedBy []string `json:"referencedBy"`
@@ -86,7 +86,7 @@ type Observed struct {
 	Duplicates *DuplicateCount `json:"duplicates,omitempty"`
 	// KeySearch is set only when a collation of the unique key has changed.
 	KeySearch collation.Search `json:"-"`
-	// TimeZoneValid says whether the server knows the contract's time zone.
+	// TimeZoneValid reports whether the server knows the contract's time zone.
 	TimeZoneValid bool `json:"timeZoneValid"`
 	// TimestampIndexNameTakenBy describes a relation, other than an index of this table,
 	// that has the name of the timestamp index. Empty: none.
@@ -97,12 +97,12 @@ type Observed struct {
 
 // RowSecurity is row-level security as it applies to one role.
 type RowSecurity struct {
-	// Active says that policies may hide rows from the role. They do not apply to a
+	// Active reports that policies may hide rows from the role. They do not apply to a
 	// superuser, to a role with BYPASSRLS, and to the owner unless they are forced.
 	Active bool `json:"active"`
 	// Role of the connection.
 	Role string `json:"role"`
-	// Owner says that the role owns the table, or has the rights of its owner.
+	// Owner reports whether the role owns the table or inherits from its owner.
 	Owner bool `json:"owner"`
 }
 
@@ -118,34 +118,32 @@ type Column struct {
 	MaxLength int `json:"maxLength"`
 	// Nullable columns accept NULL.
 	Nullable bool `json:"nullable"`
-	// HasDefault says whether the column fills itself: default (its own or its domain's),
-	// identity or generated.
+	// HasDefault is true for a column or domain default, an identity, or a generated column.
 	HasDefault bool `json:"hasDefault"`
-	// ConstantDefault says that the column's own default is the same for every record.
+	// ConstantDefault reports that the column's own default is the same for every record.
 	ConstantDefault bool `json:"constantDefault"`
-	// DomainNotNull says that the column's type is a domain that refuses NULL.
+	// DomainNotNull reports that the column's type is a domain that refuses NULL.
 	DomainNotNull bool `json:"domainNotNull"`
 	// Generated columns take no value from an INSERT: GENERATED ALWAYS, as an expression
 	// or as an identity.
 	Generated bool `json:"generated"`
-	// NondeterministicCollation says that the column's collation treats some different texts as
+	// NondeterministicCollation reports that the column's collation treats some different strings as
 	// equal, for example texts in upper and lower case.
 	NondeterministicCollation bool `json:"nondeterministicCollation"`
 }
 
-// The two types of a column with the time, as PostgreSQL shortens their names.
+// Short names of the supported timestamp types.
 const (
 	TimeWithZone    = "timestamptz"
 	TimeWithoutZone = "timestamp"
 )
 
-// WithoutTimeZone says whether the column is a timestamp whose zone only the
-// contract knows.
+// WithoutTimeZone reports whether the column's type is timestamp without time zone.
 func (col Column) WithoutTimeZone() bool {
 	return col.TypeOID == pgtype.TimestampOID
 }
 
-// ReplacingRule is a DO INSTEAD rule, for all records or for some.
+// ReplacingRule is a conditional or unconditional DO INSTEAD rule.
 type ReplacingRule struct {
 	// Name of the rule.
 	Name string `json:"name"`
@@ -153,8 +151,9 @@ type ReplacingRule struct {
 	Statement string `json:"statement"`
 }
 
-// Unidentified is a table from which PostgreSQL refuses to delete.
-type Unidentified struct {
+// NoReplicaIdentity is a published table without a replica identity. PostgreSQL rejects DELETE on
+// it.
+type NoReplicaIdentity struct {
 	// Table with its schema, quoted where necessary.
 	Table string `json:"table"`
 	// Publications that publish its deletes, by name.
@@ -167,21 +166,20 @@ type Index struct {
 	Name string `json:"name"`
 	// Method is its access method, for example btree.
 	Method string `json:"method"`
-	// Columns of its key in order. An expression is the empty string, which no column
-	// can be named.
+	// Columns are the key columns in order. An empty string stands for an expression.
 	Columns []string `json:"columns"`
-	// IncludedColumns are stored beside the key.
+	// IncludedColumns are the columns of the INCLUDE clause.
 	IncludedColumns []string `json:"includedColumns"`
-	// Opposed says that one of the first two columns is ascending and the other one descending.
+	// Opposed reports whether the first two columns are sorted in opposite directions.
 	Opposed bool `json:"opposed"`
 	// Unique index.
 	Unique bool `json:"unique"`
-	// ExclusionOperators of an exclusion constraint's index, one for each of Columns, for
-	// example = or &&. Empty: the index belongs to none.
+	// ExclusionOperators has one operator per column, such as = or &&, if the index backs an
+	// exclusion constraint.
 	ExclusionOperators []string `json:"exclusionOperators"`
 	// Primary key.
 	Primary bool `json:"primary"`
-	// Valid indexes can be used by queries; an interrupted concurrent build leaves one that is not.
+	// Valid reports whether queries can use the index. It is false after an interrupted build.
 	Valid bool `json:"valid"`
 	// Ready indexes are kept up to date by writers.
 	Ready bool `json:"ready"`
@@ -193,10 +191,10 @@ type Index struct {
 	NullsNotDistinct bool `json:"nullsNotDistinct"`
 	// NondeterministicCollation as in Column, for the collations of the key.
 	NondeterministicCollation bool `json:"nondeterministicCollation"`
-	// CollationChanged says that a collation of the key has another version than when PostgreSQL recorded it: the order of
-	// the index may be wrong.
+	// CollationChanged reports whether a key collation's version differs from the recorded version,
+	// in which case the index may be out of order.
 	CollationChanged bool `json:"collationChanged"`
-	// BeingBuilt says that a session is building this index now.
+	// BeingBuilt reports that a session is building this index now.
 	BeingBuilt bool `json:"beingBuilt"`
 	// Definition as PostgreSQL formats it. Empty while a session holds or waits for an
 	// exclusive lock on the table.
@@ -209,7 +207,7 @@ type DuplicateCount struct {
 	Groups int64 `json:"groups"`
 	// Rows is the number of records in those groups.
 	Rows int64 `json:"rows"`
-	// TimedOut says that the count was stopped after Limit, so both numbers are unknown.
+	// TimedOut reports that the count was stopped after Limit, so both numbers are unknown.
 	TimedOut bool `json:"timedOut"`
 	// Limit is how long the count was allowed to take.
 	Limit time.Duration `json:"limit"`
@@ -225,9 +223,8 @@ func (o Observed) Column(name string) (Column, bool) {
 	return Column{}, false
 }
 
-// ParameterType is the type of a parameter for a column with a transport's name or a message's id:
-// the column's own, because an index only serves that. It has no length, because a length would cut
-// a text without an error.
+// ParameterType returns the type for a parameter that is compared with the named key column. It
+// matches the column so that the index is usable, and has no length, which would truncate silently.
 func (o Observed) ParameterType(name string) string {
 	column, _ := o.Column(name)
 	switch column.TypeOID {
@@ -240,8 +237,8 @@ func (o Observed) ParameterType(name string) string {
 	}
 }
 
-// UniqueKey is the index that makes a second record of one message impossible: it is unique, valid,
-// not partial, not deferrable, and on exactly transport and message id in any order.
+// UniqueKey returns the index that prevents duplicate records: unique, valid, not partial, not
+// deferrable, and on exactly the transport and message id in either order.
 func (o Observed) UniqueKey(c Contract) (Index, bool) {
 	for _, index := range o.Indexes {
 		if isUniqueKey(c, index) {
@@ -261,8 +258,8 @@ func (o Observed) TimestampIndex(c Contract) (Index, bool) {
 	return Index{}, false
 }
 
-// TransportIndex is an index that returns the records of each transport in the order of time, as Symfony makes it: a valid, not
-// partial btree whose first columns are Transport and ProcessedAt.
+// TransportIndex returns a valid, non-partial btree that starts with Transport and ProcessedAt,
+// like the index that Symfony creates.
 func (o Observed) TransportIndex(c Contract) (Index, bool) {
 	for _, index := range o.Indexes {
 		if isTransportIndex(c, index) {
@@ -272,8 +269,8 @@ func (o Observed) TransportIndex(c Contract) (Index, bool) {
 	return Index{}, false
 }
 
-// MadeByOperator says whether the table has the comment with which Apply marks its tables.
-func (o Observed) MadeByOperator() bool {
+// CreatedByOperator reports whether the table has the comment with which Apply marks its tables.
+func (o Observed) CreatedByOperator() bool {
 	return strings.Contains(o.Comment, ownershipMark)
 }
 

@@ -4,10 +4,11 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
+	"slices"
 	"strings"
 )
 
-// StepKind says what a step does.
+// StepKind identifies the type of a step.
 type StepKind string
 
 // Kinds of step. All of them add something except DropInvalidIndex. It removes the invalid index
@@ -25,8 +26,7 @@ const (
 type Step struct {
 	// Kind of the step.
 	Kind StepKind
-	// Description says what the step does and what it means for the table's users: a phrase
-	// without a full stop.
+	// Description explains the step to users, as a phrase without a final period.
 	Description string
 	// SQL is the statement.
 	SQL string
@@ -37,18 +37,18 @@ type Step struct {
 	index string // the index that a concurrent step works on
 }
 
-// Plan is the steps that are left to do, in order. The zero value has none.
+// Plan lists the remaining steps in order. The zero value is an empty plan.
 type Plan struct {
 	Steps []Step
 }
 
-// Empty says whether nothing is left to do.
+// Empty reports whether nothing is left to do.
 func (p Plan) Empty() bool {
 	return len(p.Steps) == 0
 }
 
-// Digest identifies the plan: "sha256:" and the hash of its statements, without DropInvalidIndex.
-// So the approval of a build also covers its repetition after an interruption.
+// Digest identifies the plan by "sha256:" and the hash of its statements. It excludes
+// DropInvalidIndex, so that an approval also covers retrying an interrupted build.
 func (p Plan) Digest() string {
 	hash := sha256.New()
 	for _, step := range p.Steps {
@@ -59,7 +59,7 @@ func (p Plan) Digest() string {
 	return "sha256:" + hex.EncodeToString(hash.Sum(nil))
 }
 
-// ownershipMark in a table's comment says that Apply created the table.
+// ownershipMark in a table's comment reports that Apply created the table.
 const ownershipMark = "messaginginbox.dev"
 
 // planTable creates the same table and index as Symfony. Doctrine's schema comparison ignores the
@@ -72,11 +72,13 @@ func planTable(c Contract, withIndex bool) []Step {
 		SQL: fmt.Sprintf("CREATE TABLE %s (%s varchar(190) NOT NULL, %s varchar(190) NOT NULL, "+
 			"%s timestamp(0) without time zone NOT NULL, PRIMARY KEY (%s, %s)) "+
 			"WITH (%s)",
-			table, quote(c.Transport), quote(c.MessageID), quote(c.ProcessedAt), quote(c.Transport), quote(c.MessageID), assignments(storageParameters)),
+			table, quote(c.Transport), quote(c.MessageID), quote(c.ProcessedAt), quote(c.Transport), quote(c.MessageID),
+			assignments(storageParameters)),
 	}, {
 		Kind:        MarkTable,
-		Description: fmt.Sprintf("mark table %s as made by the operator", table),
-		SQL: fmt.Sprintf("COMMENT ON TABLE %s IS 'Consumer inbox: a row proves that a message was handled. Made by the messaging inbox operator (%s).'",
+		Description: fmt.Sprintf("mark table %s as created by the operator", table),
+		SQL: fmt.Sprintf("COMMENT ON TABLE %s IS 'Consumer inbox: a row proves that a message was handled. "+
+			"Made by the messaging inbox operator (%s).'",
 			table, ownershipMark),
 	}}
 	if !withIndex {
@@ -119,7 +121,7 @@ func wantedTimestampIndex(c Contract, o Observed) wantedIndex {
 // steps removes the invalid index of an interrupted build, if there is one, and builds the index.
 func (w wantedIndex) steps(c Contract, o Observed) []Step {
 	var steps []Step
-	if w.hasLeftover(o) {
+	if slices.ContainsFunc(o.Indexes, w.isLeftover) {
 		steps = append(steps, Step{
 			Kind:        DropInvalidIndex,
 			Description: fmt.Sprintf("drop index %s, which is invalid after an interrupted build", quote(w.name)),
@@ -132,13 +134,15 @@ func (w wantedIndex) steps(c Contract, o Observed) []Step {
 	if w.unique {
 		unique = "UNIQUE "
 	}
-	description := fmt.Sprintf("create %sindex %s while readers and writers go on, %s", strings.ToLower(unique), quote(w.name), w.purpose)
+	description := fmt.Sprintf("create %sindex %s without blocking reads or writes, %s",
+		strings.ToLower(unique), quote(w.name), w.purpose)
 	return append(steps, Step{
 		Kind:        w.kind,
 		Description: description,
-		SQL:         fmt.Sprintf("CREATE %sINDEX CONCURRENTLY %s ON %s (%s)", unique, quote(w.name), c.qualifiedTable(), quoteAll(w.columns)),
-		Concurrent:  true,
-		index:       w.name,
+		SQL: fmt.Sprintf("CREATE %sINDEX CONCURRENTLY %s ON %s (%s)", unique, quote(w.name), c.qualifiedTable(),
+			quoteAll(w.columns)),
+		Concurrent: true,
+		index:      w.name,
 	})
 }
 
@@ -168,27 +172,47 @@ func (w wantedIndex) building(c Contract, o Observed) (Index, bool) {
 	return Index{}, false
 }
 
-func (w wantedIndex) hasLeftover(o Observed) bool {
-	for _, index := range o.Indexes {
-		if w.isLeftover(index) {
-			return true
-		}
-	}
-	return false
-}
-
 func (w wantedIndex) isLeftover(index Index) bool {
 	return index.Name == w.name && !index.Valid && !index.BeingBuilt && w.sameShape(index)
 }
 
 func (w wantedIndex) sameShape(index Index) bool {
-	if index.Unique != w.unique || index.Partial || len(index.Columns) != len(w.columns) {
-		return false
+	return index.Unique == w.unique && !index.Partial && slices.Equal(index.Columns, w.columns)
+}
+
+// storageParameter is a setting of one table.
+type storageParameter struct{ name, value string }
+
+// storageParameters tune autovacuum for a table that deletes as many rows as it inserts: vacuum and
+// analyze start at 2 % of dead or changed rows instead of 20 % and 10 %.
+//
+// A lower fillfactor would not help, because renewal updates an indexed column. The insert
+// threshold needs no tuning, because dead rows trigger a vacuum first.
+var storageParameters = []storageParameter{
+	{"autovacuum_vacuum_scale_factor", "0.02"},
+	{"autovacuum_analyze_scale_factor", "0.02"},
+}
+
+// assignments lists the parameters as SQL.
+func assignments(parameters []storageParameter) string {
+	list := make([]string, 0, len(parameters))
+	for _, p := range parameters {
+		list = append(list, p.name+" = "+p.value)
 	}
-	for i, column := range w.columns {
-		if index.Columns[i] != column {
-			return false
-		}
+	return strings.Join(list, ", ")
+}
+
+// planStorage sets missing storage parameters, but only on a table that the operator created.
+func planStorage(c Contract, o Observed) []Step {
+	missing := slices.DeleteFunc(slices.Clone(storageParameters),
+		func(p storageParameter) bool { return slices.Contains(o.StorageParameters, p.name) })
+	if !o.CreatedByOperator() || o.Kind != KindTable || len(missing) == 0 {
+		return nil
 	}
-	return true
+	return []Step{{
+		Kind:        SetStorageParameters,
+		Description: fmt.Sprintf("lower the autovacuum thresholds of table %s", c.qualifiedTable()),
+		SQL:         fmt.Sprintf("ALTER TABLE %s SET (%s)", c.qualifiedTable(), assignments(missing)),
+		Concurrent:  true,
+	}}
 }

@@ -10,23 +10,24 @@ import (
 	"github.com/messaginginbox/operator/test/symfony"
 )
 
-// TestPublications has a row for each way in which a publication can forbid a DELETE. What
-// PostgreSQL does is the judge: the finding is there if and only if it refuses.
-func TestPublications(t *testing.T) {
+// The finding must appear if and only if PostgreSQL rejects the DELETE.
+func TestCompare_ReportsMissingReplicaIdentity(t *testing.T) {
 	const (
-		withKey   = symfony.InboxTable
-		keyed     = "CREATE TABLE messenger_inbox (consumer varchar(190) NOT NULL, message_id varchar(190) NOT NULL, handled_at timestamp(0) NOT NULL, CONSTRAINT pair UNIQUE (consumer, message_id))"
+		withKey = symfony.InboxTable
+		keyed   = "CREATE TABLE messenger_inbox (consumer varchar(190) NOT NULL, message_id varchar(190) NOT " +
+			"NULL, handled_at timestamp(0) NOT NULL, CONSTRAINT pair UNIQUE (consumer, message_id))"
 		nothing   = "ALTER TABLE messenger_inbox REPLICA IDENTITY NOTHING"
 		published = "CREATE PUBLICATION feed FOR TABLE messenger_inbox"
 		useIndex  = `ALTER TABLE public.messenger_inbox REPLICA IDENTITY USING INDEX "pair"`
 		fallback  = "ALTER TABLE public.messenger_inbox REPLICA IDENTITY DEFAULT"
 	)
 	partitioned := []string{symfony.InboxTable + " PARTITION BY HASH (message_id)",
-		"CREATE TABLE part PARTITION OF messenger_inbox FOR VALUES WITH (MODULUS 1, REMAINDER 0)", "ALTER TABLE part REPLICA IDENTITY NOTHING"}
+		"CREATE TABLE part PARTITION OF messenger_inbox FOR VALUES WITH (MODULUS 1, REMAINDER 0)",
+		"ALTER TABLE part REPLICA IDENTITY NOTHING"}
 	for _, test := range []struct {
 		name       string
 		statements []string
-		cure       string // empty: PostgreSQL deletes
+		fix        string // empty: PostgreSQL deletes
 	}{
 		{"no publication", []string{keyed}, ""},
 		{"primary key", []string{withKey, published}, ""},
@@ -40,18 +41,21 @@ func TestPublications(t *testing.T) {
 		{"tables of another schema", []string{keyed, "CREATE SCHEMA other", "CREATE PUBLICATION feed FOR TABLES IN SCHEMA other"}, ""},
 		{"another table", []string{keyed, "CREATE TABLE other (a int)", "CREATE PUBLICATION feed FOR TABLE other"}, ""},
 		{"partitioned, by the parent", append(partitioned, published), "ALTER TABLE public.part REPLICA IDENTITY DEFAULT"},
-		{"partitioned, via the root", append(partitioned, published+" WITH (publish_via_partition_root)"), "ALTER TABLE public.part REPLICA IDENTITY DEFAULT"},
-		{"partitioned, by the partition", append(partitioned, "CREATE PUBLICATION feed FOR TABLE part"), "ALTER TABLE public.part REPLICA IDENTITY DEFAULT"},
+		{"partitioned, via the root", append(partitioned, published+" WITH (publish_via_partition_root)"),
+			"ALTER TABLE public.part REPLICA IDENTITY DEFAULT"},
+		{"partitioned, by the partition", append(partitioned, "CREATE PUBLICATION feed FOR TABLE part"),
+			"ALTER TABLE public.part REPLICA IDENTITY DEFAULT"},
 		{"partitioned, the parent without identity", []string{partitioned[0], partitioned[1], nothing, published}, ""},
 	} {
 		if !postgres.Knows(t, test.statements...) {
 			continue
 		}
 		t.Run(test.name, func(t *testing.T) {
-			db := newDatabase(t, append(test.statements, "CREATE INDEX ON messenger_inbox (handled_at)", "INSERT INTO messenger_inbox VALUES ('orders', '1', now())")...)
+			db := newDatabase(t, append(test.statements, "CREATE INDEX ON messenger_inbox (handled_at)",
+				"INSERT INTO messenger_inbox VALUES ('orders', '1', now())")...)
 			verdict := db.compare(defaultContract)
 			_, err := db.Exec(t.Context(), "DELETE FROM messenger_inbox")
-			if test.cure == "" {
+			if test.fix == "" {
 				assertReasons(t, verdict)
 				if err != nil {
 					t.Error(err)
@@ -60,10 +64,11 @@ func TestPublications(t *testing.T) {
 			}
 			assertCode(t, err, "55000")
 			assertReasons(t, verdict, ReasonReplicaIdentityMissing)
-			if verdict.Met() || !strings.Contains(verdict.Findings[0].Message, "Run "+test.cure+".") || !strings.Contains(verdict.Findings[0].Message, `publication "feed"`) {
+			if verdict.Met() || !strings.Contains(verdict.Findings[0].Message, "Run "+test.fix+".") ||
+				!strings.Contains(verdict.Findings[0].Message, `publication "feed"`) {
 				t.Error(verdict.Findings[0].Message)
 			}
-			db.run(test.cure, "DELETE FROM messenger_inbox")
+			db.run(test.fix, "DELETE FROM messenger_inbox")
 			assertReasons(t, db.compare(defaultContract))
 		})
 	}

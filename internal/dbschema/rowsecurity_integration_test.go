@@ -10,21 +10,30 @@ import (
 	"github.com/messaginginbox/operator/test/symfony"
 )
 
-func TestRowLevelSecurityBlocksForTheRolesThatItAppliesTo(t *testing.T) {
+func TestCompare_ReportsActiveRowLevelSecurity(t *testing.T) {
 	const secured = `; ALTER TABLE messenger_inbox ENABLE ROW LEVEL SECURITY; CREATE POLICY everybody ON messenger_inbox USING (true)`
 	for name, test := range map[string]struct {
 		statements, role string
-		cure             string // "" when all rows are seen
+		fix              string // "" when all rows are seen
 	}{
-		"another role":           {symfony.InboxTable + secured, "{role}", "ALTER ROLE \"{role}\" BYPASSRLS, or connect as a role that owns the table"},
-		"a role with BYPASSRLS":  {symfony.InboxTable + secured + `; ALTER ROLE {role} BYPASSRLS`, "{role}", ""},
-		"the owner":              {symfony.InboxTable + secured + `; ALTER TABLE messenger_inbox OWNER TO {role}`, "{role}", ""},
-		"the owner, when forced": {symfony.InboxTable + secured + `; ALTER TABLE messenger_inbox OWNER TO {role}; ALTER TABLE messenger_inbox FORCE ROW LEVEL SECURITY`, "{role}", "NO FORCE ROW LEVEL SECURITY"},
-		"a superuser":            {symfony.InboxTable + secured, "postgres", ""},
-		"a partitioned table": {strings.Replace(symfony.InboxTable, "PRIMARY KEY (consumer, message_id))", "PRIMARY KEY (consumer, message_id)) PARTITION BY LIST (consumer)", 1) + secured, "{role}",
+		"another role": {
+			symfony.InboxTable + secured, "{role}", "ALTER ROLE \"{role}\" BYPASSRLS, or connect as a role that owns the table",
+		},
+		"a role with BYPASSRLS": {symfony.InboxTable + secured + `; ALTER ROLE {role} BYPASSRLS`, "{role}", ""},
+		"the owner":             {symfony.InboxTable + secured + `; ALTER TABLE messenger_inbox OWNER TO {role}`, "{role}", ""},
+		"the owner, when forced": {
+			symfony.InboxTable + secured +
+				`; ALTER TABLE messenger_inbox OWNER TO {role}; ALTER TABLE messenger_inbox FORCE ROW LEVEL SECURITY`,
+			"{role}", "NO FORCE ROW LEVEL SECURITY",
+		},
+		"a superuser": {symfony.InboxTable + secured, "postgres", ""},
+		"a partitioned table": {strings.Replace(symfony.InboxTable, "PRIMARY KEY (consumer, message_id))",
+			"PRIMARY KEY (consumer, message_id)) PARTITION BY LIST (consumer)", 1) + secured, "{role}",
 			"BYPASSRLS"},
-		// To count the duplicates would be to count those that are seen.
-		"a table without its key": {strings.Replace(symfony.InboxTable, ", PRIMARY KEY (consumer, message_id)", "", 1) + secured, "{role}", "BYPASSRLS"},
+		// A duplicate count would cover only the visible rows.
+		"a table without its key": {
+			strings.Replace(symfony.InboxTable, ", PRIMARY KEY (consumer, message_id)", "", 1) + secured, "{role}", "BYPASSRLS",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			db := newDatabase(t)
@@ -34,17 +43,17 @@ func TestRowLevelSecurityBlocksForTheRolesThatItAppliesTo(t *testing.T) {
 			}
 			db.run(role.In(test.statements), "SET ROLE "+role.Name)
 			verdict := db.compare(defaultContract)
-			var said string
+			var message string
 			for _, finding := range verdict.Findings {
 				if finding.Reason == ReasonRowLevelSecurity && finding.Blocking {
-					said = finding.Message
+					message = finding.Message
 				}
 			}
-			if (said != "") != (test.cure != "") || !strings.Contains(said, role.In(test.cure)) {
-				t.Errorf("the findings are %+v, want row-level security with %q", verdict.Findings, test.cure)
+			if (message != "") != (test.fix != "") || !strings.Contains(message, role.In(test.fix)) {
+				t.Errorf("the findings are %+v, want row-level security with %q", verdict.Findings, test.fix)
 			}
-			if test.cure != "" && !verdict.Plan.Empty() {
-				t.Errorf("planned for a table that is not seen whole: %+v", verdict.Plan)
+			if test.fix != "" && !verdict.Plan.Empty() {
+				t.Errorf("plan despite hidden rows: %+v", verdict.Plan)
 			}
 		})
 	}

@@ -2,7 +2,7 @@ package dbschema
 
 import "github.com/messaginginbox/operator/internal/database"
 
-// Reasons of findings. They are those of the condition SchemaReady.
+// Finding reasons, which are also reasons of the SchemaReady condition.
 const (
 	ReasonSchemaNotFound     = "SchemaNotFound"
 	ReasonTableMissing       = "TableMissing"
@@ -27,7 +27,7 @@ const (
 	ReasonReplicaIdentityMissing = "ReplicaIdentityMissing"
 	ReasonInsertSwallowed        = "InsertSwallowed"
 	ReasonDeleteSwallowed        = "DeleteSwallowed"
-	// ReasonCollationChanged is blocking if the unique key does not find records that are there.
+	// ReasonCollationChanged is blocking if the unique key misses existing records.
 	ReasonCollationChanged = "CollationChanged"
 	// The following are never blocking.
 	ReasonTimestampIndexMissing = "TimestampIndexMissing"
@@ -41,7 +41,7 @@ type Finding struct {
 	Reason string
 	// Message names the object, the numbers and the next step, in whole sentences.
 	Message string
-	// Blocking findings break the contract; the others are only remarks.
+	// Blocking findings violate the contract. Other findings are advisory.
 	Blocking bool
 }
 
@@ -49,12 +49,12 @@ type Finding struct {
 type Verdict struct {
 	// Findings in the order in which they should be resolved.
 	Findings []Finding
-	// Plan is what the operator may do about them. It is empty while there is a blocking finding
-	// that only a person can resolve.
+	// Plan fixes the findings that the operator can fix. It is empty while a blocking finding needs
+	// manual repair.
 	Plan Plan
 }
 
-// Met says whether the contract holds: no finding is blocking.
+// Met reports whether the contract holds: no finding is blocking.
 func (v Verdict) Met() bool {
 	return !anyBlocking(v.Findings)
 }

@@ -1,5 +1,5 @@
-// Package grants knows the least rights of each database role of an inbox, and the SQL
-// that gives them. It needs no database: who may do what follows from the resource.
+// Package grants derives the minimal privileges of each database role from a MessagingInbox and
+// generates the SQL that grants them. It does not connect to a database.
 package grants
 
 import (
@@ -11,127 +11,128 @@ import (
 	"github.com/messaginginbox/operator/internal/assessment"
 )
 
-// Roles are the names of the database roles behind the resource's connection URLs. The names
-// stand in Secrets, which the resource only refers to.
+// Roles names the database roles of the resource's connection URLs. The caller supplies them,
+// because the URLs are stored in Secrets.
 type Roles struct {
 	// Observe is the role of spec.database.urlSecretRef.
 	Observe string
-	// Migrate is the role of migrationURLSecretRef. Not used when the resource has none.
+	// Migrate is the role of migrationURLSecretRef. It is ignored if that field is unset.
 	Migrate string
-	// Prune is the role of pruningURLSecretRef. Not used when the resource has none.
+	// Prune is the role of pruningURLSecretRef. It is ignored if that field is unset.
 	Prune string
-	// Handlers is the role of the application's workers; "" leaves it out.
+	// Handlers is the role of the application's workers. If empty, they get no grants.
 	Handlers string
 }
 
-// Kind is what a right is for.
+// Kind is the type of an Object.
 type Kind int
 
 // The kinds of object.
 const (
-	// Database is the one that the SQL is run in.
+	// Database is the database in which the script runs.
 	Database Kind = iota
 	Schema
 	// Table is the inbox, which may not exist yet.
 	Table
 	// Messages is the table of a doctrine transport.
 	Messages
-	// Membership is in a role of PostgreSQL itself.
+	// Membership is membership in a predefined PostgreSQL role.
 	Membership
 )
 
-// Object is what a right is for.
+// Object is the target of a grant.
 type Object struct {
 	Kind Kind
-	// Schema of a table; "": the first one in the search path that has the table.
+	// Schema is the table's schema. If empty, the search path applies.
 	Schema string
 	// Name of the schema, the table, or the role. Empty for a Database.
 	Name string
 }
 
-// Right is one privilege of one role.
-type Right struct {
+// Grant is one privilege of one role.
+type Grant struct {
 	Role string
 	// Privilege as PostgreSQL names it, such as SELECT; MEMBER for a Membership.
 	Privilege string
 	On        Object
-	// Why is what the operator does with it, to end a sentence.
+	// Why explains the privilege as a verb phrase, such as "deletes the expired records".
 	Why string
 }
 
-// Least returns the rights that the roles need and no others, by role in the order
-// migrating, observing, pruning, handlers. The owner of the table has every right on it
-// already: a role that makes the table needs no grant for it.
-func Least(spec *v1alpha1.MessagingInboxSpec, roles Roles) []Right {
+// Minimal returns the minimal grants for the migrating, observing, pruning and handler roles, in
+// that order. The role that creates the table owns it and needs no grant on it.
+func Minimal(spec *v1alpha1.MessagingInboxSpec, roles Roles) []Grant {
 	roles.Migrate, roles.Prune = migrator(spec, roles), pruner(spec, roles)
-	d := duties{spec: spec, roles: roles}
-	d.migrate()
-	d.observe()
-	d.prune()
-	d.handle()
-	return d.rights
+	c := collector{spec: spec, roles: roles}
+	c.migrate()
+	c.observe()
+	c.prune()
+	c.handle()
+	return c.grants
 }
 
-// duties collects rights, each once.
-type duties struct {
+// collector collects grants without duplicates.
+type collector struct {
 	spec   *v1alpha1.MessagingInboxSpec
 	roles  Roles
-	rights []Right
+	grants []Grant
 }
 
-func (d *duties) add(role, privilege string, on Object, why string) {
-	for i := range d.rights {
-		if right := &d.rights[i]; right.Role == role && right.Privilege == privilege && right.On == on {
-			if !strings.Contains(right.Why, why) {
-				right.Why += ", " + why
+func (c *collector) add(role, privilege string, on Object, why string) {
+	for i := range c.grants {
+		if g := &c.grants[i]; g.Role == role && g.Privilege == privilege && g.On == on {
+			if !strings.Contains(g.Why, why) {
+				g.Why += ", " + why
 			}
 			return
 		}
 	}
-	d.rights = append(d.rights, Right{Role: role, Privilege: privilege, On: on, Why: why})
+	c.grants = append(c.grants, Grant{Role: role, Privilege: privilege, On: on, Why: why})
 }
 
-// connect is what every role needs before anything else.
-func (d *duties) connect(role string) {
-	d.add(role, "CONNECT", Object{Kind: Database}, "connects to the database")
-	d.add(role, "USAGE", d.schema(), "finds the table")
+// connect adds the privileges that every role needs.
+func (c *collector) connect(role string) {
+	c.add(role, "CONNECT", Object{Kind: Database}, "connects to the database")
+	c.add(role, "USAGE", c.schema(), "finds the table")
 }
 
-func (d *duties) schema() Object { return Object{Kind: Schema, Name: string(d.spec.Database.Schema)} }
-
-func (d *duties) table() Object {
-	return Object{Kind: Table, Schema: string(d.spec.Database.Schema), Name: string(d.spec.Table.Name)}
+func (c *collector) schema() Object {
+	return Object{Kind: Schema, Name: string(c.spec.Database.Schema)}
 }
 
-// onTable adds a right on the inbox, unless the role owns it.
-func (d *duties) onTable(role, privilege, why string) {
-	if d.migrates() && role == d.roles.Migrate {
+func (c *collector) table() Object {
+	return Object{Kind: Table, Schema: string(c.spec.Database.Schema), Name: string(c.spec.Table.Name)}
+}
+
+// onTable adds a privilege on the inbox table, unless the role owns the table.
+func (c *collector) onTable(role, privilege, why string) {
+	if c.migrates() && role == c.roles.Migrate {
 		return
 	}
-	d.add(role, privilege, d.table(), why)
+	c.add(role, privilege, c.table(), why)
 }
 
-// migrates says whether the operator changes the schema. With Observe the application owns it.
-func (d *duties) migrates() bool { return d.spec.Schema.Policy != v1alpha1.SchemaPolicyObserve }
+// migrates reports whether the operator changes the schema. With Observe the application owns it.
+func (c *collector) migrates() bool { return c.spec.Schema.Policy != v1alpha1.SchemaPolicyObserve }
 
-func (d *duties) migrate() {
-	if !d.migrates() {
+func (c *collector) migrate() {
+	if !c.migrates() {
 		return
 	}
-	d.connect(d.roles.Migrate)
-	d.add(d.roles.Migrate, "CREATE", d.schema(), "makes the table and its indexes")
+	c.connect(c.roles.Migrate)
+	c.add(c.roles.Migrate, "CREATE", c.schema(), "creates the table and its indexes")
 }
 
-func (d *duties) observe() {
-	d.connect(d.roles.Observe)
-	d.onTable(d.roles.Observe, "SELECT", "counts the records and reads their ages")
-	if d.spec.Drill.Schedule != nil {
-		d.onTable(d.roles.Observe, "INSERT", "drills the contract on the real table")
-		d.onTable(d.roles.Observe, "DELETE", "removes what a drill wrote")
+func (c *collector) observe() {
+	c.connect(c.roles.Observe)
+	c.onTable(c.roles.Observe, "SELECT", "counts the records and reads their ages")
+	if c.spec.Drill.Schedule != nil {
+		c.onTable(c.roles.Observe, "INSERT", "inserts drill records")
+		c.onTable(c.roles.Observe, "DELETE", "deletes drill records")
 	}
-	scanned := assessment.ScannedTransports(d.spec)
-	for i := range d.spec.Transports {
-		transport := &d.spec.Transports[i]
+	scanned := assessment.ScannedTransports(c.spec)
+	for i := range c.spec.Transports {
+		transport := &c.spec.Transports[i]
 		observe := cmp.Or(transport.Observe, &v1alpha1.ObserveSpec{})
 		isRead := transport.Observe != nil || slices.Contains(scanned, transport)
 		if !isRead || observe.URLSecretRef != nil {
@@ -139,9 +140,9 @@ func (d *duties) observe() {
 		}
 		on := messages(observe)
 		if on.Schema != "" {
-			d.add(d.roles.Observe, "USAGE", Object{Kind: Schema, Name: on.Schema}, "finds "+on.Name)
+			c.add(c.roles.Observe, "USAGE", Object{Kind: Schema, Name: on.Schema}, "finds "+on.Name)
 		}
-		d.add(d.roles.Observe, "SELECT", on, "sees the messages that wait in "+string(transport.Name))
+		c.add(c.roles.Observe, "SELECT", on, "reads the waiting messages of "+string(transport.Name))
 	}
 }
 
@@ -158,23 +159,24 @@ func messages(observe *v1alpha1.ObserveSpec) Object {
 	return object
 }
 
-func (d *duties) prune() {
-	d.connect(d.roles.Prune)
-	d.onTable(d.roles.Prune, "SELECT", "finds the expired records")
-	d.onTable(d.roles.Prune, "DELETE", "deletes the expired records")
-	d.onTable(d.roles.Prune, "INSERT", "creates the retention lease")
-	d.onTable(d.roles.Prune, "UPDATE", "renews the lease and the records of waiting messages")
-	if lag := d.spec.Pruning.MaxReplicaLag; lag != nil && lag.Duration.Duration > 0 {
-		d.add(d.roles.Prune, "MEMBER", Object{Kind: Membership, Name: "pg_monitor"}, "sees how far the replicas are behind (pruning.maxReplicaLag)")
+func (c *collector) prune() {
+	c.connect(c.roles.Prune)
+	c.onTable(c.roles.Prune, "SELECT", "finds the expired records")
+	c.onTable(c.roles.Prune, "DELETE", "deletes the expired records")
+	c.onTable(c.roles.Prune, "INSERT", "creates the retention lease")
+	c.onTable(c.roles.Prune, "UPDATE", "renews the lease and the records of waiting messages")
+	if lag := c.spec.Pruning.MaxReplicaLag; lag != nil && lag.Duration.Duration > 0 {
+		c.add(c.roles.Prune, "MEMBER", Object{Kind: Membership, Name: "pg_monitor"},
+			"reads the replication lag (pruning.maxReplicaLag)")
 	}
 }
 
-func (d *duties) handle() {
-	if d.roles.Handlers == "" {
+func (c *collector) handle() {
+	if c.roles.Handlers == "" {
 		return
 	}
-	d.connect(d.roles.Handlers)
-	d.onTable(d.roles.Handlers, "SELECT", "looks for the proof of a redelivered message")
-	d.onTable(d.roles.Handlers, "INSERT", "records each handled message")
-	d.onTable(d.roles.Handlers, "DELETE", "removes old records, and those of messages that a batch buffers, as Symfony does")
+	c.connect(c.roles.Handlers)
+	c.onTable(c.roles.Handlers, "SELECT", "observes up the record of a redelivered message")
+	c.onTable(c.roles.Handlers, "INSERT", "records each handled message")
+	c.onTable(c.roles.Handlers, "DELETE", "lets Symfony delete old records and records of batched messages")
 }

@@ -29,74 +29,75 @@ import (
 func TestMain(m *testing.M) { os.Exit(postgres.Main(m, postgres.Options{})) }
 
 // roles have names that need quotes.
-var roles = Roles{Observe: "grants look", Migrate: "grants migrate", Prune: `grants "prune"`, Handlers: "grants app"}
+var roles = Roles{Observe: "grants observe", Migrate: "grants migrate", Prune: `grants "prune"`, Handlers: "grants app"}
 
 const password = "p"
 
-// house is a database in which nobody but the superuser may do anything.
-type house struct {
+// fixture is a database in which only the superuser has privileges initially.
+type fixture struct {
 	server *postgres.Server
 	name   string
 	inbox  *v1alpha1.MessagingInbox
 }
 
-func newHouse(t *testing.T, server *postgres.Server, spec string) *house {
+func newFixture(t *testing.T, server *postgres.Server, spec string) *fixture {
 	t.Helper()
-	h := &house{server: server, inbox: inbox(t, spec)}
-	h.name = postgres.DatabaseOf(t, server.NewDatabase(t))
-	h.exec(t, "REVOKE ALL ON DATABASE "+quote(h.name)+" FROM PUBLIC", "REVOKE ALL ON SCHEMA public FROM PUBLIC",
+	f := &fixture{server: server, inbox: inbox(t, spec)}
+	f.name = postgres.DatabaseOf(t, server.NewDatabase(t))
+	f.exec(t, "REVOKE ALL ON DATABASE "+quote(f.name)+" FROM PUBLIC", "REVOKE ALL ON SCHEMA public FROM PUBLIC",
 		symfony.MessagesTable)
-	for _, role := range rolesOf(Least(&h.inbox.Spec, roles)) {
-		h.exec(t, fmt.Sprintf("CREATE ROLE %s LOGIN PASSWORD '%s'", quote(role), password))
-		t.Cleanup(func() { h.exec(t, "DROP OWNED BY "+quote(role)+" CASCADE", "DROP ROLE "+quote(role)) })
+	for _, role := range rolesOf(Minimal(&f.inbox.Spec, roles)) {
+		f.exec(t, fmt.Sprintf("CREATE ROLE %s LOGIN PASSWORD '%s'", quote(role), password))
+		t.Cleanup(func() { f.exec(t, "DROP OWNED BY "+quote(role)+" CASCADE", "DROP ROLE "+quote(role)) })
 	}
-	return h
+	return f
 }
 
-func (h *house) exec(t *testing.T, statements ...string) {
+func (f *fixture) exec(t *testing.T, statements ...string) {
 	t.Helper()
-	postgres.ExecuteAt(t, h.server.URL(h.name), statements...)
+	postgres.ExecuteAt(t, f.server.URL(f.name), statements...)
 }
 
-func (h *house) config(t *testing.T, role string) *database.Config {
+func (f *fixture) config(t *testing.T, role string) *database.Config {
 	t.Helper()
-	return connect.Config(t, h.server.URLFor(role, password, h.name))
+	return connect.Config(t, f.server.URLFor(role, password, f.name))
 }
 
-// complaints are what the duties of all roles say that goes wrong, "" when nothing does.
-func (h *house) complaints(t *testing.T) string {
+// failures runs every operation under its role and returns the error messages, or "".
+func (f *fixture) failures(t *testing.T) string {
 	t.Helper()
 	var all []string
-	for _, duty := range []func(*testing.T) string{h.migrate, h.look, h.drill, h.prune, h.announce} {
-		if complaint := duty(t); complaint != "" {
-			all = append(all, complaint)
+	for _, operation := range []func(*testing.T) string{f.migrate, f.observe, f.drill, f.prune, f.publishLease} {
+		if failure := operation(t); failure != "" {
+			all = append(all, failure)
 		}
 	}
 	return strings.Join(all, "\n")
 }
 
-func (h *house) migrate(t *testing.T) string {
-	if h.inbox.Spec.Schema.Policy == v1alpha1.SchemaPolicyObserve {
+func (f *fixture) migrate(t *testing.T) string {
+	if f.inbox.Spec.Schema.Policy == v1alpha1.SchemaPolicyObserve {
 		return ""
 	}
-	connection, err := h.config(t, migrator(&h.inbox.Spec, roles)).Connect(t.Context(), database.Short())
+	connection, err := f.config(t, migrator(&f.inbox.Spec, roles)).Connect(t.Context(), database.Short())
 	if err != nil {
 		return dbschema.Classify(err).Message
 	}
 	defer func() { _ = connection.Close(context.Background()) }()
-	contract := assessment.Contract(&h.inbox.Spec)
+	contract := assessment.Contract(&f.inbox.Spec)
 	observed, err := dbschema.Inspect(t.Context(), connection, contract)
 	if err != nil {
 		return dbschema.Classify(err).Message
 	}
-	if _, err = dbschema.Apply(t.Context(), connection, contract, dbschema.Compare(contract, observed).Plan.Digest(), dbschema.ApplyOptions{}); err != nil {
+	if _, err = dbschema.Apply(t.Context(), connection, contract, dbschema.Compare(contract, observed).Plan.Digest(),
+		dbschema.ApplyOptions{}); err != nil {
 		return dbschema.Classify(err).Message
 	}
 	return ""
 }
 
-func (h *house) look(t *testing.T) string {
-	config := h.config(t, roles.Observe)
+func (f *fixture) observe(t *testing.T) string {
+	config := f.config(t, roles.Observe)
 	connection, err := config.Connect(t.Context(), database.Short())
 	if err != nil {
 		return dbschema.Classify(err).Message
@@ -105,24 +106,25 @@ func (h *house) look(t *testing.T) string {
 	if _, failure := inspection.Server(t.Context(), connection, config); failure != nil {
 		return failure.Message
 	}
-	facts := inspection.Schema(t.Context(), connection, &h.inbox.Spec)
+	facts := inspection.Schema(t.Context(), connection, &f.inbox.Spec)
 	if facts.Failure != nil {
 		return facts.Failure.Message
 	}
 	if !facts.Verdict.Met() {
-		return fmt.Sprintf("the table is not as it should be: %+v", facts.Verdict)
+		return fmt.Sprintf("the table violates the contract: %+v", facts.Verdict)
 	}
-	if _, _, failure := inspection.Writers(t.Context(), connection, &h.inbox.Spec, facts); failure != nil {
+	if _, _, failure := inspection.Writers(t.Context(), connection, &f.inbox.Spec, facts); failure != nil {
 		return failure.Message
 	}
-	return h.probe(t, config)
+	return f.probe(t, config)
 }
 
 // probe counts the failed messages, and reads them as a pruning run does.
-func (h *house) probe(t *testing.T, config *database.Config) string {
+func (f *fixture) probe(t *testing.T, config *database.Config) string {
 	pools := database.NewPools(database.PoolOptions{})
 	defer pools.Close()
-	target := must.Get(probe.NewDoctrineTarget("failed", "doctrine://default?queue_name=failed", probe.Place{}, config, pools, t.Name())).Or(t)
+	target := must.Get(probe.NewDoctrineTarget("failed", "doctrine://default?queue_name=failed",
+		probe.Place{}, config, pools, t.Name())).Or(t)
 	if _, err := probe.Probe(t.Context(), target); err != nil {
 		return probe.Explain(target, err).Error()
 	}
@@ -132,30 +134,32 @@ func (h *house) probe(t *testing.T, config *database.Config) string {
 	return ""
 }
 
-func (h *house) drill(t *testing.T) string {
+func (f *fixture) drill(t *testing.T) string {
 	report := drill.Run(t.Context(), drill.Options{
-		Contract: assessment.Contract(&h.inbox.Spec), Inbox: h.config(t, roles.Observe), Handlers: []*database.Config{h.config(t, roles.Handlers)},
+		Contract: assessment.Contract(&f.inbox.Spec), Inbox: f.config(t, roles.Observe),
+		Handlers: []*database.Config{f.config(t, roles.Handlers)},
 	})
 	if report.Result == drill.ResultProven {
 		return ""
 	}
-	complaint := report.Message
+	failure := report.Message
 	for _, check := range report.Checks {
 		if !check.Passed {
-			complaint += fmt.Sprintf("\n%+v", check)
+			failure += fmt.Sprintf("\n%+v", check)
 		}
 	}
-	return complaint
+	return failure
 }
 
-func (h *house) prune(t *testing.T) string {
-	connection, err := h.config(t, pruner(&h.inbox.Spec, roles)).Connect(t.Context(), database.Short())
+func (f *fixture) prune(t *testing.T) string {
+	connection, err := f.config(t, pruner(&f.inbox.Spec, roles)).Connect(t.Context(), database.Short())
 	if err != nil {
 		return dbschema.Classify(err).Message
 	}
 	defer func() { _ = connection.Close(context.Background()) }()
-	o := pruning.Options{Contract: assessment.Contract(&h.inbox.Spec), Retention: 48 * time.Hour, Required: time.Hour, BatchSize: 100, MaxDuration: time.Minute}
-	if lag := h.inbox.Spec.Pruning.MaxReplicaLag; lag != nil {
+	o := pruning.Options{Contract: assessment.Contract(&f.inbox.Spec), Retention: 48 * time.Hour, Required: time.Hour,
+		BatchSize: 100, MaxDuration: time.Minute}
+	if lag := f.inbox.Spec.Pruning.MaxReplicaLag; lag != nil {
 		o.MaxReplicaLag = lag.Duration.Duration
 	}
 	report, err := pruning.Prune(t.Context(), connection, o, nil)
@@ -168,17 +172,17 @@ func (h *house) prune(t *testing.T) string {
 	return report.Message
 }
 
-// announce writes what a resource needs, through the role that prunes.
-func (h *house) announce(t *testing.T) string {
-	connection, err := h.config(t, pruner(&h.inbox.Spec, roles)).Connect(t.Context(), database.Short())
+// publishLease publishes a retention lease as the pruning role.
+func (f *fixture) publishLease(t *testing.T) string {
+	connection, err := f.config(t, pruner(&f.inbox.Spec, roles)).Connect(t.Context(), database.Short())
 	if err != nil {
 		return dbschema.Classify(err).Message
 	}
 	defer func() { _ = connection.Close(context.Background()) }()
-	if missing := inspection.MayWriteLease(t.Context(), connection, &h.inbox.Spec); missing != nil {
+	if missing := inspection.MayWriteLease(t.Context(), connection, &f.inbox.Spec); missing != nil {
 		return missing.Message
 	}
-	contract := assessment.Contract(&h.inbox.Spec)
+	contract := assessment.Contract(&f.inbox.Spec)
 	observed, err := dbschema.Inspect(t.Context(), connection, contract)
 	if err != nil {
 		return dbschema.Classify(err).Message
@@ -191,94 +195,97 @@ func (h *house) announce(t *testing.T) string {
 	return ""
 }
 
-const everything = `database: {urlSecretRef: {name: db, key: url}, migrationURLSecretRef: {name: db, key: m}, pruningURLSecretRef: {name: db, key: p}}
+const fullSpec = `database: {urlSecretRef: {name: db, key: url},
+    migrationURLSecretRef: {name: db, key: m}, pruningURLSecretRef: {name: db, key: p}}
   drill: {schedule: "@daily"}
   transports:
   - {name: orders, type: doctrine, failureTransport: failed}
   - {name: failed, type: doctrine, inbox: false, redelivery: {maxAge: 24h}, observe: {}}`
 
-// oneForAll leaves all duties to the role that observes.
-var oneForAll = strings.NewReplacer("migrationURLSecretRef: {name: db, key: m}, ", "", ", pruningURLSecretRef: {name: db, key: p}", "").Replace(everything)
+// singleRoleSpec uses the observing role for every operation.
+var singleRoleSpec = strings.NewReplacer("migrationURLSecretRef: {name: db, key: m}, ", "",
+	", pruningURLSecretRef: {name: db, key: p}", "").Replace(fullSpec)
 
-func TestUnderTheLeastRightsEverythingWorks(t *testing.T) {
+func TestSQL_GrantsSufficientPrivileges(t *testing.T) {
 	for name, spec := range map[string]string{
-		"three roles, and a table that is made later": everything,
-		"one role": oneForAll,
+		"three roles, and a table that is created later": fullSpec,
+		"one role": singleRoleSpec,
 	} {
 		t.Run(name, func(t *testing.T) {
-			h := newHouse(t, postgres.Shared(t), spec)
-			h.exec(t, SQL(h.inbox, roles))
-			must.Equal(t, h.complaints(t), "", "before the table exists")
-			h.exec(t, SQL(h.inbox, roles))
-			must.Equal(t, h.complaints(t), "", "again")
+			f := newFixture(t, postgres.Shared(t), spec)
+			f.exec(t, SQL(f.inbox, roles))
+			must.Equal(t, f.failures(t), "", "before the table exists")
+			f.exec(t, SQL(f.inbox, roles))
+			must.Equal(t, f.failures(t), "", "again")
 		})
 	}
 }
 
-func TestATableOfTheApplicationIsGrantedAsItIs(t *testing.T) {
-	maker := newHouse(t, postgres.Shared(t), everything)
-	maker.exec(t, SQL(maker.inbox, roles))
-	if complaint := maker.migrate(t); complaint != "" {
-		t.Fatal(complaint)
+func TestSQL_GrantsOnExistingTable(t *testing.T) {
+	f := newFixture(t, postgres.Shared(t), fullSpec)
+	f.exec(t, SQL(f.inbox, roles))
+	if failure := f.migrate(t); failure != "" {
+		t.Fatal(failure)
 	}
-	maker.exec(t, "ALTER TABLE messenger_inbox OWNER TO postgres", "REVOKE ALL ON messenger_inbox FROM PUBLIC", "DROP OWNED BY "+quote(roles.Migrate))
-	maker.inbox = inbox(t, strings.Replace(everything, "migrationURLSecretRef: {name: db, key: m}, ", "", 1)+"\n  schema: {policy: Observe}")
-	maker.exec(t, SQL(maker.inbox, roles))
-	if complaints := maker.complaints(t); complaints != "" {
-		t.Error(complaints)
+	f.exec(t, "ALTER TABLE messenger_inbox OWNER TO postgres", "REVOKE ALL ON messenger_inbox FROM PUBLIC",
+		"DROP OWNED BY "+quote(roles.Migrate))
+	f.inbox = inbox(t, strings.Replace(fullSpec, "migrationURLSecretRef: {name: db, key: m}, ", "", 1)+"\n  schema: {policy: Observe}")
+	f.exec(t, SQL(f.inbox, roles))
+	if failures := f.failures(t); failures != "" {
+		t.Error(failures)
 	}
 }
 
-func TestTheMessageNamesTheRightThatIsMissing(t *testing.T) {
-	h := newHouse(t, postgres.Shared(t), everything)
-	h.exec(t, SQL(h.inbox, roles))
-	if complaints := h.complaints(t); complaints != "" {
-		t.Fatal(complaints)
+func TestMinimal_EachMissingGrantIsReported(t *testing.T) {
+	f := newFixture(t, postgres.Shared(t), fullSpec)
+	f.exec(t, SQL(f.inbox, roles))
+	if failures := f.failures(t); failures != "" {
+		t.Fatal(failures)
 	}
-	for _, right := range Least(&h.inbox.Spec, roles) {
-		t.Run(strings.TrimSpace(fmt.Sprintf("%s lacks %s %s", right.Role, right.Privilege, right.On.Name)), func(t *testing.T) {
-			h.exec(t, "DROP INDEX IF EXISTS "+quote(assessment.Contract(&h.inbox.Spec).TimestampIndexName()), revoke(right))
-			complaints := h.complaints(t)
-			if !strings.Contains(complaints, right.Privilege) || !strings.Contains(complaints, right.On.Name) {
-				t.Errorf("the message does not name %s on %s: %q", right.Privilege, right.On.Name, complaints)
+	for _, g := range Minimal(&f.inbox.Spec, roles) {
+		t.Run(strings.TrimSpace(fmt.Sprintf("%s lacks %s %s", g.Role, g.Privilege, g.On.Name)), func(t *testing.T) {
+			f.exec(t, "DROP INDEX IF EXISTS "+quote(assessment.Contract(&f.inbox.Spec).TimestampIndexName()), revoke(g))
+			failures := f.failures(t)
+			if !strings.Contains(failures, g.Privilege) || !strings.Contains(failures, g.On.Name) {
+				t.Errorf("the message does not name %s on %s: %q", g.Privilege, g.On.Name, failures)
 			}
-			h.exec(t, grant([]string{right.Privilege}, right.On, right.Role))
+			f.exec(t, grantSQL([]string{g.Privilege}, g.On, g.Role))
 		})
 	}
-	must.Equal(t, h.complaints(t), "", "with all rights again")
+	must.Equal(t, f.failures(t), "", "with all privileges restored")
 }
 
-func TestWithoutPgMonitorTheLagOfReplicasIsNotSeen(t *testing.T) {
+func TestMinimal_ReplicaLagNeedsPgMonitor(t *testing.T) {
 	primary := postgres.Run(t, postgres.Options{})
 	primary.RunReplica(t, postgres.Options{})
-	h := newHouse(t, primary, everything+"\n  pruning: {maxReplicaLag: 1h}")
-	h.exec(t, SQL(h.inbox, roles))
-	if complaints := h.complaints(t); complaints != "" {
-		t.Fatal(complaints)
+	f := newFixture(t, primary, fullSpec+"\n  pruning: {maxReplicaLag: 1h}")
+	f.exec(t, SQL(f.inbox, roles))
+	if failures := f.failures(t); failures != "" {
+		t.Fatal(failures)
 	}
-	h.exec(t, "REVOKE pg_monitor FROM "+quote(roles.Prune))
-	must.Say(t, h.prune(t), "pg_monitor")
+	f.exec(t, "REVOKE pg_monitor FROM "+quote(roles.Prune))
+	must.Say(t, f.prune(t), "pg_monitor")
 }
 
-func TestUnderRowLevelSecurityTheStatementsInTheCommentsHelp(t *testing.T) {
-	h := newHouse(t, postgres.Shared(t), everything)
-	h.exec(t, SQL(h.inbox, roles))
-	if complaints := h.complaints(t); complaints != "" {
-		t.Fatal(complaints)
+func TestSQL_SuggestsWorkingRowSecurityStatements(t *testing.T) {
+	f := newFixture(t, postgres.Shared(t), fullSpec)
+	f.exec(t, SQL(f.inbox, roles))
+	if failures := f.failures(t); failures != "" {
+		t.Fatal(failures)
 	}
-	h.exec(t, "ALTER TABLE messenger_inbox ENABLE ROW LEVEL SECURITY")
-	must.Say(t, h.prune(t), "BYPASSRLS")
-	for line := range strings.Lines(SQL(h.inbox, roles)) {
+	f.exec(t, "ALTER TABLE messenger_inbox ENABLE ROW LEVEL SECURITY")
+	must.Say(t, f.prune(t), "BYPASSRLS")
+	for line := range strings.Lines(SQL(f.inbox, roles)) {
 		if statement, found := strings.CutPrefix(line, "-- ALTER ROLE"); found {
-			h.exec(t, "ALTER ROLE"+statement)
+			f.exec(t, "ALTER ROLE"+statement)
 		}
 	}
-	if complaints := h.look(t) + h.prune(t); complaints != "" {
-		t.Error(complaints)
+	if failures := f.observe(t) + f.prune(t); failures != "" {
+		t.Error(failures)
 	}
 }
 
-// revoke takes a right away, also where default privileges have given it.
-func revoke(right Right) string {
-	return strings.NewReplacer("GRANT ", "REVOKE ", " TO ", " FROM ").Replace(grant([]string{right.Privilege}, right.On, right.Role))
+// revoke returns the statement that revokes a grant, even if it came from default privileges.
+func revoke(g Grant) string {
+	return strings.NewReplacer("GRANT ", "REVOKE ", " TO ", " FROM ").Replace(grantSQL([]string{g.Privilege}, g.On, g.Role))
 }

@@ -16,10 +16,9 @@ import (
 
 // Ages are the times of the earliest and the latest record.
 type Ages struct {
-	// Known is false when no cheap query finds the earliest record: there is no btree index on
-	// the timestamp, nor the one that Symfony makes, or a record has the time infinity.
+	// Known is false if the oldest record cannot be found cheaply or has an infinite timestamp.
 	Known bool
-	// Oldest and Newest are nil when the table is empty, and when they are not known.
+	// Oldest and Newest are nil if the table is empty or the times are unknown.
 	Oldest, Newest *time.Time
 	// OldestKey is the key of the oldest record, unless the status cannot hold it.
 	OldestKey Key
@@ -40,29 +39,32 @@ const (
 		coalesce(transport, ''), coalesce(id, '') FROM (%s) AS ends (transport, id, low, high)`
 )
 
-// Measure reads both ends of the timestamp index, without notices, or those of each transport in the index
-// that Symfony makes. Without either it would read the whole table, so it then reports nothing, as for a
-// table with too many transports. A timestamp without time zone is read in the contract's zone. Errors are
-// PostgreSQL's, wrapped.
-func Measure(ctx context.Context, on database.Beginner, contract dbschema.Contract, observed dbschema.Observed) (Ages, error) {
-	order := orderOf(contract, observed)
-	if !order.possible() {
+// Measure returns the oldest and newest record times, ignoring retention leases. It reads the ends
+// of a timestamp index, or of each transport in Symfony's index. Without such an index, or with too
+// many transports, it returns unknown ages instead of scanning the table. A timestamp without time
+// zone is interpreted in the contract's zone.
+func Measure(
+	ctx context.Context, on database.Beginner, contract dbschema.Contract, observed dbschema.Observed,
+) (Ages, error) {
+	reader := newOrderedReader(contract, observed)
+	if !reader.possible() {
 		return Ages{}, nil
 	}
 	var ages Ages
-	err := byOrder(ctx, on, database.Limits{}, func(tx pgx.Tx) error {
-		ends, given := endsOfAll, arguments{lease.TransportName}
-		if !order.ofAll {
-			transports, all, err := order.transports(ctx, tx)
+	err := withIndexScans(ctx, on, database.Limits{}, func(tx pgx.Tx) error {
+		ends, args := endsOfAll, arguments{lease.TransportName}
+		if !reader.hasTimeIndex {
+			transports, all, err := reader.transports(ctx, tx)
 			if err != nil || !all {
 				return err
 			}
 			ends = endsOfEach
-			given[0] = slices.DeleteFunc(transports, func(name string) bool { return name == lease.TransportName })
+			args[0] = slices.DeleteFunc(transports, func(name string) bool { return name == lease.TransportName })
 		}
-		query := fmt.Sprintf(finiteEnds, order.inZone(&given, "low"), order.inZone(&given, "high"), ends)
+		query := fmt.Sprintf(finiteEnds, reader.inZone(&args, "low"), reader.inZone(&args, "high"), ends)
 		var key Key
-		err := tx.QueryRow(ctx, order.fill(query), given...).Scan(&ages.Known, &ages.Oldest, &ages.Newest, &key.Transport, &key.ID)
+		err := tx.QueryRow(ctx, reader.fill(query), args...).Scan(&ages.Known, &ages.Oldest, &ages.Newest,
+			&key.Transport, &key.ID)
 		if errors.Is(err, pgx.ErrNoRows) {
 			ages.Known = true
 			return nil

@@ -10,11 +10,11 @@ import (
 	"unicode/utf8"
 )
 
-// Limits of the remembered records.
+// Limits on canary records.
 const (
-	// maxCanaries is how many records are remembered.
+	// maxCanaries is the maximum number of canaries.
 	maxCanaries = 24
-	// minCanaryAge is the age from which a record is remembered.
+	// minCanaryAge is the minimum age of a canary.
 	minCanaryAge = time.Minute
 	// youngCanary is the age up to which a replica may lack a record when it is promoted.
 	youngCanary = 10 * time.Minute
@@ -22,7 +22,7 @@ const (
 	maxKeyBytes = 512
 )
 
-// Key identifies a record. The zero value identifies none.
+// Key identifies a record. The zero value means no record.
 type Key struct {
 	Transport string `json:"t"`
 	ID        string `json:"id"`
@@ -64,11 +64,10 @@ func (h *History) DecodeCanaries(encoded []byte) {
 	}
 }
 
-// wantedAges are the ages of the records to remember, the youngest first. Half of them have equal
-// distances, so that a gap of a twelfth of the protected time is noticed at any age. The other
-// half have equal ratios, so that the loss of only an hour is noticed among young records, whose
-// messages come back most often.
-func wantedAges(protected time.Duration) []time.Duration {
+// targetAges returns the target ages of the canaries, youngest first. Half are spaced linearly, to
+// detect a gap of a twelfth of the protected period at any age. Half are spaced geometrically, to
+// detect short gaps among recent records, whose messages are most likely to be redelivered.
+func targetAges(protected time.Duration) []time.Duration {
 	if protected <= minCanaryAge {
 		return nil
 	}
@@ -90,8 +89,8 @@ type candidate struct {
 	slot int
 }
 
-// choose takes for each wanted age the record whose transport has the fewest canaries so far, so
-// that a transport with little traffic has canaries too.
+// choose picks one candidate per target age. It prefers the transport with the fewest canaries, so
+// that low-traffic transports are covered too.
 func choose(candidates []candidate, now time.Time, protected time.Duration) []Canary {
 	taken, perTransport := map[Key]Canary{}, map[string]int{}
 	bySlot := map[int][]candidate{}
@@ -105,7 +104,8 @@ func choose(candidates []candidate, now time.Time, protected time.Duration) []Ca
 		if len(free) == 0 {
 			continue
 		}
-		best := slices.MinFunc(free, func(a, b candidate) int { return perTransport[a.Transport] - perTransport[b.Transport] })
+		best := slices.MinFunc(free,
+			func(a, b candidate) int { return perTransport[a.Transport] - perTransport[b.Transport] })
 		taken[best.Key] = best.Canary
 		perTransport[best.Transport]++
 	}

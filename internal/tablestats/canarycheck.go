@@ -13,7 +13,7 @@ import (
 	"github.com/messaginginbox/operator/internal/dbschema"
 )
 
-// CanaryCheck reports which remembered records still exist, and names the next canaries.
+// CanaryCheck reports which canaries still exist, and lists the next canaries.
 type CanaryCheck struct {
 	// Known is false if nothing was checked, because no index returns records in time order.
 	Known bool
@@ -55,12 +55,12 @@ const neighbors = 128
 func CheckCanaries(ctx context.Context, on database.Beginner, contract dbschema.Contract, observed dbschema.Observed,
 	query CanaryQuery,
 ) (CanaryCheck, error) {
-	o := orderOf(contract, observed)
+	o := newOrderedReader(contract, observed)
 	if !o.possible() {
 		return CanaryCheck{}, nil
 	}
 	check := CanaryCheck{Known: true}
-	err := byOrder(ctx, on, database.Limits{}, func(tx pgx.Tx) error {
+	err := withIndexScans(ctx, on, database.Limits{}, func(tx pgx.Tx) error {
 		checked, err := o.lookUp(ctx, tx, append([]Canary{{Key: query.Oldest}}, query.Earlier...))
 		if err != nil {
 			return err
@@ -83,7 +83,7 @@ const recordsByKey = `SELECT wanted.transport, wanted.id, CASE WHEN isfinite(fou
 		WHERE {transport} = wanted.transport::{type} AND {id} = wanted.id::{idType} LIMIT 1) AS found`
 
 // lookUp returns one result per canary, in the same order.
-func (o order) lookUp(ctx context.Context, tx pgx.Tx, canaries []Canary) ([]Checked, error) {
+func (o orderedReader) lookUp(ctx context.Context, tx pgx.Tx, canaries []Canary) ([]Checked, error) {
 	var transports, ids []string
 	for _, canary := range canaries {
 		// The column may have become a uuid since the canary was chosen.
@@ -91,9 +91,9 @@ func (o order) lookUp(ctx context.Context, tx pgx.Tx, canaries []Canary) ([]Chec
 			transports, ids = append(transports, canary.Transport), append(ids, canary.ID)
 		}
 	}
-	given := arguments{transports, ids}
-	statement := fmt.Sprintf(recordsByKey, o.inZone(&given, "found.at"))
-	rows, err := tx.Query(ctx, o.fill(statement), given...)
+	args := arguments{transports, ids}
+	statement := fmt.Sprintf(recordsByKey, o.inZone(&args, "found.at"))
+	rows, err := tx.Query(ctx, o.fill(statement), args...)
 	if err != nil {
 		return nil, err
 	}
@@ -126,8 +126,8 @@ const canaryCandidates = `SELECT DISTINCT ON (slot, transport) slot::int - 1, tr
 	WHERE transport = ANY ($2::text[]) AND isfinite(near.at) AND id IS NOT NULL
 	ORDER BY slot, transport, near.at DESC, id`
 
-func (o order) nextCanaries(ctx context.Context, tx pgx.Tx, query CanaryQuery) ([]Canary, error) {
-	ages := wantedAges(query.Protected)
+func (o orderedReader) nextCanaries(ctx context.Context, tx pgx.Tx, query CanaryQuery) ([]Canary, error) {
+	ages := targetAges(query.Protected)
 	if len(ages) == 0 || len(query.Transports) == 0 {
 		return nil, nil
 	}
@@ -135,10 +135,10 @@ func (o order) nextCanaries(ctx context.Context, tx pgx.Tx, query CanaryQuery) (
 	for _, age := range ages {
 		instants = append(instants, query.Now.Add(-age).Unix())
 	}
-	given := arguments{instants, query.Transports, neighbors}
+	args := arguments{instants, query.Transports, neighbors}
 	statement := fmt.Sprintf(canaryCandidates,
-		o.inZone(&given, "near.at"), o.records(&given, query.Transports), o.inZone(&given, "to_timestamp(wanted.instant)"))
-	rows, err := tx.Query(ctx, o.fill(statement), given...)
+		o.inZone(&args, "near.at"), o.records(&args, query.Transports), o.inZone(&args, "to_timestamp(wanted.instant)"))
+	rows, err := tx.Query(ctx, o.fill(statement), args...)
 	if err != nil {
 		return nil, err
 	}

@@ -12,7 +12,8 @@ WITH leaves AS (
 		WHERE c.oid = l.oid OFFSET 0) c -- OFFSET keeps the index on oid in use: PostgreSQL expects 500 partitions
 ), indexes AS (
 	SELECT c.relname AS name, (SELECT coalesce(sum(pg_catalog.pg_table_size(part.oid)), 0)::bigint FROM (
-		SELECT relid AS oid FROM pg_catalog.pg_partition_tree(c.oid::regclass) WHERE isleaf UNION SELECT c.oid WHERE c.relkind = 'i') part) AS bytes
+		SELECT relid AS oid FROM pg_catalog.pg_partition_tree(c.oid::regclass) WHERE isleaf UNION SELECT c.oid
+			WHERE c.relkind = 'i') part) AS bytes
 	FROM pg_catalog.pg_index i JOIN pg_catalog.pg_class c ON c.oid = i.indexrelid WHERE i.indrelid = $1::oid
 )
 SELECT json_build_object(
@@ -20,7 +21,8 @@ SELECT json_build_object(
 	'table', $1::oid::bigint,
 	'files', coalesce(sum(pg_catalog.pg_relation_filenode(t.oid)::bigint), 0)::bigint,
 	'serverStart', pg_catalog.pg_postmaster_start_time(),
-	'statsReset', (SELECT pg_catalog.pg_stat_get_db_stat_reset_time(oid) FROM pg_catalog.pg_database WHERE datname = current_database()),
+	'statsReset', (SELECT pg_catalog.pg_stat_get_db_stat_reset_time(oid) FROM pg_catalog.pg_database
+		WHERE datname = current_database()),
 	'inserted', coalesce(sum(pg_catalog.pg_stat_get_tuples_inserted(t.oid)), 0)::bigint,
 	'deleted', coalesce(sum(pg_catalog.pg_stat_get_tuples_deleted(t.oid)), 0)::bigint,
 	'live', coalesce(sum(t.live), 0)::bigint,
@@ -30,7 +32,8 @@ SELECT json_build_object(
 	'dead', coalesce(sum(pg_catalog.pg_stat_get_dead_tuples(t.oid)), 0)::bigint,
 	'recounts', coalesce(sum(pg_catalog.pg_stat_get_vacuum_count(t.oid) + pg_catalog.pg_stat_get_autovacuum_count(t.oid)
 		+ pg_catalog.pg_stat_get_analyze_count(t.oid) + pg_catalog.pg_stat_get_autoanalyze_count(t.oid)), 0)::bigint,
-	'lastVacuum', min(greatest(pg_catalog.pg_stat_get_last_vacuum_time(t.oid), pg_catalog.pg_stat_get_last_autovacuum_time(t.oid))),
+	'lastVacuum', min(greatest(pg_catalog.pg_stat_get_last_vacuum_time(t.oid),
+		pg_catalog.pg_stat_get_last_autovacuum_time(t.oid))),
 	'indexBytes', coalesce(sum(pg_catalog.pg_indexes_size(t.oid)), 0)::bigint,
 	'indexes', (SELECT coalesce(json_agg(json_build_object('name', name, 'bytes', bytes) ORDER BY name), '[]') FROM indexes)
 )

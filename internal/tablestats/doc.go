@@ -1,46 +1,33 @@
-// Package tablestats measures the inbox table: the times of the first and the last record, what
-// PostgreSQL's cumulative statistics say about inserts, deletions, redeliveries, dead rows and
-// sizes, and whether somebody deleted proofs that are still needed. Pure functions compute what
-// follows from two looks.
+// Package tablestats samples the inbox table: record ages, PostgreSQL's cumulative statistics and
+// canary records. Pure functions compare consecutive samples to derive growth, foreign deletes and
+// record loss.
 //
-// # How a loss of proofs is found
+// # Loss detection
 //
-// A proof must not disappear while its message can still come back, whoever deletes it. Only
-// canaries decide whether proofs are missing:
+// A record must exist for as long as its message can be redelivered. Each sample picks up to 24
+// canary records, and the next sample looks them up by key. A missing canary reveals a DELETE,
+// TRUNCATE, DROP or restore. Renewal, VACUUM FULL, swapping in a copy of the table, a failover and
+// a statistics reset all preserve the keys, so they raise no false alarm.
 //
-//   - Each look remembers 24 records, the canaries: their time and their key. The next
-//     check looks them up by key, so a renewed record is found.
-//     This finds every loss, by DELETE,
-//     TRUNCATE, DROP or a restore. It is not confused by VACUUM FULL, by a table that replaces
-//     its original as a copy, by a failover or by a reset of the statistics, because the records
-//     are still there.
-//   - The oldest record cannot decide. In the steady state it is as old as the retention, so its
-//     deletion is expected.
-//   - The identity of the table (its oid, its files) cannot decide. It changes with rewrites that
-//     lose nothing, and does not change with a DELETE. It only helps to name the cause.
-//   - The statistics cannot decide. They count deletions that were rolled back and deletions of
-//     expired records, but no TRUNCATE, and they start again after a crash or a failover. They
-//     too only help to name the cause.
+// Only canaries decide whether records were lost. The oldest record is expected to be deleted. The
+// table's OID and filenodes change in lossless rewrites, but not on DELETE. The delete counter
+// includes rollbacks and expired records, misses TRUNCATE, and is reset by a crash or failover. The
+// OID, filenodes and counters serve only to name the cause.
 //
-// The canaries have all ages within the protected time. Half of the ages are at equal distances,
-// half at equal ratios: so the loss of the last hour is found as well as that of one day long ago.
-// For each wanted age, the record of the transport with the fewest canaries so far is taken, so
-// that a transport with a hundredth of the traffic is watched too. Canaries are only records of
-// the resource's own transports: the records of other transports may be pruned earlier.
+// Canaries are spread over the protected period (see targetAges) and over the resource's own
+// transports (see choose). Records of other transports may be pruned earlier.
 //
-// A canary may be missing for two good reasons. First, it is older than the protected time, or
-// older than the cutoff of one of the operator's own runs. Second,
-// the server is a promoted replica and the record was younger than ten minutes: it may not have
-// been replicated, but neither was the work of its handlers.
+// A missing canary is not a loss if it is older than the protected period or than the cutoff of a
+// pruning run. Nor is it a loss after a failover if the record was less than ten minutes old: a
+// replica that lacks the record also lacks the handler's changes.
 //
-// Not found is the loss of: records younger than a minute; after a restart of the manager, records
-// written since the status was last saved (at most an hour); a few records out of many; and any
-// record without an index of the next section. A resource that is deleted and created again starts
-// without canaries.
+// # Limitations
 //
-// # By which index
+// The check can miss the loss of a few records among many, of records less than a minute old and,
+// after a manager restart, of records written since the status was last saved (at most an hour). A
+// recreated resource starts without canaries.
 //
-// Canaries are chosen through Symfony's index on the transport and the time, or through a btree
-// index on the time alone. With Symfony's index, the oldest record is found transport by transport,
-// and is unknown in a table with 1000 transports or more.
+// The check needs Symfony's index on the transport and timestamp, or a btree on the timestamp
+// alone. With only Symfony's index, the oldest record is found per transport, and is unknown if the
+// table has 1000 or more transports.
 package tablestats

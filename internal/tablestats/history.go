@@ -1,11 +1,13 @@
 package tablestats
 
-import "time"
+import (
+	"time"
+)
 
-// Limits of what is concluded from two looks.
+// Thresholds for comparing samples.
 const (
-	// minVanishedAge is the age below which a missing record is ignored: the records of drills
-	// exist for some seconds only.
+	// minVanishedAge is the age below which a missing record is ignored, because drills delete
+	// their records within seconds.
 	minVanishedAge = 10 * time.Minute
 	// clockSlack is how much an application's clock may differ from the database's.
 	clockSlack = 5 * time.Minute
@@ -17,51 +19,52 @@ const (
 	day         = 24 * time.Hour
 )
 
-// Sample is one look at the table.
+// Sample is one measurement of the table.
 type Sample struct {
 	Counters
 	Ages
-	// Quiet says that no Job of the operator is working on the table and that the statistics
-	// of the last one have arrived. Only such looks are compared.
+	// Quiet is true if no operator Job is active on the table and the last Job's statistics have
+	// been flushed. Counters are compared only between quiet samples.
 	Quiet bool
 	// Pruned is the number of rows that the operator has deleted so far.
 	Pruned int64
-	// PrunedKnown is false when a run since the last look deleted an unknown number of rows,
-	// because its pod died or a transaction was tried again.
+	// PrunedKnown is false if a run since the last sample deleted an unknown number of rows,
+	// because its pod died or a transaction was retried.
 	PrunedKnown bool
-	// Drilled says that the operator drilled the table since the last look. The numbers of this
+	// Drilled reports that the operator drilled the table since the last sample. The numbers of this
 	// interval are ignored, because they include the drill's inserts, redeliveries and
 	// deletions.
 	Drilled bool
-	// Cutoffs of the operator's runs, of all resources of the table.
+	// Cutoffs are the pruning cutoffs of all resources that share the table.
 	Cutoffs []Cutoff
-	// Retention is how long a record should stay: the shortest of the operator's retention, the
-	// application's declared one, and those of others that may prune the table.
+	// Retention is the expected lifetime of a record: the shortest retention of this resource, the
+	// application and any other resource that may prune the table.
 	Retention time.Duration
-	// Check says which records of the last look are still there.
+	// Check reports which canaries of the last sample still exist.
 	Check CanaryCheck
-	// Protected is the age below which nobody may delete a proof: the required window with its
+	// Protected is the age below which no record may be deleted: the required window plus its
 	// margin, or the retention if that is shorter.
 	Protected time.Duration
-	// Window is how late a message can come back, counted from its handling; nil: unbounded.
+	// Window is how long after handling a message can be redelivered. If nil, it is unbounded.
 	Window *time.Duration
-	// Acknowledged is the ID of the loss that a person has acknowledged.
+	// Acknowledged is the ID of the loss that the user has acknowledged.
 	Acknowledged string
 }
 
-// History is the last look and what was learned since the first one. A manager needs nothing else
-// to continue after a restart.
+// History holds the last sample and the accumulated results. It is sufficient to resume after a
+// manager restart.
 type History struct {
-	// Last are the counters of the last look. Its sizes are not used.
+	// Last holds the counters of the last sample. The sizes are unused.
 	Last Counters
-	// Oldest record at the last look; nil: none, or not known.
+	// Oldest is the time of the oldest record in the last sample, or nil if there is no known
+	// record.
 	Oldest *time.Time
 	// OldestKey is the key of that record.
 	OldestKey Key
-	// Pruned, Retention and Protected of the last look.
+	// Pruned, Retention and Protected of the last sample.
 	Pruned               int64
 	Retention, Protected time.Duration
-	// ForeignDeletes is how many rows were deleted by anybody else than the operator.
+	// ForeignDeletes counts rows deleted by clients other than the operator.
 	ForeignDeletes int64
 	// DuplicatesAndRollbacks counts inserts that the unique key refused or that were rolled back.
 	DuplicatesAndRollbacks int64
@@ -72,13 +75,13 @@ type History struct {
 	// GrowthPerDay is the number of rows added in the last whole day, rounded. Within the first
 	// day it is extrapolated; in the first hour it is nil.
 	GrowthPerDay *int64
-	// Extrapolated says that GrowthPerDay was computed from less than a day.
+	// Extrapolated reports that GrowthPerDay was computed from less than a day.
 	Extrapolated bool
-	// Vanished describes records that somebody deleted too early; nil: none.
+	// Vanished is set if records were deleted before their retention ended.
 	Vanished *Vanishing
-	// Canaries must still be there at the next look.
+	// Canaries are the records that the next sample must find.
 	Canaries []Canary
-	// Lost describes proofs that are missing while their messages can come back; nil: none.
+	// Lost is set if records are missing while their messages can still be redelivered.
 	Lost *Loss
 }
 
@@ -91,55 +94,56 @@ type Vanishing struct {
 	SeenAt time.Time
 }
 
-// Advance adds a look to the history. If the history is nil, the look is its first one. A look
-// that is not quiet is only used to find missing records.
-func Advance(history *History, look Sample) *History {
+// Advance returns the history with the sample added. A nil history starts at the first quiet
+// sample. Other samples are used only for loss detection.
+func Advance(history *History, sample Sample) *History {
 	if history == nil {
-		if !look.Quiet {
+		if !sample.Quiet {
 			return nil
 		}
 		return &History{
-			Last: look.Counters, Oldest: look.Oldest, OldestKey: look.OldestKey, Pruned: look.Pruned,
-			Retention: look.Retention, Protected: look.Protected, DayStart: look.Clock, Canaries: look.Check.Next,
+			Last: sample.Counters, Oldest: sample.Oldest, OldestKey: sample.OldestKey, Pruned: sample.Pruned,
+			Retention: sample.Retention, Protected: sample.Protected, DayStart: sample.Clock, Canaries: sample.Check.Next,
 		}
 	}
-	since := between(history.Last, look.Counters)
-	lost := losses(history, since, look)
-	if !look.Quiet {
-		return history.withLoss(lost, look)
+	since := between(history.Last, sample.Counters)
+	lost := openLoss(history, since, sample)
+	if !sample.Quiet {
+		return history.withLoss(lost, sample)
 	}
-	if look.Drilled {
+	if sample.Drilled {
 		since = interval{}
 	}
 	next := *history
-	next.Last, next.Oldest, next.Pruned, next.Retention, next.Protected = look.Counters, look.Oldest, look.Pruned, look.Retention, look.Protected
-	next.OldestKey = look.OldestKey
+	next.Last, next.Oldest, next.Pruned, next.Retention, next.Protected = sample.Counters, sample.Oldest, sample.Pruned,
+		sample.Retention, sample.Protected
+	next.OldestKey = sample.OldestKey
 	next.DuplicatesAndRollbacks += since.aborted
-	if look.PrunedKnown {
-		next.ForeignDeletes += max(0, since.deleted-(look.Pruned-history.Pruned))
+	if sample.PrunedKnown {
+		next.ForeignDeletes += max(0, since.deleted-(sample.Pruned-history.Pruned))
 	}
-	next.grow(since, look.Clock)
+	next.grow(since, sample.Clock)
 	next.Vanished = history.Vanished
-	// A new loss also explains the records that vanished since the look before it.
+	// Do not report the records of a new loss as an early purge too.
 	if next.Lost = lost; lost == nil || lost.FoundAt.Before(history.Last.Clock.Truncate(time.Second)) {
-		next.Vanished = vanishing(history, look)
+		next.Vanished = detectEarlyPurge(history, sample)
 	}
-	if look.Check.Known {
-		next.Canaries = look.Check.Next
+	if sample.Check.Known {
+		next.Canaries = sample.Check.Next
 	}
 	return &next
 }
 
-// withLoss is the history after a look that is not quiet: its numbers do not change. The canaries
-// are replaced, so that a loss is found only once.
-func (h *History) withLoss(lost *Loss, look Sample) *History {
+// withLoss updates the loss but not the counters. It replaces the canaries, so that each loss is
+// detected only once.
+func (h *History) withLoss(lost *Loss, sample Sample) *History {
 	if sameLoss(h.Lost, lost) {
 		return h
 	}
 	next := *h
 	next.Lost = lost
-	if look.Check.Known {
-		next.Canaries = look.Check.Next
+	if sample.Check.Known {
+		next.Canaries = sample.Check.Next
 	}
 	return &next
 }
@@ -161,9 +165,8 @@ func (h *History) grow(since interval, now time.Time) {
 	}
 }
 
-// ProjectedBytes is the size of the table with its indexes when it holds the growth of a whole
-// retention, at its present bytes per row, rounded. Nil when the growth is not known or the table
-// has no row.
+// ProjectedBytes estimates the size of the table and its indexes after one full retention period,
+// at the current bytes per row. It returns nil if the growth is unknown or the table is empty.
 func (h *History) ProjectedBytes(rows, bytes int64) *int64 {
 	return h.grownBytes(h.Retention, rows, bytes)
 }
@@ -189,9 +192,9 @@ const maxProjection = 1 << 60
 // SaveInterval is the age at which a saved history is replaced while the table changes.
 const SaveInterval = time.Hour
 
-// WorthSaving says whether h should replace the saved history: something was found, a count changed in its
-// two leading digits, or the table changed and the saved history is an hour old. A restart loses at most an
-// hour of precision, because PostgreSQL's counters go on.
+// WorthSaving reports whether h should replace the saved history: a finding changed, a count
+// changed in its two leading digits, or the table changed and the saved history is an hour old.
+// PostgreSQL's counters are cumulative, so a restart costs at most an hour of precision.
 func (h *History) WorthSaving(saved *History) bool {
 	switch {
 	case saved == nil || saved.Last.Table != h.Last.Table:
@@ -232,4 +235,65 @@ func sameVanishing(a, b *Vanishing) bool {
 		return a == b
 	}
 	return a.Age == b.Age
+}
+
+// interval holds the changes to the table between two samples.
+type interval struct {
+	// known is false if the counters are not comparable, because the statistics were reset, the
+	// table was replaced, or the server restarted or failed over.
+	known bool
+	// deleted records, including deletions that were rolled back.
+	deleted int64
+	// added records were inserted and committed. After a recount, all inserts count as added.
+	added int64
+	// aborted inserts were refused by the unique key or rolled back with their handler. The table's
+	// counters cannot tell the two apart. The number is unknown, and 0, after a recount.
+	aborted int64
+}
+
+// between derives an interval from two readings of the counters. An UPDATE changes none of the
+// counters used here, so renewals do not count.
+func between(before, after Counters) interval {
+	if before.Table != after.Table ||
+		!sameInstant(before.StatsReset, after.StatsReset) || !sameInstant(before.ServerStart, after.ServerStart) ||
+		after.Inserted < before.Inserted || after.Deleted < before.Deleted || after.Recounts < before.Recounts {
+		return interval{}
+	}
+	inserted, deleted := after.Inserted-before.Inserted, after.Deleted-before.Deleted
+	var aborted int64
+	// VACUUM, ANALYZE and TRUNCATE overwrite the live count.
+	if before.Recounts == after.Recounts && before.Files == after.Files {
+		aborted = min(max(inserted-deleted-(after.Live-before.Live), 0), inserted)
+	}
+	leasesAdded, leasesDeleted := max(after.Leases-before.Leases, 0), max(before.Leases-after.Leases, 0)
+	return interval{
+		known:   true,
+		deleted: max(deleted-leasesDeleted, 0),
+		added:   max(inserted-aborted-leasesAdded, 0),
+		aborted: aborted,
+	}
+}
+
+// Reread returns the history to use after the declared time zone has changed. It clears the oldest
+// time, which shifts with the zone and would suggest a deletion.
+func (h *History) Reread() *History {
+	if h == nil || h.Oldest == nil {
+		return h
+	}
+	next := *h
+	next.Oldest = nil
+	return &next
+}
+
+// Round rounds a positive number to its two leading digits, so that a status that shows it does
+// not change with every record.
+func Round(n int64) int64 {
+	unit := int64(1)
+	for n/unit >= 100 {
+		unit *= 10
+	}
+	if n > (1<<63-1)-unit {
+		return n / unit * unit
+	}
+	return (n + unit/2) / unit * unit
 }

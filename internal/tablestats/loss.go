@@ -5,39 +5,40 @@ import (
 	"time"
 )
 
-// Cause is how proofs were lost, as far as PostgreSQL's catalogue and statistics show it. It
-// explains a loss but never decides whether there is one.
+// Cause is the likely cause of a loss, inferred from the catalog and statistics. It plays no part
+// in detecting the loss.
 type Cause string
 
 // Causes of a loss.
 const (
 	CauseDropped  Cause = "TableDropped"  // the table is gone
-	CauseReplaced Cause = "TableReplaced" // another table has its name: dropped and made again, or swapped
+	CauseReplaced Cause = "TableReplaced" // the table was recreated or swapped
 	CauseEmptied  Cause = "FilesReplaced" // the table has new files, as after TRUNCATE
-	CauseDeleted  Cause = "RowsDeleted"   // others deleted rows
-	CauseUnknown  Cause = "Unknown"       // the statistics started again, as after a failover or a restore
+	CauseDeleted  Cause = "RowsDeleted"   // another client deleted rows
+	CauseUnknown  Cause = "Unknown"       // the statistics were reset, as after a failover or a restore
 )
 
-// Loss describes proofs that are missing although their messages can still come back.
+// Loss describes records that are missing although their messages can still be redelivered.
 type Loss struct {
 	// ID identifies this loss.
 	ID string
 	// FoundAt is when it was found, by the database's clock.
 	FoundAt time.Time
-	// From and To are bounds: the messages whose proofs are missing were handled between them.
-	// Not every message between them lost its proof.
+	// From and To bound the handling times of the lost records. Some records in this range may
+	// still exist.
 	From, To time.Time
-	// Cause of it.
+	// Cause is the likely cause.
 	Cause Cause
-	// Acknowledged says that a person has dealt with it. It stays so when the field that named it names another one.
+	// Acknowledged is true once the user has acknowledged this loss, even if the spec later names a
+	// different loss.
 	Acknowledged bool
 }
 
-// Until is the last moment at which a message without its proof can come back. window is how long
-// after its handling a message can come back.
+// Until returns the latest time at which an affected message can be redelivered, given the
+// redelivery window.
 func (l *Loss) Until(window time.Duration) time.Time { return l.To.Add(window) }
 
-// newLoss rounds to whole seconds, because the status keeps only those.
+// newLoss rounds times to whole seconds, the precision of the status.
 func newLoss(foundAt, from, to time.Time, cause Cause) *Loss {
 	return &Loss{
 		ID: lossID(foundAt), FoundAt: foundAt.Truncate(time.Second),
@@ -45,29 +46,28 @@ func newLoss(foundAt, from, to time.Time, cause Cause) *Loss {
 	}
 }
 
-// lossID contains the time at which the loss was found, so nobody can acknowledge a loss in
-// advance.
+// lossID includes the detection time, so that a loss cannot be acknowledged in advance.
 func lossID(foundAt time.Time) string { return foundAt.UTC().Format("lost-20060102-150405") }
 
-// losses returns the known loss of proofs after this look; nil: none.
-func losses(history *History, since interval, look Sample) *Loss {
+// openLoss returns the loss that is open after this sample, or nil.
+func openLoss(history *History, since interval, sample Sample) *Loss {
 	open := history.Lost
-	if open != nil && look.Window != nil && !look.Clock.Before(open.Until(*look.Window)) {
+	if open != nil && sample.Window != nil && !sample.Clock.Before(open.Until(*sample.Window)) {
 		open = nil
 	}
-	if open != nil && open.ID == look.Acknowledged {
+	if open != nil && open.ID == sample.Acknowledged {
 		known := *open
 		known.Acknowledged = true
 		open = &known
 	}
-	found, complete := missed(history, since, look)
+	found, complete := detectLoss(history, since, sample)
 	switch {
 	case open != nil && open.Cause == CauseDropped && found == nil && complete:
 		return nil // the table is back with its records
 	case open != nil && open.Cause == CauseDropped:
 		known := *open
 		known.Cause = CauseReplaced
-		return &known // the loss of these records was reported when the table was gone
+		return &known // already reported when the table was dropped
 	case found == nil:
 		return open
 	case open != nil && !open.Acknowledged:
@@ -76,12 +76,12 @@ func losses(history *History, since interval, look Sample) *Loss {
 	return found
 }
 
-// missed searches the records of the last look in this one. complete is true when at least one
-// record had to be there.
-func missed(history *History, since interval, look Sample) (found *Loss, complete bool) {
+// detectLoss derives a loss from the missing canaries. complete reports whether at least one canary
+// was required to exist.
+func detectLoss(history *History, since interval, sample Sample) (found *Loss, complete bool) {
 	var due []Checked
-	for _, record := range look.Check.Checked {
-		if mustBePresent(history, look, record) {
+	for _, record := range sample.Check.Checked {
+		if mustBePresent(history, sample, record) {
 			due = append(due, record)
 		}
 	}
@@ -96,8 +96,8 @@ func missed(history *History, since interval, look Sample) (found *Loss, complet
 			last = i
 		}
 	}
-	from, to := oldestProtected(history, look), look.Clock
-	if goneByTime(due, due[first:last+1]) {
+	from, to := oldestProtected(history, sample), sample.Clock
+	if isContiguousLoss(due, due[first:last+1]) {
 		if first > 0 {
 			from = due[first-1].Handled
 		}
@@ -105,13 +105,13 @@ func missed(history *History, since interval, look Sample) (found *Loss, complet
 			to = due[last+1].Handled
 		}
 	}
-	return newLoss(look.Clock, from, to, causeOf(history, since, look)), true
+	return newLoss(sample.Clock, from, to, causeOf(history, since, sample)), true
 }
 
-// goneByTime says whether all records of a time span are missing, whatever their transport. Then
-// the present records before and after the span are bounds of the loss. If only some records of the
-// span are missing, the loss may cover the whole protected time.
-func goneByTime(due, span []Checked) bool {
+// isContiguousLoss reports whether all records in a time range appear to be missing, regardless of
+// transport. If so, the surviving canaries on either side bound the loss. Otherwise the loss may
+// span the whole protected period.
+func isContiguousLoss(due, span []Checked) bool {
 	transports, lost := map[string]bool{}, map[string]bool{}
 	for _, record := range due {
 		transports[record.Transport] = true
@@ -125,45 +125,45 @@ func goneByTime(due, span []Checked) bool {
 	return len(transports) == 1 || len(lost) > 1
 }
 
-// mustBePresent says whether the record must still be there: nobody may delete it yet, and no
-// failover can have lost it.
-func mustBePresent(history *History, look Sample, record Checked) bool {
-	if look.Clock.Sub(record.Handled)+clockSlack >= min(look.Protected, history.Protected) {
+// mustBePresent reports whether the record's absence would be a loss, that is, not explained by
+// expiry, pruning or a failover.
+func mustBePresent(history *History, sample Sample, record Checked) bool {
+	if sample.Clock.Sub(record.Handled)+clockSlack >= min(sample.Protected, history.Protected) {
 		return false
 	}
-	if pruned(look.Cutoffs, record.Handled, record.Transport) {
+	if pruned(sample.Cutoffs, record.Handled, record.Transport) {
 		return false
 	}
-	// A promoted replica may lack the newest records. It lacks the work of their handlers too, so
-	// it is right to handle their messages again.
-	otherServer := !sameInstant(history.Last.ServerStart, look.ServerStart)
+	// A promoted replica may lack the newest records. It also lacks their handlers' changes, so
+	// handling those messages again is correct.
+	otherServer := !sameInstant(history.Last.ServerStart, sample.ServerStart)
 	return !otherServer || history.Last.Clock.Sub(record.Handled) >= youngCanary
 }
 
-// oldestProtected is the earliest handling time of a message whose proof must be there.
-func oldestProtected(history *History, look Sample) time.Time {
-	first := look.Clock.Add(-look.Protected)
+// oldestProtected returns the earliest timestamp that a protected record can have.
+func oldestProtected(history *History, sample Sample) time.Time {
+	first := sample.Clock.Add(-sample.Protected)
 	if history.Oldest != nil {
 		return later(first, *history.Oldest)
 	}
 	return first
 }
 
-func causeOf(history *History, since interval, look Sample) Cause {
+func causeOf(history *History, since interval, sample Sample) Cause {
 	switch {
-	case history.Last.Table != look.Table:
+	case history.Last.Table != sample.Table:
 		return CauseReplaced
-	case since.known && since.deleted > look.Pruned-history.Pruned:
+	case since.known && since.deleted > sample.Pruned-history.Pruned:
 		return CauseDeleted
-	case history.Last.Files != look.Files && sameInstant(history.Last.ServerStart, look.ServerStart):
+	case history.Last.Files != sample.Files && sameInstant(history.Last.ServerStart, sample.ServerStart):
 		return CauseEmptied
 	default:
 		return CauseUnknown
 	}
 }
 
-// Held says whether the table had proofs at the last look that must still be there now. newest is
-// the time of its newest record at that look; nil: not known.
+// Held reports whether the last sample had records that are still protected. newest is the time of
+// that sample's newest record, or nil if unknown.
 func (h *History) Held(newest *time.Time, now time.Time, protected time.Duration) bool {
 	if newest != nil {
 		return now.Sub(*newest) < protected
@@ -171,8 +171,8 @@ func (h *History) Held(newest *time.Time, now time.Time, protected time.Duration
 	return h.Last.Live > h.Last.Leases && now.Sub(h.Last.Clock) < protected
 }
 
-// TableGone adds to the history that the table itself is gone. The canaries of the last look are
-// kept: if the table comes back with them, nothing is lost.
+// TableGone records that the table was dropped. It keeps the canaries, so that the loss is cleared
+// if the table is restored with them.
 func (h *History) TableGone(now time.Time, protected time.Duration) *History {
 	if h.Lost != nil && h.Lost.Cause == CauseDropped {
 		return h
@@ -201,4 +201,65 @@ func later(a, b time.Time) time.Time {
 		return a
 	}
 	return b
+}
+
+// Cutoff describes the records that a pruning run may have deleted: those of Transports with a
+// timestamp earlier than Before.
+type Cutoff struct {
+	Before     time.Time
+	Transports []string
+}
+
+// pruned reports whether a run may have deleted a record of this time and transport.
+func pruned(runs []Cutoff, handled time.Time, transport string) bool {
+	return slices.ContainsFunc(runs, func(run Cutoff) bool {
+		return handled.Before(run.Before) && slices.Contains(run.Transports, transport)
+	})
+}
+
+// detectEarlyPurge detects early purges by tracking the oldest record. If that record disappears
+// before its retention ends, another client deleted it. The finding lasts until records outlive the
+// observed age, or for eight days after it was last confirmed.
+func detectEarlyPurge(history *History, sample Sample) *Vanishing {
+	found := history.Vanished
+	if found != nil &&
+		(found.Age >= sample.Retention || outlived(found, sample) || sample.Clock.Sub(found.SeenAt) > forgetAfter) {
+		found = nil
+	}
+	age, early := vanishedEarly(history, sample)
+	if !early {
+		return found
+	}
+	if found != nil {
+		age = min(age, found.Age)
+	}
+	return &Vanishing{Age: age, SeenAt: sample.Clock}
+}
+
+// outlived reports whether the oldest record exceeds the observed purge age by 25 % or has reached
+// the retention.
+func outlived(found *Vanishing, sample Sample) bool {
+	return sample.Oldest != nil && sample.Clock.Sub(*sample.Oldest) >= min(found.Age+found.Age/4, sample.Retention)
+}
+
+// vanishedEarly reports whether the last sample's oldest record was deleted before its retention
+// ended, and returns an upper bound on the age that it reached.
+func vanishedEarly(history *History, sample Sample) (time.Duration, bool) {
+	watermark := history.Oldest
+	if watermark == nil || !sample.Known || history.Last.Table != sample.Table {
+		return 0, false
+	}
+	// A renewal also moves the oldest time forward, but keeps the record.
+	if !sample.Check.OldestGone || sample.Oldest != nil && !sample.Oldest.After(*watermark) {
+		return 0, false
+	}
+	age := sample.Clock.Sub(*watermark)
+	if age < minVanishedAge || age+clockSlack >= min(history.Retention, sample.Retention) {
+		return 0, false
+	}
+	// A pruning run may have deleted the record.
+	if slices.ContainsFunc(sample.Cutoffs, func(run Cutoff) bool { return watermark.Before(run.Before) }) {
+		return 0, false
+	}
+	return age, true
 }

@@ -15,9 +15,9 @@ import (
 	"github.com/messaginginbox/operator/test/postgres"
 )
 
-// guarded is a table in its steady state, looked at by a clock of the test's own. Its
-// oldest record is as old as its retention.
-type guarded struct {
+// steadyTable is a table in its steady state, sampled with a fake clock. Its oldest record is as
+// old as the retention.
+type steadyTable struct {
 	t        *testing.T
 	conn     *pgx.Conn
 	shape    string
@@ -32,67 +32,68 @@ type guarded struct {
 	transports []string
 
 	history *History
-	// saved is what the status holds of the history.
+	// saved is the history as stored in the status.
 	saved *History
 }
 
 const (
-	guardedPeriod = 168 * time.Hour
-	guardedWindow = 120 * time.Hour
+	steadyPeriod = 168 * time.Hour
+	steadyWindow = 120 * time.Hour
 )
 
-// shape is a table's definition; %s is its name.
+// naiveShape defines a table named %s with a timestamp without time zone.
 const naiveShape = `CREATE TABLE %s (consumer varchar(190) NOT NULL, message_id varchar(190) NOT NULL, handled_at timestamp(0) NOT NULL,
 	PRIMARY KEY (consumer, message_id)); CREATE INDEX ON %[1]s (handled_at)`
 
-func guard(t *testing.T, shape, zone string) *guarded {
+func newSteadyTable(t *testing.T, shape, zone string) *steadyTable {
 	t.Helper()
 	conn := postgres.Connect(t, postgres.Shared(t).NewDatabase(t))
-	g := &guarded{t: t, conn: conn, shape: shape, contract: contract, now: time.Date(2026, 3, 2, 12, 0, 0, 0, time.UTC), window: guardedWindow, period: guardedPeriod, transports: declared}
+	g := &steadyTable{t: t, conn: conn, shape: shape, contract: contract,
+		now: time.Date(2026, 3, 2, 12, 0, 0, 0, time.UTC), window: steadyWindow, period: steadyPeriod, transports: declared}
 	g.contract.TimeZone = zone
 	g.run("SET timezone = 'UTC'")
 	g.run(fmt.Sprintf(shape, "messenger_inbox"))
-	g.fill(g.now.Add(-guardedPeriod))
-	postgres.FlushStatistics(t, conn) // before version 15 a database has none until its first numbers arrive
-	g.look()
+	g.fill(g.now.Add(-steadyPeriod))
+	postgres.FlushStatistics(t, conn) // before PostgreSQL 15, statistics exist only after the first flush
+	g.sample()
 	return g
 }
 
-func (g *guarded) run(statements string) {
+func (g *steadyTable) run(statements string) {
 	g.t.Helper()
 	must.Get(g.conn.Exec(g.t.Context(), statements, pgx.QueryExecModeSimpleProtocol)).Or(g.t)
 }
 
-// guardedTransports are those with much, some and little traffic.
-var guardedTransports = []string{"orders", "orders", "orders", "orders", "orders", "orders", "mail", "mail", "mail", "payments"}
+// trafficMix distributes traffic over three transports in the ratio 6:3:1.
+var trafficMix = []string{"orders", "orders", "orders", "orders", "orders", "orders", "mail", "mail", "mail", "payments"}
 
 var declared = []string{"orders", "mail", "payments"}
 
-// handle writes the proofs of messages that were handled at these instants.
-func (g *guarded) handle(instants ...time.Time) {
+// handle writes the records of messages that were handled at these instants.
+func (g *steadyTable) handle(instants ...time.Time) {
 	g.t.Helper()
 	values := make([]string, 0, len(instants))
 	for _, at := range instants {
 		g.number++
-		values = append(values, fmt.Sprintf("('%s', '%d', %s)", guardedTransports[g.number%len(guardedTransports)], g.number, g.literal(at)))
+		values = append(values, fmt.Sprintf("('%s', '%d', %s)", trafficMix[g.number%len(trafficMix)], g.number, g.literal(at)))
 	}
 	g.run("INSERT INTO messenger_inbox VALUES " + strings.Join(values, ", "))
 }
 
 // literal is an instant as the table's column holds it.
-func (g *guarded) literal(at time.Time) string {
+func (g *steadyTable) literal(at time.Time) string {
 	location := must.Get(time.LoadLocation(g.contract.TimeZone)).Or(g.t)
 	// A column without time zone ignores the offset.
 	return at.In(location).Format("'2006-01-02 15:04:05.999999-07:00'")
 }
 
-func (g *guarded) observed() dbschema.Observed {
+func (g *steadyTable) observed() dbschema.Observed {
 	g.t.Helper()
 	return must.Get(dbschema.Inspect(g.t.Context(), g.conn, g.contract)).Or(g.t)
 }
 
-// look looks once, as the reconciler does.
-func (g *guarded) look() *History {
+// sample samples the table as the reconciler does.
+func (g *steadyTable) sample() *History {
 	g.t.Helper()
 	observed := g.observed()
 	if !observed.Exists {
@@ -101,11 +102,11 @@ func (g *guarded) look() *History {
 	ages := must.Get(Measure(g.t.Context(), g.conn, g.contract, observed)).Or(g.t)
 	counters := must.Get(ReadCounters(g.t.Context(), g.conn, g.contract, observed)).Or(g.t)
 	counters.Clock = g.now
-	question := CanaryQuery{Now: g.now, Protected: g.window, Transports: g.transports}
+	query := CanaryQuery{Now: g.now, Protected: g.window, Transports: g.transports}
 	if g.history != nil {
-		question.Earlier, question.Oldest = g.history.Canaries, g.history.OldestKey
+		query.Earlier, query.Oldest = g.history.Canaries, g.history.OldestKey
 	}
-	check := must.Get(CheckCanaries(g.t.Context(), g.conn, g.contract, observed, question)).Or(g.t)
+	check := must.Get(CheckCanaries(g.t.Context(), g.conn, g.contract, observed, query)).Or(g.t)
 	g.history = Advance(g.history, Sample{
 		Counters: counters, Ages: ages, Check: check, Quiet: true, Pruned: g.pruned, PrunedKnown: true, Cutoffs: g.cutoffs,
 		Retention: g.period, Protected: g.window, Window: &g.window,
@@ -116,8 +117,8 @@ func (g *guarded) look() *History {
 	return g.history
 }
 
-// save keeps the history in the form in which the status has it.
-func (g *guarded) save() {
+// save round-trips the history through its status encoding.
+func (g *steadyTable) save() {
 	g.t.Helper()
 	saved := *g.history
 	saved.Canaries, saved.OldestKey = nil, Key{}
@@ -125,11 +126,11 @@ func (g *guarded) save() {
 	g.saved = &saved
 }
 
-// restart makes a manager that knows only what the status has.
-func (g *guarded) restart() { g.history = g.saved }
+// restart simulates a manager restart, which keeps only the saved history.
+func (g *steadyTable) restart() { g.history = g.saved }
 
-// pass lets time go by, with a message every ten minutes.
-func (g *guarded) pass(d time.Duration) {
+// pass advances the clock and inserts a record for every ten minutes.
+func (g *steadyTable) pass(d time.Duration) {
 	g.t.Helper()
 	before := g.now
 	g.now = g.now.Add(d)
@@ -137,7 +138,7 @@ func (g *guarded) pass(d time.Duration) {
 }
 
 // fill writes a message for every ten minutes from an instant until now.
-func (g *guarded) fill(from time.Time) {
+func (g *steadyTable) fill(from time.Time) {
 	g.t.Helper()
 	var instants []time.Time
 	for at := from; at.Before(g.now); at = at.Add(10 * time.Minute) {
@@ -146,102 +147,111 @@ func (g *guarded) fill(from time.Time) {
 	g.handle(instants...)
 }
 
-func TestLostProofsAreFoundAtTheNextLook(t *testing.T) {
+func TestAdvance_DetectsLossAtNextSample(t *testing.T) {
 	const awareShape = `CREATE TABLE %s (consumer text NOT NULL, message_id char(36) NOT NULL, handled_at timestamptz NOT NULL,
 		PRIMARY KEY (consumer, message_id)); CREATE INDEX ON %[1]s (handled_at)`
-	const partitionedShape = `CREATE TABLE %s (consumer varchar(190) NOT NULL, message_id varchar(190) NOT NULL, handled_at timestamp NOT NULL,
+	const partitionedShape = `CREATE TABLE %s (consumer varchar(190) NOT NULL, message_id varchar(190) NOT NULL,
+		handled_at timestamp NOT NULL,
 		PRIMARY KEY (consumer, message_id)) PARTITION BY HASH (consumer, message_id); CREATE INDEX ON %[1]s (handled_at);
-		CREATE TABLE part_0 PARTITION OF %[1]s FOR VALUES WITH (MODULUS 2, REMAINDER 0); CREATE TABLE part_1 PARTITION OF %[1]s FOR VALUES WITH (MODULUS 2, REMAINDER 1)`
+		CREATE TABLE part_0 PARTITION OF %[1]s FOR VALUES WITH (MODULUS 2, REMAINDER 0);
+			CREATE TABLE part_1 PARTITION OF %[1]s FOR VALUES WITH (MODULUS 2, REMAINDER 1)`
 	tables := map[string]struct{ shape, zone string }{
 		"naive in UTC":   {naiveShape, "UTC"},
 		"naive in Tokyo": {naiveShape, "Asia/Tokyo"},
 		"aware":          {awareShape, "UTC"},
 		"partitioned":    {partitionedShape, "UTC"},
 	}
-	now := func(g *guarded, ago time.Duration) string { return g.literal(g.now.Add(-ago)) }
+	now := func(g *steadyTable, ago time.Duration) string { return g.literal(g.now.Add(-ago)) }
 	const hour = time.Hour
-	losses := map[string]engineeredLoss{
-		"TRUNCATE":                        {func(*guarded) string { return "TRUNCATE messenger_inbox" }, 120 * hour, 0, hour, CauseEmptied},
-		"DELETE of all":                   {func(*guarded) string { return "DELETE FROM messenger_inbox" }, 120 * hour, 0, hour, CauseDeleted},
-		"DELETE of the youngest 24 hours": {func(g *guarded) string { return "DELETE FROM messenger_inbox WHERE handled_at > " + now(g, 24*hour) }, 24 * hour, 0, 11 * hour, CauseDeleted},
-		"DELETE of all older than 1 hour": {func(g *guarded) string { return "DELETE FROM messenger_inbox WHERE handled_at < " + now(g, hour) }, 120 * hour, hour, hour, CauseDeleted},
-		"a gap of a day in the middle": {func(g *guarded) string {
+	openLoss := map[string]lossCase{
+		"TRUNCATE":      {func(*steadyTable) string { return "TRUNCATE messenger_inbox" }, 120 * hour, 0, hour, CauseEmptied},
+		"DELETE of all": {func(*steadyTable) string { return "DELETE FROM messenger_inbox" }, 120 * hour, 0, hour, CauseDeleted},
+		"DELETE of the youngest 24 hours": {func(g *steadyTable) string {
+			return "DELETE FROM messenger_inbox WHERE handled_at > " + now(g, 24*hour)
+		}, 24 * hour, 0, 11 * hour, CauseDeleted},
+		"DELETE of all older than 1 hour": {
+			func(g *steadyTable) string { return "DELETE FROM messenger_inbox WHERE handled_at < " + now(g, hour) },
+			120 * hour, hour, hour, CauseDeleted,
+		},
+		"a gap of a day in the middle": {func(g *steadyTable) string {
 			return fmt.Sprintf("DELETE FROM messenger_inbox WHERE handled_at BETWEEN %s AND %s", now(g, 80*hour), now(g, 56*hour))
 		}, 80 * hour, 56 * hour, 11 * hour, CauseDeleted},
-		"one transport with a tenth of the traffic": {func(*guarded) string { return "DELETE FROM messenger_inbox WHERE consumer = 'payments'" }, 120 * hour, 0, hour, CauseDeleted},
-		"dropped and made again by somebody": {func(g *guarded) string {
+		"one transport with a tenth of the traffic": {
+			func(*steadyTable) string { return "DELETE FROM messenger_inbox WHERE consumer = 'payments'" }, 120 * hour,
+			0, hour, CauseDeleted,
+		},
+		"dropped and recreated": {func(g *steadyTable) string {
 			return "DROP TABLE messenger_inbox; " + fmt.Sprintf(g.shape, "messenger_inbox")
 		}, 120 * hour, 0, hour, CauseReplaced},
 	}
 	for indexName, columns := range indexes {
 		for tableName, table := range tables {
-			for lossName, loss := range losses {
+			for lossName, loss := range openLoss {
 				t.Run(indexName+"/"+tableName+"/"+lossName, func(t *testing.T) {
 					t.Parallel()
-					loss.mustBeFound(t, guard(t, indexed(table.shape, columns), table.zone))
+					loss.mustBeFound(t, newSteadyTable(t, indexed(table.shape, columns), table.zone))
 				})
 			}
 		}
 	}
 }
 
-// The next look still searches for the records of a transport that is not declared any more.
-func TestATransportThatIsNoLongerDeclaredHasLostNothing(t *testing.T) {
+// The next sample still checks the canaries of a transport that was removed from the spec.
+func TestAdvance_IgnoresRemovedTransport(t *testing.T) {
 	for name, columns := range indexes {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			g := guard(t, indexed(naiveShape, columns), "UTC")
+			g := newSteadyTable(t, indexed(naiveShape, columns), "UTC")
 			g.transports = []string{"orders"}
 			for range 2 {
 				g.pass(time.Hour)
-				if lost := g.look().Lost; lost != nil {
+				if lost := g.sample().Lost; lost != nil {
 					t.Fatalf("lost = %+v", lost)
 				}
 			}
 			g.run("DELETE FROM messenger_inbox WHERE consumer = 'mail'")
-			if lost := g.look().Lost; lost != nil {
-				t.Errorf("the proofs of nobody are lost: %+v", lost)
+			if lost := g.sample().Lost; lost != nil {
+				t.Errorf("loss reported for an undeclared transport: %+v", lost)
 			}
 		})
 	}
 }
 
-// While an index is missing, the records of the look before it are kept.
-func TestARecordThatWasRenewedWhileNothingWasSearchedIsNotLost(t *testing.T) {
+// Canaries are kept while the index is missing.
+func TestAdvance_RenewalWithoutIndexIsNoLoss(t *testing.T) {
 	t.Parallel()
-	g := guard(t, naiveShape, "UTC")
+	g := newSteadyTable(t, naiveShape, "UTC")
 	g.run("DROP INDEX messenger_inbox_handled_at_idx")
 	g.run("UPDATE messenger_inbox SET handled_at = " + g.literal(g.now.Add(time.Minute)) + " WHERE consumer = 'mail'")
 	g.pass(time.Hour)
-	g.look()
+	g.sample()
 	g.run("CREATE INDEX ON messenger_inbox (handled_at)")
 	g.pass(time.Hour)
-	if lost := g.look().Lost; lost != nil {
+	if lost := g.sample().Lost; lost != nil {
 		t.Errorf("lost = %+v", lost)
 	}
 }
 
-// engineeredLoss is what somebody does to a table, and what must be said of it.
-type engineeredLoss struct {
-	lose func(*guarded) string
-	// from and to are the bounds of what must be said, as ages at the look; each may lie so
-	// far on the safe side.
+// lossCase is a destructive statement and the loss that it must produce.
+type lossCase struct {
+	lose func(*steadyTable) string
+	// from and to are the expected bounds, as ages. The reported range may be wider by slack.
 	from, to, slack time.Duration
 	cause           Cause
 }
 
-func (l engineeredLoss) mustBeFound(t *testing.T, g *guarded) {
+func (l lossCase) mustBeFound(t *testing.T, g *steadyTable) {
 	t.Helper()
 	g.pass(time.Hour)
-	if g.look().Lost != nil {
+	if g.sample().Lost != nil {
 		t.Fatalf("before anything was deleted: %+v", g.history.Lost)
 	}
-	g.pass(50 * time.Minute) // what the status has is as old as it gets
-	g.look()
+	g.pass(50 * time.Minute) // the saved history is now at its most stale
+	g.sample()
 	g.run(l.lose(g))
 	postgres.FlushStatistics(t, g.conn)
 	g.restart()
-	lost := g.look().Lost
+	lost := g.sample().Lost
 	if lost == nil {
 		t.Fatal("nothing was found")
 	}
@@ -254,7 +264,7 @@ func (l engineeredLoss) mustBeFound(t *testing.T, g *guarded) {
 	}
 	first := *lost
 	g.pass(time.Hour)
-	if again := g.look().Lost; again == nil || *again != first {
+	if again := g.sample().Lost; again == nil || *again != first {
 		t.Errorf("the same loss was found twice: %+v, then %+v", first, again)
 	}
 }

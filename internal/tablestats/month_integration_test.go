@@ -13,24 +13,23 @@ import (
 	"github.com/messaginginbox/operator/test/wait"
 )
 
-// month is a simulated month of one table's ordinary life: the records' times and the looks
-// follow a clock of the test's own, everything else is a real PostgreSQL.
+// month simulates a month of normal operation on a real server with a fake clock.
 type month struct {
-	*guarded
+	*steadyTable
 	random *rand.Rand
 	server *postgres.Server
-	// called is how many records were asked for in all, fewest at one look.
-	called, fewest int
+	// checked is the total number of canaries checked, and fewest the minimum per sample.
+	checked, fewest int
 }
 
 const (
-	// monthStep is the time between two looks.
+	// monthStep is the time between two samples.
 	monthStep = time.Hour
 	// applicationPurge is the declared retention of the application's own purge.
 	applicationPurge = 150 * time.Hour
 )
 
-func TestAMonthOfOrdinaryLifeIsNoLoss(t *testing.T) {
+func TestAdvance_NoFalseAlarmInSimulatedMonth(t *testing.T) {
 	for name, columns := range indexes {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -42,8 +41,8 @@ func TestAMonthOfOrdinaryLifeIsNoLoss(t *testing.T) {
 func (m *month) mustLoseNothing() {
 	t := m.t
 	begin := m.now
-	// What happens at which hours of the month, each at the step when it is first due.
-	happenings := []struct {
+	// Each event runs at the first step at which it is due.
+	events := []struct {
 		every, first time.Duration
 		name         string
 		happen       func()
@@ -52,14 +51,14 @@ func (m *month) mustLoseNothing() {
 		{24 * time.Hour, 4 * time.Hour, "the application purges as declared", func() {
 			m.run("DELETE FROM messenger_inbox WHERE handled_at < " + m.literal(m.now.Add(-applicationPurge)))
 		}},
-		{97 * time.Hour, 11 * time.Hour, "inbox prune by hand", func() {
+		{97 * time.Hour, 11 * time.Hour, "manual inbox prune", func() {
 			m.run("DELETE FROM messenger_inbox WHERE handled_at < " + m.literal(m.now.Add(-applicationPurge)))
 		}},
 		{3 * time.Hour, 2 * time.Hour, "a consumer renews records", m.renew},
 		{150 * time.Hour, 20 * time.Hour, "VACUUM FULL", func() { m.run("VACUUM FULL messenger_inbox") }},
 		{110 * time.Hour, 33 * time.Hour, "REINDEX", func() { m.run("REINDEX TABLE messenger_inbox") }},
 		{190 * time.Hour, 60 * time.Hour, "CLUSTER", func() { m.run("CLUSTER messenger_inbox USING messenger_inbox_pkey") }},
-		{170 * time.Hour, 75 * time.Hour, "the table is swapped for its copy, as pg_repack and its kin do", m.swap},
+		{170 * time.Hour, 75 * time.Hour, "the table is swapped for its copy, as by pg_repack", m.swap},
 		{130 * time.Hour, 50 * time.Hour, "the statistics are reset", func() { m.run("SELECT pg_stat_reset()") }},
 		{48 * time.Hour, 30 * time.Hour, "VACUUM ANALYZE", func() { m.run("VACUUM ANALYZE messenger_inbox") }},
 		{37 * time.Hour, 9 * time.Hour, "the manager restarts", m.restart},
@@ -70,7 +69,7 @@ func (m *month) mustLoseNothing() {
 		before := m.now.Sub(begin)
 		m.traffic()
 		m.now = m.now.Add(monthStep)
-		for _, h := range happenings {
+		for _, h := range events {
 			if due(before, m.now.Sub(begin), h.first, h.every) {
 				h.happen()
 			}
@@ -79,9 +78,9 @@ func (m *month) mustLoseNothing() {
 			t.Fatalf("after %s: a false alarm: lost %+v, vanished %+v", m.now.Sub(begin), m.history.Lost, m.history.Vanished)
 		}
 	}
-	t.Logf("%d records were asked for, at least %d at a look", m.called, m.fewest)
+	t.Logf("%d canaries checked, at least %d per sample", m.checked, m.fewest)
 	if m.fewest < maxCanaries/2 {
-		t.Errorf("only %d records were asked for at a look: the watch was blind", m.fewest)
+		t.Errorf("only %d canaries were checked in one sample", m.fewest)
 	}
 	m.run("DELETE FROM messenger_inbox WHERE handled_at > " + m.literal(m.now.Add(-3*time.Hour)))
 	if m.watch(); m.history.Lost == nil {
@@ -89,7 +88,7 @@ func (m *month) mustLoseNothing() {
 	}
 }
 
-// due says whether a moment of first + n * every lies after one time and not after another.
+// due reports whether first + n*every lies in (after, until] for some n.
 func due(after, until, first, every time.Duration) bool {
 	return until >= first && (until-first)/every != (after-first)/every || (after < first && until >= first)
 }
@@ -100,11 +99,12 @@ func newMonth(t *testing.T, seed uint64, shape string) *month {
 	t.Logf("seed %d", seed)
 	m := &month{random: rand.New(rand.NewPCG(seed, 0)), server: server, fewest: maxCanaries}
 	t.Cleanup(func() { _ = m.server.Stop() })
-	m.guarded = &guarded{t: t, contract: contract, now: time.Date(2026, 3, 2, 0, 0, 0, 0, time.UTC), window: guardedWindow, period: applicationPurge, transports: declared}
+	m.steadyTable = &steadyTable{t: t, contract: contract, now: time.Date(2026, 3, 2, 0, 0, 0, 0, time.UTC),
+		window: steadyWindow, period: applicationPurge, transports: declared}
 	m.connect()
 	m.run(fmt.Sprintf(shape, "messenger_inbox"))
-	m.fill(m.now.Add(-guardedPeriod))
-	m.look()
+	m.fill(m.now.Add(-steadyPeriod))
+	m.sample()
 	return m
 }
 
@@ -114,15 +114,15 @@ func (m *month) connect() {
 	m.run("SET timezone = 'UTC'")
 }
 
-// watch looks once, and counts whom it asked for.
+// watch takes a sample and counts the canaries checked.
 func (m *month) watch() {
 	m.t.Helper()
 	asked := len(m.history.Canaries)
-	m.look()
-	m.called, m.fewest = m.called+asked, min(m.fewest, asked)
+	m.sample()
+	m.checked, m.fewest = m.checked+asked, min(m.fewest, asked)
 }
 
-// traffic has the shape of a day, and rests on Sundays.
+// traffic inserts one step's records: more in the daytime, and no records on Sundays.
 func (m *month) traffic() {
 	messages := 1 + m.random.IntN(4)
 	if hour := m.now.Hour(); hour >= 8 && hour < 20 {
@@ -139,25 +139,29 @@ func (m *month) traffic() {
 }
 
 func (m *month) prune() {
-	cutoff := m.now.Add(-guardedPeriod)
+	cutoff := m.now.Add(-steadyPeriod)
 	tag := must.Get(m.conn.Exec(m.t.Context(), "DELETE FROM messenger_inbox WHERE handled_at < "+m.literal(cutoff))).Or(m.t)
 	m.pruned, m.cutoffs = m.pruned+tag.RowsAffected(), []Cutoff{{Before: cutoff, Transports: declared}}
 }
 
-// renew gives some records of all ages the time of now, as a consumer does that writes its
-// proof with ON CONFLICT DO UPDATE.
+// renew sets some records of all ages to the current time, like ON CONFLICT DO UPDATE in a
+// consumer.
 func (m *month) renew() {
-	m.run(fmt.Sprintf("UPDATE messenger_inbox SET handled_at = %s WHERE hashtext(message_id) %% 40 = %d AND consumer = 'mail'", m.literal(m.now), m.random.IntN(40)))
+	m.run(fmt.Sprintf("UPDATE messenger_inbox SET handled_at = %s WHERE hashtext(message_id) %% 40 = %d AND "+
+		"consumer = 'mail'", m.literal(m.now), m.random.IntN(40)))
 }
 
 func (m *month) swap() {
-	m.run(`BEGIN; LOCK TABLE messenger_inbox; CREATE TABLE copy (LIKE messenger_inbox INCLUDING ALL); INSERT INTO copy SELECT * FROM messenger_inbox;
-		DROP TABLE messenger_inbox; ALTER TABLE copy RENAME TO messenger_inbox; ALTER INDEX copy_pkey RENAME TO messenger_inbox_pkey; COMMIT`)
+	m.run(`BEGIN; LOCK TABLE messenger_inbox; CREATE TABLE copy (LIKE messenger_inbox INCLUDING ALL);
+		INSERT INTO copy SELECT * FROM messenger_inbox;
+		DROP TABLE messenger_inbox; ALTER TABLE copy RENAME TO messenger_inbox;
+			ALTER INDEX copy_pkey RENAME TO messenger_inbox_pkey; COMMIT`)
 }
 
 func (m *month) burst() {
 	m.number++
-	m.run(fmt.Sprintf("INSERT INTO messenger_inbox SELECT 'orders', 'burst-%d-' || n, %s FROM generate_series(1, 10000) n", m.number, m.literal(m.now.Add(-time.Minute))))
+	m.run(fmt.Sprintf("INSERT INTO messenger_inbox SELECT 'orders', 'burst-%d-' || n, "+
+		"%s FROM generate_series(1, 10000) n", m.number, m.literal(m.now.Add(-time.Minute))))
 }
 
 // failover loses the newest eight minutes: the replica was cut off before they were written.
@@ -173,7 +177,7 @@ func (m *month) failover() {
 		m.handle(m.now)
 		m.now = m.now.Add(time.Minute)
 	}
-	m.watch() // the records of the last minutes are remembered, and lost
+	m.watch() // picks canaries that the replica lacks
 	_ = m.conn.Close(m.t.Context())
 	must.Succeed(m.t, m.server.Stop())
 	postgres.Execute(m.t, standby, "SELECT pg_promote()")

@@ -62,14 +62,14 @@ func TestAdvance_CountsOnlyDuplicatesAndRollbacks(t *testing.T) {
 		before := w.history
 		step.run()
 		postgres.FlushStatistics(t, conn)
-		after := w.look(0)
+		after := w.sample(0)
 		must.Equal(t, after.DuplicatesAndRollbacks-before.DuplicatesAndRollbacks, step.aborted, step.name)
 		must.Equal(t, after.Added-before.Added, step.added, step.name, "growth")
 	}
 }
 
 // renewWhere renews the matching records like a run whose scan started 20 minutes ago.
-func (g *guarded) renewWhere(condition string) {
+func (g *steadyTable) renewWhere(condition string) {
 	g.t.Helper()
 	scan := g.now.Add(-20 * time.Minute)
 	g.run(fmt.Sprintf(`UPDATE messenger_inbox SET handled_at = %s WHERE (consumer, message_id) IN (
@@ -77,24 +77,24 @@ func (g *guarded) renewWhere(condition string) {
 		g.literal(scan), g.literal(scan.Add(-6*time.Hour)), condition))
 }
 
-func (g *guarded) mustFindNothing() {
+func (g *steadyTable) mustFindNothing() {
 	g.t.Helper()
 	postgres.FlushStatistics(g.t, g.conn)
-	if history := g.look(); history.Lost != nil || history.Vanished != nil {
+	if history := g.sample(); history.Lost != nil || history.Vanished != nil {
 		g.t.Fatalf("lost %+v, vanished %+v", history.Lost, history.Vanished)
 	}
 }
 
 // forEachIndex runs a test on a table in its steady state, in a zone other than UTC.
-func forEachIndex(t *testing.T, test func(*testing.T, *guarded)) {
+func forEachIndex(t *testing.T, test func(*testing.T, *steadyTable)) {
 	t.Helper()
 	for name, columns := range indexes {
-		t.Run(name, func(t *testing.T) { test(t, guard(t, indexed(naiveShape, columns), "Asia/Tokyo")) })
+		t.Run(name, func(t *testing.T) { test(t, newSteadyTable(t, indexed(naiveShape, columns), "Asia/Tokyo")) })
 	}
 }
 
 func TestAdvance_RenewalIsNoLossOrPurge(t *testing.T) {
-	forEachIndex(t, func(t *testing.T, g *guarded) {
+	forEachIndex(t, func(t *testing.T, g *steadyTable) {
 		for range 3 {
 			g.renewWhere("true")
 			// A forget raises the delete counter in the same interval.
@@ -105,22 +105,22 @@ func TestAdvance_RenewalIsNoLossOrPurge(t *testing.T) {
 			g.mustFindNothing()
 		}
 		g.run("DELETE FROM messenger_inbox")
-		must.Equal(t, g.look().Lost != nil, true, "a real loss is found")
+		must.Equal(t, g.sample().Lost != nil, true, "a real loss is found")
 	})
 }
 
 func TestAdvance_RenewedCanaryDoesNotNarrowALoss(t *testing.T) {
-	forEachIndex(t, func(t *testing.T, g *guarded) {
+	forEachIndex(t, func(t *testing.T, g *steadyTable) {
 		g.renewWhere("message_id = '" + g.history.Canaries[0].ID + "'")
 		g.run("DELETE FROM messenger_inbox WHERE handled_at < " + g.literal(g.now.Add(-day)))
-		if lost := g.look().Lost; lost == nil || g.now.Sub(lost.From) != guardedWindow {
+		if lost := g.sample().Lost; lost == nil || g.now.Sub(lost.From) != steadyWindow {
 			t.Errorf("lost = %+v, want a loss from the start of the window", lost)
 		}
 	})
 }
 
 func TestAdvance_SymfonyGCIsNoLossOrPurge(t *testing.T) {
-	forEachIndex(t, func(_ *testing.T, g *guarded) {
+	forEachIndex(t, func(_ *testing.T, g *steadyTable) {
 		g.window = g.period // canaries reach the age at which the GC deletes
 		for run := range 12 {
 			g.pass(9 * time.Hour)
@@ -133,18 +133,18 @@ func TestAdvance_SymfonyGCIsNoLossOrPurge(t *testing.T) {
 }
 
 func TestMeasure_IgnoresLeases(t *testing.T) {
-	forEachIndex(t, func(t *testing.T, g *guarded) {
+	forEachIndex(t, func(t *testing.T, g *steadyTable) {
 		g.run(fmt.Sprintf("INSERT INTO messenger_inbox VALUES ('%[1]s', 'a', '-infinity'), ('%[1]s', 'b', '2100-01-01')",
 			lease.TransportName))
 		ages := must.Get(Measure(t.Context(), g.conn, g.contract, g.observed())).Or(t)
 		must.Equal(t, ages.OldestKey, Key{"orders", "1"}, "oldest record")
-		must.Equal(t, g.now.Sub(*ages.Oldest), guardedPeriod, "age of the oldest record")
+		must.Equal(t, g.now.Sub(*ages.Oldest), steadyPeriod, "age of the oldest record")
 		must.Equal(t, g.now.Sub(*ages.Newest), 10*time.Minute, "age of the newest record")
 	})
 }
 
 func TestReadTransports_RenewalIsNoWorkerActivity(t *testing.T) {
-	forEachIndex(t, func(t *testing.T, g *guarded) {
+	forEachIndex(t, func(t *testing.T, g *steadyTable) {
 		last := func() time.Time {
 			found := must.Get(ReadTransports(t.Context(), g.conn, g.contract, g.observed(), Names{Covered: declared})).Or(t)
 			return found.LastRecords["orders"]
@@ -159,9 +159,9 @@ func TestReadTransports_RenewalIsNoWorkerActivity(t *testing.T) {
 }
 
 func TestCheckCanaries_SurvivesChangeToUUID(t *testing.T) {
-	g := guard(t, naiveShape, "UTC")
+	g := newSteadyTable(t, naiveShape, "UTC")
 	g.run("ALTER TABLE messenger_inbox ALTER message_id TYPE uuid USING md5(message_id)::uuid")
-	must.Equal(t, g.look().Lost != nil, true, "the old ids are lost")
+	must.Equal(t, g.sample().Lost != nil, true, "the old ids are lost")
 	g.history.Lost = nil
 	g.mustFindNothing()
 }

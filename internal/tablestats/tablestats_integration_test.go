@@ -25,12 +25,12 @@ var contract = dbschema.Contract{
 	Transport: "consumer", MessageID: "message_id", ProcessedAt: "handled_at", TimeZone: "UTC",
 }
 
-// Autovacuum would recount the rows whenever it likes; the tests say when.
+// Autovacuum is off so that the tests control when rows are re-estimated.
 const table = `CREATE TABLE messenger_inbox (consumer varchar(190) NOT NULL, message_id varchar(190) NOT NULL,
 	handled_at timestamp(0) NOT NULL, PRIMARY KEY (consumer, message_id)) WITH (autovacuum_enabled = off);
 	CREATE INDEX ON messenger_inbox (handled_at)`
 
-// watched is a table, and the history of looks at it.
+// watched is a table with its sample history.
 type watched struct {
 	t        *testing.T
 	url      string
@@ -43,7 +43,7 @@ func watch(t *testing.T, statements string) *watched {
 	w := &watched{t: t, url: postgres.Shared(t).NewDatabase(t)}
 	w.operator = w.connect()
 	w.session(func(run func(string, ...any)) { run(statements) })
-	w.look(0)
+	w.sample(0)
 	return w
 }
 
@@ -52,20 +52,19 @@ func (w *watched) connect() *pgx.Conn {
 	return postgres.Connect(w.t, w.url)
 }
 
-// session runs statements in a session of their own, which reports to the statistics
-// when it ends.
+// session runs statements in a new session and closes it to flush its statistics.
 func (w *watched) session(statements func(run func(sql string, arguments ...any))) {
 	w.t.Helper()
 	conn := w.connect()
 	statements(func(sql string, arguments ...any) {
-		// The simple protocol takes several statements at once, and errors are part of the play.
+		// The simple protocol accepts multiple statements. Some statements are expected to fail.
 		_, _ = conn.Exec(w.t.Context(), sql, append([]any{pgx.QueryExecModeSimpleProtocol}, arguments...)...)
 	})
 	must.Succeed(w.t, conn.Close(w.t.Context()))
 	w.gone(conn.PgConn().PID())
 }
 
-// gone waits until the server has ended a session: only then are its numbers in.
+// gone waits until the backend has exited and flushed its statistics.
 func (w *watched) gone(pid uint32) {
 	w.t.Helper()
 	wait.Until(w.t, "the session ends", func() bool {
@@ -84,9 +83,9 @@ func (w *watched) observed() dbschema.Observed {
 	return must.Get(dbschema.Inspect(w.t.Context(), w.operator, contract)).Or(w.t)
 }
 
-// look adds a look to the history, as the reconciler does when the operator has
-// deleted so many rows.
-func (w *watched) look(pruned int64) *History {
+// sample adds a sample to the history. pruned is the total number of rows that the operator has
+// deleted.
+func (w *watched) sample(pruned int64) *History {
 	w.t.Helper()
 	ages := must.Get(Measure(w.t.Context(), w.operator, contract, w.observed())).Or(w.t)
 	var query CanaryQuery
@@ -100,19 +99,21 @@ func (w *watched) look(pruned int64) *History {
 	return w.history
 }
 
-func TestDeletionsByOthers(t *testing.T) {
-	w := watch(t, table+"; INSERT INTO messenger_inbox SELECT 'orders', n::text, now() AT TIME ZONE 'utc' - n * interval '1 hour' + interval '1 minute' FROM generate_series(0, 400) n")
+func TestAdvance_DetectsForeignDeletesOnRealTable(t *testing.T) {
+	w := watch(t,
+		table+"; INSERT INTO messenger_inbox SELECT 'orders', n::text, now() AT TIME ZONE 'utc' - n * interval '1 "+
+			"hour' + interval '1 minute' FROM generate_series(0, 400) n")
 	w.session(func(run func(string, ...any)) {
 		run("DELETE FROM messenger_inbox WHERE handled_at < now() AT TIME ZONE 'utc' - interval '14 days'")
 	})
-	history := w.look(64)
+	history := w.sample(64)
 	if history.ForeignDeletes != 0 || history.Vanished != nil {
 		t.Errorf("after the operator's own run: %d foreign deletions, vanished %+v", history.ForeignDeletes, history.Vanished)
 	}
 	w.session(func(run func(string, ...any)) {
 		run("DELETE FROM messenger_inbox WHERE handled_at < now() AT TIME ZONE 'utc' - interval '7 days'")
 	})
-	history = w.look(64)
+	history = w.sample(64)
 	if history.ForeignDeletes < 167 || history.ForeignDeletes > 169 {
 		t.Errorf("%d foreign deletions, want the 168 of the second week", history.ForeignDeletes)
 	}
@@ -122,12 +123,12 @@ func TestDeletionsByOthers(t *testing.T) {
 	w.session(func(run func(string, ...any)) {
 		run("DELETE FROM messenger_inbox WHERE handled_at < now() AT TIME ZONE 'utc' - interval '3 days'")
 	})
-	history = w.look(64)
+	history = w.sample(64)
 	if history.Vanished == nil || history.Vanished.Age < 7*day-2*time.Hour || history.Vanished.Age > 7*day+time.Hour {
 		t.Errorf("vanished = %+v, want records of a week", history.Vanished)
 	}
 	w.session(func(run func(string, ...any)) { run("TRUNCATE messenger_inbox") })
-	history = w.look(64)
+	history = w.sample(64)
 	if history.Vanished == nil || history.Vanished.Age > 3*day+time.Hour {
 		t.Errorf("after TRUNCATE vanished = %+v, want records of at most three days", history.Vanished)
 	}
@@ -158,7 +159,7 @@ func TestCounters_ReportSizesAndDeadRows(t *testing.T) {
 	}
 }
 
-// mustAddUp compares the sizes of the named indexes with that of all of them.
+// mustAddUp asserts that the sizes of the named indexes add up to IndexBytes.
 func mustAddUp(t *testing.T, c Counters, names ...string) {
 	t.Helper()
 	var found []string
@@ -171,8 +172,9 @@ func mustAddUp(t *testing.T, c Counters, names ...string) {
 	}
 }
 
-func TestPartitionsAreSummedUp(t *testing.T) {
-	w := watch(t, `CREATE TABLE messenger_inbox (consumer varchar(190) NOT NULL, message_id varchar(190) NOT NULL, handled_at timestamp(0) NOT NULL,
+func TestCounters_SumPartitions(t *testing.T) {
+	w := watch(t,
+		`CREATE TABLE messenger_inbox (consumer varchar(190) NOT NULL, message_id varchar(190) NOT NULL, handled_at timestamp(0) NOT NULL,
 		PRIMARY KEY (consumer, message_id)) PARTITION BY HASH (consumer, message_id);
 		CREATE INDEX ON messenger_inbox (handled_at);
 		CREATE TABLE part_0 PARTITION OF messenger_inbox FOR VALUES WITH (MODULUS 2, REMAINDER 0) WITH (autovacuum_enabled = off);
@@ -183,35 +185,41 @@ func TestPartitionsAreSummedUp(t *testing.T) {
 			run("INSERT INTO messenger_inbox VALUES ('orders', $1::text, now())", n+1)
 		}
 	})
-	history := w.look(0)
+	history := w.sample(0)
 	mustAddUp(t, history.Last, "messenger_inbox_handled_at_idx", "messenger_inbox_pkey")
 	if history.Last.Inserted != 1100 || history.Last.Live != 1000 || history.DuplicatesAndRollbacks != 100 {
 		t.Errorf("inserted %d, live %d, skips %d", history.Last.Inserted, history.Last.Live, history.DuplicatesAndRollbacks)
 	}
 }
 
-func TestWhatCannotBeFoundCheaplyIsNotRead(t *testing.T) {
+func TestMeasure_RequiresUsableIndex(t *testing.T) {
 	const (
-		keyed = `CREATE TABLE messenger_inbox (consumer varchar(190) NOT NULL, message_id varchar(190) NOT NULL, handled_at timestamptz NOT NULL, PRIMARY KEY (consumer, message_id)); `
+		keyed = `CREATE TABLE messenger_inbox (consumer varchar(190) NOT NULL, message_id varchar(190) NOT NULL,
+			handled_at timestamptz NOT NULL, PRIMARY KEY (consumer, message_id)); `
 		one   = `INSERT INTO messenger_inbox VALUES ('orders', '1', now()); `
 		never = `INSERT INTO messenger_inbox VALUES ('mail', '1', '-infinity'); `
 		many  = `INSERT INTO messenger_inbox SELECT 't' || n, '1', now() FROM generate_series(1, 1000) n; `
 	)
 	byTime, ofEach := `CREATE INDEX ON messenger_inbox (handled_at); `, `CREATE INDEX ON messenger_inbox (consumer, handled_at); `
 	for name, test := range map[string]struct {
-		statements   string
-		known, calls bool
+		statements    string
+		known, checks bool
 	}{
 		"no index":             {keyed + one, false, false},
 		"a BRIN index":         {keyed + one + `CREATE INDEX ON messenger_inbox USING brin (handled_at)`, false, false},
 		"an index on the time": {keyed + one + byTime, true, true},
-		"the index of Symfony": {keyed + one + ofEach, true, true},
-		"an index on the time, a record at -infinity":     {keyed + one + byTime + never, false, true},
-		"the index of Symfony, a record at -infinity":     {keyed + one + ofEach + never, false, true},
-		"the index of Symfony, a record of no transport":  {strings.NewReplacer(" NOT NULL", "", "PRIMARY KEY", "UNIQUE").Replace(keyed) + one + ofEach + `INSERT INTO messenger_inbox VALUES (NULL, '1', now())`, true, true},
-		"an index on the time, a thousand transports":     {keyed + one + byTime + many, true, true},
-		"the index of Symfony, a thousand transports":     {keyed + one + ofEach + many, false, true},
-		"the index of Symfony, nearly as many transports": {keyed + ofEach + many + `DELETE FROM messenger_inbox WHERE consumer = 't1'`, true, true},
+		"Symfony's index":      {keyed + one + ofEach, true, true},
+		"an index on the time, a record at -infinity": {keyed + one + byTime + never, false, true},
+		"Symfony's index, a record at -infinity":      {keyed + one + ofEach + never, false, true},
+		"Symfony's index, a record of no transport": {
+			strings.NewReplacer(" NOT NULL", "", "PRIMARY KEY", "UNIQUE").Replace(keyed) + one + ofEach +
+				`INSERT INTO messenger_inbox VALUES (NULL, '1', now())`, true, true,
+		},
+		"an index on the time, a thousand transports": {keyed + one + byTime + many, true, true},
+		"Symfony's index, a thousand transports":      {keyed + one + ofEach + many, false, true},
+		"Symfony's index, nearly as many transports": {
+			keyed + ofEach + many + `DELETE FROM messenger_inbox WHERE consumer = 't1'`, true, true,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := watch(t, test.statements)
@@ -219,14 +227,16 @@ func TestWhatCannotBeFoundCheaplyIsNotRead(t *testing.T) {
 			if ages.Known != test.known || (ages.Oldest != nil) != test.known {
 				t.Errorf("ages = %+v, want them known: %t", ages, test.known)
 			}
-			question := CanaryQuery{Now: time.Now(), Protected: time.Hour, Transports: []string{"orders"}}
-			must.Equal(t, must.Get(CheckCanaries(t.Context(), w.operator, contract, w.observed(), question)).Or(t).Known, test.calls, "canaries are called")
+			query := CanaryQuery{Now: time.Now(), Protected: time.Hour, Transports: []string{"orders"}}
+			must.Equal(t, must.Get(CheckCanaries(t.Context(), w.operator, contract, w.observed(), query)).Or(t).Known,
+				test.checks, "canaries checked")
 		})
 	}
 }
 
-func TestARoleThatMayOnlySelectSeesTheSameNumbers(t *testing.T) {
-	w := watch(t, table+"; INSERT INTO messenger_inbox SELECT 'orders', n::text, now() FROM generate_series(1, 100) n; ANALYZE messenger_inbox")
+func TestCounters_MatchForReadOnlyRole(t *testing.T) {
+	w := watch(t,
+		table+"; INSERT INTO messenger_inbox SELECT 'orders', n::text, now() FROM generate_series(1, 100) n; ANALYZE messenger_inbox")
 	role := postgres.NewRole(t, w.url, "GRANT SELECT ON messenger_inbox TO {role}")
 	want := w.counters()
 	postgres.Execute(t, w.operator, "SET ROLE "+role.Name)

@@ -45,12 +45,12 @@ func TakeInserted(ctx context.Context, on database.Beginner, contract dbschema.C
 		names = []string{allTransports}
 	}
 	statement, zone := fill(highestKeys, contract, observed), Zone(contract, observed)
-	return sample(ctx, on, contract, observed, func(tx pgx.Tx, look *Sample) error {
+	return timedSample(ctx, on, contract, observed, func(tx pgx.Tx, sample *Sample) error {
 		// With stale statistics, the planner would sort all records of a transport.
 		if _, err := tx.Exec(ctx, `SET LOCAL enable_sort = off`); err != nil {
 			return err
 		}
-		look.ranges = make(map[string]keyRange, len(names))
+		sample.ranges = make(map[string]keyRange, len(names))
 		for _, name := range names {
 			before, sampled := previous.ranges[name]
 			rows, err := tx.Query(ctx, statement, zone, sampledKeys, name, transports, before.floor)
@@ -58,11 +58,11 @@ func TakeInserted(ctx context.Context, on database.Beginner, contract dbschema.C
 				return err
 			}
 			var inserted []time.Time
-			if look.ranges[name], inserted, err = scanKeys(rows, before); err != nil {
+			if sample.ranges[name], inserted, err = scanKeys(rows, before); err != nil {
 				return err
 			}
 			if sampled {
-				look.Times = append(look.Times, inserted...)
+				sample.Times = append(sample.Times, inserted...)
 			}
 		}
 		return nil

@@ -49,8 +49,8 @@ func TestTakeInserted_RenewalsAreNoEvidence(t *testing.T) {
 					WHERE hashtext(message_id) & 3 = %[2]d AND handled_at < %[1]s - interval '1 day'`, start, run))
 				b.exec(fmt.Sprintf(`INSERT INTO messenger_inbox
 					SELECT 'orders', md5('%d-' || n), now() AT TIME ZONE 'UTC' FROM generate_series(1, %d) n`, run, test.inserts))
-				look := b.inserted(last)
-				state, last = state.Advance(last, look, handler, kept), look
+				sample := b.inserted(last)
+				state, last = state.Advance(last, sample, handler, kept), sample
 			}
 			must.Equal(t, state.Verdict, test.want, "verdict")
 			must.Equal(t, state.Fitting > 0, test.want == Verified, "evidence for the zone")

@@ -2,29 +2,28 @@ package writerclock
 
 import "time"
 
-// Verdict on the clock and the zone of the writers.
+// Verdict is the result of verifying the writers' clock and time zone.
 type Verdict string
 
 // Verdicts.
 const (
-	// Unverified means that too few records appeared between two looks.
+	// Unverified means that too few records appeared between two samples.
 	Unverified Verdict = "Unverified"
-	// Verified means that new records are dated as the mapping says.
+	// Verified means that new timestamps match the database clock in the declared zone.
 	Verified Verdict = "Verified"
-	// Contradicted means that new records are dated differently.
+	// Contradicted means that new timestamps deviate from the database clock.
 	Contradicted Verdict = "Contradicted"
 )
 
 const (
-	// enough is the number of looks with the same outcome that make a verdict, so that a record
-	// which a person wrote by hand does not.
-	enough = 3
-	// recovered is the number of looks without a deviation after which earlier deviations are
-	// forgotten.
-	recovered = 12
+	// minEvidence is the number of agreeing samples that a verdict requires, so that a single manual
+	// insert cannot decide it.
+	minEvidence = 3
+	// recoverySamples is the number of consecutive matching samples that clears earlier deviations.
+	recoverySamples = 12
 )
 
-// Subject is what the evidence is about. Evidence about another subject does not count.
+// Subject is the table and zone under verification. Evidence does not carry over between subjects.
 type Subject struct {
 	// Table identifies the table.
 	Table string
@@ -32,46 +31,46 @@ type Subject struct {
 	Zone string
 }
 
-// State is the result of all looks. A manager needs nothing else to continue after a restart.
+// State accumulates the evidence of all samples. It is sufficient to resume after a manager
+// restart.
 type State struct {
 	Subject
 	Verdict Verdict
-	// Fitting is the number of looks since the last deviation whose new records had the right
-	// dates. It stops counting when a higher number would not matter.
+	// Fitting counts the samples with correct timestamps since the last deviation, up to the number
+	// that a verdict requires.
 	Fitting int
-	// Deviating is the number of looks whose new records had wrong dates. It stops counting in
-	// the same way, and is 0 once the deviations are forgotten.
+	// Deviating counts the samples with wrong timestamps, up to the number that a verdict requires.
 	Deviating int
-	// Deviation of those records. If Scattered, they have no deviation in common, and the range
-	// contains all their deviations.
+	// Deviation is the range that explains all wrong timestamps. If there is no common range,
+	// Scattered is true and Deviation spans all their deviations.
 	Deviation Range
 	Scattered bool
-	// LastDeviation is when such a record last appeared.
+	// LastDeviation is when a wrong timestamp was last seen.
 	LastDeviation time.Time
-	// HoldUntil is the end of the time in which the table may have records that are dated too
-	// early, because they were written before the zone was corrected; zero: it has none. Misdated
-	// is how much too early.
+	// HoldUntil is when the last records written before a zone correction expire, or zero if there
+	// are no such records. Their timestamps may be early by up to Misdated.
 	HoldUntil time.Time
 	Misdated  time.Duration
 }
 
-// Begin returns the state for a new subject, without any evidence. If the mapping was not contradicted and has changed, the records written
-// until now may be read in another zone than they were written in. The state then has a margin until they have all expired. This also
-// holds for another table, to which they may have been copied: a database that moved. retention is how long a record is kept.
-func Begin(former *State, subject Subject, now time.Time, retention time.Duration) *State {
+// Begin returns the initial state for a subject. If the declared zone changed without having been
+// contradicted, existing records may now be read in the wrong zone, so the state keeps a margin
+// until they expire. The margin carries over to a different table, because the records may have
+// been copied.
+func Begin(previous *State, subject Subject, now time.Time, retention time.Duration) *State {
 	next := &State{Subject: subject, Verdict: Unverified}
-	if former == nil {
+	if previous == nil {
 		return next
 	}
-	next.HoldUntil, next.Misdated = former.HoldUntil, former.Misdated
-	if former.Verdict != Contradicted && former.Zone != subject.Zone {
+	next.HoldUntil, next.Misdated = previous.HoldUntil, previous.Misdated
+	if previous.Verdict != Contradicted && previous.Zone != subject.Zone {
 		next.hold(now.Add(retention), WidestDifference)
 	}
 	return next
 }
 
-// Advance adds the records that appeared between two looks. handler is the longest time from when
-// a record is dated until it is committed, retention is how long a record is kept.
+// Advance returns the state after evaluating the records inserted between two samples. handler is
+// the maximum delay between a record's timestamp and its commit.
 func (s State) Advance(before, after Sample, handler, retention time.Duration) *State {
 	found := compare(before, after, handler)
 	switch {
@@ -83,20 +82,20 @@ func (s State) Advance(before, after Sample, handler, retention time.Duration) *
 	return &s
 }
 
-// deviates says whether the look is evidence against the mapping. It is if all new records have
-// wrong dates. It also is if some dates are right and the others are all wrong by the same amount
-// as in earlier looks: then some of the writers are wrong. Wrong dates without a common deviation
-// beside right ones are no evidence, because somebody may import old records.
+// deviates reports whether the evidence counts against the declared zone: either no timestamp is
+// correct, or the wrong timestamps share the deviation of earlier samples, which indicates that
+// some writers are misconfigured. Scattered timestamps among correct ones are ignored, because they
+// may come from an import of old records.
 func (s State) deviates(found evidence) bool {
-	if found.off == 0 || found.fitting == 0 {
-		return found.off > 0
+	if found.deviating == 0 || found.fitting == 0 {
+		return found.deviating > 0
 	}
-	_, same := s.Deviation.meet(found.common)
+	_, same := s.Deviation.intersect(found.common)
 	return found.agree && (s.Deviating == 0 || same && !s.Scattered)
 }
 
 func (s *State) deviated(found evidence, now time.Time, retention time.Duration) {
-	common, same := s.Deviation.meet(found.common)
+	common, same := s.Deviation.intersect(found.common)
 	switch {
 	case s.Deviating == 0 && found.agree:
 		s.Deviation, s.Scattered = found.common, false
@@ -107,11 +106,11 @@ func (s *State) deviated(found evidence, now time.Time, retention time.Duration)
 	default:
 		s.Deviation, s.Scattered = s.Deviation.hull(found.farthest), true
 	}
-	s.Fitting, s.Deviating, s.LastDeviation = 0, min(s.Deviating+1, enough), now
-	if s.Deviating < enough {
+	s.Fitting, s.Deviating, s.LastDeviation = 0, min(s.Deviating+1, minEvidence), now
+	if s.Deviating < minEvidence {
 		return
 	}
-	if s.Verdict == Verified { // if the mapping follows the writers, it is wrong for what they wrote before
+	if s.Verdict == Verified { // declaring the writers' new zone would misread their older records
 		s.hold(now.Add(retention), WidestDifference)
 	}
 	s.Verdict = Contradicted
@@ -119,23 +118,23 @@ func (s *State) deviated(found evidence, now time.Time, retention time.Duration)
 
 func (s *State) fitted(retention time.Duration) {
 	if s.Deviating == 0 {
-		if s.Fitting = min(s.Fitting+1, enough); s.Fitting == enough {
+		if s.Fitting = min(s.Fitting+1, minEvidence); s.Fitting == minEvidence {
 			s.Verdict = Verified
 		}
 		return
 	}
-	if s.Fitting++; s.Fitting < recovered {
+	if s.Fitting++; s.Fitting < recoverySamples {
 		return
 	}
 	if s.Verdict == Contradicted && s.Deviation.Least < 0 {
 		s.hold(s.LastDeviation.Add(retention), max(WidestDifference, (-s.Deviation.Least).Truncate(time.Hour)+time.Hour))
 	}
-	s.Verdict, s.Fitting, s.Deviating = Verified, enough, 0
+	s.Verdict, s.Fitting, s.Deviating = Verified, minEvidence, 0
 	s.Deviation, s.Scattered, s.LastDeviation = Range{}, false, time.Time{}
 }
 
-// hold remembers that the table has records that are dated too early by misdated. A margin of the
-// same length delays their expiry, so they are all gone that much later than expired.
+// hold records that timestamps may be early by misdated. The margin delays deletion by the same
+// amount, so the hold lasts that long past expired.
 func (s *State) hold(expired time.Time, misdated time.Duration) {
 	s.Misdated = max(s.Misdated, misdated)
 	if until := expired.Add(s.Misdated); until.After(s.HoldUntil) {
@@ -143,9 +142,9 @@ func (s *State) hold(expired time.Time, misdated time.Duration) {
 	}
 }
 
-// Margin is how much longer than the retention records are kept, because they may be dated too
-// early. This also holds for a column with time zone: a text without an offset, as Doctrine's type datetime writes it, is read in
-// the time zone of the session.
+// Margin returns the extra retention that compensates for possibly early timestamps. It also
+// applies to timestamptz columns, because Doctrine's datetime type writes no offset and PostgreSQL
+// then assumes the session's time zone.
 func (s State) Margin(now time.Time) time.Duration {
 	var margin time.Duration
 	if s.Verdict != Verified {

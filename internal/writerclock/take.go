@@ -15,17 +15,17 @@ import (
 // newest is how many records Take reads.
 const newest = 64
 
-// lookTimeout limits each statement of a look.
-const lookTimeout = 2 * time.Second
+// sampleTimeout limits each statement of a sample.
+const sampleTimeout = 2 * time.Second
 
-// Possible reports whether Take is cheap: it needs a btree index on the time, or the one that Symfony makes, to find the newest
-// records. Without one they could be anywhere in the table.
+// Possible reports whether Take can avoid a table scan, which requires Symfony's index or a btree
+// on the timestamp.
 func Possible(contract dbschema.Contract, observed dbschema.Observed) bool {
-	_, ofEach := observed.TransportIndex(contract)
-	return ordered(contract, observed) || ofEach
+	_, found := observed.TransportIndex(contract)
+	return ordered(contract, observed) || found
 }
 
-// ordered says whether an index returns the records of all transports together in the order of time.
+// ordered reports whether an index sorts all records by time, across transports.
 func ordered(contract dbschema.Contract, observed dbschema.Observed) bool {
 	_, found := observed.TimestampIndex(contract)
 	return found
@@ -44,57 +44,59 @@ func Zone(contract dbschema.Contract, observed dbschema.Observed) string {
 	}
 }
 
-// Transports says whose records a look reads.
+// Transports selects the records that Take reads.
 type Transports struct {
-	// Reserved ones are left out: the operator writes their records itself.
+	// Reserved transports are excluded, because the operator writes their records.
 	Reserved []string
-	// Declared ones are read one by one where the table has only Symfony's index.
+	// Declared transports are read individually if the table has only Symfony's index.
 	Declared []string
 }
 
 // Take reads the times of the newest records, for Ahead. It needs SELECT on the table.
-func Take(ctx context.Context, on database.Beginner, contract dbschema.Contract, observed dbschema.Observed, transports Transports) (Sample, error) {
-	statement, names := ofAll, transports.Reserved
+func Take(
+	ctx context.Context, on database.Beginner, contract dbschema.Contract, observed dbschema.Observed, transports Transports,
+) (Sample, error) {
+	statement, names := newestSQL, transports.Reserved
 	if !ordered(contract, observed) {
-		statement, names = ofEach, transports.Declared
+		statement, names = newestPerTransportSQL, transports.Declared
 	}
-	return sample(ctx, on, contract, observed, func(tx pgx.Tx, look *Sample) error {
+	return timedSample(ctx, on, contract, observed, func(tx pgx.Tx, sample *Sample) error {
 		rows, err := tx.Query(ctx, fill(statement, contract, observed), Zone(contract, observed), newest, names)
 		if err != nil {
 			return err
 		}
-		look.Times, err = pgx.CollectRows(rows, pgx.RowTo[time.Time])
+		sample.Times, err = pgx.CollectRows(rows, pgx.RowTo[time.Time])
 		return err
 	})
 }
 
-// sample calls read between two readings of the database's clock.
-func sample(ctx context.Context, on database.Beginner, contract dbschema.Contract, observed dbschema.Observed,
+// timedSample calls read between two readings of the database's clock.
+func timedSample(ctx context.Context, on database.Beginner, contract dbschema.Contract, observed dbschema.Observed,
 	read func(pgx.Tx, *Sample) error,
 ) (Sample, error) {
-	var look Sample
-	limits := database.Limits{StatementTimeout: lookTimeout, LockTimeout: lookTimeout / 2}
+	var sample Sample
+	limits := database.Limits{StatementTimeout: sampleTimeout, LockTimeout: sampleTimeout / 2}
 	err := limits.Read(ctx, on, func(tx pgx.Tx) error {
-		if err := tx.QueryRow(ctx, `SELECT clock_timestamp()`).Scan(&look.Start); err != nil {
+		if err := tx.QueryRow(ctx, `SELECT clock_timestamp()`).Scan(&sample.Start); err != nil {
 			return err
 		}
-		if err := read(tx, &look); err != nil {
+		if err := read(tx, &sample); err != nil {
 			return err
 		}
-		return look.end(ctx, tx, Zone(contract, observed))
+		return sample.end(ctx, tx, Zone(contract, observed))
 	})
 	if err != nil {
 		return Sample{}, fmt.Errorf("reading the newest records of %s.%s: %w", contract.Schema, contract.Table, err)
 	}
-	return look, nil
+	return sample, nil
 }
 
 // The times of the newest $2 records: of all transports except $3, and of the transports $3.
 const (
-	ofAll = `SELECT {instant} FROM {table}
+	newestSQL = `SELECT {instant} FROM {table}
 		WHERE {time} > '-infinity' AND {time} < 'infinity' AND {transport} <> ALL ($3::text[])
 		ORDER BY {time} DESC LIMIT $2::bigint`
-	ofEach = `SELECT at FROM unnest($3::{type}[]) AS name, LATERAL (
+	newestPerTransportSQL = `SELECT at FROM unnest($3::{type}[]) AS name, LATERAL (
 			SELECT {instant} AS at FROM {table} WHERE {transport} = name AND {time} > '-infinity' AND {time} < 'infinity'
 			ORDER BY {time} DESC LIMIT $2::bigint) AS newest
 		ORDER BY at DESC LIMIT $2::bigint`
@@ -113,12 +115,14 @@ func fill(statement string, contract dbschema.Contract, observed dbschema.Observ
 	).Replace(statement)
 }
 
-// end reads the database's clock again, and whether the zone's clock is put forward or back near
-// the look.
+// endSQL returns the time and whether the UTC offset of zone $1 changes within $2 of it.
+const endSQL = `SELECT clock_timestamp(), count(DISTINCT moment AT TIME ZONE $1::text - moment AT TIME ZONE 'UTC') > 1
+		FROM generate_series(clock_timestamp() - $2::interval, clock_timestamp() + $2::interval, $2::interval) AS moment`
+
+// end sets End and NearTransition.
 func (l *Sample) end(ctx context.Context, tx pgx.Tx, zone string) error {
 	if zone == "" {
 		zone = "UTC"
 	}
-	return tx.QueryRow(ctx, `SELECT clock_timestamp(), count(DISTINCT moment AT TIME ZONE $1::text - moment AT TIME ZONE 'UTC') > 1
-		FROM generate_series(clock_timestamp() - $2::interval, clock_timestamp() + $2::interval, $2::interval) AS moment`, zone, WidestDifference).Scan(&l.End, &l.Turning)
+	return tx.QueryRow(ctx, endSQL, zone, WidestDifference).Scan(&l.End, &l.NearTransition)
 }

@@ -5,16 +5,16 @@ import (
 	_ "time/tzdata" // The operator's image has no time zone database of its own.
 )
 
-// goodClock is how much clocks may differ that are synchronised.
-const goodClock = 2 * time.Minute
+// syncedClockSkew is the maximum skew between synchronized clocks.
+const syncedClockSkew = 2 * time.Minute
 
-// Offset is the deviation as one number. If a difference of two time zones explains the range with
-// well synchronised clocks, it is that difference (the one in whole hours first), and ofZones is
-// true. Otherwise it is the middle of the range, rounded to a minute.
+// Offset reduces the range to one value. If a time zone difference explains the range, Offset
+// returns that difference, preferring whole hours, and ofZones is true. Otherwise it returns the
+// midpoint, rounded to a minute.
 func (r Range) Offset() (offset time.Duration, ofZones bool) {
-	good := Range{r.Least + clockSlack - goodClock, r.Most - clockSlack + goodClock}
+	good := Range{r.Least + clockSlack - syncedClockSkew, r.Most - clockSlack + syncedClockSkew}
 	middle := r.Least + (r.Most-r.Least)/2
-	for _, grain := range []time.Duration{time.Hour, 30 * time.Minute, finestZone} {
+	for _, grain := range []time.Duration{time.Hour, 30 * time.Minute, minZoneStep} {
 		if zones := middle.Round(grain); good.contains(zones) && zones.Abs() <= WidestDifference && zones != 0 {
 			return zones, true
 		}
@@ -25,19 +25,24 @@ func (r Range) Offset() (offset time.Duration, ofZones bool) {
 // maxZones is how many zones are suggested at most.
 const maxZones = 3
 
-// usual are the zones to suggest; of zones with the same offset, the more likely ones come first.
-var usual = []string{
-	"UTC", "Europe/Rome", "Europe/Paris", "Europe/Berlin", "Europe/London", "Europe/Lisbon", "Europe/Athens", "Europe/Kyiv", "Europe/Istanbul",
+// commonZones lists the zones to suggest. Among zones with the same offset, the most likely comes
+// first.
+var commonZones = []string{
+	"UTC", "Europe/Rome", "Europe/Paris", "Europe/Berlin", "Europe/London", "Europe/Lisbon", "Europe/Athens",
+	"Europe/Kyiv", "Europe/Istanbul",
 	"Europe/Moscow", "Africa/Cairo", "Africa/Lagos", "Africa/Johannesburg", "Africa/Nairobi",
-	"Asia/Dubai", "Asia/Tehran", "Asia/Kabul", "Asia/Karachi", "Asia/Kolkata", "Asia/Kathmandu", "Asia/Dhaka", "Asia/Yangon", "Asia/Bangkok",
+	"Asia/Dubai", "Asia/Tehran", "Asia/Kabul", "Asia/Karachi", "Asia/Kolkata", "Asia/Kathmandu", "Asia/Dhaka",
+	"Asia/Yangon", "Asia/Bangkok",
 	"Asia/Jakarta", "Asia/Shanghai", "Asia/Singapore", "Asia/Tokyo", "Asia/Seoul",
-	"Australia/Perth", "Australia/Adelaide", "Australia/Darwin", "Australia/Brisbane", "Australia/Sydney", "Pacific/Auckland", "Pacific/Honolulu",
-	"America/Anchorage", "America/Los_Angeles", "America/Phoenix", "America/Denver", "America/Mexico_City", "America/Chicago", "America/Bogota", "America/New_York", "America/Toronto",
+	"Australia/Perth", "Australia/Adelaide", "Australia/Darwin", "Australia/Brisbane", "Australia/Sydney",
+	"Pacific/Auckland", "Pacific/Honolulu",
+	"America/Anchorage", "America/Los_Angeles", "America/Phoenix", "America/Denver", "America/Mexico_City",
+	"America/Chicago", "America/Bogota", "America/New_York", "America/Toronto",
 	"America/Caracas", "America/Halifax", "America/St_Johns", "America/Sao_Paulo", "America/Argentina/Buenos_Aires",
 }
 
-// FittingZones are zones in which the records would have the right dates at that moment, if read
-// in zone they deviate by the offset. Empty when zone is unknown.
+// FittingZones returns common zones whose UTC offset at the given time differs from zone's by
+// offset. It returns nil if zone is unknown.
 func FittingZones(zone string, offset time.Duration, at time.Time) []string {
 	mapped, err := time.LoadLocation(zone)
 	if err != nil {
@@ -46,7 +51,7 @@ func FittingZones(zone string, offset time.Duration, at time.Time) []string {
 	_, seconds := at.In(mapped).Zone()
 	wanted := seconds + int(offset/time.Second)
 	var fitting []string
-	for _, name := range usual {
+	for _, name := range commonZones {
 		location, err := time.LoadLocation(name)
 		if err != nil {
 			continue // a database of zones that is older than the list

@@ -25,7 +25,7 @@ var elsewhere = map[string]string{
 	"kubectl apply --server-side -f dist/install.yaml":                                    "TestAPodPrunesWhatExpiredAndReportsIt",
 	"kubectl -n messaging-inbox-system rollout status deployment/messaging-inbox-manager": "TestAPodPrunesWhatExpiredAndReportsIt",
 	"kubectl delete -f dist/install.yaml":                                                 "TestTheTutorialLeadsToAPrunedTable",
-	`inbox grants -f inbox.yaml --handler-role=shop | psql "$DATABASE_URL"`:               "TestUnderTheLeastRightsEverythingWorks",
+	`inbox grants -f inbox.yaml --handler-role=shop | psql "$DATABASE_URL"`:               "TestSQL_GrantsSufficientPrivileges",
 	"kubectl apply --server-side -f inbox.yaml":                                           "TestApplyingTheSameAgainChangesNothing",
 	"kubectl -n shop wait --for=condition=Ready inbox/orders --timeout=5m":                "TestWorkersWaitUntilTheirInboxIsReady",
 	"kubectl inbox status orders -n team-1":                                               "TestThePluginPrunesDrillsAndPauses",
