@@ -75,7 +75,8 @@ func lockHolder(ctx context.Context, conn *pgx.Conn, key int64) (string, error) 
 func tableLockHolder(ctx context.Context, conn *pgx.Conn, c Contract) (string, error) {
 	return describeSession(ctx, conn, "SELECT "+sessionDescription+
 		` AND l.pid IS DISTINCT FROM pg_backend_pid() AND l.relation = to_regclass($1)
-		AND l.mode IN ('ShareUpdateExclusiveLock', 'ShareLock', 'ShareRowExclusiveLock', 'ExclusiveLock', 'AccessExclusiveLock') LIMIT 1`, c.qualifiedTable())
+		AND l.mode IN ('ShareUpdateExclusiveLock', 'ShareLock', 'ShareRowExclusiveLock', 'ExclusiveLock', 'AccessExclusiveLock')
+		LIMIT 1`, c.qualifiedTable())
 }
 
 func describeSession(ctx context.Context, conn *pgx.Conn, query string, arguments ...any) (string, error) {

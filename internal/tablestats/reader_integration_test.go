@@ -104,7 +104,8 @@ func (b *twin) assertIndexesAgree() {
 func (b *twin) change(random *rand.Rand) {
 	b.Helper()
 	postgres.Execute(b, b.conn,
-		fmt.Sprintf(`INSERT INTO messenger_inbox SELECT (ARRAY['a', 'a', 'a', 'a', 'a', 'a', 'b', 'b', 'c', 'd', 'e', 'f', 'messaginginbox.lease'])[1 + abs(hashint4(n)) %% 13], n::text,
+		fmt.Sprintf(`INSERT INTO messenger_inbox
+		SELECT (ARRAY['a', 'a', 'a', 'a', 'a', 'a', 'b', 'b', 'c', 'd', 'e', 'f', 'messaginginbox.lease'])[1 + abs(hashint4(n)) %% 13], n::text,
 		timestamp '2026-03-02 21:00' - n %% 7200 * interval '1 minute' - n / 7200 * interval '1 second'
 			FROM generate_series(%[1]d, %[1]d + %[2]d) n ON CONFLICT DO NOTHING`, random.IntN(50_000), random.IntN(1000)),
 		fmt.Sprintf(`DELETE FROM messenger_inbox WHERE abs(hashtext(message_id)) %% 20 = %d OR consumer = '%c'`,
@@ -120,7 +121,8 @@ func TestSample_ReadsBoundedPages(t *testing.T) {
 			pagesOf := func(records int) int64 {
 				w.session(func(run func(string, ...any)) {
 					run("TRUNCATE messenger_inbox")
-					run(fmt.Sprintf(`INSERT INTO messenger_inbox SELECT (ARRAY['orders', 'orders', 'orders', 'mail', 'payments'])[1 + n %% 5], md5(n::text),
+					run(fmt.Sprintf(`INSERT INTO messenger_inbox
+						SELECT (ARRAY['orders', 'orders', 'orders', 'mail', 'payments'])[1 + n %% 5], md5(n::text),
 						now() - n * interval '90 hours' / %[1]d FROM generate_series(1, %[1]d) n`, records))
 					run("VACUUM ANALYZE messenger_inbox")
 				})
