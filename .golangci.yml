@@ -31,7 +31,7 @@ linters:
     - wastedassign
   settings:
     depguard:
-      # Imports run downwards only: main, internal/cli, controllers, internal/assessment,
+      # Imports run downwards only: internal/cli, internal/operator, controllers, internal/assessment,
       # then what decides about PostgreSQL, then internal/database.
       rules:
         no-kubernetes:

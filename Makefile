@@ -82,7 +82,6 @@ check: fmt-check check-generated vet lint unit coverage check-licences ## Run wh
 .PHONY: unit
 unit: ## Run the unit tests of every module.
 	$(call in_each_module,go test $$([ $$module = . ] || echo -count=1) ./...) # the cache does not see files outside a module
-	go test -tags operator_image -run TestImage ./internal/manifest
 
 .PHONY: coverage
 coverage: ## Fail unless the tests cover every statement of the redelivery window.
@@ -196,14 +195,13 @@ lint: ## Run golangci-lint on every module.
 .PHONY: build
 build: ## Build bin/inbox, the command line.
 	@[ -e bin/inbox ] || echo "compiling bin/inbox: the first time this takes some minutes"
-	$(build) -o bin/inbox .
+	$(build) -o bin/inbox ./cmd/inbox
 
-# The image's build leaves out what a cluster never asks for (internal/manifest/validator_image.go).
-# The Dockerfile calls this very target, so that both images run the same program.
+# The operator binary. The Dockerfile uses this target too, so both images contain the same binary.
 ARCHITECTURE = $(shell go env GOARCH)
 
 bin/image/%/inbox: FORCE
-	GOOS=linux GOARCH=$* $(build) -tags operator_image -o $@ .
+	GOOS=linux GOARCH=$* $(build) -o $@ .
 
 .PRECIOUS: bin/image/%/inbox
 .PHONY: FORCE
@@ -263,7 +261,7 @@ docker-image: ## Build the image IMG with Docker (or CONTAINER_TOOL), for this m
 RELEASED_PLATFORMS = linux_amd64 linux_arm64 darwin_amd64 darwin_arm64 windows_amd64
 
 bin/release/%: FORCE
-	GOOS=$(firstword $(subst _, ,$*)) GOARCH=$(lastword $(subst _, ,$*)) $(build) -o $@/inbox$(if $(findstring windows,$*),.exe) .
+	GOOS=$(firstword $(subst _, ,$*)) GOARCH=$(lastword $(subst _, ,$*)) $(build) -o $@/inbox$(if $(findstring windows,$*),.exe) ./cmd/inbox
 
 .PHONY: check-release
 check-release:

@@ -1,11 +1,10 @@
-// Command inbox is the messaging inbox operator and its command line. Under the file name
-// kubectl-inbox it is a kubectl plugin.
+// Command operator runs the manager and its Jobs in a cluster. The CLI is in cmd/inbox.
 package main
 
 import (
 	"os"
 
-	"github.com/messaginginbox/operator/internal/cli"
+	"github.com/messaginginbox/operator/internal/operator"
 )
 
-func main() { os.Exit(cli.Main(os.Args)) }
+func main() { os.Exit(operator.Main(os.Args[1:])) }

@@ -72,7 +72,7 @@ secrets:
 # may create one. With namespaced only where the release installs the definition (crd.install).
 aggregatedRoles: true
 
-# Arguments for the manager, such as --denied-cidrs=169.254.0.0/16: docs/reference/inbox_manager.md.
+# Arguments for the manager, such as --denied-cidrs=169.254.0.0/16: docs/reference/inbox-operator_manager.md.
 extraArgs: []
 # Environment variables for the manager, as in a pod. With a proxy, except the API server and what is in the cluster;
 # Kubernetes fills in the address:

@@ -14,7 +14,7 @@ import (
 
 func TestTheFirstLookShowsWhatTheOperatorDecides(t *testing.T) {
 	programs := t.TempDir()
-	build := exec.CommandContext(t.Context(), "go", "build", "-o", filepath.Join(programs, "inbox"), ".")
+	build := exec.CommandContext(t.Context(), "go", "build", "-o", filepath.Join(programs, "inbox"), "./cmd/inbox")
 	build.Dir = "../.."
 	if output, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, output)

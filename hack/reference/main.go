@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra/doc"
 
 	"github.com/messaginginbox/operator/internal/cli"
+	"github.com/messaginginbox/operator/internal/operator"
 )
 
 func main() {
@@ -34,12 +35,12 @@ func run(arguments []string) error {
 	if err := os.MkdirAll(directory, 0o755); err != nil {
 		return fmt.Errorf("making the directory: %w", err)
 	}
-	for _, program := range []string{"inbox", "kubectl-inbox"} {
-		command := cli.NewCommand([]string{program})
+	roots := []*cobra.Command{cli.NewRootCommand(), cli.NewCommand([]string{"kubectl-inbox"}), operator.NewCommand()}
+	for _, command := range roots {
 		command.InitDefaultCompletionCmd()
 		describe(command)
 		if err := doc.GenMarkdownTree(command, directory); err != nil {
-			return fmt.Errorf("writing the pages of %s: %w", program, err)
+			return fmt.Errorf("writing the pages of %s: %w", command.Name(), err)
 		}
 	}
 	return nil

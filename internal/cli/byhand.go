@@ -14,6 +14,7 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/controllers"
+	"github.com/messaginginbox/operator/internal/jobrun"
 )
 
 // pollInterval is how often a Job that is waited for is looked at.
@@ -128,14 +129,14 @@ func (b *byHand) ranOut(ctx context.Context, kube client.Reader, job *batchv1.Jo
 	if reason != "" {
 		message += " " + reason
 	}
-	return &exitError{code: exitTimeLimit, err: errors.New(message)}
+	return &jobrun.ExitError{Code: exitTimeLimit, Err: errors.New(message)}
 }
 
 // withCode gives a refusal its exit code.
 func withCode(err error, refused int) error {
 	var refusal *controllers.Refusal
 	if errors.As(err, &refusal) {
-		return &exitError{code: refused, err: fmt.Errorf("refused: %w", err)}
+		return &jobrun.ExitError{Code: refused, Err: fmt.Errorf("refused: %w", err)}
 	}
 	return err
 }

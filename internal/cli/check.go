@@ -137,7 +137,7 @@ func printChecks(out io.Writer, format string, checks []checkReport) error {
 		return err
 	}
 	if !allReady {
-		return &exitError{code: exitFailure, err: errors.New("the condition Ready would not be True")}
+		return errors.New("the condition Ready would not be True")
 	}
 	return nil
 }

@@ -13,6 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/operator"
 )
 
 // cluster is how a command finds the cluster: by kubectl's own flags, kubeconfig files and
@@ -69,7 +70,7 @@ func (c *cluster) connect() (*connection, error) {
 	if err != nil {
 		return nil, fmt.Errorf("finding the namespace: %w", err)
 	}
-	scheme, err := newScheme()
+	scheme, err := operator.NewScheme()
 	if err != nil {
 		return nil, err
 	}

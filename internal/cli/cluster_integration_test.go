@@ -20,6 +20,7 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/manifest"
+	"github.com/messaginginbox/operator/internal/operator"
 	"github.com/messaginginbox/operator/test/apiserver"
 	"github.com/messaginginbox/operator/test/must"
 )
@@ -50,7 +51,7 @@ func startAPIServer() {
 	if s.err = os.WriteFile(s.kubeconfig, s.environment.KubeConfig, 0o600); s.err != nil {
 		return
 	}
-	scheme, err := newScheme()
+	scheme, err := operator.NewScheme()
 	if err != nil {
 		s.err = err
 		return

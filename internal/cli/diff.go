@@ -113,7 +113,7 @@ func (f *diffFlags) run(files []string, out io.Writer) error {
 		return err
 	}
 	if len(judged.Drift) > 0 {
-		return &exitError{code: exitFailure, err: errors.New("the manifest does not agree with the configuration: " + nextStep(judged.Drift))}
+		return errors.New("the manifest does not agree with the configuration: " + nextStep(judged.Drift))
 	}
 	return nil
 }

@@ -69,9 +69,13 @@ func (d *drillFlags) run(command *cobra.Command) error {
 	defer stop()
 	report := jobrun.Drill(ctx, table, jobconfig.ProcessEnv())
 	if d.output == outputJSON {
-		return errors.Join(publish(command.OutOrStdout(), "", report), drillError(report, d.output))
+		return errors.Join(jobrun.Publish(command.OutOrStdout(), "", report), jobrun.DrillError(report))
 	}
-	return errors.Join(printDrill(command.OutOrStdout(), report), drillError(report, d.output))
+	err := jobrun.DrillError(report)
+	if err != nil { // The table already shows the message.
+		err = &jobrun.ExitError{Code: jobrun.ExitCode(err), Err: fmt.Errorf("the drill ended: %s (%s)", report.Result, report.Reason)}
+	}
+	return errors.Join(printDrill(command.OutOrStdout(), report), err)
 }
 
 func printDrill(out io.Writer, report drill.Report) error {
@@ -95,22 +99,4 @@ func printDrill(out io.Writer, report drill.Report) error {
 		return fmt.Errorf("printing the drill: %w", err)
 	}
 	return nil
-}
-
-// drillError maps a report to an error with an exit code. It does not repeat a message that the
-// table has shown.
-func drillError(report drill.Report, format string) error {
-	code, text := exitFailure, report.Message
-	switch report.Result {
-	case drill.ResultProven:
-		return nil
-	case drill.ResultBroken:
-		code, text = exitBroken, "the contract is broken: "+report.Message
-	case drill.ResultNotTried:
-		code = exitNotTried
-	}
-	if format == outputTable {
-		text = fmt.Sprintf("the drill ended: %s (%s)", report.Result, report.Reason)
-	}
-	return &exitError{code: code, err: errors.New(text)}
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/controllers"
 	"github.com/messaginginbox/operator/internal/drill"
+	"github.com/messaginginbox/operator/internal/jobrun"
 	"github.com/messaginginbox/operator/internal/screen"
 )
 
@@ -69,10 +70,10 @@ func verdictOfDrill(status *v1alpha1.DrillStatus) error {
 	case v1alpha1.DrillProven:
 		return nil
 	case v1alpha1.DrillBroken:
-		return &exitError{code: exitBroken, err: fmt.Errorf("the contract is broken (%s): %s", status.Reason, status.Message)}
+		return &jobrun.ExitError{Code: exitBroken, Err: fmt.Errorf("the contract is broken (%s): %s", status.Reason, status.Message)}
 	case v1alpha1.DrillNotTried:
-		return &exitError{code: exitNotTried, err: fmt.Errorf("the contract could not be tried (%s): %s", status.Reason, status.Message)}
+		return &jobrun.ExitError{Code: exitNotTried, Err: fmt.Errorf("the contract could not be tried (%s): %s", status.Reason, status.Message)}
 	default:
-		return &exitError{code: exitFailure, err: fmt.Errorf("the drill (Job %s) failed: %s", status.Job, status.Message)}
+		return &jobrun.ExitError{Code: exitFailure, Err: fmt.Errorf("the drill (Job %s) failed: %s", status.Job, status.Message)}
 	}
 }

@@ -1,48 +1,36 @@
 package cli
 
 import (
-	"errors"
+	"context"
 	"fmt"
 	"os"
+	"os/signal"
 	"strconv"
 	"strings"
+	"syscall"
 
+	"github.com/messaginginbox/operator/internal/jobrun"
 	"github.com/messaginginbox/operator/internal/messenger"
-	"github.com/messaginginbox/operator/internal/tracing"
 )
 
 // Exit codes of the commands.
 const (
-	exitDone      = 0
-	exitFailure   = 1 // an error, also in the usage; and the no of a command that answers yes or no
-	exitTimeLimit = 3 // stopped by its time limit, or asked to stop, with work left
-	exitRefused   = 4 // refused to start: trying again would be refused again
-
-	exitNotTried = exitTimeLimit // the drill could not be tried to its end: a lock, another drill, no privilege
-	exitBroken   = exitRefused   // the drill found the contract broken: trying again would end the same way
+	exitDone      = jobrun.ExitDone
+	exitFailure   = jobrun.ExitFailure
+	exitTimeLimit = jobrun.ExitTimeLimit
+	exitRefused   = jobrun.ExitRefused
+	exitNotTried  = jobrun.ExitNotTried
+	exitBroken    = jobrun.ExitBroken
 )
-
-// exitError is an error with an exit code of its own.
-type exitError struct {
-	code int
-	err  error
-}
-
-// Error is the cause's text.
-func (e *exitError) Error() string { return e.err.Error() }
-
-// Unwrap is the cause.
-func (e *exitError) Unwrap() error { return e.err }
 
 // Main runs the program that arguments[0] names with the other arguments, prints an error, and
 // returns the exit code of the process.
 func Main(arguments []string) int {
-	defer tracing.Stop()
 	err := NewCommand(arguments).Execute()
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "inbox:", withoutCredentials(err.Error(), arguments))
 	}
-	return exitCode(err)
+	return jobrun.ExitCode(err)
 }
 
 // withoutCredentials hides the credentials of URLs and of libpq's settings that stood among the arguments, most often
@@ -70,15 +58,9 @@ func replaceWritten(message, text, by string) string {
 	return strings.NewReplacer(text, by, quoted[1:len(quoted)-1], by).Replace(message)
 }
 
-// exitCode is 0 for no error, and 1 for one without a code of its own.
-func exitCode(err error) int {
-	var withCode *exitError
-	switch {
-	case err == nil:
-		return exitDone
-	case errors.As(err, &withCode):
-		return withCode.code
-	default:
-		return exitFailure
-	}
+// untilSignal returns a context that SIGTERM or SIGINT cancels. A second signal ends the process.
+func untilSignal(parent context.Context) (context.Context, context.CancelFunc) {
+	ctx, stop := signal.NotifyContext(parent, syscall.SIGTERM, syscall.SIGINT)
+	context.AfterFunc(ctx, stop)
+	return ctx, stop
 }

@@ -8,11 +8,11 @@ import (
 	"strings"
 
 	appsv1 "k8s.io/api/apps/v1"
-	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/controllers"
+	"github.com/messaginginbox/operator/internal/operator"
 )
 
 // operatorLabels are those of the operator's Deployment, as config/default and the Helm
@@ -61,26 +61,17 @@ func candidates(images []controllers.JobImage) string {
 	return "the operator's Deployments use several images (" + strings.Join(names, ", ") + ")"
 }
 
-// runsManager tells the operator's own container from what others put beside it, such as the proxy of a mesh.
-func runsManager(container *corev1.Container) bool {
-	return container.Name == "manager" || slices.Contains(container.Args, "manager")
-}
-
 // deployedImages are the images that the operators' managers give to their Jobs, each once.
 func deployedImages(deployments []appsv1.Deployment) ([]controllers.JobImage, error) {
 	var images []controllers.JobImage
 	for i := range deployments {
 		for _, container := range deployments[i].Spec.Template.Spec.Containers {
-			if !runsManager(&container) {
+			if !operator.IsManager(&container) {
 				continue
 			}
-			network, err := managerNetwork(container.Args)
+			image, err := operator.JobImageOf(&container)
 			if err != nil {
 				return nil, err
-			}
-			image := controllers.JobImage{Name: container.Image, PullPolicy: container.ImagePullPolicy, Network: network, Defaults: valueOf(container.Args, jobDefaultsFlag)}
-			if declared := valueOf(container.Args, "job-image"); declared != "" {
-				image.Name, image.PullPolicy = declared, ""
 			}
 			if !slices.ContainsFunc(images, func(known controllers.JobImage) bool { return reflect.DeepEqual(known, image) }) {
 				images = append(images, image)
@@ -88,14 +79,4 @@ func deployedImages(deployments []appsv1.Deployment) ([]controllers.JobImage, er
 		}
 	}
 	return images, nil
-}
-
-// valueOf is what the arguments give to a flag; empty: nothing.
-func valueOf(arguments []string, flag string) string {
-	for _, argument := range arguments {
-		if value, found := strings.CutPrefix(argument, "--"+flag+"="); found {
-			return value
-		}
-	}
-	return ""
 }

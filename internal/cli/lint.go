@@ -88,7 +88,7 @@ func (f *lintFlags) run(files []string, out io.Writer) error {
 		return err
 	}
 	if lint.HasErrors(report.Findings) {
-		return &exitError{code: exitFailure, err: errors.New("lint found errors")}
+		return errors.New("lint found errors")
 	}
 	return nil
 }

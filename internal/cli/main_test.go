@@ -5,6 +5,9 @@ import (
 	"testing"
 
 	"github.com/rogpeppe/go-internal/testscript"
+
+	"github.com/messaginginbox/operator/internal/jobconfig"
+	"github.com/messaginginbox/operator/internal/operator"
 )
 
 // runAsCommand makes the test binary behave as the command inbox, so that tests see true
@@ -21,6 +24,10 @@ var aroundTests = func(m *testing.M) testRun { return m.Run }
 
 func TestMain(m *testing.M) {
 	if os.Getenv(runAsCommand) != "" {
+		// Jobs share their implementation and their test fixtures with the CLI.
+		if len(os.Args) > 1 && os.Args[1] == jobconfig.Command {
+			os.Exit(operator.Main(os.Args[1:]))
+		}
 		os.Exit(Main(os.Args))
 	}
 	command := func() { os.Exit(Main(os.Args)) }

@@ -1,8 +1,8 @@
 package cli
 
 import (
+	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -66,32 +66,19 @@ func (m *migrateFlags) run(command *cobra.Command) error {
 		return err
 	}
 	facts := assessment.DatabaseFacts{Inspected: true, Schema: assessment.SchemaFacts{Verdict: verdict}}
-	return &exitError{code: exitRefused, err: fmt.Errorf("refused: %s", assessment.SchemaReady(spec, facts).Message)}
+	return &jobrun.ExitError{Code: exitRefused, Err: fmt.Errorf("refused: %s", assessment.SchemaReady(spec, facts).Message)}
 }
 
 // runMigration executes the configuration and shows the progress on standard error.
 func runMigration(ctx context.Context, command *cobra.Command, config jobconfig.Config, format string) error {
-	verdict, err := jobrun.Migrate(ctx, config, jobconfig.ProcessEnv(), func(progress dbschema.BuildProgress) {
-		command.PrintErrf("%s: %d of %d blocks\n", progress.Phase, progress.BlocksDone, progress.BlocksTotal)
-	})
+	verdict, err := jobrun.Migrate(ctx, config, jobconfig.ProcessEnv(), jobrun.PrintBuildProgress(command.ErrOrStderr()))
 	if err != nil {
 		return err
 	}
 	return printSchema(command.OutOrStdout(), format, verdict, config.Migrate.ApprovedPlan)
 }
 
-// schemaReport is the output of inbox migrate.
-type schemaReport struct {
-	// Ready is true if the table can serve as an inbox.
-	Ready    bool     `json:"ready"`
-	Findings []string `json:"findings,omitempty"`
-	// AppliedPlan and PendingPlan are digests.
-	AppliedPlan string   `json:"appliedPlan,omitempty"`
-	PendingPlan string   `json:"pendingPlan,omitempty"`
-	PendingSQL  []string `json:"pendingSQL,omitempty"`
-}
-
-func (r schemaReport) text() string {
+func schemaText(r jobrun.SchemaReport) string {
 	lines := slices.Concat(r.Findings, r.PendingSQL)
 	if r.AppliedPlan != "" {
 		lines = append(lines, "Applied plan "+r.AppliedPlan)
@@ -106,23 +93,11 @@ func (r schemaReport) text() string {
 
 // printSchema prints the state of the table. It returns a refusal if no plan can fix the table.
 func printSchema(out io.Writer, format string, verdict dbschema.Verdict, appliedPlan string) (err error) {
-	report := schemaReport{Ready: verdict.Met(), AppliedPlan: appliedPlan}
-	for _, finding := range verdict.Findings {
-		report.Findings = append(report.Findings, finding.Reason+": "+finding.Message)
-	}
-	for _, step := range verdict.Plan.Steps {
-		report.PendingSQL = append(report.PendingSQL, fmt.Sprintf("-- %s\n%s;", step.Description, step.SQL))
-	}
-	if !verdict.Plan.Empty() {
-		report.PendingPlan = verdict.Plan.Digest()
-	}
+	report := jobrun.NewSchemaReport(verdict, appliedPlan)
 	if format == outputJSON {
 		err = printJSON(out, report)
 	} else {
-		err = say(out, "%s", report.text())
+		err = say(out, "%s", schemaText(report))
 	}
-	if err == nil && !report.Ready && verdict.Plan.Empty() {
-		return &exitError{code: exitRefused, err: errors.New("the table needs a manual change; see the findings")}
-	}
-	return err
+	return cmp.Or(err, report.Err())
 }

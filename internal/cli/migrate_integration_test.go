@@ -19,7 +19,7 @@ func TestMigrate_FollowsSchemaPolicy(t *testing.T) {
 	migrate := func(spec string, flags ...string) outcome {
 		return finish(t, command(url, append([]string{"migrate", "-f", writeManifest(t, spec)}, flags...)...), nil)
 	}
-	plan := decode[schemaReport](t, migrate("", "--dry-run", "-o", "json").must(t, exitDone, "CREATE TABLE").stdout).PendingPlan
+	plan := decode[jobrun.SchemaReport](t, migrate("", "--dry-run", "-o", "json").must(t, exitDone, "CREATE TABLE").stdout).PendingPlan
 	migrate("suspend: true").must(t, exitRefused, "spec.suspend")
 	migrate("schema: {policy: Plan}").must(t, exitRefused, "CREATE TABLE", "spec.schema.approvedPlan", plan)
 	must.Equal(t, postgres.ValueAt[bool](t, url, "SELECT to_regclass('messenger_inbox') IS NULL"), true, "table is missing")
@@ -38,5 +38,5 @@ func TestJob_AppliesOnlyApprovedPlan(t *testing.T) {
 	finish(t, command(url, jobconfig.ForMigrate(spec, dbschema.Plan{}).Args()...), nil).must(t, exitFailure)
 	verdict := must.Get(jobrun.Plan(t.Context(), assessment.Contract(spec), jobconfig.Env{databaseURLVariable: url})).Or(t)
 	must.Equal(t, verdict.Met(), false, "table exists")
-	finish(t, command(url, jobconfig.ForMigrate(spec, verdict.Plan).Args()...), nil).must(t, exitDone, `"ready": true`)
+	finish(t, command(url, jobconfig.ForMigrate(spec, verdict.Plan).Args()...), nil).must(t, exitDone, `"ready":true`)
 }

@@ -57,7 +57,7 @@ func newPluginCommand() *cobra.Command {
 }
 
 // newKubectlCommand has the plugin's commands below inbox, where prune and drill already
-// are what the Jobs run.
+// work directly on a database.
 func newKubectlCommand() *cobra.Command {
 	return newClusterCommands(&cobra.Command{Use: "kubectl"})
 }
@@ -68,7 +68,7 @@ func newClusterCommands(parent *cobra.Command) *cobra.Command {
 plugin, when the program inbox is on the PATH under the name kubectl-inbox, and otherwise
 as "inbox kubectl". The flags are those of kubectl. "inbox status", "inbox pause" and the
 like are the same commands; "inbox prune" and "inbox drill" are not: they work on a
-database, in the operator's Jobs.`
+database directly.`
 	parent.AddCommand(
 		newStatusCommand(),
 		newWindowCommand(),

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"strings"
@@ -15,6 +14,7 @@ import (
 	"github.com/messaginginbox/operator/internal/boundary"
 	"github.com/messaginginbox/operator/internal/check"
 	"github.com/messaginginbox/operator/internal/jobconfig"
+	"github.com/messaginginbox/operator/internal/jobrun"
 	"github.com/messaginginbox/operator/internal/pruner"
 	"github.com/messaginginbox/operator/internal/writerclock"
 )
@@ -81,9 +81,9 @@ func (p *pruneFlags) run(command *cobra.Command) error {
 	report, err := p.prune(command, inbox)
 	scan := assessment.ScanResult(report.Scan)
 	// An incomplete scan comes first, so that it decides the exit code.
-	err = errors.Join(scanError(scan), pruneError(report, err))
+	err = errors.Join(scanError(scan), jobrun.PruneError(report, err))
 	if p.output == outputJSON {
-		return errors.Join(publish(command.OutOrStdout(), "", report), err)
+		return errors.Join(jobrun.Publish(command.OutOrStdout(), "", report), err)
 	}
 	outcome := fmt.Sprintf("%s (%s)", report.Result, report.Reason) // The error has the message.
 	if report.Result == pruner.ResultDone {
@@ -103,9 +103,9 @@ func (p *pruneFlags) prune(command *cobra.Command, inbox *v1alpha1.MessagingInbo
 	}
 	ctx, stop := untilSignal(command.Context())
 	defer stop()
-	progress := newProgressPrinter(command.ErrOrStderr())
-	defer progress.finish()
-	return plan.Execute(ctx, env, progress.show)
+	progress := jobrun.NewProgressPrinter(command.ErrOrStderr())
+	defer progress.Finish()
+	return plan.Execute(ctx, env, progress.Show)
 }
 
 // scanText formats a scan as whole lines. It returns "" for nil.
@@ -138,19 +138,5 @@ func scanError(scan *v1alpha1.ScanResult) error {
 	if scan == nil || scan.Problem == "" {
 		return nil
 	}
-	return &exitError{code: exitFailure, err: fmt.Errorf("the scan is incomplete: %s", boundary.OneLine(scan.Problem))}
-}
-
-// pruneError maps the outcome of a run to an error with an exit code.
-func pruneError(report pruner.Report, err error) error {
-	switch report.Result {
-	case pruner.ResultDone:
-		return nil
-	case pruner.ResultTimeLimit:
-		return &exitError{code: exitTimeLimit, err: errors.New(report.Message)}
-	case pruner.ResultRefused:
-		return &exitError{code: exitRefused, err: fmt.Errorf("refused: %s", report.Message)}
-	default:
-		return cmp.Or(err, errors.New(report.Message))
-	}
+	return &jobrun.ExitError{Code: exitFailure, Err: fmt.Errorf("the scan is incomplete: %s", boundary.OneLine(scan.Problem))}
 }

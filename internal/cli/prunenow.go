@@ -10,6 +10,7 @@ import (
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/controllers"
 	"github.com/messaginginbox/operator/internal/boundary"
+	"github.com/messaginginbox/operator/internal/jobrun"
 	"github.com/messaginginbox/operator/internal/screen"
 )
 
@@ -88,14 +89,14 @@ func (p *pruneNow) verdict(run *v1alpha1.PruningRun) error {
 	switch run.Result {
 	case v1alpha1.RunDone:
 		if run.DryRun && !p.dryRun {
-			return &exitError{code: exitRefused, err: errors.New("nothing was deleted, since spec.pruning.dryRun is true: the run only counted")}
+			return &jobrun.ExitError{Code: exitRefused, Err: errors.New("nothing was deleted, since spec.pruning.dryRun is true: the run only counted")}
 		}
 		return nil
 	case v1alpha1.RunTimeLimit:
-		return &exitError{code: exitTimeLimit, err: errors.New("the run's time was up, and expired records are left for the next one")}
+		return &jobrun.ExitError{Code: exitTimeLimit, Err: errors.New("the run's time was up, and expired records are left for the next one")}
 	case v1alpha1.RunRefused:
-		return &exitError{code: exitRefused, err: fmt.Errorf("the pruner refused: %s", run.Message)}
+		return &jobrun.ExitError{Code: exitRefused, Err: fmt.Errorf("the pruner refused: %s", run.Message)}
 	default:
-		return &exitError{code: exitFailure, err: fmt.Errorf("the run (Job %s) failed: %s", run.Job, run.Message)}
+		return &jobrun.ExitError{Code: exitFailure, Err: fmt.Errorf("the run (Job %s) failed: %s", run.Job, run.Message)}
 	}
 }

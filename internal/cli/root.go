@@ -1,5 +1,4 @@
-// Package cli has the commands of the one binary, inbox: the manager that runs in the
-// cluster, the commands that its Jobs run, and those for people and pipelines.
+// Package cli implements the inbox command and the kubectl plugin.
 package cli
 
 import (
@@ -26,8 +25,6 @@ checks the retention against it, keeps the table in shape and prunes what expire
 	}
 	root.SetFlagErrorFunc(flagError)
 	root.AddCommand(
-		newManagerCommand(),
-		newJobCommand(),
 		newPruneCommand(),
 		newMigrateCommand(),
 		newReleaseLeaseCommand(),

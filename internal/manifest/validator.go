@@ -1,5 +1,3 @@
-//go:build !operator_image
-
 // Package manifest reads MessagingInbox manifests as the API server would store them: it refuses
 // unknown and repeated fields, fills in the CRD's defaults, and applies the CRD's schema, list and
 // CEL rules. The CRD is the one that is installed in the cluster, so a pipeline and the cluster

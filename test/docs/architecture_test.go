@@ -61,7 +61,7 @@ func TestWhatTheTableOfPlacesNamesIsThere(t *testing.T) {
 // imports are those of the product's packages among each other.
 func imports(t *testing.T) map[string][]string {
 	t.Helper()
-	command := exec.CommandContext(t.Context(), "go", "list", "-json=ImportPath,Imports", ".", "./api/...", "./controllers/...", "./internal/...")
+	command := exec.CommandContext(t.Context(), "go", "list", "-json=ImportPath,Imports", ".", "./api/...", "./cmd/...", "./controllers/...", "./internal/...")
 	command.Dir = filepath.FromSlash(root)
 	output := must.Get(command.Output()).Or(t)
 	found := map[string][]string{}

@@ -14,7 +14,7 @@ import (
 	"time"
 )
 
-// product is the operator's own binary.
+// product is the inbox CLI.
 type product struct {
 	dir string
 }
@@ -35,7 +35,7 @@ func buildProduct(ctx context.Context) (*product, error) {
 	p := &product{dir: dir}
 	root, err := exec.CommandContext(ctx, "go", "list", "-m", "-f", "{{.Dir}}", "github.com/messaginginbox/operator").Output()
 	if err == nil {
-		build := exec.CommandContext(ctx, "go", "build", "-o", p.program(), ".")
+		build := exec.CommandContext(ctx, "go", "build", "-o", p.program(), "./cmd/inbox")
 		build.Dir = strings.TrimSpace(string(root))
 		var output []byte
 		if output, err = build.CombinedOutput(); err != nil {

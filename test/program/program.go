@@ -15,7 +15,7 @@ func Build(t testing.TB) string {
 		return declared
 	}
 	binary := filepath.Join(t.TempDir(), "inbox")
-	command := exec.CommandContext(t.Context(), "go", "build", "-tags", "operator_image", "-o", binary, "github.com/messaginginbox/operator") // #nosec G204 -- our own program
+	command := exec.CommandContext(t.Context(), "go", "build", "-o", binary, "github.com/messaginginbox/operator")
 	if output, err := command.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, output)
 	}

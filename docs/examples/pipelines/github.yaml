@@ -14,9 +14,7 @@ jobs:
     - uses: actions/setup-go@v5
       with: {go-version: stable}
     - name: Install inbox # no version is published yet: until then, put a bin/inbox of "make build" there instead
-      run: |
-        go install github.com/messaginginbox/operator@latest
-        mv "$(go env GOPATH)/bin/operator" "$(go env GOPATH)/bin/inbox"
+      run: go install github.com/messaginginbox/operator/cmd/inbox@latest
     - name: Mistakes that make an inbox useless
       run: inbox lint --project . -f deploy/inbox.yaml --output sarif > inbox.sarif
     - name: Show them in the pull request

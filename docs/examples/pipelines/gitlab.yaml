@@ -5,8 +5,7 @@ inbox:
   rules:
   - changes: ['config/**/*', '.env*', deploy/inbox.yaml]
   before_script: # no version is published yet: until then, put a bin/inbox of "make build" there instead
-  - go install github.com/messaginginbox/operator@latest
-  - mv "$(go env GOPATH)/bin/operator" "$(go env GOPATH)/bin/inbox"
+  - go install github.com/messaginginbox/operator/cmd/inbox@latest
   script:
   - inbox lint --project . -f deploy/inbox.yaml
   - inbox diff --project . -f deploy/inbox.yaml

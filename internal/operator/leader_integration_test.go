@@ -1,6 +1,6 @@
 //go:build integration
 
-package cli
+package operator
 
 import (
 	"context"
@@ -8,11 +8,12 @@ import (
 	"io"
 	"net/http"
 	"os"
-	"os/exec"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/messaginginbox/operator/test/apiserver"
 	"github.com/messaginginbox/operator/test/must"
 	"github.com/messaginginbox/operator/test/process"
 	"github.com/messaginginbox/operator/test/wait"
@@ -20,8 +21,12 @@ import (
 
 // The alert InboxOperatorDown depends on this metric and on the prefix of the Lease name.
 func TestManager_ElectsOneLeaderPerSelector(t *testing.T) {
-	kubeClient(t)
-	namespace := newNamespace(t)
+	const namespace = "default"
+	environment, _, err := apiserver.Start()
+	must.Succeed(t, err)
+	must.End(t, environment.Stop)
+	kubeconfig := filepath.Join(t.TempDir(), "kubeconfig")
+	must.Succeed(t, os.WriteFile(kubeconfig, environment.KubeConfig, 0o600))
 	for _, test := range []struct{ selector, series string }{
 		{"", `{name="manager.messaginginbox.dev"} 1`},
 		{"shard=a", `{name="manager.messaginginbox.dev-3d8dfb26"} 1`},
@@ -29,25 +34,25 @@ func TestManager_ElectsOneLeaderPerSelector(t *testing.T) {
 	} {
 		ports := must.Get(process.FreePorts(t.Context(), "127.0.0.1", 2)).Or(t)
 		address, health := fmt.Sprint("127.0.0.1:", ports[0]), fmt.Sprint("127.0.0.1:", ports[1])
-		command := exec.CommandContext(context.Background(), os.Args[0], "manager", "--leader-elect",
+		command := operatorCommand(context.Background(), "manager", "--leader-elect",
 			"--watch-label-selector="+test.selector, "--namespace="+namespace, "--job-image=inbox",
 			"--metrics-secure=false", "--metrics-bind-address="+address, "--health-probe-bind-address="+health)
 		command.Dir = t.TempDir() // for its log
-		command.Env = append(os.Environ(), runAsCommand+"=1", "KUBECONFIG="+apiServer.kubeconfig, "POD_NAMESPACE="+namespace)
+		command.Env = append(command.Env, "KUBECONFIG="+kubeconfig, "POD_NAMESPACE="+namespace)
 		manager := must.Get(process.Start(command, "manager")).Or(t)
 		must.End(t, func() error { return manager.Stop() })
 
 		if !wait.Within(3*time.Minute, 200*time.Millisecond, func() bool {
-			return strings.Contains(read(t, "http://"+address+"/metrics"), "\nleader_election_master_status"+test.series)
+			return strings.Contains(getBody(t, "http://"+address+"/metrics"), "\nleader_election_master_status"+test.series)
 		}) {
 			t.Fatalf("selector %q: no series %s:\n%s", test.selector, test.series, manager.Output())
 		}
-		must.Equal(t, read(t, "http://"+health+"/healthz/reconciles"), "ok")
+		must.Equal(t, getBody(t, "http://"+health+"/healthz/reconciles"), "ok")
 	}
 }
 
-// read is what an address answers; empty: nothing yet.
-func read(t *testing.T, url string) string {
+// getBody returns the response body, or "" if the request fails.
+func getBody(t *testing.T, url string) string {
 	t.Helper()
 	request := must.Get(http.NewRequestWithContext(t.Context(), http.MethodGet, url, http.NoBody)).Or(t)
 	response, err := http.DefaultClient.Do(request)

@@ -1,6 +1,6 @@
 //go:build integration
 
-package cli
+package operator
 
 import (
 	"io"
@@ -41,7 +41,7 @@ func TestMetricsServer_RequiresAuthorization(t *testing.T) {
 		"a password":         {"Basic cmVhZGVyOnJlYWRlcg==", "/metrics", http.StatusUnauthorized},
 		"a token of 20 kB":   {"Bearer " + strings.Repeat("a", 20<<10), "/metrics", http.StatusInternalServerError},
 	} {
-		for _, attempt := range []string{"asked", "remembered"} {
+		for _, attempt := range []string{"first", "cached"} {
 			status, body := getMetrics(t, served+scenario.path, scenario.authorization)
 			must.Equal(t, status, scenario.want, name, attempt, "status")
 			must.Equal(t, strings.Contains(body, "go_goroutines"), scenario.want == http.StatusOK, name, attempt, "the metrics are shown")
@@ -52,7 +52,8 @@ func TestMetricsServer_RequiresAuthorization(t *testing.T) {
 func TestMetricsServer_DeniesWithoutAPIServer(t *testing.T) {
 	t.Parallel()
 	served := serveMetrics(t, &rest.Config{Host: "http://127.0.0.1:1"})
-	if status, body := getMetrics(t, served+"/metrics", "Bearer anything"); status != http.StatusInternalServerError || strings.Contains(body, "go_goroutines") {
+	status, body := getMetrics(t, served+"/metrics", "Bearer anything")
+	if status != http.StatusInternalServerError || strings.Contains(body, "go_goroutines") {
 		t.Errorf("status %d with %q, want %d without the metrics", status, body, http.StatusInternalServerError)
 	}
 }
@@ -81,12 +82,13 @@ func getMetrics(t *testing.T, url, authorization string) (status int, body strin
 	return response.StatusCode, string(content)
 }
 
-// serviceAccountToken makes the ServiceAccount when it is not there, and a token for it.
+// serviceAccountToken returns a token for the ServiceAccount, which it creates if necessary.
 func serviceAccountToken(t *testing.T, cluster kubernetes.Interface, name string) string {
 	t.Helper()
 	accounts := cluster.CoreV1().ServiceAccounts(metav1.NamespaceDefault)
 	if _, err := accounts.Get(t.Context(), name, metav1.GetOptions{}); err != nil {
-		must.Get(accounts.Create(t.Context(), &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Name: name}}, metav1.CreateOptions{})).Or(t)
+		account := &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Name: name}}
+		must.Get(accounts.Create(t.Context(), account, metav1.CreateOptions{})).Or(t)
 	}
 	request := must.Get(accounts.CreateToken(t.Context(), name, &authenticationv1.TokenRequest{}, metav1.CreateOptions{})).Or(t)
 	return request.Status.Token
@@ -96,7 +98,10 @@ func serviceAccountToken(t *testing.T, cluster kubernetes.Interface, name string
 func allowMetrics(t *testing.T, cluster kubernetes.Interface, name string) {
 	t.Helper()
 	ctx, create := t.Context(), metav1.CreateOptions{}
-	role := &rbacv1.ClusterRole{ObjectMeta: metav1.ObjectMeta{Name: name}, Rules: []rbacv1.PolicyRule{{NonResourceURLs: []string{"/metrics"}, Verbs: []string{"get"}}}}
+	role := &rbacv1.ClusterRole{
+		ObjectMeta: metav1.ObjectMeta{Name: name},
+		Rules:      []rbacv1.PolicyRule{{NonResourceURLs: []string{"/metrics"}, Verbs: []string{"get"}}},
+	}
 	must.Get(cluster.RbacV1().ClusterRoles().Create(ctx, role, create)).Or(t)
 	binding := &rbacv1.ClusterRoleBinding{
 		ObjectMeta: metav1.ObjectMeta{Name: name},

@@ -1,0 +1,71 @@
+package jobrun
+
+import (
+	"fmt"
+	"io"
+	"os"
+	"time"
+
+	"golang.org/x/term"
+
+	"github.com/messaginginbox/operator/internal/dbschema"
+	"github.com/messaginginbox/operator/internal/pruner"
+)
+
+const (
+	logInterval    = 10 * time.Second
+	redrawInterval = 100 * time.Millisecond
+)
+
+// ProgressPrinter prints the progress of a pruning run. On a terminal it redraws one line;
+// elsewhere it appends lines.
+type ProgressPrinter struct {
+	out      io.Writer
+	terminal bool
+	last     time.Time
+	dirty    bool // the line on the terminal has to be cleared
+}
+
+// NewProgressPrinter returns a printer that writes to out.
+func NewProgressPrinter(out io.Writer) *ProgressPrinter {
+	file, isFile := out.(*os.File)
+	p := &ProgressPrinter{out: out, last: time.Now()}
+	p.terminal = isFile && term.IsTerminal(int(file.Fd())) // #nosec G115 -- descriptors are small
+	return p
+}
+
+// Show prints the progress at most once per interval. Write errors do not stop the run.
+func (p *ProgressPrinter) Show(progress pruner.Progress) {
+	interval := logInterval
+	if p.terminal {
+		interval = redrawInterval
+	}
+	if time.Since(p.last) < interval {
+		return
+	}
+	p.last = time.Now()
+	line := fmt.Sprintf("%d expired records, %.0f %% of the work", progress.RowsDeleted, 100*progress.Fraction)
+	if progress.Waiting != "" {
+		line += "; waiting for " + progress.Waiting
+	}
+	if p.terminal {
+		_, _ = fmt.Fprintf(p.out, "\r\x1b[K%s", line)
+		p.dirty = true
+		return
+	}
+	_, _ = fmt.Fprintln(p.out, line)
+}
+
+// Finish clears the line on a terminal.
+func (p *ProgressPrinter) Finish() {
+	if p.dirty {
+		_, _ = fmt.Fprint(p.out, "\r\x1b[K")
+	}
+}
+
+// PrintBuildProgress returns a callback for Migrate that writes to out and ignores write errors.
+func PrintBuildProgress(out io.Writer) func(dbschema.BuildProgress) {
+	return func(progress dbschema.BuildProgress) {
+		_, _ = fmt.Fprintf(out, "%s: %d of %d blocks\n", progress.Phase, progress.BlocksDone, progress.BlocksTotal)
+	}
+}

@@ -1,0 +1,81 @@
+package operator
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+
+	"github.com/spf13/pflag"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/client-go/rest"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/messaginginbox/operator/controllers"
+)
+
+// findJobImage returns the declared image or, by default, the image of the manager's pod, so that
+// Jobs run the same version as the manager.
+func findJobImage(
+	ctx context.Context, config *rest.Config, scheme *runtime.Scheme, declared string,
+) (controllers.JobImage, error) {
+	if declared != "" {
+		return controllers.JobImage{Name: declared}, nil
+	}
+	key := client.ObjectKey{Namespace: os.Getenv("POD_NAMESPACE"), Name: os.Getenv("POD_NAME")}
+	if key.Namespace == "" || key.Name == "" {
+		return controllers.JobImage{}, errors.New("the Job image is unknown; set --job-image, or POD_NAME and POD_NAMESPACE")
+	}
+	reader, err := client.New(config, client.Options{Scheme: scheme})
+	if err != nil {
+		return controllers.JobImage{}, fmt.Errorf("connecting to the cluster: %w", err)
+	}
+	var pod corev1.Pod
+	if err := reader.Get(ctx, key, &pod); err != nil {
+		return controllers.JobImage{}, fmt.Errorf("reading the image of pod %s: %w; set --job-image", key, err)
+	}
+	for i := range pod.Spec.Containers {
+		if own := &pod.Spec.Containers[i]; IsManager(own) {
+			return controllers.JobImage{Name: own.Image, PullPolicy: own.ImagePullPolicy}, nil
+		}
+	}
+	return controllers.JobImage{}, fmt.Errorf("pod %s has no manager container to take the Job image from; set --job-image", key)
+}
+
+// IsManager reports whether a container runs the manager rather than a sidecar.
+func IsManager(container *corev1.Container) bool {
+	return container.Name == "manager" || slices.Contains(container.Args, "manager")
+}
+
+// JobImageOf returns the image and the settings that the manager in a container gives its Jobs.
+func JobImageOf(container *corev1.Container) (controllers.JobImage, error) {
+	var o jobFlags
+	flags := pflag.NewFlagSet("manager", pflag.ContinueOnError)
+	flags.ParseErrorsAllowlist.UnknownFlags = true
+	o.add(flags)
+	if err := flags.Parse(container.Args); err != nil {
+		return controllers.JobImage{}, fmt.Errorf("parsing the manager's arguments: %w", err)
+	}
+	image := controllers.JobImage{Name: o.image, Network: o.network.Network, Defaults: o.defaults}
+	if image.Name == "" {
+		image.Name, image.PullPolicy = container.Image, container.ImagePullPolicy
+	}
+	return image, nil
+}
+
+// jobFlags are the manager's flags that affect its Jobs.
+type jobFlags struct {
+	image    string
+	defaults string
+	network  networkFlags
+}
+
+func (j *jobFlags) add(flags *pflag.FlagSet) {
+	flags.StringVar(&j.image, "job-image", "",
+		"image of the Jobs (default: the image of the manager's pod, named by POD_NAME and POD_NAMESPACE)")
+	flags.StringVar(&j.defaults, "job-defaults", "",
+		`defaults for spec.pruning.job as JSON, such as {"tolerations": [{"key": "batch", "operator": "Exists"}]}`)
+	j.network.add(flags)
+}

@@ -1,0 +1,60 @@
+package operator
+
+import (
+	"errors"
+	"os"
+
+	"github.com/spf13/cobra"
+
+	"github.com/messaginginbox/operator/internal/jobconfig"
+	"github.com/messaginginbox/operator/internal/jobrun"
+	"github.com/messaginginbox/operator/internal/pruner"
+	"github.com/messaginginbox/operator/internal/tracing"
+)
+
+// newJobCommand is the entry point of the operator's Jobs.
+func newJobCommand() *cobra.Command {
+	return &cobra.Command{
+		Use:    jobconfig.Command + " CONFIGURATION",
+		Short:  "Execute the JSON configuration of a Job",
+		Hidden: true,
+		Args:   cobra.ExactArgs(1),
+		RunE: func(command *cobra.Command, arguments []string) error {
+			config, err := jobconfig.Decode(arguments[0])
+			if err != nil {
+				return &jobrun.ExitError{Code: jobrun.ExitRefused, Err: err}
+			}
+			return runJob(command, config)
+		},
+	}
+}
+
+func runJob(command *cobra.Command, config jobconfig.Config) error {
+	ctx := tracing.WithParent(command.Context(), os.Getenv(tracing.ParentVariable))
+	network := networkFlags{config.Network}
+	if err := network.applyPolicy(); err != nil {
+		return err
+	}
+	if err := network.startTracing(ctx, nil); err != nil {
+		return err
+	}
+	env := jobconfig.ProcessEnv()
+	switch {
+	case config.Migrate != nil:
+		verdict, err := jobrun.Migrate(ctx, config, env, jobrun.PrintBuildProgress(command.ErrOrStderr()))
+		if err != nil {
+			return err
+		}
+		report := jobrun.NewSchemaReport(verdict, config.Migrate.ApprovedPlan)
+		return errors.Join(jobrun.Publish(command.OutOrStdout(), "", report), report.Err())
+	case config.Drill != nil:
+		report := jobrun.Drill(ctx, config.Table, env)
+		return errors.Join(jobrun.Publish(command.OutOrStdout(), config.ReportFile, report), jobrun.DrillError(report))
+	default:
+		report, err := jobrun.Prune(ctx, config, env, jobrun.NewProgressPrinter(command.ErrOrStderr()).Show)
+		if report.Result != pruner.ResultTimeLimit { // Work left for the next run does not fail a Job.
+			err = jobrun.PruneError(report, err)
+		}
+		return errors.Join(jobrun.Publish(command.OutOrStdout(), config.ReportFile, report), err)
+	}
+}

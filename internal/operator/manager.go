@@ -1,0 +1,276 @@
+package operator
+
+import (
+	"context"
+	"crypto/sha256"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"io"
+	stdlog "log"
+	"log/slog"
+	"net/http"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/go-logr/logr"
+	"github.com/spf13/cobra"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/runtime"
+	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
+	"k8s.io/client-go/rest"
+	"k8s.io/klog/v2"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/healthz"
+	"sigs.k8s.io/controller-runtime/pkg/manager"
+	ctrlmetrics "sigs.k8s.io/controller-runtime/pkg/metrics"
+	"sigs.k8s.io/controller-runtime/pkg/metrics/filters"
+	"sigs.k8s.io/controller-runtime/pkg/metrics/server"
+
+	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/controllers"
+	"github.com/messaginginbox/operator/internal/database"
+	"github.com/messaginginbox/operator/internal/metrics"
+	"github.com/messaginginbox/operator/internal/version"
+)
+
+// leaderElectionID is the name of the Lease of a manager without a label selector.
+const leaderElectionID = "manager.messaginginbox.dev"
+
+// leaseName returns the name of the Lease that managers with this selector compete for.
+func leaseName(selector labels.Selector) string {
+	if selector.Empty() {
+		return leaderElectionID
+	}
+	digest := sha256.Sum256([]byte(selector.String()))
+	return fmt.Sprintf("%s-%x", leaderElectionID, digest[:4])
+}
+
+// slowRecheck is the requeue interval of a resource that needs manual action.
+const slowRecheck = time.Minute
+
+// managerOptions are the flags of the manager.
+type managerOptions struct {
+	metricsAddress string
+	metricsSecure  bool
+	metricsCertDir string
+	probeAddress   string
+	pprofAddress   string
+	leaderElect    bool
+	labelSelector  string
+	namespaces     string
+	maxConcurrent  int
+	recheck        time.Duration
+	watchSecrets   bool
+	verbose        bool
+	jobs           jobFlags
+}
+
+func newManagerCommand() *cobra.Command {
+	var o managerOptions
+	command := &cobra.Command{
+		Use:   "manager",
+		Short: "Run the operator in the cluster",
+		Args:  cobra.NoArgs,
+		RunE: func(command *cobra.Command, _ []string) error {
+			return runManager(command.Context(), o)
+		},
+	}
+	flags := command.Flags()
+	flags.StringVar(&o.metricsAddress, "metrics-bind-address", ":8443", "address of the metrics endpoint; 0 disables it")
+	flags.BoolVar(&o.metricsSecure, "metrics-secure", true,
+		"serve metrics over TLS and require a token that may get /metrics; false: unauthenticated HTTP")
+	flags.StringVar(&o.metricsCertDir, "metrics-cert-dir", "",
+		"directory with tls.crt and tls.key for the metrics endpoint (default: a self-signed certificate)")
+	flags.StringVar(&o.probeAddress, "health-probe-bind-address", ":8081", "address of the health and readiness probes")
+	flags.StringVar(&o.pprofAddress, "pprof-bind-address", "",
+		"address of /debug/pprof (default: disabled); it is unauthenticated, so use loopback, such as 127.0.0.1:6060")
+	flags.BoolVar(&o.leaderElect, "leader-elect", false, "reconcile only while holding the lease "+leaderElectionID)
+	flags.StringVar(&o.labelSelector, "watch-label-selector", "",
+		"reconcile only resources with matching labels, such as messaginginbox.dev/shard=a; each selector has its own leader")
+	flags.StringVar(&o.namespaces, "namespace", os.Getenv("WATCH_NAMESPACE"),
+		"comma-separated namespaces to watch; empty: all (default from WATCH_NAMESPACE)")
+	flags.IntVar(&o.maxConcurrent, "max-concurrent-reconciles", controllers.DefaultConcurrency,
+		"maximum number of resources reconciled at once")
+	flags.BoolVar(&o.watchSecrets, "watch-secrets", true,
+		"reconcile as soon as a Secret changes; needs list and watch on Secrets, while false needs only get")
+	flags.DurationVar(&o.recheck, "resync", 5*time.Minute, "interval between reconciles of an unchanged resource")
+	flags.BoolVar(&o.verbose, "verbose", false, "log debug messages")
+	o.jobs.add(flags)
+	return command
+}
+
+func runManager(ctx context.Context, o managerOptions) error {
+	if err := o.jobs.network.applyPolicy(); err != nil {
+		return err
+	}
+	if _, err := controllers.ParseJobDefaults(o.jobs.defaults); err != nil {
+		return fmt.Errorf("--job-defaults: %w", err)
+	}
+	// net/http logs unsolicited responses, which are untrusted, to the standard logger.
+	stdlog.SetOutput(io.Discard)
+	log := newLogger(o.verbose)
+	ctrl.SetLogger(log)
+	klog.SetLogger(log)
+	logExportError := func(err error) { log.V(1).Info("traces were lost", "error", err.Error()) }
+	if err := o.jobs.network.startTracing(ctx, logExportError); err != nil {
+		return err
+	}
+	selector, err := labels.Parse(o.labelSelector)
+	if err != nil {
+		return fmt.Errorf("--watch-label-selector: %w", err)
+	}
+	scheme, err := NewScheme()
+	if err != nil {
+		return err
+	}
+	config, err := ctrl.GetConfig()
+	if err != nil {
+		return fmt.Errorf("finding the cluster: %w", err)
+	}
+	image, err := findJobImage(ctx, config, scheme, o.jobs.image)
+	if err != nil {
+		return err
+	}
+	image.Network, image.Defaults = o.jobs.network.Network, o.jobs.defaults
+	if err = checkCRD(ctx, config, log); err != nil {
+		return err
+	}
+	collector := &metrics.Collector{}
+	options := ctrl.Options{
+		Scheme:                        scheme,
+		Cache:                         controllers.CacheOptions(selector, splitNamespaces(o.namespaces)...),
+		Metrics:                       o.metricsServer(collector),
+		HealthProbeBindAddress:        o.probeAddress,
+		PprofBindAddress:              o.pprofAddress,
+		LeaderElection:                o.leaderElect,
+		LeaderElectionID:              leaseName(selector),
+		LeaderElectionNamespace:       os.Getenv("POD_NAMESPACE"),
+		LeaderElectionReleaseOnCancel: true, // the process ends right after the manager does
+	}
+	mgr, err := ctrl.NewManager(config, options)
+	if err != nil {
+		return fmt.Errorf("creating the manager: %w", err)
+	}
+	if err := setup(ctx, mgr, image, selector, collector, o); err != nil {
+		return err
+	}
+	log.Info("starting", "version", version.String(), "jobImage", image.Name, "namespaces", o.namespaces)
+	if err := mgr.Start(ctx); err != nil {
+		return fmt.Errorf("running the manager: %w", err)
+	}
+	return nil
+}
+
+// metricsServer configures the endpoint that serves process and per-resource metrics.
+func (o managerOptions) metricsServer(resources *metrics.Collector) server.Options {
+	all := resources.Handler(ctrlmetrics.Registry)
+	if !o.metricsSecure {
+		unauthenticated := func(*rest.Config, *http.Client) (server.Filter, error) {
+			return func(logr.Logger, http.Handler) (http.Handler, error) { return all, nil }, nil
+		}
+		return server.Options{BindAddress: o.metricsAddress, FilterProvider: unauthenticated}
+	}
+	authenticated := func(config *rest.Config, httpClient *http.Client) (server.Filter, error) {
+		filter, err := filters.WithAuthenticationAndAuthorization(config, httpClient)
+		return func(log logr.Logger, _ http.Handler) (http.Handler, error) { return filter(log, all) }, err
+	}
+	return server.Options{
+		BindAddress: o.metricsAddress, SecureServing: true, CertDir: o.metricsCertDir, FilterProvider: authenticated,
+		// Disable HTTP/2: scrapes do not need it, and it permits rapid reset attacks.
+		TLSOpts: []func(*tls.Config){func(config *tls.Config) {
+			config.MinVersion, config.NextProtos = tls.VersionTLS12, []string{"http/1.1"}
+		}},
+	}
+}
+
+// setup adds the controller, the pool cleanup and the health probes to the manager.
+func setup(
+	ctx context.Context, mgr ctrl.Manager, image controllers.JobImage, selector labels.Selector,
+	collector *metrics.Collector, o managerOptions,
+) error {
+	// Keep pools open between reconciles: a closed pool cannot detect a lost connection.
+	pools := database.NewPools(database.PoolOptions{Limits: database.Short(), IdleTimeout: max(10*time.Minute, 2*o.recheck)})
+	reconciler := &controllers.Reconciler{
+		Client:           mgr.GetClient(),
+		Live:             mgr.GetAPIReader(),
+		Events:           mgr.GetEventRecorder(controllers.ManagedBy),
+		Pools:            pools,
+		Image:            image,
+		Clock:            time.Now,
+		Recheck:          o.recheck,
+		SecretsUnwatched: !o.watchSecrets,
+		Namespaces:       splitNamespaces(o.namespaces),
+		Selector:         selector,
+		SlowRecheck:      min(slowRecheck, o.recheck),
+		Metrics:          collector,
+	}
+	if err := reconciler.SetupWithManager(ctx, mgr, o.maxConcurrent); err != nil {
+		return err
+	}
+	if err := mgr.Add(closeIdlePools(pools)); err != nil {
+		return fmt.Errorf("adding the pool cleanup: %w", err)
+	}
+	if err := mgr.AddHealthzCheck("reconciles", reconciler.CheckLiveness); err != nil {
+		return fmt.Errorf("adding the health probe: %w", err)
+	}
+	if err := mgr.AddReadyzCheck("cache", cacheSynced(mgr)); err != nil {
+		return fmt.Errorf("adding the readiness probe: %w", err)
+	}
+	return nil
+}
+
+// cacheSynced fails until the informers have synced, so missing RBAC permissions keep the pod unready.
+func cacheSynced(mgr ctrl.Manager) healthz.Checker {
+	return func(request *http.Request) error {
+		ctx, cancel := context.WithTimeout(request.Context(), time.Second)
+		defer cancel()
+		if !mgr.GetCache().WaitForCacheSync(ctx) {
+			return errors.New("the cache has not synced yet")
+		}
+		return nil
+	}
+}
+
+// closeIdlePools closes idle pools every minute, and all pools at shutdown.
+func closeIdlePools(pools *database.Pools) manager.RunnableFunc {
+	return func(ctx context.Context) error {
+		defer pools.Close()
+		ticker := time.NewTicker(time.Minute)
+		defer ticker.Stop()
+		for {
+			select {
+			case <-ctx.Done():
+				return nil
+			case <-ticker.C:
+				pools.CloseIdle()
+			}
+		}
+	}
+}
+
+// newLogger writes JSON lines to standard error. Database errors are redacted at their source.
+func newLogger(verbose bool) logr.Logger {
+	level := slog.LevelInfo
+	if verbose {
+		level = slog.LevelDebug
+	}
+	return logr.FromSlogHandler(slog.NewJSONHandler(os.Stderr, &slog.HandlerOptions{Level: level}))
+}
+
+// NewScheme returns a scheme with the built-in types and MessagingInbox.
+func NewScheme() (*runtime.Scheme, error) {
+	scheme := runtime.NewScheme()
+	if err := clientgoscheme.AddToScheme(scheme); err != nil {
+		return nil, fmt.Errorf("registering Kubernetes' types: %w", err)
+	}
+	if err := v1alpha1.AddToScheme(scheme); err != nil {
+		return nil, fmt.Errorf("registering MessagingInbox: %w", err)
+	}
+	return scheme, nil
+}
+
+func splitNamespaces(list string) []string {
+	return strings.FieldsFunc(list, func(r rune) bool { return r == ',' || r == ' ' })
+}

@@ -1,0 +1,66 @@
+package operator
+
+import (
+	"context"
+	"fmt"
+	"net/netip"
+	"strings"
+
+	"github.com/spf13/pflag"
+
+	"github.com/messaginginbox/operator/internal/boundary"
+	"github.com/messaginginbox/operator/internal/jobconfig"
+	"github.com/messaginginbox/operator/internal/tracing"
+	"github.com/messaginginbox/operator/internal/version"
+)
+
+// Flag names that appear in error messages.
+const (
+	allowedHostsFlag = "allowed-hosts"
+	deniedCIDRsFlag  = "denied-cidrs"
+	collectorFlag    = "otlp-endpoint"
+)
+
+// networkFlags configure the egress policy and tracing. Jobs inherit them from the manager.
+type networkFlags struct {
+	jobconfig.Network
+}
+
+func (n *networkFlags) add(flags *pflag.FlagSet) {
+	flags.BoolVar(&n.AllowLinkLocal, "allow-link-local", false,
+		"allow connections to link-local and cloud metadata addresses")
+	flags.StringSliceVar(&n.AllowedHosts, allowedHostsFlag, nil,
+		"hosts that URLs may name: names, *.names, addresses and networks (default: any)")
+	flags.StringSliceVar(&n.DeniedCIDRs, deniedCIDRsFlag, nil,
+		"networks to deny after name resolution, such as 10.0.0.0/8")
+	flags.StringVar(&n.OTLPEndpoint, collectorFlag, "",
+		"OTLP/HTTP endpoint for traces, such as http://collector.observability.svc:4318 (default: no traces)")
+}
+
+// startTracing exports traces if an endpoint is set. onError receives export errors and may be nil.
+func (n *networkFlags) startTracing(ctx context.Context, onError func(error)) error {
+	if err := tracing.Start(ctx, n.OTLPEndpoint, version.Of().Version, onError); err != nil {
+		return fmt.Errorf("--%s: %w", collectorFlag, err)
+	}
+	return nil
+}
+
+// applyPolicy sets the egress policy for every connection of the process.
+func (n *networkFlags) applyPolicy() error {
+	// LocalFiles stays false: URLs come from Secrets and must not name files of the pod.
+	policy := boundary.Policy{AllowLinkLocal: n.AllowLinkLocal, AllowedHosts: n.AllowedHosts}
+	for _, network := range n.DeniedCIDRs {
+		prefix, err := netip.ParsePrefix(network)
+		if err != nil {
+			return fmt.Errorf("--%s: %q is not a network such as 10.0.0.0/8", deniedCIDRsFlag, network)
+		}
+		policy.Denied = append(policy.Denied, prefix.Masked())
+	}
+	for _, host := range n.AllowedHosts {
+		if strings.ContainsAny(host, " \t") || strings.Contains(strings.TrimPrefix(host, "*."), "*") {
+			return fmt.Errorf("--%s: %q is not a name, *.name, address or network", allowedHostsFlag, host)
+		}
+	}
+	boundary.Use(policy)
+	return nil
+}

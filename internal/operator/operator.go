@@ -1,0 +1,72 @@
+// Package operator implements the binary in the container image: the manager and its Jobs.
+package operator
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/signal"
+	"regexp"
+	"strconv"
+	"strings"
+	"syscall"
+
+	"github.com/spf13/cobra"
+
+	"github.com/messaginginbox/operator/internal/boundary"
+	"github.com/messaginginbox/operator/internal/jobrun"
+	"github.com/messaginginbox/operator/internal/tracing"
+	"github.com/messaginginbox/operator/internal/version"
+)
+
+// Main runs a command and returns its exit code. The arguments exclude the name of the binary.
+func Main(arguments []string) int {
+	defer tracing.Stop()
+	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
+	defer stop()
+	context.AfterFunc(ctx, stop) // A second signal ends the process.
+
+	command := NewCommand()
+	command.SetArgs(arguments)
+	err := command.ExecuteContext(ctx)
+	if err != nil {
+		fmt.Fprintln(os.Stderr, "inbox:", redact(err.Error(), arguments))
+	}
+	return jobrun.ExitCode(err)
+}
+
+// NewCommand returns the root command.
+func NewCommand() *cobra.Command {
+	root := &cobra.Command{
+		Use:               "inbox-operator",
+		Short:             "The messaging inbox operator (/inbox in the container image)",
+		Version:           version.String(),
+		SilenceUsage:      true,
+		SilenceErrors:     true,
+		CompletionOptions: cobra.CompletionOptions{DisableDefaultCmd: true},
+	}
+	root.AddCommand(newManagerCommand(), newJobCommand(), &cobra.Command{
+		Use:   "version",
+		Short: "Print the version",
+		Args:  cobra.NoArgs,
+		RunE: func(command *cobra.Command, _ []string) error {
+			_, err := fmt.Fprintln(command.OutOrStdout(), root.Name(), root.Version)
+			return err
+		},
+	})
+	return root
+}
+
+// credentials matches the user information of a URL and a libpq password setting.
+var credentials = regexp.MustCompile(`:/.*@|password=.*`)
+
+// redact removes the credentials in the arguments from an error message that repeats them.
+func redact(message string, arguments []string) string {
+	for _, argument := range arguments {
+		for _, secret := range credentials.FindAllString(argument, -1) {
+			quoted := strconv.Quote(secret)
+			message = strings.NewReplacer(secret, boundary.Redacted, quoted[1:len(quoted)-1], boundary.Redacted).Replace(message)
+		}
+	}
+	return message
+}
