@@ -29,6 +29,7 @@ checks the retention against it, keeps the table in shape and prunes what expire
 		newMigrateCommand(),
 		newReleaseLeaseCommand(),
 		newDrillCommand(),
+		newAuditCommand(),
 		newCheckCommand(),
 		newWindowCommand(),
 		newStatusCommand(),

@@ -1,0 +1,56 @@
+//go:build integration
+
+package cli
+
+import (
+	"testing"
+
+	"github.com/messaginginbox/operator/internal/audit"
+	"github.com/messaginginbox/operator/test/must"
+	"github.com/messaginginbox/operator/test/postgres"
+	"github.com/messaginginbox/operator/test/symfony"
+)
+
+func TestAudit_ReportsRisksWithReadOnlyRole(t *testing.T) {
+	url := postgres.Shared(t).NewDatabase(t)
+	conn := postgres.Connect(t, url)
+	postgres.Execute(t, conn, "SET TIME ZONE 'UTC'", symfony.InboxTable, symfony.InboxIndex, symfony.MessagesTable,
+		"GRANT SELECT ON messenger_inbox, messenger_messages TO PUBLIC")
+	reader := postgres.NewRole(t, url)
+	run := func(flags ...string) outcome {
+		return finish(t, command(reader.URL, append([]string{"audit"}, flags...)...), nil)
+	}
+	enqueue := func(id string, days, copies int) {
+		headers, body := symfony.PHP(id)
+		must.Get(conn.Exec(t.Context(), `INSERT INTO messenger_messages (headers, body, queue_name, created_at)
+			SELECT $1::text, $2::text, 'failed', now() - $3::int * interval '1 day' FROM generate_series(1, $4::int)`,
+			headers, body, days, copies)).Or(t)
+	}
+	run().must(t, exitDone, "No message in these queues is at risk")
+
+	// Lease and drill rows are not records.
+	postgres.Execute(t, conn,
+		`INSERT INTO messenger_inbox SELECT 'orders', 'm' || n, now() - interval '40 days' FROM generate_series(1, 1000) n`,
+		`INSERT INTO messenger_inbox
+		VALUES ('messaginginbox.lease', 'unhandled', '2000-01-01'), ('messaginginbox.drill', 'unhandled', '2000-01-01')`)
+	enqueue("unhandled", 1, 999)
+	run().must(t, exitDone, "No message in these queues is at risk", "orders", "40d ago", "999")
+
+	run("--queue-table", "missing").must(t, exitFailure, "Incomplete", "--queue-table")
+	run("--table", "missing").must(t, exitFailure, "missing", "--table")
+
+	enqueue("m1", 40, 1)
+	run().must(t, exitFailure, "have a record: 1", "at any moment")
+
+	// The old record of a quiet transport does not hide that others are gone.
+	postgres.Execute(t, conn, `INSERT INTO messenger_inbox VALUES ('quiet', 'm1', now() - interval '90 days')`,
+		`INSERT INTO messenger_messages (headers, body, queue_name) VALUES ('', 'encrypted', 'failed')`)
+	enqueue("collected", 50, 2)
+	got := decode[audit.Report](t, run("-o", "json").must(t, exitFailure, "no readable id").stdout)
+	must.EqualList(t, []int64{got.WithRecord, got.OlderThanRecords, got.Unreadable}, []int64{1, 2, 1})
+	must.Equal(t, len(got.Transports), 2, "transports")
+	must.Equal(t, got.EstimatedFirstDeletion.Sub(got.Transports[0].OldestRecord).Hours(), 168)
+
+	postgres.Execute(t, conn, "REVOKE SELECT ON messenger_messages FROM PUBLIC")
+	run().must(t, exitFailure, "Incomplete")
+}
