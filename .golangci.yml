@@ -40,6 +40,7 @@ linters:
             - "**/internal/boundary/**"
             - "**/internal/database/**"
             - "**/internal/broker/**"
+            - "**/internal/audit/**"
             - "**/internal/businesskeys/**"
             - "**/internal/collation/**"
             - "**/internal/dbschema/**"
@@ -92,6 +93,7 @@ linters:
           list-mode: lax
           files:
             - "**/internal/broker/**"
+            - "**/internal/audit/**"
             - "**/internal/businesskeys/**"
             - "**/internal/collation/**"
             - "**/internal/dbschema/**"

@@ -187,10 +187,8 @@ func (a *auditor) scanQueues(ctx context.Context, config *database.Config, table
 			return err
 		}
 		read, err := waiting.Scan(ctx, []probe.Target{target}, func(m waiting.Message) error { return a.visit(ctx, m) })
-		if failure, ok := errors.AsType[*probe.Failure](err); ok && failure.Reason == probe.ReasonNotFound {
-			a.problem("table %s does not exist; name the table of the Doctrine transports with --queue-table", table)
-		} else if err != nil {
-			a.problem("%v", err)
+		if err != nil {
+			a.problem("%v (--queue-table names another table)", err)
 		}
 		sources = append(sources, read...)
 	}

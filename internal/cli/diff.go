@@ -88,7 +88,7 @@ func (f *diffFlags) run(files []string, out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	declared.TellTypes(configuration)
+	declared.ApplyTypes(configuration)
 	options := f.options
 	options.Name = declared.Name()
 	table, err := importer.DeclareTable(configuration, options)
@@ -103,7 +103,7 @@ func (f *diffFlags) run(files []string, out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	judged := importer.Judge(differences)
+	judged := importer.Classify(differences)
 	if f.output == outputJSON {
 		err = printJSON(out, differencesJSON(judged, unknown, f.sources.unread(configuration)))
 	} else {
@@ -159,7 +159,7 @@ func pathsOf(differences []importer.Difference) []string {
 
 // nextStep tells what an import mends from what it leaves, since a person set it.
 func nextStep(drift []importer.Difference) string {
-	edited := pathsOf(slices.DeleteFunc(slices.Clone(drift), func(difference importer.Difference) bool { return !difference.ByHand }))
+	edited := pathsOf(slices.DeleteFunc(slices.Clone(drift), func(difference importer.Difference) bool { return !difference.Manual }))
 	var steps []string
 	if len(edited) < len(drift) {
 		steps = append(steps, "inbox import --write brings up to date what nobody edited")
@@ -173,7 +173,7 @@ func nextStep(drift []importer.Difference) string {
 // ofNoTransport stands in the column TRANSPORT for a field below spec.
 const ofNoTransport = "-"
 
-func printDifferences(out io.Writer, judged importer.Judgement, unknown []*messenger.Transport, unread []string) error {
+func printDifferences(out io.Writer, judged importer.Classification, unknown []*messenger.Transport, unread []string) error {
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	switch { // Flush reports a broken output
 	case len(judged.Drift) > 0:
@@ -236,7 +236,7 @@ type sideJSON struct {
 	Line    int    `json:"line,omitempty"`
 }
 
-func differencesJSON(judged importer.Judgement, unknown []*messenger.Transport, unread []string) diffJSON {
+func differencesJSON(judged importer.Classification, unknown []*messenger.Transport, unread []string) diffJSON {
 	return diffJSON{
 		Agree: len(judged.Drift) == 0, Differences: listJSON(judged.Drift), Kept: listJSON(judged.Kept),
 		NotCompared: append(namesOf(unknown), pathsOf(judged.Unknown)...), NotRead: unread,

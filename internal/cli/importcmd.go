@@ -81,7 +81,7 @@ func (f *importFlags) run(files []string, out, messages io.Writer) error {
 	}
 	options := f.options
 	if existing != nil {
-		existing.TellTypes(configuration)
+		existing.ApplyTypes(configuration)
 		options.Name = existing.Name()
 		options.Namespace = cmp.Or(options.Namespace, existing.Namespace())
 		options.Secret = cmp.Or(options.Secret, existing.Secret())
@@ -112,10 +112,10 @@ func (f *importFlags) run(files []string, out, messages io.Writer) error {
 	if err != nil {
 		return fmt.Errorf("writing the manifest: %w", err)
 	}
-	asks := func(note importer.Note) bool { return !note.Later }
+	asks := func(note importer.Note) bool { return !note.Deferred }
 	if existing != nil {
-		asks = existing.Asks
-		table.Remarks = slices.DeleteFunc(table.Remarks, existing.Settles)
+		asks = existing.HasTODO
+		table.Remarks = slices.DeleteFunc(table.Remarks, existing.Declares)
 	}
 	return report(messages, configuration, append(f.sources.readingNotes(configuration), f.sources.dotenvNote(configuration)...), append([]importer.Declaration{table}, declarations...), options, asks, kept)
 }

@@ -125,6 +125,9 @@ func (f *lintFlags) lint(files []string, facts lint.Facts, declared *lintManifes
 			facts.Unread = append(facts.Unread, lint.UnreadFile(unread))
 		}
 	}
-	facts.Windows, facts.NoWindows = declared.windows(configuration)
+	facts.Windows, facts.WindowsErr = declared.windows(configuration)
+	if facts.Misplaced, err = declared.misplacedQueues(configuration); err != nil {
+		facts.WindowsErr = err
+	}
 	return lint.NewReport(lint.Run(configuration, facts), configuration.Sources, configuration), nil
 }

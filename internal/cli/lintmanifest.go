@@ -1,9 +1,11 @@
 package cli
 
 import (
+	"slices"
 	"time"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/assessment"
 	"github.com/messaginginbox/operator/internal/importer"
 	"github.com/messaginginbox/operator/internal/lint"
 	"github.com/messaginginbox/operator/internal/manifest"
@@ -38,9 +40,12 @@ func (m *lintManifest) facts() lint.Facts {
 	facts := lint.Facts{Transports: map[string]lint.TransportFacts{}, FromManifest: len(m.inboxes) > 0}
 	for _, inbox := range m.inboxes {
 		facts.MaxHandlerTime = max(facts.MaxHandlerTime, inbox.Spec.Redelivery.MaxHandlerTime.Duration.Duration)
+		scanned := assessment.ScannedTransports(&inbox.Spec)
 		for i := range inbox.Spec.Transports {
 			transport := &inbox.Spec.Transports[i]
-			facts.Transports[string(transport.Name)] = transportFacts(transport)
+			own := transportFacts(transport)
+			own.Bounded = own.Bounded || slices.Contains(scanned, transport)
+			facts.Transports[string(transport.Name)] = own
 		}
 	}
 	if m.maxHandlerTime > 0 {

@@ -28,6 +28,7 @@ func (m *lintManifest) windows(configuration *messenger.Configuration) (map[stri
 	if err != nil {
 		return nil, err
 	}
+	scanAsDeclared(imported, nil)
 	windows := lintWindows(imported)
 	for _, inbox := range m.inboxes {
 		own := slices.DeleteFunc(slices.Clone(recorded), func(transport *messenger.Transport) bool { return !covers(inbox, transport.Name) })
@@ -43,6 +44,7 @@ func (m *lintManifest) windows(configuration *messenger.Configuration) (map[stri
 			return nil, err
 		}
 		removePlaceholders(spec, &inbox.Spec)
+		scanAsDeclared(spec, inbox.Spec.Transports)
 		declared := lintWindows(spec)
 		for _, transport := range own {
 			delete(windows, transport.Name)
@@ -54,6 +56,58 @@ func (m *lintManifest) windows(configuration *messenger.Configuration) (map[stri
 	return windows, nil
 }
 
+// scanAsDeclared limits renewal to the queues that the user's manifest scans. Without a manifest
+// there is no operator, and nothing is renewed.
+func scanAsDeclared(imported *v1alpha1.MessagingInboxSpec, declared []v1alpha1.Transport) {
+	for i := range imported.Transports {
+		transport := &imported.Transports[i]
+		transport.Scan = new(false)
+		if j := slices.IndexFunc(declared, func(t v1alpha1.Transport) bool { return t.Name == transport.Name }); j >= 0 {
+			transport.Scan, transport.Observe = declared[j].Scan, declared[j].Observe
+		}
+	}
+}
+
+// misplacedQueues returns lint.Facts.Misplaced, from the same comparison as inbox diff.
+func (m *lintManifest) misplacedQueues(configuration *messenger.Configuration) (map[string][]string, error) {
+	misplaced := map[string][]string{}
+	for _, inbox := range m.inboxes {
+		differences, err := m.compare(configuration, inbox)
+		if err != nil {
+			return nil, err
+		}
+		for _, d := range importer.Classify(differences).Drift {
+			if d.MisplacesQueue() {
+				misplaced[d.Transport] = append(misplaced[d.Transport],
+					fmt.Sprintf("%s is %s, but the configuration requires %s", d.Path(), d.Manifest, d.Configuration.Value))
+			}
+		}
+	}
+	return misplaced, nil
+}
+
+// compare returns no differences for a resource that covers no inbox of the configuration.
+func (m *lintManifest) compare(
+	configuration *messenger.Configuration, inbox *v1alpha1.MessagingInbox,
+) ([]importer.Difference, error) {
+	i := slices.IndexFunc(configuration.Transports, func(t *messenger.Transport) bool {
+		return t.Inbox.IsTrue() && covers(inbox, t.Name)
+	})
+	if i < 0 {
+		return nil, nil
+	}
+	existing, err := importer.OpenManifest(m.name, m.content, inbox.Name)
+	if err != nil {
+		return nil, err
+	}
+	options := importer.Options{Name: inbox.Name}.ForTransport(configuration, configuration.Transports[i])
+	declarations, err := importer.Declare(withTypes(configuration, existing), options)
+	if err != nil {
+		return nil, err
+	}
+	return importer.Compare(importer.Declaration{}, declarations, m.name, existing)
+}
+
 // withTypes is a copy of the configuration with the types that the manifest declares where the DSN is not known. The rules about
 // brokers do not get it: the DSN may set what they would find missing.
 func withTypes(configuration *messenger.Configuration, declared *importer.Manifest) *messenger.Configuration {
@@ -63,7 +117,7 @@ func withTypes(configuration *messenger.Configuration, declared *importer.Manife
 		own := *transport
 		typed.Transports[i] = &own
 	}
-	declared.TellTypes(&typed)
+	declared.ApplyTypes(&typed)
 	return &typed
 }
 
@@ -94,7 +148,7 @@ func (m *lintManifest) imported(configuration *messenger.Configuration, recorded
 		options.Name = existing.Name()
 	}
 	options.Secret = importer.DatabaseSecret(options.Name)
-	options = options.Of(configuration, recorded)
+	options = options.ForTransport(configuration, recorded)
 	declarations, err := importer.Declare(configuration, options)
 	if err != nil {
 		return nil, err
@@ -122,13 +176,25 @@ func lintWindows(spec *v1alpha1.MessagingInboxSpec) map[string]lint.Window {
 			continue // Symfony records none of its messages
 		}
 		windows[window.Transport] = lint.Window{
-			Least:             redelivery.Requirement{Bounded: least.Windows[i].Bounded, Required: least.Windows[i].Duration},
-			StayOpen:          lacksOnlyStays(window),
+			Minimum:           withRedispatch(least.Windows[i], least.Windows),
+			OnlyMaxAgeMissing: lacksOnlyStays(window),
 			FailureTransports: window.FailureTransports,
 			MarginPercent:     int64(spec.Retention.MarginPercent),
 		}
 	}
 	return windows
+}
+
+// withRedispatch returns the requirement of one window, extended to the windows of transports
+// without an inbox whose failed messages can be redispatched.
+func withRedispatch(own redelivery.Window, all []redelivery.Window) redelivery.Requirement {
+	r := redelivery.Requirement{Bounded: own.Bounded, Required: own.Duration}
+	for _, other := range all {
+		if other.Redispatches {
+			r.Bounded, r.Required = r.Bounded && other.Bounded, max(r.Required, other.Duration)
+		}
+	}
+	return r
 }
 
 // withTheLeast puts the smallest value in the place of each one that is still to be declared. What a window then has is

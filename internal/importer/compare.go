@@ -13,12 +13,12 @@ import (
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
-// Side is what one of the two says, and where. A value that stands nowhere is a
-// default: its position is that of the transport, or unknown.
+// Side is a value in the configuration or the manifest. A default has the position of its transport,
+// if any.
 type Side struct {
 	Value string
 	At    messenger.Position
-	// Default says that the value is written nowhere.
+	// Default is true if the value is not set explicitly.
 	Default bool
 }
 
@@ -37,27 +37,29 @@ func (s Side) String() string {
 type Difference struct {
 	// Transport is "" for a field below spec.
 	Transport string
-	// Field below the transport; "" when one of the two does not have the transport at all.
+	// Field is the path within the transport, or "" if one side lacks the whole transport.
 	Field         string
 	Configuration Side
 	Manifest      Side
-	// Kept says why the difference is no drift, since a person decided it; "" for drift.
+	// Kept is the reason why the difference is intentional, or "" for drift.
 	Kept string
-	// ByHand says that a person set the manifest's side, so that an import leaves it as it is.
-	ByHand bool
-	// Unknown says that the files do not show the configuration's value, so that nothing was compared.
+	// Manual is true if the user set the manifest's value, so that an import keeps it.
+	Manual bool
+	// Unknown is true if the configuration's value could not be resolved, and so was not compared.
 	Unknown bool
 }
 
 const absent = "not declared"
 
-// defaults are the values of fields that are written nowhere: Symfony's on the side of
-// the configuration, the operator's on that of the manifest, which are the same but for inbox.
-// Those of a transport type are in package redelivery: see defaultOf.
+// defaults holds the values of unset fields, on which Symfony and the operator agree. Defaults that
+// depend on the transport type come from package redelivery.
 var defaults = map[string]string{
 	"outbox":                     "",
 	"failureTransport":           "",
 	discards:                     "false",
+	scanField:                    "true",
+	queueTable:                   "messenger_messages",
+	applicationPeriod:            redelivery.Human(redelivery.DefaultInboxRetention),
 	tableSchema:                  "public",
 	tableName:                    messenger.DefaultInboxTable,
 	retryStrategy + "service":    "",
@@ -68,11 +70,11 @@ var defaults = map[string]string{
 	retryStrategy + "jitter":     decimal(float64(redelivery.DefaultJitter) / float64(redelivery.One)),
 }
 
-// defaultOf a field that is written nowhere; "" when there is nothing to compare with.
+// defaultOf returns the value of an unset field, or "" if it has no default.
 func defaultOf(path string) string {
 	if setting := settingAt(path); setting != nil {
 		if setting.DefaultIsLimit {
-			return "" // the broker's own value counts, which nobody wrote down
+			return "" // the broker's own setting applies
 		}
 		return setting.Default.String()
 	}
@@ -87,17 +89,17 @@ var retryFields = []string{
 	retryStrategy + "multiplier", retryStrategy + "maxDelay", retryStrategy + "jitter",
 }
 
-// Compare says where the manifest no longer agrees with the configuration. What the
-// configuration does not say is no disagreement.
+// Compare returns the differences between the configuration and the manifest. It ignores fields that
+// only a manifest can have.
 func Compare(table Declaration, declarations []Declaration, file string, manifest *Manifest) ([]Difference, error) {
 	past, err := historyOf(manifest.object)
 	if err != nil {
 		return nil, err
 	}
 	list := getPath(manifest.object, "spec.transports")
-	comparing := &comparing{file: file, past: past}
+	c := &comparer{file: file, past: past}
 	if slices.ContainsFunc(declarations, func(one Declaration) bool { return one.covered() }) {
-		comparing.table(&table, getPath(manifest.object, "spec"))
+		c.table(&table, getPath(manifest.object, "spec"))
 	}
 	nodes := map[string]*yaml.Node{}
 	if list != nil {
@@ -113,42 +115,44 @@ func Compare(table Declaration, declarations []Declaration, file string, manifes
 			missing := Difference{
 				Transport:     declaration.Name,
 				Configuration: Side{Value: "declared", At: declaration.At},
-				Manifest:      Side{Value: absent, At: comparing.at(list)},
+				Manifest:      Side{Value: absent, At: c.at(list)},
 			}
-			past.judgeMissing(&missing)
-			comparing.differences = append(comparing.differences, missing)
+			past.classifyMissing(&missing)
+			c.differences = append(c.differences, missing)
 			continue
 		}
-		comparing.transport(declaration, node)
+		c.transport(declaration, node)
 	}
 	if list == nil {
-		return comparing.differences, nil
+		return c.differences, nil
 	}
 	for _, node := range list.Content {
 		if name := nameOf(node); nodes[name] == node {
-			extra := Difference{Transport: name, Configuration: Side{Value: absent}, Manifest: Side{Value: "declared", At: comparing.at(node)}}
-			past.judgeExtra(&extra, node)
+			extra := Difference{
+				Transport: name, Configuration: Side{Value: absent}, Manifest: Side{Value: "declared", At: c.at(node)},
+			}
+			past.classifyExtra(&extra, node)
 			extra.Transport = messenger.MaskText(name)
-			comparing.differences = append(comparing.differences, extra)
+			c.differences = append(c.differences, extra)
 		}
 	}
-	return comparing.differences, nil
+	return c.differences, nil
 }
 
-type comparing struct {
+type comparer struct {
 	file        string
 	past        history
 	differences []Difference
 }
 
-func (c *comparing) at(node *yaml.Node) messenger.Position {
+func (c *comparer) at(node *yaml.Node) messenger.Position {
 	if node == nil {
 		return messenger.Position{File: c.file}
 	}
 	return messenger.Position{File: c.file, Line: node.Line, Column: node.Column}
 }
 
-func (c *comparing) transport(declaration *Declaration, node *yaml.Node) {
+func (c *comparer) transport(declaration *Declaration, node *yaml.Node) {
 	kind, _ := declaration.Field("type")
 	typeKnown := !declaration.HasNote("type")
 	if typeKnown {
@@ -161,6 +165,9 @@ func (c *comparing) transport(declaration *Declaration, node *yaml.Node) {
 	if written == nil || typeKnown && written.Value != kind.Value {
 		return // the fields of one type mean nothing to another
 	}
+	if written.Value == string(redelivery.Doctrine) {
+		c.queueLocation(declaration, node)
+	}
 	if getPath(node, window) != nil && written.Value == string(redelivery.Custom) {
 		return
 	}
@@ -168,14 +175,15 @@ func (c *comparing) transport(declaration *Declaration, node *yaml.Node) {
 		if _, declared := declaration.Field(path); !typeKnown && !declared && settingAt(path) != nil {
 			continue // the DSN may set it
 		}
-		// Under a declared window nothing else counts, so only what is written can be wrong.
+		// With a declared window, compare only the fields that the manifest sets.
 		if getPath(node, window) == nil || getPath(node, path) != nil {
 			c.field(declaration, node, path)
 		}
 	}
 }
 
-// comparedPaths are the fields of a transport's redelivery of which the configuration of its type can say something.
+// comparedPaths returns the redelivery fields that the configuration can set for this transport
+// type.
 func comparedPaths(declaration *Declaration, node *yaml.Node, transportType redelivery.Type) []string {
 	if declaration.HasNote("redelivery") { // all options are behind one value
 		if getPath(node, window) != nil {
@@ -201,7 +209,7 @@ func comparedPaths(declaration *Declaration, node *yaml.Node, transportType rede
 	return paths
 }
 
-func (c *comparing) field(declaration *Declaration, node *yaml.Node, path string) {
+func (c *comparer) field(declaration *Declaration, node *yaml.Node, path string) {
 	unknown := declaration.HasNote(path)
 	byDefault := defaultOf(path)
 	configuration := Side{Value: byDefault, At: declaration.At, Default: true}
@@ -219,8 +227,10 @@ func (c *comparing) field(declaration *Declaration, node *yaml.Node, path string
 		return
 	}
 	if unknown || !sameValue(configuration.Value, manifest.Value) {
-		difference := Difference{Transport: declaration.Name, Field: path, Configuration: configuration, Manifest: manifest, Unknown: unknown}
-		c.past.judge(&difference, node)
+		difference := Difference{
+			Transport: declaration.Name, Field: path, Configuration: configuration, Manifest: manifest, Unknown: unknown,
+		}
+		c.past.classify(&difference, node)
 		for _, side := range []*Side{&difference.Configuration, &difference.Manifest} {
 			if side.Value == "" {
 				side.Value = "none"
@@ -231,18 +241,18 @@ func (c *comparing) field(declaration *Declaration, node *yaml.Node, path string
 	}
 }
 
-// sameValue compares durations, numbers and texts by what they mean: 60s is 1m.
+// sameValue compares durations and numbers by value, so 60s equals 1m.
 func sameValue(a, b string) bool {
 	if a == b {
 		return true
 	}
-	first, second, alike := sizes(a, b)
-	return alike && first == second
+	first, second, ok := parsePair(a, b)
+	return ok && first == second
 }
 
-// sizes of two durations in nanoseconds, or of two numbers; false for anything else.
-// 1500m can be both: as a number when the other one is a number.
-func sizes(a, b string) (first, second float64, alike bool) {
+// parsePair parses two durations, in nanoseconds, or two numbers. The ambiguous 1500m is a number if
+// the other value is.
+func parsePair(a, b string) (first, second float64, ok bool) {
 	firstDuration, err := time.ParseDuration(a)
 	secondDuration, otherErr := time.ParseDuration(b)
 	if err == nil && otherErr == nil {
@@ -253,7 +263,7 @@ func sizes(a, b string) (first, second float64, alike bool) {
 	return first, second, err == nil && otherErr == nil
 }
 
-// quantity is a decimal number, or a Kubernetes quantity in thousandths such as 1500m.
+// quantity parses a decimal number, or a Kubernetes quantity in thousandths such as 1500m.
 func quantity(text string) (float64, error) {
 	thousandths, isMilli := strings.CutSuffix(text, "m")
 	number, err := strconv.ParseFloat(thousandths, 64)

@@ -11,7 +11,7 @@ import (
 	"github.com/messaginginbox/operator/test/must"
 )
 
-func TestNoNameCanBreakOutOfTheManifest(t *testing.T) {
+func TestDocument_EscapesNames(t *testing.T) {
 	content := `
 framework:
     messenger:
@@ -40,7 +40,7 @@ framework:
 	}
 }
 
-func TestWhatNoManifestCanHold(t *testing.T) {
+func TestDeclare_RejectsInvalidValues(t *testing.T) {
 	many := strings.Builder{}
 	for i := range 321 {
 		fmt.Fprintf(&many, "t%d: 'sync://', ", i)
@@ -55,7 +55,7 @@ func TestWhatNoManifestCanHold(t *testing.T) {
 		"a: { dsn: 'amqp://h', retry_strategy: { multiplier: 1001 } }":         `retry_strategy.multiplier is "1001"`,
 		"a: { dsn: 'amqp://h', retry_strategy: { max_retries: 1000001 } }":     `retry_strategy.max_retries is "1000001"`,
 		"a: { dsn: 'amqp://h', retry_strategy: { delay: 99999999999999999 } }": `retry_strategy.delay is "99999999999999999"`,
-		"a: 'doctrine://default?redeliver_timeout=soon'":                       `redeliver_timeout) is no number`,
+		"a: 'doctrine://default?redeliver_timeout=soon'":                       `redeliver_timeout) is not a number`,
 		"a: { dsn: 'amqp://h', outbox: a }":                                    "names the transport itself",
 		"a: { dsn: 'amqp://h', outbox: b }":                                    `names "b", which is not a declared transport`,
 		"a: 'sync://?retry=maybe'":                                             "is neither true nor false",
@@ -73,7 +73,7 @@ func TestWhatNoManifestCanHold(t *testing.T) {
 	}
 }
 
-func TestNoMessageQuotesAValueFromTheWrongField(t *testing.T) {
+func TestDeclare_RedactsMisplacedCredentials(t *testing.T) {
 	const dsn, secret = "amqp://user:S3cr3t@rabbit/x", "S3cr3t"
 	parameters := "parameters: { dsn: '" + dsn + "' }\n"
 	for transports, want := range map[string]string{
@@ -84,7 +84,7 @@ func TestNoMessageQuotesAValueFromTheWrongField(t *testing.T) {
 		"a: { dsn: 'amqp://h', retry_strategy: { delay: '%dsn%' } }":               "transports.a.retry_strategy.delay is not a number",
 		"a: { dsn: 'amqp://h', retry_strategy: { max_retries: 'S3cr3t' } }":        "transports.a.retry_strategy.max_retries is not a number",
 		"a: { dsn: 'amqp://h', retry_strategy: { '" + dsn + "': 1 } }":             "is not a valid retry_strategy option",
-		"a: { dsn: 'doctrine://default', options: { redeliver_timeout: S3cr3t } }": "transports.a.options.redeliver_timeout is no number",
+		"a: { dsn: 'doctrine://default', options: { redeliver_timeout: S3cr3t } }": "transports.a.options.redeliver_timeout is not a number",
 		"'" + dsn + "': ~": "m.yaml:2:40: a transport name must not be a DSN",
 		"a: { dsn: 'amqp://h', failure_transport: 'user:S3cr3t@h' }": `failure_transport names "***"`,
 	} {
@@ -101,7 +101,7 @@ func TestNoMessageQuotesAValueFromTheWrongField(t *testing.T) {
 	}
 }
 
-func TestTheDSNOfAnOutboxIsWrittenNowhere(t *testing.T) {
+func TestDocument_OmitsOutboxDSN(t *testing.T) {
 	for _, dsn := range []string{"amqp://user:S3cr3t@rabbit/x", "%dsn%", "user:S3cr3t@h", "redis:S3cr3t@h", "%env(DSN)%", "foo://S3cr3t@h?password=S3cr3t"} {
 		configuration, declarations, options := importText(t, "parameters: { dsn: 'amqp://S3cr3t:S3cr3t@h' }\nmessenger: { transports: { a: { dsn: 'amqp://h', inbox: true, outbox: '"+dsn+"' } } }", map[string]string{"DSN": "sqs://S3cr3t:S3cr3t@default/q"})
 		must.Equal(t, len(declarations), 2, "transports with the outbox "+dsn)
@@ -116,7 +116,7 @@ func TestTheDSNOfAnOutboxIsWrittenNowhere(t *testing.T) {
 	}
 }
 
-func TestOnlyFalseMeansPolling(t *testing.T) {
+func TestDeclare_PollsOnlyIfUseNotifyIsFalse(t *testing.T) {
 	for transport, polls := range map[string]bool{
 		"{ dsn: 'doctrine://default', options: { use_notify: false } }":              true,
 		"{ dsn: 'doctrine://default?use_notify=1', options: { use_notify: false } }": true, // Symfony looks only below options
@@ -138,7 +138,7 @@ func TestOnlyFalseMeansPolling(t *testing.T) {
 	}
 }
 
-func TestTransportsHaveSecretsOfTheirOwn(t *testing.T) {
+func TestDeclare_UsesUniqueSecretNames(t *testing.T) {
 	_, declarations, options := importText(t, `
 framework:
     messenger:
@@ -159,19 +159,19 @@ framework:
 }
 
 // A TODO asks for a variable only where the variable would answer it.
-func TestATodoAsksOnlyForWhatWouldAnswerIt(t *testing.T) {
+func TestDeclare_ExplainsUnknownDSN(t *testing.T) {
 	for dsn, want := range map[string]string{
-		"%env(DSN)%":                           "the scheme of the DSN is behind DSN: import again with --set-env or --env-file",
-		"%env(trim:DSN)%":                      "the scheme of the DSN is behind DSN: import again with --set-env or --env-file",
-		"%env(string:key:a:json:DSN)%":         "the scheme of the DSN is behind DSN: import again with --set-env or --env-file",
-		"%env(trim:file:DSN)%":                 "the scheme of the DSN is behind the processor file:, which is not worked out here: declare the type",
-		"%env(App\\Vault:DSN)%":                "the scheme of the DSN is behind the processor App\\Vault:, which is not worked out here: declare the type",
-		"%env(string:default:nowhere:DSN)%":    "the scheme of the DSN is behind DSN: import again with --set-env or --env-file",
+		"%env(DSN)%":                           "the scheme of the DSN depends on DSN: import again with --set-env or --env-file",
+		"%env(trim:DSN)%":                      "the scheme of the DSN depends on DSN: import again with --set-env or --env-file",
+		"%env(string:key:a:json:DSN)%":         "the scheme of the DSN depends on DSN: import again with --set-env or --env-file",
+		"%env(trim:file:DSN)%":                 "the scheme of the DSN depends on the processor file:, which import cannot evaluate: declare the type",
+		"%env(App\\Vault:DSN)%":                "the scheme of the DSN depends on the processor App\\Vault:, which import cannot evaluate: declare the type",
+		"%env(string:default:nowhere:DSN)%":    "the scheme of the DSN depends on DSN: import again with --set-env or --env-file",
 		"":                                     "the DSN is empty in these files: give its variable with --set-env or --env-file",
-		"%nowhere%":                            "the DSN is %nowhere%, which these files do not explain: declare the type",
-		"kafka://h":                            "how long after its handling can a message come back from kafka, the longest time without workers included? Declare it here: 2562047h is a placeholder, and nothing is pruned while it stands",
-		"redis://h?redeliver_timeout=%env(R)%": "transports.a.dsn (query redeliver_timeout) is behind R: import again with --set-env or --env-file, or declare it",
-		"redis://h?redeliver_timeout=%env(file:R)%": "transports.a.dsn (query redeliver_timeout) is behind the processor file:, which is not worked out here: declare it",
+		"%nowhere%":                            "the DSN is %nowhere%, which these files do not define: declare the type",
+		"kafka://h":                            "how long after handling can a message be redelivered by kafka, including worker downtime? Declare it here: 2562047h is a placeholder that blocks pruning",
+		"redis://h?redeliver_timeout=%env(R)%": "transports.a.dsn (query redeliver_timeout) depends on R: import again with --set-env or --env-file, or declare it",
+		"redis://h?redeliver_timeout=%env(file:R)%": "transports.a.dsn (query redeliver_timeout) depends on the processor file:, which import cannot evaluate: declare it",
 	} {
 		t.Run(dsn, func(t *testing.T) {
 			content := "framework: { messenger: { transports: { a: { dsn: '" + dsn + "', inbox: true } } } }"
@@ -188,8 +188,8 @@ func TestATodoAsksOnlyForWhatWouldAnswerIt(t *testing.T) {
 	}
 }
 
-// Nobody is asked for what no window needs: no record is kept for these transports.
-func TestOnlyWhatAWindowNeedsIsAskedFor(t *testing.T) {
+// mail counts because its failed messages can be redispatched. stats has no other failure transport.
+func TestDeclare_DefersIrrelevantNotes(t *testing.T) {
 	const content = `
 messenger:
     failure_transport: failed
@@ -197,7 +197,8 @@ messenger:
         orders: { dsn: 'redis://h/o', inbox: true, outbox: relay, failure_transport: dead }
         relay: { dsn: 'redis://h/r', failure_transport: unsent }
         mail: { dsn: '%env(MAIL)%', failure_transport: unmailed }
-        dead: 'redis://h/d'
+        stats: { dsn: 'kafka://h', failure_transport: stats }
+        dead: 'amqp://h/%2f/d'
         unsent: 'redis://h/u'
         unmailed: 'kafka://h'
         failed: { dsn: 'redis://h/f', retry_strategy: { service: own } }
@@ -206,14 +207,14 @@ messenger:
 	var asked []string
 	for _, declaration := range declarations {
 		for _, note := range declaration.Notes {
-			if !note.Later {
+			if !note.Deferred {
 				asked = append(asked, note.Transport+" "+note.Field)
 			}
 		}
 	}
 	want := []string{
-		"mail type", "dead redelivery.maxAge", "unsent redelivery.maxAge",
-		"failed redelivery.retryStrategy.maxTotal", "failed redelivery.maxAge", // the last of both chains
+		"mail type", "mail redelivery.window", "dead redelivery.maxAge", "unmailed redelivery.window",
+		"failed redelivery.retryStrategy.maxTotal", // Redis queues are scanned and need no maxAge
 	}
 	must.EqualList(t, asked, want, "asked for")
 }

@@ -14,13 +14,13 @@ import (
 	"github.com/messaginginbox/operator/internal/messenger"
 )
 
-// Annotation holds the spec as it was last imported, as JSON. A later import compares
-// it with the manifest to tell a person's edits from what came from the configuration.
+// Annotation holds the last imported spec as JSON. It is the base of the next import's three-way
+// merge.
 const Annotation = "messaginginbox.dev/imported"
 
-// Document makes a whole manifest of the declarations.
+// Document builds a manifest from the declarations.
 func Document(configuration *messenger.Configuration, declarations []Declaration, options Options) (*yaml.Node, error) {
-	chosen, err := choosePlace(configuration, options)
+	chosen, err := chooseLocation(configuration, options)
 	if err != nil {
 		return nil, err
 	}
@@ -56,18 +56,20 @@ const importedFrom = "# Imported from "
 
 func header(configuration *messenger.Configuration) string {
 	lines := []string{fmt.Sprintf(importedFrom+`%s for the environment %s.
-# Import again with --write to bring it up to date: what a person has set stays.
+# Import again with --write to update this file. Your edits are kept.
 # batchHandlers, dispatchesAfterCurrentBus and handler times are decided in PHP, so
-# they are not imported: declare them where they differ from the defaults.`, boundary.OneLine(strings.Join(configuration.Contributing(), ", ")), boundary.OneLine(configuration.Environment))}
+# they are not imported: declare them where they differ from the defaults.`,
+		boundary.OneLine(strings.Join(configuration.Contributing(), ", ")), boundary.OneLine(configuration.Environment))}
 	for _, key := range configuration.UnknownKeys {
 		lines = append(lines, "# "+notePrefix+boundary.OneLine(fmt.Sprintf("%s: %s", key.At, UnknownKey(key))))
 	}
 	return strings.Join(lines, "\n")
 }
 
-// UnknownKey says what to do about a key that only PHP knows.
+// UnknownKey returns the message for a key that is a PHP constant.
 func UnknownKey(key messenger.Field) string {
-	return fmt.Sprintf("a key of %s is a PHP constant, so what belongs to it was not read: write the constant's text in its place, or declare here what it stands for", key.Key)
+	return fmt.Sprintf("a key of %s is a PHP constant, so its value was not read: replace the constant with its text",
+		key.Key)
 }
 
 func buildSpec(table Declaration, declarations []Declaration, options Options, connection string) *yaml.Node {
@@ -88,7 +90,7 @@ func buildSpec(table Declaration, declarations []Declaration, options Options, c
 	return spec
 }
 
-// comment asks for what is not known, behind the placeholder for it, and else says where a value came from.
+// comment returns the TODO of a placeholder, or the origin of any other field.
 func (d *Declaration) comment(field Field) string {
 	for _, note := range d.Notes {
 		if note.Field == field.Path {
@@ -106,7 +108,7 @@ func buildTransport(declaration Declaration) *yaml.Node {
 	}
 	var lines []string
 	for _, note := range declaration.Notes {
-		if !note.Later {
+		if !note.Deferred {
 			lines = append(lines, "# "+note.Comment())
 		}
 	}

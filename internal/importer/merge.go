@@ -11,16 +11,16 @@ import (
 	"github.com/messaginginbox/operator/internal/messenger"
 )
 
-type updating struct {
+type merger struct {
 	accepted map[string]bool // by the annotation KeepAnnotation
 	kept     []string
 }
 
-func (u *updating) keep(path, format string, arguments ...any) {
+func (u *merger) keep(path, format string, arguments ...any) {
 	u.kept = append(u.kept, messenger.MaskText(path+": "+fmt.Sprintf(format, arguments...)))
 }
 
-func (u *updating) mapping(ours *yaml.Node, base map[string]any, theirs *yaml.Node, path string) {
+func (u *merger) mapping(ours *yaml.Node, base map[string]any, theirs *yaml.Node, path string) {
 	for i := 0; i+1 < len(theirs.Content); i += 2 {
 		key := theirs.Content[i].Value
 		u.entry(ours, key, base[key], theirs.Content[i+1], path+"."+key)
@@ -33,13 +33,13 @@ func (u *updating) mapping(ours *yaml.Node, base map[string]any, theirs *yaml.No
 }
 
 // entry merges one key that the new import has.
-func (u *updating) entry(ours *yaml.Node, key string, last any, fresh *yaml.Node, path string) {
+func (u *merger) entry(ours *yaml.Node, key string, last any, fresh *yaml.Node, path string) {
 	current := get(ours, key)
 	switch {
 	case current == nil && last == nil:
 		set(ours, key, fresh)
 	case key == "redelivery" && (current == nil || plainJSON(current) == nil):
-		// Deleted, or empty since its placeholder was deleted. Its fields stand for themselves: new ones are added.
+		// The user removed the block or its placeholder. Still add newly imported fields.
 		remaining := mapping()
 		u.mapping(remaining, plainMap(last), fresh, path)
 		if len(remaining.Content) > 0 {
@@ -58,7 +58,7 @@ func (u *updating) entry(ours *yaml.Node, key string, last any, fresh *yaml.Node
 	}
 }
 
-func (u *updating) scalar(ours *yaml.Node, key string, current *yaml.Node, last any, fresh *yaml.Node, path string) {
+func (u *merger) scalar(ours *yaml.Node, key string, current *yaml.Node, last any, fresh *yaml.Node, path string) {
 	now := plainJSON(current)
 	switch {
 	case reflect.DeepEqual(now, plainJSON(fresh)):
@@ -75,8 +75,8 @@ func (u *updating) scalar(ours *yaml.Node, key string, current *yaml.Node, last 
 	}
 }
 
-// dropped handles a key that the last import had and the new one has not.
-func (u *updating) dropped(ours *yaml.Node, key string, last any, path string) {
+// dropped handles a key that only the previous import had.
+func (u *merger) dropped(ours *yaml.Node, key string, last any, path string) {
 	current := get(ours, key)
 	if current == nil {
 		return
@@ -92,11 +92,11 @@ func (u *updating) dropped(ours *yaml.Node, key string, last any, path string) {
 		remove(ours, key)
 		return
 	}
-	u.keep(path, "stays %v, as set here; the configuration no longer says anything of it", plainJSON(current))
+	u.keep(path, "stays %v, as set here; the configuration no longer sets it", plainJSON(current))
 }
 
 // transports merges the list by name, in the order of the manifest.
-func (u *updating) transports(ours *yaml.Node, last any, theirs *yaml.Node, path string) {
+func (u *merger) transports(ours *yaml.Node, last any, theirs *yaml.Node, path string) {
 	lastByName := byName(last)
 	theirByName := map[string]*yaml.Node{}
 	for _, transport := range theirs.Content {
@@ -113,9 +113,10 @@ func (u *updating) transports(ours *yaml.Node, last any, theirs *yaml.Node, path
 			u.mapping(transport, was, fresh, path+"["+name+"]")
 			u.addNotes(transport, fresh)
 		case imported && reflect.DeepEqual(plainJSON(transport), any(was)):
-			continue // gone from the configuration, and nobody touched it
+			continue // removed from the configuration and not edited
 		case imported:
-			u.keep(path+"["+name+"]", "stays, since it was edited here; the configuration no longer declares this transport")
+			u.keep(path+"["+name+"]",
+				"stays, since it was edited here; the configuration no longer declares this transport")
 		}
 		merged = append(merged, transport)
 	}
@@ -140,12 +141,12 @@ func nameOf(transport *yaml.Node) string {
 	return name
 }
 
-// addNotes writes the notes that the manifest does not settle.
-func (u *updating) addNotes(ours, theirs *yaml.Node) {
+// addNotes writes the unresolved notes as comments.
+func (u *merger) addNotes(ours, theirs *yaml.Node) {
 	var open []string
 	for line := range strings.SplitSeq(theirs.HeadComment, "\n") {
 		field, _, isNote := strings.Cut(strings.TrimPrefix(line, "# "+notePrefix), ":")
-		if isNote && !u.accepted[nameOf(ours)+"/"+field] && !settled(ours, theirs, field) {
+		if isNote && !u.accepted[nameOf(ours)+"/"+field] && !resolved(ours, theirs, field) {
 			open = append(open, line)
 		}
 	}
@@ -155,15 +156,16 @@ func (u *updating) addNotes(ours, theirs *yaml.Node) {
 	ours.HeadComment = strings.Join(open, "\n")
 }
 
-// settled says that a person has set the field to something else than the import does.
-func settled(ours, theirs *yaml.Node, field string) bool {
+// resolved reports whether the user's edits answer the note for a field.
+func resolved(ours, theirs *yaml.Node, field string) bool {
 	current, imported := getPath(ours, field), getPath(theirs, field)
 	switch {
-	case field == "type" && settled(ours, theirs, window):
+	case field == "type" && resolved(ours, theirs, window):
 		return true // a custom transport whose window is declared needs no other type
-	case field == "observe" && settled(ours, theirs, redeliveryField("visibilityTimeout")):
+	case field == "observe" && resolved(ours, theirs, redeliveryField("visibilityTimeout")):
 		return true // the note names this as the other answer
-	case field != window && field != maxDowntime && strings.HasPrefix(field, redeliveryField("")) && getPath(ours, window) != nil && settled(ours, theirs, window):
+	case field != window && field != maxDowntime && strings.HasPrefix(field, redeliveryField("")) &&
+		getPath(ours, window) != nil && resolved(ours, theirs, window):
 		return true // a declared window replaces what the field would add to it
 	}
 	if current == nil {

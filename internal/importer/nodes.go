@@ -9,8 +9,8 @@ import (
 
 func mapping() *yaml.Node { return &yaml.Node{Kind: yaml.MappingNode, Tag: "!!map"} }
 
-// readOtherwise is what the YAML 1.1 of kubectl takes for a boolean or a number.
-var readOtherwise = regexp.MustCompile(`(?i)^(y|n|yes|no|on|off|[-+.]?[0-9][0-9_,:.ex+-]*)$`)
+// ambiguousInYAML11 matches strings that kubectl would parse as a boolean or a number.
+var ambiguousInYAML11 = regexp.MustCompile(`(?i)^(y|n|yes|no|on|off|[-+.]?[0-9][0-9_,:.ex+-]*)$`)
 
 func scalarNode(value string, kind Kind) *yaml.Node {
 	node := &yaml.Node{Kind: yaml.ScalarNode, Value: value}
@@ -21,14 +21,14 @@ func scalarNode(value string, kind Kind) *yaml.Node {
 		node.Tag = "!!int"
 	default:
 		node.SetString(value) // quoted where YAML 1.2 would read something else
-		if readOtherwise.MatchString(value) {
+		if ambiguousInYAML11.MatchString(value) {
 			node.Style = yaml.DoubleQuotedStyle
 		}
 	}
 	return node
 }
 
-// get returns the value of a key; nil when the map has none.
+// get returns the value of a key, or nil.
 func get(node *yaml.Node, key string) *yaml.Node {
 	if node == nil || node.Kind != yaml.MappingNode {
 		return nil
@@ -80,7 +80,7 @@ func setPath(node *yaml.Node, path, value string, kind Kind) *yaml.Node {
 	return setScalar(node, keys[len(keys)-1], value, kind)
 }
 
-// getPath returns what is at a.b.c; nil when nothing is.
+// getPath returns the node at a dotted path, or nil.
 func getPath(node *yaml.Node, path string) *yaml.Node {
 	for key := range strings.SplitSeq(path, ".") {
 		node = get(node, key)
@@ -88,7 +88,7 @@ func getPath(node *yaml.Node, path string) *yaml.Node {
 	return node
 }
 
-// plain is the value of a node as JSON would have it; nil for no node.
+// plain decodes a node into maps, slices and scalars. It returns nil for a nil or invalid node.
 func plain(node *yaml.Node) any {
 	if node == nil {
 		return nil
@@ -100,7 +100,7 @@ func plain(node *yaml.Node) any {
 	return value
 }
 
-// plainMap is a map's content; empty for anything else.
+// plainMap returns nil if the value is not a map.
 func plainMap(value any) map[string]any {
 	content, _ := value.(map[string]any)
 	return content

@@ -11,53 +11,61 @@ import (
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
-// declareObserve refers to a Secret for the DSN, whose credentials never enter the manifest.
-// Where the operator cannot look at the transport, it says why.
-func (d *declaring) declareObserve() {
+// declareObserve sets the observe block, or explains why the transport cannot be probed. It refers
+// to a Secret, so that credentials never enter the manifest.
+func (d *declarer) declareObserve() {
 	transport := d.transport
 	switch {
 	case !transport.Type().HasBroker() || !transport.TypeKnown():
 		return
 	case messenger.SecretPlaceholder(transport.Type()) == "":
-		d.remark(transport.DSN.At, "it is not observed: the operator cannot look at %s, so it neither counts the messages that wait there nor keeps their proofs longer than declared", transport.BrokerName())
+		d.remark(transport.DSN.At,
+			"the operator cannot probe %s, so it neither counts waiting messages nor renews their records",
+			transport.BrokerName())
 		return
 	case len(transport.Destinations()) > 1:
-		d.note("observe", transport.DSN.At, "the transport reads %d queues, and observe looks at one: give each queue a transport of its own, or leave observe out and nothing counts what waits there%s", len(transport.Destinations()), d.accepting("observe"))
+		d.note("observe", transport.DSN.At,
+			"the transport reads %d queues, but observe supports one: use one transport per queue, or omit observe%s",
+			len(transport.Destinations()), d.acceptHint("observe"))
 		return
-	case hasRole(transport):
+	case usesIAMRole(transport):
 		without := " and declare redelivery.visibilityTimeout"
 		if _, declared := d.result.Field(redeliveryField("visibilityTimeout")); declared {
-			without = " and nothing counts what waits there" + d.accepting("observe")
+			without = d.acceptHint("observe")
 		}
-		d.note("observe", transport.DSN.At, "the DSN has no access_key, so the workers have a role in AWS, which the operator cannot take on: name a Secret with a DSN that has the keys of a user who may read the queue's attributes, or leave observe out%s", without)
+		d.note("observe", transport.DSN.At,
+			"the operator cannot assume the workers' IAM role: name a Secret whose DSN has keys that can read the "+
+				"queue's attributes, or omit observe%s", without)
 		return
 	}
-	if !d.onInboxsConnection() {
+	if !d.onInboxConnection() {
 		d.set("observe.urlSecretRef.name", d.secretName(), Text, transport.DSN)
 		d.set("observe.urlSecretRef.key", secretKey, Text, transport.DSN)
 	}
-	d.noteAccess()
-	for _, place := range transport.ObserveFields() {
-		if !d.setKnown("observe."+place.Field, place.Value) && place.Needed {
-			d.note("observe."+place.Field, transport.DSN.At, "its name is not known from these files: declare it")
+	d.noteCertificates()
+	for _, field := range transport.ObserveFields() {
+		if "observe."+field.Field == queueTable {
+			field.Value = doctrineTable(transport, field.Value)
+		}
+		if !d.setKnown("observe."+field.Field, field.Value) && field.Needed {
+			d.note("observe."+field.Field, transport.DSN.At, "its name is not known from these files: declare it")
 		}
 	}
 }
 
-// accepting says how a person leaves out what a note asks for, so that the next import does not ask again.
-func (d *declaring) accepting(field string) string {
+// acceptHint tells the user how to dismiss a note permanently.
+func (d *declarer) acceptHint(field string) string {
 	return fmt.Sprintf(" (to accept that, add %s/%s to the annotation %s)", d.transport.Name, field, KeepAnnotation)
 }
 
-// onInboxsConnection says that the transport is a table in the inbox's own database, at
-// which the operator looks without a Secret of its own.
-func (d *declaring) onInboxsConnection() bool {
+// onInboxConnection reports whether the transport is a table in the inbox's database.
+func (d *declarer) onInboxConnection() bool {
 	connection, known := d.transport.DoctrineConnection()
-	return known && connection == cmp.Or(d.place.connection, d.configuration.Doctrine.DefaultConnection())
+	return known && connection == cmp.Or(d.location.connection, d.configuration.Doctrine.DefaultConnection())
 }
 
-// setKnown leaves out what is not known.
-func (d *declaring) setKnown(path, value string) bool {
+// setKnown sets the field unless the value is unresolved or may contain credentials.
+func (d *declarer) setKnown(path, value string) bool {
 	known := value != "" && len(value) <= 255 && !strings.ContainsAny(value, "%@")
 	if known {
 		d.set(path, value, Text, d.transport.DSN)
@@ -80,8 +88,8 @@ func transportSecret(resource, transport string) string {
 	return strings.Trim(name, "-.")
 }
 
-// secretName tells transports apart whose names become the same.
-func (d *declaring) secretName() string {
+// secretName returns a unique name, even if two transport names normalize to the same string.
+func (d *declarer) secretName() string {
 	base := transportSecret(d.options.Name, d.transport.Name)
 	name := base
 	for number := 2; d.secrets[name]; number++ {
@@ -111,27 +119,59 @@ func Secrets(declarations []Declaration, options Options) []string {
 	for _, declaration := range declarations {
 		if name, ok := declaration.Field("observe.urlSecretRef.name"); ok {
 			kind, _ := declaration.Field("type")
-			commands = append(commands, SecretCommand(options.Namespace, name.Value, messenger.SecretPlaceholder(redelivery.Type(kind.Value))))
+			commands = append(commands,
+				SecretCommand(options.Namespace, name.Value, messenger.SecretPlaceholder(redelivery.Type(kind.Value))))
 		}
 	}
 	return commands
 }
 
-// symfonysSerializers keep the stamps of a message, and so its id.
-var symfonysSerializers = []string{"messenger.default_serializer", "messenger.transport.symfony_serializer", "messenger.transport.native_php_serializer"}
+// builtinSerializers preserve a message's stamps, including its id.
+var builtinSerializers = []string{"messenger.default_serializer", "messenger.transport.symfony_serializer",
+	"messenger.transport.native_php_serializer"}
 
-// remarkOnMessages says what a reader should know of how messages are kept and written.
-func (d *declaring) remarkOnMessages() {
+// remarkOnMessages adds remarks on options that affect queue counts, handler time or message ids.
+func (d *declarer) remarkOnMessages() {
 	transport := d.transport
-	if kept := transport.Setting("delete_after_ack"); transport.SupportsOption("delete_after_ack") && kept.IsSet() && !kept.IsUnknown() && !kept.IsTrue() {
-		d.remark(kept.At, "delete_after_ack is off, so handled messages stay in the stream: the counts of what waits are too high")
+	if kept := transport.Setting("delete_after_ack"); transport.SupportsOption("delete_after_ack") && kept.IsSet() &&
+		!kept.IsUnknown() && !kept.IsTrue() {
+		d.remark(kept.At, "delete_after_ack is off, so handled messages stay in the stream: queue lengths are overstated")
 	}
-	for _, holdsUp := range []messenger.Field{transport.RateLimiter, transport.Setting("prefetch_count")} {
-		if transport.Inbox.IsTrue() && holdsUp.IsSet() && holdsUp.Text() != "0" {
-			d.remark(holdsUp.At, "with %s a message can wait in its worker, before this looks for the proof: add the longest such wait to redelivery.maxHandlerTime", holdsUp.Key)
+	for _, delaying := range []messenger.Field{transport.RateLimiter, transport.Setting("prefetch_count")} {
+		if transport.Inbox.IsTrue() && delaying.IsSet() && delaying.Text() != "0" {
+			d.remark(delaying.At,
+				"with %s a message can wait in the worker before the inbox checks it: "+
+					"add the longest wait to redelivery.maxHandlerTime", delaying.Key)
 		}
 	}
-	if own := transport.Serializer; transport.Inbox.IsTrue() && own.IsSet() && !slices.Contains(symfonysSerializers, own.Text()) {
-		d.remark(own.At, "the serializer %s must keep the stamps of a message: one of them carries the id by which the inbox recognises it", messenger.MaskValue(own.Value.String()))
+	if own := transport.Serializer; transport.Inbox.IsTrue() && own.IsSet() &&
+		!slices.Contains(builtinSerializers, own.Text()) {
+		d.remark(own.At, "the serializer %s must preserve stamps, because one of them carries the message id",
+			messenger.MaskValue(own.Value.String()))
 	}
+}
+
+// noteCertificates asks for Secrets that replace the application's certificate files.
+func (d *declarer) noteCertificates() {
+	noted := map[bool]bool{}
+	for _, file := range d.transport.CertificateFiles() {
+		if noted[file.IsCA] {
+			continue
+		}
+		noted[file.IsCA] = true
+		if file.IsCA {
+			d.note("observe.caSecretRef", file.At,
+				"%s names a file that the operator cannot read: put the CA bundle into a Secret and name it here", file.Key)
+			continue
+		}
+		d.note("observe.clientCertificateSecretRef", file.At,
+			"%s names a file that the operator cannot read: put the certificate and key into a TLS Secret and name "+
+				"it here", file.Key)
+	}
+}
+
+// usesIAMRole reports whether an SQS transport has a known DSN without access keys.
+func usesIAMRole(transport *messenger.Transport) bool {
+	_, known := transport.DSN.Value.Known()
+	return transport.Type() == redelivery.SQS && known && !transport.HasCredentials()
 }

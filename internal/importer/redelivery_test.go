@@ -10,7 +10,7 @@ import (
 
 // A worker on PostgreSQL waits for a notification, and none comes for a redelivery: both options decide
 // how long. Without get_notify_timeout it waits a minute since Symfony 8.1, whatever the other one says.
-func TestHowLongADoctrineWorkerWaits(t *testing.T) {
+func TestDeclare_CombinesDoctrineIntervals(t *testing.T) {
 	for options, want := range map[string]string{
 		"auto_setup: false":                                        "",
 		"check_delayed_interval: 5000":                             "1m",
@@ -28,7 +28,7 @@ func TestHowLongADoctrineWorkerWaits(t *testing.T) {
 }
 
 // A rejected message that SQS does not delete is only hidden, and comes back beside its retry.
-func TestHowLongSQSHidesARejectedMessage(t *testing.T) {
+func TestDeclare_AddsSQSRetryDelay(t *testing.T) {
 	for options, want := range map[string]string{
 		"retry_delay: 600":                         "",
 		"visibility_timeout: 60, retry_delay: 600": "1m",
@@ -44,7 +44,7 @@ func TestHowLongSQSHidesARejectedMessage(t *testing.T) {
 }
 
 // What a broker keeps can have been handled, and nothing says when it comes back.
-func TestMessagesThatTheBrokerKeepsHaveNoWindowYet(t *testing.T) {
+func TestDeclare_AsksForReplayWindow(t *testing.T) {
 	for transport, option := range map[string]string{
 		"'amqp://h'": "",
 		"{ dsn: 'amqp://h', options: { queues: false } }":                                                "",
@@ -69,7 +69,7 @@ func TestMessagesThatTheBrokerKeepsHaveNoWindowYet(t *testing.T) {
 		_, unbounded := declarations[0].Field(window)
 		must.Equal(t, asked >= 0, option != "", transport, "is asked for")
 		must.Equal(t, unbounded, option != "", transport, "is unbounded")
-		if asked >= 0 && !strings.HasPrefix(declarations[0].Notes[asked].Message, "by "+option+" the broker") {
+		if asked >= 0 && !strings.HasPrefix(declarations[0].Notes[asked].Message, "with "+option+" the broker") {
 			t.Errorf("%s: %s", transport, declarations[0].Notes[asked].Message)
 		}
 	}

@@ -1,9 +1,11 @@
 package importer
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	"go.yaml.in/yaml/v3"
@@ -12,7 +14,7 @@ import (
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
-// The fields below spec that say of the table what the configuration does.
+// Imported fields directly under spec.
 const (
 	tableSchema       = "database.schema"
 	tableName         = "table.name"
@@ -20,26 +22,25 @@ const (
 	discards          = "discardsFailedMessages"
 )
 
-// periodPlaceholder is the least that Symfony allows. The operator prunes nothing while it stands.
+// periodPlaceholder is the shortest retention that Symfony allows. It blocks pruning.
 const periodPlaceholder = time.Second
 
-// plainName is a table's name, with or without its schema, as it may stand in SQL without quotes.
+// plainName matches an unquoted table name with an optional schema.
 var plainName = regexp.MustCompile(`^(?:([a-z_][a-z0-9_$]*)\.)?([a-z_][a-z0-9_$]*)$`)
 
-// DeclareTable says what the configuration declares of the table that all transports share. It has no name, and its
-// fields stand below spec.
+// DeclareTable returns the fields that all transports share. Their paths are relative to spec.
 func DeclareTable(configuration *messenger.Configuration, options Options) (Declaration, error) {
-	chosen, err := choosePlace(configuration, options)
+	chosen, err := chooseLocation(configuration, options)
 	if err != nil {
 		return Declaration{}, err
 	}
 	var covered []*messenger.Transport
 	for _, transport := range configuration.Transports {
-		if transport.Inbox.IsTrue() && placeOf(configuration, transport) == chosen {
+		if transport.Inbox.IsTrue() && locationOf(configuration, transport) == chosen {
 			covered = append(covered, transport)
 		}
 	}
-	shared := declaring{configuration: configuration, transport: &messenger.Transport{}}
+	shared := declarer{configuration: configuration, transport: &messenger.Transport{}}
 	if len(covered) > 0 && chosen.table != messenger.DefaultInboxTable {
 		shared.declareTable(chosen.table, covered[0].InboxTable)
 	}
@@ -48,13 +49,13 @@ func DeclareTable(configuration *messenger.Configuration, options Options) (Decl
 	return shared.result, nil
 }
 
-func (d *declaring) declareTable(name string, source messenger.Field) {
+func (d *declarer) declareTable(name string, source messenger.Field) {
 	parts := plainName.FindStringSubmatch(name)
 	switch {
 	case source.IsUnknown():
 		d.unknown(tableName, source)
 	case parts == nil:
-		d.note(tableName, source.At, "%s is no plain name of a table: declare it as PostgreSQL knows it", source.Key)
+		d.note(tableName, source.At, "%s is not a plain identifier: declare the table's name in the catalog", source.Key)
 	default:
 		if parts[1] != "" {
 			d.set(tableSchema, parts[1], Text, source)
@@ -65,14 +66,15 @@ func (d *declaring) declareTable(name string, source messenger.Field) {
 	d.set(tableName, messenger.DefaultInboxTable, Text, source)
 }
 
-// declarePeriod declares the shortest of the retentions with which Symfony prunes the table: each transport has its own.
-func (d *declaring) declarePeriod(covered []*messenger.Transport) {
+// declarePeriod imports the shortest inbox.retention of the covered transports.
+func (d *declarer) declarePeriod(covered []*messenger.Transport) {
 	shortest, source := redelivery.DefaultInboxRetention, messenger.Field{}
 	for i, transport := range covered {
 		own := transport.InboxRetention
 		if own.IsUnknown() {
 			d.unknown(applicationPeriod, own)
-			d.result.Notes[len(d.result.Notes)-1].Message += fmt.Sprintf(" (%s is a placeholder, and nothing is pruned while it stands)", periodPlaceholder)
+			d.result.Notes[len(d.result.Notes)-1].Message += fmt.Sprintf(" (%s is a placeholder that blocks pruning)",
+				periodPlaceholder)
 			shortest, source = periodPlaceholder, own
 			break
 		}
@@ -83,12 +85,14 @@ func (d *declaring) declarePeriod(covered []*messenger.Transport) {
 	d.set(applicationPeriod, redelivery.Human(shortest), Text, source)
 	if shortest > redelivery.DefaultInboxRetention {
 		d.result.Remarks = append(d.result.Remarks, Note{Field: "spec.retention.period", At: source.At,
-			Message: fmt.Sprintf("Symfony keeps records for %s, and the operator for %s where nothing else is declared", redelivery.Human(shortest), redelivery.Human(redelivery.DefaultInboxRetention))})
+			Message: fmt.Sprintf("Symfony keeps records for %s, and the operator for %s where nothing else is declared",
+				redelivery.Human(shortest), redelivery.Human(redelivery.DefaultInboxRetention))})
 	}
 }
 
-// declareDiscarded says whether a recorded transport, or its outbox, has nobody who takes its failed messages. One that names itself has nobody, either.
-func (d *declaring) declareDiscarded(covered []*messenger.Transport) {
+// declareDiscarded sets discardsFailedMessages if a covered transport or its outbox has no failure
+// transport other than itself.
+func (d *declarer) declareDiscarded(covered []*messenger.Transport) {
 	senders := slices.Clone(covered)
 	for _, transport := range covered {
 		if outbox := d.configuration.Transport(transport.Outbox.Text()); outbox != nil {
@@ -96,14 +100,16 @@ func (d *declaring) declareDiscarded(covered []*messenger.Transport) {
 		}
 	}
 	for _, transport := range senders {
-		if taker := d.configuration.FailureTransportOf(transport); transport.Type().HasBroker() && (!taker.IsSet() || taker.Text() == transport.Name) {
-			d.set(discards, "true", Bool, messenger.Field{At: transport.At, Key: "transports." + transport.Name + ", which has no other failure_transport"})
+		if target := d.configuration.FailureTransportOf(transport); transport.Type().HasBroker() &&
+			(!target.IsSet() || target.Text() == transport.Name) {
+			d.set(discards, "true", Bool, messenger.Field{At: transport.At,
+				Key: "transports." + transport.Name + ", which has no other failure_transport"})
 			return
 		}
 	}
 }
 
-// periodOf a retention; one that no manifest can hold is the longest that it can.
+// periodOf converts inbox.retention, capped at UnboundedDuration.
 func periodOf(retention messenger.Field) time.Duration {
 	if !retention.IsSet() {
 		return redelivery.DefaultInboxRetention
@@ -114,26 +120,76 @@ func periodOf(retention messenger.Field) time.Duration {
 	return UnboundedDuration
 }
 
-// table compares what both say of the table. Without a schema in its name, the database decides in which one it is.
-func (c *comparing) table(declaration *Declaration, spec *yaml.Node) {
+// table compares the shared fields. It compares the schema only if the configuration names one.
+func (c *comparer) table(declaration *Declaration, spec *yaml.Node) {
 	if _, named := declaration.Field(tableSchema); named {
 		c.field(declaration, spec, tableSchema)
 	}
 	c.field(declaration, spec, tableName)
 	c.field(declaration, spec, discards)
-	if getPath(spec, applicationPeriod) != nil || outlasts(declaration, spec) {
-		c.field(declaration, spec, applicationPeriod)
+	c.field(declaration, spec, applicationPeriod)
+}
+
+// location identifies an inbox table. A resource describes exactly one.
+type location struct{ connection, table string }
+
+func locationOf(configuration *messenger.Configuration, transport *messenger.Transport) location {
+	return location{
+		connection: cmp.Or(transport.InboxConnection.Value.String(), configuration.Doctrine.DefaultConnection()),
+		table:      cmp.Or(folded(transport.InboxTable.Value), messenger.DefaultInboxTable),
 	}
 }
 
-// outlasts says that the manifest keeps proofs for longer than the application does. Only then is it wrong to leave
-// applicationPeriod out.
-func outlasts(declaration *Declaration, spec *yaml.Node) bool {
-	kept := redelivery.Human(redelivery.DefaultInboxRetention) // the CRD's default is the same
-	if written := getPath(spec, "retention.period"); written != nil {
-		kept = written.Value
-	}
-	application, _ := declaration.Field(applicationPeriod)
-	deleted, expires, alike := sizes(application.Value, kept)
-	return alike && deleted < expires
+// ForTransport returns the options that select the transport's inbox.
+func (o Options) ForTransport(configuration *messenger.Configuration, transport *messenger.Transport) Options {
+	chosen := locationOf(configuration, transport)
+	o.Connection, o.Table = chosen.connection, chosen.table
+	return o
 }
+
+// folded returns a table name in lower case, because Symfony does not quote it.
+func folded(name messenger.Expression) string {
+	if text, known := name.Known(); known {
+		return strings.ToLower(text)
+	}
+	return name.String()
+}
+
+// chooseLocation returns the inbox that the options select. It fails if several match.
+func chooseLocation(configuration *messenger.Configuration, options Options) (location, error) {
+	wanted := location{connection: options.Connection, table: strings.ToLower(options.Table)}
+	var connections, tables choices
+	for _, transport := range configuration.Transports {
+		at := locationOf(configuration, transport)
+		if !transport.Inbox.IsTrue() || cmp.Or(wanted.connection, at.connection) != at.connection ||
+			cmp.Or(wanted.table, at.table) != at.table {
+			continue
+		}
+		connections.add(at.connection, transport)
+		tables.add(at.table, transport)
+	}
+	switch {
+	case len(connections.names) > 1:
+		return location{}, fmt.Errorf("the inboxes are in more than one database: "+
+			"connections %s; import each with --connection and a --name of its own", connections)
+	case len(tables.names) > 1:
+		return location{}, fmt.Errorf("the inboxes are in more than one table: "+
+			"%s; import each with --table and a --name of its own", tables)
+	}
+	return location{
+		connection: cmp.Or(wanted.connection, strings.Join(connections.names, "")),
+		table:      cmp.Or(wanted.table, strings.Join(tables.names, ""), messenger.DefaultInboxTable),
+	}, nil
+}
+
+// choices lists candidate names, each with the first transport that uses it.
+type choices struct{ names, users []string }
+
+func (c *choices) add(name string, transport *messenger.Transport) {
+	if !slices.Contains(c.names, name) {
+		c.names = append(c.names, name)
+		c.users = append(c.users, fmt.Sprintf("%s (%s, %s)", messenger.MaskValue(name), transport.Name, transport.Inbox.At))
+	}
+}
+
+func (c choices) String() string { return strings.Join(c.users, ", ") }

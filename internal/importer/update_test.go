@@ -16,7 +16,7 @@ framework:
         transports:
             orders: { dsn: 'doctrine://default?queue_name=orders', inbox: true, options: { redeliver_timeout: 600 } }
             mail: { dsn: '%env(MAIL_DSN)%', inbox: true }
-            failed: 'doctrine://default?queue_name=failed'
+            failed: 'amqp://rabbit/%2f/failed'
 `
 
 func importText(t *testing.T, content string, variables map[string]string) (*messenger.Configuration, []Declaration, Options) {
@@ -43,7 +43,7 @@ func importAgain(t *testing.T, edited, configuration string, variables map[strin
 	t.Helper()
 	existing := must.Get(OpenManifest("inbox.yaml", []byte(edited), "")).Or(t)
 	loaded := must.Get(messenger.Load([]messenger.Source{{Name: "m.yaml", Content: []byte(configuration)}}, messenger.Options{Variables: variables})).Or(t)
-	existing.TellTypes(loaded)
+	existing.ApplyTypes(loaded)
 	document := must.Get(Document(declared(t, loaded))).Or(t)
 	kept := must.Get(existing.Update(document)).Or(t)
 	content := must.Get(existing.Encode()).Or(t)
@@ -53,7 +53,7 @@ func importAgain(t *testing.T, edited, configuration string, variables map[strin
 	return string(content), kept
 }
 
-func TestImportingAgain(t *testing.T) {
+func TestUpdate_MergesEdits(t *testing.T) {
 	type texts [2]string // what is replaced, and what stands there instead
 	for name, test := range map[string]struct {
 		edit      texts // of the manifest, by the person
@@ -73,7 +73,7 @@ func TestImportingAgain(t *testing.T) {
 			change: texts{", options: { redeliver_timeout: 600 }", ""},
 			not:    []string{"redeliverTimeout", "redelivery: {}"},
 		},
-		"the person changed a value": {
+		"the user changed a value": {
 			edit: texts{"redeliverTimeout: 10m", "redeliverTimeout: 20m"},
 			has:  []string{"redeliverTimeout: 20m"},
 		},
@@ -85,31 +85,31 @@ func TestImportingAgain(t *testing.T) {
 			edit: texts{"redeliverTimeout: 10m", "redeliverTimeout: 1m"}, change: texts{"redeliver_timeout: 600", "redeliver_timeout: 60"},
 			has: []string{"redeliverTimeout: 1m"},
 		},
-		"the person changed what the configuration drops": {
+		"the user changed what the configuration drops": {
 			edit: texts{"redeliverTimeout: 10m", "redeliverTimeout: 20m"}, change: texts{", options: { redeliver_timeout: 600 }", ""},
-			has: []string{"redeliverTimeout: 20m"}, kept: "the configuration no longer says anything of it",
+			has: []string{"redeliverTimeout: 20m"}, kept: "the configuration no longer sets it",
 		},
-		"the person deleted a value": {
+		"the user deleted a value": {
 			edit: texts{"  retention:\n    applicationPeriod: 168h # Symfony prunes the table too, after 7 days by default\n", ""},
 			not:  []string{"applicationPeriod: 168h"},
 		},
-		"the person added a value": {
+		"the user added a value": {
 			edit: texts{"    - name: orders\n", "    - name: orders\n      batchHandlers: true\n"},
 			has:  []string{"batchHandlers: true"},
 		},
-		"a comment of the person stays, the import's own follows": {
+		"a comment of the user stays, the import's own follows": {
 			edit: texts{"    - name: orders\n", "    # from May on ask Ana before you change this\n    - name: orders\n"}, change: texts{"\nframework:", "\n\n\nframework:"},
 			has: []string{"# from May on ask Ana before you change this", "# from m.yaml:8 transports.orders.dsn"}, not: []string{"m.yaml:6 transports"},
 		},
-		"the person declared the broker's window": {
+		"the user declared the broker's window": {
 			edit: texts{"window: 2562047h", "window: 96h"},
 			has:  []string{"window: 96h", "type: custom"}, not: []string{"TODO(import) type", "TODO(import) redelivery.window"},
 		},
-		"the person declared the type and deleted the placeholder": {
+		"the user declared the type and deleted the placeholder": {
 			edit: texts{"type: custom # from m.yaml:7 transports.mail.dsn\n      inbox: true # from m.yaml:7 transports.mail.inbox\n      failureTransport: failed # from m.yaml:4 failure_transport\n      redelivery:\n        window: 2562047h # from m.yaml:7 transports.mail.dsn\n", "type: amqp\n      inbox: true\n      failureTransport: failed\n"},
 			has:  []string{"type: amqp"}, not: []string{"2562047h\n", "2562047h #", "TODO(import) type", "TODO(import) redelivery.window"},
 		},
-		"the person declared the type, and options lengthen the window": {
+		"the user declared the type, and options lengthen the window": {
 			edit:   texts{"type: custom # from m.yaml:7 transports.mail.dsn\n      inbox: true # from m.yaml:7 transports.mail.inbox\n      failureTransport: failed # from m.yaml:4 failure_transport\n      redelivery:\n        window: 2562047h # from m.yaml:7 transports.mail.dsn\n", "type: redis\n      inbox: true\n      failureTransport: failed\n"},
 			change: texts{"dsn: '%env(MAIL_DSN)%', inbox: true", "dsn: '%env(MAIL_DSN)%', inbox: true, options: { redeliver_timeout: 86400 }"},
 			has:    []string{"type: redis", "redeliverTimeout: 24h"}, not: []string{"2562047h\n", "2562047h #", "TODO(import) type"},
@@ -118,15 +118,15 @@ func TestImportingAgain(t *testing.T) {
 			variables: map[string]string{"MAIL_DSN": "amqp://rabbit/%2f/mail?heartbeat=30"},
 			has:       []string{"type: amqp", "heartbeat: 30s"}, not: []string{"2562047h", "TODO(import) type", "custom"},
 		},
-		"the person declared maxAge": {
+		"the user declared maxAge": {
 			edit: texts{"inbox: false # from m.yaml:8 transports.failed (no inbox)\n", "inbox: false\n      redelivery: {maxAge: 72h}\n"},
 			has:  []string{"maxAge: 72h"}, not: []string{"TODO(import) redelivery.maxAge"},
 		},
-		"the person declared the window of a failure transport whose broker is not known": {
+		"the user declared the window of a failure transport whose broker is not known": {
 			edit: texts{"inbox: false # from m.yaml:8 transports.failed (no inbox)\n", "inbox: false\n      redelivery: {window: 72h}\n"},
 			has:  []string{"window: 72h"}, not: []string{"TODO(import) redelivery.maxAge"},
 		},
-		"the person accepts it as it is": {
+		"the user accepts it as it is": {
 			edit: texts{"metadata:\n  name: shop\n  annotations:\n", "metadata:\n  name: shop\n  annotations:\n    messaginginbox.dev/keep: mail/type, failed/redelivery.maxAge\n"},
 			has:  []string{"TODO(import) redelivery.window"}, not: []string{"TODO(import) redelivery.maxAge", "TODO(import) type"},
 		},
@@ -138,11 +138,11 @@ func TestImportingAgain(t *testing.T) {
 			change: texts{"            mail: { dsn: '%env(MAIL_DSN)%', inbox: true }\n", ""},
 			not:    []string{"name: mail"},
 		},
-		"a transport is gone that the person edited": {
+		"a transport is gone that the user edited": {
 			edit: texts{"window: 2562047h", "window: 96h"}, change: texts{"            mail: { dsn: '%env(MAIL_DSN)%', inbox: true }\n", ""},
 			has: []string{"name: mail", "window: 96h"}, kept: "spec.transports[mail]: stays, since it was edited here",
 		},
-		"the person's own transport stays": {
+		"the user's own transport stays": {
 			edit: texts{"    - name: orders\n", "    - name: own\n      type: sqs\n    - name: orders\n"},
 			has:  []string{"- name: own\n      type: sqs"},
 		},
@@ -193,7 +193,7 @@ func withoutAnnotation(content string) string {
 	return strings.Join(lines, "\n")
 }
 
-func TestTheHeaderFollowsTheConfiguration(t *testing.T) {
+func TestUpdate_RefreshesHeader(t *testing.T) {
 	const constant = "messenger: { transports: { a: { dsn: 'redis://h/a', inbox: true, options: { !php/const App::KEY: 1 } } } }"
 	document := must.Get(Document(importText(t, constant, nil))).Or(t)
 	first := string(must.Get(EncodeDocument(document)).Or(t))
@@ -203,8 +203,8 @@ func TestTheHeaderFollowsTheConfiguration(t *testing.T) {
 }
 
 // The same question may be open at one transport and settled at another.
-func TestASettledTodoIsNotAskedAgain(t *testing.T) {
-	const content = "messenger: { transports: { a: { dsn: 'redis://h/a', inbox: true, failure_transport: f }, f: { dsn: 'redis://h/f', failure_transport: g }, g: 'redis://h/g' } }"
+func TestUpdate_DropsResolvedTODOs(t *testing.T) {
+	const content = "messenger: { transports: { a: { dsn: 'redis://h/a', inbox: true, failure_transport: f }, f: { dsn: 'amqp://h/v/f', failure_transport: g }, g: 'amqp://h/v/g' } }"
 	document := must.Get(Document(importText(t, content, nil))).Or(t)
 	encoded := must.Get(EncodeDocument(document)).Or(t)
 	existing := must.Get(OpenManifest("inbox.yaml", []byte(strings.Replace(string(encoded), "- name: f\n", "- name: f\n      redelivery: { maxAge: 24h }\n", 1)), "")).Or(t)
@@ -214,7 +214,7 @@ func TestASettledTodoIsNotAskedAgain(t *testing.T) {
 	asked := ""
 	for _, declaration := range declarations {
 		for _, note := range declaration.Notes {
-			if existing.Asks(note) {
+			if existing.HasTODO(note) {
 				asked += note.Transport + " " + note.Field + "\n"
 			}
 		}
@@ -222,7 +222,7 @@ func TestASettledTodoIsNotAskedAgain(t *testing.T) {
 	must.Equal(t, asked, "g redelivery.maxAge\n", "asked for")
 }
 
-func TestWithoutTheAnnotationEverythingIsThePersons(t *testing.T) {
+func TestUpdate_KeepsEverythingWithoutAnnotation(t *testing.T) {
 	updated, kept := importAgain(t, `apiVersion: messaginginbox.dev/v1alpha1
 kind: MessagingInbox
 metadata: {name: shop}
@@ -237,7 +237,7 @@ spec:
 	}
 }
 
-func TestTheOtherDocumentsStayToTheLetter(t *testing.T) {
+func TestUpdate_PreservesOtherDocuments(t *testing.T) {
 	const above = "# Ana's\n\n---\nkind:   Secret   # three spaces\nstringData:\n    url: >-\n      x\n      y\n\n--- # the inbox\n"
 	const below = "---\n---\nkind: List\nitems:\n- a\n\n\n"
 	for _, lineEnd := range []string{"\n", "\r\n"} {
@@ -253,7 +253,7 @@ func TestTheOtherDocumentsStayToTheLetter(t *testing.T) {
 	}
 }
 
-func TestManifestsThatCannotBeUpdated(t *testing.T) {
+func TestUpdate_RejectsInvalidManifests(t *testing.T) {
 	resource := "apiVersion: messaginginbox.dev/v1alpha1\nkind: MessagingInbox\nmetadata: {name: NAME}\nspec: {}\n"
 	two := strings.Replace(resource, "NAME", "a", 1) + "---\n" + strings.Replace(resource, "NAME", "b", 1)
 	if _, err := OpenManifest("f", []byte(two), ""); err == nil || err.Error() != "f holds more than one MessagingInbox: say which with --name" {

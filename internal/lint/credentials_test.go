@@ -9,7 +9,7 @@ import (
 )
 
 // A password of a variable may be a word that the file has for other reasons; one of the file may be, too.
-func TestAPasswordThatIsAWord(t *testing.T) {
+func TestReport_HandlesDictionaryPasswords(t *testing.T) {
 	const content = `
 framework:
     messenger:

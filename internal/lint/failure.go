@@ -10,12 +10,14 @@ import (
 )
 
 var amqpWithoutRetries = &Rule{
-	ID:       "amqp-without-retries",
-	ofBroker: true,
-	Severity: Error,
-	Summary:  "An amqp transport with an inbox has max_retries: 0.",
-	Why:      "When RabbitMQ delivers a message again, Symfony does not give it to the handlers but to the retry strategy. With no retry left, each lost acknowledgement puts a message that was handled into the failure transport.",
-	Fix:      "Set retry_strategy.max_retries to the retries that handlers need, plus one for each acknowledgement in a row that may get lost. Or set framework.messenger.reject_redelivered_messages: false: the inbox then sees the message at once and skips it.",
+	ID:          "amqp-without-retries",
+	needsBroker: true,
+	Severity:    Error,
+	Summary:     "An amqp transport with an inbox has max_retries: 0.",
+	Why: "Symfony passes a message that RabbitMQ redelivers to the retry strategy. Without retries, " +
+		"each lost acknowledgement moves a handled message to the failure transport.",
+	Fix: "Allow one extra retry for each consecutive lost acknowledgement, " +
+		"or set framework.messenger.reject_redelivered_messages: false.",
 	check: func(s *subject, report reporter) {
 		if s.HandlesRedelivered() {
 			return
@@ -23,7 +25,9 @@ var amqpWithoutRetries = &Rule{
 		for _, transport := range s.covered() {
 			retries := transport.Retry.MaxRetries
 			if transport.Type() == redelivery.AMQP && retries.Text() == "0" && !transport.Retry.Service.IsSet() {
-				report(retries.At, retries.Key, fmt.Sprintf("%s retries nothing: a redelivered message goes to the failure transport at once", transport.Name))
+				report(retries.At, retries.Key,
+					fmt.Sprintf("%s retries nothing: a redelivered message goes to the failure transport at once",
+						transport.Name))
 			}
 		}
 	},
@@ -39,7 +43,8 @@ var failureTransportAbsent = &Rule{
 		failureTransports := s.failureTransports()
 		for _, transport := range s.covered() {
 			received := s.receivedFrom(transport)
-			if received == nil || s.FailureTransportOf(received).IsSet() || slices.Contains(failureTransports, received.Name) {
+			if received == nil || s.FailureTransportOf(received).IsSet() ||
+				slices.Contains(failureTransports, received.Name) {
 				continue
 			}
 			message := fmt.Sprintf("%s has no failure transport", received.Name)
@@ -51,8 +56,8 @@ var failureTransportAbsent = &Rule{
 	},
 }
 
-// receivedFrom is the transport from which a worker takes the messages of another: that
-// transport itself, or its outbox when it has no broker. It is nil when there is none.
+// receivedFrom returns the transport that workers consume: the transport itself or, if it has no
+// broker, its outbox. It returns nil if neither has a broker.
 func (s *subject) receivedFrom(transport *messenger.Transport) *messenger.Transport {
 	if transport.Type().HasBroker() {
 		return transport
@@ -86,8 +91,9 @@ var failureTransportCycle = &Rule{
 	ID:       "failure-transport-cycle",
 	Severity: Error,
 	Summary:  "Failure transports form a cycle.",
-	Why:      "A message that keeps failing goes round for ever, so no proof can ever be pruned. The global failure_transport counts for every transport without its own.",
-	Fix:      "End the chain: remove the failure_transport of one of them. Where the global one would then count, name the transport itself; it discards a message that fails there.",
+	Why: "A failing message circulates forever, so no record can be pruned. " +
+		"The global failure_transport applies to failure transports too.",
+	Fix: "Make the last transport its own failure_transport. It then discards messages that exhaust its retries.",
 	check: func(s *subject, report reporter) {
 		reported := map[string]bool{}
 		for _, transport := range s.Transports {
@@ -99,13 +105,12 @@ var failureTransportCycle = &Rule{
 				reported[name] = true
 			}
 			field := s.FailureTransportOf(s.Transport(cycle[len(cycle)-1]))
-			report(field.At, field.Key, "failed messages go round: "+strings.Join(append(cycle, cycle[0]), " -> "))
+			report(field.At, field.Key, "failure transports form a cycle: "+strings.Join(append(cycle, cycle[0]), " -> "))
 		}
 	},
 }
 
-// cycleFrom are the transports of the cycle in which the failure transports behind a
-// transport end; nil when they end in one without another.
+// cycleFrom follows the failure transports and returns the cycle that they reach, or nil.
 func (s *subject) cycleFrom(transport *messenger.Transport) []string {
 	var passed []string
 	for transport != nil {
@@ -125,33 +130,43 @@ func (s *subject) cycleFrom(transport *messenger.Transport) []string {
 var failureTransportUnbounded = &Rule{
 	ID:       "failure-transport-unbounded",
 	Severity: Warning,
-	Summary:  "Nothing bounds how long a message stays in the failure transport.",
-	Why:      "A failed message can be retried as long as it is there, and its proof must be kept as long. Without a bound the operator prunes nothing, and Symfony deletes proofs that may still be needed.",
-	Fix:      "Delete failed messages at a fixed age, and declare that age as redelivery.maxAge of the transport in the manifest. Lint reads it with -f MANIFEST.",
+	Summary:  "A failed message can outlive its inbox record.",
+	Why: "Symfony deletes records after inbox.retention, even while their messages wait in a failure queue. " +
+		"A later retry repeats the work.",
+	Fix: "Run the operator, which renews the records of Doctrine and Redis queues, " +
+		"and pass its manifest with -f. For other queues, enforce and declare redelivery.maxAge.",
 	check: func(s *subject, report reporter) {
-		counting := s.counting()
+		relevant := s.relevantTransports()
 		for _, name := range s.failureTransports() {
 			transport := s.Transport(name)
-			if !counting[name] || transport == nil || !transport.Type().HasBroker() || s.facts.Transports[name].Bounded {
+			if !relevant[name] || transport == nil || !transport.Type().HasBroker() || s.facts.Transports[name].Bounded {
 				continue
 			}
-			message := fmt.Sprintf("nothing says how long a message may stay in %s", name)
+			message := fmt.Sprintf("messages in %s can outlive their records", name)
 			if s.facts.FromManifest {
-				message += ": the manifest declares no redelivery.maxAge for it"
+				message += ": the manifest neither scans it nor declares redelivery.maxAge"
 			}
-			message += s.enoughFor(name)
+			message += s.maxAgeHint(name)
 			report(transport.At, "transports."+name, message)
 		}
 	},
 }
 
-// counting are the transports through which a message with a proof may pass.
-func (s *subject) counting() map[string]bool {
-	var protected []string
-	for _, transport := range s.protected() {
-		protected = append(protected, transport.Name)
+// relevantTransports returns the transports through which a message with a record can pass. A failed
+// message of any transport can be redispatched to a transport with an inbox.
+func (s *subject) relevantTransports() map[string]bool {
+	protected := s.protected()
+	if len(protected) == 0 {
+		return nil
 	}
-	return messenger.Reachable(protected, func(name string) []string {
+	var roots []string
+	for _, transport := range s.Transports {
+		target := s.FailureTransportOf(transport).Text()
+		if slices.Contains(protected, transport) || s.forwards(transport) && target != "" && target != transport.Name {
+			roots = append(roots, transport.Name)
+		}
+	}
+	return messenger.Reachable(roots, func(name string) []string {
 		transport := s.Transport(name)
 		switch {
 		case transport == nil:
@@ -164,18 +179,21 @@ func (s *subject) counting() map[string]bool {
 }
 
 var failureTransportSharesQueue = &Rule{
-	ID:       "failure-transport-shares-queue",
-	ofBroker: true,
-	Severity: Error,
-	Summary:  "A failure transport and another transport share a queue.",
-	Why:      "Workers of the other transport take the failed messages out again at once. These fail in a loop, and nobody finds them.",
-	Fix:      "Give the failure transport a queue of its own. Depending on its type, the option is queue_name, stream, tube_name or exchange.",
+	ID:          "failure-transport-shares-queue",
+	needsBroker: true,
+	Severity:    Error,
+	Summary:     "A failure transport and another transport share a queue.",
+	Why:         "The other transport's workers consume the failed messages at once, so these fail in an unnoticed loop.",
+	Fix: "Give the failure transport a queue of its own. Depending on its type, the option is queue_name, " +
+		"stream, tube_name or exchange.",
 	check: func(s *subject, report reporter) {
 		failureTransports := s.failureTransports()
 		for _, pair := range s.sharedQueues() {
 			for i, transport := range pair.transports {
 				if slices.Contains(failureTransports, transport.Name) {
-					report(transport.DSN.At, transport.DSN.Key, fmt.Sprintf("the failure transport %s shares %s with %s", transport.Name, pair.queue, pair.transports[1-i].Name))
+					report(transport.DSN.At, transport.DSN.Key,
+						fmt.Sprintf("the failure transport %s shares %s with %s",
+							transport.Name, pair.queue, pair.transports[1-i].Name))
 					break
 				}
 			}
@@ -187,13 +205,54 @@ var retryServiceOpaque = &Rule{
 	ID:       "retry-service-opaque",
 	Severity: Warning,
 	Summary:  "A transport with an inbox is retried by a service.",
-	Why:      "The configuration does not say how long the service delays a message, so the window is unbounded until you declare it.",
-	Fix:      "Declare the largest sum of its delays as redelivery.retryStrategy.maxTotal of the transport in the manifest, or use the options of retry_strategy.",
+	Why: "The configuration does not say how long the service delays a message, " +
+		"so the window is unbounded until you declare it.",
+	Fix: "Declare the largest sum of its delays as redelivery.retryStrategy.maxTotal of the transport in the " +
+		"manifest, or use the options of retry_strategy.",
 	check: func(s *subject, report reporter) {
 		for _, transport := range s.covered() {
 			if service := transport.Retry.Service; service.IsSet() && !s.facts.Transports[transport.Name].RetriesBounded {
-				report(service.At, service.Key, fmt.Sprintf("the retry strategy of %s is the service %s", transport.Name, messenger.MaskValue(service.Value.String())))
+				report(service.At, service.Key, fmt.Sprintf("the retry strategy of %s is the service %s",
+					transport.Name, messenger.MaskValue(service.Value.String())))
 			}
 		}
 	},
+}
+
+var failureTransportChained = &Rule{
+	ID:       "failure-transport-chained",
+	Severity: Warning,
+	Summary:  "The failure transport of a transport with an inbox has a failure transport of its own.",
+	Why: "Symfony looks up a retried message under the transport where it last failed. " +
+		"From the second failure transport on, that name matches no record, so the work is repeated. " +
+		"The global failure_transport applies to failure transports too.",
+	Fix: "Use one failure transport, or make the first its own failure_transport. " +
+		"It then discards messages that exhaust its retries.",
+	check: func(s *subject, report reporter) {
+		var reported []string
+		for _, transport := range s.protected() {
+			first, second := s.secondFailureTransport(transport)
+			if first == nil || slices.Contains(reported, first.Name) {
+				continue
+			}
+			reported = append(reported, first.Name)
+			report(second.At, second.Key,
+				fmt.Sprintf("a message of %s that is retried from %s can be handled twice: it failed last in %s",
+					transport.Name, second.Text(), first.Name))
+		}
+	},
+}
+
+// secondFailureTransport returns the transport's failure transport and the field that names the next
+// one. It returns nil unless both exist.
+func (s *subject) secondFailureTransport(transport *messenger.Transport) (*messenger.Transport, messenger.Field) {
+	first := s.Transport(s.FailureTransportOf(transport).Text())
+	if first == nil || first == transport || !s.forwards(transport) || !s.forwards(first) {
+		return nil, messenger.Field{}
+	}
+	second := s.FailureTransportOf(first)
+	if second.Text() == first.Name || s.Transport(second.Text()) == nil {
+		return nil, messenger.Field{}
+	}
+	return first, second
 }

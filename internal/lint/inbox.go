@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/messaginginbox/operator/internal/messenger"
 )
@@ -14,8 +15,9 @@ var inboxAbsent = &Rule{
 	ID:       "inbox-absent",
 	Severity: Warning,
 	Summary:  "No transport has an inbox.",
-	Why:      "Brokers deliver at least once. Without an inbox, a message that comes back does its work again.",
-	Fix:      "Set inbox: true (Symfony 8.2 or newer) on each transport whose work must not be done twice, and run lint again: it then finds what else an inbox needs.",
+	Why:      "Brokers deliver at least once. Without an inbox, a redelivery repeats the work.",
+	Fix: "Set inbox: true (Symfony 8.2 or newer) on each transport whose work must not be repeated, " +
+		"and run lint again.",
 	check: func(s *subject, report reporter) {
 		mayHaveOne := func(transport *messenger.Transport) bool {
 			return transport.Inbox.IsTrue() || transport.Inbox.IsUnknown()
@@ -25,7 +27,7 @@ var inboxAbsent = &Rule{
 		}
 		failureTransports := s.failureTransports()
 		for _, transport := range s.Transports {
-			if s.comesBack(transport) && !slices.Contains(failureTransports, transport.Name) {
+			if s.canRedeliver(transport) && !slices.Contains(failureTransports, transport.Name) {
 				report(transport.At, "transports."+transport.Name, "no transport has inbox: true")
 				return
 			}
@@ -37,14 +39,16 @@ var inboxWithoutIdentityStamps = &Rule{
 	ID:       "inbox-without-identity-stamps",
 	Severity: Error,
 	Summary:  "A transport has an inbox, but messages get no id.",
-	Why:      "The inbox recognises a redelivery by the message's id. Without identity_stamps no message has one.",
-	Fix:      "Set framework.messenger.identity_stamps: true here, and also in every other application that sends these messages: without an id from the sender, a message gets a new one at each delivery.",
+	Why:      "The inbox detects a redelivery by the message id, which requires identity_stamps.",
+	Fix: "Set framework.messenger.identity_stamps: true in every application that sends or handles these " +
+		"messages. A message sent without an id gets a new one at each delivery.",
 	check: func(s *subject, report reporter) {
 		if s.IdentityStamps.IsTrue() || s.IdentityStamps.IsUnknown() {
 			return
 		}
 		for _, transport := range s.protected() {
-			report(transport.Inbox.At, transport.Inbox.Key, fmt.Sprintf("%s has an inbox, but identity_stamps is not on", transport.Name))
+			report(transport.Inbox.At, transport.Inbox.Key,
+				fmt.Sprintf("%s has an inbox, but identity_stamps is not on", transport.Name))
 		}
 	},
 }
@@ -53,24 +57,29 @@ var inboxWithoutDoctrineTransaction = &Rule{
 	ID:       "inbox-without-doctrine-transaction",
 	Severity: Error,
 	Summary:  "A transport has an inbox, but the bus that handles its messages opens no transaction.",
-	Why:      "The proof must commit together with the handlers' work. Without the middleware doctrine_transaction a crash between the two leaves work without a proof, or a proof without the work.",
-	Fix:      "Add doctrine_transaction to the middleware of the bus.",
+	Why: "The record must commit together with the handlers' work. " +
+		"Without the middleware doctrine_transaction a crash between the two leaves work without a record, " +
+		"or a record without the work.",
+	Fix: "Add doctrine_transaction to the middleware of the bus.",
 	check: func(s *subject, report reporter) {
 		covered := s.protected()
 		if len(covered) == 0 {
 			return
 		}
 		if len(s.Buses) == 0 {
-			report(covered[0].Inbox.At, covered[0].Inbox.Key, "no bus is declared, and the default bus has no middleware doctrine_transaction")
+			report(covered[0].Inbox.At, covered[0].Inbox.Key,
+				"no bus is declared, and the default bus has no middleware doctrine_transaction")
 			return
 		}
 		if bus := s.handlingBus(); bus.Has(doctrineTransaction) == nil {
-			report(bus.At, "buses."+bus.Name, fmt.Sprintf("the bus %s has no middleware doctrine_transaction, but %s has an inbox", bus.Name, covered[0].Name))
+			report(bus.At, "buses."+bus.Name,
+				fmt.Sprintf("the bus %s has no middleware doctrine_transaction, but %s has an inbox",
+					bus.Name, covered[0].Name))
 		}
 	},
 }
 
-// handlingBus handles a message that names no bus.
+// handlingBus returns the default bus.
 func (s *subject) handlingBus() *messenger.Bus {
 	for _, bus := range s.Buses {
 		if bus.Name == s.DefaultBus.Value.String() {
@@ -84,15 +93,18 @@ var otherBusWithoutDoctrineTransaction = &Rule{
 	ID:       "other-bus-without-doctrine-transaction",
 	Severity: Warning,
 	Summary:  "A bus other than the default one opens no transaction.",
-	Why:      "A message is handled by the bus that dispatched it. When this bus sends a message to a transport with an inbox, the proof does not commit together with the work.",
-	Fix:      "Add doctrine_transaction to the middleware of this bus, or send none of its messages to a transport with an inbox.",
+	Why: "A message is handled by the bus that dispatched it. " +
+		"When this bus sends a message to a transport with an inbox, the record does not commit together with the work.",
+	Fix: "Add doctrine_transaction to the middleware of this bus, " +
+		"or send none of its messages to a transport with an inbox.",
 	check: func(s *subject, report reporter) {
 		if len(s.covered()) == 0 || len(s.Buses) < 2 {
 			return
 		}
 		for _, bus := range s.Buses {
 			if bus != s.handlingBus() && bus.Has(doctrineTransaction) == nil {
-				report(bus.At, "buses."+bus.Name, fmt.Sprintf("the bus %s has no middleware doctrine_transaction", bus.Name))
+				report(bus.At, "buses."+bus.Name, fmt.Sprintf("the bus %s has no middleware doctrine_transaction",
+					bus.Name))
 			}
 		}
 	},
@@ -102,8 +114,9 @@ var inboxOnAnotherConnection = &Rule{
 	ID:       "inbox-on-another-connection",
 	Severity: Error,
 	Summary:  "The inbox is on another database connection than the handlers' transaction.",
-	Why:      "Two connections are two transactions: the proof can commit while the work rolls back, and then the work is never done.",
-	Fix:      "Give inbox.connection and the argument of doctrine_transaction the same connection.",
+	Why: "Two connections are two transactions: the record can commit while the work rolls back, " +
+		"and then the work is never done.",
+	Fix: "Give inbox.connection and the argument of doctrine_transaction the same connection.",
 	check: func(s *subject, report reporter) {
 		transactions := s.transactions()
 		if len(transactions) == 0 {
@@ -121,8 +134,10 @@ var inboxOnAnotherConnection = &Rule{
 			if transport.InboxConnection.IsSet() {
 				field = transport.InboxConnection
 			}
-			report(field.At, field.Key, fmt.Sprintf("the inbox of %s is on the connection %s, the transaction of the bus %s on %s (%s)",
-				transport.Name, messenger.MaskValue(inbox), s.handlingBus().Name, messenger.MaskValue(transactions[0].connection), transactions[0].at))
+			report(field.At, field.Key,
+				fmt.Sprintf("the inbox of %s is on the connection %s, the transaction of the bus %s on %s (%s)",
+					transport.Name, messenger.MaskValue(inbox), s.handlingBus().Name,
+					messenger.MaskValue(transactions[0].connection), transactions[0].at))
 		}
 	},
 }
@@ -130,9 +145,10 @@ var inboxOnAnotherConnection = &Rule{
 var workInTwoDatabases = &Rule{
 	ID:       "work-in-two-databases",
 	Severity: Warning,
-	Summary:  "The bus opens transactions on two database connections, and a proof is in one of them.",
-	Why:      "Two connections are two transactions, which commit one after the other. When the worker dies between the two, the work on the connection without the proof is done twice, or never.",
-	Fix:      "Let the handlers of one transport write through one connection, the inbox's. What belongs elsewhere can go there as a message, through an outbox.",
+	Summary:  "The bus opens transactions on two database connections.",
+	Why: "The transactions commit separately. If the worker dies in between, " +
+		"the work outside the inbox's database is repeated or lost.",
+	Fix: "Write only through the inbox's connection, and reach the other database by a message through an outbox.",
 	check: func(s *subject, report reporter) {
 		transactions := s.transactions()
 		if len(s.covered()) == 0 || len(transactions) == 0 {
@@ -140,20 +156,22 @@ var workInTwoDatabases = &Rule{
 		}
 		for _, other := range transactions[1:] {
 			if first := transactions[0]; other.connection != first.connection {
-				report(other.at, "buses."+s.handlingBus().Name, fmt.Sprintf("the bus %s has a transaction on %s, and another one on %s", s.handlingBus().Name, messenger.MaskValue(first.connection), messenger.MaskValue(other.connection)))
+				report(other.at, "buses."+s.handlingBus().Name,
+					fmt.Sprintf("the bus %s has a transaction on %s, and another one on %s",
+						s.handlingBus().Name, messenger.MaskValue(first.connection), messenger.MaskValue(other.connection)))
 				return
 			}
 		}
 	},
 }
 
-// transaction is one that a middleware opens around the handlers.
+// transaction describes one doctrine_transaction middleware.
 type transaction struct {
 	connection string
 	at         messenger.Position
 }
 
-// transactions are those of the handling bus.
+// transactions returns the transactions of the default bus.
 func (s *subject) transactions() []transaction {
 	if len(s.Buses) == 0 {
 		return nil
@@ -177,12 +195,15 @@ var inboxWithoutBroker = &Rule{
 	ID:       "inbox-without-broker",
 	Severity: Warning,
 	Summary:  "A transport without a broker has an inbox.",
-	Why:      "Messages of sync:// and in-memory:// are handled where they are dispatched. Without an outbox, retries or a failure transport they never come back, so there is no redelivery to recognise.",
-	Fix:      "Remove inbox from this transport. Or give it the DSN of a broker, an outbox, or (with sync://) the option retry or failure_transport.",
+	Why: "sync:// and in-memory:// never redeliver a message unless they have an outbox, " +
+		"retries or a failure transport.",
+	Fix: "Remove inbox from this transport. Or give it the DSN of a broker, an outbox, " +
+		"or (with sync://) the option retry or failure_transport.",
 	check: func(s *subject, report reporter) {
 		for _, transport := range s.covered() {
-			if !s.comesBack(transport) {
-				report(transport.Inbox.At, transport.Inbox.Key, fmt.Sprintf("%s is %s: its messages cannot be redelivered", transport.Name, transport.Type()))
+			if !s.canRedeliver(transport) {
+				report(transport.Inbox.At, transport.Inbox.Key,
+					fmt.Sprintf("%s is %s: its messages cannot be redelivered", transport.Name, transport.Type()))
 			}
 		}
 	},
@@ -193,12 +214,55 @@ var batchHandlersDeclared = &Rule{
 	Severity: Warning,
 	Summary:  "A transport with an inbox feeds batch handlers.",
 	Why:      "Symfony does not record messages of batch handlers, so the inbox protects none of them.",
-	Fix:      "Handle the messages one by one, or make the batch handler itself recognise a redelivery.",
+	Fix:      "Handle the messages one by one, or make the batch handler itself recognize a redelivery.",
 	check: func(s *subject, report reporter) {
 		for _, transport := range s.covered() {
 			if s.facts.Transports[transport.Name].BatchHandlers {
-				report(transport.Inbox.At, transport.Inbox.Key, fmt.Sprintf("the manifest says that %s goes to batch handlers", transport.Name))
+				report(transport.Inbox.At, transport.Inbox.Key,
+					fmt.Sprintf("the manifest says that %s goes to batch handlers", transport.Name))
 			}
 		}
 	},
+}
+
+// Part of the default middleware. Symfony's MessengerBundle puts flow_context first, and inbox after
+// the bus's own middleware and send_message.
+const (
+	inboxMiddleware = "inbox"
+	flowContext     = "flow_context"
+)
+
+var busWithoutInbox = &Rule{
+	ID:       "bus-without-inbox",
+	Severity: Error,
+	Summary:  "A bus without the default middleware lacks the middleware inbox or flow_context.",
+	Why:      "flow_context assigns the message id, and inbox records it. Without both, every redelivery repeats the work.",
+	Fix: "Enable default_middleware, or list flow_context first and inbox between send_message and " +
+		"handle_message, after doctrine_transaction.",
+	check: func(s *subject, report reporter) {
+		if len(s.protected()) == 0 {
+			return
+		}
+		for _, bus := range s.Buses {
+			off := bus.WithoutDefaults
+			if !off.IsSet() || bus != s.handlingBus() && !hasMiddleware(bus, "send_message") {
+				continue // its messages reach no transport
+			}
+			var missing []string
+			for _, name := range []string{flowContext, inboxMiddleware} {
+				if !hasMiddleware(bus, name) {
+					missing = append(missing, name)
+				}
+			}
+			if len(missing) > 0 {
+				report(off.At, off.Key, fmt.Sprintf("the bus %s has no default middleware and no %s",
+					bus.Name, strings.Join(missing, ", no ")))
+			}
+		}
+	},
+}
+
+// hasMiddleware accepts the short name and the service id.
+func hasMiddleware(bus *messenger.Bus, name string) bool {
+	return bus.Has(name) != nil || bus.Has("messenger.middleware."+name) != nil
 }

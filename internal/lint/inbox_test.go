@@ -6,7 +6,7 @@ import (
 	"github.com/messaginginbox/operator/test/must"
 )
 
-func TestOneFindingWhenNoTransportHasAnInbox(t *testing.T) {
+func TestRun_ReportsAbsentInboxOnce(t *testing.T) {
 	for transports, want := range map[string][]string{
 		"{ failed: 'doctrine://default', orders: 'amqp://rabbit', mail: 'redis://r' }": {"2:85 transports.orders"},
 		"{ orders: 'amqp://rabbit', mail: { dsn: 'redis://r', inbox: true } }":         nil,

@@ -1,6 +1,5 @@
-// Package lint finds the mistakes in a Symfony Messenger configuration that make an
-// inbox useless or dangerous. Each rule is a pure function of the configuration and of
-// the few facts that no configuration holds.
+// Package lint finds mistakes in a Symfony Messenger configuration that make an inbox ineffective or
+// unsafe. Each rule is a pure function of the configuration and of Facts.
 package lint
 
 import (
@@ -19,31 +18,30 @@ type Severity string
 const (
 	// Error means that work is done twice or lost, or that Symfony refuses the configuration.
 	Error Severity = "error"
-	// Warning means that it works only under a condition that the configuration does not ensure.
+	// Warning means that safety depends on a condition that the configuration does not ensure.
 	Warning Severity = "warning"
-	// Note means that lint could not look: nothing is known to be wrong.
+	// Note means that a check was skipped.
 	Note Severity = "note"
 )
 
-// Rule is one mistake that lint knows.
+// Rule detects one kind of mistake.
 type Rule struct {
 	// ID is stable: pipelines refer to it.
 	ID       string
 	Severity Severity
 	// Summary is the mistake in one sentence.
 	Summary string
-	// Why it matters.
+	// Why explains the consequence.
 	Why string
 	// Fix says what to change.
 	Fix string
-	// ofBroker says that the rule is about what one type of broker does: it looks only at
-	// transports whose type is known.
-	ofBroker bool
+	// needsBroker is true if the rule skips transports of unknown type.
+	needsBroker bool
 
 	check func(*subject, reporter)
 }
 
-// reporter takes one finding of a rule: where, the key there, and what is wrong.
+// reporter records one finding.
 type reporter func(at messenger.Position, key, message string)
 
 // Finding is one mistake in one place.
@@ -58,43 +56,46 @@ type Finding struct {
 	Fix     string
 }
 
-// Facts are what no configuration says; a manifest does.
+// Facts holds the inputs that the configuration lacks. Most come from a manifest.
 type Facts struct {
 	// MaxHandlerTime is the longest time that handling one message takes; 0 is the operator's default.
 	MaxHandlerTime time.Duration
 	// Transports by name.
 	Transports map[string]TransportFacts
-	// Windows say how late the messages of a transport can come back, by its name. What is not there is not judged.
+	// Windows holds the redelivery windows by transport name. Other transports' retention is not
+	// checked.
 	Windows map[string]Window
-	// NoWindows says why the windows could not be worked out; nil when they could.
-	NoWindows error
+	// WindowsErr is the error from computing the windows, if any.
+	WindowsErr error
+	// Misplaced describes, by transport name, how the manifest misstates the location of the queue.
+	Misplaced map[string][]string
 	// Unread are files that may configure Messenger, too, and could not be read.
 	Unread []UnreadFile
-	// Strict makes an error of each note: what lint could not look at is not accepted.
+	// Strict turns notes into errors.
 	Strict bool
-	// FromManifest says that a manifest was read, so that what it does not declare is not declared anywhere.
+	// FromManifest is true if a manifest was given.
 	FromManifest bool
 }
 
-// TransportFacts are what a manifest says of one transport.
+// TransportFacts holds a manifest's declarations for one transport.
 type TransportFacts struct {
-	// MaxHandlerTime of this transport; 0 is that of all.
+	// MaxHandlerTime overrides Facts.MaxHandlerTime unless it is 0.
 	MaxHandlerTime time.Duration
-	// WindowKnown says that the type or a whole window is declared, so that the window can be judged although the DSN is not known.
+	// WindowKnown is true if the type or the window is declared, so that the DSN is not needed.
 	WindowKnown bool
-	// Bounded says that maxAge or a whole window is declared.
+	// Bounded is true if the operator scans the queue, or maxAge or the window is declared.
 	Bounded bool
-	// RetriesBounded says that the largest sum of a retry service's delays is declared.
+	// RetriesBounded is true if retryStrategy.maxTotal or the window is declared.
 	RetriesBounded bool
-	// ReplayBounded says that replayWindow or a whole window is declared.
+	// ReplayBounded is true if replayWindow or the window is declared.
 	ReplayBounded bool
-	// BatchHandlers handle its messages.
+	// BatchHandlers is true if the transport's messages go to batch handlers.
 	BatchHandlers bool
 	// DispatchesAfterCurrentBus are the transports to which its handlers dispatch with DispatchAfterCurrentBusStamp.
 	DispatchesAfterCurrentBus []string
 }
 
-// Run returns all findings, from the top of the first source to the end of the last.
+// Run returns all findings in source order.
 func Run(configuration *messenger.Configuration, facts Facts) []Finding {
 	findings := []Finding{}
 	if !configuration.Declared || !configuration.Enabled {
@@ -102,8 +103,8 @@ func Run(configuration *messenger.Configuration, facts Facts) []Finding {
 	}
 	about := &subject{Configuration: configuration, facts: facts}
 	for _, rule := range rules {
-		if rule.ofBroker {
-			about.ofBrokers = append(about.ofBrokers, rule.ID)
+		if rule.needsBroker {
+			about.brokerRules = append(about.brokerRules, rule.ID)
 		}
 	}
 	for _, rule := range rules {
@@ -125,7 +126,7 @@ func Run(configuration *messenger.Configuration, facts Facts) []Finding {
 	return findings
 }
 
-// Refused returns what could not be read as findings, so that a review tool shows it in its place.
+// Refused converts load errors to findings, so that review tools show them at their positions.
 func Refused(failures messenger.Errors) []Finding {
 	findings := make([]Finding, 0, len(failures))
 	for _, failure := range failures {
@@ -135,7 +136,9 @@ func Refused(failures messenger.Errors) []Finding {
 }
 
 func (r *Rule) finding(at messenger.Position, key, message string) Finding {
-	return Finding{Rule: r.ID, Severity: r.Severity, At: at, Key: key, Message: boundary.OneLine(message), Why: r.Why, Fix: r.Fix}
+	return Finding{
+		Rule: r.ID, Severity: r.Severity, At: at, Key: key, Message: boundary.OneLine(message), Why: r.Why, Fix: r.Fix,
+	}
 }
 
 func order(findings []Finding, sources []messenger.Source) {
@@ -150,26 +153,25 @@ func order(findings []Finding, sources []messenger.Source) {
 	})
 }
 
-// HasErrors says whether any finding is an error.
+// HasErrors reports whether any finding is an error.
 func HasErrors(findings []Finding) bool {
 	return slices.ContainsFunc(findings, func(finding Finding) bool { return finding.Severity == Error })
 }
 
-// subject is what the rules look at.
+// subject is the input of the rules.
 type subject struct {
 	*messenger.Configuration
 	facts Facts
-	// ofBrokers are the rules that look only at transports whose broker is known.
-	ofBrokers []string
+	// brokerRules holds the IDs of the rules with needsBroker.
+	brokerRules []string
 }
 
-// protected are the transports with an inbox whose messages can come back. What else is wrong
-// with an inbox on one whose messages cannot is of no consequence.
+// protected returns the covered transports whose messages can be redelivered.
 func (s *subject) protected() []*messenger.Transport {
-	return slices.DeleteFunc(s.covered(), func(transport *messenger.Transport) bool { return !s.comesBack(transport) })
+	return slices.DeleteFunc(s.covered(), func(transport *messenger.Transport) bool { return !s.canRedeliver(transport) })
 }
 
-// covered are the transports whose messages the inbox records.
+// covered returns the transports with an inbox.
 func (s *subject) covered() []*messenger.Transport {
 	var covered []*messenger.Transport
 	for _, transport := range s.Transports {
@@ -191,20 +193,19 @@ func (s *subject) handlerTime(transport *messenger.Transport) time.Duration {
 	return redelivery.DefaultMaxHandlerTime
 }
 
-// comesBack says whether a message of the transport can be redelivered: without a
-// broker of its own only from its outbox, whose relay then handles it, or when it is sync
-// and retries or has a failure transport of its own.
-func (s *subject) comesBack(transport *messenger.Transport) bool {
+// canRedeliver reports whether the transport has a broker or an outbox, or is a sync transport with
+// retries or a failure transport.
+func (s *subject) canRedeliver(transport *messenger.Transport) bool {
 	return s.receivedFrom(transport) != nil || transport.Outbox.IsUnknown() ||
 		maybeOn(transport, redelivery.SyncRetry) || maybeOn(transport, redelivery.SyncFailureTransport)
 }
 
-// forwards says whether the transport sends what it cannot handle to its failure transport.
+// forwards reports whether the transport may send messages to its failure transport.
 func (s *subject) forwards(transport *messenger.Transport) bool {
 	return transport.Type().HasBroker() || maybeOn(transport, redelivery.SyncFailureTransport)
 }
 
-// maybeOn says that the transport's type has a switch, and that it is on, or not known.
+// maybeOn reports whether the switch applies to the transport and is on or unknown.
 func maybeOn(transport *messenger.Transport, toggle *redelivery.Switch) bool {
 	if !slices.Contains(transport.Type().Switches(), toggle) {
 		return false

@@ -53,7 +53,7 @@ func idOf(rule *ast.CompositeLit) string {
 }
 
 // A rule that is declared beside its check but missing in the list would never run.
-func TestEveryDeclaredRuleRuns(t *testing.T) {
+func TestRules_ListsEveryRule(t *testing.T) {
 	listed := map[string]int{}
 	for _, rule := range Rules() {
 		listed[rule.ID]++

@@ -3,24 +3,28 @@ package lint
 import (
 	"fmt"
 	"io"
+	"slices"
 	"strings"
+	"unicode"
+	"unicode/utf8"
 
+	"github.com/messaginginbox/operator/internal/boundary"
 	"github.com/messaginginbox/operator/internal/messenger"
 )
 
-// Report is what a run found, ready to be written.
+// Report renders findings as text, JSON or SARIF.
 type Report struct {
 	Findings []Finding
 	Sources  []messenger.Source
 	secrets  []string
 }
 
-// NewReport of a configuration; nil when it could not be read.
+// NewReport returns a report. The configuration is nil if it could not be loaded.
 func NewReport(findings []Finding, sources []messenger.Source, configuration *messenger.Configuration) *Report {
 	return &Report{Findings: findings, Sources: sources, secrets: secretsOf(configuration)}
 }
 
-// linesByFile are the lines of all sources, split once: there may be as many findings as lines.
+// linesByFile splits each source once, because there may be a finding on every line.
 func (r *Report) linesByFile() map[string][]string {
 	lines := map[string][]string{}
 	for _, source := range r.Sources {
@@ -31,13 +35,12 @@ func (r *Report) linesByFile() map[string][]string {
 	return lines
 }
 
-// message hides what a message could have quoted.
+// message returns the finding's message without credentials.
 func (r *Report) message(finding Finding) string {
-	return hide(messenger.MaskText(finding.Message), r.secrets)
+	return redact(messenger.MaskText(finding.Message), r.secrets)
 }
 
-// WriteText writes for a person: each finding with its line, and why it matters where
-// a rule comes up for the first time.
+// WriteText prints each finding with its source line, and explains each rule once.
 func (r *Report) WriteText(out io.Writer) error {
 	var text strings.Builder
 	explained, lines := map[string]bool{}, r.linesByFile()
@@ -104,7 +107,7 @@ type findingJSON struct {
 	Fix      string   `json:"fix"`
 }
 
-// JSON is what to encode: {"errors":N,"warnings":N,"notes":N,"findings":[...]}.
+// JSON returns the value to encode for -o json.
 func (r *Report) JSON() any {
 	count := r.count()
 	findings := make([]findingJSON, 0, len(r.Findings))
@@ -121,4 +124,72 @@ func (r *Report) JSON() any {
 		Notes    int           `json:"notes"`
 		Findings []findingJSON `json:"findings"`
 	}{count[Error], count[Warning], count[Note], findings}
+}
+
+// shortSecret is the length below which a secret, such as "app", is redacted only as a whole word.
+const shortSecret = 8
+
+// redact masks the secrets in a text.
+func redact(text string, secrets []string) string {
+	for _, secret := range secrets {
+		var shown strings.Builder
+		for {
+			before, after, found := strings.Cut(text, secret)
+			shown.WriteString(before)
+			if !found {
+				break
+			}
+			if len(secret) < shortSecret && (endsInWord(before) || beginsWithWord(after)) {
+				shown.WriteString(secret)
+			} else {
+				shown.WriteString(messenger.Masked)
+			}
+			text = after
+		}
+		text = shown.String()
+	}
+	return text
+}
+
+func endsInWord(text string) bool {
+	last, _ := utf8.DecodeLastRuneInString(text)
+	return unicode.IsLetter(last)
+}
+
+func beginsWithWord(text string) bool {
+	first, _ := utf8.DecodeRuneInString(text)
+	return unicode.IsLetter(first)
+}
+
+// secretsOf returns the transports' credentials, longest first because one may contain another. It
+// omits those that occur in a name, as in amqp://orders:orders@rabbit; DSNs are masked anyway.
+func secretsOf(configuration *messenger.Configuration) []string {
+	if configuration == nil {
+		return nil
+	}
+	var secrets, names []string
+	for _, transport := range configuration.Transports {
+		secrets, names = append(secrets, transport.Secrets()...), append(names, transport.Name)
+	}
+	for _, bus := range configuration.Buses {
+		names = append(names, bus.Name)
+	}
+	secrets = slices.DeleteFunc(secrets, func(secret string) bool {
+		return strings.TrimSpace(secret) == "" ||
+			slices.ContainsFunc(names, func(name string) bool { return strings.Contains(name, secret) })
+	})
+	slices.SortFunc(secrets, func(a, b string) int { return len(b) - len(a) })
+	return secrets
+}
+
+// maxExcerpt is the longest line that is shown, in characters.
+const maxExcerpt = 160
+
+// excerpt redacts and truncates a source line.
+func excerpt(line string, secrets []string) string {
+	text := []rune(boundary.OneLine(redact(messenger.MaskLine(line), secrets)))
+	if len(text) > maxExcerpt {
+		text = append(text[:maxExcerpt:maxExcerpt], '…')
+	}
+	return string(text)
 }

@@ -27,7 +27,7 @@ framework:
             custom: { dsn: 'kafka://broker', options: { pin: 'hidden-9' }, failure_transport: 'user:hidden-10@rabbit' } # hidden-11
 `
 
-func TestNoFormatShowsACredential(t *testing.T) {
+func TestReport_RedactsCredentials(t *testing.T) {
 	report := reportOf(t, withSecrets)
 	for name, write := range map[string]func(*strings.Builder) error{
 		"text":  func(out *strings.Builder) error { return report.WriteText(out) },
@@ -45,7 +45,7 @@ func TestNoFormatShowsACredential(t *testing.T) {
 	}
 }
 
-func TestSARIFHasTheShapeOfTheStandard(t *testing.T) {
+func TestSARIF_FollowsSchema(t *testing.T) {
 	var out strings.Builder
 	report := reportOf(t, withSecrets)
 	must.Succeed(t, json.NewEncoder(&out).Encode(report.SARIF("1.2.3")))
@@ -99,7 +99,7 @@ func TestSARIFHasTheShapeOfTheStandard(t *testing.T) {
 	}
 }
 
-func TestFilesInSARIF(t *testing.T) {
+func TestSARIF_EncodesFileNames(t *testing.T) {
 	for path, want := range map[string]string{
 		"config/packages/messenger.yaml": "config/packages/messenger.yaml",
 		"./messenger.yaml":               "messenger.yaml",
@@ -110,7 +110,7 @@ func TestFilesInSARIF(t *testing.T) {
 	}
 }
 
-func TestTheDocumentationHasTheRulesAsTheyAre(t *testing.T) {
+func TestMarkdownTable_MatchesDocs(t *testing.T) {
 	page := must.Get(os.ReadFile("../../docs/lint.md")).Or(t)
 	if !strings.Contains(string(page), MarkdownTable()) {
 		t.Errorf("docs/lint.md is not current: it must hold this table\n%s", MarkdownTable())

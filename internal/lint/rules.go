@@ -1,6 +1,11 @@
 package lint
 
-// invalidConfiguration has no check of its own: reading the configuration finds it.
+import (
+	"fmt"
+	"strings"
+)
+
+// invalidConfiguration has no check, because the loader reports these errors.
 var invalidConfiguration = &Rule{
 	ID:       "invalid-configuration",
 	Severity: Error,
@@ -27,7 +32,7 @@ var rules = []*Rule{
 	workInTwoDatabases,
 	inboxWithoutBroker,
 	inboxRetentionTooShort,
-	inboxRetentionNotJudged,
+	inboxRetentionNotChecked,
 	batchHandlersDeclared,
 	outboxMissing,
 	outboxUndeclared,
@@ -40,6 +45,7 @@ var rules = []*Rule{
 	failureTransportSharesQueue,
 	handledMessagesKept,
 	transportsShareQueue,
+	queueLocationMismatch,
 	redisConsumerShared,
 	redeliverTimeoutTooShort,
 	retryServiceOpaque,
@@ -48,5 +54,16 @@ var rules = []*Rule{
 	credentialsWrittenOut,
 }
 
-// Rules are all rules, in the order of the documentation.
+// Rules returns all rules in the order of the documentation.
 func Rules() []*Rule { return rules }
+
+// MarkdownTable returns the rule table of docs/lint.md.
+func MarkdownTable() string {
+	var table strings.Builder
+	table.WriteString("| Rule | Severity | The mistake | Why it matters | What to change |\n|---|---|---|---|---|\n")
+	for _, rule := range rules {
+		_, _ = fmt.Fprintf(&table, "| `%s` | %s | %s | %s | %s |\n",
+			rule.ID, rule.Severity, rule.Summary, rule.Why, rule.Fix)
+	}
+	return table.String()
+}

@@ -39,7 +39,7 @@ func lintText(t *testing.T, content string, facts Facts) []Finding {
 	return Run(configuration, facts)
 }
 
-func TestASoundConfigurationHasNoFindings(t *testing.T) {
+func TestRun_AcceptsSoundConfiguration(t *testing.T) {
 	if findings := lintText(t, sound, soundFacts); len(findings) > 0 {
 		t.Errorf("found %+v", findings)
 	}
@@ -73,12 +73,12 @@ func TestRules(t *testing.T) {
 		}
 		return facts
 	}
-	comesBack := func(window Window) *Facts {
-		window.Least.Bounded, window.MarginPercent = window.Least.Required < 1<<62, 10
+	withWindow := func(window Window) *Facts {
+		window.Minimum.Bounded, window.MarginPercent = window.Minimum.Required < 1<<62, 10
 		return &Facts{Windows: map[string]Window{"mail": window}}
 	}
 	after := func(hours time.Duration) *Facts {
-		return comesBack(Window{Least: redelivery.Requirement{Required: hours * time.Hour}})
+		return withWindow(Window{Minimum: redelivery.Requirement{Required: hours * time.Hour}})
 	}
 	for name, test := range map[string]struct {
 		rule          *Rule
@@ -152,7 +152,7 @@ func TestRules(t *testing.T) {
 		"own failure transport misspelt":                {failureTransportUndeclared, "                outbox: outbox\n", "                failure_transport: nowhere\n", nil, "10:36 transports.orders.failure_transport"},
 		"no bound of the failures":                      {failureTransportUnbounded, "", "", new(Facts{}), "13:13 transports.failed"},
 		"no bound in the manifest":                      {failureTransportUnbounded, "", "", new(Facts{FromManifest: true}), "13:13 transports.failed"},
-		"failures of a transport without an inbox":      {failureTransportUnbounded, mailLine, "mail: { dsn: 'doctrine://default?queue_name=mail&auto_setup=0', failure_transport: lost }\n            lost: 'doctrine://default?queue_name=lost&auto_setup=0'", nil, ""},
+		"failures of a transport without an inbox":      {failureTransportUnbounded, mailLine, "mail: { dsn: 'doctrine://default?queue_name=mail&auto_setup=0', failure_transport: lost }\n            lost: 'doctrine://default?queue_name=lost&auto_setup=0'", nil, "12:13 transports.lost"},
 		"failures of a failure transport":               {failureTransportUnbounded, failedDSN, "{ dsn: " + failedDSN + ", failure_transport: lost }\n            lost: 'doctrine://default?queue_name=lost&auto_setup=0'", nil, "14:13 transports.lost"},
 		"a transport's password":                        {credentialsWrittenOut, ordersDSN, "'amqp://app:a@rabbit/%2f/orders?auto_setup=0'\n                options: { password: sesame }", nil, "7:13 transports.orders.options"},
 		"a login as a list":                             {credentialsWrittenOut, mailLine, "mail: { dsn: 'redis://redis', options: { auth: [app, sesame] } }", nil, "11:13 transports.mail.options"},
@@ -203,14 +203,14 @@ func TestRules(t *testing.T) {
 		"a retention that is long enough":               {inboxRetentionTooShort, mailLine, "mail: { dsn: 'doctrine://default?queue_name=mail&auto_setup=0', inbox: { retention: 3960 } }", after(1), ""},
 		"a retention that only PHP knows":               {inboxRetentionTooShort, mailLine, "mail: { dsn: 'doctrine://default?queue_name=mail&auto_setup=0', inbox: { retention: !php/const App\\KEEP } }", after(1000), ""},
 		"retries without an end":                        {inboxRetentionTooShort, "", "", after(1<<62/time.Hour + 1), "11:84 transports.mail.inbox"},
-		"proofs that a failure transport may outlive":   {inboxRetentionTooShort, "", "", comesBack(Window{StayOpen: true}), ""},
+		"records that a failure transport may outlive":  {inboxRetentionTooShort, "", "", withWindow(Window{OnlyMaxAgeMissing: true}), ""},
 		"a file that nobody read":                       {fileNotRead, "\nframework:\n", "\nimports: [{ resource: b.yaml }]\nframework:\n", nil, "2:23 "},
 		"a file of PHP":                                 {fileNotRead, "", "", &Facts{Unread: []UnreadFile{{Name: "a.php", Why: "it is PHP"}}}, "0:0 "},
-		"an import that is refused":                     {inboxRetentionNotJudged, "", "", &Facts{NoWindows: &messenger.Error{At: messenger.Position{File: "m.yaml", Line: 7, Column: 13}, Message: "no"}}, "7:13 "},
-		"a manifest that is refused":                    {inboxRetentionNotJudged, "", "", &Facts{NoWindows: errors.New("no")}, "3:5 "},
+		"an import that is refused":                     {inboxRetentionNotChecked, "", "", &Facts{WindowsErr: &messenger.Error{At: messenger.Position{File: "m.yaml", Line: 7, Column: 13}, Message: "no"}}, "7:13 "},
+		"a manifest that is refused":                    {inboxRetentionNotChecked, "", "", &Facts{WindowsErr: errors.New("no")}, "3:5 "},
 		"retry service":                                 {retryServiceOpaque, "                outbox: outbox\n", "                retry_strategy: { service: s }\n", nil, "10:44 transports.orders.retry_strategy.service"},
 		"dead letters":                                  {handledMessagesKept, mailLine, "mail: { dsn: 'amqp://rabbit/%2f/mail', inbox: true, options: { queues: { mail: { arguments: { x-dead-letter-exchange: dead } } } } }", nil, "11:131 transports.mail.options.queues.mail.arguments.x-dead-letter-exchange"},
-		"dead letters without an inbox":                 {handledMessagesKept, mailLine, "mail: 'amqp://rabbit/%2f/mail?queues[mail][arguments][x-dead-letter-exchange]=dead'", nil, ""},
+		"dead letters, no inbox and no redispatch":      {handledMessagesKept, mailLine, "mail: { dsn: 'amqp://rabbit/%2f/mail?queues[mail][arguments][x-dead-letter-exchange]=dead', failure_transport: mail }", nil, ""},
 		"dead letters of an outbox":                     {handledMessagesKept, outboxDSN, "outbox: 'beanstalkd://b?bury_on_reject=1'", nil, "12:21 transports.outbox (query bury_on_reject)"},
 		"a stream that keeps what was handled":          {handledMessagesKept, mailLine, "mail: { dsn: 'redis://r/mail', inbox: true, options: { delete_after_ack: false } }", nil, "11:86 transports.mail.options.delete_after_ack"},
 		"dead letters, and when they end":               {handledMessagesKept, outboxDSN, "outbox: 'beanstalkd://b?bury_on_reject=1'", new(handlers(map[string]TransportFacts{"outbox": {ReplayBounded: true}})), ""},
@@ -253,7 +253,7 @@ func foundBy(rule *Rule, findings []Finding) []string {
 	return found
 }
 
-func TestEveryRuleIsExplained(t *testing.T) {
+func TestRules_HaveExplanations(t *testing.T) {
 	seen := map[string]bool{}
 	for _, rule := range Rules() {
 		if seen[rule.ID] {
@@ -269,7 +269,7 @@ func TestEveryRuleIsExplained(t *testing.T) {
 
 // A transport without a broker is handled by the relay of its outbox, so the outbox's
 // failure transport counts, not its own.
-func TestTheOutboxOfSyncNeedsTheFailureTransport(t *testing.T) {
+func TestRun_RequiresFailureTransportOnSyncOutbox(t *testing.T) {
 	const content = `
 framework:
     messenger:
@@ -285,14 +285,14 @@ framework:
 	}
 }
 
-func TestAutoSetupIsFineOutsideOfProduction(t *testing.T) {
+func TestRun_AllowsAutoSetupOutsideProduction(t *testing.T) {
 	configuration := must.Get(messenger.Load([]messenger.Source{{Name: "m.yaml", Content: []byte(change(t, ordersDSN, "'amqp://rabbit/%2f/orders'"))}}, messenger.Options{Environment: "dev"})).Or(t)
 	if findings := Run(configuration, soundFacts); len(findings) > 0 {
 		t.Errorf("found %+v", findings)
 	}
 }
 
-func TestNothingIsFoundWhereMessengerIsOff(t *testing.T) {
+func TestRun_IgnoresDisabledMessenger(t *testing.T) {
 	for _, content := range []string{"framework: { messenger: false }", "twig: ~"} {
 		if findings := lintText(t, content, Facts{}); len(findings) > 0 {
 			t.Errorf("%s: %+v", content, findings)

@@ -66,8 +66,7 @@ type (
 	}
 )
 
-// SARIF is a log of the standard SARIF 2.1.0, to encode as JSON. Files are named as on the
-// command line, so run lint from the root of the repository.
+// SARIF returns a SARIF 2.1.0 log to encode as JSON. File names are those of the command line.
 func (r *Report) SARIF(version string) any {
 	driver := sarifDriver{Name: "inbox lint", Version: version}
 	index := map[string]int{}
@@ -83,7 +82,8 @@ func (r *Report) SARIF(version string) any {
 	}
 	results := make([]sarifResult, 0, len(r.Findings))
 	for _, finding := range r.Findings {
-		location := sarifLocation{PhysicalLocation: sarifPhysicalLocation{ArtifactLocation: sarifArtifact{artifactURI(finding.At.File)}}}
+		artifact := sarifArtifact{artifactURI(finding.At.File)}
+		location := sarifLocation{PhysicalLocation: sarifPhysicalLocation{ArtifactLocation: artifact}}
 		if finding.At.Line > 0 {
 			location.PhysicalLocation.Region = &sarifRegion{StartLine: finding.At.Line, StartColumn: finding.At.Column}
 		}

@@ -9,18 +9,18 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// KeepAnnotation lists what a person has decided, separated by commas: TRANSPORT/FIELD, TRANSPORT for one that only one side
-// declares, or FIELD for one below spec. Such a difference is accepted, and such a Note is settled.
+// KeepAnnotation lists accepted differences and notes, separated by commas. An entry is
+// TRANSPORT/FIELD, TRANSPORT if only one side declares it, or FIELD for a field directly under spec.
 const KeepAnnotation = "messaginginbox.dev/keep"
 
-// Why a difference is no drift.
+// The values of Difference.Kept.
 const (
 	KeptAccepted = "accepted by the annotation " + KeepAnnotation
 	KeptLonger   = "set here, and no shorter window than the configuration's"
 	KeptAdded    = "added here, and never imported"
 )
 
-// history is what the manifest's annotations say of earlier decisions.
+// history holds the manifest's two annotations in parsed form.
 type history struct {
 	accepted map[string]bool
 	// imported are the transports of the last import by name; nil when nothing was imported.
@@ -36,10 +36,11 @@ func historyOf(object *yaml.Node) (history, error) {
 	}
 	spec := map[string]any{}
 	if err := json.Unmarshal([]byte(last.Value), &spec); err != nil {
-		return past, fmt.Errorf("the annotation %s is not what import wrote (%w): delete it to compare the manifest as it stands", Annotation, err)
+		return past, fmt.Errorf("the annotation %s is not what import wrote (%w): "+
+			"delete it to compare the manifest as it stands", Annotation, err)
 	}
 	past.imported = byName(spec["transports"])
-	past.imported[""] = spec // what is declared of the table has no transport
+	past.imported[""] = spec // shared fields have no transport name
 	return past, nil
 }
 
@@ -53,7 +54,7 @@ func acceptedIn(annotations *yaml.Node) map[string]bool {
 	return accepted
 }
 
-// byName has the transports of an imported spec.
+// byName indexes the transports of an imported spec.
 func byName(list any) map[string]map[string]any {
 	transports := map[string]map[string]any{}
 	items, _ := list.([]any)
@@ -65,7 +66,7 @@ func byName(list any) map[string]map[string]any {
 	return transports
 }
 
-// edited says that a person decided the field: an import would leave it as it is.
+// edited reports whether the user has changed the field since the last import.
 func (h history) edited(transport, path string, node *yaml.Node) bool {
 	written := getPath(node, path)
 	if h.imported == nil {
@@ -78,30 +79,30 @@ func (h history) edited(transport, path string, node *yaml.Node) bool {
 	return !reflect.DeepEqual(plainJSON(written), last)
 }
 
-// judge says whether a difference in a field is drift.
-func (h history) judge(difference *Difference, node *yaml.Node) {
-	difference.ByHand = h.edited(difference.Transport, difference.Field, node)
+// classify sets Manual and Kept for a difference in one field.
+func (h history) classify(difference *Difference, node *yaml.Node) {
+	difference.Manual = h.edited(difference.Transport, difference.Field, node)
 	switch {
 	case h.accepted[difference.Path()]:
 		difference.Kept = KeptAccepted
 	case difference.Unknown:
-	case difference.ByHand && lengthens(difference.Field, difference.Configuration.Value, difference.Manifest.Value):
+	case difference.Manual && lengthens(difference.Field, difference.Configuration.Value, difference.Manifest.Value):
 		difference.Kept = KeptLonger
 	}
 }
 
-// judgeMissing judges a transport that only the configuration declares.
-func (h history) judgeMissing(difference *Difference) {
-	_, difference.ByHand = h.imported[difference.Transport]
+// classifyMissing handles a transport that only the configuration declares.
+func (h history) classifyMissing(difference *Difference) {
+	_, difference.Manual = h.imported[difference.Transport]
 	if h.accepted[difference.Path()] {
 		difference.Kept = KeptAccepted
 	}
 }
 
-// judgeExtra judges a transport that only the manifest declares.
-func (h history) judgeExtra(difference *Difference, node *yaml.Node) {
+// classifyExtra handles a transport that only the manifest declares.
+func (h history) classifyExtra(difference *Difference, node *yaml.Node) {
 	last, wasImported := h.imported[difference.Transport]
-	difference.ByHand = !wasImported || !reflect.DeepEqual(plainJSON(node), any(last))
+	difference.Manual = !wasImported || !reflect.DeepEqual(plainJSON(node), any(last))
 	switch {
 	case h.accepted[difference.Path()]:
 		difference.Kept = KeptAccepted
@@ -110,8 +111,8 @@ func (h history) judgeExtra(difference *Difference, node *yaml.Node) {
 	}
 }
 
-// lengthens says that the manifest's value makes no window shorter. What cannot be
-// told from the two values alone, such as another failure transport, is false.
+// lengthens reports whether the declared value gives a window at least as long as the configured
+// one. It returns false if the two values alone cannot tell.
 func lengthens(path, configured, declared string) bool {
 	if !strings.HasPrefix(path, "redelivery.") || path == retryStrategy+"service" {
 		return false
@@ -119,8 +120,8 @@ func lengthens(path, configured, declared string) bool {
 	if switchAt(path) != nil {
 		return declared == "true"
 	}
-	from, to, alike := sizes(configured, declared)
-	if !alike {
+	from, to, ok := parsePair(configured, declared)
+	if !ok {
 		return false
 	}
 	setting := settingAt(path)
@@ -141,28 +142,28 @@ func (d Difference) Path() string {
 	return d.Transport + "/" + d.Field
 }
 
-// Judgement has differences by what they mean.
-type Judgement struct {
-	// Drift is what nobody decided.
+// Classification groups differences.
+type Classification struct {
+	// Drift holds the unintended differences.
 	Drift []Difference
-	// Kept is what a person decided.
+	// Kept holds the intentional differences.
 	Kept []Difference
-	// Unknown is what could not be compared, and nobody accepted.
+	// Unknown holds the values that were neither compared nor accepted.
 	Unknown []Difference
 }
 
-// Judge tells the differences apart.
-func Judge(differences []Difference) Judgement {
-	var judged Judgement
+// Classify groups the result of Compare.
+func Classify(differences []Difference) Classification {
+	var result Classification
 	for _, difference := range differences {
-		list := &judged.Drift
+		list := &result.Drift
 		switch {
 		case difference.Kept != "":
-			list = &judged.Kept
+			list = &result.Kept
 		case difference.Unknown:
-			list = &judged.Unknown
+			list = &result.Unknown
 		}
 		*list = append(*list, difference)
 	}
-	return judged
+	return result
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/messaginginbox/operator/test/must"
 )
 
-func TestANumberSetByHandIsKeptWhenNoWindowGetsShorter(t *testing.T) {
+func TestLengthens_AcceptsOnlySafeOverrides(t *testing.T) {
 	for name, test := range map[string]struct {
 		path, configured, declared string
 		want                       bool
@@ -45,7 +45,7 @@ func compareText(t *testing.T, manifest, configuration string) []string {
 	var lines []string
 	for _, difference := range differences {
 		by := "import"
-		if difference.ByHand {
+		if difference.Manual {
 			by = "hand"
 		}
 		kept := difference.Kept
@@ -57,7 +57,7 @@ func compareText(t *testing.T, manifest, configuration string) []string {
 	return lines
 }
 
-func TestWhoDecidedADifference(t *testing.T) {
+func TestCompare_SeparatesEditsFromDrift(t *testing.T) {
 	replace := func(from, to string) func(string) string {
 		return func(text string) string { return strings.Replace(text, from, to, 1) }
 	}
@@ -69,19 +69,19 @@ func TestWhoDecidedADifference(t *testing.T) {
 		"nobody":                                {same, same, ""},
 		"the application, to a longer timeout":  {same, replace("600", "900"), "orders/redelivery.redeliverTimeout by import"},
 		"the application, to a shorter timeout": {same, replace("600", "300"), "orders/redelivery.redeliverTimeout by import"},
-		"the person, to a longer one":           {replace("redeliverTimeout: 10m", "redeliverTimeout: 20m"), same, "orders/redelivery.redeliverTimeout by hand: " + KeptLonger},
-		"the person, to a shorter one":          {replace("redeliverTimeout: 10m", "redeliverTimeout: 5m"), same, "orders/redelivery.redeliverTimeout by hand"},
-		"the person, who deleted it":            {replace("redeliverTimeout: 10m", "maxAge: 1h"), same, "orders/redelivery.redeliverTimeout by hand: " + KeptLonger},
-		"both, and the person is safe":          {replace("redeliverTimeout: 10m", "redeliverTimeout: 20m"), replace("600", "900"), "orders/redelivery.redeliverTimeout by hand: " + KeptLonger},
+		"the user, to a longer one":             {replace("redeliverTimeout: 10m", "redeliverTimeout: 20m"), same, "orders/redelivery.redeliverTimeout by hand: " + KeptLonger},
+		"the user, to a shorter one":            {replace("redeliverTimeout: 10m", "redeliverTimeout: 5m"), same, "orders/redelivery.redeliverTimeout by hand"},
+		"the user, who deleted it":              {replace("redeliverTimeout: 10m", "maxAge: 1h"), same, "orders/redelivery.redeliverTimeout by hand: " + KeptLonger},
+		"both, and the user is safe":            {replace("redeliverTimeout: 10m", "redeliverTimeout: 20m"), replace("600", "900"), "orders/redelivery.redeliverTimeout by hand: " + KeptLonger},
 		"both, and the application is longer":   {replace("redeliverTimeout: 10m", "redeliverTimeout: 20m"), replace("600", "1800"), "orders/redelivery.redeliverTimeout by hand"},
-		"the person, who takes an inbox away":   {replace("inbox: true", "inbox: false"), same, "orders/inbox by hand"},
-		"the person, who accepts it": {func(text string) string {
+		"the user, who takes an inbox away":     {replace("inbox: true", "inbox: false"), same, "orders/inbox by hand"},
+		"the user, who accepts it": {func(text string) string {
 			return replace("annotations:\n", "annotations:\n    "+KeepAnnotation+": mail,orders/inbox\n")(replace("inbox: true", "inbox: false")(text))
 		}, same, "orders/inbox by hand: " + KeptAccepted},
 		"nobody knows the present timeout":      {same, replace("redeliver_timeout: 600", "redeliver_timeout: '%env(int:RT)%'"), "orders/redelivery.redeliverTimeout by import: ?"},
 		"nor who takes failed messages":         {same, replace("failure_transport: failed", "failure_transport: '%env(FAILED)%'"), "orders/failureTransport by import: ?\nmail/failureTransport by import: ?\nfailed/failureTransport by import: ?"},
 		"the application, with a new transport": {same, replace("            failed: '", "            more: 'amqp://h'\n            failed: '"), "more by import"},
-		"the person, with a new transport": {func(text string) string {
+		"the user, with a new transport": {func(text string) string {
 			return strings.TrimSuffix(text, "\n") + "\n    - name: more\n      type: amqp\n"
 		}, same, "more by hand: " + KeptAdded},
 		"the application, which drops one": {same, replace("            mail: ", "            # mail: "), "mail by import"},
@@ -92,7 +92,7 @@ func TestWhoDecidedADifference(t *testing.T) {
 	}
 }
 
-func TestAnAnnotationThatImportDidNotWrite(t *testing.T) {
+func TestCompare_RejectsInvalidAnnotation(t *testing.T) {
 	broken := strings.Replace(firstImport(t), Annotation+": '{", Annotation+": '", 1)
 	opened := must.Get(OpenManifest("inbox.yaml", []byte(broken), "")).Or(t)
 	must.Get(Compare(Declaration{}, nil, "inbox.yaml", opened)).Fails(t, Annotation+" is not what import wrote")

@@ -1,12 +1,11 @@
-// Package importer turns a messenger.Configuration into a MessagingInbox manifest, and
-// into the plain list of facts that a manifest is compared with. What the
-// configuration does not say becomes a Note, never a guess: where a redelivery window
-// depends on it, the window is Unbounded until a person declares it, so that no proof
-// is pruned on an assumption.
+// Package importer converts a Symfony Messenger configuration into a MessagingInbox manifest, and
+// compares the two. It never guesses: a missing value becomes a Note, and a window that depends on
+// it stays Unbounded, which blocks pruning until the user declares the value.
 package importer
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/messaginginbox/operator/internal/boundary"
@@ -20,16 +19,16 @@ const Unbounded = "2562047h"
 // UnboundedDuration is Unbounded as a number.
 const UnboundedDuration = 2_562_047 * time.Hour
 
-// Options decide what is not in the configuration.
+// Options holds the settings that the configuration does not contain.
 type Options struct {
 	// Name and Namespace of the resource. Namespace may be empty.
 	Name      string
 	Namespace string
 	// Secret is the name of the Secret with the database's URL.
 	Secret string
-	// Connection is the Doctrine connection whose inbox is imported; "" is the only one.
+	// Connection selects an inbox by its Doctrine connection. It may be empty if there is only one.
 	Connection string
-	// Table is the table of the inbox that is imported; "" is the only one.
+	// Table selects an inbox by its table. It may be empty if there is only one.
 	Table string
 }
 
@@ -49,12 +48,12 @@ type Field struct {
 	Path  string
 	Value string
 	Kind  Kind
-	// At and Key say where the value came from; Key is "" for the period with which Symfony prunes by default.
+	// At and Key locate the value in the configuration. Key is "" for Symfony's default retention.
 	At  messenger.Position
 	Key string
 }
 
-// Origin is the comment that says where the value came from.
+// Origin returns the comment that names the value's source.
 func (f Field) Origin() string {
 	if f.Key == "" {
 		return prunesByDefault
@@ -73,19 +72,19 @@ func origin(at messenger.Position, key string) string {
 	return boundary.OneLine(fmt.Sprintf("%s %s", at, key))
 }
 
-// Note is something that the configuration does not say and a person has to declare.
+// Note asks the user to declare a value that the configuration lacks.
 type Note struct {
-	// Transport that it is about; "" for the whole resource.
+	// Transport is "" for a note about the whole resource.
 	Transport string
-	// Field to declare, below the transport. The note is settled once a person has set it.
+	// Field is the path to set within the transport. Setting it resolves the note.
 	Field   string
 	Message string
 	At      messenger.Position
-	// Later says that nothing depends on the field yet, so that nobody is asked for it.
-	Later bool
+	// Deferred is true if the required retention does not depend on the field. Such a note is not shown.
+	Deferred bool
 }
 
-// Comment is the note in the manifest.
+// Comment returns the note as a TODO comment.
 func (n Note) Comment() string { return notePrefix + n.Field + ": " + boundary.OneLine(n.Message) }
 
 func (n Note) String() string {
@@ -99,19 +98,22 @@ func (n Note) String() string {
 	return boundary.OneLine(fmt.Sprintf("%s: %s: %s", n.At, subject, n.Message))
 }
 
-// Declaration is one transport.
+// Declaration holds the imported fields of one transport.
 type Declaration struct {
 	Name   string
 	At     messenger.Position
 	Fields []Field
 	Notes  []Note
-	// Remarks are what a reader should know and need not declare.
+	// Remarks are informational and need no action.
 	Remarks []Note
+
+	// assumed fields are compared but not written, because an unknown DSN may override them.
+	assumed []Field
 }
 
 // Field returns a field by its path.
 func (d *Declaration) Field(path string) (Field, bool) {
-	for _, field := range d.Fields {
+	for _, field := range slices.Concat(d.Fields, d.assumed) {
 		if field.Path == path {
 			return field, true
 		}
@@ -119,13 +121,13 @@ func (d *Declaration) Field(path string) (Field, bool) {
 	return Field{}, false
 }
 
-// covered says that the inbox records the transport's messages.
+// covered reports whether the inbox records the transport's messages.
 func (d *Declaration) covered() bool {
 	inbox, _ := d.Field("inbox")
 	return inbox.Value == "true"
 }
 
-// HasNote says whether a field is left for a person to declare.
+// HasNote reports whether the user has to declare the field.
 func (d *Declaration) HasNote(path string) bool {
 	for _, note := range d.Notes {
 		if note.Field == path {
