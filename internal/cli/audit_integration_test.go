@@ -30,7 +30,8 @@ func TestAudit_ReportsRisksWithReadOnlyRole(t *testing.T) {
 
 	// Lease and drill rows are not records.
 	postgres.Execute(t, conn,
-		`INSERT INTO messenger_inbox SELECT 'orders', 'm' || n, now() - interval '40 days' FROM generate_series(1, 1000) n`,
+		`INSERT INTO messenger_inbox SELECT 'orders', 'm' || n, now() - interval '40 days 1 hour'
+		FROM generate_series(1, 1000) n`,
 		`INSERT INTO messenger_inbox
 		VALUES ('messaginginbox.lease', 'unhandled', '2000-01-01'), ('messaginginbox.drill', 'unhandled', '2000-01-01')`)
 	enqueue("unhandled", 1, 999)
