@@ -171,7 +171,7 @@ func TestARunByHandLeavesTheProofsOfOthersAlone(t *testing.T) {
 	must.Get(PruneNow(t.Context(), kube, s.inbox, image, false)).Or(t)
 	s.beside(t, s.inbox.Namespace, "reports", needsLonger)
 	_, err := PruneNow(t.Context(), kube, s.inbox, image, false) // the operator has not said so yet
-	refused(t, err, "MessagingInbox reports names the same table and transports and needs the proofs for 330h")
+	refused(t, err, "MessagingInbox reports names the same table and transports and needs the records for 330h")
 
 	// Who cannot see the other resource has created the Job: the operator stops it.
 	s.step(t)

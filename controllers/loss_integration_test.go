@@ -297,5 +297,5 @@ func TestWithoutAnIndexItIsSaidThatNobodyWouldNotice(t *testing.T) {
 	s := newStepped(t, "schema: {policy: Observe}\n  retention: {period: 30h}\n  pruning: {schedule: '@yearly'}")
 	postgres.ExecuteAt(t, s.target(t), "CREATE TABLE messenger_inbox (consumer varchar(190), message_id varchar(190), handled_at timestamptz NOT NULL, PRIMARY KEY (consumer, message_id))")
 	s.step(t)
-	mustSay(t, s.inbox, v1alpha1.ConditionRetentionSafe, "The operator cannot see whether somebody removes proofs", "btree index")
+	mustSay(t, s.inbox, v1alpha1.ConditionRetentionSafe, "The operator cannot detect lost records", "btree index")
 }

@@ -69,9 +69,9 @@ func TestTheRunsOfAnotherResourceAreNotForeign(t *testing.T) {
 				t.Errorf("deleted %d, foreign %d, vanished %+v", history.Last.Deleted, history.ForeignDeletes, history.Vanished)
 			}
 			long.mustBeSafe(t)
-			who := "MessagingInbox short prunes proofs of the same transports in this table after 168h."
+			who := "MessagingInbox short prunes records of the same transports in this table after 168h."
 			if elsewhere {
-				who = "A MessagingInbox of another namespace prunes proofs of the same transports in this table after 168h."
+				who = "A MessagingInbox of another namespace prunes records of the same transports in this table after 168h."
 			}
 			mustSay(t, long.inbox, v1alpha1.ConditionRetentionSafe, who)
 			if text := describe(long.inbox); elsewhere && strings.Contains(text, namespace) {
@@ -128,8 +128,8 @@ func TestResourcesWithoutACommonTransportShareATable(t *testing.T) {
 	mail.step(t)
 	orders.step(t)
 	orders.mustBeSafe(t)
-	mustSay(t, orders.inbox, v1alpha1.ConditionRetentionSafe, "MessagingInbox mail prunes proofs of other transports in this table after 48h.")
-	mustSay(t, mail.inbox, v1alpha1.ConditionRetentionSafe, "MessagingInbox orders prunes proofs of other transports in this table after 720h.")
+	mustSay(t, orders.inbox, v1alpha1.ConditionRetentionSafe, "MessagingInbox mail prunes records of other transports in this table after 48h.")
+	mustSay(t, mail.inbox, v1alpha1.ConditionRetentionSafe, "MessagingInbox orders prunes records of other transports in this table after 720h.")
 
 	change(t, mail.inbox, func(spec *v1alpha1.MessagingInboxSpec) {
 		spec.Transports = append(spec.Transports, v1alpha1.Transport{Name: "orders", Type: v1alpha1.TransportAMQP, Inbox: true})

@@ -176,7 +176,7 @@ func TestADeclaredWindowDoesNotReplaceTheStayBehindIt(t *testing.T) {
 	spec := declared(t, "transports: [{name: a, type: custom, failureTransport: f, redelivery: {window: 1h}}, {name: f, type: amqp, inbox: false, redelivery: {maxAge: 720h}}]")
 	// 2m + 1h + (720h + 2h0m1.1s + 7.7s) + 24h
 	must.Equal(t, Requirement(spec).Required, 747*time.Hour+2*time.Minute+8800*time.Millisecond)
-	mustBe(t, RetentionSafe(spec, Requirement(spec)), metav1.ConditionFalse, v1alpha1.ReasonTooShort, "a message of transport a can come back 747h", "Or set spec.transports[f].redelivery.maxAge to")
+	mustBe(t, RetentionSafe(spec, Requirement(spec)), metav1.ConditionFalse, v1alpha1.ReasonTooShort, "transport a requires", "a redelivery window of 747h", "Or set spec.transports[f].redelivery.maxAge to")
 }
 
 func TestCoverageNamesWhatTheInboxDoesNotProtect(t *testing.T) {

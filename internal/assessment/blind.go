@@ -20,6 +20,6 @@ func behindASecondFailureTransport(spec *v1alpha1.MessagingInboxSpec) string {
 		return ""
 	}
 	slices.Sort(blind)
-	return fmt.Sprintf("%s: a message that is retried from %s is handled again, because Symfony does not find its proof there; use one failure transport, or let the first one name itself as its failure_transport",
+	return fmt.Sprintf("%s: a message that is retried from %s is handled again, because Symfony does not find its record there; use one failure transport, or let the first one name itself as its failure_transport",
 		named(covered), named(slices.Compact(blind)))
 }

@@ -27,11 +27,11 @@ func TestRetentionCoversEveryLinkOfTheFailureChains(t *testing.T) {
 		"covered": {"- {name: parked, type: doctrine, scan: false, inbox: false, redelivery: {maxAge: 300h}}\n  retention: {period: 681h, applicationPeriod: 681h}", metav1.ConditionTrue,
 			"spec.retention.period is 681h and covers the 681h that a message of transport orders needs (618h20m and a margin of 10 %, rounded up). The maxAge of outbox_failed, failed, parked is declared but not verified by a scan."},
 		"too short for the last link": {"- {name: parked, type: doctrine, scan: false, inbox: false, redelivery: {maxAge: 300h}}\n  retention: {period: 336h, applicationPeriod: 681h}", metav1.ConditionFalse,
-			"spec.retention.period is 336h, but a message of transport orders can come back 618h20m after it was handled; with a margin of 10 % it needs 681h. Set spec.retention.period to 681h or more."},
+			"spec.retention.period is 336h (14d), but transport orders requires 681h (28d 9h): a redelivery window of 618h20m plus a 10% margin. Set spec.retention.period to 681h or more."},
 		"a link without maxAge": {"- {name: parked, type: doctrine, scan: false, inbox: false}", metav1.ConditionFalse,
-			"Nothing bounds how late a message can come back. Declare spec.transports[parked].redelivery.maxAge."},
+			"The redelivery window is unbounded. Declare spec.transports[parked].redelivery.maxAge."},
 		"a cycle": {"- {name: parked, type: doctrine, scan: false, inbox: false, failureTransport: failed, redelivery: {maxAge: 300h}}", metav1.ConditionFalse,
-			"Nothing bounds how late a message can come back. Declare, or correct, spec.transports[parked].failureTransport (it closes the cycle failed -> parked -> failed)."},
+			"The redelivery window is unbounded. Declare, or correct, spec.transports[parked].failureTransport (it closes the cycle failed -> parked -> failed)."},
 	} {
 		t.Run(name, func(t *testing.T) {
 			spec := declared(t, transports+test.rest)

@@ -107,13 +107,13 @@ func CoverageComplete(spec *v1alpha1.MessagingInboxSpec, facts CoverageFacts) me
 	case message != "":
 		return isFalse(conditionType, reason, "%s", strings.TrimSpace(message+" "+unrecorded))
 	case facts.LastRecords == nil:
-		return isUnknown(conditionType, v1alpha1.ReasonNotInspected, "Every declared transport whose messages can come back has an inbox here. Only the table shows whether the application records them, and nobody looked.")
+		return isUnknown(conditionType, v1alpha1.ReasonNotInspected, "Every declared transport that can redeliver messages has an inbox here. The table was not checked for their records.")
 	case unrecorded != "" && spec.RequireFullCoverage && !facts.New:
 		return isUnknown(conditionType, v1alpha1.ReasonRecordsRequired, "%s spec.requireFullCoverage is true, so Ready is Unknown until then.", unrecorded)
 	case unrecorded != "":
 		return isUnknown(conditionType, v1alpha1.ReasonNoRecordsYet, "%s", unrecorded)
 	}
-	return isTrue(conditionType, v1alpha1.ReasonAllCovered, "The inbox records every declared transport whose messages can come back. Failure transports and outboxes need no records of their own.")
+	return isTrue(conditionType, v1alpha1.ReasonAllCovered, "The inbox records every declared transport that can redeliver messages. Failure transports and outboxes need no records of their own.")
 }
 
 // comesBack says whether a transport ever delivers a message again, or sends it to where

@@ -64,7 +64,7 @@ func DatabaseReachable(facts DatabaseFacts) metav1.Condition {
 	const conditionType = v1alpha1.ConditionDatabaseReachable
 	switch {
 	case !facts.Inspected:
-		return isUnknown(conditionType, v1alpha1.ReasonNotInspected, "The database was not looked at.")
+		return isUnknown(conditionType, v1alpha1.ReasonNotInspected, "The database was not inspected.")
 	case facts.Connection != nil:
 		return isFalse(conditionType, facts.Connection.Reason, "%s%s", facts.Connection.Message, lastAnswer(facts))
 	case facts.Watched:
@@ -92,7 +92,7 @@ func SchemaReady(spec *v1alpha1.MessagingInboxSpec, facts DatabaseFacts) metav1.
 	schema := facts.Schema
 	switch {
 	case !facts.Inspected || facts.Connection != nil:
-		return isUnknown(conditionType, v1alpha1.ReasonNotInspected, "The table was not looked at.")
+		return isUnknown(conditionType, v1alpha1.ReasonNotInspected, "The table was not inspected.")
 	case schema.Failure != nil:
 		return isFalse(conditionType, schema.Failure.Reason, "%s", schema.Failure.Message)
 	case schema.Verdict.Met():

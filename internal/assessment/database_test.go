@@ -19,7 +19,7 @@ func TestDatabaseReachableTellsHowFreshItIs(t *testing.T) {
 		status metav1.ConditionStatus
 		want   string
 	}{
-		"nobody looked":        {DatabaseFacts{}, metav1.ConditionUnknown, "The database was not looked at."},
+		"nobody looked":        {DatabaseFacts{}, metav1.ConditionUnknown, "The database was not inspected."},
 		"looked at once":       {DatabaseFacts{Inspected: true, Target: "db"}, metav1.ConditionTrue, "Connected to db."},
 		"watched":              {DatabaseFacts{Inspected: true, Watched: true, Target: "db"}, metav1.ConditionTrue, "Connected to db. A failure is usually reported here within 15s."},
 		"never reached":        {DatabaseFacts{Inspected: true, Watched: true, Connection: silent}, metav1.ConditionFalse, "db:5432/shop as inbox: no answer"},

@@ -78,9 +78,9 @@ func WatchApplication(verdict metav1.Condition, spec *v1alpha1.MessagingInboxSpe
 		return verdict
 	}
 	return isFalse(v1alpha1.ConditionRetentionSafe, v1alpha1.ReasonTooShort,
-		"spec.retention.applicationPeriod %s%s, but until %s messages from before the spec changed can come back up to %s after they were handled. "+
+		"spec.retention.applicationPeriod %s%s, but until %s messages from before the spec changed can be redelivered up to %s after they were handled. "+
 			"Until then, set the inbox.retention of each transport to %d (%[4]s) or more, and then spec.retention.applicationPeriod, which is enough where the application deletes nothing. "+
-			"If you know that no such message will come back, set spec.retention.acknowledgedLoss to %[6]s. Meanwhile nothing is pruned.",
+			"If you know that no such message will be redelivered, set spec.retention.acknowledgedLoss to %[6]s. Meanwhile nothing is pruned.",
 		declared, redelivery.Human(application), instantText(former.Until.Time), redelivery.Human(former.Keep.Duration), int64(former.Keep.Seconds()), formerID(former))
 }
 
@@ -91,7 +91,7 @@ func KeptSinceChange(spec *v1alpha1.MessagingInboxSpec, status *v1alpha1.Retenti
 		return ""
 	}
 	until := instantText(status.FormerNeed.Until.Time)
-	text := fmt.Sprintf("Until %s, pruning keeps records for %s, because messages from before the spec changed can still come back. If you know that none will, set spec.retention.acknowledgedLoss to %s.",
+	text := fmt.Sprintf("Until %s, pruning keeps records for %s, because messages from before the spec changed can still be redelivered. If no such message remains, set spec.retention.acknowledgedLoss to %s.",
 		until, redelivery.Human(kept), formerID(status.FormerNeed))
 	if application := spec.Retention.ApplicationPeriod.Duration(); application < kept {
 		text += fmt.Sprintf(" The application deletes records after %s: set its inbox.retention to %d (%s) or more until then.", redelivery.Human(application), int64(kept.Seconds()), redelivery.Human(kept))

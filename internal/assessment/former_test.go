@@ -71,7 +71,7 @@ func TestPruningKeepsWhatWasNeededBefore(t *testing.T) {
 	other := ofTable(t, "other", "transports: [{name: orders, type: amqp}]", 50*time.Hour, nil)
 	other.Status.Retention.FormerNeed = &v1alpha1.FormerNeed{Keep: metav1.Duration{Duration: 150 * time.Hour}}
 	inbox := ofTable(t, "inbox", "retention: {period: 100h}\n  transports: [{name: orders, type: amqp}]", 50*time.Hour, nil)
-	must.Say(t, TooShortForOthers(&inbox, []v1alpha1.MessagingInbox{other}), "needs the proofs for 150h")
+	must.Say(t, TooShortForOthers(&inbox, []v1alpha1.MessagingInbox{other}), "needs the records for 150h")
 	inbox.Status.Retention.FormerNeed = other.Status.Retention.FormerNeed // both were changed
 	must.Equal(t, TooShortForOthers(&inbox, []v1alpha1.MessagingInbox{other}), "", "refused while both keep records for as long")
 	must.Equal(t, OwnPeriod(&inbox.Spec, inbox.Status.Retention), 150*time.Hour, "compared with what other clusters need")
@@ -85,7 +85,7 @@ func TestAnApplicationMayNotDeleteSoonerWhatIsStillNeeded(t *testing.T) {
 		before      time.Duration // how long proofs stayed before the change
 		says        string        // empty: it is safe
 	}{
-		"lowered with the window":          {", applicationPeriod: 72h", 168, "spec.retention.applicationPeriod is 72h, but until 2026-05-04T12:00:00Z messages from before the spec changed can come back up to 150h after they were handled. Until then, set the inbox.retention of each transport to 540000 (150h) or more, and then spec.retention.applicationPeriod"},
+		"lowered with the window":          {", applicationPeriod: 72h", 168, "spec.retention.applicationPeriod is 72h, but until 2026-05-04T12:00:00Z messages from before the spec changed can be redelivered up to 150h after they were handled. Until then, set the inbox.retention of each transport to 540000 (150h) or more, and then spec.retention.applicationPeriod"},
 		"as long as they are needed":       {", applicationPeriod: 150h", 168, ""},
 		"it never kept them for so long":   {", applicationPeriod: 72h", 72, ""},
 		"sooner than before, and too soon": {", applicationPeriod: 72h", 100, "acknowledgedLoss to former-20260504-120000"},

@@ -26,7 +26,7 @@ func WatchGrowth(verdict metav1.Condition, spec *v1alpha1.MessagingInboxSpec, pr
 		return verdict
 	}
 	return isFalse(v1alpha1.ConditionRetentionSafe, v1alpha1.ReasonWindowGrew,
-		"The window has grown to %s with its margin, and proofs of messages handled before %s are already pruned. If such a message of %s comes back, which is possible until %s, it is handled twice. %s",
+		"The window has grown to %s with its margin, and records of messages handled before %s are already pruned. If such a message of %s is redelivered, which is possible until %s, it is handled twice. %s",
 		redelivery.Human(*window), instantText(prunedBefore), named(CoveredTransports(spec)), instantText(until.Add(time.Second-1)), toAcknowledge(spec, id))
 }
 

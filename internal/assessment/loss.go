@@ -89,7 +89,7 @@ func proofsLost(verdict metav1.Condition, spec *v1alpha1.MessagingInboxSpec, los
 		besides = " Also: " + verdict.Message
 	}
 	return isFalse(v1alpha1.ConditionRetentionSafe, v1alpha1.ReasonProofsLost,
-		"Proofs of messages handled between %s and %s are gone from %s (%s). If such a message comes back, which is possible %s, it is handled twice. Pause the consumers of %s now. %s%s",
+		"Records of messages handled between %s and %s are gone from %s (%s). If such a message is redelivered, which is possible %s, it is handled twice. Pause the consumers of %s now. %s%s",
 		instantText(loss.From), instantText(loss.To), tableName(spec), causeText(loss.Cause), comeBack, named(CoveredTransports(spec)), toAcknowledge(spec, loss.ID), besides)
 }
 
@@ -150,6 +150,6 @@ func TableVanished(spec *v1alpha1.MessagingInboxSpec, history *tablestats.Histor
 	if loss == nil {
 		return ""
 	}
-	return fmt.Sprintf("%s is gone, and it held proofs that are still needed: the operator creates no empty table, because the consumers would then handle messages twice. "+
+	return fmt.Sprintf("%s is gone, and it held records that are still needed: the operator creates no empty table, because the consumers would then handle messages twice. "+
 		"Restore the table from a backup, or accept an empty one by setting spec.retention.acknowledgedLoss to %s.", tableName(spec), loss.ID)
 }

@@ -74,7 +74,7 @@ func (o Observations) whoSaw(name string) string {
 	if !o.Unconfirmed[name] {
 		return ""
 	}
-	return " (an earlier look saw it; the newest could not tell whether it is still there)"
+	return " (seen by an earlier probe; the latest probe was inconclusive)"
 }
 
 // wait of the oldest message that is due in the transport; 0 when there is none.
@@ -253,13 +253,13 @@ func TransportsObserved(spec *v1alpha1.MessagingInboxSpec, observations Observat
 	case observed == 0:
 		return isUnknown(conditionType, v1alpha1.ReasonNotDeclared, "No transport declares observe. The windows are computed from what is declared, not from what the brokers hold.")
 	case len(failures) > 0:
-		return isFalse(conditionType, v1alpha1.ReasonProbeFailed, "%d of %d transports could not be looked at, so their declared or last seen values count: %s.", failed, observed, joinedFew(toldFailures(failures)))
+		return isFalse(conditionType, v1alpha1.ReasonProbeFailed, "%d of %d transports could not be probed, so their declared or last seen values count: %s.", failed, observed, joinedFew(toldFailures(failures)))
 	case len(unseen) > 0:
-		return isUnknown(conditionType, v1alpha1.ReasonNotLookedYet, "Not looked at yet: %s.", named(unseen))
+		return isUnknown(conditionType, v1alpha1.ReasonNotLookedYet, "Not probed yet: %s.", named(unseen))
 	case len(gaps) > 0:
-		return isTrue(conditionType, v1alpha1.ReasonPartlyObserved, "The %d transports that declare observe were looked at. Not visible: %s.", observed, joinedFew(gaps))
+		return isTrue(conditionType, v1alpha1.ReasonPartlyObserved, "The %d transports that declare observe were probed. Not visible: %s.", observed, joinedFew(gaps))
 	default:
-		return isTrue(conditionType, v1alpha1.ReasonObserved, "The %d transports that declare observe were looked at.", observed)
+		return isTrue(conditionType, v1alpha1.ReasonObserved, "The %d transports that declare observe were probed.", observed)
 	}
 }
 

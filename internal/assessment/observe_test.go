@@ -78,7 +78,7 @@ func TestDeadLettersHaveNoWindowUntilSomebodySaysHowLateTheyArePutBack(t *testin
 		ShowObserved(statuses, observations, noon)
 		return ObservedRetentionSafe(spec, requirement, observations, overruled), statuses
 	}
-	const asks = "Declare spec.transports[a].redelivery.replayWindow. The broker keeps messages that can have been handled"
+	const asks = "Declare spec.transports[a].redelivery.replayWindow. The broker keeps messages that may have been handled"
 	silent, statuses := judge("", keeps, nil)
 	mustBe(t, silent, metav1.ConditionFalse, v1alpha1.ReasonUnbounded, asks)
 	unreachable, _ := judge("", down, statuses)
@@ -229,7 +229,7 @@ func TestAContradictionStandsUntilALookRefutesIt(t *testing.T) {
   - {name: a, type: sqs, failureTransport: failed}
   - {name: failed, type: sqs, inbox: false, redelivery: {maxAge: 336h}, observe: {urlSecretRef: {name: failed}}}`)
 	var statuses []v1alpha1.TransportStatus
-	const unconfirmed = "(an earlier look saw it; the newest could not tell whether it is still there)"
+	const unconfirmed = "(seen by an earlier probe; the latest probe was inconclusive)"
 	for _, look := range []struct {
 		tells  string
 		result probe.Result
@@ -281,9 +281,9 @@ func TestTransportsObserved(t *testing.T) {
 		"not yet":          {observed, []probe.Result{seen("a", probe.Observation{}), {Transport: "b"}}, metav1.ConditionUnknown, v1alpha1.ReasonNotLookedYet, ": b."},
 		"all seen":         {observed, []probe.Result{seen("a", probe.Observation{}), seen("b", probe.Observation{})}, metav1.ConditionTrue, v1alpha1.ReasonObserved, "2 transports"},
 		"a missing right":  {observed, []probe.Result{seen("a", probe.Observation{Gaps: []string{"grant it"}}), seen("b", probe.Observation{})}, metav1.ConditionTrue, v1alpha1.ReasonPartlyObserved, "a: grant it"},
-		"a failure":        {observed, []probe.Result{seen("a", probe.Observation{}), failure}, metav1.ConditionFalse, v1alpha1.ReasonProbeFailed, "1 of 2 transports could not be looked at, so their declared or last seen values count: b (NoAnswer): silence."},
+		"a failure":        {observed, []probe.Result{seen("a", probe.Observation{}), failure}, metav1.ConditionFalse, v1alpha1.ReasonProbeFailed, "1 of 2 transports could not be probed, so their declared or last seen values count: b (NoAnswer): silence."},
 		"one cause": {observed, []probe.Result{{Transport: "a", Failure: failure.Failure}, failure}, metav1.ConditionFalse, v1alpha1.ReasonProbeFailed,
-			"2 of 2 transports could not be looked at, so their declared or last seen values count: a, b (NoAnswer): silence."},
+			"2 of 2 transports could not be probed, so their declared or last seen values count: a, b (NoAnswer): silence."},
 	} {
 		t.Run(name, func(t *testing.T) {
 			mustBe(t, TransportsObserved(declared(t, test.spec), Observe(test.results, nil, noon)), test.status, test.reason, test.says)

@@ -63,7 +63,7 @@ func NotStarted(facts StartFacts, now time.Time) (why string, next time.Time) {
 		since = pod.CreationTimestamp.Time
 		why = fmt.Sprintf("The pod of Job %s has not started: %s. It starts by itself once that is fixed; kubectl -n %s describe pod %s says more.", job.Name, cause, pod.Namespace, pod.Name)
 	case job.Spec.Suspend != nil && *job.Spec.Suspend:
-		why = fmt.Sprintf("Job %s has no pod: its own spec.suspend is true. Somebody, or a queue for Jobs, holds it back.", job.Name)
+		why = fmt.Sprintf("Job %s has no pod: its own spec.suspend is true. A user or a Job queue suspended it.", job.Name)
 	case hadPods(job):
 		return "", now.Add(startRecheck) // the next one is about to be made
 	case facts.Refusal != "":
@@ -167,7 +167,7 @@ func causeOf(pod *corev1.Pod) (cause string, named bool) {
 			return "the kubelet of its node has not begun with it", false
 		}
 	}
-	return "no scheduler has looked at it", false
+	return "no scheduler has processed it", false
 }
 
 // waitingFor tells the reasons of the kubelet. The words of the reasons about images and

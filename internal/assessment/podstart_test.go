@@ -80,7 +80,7 @@ func TestWhyAPodHasNotStarted(t *testing.T) {
 		"the image is being pulled":       {one(waiting("ContainerCreating", "")), quietGrace - time.Second, ""},
 		"nothing is said for two minutes": {one(waiting("ContainerCreating", "")), quietGrace, begin + "its container is being created" + end},
 		"its kubelet is silent":           {one(scheduled(corev1.ConditionTrue, "")), quietGrace, begin + "the kubelet of its node has not begun with it" + end},
-		"no scheduler":                    {one(corev1.PodStatus{}), quietGrace, begin + "no scheduler has looked at it" + end},
+		"no scheduler":                    {one(corev1.PodStatus{}), quietGrace, begin + "no scheduler has processed it" + end},
 
 		"it runs":               {one(inState(corev1.PodRunning, corev1.ContainerState{Running: &corev1.ContainerStateRunning{}})), time.Hour, ""},
 		"it ran":                {one(inState(corev1.PodFailed, corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{}})), time.Hour, ""},
@@ -92,7 +92,7 @@ func TestWhyAPodHasNotStarted(t *testing.T) {
 		"no pod yet":            {StartFacts{Job: startingJob(batchv1.JobStatus{})}, StartGrace - time.Second, ""},
 		"no pod":                {StartFacts{Job: startingJob(batchv1.JobStatus{})}, time.Hour, "Job orders-prune-1 had no pod after 30s. kubectl -n shop describe job orders-prune-1 says why: most often a ResourceQuota, a LimitRange, an admission policy, or a ServiceAccount that does not exist."},
 		"no pod, and why":       {StartFacts{Job: startingJob(batchv1.JobStatus{}), Refusal: "exceeded quota: none"}, StartGrace, "Job orders-prune-1 has no pod: exceeded quota: none. Kubernetes tries again by itself once that is fixed."},
-		"a Job that is held":    {StartFacts{Job: suspended}, StartGrace, "Job orders-prune-1 has no pod: its own spec.suspend is true. Somebody, or a queue for Jobs, holds it back."},
+		"a Job that is held":    {StartFacts{Job: suspended}, StartGrace, "Job orders-prune-1 has no pod: its own spec.suspend is true. A user or a Job queue suspended it."},
 		"a Job let go just now": {StartFacts{Job: startingJob(batchv1.JobStatus{StartTime: &metav1.Time{Time: madeAt.Add(time.Hour)}})}, time.Hour + time.Second, ""},
 	} {
 		t.Run(name, func(t *testing.T) {

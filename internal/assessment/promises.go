@@ -116,7 +116,7 @@ func BusinessKeysEnforced(spec *v1alpha1.MessagingInboxSpec, facts BusinessKeyFa
 		return isUnknown(conditionType, v1alpha1.ReasonNotDeclared,
 			"spec.businessKeys is not declared. An inbox does not notice when two different messages ask for the same work, such as one payment.")
 	case !facts.Inspected:
-		return isUnknown(conditionType, v1alpha1.ReasonNotInspected, "The tables of the business keys were not looked at.")
+		return isUnknown(conditionType, v1alpha1.ReasonNotInspected, "The tables of the business keys were not inspected.")
 	case facts.Failure != nil:
 		return isUnknown(conditionType, facts.Failure.Reason, "%s", facts.Failure.Message)
 	}

@@ -31,7 +31,7 @@ func RetentionSafe(spec *v1alpha1.MessagingInboxSpec, requirement redelivery.Req
 	effective, field, margin := effectivePeriod(spec.Retention), effectiveField(spec.Retention), int64(spec.Retention.MarginPercent)
 	if effective <= 0 {
 		return isFalse(v1alpha1.ConditionRetentionSafe, v1alpha1.ReasonRetentionZero,
-			"%s is 0s: every proof would be pruned as soon as it is written. Declare how long a proof is kept.", field)
+			"%s is 0s: every record would be pruned as soon as it is written. Set a longer period.", field)
 	}
 	if len(requirement.Undeclared) > 0 {
 		declare := "Declare"
@@ -39,12 +39,12 @@ func RetentionSafe(spec *v1alpha1.MessagingInboxSpec, requirement redelivery.Req
 			declare = "Declare, or correct," // a name that is not declared, a cycle
 		}
 		return isFalse(v1alpha1.ConditionRetentionSafe, v1alpha1.ReasonUnbounded,
-			"Nothing bounds how late a message can come back. %s %s.%s%s", declare, named(requirement.Undeclared), keptMessages(requirement), doubtfulWindows(requirement))
+			"The redelivery window is unbounded. %s %s.%s%s", declare, named(requirement.Undeclared), keptMessages(requirement), doubtfulWindows(requirement))
 	}
 	recommended, bounded := requirement.Recommended(margin, effective)
 	if !bounded {
 		return isFalse(v1alpha1.ConditionRetentionSafe, v1alpha1.ReasonUnbounded,
-			"The window of transport %s is longer than 292 years. spec.transports has a placeholder for it, such as the 2562047h of inbox import, or a period that is far too long. Declare how late a message can come back.", requirement.Deciding)
+			"The window of transport %s is longer than 292 years. In spec.transports, replace the placeholder (inbox import writes 2562047h) or oversized duration with the real value.", requirement.Deciding)
 	}
 	if !redelivery.Protects(effective, requirement, margin) {
 		if scheduleTooRare(spec) {
@@ -53,19 +53,35 @@ func RetentionSafe(spec *v1alpha1.MessagingInboxSpec, requirement redelivery.Req
 				spec.Pruning.Schedule, redelivery.Human(effective))
 		}
 		return isFalse(v1alpha1.ConditionRetentionSafe, v1alpha1.ReasonTooShort,
-			"%s is %s, but a message of transport %s can come back %s after it was handled; with a margin of %d %% it needs %s. %s%s",
-			field, redelivery.Human(effective), requirement.Deciding, redelivery.Briefly(requirement.Required, effective), margin, redelivery.Human(recommended), toRaise(spec.Retention, requirement)+toShorten(spec.Retention, requirement), doubtfulWindows(requirement))
+			"%s is %s, but transport %s requires %s: a redelivery window of %s plus a %d%% margin. %s%s",
+			field, withDays(effective), requirement.Deciding, withDays(recommended),
+			redelivery.Briefly(requirement.Required, effective), margin,
+			toRaise(spec.Retention, requirement)+toShorten(spec.Retention, requirement), doubtfulWindows(requirement))
 	}
 	return isTrue(v1alpha1.ConditionRetentionSafe, v1alpha1.ReasonCoversWindow, "%s%s", coverage(spec, requirement, effective, recommended)+unverifiedMaxAges(requirement), doubtfulWindows(requirement))
 }
 
-// keptMessages says why a replayWindow is missed, which nobody misses who replays nothing.
+// withDays formats d as in a manifest. From two days on, it adds the days and whole hours:
+// "402h (16d 18h)".
+func withDays(d time.Duration) string {
+	days, hours := int64(d/time.Hour)/24, int64(d/time.Hour)%24
+	switch {
+	case days < 2:
+		return redelivery.Human(d)
+	case hours == 0:
+		return fmt.Sprintf("%s (%dd)", redelivery.Human(d), days)
+	default:
+		return fmt.Sprintf("%s (%dd %dh)", redelivery.Human(d), days, hours)
+	}
+}
+
+// keptMessages explains why replayWindow is required, if it is among the undeclared fields.
 func keptMessages(requirement redelivery.Requirement) string {
 	isMissed := func(field string) bool { return strings.HasSuffix(field, redelivery.ReplayWindowField) }
 	if !slices.ContainsFunc(requirement.Undeclared, isMissed) {
 		return ""
 	}
-	return " The broker keeps messages that can have been handled, such as dead letters: replayWindow says how long after its handling one can be put back, and 0s that this never happens."
+	return " The broker keeps messages that may have been handled, such as dead letters: replayWindow is how long after handling they may be replayed (0s: never)."
 }
 
 // toRaise names every period that is too short. The application's own comes with a warning:
@@ -99,7 +115,7 @@ func toShorten(retention v1alpha1.RetentionSpec, requirement redelivery.Requirem
 
 func coverage(spec *v1alpha1.MessagingInboxSpec, requirement redelivery.Requirement, effective, recommended time.Duration) string {
 	if requirement.Deciding == "" {
-		return fmt.Sprintf("No declared transport needs a proof; %s is %s.", effectiveField(spec.Retention), redelivery.Human(effective))
+		return fmt.Sprintf("No declared transport needs inbox records; %s is %s.", effectiveField(spec.Retention), redelivery.Human(effective))
 	}
 	return fmt.Sprintf("%s is %s and covers the %s that a message of transport %s needs (%s and a margin of %d %%, rounded up).",
 		effectiveField(spec.Retention), redelivery.Human(effective), redelivery.Human(recommended), requirement.Deciding, redelivery.Briefly(requirement.Required, effective), spec.Retention.MarginPercent)

@@ -89,10 +89,10 @@ func TooShortForOthers(inbox *v1alpha1.MessagingInbox, all []v1alpha1.MessagingI
 	other, period := harmed[0], inbox.Spec.Retention.Period.Duration.Duration
 	required := neededBy(other)
 	if required == nil {
-		return fmt.Sprintf("%s names the same table and transports, and nothing bounds how late its messages can come back. %s%s",
+		return fmt.Sprintf("%s names the same table and transports, and its redelivery window is unbounded. %s%s",
 			nameFor(inbox, other), oneNameTwice, orOfAnotherServer(inbox, other))
 	}
-	return fmt.Sprintf("%s names the same table and transports and needs the proofs for %s, but spec.retention.period is %s here. Set it to %s or more. %s%s",
+	return fmt.Sprintf("%s names the same table and transports and needs the records for %s, but spec.retention.period is %s here. Set it to %s or more. %s%s",
 		nameFor(inbox, other), redelivery.Human(required.Duration), redelivery.Human(period), redelivery.Human(redelivery.RoundUp(required.Duration)), oneNameTwice, orOfAnotherServer(inbox, other))
 }
 
@@ -147,11 +147,11 @@ func neededBy(inbox *v1alpha1.MessagingInbox) *metav1.Duration {
 // KeptFromHarm is for the readers of a resource that HarmedBy returned: it says whose pruning is
 // refused so that this resource keeps its proofs.
 func KeptFromHarm(harmed, inbox *v1alpha1.MessagingInbox) string {
-	needs := "and nothing bounds for how long this resource needs them"
+	needs := "and this resource's required retention is unbounded"
 	if required := neededBy(harmed); required != nil {
 		needs = "but this resource needs them for " + redelivery.Human(required.Duration)
 	}
-	return fmt.Sprintf("%s names the same table and transports and would prune proofs after %s, %s. The other one may not prune until it keeps them for as long, or the two no longer share a transport's name in this table.",
+	return fmt.Sprintf("%s names the same table and transports and would prune records after %s, %s. The other one may not prune until it keeps them for as long, or the two no longer share a transport's name in this table.",
 		nameFor(harmed, inbox), redelivery.Human(inbox.Spec.Retention.Period.Duration.Duration), needs)
 }
 
@@ -162,9 +162,9 @@ func OthersPrune(inbox *v1alpha1.MessagingInbox, others []*v1alpha1.MessagingInb
 		if !mayPrune(inbox, other) {
 			continue
 		}
-		what := "proofs of other transports"
+		what := "records of other transports"
 		if shareTransport(inbox, other) {
-			what = "proofs of the same transports"
+			what = "records of the same transports"
 		}
 		sentences = append(sentences, fmt.Sprintf("%s prunes %s in this table after %s.", nameFor(inbox, other), what, redelivery.Human(other.Spec.Retention.Period.Duration.Duration)))
 		if len(sentences) == maxNamed {

@@ -40,22 +40,22 @@ func TestResourcesOfOneTable(t *testing.T) {
 		period  time.Duration
 	}{
 		"enough for both": {ofTable(t, "other", both, 100*time.Hour, nil), "",
-			"MessagingInbox other prunes proofs of the same transports in this table after 168h.", 168 * time.Hour},
+			"MessagingInbox other prunes records of the same transports in this table after 168h.", 168 * time.Hour},
 		"a longer window, one common transport": {ofTable(t, "other", "transports: [{name: mail, type: amqp}]\n  retention: {period: 400h, applicationPeriod: Never}", 300*time.Hour, nil),
-			"MessagingInbox other names the same table and transports and needs the proofs for 300h, but spec.retention.period is 200h here", "proofs of the same transports in this table after 400h", 200 * time.Hour},
+			"MessagingInbox other names the same table and transports and needs the records for 300h, but spec.retention.period is 200h here", "records of the same transports in this table after 400h", 200 * time.Hour},
 		"a longer window, no common transport": {ofTable(t, "other", "transports: [{name: reports, type: amqp}]\n  retention: {period: 400h, applicationPeriod: Never}", 300*time.Hour, nil),
-			"", "proofs of other transports in this table after 400h", 200 * time.Hour},
+			"", "records of other transports in this table after 400h", 200 * time.Hour},
 		"a shorter retention, no common transport": {ofTable(t, "other", "transports: [{name: reports, type: amqp}]\n  retention: {period: 24h, applicationPeriod: Never}", 20*time.Hour, nil),
-			"", "proofs of other transports in this table after 24h", 24 * time.Hour},
+			"", "records of other transports in this table after 24h", 24 * time.Hour},
 		"without a bound": {ofTable(t, "other", both, 0, func(inbox *v1alpha1.MessagingInbox) { inbox.Status.Retention.RequiredWithMargin = nil }),
-			"nothing bounds how late its messages can come back", "prunes", 168 * time.Hour},
+			"its redelivery window is unbounded", "prunes", 168 * time.Hour},
 		"in another namespace": {ofTable(t, "other", both, 300*time.Hour, elsewhere),
-			"A MessagingInbox of another namespace names the same table and transports and needs the proofs for 300h", "A MessagingInbox of another namespace prunes proofs of the same transports in this table after 168h.", 168 * time.Hour},
+			"A MessagingInbox of another namespace names the same table and transports and needs the records for 300h", "A MessagingInbox of another namespace prunes records of the same transports in this table after 168h.", 168 * time.Hour},
 		"too short for this one, and so refused": {ofTable(t, "other", "transports: [{name: mail, type: amqp}]\n  retention: {period: 90h, applicationPeriod: Never}", 80*time.Hour, nil), "", "", 200 * time.Hour},
 		"suspended":                              {ofTable(t, "other", both+"\n  suspend: true", 100*time.Hour, nil), "", "", 200 * time.Hour},
 		"a table of another server":              {ofTable(t, "other", both, 300*time.Hour, func(inbox *v1alpha1.MessagingInbox) { inbox.Status.Schema.SystemIdentifier = "7002" }), "", "", 200 * time.Hour},
 		"a server that nobody may ask for its name": {ofTable(t, "other", both, 300*time.Hour, func(inbox *v1alpha1.MessagingInbox) { inbox.Status.Schema.SystemIdentifier = "" }),
-			"needs the proofs for 300h, but spec.retention.period is 200h here", "proofs of the same transports in this table after 168h", 168 * time.Hour},
+			"needs the records for 300h, but spec.retention.period is 200h here", "records of the same transports in this table after 168h", 168 * time.Hour},
 		"another table": {ofTable(t, "other", both, 300*time.Hour, func(inbox *v1alpha1.MessagingInbox) { inbox.Status.Schema.TableID = "b" }), "", "", 200 * time.Hour},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -82,7 +82,7 @@ func TestResourcesOfOneTable(t *testing.T) {
 // pg_upgrade keeps the oids and changes the system identifier. A resource whose connection is broken still tells the old one.
 func TestAnUpgradedServerIsNotAnotherOneWhileAResourceCannotSeeIt(t *testing.T) {
 	const spec = "transports: [{name: orders, type: amqp}]\n  retention: {period: 200h, applicationPeriod: Never}"
-	const refused = "MessagingInbox other names the same table and transports and needs the proofs for 300h, but spec.retention.period is 200h here. " +
+	const refused = "MessagingInbox other names the same table and transports and needs the records for 300h, but spec.retention.period is 200h here. " +
 		"Set it to 300h or more. If both mean the same queue, declare it in one resource only, with the longer settings. " +
 		"If two applications only use the same name, give one of them a table of its own (inbox.table_name). " +
 		"It may also be a table of another server: that is known when the databases of both resources answer."
@@ -115,13 +115,13 @@ func TestWhoIsKeptFromHarmIsToldOfIt(t *testing.T) {
 		edit func(*v1alpha1.MessagingInbox)
 		want string // empty: it is not harmed
 	}{
-		"in the same namespace": {nil, "MessagingInbox inbox names the same table and transports and would prune proofs after 200h, but this resource needs them for 300h. " +
+		"in the same namespace": {nil, "MessagingInbox inbox names the same table and transports and would prune records after 200h, but this resource needs them for 300h. " +
 			"The other one may not prune until it keeps them for as long, or the two no longer share a transport's name in this table."},
 		"in another namespace": {func(inbox *v1alpha1.MessagingInbox) { inbox.Namespace = "elsewhere" },
-			"A MessagingInbox of another namespace names the same table and transports and would prune proofs after 200h, but this resource needs them for 300h. " +
+			"A MessagingInbox of another namespace names the same table and transports and would prune records after 200h, but this resource needs them for 300h. " +
 				"The other one may not prune until it keeps them for as long, or the two no longer share a transport's name in this table."},
 		"without a bound": {func(inbox *v1alpha1.MessagingInbox) { inbox.Status.Retention.RequiredWithMargin = nil },
-			"MessagingInbox inbox names the same table and transports and would prune proofs after 200h, and nothing bounds for how long this resource needs them. " +
+			"MessagingInbox inbox names the same table and transports and would prune records after 200h, and this resource's required retention is unbounded. " +
 				"The other one may not prune until it keeps them for as long, or the two no longer share a transport's name in this table."},
 		"long enough": {func(inbox *v1alpha1.MessagingInbox) {
 			inbox.Status.Retention.RequiredWithMargin.Duration = 200 * time.Hour
@@ -141,7 +141,7 @@ func TestWhoIsKeptFromHarmIsToldOfIt(t *testing.T) {
 // The other resource may belong to a shard without a manager: its status then stays as it was.
 func TestASpecThatNobodyLookedAtYetIsHeeded(t *testing.T) {
 	inbox := ofTable(t, "inbox", "transports: [{name: orders, type: amqp}]\n  retention: {period: 100h}", 50*time.Hour, nil)
-	for window, refused := range map[string]string{"200h": "needs the proofs for 220h", "20h": ""} {
+	for window, refused := range map[string]string{"200h": "needs the records for 220h", "20h": ""} {
 		other := ofTable(t, "other", "transports: [{name: orders, type: amqp, redelivery: {window: "+window+"}}]", 50*time.Hour, nil)
 		must.Equal(t, TooShortForOthers(&inbox, []v1alpha1.MessagingInbox{other}), "", "refused for a spec that is in the status")
 		other.Generation++

@@ -116,10 +116,10 @@ func summary(conditions []metav1.Condition) string {
 		}
 	}
 	if hasReason(conditions, v1alpha1.ConditionDatabaseReachable, v1alpha1.ReasonNotInspected) {
-		text += " This is about the manifest alone: the database was not looked at."
+		text += " Only the manifest was checked, not the database."
 	}
 	if hasReason(conditions, v1alpha1.ConditionSchemaReady, v1alpha1.ReasonPlanPending) {
-		text += " The operator makes or changes the table first: SchemaReady has the plan."
+		text += " The operator will first create or alter the table; see SchemaReady for the plan."
 	}
 	return text
 }

@@ -150,5 +150,5 @@ func TestConcernsAreWhatAPersonHasToDo(t *testing.T) {
 func TestReadySaysThatTheOperatorMakesTheTableFirst(t *testing.T) {
 	conditions := allGood()
 	meta.SetStatusCondition(&conditions, isUnknown(v1alpha1.ConditionSchemaReady, v1alpha1.ReasonPlanPending, "The table does not exist."))
-	mustBe(t, Summarize(conditions)[0], metav1.ConditionTrue, v1alpha1.ReasonAllChecksPassed, "covers. The operator makes or changes the table first: SchemaReady has the plan.")
+	mustBe(t, Summarize(conditions)[0], metav1.ConditionTrue, v1alpha1.ReasonAllChecksPassed, "covers. The operator will first create or alter the table; see SchemaReady for the plan.")
 }

@@ -30,7 +30,7 @@ func WatchRetention(verdict metav1.Condition, spec *v1alpha1.MessagingInboxSpec,
 	}
 	kept := effectivePeriod(spec.Retention)
 	return isFalse(v1alpha1.ConditionRetentionSafe, v1alpha1.ReasonForeignPurge,
-		"Somebody else deletes records of %s that are at most %s old%s, but %s is %s. Usually it is the application's own purge (Symfony: after 168h). "+
+		"Another client deletes records of %s that are at most %s old%s, but %s is %s. Usually it is the application's own purge (Symfony: after 168h). "+
 			"Raise its inbox.retention to %d (%[5]s) or more today, or declare it in spec.retention.applicationPeriod.",
 		tableName(spec), redelivery.Human(history.Vanished.Age.Truncate(time.Minute)), foreignDeletes(history),
 		effectiveField(spec.Retention), redelivery.Human(kept), int64(kept.Seconds()))
@@ -55,7 +55,7 @@ func Unwatched(why string) string {
 	if why == "" {
 		return ""
 	}
-	return "The operator cannot see whether somebody removes proofs: " + why
+	return "The operator cannot detect lost records: " + why
 }
 
 func foreignDeletes(history *tablestats.History) string {

@@ -109,7 +109,7 @@ func wayToAWindow(spec *v1alpha1.MessagingInboxSpec, name string) string {
 	case name == v1alpha1.ReservedTransportName:
 		return "left by a drill: the next drill removes them"
 	case at < 0:
-		return "not declared: declare it; if the transport no longer exists, with type custom, redelivery.window and its failureTransport; if it got another name, copy its proofs to that name"
+		return "not declared: declare it; if the transport no longer exists, with type custom, redelivery.window and its failureTransport; if it was renamed, copy its records to the new name"
 	case isCovered(&spec.Transports[at]):
 		return "declared after this run"
 	case !spec.Transports[at].Inbox:

@@ -51,7 +51,7 @@ func keptLonger(spec *v1alpha1.MessagingInboxSpec, period time.Duration, state *
 	if state.Zone == "" {
 		how = "with an offset, or in the time zone of the session"
 	}
-	return fmt.Sprintf(" It is not verified yet that %s is written %s. Until then, %s. The operator verifies it by itself, with three looks at new records (%d so far).",
+	return fmt.Sprintf(" It is not verified yet that %s is written %s. Until then, %s. The operator verifies it after three samples of new records (%d so far).",
 		spec.Table.Columns.ProcessedAt, how, kept, state.Fitting)
 }
 

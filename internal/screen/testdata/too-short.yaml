@@ -17,9 +17,9 @@ status:
   - {name: newsletter, covered: true, window: 365h24m23.4s}
   - {name: failed, covered: false, window: 30h}
   conditions:
-  - {type: Ready, status: "False", reason: TooShort, observedGeneration: 1, lastTransitionTime: "2026-11-30T00:00:00Z", message: "spec.retention.period is 168h, but a message of transport newsletter can come back 365h25m after it was handled; with a margin of 10 % it needs 402h. Set spec.retention.period to 402h or more."}
+  - {type: Ready, status: "False", reason: TooShort, observedGeneration: 1, lastTransitionTime: "2026-11-30T00:00:00Z", message: "spec.retention.period is 168h (7d), but transport newsletter requires 402h (16d 18h): a redelivery window of 365h25m plus a 10% margin. Set spec.retention.period to 402h or more."}
   - {type: Stalled, status: "True", reason: TooShort, observedGeneration: 1, lastTransitionTime: "2026-11-30T00:00:00Z", message: "RetentionSafe: spec.retention.period is 168h, but a message can come back later."}
-  - {type: RetentionSafe, status: "False", reason: TooShort, observedGeneration: 1, lastTransitionTime: "2026-11-30T00:00:00Z", message: "spec.retention.period is 168h, but a message of transport newsletter can come back 365h25m after it was handled; with a margin of 10 % it needs 402h. Set spec.retention.period to 402h or more."}
+  - {type: RetentionSafe, status: "False", reason: TooShort, observedGeneration: 1, lastTransitionTime: "2026-11-30T00:00:00Z", message: "spec.retention.period is 168h (7d), but transport newsletter requires 402h (16d 18h): a redelivery window of 365h25m plus a 10% margin. Set spec.retention.period to 402h or more."}
   - {type: DatabaseReachable, status: "True", reason: Connected, observedGeneration: 1, lastTransitionTime: "2026-11-30T00:00:00Z", message: Connected.}
   - {type: SchemaReady, status: "True", reason: ContractMet, observedGeneration: 1, lastTransitionTime: "2026-11-30T00:00:00Z", message: The table meets the contract.}
   - {type: PruningHealthy, status: "False", reason: NotSafe, observedGeneration: 1, lastTransitionTime: "2026-11-30T00:00:00Z", message: No pruning Job is created while RetentionSafe is False (TooShort).}

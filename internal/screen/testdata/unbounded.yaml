@@ -23,6 +23,6 @@ status:
   transports:
   - {name: reports, covered: true, undeclared: ["spec.transports[reports].redelivery.retryStrategy.maxTotal"]}
   conditions:
-  - {type: Ready, status: "False", reason: Unbounded, observedGeneration: 2, lastTransitionTime: "2026-11-30T00:00:00Z", message: "Nothing bounds how late a message can come back. Declare spec.transports[reports].redelivery.retryStrategy.maxTotal."}
-  - {type: RetentionSafe, status: "False", reason: Unbounded, observedGeneration: 2, lastTransitionTime: "2026-11-30T00:00:00Z", message: "Nothing bounds how late a message can come back. Declare spec.transports[reports].redelivery.retryStrategy.maxTotal."}
+  - {type: Ready, status: "False", reason: Unbounded, observedGeneration: 2, lastTransitionTime: "2026-11-30T00:00:00Z", message: "The redelivery window is unbounded. Declare spec.transports[reports].redelivery.retryStrategy.maxTotal."}
+  - {type: RetentionSafe, status: "False", reason: Unbounded, observedGeneration: 2, lastTransitionTime: "2026-11-30T00:00:00Z", message: "The redelivery window is unbounded. Declare spec.transports[reports].redelivery.retryStrategy.maxTotal."}
   - {type: DatabaseReachable, status: Unknown, reason: UnexpectedError, observedGeneration: 2, lastTransitionTime: "2026-11-30T00:00:00Z", message: The database said something unheard of.}
