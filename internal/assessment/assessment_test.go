@@ -109,12 +109,12 @@ func TestAShorterStayInAFailureTransportIsTheOtherWayOut(t *testing.T) {
 	}
 }
 
-// symfony is the advice where nothing says when the application deletes proofs.
+// symfony is the advice where nothing says when the application deletes records.
 func symfony(atLeast string) string {
 	return "The application prunes the table, too: first set the inbox.retention of each transport to " + atLeast + " or more, and then spec.retention.applicationPeriod."
 }
 
-// Symfony always deletes old proofs. What nobody declared is its default, which is shorter than this window.
+// Symfony always deletes old records. What nobody declared is its default, which is shorter than this window.
 func TestAnUndeclaredRetentionOfTheApplicationIsSymfonys(t *testing.T) {
 	const spec = "retention: {period: 720h%s}\n  transports: [{name: a, type: custom, redelivery: {window: %s}}]"
 	for name, test := range map[string]struct{ declared, window, reason, message string }{

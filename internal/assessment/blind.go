@@ -7,9 +7,9 @@ import (
 	"github.com/messaginginbox/operator/api/v1alpha1"
 )
 
-// behindASecondFailureTransport says whose proofs Symfony does not find, although they are there;
-// empty when it finds them all.
-func behindASecondFailureTransport(spec *v1alpha1.MessagingInboxSpec) string {
+// chainedFailureWarning describes the transports whose records Symfony does not find when a message
+// is retried from a second failure transport. It returns "" if there are none.
+func chainedFailureWarning(spec *v1alpha1.MessagingInboxSpec) string {
 	var covered, blind []string
 	for _, window := range Requirement(spec).Windows {
 		if from := window.BlindTransports(); window.Covered && len(from) > 0 {

@@ -71,7 +71,7 @@ func OnlyWhileTrue() []string {
 	return typesWhere(func(kind conditionKind) bool { return kind.onlyWhileTrue })
 }
 
-// Checks are the condition types that are no sum of others, in the order in which a person reads them.
+// Checks returns the condition types that do not summarize others, in display order.
 func Checks() []string {
 	return typesWhere(func(kind conditionKind) bool { return kind.role != sum })
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/messaginginbox/operator/api/v1alpha1"
 )
 
-// CoveredTransports are the transports whose windows decide how long a proof is kept.
+// CoveredTransports are the transports whose windows decide how long a record is kept.
 func CoveredTransports(spec *v1alpha1.MessagingInboxSpec) []string {
 	var names []string
 	for i := range spec.Transports {
@@ -22,7 +22,7 @@ func CoveredTransports(spec *v1alpha1.MessagingInboxSpec) []string {
 	return names
 }
 
-// isCovered says that proofs of the transport's messages are written. Symfony 8.2 writes
+// isCovered says that records of the transport's messages are written. Symfony 8.2 writes
 // none for what a batch handler collects: what lies under the name of such a transport came from the
 // messages that completed a batch, from other handlers, or from before, and only ordinaryHandlers says that it may have a window.
 func isCovered(transport *v1alpha1.Transport) bool {
@@ -30,7 +30,7 @@ func isCovered(transport *v1alpha1.Transport) bool {
 }
 
 // FailureTransports are those in which a message of a covered transport can stay and from
-// which it can come back, by the covered transport's name and in the order in which the
+// which it can be redelivered, by the covered transport's name and in the order in which the
 // message goes on: those behind its outbox, then its own.
 func FailureTransports(spec *v1alpha1.MessagingInboxSpec) map[string][]string {
 	chains := map[string][]string{}
@@ -84,7 +84,7 @@ func CoverageComplete(spec *v1alpha1.MessagingInboxSpec, facts CoverageFacts) me
 	if len(without) > 0 {
 		gaps = append(gaps, fmt.Sprintf("%s: inbox is false, so this table does not keep a redelivery from running the handlers again; set inbox: true on the transport in the application and here, unless another table records it", named(without)))
 	}
-	if blind := behindASecondFailureTransport(spec); blind != "" {
+	if blind := chainedFailureWarning(spec); blind != "" {
 		gaps = append(gaps, blind)
 	}
 	reason, message := v1alpha1.ReasonNotAllCovered, neverPruned(spec, facts.Uncovered)

@@ -10,10 +10,11 @@ import (
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
-// FormerNeed is for how long proofs were needed before the spec changed, if that is longer than now. What was sent under the former
-// settings keeps to them: a message still lies in the failure transport that is no longer named, or waits for the delay
-// that it was given. last is the status of the last look, changed says whether the spec is another one since. A person who knows that no such
-// message is left, as after a window that was a mistake, says so with the id in acknowledged. now is the database's clock.
+// FormerNeed returns the retention required before a spec change, if it exceeds the current
+// requirement. Messages sent earlier still follow the old settings, such as a removed failure
+// transport or a longer delay. last is the status of the previous reconcile, and changed reports
+// whether the spec has changed since. A matching acknowledged ID drops the previous retention. now
+// is the database's time.
 func FormerNeed(last, present *v1alpha1.RetentionStatus, changed bool, acknowledged string, now time.Time) *v1alpha1.FormerNeed {
 	if last == nil {
 		return nil
@@ -45,20 +46,21 @@ func FormerNeed(last, present *v1alpha1.RetentionStatus, changed bool, acknowled
 	return next
 }
 
-// formerID names what was needed before the spec changed, for spec.retention.acknowledgedLoss.
+// formerID identifies a previous retention in spec.retention.acknowledgedLoss.
 func formerID(former *v1alpha1.FormerNeed) string {
 	return former.Until.UTC().Format("former-20060102-150405")
 }
 
-// EndFormerNeed drops what a resource needed before its spec changed, once that time has passed. It is asked of other resources, too: their own
-// manager may be away, and then nobody takes it out of the status.
+// EndFormerNeed drops an expired previous retention. It is also applied to other resources, whose
+// own manager may not be running.
 func EndFormerNeed(inbox *v1alpha1.MessagingInbox, now time.Time) {
 	if status := inbox.Status.Retention; status != nil && status.FormerNeed != nil && !now.Before(status.FormerNeed.Until.Time) {
 		status.FormerNeed = nil
 	}
 }
 
-// OwnPeriod is for how long the operator's own pruning keeps a record at least: the declared period, or what was needed before the spec changed.
+// OwnPeriod returns the minimum age at which the operator prunes: the longer of the declared period
+// and the previous retention.
 func OwnPeriod(spec *v1alpha1.MessagingInboxSpec, status *v1alpha1.RetentionStatus) time.Duration {
 	period := spec.Retention.Period.Duration.Duration
 	if status == nil || status.FormerNeed == nil {
@@ -67,8 +69,8 @@ func OwnPeriod(spec *v1alpha1.MessagingInboxSpec, status *v1alpha1.RetentionStat
 	return max(period, status.FormerNeed.Keep.Duration)
 }
 
-// WatchApplication turns RetentionSafe False while the application deletes proofs that messages from before the spec changed still need, and
-// that were there until then. Only the application can keep them. A verdict that is False already is kept.
+// WatchApplication sets RetentionSafe to False while the application deletes records that it used
+// to keep and that the previous retention still requires. It only changes a True verdict.
 func WatchApplication(verdict metav1.Condition, spec *v1alpha1.MessagingInboxSpec, status *v1alpha1.RetentionStatus) metav1.Condition {
 	if verdict.Status != metav1.ConditionTrue || status == nil || status.FormerNeed == nil || status.FormerNeed.Kept == nil {
 		return verdict
@@ -84,7 +86,8 @@ func WatchApplication(verdict metav1.Condition, spec *v1alpha1.MessagingInboxSpe
 		declared, redelivery.Human(application), instantText(former.Until.Time), redelivery.Human(former.Keep.Duration), int64(former.Keep.Seconds()), formerID(former))
 }
 
-// KeptSinceChange is a sentence on why records are kept for longer than the period; empty: they are not.
+// KeptSinceChange explains why records are kept longer than the period, or returns "" if they are
+// not.
 func KeptSinceChange(spec *v1alpha1.MessagingInboxSpec, status *v1alpha1.RetentionStatus) string {
 	kept := OwnPeriod(spec, status)
 	if kept == spec.Retention.Period.Duration.Duration {

@@ -10,11 +10,9 @@ import (
 	"github.com/messaginginbox/operator/internal/tablestats"
 )
 
-// WatchGrowth turns RetentionSafe False when the required window has grown and needs proofs that
-// were pruned, rightly, under the smaller window. A longer retention does not bring them back. It
-// ends by itself when none of their messages can come back any more, or when
-// spec.retention.acknowledgedLoss names it. A verdict that is False already is kept. The window is
-// the required one with its margin; nil: unbounded, for which the verdict is False already.
+// WatchGrowth sets RetentionSafe to False when a grown window requires records that were already
+// pruned. The condition clears when their messages can no longer be redelivered or the loss is
+// acknowledged. It only changes a True verdict. window includes the margin and is nil if unbounded.
 func WatchGrowth(verdict metav1.Condition, spec *v1alpha1.MessagingInboxSpec, pruning *v1alpha1.PruningStatus, window *time.Duration, now time.Time) metav1.Condition {
 	if verdict.Status != metav1.ConditionTrue || pruning == nil || pruning.PrunedBefore == nil || window == nil || len(CoveredTransports(spec)) == 0 {
 		return verdict
@@ -27,17 +25,18 @@ func WatchGrowth(verdict metav1.Condition, spec *v1alpha1.MessagingInboxSpec, pr
 	}
 	return isFalse(v1alpha1.ConditionRetentionSafe, v1alpha1.ReasonWindowGrew,
 		"The window has grown to %s with its margin, and records of messages handled before %s are already pruned. If such a message of %s is redelivered, which is possible until %s, it is handled twice. %s",
-		redelivery.Human(*window), instantText(prunedBefore), named(CoveredTransports(spec)), instantText(until.Add(time.Second-1)), toAcknowledge(spec, id))
+		redelivery.Human(*window), instantText(prunedBefore), named(CoveredTransports(spec)), instantText(until.Add(time.Second-1)), acknowledgeAdvice(spec, id))
 }
 
-// isAfter compares a time that follows from a cutoff with now. The cutoff was rounded up to a second, and is of another clock.
+// isAfter reports whether until is more than a minute after now. The tolerance covers the rounding
+// of cutoffs and clock skew.
 func isAfter(until, now time.Time) bool { return until.Sub(now) > time.Minute }
 
 // PrunedBefore is the time before which records may be pruned after one more run: the later of
 // that time before the run, and the run's cutoff. A run that surely deleted nothing changes nothing.
 //
 // A run that failed, or left no report, counts with its cutoff, although it may have deleted
-// nothing: a pod that was killed can have committed deletions that it did not report, and a proof
+// nothing: a pod that was killed can have committed deletions that it did not report, and a record
 // that may be gone must be treated as gone. This costs little: the next run that deletes a record
 // moves the time as far.
 func PrunedBefore(before *metav1.Time, run *v1alpha1.PruningRun) *metav1.Time {
@@ -47,8 +46,8 @@ func PrunedBefore(before *metav1.Time, run *v1alpha1.PruningRun) *metav1.Time {
 	return run.Cutoff
 }
 
-// PurgedBefore is PrunedBefore with what the application deletes by itself, which no run tells of: the records that are older than
-// its own retention. Only where others were seen to delete records is that more than a possibility.
+// PurgedBefore advances PrunedBefore to the application's own purge cutoff, but only if deletions
+// by other clients were observed.
 func PurgedBefore(before *metav1.Time, spec *v1alpha1.MessagingInboxSpec, history *tablestats.History, now time.Time) *metav1.Time {
 	if history == nil || history.ForeignDeletes == 0 || spec.Retention.ApplicationPeriod == v1alpha1.ApplicationNeverDeletes {
 		return before
@@ -60,8 +59,8 @@ func PurgedBefore(before *metav1.Time, spec *v1alpha1.MessagingInboxSpec, histor
 	return before
 }
 
-// PrunedByOthers is PrunedBefore with what other resources of the table deleted of the same transports, as far as it matters for the
-// window: they needed those proofs no longer, and neither did this resource then.
+// PrunedByOthers advances PrunedBefore to the cutoffs of other resources that share the table and a
+// transport, if those cutoffs fall within the window.
 func PrunedByOthers(before *metav1.Time, inbox *v1alpha1.MessagingInbox, others []*v1alpha1.MessagingInbox, window *time.Duration, now time.Time) *metav1.Time {
 	for _, other := range others {
 		pruning := other.Status.Pruning
@@ -75,8 +74,8 @@ func PrunedByOthers(before *metav1.Time, inbox *v1alpha1.MessagingInbox, others 
 	return NotDealtWith(before, &inbox.Spec)
 }
 
-// NotDealtWith is PrunedBefore, or nothing once a person has acknowledged what followed from it. It is dropped for good, since
-// spec.retention.acknowledgedLoss has one id, and another loss may need it.
+// NotDealtWith returns before, or nil once the loss is acknowledged. Dropping the time frees
+// spec.retention.acknowledgedLoss, which holds one ID, for the next loss.
 func NotDealtWith(before *metav1.Time, spec *v1alpha1.MessagingInboxSpec) *metav1.Time {
 	if before != nil && spec.Retention.AcknowledgedLoss == growthID(before.Time) {
 		return nil
@@ -84,7 +83,7 @@ func NotDealtWith(before *metav1.Time, spec *v1alpha1.MessagingInboxSpec) *metav
 	return before
 }
 
-// growthID names the proofs that are missing since the window has grown, for spec.retention.acknowledgedLoss.
+// growthID identifies a WindowGrew loss in spec.retention.acknowledgedLoss.
 func growthID(prunedBefore time.Time) string {
 	return prunedBefore.UTC().Format("pruned-20060102-150405")
 }

@@ -100,7 +100,7 @@ func TestWhatRunsHavePrunedUntilOnlyGrows(t *testing.T) {
 	}
 }
 
-// Symfony deletes proofs by itself, also where no run of the operator ever finds one that is expired.
+// Symfony deletes records by itself, also where no run of the operator ever finds one that is expired.
 func TestWhatTheApplicationHasPurgedCountsAsPruned(t *testing.T) {
 	now := time.Date(2026, 12, 9, 12, 0, 0, 0, time.UTC)
 	ago := func(hours time.Duration) *metav1.Time { return &metav1.Time{Time: now.Add(-hours * time.Hour)} }

@@ -12,8 +12,8 @@ import (
 	"github.com/messaginginbox/operator/internal/tablestats"
 )
 
-// ProtectedAge is the age below which no proof may be deleted by anybody: the required window
-// with its margin, or the retention while that is shorter. 0: no transport needs a proof.
+// ProtectedAge returns the age below which no client may delete a record: the shorter of the window
+// with its margin and the retention. It returns 0 if no transport is covered.
 func ProtectedAge(spec *v1alpha1.MessagingInboxSpec, requirement redelivery.Requirement) time.Duration {
 	if len(CoveredTransports(spec)) == 0 {
 		return 0
@@ -24,8 +24,7 @@ func ProtectedAge(spec *v1alpha1.MessagingInboxSpec, requirement redelivery.Requ
 	return effectivePeriod(spec.Retention)
 }
 
-// WindowWithMargin is how late a message can come back, with the margin; nil: nothing
-// bounds it.
+// WindowWithMargin returns the redelivery window plus the margin, or nil if it is unbounded.
 func WindowWithMargin(spec *v1alpha1.MessagingInboxSpec, requirement redelivery.Requirement) *time.Duration {
 	if len(requirement.Undeclared) > 0 {
 		return nil
@@ -37,8 +36,8 @@ func WindowWithMargin(spec *v1alpha1.MessagingInboxSpec, requirement redelivery.
 	return &window
 }
 
-// OpenLoss is the loss of proofs that a person has yet to deal with. Nil: there is none,
-// spec.retention.acknowledgedLoss names or named it, or none of its messages can come back any more.
+// OpenLoss returns the recorded loss, or nil if there is none, it was acknowledged, or its messages
+// can no longer be redelivered.
 func OpenLoss(spec *v1alpha1.MessagingInboxSpec, history *tablestats.History, window *time.Duration, now time.Time) *tablestats.Loss {
 	switch {
 	case history == nil || history.Lost == nil || isAcknowledged(spec, history.Lost):
@@ -50,12 +49,13 @@ func OpenLoss(spec *v1alpha1.MessagingInboxSpec, history *tablestats.History, wi
 	}
 }
 
-// isAcknowledged is true for good once a look saw the loss acknowledged: the field has one id, and another loss may need it.
+// isAcknowledged reports whether the spec acknowledges the loss or did so earlier. The field holds
+// one ID and may since have been used for another loss.
 func isAcknowledged(spec *v1alpha1.MessagingInboxSpec, loss *tablestats.Loss) bool {
 	return loss.Acknowledged || loss.ID == spec.Retention.AcknowledgedLoss
 }
 
-// LostProofs shows a loss in the status; nil: there is none.
+// LostProofs converts a loss to its status form. It returns nil for a nil loss.
 func LostProofs(spec *v1alpha1.MessagingInboxSpec, loss *tablestats.Loss, window *time.Duration) *v1alpha1.LostProofs {
 	if loss == nil {
 		return nil
@@ -78,11 +78,11 @@ func lossOf(lost *v1alpha1.LostProofs) *tablestats.Loss {
 	return &tablestats.Loss{ID: lost.ID, FoundAt: lost.FoundAt.Time, From: lost.From.Time, To: lost.To.Time, Cause: tablestats.Cause(lost.Cause), Acknowledged: lost.Acknowledged}
 }
 
-// proofsLost says what is gone, until when that matters, and what to do.
-func proofsLost(verdict metav1.Condition, spec *v1alpha1.MessagingInboxSpec, loss tablestats.Loss, window *time.Duration) metav1.Condition {
-	comeBack := "at any time"
+// recordsLost returns the RetentionSafe condition for an open loss.
+func recordsLost(verdict metav1.Condition, spec *v1alpha1.MessagingInboxSpec, loss tablestats.Loss, window *time.Duration) metav1.Condition {
+	redeliverable := "at any time"
 	if window != nil {
-		comeBack = "until " + instantText(loss.Until(*window).Add(time.Second-1))
+		redeliverable = "until " + instantText(loss.Until(*window).Add(time.Second-1))
 	}
 	besides := ""
 	if verdict.Status == metav1.ConditionFalse {
@@ -90,11 +90,12 @@ func proofsLost(verdict metav1.Condition, spec *v1alpha1.MessagingInboxSpec, los
 	}
 	return isFalse(v1alpha1.ConditionRetentionSafe, v1alpha1.ReasonProofsLost,
 		"Records of messages handled between %s and %s are gone from %s (%s). If such a message is redelivered, which is possible %s, it is handled twice. Pause the consumers of %s now. %s%s",
-		instantText(loss.From), instantText(loss.To), tableName(spec), causeText(loss.Cause), comeBack, named(CoveredTransports(spec)), toAcknowledge(spec, loss.ID), besides)
+		instantText(loss.From), instantText(loss.To), tableName(spec), causeText(loss.Cause), redeliverable, named(CoveredTransports(spec)), acknowledgeAdvice(spec, loss.ID), besides)
 }
 
-// toAcknowledge is what a person does about messages without a proof. They come back most likely from failure transports.
-func toAcknowledge(spec *v1alpha1.MessagingInboxSpec, id string) string {
+// acknowledgeAdvice returns the next step after a loss. It names the failure transports, which are
+// the most likely source of redeliveries.
+func acknowledgeAdvice(spec *v1alpha1.MessagingInboxSpec, id string) string {
 	return fmt.Sprintf("Check whether one was handled before you retry or replay it%s. Then set spec.retention.acknowledgedLoss to %s; meanwhile nothing is pruned.", failureQueues(spec), id)
 }
 
@@ -128,8 +129,7 @@ func failureQueues(spec *v1alpha1.MessagingInboxSpec) string {
 	return fmt.Sprintf(", also from %s", named(slices.Compact(queues)))
 }
 
-// HeldProofs says whether the table, when it was last seen, held proofs that must still
-// exist.
+// HeldProofs reports whether the table, when last seen, held records that are still required.
 func HeldProofs(table *v1alpha1.TableStatus, history *tablestats.History, now time.Time, protected time.Duration) bool {
 	if table == nil || history == nil || protected <= 0 {
 		return false
@@ -141,10 +141,9 @@ func HeldProofs(table *v1alpha1.TableStatus, history *tablestats.History, now ti
 	return history.Held(newest, now, protected)
 }
 
-// TableVanished says why the operator does not make a table again that is gone, whatever
-// the policy: a consumer without the table fails, and no message is handled twice; one with
-// an empty table goes on, and handles twice whatever comes back. Empty: the loss is
-// acknowledged, or none of its messages can come back any more.
+// TableVanished explains why a dropped table is not recreated under any policy: without the table
+// consumers fail safely, but with an empty table they handle redeliveries twice. It returns "" if
+// no loss is open.
 func TableVanished(spec *v1alpha1.MessagingInboxSpec, history *tablestats.History, window *time.Duration, now time.Time) string {
 	loss := OpenLoss(spec, history, window, now)
 	if loss == nil {

@@ -12,7 +12,7 @@ import (
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
-// effectivePeriod is the retention that protects: whoever prunes first decides.
+// effectivePeriod returns the shorter of the operator's and the application's retention.
 func effectivePeriod(retention v1alpha1.RetentionSpec) time.Duration {
 	return min(retention.Period.Duration.Duration, retention.ApplicationPeriod.Duration())
 }
@@ -25,8 +25,7 @@ func effectiveField(retention v1alpha1.RetentionSpec) string {
 	return "spec.retention.period"
 }
 
-// RetentionSafe says whether a proof outlives the last moment at which its message
-// can come back.
+// RetentionSafe reports whether the retention covers the redelivery window and its margin.
 func RetentionSafe(spec *v1alpha1.MessagingInboxSpec, requirement redelivery.Requirement) metav1.Condition {
 	effective, field, margin := effectivePeriod(spec.Retention), effectiveField(spec.Retention), int64(spec.Retention.MarginPercent)
 	if effective <= 0 {
@@ -39,7 +38,7 @@ func RetentionSafe(spec *v1alpha1.MessagingInboxSpec, requirement redelivery.Req
 			declare = "Declare, or correct," // a name that is not declared, a cycle
 		}
 		return isFalse(v1alpha1.ConditionRetentionSafe, v1alpha1.ReasonUnbounded,
-			"The redelivery window is unbounded. %s %s.%s%s", declare, named(requirement.Undeclared), keptMessages(requirement), doubtfulWindows(requirement))
+			"The redelivery window is unbounded. %s %s.%s%s", declare, named(requirement.Undeclared), replayWindowHint(requirement), doubtfulWindows(requirement))
 	}
 	recommended, bounded := requirement.Recommended(margin, effective)
 	if !bounded {
@@ -56,7 +55,7 @@ func RetentionSafe(spec *v1alpha1.MessagingInboxSpec, requirement redelivery.Req
 			"%s is %s, but transport %s requires %s: a redelivery window of %s plus a %d%% margin. %s%s",
 			field, withDays(effective), requirement.Deciding, withDays(recommended),
 			redelivery.Briefly(requirement.Required, effective), margin,
-			toRaise(spec.Retention, requirement)+toShorten(spec.Retention, requirement), doubtfulWindows(requirement))
+			raiseAdvice(spec.Retention, requirement)+shortenAdvice(spec.Retention, requirement), doubtfulWindows(requirement))
 	}
 	return isTrue(v1alpha1.ConditionRetentionSafe, v1alpha1.ReasonCoversWindow, "%s%s", coverage(spec, requirement, effective, recommended)+unverifiedMaxAges(requirement), doubtfulWindows(requirement))
 }
@@ -75,8 +74,8 @@ func withDays(d time.Duration) string {
 	}
 }
 
-// keptMessages explains why replayWindow is required, if it is among the undeclared fields.
-func keptMessages(requirement redelivery.Requirement) string {
+// replayWindowHint explains why replayWindow is required, if it is among the undeclared fields.
+func replayWindowHint(requirement redelivery.Requirement) string {
 	isMissed := func(field string) bool { return strings.HasSuffix(field, redelivery.ReplayWindowField) }
 	if !slices.ContainsFunc(requirement.Undeclared, isMissed) {
 		return ""
@@ -84,9 +83,9 @@ func keptMessages(requirement redelivery.Requirement) string {
 	return " The broker keeps messages that may have been handled, such as dead letters: replayWindow is how long after handling they may be replayed (0s: never)."
 }
 
-// toRaise names every period that is too short. The application's own comes with a warning:
+// raiseAdvice names every period that is too short. The application's own comes with a warning:
 // its field declares what the application does, and raising the field alone protects nothing.
-func toRaise(retention v1alpha1.RetentionSpec, requirement redelivery.Requirement) string {
+func raiseAdvice(retention v1alpha1.RetentionSpec, requirement redelivery.Requirement) string {
 	margin := int64(retention.MarginPercent)
 	recommended, _ := requirement.Recommended(margin, 0)
 	var raise []string
@@ -100,8 +99,9 @@ func toRaise(retention v1alpha1.RetentionSpec, requirement redelivery.Requiremen
 	return strings.Join(raise, " ")
 }
 
-// toShorten is the other way out: a shorter wait that a person chose. It is empty where no such wait is long enough.
-func toShorten(retention v1alpha1.RetentionSpec, requirement redelivery.Requirement) string {
+// shortenAdvice suggests a shorter maxAge or replayWindow. It returns "" if neither would be
+// enough.
+func shortenAdvice(retention v1alpha1.RetentionSpec, requirement redelivery.Requirement) string {
 	term, to, possible := requirement.Shorten(effectivePeriod(retention), int64(retention.MarginPercent))
 	switch {
 	case !possible:

@@ -26,10 +26,9 @@ func TableID(database string, contract dbschema.Contract, observed dbschema.Obse
 	return hex.EncodeToString(digest[:8])
 }
 
-// sameTable says whether two resources name one table. On new servers with the usual names even the
-// oids are equal, so the system identifiers must be, too. A copy made by a base backup has that of the
-// original, as a promoted standby must, and where a role may not ask for it, any server can be the
-// same: taking two tables for one is a mistake, but a safe one.
+// sameTable reports whether two resources use the same table. Fresh servers can have equal names
+// and OIDs, so system identifiers are compared too. Base backup copies and servers with an
+// unreadable identifier count as the same server, which errs on the safe side.
 func sameTable(a, b *v1alpha1.MessagingInbox) bool {
 	return sameID(a, b) && !differentServers(a, b)
 }
@@ -78,9 +77,8 @@ func othersWith(same func(a, b *v1alpha1.MessagingInbox) bool, inbox *v1alpha1.M
 	return others
 }
 
-// TooShortForOthers says whose messages lose their proofs when a resource prunes by its
-// own retention. Pruning deletes only the proofs of the resource's own transports, so that
-// resources without a common transport do each other no harm. Empty: nobody's.
+// TooShortForOthers describes the first resource whose required records inbox would prune, or
+// returns "". Only resources that share a transport can conflict.
 func TooShortForOthers(inbox *v1alpha1.MessagingInbox, all []v1alpha1.MessagingInbox) string {
 	harmed := HarmedBy(inbox, all)
 	if len(harmed) == 0 {
@@ -90,26 +88,25 @@ func TooShortForOthers(inbox *v1alpha1.MessagingInbox, all []v1alpha1.MessagingI
 	required := neededBy(other)
 	if required == nil {
 		return fmt.Sprintf("%s names the same table and transports, and its redelivery window is unbounded. %s%s",
-			nameFor(inbox, other), oneNameTwice, orOfAnotherServer(inbox, other))
+			nameFor(inbox, other), sharedNameAdvice, otherServerCaveat(inbox, other))
 	}
 	return fmt.Sprintf("%s names the same table and transports and needs the records for %s, but spec.retention.period is %s here. Set it to %s or more. %s%s",
-		nameFor(inbox, other), redelivery.Human(required.Duration), redelivery.Human(period), redelivery.Human(redelivery.RoundUp(required.Duration)), oneNameTwice, orOfAnotherServer(inbox, other))
+		nameFor(inbox, other), redelivery.Human(required.Duration), redelivery.Human(period), redelivery.Human(redelivery.RoundUp(required.Duration)), sharedNameAdvice, otherServerCaveat(inbox, other))
 }
 
-// oneNameTwice is what to do when two resources of one table declare a transport of the same name. Whether that is one queue only
-// people know: async of the shop and async of the mailer are two, and who declares only one of them leaves the other's proofs without a window.
-const oneNameTwice = "If both mean the same queue, declare it in one resource only, with the longer settings. If two applications only use the same name, give one of them a table of its own (inbox.table_name)."
+// sharedNameAdvice is what to do when two resources of one table declare a transport of the same name. Whether that is one queue only
+// people know: async of the shop and async of the mailer are two, and who declares only one of them leaves the other's records without a window.
+const sharedNameAdvice = "If both mean the same queue, declare it in one resource only, with the longer settings. If two applications only use the same name, give one of them a table of its own (inbox.table_name)."
 
-// orOfAnotherServer is a sentence on what would end a refusal that may be a mistake; empty when it is none.
-func orOfAnotherServer(inbox, other *v1alpha1.MessagingInbox) string {
+// otherServerCaveat returns a caveat if the two resources may be on different servers, or "".
+func otherServerCaveat(inbox, other *v1alpha1.MessagingInbox) string {
 	if sameTable(inbox, other) {
 		return ""
 	}
 	return " It may also be a table of another server: that is known when the databases of both resources answer."
 }
 
-// HarmedBy are those of the other resources of the inbox's table whose messages would lose their proofs
-// if it pruned by its own retention.
+// HarmedBy returns the other resources of the table whose required records inbox would prune.
 func HarmedBy(inbox *v1alpha1.MessagingInbox, all []v1alpha1.MessagingInbox) []*v1alpha1.MessagingInbox {
 	var harmed []*v1alpha1.MessagingInbox
 	for _, other := range othersWith(perhapsSameTable, inbox, all) {
@@ -123,8 +120,8 @@ func HarmedBy(inbox *v1alpha1.MessagingInbox, all []v1alpha1.MessagingInbox) []*
 	return harmed
 }
 
-// neededBy is for how long a resource needs its proofs; nil: nothing bounds it. Its status does not know a spec that has changed since:
-// the manager of its shard may be away.
+// neededBy returns a resource's required retention, or nil if it is unbounded. It also considers an
+// unreconciled spec, because the manager of that shard may not be running.
 func neededBy(inbox *v1alpha1.MessagingInbox) *metav1.Duration {
 	status := inbox.Status.Retention
 	if status.RequiredWithMargin == nil || inbox.Status.ResetID != "" {
@@ -144,8 +141,8 @@ func neededBy(inbox *v1alpha1.MessagingInbox) *metav1.Duration {
 	return &metav1.Duration{Duration: needed}
 }
 
-// KeptFromHarm is for the readers of a resource that HarmedBy returned: it says whose pruning is
-// refused so that this resource keeps its proofs.
+// KeptFromHarm returns the message for a resource from HarmedBy, naming the resource whose pruning
+// is refused on its behalf.
 func KeptFromHarm(harmed, inbox *v1alpha1.MessagingInbox) string {
 	needs := "and this resource's required retention is unbounded"
 	if required := neededBy(harmed); required != nil {
@@ -155,7 +152,7 @@ func KeptFromHarm(harmed, inbox *v1alpha1.MessagingInbox) string {
 		nameFor(harmed, inbox), redelivery.Human(inbox.Spec.Retention.Period.Duration.Duration), needs)
 }
 
-// OthersPrune says what other resources delete from the table by right; empty: nothing.
+// OthersPrune describes the records that other resources may prune from the table, or returns "".
 func OthersPrune(inbox *v1alpha1.MessagingInbox, others []*v1alpha1.MessagingInbox) string {
 	var sentences []string
 	for _, other := range others {
@@ -174,8 +171,8 @@ func OthersPrune(inbox *v1alpha1.MessagingInbox, others []*v1alpha1.MessagingInb
 	return strings.Join(sentences, " ")
 }
 
-// RetentionOf is how long a record of the table is meant to stay, whoever prunes it by
-// right: the shortest retention of the resource and of the others of its table.
+// RetentionOf returns the shortest retention of inbox and the other resources that may prune its
+// table.
 func RetentionOf(inbox *v1alpha1.MessagingInbox, others []*v1alpha1.MessagingInbox) time.Duration {
 	shortest := effectivePeriod(inbox.Spec.Retention)
 	for _, other := range others {
@@ -196,8 +193,8 @@ func mayPrune(inbox, other *v1alpha1.MessagingInbox) bool {
 	return TooShortForOthers(other, []v1alpha1.MessagingInbox{*inbox}) == ""
 }
 
-// shareTransport says whether both resources prune the proofs of one transport. A resource
-// without a covered transport is treated as one that prunes all.
+// shareTransport reports whether both resources cover a common transport. A resource without
+// covered transports is treated as covering all.
 func shareTransport(a, b *v1alpha1.MessagingInbox) bool {
 	ofA, ofB := CoveredTransports(&a.Spec), CoveredTransports(&b.Spec)
 	if len(ofA) == 0 || len(ofB) == 0 {
@@ -206,8 +203,7 @@ func shareTransport(a, b *v1alpha1.MessagingInbox) bool {
 	return slices.ContainsFunc(ofA, func(name string) bool { return slices.Contains(ofB, name) })
 }
 
-// nameFor names a resource for the readers of another one's status, who may not be allowed
-// to know what other namespaces hold.
+// nameFor names other in the status of reader, without revealing names from other namespaces.
 func nameFor(reader, other *v1alpha1.MessagingInbox) string {
 	if reader.Namespace != other.Namespace {
 		return "A MessagingInbox of another namespace"

@@ -14,16 +14,15 @@ import (
 	"github.com/messaginginbox/operator/internal/database"
 )
 
-// Summarize returns Ready, and Reconciling or Stalled where kstatus asks for one:
-// Reconciling while a transient failure is retried or a step is at work, Stalled when
-// only a change of the spec or of the database by a person helps.
-// The worst class among the failures of the inspection decides between the two.
+// Summarize returns Ready and, following kstatus, Reconciling or Stalled. Reconciling means that a
+// transient failure is being retried or a schema step is running. Stalled means that the user must
+// change the spec or the database, and takes precedence.
 func Summarize(conditions []metav1.Condition, failures ...*database.Failure) []metav1.Condition {
 	cause := firstCause(conditions)
 	if cause == nil {
 		return []metav1.Condition{isTrue(v1alpha1.ConditionReady, v1alpha1.ReasonAllChecksPassed, "%s", summary(conditions))}
 	}
-	why := inShort(*cause)
+	why := briefCause(*cause)
 	ready := condition(v1alpha1.ConditionReady, cause.Status, cause.Reason, "%s", why)
 	switch {
 	case stalls(*cause, failures):
@@ -38,9 +37,9 @@ func Summarize(conditions []metav1.Condition, failures ...*database.Failure) []m
 // firstSentence ends at a full stop. The dots of "run ALTER ROLE ... LOGIN" are none.
 var firstSentence = regexp.MustCompile(`^(?s:.*?)[^.]\. `)
 
-// inShort names the condition, its reason and what is wrong, in a line of "kubectl get". What to do
-// about it stands in the condition itself: that is the first sentence here, and the others there.
-func inShort(cause metav1.Condition) string {
+// briefCause formats a condition for Ready: its type, status, reason and first sentence. The next
+// step stays in the condition's own message.
+func briefCause(cause metav1.Condition) string {
 	first := cause.Message
 	if end := firstSentence.FindString(first); end != "" {
 		first = strings.TrimSuffix(end, " ")
@@ -48,7 +47,8 @@ func inShort(cause metav1.Condition) string {
 	return fmt.Sprintf("%s is %s (%s). %s", cause.Type, cause.Status, cause.Reason, first)
 }
 
-// firstCause prefers what is wrong to what is not known.
+// firstCause returns the condition that prevents Ready, or nil. False takes precedence over
+// Unknown.
 func firstCause(conditions []metav1.Condition) *metav1.Condition {
 	var unknown *metav1.Condition
 	for _, kind := range kinds {
@@ -61,14 +61,15 @@ func firstCause(conditions []metav1.Condition) *metav1.Condition {
 			unknown = found
 		}
 	}
-	if broken := brokenPromise(conditions); broken != nil {
+	if broken := failedDeclaration(conditions); broken != nil {
 		return broken
 	}
 	return unknown
 }
 
-// brokenPromise prefers a promise to a condition that counts for its reason.
-func brokenPromise(conditions []metav1.Condition) *metav1.Condition {
+// failedDeclaration returns the first False declaration check, or else the first condition that has
+// one of its decidingReasons.
+func failedDeclaration(conditions []metav1.Condition) *metav1.Condition {
 	var counts *metav1.Condition
 	for _, kind := range kinds {
 		found := meta.FindStatusCondition(conditions, kind.conditionType)
@@ -84,7 +85,7 @@ func brokenPromise(conditions []metav1.Condition) *metav1.Condition {
 }
 
 func stalls(cause metav1.Condition, failures []*database.Failure) bool {
-	return bearings[cause.Reason] == needsAPerson || hasClass(failures, database.Terminal)
+	return bearings[cause.Reason] == needsUser || hasClass(failures, database.Terminal)
 }
 
 func retries(cause metav1.Condition, failures []*database.Failure) bool {
@@ -100,10 +101,10 @@ func hasClass(failures []*database.Failure, class database.Class) bool {
 	return false
 }
 
-// toKnow are the reasons of conditions that are not False, and of which the message of Ready tells all the same.
-var toKnow = []string{v1alpha1.ReasonSuspended, v1alpha1.ReasonTableGrows, v1alpha1.ReasonNoRecordsYet}
+// warningReasons are the reasons of conditions that are not False, and of which the message of Ready tells all the same.
+var warningReasons = []string{v1alpha1.ReasonSuspended, v1alpha1.ReasonTableGrows, v1alpha1.ReasonNoRecordsYet}
 
-// summary is the message of Ready=True: the reason why, and what to be aware of.
+// summary returns the message of Ready=True, followed by any warnings.
 func summary(conditions []metav1.Condition) string {
 	text := "The inbox keeps its contract."
 	if retention := meta.FindStatusCondition(conditions, v1alpha1.ConditionRetentionSafe); retention != nil {
@@ -111,7 +112,7 @@ func summary(conditions []metav1.Condition) string {
 	}
 	for _, kind := range kinds {
 		found := meta.FindStatusCondition(conditions, kind.conditionType)
-		if kind.inReadyMessage && found != nil && (found.Status == metav1.ConditionFalse || slices.Contains(toKnow, found.Reason)) {
+		if kind.inReadyMessage && found != nil && (found.Status == metav1.ConditionFalse || slices.Contains(warningReasons, found.Reason)) {
 			text += fmt.Sprintf(" %s", found.Message)
 		}
 	}
@@ -129,9 +130,8 @@ func hasReason(conditions []metav1.Condition, conditionType, reason string) bool
 	return found != nil && found.Reason == reason
 }
 
-// Concerns are the conditions that a person has something to do about, what is wrong
-// before what is not known, each in the order in which a person reads them. They include
-// the warnings that leave Ready True. What only repeats its cause is left out.
+// Concerns returns the conditions that need attention, False before Unknown, each in display order.
+// It includes warnings that leave Ready True and omits conditions that only repeat their cause.
 func Concerns(conditions []metav1.Condition) []metav1.Condition {
 	var wrong, unknown []metav1.Condition
 	for _, conditionType := range Checks() {
@@ -147,7 +147,7 @@ func Concerns(conditions []metav1.Condition) []metav1.Condition {
 	return append(wrong, unknown...)
 }
 
-// Sort puts the conditions in the order in which a person reads them.
+// Sort puts the conditions in display order.
 func Sort(conditions []metav1.Condition) {
 	place := func(condition metav1.Condition) int {
 		return slices.IndexFunc(kinds, func(kind conditionKind) bool { return kind.conditionType == condition.Type })

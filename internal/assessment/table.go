@@ -18,12 +18,12 @@ func EffectiveRetention(spec *v1alpha1.MessagingInboxSpec) time.Duration {
 	return effectivePeriod(spec.Retention)
 }
 
-// WatchRetention turns RetentionSafe False when proofs are gone, or when somebody else deletes
+// WatchRetention turns RetentionSafe False when records are gone, or when somebody else deletes
 // records before their time. Proofs that are gone replace every other cause, because their
-// messages can come back now. A purge by others changes only a verdict that is True.
+// messages can be redelivered now. A purge by others changes only a verdict that is True.
 func WatchRetention(verdict metav1.Condition, spec *v1alpha1.MessagingInboxSpec, history *tablestats.History, window *time.Duration, now time.Time) metav1.Condition {
 	if loss := OpenLoss(spec, history, window, now); loss != nil {
-		return proofsLost(verdict, spec, *loss, window)
+		return recordsLost(verdict, spec, *loss, window)
 	}
 	if history == nil || history.Vanished == nil || verdict.Status != metav1.ConditionTrue || history.Vanished.Age >= effectivePeriod(spec.Retention) {
 		return verdict
@@ -49,7 +49,7 @@ func Remark(verdict metav1.Condition, sentences ...string) metav1.Condition {
 	return verdict
 }
 
-// Unwatched is a sentence on why the operator would not notice a loss of proofs; empty when it
+// Unwatched is a sentence on why the operator would not notice a loss of records; empty when it
 // would.
 func Unwatched(why string) string {
 	if why == "" {
@@ -66,7 +66,7 @@ func foreignDeletes(history *tablestats.History) string {
 }
 
 // WarnOfSize adds to PruningHealthy that the table will outgrow spec.retention.maxTableSize.
-// It never changes the status: a table that is too large is no reason to lose a proof.
+// It never changes the status: a table that is too large is no reason to lose a record.
 func WarnOfSize(verdict metav1.Condition, spec *v1alpha1.MessagingInboxSpec, table *v1alpha1.TableStatus) metav1.Condition {
 	limit := spec.Retention.MaxTableSize
 	if limit == nil || table == nil {

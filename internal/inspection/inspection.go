@@ -22,8 +22,8 @@ type Querier interface {
 	dbschema.Querier
 }
 
-// Server says why a server cannot be used, for example because it is too old or a replica; nil if it
-// can.
+// Server reads the server's facts. It returns a failure if the server is unusable, for example too
+// old or a replica.
 func Server(ctx context.Context, q database.Querier, target *database.Config) (database.Facts, *database.Failure) {
 	facts, err := database.ReadFacts(ctx, q)
 	if err == nil {

@@ -16,11 +16,11 @@ import (
 // Handler compares one connection of the handlers with the inbox's. It opens the connection and
 // closes it again.
 func Handler(ctx context.Context, inbox samedatabase.Beginner, handler *database.Config, spec *v1alpha1.MessagingInboxSpec) (samedatabase.Verdict, *database.Failure) {
-	connection, closeIt, failure := open(ctx, handler)
+	connection, closeConn, failure := open(ctx, handler)
 	if failure != nil {
 		return samedatabase.Verdict{}, failure
 	}
-	defer closeIt()
+	defer closeConn()
 	return compare(ctx, inbox, connection, spec)
 }
 
@@ -28,11 +28,11 @@ func Handler(ctx context.Context, inbox samedatabase.Beginner, handler *database
 // the same database, it also checks through this connection what would make a run refuse to start:
 // denied says which privilege the role lacks, or that it may not see every record; nil if neither.
 func Pruner(ctx context.Context, inbox samedatabase.Beginner, pruner *database.Config, spec *v1alpha1.MessagingInboxSpec) (verdict samedatabase.Verdict, denied, failure *database.Failure) {
-	connection, closeIt, failure := open(ctx, pruner)
+	connection, closeConn, failure := open(ctx, pruner)
 	if failure != nil {
 		return verdict, nil, failure
 	}
-	defer closeIt()
+	defer closeConn()
 	if verdict, failure = compare(ctx, inbox, connection, spec); failure != nil || !IsInboxsOwn(verdict) {
 		return verdict, nil, failure
 	}
@@ -51,7 +51,7 @@ func IsInboxsOwn(verdict samedatabase.Verdict) bool {
 	return verdict.Shared || verdict.Reason == samedatabase.ReasonTableMissing || verdict.Reason == samedatabase.ReasonOtherTable
 }
 
-func open(ctx context.Context, target *database.Config) (connection *pgx.Conn, closeIt func(), failure *database.Failure) {
+func open(ctx context.Context, target *database.Config) (connection *pgx.Conn, closeConn func(), failure *database.Failure) {
 	connection, err := target.Connect(ctx, database.Short())
 	if err != nil {
 		return nil, nil, failureOf(err)

@@ -9,7 +9,8 @@ import (
 	"github.com/messaginginbox/operator/internal/tablestats"
 )
 
-// Transports looks for transport names in the table beside the known ones, and for the newest records of the covered ones. It finds nothing in a table that does not meet the contract.
+// Transports finds unknown transport names in the table and the newest record of each covered
+// transport. The result is empty if the table does not meet the contract.
 func Transports(ctx context.Context, on database.Beginner, spec *v1alpha1.MessagingInboxSpec, schema assessment.SchemaFacts, names tablestats.Names) (tablestats.Transports, *database.Failure) {
 	if schema.Failure != nil || !schema.Observed.Exists || !schema.Verdict.Met() {
 		return tablestats.Transports{}, nil

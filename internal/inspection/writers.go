@@ -10,9 +10,9 @@ import (
 	"github.com/messaginginbox/operator/internal/writerclock"
 )
 
-// Writers reads the newest records once, and returns how far they are dated after the database's
-// clock. One look cannot verify the zone, so the state is unverified. The state is nil when the
-// table does not meet the contract or its rows may be hidden.
+// Writers samples the newest records and returns how far they are ahead of the database's clock.
+// One sample cannot verify the time zone, so the state is unverified. The state is nil if the table
+// does not meet the contract or its rows may be hidden.
 func Writers(ctx context.Context, on database.Beginner, spec *v1alpha1.MessagingInboxSpec, schema assessment.SchemaFacts) (*writerclock.State, time.Duration, *database.Failure) {
 	if schema.Failure != nil || !schema.Observed.Exists || !schema.Verdict.Met() {
 		return nil, 0, nil
