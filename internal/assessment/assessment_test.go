@@ -77,10 +77,10 @@ func TestEveryDeclaredFieldReachesTheWindow(t *testing.T) {
 func TestEveryPeriodThatIsTooShortIsNamed(t *testing.T) {
 	const period, application = "Set spec.retention.period to 100h or more.", "The application prunes the table, too: first set the inbox.retention of each transport to 360000 (100h) or more, and then spec.retention.applicationPeriod."
 	for name, test := range map[string]struct{ retention, advice string }{
-		"the period, and the application does not prune": {"{period: 99h}", "100h. " + period},
-		"the period":      {"{period: 99h, applicationPeriod: 100h}", "100h. " + period},
-		"the application": {"{period: 100h, applicationPeriod: 99h}", "100h. " + application},
-		"both":            {"{period: 99h, applicationPeriod: 99h}", "100h. " + period + " " + application},
+		"the period, and the application does not prune": {"{period: 99h}", "margin. " + period},
+		"the period":      {"{period: 99h, applicationPeriod: 100h}", "margin. " + period},
+		"the application": {"{period: 100h, applicationPeriod: 99h}", "margin. " + application},
+		"both":            {"{period: 99h, applicationPeriod: 99h}", "margin. " + period + " " + application},
 	} {
 		t.Run(name, func(t *testing.T) {
 			spec := declared(t, "retention: "+test.retention+"\n  transports: [{name: a, type: custom, redelivery: {window: 90h30m}}]")

@@ -45,7 +45,7 @@ func TestATransportIsCoveredOnceARecordOfItWasFound(t *testing.T) {
 		"required, and all is new":                {two + required, map[string]time.Time{}, true, metav1.ConditionUnknown, v1alpha1.ReasonNoRecordsYet, "of orders, mail.", metav1.ConditionTrue},
 		"required, and one is new":                {two + required, orders, true, metav1.ConditionUnknown, v1alpha1.ReasonNoRecordsYet, "of mail.", metav1.ConditionTrue},
 		"required, and a day later":               {two + required, map[string]time.Time{}, false, metav1.ConditionUnknown, v1alpha1.ReasonRecordsRequired, "of orders, mail.", metav1.ConditionUnknown},
-		"required, and nobody looked":             {two + required, nil, false, metav1.ConditionUnknown, v1alpha1.ReasonNotInspected, "nobody looked", metav1.ConditionTrue},
+		"required, and nobody looked":             {two + required, nil, false, metav1.ConditionUnknown, v1alpha1.ReasonNotInspected, "The table was not checked", metav1.ConditionTrue},
 		"others are recorded under its name":      {auxiliary, orders, false, metav1.ConditionTrue, v1alpha1.ReasonAllCovered, "", metav1.ConditionTrue},
 		"batch handlers leave none":               {batch, orders, false, metav1.ConditionFalse, v1alpha1.ReasonNotAllCovered, "mail: Symfony does not record messages of batch handlers", metav1.ConditionTrue},
 		"one has batch handlers, and one nothing": {batch, map[string]time.Time{}, false, metav1.ConditionFalse, v1alpha1.ReasonNotAllCovered, "No record was found yet of orders.", metav1.ConditionTrue},
