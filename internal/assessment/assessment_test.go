@@ -24,7 +24,7 @@ func declared(t *testing.T, spec string) *v1alpha1.MessagingInboxSpec {
 	return &inboxes[0].Spec
 }
 
-func TestTheDefaultsOfTheCRDCountAsDefaults(t *testing.T) {
+func TestRequirement_RecognizesCRDDefaults(t *testing.T) {
 	spec := declared(t, "transports: [{name: orders, type: amqp}]")
 	if spec.Redelivery != defaultRedelivery {
 		t.Errorf("the CRD's defaults are %+v, ours %+v", spec.Redelivery, defaultRedelivery)
@@ -34,7 +34,7 @@ func TestTheDefaultsOfTheCRDCountAsDefaults(t *testing.T) {
 	}
 }
 
-func TestEveryDeclaredFieldReachesTheWindow(t *testing.T) {
+func TestRequirement_UsesEveryDeclaredField(t *testing.T) {
 	const base = "transports: [{name: a, type: %s, redelivery: {%s}}]"
 	for _, test := range []struct{ transportType, field, other string }{
 		{"amqp", "window: 200h", "window: 300h"},
@@ -74,7 +74,7 @@ func TestEveryDeclaredFieldReachesTheWindow(t *testing.T) {
 	}
 }
 
-func TestEveryPeriodThatIsTooShortIsNamed(t *testing.T) {
+func TestRetentionSafe_NamesEveryShortPeriod(t *testing.T) {
 	const period, application = "Set spec.retention.period to 100h or more.", "The application prunes the table, too: first set the inbox.retention of each transport to 360000 (100h) or more, and then spec.retention.applicationPeriod."
 	for name, test := range map[string]struct{ retention, advice string }{
 		"the period, and the application does not prune": {"{period: 99h}", "margin. " + period},
@@ -92,7 +92,7 @@ func TestEveryPeriodThatIsTooShortIsNamed(t *testing.T) {
 	}
 }
 
-func TestAShorterStayInAFailureTransportIsTheOtherWayOut(t *testing.T) {
+func TestRetentionSafe_SuggestsShorterMaxAge(t *testing.T) {
 	for name, test := range map[string]struct{ transports, advice string }{
 		"a failure transport": {"[{name: a, type: amqp, failureTransport: f}, {name: f, type: amqp, inbox: false, redelivery: {maxAge: 336h}}]",
 			"Set spec.retention.period to 401h or more. " + symfony("1443600 (401h)") + " Or set spec.transports[f].redelivery.maxAge to 124h or less, and retry or remove each message there in that time."},
@@ -115,7 +115,7 @@ func symfony(atLeast string) string {
 }
 
 // Symfony always deletes old records. What nobody declared is its default, which is shorter than this window.
-func TestAnUndeclaredRetentionOfTheApplicationIsSymfonys(t *testing.T) {
+func TestRetentionSafe_DefaultsToSymfonyRetention(t *testing.T) {
 	const spec = "retention: {period: 720h%s}\n  transports: [{name: a, type: custom, redelivery: {window: %s}}]"
 	for name, test := range map[string]struct{ declared, window, reason, message string }{
 		"a window that the default covers":       {"", "150h", v1alpha1.ReasonCoversWindow, "covers the 165h"},
@@ -133,7 +133,7 @@ func TestAnUndeclaredRetentionOfTheApplicationIsSymfonys(t *testing.T) {
 	}
 }
 
-func TestRetentionStatusShowsTheComparison(t *testing.T) {
+func TestRetentionStatus_ShowsComparison(t *testing.T) {
 	spec := declared(t, "retention: {period: 200h, applicationPeriod: 100h}\n  transports: [{name: a, type: custom, redelivery: {window: 90h30m}}]")
 	requirement := Requirement(spec)
 	status := RetentionStatus(spec, requirement)
@@ -154,12 +154,12 @@ func TestRetentionStatusShowsTheComparison(t *testing.T) {
 	}
 }
 
-func TestAWindowBeyondTheClockIsUnbounded(t *testing.T) {
+func TestRetentionSafe_TreatsOverflowAsUnbounded(t *testing.T) {
 	spec := declared(t, "retention: {period: 2562047h}\n  transports: [{name: a, type: custom, redelivery: {window: 2562000h}}]")
 	mustBe(t, RetentionSafe(spec, Requirement(spec)), metav1.ConditionFalse, v1alpha1.ReasonUnbounded)
 }
 
-func TestADeclaredWindowThatIsTooShortIsDoubted(t *testing.T) {
+func TestRetentionSafe_WarnsOfShortDeclaredWindow(t *testing.T) {
 	spec := declared(t, "transports: [{name: a, type: amqp, redelivery: {window: 1m}}]")
 	mustBe(t, RetentionSafe(spec, Requirement(spec)), metav1.ConditionTrue, v1alpha1.ReasonCoversWindow, "a declares a window of 1m, but its broker and its retries alone take up to 2h0m8.8s")
 }
@@ -172,14 +172,14 @@ func TestRetentionSafe_CountsRetriesBeyondDeclaredWindow(t *testing.T) {
 }
 
 // How late Kafka redelivers, and for how long a failed message may stay, are two questions: both answers count.
-func TestADeclaredWindowDoesNotReplaceTheStayBehindIt(t *testing.T) {
+func TestRetentionSafe_AddsMaxAgeToDeclaredWindow(t *testing.T) {
 	spec := declared(t, "transports: [{name: a, type: custom, failureTransport: f, redelivery: {window: 1h}}, {name: f, type: amqp, inbox: false, redelivery: {maxAge: 720h}}]")
 	// 2m + 1h + (720h + 2h0m1.1s + 7.7s) + 24h
 	must.Equal(t, Requirement(spec).Required, 747*time.Hour+2*time.Minute+8800*time.Millisecond)
 	mustBe(t, RetentionSafe(spec, Requirement(spec)), metav1.ConditionFalse, v1alpha1.ReasonTooShort, "transport a requires", "a redelivery window of 747h", "Or set spec.transports[f].redelivery.maxAge to")
 }
 
-func TestCoverageNamesWhatTheInboxDoesNotProtect(t *testing.T) {
+func TestCoverage_NamesUnprotectedTransports(t *testing.T) {
 	for name, test := range map[string]struct {
 		transports string
 		status     metav1.ConditionStatus
@@ -241,11 +241,11 @@ func TestSchemaReady(t *testing.T) {
 	must.Equal(t, SchemaBeforeApply(declared(t, "schema: {policy: Observe}\n  transports: [{name: a, type: amqp}]"), facts).Reason, v1alpha1.ReasonTableMissing, "a check of a plan that nobody will apply")
 }
 
-func TestAMessageCommandsNoTerminal(t *testing.T) {
+func TestCondition_SanitizesTerminalEscapes(t *testing.T) {
 	must.Equal(t, isTrue("X", "Y", "The table %s is there.", "in\x1b[2Jbox\n").Message, "The table in [2Jbox  is there.", "the message")
 }
 
-func TestLongMessagesAreCutBetweenCharacters(t *testing.T) {
+func TestCondition_TruncatesAtRuneBoundary(t *testing.T) {
 	condition := isTrue("X", "Y", "%s", strings.Repeat("ä", maxMessage))
 	if len(condition.Message) > maxMessage || !utf8.ValidString(condition.Message) || !strings.HasSuffix(condition.Message, "…") {
 		t.Errorf("the message has %d bytes and ends with %q", len(condition.Message), condition.Message[len(condition.Message)-8:])

@@ -11,7 +11,7 @@ import (
 )
 
 // An exhausted message goes on from failure transport to failure transport, also behind the outbox.
-func TestRetentionCoversEveryLinkOfTheFailureChains(t *testing.T) {
+func TestRetentionSafe_CoversFailureChains(t *testing.T) {
 	const transports = `transports:
   - {name: orders, type: amqp, outbox: outbox, failureTransport: failed}
   - {name: outbox, type: doctrine, scan: false, inbox: false, failureTransport: outbox_failed}
@@ -44,7 +44,7 @@ func TestRetentionCoversEveryLinkOfTheFailureChains(t *testing.T) {
 }
 
 // Symfony's recipe configures a failure transport for every application, so silence does not mean that there is none.
-func TestAFailureTransportMustBeDeclaredOrDenied(t *testing.T) {
+func TestRetentionSafe_RequiresFailureTransportDeclaration(t *testing.T) {
 	const (
 		answer  = ".failureTransport (who takes its failed messages; if nobody does, spec.discardsFailedMessages: true)"
 		orTaker = ".inbox: false (if it takes only what failed elsewhere; otherwise its failureTransport, or spec.discardsFailedMessages: true)"
@@ -70,7 +70,7 @@ func TestAFailureTransportMustBeDeclaredOrDenied(t *testing.T) {
 }
 
 // A sync transport that retries, or has a failure transport of its own, comes back.
-func TestRetentionOfSyncThatRetries(t *testing.T) {
+func TestRetentionSafe_SyncWithRetries(t *testing.T) {
 	const failed = ", {name: failed, type: doctrine, scan: false, inbox: false, redelivery: {maxAge: 200h}}]"
 	for options, want := range map[string]time.Duration{
 		"":                                      0,
@@ -86,7 +86,7 @@ func TestRetentionOfSyncThatRetries(t *testing.T) {
 	}
 }
 
-func TestAMessageOlderThanItsMaxAgeCountsInEveryLink(t *testing.T) {
+func TestMaxAge_AppliesThroughoutFailureChain(t *testing.T) {
 	spec := declared(t, "retention: {period: 2000h}\n  transports: [{name: a, type: amqp, failureTransport: f}, {name: f, type: doctrine, scan: false, inbox: false, failureTransport: p, redelivery: {maxAge: 48h}}, {name: p, type: doctrine, scan: false, inbox: false, redelivery: {maxAge: 72h}}]")
 	observations := Observations{Oldest: map[string]time.Time{"p": noon.Add(-73 * time.Hour)}, Now: noon}
 	requirement, overruled := ObservedRequirement(spec, observations)

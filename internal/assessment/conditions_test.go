@@ -61,7 +61,7 @@ func runbookReasons(t *testing.T) map[string][]string {
 	return reasons
 }
 
-func TestTheTableHasEveryConditionOfTheAPIOnce(t *testing.T) {
+func TestConditions_MatchAPI(t *testing.T) {
 	rows := map[string]int{}
 	for _, kind := range kinds {
 		rows[kind.conditionType]++
@@ -79,7 +79,7 @@ func TestTheTableHasEveryConditionOfTheAPIOnce(t *testing.T) {
 	}
 }
 
-func TestEveryConditionHasItsSectionOfTheRunbook(t *testing.T) {
+func TestConditions_HaveRunbookSections(t *testing.T) {
 	inRunbook := runbookReasons(t)
 	for _, kind := range kinds {
 		if len(inRunbook[kind.section]) == 0 {
@@ -89,7 +89,7 @@ func TestEveryConditionHasItsSectionOfTheRunbook(t *testing.T) {
 	}
 }
 
-func TestEveryReasonStandsInTheTableAndInTheRunbookOnce(t *testing.T) {
+func TestReasons_AreListedAndDocumentedOnce(t *testing.T) {
 	inTable, inRunbook := map[string][]string{}, map[string][]string{}
 	for _, section := range sections {
 		for reason := range section.reasons {
@@ -121,7 +121,7 @@ func TestEveryReasonStandsInTheTableAndInTheRunbookOnce(t *testing.T) {
 }
 
 // The packages below do not import the API, and so repeat the reasons that they need.
-func TestEveryReasonOfAFailureIsOneOfTheAPI(t *testing.T) {
+func TestReasons_IncludeFailureReasons(t *testing.T) {
 	known := constantsIn(t, apiFile, "reason")
 	for _, file := range []string{"../database/classify.go", "../dbschema/verdict.go", "../dbschema/errors.go", "../schedule/schedule.go"} {
 		for reason, name := range constantsIn(t, file, "reason") {
@@ -133,7 +133,7 @@ func TestEveryReasonOfAFailureIsOneOfTheAPI(t *testing.T) {
 }
 
 // A gate that did not decide Ready would stop the pruning of a resource that says it is Ready.
-func TestEveryGateDecidesReady(t *testing.T) {
+func TestGates_DetermineReady(t *testing.T) {
 	for _, gate := range slices.Concat(pruningGates, drillGates) {
 		at := slices.IndexFunc(kinds, func(kind conditionKind) bool { return kind.conditionType == gate })
 		if at < 0 || kinds[at].role != decides {
@@ -142,7 +142,7 @@ func TestEveryGateDecidesReady(t *testing.T) {
 	}
 }
 
-func TestWhatFollowsFromTheTable(t *testing.T) {
+func TestConditions_DerivedLists(t *testing.T) {
 	sums := []string{v1alpha1.ConditionStalled, v1alpha1.ConditionReconciling}
 	must.EqualList(t, OnlyWhileTrue(), sums, "only while True")
 	for _, kind := range kinds {

@@ -10,7 +10,7 @@ import (
 	"github.com/messaginginbox/operator/internal/database"
 )
 
-func TestDatabaseReachableTellsHowFreshItIs(t *testing.T) {
+func TestDatabaseReachable_ReportsFreshness(t *testing.T) {
 	silent := &database.Failure{Reason: v1alpha1.ReasonUnreachable, Message: "db:5432/shop as inbox: no answer"}
 	sentence := &database.Failure{Reason: v1alpha1.ReasonSecretNotFound, Message: "Secret database does not exist."}
 	last := time.Date(2026, 12, 9, 9, 0, 0, 0, time.FixedZone("", 3600))

@@ -79,7 +79,7 @@ func TestContractProven(t *testing.T) {
 	mustBe(t, ContractProven(spec, DrillFacts{Last: last(v1alpha1.DrillProven), Subject: "new"}), metav1.ConditionUnknown, v1alpha1.ReasonSuspended, "changed since the drill of 2026-07-01T02:03:04Z")
 }
 
-func TestEachGateOfADrillForbidsItByItself(t *testing.T) {
+func TestDrill_IsBlockedByEachGate(t *testing.T) {
 	const generation = 3
 	open := allGood()
 	for i := range open {
@@ -104,7 +104,7 @@ func TestEachGateOfADrillForbidsItByItself(t *testing.T) {
 	}
 }
 
-func TestASubjectChangesWithWhatADrillIsAbout(t *testing.T) {
+func TestDrill_SubjectTracksInputs(t *testing.T) {
 	table := func() dbschema.Observed {
 		return dbschema.Observed{OID: 1, Kind: dbschema.KindTable, Persistence: dbschema.Permanent,
 			Columns: []dbschema.Column{{Name: "consumer", Type: "text"}}, Indexes: []dbschema.Index{{Name: "key", Unique: true, Valid: true, Definition: "CREATE"}}}
@@ -147,7 +147,7 @@ func TestASubjectChangesWithWhatADrillIsAbout(t *testing.T) {
 	}
 }
 
-func TestADrillCountsForItsOwnServer(t *testing.T) {
+func TestDrill_AppliesOnlyToItsServer(t *testing.T) {
 	for name, test := range map[string]struct {
 		subject, now string
 		want         bool
@@ -165,7 +165,7 @@ func TestADrillCountsForItsOwnServer(t *testing.T) {
 	}
 }
 
-func TestTheDrillsWordsAreThoseOfTheAPI(t *testing.T) {
+func TestDrill_ConstantsMatchAPI(t *testing.T) {
 	for ours, theirs := range map[string]string{
 		drill.TransportName: v1alpha1.ReservedTransportName, drill.ResultProven: string(v1alpha1.DrillProven), drill.ResultBroken: string(v1alpha1.DrillBroken),
 		drill.ResultNotTried: string(v1alpha1.DrillNotTried), drill.ResultFailed: string(v1alpha1.DrillFailed),

@@ -20,7 +20,7 @@ func needs(window, effective time.Duration, former *v1alpha1.FormerNeed) *v1alph
 	return status
 }
 
-func TestWhatWasNeededBeforeTheSpecChangedIsNeededUntilItsMessagesAreGone(t *testing.T) {
+func TestPreviousRetention_LastsUntilMessagesExpire(t *testing.T) {
 	keep := func(hours, until time.Duration) *v1alpha1.FormerNeed {
 		return &v1alpha1.FormerNeed{Keep: metav1.Duration{Duration: hours * time.Hour}, Until: metav1.NewTime(start.Add(until * time.Hour))}
 	}
@@ -58,7 +58,7 @@ func TestWhatWasNeededBeforeTheSpecChangedIsNeededUntilItsMessagesAreGone(t *tes
 	}
 }
 
-func TestPruningKeepsWhatWasNeededBefore(t *testing.T) {
+func TestPreviousRetention_LimitsPruning(t *testing.T) {
 	spec := declared(t, "retention: {period: 72h, applicationPeriod: 72h}\n  transports: [{name: orders, type: amqp}]")
 	former := &v1alpha1.FormerNeed{Keep: metav1.Duration{Duration: 150 * time.Hour}, Until: metav1.NewTime(start)}
 	must.Equal(t, OwnPeriod(spec, needs(50, 72, former)), 150*time.Hour, "kept")
@@ -79,7 +79,7 @@ func TestPruningKeepsWhatWasNeededBefore(t *testing.T) {
 }
 
 // The application is the one that deletes them, and no run of the operator can keep them from it.
-func TestAnApplicationMayNotDeleteSoonerWhatIsStillNeeded(t *testing.T) {
+func TestPreviousRetention_LimitsApplicationPeriod(t *testing.T) {
 	for name, test := range map[string]struct {
 		application string
 		before      time.Duration // how long proofs stayed before the change
@@ -105,7 +105,7 @@ func TestAnApplicationMayNotDeleteSoonerWhatIsStillNeeded(t *testing.T) {
 	must.Equal(t, former.Kept.Duration, 168*time.Hour, "kept before the first of two changes")
 }
 
-func TestAFormerNeedEndsAlsoWhereNobodyLooksAfterTheResource(t *testing.T) {
+func TestPreviousRetention_ExpiresWithoutReconcile(t *testing.T) {
 	inbox := v1alpha1.MessagingInbox{}
 	for _, test := range []struct {
 		now  time.Time

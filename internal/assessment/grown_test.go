@@ -12,7 +12,7 @@ import (
 	"github.com/messaginginbox/operator/test/must"
 )
 
-func TestAWindowThatGrewBeyondWhatWasPrunedIsNotSafe(t *testing.T) {
+func TestWatchGrowth_ReportsPrunedRecords(t *testing.T) {
 	now := time.Date(2026, 12, 9, 12, 0, 0, 0, time.UTC)
 	spec := &v1alpha1.MessagingInboxSpec{Transports: []v1alpha1.Transport{{Name: "orders", Type: v1alpha1.TransportAMQP, Inbox: true}}}
 	pruned := func(age time.Duration) *v1alpha1.PruningStatus {
@@ -52,7 +52,7 @@ func TestAWindowThatGrewBeyondWhatWasPrunedIsNotSafe(t *testing.T) {
 	}
 }
 
-func TestWhatOthersPrunedCountsOnlyWhereItIsNeeded(t *testing.T) {
+func TestPrunedByOthers_CountsOnlyRequiredRecords(t *testing.T) {
 	now := time.Date(2026, 12, 9, 12, 0, 0, 0, time.UTC)
 	window := 300 * time.Hour
 	at := func(age time.Duration) *metav1.Time { return &metav1.Time{Time: now.Add(-age * time.Hour)} }
@@ -80,7 +80,7 @@ func TestWhatOthersPrunedCountsOnlyWhereItIsNeeded(t *testing.T) {
 	}
 }
 
-func TestWhatRunsHavePrunedUntilOnlyGrows(t *testing.T) {
+func TestPrunedBefore_OnlyAdvances(t *testing.T) {
 	early, late := metav1.Unix(1000, 0), metav1.Unix(2000, 0)
 	for name, test := range map[string]struct {
 		before *metav1.Time
@@ -101,7 +101,7 @@ func TestWhatRunsHavePrunedUntilOnlyGrows(t *testing.T) {
 }
 
 // Symfony deletes records by itself, also where no run of the operator ever finds one that is expired.
-func TestWhatTheApplicationHasPurgedCountsAsPruned(t *testing.T) {
+func TestPurgedBefore_CountsApplicationPurge(t *testing.T) {
 	now := time.Date(2026, 12, 9, 12, 0, 0, 0, time.UTC)
 	ago := func(hours time.Duration) *metav1.Time { return &metav1.Time{Time: now.Add(-hours * time.Hour)} }
 	for name, test := range map[string]struct {
@@ -124,7 +124,7 @@ func TestWhatTheApplicationHasPurgedCountsAsPruned(t *testing.T) {
 }
 
 // The field has one id. Who writes the next one there has not taken back the last.
-func TestALossAndAGrownWindowAreAcknowledgedOneAfterTheOther(t *testing.T) {
+func TestLoss_IsAcknowledgedSeparatelyFromGrowth(t *testing.T) {
 	now := start.Add(time.Hour)
 	window := 300 * time.Hour
 	spec := declared(t, "retention: {period: 400h, applicationPeriod: 400h}\n  transports: [{name: orders, type: amqp}]")

@@ -19,7 +19,7 @@ var someLoss = tablestats.Loss{
 const lossSpec = "retention: {period: 336h}\n  transports: [{name: orders, type: amqp, outbox: outbox, failureTransport: failed}, {name: failed, type: doctrine, scan: false, inbox: false, failureTransport: parked, redelivery: {maxAge: 24h}}, " +
 	"{name: parked, type: doctrine, scan: false, inbox: false, redelivery: {maxAge: 24h}}, {name: outbox, type: doctrine, scan: false, inbox: false, failureTransport: outbox_failed}, {name: outbox_failed, type: doctrine, scan: false, inbox: false, redelivery: {maxAge: 24h}}]"
 
-func TestLostProofsAreToldWithWhatToDo(t *testing.T) {
+func TestLoss_MessageGivesNextStep(t *testing.T) {
 	spec := declared(t, lossSpec)
 	window := 100 * time.Hour
 	safe := isTrue(v1alpha1.ConditionRetentionSafe, v1alpha1.ReasonCoversWindow, "It covers.")
@@ -58,7 +58,7 @@ func TestLostProofsAreToldWithWhatToDo(t *testing.T) {
 	}
 }
 
-func TestTheStatusOfALoss(t *testing.T) {
+func TestLoss_Status(t *testing.T) {
 	spec := declared(t, lossSpec)
 	window := 100*time.Hour + 500*time.Millisecond
 	lost := LostProofs(spec, &someLoss, &window)
@@ -74,7 +74,7 @@ func TestTheStatusOfALoss(t *testing.T) {
 	}
 }
 
-func TestATableThatVanishedIsWithheld(t *testing.T) {
+func TestTableVanished_BlocksCreation(t *testing.T) {
 	spec := declared(t, lossSpec)
 	window, history := 100*time.Hour, &tablestats.History{Lost: &someLoss}
 	said := TableVanished(spec, history, &window, start)
@@ -86,7 +86,7 @@ func TestATableThatVanishedIsWithheld(t *testing.T) {
 	mustBe(t, SchemaReady(spec, facts), metav1.ConditionFalse, v1alpha1.ReasonTableVanished)
 }
 
-func TestForHowLongNoProofMayGo(t *testing.T) {
+func TestProtectedAge(t *testing.T) {
 	for name, test := range map[string]struct {
 		spec string
 		want time.Duration

@@ -23,7 +23,7 @@ func seen(transport string, observation probe.Observation) probe.Result {
 	return probe.Result{Transport: transport, Seen: &observation, At: noon}
 }
 
-func TestTheLargerOfDeclaredAndObservedCounts(t *testing.T) {
+func TestObservation_UsesLargerValue(t *testing.T) {
 	for name, test := range map[string]struct {
 		transport string
 		settings  probe.Settings
@@ -67,7 +67,7 @@ func TestTheLargerOfDeclaredAndObservedCounts(t *testing.T) {
 }
 
 // Nobody who writes the manifest by hand sees a policy of RabbitMQ.
-func TestDeadLettersHaveNoWindowUntilSomebodySaysHowLateTheyArePutBack(t *testing.T) {
+func TestObservation_DeadLettersRequireReplayWindow(t *testing.T) {
 	keeps := []probe.Result{seen("a", probe.Observation{Settings: probe.Settings{KeepsHandled: true}})}
 	down := []probe.Result{{Transport: "a", Failure: &probe.Failure{}, At: noon}}
 	judge := func(options string, results []probe.Result, earlier []v1alpha1.TransportStatus) (metav1.Condition, []v1alpha1.TransportStatus) {
@@ -90,7 +90,7 @@ func TestDeadLettersHaveNoWindowUntilSomebodySaysHowLateTheyArePutBack(t *testin
 }
 
 // The operator reads the DSN, also where no firewall lets it through to the broker.
-func TestTheDSNCountsAlthoughTheBrokerWasNeverReached(t *testing.T) {
+func TestObservation_UsesDSNOfUnreachableBroker(t *testing.T) {
 	for name, test := range map[string]struct {
 		transport string
 		dsn       probe.Declared
@@ -117,7 +117,7 @@ func TestTheDSNCountsAlthoughTheBrokerWasNeverReached(t *testing.T) {
 	}
 }
 
-func TestWhatWasSeenCountsWhileTheBrokerIsOutOfReach(t *testing.T) {
+func TestObservation_PersistsWhileBrokerIsUnreachable(t *testing.T) {
 	spec := declared(t, "transports: [{name: a, type: sqs, redelivery: {visibilityTimeout: 30s}, observe: {urlSecretRef: {name: sqs}}}]")
 	earlier := []v1alpha1.TransportStatus{{Name: "a", Observed: &v1alpha1.ObservedSettings{VisibilityTimeout: &metav1.Duration{Duration: time.Hour}}}}
 	down := probe.Result{Transport: "a", Failure: &probe.Failure{Reason: probe.ReasonUnreachable, Message: "down"}, At: noon}
@@ -130,7 +130,7 @@ func TestWhatWasSeenCountsWhileTheBrokerIsOutOfReach(t *testing.T) {
 	}
 }
 
-func TestAMessageThatWaitsForLongerThanTheDowntimeRaisesTheWindow(t *testing.T) {
+func TestObservation_BacklogRaisesWindow(t *testing.T) {
 	const day = 24 * time.Hour
 	for name, test := range map[string]struct {
 		transport string
@@ -178,7 +178,7 @@ func TestAMessageThatWaitsForLongerThanTheDowntimeRaisesTheWindow(t *testing.T) 
 }
 
 // Whoever only reads the resource comes to the windows that the operator wrote there.
-func TestWhatTheStatusHoldsGivesTheOperatorsWindows(t *testing.T) {
+func TestObservation_StatusReproducesWindows(t *testing.T) {
 	spec := declared(t, "transports: [{name: a, type: sqs, observe: {urlSecretRef: {name: s, key: k}}}, {name: b, type: sqs}]")
 	observations := Observe([]probe.Result{seen("a", probe.Observation{Settings: probe.Settings{VisibilityTimeout: of(90 * time.Second)}, Oldest: of(noon.Add(-30 * time.Hour))})}, nil, noon)
 	requirement, _ := ObservedRequirement(spec, observations)
@@ -198,7 +198,7 @@ func TestWhatTheStatusHoldsGivesTheOperatorsWindows(t *testing.T) {
 	}
 }
 
-func TestAMessageOlderThanItsMaxAgeMakesTheRetentionUnsafe(t *testing.T) {
+func TestMaxAge_ExceededMakesRetentionUnsafe(t *testing.T) {
 	const transports = `retention: {period: 1000h, applicationPeriod: 1000h}
   transports:
   - {name: a, type: amqp, failureTransport: failed}
@@ -223,7 +223,7 @@ func TestAMessageOlderThanItsMaxAgeMakesTheRetentionUnsafe(t *testing.T) {
 }
 
 // Only a look that tells how old the messages are ends what an earlier one found.
-func TestAContradictionStandsUntilALookRefutesIt(t *testing.T) {
+func TestObservation_ContradictionPersistsUntilRefuted(t *testing.T) {
 	spec := declared(t, `retention: {period: 1000h, applicationPeriod: 1000h}
   transports:
   - {name: a, type: sqs, failureTransport: failed}
@@ -255,7 +255,7 @@ func TestAContradictionStandsUntilALookRefutesIt(t *testing.T) {
 }
 
 // What a broker's setting has raised is no wait.
-func TestAWindowRaisedByASettingStaysThatWithoutALook(t *testing.T) {
+func TestObservation_RaisedWindowPersistsWithoutProbe(t *testing.T) {
 	spec := declared(t, "transports: [{name: a, type: sqs, redelivery: {window: 1h}, observe: {urlSecretRef: {name: s}}}]")
 	observations := Observe([]probe.Result{seen("a", probe.Observation{Settings: probe.Settings{VisibilityTimeout: of(3*time.Hour + time.Second)}})}, nil, noon)
 	first, why := ObservedRequirement(spec, observations)
@@ -291,7 +291,7 @@ func TestTransportsObserved(t *testing.T) {
 	}
 }
 
-func TestTheStatusOfAMessageThatWaitsChangesInSteps(t *testing.T) {
+func TestObservation_RoundsMessageAge(t *testing.T) {
 	for age, want := range map[time.Duration]time.Duration{
 		-time.Minute: 0, 59 * time.Second: 0, 61 * time.Second: time.Minute, 95 * time.Minute: 90 * time.Minute, 49*time.Hour + 59*time.Minute: 49 * time.Hour,
 	} {

@@ -46,7 +46,7 @@ func inState(phase corev1.PodPhase, state corev1.ContainerState) corev1.PodStatu
 	return corev1.PodStatus{Phase: phase, ContainerStatuses: []corev1.ContainerStatus{proxy, {Name: JobContainer, State: state}}}
 }
 
-func TestWhyAPodHasNotStarted(t *testing.T) {
+func TestPodStart_ExplainsDelay(t *testing.T) {
 	yes := true
 	suspended := startingJob(batchv1.JobStatus{})
 	suspended.Spec.Suspend = &yes
@@ -113,7 +113,7 @@ func TestWhyAPodHasNotStarted(t *testing.T) {
 	}
 }
 
-func TestAKubeletsWordsAreShort(t *testing.T) {
+func TestPodStart_TruncatesKubeletMessage(t *testing.T) {
 	long := podWith(waiting("ErrImagePull", strings.Repeat("ü", 100_000)))
 	if why, _ := NotStarted(StartFacts{Job: startingJob(batchv1.JobStatus{}), Pods: []corev1.Pod{long}}, madeAt.Add(time.Hour)); len(why) > 1024 || !strings.Contains(why, "üüü...") {
 		t.Errorf("%d bytes: %.400s", len(why), why)
@@ -123,7 +123,7 @@ func TestAKubeletsWordsAreShort(t *testing.T) {
 	}
 }
 
-func TestTheNewestEventSaysWhyAJobHasNoPod(t *testing.T) {
+func TestPodStart_UsesNewestEvent(t *testing.T) {
 	event := func(uid types.UID, reason, message string, seen time.Duration) corev1.Event {
 		return corev1.Event{InvolvedObject: corev1.ObjectReference{UID: uid}, Reason: reason, Message: message,
 			Type: corev1.EventTypeWarning, LastTimestamp: metav1.NewTime(madeAt.Add(seen))}
@@ -152,14 +152,14 @@ func TestTheNewestEventSaysWhyAJobHasNoPod(t *testing.T) {
 	must.Equal(t, PodRefusal(long, []corev1.Event{event("job", "FailedCreate", `pods "`+strings.Repeat("a", 58)+`x7k2p" no`, 0)}), `pods "`+strings.Repeat("a", 58)+`..." no`, "a long name is not recognised")
 }
 
-func TestARunWhosePodDoesNotStartMakesPruningUnhealthy(t *testing.T) {
+func TestPodStart_FailureMakesPruningUnhealthy(t *testing.T) {
 	spec := declared(t, "transports: [{name: orders, type: amqp}]")
 	facts := PruningFacts{NotStarted: "no node", LastRun: &v1alpha1.PruningRun{Result: v1alpha1.RunDone}, Overdue: "late"}
 	mustBe(t, PruningHealthy(spec, facts), metav1.ConditionFalse, v1alpha1.ReasonPodNotStarted, "no node")
 }
 
 // The status would change with each try.
-func TestWhatTheAPIServerSaysOfAJobIsTheSameAtEachTry(t *testing.T) {
+func TestPodStart_APIServerMessageIsStable(t *testing.T) {
 	for says, tries := range map[string][]string{
 		`forbidden: exceeded quota: jobs, requested: count/jobs.batch=1, limited: count/jobs.batch=5`: {
 			`forbidden: exceeded quota: jobs, requested: count/jobs.batch=1, used: count/jobs.batch=5, limited: count/jobs.batch=5`,

@@ -54,7 +54,7 @@ func TestTransactionShared(t *testing.T) {
 	}
 }
 
-func TestTheReasonsOfTransactionSharedAreThoseOfTheAPI(t *testing.T) {
+func TestTransactionShared_ReasonsMatchAPI(t *testing.T) {
 	for ours, theirs := range map[string]string{
 		samedatabase.ReasonShared: v1alpha1.ReasonSharedTransaction, samedatabase.ReasonReplica: v1alpha1.ReasonReplica, samedatabase.ReasonReadOnly: v1alpha1.ReasonReadOnly,
 		samedatabase.ReasonOtherServer: v1alpha1.ReasonOtherServer, samedatabase.ReasonOtherDatabase: v1alpha1.ReasonOtherDatabase,
@@ -95,7 +95,7 @@ func TestBusinessKeysEnforced(t *testing.T) {
 	}
 }
 
-func TestFullCoverageCountsOnDemand(t *testing.T) {
+func TestCoverage_CanBeRequired(t *testing.T) {
 	const transports = "transports: [{name: covered, type: amqp}, {name: a, type: amqp, batchHandlers: true}]"
 	mustBe(t, coverageOf(declared(t, transports), nil), metav1.ConditionFalse, v1alpha1.ReasonNotAllCovered, "a: ")
 	mustBe(t, coverageOf(declared(t, "requireFullCoverage: true\n  "+transports), nil), metav1.ConditionFalse, v1alpha1.ReasonFullCoverageRequired, "a: ", "requireFullCoverage")

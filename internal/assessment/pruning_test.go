@@ -12,7 +12,7 @@ func kept(transport string, records int64, atLeast bool) v1alpha1.PruningRun {
 	return v1alpha1.PruningRun{Result: v1alpha1.RunDone, RowsDeleted: 5, Uncovered: []v1alpha1.UncoveredRecords{{Transport: transport, Records: records, AtLeast: atLeast}}}
 }
 
-func TestPruningHealthyTellsOfTheLastRun(t *testing.T) {
+func TestPruningHealthy_ReportsLastRun(t *testing.T) {
 	spec := declared(t, "transports: [{name: orders, type: amqp}, {name: bulk, type: amqp, batchHandlers: true}, {name: mail, type: amqp, inbox: false}]")
 	for name, test := range map[string]struct {
 		run    v1alpha1.PruningRun
@@ -41,7 +41,7 @@ func TestPruningHealthyTellsOfTheLastRun(t *testing.T) {
 	}
 }
 
-func TestADryRunSaysNothingOnceRunsDelete(t *testing.T) {
+func TestPruningHealthy_IgnoresStaleDryRun(t *testing.T) {
 	spec := declared(t, "transports: [{name: orders, type: amqp}]")
 	run := v1alpha1.PruningRun{Job: "a", Result: v1alpha1.RunDone, RowsDeleted: 5, DryRun: true}
 	mustBe(t, PruningHealthy(spec, PruningFacts{LastRun: &run}), metav1.ConditionUnknown, v1alpha1.ReasonAwaitingRun,

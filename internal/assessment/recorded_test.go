@@ -21,7 +21,7 @@ func coverageOf(spec *v1alpha1.MessagingInboxSpec, uncovered []v1alpha1.Uncovere
 }
 
 // The resource may say that there is an inbox, and messenger.yaml that there is none.
-func TestATransportIsCoveredOnceARecordOfItWasFound(t *testing.T) {
+func TestCoverage_RequiresRecord(t *testing.T) {
 	const (
 		two       = "transports: [{name: orders, type: amqp}, {name: mail, type: amqp}]"
 		auxiliary = "transports: [{name: orders, type: amqp, outbox: relayed, failureTransport: failed}, {name: relayed, type: doctrine}, {name: failed, type: doctrine, redelivery: {maxAge: 1h}}, {name: here, type: sync, redelivery: {sync: {retry: true}}}]"
@@ -64,7 +64,7 @@ func TestATransportIsCoveredOnceARecordOfItWasFound(t *testing.T) {
 }
 
 // A status that is written with every message would keep the API server busy.
-func TestLastRecordsAreWrittenOnceAnHour(t *testing.T) {
+func TestLastRecords_UpdateHourly(t *testing.T) {
 	spec := declared(t, "transports: [{name: orders, type: amqp}, {name: mail, type: amqp}, {name: reports, type: amqp}]")
 	statuses := []v1alpha1.TransportStatus{{Name: "orders"}, {Name: "mail"}, {Name: "reports"}}
 	at := func(minutes time.Duration) time.Time { return noon.Add(minutes * time.Minute) }
@@ -79,7 +79,7 @@ func TestLastRecordsAreWrittenOnceAnHour(t *testing.T) {
 }
 
 // RabbitMQ tells the age of a message from its first publish. What its workers do shows in the table.
-func TestWorkersOfRabbitMQThatStandStillRaiseTheWindow(t *testing.T) {
+func TestObservation_StalledRabbitMQWorkersRaiseWindow(t *testing.T) {
 	const day = 24 * time.Hour
 	spec := declared(t, "transports: [{name: a, type: amqp, observe: {urlSecretRef: {name: s, key: k}}}]")
 	var statuses []v1alpha1.TransportStatus

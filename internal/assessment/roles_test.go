@@ -6,7 +6,7 @@ import (
 	"github.com/messaginginbox/operator/test/must"
 )
 
-func TestRolesOfTransportsThatAreNotCovered(t *testing.T) {
+func TestRoles_UncoveredTransports(t *testing.T) {
 	for name, test := range map[string]struct {
 		transports string
 		of         string

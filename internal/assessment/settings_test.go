@@ -14,7 +14,7 @@ import (
 	"github.com/messaginginbox/operator/test/must"
 )
 
-func TestEachSettingHasItsFieldsInTheAPI(t *testing.T) {
+func TestSettings_HaveAPIFields(t *testing.T) {
 	for _, transportType := range redelivery.Types() {
 		for _, setting := range transportType.Settings() {
 			if !slices.ContainsFunc(apiSettings, func(known apiSetting) bool { return known.Definition == setting }) {

@@ -30,7 +30,7 @@ func ofTable(t *testing.T, name, spec string, required time.Duration, edit func(
 	return inbox
 }
 
-func TestResourcesOfOneTable(t *testing.T) {
+func TestSharedTable_DetectsConflicts(t *testing.T) {
 	const both = "transports: [{name: orders, type: amqp}, {name: mail, type: amqp}]\n  retention: {period: 168h, applicationPeriod: Never}"
 	elsewhere := func(inbox *v1alpha1.MessagingInbox) { inbox.Namespace = "secret" }
 	for name, test := range map[string]struct {
@@ -80,7 +80,7 @@ func TestResourcesOfOneTable(t *testing.T) {
 }
 
 // pg_upgrade keeps the oids and changes the system identifier. A resource whose connection is broken still tells the old one.
-func TestAnUpgradedServerIsNotAnotherOneWhileAResourceCannotSeeIt(t *testing.T) {
+func TestSharedTable_SurvivesUnobservedUpgrade(t *testing.T) {
 	const spec = "transports: [{name: orders, type: amqp}]\n  retention: {period: 200h, applicationPeriod: Never}"
 	const refused = "MessagingInbox other names the same table and transports and needs the records for 300h, but spec.retention.period is 200h here. " +
 		"Set it to 300h or more. If both mean the same queue, declare it in one resource only, with the longer settings. " +
@@ -109,7 +109,7 @@ func TestAnUpgradedServerIsNotAnotherOneWhileAResourceCannotSeeIt(t *testing.T) 
 	}
 }
 
-func TestWhoIsKeptFromHarmIsToldOfIt(t *testing.T) {
+func TestSharedTable_NotifiesProtectedResource(t *testing.T) {
 	const spec = "transports: [{name: orders, type: amqp}]\n  retention: {period: 200h, applicationPeriod: Never}"
 	for name, test := range map[string]struct {
 		edit func(*v1alpha1.MessagingInbox)
@@ -139,7 +139,7 @@ func TestWhoIsKeptFromHarmIsToldOfIt(t *testing.T) {
 }
 
 // The other resource may belong to a shard without a manager: its status then stays as it was.
-func TestASpecThatNobodyLookedAtYetIsHeeded(t *testing.T) {
+func TestSharedTable_HonorsUnreconciledSpec(t *testing.T) {
 	inbox := ofTable(t, "inbox", "transports: [{name: orders, type: amqp}]\n  retention: {period: 100h}", 50*time.Hour, nil)
 	for window, refused := range map[string]string{"200h": "needs the records for 220h", "20h": ""} {
 		other := ofTable(t, "other", "transports: [{name: orders, type: amqp, redelivery: {window: "+window+"}}]", 50*time.Hour, nil)

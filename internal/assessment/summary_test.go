@@ -23,7 +23,7 @@ func allGood() []metav1.Condition {
 	}
 }
 
-func TestReadySumsUp(t *testing.T) {
+func TestReady_SummarizesConditions(t *testing.T) {
 	transient := &database.Failure{Class: database.Transient, Reason: v1alpha1.ReasonUnreachable}
 	waiting := &database.Failure{Class: database.WaitingOnUser, Reason: v1alpha1.ReasonSecretNotFound}
 	terminal := &database.Failure{Class: database.Terminal, Reason: v1alpha1.ReasonUnsupportedServer}
@@ -72,7 +72,7 @@ func TestReadySumsUp(t *testing.T) {
 }
 
 // Whoever reads "kubectl get inbox -o wide" learns what is wrong, and where the rest stands.
-func TestReadyNamesTheConditionThatFailsInOneSentence(t *testing.T) {
+func TestReady_NamesFailingCondition(t *testing.T) {
 	conditions := allGood()
 	meta.SetStatusCondition(&conditions, isFalse(v1alpha1.ConditionRetentionSafe, v1alpha1.ReasonTooShort, "The period is 1.5 days. Set it to 48h. Or to more."))
 	for _, summary := range Summarize(conditions) {
@@ -80,12 +80,12 @@ func TestReadyNamesTheConditionThatFailsInOneSentence(t *testing.T) {
 	}
 }
 
-func TestReadyDoesNotEndAtTheDotsOfAStatement(t *testing.T) {
+func TestReady_DoesNotTruncateAtEllipsis(t *testing.T) {
 	refused := isFalse(v1alpha1.ConditionDatabaseReachable, v1alpha1.ReasonAuthenticationFailed, "Run ALTER ROLE ... LOGIN (SQLSTATE 28000). It last answered at noon.")
 	must.Equal(t, Summarize([]metav1.Condition{refused})[0].Message, "DatabaseReachable is False (AuthenticationFailed). Run ALTER ROLE ... LOGIN (SQLSTATE 28000).", "Ready")
 }
 
-func TestReadyWarnsOfWhatTheInboxDoesNotProtect(t *testing.T) {
+func TestReady_WarnsOfUnprotectedTransports(t *testing.T) {
 	conditions := allGood()
 	meta.SetStatusCondition(&conditions, isFalse(v1alpha1.ConditionCoverageComplete, v1alpha1.ReasonNotAllCovered, "Not protected by the inbox: reports."))
 	if ready := Summarize(conditions)[0]; !strings.Contains(ready.Message, "Not protected by the inbox: reports.") {
@@ -93,7 +93,7 @@ func TestReadyWarnsOfWhatTheInboxDoesNotProtect(t *testing.T) {
 	}
 }
 
-func TestEveryGateForbidsPruningByItself(t *testing.T) {
+func TestGates_EachBlocksPruning(t *testing.T) {
 	const generation = 7
 	open := allGood()
 	for i := range open {
@@ -122,7 +122,7 @@ func TestEveryGateForbidsPruningByItself(t *testing.T) {
 	}
 }
 
-func TestConcernsAreWhatAPersonHasToDo(t *testing.T) {
+func TestConcerns_ListsActionableConditions(t *testing.T) {
 	conditions := append(allGood(),
 		isUnknown(v1alpha1.ConditionTransportsObserved, v1alpha1.ReasonNotDeclared, "later."),
 		isUnknown(v1alpha1.ConditionContractProven, v1alpha1.ReasonNotDeclared, "no schedule."),
@@ -147,7 +147,7 @@ func TestConcernsAreWhatAPersonHasToDo(t *testing.T) {
 }
 
 // A check says Ready of a table that does not exist yet, because the operator makes it.
-func TestReadySaysThatTheOperatorMakesTheTableFirst(t *testing.T) {
+func TestReady_MentionsPendingPlan(t *testing.T) {
 	conditions := allGood()
 	meta.SetStatusCondition(&conditions, isUnknown(v1alpha1.ConditionSchemaReady, v1alpha1.ReasonPlanPending, "The table does not exist."))
 	mustBe(t, Summarize(conditions)[0], metav1.ConditionTrue, v1alpha1.ReasonAllChecksPassed, "covers. The operator will first create or alter the table; see SchemaReady for the plan.")

@@ -14,7 +14,7 @@ import (
 	"github.com/messaginginbox/operator/test/must"
 )
 
-func TestRecordsThatVanishMakeTheRetentionUnsafe(t *testing.T) {
+func TestWatchRetention_ReportsForeignPurge(t *testing.T) {
 	spec := declared(t, "retention: {period: 336h, applicationPeriod: Never}\n  transports: [{name: orders, type: amqp}]")
 	verdict := RetentionSafe(spec, Requirement(spec))
 	if watched := WatchRetention(verdict, spec, &tablestats.History{ForeignDeletes: 12_345}, nil, start); !reflect.DeepEqual(watched, verdict) {
@@ -27,7 +27,7 @@ func TestRecordsThatVanishMakeTheRetentionUnsafe(t *testing.T) {
 	must.Equal(t, WatchRetention(RetentionSafe(short, Requirement(short)), short, history, nil, start).Reason, v1alpha1.ReasonTooShort, "the first cause")
 }
 
-func TestATableThatOutgrowsItsLimitIsAWarning(t *testing.T) {
+func TestTableGrowth_IsWarning(t *testing.T) {
 	const healthy = "Job a: 5 expired records deleted."
 	projected := int64(21 << 30)
 	for name, test := range map[string]struct {
@@ -60,7 +60,7 @@ func TestATableThatOutgrowsItsLimitIsAWarning(t *testing.T) {
 }
 
 // What is read back must be what was saved, or a restart would find records vanished.
-func TestTheHistorySurvivesTheStatus(t *testing.T) {
+func TestHistory_RoundTripsThroughStatus(t *testing.T) {
 	instant := time.Date(2026, 5, 4, 12, 0, 0, 123_456_000, time.UTC)
 	whole, growth := instant.Truncate(time.Second), int64(250)
 	history := &tablestats.History{

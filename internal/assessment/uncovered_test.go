@@ -14,7 +14,7 @@ import (
 	"github.com/messaginginbox/operator/test/must"
 )
 
-func TestWhichTransportsOfATableHaveNoWindow(t *testing.T) {
+func TestCoverage_FindsTransportsWithoutWindow(t *testing.T) {
 	const retention = 168 * time.Hour
 	now := time.Date(2026, 3, 2, 12, 0, 0, 0, time.UTC)
 	ago := func(d time.Duration) []v1alpha1.UncoveredTransport {
@@ -51,7 +51,7 @@ func TestWhichTransportsOfATableHaveNoWindow(t *testing.T) {
 	}
 }
 
-func TestCoverageNamesTheTransportsThatWereForgotten(t *testing.T) {
+func TestCoverage_NamesUndeclaredTransports(t *testing.T) {
 	const transports = "transports: [{name: orders, type: amqp}, {name: failed, type: doctrine, inbox: false}"
 	forgotten := []v1alpha1.UncoveredTransport{{Name: "audit\n"}, {Name: "failed"}, {Name: "orders"}}
 	mustBe(t, coverageOf(declared(t, transports+"]"), forgotten), metav1.ConditionFalse, v1alpha1.ReasonUncoveredRecords,

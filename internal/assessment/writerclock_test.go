@@ -13,7 +13,7 @@ import (
 	"github.com/messaginginbox/operator/test/must"
 )
 
-func TestRecordsThatAreDatedOtherwiseMakeTheRetentionUnsafe(t *testing.T) {
+func TestWriterClock_MismatchMakesRetentionUnsafe(t *testing.T) {
 	now := time.Date(2026, 12, 9, 12, 0, 0, 0, time.UTC)
 	spec := declared(t, "retention: {period: 168h}\n  transports: [{name: orders, type: amqp}]")
 	short := declared(t, "retention: {period: 1h}\n  transports: [{name: orders, type: amqp}]")
@@ -67,7 +67,7 @@ func mustKeepFor(t *testing.T, kept *metav1.Duration, want time.Duration) {
 }
 
 // A manager goes on after a restart with what the status says.
-func TestTheStatusKeepsAllThatTheLooksTell(t *testing.T) {
+func TestWriterClock_RoundTripsThroughStatus(t *testing.T) {
 	second := time.Date(2026, 12, 9, 12, 0, 5, 0, time.UTC)
 	for _, state := range []writerclock.State{
 		{Subject: writerclock.Subject{Table: "t", Zone: "UTC"}, Verdict: writerclock.Unverified},
