@@ -23,7 +23,7 @@ func TestRetentionSafe_CoversFailureChains(t *testing.T) {
 		status metav1.ConditionStatus
 		says   string
 	}{
-		// The window is 2225951.6 s (TestEveryLinkOfTheChainsCounts works it out), 680h9m6.76s with 10 %.
+		// The window is 2225951.6 s (TestWindow_CountsEveryFailureTransport works it out), 680h9m6.76s with 10 %.
 		"covered": {"- {name: parked, type: doctrine, scan: false, inbox: false, redelivery: {maxAge: 300h}}\n  retention: {period: 681h, applicationPeriod: 681h}", metav1.ConditionTrue,
 			"spec.retention.period is 681h and covers the 681h that a message of transport orders needs (618h20m and a margin of 10 %, rounded up). The maxAge of outbox_failed, failed, parked is declared but not verified by a scan."},
 		"too short for the last link": {"- {name: parked, type: doctrine, scan: false, inbox: false, redelivery: {maxAge: 300h}}\n  retention: {period: 336h, applicationPeriod: 681h}", metav1.ConditionFalse,

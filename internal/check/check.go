@@ -43,9 +43,9 @@ func (r Result) Ready() bool {
 // only the lease id.
 func Manifests(ctx context.Context, inboxes []*v1alpha1.MessagingInbox, env jobconfig.Env) []Result {
 	results := make([]Result, 0, len(inboxes))
-	all := ofOneCluster(inboxes)
+	all := asClusterResources(inboxes)
 	for i := range all {
-		sharing := ofItsTable(&all[i], all, env != nil)
+		sharing := sharingTable(&all[i], all, env != nil)
 		results = append(results, checker{env: env, scan: true}.evaluate(ctx, all[i].DeepCopy(), sharing))
 	}
 	return results

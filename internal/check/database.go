@@ -17,7 +17,7 @@ import (
 	"github.com/messaginginbox/operator/internal/writerclock"
 )
 
-// inspected is what was learned of a database.
+// inspected is the result of a database inspection.
 type inspected struct {
 	facts assessment.DatabaseFacts
 	keys  assessment.BusinessKeyFacts
@@ -28,14 +28,15 @@ type inspected struct {
 	ahead   time.Duration
 	// leases are the retention leases in the table.
 	leases lease.Set
-	// coverage is what the table has of the declared transports, and of others.
+	// coverage describes the records of declared and undeclared transports.
 	coverage assessment.CoverageFacts
-	// unread says what of the table could not be read, and why; whyUnread is the reason of the first.
+	// unread lists the failed queries; whyUnread is the reason for the first failure.
 	unread    []string
 	whyUnread string
 }
 
-// inspectDatabase also tells what is wrong with the URL, as the operator would of a Secret.
+// inspectDatabase inspects the database. It reports an invalid URL as the controller would for a
+// Secret.
 func inspectDatabase(ctx context.Context, inbox *v1alpha1.MessagingInbox, others []*v1alpha1.MessagingInboxSpec, env jobconfig.Env) (seen inspected) {
 	spec, facts := &inbox.Spec, &seen.facts
 	facts.Inspected = true
@@ -62,8 +63,8 @@ func inspectDatabase(ctx context.Context, inbox *v1alpha1.MessagingInbox, others
 	return seen
 }
 
-// readRecords looks at the records of the table. What cannot be read, because another session has locked the table for
-// example, says nothing about the schema, and keeps no other look from being taken.
+// readRecords queries the records. A failed query, for example on a locked table, affects neither
+// the schema verdict nor the other queries.
 func (seen *inspected) readRecords(ctx context.Context, on database.Beginner, inbox *v1alpha1.MessagingInbox, others []*v1alpha1.MessagingInboxSpec) {
 	spec, schema := &inbox.Spec, seen.facts.Schema
 	var failure *database.Failure
@@ -89,7 +90,7 @@ func (seen *inspected) readRecords(ctx context.Context, on database.Beginner, in
 	}
 }
 
-// miss notes what could not be read.
+// miss records a failed query.
 func (seen *inspected) miss(what string, failure *database.Failure) {
 	seen.whyUnread = cmp.Or(seen.whyUnread, failure.Reason)
 	seen.unread = append(seen.unread, fmt.Sprintf("It is not known %s: %s", what, failure.Message))

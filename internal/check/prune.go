@@ -28,7 +28,7 @@ type Pruning struct {
 
 // PlanPruning evaluates a manifest like Manifests, but leaves the scan of the queues to the run.
 func PlanPruning(ctx context.Context, inbox *v1alpha1.MessagingInbox, env jobconfig.Env) Pruning {
-	all := ofOneCluster([]*v1alpha1.MessagingInbox{inbox})
+	all := asClusterResources([]*v1alpha1.MessagingInbox{inbox})
 	inbox = checker{env: env}.evaluate(ctx, all[0].DeepCopy(), all).Inbox
 	plan := Pruning{Refusal: refusal(inbox)}
 	if plan.Refusal == nil || assessment.MayRenew(&inbox.Spec, inbox.Status.Conditions) {

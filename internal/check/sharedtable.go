@@ -10,8 +10,8 @@ import (
 	"github.com/messaginginbox/operator/internal/assessment"
 )
 
-// ofOneCluster are copies of the manifests with what the operator would know of their windows, so that it can compare them.
-func ofOneCluster(inboxes []*v1alpha1.MessagingInbox) []v1alpha1.MessagingInbox {
+// asClusterResources returns copies of the manifests with their windows computed for comparison.
+func asClusterResources(inboxes []*v1alpha1.MessagingInbox) []v1alpha1.MessagingInbox {
 	all := make([]v1alpha1.MessagingInbox, 0, len(inboxes))
 	for i, inbox := range inboxes {
 		resource := *inbox.DeepCopy()
@@ -20,7 +20,7 @@ func ofOneCluster(inboxes []*v1alpha1.MessagingInbox) []v1alpha1.MessagingInbox 
 			resource.UID = types.UID(strconv.Itoa(i))
 		}
 		resource.Status = v1alpha1.MessagingInboxStatus{
-			Schema:    &v1alpha1.SchemaStatus{TableID: "one table"}, // of those that ofItsTable returns together
+			Schema:    &v1alpha1.SchemaStatus{TableID: "one table"}, // of those that sharingTable returns together
 			Retention: assessment.RetentionStatus(&inbox.Spec, assessment.Requirement(&inbox.Spec)),
 		}
 		if retention := inbox.Status.Retention; retention != nil {
@@ -31,8 +31,9 @@ func ofOneCluster(inboxes []*v1alpha1.MessagingInbox) []v1alpha1.MessagingInbox 
 	return all
 }
 
-// ofItsTable are the manifests that can mean the table of one of them, that one included.
-func ofItsTable(inbox *v1alpha1.MessagingInbox, all []v1alpha1.MessagingInbox, oneDatabase bool) []v1alpha1.MessagingInbox {
+// sharingTable returns the manifests that may use the same table as the given manifest, including
+// itself.
+func sharingTable(inbox *v1alpha1.MessagingInbox, all []v1alpha1.MessagingInbox, oneDatabase bool) []v1alpha1.MessagingInbox {
 	var same []v1alpha1.MessagingInbox
 	for _, other := range all {
 		if other.UID != inbox.UID && !mayShareTable(inbox, &other, oneDatabase) {
@@ -46,8 +47,9 @@ func ofItsTable(inbox *v1alpha1.MessagingInbox, all []v1alpha1.MessagingInbox, o
 	return same
 }
 
-// mayShareTable compares two manifests. All are checked against the one database that is given; without one, only the same
-// Secret says that two databases are the same. A manifest without a namespace can be for any.
+// mayShareTable reports whether two manifests may use the same table. A given database applies to
+// all manifests; otherwise they must name the same Secret. An empty namespace matches any
+// namespace.
 func mayShareTable(one, other *v1alpha1.MessagingInbox, oneDatabase bool) bool {
 	if one.Spec.Database.Schema != other.Spec.Database.Schema || one.Spec.Table.Name != other.Spec.Table.Name {
 		return false

@@ -24,8 +24,8 @@ import (
 // maxBytes is far above the largest object that the API server stores (1.5 MiB).
 const maxBytes = 8 << 20
 
-// compiled is made once, at the first use: compiling the CRD's rules takes tens of milliseconds,
-// and a manager never needs them.
+// compiled is initialized lazily: compiling the CRD's rules takes tens of milliseconds, and the
+// manager never needs them.
 var compiled = sync.OnceValues(newValidator)
 
 // Read returns the MessagingInboxes of a file, or of standard input for "-", with defaults filled
@@ -128,7 +128,7 @@ func parseDocument(document []byte) (inbox *v1alpha1.MessagingInbox, other strin
 	if err != nil {
 		return nil, "", fmt.Errorf("not valid YAML: %w", err)
 	}
-	if holdsMore(document) {
+	if hasTrailingObject(document) {
 		return nil, "", errors.New("more follows behind the first object, and would not be read: begin each object with a line ---")
 	}
 	object := &unstructured.Unstructured{Object: content}
@@ -139,8 +139,8 @@ func parseDocument(document []byte) (inbox *v1alpha1.MessagingInbox, other strin
 	return inbox, "", err
 }
 
-// refuseHidden refuses a document of another kind that would keep a MessagingInbox from being read: one whose kind is
-// misspelt or missing, and a list that holds one, also in a list.
+// refuseHidden rejects documents that would hide a MessagingInbox: a misspelled or missing kind, or
+// a possibly nested list that contains the resource.
 func refuseHidden(object *unstructured.Unstructured) error {
 	if group, _, _ := strings.Cut(object.GetAPIVersion(), "/"); group == v1alpha1.GroupVersion.Group && object.GetKind() != v1alpha1.Kind+"List" {
 		return fmt.Errorf("the kind is %q, but %s has only %s", object.GetKind(), group, v1alpha1.Kind)
@@ -183,8 +183,9 @@ func admitted(object *unstructured.Unstructured) (*v1alpha1.MessagingInbox, erro
 	return inbox, nil
 }
 
-// holdsMore says that a second object stands behind the first, as in a stream of JSON: it would not be read, though kubectl applies it.
-func holdsMore(document []byte) bool {
+// hasTrailingObject reports whether a second object follows the first, as in a JSON stream. kubectl
+// would apply that object, but the parser would ignore it.
+func hasTrailingObject(document []byte) bool {
 	var first, second yamlv3.Node
 	decoder := yamlv3.NewDecoder(bytes.NewReader(document))
 	return decoder.Decode(&first) == nil && !errors.Is(decoder.Decode(&second), io.EOF)

@@ -51,7 +51,7 @@ func TestTheSmallestManifestGetsEveryDefault(t *testing.T) {
 	}
 }
 
-func TestWhatIsAccepted(t *testing.T) {
+func TestParse_AcceptsValidManifests(t *testing.T) {
 	for name, spec := range map[string]string{
 		"a quote in a table name":              oneTransport + `  table: {name: "in\"box"}`,
 		"an identifier of 63 bytes":            oneTransport + "  table: {name: " + strings.Repeat("a", 63) + "}",
@@ -78,7 +78,7 @@ func TestWhatIsAccepted(t *testing.T) {
 	}
 }
 
-func TestWhatIsRefusedAndWhy(t *testing.T) {
+func TestParse_RejectsInvalidManifests(t *testing.T) {
 	for name, refused := range map[string]struct{ spec, why string }{
 		"no transports":                                     {"  transports: []", "at least 1 items"},
 		"too many transports":                               {manyTransports(321), "must have at most 320 items"},

@@ -33,7 +33,7 @@ func TestBatchFindsTheSizeThatFitsTheDatabase(t *testing.T) {
 	}
 }
 
-func TestBatchForgetsAHiccup(t *testing.T) {
+func TestBatch_RecoversFromLatencySpike(t *testing.T) {
 	b := newBatch(5000)
 	for slice := range 60 {
 		took := time.Duration(b.size) * 100 * time.Microsecond

@@ -127,7 +127,7 @@ func (c *Controller) Succeeded(s Slice) time.Duration {
 	return c.rest(s, time.Duration(c.brief.value()*effort))
 }
 
-// accompanied says whether other sessions are at work.
+// accompanied reports whether other sessions are at work.
 func (c *Controller) accompanied(now time.Time) bool {
 	return !c.company.IsZero() && now.Sub(c.company) < calm
 }

@@ -46,7 +46,7 @@ func newServer() *server {
 	return &server{now: time.Date(2026, 7, 8, 10, 0, 0, 0, time.UTC), roundTrip: 100 * time.Microsecond, perRecord: 500 * time.Nanosecond, slowdown: 1}
 }
 
-func TestARunMakesRoomForOthersAndTakesItBack(t *testing.T) {
+func TestController_YieldsToLoadAndRecovers(t *testing.T) {
 	s, c := newServer(), New(Limits{Records: 5000, Least: 0.05, Most: 0.25})
 	if alone := s.run(c, time.Second); alone.share < 0.9 {
 		t.Errorf("alone the run worked %.2f of the time", alone.share)
@@ -75,7 +75,7 @@ func TestARunMakesRoomForOthersAndTakesItBack(t *testing.T) {
 }
 
 // Slices never take equally long. That alone does not say that the server is busy.
-func TestLuckyAndUnluckySlicesDoNotChangeTheShare(t *testing.T) {
+func TestController_IgnoresOutliers(t *testing.T) {
 	s, c := newServer(), New(Limits{Records: 5000, Least: 0.05, Most: 0.25})
 	s.others = 500
 	random := rand.New(rand.NewPCG(1, 2))
@@ -109,7 +109,7 @@ func TestAnOverloadedServerIsPrunedToo(t *testing.T) {
 	}
 }
 
-func TestASlowNetworkIsNoReasonForSmallSlices(t *testing.T) {
+func TestController_KeepsBatchSizeOnSlowNetwork(t *testing.T) {
 	s, c := newServer(), New(Limits{Records: 5000, Least: 0.05, Most: 0.25})
 	s.roundTrip, s.others = 50*time.Millisecond, 500
 	s.run(c, 5*time.Second)
@@ -155,7 +155,7 @@ func TestWhatIsSeenOfTheServer(t *testing.T) {
 	}
 }
 
-func TestALeastCostIsForgotten(t *testing.T) {
+func TestMinimumCost_Expires(t *testing.T) {
 	var l least
 	at := newServer().now
 	l.add(at, 1)

@@ -6,7 +6,7 @@ import (
 )
 
 // memory is how long the least value counts, at least: a cost that was true for a warm cache
-// must not slow down a run for ever.
+// must not slow down a run forever.
 const memory = 10 * time.Second
 
 // least is the smallest value of the last one to two times memory.

@@ -5,7 +5,7 @@ import "time"
 // AMQP is a queue of RabbitMQ.
 const AMQP Type = "amqp"
 
-// Heartbeat is how often the two ends of a connection to RabbitMQ show that they live; 0 is never.
+// Heartbeat is the heartbeat interval of a RabbitMQ connection; 0 disables heartbeats.
 var Heartbeat = &Definition{
 	Field: "heartbeat", Option: "heartbeat", Unit: time.Second,
 	Default:       0,
@@ -26,10 +26,10 @@ var ConsumerTimeout = &Definition{
 // of one transport.
 var RejectRedelivered = &Switch{Field: "rejectRedeliveredMessages", Default: true}
 
-// What was measured with real workers.
+// These values were measured with real workers.
 const (
-	// consumerTimeoutSlack is how much later than consumer_timeout RabbitMQ enforces
-	// it: it looks once a minute.
+	// consumerTimeoutSlack is how late RabbitMQ may enforce consumer_timeout, which it checks once a
+	// minute.
 	consumerTimeoutSlack = time.Minute
 	// missedHeartbeats is after how many heartbeats a connection surely counts as dead.
 	missedHeartbeats int64 = 3

@@ -57,7 +57,7 @@ func (b backoff) longest(base milliseconds) uint64 {
 	return delay
 }
 
-// waits is for how long the transport keeps a message with this delay.
+// waits returns how long the transport holds a message with this delay.
 func (b backoff) waits(delay uint64) time.Duration {
 	if b.rounding.delay != nil {
 		delay = b.rounding.delay(delay)
@@ -65,7 +65,7 @@ func (b backoff) waits(delay uint64) time.Duration {
 	return duration(delay)
 }
 
-// staysAt says that every retry after one with this delay has the same delay.
+// staysAt reports that every retry after one with this delay has the same delay.
 func (b backoff) staysAt(delay uint64) bool {
 	return b.multiplier == One || delay == 0 || delay == b.limit
 }

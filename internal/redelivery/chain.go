@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// chain is the way of a message that cannot be handled: from failure transport to failure
-// transport, of which only the last one discards it.
+// chain is the sequence of failure transports that a failing message passes through. Only the last
+// transport discards the message.
 type chain struct {
 	links []Transport
 	// broken is the field to correct when the chain does not end, or not in a declared

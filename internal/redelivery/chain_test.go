@@ -6,9 +6,9 @@ import (
 	"time"
 )
 
-// What the formula adds up to, worked out by hand: doctrine R = 3600 + 60 + 2 = 3662 s and
+// What the formula adds up to, worked out manually: doctrine R = 3600 + 60 + 2 = 3662 s and
 // D = 7.7 + 3 * 62 = 193.7 s; amqp without a heartbeat R = 7200 + 1.1 = 7201.1 s and D = 7.7 s.
-func TestEveryLinkOfTheChainsCounts(t *testing.T) {
+func TestWindow_CountsEveryFailureTransport(t *testing.T) {
 	doctrine := func(name, failure string, maxAge time.Duration) Transport {
 		return at(name, Transport{Type: Doctrine, FailureTransport: failure, MaxAge: Declared(maxAge)})
 	}
@@ -90,7 +90,7 @@ func TestEveryLinkOfTheChainsCounts(t *testing.T) {
 	}
 }
 
-func TestChainThatDoesNotEndIsUnbounded(t *testing.T) {
+func TestWindow_EndlessChainIsUnbounded(t *testing.T) {
 	failing := func(name, failure string) Transport {
 		return at(name, Transport{Type: Beanstalkd, MaxAge: Declared(hour), FailureTransport: failure})
 	}
@@ -139,7 +139,7 @@ func TestChainThatDoesNotEndIsUnbounded(t *testing.T) {
 }
 
 // An outbox and a failure transport keep their own settings where these are larger.
-func TestSettingsOfTheHops(t *testing.T) {
+func TestWindow_UsesHopSettings(t *testing.T) {
 	var (
 		slow    = at("slow", Transport{Type: Beanstalkd, FailureTransport: "failed", MaxHandlerTime: Declared(5 * minute)})
 		another = at("another", Transport{Type: Beanstalkd, FailureTransport: "failed", Inbox: true, MaxHandlerTime: Declared(9 * minute)})

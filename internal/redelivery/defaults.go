@@ -2,8 +2,7 @@ package redelivery
 
 import "time"
 
-// What applies when the team declares nothing: the defaults of Symfony's retry strategy.
-// Those of a transport type are in the type's file.
+// Defaults of Symfony's retry strategy. The defaults of a transport type are in that type's file.
 const (
 	DefaultMaxRetries int64 = 3
 	DefaultDelay            = time.Second
@@ -12,12 +11,12 @@ const (
 	DefaultJitter           = One / 10
 )
 
-// DefaultInboxRetention is after how long Symfony 8.2 deletes a record itself, in the transactions of handlers, when the inbox of its transport has no
-// "retention" (Messenger/Bridge/Doctrine/Inbox/DoctrineInbox.php). It knows no window.
+// DefaultInboxRetention is the age at which Symfony 8.2 deletes a record, in handler transactions,
+// if the inbox has no "retention" option (Messenger/Bridge/Doctrine/Inbox/DoctrineInbox.php).
+// Symfony ignores the redelivery window.
 const DefaultInboxRetention = 604_800 * time.Second
 
-// The operator's own defaults, for what no software can know. The CRD shows the
-// same values in the stored object.
+// The operator's defaults for values that cannot be observed. The CRD has the same defaults.
 const (
 	DefaultLostAcks       int64 = 1
 	DefaultMaxDowntime          = 24 * time.Hour

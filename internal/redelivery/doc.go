@@ -1,6 +1,5 @@
-// Package redelivery works out how long after its handling a message can still
-// come back. The proof in the inbox table must be kept for at least that long,
-// so everything else in the operator stands on this sum:
+// Package redelivery computes how long after its handling a message can be redelivered. The inbox
+// record must be kept for at least that long:
 //
 //	W = 2 * H
 //	  + k * R(outbox) + D(outbox)                 with an outbox
@@ -11,9 +10,9 @@
 //	  + downtime
 //
 // W is the redelivery window of one transport. H is the longest time that a handler takes.
-// It counts twice: until the commit of a proof whose INSERT waited for another worker (proof.go). R is
+// It counts twice: until the commit of a record whose INSERT waited for another worker (record.go). R is
 // the latest moment, after a commit whose acknowledgement was lost, at which the broker
-// hands the message out again (kinds.go, and a file for each transport type). k is the
+// redelivers the message (kinds.go, and a file for each transport type). k is the
 // number of acknowledgements in a row that may be lost, at each hop. D is the longest that a
 // retry strategy can delay a message in all (retry.go). F is how long a message may stay in a
 // failure transport. What cannot be handled there goes on to the next one, and only the last
@@ -21,16 +20,16 @@
 //
 // R is 0 for a transport without a broker of its own (sync, inMemory), and D too, unless a
 // sync transport retries. When it neither retries, nor has a failure transport of its own,
-// nor is behind an outbox, whose relay then handles its messages, nothing comes back: W is 0.
+// nor is behind an outbox, whose relay then handles its messages, nothing is redelivered: W is 0.
 //
 // Each hop counts with its own settings. Of the transport and its hops, k is the larger of
 // the two, the replay window and the downtime are the longest of all, once, and handlers
-// take as long as the longest of the messages that are handled there (way.go, chain.go).
+// take as long as the longest of the messages that are handled there (route.go, chain.go).
 //
 // Require sums up all transports: the retention must reach the largest window of
 // those that count. A window that something undeclared decides is
 // unbounded, and names the fields to declare; nothing is guessed. So is one with a cycle
-// of failure transports, in which a message can go round for ever, and a sum that
+// of failure transports, in which a message can go round forever, and a sum that
 // a time.Duration cannot hold (292 years). All values are pure, all arithmetic is
 // in integers, and every rounding is upwards: a window may be a little too
 // long, never too short.

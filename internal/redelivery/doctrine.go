@@ -5,10 +5,10 @@ import "time"
 // Doctrine is a table of the application's database.
 const Doctrine Type = "doctrine"
 
-// CheckDelayedInterval is how often a doctrine worker on PostgreSQL looks for messages of
-// which nothing notifies it; 0 when it polls. Up to Symfony 8.0 a worker looks when the option's
-// time is over, and can then already have begun to wait for a notification. Since 8.1 it waits
-// for one as long as get_notify_timeout says, by default a minute.
+// CheckDelayedInterval is how often a doctrine worker on PostgreSQL checks for messages that
+// trigger no notification; 0 means that it polls. Up to Symfony 8.0 a worker checks when the
+// interval has elapsed, but may already be waiting for a notification. Since 8.1 that wait lasts
+// get_notify_timeout, by default a minute.
 var CheckDelayedInterval = &Definition{
 	Field: "checkDelayedInterval", Option: "check_delayed_interval", Unit: time.Millisecond,
 	Default:     time.Minute,
@@ -18,8 +18,7 @@ var CheckDelayedInterval = &Definition{
 	In:          func(t *Transport) *Setting { return &t.CheckDelayedInterval },
 }
 
-// pollingSlack is how much later than its interval a doctrine worker looks, as measured
-// with real workers.
+// pollingSlack is how late a doctrine worker may run its check, as measured with real workers.
 const pollingSlack = 2 * time.Second
 
 func init() {

@@ -5,12 +5,12 @@ import "time"
 // Type is the kind of broker behind a transport. Any other value is treated as Custom.
 type Type string
 
-// kind is what this package knows of one transport type. Each type has a file of its own,
-// named after it, which registers it here; nothing else in this package asks for a type.
+// kind describes one transport type. Each type registers itself in its own file; no other code in
+// this package branches on the type.
 type kind struct {
 	// redelivery is R: the latest moment, after a commit whose acknowledgement was lost, at
 	// which a live worker gets the message again. It is nil for a type that handles a message
-	// in the process that dispatched it: there is no queue from which it could come back.
+	// in the process that dispatched it: there is no queue from which it could be redelivered.
 	redelivery func(Transport) part
 	// retryDelays is D: the longest that its retry strategy can delay one message in all, and
 	// what the transport adds to each of the delays.
@@ -19,16 +19,16 @@ type kind struct {
 	longestDelay time.Duration
 	// rounding is how the transport rounds each delay up.
 	rounding rounding
-	// returns and forwards are for a type without a broker: whether its options bring a
-	// message back, and whether they send it to the failure transport. Nil is never.
+	// returns and forwards apply to types without a broker. They report whether the options cause a
+	// redelivery or send a message to the failure transport. Nil means false.
 	returns, forwards func(Transport) bool
 
 	// settings that decide R and D, in the order in which they are declared.
 	settings []*Definition
 	// switches are its settings that are true or false.
 	switches []*Switch
-	// handsOutAfter is the setting after which the broker hands a message out again that is
-	// still being handled; nil when time alone does not make it.
+	// handsOutAfter is the timeout after which the broker redelivers a message that is still being
+	// handled, or nil.
 	handsOutAfter *Definition
 }
 
@@ -47,23 +47,23 @@ func kindOf(t Type) kind {
 func Types() []Type { return kinds.Types() }
 
 // HasBroker is false for the types that handle a message in the process that dispatched
-// it: there is no queue from which it could come back.
+// it: there is no queue from which it could be redelivered.
 func (t Type) HasBroker() bool { return kindOf(t).redelivery != nil }
 
-// Settings of the type that decide how late a message comes back, in the order in which they are declared.
+// Settings of the type that decide how late a message is redelivered, in the order in which they are declared.
 func (t Type) Settings() []*Definition { return kindOf(t).settings }
 
 // Switches are the settings of the type that are true or false.
 func (t Type) Switches() []*Switch { return kindOf(t).switches }
 
-// CanReturn is false for a type of which nothing ever comes back, whatever its options are.
+// CanReturn reports whether any configuration of the type can redeliver a message.
 func (t Type) CanReturn() bool { return t.HasBroker() || kindOf(t).returns != nil }
 
-// HandsOutAfter is the setting after which the broker hands a message out again that is
-// still being handled; nil when there is none.
+// HandsOutAfter returns the timeout after which the broker redelivers a message that is still being
+// handled, or nil.
 func (t Type) HandsOutAfter() *Definition { return kindOf(t).handsOutAfter }
 
-// SettingOf is the setting of a field below redelivery of a transport; nil when none has it.
+// SettingOf returns the setting for a field of a transport's redelivery section, or nil.
 func SettingOf(field string) *Definition {
 	for _, known := range kinds {
 		for _, setting := range known.settings {
@@ -75,7 +75,7 @@ func SettingOf(field string) *Definition {
 	return nil
 }
 
-// SwitchOf is the switch of a field below redelivery of a transport; nil when none has it.
+// SwitchOf returns the switch for a field of a transport's redelivery section, or nil.
 func SwitchOf(field string) *Switch {
 	for _, known := range kinds {
 		for _, toggle := range known.switches {
@@ -87,14 +87,14 @@ func SwitchOf(field string) *Switch {
 	return nil
 }
 
-// Returns says whether the transport itself delivers a message again, or sends it to where
+// Returns reports whether the transport itself delivers a message again, or sends it to where
 // that can happen.
 func (t Transport) Returns() bool {
 	returns := kindOf(t.Type).returns
 	return t.Type.HasBroker() || returns != nil && returns(t)
 }
 
-// forwards says whether the transport sends what it cannot handle to a failure transport.
+// forwards reports whether the transport sends what it cannot handle to a failure transport.
 // The global failure transport is its own, where Symfony sends nothing a second time.
 func (t Transport) forwards() bool {
 	if t.FailureTransport == "" || t.FailureTransport == t.Name {

@@ -35,8 +35,8 @@ func TestOnlyInMemoryNeverReturns(t *testing.T) {
 	}
 }
 
-// A setting by which the broker hands a message out again is one of the type's own.
-func TestWhatHandsOutIsASettingOfTheType(t *testing.T) {
+// A setting by which the broker redelivers a message is one of the type's own.
+func TestHandsOutAfter_IsSettingOfType(t *testing.T) {
 	for _, transportType := range Types() {
 		setting := transportType.HandsOutAfter()
 		if setting == nil {

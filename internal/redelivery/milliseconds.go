@@ -14,8 +14,7 @@ type milliseconds struct {
 	inexact  bool   // a ratio or a product was one that no binary fraction holds
 }
 
-// tooLong stands for all numbers from there on: far beyond any time.Duration, and
-// low enough that two of them can be added.
+// tooLong is the saturation value: far above any time.Duration, but safe to add to itself.
 const tooLong = 1 << 61
 
 // floatError is more than a float can stray upwards in all. The float of a
@@ -57,7 +56,7 @@ func (m milliseconds) roundedUp() uint64 {
 	return m.whole
 }
 
-// isBinary says that a binary fraction holds the ratio: One is 2^9 * 5^9, so the
+// isBinary reports that a binary fraction holds the ratio: One is 2^9 * 5^9, so the
 // ratio must have all of those fives.
 func (r Ratio) isBinary() bool { return r%1_953_125 == 0 }
 
@@ -66,11 +65,11 @@ func (r Ratio) squared() Ratio {
 	return Ratio(milliseconds{whole: unsigned(r)}.times(r).roundedUp()) //nolint:gosec // times ends at tooLong
 }
 
-// rounding is how a transport rounds delays up; without its functions it does not.
+// rounding describes how a transport rounds delays up. The zero value does not round.
 type rounding struct {
-	// delay is what it makes of a delay, in milliseconds.
+	// delay rounds one delay, in milliseconds.
 	delay func(milliseconds uint64) uint64
-	// total is the most that it makes of the delays of so many retries that are so long in all.
+	// total bounds the sum of the rounded delays, given their count and unrounded sum.
 	total func(all time.Duration, retries int64) time.Duration
 }
 

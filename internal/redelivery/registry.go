@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// Registry has what a package knows of each transport type. Each type has a file of its own, which adds it.
+// Registry holds one value per transport type. Each type adds itself in its own file.
 type Registry[Kind any] map[Type]Kind
 
 // Add panics when two files add the same type.

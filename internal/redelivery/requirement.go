@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Requirement is what all transports together ask of the retention.
+// Requirement is the retention that a set of transports requires.
 type Requirement struct {
 	// Windows of all transports, in their order.
 	Windows []Window
@@ -69,8 +69,8 @@ func (r *Requirement) include(w Window) {
 	}
 }
 
-// WithMargin is the required window and so many percent of it more, rounded up to a
-// nanosecond; false when it is unbounded. A negative percentage counts as 0.
+// WithMargin returns the required retention plus the percentage, rounded up to a nanosecond, or
+// false if it is unbounded. A negative percentage counts as 0.
 func (r Requirement) WithMargin(percent int64) (time.Duration, bool) {
 	high, low := bits.Mul64(unsigned(r.Required), unsigned(max(percent, 0))+100)
 	low, carry := bits.Add64(low, 99, 0)
@@ -85,8 +85,8 @@ func (r Requirement) WithMargin(percent int64) (time.Duration, bool) {
 	return time.Duration(total), true
 }
 
-// Recommended is WithMargin rounded up, as people write it; false when it is unbounded. It is never more than the
-// period when that one suffices: who compares the two must see which one is larger.
+// Recommended returns WithMargin rounded up for display, or false if it is unbounded. The result
+// never exceeds a sufficient period, which would then appear too short.
 func (r Requirement) Recommended(percent int64, period time.Duration) (time.Duration, bool) {
 	total, bounded := r.WithMargin(percent)
 	recommended := RoundUp(total)
@@ -117,7 +117,7 @@ func roundedUp(d, step time.Duration) time.Duration {
 	return add(d-d%step, step)
 }
 
-// Protects says that a retention of this effective period keeps every proof for the
+// Protects reports that a retention of this effective period keeps every record for the
 // required window and the margin. No period protects when the window is unbounded.
 func Protects(effective time.Duration, r Requirement, marginPercent int64) bool {
 	needed, bounded := r.WithMargin(marginPercent)

@@ -2,8 +2,8 @@ package redelivery
 
 import "time"
 
-// Definition is all that is to be said of one setting that decides how late a message comes
-// back. Importer, lint, probe, assessment and the status ask for it here.
+// Definition describes a setting that affects the redelivery window. The importer, lint, probes,
+// assessment and status all use it.
 type Definition struct {
 	// Field of the setting below redelivery of a transport, and below observed in its status.
 	Field string
@@ -13,14 +13,13 @@ type Definition struct {
 	Unit time.Duration
 	// Default applies when nothing is declared: Symfony's, or the broker's.
 	Default time.Duration
-	// DefaultIsLimit says that the Default is only the most that it can be, since the
-	// broker's own value is unknown: what is observed counts although it is smaller.
+	// DefaultIsLimit marks Default as an upper bound for an unknown broker value. An observed value
+	// replaces it even if smaller.
 	DefaultIsLimit bool
-	// Observed is whose value overrides a smaller declared one: OriginObserved for what the
-	// broker tells, OriginDSN for the option in the DSN through which the operator looks.
+	// Observed is the origin that overrides a smaller declared value: OriginObserved for the broker,
+	// OriginDSN for the option in the probe's DSN.
 	Observed Origin
-	// ZeroIsLongest says that 0 is none at all, and that a message then comes back later than
-	// with any other value.
+	// ZeroIsLongest means that 0 disables the setting and gives the longest window.
 	ZeroIsLongest bool
 	// ZeroWithout is an option that makes the setting 0 when it is off; "" when there is none.
 	ZeroWithout string
@@ -31,7 +30,7 @@ type Definition struct {
 	In func(*Transport) *Setting
 }
 
-// With is the setting that follows from its option and from the one beside it; nil is one that is not set.
+// With computes the setting from Option and Beside. A nil argument is an unset option.
 func (d *Definition) With(option, beside *time.Duration) time.Duration {
 	own := d.Default
 	if option != nil {
@@ -56,8 +55,8 @@ type Switch struct {
 	Default bool
 }
 
-// RedeliverTimeout is after how long a transport that keeps its messages in a database
-// takes a message that a worker got, and neither acknowledged nor rejected, for lost.
+// RedeliverTimeout is how long a database-backed transport waits for an acknowledgement or
+// rejection before it redelivers a message.
 var RedeliverTimeout = &Definition{
 	Field: "redeliverTimeout", Option: "redeliver_timeout", Unit: time.Second,
 	Default:  time.Hour,

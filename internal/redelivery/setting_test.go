@@ -9,7 +9,7 @@ import (
 )
 
 // A doctrine worker looks for delayed messages once per interval, and can have begun to wait for a notification just before.
-func TestTheOptionBesideASettingAddsToIt(t *testing.T) {
+func TestDefinition_AddsSecondOption(t *testing.T) {
 	for name, test := range map[string]struct{ interval, notify, want *time.Duration }{
 		"neither is set":            {nil, nil, new(time.Minute)},
 		"a shorter interval":        {new(time.Second), nil, new(time.Minute)},

@@ -5,13 +5,14 @@ import (
 	"time"
 )
 
-// chosen are the terms that a person decides on, and not the broker, the framework or an outage: for how long a message may
-// stay in a failure transport, and for how long it may be replayed.
+// chosen lists the terms that the user controls: the time in a failure transport and the replay
+// window.
 var chosen = map[string]bool{TermFailureStay: true, TermOutboxFailureStay: true, TermReplay: true}
 
-// Shorten finds the longest term of the deciding window that a person chose, and to what it must be shortened so that a
-// retention of this effective period protects every covered transport: in whole hours, or below an hour in whole minutes. It is false when the window has no such
-// term, when the term is too small for that, and when the retention protects already.
+// Shorten returns the longest user-controlled term of the deciding window, and the value at which
+// the effective period would protect every covered transport. The value is in whole hours, or whole
+// minutes below an hour. It returns false if there is no such term, the term is too small, or the
+// period already suffices.
 func (r Requirement) Shorten(effective time.Duration, marginPercent int64) (longest Term, to time.Duration, possible bool) {
 	longest = r.longestChosen()
 	if !r.Bounded || longest.Value == 0 || Protects(effective, r, marginPercent) {
@@ -41,7 +42,7 @@ func (r Requirement) Shorten(effective time.Duration, marginPercent int64) (long
 	return longest, to, to > 0
 }
 
-// longestChosen is the longest term of the deciding window that a person chose; one of 0 when there is none.
+// longestChosen returns the longest user-controlled term of the deciding window, or a zero term.
 func (r Requirement) longestChosen() (longest Term) {
 	for _, w := range r.Windows {
 		for _, term := range w.Terms {

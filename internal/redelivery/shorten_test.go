@@ -22,7 +22,7 @@ func shortened(transports []Transport, term Term, to time.Duration) []Transport 
 	return transports
 }
 
-func TestWhatAPersonCanShortenInsteadOfALongerRetention(t *testing.T) {
+func TestShorten_FindsUserControlledTerm(t *testing.T) {
 	const stay, outboxStay = "stay in the failure transport (failed)", "stay in the outbox's failure transport (failed)"
 	orders := at("orders", Transport{Type: AMQP, FailureTransport: "failed"})
 	failed := func(age time.Duration) Transport { return at("failed", Transport{Type: AMQP, MaxAge: Declared(age)}) }

@@ -8,7 +8,7 @@ import (
 // overflow is where sums and products stop. A duration that reaches it is unbounded.
 const overflow = math.MaxInt64
 
-// add takes values that are not negative, and so returns none.
+// add returns the saturating sum of non-negative values.
 func add[T ~int64](a, b T) T {
 	if a > overflow-b {
 		return overflow
@@ -16,7 +16,7 @@ func add[T ~int64](a, b T) T {
 	return a + b
 }
 
-// multiply takes values that are not negative, and so returns none.
+// multiply returns the saturating product of non-negative values.
 func multiply[T ~int64](value T, times int64) T {
 	if times > 0 && value > overflow/T(times) {
 		return overflow
@@ -32,7 +32,7 @@ func (s Sourced[T]) times(n Count) Sourced[T] {
 	return Sourced[T]{Value: multiply(s.Value, n.Value), Origin: mostInformative(s.Origin, n.Origin)}
 }
 
-// part is a duration on its way into a window; it is known when no field is missing.
+// part is a component of a window. Its value is known if no field is missing.
 type part struct {
 	known   Setting
 	missing []string

@@ -4,7 +4,7 @@ package redelivery
 // sends what fails to a failure transport.
 const Sync Type = "sync"
 
-// The options of a sync transport with which a message comes back.
+// The options of a sync transport with which a message is redelivered.
 var (
 	SyncRetry            = &Switch{Field: "sync.retry", Option: "retry"}
 	SyncFailureTransport = &Switch{Field: "sync.failureTransport", Option: "failure_transport"}

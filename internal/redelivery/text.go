@@ -17,8 +17,8 @@ func Human(d time.Duration) string {
 	return text
 }
 
-// Briefly is Human rounded up to whole minutes, unless that would put the window on the other side of the period with which a
-// sentence compares it.
+// Briefly is like Human but rounds up to whole minutes, unless rounding would change how the window
+// compares with the period.
 func Briefly(window, period time.Duration) string {
 	if rounded := roundedUp(window, time.Minute); (rounded <= period) == (window <= period) {
 		window = rounded

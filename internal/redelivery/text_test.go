@@ -25,7 +25,7 @@ func TestHumanLeavesOutZeroParts(t *testing.T) {
 	}
 }
 
-func TestWindowsAreToldInWholeMinutes(t *testing.T) {
+func TestBriefly_RoundsToMinutes(t *testing.T) {
 	const window = 98*time.Hour + 47*time.Minute + 43400*time.Millisecond
 	for want, period := range map[string]time.Duration{
 		"98h48m":      168 * time.Hour,

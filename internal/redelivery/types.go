@@ -48,7 +48,7 @@ func DeclaredCount(value int64) Count {
 	return Count{Value: value, Origin: OriginDeclared}
 }
 
-// IsSet says whether the value is known from anywhere but the defaults of this package.
+// IsSet reports whether the value is known from anywhere but the defaults of this package.
 func (s Sourced[T]) IsSet() bool { return s.Origin != "" }
 
 func (s Sourced[T]) or(fallback T) Sourced[T] {
@@ -73,9 +73,8 @@ const One Ratio = 1_000_000_000
 // RetryStrategy is the retry_strategy of a transport. What is not set has the
 // default of the framework.
 type RetryStrategy struct {
-	// Service is the id of a retry strategy service; "" is none. Nobody can look into
-	// a service, so only MaxTotal bounds its delays, and on a doctrine transport
-	// MaxRetries their number.
+	// Service is the id of a retry strategy service, or empty. A service is opaque: only MaxTotal
+	// bounds its delays and, on a doctrine transport, MaxRetries their number.
 	Service string
 	// MaxTotal is the largest sum of the delays that the service gives one message.
 	MaxTotal Setting
@@ -91,7 +90,7 @@ type RetryStrategy struct {
 	Jitter *Ratio
 }
 
-// Transport is what is known of one transport. Options of other types than its own have no effect.
+// Transport holds the settings of one transport. Options of other transport types are ignored.
 type Transport struct {
 	// Name of the transport, unique among all.
 	Name string
@@ -100,26 +99,27 @@ type Transport struct {
 	// Type of the transport.
 	Type Type
 
-	// Inbox says that the inbox records the handled messages of this transport.
+	// Inbox reports that the inbox records the handled messages of this transport.
 	Inbox bool
-	// BatchHandlers says that its messages go to batch handlers, which Symfony does not record.
+	// BatchHandlers reports that its messages go to batch handlers, which Symfony does not record.
 	BatchHandlers bool
-	// OrdinaryHandlers says that, beside BatchHandlers, some of its messages go or went to
-	// other handlers: their proofs need a window.
+	// OrdinaryHandlers reports that, beside BatchHandlers, some of its messages go or went to
+	// other handlers: their records need a window.
 	OrdinaryHandlers bool
 	// Outbox is the name of the transport through which messages reach this one; "" is none.
 	Outbox string
-	// FailureTransport is the name of the transport that receives what all retries failed; "" is none.
+	// FailureTransport names the transport that receives messages after the last retry, or is empty.
 	FailureTransport string
-	// FailureTransportUndeclared says that nobody told whether there is one. Symfony's recipe configures one for every application.
+	// FailureTransportUndeclared means that it is unknown whether a failure transport exists.
+	// Symfony's recipe configures one forevery application.
 	FailureTransportUndeclared bool
 
 	// Window is the transport's own part of the window, declared outright: how long after its
-	// handling a message can still come back from there, with the transport's own replays and
+	// handling a message can still be redelivered from there, with the transport's own replays and
 	// downtime. On an outbox it stands for k * R + D of that outbox. On a failure
 	// transport it stands for all of that transport's part, F + D + k * R: it says how
-	// long after its first entry a message can still come back from there. The other
-	// transports on the way are always added. Settings that add up to more override it.
+	// long after its first entry a message can still be redelivered from there. The other
+	// transports on the route are always added. Settings that add up to more override it.
 	Window Setting
 
 	// RedeliverTimeout of a doctrine, redis, mongodb or ampSQL transport.
@@ -165,16 +165,16 @@ type Transport struct {
 	// larger of their own and the transport's.
 	LostAcks Count
 	// MaxDowntime is the longest time without workers, and the time that they then need for
-	// the backlog. The longest one on a message's way counts, once.
+	// the backlog. The longest one on a message's route counts, once.
 	MaxDowntime Setting
 	// LongestWait is how long a message was seen to wait in the transport. It counts as a
 	// downtime there and of an outbox; in a failure transport it is part of the stay.
 	LongestWait Setting
 	// ReplayWindow is how long an operator of the broker may still replay a message. The
-	// longest one on a message's way counts, once.
+	// longest one on a message's route counts, once.
 	ReplayWindow Setting
-	// KeepsHandled says that the broker was seen to keep messages that can have been handled: in a
-	// dead-letter queue, buried, or in a stream. Only a declared ReplayWindow then bounds how late one comes back.
+	// KeepsHandled reports that the broker was seen to keep messages that can have been handled: in a
+	// dead-letter queue, buried, or in a stream. Only a declared ReplayWindow then bounds how late one is redelivered.
 	KeepsHandled bool
 	// MaxHandlerTime is the longest time that handling one message takes. Where workers
 	// handle the messages of several transports, the longest of all counts.

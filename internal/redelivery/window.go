@@ -37,8 +37,7 @@ const (
 	TermRenewal      = "renewal threshold and next scan"
 )
 
-// hopTerms are the names of the terms of one transport on the way. Stay is "" where a
-// message is not kept for a person.
+// hopTerms names the terms of one hop. stay is empty if the hop keeps no messages for manual retry.
 type hopTerms struct{ window, stay, retries, redelivery string }
 
 var (
@@ -65,11 +64,11 @@ func (t Term) String() string {
 	return t.Name + " (" + t.Transport + ")"
 }
 
-// Window is how long after its handling a message of one transport can come back.
+// Window is how long after its handling a message of one transport can be redelivered.
 type Window struct {
 	// Transport is its name.
 	Transport string
-	// Covered says that the inbox records the transport's messages.
+	// Covered reports that the inbox records the transport's messages.
 	Covered bool
 	// Redispatches reports that the transport is not covered, but its failed messages can reach a
 	// covered one: messenger:failed:retry --redispatch sends a message to its whole route again.
@@ -80,7 +79,8 @@ type Window struct {
 	Duration time.Duration
 	// Terms are those that are known, in the order of the formula. One that is 0 by default is left out.
 	Terms []Term
-	// Way has the Terms and, in their places, those that nothing bounds: these have no Origin and no Value.
+	// Way lists Terms and the unbounded terms in formula order. Unbounded terms have no Origin or
+	// Value.
 	Way []Term
 	// Undeclared are the fields to declare or to correct to make an unbounded window bounded.
 	Undeclared []string
@@ -90,7 +90,7 @@ type Window struct {
 	// transport's name and the value that counts.
 	Raised []Term
 	// FailureTransports are the names of those in which a message of the transport can stay
-	// and from which it can come back: the chain of its outbox, then its own, each in the
+	// and from which it can be redelivered: the chain of its outbox, then its own, each in the
 	// order in which the message goes on. One can be in both.
 	FailureTransports []string
 	// OwnFailureTransports are those behind the transport itself.
@@ -107,25 +107,24 @@ func (w Window) Counts() bool { return w.Covered || w.Redispatches }
 
 func windowOf(t Transport, transports map[string]Transport) Window {
 	w := Window{Transport: t.Name, Covered: t.Inbox && (!t.BatchHandlers || t.OrdinaryHandlers), Bounded: true}
-	through := wayOf(t, transports)
+	through := routeOf(t, transports)
 	w.OwnFailureTransports = names(through.chain.links)
 	w.FailureTransports = slices.Concat(names(through.outboxChain.links), w.OwnFailureTransports)
 	if t.Window.IsSet() {
 		w.ShorterThan = shorterThan(t)
 	}
 	if through.returns() {
-		w.addWay(through)
+		w.addRoute(through)
 	}
 	return w
 }
 
-// addWay adds up the way in its order. How long a message waits in the outbox at first does
-// not matter, since the proof is written when it is handled: what counts is that a relay
-// that dies after it published a message publishes it again, and that a publish which was
-// reported as failed though the broker took it is published again from the failure
-// transports of the outbox. Only one outbox counts: senders store messages there within
-// their own transaction, so no other one is on the way.
-func (w *Window) addWay(through way) {
+// addRoute adds the terms of the route in order. The initial wait in the outbox does not count,
+// because the record is written on handling. Duplicates do count: a relay can die after publishing,
+// and a publish that the broker accepted can be reported as failed and retried from the outbox's
+// failure transports. A route has at most one outbox, because senders write to it in their own
+// transaction.
+func (w *Window) addRoute(through route) {
 	t := through.transport
 	if len(through.hops()) > 0 { // a declared window contains it, as long as nothing else counts from the commit
 		handlers := t.MaxHandlerTime.or(DefaultMaxHandlerTime)
@@ -145,7 +144,7 @@ func (w *Window) addWay(through way) {
 	w.add(t, Term{Name: TermDowntime}, known(through.downtime()))
 }
 
-// addHop adds one transport on the way of a message of t.
+// addHop adds one transport on the route of a message of t.
 func (w *Window) addHop(t, hop Transport, names hopTerms) {
 	name := ""
 	if names != ownTerms {
@@ -217,8 +216,8 @@ func stay(failure Transport) part {
 	return known(failure.MaxAge.or(0))
 }
 
-// add adds one term of the hop, or notes what is missing. Where the sum is too large, the
-// window of the hop with the longest term is what is left to declare, or to correct.
+// add adds one term of the hop or records the missing fields. On overflow, the field to correct is
+// the window of the hop with the longest term.
 func (w *Window) add(hop Transport, term Term, p part) {
 	if len(p.missing) > 0 {
 		w.miss(p.missing...)

@@ -4,8 +4,8 @@
 // daylight saving change repeats has two ticks. Times that a change skips share one tick at the
 // moment of the change, so that a daily schedule does not lose a day.
 //
-// As in Jenkins, H in the field of the minute or of the hour stands for a number that each resource has for
-// itself, so that a thousand resources with the same schedule do not all start a Job in the same minute.
+// As in Jenkins, H in the minute or hour field is a per-resource value. It spreads the Jobs of
+// resources that share a schedule.
 package schedule
 
 import (
@@ -27,7 +27,7 @@ const horizon = 9 * 366 * 24 * time.Hour
 
 const day = 24 * time.Hour
 
-// Error says which part of a schedule is wrong and what a right one looks like.
+// Error describes an invalid schedule and gives a valid example.
 type Error struct {
 	// Reason is ReasonInvalidSchedule.
 	Reason string
@@ -87,8 +87,8 @@ func loadZone(name string) (*time.Location, error) {
 // lastOfStep, in place of a minute of the day, starts each H/n at n-1.
 const lastOfStep = -1
 
-// replaceOwn writes the resource's numbers for H.
-func replaceOwn(expression string, own int) (string, error) {
+// expandHash replaces H with the resource's values.
+func expandHash(expression string, own int) (string, error) {
 	fields := strings.Fields(expression)
 	for n, field := range []struct{ value, length int }{{own % 60, 60}, {own / 60, 24}} {
 		if n >= len(fields) {
@@ -114,7 +114,7 @@ func parseExpression(expression string, own int) (*cron.SpecSchedule, error) {
 	if strings.Contains(expression, "TZ=") {
 		return nil, invalid("the schedule %q names a time zone; the time zone has its own field, so write only the five fields, for example \"H/15 * * * *\"", expression)
 	}
-	standard, err := replaceOwn(expression, own)
+	standard, err := expandHash(expression, own)
 	if err != nil {
 		return nil, err
 	}

@@ -26,7 +26,7 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-func TestParseSaysWhatIsWrongAndShowsARightOne(t *testing.T) {
+func TestParse_ExplainsErrors(t *testing.T) {
 	cases := []struct {
 		name, expression, zone string
 		says                   []string
@@ -103,7 +103,7 @@ func TestNext(t *testing.T) {
 }
 
 // Resources with one schedule get different minutes, and each keeps its own.
-func TestHIsANumberOfTheResource(t *testing.T) {
+func TestParse_ExpandsHPerResource(t *testing.T) {
 	const own = 17*60 + 38 // 17:38
 	cases := []struct {
 		name, expression string
@@ -153,7 +153,7 @@ func TestLatest(t *testing.T) {
 	}
 }
 
-// Latest and Next must agree with looking at every minute in turn, for every hour
+// Latest and Next must agree with looking at every minute in turn, forevery hour
 // around changes of the offset.
 func TestTicksAgreeWithAScanOfEveryMinute(t *testing.T) {
 	expressions := []string{"*/15 * * * *", "7 1-3 * * *", "30 2 * * *", "0 0 * * *", "59 23 * * 0", "0 12 1,15 * 5", "45 0 31 * *", "10,50 */6 * 3,4,10,11 *", "0 0 * * 1", "5 0 * * 6", "59 23 * * 6", "55 23 * * 4", "40 */2 * * *", "@hourly", "@weekly", "@monthly"}

@@ -10,22 +10,22 @@ import (
 type Adversary interface {
 	// Takes says how long something takes, from 0 to limit.
 	Takes(what Delay, limit time.Duration) time.Duration
-	// Agrees says whether something happens.
+	// Agrees reports whether something happens.
 	Agrees(what Turn) bool
 	// Ends picks how a delivery ends. The options are never empty.
 	Ends(options []Ending) Ending
 }
 
-// Delay is what takes time.
+// Delay identifies a duration that the adversary chooses.
 type Delay int
 
 // The delays.
 const (
-	// UntilCheck is the time until a worker's next periodic look.
+	// UntilCheck is the time until a worker's next periodic check.
 	UntilCheck Delay = iota
 	// InHandlers is the time of one handling.
 	InHandlers
-	// BehindAnotherWorker is the time for which another worker holds the key of the proof, and then rolls back.
+	// BehindAnotherWorker is the time for which another worker holds the key of the record, and then rolls back.
 	BehindAnotherWorker
 	// UntilConnectionEnds is the time for which a worker hangs or is cut off.
 	UntilConnectionEnds
@@ -45,18 +45,18 @@ const (
 	InOpaqueTransport
 )
 
-// Turn is what may happen or not.
+// Turn identifies an optional event.
 type Turn int
 
 // The turns.
 const (
-	// ToWorkerRestart says that a redis worker restarts under its consumer name.
+	// ToWorkerRestart reports that a redis worker restarts under its consumer name.
 	ToWorkerRestart Turn = iota
-	// ToRollBack says that a handling that would commit fails and rolls back.
+	// ToRollBack reports that a handling that would commit fails and rolls back.
 	ToRollBack
-	// ToTwoWorkers says that messenger:consume and failed:retry take one message of a failure transport.
+	// ToTwoWorkers reports that messenger:consume and failed:retry take one message of a failure transport.
 	ToTwoWorkers
-	// ToPublishNothing says that a relay fails before the broker took the message.
+	// ToPublishNothing reports that a relay fails before the broker took the message.
 	ToPublishNothing
 )
 
@@ -73,9 +73,9 @@ const (
 	Failed
 	// FailedAndAckLost: the worker dies between the two, which leaves two copies.
 	FailedAndAckLost
-	// LeftInRow: failed:retry dies; the row waits for the next retry by hand.
+	// LeftInRow: failed:retry dies; the row waits for the next manual retry.
 	LeftInRow
-	// ComesBack: a transport of which only a window is declared hands the message out again.
+	// ComesBack: a transport of which only a window is declared redelivers the message.
 	ComesBack
 	// Exhausted: a transport of which only a window is declared gives the message up.
 	Exhausted
@@ -86,7 +86,7 @@ const (
 // each failure transport for as long as it may. Only the first handling succeeds, at once.
 type Latest struct{}
 
-// Takes the whole limit, but for what comes before the first handling.
+// Takes returns the limit, except for delays before the first handling.
 func (Latest) Takes(what Delay, limit time.Duration) time.Duration {
 	if what == InFirstQueue {
 		return 0
@@ -107,8 +107,8 @@ func (Latest) Ends(options []Ending) Ending {
 	return Acknowledged
 }
 
-// Random is an adversary that throws dice. It has moods: some are mostly late, some
-// mostly kind, so that many of them together reach the corners.
+// Random is a randomized adversary. Each seed has its own bias, so that many seeds cover the edge
+// cases.
 type Random struct {
 	dice *rand.Rand
 	late float64 // how often something takes as long as it may
@@ -136,7 +136,7 @@ func (r *Random) Takes(_ Delay, limit time.Duration) time.Duration {
 	return time.Duration(r.dice.Int64N(int64(limit)))
 }
 
-// Agrees now and then.
+// Agrees returns true at random.
 func (r *Random) Agrees(Turn) bool { return r.dice.Float64() < r.turn }
 
 // Ends with any of the options.

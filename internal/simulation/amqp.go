@@ -19,7 +19,7 @@ func init() {
 	}
 }
 
-// amqp hands a message out again as soon as the worker's connection ends: at once
+// amqp redelivers a message as soon as the worker's connection ends: at once
 // when the worker dies, later when it hangs or is cut off.
 type amqp struct {
 	hang   time.Duration

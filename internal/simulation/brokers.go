@@ -4,20 +4,20 @@ import "time"
 
 // broker is what a transport's broker does with a message (section 2).
 type broker interface {
-	// redelivery says how long after a lost acknowledgement the broker hands the message out again.
+	// redelivery says how long after a lost acknowledgement the broker redelivers the message.
 	redelivery(a Adversary) time.Duration
 	// waitsFor is for how long a message with this delay is kept: some transports cut or round it.
 	waitsFor(delay time.Duration) time.Duration
 	// wakeUp is how long after its delay a worker gets a delayed message.
 	wakeUp(a Adversary) time.Duration
-	// wakesUpLate says that this is ever later than at once.
+	// wakesUpLate reports that this is ever later than at once.
 	wakesUpLate() bool
-	// rejectsRedelivered says that Symfony rejects and retries a redelivered message
+	// rejectsRedelivered reports that Symfony rejects and retries a redelivered message
 	// before any handler sees it.
 	rejectsRedelivered() bool
 }
 
-// timer hands a message out again when a time-out has passed since it was handed out.
+// timer redelivers a message when a timeout has passed since it was handed out.
 type timer struct {
 	timeout time.Duration
 	plain

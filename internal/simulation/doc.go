@@ -1,14 +1,12 @@
-// Package simulation plays what can happen to one message from its first delivery
-// until nothing of it is left anywhere: lost acknowledgements, retries, failure
-// transports, an outbox, hung workers, downtime, a replay. An Adversary makes every
-// choice, within what the user declared.
+// Package simulation simulates one message from its first delivery until no copy remains: lost
+// acknowledgements, retries, failure transports, an outbox, hung workers, downtime and replays. An
+// Adversary makes every choice within the declared limits.
 //
-// It is the independent check of the redelivery window. Its rules come from what was
-// read and measured of Symfony Messenger and its brokers, and not from the formula in
-// internal/redelivery, of which it uses only the fields of Transport. The formula is
-// right when no simulated redelivery comes after the window, and worth its price when
-// the latest one comes shortly before it. docs/simulation.md says which rule stands
-// where, what is modelled and what is not.
+// The package checks the redelivery window independently. Its rules come from the source and
+// measured behavior of Symfony Messenger and its brokers; from internal/redelivery it takes the
+// fields of Transport, not the formula. The formula is safe if no redelivery occurs after the
+// window, and tight if the latest occurs shortly before its end. docs/simulation.md lists the rules
+// and the model's limits.
 //
 // The tests also use these rules to simulate renewal: scans, redispatches, operator outages,
 // pruning and Symfony's garbage collection (episode_test.go).

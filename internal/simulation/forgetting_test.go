@@ -13,7 +13,7 @@ import (
 
 // A check that cannot fail shows nothing. Each of these makes the window what a formula
 // would give that forgets one thing: the simulation must find a redelivery after it.
-func TestWindowThatForgetsSomethingIsFoundOut(t *testing.T) {
+func TestWindow_DetectsMissingTerms(t *testing.T) {
 	topologies := rapid.Custom(func(t *rapid.T) []redelivery.Transport { return topology(t, false) })
 	for name, forget := range map[string]func(*redelivery.Transport){
 		"the outbox":                                                  func(t *redelivery.Transport) { t.Outbox = "" },

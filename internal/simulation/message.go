@@ -14,7 +14,7 @@ type message struct {
 	last     *Event        // what happened to it last
 }
 
-// first says that no delivery of this copy at this stop came before.
+// first reports that no delivery of this copy at this stop came before.
 func (m message) first() bool { return !m.stop.failure && m.retries == 0 && m.lostAcks == 0 }
 
 // leaves is when a failure or opaque transport has surely given the message up.
@@ -26,7 +26,7 @@ func (m message) leaves() time.Duration {
 }
 
 // stillThere is when a message that is due from a failure transport is retried: at
-// once, or by hand as long as it may stay.
+// once, or manually as long as it may stay.
 func (m message) stillThere(due time.Duration, a Adversary) time.Duration {
 	if !m.stop.failure || due >= m.leaves() {
 		return due

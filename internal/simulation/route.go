@@ -9,7 +9,7 @@ import (
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
-// ErrUndeclared says that a route cannot be played: something has no bound until the user declares one.
+// ErrUndeclared reports that a route cannot be simulated: something has no bound until the user declares one.
 var ErrUndeclared = errors.New("no bound is declared")
 
 // A Route is every place where a message of one transport can be: the transport, its
@@ -20,7 +20,7 @@ type Route struct {
 }
 
 // RouteOf finds the route of the named transport's messages. The error wraps
-// ErrUndeclared when it cannot be played.
+// ErrUndeclared when it cannot be simulated.
 func RouteOf(name string, transports []redelivery.Transport) (Route, error) {
 	b := builder{declared: map[string]redelivery.Transport{}, stops: map[place]*stop{}}
 	for _, t := range transports {
@@ -38,7 +38,7 @@ func RouteOf(name string, transports []redelivery.Transport) (Route, error) {
 	return route, nil
 }
 
-// Endless says that the failure transports form a cycle, in which a message can go round for ever.
+// Endless reports that the failure transports form a cycle, in which a message can go round forever.
 func (r Route) Endless() bool {
 	_, entryEnds := chain(r.entry)
 	_, handlersEnd := chain(r.handlers)
@@ -108,7 +108,7 @@ func (b *builder) longestHandling(name string) time.Duration {
 	return longest
 }
 
-// leadsTo says that what the transport cannot handle can come to the named one.
+// leadsTo reports that what the transport cannot handle can come to the named one.
 func (b *builder) leadsTo(t redelivery.Transport, name string) bool {
 	for range b.declared { // a cycle leads nowhere new
 		if t.Name == name {

@@ -5,10 +5,10 @@ import (
 	"time"
 )
 
-// maxDeliveries ends a simulation that goes on for ever, as in a cycle of failure transports.
+// maxDeliveries ends a simulation that goes on forever, as in a cycle of failure transports.
 const maxDeliveries = 20_000
 
-// Run plays one message from its first delivery until no copy of it is left.
+// Run simulates one message from its first delivery until no copy of it is left.
 func Run(route Route, adversary Adversary) Story {
 	r := run{route: route, adversary: adversary}
 	start := message{stop: route.entry, last: &Event{Where: route.entry.name, What: "is dispatched"}}
@@ -51,7 +51,7 @@ func (r *run) deliver(d delivery) {
 	}
 }
 
-// handle runs the handlers. The proof carries the time at which its INSERT began, before they
+// handle runs the handlers. The record carries the time at which its INSERT began, before they
 // ran; the commit comes when they are done (section 5).
 func (r *run) handle(d delivery) {
 	wait := r.adversary.Takes(BehindAnotherWorker, r.route.handlers.handlerTime)

@@ -27,7 +27,7 @@ func without(retries int64) redelivery.RetryStrategy {
 	return redelivery.RetryStrategy{MaxRetries: redelivery.DeclaredCount(retries)}
 }
 
-// The numbers are worked out by hand from sections 2 and 3, for a transport without
+// The numbers are worked out manually from sections 2 and 3, for a transport without
 // handler time or downtime. The default retry strategy takes 7.7 s.
 func TestLatestRedeliveryOfEachBroker(t *testing.T) {
 	for _, test := range []struct {
@@ -87,7 +87,7 @@ func TestRetryStrategyAddsUp(t *testing.T) {
 }
 
 // The case of a chain behind the transport and another behind its outbox. By hand:
-// the relay dies, the outbox hands the message out again 1h1m2s later and retries it
+// the relay dies, the outbox redelivers the message 1h1m2s later and retries it
 // for 3m13.7s, outbox_failed keeps it for 240h and is as slow; orders loses it to a
 // hung worker for 2h and retries it for 7.7s; failed 48h and parked 300h are each as
 // slow as the outbox; 24h of downtime.
@@ -108,7 +108,7 @@ func TestEveryLinkOfEveryChainAddsUp(t *testing.T) {
 	}
 }
 
-// The proof carries the time at which its INSERT began: before it waited for another worker, and before the handlers ran.
+// The record carries the time at which its INSERT began: before it waited for another worker, and before the handlers ran.
 func TestHandlerTimeComesTwice(t *testing.T) {
 	story := latestOf(t, redelivery.Transport{Type: redelivery.Beanstalkd, MaxDowntime: none(), MaxHandlerTime: declared(time.Hour)})
 	if want := parse(t, "2h1m37.7s"); story.Latest() != want {
@@ -129,7 +129,7 @@ func TestCycleOfFailureTransportsHasNoEnd(t *testing.T) {
 	}
 }
 
-func TestHandlingThatRollsBackWritesNoProof(t *testing.T) {
+func TestRun_RollbackWritesNoRecord(t *testing.T) {
 	route := must.Get(RouteOf("orders", []redelivery.Transport{lean(redelivery.Transport{Name: "orders", Type: redelivery.Beanstalkd})})).Or(t)
 	if story := Run(route, rollsBack{}); story.Handled || story.Redeliveries != 0 || story.Deliveries != 4 {
 		t.Errorf("handled %t, %d redeliveries, %d deliveries; want none after the first delivery and three retries", story.Handled, story.Redeliveries, story.Deliveries)
@@ -140,7 +140,7 @@ type rollsBack struct{ Latest }
 
 func (rollsBack) Agrees(turn Turn) bool { return turn == ToRollBack }
 
-func TestSeedGivesTheSameStoryAgain(t *testing.T) {
+func TestRun_IsDeterministic(t *testing.T) {
 	transports := []redelivery.Transport{
 		{Name: "orders", Type: redelivery.Redis, Outbox: "outbox", FailureTransport: "failed"},
 		{Name: "outbox", Type: redelivery.Doctrine},

@@ -19,7 +19,7 @@ func init() {
 	}
 }
 
-// sqs hides a message for its time-out. The next worker receives it with others, and handles those first.
+// sqs hides a message for its timeout. The next worker receives it with others, and handles those first.
 type sqs struct {
 	visibilityTimeout time.Duration
 	handlerTime       time.Duration

@@ -22,7 +22,7 @@ const (
 	maxWorkerHang  = 2 * time.Hour
 )
 
-// A stop is one transport on the way of a message, with every default filled in.
+// A stop is one transport on the route of a message, with every default filled in.
 type stop struct {
 	place
 	broker
@@ -113,7 +113,7 @@ func (s *stop) waits(waited time.Duration, what Delay, a Adversary) time.Duratio
 	return a.Takes(what, max(s.downtime-waited, 0))
 }
 
-// opaqueService says that nobody knows how long a retry strategy service delays a
+// opaqueService reports that nobody knows how long a retry strategy service delays a
 // message, or how often: each retry of doctrine waits for a worker's check as well.
 func (s *stop) opaqueService(t redelivery.Transport) bool {
 	if t.Retry.Service == "" || !s.brokered && !t.SyncRetry {

@@ -7,17 +7,17 @@ import (
 	"time"
 )
 
-// A Story is what was seen of one message.
+// A Story is the simulated history of one message.
 type Story struct {
-	// Handled says that a handling committed, so that there is a proof.
+	// Handled reports that a handling committed, so that there is a record.
 	Handled bool
-	// Proof is the time that the proof carries; the first message was dispatched at 0.
+	// Proof is the record's timestamp, relative to the first dispatch.
 	Proof time.Duration
 	// Redeliveries counts how often the message reached the handlers again.
 	Redeliveries int
-	// Deliveries counts all that workers and relays got.
+	// Deliveries counts all deliveries to workers and relays.
 	Deliveries int
-	// Cut says that there was no end to it, and that the rest is not told.
+	// Cut reports that the simulation stopped at the delivery limit.
 	Cut bool
 
 	first, latest *Event
@@ -35,7 +35,7 @@ type Event struct {
 	before *Event
 }
 
-// Latest is how long after the time of its proof the message reached the handlers
+// Latest is how long after the time of its record the message reached the handlers
 // for the last time; 0 when it never did again.
 func (s Story) Latest() time.Duration {
 	if s.latest == nil {
@@ -45,7 +45,7 @@ func (s Story) Latest() time.Duration {
 }
 
 // Timeline is how the last redelivery came about, together with the handling that
-// wrote the proof, in the order of time.
+// wrote the record, in the order of time.
 func (s Story) Timeline() []Event {
 	var timeline []Event
 	for e := s.latest; e != nil; e = e.before {
@@ -59,7 +59,7 @@ func (s Story) Timeline() []Event {
 	return timeline
 }
 
-// String is the timeline, one event a line, the times counted from the proof.
+// String is the timeline, one event a line, the times counted from the record.
 func (s Story) String() string {
 	var text strings.Builder
 	for _, e := range s.Timeline() {

@@ -1,5 +1,4 @@
-// Package tracing tells a collector of OpenTelemetry how long each part of the work took. Nobody pays for it while it
-// is off: the spans are then those of the API, which do nothing.
+// Package tracing exports OpenTelemetry spans. While tracing is disabled, spans are no-ops.
 package tracing
 
 import (
@@ -28,15 +27,16 @@ const scope = "github.com/messaginginbox/operator"
 // traceparent (W3C Trace Context).
 const ParentVariable = "TRACEPARENT"
 
-// exportLimit is the longest that one export takes, lastLimit that at the end of the process, for which a Pod that must go does not wait.
+// exportTimeout limits one export. shutdownTimeout limits the final export, which must not delay
+// Pod termination.
 const (
-	exportLimit = 5 * time.Second
-	lastLimit   = time.Second
+	exportTimeout = 5 * time.Second
+	shutdownTimeout   = time.Second
 )
 
-// Start sends the spans of this process to the collector at endpoint, the base URL of OTLP over HTTP such as
-// http://collector:4318, until Stop. An empty endpoint leaves tracing off. A collector out of reach delays nothing:
-// spans that do not fit into the queue are dropped, and lost is told why (nil: standard error is).
+// Start exports spans until Stop. endpoint is an OTLP/HTTP base URL such as http://collector:4318;
+// empty disables tracing. An unreachable collector never blocks: spans that overflow the queue are
+// dropped. Errors go to lost, or to standard error if lost is nil.
 func Start(ctx context.Context, endpoint, version string, lost func(error)) error {
 	if endpoint == "" {
 		return nil
@@ -49,7 +49,7 @@ func Start(ctx context.Context, endpoint, version string, lost func(error)) erro
 		otlptracehttp.WithEndpointURL(target.JoinPath("v1/traces").String()),
 		otlptracehttp.WithRetry(otlptracehttp.RetryConfig{Enabled: false}),
 		otlptracehttp.WithHTTPClient(&http.Client{
-			Timeout: exportLimit,
+			Timeout: exportTimeout,
 			// A collector must not redirect the operator to other hosts.
 			CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 		}))
@@ -65,21 +65,21 @@ func Start(ctx context.Context, endpoint, version string, lost func(error)) erro
 	return nil
 }
 
-// Stop sends what is left, for at most a second. Call it at the end of the process.
+// Stop flushes pending spans for at most a second. Call it before the process exits.
 func Stop() {
 	provider, isOn := otel.GetTracerProvider().(*sdktrace.TracerProvider)
 	if !isOn {
 		return
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), lastLimit)
+	ctx, cancel := context.WithTimeout(context.Background(), shutdownTimeout)
 	defer cancel()
 	if err := provider.Shutdown(ctx); err != nil {
 		otel.Handle(err)
 	}
 }
 
-// Begin starts a span below that of ctx. Its end is told how the work ended, with a nil error when well. The first 300
-// characters of the error leave the process: they must hold no credential.
+// Begin starts a child span of ctx. Call the returned function with the operation's error, or nil.
+// The first 300 characters of the error are exported and must not contain credentials.
 func Begin(ctx context.Context, name string, attributes ...attribute.KeyValue) (context.Context, func(error, ...attribute.KeyValue)) {
 	ctx, span := otel.Tracer(scope).Start(ctx, name, trace.WithAttributes(attributes...))
 	return ctx, func(err error, outcome ...attribute.KeyValue) {
@@ -99,14 +99,14 @@ func Do(ctx context.Context, name string, work func(context.Context) error) erro
 	return err
 }
 
-// Parent is the span of ctx as ParentVariable has it, and empty while tracing is off.
+// Parent returns the span of ctx in the format of ParentVariable, or "" if tracing is disabled.
 func Parent(ctx context.Context) string {
 	carrier := propagation.MapCarrier{}
 	propagation.TraceContext{}.Inject(ctx, carrier)
 	return carrier.Get("traceparent")
 }
 
-// WithParent puts spans below the one that Parent returned in another process. What is no such text changes nothing.
+// WithParent continues the trace that Parent returned in another process. It ignores invalid input.
 func WithParent(ctx context.Context, parent string) context.Context {
 	return propagation.TraceContext{}.Extract(ctx, propagation.MapCarrier{"traceparent": parent})
 }

@@ -24,7 +24,7 @@ func TestWithoutACollectorThereIsNoTrace(t *testing.T) {
 	tracing.Stop()
 }
 
-func TestATraceGoesOnInAnotherProcess(t *testing.T) {
+func TestWithParent_ContinuesTrace(t *testing.T) {
 	traces := collector.Start(t, http.StatusOK)
 	must.Succeed(t, tracing.Start(t.Context(), traces.URL, "v1", nil))
 
@@ -43,7 +43,7 @@ func TestATraceGoesOnInAnotherProcess(t *testing.T) {
 	must.Equal(t, reconcile.Status.GetCode(), tracepb.Status_STATUS_CODE_UNSET)
 }
 
-func TestLostTracesAreTold(t *testing.T) {
+func TestStart_ReportsExportErrors(t *testing.T) {
 	traces := collector.Start(t, http.StatusInternalServerError)
 	var lost error
 	must.Succeed(t, tracing.Start(t.Context(), traces.URL, "v1", func(err error) { lost = err }))
@@ -59,7 +59,7 @@ func TestACollectorIsAURLWithoutCredentials(t *testing.T) {
 	}
 }
 
-func TestACollectorLeadsNowhereElse(t *testing.T) {
+func TestStart_RefusesRedirects(t *testing.T) {
 	elsewhere := collector.Start(t, http.StatusOK)
 	hostile := httptest.NewServer(http.RedirectHandler(elsewhere.URL+"/v1/traces", http.StatusTemporaryRedirect))
 	t.Cleanup(hostile.Close)
@@ -72,7 +72,7 @@ func TestACollectorLeadsNowhereElse(t *testing.T) {
 }
 
 // A server's error can have a quarter of a megabyte, and two thousand spans wait for a slow collector.
-func TestASpanHasTheBeginningOfALongError(t *testing.T) {
+func TestSpan_TruncatesLongError(t *testing.T) {
 	traces := collector.Start(t, http.StatusOK)
 	must.Succeed(t, tracing.Start(t.Context(), traces.URL, "v1", nil))
 	_, end := tracing.Begin(t.Context(), "prune")

@@ -1,4 +1,4 @@
-// Package version says which build of the operator this is.
+// Package version identifies the build of the operator.
 package version
 
 import (
@@ -13,7 +13,7 @@ var (
 	revision = ""
 )
 
-// Build says which build this is.
+// Build describes a build.
 type Build struct {
 	// Version is the release, such as v0.1.0; "dev" for a build without one.
 	Version string `json:"version"`

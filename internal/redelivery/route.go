@@ -9,9 +9,9 @@ import (
 // ReplayWindowField is the field below a transport that says how late a message can be replayed.
 const ReplayWindowField = "redelivery.replayWindow"
 
-// way is where a message of one transport can be on its way back to the handlers. The
-// outbox is nil when there is none, or when nothing comes back from it.
-type way struct {
+// route lists the transports through which a message can be redelivered. The outbox is nil if it is
+// absent or never redelivers.
+type route struct {
 	transport   Transport
 	outbox      *Transport
 	noOutbox    string // the field to correct when the outbox is not declared
@@ -19,8 +19,8 @@ type way struct {
 	chain       chain
 }
 
-func wayOf(t Transport, transports map[string]Transport) way {
-	found := way{transport: t, chain: failureChain(t, transports)}
+func routeOf(t Transport, transports map[string]Transport) route {
+	found := route{transport: t, chain: failureChain(t, transports)}
 	if t.Outbox == "" {
 		return found
 	}
@@ -34,14 +34,14 @@ func wayOf(t Transport, transports map[string]Transport) way {
 	return found
 }
 
-// returns is false when nothing on the way delivers a message twice.
-func (p way) returns() bool {
+// returns is false when nothing on the route delivers a message twice.
+func (p route) returns() bool {
 	return p.transport.Window.IsSet() || p.transport.Returns() || p.outbox != nil || p.noOutbox != ""
 }
 
-// hops are the transports on the way whose replays and downtimes count, the transport itself
+// hops are the transports on the route whose replays and downtimes count, the transport itself
 // first. When its window is declared, that contains its own.
-func (p way) hops() []Transport {
+func (p route) hops() []Transport {
 	hops := slices.Concat(p.outboxChain.links, p.chain.links)
 	if !p.transport.Window.IsSet() {
 		hops = slices.Insert(hops, 0, p.transport)
@@ -52,9 +52,9 @@ func (p way) hops() []Transport {
 	return hops
 }
 
-// replay is the longest replay window on the way. Where a broker keeps handled messages, that nobody
-// declared one does not say that nobody replays them.
-func (p way) replay() part {
+// replay returns the longest replay window on the route. A broker that keeps handled messages
+// requires a declared value.
+func (p route) replay() part {
 	var (
 		windows []Setting
 		missing []string
@@ -68,8 +68,8 @@ func (p way) replay() part {
 	return part{known: longest(windows), missing: missing}
 }
 
-// downtime is the longest one on the way.
-func (p way) downtime() Setting {
+// downtime returns the longest downtime on the route.
+func (p route) downtime() Setting {
 	var downtimes []Setting
 	for _, hop := range p.hops() {
 		downtimes = append(downtimes, hop.MaxDowntime.or(DefaultMaxDowntime))
@@ -83,7 +83,7 @@ func (p way) downtime() Setting {
 	return longest(downtimes)
 }
 
-// longest is the first of equal ones, and 0 without any.
+// longest returns the first maximum, or 0 for no input.
 func longest(settings []Setting) Setting {
 	return slices.MaxFunc(append(settings, byDefault(time.Duration(0))), func(a, b Setting) int { return cmp.Compare(a.Value, b.Value) })
 }

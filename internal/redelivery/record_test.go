@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// Symfony finds the proof of a message that it retries from the first failure transport, and of none behind that.
+// Symfony finds the record of a message that it retries from the first failure transport, and of none behind that.
 func TestFromASecondFailureTransportAMessageIsHandledAgain(t *testing.T) {
 	link := func(name, failure string) Transport {
 		return at(name, Transport{Type: Doctrine, FailureTransport: failure, MaxAge: Declared(hour)})
@@ -19,7 +19,7 @@ func TestFromASecondFailureTransportAMessageIsHandledAgain(t *testing.T) {
 	}
 }
 
-func TestAFailureTransportThatNobodyDeclaredBoundsNothing(t *testing.T) {
+func TestWindow_UndeclaredFailureTransportIsUnbounded(t *testing.T) {
 	for transportType, bounded := range map[Type]bool{AMQP: false, Sync: true} {
 		transport := at("orders", Transport{Type: transportType, Inbox: true, FailureTransportUndeclared: true})
 		if requirement := Require([]Transport{transport}); requirement.Bounded != bounded || len(requirement.Undeclared) > 0 == bounded {
