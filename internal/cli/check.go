@@ -82,9 +82,9 @@ type checkReport struct {
 	// DatabaseInspected is false when the verdict is about the manifest alone.
 	DatabaseInspected bool               `json:"databaseInspected"`
 	Conditions        []metav1.Condition `json:"conditions"`
-	// OtherLeases are the resources that say in the table for how long they need its proofs.
+	// OtherLeases are the retention leases of other resources in the table.
 	OtherLeases []v1alpha1.Lease `json:"otherLeases,omitempty"`
-	// Unread says what of the table could not be read, and why. The conditions are without it, but Ready is not True then.
+	// Unread lists the failed queries. If there are any, Ready is not True.
 	Unread []string `json:"unread,omitempty"`
 	// Scan is what the next run would find in the queues.
 	Scan *v1alpha1.ScanResult `json:"scan,omitempty"`
@@ -158,7 +158,7 @@ func printCheckTable(out io.Writer, checks []checkReport) error {
 		}
 		_, _ = fmt.Fprint(out, scanText(one.Scan, true))
 		for _, other := range one.OtherLeases {
-			_, _ = fmt.Fprintln(out, elsewhereLine(other))
+			_, _ = fmt.Fprintln(out, otherLeaseLine(other))
 		}
 		if one.leaseUnknown && len(one.OtherLeases) > 0 {
 			_, _ = fmt.Fprintln(out, "If that is this resource's own lease, pass its id as --lease.")
@@ -170,8 +170,8 @@ func printCheckTable(out io.Writer, checks []checkReport) error {
 	return nil
 }
 
-// elsewhereLine tells of a resource that needs proofs of the table.
-func elsewhereLine(other v1alpha1.Lease) string {
+// otherLeaseLine formats the retention lease of another resource.
+func otherLeaseLine(other v1alpha1.Lease) string {
 	needs := "without a bound"
 	if other.Retention != nil {
 		needs = "for " + redelivery.Human(other.Retention.Duration)
@@ -180,7 +180,7 @@ func elsewhereLine(other v1alpha1.Lease) string {
 		other.ID, needs, other.Expires.UTC().Format(time.RFC3339))
 }
 
-// readManifests reads every file, and joins what is wrong in any of them.
+// readManifests reads every file and joins the errors.
 func readManifests(files []string) ([]*v1alpha1.MessagingInbox, error) {
 	if len(files) == 0 {
 		return nil, errors.New("name at least one manifest with -f FILE")

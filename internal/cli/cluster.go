@@ -16,9 +16,9 @@ import (
 	"github.com/messaginginbox/operator/internal/operator"
 )
 
-// cluster is how a command finds the cluster: by kubectl's own flags, kubeconfig files and
-// environment. The flags are client-go's: those of cli-runtime bring kubectl's printers and
-// kustomize along, which would be a fifth of the binary.
+// cluster locates the cluster from kubectl's flags, kubeconfig files and environment. It uses
+// client-go's flags, because cli-runtime would link kubectl's printers and kustomize, a fifth of
+// the binary.
 type cluster struct {
 	rules         *clientcmd.ClientConfigLoadingRules
 	overrides     clientcmd.ConfigOverrides
@@ -41,7 +41,7 @@ func (c *cluster) addFlags(command *cobra.Command) {
 	complete(command, "context", c.completeContexts)
 }
 
-// kubeconfig is what files, environment and flags say together.
+// kubeconfig merges the files, environment and flags.
 func (c *cluster) kubeconfig() clientcmd.ClientConfig {
 	return clientcmd.NewNonInteractiveDeferredLoadingClientConfig(c.rules, &c.overrides)
 }
@@ -50,13 +50,13 @@ func (c *cluster) addAllNamespacesFlag(command *cobra.Command) {
 	command.Flags().BoolVarP(&c.allNamespaces, "all-namespaces", "A", false, "look at the resources of all namespaces")
 }
 
-// connection is a cluster that was found.
+// connection provides access to a cluster.
 type connection struct {
 	client.Client
 	namespace string
 }
 
-// connect makes the client. Nothing is asked of the API server yet.
+// connect creates the client without contacting the API server.
 func (c *cluster) connect() (*connection, error) {
 	config, err := c.kubeconfig().ClientConfig()
 	if clientcmd.IsEmptyConfig(err) {
@@ -118,7 +118,7 @@ func (c *connection) inboxes(ctx context.Context, allNamespaces bool) (*v1alpha1
 	return list, nil
 }
 
-// explained says what it means that the API server does not know the kind.
+// explained adds an explanation to the error for an unknown kind.
 func explained(err error) error {
 	if meta.IsNoMatchError(err) {
 		return fmt.Errorf("the operator's CRD is not installed in this cluster: %w", err)

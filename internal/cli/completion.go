@@ -66,8 +66,7 @@ func (c *cluster) completeContexts(_ *cobra.Command, _ []string, typed string) (
 	return beginning(names, typed), cobra.ShellCompDirectiveNoFileComp
 }
 
-// connectBriefly connects for a completion: a shell has no use for an error message, and
-// does not wait.
+// connectBriefly connects for shell completion, with a short timeout and no error messages.
 func (c *cluster) connectBriefly() (*connection, bool) {
 	if c.overrides.Timeout == "0" {
 		c.overrides.Timeout = completionTimeout
@@ -82,7 +81,7 @@ func beginning(names []string, typed string) []string {
 	return names
 }
 
-// oneOf completes a flag's value from a few.
+// oneOf completes a flag from a fixed list of values.
 func oneOf(values ...string) cobra.CompletionFunc {
 	return cobra.FixedCompletions(values, cobra.ShellCompDirectiveNoFileComp)
 }

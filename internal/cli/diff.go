@@ -73,7 +73,7 @@ func (f *diffFlags) run(files []string, out io.Writer) error {
 	if err = errors.Join(err, f.sources.close()); err != nil {
 		return err
 	}
-	unknown := ofUnknownBrokers(configuration)
+	unknown := withUnknownBroker(configuration)
 	if err = f.sources.printNotes(configuration, notCompared(unknown)...); err != nil {
 		return err
 	}
@@ -118,9 +118,9 @@ func (f *diffFlags) run(files []string, out io.Writer) error {
 	return nil
 }
 
-// ofUnknownBrokers returns the transports of which agreement means little: what is declared for a
-// broker that the files do not name has nothing to be compared with.
-func ofUnknownBrokers(configuration *messenger.Configuration) []*messenger.Transport {
+// withUnknownBroker returns the transports that cannot be compared because the files do not name
+// their broker.
+func withUnknownBroker(configuration *messenger.Configuration) []*messenger.Transport {
 	return slices.DeleteFunc(slices.Clone(configuration.Transports), (*messenger.Transport).TypeKnown)
 }
 
@@ -141,7 +141,7 @@ func namesOf(transports []*messenger.Transport) []string {
 	return names
 }
 
-// answer says how a DSN whose broker is not known becomes known; empty: these commands cannot tell.
+// answer explains how to supply an unknown DSN. It returns "" if these commands have no advice.
 func answer(transport *messenger.Transport) string {
 	if transport.DSN.Value.OpaqueProcessor() != "" || len(transport.DSN.Value.Variables()) == 0 {
 		return ""
@@ -157,7 +157,8 @@ func pathsOf(differences []importer.Difference) []string {
 	return paths
 }
 
-// nextStep tells what an import mends from what it leaves, since a person set it.
+// nextStep distinguishes the differences that an import fixes from the user-set values that it
+// keeps.
 func nextStep(drift []importer.Difference) string {
 	edited := pathsOf(slices.DeleteFunc(slices.Clone(drift), func(difference importer.Difference) bool { return !difference.Manual }))
 	var steps []string
@@ -170,8 +171,8 @@ func nextStep(drift []importer.Difference) string {
 	return strings.Join(steps, "; ")
 }
 
-// ofNoTransport stands in the column TRANSPORT for a field below spec.
-const ofNoTransport = "-"
+// noTransport fills the TRANSPORT column for fields that belong to no transport.
+const noTransport = "-"
 
 func printDifferences(out io.Writer, judged importer.Classification, unknown []*messenger.Transport, unread []string) error {
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
@@ -188,13 +189,13 @@ func printDifferences(out io.Writer, judged importer.Classification, unknown []*
 		_, _ = fmt.Fprintln(table, "The manifest agrees with the configuration.")
 	}
 	for _, difference := range judged.Drift {
-		_, _ = fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", cmp.Or(difference.Transport, ofNoTransport), difference.Field, difference.Configuration, difference.Manifest)
+		_, _ = fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", cmp.Or(difference.Transport, noTransport), difference.Field, difference.Configuration, difference.Manifest)
 	}
 	if len(judged.Kept) > 0 {
 		_, _ = fmt.Fprintln(table, "\nKept as a person decided it:\n\nTRANSPORT\tFIELD\tCONFIGURATION\tMANIFEST\tWHY")
 	}
 	for _, difference := range judged.Kept {
-		_, _ = fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\n", cmp.Or(difference.Transport, ofNoTransport), difference.Field, difference.Configuration, difference.Manifest, difference.Kept)
+		_, _ = fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\n", cmp.Or(difference.Transport, noTransport), difference.Field, difference.Configuration, difference.Manifest, difference.Kept)
 	}
 	if len(judged.Unknown) > 0 {
 		_, _ = fmt.Fprintf(table, "\nNot compared, since the files do not show the value: %s. Give its variable with --set-env or --env-file.\n", strings.Join(pathsOf(judged.Unknown), ", "))
@@ -213,10 +214,11 @@ type diffJSON struct {
 	Agree       bool             `json:"agree"`
 	Differences []differenceJSON `json:"differences"`
 	Kept        []differenceJSON `json:"kept"`
-	// NotCompared are the transports whose broker the configuration does not name, and as TRANSPORT/FIELD the values that it does not
-	// show. Agree says nothing of their types and options, and of these.
+	// NotCompared lists the transports with an unknown broker and, as TRANSPORT/FIELD, the values
+	// that the configuration does not show. Agree covers neither these values nor those transports'
+	// types and options.
 	NotCompared []string `json:"notCompared"`
-	// NotRead are files that Symfony reads, too. Agree says nothing of what they configure.
+	// NotRead lists files that Symfony reads but this command did not. Agree does not cover them.
 	NotRead []string `json:"notRead,omitempty"`
 }
 

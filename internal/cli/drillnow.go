@@ -38,7 +38,7 @@ be tried to its end, or --timeout was up and the Job goes on. 1: an error.`,
 	return command
 }
 
-func drillNow(command *cobra.Command, b *byHand, name string) error {
+func drillNow(command *cobra.Command, b *manualJob, name string) error {
 	ctx := command.Context()
 	connected, job, err := b.start(ctx, name, func(kube *connection, inbox *v1alpha1.MessagingInbox, image controllers.JobImage) (*batchv1.Job, error) {
 		return controllers.DrillNow(ctx, kube, inbox, image)
@@ -53,7 +53,7 @@ func drillNow(command *cobra.Command, b *byHand, name string) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(showDrill(command, b.output, status), verdictOfDrill(status))
+	return errors.Join(showDrill(command, b.output, status), drillExitError(status))
 }
 
 func showDrill(command *cobra.Command, format *output, status *v1alpha1.DrillStatus) error {
@@ -64,8 +64,8 @@ func showDrill(command *cobra.Command, format *output, status *v1alpha1.DrillSta
 	return screen.Drill(command.OutOrStdout(), status, options)
 }
 
-// verdictOfDrill is the error with the exit code for the drill.
-func verdictOfDrill(status *v1alpha1.DrillStatus) error {
+// drillExitError returns the error that carries the drill's exit code.
+func drillExitError(status *v1alpha1.DrillStatus) error {
 	switch status.Result {
 	case v1alpha1.DrillProven:
 		return nil

@@ -33,9 +33,8 @@ func Main(arguments []string) int {
 	return jobrun.ExitCode(err)
 }
 
-// withoutCredentials hides the credentials of URLs and of libpq's settings that stood among the arguments, most often
-// where something else belongs, so that an error does not carry them into a pipeline's log. What stands before them, such as a flag
-// in the same argument, does not matter.
+// withoutCredentials redacts the credentials of URLs and libpq settings found anywhere in the
+// arguments, so that an error about a misplaced argument cannot leak them into a CI log.
 func withoutCredentials(message string, arguments []string) string {
 	for _, argument := range arguments {
 		if _, address, isURL := strings.Cut(argument, "://"); isURL {
@@ -52,7 +51,7 @@ func withoutCredentials(message string, arguments []string) string {
 	return message
 }
 
-// replaceWritten replaces a text as it is and as it is quoted.
+// replaceWritten replaces both the plain and the quoted form of a text.
 func replaceWritten(message, text, by string) string {
 	quoted := strconv.Quote(text)
 	return strings.NewReplacer(text, by, quoted[1:len(quoted)-1], by).Replace(message)

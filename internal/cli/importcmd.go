@@ -64,7 +64,7 @@ added or deleted stays.`,
 	return command
 }
 
-// addInboxFlags adds those that choose one of several inboxes.
+// addInboxFlags adds the flags that select an inbox.
 func addInboxFlags(command *cobra.Command, options *importer.Options) {
 	command.Flags().StringVar(&options.Connection, "connection", "", "the Doctrine connection whose inbox is meant, when there are several")
 	command.Flags().StringVar(&options.Table, "table", "", "the table whose inbox is meant, when there are several")
@@ -185,7 +185,7 @@ func replaceFile(path string, content []byte) (err error) {
 	return os.Rename(temporary.Name(), path)
 }
 
-// report tells on standard error what is left to do.
+// report prints the remaining steps to standard error.
 func report(messages io.Writer, configuration *messenger.Configuration, readingNotes []string, declarations []importer.Declaration, options importer.Options, asks func(importer.Note) bool, kept []string) error {
 	var lines []string
 	covered := false

@@ -19,8 +19,8 @@ import (
 // chart set them.
 var operatorLabels = client.MatchingLabels{"app.kubernetes.io/name": "messaging-inbox-operator"}
 
-// jobImage is what a Job that is asked for by hand gets from the operator. A declared image takes the place of the operator's, and only
-// with it the rest may stay unknown.
+// jobImage returns the image settings that a manual Job inherits from the operator. An explicit
+// image overrides the operator's; only then may the other settings be unknown.
 func jobImage(ctx context.Context, kube client.Reader, inbox *v1alpha1.MessagingInbox, declared string) (controllers.JobImage, error) {
 	image, err := operatorsImage(ctx, kube, inbox)
 	if declared == "" {
@@ -30,7 +30,8 @@ func jobImage(ctx context.Context, kube client.Reader, inbox *v1alpha1.Messaging
 	return image, nil
 }
 
-// operatorsImage is that of the resource's newest Job, else what the operator's Deployment would use.
+// operatorsImage returns the image of the resource's newest Job, falling back to the operator's
+// Deployment.
 func operatorsImage(ctx context.Context, kube client.Reader, inbox *v1alpha1.MessagingInbox) (controllers.JobImage, error) {
 	image, found, err := controllers.NewestJobImage(ctx, kube, inbox)
 	if err != nil || found {
@@ -61,7 +62,7 @@ func candidates(images []controllers.JobImage) string {
 	return "the operator's Deployments use several images (" + strings.Join(names, ", ") + ")"
 }
 
-// deployedImages are the images that the operators' managers give to their Jobs, each once.
+// deployedImages returns the distinct Job images of the deployed operators.
 func deployedImages(deployments []appsv1.Deployment) ([]controllers.JobImage, error) {
 	var images []controllers.JobImage
 	for i := range deployments {

@@ -11,7 +11,8 @@ import (
 	"github.com/messaginginbox/operator/internal/manifest"
 )
 
-// lintManifest is what a person declares beside the configuration. It has no inboxes without -f.
+// lintManifest holds the user's declarations that complement the configuration. It has no inboxes
+// without -f.
 type lintManifest struct {
 	name    string
 	content []byte
@@ -35,7 +36,7 @@ func readLintManifest(path string, maxHandlerTime time.Duration) (*lintManifest,
 	return read, nil
 }
 
-// facts are what no configuration says, and the manifest does.
+// facts returns the lint inputs that only the manifest provides.
 func (m *lintManifest) facts() lint.Facts {
 	facts := lint.Facts{Transports: map[string]lint.TransportFacts{}, FromManifest: len(m.inboxes) > 0}
 	for _, inbox := range m.inboxes {

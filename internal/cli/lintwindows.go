@@ -16,8 +16,8 @@ import (
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
-// windows are those that inbox window would tell after an import of the configuration. What a person has declared
-// in the manifest counts in them, for the transports that the manifest covers.
+// windows computes the windows that inbox window would print after an import. The manifest's
+// declarations apply to the transports that it covers.
 func (m *lintManifest) windows(configuration *messenger.Configuration) (map[string]lint.Window, error) {
 	recorded := slices.DeleteFunc(slices.Clone(configuration.Transports), func(transport *messenger.Transport) bool { return !transport.Inbox.IsTrue() })
 	if len(recorded) == 0 {
@@ -108,8 +108,8 @@ func (m *lintManifest) compare(
 	return importer.Compare(importer.Declaration{}, declarations, m.name, existing)
 }
 
-// withTypes is a copy of the configuration with the types that the manifest declares where the DSN is not known. The rules about
-// brokers do not get it: the DSN may set what they would find missing.
+// withTypes returns a copy of the configuration with the manifest's types for unknown DSNs. Broker
+// rules must not use the copy, because the DSN may set options that they would report as missing.
 func withTypes(configuration *messenger.Configuration, declared *importer.Manifest) *messenger.Configuration {
 	typed := *configuration
 	typed.Transports = make([]*messenger.Transport, len(configuration.Transports))
@@ -140,8 +140,8 @@ func covers(inbox *v1alpha1.MessagingInbox, name string) bool {
 	})
 }
 
-// imported is what an import in memory makes of the inbox that records a transport, into the manifest that is there when there
-// is one.
+// imported performs an in-memory import of the inbox that records a transport, merging into the
+// existing manifest if there is one.
 func (m *lintManifest) imported(configuration *messenger.Configuration, recorded *messenger.Transport, existing *importer.Manifest) (*v1alpha1.MessagingInboxSpec, error) {
 	options := importer.Options{Name: defaultName}
 	if existing != nil {
@@ -169,7 +169,7 @@ func (m *lintManifest) imported(configuration *messenger.Configuration, recorded
 }
 
 func lintWindows(spec *v1alpha1.MessagingInboxSpec) map[string]lint.Window {
-	least := assessment.Requirement(withTheLeast(spec))
+	least := assessment.Requirement(withMinimums(spec))
 	windows := map[string]lint.Window{}
 	for i, window := range assessment.Requirement(spec).Windows {
 		if transport := &spec.Transports[i]; transport.BatchHandlers && !transport.OrdinaryHandlers {
@@ -197,9 +197,8 @@ func withRedispatch(own redelivery.Window, all []redelivery.Window) redelivery.R
 	return r
 }
 
-// withTheLeast puts the smallest value in the place of each one that is still to be declared. What a window then has is
-// certain, however the missing ones are declared.
-func withTheLeast(spec *v1alpha1.MessagingInboxSpec) *v1alpha1.MessagingInboxSpec {
+// withMinimums sets each undeclared value to its minimum, which gives a lower bound for the window.
+func withMinimums(spec *v1alpha1.MessagingInboxSpec) *v1alpha1.MessagingInboxSpec {
 	spec = spec.DeepCopy()
 	spec.DiscardsFailedMessages = true
 	nothing := &v1alpha1.Duration{Duration: metav1.Duration{}}
@@ -222,7 +221,7 @@ func withTheLeast(spec *v1alpha1.MessagingInboxSpec) *v1alpha1.MessagingInboxSpe
 	return spec
 }
 
-// lacksOnlyStays says that all of a window is known but how long a message stays in failure transports.
+// lacksOnlyStays reports whether the time in failure transports is the window's only unknown term.
 func lacksOnlyStays(window redelivery.Window) bool {
 	return !window.Bounded &&
 		!slices.ContainsFunc(window.Undeclared, func(field string) bool { return !strings.HasSuffix(field, ".redelivery.maxAge") }) &&

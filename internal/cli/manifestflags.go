@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	// databaseURLVariable holds the connection URL, which belongs in no argument.
+	// databaseURLVariable holds the connection URL, which must not be passed as an argument.
 	databaseURLVariable = jobconfig.DatabasePrefix + jobconfig.URLSuffix
 
 	outputTable = "table"
@@ -30,7 +30,7 @@ const environmentHelp = `Environment variables take the place of the manifest's 
 For TLS, replace _URL with _CA, _CERTIFICATE and _KEY (all in PEM). For Redis sentinels,
 replace it with _SENTINEL_PASSWORD.`
 
-// addManifestFlags adds what the commands have in common that read manifests.
+// addManifestFlags adds the flags shared by commands that read manifests.
 func addManifestFlags(command *cobra.Command, files *[]string, output *string) {
 	command.Flags().StringArrayVarP(files, "filename", "f", nil, "a manifest, or - for standard input; may be repeated")
 	command.Flags().StringVarP(output, "output", "o", outputTable, "the format: table or json")
@@ -70,8 +70,7 @@ func readManifest(files []string) (*v1alpha1.MessagingInbox, error) {
 	return inboxes[0], nil
 }
 
-// noResource refuses the name of a resource where the plugin's command of the same name was
-// meant, which is called as clusterCommand says.
+// noResource rejects a resource name and points to clusterCommand, the plugin's equivalent command.
 func noResource(clusterCommand string) cobra.PositionalArgs {
 	return func(command *cobra.Command, arguments []string) error {
 		if len(arguments) == 0 {

@@ -19,7 +19,7 @@ const (
 	outputName = "name"
 )
 
-// output is kubectl's flag -o: what kubectl prints for programs, and text for people.
+// output implements kubectl's -o flag: machine-readable formats or text.
 type output struct {
 	format        string
 	text          []string // the formats for people, beside none
@@ -50,7 +50,7 @@ func (o *output) forPeople() bool {
 	return o.format == "" || slices.Contains(o.text, o.format)
 }
 
-// print writes an object in one of the formats for programs.
+// print writes an object in a machine-readable format.
 func (o *output) print(out io.Writer, object client.Object) error {
 	if o.format == outputName {
 		kind := object.GetObjectKind().GroupVersionKind().GroupKind()
@@ -76,7 +76,7 @@ func (o *output) printList(out io.Writer, list *v1alpha1.MessagingInboxList) err
 	return o.printValue(out, list)
 }
 
-// withoutManagedFields leaves out what kubectl leaves out: nobody reads it.
+// withoutManagedFields omits the managed fields, as kubectl does.
 func (o *output) withoutManagedFields(object client.Object) {
 	if !o.managedFields {
 		object.SetManagedFields(nil)

@@ -11,9 +11,7 @@ import (
 	"github.com/messaginginbox/operator/api/v1alpha1"
 )
 
-// ownershipMarks are what the tools that keep a cluster as Git has it leave on a resource:
-// the documented tracking labels and annotations of Argo CD, and the labels that Flux's
-// controllers set.
+// ownershipMarks are the tracking labels and annotations that Argo CD and Flux set on a resource.
 var ownershipMarks = []struct{ tool, key string }{
 	{"Argo CD", "argocd.argoproj.io/instance"},
 	{"Argo CD", "argocd.argoproj.io/tracking-id"},
@@ -29,8 +27,8 @@ var ownershipManagers = map[string]string{
 	"helm-controller":               "Flux",
 }
 
-// reverters are the tools that may put spec.suspend back, with how each is known. A
-// manager that applies spec.suspend itself counts whatever its name.
+// reverters returns the tools that may revert spec.suspend, with the evidence for each. Any field
+// manager that applies spec.suspend counts.
 func reverters(inbox *v1alpha1.MessagingInbox) []string {
 	var found []string
 	for _, mark := range ownershipMarks {
@@ -74,7 +72,7 @@ func ownsSuspend(entry metav1.ManagedFieldsEntry) bool {
 	return owns
 }
 
-// revertWarning is what to tell when others may undo the change; empty when nobody would.
+// revertWarning returns a warning if another tool may revert the change, or "".
 func revertWarning(inbox *v1alpha1.MessagingInbox, suspend bool) string {
 	tools := reverters(inbox)
 	if len(tools) == 0 {

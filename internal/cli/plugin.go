@@ -16,8 +16,8 @@ const (
 	completionProgram = "kubectl_complete-inbox"
 )
 
-// NewCommand is the command that the program's own path, arguments[0], asks for: the plugin
-// when its file is named so, else inbox. The command is told the other arguments.
+// NewCommand returns the plugin or the inbox command, depending on the binary name in arguments[0].
+// The command receives the remaining arguments.
 func NewCommand(arguments []string) *cobra.Command {
 	program := ""
 	if len(arguments) > 0 {
@@ -40,7 +40,7 @@ func NewCommand(arguments []string) *cobra.Command {
 	}
 }
 
-// newPluginCommand is "kubectl inbox", a program of its own name.
+// newPluginCommand returns the root command of "kubectl inbox".
 func newPluginCommand() *cobra.Command {
 	plugin := newClusterCommands(&cobra.Command{
 		Use:           pluginProgram,

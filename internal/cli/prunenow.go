@@ -14,15 +14,15 @@ import (
 	"github.com/messaginginbox/operator/internal/screen"
 )
 
-// pruneNow is what the plugin's command prune is told.
+// pruneNow holds the options of the plugin's prune command.
 type pruneNow struct {
-	*byHand
+	*manualJob
 	now    bool
 	dryRun bool
 }
 
 func newPruneNowCommand() *cobra.Command {
-	p := &pruneNow{byHand: newByHand()}
+	p := &pruneNow{manualJob: newByHand()}
 	command := &cobra.Command{
 		Use:   "prune NAME (--now | --dry-run)",
 		Short: "Prune a resource's table now, through the same gates as the schedule",
@@ -66,7 +66,7 @@ func (p *pruneNow) run(command *cobra.Command, name string) error {
 	if err = p.announce(command, job); err != nil || !p.wait {
 		return err
 	}
-	run, err := await(ctx, p.byHand, connected, job, controllers.PruningResult)
+	run, err := await(ctx, p.manualJob, connected, job, controllers.PruningResult)
 	if err != nil {
 		return err
 	}

@@ -45,7 +45,7 @@ checks the retention against it, keeps the table in shape and prunes what expire
 	return root
 }
 
-// flagError says what to do about a flag that cannot be read.
+// flagError adds a next step to a flag parsing error.
 func flagError(command *cobra.Command, err error) error {
 	if strings.Contains(err.Error(), `unknown unit "d"`) {
 		return fmt.Errorf("%w: write days as hours, such as 168h", err)

@@ -74,7 +74,7 @@ func (f *sourceFlags) read(files []string) ([]messenger.Source, messenger.Option
 	return sources, options, err
 }
 
-// readProject leaves the project open: what its files import is read while they are loaded.
+// readProject leaves the project open, because imports are resolved during loading.
 func (f *sourceFlags) readProject(options messenger.Options) ([]messenger.Source, messenger.Options, error) {
 	opened, err := project.Read(f.folder, project.Options{Environment: f.environment, Local: f.local, Given: options.Variables})
 	if err != nil {
@@ -110,10 +110,10 @@ func (f *sourceFlags) readSources(files []string) ([]messenger.Source, error) {
 	return sources, nil
 }
 
-// holdsInbox finds a manifest among what was given as Symfony's configuration.
+// holdsInbox detects a manifest that was passed as Symfony configuration.
 var holdsInbox = regexp.MustCompile(`(?m)^[^#\n]*\bkind["']?:\s*["']?` + v1alpha1.Kind + `\b`)
 
-// printNotes tells on standard error which files do not count.
+// printNotes reports ignored files on standard error.
 func (f *sourceFlags) printNotes(configuration *messenger.Configuration, more ...string) error {
 	for _, note := range append(f.readingNotes(configuration), more...) {
 		if _, err := fmt.Fprintln(f.notes(), note); err != nil {
@@ -146,8 +146,8 @@ func (f *sourceFlags) readVariables() (map[string]string, error) {
 	return dotenv.Variables(), nil
 }
 
-// readingNotes tell what was read of a project, and what was not read: files of which nothing counts, since
-// they were misspelt or written for another environment, and what stands under a key that only PHP knows.
+// readingNotes describes the files that were read and the input that was ignored: misspelled files,
+// files for another environment, and values under keys that only PHP can resolve.
 func (f *sourceFlags) readingNotes(configuration *messenger.Configuration) []string {
 	notes := f.projectNotes(configuration)
 	if f.project == nil && configuration.Declared {
@@ -162,7 +162,7 @@ func (f *sourceFlags) readingNotes(configuration *messenger.Configuration) []str
 	return notes
 }
 
-// projectNotes tell which files of a project were read. Only those that can concern Messenger are named.
+// projectNotes lists the project files that were read and may affect Messenger.
 func (f *sourceFlags) projectNotes(configuration *messenger.Configuration) []string {
 	if f.project == nil {
 		return nil
@@ -181,7 +181,7 @@ func (f *sourceFlags) projectNotes(configuration *messenger.Configuration) []str
 	return notes
 }
 
-// dotenvNote names the variables whose values may be others in production.
+// dotenvNote names the variables whose values may differ in production.
 func (f *sourceFlags) dotenvNote(configuration *messenger.Configuration) []string {
 	var names []string
 	for _, name := range slices.Sorted(maps.Keys(configuration.GivenVariables)) {

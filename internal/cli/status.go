@@ -13,7 +13,7 @@ import (
 
 var errNamedAcrossNamespaces = errors.New("a resource cannot be named across all namespaces: leave out the name or -A")
 
-// statusCommand is what the command status is told.
+// statusCommand holds the options of the status command.
 type statusCommand struct {
 	*cluster
 	output *output
@@ -97,7 +97,7 @@ func (s *statusCommand) one(command *cobra.Command, inbox *v1alpha1.MessagingInb
 	return screen.Show(command.OutOrStdout(), inbox, options)
 }
 
-// list shows the only resource of a namespace whole.
+// list prints the resources, or the full status if the namespace has only one.
 func (s *statusCommand) list(command *cobra.Command, list *v1alpha1.MessagingInboxList) error {
 	switch {
 	case !s.output.forPeople():

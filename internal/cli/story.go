@@ -21,8 +21,8 @@ const (
 	outputSVG     = "svg"
 )
 
-// checkStory refuses a format that the command cannot write: a story has other ones than a table. In "--story -f FILE" the
-// flag -f was taken for the transport's name.
+// checkStory validates the output format, which differs between timelines and tables. It also
+// detects "--story -f FILE", where -f is parsed as the transport name.
 func (w *windowCommand) checkStory(*cobra.Command, []string) error {
 	if len(w.files) == 0 && strings.HasPrefix(w.story, "-") {
 		return fmt.Errorf("--story needs the name of a transport, such as --story=orders, and got %q", w.story)
@@ -37,7 +37,7 @@ func (w *windowCommand) checkStory(*cobra.Command, []string) error {
 	return nil
 }
 
-// printStory tells the worst case of one transport.
+// printStory prints the worst-case timeline of one transport.
 func printStory(out io.Writer, format, transport string, inbox *v1alpha1.MessagingInbox) error {
 	if role, is := assessment.Roles(&inbox.Spec)[transport]; is {
 		return fmt.Errorf("the inbox records no message of %s itself, so there is no proof to tell of (%s: %s)", transport, role.Is, role.Meaning)
@@ -48,7 +48,7 @@ func printStory(out io.Writer, format, transport string, inbox *v1alpha1.Messagi
 		if window.Transport == transport {
 			_, err := fmt.Fprint(out, told(format, window, assessment.EffectiveRetention(&inbox.Spec)))
 			if safe := retentionSafe(inbox, requirement); err == nil && format == outputTable && safe.Status != metav1.ConditionTrue {
-				// The operator may know more than this one way of a message: of lost proofs, for example.
+				// The operator may know of problems outside this route, such as lost records.
 				_, err = fmt.Fprintf(out, "\nRetentionSafe: %s (%s). %s\n", safe.Status, safe.Reason, safe.Message)
 			}
 			if err != nil {

@@ -13,7 +13,7 @@ import (
 // fieldManager is the name under which the commands write fields.
 const fieldManager = "kubectl-inbox"
 
-// suspendCommand is what the commands pause and resume are told.
+// suspendCommand holds the options of the pause and resume commands.
 type suspendCommand struct {
 	*cluster
 	output  *output

@@ -11,14 +11,13 @@ import (
 )
 
 const (
-	// readableWidth is the width of running text where none is known, and the largest.
+	// readableWidth is the default and maximum text width.
 	readableWidth = 100
-	// narrowWidth is the smallest width that is believed.
+	// narrowWidth is the smallest accepted terminal width.
 	narrowWidth = 40
 )
 
-// layout suits the output: colours and the width of a terminal, when it is one. NO_COLOR
-// with any value, and a dumb terminal, turn the colours off.
+// layout detects the colors and width of a terminal. NO_COLOR or a dumb terminal disables colors.
 func layout(out io.Writer, now time.Time, command string) screen.Options {
 	options := screen.Options{Now: now, Width: readableWidth, Command: command}
 	file, isFile := out.(*os.File)

@@ -18,7 +18,7 @@ import (
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
-// windowCommand is what the command window is told.
+// windowCommand holds the options of the window command.
 type windowCommand struct {
 	*cluster
 	files  []string
@@ -125,8 +125,8 @@ func printWindow(out io.Writer, format string, inbox *v1alpha1.MessagingInbox) e
 	return printWindowTable(out, inbox, requirement, safe)
 }
 
-// retentionSafe is the operator's own condition when it is about this spec: the operator
-// also knows what lies in failure transports, and who else deletes.
+// retentionSafe prefers the operator's condition if it matches this spec, because the operator also
+// observes failure transports and other deleters.
 func retentionSafe(inbox *v1alpha1.MessagingInbox, requirement redelivery.Requirement) metav1.Condition {
 	told := meta.FindStatusCondition(inbox.Status.Conditions, v1alpha1.ConditionRetentionSafe)
 	if told != nil && told.ObservedGeneration == inbox.Generation {

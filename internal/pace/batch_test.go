@@ -5,9 +5,8 @@ import (
 	"time"
 )
 
-// A database is told by what a slice costs there: so much whatever its size, and so much for
-// each record. The size that a run comes to has to use most of the time that a slice may
-// take, and no more, and a fixed cost must not make the slices small.
+// Each database has a fixed and a per-record cost. The batch size must converge to just below the
+// time limit, and a fixed cost must not shrink it.
 func TestBatchFindsTheSizeThatFitsTheDatabase(t *testing.T) {
 	for name, database := range map[string]struct {
 		fixed, perRecord time.Duration

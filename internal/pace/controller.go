@@ -1,49 +1,45 @@
-// Package pace decides how fast a pruning run works: how many records it takes at once, and how
-// long it pauses before the next ones. Alone on its server a run works without a pause. Beside
-// other sessions it works in short slices and for a small share of the time, and for a smaller
-// one when its own work slows down, as the congestion controls LEDBAT and TCP Vegas do.
+// Package pace chooses the batch size and pauses of a pruning run. On an idle server the run does
+// not pause. While other sessions are active it uses short batches and a small duty cycle, which
+// shrinks when batches slow down, as in LEDBAT and TCP Vegas.
 //
-// It is arithmetic over plain values: what was seen goes in, with the time, and a size and a
-// pause come out.
+// The package performs no I/O: callers pass in observations and the time.
 package pace
 
 import "time"
 
 const (
-	// aloneSlice is how long a slice may take while nobody else is at work. Twice of it leaves
-	// room below the 250 ms that no transaction should exceed.
-	aloneSlice = 60 * time.Millisecond
-	// briefSlice is the same beside other sessions: they wait for a slice's use of the processor
-	// and for its part of the log.
-	briefSlice = 250 * time.Microsecond
-	// calm is for how long no other session may have been at work before the run is alone.
+	// idleBatchTime is the target batch duration on an idle server. Twice this value stays below the
+	// 250 ms that no transaction should exceed.
+	idleBatchTime = 60 * time.Millisecond
+	// busyBatchTime is the target while other sessions compete for CPU and WAL.
+	busyBatchTime = 250 * time.Microsecond
+	// calm is how long other sessions must be inactive before the server counts as idle.
 	calm = time.Second
-	// shortestPause is about what a timer can wait. Shorter pauses are put together.
+	// shortestPause approximates the timer resolution. Shorter pauses accumulate.
 	shortestPause = 500 * time.Microsecond
-	// longestPause bounds a pause: on an overloaded server a slice takes long because it waits,
+	// longestPause bounds a pause: on an overloaded server a batch takes long because it waits,
 	// and the run must still delete more than the workers insert.
 	longestPause = 50 * time.Millisecond
-	// fullLog is the part of max_wal_size from which on a checkpoint comes for the volume of the
-	// log, and not for the time: then everybody waits for the storage.
+	// fullLog is the fraction of max_wal_size at which WAL volume forces a checkpoint, which slows
+	// all sessions.
 	fullLog = 0.5
-	// readingEffort is how much of the effort of deleting a record it takes to read it.
+	// readingEffort is the cost of reading a record relative to deleting it.
 	readingEffort = 0.25
 )
 
 // Limits are the settings of a run.
 type Limits struct {
-	// Records is the most that one slice may have, at least 1.
+	// Records is the maximum batch size, at least 1.
 	Records int
-	// Pause is a fixed pause after each slice, whatever is seen. Nil: by what is seen.
+	// Pause is a fixed pause after each batch. If nil, the pause adapts to the load.
 	Pause *time.Duration
-	// Least and Most bound the share of the time, above 0 and at most 1, in which the run
-	// works while other sessions are at work.
+	// Least and Most bound the duty cycle, in (0, 1], while other sessions are active.
 	Least, Most float64
 }
 
-// Slice is what a run saw of one slice that succeeded.
+// Slice describes a successful batch.
 type Slice struct {
-	// Ended is when, on the clock of the run.
+	// Ended is the end time on the run's clock.
 	Ended time.Time
 	// Took is the duration with its round trips.
 	Took time.Duration
@@ -51,11 +47,11 @@ type Slice struct {
 	RoundTrip time.Duration
 	// Rows is the number of deleted records.
 	Rows int64
-	// Others is the number of transactions of other sessions that wrote since the slice before.
+	// Others is the number of transactions of other sessions that wrote since the batch before.
 	Others int64
 }
 
-// View is what a run sees of the server from time to time.
+// View is a periodic sample of server activity.
 type View struct {
 	// At is the time on the clock of the run.
 	At time.Time
@@ -85,13 +81,13 @@ func New(l Limits) *Controller {
 	return &Controller{limits: l, batch: newBatch(l.Records)}
 }
 
-// Size is the number of records for the next slice.
+// Size is the number of records for the next batch.
 func (c *Controller) Size() int { return c.batch.size }
 
-// Failed makes the next slices smaller.
+// Failed makes the next batches smaller.
 func (c *Controller) Failed() { c.batch.failed() }
 
-// Saw takes in a look at the server.
+// Saw records a sample of server activity.
 func (c *Controller) Saw(v View) {
 	c.log = v.Log
 	if v.Active > 0 || v.Waiting > 0 {
@@ -99,7 +95,7 @@ func (c *Controller) Saw(v View) {
 	}
 }
 
-// Succeeded takes in a slice and returns the pause that follows it.
+// Succeeded records a batch and returns the pause that follows it.
 func (c *Controller) Succeeded(s Slice) time.Duration {
 	if c.limits.Pause != nil {
 		c.batch.succeeded(s.Took)
@@ -119,22 +115,21 @@ func (c *Controller) Succeeded(s Slice) time.Duration {
 	c.late.add(cost)
 	c.brief.add(s.Ended, c.late.low())
 	perRecord := time.Duration(c.lowest.value() * (1 + readingEffort))
-	if perRecord*leastBrief < aloneSlice {
-		c.batch.brief(perRecord, max(briefSlice, c.leastWork(s.RoundTrip)))
+	if perRecord*leastBrief < idleBatchTime {
+		c.batch.brief(perRecord, max(busyBatchTime, c.leastWork(s.RoundTrip)))
 	} else { // even at best the records take long
 		c.batch.succeeded(s.Took)
 	}
 	return c.rest(s, time.Duration(c.brief.value()*effort))
 }
 
-// accompanied reports whether other sessions are at work.
+// accompanied reports whether other sessions are active.
 func (c *Controller) accompanied(now time.Time) bool {
 	return !c.company.IsZero() && now.Sub(c.company) < calm
 }
 
-// share is the part of the time in which the run works beside others. It falls with the square
-// of the slowdown: of how much the latest slices cost against what they cost at best. Both are taken of several: a single
-// slice says nothing, since it may have waited for a processor, or have met an idle moment.
+// share returns the duty cycle on a busy server. It falls with the square of the slowdown, the
+// ratio of recent to best batch cost. Both costs use several batches to filter out noise.
 func (c *Controller) share() float64 {
 	share := c.limits.Most
 	if late := c.late.low(); late > 0 {
@@ -147,14 +142,15 @@ func (c *Controller) share() float64 {
 	return max(share, c.limits.Least)
 }
 
-// leastWork is what a slice must take for the run to work its least share of the time, without any pause but the round trip.
+// leastWork returns the batch duration that gives the minimum duty cycle if the round trip is the
+// only pause.
 func (c *Controller) leastWork(roundTrip time.Duration) time.Duration {
-	return min(time.Duration(float64(roundTrip)*c.limits.Least/(1-min(c.limits.Least, 0.5))), aloneSlice)
+	return min(time.Duration(float64(roundTrip)*c.limits.Least/(1-min(c.limits.Least, 0.5))), idleBatchTime)
 }
 
-// rest returns the pause that makes the work its share of the time. The work is what the slice would take
-// on a server without others. The time for which it waited for them burdens nobody, so it counts as a
-// pause. What the last pause was too short or too long is made up for.
+// rest returns the pause that achieves the duty cycle. Work is the batch's duration on an idle
+// server; time spent waiting for other sessions counts as a pause. The result compensates for the
+// error of the previous pause.
 func (c *Controller) rest(s Slice, work time.Duration) time.Duration {
 	if !c.ended.IsZero() {
 		c.owed = max(c.owed-s.Ended.Add(-s.Took).Sub(c.ended), -2*shortestPause)

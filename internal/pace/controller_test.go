@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// server is a simulated one: a slice costs so much whatever its size, and so much for each record.
+// server simulates a database with a fixed cost per batch and a cost per record.
 type server struct {
 	now                  time.Time
 	roundTrip, perRecord time.Duration
@@ -21,7 +21,7 @@ type period struct {
 	longest time.Duration // slice, without its round trip
 }
 
-// run plays a run for the duration.
+// run simulates pruning for the duration.
 func (s *server) run(c *Controller, lasting time.Duration) period {
 	var did period
 	var worked time.Duration
@@ -54,7 +54,7 @@ func TestController_YieldsToLoadAndRecovers(t *testing.T) {
 	s.others = 500
 	s.run(c, 100*time.Millisecond)
 	beside := s.run(c, time.Second)
-	if beside.share < 0.2 || beside.share > 0.26 || beside.longest > 2*briefSlice {
+	if beside.share < 0.2 || beside.share > 0.26 || beside.longest > 2*busyBatchTime {
 		t.Errorf("beside others the run worked %.2f of the time, want about 0.25, and its longest slice took %s", beside.share, beside.longest)
 	}
 	s.slowdown = 2
@@ -74,7 +74,7 @@ func TestController_YieldsToLoadAndRecovers(t *testing.T) {
 	}
 }
 
-// Slices never take equally long. That alone does not say that the server is busy.
+// Batches never take equally long. That alone does not say that the server is busy.
 func TestController_IgnoresOutliers(t *testing.T) {
 	s, c := newServer(), New(Limits{Records: 5000, Least: 0.05, Most: 0.25})
 	s.others = 500
@@ -94,7 +94,7 @@ func TestController_IgnoresOutliers(t *testing.T) {
 	}
 }
 
-// Each slice waits up to 300 ms for the processor, however small it is.
+// Each batch waits up to 300 ms for the CPU, however small it is.
 func TestAnOverloadedServerIsPrunedToo(t *testing.T) {
 	c := New(Limits{Records: 20_000, Least: 0.05, Most: 0.25})
 	begin := newServer().now

@@ -40,8 +40,8 @@ func (r *recent) add(value float64) {
 	r.count++
 }
 
-// low is the value that a quarter of the latest ones stay below: some slices had to wait for others, and a few were lucky.
-// It is 0 without a value.
+// low returns the lower quartile of the recent values, which ignores outliers, or 0 if there are
+// none.
 func (r *recent) low() float64 {
 	if r.count == 0 {
 		return 0

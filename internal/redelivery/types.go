@@ -111,7 +111,7 @@ type Transport struct {
 	// FailureTransport names the transport that receives messages after the last retry, or is empty.
 	FailureTransport string
 	// FailureTransportUndeclared means that it is unknown whether a failure transport exists.
-	// Symfony's recipe configures one forevery application.
+	// Symfony's recipe configures one for every application.
 	FailureTransportUndeclared bool
 
 	// Window is the transport's own part of the window, declared outright: how long after its

@@ -153,7 +153,7 @@ func TestLatest(t *testing.T) {
 	}
 }
 
-// Latest and Next must agree with looking at every minute in turn, forevery hour
+// Latest and Next must agree with looking at every minute in turn, for every hour
 // around changes of the offset.
 func TestTicksAgreeWithAScanOfEveryMinute(t *testing.T) {
 	expressions := []string{"*/15 * * * *", "7 1-3 * * *", "30 2 * * *", "0 0 * * *", "59 23 * * 0", "0 12 1,15 * 5", "45 0 31 * *", "10,50 */6 * 3,4,10,11 *", "0 0 * * 1", "5 0 * * 6", "59 23 * * 6", "55 23 * * 4", "40 */2 * * *", "@hourly", "@weekly", "@monthly"}

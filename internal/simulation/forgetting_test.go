@@ -11,8 +11,8 @@ import (
 	"github.com/messaginginbox/operator/test/must"
 )
 
-// A check that cannot fail shows nothing. Each of these makes the window what a formula
-// would give that forgets one thing: the simulation must find a redelivery after it.
+// Each case omits one term from the formula. The simulation must then find a redelivery after the
+// window, which shows that the check can fail.
 func TestWindow_DetectsMissingTerms(t *testing.T) {
 	topologies := rapid.Custom(func(t *rapid.T) []redelivery.Transport { return topology(t, false) })
 	for name, forget := range map[string]func(*redelivery.Transport){

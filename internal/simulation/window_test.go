@@ -88,7 +88,7 @@ func alike(transports []redelivery.Transport) []redelivery.Transport {
 	return transports
 }
 
-// What is never given up, or without a bound, has no window.
+// Endless and unbounded routes have no finite window.
 func TestWindowWithoutAnEndIsUnbounded(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		transports := topology(t, true)

@@ -8,8 +8,7 @@ import (
 	"github.com/messaginginbox/operator/test/must"
 )
 
-// A window is worth its price when the latest redelivery really can come that late:
-// a retention that is much longer than needed is a table that is much larger.
+// The window must be tight, because excess retention enlarges the table.
 const mostOverLatest = 1.25
 
 func none() redelivery.Setting { return redelivery.Declared(0) }

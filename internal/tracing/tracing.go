@@ -30,8 +30,8 @@ const ParentVariable = "TRACEPARENT"
 // exportTimeout limits one export. shutdownTimeout limits the final export, which must not delay
 // Pod termination.
 const (
-	exportTimeout = 5 * time.Second
-	shutdownTimeout   = time.Second
+	exportTimeout   = 5 * time.Second
+	shutdownTimeout = time.Second
 )
 
 // Start exports spans until Stop. endpoint is an OTLP/HTTP base URL such as http://collector:4318;

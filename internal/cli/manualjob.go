@@ -17,14 +17,14 @@ import (
 	"github.com/messaginginbox/operator/internal/jobrun"
 )
 
-// pollInterval is how often a Job that is waited for is looked at.
+// pollInterval is the time between polls of a Job.
 const pollInterval = time.Second
 
-// lookTimeout bounds one look.
-const lookTimeout = 30 * time.Second
+// pollTimeout limits one poll.
+const pollTimeout = 30 * time.Second
 
-// byHand is what a command is told that creates a Job now and waits for it.
-type byHand struct {
+// manualJob holds the options of commands that create a Job and wait for it.
+type manualJob struct {
 	*cluster
 	output  *output
 	image   string
@@ -32,9 +32,9 @@ type byHand struct {
 	timeout time.Duration
 }
 
-func newByHand() *byHand { return &byHand{cluster: newCluster(), output: newOutput()} }
+func newByHand() *manualJob { return &manualJob{cluster: newCluster(), output: newOutput()} }
 
-func (b *byHand) addFlags(command *cobra.Command) {
+func (b *manualJob) addFlags(command *cobra.Command) {
 	b.cluster.addFlags(command)
 	b.output.addFlags(command)
 	flags := command.Flags()
@@ -44,7 +44,7 @@ func (b *byHand) addFlags(command *cobra.Command) {
 }
 
 // start reads the resource, finds the image, and creates the Job.
-func (b *byHand) start(ctx context.Context, name string, create func(*connection, *v1alpha1.MessagingInbox, controllers.JobImage) (*batchv1.Job, error)) (*connection, *batchv1.Job, error) {
+func (b *manualJob) start(ctx context.Context, name string, create func(*connection, *v1alpha1.MessagingInbox, controllers.JobImage) (*batchv1.Job, error)) (*connection, *batchv1.Job, error) {
 	if err := b.output.check(); err != nil {
 		return nil, nil, err
 	}
@@ -71,9 +71,8 @@ func (b *byHand) start(ctx context.Context, name string, create func(*connection
 	return connected, job, nil
 }
 
-// announce says what was created: to people at once, to programs only when nothing more
-// follows.
-func (b *byHand) announce(command *cobra.Command, job *batchv1.Job) error {
+// announce reports the created Job. Machine-readable output is written only if no result follows.
+func (b *manualJob) announce(command *cobra.Command, job *batchv1.Job) error {
 	switch {
 	case b.output.forPeople():
 		return say(command.OutOrStdout(), "job.batch/%s created", job.Name)
@@ -83,29 +82,29 @@ func (b *byHand) announce(command *cobra.Command, job *batchv1.Job) error {
 	return nil
 }
 
-// await looks at the Job until it has a result. The wait's end cuts no request short: what
-// the request would then say of it depends on where it was.
-func await[Result any](ctx context.Context, b *byHand, kube client.Reader, job *batchv1.Job, result func(context.Context, client.Reader, *batchv1.Job) (*Result, error)) (*Result, error) {
+// await polls the Job until it has a result. The wait timeout does not cancel a request in flight,
+// because the error would then depend on timing.
+func await[Result any](ctx context.Context, b *manualJob, kube client.Reader, job *batchv1.Job, result func(context.Context, client.Reader, *batchv1.Job) (*Result, error)) (*Result, error) {
 	timeUp := time.NewTimer(b.timeout)
 	defer timeUp.Stop()
 	ticker := time.NewTicker(pollInterval)
 	defer ticker.Stop()
 	for {
-		found, err := look(ctx, kube, job, result)
+		found, err := poll(ctx, kube, job, result)
 		if err != nil || found != nil {
 			return found, err
 		}
 		select {
 		case <-timeUp.C:
-			return nil, b.ranOut(ctx, kube, job)
+			return nil, b.timeoutError(ctx, kube, job)
 		case <-ticker.C:
 		}
 	}
 }
 
-// look reads the Job and its result, which is nil while it is at work.
-func look[Result any](ctx context.Context, kube client.Reader, job *batchv1.Job, result func(context.Context, client.Reader, *batchv1.Job) (*Result, error)) (*Result, error) {
-	ctx, cancel := context.WithTimeout(ctx, lookTimeout)
+// poll reads the Job and its result, which is nil while the Job is active.
+func poll[Result any](ctx context.Context, kube client.Reader, job *batchv1.Job, result func(context.Context, client.Reader, *batchv1.Job) (*Result, error)) (*Result, error) {
+	ctx, cancel := context.WithTimeout(ctx, pollTimeout)
 	defer cancel()
 	err := kube.Get(ctx, client.ObjectKeyFromObject(job), job)
 	switch {
@@ -117,9 +116,9 @@ func look[Result any](ctx context.Context, kube client.Reader, job *batchv1.Job,
 	return result(ctx, kube, job)
 }
 
-// ranOut is the end of the wait, with what the pod waits for when that is known.
-func (b *byHand) ranOut(ctx context.Context, kube client.Reader, job *batchv1.Job) error {
-	ctx, cancel := context.WithTimeout(ctx, lookTimeout)
+// timeoutError reports the wait timeout and, if known, why the Pod is waiting.
+func (b *manualJob) timeoutError(ctx context.Context, kube client.Reader, job *batchv1.Job) error {
+	ctx, cancel := context.WithTimeout(ctx, pollTimeout)
 	defer cancel()
 	reason, err := controllers.WhyNotStarted(ctx, kube, job)
 	if err != nil {
