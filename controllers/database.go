@@ -43,14 +43,14 @@ func (r *Reconciler) connect(ctx context.Context, s *scope) error {
 	return nil
 }
 
-// leaveDatabase lets other resources use the database.
-func (s *scope) leaveDatabase() {
+// releaseDatabase lets other resources use the database.
+func (s *scope) releaseDatabase() {
 	if s.endTurn != nil {
 		s.endTurn()
 	}
 }
 
-// rememberAnswer keeps when a database that is out of reach last answered, as of the look
+// rememberAnswer keeps when a database that is unreachable last answered, as of the look
 // that found it out of reach. Later answers do not change that time, such as those of the
 // former database of a Secret that changed.
 func (s *scope) rememberAnswer(heard time.Time) {

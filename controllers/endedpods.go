@@ -33,7 +33,7 @@ type endedPods struct {
 type endedPodsOf struct {
 	uid   types.UID
 	byJob map[types.UID][]corev1.Pod
-	// atWork are the Jobs that were at work at the last look, each as the run that it is when it is gone at the next.
+	// atWork are the Jobs that were active at the last look, each as the run that it is when it is gone at the next.
 	atWork map[types.UID]*v1alpha1.PruningRun
 	// settled are the Jobs whose runs are in the status, the newest last.
 	settled []types.UID

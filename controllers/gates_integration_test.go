@@ -187,7 +187,7 @@ func secretWithOther(t *testing.T, namespace, address string) {
 	must.Succeed(t, kube.Update(t.Context(), secret))
 }
 
-// What was pruned rightly has no proof any more when the window grows: longer retention
+// What was pruned rightly has no record any more when the window grows: longer retention
 // does not bring it back.
 func TestAWindowThatGrowsBeyondWhatWasPrunedStopsUntilItIsDealtWith(t *testing.T) {
 	t.Parallel()
@@ -213,7 +213,7 @@ func TestAWindowThatGrowsBeyondWhatWasPrunedStopsUntilItIsDealtWith(t *testing.T
 	s.mustBe(t, v1alpha1.ConditionRetentionSafe, metav1.ConditionTrue, v1alpha1.ReasonCoversWindow)
 }
 
-// Symfony deletes old proofs by itself, and no run of the operator tells of them.
+// Symfony deletes old records by itself, and no run of the operator tells of them.
 func TestAWindowThatGrowsBeyondWhatTheApplicationPurgedIsNotSafe(t *testing.T) {
 	t.Parallel()
 	s := newLookedAt(t, "transports: [{name: orders, type: amqp}]\n  retention: {period: 1000h, applicationPeriod: 168h}\n  pruning: {schedule: '@yearly'}")

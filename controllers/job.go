@@ -41,7 +41,7 @@ const (
 	// annotationImage holds the image that the operator gave a Job, and a digest of its defaults when it has any. What an admission webhook
 	// made of it in the pod's template, such as the name at a mirror, is not ours to compare.
 	annotationImage = "messaginginbox.dev/image"
-	// annotationDefaults holds the operator's defaults, for a Job by hand: whoever makes one may not be allowed to see the operator.
+	// annotationDefaults holds the operator's defaults, for a manual Job: whoever makes one may not be allowed to see the operator.
 	annotationDefaults = "messaginginbox.dev/job-defaults"
 
 	purposePrune   = "prune"

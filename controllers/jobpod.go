@@ -71,7 +71,7 @@ func jobResources(declared *v1alpha1.ContainerResources) corev1.ResourceRequirem
 }
 
 // memoryEnv makes the process collect garbage rather than reach the memory limit, where
-// the kernel would end it: a run that holds many proofs needs much for a while. A fifth is
+// the kernel would end it: a run that holds many records needs much for a while. A fifth is
 // left for what the runtime does not count.
 func memoryEnv(resources corev1.ResourceRequirements) []corev1.EnvVar {
 	limit, limited := resources.Limits[corev1.ResourceMemory]

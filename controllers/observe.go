@@ -153,8 +153,8 @@ func transportOwner(inbox *v1alpha1.MessagingInbox, transport v1alpha1.Transport
 }
 
 // startObserver makes the looks of the manager's time, whose news reconcile their resource.
-func (r *Reconciler) startObserver(operator ctrl.Manager, news *news) error {
-	r.observer = probe.NewObserver(observeInterval, r.Clock, news.tell)
+func (r *Reconciler) startObserver(operator ctrl.Manager, news *notifier) error {
+	r.observer = probe.NewObserver(observeInterval, r.Clock, news.notify)
 	err := operator.Add(manager.RunnableFunc(func(ctx context.Context) error {
 		<-ctx.Done()
 		news.end()

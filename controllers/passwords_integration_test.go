@@ -159,7 +159,7 @@ func (w *transcript) look(t *testing.T) {
 		look := newScope(w.inbox.DeepCopy(), w.now)
 		must.Succeed(t, w.connect(t.Context(), look))
 		w.observeTransports(t.Context(), look)
-		look.leaveDatabase()
+		look.releaseDatabase()
 		if look.observations.Complete() {
 			if !overloaded(look.observations) {
 				break

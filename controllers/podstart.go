@@ -44,14 +44,14 @@ func (r *Reconciler) whyNotStarted(ctx context.Context, s *scope, jobs []batchv1
 // jobsThatStart leaves out the Jobs whose pod does not start and that would be made otherwise
 // now, because the spec, the operator's image or its defaults have changed: they wait for what nobody wants
 // any more, and would keep the next Job away until their deadline. It removes them, unless
-// somebody made them by hand. Each Job is judged by its own pod, so one at work stays. The first
+// somebody made them by hand. Each Job is evaluated by its own pod, so one at work stays. The first
 // result tells of the first other Job that does not start; empty for none.
 func (r *Reconciler) jobsThatStart(ctx context.Context, s *scope, jobs []batchv1.Job, removed func(*batchv1.Job)) (notStarted string, kept []batchv1.Job, err error) {
 	var failures []error
 	for i := range jobs {
 		job := &jobs[i]
 		why, err := r.whyNotStarted(ctx, s, jobs[i:i+1])
-		if why != "" && !isByHand(job) && r.isOutdated(s, job) {
+		if why != "" && !isManual(job) && r.isOutdated(s, job) {
 			if err = r.removeJob(ctx, job); err == nil {
 				removed(job)
 			}
@@ -64,7 +64,7 @@ func (r *Reconciler) jobsThatStart(ctx context.Context, s *scope, jobs []batchv1
 	return notStarted, kept, errors.Join(failures...)
 }
 
-// isReady says that a pod is at work, by the Job controller's own count: then nothing is asked.
+// isReady says that a pod is active, by the Job controller's own count: then nothing is asked.
 func isReady(job *batchv1.Job) bool { return job.Status.Ready != nil && *job.Status.Ready > 0 }
 
 func lookAtStart(ctx context.Context, kube client.Reader, job *batchv1.Job, now time.Time) (why string, next time.Time, err error) {
@@ -105,7 +105,7 @@ func (r *Reconciler) isOutdated(s *scope, job *batchv1.Job) bool {
 
 // lookAtStart has the resource looked at again at this time or sooner.
 func (s *scope) lookAtStart(next time.Time) {
-	if !next.IsZero() && (s.startLook.IsZero() || next.Before(s.startLook)) {
-		s.startLook = next
+	if !next.IsZero() && (s.startCheckAt.IsZero() || next.Before(s.startCheckAt)) {
+		s.startCheckAt = next
 	}
 }

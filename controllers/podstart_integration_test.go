@@ -220,7 +220,7 @@ func TestADrillAtWorkStaysWhileAnotherOneDoesNotStart(t *testing.T) {
 	s := newLookedAt(t, "drill: {schedule: '@yearly'}\n  pruning: {suspend: true}")
 	atWork := s.drills(t)[0]
 	s.pod(t, &atWork, corev1.PodStatus{Phase: corev1.PodRunning, ContainerStatuses: running()})
-	byHand := must.Get(createByHand(t.Context(), kube, drillJob(s.inbox, s.Image, time.Time{}, "", "now-12345678"))).Or(t)
+	byHand := must.Get(createManualJob(t.Context(), kube, drillJob(s.inbox, s.Image, time.Time{}, "", "now-12345678"))).Or(t)
 	s.pod(t, byHand, noNode())
 	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) {
 		spec.Pruning.Job.NodeSelector = map[string]string{"disk": "any"}
@@ -241,7 +241,7 @@ func TestAMigrationWhosePodDoesNotStartIsToldAndMadeAgainFromAChangedSpec(t *tes
 	migrate := func() (string, string) {
 		t.Helper()
 		look := newScope(s.inbox, s.now)
-		defer look.leaveDatabase()
+		defer look.releaseDatabase()
 		must.Succeed(t, s.connect(t.Context(), look))
 		building, failure := s.migrateInJob(quietLogger(t), look, plan)
 		if failure != nil {

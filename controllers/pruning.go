@@ -77,7 +77,7 @@ func byStart(a, b batchv1.Job) int {
 }
 
 // followSchedule creates the Job of the newest tick that is due. A tick that passed
-// while a gate was shut, or while a run was at work, is made up for by one run.
+// while a gate was shut, or while a run was active, is made up for by one run.
 func (r *Reconciler) followSchedule(ctx context.Context, s *scope, jobs []batchv1.Job) error {
 	spec, status := &s.inbox.Spec, s.pruningStatus()
 	status.NextRun = nil
@@ -198,7 +198,7 @@ func (s *scope) lastTick(jobs []batchv1.Job) time.Time {
 		acted = append(acted, tick)
 	}
 	for i := range jobs {
-		if job := &jobs[i]; !isByHand(job) || !isDryRun(job.Spec.Template.Spec) { // a dry run does no tick's work
+		if job := &jobs[i]; !isManual(job) || !isDryRun(job.Spec.Template.Spec) { // a dry run does no tick's work
 			acted = append(acted, tickOf(job))
 		}
 	}
@@ -218,7 +218,7 @@ func newestTick(acted []time.Time, now time.Time) time.Time {
 // overdueSlack is what a run may take beside its time limit before it is called overdue.
 const overdueSlack = 5 * time.Minute
 
-// overdueRun tells of a Job at work that should have ended.
+// overdueRun tells of an active Job that should have ended.
 func overdueRun(s *scope, jobs []batchv1.Job) string {
 	limit := s.inbox.Spec.Pruning.MaxDuration.Duration.Duration + overdueSlack
 	for i := range jobs {

@@ -1,6 +1,6 @@
-// Package controllers reconciles MessagingInbox resources: it observes the database,
-// lets internal/assessment judge what it saw, applies the schema's plan, creates the
-// pruning Jobs when every gate is open, and writes the status once per reconcile.
+// Package controllers reconciles MessagingInbox resources. A reconcile observes the database,
+// evaluates the result with internal/assessment, applies the schema plan, creates pruning Jobs
+// when pruning is safe, and patches the status once.
 package controllers
 
 import (
@@ -26,7 +26,7 @@ import (
 	"github.com/messaginginbox/operator/internal/tracing"
 )
 
-// The rights that the reconciler uses; config/rbac/role.yaml is generated from these.
+// The privileges that the reconciler uses; config/rbac/role.yaml is generated from these.
 //
 // +kubebuilder:rbac:groups=messaginginbox.dev,resources=messaginginboxes,verbs=get;list;watch
 // +kubebuilder:rbac:groups=messaginginbox.dev,resources=messaginginboxes/status,verbs=patch
@@ -38,11 +38,10 @@ import (
 
 // Reconciler reconciles MessagingInbox resources.
 type Reconciler struct {
-	// Client reads from the manager's cache and writes. The cache knows which resources and Jobs there are, and of the
-	// resources little else.
+	// Client writes to the API server and reads from the manager's cache, which holds only a few
+	// fields of each resource.
 	Client client.Client
-	// Live reads from the API server: the resources on which something is decided, Secrets, and Pods,
-	// which are looked at once per run.
+	// Live reads resources, Secrets and Pods directly from the API server.
 	Live client.Reader
 	// Events records what changed.
 	Events events.EventRecorder
@@ -52,39 +51,39 @@ type Reconciler struct {
 	Image JobImage
 	// Clock returns the current time.
 	Clock func() time.Time
-	// Recheck is how often a resource is looked at when nothing happens.
+	// Recheck is the interval between periodic reconciles.
 	Recheck time.Duration
-	// SlowRecheck is how soon a resource that waits on a person is looked at again: the
-	// operator may not be told of what they fix, such as a GRANT.
+	// SlowRecheck is the interval for resources that need a manual fix. Some fixes, such as a GRANT,
+	// trigger no event.
 	SlowRecheck time.Duration
-	// SecretsUnwatched reads Secrets without watching them: the right to get those of some
-	// namespaces is enough then, and a changed Secret is taken up at the next recheck.
+	// SecretsUnwatched disables the Secret watch, so only the get permission is required. A changed
+	// Secret takes effect at the next recheck.
 	SecretsUnwatched bool
-	// Namespaces that are watched; none: all.
+	// Namespaces lists the watched namespaces. If empty, all are watched.
 	Namespaces []string
 	// Selector restricts the reconciler to resources with matching labels. Nil selects all.
 	Selector labels.Selector
-	// Metrics are told of each resource; nil: nobody asks for metrics.
+	// Metrics collects per-resource metrics. If nil, metrics are disabled.
 	Metrics *metrics.Collector
 
-	histories   histories
-	pods        endedPods
-	created     newJobs
-	writerLooks writerLooks
-	observer    *probe.Observer
+	histories     histories
+	pods          endedPods
+	created       newJobs
+	writerSamples writerSamples
+	observer      *probe.Observer
 	// active maps the request of each running reconcile to its start time.
 	active sync.Map
 }
 
-// stillConnecting is when a database is asked for again if the news of it was missed. An
-// attempt takes at most five seconds for each host.
-const stillConnecting = 30 * time.Second
+// connectRecheck is the requeue delay in case the notification of a finished connection attempt
+// is missed. An attempt takes at most five seconds per host.
+const connectRecheck = 30 * time.Second
 
 // timeLimit of one reconcile. The slowest part, applying a plan, has limits of its own.
 const timeLimit = 2 * time.Minute
 
 // Reconcile runs the phases in order. When a phase fails, the later phases work with the
-// facts that it found: the retention is judged also while the database is down.
+// facts that it found: the retention is evaluated also while the database is down.
 func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (_ ctrl.Result, err error) {
 	r.active.Store(request, r.Clock())
 	defer r.active.Delete(request)
@@ -104,9 +103,8 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (_ ctr
 		return ctrl.Result{}, nil
 	}
 	if !inbox.DeletionTimestamp.IsZero() {
-		// Somebody else's finalizer holds the resource. We have nothing to clean up: its
-		// Jobs go with it by their owner reference, and its database is never touched. Nobody looks
-		// after it any more, so it is in no metrics.
+		// Another controller's finalizer holds the resource. Its Jobs are garbage collected and its
+		// database is left untouched, so only in-memory state and metrics need cleaning up.
 		r.forget(request.NamespacedName)
 		return ctrl.Result{}, nil
 	}
@@ -117,16 +115,16 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (_ ctr
 	bounded, cancel := context.WithTimeout(ctx, timeLimit)
 	defer cancel()
 
-	defer s.leaveDatabase()
+	defer s.releaseDatabase()
 	if r.connect(bounded, s) != nil {
-		// No condition is written: a status that is changed twice at every start would be worse
-		// than one that is some seconds late. The watch on the databases wakes us.
-		return ctrl.Result{RequeueAfter: stillConnecting}, r.stopFormerRuns(bounded, s)
+		// Write no conditions, so that the status does not flap at each start. The database watch
+		// triggers the next reconcile.
+		return ctrl.Result{RequeueAfter: connectRecheck}, r.stopFormerRuns(bounded, s)
 	}
 	if err = r.findLeaseID(bounded, s); err != nil {
 		return ctrl.Result{}, err
 	}
-	r.look(bounded, s)
+	r.runPhases(bounded, s)
 	jobsErr := errors.Join(r.reconcilePruning(bounded, s), r.reconcileDrill(bounded, s))
 	s.assessRenewal()
 	s.summarize()
@@ -134,11 +132,11 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (_ ctr
 	if err = errors.Join(jobsErr, r.transientError(s)); err != nil {
 		return ctrl.Result{Priority: s.priority()}, err
 	}
-	return r.nextLook(s), nil
+	return r.nextReconcile(s), nil
 }
 
-// look runs the phases that find out how things are and set conditions. Each is a span of the reconcile's trace.
-func (r *Reconciler) look(ctx context.Context, s *scope) {
+// runPhases runs the phases that observe state and set conditions, each in its own trace span.
+func (r *Reconciler) runPhases(ctx context.Context, s *scope) {
 	for _, phase := range []struct {
 		name string
 		run  func(context.Context, *scope)
@@ -146,11 +144,11 @@ func (r *Reconciler) look(ctx context.Context, s *scope) {
 		{"observe transports", r.observeTransports},
 		{"assess declaration", r.assessDeclaration},
 		{"reconcile schema", r.reconcileSchema},
-		{"look at pruning role", r.lookAtPruningRole},
+		{"look at pruning role", r.checkPruningRole},
 		{"reconcile lease", r.reconcileLease},
 		{"measure table", r.measureTable},
 		{"watch writers", r.watchWriters},
-		{"reconcile promises", r.reconcilePromises},
+		{"reconcile promises", r.checkPreconditions},
 	} {
 		traced, end := tracing.Begin(ctx, phase.name)
 		phase.run(traced, s)
@@ -158,8 +156,8 @@ func (r *Reconciler) look(ctx context.Context, s *scope) {
 	}
 }
 
-// Priorities in the work queue. What changed goes first, then what is due, then the rest of a
-// start (controller-runtime gives that -100), and last what a server out of reach keeps waiting.
+// Work queue priorities. Changed resources come first, then scheduled reconciles, then the
+// initial list (-100 in controller-runtime), then resources with an unreachable server.
 const (
 	priorityDue  = -10
 	priorityLast = -200
@@ -181,20 +179,19 @@ func (r *Reconciler) CheckLiveness(*http.Request) error {
 	return nil
 }
 
-// forget drops what the manager holds of a resource that is gone.
+// forget drops the in-memory state of a resource.
 func (r *Reconciler) forget(name types.NamespacedName) {
 	r.Pools.Forget(owner(name))
 	r.histories.forget(name)
 	r.pods.forget(name)
 	r.created.forget(name)
-	r.writerLooks.forget(name)
+	r.writerSamples.forget(name)
 	r.forgetTransports(name)
 	r.Metrics.Forget(name.Namespace, name.Name)
 }
 
-// assessDeclaration judges what follows from the spec, from what the transports were seen
-// to be, and from what earlier looks at the table found: a condition must not change twice
-// in one reconcile.
+// assessDeclaration evaluates the spec and the observed transports. It includes earlier table
+// samples so that no condition changes twice in one reconcile.
 func (r *Reconciler) assessDeclaration(_ context.Context, s *scope) {
 	spec := &s.inbox.Spec
 	if s.status().ResetID == spec.Retention.AcknowledgedLoss {
@@ -223,17 +220,17 @@ func (r *Reconciler) assessDeclaration(_ context.Context, s *scope) {
 	s.set(s.retentionSafe(), s.coverageComplete(), assessment.TransportsObserved(spec, s.observations))
 }
 
-// nextLook is the next tick of the schedule, the next recheck, or the time by which a pod
+// nextReconcile is the next tick of the schedule, the next recheck, or the time by which a pod
 // should have started, whichever is sooner.
-func (r *Reconciler) nextLook(s *scope) ctrl.Result {
+func (r *Reconciler) nextReconcile(s *scope) ctrl.Result {
 	wait := r.Recheck
-	if silent := r.silence(s); silent > 0 {
+	if silent := r.serverBackoff(s); silent > 0 {
 		wait = min(wait, silent+time.Second)
 	}
-	if s.waitsOnPerson() {
+	if s.needsManualFix() {
 		wait = min(wait, r.SlowRecheck)
 	}
-	for _, next := range []time.Time{s.pruning.NextRun, s.drill.NextRun, s.startLook} {
+	for _, next := range []time.Time{s.pruning.NextRun, s.drill.NextRun, s.startCheckAt} {
 		if !next.IsZero() {
 			wait = min(wait, max(next.Sub(s.now), time.Second))
 		}
@@ -241,11 +238,11 @@ func (r *Reconciler) nextLook(s *scope) ctrl.Result {
 	return ctrl.Result{RequeueAfter: wait, Priority: s.priority()}
 }
 
-// transientError makes the work queue retry with backoff. What waits on a person is no
-// error: it is looked at again when the Secret changes, and slowly besides. Neither is a server
-// that gives no answer: it is left alone for a known time.
+// transientError returns an error if the work queue should retry with backoff. Failures that need
+// a manual fix wait for a Secret change or SlowRecheck, and unresponsive servers have their own
+// backoff.
 func (r *Reconciler) transientError(s *scope) error {
-	if r.silence(s) > 0 {
+	if r.serverBackoff(s) > 0 {
 		return nil
 	}
 	for _, failure := range s.failures() {
@@ -256,8 +253,8 @@ func (r *Reconciler) transientError(s *scope) error {
 	return nil
 }
 
-// silence is how long the server, which gave no answer, is left alone; 0: it is not.
-func (r *Reconciler) silence(s *scope) time.Duration {
+// serverBackoff returns the time until an unresponsive server is retried, or 0.
+func (r *Reconciler) serverBackoff(s *scope) time.Duration {
 	if s.config == nil || s.database.Connection == nil {
 		return 0
 	}

@@ -14,8 +14,8 @@ import (
 	"github.com/messaginginbox/operator/internal/assessment"
 )
 
-// takenUpRuns sums up the runs that this reconcile added to the status.
-type takenUpRuns struct {
+// recordedRuns sums up the runs that this reconcile added to the status.
+type recordedRuns struct {
 	// uncounted: a run deleted a number of records that nobody knows exactly.
 	uncounted bool
 }
@@ -23,13 +23,13 @@ type takenUpRuns struct {
 // takeUpReports adds each ended run to the status once. Runs do not overlap, so their
 // starts order them. When a run's Job was removed, the report comes from its pod, which the
 // operator watched while it ended.
-func (r *Reconciler) takeUpReports(ctx context.Context, s *scope, jobs []batchv1.Job) (takenUpRuns, error) {
+func (r *Reconciler) takeUpReports(ctx context.Context, s *scope, jobs []batchv1.Job) (recordedRuns, error) {
 	status := s.pruningStatus()
-	var runs takenUpRuns
+	var runs recordedRuns
 	for i := range jobs {
 		job := &jobs[i]
 		if !finished(job) {
-			r.pods.sawAtWork(s.inbox, job, s.now)
+			r.pods.trackActive(s.inbox, job, s.now)
 			continue
 		}
 		if !takenUp(s.inbox, job) {
@@ -48,13 +48,13 @@ func (r *Reconciler) takeUpReports(ctx context.Context, s *scope, jobs []batchv1
 		}
 		s.takenUp = append(s.takenUp, jobUIDOf(&pods[0]))
 	}
-	r.takeUpVanished(s, jobs, &runs)
+	r.recordVanished(s, jobs, &runs)
 	return runs, nil
 }
 
 // add puts one run into the status, and its deleted records into the total. A stopped run may
 // be in the status already, from before its pod reported what it had deleted.
-func (runs *takenUpRuns) add(inbox *v1alpha1.MessagingInbox, run *v1alpha1.PruningRun) {
+func (runs *recordedRuns) add(inbox *v1alpha1.MessagingInbox, run *v1alpha1.PruningRun) {
 	status := inbox.Status.Pruning
 	runs.uncounted = runs.uncounted || (run.Uncounted && !run.DryRun)
 	if !run.DryRun {
@@ -79,15 +79,15 @@ func lastOf(inbox *v1alpha1.MessagingInbox, dryRun bool) **v1alpha1.PruningRun {
 
 // takenUp says whether the Job's run is in the status already.
 func takenUp(inbox *v1alpha1.MessagingInbox, job *batchv1.Job) bool {
-	return isTakenUp(*lastOf(inbox, isDryRun(job.Spec.Template.Spec)), startOf(job).Time, tickOf(job))
+	return isRecorded(*lastOf(inbox, isDryRun(job.Spec.Template.Spec)), startOf(job).Time, tickOf(job))
 }
 
-// isTakenUp says the same of a run by its start, by the last run of its kind. The API server's clock
+// isRecorded says the same of a run by its start, by the last run of its kind. The API server's clock
 // orders the runs: the ticks come from a manager's clock, which may have been wrong. They only order
 // what started in one second.
 //
 // A run that was stopped may be followed by another one for the same tick.
-func isTakenUp(last *v1alpha1.PruningRun, started, tick time.Time) bool {
+func isRecorded(last *v1alpha1.PruningRun, started, tick time.Time) bool {
 	if last == nil {
 		return false
 	}

@@ -16,7 +16,7 @@ import (
 )
 
 // findOthers finds the other resources of the same table, and whether pruning here would
-// take their proofs.
+// take their records.
 func (r *Reconciler) findOthers(ctx context.Context, s *scope) error {
 	schema := s.status().Schema
 	if schema == nil || schema.TableID == "" {
@@ -100,7 +100,7 @@ func (r *Reconciler) withoutCopies(ctx context.Context, s *scope, others []v1alp
 	return others
 }
 
-// tooShortForOthers says whether another resource needs the proofs of this table for longer.
+// tooShortForOthers says whether another resource needs the records of this table for longer.
 func tooShortForOthers(ctx context.Context, kube client.Reader, inbox *v1alpha1.MessagingInbox, where ...client.ListOption) (string, error) {
 	var all v1alpha1.MessagingInboxList
 	if err := kube.List(ctx, &all, where...); err != nil {

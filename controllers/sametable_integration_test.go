@@ -141,7 +141,7 @@ func TestResourcesWithoutACommonTransportShareATable(t *testing.T) {
 	}
 }
 
-// The runs of mail delete no proofs of orders, whatever their cutoff.
+// The runs of mail delete no records of orders, whatever their cutoff.
 func TestALossIsFoundThoughAnotherResourcePrunedItsOwnTransport(t *testing.T) {
 	t.Parallel()
 	orders := newStepped(t, "retention: {period: 720h, applicationPeriod: 720h}\n  transports: [{name: orders, type: amqp, redelivery: {window: 300h}}]\n  pruning: {schedule: '@yearly'}")

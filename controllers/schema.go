@@ -68,7 +68,7 @@ func (r *Reconciler) observeAndApply(ctx context.Context, s *scope) assessment.S
 }
 
 // tableVanished says why the operator must not create a missing table by itself. It is empty
-// when the table held no proof that is still needed, or a person acknowledged the loss.
+// when the table held no record that is still needed, or a person acknowledged the loss.
 func (s *scope) tableVanished() string {
 	if id := s.status().ResetID; id != "" {
 		return "The table is missing and may have held records. " + assessment.StatusUnreadable(id).Message

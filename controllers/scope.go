@@ -24,9 +24,9 @@ type scope struct {
 	inbox  *v1alpha1.MessagingInbox
 	// now is the manager's clock.
 	now time.Time
-	// clock is the database's, by which proofs are dated and expire; the manager's while there is no answer.
+	// clock is the database's, by which records are dated and expire; the manager's while there is no answer.
 	clock time.Time
-	// passed is the earlier of both: a time for which proofs are needed ends only when both clocks say so.
+	// passed is the earlier of both: a time for which records are needed ends only when both clocks say so.
 	passed time.Time
 
 	requirement redelivery.Requirement
@@ -38,11 +38,11 @@ type scope struct {
 	pool        *pgxpool.Pool
 	// endTurn lets other resources use the database; nil: this one does not.
 	endTurn func()
-	// declared is RetentionSafe judged by what is declared and what was observed of the transports.
+	// declared is RetentionSafe evaluated by what is declared and what was observed of the transports.
 	declared metav1.Condition
 	// look is this reconcile's measurement of the table; nil: none was possible.
 	look *tablestats.Sample
-	// unwatched is why nobody would notice that proofs vanish; empty: the operator would.
+	// unwatched is why nobody would notice that records vanish; empty: the operator would.
 	unwatched string
 	// others are the other resources of the same table.
 	others []*v1alpha1.MessagingInbox
@@ -63,11 +63,11 @@ type scope struct {
 
 	observations assessment.Observations
 
-	// startLook is when to look whether a Job's pod has started; zero: none is awaited.
-	startLook time.Time
+	// startCheckAt is when to look whether a Job's pod has started; zero: none is awaited.
+	startCheckAt time.Time
 	// takenUp are the Jobs whose runs this reconcile put into the status.
 	takenUp []types.UID
-	// vanished are the Jobs that were at work and are gone, which the status tells now.
+	// vanished are the Jobs that were active and are gone, which the status tells now.
 	vanished []types.UID
 }
 
@@ -99,7 +99,7 @@ func (s *scope) set(conditions ...metav1.Condition) {
 	}
 }
 
-// retentionSafe judges the declared retention, whether records live that long, and whether
+// retentionSafe evaluates the declared retention, whether records live that long, and whether
 // their times fit the mapping.
 func (s *scope) retentionSafe() metav1.Condition {
 	if id := s.status().ResetID; id != "" {
@@ -140,7 +140,7 @@ func (s *scope) priority() *int {
 	return new(priorityDue)
 }
 
-func (s *scope) waitsOnPerson() bool {
+func (s *scope) needsManualFix() bool {
 	return !meta.IsStatusConditionTrue(s.status().Conditions, v1alpha1.ConditionReady) || s.drill.JobRejected != "" ||
 		slices.ContainsFunc(s.handlers, func(handler assessment.HandlerFacts) bool { return handler.Failure != nil })
 }

@@ -47,7 +47,7 @@ func (r *Reconciler) SetupWithManager(ctx context.Context, manager ctrl.Manager,
 	if err := addIndexes(ctx, manager); err != nil {
 		return err
 	}
-	news := newNews()
+	news := newNotifier()
 	ends, err := r.endsOfPods(manager)
 	if err = errors.Join(err, r.startObserver(manager, news), r.startDatabaseWatch(manager, news)); err != nil {
 		return err
@@ -150,7 +150,7 @@ func jobsOfConcern() predicate.Predicate {
 	return predicate.Funcs{
 		CreateFunc: func(create event.CreateEvent) bool {
 			job, isJob := create.Object.(*batchv1.Job)
-			return isJob && !finished(job) && isByHand(job)
+			return isJob && !finished(job) && isManual(job)
 		},
 		UpdateFunc: func(update event.UpdateEvent) bool {
 			before, wasJob := update.ObjectOld.(*batchv1.Job)

@@ -72,7 +72,7 @@ func startManager(t *testing.T, namespaces ...string) {
 	startManagerAs(t, apiConfig, func(*Reconciler) {}, namespaces...)
 }
 
-// startManagerAs runs it with the rights of a configuration, after a change.
+// startManagerAs runs it with the privileges of a configuration, after a change.
 func startManagerAs(t *testing.T, rights *rest.Config, change func(*Reconciler), namespaces ...string) {
 	t.Helper()
 	runManager(t, rights, func(*ctrl.Options) {}, change, namespaces...)

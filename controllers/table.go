@@ -77,10 +77,10 @@ func (s *scope) tableStatus() *v1alpha1.TableStatus {
 	return s.status().Table
 }
 
-// compareTable adds this reconcile's look to the table's history and judges what it
+// compareTable adds this reconcile's look to the table's history and evaluates what it
 // tells: who else deletes, and how the table grows. The reports of the ended runs have
 // been taken up before, so that the operator's own deletions are known.
-func (r *Reconciler) compareTable(ctx context.Context, s *scope, runs takenUpRuns) error {
+func (r *Reconciler) compareTable(ctx context.Context, s *scope, runs recordedRuns) error {
 	key := client.ObjectKeyFromObject(s.inbox)
 	if s.look != nil {
 		quiet, drilled, err := r.lookAtJobs(ctx, s)

@@ -49,7 +49,7 @@ func (r *Reconciler) lookAtTransports(ctx context.Context, s *scope) {
 	s.set(s.coverageComplete())
 }
 
-// coverageComplete judges the declaration and what looks found in the table so far.
+// coverageComplete evaluates the declaration and what looks found in the table so far.
 func (s *scope) coverageComplete() metav1.Condition {
 	facts := assessment.CoverageFacts{LastRecords: assessment.LastRecords(s.status().Transports), New: true}
 	if before := meta.FindStatusCondition(s.before.Status.Conditions, v1alpha1.ConditionCoverageComplete); before != nil && before.Status == metav1.ConditionUnknown {

@@ -12,7 +12,7 @@ import (
 	"github.com/messaginginbox/operator/test/postgres"
 )
 
-// Nothing of such a transport is ever deleted, and a run would say so only when its proofs expire.
+// Nothing of such a transport is ever deleted, and a run would say so only when its records expire.
 func TestATransportThatWasForgottenIsNamedAtTheNextLook(t *testing.T) {
 	s := newStepped(t, "pruning: {suspend: true}")
 	s.step(t)

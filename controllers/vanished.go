@@ -10,8 +10,8 @@ import (
 	"github.com/messaginginbox/operator/api/v1alpha1"
 )
 
-// stoppedRun is the run of a Job that is removed at an instant, as long as no pod has reported: it is not known how many
-// records it deleted, but that none was newer than its cutoff.
+// stoppedRun describes a Job that was deleted before any pod reported. The number of deleted
+// records is unknown, but none was newer than the cutoff.
 func stoppedRun(job *batchv1.Job, removed time.Time, message string) *v1alpha1.PruningRun {
 	started := startBefore(job, metav1.Time{Time: removed.Truncate(time.Second)})
 	return &v1alpha1.PruningRun{
@@ -21,10 +21,9 @@ func stoppedRun(job *batchv1.Job, removed time.Time, message string) *v1alpha1.P
 	}
 }
 
-// sawAtWork remembers a Job at work, for the case that it is gone at the next look. The event that tells of its pod's end can
-// be missed, together with the pod: when the manager has to list the pods again after a broken watch, it hears
-// only of those that are there.
-func (e *endedPods) sawAtWork(inbox *v1alpha1.MessagingInbox, job *batchv1.Job, now time.Time) {
+// trackActive remembers an active Job in case it is gone by the next reconcile. A relist after a
+// broken watch omits deleted pods, so their termination can be missed.
+func (e *endedPods) trackActive(inbox *v1alpha1.MessagingInbox, job *batchv1.Job, now time.Time) {
 	run := stoppedRun(job, now, "The Job was removed before its report was read.")
 	e.mutex.Lock()
 	defer e.mutex.Unlock()
@@ -35,8 +34,8 @@ func (e *endedPods) sawAtWork(inbox *v1alpha1.MessagingInbox, job *batchv1.Job, 
 	entry.atWork[job.UID] = run
 }
 
-// vanished are the Jobs that were at work and are gone, and whose pods have not reported. What each deleted in the time since it was
-// seen counts for its cutoff.
+// vanished returns the runs of active Jobs that disappeared without a report. Each cutoff
+// advances by the time since the Job was last seen.
 func (e *endedPods) vanished(inbox *v1alpha1.MessagingInbox, jobs []batchv1.Job, now time.Time) map[types.UID]*v1alpha1.PruningRun {
 	e.mutex.Lock()
 	defer e.mutex.Unlock()
@@ -55,17 +54,17 @@ func (e *endedPods) vanished(inbox *v1alpha1.MessagingInbox, jobs []batchv1.Job,
 	return gone
 }
 
-// miss forgets that a Job was at work, because the status tells that it is gone. Its pod may still report.
+// miss stops tracking a Job once the status records its deletion. Its pod may still report.
 func (e *endedPods) miss(inbox *v1alpha1.MessagingInbox, job types.UID) {
 	e.mutex.Lock()
 	defer e.mutex.Unlock()
 	delete(e.entry(inbox).atWork, job)
 }
 
-// takeUpVanished adds the runs that nobody has told of to the status.
-func (r *Reconciler) takeUpVanished(s *scope, jobs []batchv1.Job, runs *takenUpRuns) {
+// recordVanished adds unreported runs to the status.
+func (r *Reconciler) recordVanished(s *scope, jobs []batchv1.Job, runs *recordedRuns) {
 	for uid, run := range r.pods.vanished(s.inbox, jobs, s.now) {
-		if !isTakenUp(*lastOf(s.inbox, run.DryRun), run.StartedAt.Time, run.Tick.Time) { // by another manager, while the resource was its own
+		if !isRecorded(*lastOf(s.inbox, run.DryRun), run.StartedAt.Time, run.Tick.Time) { // by another manager, while the resource was its own
 			runs.add(s.inbox, run)
 			r.announceStopped(s, run)
 		}

@@ -18,7 +18,7 @@ import (
 // that follow each other at once are one.
 const writerLookInterval = 30 * time.Second
 
-// watchWriters looks at the newest records, and judges whether the times of those that
+// watchWriters looks at the newest records, and evaluates whether the times of those that
 // appeared since the last look fit the mapping. It never fails the reconcile: while this is
 // not known, records are kept longer.
 func (r *Reconciler) watchWriters(ctx context.Context, s *scope) {
@@ -35,17 +35,17 @@ func (r *Reconciler) watchWriters(ctx context.Context, s *scope) {
 		s.writers = writerclock.Begin(s.writers, subject, s.clock, retention)
 	}
 	key := client.ObjectKeyFromObject(s.inbox)
-	if last := r.writerLooks.of(key, s.inbox.UID, subject); s.now.Sub(last.at) >= writerLookInterval {
+	if last := r.writerSamples.of(key, s.inbox.UID, subject); s.now.Sub(last.at) >= writerLookInterval {
 		transports := assessment.CoveredTransports(&s.inbox.Spec)
 		look, err := writerclock.TakeInserted(ctx, s.pool, contract, schema.Observed, transports, last.look)
 		if err != nil {
 			log.FromContext(ctx).Info("the newest records could not be read", "reason", classified(err).Message)
-			r.writerLooks.forget(key) // the previous ids may not fit a changed column type
+			r.writerSamples.forget(key) // the previous ids may not fit a changed column type
 		} else {
 			untilCommit := redelivery.UntilCommit(assessment.MaxHandlerTime(&s.inbox.Spec))
 			s.writers = s.writers.Advance(last.look, look, untilCommit, retention)
 			look.Times = nil // the next sample needs only the keys
-			r.writerLooks.set(key, writerLook{uid: s.inbox.UID, subject: subject, at: s.now, look: look})
+			r.writerSamples.set(key, writerLook{uid: s.inbox.UID, subject: subject, at: s.now, look: look})
 		}
 	}
 	assessment.SaveWriterState(s.tableStatus(), s.writers)
@@ -67,15 +67,15 @@ type writerLook struct {
 	look    writerclock.Sample
 }
 
-// writerLooks holds the last looks. After a restart the first look begins anew; what the
+// writerSamples holds the last looks. After a restart the first look begins anew; what the
 // earlier ones told is in the status.
-type writerLooks struct {
+type writerSamples struct {
 	mutex   sync.Mutex
 	entries map[types.NamespacedName]writerLook
 }
 
 // of returns the last look at the same subject; none: the zero value.
-func (l *writerLooks) of(key types.NamespacedName, uid types.UID, subject writerclock.Subject) writerLook {
+func (l *writerSamples) of(key types.NamespacedName, uid types.UID, subject writerclock.Subject) writerLook {
 	l.mutex.Lock()
 	defer l.mutex.Unlock()
 	last := l.entries[key]
@@ -85,7 +85,7 @@ func (l *writerLooks) of(key types.NamespacedName, uid types.UID, subject writer
 	return last
 }
 
-func (l *writerLooks) set(key types.NamespacedName, look writerLook) {
+func (l *writerSamples) set(key types.NamespacedName, look writerLook) {
 	l.mutex.Lock()
 	defer l.mutex.Unlock()
 	if l.entries == nil {
@@ -94,7 +94,7 @@ func (l *writerLooks) set(key types.NamespacedName, look writerLook) {
 	l.entries[key] = look
 }
 
-func (l *writerLooks) forget(key types.NamespacedName) {
+func (l *writerSamples) forget(key types.NamespacedName) {
 	l.mutex.Lock()
 	defer l.mutex.Unlock()
 	delete(l.entries, key)

@@ -62,7 +62,7 @@ func (s *stepped) pruneAtNextTick(t *testing.T) *batchv1.Job {
 	return &jobs[len(jobs)-1]
 }
 
-// endJobs ends the Jobs that are at work, and counts them.
+// endJobs ends the Jobs that are active, and counts them.
 func (s *stepped) endJobs(t *testing.T) (count int) {
 	t.Helper()
 	for _, job := range s.jobs(t) {

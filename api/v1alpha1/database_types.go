@@ -45,7 +45,7 @@ type DatabaseSpec struct {
 
 	// pruningURLSecretRef names the URL of a role that may SELECT, INSERT and DELETE in
 	// the inbox table, and needs no other privilege. It inserts only notices, which tell
-	// resources of other clusters for how long this one needs its proofs. Default: urlSecretRef.
+	// resources of other clusters for how long this one needs its records. Default: urlSecretRef.
 	// +optional
 	PruningURLSecretRef *SecretKeyReference `json:"pruningURLSecretRef,omitempty"`
 

@@ -4,9 +4,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// MessagingInbox owns the contract of one consumer inbox: its table exists and
-// has the right shape, its proofs are kept for as long as their messages can be
-// redelivered, and no longer than that.
+// MessagingInbox manages one consumer inbox. The operator maintains the table's schema, keeps
+// inbox records while their messages can be redelivered, and prunes them afterwards.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:subresource:status
@@ -24,7 +23,7 @@ type MessagingInbox struct {
 	metav1.TypeMeta   `json:",inline"`
 	metav1.ObjectMeta `json:"metadata,omitempty"`
 
-	// spec is what the team declares.
+	// spec is the desired state of the inbox.
 	// +required
 	Spec MessagingInboxSpec `json:"spec"`
 	// status is what the operator observed and decided.
@@ -47,7 +46,8 @@ type MessagingInboxList struct {
 // +kubebuilder:validation:XValidation:rule="self.transports.all(t, !has(t.failureTransport) || (t.failureTransport != t.name && self.transports.exists(f, f.name == t.failureTransport)))",message="failureTransport must name another transport that is declared in spec.transports",messageExpression="self.transports.map(t, has(t.failureTransport) && (t.failureTransport == t.name || !self.transports.exists(o, o.name == t.failureTransport)), 'transport ' + t.name + ': failureTransport must name another transport that is declared in spec.transports, and names ' + t.failureTransport)[0]"
 // +kubebuilder:validation:XValidation:rule="self.transports.all(t, !has(t.dispatchesAfterCurrentBus) || sets.contains(self.transports.filter(o, has(o.outbox)).map(o, o.name), t.dispatchesAfterCurrentBus))",message="each transport in dispatchesAfterCurrentBus must be declared in spec.transports and have an outbox: Symfony refuses to dispatch after the current bus to a transport without one",messageExpression="self.transports.map(t, has(t.dispatchesAfterCurrentBus) && !sets.contains(self.transports.filter(o, has(o.outbox)).map(o, o.name), t.dispatchesAfterCurrentBus), 'transport ' + t.name + ': each transport in dispatchesAfterCurrentBus must be declared in spec.transports and have an outbox: Symfony refuses to dispatch after the current bus to a transport without one')[0]"
 type MessagingInboxSpec struct {
-	// suspend makes the operator observe only: it changes no schema and prunes nothing.
+	// suspend stops schema changes, pruning and drills. The operator still observes the inbox and
+	// still writes its retention lease to the database.
 	// +optional
 	// +default=false
 	Suspend bool `json:"suspend"`
@@ -66,7 +66,7 @@ type MessagingInboxSpec struct {
 	// +default={}
 	Schema SchemaSpec `json:"schema"`
 
-	// retention says how long a proof is kept.
+	// retention says how long a record is kept.
 	// +optional
 	// +default={}
 	Retention RetentionSpec `json:"retention"`
@@ -85,9 +85,9 @@ type MessagingInboxSpec struct {
 	// +kubebuilder:validation:MaxItems=320
 	Transports []Transport `json:"transports"`
 
-	// discardsFailedMessages says that the application has no failure transport: a message whose
-	// retries are used up is discarded. A transport that names a failureTransport is an exception.
-	// Without either, nobody knows how late a failed message is retried, and no retention is safe.
+	// discardsFailedMessages declares that messages are discarded after their last retry, except on
+	// transports that set failureTransport. If neither is set, the redelivery window is unknown and
+	// no retention is safe.
 	// +optional
 	// +default=false
 	DiscardsFailedMessages bool `json:"discardsFailedMessages"`
@@ -99,27 +99,26 @@ type MessagingInboxSpec struct {
 	// +default=false
 	RequireFullCoverage bool `json:"requireFullCoverage"`
 
-	// businessKeys are unique keys of the application's own tables. They stop two
-	// different messages from doing the same work twice: the inbox tells only one
-	// message from another, not one payment from another.
+	// businessKeys are unique keys of the application's tables. They stop two different messages from
+	// doing the same work twice, which the inbox cannot detect.
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=64
 	BusinessKeys []BusinessKey `json:"businessKeys,omitempty"`
 
-	// pruning says when and how expired proofs are deleted.
+	// pruning says when and how expired records are deleted.
 	// +optional
 	// +default={}
 	Pruning PruningSpec `json:"pruning"`
 
-	// drill says when a drill proves the contract on the real table.
+	// drill schedules checks of deduplication on the real table.
 	// +optional
 	Drill DrillSpec `json:"drill,omitzero"`
 }
 
-// RetentionSpec says how long a proof is kept.
+// RetentionSpec says how long a record is kept.
 type RetentionSpec struct {
-	// period for which a proof is kept, counted from processedAt.
+	// period for which a record is kept, counted from processedAt.
 	// +optional
 	// +default="168h"
 	Period Duration `json:"period"`
@@ -134,18 +133,18 @@ type RetentionSpec struct {
 	// +optional
 	// +default="168h"
 	ApplicationPeriod ApplicationPeriod `json:"applicationPeriod,omitempty"`
-	// acknowledgedLoss is the id of a loss of proofs that a person has dealt with: the value
-	// of status.table.lostProofs.id, or the id in the message of the reason WindowGrew. The
-	// resource is then safe again, and a table that vanished may be created again. A later
-	// loss has another id and is not acknowledged by this one. The id in the message about messages from before the spec
-	// changed (status.retention.formerNeed) says that none of them comes back: pruning then keeps to the period at once.
-	// The value of status.resetID resumes deletion after a status could not be decoded.
+	// acknowledgedLoss acknowledges one loss of inbox records by its ID, from
+	// status.table.lostProofs.id or the WindowGrew message. The resource is then safe again, and a
+	// missing table may be recreated. A later loss has a new ID. The ID of a previous retention
+	// (status.retention.formerNeed) declares that no message from before the spec change will be
+	// redelivered, so period applies immediately. The value of status.resetID resumes deletion after
+	// a status could not be decoded.
 	// +optional
 	// +kubebuilder:validation:Pattern=`^((lost|pruned|former)-[0-9]{8}-[0-9]{6}|status-[0-9a-f]{12})$`
 	AcknowledgedLoss string `json:"acknowledgedLoss,omitempty"`
 	// maxTableSize is a size of the table with its indexes, such as 20Gi. The operator warns
 	// when the table will become larger at the current growth and retention. It only warns:
-	// no proof is pruned because of it.
+	// no record is pruned because of it.
 	// +optional
 	// +kubebuilder:validation:XValidation:rule="string(self).matches('^[0-9.]+[A-Za-z]*$') && quantity(string(self)).isGreaterThan(quantity('0'))",message="maxTableSize must be more than 0"
 	MaxTableSize *Quantity `json:"maxTableSize,omitempty"`
@@ -164,7 +163,7 @@ type BusinessKey struct {
 	Columns []Identifier `json:"columns"`
 }
 
-// DrillSpec says when the contract is proven.
+// DrillSpec schedules drills.
 type DrillSpec struct {
 	// schedule is a cron expression of five fields, or a descriptor such as @daily, in
 	// spec.pruning.timeZone; H is as in spec.pruning.schedule. With a schedule, a drill also runs whenever the table or

@@ -14,7 +14,7 @@ import (
 // +kubebuilder:validation:XValidation:rule="self.matches('^(@(yearly|annually|monthly|weekly|daily|midnight|hourly)|[0-9A-Za-z*/,?-]+( +[0-9A-Za-z*/,?-]+){4})$')",message="must be a cron expression of five fields, such as H/15 * * * *, or one of @hourly, @daily, @weekly, @monthly, @yearly; the time zone has its own field"
 type Schedule string
 
-// PruningSpec says when and how expired proofs are deleted.
+// PruningSpec says when and how expired records are deleted.
 //
 // +kubebuilder:validation:XValidation:rule="!has(self.minSharePercent) || !has(self.maxSharePercent) || self.minSharePercent <= self.maxSharePercent",message="minSharePercent (5 by default) must be at most maxSharePercent (30 by default)"
 type PruningSpec struct {
@@ -50,10 +50,9 @@ type PruningSpec struct {
 	// +default="10m"
 	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('1s') && duration(self) <= duration('24h')",message="maxDuration must be from 1s to 24h"
 	MaxDuration Duration `json:"maxDuration"`
-	// pace is a fixed pause between two transactions. Default: none. A run then follows what
-	// it sees: alone on its server it works without a pause; while other sessions are at work,
-	// it works in short slices and for the share of the time that minSharePercent and
-	// maxSharePercent allow.
+	// pace is a fixed pause between transactions. By default, a run does not pause on an idle server.
+	// While other sessions are active, it uses short batches and works for a share of the time
+	// between minSharePercent and maxSharePercent.
 	// +optional
 	// +kubebuilder:validation:XValidation:rule="duration(self) <= duration('1m')",message="pace must be at most 1m"
 	Pace *Duration `json:"pace,omitempty"`
@@ -71,13 +70,13 @@ type PruningSpec struct {
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=100
 	MaxSharePercent int32 `json:"maxSharePercent"`
-	// maxReplicaLag makes a run wait while a streaming replica is further behind than
-	// this. Default: the run does not look at replicas.
+	// maxReplicaLag pauses a run while a streaming replica lags by more than this duration. By
+	// default, replica lag is not checked.
 	// +optional
 	// +kubebuilder:validation:XValidation:rule="duration(self) > duration('0s')",message="maxReplicaLag must be more than 0s: leave it out when replicas are not to be looked at"
 	MaxReplicaLag *Duration `json:"maxReplicaLag,omitempty"`
-	// job has settings for the pods of the operator's Jobs. Whoever runs the operator can set defaults for
-	// all resources (--job-defaults).
+	// job configures the pods of the operator's Jobs. The operator's --job-defaults flag sets
+	// defaults for all resources.
 	// +optional
 	Job JobSpec `json:"job,omitzero"`
 }

@@ -22,7 +22,7 @@ type PruningStatus struct {
 	// +optional
 	RowsDeleted int64 `json:"rowsDeleted"`
 	// prunedBefore is the latest time before which runs, or the application itself, have deleted records. Messages that
-	// were handled earlier may have no proof any more. Left out once spec.retention.acknowledgedLoss says that a person has
+	// were handled earlier may have no record any more. Left out once spec.retention.acknowledgedLoss says that a person has
 	// dealt with them.
 	// +optional
 	PrunedBefore *metav1.Time `json:"prunedBefore,omitempty"`
@@ -75,7 +75,7 @@ type PruningRun struct {
 	// for the rest.
 	// +optional
 	WorkedPercent *int32 `json:"workedPercent,omitempty"`
-	// yieldedTo is what the run paused or waited for most: OtherSessions, which were at work,
+	// yieldedTo is what the run paused or waited for most: OtherSessions, which were active,
 	// Pace, which asks for a fixed pause, Locks of other sessions, or Replicas that were behind.
 	// +optional
 	YieldedTo string `json:"yieldedTo,omitempty"`

@@ -107,11 +107,11 @@ type RetentionStatus struct {
 	// effective is the shorter of period and applicationPeriod.
 	// +optional
 	Effective *metav1.Duration `json:"effective,omitempty"`
-	// keptFor is how long the operator's own pruning keeps a proof: the period or formerNeed, and 26h more
+	// keptFor is how long the operator's own pruning keeps a record: the period or formerNeed, and 26h more
 	// while the time zone of its time is not verified (status.table.writerClock).
 	// +optional
 	KeptFor *metav1.Duration `json:"keptFor,omitempty"`
-	// formerNeed is for how long proofs were needed before a change of the spec that made the window
+	// formerNeed is for how long records were needed before a change of the spec that made the window
 	// smaller. Messages that were handled before it can still come back so late.
 	// +optional
 	FormerNeed *FormerNeed `json:"formerNeed,omitempty"`
@@ -132,13 +132,13 @@ type RetentionStatus struct {
 	OtherLeases []Lease `json:"otherLeases,omitempty"`
 }
 
-// FormerNeed is for how long proofs were needed before the spec changed.
+// FormerNeed is for how long records were needed before the spec changed.
 type FormerNeed struct {
-	// keep is how long pruning keeps a proof at least, also when the period is shorter now.
+	// keep is how long pruning keeps a record at least, also when the period is shorter now.
 	Keep metav1.Duration `json:"keep"`
 	// until is when this ends, because no message from before the change can come back any more.
 	Until metav1.Time `json:"until"`
-	// kept is how long proofs stayed before the change, whoever deleted them then. The application may not delete them sooner now.
+	// kept is how long records stayed before the change, whoever deleted them then. The application may not delete them sooner now.
 	// +optional
 	Kept *metav1.Duration `json:"kept,omitempty"`
 }

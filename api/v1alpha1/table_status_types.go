@@ -115,7 +115,7 @@ type TableStatus struct {
 	// before their time, or a little more than that age; left out while nobody does.
 	// +optional
 	ObservedRetention *metav1.Duration `json:"observedRetention,omitempty"`
-	// lostProofs describes proofs that somebody removed although their messages can still
+	// lostProofs describes records that somebody removed although their messages can still
 	// come back. It disappears when none of these messages can come back any more.
 	// +optional
 	LostProofs *LostProofs `json:"lostProofs,omitempty"`
@@ -150,13 +150,13 @@ type UncoveredTransport struct {
 	LastSeen metav1.Time `json:"lastSeen"`
 }
 
-// LostProofs describes proofs that are gone before their time.
+// LostProofs describes records that are gone before their time.
 type LostProofs struct {
 	// id for spec.retention.acknowledgedLoss.
 	ID string `json:"id"`
 	// foundAt is when the operator found that they are gone.
 	FoundAt metav1.Time `json:"foundAt"`
-	// from is the start of the time in which the messages without a proof were handled.
+	// from is the start of the time in which the messages without a record were handled.
 	From metav1.Time `json:"from"`
 	// to is the end of that time.
 	To metav1.Time `json:"to"`
@@ -214,7 +214,7 @@ type TableBaseline struct {
 	Oldest *metav1.MicroTime `json:"oldest,omitempty"`
 	// retention that was in force.
 	Retention metav1.Duration `json:"retention"`
-	// protected is the age below which no proof may be deleted, as it was in force.
+	// protected is the age below which no record may be deleted, as it was in force.
 	// +optional
 	Protected metav1.Duration `json:"protected,omitzero"`
 	// dayStart is the start of the day whose growth is being measured.

@@ -60,7 +60,7 @@ type RedeliverySpec struct {
 	// +kubebuilder:validation:Maximum=1000
 	LostAcks int32 `json:"lostAcks"`
 	// maxHandlerTime is the longest time that handling one message takes, from when a worker
-	// receives it. It includes how long a worker may stall before it looks for the proof.
+	// receives it. It includes how long a worker may stall before it looks for the record.
 	// +optional
 	// +default="60s"
 	MaxHandlerTime Duration `json:"maxHandlerTime"`
@@ -109,7 +109,7 @@ type Transport struct {
 
 	// ordinaryHandlers says that messages of this transport go, or went before, to other
 	// handlers beside its batch handlers. Symfony records those messages. With
-	// ordinaryHandlers the transport has a window, and pruning deletes proofs that are older
+	// ordinaryHandlers the transport has a window, and pruning deletes records that are older
 	// than the retention. Without it, records under the name of a transport with batch
 	// handlers are kept for ever.
 	// +optional

@@ -31,7 +31,7 @@ func refuse(format string, arguments ...any) *Refusal {
 }
 
 // PruneNow creates a pruning Job at once, after the same checks as for a scheduled run. When
-// a check fails, or a run is at work, the error is a *Refusal. The operator looks at the Job
+// a check fails, or a run is active, the error is a *Refusal. The operator looks at the Job
 // at once. It stops the Job when a check fails that the caller had no right to make, and
 // records the result like that of any run. A dry run deletes nothing.
 //
@@ -52,18 +52,18 @@ func PruneNow(ctx context.Context, kube client.Client, inbox *v1alpha1.Messaging
 	if err != nil {
 		return nil, err
 	}
-	if err = noneAtWork(ctx, kube, jobs); err != nil {
+	if err = requireNoActiveJob(ctx, kube, jobs); err != nil {
 		return nil, err
 	}
 	config := jobconfig.ForPrune(inbox, time.Now())
 	config.Prune.DryRun = config.Prune.DryRun || dryRun
 	job := pruningJob(inbox, image, time.Time{}, config)
-	job.Name = jobName(inbox, purposePrune, nameByHand(inbox, jobs))
-	return createByHand(ctx, kube, job)
+	job.Name = jobName(inbox, purposePrune, manualJobName(inbox, jobs))
+	return createManualJob(ctx, kube, job)
 }
 
 // DrillNow creates a drill Job at once, after the same checks as for a scheduled drill. When
-// a check fails, or a drill is at work, the error is a *Refusal. It needs no schedule.
+// a check fails, or a drill is active, the error is a *Refusal. It needs no schedule.
 //
 // With a schedule the Job has the subject of the last drill: if the table has changed since,
 // the operator still runs its own drill of the change. Without a schedule its subject is the
@@ -76,19 +76,19 @@ func DrillNow(ctx context.Context, kube client.Client, inbox *v1alpha1.Messaging
 	if err != nil {
 		return nil, err
 	}
-	if err = noneAtWork(ctx, kube, jobs); err != nil {
+	if err = requireNoActiveJob(ctx, kube, jobs); err != nil {
 		return nil, err
 	}
 	subject := ""
 	if inbox.Status.Drill != nil && inbox.Spec.Drill.Schedule != nil {
 		subject = inbox.Status.Drill.Subject
 	}
-	return createByHand(ctx, kube, drillJob(inbox, image, time.Time{}, subject, nameByHand(inbox, jobs)))
+	return createManualJob(ctx, kube, drillJob(inbox, image, time.Time{}, subject, manualJobName(inbox, jobs)))
 }
 
-// nameByHand is the end of a Job's name. It follows from the resource and its Jobs: when two
+// manualJobName is the end of a Job's name. It follows from the resource and its Jobs: when two
 // people ask at the same time, one gets a Job and the other a refusal.
-func nameByHand(inbox *v1alpha1.MessagingInbox, jobs []batchv1.Job) string {
+func manualJobName(inbox *v1alpha1.MessagingInbox, jobs []batchv1.Job) string {
 	digest := sha256.New()
 	_, _ = fmt.Fprintln(digest, inbox.UID) // a digest takes every write
 	for i := range jobs {
@@ -97,13 +97,13 @@ func nameByHand(inbox *v1alpha1.MessagingInbox, jobs []batchv1.Job) string {
 	return "now-" + hex.EncodeToString(digest.Sum(nil)[:4])
 }
 
-// isByHand says that a Job belongs to no tick. A migration belongs to no tick either.
-func isByHand(job *batchv1.Job) bool {
+// isManual says that a Job belongs to no tick. A migration belongs to no tick either.
+func isManual(job *batchv1.Job) bool {
 	_, hasTick := job.Annotations[annotationTick]
 	return !hasTick && job.Labels[labelPurpose] != purposeMigrate
 }
 
-func createByHand(ctx context.Context, kube client.Client, job *batchv1.Job) (*batchv1.Job, error) {
+func createManualJob(ctx context.Context, kube client.Client, job *batchv1.Job) (*batchv1.Job, error) {
 	delete(job.Annotations, annotationTick)
 	err := kube.Create(ctx, job)
 	switch {
@@ -133,7 +133,7 @@ func whyNotPrune(inbox *v1alpha1.MessagingInbox) string {
 	return shut(assessment.Blocker(inbox.Status.Conditions, inbox.Generation), inbox.Generation)
 }
 
-// onlyTheOperatorSees are the reasons of PruningHealthy that stop a run by hand, too. The
+// onlyTheOperatorSees are the reasons of PruningHealthy that stop a manual run, too. The
 // caller may have no right to see all resources of the table, or to use the pruning role's connection.
 var onlyTheOperatorSees = []string{
 	v1alpha1.ReasonTooShortForOthers, v1alpha1.ReasonLeaseUnreadable, v1alpha1.ReasonPruningElsewhere, v1alpha1.ReasonPermissionDenied, v1alpha1.ReasonRowLevelSecurity,
@@ -181,7 +181,7 @@ func shut(blocker *metav1.Condition, generation int64) string {
 
 func atWork(job batchv1.Job) bool { return !finished(&job) }
 
-// PruningResult is the result of a pruning Job's run, or nil while it is at work.
+// PruningResult is the result of a pruning Job's run, or nil while it is active.
 func PruningResult(ctx context.Context, kube client.Reader, job *batchv1.Job) (*v1alpha1.PruningRun, error) {
 	if err := endWithRun(ctx, kube, job); err != nil || !finished(job) {
 		return nil, err
@@ -193,7 +193,7 @@ func PruningResult(ctx context.Context, kube client.Reader, job *batchv1.Job) (*
 	return runOf(job, pods), nil
 }
 
-// DrillResult is the result of a drill Job, or nil while it is at work.
+// DrillResult is the result of a drill Job, or nil while it is active.
 func DrillResult(ctx context.Context, kube client.Reader, job *batchv1.Job) (*v1alpha1.DrillStatus, error) {
 	if err := endWithRun(ctx, kube, job); err != nil || !finished(job) {
 		return nil, err
@@ -205,7 +205,7 @@ func DrillResult(ctx context.Context, kube client.Reader, job *batchv1.Job) (*v1
 	return drillOf(job, pods), nil
 }
 
-// WhyNotStarted tells why the pod of a Job at work has not started, such as an image that
+// WhyNotStarted tells why the pod of an active Job has not started, such as an image that
 // cannot be pulled; empty when it has, or may still take its time.
 func WhyNotStarted(ctx context.Context, kube client.Reader, job *batchv1.Job) (string, error) {
 	why, _, err := lookAtStart(ctx, kube, job, time.Now())

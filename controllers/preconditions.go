@@ -11,10 +11,10 @@ import (
 	"github.com/messaginginbox/operator/internal/samedatabase"
 )
 
-// reconcilePromises checks what the team declared of its application: that the handlers
+// checkPreconditions checks what the team declared of its application: that the handlers
 // write in the inbox's own database, and that business keys are unique there. Both only
 // read, and cost nothing when nothing is declared.
-func (r *Reconciler) reconcilePromises(ctx context.Context, s *scope) {
+func (r *Reconciler) checkPreconditions(ctx context.Context, s *scope) {
 	spec := &s.inbox.Spec
 	var keys assessment.BusinessKeyFacts
 	if s.pool != nil {
@@ -26,9 +26,9 @@ func (r *Reconciler) reconcilePromises(ctx context.Context, s *scope) {
 	s.set(assessment.TransactionShared(spec, s.handlers), assessment.BusinessKeysEnforced(spec, keys))
 }
 
-// lookAtPruningRole asks through the pruning role's own connection whether it reaches the
-// inbox's table, and may prune it once it is there.
-func (r *Reconciler) lookAtPruningRole(ctx context.Context, s *scope) {
+// checkPruningRole verifies that the pruning role connects to the inbox's database and may prune
+// the table.
+func (r *Reconciler) checkPruningRole(ctx context.Context, s *scope) {
 	if s.pool == nil || s.inbox.Spec.Database.PruningURLSecretRef == nil {
 		return
 	}
@@ -43,20 +43,20 @@ func (r *Reconciler) lookAtPruningRole(ctx context.Context, s *scope) {
 		verdict, denied, failure = inspection.Pruner(ctx, s.pool, config, &s.inbox.Spec)
 	}
 	if assessment.CouldNotLook(failure) {
-		// A run that is at work was found to be right when it began: only a new one waits.
+		// An active run passed this check when it started, so block only new runs.
 		s.pruning.Denied = &database.Failure{Class: failure.Class, Reason: v1alpha1.ReasonPruningElsewhere, Message: failure.Message}
 		return
 	}
-	s.pruning.Elsewhere, s.pruning.Denied = notInboxsOwn(verdict, failure), denied
+	s.pruning.Elsewhere, s.pruning.Denied = databaseMismatch(verdict, failure), denied
 }
 
 // elsewhere says why a connection does not lead to the inbox's own database, which the
 // Jobs of the resource must change and no other.
 func (r *Reconciler) elsewhere(ctx context.Context, s *scope, config *database.Config) string {
-	return notInboxsOwn(inspection.Handler(ctx, s.pool, config, &s.inbox.Spec))
+	return databaseMismatch(inspection.Handler(ctx, s.pool, config, &s.inbox.Spec))
 }
 
-func notInboxsOwn(verdict samedatabase.Verdict, failure *database.Failure) string {
+func databaseMismatch(verdict samedatabase.Verdict, failure *database.Failure) string {
 	switch {
 	case failure != nil:
 		return failure.Message
@@ -67,8 +67,8 @@ func notInboxsOwn(verdict samedatabase.Verdict, failure *database.Failure) strin
 	}
 }
 
-// handlersTimeLimit bounds the look through all connections of the handlers, and that through
-// the pruning role's: what a silent one takes is missing to the phases after it.
+// handlersTimeLimit bounds the handler checks and the pruning role check, so that an unresponsive
+// server leaves time for later phases.
 const handlersTimeLimit = 30 * time.Second
 
 func (r *Reconciler) compareHandlers(ctx context.Context, s *scope) []assessment.HandlerFacts {

@@ -23,7 +23,7 @@ func endWithRun(ctx context.Context, kube client.Reader, job *batchv1.Job) error
 		return err
 	}
 	ended := newestTermination(pods)
-	if ended == nil || !onlyOthersGoOn(pods) {
+	if ended == nil || !onlySidecarsRunning(pods) {
 		return nil
 	}
 	condition := batchv1.JobCondition{Type: batchv1.JobComplete, Status: corev1.ConditionTrue, Reason: reasonOthersGoOn, LastTransitionTime: ended.FinishedAt}
@@ -34,8 +34,8 @@ func endWithRun(ctx context.Context, kube client.Reader, job *batchv1.Job) error
 	return nil
 }
 
-// onlyOthersGoOn says that containers are at work in the pods of a Job, and none in a pod whose run has not ended.
-func onlyOthersGoOn(pods []corev1.Pod) bool {
+// onlySidecarsRunning says that containers are active in the pods of a Job, and none in a pod whose run has not ended.
+func onlySidecarsRunning(pods []corev1.Pod) bool {
 	found := false
 	for i := range pods {
 		if !slices.ContainsFunc(pods[i].Status.ContainerStatuses, func(container corev1.ContainerStatus) bool { return container.State.Running != nil }) {
@@ -54,8 +54,8 @@ func isLeftToOthers(job *batchv1.Job) bool {
 	return slices.ContainsFunc(job.Status.Conditions, func(condition batchv1.JobCondition) bool { return condition.Reason == reasonOthersGoOn })
 }
 
-// noneAtWork refuses while one of the Jobs is at work.
-func noneAtWork(ctx context.Context, kube client.Reader, jobs []batchv1.Job) error {
+// requireNoActiveJob refuses while one of the Jobs is active.
+func requireNoActiveJob(ctx context.Context, kube client.Reader, jobs []batchv1.Job) error {
 	for i := range jobs {
 		if err := endWithRun(ctx, kube, &jobs[i]); err != nil {
 			return err

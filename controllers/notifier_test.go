@@ -18,13 +18,13 @@ func TestNewsOfTheDeadComesLast(t *testing.T) {
 	const dead = 1000
 	queue := priorityqueue.New[reconcile.Request](t.Name())
 	defer queue.ShutDown()
-	news := newNews()
+	news := newNotifier()
 	defer news.end()
 	must.Succeed(t, news.source().Start(t.Context(), queue))
 	for n := range dead {
-		news.tellOfDatabase(fmt.Sprintf("dead/inbox-%d", n), false)
+		news.notifyDatabase(fmt.Sprintf("dead/inbox-%d", n), false)
 	}
-	news.tellOfDatabase("shop/answers", true)
+	news.notifyDatabase("shop/answers", true)
 	wait.Until(t, "all news are in the queue", func() bool { return queue.Len() == dead+1 })
 	queue.Add(reconcile.Request{NamespacedName: types.NamespacedName{Namespace: "shop", Name: "changed"}})
 	for range 2 {

@@ -91,7 +91,7 @@ func TestADryRunByHandDoesNotStandForARun(t *testing.T) {
 	must.Equal(t, s.inbox.ResourceVersion, version, "the dry run is written again at each look")
 }
 
-// A change of the spec, a pause and an unsafe retention stop a run by hand as they stop one
+// A change of the spec, a pause and an unsafe retention stop a manual run as they stop one
 // of the schedule: its arguments are what nobody declares any more.
 func TestARunByHandIsStoppedByAPause(t *testing.T) {
 	t.Parallel()
