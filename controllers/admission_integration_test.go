@@ -23,7 +23,7 @@ import (
 )
 
 // A policy engine may refuse with any code, or with none, which the API server makes 400: Kyverno does. One that is down refuses everything.
-func TestAJobThatAnAdmissionWebhookRefusesIsNamed(t *testing.T) {
+func TestJob_ReportsWebhookRejection(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {
 		answer func(http.ResponseWriter, admissionv1.AdmissionReview)
@@ -49,7 +49,7 @@ func TestAJobThatAnAdmissionWebhookRefusesIsNamed(t *testing.T) {
 }
 
 // Nobody may believe that nothing is pruned while a run goes on that the operator may not stop.
-func TestARunThatMayNotBeStoppedIsTold(t *testing.T) {
+func TestJob_ReportsDeniedDeletion(t *testing.T) {
 	t.Parallel()
 	s := newLookedAt(t, "pruning: {schedule: '* * * * *'}")
 	s.later(t, time.Minute)

@@ -29,7 +29,7 @@ func seen(t *testing.T, inbox *v1alpha1.MessagingInbox) v1alpha1.TransportStatus
 	return awaitParity(t, inbox, v1alpha1.ConditionTransportsObserved, metav1.ConditionTrue, v1alpha1.ReasonObserved).Status.Transports[0]
 }
 
-func TestARedisWithAPrivateAuthority(t *testing.T) {
+func TestObserve_RedisWithPrivateCA(t *testing.T) {
 	t.Parallel()
 	authority, stranger := certificates.New(t), certificates.New(t)
 	broker := brokers.RunRedisTLS(t, must.Get(authority.Issue("127.0.0.1")).Or(t))
@@ -60,7 +60,7 @@ func TestARedisWithAPrivateAuthority(t *testing.T) {
 	seen(t, inbox)
 }
 
-func TestSentinelsWithAPasswordInASecret(t *testing.T) {
+func TestObserve_SentinelPasswordFromSecret(t *testing.T) {
 	t.Parallel()
 	sentinel := brokers.RunRedisSentinel(t, brokers.SentinelOptions{Password: "opensesame"})
 	messages := must.Get(sentinel.Master(t.Context())).Or(t).Client()
@@ -103,7 +103,7 @@ func withoutOptions(rawURL string) string {
 	return bare
 }
 
-func TestAFailureTransportInAnotherDatabaseWithAPrivateAuthority(t *testing.T) {
+func TestObserve_FailureTransportWithPrivateCA(t *testing.T) {
 	t.Parallel()
 	server := postgres.Run(t, postgres.Options{TLS: true, HBA: []string{"hostnossl all all all reject"}})
 	failed := server.NewDatabase(t)
@@ -140,7 +140,7 @@ func TestAFailureTransportInAnotherDatabaseWithAPrivateAuthority(t *testing.T) {
 	}
 }
 
-// authoritiesOf are the variables with authorities, with their keys in the Secret authority.
+// CAsOf are the variables with CAs, with their keys in the Secret authority.
 func authoritiesOf(environment []corev1.EnvVar) string {
 	var found []string
 	for _, variable := range environment {

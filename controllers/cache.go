@@ -12,12 +12,12 @@ import (
 	"github.com/messaginginbox/operator/internal/jobconfig"
 )
 
-// CacheOptions keep the manager's memory small: of Jobs only those with the operator's label, and of each object only
-// what is read. Pods are not in the cache: podWatch hears of them.
-// The selector restricts the MessagingInbox resources; nil selects all.
+// CacheOptions limits the cache to Jobs with the operator's label and to the fields that the
+// reconciler reads. Pods are not cached; see podWatch. The selector restricts the MessagingInbox
+// resources; nil selects all.
 func CacheOptions(selector labels.Selector, namespaces ...string) cache.Options {
 	options := cache.Options{
-		DefaultTransform: onlyWhatIsRead,
+		DefaultTransform: trimForCache,
 		ByObject: map[client.Object]cache.ByObject{
 			&v1alpha1.MessagingInbox{}: {Label: selector},
 			&batchv1.Job{}:             {Label: labels.SelectorFromSet(labels.Set{LabelManagedBy: ManagedBy})},
@@ -32,10 +32,10 @@ func CacheOptions(selector labels.Selector, namespaces ...string) cache.Options 
 	return options
 }
 
-// onlyWhatIsRead drops from an object what the reconciler never reads, before the cache keeps it.
-// Whoever reads more of a cached object keeps it here. Secrets are watched as metadata, of which only the
-// name is used; kubectl's annotation would have their values.
-func onlyWhatIsRead(object any) (any, error) {
+// trimForCache drops the fields that the reconciler never reads. Extend it before reading another
+// field from the cache. Secret annotations are dropped because kubectl's last-applied annotation
+// contains the values.
+func trimForCache(object any) (any, error) {
 	meta, isObject := object.(metav1.Object)
 	if !isObject {
 		return object, nil // of an object that is gone, the informer may know only the name
@@ -45,15 +45,15 @@ func onlyWhatIsRead(object any) (any, error) {
 	case *metav1.PartialObjectMetadata:
 		object.Labels, object.Annotations = nil, nil
 	case *batchv1.Job:
-		return readOfJob(object), nil
+		return trimJob(object), nil
 	case *v1alpha1.MessagingInbox:
 		keepIndexed(object)
 	}
 	return object, nil
 }
 
-// keepIndexed leaves of a resource what it is found by: its table, and the names of its Secrets. It is some kilobytes otherwise, or a
-// megabyte if its team likes, and there can be thousands. Whoever decides something reads it from the API server.
+// keepIndexed keeps only a resource's indexed fields: its table and Secret names. Decisions use
+// the full resource from the API server.
 func keepIndexed(inbox *v1alpha1.MessagingInbox) {
 	inbox.Labels, inbox.Annotations, inbox.OwnerReferences, inbox.Finalizers = nil, nil, nil, nil
 	secrets := secretsOf(inbox)
@@ -67,16 +67,16 @@ func keepIndexed(inbox *v1alpha1.MessagingInbox) {
 	}
 }
 
-// endOnly drops from a pod what its run is not told from.
-func endOnly(pod *corev1.Pod) {
+// trimPod keeps only the pod fields required to report its run.
+func trimPod(pod *corev1.Pod) {
 	pod.ManagedFields, pod.Annotations = nil, nil
-	pod.Spec = readOfPod(&pod.Spec)
+	pod.Spec = trimPodSpec(&pod.Spec)
 	pod.Status = corev1.PodStatus{Phase: pod.Status.Phase, ContainerStatuses: endsOf(pod.Status.ContainerStatuses)}
 }
 
-// readOfPod reduces a pod spec to the fields of its pruning configuration that the reconciler reads.
+// trimPodSpec reduces a pod spec to the fields of its pruning configuration that the reconciler reads.
 // All of them have a fixed size.
-func readOfPod(spec *corev1.PodSpec) corev1.PodSpec {
+func trimPodSpec(spec *corev1.PodSpec) corev1.PodSpec {
 	kept := corev1.Container{Name: containerName}
 	if config := pruneConfigOf(*spec); config != nil {
 		prune := &jobconfig.Prune{Retention: config.Retention, ZoneMargin: config.ZoneMargin, DryRun: config.DryRun}

@@ -19,7 +19,7 @@ import (
 )
 
 // A Job of the cache and a pod that ended tell the same of their run as those of the API server.
-func TestTheCacheKeepsWhatARunIsToldFrom(t *testing.T) {
+func TestCache_KeepsRunFields(t *testing.T) {
 	inbox := &v1alpha1.MessagingInbox{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "orders", UID: "1"}}
 	inbox.Spec.Retention.Period.Duration.Duration = 240 * time.Hour
 	inbox.Spec.Pruning.DryRun = true
@@ -44,7 +44,7 @@ func TestTheCacheKeepsWhatARunIsToldFrom(t *testing.T) {
 	before, _ := assessment.NotStarted(start, time.Now())
 
 	job = keep(t, job)
-	endOnly(&pod)
+	trimPod(&pod)
 	if kept := runOf(job, []corev1.Pod{pod}); !reflect.DeepEqual(run, kept) {
 		t.Errorf("the run is %+v, from the cache %+v", run, kept)
 	}
@@ -61,7 +61,7 @@ func TestTheCacheKeepsWhatARunIsToldFrom(t *testing.T) {
 }
 
 // Anybody who may create Jobs can give them the operator's labels.
-func TestAForeignJobTakesLittleOfTheCache(t *testing.T) {
+func TestCache_TrimsForeignJobs(t *testing.T) {
 	long := strings.Repeat("a", 200_000)
 	job := pruningJob(&v1alpha1.MessagingInbox{}, JobImage{Name: long}, time.Unix(600, 0), jobconfig.ForPrune(&v1alpha1.MessagingInbox{}, time.Now()))
 	job.Labels["a"], job.Annotations[annotationTick], job.Annotations["a"], job.GenerateName, job.Finalizers = "b", long, long, long, []string{long}
@@ -76,7 +76,7 @@ func TestAForeignJobTakesLittleOfTheCache(t *testing.T) {
 }
 
 // kubectl writes the values of a Secret into an annotation.
-func TestTheCacheKeepsNoSecret(t *testing.T) {
+func TestCache_DropsSecretData(t *testing.T) {
 	secret := &metav1.PartialObjectMetadata{ObjectMeta: metav1.ObjectMeta{Name: "database", Annotations: map[string]string{corev1.LastAppliedConfigAnnotation: "password"}}}
 	if keep(t, secret); secret.Name != "database" || secret.Annotations != nil {
 		t.Errorf("kept %+v", secret)
@@ -84,7 +84,7 @@ func TestTheCacheKeepsNoSecret(t *testing.T) {
 }
 
 // The indexes find a resource by its table and by each of its Secrets.
-func TestTheCacheKeepsWhatAResourceIsFoundBy(t *testing.T) {
+func TestCache_KeepsIndexedFields(t *testing.T) {
 	inbox := &v1alpha1.MessagingInbox{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "orders", UID: "1", Generation: 3}}
 	inbox.Spec.Database.URLSecretRef.Name = "database"
 	inbox.Spec.Transports = []v1alpha1.Transport{{Name: "mails"}, {Name: "orders", Observe: &v1alpha1.ObserveSpec{URLSecretRef: &v1alpha1.SecretKeyReference{Name: "broker"}}}}
@@ -102,5 +102,5 @@ func TestTheCacheKeepsWhatAResourceIsFoundBy(t *testing.T) {
 
 func keep[T client.Object](t *testing.T, object T) T {
 	t.Helper()
-	return must.Get(onlyWhatIsRead(object)).Or(t).(T) //nolint:errcheck,forcetypeassert // a test may panic
+	return must.Get(trimForCache(object)).Or(t).(T) //nolint:errcheck,forcetypeassert // a test may panic
 }

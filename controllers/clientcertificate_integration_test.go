@@ -20,7 +20,7 @@ import (
 
 // Both the database and the broker know their clients by certificates only. Each change of
 // a Secret is picked up without a restart.
-func TestClientCertificatesFromSecrets(t *testing.T) {
+func TestClientCertificate_LoadsFromSecret(t *testing.T) {
 	t.Parallel()
 	clients := certificates.New(t)
 	server := postgres.Run(t, postgres.Options{TLS: true, ClientAuthority: clients.PEM, HBA: []string{"hostssl all app all cert"}})
@@ -64,7 +64,7 @@ func TestClientCertificatesFromSecrets(t *testing.T) {
 }
 
 // Each Job gets the certificate of the role that it connects as, by its environment.
-func TestJobsReceiveTheCertificateOfTheirRole(t *testing.T) {
+func TestClientCertificate_MatchesJobRole(t *testing.T) {
 	t.Parallel()
 	inbox := orders(t, "default", `database: {urlSecretRef: {name: database}, clientCertificateSecretRef: {name: client},
     pruningURLSecretRef: {name: pruning}, pruningClientCertificateSecretRef: {name: pruner},

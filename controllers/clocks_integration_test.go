@@ -26,7 +26,7 @@ func (s *stepped) getAhead(t *testing.T, by time.Duration) {
 
 const longAhead = 60 * 24 * time.Hour
 
-func TestAManagerWhoseClockIsAheadStillKeepsWhatWasNeededBefore(t *testing.T) {
+func TestClockAhead_KeepsPreviousRetention(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "transports: [{name: orders, type: amqp, failureTransport: failed}, {name: failed, type: doctrine, scan: false, inbox: false, redelivery: {maxAge: 100h}}]\n  pruning: {schedule: '* * * * *'}")
 	s.step(t)
@@ -46,7 +46,7 @@ func TestAManagerWhoseClockIsAheadStillKeepsWhatWasNeededBefore(t *testing.T) {
 	}
 }
 
-func TestAManagerWhoseClockIsAheadMakesNoEmptyTable(t *testing.T) {
+func TestClockAhead_DoesNotRecreateTable(t *testing.T) {
 	t.Parallel()
 	s := steady(t, steadySpec)
 	s.getAhead(t, longAhead)

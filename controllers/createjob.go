@@ -14,11 +14,11 @@ import (
 	"github.com/messaginginbox/operator/internal/assessment"
 )
 
-// createJob returns why the API server rejects the Job, when that is for a person to change,
-// or for the end of the namespace. It is tried again at the slow recheck.
+// createJob creates the Job. It returns the rejection message if a manual fix is required or the
+// namespace is terminating. Rejections are retried after SlowRecheck.
 func (r *Reconciler) createJob(ctx context.Context, s *scope, job *batchv1.Job) (rejected string, err error) {
 	err = r.create(ctx, s.inbox, job)
-	s.lookAtStart(s.now.Add(assessment.StartGrace))
+	s.scheduleStartCheck(s.now.Add(assessment.StartGrace))
 	var refusal *Refusal
 	switch {
 	case errors.As(err, &refusal):
@@ -34,8 +34,9 @@ func (r *Reconciler) createJob(ctx context.Context, s *scope, job *batchv1.Job) 
 	return "", nil
 }
 
-// isRefusal says that the API server, a quota or an admission policy does not take the Job as it is. A webhook refuses with any code, and one
-// that cannot be reached refuses everything. What else fails, such as the update of a quota that another Job changed, is tried again at once.
+// isRefusal reports whether validation, a quota or admission rejected the Job. Webhooks may use
+// any status code and reject everything while unreachable. Other errors, such as quota update
+// conflicts, are retried immediately.
 func isRefusal(err error) bool {
 	var answer apierrors.APIStatus
 	if !errors.As(err, &answer) {
@@ -48,7 +49,8 @@ func isRefusal(err error) bool {
 // jobAdmission is the policy of the component job-admission and its binding.
 const jobAdmission = "messaging-inbox-job-admission"
 
-// explainRefusal adds what to do when the operator's own policy is the cause: it may be left from an install of another version.
+// explainRefusal adds what to do when the operator's own policy is the cause: it may be left from
+// an install of another version.
 func explainRefusal(err error) string {
 	refusal := assessment.JobRefusal(err.Error())
 	if !strings.Contains(refusal, jobAdmission) {

@@ -23,12 +23,11 @@ import (
 	"github.com/messaginginbox/operator/internal/inspection"
 )
 
-// errNotItsTurn says that other resources of the same database are being reconciled.
-var errNotItsTurn = errors.New("other resources use the database")
+// errNoSlot means that other resources hold the database's reconcile slots.
+var errNoSlot = errors.New("other resources use the database")
 
-// connect leaves a verified pool in the scope, or the reason why there is none. The error is
-// database.ErrConnecting or errNotItsTurn while neither is known: the resource is reconciled again
-// when one is.
+// connect stores a verified pool or a connection failure in the scope. While the outcome is
+// pending, it returns database.ErrConnecting or errNoSlot, and the resource is enqueued later.
 func (r *Reconciler) connect(ctx context.Context, s *scope) error {
 	heard := r.Pools.LastAnswer(owner(client.ObjectKeyFromObject(s.inbox)))
 	s.database.Inspected, s.database.Watched = true, true
@@ -45,14 +44,13 @@ func (r *Reconciler) connect(ctx context.Context, s *scope) error {
 
 // releaseDatabase lets other resources use the database.
 func (s *scope) releaseDatabase() {
-	if s.endTurn != nil {
-		s.endTurn()
+	if s.releaseSlot != nil {
+		s.releaseSlot()
 	}
 }
 
-// rememberAnswer keeps when a database that is unreachable last answered, as of the look
-// that found it out of reach. Later answers do not change that time, such as those of the
-// former database of a Secret that changed.
+// rememberAnswer records the last response time when a database becomes unreachable. Later
+// responses, for example from a Secret's previous database, do not change it.
 func (s *scope) rememberAnswer(heard time.Time) {
 	if meta.IsStatusConditionFalse(s.before.Status.Conditions, v1alpha1.ConditionDatabaseReachable) {
 		heard = time.Time{}
@@ -79,8 +77,8 @@ func (r *Reconciler) openPool(ctx context.Context, s *scope) (*database.Failure,
 	}
 	s.config = config
 	s.database.Target = config.String()
-	if s.endTurn = r.Pools.TryAcquire(owner(client.ObjectKeyFromObject(s.inbox)), config); s.endTurn == nil {
-		return nil, errNotItsTurn
+	if s.releaseSlot = r.Pools.TryAcquire(owner(client.ObjectKeyFromObject(s.inbox)), config); s.releaseSlot == nil {
+		return nil, errNoSlot
 	}
 	pool, err := r.Pools.Get(ctx, owner(client.ObjectKeyFromObject(s.inbox)), config)
 	switch {
@@ -136,8 +134,8 @@ func inSecret(reference v1alpha1.SecretKeyReference, err error) *database.Failur
 	return failure
 }
 
-// Limits of the values that the manager reads from Secrets, in bytes. It keeps the value of each reference, and one resource can have
-// hundreds of them.
+// Limits of the values that the manager reads from Secrets, in bytes. It keeps the value of each
+// reference, and one resource can have hundreds of them.
 const (
 	maxURL         = 16 << 10 // and of a password
 	maxAuthorities = 256 << 10
@@ -153,7 +151,7 @@ func (r *Reconciler) secretValue(ctx context.Context, namespace string, referenc
 	switch {
 	case apierrors.IsNotFound(err):
 		return nil, &database.Failure{Class: database.WaitingOnUser, Reason: v1alpha1.ReasonSecretNotFound,
-			Message: fmt.Sprintf("Secret %s does not exist in namespace %s. Create it; the operator notices it %s.", reference.Name, namespace, r.noticesSecrets())}
+			Message: fmt.Sprintf("Secret %s does not exist in namespace %s. Create it; the operator notices it %s.", reference.Name, namespace, r.secretRecheckHint())}
 	case apierrors.IsForbidden(err):
 		return nil, &database.Failure{Class: database.WaitingOnUser, Reason: v1alpha1.ReasonSecretForbidden,
 			Message: fmt.Sprintf("The manager may not read Secret %s. Whoever administers namespace %s allows it with: %s", reference.Name, namespace, allowSecrets(namespace, err))}
@@ -175,18 +173,20 @@ func (r *Reconciler) secretValue(ctx context.Context, namespace string, referenc
 	return bytes.Clone(value), nil // the Secret itself can be much larger, and is not kept
 }
 
-// noticesSecrets is how soon a Secret that was missing is read.
-func (r *Reconciler) noticesSecrets() string {
+// secretRecheckHint is how soon a Secret that was missing is read.
+func (r *Reconciler) secretRecheckHint() string {
 	if r.SecretsUnwatched {
 		return "within a minute"
 	}
 	return "at once"
 }
 
-// refusedAccount finds the manager's ServiceAccount in the API server's refusal: the manager itself does not know it.
+// refusedAccount finds the manager's ServiceAccount in the API server's refusal: the manager
+// itself does not know it.
 var refusedAccount = regexp.MustCompile(`User "system:serviceaccount:([^":]+:[^":]+)"`)
 
-// allowSecrets is the command that binds the ClusterRole of the component secrets-per-namespace in a namespace.
+// allowSecrets is the command that binds the ClusterRole of the component secrets-per-namespace
+// in a namespace.
 func allowSecrets(namespace string, refusal error) string {
 	account := "messaging-inbox-system:messaging-inbox-manager"
 	if found := refusedAccount.FindStringSubmatch(refusal.Error()); found != nil {

@@ -22,7 +22,7 @@ import (
 	"github.com/messaginginbox/operator/test/symfony"
 )
 
-func TestAnAppliedResourceMakesItsTableAndIsReady(t *testing.T) {
+func TestDatabase_CreatesTableAndBecomesReady(t *testing.T) {
 	t.Parallel()
 	target := postgres.Shared(t).NewDatabase(t)
 	inbox := declare(t, target, "")
@@ -57,7 +57,7 @@ func TestAnAppliedResourceMakesItsTableAndIsReady(t *testing.T) {
 
 // Each row brings a database out of reach in its own way, and mends it. The resource
 // says what is wrong, and is ready by itself afterwards.
-func TestADatabaseOutOfReachIsNamedAndRecovers(t *testing.T) {
+func TestDatabase_RecoversFromOutage(t *testing.T) {
 	t.Parallel()
 	server := postgres.Shared(t)
 	for name, fault := range map[string]struct {
@@ -107,7 +107,7 @@ func TestADatabaseOutOfReachIsNamedAndRecovers(t *testing.T) {
 	}
 }
 
-func TestAReplicaIsRefusedByName(t *testing.T) {
+func TestDatabase_RejectsReplica(t *testing.T) {
 	t.Parallel()
 	server := postgres.Shared(t)
 	replica := server.RunReplica(t, postgres.Options{})
@@ -118,7 +118,7 @@ func TestAReplicaIsRefusedByName(t *testing.T) {
 	awaitReadyParity(t, inbox)
 }
 
-func TestAMissingPrivilegeIsNamedAndFoundWhenGranted(t *testing.T) {
+func TestDatabase_RecoversAfterGrant(t *testing.T) {
 	t.Parallel()
 	server := postgres.Shared(t)
 	good := server.NewDatabase(t)
@@ -130,7 +130,7 @@ func TestAMissingPrivilegeIsNamedAndFoundWhenGranted(t *testing.T) {
 	awaitReadyParity(t, inbox)
 }
 
-func TestARoleThatCannotDeleteIsNamed(t *testing.T) {
+func TestDatabase_ReportsMissingDeletePrivilege(t *testing.T) {
 	t.Parallel()
 	server := postgres.Shared(t)
 	good := server.NewDatabase(t)
@@ -143,7 +143,7 @@ func TestARoleThatCannotDeleteIsNamed(t *testing.T) {
 	awaitReadyParity(t, inbox)
 }
 
-func TestADatabaseThatIsDroppedWhileRunningIsNamedAndRecovers(t *testing.T) {
+func TestDatabase_RecoversAfterDrop(t *testing.T) {
 	t.Parallel()
 	server := postgres.Shared(t)
 	target := server.NewDatabase(t)
@@ -159,7 +159,7 @@ func TestADatabaseThatIsDroppedWhileRunningIsNamedAndRecovers(t *testing.T) {
 }
 
 // Nobody edits the resource, and the recheck is five minutes away.
-func TestADatabaseThatFallsSilentIsNoticedSoon(t *testing.T) {
+func TestDatabase_DetectsUnresponsiveServer(t *testing.T) {
 	t.Parallel()
 	server := postgres.Run(t, postgres.Options{})
 	inbox := declare(t, server.NewDatabase(t), "")
@@ -170,7 +170,7 @@ func TestADatabaseThatFallsSilentIsNoticedSoon(t *testing.T) {
 	awaitReady(t, inbox)
 }
 
-func TestARotatedSecretIsTakenUpAtOnce(t *testing.T) {
+func TestDatabase_UsesRotatedSecret(t *testing.T) {
 	t.Parallel()
 	server := postgres.Shared(t)
 	target := server.NewDatabase(t)
@@ -186,7 +186,7 @@ func TestARotatedSecretIsTakenUpAtOnce(t *testing.T) {
 	awaitReadyParity(t, inbox)
 }
 
-func TestALockOnTheTableIsWaitedForBrieflyAndNamed(t *testing.T) {
+func TestDatabase_ReportsLockTimeout(t *testing.T) {
 	t.Parallel()
 	target := postgres.Shared(t).NewDatabase(t)
 	// Without a unique key the operator wants to build one, for which it needs a lock.

@@ -23,7 +23,7 @@ import (
 )
 
 // One stored value that does not decode fails each list of the resources: a manager that starts sees none of any team.
-func TestTheAPIServerStoresNoSpecThatTheManagerCannotRead(t *testing.T) {
+func TestCRD_RejectsUndecodableSpecs(t *testing.T) {
 	t.Parallel()
 	namespace := newNamespace(t)
 	var definition apiextensionsv1.CustomResourceDefinition
@@ -100,7 +100,7 @@ func TestUndecodableStatus_DoesNotRecreateTable(t *testing.T) {
 	s.mustBe(t, v1alpha1.ConditionReady, metav1.ConditionTrue, v1alpha1.ReasonAllChecksPassed)
 }
 
-// isRefusedFor says whether a field is among the reasons: those beside it may be others.
+// isRefusedFor reports whether a field is among the reasons: those beside it may be others.
 func isRefusedFor(err error, path string) bool {
 	var status apierrors.APIStatus
 	if !errors.As(err, &status) || status.Status().Details == nil {

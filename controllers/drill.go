@@ -28,8 +28,8 @@ const (
 	annotationSubject = "messaginginbox.dev/drill-subject"
 )
 
-// reconcileDrill takes up what the ended drills report, and creates the Job of a drill that
-// is due: at a tick of the schedule, or since the table or its connections changed.
+// reconcileDrill records finished drills and starts one at each tick or when the table or its
+// connections change.
 func (r *Reconciler) reconcileDrill(ctx context.Context, s *scope) error {
 	jobs, err := r.jobsOf(ctx, s.inbox, purposeDrill)
 	if err != nil {
@@ -62,8 +62,8 @@ func (r *Reconciler) takeUpDrills(ctx context.Context, s *scope, jobs []batchv1.
 	return nil
 }
 
-// endedAfter says whether a drill is newer than the one in the status. Their ends order them, by the cluster's clock: the ticks
-// come from a manager's clock, which may have been wrong. They only order what ended in one second.
+// endedAfter reports whether a drill is newer than the one in the status. Completion times use
+// the cluster's clock. Ticks only break ties, because a manager's clock may be wrong.
 func endedAfter(job *batchv1.Job, last *v1alpha1.DrillStatus) bool {
 	return last == nil || last.LastRun == nil || last.Tick == nil ||
 		cmp.Or(endOf(job).Compare(last.LastRun.Time), tickOf(job).Compare(last.Tick.Time)) > 0
@@ -93,7 +93,7 @@ func (r *Reconciler) drillWhenDue(ctx context.Context, s *scope, jobs []batchv1.
 	}
 	s.drill.NextRun = ticks.Next(s.now)
 	s.status().Drill.NextRun = &metav1.Time{Time: s.drill.NextRun}
-	if slices.ContainsFunc(jobs, atWork) {
+	if slices.ContainsFunc(jobs, inProgress) {
 		return nil
 	}
 	job, due := s.dueDrill(jobs, r.Image, ticks)
@@ -104,7 +104,8 @@ func (r *Reconciler) drillWhenDue(ctx context.Context, s *scope, jobs []batchv1.
 	return err
 }
 
-// findSubject finds what a drill would check now, whether one may be made or not: the last one proves nothing of another table.
+// findSubject computes the current drill subject even if no drill may run, because the last
+// result does not apply to a different table.
 func (s *scope) findSubject() (err error) {
 	observed := s.database.Schema.Observed
 	if s.pool == nil || (s.database.Schema.Failure != nil && !observed.Exists) {
@@ -121,21 +122,22 @@ func (s *scope) findSubject() (err error) {
 	// A drill by hand without a schedule checked the table as it is when the drill has ended.
 	byHand := last.Subject == "" && s.inbox.Spec.Drill.Schedule == nil && observed.Exists
 	if byHand || assessment.Drilled(last.Subject, s.drill.Subject) {
-		// The longer one has the server, which a role may no longer ask for.
+		// The longer subject includes the server identifier, which the role may no longer be able to
+		// read.
 		s.drill.Subject = max(last.Subject, s.drill.Subject)
 		last.Subject = s.drill.Subject
 	}
 	return nil
 }
 
-// wasProven says whether the contract was proven for the spec as it is.
+// wasProven reports whether the contract was proven for the spec as it is.
 func (s *scope) wasProven() bool {
 	proven := meta.FindStatusCondition(s.before.Status.Conditions, v1alpha1.ConditionContractProven)
 	return proven != nil && proven.Status == metav1.ConditionTrue && proven.ObservedGeneration == s.inbox.Generation
 }
 
-// dueDrill is the Job of a new subject, else that of the newest tick. Both names follow
-// from what was seen, so that two leaders cannot drill twice for one cause.
+// dueDrill selects the Job for a changed subject, or else for the latest tick. Names are
+// deterministic so that two leaders cannot run the same drill twice.
 func (s *scope) dueDrill(jobs []batchv1.Job, image JobImage, ticks *schedule.Schedule) (*batchv1.Job, bool) {
 	last := s.status().Drill
 	if last.Subject != s.drill.Subject {

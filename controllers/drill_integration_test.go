@@ -65,7 +65,7 @@ func (s *stepped) ready() metav1.ConditionStatus {
 	return meta.FindStatusCondition(s.inbox.Status.Conditions, v1alpha1.ConditionReady).Status
 }
 
-func TestADrillAtOnceAtEachTickAndAfterEachChangeOfTheTable(t *testing.T) {
+func TestDrill_RunsInitiallyOnTicksAndOnTableChanges(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, `pruning: {suspend: true}
   drill: {schedule: '0 3 * * *'}
@@ -123,7 +123,7 @@ func TestADrillAtOnceAtEachTickAndAfterEachChangeOfTheTable(t *testing.T) {
 	}
 }
 
-func TestDrillsGoOnAfterAClockThatWasAhead(t *testing.T) {
+func TestDrill_ResumesAfterClockSkew(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "pruning: {suspend: true}\n  drill: {schedule: '*/5 * * * *'}")
 	right := s.now
@@ -148,7 +148,7 @@ func TestDrillsGoOnAfterAClockThatWasAhead(t *testing.T) {
 	must.Equal(t, s.inbox.Status.Drill.Job, byHand.Name, "Job of the last drill, by hand")
 }
 
-func TestADrillResultOfAnotherVersionIsAFailure(t *testing.T) {
+func TestDrill_FailsOnReportVersionMismatch(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "pruning: {suspend: true}\n  drill: {schedule: '0 3 * * *'}")
 	s.step(t)
@@ -158,7 +158,7 @@ func TestADrillResultOfAnotherVersionIsAFailure(t *testing.T) {
 	must.Equal(t, s.inbox.Status.Drill.Result, v1alpha1.DrillFailed, "result")
 }
 
-func TestATableThatNobodyDrilledIsNotProven(t *testing.T) {
+func TestDrill_UndrilledTableIsUnverified(t *testing.T) {
 	t.Parallel()
 	other := func(spec *v1alpha1.MessagingInboxSpec) {
 		spec.Table.Name, spec.Schema.Policy = "another_table", "Observe"
@@ -192,7 +192,7 @@ func TestATableThatNobodyDrilledIsNotProven(t *testing.T) {
 	}
 }
 
-func TestADrillThatCouldNotBeTriedLeavesReadyAlone(t *testing.T) {
+func TestDrill_InconclusiveResultKeepsReady(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "pruning: {suspend: true}\n  drill: {schedule: '0 3 * * *'}")
 	s.step(t)
@@ -206,7 +206,7 @@ func TestADrillThatCouldNotBeTriedLeavesReadyAlone(t *testing.T) {
 	must.Equal(t, len(s.drills(t)), 1, "drills: it is tried again at the next tick, not at once")
 }
 
-func TestADrillWithoutAReportSaysHowItEnded(t *testing.T) {
+func TestDrill_ExplainsMissingReport(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "pruning: {suspend: true}\n  drill: {schedule: '0 3 * * *'}")
 	s.step(t)
@@ -216,7 +216,7 @@ func TestADrillWithoutAReportSaysHowItEnded(t *testing.T) {
 	mustSay(t, s.inbox, v1alpha1.ConditionContractProven, "exit code 137")
 }
 
-func TestNoDrillWithoutAScheduleOrATableOrWhileSuspended(t *testing.T) {
+func TestDrill_SkippedWithoutPreconditions(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {
 		spec, reason string
@@ -236,7 +236,7 @@ func TestNoDrillWithoutAScheduleOrATableOrWhileSuspended(t *testing.T) {
 	}
 }
 
-func TestTheReservedTransportNameIsRefused(t *testing.T) {
+func TestDrill_TransportNameIsReserved(t *testing.T) {
 	t.Parallel()
 	namespace := newNamespace(t)
 	inbox := orders(t, namespace, "")

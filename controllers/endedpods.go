@@ -21,20 +21,19 @@ func jobUIDOf(pod *corev1.Pod) types.UID {
 	return types.UID(pod.Labels[batchv1.ControllerUidLabel])
 }
 
-// endedPods keeps the reports of the pods of pruning Jobs, because a pod is deleted with its
-// Job and may be gone when the Job is looked at. It has one entry per name of a resource: a
-// resource that is created again under the name of a deleted one takes its entry, empty.
+// endedPods keeps the reports of pruning pods, which may be deleted before their Job is
+// reconciled. Entries are keyed by resource name and reset when the resource is recreated.
 type endedPods struct {
 	mutex   sync.Mutex
 	byInbox map[types.NamespacedName]*endedPodsOf
 }
 
-// endedPodsOf are those of one resource.
+// endedPodsOf holds the finished pods of one resource.
 type endedPodsOf struct {
 	uid   types.UID
 	byJob map[types.UID][]corev1.Pod
-	// atWork are the Jobs that were active at the last look, each as the run that it is when it is gone at the next.
-	atWork map[types.UID]*v1alpha1.PruningRun
+	// inProgress maps each Job that was last seen active to the run to record if it disappears.
+	inProgress map[types.UID]*v1alpha1.PruningRun
 	// settled are the Jobs whose runs are in the status, the newest last.
 	settled []types.UID
 }
@@ -42,8 +41,8 @@ type endedPodsOf struct {
 // settledKept is how many Jobs of a resource are remembered: more than are kept at once.
 const settledKept = 32
 
-// entry is that of the resource, which is new when the last one of its name was another. Pods
-// of the new one exist only after its first reconcile, so that nothing of it is dropped here.
+// entry returns the resource's entry, resetting it if the resource was recreated. No report is
+// lost, because a resource has no pods before its first reconcile.
 func (e *endedPods) entry(inbox *v1alpha1.MessagingInbox) *endedPodsOf {
 	key := client.ObjectKeyFromObject(inbox)
 	if known := e.byInbox[key]; known != nil && known.uid == inbox.UID {
@@ -56,7 +55,7 @@ func (e *endedPods) entry(inbox *v1alpha1.MessagingInbox) *endedPodsOf {
 	return e.byInbox[key]
 }
 
-// remember keeps a pod of the resource that ended, and says whether that is news.
+// remember stores a finished pod and reports whether it is new.
 func (e *endedPods) remember(inbox *v1alpha1.MessagingInbox, pod *corev1.Pod) bool {
 	job := jobUIDOf(pod)
 	if job == "" || types.UID(pod.Labels[labelInbox]) != inbox.UID || terminationOf(pod) == nil {
@@ -100,7 +99,7 @@ func (e *endedPods) settle(inbox *v1alpha1.MessagingInbox, job types.UID) {
 	defer e.mutex.Unlock()
 	entry := e.entry(inbox)
 	delete(entry.byJob, job)
-	delete(entry.atWork, job)
+	delete(entry.inProgress, job)
 	if !slices.Contains(entry.settled, job) {
 		entry.settled = append(entry.settled, job)
 		entry.settled = entry.settled[max(0, len(entry.settled)-settledKept):]

@@ -21,7 +21,7 @@ import (
 	"github.com/messaginginbox/operator/test/postgres"
 )
 
-// lookAgain reconciles, whatever comes of it, and says whether the resource was written.
+// lookAgain reconciles, whatever comes of it, and reports whether the resource was written.
 func (s *stepped) lookAgain(t *testing.T) (written bool) {
 	t.Helper()
 	before := s.inbox.ResourceVersion
@@ -74,7 +74,7 @@ func (s *stepped) setPoolsByTheClock(t *testing.T) {
 
 // The status tells how old the last look at the database is, and no look is written for its
 // own sake.
-func TestTheStatusTellsWhenTheDatabaseLastAnswered(t *testing.T) {
+func TestFreshness_ReportsLastResponse(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "pruning: {suspend: true}")
 	s.setPoolsByTheClock(t)
@@ -137,7 +137,7 @@ func TestTheStatusTellsWhenTheDatabaseLastAnswered(t *testing.T) {
 }
 
 // A Secret that leads to another place says nothing new of when the place before answered.
-func TestTheDatabaseBeforeAWrongSecretDoesNotCount(t *testing.T) {
+func TestFreshness_IgnoresPreviousDatabase(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "")
 	s.setPoolsByTheClock(t)

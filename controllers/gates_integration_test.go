@@ -30,7 +30,7 @@ func (s *stepped) mustBe(t *testing.T, conditionType string, status metav1.Condi
 	mustSay(t, s.inbox, conditionType, says...)
 }
 
-func TestATypingErrorInTheScheduleDoesNotKeepARunAtWork(t *testing.T) {
+func TestPruning_InvalidScheduleDoesNotKeepRunActive(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "pruning: {schedule: '* * * * *'}")
 	s.step(t)
@@ -40,7 +40,7 @@ func TestATypingErrorInTheScheduleDoesNotKeepARunAtWork(t *testing.T) {
 	must.Equal(t, len(s.jobs(t)), 0, "the Job of the suspended resource is still at work")
 }
 
-func TestATickInTheFutureDoesNotStopPruning(t *testing.T) {
+func TestPruning_ToleratesFutureTick(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "pruning: {schedule: '* * * * *'}")
 	s.step(t)
@@ -55,7 +55,7 @@ func TestATickInTheFutureDoesNotStopPruning(t *testing.T) {
 	}
 }
 
-func TestARunThatDoesNotEndIsOverdue(t *testing.T) {
+func TestPruning_ReportsOverdueRun(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "pruning: {schedule: '* * * * *', maxDuration: 1m}")
 	s.step(t)
@@ -70,7 +70,7 @@ func TestARunThatDoesNotEndIsOverdue(t *testing.T) {
 	}
 }
 
-func TestAResultOfAnotherVersionIsAFailure(t *testing.T) {
+func TestPruning_FailsOnReportVersionMismatch(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "pruning: {schedule: '* * * * *'}")
 	s.step(t)
@@ -79,7 +79,7 @@ func TestAResultOfAnotherVersionIsAFailure(t *testing.T) {
 	s.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonRunFailed)
 }
 
-func TestNothingIsPrunedWhenNoTransportIsCovered(t *testing.T) {
+func TestPruning_RequiresCoveredTransport(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "transports: [{name: orders, type: amqp, inbox: false}, {name: bulk, type: amqp, batchHandlers: true}]\n  retention: {period: 1s}\n  pruning: {schedule: '* * * * *'}")
 	s.step(t)
@@ -87,14 +87,14 @@ func TestNothingIsPrunedWhenNoTransportIsCovered(t *testing.T) {
 	s.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionUnknown, v1alpha1.ReasonNotDeclared)
 }
 
-func TestAJobPrunesOnlyTheCoveredTransports(t *testing.T) {
+func TestPruning_LimitedToCoveredTransports(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "transports: [{name: orders, type: amqp}, {name: '$(INBOX_DATABASE_URL)', type: amqp}, {name: bulk, type: amqp, batchHandlers: true}]\n  pruning: {schedule: '* * * * *'}")
 	s.step(t)
 	must.EqualList(t, configOf(t, &s.jobs(t)[0]).Prune.Transports, []string{"orders", "$(INBOX_DATABASE_URL)"})
 }
 
-func TestTheOtherRolesMustReachTheInboxsOwnDatabase(t *testing.T) {
+func TestRoles_MustReachInboxDatabase(t *testing.T) {
 	t.Parallel()
 	elsewhere := postgres.Shared(t).NewDatabase(t)
 	postgres.ExecuteAt(t, elsewhere, doctrineTable)
@@ -113,7 +113,7 @@ func TestTheOtherRolesMustReachTheInboxsOwnDatabase(t *testing.T) {
 }
 
 // What a run would refuse for is told before any Job is made, with the statement that mends it.
-func TestWhatThePruningRoleMayNotDoIsToldBeforeAnyJob(t *testing.T) {
+func TestRoles_ReportsMissingPrivilegesBeforeJob(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {
 		statements, reason string
@@ -151,7 +151,7 @@ func TestWhatThePruningRoleMayNotDoIsToldBeforeAnyJob(t *testing.T) {
 
 // A run takes the only connection that its role may have. The look cannot ask then, and
 // leaves the run alone.
-func TestAPruningRoleThatCannotBeAskedStopsNoRunAtWork(t *testing.T) {
+func TestRoles_FailedCheckKeepsActiveRun(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "database: {urlSecretRef: {name: database}, pruningURLSecretRef: {name: database, key: other}}\n  pruning: {schedule: '* * * * *'}")
 	postgres.ExecuteAt(t, s.target(t), doctrineTable)
@@ -165,7 +165,7 @@ func TestAPruningRoleThatCannotBeAskedStopsNoRunAtWork(t *testing.T) {
 	s.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonPruningElsewhere)
 }
 
-func TestAMigrationAtWorkEndsWhenItIsSuspended(t *testing.T) {
+func TestMigration_StopsOnSuspend(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "")
 	s.step(t)
@@ -189,7 +189,7 @@ func secretWithOther(t *testing.T, namespace, address string) {
 
 // What was pruned rightly has no record any more when the window grows: longer retention
 // does not bring it back.
-func TestAWindowThatGrowsBeyondWhatWasPrunedStopsUntilItIsDealtWith(t *testing.T) {
+func TestWindowGrowth_BlocksUntilAcknowledged(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "transports: [{name: orders, type: amqp}]\n  retention: {period: 168h}\n  pruning: {schedule: '* * * * *'}")
 	s.step(t)
@@ -213,8 +213,8 @@ func TestAWindowThatGrowsBeyondWhatWasPrunedStopsUntilItIsDealtWith(t *testing.T
 	s.mustBe(t, v1alpha1.ConditionRetentionSafe, metav1.ConditionTrue, v1alpha1.ReasonCoversWindow)
 }
 
-// Symfony deletes old records by itself, and no run of the operator tells of them.
-func TestAWindowThatGrowsBeyondWhatTheApplicationPurgedIsNotSafe(t *testing.T) {
+// Symfony deletes old records by itself, and no run of the operator reports them.
+func TestWindowGrowth_UnsafeAfterApplicationPurge(t *testing.T) {
 	t.Parallel()
 	s := newLookedAt(t, "transports: [{name: orders, type: amqp}]\n  retention: {period: 1000h, applicationPeriod: 168h}\n  pruning: {schedule: '@yearly'}")
 	postgres.ExecuteAt(t, s.target(t), "INSERT INTO messenger_inbox SELECT 'orders', n::text, now() AT TIME ZONE 'utc' - n * interval '1 hour' FROM generate_series(1, 200) n")
@@ -232,7 +232,7 @@ func TestAWindowThatGrowsBeyondWhatTheApplicationPurgedIsNotSafe(t *testing.T) {
 }
 
 // The pod of a run that is stopped may go with its node before it says what it deleted.
-func TestAWindowThatGrowsWhileARunIsAtWorkIsNotSafe(t *testing.T) {
+func TestWindowGrowth_UnsafeDuringRun(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "transports: [{name: orders, type: amqp}]\n  retention: {period: 168h}\n  pruning: {schedule: '* * * * *'}")
 	s.step(t)
@@ -250,7 +250,7 @@ func TestAWindowThatGrowsWhileARunIsAtWorkIsNotSafe(t *testing.T) {
 }
 
 // On a crowded server a resource waits until others have looked at theirs.
-func TestARunIsStoppedBeforeItIsTheResourcesTurn(t *testing.T) {
+func TestPruning_StopsRunWhileWaitingForSlot(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "pruning: {schedule: '* * * * *'}")
 	s.step(t)

@@ -17,7 +17,7 @@ import (
 )
 
 // Another team gives a table on a server of its own the names and the oid of this one, and says that it pruned everything.
-func TestAnImpostorHidesNoLoss(t *testing.T) {
+func TestTableIdentity_ImpostorCannotHideLoss(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "retention: {period: 720h, applicationPeriod: 720h}\n  transports: [{name: orders, type: amqp, redelivery: {window: 300h}}]\n  pruning: {schedule: '* * * * *'}")
 	target := s.target(t)
@@ -47,8 +47,8 @@ func TestAnImpostorHidesNoLoss(t *testing.T) {
 	s.mustHaveLost(t, tablestats.CauseDeleted)
 }
 
-// A restored copy in the same cluster, whose messages can come back later than those of the original.
-func TestACopyOfTheDatabaseDoesNotStopPruning(t *testing.T) {
+// A restored copy in the same cluster, whose messages can be redelivered later than those of the original.
+func TestTableIdentity_CopyDoesNotBlockPruning(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "pruning: {schedule: '* * * * *'}")
 	postgres.ExecuteAt(t, s.target(t), "SELECT count(lo_creat(-1)) FROM generate_series(1, 100)") // a later oid than on a new server
@@ -75,7 +75,7 @@ func TestACopyOfTheDatabaseDoesNotStopPruning(t *testing.T) {
 }
 
 // What is pruned from a restored copy, whose messages come back sooner, is still in the original.
-func TestWhatIsPrunedFromACopyIsNotMissingInTheOriginal(t *testing.T) {
+func TestTableIdentity_PruningCopyDoesNotAffectOriginal(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "retention: {period: 500h, applicationPeriod: 500h}\n  transports: [{name: orders, type: amqp, redelivery: {window: 300h}}]\n  pruning: {schedule: '* * * * *'}")
 	postgres.ExecuteAt(t, s.target(t), "SELECT count(lo_creat(-1)) FROM generate_series(1, 100)") // a later oid than on a new server

@@ -38,10 +38,11 @@ const (
 	annotationTick = "messaginginbox.dev/tick"
 	// annotationGeneration holds the generation of the spec that a Job was made from.
 	annotationGeneration = "messaginginbox.dev/generation"
-	// annotationImage holds the image that the operator gave a Job, and a digest of its defaults when it has any. What an admission webhook
-	// made of it in the pod's template, such as the name at a mirror, is not ours to compare.
+	// annotationImage holds the image that the operator set, plus a digest of any defaults. The pod
+	// template cannot be compared, because webhooks may rewrite its image.
 	annotationImage = "messaginginbox.dev/image"
-	// annotationDefaults holds the operator's defaults, for a manual Job: whoever makes one may not be allowed to see the operator.
+	// annotationDefaults holds the operator's defaults for creators of manual Jobs, who may lack
+	// access to the operator's configuration.
 	annotationDefaults = "messaginginbox.dev/job-defaults"
 
 	purposePrune   = "prune"
@@ -139,7 +140,7 @@ func newJob(inbox *v1alpha1.MessagingInbox, image JobImage, purpose, suffix stri
 	return job
 }
 
-// create creates a Job whose trace goes on that of the reconcile, if there is one.
+// create creates a Job that continues the reconcile's trace, if any.
 func (r *Reconciler) create(ctx context.Context, inbox *v1alpha1.MessagingInbox, job *batchv1.Job) error {
 	if parent := tracing.Parent(ctx); parent != "" {
 		container := &job.Spec.Template.Spec.Containers[0]
@@ -156,9 +157,9 @@ func (r *Reconciler) create(ctx context.Context, inbox *v1alpha1.MessagingInbox,
 	return nil
 }
 
-// createInPlace creates a Job whose name is taken, if that is by a Job of a deleted resource of the same name. Such a Job outlives its
-// resource with kubectl delete --cascade=orphan, and for a moment with kubectl replace --force: nobody would stop it when it
-// becomes unsafe, and its name follows from the tick. The error is taken when the Job is the resource's own.
+// createInPlace replaces a Job left by a deleted resource of the same name, as after kubectl
+// delete --cascade=orphan or kubectl replace --force. Nothing would stop that Job if it became
+// unsafe. If this resource owns the existing Job, createInPlace returns taken.
 func (r *Reconciler) createInPlace(ctx context.Context, inbox *v1alpha1.MessagingInbox, job *batchv1.Job, taken error) error {
 	var other batchv1.Job
 	switch err := r.Live.Get(ctx, client.ObjectKeyFromObject(job), &other); {
@@ -181,15 +182,15 @@ func jobLabels(inbox *v1alpha1.MessagingInbox, purpose string) map[string]string
 	return map[string]string{LabelManagedBy: ManagedBy, labelInbox: string(inbox.UID), labelPurpose: purpose}
 }
 
-// ownerReference does not block the owner's deletion: that would ask for a right on
-// the finalizers of the resource, and nothing needs the order.
+// ownerReference does not block the owner's deletion, which would require permission on the
+// resource's finalizers.
 func ownerReference(inbox *v1alpha1.MessagingInbox) metav1.OwnerReference {
 	reference := metav1.NewControllerRef(inbox, v1alpha1.GroupVersion.WithKind(v1alpha1.Kind))
 	reference.BlockOwnerDeletion = nil
 	return *reference
 }
 
-// connectionEnv is the connection of a Job, and the authorities that it trusts.
+// connectionEnv is the connection of a Job, and the CAs that it trusts.
 func connectionEnv(inbox *v1alpha1.MessagingInbox, through connection) []corev1.EnvVar {
 	env := through.environment(jobconfig.DatabasePrefix)
 	if authority := inbox.Spec.Database.CASecretRef; authority != nil {

@@ -16,7 +16,7 @@ import (
 )
 
 // What assessment.InvalidJob says of a Job, a real API server says too.
-func TestInvalidJobsAreThoseThatTheAPIServerRefuses(t *testing.T) {
+func TestJob_ValidationMatchesAPIServer(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "suspend: true")
 	for i, test := range []struct {
@@ -49,7 +49,7 @@ func TestInvalidJobsAreThoseThatTheAPIServerRefuses(t *testing.T) {
 	}
 }
 
-func TestAnInvalidJobIsNamedAndNotCreated(t *testing.T) {
+func TestJob_InvalidSpecIsReported(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "pruning: {schedule: '* * * * *', job: {podLabels: {team: 'a b'}}}\n  drill: {schedule: '@daily'}")
 	s.later(t, 24*time.Hour)
@@ -70,7 +70,7 @@ func TestAnInvalidJobIsNamedAndNotCreated(t *testing.T) {
 	}
 }
 
-func TestNamesOfThePodAreCheckedByTheDefinition(t *testing.T) {
+func TestJob_CRDValidatesPodNames(t *testing.T) {
 	t.Parallel()
 	namespace := newNamespace(t)
 	inbox := orders(t, namespace, "")

@@ -50,7 +50,7 @@ func TestQueueEnv_ReferencesOnlyDeclaredSecrets(t *testing.T) {
 	must.EqualList(t, got, []string{"INBOX_QUEUE_FAILED_URL redis/url", "INBOX_QUEUE_FAILED_SENTINEL_PASSWORD sentinel/password"})
 }
 
-func TestAJobStaysBelowItsMemoryLimit(t *testing.T) {
+func TestJob_StaysBelowMemoryLimit(t *testing.T) {
 	for name, test := range map[string]struct {
 		resources *v1alpha1.ContainerResources
 		want      string // of GOMEMLIMIT, in bytes
@@ -76,7 +76,7 @@ func TestAJobStaysBelowItsMemoryLimit(t *testing.T) {
 	}
 }
 
-func TestARefusalByTheOperatorsOwnPolicySaysHowToRemoveIt(t *testing.T) {
+func TestJob_ExplainsOwnPolicyRejection(t *testing.T) {
 	refused := errors.New("jobs.batch \"orders\" is forbidden: ValidatingAdmissionPolicy 'messaging-inbox-job-admission' with binding 'messaging-inbox-job-admission' denied request: no params found")
 	must.Say(t, explainRefusal(refused), refused.Error(), "If a webhook changes images here", "kubectl delete validatingadmissionpolicybinding,validatingadmissionpolicy messaging-inbox-job-admission")
 	quota := errors.New("jobs.batch \"orders\" is forbidden: exceeded quota: jobs")

@@ -18,7 +18,7 @@ import (
 	"github.com/messaginginbox/operator/internal/jobconfig"
 )
 
-// JobImage is the image of the Jobs' pods, and what else they all get from the operator.
+// JobImage holds the image and other settings that Jobs inherit from the operator.
 type JobImage struct {
 	Name       string
 	PullPolicy corev1.PullPolicy
@@ -28,7 +28,7 @@ type JobImage struct {
 	Defaults string
 }
 
-// mark tells the Jobs of this image and these defaults from others.
+// mark identifies this combination of image and defaults.
 func (i JobImage) mark() string {
 	if i.Defaults == "" {
 		return i.Name
@@ -37,8 +37,9 @@ func (i JobImage) mark() string {
 	return i.Name + " " + hex.EncodeToString(digest[:5])
 }
 
-// ParseJobDefaults reads the settings of the Jobs' pods for resources that do not declare them: a JSON object with the fields of
-// spec.pruning.job; empty: none. The error names the field that is unknown, or that the API server would refuse.
+// ParseJobDefaults reads the settings of the Jobs' pods for resources that do not declare them: a
+// JSON object with the fields of spec.pruning.job; empty: none. The error names the field that is
+// unknown, or that the API server would refuse.
 func ParseJobDefaults(text string) (defaults v1alpha1.JobSpec, err error) {
 	if text == "" {
 		return defaults, nil
@@ -57,8 +58,8 @@ func ParseJobDefaults(text string) (defaults v1alpha1.JobSpec, err error) {
 	return defaults, nil
 }
 
-// jobSettings are those of a resource, and the operator's defaults for the fields that it does not declare. Labels and annotations are
-// added up: those of a policy belong to every pod.
+// jobSettings fills unset fields from the operator's defaults. Labels and annotations are merged,
+// because a policy may require them on every pod.
 func (i JobImage) jobSettings(declared v1alpha1.JobSpec) v1alpha1.JobSpec {
 	settings, _ := ParseJobDefaults(i.Defaults) // the manager did not start with wrong ones
 	settings.Resources = cmp.Or(declared.Resources, settings.Resources)
@@ -78,7 +79,7 @@ func (i JobImage) jobSettings(declared v1alpha1.JobSpec) v1alpha1.JobSpec {
 	return settings
 }
 
-// joinedMaps has the entries of all maps; a later one decides.
+// joinedMaps merges maps. Later values win.
 func joinedMaps(all ...map[string]string) map[string]string {
 	joined := map[string]string{}
 	for _, one := range all {

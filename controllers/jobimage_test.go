@@ -17,7 +17,7 @@ import (
 const everySetting = `{"resources": {"limits": {"memory": "256Mi"}}, "nodeSelector": {"pool": "batch"}, "tolerations": [{"key": "batch", "operator": "Exists"}],
 	"serviceAccountName": "jobs", "priorityClassName": "low", "imagePullSecrets": [{"name": "registry"}], "podLabels": {"sidecar.istio.io/inject": "false"}, "podAnnotations": {"owner": "platform"}}`
 
-func TestTheJobsOfAResourceThatDeclaresNothingHaveTheOperatorsDefaults(t *testing.T) {
+func TestJobDefaults_ApplyWhenUnset(t *testing.T) {
 	defaults := must.Get(ParseJobDefaults(everySetting)).Or(t)
 	for i, value := 0, reflect.ValueOf(defaults); i < value.NumField(); i++ {
 		if value.Field(i).IsZero() {
@@ -40,7 +40,7 @@ func TestTheJobsOfAResourceThatDeclaresNothingHaveTheOperatorsDefaults(t *testin
 	}
 }
 
-func TestWhatAResourceDeclaresComesBeforeTheDefaults(t *testing.T) {
+func TestJobDefaults_SpecTakesPrecedence(t *testing.T) {
 	own := must.Get(ParseJobDefaults(`{"resources": {"limits": {"memory": "1Gi"}}, "nodeSelector": {"disk": "ssd"}, "tolerations": [], "serviceAccountName": "own", "priorityClassName": "high",
 		"imagePullSecrets": [{"name": "own"}], "podLabels": {"team": "shop"}, "podAnnotations": {"owner": "shop"}}`)).Or(t)
 	want := own
@@ -50,7 +50,7 @@ func TestWhatAResourceDeclaresComesBeforeTheDefaults(t *testing.T) {
 	}
 }
 
-func TestWrongDefaultsAreNamed(t *testing.T) {
+func TestJobDefaults_ReportsInvalidValues(t *testing.T) {
 	for text, says := range map[string]string{
 		`{"toleration": []}`:                   `unknown field "toleration"`,
 		`[]`:                                   "must be a JSON object",
@@ -64,7 +64,7 @@ func TestWrongDefaultsAreNamed(t *testing.T) {
 }
 
 // A pod that no node takes would otherwise keep the next Job away until its deadline, although the operator tolerates the taint by now.
-func TestAJobWithFormerDefaultsIsOutdated(t *testing.T) {
+func TestJobDefaults_ChangeOutdatesJob(t *testing.T) {
 	r := &Reconciler{Image: JobImage{Name: "inbox:1"}}
 	look := newScope(&v1alpha1.MessagingInbox{}, time.Unix(0, 0))
 	job := keep(t, drillJob(look.inbox, r.Image, look.now, "subject", "1"))

@@ -54,7 +54,7 @@ func pruneByHand(t *testing.T, s *stepped, target string) pruner.Report {
 }
 
 // Blue and green, each with its own control plane, on one database.
-func TestTwoClustersOnOneDatabase(t *testing.T) {
+func TestLease_TwoClustersShareDatabase(t *testing.T) {
 	t.Parallel()
 	target := postgres.Shared(t).NewDatabase(t)
 	blue := newCluster(t, target, "retention: {period: 400h, applicationPeriod: 400h}\n  transports: [{name: orders, type: amqp, redelivery: {window: 300h}}]")
@@ -102,7 +102,7 @@ func TestTwoClustersOnOneDatabase(t *testing.T) {
 }
 
 // Messages of a transport that a resource no longer names still come back as late as before.
-func TestATransportThatAnotherResourceNoLongerNamesKeepsItsProofs(t *testing.T) {
+func TestLease_ProtectsRemovedTransport(t *testing.T) {
 	t.Parallel()
 	target := postgres.Shared(t).NewDatabase(t)
 	const both = "retention: {period: 400h, applicationPeriod: 400h}\n  transports: [{name: mail, type: amqp, redelivery: {window: 300h}}, {name: orders, type: amqp, redelivery: {window: 300h}}]"
@@ -128,7 +128,7 @@ func TestATransportThatAnotherResourceNoLongerNamesKeepsItsProofs(t *testing.T) 
 }
 
 // What another cluster needs stays known while somebody locks the table, so that its leases cannot be read.
-func TestALockedTableDoesNotEndARefusalForAnotherCluster(t *testing.T) {
+func TestLease_TableLockKeepsPruningBlocked(t *testing.T) {
 	t.Parallel()
 	target := postgres.Shared(t).NewDatabase(t)
 	newCluster(t, target, "retention: {period: 400h, applicationPeriod: 400h}\n  transports: [{name: orders, type: amqp, redelivery: {window: 300h}}]").step(t)
@@ -153,7 +153,7 @@ func (s *stepped) mustKnow(t *testing.T, uid string, needs time.Duration) {
 	}
 }
 
-func TestALeaseIsWrittenOnlyWhenItSaysSomethingNew(t *testing.T) {
+func TestLease_WrittenOnlyOnChange(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "retention: {period: 400h, applicationPeriod: 400h}\n  suspend: true\n  schema: {policy: Observe}\n  transports: [{name: orders, type: amqp, redelivery: {window: 300h}}, {name: mail, type: amqp}]")
 	target := s.target(t)
@@ -192,7 +192,7 @@ const observedTable = `CREATE TABLE messenger_inbox (consumer varchar(190) NOT N
 	handled_at timestamp(0) NOT NULL, PRIMARY KEY (consumer, message_id)); CREATE INDEX idx_inbox_time ON messenger_inbox (handled_at)`
 
 // A resource that cannot say what it needs says that, and its own pruning goes on.
-func TestWhoCannotWriteALeaseSaysSo(t *testing.T) {
+func TestLease_ReportsWriteFailure(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {
 		table, cure string
@@ -231,7 +231,7 @@ func TestWhoCannotWriteALeaseSaysSo(t *testing.T) {
 }
 
 // The resource got other columns than its table has, as by another tool that applies its manifest. Nothing can be written there.
-func TestWhoseColumnsAreWrongSaysThatOthersCannotSeeItsNeed(t *testing.T) {
+func TestLease_ReportsWrongColumns(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "retention: {period: 400h}")
 	s.step(t)
@@ -243,7 +243,7 @@ func TestWhoseColumnsAreWrongSaysThatOthersCannotSeeItsNeed(t *testing.T) {
 	mustSay(t, s.inbox, v1alpha1.ConditionRetentionSafe, "lease cannot be written")
 }
 
-func TestALeaseThatCannotBeReadStopsPruning(t *testing.T) {
+func TestLease_UnreadableLeaseBlocksPruning(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "retention: {period: 400h}")
 	s.step(t)

@@ -71,7 +71,7 @@ func (s *stepped) acknowledge(t *testing.T, id string) {
 	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) { spec.Retention.AcknowledgedLoss = id })
 }
 
-func TestProofsThatSomebodyTookAreToldAfterARestart(t *testing.T) {
+func TestLoss_ReportedAfterRestart(t *testing.T) {
 	t.Parallel()
 	const create = `CREATE TABLE messenger_inbox (consumer varchar(190) NOT NULL, message_id varchar(190) NOT NULL, handled_at timestamp(0) NOT NULL, PRIMARY KEY (consumer, message_id)); CREATE INDEX ON messenger_inbox (handled_at)`
 	for name, loss := range map[string]struct {
@@ -127,7 +127,7 @@ func (s *stepped) mustTell(t *testing.T, lost *v1alpha1.LostProofs, oldest, newe
 	}
 }
 
-func TestALossIsAcknowledgedByItsOwnNameOrEndsWithTheWindow(t *testing.T) {
+func TestLoss_EndsOnAcknowledgementOrExpiry(t *testing.T) {
 	t.Parallel()
 	s := steady(t, steadySpec)
 	s.Metrics = &metrics.Collector{}
@@ -195,7 +195,7 @@ func (s *stepped) cause() tablestats.Cause {
 	return ""
 }
 
-func TestATableThatVanishedWithNeededProofsIsNotMadeAgain(t *testing.T) {
+func TestLoss_BlocksTableRecreation(t *testing.T) {
 	t.Parallel()
 	for name, spec := range map[string]string{
 		"policy Apply":                  steadySpec,
@@ -238,7 +238,7 @@ func TestATableThatVanishedWithNeededProofsIsNotMadeAgain(t *testing.T) {
 	}
 }
 
-func TestATableThatComesBackWithItsProofsHasLostNothing(t *testing.T) {
+func TestLoss_ClearedByRestoredTable(t *testing.T) {
 	t.Parallel()
 	s := steady(t, steadySpec)
 	postgres.ExecuteAt(t, s.target(t), "ALTER TABLE messenger_inbox RENAME TO moved")
@@ -253,7 +253,7 @@ func TestATableThatComesBackWithItsProofsHasLostNothing(t *testing.T) {
 	}
 }
 
-func TestATableThatVanishedWithoutNeededProofsIsMadeAgain(t *testing.T) {
+func TestLoss_RecreatesTableWithoutRequiredRecords(t *testing.T) {
 	t.Parallel()
 	for name, records := range map[string]string{
 		"it was empty":                         "",
@@ -279,7 +279,7 @@ func TestATableThatVanishedWithoutNeededProofsIsMadeAgain(t *testing.T) {
 }
 
 // What a policy hides is not gone, and the operator does not take it for that.
-func TestHiddenRecordsAreNotTakenForLostOnes(t *testing.T) {
+func TestLoss_IgnoresHiddenRecords(t *testing.T) {
 	t.Parallel()
 	s := steady(t, steadySpec)
 	owner := s.target(t)
@@ -292,7 +292,7 @@ func TestHiddenRecordsAreNotTakenForLostOnes(t *testing.T) {
 	s.mustBe(t, v1alpha1.ConditionSchemaReady, metav1.ConditionFalse, v1alpha1.ReasonRowLevelSecurity)
 }
 
-func TestWithoutAnIndexItIsSaidThatNobodyWouldNotice(t *testing.T) {
+func TestLoss_ReportsNoDetectionWithoutIndex(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "schema: {policy: Observe}\n  retention: {period: 30h}\n  pruning: {schedule: '@yearly'}")
 	postgres.ExecuteAt(t, s.target(t), "CREATE TABLE messenger_inbox (consumer varchar(190), message_id varchar(190), handled_at timestamptz NOT NULL, PRIMARY KEY (consumer, message_id))")

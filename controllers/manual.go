@@ -19,8 +19,7 @@ import (
 	"github.com/messaginginbox/operator/internal/jobconfig"
 )
 
-// Refusal is why no Job may be created now. Asking again is refused, too, until somebody
-// changes what the refusal names.
+// Refusal explains why a Job cannot be created. Retrying fails until the cause is resolved.
 type Refusal struct{ Message string }
 
 // Error is the text of the refusal.
@@ -133,9 +132,9 @@ func whyNotPrune(inbox *v1alpha1.MessagingInbox) string {
 	return shut(assessment.Blocker(inbox.Status.Conditions, inbox.Generation), inbox.Generation)
 }
 
-// onlyTheOperatorSees are the reasons of PruningHealthy that stop a manual run, too. The
-// caller may have no right to see all resources of the table, or to use the pruning role's connection.
-var onlyTheOperatorSees = []string{
+// operatorOnlyReasons lists the PruningHealthy reasons that also block manual runs. The caller
+// may lack the permissions to repeat these checks.
+var operatorOnlyReasons = []string{
 	v1alpha1.ReasonTooShortForOthers, v1alpha1.ReasonLeaseUnreadable, v1alpha1.ReasonPruningElsewhere, v1alpha1.ReasonPermissionDenied, v1alpha1.ReasonRowLevelSecurity,
 }
 
@@ -144,7 +143,7 @@ var onlyTheOperatorSees = []string{
 // the operator's condition, and on the resources of the own namespace.
 func whyNotByOperator(ctx context.Context, kube client.Reader, inbox *v1alpha1.MessagingInbox) (string, error) {
 	healthy := meta.FindStatusCondition(inbox.Status.Conditions, v1alpha1.ConditionPruningHealthy)
-	if healthy != nil && healthy.ObservedGeneration == inbox.Generation && slices.Contains(onlyTheOperatorSees, healthy.Reason) {
+	if healthy != nil && healthy.ObservedGeneration == inbox.Generation && slices.Contains(operatorOnlyReasons, healthy.Reason) {
 		return healthy.Message, nil
 	}
 	why, err := tooShortForOthers(ctx, kube, inbox)
@@ -179,7 +178,7 @@ func shut(blocker *metav1.Condition, generation int64) string {
 	}
 }
 
-func atWork(job batchv1.Job) bool { return !finished(&job) }
+func inProgress(job batchv1.Job) bool { return !finished(&job) }
 
 // PruningResult is the result of a pruning Job's run, or nil while it is active.
 func PruningResult(ctx context.Context, kube client.Reader, job *batchv1.Job) (*v1alpha1.PruningRun, error) {
@@ -208,7 +207,7 @@ func DrillResult(ctx context.Context, kube client.Reader, job *batchv1.Job) (*v1
 // WhyNotStarted tells why the pod of an active Job has not started, such as an image that
 // cannot be pulled; empty when it has, or may still take its time.
 func WhyNotStarted(ctx context.Context, kube client.Reader, job *batchv1.Job) (string, error) {
-	why, _, err := lookAtStart(ctx, kube, job, time.Now())
+	why, _, err := scheduleStartCheck(ctx, kube, job, time.Now())
 	return why, err
 }
 

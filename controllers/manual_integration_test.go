@@ -34,7 +34,7 @@ func refused(t *testing.T, err error, says string) {
 	}
 }
 
-func TestARunByHandCountsAsAnyOther(t *testing.T) {
+func TestManualJob_IsRecorded(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, once)
 	s.now = time.Now()
@@ -66,7 +66,7 @@ func TestARunByHandCountsAsAnyOther(t *testing.T) {
 }
 
 // A dry run by hand after a failed run neither hides the failure, nor counts as the run of a tick.
-func TestADryRunByHandDoesNotStandForARun(t *testing.T) {
+func TestManualJob_DryRunDoesNotReplaceRun(t *testing.T) {
 	t.Parallel()
 	s := newLookedAt(t, once)
 	image := JobImage{Name: "localhost/inbox:test"}
@@ -93,7 +93,7 @@ func TestADryRunByHandDoesNotStandForARun(t *testing.T) {
 
 // A change of the spec, a pause and an unsafe retention stop a manual run as they stop one
 // of the schedule: its arguments are what nobody declares any more.
-func TestARunByHandIsStoppedByAPause(t *testing.T) {
+func TestManualJob_StopsOnSuspend(t *testing.T) {
 	t.Parallel()
 	s := newLookedAt(t, once)
 	must.Get(PruneNow(t.Context(), kube, s.inbox, JobImage{Name: "localhost/inbox:test"}, false)).Or(t)
@@ -104,7 +104,7 @@ func TestARunByHandIsStoppedByAPause(t *testing.T) {
 	refused(t, err, "spec.suspend is true")
 }
 
-func TestARunByHandNeedsTheSpecsNewestAssessment(t *testing.T) {
+func TestManualJob_RequiresCurrentStatus(t *testing.T) {
 	t.Parallel()
 	s := newLookedAt(t, once)
 	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) {
@@ -117,7 +117,7 @@ func TestARunByHandNeedsTheSpecsNewestAssessment(t *testing.T) {
 	refused(t, err, "RetentionSafe is False (TooShort). spec.retention.period is 1h")
 }
 
-func TestADrillByHandNeedsNoSchedule(t *testing.T) {
+func TestManualJob_DrillNeedsNoSchedule(t *testing.T) {
 	t.Parallel()
 	s := newLookedAt(t, "pruning: {suspend: true}")
 	job := must.Get(DrillNow(t.Context(), kube, s.inbox, JobImage{Name: "localhost/inbox:test"})).Or(t)
@@ -164,7 +164,7 @@ func needsLonger(spec *v1alpha1.MessagingInboxSpec) {
 	spec.Transports[0].Redelivery = &v1alpha1.TransportRedelivery{Window: &v1alpha1.Duration{Duration: metav1.Duration{Duration: 300 * time.Hour}}}
 }
 
-func TestARunByHandLeavesTheProofsOfOthersAlone(t *testing.T) {
+func TestManualJob_KeepsOtherResourcesRecords(t *testing.T) {
 	t.Parallel()
 	s := newLookedAt(t, once)
 	image := JobImage{Name: "localhost/inbox:test"}
@@ -181,7 +181,7 @@ func TestARunByHandLeavesTheProofsOfOthersAlone(t *testing.T) {
 }
 
 // The operator does not wait for its next look at the resource to stop such a Job.
-func TestTheOperatorLooksAtAJobByHandAtOnce(t *testing.T) {
+func TestManualJob_TriggersReconcile(t *testing.T) {
 	t.Parallel()
 	inbox := declare(t, postgres.Shared(t).NewDatabase(t), once)
 	ready := awaitReady(t, inbox)

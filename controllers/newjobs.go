@@ -13,8 +13,8 @@ import (
 	"github.com/messaginginbox/operator/api/v1alpha1"
 )
 
-// newJobs are the Jobs that this manager created and its cache has not shown yet. A resource is decided on as it is now, so its Jobs must
-// be known as they are now: a run that may no longer delete would go on until the next look.
+// newJobs tracks created Jobs that are not in the cache yet, so that an unsafe run can be stopped
+// without waiting for another reconcile.
 type newJobs struct {
 	mutex   sync.Mutex
 	byInbox map[types.NamespacedName][]batchv1.Job
@@ -53,7 +53,8 @@ func (n *newJobs) forget(inbox types.NamespacedName) {
 	n.drop(inbox, func(batchv1.Job) bool { return true })
 }
 
-// jobsOf are the resource's Jobs of one purpose in the order of their starts: those of the cache, and those that it does not have yet.
+// jobsOf are the resource's Jobs of one purpose in the order of their starts: those of the cache,
+// and those that it does not have yet.
 func (r *Reconciler) jobsOf(ctx context.Context, inbox *v1alpha1.MessagingInbox, purpose string) ([]batchv1.Job, error) {
 	jobs, err := jobsOf(ctx, r.Client, inbox, purpose)
 	if err != nil {

@@ -35,7 +35,7 @@ func (b lateJobs) List(ctx context.Context, list client.ObjectList, options ...c
 	return nil
 }
 
-func TestARunThatTheCacheDoesNotShowYetEndsWhenItIsUnsafe(t *testing.T) {
+func TestNewJobs_StopsUncachedUnsafeRun(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "pruning: {schedule: '* * * * *'}")
 	s.Client = lateJobs{Client: kube}
@@ -49,7 +49,7 @@ func TestARunThatTheCacheDoesNotShowYetEndsWhenItIsUnsafe(t *testing.T) {
 	must.Equal(t, len(must.Get(jobsOf(t.Context(), kube, s.inbox, purposePrune)).Or(t)), 0, "Jobs that delete proofs which are still needed")
 }
 
-func TestAJobThatIsGoneDoesNotTakeItsSuccessorWithIt(t *testing.T) {
+func TestNewJobs_DeletionKeepsSuccessor(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "pruning: {schedule: '* * * * *'}")
 	s.later(t, time.Minute)

@@ -14,7 +14,7 @@ import (
 
 // A thousand databases are found out of reach at once. Who has changed a resource meanwhile does not wait for them,
 // nor does one whose database answers.
-func TestNewsOfTheDeadComesLast(t *testing.T) {
+func TestNotifier_QueuesUnreachableLast(t *testing.T) {
 	const dead = 1000
 	queue := priorityqueue.New[reconcile.Request](t.Name())
 	defer queue.ShutDown()

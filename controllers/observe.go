@@ -19,10 +19,10 @@ import (
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
-// observeInterval is how often each transport is looked at.
+// observeInterval is the time between probes of a transport.
 const observeInterval = time.Minute
 
-// observeTransports takes up what the newest looks saw, without waiting for a broker.
+// observeTransports records the latest probe results without waiting for a broker.
 func (r *Reconciler) observeTransports(ctx context.Context, s *scope) {
 	var (
 		targets []probe.Target
@@ -152,7 +152,7 @@ func transportOwner(inbox *v1alpha1.MessagingInbox, transport v1alpha1.Transport
 	return owner(client.ObjectKeyFromObject(inbox)) + "/" + string(transport)
 }
 
-// startObserver makes the looks of the manager's time, whose news reconcile their resource.
+// startObserver runs probes for the manager's lifetime. Changed results trigger a reconcile.
 func (r *Reconciler) startObserver(operator ctrl.Manager, news *notifier) error {
 	r.observer = probe.NewObserver(observeInterval, r.Clock, news.notify)
 	err := operator.Add(manager.RunnableFunc(func(ctx context.Context) error {
@@ -167,7 +167,7 @@ func (r *Reconciler) startObserver(operator ctrl.Manager, news *notifier) error 
 	return nil
 }
 
-// forgetTransports ends the looks at a resource that is gone.
+// forgetTransports stops probing a resource's transports.
 func (r *Reconciler) forgetTransports(name types.NamespacedName) {
 	if r.observer != nil {
 		r.observer.Forget(owner(name))

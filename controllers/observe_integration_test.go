@@ -35,7 +35,7 @@ const observed = `
 
 // The commonest shape: the failure transport is a table beside the inbox, and the Secret of the
 // database is the only one.
-func TestATableBesideTheInboxIsObservedWithoutASecretOfItsOwn(t *testing.T) {
+func TestObserve_ReusesInboxConnection(t *testing.T) {
 	t.Parallel()
 	namespace, target := managed(t), postgres.Shared(t).NewDatabase(t)
 	postgres.ExecuteAt(t, target, symfony.MessagesTable,
@@ -57,7 +57,7 @@ func TestATableBesideTheInboxIsObservedWithoutASecretOfItsOwn(t *testing.T) {
 	}
 }
 
-func TestTransportsAreObserved(t *testing.T) {
+func TestObserve_ReportsTransports(t *testing.T) {
 	t.Parallel()
 	namespace, target := managed(t), postgres.Shared(t).NewDatabase(t)
 	broker := brokers.RunRedis(t)

@@ -209,7 +209,7 @@ func (w *transcript) reconcileOnce(t *testing.T) {
 	}
 }
 
-// runJobs does what the pods of the Jobs at work would, and ends them with their reports.
+// runJobs does what the pods of the active Jobs would, and ends them with their reports.
 func (w *transcript) runJobs(t *testing.T) {
 	t.Helper()
 	config := must.Get(database.Parse(w.target(t))).Or(t)
@@ -299,7 +299,7 @@ func (w *transcript) begin(t *testing.T) {
 
 // All that the operator says of a resource is the same, byte by byte but for times, whatever
 // the password is: nobody who reads it can guess one.
-func TestNothingThatIsSaidDiffersBetweenTwoPasswords(t *testing.T) {
+func TestOutput_IsIndependentOfPassword(t *testing.T) {
 	t.Parallel()
 	servers, base := startServers(t), time.Now().Truncate(time.Hour).Add(time.Hour+10*time.Second)
 	passwords := []string{"Xk29-fqLm-77-zzQ4-unusual", "a", "password"}

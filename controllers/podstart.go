@@ -17,23 +17,22 @@ import (
 	"github.com/messaginginbox/operator/internal/assessment"
 )
 
-// mostEvents of a Job are read to find why it has no pod.
-const mostEvents = 100
+// maxEvents limits the events read to explain why a Job has no pod.
+const maxEvents = 100
 
-// whyNotStarted tells of the first of the Jobs at work whose pod does not start; empty when
-// all have started, or may still take their time. It has the resource looked at again until
-// they have.
+// whyNotStarted describes the first active Job whose pod is overdue to start, or returns "". It
+// schedules reconciles until all pods have started.
 func (r *Reconciler) whyNotStarted(ctx context.Context, s *scope, jobs []batchv1.Job) (string, error) {
 	for i := range jobs {
 		job := &jobs[i]
 		if finished(job) || isReady(job) {
 			continue
 		}
-		why, next, err := lookAtStart(ctx, r.Live, job, s.now)
+		why, next, err := scheduleStartCheck(ctx, r.Live, job, s.now)
 		if err != nil {
 			return "", err
 		}
-		s.lookAtStart(next)
+		s.scheduleStartCheck(next)
 		if why != "" {
 			return why, nil
 		}
@@ -41,11 +40,9 @@ func (r *Reconciler) whyNotStarted(ctx context.Context, s *scope, jobs []batchv1
 	return "", nil
 }
 
-// jobsThatStart leaves out the Jobs whose pod does not start and that would be made otherwise
-// now, because the spec, the operator's image or its defaults have changed: they wait for what nobody wants
-// any more, and would keep the next Job away until their deadline. It removes them, unless
-// somebody made them by hand. Each Job is evaluated by its own pod, so one at work stays. The first
-// result tells of the first other Job that does not start; empty for none.
+// jobsThatStart filters out outdated Jobs whose pods cannot start, which would block the next Job
+// until their deadline. It deletes them unless they are manual. Jobs with running pods are kept.
+// The first result describes the first remaining Job that cannot start, if any.
 func (r *Reconciler) jobsThatStart(ctx context.Context, s *scope, jobs []batchv1.Job, removed func(*batchv1.Job)) (notStarted string, kept []batchv1.Job, err error) {
 	var failures []error
 	for i := range jobs {
@@ -64,10 +61,10 @@ func (r *Reconciler) jobsThatStart(ctx context.Context, s *scope, jobs []batchv1
 	return notStarted, kept, errors.Join(failures...)
 }
 
-// isReady says that a pod is active, by the Job controller's own count: then nothing is asked.
+// isReady reports whether the Job's status shows a ready pod, which saves listing its pods.
 func isReady(job *batchv1.Job) bool { return job.Status.Ready != nil && *job.Status.Ready > 0 }
 
-func lookAtStart(ctx context.Context, kube client.Reader, job *batchv1.Job, now time.Time) (why string, next time.Time, err error) {
+func scheduleStartCheck(ctx context.Context, kube client.Reader, job *batchv1.Job, now time.Time) (why string, next time.Time, err error) {
 	facts := assessment.StartFacts{Job: job}
 	if facts.Pods, err = podsOf(ctx, kube, job); err != nil {
 		return "", time.Time{}, err
@@ -81,12 +78,11 @@ func lookAtStart(ctx context.Context, kube client.Reader, job *batchv1.Job, now 
 	return why, next, nil
 }
 
-// podRefusal reads why a Job has no pod, which only its events tell. Whoever may not list
-// them, as the manager may not, is left to look there: it is not worth a right to read the events
-// of everybody.
+// podRefusal reads a Job's events to explain why it has no pod. Callers that cannot list events,
+// including the manager, refer the user to them instead.
 func podRefusal(ctx context.Context, kube client.Reader, job *batchv1.Job) (string, error) {
 	var events corev1.EventList
-	err := kube.List(ctx, &events, client.InNamespace(job.Namespace), client.Limit(mostEvents),
+	err := kube.List(ctx, &events, client.InNamespace(job.Namespace), client.Limit(maxEvents),
 		client.MatchingFieldsSelector{Selector: fields.OneTermEqualSelector("involvedObject.uid", string(job.UID))})
 	switch {
 	case apierrors.IsForbidden(err):
@@ -97,14 +93,13 @@ func podRefusal(ctx context.Context, kube client.Reader, job *batchv1.Job) (stri
 	return assessment.PodRefusal(job, events.Items), nil
 }
 
-// isOutdated says that a Job was made from another spec, or with another image or other defaults, than it
-// would be now.
+// isOutdated reports whether the spec, image or defaults changed since the Job was created.
 func (r *Reconciler) isOutdated(s *scope, job *batchv1.Job) bool {
 	return job.Annotations[annotationGeneration] != strconv.FormatInt(s.inbox.Generation, 10) || job.Annotations[annotationImage] != r.Image.mark()
 }
 
-// lookAtStart has the resource looked at again at this time or sooner.
-func (s *scope) lookAtStart(next time.Time) {
+// scheduleStartCheck schedules a reconcile no later than the given time.
+func (s *scope) scheduleStartCheck(next time.Time) {
 	if !next.IsZero() && (s.startCheckAt.IsZero() || next.Before(s.startCheckAt)) {
 		s.startCheckAt = next
 	}

@@ -57,7 +57,7 @@ func (s *stepped) untilGrace() { s.now = time.Now().Add(assessment.ScaleUpGrace 
 
 // From the tick on: nothing is said at once, everything when the pod has had its time, nothing is written while only
 // time goes by, and it ends when the pod starts.
-func TestARunWhosePodDoesNotStartIsToldUntilItStarts(t *testing.T) {
+func TestPodStart_ReportsPendingRun(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {
 		status corev1.PodStatus
@@ -105,7 +105,7 @@ func TestARunWhosePodDoesNotStartIsToldUntilItStarts(t *testing.T) {
 
 // A Job whose image cannot be pulled would keep every later tick away until its deadline. A new
 // image of the operator replaces it, once; while nothing changed, the same Job stays.
-func TestARunThatDoesNotStartIsReplacedWhenTheOperatorHasANewImage(t *testing.T) {
+func TestPodStart_ReplacesRunOnNewImage(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "pruning: {schedule: '* * * * *'}")
 	s.now = time.Now().Truncate(time.Minute).Add(time.Minute)
@@ -134,7 +134,7 @@ func TestARunThatDoesNotStartIsReplacedWhenTheOperatorHasANewImage(t *testing.T)
 
 // A cause that was fixed outside the resource starts the very same Job: the next tick finds it
 // ended, as after any other run.
-func TestARunThatStartsLateIsFollowedByTheNextTick(t *testing.T) {
+func TestPodStart_NextTickFollowsLateRun(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "pruning: {schedule: '* * * * *'}")
 	s.now = time.Now().Truncate(time.Minute).Add(time.Minute)
@@ -160,7 +160,7 @@ func (w withoutEvents) List(ctx context.Context, list client.ObjectList, options
 	return w.Reader.List(ctx, list, options...)
 }
 
-func TestARunWithoutAPodSaysWhyAsFarAsItMayBeKnown(t *testing.T) {
+func TestPodStart_ExplainsMissingPod(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "pruning: {schedule: '* * * * *'}")
 	s.step(t)
@@ -182,17 +182,17 @@ func TestARunWithoutAPodSaysWhyAsFarAsItMayBeKnown(t *testing.T) {
 }
 
 // A pod by hand is looked at by whoever asked for it, in the same words.
-func TestWhoeverWaitsForAJobIsToldWhyItDoesNotStart(t *testing.T) {
+func TestPodStart_ExplainsDelayToCaller(t *testing.T) {
 	t.Parallel()
 	s := newLookedAt(t, once)
 	job := must.Get(PruneNow(t.Context(), kube, s.inbox, s.Image, false)).Or(t)
 	s.pod(t, job, noNode())
-	if why, _, err := lookAtStart(t.Context(), kube, job, time.Now().Add(assessment.ScaleUpGrace+time.Second)); err != nil || !strings.Contains(why, "no node takes it") {
+	if why, _, err := scheduleStartCheck(t.Context(), kube, job, time.Now().Add(assessment.ScaleUpGrace+time.Second)); err != nil || !strings.Contains(why, "no node takes it") {
 		t.Errorf("says %q (%v)", why, err)
 	}
 }
 
-func TestADrillWhosePodDoesNotStartIsToldAndMadeAgainFromAChangedSpec(t *testing.T) {
+func TestPodStart_RecreatesDrillOnSpecChange(t *testing.T) {
 	t.Parallel()
 	s := newLookedAt(t, "drill: {schedule: '@yearly'}\n  pruning: {suspend: true}")
 	before := s.drills(t)[0]
@@ -215,11 +215,11 @@ func TestADrillWhosePodDoesNotStartIsToldAndMadeAgainFromAChangedSpec(t *testing
 }
 
 // A drill by hand and one of the schedule can meet when both are asked for at once.
-func TestADrillAtWorkStaysWhileAnotherOneDoesNotStart(t *testing.T) {
+func TestPodStart_KeepsActiveDrill(t *testing.T) {
 	t.Parallel()
 	s := newLookedAt(t, "drill: {schedule: '@yearly'}\n  pruning: {suspend: true}")
-	atWork := s.drills(t)[0]
-	s.pod(t, &atWork, corev1.PodStatus{Phase: corev1.PodRunning, ContainerStatuses: running()})
+	inProgress := s.drills(t)[0]
+	s.pod(t, &inProgress, corev1.PodStatus{Phase: corev1.PodRunning, ContainerStatuses: running()})
 	byHand := must.Get(createManualJob(t.Context(), kube, drillJob(s.inbox, s.Image, time.Time{}, "", "now-12345678"))).Or(t)
 	s.pod(t, byHand, noNode())
 	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) {
@@ -227,14 +227,14 @@ func TestADrillAtWorkStaysWhileAnotherOneDoesNotStart(t *testing.T) {
 	})
 	s.untilGrace()
 	s.step(t)
-	if err := kube.Get(t.Context(), client.ObjectKeyFromObject(&atWork), &batchv1.Job{}); err != nil {
+	if err := kube.Get(t.Context(), client.ObjectKeyFromObject(&inProgress), &batchv1.Job{}); err != nil {
 		t.Errorf("the drill at work was removed (%v)", err)
 	}
 	s.proven(t, metav1.ConditionUnknown, v1alpha1.ReasonPodNotStarted)
 	mustSay(t, s.inbox, v1alpha1.ConditionContractProven, byHand.Name, "no node takes it")
 }
 
-func TestAMigrationWhosePodDoesNotStartIsToldAndMadeAgainFromAChangedSpec(t *testing.T) {
+func TestPodStart_RecreatesMigrationOnSpecChange(t *testing.T) {
 	t.Parallel()
 	s := newLookedAt(t, "")
 	plan := dbschema.Plan{Steps: []dbschema.Step{{Description: "build an index", SQL: "CREATE INDEX CONCURRENTLY a"}}}
@@ -278,7 +278,7 @@ func TestAMigrationWhosePodDoesNotStartIsToldAndMadeAgainFromAChangedSpec(t *tes
 }
 
 // Only a pod that may not start is worth a look between two rechecks.
-func TestAPodThatRunsIsNotLookedAtAgain(t *testing.T) {
+func TestPodStart_DoesNotRecheckRunningPod(t *testing.T) {
 	t.Parallel()
 	s := newLookedAt(t, "pruning: {schedule: '0 0 1 1 *'}")
 	must.Get(PruneNow(t.Context(), kube, s.inbox, s.Image, false)).Or(t)
@@ -294,7 +294,7 @@ func TestAPodThatRunsIsNotLookedAtAgain(t *testing.T) {
 }
 
 // An admission webhook may send the pods of every Job to a mirror: that makes no Job another one.
-func TestAJobWhoseImageAWebhookChangedIsNotMadeAgain(t *testing.T) {
+func TestPodStart_ToleratesMutatedImage(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "")
 	look := newScope(s.inbox, s.now)

@@ -19,28 +19,27 @@ import (
 	"github.com/messaginginbox/operator/api/v1alpha1"
 )
 
-// podWatch hears of the pods of pruning Jobs, and keeps none of them: each Job leaves one, and they
-// would take as much memory as the Jobs. It is the store of a Reflector, which goes on where its watch
-// broke off, or lists all pods again.
+// podWatch is a Reflector store that handles events of pruning pods without retaining the pods,
+// which would use as much memory as the Jobs.
 type podWatch struct {
-	// isNews says whether a pod that is there tells what nobody else does.
-	isNews func(*corev1.Pod) bool
-	// take takes up what a pod told.
+	// shouldReport reports whether an existing pod is the only source of its report.
+	shouldReport func(*corev1.Pod) bool
+	// take records a pod's report.
 	take func(*corev1.Pod)
 }
 
-// Add hears of a new pod.
+// Add handles a new pod.
 func (w podWatch) Add(object any) error { return w.Update(object) }
 
-// Update hears of a pod that changed.
+// Update handles a changed pod.
 func (w podWatch) Update(object any) error {
-	if pod, isPod := object.(*corev1.Pod); isPod && w.isNews(pod) {
+	if pod, isPod := object.(*corev1.Pod); isPod && w.shouldReport(pod) {
 		w.take(pod)
 	}
 	return nil
 }
 
-// Delete hears of a pod that is gone, as it was at last.
+// Delete handles the final state of a deleted pod.
 func (w podWatch) Delete(object any) error {
 	if pod, isPod := object.(*corev1.Pod); isPod {
 		w.take(pod)
@@ -48,7 +47,7 @@ func (w podWatch) Delete(object any) error {
 	return nil
 }
 
-// Replace hears of all pods.
+// Replace handles a full list of pods.
 func (w podWatch) Replace(objects []any, _ string) error {
 	for _, object := range objects {
 		_ = w.Update(object) // never fails
@@ -59,18 +58,18 @@ func (w podWatch) Replace(objects []any, _ string) error {
 // Resync has nothing to do.
 func (podWatch) Resync() error { return nil }
 
-// Transformer leaves of most pods only the name: the Reflector collects a whole list before it is told.
+// Transformer reduces most pods to their name, because the Reflector buffers the whole list.
 func (w podWatch) Transformer() cache.TransformFunc {
 	return func(object any) (any, error) {
-		if pod, isPod := object.(*corev1.Pod); isPod && !w.isNews(pod) {
+		if pod, isPod := object.(*corev1.Pod); isPod && !w.shouldReport(pod) {
 			return &metav1.ObjectMeta{Namespace: pod.Namespace, Name: pod.Name}, nil
 		}
 		return object, nil
 	}
 }
 
-// endsOfPods keeps what a pruning pod told when it ended, if its Job is gone or the pod itself is.
-// Otherwise the end of the Job has the resource reconciled, which reads the pod.
+// endsOfPods saves a finished pruning pod's report if the pod or its Job was deleted. Otherwise
+// the Job's completion triggers a reconcile, which reads the pod.
 func (r *Reconciler) endsOfPods(operator ctrl.Manager) (source.Source, error) {
 	kube, err := client.NewWithWatch(operator.GetConfig(), client.Options{HTTPClient: operator.GetHTTPClient(), Scheme: operator.GetScheme(), Mapper: operator.GetRESTMapper()})
 	if err != nil {
@@ -82,8 +81,8 @@ func (r *Reconciler) endsOfPods(operator ctrl.Manager) (source.Source, error) {
 	}
 	return source.Func(func(ctx context.Context, queue workqueue.TypedRateLimitingInterface[reconcile.Request]) error {
 		heard := podWatch{
-			isNews: func(pod *corev1.Pod) bool { return terminationOf(pod) != nil && !r.hasJobOf(ctx, pod) },
-			take:   func(pod *corev1.Pod) { r.takeUpPod(ctx, pod, queue) },
+			shouldReport: func(pod *corev1.Pod) bool { return terminationOf(pod) != nil && !r.hasJobOf(ctx, pod) },
+			take:         func(pod *corev1.Pod) { r.recordPod(ctx, pod, queue) },
 		}
 		for _, namespace := range namespaces {
 			go cache.NewReflector(pruningPods(kube, namespace), &corev1.Pod{}, heard, 0).RunWithContext(ctx)
@@ -110,22 +109,22 @@ func pruningPods(kube client.WithWatch, namespace string) cache.ListerWatcher {
 	}
 }
 
-// hasJobOf says whether the Job that made a pod is there.
+// hasJobOf reports whether the Job that made a pod is there.
 func (r *Reconciler) hasJobOf(ctx context.Context, pod *corev1.Pod) bool {
 	var job batchv1.Job
 	err := r.Client.Get(ctx, client.ObjectKey{Namespace: pod.Namespace, Name: pod.Labels[batchv1.JobNameLabel]}, &job)
 	return err == nil && job.UID == jobUIDOf(pod)
 }
 
-// takeUpPod has the resource of a pod that ended reconciled. Anybody who may create pods can write our
-// labels on one: it tells of a resource of its own namespace only, and of one that is gone nothing is kept.
-func (r *Reconciler) takeUpPod(ctx context.Context, pod *corev1.Pod, queue workqueue.TypedRateLimitingInterface[reconcile.Request]) {
+// recordPod enqueues the resource of a finished pod. Labels can be forged, so a pod counts only
+// for an existing resource in its own namespace.
+func (r *Reconciler) recordPod(ctx context.Context, pod *corev1.Pod, queue workqueue.TypedRateLimitingInterface[reconcile.Request]) {
 	var inboxes v1alpha1.MessagingInboxList
 	if err := r.Client.List(ctx, &inboxes, client.InNamespace(pod.Namespace)); err != nil {
 		ctrl.LoggerFrom(ctx).Error(err, "finding the resource of a pod", "pod", client.ObjectKeyFromObject(pod))
 		return
 	}
-	endOnly(pod)
+	trimPod(pod)
 	for i := range inboxes.Items {
 		if inbox := &inboxes.Items[i]; r.pods.remember(inbox, pod) {
 			queue.Add(reconcile.Request{NamespacedName: client.ObjectKeyFromObject(inbox)})

@@ -22,7 +22,7 @@ import (
 
 const withHandlers = `database: {urlSecretRef: {name: database}, handlerURLSecretRefs: [{name: handler}, {name: handler, key: pooled}]}`
 
-func TestHandlersThatCommitElsewhereAreNamedUntilTheirSecretIsCorrected(t *testing.T) {
+func TestPreconditions_ReportsHandlerDatabaseMismatch(t *testing.T) {
 	t.Parallel()
 	server := postgres.Shared(t)
 	namespace, own, other := managed(t), server.NewDatabase(t), server.NewDatabase(t)
@@ -52,7 +52,7 @@ func TestHandlersThatCommitElsewhereAreNamedUntilTheirSecretIsCorrected(t *testi
 	awaitReady(t, inbox)
 }
 
-func TestABusinessKeyWithoutAnIndexIsNamedWithTheStatementThatAddsIt(t *testing.T) {
+func TestPreconditions_SuggestsBusinessKeyIndex(t *testing.T) {
 	t.Parallel()
 	target := postgres.Shared(t).NewDatabase(t)
 	postgres.ExecuteAt(t, target, "CREATE TABLE payments (attempt text NOT NULL)")
@@ -64,7 +64,7 @@ func TestABusinessKeyWithoutAnIndexIsNamedWithTheStatementThatAddsIt(t *testing.
 	awaitReadyParity(t, inbox)
 }
 
-func TestFullCoverageCountsOnDemandOnly(t *testing.T) {
+func TestPreconditions_FullCoverageIsOptIn(t *testing.T) {
 	t.Parallel()
 	inbox := declare(t, postgres.Shared(t).NewDatabase(t), "transports: [{name: orders, type: amqp}, {name: reports, type: amqp, batchHandlers: true}]")
 	mustSay(t, awaitReadyParity(t, inbox), v1alpha1.ConditionReady, "Not protected by the inbox: reports")
@@ -88,7 +88,7 @@ func (d deafTo) Get(ctx context.Context, key client.ObjectKey, into client.Objec
 }
 
 // That the pruning role's Secret cannot be read for a moment is no reason to end a run, nor to begin one.
-func TestASecretThatCannotBeReadForAMomentStopsNoRun(t *testing.T) {
+func TestPreconditions_TransientSecretErrorKeepsRun(t *testing.T) {
 	t.Parallel()
 	for says, err := range map[string]error{
 		"Secret pruning could not be read":        apierrors.NewServiceUnavailable("no leader of etcd"),

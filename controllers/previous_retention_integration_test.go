@@ -15,7 +15,7 @@ import (
 
 // A message that failed before the change still lies in the transport that is no longer named, and is retried from there as late
 // as ever.
-func TestAShorterRetentionWaitsForTheMessagesFromBeforeTheChange(t *testing.T) {
+func TestRetention_ShorteningWaitsForOlderMessages(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "transports: [{name: orders, type: amqp, failureTransport: failed}, {name: failed, type: doctrine, scan: false, inbox: false, redelivery: {maxAge: 100h}}]\n  pruning: {schedule: '* * * * *'}")
 	s.step(t)

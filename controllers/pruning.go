@@ -28,8 +28,8 @@ import (
 // finishedJobsKept is how many ended pruning Jobs stay, for their logs.
 const finishedJobsKept = 3
 
-// reconcilePruning takes up what the ended Jobs report, and creates the Job of a tick
-// that is due when every gate is open.
+// reconcilePruning records finished runs and creates a Job if a tick is due and pruning is
+// allowed.
 func (r *Reconciler) reconcilePruning(ctx context.Context, s *scope) error {
 	jobs, err := r.pruningJobs(ctx, s.inbox)
 	if err != nil {
@@ -38,13 +38,13 @@ func (r *Reconciler) reconcilePruning(ctx context.Context, s *scope) error {
 	if err = r.findOthers(ctx, s); err != nil {
 		return err
 	}
-	r.lookAtTransports(ctx, s)
-	runs, reportErr := r.takeUpReports(ctx, s, jobs)
+	r.sampleTransports(ctx, s)
+	runs, reportErr := r.recordReports(ctx, s, jobs)
 	compareErr := r.compareTable(ctx, s, runs)
 	scheduleErr := r.followSchedule(ctx, s, jobs)
 	s.pruning.LastRun = s.pruningStatus().LastRun
 	s.set(assessment.WarnOfSize(assessment.PruningHealthy(&s.inbox.Spec, s.pruning), &s.inbox.Spec, s.status().Table))
-	return errors.Join(reportErr, compareErr, scheduleErr, r.removeOldJobs(ctx, jobs, s.pruning.JobRejected, func(job *batchv1.Job) bool { return takenUp(s.before, job) }))
+	return errors.Join(reportErr, compareErr, scheduleErr, r.removeOldJobs(ctx, jobs, s.pruning.JobRejected, func(job *batchv1.Job) bool { return alreadyRecorded(s.before, job) }))
 }
 
 func (s *scope) pruningStatus() *v1alpha1.PruningStatus {
@@ -76,14 +76,13 @@ func byStart(a, b batchv1.Job) int {
 	return cmp.Or(a.CreationTimestamp.Compare(b.CreationTimestamp.Time), tickOf(&a).Compare(tickOf(&b)), cmp.Compare(a.Name, b.Name))
 }
 
-// followSchedule creates the Job of the newest tick that is due. A tick that passed
-// while a gate was shut, or while a run was active, is made up for by one run.
+// followSchedule creates the Job for the latest due tick. Missed ticks are coalesced into one
+// run.
 func (r *Reconciler) followSchedule(ctx context.Context, s *scope, jobs []batchv1.Job) error {
 	spec, status := &s.inbox.Spec, s.pruningStatus()
 	status.NextRun = nil
 	var err error
-	// Before the schedule is read: a run that is no longer wanted must end also when a
-	// typing error crept into it.
+	// Stop outdated runs first, so that an invalid schedule cannot keep them running.
 	if jobs, err = r.stopOutdatedRuns(ctx, s, jobs); err != nil {
 		return err
 	}
@@ -113,7 +112,7 @@ func (r *Reconciler) followSchedule(ctx context.Context, s *scope, jobs []batchv
 		// Symfony may delete the record of a waiting message at any moment, so do not wait for a tick.
 		tick, due = s.inbox.CreationTimestamp.Time, true
 	}
-	if !due || slices.ContainsFunc(jobs, atWork) {
+	if !due || slices.ContainsFunc(jobs, inProgress) {
 		return nil
 	}
 	if !s.observations.Complete() {
@@ -132,10 +131,9 @@ func ownMinute(inbox *v1alpha1.MessagingInbox) int {
 	return int(binary.BigEndian.Uint32(digest[:]) % (24 * 60))
 }
 
-// stopOutdatedRuns removes the Jobs at work that were made from another spec, or before records had to be kept as long as now, or that are
-// now suspended or unsafe: a pod that waited for its node would prune by arguments that
-// nobody declares any more. What they deleted so far is told by their pods a moment later.
-// What is left of their work is taken up by the next Job.
+// stopOutdatedRuns deletes active Jobs that are suspended, unsafe, or based on an older spec or a
+// shorter retention. A pending pod would otherwise prune with stale arguments. The pods report
+// their deletions as they exit, and the next Job finishes the work.
 func (r *Reconciler) stopOutdatedRuns(ctx context.Context, s *scope, jobs []batchv1.Job) ([]batchv1.Job, error) {
 	forbidden := s.inbox.Spec.Suspend || s.inbox.Spec.Pruning.Suspend || s.pruning.ForOthers() || s.pruning.Elsewhere != "" ||
 		!meta.IsStatusConditionTrue(s.status().Conditions, v1alpha1.ConditionRetentionSafe)
@@ -148,14 +146,14 @@ func (r *Reconciler) stopOutdatedRuns(ctx context.Context, s *scope, jobs []batc
 	})
 }
 
-// stopFormerRuns removes the pruning Jobs at work of a spec that has changed since. It needs no database: who suspends a resource because
-// its database is overloaded must not wait until that has time for the resource.
-func (r *Reconciler) stopFormerRuns(ctx context.Context, s *scope) error {
+// stopRunsOfOldSpec deletes active pruning Jobs of an older spec. It does not use the database, so
+// suspending takes effect even when the database is overloaded.
+func (r *Reconciler) stopRunsOfOldSpec(ctx context.Context, s *scope) error {
 	jobs, err := r.pruningJobs(ctx, s.inbox)
 	if err != nil {
 		return err
 	}
-	if slices.ContainsFunc(jobs, func(job batchv1.Job) bool { return finished(&job) && !takenUp(s.inbox, &job) }) {
+	if slices.ContainsFunc(jobs, func(job batchv1.Job) bool { return finished(&job) && !alreadyRecorded(s.inbox, &job) }) {
 		return nil // its report comes first: the status has room for the last run only
 	}
 	_, err = r.stopRuns(ctx, s, jobs, func(job *batchv1.Job) bool { return isOfFormerSpec(s.inbox, job) })
@@ -166,7 +164,7 @@ func isOfFormerSpec(inbox *v1alpha1.MessagingInbox, job *batchv1.Job) bool {
 	return job.Annotations[annotationGeneration] != strconv.FormatInt(inbox.Generation, 10)
 }
 
-// stopRuns removes those Jobs at work that may not go on, and returns the others.
+// stopRuns deletes the active Jobs that must not continue and returns the rest.
 func (r *Reconciler) stopRuns(ctx context.Context, s *scope, jobs []batchv1.Job, mayNotGoOn func(*batchv1.Job) bool) ([]batchv1.Job, error) {
 	var failures []error
 	kept := slices.DeleteFunc(slices.Clone(jobs), func(job batchv1.Job) bool {
@@ -205,8 +203,8 @@ func (s *scope) lastTick(jobs []batchv1.Job) time.Time {
 	return newestTick(acted, s.now)
 }
 
-// newestTick is the newest of the ticks that were acted on. One that is still to come, from a clock
-// that was wrong or a hand that edited, does not count: nothing would happen until then.
+// newestTick returns the latest handled tick. Future ticks, caused by clock skew or manual edits,
+// are ignored because they would stall the schedule.
 func newestTick(acted []time.Time, now time.Time) time.Time {
 	passed := slices.DeleteFunc(acted, func(tick time.Time) bool { return tick.After(now) })
 	if len(passed) == 0 {
@@ -218,7 +216,7 @@ func newestTick(acted []time.Time, now time.Time) time.Time {
 // overdueSlack is what a run may take beside its time limit before it is called overdue.
 const overdueSlack = 5 * time.Minute
 
-// overdueRun tells of an active Job that should have ended.
+// overdueRun reports an active Job that should have ended.
 func overdueRun(s *scope, jobs []batchv1.Job) string {
 	limit := s.inbox.Spec.Pruning.MaxDuration.Duration.Duration + overdueSlack
 	for i := range jobs {
@@ -238,14 +236,14 @@ func (r *Reconciler) createPruningJob(ctx context.Context, s *scope, tick time.T
 	return err
 }
 
-// removeOldJobs keeps the newest ended Jobs, for their logs. The status has taken up the others. It keeps none that was in the status as it was
-// read where Kubernetes still waits for it, as its pods would stay until the deadline, or where a quota rejected the next one. Whoever made one by
-// hand reads its result from it, for which a minute is left.
+// removeOldJobs keeps only the newest finished Jobs, for their logs. Recorded Jobs are also
+// deleted if a sidecar keeps them running or a quota rejected the next Job. Manual Jobs stay for
+// a minute so that their creator can read the result.
 func (r *Reconciler) removeOldJobs(ctx context.Context, jobs []batchv1.Job, rejected string, isKnown func(*batchv1.Job) bool) error {
 	ended := slices.DeleteFunc(slices.Clone(jobs), func(job batchv1.Job) bool { return !finished(&job) })
 	full := strings.Contains(rejected, "exceeded quota")
 	for i := range ended {
-		if job := &ended[i]; i < len(ended)-finishedJobsKept || ((full || isLeftToOthers(job)) && isKnown(job) && r.Clock().Sub(endOf(job).Time) >= time.Minute) {
+		if job := &ended[i]; i < len(ended)-finishedJobsKept || ((full || waitsForSidecar(job)) && isKnown(job) && r.Clock().Sub(endOf(job).Time) >= time.Minute) {
 			if err := r.removeJob(ctx, job); err != nil {
 				return err
 			}
@@ -254,8 +252,8 @@ func (r *Reconciler) removeOldJobs(ctx context.Context, jobs []batchv1.Job, reje
 	return nil
 }
 
-// removeJob removes a Job and, in the background, its pods. The cache may still show a Job that is gone, while another has its name: that
-// one stays.
+// removeJob deletes a Job and, in the background, its pods. If the cached Job is stale, a newer
+// Job with the same name is not deleted.
 func (r *Reconciler) removeJob(ctx context.Context, job *batchv1.Job) error {
 	err := r.Client.Delete(ctx, job, client.PropagationPolicy(metav1.DeletePropagationBackground), client.Preconditions{UID: &job.UID})
 	if client.IgnoreNotFound(err) != nil && !apierrors.IsConflict(err) {

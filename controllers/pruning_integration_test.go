@@ -108,7 +108,7 @@ func (s *stepped) end(t *testing.T, job *batchv1.Job, exitCode int32, report *pr
 	apiserver.EndJob(t, kube, job, exitCode, text)
 }
 
-func TestOneJobATickAndItsReportInTheStatus(t *testing.T) {
+func TestPruning_CreatesAndReportsOneJobPerTick(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "pruning: {schedule: '*/15 * * * *', batchSize: 100, maxDuration: 2m, maxReplicaLag: 30s}")
 	s.now = s.inbox.CreationTimestamp.Add(time.Second)
@@ -155,7 +155,7 @@ func TestOneJobATickAndItsReportInTheStatus(t *testing.T) {
 	}
 }
 
-func TestMissedTicksAreMadeUpForByOneRunAndRunsDoNotOverlap(t *testing.T) {
+func TestPruning_CoalescesMissedTicksWithoutOverlap(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "pruning: {schedule: '* * * * *'}")
 	s.later(t, 3*time.Hour)
@@ -166,7 +166,7 @@ func TestMissedTicksAreMadeUpForByOneRunAndRunsDoNotOverlap(t *testing.T) {
 	must.Equal(t, len(s.jobs(t)), 1, "a run was started beside one that is at work")
 }
 
-func TestARunOfAnEarlierSpecIsEndedAndStartedAgain(t *testing.T) {
+func TestPruning_RestartsOnSpecChange(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "pruning: {schedule: '* * * * *'}")
 	s.later(t, time.Minute)
@@ -180,7 +180,7 @@ func TestARunOfAnEarlierSpecIsEndedAndStartedAgain(t *testing.T) {
 	}
 }
 
-func TestARunIsEndedOnceItIsSuspendedOrUnsafe(t *testing.T) {
+func TestPruning_StopsWhenSuspendedOrUnsafe(t *testing.T) {
 	t.Parallel()
 	for name, edit := range map[string]func(*v1alpha1.MessagingInboxSpec){
 		"suspended":             func(spec *v1alpha1.MessagingInboxSpec) { spec.Suspend = true },
@@ -199,7 +199,7 @@ func TestARunIsEndedOnceItIsSuspendedOrUnsafe(t *testing.T) {
 	}
 }
 
-func TestAnotherResourceOfTheSameTableKeepsItsProofs(t *testing.T) {
+func TestPruning_KeepsOtherResourcesRecords(t *testing.T) {
 	t.Parallel()
 	short := newStepped(t, "pruning: {schedule: '* * * * *'}")
 	short.now = short.inbox.CreationTimestamp.Time // no tick is due yet
@@ -216,7 +216,7 @@ func TestAnotherResourceOfTheSameTableKeepsItsProofs(t *testing.T) {
 	must.Equal(t, len(short.jobs(t)), 1, "Jobs once both are covered")
 }
 
-func TestThreeEndedJobsAreKept(t *testing.T) {
+func TestPruning_KeepsThreeFinishedJobs(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "pruning: {schedule: '* * * * *'}")
 	for range 5 {
@@ -229,7 +229,7 @@ func TestThreeEndedJobsAreKept(t *testing.T) {
 	must.Equal(t, s.inbox.Status.Pruning.RowsDeleted, 50, "rowsDeleted")
 }
 
-func TestHowARunEndsIsTold(t *testing.T) {
+func TestPruning_ReportsRunOutcome(t *testing.T) {
 	t.Parallel()
 	for name, run := range map[string]struct {
 		exitCode int32
@@ -269,7 +269,7 @@ func TestHowARunEndsIsTold(t *testing.T) {
 	}
 }
 
-func TestNoJobWithoutASafeRetention(t *testing.T) {
+func TestPruning_RequiresSafeRetention(t *testing.T) {
 	t.Parallel()
 	for name, unsafe := range map[string]struct {
 		spec, reason string
@@ -305,7 +305,7 @@ func TestNoJobWithoutASafeRetention(t *testing.T) {
 	}
 }
 
-func TestASuspendedScheduleCreatesNoJob(t *testing.T) {
+func TestPruning_SuspendCreatesNoJob(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "pruning: {schedule: '* * * * *', suspend: true}")
 	s.later(t, time.Hour)
@@ -318,7 +318,7 @@ func TestASuspendedScheduleCreatesNoJob(t *testing.T) {
 	}
 }
 
-func TestAScheduleThatCannotBeFollowedIsNamed(t *testing.T) {
+func TestPruning_ReportsInvalidSchedule(t *testing.T) {
 	t.Parallel()
 	for name, bad := range map[string]struct{ spec, says string }{
 		"it never fires":       {"pruning: {schedule: '0 0 30 2 *'}", "never fires"},
@@ -334,14 +334,14 @@ func TestAScheduleThatCannotBeFollowedIsNamed(t *testing.T) {
 	}
 }
 
-func TestAnUnknownTimeZoneOfTheTableIsNamed(t *testing.T) {
+func TestPruning_ReportsUnknownTimeZone(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "table: {timeZone: Mars/Olympus}")
 	s.step(t)
 	s.mustBe(t, v1alpha1.ConditionSchemaReady, metav1.ConditionFalse, v1alpha1.ReasonInvalidTimeZone, "Mars/Olympus")
 }
 
-func TestThreeHundredTransportsFitInOneResource(t *testing.T) {
+func TestPruning_Supports300Transports(t *testing.T) {
 	t.Parallel()
 	list := "transports:"
 	for i := range 300 {
@@ -354,7 +354,7 @@ func TestThreeHundredTransportsFitInOneResource(t *testing.T) {
 	}
 }
 
-func TestEventsTellOfTransitionsOnly(t *testing.T) {
+func TestEvents_EmittedOnlyOnTransitions(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "retention: {period: 1h}")
 	s.step(t)
@@ -367,7 +367,7 @@ func TestEventsTellOfTransitionsOnly(t *testing.T) {
 	}
 }
 
-func TestOfANewResourceThatIsFineThereIsOneEvent(t *testing.T) {
+func TestEvents_OneForHealthyNewResource(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "")
 	s.step(t)
@@ -377,7 +377,7 @@ func TestOfANewResourceThatIsFineThereIsOneEvent(t *testing.T) {
 	}
 }
 
-func TestAJobThatTheNamespaceRejectsIsNamed(t *testing.T) {
+func TestJob_ReportsNamespaceRejection(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "pruning: {schedule: '* * * * *'}")
 	s.mostJobs(t, "0", "0")
@@ -385,7 +385,7 @@ func TestAJobThatTheNamespaceRejectsIsNamed(t *testing.T) {
 }
 
 // The Jobs that are kept for their logs can fill a quota. Nothing would be pruned until somebody removed them.
-func TestEndedJobsMakeRoomInAQuota(t *testing.T) {
+func TestJob_CleanupFreesQuota(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "pruning: {schedule: '* * * * *'}")
 	s.later(t, time.Minute)

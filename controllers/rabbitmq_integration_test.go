@@ -21,7 +21,7 @@ import (
 )
 
 // A policy keeps the rejected messages of mail, and since twelve days nobody has handled a message of orders. No manifest says either.
-func TestDeadLettersAndWorkersOfRabbitMQThatStandStillStopThePruning(t *testing.T) {
+func TestRabbitMQ_StalledQueuesBlockPruning(t *testing.T) {
 	t.Parallel()
 	broker, target, namespace := brokers.Run(t, brokers.StartRabbitMQ), postgres.Shared(t).NewDatabase(t), managed(t)
 	broker.Manage(t, "policies/%2F/dead", `{"pattern": "^mail$", "definition": {"dead-letter-exchange": "dead"}, "apply-to": "queues"}`)

@@ -18,7 +18,7 @@ import (
 
 // The component secrets-per-namespace: no right to list or watch any Secret, and to get those of
 // one namespace only.
-func TestAManagerThatMayOnlyGetTheSecretsOfANamespaceWorksThere(t *testing.T) {
+func TestRBAC_NamespacedSecretGetSuffices(t *testing.T) {
 	t.Parallel()
 	const user = "system:serviceaccount:platform:manager-that-gets-secrets"
 	namespace := newNamespace(t)

@@ -119,7 +119,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (_ ctr
 	if r.connect(bounded, s) != nil {
 		// Write no conditions, so that the status does not flap at each start. The database watch
 		// triggers the next reconcile.
-		return ctrl.Result{RequeueAfter: connectRecheck}, r.stopFormerRuns(bounded, s)
+		return ctrl.Result{RequeueAfter: connectRecheck}, r.stopRunsOfOldSpec(bounded, s)
 	}
 	if err = r.findLeaseID(bounded, s); err != nil {
 		return ctrl.Result{}, err

@@ -43,7 +43,7 @@ func newApplication(t *testing.T, spec string) *stepped {
 func (s *stepped) runJob(t *testing.T) *v1alpha1.PruningRun {
 	t.Helper()
 	jobs := s.jobs(t)
-	i := slices.IndexFunc(jobs, atWork)
+	i := slices.IndexFunc(jobs, inProgress)
 	if i < 0 {
 		t.Fatalf("no active Job:\n%s", describe(s.inbox))
 	}

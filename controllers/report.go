@@ -26,7 +26,7 @@ func tickOf(job *batchv1.Job) time.Time {
 	return job.CreationTimestamp.Time
 }
 
-// finished says whether the Job has ended, in success or not.
+// finished reports whether the Job has ended, in success or not.
 func finished(job *batchv1.Job) bool {
 	_, failed := failureOf(job)
 	return failed || hasCondition(job, batchv1.JobComplete) != nil
@@ -89,7 +89,7 @@ func runOf(job *batchv1.Job, pods []corev1.Pod) *v1alpha1.PruningRun {
 		run.Message = joined(run.Message, missing)
 		return run
 	}
-	takeUp(run, report)
+	copyReport(run, report)
 	run.Uncounted = len(pods) != 1 || report.Retries != 0 || run.Result == v1alpha1.RunFailed
 	return run
 }
@@ -107,12 +107,12 @@ func reportOf(pods []corev1.Pod, report any, result *string) (missing string) {
 	return ""
 }
 
-// maxUncovered is what the API takes; the report may be of a pod of another version.
+// maxUncovered is the API's item limit, which a report from another version may exceed.
 const maxUncovered = 16
 
-// takeUp copies a report. A Job that failed after a pod reported success, at its
+// copyReport copies a report. A Job that failed after a pod reported success, at its
 // deadline for example, stays failed.
-func takeUp(run *v1alpha1.PruningRun, report pruner.Report) {
+func copyReport(run *v1alpha1.PruningRun, report pruner.Report) {
 	if run.Result != v1alpha1.RunFailed || report.Result == pruner.ResultRefused {
 		run.Result = resultOf(report.Result, v1alpha1.RunFailed, v1alpha1.RunDone, v1alpha1.RunTimeLimit, v1alpha1.RunRefused)
 	}
@@ -122,7 +122,7 @@ func takeUp(run *v1alpha1.PruningRun, report pruner.Report) {
 	run.DryRun = report.DryRun
 	run.RowsDeleted = report.RowsDeleted
 	run.Duration = inMilliseconds(report.DurationSeconds)
-	takeUpPace(run, report)
+	copyPace(run, report)
 	run.Scan = assessment.ScanResult(report.Scan)
 	if report.Cutoff != nil || report.Reason == pruner.ReasonHeld {
 		run.Cutoff = timestamp(report.Cutoff)
@@ -132,8 +132,8 @@ func takeUp(run *v1alpha1.PruningRun, report pruner.Report) {
 	}
 }
 
-// takeUpPace copies how much of its time the run worked, and why not more.
-func takeUpPace(run *v1alpha1.PruningRun, report pruner.Report) {
+// copyPace copies how much of its time the run worked, and why not more.
+func copyPace(run *v1alpha1.PruningRun, report pruner.Report) {
 	if report.DurationSeconds > 0 {
 		run.WorkedPercent = new(int32(math.Round(100 * max(1-report.YieldedSeconds/report.DurationSeconds, 0))))
 	}
@@ -143,8 +143,7 @@ func takeUpPace(run *v1alpha1.PruningRun, report pruner.Report) {
 	}
 }
 
-// resultOf takes what a pod of another version reports for a failure: the API would refuse
-// a result that it does not know.
+// resultOf maps unknown results to a failure, because the API would reject them.
 func resultOf[Result ~string](reported string, failed Result, known ...Result) Result {
 	if result := Result(reported); slices.Contains(known, result) {
 		return result
@@ -177,11 +176,11 @@ func endOf(job *batchv1.Job) metav1.Time {
 	return job.CreationTimestamp
 }
 
-// wrongClock is by how much a Job must begin after its end before its API server's clock counts as wrong, and not only as another one.
+// wrongClock is how far a Job's start must follow its end to indicate a wrong API server clock.
 const wrongClock = 5 * time.Minute
 
-// startOf is when the API server created a Job. When its clock was ahead, that is the Job's end: otherwise no later run would be newer until
-// that time has come, and nobody would hear what became of them.
+// startOf returns the Job's creation time, or its end if the API server's clock was ahead. A
+// future start time would prevent later runs from being recorded.
 func startOf(job *batchv1.Job) metav1.Time { return startBefore(job, endOf(job)) }
 
 func startBefore(job *batchv1.Job, end metav1.Time) metav1.Time {

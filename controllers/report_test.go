@@ -13,20 +13,20 @@ import (
 	"github.com/messaginginbox/operator/test/must"
 )
 
-func TestTheStatusTellsHowMuchOfItsTimeARunWorked(t *testing.T) {
+func TestReport_IncludesWorkShare(t *testing.T) {
 	run := &v1alpha1.PruningRun{}
-	takeUp(run, pruner.Report{Result: pruner.ResultTimeLimit, DurationSeconds: 600, YieldedSeconds: 450, YieldedTo: pruner.YieldedToOthers, BehindSeconds: 90.4})
+	copyReport(run, pruner.Report{Result: pruner.ResultTimeLimit, DurationSeconds: 600, YieldedSeconds: 450, YieldedTo: pruner.YieldedToOthers, BehindSeconds: 90.4})
 	if run.WorkedPercent == nil || *run.WorkedPercent != 25 || run.YieldedTo != "OtherSessions" || run.Behind == nil || run.Behind.Duration != 90*time.Second {
 		t.Errorf("%+v", run)
 	}
 	refused := &v1alpha1.PruningRun{}
-	if takeUp(refused, pruner.Report{Result: pruner.ResultRefused}); refused.WorkedPercent != nil || refused.Behind != nil {
+	if copyReport(refused, pruner.Report{Result: pruner.ResultRefused}); refused.WorkedPercent != nil || refused.Behind != nil {
 		t.Errorf("a run that never began: %+v", refused)
 	}
 }
 
 // The proxy of a mesh ends after the run, and before it in a pod that is told to end.
-func TestTheReportIsThatOfTheRunAndNotOfAProxy(t *testing.T) {
+func TestReport_IgnoresSidecar(t *testing.T) {
 	now := time.Now()
 	ended := func(name, message string, at time.Time) corev1.ContainerStatus {
 		return corev1.ContainerStatus{Name: name, State: corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{Message: message, FinishedAt: metav1.Time{Time: at}}}}
@@ -38,14 +38,14 @@ func TestTheReportIsThatOfTheRunAndNotOfAProxy(t *testing.T) {
 			t.Errorf("%d records deleted: %s", report.RowsDeleted, missing)
 		}
 	}
-	atWork := corev1.Pod{Status: corev1.PodStatus{ContainerStatuses: []corev1.ContainerStatus{ended("proxy", "", now), {Name: containerName}}}}
-	if terminationOf(&atWork) != nil {
+	inProgress := corev1.Pod{Status: corev1.PodStatus{ContainerStatuses: []corev1.ContainerStatus{ended("proxy", "", now), {Name: containerName}}}}
+	if terminationOf(&inProgress) != nil {
 		t.Error("a pod whose proxy ended has ended")
 	}
 }
 
 // One of several API servers had a clock that was a day ahead.
-func TestRunsAfterAWrongClockOfAnAPIServerAreTakenUp(t *testing.T) {
+func TestReport_RecordedAfterAPIServerClockSkew(t *testing.T) {
 	right := time.Date(2026, time.December, 23, 14, 0, 0, 0, time.UTC)
 	run := func(created, ended time.Time) *batchv1.Job {
 		job := &batchv1.Job{ObjectMeta: metav1.ObjectMeta{CreationTimestamp: metav1.NewTime(created), Annotations: map[string]string{annotationTick: ended.Format(time.RFC3339)}}}
@@ -55,9 +55,9 @@ func TestRunsAfterAWrongClockOfAnAPIServerAreTakenUp(t *testing.T) {
 	wrong, next := run(right.AddDate(0, 0, 1), right.Add(time.Minute)), run(right.Add(15*time.Minute), right.Add(16*time.Minute))
 	inbox := &v1alpha1.MessagingInbox{Status: v1alpha1.MessagingInboxStatus{Pruning: &v1alpha1.PruningStatus{}}}
 	for _, job := range []*batchv1.Job{wrong, next} {
-		must.Equal(t, takenUp(inbox, job), false, "a run that has just ended is taken up already")
+		must.Equal(t, alreadyRecorded(inbox, job), false, "a run that has just ended is taken up already")
 		inbox.Status.Pruning.LastRun = runOf(job, nil)
-		must.Equal(t, takenUp(inbox, job), true, "a run that is in the status is taken up")
+		must.Equal(t, alreadyRecorded(inbox, job), true, "a run that is in the status is taken up")
 	}
-	must.Equal(t, takenUp(inbox, wrong), true, "the run before is taken up")
+	must.Equal(t, alreadyRecorded(inbox, wrong), true, "the run before is taken up")
 }

@@ -20,10 +20,10 @@ type recordedRuns struct {
 	uncounted bool
 }
 
-// takeUpReports adds each ended run to the status once. Runs do not overlap, so their
+// recordReports adds each ended run to the status once. Runs do not overlap, so their
 // starts order them. When a run's Job was removed, the report comes from its pod, which the
 // operator watched while it ended.
-func (r *Reconciler) takeUpReports(ctx context.Context, s *scope, jobs []batchv1.Job) (recordedRuns, error) {
+func (r *Reconciler) recordReports(ctx context.Context, s *scope, jobs []batchv1.Job) (recordedRuns, error) {
 	status := s.pruningStatus()
 	var runs recordedRuns
 	for i := range jobs {
@@ -32,21 +32,21 @@ func (r *Reconciler) takeUpReports(ctx context.Context, s *scope, jobs []batchv1
 			r.pods.trackActive(s.inbox, job, s.now)
 			continue
 		}
-		if !takenUp(s.inbox, job) {
+		if !alreadyRecorded(s.inbox, job) {
 			run, err := r.reportOf(ctx, s.inbox, job)
 			if err != nil {
 				return runs, err
 			}
 			runs.add(s.inbox, run)
 		}
-		s.takenUp = append(s.takenUp, job.UID)
+		s.alreadyRecorded = append(s.alreadyRecorded, job.UID)
 	}
 	for _, pods := range r.pods.orphans(s.inbox, jobs) {
 		if run := runOfStopped(status, pods); run != nil {
 			runs.add(s.inbox, run)
 			r.announceStopped(s, run)
 		}
-		s.takenUp = append(s.takenUp, jobUIDOf(&pods[0]))
+		s.alreadyRecorded = append(s.alreadyRecorded, jobUIDOf(&pods[0]))
 	}
 	r.recordVanished(s, jobs, &runs)
 	return runs, nil
@@ -67,9 +67,8 @@ func (runs *recordedRuns) add(inbox *v1alpha1.MessagingInbox, run *v1alpha1.Prun
 	}
 }
 
-// lastOf is where the last run of its kind stands in the status. A dry run deletes nothing: it must not hide the
-// failure of the last real run, nor count as its success. Only where the spec declares dry runs
-// do they stand where the others would.
+// lastOf returns the status field for this kind of run. Unless the spec enables dryRun, dry runs
+// are stored separately so that they cannot mask the last real result.
 func lastOf(inbox *v1alpha1.MessagingInbox, dryRun bool) **v1alpha1.PruningRun {
 	if dryRun && !inbox.Spec.Pruning.DryRun {
 		return &inbox.Status.Pruning.LastDryRun
@@ -77,14 +76,13 @@ func lastOf(inbox *v1alpha1.MessagingInbox, dryRun bool) **v1alpha1.PruningRun {
 	return &inbox.Status.Pruning.LastRun
 }
 
-// takenUp says whether the Job's run is in the status already.
-func takenUp(inbox *v1alpha1.MessagingInbox, job *batchv1.Job) bool {
+// alreadyRecorded reports whether the Job's run is in the status already.
+func alreadyRecorded(inbox *v1alpha1.MessagingInbox, job *batchv1.Job) bool {
 	return isRecorded(*lastOf(inbox, isDryRun(job.Spec.Template.Spec)), startOf(job).Time, tickOf(job))
 }
 
-// isRecorded says the same of a run by its start, by the last run of its kind. The API server's clock
-// orders the runs: the ticks come from a manager's clock, which may have been wrong. They only order
-// what started in one second.
+// isRecorded reports whether a run is already in the status. Start times use the API server's
+// clock. Ticks only break ties, because a manager's clock may be wrong.
 //
 // A run that was stopped may be followed by another one for the same tick.
 func isRecorded(last *v1alpha1.PruningRun, started, tick time.Time) bool {

@@ -58,7 +58,7 @@ func beginPod(t *testing.T, pod *corev1.Pod) (end func()) {
 	}
 }
 
-func TestWhatAStoppedRunDeletedCounts(t *testing.T) {
+func TestRuns_CountsStoppedRun(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "pruning: {schedule: '* * * * *'}")
 	s.later(t, time.Minute)
@@ -102,7 +102,7 @@ func TestWhatAStoppedRunDeletedCounts(t *testing.T) {
 	}
 }
 
-func TestAJobThatSomebodyDeletedIsTakenUpByItsPod(t *testing.T) {
+func TestRuns_RecordsDeletedJobFromPod(t *testing.T) {
 	t.Parallel()
 	s := newLookedAt(t, "pruning: {schedule: '@yearly'}")
 	job := must.Get(PruneNow(t.Context(), kube, s.inbox, JobImage{Name: "localhost/inbox:test"}, false)).Or(t)
@@ -116,8 +116,8 @@ func TestAJobThatSomebodyDeletedIsTakenUpByItsPod(t *testing.T) {
 	s.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionTrue, v1alpha1.ReasonRunStopped)
 }
 
-// The event that tells of a pod's end is missed together with the pod when the watch breaks and all pods are listed again.
-func TestAJobThatVanishedWithItsPodIsTold(t *testing.T) {
+// The event that reports a pod's end is missed together with the pod when the watch breaks and all pods are listed again.
+func TestRuns_ReportsVanishedJob(t *testing.T) {
 	t.Parallel()
 	s := newLookedAt(t, "pruning: {schedule: '@yearly'}")
 	job := must.Get(PruneNow(t.Context(), kube, s.inbox, JobImage{Name: "localhost/inbox:test"}, false)).Or(t)
@@ -146,7 +146,7 @@ func TestAJobThatVanishedWithItsPodIsTold(t *testing.T) {
 
 // A resource that is created again before anybody saw that it was gone begins with nothing of
 // the deleted one, and nothing of that is kept.
-func TestAResourceCreatedAgainUnderItsNameTakesNoPodsOfTheDeletedOne(t *testing.T) {
+func TestRuns_IgnoresPredecessorsPods(t *testing.T) {
 	t.Parallel()
 	s := newLookedAt(t, "pruning: {schedule: '@yearly'}")
 	job := must.Get(PruneNow(t.Context(), kube, s.inbox, JobImage{Name: "localhost/inbox:test"}, false)).Or(t)
@@ -169,7 +169,7 @@ func TestAResourceCreatedAgainUnderItsNameTakesNoPodsOfTheDeletedOne(t *testing.
 
 // A tenant who labels a pod with the UID of another namespace's resource neither counts there
 // nor takes the manager's memory.
-func TestAPodOfAnotherNamespaceTellsNothing(t *testing.T) {
+func TestRuns_IgnoresOtherNamespaces(t *testing.T) {
 	t.Parallel()
 	s := newLookedAt(t, "pruning: {schedule: '@yearly'}")
 	job := must.Get(PruneNow(t.Context(), kube, s.inbox, JobImage{Name: "localhost/inbox:test"}, false)).Or(t)
@@ -179,14 +179,14 @@ func TestAPodOfAnotherNamespaceTellsNothing(t *testing.T) {
 	forged := endedPod(t, job, &pruner.Report{Result: pruner.ResultDone, RowsDeleted: 1_000_000, Cutoff: &cutoff})
 	forged.Namespace = newNamespace(t)
 	forged.Labels[batchv1.ControllerUidLabel] = "a-job-of-nobody"
-	s.takeUpPod(t.Context(), forged, queue)
+	s.recordPod(t.Context(), forged, queue)
 	s.step(t)
 	if pruning := s.inbox.Status.Pruning; pruning != nil && (pruning.RowsDeleted != 0 || pruning.LastRun != nil || pruning.PrunedBefore != nil) {
 		t.Errorf("a pod of another namespace was taken up: %+v", pruning)
 	}
 	gone := endedPod(t, job, &pruner.Report{Result: pruner.ResultDone})
 	gone.Labels[labelInbox] = "a-resource-that-is-gone"
-	s.takeUpPod(t.Context(), gone, queue)
+	s.recordPod(t.Context(), gone, queue)
 	for key, kept := range s.pods.byInbox {
 		if len(kept.byJob) != 0 {
 			t.Errorf("pods of %d Jobs of %s are kept", len(kept.byJob), key)
@@ -197,7 +197,7 @@ func TestAPodOfAnotherNamespaceTellsNothing(t *testing.T) {
 
 // A pod that was killed leaves no number, but its Job's arguments say what it could not
 // have deleted. What it may have deleted counts as deleted.
-func TestAKilledRunHasACutoffAllTheSame(t *testing.T) {
+func TestRuns_KilledRunHasCutoff(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "pruning: {schedule: '* * * * *'}")
 	s.later(t, time.Minute)
@@ -213,7 +213,7 @@ func TestAKilledRunHasACutoffAllTheSame(t *testing.T) {
 }
 
 // The manager watches the pods: their last event has the report of a Job that it removed.
-func TestTheManagerSeesTheEndOfAStoppedPod(t *testing.T) {
+func TestRuns_ObservesStoppedPod(t *testing.T) {
 	t.Parallel()
 	namespace := managed(t)
 	putSecret(t, namespace, "url", postgres.Shared(t).NewDatabase(t))
@@ -236,7 +236,7 @@ func TestTheManagerSeesTheEndOfAStoppedPod(t *testing.T) {
 }
 
 // Somebody deletes a Job, but not its pod, while no manager is there. The pod ends meanwhile.
-func TestThePodOfADeletedJobThatEndedWithoutAManagerCounts(t *testing.T) {
+func TestRuns_CountsPodFinishedDuringDowntime(t *testing.T) {
 	namespace := newNamespace(t)
 	run := func() (end func()) {
 		return runManager(t, apiConfig, func(*ctrl.Options) {}, func(*Reconciler) {}, namespace)
@@ -257,7 +257,7 @@ func TestThePodOfADeletedJobThatEndedWithoutAManagerCounts(t *testing.T) {
 }
 
 // A run by hand has the API server's time as its tick, which is still to come for a manager whose clock is behind.
-func TestARunCountsOnceWhenTheManagersClockIsBehind(t *testing.T) {
+func TestRuns_CountedOnceWithClockBehind(t *testing.T) {
 	t.Parallel()
 	s := newLookedAt(t, "pruning: {schedule: '@yearly'}")
 	job := must.Get(PruneNow(t.Context(), kube, s.inbox, s.Image, false)).Or(t)
@@ -270,7 +270,7 @@ func TestARunCountsOnceWhenTheManagersClockIsBehind(t *testing.T) {
 	must.Equal(t, s.inbox.ResourceVersion, version, "the second look wrote to the resource")
 }
 
-func TestRunsCountOnceAfterAClockThatWasAhead(t *testing.T) {
+func TestRuns_CountedOnceAfterClockAhead(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "pruning: {schedule: '* * * * *'}")
 	run := func(rows int64) {

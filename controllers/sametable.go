@@ -15,8 +15,8 @@ import (
 	"github.com/messaginginbox/operator/internal/tablestats"
 )
 
-// findOthers finds the other resources of the same table, and whether pruning here would
-// take their records.
+// findOthers finds the table's other resources and checks whether pruning would delete records
+// that they require.
 func (r *Reconciler) findOthers(ctx context.Context, s *scope) error {
 	schema := s.status().Schema
 	if schema == nil || schema.TableID == "" {
@@ -41,8 +41,7 @@ func (r *Reconciler) findOthers(ctx context.Context, s *scope) error {
 	return nil
 }
 
-// othersOf are the other resources of a table. The index of the cache finds them: a list of all resources in each reconcile
-// would cost the square of their number.
+// othersOf returns the table's other resources. It uses the cache index to avoid quadratic cost.
 func (r *Reconciler) othersOf(ctx context.Context, inbox *v1alpha1.MessagingInbox, tableID string) ([]v1alpha1.MessagingInbox, error) {
 	var known v1alpha1.MessagingInboxList
 	if err := r.Client.List(ctx, &known, client.MatchingFields{tableIndex: tableID}); err != nil {
@@ -64,12 +63,12 @@ func (r *Reconciler) othersOf(ctx context.Context, inbox *v1alpha1.MessagingInbo
 	return others, nil
 }
 
-// mostCopies is how many of them the status names.
-const mostCopies = 64
+// maxCopies limits the copies listed in the status.
+const maxCopies = 64
 
-// withoutCopies leaves out the resources that would keep this one from pruning, or whose runs would take what it needs, but whose connection
-// reaches another database: a restored copy has the names, the oids and the system identifier of the original. Who uses this table all the
-// same has said in it what it needs.
+// withoutCopies filters out conflicting resources that connect to a different database. A
+// restored copy has the original's names, OIDs and system identifier. Actual users of this table
+// remain protected by their leases.
 func (r *Reconciler) withoutCopies(ctx context.Context, s *scope, others []v1alpha1.MessagingInbox) []v1alpha1.MessagingInbox {
 	if s.pool == nil {
 		return others
@@ -96,11 +95,11 @@ func (r *Reconciler) withoutCopies(ctx context.Context, s *scope, others []v1alp
 		return verdict.OtherDatabase()
 	})
 	slices.Sort(copies)
-	s.pruningStatus().Copies = copies[:min(len(copies), mostCopies)]
+	s.pruningStatus().Copies = copies[:min(len(copies), maxCopies)]
 	return others
 }
 
-// tooShortForOthers says whether another resource needs the records of this table for longer.
+// tooShortForOthers reports whether another resource needs the records of this table for longer.
 func tooShortForOthers(ctx context.Context, kube client.Reader, inbox *v1alpha1.MessagingInbox, where ...client.ListOption) (string, error) {
 	var all v1alpha1.MessagingInboxList
 	if err := kube.List(ctx, &all, where...); err != nil {
@@ -117,9 +116,9 @@ func (s *scope) tableUsers() []*v1alpha1.MessagingInbox {
 	return append([]*v1alpha1.MessagingInbox{s.inbox}, s.sharers()...)
 }
 
-// sharers are the other resources whose runs explain that records are gone. What one of another namespace says of its table comes from a
-// server that its team chose, and could be made up to hide a loss. So it counts only if its server has the identifier of this one,
-// which no status tells to other namespaces, or if it wrote a notice into this very table.
+// sharers returns the other resources whose runs can explain missing records. A resource in
+// another namespace could forge its table identity to hide a loss, so it counts only if it has
+// the same system identifier, which is not exposed across namespaces, or a lease in this table.
 func (s *scope) sharers() []*v1alpha1.MessagingInbox {
 	return slices.DeleteFunc(slices.Clone(s.others), func(other *v1alpha1.MessagingInbox) bool {
 		return other.Namespace != s.inbox.Namespace && !assessment.OnOneServer(s.inbox, other) && !s.mayHaveLeaseOf(other)

@@ -35,7 +35,7 @@ func (s *stepped) beside(t *testing.T, namespace, name string, edit func(*v1alph
 }
 
 // Two resources, both with enough for the window; the Jobs of the shorter one delete.
-func TestTheRunsOfAnotherResourceAreNotForeign(t *testing.T) {
+func TestSharedTable_PeerRunsAreNotForeign(t *testing.T) {
 	t.Parallel()
 	for name, elsewhere := range map[string]bool{"in one namespace": false, "in two": true} {
 		t.Run(name, func(t *testing.T) {
@@ -82,7 +82,7 @@ func TestTheRunsOfAnotherResourceAreNotForeign(t *testing.T) {
 }
 
 // What another resource pruned while that was right is missing, too, when the window grows.
-func TestAWindowThatGrowsBeyondWhatAnotherResourcePrunedIsNotSafe(t *testing.T) {
+func TestSharedTable_WindowGrowthPastPeerCutoffIsUnsafe(t *testing.T) {
 	t.Parallel()
 	long := newStepped(t, "retention: {period: 720h, applicationPeriod: 720h}\n  pruning: {schedule: '0 0 29 2 *'}")
 	long.step(t)
@@ -107,7 +107,7 @@ func TestAWindowThatGrowsBeyondWhatAnotherResourcePrunedIsNotSafe(t *testing.T) 
 	long.mustBeSafe(t)
 }
 
-func TestResourcesWithoutACommonTransportShareATable(t *testing.T) {
+func TestSharedTable_AllowsDisjointTransports(t *testing.T) {
 	t.Parallel()
 	orders := newStepped(t, "retention: {period: 720h, applicationPeriod: 720h}\n  transports: [{name: orders, type: amqp, redelivery: {window: 300h}}]\n  pruning: {schedule: '* * * * *'}")
 	orders.now = orders.inbox.CreationTimestamp.Time // no tick is due yet
@@ -142,7 +142,7 @@ func TestResourcesWithoutACommonTransportShareATable(t *testing.T) {
 }
 
 // The runs of mail delete no records of orders, whatever their cutoff.
-func TestALossIsFoundThoughAnotherResourcePrunedItsOwnTransport(t *testing.T) {
+func TestSharedTable_DetectsLossDespitePeerPruning(t *testing.T) {
 	t.Parallel()
 	orders := newStepped(t, "retention: {period: 720h, applicationPeriod: 720h}\n  transports: [{name: orders, type: amqp, redelivery: {window: 300h}}]\n  pruning: {schedule: '@yearly'}")
 	orders.now = orders.inbox.CreationTimestamp.Time
@@ -184,7 +184,7 @@ func awaitEvent(t *testing.T, inbox *v1alpha1.MessagingInbox, reason string) str
 
 // The team whose pruning is refused and the team for whose sake it is both learn of it, and
 // neither learns the name of the other or of its namespace.
-func TestBothTeamsAreToldOfAPruningThatIsRefused(t *testing.T) {
+func TestSharedTable_ReportsConflictToBothResources(t *testing.T) {
 	t.Parallel()
 	near, far := newNamespace(t), newNamespace(t)
 	startManager(t, near, far)
@@ -215,7 +215,7 @@ func TestBothTeamsAreToldOfAPruningThatIsRefused(t *testing.T) {
 }
 
 // One look at the catalogue that fails does not tell that a resource has left its table.
-func TestAResourceWhoseTableCouldNotBeInspectedKeepsItsProofs(t *testing.T) {
+func TestSharedTable_ProtectsUninspectedResource(t *testing.T) {
 	t.Parallel()
 	short := newStepped(t, "pruning: {schedule: '* * * * *'}")
 	short.now = short.inbox.CreationTimestamp.Time // no tick is due yet

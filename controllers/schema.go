@@ -29,7 +29,7 @@ const inlineBuildTimeout = time.Minute
 func (r *Reconciler) reconcileSchema(ctx context.Context, s *scope) {
 	if s.pool != nil {
 		s.database.Schema = r.observeAndApply(ctx, s)
-		// After a look that failed the last one counts: by it the other resources of the table heed this one.
+		// If inspection fails, keep the last result: other resources use it to find this one.
 		if s.database.Schema.Failure == nil || s.status().Schema == nil {
 			s.status().Schema = assessment.SchemaStatus(s.database.Schema, s.status().Schema)
 			s.status().Schema.TableID = assessment.TableID(s.pool.Config().ConnConfig.Database, assessment.Contract(&s.inbox.Spec), s.database.Schema.Observed)
@@ -81,7 +81,7 @@ func (s *scope) tableVanished() string {
 	return assessment.TableVanished(&s.inbox.Spec, s.history, assessment.WindowWithMargin(&s.inbox.Spec, s.requirement), s.passed)
 }
 
-// stopOutdatedMigrations removes the Jobs at work whose plan may no longer be applied: the
+// stopOutdatedMigrations removes the active Jobs whose plan may no longer be applied: the
 // resource is suspended, its policy changed, or the table calls for another plan.
 func (r *Reconciler) stopOutdatedMigrations(ctx context.Context, s *scope, verdict dbschema.Verdict) error {
 	jobs, err := r.jobsOf(ctx, s.inbox, purposeMigrate)
@@ -93,7 +93,7 @@ func (r *Reconciler) stopOutdatedMigrations(ctx context.Context, s *scope, verdi
 		wanted = migrationJob(s.inbox, r.Image, verdict.Plan).Name
 	}
 	for i := range jobs {
-		if isLeftToOthers(&jobs[i]) && s.now.Sub(endOf(&jobs[i]).Time) >= migrationTimeToLive {
+		if waitsForSidecar(&jobs[i]) && s.now.Sub(endOf(&jobs[i]).Time) >= migrationTimeToLive {
 			if err := r.removeJob(ctx, &jobs[i]); err != nil {
 				return err
 			}
@@ -127,9 +127,9 @@ func hasMigrationRole(spec *v1alpha1.MessagingInboxSpec) bool {
 	return migrationConnection(spec) != inboxConnection(spec)
 }
 
-// migrationSession is a session of the migration role. A new table is made in one of the pool's, which have read the
-// catalogue already: for a new session the server works ten times as long as for the table. Steps on a table that exists
-// may take longer than the pool waits for an answer, and have limits of their own.
+// migrationSession returns a session of the migration role. Creating a table uses a pooled
+// session, whose catalog cache is warm. Changes to an existing table can exceed the pool's
+// response timeout and have their own limits.
 func (r *Reconciler) migrationSession(ctx context.Context, s *scope, tableExists bool) (*pgx.Conn, func(), *database.Failure) {
 	if !tableExists && !hasMigrationRole(&s.inbox.Spec) {
 		pooled, err := s.pool.Acquire(ctx)
@@ -165,7 +165,7 @@ func (r *Reconciler) migrateInJob(ctx context.Context, s *scope, plan dbschema.P
 	}
 	job := migrationJob(s.inbox, r.Image, plan)
 	err := r.create(ctx, s.inbox, job)
-	s.lookAtStart(s.now.Add(assessment.StartGrace))
+	s.scheduleStartCheck(s.now.Add(assessment.StartGrace))
 	switch {
 	case err == nil:
 		return fmt.Sprintf("Job %s builds the indexes: the table is larger than %d MiB.", job.Name, inlineBuildLimit>>20), nil
@@ -193,7 +193,7 @@ func (r *Reconciler) migrateInJob(ctx context.Context, s *scope, plan dbschema.P
 	return fmt.Sprintf("Job %s builds the indexes: %s, %d of %d blocks.", job.Name, progress.Phase, progress.BlocksDone, progress.BlocksTotal), nil
 }
 
-// migrationThatStarts tells of a migration whose pod does not start; nothing when it has
+// migrationThatStarts reports a migration whose pod does not start; nothing when it has
 // started. When the spec has changed, the Job is created again, since the change may have
 // fixed the cause.
 func (r *Reconciler) migrationThatStarts(ctx context.Context, s *scope, job *batchv1.Job) (string, *database.Failure) {

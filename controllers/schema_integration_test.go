@@ -18,7 +18,7 @@ import (
 	"github.com/messaginginbox/operator/test/wait"
 )
 
-func TestPolicyPlanWaitsForTheApprovalOfThisVeryPlan(t *testing.T) {
+func TestSchema_PlanRequiresMatchingApproval(t *testing.T) {
 	t.Parallel()
 	target := postgres.Shared(t).NewDatabase(t)
 	inbox := declare(t, target, "schema: {policy: Plan}")
@@ -40,7 +40,7 @@ func TestPolicyPlanWaitsForTheApprovalOfThisVeryPlan(t *testing.T) {
 	}
 }
 
-func TestPolicyObserveLeavesTheTableToTheApplicationsMigration(t *testing.T) {
+func TestSchema_ObserveDoesNotMigrate(t *testing.T) {
 	t.Parallel()
 	target := postgres.Shared(t).NewDatabase(t)
 	inbox := declare(t, target, "schema: {policy: Observe}")
@@ -50,7 +50,7 @@ func TestPolicyObserveLeavesTheTableToTheApplicationsMigration(t *testing.T) {
 	awaitReadyParity(t, inbox)
 }
 
-func TestATableOfTheApplicationIsAdoptedAsItIs(t *testing.T) {
+func TestSchema_AdoptsExistingTable(t *testing.T) {
 	t.Parallel()
 	namespace, target := managed(t), postgres.Shared(t).NewDatabase(t)
 	postgres.ExecuteAt(t, target, `CREATE SCHEMA app; CREATE TABLE app."In""box" ("von" text NOT NULL, "Nr" uuid NOT NULL, wann timestamptz NOT NULL, PRIMARY KEY ("Nr", "von"))`)
@@ -69,7 +69,7 @@ func TestATableOfTheApplicationIsAdoptedAsItIs(t *testing.T) {
 	}
 }
 
-func TestWhatIsNotTheInboxIsRefusedAndLeftAlone(t *testing.T) {
+func TestSchema_RejectsUnrelatedTable(t *testing.T) {
 	t.Parallel()
 	for name, table := range map[string]struct {
 		sql, reason string
@@ -99,7 +99,7 @@ func TestWhatIsNotTheInboxIsRefusedAndLeftAlone(t *testing.T) {
 	}
 }
 
-func TestSuspendObservesOnly(t *testing.T) {
+func TestSchema_UnchangedWhileSuspended(t *testing.T) {
 	t.Parallel()
 	target := postgres.Shared(t).NewDatabase(t)
 	inbox := declare(t, target, "suspend: true\n  pruning: {schedule: '* * * * *'}")
@@ -111,7 +111,7 @@ func TestSuspendObservesOnly(t *testing.T) {
 	awaitReadyParity(t, inbox)
 }
 
-func TestDeletingTheResourceLeavesTheDatabaseAloneAndCannotHang(t *testing.T) {
+func TestReconcile_DeletionLeavesDatabaseUntouched(t *testing.T) {
 	t.Parallel()
 	server := postgres.Run(t, postgres.Options{})
 	target := server.URL("postgres")
@@ -133,7 +133,7 @@ func TestDeletingTheResourceLeavesTheDatabaseAloneAndCannotHang(t *testing.T) {
 	must.Equal(t, postgres.ValueAt[int64](t, target, "SELECT count(*) FROM messenger_inbox WHERE consumer = 'orders'"), 1, "rows are left")
 }
 
-func TestNothingIsWrittenWhileNothingChanges(t *testing.T) {
+func TestReconcile_WritesNothingWhenUnchanged(t *testing.T) {
 	t.Parallel()
 	inbox := declare(t, postgres.Shared(t).NewDatabase(t), once)
 	awaitReady(t, inbox)

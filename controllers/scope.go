@@ -24,9 +24,9 @@ type scope struct {
 	inbox  *v1alpha1.MessagingInbox
 	// now is the manager's clock.
 	now time.Time
-	// clock is the database's, by which records are dated and expire; the manager's while there is no answer.
+	// clock is the database's time, or the manager's if the database is unreachable.
 	clock time.Time
-	// passed is the earlier of both: a time for which records are needed ends only when both clocks say so.
+	// passed is the earlier of now and clock. A retention ends only when both clocks agree.
 	passed time.Time
 
 	requirement redelivery.Requirement
@@ -36,17 +36,17 @@ type scope struct {
 	drill       assessment.DrillFacts
 	config      *database.Config
 	pool        *pgxpool.Pool
-	// endTurn lets other resources use the database; nil: this one does not.
-	endTurn func()
+	// releaseSlot releases the database slot. It is nil if no slot is held.
+	releaseSlot func()
 	// declared is RetentionSafe evaluated by what is declared and what was observed of the transports.
 	declared metav1.Condition
-	// look is this reconcile's measurement of the table; nil: none was possible.
+	// look is this reconcile's table sample, or nil if sampling failed.
 	look *tablestats.Sample
-	// unwatched is why nobody would notice that records vanish; empty: the operator would.
+	// unwatched explains why record loss cannot be detected, or is empty.
 	unwatched string
 	// others are the other resources of the same table.
 	others []*v1alpha1.MessagingInbox
-	// harmed are the resources for whose sake this one may not prune.
+	// harmed lists the resources whose required retention blocks pruning.
 	harmed  []*v1alpha1.MessagingInbox
 	leaseID string
 	// leases are the leases in the table, or nil if they were not read.
@@ -55,18 +55,18 @@ type scope struct {
 	elsewhere lease.Verdict
 	// leaseProblem says why the lease cannot be written, or is empty.
 	leaseProblem string
-	// history is the result of all looks at the table; nil: there was none yet.
+	// history is the result of all samples of the table; nil: there was none yet.
 	history *tablestats.History
 
-	// writers is the result of all looks at the times in new records; nil: there was none yet.
+	// writers is the result of all samples of the times in new records; nil: there was none yet.
 	writers *writerclock.State
 
 	observations assessment.Observations
 
-	// startCheckAt is when to look whether a Job's pod has started; zero: none is awaited.
+	// startCheckAt is when to check for a pending pod's start, or zero.
 	startCheckAt time.Time
-	// takenUp are the Jobs whose runs this reconcile put into the status.
-	takenUp []types.UID
+	// alreadyRecorded are the Jobs whose runs this reconcile put into the status.
+	alreadyRecorded []types.UID
 	// vanished are the Jobs that were active and are gone, which the status tells now.
 	vanished []types.UID
 }
@@ -75,12 +75,12 @@ func newScope(inbox *v1alpha1.MessagingInbox, now time.Time) *scope {
 	return &scope{before: inbox.DeepCopy(), inbox: inbox, now: now, clock: now, passed: now}
 }
 
-// oneClock is by how much two clocks can seem to differ, because an answer takes its time.
-const oneClock = time.Minute
+// clockTolerance is the apparent clock difference that query latency can explain.
+const clockTolerance = time.Minute
 
-// compareClocks takes in by how much the database's clock is ahead of this machine's.
+// compareClocks records how far the database's clock is ahead of the manager's.
 func (s *scope) compareClocks(ahead time.Duration) {
-	if ahead.Abs() < oneClock {
+	if ahead.Abs() < clockTolerance {
 		return
 	}
 	s.clock = s.now.Add(ahead)
@@ -131,8 +131,8 @@ func (s *scope) failures() []*database.Failure {
 	return []*database.Failure{s.database.Connection, s.database.Schema.Failure, s.database.Schema.ApplyFailure}
 }
 
-// priority of the next reconcile that no change causes. Resources whose server is out of
-// reach come back again and again: they go behind all others.
+// priority returns the queue priority of the next scheduled reconcile. Resources with an
+// unreachable server retry often, so they come last.
 func (s *scope) priority() *int {
 	if s.database.Connection != nil {
 		return new(priorityLast)

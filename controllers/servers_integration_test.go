@@ -22,7 +22,7 @@ func ofNewServer(t *testing.T) string {
 	return server.URL("app")
 }
 
-func TestTeamsWithServersOfTheirOwnDoNotHeedEachOther(t *testing.T) {
+func TestServerIdentity_SeparatesResources(t *testing.T) {
 	t.Parallel()
 	first, second := ofNewServer(t), ofNewServer(t)
 	s := newStepped(t, "pruning: {schedule: '* * * * *'}\n  drill: {schedule: '0 3 * * *'}")
@@ -52,7 +52,7 @@ func TestTeamsWithServersOfTheirOwnDoNotHeedEachOther(t *testing.T) {
 }
 
 // A status from before the servers were told apart still stands for the same table and drill.
-func TestAStatusWithoutTheServerIsCompletedOnce(t *testing.T) {
+func TestServerIdentity_BackfilledOnce(t *testing.T) {
 	t.Parallel()
 	short := newStepped(t, "pruning: {schedule: '* * * * *'}\n  drill: {schedule: '0 3 * * *'}")
 	short.now = short.inbox.CreationTimestamp.Time // no tick is due yet
@@ -81,7 +81,7 @@ func TestAStatusWithoutTheServerIsCompletedOnce(t *testing.T) {
 	must.Equal(t, short.inbox.ResourceVersion, version, "the second look wrote to the resource")
 }
 
-func TestADrillStillCountsWhenTheRoleMayNoLongerAskForTheServer(t *testing.T) {
+func TestServerIdentity_RevokedPrivilegeKeepsDrillResult(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "drill: {schedule: '0 3 * * *'}")
 	s.now = s.inbox.CreationTimestamp.Time // no tick is due yet
@@ -101,7 +101,7 @@ func TestADrillStillCountsWhenTheRoleMayNoLongerAskForTheServer(t *testing.T) {
 
 // pg_upgrade keeps the table's oid and changes the system identifier. Who cannot connect does not learn the new one, and has
 // said nothing in the table for so long that nobody heeds it there.
-func TestAnUpgradedServerKeepsTheProofsOfAResourceThatCannotConnect(t *testing.T) {
+func TestServerIdentity_UpgradeProtectsDisconnectedResource(t *testing.T) {
 	t.Parallel()
 	short := newStepped(t, "pruning: {schedule: '* * * * *'}")
 	short.now = short.inbox.CreationTimestamp.Time // no tick is due yet

@@ -54,7 +54,7 @@ func (r *Reconciler) SetupWithManager(ctx context.Context, manager ctrl.Manager,
 	}
 	controlled := ctrl.NewControllerManagedBy(manager).
 		For(&v1alpha1.MessagingInbox{}, builder.WithPredicates(predicate.GenerationChangedPredicate{})).
-		Owns(&batchv1.Job{}, builder.WithPredicates(jobsOfConcern())).
+		Owns(&batchv1.Job{}, builder.WithPredicates(relevantJobEvents())).
 		WatchesRawSource(ends).
 		WatchesRawSource(news.source()).
 		WithOptions(controller.Options{
@@ -142,11 +142,9 @@ func (r *Reconciler) readersOfSecret(ctx context.Context, secret client.Object) 
 	return requests
 }
 
-// jobsOfConcern passes what changes the status: a Job that ended or tries again, for its next
-// pod may not start, and one that is gone.
-// One that somebody else created is looked at, too: it may have to be stopped. A Job's way
-// through its pods does not concern us.
-func jobsOfConcern() predicate.Predicate {
+// relevantJobEvents selects Job events that affect the status: completion, retries, deletion, and
+// creation by another client, since such a Job may have to be stopped.
+func relevantJobEvents() predicate.Predicate {
 	return predicate.Funcs{
 		CreateFunc: func(create event.CreateEvent) bool {
 			job, isJob := create.Object.(*batchv1.Job)

@@ -9,11 +9,12 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// reasonOthersGoOn is the reason of the condition that endWithRun gives a Job.
-const reasonOthersGoOn = "OtherContainersGoOn"
+// reasonSidecarRunning is the reason of the condition that endWithRun gives a Job.
+const reasonSidecarRunning = "OtherContainersGoOn"
 
-// endWithRun lets a Job count as ended whose run has ended while another container of its pod goes on, such as the proxy of a service mesh that is no
-// native sidecar. Kubernetes would wait for that container until the Job's deadline, and then call the Job failed.
+// endWithRun treats a Job as finished when its main container has exited but a non-native
+// sidecar, such as a mesh proxy, still runs. Kubernetes would wait until the deadline and fail
+// the Job.
 func endWithRun(ctx context.Context, kube client.Reader, job *batchv1.Job) error {
 	if finished(job) || isReady(job) {
 		return nil
@@ -26,7 +27,7 @@ func endWithRun(ctx context.Context, kube client.Reader, job *batchv1.Job) error
 	if ended == nil || !onlySidecarsRunning(pods) {
 		return nil
 	}
-	condition := batchv1.JobCondition{Type: batchv1.JobComplete, Status: corev1.ConditionTrue, Reason: reasonOthersGoOn, LastTransitionTime: ended.FinishedAt}
+	condition := batchv1.JobCondition{Type: batchv1.JobComplete, Status: corev1.ConditionTrue, Reason: reasonSidecarRunning, LastTransitionTime: ended.FinishedAt}
 	if ended.ExitCode != 0 {
 		condition.Type, condition.Message = batchv1.JobFailed, "Another container of the pod goes on, so that Kubernetes does not try again"
 	}
@@ -34,7 +35,8 @@ func endWithRun(ctx context.Context, kube client.Reader, job *batchv1.Job) error
 	return nil
 }
 
-// onlySidecarsRunning says that containers are active in the pods of a Job, and none in a pod whose run has not ended.
+// onlySidecarsRunning says that containers are active in the pods of a Job, and none in a pod
+// whose run has not ended.
 func onlySidecarsRunning(pods []corev1.Pod) bool {
 	found := false
 	for i := range pods {
@@ -49,9 +51,9 @@ func onlySidecarsRunning(pods []corev1.Pod) bool {
 	return found
 }
 
-// isLeftToOthers says that endWithRun ended the Job: Kubernetes still waits for it.
-func isLeftToOthers(job *batchv1.Job) bool {
-	return slices.ContainsFunc(job.Status.Conditions, func(condition batchv1.JobCondition) bool { return condition.Reason == reasonOthersGoOn })
+// waitsForSidecar says that endWithRun ended the Job: Kubernetes still waits for it.
+func waitsForSidecar(job *batchv1.Job) bool {
+	return slices.ContainsFunc(job.Status.Conditions, func(condition batchv1.JobCondition) bool { return condition.Reason == reasonSidecarRunning })
 }
 
 // requireNoActiveJob refuses while one of the Jobs is active.
@@ -60,7 +62,7 @@ func requireNoActiveJob(ctx context.Context, kube client.Reader, jobs []batchv1.
 		if err := endWithRun(ctx, kube, &jobs[i]); err != nil {
 			return err
 		}
-		if atWork(jobs[i]) {
+		if inProgress(jobs[i]) {
 			return refuse("Job %s is at work.", jobs[i].Name)
 		}
 	}

@@ -32,7 +32,7 @@ func atATick(t *testing.T, spec string) (*stepped, *batchv1.Job) {
 	return s, &s.mustHaveJobs(t, 1)[0]
 }
 
-func TestARunEndsThoughAProxyGoesOnBesideIt(t *testing.T) {
+func TestSidecar_RunCompletes(t *testing.T) {
 	t.Parallel()
 	s, job := atATick(t, "pruning: {schedule: '@hourly'}")
 	s.endBesideAProxy(t, job, 0, `{"result":"Done","rowsDeleted":7}`)
@@ -45,7 +45,7 @@ func TestARunEndsThoughAProxyGoesOnBesideIt(t *testing.T) {
 	must.Equal(t, s.inbox.Status.Pruning.RowsDeleted, 7, "records deleted")
 }
 
-func TestARunThatFailsBesideAProxyIsToldAtTheNextLook(t *testing.T) {
+func TestSidecar_RunFailureIsReported(t *testing.T) {
 	t.Parallel()
 	s, job := atATick(t, "pruning: {schedule: '@hourly'}")
 	s.endBesideAProxy(t, job, 2, "")
@@ -53,7 +53,7 @@ func TestARunThatFailsBesideAProxyIsToldAtTheNextLook(t *testing.T) {
 	s.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonRunFailed, "exit code 2")
 }
 
-func TestADrillEndsThoughAProxyGoesOnBesideIt(t *testing.T) {
+func TestSidecar_DrillCompletes(t *testing.T) {
 	t.Parallel()
 	s := newLookedAt(t, "drill: {schedule: '@yearly'}")
 	s.endBesideAProxy(t, s.theOneDrill(t), 0, `{"result":"Proven"}`)

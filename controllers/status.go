@@ -31,7 +31,7 @@ func (r *Reconciler) patchStatus(ctx context.Context, s *scope) error {
 		}
 		r.recordTransitions(ctx, s)
 	}
-	for _, job := range s.takenUp {
+	for _, job := range s.alreadyRecorded {
 		r.pods.settle(s.inbox, job)
 	}
 	for _, job := range s.vanished {
@@ -40,7 +40,7 @@ func (r *Reconciler) patchStatus(ctx context.Context, s *scope) error {
 	return nil
 }
 
-// statusTries is how often a status is written to a resource that others change meanwhile.
+// statusTries limits status write attempts after conflicts.
 const statusTries = 5
 
 // writeStatus changes exactly the version that was read. A merge patch on another version
@@ -90,8 +90,8 @@ func statusPatch(s *scope) (client.Patch, error) {
 	return client.RawPatch(types.JSONPatchType, content), err
 }
 
-// lossOf is the id of the loss that the status tells of: one that follows another is news,
-// although the condition stays as it was.
+// lossOf returns the ID of the reported loss. A new ID warrants an event even if the condition is
+// unchanged.
 func lossOf(inbox *v1alpha1.MessagingInbox) string {
 	if inbox.Status.Table == nil || inbox.Status.Table.LostProofs == nil {
 		return ""
@@ -102,32 +102,32 @@ func lossOf(inbox *v1alpha1.MessagingInbox) string {
 // maxNote is the API's limit of an event's note, in bytes.
 const maxNote = 1024
 
-// recordTransitions tells each change of a condition that deserves it as an event and as a line of the log.
+// recordTransitions emits an event and a log line for each notable condition change.
 func (r *Reconciler) recordTransitions(ctx context.Context, s *scope) {
 	for _, conditionType := range assessment.Announced() {
 		before := meta.FindStatusCondition(s.before.Status.Conditions, conditionType)
 		after := meta.FindStatusCondition(s.inbox.Status.Conditions, conditionType)
 		anotherLoss := after != nil && after.Reason == v1alpha1.ReasonProofsLost && lossOf(s.before) != lossOf(s.inbox)
-		if !anotherLoss && !isNews(before, after) {
+		if !anotherLoss && !shouldReport(before, after) {
 			continue
 		}
 		severity := corev1.EventTypeNormal
 		if after.Status == metav1.ConditionFalse {
 			severity = corev1.EventTypeWarning
 		}
-		r.tell(s.inbox, severity, after.Reason, fmt.Sprintf("%s: %s", after.Type, after.Message))
+		r.emitEvent(s.inbox, severity, after.Reason, fmt.Sprintf("%s: %s", after.Type, after.Message))
 		log.FromContext(ctx).Info("condition changed", "condition", after.Type, "status", after.Status, "reason", after.Reason, "message", after.Message)
 		if after.Type == v1alpha1.ConditionPruningHealthy && after.Reason == v1alpha1.ReasonTooShortForOthers {
 			for _, harmed := range s.harmed {
-				r.tell(harmed, severity, after.Reason, assessment.KeptFromHarm(harmed, s.inbox))
+				r.emitEvent(harmed, severity, after.Reason, assessment.KeptFromHarm(harmed, s.inbox))
 			}
 		}
 	}
 }
 
-// isNews says whether a condition's change deserves an event. Of a new resource that is fine, the one of Ready is
-// enough: thousands of them can start at once.
-func isNews(before, after *metav1.Condition) bool {
+// shouldReport reports whether a condition change warrants an event. A healthy new resource emits only
+// Ready, because thousands can start at once.
+func shouldReport(before, after *metav1.Condition) bool {
 	switch {
 	case after == nil || after.Status == metav1.ConditionUnknown:
 		return false
@@ -138,6 +138,6 @@ func isNews(before, after *metav1.Condition) bool {
 	}
 }
 
-func (r *Reconciler) tell(inbox *v1alpha1.MessagingInbox, severity, reason, note string) {
+func (r *Reconciler) emitEvent(inbox *v1alpha1.MessagingInbox, severity, reason, note string) {
 	r.Events.Eventf(inbox, nil, severity, reason, "Assess", "%s", strings.ToValidUTF8(note[:min(len(note), maxNote)], ""))
 }

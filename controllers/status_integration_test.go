@@ -38,7 +38,7 @@ func (s *stepped) reconcile(t *testing.T) (ctrl.Result, error) {
 	return s.Reconcile(quietLogger(t), ctrl.Request{NamespacedName: client.ObjectKeyFromObject(s.inbox)})
 }
 
-func TestAReconcileTellsEveryConditionThatIsNoSum(t *testing.T) {
+func TestStatus_SetsAllNonSummaryConditions(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "pruning: {schedule: '* * * * *'}")
 	s.step(t)
@@ -50,7 +50,7 @@ func TestAReconcileTellsEveryConditionThatIsNoSum(t *testing.T) {
 }
 
 // Somebody labels the resource while it is reconciled: the status is written all the same.
-func TestAStatusIsWrittenBesideAChangeOfTheMetadata(t *testing.T) {
+func TestStatus_ToleratesMetadataChange(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "pruning: {schedule: '* * * * *'}")
 	s.Live = &behind{Client: kube, inbox: get(t, s.inbox)}
@@ -65,7 +65,7 @@ func TestAStatusIsWrittenBesideAChangeOfTheMetadata(t *testing.T) {
 
 // Another manager wrote a status since ours was read. Both would be mixed: ours is not
 // written, and what it took up is taken up by the next look.
-func TestTwoStatusesAreNeverMixed(t *testing.T) {
+func TestStatus_NeverMergesConcurrentWrites(t *testing.T) {
 	t.Parallel()
 	s := newLookedAt(t, "pruning: {schedule: '@yearly'}")
 	old := get(t, s.inbox)
@@ -89,7 +89,7 @@ func TestTwoStatusesAreNeverMixed(t *testing.T) {
 }
 
 // The finalizer of another program can hold a resource for months, in which nobody looks after it.
-func TestAResourceThatIsHeldWhileItIsDeletedIsInNoMetrics(t *testing.T) {
+func TestMetrics_OmitTerminatingResource(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "")
 	s.Metrics = &metrics.Collector{}

@@ -24,7 +24,7 @@ func (s *stepped) replace(t *testing.T) {
 	s.inbox = again
 }
 
-func TestTheJobsOfADeletedResourceAreNotThoseOfItsSuccessor(t *testing.T) {
+func TestJob_NotInheritedByRecreatedResource(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "pruning: {schedule: '* * * * *'}\n  drill: {schedule: '0 3 * * *'}")
 	s.Client = lateJobs{Client: kube} // whose cache shows no Job yet
@@ -43,7 +43,7 @@ func TestTheJobsOfADeletedResourceAreNotThoseOfItsSuccessor(t *testing.T) {
 	must.Equal(t, drill[0].Name, earlierDrill.Name, "name of the first drill")
 }
 
-func TestAJobOfSomebodyElseWithTheNameOfARunIsTold(t *testing.T) {
+func TestJob_ReportsNameCollision(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "pruning: {schedule: '* * * * *'}")
 	s.step(t)

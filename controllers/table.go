@@ -27,13 +27,13 @@ func (r *Reconciler) measureTable(ctx context.Context, s *scope) {
 	ages, err := tablestats.Measure(ctx, s.pool, contract, observed)
 	if err != nil {
 		s.unwatched = classified(err).Message
-		log.FromContext(ctx).Info("the table's age is unknown", "reason", s.unwatched)
+		log.FromContext(ctx).Info("cannot read the record ages", "reason", s.unwatched)
 		return
 	}
 	counters, err := tablestats.ReadCounters(ctx, s.pool, contract, observed)
 	if err != nil {
 		s.unwatched = classified(err).Message
-		log.FromContext(ctx).Info("the table's statistics are unknown", "reason", s.unwatched)
+		log.FromContext(ctx).Info("cannot read the table statistics", "reason", s.unwatched)
 		return
 	}
 	table := s.tableStatus()
@@ -53,7 +53,7 @@ func (r *Reconciler) measureTable(ctx context.Context, s *scope) {
 	r.checkCanaries(ctx, s)
 }
 
-// checkCanaries asks whether the records of the last look are still there.
+// checkCanaries asks whether the records of the last sample are still there.
 func (r *Reconciler) checkCanaries(ctx context.Context, s *scope) {
 	question := tablestats.CanaryQuery{Now: s.look.Clock, Protected: s.look.Protected, Transports: assessment.CoveredTransports(&s.inbox.Spec)}
 	if s.history != nil {
@@ -63,7 +63,7 @@ func (r *Reconciler) checkCanaries(ctx context.Context, s *scope) {
 	switch {
 	case err != nil:
 		s.unwatched = classified(err).Message
-		log.FromContext(ctx).Info("whether proofs are gone is unknown", "reason", s.unwatched)
+		log.FromContext(ctx).Info("cannot check the canary records", "reason", s.unwatched)
 	case !check.Known:
 		s.unwatched = "it needs a btree index on the transport and the time."
 	}
@@ -77,13 +77,12 @@ func (s *scope) tableStatus() *v1alpha1.TableStatus {
 	return s.status().Table
 }
 
-// compareTable adds this reconcile's look to the table's history and evaluates what it
-// tells: who else deletes, and how the table grows. The reports of the ended runs have
-// been taken up before, so that the operator's own deletions are known.
+// compareTable adds the sample to the table's history and evaluates foreign deletes and growth.
+// Finished runs must be recorded first, so that the operator's own deletions are known.
 func (r *Reconciler) compareTable(ctx context.Context, s *scope, runs recordedRuns) error {
 	key := client.ObjectKeyFromObject(s.inbox)
 	if s.look != nil {
-		quiet, drilled, err := r.lookAtJobs(ctx, s)
+		quiet, drilled, err := r.checkJobActivity(ctx, s)
 		if err != nil {
 			return err
 		}
@@ -115,14 +114,13 @@ func (r *Reconciler) compareTable(ctx context.Context, s *scope, runs recordedRu
 	return nil
 }
 
-// statisticsArrive is how long after its end a session's numbers may be missing from
+// statisticsDelay is how long after its end a session's numbers may be missing from
 // the statistics: a second in PostgreSQL, and the rest for two machines' clocks.
-const statisticsArrive = 15 * time.Second
+const statisticsDelay = 15 * time.Second
 
-// lookAtJobs says whether the table is quiet, with no Job of a resource of this table at
-// work and none that ended a moment ago, and whether one that does not prune, such as a
-// drill, ended since the last look.
-func (r *Reconciler) lookAtJobs(ctx context.Context, s *scope) (quiet, drilled bool, err error) {
+// checkJobActivity reports whether the table has no active or just-finished Job, and whether a
+// non-pruning Job finished since the last sample.
+func (r *Reconciler) checkJobActivity(ctx context.Context, s *scope) (quiet, drilled bool, err error) {
 	quiet = true
 	for _, inbox := range s.tableUsers() {
 		var jobs batchv1.JobList
@@ -133,7 +131,7 @@ func (r *Reconciler) lookAtJobs(ctx context.Context, s *scope) (quiet, drilled b
 		for i := range jobs.Items {
 			job := &jobs.Items[i]
 			prunes := job.Labels[labelPurpose] == purposePrune
-			if !finished(job) || s.now.Sub(endOf(job).Time) < statisticsArrive || (prunes && !takenUp(inbox, job)) {
+			if !finished(job) || s.now.Sub(endOf(job).Time) < statisticsDelay || (prunes && !alreadyRecorded(inbox, job)) {
 				quiet = false
 			}
 			if !prunes && s.history != nil && uncountedAt(s.history.Last.Clock, endOf(job).Time) {
@@ -146,17 +144,16 @@ func (r *Reconciler) lookAtJobs(ctx context.Context, s *scope) (quiet, drilled b
 	return quiet, drilled, nil
 }
 
-// drilledSince tells of a drill whose Job is no longer kept.
+// drilledSince reports a drill whose Job is no longer kept.
 func drilledSince(drill *v1alpha1.DrillStatus, history *tablestats.History) bool {
 	return drill != nil && drill.LastRun != nil && history != nil && uncountedAt(history.Last.Clock, drill.LastRun.Time)
 }
 
-// uncountedAt says whether the last quiet look came before the statistics of a Job that
-// ended then. A quiet look comes at least statisticsArrive after the end of each earlier
-// Job. Half of that is the room that the ends, which are whole seconds of another
-// machine's clock, have on either side.
+// uncountedAt reports whether the last idle sample predates the statistics of a Job that ended at
+// the given time. Idle samples follow earlier Jobs by at least statisticsDelay. Half of that
+// delay is the tolerance for rounding and clock skew.
 func uncountedAt(look, end time.Time) bool {
-	return end.After(look.Add(-statisticsArrive / 2))
+	return end.After(look.Add(-statisticsDelay / 2))
 }
 
 // histories holds what was learned of each table since the manager began, or since the
@@ -190,7 +187,7 @@ func (h *histories) set(key types.NamespacedName, uid types.UID, history *tables
 	h.put(key, historyEntry{uid: uid, history: history, uncounted: h.entries[key].uncounted})
 }
 
-// uncounted says whether a run since the last quiet look deleted a number of rows that
+// uncounted reports whether a run since the last quiet sample deleted a number of rows that
 // nobody knows, and remembers it until then.
 func (h *histories) uncounted(key types.NamespacedName, now, quiet bool) bool {
 	h.mutex.Lock()

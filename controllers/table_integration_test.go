@@ -46,7 +46,7 @@ func (s *stepped) stepUntil(t *testing.T, done func() bool) {
 // hourlyRecords are a record for each of the last hours.
 const hourlyRecords = `INSERT INTO messenger_inbox SELECT 'orders', n::text, date_trunc('second', now() AT TIME ZONE 'utc' - n * interval '1 hour') FROM generate_series(0, 330) n`
 
-func TestTheApplicationsOwnPurgeIsFoundOut(t *testing.T) {
+func TestTable_DetectsApplicationPurge(t *testing.T) {
 	t.Parallel()
 	for owner, policy := range owners {
 		t.Run(owner, func(t *testing.T) {
@@ -104,7 +104,7 @@ func mustFindThePurge(t *testing.T, s *stepped) {
 	}
 }
 
-func TestTheOperatorsOwnDeletionsAreNotForeign(t *testing.T) {
+func TestTable_OwnDeletionsAreNotForeign(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "retention: {period: 168h}\n  pruning: {schedule: '@yearly'}")
 	target := s.target(t)
@@ -165,7 +165,7 @@ func (c *countedWrites) Status() client.SubResourceWriter {
 	return c.Client.Status()
 }
 
-func TestAnIdleTableCausesNoWrites(t *testing.T) {
+func TestTable_IdleCausesNoWrites(t *testing.T) {
 	t.Parallel()
 	for _, columns := range []string{"handled_at", "consumer, handled_at"} {
 		t.Run("with an index on "+columns, func(t *testing.T) {
@@ -201,7 +201,7 @@ func mustCauseNoWrites(t *testing.T, columns string) {
 	}
 }
 
-func TestATableTooLargeWarnsAndStaysReady(t *testing.T) {
+func TestTable_OversizeWarnsAndStaysReady(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "retention: {maxTableSize: 8Ki}\n  pruning: {schedule: '@yearly'}")
 	s.step(t)
@@ -227,7 +227,7 @@ func TestATableTooLargeWarnsAndStaysReady(t *testing.T) {
 	}
 }
 
-func TestMetricsComeAndGoWithTheirResource(t *testing.T) {
+func TestMetrics_FollowResourceLifecycle(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, `transports: [{name: orders, type: amqp, failureTransport: failed}, {name: failed, type: doctrine, scan: false, inbox: false, redelivery: {maxAge: 24h}}]`)
 	s.Metrics = &metrics.Collector{}
@@ -249,7 +249,7 @@ func TestMetricsComeAndGoWithTheirResource(t *testing.T) {
 }
 
 // InboxUnprotected wakes nobody then: SchemaReady is False, but nothing is known to be wrong with the table.
-func TestTheMetricsTellATableThatMayNotBeReadFromABrokenOne(t *testing.T) {
+func TestMetrics_DistinguishDeniedFromBrokenTable(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "schema: {policy: Observe}")
 	target := s.target(t)
@@ -273,7 +273,7 @@ func TestTheMetricsTellATableThatMayNotBeReadFromABrokenOne(t *testing.T) {
 	}
 }
 
-func TestADrillsOwnTracesAreNotCounted(t *testing.T) {
+func TestDrill_ExcludedFromStatistics(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "pruning: {suspend: true}\n  drill: {schedule: '@yearly'}")
 	s.step(t)
@@ -305,7 +305,7 @@ func awaitStatistics(t *testing.T, target string) {
 		if now := postgres.ValueAt[int64](t, target, numbers); now != last || now == 0 {
 			last, since = now, time.Now()
 		}
-		if time.Since(since) > statisticsArrive/2+time.Second {
+		if time.Since(since) > statisticsDelay/2+time.Second {
 			return
 		}
 	}

@@ -14,7 +14,7 @@ import (
 )
 
 // It is not parallel to others: the process has one trace provider.
-func TestAReconcileIsATraceThatItsJobGoesOn(t *testing.T) {
+func TestTracing_PropagatesToJob(t *testing.T) {
 	s := newStepped(t, "pruning: {schedule: '*/15 * * * *'}")
 	s.now = s.inbox.CreationTimestamp.Truncate(15 * time.Minute).Add(15 * time.Minute)
 	traces := collector.Start(t, http.StatusOK)

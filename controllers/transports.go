@@ -13,14 +13,13 @@ import (
 	"github.com/messaginginbox/operator/internal/inspection"
 )
 
-// firstDay is the time in which nobody expects a record of a transport that was just declared: its workers may wait until the
-// resource is Ready.
+// firstDay is the time in which nobody expects a record of a transport that was just declared:
+// its workers may wait until the resource is Ready.
 const firstDay = 24 * time.Hour
 
-// lookAtTransports looks in the table whether the covered transports have records, and for others that nobody gave
-// a window: their records are never pruned, and a run would only say so when they expire. It never fails the reconcile:
-// what earlier looks found stays.
-func (r *Reconciler) lookAtTransports(ctx context.Context, s *scope) {
+// sampleTransports checks which covered transports have records, and finds transports without a
+// window, whose records are never pruned. On error it keeps the previous results.
+func (r *Reconciler) sampleTransports(ctx context.Context, s *scope) {
 	if s.pool == nil {
 		return
 	}
@@ -38,7 +37,7 @@ func (r *Reconciler) lookAtTransports(ctx context.Context, s *scope) {
 	}
 	found, failure := inspection.Transports(ctx, s.pool, spec, s.database.Schema, assessment.NamesToLookFor(spec, known, assessment.LastRecords(statuses)))
 	if failure != nil {
-		log.FromContext(ctx).Info("the transports in the table are unknown", "reason", failure.Message)
+		log.FromContext(ctx).Info("cannot list the table's transports", "reason", failure.Message)
 		return
 	}
 	assessment.SaveLastRecords(spec, statuses, found.LastRecords, s.observations)
@@ -49,7 +48,7 @@ func (r *Reconciler) lookAtTransports(ctx context.Context, s *scope) {
 	s.set(s.coverageComplete())
 }
 
-// coverageComplete evaluates the declaration and what looks found in the table so far.
+// coverageComplete evaluates the declaration and what samples found in the table so far.
 func (s *scope) coverageComplete() metav1.Condition {
 	facts := assessment.CoverageFacts{LastRecords: assessment.LastRecords(s.status().Transports), New: true}
 	if before := meta.FindStatusCondition(s.before.Status.Conditions, v1alpha1.ConditionCoverageComplete); before != nil && before.Status == metav1.ConditionUnknown {

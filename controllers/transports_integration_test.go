@@ -13,7 +13,7 @@ import (
 )
 
 // Nothing of such a transport is ever deleted, and a run would say so only when its records expire.
-func TestATransportThatWasForgottenIsNamedAtTheNextLook(t *testing.T) {
+func TestCoverage_ReportsUndeclaredTransport(t *testing.T) {
 	s := newStepped(t, "pruning: {suspend: true}")
 	s.step(t)
 	s.covered(t, metav1.ConditionUnknown, v1alpha1.ReasonNoRecordsYet, "No record was found yet of orders.")
@@ -44,7 +44,7 @@ func TestATransportThatWasForgottenIsNamedAtTheNextLook(t *testing.T) {
 }
 
 // Workers that wait until the inbox is ready leave no record before. A day later, that there is none says that nothing protects them.
-func TestFullCoverageNeedsARecordOfEachTransportButNotOnItsFirstDay(t *testing.T) {
+func TestCoverage_RequiresRecordsAfterFirstDay(t *testing.T) {
 	s := newStepped(t, "requireFullCoverage: true\n  pruning: {suspend: true}\n  transports: [{name: orders, type: amqp}]")
 	record := func(of string) {
 		postgres.ExecuteAt(t, s.target(t), `INSERT INTO messenger_inbox VALUES ('`+of+`', '1', now() AT TIME ZONE 'UTC')`)

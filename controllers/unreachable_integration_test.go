@@ -23,7 +23,7 @@ import (
 // Databases that accept connections and say nothing, databases that refuse connections, some that
 // answer one byte a second, and some that refuse the password after a second, each with a resource
 // of its own. DEAD_DATABASES sets how many of the first two there are; -v shows what was measured.
-func TestNobodyWaitsForTheDead(t *testing.T) {
+func TestDatabase_UnreachableServersDoNotBlockOthers(t *testing.T) {
 	t.Parallel()
 	dead := 100
 	if text := os.Getenv("DEAD_DATABASES"); text != "" {

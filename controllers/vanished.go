@@ -28,10 +28,10 @@ func (e *endedPods) trackActive(inbox *v1alpha1.MessagingInbox, job *batchv1.Job
 	e.mutex.Lock()
 	defer e.mutex.Unlock()
 	entry := e.entry(inbox)
-	if entry.atWork == nil {
-		entry.atWork = map[types.UID]*v1alpha1.PruningRun{}
+	if entry.inProgress == nil {
+		entry.inProgress = map[types.UID]*v1alpha1.PruningRun{}
 	}
-	entry.atWork[job.UID] = run
+	entry.inProgress[job.UID] = run
 }
 
 // vanished returns the runs of active Jobs that disappeared without a report. Each cutoff
@@ -40,7 +40,7 @@ func (e *endedPods) vanished(inbox *v1alpha1.MessagingInbox, jobs []batchv1.Job,
 	e.mutex.Lock()
 	defer e.mutex.Unlock()
 	entry, gone := e.entry(inbox), map[types.UID]*v1alpha1.PruningRun{}
-	for uid, seen := range entry.atWork {
+	for uid, seen := range entry.inProgress {
 		if len(entry.byJob[uid]) > 0 || hasJob(jobs, uid) {
 			continue
 		}
@@ -58,7 +58,7 @@ func (e *endedPods) vanished(inbox *v1alpha1.MessagingInbox, jobs []batchv1.Job,
 func (e *endedPods) miss(inbox *v1alpha1.MessagingInbox, job types.UID) {
 	e.mutex.Lock()
 	defer e.mutex.Unlock()
-	delete(e.entry(inbox).atWork, job)
+	delete(e.entry(inbox).inProgress, job)
 }
 
 // recordVanished adds unreported runs to the status.

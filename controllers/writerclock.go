@@ -14,13 +14,11 @@ import (
 	"github.com/messaginginbox/operator/internal/writerclock"
 )
 
-// writerLookInterval is the shortest time between two looks at the newest records: looks
-// that follow each other at once are one.
-const writerLookInterval = 30 * time.Second
+// writerSampleInterval is the minimum time between samples of the newest records.
+const writerSampleInterval = 30 * time.Second
 
-// watchWriters looks at the newest records, and evaluates whether the times of those that
-// appeared since the last look fit the mapping. It never fails the reconcile: while this is
-// not known, records are kept longer.
+// watchWriters checks the timestamps of new records against the declared time zone. It never
+// fails the reconcile: records are kept longer until the time zone is verified.
 func (r *Reconciler) watchWriters(ctx context.Context, s *scope) {
 	schema := s.database.Schema
 	if s.pool == nil || !schema.Observed.Exists || !schema.Verdict.Met() {
@@ -35,17 +33,17 @@ func (r *Reconciler) watchWriters(ctx context.Context, s *scope) {
 		s.writers = writerclock.Begin(s.writers, subject, s.clock, retention)
 	}
 	key := client.ObjectKeyFromObject(s.inbox)
-	if last := r.writerSamples.of(key, s.inbox.UID, subject); s.now.Sub(last.at) >= writerLookInterval {
+	if last := r.writerSamples.of(key, s.inbox.UID, subject); s.now.Sub(last.at) >= writerSampleInterval {
 		transports := assessment.CoveredTransports(&s.inbox.Spec)
 		look, err := writerclock.TakeInserted(ctx, s.pool, contract, schema.Observed, transports, last.look)
 		if err != nil {
-			log.FromContext(ctx).Info("the newest records could not be read", "reason", classified(err).Message)
+			log.FromContext(ctx).Info("cannot read the newest records", "reason", classified(err).Message)
 			r.writerSamples.forget(key) // the previous ids may not fit a changed column type
 		} else {
 			untilCommit := redelivery.UntilCommit(assessment.MaxHandlerTime(&s.inbox.Spec))
 			s.writers = s.writers.Advance(last.look, look, untilCommit, retention)
 			look.Times = nil // the next sample needs only the keys
-			r.writerSamples.set(key, writerLook{uid: s.inbox.UID, subject: subject, at: s.now, look: look})
+			r.writerSamples.set(key, writerSample{uid: s.inbox.UID, subject: subject, at: s.now, look: look})
 		}
 	}
 	assessment.SaveWriterState(s.tableStatus(), s.writers)
@@ -59,37 +57,37 @@ func (s *scope) findKeptFor() {
 	retention.KeptFor = assessment.KeptFor(assessment.OwnPeriod(&s.inbox.Spec, retention), s.writers, s.passed)
 }
 
-// writerLook is the last look at the newest records of one resource's table.
-type writerLook struct {
+// writerSample is the last sample of the newest records of one resource's table.
+type writerSample struct {
 	uid     types.UID
 	subject writerclock.Subject
 	at      time.Time // by the manager's clock
 	look    writerclock.Sample
 }
 
-// writerSamples holds the last looks. After a restart the first look begins anew; what the
-// earlier ones told is in the status.
+// writerSamples holds the latest samples in memory. The status preserves their verdict across
+// restarts.
 type writerSamples struct {
 	mutex   sync.Mutex
-	entries map[types.NamespacedName]writerLook
+	entries map[types.NamespacedName]writerSample
 }
 
-// of returns the last look at the same subject; none: the zero value.
-func (l *writerSamples) of(key types.NamespacedName, uid types.UID, subject writerclock.Subject) writerLook {
+// of returns the last sample of the same subject, or the zero value.
+func (l *writerSamples) of(key types.NamespacedName, uid types.UID, subject writerclock.Subject) writerSample {
 	l.mutex.Lock()
 	defer l.mutex.Unlock()
 	last := l.entries[key]
 	if last.uid != uid || last.subject != subject {
-		return writerLook{}
+		return writerSample{}
 	}
 	return last
 }
 
-func (l *writerSamples) set(key types.NamespacedName, look writerLook) {
+func (l *writerSamples) set(key types.NamespacedName, look writerSample) {
 	l.mutex.Lock()
 	defer l.mutex.Unlock()
 	if l.entries == nil {
-		l.entries = map[types.NamespacedName]writerLook{}
+		l.entries = map[types.NamespacedName]writerSample{}
 	}
 	l.entries[key] = look
 }

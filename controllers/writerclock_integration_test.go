@@ -74,7 +74,7 @@ func (s *stepped) endJobs(t *testing.T) (count int) {
 	return count
 }
 
-func TestRecordsAreKeptLongerUntilTheirTimeZoneIsVerified(t *testing.T) {
+func TestWriterClock_ExtendsRetentionUntilVerified(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, hourly)
 	s.step(t)
@@ -133,7 +133,7 @@ func TestWriterClock_NeedsOnlyTheUniqueKey(t *testing.T) {
 }
 
 // A Job waits for its node while a migration takes the time zone from the column.
-func TestAJobThatKeepsRecordsForTooShortIsStopped(t *testing.T) {
+func TestWriterClock_StopsJobWithShortRetention(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, hourly+"\n  schema: {policy: Observe}")
 	postgres.ExecuteAt(t, s.target(t), strings.Replace(observedTable, "timestamp(0)", "timestamptz", 1))
@@ -161,7 +161,7 @@ type wrongZone struct {
 	says            []string
 }
 
-func TestAWrongTimeZoneStopsPruning(t *testing.T) {
+func TestWriterClock_WrongTimeZoneBlocksPruning(t *testing.T) {
 	t.Parallel()
 	for name, zone := range map[string]wrongZone{
 		"written in UTC, read as Tokyo": {"Asia/Tokyo", inUTC, -9 * time.Hour, "UTC", []string{"spec.table.timeZone is Asia/Tokyo", "9h earlier than they were written", "such as UTC"}},
@@ -221,7 +221,7 @@ func (s *stepped) mustEndWithTheRightZone(t *testing.T, zone wrongZone) {
 	}
 }
 
-func TestOneRecordByHandDecidesNothing(t *testing.T) {
+func TestWriterClock_IgnoresSingleManualRecord(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, hourly)
 	s.step(t)
@@ -237,7 +237,7 @@ func TestOneRecordByHandDecidesNothing(t *testing.T) {
 	}
 }
 
-func TestAQuietTableStaysUnverifiedWithoutAWrite(t *testing.T) {
+func TestWriterClock_IdleTableStaysUnverified(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "retention: {period: 168h}\n  pruning: {suspend: true}")
 	s.step(t)

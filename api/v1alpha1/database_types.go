@@ -43,9 +43,8 @@ type DatabaseSpec struct {
 	// +optional
 	MigrationURLSecretRef *SecretKeyReference `json:"migrationURLSecretRef,omitempty"`
 
-	// pruningURLSecretRef names the URL of a role that may SELECT, INSERT and DELETE in
-	// the inbox table, and needs no other privilege. It inserts only notices, which tell
-	// resources of other clusters for how long this one needs its records. Default: urlSecretRef.
+	// pruningURLSecretRef names the URL of the role that prunes and renews records and writes the
+	// retention lease. Default: urlSecretRef.
 	// +optional
 	PruningURLSecretRef *SecretKeyReference `json:"pruningURLSecretRef,omitempty"`
 
@@ -58,7 +57,7 @@ type DatabaseSpec struct {
 	// +kubebuilder:validation:MaxItems=32
 	HandlerURLSecretRefs []SecretKeyReference `json:"handlerURLSecretRefs,omitempty"`
 
-	// caSecretRef names a PEM bundle of the authorities that verify the server's
+	// caSecretRef names a PEM bundle of the CAs that verify the server's
 	// certificate, for the operator and for its Jobs. Default: the URL's sslrootcert,
 	// else the system's certificates.
 	// +optional

@@ -7,7 +7,7 @@ import (
 
 // PruningStatus describes the last and the next run.
 type PruningStatus struct {
-	// nextRun is the next tick of the schedule; left out while pruning is off.
+	// nextRun is the next tick of the schedule; omitted while pruning is off.
 	// +optional
 	NextRun *metav1.Time `json:"nextRun,omitempty"`
 	// lastRun is the newest run that ended. It is a dry run only where spec.pruning.dryRun
@@ -21,13 +21,12 @@ type PruningStatus struct {
 	// rowsDeleted is the number of rows that all runs deleted since the resource was created.
 	// +optional
 	RowsDeleted int64 `json:"rowsDeleted"`
-	// prunedBefore is the latest time before which runs, or the application itself, have deleted records. Messages that
-	// were handled earlier may have no record any more. Left out once spec.retention.acknowledgedLoss says that a person has
-	// dealt with them.
+	// prunedBefore is the latest cutoff before which the operator or the application deleted records.
+	// It is cleared when spec.retention.acknowledgedLoss acknowledges the loss.
 	// +optional
 	PrunedBefore *metav1.Time `json:"prunedBefore,omitempty"`
-	// copies are the metadata.uid of other resources whose table seems to be this one and is not, such as that of a
-	// restored copy of the database. What they need does not keep this one from pruning.
+	// copies lists the UIDs of resources whose table only appears to be this one, for example in a
+	// restored database. Their required retention does not block pruning.
 	// +optional
 	// +listType=atomic
 	Copies []types.UID `json:"copies,omitempty"`
@@ -103,7 +102,7 @@ type PruningRun struct {
 	// +optional
 	Cutoff *metav1.Time `json:"cutoff,omitempty"`
 	// uncovered are the transports without a window that have the most expired records.
-	// These records were kept, because nobody declared when they may be deleted. Left out
+	// These records were kept, because nobody declared when they may be deleted. Omitted
 	// if no btree index orders the records by time.
 	// +optional
 	// +listType=atomic
@@ -141,7 +140,7 @@ const (
 
 // DrillStatus describes the last and the next drill.
 type DrillStatus struct {
-	// nextRun is the next tick of drill.schedule; left out while drills are off.
+	// nextRun is the next tick of drill.schedule; omitted while drills are off.
 	// +optional
 	NextRun *metav1.Time `json:"nextRun,omitempty"`
 	// lastRun is when the last drill ended.

@@ -14,7 +14,8 @@ type MessagingInboxStatus struct {
 	// observedGeneration is the newest generation of the spec that was reconciled.
 	// +optional
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
-	// conditions: Ready sums up; docs/runbook.md has an entry for each type and reason.
+	// conditions describe the inbox's state, and Ready summarizes them. See docs/runbook.md for each
+	// type and reason.
 	// +optional
 	// +listType=map
 	// +listMapKey=type
@@ -96,7 +97,7 @@ type DatabaseStatus struct {
 }
 
 // RetentionStatus compares the period with the required window. A duration that is
-// left out is unbounded.
+// omitted is unbounded.
 type RetentionStatus struct {
 	// required is the largest redelivery window of the covered transports.
 	// +optional
@@ -111,8 +112,8 @@ type RetentionStatus struct {
 	// while the time zone of its time is not verified (status.table.writerClock).
 	// +optional
 	KeptFor *metav1.Duration `json:"keptFor,omitempty"`
-	// formerNeed is for how long records were needed before a change of the spec that made the window
-	// smaller. Messages that were handled before it can still come back so late.
+	// formerNeed is the retention required before a spec change shortened the window. It still
+	// applies to messages handled before the change.
 	// +optional
 	FormerNeed *FormerNeed `json:"formerNeed,omitempty"`
 	// recommended is requiredWithMargin rounded up to whole hours, or below a day to whole
@@ -132,13 +133,14 @@ type RetentionStatus struct {
 	OtherLeases []Lease `json:"otherLeases,omitempty"`
 }
 
-// FormerNeed is for how long records were needed before the spec changed.
+// FormerNeed is the retention that was required before a spec change.
 type FormerNeed struct {
 	// keep is how long pruning keeps a record at least, also when the period is shorter now.
 	Keep metav1.Duration `json:"keep"`
-	// until is when this ends, because no message from before the change can come back any more.
+	// until is when this ends, because no message from before the change can be redelivered any more.
 	Until metav1.Time `json:"until"`
-	// kept is how long records stayed before the change, whoever deleted them then. The application may not delete them sooner now.
+	// kept is the effective retention before the change. The application must not delete records
+	// sooner.
 	// +optional
 	Kept *metav1.Duration `json:"kept,omitempty"`
 }

@@ -22,7 +22,7 @@ type SchemaStatus struct {
 	// +optional
 	// +listType=atomic
 	Indexes []IndexStatus `json:"indexes,omitempty"`
-	// plan has the steps that are left to do; left out when there are none.
+	// plan has the steps that are left to do; omitted when there are none.
 	// +optional
 	Plan *PlanStatus `json:"plan,omitempty"`
 }
@@ -92,7 +92,7 @@ type TableStatus struct {
 	// +optional
 	LastVacuum *metav1.Time `json:"lastVacuum,omitempty"`
 	// growthPerDay is the number of records added in the last whole day, rounded to two
-	// digits; an extrapolation in the first day, left out in the first hour.
+	// digits; an extrapolation in the first day, omitted in the first hour.
 	// +optional
 	GrowthPerDay *int64 `json:"growthPerDay,omitempty"`
 	// growthBytesPerDay is growthPerDay in bytes, at the present size of a record with its
@@ -103,20 +103,20 @@ type TableStatus struct {
 	// retention, growth and size of a record, rounded to two digits.
 	// +optional
 	ProjectedBytes *int64 `json:"projectedBytes,omitempty"`
-	// foreignDeletes is how many records somebody other than the operator deleted since the
-	// operator first looked; as of lookedAt.
+	// foreignDeletes counts the records deleted by other clients between the first sample and
+	// lookedAt.
 	// +optional
 	ForeignDeletes int64 `json:"foreignDeletes"`
 	// duplicatesAndRollbacks counts skipped duplicates plus rolled-back handlers, as of lookedAt.
 	// PostgreSQL's counters cannot tell the two apart. See docs/metrics.md.
 	// +optional
 	DuplicatesAndRollbacks int64 `json:"duplicatesAndRollbacks"`
-	// observedRetention is the smallest age at which somebody else was seen to delete records
-	// before their time, or a little more than that age; left out while nobody does.
+	// observedRetention approximates, from above, the lowest age at which another client deleted
+	// unexpired records. It is omitted while there are no such deletions.
 	// +optional
 	ObservedRetention *metav1.Duration `json:"observedRetention,omitempty"`
-	// lostProofs describes records that somebody removed although their messages can still
-	// come back. It disappears when none of these messages can come back any more.
+	// lostProofs describes records that were deleted while their messages could still be redelivered.
+	// It is cleared when redelivery is no longer possible.
 	// +optional
 	LostProofs *LostProofs `json:"lostProofs,omitempty"`
 	// uncoveredTransports are transport names that records of the table have although no
@@ -126,16 +126,15 @@ type TableStatus struct {
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=10
 	UncoveredTransports []UncoveredTransport `json:"uncoveredTransports,omitempty"`
-	// lookedAt is when the numbers that need two looks were last written to this status:
-	// hourly while the table changes. The metrics have these numbers as of the last look.
+	// lookedAt is when the numbers that need two samples were last written to this status:
+	// hourly while the table changes. The metrics have these numbers as of the last sample.
 	// +optional
 	LookedAt *metav1.Time `json:"lookedAt,omitempty"`
 	// writerClock says whether the application writes the time of its records in the declared
 	// time zone and by a correct clock.
 	// +optional
 	WriterClock *WriterClockStatus `json:"writerClock,omitempty"`
-	// baseline is the last look. After a restart of the manager the next look is compared
-	// with it. It is of no use to anybody else.
+	// baseline is internal state: the last sample, kept for comparison after a manager restart.
 	// +optional
 	Baseline *TableBaseline `json:"baseline,omitempty"`
 }
@@ -144,7 +143,7 @@ type TableStatus struct {
 type UncoveredTransport struct {
 	// name in the table, cut at 190 characters.
 	Name string `json:"name"`
-	// lastSeen is when a look last found a record with this name, to within a day. The entry is
+	// lastSeen is when a sample last found a record with this name, to within a day. The entry is
 	// removed when a transport with a window is declared under the name, and when no such record
 	// was seen for longer than the retention.
 	LastSeen metav1.Time `json:"lastSeen"`
@@ -160,7 +159,7 @@ type LostProofs struct {
 	From metav1.Time `json:"from"`
 	// to is the end of that time.
 	To metav1.Time `json:"to"`
-	// until is when the last of these messages can come back and be handled twice; left out
+	// until is when the last of these messages can be redelivered and be handled twice; omitted
 	// while nothing bounds the window.
 	// +optional
 	Until *metav1.Time `json:"until,omitempty"`
@@ -180,7 +179,7 @@ type IndexSize struct {
 	Bytes int64 `json:"bytes"`
 }
 
-// TableBaseline holds PostgreSQL's cumulative statistics of the table at one look.
+// TableBaseline holds PostgreSQL's cumulative statistics of the table at one sample.
 type TableBaseline struct {
 	// oid of the table.
 	OID int64 `json:"oid"`

@@ -10,7 +10,7 @@ type TransportStatus struct {
 	Name string `json:"name"`
 	// covered says whether the inbox records this transport's messages.
 	Covered bool `json:"covered"`
-	// window is the sum of the terms; left out when it is unbounded.
+	// window is the sum of the terms; omitted when it is unbounded.
 	// +optional
 	Window *metav1.Duration `json:"window,omitempty"`
 	// terms are the durations whose sum is the window.
@@ -29,11 +29,11 @@ type TransportStatus struct {
 	// +optional
 	OldestAge *metav1.Duration `json:"oldestAge,omitempty"`
 	// oldestSince is when the oldest message that is due entered the transport, as last
-	// seen; left out under a minute. While a look cannot tell, the last value stays and counts.
+	// seen; omitted under a minute. While a sample cannot tell, the last value stays and counts.
 	// +optional
 	OldestSince *metav1.Time `json:"oldestSince,omitempty"`
-	// lastRecord is the time of the transport's newest record that a look at the table found, to within
-	// an hour; left out until there was one. Of an amqp transport it stays while messages wait since then.
+	// lastRecord is the time of the transport's newest record that a sample of the table found, to within
+	// an hour; omitted until there was one. Of an amqp transport it stays while messages wait since then.
 	// +optional
 	LastRecord *metav1.Time `json:"lastRecord,omitempty"`
 	// observed are the broker's own settings that decide the window, as last seen. They
@@ -92,7 +92,7 @@ type ObservedSettings struct {
 type WindowTerm struct {
 	// name of the term.
 	Name string `json:"name"`
-	// transport is the outbox or failure transport to which the term belongs; left out for a
+	// transport is the outbox or failure transport to which the term belongs; omitted for a
 	// term of the transport itself.
 	// +optional
 	Transport string `json:"transport,omitempty"`

@@ -132,7 +132,7 @@ type Transport struct {
 	// +kubebuilder:validation:MaxItems=32
 	DispatchesAfterCurrentBus []TransportName `json:"dispatchesAfterCurrentBus,omitempty"`
 
-	// redelivery holds the settings that decide how late a message can come back.
+	// redelivery holds the settings that decide how late a message can be redelivered.
 	// +optional
 	Redelivery *TransportRedelivery `json:"redelivery,omitempty"`
 
@@ -150,10 +150,10 @@ type Transport struct {
 }
 
 // TransportRedelivery holds the settings that decide how late a message of one transport
-// can come back. The default of each is that of Symfony or of the broker;
+// can be redelivered. The default of each is that of Symfony or of the broker;
 // status.transports shows each value with its origin.
 type TransportRedelivery struct {
-	// window declares how long after its handling a message can still come back from this
+	// window declares how long after its handling a message can still be redelivered from this
 	// transport, with the longest downtime, unless the transport is observed to need more. The
 	// outbox and the failure transports of the transport count beside it. On an outbox or a
 	// failure transport it is that transport's own part in the windows of others, without the

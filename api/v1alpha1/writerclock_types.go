@@ -19,22 +19,22 @@ const (
 )
 
 // WriterClockStatus says whether the application writes the time of its records in the
-// declared time zone and by a correct clock: a record that appears between two looks must
+// declared time zone and by a correct clock: a record that appears between two samples must
 // have a time between them.
 type WriterClockStatus struct {
 	// state of the evidence.
 	State WriterClockState `json:"state"`
 	// tableID of the table to which the evidence belongs.
 	TableID string `json:"tableID"`
-	// timeZone in which the column is read; left out for a column with time zone.
+	// timeZone in which the column is read; omitted for a column with time zone.
 	// +optional
 	TimeZone string `json:"timeZone,omitempty"`
-	// fittingLooks is the number of looks, since the last deviating one, in which the times of
-	// all new records fit. Three such looks verify the time zone.
+	// fittingLooks is the number of samples, since the last deviating one, in which the times of
+	// all new records fit. Three such samples verify the time zone.
 	// +optional
 	FittingLooks int32 `json:"fittingLooks,omitempty"`
-	// deviatingLooks is the number of looks that saw new records whose times do not fit.
-	// Three such looks contradict the time zone; more are not counted. About an hour without such a record ends the contradiction.
+	// deviatingLooks is the number of samples that saw new records whose times do not fit.
+	// Three such samples contradict the time zone; more are not counted. About an hour without such a record ends the contradiction.
 	// +optional
 	DeviatingLooks int32 `json:"deviatingLooks,omitempty"`
 	// offset is the time in those records minus the moment at which they were written. With a

@@ -49,9 +49,8 @@ spec:
     schema:
       openAPIV3Schema:
         description: |-
-          MessagingInbox owns the contract of one consumer inbox: its table exists and
-          has the right shape, its proofs are kept for as long as their messages can be
-          redelivered, and no longer than that.
+          MessagingInbox manages one consumer inbox. The operator maintains the table's schema, keeps
+          inbox records while their messages can be redelivered, and prunes them afterwards.
         properties:
           apiVersion:
             description: |-
@@ -71,13 +70,12 @@ spec:
           metadata:
             type: object
           spec:
-            description: spec is what the team declares.
+            description: spec is the desired state of the inbox.
             properties:
               businessKeys:
                 description: |-
-                  businessKeys are unique keys of the application's own tables. They stop two
-                  different messages from doing the same work twice: the inbox tells only one
-                  message from another, not one payment from another.
+                  businessKeys are unique keys of the application's tables. They stop two different messages from
+                  doing the same work twice, which the inbox cannot detect.
                 items:
                   description: BusinessKey is a unique key of one of the application's
                     tables.
@@ -244,7 +242,7 @@ spec:
                     description: |-
                       pruningURLSecretRef names the URL of a role that may SELECT, INSERT and DELETE in
                       the inbox table, and needs no other privilege. It inserts only notices, which tell
-                      resources of other clusters for how long this one needs its proofs. Default: urlSecretRef.
+                      resources of other clusters for how long this one needs its records. Default: urlSecretRef.
                     properties:
                       key:
                         default: url
@@ -311,13 +309,12 @@ spec:
               discardsFailedMessages:
                 default: false
                 description: |-
-                  discardsFailedMessages says that the application has no failure transport: a message whose
-                  retries are used up is discarded. A transport that names a failureTransport is an exception.
-                  Without either, nobody knows how late a failed message is retried, and no retention is safe.
+                  discardsFailedMessages declares that messages are discarded after their last retry, except on
+                  transports that set failureTransport. If neither is set, the redelivery window is unknown and
+                  no retention is safe.
                 type: boolean
               drill:
-                description: drill says when a drill proves the contract on the real
-                  table.
+                description: drill schedules checks of deduplication on the real table.
                 properties:
                   schedule:
                     description: |-
@@ -338,7 +335,7 @@ spec:
                 type: object
               pruning:
                 default: {}
-                description: pruning says when and how expired proofs are deleted.
+                description: pruning says when and how expired records are deleted.
                 properties:
                   batchSize:
                     default: 20000
@@ -356,8 +353,8 @@ spec:
                     type: boolean
                   job:
                     description: |-
-                      job has settings for the pods of the operator's Jobs. Whoever runs the operator can set defaults for
-                      all resources (--job-defaults).
+                      job configures the pods of the operator's Jobs. The operator's --job-defaults flag sets
+                      defaults for all resources.
                     properties:
                       imagePullSecrets:
                         description: imagePullSecrets of the pod.
@@ -510,8 +507,8 @@ spec:
                         ? duration(self) >= duration(''0s'') : false'
                   maxReplicaLag:
                     description: |-
-                      maxReplicaLag makes a run wait while a streaming replica is further behind than
-                      this. Default: the run does not look at replicas.
+                      maxReplicaLag pauses a run while a streaming replica lags by more than this duration. By
+                      default, replica lag is not checked.
                     maxLength: 40
                     type: string
                     x-kubernetes-validations:
@@ -542,10 +539,9 @@ spec:
                     type: integer
                   pace:
                     description: |-
-                      pace is a fixed pause between two transactions. Default: none. A run then follows what
-                      it sees: alone on its server it works without a pause; while other sessions are at work,
-                      it works in short slices and for the share of the time that minSharePercent and
-                      maxSharePercent allow.
+                      pace is a fixed pause between transactions. By default, a run does not pause on an idle server.
+                      While other sessions are active, it uses short batches and works for a share of the time
+                      between minSharePercent and maxSharePercent.
                     maxLength: 40
                     type: string
                     x-kubernetes-validations:
@@ -618,7 +614,7 @@ spec:
                     default: 60s
                     description: |-
                       maxHandlerTime is the longest time that handling one message takes, from when a worker
-                      receives it. It includes how long a worker may stall before it looks for the proof.
+                      receives it. It includes how long a worker may stall before it looks for the record.
                     maxLength: 40
                     type: string
                     x-kubernetes-validations:
@@ -659,16 +655,16 @@ spec:
                 type: boolean
               retention:
                 default: {}
-                description: retention says how long a proof is kept.
+                description: retention says how long a record is kept.
                 properties:
                   acknowledgedLoss:
                     description: |-
-                      acknowledgedLoss is the id of a loss of proofs that a person has dealt with: the value
-                      of status.table.lostProofs.id, or the id in the message of the reason WindowGrew. The
-                      resource is then safe again, and a table that vanished may be created again. A later
-                      loss has another id and is not acknowledged by this one. The id in the message about messages from before the spec
-                      changed (status.retention.formerNeed) says that none of them comes back: pruning then keeps to the period at once.
-                      The value of status.resetID resumes deletion after a status could not be decoded.
+                      acknowledgedLoss acknowledges one loss of inbox records by its ID, from
+                      status.table.lostProofs.id or the WindowGrew message. The resource is then safe again, and a
+                      missing table may be recreated. A later loss has a new ID. The ID of a previous retention
+                      (status.retention.formerNeed) declares that no message from before the spec change will be
+                      redelivered, so period applies immediately. The value of status.resetID resumes deletion after
+                      a status could not be decoded.
                     pattern: ^((lost|pruned|former)-[0-9]{8}-[0-9]{6}|status-[0-9a-f]{12})$
                     type: string
                   applicationPeriod:
@@ -698,7 +694,7 @@ spec:
                     description: |-
                       maxTableSize is a size of the table with its indexes, such as 20Gi. The operator warns
                       when the table will become larger at the current growth and retention. It only warns:
-                      no proof is pruned because of it.
+                      no record is pruned because of it.
                     maxLength: 32
                     pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                     x-kubernetes-int-or-string: true
@@ -710,7 +706,7 @@ spec:
                       rule: string(self).matches('^[0-9]+([.][0-9]+)?([numkMGTPE]|[KMGTPE]i)?$')
                   period:
                     default: 168h
-                    description: period for which a proof is kept, counted from processedAt.
+                    description: period for which a record is kept, counted from processedAt.
                     maxLength: 40
                     type: string
                     x-kubernetes-validations:
@@ -742,8 +738,9 @@ spec:
                 type: object
               suspend:
                 default: false
-                description: 'suspend makes the operator observe only: it changes
-                  no schema and prunes nothing.'
+                description: |-
+                  suspend stops schema changes, pruning and drills. The operator still observes the inbox and
+                  still writes its retention lease to the database.
                 type: boolean
               table:
                 default: {}
@@ -1022,7 +1019,7 @@ spec:
                       description: |-
                         ordinaryHandlers says that messages of this transport go, or went before, to other
                         handlers beside its batch handlers. Symfony records those messages. With
-                        ordinaryHandlers the transport has a window, and pruning deletes proofs that are older
+                        ordinaryHandlers the transport has a window, and pruning deletes records that are older
                         than the retention. Without it, records under the name of a transport with batch
                         handlers are kept for ever.
                       type: boolean
@@ -1792,7 +1789,7 @@ spec:
                         type: integer
                       yieldedTo:
                         description: |-
-                          yieldedTo is what the run paused or waited for most: OtherSessions, which were at work,
+                          yieldedTo is what the run paused or waited for most: OtherSessions, which were active,
                           Pace, which asks for a fixed pause, Locks of other sessions, or Replicas that were behind.
                         type: string
                     required:
@@ -1948,7 +1945,7 @@ spec:
                         type: integer
                       yieldedTo:
                         description: |-
-                          yieldedTo is what the run paused or waited for most: OtherSessions, which were at work,
+                          yieldedTo is what the run paused or waited for most: OtherSessions, which were active,
                           Pace, which asks for a fixed pause, Locks of other sessions, or Replicas that were behind.
                         type: string
                     required:
@@ -1965,7 +1962,7 @@ spec:
                   prunedBefore:
                     description: |-
                       prunedBefore is the latest time before which runs, or the application itself, have deleted records. Messages that
-                      were handled earlier may have no proof any more. Left out once spec.retention.acknowledgedLoss says that a person has
+                      were handled earlier may have no record any more. Left out once spec.retention.acknowledgedLoss says that a person has
                       dealt with them.
                     format: date-time
                     type: string
@@ -2018,15 +2015,15 @@ spec:
                     type: string
                   formerNeed:
                     description: |-
-                      formerNeed is for how long proofs were needed before a change of the spec that made the window
+                      formerNeed is for how long records were needed before a change of the spec that made the window
                       smaller. Messages that were handled before it can still come back so late.
                     properties:
                       keep:
-                        description: keep is how long pruning keeps a proof at least,
+                        description: keep is how long pruning keeps a record at least,
                           also when the period is shorter now.
                         type: string
                       kept:
-                        description: kept is how long proofs stayed before the change,
+                        description: kept is how long records stayed before the change,
                           whoever deleted them then. The application may not delete
                           them sooner now.
                         type: string
@@ -2041,7 +2038,7 @@ spec:
                     type: object
                   keptFor:
                     description: |-
-                      keptFor is how long the operator's own pruning keeps a proof: the period or formerNeed, and 26h more
+                      keptFor is how long the operator's own pruning keeps a record: the period or formerNeed, and 26h more
                       while the time zone of its time is not verified (status.table.writerClock).
                     type: string
                   lease:
@@ -2232,7 +2229,7 @@ spec:
                         format: date-time
                         type: string
                       protected:
-                        description: protected is the age below which no proof may
+                        description: protected is the age below which no record may
                           be deleted, as it was in force.
                         type: string
                       pruned:
@@ -2340,7 +2337,7 @@ spec:
                     type: string
                   lostProofs:
                     description: |-
-                      lostProofs describes proofs that somebody removed although their messages can still
+                      lostProofs describes records that somebody removed although their messages can still
                       come back. It disappears when none of these messages can come back any more.
                     properties:
                       acknowledged:
@@ -2364,7 +2361,7 @@ spec:
                         type: string
                       from:
                         description: from is the start of the time in which the messages
-                          without a proof were handled.
+                          without a record were handled.
                         format: date-time
                         type: string
                       id:
