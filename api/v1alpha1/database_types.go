@@ -44,7 +44,8 @@ type DatabaseSpec struct {
 	MigrationURLSecretRef *SecretKeyReference `json:"migrationURLSecretRef,omitempty"`
 
 	// pruningURLSecretRef names the URL of the role that prunes and renews records and writes the
-	// retention lease. Default: urlSecretRef.
+	// retention lease. It needs SELECT, INSERT, UPDATE and DELETE on the inbox table.
+	// Default: urlSecretRef.
 	// +optional
 	PruningURLSecretRef *SecretKeyReference `json:"pruningURLSecretRef,omitempty"`
 

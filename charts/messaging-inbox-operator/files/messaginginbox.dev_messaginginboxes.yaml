@@ -121,7 +121,7 @@ spec:
                 properties:
                   caSecretRef:
                     description: |-
-                      caSecretRef names a PEM bundle of the authorities that verify the server's
+                      caSecretRef names a PEM bundle of the CAs that verify the server's
                       certificate, for the operator and for its Jobs. Default: the URL's sslrootcert,
                       else the system's certificates.
                     properties:
@@ -240,9 +240,9 @@ spec:
                     type: object
                   pruningURLSecretRef:
                     description: |-
-                      pruningURLSecretRef names the URL of a role that may SELECT, INSERT and DELETE in
-                      the inbox table, and needs no other privilege. It inserts only notices, which tell
-                      resources of other clusters for how long this one needs its records. Default: urlSecretRef.
+                      pruningURLSecretRef names the URL of the role that prunes and renews records and writes the
+                      retention lease. It needs SELECT, INSERT, UPDATE and DELETE on the inbox table.
+                      Default: urlSecretRef.
                     properties:
                       key:
                         default: url
@@ -881,7 +881,7 @@ spec:
                       properties:
                         caSecretRef:
                           description: |-
-                            caSecretRef names the certificate authorities, in PEM, that sign the broker's
+                            caSecretRef names the certificate CAs, in PEM, that sign the broker's
                             certificate. Default: the public ones; for a database those of
                             spec.database.caSecretRef, unless its URL has sslrootcert or sslmode=disable.
                           properties:
@@ -1033,7 +1033,7 @@ spec:
                       type: string
                     redelivery:
                       description: redelivery holds the settings that decide how late
-                        a message can come back.
+                        a message can be redelivered.
                       properties:
                         checkDelayedInterval:
                           description: |-
@@ -1294,7 +1294,7 @@ spec:
                               ? duration(self) >= duration(''0s'') : false'
                         window:
                           description: |-
-                            window declares how long after its handling a message can still come back from this
+                            window declares how long after its handling a message can still be redelivered from this
                             transport, with the longest downtime, unless the transport is observed to need more. The
                             outbox and the failure transports of the transport count beside it. On an outbox or a
                             failure transport it is that transport's own part in the windows of others, without the
@@ -1465,8 +1465,9 @@ spec:
             description: status is what the operator observed and decided.
             properties:
               conditions:
-                description: 'conditions: Ready sums up; docs/runbook.md has an entry
-                  for each type and reason.'
+                description: |-
+                  conditions describe the inbox's state, and Ready summarizes them. See docs/runbook.md for each
+                  type and reason.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
@@ -1595,8 +1596,8 @@ spec:
                     description: message says what happened.
                     type: string
                   nextRun:
-                    description: nextRun is the next tick of drill.schedule; left
-                      out while drills are off.
+                    description: nextRun is the next tick of drill.schedule; omitted
+                      while drills are off.
                     format: date-time
                     type: string
                   reason:
@@ -1632,8 +1633,8 @@ spec:
                 properties:
                   copies:
                     description: |-
-                      copies are the metadata.uid of other resources whose table seems to be this one and is not, such as that of a
-                      restored copy of the database. What they need does not keep this one from pruning.
+                      copies lists the UIDs of resources whose table only appears to be this one, for example in a
+                      restored database. Their required retention does not block pruning.
                     items:
                       description: |-
                         UID is a type that holds unique ID values, including UUIDs.  Because we
@@ -1755,7 +1756,7 @@ spec:
                       uncovered:
                         description: |-
                           uncovered are the transports without a window that have the most expired records.
-                          These records were kept, because nobody declared when they may be deleted. Left out
+                          These records were kept, because nobody declared when they may be deleted. Omitted
                           if no btree index orders the records by time.
                         items:
                           description: |-
@@ -1911,7 +1912,7 @@ spec:
                       uncovered:
                         description: |-
                           uncovered are the transports without a window that have the most expired records.
-                          These records were kept, because nobody declared when they may be deleted. Left out
+                          These records were kept, because nobody declared when they may be deleted. Omitted
                           if no btree index orders the records by time.
                         items:
                           description: |-
@@ -1955,15 +1956,14 @@ spec:
                     - tick
                     type: object
                   nextRun:
-                    description: nextRun is the next tick of the schedule; left out
+                    description: nextRun is the next tick of the schedule; omitted
                       while pruning is off.
                     format: date-time
                     type: string
                   prunedBefore:
                     description: |-
-                      prunedBefore is the latest time before which runs, or the application itself, have deleted records. Messages that
-                      were handled earlier may have no record any more. Left out once spec.retention.acknowledgedLoss says that a person has
-                      dealt with them.
+                      prunedBefore is the latest cutoff before which the operator or the application deleted records.
+                      It is cleared when spec.retention.acknowledgedLoss acknowledges the loss.
                     format: date-time
                     type: string
                   rowsDeleted:
@@ -2015,21 +2015,21 @@ spec:
                     type: string
                   formerNeed:
                     description: |-
-                      formerNeed is for how long records were needed before a change of the spec that made the window
-                      smaller. Messages that were handled before it can still come back so late.
+                      formerNeed is the retention required before a spec change shortened the window. It still
+                      applies to messages handled before the change.
                     properties:
                       keep:
                         description: keep is how long pruning keeps a record at least,
                           also when the period is shorter now.
                         type: string
                       kept:
-                        description: kept is how long records stayed before the change,
-                          whoever deleted them then. The application may not delete
-                          them sooner now.
+                        description: |-
+                          kept is the effective retention before the change. The application must not delete records
+                          sooner.
                         type: string
                       until:
                         description: until is when this ends, because no message from
-                          before the change can come back any more.
+                          before the change can be redelivered any more.
                         format: date-time
                         type: string
                     required:
@@ -2134,8 +2134,8 @@ spec:
                     type: array
                     x-kubernetes-list-type: atomic
                   plan:
-                    description: plan has the steps that are left to do; left out
-                      when there are none.
+                    description: plan has the steps that are left to do; omitted when
+                      there are none.
                     properties:
                       digest:
                         description: digest of the steps, for spec.schema.approvedPlan.
@@ -2176,9 +2176,8 @@ spec:
                 description: table holds the table's size and age.
                 properties:
                   baseline:
-                    description: |-
-                      baseline is the last look. After a restart of the manager the next look is compared
-                      with it. It is of no use to anybody else.
+                    description: 'baseline is internal state: the last sample, kept
+                      for comparison after a manager restart.'
                     properties:
                       added:
                         description: added rows since dayStart.
@@ -2286,8 +2285,8 @@ spec:
                     type: integer
                   foreignDeletes:
                     description: |-
-                      foreignDeletes is how many records somebody other than the operator deleted since the
-                      operator first looked; as of lookedAt.
+                      foreignDeletes counts the records deleted by other clients between the first sample and
+                      lookedAt.
                     format: int64
                     type: integer
                   growthBytesPerDay:
@@ -2299,7 +2298,7 @@ spec:
                   growthPerDay:
                     description: |-
                       growthPerDay is the number of records added in the last whole day, rounded to two
-                      digits; an extrapolation in the first day, left out in the first hour.
+                      digits; an extrapolation in the first day, omitted in the first hour.
                     format: int64
                     type: integer
                   indexBytes:
@@ -2331,14 +2330,14 @@ spec:
                     type: string
                   lookedAt:
                     description: |-
-                      lookedAt is when the numbers that need two looks were last written to this status:
-                      hourly while the table changes. The metrics have these numbers as of the last look.
+                      lookedAt is when the numbers that need two samples were last written to this status:
+                      hourly while the table changes. The metrics have these numbers as of the last sample.
                     format: date-time
                     type: string
                   lostProofs:
                     description: |-
-                      lostProofs describes records that somebody removed although their messages can still
-                      come back. It disappears when none of these messages can come back any more.
+                      lostProofs describes records that were deleted while their messages could still be redelivered.
+                      It is cleared when redelivery is no longer possible.
                     properties:
                       acknowledged:
                         description: acknowledged says that spec.retention.acknowledgedLoss
@@ -2373,7 +2372,7 @@ spec:
                         type: string
                       until:
                         description: |-
-                          until is when the last of these messages can come back and be handled twice; left out
+                          until is when the last of these messages can be redelivered and be handled twice; omitted
                           while nothing bounds the window.
                         format: date-time
                         type: string
@@ -2390,8 +2389,8 @@ spec:
                     type: string
                   observedRetention:
                     description: |-
-                      observedRetention is the smallest age at which somebody else was seen to delete records
-                      before their time, or a little more than that age; left out while nobody does.
+                      observedRetention approximates, from above, the lowest age at which another client deleted
+                      unexpired records. It is omitted while there are no such deletions.
                     type: string
                   oldestRecord:
                     description: oldestRecord is the earliest processedAt.
@@ -2419,7 +2418,7 @@ spec:
                       properties:
                         lastSeen:
                           description: |-
-                            lastSeen is when a look last found a record with this name, to within a day. The entry is
+                            lastSeen is when a sample last found a record with this name, to within a day. The entry is
                             removed when a transport with a window is declared under the name, and when no such record
                             was seen for longer than the retention.
                           format: date-time
@@ -2441,14 +2440,14 @@ spec:
                     properties:
                       deviatingLooks:
                         description: |-
-                          deviatingLooks is the number of looks that saw new records whose times do not fit.
-                          Three such looks contradict the time zone; more are not counted. About an hour without such a record ends the contradiction.
+                          deviatingLooks is the number of samples that saw new records whose times do not fit.
+                          Three such samples contradict the time zone; more are not counted. About an hour without such a record ends the contradiction.
                         format: int32
                         type: integer
                       fittingLooks:
                         description: |-
-                          fittingLooks is the number of looks, since the last deviating one, in which the times of
-                          all new records fit. Three such looks verify the time zone.
+                          fittingLooks is the number of samples, since the last deviating one, in which the times of
+                          all new records fit. Three such samples verify the time zone.
                         format: int32
                         type: integer
                       fittingTimeZones:
@@ -2498,7 +2497,7 @@ spec:
                         description: tableID of the table to which the evidence belongs.
                         type: string
                       timeZone:
-                        description: timeZone in which the column is read; left out
+                        description: timeZone in which the column is read; omitted
                           for a column with time zone.
                         type: string
                     required:
@@ -2518,8 +2517,8 @@ spec:
                       type: boolean
                     lastRecord:
                       description: |-
-                        lastRecord is the time of the transport's newest record that a look at the table found, to within
-                        an hour; left out until there was one. Of an amqp transport it stays while messages wait since then.
+                        lastRecord is the time of the transport's newest record that a sample of the table found, to within
+                        an hour; omitted until there was one. Of an amqp transport it stays while messages wait since then.
                       format: date-time
                       type: string
                     messages:
@@ -2618,7 +2617,7 @@ spec:
                     oldestSince:
                       description: |-
                         oldestSince is when the oldest message that is due entered the transport, as last
-                        seen; left out under a minute. While a look cannot tell, the last value stays and counts.
+                        seen; omitted under a minute. While a sample cannot tell, the last value stays and counts.
                       format: date-time
                       type: string
                     terms:
@@ -2640,7 +2639,7 @@ spec:
                             type: string
                           transport:
                             description: |-
-                              transport is the outbox or failure transport to which the term belongs; left out for a
+                              transport is the outbox or failure transport to which the term belongs; omitted for a
                               term of the transport itself.
                             type: string
                           value:
@@ -2661,7 +2660,7 @@ spec:
                       type: array
                       x-kubernetes-list-type: atomic
                     window:
-                      description: window is the sum of the terms; left out when it
+                      description: window is the sum of the terms; omitted when it
                         is unbounded.
                       type: string
                   required:
