@@ -9,7 +9,7 @@ type ObserveSpec struct {
 	// the inbox's own database.
 	// +optional
 	URLSecretRef *SecretKeyReference `json:"urlSecretRef,omitempty"`
-	// caSecretRef names the certificate CAs, in PEM, that sign the broker's
+	// caSecretRef names the certificate authorities, in PEM, that sign the broker's
 	// certificate. Default: the public ones; for a database those of
 	// spec.database.caSecretRef, unless its URL has sslrootcert or sslmode=disable.
 	// +optional
