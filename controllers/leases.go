@@ -11,7 +11,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/log"
 
-	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/assessment"
 	"github.com/messaginginbox/operator/internal/database"
 	"github.com/messaginginbox/operator/internal/inspection"
@@ -96,10 +95,7 @@ func (s *scope) assessRenewal() {
 		state := s.leases.ScanState(s.leaseID, plan.Scope)
 		status.Renewal = assessment.RenewalStatus(spec, plan.Policy, state, status.Renewal, s.clock)
 	}
-	var scan *v1alpha1.ScanResult
-	if run := s.pruningStatus().LastRun; run != nil && !run.DryRun {
-		scan = run.Scan
-	}
+	scan := assessment.LastScan(s.pruningStatus().LastRun)
 	s.set(assessment.RecordsRenewed(spec, status.Renewal, scan, s.clock))
 }
 

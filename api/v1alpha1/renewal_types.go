@@ -20,6 +20,10 @@ type RenewalStatus struct {
 	// collection can delete a needed record. It is unset if applicationPeriod is Never.
 	// +optional
 	Deadline *metav1.Time `json:"deadline,omitempty"`
+	// lastLateScan is the last scan that missed its deadline. Messages that failed before it may
+	// have lost their records.
+	// +optional
+	LastLateScan *metav1.Time `json:"lastLateScan,omitempty"`
 }
 
 // ScanResult describes the scan of one run.
@@ -29,6 +33,9 @@ type ScanResult struct {
 	// problem says why the scan is incomplete.
 	// +optional
 	Problem string `json:"problem,omitempty"`
+	// unreadable is the number of messages with unreadable ids, if they are the only problem.
+	// +optional
+	Unreadable int64 `json:"unreadable,omitempty"`
 	// queues are the scanned queues with the oldest messages.
 	// +optional
 	// +listType=atomic

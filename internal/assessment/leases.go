@@ -72,6 +72,7 @@ func EvaluateLeases(facts *PruningFacts, inbox *v1alpha1.MessagingInbox, leases 
 	case verdict.Unreadable:
 		facts.LeaseUnreadable = verdict.Refusal(deletion)
 	case verdict.Blocking != nil && verdict.Blocking.ID != deletion.ID:
+		// The comparison within the cluster comes first: it names the resource, and works without a lease.
 		facts.TooShortForOthers = cmp.Or(facts.TooShortForOthers, verdict.Refusal(deletion))
 	case verdict.SafeCutoff.Before(leases.Now.Add(-deletion.Retention)):
 		facts.HeldBy = verdict.HeldBy

@@ -106,7 +106,8 @@ func PruningHealthy(spec *v1alpha1.MessagingInboxSpec, facts PruningFacts) metav
 			facts.LastRun.Job, spec.Pruning.Schedule, spec.Pruning.TimeZone)
 	case facts.HeldBy != "":
 		return Remark(afterRun(spec, *facts.LastRun),
-			"Deletion is on hold until lease "+facts.HeldBy+" of another MessagingInbox advances.")
+			"Deletion is on hold until lease "+facts.HeldBy+" of another MessagingInbox advances or expires. "+
+				"If that resource no longer uses these transports, run inbox release-lease "+facts.HeldBy+".")
 	default:
 		return afterRun(spec, *facts.LastRun)
 	}

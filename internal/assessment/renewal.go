@@ -153,13 +153,18 @@ func RenewalStatus(
 	if state.SafeCutoff.Before(state.LastScan.Add(-spec.Retention.Period.Duration.Duration)) {
 		status.HoldUntil = timeOrNil(state.HoldUntil)
 	}
+	previous = cmp.Or(previous, &v1alpha1.RenewalStatus{})
+	status.LastLateScan = previous.LastLateScan
+	if previous.Deadline.Before(status.LastScan) {
+		status.LastLateScan = status.LastScan
+	}
 	application := spec.Retention.ApplicationPeriod
 	switch {
 	case application == v1alpha1.ApplicationNeverDeletes || policy.Lag == 0 || application.Duration() <= policy.Lag:
 		// There is no garbage collection, or RetentionSafe reports that no scan can be in time.
 	case !state.LastScan.IsZero():
 		status.Deadline = timeOrNil(policy.Deadline(state, application.Duration()))
-	case previous != nil && previous.Deadline != nil:
+	case previous.Deadline != nil:
 		status.Deadline = previous.Deadline
 	default: // The first scan gets as much time as any other.
 		status.Deadline = timeOrNil(policy.Deadline(redelivery.ScanState{LastScan: now}, application.Duration()))
@@ -172,13 +177,27 @@ func ScanResult(report *pruner.ScanReport) *v1alpha1.ScanResult {
 	if report == nil {
 		return nil
 	}
-	result := &v1alpha1.ScanResult{RecordsRenewed: report.RecordsRenewed, Problem: report.Problem}
+	result := &v1alpha1.ScanResult{
+		RecordsRenewed: report.RecordsRenewed, Problem: report.Problem, Unreadable: report.Unreadable,
+	}
 	for _, q := range report.Queues {
 		result.Queues = append(result.Queues, v1alpha1.ScannedQueue{
 			Source: q.Source, Queue: q.Name, Messages: q.Messages, OldestMessage: timeOrNil(q.Oldest),
 		})
 	}
 	return result
+}
+
+// LastScan returns the scan of the last run, which may be nil. A run that ended in an error before
+// it scanned counts as an incomplete scan.
+func LastScan(run *v1alpha1.PruningRun) *v1alpha1.ScanResult {
+	switch {
+	case run == nil || run.DryRun:
+		return nil
+	case run.Scan == nil && (run.Result == v1alpha1.RunFailed || run.Result == v1alpha1.RunRefused):
+		return &v1alpha1.ScanResult{Problem: fmt.Sprintf("Job %s: %s", run.Job, run.Message)}
+	}
+	return run.Scan
 }
 
 func timeOrNil(t time.Time) *metav1.Time {
@@ -204,7 +223,8 @@ func RecordsRenewed(
 	switch {
 	case !Renews(spec):
 		return isUnknown(conditionType, v1alpha1.ReasonNotDeclared, "No failure transport or outbox is scanned.")
-	case status.Deadline != nil && now.After(status.Deadline.Time):
+	// Unreadable messages alone must not block a rollout, because all other records are renewed.
+	case status.Deadline != nil && now.After(status.Deadline.Time) && (scan.Unreadable == 0 || paused):
 		next := cmp.Or(problem, "Check whether a failed message was handled before you retry it.")
 		if paused {
 			next = resume
@@ -229,6 +249,11 @@ func RecordsRenewed(
 	if status.HoldUntil != nil {
 		message += fmt.Sprintf(" Deletion is on hold until %s, in case a message left a queue before it was scanned.",
 			instantText(status.HoldUntil.Time))
+	}
+	failedBefore := func(q v1alpha1.ScannedQueue) bool { return q.OldestMessage.Before(status.LastLateScan) }
+	if slices.ContainsFunc(scan.Queues, failedBefore) {
+		message += fmt.Sprintf(" Renewal was late at %s: check whether an older message was handled before you retry it.",
+			instantText(status.LastLateScan.Time))
 	}
 	return isTrue(conditionType, v1alpha1.ReasonRenewed, "%s", message)
 }

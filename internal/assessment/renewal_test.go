@@ -74,3 +74,22 @@ func TestRenewalStatus_KeepsDeadlineUntilFirstScan(t *testing.T) {
 	spec.Retention.ApplicationPeriod = v1alpha1.ApplicationNeverDeletes
 	must.Equal(t, RenewalStatus(spec, policy, redelivery.ScanState{}, status, weekLater).Deadline, nil)
 }
+
+func TestRecordsRenewed_ReportsLateAndFailedScans(t *testing.T) {
+	spec := declared(t, withFailureQueue("type: doctrine"))
+	policy, start := PlanRenewal(spec, Observations{}).Policy, time.Date(2026, 3, 2, 12, 0, 0, 0, time.UTC)
+	status := RenewalStatus(spec, policy, redelivery.ScanState{LastScan: start}, nil, start)
+	killed := LastScan(&v1alpha1.PruningRun{Result: v1alpha1.RunFailed})
+	must.Equal(t, RecordsRenewed(spec, status, killed, start).Reason, v1alpha1.ReasonRenewalIncomplete)
+
+	late := status.Deadline.Add(time.Hour)
+	must.Equal(t, RecordsRenewed(spec, status, killed, late).Reason, v1alpha1.ReasonRenewalOverdue)
+	unreadable := &v1alpha1.ScanResult{Problem: "row 1", Unreadable: 1}
+	must.Equal(t, RecordsRenewed(spec, status, unreadable, late).Reason, v1alpha1.ReasonRenewalIncomplete)
+
+	for _, at := range []time.Time{late, late.Add(time.Hour)} {
+		status = RenewalStatus(spec, policy, redelivery.ScanState{LastScan: at}, status, at)
+		scan := &v1alpha1.ScanResult{Queues: []v1alpha1.ScannedQueue{{OldestMessage: timeOrNil(start)}}}
+		must.Say(t, RecordsRenewed(spec, status, scan, at).Message, "Renewal was late at "+instantText(late))
+	}
+}

@@ -269,7 +269,7 @@ func (p *redisProbe) explain(err error) error {
 	case strings.Contains(text, "no such key"):
 		return failed(ReasonQueueNotFound,
 			"%s has no stream %s: check observe.stream, or the DSN's path /stream/group; "+
-				"Symfony creates it with the first message", p.target.Broker(), p.stream)
+				"Symfony creates it with the first message, or in messenger:setup-transports", p.target.Broker(), p.stream)
 	case word == "WRONGTYPE":
 		return failed(ReasonQueueNotFound,
 			"%s: the key %s is not a stream: check observe.stream, or the DSN's path /stream/group",

@@ -81,7 +81,7 @@ func (d *deleter) delete(where predicate, rows *int64) statement {
 		"{unknown_lease}", where.bind(d.table.leases.Changed(), d.knownLeases),
 		"{table_unchanged}", where.bind(tableUnchangedSQL, d.table.identity()),
 	).Replace(deleteSQL)
-	return statement{sql: d.table.sql(sql), arguments: where.arguments, deletes: rows}
+	return statement{sql: d.table.sql(sql), arguments: where.arguments, rowsAffected: rows}
 }
 
 // probeTableLocks requests the table-level locks that every batch needs, and changes nothing.

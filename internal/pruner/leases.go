@@ -19,7 +19,8 @@ var errHeld = errors.New("deletion is on hold")
 // safeCutoff is the earliest safe cutoff of all leases.
 type safeCutoff struct {
 	at  time.Time // zero if any record may be needed
-	why string    // empty if no lease has a safe cutoff
+	why string
+	set bool // false if no lease has a safe cutoff
 }
 
 // readLeases evaluates the leases, and lets the DELETE accept exactly these. The error is a *refusal
@@ -49,12 +50,12 @@ func (r *run) readLeases(ctx context.Context) (safe safeCutoff, err error) {
 	r.deleter.knownLeases, r.expiredLeases = set.Versions, verdict.Expired
 
 	if verdict.HeldBy != "" {
-		safe = safeCutoff{verdict.SafeCutoff, "until lease " + verdict.HeldBy + " of another MessagingInbox advances"}
+		safe = safeCutoff{verdict.SafeCutoff, "until lease " + verdict.HeldBy + " of another MessagingInbox advances", true}
 	}
 	// A dry run never advances its own cutoff, so it shows what a run would delete after the hold.
 	if renewal := r.options.Renewal; renewal != nil && !r.options.DryRun {
-		if own := set.ScanState(r.options.Lease, renewal.Scope); safe.why == "" || !own.SafeCutoff.After(safe.at) {
-			safe = safeCutoff{own.SafeCutoff, "until a scan of the queues is complete"}
+		if own := set.ScanState(r.options.Lease, renewal.Scope); !safe.set || !own.SafeCutoff.After(safe.at) {
+			safe = safeCutoff{own.SafeCutoff, "until a scan of the queues is complete", true}
 			if r.report.Scan.Problem == "" && !own.HoldUntil.IsZero() {
 				safe.why = "until the first run after " + own.HoldUntil.Format(time.RFC3339)
 			}
@@ -67,7 +68,7 @@ func (r *run) readLeases(ctx context.Context) (safe safeCutoff, err error) {
 func (r *run) recheckLeases(ctx context.Context) error {
 	safe, err := r.readLeases(ctx)
 	margin, _ := r.options.zoneMargin(r.table)
-	if err == nil && safe.why != "" && safe.at.Before(r.cutoff.instant.Add(margin)) {
+	if err == nil && safe.set && safe.at.Before(r.cutoff.instant.Add(margin)) {
 		return fmt.Errorf("%w %s", errHeld, safe.why)
 	}
 	return err

@@ -211,7 +211,7 @@ func TestDelete_IsBlockedByUnknownLease(t *testing.T) {
 	i.publish(green, 300*time.Hour, "orders")
 	d, deletion := i.deletion()
 	var rows int64
-	deletion.deletes = &rows
+	deletion.rowsAffected = &rows
 	if err := d.session.transaction(context.Background(), deletion); err != nil || rows != 0 {
 		t.Errorf("%d records are deleted: %v", rows, err)
 	}

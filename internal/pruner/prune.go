@@ -102,7 +102,7 @@ func (r *run) prune(ctx context.Context) (err error) {
 	}); err != nil {
 		return err
 	}
-	if err = tracing.Do(ctx, "delete", func(ctx context.Context) error { return r.scan(ctx, s) }); err != nil {
+	if err = tracing.Do(ctx, "delete", func(ctx context.Context) error { return r.deleteExpired(ctx, s) }); err != nil {
 		return err
 	}
 	return tracing.Do(ctx, "conclude", func(ctx context.Context) error { return r.conclude(ctx, s) })
@@ -120,7 +120,7 @@ func (r *run) setCutoff(ctx context.Context) error {
 		return err
 	}
 	age := r.options.Retention
-	if safe.why != "" && now.Sub(safe.at) > age {
+	if safe.set && now.Sub(safe.at) > age {
 		if safe.at.IsZero() {
 			return fmt.Errorf("%w %s", errHeld, safe.why)
 		}

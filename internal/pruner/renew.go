@@ -35,6 +35,8 @@ type ScanReport struct {
 	RecordsRenewed int64 `json:"recordsRenewed"`
 	// Problem says why the scan is incomplete. If empty, the scan is complete.
 	Problem string `json:"problem,omitempty"`
+	// Unreadable is the number of messages with unreadable ids, if they are the only problem.
+	Unreadable int64 `json:"unreadable,omitempty"`
 	// Queues are the scanned queues, oldest message first.
 	Queues []waiting.Queue `json:"queues,omitempty"`
 }
@@ -97,6 +99,9 @@ func (r *run) renew(ctx context.Context) error {
 		n.renewErr = n.flush(ctx) // also after a failed scan
 	}
 	report.Queues, report.Problem = n.queues.Queues(sources), n.problem(err)
+	if err == nil && n.renewErr == nil && n.stale == 0 {
+		report.Unreadable = n.unreadable
+	}
 	if err = errors.Join(n.renewErr, ctx.Err()); err != nil {
 		return err
 	}
@@ -176,9 +181,9 @@ func (n *renewer) flush(ctx context.Context) error {
 		row:       []any{&stale},
 	}
 	update := statement{
-		sql:       t.sql(fmt.Sprintf(renewSQL, t.idType)),
-		arguments: []any{t.covered, n.pending, t.value(n.staleBefore), t.value(n.renewTo)},
-		deletes:   &renewed,
+		sql:          t.sql(fmt.Sprintf(renewSQL, t.idType)),
+		arguments:    []any{t.covered, n.pending, t.value(n.staleBefore), t.value(n.renewTo)},
+		rowsAffected: &renewed,
 	}
 	if n.options.DryRun {
 		err := n.retry(ctx, func() error { return n.session.transaction(ctx, count) })
@@ -210,12 +215,9 @@ func (n *renewer) problem(scanErr error) string {
 		return fmt.Sprintf("%d records of %s are locked, or a trigger discards their UPDATE. "+
 			"Check the table's triggers if this persists", n.stale, n.table.name)
 	case n.unreadable > 0:
-		next := "Set redelivery.maxAge on the failure transport, within what the retention covers"
-		if n.options.Renewal.Policy.Declared > 0 {
-			next = "It is older than maxAge, so check whether it was handled before you retry or remove it"
-		}
-		return fmt.Sprintf("%d messages have no readable id, first row %.40s of queue %.60q in %s. %s",
-			n.unreadable, n.firstUnread.Row, n.firstUnread.Queue, n.firstUnread.Source, next)
+		return fmt.Sprintf("%d messages have no readable id, first row %.40s of queue %.60q in %s. "+
+			"Check whether each was handled, then retry or remove it",
+			n.unreadable, n.firstUnread.Row, n.firstUnread.Queue, n.firstUnread.Source)
 	}
 	return ""
 }

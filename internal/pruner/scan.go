@@ -75,8 +75,8 @@ func (s *spans[T]) remaining() []span[T] { return slices.Concat(s.pending, s.ski
 // scanPasses is the number of passes over the table. Later passes retry only the skipped ranges.
 const scanPasses = 2
 
-// scan deletes batches until no expired record is left or the run must stop, and sets the result.
-func (r *run) scan(ctx context.Context, s scanner) error {
+// deleteExpired deletes batches until no expired record is left or the run must stop, and sets the result.
+func (r *run) deleteExpired(ctx context.Context, s scanner) error {
 	pacing, retries := newPacer(r.options), newRetryState()
 	for range scanPasses {
 		for !s.finished() {

@@ -123,11 +123,11 @@ func (s *session) prepare(ctx context.Context, sql string) (string, error) {
 
 // statement is an SQL statement and the destination of its result: one of deletes, row and each.
 type statement struct {
-	sql       string
-	arguments []any
-	deletes   *int64               // receives the number of deleted records
-	row       []any                // receives the values of the only row
-	each      func(pgx.Rows) error // is called for each row
+	sql          string
+	arguments    []any
+	rowsAffected *int64               // receives the number of deleted or updated rows
+	row          []any                // receives the values of the only row
+	each         func(pgx.Rows) error // is called for each row
 }
 
 func (s statement) receive(results pgx.BatchResults) error {
@@ -148,7 +148,7 @@ func (s statement) receive(results pgx.BatchResults) error {
 		return rows.Err()
 	default:
 		tag, err := results.Exec()
-		*s.deletes = tag.RowsAffected()
+		*s.rowsAffected = tag.RowsAffected()
 		return err
 	}
 }
@@ -175,7 +175,7 @@ func (s *session) transaction(ctx context.Context, statements ...statement) erro
 			return err
 		}
 		batch.Queue(name, statement.arguments...)
-		deletes = deletes || statement.deletes != nil
+		deletes = deletes || statement.rowsAffected != nil
 	}
 
 	started := time.Now()
@@ -205,7 +205,7 @@ func (s *session) transaction(ctx context.Context, statements ...statement) erro
 // wrote reports whether the transaction changed any row, or may have done so before it failed.
 func wrote(statements []statement, err error) bool {
 	return slices.ContainsFunc(statements, func(s statement) bool {
-		return s.deletes != nil && (err != nil || *s.deletes > 0)
+		return s.rowsAffected != nil && (err != nil || *s.rowsAffected > 0)
 	})
 }
 

@@ -156,11 +156,16 @@ func TestScan_ReadsTheStartOfOversizedMessages(t *testing.T) {
 	must.Equal(t, result.Unreadable, 1)
 }
 
-func TestScan_TreatsMissingStreamAsEmpty(t *testing.T) {
-	target, _ := newStream(t)
-	if messages := mustScan(t, target); len(messages.IDs) != 0 || messages.Unreadable != 0 {
-		t.Errorf("messages %+v", messages)
-	}
+func TestScan_ReportsMissingStreamAndContinues(t *testing.T) {
+	outbox, client := newStream(t)
+	failed, _ := newTable(t, [2]string{"[]", symfony.AddSlashes(envelope)})
+	var ids []string
+	_, err := Scan(t.Context(), []probe.Target{outbox, failed}, func(m Message) error { ids = m.IDs; return nil })
+	must.Fail(t, err, "stream")
+	must.EqualList(t, ids, []string{id})
+
+	must.Succeed(t, client.XGroupCreateMkStream(t.Context(), "failed", "symfony", "0").Err())
+	must.EqualList(t, mustScan(t, outbox).IDs, nil)
 }
 
 func TestScan_FailsOnUnreadableQueue(t *testing.T) {

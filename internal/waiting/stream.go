@@ -47,6 +47,10 @@ func scanStream(ctx context.Context, target probe.Target, visit func(Message) er
 	if err == nil {
 		_, err = scanEntries(ctx, client, stream, next, visitEntry)
 	}
+	if err == nil && next == "-" {
+		// A wrong name must not read as an empty stream. This command fails for a missing key.
+		err = client.XInfoGroups(ctx, stream).Err()
+	}
 	return source, err
 }
 

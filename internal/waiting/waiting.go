@@ -3,6 +3,7 @@
 package waiting
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -36,11 +37,13 @@ type Message struct {
 // number of messages. A message can be visited twice.
 //
 // Targets must be in the order in which messages move. A Doctrine table is read whole, whatever
-// the target's queue name. An error from visit ends the scan and is returned unchanged.
+// the target's queue name. An error from visit ends the scan and is returned unchanged. If a
+// target fails, the others are still scanned and the first such error is returned.
 func Scan(ctx context.Context, targets []probe.Target, visit func(Message) error) ([]string, error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	var sources []string
+	var firstErr error
 	for i, target := range targets {
 		if i > 0 && sameTable(targets[i-1], target) {
 			continue
@@ -58,9 +61,10 @@ func Scan(ctx context.Context, targets []probe.Target, visit func(Message) error
 			return sources, visitErr
 		}
 		if err != nil {
-			return sources, fmt.Errorf("scan transport %q: %w", target.Transport, probe.Explain(target, err))
+			firstErr = cmp.Or(firstErr, fmt.Errorf("scan transport %q: %w", target.Transport, probe.Explain(target, err)))
+			continue
 		}
 		sources = append(sources, source)
 	}
-	return sources, nil
+	return sources, firstErr
 }

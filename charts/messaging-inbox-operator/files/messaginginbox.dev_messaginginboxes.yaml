@@ -1735,6 +1735,11 @@ spec:
                               the run renewed, or would renew in a dry run.
                             format: int64
                             type: integer
+                          unreadable:
+                            description: unreadable is the number of messages with
+                              unreadable ids, if they are the only problem.
+                            format: int64
+                            type: integer
                         required:
                         - recordsRenewed
                         type: object
@@ -1891,6 +1896,11 @@ spec:
                               the run renewed, or would renew in a dry run.
                             format: int64
                             type: integer
+                          unreadable:
+                            description: unreadable is the number of messages with
+                              unreadable ids, if they are the only problem.
+                            format: int64
+                            type: integer
                         required:
                         - recordsRenewed
                         type: object
@@ -1986,6 +1996,12 @@ spec:
                     description: |-
                       holdUntil is set while expired records are kept after the first scan or a gap in the scans.
                       The first run after this time deletes them.
+                    format: date-time
+                    type: string
+                  lastLateScan:
+                    description: |-
+                      lastLateScan is the last scan that missed its deadline. Messages that failed before it may
+                      have lost their records.
                     format: date-time
                     type: string
                   lastScan:
