@@ -57,7 +57,7 @@ first-look: PURPOSE = first-look
 demo playground: PURPOSE = demo
 
 .PHONY: demo
-demo: dependencies ## Show the operator at work on a real cluster and database, from nothing.
+demo: dependencies build ## Show the operator at work on a real cluster and database, from nothing.
 	go run ./hack/demo
 
 .PHONY: playground

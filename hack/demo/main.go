@@ -12,7 +12,6 @@ import (
 	"os/exec"
 	"os/signal"
 	"path/filepath"
-	"runtime"
 	"strings"
 	"syscall"
 	"time"
@@ -108,12 +107,13 @@ func (d *demo) wait(ctx context.Context, name, condition string) error {
 	return d.show(ctx, "-n", namespace, "wait", "--for="+condition, "inbox/"+name, "--timeout="+patience.String())
 }
 
-// plugin shows and runs a kubectl plugin command, using the binary that was built for the image.
+// plugin shows and runs a kubectl plugin command, using the binary from "make build".
 func (d *demo) plugin(ctx context.Context, args ...string) error {
 	args = append(args, "-n", namespace)
 	fmt.Println("$ kubectl inbox", quoted(args))
-	binary := filepath.Join(d.env.Root(), "bin", "image", runtime.GOARCH, "inbox")
-	cmd := exec.CommandContext(ctx, binary, append(args, "--kubeconfig", d.env.Kubeconfig)...)
+	binary := filepath.Join(d.env.Root(), "bin", "inbox")
+	cmd := exec.CommandContext(ctx, binary, append([]string{"kubectl"}, args...)...)
+	cmd.Env = append(os.Environ(), "KUBECONFIG="+d.env.Kubeconfig)
 	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
 	if err := cmd.Run(); err != nil {
 		return fmt.Errorf("inbox %s: %w", args[0], err)
