@@ -32,95 +32,68 @@ linters:
   settings:
     depguard:
       # Imports run downwards only: internal/cli, internal/operator, controllers, internal/assessment,
-      # then what decides about PostgreSQL, then internal/database.
+      # then what decides about PostgreSQL, then internal/postgres.
       rules:
         no-kubernetes:
           list-mode: lax
           files:
-            - "**/internal/boundary/**"
-            - "**/internal/database/**"
             - "**/internal/broker/**"
-            - "**/internal/audit/**"
-            - "**/internal/businesskeys/**"
-            - "**/internal/collation/**"
-            - "**/internal/dbschema/**"
-            - "**/internal/metrics/**"
-            - "**/internal/lease/**"
-            - "**/internal/pace/**"
-            - "**/internal/lint/**"
-            - "**/internal/messenger/**"
-            - "**/internal/drill/**"
-            - "**/internal/probe/**"
-            - "**/internal/project/**"
+            - "**/internal/egress/**"
+            - "**/internal/inbox/**"
+            - "**/internal/job/schedule/**"
+            - "**/internal/postgres/**"
             - "**/internal/pruner/**"
             - "**/internal/redelivery/**"
-            - "**/internal/samedatabase/**"
-            - "**/internal/schedule/**"
-            - "**/internal/simulation/**"
-            - "**/internal/symfonyyaml/**"
-            - "**/internal/tablestats/**"
-            - "**/internal/tracing/**"
-            - "**/internal/waiting/**"
-            - "**/internal/writerclock/**"
+            - "**/internal/telemetry/**"
+            - "**/internal/verify/**"
+            - "**/internal/dbschema/*.go"
+            - "**/test/simulation/**"
+            - "**/internal/symfony/**"
+            - "!**/internal/symfony/importer/**"
           deny:
-            - {pkg: k8s.io, desc: this package knows nothing of Kubernetes}
-            - {pkg: sigs.k8s.io, desc: this package knows nothing of Kubernetes}
-            - {pkg: github.com/messaginginbox/operator/api, desc: this package knows nothing of Kubernetes}
-        database:
+            - {pkg: k8s.io, desc: this package must not depend on Kubernetes}
+            - {pkg: sigs.k8s.io, desc: this package must not depend on Kubernetes}
+            - {pkg: github.com/messaginginbox/operator/api, desc: this package must not depend on Kubernetes}
+        postgres:
           list-mode: lax
-          files: ["**/internal/database/**"]
+          files:
+            - "**/internal/postgres/**"
           deny:
-            - {pkg: github.com/messaginginbox/operator, desc: internal/database is above internal/boundary only}
+            - {pkg: github.com/messaginginbox/operator/internal, desc: imports run downwards only}
+            - {pkg: github.com/messaginginbox/operator/controllers, desc: imports run downwards only}
           allow:
-            - github.com/messaginginbox/operator/internal/boundary
-            - github.com/messaginginbox/operator/internal/database
-            - github.com/messaginginbox/operator/test/beside
-            - github.com/messaginginbox/operator/test/certificates
-            - github.com/messaginginbox/operator/test/connect
-            - github.com/messaginginbox/operator/test/hostile
-            - github.com/messaginginbox/operator/test/must
-            - github.com/messaginginbox/operator/test/pgbouncer
-            - github.com/messaginginbox/operator/test/postgres
-            - github.com/messaginginbox/operator/test/wait
-        boundary:
+            - github.com/messaginginbox/operator/internal/egress
+            - github.com/messaginginbox/operator/internal/postgres
+        egress:
           list-mode: lax
-          files: ["**/internal/boundary/**"]
+          files:
+            - "**/internal/egress/**"
           deny:
-            - {pkg: github.com/messaginginbox/operator, desc: internal/boundary is below internal/database}
-          allow:
-            - github.com/messaginginbox/operator/test/must
+            - {pkg: github.com/messaginginbox/operator/internal, desc: imports run downwards only}
+            - {pkg: github.com/messaginginbox/operator/controllers, desc: imports run downwards only}
         below-assessment:
           list-mode: lax
           files:
             - "**/internal/broker/**"
-            - "**/internal/audit/**"
-            - "**/internal/businesskeys/**"
-            - "**/internal/collation/**"
-            - "**/internal/dbschema/**"
-            - "**/internal/importer/**"
-            - "**/internal/lint/**"
-            - "**/internal/drill/**"
-            - "**/internal/manifest/**"
-            - "**/internal/metrics/**"
-            - "**/internal/messenger/**"
-            - "**/internal/lease/**"
-            - "**/internal/pace/**"
+            - "**/internal/egress/**"
+            - "**/internal/inbox/**"
+            - "**/internal/job/schedule/**"
+            - "**/internal/postgres/**"
             - "**/internal/pruner/**"
             - "**/internal/redelivery/**"
-            - "**/internal/samedatabase/**"
-            - "**/internal/schedule/**"
-            - "**/internal/simulation/**"
-            - "**/internal/symfonyyaml/**"
-            - "**/internal/tablestats/**"
-            - "**/internal/tracing/**"
-            - "**/internal/writerclock/**"
+            - "**/internal/telemetry/**"
+            - "**/internal/verify/**"
+            - "**/internal/dbschema/*.go"
+            - "**/test/simulation/**"
+            - "**/internal/symfony/**"
+            - "**/internal/manifest/**"
           deny:
             - {pkg: github.com/messaginginbox/operator/internal/assessment, desc: imports run downwards only}
             - {pkg: github.com/messaginginbox/operator/internal/cli, desc: imports run downwards only}
             - {pkg: github.com/messaginginbox/operator/controllers, desc: imports run downwards only}
         assessment:
           list-mode: lax
-          files: ["**/internal/assessment/**", "**/internal/check/**", "**/internal/jobconfig/**", "**/internal/jobrun/**"]
+          files: ["**/internal/assessment/**", "**/internal/check/**", "**/internal/job/jobconfig/**", "**/internal/job/jobrun/**"]
           deny:
             - {pkg: github.com/messaginginbox/operator/internal/cli, desc: imports run downwards only}
             - {pkg: github.com/messaginginbox/operator/controllers, desc: imports run downwards only}

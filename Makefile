@@ -30,7 +30,7 @@ in_each_module = @set -e; for module in $(MODULES); do (cd $$module && set -x &&
 TAGS    = integration,e2e,bench
 
 # Packages whose tests run with the race detector, as an extended regular expression.
-RACE = /(internal/(database|dbschema|drill|metrics|probe|pruner|tablestats)|controllers|test/prunermodel)(/|$$)
+RACE = /(postgres|dbschema|drill|metrics|probe|pruner|tablestats|controllers|prunermodel)$$
 
 # What the chart takes from config as it is. Copies, since neither a packed chart nor Flux knows links.
 CHART        = charts/messaging-inbox-operator
@@ -90,7 +90,7 @@ coverage: ## Fail unless the tests cover every statement of the redelivery windo
 # A number of inputs and no time: on a busy machine Go's fuzzer can fail at the end of a time.
 .PHONY: fuzz
 fuzz: ## Fuzz what reads the files of others, each parser for FUZZTIME inputs (400000x; make test: 50000x).
-	@for package in ./internal/messenger ./internal/symfonyyaml; do \
+	@for package in ./internal/symfony/messenger ./internal/symfony/symfonyyaml; do \
 		for target in $$(go test -list '^Fuzz' $$package | grep '^Fuzz'); do \
 			(set -x; go test -run '^$$' -fuzz "^$$target\$$" -fuzztime $${FUZZTIME:-400000x} -fuzzminimizetime 100x $$package) || exit; \
 		done; \
@@ -145,7 +145,7 @@ SOAK_EPISODES ?= 1000
 
 .PHONY: soak
 soak: ## Let the random tests search for longer than make test does (SOAK_TOPOLOGIES=1000000 SOAK_EPISODES=5000 for even longer).
-	go test -count=1 -timeout 60m -run 'Window|Renewal' ./internal/simulation -rapid.checks=$(SOAK_TOPOLOGIES)
+	go test -count=1 -timeout 60m -run 'Window|Renewal' ./test/simulation -rapid.checks=$(SOAK_TOPOLOGIES)
 	PRUNER_EPISODES=$(SOAK_EPISODES) go test -count=1 -tags integration -timeout 8h -run Episodes ./test/prunermodel
 
 .PHONY: bench
@@ -153,7 +153,7 @@ bench: ## Measure what docs/benchmarks.md reports (hours), and write its tables 
 	go run ./test/deletion -records 1000000 -write docs/benchmarks.md -picture docs/images/deletion.svg
 	go run ./test/deletion -records 10000000 -write docs/benchmarks.md
 	go test -tags integration -run '^$$' -bench . -benchtime 4x -timeout 60m ./internal/pruner
-	go test -tags integration -run '^$$' -bench Probe -benchtime 3x ./internal/probe
+	go test -tags integration -run '^$$' -bench Probe -benchtime 3x ./internal/broker/probe
 	go test -tags bench -run '^$$' -bench 'ToReady' -benchtime 10x -timeout 30m -v ./test/bench
 	go test -tags bench -run '^$$' -bench 'TenQuietMinutes' -benchtime 1x -timeout 30m -v ./test/bench
 	assets=$$(cd hack/cluster && go run . binaries --envtest | tail -n 1) && KUBEBUILDER_ASSETS="$$assets" \

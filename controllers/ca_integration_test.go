@@ -11,11 +11,11 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/jobconfig"
-	"github.com/messaginginbox/operator/test/brokers"
-	"github.com/messaginginbox/operator/test/certificates"
-	"github.com/messaginginbox/operator/test/must"
-	"github.com/messaginginbox/operator/test/postgres"
+	"github.com/messaginginbox/operator/internal/job/jobconfig"
+	"github.com/messaginginbox/operator/test/support/brokers"
+	"github.com/messaginginbox/operator/test/support/certificates"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
 	"github.com/messaginginbox/operator/test/symfony"
 )
 
@@ -37,7 +37,7 @@ func TestObserve_RedisWithPrivateCA(t *testing.T) {
 	t.Cleanup(func() { _ = messages.Close() })
 	seedRedis(t, messages, 60)
 	namespace := managed(t)
-	putSecretValues(t, namespace, "database", map[string]string{"url": postgres.Shared(t).NewDatabase(t)})
+	putSecretValues(t, namespace, "database", map[string]string{"url": pgtest.Shared(t).NewDatabase(t)})
 	putSecretValues(t, namespace, "redis", map[string]string{"url": broker.URL() + "/orders/workers"})
 	inbox := orders(t, namespace, `transports: [{name: orders, type: redis, observe: {urlSecretRef: {name: redis}}}]`)
 	apply(t, inbox)
@@ -67,7 +67,7 @@ func TestObserve_SentinelPasswordFromSecret(t *testing.T) {
 	t.Cleanup(func() { _ = messages.Close() })
 	seedRedis(t, messages, 60)
 	namespace := managed(t)
-	putSecretValues(t, namespace, "database", map[string]string{"url": postgres.Shared(t).NewDatabase(t)})
+	putSecretValues(t, namespace, "database", map[string]string{"url": pgtest.Shared(t).NewDatabase(t)})
 	putSecretValues(t, namespace, "redis", map[string]string{"url": "redis://" + sentinel.Address() + "/orders/workers?sentinel=" + brokers.RedisMasterName})
 	inbox := orders(t, namespace, `transports: [{name: orders, type: redis, observe: {urlSecretRef: {name: redis}}}]`)
 	apply(t, inbox)
@@ -105,16 +105,16 @@ func withoutOptions(rawURL string) string {
 
 func TestObserve_FailureTransportWithPrivateCA(t *testing.T) {
 	t.Parallel()
-	server := postgres.Run(t, postgres.Options{TLS: true, HBA: []string{"hostnossl all all all reject"}})
+	server := pgtest.Run(t, pgtest.Options{TLS: true, HBA: []string{"hostnossl all all all reject"}})
 	failed := server.NewDatabase(t)
-	postgres.ExecuteAt(t, failed, symfony.MessagesTable,
+	pgtest.ExecuteAt(t, failed, symfony.MessagesTable,
 		`INSERT INTO messenger_messages (body, headers, queue_name, created_at, available_at)
 		SELECT '', '[]', 'default', u, u FROM (SELECT now() AT TIME ZONE 'utc' AS u) now`)
 	for name, tested := range map[string]struct {
 		inbox, authority string // of spec.database
 		ofTheJob         string
 	}{
-		"of its own":               {postgres.Shared(t).NewDatabase(t), "", "INBOX_QUEUE_FAILED_CA failed"},
+		"of its own":               {pgtest.Shared(t).NewDatabase(t), "", "INBOX_QUEUE_FAILED_CA failed"},
 		"that is also the inbox's": {withoutOptions(server.NewDatabase(t)), ", caSecretRef: {name: authority, key: inbox}", "INBOX_DATABASE_CA inbox"},
 	} {
 		t.Run(name, func(t *testing.T) {

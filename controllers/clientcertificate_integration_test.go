@@ -11,11 +11,11 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/jobconfig"
-	"github.com/messaginginbox/operator/test/brokers"
-	"github.com/messaginginbox/operator/test/certificates"
-	"github.com/messaginginbox/operator/test/must"
-	"github.com/messaginginbox/operator/test/postgres"
+	"github.com/messaginginbox/operator/internal/job/jobconfig"
+	"github.com/messaginginbox/operator/test/support/brokers"
+	"github.com/messaginginbox/operator/test/support/certificates"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
 )
 
 // Both the database and the broker know their clients by certificates only. Each change of
@@ -23,9 +23,9 @@ import (
 func TestClientCertificate_LoadsFromSecret(t *testing.T) {
 	t.Parallel()
 	clients := certificates.New(t)
-	server := postgres.Run(t, postgres.Options{TLS: true, ClientAuthority: clients.PEM, HBA: []string{"hostssl all app all cert"}})
+	server := pgtest.Run(t, pgtest.Options{TLS: true, ClientAuthority: clients.PEM, HBA: []string{"hostssl all app all cert"}})
 	url := server.NewDatabase(t)
-	postgres.ExecuteAt(t, url, "CREATE ROLE app LOGIN SUPERUSER")
+	pgtest.ExecuteAt(t, url, "CREATE ROLE app LOGIN SUPERUSER")
 	_, address, _ := strings.Cut(withoutOptions(url), "@")
 	broker := brokers.RunRedisTLS(t, must.Get(clients.Issue("127.0.0.1")).Or(t), "--tls-auth-clients", "yes")
 	messages := broker.Client()

@@ -10,9 +10,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/inbox/tablestats"
 	"github.com/messaginginbox/operator/internal/redelivery"
-	"github.com/messaginginbox/operator/internal/tablestats"
-	"github.com/messaginginbox/operator/test/postgres"
+	"github.com/messaginginbox/operator/test/support/pgtest"
 )
 
 // getAhead puts the manager's clock on, and not that of the database. The test's own process has the clock of the manager, so the
@@ -20,7 +20,7 @@ import (
 func (s *stepped) getAhead(t *testing.T, by time.Duration) {
 	t.Helper()
 	s.now = s.now.Add(by)
-	postgres.ExecuteAt(t, s.target(t), "SET allow_system_table_mods = on", fmt.Sprintf(
+	pgtest.ExecuteAt(t, s.target(t), "SET allow_system_table_mods = on", fmt.Sprintf(
 		"CREATE OR REPLACE FUNCTION pg_catalog.clock_timestamp() RETURNS timestamptz LANGUAGE sql VOLATILE AS $$ SELECT statement_timestamp() - interval '%d seconds' $$", int(by.Seconds())))
 }
 
@@ -50,7 +50,7 @@ func TestClockAhead_DoesNotRecreateTable(t *testing.T) {
 	t.Parallel()
 	s := steady(t, steadySpec)
 	s.getAhead(t, longAhead)
-	postgres.ExecuteAt(t, s.target(t), "DROP TABLE messenger_inbox")
+	pgtest.ExecuteAt(t, s.target(t), "DROP TABLE messenger_inbox")
 	s.step(t)
 	s.mustHaveLost(t, tablestats.CauseDropped)
 	s.mustBe(t, v1alpha1.ConditionSchemaReady, metav1.ConditionFalse, v1alpha1.ReasonTableVanished)

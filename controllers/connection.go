@@ -8,8 +8,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/database"
-	"github.com/messaginginbox/operator/internal/jobconfig"
+	"github.com/messaginginbox/operator/internal/job/jobconfig"
+	"github.com/messaginginbox/operator/internal/postgres"
 )
 
 // connection has the URL of one role, and the certificates for it.
@@ -44,7 +44,7 @@ func handlerConnection(spec *v1alpha1.MessagingInboxSpec, url v1alpha1.SecretKey
 }
 
 // clientCertificate reads a Secret of the type kubernetes.io/tls.
-func (r *Reconciler) clientCertificate(ctx context.Context, namespace string, reference v1alpha1.ClientCertificateReference) (*database.ClientCertificate, *database.Failure) {
+func (r *Reconciler) clientCertificate(ctx context.Context, namespace string, reference v1alpha1.ClientCertificateReference) (*postgres.ClientCertificate, *postgres.Failure) {
 	ofCertificate, ofKey := keysOf(reference)
 	certificate, failure := r.secretValue(ctx, namespace, ofCertificate, maxSecret)
 	if failure != nil {
@@ -54,8 +54,8 @@ func (r *Reconciler) clientCertificate(ctx context.Context, namespace string, re
 	if failure != nil {
 		return nil, failure
 	}
-	parsed, err := database.ParseClientCertificate(certificate, key, r.Clock())
-	var wrong *database.ClientCertificateError
+	parsed, err := postgres.ParseClientCertificate(certificate, key, r.Clock())
+	var wrong *postgres.ClientCertificateError
 	switch {
 	case errors.As(err, &wrong) && wrong.InKey:
 		return nil, inSecret(ofKey, err)

@@ -11,12 +11,12 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/test/beside"
-	"github.com/messaginginbox/operator/test/connect"
-	"github.com/messaginginbox/operator/test/must"
-	"github.com/messaginginbox/operator/test/pgbouncer"
-	"github.com/messaginginbox/operator/test/postgres"
-	"github.com/messaginginbox/operator/test/wait"
+	"github.com/messaginginbox/operator/test/support/beside"
+	"github.com/messaginginbox/operator/test/support/connect"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgbouncer"
+	"github.com/messaginginbox/operator/test/support/pgtest"
+	"github.com/messaginginbox/operator/test/support/wait"
 )
 
 // Each resource has its own URL, and so its own pool, as with one role per team. Each also has a
@@ -26,7 +26,7 @@ func TestConnections_AreBoundedPerDatabase(t *testing.T) {
 	const resources, limit = 30, 8 // see docs/scaling.md
 	for _, name := range []string{"direct", "through PgBouncer"} {
 		t.Run(name, func(t *testing.T) {
-			server := postgres.Run(t, postgres.Options{}) // not shared: all its clients are counted
+			server := pgtest.Run(t, pgtest.Options{}) // not shared: all its clients are counted
 			url := server.URL("postgres")
 			if name != "direct" {
 				url = pgbouncer.Run(t, server, pgbouncer.Options{Mode: pgbouncer.Transaction}).URL("postgres")
@@ -59,7 +59,7 @@ func TestConnections_AreBoundedPerDatabase(t *testing.T) {
 func TestConnections_ServeMoreDatabasesThanMaxConnections(t *testing.T) {
 	t.Parallel()
 	const connections, databases = 24, 30
-	server := must.Get(postgres.Start(t.Context(), postgres.Options{Settings: map[string]string{"max_connections": fmt.Sprint(connections)}})).Or(t)
+	server := must.Get(pgtest.Start(t.Context(), pgtest.Options{Settings: map[string]string{"max_connections": fmt.Sprint(connections)}})).Or(t)
 	must.End(t, server.Stop)
 	namespace := newNamespace(t)
 	var inboxes []*v1alpha1.MessagingInbox
@@ -77,7 +77,7 @@ func TestConnections_ServeMoreDatabasesThanMaxConnections(t *testing.T) {
 	}
 	observer := connect.Open(t, server.URL("postgres"))
 	wait.Until(t, "most connections are free", func() bool {
-		return postgres.Value[int](t, observer, `SELECT count(*) FROM pg_stat_activity WHERE backend_type = 'client backend'`) <= connections/4
+		return pgtest.Value[int](t, observer, `SELECT count(*) FROM pg_stat_activity WHERE backend_type = 'client backend'`) <= connections/4
 	})
 }
 

@@ -18,16 +18,16 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/assessment"
-	"github.com/messaginginbox/operator/internal/database"
 	"github.com/messaginginbox/operator/internal/dbschema"
 	"github.com/messaginginbox/operator/internal/inspection"
+	"github.com/messaginginbox/operator/internal/postgres"
 )
 
 // errNoSlot means that other resources hold the database's reconcile slots.
 var errNoSlot = errors.New("other resources use the database")
 
 // connect stores a verified pool or a connection failure in the scope. While the outcome is
-// pending, it returns database.ErrConnecting or errNoSlot, and the resource is enqueued later.
+// pending, it returns postgres.ErrConnecting or errNoSlot, and the resource is enqueued later.
 func (r *Reconciler) connect(ctx context.Context, s *scope) error {
 	heard := r.Pools.LastAnswer(owner(client.ObjectKeyFromObject(s.inbox)))
 	s.database.Inspected, s.database.Watched = true, true
@@ -70,7 +70,7 @@ func (s *scope) answered(at time.Time) {
 	s.status().Database = &v1alpha1.DatabaseStatus{LastAnswer: timestamp(&at)}
 }
 
-func (r *Reconciler) openPool(ctx context.Context, s *scope) (*database.Failure, error) {
+func (r *Reconciler) openPool(ctx context.Context, s *scope) (*postgres.Failure, error) {
 	config, failure := r.databaseConfig(ctx, s.inbox, inboxConnection(&s.inbox.Spec))
 	if failure != nil {
 		return failure, nil
@@ -82,7 +82,7 @@ func (r *Reconciler) openPool(ctx context.Context, s *scope) (*database.Failure,
 	}
 	pool, err := r.Pools.Get(ctx, owner(client.ObjectKeyFromObject(s.inbox)), config)
 	switch {
-	case errors.Is(err, database.ErrConnecting):
+	case errors.Is(err, postgres.ErrConnecting):
 		return nil, err
 	case err != nil:
 		return classified(err), nil
@@ -96,12 +96,12 @@ func (r *Reconciler) openPool(ctx context.Context, s *scope) (*database.Failure,
 }
 
 // databaseConfig reads a connection URL and its certificates from their Secrets.
-func (r *Reconciler) databaseConfig(ctx context.Context, inbox *v1alpha1.MessagingInbox, declared connection) (*database.Config, *database.Failure) {
+func (r *Reconciler) databaseConfig(ctx context.Context, inbox *v1alpha1.MessagingInbox, declared connection) (*postgres.Config, *postgres.Failure) {
 	url, failure := r.secretValue(ctx, inbox.Namespace, declared.url, maxURL)
 	if failure != nil {
 		return nil, failure
 	}
-	config, err := database.Parse(string(url))
+	config, err := postgres.Parse(string(url))
 	if err != nil {
 		return nil, inSecret(declared.url, err)
 	}
@@ -128,7 +128,7 @@ func (r *Reconciler) databaseConfig(ctx context.Context, inbox *v1alpha1.Messagi
 }
 
 // inSecret says which Secret holds the value that is wrong.
-func inSecret(reference v1alpha1.SecretKeyReference, err error) *database.Failure {
+func inSecret(reference v1alpha1.SecretKeyReference, err error) *postgres.Failure {
 	failure := classified(err)
 	failure.Message = fmt.Sprintf("Secret %s, key %s: %s", reference.Name, reference.Key, failure.Message)
 	return failure
@@ -145,28 +145,28 @@ const (
 // maxKeysNamed is how many keys of a Secret a message has: a Secret can have thousands.
 const maxKeysNamed = 10
 
-func (r *Reconciler) secretValue(ctx context.Context, namespace string, reference v1alpha1.SecretKeyReference, limit int) ([]byte, *database.Failure) {
+func (r *Reconciler) secretValue(ctx context.Context, namespace string, reference v1alpha1.SecretKeyReference, limit int) ([]byte, *postgres.Failure) {
 	secret := &corev1.Secret{}
 	err := r.Live.Get(ctx, client.ObjectKey{Namespace: namespace, Name: reference.Name}, secret)
 	switch {
 	case apierrors.IsNotFound(err):
-		return nil, &database.Failure{Class: database.WaitingOnUser, Reason: v1alpha1.ReasonSecretNotFound,
+		return nil, &postgres.Failure{Class: postgres.WaitingOnUser, Reason: v1alpha1.ReasonSecretNotFound,
 			Message: fmt.Sprintf("Secret %s does not exist in namespace %s. Create it; the operator notices it %s.", reference.Name, namespace, r.secretRecheckHint())}
 	case apierrors.IsForbidden(err):
-		return nil, &database.Failure{Class: database.WaitingOnUser, Reason: v1alpha1.ReasonSecretForbidden,
+		return nil, &postgres.Failure{Class: postgres.WaitingOnUser, Reason: v1alpha1.ReasonSecretForbidden,
 			Message: fmt.Sprintf("The manager may not read Secret %s. Whoever administers namespace %s allows it with: %s", reference.Name, namespace, allowSecrets(namespace, err))}
 	case err != nil:
-		return nil, &database.Failure{Class: database.Transient, Reason: v1alpha1.ReasonUnexpectedError,
+		return nil, &postgres.Failure{Class: postgres.Transient, Reason: v1alpha1.ReasonUnexpectedError,
 			Message: fmt.Sprintf("Secret %s could not be read: %v", reference.Name, err)}
 	}
 	value, found := secret.Data[reference.Key]
 	switch {
 	case !found || len(value) == 0:
 		keys := slices.Sorted(maps.Keys(secret.Data))
-		return nil, &database.Failure{Class: database.WaitingOnUser, Reason: v1alpha1.ReasonSecretKeyMissing,
+		return nil, &postgres.Failure{Class: postgres.WaitingOnUser, Reason: v1alpha1.ReasonSecretKeyMissing,
 			Message: fmt.Sprintf("Secret %s has no value under the key %q; its keys are %q.", reference.Name, reference.Key, keys[:min(len(keys), maxKeysNamed)])}
 	case len(value) > limit:
-		return nil, &database.Failure{Class: database.WaitingOnUser, Reason: v1alpha1.ReasonSecretValueTooLarge,
+		return nil, &postgres.Failure{Class: postgres.WaitingOnUser, Reason: v1alpha1.ReasonSecretValueTooLarge,
 			Message: fmt.Sprintf("Secret %s has %d KiB under the key %q, and the operator reads at most %d KiB there. Name a key with nothing but the URL, the password or the certificates that are meant.",
 				reference.Name, (len(value)+1023)>>10, reference.Key, limit>>10)}
 	}
@@ -195,7 +195,7 @@ func allowSecrets(namespace string, refusal error) string {
 	return fmt.Sprintf("kubectl -n %s create rolebinding messaging-inbox-secret-reader --clusterrole=messaging-inbox-secret-reader --serviceaccount=%s", namespace, account)
 }
 
-func classified(err error) *database.Failure {
+func classified(err error) *postgres.Failure {
 	failure := dbschema.Classify(err)
 	return &failure
 }

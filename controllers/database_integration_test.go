@@ -16,19 +16,19 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/lease"
-	"github.com/messaginginbox/operator/test/must"
-	"github.com/messaginginbox/operator/test/postgres"
+	"github.com/messaginginbox/operator/internal/inbox/lease"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
 	"github.com/messaginginbox/operator/test/symfony"
 )
 
 func TestDatabase_CreatesTableAndBecomesReady(t *testing.T) {
 	t.Parallel()
-	target := postgres.Shared(t).NewDatabase(t)
+	target := pgtest.Shared(t).NewDatabase(t)
 	inbox := declare(t, target, "")
 
 	ready := awaitReadyParity(t, inbox)
-	if count := postgres.ValueAt[int64](t, target, "SELECT count(*) FROM public.messenger_inbox WHERE consumer <> '"+lease.TransportName+"'"); count != 0 {
+	if count := pgtest.ValueAt[int64](t, target, "SELECT count(*) FROM public.messenger_inbox WHERE consumer <> '"+lease.TransportName+"'"); count != 0 {
 		t.Errorf("the new table has %d rows", count)
 	}
 	for conditionType, status := range map[string]metav1.ConditionStatus{
@@ -59,7 +59,7 @@ func TestDatabase_CreatesTableAndBecomesReady(t *testing.T) {
 // says what is wrong, and is ready by itself afterwards.
 func TestDatabase_RecoversFromOutage(t *testing.T) {
 	t.Parallel()
-	server := postgres.Shared(t)
+	server := pgtest.Shared(t)
 	for name, fault := range map[string]struct {
 		broken  func(good string) string
 		key     string
@@ -109,8 +109,8 @@ func TestDatabase_RecoversFromOutage(t *testing.T) {
 
 func TestDatabase_RejectsReplica(t *testing.T) {
 	t.Parallel()
-	server := postgres.Shared(t)
-	replica := server.RunReplica(t, postgres.Options{})
+	server := pgtest.Shared(t)
+	replica := server.RunReplica(t, pgtest.Options{})
 	inbox := declare(t, replica.URL("postgres"), "")
 
 	awaitParity(t, inbox, v1alpha1.ConditionDatabaseReachable, metav1.ConditionFalse, v1alpha1.ReasonReadOnly, "replica")
@@ -120,37 +120,37 @@ func TestDatabase_RejectsReplica(t *testing.T) {
 
 func TestDatabase_RecoversAfterGrant(t *testing.T) {
 	t.Parallel()
-	server := postgres.Shared(t)
+	server := pgtest.Shared(t)
 	good := server.NewDatabase(t)
-	limited := postgres.NewRole(t, good)
+	limited := pgtest.NewRole(t, good)
 	inbox := declare(t, limited.URL, "")
 
 	await(t, inbox, v1alpha1.ConditionSchemaReady, metav1.ConditionFalse, v1alpha1.ReasonPermissionDenied, "CREATE", limited.Name, "public")
-	postgres.ExecuteAt(t, good, limited.In("GRANT CREATE ON SCHEMA public TO {role}"))
+	pgtest.ExecuteAt(t, good, limited.In("GRANT CREATE ON SCHEMA public TO {role}"))
 	awaitReadyParity(t, inbox)
 }
 
 func TestDatabase_ReportsMissingDeletePrivilege(t *testing.T) {
 	t.Parallel()
-	server := postgres.Shared(t)
+	server := pgtest.Shared(t)
 	good := server.NewDatabase(t)
-	postgres.ExecuteAt(t, good, doctrineTable)
-	reader := postgres.NewRole(t, good, "GRANT SELECT ON messenger_inbox TO {role}")
+	pgtest.ExecuteAt(t, good, doctrineTable)
+	reader := pgtest.NewRole(t, good, "GRANT SELECT ON messenger_inbox TO {role}")
 	inbox := declare(t, reader.URL, "")
 
 	awaitParity(t, inbox, v1alpha1.ConditionSchemaReady, metav1.ConditionFalse, v1alpha1.ReasonPermissionDenied, "DELETE", "public.messenger_inbox", reader.In(`GRANT DELETE ON "public"."messenger_inbox" TO "{role}"`))
-	postgres.ExecuteAt(t, good, reader.In("GRANT DELETE ON messenger_inbox TO {role}"))
+	pgtest.ExecuteAt(t, good, reader.In("GRANT DELETE ON messenger_inbox TO {role}"))
 	awaitReadyParity(t, inbox)
 }
 
 func TestDatabase_RecoversAfterDrop(t *testing.T) {
 	t.Parallel()
-	server := postgres.Shared(t)
+	server := pgtest.Shared(t)
 	target := server.NewDatabase(t)
 	inbox := declare(t, target, "")
 	awaitReady(t, inbox)
 
-	name := postgres.DatabaseOf(t, target)
+	name := pgtest.DatabaseOf(t, target)
 	must.Succeed(t, server.DropDatabase(t.Context(), name))
 	// The recheck is five minutes away: the connection that closed tells.
 	awaitParity(t, inbox, v1alpha1.ConditionDatabaseReachable, metav1.ConditionFalse, v1alpha1.ReasonDatabaseNotFound)
@@ -161,7 +161,7 @@ func TestDatabase_RecoversAfterDrop(t *testing.T) {
 // Nobody edits the resource, and the recheck is five minutes away.
 func TestDatabase_DetectsUnresponsiveServer(t *testing.T) {
 	t.Parallel()
-	server := postgres.Run(t, postgres.Options{})
+	server := pgtest.Run(t, pgtest.Options{})
 	inbox := declare(t, server.NewDatabase(t), "")
 	awaitReady(t, inbox)
 	must.Succeed(t, server.Pause())
@@ -172,14 +172,14 @@ func TestDatabase_DetectsUnresponsiveServer(t *testing.T) {
 
 func TestDatabase_UsesRotatedSecret(t *testing.T) {
 	t.Parallel()
-	server := postgres.Shared(t)
+	server := pgtest.Shared(t)
 	target := server.NewDatabase(t)
-	rotating := postgres.NewRole(t, target, "GRANT CREATE ON SCHEMA public TO {role}")
-	as := func(password string) string { return postgres.As(t, target, rotating.Name, password) }
+	rotating := pgtest.NewRole(t, target, "GRANT CREATE ON SCHEMA public TO {role}")
+	as := func(password string) string { return pgtest.As(t, target, rotating.Name, password) }
 	inbox := declare(t, rotating.URL, "")
 	awaitReady(t, inbox)
 
-	postgres.ExecuteAt(t, target, rotating.In("ALTER ROLE {role} PASSWORD 'second'"))
+	pgtest.ExecuteAt(t, target, rotating.In("ALTER ROLE {role} PASSWORD 'second'"))
 	putSecret(t, inbox.Namespace, "url", as("wrong"))
 	awaitParity(t, inbox, v1alpha1.ConditionDatabaseReachable, metav1.ConditionFalse, v1alpha1.ReasonAuthenticationFailed)
 	putSecret(t, inbox.Namespace, "url", as("second"))
@@ -188,9 +188,9 @@ func TestDatabase_UsesRotatedSecret(t *testing.T) {
 
 func TestDatabase_ReportsLockTimeout(t *testing.T) {
 	t.Parallel()
-	target := postgres.Shared(t).NewDatabase(t)
+	target := pgtest.Shared(t).NewDatabase(t)
 	// Without a unique key the operator wants to build one, for which it needs a lock.
-	postgres.ExecuteAt(t, target, "CREATE TABLE messenger_inbox (consumer varchar(190) NOT NULL, message_id varchar(190) NOT NULL, handled_at timestamp(0) NOT NULL)")
+	pgtest.ExecuteAt(t, target, "CREATE TABLE messenger_inbox (consumer varchar(190) NOT NULL, message_id varchar(190) NOT NULL, handled_at timestamp(0) NOT NULL)")
 	release := holdLock(t, target, "messenger_inbox")
 	inbox := declare(t, target, "")
 
@@ -221,7 +221,7 @@ func edited(raw string, change func(*url.URL)) string {
 // holdLock locks the table as an ALTER TABLE would, until release is called.
 func holdLock(t *testing.T, target, table string) (release func()) {
 	t.Helper()
-	connection := postgres.Connect(t, target)
+	connection := pgtest.Connect(t, target)
 	transaction := must.Get(connection.Begin(t.Context())).Or(t)
 	must.Get(transaction.Exec(t.Context(), "LOCK TABLE "+pgx.Identifier{table}.Sanitize()+" IN ACCESS EXCLUSIVE MODE")).Or(t)
 	return func() { _ = transaction.Rollback(context.Background()) }

@@ -17,9 +17,9 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/assessment"
-	"github.com/messaginginbox/operator/internal/drill"
-	"github.com/messaginginbox/operator/internal/jobconfig"
-	"github.com/messaginginbox/operator/internal/schedule"
+	"github.com/messaginginbox/operator/internal/job/jobconfig"
+	"github.com/messaginginbox/operator/internal/job/schedule"
+	"github.com/messaginginbox/operator/internal/verify/drill"
 )
 
 const (

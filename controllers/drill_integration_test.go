@@ -13,11 +13,11 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/assessment"
-	"github.com/messaginginbox/operator/internal/database"
-	"github.com/messaginginbox/operator/internal/drill"
-	"github.com/messaginginbox/operator/test/apiserver"
-	"github.com/messaginginbox/operator/test/must"
-	"github.com/messaginginbox/operator/test/postgres"
+	"github.com/messaginginbox/operator/internal/postgres"
+	"github.com/messaginginbox/operator/internal/verify/drill"
+	"github.com/messaginginbox/operator/test/support/apiserver"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
 )
 
 func (s *stepped) drills(t *testing.T) []batchv1.Job {
@@ -38,8 +38,8 @@ func (s *stepped) target(t *testing.T) string {
 // runDrill does what the Job's pod would: it drills the real table, and ends the Job.
 func (s *stepped) runDrill(t *testing.T, job *batchv1.Job) drill.Report {
 	t.Helper()
-	config := must.Get(database.Parse(s.target(t))).Or(t)
-	report := drill.Run(t.Context(), drill.Options{Contract: assessment.Contract(&s.inbox.Spec), Inbox: config, Handlers: []*database.Config{config}})
+	config := must.Get(postgres.Parse(s.target(t))).Or(t)
+	report := drill.Run(t.Context(), drill.Options{Contract: assessment.Contract(&s.inbox.Spec), Inbox: config, Handlers: []*postgres.Config{config}})
 	encoded := must.Get(report.JSON()).Or(t)
 	exitCode := map[string]int32{drill.ResultProven: 0, drill.ResultBroken: 4, drill.ResultNotTried: 3}[report.Result]
 	apiserver.EndJob(t, kube, job, exitCode, string(encoded))
@@ -97,7 +97,7 @@ func TestDrill_RunsInitiallyOnTicksAndOnTableChanges(t *testing.T) {
 	// The tick. Its Job ends on a trigger that came meanwhile, which is itself a change.
 	s.later(t, 24*time.Hour)
 	job = s.theOneDrill(t)
-	postgres.ExecuteAt(t, s.target(t), `CREATE FUNCTION swallow() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END'`,
+	pgtest.ExecuteAt(t, s.target(t), `CREATE FUNCTION swallow() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END'`,
 		`CREATE TRIGGER swallow BEFORE INSERT ON messenger_inbox FOR EACH ROW EXECUTE FUNCTION swallow()`)
 	s.runDrill(t, job)
 	s.step(t)
@@ -109,7 +109,7 @@ func TestDrill_RunsInitiallyOnTicksAndOnTableChanges(t *testing.T) {
 	s.step(t)
 
 	// Mended, the table is the first one again, and is drilled anew.
-	postgres.ExecuteAt(t, s.target(t), `DROP TRIGGER swallow ON messenger_inbox`)
+	pgtest.ExecuteAt(t, s.target(t), `DROP TRIGGER swallow ON messenger_inbox`)
 	s.step(t)
 	s.proven(t, metav1.ConditionFalse, v1alpha1.ReasonContractBroken)
 	s.runDrill(t, s.theOneDrill(t))

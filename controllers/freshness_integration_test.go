@@ -15,10 +15,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/database"
-	"github.com/messaginginbox/operator/internal/metrics"
-	"github.com/messaginginbox/operator/test/must"
-	"github.com/messaginginbox/operator/test/postgres"
+	"github.com/messaginginbox/operator/internal/postgres"
+	"github.com/messaginginbox/operator/internal/telemetry/metrics"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
 )
 
 // lookAgain reconciles, whatever comes of it, and reports whether the resource was written.
@@ -68,7 +68,7 @@ func (s *stepped) setPoolsByTheClock(t *testing.T) {
 		nanoseconds.Store(clock().UnixNano())
 		return clock()
 	}
-	s.Pools = database.NewPools(database.PoolOptions{Clock: func() time.Time { return time.Unix(0, nanoseconds.Load()) }})
+	s.Pools = postgres.NewPools(postgres.PoolOptions{Clock: func() time.Time { return time.Unix(0, nanoseconds.Load()) }})
 	t.Cleanup(s.Pools.Close)
 }
 
@@ -79,7 +79,7 @@ func TestFreshness_ReportsLastResponse(t *testing.T) {
 	s := newStepped(t, "pruning: {suspend: true}")
 	s.setPoolsByTheClock(t)
 	s.Metrics = &metrics.Collector{}
-	server, target := postgres.Shared(t), s.target(t)
+	server, target := pgtest.Shared(t), s.target(t)
 	name := strings.TrimPrefix(edit(target).Path, "/")
 	for s.lookAgain(t) { // until the status is at rest
 		s.now = s.now.Add(time.Second)
@@ -123,7 +123,7 @@ func TestFreshness_ReportsLastResponse(t *testing.T) {
 	}
 
 	s.Pools.Close() // as by a manager that begins anew: it knows from the status alone
-	s.Pools = database.NewPools(database.PoolOptions{})
+	s.Pools = postgres.NewPools(postgres.PoolOptions{})
 	t.Cleanup(s.Pools.Close)
 	if s.lookAgain(t) {
 		t.Errorf("a new manager forgot when the database answered:\n%s", describe(s.inbox))

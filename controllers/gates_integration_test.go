@@ -13,11 +13,11 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/database"
-	"github.com/messaginginbox/operator/internal/jobconfig"
+	"github.com/messaginginbox/operator/internal/job/jobconfig"
+	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/pruner"
-	"github.com/messaginginbox/operator/test/must"
-	"github.com/messaginginbox/operator/test/postgres"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
 )
 
 // mustBe wants a condition with the status and the reason, whose message says all of the parts.
@@ -96,8 +96,8 @@ func TestPruning_LimitedToCoveredTransports(t *testing.T) {
 
 func TestRoles_MustReachInboxDatabase(t *testing.T) {
 	t.Parallel()
-	elsewhere := postgres.Shared(t).NewDatabase(t)
-	postgres.ExecuteAt(t, elsewhere, doctrineTable)
+	elsewhere := pgtest.Shared(t).NewDatabase(t)
+	pgtest.ExecuteAt(t, elsewhere, doctrineTable)
 	for name, test := range map[string]struct{ database, conditionType, reason string }{
 		"the pruning role":   {"{urlSecretRef: {name: database}, pruningURLSecretRef: {name: database, key: other}}", v1alpha1.ConditionPruningHealthy, v1alpha1.ReasonPruningElsewhere},
 		"the migration role": {"{urlSecretRef: {name: database}, migrationURLSecretRef: {name: database, key: other}}", v1alpha1.ConditionSchemaReady, v1alpha1.ReasonMigratesElsewhere},
@@ -129,8 +129,8 @@ func TestRoles_ReportsMissingPrivilegesBeforeJob(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newStepped(t, "database: {urlSecretRef: {name: database}, pruningURLSecretRef: {name: database, key: other}}\n  pruning: {schedule: '* * * * *'}")
-			postgres.ExecuteAt(t, s.target(t), doctrineTable)
-			role := postgres.NewRole(t, s.target(t), test.statements)
+			pgtest.ExecuteAt(t, s.target(t), doctrineTable)
+			role := pgtest.NewRole(t, s.target(t), test.statements)
 			secretWithOther(t, s.inbox.Namespace, role.URL)
 
 			s.step(t)
@@ -142,7 +142,7 @@ func TestRoles_ReportsMissingPrivilegesBeforeJob(t *testing.T) {
 			_, err := PruneNow(t.Context(), kube, s.inbox, s.Image, false)
 			refused(t, err, role.In(test.says[0]))
 
-			postgres.ExecuteAt(t, s.target(t), role.In(test.mend))
+			pgtest.ExecuteAt(t, s.target(t), role.In(test.mend))
 			s.step(t)
 			s.mustHaveJobs(t, 1)
 		})
@@ -154,12 +154,12 @@ func TestRoles_ReportsMissingPrivilegesBeforeJob(t *testing.T) {
 func TestRoles_FailedCheckKeepsActiveRun(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "database: {urlSecretRef: {name: database}, pruningURLSecretRef: {name: database, key: other}}\n  pruning: {schedule: '* * * * *'}")
-	postgres.ExecuteAt(t, s.target(t), doctrineTable)
-	own := postgres.NewRole(t, s.target(t), "ALTER ROLE {role} CONNECTION LIMIT 1; GRANT SELECT, DELETE ON messenger_inbox TO {role}").URL
+	pgtest.ExecuteAt(t, s.target(t), doctrineTable)
+	own := pgtest.NewRole(t, s.target(t), "ALTER ROLE {role} CONNECTION LIMIT 1; GRANT SELECT, DELETE ON messenger_inbox TO {role}").URL
 	secretWithOther(t, s.inbox.Namespace, own)
 	s.step(t)
 	s.mustHaveJobs(t, 1)
-	postgres.Connect(t, own) // the run's
+	pgtest.Connect(t, own) // the run's
 	s.step(t)
 	s.mustHaveJobs(t, 1)
 	s.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonPruningElsewhere)
@@ -217,9 +217,9 @@ func TestWindowGrowth_BlocksUntilAcknowledged(t *testing.T) {
 func TestWindowGrowth_UnsafeAfterApplicationPurge(t *testing.T) {
 	t.Parallel()
 	s := newLookedAt(t, "transports: [{name: orders, type: amqp}]\n  retention: {period: 1000h, applicationPeriod: 168h}\n  pruning: {schedule: '@yearly'}")
-	postgres.ExecuteAt(t, s.target(t), "INSERT INTO messenger_inbox SELECT 'orders', n::text, now() AT TIME ZONE 'utc' - n * interval '1 hour' FROM generate_series(1, 200) n")
+	pgtest.ExecuteAt(t, s.target(t), "INSERT INTO messenger_inbox SELECT 'orders', n::text, now() AT TIME ZONE 'utc' - n * interval '1 hour' FROM generate_series(1, 200) n")
 	s.stepUntil(t, func() bool { return s.inbox.Status.Table.Rows == 200 })
-	postgres.ExecuteAt(t, s.target(t), "DELETE FROM messenger_inbox WHERE handled_at < now() AT TIME ZONE 'utc' - interval '168 hours'")
+	pgtest.ExecuteAt(t, s.target(t), "DELETE FROM messenger_inbox WHERE handled_at < now() AT TIME ZONE 'utc' - interval '168 hours'")
 	s.stepUntil(t, func() bool { return s.inbox.Status.Table.ForeignDeletes > 0 })
 	s.mustBe(t, v1alpha1.ConditionRetentionSafe, metav1.ConditionTrue, v1alpha1.ReasonCoversWindow)
 
@@ -255,7 +255,7 @@ func TestPruning_StopsRunWhileWaitingForSlot(t *testing.T) {
 	s := newStepped(t, "pruning: {schedule: '* * * * *'}")
 	s.step(t)
 	s.mustHaveJobs(t, 1)
-	config := must.Get(database.Parse(s.target(t))).Or(t)
+	config := must.Get(postgres.Parse(s.target(t))).Or(t)
 	defer s.Pools.TryAcquire("one", config)()
 	defer s.Pools.TryAcquire("two", config)()
 	s.step(t)

@@ -10,10 +10,10 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/inbox/tablestats"
 	"github.com/messaginginbox/operator/internal/pruner"
-	"github.com/messaginginbox/operator/internal/tablestats"
-	"github.com/messaginginbox/operator/test/must"
-	"github.com/messaginginbox/operator/test/postgres"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
 )
 
 // Another team gives a table on a server of its own the names and the oid of this one, and says that it pruned everything.
@@ -21,10 +21,10 @@ func TestTableIdentity_ImpostorCannotHideLoss(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "retention: {period: 720h, applicationPeriod: 720h}\n  transports: [{name: orders, type: amqp, redelivery: {window: 300h}}]\n  pruning: {schedule: '* * * * *'}")
 	target := s.target(t)
-	postgres.ExecuteAt(t, target, "SELECT count(lo_creat(-1)) FROM generate_series(1, 100)") // a later oid than on a new server
-	s.now = s.inbox.CreationTimestamp.Time                                                   // no tick is due yet
+	pgtest.ExecuteAt(t, target, "SELECT count(lo_creat(-1)) FROM generate_series(1, 100)") // a later oid than on a new server
+	s.now = s.inbox.CreationTimestamp.Time                                                 // no tick is due yet
 	s.step(t)
-	postgres.ExecuteAt(t, target, "INSERT INTO messenger_inbox SELECT 'orders', n::text, now() AT TIME ZONE 'utc' - n * interval '1 hour' FROM generate_series(0, 400) n")
+	pgtest.ExecuteAt(t, target, "INSERT INTO messenger_inbox SELECT 'orders', n::text, now() AT TIME ZONE 'utc' - n * interval '1 hour' FROM generate_series(0, 400) n")
 
 	namespace := newNamespace(t)
 	putSecret(t, namespace, "url", lookalike(t, target))
@@ -41,7 +41,7 @@ func TestTableIdentity_ImpostorCannotHideLoss(t *testing.T) {
 	cutoff := time.Date(2999, 1, 1, 0, 0, 0, 0, time.UTC)
 	impostor.end(t, &impostor.mustHaveJobs(t, 1)[0], 0, &pruner.Report{Result: pruner.ResultDone, Cutoff: &cutoff})
 	impostor.step(t)
-	postgres.ExecuteAt(t, target, "DELETE FROM messenger_inbox WHERE handled_at < now() AT TIME ZONE 'utc' - interval '50 hours'")
+	pgtest.ExecuteAt(t, target, "DELETE FROM messenger_inbox WHERE handled_at < now() AT TIME ZONE 'utc' - interval '50 hours'")
 	awaitStatistics(t, target)
 	s.later(t, 5*time.Minute)
 	s.mustHaveLost(t, tablestats.CauseDeleted)
@@ -51,8 +51,8 @@ func TestTableIdentity_ImpostorCannotHideLoss(t *testing.T) {
 func TestTableIdentity_CopyDoesNotBlockPruning(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "pruning: {schedule: '* * * * *'}")
-	postgres.ExecuteAt(t, s.target(t), "SELECT count(lo_creat(-1)) FROM generate_series(1, 100)") // a later oid than on a new server
-	s.now = s.inbox.CreationTimestamp.Time                                                        // no tick is due yet
+	pgtest.ExecuteAt(t, s.target(t), "SELECT count(lo_creat(-1)) FROM generate_series(1, 100)") // a later oid than on a new server
+	s.now = s.inbox.CreationTimestamp.Time                                                      // no tick is due yet
 	s.step(t)
 	namespace := newNamespace(t)
 	putSecret(t, namespace, "url", lookalike(t, s.target(t)))
@@ -78,7 +78,7 @@ func TestTableIdentity_CopyDoesNotBlockPruning(t *testing.T) {
 func TestTableIdentity_PruningCopyDoesNotAffectOriginal(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "retention: {period: 500h, applicationPeriod: 500h}\n  transports: [{name: orders, type: amqp, redelivery: {window: 300h}}]\n  pruning: {schedule: '* * * * *'}")
-	postgres.ExecuteAt(t, s.target(t), "SELECT count(lo_creat(-1)) FROM generate_series(1, 100)") // a later oid than on a new server
+	pgtest.ExecuteAt(t, s.target(t), "SELECT count(lo_creat(-1)) FROM generate_series(1, 100)") // a later oid than on a new server
 	s.step(t)
 	putSecretValues(t, s.inbox.Namespace, "staging", map[string]string{"url": lookalike(t, s.target(t))})
 	staging := s.beside(t, s.inbox.Namespace, "staging", func(spec *v1alpha1.MessagingInboxSpec) {
@@ -97,13 +97,13 @@ func TestTableIdentity_PruningCopyDoesNotAffectOriginal(t *testing.T) {
 // lookalike is the URL of a table on a new server that does not tell which one it is. Large objects use up the oids before that of the table.
 func lookalike(t *testing.T, original string) string {
 	t.Helper()
-	name, oid := postgres.DatabaseOf(t, original), postgres.ValueAt[int64](t, original, "SELECT 'messenger_inbox'::regclass::oid::bigint")
-	server := postgres.Run(t, postgres.Options{})
+	name, oid := pgtest.DatabaseOf(t, original), pgtest.ValueAt[int64](t, original, "SELECT 'messenger_inbox'::regclass::oid::bigint")
+	server := pgtest.Run(t, pgtest.Options{})
 	must.Succeed(t, server.CreateDatabase(t.Context(), name))
-	postgres.ExecuteAt(t, server.URL(name), "CREATE ROLE impostor LOGIN PASSWORD 'impostor'", "GRANT ALL ON SCHEMA public TO impostor", "REVOKE EXECUTE ON FUNCTION pg_control_system() FROM PUBLIC")
-	next := postgres.ValueAt[int64](t, server.URL(name), "SELECT lo_creat(-1)::bigint") + 1
-	postgres.ExecuteAt(t, server.URL(name), fmt.Sprintf("SELECT count(lo_creat(-1)) FROM generate_series(1, %d)", oid-next))
+	pgtest.ExecuteAt(t, server.URL(name), "CREATE ROLE impostor LOGIN PASSWORD 'impostor'", "GRANT ALL ON SCHEMA public TO impostor", "REVOKE EXECUTE ON FUNCTION pg_control_system() FROM PUBLIC")
+	next := pgtest.ValueAt[int64](t, server.URL(name), "SELECT lo_creat(-1)::bigint") + 1
+	pgtest.ExecuteAt(t, server.URL(name), fmt.Sprintf("SELECT count(lo_creat(-1)) FROM generate_series(1, %d)", oid-next))
 	table := server.URLFor("impostor", "impostor", name)
-	postgres.ExecuteAt(t, table, observedTable)
+	pgtest.ExecuteAt(t, table, observedTable)
 	return table
 }

@@ -12,9 +12,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/log"
 
 	"github.com/messaginginbox/operator/internal/assessment"
-	"github.com/messaginginbox/operator/internal/database"
+	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/internal/inspection"
-	"github.com/messaginginbox/operator/internal/lease"
+	"github.com/messaginginbox/operator/internal/postgres"
 )
 
 // findLeaseID derives the lease id. It is never taken from the status, which a backup tool may have
@@ -54,7 +54,7 @@ func (r *Reconciler) reconcileLease(ctx context.Context, s *scope) {
 	}
 	if failure := r.publishLease(ctx, s, claim); failure != nil {
 		log.FromContext(ctx).Info("cannot write the lease", "reason", failure.Message)
-		if failure.Class != database.Transient {
+		if failure.Class != postgres.Transient {
 			s.leaseProblem = failure.Message
 		}
 		return
@@ -109,18 +109,18 @@ func (s *scope) leaseRows() int64 {
 
 // publishLease writes through the pruning role's connection: it may delete from the table anyway, and
 // the role that observes keeps to reading.
-func (r *Reconciler) publishLease(ctx context.Context, s *scope, claim lease.Claim) *database.Failure {
+func (r *Reconciler) publishLease(ctx context.Context, s *scope, claim lease.Claim) *postgres.Failure {
 	spec := &s.inbox.Spec
 	var through leaseWriter = s.pool
 	if spec.Database.PruningURLSecretRef != nil {
 		if s.pruning.Elsewhere != "" {
-			return &database.Failure{Class: database.WaitingOnUser, Message: "spec.database.pruningURLSecretRef: " + s.pruning.Elsewhere}
+			return &postgres.Failure{Class: postgres.WaitingOnUser, Message: "spec.database.pruningURLSecretRef: " + s.pruning.Elsewhere}
 		}
 		config, failure := r.databaseConfig(ctx, s.inbox, pruningConnection(spec))
 		if failure != nil {
 			return failure
 		}
-		connection, err := config.Connect(ctx, database.Short())
+		connection, err := config.Connect(ctx, postgres.Short())
 		if err != nil {
 			return classified(err)
 		}
@@ -135,8 +135,8 @@ func (r *Reconciler) publishLease(ctx context.Context, s *scope, claim lease.Cla
 
 // leaseWriter is a connection or a pool.
 type leaseWriter interface {
-	database.Beginner
-	database.Querier
+	postgres.Beginner
+	postgres.Querier
 }
 
 // checkViolation is the SQLSTATE of a CHECK constraint that refuses a record, and of a partitioned
@@ -144,16 +144,16 @@ type leaseWriter interface {
 const checkViolation = "23514"
 
 // explainLeaseError says what a person can change.
-func explainLeaseError(err error, s *scope) *database.Failure {
+func explainLeaseError(err error, s *scope) *postgres.Failure {
 	var answer *pgconn.PgError
 	table := pgx.Identifier{string(s.inbox.Spec.Database.Schema), string(s.inbox.Spec.Table.Name)}.Sanitize()
 	switch {
 	case err == nil:
 		return nil
 	case errors.Is(err, lease.ErrSwallowed):
-		return &database.Failure{Class: database.WaitingOnUser, Message: fmt.Sprintf("In %s, %v.", table, err)}
+		return &postgres.Failure{Class: postgres.WaitingOnUser, Message: fmt.Sprintf("In %s, %v.", table, err)}
 	case errors.As(err, &answer) && answer.Code == checkViolation && answer.ConstraintName == "":
-		return &database.Failure{Class: database.WaitingOnUser, Message: fmt.Sprintf("%s has no partition for the transport %s. Run CREATE TABLE with a name PARTITION OF %[1]s FOR VALUES IN ('%[2]s'), or make a DEFAULT partition.", table, lease.TransportName)}
+		return &postgres.Failure{Class: postgres.WaitingOnUser, Message: fmt.Sprintf("%s has no partition for the transport %s. Run CREATE TABLE with a name PARTITION OF %[1]s FOR VALUES IN ('%[2]s'), or make a DEFAULT partition.", table, lease.TransportName)}
 	}
 	failure := classified(err)
 	failure.Message = fmt.Sprintf("%s stores no records of the transport %s: %s", table, lease.TransportName, failure.Message)

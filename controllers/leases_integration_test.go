@@ -17,11 +17,11 @@ import (
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/assessment"
 	"github.com/messaginginbox/operator/internal/dbschema"
-	"github.com/messaginginbox/operator/internal/lease"
+	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/internal/pruner"
-	"github.com/messaginginbox/operator/test/connect"
-	"github.com/messaginginbox/operator/test/must"
-	"github.com/messaginginbox/operator/test/postgres"
+	"github.com/messaginginbox/operator/test/support/connect"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
 )
 
 // cluster sees the objects of one namespace only, as if it were a cluster of its own.
@@ -56,15 +56,15 @@ func pruneByHand(t *testing.T, s *stepped, target string) pruner.Report {
 // Blue and green, each with its own control plane, on one database.
 func TestLease_TwoClustersShareDatabase(t *testing.T) {
 	t.Parallel()
-	target := postgres.Shared(t).NewDatabase(t)
+	target := pgtest.Shared(t).NewDatabase(t)
 	blue := newCluster(t, target, "retention: {period: 400h, applicationPeriod: 400h}\n  transports: [{name: orders, type: amqp, redelivery: {window: 300h}}]")
 	blue.step(t)
-	if there := postgres.ValueAt[int64](t, target, countLeaseRows); there != 1 {
+	if there := pgtest.ValueAt[int64](t, target, countLeaseRows); there != 1 {
 		t.Fatalf("%d leases of blue, want 1:\n%s", there, describe(blue.inbox))
 	}
 	green := newCluster(t, target, "retention: {period: 48h}\n  pruning: {schedule: '* * * * *'}")
 	green.step(t)
-	postgres.ExecuteAt(t, target, hourlyRecords)
+	pgtest.ExecuteAt(t, target, hourlyRecords)
 	green.later(t, 2*time.Minute)
 
 	uid := blue.inbox.Status.Retention.Lease
@@ -82,7 +82,7 @@ func TestLease_TwoClustersShareDatabase(t *testing.T) {
 	// Blue is gone: nobody renews. Its window is 330 hours, and a lease holds two days longer.
 	must.Succeed(t, kube.Delete(t.Context(), blue.inbox))
 	redate := func(days int) {
-		postgres.ExecuteAt(t, target, fmt.Sprintf("UPDATE messenger_inbox SET handled_at = handled_at - %d * interval '1 day' WHERE consumer = '%s' AND message_id LIKE '%%%s'",
+		pgtest.ExecuteAt(t, target, fmt.Sprintf("UPDATE messenger_inbox SET handled_at = handled_at - %d * interval '1 day' WHERE consumer = '%s' AND message_id LIKE '%%%s'",
 			days, lease.TransportName, uid))
 	}
 	redate(15)
@@ -104,7 +104,7 @@ func TestLease_TwoClustersShareDatabase(t *testing.T) {
 // Messages of a transport that a resource no longer names still come back as late as before.
 func TestLease_ProtectsRemovedTransport(t *testing.T) {
 	t.Parallel()
-	target := postgres.Shared(t).NewDatabase(t)
+	target := pgtest.Shared(t).NewDatabase(t)
 	const both = "retention: {period: 400h, applicationPeriod: 400h}\n  transports: [{name: mail, type: amqp, redelivery: {window: 300h}}, {name: orders, type: amqp, redelivery: {window: 300h}}]"
 	before := newCluster(t, target, both)
 	before.step(t)
@@ -130,13 +130,13 @@ func TestLease_ProtectsRemovedTransport(t *testing.T) {
 // What another cluster needs stays known while somebody locks the table, so that its leases cannot be read.
 func TestLease_TableLockKeepsPruningBlocked(t *testing.T) {
 	t.Parallel()
-	target := postgres.Shared(t).NewDatabase(t)
+	target := pgtest.Shared(t).NewDatabase(t)
 	newCluster(t, target, "retention: {period: 400h, applicationPeriod: 400h}\n  transports: [{name: orders, type: amqp, redelivery: {window: 300h}}]").step(t)
 	green := newCluster(t, target, "retention: {period: 48h}\n  pruning: {schedule: '* * * * *'}")
 	green.step(t)
 	green.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonTooShortForOthers)
-	holder := postgres.Connect(t, target)
-	postgres.Execute(t, holder, "BEGIN; LOCK TABLE messenger_inbox")
+	holder := pgtest.Connect(t, target)
+	pgtest.Execute(t, holder, "BEGIN; LOCK TABLE messenger_inbox")
 	for range 2 {
 		green.now = green.now.Add(time.Minute)
 		green.lookAgain(t)
@@ -157,11 +157,11 @@ func TestLease_WrittenOnlyOnChange(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "retention: {period: 400h, applicationPeriod: 400h}\n  suspend: true\n  schema: {policy: Observe}\n  transports: [{name: orders, type: amqp, redelivery: {window: 300h}}, {name: mail, type: amqp}]")
 	target := s.target(t)
-	postgres.ExecuteAt(t, target, observedTable)
+	pgtest.ExecuteAt(t, target, observedTable)
 	expect := func(want int64, when string) {
 		t.Helper()
 		s.step(t)
-		if there := postgres.ValueAt[int64](t, target, countLeaseRows); there != want {
+		if there := pgtest.ValueAt[int64](t, target, countLeaseRows); there != want {
 			t.Fatalf("%d leases %s, want %d:\n%s", there, when, want, describe(s.inbox))
 		}
 	}
@@ -170,14 +170,14 @@ func TestLease_WrittenOnlyOnChange(t *testing.T) {
 	before := s.inbox.ResourceVersion
 	expect(2, "at the look after that")
 	must.Equal(t, s.inbox.ResourceVersion, before, "the status was written although nothing changed")
-	postgres.ExecuteAt(t, target, "DELETE FROM messenger_inbox")
+	pgtest.ExecuteAt(t, target, "DELETE FROM messenger_inbox")
 	expect(2, "after the application purged them")
 	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) {
 		spec.Transports[0].Redelivery.Window.Duration.Duration = 310 * time.Hour
 	})
 	expect(2, "after the window grew")
 	must.Equal(t, s.readLeases(t).Retention(s.inbox.Status.Retention.Lease), 341*time.Hour)
-	postgres.ExecuteAt(t, target, "UPDATE messenger_inbox SET handled_at = handled_at - interval '30 days'")
+	pgtest.ExecuteAt(t, target, "UPDATE messenger_inbox SET handled_at = handled_at - interval '30 days'")
 	expect(2, "after a refresh")
 	must.Equal(t, s.readLeases(t).Retention(s.inbox.Status.Retention.Lease), 341*time.Hour)
 	s.stepUntil(t, func() bool { return s.inbox.Status.Table.Rows == 0 })
@@ -208,9 +208,9 @@ func TestLease_ReportsWriteFailure(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := newStepped(t, "database: {urlSecretRef: {name: database}, pruningURLSecretRef: {name: pruning}}\n  schema: {policy: Observe}\n  retention: {period: 400h}\n  pruning: {schedule: '* * * * *'}")
 			target := s.target(t)
-			postgres.ExecuteAt(t, target, "DO $$ BEGIN CREATE ROLE cleaner LOGIN PASSWORD 'cleaner'; EXCEPTION WHEN duplicate_object THEN NULL; END $$")
-			postgres.ExecuteAt(t, target, test.table)
-			postgres.ExecuteAt(t, target, "GRANT SELECT, UPDATE, DELETE ON messenger_inbox TO cleaner")
+			pgtest.ExecuteAt(t, target, "DO $$ BEGIN CREATE ROLE cleaner LOGIN PASSWORD 'cleaner'; EXCEPTION WHEN duplicate_object THEN NULL; END $$")
+			pgtest.ExecuteAt(t, target, test.table)
+			pgtest.ExecuteAt(t, target, "GRANT SELECT, UPDATE, DELETE ON messenger_inbox TO cleaner")
 			putSecretValues(t, s.inbox.Namespace, "pruning", map[string]string{"url": edited(target, func(u *url.URL) { u.User = url.UserPassword("cleaner", "cleaner") })})
 			s.later(t, 2*time.Minute)
 			s.mustBeSafe(t)
@@ -218,12 +218,12 @@ func TestLease_ReportsWriteFailure(t *testing.T) {
 				mustSay(t, s.inbox, v1alpha1.ConditionRetentionSafe, part)
 			}
 			s.mustHaveJobs(t, 1)
-			postgres.ExecuteAt(t, target, test.cure)
+			pgtest.ExecuteAt(t, target, test.cure)
 			s.step(t)
 			if said := meta.FindStatusCondition(s.inbox.Status.Conditions, v1alpha1.ConditionRetentionSafe).Message; strings.Contains(said, "lease cannot be written") {
 				t.Errorf("after %s it still says: %s", test.cure, said)
 			}
-			if there := postgres.ValueAt[int64](t, target, countLeaseRows); there == 0 {
+			if there := pgtest.ValueAt[int64](t, target, countLeaseRows); there == 0 {
 				t.Error("no lease was written after the cure")
 			}
 		})
@@ -247,7 +247,7 @@ func TestLease_UnreadableLeaseBlocksPruning(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "retention: {period: 400h}")
 	s.step(t)
-	postgres.ExecuteAt(t, s.target(t), "INSERT INTO messenger_inbox SELECT consumer, 'who knows', handled_at FROM messenger_inbox")
+	pgtest.ExecuteAt(t, s.target(t), "INSERT INTO messenger_inbox SELECT consumer, 'who knows', handled_at FROM messenger_inbox")
 	s.step(t)
 	s.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonLeaseUnreadable, "rows under the transport name messaginginbox.lease")
 }
@@ -277,7 +277,7 @@ func TestLease_IsInheritedBySuccessor(t *testing.T) {
 			s.inbox = orders(t, s.inbox.Namespace, "pruning: {schedule: '* * * * *'}")
 			apply(t, s.inbox)
 			s.later(t, 10*time.Minute)
-			postgres.ExecuteAt(t, s.target(t), "INSERT INTO messenger_inbox VALUES ('orders', 'old', now() - interval '30 days')")
+			pgtest.ExecuteAt(t, s.target(t), "INSERT INTO messenger_inbox VALUES ('orders', 'old', now() - interval '30 days')")
 			must.Equal(t, configOf(t, &s.mustHaveJobs(t, 1)[0]).Prune.Retention.Duration, test.retention)
 			must.Equal(t, s.runJob(t).RowsDeleted, 1)
 		})

@@ -11,10 +11,10 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/metrics"
-	"github.com/messaginginbox/operator/internal/tablestats"
-	"github.com/messaginginbox/operator/test/must"
-	"github.com/messaginginbox/operator/test/postgres"
+	"github.com/messaginginbox/operator/internal/inbox/tablestats"
+	"github.com/messaginginbox/operator/internal/telemetry/metrics"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
 	"github.com/messaginginbox/operator/test/symfony"
 )
 
@@ -29,7 +29,7 @@ func newOwned(t *testing.T, spec string) *stepped {
 	t.Helper()
 	s := newStepped(t, spec)
 	if strings.HasSuffix(spec, owners["Doctrine's table"]) {
-		postgres.ExecuteAt(t, s.target(t), symfony.InboxTable, symfony.InboxIndex)
+		pgtest.ExecuteAt(t, s.target(t), symfony.InboxTable, symfony.InboxIndex)
 	}
 	s.step(t)
 	return s
@@ -42,7 +42,7 @@ const steadyRecords = `INSERT INTO messenger_inbox SELECT CASE n % 2 WHEN 0 THEN
 func steady(t *testing.T, spec string) *stepped {
 	t.Helper()
 	s := newOwned(t, spec)
-	postgres.ExecuteAt(t, s.target(t), steadyRecords)
+	pgtest.ExecuteAt(t, s.target(t), steadyRecords)
 	s.stepUntil(t, func() bool { return s.inbox.Status.Table.Rows == 181 })
 	s.mustBeSafe(t)
 	return s
@@ -90,7 +90,7 @@ func TestLoss_ReportedAfterRestart(t *testing.T) {
 			t.Run(owner+"/"+name, func(t *testing.T) {
 				s := steady(t, steadySpec+policy)
 				s.restart(t)
-				postgres.ExecuteAt(t, s.target(t), loss.statements)
+				pgtest.ExecuteAt(t, s.target(t), loss.statements)
 				if loss.cause == tablestats.CauseDeleted {
 					awaitStatistics(t, s.target(t)) // the cause is told by them; the loss is found without
 				}
@@ -139,7 +139,7 @@ func TestLoss_EndsOnAcknowledgementOrExpiry(t *testing.T) {
 	if s.step(t); told() {
 		t.Error("the metric tells of a loss before there is one")
 	}
-	postgres.ExecuteAt(t, s.target(t), "DELETE FROM messenger_inbox WHERE handled_at > now() AT TIME ZONE 'utc' - interval '5 hours'")
+	pgtest.ExecuteAt(t, s.target(t), "DELETE FROM messenger_inbox WHERE handled_at > now() AT TIME ZONE 'utc' - interval '5 hours'")
 	s.step(t)
 	first := s.mustHaveLost(t, s.cause())
 	if !told() {
@@ -162,7 +162,7 @@ func TestLoss_EndsOnAcknowledgementOrExpiry(t *testing.T) {
 	}
 	drain(s.events)
 	time.Sleep(time.Until(first.FoundAt.Add(1100 * time.Millisecond))) // names have the second of the finding
-	postgres.ExecuteAt(t, s.target(t), "DELETE FROM messenger_inbox WHERE consumer = 'mail'")
+	pgtest.ExecuteAt(t, s.target(t), "DELETE FROM messenger_inbox WHERE consumer = 'mail'")
 	s.step(t)
 	second := s.mustHaveLost(t, s.cause())
 	if second.ID == first.ID {
@@ -172,7 +172,7 @@ func TestLoss_EndsOnAcknowledgementOrExpiry(t *testing.T) {
 		t.Errorf("events = %q", told)
 	}
 	time.Sleep(time.Until(second.FoundAt.Add(1100 * time.Millisecond)))
-	postgres.ExecuteAt(t, s.target(t), "TRUNCATE messenger_inbox")
+	pgtest.ExecuteAt(t, s.target(t), "TRUNCATE messenger_inbox")
 	s.step(t)
 	third := s.mustHaveLost(t, s.cause())
 	if third.ID == second.ID || third.From.After(second.From.Time) {
@@ -209,18 +209,18 @@ func TestLoss_BlocksTableRecreation(t *testing.T) {
 				digest := s.inbox.Status.Schema.Plan.Digest
 				change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) { spec.Schema.ApprovedPlan = digest })
 				s.step(t)
-				postgres.ExecuteAt(t, s.target(t), steadyRecords)
+				pgtest.ExecuteAt(t, s.target(t), steadyRecords)
 				s.stepUntil(t, func() bool { return s.inbox.Status.Table.Rows == 181 })
 			} else {
 				s = steady(t, spec)
 			}
-			postgres.ExecuteAt(t, s.target(t), "DROP TABLE messenger_inbox")
+			pgtest.ExecuteAt(t, s.target(t), "DROP TABLE messenger_inbox")
 			s.restart(t)
 			s.step(t)
 			s.step(t)
 			lost := s.mustHaveLost(t, tablestats.CauseDropped)
 			s.mustBe(t, v1alpha1.ConditionSchemaReady, metav1.ConditionFalse, v1alpha1.ReasonTableVanished, "creates no empty table", "the consumers would then handle messages twice", lost.ID)
-			if postgres.ValueAt[int64](t, s.target(t), "SELECT count(*) FROM pg_class WHERE relname = 'messenger_inbox'") != 0 {
+			if pgtest.ValueAt[int64](t, s.target(t), "SELECT count(*) FROM pg_class WHERE relname = 'messenger_inbox'") != 0 {
 				t.Fatal("the table was made again")
 			}
 
@@ -241,10 +241,10 @@ func TestLoss_BlocksTableRecreation(t *testing.T) {
 func TestLoss_ClearedByRestoredTable(t *testing.T) {
 	t.Parallel()
 	s := steady(t, steadySpec)
-	postgres.ExecuteAt(t, s.target(t), "ALTER TABLE messenger_inbox RENAME TO moved")
+	pgtest.ExecuteAt(t, s.target(t), "ALTER TABLE messenger_inbox RENAME TO moved")
 	s.step(t)
 	s.mustHaveLost(t, tablestats.CauseDropped)
-	postgres.ExecuteAt(t, s.target(t), "ALTER TABLE moved RENAME TO messenger_inbox")
+	pgtest.ExecuteAt(t, s.target(t), "ALTER TABLE moved RENAME TO messenger_inbox")
 	s.restart(t)
 	s.step(t)
 	s.mustBeSafe(t)
@@ -264,10 +264,10 @@ func TestLoss_RecreatesTableWithoutRequiredRecords(t *testing.T) {
 			s.now = time.Now() // the ages are the table's own
 			s.step(t)
 			if records != "" {
-				postgres.ExecuteAt(t, s.target(t), records)
+				pgtest.ExecuteAt(t, s.target(t), records)
 				s.stepUntil(t, func() bool { return s.inbox.Status.Table.Rows == 100 })
 			}
-			postgres.ExecuteAt(t, s.target(t), "DROP TABLE messenger_inbox")
+			pgtest.ExecuteAt(t, s.target(t), "DROP TABLE messenger_inbox")
 			s.step(t)
 			s.step(t)
 			s.mustBeSafe(t)
@@ -283,7 +283,7 @@ func TestLoss_IgnoresHiddenRecords(t *testing.T) {
 	t.Parallel()
 	s := steady(t, steadySpec)
 	owner := s.target(t)
-	role := postgres.NewRole(t, owner, "GRANT SELECT, DELETE ON messenger_inbox TO {role}; ALTER TABLE messenger_inbox ENABLE ROW LEVEL SECURITY; CREATE POLICY recent ON messenger_inbox USING (handled_at > now() AT TIME ZONE 'utc' - interval '1 hour')")
+	role := pgtest.NewRole(t, owner, "GRANT SELECT, DELETE ON messenger_inbox TO {role}; ALTER TABLE messenger_inbox ENABLE ROW LEVEL SECURITY; CREATE POLICY recent ON messenger_inbox USING (handled_at > now() AT TIME ZONE 'utc' - interval '1 hour')")
 	putSecret(t, s.inbox.Namespace, "url", role.URL)
 	s.step(t)
 	if lost := s.inbox.Status.Table.LostProofs; lost != nil {
@@ -295,7 +295,7 @@ func TestLoss_IgnoresHiddenRecords(t *testing.T) {
 func TestLoss_ReportsNoDetectionWithoutIndex(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "schema: {policy: Observe}\n  retention: {period: 30h}\n  pruning: {schedule: '@yearly'}")
-	postgres.ExecuteAt(t, s.target(t), "CREATE TABLE messenger_inbox (consumer varchar(190), message_id varchar(190), handled_at timestamptz NOT NULL, PRIMARY KEY (consumer, message_id))")
+	pgtest.ExecuteAt(t, s.target(t), "CREATE TABLE messenger_inbox (consumer varchar(190), message_id varchar(190), handled_at timestamptz NOT NULL, PRIMARY KEY (consumer, message_id))")
 	s.step(t)
 	mustSay(t, s.inbox, v1alpha1.ConditionRetentionSafe, "The operator cannot detect lost records", "btree index")
 }

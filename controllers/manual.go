@@ -16,7 +16,7 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/assessment"
-	"github.com/messaginginbox/operator/internal/jobconfig"
+	"github.com/messaginginbox/operator/internal/job/jobconfig"
 )
 
 // Refusal explains why a Job cannot be created. Retrying fails until the cause is resolved.

@@ -14,13 +14,13 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/drill"
-	"github.com/messaginginbox/operator/internal/jobconfig"
+	"github.com/messaginginbox/operator/internal/job/jobconfig"
 	"github.com/messaginginbox/operator/internal/pruner"
-	"github.com/messaginginbox/operator/test/apiserver"
-	"github.com/messaginginbox/operator/test/must"
-	"github.com/messaginginbox/operator/test/postgres"
-	"github.com/messaginginbox/operator/test/wait"
+	"github.com/messaginginbox/operator/internal/verify/drill"
+	"github.com/messaginginbox/operator/test/support/apiserver"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
+	"github.com/messaginginbox/operator/test/support/wait"
 )
 
 const once = "pruning: {schedule: '0 0 1 1 *'}"
@@ -134,7 +134,7 @@ func TestManualJob_DrillNeedsNoSchedule(t *testing.T) {
 	s.step(t)
 	s.proven(t, metav1.ConditionTrue, v1alpha1.ReasonProven) // it stays, until the table is another one
 
-	postgres.ExecuteAt(t, s.target(t), "ALTER TABLE messenger_inbox ADD COLUMN note text")
+	pgtest.ExecuteAt(t, s.target(t), "ALTER TABLE messenger_inbox ADD COLUMN note text")
 	s.step(t)
 	s.proven(t, metav1.ConditionUnknown, v1alpha1.ReasonNotDeclared)
 	mustSay(t, s.inbox, v1alpha1.ConditionContractProven, "changed since the drill of ", "kubectl inbox drill")
@@ -183,7 +183,7 @@ func TestManualJob_KeepsOtherResourcesRecords(t *testing.T) {
 // The operator does not wait for its next look at the resource to stop such a Job.
 func TestManualJob_TriggersReconcile(t *testing.T) {
 	t.Parallel()
-	inbox := declare(t, postgres.Shared(t).NewDatabase(t), once)
+	inbox := declare(t, pgtest.Shared(t).NewDatabase(t), once)
 	ready := awaitReady(t, inbox)
 	job := pruningJob(ready, JobImage{Name: "localhost/inbox:test"}, time.Time{}, jobconfig.ForPrune(ready, time.Now()))
 	delete(job.Annotations, annotationTick)

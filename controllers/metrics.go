@@ -9,9 +9,9 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/assessment"
-	"github.com/messaginginbox/operator/internal/metrics"
-	"github.com/messaginginbox/operator/internal/probe"
-	"github.com/messaginginbox/operator/internal/tablestats"
+	"github.com/messaginginbox/operator/internal/broker/probe"
+	"github.com/messaginginbox/operator/internal/inbox/tablestats"
+	"github.com/messaginginbox/operator/internal/telemetry/metrics"
 )
 
 // publish passes the results of this reconcile to the metrics collector.

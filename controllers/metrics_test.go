@@ -9,10 +9,10 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/assessment"
+	"github.com/messaginginbox/operator/internal/broker/probe"
 	"github.com/messaginginbox/operator/internal/manifest"
-	"github.com/messaginginbox/operator/internal/metrics"
-	"github.com/messaginginbox/operator/internal/probe"
-	"github.com/messaginginbox/operator/test/must"
+	"github.com/messaginginbox/operator/internal/telemetry/metrics"
+	"github.com/messaginginbox/operator/test/support/must"
 )
 
 func TestAddProbe_UsesOnlyLatestResult(t *testing.T) {

@@ -16,11 +16,11 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/test/brokers"
-	"github.com/messaginginbox/operator/test/must"
-	"github.com/messaginginbox/operator/test/postgres"
+	"github.com/messaginginbox/operator/test/support/brokers"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
+	"github.com/messaginginbox/operator/test/support/wait"
 	"github.com/messaginginbox/operator/test/symfony"
-	"github.com/messaginginbox/operator/test/wait"
 )
 
 // observed is a resource with a redis transport and a doctrine failure transport in the
@@ -37,8 +37,8 @@ const observed = `
 // database is the only one.
 func TestObserve_ReusesInboxConnection(t *testing.T) {
 	t.Parallel()
-	namespace, target := managed(t), postgres.Shared(t).NewDatabase(t)
-	postgres.ExecuteAt(t, target, symfony.MessagesTable,
+	namespace, target := managed(t), pgtest.Shared(t).NewDatabase(t)
+	pgtest.ExecuteAt(t, target, symfony.MessagesTable,
 		`INSERT INTO messenger_messages (body, headers, queue_name, created_at, available_at)
 		SELECT '', '[]', queue, u, u FROM (SELECT now() AT TIME ZONE 'utc' AS u) now, unnest(ARRAY['failed', 'failed', 'other']) queue`)
 	inbox := orders(t, namespace, `
@@ -59,13 +59,13 @@ func TestObserve_ReusesInboxConnection(t *testing.T) {
 
 func TestObserve_ReportsTransports(t *testing.T) {
 	t.Parallel()
-	namespace, target := managed(t), postgres.Shared(t).NewDatabase(t)
+	namespace, target := managed(t), pgtest.Shared(t).NewDatabase(t)
 	broker := brokers.RunRedis(t)
 	options := must.Get(redis.ParseURL(broker.URL())).Or(t)
 	messages := redis.NewClient(options)
 	t.Cleanup(func() { _ = messages.Close() })
 	seedRedis(t, messages, 300)
-	postgres.ExecuteAt(t, target, symfony.MessagesTable,
+	pgtest.ExecuteAt(t, target, symfony.MessagesTable,
 		`INSERT INTO messenger_messages (body, headers, queue_name, created_at, available_at)
 		SELECT '', '[]', 'failed', u, u FROM (SELECT now() AT TIME ZONE 'utc' - interval '50 hours 20 minutes' AS u) now`)
 	putSecretValues(t, namespace, "database", map[string]string{"url": target})
@@ -103,14 +103,14 @@ func TestObserve_ReportsTransports(t *testing.T) {
 
 func overstays(t *testing.T, inbox *v1alpha1.MessagingInbox, target string) {
 	t.Helper()
-	postgres.ExecuteAt(t, target, `UPDATE messenger_messages SET created_at = '2020-02-02 02:02:02', available_at = '2020-02-02 02:02:02'`)
+	pgtest.ExecuteAt(t, target, `UPDATE messenger_messages SET created_at = '2020-02-02 02:02:02', available_at = '2020-02-02 02:02:02'`)
 	putSecretValues(t, inbox.Namespace, "failed", map[string]string{"url": "doctrine://default?queue_name=failed&look=again"}) // looks at once
 	awaitParity(t, inbox, v1alpha1.ConditionRetentionSafe, metav1.ConditionFalse, v1alpha1.ReasonMaxAgeExceeded, "maxAge is 336h", "2020-02-02T02:02:02Z")
 	// A look that fails refutes nothing.
 	putSecretValues(t, inbox.Namespace, "failed", map[string]string{"url": "doctrine://default?queue_name=failed&table_name=gone"})
 	blind := await(t, inbox, v1alpha1.ConditionTransportsObserved, metav1.ConditionFalse, v1alpha1.ReasonProbeFailed)
 	mustSay(t, blind, v1alpha1.ConditionRetentionSafe, "maxAge is 336h", "2020-02-02T02:02:02Z")
-	postgres.ExecuteAt(t, target, `DELETE FROM messenger_messages`)
+	pgtest.ExecuteAt(t, target, `DELETE FROM messenger_messages`)
 	putSecretValues(t, inbox.Namespace, "failed", map[string]string{"url": "doctrine://default?queue_name=failed&look=anew"})
 	awaitReadyParity(t, inbox)
 }

@@ -18,13 +18,13 @@ import (
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/assessment"
 	"github.com/messaginginbox/operator/internal/check"
-	"github.com/messaginginbox/operator/internal/jobconfig"
-	"github.com/messaginginbox/operator/internal/jobrun"
-	"github.com/messaginginbox/operator/test/apiserver"
-	"github.com/messaginginbox/operator/test/must"
-	"github.com/messaginginbox/operator/test/postgres"
+	"github.com/messaginginbox/operator/internal/job/jobconfig"
+	"github.com/messaginginbox/operator/internal/job/jobrun"
+	"github.com/messaginginbox/operator/test/support/apiserver"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
+	"github.com/messaginginbox/operator/test/support/wait"
 	"github.com/messaginginbox/operator/test/symfony"
-	"github.com/messaginginbox/operator/test/wait"
 )
 
 // awaitParity is await, and also requires that inbox check reaches the same verdict. Use it unless
@@ -86,7 +86,7 @@ func TestParity_Declarations(t *testing.T) {
 		v1alpha1.ReasonUnbounded:        "transports: [{name: a, type: amqp, failureTransport: f}, {name: f, type: amqp, inbox: false}]",
 	} {
 		t.Run(reason, func(t *testing.T) {
-			inbox := declare(t, postgres.Shared(t).NewDatabase(t), spec)
+			inbox := declare(t, pgtest.Shared(t).NewDatabase(t), spec)
 			awaitParity(t, inbox, v1alpha1.ConditionReady, metav1.ConditionFalse, reason)
 		})
 	}
@@ -111,8 +111,8 @@ func TestParity_Renewal(t *testing.T) {
 		"unreadable id":              {"", "UPDATE messenger_messages SET headers = '[]', body = 'x'", []string{ready, "False/RenewalIncomplete"}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			url := postgres.Shared(t).NewDatabase(t)
-			role := postgres.NewRole(t, url, symfony.InboxTable, symfony.InboxIndex, symfony.MessagesTable,
+			url := pgtest.Shared(t).NewDatabase(t)
+			role := pgtest.NewRole(t, url, symfony.InboxTable, symfony.InboxIndex, symfony.MessagesTable,
 				`INSERT INTO messenger_inbox VALUES ('orders', '1', now() - interval '40 days')`,
 				`INSERT INTO messenger_messages (headers, body, queue_name, created_at, available_at)
 					VALUES ('{"message_id":"1"}', '{}', 'failed', now() - interval '40 days', now() - interval '40 days')`,

@@ -21,14 +21,14 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/messaginginbox/operator/internal/assessment"
-	"github.com/messaginginbox/operator/internal/database"
-	"github.com/messaginginbox/operator/internal/drill"
-	"github.com/messaginginbox/operator/internal/probe"
+	"github.com/messaginginbox/operator/internal/broker/probe"
+	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/pruner"
-	"github.com/messaginginbox/operator/test/apiserver"
-	"github.com/messaginginbox/operator/test/brokers"
-	"github.com/messaginginbox/operator/test/must"
-	"github.com/messaginginbox/operator/test/postgres"
+	"github.com/messaginginbox/operator/internal/verify/drill"
+	"github.com/messaginginbox/operator/test/support/apiserver"
+	"github.com/messaginginbox/operator/test/support/brokers"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
 	"github.com/messaginginbox/operator/test/symfony"
 )
 
@@ -60,7 +60,7 @@ type account struct {
 	*servers
 	target   string // of an administrator
 	database string // its name
-	keeper   postgres.Role
+	keeper   pgtest.Role
 }
 
 func startServers(t *testing.T) *servers {
@@ -81,16 +81,16 @@ func startServers(t *testing.T) *servers {
 
 func (w *servers) newAccount(t *testing.T) *account {
 	t.Helper()
-	target := postgres.Shared(t).NewDatabase(t)
-	postgres.ExecuteAt(t, target, "CREATE TABLE payments (id int PRIMARY KEY); "+symfony.MessagesTable)
-	keeper := postgres.NewRole(t, target, "GRANT CREATE ON SCHEMA public TO {role}; GRANT SELECT ON messenger_messages, payments TO {role}")
-	return &account{servers: w, target: target, database: postgres.ValueAt[string](t, target, "SELECT current_database()"), keeper: keeper}
+	target := pgtest.Shared(t).NewDatabase(t)
+	pgtest.ExecuteAt(t, target, "CREATE TABLE payments (id int PRIMARY KEY); "+symfony.MessagesTable)
+	keeper := pgtest.NewRole(t, target, "GRANT CREATE ON SCHEMA public TO {role}; GRANT SELECT ON messenger_messages, payments TO {role}")
+	return &account{servers: w, target: target, database: pgtest.ValueAt[string](t, target, "SELECT current_database()"), keeper: keeper}
 }
 
 // want makes all servers want this password of keeper, and ends the sessions that have another.
 func (w *account) want(t *testing.T, password string) {
 	t.Helper()
-	postgres.ExecuteAt(t, w.target, w.keeper.In("ALTER ROLE {role} PASSWORD '"+password+"'; SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = '{role}'"))
+	pgtest.ExecuteAt(t, w.target, w.keeper.In("ALTER ROLE {role} PASSWORD '"+password+"'; SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = '{role}'"))
 	must.Succeed(t, w.redis.ACLSetUser(t.Context(), w.keeper.Name, "reset", "on", ">"+password, "~*", "+@all").Err())
 	must.Succeed(t, w.sentinel.SetUser(t.Context(), w.keeper.Name, "on", ">"+password, "+@all"))
 	w.rabbit.Manage(t, "users/"+w.keeper.Name, fmt.Sprintf(`{"password": %q, "tags": "monitoring"}`, password))
@@ -212,8 +212,8 @@ func (w *transcript) reconcileOnce(t *testing.T) {
 // runJobs does what the pods of the active Jobs would, and ends them with their reports.
 func (w *transcript) runJobs(t *testing.T) {
 	t.Helper()
-	config := must.Get(database.Parse(w.target(t))).Or(t)
-	drilled := drill.Run(t.Context(), drill.Options{Contract: assessment.Contract(&w.inbox.Spec), Inbox: config, Handlers: []*database.Config{config}})
+	config := must.Get(postgres.Parse(w.target(t))).Or(t)
+	drilled := drill.Run(t.Context(), drill.Options{Contract: assessment.Contract(&w.inbox.Spec), Inbox: config, Handlers: []*postgres.Config{config}})
 	for i := range drilled.Checks { // how long the machine takes is not the password's doing
 		drilled.Checks[i].Seconds = 0
 	}
@@ -224,12 +224,12 @@ func (w *transcript) runJobs(t *testing.T) {
 	w.report(t, purposePrune, pruned.JSON, pruned.Result == pruner.ResultDone)
 }
 
-func (w *transcript) prune(t *testing.T, config *database.Config) pruner.Report {
+func (w *transcript) prune(t *testing.T, config *postgres.Config) pruner.Report {
 	t.Helper()
-	connection, err := config.Connect(t.Context(), database.Limits{})
+	connection, err := config.Connect(t.Context(), postgres.Limits{})
 	if err != nil {
 		w.say("error of the connection", fmt.Sprintf("%v %+v", err, err))
-		failure := database.Classify(err)
+		failure := postgres.Classify(err)
 		return pruner.Report{Result: pruner.ResultFailed, Reason: failure.Reason, Message: failure.Message}
 	}
 	defer func() { _ = connection.Close(context.Background()) }()
@@ -266,13 +266,13 @@ func (w *transcript) through(t *testing.T, password string) []string {
 			w.account.want(t, password)
 			w.account.secrets(t, w.inbox.Namespace, password)
 		}, func() {
-			postgres.ExecuteAt(t, target, "INSERT INTO messenger_inbox SELECT 'orders', n::text, now() AT TIME ZONE 'utc' - interval '1000 hours' FROM generate_series(1, 50) n")
+			pgtest.ExecuteAt(t, target, "INSERT INTO messenger_inbox SELECT 'orders', n::text, now() AT TIME ZONE 'utc' - interval '1000 hours' FROM generate_series(1, 50) n")
 		}},
 		{"locked", func() { release = holdLock(t, target, "messenger_inbox") }, func() { release() }},
-		{"a trigger refuses", func() { postgres.ExecuteAt(t, target, raise) }, func() { postgres.ExecuteAt(t, target, "DROP FUNCTION refuse CASCADE") }},
+		{"a trigger refuses", func() { pgtest.ExecuteAt(t, target, raise) }, func() { pgtest.ExecuteAt(t, target, "DROP FUNCTION refuse CASCADE") }},
 		{"without privileges", func() {
-			postgres.ExecuteAt(t, target, w.account.keeper.In("REVOKE ALL ON messenger_inbox, payments FROM {role}"))
-		}, func() { postgres.ExecuteAt(t, target, w.account.keeper.In("GRANT ALL ON messenger_inbox TO {role}")) }},
+			pgtest.ExecuteAt(t, target, w.account.keeper.In("REVOKE ALL ON messenger_inbox, payments FROM {role}"))
+		}, func() { pgtest.ExecuteAt(t, target, w.account.keeper.In("GRANT ALL ON messenger_inbox TO {role}")) }},
 		{"the password changes", func() { w.account.want(t, anotherPassword) }, func() {}},
 		{"refused from the start", func() { w.begin(t) }, func() {}},
 	} {
@@ -291,7 +291,7 @@ func (w *transcript) through(t *testing.T, password string) []string {
 func (w *transcript) begin(t *testing.T) {
 	t.Helper()
 	w.Reconciler = &Reconciler{
-		Client: kube, Live: kube, Events: w.events, Pools: database.NewPools(database.PoolOptions{}), Image: JobImage{Name: "localhost/inbox:test"},
+		Client: kube, Live: kube, Events: w.events, Pools: postgres.NewPools(postgres.PoolOptions{}), Image: JobImage{Name: "localhost/inbox:test"},
 		Clock: func() time.Time { return w.now }, Recheck: 5 * time.Minute, SlowRecheck: time.Minute,
 	}
 	t.Cleanup(w.Pools.Close)

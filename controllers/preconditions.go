@@ -6,9 +6,9 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/assessment"
-	"github.com/messaginginbox/operator/internal/database"
 	"github.com/messaginginbox/operator/internal/inspection"
-	"github.com/messaginginbox/operator/internal/samedatabase"
+	"github.com/messaginginbox/operator/internal/postgres"
+	"github.com/messaginginbox/operator/internal/verify/samedatabase"
 )
 
 // checkPreconditions checks what the team declared of its application: that the handlers
@@ -36,7 +36,7 @@ func (r *Reconciler) checkPruningRole(ctx context.Context, s *scope) {
 	defer cancel()
 	var (
 		verdict samedatabase.Verdict
-		denied  *database.Failure
+		denied  *postgres.Failure
 	)
 	config, failure := r.databaseConfig(ctx, s.inbox, pruningConnection(&s.inbox.Spec))
 	if failure == nil {
@@ -44,7 +44,7 @@ func (r *Reconciler) checkPruningRole(ctx context.Context, s *scope) {
 	}
 	if assessment.CouldNotLook(failure) {
 		// An active run passed this check when it started, so block only new runs.
-		s.pruning.Denied = &database.Failure{Class: failure.Class, Reason: v1alpha1.ReasonPruningElsewhere, Message: failure.Message}
+		s.pruning.Denied = &postgres.Failure{Class: failure.Class, Reason: v1alpha1.ReasonPruningElsewhere, Message: failure.Message}
 		return
 	}
 	s.pruning.Elsewhere, s.pruning.Denied = databaseMismatch(verdict, failure), denied
@@ -52,11 +52,11 @@ func (r *Reconciler) checkPruningRole(ctx context.Context, s *scope) {
 
 // elsewhere says why a connection does not lead to the inbox's own database, which the
 // Jobs of the resource must change and no other.
-func (r *Reconciler) elsewhere(ctx context.Context, s *scope, config *database.Config) string {
+func (r *Reconciler) elsewhere(ctx context.Context, s *scope, config *postgres.Config) string {
 	return databaseMismatch(inspection.Handler(ctx, s.pool, config, &s.inbox.Spec))
 }
 
-func databaseMismatch(verdict samedatabase.Verdict, failure *database.Failure) string {
+func databaseMismatch(verdict samedatabase.Verdict, failure *postgres.Failure) string {
 	switch {
 	case failure != nil:
 		return failure.Message

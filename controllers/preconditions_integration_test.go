@@ -15,16 +15,16 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/test/must"
-	"github.com/messaginginbox/operator/test/pgbouncer"
-	"github.com/messaginginbox/operator/test/postgres"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgbouncer"
+	"github.com/messaginginbox/operator/test/support/pgtest"
 )
 
 const withHandlers = `database: {urlSecretRef: {name: database}, handlerURLSecretRefs: [{name: handler}, {name: handler, key: pooled}]}`
 
 func TestPreconditions_ReportsHandlerDatabaseMismatch(t *testing.T) {
 	t.Parallel()
-	server := postgres.Shared(t)
+	server := pgtest.Shared(t)
 	namespace, own, other := managed(t), server.NewDatabase(t), server.NewDatabase(t)
 	pooler := pgbouncer.Run(t, server, pgbouncer.Options{Mode: pgbouncer.Transaction})
 	putSecret(t, namespace, "url", own)
@@ -54,19 +54,19 @@ func TestPreconditions_ReportsHandlerDatabaseMismatch(t *testing.T) {
 
 func TestPreconditions_SuggestsBusinessKeyIndex(t *testing.T) {
 	t.Parallel()
-	target := postgres.Shared(t).NewDatabase(t)
-	postgres.ExecuteAt(t, target, "CREATE TABLE payments (attempt text NOT NULL)")
+	target := pgtest.Shared(t).NewDatabase(t)
+	pgtest.ExecuteAt(t, target, "CREATE TABLE payments (attempt text NOT NULL)")
 	inbox := declare(t, target, "businessKeys: [{table: payments, columns: [attempt]}]")
 
 	broken := awaitParity(t, inbox, v1alpha1.ConditionReady, metav1.ConditionFalse, v1alpha1.ReasonBusinessKeyMissing)
 	mustSay(t, broken, v1alpha1.ConditionBusinessKeysEnforced, `CREATE UNIQUE INDEX CONCURRENTLY ON "public"."payments" ("attempt")`)
-	postgres.ExecuteAt(t, target, `CREATE UNIQUE INDEX CONCURRENTLY ON "public"."payments" ("attempt")`)
+	pgtest.ExecuteAt(t, target, `CREATE UNIQUE INDEX CONCURRENTLY ON "public"."payments" ("attempt")`)
 	awaitReadyParity(t, inbox)
 }
 
 func TestPreconditions_FullCoverageIsOptIn(t *testing.T) {
 	t.Parallel()
-	inbox := declare(t, postgres.Shared(t).NewDatabase(t), "transports: [{name: orders, type: amqp}, {name: reports, type: amqp, batchHandlers: true}]")
+	inbox := declare(t, pgtest.Shared(t).NewDatabase(t), "transports: [{name: orders, type: amqp}, {name: reports, type: amqp, batchHandlers: true}]")
 	mustSay(t, awaitReadyParity(t, inbox), v1alpha1.ConditionReady, "Not protected by the inbox: reports")
 
 	change(t, inbox, func(spec *v1alpha1.MessagingInboxSpec) { spec.RequireFullCoverage = true })

@@ -20,11 +20,11 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/database"
+	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/pruner"
-	"github.com/messaginginbox/operator/test/apiserver"
-	"github.com/messaginginbox/operator/test/must"
-	"github.com/messaginginbox/operator/test/postgres"
+	"github.com/messaginginbox/operator/test/support/apiserver"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
 )
 
 // stepped reconciles one resource by hand, with a clock that the test moves. The API
@@ -42,13 +42,13 @@ type stepped struct {
 func newStepped(t *testing.T, spec string) *stepped {
 	t.Helper()
 	namespace := newNamespace(t)
-	putSecret(t, namespace, "url", postgres.Shared(t).NewDatabase(t))
+	putSecret(t, namespace, "url", pgtest.Shared(t).NewDatabase(t))
 	s := &stepped{inbox: orders(t, namespace, spec), events: events.NewFakeRecorder(100)}
 	apply(t, s.inbox)
 	// The tenth second of a minute: no tick is at hand unless the test moves on to it.
 	s.now = s.inbox.CreationTimestamp.Truncate(time.Hour).Add(time.Hour + 10*time.Second)
 	s.Reconciler = &Reconciler{
-		Client: kube, Live: kube, Events: s.events, Pools: database.NewPools(database.PoolOptions{}), Image: JobImage{Name: "localhost/inbox:test", PullPolicy: corev1.PullNever},
+		Client: kube, Live: kube, Events: s.events, Pools: postgres.NewPools(postgres.PoolOptions{}), Image: JobImage{Name: "localhost/inbox:test", PullPolicy: corev1.PullNever},
 		Clock: func() time.Time { return s.now }, Recheck: 5 * time.Minute, SlowRecheck: time.Minute,
 	}
 	t.Cleanup(s.Pools.Close)

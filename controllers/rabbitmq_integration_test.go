@@ -13,17 +13,17 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/test/brokers"
-	"github.com/messaginginbox/operator/test/must"
-	"github.com/messaginginbox/operator/test/postgres"
+	"github.com/messaginginbox/operator/test/support/brokers"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
+	"github.com/messaginginbox/operator/test/support/wait"
 	"github.com/messaginginbox/operator/test/symfony"
-	"github.com/messaginginbox/operator/test/wait"
 )
 
 // A policy keeps the rejected messages of mail, and since twelve days nobody has handled a message of orders. No manifest says either.
 func TestRabbitMQ_StalledQueuesBlockPruning(t *testing.T) {
 	t.Parallel()
-	broker, target, namespace := brokers.Run(t, brokers.StartRabbitMQ), postgres.Shared(t).NewDatabase(t), managed(t)
+	broker, target, namespace := brokers.Run(t, brokers.StartRabbitMQ), pgtest.Shared(t).NewDatabase(t), managed(t)
 	broker.Manage(t, "policies/%2F/dead", `{"pattern": "^mail$", "definition": {"dead-letter-exchange": "dead"}, "apply-to": "queues"}`)
 	broker.Manage(t, "queues/%2F/mail", `{"durable": true}`)
 	broker.Manage(t, "queues/%2F/orders", `{"durable": true}`)
@@ -33,7 +33,7 @@ func TestRabbitMQ_StalledQueuesBlockPruning(t *testing.T) {
 	still := time.Now().Add(-12 * 24 * time.Hour)
 	must.Succeed(t, queue.PublishWithContext(t.Context(), "", "orders", false, false, amqp.Publishing{Timestamp: still.Add(time.Minute)}))
 	awaitOrders(t, broker, `"head_message_timestamp":1`)
-	postgres.ExecuteAt(t, target, symfony.InboxTable, symfony.InboxIndex,
+	pgtest.ExecuteAt(t, target, symfony.InboxTable, symfony.InboxIndex,
 		`INSERT INTO messenger_inbox VALUES ('orders', 'a', now() AT TIME ZONE 'UTC' - interval '12 days'), ('mail', 'a', now() AT TIME ZONE 'UTC')`)
 	putSecretValues(t, namespace, "database", map[string]string{"url": target})
 	putSecretValues(t, namespace, "rabbitmq", map[string]string{"url": broker.ManagementURL()})

@@ -12,8 +12,8 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/test/must"
-	"github.com/messaginginbox/operator/test/postgres"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
 )
 
 // The component secrets-per-namespace: no right to list or watch any Secret, and to get those of
@@ -33,7 +33,7 @@ func TestRBAC_NamespacedSecretGetSuffices(t *testing.T) {
 		"kubectl -n "+namespace+" create rolebinding ", "--serviceaccount=platform:manager-that-gets-secrets")
 	bindSecretReader(t, user, namespace)
 	await(t, inbox, v1alpha1.ConditionDatabaseReachable, metav1.ConditionFalse, v1alpha1.ReasonSecretNotFound, "notices it within a minute")
-	putSecret(t, namespace, "url", postgres.Shared(t).NewDatabase(t))
+	putSecret(t, namespace, "url", pgtest.Shared(t).NewDatabase(t))
 	awaitReady(t, inbox) // at the slow recheck: nothing tells of the Secret
 }
 

@@ -20,10 +20,10 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/assessment"
-	"github.com/messaginginbox/operator/internal/database"
-	"github.com/messaginginbox/operator/internal/metrics"
-	"github.com/messaginginbox/operator/internal/probe"
-	"github.com/messaginginbox/operator/internal/tracing"
+	"github.com/messaginginbox/operator/internal/broker/probe"
+	"github.com/messaginginbox/operator/internal/postgres"
+	"github.com/messaginginbox/operator/internal/telemetry/metrics"
+	"github.com/messaginginbox/operator/internal/telemetry/tracing"
 )
 
 // The privileges that the reconciler uses; config/rbac/role.yaml is generated from these.
@@ -46,7 +46,7 @@ type Reconciler struct {
 	// Events records what changed.
 	Events events.EventRecorder
 	// Pools are the connections to the databases, which resources share.
-	Pools *database.Pools
+	Pools *postgres.Pools
 	// Image of the Jobs' pods: the operator's own.
 	Image JobImage
 	// Clock returns the current time.
@@ -246,7 +246,7 @@ func (r *Reconciler) transientError(s *scope) error {
 		return nil
 	}
 	for _, failure := range s.failures() {
-		if failure != nil && failure.Class == database.Transient {
+		if failure != nil && failure.Class == postgres.Transient {
 			return errors.New(failure.Message)
 		}
 	}

@@ -10,10 +10,10 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/jobconfig"
-	"github.com/messaginginbox/operator/internal/jobrun"
-	"github.com/messaginginbox/operator/test/must"
-	"github.com/messaginginbox/operator/test/postgres"
+	"github.com/messaginginbox/operator/internal/job/jobconfig"
+	"github.com/messaginginbox/operator/internal/job/jobrun"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
 	"github.com/messaginginbox/operator/test/symfony"
 )
 
@@ -29,9 +29,9 @@ func newApplication(t *testing.T, spec string) *stepped {
 	t.Helper()
 	s := newStepped(t, ordinaryApplication+spec)
 	s.now = s.inbox.CreationTimestamp.Time
-	conn := postgres.Connect(t, s.target(t))
-	postgres.Execute(t, conn, symfony.InboxTable+";"+symfony.InboxIndex+";"+symfony.MessagesTable)
-	postgres.Execute(t, conn, `INSERT INTO messenger_inbox
+	conn := pgtest.Connect(t, s.target(t))
+	pgtest.Execute(t, conn, symfony.InboxTable+";"+symfony.InboxIndex+";"+symfony.MessagesTable)
+	pgtest.Execute(t, conn, `INSERT INTO messenger_inbox
 		SELECT 'orders', n::text, now() - interval '40 days' FROM generate_series(1, 1000) n`)
 	headers, body := symfony.PHP("1")
 	must.Get(conn.Exec(t.Context(), `INSERT INTO messenger_messages (headers, body, queue_name, created_at)
@@ -103,7 +103,7 @@ func TestRenewal_StopsWhileSuspended(t *testing.T) {
 func TestRenewal_MissingQueueTableHoldsDeletionButNotReady(t *testing.T) {
 	t.Parallel()
 	s := newApplication(t, "")
-	postgres.ExecuteAt(t, s.target(t), "DROP TABLE messenger_messages")
+	pgtest.ExecuteAt(t, s.target(t), "DROP TABLE messenger_messages")
 	s.step(t)
 	must.Equal(t, s.runJob(t).RowsDeleted, 0)
 	s.mustBe(t, v1alpha1.ConditionRecordsRenewed, metav1.ConditionFalse, v1alpha1.ReasonRenewalIncomplete, "messenger_messages")

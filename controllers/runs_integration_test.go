@@ -19,9 +19,9 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/pruner"
-	"github.com/messaginginbox/operator/test/must"
-	"github.com/messaginginbox/operator/test/postgres"
-	"github.com/messaginginbox/operator/test/wait"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
+	"github.com/messaginginbox/operator/test/support/wait"
 )
 
 // endedPod is a Job's pod that ended with a termination message, as its last event has it.
@@ -216,7 +216,7 @@ func TestRuns_KilledRunHasCutoff(t *testing.T) {
 func TestRuns_ObservesStoppedPod(t *testing.T) {
 	t.Parallel()
 	namespace := managed(t)
-	putSecret(t, namespace, "url", postgres.Shared(t).NewDatabase(t))
+	putSecret(t, namespace, "url", pgtest.Shared(t).NewDatabase(t))
 	inbox := orders(t, namespace, "pruning: {schedule: '@yearly'}")
 	apply(t, inbox)
 	job := must.Get(PruneNow(t.Context(), kube, awaitReady(t, inbox), JobImage{Name: "localhost/inbox:test"}, false)).Or(t)
@@ -242,7 +242,7 @@ func TestRuns_CountsPodFinishedDuringDowntime(t *testing.T) {
 		return runManager(t, apiConfig, func(*ctrl.Options) {}, func(*Reconciler) {}, namespace)
 	}
 	end := run()
-	putSecret(t, namespace, "url", postgres.Shared(t).NewDatabase(t))
+	putSecret(t, namespace, "url", pgtest.Shared(t).NewDatabase(t))
 	inbox := orders(t, namespace, "pruning: {schedule: '@yearly'}")
 	apply(t, inbox)
 	job := must.Get(PruneNow(t.Context(), kube, awaitReady(t, inbox), JobImage{Name: "localhost/inbox:test"}, false)).Or(t)

@@ -10,9 +10,9 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/assessment"
+	"github.com/messaginginbox/operator/internal/inbox/tablestats"
 	"github.com/messaginginbox/operator/internal/inspection"
-	"github.com/messaginginbox/operator/internal/samedatabase"
-	"github.com/messaginginbox/operator/internal/tablestats"
+	"github.com/messaginginbox/operator/internal/verify/samedatabase"
 )
 
 // findOthers finds the table's other resources and checks whether pruning would delete records

@@ -13,10 +13,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/inbox/tablestats"
 	"github.com/messaginginbox/operator/internal/pruner"
-	"github.com/messaginginbox/operator/internal/tablestats"
-	"github.com/messaginginbox/operator/test/must"
-	"github.com/messaginginbox/operator/test/postgres"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
 )
 
 // beside creates a resource of the same table in a namespace, and reconciles it by the
@@ -45,7 +45,7 @@ func TestSharedTable_PeerRunsAreNotForeign(t *testing.T) {
 			if elsewhere {
 				namespace = newNamespace(t)
 			}
-			postgres.ExecuteAt(t, target, hourlyRecords)
+			pgtest.ExecuteAt(t, target, hourlyRecords)
 			short := long.beside(t, namespace, "short", func(spec *v1alpha1.MessagingInboxSpec) {
 				spec.Retention.Period.Duration.Duration = 168 * time.Hour
 				spec.Pruning.Schedule = "@monthly"
@@ -55,7 +55,7 @@ func TestSharedTable_PeerRunsAreNotForeign(t *testing.T) {
 			long.now = long.now.AddDate(0, 1, 0)
 			short.step(t)
 			jobs := short.mustHaveJobs(t, 1)
-			postgres.ExecuteAt(t, target, "DELETE FROM messenger_inbox WHERE handled_at < now() AT TIME ZONE 'utc' - interval '168 hours'")
+			pgtest.ExecuteAt(t, target, "DELETE FROM messenger_inbox WHERE handled_at < now() AT TIME ZONE 'utc' - interval '168 hours'")
 			awaitStatistics(t, target)
 			long.step(t) // while the Job is at work
 			cutoff := time.Now().Add(-168 * time.Hour).UTC()
@@ -116,14 +116,14 @@ func TestSharedTable_AllowsDisjointTransports(t *testing.T) {
 		spec.Retention.Period.Duration.Duration = 48 * time.Hour
 		spec.Transports = []v1alpha1.Transport{{Name: "mail", Type: v1alpha1.TransportAMQP, Inbox: true}}
 	})
-	postgres.ExecuteAt(t, orders.target(t), `INSERT INTO messenger_inbox SELECT CASE n % 2 WHEN 0 THEN 'orders' ELSE 'mail' END, n::text, now() AT TIME ZONE 'utc' - n * interval '1 hour' FROM generate_series(0, 400) n`)
+	pgtest.ExecuteAt(t, orders.target(t), `INSERT INTO messenger_inbox SELECT CASE n % 2 WHEN 0 THEN 'orders' ELSE 'mail' END, n::text, now() AT TIME ZONE 'utc' - n * interval '1 hour' FROM generate_series(0, 400) n`)
 	orders.stepUntil(t, func() bool { return orders.inbox.Status.Table.Rows == 401 })
 
 	mail.now = orders.now.Add(2 * time.Minute)
 	orders.now = mail.now
 	mail.step(t)
 	jobs := mail.mustHaveJobs(t, 1)
-	postgres.ExecuteAt(t, orders.target(t), "DELETE FROM messenger_inbox WHERE consumer = 'mail' AND handled_at < now() AT TIME ZONE 'utc' - interval '48 hours'")
+	pgtest.ExecuteAt(t, orders.target(t), "DELETE FROM messenger_inbox WHERE consumer = 'mail' AND handled_at < now() AT TIME ZONE 'utc' - interval '48 hours'")
 	mail.end(t, &jobs[0], 0, &pruner.Report{Result: pruner.ResultDone, RowsDeleted: 176})
 	mail.step(t)
 	orders.step(t)
@@ -152,7 +152,7 @@ func TestSharedTable_DetectsLossDespitePeerPruning(t *testing.T) {
 		spec.Pruning.Schedule = "* * * * *"
 		spec.Transports = []v1alpha1.Transport{{Name: "mail", Type: v1alpha1.TransportAMQP, Inbox: true}}
 	})
-	postgres.ExecuteAt(t, orders.target(t), "INSERT INTO messenger_inbox SELECT 'orders', n::text, now() AT TIME ZONE 'utc' - n * interval '1 hour' FROM generate_series(0, 400) n")
+	pgtest.ExecuteAt(t, orders.target(t), "INSERT INTO messenger_inbox SELECT 'orders', n::text, now() AT TIME ZONE 'utc' - n * interval '1 hour' FROM generate_series(0, 400) n")
 	orders.stepUntil(t, func() bool { return orders.inbox.Status.Table.Rows == 401 })
 
 	orders.now = orders.now.Add(2 * time.Minute)
@@ -160,7 +160,7 @@ func TestSharedTable_DetectsLossDespitePeerPruning(t *testing.T) {
 	cutoff := time.Now().Add(-48 * time.Hour).UTC()
 	mail.end(t, &mail.mustHaveJobs(t, 1)[0], 0, &pruner.Report{Result: pruner.ResultDone, Cutoff: &cutoff})
 	mail.step(t)
-	postgres.ExecuteAt(t, orders.target(t), "DELETE FROM messenger_inbox WHERE handled_at < now() AT TIME ZONE 'utc' - interval '50 hours'")
+	pgtest.ExecuteAt(t, orders.target(t), "DELETE FROM messenger_inbox WHERE handled_at < now() AT TIME ZONE 'utc' - interval '50 hours'")
 	awaitStatistics(t, orders.target(t))
 	orders.later(t, 5*time.Minute)
 	orders.mustHaveLost(t, tablestats.CauseDeleted)
@@ -188,7 +188,7 @@ func TestSharedTable_ReportsConflictToBothResources(t *testing.T) {
 	t.Parallel()
 	near, far := newNamespace(t), newNamespace(t)
 	startManager(t, near, far)
-	target := postgres.Shared(t).NewDatabase(t)
+	target := pgtest.Shared(t).NewDatabase(t)
 	putSecret(t, near, "url", target)
 	putSecret(t, far, "url", target)
 	long := orders(t, far, "retention: {period: 400h, applicationPeriod: 400h}\n  transports: [{name: orders, type: amqp, redelivery: {window: 300h}}]")
@@ -222,12 +222,12 @@ func TestSharedTable_ProtectsUninspectedResource(t *testing.T) {
 	short.step(t)
 	long := short.beside(t, short.inbox.Namespace, "reports", needsLonger)
 
-	holder := postgres.Connect(t, short.target(t))
-	postgres.Execute(t, holder, "BEGIN; LOCK TABLE pg_catalog.pg_publication")
+	holder := pgtest.Connect(t, short.target(t))
+	pgtest.Execute(t, holder, "BEGIN; LOCK TABLE pg_catalog.pg_publication")
 	long.lookAgain(t)
 	long.mustBe(t, v1alpha1.ConditionSchemaReady, metav1.ConditionFalse, v1alpha1.ReasonLockTimeout)
-	postgres.Execute(t, holder, "ROLLBACK")
-	postgres.ExecuteAt(t, short.target(t), "DELETE FROM messenger_inbox") // with what the other said in the table
+	pgtest.Execute(t, holder, "ROLLBACK")
+	pgtest.ExecuteAt(t, short.target(t), "DELETE FROM messenger_inbox") // with what the other said in the table
 
 	short.later(t, 2*time.Minute)
 	short.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonTooShortForOthers, "MessagingInbox reports")

@@ -11,9 +11,9 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/assessment"
-	"github.com/messaginginbox/operator/internal/database"
 	"github.com/messaginginbox/operator/internal/dbschema"
 	"github.com/messaginginbox/operator/internal/inspection"
+	"github.com/messaginginbox/operator/internal/postgres"
 )
 
 // inlineBuildLimit is the size in bytes of the largest table whose indexes are built
@@ -42,7 +42,7 @@ func (r *Reconciler) reconcileSchema(ctx context.Context, s *scope) {
 func (r *Reconciler) observeAndApply(ctx context.Context, s *scope) assessment.SchemaFacts {
 	facts := inspection.Schema(ctx, s.pool, &s.inbox.Spec)
 	if err := r.stopOutdatedMigrations(ctx, s, facts.Verdict); err != nil {
-		facts.ApplyFailure = &database.Failure{Class: database.Transient, Reason: v1alpha1.ReasonUnexpectedError, Message: err.Error()}
+		facts.ApplyFailure = &postgres.Failure{Class: postgres.Transient, Reason: v1alpha1.ReasonUnexpectedError, Message: err.Error()}
 		return facts
 	}
 	if facts.Failure == nil && !facts.Observed.Exists {
@@ -110,7 +110,7 @@ func (r *Reconciler) stopOutdatedMigrations(ctx context.Context, s *scope, verdi
 }
 
 // apply runs the plan in one session from the advisory lock to the last step.
-func (r *Reconciler) apply(ctx context.Context, s *scope, facts assessment.SchemaFacts) (dbschema.Observed, *database.Failure) {
+func (r *Reconciler) apply(ctx context.Context, s *scope, facts assessment.SchemaFacts) (dbschema.Observed, *postgres.Failure) {
 	connection, leave, failure := r.migrationSession(ctx, s, facts.Observed.Exists)
 	if failure != nil {
 		return dbschema.Observed{}, failure
@@ -130,7 +130,7 @@ func hasMigrationRole(spec *v1alpha1.MessagingInboxSpec) bool {
 // migrationSession returns a session of the migration role. Creating a table uses a pooled
 // session, whose catalog cache is warm. Changes to an existing table can exceed the pool's
 // response timeout and have their own limits.
-func (r *Reconciler) migrationSession(ctx context.Context, s *scope, tableExists bool) (*pgx.Conn, func(), *database.Failure) {
+func (r *Reconciler) migrationSession(ctx context.Context, s *scope, tableExists bool) (*pgx.Conn, func(), *postgres.Failure) {
 	if !tableExists && !hasMigrationRole(&s.inbox.Spec) {
 		pooled, err := s.pool.Acquire(ctx)
 		if err != nil {
@@ -144,10 +144,10 @@ func (r *Reconciler) migrationSession(ctx context.Context, s *scope, tableExists
 	}
 	if s.inbox.Spec.Database.MigrationURLSecretRef != nil {
 		if problem := r.elsewhere(ctx, s, config); problem != "" {
-			return nil, nil, &database.Failure{Class: database.WaitingOnUser, Reason: v1alpha1.ReasonMigratesElsewhere, Message: "spec.database.migrationURLSecretRef: " + problem}
+			return nil, nil, &postgres.Failure{Class: postgres.WaitingOnUser, Reason: v1alpha1.ReasonMigratesElsewhere, Message: "spec.database.migrationURLSecretRef: " + problem}
 		}
 	}
-	limits := database.Short()
+	limits := postgres.Short()
 	limits.ResponseTimeout = 0
 	connection, err := config.Connect(ctx, limits)
 	if err != nil {
@@ -158,9 +158,9 @@ func (r *Reconciler) migrationSession(ctx context.Context, s *scope, tableExists
 
 // migrateInJob says how far the Job is, and creates it when there is none. A Job that
 // failed is removed after ten minutes by its time to live, and then tried again.
-func (r *Reconciler) migrateInJob(ctx context.Context, s *scope, plan dbschema.Plan) (string, *database.Failure) {
+func (r *Reconciler) migrateInJob(ctx context.Context, s *scope, plan dbschema.Plan) (string, *postgres.Failure) {
 	if problem := assessment.InvalidJob(&s.inbox.Spec); problem != "" {
-		return "", &database.Failure{Class: database.Terminal, Reason: v1alpha1.ReasonInvalidJob,
+		return "", &postgres.Failure{Class: postgres.Terminal, Reason: v1alpha1.ReasonInvalidJob,
 			Message: fmt.Sprintf("No migration Job is created, since the API server would refuse it: %s.", problem)}
 	}
 	job := migrationJob(s.inbox, r.Image, plan)
@@ -170,17 +170,17 @@ func (r *Reconciler) migrateInJob(ctx context.Context, s *scope, plan dbschema.P
 	case err == nil:
 		return fmt.Sprintf("Job %s builds the indexes: the table is larger than %d MiB.", job.Name, inlineBuildLimit>>20), nil
 	case client.IgnoreAlreadyExists(err) != nil:
-		return "", &database.Failure{Class: database.Transient, Reason: v1alpha1.ReasonJobRejected,
+		return "", &postgres.Failure{Class: postgres.Transient, Reason: v1alpha1.ReasonJobRejected,
 			Message: "The migration Job was not accepted: " + explainRefusal(err)}
 	}
 	if err = r.Client.Get(ctx, client.ObjectKeyFromObject(job), job); err != nil {
 		return fmt.Sprintf("Job %s builds the indexes.", job.Name), nil // created a moment ago, not yet in the cache
 	}
 	if err = endWithRun(ctx, r.Live, job); err != nil {
-		return "", &database.Failure{Class: database.Transient, Reason: v1alpha1.ReasonUnexpectedError, Message: err.Error()}
+		return "", &postgres.Failure{Class: postgres.Transient, Reason: v1alpha1.ReasonUnexpectedError, Message: err.Error()}
 	}
 	if message, failed := failureOf(job); failed {
-		return "", &database.Failure{Class: database.WaitingOnUser, Reason: v1alpha1.ReasonMigrationFailed,
+		return "", &postgres.Failure{Class: postgres.WaitingOnUser, Reason: v1alpha1.ReasonMigrationFailed,
 			Message: fmt.Sprintf("Job %s failed: %s. It is tried again ten minutes after it ended; its log has the cause.", job.Name, message)}
 	}
 	if building, failure := r.migrationThatStarts(ctx, s, job); building != "" || failure != nil {
@@ -196,7 +196,7 @@ func (r *Reconciler) migrateInJob(ctx context.Context, s *scope, plan dbschema.P
 // migrationThatStarts reports a migration whose pod does not start; nothing when it has
 // started. When the spec has changed, the Job is created again, since the change may have
 // fixed the cause.
-func (r *Reconciler) migrationThatStarts(ctx context.Context, s *scope, job *batchv1.Job) (string, *database.Failure) {
+func (r *Reconciler) migrationThatStarts(ctx context.Context, s *scope, job *batchv1.Job) (string, *postgres.Failure) {
 	why, err := r.whyNotStarted(ctx, s, []batchv1.Job{*job})
 	if err == nil && why != "" && r.isOutdated(s, job) {
 		if err = r.removeJob(ctx, job); err == nil {
@@ -205,9 +205,9 @@ func (r *Reconciler) migrationThatStarts(ctx context.Context, s *scope, job *bat
 	}
 	switch {
 	case err != nil:
-		return "", &database.Failure{Class: database.Transient, Reason: v1alpha1.ReasonUnexpectedError, Message: err.Error()}
+		return "", &postgres.Failure{Class: postgres.Transient, Reason: v1alpha1.ReasonUnexpectedError, Message: err.Error()}
 	case why != "":
-		return "", &database.Failure{Class: database.WaitingOnUser, Reason: v1alpha1.ReasonPodNotStarted, Message: why}
+		return "", &postgres.Failure{Class: postgres.WaitingOnUser, Reason: v1alpha1.ReasonPodNotStarted, Message: why}
 	}
 	return "", nil
 }

@@ -13,14 +13,14 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/test/must"
-	"github.com/messaginginbox/operator/test/postgres"
-	"github.com/messaginginbox/operator/test/wait"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
+	"github.com/messaginginbox/operator/test/support/wait"
 )
 
 func TestSchema_PlanRequiresMatchingApproval(t *testing.T) {
 	t.Parallel()
-	target := postgres.Shared(t).NewDatabase(t)
+	target := pgtest.Shared(t).NewDatabase(t)
 	inbox := declare(t, target, "schema: {policy: Plan}")
 
 	waiting := awaitParity(t, inbox, v1alpha1.ConditionSchemaReady, metav1.ConditionFalse, v1alpha1.ReasonPlanApproval)
@@ -31,7 +31,7 @@ func TestSchema_PlanRequiresMatchingApproval(t *testing.T) {
 		spec.Schema.ApprovedPlan = "sha256:" + strings.Repeat("0", 64)
 	})
 	awaitParity(t, inbox, v1alpha1.ConditionSchemaReady, metav1.ConditionFalse, v1alpha1.ReasonPlanApproval)
-	if tables := postgres.ValueAt[int64](t, target, "SELECT count(*) FROM pg_tables WHERE schemaname = 'public'"); tables != 0 {
+	if tables := pgtest.ValueAt[int64](t, target, "SELECT count(*) FROM pg_tables WHERE schemaname = 'public'"); tables != 0 {
 		t.Fatalf("%d tables were made without approval", tables)
 	}
 	change(t, inbox, func(spec *v1alpha1.MessagingInboxSpec) { spec.Schema.ApprovedPlan = plan.Digest })
@@ -42,18 +42,18 @@ func TestSchema_PlanRequiresMatchingApproval(t *testing.T) {
 
 func TestSchema_ObserveDoesNotMigrate(t *testing.T) {
 	t.Parallel()
-	target := postgres.Shared(t).NewDatabase(t)
+	target := pgtest.Shared(t).NewDatabase(t)
 	inbox := declare(t, target, "schema: {policy: Observe}")
 
 	awaitParity(t, inbox, v1alpha1.ConditionSchemaReady, metav1.ConditionFalse, v1alpha1.ReasonTableMissing, "Observe", "migrations")
-	postgres.ExecuteAt(t, target, doctrineTable) // the application's migration
+	pgtest.ExecuteAt(t, target, doctrineTable) // the application's migration
 	awaitReadyParity(t, inbox)
 }
 
 func TestSchema_AdoptsExistingTable(t *testing.T) {
 	t.Parallel()
-	namespace, target := managed(t), postgres.Shared(t).NewDatabase(t)
-	postgres.ExecuteAt(t, target, `CREATE SCHEMA app; CREATE TABLE app."In""box" ("von" text NOT NULL, "Nr" uuid NOT NULL, wann timestamptz NOT NULL, PRIMARY KEY ("Nr", "von"))`)
+	namespace, target := managed(t), pgtest.Shared(t).NewDatabase(t)
+	pgtest.ExecuteAt(t, target, `CREATE SCHEMA app; CREATE TABLE app."In""box" ("von" text NOT NULL, "Nr" uuid NOT NULL, wann timestamptz NOT NULL, PRIMARY KEY ("Nr", "von"))`)
 	putSecret(t, namespace, "url", target)
 	inbox := orders(t, namespace, `table: {name: 'In"box', columns: {transport: von, messageID: Nr, processedAt: wann}}
   database: {schema: app, urlSecretRef: {name: database}}`)
@@ -86,40 +86,40 @@ func TestSchema_RejectsUnrelatedTable(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			target := postgres.Shared(t).NewDatabase(t)
-			postgres.ExecuteAt(t, target, table.sql)
+			target := pgtest.Shared(t).NewDatabase(t)
+			pgtest.ExecuteAt(t, target, table.sql)
 			inbox := declare(t, target, "")
 
 			refused := awaitParity(t, inbox, v1alpha1.ConditionSchemaReady, metav1.ConditionFalse, table.reason, table.says...)
 			if !meta.IsStatusConditionTrue(refused.Status.Conditions, v1alpha1.ConditionStalled) {
 				t.Errorf("only a person can mend this, so it is stalled:\n%s", describe(refused))
 			}
-			must.Equal(t, postgres.ValueAt[int64](t, target, "SELECT count(*) FROM pg_indexes WHERE tablename = 'messenger_inbox' AND indexname NOT LIKE '%pkey'"), 0, "indexes were added to it")
+			must.Equal(t, pgtest.ValueAt[int64](t, target, "SELECT count(*) FROM pg_indexes WHERE tablename = 'messenger_inbox' AND indexname NOT LIKE '%pkey'"), 0, "indexes were added to it")
 		})
 	}
 }
 
 func TestSchema_UnchangedWhileSuspended(t *testing.T) {
 	t.Parallel()
-	target := postgres.Shared(t).NewDatabase(t)
+	target := pgtest.Shared(t).NewDatabase(t)
 	inbox := declare(t, target, "suspend: true\n  pruning: {schedule: '* * * * *'}")
 
 	awaitParity(t, inbox, v1alpha1.ConditionSchemaReady, metav1.ConditionFalse, v1alpha1.ReasonTableMissing, "spec.suspend is true")
 	awaitParity(t, inbox, v1alpha1.ConditionPruningHealthy, metav1.ConditionUnknown, v1alpha1.ReasonSuspended)
-	must.Equal(t, postgres.ValueAt[int64](t, target, "SELECT count(*) FROM pg_tables WHERE schemaname = 'public'"), 0, "tables were made")
+	must.Equal(t, pgtest.ValueAt[int64](t, target, "SELECT count(*) FROM pg_tables WHERE schemaname = 'public'"), 0, "tables were made")
 	change(t, inbox, func(spec *v1alpha1.MessagingInboxSpec) { spec.Suspend = false })
 	awaitReadyParity(t, inbox)
 }
 
 func TestReconcile_DeletionLeavesDatabaseUntouched(t *testing.T) {
 	t.Parallel()
-	server := postgres.Run(t, postgres.Options{})
+	server := pgtest.Run(t, pgtest.Options{})
 	target := server.URL("postgres")
 	inbox := declare(t, target, "")
 	if ready := awaitReady(t, inbox); len(ready.Finalizers) != 0 {
 		t.Errorf("finalizers = %v, want none", ready.Finalizers)
 	}
-	postgres.ExecuteAt(t, target, "INSERT INTO messenger_inbox VALUES ('orders', 'id', now())")
+	pgtest.ExecuteAt(t, target, "INSERT INTO messenger_inbox VALUES ('orders', 'id', now())")
 
 	if err := server.Pause(); err != nil { // the database answers nobody
 		t.Fatal(err)
@@ -130,12 +130,12 @@ func TestReconcile_DeletionLeavesDatabaseUntouched(t *testing.T) {
 		t.Errorf("the resource is still there: %v", err)
 	}
 	must.Succeed(t, server.Resume())
-	must.Equal(t, postgres.ValueAt[int64](t, target, "SELECT count(*) FROM messenger_inbox WHERE consumer = 'orders'"), 1, "rows are left")
+	must.Equal(t, pgtest.ValueAt[int64](t, target, "SELECT count(*) FROM messenger_inbox WHERE consumer = 'orders'"), 1, "rows are left")
 }
 
 func TestReconcile_WritesNothingWhenUnchanged(t *testing.T) {
 	t.Parallel()
-	inbox := declare(t, postgres.Shared(t).NewDatabase(t), once)
+	inbox := declare(t, pgtest.Shared(t).NewDatabase(t), once)
 	awaitReady(t, inbox)
 	mustComeToRest(t, inbox, func(after *v1alpha1.MessagingInbox) any { return after.ResourceVersion })
 }

@@ -11,11 +11,11 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/assessment"
-	"github.com/messaginginbox/operator/internal/database"
-	"github.com/messaginginbox/operator/internal/lease"
+	"github.com/messaginginbox/operator/internal/inbox/lease"
+	"github.com/messaginginbox/operator/internal/inbox/tablestats"
+	"github.com/messaginginbox/operator/internal/inbox/writerclock"
+	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/redelivery"
-	"github.com/messaginginbox/operator/internal/tablestats"
-	"github.com/messaginginbox/operator/internal/writerclock"
 )
 
 // scope carries one resource through the phases of one reconcile.
@@ -34,7 +34,7 @@ type scope struct {
 	handlers    []assessment.HandlerFacts
 	pruning     assessment.PruningFacts
 	drill       assessment.DrillFacts
-	config      *database.Config
+	config      *postgres.Config
 	pool        *pgxpool.Pool
 	// releaseSlot releases the database slot. It is nil if no slot is held.
 	releaseSlot func()
@@ -127,8 +127,8 @@ func (s *scope) summarize() {
 	assessment.Sort(s.status().Conditions)
 }
 
-func (s *scope) failures() []*database.Failure {
-	return []*database.Failure{s.database.Connection, s.database.Schema.Failure, s.database.Schema.ApplyFailure}
+func (s *scope) failures() []*postgres.Failure {
+	return []*postgres.Failure{s.database.Connection, s.database.Schema.Failure, s.database.Schema.ApplyFailure}
 }
 
 // priority returns the queue priority of the next scheduled reconcile. Resources with an

@@ -10,14 +10,14 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/test/must"
-	"github.com/messaginginbox/operator/test/postgres"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
 )
 
 // ofNewServer is the URL of the database app on a server of its own. Two such servers give their tables the same oids.
 func ofNewServer(t *testing.T) string {
 	t.Helper()
-	server := postgres.Run(t, postgres.Options{})
+	server := pgtest.Run(t, pgtest.Options{})
 	must.Succeed(t, server.CreateDatabase(t.Context(), "app"))
 	return server.URL("app")
 }
@@ -89,8 +89,8 @@ func TestServerIdentity_RevokedPrivilegeKeepsDrillResult(t *testing.T) {
 	s.runDrill(t, s.theOneDrill(t))
 	s.step(t)
 	subject, target := s.inbox.Status.Drill.Subject, s.target(t)
-	role := postgres.NewRole(t, target, "GRANT SELECT, INSERT, DELETE ON messenger_inbox TO {role}")
-	postgres.ExecuteAt(t, target, "REVOKE EXECUTE ON FUNCTION pg_control_system() FROM PUBLIC")
+	role := pgtest.NewRole(t, target, "GRANT SELECT, INSERT, DELETE ON messenger_inbox TO {role}")
+	pgtest.ExecuteAt(t, target, "REVOKE EXECUTE ON FUNCTION pg_control_system() FROM PUBLIC")
 	putSecret(t, s.inbox.Namespace, "url", role.URL)
 	s.step(t)
 	must.Equal(t, s.inbox.Status.Schema.SystemIdentifier, "", "systemIdentifier")
@@ -112,7 +112,7 @@ func TestServerIdentity_UpgradeProtectsDisconnectedResource(t *testing.T) {
 	long.lookAgain(t)
 	long.inbox.Status.Schema.SystemIdentifier = "7000000000000000001"
 	must.Succeed(t, kube.Status().Update(t.Context(), long.inbox))
-	postgres.ExecuteAt(t, target, "DELETE FROM messenger_inbox")
+	pgtest.ExecuteAt(t, target, "DELETE FROM messenger_inbox")
 
 	short.later(t, 2*time.Minute)
 	short.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonTooShortForOthers,

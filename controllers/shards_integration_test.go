@@ -12,8 +12,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/test/must"
-	"github.com/messaginginbox/operator/test/postgres"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
 )
 
 func TestShards_IgnoreOtherResources(t *testing.T) {
@@ -27,7 +27,7 @@ func TestShards_IgnoreOtherResources(t *testing.T) {
 func TestShards_ProtectSharedTable(t *testing.T) {
 	t.Parallel()
 	namespace := newNamespace(t)
-	putSecret(t, namespace, "url", postgres.Shared(t).NewDatabase(t))
+	putSecret(t, namespace, "url", pgtest.Shared(t).NewDatabase(t))
 	start := func(shard, spec string) (*v1alpha1.MessagingInbox, func()) {
 		inbox := orders(t, namespace, spec)
 		inbox.Name, inbox.Labels = shard, map[string]string{"shard": shard}

@@ -27,12 +27,12 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/metrics/server"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/database"
 	"github.com/messaginginbox/operator/internal/manifest"
-	"github.com/messaginginbox/operator/test/apiserver"
-	"github.com/messaginginbox/operator/test/must"
-	"github.com/messaginginbox/operator/test/postgres"
-	"github.com/messaginginbox/operator/test/wait"
+	"github.com/messaginginbox/operator/internal/postgres"
+	"github.com/messaginginbox/operator/test/support/apiserver"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
+	"github.com/messaginginbox/operator/test/support/wait"
 )
 
 // The suite has one real API server and one real PostgreSQL. A manager reconciles in
@@ -63,7 +63,7 @@ func runSuite(m *testing.M) int {
 		panic(err)
 	}
 	// An ANALYZE that comes whenever the server likes is news of the table.
-	return postgres.Main(m, postgres.Options{Settings: map[string]string{"autovacuum": "off"}})
+	return pgtest.Main(m, pgtest.Options{Settings: map[string]string{"autovacuum": "off"}})
 }
 
 // startManager runs the operator for the namespaces of one test, as it runs in a cluster.
@@ -95,7 +95,7 @@ func runManager(t *testing.T, rights *rest.Config, configure func(*ctrl.Options)
 	configure(&options)
 	operator, err := ctrl.NewManager(rights, options)
 	must.Succeed(t, err)
-	pools := database.NewPools(database.PoolOptions{})
+	pools := postgres.NewPools(postgres.PoolOptions{})
 	reconciler := &Reconciler{
 		Client: operator.GetClient(), Live: operator.GetAPIReader(), Events: operator.GetEventRecorder(ManagedBy),
 		Pools: pools, Image: JobImage{Name: "localhost/inbox:test"}, Clock: time.Now, Recheck: 5 * time.Minute, SlowRecheck: slowRecheck, Namespaces: namespaces,

@@ -13,7 +13,7 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/assessment"
-	"github.com/messaginginbox/operator/internal/tablestats"
+	"github.com/messaginginbox/operator/internal/inbox/tablestats"
 )
 
 // measureTable fills in the table's size and age. It never fails the reconcile: the

@@ -16,20 +16,20 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/database"
-	"github.com/messaginginbox/operator/internal/metrics"
+	"github.com/messaginginbox/operator/internal/inbox/tablestats"
+	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/pruner"
-	"github.com/messaginginbox/operator/internal/tablestats"
-	"github.com/messaginginbox/operator/test/must"
-	"github.com/messaginginbox/operator/test/postgres"
-	"github.com/messaginginbox/operator/test/wait"
+	"github.com/messaginginbox/operator/internal/telemetry/metrics"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
+	"github.com/messaginginbox/operator/test/support/wait"
 )
 
 // restart makes a new manager, which knows only what the status says.
 func (s *stepped) restart(t *testing.T) {
 	t.Helper()
 	s.Reconciler = &Reconciler{
-		Client: kube, Live: kube, Events: s.events, Pools: database.NewPools(database.PoolOptions{}), Image: s.Image,
+		Client: kube, Live: kube, Events: s.events, Pools: postgres.NewPools(postgres.PoolOptions{}), Image: s.Image,
 		Clock: s.Clock, Recheck: s.Recheck, SlowRecheck: s.SlowRecheck,
 	}
 	t.Cleanup(s.Pools.Close)
@@ -59,19 +59,19 @@ func TestTable_DetectsApplicationPurge(t *testing.T) {
 func mustFindThePurge(t *testing.T, s *stepped) {
 	t.Helper()
 	target := s.target(t)
-	postgres.ExecuteAt(t, target, hourlyRecords)
+	pgtest.ExecuteAt(t, target, hourlyRecords)
 	s.stepUntil(t, func() bool { return s.inbox.Status.Table.Rows == 331 })
 	if !meta.IsStatusConditionTrue(s.inbox.Status.Conditions, v1alpha1.ConditionRetentionSafe) {
 		t.Fatalf("before anything was deleted:\n%s", describe(s.inbox))
 	}
 
-	postgres.ExecuteAt(t, target, "DELETE FROM messenger_inbox WHERE handled_at < now() AT TIME ZONE 'utc' - interval '168 hours'")
+	pgtest.ExecuteAt(t, target, "DELETE FROM messenger_inbox WHERE handled_at < now() AT TIME ZONE 'utc' - interval '168 hours'")
 	s.stepUntil(t, func() bool {
 		return s.histories.of(client.ObjectKeyFromObject(s.inbox), s.inbox.UID, nil).ForeignDeletes == 163
 	})
-	postgres.ExecuteAt(t, target, "DELETE FROM messenger_inbox WHERE handled_at < now() AT TIME ZONE 'utc' - interval '167 hours'")
+	pgtest.ExecuteAt(t, target, "DELETE FROM messenger_inbox WHERE handled_at < now() AT TIME ZONE 'utc' - interval '167 hours'")
 	wait.Until(t, "the deletion is in the statistics", func() bool {
-		return postgres.ValueAt[int64](t, target, "SELECT n_dead_tup FROM pg_stat_user_tables WHERE relname = 'messenger_inbox'") == 164
+		return pgtest.ValueAt[int64](t, target, "SELECT n_dead_tup FROM pg_stat_user_tables WHERE relname = 'messenger_inbox'") == 164
 	})
 	s.step(t)
 	unsafe := meta.FindStatusCondition(s.inbox.Status.Conditions, v1alpha1.ConditionRetentionSafe)
@@ -109,7 +109,7 @@ func TestTable_OwnDeletionsAreNotForeign(t *testing.T) {
 	s := newStepped(t, "retention: {period: 168h}\n  pruning: {schedule: '@yearly'}")
 	target := s.target(t)
 	s.step(t)
-	postgres.ExecuteAt(t, target, hourlyRecords)
+	pgtest.ExecuteAt(t, target, hourlyRecords)
 	s.stepUntil(t, func() bool { return s.inbox.Status.Table.Rows == 331 })
 
 	prune := func(rows int64, exitCode int32, reported bool) {
@@ -118,7 +118,7 @@ func TestTable_OwnDeletionsAreNotForeign(t *testing.T) {
 		s.step(t)
 		jobs := s.jobs(t)
 		job := &jobs[len(jobs)-1]
-		postgres.ExecuteAt(t, target, fmt.Sprintf("DELETE FROM messenger_inbox WHERE ctid IN (SELECT ctid FROM messenger_inbox ORDER BY handled_at LIMIT %d)", rows))
+		pgtest.ExecuteAt(t, target, fmt.Sprintf("DELETE FROM messenger_inbox WHERE ctid IN (SELECT ctid FROM messenger_inbox ORDER BY handled_at LIMIT %d)", rows))
 		s.step(t) // a look while the Job is at work
 		if !reported {
 			s.end(t, job, exitCode, nil)
@@ -145,7 +145,7 @@ func TestTable_OwnDeletionsAreNotForeign(t *testing.T) {
 	if s.stepUntil(t, counted(120)); history() != 0 {
 		t.Errorf("after a run that left no report %d foreign deletions", history())
 	}
-	postgres.ExecuteAt(t, target, "DELETE FROM messenger_inbox WHERE ctid IN (SELECT ctid FROM messenger_inbox ORDER BY handled_at LIMIT 7)")
+	pgtest.ExecuteAt(t, target, "DELETE FROM messenger_inbox WHERE ctid IN (SELECT ctid FROM messenger_inbox ORDER BY handled_at LIMIT 7)")
 	if s.stepUntil(t, counted(127)); history() != 7 {
 		t.Errorf("after 7 deletions by another %d foreign deletions", history())
 	}
@@ -178,9 +178,9 @@ func TestTable_IdleCausesNoWrites(t *testing.T) {
 func mustCauseNoWrites(t *testing.T, columns string) {
 	t.Helper()
 	s := newStepped(t, "schema: {policy: Observe}\n  pruning: {suspend: true}\n  retention: {period: 336h, maxTableSize: 1Gi}\n  transports: [{name: orders, type: amqp}, {name: quiet, type: amqp}]")
-	postgres.ExecuteAt(t, s.target(t), "CREATE TABLE messenger_inbox (consumer varchar(190), message_id varchar(190), handled_at timestamptz NOT NULL, PRIMARY KEY (consumer, message_id))",
+	pgtest.ExecuteAt(t, s.target(t), "CREATE TABLE messenger_inbox (consumer varchar(190), message_id varchar(190), handled_at timestamptz NOT NULL, PRIMARY KEY (consumer, message_id))",
 		"CREATE INDEX ON messenger_inbox ("+columns+")")
-	postgres.ExecuteAt(t, s.target(t), hourlyRecords,
+	pgtest.ExecuteAt(t, s.target(t), hourlyRecords,
 		"INSERT INTO messenger_inbox VALUES ('orders', 'x', clock_timestamp() - interval '333 hours')")
 	s.stepUntil(t, func() bool { return s.inbox.Status.Table != nil && s.inbox.Status.Table.Rows == 332 })
 	awaitStatistics(t, s.target(t)) // the sessions above may have more to report
@@ -209,7 +209,7 @@ func TestTable_OversizeWarnsAndStaysReady(t *testing.T) {
 	s.step(t)
 	jobs := s.jobs(t)
 	s.end(t, &jobs[0], 0, &pruner.Report{Result: pruner.ResultDone, Message: "Nothing is left."})
-	postgres.ExecuteAt(t, s.target(t), hourlyRecords)
+	pgtest.ExecuteAt(t, s.target(t), hourlyRecords)
 	s.stepUntil(t, func() bool { return s.inbox.Status.Table.Rows == 331 })
 	s.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionTrue, v1alpha1.ReasonTableGrows)
 	mustSay(t, s.inbox, v1alpha1.ConditionReady, "spec.retention.maxTableSize is 8Ki")
@@ -253,8 +253,8 @@ func TestMetrics_DistinguishDeniedFromBrokenTable(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "schema: {policy: Observe}")
 	target := s.target(t)
-	postgres.ExecuteAt(t, target, doctrineTable)
-	role := postgres.NewRole(t, target, "GRANT SELECT, DELETE ON messenger_inbox TO {role}")
+	pgtest.ExecuteAt(t, target, doctrineTable)
+	role := pgtest.NewRole(t, target, "GRANT SELECT, DELETE ON messenger_inbox TO {role}")
 	putSecret(t, s.inbox.Namespace, "url", role.URL)
 	s.Metrics = &metrics.Collector{}
 	for _, test := range []struct {
@@ -266,7 +266,7 @@ func TestMetrics_DistinguishDeniedFromBrokenTable(t *testing.T) {
 		{"REVOKE SELECT ON messenger_inbox FROM {role}", metav1.ConditionFalse, 0},
 		{"GRANT SELECT ON messenger_inbox TO {role}; ALTER TABLE messenger_inbox DROP CONSTRAINT messenger_inbox_pkey", metav1.ConditionFalse, 1},
 	} {
-		postgres.ExecuteAt(t, target, role.In(test.statement))
+		pgtest.ExecuteAt(t, target, role.In(test.statement))
 		s.later(t, time.Minute)
 		must.Equal(t, meta.FindStatusCondition(s.inbox.Status.Conditions, v1alpha1.ConditionSchemaReady).Status, test.status, "SchemaReady after", test.statement)
 		must.Equal(t, scraped(t, s.Metrics)["messaginginbox_schema_inspected"], test.inspected, "messaginginbox_schema_inspected after", test.statement)
@@ -287,7 +287,7 @@ func TestDrill_ExcludedFromStatistics(t *testing.T) {
 	if drilled.Deleted == 0 || drilled.Inserted == 0 {
 		t.Fatalf("the drill left no traces to leave out: %+v", drilled)
 	}
-	postgres.ExecuteAt(t, s.target(t), "INSERT INTO messenger_inbox SELECT 'orders', n::text, now() FROM generate_series(1, 10) n; DELETE FROM messenger_inbox WHERE consumer = 'orders' AND message_id < '3'")
+	pgtest.ExecuteAt(t, s.target(t), "INSERT INTO messenger_inbox SELECT 'orders', n::text, now() FROM generate_series(1, 10) n; DELETE FROM messenger_inbox WHERE consumer = 'orders' AND message_id < '3'")
 	s.stepUntil(t, func() bool { return history().Last.Deleted > drilled.Deleted })
 	if found := history(); found.ForeignDeletes != 3 || found.DuplicatesAndRollbacks != 0 { // 1, 10 and 2
 		t.Errorf("%d foreign deletions and %d skips, want 3 and 0", found.ForeignDeletes, found.DuplicatesAndRollbacks)
@@ -300,9 +300,9 @@ func TestDrill_ExcludedFromStatistics(t *testing.T) {
 func awaitStatistics(t *testing.T, target string) {
 	t.Helper()
 	const numbers = "SELECT n_tup_del + n_tup_ins FROM pg_stat_user_tables WHERE relname = 'messenger_inbox'"
-	last, since := postgres.ValueAt[int64](t, target, numbers), time.Now()
+	last, since := pgtest.ValueAt[int64](t, target, numbers), time.Now()
 	for deadline := time.Now().Add(patience); time.Now().Before(deadline); time.Sleep(100 * time.Millisecond) {
-		if now := postgres.ValueAt[int64](t, target, numbers); now != last || now == 0 {
+		if now := pgtest.ValueAt[int64](t, target, numbers); now != last || now == 0 {
 			last, since = now, time.Now()
 		}
 		if time.Since(since) > statisticsDelay/2+time.Second {

@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/messaginginbox/operator/internal/tracing"
-	"github.com/messaginginbox/operator/test/collector"
-	"github.com/messaginginbox/operator/test/must"
+	"github.com/messaginginbox/operator/internal/telemetry/tracing"
+	"github.com/messaginginbox/operator/test/support/collector"
+	"github.com/messaginginbox/operator/test/support/must"
 )
 
 // It is not parallel to others: the process has one trace provider.

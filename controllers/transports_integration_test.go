@@ -9,7 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/test/postgres"
+	"github.com/messaginginbox/operator/test/support/pgtest"
 )
 
 // Nothing of such a transport is ever deleted, and a run would say so only when its records expire.
@@ -17,19 +17,19 @@ func TestCoverage_ReportsUndeclaredTransport(t *testing.T) {
 	s := newStepped(t, "pruning: {suspend: true}")
 	s.step(t)
 	s.covered(t, metav1.ConditionUnknown, v1alpha1.ReasonNoRecordsYet, "No record was found yet of orders.")
-	postgres.ExecuteAt(t, s.target(t), `INSERT INTO messenger_inbox VALUES ('orders', 'first', now() AT TIME ZONE 'UTC')`)
+	pgtest.ExecuteAt(t, s.target(t), `INSERT INTO messenger_inbox VALUES ('orders', 'first', now() AT TIME ZONE 'UTC')`)
 	s.later(t, time.Minute)
 	s.covered(t, metav1.ConditionTrue, v1alpha1.ReasonAllCovered)
-	postgres.ExecuteAt(t, s.target(t), `DELETE FROM messenger_inbox`) // as if it had expired
+	pgtest.ExecuteAt(t, s.target(t), `DELETE FROM messenger_inbox`) // as if it had expired
 	s.later(t, time.Minute)
 	s.covered(t, metav1.ConditionTrue, v1alpha1.ReasonAllCovered)
-	postgres.ExecuteAt(t, s.target(t), `INSERT INTO messenger_inbox VALUES ('audit', '1', now() AT TIME ZONE 'UTC'), ('mail', '1', now() AT TIME ZONE 'UTC')`)
+	pgtest.ExecuteAt(t, s.target(t), `INSERT INTO messenger_inbox VALUES ('audit', '1', now() AT TIME ZONE 'UTC'), ('mail', '1', now() AT TIME ZONE 'UTC')`)
 	s.later(t, time.Minute)
 	s.covered(t, metav1.ConditionFalse, v1alpha1.ReasonUncoveredRecords, `"audit", "mail" (not declared: declare it`)
 	mustSay(t, s.inbox, v1alpha1.ConditionReady, `"audit", "mail" (not declared`)
 
 	// Its records are no longer among those that a look reads.
-	postgres.ExecuteAt(t, s.target(t), `INSERT INTO messenger_inbox SELECT 'orders', n::text, now() AT TIME ZONE 'UTC' + (n - 1000) * interval '1 second' FROM generate_series(1, 2000) n`)
+	pgtest.ExecuteAt(t, s.target(t), `INSERT INTO messenger_inbox SELECT 'orders', n::text, now() AT TIME ZONE 'UTC' + (n - 1000) * interval '1 second' FROM generate_series(1, 2000) n`)
 	s.later(t, time.Hour)
 	s.covered(t, metav1.ConditionFalse, v1alpha1.ReasonUncoveredRecords, `"audit"`)
 
@@ -47,7 +47,7 @@ func TestCoverage_ReportsUndeclaredTransport(t *testing.T) {
 func TestCoverage_RequiresRecordsAfterFirstDay(t *testing.T) {
 	s := newStepped(t, "requireFullCoverage: true\n  pruning: {suspend: true}\n  transports: [{name: orders, type: amqp}]")
 	record := func(of string) {
-		postgres.ExecuteAt(t, s.target(t), `INSERT INTO messenger_inbox VALUES ('`+of+`', '1', now() AT TIME ZONE 'UTC')`)
+		pgtest.ExecuteAt(t, s.target(t), `INSERT INTO messenger_inbox VALUES ('`+of+`', '1', now() AT TIME ZONE 'UTC')`)
 		s.later(t, time.Minute)
 		s.mustBe(t, v1alpha1.ConditionReady, metav1.ConditionTrue, v1alpha1.ReasonAllChecksPassed)
 	}

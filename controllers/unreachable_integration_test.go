@@ -14,10 +14,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/database"
-	"github.com/messaginginbox/operator/test/hostile"
-	"github.com/messaginginbox/operator/test/must"
-	"github.com/messaginginbox/operator/test/postgres"
+	"github.com/messaginginbox/operator/internal/postgres"
+	"github.com/messaginginbox/operator/test/support/hostile"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
 )
 
 // Databases that accept connections and say nothing, databases that refuse connections, some that
@@ -47,13 +47,13 @@ func TestDatabase_UnreachableServersDoNotBlockOthers(t *testing.T) {
 		deadInbox(t, namespace, fmt.Sprintf("dripping-%d", n), servers["dripping"])
 		late = append(late, deadInbox(t, namespace, fmt.Sprintf("late-%d", n), servers["late"]))
 	}
-	putSecret(t, namespace, "url", postgres.Shared(t).NewDatabase(t))
+	putSecret(t, namespace, "url", pgtest.Shared(t).NewDatabase(t))
 	before := orders(t, namespace, "pruning: {schedule: '* * * * *'}")
 	before.Name = "before"
 	apply(t, before)
 
 	// So long that waiting for a few of the dead takes longer than the test is patient.
-	pools := database.NewPools(database.PoolOptions{Limits: database.Limits{ConnectTimeout: time.Minute, ResponseTimeout: time.Minute}})
+	pools := postgres.NewPools(postgres.PoolOptions{Limits: postgres.Limits{ConnectTimeout: time.Minute, ResponseTimeout: time.Minute}})
 	t.Cleanup(pools.Close)
 	started := time.Now()
 	startManagerAs(t, apiConfig, func(r *Reconciler) { r.Pools = pools }, namespace)

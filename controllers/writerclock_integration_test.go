@@ -15,8 +15,8 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/pruner"
-	"github.com/messaginginbox/operator/test/must"
-	"github.com/messaginginbox/operator/test/postgres"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
 	"github.com/messaginginbox/operator/test/symfony"
 )
 
@@ -27,7 +27,7 @@ func (s *stepped) looks(t *testing.T, count int, written string) {
 	t.Helper()
 	for range count {
 		s.written++
-		postgres.ExecuteAt(t, s.target(t), fmt.Sprintf(`INSERT INTO messenger_inbox SELECT 'orders', '%d-' || n, %s FROM generate_series(1, 3) AS n`, s.written, written))
+		pgtest.ExecuteAt(t, s.target(t), fmt.Sprintf(`INSERT INTO messenger_inbox SELECT 'orders', '%d-' || n, %s FROM generate_series(1, 3) AS n`, s.written, written))
 		s.later(t, time.Minute)
 	}
 }
@@ -116,7 +116,7 @@ func TestWriterClock_ExtendsRetentionUntilVerified(t *testing.T) {
 
 	// Another table of the same name, into which the records may have been copied.
 	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) { spec.Table.TimeZone = "UTC" })
-	postgres.ExecuteAt(t, s.target(t), "ALTER TABLE messenger_inbox RENAME TO former; CREATE TABLE messenger_inbox (LIKE former INCLUDING ALL)")
+	pgtest.ExecuteAt(t, s.target(t), "ALTER TABLE messenger_inbox RENAME TO former; CREATE TABLE messenger_inbox (LIKE former INCLUDING ALL)")
 	s.step(t)
 	if writers := s.writers(); writers.State != v1alpha1.WriterClockUnverified || writers.FittingLooks != 0 || writers.MisdatedUntil == nil {
 		t.Errorf("of another table %+v", writers)
@@ -126,7 +126,7 @@ func TestWriterClock_ExtendsRetentionUntilVerified(t *testing.T) {
 func TestWriterClock_NeedsOnlyTheUniqueKey(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, hourly+"\n  schema: {policy: Observe}")
-	postgres.ExecuteAt(t, s.target(t), symfony.InboxTable)
+	pgtest.ExecuteAt(t, s.target(t), symfony.InboxTable)
 	s.step(t)
 	s.looks(t, 3, inUTC)
 	must.Equal(t, s.writers().State, v1alpha1.WriterClockVerified, "state")
@@ -136,7 +136,7 @@ func TestWriterClock_NeedsOnlyTheUniqueKey(t *testing.T) {
 func TestWriterClock_StopsJobWithShortRetention(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, hourly+"\n  schema: {policy: Observe}")
-	postgres.ExecuteAt(t, s.target(t), strings.Replace(observedTable, "timestamp(0)", "timestamptz", 1))
+	pgtest.ExecuteAt(t, s.target(t), strings.Replace(observedTable, "timestamp(0)", "timestamptz", 1))
 	s.step(t)
 	s.looks(t, 4, "now()")
 	s.endJobs(t)
@@ -144,7 +144,7 @@ func TestWriterClock_StopsJobWithShortRetention(t *testing.T) {
 	s.step(t)
 	waiting := s.mustHaveJobs(t, 2)[1]
 	must.Equal(t, margin(t, &waiting), "0s", "the margin of a column with time zone")
-	postgres.ExecuteAt(t, s.target(t), "ALTER TABLE messenger_inbox ALTER handled_at TYPE timestamp USING handled_at AT TIME ZONE 'America/New_York'")
+	pgtest.ExecuteAt(t, s.target(t), "ALTER TABLE messenger_inbox ALTER handled_at TYPE timestamp USING handled_at AT TIME ZONE 'America/New_York'")
 	s.later(t, time.Minute)
 	s.later(t, time.Minute)
 	next := s.mustHaveJobs(t, 2)[1]
@@ -226,7 +226,7 @@ func TestWriterClock_IgnoresSingleManualRecord(t *testing.T) {
 	s := newStepped(t, hourly)
 	s.step(t)
 	s.looks(t, 3, inUTC)
-	postgres.ExecuteAt(t, s.target(t), `INSERT INTO messenger_inbox VALUES ('orders', 'by hand', now() AT TIME ZONE 'Asia/Tokyo')`)
+	pgtest.ExecuteAt(t, s.target(t), `INSERT INTO messenger_inbox VALUES ('orders', 'by hand', now() AT TIME ZONE 'Asia/Tokyo')`)
 	s.looks(t, 3, inUTC)
 	if writers := s.writers(); writers.State != v1alpha1.WriterClockVerified || writers.DeviatingLooks != 1 {
 		t.Errorf("%+v", writers)
@@ -241,7 +241,7 @@ func TestWriterClock_IdleTableStaysUnverified(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "retention: {period: 168h}\n  pruning: {suspend: true}")
 	s.step(t)
-	postgres.ExecuteAt(t, s.target(t), `INSERT INTO messenger_inbox VALUES ('orders', '1', now() AT TIME ZONE 'UTC')`)
+	pgtest.ExecuteAt(t, s.target(t), `INSERT INTO messenger_inbox VALUES ('orders', '1', now() AT TIME ZONE 'UTC')`)
 	s.stepUntil(t, func() bool { return s.inbox.Status.Table.Rows == 1 })
 	awaitStatistics(t, s.target(t)) // the sessions above may have more to report
 	s.later(t, time.Minute)

@@ -16,8 +16,8 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/messaginginbox/operator/test/consumer"
-	"github.com/messaginginbox/operator/test/environment"
+	"github.com/messaginginbox/operator/test/support/consumer"
+	"github.com/messaginginbox/operator/test/support/environment"
 )
 
 const (

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/messaginginbox/operator/test/consumer"
+	"github.com/messaginginbox/operator/test/support/consumer"
 	"github.com/messaginginbox/operator/test/symfony"
 )
 

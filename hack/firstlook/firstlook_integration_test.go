@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/messaginginbox/operator/test/must"
+	"github.com/messaginginbox/operator/test/support/must"
 )
 
 func TestTheFirstLookShowsWhatTheOperatorDecides(t *testing.T) {

@@ -13,7 +13,7 @@ import (
 	"path/filepath"
 	"syscall"
 
-	"github.com/messaginginbox/operator/test/environment"
+	"github.com/messaginginbox/operator/test/support/environment"
 )
 
 const database = "shop"

@@ -13,8 +13,8 @@ import (
 )
 
 // scrapeFile is what the operator exposes of a resource of which everything is known. A
-// test of internal/metrics keeps it current.
-const scrapeFile = "../../internal/metrics/testdata/scrape.txt"
+// test of internal/telemetry/metrics keeps it current.
+const scrapeFile = "../../internal/telemetry/metrics/testdata/scrape.txt"
 
 type sample struct {
 	labels labels.Labels

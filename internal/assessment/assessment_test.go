@@ -10,11 +10,11 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/database"
 	"github.com/messaginginbox/operator/internal/dbschema"
 	"github.com/messaginginbox/operator/internal/manifest"
+	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/redelivery"
-	"github.com/messaginginbox/operator/test/must"
+	"github.com/messaginginbox/operator/test/support/must"
 )
 
 // declared is the spec of a manifest, with the CRD's defaults.
@@ -216,7 +216,7 @@ func TestSchemaReady(t *testing.T) {
 		Findings: []dbschema.Finding{{Reason: "TimestampIndexMissing", Message: "the index is missing."}},
 		Plan:     dbschema.Plan{Steps: []dbschema.Step{{Description: "index it", SQL: "CREATE INDEX"}}},
 	}
-	locked := &database.Failure{Reason: v1alpha1.ReasonLockTimeout, Message: "locked."}
+	locked := &postgres.Failure{Reason: v1alpha1.ReasonLockTimeout, Message: "locked."}
 	for name, test := range map[string]struct {
 		facts  DatabaseFacts
 		status metav1.ConditionStatus

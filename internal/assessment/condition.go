@@ -6,7 +6,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/messaginginbox/operator/internal/boundary"
+	"github.com/messaginginbox/operator/internal/egress"
 )
 
 // maxMessage is the longest condition message. The API allows 32768 bytes; nobody
@@ -26,7 +26,7 @@ func isUnknown(conditionType, reason, format string, args ...any) metav1.Conditi
 }
 
 func condition(conditionType string, status metav1.ConditionStatus, reason, format string, args ...any) metav1.Condition {
-	message := boundary.OneLine(fmt.Sprintf(format, args...)) // the name of a table can have escapes, which command a terminal
+	message := egress.OneLine(fmt.Sprintf(format, args...)) // the name of a table can have escapes, which command a terminal
 	if len(message) > maxMessage {
 		message = strings.ToValidUTF8(message[:maxMessage-len("…")], "") + "…"
 	}

@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/test/must"
+	"github.com/messaginginbox/operator/test/support/must"
 )
 
 const (
@@ -123,7 +123,7 @@ func TestReasons_AreListedAndDocumentedOnce(t *testing.T) {
 // The packages below do not import the API, and so repeat the reasons that they need.
 func TestReasons_IncludeFailureReasons(t *testing.T) {
 	known := constantsIn(t, apiFile, "reason")
-	for _, file := range []string{"../database/classify.go", "../dbschema/verdict.go", "../dbschema/errors.go", "../schedule/schedule.go"} {
+	for _, file := range []string{"../postgres/classify.go", "../dbschema/verdict.go", "../dbschema/errors.go", "../job/schedule/schedule.go"} {
 		for reason, name := range constantsIn(t, file, "reason") {
 			if _, exists := known[reason]; !exists {
 				t.Errorf("%s: %s is %q, which the API does not have", file, name, reason)

@@ -9,8 +9,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/database"
 	"github.com/messaginginbox/operator/internal/dbschema"
+	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
@@ -30,14 +30,14 @@ type DatabaseFacts struct {
 	// Target is the server, database and role, without credentials.
 	Target string
 	// Connection is what went wrong on the way to a usable connection.
-	Connection *database.Failure
+	Connection *postgres.Failure
 	// Watched says that the connection is tried every DatabaseTried from now on. On a server with more databases than
 	// connections for them it is tried less often.
 	Watched bool
 	// LastAnswer is when a database that is out of reach answered last; zero: no answer is known.
 	LastAnswer time.Time
 	// Server is what it says about itself, once the connection is usable.
-	Server database.Facts
+	Server postgres.Facts
 	// Schema is what was learned of the table, once the connection is usable.
 	Schema SchemaFacts
 }
@@ -46,9 +46,9 @@ type DatabaseFacts struct {
 // policy allows it.
 type SchemaFacts struct {
 	// Failure is what went wrong while the table was inspected.
-	Failure *database.Failure
+	Failure *postgres.Failure
 	// ApplyFailure is what went wrong while the plan was applied.
-	ApplyFailure *database.Failure
+	ApplyFailure *postgres.Failure
 	// Observed is the table as it is.
 	Observed dbschema.Observed
 	// Verdict compares it with the contract.

@@ -7,12 +7,12 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/database"
+	"github.com/messaginginbox/operator/internal/postgres"
 )
 
 func TestDatabaseReachable_ReportsFreshness(t *testing.T) {
-	silent := &database.Failure{Reason: v1alpha1.ReasonUnreachable, Message: "db:5432/shop as inbox: no answer"}
-	sentence := &database.Failure{Reason: v1alpha1.ReasonSecretNotFound, Message: "Secret database does not exist."}
+	silent := &postgres.Failure{Reason: v1alpha1.ReasonUnreachable, Message: "db:5432/shop as inbox: no answer"}
+	sentence := &postgres.Failure{Reason: v1alpha1.ReasonSecretNotFound, Message: "Secret database does not exist."}
 	last := time.Date(2026, 12, 9, 9, 0, 0, 0, time.FixedZone("", 3600))
 	for name, test := range map[string]struct {
 		facts  DatabaseFacts

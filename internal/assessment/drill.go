@@ -12,7 +12,7 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/dbschema"
-	"github.com/messaginginbox/operator/internal/schedule"
+	"github.com/messaginginbox/operator/internal/job/schedule"
 )
 
 // DrillBlocker returns the first condition that forbids a drill, or nil.

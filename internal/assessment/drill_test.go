@@ -8,9 +8,9 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/dbschema"
-	"github.com/messaginginbox/operator/internal/drill"
-	"github.com/messaginginbox/operator/internal/schedule"
-	"github.com/messaginginbox/operator/test/must"
+	"github.com/messaginginbox/operator/internal/job/schedule"
+	"github.com/messaginginbox/operator/internal/verify/drill"
+	"github.com/messaginginbox/operator/test/support/must"
 )
 
 const drilledDaily = "drill: {schedule: \"@daily\"}\n  transports: [{name: a, type: amqp}]"

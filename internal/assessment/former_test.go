@@ -8,7 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/test/must"
+	"github.com/messaginginbox/operator/test/support/must"
 )
 
 // needs is a status with a window and a retention in hours; a window of 0 is unbounded.

@@ -8,8 +8,8 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/dbschema"
-	"github.com/messaginginbox/operator/internal/tablestats"
-	"github.com/messaginginbox/operator/test/must"
+	"github.com/messaginginbox/operator/internal/inbox/tablestats"
+	"github.com/messaginginbox/operator/test/support/must"
 )
 
 var someLoss = tablestats.Loss{

@@ -10,7 +10,7 @@ import (
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/messaginginbox/operator/internal/boundary"
+	"github.com/messaginginbox/operator/internal/egress"
 )
 
 const (
@@ -255,8 +255,8 @@ var withoutSecrets = []struct {
 	what *regexp.Regexp
 	with string
 }{
-	{regexp.MustCompile(`://[^/\s@]*@`), "://" + boundary.Redacted + "@"},
-	{regexp.MustCompile(`(://[^\s"'?]*)\?[^\s"']*`), "$1?" + boundary.Redacted},
+	{regexp.MustCompile(`://[^/\s@]*@`), "://" + egress.Redacted + "@"},
+	{regexp.MustCompile(`(://[^\s"'?]*)\?[^\s"']*`), "$1?" + egress.Redacted},
 	{regexp.MustCompile(`[0-9a-fA-F.:\[\]]+:[0-9]+->`), ""},                            // the port of our end of a connection
 	{regexp.MustCompile(`[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}`), "(id)"}, // of a request
 }
@@ -276,5 +276,5 @@ func cleaned(words string) string {
 // clause makes another's words a part of a sentence: one short printable line.
 func clause(words string) string {
 	words = cleaned(words)
-	return boundary.Printable(strings.TrimRight(strings.TrimSpace(words), "."))
+	return egress.Printable(strings.TrimRight(strings.TrimSpace(words), "."))
 }

@@ -7,9 +7,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/businesskeys"
-	"github.com/messaginginbox/operator/internal/database"
-	"github.com/messaginginbox/operator/internal/samedatabase"
+	"github.com/messaginginbox/operator/internal/postgres"
+	"github.com/messaginginbox/operator/internal/verify/businesskeys"
+	"github.com/messaginginbox/operator/internal/verify/samedatabase"
 )
 
 // HandlerFacts is what was learned of one connection of spec.database.handlerURLSecretRefs.
@@ -17,15 +17,15 @@ type HandlerFacts struct {
 	// Secret that holds the connection URL.
 	Secret v1alpha1.SecretKeyReference
 	// Failure is what went wrong on the way to a verdict.
-	Failure *database.Failure
+	Failure *postgres.Failure
 	// Verdict compares it with the inbox's connection.
 	Verdict samedatabase.Verdict
 }
 
 // CouldNotLook says whether a failure kept the operator from looking, so that nothing is known to be wrong. That it
 // may not read a Secret can pass as well: the API server refuses that for a moment while a role is made anew.
-func CouldNotLook(failure *database.Failure) bool {
-	return failure != nil && (failure.Class == database.Transient || failure.Reason == v1alpha1.ReasonSecretForbidden)
+func CouldNotLook(failure *postgres.Failure) bool {
+	return failure != nil && (failure.Class == postgres.Transient || failure.Reason == v1alpha1.ReasonSecretForbidden)
 }
 
 // TransactionShared says whether the handlers' transactions can hold the inbox's records:
@@ -103,7 +103,7 @@ type BusinessKeyFacts struct {
 	// Inspected is false when nobody looked.
 	Inspected bool
 	// Failure is what went wrong while the tables were inspected.
-	Failure *database.Failure
+	Failure *postgres.Failure
 	// Findings has one for each declared key.
 	Findings []businesskeys.Finding
 }

@@ -7,10 +7,10 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/businesskeys"
-	"github.com/messaginginbox/operator/internal/database"
-	"github.com/messaginginbox/operator/internal/samedatabase"
-	"github.com/messaginginbox/operator/test/must"
+	"github.com/messaginginbox/operator/internal/postgres"
+	"github.com/messaginginbox/operator/internal/verify/businesskeys"
+	"github.com/messaginginbox/operator/internal/verify/samedatabase"
+	"github.com/messaginginbox/operator/test/support/must"
 )
 
 func mustBe(t *testing.T, condition metav1.Condition, status metav1.ConditionStatus, reason string, says ...string) {
@@ -27,7 +27,7 @@ func TestTransactionShared(t *testing.T) {
 	spec.Database.HandlerURLSecretRefs = []v1alpha1.SecretKeyReference{{Name: "first", Key: "url"}, {Name: "second", Key: "dsn"}}
 
 	shared := HandlerFacts{Secret: spec.Database.HandlerURLSecretRefs[0], Verdict: samedatabase.Verdict{Shared: true, Reason: samedatabase.ReasonShared, Message: "the same"}}
-	second := func(failure *database.Failure, verdict samedatabase.Verdict) []HandlerFacts {
+	second := func(failure *postgres.Failure, verdict samedatabase.Verdict) []HandlerFacts {
 		return []HandlerFacts{shared, {Secret: spec.Database.HandlerURLSecretRefs[1], Failure: failure, Verdict: verdict}}
 	}
 	for name, test := range map[string]struct {
@@ -40,12 +40,12 @@ func TestTransactionShared(t *testing.T) {
 		"all shared":                {[]HandlerFacts{shared, shared}, metav1.ConditionTrue, v1alpha1.ReasonSharedTransaction, []string{"All 2"}},
 		"one that has to be warned": {second(nil, samedatabase.Verdict{Shared: true, Message: "not in the search_path"}), metav1.ConditionTrue, v1alpha1.ReasonSharedTransaction, []string{"Secret second", "search_path"}},
 		"one elsewhere":             {second(nil, samedatabase.Verdict{Reason: samedatabase.ReasonClone, Message: "a copy"}), metav1.ConditionFalse, v1alpha1.ReasonClone, []string{"handlerURLSecretRefs[1]", "Secret second, key dsn", "a copy"}},
-		"one out of reach":          {second(&database.Failure{Class: database.Transient, Reason: v1alpha1.ReasonUnreachable, Message: "down"}, samedatabase.Verdict{}), metav1.ConditionUnknown, v1alpha1.ReasonUnreachable, []string{"Secret second", "down"}},
-		"one without a Secret":      {second(&database.Failure{Class: database.WaitingOnUser, Reason: v1alpha1.ReasonSecretNotFound, Message: "gone"}, samedatabase.Verdict{}), metav1.ConditionFalse, v1alpha1.ReasonSecretNotFound, []string{"gone"}},
-		"a Secret that is refused":  {second(&database.Failure{Class: database.WaitingOnUser, Reason: v1alpha1.ReasonSecretForbidden, Message: "refused"}, samedatabase.Verdict{}), metav1.ConditionUnknown, v1alpha1.ReasonSecretForbidden, []string{"Secret second", "refused"}},
+		"one out of reach":          {second(&postgres.Failure{Class: postgres.Transient, Reason: v1alpha1.ReasonUnreachable, Message: "down"}, samedatabase.Verdict{}), metav1.ConditionUnknown, v1alpha1.ReasonUnreachable, []string{"Secret second", "down"}},
+		"one without a Secret":      {second(&postgres.Failure{Class: postgres.WaitingOnUser, Reason: v1alpha1.ReasonSecretNotFound, Message: "gone"}, samedatabase.Verdict{}), metav1.ConditionFalse, v1alpha1.ReasonSecretNotFound, []string{"gone"}},
+		"a Secret that is refused":  {second(&postgres.Failure{Class: postgres.WaitingOnUser, Reason: v1alpha1.ReasonSecretForbidden, Message: "refused"}, samedatabase.Verdict{}), metav1.ConditionUnknown, v1alpha1.ReasonSecretForbidden, []string{"Secret second", "refused"}},
 		"no table yet":              {second(nil, samedatabase.Verdict{Reason: samedatabase.ReasonTableMissing}), metav1.ConditionUnknown, v1alpha1.ReasonNotInspected, nil},
 		"elsewhere before out of reach": {[]HandlerFacts{
-			{Failure: &database.Failure{Class: database.Transient, Reason: v1alpha1.ReasonUnreachable}}, {Verdict: samedatabase.Verdict{Reason: samedatabase.ReasonReplica}},
+			{Failure: &postgres.Failure{Class: postgres.Transient, Reason: v1alpha1.ReasonUnreachable}}, {Verdict: samedatabase.Verdict{Reason: samedatabase.ReasonReplica}},
 		}, metav1.ConditionFalse, v1alpha1.ReasonReplica, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -80,7 +80,7 @@ func TestBusinessKeysEnforced(t *testing.T) {
 		says   []string
 	}{
 		"nobody looked": {BusinessKeyFacts{}, metav1.ConditionUnknown, v1alpha1.ReasonNotInspected, nil},
-		"an error":      {BusinessKeyFacts{Inspected: true, Failure: &database.Failure{Reason: v1alpha1.ReasonStatementTimeout, Message: "slow"}}, metav1.ConditionUnknown, v1alpha1.ReasonStatementTimeout, []string{"slow"}},
+		"an error":      {BusinessKeyFacts{Inspected: true, Failure: &postgres.Failure{Reason: v1alpha1.ReasonStatementTimeout, Message: "slow"}}, metav1.ConditionUnknown, v1alpha1.ReasonStatementTimeout, []string{"slow"}},
 		"all enforced":  {BusinessKeyFacts{Inspected: true, Findings: []businesskeys.Finding{enforced, enforced}}, metav1.ConditionTrue, v1alpha1.ReasonKeysEnforced, []string{"all 2", "payments_key"}},
 		"one that may miss rows": {BusinessKeyFacts{Inspected: true, Findings: []businesskeys.Finding{enforced, {Enforced: true, Index: "refunds_key", CollationChanged: true, SQL: "REINDEX TABLE CONCURRENTLY refunds"}}},
 			metav1.ConditionUnknown, v1alpha1.ReasonCollationChanged, []string{"of 1 business keys", "Run: REINDEX TABLE CONCURRENTLY refunds. ", "REFRESH VERSION"}},

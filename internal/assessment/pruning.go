@@ -8,8 +8,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/database"
-	"github.com/messaginginbox/operator/internal/schedule"
+	"github.com/messaginginbox/operator/internal/job/schedule"
+	"github.com/messaginginbox/operator/internal/postgres"
 )
 
 // Blocker returns the first condition that forbids pruning, or nil when all gates are
@@ -49,7 +49,7 @@ type PruningFacts struct {
 	Elsewhere string
 	// Denied is why the pruning role may not prune, though its connection is not known to
 	// lead elsewhere; nil when it may.
-	Denied *database.Failure
+	Denied *postgres.Failure
 	// NotStarted tells of a run whose pod does not start; empty for none.
 	NotStarted string
 	// NotStopped tells of a run that must not go on, and that the operator may not end; empty for none.

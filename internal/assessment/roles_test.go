@@ -3,7 +3,7 @@ package assessment
 import (
 	"testing"
 
-	"github.com/messaginginbox/operator/test/must"
+	"github.com/messaginginbox/operator/test/support/must"
 )
 
 func TestRoles_UncoveredTransports(t *testing.T) {

@@ -11,13 +11,13 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/database"
+	"github.com/messaginginbox/operator/internal/postgres"
 )
 
 // Summarize returns Ready and, following kstatus, Reconciling or Stalled. Reconciling means that a
 // transient failure is being retried or a schema step is running. Stalled means that the user must
 // change the spec or the database, and takes precedence.
-func Summarize(conditions []metav1.Condition, failures ...*database.Failure) []metav1.Condition {
+func Summarize(conditions []metav1.Condition, failures ...*postgres.Failure) []metav1.Condition {
 	cause := firstCause(conditions)
 	if cause == nil {
 		return []metav1.Condition{isTrue(v1alpha1.ConditionReady, v1alpha1.ReasonAllChecksPassed, "%s", summary(conditions))}
@@ -84,15 +84,15 @@ func failedDeclaration(conditions []metav1.Condition) *metav1.Condition {
 	return counts
 }
 
-func stalls(cause metav1.Condition, failures []*database.Failure) bool {
-	return bearings[cause.Reason] == needsUser || hasClass(failures, database.Terminal)
+func stalls(cause metav1.Condition, failures []*postgres.Failure) bool {
+	return bearings[cause.Reason] == needsUser || hasClass(failures, postgres.Terminal)
 }
 
-func retries(cause metav1.Condition, failures []*database.Failure) bool {
-	return cause.Reason == v1alpha1.ReasonApplying || hasClass(failures, database.Transient)
+func retries(cause metav1.Condition, failures []*postgres.Failure) bool {
+	return cause.Reason == v1alpha1.ReasonApplying || hasClass(failures, postgres.Transient)
 }
 
-func hasClass(failures []*database.Failure, class database.Class) bool {
+func hasClass(failures []*postgres.Failure, class postgres.Class) bool {
 	for _, failure := range failures {
 		if failure != nil && failure.Class == class {
 			return true

@@ -8,8 +8,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/database"
-	"github.com/messaginginbox/operator/test/must"
+	"github.com/messaginginbox/operator/internal/postgres"
+	"github.com/messaginginbox/operator/test/support/must"
 )
 
 // allGood are the conditions of a resource that has pruned.
@@ -24,12 +24,12 @@ func allGood() []metav1.Condition {
 }
 
 func TestReady_SummarizesConditions(t *testing.T) {
-	transient := &database.Failure{Class: database.Transient, Reason: v1alpha1.ReasonUnreachable}
-	waiting := &database.Failure{Class: database.WaitingOnUser, Reason: v1alpha1.ReasonSecretNotFound}
-	terminal := &database.Failure{Class: database.Terminal, Reason: v1alpha1.ReasonUnsupportedServer}
+	transient := &postgres.Failure{Class: postgres.Transient, Reason: v1alpha1.ReasonUnreachable}
+	waiting := &postgres.Failure{Class: postgres.WaitingOnUser, Reason: v1alpha1.ReasonSecretNotFound}
+	terminal := &postgres.Failure{Class: postgres.Terminal, Reason: v1alpha1.ReasonUnsupportedServer}
 	for name, test := range map[string]struct {
 		changed []metav1.Condition
-		failure *database.Failure
+		failure *postgres.Failure
 		ready   metav1.ConditionStatus
 		reason  string
 		beside  string

@@ -10,8 +10,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/tablestats"
-	"github.com/messaginginbox/operator/test/must"
+	"github.com/messaginginbox/operator/internal/inbox/tablestats"
+	"github.com/messaginginbox/operator/test/support/must"
 )
 
 func TestWatchRetention_ReportsForeignPurge(t *testing.T) {

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/lease"
-	"github.com/messaginginbox/operator/internal/tablestats"
+	"github.com/messaginginbox/operator/internal/inbox/lease"
+	"github.com/messaginginbox/operator/internal/inbox/tablestats"
 )
 
 // Limits of status.table.uncoveredTransports.

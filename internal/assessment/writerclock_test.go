@@ -9,8 +9,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/writerclock"
-	"github.com/messaginginbox/operator/test/must"
+	"github.com/messaginginbox/operator/internal/inbox/writerclock"
+	"github.com/messaginginbox/operator/test/support/must"
 )
 
 func TestWriterClock_MismatchMakesRetentionUnsafe(t *testing.T) {

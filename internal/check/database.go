@@ -9,12 +9,12 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/assessment"
-	"github.com/messaginginbox/operator/internal/database"
+	"github.com/messaginginbox/operator/internal/broker/probe"
+	"github.com/messaginginbox/operator/internal/inbox/lease"
+	"github.com/messaginginbox/operator/internal/inbox/writerclock"
 	"github.com/messaginginbox/operator/internal/inspection"
-	"github.com/messaginginbox/operator/internal/jobconfig"
-	"github.com/messaginginbox/operator/internal/lease"
-	"github.com/messaginginbox/operator/internal/probe"
-	"github.com/messaginginbox/operator/internal/writerclock"
+	"github.com/messaginginbox/operator/internal/job/jobconfig"
+	"github.com/messaginginbox/operator/internal/postgres"
 )
 
 // inspected is the result of a database inspection.
@@ -42,14 +42,14 @@ func inspectDatabase(ctx context.Context, inbox *v1alpha1.MessagingInbox, others
 	facts.Inspected = true
 	target, err := env.Database()
 	if err != nil {
-		failure := database.Classify(err)
+		failure := postgres.Classify(err)
 		facts.Connection = &failure
 		return seen
 	}
 	facts.Target = target.String()
-	connection, err := target.Connect(ctx, database.Limits{})
+	connection, err := target.Connect(ctx, postgres.Limits{})
 	if err != nil {
-		failure := database.Classify(err)
+		failure := postgres.Classify(err)
 		facts.Connection = &failure
 		return seen
 	}
@@ -65,9 +65,9 @@ func inspectDatabase(ctx context.Context, inbox *v1alpha1.MessagingInbox, others
 
 // readRecords queries the records. A failed query, for example on a locked table, affects neither
 // the schema verdict nor the other queries.
-func (seen *inspected) readRecords(ctx context.Context, on database.Beginner, inbox *v1alpha1.MessagingInbox, others []*v1alpha1.MessagingInboxSpec) {
+func (seen *inspected) readRecords(ctx context.Context, on postgres.Beginner, inbox *v1alpha1.MessagingInbox, others []*v1alpha1.MessagingInboxSpec) {
 	spec, schema := &inbox.Spec, seen.facts.Schema
-	var failure *database.Failure
+	var failure *postgres.Failure
 	if seen.writers, seen.ahead, failure = inspection.Writers(ctx, on, spec, schema); failure != nil {
 		seen.miss("how the newest records are dated", failure)
 	}
@@ -91,7 +91,7 @@ func (seen *inspected) readRecords(ctx context.Context, on database.Beginner, in
 }
 
 // miss records a failed query.
-func (seen *inspected) miss(what string, failure *database.Failure) {
+func (seen *inspected) miss(what string, failure *postgres.Failure) {
 	seen.whyUnread = cmp.Or(seen.whyUnread, failure.Reason)
 	seen.unread = append(seen.unread, fmt.Sprintf("It is not known %s: %s", what, failure.Message))
 }
@@ -99,7 +99,7 @@ func (seen *inspected) miss(what string, failure *database.Failure) {
 // probeTransports probes each transport that the controller observes. A missing URL is a failed
 // probe, as a missing Secret is for the controller.
 func probeTransports(ctx context.Context, spec *v1alpha1.MessagingInboxSpec, env jobconfig.Env) []probe.Result {
-	pools := database.NewPools(database.PoolOptions{MaxConns: 1})
+	pools := postgres.NewPools(postgres.PoolOptions{MaxConns: 1})
 	defer pools.Close()
 	var results []probe.Result
 	for i, queue := range jobconfig.Queues(spec) {
@@ -109,7 +109,7 @@ func probeTransports(ctx context.Context, spec *v1alpha1.MessagingInboxSpec, env
 		}
 		target, err := env.Target(queue, pools)
 		if err != nil {
-			cause := database.Classify(err)
+			cause := postgres.Classify(err)
 			failure := &probe.Failure{Reason: cause.Reason, Message: cause.Message}
 			results = append(results, probe.Result{Transport: queue.Name, Failure: failure})
 			continue

@@ -12,9 +12,9 @@ import (
 	"github.com/spf13/cobra"
 	"k8s.io/apimachinery/pkg/util/duration"
 
-	"github.com/messaginginbox/operator/internal/audit"
-	"github.com/messaginginbox/operator/internal/boundary"
-	"github.com/messaginginbox/operator/internal/jobconfig"
+	"github.com/messaginginbox/operator/internal/egress"
+	"github.com/messaginginbox/operator/internal/job/jobconfig"
+	"github.com/messaginginbox/operator/internal/verify/audit"
 )
 
 func newAuditCommand() *cobra.Command {
@@ -80,12 +80,12 @@ func printAudit(out io.Writer, r audit.Report) error {
 	_, _ = fmt.Fprintf(table, "Table %s: %.1f MiB, %d records (estimate)\n\nTRANSPORT\tOLDEST RECORD\n",
 		r.Table, float64(r.Bytes)/(1<<20), r.EstimatedRecords)
 	for _, transport := range r.Transports {
-		_, _ = fmt.Fprintf(table, "%s\t%s\n", boundary.OneLine(transport.Name), age(transport.OldestRecord))
+		_, _ = fmt.Fprintf(table, "%s\t%s\n", egress.OneLine(transport.Name), age(transport.OldestRecord))
 	}
 	_, _ = fmt.Fprintln(table, "\nQUEUE\tTABLE\tMESSAGES\tOLDEST MESSAGE")
 	for _, queue := range r.Queues {
 		_, _ = fmt.Fprintf(table, "%s\t%s\t%d\t%s\n",
-			cmp.Or(boundary.OneLine(queue.Name), "-"), boundary.OneLine(queue.Source), queue.Messages, age(queue.Oldest))
+			cmp.Or(egress.OneLine(queue.Name), "-"), egress.OneLine(queue.Source), queue.Messages, age(queue.Oldest))
 	}
 	_, _ = fmt.Fprintf(table, "\n%s\n", strings.Join(auditFindings(r), "\n"))
 	return table.Flush()
@@ -110,7 +110,7 @@ func auditFindings(r audit.Report) []string {
 			"  Their records may be gone. Check whether they were handled before you retry them.")
 	}
 	for _, problem := range r.Problems {
-		lines = append(lines, "Incomplete: "+boundary.OneLine(problem))
+		lines = append(lines, "Incomplete: "+egress.OneLine(problem))
 	}
 	return lines
 }

@@ -5,18 +5,18 @@ package cli
 import (
 	"testing"
 
-	"github.com/messaginginbox/operator/internal/audit"
-	"github.com/messaginginbox/operator/test/must"
-	"github.com/messaginginbox/operator/test/postgres"
+	"github.com/messaginginbox/operator/internal/verify/audit"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
 	"github.com/messaginginbox/operator/test/symfony"
 )
 
 func TestAudit_ReportsRisksWithReadOnlyRole(t *testing.T) {
-	url := postgres.Shared(t).NewDatabase(t)
-	conn := postgres.Connect(t, url)
-	postgres.Execute(t, conn, "SET TIME ZONE 'UTC'", symfony.InboxTable, symfony.InboxIndex, symfony.MessagesTable,
+	url := pgtest.Shared(t).NewDatabase(t)
+	conn := pgtest.Connect(t, url)
+	pgtest.Execute(t, conn, "SET TIME ZONE 'UTC'", symfony.InboxTable, symfony.InboxIndex, symfony.MessagesTable,
 		"GRANT SELECT ON messenger_inbox, messenger_messages TO PUBLIC")
-	reader := postgres.NewRole(t, url)
+	reader := pgtest.NewRole(t, url)
 	run := func(flags ...string) outcome {
 		return finish(t, command(reader.URL, append([]string{"audit"}, flags...)...), nil)
 	}
@@ -29,7 +29,7 @@ func TestAudit_ReportsRisksWithReadOnlyRole(t *testing.T) {
 	run().must(t, exitDone, "No message in these queues is at risk")
 
 	// Lease and drill rows are not records.
-	postgres.Execute(t, conn,
+	pgtest.Execute(t, conn,
 		`INSERT INTO messenger_inbox SELECT 'orders', 'm' || n, now() - interval '40 days 1 hour'
 		FROM generate_series(1, 1000) n`,
 		`INSERT INTO messenger_inbox
@@ -44,7 +44,7 @@ func TestAudit_ReportsRisksWithReadOnlyRole(t *testing.T) {
 	run().must(t, exitFailure, "have a record: 1", "at any moment")
 
 	// The old record of a quiet transport does not hide that others are gone.
-	postgres.Execute(t, conn, `INSERT INTO messenger_inbox VALUES ('quiet', 'm1', now() - interval '90 days')`,
+	pgtest.Execute(t, conn, `INSERT INTO messenger_inbox VALUES ('quiet', 'm1', now() - interval '90 days')`,
 		`INSERT INTO messenger_messages (headers, body, queue_name) VALUES ('', 'encrypted', 'failed')`)
 	enqueue("collected", 50, 2)
 	got := decode[audit.Report](t, run("-o", "json").must(t, exitFailure, "no readable id").stdout)
@@ -52,6 +52,6 @@ func TestAudit_ReportsRisksWithReadOnlyRole(t *testing.T) {
 	must.Equal(t, len(got.Transports), 2, "transports")
 	must.Equal(t, got.EstimatedFirstDeletion.Sub(got.Transports[0].OldestRecord).Hours(), 168)
 
-	postgres.Execute(t, conn, "REVOKE SELECT ON messenger_messages FROM PUBLIC")
+	pgtest.Execute(t, conn, "REVOKE SELECT ON messenger_messages FROM PUBLIC")
 	run().must(t, exitFailure, "Incomplete")
 }

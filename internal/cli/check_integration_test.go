@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/messaginginbox/operator/test/must"
-	"github.com/messaginginbox/operator/test/postgres"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
 )
 
 const checkedManifest = `apiVersion: messaginginbox.dev/v1alpha1
@@ -25,7 +25,7 @@ spec:
 // The server's certificate is verified against the authority of the same variable that
 // the Jobs have.
 func TestACheckTrustsTheAuthorityOfTheEnvironment(t *testing.T) {
-	server := postgres.Run(t, postgres.Options{TLS: true})
+	server := pgtest.Run(t, pgtest.Options{TLS: true})
 	target := must.Get(url.Parse(server.NewDatabase(t))).Or(t)
 	target.RawQuery = "sslmode=verify-full"
 	manifest := filepath.Join(t.TempDir(), "inbox.yaml")

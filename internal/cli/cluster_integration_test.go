@@ -21,8 +21,8 @@ import (
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/manifest"
 	"github.com/messaginginbox/operator/internal/operator"
-	"github.com/messaginginbox/operator/test/apiserver"
-	"github.com/messaginginbox/operator/test/must"
+	"github.com/messaginginbox/operator/test/support/apiserver"
+	"github.com/messaginginbox/operator/test/support/must"
 )
 
 // apiServer is the one real API server of the tests, started when the first asks for it.

@@ -11,10 +11,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/messaginginbox/operator/internal/boundary"
-	"github.com/messaginginbox/operator/internal/importer"
+	"github.com/messaginginbox/operator/internal/egress"
 	"github.com/messaginginbox/operator/internal/manifest"
-	"github.com/messaginginbox/operator/internal/messenger"
+	"github.com/messaginginbox/operator/internal/symfony/importer"
+	"github.com/messaginginbox/operator/internal/symfony/messenger"
 )
 
 type diffFlags struct {
@@ -127,7 +127,7 @@ func withUnknownBroker(configuration *messenger.Configuration) []*messenger.Tran
 func notCompared(unknown []*messenger.Transport) []string {
 	var notes []string
 	for _, transport := range unknown {
-		notes = append(notes, boundary.OneLine(fmt.Sprintf("note: %s: the broker of %s is not known, so its type and what its DSN sets were not compared%s",
+		notes = append(notes, egress.OneLine(fmt.Sprintf("note: %s: the broker of %s is not known, so its type and what its DSN sets were not compared%s",
 			transport.At, transport.Name, answer(transport))))
 	}
 	return notes
@@ -136,7 +136,7 @@ func notCompared(unknown []*messenger.Transport) []string {
 func namesOf(transports []*messenger.Transport) []string {
 	names := []string{}
 	for _, transport := range transports {
-		names = append(names, boundary.OneLine(transport.Name))
+		names = append(names, egress.OneLine(transport.Name))
 	}
 	return names
 }
@@ -152,7 +152,7 @@ func answer(transport *messenger.Transport) string {
 func pathsOf(differences []importer.Difference) []string {
 	paths := make([]string, 0, len(differences))
 	for _, difference := range differences {
-		paths = append(paths, boundary.OneLine(difference.Path()))
+		paths = append(paths, egress.OneLine(difference.Path()))
 	}
 	return paths
 }

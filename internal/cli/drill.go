@@ -10,11 +10,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/messaginginbox/operator/internal/assessment"
+	"github.com/messaginginbox/operator/internal/cli/statusview"
 	"github.com/messaginginbox/operator/internal/dbschema"
-	"github.com/messaginginbox/operator/internal/drill"
-	"github.com/messaginginbox/operator/internal/jobconfig"
-	"github.com/messaginginbox/operator/internal/jobrun"
-	"github.com/messaginginbox/operator/internal/screen"
+	"github.com/messaginginbox/operator/internal/job/jobconfig"
+	"github.com/messaginginbox/operator/internal/job/jobrun"
+	"github.com/messaginginbox/operator/internal/verify/drill"
 )
 
 // symfonyTable is the inbox table with Symfony's default names.
@@ -94,7 +94,7 @@ func printDrill(out io.Writer, report drill.Report) error {
 	if len(report.Checks) > 0 {
 		_, _ = fmt.Fprintln(table)
 	}
-	_, _ = fmt.Fprintf(table, "%s. %s\n", screen.DrillVerdict(report.Result, report.Reason), report.Message)
+	_, _ = fmt.Fprintf(table, "%s. %s\n", statusview.DrillVerdict(report.Result, report.Reason), report.Message)
 	if err := table.Flush(); err != nil {
 		return fmt.Errorf("printing the drill: %w", err)
 	}

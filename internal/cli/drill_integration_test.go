@@ -9,19 +9,19 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/messaginginbox/operator/internal/drill"
-	"github.com/messaginginbox/operator/internal/jobconfig"
-	"github.com/messaginginbox/operator/test/must"
-	"github.com/messaginginbox/operator/test/postgres"
+	"github.com/messaginginbox/operator/internal/job/jobconfig"
+	"github.com/messaginginbox/operator/internal/verify/drill"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
+	"github.com/messaginginbox/operator/test/support/wait"
 	"github.com/messaginginbox/operator/test/symfony"
-	"github.com/messaginginbox/operator/test/wait"
 )
 
 // drilledDatabase is the URL of a database with what the statements make.
 func drilledDatabase(t *testing.T, statements ...string) string {
 	t.Helper()
-	url := postgres.Shared(t).NewDatabase(t)
-	postgres.ExecuteAt(t, url, statements...)
+	url := pgtest.Shared(t).NewDatabase(t)
+	pgtest.ExecuteAt(t, url, statements...)
 	return url
 }
 
@@ -87,11 +87,11 @@ func TestDrillAsATable(t *testing.T) {
 
 func TestDrillThatIsTerminatedStopsAndLeavesNothing(t *testing.T) {
 	url := drilledDatabase(t, symfony.InboxTable)
-	holder := postgres.Connect(t, url)
-	postgres.Execute(t, holder, `BEGIN; LOCK TABLE messenger_inbox`)
+	holder := pgtest.Connect(t, url)
+	pgtest.Execute(t, holder, `BEGIN; LOCK TABLE messenger_inbox`)
 	ended := finish(t, command(url, "drill", "-o", "json"), func(process *os.Process) {
 		wait.Until(t, "the drill waits for the table", func() bool {
-			return postgres.Value[bool](t, holder, `SELECT EXISTS (SELECT FROM pg_locks WHERE NOT granted AND relation = 'messenger_inbox'::regclass)`)
+			return pgtest.Value[bool](t, holder, `SELECT EXISTS (SELECT FROM pg_locks WHERE NOT granted AND relation = 'messenger_inbox'::regclass)`)
 		})
 		if err := process.Signal(os.Interrupt); err != nil {
 			t.Error(err)

@@ -9,9 +9,9 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/controllers"
-	"github.com/messaginginbox/operator/internal/drill"
-	"github.com/messaginginbox/operator/internal/jobrun"
-	"github.com/messaginginbox/operator/internal/screen"
+	"github.com/messaginginbox/operator/internal/cli/statusview"
+	"github.com/messaginginbox/operator/internal/job/jobrun"
+	"github.com/messaginginbox/operator/internal/verify/drill"
 )
 
 func newDrillNowCommand() *cobra.Command {
@@ -61,7 +61,7 @@ func showDrill(command *cobra.Command, format *output, status *v1alpha1.DrillSta
 		return format.printValue(command.OutOrStdout(), status)
 	}
 	options := layout(command.OutOrStdout(), status.LastRun.Time, programOf(command))
-	return screen.Drill(command.OutOrStdout(), status, options)
+	return statusview.Drill(command.OutOrStdout(), status, options)
 }
 
 // drillExitError returns the error that carries the drill's exit code.

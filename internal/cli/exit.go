@@ -9,8 +9,8 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/messaginginbox/operator/internal/jobrun"
-	"github.com/messaginginbox/operator/internal/messenger"
+	"github.com/messaginginbox/operator/internal/job/jobrun"
+	"github.com/messaginginbox/operator/internal/symfony/messenger"
 )
 
 // Exit codes of the commands.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/messaginginbox/operator/internal/grants"
+	"github.com/messaginginbox/operator/internal/dbschema/grants"
 )
 
 func newGrantsCommand() *cobra.Command {

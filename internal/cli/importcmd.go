@@ -13,10 +13,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/messaginginbox/operator/internal/boundary"
-	"github.com/messaginginbox/operator/internal/importer"
+	"github.com/messaginginbox/operator/internal/egress"
 	"github.com/messaginginbox/operator/internal/manifest"
-	"github.com/messaginginbox/operator/internal/messenger"
+	"github.com/messaginginbox/operator/internal/symfony/importer"
+	"github.com/messaginginbox/operator/internal/symfony/messenger"
 )
 
 // defaultName of an imported resource.
@@ -206,7 +206,7 @@ func report(messages io.Writer, configuration *messenger.Configuration, readingN
 		unrecognized = append(unrecognized, transport.Unrecognized()...)
 	}
 	for _, name := range unrecognized {
-		lines = append(lines, fmt.Sprintf("warning: %s: %s", name.At, boundary.OneLine(name.String())))
+		lines = append(lines, fmt.Sprintf("warning: %s: %s", name.At, egress.OneLine(name.String())))
 	}
 	for _, declaration := range declarations {
 		for _, remark := range declaration.Remarks {

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/messaginginbox/operator/internal/dbschema"
-	"github.com/messaginginbox/operator/internal/lease"
-	"github.com/messaginginbox/operator/test/must"
-	"github.com/messaginginbox/operator/test/postgres"
+	"github.com/messaginginbox/operator/internal/inbox/lease"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
 )
 
 const testLease = "3f2a91bc07"
@@ -18,7 +18,7 @@ const testLease = "3f2a91bc07"
 func newLeasedInbox(t *testing.T) string {
 	t.Helper()
 	url := newExpiredInbox(t, 10)
-	conn := postgres.Connect(t, url)
+	conn := pgtest.Connect(t, url)
 	table := lease.NewTable(symfonyTable, must.Get(dbschema.Inspect(t.Context(), conn, symfonyTable)).Or(t))
 	claim := lease.Claim{ID: testLease, Transports: []string{"orders"}, Retention: 300 * time.Hour}
 	must.Succeed(t, table.Publish(t.Context(), conn, claim))
@@ -41,7 +41,7 @@ func TestLease_BlocksOthersUntilReleased(t *testing.T) {
 func TestLease_OwnLeaseExtendsRetention(t *testing.T) {
 	url := newLeasedInbox(t)
 	finish(t, command(url, "check", "-f", writeManifest(t, ""), "--lease", testLease), nil).must(t, exitDone)
-	postgres.ExecuteAt(t, url, `INSERT INTO messenger_inbox VALUES ('orders', 'old', now() - interval '400 hours')`)
+	pgtest.ExecuteAt(t, url, `INSERT INTO messenger_inbox VALUES ('orders', 'old', now() - interval '400 hours')`)
 	o := finish(t, command(url, pruneArgs(t, "", "--lease", testLease)...), nil).must(t, exitDone)
 	must.Equal(t, o.report(t).RowsDeleted, 1)
 }

@@ -9,8 +9,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/messaginginbox/operator/internal/lint"
-	"github.com/messaginginbox/operator/internal/messenger"
+	"github.com/messaginginbox/operator/internal/symfony/lint"
+	"github.com/messaginginbox/operator/internal/symfony/messenger"
 	"github.com/messaginginbox/operator/internal/version"
 )
 

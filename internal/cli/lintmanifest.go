@@ -6,9 +6,9 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/assessment"
-	"github.com/messaginginbox/operator/internal/importer"
-	"github.com/messaginginbox/operator/internal/lint"
 	"github.com/messaginginbox/operator/internal/manifest"
+	"github.com/messaginginbox/operator/internal/symfony/importer"
+	"github.com/messaginginbox/operator/internal/symfony/lint"
 )
 
 // lintManifest holds the user's declarations that complement the configuration. It has no inboxes

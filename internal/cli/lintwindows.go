@@ -9,11 +9,11 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/assessment"
-	"github.com/messaginginbox/operator/internal/importer"
-	"github.com/messaginginbox/operator/internal/lint"
 	"github.com/messaginginbox/operator/internal/manifest"
-	"github.com/messaginginbox/operator/internal/messenger"
 	"github.com/messaginginbox/operator/internal/redelivery"
+	"github.com/messaginginbox/operator/internal/symfony/importer"
+	"github.com/messaginginbox/operator/internal/symfony/lint"
+	"github.com/messaginginbox/operator/internal/symfony/messenger"
 )
 
 // windows computes the windows that inbox window would print after an import. The manifest's

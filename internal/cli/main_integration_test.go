@@ -5,14 +5,14 @@ package cli
 import (
 	"testing"
 
-	"github.com/messaginginbox/operator/test/postgres"
+	"github.com/messaginginbox/operator/test/support/pgtest"
 )
 
 func init() {
 	aroundTests = func(m *testing.M) testRun {
 		return func() int {
 			defer stopAPIServer()
-			return postgres.Main(m, postgres.Options{})
+			return pgtest.Main(m, pgtest.Options{})
 		}
 	}
 }

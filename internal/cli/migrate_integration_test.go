@@ -7,33 +7,33 @@ import (
 
 	"github.com/messaginginbox/operator/internal/assessment"
 	"github.com/messaginginbox/operator/internal/dbschema"
-	"github.com/messaginginbox/operator/internal/jobconfig"
-	"github.com/messaginginbox/operator/internal/jobrun"
+	"github.com/messaginginbox/operator/internal/job/jobconfig"
+	"github.com/messaginginbox/operator/internal/job/jobrun"
 	"github.com/messaginginbox/operator/internal/manifest"
-	"github.com/messaginginbox/operator/test/must"
-	"github.com/messaginginbox/operator/test/postgres"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
 )
 
 func TestMigrate_FollowsSchemaPolicy(t *testing.T) {
-	url := postgres.Shared(t).NewDatabase(t)
+	url := pgtest.Shared(t).NewDatabase(t)
 	migrate := func(spec string, flags ...string) outcome {
 		return finish(t, command(url, append([]string{"migrate", "-f", writeManifest(t, spec)}, flags...)...), nil)
 	}
 	plan := decode[jobrun.SchemaReport](t, migrate("", "--dry-run", "-o", "json").must(t, exitDone, "CREATE TABLE").stdout).PendingPlan
 	migrate("suspend: true").must(t, exitRefused, "spec.suspend")
 	migrate("schema: {policy: Plan}").must(t, exitRefused, "CREATE TABLE", "spec.schema.approvedPlan", plan)
-	must.Equal(t, postgres.ValueAt[bool](t, url, "SELECT to_regclass('messenger_inbox') IS NULL"), true, "table is missing")
+	must.Equal(t, pgtest.ValueAt[bool](t, url, "SELECT to_regclass('messenger_inbox') IS NULL"), true, "table is missing")
 
 	migrate("schema: {policy: Plan, approvedPlan: '"+plan+"'}").must(t, exitDone, "Applied plan "+plan, "up to date")
 	must.Equal(t, migrate("").must(t, exitDone).stdout, "The table is up to date.\n")
 	migrate("table: {name: other}").must(t, exitDone, "Applied plan")
 
-	postgres.ExecuteAt(t, url, "ALTER TABLE messenger_inbox DROP handled_at")
+	pgtest.ExecuteAt(t, url, "ALTER TABLE messenger_inbox DROP handled_at")
 	migrate("").must(t, exitRefused, "handled_at", "manual change")
 }
 
 func TestJob_AppliesOnlyApprovedPlan(t *testing.T) {
-	url := postgres.Shared(t).NewDatabase(t)
+	url := pgtest.Shared(t).NewDatabase(t)
 	spec := &must.Get(manifest.Read(writeManifest(t, ""))).Or(t)[0].Spec
 	finish(t, command(url, jobconfig.ForMigrate(spec, dbschema.Plan{}).Args()...), nil).must(t, exitFailure)
 	verdict := must.Get(jobrun.Plan(t.Context(), assessment.Contract(spec), jobconfig.Env{databaseURLVariable: url})).Or(t)

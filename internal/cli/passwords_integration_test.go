@@ -10,10 +10,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/messaginginbox/operator/internal/jobconfig"
-	"github.com/messaginginbox/operator/test/brokers"
-	"github.com/messaginginbox/operator/test/must"
-	"github.com/messaginginbox/operator/test/postgres"
+	"github.com/messaginginbox/operator/internal/job/jobconfig"
+	"github.com/messaginginbox/operator/test/support/brokers"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
 )
 
 // elapsed is what differs from run to run, whatever the password is.
@@ -44,9 +44,9 @@ func said(t *testing.T, database, broker string, arguments ...string) string {
 // What the Jobs and a pipeline's check print is the same, byte by byte but for times, whatever
 // the password is.
 func TestNoCommandSaysMoreOfOnePasswordThanOfAnother(t *testing.T) {
-	target := postgres.Shared(t).NewDatabase(t)
+	target := pgtest.Shared(t).NewDatabase(t)
 	expireInbox(t, target, 30)
-	teller := postgres.NewRole(t, target, `GRANT SELECT, INSERT, DELETE ON messenger_inbox TO {role}`)
+	teller := pgtest.NewRole(t, target, `GRANT SELECT, INSERT, DELETE ON messenger_inbox TO {role}`)
 	broker := brokers.RunRedis(t)
 	admin := broker.Client()
 	t.Cleanup(func() { _ = admin.Close() })
@@ -65,9 +65,9 @@ func TestNoCommandSaysMoreOfOnePasswordThanOfAnother(t *testing.T) {
 	}
 	everything := func(password string) map[string]string {
 		all := map[string]string{}
-		login := func(raw string) string { return postgres.As(t, raw, teller.Name, password) }
+		login := func(raw string) string { return pgtest.As(t, raw, teller.Name, password) }
 		want := func(wanted string) {
-			postgres.ExecuteAt(t, target, teller.In("ALTER ROLE {role} PASSWORD '"+wanted+"'"))
+			pgtest.ExecuteAt(t, target, teller.In("ALTER ROLE {role} PASSWORD '"+wanted+"'"))
 			must.Succeed(t, admin.ACLSetUser(t.Context(), teller.Name, "reset", "on", ">"+wanted, "~*", "+@all").Err())
 		}
 		for _, state := range []struct {
@@ -77,12 +77,12 @@ func TestNoCommandSaysMoreOfOnePasswordThanOfAnother(t *testing.T) {
 			{"without privileges", "REVOKE ALL ON messenger_inbox FROM {role}", "GRANT SELECT, INSERT, DELETE ON messenger_inbox TO {role}", password},
 			{"refused", "SELECT 1", "SELECT 1", "another-0-Word"},
 		} {
-			postgres.ExecuteAt(t, target, teller.In(state.before))
+			pgtest.ExecuteAt(t, target, teller.In(state.before))
 			want(state.wanted)
 			for name, arguments := range commands {
 				all[state.name+": "+name] = said(t, login(target), login(broker.URL()), arguments...)
 			}
-			postgres.ExecuteAt(t, target, teller.In(state.after))
+			pgtest.ExecuteAt(t, target, teller.In(state.after))
 		}
 		return all
 	}

@@ -11,12 +11,12 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/assessment"
-	"github.com/messaginginbox/operator/internal/boundary"
 	"github.com/messaginginbox/operator/internal/check"
-	"github.com/messaginginbox/operator/internal/jobconfig"
-	"github.com/messaginginbox/operator/internal/jobrun"
+	"github.com/messaginginbox/operator/internal/egress"
+	"github.com/messaginginbox/operator/internal/inbox/writerclock"
+	"github.com/messaginginbox/operator/internal/job/jobconfig"
+	"github.com/messaginginbox/operator/internal/job/jobrun"
 	"github.com/messaginginbox/operator/internal/pruner"
-	"github.com/messaginginbox/operator/internal/writerclock"
 )
 
 // pruneFlags are the flags of inbox prune.
@@ -115,7 +115,7 @@ func scanText(scan *v1alpha1.ScanResult, dryRun bool) string {
 	}
 	var text strings.Builder
 	for _, queue := range scan.Queues {
-		fmt.Fprintf(&text, "Messages in %s", boundary.OneLine(queue.Source))
+		fmt.Fprintf(&text, "Messages in %s", egress.OneLine(queue.Source))
 		if queue.Queue != "" {
 			fmt.Fprintf(&text, ", queue %q", queue.Queue)
 		}
@@ -138,5 +138,5 @@ func scanError(scan *v1alpha1.ScanResult) error {
 	if scan == nil || scan.Problem == "" {
 		return nil
 	}
-	return &jobrun.ExitError{Code: exitFailure, Err: fmt.Errorf("the scan is incomplete: %s", boundary.OneLine(scan.Problem))}
+	return &jobrun.ExitError{Code: exitFailure, Err: fmt.Errorf("the scan is incomplete: %s", egress.OneLine(scan.Problem))}
 }

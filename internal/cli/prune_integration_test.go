@@ -18,14 +18,14 @@ import (
 	"time"
 
 	"github.com/messaginginbox/operator/internal/check"
-	"github.com/messaginginbox/operator/internal/jobconfig"
+	"github.com/messaginginbox/operator/internal/job/jobconfig"
 	"github.com/messaginginbox/operator/internal/manifest"
 	"github.com/messaginginbox/operator/internal/pruner"
-	"github.com/messaginginbox/operator/internal/tracing"
-	"github.com/messaginginbox/operator/test/collector"
-	"github.com/messaginginbox/operator/test/must"
-	"github.com/messaginginbox/operator/test/postgres"
-	"github.com/messaginginbox/operator/test/wait"
+	"github.com/messaginginbox/operator/internal/telemetry/tracing"
+	"github.com/messaginginbox/operator/test/support/collector"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
+	"github.com/messaginginbox/operator/test/support/wait"
 )
 
 // outcome is what a run of the command left.
@@ -81,7 +81,7 @@ func decode[T any](t testing.TB, text string) (report T) {
 // newExpiredInbox is a database with an inbox of expired records, one a second, and ten fresh ones.
 func newExpiredInbox(t *testing.T, records int) string {
 	t.Helper()
-	url := postgres.Shared(t).NewDatabase(t)
+	url := pgtest.Shared(t).NewDatabase(t)
 	expireInbox(t, url, records)
 	return url
 }
@@ -89,7 +89,7 @@ func newExpiredInbox(t *testing.T, records int) string {
 // expireInbox makes an inbox with so many expired records and ten new ones.
 func expireInbox(t *testing.T, url string, records int) {
 	t.Helper()
-	postgres.ExecuteAt(t, url, `CREATE TABLE messenger_inbox (consumer varchar(190), message_id varchar(190), handled_at timestamp(0) NOT NULL, PRIMARY KEY (consumer, message_id))`,
+	pgtest.ExecuteAt(t, url, `CREATE TABLE messenger_inbox (consumer varchar(190), message_id varchar(190), handled_at timestamp(0) NOT NULL, PRIMARY KEY (consumer, message_id))`,
 		`CREATE INDEX messenger_inbox_handled_at_idx ON messenger_inbox (handled_at)`,
 		fmt.Sprintf(`INSERT INTO messenger_inbox SELECT 'orders', n::text, now() - interval '10 days' - n * interval '1 second' FROM generate_series(1, %d) n`, records),
 		`INSERT INTO messenger_inbox SELECT 'mails', n::text, now() FROM generate_series(1, 10) n`)
@@ -97,7 +97,7 @@ func expireInbox(t *testing.T, url string, records int) {
 
 func recordsLeft(t *testing.T, url string) int64 {
 	t.Helper()
-	return postgres.ValueAt[int64](t, url, "SELECT count(*) FROM messenger_inbox")
+	return pgtest.ValueAt[int64](t, url, "SELECT count(*) FROM messenger_inbox")
 }
 
 // awaitDeletion waits until a run has deleted some of the 3000 expired records.
@@ -237,7 +237,7 @@ func TestPruneEndsSoonThoughTheServerStandsStill(t *testing.T) {
 	var stopped time.Time
 	o := finish(t, c, func(process *os.Process) {
 		awaitDeletion(t, url)
-		backend := postgres.ValueAt[int](t, url, "SELECT pid FROM pg_stat_activity WHERE datname = current_database() AND application_name = 'messaging-inbox prune'")
+		backend := pgtest.ValueAt[int](t, url, "SELECT pid FROM pg_stat_activity WHERE datname = current_database() AND application_name = 'messaging-inbox prune'")
 		must.Succeed(t, syscall.Kill(backend, syscall.SIGSTOP))
 		t.Cleanup(func() { _ = syscall.Kill(backend, syscall.SIGCONT) })
 		time.Sleep(50 * time.Millisecond) // so that the run waits for the server
@@ -280,13 +280,13 @@ func TestARunIsPartOfItsReconcilesTrace(t *testing.T) {
 
 func TestPruneNeverShowsThePassword(t *testing.T) {
 	const password = "S3cret/P4ss"
-	server := postgres.Shared(t)
+	server := pgtest.Shared(t)
 	for name, url := range map[string]string{
-		"wrong password":   server.URLFor(postgres.Superuser, password, "postgres"),
+		"wrong password":   server.URLFor(pgtest.Superuser, password, "postgres"),
 		"nobody listens":   "postgresql://user:" + strings.ReplaceAll(password, "/", "%2F") + "@127.0.0.1:1/app",
 		"not a URL":        "postgresql://user:" + password + "@host:port:port/app",
 		"another database": "mysql://user:" + password + "@host/app",
-		"database is gone": server.URLFor(postgres.Superuser, server.Password(), "gone"),
+		"database is gone": server.URLFor(pgtest.Superuser, server.Password(), "gone"),
 	} {
 		t.Run(name, func(t *testing.T) {
 			o := finish(t, command(url, pruneArgs(t, "")...), nil)
@@ -316,8 +316,8 @@ func TestPrune_RejectsInvalidUsage(t *testing.T) {
 }
 
 func TestPruneVerifiesTheServerWithTheGivenAuthority(t *testing.T) {
-	server := postgres.Run(t, postgres.Options{TLS: true})
-	postgres.ExecuteAt(t, server.URL("postgres"), `CREATE TABLE messenger_inbox (consumer varchar(190), message_id varchar(190), handled_at timestamptz NOT NULL, PRIMARY KEY (consumer, message_id))`)
+	server := pgtest.Run(t, pgtest.Options{TLS: true})
+	pgtest.ExecuteAt(t, server.URL("postgres"), `CREATE TABLE messenger_inbox (consumer varchar(190), message_id varchar(190), handled_at timestamptz NOT NULL, PRIMARY KEY (consumer, message_id))`)
 	// Without sslrootcert the authority comes from the environment alone.
 	url := strings.Split(server.URL("postgres"), "?")[0] + "?sslmode=verify-full"
 	arguments := pruneArgs(t, "")

@@ -9,9 +9,9 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/controllers"
-	"github.com/messaginginbox/operator/internal/boundary"
-	"github.com/messaginginbox/operator/internal/jobrun"
-	"github.com/messaginginbox/operator/internal/screen"
+	"github.com/messaginginbox/operator/internal/cli/statusview"
+	"github.com/messaginginbox/operator/internal/egress"
+	"github.com/messaginginbox/operator/internal/job/jobrun"
 )
 
 // pruneNow holds the options of the plugin's prune command.
@@ -77,9 +77,9 @@ func (p *pruneNow) show(command *cobra.Command, run *v1alpha1.PruningRun) error 
 	if !p.output.forPeople() {
 		return p.output.printValue(command.OutOrStdout(), run)
 	}
-	text := scanText(run.Scan, run.DryRun) + screen.RunOutcome(run)
+	text := scanText(run.Scan, run.DryRun) + statusview.RunOutcome(run)
 	if run.Scan != nil && run.Result == v1alpha1.RunDone && run.RowsDeleted == 0 {
-		text += "\n" + boundary.OneLine(run.Message) // says whether deletion is on hold
+		text += "\n" + egress.OneLine(run.Message) // says whether deletion is on hold
 	}
 	return say(command.OutOrStdout(), "%s", text)
 }

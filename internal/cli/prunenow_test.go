@@ -4,8 +4,8 @@ import (
 	"testing"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/jobrun"
-	"github.com/messaginginbox/operator/test/must"
+	"github.com/messaginginbox/operator/internal/job/jobrun"
+	"github.com/messaginginbox/operator/test/support/must"
 )
 
 func TestPruneNowDoesNotSucceedWithARunThatOnlyCounted(t *testing.T) {

@@ -12,13 +12,13 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/messaginginbox/operator/internal/dbschema"
-	"github.com/messaginginbox/operator/internal/lease"
+	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/internal/pruner"
 	"github.com/messaginginbox/operator/internal/redelivery"
-	"github.com/messaginginbox/operator/test/brokers"
-	"github.com/messaginginbox/operator/test/certificates"
-	"github.com/messaginginbox/operator/test/must"
-	"github.com/messaginginbox/operator/test/postgres"
+	"github.com/messaginginbox/operator/test/support/brokers"
+	"github.com/messaginginbox/operator/test/support/certificates"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
 	"github.com/messaginginbox/operator/test/symfony"
 )
 
@@ -38,7 +38,7 @@ func withFailureQueue(failed string) string {
 // seedInbox creates Symfony's inbox table with 1000 records that are 40 days old.
 func seedInbox(t *testing.T, url string) string {
 	t.Helper()
-	postgres.ExecuteAt(t, url, symfony.InboxTable, symfony.InboxIndex,
+	pgtest.ExecuteAt(t, url, symfony.InboxTable, symfony.InboxIndex,
 		`INSERT INTO messenger_inbox SELECT 'orders', n::text, now() - interval '40 days' FROM generate_series(1, 1000) n`)
 	return url
 }
@@ -46,8 +46,8 @@ func seedInbox(t *testing.T, url string) string {
 // seedTable creates a Doctrine queue in which message 42 failed 40 days ago.
 func seedTable(t *testing.T, url string) string {
 	t.Helper()
-	conn := postgres.Connect(t, url)
-	postgres.Execute(t, conn, symfony.MessagesTable)
+	conn := pgtest.Connect(t, url)
+	pgtest.Execute(t, conn, symfony.MessagesTable)
 	headers, body := symfony.PHP("42")
 	must.Get(conn.Exec(t.Context(), `INSERT INTO messenger_messages (headers, body, queue_name, created_at, available_at)
 		VALUES ($1, $2, 'failed', now() - interval '40 days', now() - interval '40 days')`, headers, body)).Or(t)
@@ -66,7 +66,7 @@ func seedStream(t *testing.T, conn *redis.Client) {
 
 func newApplication(t *testing.T) string {
 	t.Helper()
-	return seedTable(t, seedInbox(t, postgres.Shared(t).NewDatabase(t)))
+	return seedTable(t, seedInbox(t, pgtest.Shared(t).NewDatabase(t)))
 }
 
 func pruneWith(t *testing.T, url, spec string, env ...string) outcome {
@@ -80,14 +80,14 @@ func pruneWith(t *testing.T, url, spec string, env ...string) outcome {
 func mustHaveRecords(t *testing.T, url string, all, renewed int64) {
 	t.Helper()
 	const count = `SELECT count(*) FROM messenger_inbox WHERE consumer = 'orders'`
-	must.Equal(t, postgres.ValueAt[int64](t, url, count), all, "records")
-	must.Equal(t, postgres.ValueAt[int64](t, url, count+` AND handled_at > now() - interval '7 days'`), renewed, "renewed records")
+	must.Equal(t, pgtest.ValueAt[int64](t, url, count), all, "records")
+	must.Equal(t, pgtest.ValueAt[int64](t, url, count+` AND handled_at > now() - interval '7 days'`), renewed, "renewed records")
 }
 
 // editScanState changes the scan state that the reported run has stored, to let time pass.
 func editScanState(t *testing.T, url, spec string, report pruner.Report, edit func(*redelivery.ScanState)) {
 	t.Helper()
-	conn, config := postgres.Connect(t, url), pruneConfig(t, spec).Prune
+	conn, config := pgtest.Connect(t, url), pruneConfig(t, spec).Prune
 	table := lease.NewTable(symfonyTable, must.Get(dbschema.Inspect(t.Context(), conn, symfonyTable)).Or(t))
 	must.Succeed(t, table.AdvanceScan(t.Context(), conn, config.Lease, config.Renewal.Scope, []string{report.Scan.Queues[0].Source},
 		func(state redelivery.ScanState, _ time.Time) redelivery.ScanState {
@@ -102,11 +102,11 @@ func TestPrune_RenewsWaitingMessageAndDeletesTheRest(t *testing.T) {
 	seedStream(t, broker.Client())
 	for name, test := range map[string]struct{ failed, queueURL string }{
 		"inbox database": {inInboxDatabase, ""},
-		"other database": {inOtherDatabase, seedTable(t, postgres.Shared(t).NewDatabase(t))},
+		"other database": {inOtherDatabase, seedTable(t, pgtest.Shared(t).NewDatabase(t))},
 		"redis":          {inRedis, broker.URL()},
 	} {
 		t.Run(name, func(t *testing.T) {
-			url, spec := seedInbox(t, postgres.Shared(t).NewDatabase(t)), withFailureQueue(test.failed)
+			url, spec := seedInbox(t, pgtest.Shared(t).NewDatabase(t)), withFailureQueue(test.failed)
 			env := "INBOX_QUEUE_FAILED_URL=" + test.queueURL
 			first := func() pruner.Report {
 				return pruneWith(t, url, spec, env).must(t, exitDone, pruner.ReasonHeld).report(t)
@@ -122,8 +122,8 @@ func TestPrune_RenewsWaitingMessageAndDeletesTheRest(t *testing.T) {
 
 			must.Equal(t, pruneWith(t, url, spec, env).must(t, exitDone).report(t).RowsDeleted, 999)
 			// Symfony collects garbage, and then the message is retried.
-			conn := postgres.Connect(t, url)
-			postgres.Execute(t, conn, `DELETE FROM messenger_inbox WHERE consumer = 'orders' AND handled_at < now() - interval '7 days'`)
+			conn := pgtest.Connect(t, url)
+			pgtest.Execute(t, conn, `DELETE FROM messenger_inbox WHERE consumer = 'orders' AND handled_at < now() - interval '7 days'`)
 			must.Get(conn.Exec(t.Context(), `INSERT INTO messenger_inbox VALUES ('orders', '42', now())`)).Fails(t, "23505")
 		})
 	}
@@ -149,18 +149,18 @@ func TestPrune_RenewsWhileDeletionIsRefused(t *testing.T) {
 }
 
 func TestPrune_FailsOnIncompleteScan(t *testing.T) {
-	url := seedInbox(t, postgres.Shared(t).NewDatabase(t))
+	url := seedInbox(t, pgtest.Shared(t).NewDatabase(t))
 	local, remote := withFailureQueue(inInboxDatabase), withFailureQueue(inRedis)
 	pruneWith(t, url, local).must(t, exitFailure, "incomplete", "messenger_messages")
 	pruneWith(t, url, remote).must(t, exitFailure, "INBOX_QUEUE_FAILED_URL is empty")
 	o := pruneWith(t, url, remote, "INBOX_QUEUE_FAILED_URL=redis://:hunter2@127.0.0.1:1").must(t, exitFailure, `transport "failed"`)
 	must.Equal(t, strings.Contains(o.stdout+o.stderr, "hunter2"), false, "the password is shown")
 
-	role := postgres.NewRole(t, seedTable(t, url), `GRANT ALL ON messenger_inbox, messenger_messages TO {role}`,
+	role := pgtest.NewRole(t, seedTable(t, url), `GRANT ALL ON messenger_inbox, messenger_messages TO {role}`,
 		`ALTER TABLE messenger_messages ENABLE ROW LEVEL SECURITY`)
 	pruneWith(t, role.URL, local).must(t, exitFailure, "BYPASSRLS")
 	mustHaveRecords(t, url, 1000, 0)
-	postgres.ExecuteAt(t, url, role.In(`ALTER ROLE {role} BYPASSRLS`))
+	pgtest.ExecuteAt(t, url, role.In(`ALTER ROLE {role} BYPASSRLS`))
 	pruneWith(t, role.URL, local).must(t, exitDone)
 	mustHaveRecords(t, url, 1000, 1)
 }
@@ -191,7 +191,7 @@ func TestPrune_UsesCredentialsOfEachQueue(t *testing.T) {
 	seedStream(t, broker.Client())
 	sentinel := brokers.RunRedisSentinel(t, brokers.SentinelOptions{Password: "opensesame", Users: []string{"watcher on >lantern +@all"}})
 	seedStream(t, must.Get(sentinel.Master(t.Context())).Or(t).Client())
-	server := postgres.Run(t, postgres.Options{TLS: true})
+	server := pgtest.Run(t, pgtest.Options{TLS: true})
 	messages, _, _ := strings.Cut(seedTable(t, server.NewDatabase(t)), "?")
 	reader := must.Get(ca.IssueClient("reader")).Or(t)
 
@@ -218,7 +218,7 @@ func TestPrune_UsesCredentialsOfEachQueue(t *testing.T) {
 		"sentinel without password":    {inRedis, ofSentinel, "", "sentinelPasswordSecretRef"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			url, env := seedInbox(t, postgres.Shared(t).NewDatabase(t)), slices.Clone(test.env)
+			url, env := seedInbox(t, pgtest.Shared(t).NewDatabase(t)), slices.Clone(test.env)
 			if test.override != "" {
 				env = append(env, prefix+test.override)
 			}
@@ -229,8 +229,8 @@ func TestPrune_UsesCredentialsOfEachQueue(t *testing.T) {
 
 func TestPrune_UsesClientCertificateOfEachRole(t *testing.T) {
 	ca := certificates.New(t)
-	server := postgres.Run(t, postgres.Options{TLS: true, ClientAuthority: ca.PEM, HBA: []string{"hostssl all writer,reader all cert"}})
-	postgres.ExecuteAt(t, server.URL("postgres"), "CREATE ROLE writer LOGIN SUPERUSER; CREATE ROLE reader LOGIN SUPERUSER")
+	server := pgtest.Run(t, pgtest.Options{TLS: true, ClientAuthority: ca.PEM, HBA: []string{"hostssl all writer,reader all cert"}})
+	pgtest.ExecuteAt(t, server.URL("postgres"), "CREATE ROLE writer LOGIN SUPERUSER; CREATE ROLE reader LOGIN SUPERUSER")
 	writer, reader := must.Get(ca.IssueClient("writer")).Or(t), must.Get(ca.IssueClient("reader")).Or(t)
 	for name, test := range map[string]struct {
 		prune, scan certificates.Certificate
@@ -289,7 +289,7 @@ func TestCheck_ReportsOverdueRenewal(t *testing.T) {
 	run().must(t, exitFailure, "RenewalOverdue")
 
 	// An operator takes over from the manual runs.
-	conn := postgres.Connect(t, url)
+	conn := pgtest.Connect(t, url)
 	table := lease.NewTable(symfonyTable, must.Get(dbschema.Inspect(t.Context(), conn, symfonyTable)).Or(t))
 	claim := lease.Claim{ID: testLease, Transports: []string{"orders"}, Retention: time.Hour, Scope: "failed"}
 	must.Succeed(t, table.Publish(t.Context(), conn, claim))

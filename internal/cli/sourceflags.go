@@ -14,10 +14,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/boundary"
-	"github.com/messaginginbox/operator/internal/importer"
-	"github.com/messaginginbox/operator/internal/messenger"
-	"github.com/messaginginbox/operator/internal/project"
+	"github.com/messaginginbox/operator/internal/egress"
+	"github.com/messaginginbox/operator/internal/symfony/importer"
+	"github.com/messaginginbox/operator/internal/symfony/messenger"
+	"github.com/messaginginbox/operator/internal/symfony/project"
 )
 
 // sourceFlags say how Symfony's configuration files are read.
@@ -105,7 +105,7 @@ func (f *sourceFlags) readSources(files []string) ([]messenger.Source, error) {
 	}
 	if !slices.ContainsFunc(sources, func(source messenger.Source) bool { return !holdsInbox.Match(source.Content) }) {
 		return nil, fmt.Errorf("%s holds a %s, but this command reads Symfony's configuration, such as messenger.yaml; for the manifest, say: inbox check -f %s",
-			boundary.OneLine(sources[0].Name), v1alpha1.Kind, boundary.OneLine(files[0]))
+			egress.OneLine(sources[0].Name), v1alpha1.Kind, egress.OneLine(files[0]))
 	}
 	return sources, nil
 }
@@ -153,7 +153,7 @@ func (f *sourceFlags) readingNotes(configuration *messenger.Configuration) []str
 	if f.project == nil && configuration.Declared {
 		for _, name := range configuration.Unused {
 			notes = append(notes, fmt.Sprintf("note: nothing in %s counts: it has no framework.messenger, messenger, parameters, doctrine or imports for --env %s",
-				boundary.OneLine(name), configuration.Environment))
+				egress.OneLine(name), configuration.Environment))
 		}
 	}
 	for _, key := range configuration.UnknownKeys {
@@ -168,12 +168,12 @@ func (f *sourceFlags) projectNotes(configuration *messenger.Configuration) []str
 		return nil
 	}
 	read := append(configuration.Contributing(), f.project.DotenvFiles...)
-	notes := []string{fmt.Sprintf("note: read for --env %s: %s", configuration.Environment, cmp.Or(boundary.OneLine(strings.Join(read, ", ")), "no file that concerns Messenger"))}
+	notes := []string{fmt.Sprintf("note: read for --env %s: %s", configuration.Environment, cmp.Or(egress.OneLine(strings.Join(read, ", ")), "no file that concerns Messenger"))}
 	if others := len(configuration.Unused); others > 0 {
 		notes = append(notes, fmt.Sprintf("note: other files that were read: %d; nothing in them concerns Messenger", others))
 	}
 	for _, unread := range f.project.Unread {
-		notes = append(notes, fmt.Sprintf("warning: %s was not read: %s", boundary.OneLine(unread.Name), unread.Why))
+		notes = append(notes, fmt.Sprintf("warning: %s was not read: %s", egress.OneLine(unread.Name), unread.Why))
 	}
 	if configuration.Declared && slices.ContainsFunc(f.project.Unread, func(unread project.Unread) bool { return filepath.Ext(unread.Name) == ".php" }) {
 		notes = append(notes, "note: if the PHP configures Messenger, let Symfony write the whole with "+messenger.DebugConfig+", and name messenger.yaml in the place of --project")
@@ -203,7 +203,7 @@ func (f *sourceFlags) unread(configuration *messenger.Configuration) []string {
 	}
 	if f.project != nil {
 		for _, unread := range f.project.Unread {
-			names = append(names, boundary.OneLine(unread.Name))
+			names = append(names, egress.OneLine(unread.Name))
 		}
 	}
 	return names

@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/screen"
+	"github.com/messaginginbox/operator/internal/cli/statusview"
 )
 
 var errNamedAcrossNamespaces = errors.New("a resource cannot be named across all namespaces: leave out the name or -A")
@@ -94,7 +94,7 @@ func (s *statusCommand) one(command *cobra.Command, inbox *v1alpha1.MessagingInb
 	}
 	options := layout(command.OutOrStdout(), time.Now(), programOf(command))
 	options.Wide = s.output.format == outputWide
-	return screen.Show(command.OutOrStdout(), inbox, options)
+	return statusview.Show(command.OutOrStdout(), inbox, options)
 }
 
 // list prints the resources, or the full status if the namespace has only one.
@@ -107,7 +107,7 @@ func (s *statusCommand) list(command *cobra.Command, list *v1alpha1.MessagingInb
 	}
 	options := layout(command.OutOrStdout(), time.Now(), programOf(command))
 	options.Wide = s.output.format == outputWide
-	return screen.List(command.OutOrStdout(), list.Items, s.allNamespaces, options)
+	return statusview.List(command.OutOrStdout(), list.Items, s.allNamespaces, options)
 }
 
 // programOf is how the command's parent was called, such as "kubectl inbox".

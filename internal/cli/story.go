@@ -12,8 +12,8 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/assessment"
+	"github.com/messaginginbox/operator/internal/cli/timeline"
 	"github.com/messaginginbox/operator/internal/redelivery"
-	"github.com/messaginginbox/operator/internal/story"
 )
 
 const (
@@ -62,7 +62,7 @@ func printStory(out io.Writer, format, transport string, inbox *v1alpha1.Messagi
 }
 
 func told(format string, window redelivery.Window, kept time.Duration) string {
-	worst := story.Of(window, kept)
+	worst := timeline.Of(window, kept)
 	switch format {
 	case outputMermaid:
 		return worst.Mermaid()

@@ -7,7 +7,7 @@ import (
 
 	"golang.org/x/term"
 
-	"github.com/messaginginbox/operator/internal/screen"
+	"github.com/messaginginbox/operator/internal/cli/statusview"
 )
 
 const (
@@ -18,8 +18,8 @@ const (
 )
 
 // layout detects the colors and width of a terminal. NO_COLOR or a dumb terminal disables colors.
-func layout(out io.Writer, now time.Time, command string) screen.Options {
-	options := screen.Options{Now: now, Width: readableWidth, Command: command}
+func layout(out io.Writer, now time.Time, command string) statusview.Options {
+	options := statusview.Options{Now: now, Width: readableWidth, Command: command}
 	file, isFile := out.(*os.File)
 	if !isFile || !term.IsTerminal(int(file.Fd())) {
 		return options

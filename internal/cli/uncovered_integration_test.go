@@ -8,14 +8,14 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/messaginginbox/operator/test/must"
-	"github.com/messaginginbox/operator/test/postgres"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
 )
 
 // A transport that was forgotten in the manifest is named before its proofs expire.
 func TestACheckNamesTheTransportsThatTheManifestForgot(t *testing.T) {
-	target := postgres.Shared(t).NewDatabase(t)
-	postgres.ExecuteAt(t, target, `CREATE TABLE messenger_inbox (consumer varchar(190), message_id varchar(190), handled_at timestamptz NOT NULL, PRIMARY KEY (consumer, message_id))`,
+	target := pgtest.Shared(t).NewDatabase(t)
+	pgtest.ExecuteAt(t, target, `CREATE TABLE messenger_inbox (consumer varchar(190), message_id varchar(190), handled_at timestamptz NOT NULL, PRIMARY KEY (consumer, message_id))`,
 		`CREATE INDEX ON messenger_inbox (handled_at)`,
 		`INSERT INTO messenger_inbox VALUES ('orders', '1', now()), ('audit', '1', now()), ('mail', '1', now())`)
 	manifests := t.TempDir()

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/messaginginbox/operator/test/must"
-	"github.com/messaginginbox/operator/test/postgres"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
 )
 
 // A look at the records that fails says nothing about the schema, and the check goes on without it. It cannot say that all is well.
@@ -22,11 +22,11 @@ func TestACheckNamesWhatItCouldNotRead(t *testing.T) {
 		"a locked partition": {``, "of_orders", []string{"whether the table has transports that nobody declared: "}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			target := postgres.Shared(t).NewDatabase(t)
-			postgres.ExecuteAt(t, target, `CREATE TABLE messenger_inbox (consumer varchar(190), message_id varchar(190), handled_at timestamptz NOT NULL, PRIMARY KEY (consumer, message_id)) PARTITION BY LIST (consumer)`,
+			target := pgtest.Shared(t).NewDatabase(t)
+			pgtest.ExecuteAt(t, target, `CREATE TABLE messenger_inbox (consumer varchar(190), message_id varchar(190), handled_at timestamptz NOT NULL, PRIMARY KEY (consumer, message_id)) PARTITION BY LIST (consumer)`,
 				`CREATE TABLE of_orders PARTITION OF messenger_inbox FOR VALUES IN ('orders')`, `CREATE TABLE others PARTITION OF messenger_inbox DEFAULT`, test.more)
-			holder := postgres.Connect(t, target)
-			postgres.Execute(t, holder, `BEGIN; LOCK TABLE `+test.locked)
+			holder := pgtest.Connect(t, target)
+			pgtest.Execute(t, holder, `BEGIN; LOCK TABLE `+test.locked)
 			said := checked(t, target).must(t, exitFailure, "lock timeout", "SchemaReady           True     ContractMet", "Ready                 Unknown  LockTimeout")
 			var unknown []string
 			for line := range strings.Lines(said.stdout) {

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/messaginginbox/operator/test/must"
-	"github.com/messaginginbox/operator/test/postgres"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
 )
 
 // checked is what a check of the manifest says of a database.
@@ -32,10 +32,10 @@ func TestACheckSeesHowTheNewestRecordsAreDated(t *testing.T) {
 		"with time zone":           {"timestamptz", "now()", []string{"RetentionSafe         True     CoversWindow", "Until then, pruning keeps records 26h longer"}, "Contradicted"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			target := postgres.Shared(t).NewDatabase(t)
-			postgres.ExecuteAt(t, target, `CREATE TABLE messenger_inbox (consumer varchar(190), message_id varchar(190), handled_at `+test.column+` NOT NULL, PRIMARY KEY (consumer, message_id))`,
+			target := pgtest.Shared(t).NewDatabase(t)
+			pgtest.ExecuteAt(t, target, `CREATE TABLE messenger_inbox (consumer varchar(190), message_id varchar(190), handled_at `+test.column+` NOT NULL, PRIMARY KEY (consumer, message_id))`,
 				`CREATE INDEX ON messenger_inbox (handled_at)`)
-			postgres.ExecuteAt(t, target, `INSERT INTO messenger_inbox SELECT 'orders', n::text, `+test.written+` FROM generate_series(1, 10) AS n`)
+			pgtest.ExecuteAt(t, target, `INSERT INTO messenger_inbox SELECT 'orders', n::text, `+test.written+` FROM generate_series(1, 10) AS n`)
 			said := checked(t, target)
 			must.Say(t, said.stdout, test.says...)
 			if strings.Contains(said.stdout, test.never) {
@@ -47,7 +47,7 @@ func TestACheckSeesHowTheNewestRecordsAreDated(t *testing.T) {
 
 func TestACheckNamesRowLevelSecurityWithItsCure(t *testing.T) {
 	target := newExpiredInbox(t, 10)
-	role := postgres.NewRole(t, target, `GRANT SELECT, DELETE ON messenger_inbox TO {role}`,
+	role := pgtest.NewRole(t, target, `GRANT SELECT, DELETE ON messenger_inbox TO {role}`,
 		`ALTER TABLE messenger_inbox ENABLE ROW LEVEL SECURITY`, `CREATE POLICY everybody ON messenger_inbox USING (true)`)
 	checked(t, role.URL).must(t, 1, "SchemaReady           False    RowLevelSecurity", role.In(`ALTER ROLE "{role}" BYPASSRLS`))
 }
@@ -56,7 +56,7 @@ func TestPruneByHandKeepsLongerUntilItIsTold(t *testing.T) {
 	const rows = `INSERT INTO messenger_inbox SELECT 'orders', 'young-' || n, (now() AT TIME ZONE 'UTC') - interval '8 days' FROM generate_series(1, 50) n`
 	prune := pruneArgs(t, "")
 	target := newExpiredInbox(t, 100)
-	postgres.ExecuteAt(t, target, rows)
+	pgtest.ExecuteAt(t, target, rows)
 	o := finish(t, command(target, prune...), nil)
 	if r := o.report(t); o.code != 0 || r.RowsDeleted != 100 || !strings.Contains(r.Message, "26h0m0s longer") || !strings.Contains(r.Message, "not been verified") {
 		t.Errorf("exit code %d, report %s%s", o.code, o.stdout, o.stderr)

@@ -7,7 +7,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/messaginginbox/operator/internal/database"
+	"github.com/messaginginbox/operator/internal/postgres"
 )
 
 // Defaults of ApplyOptions.
@@ -221,7 +221,7 @@ func dropAfterDuplicate(ctx context.Context, conn *pgx.Conn, c Contract, step St
 // mode the advisory lock and the timeouts would stay on a server connection that the application
 // uses next.
 func refusePooler(ctx context.Context, conn *pgx.Conn) error {
-	direct, err := database.IsDirect(ctx, conn)
+	direct, err := postgres.IsDirect(ctx, conn)
 	switch {
 	case err != nil:
 		return fmt.Errorf("detect a connection pooler: %w", err)
@@ -235,7 +235,7 @@ func refusePooler(ctx context.Context, conn *pgx.Conn) error {
 func setTimeouts(ctx context.Context, conn *pgx.Conn, lock, statement time.Duration) error {
 	_, err := conn.Exec(ctx,
 		"SELECT set_config('lock_timeout', $1, false), set_config('statement_timeout', "+
-			"$2, false), "+database.NoTransactionTimeout,
+			"$2, false), "+postgres.NoTransactionTimeout,
 		milliseconds(lock), milliseconds(statement))
 	if err != nil {
 		return fmt.Errorf("set lock_timeout and statement_timeout: %w", err)

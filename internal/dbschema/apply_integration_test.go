@@ -15,8 +15,8 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgproto3"
 
-	"github.com/messaginginbox/operator/test/must"
-	"github.com/messaginginbox/operator/test/postgres"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
 	"github.com/messaginginbox/operator/test/symfony"
 )
 
@@ -70,7 +70,7 @@ func TestApply_SetsOnlyMissingStorageParameters(t *testing.T) {
 		t.Fatalf("steps %+v, want %s", plan.Steps, want)
 	}
 	assertSteps(t, Compare(defaultContract, db.mustApply(defaultContract)))
-	if set := postgres.Value[string](t, db,
+	if set := pgtest.Value[string](t, db,
 		"SELECT array_to_string(reloptions, ' ') FROM pg_class WHERE relname = "+
 			"'messenger_inbox'"); set != "autovacuum_vacuum_scale_factor=0.3 fillfactor=90 autovacuum_analyze_scale_factor=0.02" {
 		t.Errorf("the storage parameters are %s", set)
@@ -143,7 +143,7 @@ func TestApply_SerializesConcurrentCallers(t *testing.T) {
 			digest := db.compare(defaultContract).Plan.Digest()
 			var operators sync.WaitGroup
 			for range 10 {
-				conn := postgres.Connect(t, db.url)
+				conn := pgtest.Connect(t, db.url)
 				operators.Go(func() {
 					o, err := Apply(t.Context(), conn, defaultContract, digest, ApplyOptions{AdvisoryLockTimeout: time.Minute})
 					if err != nil {
@@ -176,9 +176,9 @@ func TestApply_RejectsUnapprovedPlan(t *testing.T) {
 func TestApply_DetectsConcurrentlyCreatedTable(t *testing.T) {
 	db := newDatabase(t)
 	digest := db.compare(defaultContract).Plan.Digest()
-	other := postgres.Connect(t, db.url)
+	other := pgtest.Connect(t, db.url)
 	transaction := must.Get(other.Begin(t.Context())).Or(t)
-	postgres.Execute(t, transaction, symfony.InboxTable)
+	pgtest.Execute(t, transaction, symfony.InboxTable)
 	applied := db.startBlockedApply(digest)
 	must.Succeed(t, transaction.Commit(t.Context()))
 	err := <-applied
@@ -191,8 +191,8 @@ func TestApply_DetectsConcurrentlyCreatedTable(t *testing.T) {
 
 func TestApply_ReportsAdvisoryLockHolder(t *testing.T) {
 	db := newDatabase(t)
-	other := postgres.Connect(t, db.url)
-	postgres.Execute(t, other, "SET application_name = 'busy operator'")
+	other := pgtest.Connect(t, db.url)
+	pgtest.Execute(t, other, "SET application_name = 'busy operator'")
 	release := must.Get(acquireLock(t.Context(), other, defaultContract, time.Second)).Or(t)
 	_, err := db.apply(defaultContract, ApplyOptions{AdvisoryLockTimeout: 50 * time.Millisecond})
 	var locked *LockedError
@@ -212,25 +212,25 @@ func TestApply_ReportsAdvisoryLockHolder(t *testing.T) {
 func TestApply_LockTimeoutLeavesNoIndex(t *testing.T) {
 	db := newDatabase(t, symfony.InboxTable)
 	digest := db.compare(defaultContract).Plan.Digest()
-	other := postgres.Connect(t, db.url)
-	postgres.Execute(t, other, "BEGIN; LOCK TABLE messenger_inbox IN SHARE UPDATE EXCLUSIVE MODE")
+	other := pgtest.Connect(t, db.url)
+	pgtest.Execute(t, other, "BEGIN; LOCK TABLE messenger_inbox IN SHARE UPDATE EXCLUSIVE MODE")
 	_, err := Apply(t.Context(), db.Conn, defaultContract, digest, ApplyOptions{LockTimeout: 200 * time.Millisecond})
 	assertCode(t, err, lockNotAvailable)
 	must.Fail(t, err, fmt.Sprintf("pid %d ", other.PgConn().PID()))
 	if indexes := db.inspect(defaultContract).Indexes; len(indexes) != 1 {
 		t.Errorf("indexes are %+v", indexes)
 	}
-	postgres.Execute(t, other, "ROLLBACK")
+	pgtest.Execute(t, other, "ROLLBACK")
 	db.mustApply(defaultContract)
 }
 
 func TestApply_StatementTimeoutLeavesNoTable(t *testing.T) {
 	db := newDatabase(t)
-	other := postgres.Connect(t, db.url)
-	postgres.Execute(t, other, "BEGIN; "+symfony.InboxTable)
+	other := pgtest.Connect(t, db.url)
+	pgtest.Execute(t, other, "BEGIN; "+symfony.InboxTable)
 	_, err := db.apply(defaultContract, ApplyOptions{LockTimeout: time.Minute, StatementTimeout: 200 * time.Millisecond})
 	assertCode(t, err, queryCanceled)
-	postgres.Execute(t, other, "ROLLBACK")
+	pgtest.Execute(t, other, "ROLLBACK")
 	assertReasons(t, db.compare(defaultContract), ReasonTableMissing)
 }
 

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/messaginginbox/operator/internal/boundary"
+	"github.com/messaginginbox/operator/internal/egress"
 )
 
 // Limits on the catalog data that a server may return. A table has at most 1600 columns. A name has
@@ -22,7 +22,7 @@ const (
 func (o *Observed) check() error {
 	if len(o.Columns) > maxColumns ||
 		max(len(o.Indexes), len(o.Triggers), len(o.Rules), len(o.ReplacingRules), len(o.ReferencedBy)) > maxObjects {
-		return &boundary.ResponseError{Problem: fmt.Sprintf("the table has more than %d columns, "+
+		return &egress.ResponseError{Problem: fmt.Sprintf("the table has more than %d columns, "+
 			"or more than %d indexes, triggers, rules or references: check that the URL names the right server",
 			maxColumns, maxObjects)}
 	}
@@ -42,7 +42,7 @@ func (o *Observed) check() error {
 	o.Comment = cut(o.Comment)
 	for _, name := range names {
 		if len(name) > maxNameBytes {
-			return &boundary.ResponseError{Problem: fmt.Sprintf("a name in the catalog has %d bytes, "+
+			return &egress.ResponseError{Problem: fmt.Sprintf("a name in the catalog has %d bytes, "+
 				"more than PostgreSQL allows: check that the URL names the right server", len(name))}
 		}
 	}

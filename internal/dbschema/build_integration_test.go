@@ -12,10 +12,10 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/messaginginbox/operator/internal/database"
-	"github.com/messaginginbox/operator/test/beside"
-	"github.com/messaginginbox/operator/test/must"
-	"github.com/messaginginbox/operator/test/postgres"
+	"github.com/messaginginbox/operator/internal/postgres"
+	"github.com/messaginginbox/operator/test/support/beside"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
 	"github.com/messaginginbox/operator/test/symfony"
 )
 
@@ -37,9 +37,9 @@ func startBuild(t *testing.T, db *testDatabase, options ApplyOptions) *build {
 // startBuildAt is like startBuild, but the build connects to url.
 func startBuildAt(t *testing.T, db *testDatabase, url string, options ApplyOptions) *build {
 	t.Helper()
-	b := &build{db: db, builder: postgres.Connect(t, url), digest: db.compare(defaultContract).Plan.Digest()}
-	writer := must.Get(postgres.Connect(t, db.url).Begin(t.Context())).Or(t)
-	postgres.Execute(t, writer, oneRecord)
+	b := &build{db: db, builder: pgtest.Connect(t, url), digest: db.compare(defaultContract).Plan.Digest()}
+	writer := must.Get(pgtest.Connect(t, db.url).Begin(t.Context())).Or(t)
+	pgtest.Execute(t, writer, oneRecord)
 	b.writer = writer
 	ctx, cancel := context.WithCancel(t.Context())
 	t.Cleanup(cancel)
@@ -121,7 +121,7 @@ func TestIndexBuild_WaitsForLongTransactions(t *testing.T) {
 // waitingFor runs a statement in a session that waits for the build.
 func (b *build) waitingFor(statement string) <-chan error {
 	b.db.t.Helper()
-	conn := postgres.Connect(b.db.t, b.db.url)
+	conn := pgtest.Connect(b.db.t, b.db.url)
 	ended := beside.Run(b.db.t, func(ctx context.Context) error {
 		_, err := conn.Exec(ctx, statement)
 		return err
@@ -135,7 +135,7 @@ func TestIndexBuild_YieldsToMigration(t *testing.T) {
 	b := startBuild(t, newDatabase(t, symfony.InboxTable), ApplyOptions{})
 	migrated := b.waitingFor("ALTER TABLE messenger_inbox ADD note text")
 	err := <-b.done
-	if failure := Classify(err); failure.Class != database.Transient || failure.Reason != database.ReasonLockTimeout {
+	if failure := Classify(err); failure.Class != postgres.Transient || failure.Reason != postgres.ReasonLockTimeout {
 		t.Errorf("%+v", failure)
 	}
 	must.Say(t, fmt.Sprint(err), `index "idx_45cfa50d705b37276f4b26c"`, "yielded to another session")
@@ -155,7 +155,7 @@ func TestIndexBuild_DoesNotYieldToVacuum(t *testing.T) {
 
 // Administrators may set transaction_timeout for a whole database.
 func TestIndexBuild_IgnoresTransactionTimeout(t *testing.T) {
-	if postgres.MajorVersion(t) < 17 {
+	if pgtest.MajorVersion(t) < 17 {
 		t.Skip("PostgreSQL has transaction_timeout since version 17")
 	}
 	db := newDatabase(t, symfony.InboxTable)
@@ -163,12 +163,12 @@ func TestIndexBuild_IgnoresTransactionTimeout(t *testing.T) {
 	time.Sleep(1500 * time.Millisecond)
 	b.releaseWriter()
 	must.Succeed(t, <-b.done)
-	must.Equal(t, postgres.Value[string](t, b.builder, "SHOW transaction_timeout"), "1s", "afterwards")
+	must.Equal(t, pgtest.Value[string](t, b.builder, "SHOW transaction_timeout"), "1s", "afterwards")
 }
 
 func TestCompare_PlansNothingDuringIndexBuild(t *testing.T) {
 	db := newDatabase(t, symfony.InboxTable)
-	watcher := connectAs(t, postgres.NewRole(t, db.url))
+	watcher := connectAs(t, pgtest.NewRole(t, db.url))
 	b := startBuild(t, db, ApplyOptions{})
 
 	verdict := db.compare(defaultContract)
@@ -199,8 +199,8 @@ func TestInspect_DoesNotMistakeVacuumForBuild(t *testing.T) {
 	b.db.run("SELECT pg_terminate_backend(pid) FROM pg_stat_progress_create_index")
 	assertCode(t, <-b.done, "57P01")
 	b.releaseWriter()
-	other := postgres.Connect(t, b.db.url)
-	postgres.Execute(t, other, "BEGIN; LOCK TABLE messenger_inbox IN SHARE UPDATE EXCLUSIVE MODE")
+	other := pgtest.Connect(t, b.db.url)
+	pgtest.Execute(t, other, "BEGIN; LOCK TABLE messenger_inbox IN SHARE UPDATE EXCLUSIVE MODE")
 	assertSteps(t, b.db.compare(defaultContract), DropInvalidIndex, CreateTimestampIndex)
 }
 
@@ -238,10 +238,10 @@ func TestApply_KeepsIndexThatBecameValid(t *testing.T) {
 func TestInspect_IgnoresBuildOnOtherTable(t *testing.T) {
 	db := newDatabase(t, symfony.InboxTable, symfony.InboxIndex,
 		"UPDATE pg_index SET indisvalid = false WHERE indexrelid = 'idx_45cfa50d705b37276f4b26c'::regclass", "CREATE TABLE other (a int)")
-	watcher := connectAs(t, postgres.NewRole(t, db.url))
-	writer := postgres.Connect(t, db.url)
-	postgres.Execute(t, writer, "BEGIN; INSERT INTO other VALUES (1)")
-	builder := postgres.Connect(t, db.url)
+	watcher := connectAs(t, pgtest.NewRole(t, db.url))
+	writer := pgtest.Connect(t, db.url)
+	pgtest.Execute(t, writer, "BEGIN; INSERT INTO other VALUES (1)")
+	builder := pgtest.Connect(t, db.url)
 	done := beside.Run(t, func(ctx context.Context) error {
 		_, err := builder.Exec(ctx, "CREATE INDEX CONCURRENTLY ON other (a)")
 		return err
@@ -253,17 +253,17 @@ func TestInspect_IgnoresBuildOnOtherTable(t *testing.T) {
 	if progress, err := IndexBuildProgress(t.Context(), watcher, defaultContract); err != nil || progress != nil {
 		t.Errorf("progress is %+v, %v", progress, err)
 	}
-	postgres.Execute(t, writer, "ROLLBACK")
+	pgtest.Execute(t, writer, "ROLLBACK")
 	must.Succeed(t, <-done)
 }
 
 func TestApply_DetectsConcurrentlyCreatedIndex(t *testing.T) {
 	db := newDatabase(t, symfony.InboxTable)
 	digest := db.compare(defaultContract).Plan.Digest()
-	other := postgres.Connect(t, db.url)
-	postgres.Execute(t, other, "BEGIN; "+symfony.InboxIndex)
+	other := pgtest.Connect(t, db.url)
+	pgtest.Execute(t, other, "BEGIN; "+symfony.InboxIndex)
 	applied := db.startBlockedApply(digest)
-	postgres.Execute(t, other, "COMMIT")
+	pgtest.Execute(t, other, "COMMIT")
 	var changed *PlanChangedError
 	if err := <-applied; !errors.As(err, &changed) {
 		t.Errorf("error is %v", err)
@@ -274,9 +274,9 @@ func TestApply_DetectsConcurrentlyCreatedIndex(t *testing.T) {
 // Dropping a transient index would make the REINDEX fail.
 func TestCompare_IgnoresRunningReindex(t *testing.T) {
 	db := newDatabase(t, symfony.InboxTable, symfony.InboxIndex)
-	writer := postgres.Connect(t, db.url)
-	postgres.Execute(t, writer, "BEGIN", oneRecord)
-	builder := postgres.Connect(t, db.url)
+	writer := pgtest.Connect(t, db.url)
+	pgtest.Execute(t, writer, "BEGIN", oneRecord)
+	builder := pgtest.Connect(t, db.url)
 	done := beside.Run(t, func(ctx context.Context) error {
 		_, err := builder.Exec(ctx, "REINDEX TABLE CONCURRENTLY messenger_inbox")
 		return err
@@ -284,6 +284,6 @@ func TestCompare_IgnoresRunningReindex(t *testing.T) {
 	db.eventually("the REINDEX waits for the writer",
 		"SELECT count(*) = 2 FROM pg_index WHERE NOT indisvalid AND indrelid = 'messenger_inbox'::regclass")
 	assertReasons(t, db.compare(defaultContract))
-	postgres.Execute(t, writer, "ROLLBACK")
+	pgtest.Execute(t, writer, "ROLLBACK")
 	must.Succeed(t, <-done)
 }

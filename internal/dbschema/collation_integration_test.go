@@ -5,8 +5,8 @@ package dbschema
 import (
 	"testing"
 
-	"github.com/messaginginbox/operator/test/must"
-	"github.com/messaginginbox/operator/test/postgres"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
 )
 
 // sortedByICU creates an inbox whose key uses an ICU collation with an outdated version.
@@ -19,7 +19,7 @@ var sortedByICU = []string{"CREATE COLLATION sorted (provider = icu, locale = 'u
 	"UPDATE pg_collation SET collversion = 'former' WHERE collname = 'sorted'"}
 
 func TestInspect_TestsKeyAfterCollationChange(t *testing.T) {
-	if !postgres.Knows(t, sortedByICU...) {
+	if !pgtest.Knows(t, sortedByICU...) {
 		t.Skip("this PostgreSQL has no ICU")
 	}
 	db := newDatabase(t, sortedByICU...)
@@ -35,7 +35,7 @@ func TestInspect_TestsKeyAfterCollationChange(t *testing.T) {
 			AND attrelid IN ('messenger_inbox'::regclass, 'messenger_inbox_pkey'::regclass)`,
 		"UPDATE pg_index SET indcollation = array_to_string(array_fill('sorted'::regcollation::oid, '{2}'), "+
 			"' ')::oidvector WHERE indexrelid = 'messenger_inbox_pkey'::regclass")
-	later := &testDatabase{Conn: postgres.Connect(t, db.url), t: t, url: db.url}
+	later := &testDatabase{Conn: pgtest.Connect(t, db.url), t: t, url: db.url}
 	verdict = later.compare(defaultContract)
 	assertReasons(t, verdict, ReasonCollationChanged)
 	must.Equal(t, verdict.Met(), false, "met while records are not found")
@@ -49,11 +49,11 @@ func TestInspect_TestsKeyAfterCollationChange(t *testing.T) {
 // collations.
 func TestInspect_DetectsDefaultCollationChange(t *testing.T) {
 	const options = "TEMPLATE template0 ENCODING 'UTF8' LOCALE 'C' ICU_LOCALE 'en' LOCALE_PROVIDER icu"
-	if !postgres.Knows(t, options, "provider = icu") {
+	if !pgtest.Knows(t, options, "provider = icu") {
 		t.Skip("this PostgreSQL has no databases that are sorted by ICU")
 	}
-	url := postgres.Shared(t).NewDatabase(t, options)
-	db := &testDatabase{Conn: postgres.Connect(t, url), t: t, url: url}
+	url := pgtest.Shared(t).NewDatabase(t, options)
+	db := &testDatabase{Conn: pgtest.Connect(t, url), t: t, url: url}
 	db.run("CREATE TABLE messenger_inbox (consumer varchar(190) NOT NULL, message_id varchar(190) NOT NULL, "+
 		"handled_at timestamp(0) NOT NULL, PRIMARY KEY (consumer, message_id))",
 		"CREATE INDEX ON messenger_inbox (handled_at)")

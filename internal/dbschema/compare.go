@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/messaginginbox/operator/internal/database"
+	"github.com/messaginginbox/operator/internal/postgres"
 )
 
 // Compare returns the differences between the observed table and the contract, and a plan for those
@@ -114,7 +114,7 @@ func compareTable(c Contract, o Observed) []Finding {
 				"Row-level security of %s applies to the role %s, so hidden records would seem lost, "+
 					"and expired ones would never be deleted. "+
 					"Make all records visible: %s.", c.qualifiedTable(), quote(o.RowSecurity.Role),
-				database.RowSecurityAdvice(quote(o.RowSecurity.Role), c.qualifiedTable(), o.RowSecurity.Owner)))
+				postgres.RowSecurityAdvice(quote(o.RowSecurity.Role), c.qualifiedTable(), o.RowSecurity.Owner)))
 	}
 	if len(o.ReferencedBy) > 0 {
 		findings = append(findings, blocking(ReasonReferencedTable,

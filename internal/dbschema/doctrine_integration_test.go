@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/messaginginbox/operator/test/must"
+	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/symfony"
 )
 

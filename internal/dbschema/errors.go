@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/messaginginbox/operator/internal/database"
+	"github.com/messaginginbox/operator/internal/postgres"
 )
 
 // ErrPooler means that Apply was given a connection through a pooler.
@@ -93,8 +93,8 @@ func (e *PrivilegeError) Error() string {
 const reasonPlanPending = "PlanPending"
 
 // Classify maps an error of this package to a failure, and passes other errors to
-// database.Classify.
-func Classify(err error) database.Failure {
+// postgres.Classify.
+func Classify(err error) postgres.Failure {
 	var (
 		privilege *PrivilegeError
 		locked    *LockedError
@@ -102,25 +102,25 @@ func Classify(err error) database.Failure {
 		yielded   *BuildYieldedError
 		slow      *SlowBuildError
 	)
-	failure := func(class database.Class, reason string) database.Failure {
-		return database.Failure{Class: class, Reason: reason, Message: err.Error()}
+	failure := func(class postgres.Class, reason string) postgres.Failure {
+		return postgres.Failure{Class: class, Reason: reason, Message: err.Error()}
 	}
 	switch {
 	case errors.As(err, &privilege):
-		return failure(database.WaitingOnUser, database.ReasonPermissionDenied)
+		return failure(postgres.WaitingOnUser, postgres.ReasonPermissionDenied)
 	case errors.As(err, &locked), errors.As(err, &yielded), hasCode(err, lockNotAvailable):
-		return failure(database.Transient, database.ReasonLockTimeout)
+		return failure(postgres.Transient, postgres.ReasonLockTimeout)
 	case errors.As(err, &slow):
-		return failure(database.Transient, database.ReasonStatementTimeout)
+		return failure(postgres.Transient, postgres.ReasonStatementTimeout)
 	case errors.As(err, &changed):
-		return failure(database.Transient, reasonPlanPending)
+		return failure(postgres.Transient, reasonPlanPending)
 	case errors.Is(err, ErrPooler):
-		return failure(database.WaitingOnUser, database.ReasonInvalidURL)
+		return failure(postgres.WaitingOnUser, postgres.ReasonInvalidURL)
 	case errors.Is(err, ErrInvalidContract):
-		return failure(database.Terminal, database.ReasonUnexpectedError)
+		return failure(postgres.Terminal, postgres.ReasonUnexpectedError)
 	case hasCode(err, uniqueViolation):
-		return failure(database.WaitingOnUser, ReasonDuplicateRecords)
+		return failure(postgres.WaitingOnUser, ReasonDuplicateRecords)
 	default:
-		return database.Classify(err)
+		return postgres.Classify(err)
 	}
 }

@@ -8,8 +8,8 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"github.com/messaginginbox/operator/internal/database"
-	"github.com/messaginginbox/operator/test/must"
+	"github.com/messaginginbox/operator/internal/postgres"
+	"github.com/messaginginbox/operator/test/support/must"
 )
 
 func TestClassify(t *testing.T) {
@@ -17,20 +17,20 @@ func TestClassify(t *testing.T) {
 	for _, test := range []struct {
 		name   string
 		err    error
-		class  database.Class
+		class  postgres.Class
 		reason string
 	}{
-		{"privilege", &PrivilegeError{Role: "app", Missing: []string{"CREATE"}, SQL: "GRANT"}, database.WaitingOnUser,
-			database.ReasonPermissionDenied},
-		{"locked", fmt.Errorf("apply: %w", &LockedError{Waited: time.Second}), database.Transient, database.ReasonLockTimeout},
-		{"lock on the table", server(lockNotAvailable), database.Transient, database.ReasonLockTimeout},
-		{"changed", &PlanChangedError{}, database.Transient, "PlanPending"},
-		{"created concurrently", &PlanChangedError{Cause: server(uniqueViolation)}, database.Transient, "PlanPending"},
-		{"pooler", fmt.Errorf("apply: %w", ErrPooler), database.WaitingOnUser, database.ReasonInvalidURL},
-		{"name", Contract{}.Validate(), database.Terminal, database.ReasonUnexpectedError},
-		{"duplicate", server(uniqueViolation), database.WaitingOnUser, ReasonDuplicateRecords},
-		{"denied by the server", server("42501"), database.WaitingOnUser, database.ReasonPermissionDenied},
-		{"timeout", server(queryCanceled), database.Transient, database.ReasonStatementTimeout},
+		{"privilege", &PrivilegeError{Role: "app", Missing: []string{"CREATE"}, SQL: "GRANT"}, postgres.WaitingOnUser,
+			postgres.ReasonPermissionDenied},
+		{"locked", fmt.Errorf("apply: %w", &LockedError{Waited: time.Second}), postgres.Transient, postgres.ReasonLockTimeout},
+		{"lock on the table", server(lockNotAvailable), postgres.Transient, postgres.ReasonLockTimeout},
+		{"changed", &PlanChangedError{}, postgres.Transient, "PlanPending"},
+		{"created concurrently", &PlanChangedError{Cause: server(uniqueViolation)}, postgres.Transient, "PlanPending"},
+		{"pooler", fmt.Errorf("apply: %w", ErrPooler), postgres.WaitingOnUser, postgres.ReasonInvalidURL},
+		{"name", Contract{}.Validate(), postgres.Terminal, postgres.ReasonUnexpectedError},
+		{"duplicate", server(uniqueViolation), postgres.WaitingOnUser, ReasonDuplicateRecords},
+		{"denied by the server", server("42501"), postgres.WaitingOnUser, postgres.ReasonPermissionDenied},
+		{"timeout", server(queryCanceled), postgres.Transient, postgres.ReasonStatementTimeout},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			failure := Classify(test.err)
@@ -39,7 +39,7 @@ func TestClassify(t *testing.T) {
 			}
 		})
 	}
-	must.Equal(t, Classify(nil), database.Failure{}, "no error")
+	must.Equal(t, Classify(nil), postgres.Failure{}, "no error")
 }
 
 func TestErrors_IncludeDetails(t *testing.T) {

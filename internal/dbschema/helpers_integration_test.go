@@ -12,13 +12,13 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"github.com/messaginginbox/operator/test/beside"
-	"github.com/messaginginbox/operator/test/must"
-	"github.com/messaginginbox/operator/test/postgres"
-	"github.com/messaginginbox/operator/test/wait"
+	"github.com/messaginginbox/operator/test/support/beside"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
+	"github.com/messaginginbox/operator/test/support/wait"
 )
 
-func TestMain(m *testing.M) { os.Exit(postgres.Main(m, postgres.Options{})) }
+func TestMain(m *testing.M) { os.Exit(pgtest.Main(m, pgtest.Options{})) }
 
 var defaultContract = Contract{
 	Schema: "public", Table: "messenger_inbox",
@@ -34,15 +34,15 @@ type testDatabase struct {
 
 func newDatabase(t testing.TB, statements ...string) *testDatabase {
 	t.Helper()
-	url := postgres.Shared(t).NewDatabase(t)
-	db := &testDatabase{Conn: postgres.Connect(t, url), t: t, url: url}
+	url := pgtest.Shared(t).NewDatabase(t)
+	db := &testDatabase{Conn: pgtest.Connect(t, url), t: t, url: url}
 	db.run(statements...)
 	return db
 }
 
 func (db *testDatabase) run(statements ...string) {
 	db.t.Helper()
-	postgres.Execute(db.t, db, statements...)
+	pgtest.Execute(db.t, db, statements...)
 }
 
 func (db *testDatabase) inspect(c Contract) Observed {
@@ -70,7 +70,7 @@ func (db *testDatabase) mustApply(c Contract) Observed {
 // channel receives the result.
 func (db *testDatabase) startBlockedApply(digest string) <-chan error {
 	db.t.Helper()
-	conn := postgres.Connect(db.t, db.url)
+	conn := pgtest.Connect(db.t, db.url)
 	applied := beside.Run(db.t, func(ctx context.Context) error {
 		_, err := Apply(ctx, conn, defaultContract, digest, ApplyOptions{LockTimeout: time.Minute, StatementTimeout: time.Minute})
 		return err
@@ -82,13 +82,13 @@ func (db *testDatabase) startBlockedApply(digest string) <-chan error {
 
 func (db *testDatabase) count(query string) int64 {
 	db.t.Helper()
-	return postgres.Value[int64](db.t, db, query)
+	return pgtest.Value[int64](db.t, db, query)
 }
 
 // eventually waits until query returns true.
 func (db *testDatabase) eventually(what, query string, arguments ...any) {
 	db.t.Helper()
-	wait.Until(db.t, what, func() bool { return postgres.Value[bool](db.t, db, query, arguments...) })
+	wait.Until(db.t, what, func() bool { return pgtest.Value[bool](db.t, db, query, arguments...) })
 }
 
 func reasons(v Verdict) []string {

@@ -9,7 +9,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/messaginginbox/operator/internal/database"
+	"github.com/messaginginbox/operator/internal/postgres"
 )
 
 // executeConcurrently runs a concurrent step and cancels it if another session queues for a lock
@@ -26,7 +26,7 @@ func executeConcurrently(ctx context.Context, conn *pgx.Conn, c Contract, step S
 	defer end()
 	yielded := make(chan bool, 1)
 	go func() {
-		waits := database.AwaitWaiter(watched, conn.Config(), conn.PgConn().PID()) == nil
+		waits := postgres.AwaitWaiter(watched, conn.Config(), conn.PgConn().PID()) == nil
 		if waits {
 			cancelStatement(ctx, conn)
 		}

@@ -13,9 +13,9 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"github.com/messaginginbox/operator/internal/boundary"
-	"github.com/messaginginbox/operator/internal/collation"
-	"github.com/messaginginbox/operator/internal/database"
+	"github.com/messaginginbox/operator/internal/egress"
+	"github.com/messaginginbox/operator/internal/postgres"
+	"github.com/messaginginbox/operator/internal/postgres/collation"
 )
 
 // Querier is implemented by *pgx.Conn, *pgxpool.Pool and pgx.Tx.
@@ -50,12 +50,12 @@ func inspect(ctx context.Context, q Querier, c Contract, countLimit time.Duratio
 		return Observed{}, err
 	}
 	var document []byte
-	err := q.QueryRow(ctx, inspectSQL, database.Planned{}, c.Schema, c.Table, c.TimestampIndexName(),
+	err := q.QueryRow(ctx, inspectSQL, postgres.Planned{}, c.Schema, c.Table, c.TimestampIndexName(),
 		c.UniqueIndexName(), c.timeZone()).Scan(&document)
 	if err != nil {
 		return Observed{}, fmt.Errorf("inspect table %s: %w", c.qualifiedTable(), err)
 	}
-	if err = boundary.CheckJSON(document, maxTokens); err != nil {
+	if err = egress.CheckJSON(document, maxTokens); err != nil {
 		return Observed{}, err
 	}
 	var o Observed

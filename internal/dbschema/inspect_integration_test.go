@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/messaginginbox/operator/test/must"
-	"github.com/messaginginbox/operator/test/postgres"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
 	"github.com/messaginginbox/operator/test/symfony"
 )
 
@@ -21,7 +21,7 @@ func TestInspect_DescribesDoctrineTable(t *testing.T) {
 	o := db.inspect(defaultContract)
 
 	if !o.SchemaExists || !o.Exists || o.OID == 0 || o.Kind != KindTable || o.Persistence != Permanent ||
-		o.Owner != postgres.Superuser || o.Comment != "records" {
+		o.Owner != pgtest.Superuser || o.Comment != "records" {
 		t.Errorf("table is %+v", o)
 	}
 	must.Equal(t, o.Bytes, db.count("SELECT pg_total_relation_size('messenger_inbox')"), "bytes")
@@ -47,7 +47,7 @@ func TestInspect_DescribesDoctrineTable(t *testing.T) {
 }
 
 func TestInspect_NeedsNoTablePrivileges(t *testing.T) {
-	o := connectAs(t, postgres.NewRole(t, newDatabase(t, symfony.InboxTable).url)).inspect(defaultContract)
+	o := connectAs(t, pgtest.NewRole(t, newDatabase(t, symfony.InboxTable).url)).inspect(defaultContract)
 	if verdict := Compare(defaultContract, o); !verdict.Met() || o.Bytes == 0 {
 		t.Errorf("findings %+v, %d bytes", verdict.Findings, o.Bytes)
 	}
@@ -56,8 +56,8 @@ func TestInspect_NeedsNoTablePrivileges(t *testing.T) {
 func TestInspect_DoesNotWaitForTableLock(t *testing.T) {
 	db := newDatabase(t, symfony.InboxTable,
 		"INSERT INTO messenger_inbox SELECT 'orders', n::text, now() FROM generate_series(1, 1000) n", "VACUUM ANALYZE messenger_inbox")
-	other := postgres.Connect(t, db.url)
-	postgres.Execute(t, other, "BEGIN; LOCK TABLE messenger_inbox")
+	other := pgtest.Connect(t, db.url)
+	pgtest.Execute(t, other, "BEGIN; LOCK TABLE messenger_inbox")
 	db.run("SET lock_timeout = '1ms'")
 	if o := db.inspect(defaultContract); !o.Exists || o.Bytes == 0 {
 		t.Errorf("%d bytes", o.Bytes)
@@ -288,7 +288,7 @@ func TestCompare_ReportsFindingsOnRealTables(t *testing.T) {
 				"UPDATE pg_index SET indisvalid = false WHERE indexrelid = 'mine_ccnew'::regclass"},
 			met: true, reasons: []string{ReasonInvalidIndex}, message: `DROP INDEX CONCURRENTLY "public"."mine_ccnew"`},
 	} {
-		if !postgres.Knows(t, test.statements...) {
+		if !pgtest.Knows(t, test.statements...) {
 			continue
 		}
 		t.Run(test.name, func(t *testing.T) {

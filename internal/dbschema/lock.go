@@ -10,7 +10,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/messaginginbox/operator/internal/database"
+	"github.com/messaginginbox/operator/internal/postgres"
 )
 
 // lockPollInterval is the delay between lock attempts. A blocking wait would hold a snapshot, and
@@ -60,8 +60,8 @@ func releaseLock(ctx context.Context, conn *pgx.Conn, key int64) {
 }
 
 // sessionDescription is a query fragment that describes the holder of the pg_locks row l.
-const sessionDescription = `format('%s (role %s, application %s)', ` + database.LockOwner + `)
-	FROM pg_catalog.pg_locks l` + database.LockOwners + `
+const sessionDescription = `format('%s (role %s, application %s)', ` + postgres.LockOwner + `)
+	FROM pg_catalog.pg_locks l` + postgres.LockOwners + `
 	WHERE l.granted AND l.database = (SELECT oid FROM pg_catalog.pg_database WHERE datname = current_database())`
 
 // lockHolder describes the session that holds the advisory lock, or returns "" if it is free.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgtype"
 
-	"github.com/messaginginbox/operator/internal/collation"
+	"github.com/messaginginbox/operator/internal/postgres/collation"
 )
 
 // Kind is the kind of object that has the table's name.

@@ -7,22 +7,22 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/messaginginbox/operator/test/must"
-	"github.com/messaginginbox/operator/test/postgres"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
 	"github.com/messaginginbox/operator/test/symfony"
 )
 
 // connectAs connects as a new role.
-func connectAs(t *testing.T, role postgres.Role) *testDatabase {
+func connectAs(t *testing.T, role pgtest.Role) *testDatabase {
 	t.Helper()
-	return &testDatabase{Conn: postgres.Connect(t, role.URL), t: t, url: role.URL}
+	return &testDatabase{Conn: pgtest.Connect(t, role.URL), t: t, url: role.URL}
 }
 
 func TestApply_ReportsMissingPrivileges(t *testing.T) {
 	// From PostgreSQL 16 on, each membership has its own inheritance, and the role's is only the
 	// default for new ones.
 	inherit := func(owner, before16 string) string {
-		if postgres.MajorVersion(t) < 16 {
+		if pgtest.MajorVersion(t) < 16 {
 			return before16
 		}
 		return `GRANT "` + owner + `" TO "{role}" WITH INHERIT TRUE;`
@@ -66,15 +66,15 @@ func TestApply_ReportsMissingPrivileges(t *testing.T) {
 				`(role "{role}" is a member of it that does not inherit its privileges)`},
 			inherit("team", `ALTER ROLE "{role}" INHERIT;`)},
 	} {
-		if !postgres.Knows(t, test.statements...) {
+		if !pgtest.Knows(t, test.statements...) {
 			continue
 		}
 		t.Run(test.name, func(t *testing.T) {
 			t.Cleanup(func() { // runs after the database with the roles' objects is dropped
-				postgres.ExecuteAt(t, postgres.Shared(t).URL("postgres"), "DROP ROLE IF EXISTS maker, reader, shop, platoon, between, team")
+				pgtest.ExecuteAt(t, pgtest.Shared(t).URL("postgres"), "DROP ROLE IF EXISTS maker, reader, shop, platoon, between, team")
 			})
 			superuser := newDatabase(t)
-			role := postgres.NewRoleNamed(t, superuser.url, "some role ", test.statements...)
+			role := pgtest.NewRoleNamed(t, superuser.url, "some role ", test.statements...)
 			db := connectAs(t, role)
 			_, err := db.apply(defaultContract, ApplyOptions{})
 			var lacking *PrivilegeError
@@ -90,7 +90,7 @@ func TestApply_ReportsMissingPrivileges(t *testing.T) {
 
 func TestApply_SucceedsAfterSuggestedGrant(t *testing.T) {
 	superuser := newDatabase(t)
-	role := postgres.NewRole(t, superuser.url)
+	role := pgtest.NewRole(t, superuser.url)
 	db := connectAs(t, role)
 	_, err := db.apply(defaultContract, ApplyOptions{})
 	var lacking *PrivilegeError
@@ -102,7 +102,7 @@ func TestApply_SucceedsAfterSuggestedGrant(t *testing.T) {
 }
 
 func TestInspect_NeedsSelectToCountDuplicates(t *testing.T) {
-	db := connectAs(t, postgres.NewRole(t, newDatabase(t, keylessTable).url))
+	db := connectAs(t, pgtest.NewRole(t, newDatabase(t, keylessTable).url))
 	_, err := Inspect(t.Context(), db, defaultContract)
 	assertCode(t, err, "42501")
 }

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/messaginginbox/operator/test/postgres"
+	"github.com/messaginginbox/operator/test/support/pgtest"
 	"github.com/messaginginbox/operator/test/symfony"
 )
 
@@ -47,7 +47,7 @@ func TestCompare_ReportsMissingReplicaIdentity(t *testing.T) {
 			"ALTER TABLE public.part REPLICA IDENTITY DEFAULT"},
 		{"partitioned, the parent without identity", []string{partitioned[0], partitioned[1], nothing, published}, ""},
 	} {
-		if !postgres.Knows(t, test.statements...) {
+		if !pgtest.Knows(t, test.statements...) {
 			continue
 		}
 		t.Run(test.name, func(t *testing.T) {

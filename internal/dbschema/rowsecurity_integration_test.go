@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/messaginginbox/operator/test/postgres"
+	"github.com/messaginginbox/operator/test/support/pgtest"
 	"github.com/messaginginbox/operator/test/symfony"
 )
 
@@ -37,9 +37,9 @@ func TestCompare_ReportsActiveRowLevelSecurity(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			db := newDatabase(t)
-			role := postgres.Role{Name: postgres.Superuser}
+			role := pgtest.Role{Name: pgtest.Superuser}
 			if test.role != role.Name {
-				role = postgres.NewRole(t, db.url)
+				role = pgtest.NewRole(t, db.url)
 			}
 			db.run(role.In(test.statements), "SET ROLE "+role.Name)
 			verdict := db.compare(defaultContract)

@@ -1,6 +1,6 @@
 package dbschema
 
-import "github.com/messaginginbox/operator/internal/database"
+import "github.com/messaginginbox/operator/internal/postgres"
 
 // Finding reasons, which are also reasons of the SchemaReady condition.
 const (
@@ -18,9 +18,9 @@ const (
 	ReasonIndexNameTaken     = "IndexNameTaken"
 	ReasonUnloggedTable      = "UnloggedTable"
 	ReasonReferencedTable    = "ReferencedTable"
-	ReasonRowLevelSecurity   = database.ReasonRowLevelSecurity
+	ReasonRowLevelSecurity   = postgres.ReasonRowLevelSecurity
 	// ReasonAmbiguousTable is blocking only while the table does not exist.
-	ReasonAmbiguousTable = database.ReasonAmbiguousTable
+	ReasonAmbiguousTable = postgres.ReasonAmbiguousTable
 	// ReasonColumnsWithoutDefault is not blocking if a trigger or a rule may fill the column.
 	ReasonColumnsWithoutDefault  = "ColumnsWithoutDefault"
 	ReasonColumnGenerated        = "ColumnGenerated"

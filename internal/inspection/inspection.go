@@ -12,24 +12,24 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/assessment"
-	"github.com/messaginginbox/operator/internal/database"
 	"github.com/messaginginbox/operator/internal/dbschema"
+	"github.com/messaginginbox/operator/internal/postgres"
 )
 
 // Querier is a connection or a pool.
 type Querier interface {
-	database.Querier
+	postgres.Querier
 	dbschema.Querier
 }
 
 // Server reads the server's facts. It returns a failure if the server is unusable, for example too
 // old or a replica.
-func Server(ctx context.Context, q database.Querier, target *database.Config) (database.Facts, *database.Failure) {
-	facts, err := database.ReadFacts(ctx, q)
+func Server(ctx context.Context, q postgres.Querier, target *postgres.Config) (postgres.Facts, *postgres.Failure) {
+	facts, err := postgres.ReadFacts(ctx, q)
 	if err == nil {
 		err = facts.Check()
 	}
-	return facts, failureOf(database.At(target, err))
+	return facts, failureOf(postgres.At(target, err))
 }
 
 // Schema compares the table with the contract.
@@ -42,7 +42,7 @@ func Schema(ctx context.Context, q Querier, spec *v1alpha1.MessagingInboxSpec) a
 }
 
 // SchemaOf is Schema for a table that the same role has just inspected.
-func SchemaOf(ctx context.Context, q database.Querier, spec *v1alpha1.MessagingInboxSpec, observed dbschema.Observed) assessment.SchemaFacts {
+func SchemaOf(ctx context.Context, q postgres.Querier, spec *v1alpha1.MessagingInboxSpec, observed dbschema.Observed) assessment.SchemaFacts {
 	facts := assessment.SchemaFacts{Observed: observed, Verdict: dbschema.Compare(assessment.Contract(spec), observed)}
 	if facts.Verdict.Met() {
 		wanted := []string{"SELECT"}
@@ -56,7 +56,7 @@ func SchemaOf(ctx context.Context, q database.Querier, spec *v1alpha1.MessagingI
 
 // hiddenRecords returns a failure if row-level security applies to the connection's role, so that it
 // may not see every record; nil if it sees all.
-func hiddenRecords(ctx context.Context, q Querier, spec *v1alpha1.MessagingInboxSpec) *database.Failure {
+func hiddenRecords(ctx context.Context, q Querier, spec *v1alpha1.MessagingInboxSpec) *postgres.Failure {
 	contract := assessment.Contract(spec)
 	observed, err := dbschema.Inspect(ctx, q, contract)
 	if err != nil {
@@ -64,7 +64,7 @@ func hiddenRecords(ctx context.Context, q Querier, spec *v1alpha1.MessagingInbox
 	}
 	for _, finding := range dbschema.Compare(contract, observed).Findings {
 		if finding.Reason == dbschema.ReasonRowLevelSecurity {
-			return &database.Failure{Class: database.WaitingOnUser, Reason: finding.Reason, Message: finding.Message}
+			return &postgres.Failure{Class: postgres.WaitingOnUser, Reason: finding.Reason, Message: finding.Message}
 		}
 	}
 	return nil
@@ -72,9 +72,9 @@ func hiddenRecords(ctx context.Context, q Querier, spec *v1alpha1.MessagingInbox
 
 // missingPrivileges returns a failure that names the wanted privileges which the connection's role
 // lacks on the table; nil if it has all.
-func missingPrivileges(ctx context.Context, q database.Querier, spec *v1alpha1.MessagingInboxSpec, wanted ...string) *database.Failure {
-	missing, err := database.MissingPrivileges(ctx, q, string(spec.Database.Schema), string(spec.Table.Name), wanted...)
-	if errors.Is(err, database.ErrNotFound) {
+func missingPrivileges(ctx context.Context, q postgres.Querier, spec *v1alpha1.MessagingInboxSpec, wanted ...string) *postgres.Failure {
+	missing, err := postgres.MissingPrivileges(ctx, q, string(spec.Database.Schema), string(spec.Table.Name), wanted...)
+	if errors.Is(err, postgres.ErrNotFound) {
 		return nil // the table was just dropped; the next inspection reports it
 	}
 	if err != nil {
@@ -83,18 +83,18 @@ func missingPrivileges(ctx context.Context, q database.Querier, spec *v1alpha1.M
 	if len(missing) == 0 {
 		return nil
 	}
-	return &database.Failure{
-		Class:  database.WaitingOnUser,
-		Reason: database.ReasonPermissionDenied,
+	return &postgres.Failure{
+		Class:  postgres.WaitingOnUser,
+		Reason: postgres.ReasonPermissionDenied,
 		Message: fmt.Sprintf("The role lacks %s on %s.%s. Run as the table's owner: %s. The operator notices the grant within a minute.",
 			strings.Join(missing, " and "), spec.Database.Schema, spec.Table.Name, grants(ctx, q, spec, missing)),
 	}
 }
 
 // grants are the statements that give the connection's role the missing privileges.
-func grants(ctx context.Context, q database.Querier, spec *v1alpha1.MessagingInboxSpec, missing []string) string {
+func grants(ctx context.Context, q postgres.Querier, spec *v1alpha1.MessagingInboxSpec, missing []string) string {
 	role := "..." // only if the server stops answering now
-	if facts, err := database.ReadFacts(ctx, q); err == nil {
+	if facts, err := postgres.ReadFacts(ctx, q); err == nil {
 		role = pgx.Identifier{facts.User}.Sanitize()
 	}
 	var statements, onTable []string
@@ -112,7 +112,7 @@ func grants(ctx context.Context, q database.Querier, spec *v1alpha1.MessagingInb
 	return strings.Join(statements, "; ")
 }
 
-func failureOf(err error) *database.Failure {
+func failureOf(err error) *postgres.Failure {
 	if err == nil {
 		return nil
 	}

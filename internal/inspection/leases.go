@@ -5,14 +5,14 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/assessment"
-	"github.com/messaginginbox/operator/internal/database"
-	"github.com/messaginginbox/operator/internal/lease"
+	"github.com/messaginginbox/operator/internal/inbox/lease"
+	"github.com/messaginginbox/operator/internal/postgres"
 )
 
 // Leases reads the leases. The set is empty if the table does not meet the contract.
 func Leases(
-	ctx context.Context, db database.Beginner, spec *v1alpha1.MessagingInboxSpec, schema assessment.SchemaFacts,
-) (lease.Set, *database.Failure) {
+	ctx context.Context, db postgres.Beginner, spec *v1alpha1.MessagingInboxSpec, schema assessment.SchemaFacts,
+) (lease.Set, *postgres.Failure) {
 	if schema.Failure != nil || !schema.Observed.Exists || !schema.Verdict.Met() {
 		return lease.Set{}, nil
 	}
@@ -21,7 +21,7 @@ func Leases(
 }
 
 // MayWriteLease returns a failure with the missing GRANT if the role cannot write a lease.
-func MayWriteLease(ctx context.Context, q database.Querier, spec *v1alpha1.MessagingInboxSpec) *database.Failure {
+func MayWriteLease(ctx context.Context, q postgres.Querier, spec *v1alpha1.MessagingInboxSpec) *postgres.Failure {
 	return missingPrivileges(ctx, q, spec, "INSERT", "UPDATE")
 }
 

@@ -8,14 +8,14 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/assessment"
-	"github.com/messaginginbox/operator/internal/businesskeys"
-	"github.com/messaginginbox/operator/internal/database"
-	"github.com/messaginginbox/operator/internal/samedatabase"
+	"github.com/messaginginbox/operator/internal/postgres"
+	"github.com/messaginginbox/operator/internal/verify/businesskeys"
+	"github.com/messaginginbox/operator/internal/verify/samedatabase"
 )
 
 // Handler compares one connection of the handlers with the inbox's. It opens the connection and
 // closes it again.
-func Handler(ctx context.Context, inbox samedatabase.Beginner, handler *database.Config, spec *v1alpha1.MessagingInboxSpec) (samedatabase.Verdict, *database.Failure) {
+func Handler(ctx context.Context, inbox samedatabase.Beginner, handler *postgres.Config, spec *v1alpha1.MessagingInboxSpec) (samedatabase.Verdict, *postgres.Failure) {
 	connection, closeConn, failure := open(ctx, handler)
 	if failure != nil {
 		return samedatabase.Verdict{}, failure
@@ -27,7 +27,7 @@ func Handler(ctx context.Context, inbox samedatabase.Beginner, handler *database
 // Pruner compares the pruning role's connection with the inbox's, as Handler does. If both reach
 // the same database, it also checks through this connection what would make a run refuse to start:
 // denied says which privilege the role lacks, or that it may not see every record; nil if neither.
-func Pruner(ctx context.Context, inbox samedatabase.Beginner, pruner *database.Config, spec *v1alpha1.MessagingInboxSpec) (verdict samedatabase.Verdict, denied, failure *database.Failure) {
+func Pruner(ctx context.Context, inbox samedatabase.Beginner, pruner *postgres.Config, spec *v1alpha1.MessagingInboxSpec) (verdict samedatabase.Verdict, denied, failure *postgres.Failure) {
 	connection, closeConn, failure := open(ctx, pruner)
 	if failure != nil {
 		return verdict, nil, failure
@@ -39,7 +39,7 @@ func Pruner(ctx context.Context, inbox samedatabase.Beginner, pruner *database.C
 	if denied = missingPrivileges(ctx, connection, spec, pruningPrivileges(spec)...); denied == nil {
 		denied = hiddenRecords(ctx, connection, spec)
 	}
-	if denied != nil && denied.Class == database.Transient {
+	if denied != nil && denied.Class == postgres.Transient {
 		return verdict, nil, denied // the check itself failed
 	}
 	return verdict, denied, nil
@@ -51,18 +51,18 @@ func IsInboxsOwn(verdict samedatabase.Verdict) bool {
 	return verdict.Shared || verdict.Reason == samedatabase.ReasonTableMissing || verdict.Reason == samedatabase.ReasonOtherTable
 }
 
-func open(ctx context.Context, target *database.Config) (connection *pgx.Conn, closeConn func(), failure *database.Failure) {
-	connection, err := target.Connect(ctx, database.Short())
+func open(ctx context.Context, target *postgres.Config) (connection *pgx.Conn, closeConn func(), failure *postgres.Failure) {
+	connection, err := target.Connect(ctx, postgres.Short())
 	if err != nil {
 		return nil, nil, failureOf(err)
 	}
 	return connection, func() { _ = connection.Close(context.WithoutCancel(ctx)) }, nil // nothing was written
 }
 
-func compare(ctx context.Context, inbox samedatabase.Beginner, connection *pgx.Conn, spec *v1alpha1.MessagingInboxSpec) (samedatabase.Verdict, *database.Failure) {
+func compare(ctx context.Context, inbox samedatabase.Beginner, connection *pgx.Conn, spec *v1alpha1.MessagingInboxSpec) (samedatabase.Verdict, *postgres.Failure) {
 	verdict, err := samedatabase.Compare(ctx, inbox, connection, string(spec.Database.Schema), string(spec.Table.Name))
 	if errors.Is(err, samedatabase.ErrNoAnswer) {
-		return samedatabase.Verdict{}, &database.Failure{Class: database.Transient, Reason: v1alpha1.ReasonNoAnswer,
+		return samedatabase.Verdict{}, &postgres.Failure{Class: postgres.Transient, Reason: v1alpha1.ReasonNoAnswer,
 			Message: "the connection opens but then does not answer; a pooler that also serves the inbox needs two server connections in its pool"}
 	}
 	return verdict, failureOf(err)

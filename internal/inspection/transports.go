@@ -5,13 +5,13 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/assessment"
-	"github.com/messaginginbox/operator/internal/database"
-	"github.com/messaginginbox/operator/internal/tablestats"
+	"github.com/messaginginbox/operator/internal/inbox/tablestats"
+	"github.com/messaginginbox/operator/internal/postgres"
 )
 
 // Transports finds unknown transport names in the table and the newest record of each covered
 // transport. The result is empty if the table does not meet the contract.
-func Transports(ctx context.Context, on database.Beginner, spec *v1alpha1.MessagingInboxSpec, schema assessment.SchemaFacts, names tablestats.Names) (tablestats.Transports, *database.Failure) {
+func Transports(ctx context.Context, on postgres.Beginner, spec *v1alpha1.MessagingInboxSpec, schema assessment.SchemaFacts, names tablestats.Names) (tablestats.Transports, *postgres.Failure) {
 	if schema.Failure != nil || !schema.Observed.Exists || !schema.Verdict.Met() {
 		return tablestats.Transports{}, nil
 	}

@@ -6,14 +6,14 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/assessment"
-	"github.com/messaginginbox/operator/internal/database"
-	"github.com/messaginginbox/operator/internal/writerclock"
+	"github.com/messaginginbox/operator/internal/inbox/writerclock"
+	"github.com/messaginginbox/operator/internal/postgres"
 )
 
 // Writers samples the newest records and returns how far they are ahead of the database's clock.
 // One sample cannot verify the time zone, so the state is unverified. The state is nil if the table
 // does not meet the contract or its rows may be hidden.
-func Writers(ctx context.Context, on database.Beginner, spec *v1alpha1.MessagingInboxSpec, schema assessment.SchemaFacts) (*writerclock.State, time.Duration, *database.Failure) {
+func Writers(ctx context.Context, on postgres.Beginner, spec *v1alpha1.MessagingInboxSpec, schema assessment.SchemaFacts) (*writerclock.State, time.Duration, *postgres.Failure) {
 	if schema.Failure != nil || !schema.Observed.Exists || !schema.Verdict.Met() {
 		return nil, 0, nil
 	}

@@ -9,7 +9,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/messaginginbox/operator/config/crd"
-	"github.com/messaginginbox/operator/test/must"
+	"github.com/messaginginbox/operator/test/support/must"
 )
 
 // The API server refuses a CRD whose rules could cost too much for the largest

@@ -12,9 +12,9 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/messaginginbox/operator/config/crd"
-	"github.com/messaginginbox/operator/test/apiserver"
-	"github.com/messaginginbox/operator/test/must"
-	"github.com/messaginginbox/operator/test/wait"
+	"github.com/messaginginbox/operator/test/support/apiserver"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/wait"
 )
 
 func TestCheckCRD_RejectsOlderCRD(t *testing.T) {

@@ -13,10 +13,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/messaginginbox/operator/test/apiserver"
-	"github.com/messaginginbox/operator/test/must"
-	"github.com/messaginginbox/operator/test/process"
-	"github.com/messaginginbox/operator/test/wait"
+	"github.com/messaginginbox/operator/test/support/apiserver"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/process"
+	"github.com/messaginginbox/operator/test/support/wait"
 )
 
 // The alert InboxOperatorDown depends on this metric and on the prefix of the Lease name.

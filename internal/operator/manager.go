@@ -30,8 +30,8 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/controllers"
-	"github.com/messaginginbox/operator/internal/database"
-	"github.com/messaginginbox/operator/internal/metrics"
+	"github.com/messaginginbox/operator/internal/postgres"
+	"github.com/messaginginbox/operator/internal/telemetry/metrics"
 	"github.com/messaginginbox/operator/internal/version"
 )
 
@@ -191,7 +191,7 @@ func setup(
 	collector *metrics.Collector, o managerOptions,
 ) error {
 	// Keep pools open between reconciles: a closed pool cannot detect a lost connection.
-	pools := database.NewPools(database.PoolOptions{Limits: database.Short(), IdleTimeout: max(10*time.Minute, 2*o.recheck)})
+	pools := postgres.NewPools(postgres.PoolOptions{Limits: postgres.Short(), IdleTimeout: max(10*time.Minute, 2*o.recheck)})
 	reconciler := &controllers.Reconciler{
 		Client:           mgr.GetClient(),
 		Live:             mgr.GetAPIReader(),
@@ -234,7 +234,7 @@ func cacheSynced(mgr ctrl.Manager) healthz.Checker {
 }
 
 // closeIdlePools closes idle pools every minute, and all pools at shutdown.
-func closeIdlePools(pools *database.Pools) manager.RunnableFunc {
+func closeIdlePools(pools *postgres.Pools) manager.RunnableFunc {
 	return func(ctx context.Context) error {
 		defer pools.Close()
 		ticker := time.NewTicker(time.Minute)

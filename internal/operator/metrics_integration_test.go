@@ -17,9 +17,9 @@ import (
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
 
-	"github.com/messaginginbox/operator/internal/metrics"
-	"github.com/messaginginbox/operator/test/apiserver"
-	"github.com/messaginginbox/operator/test/must"
+	"github.com/messaginginbox/operator/internal/telemetry/metrics"
+	"github.com/messaginginbox/operator/test/support/apiserver"
+	"github.com/messaginginbox/operator/test/support/must"
 )
 
 func TestMetricsServer_RequiresAuthorization(t *testing.T) {

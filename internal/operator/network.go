@@ -8,9 +8,9 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/messaginginbox/operator/internal/boundary"
-	"github.com/messaginginbox/operator/internal/jobconfig"
-	"github.com/messaginginbox/operator/internal/tracing"
+	"github.com/messaginginbox/operator/internal/egress"
+	"github.com/messaginginbox/operator/internal/job/jobconfig"
+	"github.com/messaginginbox/operator/internal/telemetry/tracing"
 	"github.com/messaginginbox/operator/internal/version"
 )
 
@@ -48,7 +48,7 @@ func (n *networkFlags) startTracing(ctx context.Context, onError func(error)) er
 // applyPolicy sets the egress policy for every connection of the process.
 func (n *networkFlags) applyPolicy() error {
 	// LocalFiles stays false: URLs come from Secrets and must not name files of the pod.
-	policy := boundary.Policy{AllowLinkLocal: n.AllowLinkLocal, AllowedHosts: n.AllowedHosts}
+	policy := egress.Policy{AllowLinkLocal: n.AllowLinkLocal, AllowedHosts: n.AllowedHosts}
 	for _, network := range n.DeniedCIDRs {
 		prefix, err := netip.ParsePrefix(network)
 		if err != nil {
@@ -61,6 +61,6 @@ func (n *networkFlags) applyPolicy() error {
 			return fmt.Errorf("--%s: %q is not a name, *.name, address or network", allowedHostsFlag, host)
 		}
 	}
-	boundary.Use(policy)
+	egress.Use(policy)
 	return nil
 }

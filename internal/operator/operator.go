@@ -13,9 +13,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/messaginginbox/operator/internal/boundary"
-	"github.com/messaginginbox/operator/internal/jobrun"
-	"github.com/messaginginbox/operator/internal/tracing"
+	"github.com/messaginginbox/operator/internal/egress"
+	"github.com/messaginginbox/operator/internal/job/jobrun"
+	"github.com/messaginginbox/operator/internal/telemetry/tracing"
 	"github.com/messaginginbox/operator/internal/version"
 )
 
@@ -65,7 +65,7 @@ func redact(message string, arguments []string) string {
 	for _, argument := range arguments {
 		for _, secret := range credentials.FindAllString(argument, -1) {
 			quoted := strconv.Quote(secret)
-			message = strings.NewReplacer(secret, boundary.Redacted, quoted[1:len(quoted)-1], boundary.Redacted).Replace(message)
+			message = strings.NewReplacer(secret, egress.Redacted, quoted[1:len(quoted)-1], egress.Redacted).Replace(message)
 		}
 	}
 	return message

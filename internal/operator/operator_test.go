@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/messaginginbox/operator/test/must"
+	"github.com/messaginginbox/operator/test/support/must"
 )
 
 // runAsOperator is the environment variable that makes the test binary run Main.
@@ -59,13 +59,13 @@ func TestOperator_DoesNotLinkCLIPackages(t *testing.T) {
 	inOperator, inCLI := dependencies(module), dependencies(module+"/cmd/inbox")
 	for _, path := range []string{
 		"github.com/messaginginbox/operator/internal/cli",
-		"github.com/messaginginbox/operator/internal/importer",
-		"github.com/messaginginbox/operator/internal/lint",
+		"github.com/messaginginbox/operator/internal/symfony/importer",
+		"github.com/messaginginbox/operator/internal/symfony/lint",
 		"github.com/messaginginbox/operator/internal/manifest",
-		"github.com/messaginginbox/operator/internal/messenger",
-		"github.com/messaginginbox/operator/internal/project",
-		"github.com/messaginginbox/operator/internal/screen",
-		"github.com/messaginginbox/operator/internal/symfonyyaml",
+		"github.com/messaginginbox/operator/internal/symfony/messenger",
+		"github.com/messaginginbox/operator/internal/symfony/project",
+		"github.com/messaginginbox/operator/internal/cli/statusview",
+		"github.com/messaginginbox/operator/internal/symfony/symfonyyaml",
 	} {
 		if slices.Contains(inOperator, path) {
 			t.Errorf("the operator depends on %s", path)

@@ -10,7 +10,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/messaginginbox/operator/test/must"
+	"github.com/messaginginbox/operator/test/support/must"
 )
 
 // pruneBefore visits the whole table with a given cutoff, in a session whose own time zone
@@ -30,7 +30,7 @@ func (i *inbox) pruneBefore(cutoff string) {
 	}
 	r.deleter = &deleter{session: r.session, table: tab}
 	w := must.Get(newScanner(ctx, r.deleter, cutoffAt(instant, position))).Or(i.t)
-	if err := r.scan(ctx, w); err != nil || r.report.Result != ResultDone {
+	if err := r.deleteExpired(ctx, w); err != nil || r.report.Result != ResultDone {
 		i.t.Fatal(err, r.report)
 	}
 }

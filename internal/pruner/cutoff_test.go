@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/messaginginbox/operator/test/must"
+	"github.com/messaginginbox/operator/test/support/must"
 )
 
 func TestExpiry_TruncatesToSeconds(t *testing.T) {

@@ -11,11 +11,11 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/messaginginbox/operator/internal/database"
 	"github.com/messaginginbox/operator/internal/dbschema"
-	"github.com/messaginginbox/operator/test/beside"
-	"github.com/messaginginbox/operator/test/must"
-	"github.com/messaginginbox/operator/test/postgres"
+	"github.com/messaginginbox/operator/internal/postgres"
+	"github.com/messaginginbox/operator/test/support/beside"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
 )
 
 // The DELETE waits for the lock on an expired record, and must then evaluate the new row version.
@@ -42,7 +42,7 @@ func TestPrune_RechecksConcurrentlyUpdatedRecord(t *testing.T) {
 func (i *inbox) expectKeptAfterUpdate(update string, kept int64, byLocation bool) {
 	i.t.Helper()
 	worker := i.connect(i.url)
-	postgres.Execute(i.t, worker, "BEGIN", "UPDATE messenger_inbox SET "+update+" WHERE message_id = '50'")
+	pgtest.Execute(i.t, worker, "BEGIN", "UPDATE messenger_inbox SET "+update+" WHERE message_id = '50'")
 	o := i.options()
 	o.BatchSize, o.LockTimeout, o.Transports = 100, time.Minute, []string{"orders"}
 	commitWhenWaitedFor(i, worker)
@@ -97,7 +97,7 @@ func TestPrune_StopsWhenClockMovesBack(t *testing.T) {
 			r.deleter = &deleter{session: r.session, table: tab}
 			w := must.Get(newScanner(t.Context(), r.deleter, cutoffAt(time.Now(), time.Now()))).Or(t)
 			r.session.earliest = time.Now().Add(time.Minute)
-			report, err := r.complete(t.Context(), r.scan(t.Context(), w))
+			report, err := r.complete(t.Context(), r.deleteExpired(t.Context(), w))
 			if err != nil || report.Result != ResultRefused || report.Reason != ReasonClockMovedBack || i.count() != 2000 {
 				t.Errorf("%d of 2000 records are left, %v, %+v", i.count(), err, report)
 			}
@@ -116,7 +116,7 @@ func TestPrune_FailsWhenRowLevelSecurityIsEnabled(t *testing.T) {
 			i.exec(`ALTER TABLE messenger_inbox ENABLE ROW LEVEL SECURITY`)
 		}
 	})
-	if err == nil || report.Result != ResultFailed || report.Reason != database.ReasonRowLevelSecurity {
+	if err == nil || report.Result != ResultFailed || report.Reason != postgres.ReasonRowLevelSecurity {
 		t.Errorf("%s/%s: %s (%v), want a failure for row-level security", report.Result, report.Reason, report.Message, err)
 	}
 	if left := i.count(); left != 3000-report.RowsDeleted || report.RowsDeleted < 200 {

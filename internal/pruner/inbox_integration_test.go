@@ -11,17 +11,17 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/messaginginbox/operator/internal/database"
 	"github.com/messaginginbox/operator/internal/dbschema"
-	"github.com/messaginginbox/operator/test/connect"
-	"github.com/messaginginbox/operator/test/must"
-	"github.com/messaginginbox/operator/test/postgres"
+	"github.com/messaginginbox/operator/internal/postgres"
+	"github.com/messaginginbox/operator/test/support/connect"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
 )
 
 func TestMain(m *testing.M) {
 	// Use production durability, so that the benchmarks include the cost of writes.
 	settings := map[string]string{"fsync": "on", "full_page_writes": "on", "shared_buffers": "1GB", "max_wal_size": "8GB"}
-	os.Exit(postgres.Main(m, postgres.Options{Settings: settings}))
+	os.Exit(pgtest.Main(m, pgtest.Options{Settings: settings}))
 }
 
 // week is the retention of the tests.
@@ -48,7 +48,7 @@ func newInbox(t testing.TB, columnType string) *inbox {
 
 func newInboxOf(t testing.TB, c dbschema.Contract, columnType string) *inbox {
 	t.Helper()
-	return newInboxAt(t, postgres.Shared(t).NewDatabase(t), c, columnType)
+	return newInboxAt(t, pgtest.Shared(t).NewDatabase(t), c, columnType)
 }
 
 func newInboxAt(t testing.TB, url string, c dbschema.Contract, columnType string) *inbox {
@@ -68,7 +68,7 @@ func newInboxAt(t testing.TB, url string, c dbschema.Contract, columnType string
 // connect opens a connection as the command line does.
 func (i *inbox) connect(url string) *pgx.Conn {
 	i.t.Helper()
-	return connect.Limited(i.t, connect.Config(i.t, url), database.Limits{StatementTimeout: 10 * time.Minute})
+	return connect.Limited(i.t, connect.Config(i.t, url), postgres.Limits{StatementTimeout: 10 * time.Minute})
 }
 
 func (i *inbox) exec(statement string, arguments ...any) {
@@ -89,7 +89,7 @@ func (i *inbox) fill(count int, from time.Duration) {
 // number returns the result of a single-value query.
 func (i *inbox) number(query string, arguments ...any) int64 {
 	i.t.Helper()
-	return postgres.Value[int64](i.t, i.conn, query, arguments...)
+	return pgtest.Value[int64](i.t, i.conn, query, arguments...)
 }
 
 func (i *inbox) count() int64 {
@@ -149,7 +149,7 @@ func (l indexLayout) createIndex(i *inbox) {
 }
 
 // as creates a role in the inbox's database.
-func (i *inbox) as(statements ...string) postgres.Role {
+func (i *inbox) as(statements ...string) pgtest.Role {
 	i.t.Helper()
-	return postgres.NewRole(i.t, i.url, statements...)
+	return pgtest.NewRole(i.t, i.url, statements...)
 }

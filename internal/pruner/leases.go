@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/messaginginbox/operator/internal/lease"
+	"github.com/messaginginbox/operator/internal/inbox/lease"
 )
 
 // errLeasesChanged reports that a DELETE was blocked by a lease that the run has not evaluated.

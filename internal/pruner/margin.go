@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/messaginginbox/operator/internal/dbschema"
-	"github.com/messaginginbox/operator/internal/writerclock"
+	"github.com/messaginginbox/operator/internal/inbox/writerclock"
 )
 
 // timeKind returns the type of the time column in the form of Options.ZoneMarginType.

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/messaginginbox/operator/internal/dbschema"
-	"github.com/messaginginbox/operator/test/must"
+	"github.com/messaginginbox/operator/test/support/must"
 )
 
 // inZone creates one record per hour for ten days, written in one zone and declared in another.

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/messaginginbox/operator/internal/dbschema"
-	"github.com/messaginginbox/operator/internal/lease"
+	"github.com/messaginginbox/operator/internal/inbox/lease"
 )
 
 // Options configures which records a run deletes, and how much load it causes.

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/messaginginbox/operator/internal/pace"
+	"github.com/messaginginbox/operator/internal/pruner/pace"
 )
 
 // Values of Report.YieldedTo.

@@ -8,10 +8,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/messaginginbox/operator/internal/database"
-	"github.com/messaginginbox/operator/test/beside"
-	"github.com/messaginginbox/operator/test/must"
-	"github.com/messaginginbox/operator/test/postgres"
+	"github.com/messaginginbox/operator/internal/postgres"
+	"github.com/messaginginbox/operator/test/support/beside"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
 )
 
 func TestPrune_YieldsToOtherSessions(t *testing.T) {
@@ -35,7 +35,7 @@ func TestReadActivity_NeedsNoPrivileges(t *testing.T) {
 	i.exec("DROP ROLE IF EXISTS sees_little")
 	i.exec("CREATE ROLE sees_little LOGIN PASSWORD 'little'")
 	t.Cleanup(func() { i.exec("DROP ROLE sees_little") })
-	conn := i.connect(postgres.Shared(t).URLFor("sees_little", "little", i.conn.Config().Database))
+	conn := i.connect(pgtest.Shared(t).URLFor("sees_little", "little", i.conn.Config().Database))
 	r := newRun(conn, i.options(), nil)
 	r.session = must.Get(openSession(t.Context(), conn, r.options)).Or(t)
 	for deadline := time.Now().Add(time.Minute); ; {
@@ -80,9 +80,9 @@ func TestPrune_EstimatesRemainingTime(t *testing.T) {
 func TestPrune_WaitsForLaggingReplica(t *testing.T) {
 	i := symfonyLayout.newInbox(t, "timestamptz")
 	i.fill(3000, week+time.Hour)
-	replica := postgres.Shared(t).RunReplica(t, postgres.Options{})
+	replica := pgtest.Shared(t).RunReplica(t, pgtest.Options{})
 	follower := i.connect(replica.URL("postgres"))
-	postgres.Execute(t, follower, "SELECT pg_wal_replay_pause()")
+	pgtest.Execute(t, follower, "SELECT pg_wal_replay_pause()")
 	o := i.options()
 	o.BatchSize, o.MaxReplicaLag, o.MaxDuration = 200, 500*time.Millisecond, 4*time.Second
 	o.Pace = new(300 * time.Millisecond)
@@ -98,12 +98,12 @@ func TestPrune_WaitsForLaggingReplica(t *testing.T) {
 
 	i.url = i.as("GRANT SELECT, DELETE ON messenger_inbox TO {role}").URL
 	r = i.prune(o)
-	i.expect(r, ResultRefused, database.ReasonPermissionDenied, 0)
+	i.expect(r, ResultRefused, postgres.ReasonPermissionDenied, 0)
 	must.Say(t, r.Message, "pg_monitor")
 }
 
 func TestPrune_WaitsForInactiveReplicationSlot(t *testing.T) {
-	i := newInboxAt(t, postgres.Run(t, postgres.Options{}).URL("postgres"), defaultContract, "timestamptz")
+	i := newInboxAt(t, pgtest.Run(t, pgtest.Options{}).URL("postgres"), defaultContract, "timestamptz")
 	i.fill(3000, week+time.Hour)
 	i.exec("SELECT pg_create_physical_replication_slot('away', true)")
 	o := i.options()

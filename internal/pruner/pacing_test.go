@@ -3,7 +3,7 @@ package pruner
 import (
 	"testing"
 
-	"github.com/messaginginbox/operator/test/must"
+	"github.com/messaginginbox/operator/test/support/must"
 )
 
 func TestWriteCounter_ExcludesOwnTransactions(t *testing.T) {

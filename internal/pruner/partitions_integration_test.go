@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/messaginginbox/operator/test/must"
-	"github.com/messaginginbox/operator/test/postgres"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
 )
 
 func TestPrune_KeepsRecordsOfDetachedPartition(t *testing.T) {
@@ -36,13 +36,13 @@ func TestPrune_ReportsLockedPartition(t *testing.T) {
 			i.partitioned("HASH (message_id)", symfonyLayout, fourByHash...)
 			i.fill(200, week+time.Hour)
 			other := i.connect(i.url)
-			postgres.Execute(t, other, "BEGIN", "LOCK TABLE part1 IN "+mode+" MODE")
+			pgtest.Execute(t, other, "BEGIN", "LOCK TABLE part1 IN "+mode+" MODE")
 			o := i.options()
 			o.MaxDuration = 3 * time.Second
 			r := i.prune(o)
 			i.expect(r, ResultTimeLimit, ReasonLockTimeout, 0)
 			must.Say(t, r.Message, "Lock on part1")
-			postgres.Execute(t, other, "COMMIT")
+			pgtest.Execute(t, other, "COMMIT")
 			i.expect(i.prune(i.options()), ResultDone, ReasonCompleted, 200)
 		})
 	}
@@ -129,18 +129,18 @@ func TestPrune_FiresStatementTriggersOfParent(t *testing.T) {
 
 // After an interrupted DETACH CONCURRENTLY, the partition no longer belongs to the inbox.
 func TestPrune_KeepsRecordsOfPartitionPendingDetach(t *testing.T) {
-	if postgres.MajorVersion(t) < 14 {
+	if pgtest.MajorVersion(t) < 14 {
 		t.Skip("this version detaches in one transaction")
 	}
 	i := newInbox(t, "timestamptz")
 	i.partitioned("HASH (message_id)", symfonyLayout, fourByHash...)
 	i.fill(3000, week+time.Hour)
 	reader, other := i.connect(i.url), i.connect(i.url)
-	postgres.Execute(t, reader, "BEGIN", "SELECT FROM messenger_inbox")
-	postgres.Execute(t, other, "SET statement_timeout = '500ms'")
+	pgtest.Execute(t, reader, "BEGIN", "SELECT FROM messenger_inbox")
+	pgtest.Execute(t, other, "SET statement_timeout = '500ms'")
 	_, err := other.Exec(t.Context(), "ALTER TABLE messenger_inbox DETACH PARTITION part1 CONCURRENTLY")
 	must.Equal(t, sqlState(err), queryCanceled)
-	postgres.Execute(t, reader, "COMMIT")
+	pgtest.Execute(t, reader, "COMMIT")
 	archived := i.number("SELECT count(*) FROM part1")
 	i.expect(i.prune(i.options()), ResultDone, ReasonCompleted, 3000-archived)
 	must.Equal(t, i.number("SELECT count(*) FROM part1"), archived, "records of the partition that left")

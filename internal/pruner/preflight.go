@@ -7,8 +7,8 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/messaginginbox/operator/internal/database"
 	"github.com/messaginginbox/operator/internal/dbschema"
+	"github.com/messaginginbox/operator/internal/postgres"
 )
 
 // lockClass is the first half of the advisory lock's key; the table's oid is the second.
@@ -22,7 +22,7 @@ const preflightStatements = 10
 // lock timeout.
 func preflight(ctx context.Context, conn *pgx.Conn, o Options) (t table, err error) {
 	err = pgx.BeginFunc(ctx, conn, func(tx pgx.Tx) error {
-		limits := database.Limits{LockTimeout: o.LockTimeout, StatementTimeout: o.StatementTimeout}
+		limits := postgres.Limits{LockTimeout: o.LockTimeout, StatementTimeout: o.StatementTimeout}
 		checkErr := limits.ApplyLocal(ctx, tx)
 		if checkErr == nil {
 			t, checkErr = checkDatabase(ctx, tx, o)
@@ -33,12 +33,12 @@ func preflight(ctx context.Context, conn *pgx.Conn, o Options) (t table, err err
 }
 
 func checkDatabase(ctx context.Context, conn pgx.Tx, o Options) (table, error) {
-	facts, err := database.ReadFacts(ctx, conn)
+	facts, err := postgres.ReadFacts(ctx, conn)
 	if err != nil {
 		return table{}, fmt.Errorf("read the server settings: %w", err)
 	}
 	if err = facts.Check(); err != nil {
-		return table{}, &refusal{reason: database.Classify(err).Reason, message: err.Error()}
+		return table{}, &refusal{reason: postgres.Classify(err).Reason, message: err.Error()}
 	}
 	observed, err := dbschema.Inspect(ctx, conn, o.Contract)
 	if err != nil {
@@ -57,12 +57,12 @@ func checkDatabase(ctx context.Context, conn pgx.Tx, o Options) (table, error) {
 	if !o.RenewOnly {
 		privileges = append(privileges, "DELETE")
 	}
-	missing, err := database.MissingPrivileges(ctx, conn, o.Contract.Schema, o.Contract.Table, privileges...)
+	missing, err := postgres.MissingPrivileges(ctx, conn, o.Contract.Schema, o.Contract.Table, privileges...)
 	if err != nil {
 		return table{}, err
 	}
 	if len(missing) > 0 {
-		return table{}, refuse(database.ReasonPermissionDenied, "the role %s lacks %s on %s. "+
+		return table{}, refuse(postgres.ReasonPermissionDenied, "the role %s lacks %s on %s. "+
 			"Run: GRANT USAGE ON SCHEMA %s TO %[1]s; GRANT %[5]s ON %[3]s TO %[1]s",
 			pgx.Identifier{facts.User}.Sanitize(), strings.Join(missing, " and "), t.name,
 			pgx.Identifier{o.Contract.Schema}.Sanitize(), strings.Join(privileges, ", "))
@@ -74,14 +74,14 @@ func checkDatabase(ctx context.Context, conn pgx.Tx, o Options) (table, error) {
 }
 
 // checkReplicasVisible refuses a run whose role cannot see the replication lag.
-func checkReplicasVisible(ctx context.Context, conn database.Querier, user string) error {
+func checkReplicasVisible(ctx context.Context, conn postgres.Querier, user string) error {
 	var hidden int
 	err := conn.QueryRow(ctx, `SELECT count(*) FROM pg_stat_replication WHERE state IS NULL`).Scan(&hidden)
 	if err != nil {
 		return fmt.Errorf("list the replicas: %w", err)
 	}
 	if hidden > 0 {
-		return refuse(database.ReasonPermissionDenied,
+		return refuse(postgres.ReasonPermissionDenied,
 			"the role %s cannot see the lag of %d replicas, which maxReplicaLag requires. Grant it pg_monitor",
 			user, hidden)
 	}

@@ -8,10 +8,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/messaginginbox/operator/internal/database"
 	"github.com/messaginginbox/operator/internal/dbschema"
-	"github.com/messaginginbox/operator/test/must"
-	"github.com/messaginginbox/operator/test/postgres"
+	"github.com/messaginginbox/operator/internal/postgres"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
 )
 
 func TestPrune_RefusesInvalidOptionsAndTables(t *testing.T) {
@@ -68,7 +68,7 @@ func TestPrune_NamesMissingPrivilege(t *testing.T) {
 	i := symfonyLayout.newInbox(t, "timestamptz")
 	i.url = i.as("GRANT SELECT ON messenger_inbox TO {role}").URL
 	r := i.prune(i.options())
-	i.expect(r, ResultRefused, database.ReasonPermissionDenied, 0)
+	i.expect(r, ResultRefused, postgres.ReasonPermissionDenied, 0)
 	if !strings.Contains(r.Message, "lacks DELETE on") || !strings.Contains(r.Message, `GRANT SELECT, DELETE ON "public"."messenger_inbox" TO "r_`) {
 		t.Errorf("message: %s", r.Message)
 	}
@@ -77,15 +77,15 @@ func TestPrune_NamesMissingPrivilege(t *testing.T) {
 func TestPrune_RefusesReadOnlyServer(t *testing.T) {
 	i := symfonyLayout.newInbox(t, "timestamptz")
 	t.Run("a replica", func(t *testing.T) {
-		replica := postgres.Shared(t).RunReplica(t, postgres.Options{})
+		replica := pgtest.Shared(t).RunReplica(t, pgtest.Options{})
 		conn := i.connect(replica.URL(i.conn.Config().Database))
 		r := must.Get(Prune(context.Background(), conn, i.options(), nil)).Or(t)
-		i.expect(r, ResultRefused, database.ReasonReadOnly, 0)
+		i.expect(r, ResultRefused, postgres.ReasonReadOnly, 0)
 		must.Say(t, r.Message, "replica")
 	})
 	t.Run("a role that is read-only by default", func(*testing.T) {
 		i.url = i.as("GRANT SELECT, DELETE ON messenger_inbox TO {role}", "ALTER ROLE {role} SET default_transaction_read_only = on").URL
-		i.expect(i.prune(i.options()), ResultRefused, database.ReasonReadOnly, 0)
+		i.expect(i.prune(i.options()), ResultRefused, postgres.ReasonReadOnly, 0)
 	})
 }
 
@@ -109,7 +109,7 @@ func TestPrune_RefusesRowLevelSecurity(t *testing.T) {
 				i.expect(report, ResultDone, ReasonCompleted, 3000)
 				return
 			}
-			i.expect(report, ResultRefused, database.ReasonRowLevelSecurity, 0)
+			i.expect(report, ResultRefused, postgres.ReasonRowLevelSecurity, 0)
 			must.Say(t, report.Message, test.advice)
 			if left := i.count(); left != 3000 {
 				t.Errorf("%d records are left, want all 3000", left)

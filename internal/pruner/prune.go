@@ -8,8 +8,8 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/messaginginbox/operator/internal/database"
-	"github.com/messaginginbox/operator/internal/tracing"
+	"github.com/messaginginbox/operator/internal/postgres"
+	"github.com/messaginginbox/operator/internal/telemetry/tracing"
 )
 
 // Prune deletes the expired records of the table, oldest first where an index allows it.
@@ -187,7 +187,7 @@ func (r *run) complete(ctx context.Context, err error) (Report, error) {
 		return *report, nil
 	}
 	report.Result, report.Message = ResultFailed, ""
-	switch failure := database.Classify(err); {
+	switch failure := postgres.Classify(err); {
 	case ctx.Err() != nil && report.OutcomeUnknown:
 		report.Reason = ReasonInterrupted
 		report.note("the run was interrupted, and the database did not respond within a second. Check the database")

@@ -11,8 +11,8 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/messaginginbox/operator/test/must"
-	"github.com/messaginginbox/operator/test/postgres"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
 )
 
 func TestPrune_DeletesExactlyExpiredRecords(t *testing.T) {
@@ -201,7 +201,7 @@ func TestPrune_KeepsConcurrentInserts(t *testing.T) {
 
 // The contract allows nullable columns if the unique key is NULLS NOT DISTINCT.
 func TestPrune_HandlesNulls(t *testing.T) {
-	if !postgres.Knows(t, "NULLS NOT DISTINCT") {
+	if !pgtest.Knows(t, "NULLS NOT DISTINCT") {
 		t.Skip("this version lacks NULLS NOT DISTINCT")
 	}
 	i := newInbox(t, "timestamptz")

@@ -9,17 +9,17 @@ import (
 
 	"github.com/jackc/pgx/v5/pgtype"
 
-	"github.com/messaginginbox/operator/internal/database"
-	"github.com/messaginginbox/operator/internal/lease"
+	"github.com/messaginginbox/operator/internal/broker/queuescan"
+	"github.com/messaginginbox/operator/internal/inbox/lease"
+	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/redelivery"
-	"github.com/messaginginbox/operator/internal/waiting"
 )
 
 // Renewal configures the renewal of records whose messages wait in a queue.
 type Renewal struct {
-	// Scan streams the waiting messages and returns the sources that it read, like waiting.Scan.
+	// Scan streams the waiting messages and returns the sources that it read, like queuescan.Scan.
 	// It must not use the run's connection.
-	Scan func(ctx context.Context, visit func(waiting.Message) error) (sources []string, err error)
+	Scan func(ctx context.Context, visit func(queuescan.Message) error) (sources []string, err error)
 	// Policy turns complete scans into a safe cutoff.
 	Policy redelivery.RenewalPolicy
 	// Scope is lease.Claim.Scope.
@@ -38,7 +38,7 @@ type ScanReport struct {
 	// Unreadable is the number of messages with unreadable ids, if they are the only problem.
 	Unreadable int64 `json:"unreadable,omitempty"`
 	// Queues are the scanned queues, oldest message first.
-	Queues []waiting.Queue `json:"queues,omitempty"`
+	Queues []queuescan.Queue `json:"queues,omitempty"`
 }
 
 // staleSQL matches the records of the transports $1 and the ids $2 that are older than $3. The
@@ -74,11 +74,11 @@ type renewer struct {
 	staleBefore, renewTo time.Time
 
 	pending       []string
-	queues        waiting.Summary
+	queues        queuescan.Summary
 	exceedsMaxAge bool
 	stale         int64 // records that could not be renewed
 	unreadable    int64
-	firstUnread   waiting.Message
+	firstUnread   queuescan.Message
 	renewErr      error
 }
 
@@ -94,7 +94,7 @@ func (r *run) renew(ctx context.Context) error {
 	}
 	report := &ScanReport{}
 	r.report.Scan = report
-	sources, err := renewal.Scan(ctx, func(m waiting.Message) error { return n.visit(ctx, m) })
+	sources, err := renewal.Scan(ctx, func(m queuescan.Message) error { return n.visit(ctx, m) })
 	if n.renewErr == nil {
 		n.renewErr = n.flush(ctx) // also after a failed scan
 	}
@@ -143,7 +143,7 @@ func (r *run) newRenewer(ctx context.Context) (*renewer, error) {
 	return n, err
 }
 
-func (n *renewer) visit(ctx context.Context, m waiting.Message) error {
+func (n *renewer) visit(ctx context.Context, m queuescan.Message) error {
 	n.queues.Add(m)
 	renewal := n.options.Renewal
 	exceedsMaxAge := !m.Created.IsZero() && n.start.Sub(m.Created) > renewal.MaxAge
@@ -208,7 +208,7 @@ func (n *renewer) flush(ctx context.Context) error {
 func (n *renewer) problem(scanErr error) string {
 	switch {
 	case n.renewErr != nil:
-		return fmt.Sprintf("the UPDATE of %s failed: %s", n.table.name, database.Classify(n.renewErr).Message)
+		return fmt.Sprintf("the UPDATE of %s failed: %s", n.table.name, postgres.Classify(n.renewErr).Message)
 	case scanErr != nil:
 		return scanErr.Error()
 	case n.stale > 0:

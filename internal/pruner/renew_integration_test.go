@@ -9,13 +9,13 @@ import (
 	"testing"
 	"time"
 
-	"github.com/messaginginbox/operator/internal/database"
-	"github.com/messaginginbox/operator/internal/lease"
-	"github.com/messaginginbox/operator/internal/probe"
+	"github.com/messaginginbox/operator/internal/broker/probe"
+	"github.com/messaginginbox/operator/internal/broker/queuescan"
+	"github.com/messaginginbox/operator/internal/inbox/lease"
+	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/redelivery"
-	"github.com/messaginginbox/operator/internal/waiting"
-	"github.com/messaginginbox/operator/test/connect"
-	"github.com/messaginginbox/operator/test/must"
+	"github.com/messaginginbox/operator/test/support/connect"
+	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/symfony"
 )
 
@@ -40,7 +40,7 @@ func newApplication(t testing.TB) (*inbox, Options) {
 }
 
 func (i *inbox) renewalOptions() Options {
-	pools := database.NewPools(database.PoolOptions{MaxConns: 1})
+	pools := postgres.NewPools(postgres.PoolOptions{MaxConns: 1})
 	i.t.Cleanup(pools.Close)
 	config := connect.Config(i.t, i.url)
 	target := must.Get(probe.NewDoctrineTarget("failed", "doctrine://default", probe.Place{}, config, pools, "test")).Or(i.t)
@@ -49,8 +49,8 @@ func (i *inbox) renewalOptions() Options {
 	o.Renewal = &Renewal{
 		Scope:  scope,
 		Policy: redelivery.RenewalPolicy{Interval: time.Hour, Threshold: day / 2, Lag: 2 * day, Hold: day},
-		Scan: func(ctx context.Context, visit func(waiting.Message) error) ([]string, error) {
-			return waiting.Scan(ctx, []probe.Target{target}, visit)
+		Scan: func(ctx context.Context, visit func(queuescan.Message) error) ([]string, error) {
+			return queuescan.Scan(ctx, []probe.Target{target}, visit)
 		},
 	}
 	return o
@@ -202,7 +202,7 @@ func TestPrune_PrintsGrantForRoleWithoutUpdate(t *testing.T) {
 	role := i.as()
 	i.exec("GRANT SELECT, INSERT, DELETE ON messenger_inbox TO PUBLIC")
 	report := must.Get(Prune(t.Context(), i.connect(role.URL), o, nil)).Or(t)
-	i.expect(report, ResultRefused, database.ReasonPermissionDenied, 0)
+	i.expect(report, ResultRefused, postgres.ReasonPermissionDenied, 0)
 	_, grants, _ := strings.Cut(report.Message, "Run: ")
 	for grant := range strings.SplitSeq(grants, ";") {
 		i.exec(grant)

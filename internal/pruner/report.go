@@ -7,8 +7,8 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"github.com/messaginginbox/operator/internal/database"
 	"github.com/messaginginbox/operator/internal/dbschema"
+	"github.com/messaginginbox/operator/internal/postgres"
 )
 
 // Results of a run. They are the values of PruningRun.Result in the API.
@@ -27,7 +27,7 @@ const (
 	ReasonTimeLimit         = "TimeLimit"                    // MaxDuration has passed
 	ReasonInterrupted       = "Interrupted"                  // the caller asked the run to stop
 	ReasonRecordsLocked     = "RecordsLocked"                // other sessions held locks on expired records
-	ReasonLockTimeout       = database.ReasonLockTimeout     // a lock blocked the run until the time limit
+	ReasonLockTimeout       = postgres.ReasonLockTimeout     // a lock blocked the run until the time limit
 	ReasonReplicaLag        = "ReplicaLag"                   // a replica was behind until the time limit
 	ReasonAlreadyRunning    = "AlreadyRunning"               // another run is pruning the table
 	ReasonDeleteSwallowed   = dbschema.ReasonDeleteSwallowed // a trigger or rule discards the DELETE

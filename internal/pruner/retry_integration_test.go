@@ -9,11 +9,11 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/messaginginbox/operator/test/beside"
-	"github.com/messaginginbox/operator/test/must"
-	"github.com/messaginginbox/operator/test/pgbouncer"
-	"github.com/messaginginbox/operator/test/postgres"
-	"github.com/messaginginbox/operator/test/wait"
+	"github.com/messaginginbox/operator/test/support/beside"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgbouncer"
+	"github.com/messaginginbox/operator/test/support/pgtest"
+	"github.com/messaginginbox/operator/test/support/wait"
 )
 
 func TestPrune_SkipsLockedRecords(t *testing.T) {
@@ -22,14 +22,14 @@ func TestPrune_SkipsLockedRecords(t *testing.T) {
 			i := layout.newInbox(t, "timestamptz")
 			i.fill(8000, week+time.Hour)
 			worker := i.connect(i.url)
-			postgres.Execute(t, worker, "BEGIN", "SELECT 1 FROM (SELECT * FROM messenger_inbox ORDER BY handled_at LIMIT 3 OFFSET 4000) old, messenger_inbox i WHERE i.message_id = old.message_id FOR UPDATE OF i")
+			pgtest.Execute(t, worker, "BEGIN", "SELECT 1 FROM (SELECT * FROM messenger_inbox ORDER BY handled_at LIMIT 3 OFFSET 4000) old, messenger_inbox i WHERE i.message_id = old.message_id FOR UPDATE OF i")
 			o := i.options()
 			r := i.prune(o)
 			left := i.count()
 			if r.Result != ResultTimeLimit || r.Reason != ReasonRecordsLocked || left < 3 || left > 600 || r.RowsDeleted != 8000-left {
 				t.Errorf("with three locked records %d are left: %+v", left, r)
 			}
-			postgres.Execute(t, worker, "COMMIT")
+			pgtest.Execute(t, worker, "COMMIT")
 			i.expect(i.prune(o), ResultDone, ReasonCompleted, left)
 		})
 	}
@@ -39,7 +39,7 @@ func TestPrune_RetriesSkippedRecords(t *testing.T) {
 	i := symfonyLayout.newInbox(t, "timestamptz")
 	i.fill(20000, week+time.Hour)
 	worker := i.connect(i.url)
-	postgres.Execute(t, worker, "BEGIN", "SELECT 1 FROM messenger_inbox ORDER BY handled_at LIMIT 2 FOR UPDATE")
+	pgtest.Execute(t, worker, "BEGIN", "SELECT 1 FROM messenger_inbox ORDER BY handled_at LIMIT 2 FOR UPDATE")
 	execLater(t, 700*time.Millisecond, worker, "COMMIT")
 	o := i.options()
 	o.BatchSize, o.Pace = 500, new(50*time.Millisecond)
@@ -55,7 +55,7 @@ func TestPrune_WaitsForTableLockDuringRun(t *testing.T) {
 	r, err := Prune(context.Background(), conn, func() Options { o := i.options(); o.BatchSize = 100; return o }(), func(p Progress) {
 		if !locked && p.RowsDeleted >= 300 {
 			locked = true
-			postgres.Execute(t, worker, "BEGIN", "LOCK TABLE messenger_inbox IN ACCESS EXCLUSIVE MODE")
+			pgtest.Execute(t, worker, "BEGIN", "LOCK TABLE messenger_inbox IN ACCESS EXCLUSIVE MODE")
 			execLater(t, time.Second, worker, "COMMIT")
 		}
 	})
@@ -81,7 +81,7 @@ func waitsForTheTable(t *testing.T, i *inbox, mode string) {
 	t.Helper()
 	i.fill(1000, week+time.Hour)
 	worker := i.connect(i.url)
-	postgres.Execute(t, worker, "BEGIN", "LOCK TABLE messenger_inbox IN "+mode+" MODE")
+	pgtest.Execute(t, worker, "BEGIN", "LOCK TABLE messenger_inbox IN "+mode+" MODE")
 	o := i.options()
 	o.MaxDuration = 3 * time.Second
 	i.expect(i.prune(o), ResultTimeLimit, ReasonLockTimeout, 0)
@@ -90,7 +90,7 @@ func waitsForTheTable(t *testing.T, i *inbox, mode string) {
 	r, err := Prune(t.Context(), i.connect(i.url), o, func(p Progress) {
 		if p.Waiting == waitingForLock {
 			if waits++; waits == 3 {
-				postgres.Execute(t, worker, "COMMIT")
+				pgtest.Execute(t, worker, "COMMIT")
 			}
 		}
 	})
@@ -104,8 +104,8 @@ func TestPrune_AppliesLockTimeoutBehindPooler(t *testing.T) {
 	i := symfonyLayout.newInbox(t, "timestamptz")
 	i.fill(100, week+time.Hour)
 	worker := i.connect(i.url)
-	postgres.Execute(t, worker, "BEGIN", "LOCK TABLE messenger_inbox")
-	pooler := pgbouncer.Run(t, postgres.Shared(t), pgbouncer.Options{Mode: pgbouncer.Transaction})
+	pgtest.Execute(t, worker, "BEGIN", "LOCK TABLE messenger_inbox")
+	pooler := pgbouncer.Run(t, pgtest.Shared(t), pgbouncer.Options{Mode: pgbouncer.Transaction})
 	i.url = pooler.URL(i.conn.Config().Database)
 	o := i.options()
 	o.MaxDuration = 3 * time.Second
@@ -154,7 +154,7 @@ func TestPrune_YieldsBeforeDeadlockAbortsHandler(t *testing.T) {
 	i.exec(`INSERT INTO messenger_inbox VALUES ('orders', 'first', now() - interval '9 days'),
 		('orders', 'second', now() - interval '8 days')`)
 	handler := i.connect(i.url)
-	postgres.Execute(t, handler, "BEGIN", "DELETE FROM messenger_inbox WHERE message_id = 'second'")
+	pgtest.Execute(t, handler, "BEGIN", "DELETE FROM messenger_inbox WHERE message_id = 'second'")
 	o := i.options()
 	o.LockTimeout = time.Minute
 	conn := i.connect(i.url)
@@ -166,7 +166,7 @@ func TestPrune_YieldsBeforeDeadlockAbortsHandler(t *testing.T) {
 		return i.number("SELECT count(*) FROM pg_stat_activity WHERE $1::int = ANY (pg_blocking_pids(pid))", handler.PgConn().PID()) > 0
 	})
 	time.Sleep(300 * time.Millisecond) // PostgreSQL checks for a deadlock once, after deadlock_timeout
-	postgres.Execute(t, handler, "DELETE FROM messenger_inbox WHERE message_id = 'first'", "COMMIT")
+	pgtest.Execute(t, handler, "DELETE FROM messenger_inbox WHERE message_id = 'first'", "COMMIT")
 	must.Equal(t, (<-ended).Result, ResultDone, "result of the run")
 }
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/messaginginbox/operator/internal/database"
+	"github.com/messaginginbox/operator/internal/postgres"
 )
 
 // scanner divides the expired records into batches and deletes them.
@@ -181,7 +181,7 @@ func (r *run) noteLocks(ctx context.Context) {
 	}
 	ctx, done := r.session.requestContext(ctx, r.session.statementTimeout)
 	defer done()
-	if holders, err := database.LockHolders(ctx, r.conn, r.table.oid); err == nil && holders != "" {
+	if holders, err := postgres.LockHolders(ctx, r.conn, r.table.oid); err == nil && holders != "" {
 		r.report.note("Locked by %s", holders)
 	}
 }

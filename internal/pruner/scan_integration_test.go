@@ -9,8 +9,8 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/messaginginbox/operator/test/must"
-	"github.com/messaginginbox/operator/test/postgres"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
 )
 
 func TestPrune_UsesSymfonyIndex(t *testing.T) {
@@ -76,7 +76,7 @@ func TestPrune_DeletesManyTiesAtLinearCost(t *testing.T) {
 	i.exec(`INSERT INTO messenger_inbox VALUES ('orders', 'young', now())`)
 	i.exec("ANALYZE messenger_inbox")
 	i.exec(`INSERT INTO messenger_inbox SELECT 'orders', n::text, '2026-01-01' FROM generate_series(1, $1::int) n`, records)
-	postgres.Execute(t, i.connect(i.url), "BEGIN ISOLATION LEVEL REPEATABLE READ", "SELECT 1")
+	pgtest.Execute(t, i.connect(i.url), "BEGIN ISOLATION LEVEL REPEATABLE READ", "SELECT 1")
 	conn := i.connect(i.url)
 	before := i.accessed(conn)
 	var deleted int64
@@ -144,7 +144,7 @@ func TestPageScanner_WorksWithoutTIDRangeScan(t *testing.T) {
 func (i *inbox) accessed(conn *pgx.Conn) int64 {
 	i.t.Helper()
 	for _, session := range []*pgx.Conn{conn, i.conn} {
-		postgres.FlushStatistics(i.t, session)
+		pgtest.FlushStatistics(i.t, session)
 	}
 	return i.number(`SELECT sum(heap_blks_read + heap_blks_hit + coalesce(idx_blks_read + idx_blks_hit, 0))::bigint FROM pg_statio_user_tables`)
 }

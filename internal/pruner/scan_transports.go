@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/messaginginbox/operator/internal/lease"
+	"github.com/messaginginbox/operator/internal/inbox/lease"
 )
 
 // withTransportsSQL defines "transports", the distinct transport names followed by a NULL, with one

@@ -14,9 +14,9 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/messaginginbox/operator/test/must"
-	"github.com/messaginginbox/operator/test/pgbouncer"
-	"github.com/messaginginbox/operator/test/postgres"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgbouncer"
+	"github.com/messaginginbox/operator/test/support/pgtest"
 )
 
 // Without keepalives, a lost client would hold the advisory lock for hours.
@@ -25,12 +25,12 @@ func TestOpenSession_EnablesKeepalives(t *testing.T) {
 	conn := i.connect(i.url)
 	must.Get(openSession(t.Context(), conn, i.options().withDefaults())).Or(t)
 	for name, want := range map[string]string{"tcp_keepalives_idle": "30", "tcp_keepalives_interval": "10", "tcp_keepalives_count": "3", "tcp_user_timeout": "60000"} {
-		must.Equal(t, postgres.Value[string](t, conn, "SELECT setting FROM pg_settings WHERE name = $1", name), want, name)
+		must.Equal(t, pgtest.Value[string](t, conn, "SELECT setting FROM pg_settings WHERE name = $1", name), want, name)
 	}
 }
 
 func TestPrune_SurvivesIdleSessionTimeout(t *testing.T) {
-	if !postgres.Knows(t, "idle_session_timeout") {
+	if !pgtest.Knows(t, "idle_session_timeout") {
 		t.Skip("this version lacks idle_session_timeout")
 	}
 	i := symfonyLayout.newInbox(t, "timestamptz")
@@ -42,13 +42,13 @@ func TestPrune_SurvivesIdleSessionTimeout(t *testing.T) {
 }
 
 func TestPrune_WorksBehindTransactionPooler(t *testing.T) {
-	endsIdleSessions := postgres.Knows(t, "idle_session_timeout")
+	endsIdleSessions := pgtest.Knows(t, "idle_session_timeout")
 	i := newInbox(t, "timestamptz")
 	database := i.conn.Config().Database
 	if endsIdleSessions {
 		i.exec(`ALTER DATABASE ` + pgx.Identifier{database}.Sanitize() + ` SET idle_session_timeout = '20min'`)
 	}
-	pooler := pgbouncer.Run(t, postgres.Shared(t), pgbouncer.Options{Mode: pgbouncer.Transaction})
+	pooler := pgbouncer.Run(t, pgtest.Shared(t), pgbouncer.Options{Mode: pgbouncer.Transaction})
 	i.url = pooler.URL(database)
 	for _, layout := range layouts {
 		t.Run(layout.name, func(*testing.T) {

@@ -9,7 +9,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/messaginginbox/operator/internal/lease"
+	"github.com/messaginginbox/operator/internal/inbox/lease"
 )
 
 // Limits of the report on uncovered transports.

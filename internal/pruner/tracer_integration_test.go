@@ -8,7 +8,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/messaginginbox/operator/test/must"
+	"github.com/messaginginbox/operator/test/support/must"
 )
 
 // tracer calls seen before each batched statement is sent.

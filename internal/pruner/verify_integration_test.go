@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/messaginginbox/operator/test/must"
+	"github.com/messaginginbox/operator/test/support/must"
 )
 
 func TestPrune_NamesTriggerThatKeepsRecords(t *testing.T) {

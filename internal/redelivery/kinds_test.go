@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/messaginginbox/operator/test/must"
+	"github.com/messaginginbox/operator/test/support/must"
 )
 
 func TestEachTypeOwnsItsSettings(t *testing.T) {

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/messaginginbox/operator/test/must"
+	"github.com/messaginginbox/operator/test/support/must"
 )
 
 // atHour returns a time so many hours after a fixed one, or the zero time for 0.

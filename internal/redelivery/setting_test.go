@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/messaginginbox/operator/test/must"
+	"github.com/messaginginbox/operator/test/support/must"
 )
 
 // A doctrine worker looks for delayed messages once per interval, and can have begun to wait for a notification just before.

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/messaginginbox/operator/test/must"
+	"github.com/messaginginbox/operator/test/support/must"
 )
 
 // shortened are the transports after somebody followed the advice.

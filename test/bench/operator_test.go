@@ -16,8 +16,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/messaginginbox/operator/test/environment"
-	"github.com/messaginginbox/operator/test/must"
+	"github.com/messaginginbox/operator/test/support/environment"
+	"github.com/messaginginbox/operator/test/support/must"
 )
 
 const namespace = "bench"

@@ -18,7 +18,7 @@ import (
 	"sigs.k8s.io/kustomize/kyaml/filesys"
 	"sigs.k8s.io/yaml"
 
-	"github.com/messaginginbox/operator/test/must"
+	"github.com/messaginginbox/operator/test/support/must"
 )
 
 const (

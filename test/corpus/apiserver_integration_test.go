@@ -21,10 +21,10 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/cli"
-	"github.com/messaginginbox/operator/internal/importer"
 	"github.com/messaginginbox/operator/internal/manifest"
-	"github.com/messaginginbox/operator/test/apiserver"
-	"github.com/messaginginbox/operator/test/must"
+	"github.com/messaginginbox/operator/internal/symfony/importer"
+	"github.com/messaginginbox/operator/test/support/apiserver"
+	"github.com/messaginginbox/operator/test/support/must"
 )
 
 // Every manifest of the corpus is created in a real API server; what is stored is what

@@ -7,7 +7,7 @@ import (
 
 	"golang.org/x/tools/txtar"
 
-	"github.com/messaginginbox/operator/internal/messenger"
+	"github.com/messaginginbox/operator/internal/symfony/messenger"
 )
 
 // A line is shown without its credentials, and with everything else: a reader has to find out

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/messaginginbox/operator/test/must"
+	"github.com/messaginginbox/operator/test/support/must"
 )
 
 // Three rounds, in which one way is half as fast as the one DELETE, and the inserts beside it take twice as

@@ -9,7 +9,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/messaginginbox/operator/test/postgres"
+	"github.com/messaginginbox/operator/test/support/pgtest"
 )
 
 // turn is what one way did in one round.
@@ -109,7 +109,7 @@ func sleep(ctx context.Context, d time.Duration) error {
 	}
 }
 
-func versionOf(ctx context.Context, server *postgres.Server) (version string, err error) {
+func versionOf(ctx context.Context, server *pgtest.Server) (version string, err error) {
 	err = connected(ctx, server.URL("postgres"), func(conn *pgx.Conn) error {
 		return conn.QueryRow(ctx, "SHOW server_version").Scan(&version)
 	})

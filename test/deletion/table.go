@@ -10,12 +10,12 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/messaginginbox/operator/test/postgres"
+	"github.com/messaginginbox/operator/test/support/pgtest"
 )
 
 // templates are databases with a table each, of which every measurement gets a copy.
 type templates struct {
-	server  *postgres.Server
+	server  *pgtest.Server
 	records int
 }
 
@@ -31,8 +31,8 @@ const (
 // startServer runs PostgreSQL as durable as in production: otherwise the numbers would flatter the way that
 // writes more. Like a server that has worked for a while, it has files of the log to use again: to make new
 // ones would hold up everybody.
-func startServer(ctx context.Context) (*postgres.Server, error) {
-	return postgres.Start(ctx, postgres.Options{Settings: map[string]string{
+func startServer(ctx context.Context) (*pgtest.Server, error) {
+	return pgtest.Start(ctx, pgtest.Options{Settings: map[string]string{
 		"fsync": "on", "full_page_writes": "on", "shared_buffers": "2GB", "max_wal_size": "8GB", "min_wal_size": "2GB", "autovacuum": "off",
 	}})
 }

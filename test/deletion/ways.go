@@ -10,8 +10,8 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/messaginginbox/operator/internal/database"
 	"github.com/messaginginbox/operator/internal/dbschema"
+	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/pruner"
 )
 
@@ -82,7 +82,7 @@ func dropDays(ctx context.Context, url string, _ time.Duration) error {
 }
 
 func prune(ctx context.Context, url string, limit time.Duration) error {
-	config, err := database.Parse(url)
+	config, err := postgres.Parse(url)
 	if err != nil {
 		return err
 	}
@@ -90,7 +90,7 @@ func prune(ctx context.Context, url string, limit time.Duration) error {
 		Contract:  dbschema.Contract{Schema: "public", Table: table, Transport: "consumer", MessageID: "message_id", ProcessedAt: "handled_at"},
 		Retention: retentionDays * 24 * time.Hour, ZoneMargin: new(time.Duration), BatchSize: 20_000, MaxDuration: limit,
 	}
-	conn, err := config.Connect(ctx, database.Limits{})
+	conn, err := config.Connect(ctx, postgres.Limits{})
 	if err != nil {
 		return err
 	}

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"unicode"
 
-	"github.com/messaginginbox/operator/test/must"
+	"github.com/messaginginbox/operator/test/support/must"
 )
 
 const root = "../.."

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/messaginginbox/operator/test/must"
+	"github.com/messaginginbox/operator/test/support/must"
 )
 
 // shell is the terminal of a reader: variables that one command sets are there for the next.

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/messaginginbox/operator/test/must"
+	"github.com/messaginginbox/operator/test/support/must"
 )
 
 var reference = regexp.MustCompile(`(?:href|src)="([^":#]*)(?:#([^"]*))?"`)

@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/messaginginbox/operator/test/must"
+	"github.com/messaginginbox/operator/test/support/must"
 )
 
 // A reader's two terminals: the first brings up the playground and ends it with Ctrl-C, and the

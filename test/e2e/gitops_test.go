@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/test/environment"
-	"github.com/messaginginbox/operator/test/must"
+	"github.com/messaginginbox/operator/test/support/environment"
+	"github.com/messaginginbox/operator/test/support/must"
 )
 
 const crd = "crd/messaginginboxes.messaginginbox.dev"

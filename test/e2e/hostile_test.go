@@ -15,9 +15,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/test/environment"
-	"github.com/messaginginbox/operator/test/hostile"
-	"github.com/messaginginbox/operator/test/must"
+	"github.com/messaginginbox/operator/test/support/environment"
+	"github.com/messaginginbox/operator/test/support/hostile"
+	"github.com/messaginginbox/operator/test/support/must"
 )
 
 // One team points its resources at every hostile server at once. The manager does not end and

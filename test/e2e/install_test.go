@@ -11,8 +11,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/messaginginbox/operator/test/environment"
-	"github.com/messaginginbox/operator/test/must"
+	"github.com/messaginginbox/operator/test/support/environment"
+	"github.com/messaginginbox/operator/test/support/must"
 )
 
 const manager = "deployment/messaging-inbox-manager"

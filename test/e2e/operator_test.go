@@ -10,10 +10,10 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/test/environment"
-	"github.com/messaginginbox/operator/test/must"
-	"github.com/messaginginbox/operator/test/postgres"
-	"github.com/messaginginbox/operator/test/wait"
+	"github.com/messaginginbox/operator/test/support/environment"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
+	"github.com/messaginginbox/operator/test/support/wait"
 )
 
 const serviceAccount = "system:serviceaccount:" + environment.Namespace + ":messaging-inbox-manager"
@@ -37,7 +37,7 @@ func TestANewManagerTakesOver(t *testing.T) {
 	made.apply(t, safe)
 	made.awaitReady(t)
 	kubectl(t, "-n", environment.Namespace, "delete", "pod", "--all", "--wait=true")
-	made.putSecret(t, "database", postgres.As(t, made.url, postgres.Superuser, "wrong"))
+	made.putSecret(t, "database", pgtest.As(t, made.url, pgtest.Superuser, "wrong"))
 	made.awaitCondition(t, v1alpha1.ConditionDatabaseReachable, metav1.ConditionFalse, v1alpha1.ReasonAuthenticationFailed)
 	made.putSecret(t, "database", made.url)
 	made.awaitReady(t)
@@ -48,7 +48,7 @@ func TestNoPasswordLeavesTheSecret(t *testing.T) {
 	made := newTeam(t)
 	made.apply(t, safe+everyMinute)
 	made.awaitRun(t)
-	made.putSecret(t, "database", postgres.As(t, made.url, postgres.Superuser, "hunter2-wrong"))
+	made.putSecret(t, "database", pgtest.As(t, made.url, pgtest.Superuser, "hunter2-wrong"))
 	made.awaitCondition(t, v1alpha1.ConditionDatabaseReachable, metav1.ConditionFalse, v1alpha1.ReasonAuthenticationFailed)
 	made.mustShowNo(t, env.Postgres.Password(), "hunter2-wrong")
 }

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/test/must"
+	"github.com/messaginginbox/operator/test/support/must"
 )
 
 // plugin is kubectl with our plugin on its PATH.

@@ -14,8 +14,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/test/must"
-	"github.com/messaginginbox/operator/test/postgres"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
 )
 
 const (
@@ -68,7 +68,7 @@ func TestAPodPrunesWhatExpiredAndReportsIt(t *testing.T) {
 func TestAPodWithOnlySelectAndDeletePrunes(t *testing.T) {
 	t.Parallel()
 	made := newTeam(t)
-	pruner := postgres.NewRole(t, made.url)
+	pruner := pgtest.NewRole(t, made.url)
 	made.putSecret(t, "pruner", pruner.URL)
 	made.apply(t, safe+"pruning: {schedule: '* * * * *', suspend: true}\ndatabase: {urlSecretRef: {name: database}, pruningURLSecretRef: {name: pruner}}")
 	made.awaitReady(t)

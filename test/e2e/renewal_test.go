@@ -14,9 +14,9 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/controllers"
-	"github.com/messaginginbox/operator/test/brokers"
-	"github.com/messaginginbox/operator/test/must"
-	"github.com/messaginginbox/operator/test/postgres"
+	"github.com/messaginginbox/operator/test/support/brokers"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
 	"github.com/messaginginbox/operator/test/symfony"
 )
 
@@ -73,9 +73,9 @@ func TestRenewal_DeletesOtherRecordsAfterHold(t *testing.T) {
 	app.execute(t, send, "failed", headers, body)
 	headers, body = symfony.JSON("2")
 	app.execute(t, send, "undeclared", headers, body)
-	role := postgres.NewRole(t, app.url, "ALTER ROLE {role} PASSWORD '"+password+"'",
+	role := pgtest.NewRole(t, app.url, "ALTER ROLE {role} PASSWORD '"+password+"'",
 		"GRANT SELECT, INSERT, UPDATE, DELETE ON messenger_inbox TO {role}")
-	app.putSecret(t, "pruner", postgres.As(t, app.url, role.Name, password))
+	app.putSecret(t, "pruner", pgtest.As(t, app.url, role.Name, password))
 	app.apply(t, `pruning: {`+idleSchedule()+`}
 database: {urlSecretRef: {name: database}, pruningURLSecretRef: {name: pruner}}
 redelivery: {maxHandlerTime: 1s}

@@ -23,11 +23,11 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/test/apiserver"
-	"github.com/messaginginbox/operator/test/environment"
-	"github.com/messaginginbox/operator/test/must"
-	"github.com/messaginginbox/operator/test/postgres"
-	"github.com/messaginginbox/operator/test/wait"
+	"github.com/messaginginbox/operator/test/support/apiserver"
+	"github.com/messaginginbox/operator/test/support/environment"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
+	"github.com/messaginginbox/operator/test/support/wait"
 )
 
 // patience bounds every wait: a tick of the schedule is a minute away at most, and a pod
@@ -140,7 +140,7 @@ func (made team) execute(t *testing.T, statement string, arguments ...any) {
 
 func (made team) count(t *testing.T, query string) int64 {
 	t.Helper()
-	return postgres.ValueAt[int64](t, made.url, query)
+	return pgtest.ValueAt[int64](t, made.url, query)
 }
 
 // proofs are the records of the team's table without the manager's notice of what it protects.
@@ -151,7 +151,7 @@ func (made team) proofs(t *testing.T) int64 {
 
 func (made team) text(t *testing.T, query string) string {
 	t.Helper()
-	return postgres.ValueAt[string](t, made.url, query)
+	return pgtest.ValueAt[string](t, made.url, query)
 }
 
 func kubectl(t *testing.T, arguments ...string) string {

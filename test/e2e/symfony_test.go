@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/messaginginbox/operator/test/must"
-	"github.com/messaginginbox/operator/test/postgres"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
 	"github.com/messaginginbox/operator/test/symfony"
 )
 
@@ -24,7 +24,7 @@ type phpShop struct{ url string }
 func newPHPShop(t *testing.T, url string) phpShop {
 	t.Helper()
 	shop := phpShop{url}
-	postgres.ExecuteAt(t, url, symfony.InboxTable, symfony.InboxIndex)
+	pgtest.ExecuteAt(t, url, symfony.InboxTable, symfony.InboxIndex)
 	shop.console(t, "setup")
 	shop.console(t, "send", "parked")
 	shop.console(t, "consume", "orders", "--fail-after-commit")
@@ -52,19 +52,19 @@ func (s phpShop) ship(t *testing.T, order string) {
 func (s phpShop) retryFailed(t *testing.T) {
 	t.Helper()
 	const failed = "SELECT count(*) FROM messenger_messages WHERE queue_name = 'failed'"
-	must.Equal(t, postgres.ValueAt[int](t, s.url, failed), 1, "failed messages before the retry")
+	must.Equal(t, pgtest.ValueAt[int](t, s.url, failed), 1, "failed messages before the retry")
 	s.console(t, "consume", "failed")
-	must.Equal(t, postgres.ValueAt[int](t, s.url, failed), 0, "failed messages after the retry")
+	must.Equal(t, pgtest.ValueAt[int](t, s.url, failed), 0, "failed messages after the retry")
 }
 
 func (s phpShop) shipments(t *testing.T, order string) int {
 	t.Helper()
-	return postgres.ValueAt[int](t, s.url, "SELECT count(*) FROM shipments WHERE order_number = $1", order)
+	return pgtest.ValueAt[int](t, s.url, "SELECT count(*) FROM shipments WHERE order_number = $1", order)
 }
 
 func (s phpShop) hasRecord(t *testing.T, order string) bool {
 	t.Helper()
-	return postgres.ValueAt[bool](t, s.url, "SELECT EXISTS (SELECT FROM messenger_inbox WHERE message_id = $1)", order)
+	return pgtest.ValueAt[bool](t, s.url, "SELECT EXISTS (SELECT FROM messenger_inbox WHERE message_id = $1)", order)
 }
 
 // Two shops get the same traffic, and only one has a MessagingInbox. No row is backdated.

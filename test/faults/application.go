@@ -10,11 +10,11 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/messaginginbox/operator/internal/database"
 	"github.com/messaginginbox/operator/internal/dbschema"
-	"github.com/messaginginbox/operator/test/consumer"
+	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/test/faults/brokers"
 	"github.com/messaginginbox/operator/test/faults/worker"
+	"github.com/messaginginbox/operator/test/support/consumer"
 )
 
 const (
@@ -60,11 +60,11 @@ func newApplication(ctx context.Context, e *environment, kind brokers.Kind, seed
 }
 
 func (a *application) connect(ctx context.Context, name string) (*pgx.Conn, error) {
-	target, err := database.Parse(a.url)
+	target, err := postgres.Parse(a.url)
 	if err != nil {
 		return nil, err
 	}
-	return target.Connect(ctx, database.Limits{ApplicationName: name, StatementTimeout: time.Minute})
+	return target.Connect(ctx, postgres.Limits{ApplicationName: name, StatementTimeout: time.Minute})
 }
 
 func (a *application) setUp(ctx context.Context) error {

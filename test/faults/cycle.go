@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/messaginginbox/operator/test/consumer"
 	"github.com/messaginginbox/operator/test/faults/worker"
+	"github.com/messaginginbox/operator/test/support/consumer"
 )
 
 // whilePruning runs so many cycles, and for so long at least, while prune is called again and again.

@@ -7,14 +7,14 @@ import (
 	"sync/atomic"
 	"time"
 
-	services "github.com/messaginginbox/operator/test/brokers"
 	"github.com/messaginginbox/operator/test/faults/brokers"
-	"github.com/messaginginbox/operator/test/postgres"
+	services "github.com/messaginginbox/operator/test/support/brokers"
+	"github.com/messaginginbox/operator/test/support/pgtest"
 )
 
 // environment is the running services.
 type environment struct {
-	postgres *postgres.Server
+	postgres *pgtest.Server
 	rabbitmq *services.RabbitMQ
 	redis    *services.Redis
 	started  atomic.Int64 // applications
@@ -24,7 +24,7 @@ type environment struct {
 func startEnvironment(ctx context.Context, kinds []brokers.Kind) (*environment, error) {
 	e := &environment{}
 	var err error
-	if e.postgres, err = postgres.Start(ctx, postgres.Options{}); err != nil {
+	if e.postgres, err = pgtest.Start(ctx, pgtest.Options{}); err != nil {
 		return nil, err
 	}
 	for _, kind := range kinds {

@@ -7,9 +7,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/messaginginbox/operator/test/consumer"
 	"github.com/messaginginbox/operator/test/faults/external"
 	"github.com/messaginginbox/operator/test/faults/worker"
+	"github.com/messaginginbox/operator/test/support/consumer"
 )
 
 // patience bounds every wait for something that must happen. It is far more than anything takes on a quiet machine.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/messaginginbox/operator/test/faults/brokers"
 	"github.com/messaginginbox/operator/test/faults/worker"
-	"github.com/messaginginbox/operator/test/must"
+	"github.com/messaginginbox/operator/test/support/must"
 )
 
 func TestMain(m *testing.M) {

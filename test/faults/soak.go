@@ -8,9 +8,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/messaginginbox/operator/test/consumer"
 	"github.com/messaginginbox/operator/test/faults/external"
 	"github.com/messaginginbox/operator/test/faults/worker"
+	"github.com/messaginginbox/operator/test/support/consumer"
 )
 
 const (

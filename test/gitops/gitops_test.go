@@ -9,7 +9,7 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/assessment"
-	"github.com/messaginginbox/operator/internal/database"
+	"github.com/messaginginbox/operator/internal/postgres"
 )
 
 func TestAResourceIsShownAsAPersonWouldSay(t *testing.T) {
@@ -24,12 +24,12 @@ func TestAResourceIsShownAsAPersonWouldSay(t *testing.T) {
 		"a warning":                          {allGood(isNot(v1alpha1.ConditionCoverageComplete, v1alpha1.ReasonNotAllCovered)), healthy, status.CurrentStatus},
 		"the retention is too short":         {allGood(isNot(v1alpha1.ConditionRetentionSafe, v1alpha1.ReasonTooShort)), degraded, status.FailedStatus},
 		"the table is not an inbox":          {allGood(isNot(v1alpha1.ConditionSchemaReady, v1alpha1.ReasonForeignTable)), degraded, status.FailedStatus},
-		"the server is too old":              {allGood(isNot(v1alpha1.ConditionDatabaseReachable, v1alpha1.ReasonUnsupportedServer, database.Terminal)), degraded, status.FailedStatus},
+		"the server is too old":              {allGood(isNot(v1alpha1.ConditionDatabaseReachable, v1alpha1.ReasonUnsupportedServer, postgres.Terminal)), degraded, status.FailedStatus},
 		"a declaration is not true":          {allGood(isNot(v1alpha1.ConditionTransactionShared, v1alpha1.ReasonOtherDatabase)), degraded, status.FailedStatus},
-		"the database is out of reach":       {allGood(isNot(v1alpha1.ConditionDatabaseReachable, v1alpha1.ReasonUnreachable, database.Transient)), progressing, status.InProgressStatus},
+		"the database is out of reach":       {allGood(isNot(v1alpha1.ConditionDatabaseReachable, v1alpha1.ReasonUnreachable, postgres.Transient)), progressing, status.InProgressStatus},
 		"an index is being built":            {allGood(isNot(v1alpha1.ConditionSchemaReady, v1alpha1.ReasonApplying)), progressing, status.InProgressStatus},
 		"it is not known":                    {allGood(isUnknown(v1alpha1.ConditionDatabaseReachable, v1alpha1.ReasonUnexpectedError)), progressing, status.InProgressStatus},
-		"a Secret is missing":                {allGood(isNot(v1alpha1.ConditionDatabaseReachable, v1alpha1.ReasonSecretNotFound, database.WaitingOnUser)), degraded, status.InProgressStatus},
+		"a Secret is missing":                {allGood(isNot(v1alpha1.ConditionDatabaseReachable, v1alpha1.ReasonSecretNotFound, postgres.WaitingOnUser)), degraded, status.InProgressStatus},
 		"a run failed":                       {allGood(isNot(v1alpha1.ConditionPruningHealthy, v1alpha1.ReasonRunFailed)), degraded, status.InProgressStatus},
 		"a plan awaits approval":             {allGood(isNot(v1alpha1.ConditionSchemaReady, v1alpha1.ReasonPlanApproval)), suspended, status.InProgressStatus},
 		"pruning is suspended":               {resource{findings: allGood().findings, pruningSuspended: true}, suspended, status.CurrentStatus},

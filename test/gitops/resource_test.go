@@ -10,7 +10,7 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/assessment"
-	"github.com/messaginginbox/operator/internal/database"
+	"github.com/messaginginbox/operator/internal/postgres"
 )
 
 // finding is one condition, with the class of the failure behind it.
@@ -18,23 +18,23 @@ type finding struct {
 	conditionType string
 	status        metav1.ConditionStatus
 	reason        string
-	failure       database.Failure // zero: none
+	failure       postgres.Failure // zero: none
 }
 
 func is(conditionType, reason string) finding {
-	return finding{conditionType, metav1.ConditionTrue, reason, database.Failure{}}
+	return finding{conditionType, metav1.ConditionTrue, reason, postgres.Failure{}}
 }
 
-func isNot(conditionType, reason string, class ...database.Class) finding {
-	found := finding{conditionType, metav1.ConditionFalse, reason, database.Failure{}}
+func isNot(conditionType, reason string, class ...postgres.Class) finding {
+	found := finding{conditionType, metav1.ConditionFalse, reason, postgres.Failure{}}
 	for _, c := range class {
-		found.failure = database.Failure{Class: c, Reason: reason}
+		found.failure = postgres.Failure{Class: c, Reason: reason}
 	}
 	return found
 }
 
 func isUnknown(conditionType, reason string) finding {
-	return finding{conditionType, metav1.ConditionUnknown, reason, database.Failure{}}
+	return finding{conditionType, metav1.ConditionUnknown, reason, postgres.Failure{}}
 }
 
 // choices are what each condition may say, or one of several; the first of each is that all is well.
@@ -42,9 +42,9 @@ var choices = [][]finding{
 	{is(v1alpha1.ConditionRetentionSafe, v1alpha1.ReasonCoversWindow), isNot(v1alpha1.ConditionRetentionSafe, v1alpha1.ReasonTooShort)},
 	{
 		is(v1alpha1.ConditionDatabaseReachable, v1alpha1.ReasonConnected),
-		isNot(v1alpha1.ConditionDatabaseReachable, v1alpha1.ReasonSecretNotFound, database.WaitingOnUser),
-		isNot(v1alpha1.ConditionDatabaseReachable, v1alpha1.ReasonUnreachable, database.Transient),
-		isNot(v1alpha1.ConditionDatabaseReachable, v1alpha1.ReasonUnsupportedServer, database.Terminal),
+		isNot(v1alpha1.ConditionDatabaseReachable, v1alpha1.ReasonSecretNotFound, postgres.WaitingOnUser),
+		isNot(v1alpha1.ConditionDatabaseReachable, v1alpha1.ReasonUnreachable, postgres.Transient),
+		isNot(v1alpha1.ConditionDatabaseReachable, v1alpha1.ReasonUnsupportedServer, postgres.Terminal),
 		isUnknown(v1alpha1.ConditionDatabaseReachable, v1alpha1.ReasonUnexpectedError),
 	},
 	{
@@ -103,7 +103,7 @@ func allGood(but ...finding) resource {
 func (r resource) conditions() []metav1.Condition {
 	var (
 		found    []metav1.Condition
-		failures []*database.Failure
+		failures []*postgres.Failure
 	)
 	for _, one := range r.findings {
 		found = append(found, metav1.Condition{Type: one.conditionType, Status: one.status, Reason: one.reason, Message: "It is so: " + one.reason + "."})

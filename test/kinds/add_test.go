@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/messaginginbox/operator/test/must"
+	"github.com/messaginginbox/operator/test/support/must"
 )
 
 // A transport type is added by its name in the API, by its DSN prefix, by one new file in each room, and by
@@ -20,11 +20,11 @@ func TestATransportTypeIsAddedByItsNameAndAFilePerRoom(t *testing.T) {
 	const definition = "config/crd/bases/messaginginbox.dev_messaginginboxes.yaml"
 	replace := map[string]string{}
 	for room := range rooms {
-		added := filepath.Join("testdata", "pigeon", room+".go")
+		added := filepath.Join("testdata", "pigeon", filepath.Base(room)+".go")
 		if _, err := os.ReadFile(added); err != nil { // also so that go test knows of what the result depends
 			t.Fatal(err)
 		}
-		replace[absolute(t, filepath.Join(root, "internal", room, "pigeon.go"))] = absolute(t, added)
+		replace[absolute(t, filepath.Join(root, room, "pigeon.go"))] = absolute(t, added)
 	}
 	dsnSource := filepath.Join(root, "internal/broker/dsn/dsn.go")
 	withPrefix := strings.Replace(string(must.Get(os.ReadFile(dsnSource)).Or(t)),
@@ -47,7 +47,7 @@ func TestATransportTypeIsAddedByItsNameAndAFilePerRoom(t *testing.T) {
 	laidOver := filepath.Join(t.TempDir(), "overlay.json")
 	must.Succeed(t, os.WriteFile(laidOver, content, 0o600))
 	command := exec.CommandContext(t.Context(), "go", "test", "-v", "-overlay", laidOver, "-run", "EveryRoom|TheAPITakes|EachType|OneTypeOnly|Settings|Window",
-		"./test/kinds", "./internal/redelivery", "./internal/broker/dsn", "./internal/messenger", "./internal/simulation")
+		"./test/kinds", "./internal/redelivery", "./internal/broker/dsn", "./internal/symfony/messenger", "./test/simulation")
 	command.Env = append(os.Environ(), overlayVariable+"="+laidOver)
 	command.Dir = root
 	output, err := command.CombinedOutput()

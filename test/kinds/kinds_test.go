@@ -13,22 +13,22 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/messaginginbox/operator/config/crd"
+	"github.com/messaginginbox/operator/internal/broker/probe"
 	"github.com/messaginginbox/operator/internal/manifest"
-	"github.com/messaginginbox/operator/internal/messenger"
-	"github.com/messaginginbox/operator/internal/probe"
 	"github.com/messaginginbox/operator/internal/redelivery"
-	"github.com/messaginginbox/operator/internal/simulation"
-	"github.com/messaginginbox/operator/test/must"
+	"github.com/messaginginbox/operator/internal/symfony/messenger"
+	"github.com/messaginginbox/operator/test/simulation"
+	"github.com/messaginginbox/operator/test/support/must"
 )
 
 const root = "../.."
 
 // rooms are the packages with a file for each transport type, and the types that they know.
 var rooms = map[string]func() []redelivery.Type{
-	"redelivery": redelivery.Types,
-	"messenger":  messenger.Types,
-	"probe":      probe.Types,
-	"simulation": simulation.Types,
+	"internal/redelivery":        redelivery.Types,
+	"internal/symfony/messenger": messenger.Types,
+	"internal/broker/probe":      probe.Types,
+	"test/simulation":            simulation.Types,
 }
 
 func TestEveryRoomKnowsEveryTransportType(t *testing.T) {
@@ -36,7 +36,7 @@ func TestEveryRoomKnowsEveryTransportType(t *testing.T) {
 	for room, types := range rooms {
 		known := types()
 		for _, transportType := range declared {
-			file := fmt.Sprintf("internal/%s/%s.go", room, strings.ToLower(string(transportType)))
+			file := fmt.Sprintf("%s/%s.go", room, strings.ToLower(string(transportType)))
 			if !exists(t, file) || !slices.Contains(known, transportType) {
 				t.Errorf("the API has transports of type %s, but package %s does not know them: write %s, and register the type there", transportType, room, file)
 			}

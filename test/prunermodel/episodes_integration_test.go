@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/messaginginbox/operator/test/must"
-	"github.com/messaginginbox/operator/test/postgres"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
 )
 
 // Environment variables: how many episodes, and the seed of the first. The next ones have
@@ -41,7 +41,7 @@ func TestEpisodes(t *testing.T) {
 	count := number(t, episodesVariable, defaultEpisodes)
 	first := number(t, seedVariable, rand.Uint64N(1<<40))
 	t.Logf("%d episodes from %s=%d", count, seedVariable, first)
-	s := must.Get(newStage(t.Context(), postgres.Run(t, postgres.Options{Settings: map[string]string{"deadlock_timeout": "50ms"}}))).Or(t)
+	s := must.Get(newStage(t.Context(), pgtest.Run(t, pgtest.Options{Settings: map[string]string{"deadlock_timeout": "50ms"}}))).Or(t)
 	failed := 0
 	for seed := first; seed < first+count && failed < hopeless; seed++ {
 		passed := t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {

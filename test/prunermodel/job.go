@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/messaginginbox/operator/internal/database"
 	"github.com/messaginginbox/operator/internal/dbschema"
+	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/pruner"
 )
 
@@ -74,14 +74,14 @@ func (j job) String() string {
 
 // run prunes in this process.
 func (j job) run(ctx context.Context, progress func(pruner.Progress)) (pruner.Report, error) {
-	config, err := database.Parse(j.URL)
+	config, err := postgres.Parse(j.URL)
 	if err != nil {
 		return pruner.Report{}, err
 	}
-	conn, err := config.Connect(ctx, database.Limits{ApplicationName: applicationName, ConnectTimeout: j.ConnectTimeout})
+	conn, err := config.Connect(ctx, postgres.Limits{ApplicationName: applicationName, ConnectTimeout: j.ConnectTimeout})
 	if err != nil {
 		// What the command line makes of it.
-		failure := database.Classify(err)
+		failure := postgres.Classify(err)
 		return pruner.Report{Result: pruner.ResultFailed, Reason: failure.Reason, Message: failure.Message}, err
 	}
 	report, err := pruner.Prune(ctx, conn, j.options(), progress)

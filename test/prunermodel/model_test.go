@@ -5,7 +5,7 @@ import (
 	"time"
 	_ "time/tzdata" // the zones, also where the system has none
 
-	"github.com/messaginginbox/operator/test/must"
+	"github.com/messaginginbox/operator/test/support/must"
 )
 
 func TestTheModelKeepsWhatMayBeInsideTheWindow(t *testing.T) {

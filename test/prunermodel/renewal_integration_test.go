@@ -12,16 +12,16 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/messaginginbox/operator/internal/database"
+	"github.com/messaginginbox/operator/internal/broker/probe"
+	"github.com/messaginginbox/operator/internal/broker/queuescan"
 	"github.com/messaginginbox/operator/internal/dbschema"
-	"github.com/messaginginbox/operator/internal/lease"
-	"github.com/messaginginbox/operator/internal/probe"
+	"github.com/messaginginbox/operator/internal/inbox/lease"
+	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/pruner"
 	"github.com/messaginginbox/operator/internal/redelivery"
-	"github.com/messaginginbox/operator/internal/waiting"
-	"github.com/messaginginbox/operator/test/connect"
-	"github.com/messaginginbox/operator/test/must"
-	"github.com/messaginginbox/operator/test/postgres"
+	"github.com/messaginginbox/operator/test/support/connect"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
 	"github.com/messaginginbox/operator/test/symfony"
 )
 
@@ -48,7 +48,7 @@ var (
 )
 
 func TestRenewal_KeepsExactlyTheNeededRecords(t *testing.T) {
-	server := postgres.Run(t, postgres.Options{})
+	server := pgtest.Run(t, pgtest.Options{})
 	seed := number(t, seedVariable, rand.Uint64N(1<<40))
 	t.Logf("%s=%d", seedVariable, seed)
 	for name, d := range map[string]deployment{"doctrine": onDoctrine, "amqp": onAMQP, "suspended": suspended} {
@@ -67,7 +67,7 @@ func TestRenewal_KeepsExactlyTheNeededRecords(t *testing.T) {
 }
 
 func TestRenewal_ModelDetectsMutations(t *testing.T) {
-	server := postgres.Run(t, postgres.Options{})
+	server := pgtest.Run(t, pgtest.Options{})
 	noRenewal := func(m *renewalModel) { m.options.Renewal = nil }
 	for name, test := range map[string]struct {
 		deployment deployment
@@ -113,13 +113,13 @@ type renewalModel struct {
 	handled, redispatches, missedRuns int
 }
 
-func newRenewalModel(t *testing.T, server *postgres.Server, d deployment, seed uint64) *renewalModel {
+func newRenewalModel(t *testing.T, server *pgtest.Server, d deployment, seed uint64) *renewalModel {
 	t.Helper()
 	url := server.NewDatabase(t)
 	config := connect.Config(t, url)
-	m := &renewalModel{deployment: d, t: t, dice: newDice(seed), conn: postgres.Connect(t, url)}
-	m.prunerConn = connect.Limited(t, config, database.Limits{StatementTimeout: patience})
-	postgres.Execute(t, m.conn, "SET TimeZone = 'UTC'", symfony.MessagesTable,
+	m := &renewalModel{deployment: d, t: t, dice: newDice(seed), conn: pgtest.Connect(t, url)}
+	m.prunerConn = connect.Limited(t, config, postgres.Limits{StatementTimeout: patience})
+	pgtest.Execute(t, m.conn, "SET TimeZone = 'UTC'", symfony.MessagesTable,
 		`CREATE TABLE messenger_inbox (consumer varchar(190), message_id varchar(255),
 			handled_at timestamp(0) NOT NULL, PRIMARY KEY (consumer, message_id))`,
 		"CREATE INDEX ON messenger_inbox (consumer, handled_at)")
@@ -128,7 +128,7 @@ func newRenewalModel(t *testing.T, server *postgres.Server, d deployment, seed u
 	}
 	m.leases = lease.NewTable(contract, must.Get(dbschema.Inspect(t.Context(), m.conn, contract)).Or(t))
 
-	pools := database.NewPools(database.PoolOptions{MaxConns: 1})
+	pools := postgres.NewPools(postgres.PoolOptions{MaxConns: 1})
 	t.Cleanup(pools.Close)
 	target := must.Get(probe.NewDoctrineTarget("failed", "doctrine://default", probe.Place{}, config, pools, "test")).Or(t)
 	requirement := redelivery.RequireWithRenewal([]redelivery.Transport{
@@ -139,8 +139,8 @@ func newRenewalModel(t *testing.T, server *postgres.Server, d deployment, seed u
 	m.renewal = pruner.Renewal{
 		Scope:  "model",
 		Policy: requirement.RenewalPolicy(0),
-		Scan: func(ctx context.Context, visit func(waiting.Message) error) ([]string, error) {
-			return waiting.Scan(ctx, []probe.Target{target}, visit)
+		Scan: func(ctx context.Context, visit func(queuescan.Message) error) ([]string, error) {
+			return queuescan.Scan(ctx, []probe.Target{target}, visit)
 		},
 	}
 	m.options = pruner.Options{
@@ -267,7 +267,7 @@ func (m *renewalModel) advance() {
 }
 
 func (m *renewalModel) recordIDs() []string {
-	return postgres.Values[string](m.t, m.conn, "SELECT message_id FROM messenger_inbox WHERE consumer <> $1",
+	return pgtest.Values[string](m.t, m.conn, "SELECT message_id FROM messenger_inbox WHERE consumer <> $1",
 		lease.TransportName)
 }
 

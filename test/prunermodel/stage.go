@@ -10,7 +10,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/messaginginbox/operator/test/postgres"
+	"github.com/messaginginbox/operator/test/support/pgtest"
 )
 
 // role is the one that prunes: it may SELECT and DELETE, and row-level security holds for it.
@@ -20,14 +20,14 @@ const rolePassword = "pruner"
 
 // stage is the server on which the episodes play, one after the other.
 type stage struct {
-	server *postgres.Server
+	server *pgtest.Server
 	// met counts what the runs met: disturbances that happened, obstacles, and how runs ended.
 	met map[string]int
 	// snapshots says that the statements of one of the pruner's transactions see the same.
 	snapshots bool
 }
 
-func newStage(ctx context.Context, server *postgres.Server) (*stage, error) {
+func newStage(ctx context.Context, server *pgtest.Server) (*stage, error) {
 	return &stage{server: server, met: map[string]int{}}, server.Exec(ctx, "postgres", fmt.Sprintf("CREATE ROLE %s LOGIN PASSWORD %s", role, literal(rolePassword)))
 }
 

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/messaginginbox/operator/internal/lease"
+	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/internal/pruner"
 )
 

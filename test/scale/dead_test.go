@@ -15,11 +15,11 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/test/hostile"
-	"github.com/messaginginbox/operator/test/must"
-	"github.com/messaginginbox/operator/test/postgres"
-	"github.com/messaginginbox/operator/test/program"
-	"github.com/messaginginbox/operator/test/wait"
+	"github.com/messaginginbox/operator/test/support/hostile"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
+	"github.com/messaginginbox/operator/test/support/program"
+	"github.com/messaginginbox/operator/test/support/wait"
 )
 
 const (
@@ -98,7 +98,7 @@ func declareDead(b *testing.B, kube client.Client) {
 }
 
 // liveDatabase makes a database and returns its URL.
-func liveDatabase(b *testing.B, server *postgres.Server, name string) string {
+func liveDatabase(b *testing.B, server *pgtest.Server, name string) string {
 	b.Helper()
 	must.Succeed(b, server.CreateDatabase(b.Context(), name))
 	return server.URL(name)

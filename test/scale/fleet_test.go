@@ -16,10 +16,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/jobconfig"
+	"github.com/messaginginbox/operator/internal/job/jobconfig"
 	"github.com/messaginginbox/operator/internal/manifest"
-	"github.com/messaginginbox/operator/test/must"
-	"github.com/messaginginbox/operator/test/postgres"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
 )
 
 const (
@@ -32,7 +32,7 @@ const (
 // fleet are resources that are spread over databases and namespaces, each with its own Secret and table.
 type fleet struct {
 	kube   client.Client
-	server *postgres.Server
+	server *pgtest.Server
 	store  store
 	size   int
 }

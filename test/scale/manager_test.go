@@ -18,8 +18,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/messaginginbox/operator/test/must"
-	"github.com/messaginginbox/operator/test/process"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/process"
 )
 
 // operator is a manager that runs as config/manager has it, but for its memory limit: what it

@@ -17,11 +17,11 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/test/apiserver"
-	"github.com/messaginginbox/operator/test/must"
-	"github.com/messaginginbox/operator/test/postgres"
-	"github.com/messaginginbox/operator/test/program"
-	"github.com/messaginginbox/operator/test/wait"
+	"github.com/messaginginbox/operator/test/support/apiserver"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
+	"github.com/messaginginbox/operator/test/support/program"
+	"github.com/messaginginbox/operator/test/support/wait"
 )
 
 // restOf is how long the manager is watched while nothing happens: SCALE_REST, or two looks at each resource.
@@ -75,9 +75,9 @@ func cluster(b *testing.B) (kube client.Client, kubeconfig string, etcd store) {
 }
 
 // database has room for the connections of all managers that run at the same time, up to four.
-func database(b *testing.B) *postgres.Server {
+func database(b *testing.B) *pgtest.Server {
 	b.Helper()
-	return postgres.Run(b, postgres.Options{Settings: map[string]string{"max_connections": "2000", "autovacuum": "off"}})
+	return pgtest.Run(b, pgtest.Options{Settings: map[string]string{"max_connections": "2000", "autovacuum": "off"}})
 }
 
 func (f fleet) measureRest(b *testing.B, o *operator) {

@@ -8,9 +8,9 @@ import (
 
 	"golang.org/x/tools/txtar"
 
-	"github.com/messaginginbox/operator/internal/messenger"
-	"github.com/messaginginbox/operator/internal/project"
-	"github.com/messaginginbox/operator/test/must"
+	"github.com/messaginginbox/operator/internal/symfony/messenger"
+	"github.com/messaginginbox/operator/internal/symfony/project"
+	"github.com/messaginginbox/operator/test/support/must"
 )
 
 // corpus returns the archives of test/corpus by name.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/messaginginbox/operator/internal/messenger"
+	"github.com/messaginginbox/operator/internal/symfony/messenger"
 )
 
 // blockParameters starts every generated configuration.

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/messaginginbox/operator/internal/messenger"
+	"github.com/messaginginbox/operator/internal/symfony/messenger"
 )
 
 type environmentInput struct {

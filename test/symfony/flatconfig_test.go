@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/messaginginbox/operator/internal/messenger"
+	"github.com/messaginginbox/operator/internal/symfony/messenger"
 )
 
 // flatConfig maps paths in Symfony's configuration tree to our values, with Symfony's defaults applied.

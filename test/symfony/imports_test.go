@@ -7,8 +7,8 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/messaginginbox/operator/internal/messenger"
-	"github.com/messaginginbox/operator/test/must"
+	"github.com/messaginginbox/operator/internal/symfony/messenger"
+	"github.com/messaginginbox/operator/test/support/must"
 )
 
 // importCases holds the content of main.yaml and of the files that it imports.

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/messaginginbox/operator/test/must"
+	"github.com/messaginginbox/operator/test/support/must"
 )
 
 // runPHP runs a script from testdata, which reads and writes one JSON value per line.

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/messaginginbox/operator/test/must"
+	"github.com/messaginginbox/operator/test/support/must"
 )
 
 // The expected value is handwritten in the format of PHP 8's serialize.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/messaginginbox/operator/internal/messenger"
+	"github.com/messaginginbox/operator/internal/symfony/messenger"
 )
 
 // newerTree lists the expected differences from the installed Symfony version: either 8.2 behaves

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/messaginginbox/operator/internal/symfonyyaml"
-	"github.com/messaginginbox/operator/test/must"
+	"github.com/messaginginbox/operator/internal/symfony/symfonyyaml"
+	"github.com/messaginginbox/operator/test/support/must"
 )
 
 type yamlResult struct {

@@ -27,7 +27,7 @@ import (
 	"github.com/messaginginbox/operator/hack/cluster/image"
 )
 
-// must ends the test at an error. (The package test/must would bring the operator's own dependencies.)
+// must ends the test at an error. (The package test/support/must would bring the operator's own dependencies.)
 func must[T any](t *testing.T) func(T, error) T {
 	return func(value T, err error) T {
 		t.Helper()

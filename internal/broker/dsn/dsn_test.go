@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/messaginginbox/operator/internal/redelivery"
-	"github.com/messaginginbox/operator/test/must"
+	"github.com/messaginginbox/operator/test/support/must"
 )
 
 func TestDSN_Login(t *testing.T) {

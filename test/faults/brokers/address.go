@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/messaginginbox/operator/internal/database"
-	"github.com/messaginginbox/operator/test/consumer"
+	"github.com/messaginginbox/operator/internal/postgres"
+	"github.com/messaginginbox/operator/test/support/consumer"
 )
 
 // Kind of a broker.
@@ -56,11 +56,11 @@ func (a Address) Open(ctx context.Context, queue string) (consumer.Broker, error
 }
 
 func (a Address) openDoctrine(ctx context.Context, queue string) (consumer.Broker, error) {
-	target, err := database.Parse(a.URL)
+	target, err := postgres.Parse(a.URL)
 	if err != nil {
 		return nil, err
 	}
-	connection, err := target.Connect(ctx, database.Limits{ApplicationName: "consumer"})
+	connection, err := target.Connect(ctx, postgres.Limits{ApplicationName: "consumer"})
 	if err != nil {
 		return nil, err
 	}

@@ -12,7 +12,7 @@ import (
 
 	amqp "github.com/rabbitmq/amqp091-go"
 
-	"github.com/messaginginbox/operator/test/consumer"
+	"github.com/messaginginbox/operator/test/support/consumer"
 )
 
 const (

@@ -9,16 +9,16 @@ import (
 	"testing"
 	"time"
 
-	services "github.com/messaginginbox/operator/test/brokers"
-	"github.com/messaginginbox/operator/test/connect"
-	"github.com/messaginginbox/operator/test/consumer"
 	"github.com/messaginginbox/operator/test/faults/brokers"
-	"github.com/messaginginbox/operator/test/must"
-	"github.com/messaginginbox/operator/test/postgres"
-	"github.com/messaginginbox/operator/test/wait"
+	services "github.com/messaginginbox/operator/test/support/brokers"
+	"github.com/messaginginbox/operator/test/support/connect"
+	"github.com/messaginginbox/operator/test/support/consumer"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
+	"github.com/messaginginbox/operator/test/support/wait"
 )
 
-func TestMain(m *testing.M) { os.Exit(postgres.Main(m, postgres.Options{})) }
+func TestMain(m *testing.M) { os.Exit(pgtest.Main(m, pgtest.Options{})) }
 
 // addresses starts every broker.
 func addresses(t *testing.T) []brokers.Address {
@@ -34,7 +34,7 @@ func addresses(t *testing.T) []brokers.Address {
 
 func databaseWithQueues(t *testing.T) string {
 	t.Helper()
-	url := postgres.Shared(t).NewDatabase(t)
+	url := pgtest.Shared(t).NewDatabase(t)
 	transport := consumer.NewDoctrine(connect.Open(t, url), "any", time.Second)
 	must.Succeed(t, errors.Join(transport.Setup(t.Context()), transport.Close(t.Context())))
 	return url

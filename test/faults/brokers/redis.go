@@ -9,7 +9,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"github.com/messaginginbox/operator/test/consumer"
+	"github.com/messaginginbox/operator/test/support/consumer"
 )
 
 const (

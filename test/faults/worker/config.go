@@ -4,8 +4,8 @@ package worker
 import (
 	"time"
 
-	"github.com/messaginginbox/operator/test/consumer"
 	"github.com/messaginginbox/operator/test/faults/brokers"
+	"github.com/messaginginbox/operator/test/support/consumer"
 )
 
 // configVariable is the environment variable that makes a program a worker.

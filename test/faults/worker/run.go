@@ -13,9 +13,9 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/messaginginbox/operator/internal/database"
-	"github.com/messaginginbox/operator/test/consumer"
+	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/test/faults/external"
+	"github.com/messaginginbox/operator/test/support/consumer"
 )
 
 const (
@@ -72,7 +72,7 @@ type session struct {
 }
 
 func (s *session) open(ctx context.Context) error {
-	target, err := database.Parse(s.config.DatabaseURL)
+	target, err := postgres.Parse(s.config.DatabaseURL)
 	if err != nil {
 		return err
 	}
@@ -84,7 +84,7 @@ func (s *session) open(ctx context.Context) error {
 			tell(Event{Failure: err.Error(), MessageID: message.ID})
 		},
 	}
-	s.worker.Database, err = target.Connect(ctx, database.Limits{ApplicationName: "worker", LockTimeout: time.Minute, StatementTimeout: time.Minute})
+	s.worker.Database, err = target.Connect(ctx, postgres.Limits{ApplicationName: "worker", LockTimeout: time.Minute, StatementTimeout: time.Minute})
 	if err != nil {
 		return err
 	}

@@ -1,0 +1,77 @@
+package probe
+
+import (
+	"reflect"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/messaginginbox/operator/internal/redelivery"
+	"github.com/messaginginbox/operator/test/support/must"
+)
+
+func TestAMQP_DerivesManagementURLFromDSN(t *testing.T) {
+	for dsn, want := range map[string]struct{ endpoint, user, virtualHost, queues string }{
+		"amqp://app:hunter2@rabbit": {
+			"http://rabbit:15672", "app", "/", "messages",
+		},
+		"amqp://rabbit:5673/%2f/orders": {
+			"http://rabbit:15672", "guest", "/", "orders",
+		},
+		"amqps://app:hunter2@rabbit:5671/shop/orders?queues[high]&queues[low]": {
+			"https://rabbit:15671", "app", "shop", "high,low",
+		},
+		"amqp://app:hunter2@[fd00::1]:5672/shop": {
+			"http://[fd00::1]:15672", "app", "shop", "messages",
+		},
+		"amqp://app:hunter2@[fd00::1]/shop?exchange[name]=sales": {
+			"http://[fd00::1]:15672", "app", "shop", "messages",
+		},
+	} {
+		target := must.Get(NewTarget("orders", redelivery.AMQP, dsn, Place{})).Or(t)
+		p := &amqpProbe{target: target, transport: &managementTransport{}}
+		if err := p.connect(); err != nil {
+			t.Fatalf("%s: %v", dsn, err)
+		}
+		if p.client.Endpoint != want.endpoint || p.client.Username != want.user ||
+			p.virtualHost() != want.virtualHost || strings.Join(p.queues(), ",") != want.queues {
+			t.Errorf("%s: at %s as %s, virtual host %s, queues %q; want %+v", dsn, p.client.Endpoint, p.client.Username,
+				p.virtualHost(), p.queues(), want)
+		}
+	}
+}
+
+func TestAMQP_MatchesDelayQueueNames(t *testing.T) {
+	names := []string{
+		"delay_orders__1000_delay", "delay_orders_key_60000_retry", "delay_orders__1000", "delay_payments__1000_delay",
+		"delay_orders__soon_delay",
+		"delay_orders.eu__1000_delay", "wait-1000-orders", "wait-1000-orders_retry", "wait-1000-payments", "orders",
+	}
+	for dsn, want := range map[string]string{
+		"amqp://rabbit/%2f/orders":    "delay_orders__1000_delay delay_orders_key_60000_retry delay_orders__1000",
+		"amqp://rabbit/%2f/orders.eu": "delay_orders.eu__1000_delay",
+		"amqp://rabbit/%2f/orders?delay[queue_name_pattern]=wait-%25delay%25-%25exchange_name%25": "wait-1000-orders wait-1000-orders_retry",
+	} {
+		target := must.Get(NewTarget("orders", redelivery.AMQP, dsn, Place{})).Or(t)
+		pattern := regexp.MustCompile((&amqpProbe{target: target}).delayQueues())
+		found := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !pattern.MatchString(name) })
+		must.Equal(t, strings.Join(found, " "), want, dsn)
+	}
+}
+
+// Policies support consumer-timeout since RabbitMQ 3.12. All values are JSON numbers.
+func TestReadArguments_UsesMinPerQueueAndMaxAcrossQueues(t *testing.T) {
+	var settings Settings
+	settings.readArguments(map[string]any{"x-message-ttl": 7_200_000.0, "x-consumer-timeout": 3_600_000.0},
+		map[string]any{"message-ttl": 3_600_000.0, "consumer-timeout": 1_800_000.0})
+	settings.readArguments(map[string]any{"x-expires": "soon", "x-delivery-limit": -1.0},
+		map[string]any{"message-ttl": 1_800_000.0, "consumer-timeout": 5_400_000.0, "delivery-limit": 5.0})
+	want := Settings{MessageTTL: of(time.Hour), ConsumerTimeout: of(90 * time.Minute), DeliveryLimit: of(int64(5))}
+	if !reflect.DeepEqual(settings, want) {
+		t.Errorf("settings %+v, want %+v", settings, want)
+	}
+}
+
+func of[T any](value T) *T { return &value }

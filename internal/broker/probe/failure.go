@@ -1,0 +1,155 @@
+package probe
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"os"
+	"slices"
+	"strings"
+	"syscall"
+
+	"github.com/redis/go-redis/v9"
+
+	"github.com/messaginginbox/operator/internal/egress"
+	"github.com/messaginginbox/operator/internal/postgres"
+)
+
+// Reasons of a Failure. Doctrine transports can also fail with any reason of package database.
+const (
+	ReasonUnreachable          = postgres.ReasonUnreachable
+	ReasonAuthenticationFailed = postgres.ReasonAuthenticationFailed
+	ReasonPermissionDenied     = postgres.ReasonPermissionDenied
+	ReasonTLSFailed            = postgres.ReasonTLSFailed
+	ReasonInvalidURL           = postgres.ReasonInvalidURL
+	ReasonUnexpectedError      = postgres.ReasonUnexpectedError
+	ReasonProtocolViolation    = postgres.ReasonProtocolViolation
+	ReasonAddressNotAllowed    = postgres.ReasonAddressNotAllowed
+	ReasonQueueNotFound        = "QueueNotFound" // no such table, stream, group, queue or virtual host
+	ReasonNoAnswer             = "NoAnswer"      // the probe timed out
+	ReasonNotObservable        = "NotObservable" // the transport type cannot be probed
+)
+
+// Failure describes why a probe failed. It never contains credentials.
+type Failure struct {
+	// Reason is one of the Reason constants.
+	Reason string
+	// Message says what failed, where, and what to do.
+	Message string
+}
+
+// Error returns the message.
+func (f *Failure) Error() string { return f.Message }
+
+func failed(reason, format string, args ...any) *Failure {
+	return &Failure{Reason: reason, Message: fmt.Sprintf(format, args...)}
+}
+
+// asFailure converts a network or client error into a Failure. The message is stable between probes,
+// so a repeated failure causes no status update.
+func asFailure(target Target, err error) *Failure {
+	var (
+		failure    *Failure
+		node       *nodeError
+		operation  *net.OpError
+		resolution *net.DNSError
+		refused    *egress.RefusedError
+		response   *egress.ResponseError
+		reply      redis.Error
+	)
+	if errors.As(err, &failure) {
+		return failure
+	}
+	where := target.Broker()
+	if errors.As(err, &node) {
+		if err = node.cause; node.showNode() {
+			where += ", " + node.node
+		}
+	}
+	if problem := describeTLSError(err); problem != "" {
+		return failed(ReasonTLSFailed, "%s: %s", where, problem)
+	}
+	switch {
+	case errors.As(err, &refused):
+		return failed(ReasonAddressNotAllowed, "%s: %s", where, refused)
+	case errors.As(err, &response) && !response.Slow:
+		return failed(ReasonProtocolViolation, "%s: %s", where, response)
+	case errors.Is(err, errRedirected):
+		return failed(ReasonUnexpectedError,
+			"%s responded with a redirect, which is not followed: use the final address in the URL", where)
+	case errors.As(err, &resolution) && !resolution.IsTimeout:
+		return failed(ReasonUnreachable, "%s: the host name cannot be resolved", where)
+	case errors.Is(err, errDialTimeout):
+		return failed(ReasonNoAnswer, "%s took longer than %s to connect", where, dialTimeout)
+	case timedOut(err):
+		if timeoutSubject := kinds[target.Type].timeoutSubject; timeoutSubject != nil {
+			where = timeoutSubject(target, where)
+		}
+		return failed(ReasonNoAnswer, "%s did not answer within %s", where, DefaultTimeLimit)
+	case errors.As(err, &operation) && operation.Op == "dial":
+		return failed(ReasonUnreachable, "%s: the connection was refused: check host, port and network policy", where)
+	case errors.As(err, &operation), errors.Is(err, syscall.ECONNRESET), errors.Is(err, io.EOF),
+		errors.Is(err, io.ErrUnexpectedEOF):
+		return failed(ReasonUnreachable, "%s: the connection was lost: check whether the port requires TLS", where)
+	case errors.As(err, &reply):
+		return failed(ReasonUnexpectedError, "%s returned an error%s: see its log", where, redisCode(reply))
+	case errors.Is(err, context.Canceled):
+		return failed(ReasonUnexpectedError, "%s: the probe was canceled", where)
+	default:
+		// Never quote an unknown response. It would expose the output of an arbitrary server to
+		// everyone who can read the resource.
+		return failed(ReasonProtocolViolation,
+			"%s: the response is invalid: check that the URL points to a transport of type %s", where, target.Type)
+	}
+}
+
+func timedOut(err error) bool {
+	var network net.Error
+	return errors.Is(err, context.DeadlineExceeded) || errors.Is(err, os.ErrDeadlineExceeded) ||
+		errors.As(err, &network) && network.Timeout()
+}
+
+// describeTLSError returns a message for a TLS error, or "" for any other error.
+func describeTLSError(err error) string {
+	problem, found := postgres.DescribeCertificate(err, "provide the CA certificate through observe.caSecretRef",
+		"use a host name from the certificate (or set ssl[peer_name] in a Redis DSN)")
+	certificate, refused := postgres.DescribeRefusedCertificate(err, "observe.clientCertificateSecretRef")
+	var plain tls.RecordHeaderError
+	switch text := err.Error(); {
+	case found:
+		return problem
+	case errors.As(err, &plain), errors.Is(err, http.ErrSchemeMismatch):
+		return "the port does not use TLS: correct the port or the URL's scheme"
+	case strings.Contains(text, `malformed HTTP response "\x15`): // a TLS alert record
+		return "the port requires TLS: the URL's scheme must be https"
+	case errors.Is(err, errClientCertificate):
+		return "the server requires a client certificate: " +
+			"set observe.clientCertificateSecretRef to a kubernetes.io/tls Secret"
+	case errors.Is(err, errCertificateRefused):
+		return "the server refuses the client certificate: set observe.clientCertificateSecretRef to a client " +
+			"certificate from a CA that the server trusts"
+	case refused:
+		return certificate
+	case strings.Contains(text, "tls: "):
+		detail := egress.Printable(text[strings.LastIndex(text, "tls: "):])
+		return "the TLS handshake failed (" + detail + "): " +
+			"check the server's TLS versions, ciphers and client certificate settings"
+	}
+	return ""
+}
+
+// redisCodes are the Redis error prefixes that may appear in messages.
+var redisCodes = []string{"ERR", "LOADING", "BUSY", "MASTERDOWN", "MISCONF", "OOM", "READONLY", "TRYAGAIN", "ASK",
+	"NOPROTO", "DENIED"}
+
+// redisCode returns the error's prefix in parentheses, or "" if the prefix is unknown.
+func redisCode(reply error) string {
+	if code, _, _ := strings.Cut(strings.TrimPrefix(reply.Error(), "-"), " "); slices.Contains(redisCodes, code) {
+		return " (" + code + ")"
+	}
+	return ""
+}

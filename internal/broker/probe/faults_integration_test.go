@@ -1,0 +1,125 @@
+//go:build integration
+
+package probe_test
+
+import (
+	"context"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/messaginginbox/operator/internal/broker/probe"
+	"github.com/messaginginbox/operator/internal/redelivery"
+	"github.com/messaginginbox/operator/test/support/brokers"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
+	"github.com/messaginginbox/operator/test/support/wait"
+)
+
+func TestProbe_QueueDeletedAndRecreated(t *testing.T) {
+	t.Parallel()
+	t.Run("a table of a doctrine transport", func(t *testing.T) {
+		database := sharedDatabase(t)
+		pgtest.ExecuteAt(t, database, messagesTable)
+		tgt := inDatabase(t, "", database, probe.Place{})
+		mustSee(t, mustProbe(t, tgt), probe.Observation{})
+		pgtest.ExecuteAt(t, database, "DROP TABLE messenger_messages")
+		mustFail(t, tgt, probe.ReasonQueueNotFound, "messenger_messages")
+		pgtest.ExecuteAt(t, database, messagesTable)
+		mustSee(t, mustProbe(t, tgt), probe.Observation{})
+	})
+	t.Run("a group of a redis stream", func(t *testing.T) {
+		server := brokers.RunRedis(t)
+		client := brokers.Dial(t, server.URL())
+		tgt := target(t, redelivery.Redis, server.URL()+"/orders", probe.Place{})
+		empty := probe.Observation{Redelivered: of(int64(0)),
+			Settings: probe.Settings{PendingEntries: of(int64(0)), StreamLength: of(int64(0))}}
+		do(t, client, "XGROUP CREATE orders symfony 0 MKSTREAM")
+		mustSee(t, mustProbe(t, tgt), empty)
+		do(t, client, "XGROUP DESTROY orders symfony")
+		mustFail(t, tgt, probe.ReasonQueueNotFound, "no group symfony")
+		do(t, client, "XGROUP CREATE orders symfony 0")
+		mustSee(t, mustProbe(t, tgt), empty)
+	})
+	t.Run("a tube of beanstalkd", func(t *testing.T) {
+		server := brokers.Run(t, brokers.StartBeanstalkd)
+		connection := dialBeanstalkd(t, server)
+		tgt := target(t, redelivery.Beanstalkd, "beanstalkd://"+server.Address()+"?tube_name=orders", probe.Place{})
+		say := func(command, answer string) {
+			t.Helper()
+			must.Get(connection.Write([]byte(command + "\r\n"))).Or(t)
+			got := make([]byte, len(answer)+2)
+			if _, err := connection.Read(got); err != nil || string(got) != answer+"\r\n" {
+				t.Fatalf("%s: %q, %v", command, got, err)
+			}
+		}
+		say("use orders", "USING orders")
+		mustSee(t, mustProbe(t, tgt), probe.Observation{})
+		say("use default", "USING default")
+		// beanstalkd keeps the tube until it notices that the last probe disconnected.
+		wait.Until(t, "beanstalkd has forgotten the tube, which is a gap",
+			func() bool { return len(mustProbe(t, tgt).Gaps) == 1 })
+	})
+}
+
+// RabbitMQ returns status 500 while a queue is created or deleted, which is common with delay queues.
+func TestAMQP_RetriesWhileQueueIsCreated(t *testing.T) {
+	server := brokers.Run(t, brokers.StartRabbitMQ)
+	publish(t, channelOf(t, server.URL()), "orders", nil)
+	empty := probe.Observation{Redelivered: of(int64(0))}
+	eventually(t, target(t, redelivery.AMQP, server.ManagementURL(), probe.Place{Queue: "orders"}), empty)
+	var lists atomic.Int32
+	answers := httputil.NewSingleHostReverseProxy(must.Get(url.Parse(server.ManagementURL())).Or(t))
+	busy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if strings.HasSuffix(r.URL.Path, "/queues//") && lists.Add(1) <= 2 {
+			w.WriteHeader(http.StatusInternalServerError)
+			return
+		}
+		answers.ServeHTTP(w, r)
+	}))
+	t.Cleanup(busy.Close)
+	tgt := target(t, redelivery.AMQP, strings.Replace(busy.URL, "http://", "http://guest:guest@", 1),
+		probe.Place{Queue: "orders"})
+	mustSee(t, mustProbeAfter(t, func() { lists.Store(0) }, tgt), empty)
+	must.Equal(t, lists.Load(), 3, "requests for the list of queues, of which two were refused")
+}
+
+// A healthy broker starts to take ten seconds per response. Without a timeout the probe would
+// succeed.
+func TestProbe_TimesOutWhenBrokerSlowsDown(t *testing.T) {
+	t.Run("redis", func(t *testing.T) {
+		t.Parallel()
+		server := brokers.RunRedis(t)
+		client := brokers.Dial(t, server.URL())
+		do(t, client, "XGROUP CREATE orders symfony 0 MKSTREAM")
+		tgt := target(t, redelivery.Redis, server.URL()+"/orders", probe.Place{})
+		mustProbe(t, tgt)
+		do(t, client, "CLIENT PAUSE 10000 ALL")
+		mustFail(t, tgt, probe.ReasonNoAnswer)
+	})
+	t.Run("PostgreSQL", func(t *testing.T) {
+		t.Parallel()
+		server := pgtest.Run(t, pgtest.Options{})
+		pgtest.ExecuteAt(t, server.URL("postgres"), messagesTable)
+		tgt := inDatabase(t, "", server.URL("postgres"), probe.Place{})
+		mustProbe(t, tgt)
+		must.Succeed(t, server.Pause())
+		mustFail(t, tgt, probe.ReasonNoAnswer)
+	})
+	t.Run("a table that is locked", func(t *testing.T) {
+		t.Parallel()
+		database := sharedDatabase(t)
+		pgtest.ExecuteAt(t, database, messagesTable)
+		tgt := inDatabase(t, "", database, probe.Place{})
+		connection := must.Get(pgx.Connect(t.Context(), database)).Or(t)
+		t.Cleanup(func() { _ = connection.Close(context.Background()) })
+		must.Get(connection.Exec(t.Context(), "BEGIN; LOCK TABLE messenger_messages IN ACCESS EXCLUSIVE MODE")).Or(t)
+		mustFail(t, tgt, "LockTimeout")
+	})
+}

@@ -1,0 +1,185 @@
+//go:build integration
+
+package probe_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/messaginginbox/operator/internal/broker/probe"
+	"github.com/messaginginbox/operator/internal/redelivery"
+	"github.com/messaginginbox/operator/test/support/brokers"
+	"github.com/messaginginbox/operator/test/support/hostile"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/wait"
+)
+
+// maxRetainedBytes limits the memory that hostile servers may pin at the observer's concurrency.
+const (
+	maxRetainedBytes = 16 << 20
+	observedAtOnce   = 16
+)
+
+// hostileTargets returns one target per hostile server, keyed by its behavior.
+func hostileTargets(t *testing.T, elsewhere string) map[string]probe.Target {
+	t.Helper()
+	targets := map[string]probe.Target{}
+	add := func(kind redelivery.Type, servers map[string]hostile.Behaviour, url func(address string) string,
+		place probe.Place) {
+		for name, address := range hostile.Run(t, servers) {
+			targets[url("")+": "+name] = target(t, kind, url(address), place)
+		}
+	}
+	add(redelivery.Redis, hostile.Redis(), func(a string) string { return "redis://:Xk29-fqLm-77@" + a + "/orders" },
+		probe.Place{})
+	add(redelivery.Redis, hostile.RedisCluster(),
+		func(a string) string { return "redis://" + a + "/orders?redis_cluster=true" }, probe.Place{})
+	for _, servers := range []map[string]hostile.Behaviour{hostile.Redis(), hostile.Sentinels()} {
+		add(redelivery.Redis, servers, func(a string) string { return "redis://" + a + "/orders?sentinel_master=main" },
+			probe.Place{})
+	}
+	add(redelivery.Redis, hostile.NeverTLS(hostile.AtOnce),
+		func(a string) string { return "rediss://" + a + "/orders" }, probe.Place{})
+	add(redelivery.Beanstalkd, hostile.Beanstalkd(), func(a string) string { return "beanstalkd://" + a }, probe.Place{})
+	add(redelivery.AMQP, hostile.HTTP(elsewhere), func(a string) string { return "http://shop:Xk29-fqLm-77@" + a },
+		probe.Place{Queue: "orders"})
+	add(redelivery.AMQP, hostile.NeverTLS(hostile.AtOnce),
+		func(a string) string { return "https://shop:Xk29-fqLm-77@" + a }, probe.Place{Queue: "orders"})
+	add(redelivery.SQS, hostile.HTTP(elsewhere),
+		func(a string) string { return "sqs://key:Xk29-fqLm-77@" + a + "/orders?sslmode=disable" }, probe.Place{})
+	return targets
+}
+
+// Each probe of a hostile server must end in time, with a failure that identifies the server but does
+// not quote it. Memory stays bounded, no redirect is followed, and a healthy Redis can still be
+// probed.
+func TestProbe_SurvivesHostileServers(t *testing.T) {
+	var redirected atomic.Int64
+	elsewhere := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { redirected.Add(1) }))
+	t.Cleanup(elsewhere.Close)
+	targets := hostileTargets(t, strings.TrimPrefix(elsewhere.URL, "http://"))
+	server := brokers.RunRedis(t)
+	do(t, brokers.Dial(t, server.URL()), "XGROUP CREATE orders symfony 0 MKSTREAM")
+	healthy := target(t, redelivery.Redis, server.URL()+"/orders", probe.Place{})
+	kept := hostile.Kept(func() {
+		var probes sync.WaitGroup
+		slots := make(chan struct{}, observedAtOnce)
+		for name, tgt := range targets {
+			probes.Go(func() {
+				slots <- struct{}{}
+				defer func() { <-slots }()
+				mustFailSafely(t, name, tgt)
+			})
+		}
+		// The probe timeout is fixed, so allow for a busy machine stalling a single probe.
+		timeouts := 0
+		for range 20 {
+			if _, err := probe.Probe(t.Context(), healthy); isTimeout(err) {
+				timeouts++
+			} else if err != nil {
+				t.Errorf("the healthy Redis failed: %v", err)
+			}
+			time.Sleep(50 * time.Millisecond)
+		}
+		probes.Wait()
+		if timeouts > 1 {
+			t.Errorf("%d of 20 probes of the healthy Redis timed out", timeouts)
+		}
+	})
+	t.Logf("%d servers, %d at once, retained %d KiB", len(targets), observedAtOnce, kept>>10)
+	if kept > maxRetainedBytes {
+		t.Errorf("%d MiB were kept, more than %d", kept>>20, maxRetainedBytes>>20)
+	}
+	if followed := redirected.Load(); followed > 0 {
+		t.Errorf("%d redirections were followed", followed)
+	}
+}
+
+// Runs the maximum number of concurrent probes against servers that stay just within the limits.
+func TestProbe_LimitsConcurrentLargeResponses(t *testing.T) {
+	servers := map[string]hostile.Behaviour{}
+	for i := range observedAtOnce {
+		servers[fmt.Sprint(i)] = hostile.Beanstalkd()["a body of 2 MB without its end"]
+	}
+	addresses := hostile.Run(t, servers)
+	kept := hostile.Kept(func() {
+		var probes sync.WaitGroup
+		for name, address := range addresses {
+			tgt := target(t, redelivery.Beanstalkd, "beanstalkd://"+address, probe.Place{})
+			probes.Go(func() { mustFailSafely(t, name, tgt) })
+		}
+		probes.Wait()
+	})
+	t.Logf("%d servers at once retained %d KiB", len(addresses), kept>>10)
+	if kept > maxRetainedBytes {
+		t.Errorf("%d MiB were kept, more than %d", kept>>20, maxRetainedBytes>>20)
+	}
+}
+
+func mustFailSafely(t *testing.T, name string, tgt probe.Target) {
+	started := time.Now()
+	_, err := probe.Probe(t.Context(), tgt)
+	if took := time.Since(started); took > retryTimeout { // generous, to allow for a busy machine
+		t.Errorf("%s: the probe took %s", name, took)
+	}
+	var failure *probe.Failure
+	if !errors.As(err, &failure) {
+		t.Errorf("%s: got %v, want a Failure", name, err)
+		return
+	}
+	t.Logf("%s: %s, %s", name, failure.Reason, failure.Message)
+	must.Say(t, failure.Message, tgt.Broker())
+	if strings.Contains(failure.Message, "banner") || strings.Contains(failure.Message, "hunter") ||
+		strings.Contains(failure.Message, "Xk29") {
+		t.Errorf("%s: the message repeats the server, or a secret: %s", name, failure.Message)
+	}
+}
+
+// Unresponsive brokers delay only the probes of their own namespace.
+func TestObserver_IsolatesNamespaces(t *testing.T) {
+	t.Parallel()
+	const unresponsiveBroker = 40
+	var asked atomic.Int64
+	servers := map[string]hostile.Behaviour{}
+	for i := range unresponsiveBroker {
+		servers[fmt.Sprint(i)] = func(ctx context.Context, connection net.Conn) {
+			asked.Add(1)
+			hostile.Strangers()["silence"](ctx, connection)
+		}
+	}
+	var theirs []probe.Target
+	for _, address := range hostile.Run(t, servers) {
+		theirs = append(theirs, target(t, redelivery.Redis, "redis://"+address+"/orders", probe.Place{}))
+	}
+	server := brokers.RunRedis(t)
+	do(t, brokers.Dial(t, server.URL()), "XGROUP CREATE orders symfony 0 MKSTREAM")
+	ended := make(chan string, 2)
+	observer := probe.NewObserver(time.Hour, time.Now, func(owner string) { ended <- owner })
+	t.Cleanup(observer.Close)
+	observer.Results("hostile/orders", theirs)
+	observer.Results("hostile/others", theirs[:unresponsiveBroker/2])
+	time.Sleep(100 * time.Millisecond) // let the other namespace's probes start or queue
+	ours := []probe.Target{target(t, redelivery.Redis, server.URL()+"/orders", probe.Place{})}
+	observer.Results("shop/orders", ours)
+	must.Equal(t, <-ended, "shop/orders", "the first owner to finish")
+	// If our probe had waited for a slot, the other namespace's queued probes would have started.
+	if otherProbes := asked.Load(); otherProbes >= observedAtOnce {
+		t.Errorf("the healthy probe ended after %d probes of the other namespace had started", otherProbes)
+	}
+	for resultTimedOut(observer.Results("shop/orders", ours)[0]) {
+		restartProbes(observer, "shop/orders", ours)
+		wait.Until(t, "the healthy target is probed again", func() bool { return <-ended == "shop/orders" })
+	}
+	if seen := observer.Results("shop/orders", ours)[0]; seen.Seen == nil {
+		t.Errorf("not seen: %v", seen.Failure)
+	}
+}

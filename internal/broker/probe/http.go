@@ -1,0 +1,112 @@
+package probe
+
+import (
+	"bytes"
+	"context"
+	"crypto/tls"
+	"errors"
+	"io"
+	"net"
+	"net/http"
+	"strings"
+	"sync"
+
+	"github.com/messaginginbox/operator/internal/egress"
+)
+
+const (
+	// Size limits of an HTTP response.
+	maxBodyBytes   = 1 << 20
+	maxHeaderBytes = 64 << 10
+	// maxJSONTokens limits the number of tokens in a JSON response.
+	maxJSONTokens = 10_000
+)
+
+// errRedirected is returned for an HTTP redirect.
+var errRedirected = errors.New("redirected")
+
+// singleConnection is an http.RoundTripper that uses one connection per host and limits the response
+// size. The caller must close it after the probe.
+type singleConnection struct {
+	transport *http.Transport
+
+	mutex  sync.Mutex
+	closed bool
+	opened []net.Conn
+}
+
+// newSingleConnection uses the target's client certificate and CA bundle. Without a bundle it trusts
+// the system CAs.
+func newSingleConnection(target Target) *singleConnection {
+	c := &singleConnection{}
+	tlsConfig := &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: target.caBundle.Pool()}
+	if target.client != nil {
+		tlsConfig.GetClientCertificate = target.client.TLS
+	}
+	c.transport = &http.Transport{
+		MaxConnsPerHost: 1, MaxResponseHeaderBytes: maxHeaderBytes, Proxy: http.ProxyFromEnvironment, DialContext: c.dial,
+		TLSClientConfig: tlsConfig,
+	}
+	return c
+}
+
+func (c *singleConnection) dial(ctx context.Context, network, address string) (net.Conn, error) {
+	connection, err := egress.Current().Dial(ctx, network, address)
+	if err != nil {
+		return nil, err
+	}
+	c.mutex.Lock()
+	defer c.mutex.Unlock()
+	if c.closed {
+		return nil, errors.Join(net.ErrClosed, connection.Close())
+	}
+	c.opened = append(c.opened, connection)
+	return connection, nil
+}
+
+// RoundTrip sends one request and buffers the whole response.
+func (c *singleConnection) RoundTrip(request *http.Request) (*http.Response, error) {
+	response, err := c.transport.RoundTrip(request)
+	if err != nil {
+		return nil, err
+	}
+	if response.StatusCode >= http.StatusMultipleChoices && response.StatusCode < http.StatusBadRequest {
+		return nil, errors.Join(errRedirected, response.Body.Close())
+	}
+	body, err := io.ReadAll(io.LimitReader(response.Body, maxBodyBytes+1))
+	closeErr := response.Body.Close()
+	if err != nil {
+		return nil, err
+	}
+	if closeErr != nil {
+		return nil, closeErr
+	}
+	if len(body) > maxBodyBytes {
+		return nil, egress.TooLarge(maxBodyBytes)
+	}
+	if strings.Contains(response.Header.Get("Content-Type"), "json") {
+		if err := egress.CheckJSON(body, maxJSONTokens); err != nil {
+			return nil, err
+		}
+	}
+	response.Body = io.NopCloser(bytes.NewReader(body))
+	return response, nil
+}
+
+// client returns an HTTP client that does not follow redirects, which could lead to any host.
+func (c *singleConnection) client() *http.Client {
+	return &http.Client{Transport: c,
+		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
+}
+
+// close closes all connections synchronously, unlike CloseIdleConnections, so that they cannot
+// overlap with the next probe of the broker.
+func (c *singleConnection) close() {
+	c.mutex.Lock()
+	defer c.mutex.Unlock()
+	c.closed = true
+	for _, connection := range c.opened {
+		_ = connection.Close()
+	}
+	c.transport.CloseIdleConnections()
+}

@@ -1,0 +1,378 @@
+//go:build integration
+
+package probe_test
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"github.com/messaginginbox/operator/internal/broker/probe"
+	"github.com/messaginginbox/operator/internal/redelivery"
+	"github.com/messaginginbox/operator/test/support/brokers"
+	"github.com/messaginginbox/operator/test/support/must"
+)
+
+func do(t testing.TB, client redis.UniversalClient, command string) {
+	t.Helper()
+	var arguments []any
+	for word := range strings.FieldsSeq(command) {
+		arguments = append(arguments, word)
+	}
+	if err := client.Do(t.Context(), arguments...).Err(); err != nil {
+		t.Fatalf("%s: %v", command, err)
+	}
+}
+
+// seedOrders creates the stream "orders" and the group "workers", with messages in every state.
+func seedOrders(t testing.TB, client redis.UniversalClient) {
+	t.Helper()
+	t.Cleanup(func() { _ = client.Close() })
+	do(t, client, "XGROUP CREATE orders workers 0 MKSTREAM")
+	for id := 1; id <= 10; id++ {
+		do(t, client, fmt.Sprintf("XADD orders 17000000000%02d-0 message x", id))
+	}
+	do(t, client, "XREADGROUP GROUP workers one COUNT 4 STREAMS orders >")
+	do(t, client, "XACK orders workers 1700000000001-0")
+	do(t, client, "XDEL orders 1700000000001-0")
+	// Delivered three times and idle for two hours: stuck if redeliver_timeout is one hour.
+	do(t, client, "XCLAIM orders workers one 0 1700000000002-0 IDLE 7200000 RETRYCOUNT 3")
+	now := time.Now()
+	do(t, client, fmt.Sprintf("ZADD orders__queue %d later1 %d later2 %d due",
+		now.Add(time.Hour).UnixMilli(), now.Add(time.Minute).UnixMilli(), now.Add(-time.Minute).UnixMilli()))
+}
+
+// seeded returns the expected observation after seedOrders, given the number of stuck messages.
+func seeded(stuck int64) probe.Observation {
+	return probe.Observation{
+		Pending: 6 + 1, Delayed: 2, InFlight: 3 - stuck, Stuck: stuck,
+		Oldest:      of(time.UnixMilli(1700000000002).UTC()),
+		Redelivered: of(int64(1)),
+		Settings:    probe.Settings{PendingEntries: of(int64(3)), StreamLength: of(int64(9))},
+	}
+}
+
+func TestRedis_CountsMessagesByState(t *testing.T) {
+	t.Parallel()
+	server := brokers.RunRedis(t)
+	seedOrders(t, server.Client())
+	for name, tested := range map[string]struct {
+		dsn   string
+		place probe.Place
+		stuck int64
+	}{
+		"by the DSN's path":             {server.URL() + "/orders/workers", probe.Place{}, 1},
+		"by the DSN's query":            {server.URL() + "?stream=orders&group=workers", probe.Place{}, 1},
+		"by the resource":               {server.URL(), probe.Place{Stream: "orders", Group: "workers"}, 1},
+		"by a redeliver_timeout of 3 h": {server.URL() + "/orders/workers?redeliver_timeout=10800", probe.Place{}, 0},
+		"by valkey's scheme":            {"valkey://" + server.Address() + "/orders/workers", probe.Place{}, 1},
+		"by its socket":                 {server.SocketURL() + "?stream=orders&group=workers", probe.Place{}, 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			mustSee(t, mustProbe(t, target(t, redelivery.Redis, tested.dsn, tested.place)), seeded(tested.stuck))
+		})
+	}
+}
+
+// Symfony creates a renamed or recreated group at the start of the stream.
+func TestRedis_RedeliversRetainedEntries(t *testing.T) {
+	t.Parallel()
+	server := brokers.RunRedis(t)
+	client := brokers.Dial(t, server.URL())
+	do(t, client, "XGROUP CREATE orders blue 0 MKSTREAM")
+	do(t, client, "XADD orders 1700000000001-0 message x")
+	do(t, client, "XREADGROUP GROUP blue one COUNT 1 STREAMS orders >")
+	do(t, client, "XACK orders blue 1700000000001-0")
+	do(t, client, "XGROUP CREATE orders green 0")
+	must.Equal(t, mustProbe(t, target(t, redelivery.Redis, server.URL()+"/orders/blue", probe.Place{})).Pending, 0,
+		"pending for the group that has handled the message")
+	must.Equal(t, mustProbe(t, target(t, redelivery.Redis, server.URL()+"/orders/green", probe.Place{})).Pending, 1,
+		"pending for the new group")
+	for options, keeps := range map[string]bool{
+		"": false, "?delete_after_ack=true": false, "?delete_after_ack=0": true,
+		"?delete_after_ack=1&delete_after_reject=false": true,
+	} {
+		must.Equal(t, mustProbe(t, target(t, redelivery.Redis, server.URL()+"/orders/blue"+options,
+			probe.Place{})).Settings.KeepsHandled, keeps, "handled messages stay with "+options)
+	}
+}
+
+func TestRedis_CountsBacklogWithUnknownLag(t *testing.T) {
+	t.Parallel()
+	server := brokers.RunRedis(t)
+	client := brokers.Dial(t, server.URL())
+	do(t, client, "XGROUP CREATE messages symfony 0 MKSTREAM")
+	for id := 1; id <= 1200; id++ {
+		do(t, client, fmt.Sprintf("XADD messages 1700000000000-%d message x", id))
+	}
+	do(t, client, "XDEL messages 1700000000000-700") // deleting an undelivered entry makes the lag unknown
+	groups, err := client.XInfoGroups(t.Context(), "messages").Result()
+	if err != nil || groups[0].Lag > 0 {
+		t.Fatalf("the lag is known: %+v, %v", groups, err)
+	}
+	if seen := mustProbe(t, target(t, redelivery.Redis, server.URL(), probe.Place{})); seen.Pending != 1199 ||
+		len(seen.Gaps) > 0 {
+		t.Errorf("got %s, want 1199 pending", formatObservation(seen))
+	}
+}
+
+// Only workers move delayed messages to the stream. Without a worker, an overdue retry stays in the
+// delayed set indefinitely.
+func TestRedis_ReportsAgeOfOverdueRetry(t *testing.T) {
+	t.Parallel()
+	server := brokers.RunRedis(t)
+	client := brokers.Dial(t, server.URL())
+	do(t, client, "XGROUP CREATE orders symfony 0 MKSTREAM")
+	due := time.Now().UTC().Truncate(time.Minute).Add(-72 * time.Hour)
+	do(t, client, fmt.Sprintf("ZADD orders__queue %d first %d second %d later",
+		due.UnixMilli(), due.Add(time.Hour).UnixMilli(), time.Now().Add(time.Hour).UnixMilli()))
+	tgt := target(t, redelivery.Redis, server.URL()+"/orders", probe.Place{})
+	mustSee(t, mustProbe(t, tgt), probe.Observation{
+		Pending: 2, Delayed: 1, Oldest: &due, Redelivered: of(int64(0)),
+		Settings: probe.Settings{PendingEntries: of(int64(0)), StreamLength: of(int64(0))},
+	})
+	do(t, client, "ZREM orders__queue first second")
+	if seen := mustProbe(t, tgt); seen.Oldest != nil || seen.Delayed != 1 {
+		t.Errorf("got %s, want one that is not due yet", formatObservation(seen))
+	}
+}
+
+func TestRedis_ExplainsFailures(t *testing.T) {
+	t.Parallel()
+	server := brokers.RunRedis(t)
+	client := brokers.Dial(t, server.URL())
+	do(t, client, "XADD alone * message x")
+	do(t, client, "SET text value")
+	do(t, client, "XGROUP CREATE orders symfony 0 MKSTREAM")
+	do(t, client, "ACL SETUSER blind on >hunter2 ~* +ping +hello")
+	do(t, client, "ACL SETUSER elsewhere on >hunter2 ~payments* +@all")
+	do(t, client, "ACL SETUSER limited on >hunter2 ~* +xinfo|groups +xlen +zcard +zcount +xpending")
+	host := strings.TrimPrefix(server.URL(), "redis://")
+
+	for name, tested := range map[string]struct {
+		dsn, reason string
+		says        []string
+	}{
+		"no such stream": {
+			"redis://" + host + "/nothing", probe.ReasonQueueNotFound, []string{"no stream nothing", host},
+		},
+		"a stream without group": {
+			"redis://" + host + "/alone/workers", probe.ReasonQueueNotFound, []string{"no group workers"},
+		},
+		"a key of another type": {"redis://" + host + "/text", probe.ReasonQueueNotFound, []string{"not a stream"}},
+		"a wrong password": {
+			"redis://limited:hunter2wrong@" + host + "/orders", probe.ReasonAuthenticationFailed, nil,
+		},
+		"no permissions": {
+			"redis://blind:hunter2@" + host + "/orders", probe.ReasonPermissionDenied, []string{"+xinfo"},
+		},
+		"access to other keys only": {
+			"redis://elsewhere:hunter2@" + host + "/orders", probe.ReasonPermissionDenied,
+			[]string{"~orders ~orders__queue"},
+		},
+		"connection refused": {
+			"redis://:hunter2@127.0.0.1:1/orders", probe.ReasonUnreachable, []string{"127.0.0.1:1"},
+		},
+		"TLS on a plaintext port": {
+			"rediss://" + host + "/orders", probe.ReasonNoAnswer, []string{host, "2s to connect"},
+		},
+		"not a cluster": {
+			"redis:?host[" + host + "]&stream=orders", probe.ReasonInvalidURL, []string{host, "not a cluster"},
+		},
+		"not a sentinel": {
+			"redis://" + host + "?sentinel=mymaster", probe.ReasonInvalidURL, []string{host, "not a sentinel", "26379"},
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			mustFail(t, target(t, redelivery.Redis, tested.dsn, probe.Place{}), tested.reason, tested.says...)
+		})
+	}
+	t.Run("one missing permission", func(t *testing.T) {
+		do(t, client, "XADD orders * message x")
+		seen := mustProbe(t, target(t, redelivery.Redis, "redis://limited:hunter2@"+host+"/orders", probe.Place{}))
+		if len(seen.Gaps) != 1 || !strings.Contains(seen.Gaps[0], "+xrange") || seen.Pending != 1 {
+			t.Errorf("got %s, want a gap that names XRANGE, and 1 pending", formatObservation(seen))
+		}
+	})
+}
+
+func TestRedis_StreamDeletedDuringProbe(t *testing.T) {
+	t.Parallel()
+	server := brokers.RunRedis(t)
+	client := brokers.Dial(t, server.URL())
+	do(t, client, "XGROUP CREATE orders symfony 0 MKSTREAM")
+	tgt := target(t, redelivery.Redis, server.URL()+"/orders", probe.Place{})
+	mustProbe(t, tgt)
+	do(t, client, "DEL orders")
+	mustFail(t, tgt, probe.ReasonQueueNotFound, "orders")
+}
+
+func TestRedis_CountsMillionMessages(t *testing.T) {
+	server := brokers.RunRedis(t)
+	client := brokers.Dial(t, server.URL())
+	const million = 1_000_000
+	fillStream(t, client, million)
+	oldest := oldestOf(t, client)
+	orders := target(t, redelivery.Redis, server.URL()+"/orders", probe.Place{})
+	t.Run("all undelivered", func(t *testing.T) {
+		mustSee(t, measured(t, orders), probe.Observation{
+			Pending: million, Oldest: oldest, Redelivered: of(int64(0)),
+			Settings: probe.Settings{PendingEntries: of(int64(0)), StreamLength: of(int64(million))},
+		})
+	})
+	t.Run("unknown lag", func(t *testing.T) {
+		deliver(t, client, "symfony", 1000, false)
+		waiting := must.Get(client.XRevRangeN(t.Context(), "orders", "+", "-", 10).Result()).Or(t)
+		do(t, client, "XDEL orders "+waiting[9].ID)
+		mustSee(t, measured(t, orders), probe.Observation{
+			Pending: million - 1001, InFlight: 1000, Oldest: oldest, Redelivered: of(int64(0)),
+			Settings: probe.Settings{PendingEntries: of(int64(1000)), StreamLength: of(int64(million - 1))},
+		})
+	})
+	t.Run("unknown lag and many delivered entries", func(t *testing.T) {
+		deliver(t, client, "symfony", 50_000, true)
+		seen := measured(t, orders)
+		// The 50,000 that were read without acknowledgement are still in the stream.
+		if seen.Pending != million-1001 || seen.InFlight != 1000 || len(seen.Gaps) != 1 ||
+			!strings.Contains(seen.Gaps[0], "is too high") {
+			t.Errorf("got %s, want %d pending and a gap about the overestimate", formatObservation(seen), million-1001)
+		}
+	})
+	t.Run("all unacknowledged", func(t *testing.T) {
+		do(t, client, "XGROUP CREATE orders archive 0")
+		deliver(t, client, "archive", million, false)
+		mustSee(t, measured(t, target(t, redelivery.Redis, server.URL()+"/orders/archive", probe.Place{})),
+			probe.Observation{
+				InFlight: million - 1, Oldest: oldest, Redelivered: of(int64(0)),
+				Settings: probe.Settings{PendingEntries: of(int64(million - 1)), StreamLength: of(int64(million - 1))},
+				Gaps: []string{"orders has more than 10000 pending entries: " +
+					"stuck entries were counted among the oldest 10000 only"},
+			})
+	})
+}
+
+// Counting large messages must stay within the probe's memory limit.
+func TestRedis_LargeMessagesWithUnknownLag(t *testing.T) {
+	server := brokers.RunRedis(t)
+	client := brokers.Dial(t, server.URL())
+	do(t, client, "XGROUP CREATE orders symfony 0 MKSTREAM")
+	body := strings.Repeat("x", 100_000)
+	for range 500 {
+		must.Succeed(t, client.XAdd(t.Context(), &redis.XAddArgs{Stream: "orders", Values: []any{"message", body}}).Err())
+	}
+	entries := must.Get(client.XRangeN(t.Context(), "orders", "-", "+", 300).Result()).Or(t)
+	do(t, client, "XDEL orders "+entries[299].ID)
+	if seen := measured(t, target(t, redelivery.Redis, server.URL()+"/orders", probe.Place{})); seen.Pending != 499 ||
+		len(seen.Gaps) > 0 {
+		t.Errorf("got %s, want 499 pending", formatObservation(seen))
+	}
+	deliver(t, client, "symfony", 100, false)
+	if seen := measured(t, target(t, redelivery.Redis, server.URL()+"/orders", probe.Place{})); seen.Pending != 399 ||
+		seen.InFlight != 100 || len(seen.Gaps) != 1 {
+		t.Errorf("got %s, want an estimated 399 pending and 100 in flight", formatObservation(seen))
+	}
+}
+
+// fillStream creates the stream "orders" with a group and the given number of messages.
+func fillStream(t testing.TB, client *redis.Client, messages int) {
+	t.Helper()
+	do(t, client, "XGROUP CREATE orders symfony 0 MKSTREAM")
+	const script = `for i = 1, ARGV[1] do redis.call('XADD', KEYS[1], '*', 'message', ARGV[2]) end`
+	run(t, client, script, messages, strings.Repeat("x", 300))
+}
+
+// deliver reads messages from the stream "orders" without acknowledging them. With noAck, they are
+// not added to the pending entries list.
+func deliver(t testing.TB, client *redis.Client, group string, messages int, noAck bool) {
+	t.Helper()
+	const script = `
+		local left, trace = tonumber(ARGV[2]), ARGV[3]
+		while left > 0 do
+			local count = math.min(left, 10000)
+			if trace == '' then
+				redis.call('XREADGROUP', 'GROUP', ARGV[1], 'one', 'COUNT', count, 'NOACK', 'STREAMS', KEYS[1], '>')
+			else
+				redis.call('XREADGROUP', 'GROUP', ARGV[1], 'one', 'COUNT', count, 'STREAMS', KEYS[1], '>')
+			end
+			left = left - count
+		end`
+	trace := "keep"
+	if noAck {
+		trace = ""
+	}
+	run(t, client, script, group, messages, trace)
+}
+
+// run executes a Lua script, which saves many round trips.
+func run(t testing.TB, client *redis.Client, script string, arguments ...any) {
+	t.Helper()
+	patient := client.WithTimeout(time.Minute)
+	if err := patient.Eval(t.Context(), script, []string{"orders"}, arguments...).Err(); err != nil &&
+		!errors.Is(err, redis.Nil) {
+		t.Fatal(err)
+	}
+}
+
+// oldestOf returns the timestamp of the first entry in the stream "orders".
+func oldestOf(t testing.TB, client *redis.Client) *time.Time {
+	t.Helper()
+	first := must.Get(client.XRangeN(t.Context(), "orders", "-", "+", 1).Result()).Or(t)
+	milliseconds, _, _ := strings.Cut(first[0].ID, "-")
+	number := must.Get(strconv.ParseInt(milliseconds, 10, 64)).Or(t)
+	return of(time.UnixMilli(number).UTC())
+}
+
+// The search must need few enough round trips to finish within the probe timeout.
+func TestRedis_FindsOverdueRetryWithHighLatency(t *testing.T) {
+	t.Parallel()
+	server := brokers.RunRedis(t)
+	client := brokers.Dial(t, server.URL())
+	do(t, client, "XGROUP CREATE orders symfony 0 MKSTREAM")
+	due := time.Now().UTC().Truncate(time.Minute).Add(-72 * time.Hour)
+	do(t, client, fmt.Sprintf("ZADD orders__queue %d first", due.UnixMilli()))
+	line := slowProxy(t, server.Address(), 100*time.Millisecond)
+	if seen := mustProbe(t, target(t, redelivery.Redis, "redis://"+line+"/orders",
+		probe.Place{})); seen.Oldest == nil || !seen.Oldest.Equal(due) {
+		t.Errorf("got %s, want one that is due since %s", formatObservation(seen), due)
+	}
+}
+
+// slowProxy returns the address of a proxy that delays each response from server.
+func slowProxy(t *testing.T, server string, delay time.Duration) string {
+	t.Helper()
+	listener := must.Get(net.Listen("tcp", "127.0.0.1:0")).Or(t)
+	t.Cleanup(func() { _ = listener.Close() })
+	go func() {
+		for {
+			near, err := listener.Accept()
+			if err != nil {
+				return
+			}
+			far, err := net.Dial("tcp", server)
+			if err != nil {
+				_ = near.Close()
+				continue
+			}
+			go func() { _, _ = io.Copy(far, near); _ = far.Close() }()
+			go func() {
+				defer func() { _ = near.Close() }()
+				answer := make([]byte, 64<<10)
+				for {
+					n, err := far.Read(answer)
+					time.Sleep(delay)
+					if _, failed := near.Write(answer[:n]); err != nil || failed != nil {
+						return
+					}
+				}
+			}()
+		}
+	}()
+	return listener.Addr().String()
+}

@@ -1,0 +1,141 @@
+//go:build integration
+
+package probe_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/messaginginbox/operator/internal/broker/probe"
+	"github.com/messaginginbox/operator/internal/redelivery"
+	"github.com/messaginginbox/operator/test/support/brokers"
+	"github.com/messaginginbox/operator/test/support/certificates"
+	"github.com/messaginginbox/operator/test/support/must"
+)
+
+func TestRedis_TLS(t *testing.T) {
+	t.Parallel()
+	ca, stranger := certificates.New(t), certificates.New(t)
+	here := brokers.RunRedisTLS(t, must.Get(ca.Issue("127.0.0.1")).Or(t))
+	elsewhere := brokers.RunRedisTLS(t, must.Get(ca.Issue("cache.example")).Or(t))
+	expired := brokers.RunRedisTLS(t, must.Get(ca.IssueExpired("127.0.0.1")).Or(t))
+	demanding := brokers.RunRedisTLS(t, must.Get(ca.Issue("127.0.0.1")).Or(t), "--tls-auth-clients", "yes")
+	ownSigned := brokers.RunRedisTLS(t, must.Get(certificates.SelfSigned("127.0.0.1")).Or(t))
+	for _, server := range []*brokers.Redis{here, elsewhere, expired, demanding, ownSigned} {
+		seedOrders(t, server.Client())
+	}
+	doOnce(t, here, "ACL SETUSER prober on >hunter2prober ~* +xinfo|groups +xlen +xpending +xrange +zcount +zcard")
+	doOnce(t, here, "CONFIG SET requirepass hunter2default")
+	const path = "/orders/workers"
+	plain := "redis://:hunter2default@" + here.Address() + path
+
+	for name, tested := range map[string]struct {
+		dsn string
+		ca  []byte
+	}{
+		"with the CA and a password":  {"rediss://:hunter2default@" + here.Address() + path, ca.PEM},
+		"with the CA and an ACL user": {"rediss://prober:hunter2prober@" + here.Address() + path, ca.PEM},
+		"auth option overrides URL credentials": {
+			"rediss://prober:hunter2x@" + here.Address() + path + "?auth=hunter2default", ca.PEM,
+		},
+		"by valkeys":                     {"valkeys://:hunter2default@" + here.Address() + path, ca.PEM},
+		"by an option of ssl alone":      {plain + "?ssl[verify_peer]=1", ca.PEM},
+		"by the option tls of Symfony 5": {plain + "?tls=1", ca.PEM},
+		"with several CAs, of which one fits": {
+			"rediss://:hunter2default@" + here.Address() + path, append(stranger.PEM, ca.PEM...),
+		},
+		"without a CA, unverified": {
+			"rediss://:hunter2default@" + here.Address() + path + "?ssl[verify_peer]=0", nil,
+		},
+		"by another name that the DSN expects":   {elsewhere.URL() + path + "?ssl[peer_name]=cache.example", ca.PEM},
+		"by another name, which is not verified": {elsewhere.URL() + path + "?ssl[verify_peer_name]=false", ca.PEM},
+		"self-signed, which the DSN allows":      {ownSigned.URL() + path + "?ssl[allow_self_signed]=1", nil},
+		"expired, unverified": {
+			expired.URL() + path + "?ssl[verify_peer]=0&ssl[verify_peer_name]=0", nil,
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			mustSee(t, mustProbe(t, withCA(t, target(t, redelivery.Redis, tested.dsn, probe.Place{}), tested.ca)),
+				seeded(1))
+		})
+	}
+
+	for name, tested := range map[string]struct {
+		dsn    string
+		ca     []byte
+		reason string
+		says   []string
+	}{
+		"without the CA": {
+			here.URL() + path, nil, probe.ReasonTLSFailed, []string{here.Address(), untrusted, nextStep},
+		},
+		"with another CA": {
+			here.URL() + path, stranger.PEM, probe.ReasonTLSFailed, []string{untrusted, nextStep},
+		},
+		"wrong CA overrides verify_peer=0": {
+			here.URL() + path + "?ssl[verify_peer]=0", stranger.PEM, probe.ReasonTLSFailed, []string{untrusted},
+		},
+		"by a name that is not in the certificate": {
+			elsewhere.URL() + path, ca.PEM, probe.ReasonTLSFailed,
+			[]string{elsewhere.Address(), "another host name", "127.0.0.1", "ssl[peer_name]"},
+		},
+		"wrong name with verify_peer=0": {
+			elsewhere.URL() + path + "?ssl[verify_peer]=0", nil, probe.ReasonTLSFailed, []string{"another host name"},
+		},
+		"self-signed": {
+			ownSigned.URL() + path, nil, probe.ReasonTLSFailed, []string{untrusted, nextStep},
+		},
+		"signed, where self-signed is allowed": {
+			here.URL() + path + "?ssl[allow_self_signed]=1", nil, probe.ReasonTLSFailed, []string{untrusted, nextStep},
+		},
+		"expired": {
+			expired.URL() + path, ca.PEM, probe.ReasonTLSFailed, []string{expired.Address(), "has expired", "renew it"},
+		},
+		"client certificate required": {
+			demanding.URL() + path, ca.PEM, probe.ReasonTLSFailed,
+			[]string{demanding.Address(), "requires a client certificate"},
+		},
+		"with a wrong password": {
+			"rediss://prober:hunter2x@" + here.Address() + path, ca.PEM, probe.ReasonAuthenticationFailed,
+			[]string{here.Address()},
+		},
+		"without a password": {here.URL() + path, ca.PEM, probe.ReasonAuthenticationFailed, nil},
+		"without TLS": {
+			"redis://" + here.Address() + path, ca.PEM, probe.ReasonUnreachable, []string{here.Address(), "TLS"},
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			mustFail(t, withCA(t, target(t, redelivery.Redis, tested.dsn, probe.Place{}), tested.ca), tested.reason,
+				tested.says...)
+		})
+	}
+	t.Run("expiry message is stable", func(t *testing.T) {
+		tgt := withCA(t, target(t, redelivery.Redis, expired.URL()+path, probe.Place{}), ca.PEM)
+		first := mustFail(t, tgt, probe.ReasonTLSFailed)
+		time.Sleep(time.Second + time.Millisecond) // a message that included the current time would now differ
+		must.Equal(t, mustFail(t, tgt, probe.ReasonTLSFailed), first, "the second failure")
+	})
+}
+
+// Either the TLS handshake or the first reply takes ten seconds.
+func TestRedis_TimesOutWithTLS(t *testing.T) {
+	ca := certificates.New(t)
+	silentAddress, _ := unresponsiveBroker(t)
+	slow := brokers.RunRedisTLS(t, must.Get(ca.Issue("127.0.0.1")).Or(t))
+	seedOrders(t, slow.Client())
+	for name, tested := range map[string]struct {
+		address string
+		says    string
+	}{
+		"in the handshake": {silentAddress, "2s to connect"},
+		"in its answer":    {slow.Address(), "within 3s"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			if tested.address == slow.Address() {
+				doOnce(t, slow, "CLIENT PAUSE 10000 ALL")
+			}
+			mustFail(t, withCA(t, target(t, redelivery.Redis, "rediss://"+tested.address+"/orders/workers",
+				probe.Place{}), ca.PEM), probe.ReasonNoAnswer, tested.address, tested.says)
+		})
+	}
+}

@@ -1,0 +1,197 @@
+//go:build integration
+
+package probe_test
+
+import (
+	"net"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/messaginginbox/operator/internal/broker/probe"
+	"github.com/messaginginbox/operator/internal/redelivery"
+	"github.com/messaginginbox/operator/test/support/brokers"
+	"github.com/messaginginbox/operator/test/support/certificates"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/wait"
+)
+
+func master(t testing.TB, sentinel *brokers.RedisSentinel) *brokers.Redis {
+	t.Helper()
+	return must.Get(sentinel.Master(t.Context())).Or(t)
+}
+
+func TestRedis_Sentinel(t *testing.T) {
+	t.Parallel()
+	sentinel := brokers.RunRedisSentinel(t, brokers.SentinelOptions{})
+	client := master(t, sentinel).Client()
+	seedOrders(t, client)
+	// Sentinels are queried concurrently, so a dead sentinel causes no delay.
+	const down, silentHost = "127.0.0.1:1", "192.0.2.1:26379"
+	at := sentinel.Address()
+	dsns := map[string]string{
+		"by sentinel":                   "redis://" + at + "/orders/workers?sentinel=mymaster",
+		"by redis_sentinel":             "redis://" + at + "/orders/workers?redis_sentinel=mymaster",
+		"by sentinel_master":            "redis://" + at + "/orders/workers?sentinel_master=mymaster",
+		"by host[...]":                  "redis:?host[" + at + "]&sentinel=mymaster&stream=orders&group=workers",
+		"with a sentinel that is down":  "redis:?host[" + down + "]&host[" + at + "]&sentinel=mymaster&stream=orders&group=workers",
+		"with an unresponsive sentinel": "redis:?host[" + silentHost + "]&host[" + at + "]&sentinel=mymaster&stream=orders&group=workers",
+	}
+	for name, dsn := range dsns {
+		t.Run(name, func(t *testing.T) {
+			mustSee(t, mustProbe(t, target(t, redelivery.Redis, dsn, probe.Place{})), seeded(1))
+		})
+	}
+	t.Run("unknown master name", func(t *testing.T) {
+		mustFail(t, target(t, redelivery.Redis, "redis://:hunter2@"+at+"?sentinel=nobody", probe.Place{}),
+			probe.ReasonQueueNotFound, at, "no master named nobody", "sentinel_master in the DSN")
+	})
+	t.Run("no sentinel is up", func(t *testing.T) {
+		mustFail(t, target(t, redelivery.Redis, "redis:?host["+down+"]&host[127.0.0.1:2]&sentinel=mymaster",
+			probe.Place{}), probe.ReasonUnreachable, "127.0.0.1:1,127.0.0.1:2")
+	})
+	t.Run("TLS on a plaintext port", func(t *testing.T) {
+		mustFail(t, target(t, redelivery.Redis, "rediss://"+at+"?sentinel=mymaster", probe.Place{}),
+			probe.ReasonNoAnswer, at)
+	})
+
+	if replicas, err := client.Wait(t.Context(), 1, 0).Result(); replicas != 1 || err != nil {
+		t.Fatal(replicas, err) // the replica must have caught up
+	}
+	tgt := target(t, redelivery.Redis, dsns["by sentinel"], probe.Place{})
+	must.Succeed(t, sentinel.FailOver(t.Context()))
+	t.Run("the new master after a failover", func(t *testing.T) { mustSee(t, mustProbe(t, tgt), seeded(1)) })
+	t.Run("a master that is dead, and has no replica", func(t *testing.T) {
+		last := master(t, sentinel)
+		kill(t, last)
+		mustFail(t, tgt, probe.ReasonUnreachable, at, "the master mymaster at "+last.Address(), "refused")
+	})
+}
+
+func TestObserver_TracksSentinelMastersSeparately(t *testing.T) {
+	t.Parallel()
+	sentinel := brokers.RunRedisSentinel(t, brokers.SentinelOptions{})
+	seedOrders(t, master(t, sentinel).Client())
+	silentAddress, connections := unresponsiveBroker(t)
+	ip, port, err := net.SplitHostPort(silentAddress)
+	must.Succeed(t, err)
+	must.Succeed(t, sentinel.Watch(t.Context(), "other", ip, port))
+	changes := make(chan string, 10)
+	observer := probe.NewObserver(time.Hour, time.Now, func(owner string) { changes <- owner })
+	t.Cleanup(observer.Close)
+	at := func(name string) []probe.Target {
+		return []probe.Target{target(t, redelivery.Redis,
+			"redis://"+sentinel.Address()+"/orders/workers?sentinel="+name, probe.Place{})}
+	}
+	for _, owner := range []string{"one", "two", "three"} {
+		observer.Results(owner, at("other"))
+	}
+	wait.Until(t, "the unresponsive master is being probed", func() bool { return connections.Load() > 0 })
+	observer.Results("alive", at("mymaster"))
+	for left := 4; left > 0; left-- {
+		if <-changes == "alive" && resultTimedOut(observer.Results("alive", at("mymaster"))[0]) {
+			restartProbes(observer, "alive", at("mymaster"))
+			left++
+		}
+	}
+	result := observer.Results("alive", at("mymaster"))[0]
+	if result.Failure != nil {
+		t.Fatal(result.Failure)
+	}
+	mustSee(t, *result.Seen, seeded(1))
+	if dead := observer.Results("three", at("other"))[0]; dead.Failure == nil ||
+		dead.Failure.Reason != probe.ReasonNoAnswer || !strings.Contains(dead.Failure.Message, "the master other") {
+		t.Errorf("the unresponsive master: %v", dead.Failure)
+	}
+}
+
+func TestRedis_SentinelWithTLS(t *testing.T) {
+	t.Parallel()
+	ca := certificates.New(t)
+	certificate := must.Get(ca.Issue("127.0.0.1")).Or(t)
+	sentinel := brokers.RunRedisSentinel(t, brokers.SentinelOptions{Certificate: &certificate})
+	seedOrders(t, master(t, sentinel).Client())
+	dsn := "rediss://" + sentinel.Address() + "/orders/workers?sentinel=mymaster"
+	tgt := target(t, redelivery.Redis, dsn, probe.Place{})
+	mustSee(t, mustProbe(t, withCA(t, tgt, ca.PEM)), seeded(1))
+	mustFail(t, tgt, probe.ReasonTLSFailed, sentinel.Address(), untrusted, nextStep)
+	unverified := target(t, redelivery.Redis, dsn+"&ssl[verify_peer]=0", probe.Place{})
+	mustSee(t, mustProbe(t, unverified), seeded(1))
+	mustFail(t, target(t, redelivery.Redis, "redis://"+sentinel.Address()+"?sentinel=mymaster", probe.Place{}),
+		probe.ReasonUnreachable, sentinel.Address())
+}
+
+// withLogin returns a target with Sentinel credentials.
+func withLogin(t testing.TB, dsn, username, password string) probe.Target {
+	t.Helper()
+	return must.Get(target(t, redelivery.Redis, dsn, probe.Place{}).WithSentinelLogin(username, password)).Or(t)
+}
+
+func TestRedis_SentinelLogin(t *testing.T) {
+	t.Parallel()
+	sentinel := brokers.RunRedisSentinel(t, brokers.SentinelOptions{
+		Password: "opensesame",
+		Users: []string{
+			"watcher on >lantern +auth +hello +sentinel|get-master-addr-by-name",
+			"visitor on >lantern +auth +hello +ping",
+		},
+	})
+	seedOrders(t, master(t, sentinel).Client())
+	dsn := "redis://" + sentinel.Address() + "/orders/workers?sentinel=mymaster"
+	for name, login := range map[string][2]string{
+		"its password":                 {"", "opensesame"},
+		"a newline after its password": {"", "opensesame\n"},
+		"the default user by name":     {"default", "opensesame"},
+		"ACL user":                     {"watcher", "lantern"},
+	} {
+		t.Run(name, func(t *testing.T) { mustSee(t, mustProbe(t, withLogin(t, dsn, login[0], login[1])), seeded(1)) })
+	}
+	for name, refused := range map[string]struct {
+		target probe.Target
+		reason string
+		says   []string
+	}{
+		"no password": {
+			target(t, redelivery.Redis, dsn, probe.Place{}), probe.ReasonAuthenticationFailed,
+			[]string{"ask for a password", "observe.sentinelPasswordSecretRef"},
+		},
+		"a wrong password": {
+			withLogin(t, dsn, "", "hunter2"), probe.ReasonAuthenticationFailed,
+			[]string{"refuse the login", "observe.sentinelPasswordSecretRef"},
+		},
+		"a wrong user": {
+			withLogin(t, dsn, "nobody", "opensesame"), probe.ReasonAuthenticationFailed,
+			[]string{"refuse the login", "observe.sentinelUsername"},
+		},
+		"user without permission": {
+			withLogin(t, dsn, "visitor", "lantern"), probe.ReasonPermissionDenied,
+			[]string{"+sentinel|get-master-addr-by-name"},
+		},
+		"the servers' password alone": {
+			target(t, redelivery.Redis, strings.Replace(dsn, "//", "//:opensesame@", 1), probe.Place{}),
+			probe.ReasonAuthenticationFailed, []string{"ask for a password"},
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			mustFail(t, refused.target, refused.reason, append(refused.says, sentinel.Address())...)
+		})
+	}
+}
+
+func TestWithSentinelLogin_RejectsUnusableLogin(t *testing.T) {
+	t.Parallel()
+	for name, tested := range map[string]struct {
+		dsn, password, says string
+	}{
+		"the URL names no sentinel": {"redis://127.0.0.1/orders", "opensesame", "names no sentinels"},
+		"nothing but a newline":     {"redis://127.0.0.1/orders?sentinel=mymaster", "\n", "0 bytes"},
+		"password too long": {
+			"redis://127.0.0.1/orders?sentinel=mymaster", strings.Repeat("x", 4097), "4097 bytes",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			_, err := target(t, redelivery.Redis, tested.dsn, probe.Place{}).WithSentinelLogin("", tested.password)
+			must.Fail(t, err, tested.says)
+		})
+	}
+}

@@ -1,0 +1,163 @@
+//go:build integration
+
+package probe_test
+
+import (
+	"encoding/json"
+	"errors"
+	"os"
+	"runtime"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/messaginginbox/operator/internal/broker/probe"
+	"github.com/messaginginbox/operator/internal/redelivery"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
+	"github.com/messaginginbox/operator/test/support/wait"
+)
+
+func TestMain(m *testing.M) { os.Exit(pgtest.Main(m, pgtest.Options{})) }
+
+func target(t testing.TB, transportType redelivery.Type, url string, place probe.Place) probe.Target {
+	t.Helper()
+	return must.Get(probe.NewTarget("orders", transportType, url, place)).Or(t)
+}
+
+// retryTimeout is how long tests wait for a server that is slow or has no statistics yet.
+const retryTimeout = 2 * time.Minute
+
+// isTimeout reports whether a probe timed out, which a healthy server can cause on a busy machine.
+func isTimeout(err error) bool {
+	var failure *probe.Failure
+	return errors.As(err, &failure) && (failure.Reason == probe.ReasonNoAnswer ||
+		strings.Contains(failure.Message, "no answer in time"))
+}
+
+// mustProbe probes target and retries after timeouts. expected lists timeout gaps to accept.
+func mustProbe(t testing.TB, target probe.Target, expected ...string) probe.Observation {
+	t.Helper()
+	return mustProbeAfter(t, func() {}, target, expected...)
+}
+
+// mustProbeAfter is like mustProbe, but calls prepare before each attempt.
+func mustProbeAfter(t testing.TB, prepare func(), target probe.Target, expected ...string) (seen probe.Observation) {
+	t.Helper()
+	var err error
+	wait.Within(retryTimeout, 100*time.Millisecond, func() bool {
+		prepare()
+		seen, err = probe.Probe(t.Context(), target)
+		return !isTimeout(err) && !slices.ContainsFunc(seen.Gaps, func(gap string) bool {
+			return strings.Contains(gap, "within 1s") && !slices.Contains(expected, gap)
+		})
+	})
+	must.Succeed(t, err)
+	return seen
+}
+
+// mustFail waits for a failure with the given reason whose message contains all of words, and returns
+// the message. A busy broker may fail differently at first.
+func mustFail(t testing.TB, target probe.Target, reason string, words ...string) string {
+	t.Helper()
+	var (
+		seen    probe.Observation
+		err     error
+		failure *probe.Failure
+	)
+	wait.Within(retryTimeout, 100*time.Millisecond, func() bool {
+		seen, err = probe.Probe(t.Context(), target)
+		if !errors.As(err, &failure) {
+			return true
+		}
+		isWanted := failure.Reason == reason &&
+			!slices.ContainsFunc(words, func(word string) bool { return !strings.Contains(failure.Message, word) })
+		return isWanted || !isTimeout(err) && failure.Reason != probe.ReasonUnexpectedError
+	})
+	if failure == nil || err == nil {
+		t.Fatalf("the probe saw %s and failed with %v, want a failure %s", formatObservation(seen), err, reason)
+	}
+	if failure.Reason != reason {
+		t.Errorf("reason %s (%s), want %s", failure.Reason, failure.Message, reason)
+	}
+	must.Say(t, failure.Message, words...)
+	if strings.Contains(failure.Message, "hunter2") {
+		t.Errorf("a password is in the message: %s", failure.Message)
+	}
+	return failure.Message
+}
+
+// mustSee requires the observations to be equal.
+func mustSee(t testing.TB, seen, want probe.Observation) {
+	t.Helper()
+	must.Equal(t, formatObservation(seen), formatObservation(want), "seen")
+}
+
+func formatObservation(seen probe.Observation) string {
+	text, err := json.MarshalIndent(seen, "", " ")
+	if err != nil {
+		return err.Error()
+	}
+	return string(text)
+}
+
+func of[T any](value T) *T { return &value }
+
+// measured probes target and requires total allocations below 20 MB. The one-second limit applies
+// only in benchmarks, because tests may run on a busy machine.
+func measured(t testing.TB, target probe.Target) probe.Observation {
+	t.Helper()
+	var (
+		before, after runtime.MemStats
+		took          time.Duration
+		seen          probe.Observation
+		err           error
+	)
+	wait.Within(retryTimeout, 100*time.Millisecond, func() bool {
+		runtime.ReadMemStats(&before)
+		started := time.Now()
+		seen, err = probe.Probe(t.Context(), target)
+		took = time.Since(started)
+		runtime.ReadMemStats(&after)
+		return !isTimeout(err)
+	})
+	must.Succeed(t, err)
+	_, timed := t.(*testing.B)
+	if used := after.TotalAlloc - before.TotalAlloc; (timed && took > time.Second) || used > 20<<20 {
+		t.Errorf("took %s and %d bytes, want under 1 s and 20 MB", took, used)
+	}
+	return seen
+}
+
+// eventually probes until the counts match. Broker statistics lag, and a new queue has none at first.
+func eventually(t testing.TB, target probe.Target, want probe.Observation) {
+	t.Helper()
+	var seen probe.Observation
+	var err error
+	wait.Within(retryTimeout, 100*time.Millisecond, func() bool {
+		seen, err = probe.Probe(t.Context(), target)
+		return err == nil && formatObservation(seen) == formatObservation(want)
+	})
+	must.Succeed(t, err)
+	mustSee(t, seen, want)
+}
+
+func sharedDatabase(t testing.TB) string {
+	t.Helper()
+	return pgtest.Shared(t).NewDatabase(t)
+}
+
+// withCA returns a copy of target that trusts the CA, which may be nil.
+func withCA(t testing.TB, target probe.Target, ca []byte) probe.Target {
+	t.Helper()
+	if ca == nil {
+		return target
+	}
+	return must.Get(target.WithAuthorities(ca)).Or(t)
+}
+
+const (
+	untrusted = "an authority that is not trusted"
+	nextStep  = "observe.caSecretRef"
+)

@@ -1,0 +1,120 @@
+package probe
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/messaginginbox/operator/internal/redelivery"
+	"github.com/messaginginbox/operator/test/support/must"
+)
+
+func TestTarget_RedeliverTimeout(t *testing.T) {
+	for name, tested := range map[string]struct {
+		transportType redelivery.Type
+		url           string
+		declared      time.Duration
+		want          time.Duration
+	}{
+		"neither declared nor in the DSN: Symfony's hour": {redelivery.Redis, "redis://host/orders", 0, time.Hour},
+		"in the DSN": {
+			redelivery.Redis, "redis://host/orders?redeliver_timeout=120", 0, 2 * time.Minute,
+		},
+		"declared shorter than the default": {
+			redelivery.Redis, "redis://host/orders", 2 * time.Minute, 2 * time.Minute,
+		},
+		"declared longer than the default": {
+			redelivery.Redis, "redis://host/orders", 2 * time.Hour, 2 * time.Hour,
+		},
+		"declared shorter than in the DSN": {
+			redelivery.Redis, "redis://host/orders?redeliver_timeout=300", 2 * time.Minute, 5 * time.Minute,
+		},
+		"declared longer than in the DSN": {
+			redelivery.Redis, "redis://host/orders?redeliver_timeout=60", 2 * time.Minute, 2 * time.Minute,
+		},
+		"declared, and no URL but that of the inbox": {redelivery.Doctrine, "", 2 * time.Minute, 2 * time.Minute},
+	} {
+		t.Run(name, func(t *testing.T) {
+			target := must.Get(NewTarget("orders", tested.transportType, tested.url, Place{})).Or(t)
+			if tested.declared > 0 {
+				target.DeclareRedeliverTimeout(tested.declared)
+			}
+			must.Equal(t, target.RedeliverTimeout, tested.want, "a message is stuck after")
+		})
+	}
+}
+
+// A Doctrine worker waits for a NOTIFY, which a redelivery never sends.
+func TestTarget_DeclaredDoctrineWait(t *testing.T) {
+	for query, want := range map[string]Declared{
+		"":                             {},
+		"?check_delayed_interval=5000": {redelivery.CheckDelayedInterval: time.Minute},
+		"?get_notify_timeout=300000":   {redelivery.CheckDelayedInterval: 6 * time.Minute},
+		"?check_delayed_interval=5000&get_notify_timeout=5000": {redelivery.CheckDelayedInterval: 10 * time.Second},
+	} {
+		target := must.Get(NewTarget("orders", redelivery.Doctrine, "doctrine://default"+query, Place{})).Or(t)
+		must.Equal(t, target.Declared()[redelivery.CheckDelayedInterval], want[redelivery.CheckDelayedInterval], query)
+		must.Equal(t, len(target.Declared()), len(want), query)
+	}
+}
+
+// A timeout may be shared only between transports on the same broker.
+func TestTarget_BrokerKey(t *testing.T) {
+	const queue = "https://sqs.eu-west-1.amazonaws.com/123/orders?access_key=a&secret_key=b"
+	for name, tested := range map[string]struct {
+		transportType redelivery.Type
+		one, another  string
+		shared        bool
+	}{
+		"two streams of a redis": {
+			redelivery.Redis, "redis://host/orders", "redis://:secret@host/billing", true,
+		},
+		"redis with and without TLS": {
+			redelivery.Redis, "redis://host/orders", "redis://host/orders?ssl[verify_peer]=0", false,
+		},
+		"two masters behind the same sentinel": {
+			redelivery.Redis, "redis://host:26379/a?sentinel=one", "redis://host:26379/a?sentinel=two", false,
+		},
+		"two queues of a region": {redelivery.SQS, queue, queue + "&queue_name=b", true},
+		"two regions": {
+			redelivery.SQS, "sqs://default?access_key=a&secret_key=b&region=eu-west-1",
+			"sqs://default?access_key=a&secret_key=b&region=eu-west-3", false,
+		},
+		"the service and an endpoint": {
+			redelivery.SQS, "sqs://default?access_key=a&secret_key=b",
+			"sqs://default?access_key=a&secret_key=b&endpoint=https://localhost:4566", false,
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			var brokers []string
+			for _, url := range []string{tested.one, tested.another} {
+				target := must.Get(NewTarget("orders", tested.transportType, url, Place{})).Or(t)
+				brokers = append(brokers, target.brokerKey())
+			}
+			must.Equal(t, brokers[0] == brokers[1], tested.shared, brokers, "shared")
+		})
+	}
+}
+
+// Part of an unescaped password could be parsed as the host, which appears in the status.
+func TestNewTarget_RejectsAmbiguousURL(t *testing.T) {
+	for transportType, urls := range map[redelivery.Type][]string{
+		redelivery.AMQP: {"http://monitor:81723#hunter2@rabbit:15672", "amqp://app:hunter/2@rabbit",
+			"amqps://app:hunter?2@rabbit"},
+		redelivery.Redis: {"redis://app:hunter,2@redis:6379/s", "rediss://hunter/2@redis",
+			"redis://redis?auth=a,hunter2", "redis://a:6379,redis://app:hunter#2@b:6379"},
+		redelivery.Beanstalkd: {"beanstalkd://app:1234/hunter2@bean"},
+		redelivery.SQS:        {"sqs://key:hunter/2@default/orders"},
+	} {
+		for _, url := range urls {
+			_, err := NewTarget("orders", transportType, url, Place{})
+			must.Fail(t, err, "in a user name, password or option write @ as %40")
+			if strings.Contains(err.Error(), "hunter") {
+				t.Errorf("%s: %s", url, err)
+			}
+		}
+	}
+	must.Get(NewTarget("orders", redelivery.Redis, "redis://a:6379,redis://app:hunter2@b:6379/orders", Place{})).Or(t)
+	must.Get(NewTarget("orders", redelivery.AMQP, "amqp://app:hunter,2@rabbit/%2f/orders", Place{})).Or(t)
+	must.Get(NewTarget("orders", redelivery.Doctrine, "doctrine://default?queue_name=orders@shop", Place{})).Or(t)
+}

@@ -1,0 +1,102 @@
+//go:build integration
+
+package queuescan
+
+import (
+	"errors"
+	"strings"
+	"testing"
+
+	"github.com/messaginginbox/operator/internal/broker/probe"
+	"github.com/messaginginbox/operator/internal/postgres"
+	"github.com/messaginginbox/operator/test/support/pgtest"
+	"github.com/messaginginbox/operator/test/symfony"
+)
+
+// queueForRole returns a queue of 500 messages, read by a role that the statements set up.
+func queueForRole(t *testing.T, statements string) probe.Target {
+	t.Helper()
+	target := pgtest.Shared(t).NewDatabase(t)
+	pgtest.ExecuteAt(t, target, symfony.MessagesTable,
+		`INSERT INTO messenger_messages (headers, body, queue_name)
+		SELECT format('{"message_id":"%s"}', n), '{}', 'failed' FROM generate_series(1, 500) AS n`)
+	return doctrineTarget(t, pgtest.NewRole(t, target, statements).URL)
+}
+
+func TestScan_RefusesPartlyVisibleTable(t *testing.T) {
+	const (
+		secured = `GRANT SELECT ON messenger_messages TO {role};
+			ALTER TABLE messenger_messages ENABLE ROW LEVEL SECURITY;
+			CREATE POLICY tenant ON messenger_messages USING (id <= 100)`
+		renamed = `ALTER TABLE messenger_messages RENAME TO all_messages; `
+	)
+	for name, test := range map[string]struct {
+		setUp  string
+		reason string // "" when all messages are read
+		says   string
+	}{
+		"row-level security": {secured, postgres.ReasonRowLevelSecurity, "BYPASSRLS"},
+		"BYPASSRLS":          {secured + `; ALTER ROLE {role} BYPASSRLS`, "", ""},
+		"table owner":        {secured + `; ALTER TABLE messenger_messages OWNER TO {role}`, "", ""},
+		"forced row-level security": {
+			secured + `; ALTER TABLE messenger_messages OWNER TO {role};
+			ALTER TABLE messenger_messages FORCE ROW LEVEL SECURITY`,
+			postgres.ReasonRowLevelSecurity, "NO FORCE ROW LEVEL SECURITY",
+		},
+		"view": {
+			renamed + `CREATE VIEW messenger_messages AS SELECT * FROM all_messages WHERE id <= 100;
+			GRANT SELECT ON messenger_messages TO {role}`,
+			postgres.ReasonNotATable, "is a view",
+		},
+		"another table in the search_path": {
+			`CREATE SCHEMA {role} AUTHORIZATION {role};
+			CREATE TABLE {role}.messenger_messages (LIKE messenger_messages);
+			GRANT SELECT ON messenger_messages, {role}.messenger_messages TO {role}`,
+			postgres.ReasonAmbiguousTable, "observe.table",
+		},
+		"one partition": {
+			renamed + `CREATE TABLE parts (LIKE all_messages) PARTITION BY LIST (queue_name);
+			CREATE TABLE messenger_messages PARTITION OF parts DEFAULT;
+			GRANT SELECT ON messenger_messages TO {role}`,
+			postgres.ReasonNotATable, "one partition",
+		},
+		"subscription": {
+			`GRANT SELECT ON messenger_messages TO {role};
+			INSERT INTO pg_subscription_rel VALUES (1, 'messenger_messages'::regclass, 'r', NULL)`,
+			postgres.ReasonNotATable, "is filled by a subscription",
+		},
+		"column privileges": {
+			`GRANT SELECT (id, headers, body, queue_name, created_at) ON messenger_messages TO {role}`, "", "",
+		},
+		"too few column privileges": {
+			`GRANT SELECT (headers) ON messenger_messages TO {role}`,
+			postgres.ReasonPermissionDenied, "GRANT SELECT",
+		},
+		"no privileges": {``, postgres.ReasonPermissionDenied, "GRANT SELECT"},
+		"inheritance parent": {
+			`GRANT SELECT ON messenger_messages TO {role};
+			CREATE TABLE more () INHERITS (messenger_messages)`, "", "",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			var visited int
+			target := queueForRole(t, test.setUp)
+			err := retryTimeouts(func() error {
+				visited = 0
+				_, err := Scan(t.Context(), []probe.Target{target}, func(m Message) error { visited += len(m.IDs); return nil })
+				return err
+			})
+			if test.reason == "" {
+				if err != nil || visited != 500 {
+					t.Fatalf("%d messages and %v, want all 500", visited, err)
+				}
+				return
+			}
+			var failure *probe.Failure
+			if !errors.As(err, &failure) || failure.Reason != test.reason ||
+				!strings.Contains(failure.Message, test.says) || visited > 0 {
+				t.Errorf("%d messages and %v, want none and reason %s that says %q", visited, err, test.reason, test.says)
+			}
+		})
+	}
+}

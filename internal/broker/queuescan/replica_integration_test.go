@@ -1,0 +1,68 @@
+//go:build integration
+
+package queuescan
+
+import (
+	"errors"
+	"fmt"
+	"net"
+	"strings"
+	"testing"
+
+	"github.com/messaginginbox/operator/internal/broker/probe"
+	"github.com/messaginginbox/operator/internal/postgres"
+	"github.com/messaginginbox/operator/internal/redelivery"
+	"github.com/messaginginbox/operator/test/support/brokers"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
+	"github.com/messaginginbox/operator/test/support/wait"
+	"github.com/messaginginbox/operator/test/symfony"
+)
+
+// A stalled replica lacks recent messages, so their records would not be renewed.
+func TestScan_RefusesPostgresReplica(t *testing.T) {
+	primary := pgtest.Run(t, pgtest.Options{})
+	pgtest.ExecuteAt(t, primary.URL("postgres"), symfony.MessagesTable)
+	replica := primary.RunReplica(t, pgtest.Options{}).URL("postgres")
+	wait.Until(t, "the replica has the table", func() bool {
+		return pgtest.ValueAt[bool](t, replica, "SELECT to_regclass('messenger_messages') IS NOT NULL")
+	})
+	pgtest.ExecuteAt(t, replica, "SELECT pg_wal_replay_pause()")
+	pgtest.ExecuteAt(t, primary.URL("postgres"), fmt.Sprintf(
+		`INSERT INTO messenger_messages (headers, body, queue_name) VALUES ('%s', '', 'failed')`, fmt.Sprintf(stamped, "waits")))
+
+	target := doctrineTarget(t, replica)
+	err := scanError(t, target)
+	var failure *probe.Failure
+	if !errors.As(err, &failure) || failure.Reason != postgres.ReasonReadOnly {
+		t.Errorf("%v, want the reason %s", err, postgres.ReasonReadOnly)
+	}
+	var seen probe.Observation
+	must.Succeed(t, retryTimeouts(func() (err error) {
+		seen, err = probe.Probe(t.Context(), target)
+		return err
+	}))
+	must.Say(t, fmt.Sprint(seen.Gaps), "read-only replica", "point the URL at the primary")
+}
+
+// A Redis replica keeps serving stale data after it loses its master.
+func TestScan_RefusesRedisReplica(t *testing.T) {
+	master, replica := brokers.RunRedis(t), brokers.RunRedis(t)
+	host, port, err := net.SplitHostPort(master.Address())
+	must.Succeed(t, err)
+	must.Succeed(t, brokers.Dial(t, replica.URL()).Do(t.Context(), "REPLICAOF", host, port).Err())
+	for server, want := range map[*brokers.Redis]string{master: "", replica: postgres.ReasonReadOnly} {
+		target := must.Get(probe.NewTarget("failed", redelivery.Redis, server.URL()+"/failed", probe.Place{})).Or(t)
+		err := scanError(t, target)
+		var failure *probe.Failure
+		if errors.As(err, &failure) != (want != "") || failure != nil && failure.Reason != want {
+			t.Errorf("%v, want the reason %q", err, want)
+		}
+	}
+	must.Succeed(t, brokers.Dial(t, master.URL()).XGroupCreateMkStream(t.Context(), "failed", "symfony", "0").Err())
+	target := must.Get(probe.NewTarget("failed", redelivery.Redis, replica.URL()+"/failed", probe.Place{})).Or(t)
+	wait.Until(t, "the probe reports the replica", func() bool {
+		seen, err := probe.Probe(t.Context(), target)
+		return err == nil && strings.Contains(fmt.Sprint(seen.Gaps), "this replica has not received")
+	})
+}

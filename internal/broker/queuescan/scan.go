@@ -1,0 +1,70 @@
+// Package queuescan streams the messages that wait in Doctrine tables and Redis streams, and extracts
+// their ids. It never consumes, moves or removes a message.
+package queuescan
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/messaginginbox/operator/internal/broker/probe"
+	"github.com/messaginginbox/operator/internal/redelivery"
+)
+
+// timeout limits the scan of all queues.
+const timeout = 10 * time.Minute
+
+// Message describes one waiting message.
+type Message struct {
+	// Source is the table or stream that holds the message, without credentials.
+	Source string
+	// Queue is the queue_name of a Doctrine row, or the transport's name for a stream.
+	Queue string
+	// Row is the id of the table row or stream entry.
+	Row string
+	// Created is when the message last entered the queue. It restarts at each retry, and is zero
+	// for a delayed Redis message.
+	Created time.Time
+	// IDs are the candidates for the message id; usually there is one.
+	IDs []string
+	// Unreadable reports that the message may have an id that is not in IDs.
+	Unreadable bool
+}
+
+// Scan calls visit for every message of the targets, including delayed and delivered ones, and
+// returns the names of the tables and streams that it read. Memory use does not depend on the
+// number of messages. A message can be visited twice.
+//
+// Targets must be in the order in which messages move. A Doctrine table is read whole, whatever
+// the target's queue name. An error from visit ends the scan and is returned unchanged. If a
+// target fails, the others are still scanned and the first such error is returned.
+func Scan(ctx context.Context, targets []probe.Target, visit func(Message) error) ([]string, error) {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	var sources []string
+	var firstErr error
+	for i, target := range targets {
+		if i > 0 && sameTable(targets[i-1], target) {
+			continue
+		}
+		scan := scanStream
+		if target.Type == redelivery.Doctrine {
+			scan = scanTable
+		}
+		var visitErr error
+		source, err := scan(ctx, target, func(m Message) error {
+			visitErr = visit(m)
+			return visitErr
+		})
+		if visitErr != nil {
+			return sources, visitErr
+		}
+		if err != nil {
+			firstErr = cmp.Or(firstErr, fmt.Errorf("scan transport %q: %w", target.Transport, probe.Explain(target, err)))
+			continue
+		}
+		sources = append(sources, source)
+	}
+	return sources, firstErr
+}

@@ -1,0 +1,177 @@
+//go:build integration
+
+package queuescan
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/redis/go-redis/v9"
+
+	"github.com/messaginginbox/operator/internal/broker/probe"
+	"github.com/messaginginbox/operator/internal/postgres"
+	"github.com/messaginginbox/operator/internal/redelivery"
+	"github.com/messaginginbox/operator/test/support/brokers"
+	"github.com/messaginginbox/operator/test/support/connect"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
+	"github.com/messaginginbox/operator/test/support/wait"
+	"github.com/messaginginbox/operator/test/symfony"
+)
+
+func TestMain(m *testing.M) { os.Exit(pgtest.Main(m, pgtest.Options{})) }
+
+const stamped = `{"X-Message-Stamp-Symfony\\Component\\Messenger\\Stamp\\MessageIdStamp":"[{\"id\":\"%s\"}]"}`
+
+// newTable creates a Doctrine failure queue with these pairs of headers and body.
+func newTable(t *testing.T, messages ...[2]string) (probe.Target, *pgx.Conn) {
+	t.Helper()
+	url := pgtest.Shared(t).NewDatabase(t)
+	conn := pgtest.Connect(t, url)
+	pgtest.Execute(t, conn, symfony.MessagesTable)
+	insert := func(headers, body, queue string) {
+		must.Get(conn.Exec(t.Context(), `INSERT INTO messenger_messages (headers, body, queue_name) VALUES ($1, $2, $3)`,
+			headers, body, queue)).Or(t)
+	}
+	for _, message := range messages {
+		insert(message[0], message[1], "failed")
+	}
+	return doctrineTarget(t, url), conn
+}
+
+// doctrineTarget returns the queue "failed" of a database.
+func doctrineTarget(t *testing.T, url string) probe.Target {
+	t.Helper()
+	pools := postgres.NewPools(postgres.PoolOptions{MaxConns: 1})
+	t.Cleanup(pools.Close)
+	return must.Get(probe.NewDoctrineTarget("failed", "doctrine://default?queue_name=failed", probe.Place{},
+		connect.Config(t, url), pools, "test")).Or(t)
+}
+
+// newStream creates a Redis failure transport.
+func newStream(t *testing.T) (probe.Target, *redis.Client) {
+	t.Helper()
+	broker := brokers.RunRedis(t)
+	return redisTarget(t, broker.URL()+"/failed", nil), brokers.Dial(t, broker.URL())
+}
+
+// scanned summarizes a scan.
+type scanned struct {
+	IDs        []string // sorted
+	Unreadable int
+	Sources    []string
+}
+
+// retryTimeouts repeats read while it times out, as it can on a busy machine.
+func retryTimeouts(read func() error) (err error) {
+	wait.Within(2*time.Minute, 100*time.Millisecond, func() bool {
+		err = read()
+		var failure *probe.Failure
+		return !errors.As(err, &failure) ||
+			failure.Reason != probe.ReasonNoAnswer && !strings.Contains(failure.Message, "no answer in time")
+	})
+	return err
+}
+
+// scanError returns the error of a scan of the target.
+func scanError(t *testing.T, target probe.Target) error {
+	t.Helper()
+	return retryTimeouts(func() error {
+		_, err := Scan(t.Context(), []probe.Target{target}, func(Message) error { return nil })
+		return err
+	})
+}
+
+func mustScan(t *testing.T, targets ...probe.Target) (result scanned) {
+	t.Helper()
+	must.Succeed(t, retryTimeouts(func() (err error) {
+		result = scanned{}
+		result.Sources, err = Scan(t.Context(), targets, func(m Message) error {
+			result.IDs = append(result.IDs, m.IDs...)
+			if m.Unreadable {
+				result.Unreadable++
+			}
+			return nil
+		})
+		return err
+	}))
+	slices.Sort(result.IDs)
+	return result
+}
+
+func TestScan_ReturnsVisitorError(t *testing.T) {
+	failed, _ := newTable(t, [2]string{fmt.Sprintf(stamped, "a"), "{}"})
+	visitErr := errors.New("visitor failed")
+	if err := retryTimeouts(func() error {
+		_, err := Scan(t.Context(), []probe.Target{failed}, func(Message) error { return visitErr })
+		return err
+	}); !errors.Is(err, visitErr) {
+		t.Errorf("error %v, want the visitor's error", err)
+	}
+}
+
+func TestScan_VisitsMessagesOfAllTargets(t *testing.T) {
+	failed, _ := newTable(t,
+		[2]string{fmt.Sprintf(stamped, "a"), "{}"},
+		[2]string{"[]", symfony.AddSlashes(envelope)},
+		[2]string{`{"message_id": "b"}`, "{}"},
+		[2]string{"no JSON", "{}"})
+	outbox, client := newStream(t)
+	must.Succeed(t, client.XGroupCreateMkStream(t.Context(), "failed", "symfony", "0").Err())
+	entry := func(id string) string { return `{"body":"{}","headers":` + fmt.Sprintf(stamped, id) + `}` }
+	for _, values := range [][]any{{"message", entry("c")}, {"message", entry("d")}, {"message", "\xff\xfe"}, {"message_id", "e"}} {
+		must.Succeed(t, client.XAdd(t.Context(), &redis.XAddArgs{Stream: "failed", Values: values}).Err())
+	}
+	// c is delivered but not acknowledged, so it still waits.
+	read := &redis.XReadGroupArgs{Group: "symfony", Consumer: "one", Streams: []string{"failed", ">"}, Count: 1}
+	must.Succeed(t, client.XReadGroup(t.Context(), read).Err())
+	must.Succeed(t, client.ZAdd(t.Context(), "failed__queue",
+		redis.Z{Score: float64(time.Now().Add(time.Hour).UnixMilli()), Member: entry("f")}).Err())
+	messages := mustScan(t, failed, outbox)
+	must.EqualList(t, messages.IDs, []string{id, "a", "b", "c", "d", "f"}, "ids")
+	must.Equal(t, messages.Unreadable, 3)
+}
+
+func TestScan_ReadsEveryQueueOfATableOnce(t *testing.T) {
+	failed, conn := newTable(t, [2]string{fmt.Sprintf(stamped, "a"), "{}"})
+	pgtest.Execute(t, conn, `UPDATE messenger_messages SET queue_name = 'another name'`)
+	result := mustScan(t, failed, failed)
+	must.EqualList(t, result.IDs, []string{"a"})
+	must.EqualList(t, result.Sources, []string{"public.messenger_messages"})
+}
+
+func TestScan_ReadsTheStartOfOversizedMessages(t *testing.T) {
+	padding := strings.Repeat("x", 20<<20)
+	failed, _ := newTable(t,
+		[2]string{"[]", symfony.AddSlashes(strings.Replace(envelope, `3:"a'b`, fmt.Sprintf(`%d:"%s`, len(padding), padding), 1))},
+		[2]string{"[]", padding + symfony.AddSlashes(envelope)})
+	result := mustScan(t, failed)
+	must.EqualList(t, result.IDs, []string{id})
+	must.Equal(t, result.Unreadable, 1)
+}
+
+func TestScan_ReportsMissingStreamAndContinues(t *testing.T) {
+	outbox, client := newStream(t)
+	failed, _ := newTable(t, [2]string{"[]", symfony.AddSlashes(envelope)})
+	var ids []string
+	_, err := Scan(t.Context(), []probe.Target{outbox, failed}, func(m Message) error { ids = m.IDs; return nil })
+	must.Fail(t, err, "stream")
+	must.EqualList(t, ids, []string{id})
+
+	must.Succeed(t, client.XGroupCreateMkStream(t.Context(), "failed", "symfony", "0").Err())
+	must.EqualList(t, mustScan(t, outbox).IDs, nil)
+}
+
+func TestScan_FailsOnUnreadableQueue(t *testing.T) {
+	failed, conn := newTable(t)
+	pgtest.Execute(t, conn, `DROP TABLE messenger_messages`)
+	down := must.Get(probe.NewTarget("failed", redelivery.Redis, "redis://:hunter2@127.0.0.1:1/failed", probe.Place{})).Or(t)
+	expectFailure(t, failed, probe.ReasonQueueNotFound)
+	expectFailure(t, down, probe.ReasonUnreachable)
+}

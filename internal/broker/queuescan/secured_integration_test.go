@@ -1,0 +1,151 @@
+//go:build integration
+
+package queuescan
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"github.com/messaginginbox/operator/internal/broker/probe"
+	"github.com/messaginginbox/operator/internal/postgres"
+	"github.com/messaginginbox/operator/internal/redelivery"
+	"github.com/messaginginbox/operator/test/support/brokers"
+	"github.com/messaginginbox/operator/test/support/certificates"
+	"github.com/messaginginbox/operator/test/support/connect"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
+	"github.com/messaginginbox/operator/test/symfony"
+)
+
+func newCertificate(t *testing.T) *certificates.Certificate {
+	t.Helper()
+	certificate := must.Get(certificates.New(t).Issue("127.0.0.1")).Or(t)
+	return &certificate
+}
+
+// seedFailed adds 500 entries, the first of which is delivered, and 300 delayed messages:
+// more than a page each.
+func seedFailed(t *testing.T, client redis.UniversalClient) (ids []string) {
+	t.Helper()
+	t.Cleanup(func() { _ = client.Close() })
+	ctx := t.Context()
+	for n := range 800 {
+		id := "order-" + time.Duration(n).String()
+		ids = append(ids, id)
+		message := `{"body":"{}","headers":{"message_id":"` + id + `"}}`
+		var err error
+		if n < 500 {
+			err = client.XAdd(ctx, &redis.XAddArgs{Stream: "failed", Values: []any{"message", message}}).Err()
+		} else {
+			err = client.ZAdd(ctx, "failed__queue",
+				redis.Z{Score: float64(time.Now().Add(time.Hour).UnixMilli() + int64(n)), Member: message}).Err()
+		}
+		must.Succeed(t, err)
+	}
+	err := errors.Join(client.XGroupCreate(ctx, "failed", "symfony", "0").Err(),
+		client.XReadGroup(ctx, &redis.XReadGroupArgs{Group: "symfony", Consumer: "one", Streams: []string{"failed", ">"}, Count: 1}).Err())
+	must.Succeed(t, err)
+	slices.Sort(ids)
+	return ids
+}
+
+func expectIDs(t *testing.T, target probe.Target, want []string) {
+	t.Helper()
+	messages := mustScan(t, target)
+	if !slices.Equal(messages.IDs, want) || messages.Unreadable != 0 {
+		t.Errorf("%d ids of %d, %d unreadable", len(messages.IDs), len(want), messages.Unreadable)
+	}
+}
+
+func redisTarget(t *testing.T, dsn string, certificate *certificates.Certificate) probe.Target {
+	t.Helper()
+	target, err := probe.NewTarget("failed", redelivery.Redis, dsn, probe.Place{Stream: "failed"})
+	if err == nil && certificate != nil {
+		target, err = target.WithAuthorities(certificate.Authority)
+	}
+	must.Succeed(t, err)
+	return target
+}
+
+// expectFailure checks the error of a scan, which must not contain the test password.
+func expectFailure(t *testing.T, target probe.Target, reason string, words ...string) {
+	t.Helper()
+	err := scanError(t, target)
+	var failure *probe.Failure
+	if !errors.As(err, &failure) || failure.Reason != reason {
+		t.Fatalf("error %v, want reason %s", err, reason)
+	}
+	must.Say(t, err.Error(), words...)
+	must.Equal(t, strings.Contains(err.Error(), "hunter2"), false, "password in the error")
+}
+
+func TestScan_ReadsStreamOverTLS(t *testing.T) {
+	certificate := newCertificate(t)
+	server := brokers.RunRedisTLS(t, *certificate)
+	ids := seedFailed(t, server.Client())
+	expectIDs(t, redisTarget(t, server.URL(), certificate), ids)
+	expectFailure(t, redisTarget(t, server.URL(), nil), probe.ReasonTLSFailed, `transport "failed"`, "not trusted", "observe.caSecretRef")
+}
+
+func TestScan_FollowsSentinelFailover(t *testing.T) {
+	for name, certificate := range map[string]*certificates.Certificate{"without TLS": nil, "with TLS": newCertificate(t)} {
+		t.Run(name, func(t *testing.T) {
+			sentinel := brokers.RunRedisSentinel(t, brokers.SentinelOptions{Certificate: certificate})
+			master := must.Get(sentinel.Master(t.Context())).Or(t)
+			client := master.Client()
+			ids := seedFailed(t, client)
+			scheme := "redis://"
+			if certificate != nil {
+				scheme = "rediss://"
+			}
+			target := redisTarget(t, scheme+sentinel.Address()+"?sentinel=mymaster", certificate)
+			expectIDs(t, target, ids)
+			if replicas, waitErr := client.Wait(t.Context(), 1, 0).Result(); replicas != 1 || waitErr != nil {
+				t.Fatal(replicas, waitErr)
+			}
+			must.Succeed(t, sentinel.FailOver(t.Context()))
+			expectIDs(t, target, ids)
+		})
+	}
+}
+
+func TestScan_ReadsRedisCluster(t *testing.T) {
+	for name, certificate := range map[string]*certificates.Certificate{"without TLS": nil, "with TLS": newCertificate(t)} {
+		t.Run(name, func(t *testing.T) {
+			cluster := brokers.RunRedisCluster(t, certificate)
+			var hosts []string
+			for _, node := range cluster.Nodes() {
+				hosts = append(hosts, node.URL())
+			}
+			stream := must.Get(cluster.Owner(t.Context(), "failed")).Or(t)
+			delayed, err := cluster.Owner(t.Context(), "failed__queue")
+			if err != nil || stream == delayed {
+				t.Fatalf("both keys are on one node, %v", err)
+			}
+			ids := seedFailed(t, cluster.Client())
+			target := redisTarget(t, strings.Join(hosts, ","), certificate)
+			expectIDs(t, target, ids)
+			must.Succeed(t, delayed.Kill())
+			expectFailure(t, target, probe.ReasonUnreachable, `transport "failed"`, "the node "+delayed.Address())
+		})
+	}
+}
+
+func TestScan_ReadsOtherDatabaseOverTLS(t *testing.T) {
+	server := pgtest.Run(t, pgtest.Options{TLS: true, HBA: []string{"hostnossl all all all reject"}})
+	url := server.NewDatabase(t)
+	pgtest.ExecuteAt(t, url, symfony.MessagesTable, `INSERT INTO messenger_messages (headers, body, queue_name)
+		VALUES ('{"message_id":"a"}', '', 'failed'), ('{"message_id":"b"}', '', 'other')`)
+	pools := postgres.NewPools(postgres.PoolOptions{MaxConns: 1})
+	t.Cleanup(pools.Close)
+	bare, _, _ := strings.Cut(url, "?")
+	target := must.Get(probe.NewDoctrineTarget("failed", bare+"?sslmode=verify-full", probe.Place{QueueName: "failed"},
+		connect.Config(t, pgtest.Shared(t).URL("postgres")), pools, "test")).Or(t)
+	expectFailure(t, target, probe.ReasonTLSFailed, `transport "failed"`, "not trusted", "observe.caSecretRef")
+	expectIDs(t, must.Get(target.WithAuthorities(server.CAPEM())).Or(t), []string{"a", "b"})
+}

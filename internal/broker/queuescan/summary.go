@@ -1,0 +1,60 @@
+package queuescan
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+)
+
+// maxQueues limits the queues that a Summary tells apart.
+const maxQueues = 1000
+
+// Queue describes the messages of one queue.
+type Queue struct {
+	// Source and Name are Message.Source and Message.Queue. Name is empty for an empty source.
+	Source string `json:"source"`
+	Name   string `json:"queue,omitempty"`
+	// Messages is the number of messages.
+	Messages int64 `json:"messages"`
+	// Oldest is the earliest Message.Created, or zero if none is known.
+	Oldest time.Time `json:"oldestMessage,omitzero"`
+}
+
+// Summary counts messages by queue. The zero value is ready for use.
+type Summary struct {
+	queues map[[2]string]Queue
+}
+
+// Add counts a message. Beyond 1000 queues, it is counted under the name "(other)".
+func (s *Summary) Add(m Message) {
+	if s.queues == nil {
+		s.queues = map[[2]string]Queue{}
+	}
+	key := [2]string{m.Source, m.Queue}
+	q, found := s.queues[key]
+	if !found && len(s.queues) >= maxQueues {
+		key[1] = "(other)"
+		q = s.queues[key]
+	}
+	q.Source, q.Name = key[0], key[1]
+	q.Messages++
+	// JSON cannot represent other years.
+	if year := m.Created.Year(); year > 1 && year < 9999 && (q.Oldest.IsZero() || m.Created.Before(q.Oldest)) {
+		q.Oldest = m.Created.UTC().Truncate(time.Second)
+	}
+	s.queues[key] = q
+}
+
+// Queues returns the queues, oldest message first, followed by the sources that had no message.
+func (s *Summary) Queues(sources []string) []Queue {
+	queues := slices.SortedFunc(maps.Values(s.queues), func(a, b Queue) int {
+		return cmp.Or(a.Oldest.Compare(b.Oldest), cmp.Compare(a.Source, b.Source), cmp.Compare(a.Name, b.Name))
+	})
+	for _, source := range sources {
+		if !slices.ContainsFunc(queues, func(q Queue) bool { return q.Source == source }) {
+			queues = append(queues, Queue{Source: source})
+		}
+	}
+	return queues
+}

@@ -1,0 +1,99 @@
+package queuescan
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgtype"
+
+	"github.com/messaginginbox/operator/internal/broker/probe"
+	"github.com/messaginginbox/operator/internal/postgres"
+	"github.com/messaginginbox/operator/internal/redelivery"
+)
+
+// maxTextLength is the number of characters that are read of the headers and of the body. PHP
+// serializes the stamps before the message, so a longer body usually still yields its id.
+const maxTextLength = 1 << 20
+
+// selectMessages returns headers and bodies as bytes, because a SQL_ASCII database can hold text
+// that is not valid UTF-8.
+const selectMessages = `
+SELECT id::text, left(queue_name, 190), created_at,
+       convert_to(CASE WHEN octet_length(headers) > $1 THEN substr(headers, 1, $1) ELSE headers END, encoding),
+       convert_to(CASE WHEN octet_length(body) > $1 THEN substr(body, 1, $1) ELSE body END, encoding)
+FROM %s, (
+    SELECT CASE getdatabaseencoding() WHEN 'SQL_ASCII' THEN 'SQL_ASCII' ELSE 'UTF8' END::name AS encoding OFFSET 0
+) AS database`
+
+const selectIsSubscribed = `
+SELECT EXISTS (SELECT FROM pg_catalog.pg_subscription_rel WHERE srrelid = $1::text::regclass)`
+
+func sameTable(a, b probe.Target) bool {
+	if a.Type != redelivery.Doctrine || b.Type != redelivery.Doctrine {
+		return false
+	}
+	tableA, _ := a.DoctrineTable()
+	tableB, _ := b.DoctrineTable()
+	return a.Broker() == b.Broker() && slices.Equal(tableA, tableB)
+}
+
+// scanTable reads all queues of a Doctrine table in one snapshot, in which a message that moves
+// between them is either still its old row or already its new one.
+func scanTable(ctx context.Context, target probe.Target, visit func(Message) error) (source string, err error) {
+	pool, err := target.Open(ctx)
+	if err != nil {
+		return "", err
+	}
+	name, _ := target.DoctrineTable()
+	// The transaction is idle while visit handles the rows that the server has already sent.
+	limits := postgres.Limits{StatementTimeout: timeout, IdleInTransactionTimeout: timeout}
+	err = limits.Read(ctx, pool, func(tx pgx.Tx) error {
+		table, err := lockTable(ctx, tx, name)
+		if err != nil {
+			return err
+		}
+		source = strings.ReplaceAll(table, `"`, "")
+		if !target.InInboxDatabase() {
+			source += " at " + target.Broker()
+		}
+		rows, err := tx.Query(ctx, fmt.Sprintf(selectMessages, table), int32(maxTextLength))
+		if err != nil {
+			return err
+		}
+		m := Message{Source: source}
+		var headers, body pgtype.DriverBytes
+		_, err = pgx.ForEachRow(rows, []any{&m.Row, &m.Queue, &m.Created, &headers, &body}, func() error {
+			m.IDs, m.Unreadable = Identify(headers, body)
+			return visit(m)
+		})
+		return err
+	})
+	return source, err
+}
+
+// lockTable keeps the table from being replaced and returns its quoted name. It refuses a table
+// that may lack messages: a replica or a subscription can be stalled for days.
+func lockTable(ctx context.Context, tx pgx.Tx, name pgx.Identifier) (string, error) {
+	facts, err := postgres.ReadFacts(ctx, tx)
+	if err != nil {
+		return "", err
+	}
+	if facts.InRecovery {
+		return "", &postgres.ReadOnlyError{InRecovery: true}
+	}
+	table, err := postgres.HoldTable(ctx, tx, name)
+	if err != nil {
+		return "", err
+	}
+	var subscribed bool
+	if err = tx.QueryRow(ctx, selectIsSubscribed, table).Scan(&subscribed); err == nil && subscribed {
+		err = &postgres.TableError{
+			Reason:  postgres.ReasonNotATable,
+			Message: table + " is filled by a subscription and may lack messages: point the URL at the publisher",
+		}
+	}
+	return table, err
+}

@@ -1,0 +1,201 @@
+package egress
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/netip"
+	"strings"
+	"sync/atomic"
+	"syscall"
+)
+
+// Policy restricts the addresses that the process connects to on behalf of a resource. The zero
+// value refuses link-local and cloud metadata addresses, local files and Unix sockets.
+type Policy struct {
+	// AllowLinkLocal allows link-local and cloud metadata addresses.
+	AllowLinkLocal bool
+	// AllowedHosts lists host names, wildcards such as "*.shop.svc", IP addresses and CIDRs. If
+	// empty, all hosts are allowed.
+	AllowedHosts []string
+	// Denied networks are refused even if the host is allowed.
+	Denied []netip.Prefix
+	// LocalFiles allows Unix sockets, and certificate and key paths in URLs.
+	LocalFiles bool
+}
+
+// current is the process-wide policy. The default suits the CLI, whose users may name their own
+// files.
+var current atomic.Pointer[Policy]
+
+func init() { current.Store(&Policy{LocalFiles: true}) }
+
+// Use sets the process's policy. Call it before the first connection.
+func Use(policy Policy) { current.Store(&policy) }
+
+// Current is the process's policy.
+func Current() Policy { return *current.Load() }
+
+// RefusedError means that the policy forbids an address.
+type RefusedError struct {
+	// Host is the host from the URL, or its address if the name is unknown.
+	Host string
+	why  string
+}
+
+func (e *RefusedError) Error() string { return fmt.Sprintf("the host %s %s", e.Host, e.why) }
+
+// Explanations for a RefusedError.
+const (
+	isLinkLocal  = "is a link-local or cloud metadata address: correct the host, or start the manager with --allow-link-local"
+	isDenied     = "is in the manager's --denied-cidrs: correct the host, or ask the operator's administrator"
+	isNotAllowed = "is not in the manager's --allowed-hosts: correct the host, or ask the operator's administrator"
+	isSocket     = "is a socket of the operator's own Pod: use a TCP host"
+)
+
+// metadata lists the credential endpoints of AWS, Google, Azure, Alibaba and Oracle that are not
+// link-local.
+var metadata = []netip.Prefix{
+	netip.MustParsePrefix("fd00:ec2::/32"), netip.MustParsePrefix("fd20:ce::254/128"),
+	netip.MustParsePrefix("168.63.129.16/32"),
+	netip.MustParsePrefix("100.100.100.200/32"), netip.MustParsePrefix("192.0.0.192/32"),
+}
+
+// nat64, sixToFour and embedding are IPv6 networks whose addresses contain an IPv4 address.
+var (
+	nat64     = netip.MustParsePrefix("64:ff9b::/96")
+	sixToFour = netip.MustParsePrefix("2002::/16")
+	embedding = netip.MustParsePrefix("::/96") // IPv4-compatible
+)
+
+// withEmbeddedIPv4 returns the address, followed by the IPv4 address that it embeds, if any.
+func withEmbeddedIPv4(address netip.Addr) []netip.Addr {
+	address = address.Unmap().WithZone("")
+	if address.Is4() {
+		return []netip.Addr{address}
+	}
+	bytes := address.As16()
+	switch {
+	case nat64.Contains(address), embedding.Contains(address):
+		return []netip.Addr{address, netip.AddrFrom4([4]byte(bytes[12:16]))}
+	case sixToFour.Contains(address):
+		return []netip.Addr{address, netip.AddrFrom4([4]byte(bytes[2:6]))}
+	}
+	return []netip.Addr{address}
+}
+
+// refusal returns why the policy forbids an address that host resolved to, or "" if it is allowed.
+func (p Policy) refusal(host string, address netip.Addr) string {
+	allowed := len(p.AllowedHosts) == 0 || p.allowsName(host)
+	for _, form := range withEmbeddedIPv4(address) {
+		if !p.AllowLinkLocal && (form.IsLinkLocalUnicast() || form.IsLinkLocalMulticast() || within(metadata, form)) {
+			return isLinkLocal
+		}
+		if within(p.Denied, form) {
+			return isDenied
+		}
+		allowed = allowed || p.allowsAddress(form)
+	}
+	if !allowed {
+		return isNotAllowed
+	}
+	return ""
+}
+
+func within(networks []netip.Prefix, address netip.Addr) bool {
+	for _, network := range networks {
+		if network.Contains(address) {
+			return true
+		}
+	}
+	return false
+}
+
+func (p Policy) allowsName(host string) bool {
+	host = strings.ToLower(strings.TrimSuffix(host, "."))
+	for _, allowed := range p.AllowedHosts {
+		allowed = strings.ToLower(strings.TrimSuffix(allowed, "."))
+		if parent, isWildcard := strings.CutPrefix(allowed, "*."); host == allowed || isWildcard &&
+			strings.HasSuffix(host, "."+parent) {
+			return true
+		}
+	}
+	return false
+}
+
+func (p Policy) allowsAddress(address netip.Addr) bool {
+	for _, allowed := range p.AllowedHosts {
+		if network, err := netip.ParsePrefix(allowed); err == nil && network.Contains(address) {
+			return true
+		}
+		if single, err := netip.ParseAddr(allowed); err == nil && single.Unmap() == address {
+			return true
+		}
+	}
+	return false
+}
+
+// Dial connects if the policy allows it. It checks the address actually dialed, which defeats DNS
+// rebinding.
+func (p Policy) Dial(ctx context.Context, network, address string) (net.Conn, error) {
+	if network == "unix" {
+		if !p.LocalFiles {
+			return nil, &RefusedError{Host: address, why: isSocket}
+		}
+		return new(net.Dialer).DialContext(ctx, network, address)
+	}
+	host, _, err := net.SplitHostPort(address)
+	if err != nil {
+		return nil, err
+	}
+	dialer := &net.Dialer{Control: func(_, resolved string,
+		_ syscall.RawConn) error {
+		return p.checkAddress(host, resolved)
+	}}
+	connection, err := dialer.DialContext(ctx, network, address)
+	if refused := (*RefusedError)(nil); errors.As(err, &refused) {
+		return nil, refused
+	}
+	return connection, err
+}
+
+// checkAddress returns a *RefusedError if the policy forbids the resolved ip:port.
+func (p Policy) checkAddress(host, resolved string) error {
+	address, err := netip.ParseAddrPort(resolved)
+	if err != nil {
+		return err
+	}
+	if why := p.refusal(host, address.Addr()); why != "" {
+		return &RefusedError{Host: host, why: why}
+	}
+	return nil
+}
+
+// Lookup resolves a name to the addresses that the policy allows, for a client that resolves
+// by itself and then connects with DialResolved.
+func (p Policy) Lookup(ctx context.Context, host string) ([]string, error) {
+	found, err := net.DefaultResolver.LookupNetIP(ctx, "ip", host)
+	if err != nil {
+		return nil, err
+	}
+	allowed, why := make([]string, 0, len(found)), ""
+	for _, address := range found {
+		if refusal := p.refusal(host, address); refusal != "" {
+			why = refusal
+			continue
+		}
+		allowed = append(allowed, address.Unmap().String())
+	}
+	if len(allowed) == 0 {
+		return nil, &RefusedError{Host: host, why: why}
+	}
+	return allowed, nil
+}
+
+// DialResolved connects to an address that Lookup returned, or to a socket. Lookup has already
+// compared the host's name with AllowedHosts.
+func (p Policy) DialResolved(ctx context.Context, network, address string) (net.Conn, error) {
+	p.AllowedHosts = nil
+	return p.Dial(ctx, network, address)
+}

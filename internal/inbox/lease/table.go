@@ -1,0 +1,198 @@
+package lease
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/messaginginbox/operator/internal/dbschema"
+	"github.com/messaginginbox/operator/internal/postgres"
+	"github.com/messaginginbox/operator/internal/redelivery"
+)
+
+// maxRows limits the lease rows that are read.
+const maxRows = 10_000
+
+var limits = postgres.Limits{StatementTimeout: 5 * time.Second, LockTimeout: 500 * time.Millisecond}
+
+// IsRecord is an SQL condition that excludes lease rows. The caller fills in {transport}.
+const IsRecord = `{transport} IS DISTINCT FROM '` + TransportName + `'`
+
+// rowID is a row's message id as parseRow expects it.
+const rowID = `replace(left(coalesce({id}::text, ''), 64), '-', '')`
+
+// rowVersion includes the row's time, because refreshing an expired lease changes nothing else.
+const rowVersion = `concat({id}::varchar(64), '@', extract(epoch FROM {time}))`
+
+const (
+	selectClock = `SELECT clock_timestamp() FROM set_config('enable_seqscan', 'off', true)`
+	selectRows  = `SELECT ` + rowID + `, ` + rowVersion + `, {time} FROM {table} WHERE {isLease} LIMIT $1`
+	lockLease   = `SELECT pg_advisory_xact_lock(hashtextextended('` + TransportName + `' || $1::text, 0))`
+	insertRow   = `
+INSERT INTO {table} ({transport}, {id}, {time})
+VALUES ('` + TransportName + `', $1::text::{idType}, {now})`
+	// Rows are updated in place, so that they do not count as inserted or deleted records.
+	updateRow = `
+UPDATE {table} SET {id} = $1::text::{idType}, {time} = {now}
+WHERE {isLease} AND {id} = $2::text::{idType}`
+	deleteLease = `DELETE FROM {table} WHERE {isLease} AND right(` + rowID + `, 10) = $1`
+)
+
+// ErrSwallowed reports that a lease was written without an error, but is not in the table.
+var ErrSwallowed = errors.New("a trigger or rule discards the INSERT or UPDATE of rows with the transport name " +
+	TransportName + ": let it pass them")
+
+// Table reads and writes the leases of an inbox table.
+type Table struct {
+	name    string
+	isLease string
+	names   *strings.Replacer
+}
+
+// NewTable returns the leases of a table that meets the contract.
+func NewTable(c dbschema.Contract, o dbschema.Observed) Table {
+	t := Table{name: pgx.Identifier{c.Schema, c.Table}.Sanitize(), isLease: `{transport} = '` + TransportName + `'`}
+	if key, _ := o.UniqueKey(c); len(key.Columns) > 0 && key.Columns[0] == c.MessageID {
+		// This key cannot be searched by transport alone.
+		t.isLease += fmt.Sprintf(` AND {id} >= '%s%029d' AND {id} < '1b1%029[2]d'`, prefix, 0)
+	}
+	now := `date_trunc('second', statement_timestamp())`
+	if column, _ := o.Column(c.ProcessedAt); column.WithoutTimeZone() {
+		now += ` AT TIME ZONE 'UTC'`
+	}
+	t.names = strings.NewReplacer(
+		"{table}", t.name,
+		"{transport}", pgx.Identifier{c.Transport}.Sanitize(),
+		"{id}", pgx.Identifier{c.MessageID}.Sanitize(),
+		"{time}", pgx.Identifier{c.ProcessedAt}.Sanitize(),
+		"{idType}", o.ParameterType(c.MessageID),
+		"{now}", now,
+	)
+	return t
+}
+
+func (t Table) sql(statement string) string {
+	return t.names.Replace(strings.ReplaceAll(statement, "{isLease}", t.isLease))
+}
+
+// Changed returns an SQL condition that is true if a lease has changed since it was read. Its
+// parameter, whose number replaces %d, is Set.Versions. The caller fills in {table}, {transport},
+// {id} and {time}. PostgreSQL evaluates it once per statement.
+func (t Table) Changed() string {
+	return `EXISTS (SELECT FROM {table} AS lease WHERE ` + t.isLease + ` AND ` + rowVersion + ` <> ALL ($%d::text[]))`
+}
+
+// OneOf returns an SQL condition for the lease rows with the given ids, to be filled in like Changed.
+func (t Table) OneOf() string { return t.isLease + ` AND ` + rowID + ` = ANY ($%d::text[])` }
+
+// Read returns all leases. It needs SELECT.
+func (t Table) Read(ctx context.Context, db postgres.Beginner) (set Set, err error) {
+	err = limits.Read(ctx, db, func(tx pgx.Tx) error {
+		set, err = t.read(ctx, tx)
+		return err
+	})
+	if err != nil {
+		return Set{}, fmt.Errorf("read the leases in %s: %w", t.name, err)
+	}
+	return set, nil
+}
+
+func (t Table) read(ctx context.Context, tx pgx.Tx) (Set, error) {
+	set := Set{Versions: []string{}}
+	if err := tx.QueryRow(ctx, selectClock).Scan(&set.Now); err != nil {
+		return Set{}, err
+	}
+	rows, err := tx.Query(ctx, t.sql(selectRows), int64(maxRows+1))
+	if err != nil {
+		return Set{}, err
+	}
+	var id, version string
+	var written time.Time
+	_, err = pgx.ForEachRow(rows, []any{&id, &version, &written}, func() error {
+		set.RowIDs, set.Versions = append(set.RowIDs, id), append(set.Versions, version)
+		if r, ok := parseRow(id, written); ok {
+			set.rows = append(set.rows, r)
+		}
+		return nil
+	})
+	return set, err
+}
+
+// Publish stores a claim. It needs SELECT, INSERT and UPDATE, and may return ErrSwallowed.
+func (t Table) Publish(ctx context.Context, db postgres.Beginner, c Claim) error {
+	return t.write(ctx, db, c.ID, func(s Set) []row { return s.rowsFor(c) })
+}
+
+// AdvanceScan atomically replaces the lease's scan state with the result of advance, which also
+// receives the database's clock. The state starts from zero if the scope or the scanned sources have
+// changed. It needs the same privileges as Publish.
+func (t Table) AdvanceScan(ctx context.Context, db postgres.Beginner, id, scope string, sources []string,
+	advance func(state redelivery.ScanState, now time.Time) redelivery.ScanState,
+) error {
+	return t.write(ctx, db, id, func(s Set) []row {
+		var state redelivery.ScanState
+		scanned := scanRows(id, scope, sources, state)[0]
+		if stored, _ := s.find(scanned); stored.value == scanned.value {
+			state = s.ScanState(id, scope)
+		}
+		return scanRows(id, scope, sources, advance(state, s.Now))
+	})
+}
+
+// Release deletes a lease and reports whether it existed. It needs SELECT and DELETE.
+func (t Table) Release(ctx context.Context, db postgres.Beginner, id string) (existed bool, err error) {
+	err = locked(ctx, db, id, func(tx pgx.Tx) error {
+		tag, execErr := tx.Exec(ctx, t.sql(deleteLease), id)
+		existed = tag.RowsAffected() > 0
+		return execErr
+	})
+	return existed, err
+}
+
+// write stores the rows that change returns for the current leases, and reads them back.
+func (t Table) write(ctx context.Context, db postgres.Beginner, id string, change func(Set) []row) error {
+	return locked(ctx, db, id, func(tx pgx.Tx) error {
+		set, err := t.read(ctx, tx)
+		if err != nil {
+			return err
+		}
+		rows, batch := change(set), &pgx.Batch{}
+		for _, r := range rows {
+			if stored, found := set.find(r); found {
+				batch.Queue(t.sql(updateRow), r.id(), stored.id())
+			} else {
+				batch.Queue(t.sql(insertRow), r.id())
+			}
+		}
+		if err = tx.SendBatch(ctx, batch).Close(); err != nil {
+			return err
+		}
+		if set, err = t.read(ctx, tx); err != nil {
+			return err
+		}
+		for _, r := range rows {
+			if stored, _ := set.find(r); stored.value != r.value || set.Now.Sub(stored.written) >= refreshInterval {
+				return ErrSwallowed
+			}
+		}
+		return nil
+	})
+}
+
+// locked runs a transaction that excludes other writers of the lease.
+func locked(ctx context.Context, db postgres.Beginner, id string, run func(pgx.Tx) error) error {
+	options := pgx.TxOptions{IsoLevel: pgx.ReadCommitted, AccessMode: pgx.ReadWrite}
+	return pgx.BeginTxFunc(ctx, db, options, func(tx pgx.Tx) error {
+		if err := limits.ApplyLocal(ctx, tx); err != nil {
+			return err
+		}
+		if _, err := tx.Exec(ctx, lockLease, id); err != nil {
+			return err
+		}
+		return run(tx)
+	})
+}

@@ -1,0 +1,81 @@
+package tablestats
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/messaginginbox/operator/internal/dbschema"
+	"github.com/messaginginbox/operator/internal/inbox/lease"
+	"github.com/messaginginbox/operator/internal/postgres"
+)
+
+// Ages are the times of the earliest and the latest record.
+type Ages struct {
+	// Known is false if the oldest record cannot be found cheaply or has an infinite timestamp.
+	Known bool
+	// Oldest and Newest are nil if the table is empty or the times are unknown.
+	Oldest, Newest *time.Time
+	// OldestKey is the key of the oldest record, unless the status cannot hold it.
+	OldestKey Key
+}
+
+// The oldest record and the newest time: of all transports except $1, or of each transport of $1.
+const (
+	endsOfAll = `SELECT {transport}::text, {id}::text, {time},
+			(SELECT max({time}) FROM {table} WHERE {transport} IS DISTINCT FROM $1::text)
+		FROM {table} WHERE {transport} IS DISTINCT FROM $1::text AND {time} IS NOT NULL ORDER BY {time} LIMIT 1`
+	endsOfEach = `SELECT name::text, oldest.id, oldest.at, max(newest.at) OVER () FROM unnest($1::{type}[]) AS name,
+		LATERAL (SELECT {id}::text AS id, {time} AS at FROM {table}
+			WHERE {transport} = name AND {time} IS NOT NULL ORDER BY {time} LIMIT 1) AS oldest,
+		LATERAL (SELECT {time} AS at FROM {table}
+			WHERE {transport} = name AND {time} IS NOT NULL ORDER BY {time} DESC LIMIT 1) AS newest
+		ORDER BY oldest.at LIMIT 1`
+	finiteEnds = `SELECT isfinite(low), CASE WHEN isfinite(low) THEN %s END, CASE WHEN isfinite(high) THEN %s END,
+		coalesce(transport, ''), coalesce(id, '') FROM (%s) AS ends (transport, id, low, high)`
+)
+
+// Measure returns the oldest and newest record times, ignoring retention leases. It reads the ends
+// of a timestamp index, or of each transport in Symfony's index. Without such an index, or with too
+// many transports, it returns unknown ages instead of scanning the table. A timestamp without time
+// zone is interpreted in the contract's zone.
+func Measure(
+	ctx context.Context, on postgres.Beginner, contract dbschema.Contract, observed dbschema.Observed,
+) (Ages, error) {
+	reader := newOrderedReader(contract, observed)
+	if !reader.possible() {
+		return Ages{}, nil
+	}
+	var ages Ages
+	err := withIndexScans(ctx, on, postgres.Limits{}, func(tx pgx.Tx) error {
+		ends, args := endsOfAll, arguments{lease.TransportName}
+		if !reader.hasTimeIndex {
+			transports, all, err := reader.transports(ctx, tx)
+			if err != nil || !all {
+				return err
+			}
+			ends = endsOfEach
+			args[0] = slices.DeleteFunc(transports, func(name string) bool { return name == lease.TransportName })
+		}
+		query := fmt.Sprintf(finiteEnds, reader.inZone(&args, "low"), reader.inZone(&args, "high"), ends)
+		var key Key
+		err := tx.QueryRow(ctx, reader.fill(query), args...).Scan(&ages.Known, &ages.Oldest, &ages.Newest,
+			&key.Transport, &key.ID)
+		if errors.Is(err, pgx.ErrNoRows) {
+			ages.Known = true
+			return nil
+		}
+		if key.storable() {
+			ages.OldestKey = key
+		}
+		return err
+	})
+	if err != nil {
+		return Ages{}, fmt.Errorf("reading the ages of %s.%s: %w", contract.Schema, contract.Table, err)
+	}
+	return ages, nil
+}

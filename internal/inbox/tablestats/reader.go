@@ -1,0 +1,123 @@
+package tablestats
+
+import (
+	"context"
+	"fmt"
+	"strconv"
+	"strings"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/messaginginbox/operator/internal/dbschema"
+	"github.com/messaginginbox/operator/internal/postgres"
+)
+
+// maxSteps is how many transport names are read from an index.
+const maxSteps = 1000
+
+// orderedReader reads records in time order through an index.
+type orderedReader struct {
+	contract dbschema.Contract
+	observed dbschema.Observed
+	// hasTimeIndex is true if an index sorts all records by time. hasTransportIndex is true if an
+	// index sorts them by time within each transport, as Symfony's does.
+	hasTimeIndex, hasTransportIndex bool
+}
+
+func newOrderedReader(contract dbschema.Contract, observed dbschema.Observed) orderedReader {
+	_, hasTimeIndex := observed.TimestampIndex(contract)
+	_, hasTransportIndex := observed.TransportIndex(contract)
+	return orderedReader{contract: contract, observed: observed, hasTimeIndex: hasTimeIndex,
+		hasTransportIndex: hasTransportIndex}
+}
+
+func (o orderedReader) possible() bool { return o.hasTimeIndex || o.hasTransportIndex }
+
+// withIndexScans calls read in a transaction that disables sequential scans and sorts, which forces
+// the planner to use an ordered index. Row-level security causes an error instead of hiding
+// records.
+func withIndexScans(ctx context.Context, on postgres.Beginner, limits postgres.Limits, read func(pgx.Tx) error) error {
+	return limits.Read(ctx, on, func(tx pgx.Tx) error {
+		_, err := tx.Exec(ctx,
+			`SELECT set_config(name, 'off', true)
+				FROM unnest(ARRAY['enable_seqscan', 'enable_sort', 'enable_incremental_sort']) AS name`)
+		if err != nil {
+			return err
+		}
+		return read(tx)
+	})
+}
+
+// fill writes the names of the table and its columns into a statement.
+func (o orderedReader) fill(statement string) string {
+	quote := func(name string) string { return pgx.Identifier{name}.Sanitize() }
+	return strings.NewReplacer("{table}", pgx.Identifier{o.contract.Schema, o.contract.Table}.Sanitize(), "{time}",
+		quote(o.contract.ProcessedAt),
+		"{transport}", quote(o.contract.Transport), "{id}", quote(o.contract.MessageID), "{type}",
+		o.observed.ParameterType(o.contract.Transport),
+		"{idType}", o.observed.ParameterType(o.contract.MessageID)).Replace(statement)
+}
+
+// distinctTransportsSQL returns a CTE that lists the distinct transports with a loose index scan.
+// The last name is NULL unless maxSteps was reached. It scans backward to land on each transport's
+// newest records, because pruning leaves dead index entries at the old end until the next vacuum.
+func (o orderedReader) distinctTransportsSQL() string {
+	by := "{transport} DESC"
+	if index, _ := o.observed.TransportIndex(o.contract); o.hasTransportIndex && index.Opposed {
+		by += ", {time}"
+	} else if o.hasTransportIndex {
+		by += ", {time} DESC"
+	}
+	return fmt.Sprintf(`WITH RECURSIVE found (name, step) AS (
+		SELECT (SELECT {transport} FROM {table} WHERE {transport} IS NOT NULL ORDER BY %[1]s LIMIT 1), 1
+		UNION ALL SELECT (SELECT {transport} FROM {table} WHERE {transport} < name ORDER BY %[1]s LIMIT 1), step + 1
+		FROM found WHERE name IS NOT NULL AND step < %[2]d)`, by, maxSteps)
+}
+
+// transports returns the transport names in the table. all is false if there are too many.
+func (o orderedReader) transports(ctx context.Context, tx pgx.Tx) (names []string, all bool, err error) {
+	rows, err := tx.Query(ctx, o.fill(o.distinctTransportsSQL()+` SELECT name::text FROM found ORDER BY step`))
+	if err != nil {
+		return nil, false, err
+	}
+	steps, err := pgx.CollectRows(rows, pgx.RowTo[*string])
+	for _, name := range steps {
+		if name == nil {
+			return names, true, nil
+		}
+		names = append(names, *name)
+	}
+	return nil, false, err
+}
+
+// records returns a FROM item that can be read newest first: the table, or a union of per-transport
+// index scans. The result contains placeholders for fill.
+func (o orderedReader) records(args *arguments, transports []string) string {
+	if o.hasTimeIndex {
+		return "{table}"
+	}
+	names := args.add(transports)
+	scans := make([]string, len(transports))
+	for n := range scans {
+		scans[n] = fmt.Sprintf("(SELECT {transport}, {id}, {time} FROM {table} WHERE {transport} = "+
+			"(%s::{type}[])[%d] ORDER BY {time} DESC)", names, n+1)
+	}
+	return "(" + strings.Join(scans, " UNION ALL ") + ")"
+}
+
+// inZone converts between an instant and a value of the time column, in either direction.
+func (o orderedReader) inZone(args *arguments, value string) string {
+	if column, _ := o.observed.Column(o.contract.ProcessedAt); column.WithoutTimeZone() {
+		return value + " AT TIME ZONE " + args.add(o.contract.TimeZone)
+	}
+	return value
+}
+
+// arguments collects the parameters of a statement.
+type arguments []any
+
+// add appends a parameter and returns its placeholder.
+func (a *arguments) add(value any) string {
+	*a = append(*a, value)
+	return "$" + strconv.Itoa(len(*a))
+}

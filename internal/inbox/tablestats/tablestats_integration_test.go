@@ -1,0 +1,248 @@
+//go:build integration
+
+package tablestats
+
+import (
+	"os"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/messaginginbox/operator/internal/dbschema"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
+	"github.com/messaginginbox/operator/test/support/wait"
+)
+
+func TestMain(m *testing.M) { os.Exit(pgtest.Main(m, pgtest.Options{})) }
+
+var contract = dbschema.Contract{
+	Schema: "public", Table: "messenger_inbox",
+	Transport: "consumer", MessageID: "message_id", ProcessedAt: "handled_at", TimeZone: "UTC",
+}
+
+// Autovacuum is off so that the tests control when rows are re-estimated.
+const table = `CREATE TABLE messenger_inbox (consumer varchar(190) NOT NULL, message_id varchar(190) NOT NULL,
+	handled_at timestamp(0) NOT NULL, PRIMARY KEY (consumer, message_id)) WITH (autovacuum_enabled = off);
+	CREATE INDEX ON messenger_inbox (handled_at)`
+
+// watched is a table with its sample history.
+type watched struct {
+	t        *testing.T
+	url      string
+	operator *pgx.Conn
+	history  *History
+}
+
+func watch(t *testing.T, statements string) *watched {
+	t.Helper()
+	w := &watched{t: t, url: pgtest.Shared(t).NewDatabase(t)}
+	w.operator = w.connect()
+	w.session(func(run func(string, ...any)) { run(statements) })
+	w.sample(0)
+	return w
+}
+
+func (w *watched) connect() *pgx.Conn {
+	w.t.Helper()
+	return pgtest.Connect(w.t, w.url)
+}
+
+// session runs statements in a new session and closes it to flush its statistics.
+func (w *watched) session(statements func(run func(sql string, arguments ...any))) {
+	w.t.Helper()
+	conn := w.connect()
+	statements(func(sql string, arguments ...any) {
+		// The simple protocol accepts multiple statements. Some statements are expected to fail.
+		_, _ = conn.Exec(w.t.Context(), sql, append([]any{pgx.QueryExecModeSimpleProtocol}, arguments...)...)
+	})
+	must.Succeed(w.t, conn.Close(w.t.Context()))
+	w.gone(conn.PgConn().PID())
+}
+
+// gone waits until the backend has exited and flushed its statistics.
+func (w *watched) gone(pid uint32) {
+	w.t.Helper()
+	wait.Until(w.t, "the session ends", func() bool {
+		return !pgtest.Value[bool](w.t, w.operator, "SELECT EXISTS (SELECT FROM pg_stat_activity WHERE pid = $1)", int64(pid))
+	})
+	pgtest.AwaitStatistics(w.t)
+}
+
+func (w *watched) counters() Counters {
+	w.t.Helper()
+	return must.Get(ReadCounters(w.t.Context(), w.operator, contract, w.observed())).Or(w.t)
+}
+
+func (w *watched) observed() dbschema.Observed {
+	w.t.Helper()
+	return must.Get(dbschema.Inspect(w.t.Context(), w.operator, contract)).Or(w.t)
+}
+
+// sample adds a sample to the history. pruned is the total number of rows that the operator has
+// deleted.
+func (w *watched) sample(pruned int64) *History {
+	w.t.Helper()
+	ages := must.Get(Measure(w.t.Context(), w.operator, contract, w.observed())).Or(w.t)
+	var query CanaryQuery
+	if w.history != nil {
+		query.Oldest = w.history.OldestKey
+	}
+	check := must.Get(CheckCanaries(w.t.Context(), w.operator, contract, w.observed(), query)).Or(w.t)
+	w.history = Advance(w.history, Sample{
+		Counters: w.counters(), Ages: ages, Check: check, Quiet: true, Pruned: pruned, PrunedKnown: true, Retention: 14 * day,
+	})
+	return w.history
+}
+
+func TestAdvance_DetectsForeignDeletesOnRealTable(t *testing.T) {
+	w := watch(t,
+		table+"; INSERT INTO messenger_inbox SELECT 'orders', n::text, now() AT TIME ZONE 'utc' - n * interval '1 "+
+			"hour' + interval '1 minute' FROM generate_series(0, 400) n")
+	w.session(func(run func(string, ...any)) {
+		run("DELETE FROM messenger_inbox WHERE handled_at < now() AT TIME ZONE 'utc' - interval '14 days'")
+	})
+	history := w.sample(64)
+	if history.ForeignDeletes != 0 || history.Vanished != nil {
+		t.Errorf("after the operator's own run: %d foreign deletions, vanished %+v", history.ForeignDeletes, history.Vanished)
+	}
+	w.session(func(run func(string, ...any)) {
+		run("DELETE FROM messenger_inbox WHERE handled_at < now() AT TIME ZONE 'utc' - interval '7 days'")
+	})
+	history = w.sample(64)
+	if history.ForeignDeletes < 167 || history.ForeignDeletes > 169 {
+		t.Errorf("%d foreign deletions, want the 168 of the second week", history.ForeignDeletes)
+	}
+	if history.Vanished != nil {
+		t.Errorf("records at the very end of their retention are no finding: %+v", history.Vanished)
+	}
+	w.session(func(run func(string, ...any)) {
+		run("DELETE FROM messenger_inbox WHERE handled_at < now() AT TIME ZONE 'utc' - interval '3 days'")
+	})
+	history = w.sample(64)
+	if history.Vanished == nil || history.Vanished.Age < 7*day-2*time.Hour || history.Vanished.Age > 7*day+time.Hour {
+		t.Errorf("vanished = %+v, want records of a week", history.Vanished)
+	}
+	w.session(func(run func(string, ...any)) { run("TRUNCATE messenger_inbox") })
+	history = w.sample(64)
+	if history.Vanished == nil || history.Vanished.Age > 3*day+time.Hour {
+		t.Errorf("after TRUNCATE vanished = %+v, want records of at most three days", history.Vanished)
+	}
+}
+
+func TestCounters_ReportSizesAndDeadRows(t *testing.T) {
+	w := watch(t, table)
+	if c := w.counters(); c.LastVacuum != nil || c.Live != 0 {
+		t.Errorf("a new table: %+v", c)
+	}
+	w.session(func(run func(string, ...any)) {
+		run("INSERT INTO messenger_inbox SELECT 'orders', md5(n::text), now() FROM generate_series(1, 50000) n")
+	})
+	w.session(func(run func(string, ...any)) { run("VACUUM ANALYZE messenger_inbox") })
+	full := w.counters()
+	if full.Live != 50_000 || full.Rows != 50_000 || full.Dead != 0 || full.LastVacuum == nil || full.IndexBytes == 0 {
+		t.Errorf("a full table: %+v", full)
+	}
+	must.Equal(t, full.Bytes, pgtest.Value[int64](t, w.operator, "SELECT pg_total_relation_size('messenger_inbox')"), "bytes")
+	mustAddUp(t, full, "messenger_inbox_handled_at_idx", "messenger_inbox_pkey")
+	if full.Indexes[1].Bytes <= full.Indexes[0].Bytes {
+		t.Errorf("the index of 50,000 hashes is not larger than that of one time: %+v", full.Indexes)
+	}
+	w.session(func(run func(string, ...any)) { run("DELETE FROM messenger_inbox WHERE message_id < '8'") })
+	half := w.counters()
+	if half.Dead+half.Live != 50_000 || half.Dead < 20_000 || half.Rows != half.Live {
+		t.Errorf("half a table: %+v", half)
+	}
+}
+
+// mustAddUp asserts that the sizes of the named indexes add up to IndexBytes.
+func mustAddUp(t *testing.T, c Counters, names ...string) {
+	t.Helper()
+	var found []string
+	var sum int64
+	for _, index := range c.Indexes {
+		found, sum = append(found, index.Name), sum+index.Bytes
+	}
+	if !slices.Equal(found, names) || sum != c.IndexBytes || sum == 0 {
+		t.Fatalf("the indexes %+v do not add up to the %d bytes of %q", c.Indexes, c.IndexBytes, names)
+	}
+}
+
+func TestCounters_SumPartitions(t *testing.T) {
+	w := watch(t,
+		`CREATE TABLE messenger_inbox (consumer varchar(190) NOT NULL, message_id varchar(190) NOT NULL, handled_at timestamp(0) NOT NULL,
+		PRIMARY KEY (consumer, message_id)) PARTITION BY HASH (consumer, message_id);
+		CREATE INDEX ON messenger_inbox (handled_at);
+		CREATE TABLE part_0 PARTITION OF messenger_inbox FOR VALUES WITH (MODULUS 2, REMAINDER 0) WITH (autovacuum_enabled = off);
+		CREATE TABLE part_1 PARTITION OF messenger_inbox FOR VALUES WITH (MODULUS 2, REMAINDER 1) WITH (autovacuum_enabled = off)`)
+	w.session(func(run func(string, ...any)) {
+		run("INSERT INTO messenger_inbox SELECT 'orders', n::text, now() FROM generate_series(1, 1000) n")
+		for n := range 100 {
+			run("INSERT INTO messenger_inbox VALUES ('orders', $1::text, now())", n+1)
+		}
+	})
+	history := w.sample(0)
+	mustAddUp(t, history.Last, "messenger_inbox_handled_at_idx", "messenger_inbox_pkey")
+	if history.Last.Inserted != 1100 || history.Last.Live != 1000 || history.DuplicatesAndRollbacks != 100 {
+		t.Errorf("inserted %d, live %d, skips %d", history.Last.Inserted, history.Last.Live, history.DuplicatesAndRollbacks)
+	}
+}
+
+func TestMeasure_RequiresUsableIndex(t *testing.T) {
+	const (
+		keyed = `CREATE TABLE messenger_inbox (consumer varchar(190) NOT NULL, message_id varchar(190) NOT NULL,
+			handled_at timestamptz NOT NULL, PRIMARY KEY (consumer, message_id)); `
+		one   = `INSERT INTO messenger_inbox VALUES ('orders', '1', now()); `
+		never = `INSERT INTO messenger_inbox VALUES ('mail', '1', '-infinity'); `
+		many  = `INSERT INTO messenger_inbox SELECT 't' || n, '1', now() FROM generate_series(1, 1000) n; `
+	)
+	byTime, ofEach := `CREATE INDEX ON messenger_inbox (handled_at); `, `CREATE INDEX ON messenger_inbox (consumer, handled_at); `
+	for name, test := range map[string]struct {
+		statements    string
+		known, checks bool
+	}{
+		"no index":             {keyed + one, false, false},
+		"a BRIN index":         {keyed + one + `CREATE INDEX ON messenger_inbox USING brin (handled_at)`, false, false},
+		"an index on the time": {keyed + one + byTime, true, true},
+		"Symfony's index":      {keyed + one + ofEach, true, true},
+		"an index on the time, a record at -infinity": {keyed + one + byTime + never, false, true},
+		"Symfony's index, a record at -infinity":      {keyed + one + ofEach + never, false, true},
+		"Symfony's index, a record of no transport": {
+			strings.NewReplacer(" NOT NULL", "", "PRIMARY KEY", "UNIQUE").Replace(keyed) + one + ofEach +
+				`INSERT INTO messenger_inbox VALUES (NULL, '1', now())`, true, true,
+		},
+		"an index on the time, a thousand transports": {keyed + one + byTime + many, true, true},
+		"Symfony's index, a thousand transports":      {keyed + one + ofEach + many, false, true},
+		"Symfony's index, nearly as many transports": {
+			keyed + ofEach + many + `DELETE FROM messenger_inbox WHERE consumer = 't1'`, true, true,
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := watch(t, test.statements)
+			ages := must.Get(Measure(t.Context(), w.operator, contract, w.observed())).Or(t)
+			if ages.Known != test.known || (ages.Oldest != nil) != test.known {
+				t.Errorf("ages = %+v, want them known: %t", ages, test.known)
+			}
+			query := CanaryQuery{Now: time.Now(), Protected: time.Hour, Transports: []string{"orders"}}
+			must.Equal(t, must.Get(CheckCanaries(t.Context(), w.operator, contract, w.observed(), query)).Or(t).Known,
+				test.checks, "canaries checked")
+		})
+	}
+}
+
+func TestCounters_MatchForReadOnlyRole(t *testing.T) {
+	w := watch(t,
+		table+"; INSERT INTO messenger_inbox SELECT 'orders', n::text, now() FROM generate_series(1, 100) n; ANALYZE messenger_inbox")
+	role := pgtest.NewRole(t, w.url, "GRANT SELECT ON messenger_inbox TO {role}")
+	want := w.counters()
+	pgtest.Execute(t, w.operator, "SET ROLE "+role.Name)
+	got := w.counters()
+	want.Clock = got.Clock
+	if want.Inserted != 100 || !reflect.DeepEqual(got, want) {
+		t.Errorf("the observer sees %+v, the owner %+v", got, want)
+	}
+}

@@ -1,0 +1,110 @@
+package jobconfig
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/assessment"
+	"github.com/messaginginbox/operator/internal/broker/probe"
+	"github.com/messaginginbox/operator/internal/dbschema"
+	"github.com/messaginginbox/operator/internal/redelivery"
+)
+
+// buildTimeout limits each index build of a migration.
+const buildTimeout = 24 * time.Hour
+
+// ForPrune builds the configuration of a pruning run from the spec and the current status.
+func ForPrune(inbox *v1alpha1.MessagingInbox, now time.Time) Config {
+	spec, pruning := &inbox.Spec, &inbox.Spec.Pruning
+	prune := &Prune{
+		Transports:      assessment.CoveredTransports(spec),
+		Retention:       metav1.Duration{Duration: assessment.OwnPeriod(spec, inbox.Status.Retention)},
+		Lease:           assessment.LeaseID(inbox),
+		Renewal:         assessment.PlanRenewal(spec, assessment.LastSeen(inbox, now)),
+		Queues:          scannedQueues(spec),
+		DryRun:          pruning.DryRun,
+		BatchSize:       int(pruning.BatchSize),
+		MaxDuration:     pruning.MaxDuration.Duration,
+		MinSharePercent: int(pruning.MinSharePercent),
+		MaxSharePercent: int(pruning.MaxSharePercent),
+	}
+	if retention := inbox.Status.Retention; retention != nil {
+		prune.Required = retention.RequiredWithMargin
+	}
+	if margin, known := assessment.ZoneMargin(inbox); known {
+		prune.ZoneMargin, prune.ZoneMarginType = &metav1.Duration{Duration: margin}, assessment.ZoneMarginType(inbox)
+	}
+	if pruning.Pace != nil {
+		prune.Pace = &pruning.Pace.Duration
+	}
+	if pruning.MaxReplicaLag != nil {
+		prune.MaxReplicaLag = pruning.MaxReplicaLag.Duration
+	}
+	return Config{Version: Version, Table: assessment.Contract(spec), Prune: prune}
+}
+
+// ForMigrate builds the configuration that applies the plan.
+func ForMigrate(spec *v1alpha1.MessagingInboxSpec, plan dbschema.Plan) Config {
+	migrate := &Migrate{ApprovedPlan: plan.Digest(), BuildTimeout: metav1.Duration{Duration: buildTimeout}}
+	return Config{Version: Version, Table: assessment.Contract(spec), Migrate: migrate}
+}
+
+// ForDrill builds the configuration of a drill.
+func ForDrill(spec *v1alpha1.MessagingInboxSpec) Config {
+	return Config{Version: Version, Table: assessment.Contract(spec), Drill: &Drill{}}
+}
+
+// notInVariable matches the characters that shells do not accept in a variable name.
+var notInVariable = regexp.MustCompile(`[^A-Z0-9]`)
+
+// Queues returns a Queue for each transport, in the order of spec.transports. If two names map to
+// the same variable, such as a-b and a.b, the later one gets the suffix _2.
+func Queues(spec *v1alpha1.MessagingInboxSpec) []Queue {
+	queues := make([]Queue, 0, len(spec.Transports))
+	taken := map[string]bool{}
+	for i := range spec.Transports {
+		transport := &spec.Transports[i]
+		base := "INBOX_QUEUE_" + notInVariable.ReplaceAllString(strings.ToUpper(string(transport.Name)), "_")
+		prefix := base
+		for n := 2; taken[prefix]; n++ {
+			prefix = fmt.Sprintf("%s_%d", base, n)
+		}
+		taken[prefix] = true
+
+		observe, transportType := cmp.Or(transport.Observe, &v1alpha1.ObserveSpec{}), redelivery.Type(transport.Type)
+		queues = append(queues, Queue{
+			Name:             string(transport.Name),
+			Type:             transportType,
+			Place:            Place(observe),
+			InInboxDatabase:  probe.InDatabase(transportType) && observe.URLSecretRef == nil,
+			EnvPrefix:        prefix,
+			SentinelUsername: observe.SentinelUsername,
+		})
+	}
+	return queues
+}
+
+// Place returns the declared location of a transport's messages on its broker.
+func Place(observe *v1alpha1.ObserveSpec) probe.Place {
+	return probe.Place{
+		VirtualHost: observe.VirtualHost, Queue: observe.Queue, Stream: observe.Stream, Group: observe.Group,
+		Table: string(observe.Table), QueueName: observe.QueueName,
+	}
+}
+
+// scannedQueues returns the queues of assessment.ScannedTransports.
+func scannedQueues(spec *v1alpha1.MessagingInboxSpec) []Queue {
+	all := Queues(spec)
+	var scanned []Queue
+	for _, transport := range assessment.ScannedTransports(spec) {
+		scanned = append(scanned, all[slices.IndexFunc(all, func(q Queue) bool { return q.Name == string(transport.Name) })])
+	}
+	return scanned
+}

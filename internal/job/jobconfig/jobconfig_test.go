@@ -1,0 +1,91 @@
+package jobconfig
+
+import (
+	"reflect"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/broker/probe"
+	"github.com/messaginginbox/operator/internal/dbschema"
+	"github.com/messaginginbox/operator/internal/manifest"
+	"github.com/messaginginbox/operator/test/support/must"
+)
+
+func parse(t *testing.T, spec string) *v1alpha1.MessagingInbox {
+	t.Helper()
+	return must.Get(manifest.Parse("test", []byte(`{apiVersion: messaginginbox.dev/v1alpha1, kind: MessagingInbox,
+		metadata: {name: orders}, spec: {database: {urlSecretRef: {name: d}}, `+spec+"}}"))).Or(t)[0]
+}
+
+func TestArgs_RoundTripWithoutDollarSigns(t *testing.T) {
+	inbox := parse(t, `pruning: {pace: 0s, maxReplicaLag: 30s}, transports: [
+		{name: '\$(INBOX_DATABASE_URL)', type: amqp, failureTransport: f}, {name: f, type: doctrine, observe: {queueName: $$}}]`)
+	for _, config := range []Config{ForPrune(inbox, time.Now()), ForMigrate(&inbox.Spec, dbschema.Plan{}), ForDrill(&inbox.Spec)} {
+		args := config.Args()
+		if strings.Contains(args[1], "$") {
+			t.Errorf("the kubelet would expand %s", args[1])
+		}
+		if got := must.Get(FromArgs(args)).Or(t); !reflect.DeepEqual(got, config) {
+			t.Errorf("%s was decoded as %s", args, got.Args())
+		}
+	}
+}
+
+func TestDecode_RejectsInvalidInput(t *testing.T) {
+	for text, want := range map[string]string{
+		`{"version":2,"new":{}}`:              "has version 2",
+		`{"drill":{}}`:                        "has version 0",
+		`{"version":1,"prune":{"new":1}}`:     `unknown field "new"`,
+		`{"version":1}`:                       "exactly one",
+		`{"version":1,"drill":{},"prune":{}}`: "exactly one",
+		`{"version":1,"drill":{}} {}`:         "invalid Job configuration",
+	} {
+		if _, err := Decode(text); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("Decode(%s) returned %v, want %q", text, err, want)
+		}
+	}
+}
+
+func TestForPrune_DistinguishesZeroPaceFromUnset(t *testing.T) {
+	const transports = "transports: [{name: a, type: amqp}]"
+	must.Equal(t, ForPrune(parse(t, transports), time.Now()).Prune.Pace, nil)
+	must.Equal(t, ForPrune(parse(t, transports+", pruning: {pace: 0s}"), time.Now()).Prune.Pace.Duration, 0)
+}
+
+func TestQueues_HaveDistinctVariables(t *testing.T) {
+	inbox := parse(t, `transports: [{name: a-b, type: doctrine}, {name: a_b_2, type: doctrine, observe: {queueName: failed}},
+		{name: a.b, type: redis, observe: {urlSecretRef: {name: s}, sentinelPasswordSecretRef: {name: w}, sentinelUsername: u}}]`)
+	must.EqualList(t, Queues(&inbox.Spec), []Queue{
+		{Name: "a-b", Type: "doctrine", EnvPrefix: "INBOX_QUEUE_A_B", InInboxDatabase: true},
+		{Name: "a_b_2", Type: "doctrine", EnvPrefix: "INBOX_QUEUE_A_B_2", InInboxDatabase: true, Place: probe.Place{QueueName: "failed"}},
+		{Name: "a.b", Type: "redis", EnvPrefix: "INBOX_QUEUE_A_B_3", SentinelUsername: "u"},
+	})
+}
+
+func TestForPrune_OrdersScannedQueues(t *testing.T) {
+	const watched = "inbox: false, observe: {urlSecretRef: {name: s}}"
+	for name, test := range map[string]struct{ transports, want string }{
+		"an outbox, then a failure transport":     {"{name: a, type: amqp, failureTransport: f, outbox: o}, {name: f, type: redis, " + watched + "}, {name: o, type: doctrine, " + watched + "}", "o f"},
+		"what the relay of an outbox failed at":   {"{name: a, type: sync, outbox: o}, {name: o, type: doctrine, failureTransport: f, inbox: false}, {name: f, type: doctrine, " + watched + "}", "o f"},
+		"a chain, in its order":                   {"{name: p, type: doctrine, " + watched + "}, {name: a, type: amqp, failureTransport: f}, {name: f, type: doctrine, failureTransport: p, " + watched + "}", "f p"},
+		"a chain behind an outbox":                {"{name: p, type: redis, " + watched + "}, {name: q, type: redis, failureTransport: p, " + watched + "}, {name: a, type: amqp, outbox: o}, {name: o, type: doctrine, failureTransport: q, " + watched + "}", "o q p"},
+		"an outbox that is a failure transport":   {"{name: a, type: amqp, outbox: o}, {name: b, type: amqp, failureTransport: f}, {name: o, type: doctrine, " + watched + "}, {name: f, type: doctrine, failureTransport: o, " + watched + "}", "f o"},
+		"of a transport with other handlers too":  {"{name: b, type: amqp, batchHandlers: true, ordinaryHandlers: true, failureTransport: f}, {name: f, type: doctrine, " + watched + "}", "f"},
+		"behind sync only when it forwards":       {"{name: a, type: sync, failureTransport: f}, {name: b, type: sync, failureTransport: g, redelivery: {sync: {failureTransport: true}}}, {name: f, type: redis, " + watched + "}, {name: g, type: redis, " + watched + "}", "g"},
+		"each once":                               {"{name: a, type: amqp, failureTransport: f}, {name: b, type: amqp, failureTransport: f}, {name: f, type: doctrine, " + watched + "}", "f"},
+		"doctrine without observe":                {"{name: a, type: amqp, failureTransport: f}, {name: f, type: doctrine, inbox: false}", "f"},
+		"not whose messages would have to be got": {"{name: a, type: amqp, failureTransport: f}, {name: f, type: amqp, " + watched + "}", ""},
+		"not of a transport without proofs":       {"{name: a, type: amqp, inbox: false, failureTransport: f}, {name: b, type: amqp, batchHandlers: true, outbox: f}, {name: f, type: doctrine, " + watched + "}", ""},
+		"not the transport itself":                {"{name: a, type: redis, observe: {urlSecretRef: {name: s}}}", ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			var names []string
+			for _, queue := range ForPrune(parse(t, "transports: ["+test.transports+"]"), time.Now()).Prune.Queues {
+				names = append(names, queue.Name)
+			}
+			must.Equal(t, strings.Join(names, " "), test.want, "scanned queues")
+		})
+	}
+}

@@ -1,0 +1,106 @@
+// Package jobrun executes a jobconfig.Config, in a Job or from the command line.
+package jobrun
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/jackc/pgx/v5"
+	"go.opentelemetry.io/otel/attribute"
+
+	"github.com/messaginginbox/operator/internal/dbschema"
+	"github.com/messaginginbox/operator/internal/inbox/lease"
+	"github.com/messaginginbox/operator/internal/job/jobconfig"
+	"github.com/messaginginbox/operator/internal/postgres"
+	"github.com/messaginginbox/operator/internal/telemetry/tracing"
+	"github.com/messaginginbox/operator/internal/verify/drill"
+)
+
+// Migrate applies the approved plan and returns the resulting state of the table.
+func Migrate(
+	ctx context.Context, config jobconfig.Config, env jobconfig.Env, progress func(dbschema.BuildProgress),
+) (dbschema.Verdict, error) {
+	return withTable(ctx, config.Table, env, func(conn *pgx.Conn) (dbschema.Observed, error) {
+		options := dbschema.ApplyOptions{BuildTimeout: config.Migrate.BuildTimeout.Duration, Progress: progress}
+		return dbschema.Apply(ctx, conn, config.Table, config.Migrate.ApprovedPlan, options)
+	})
+}
+
+// Plan returns the state of the table and the steps that a migration would apply. It only reads.
+func Plan(ctx context.Context, table dbschema.Contract, env jobconfig.Env) (dbschema.Verdict, error) {
+	return withTable(ctx, table, env, func(conn *pgx.Conn) (dbschema.Observed, error) {
+		return dbschema.Inspect(ctx, conn, table)
+	})
+}
+
+// withTable calls observe on a new connection and compares its result with the contract.
+func withTable(
+	ctx context.Context, table dbschema.Contract, env jobconfig.Env, observe func(*pgx.Conn) (dbschema.Observed, error),
+) (dbschema.Verdict, error) {
+	conn, err := connect(ctx, env, postgres.Limits{ApplicationName: "messaging-inbox migrate"})
+	if err != nil {
+		return dbschema.Verdict{}, err
+	}
+	defer func() { _ = conn.Close(context.WithoutCancel(ctx)) }() // No transaction is open.
+	observed, err := observe(conn)
+	if err != nil {
+		return dbschema.Verdict{}, errors.New(dbschema.Classify(err).Message)
+	}
+	return dbschema.Compare(table, observed), nil
+}
+
+// Drill tests the inbox's contract on the table, through every connection in the environment.
+func Drill(ctx context.Context, table dbschema.Contract, env jobconfig.Env) (report drill.Report) {
+	ctx, end := tracing.Begin(ctx, "drill")
+	defer func() { end(nil, attribute.String("result", report.Result), attribute.String("reason", report.Reason)) }()
+
+	options := drill.Options{Contract: table}
+	var err error
+	if options.Inbox, err = env.Database(); err == nil {
+		options.Handlers, err = env.Handlers()
+	}
+	if err != nil {
+		failure := postgres.Classify(err)
+		return drill.Report{
+			Result: drill.ResultNotTried, Reason: failure.Reason, Message: "The contract could not be tried: " + failure.Message,
+		}
+	}
+	return drill.Run(ctx, options)
+}
+
+// ReleaseLease removes a retention lease from the table. A missing lease is an error.
+func ReleaseLease(ctx context.Context, table dbschema.Contract, env jobconfig.Env, id string) error {
+	conn, err := connect(ctx, env, postgres.Limits{ApplicationName: "messaging-inbox release-lease"})
+	if err != nil {
+		return err
+	}
+	defer func() { _ = conn.Close(context.WithoutCancel(ctx)) }() // No transaction is open.
+	existed := false
+	observed, err := dbschema.Inspect(ctx, conn, table)
+	if err == nil {
+		existed, err = lease.NewTable(table, observed).Release(ctx, conn, id)
+	}
+	if err != nil {
+		return errors.New(dbschema.Classify(err).Message)
+	}
+	if !existed {
+		return fmt.Errorf("%s.%s has no lease %s; run inbox check to list the leases", table.Schema, table.Table, id)
+	}
+	return nil
+}
+
+func connect(ctx context.Context, env jobconfig.Env, limits postgres.Limits) (*pgx.Conn, error) {
+	config, err := env.Database()
+	if err != nil {
+		return nil, err
+	}
+	conn, err := config.Connect(ctx, limits)
+	if err != nil {
+		return nil, err
+	}
+	if err := postgres.CheckSearchPath(ctx, conn); err != nil {
+		return nil, errors.Join(err, conn.Close(context.WithoutCancel(ctx)))
+	}
+	return conn, nil
+}

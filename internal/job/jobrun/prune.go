@@ -1,0 +1,108 @@
+package jobrun
+
+import (
+	"context"
+
+	"go.opentelemetry.io/otel/attribute"
+
+	"github.com/messaginginbox/operator/internal/broker/probe"
+	"github.com/messaginginbox/operator/internal/broker/queuescan"
+	"github.com/messaginginbox/operator/internal/job/jobconfig"
+	"github.com/messaginginbox/operator/internal/postgres"
+	"github.com/messaginginbox/operator/internal/pruner"
+	"github.com/messaginginbox/operator/internal/telemetry/tracing"
+)
+
+// maxRedisMessage is the size in bytes of the largest Redis message that a scan reads.
+const maxRedisMessage = 16 << 20
+
+// Prune executes a pruning run. The report is valid even if the error is not nil.
+func Prune(
+	ctx context.Context, config jobconfig.Config, env jobconfig.Env, progress func(pruner.Progress),
+) (report pruner.Report, err error) {
+	ctx, end := tracing.Begin(ctx, "prune")
+	defer func() {
+		report.DryRun = config.Prune.DryRun
+		end(err, attribute.String("result", report.Result), attribute.String("reason", report.Reason),
+			attribute.Int64("rows.deleted", report.RowsDeleted))
+	}()
+	if config.Prune.Required == nil && !config.Prune.RenewOnly || len(config.Prune.Transports) == 0 {
+		return pruner.Report{
+			Result: pruner.ResultRefused, Reason: pruner.ReasonInvalidOptions,
+			Message: "the configuration has no transport or no required retention; run inbox check on the manifest",
+		}, nil
+	}
+
+	limits := postgres.Limits{ApplicationName: "messaging-inbox prune"}
+	pools := postgres.NewPools(postgres.PoolOptions{MaxConns: 1, Limits: limits})
+	defer func() {
+		if ctx.Err() == nil { // After a signal, do not wait for an unresponsive server.
+			pools.Close()
+		}
+	}()
+	targets, err := scanTargets(config.Prune.Queues, env, pools)
+	if err != nil {
+		return failed(err), err
+	}
+	conn, err := connect(ctx, env, limits)
+	if err != nil {
+		return failed(err), err
+	}
+	defer func() { _ = conn.Close(context.WithoutCancel(ctx)) }() // No transaction is open.
+	return pruner.Prune(ctx, conn, prunerOptions(config, targets), progress)
+}
+
+func prunerOptions(config jobconfig.Config, targets []probe.Target) pruner.Options {
+	prune := config.Prune
+	options := pruner.Options{
+		Contract:        config.Table,
+		Transports:      prune.Transports,
+		Retention:       prune.Retention.Duration,
+		ZoneMarginType:  prune.ZoneMarginType,
+		Lease:           prune.Lease,
+		RenewOnly:       prune.RenewOnly,
+		DryRun:          prune.DryRun,
+		BatchSize:       prune.BatchSize,
+		MaxDuration:     prune.MaxDuration.Duration,
+		MinSharePercent: prune.MinSharePercent,
+		MaxSharePercent: prune.MaxSharePercent,
+		MaxReplicaLag:   prune.MaxReplicaLag.Duration,
+	}
+	if prune.Required != nil {
+		options.Required = prune.Required.Duration
+	}
+	if len(targets) > 0 {
+		options.Renewal = &pruner.Renewal{
+			Policy: prune.Renewal.Policy, Scope: prune.Renewal.Scope, MaxAge: prune.Renewal.MaxAge,
+			Scan: func(ctx context.Context, visit func(queuescan.Message) error) ([]string, error) {
+				return queuescan.Scan(ctx, targets, visit)
+			},
+		}
+	}
+	if prune.ZoneMargin != nil {
+		options.ZoneMargin = &prune.ZoneMargin.Duration
+	}
+	if prune.Pace != nil {
+		options.Pace = &prune.Pace.Duration
+	}
+	return options
+}
+
+// scanTargets resolves the queues and keeps their order.
+func scanTargets(queues []jobconfig.Queue, env jobconfig.Env, pools *postgres.Pools) ([]probe.Target, error) {
+	targets := make([]probe.Target, 0, len(queues))
+	for _, queue := range queues {
+		target, err := env.Target(queue, pools)
+		if err != nil {
+			return nil, err
+		}
+		target.LargestReply = maxRedisMessage
+		targets = append(targets, target)
+	}
+	return targets, nil
+}
+
+func failed(err error) pruner.Report {
+	failure := postgres.Classify(err)
+	return pruner.Report{Result: pruner.ResultFailed, Reason: failure.Reason, Message: failure.Message}
+}

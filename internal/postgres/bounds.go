@@ -1,0 +1,315 @@
+package postgres
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/binary"
+	"fmt"
+	"net"
+	"regexp"
+	"strconv"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/messaginginbox/operator/internal/egress"
+)
+
+const (
+	// maxLogin limits the bytes that a server sends before login completes. PostgreSQL sends about 1
+	// KiB.
+	maxLogin = 64 << 10
+	// maxDescription and maxErrorSize limit the bytes of a RowDescription and of an error or notice.
+	// Decoded, these take several times as much memory.
+	maxDescription = 64 << 10
+	maxErrorSize   = 256 << 10
+	// maxParameter and maxParameters limit the size and number of reported session parameters, all
+	// of which pgx keeps.
+	maxParameter  = 4 << 10
+	maxParameters = 128
+	// rowOverhead is an upper bound on the memory that a row takes beyond its data.
+	rowOverhead = 128
+)
+
+// largeResponses is shared by all connections that set Limits.MaxResponse.
+var largeResponses = egress.NewResponseLimiter(4)
+
+// The message types of protocol 3 that a server may send first, during login, and after login.
+const (
+	errorResponse = 'E'
+
+	firstTypes   = "ENRv"
+	loginTypes   = "EKNRSZv"
+	messageTypes = "123ACDEGHIKNRSTVWZcdnstv"
+)
+
+// applyEgressLimits applies the egress policy and the response limits to a connection.
+func applyEgressLimits(config *pgconn.Config, limits Limits) {
+	policy := egress.Current()
+	config.LookupFunc = policy.Lookup
+	config.DialFunc = policy.DialResolved
+	config.AfterNetConnect = func(_ context.Context, _ *pgconn.Config, conn net.Conn) (net.Conn, error) {
+		return newBoundedConn(conn, limits), nil
+	}
+	// pgx would keep notifications that nothing reads.
+	config.OnNotification = func(*pgconn.PgConn, *pgconn.Notification) {}
+}
+
+// boundedConn parses the server's message stream to enforce Limits and to redact errors before pgx
+// sees them. After a violation, every read fails with the same error.
+type boundedConn struct {
+	net.Conn
+	limits Limits
+
+	readMu    sync.Mutex      // guards this group; pgx may drain a connection during another read
+	header    [5]byte         // type and length of the current message
+	headerLen int             // header bytes received
+	remaining int             // body bytes not yet received
+	payload   []byte          // body received so far, for the types that readBody inspects
+	rewriting bool            // the current chunk contains part of an error
+	rewritten []byte          // replacement for the current chunk
+	pending   []byte          // rewritten bytes not yet returned
+	names     map[string]bool // names of the reported parameters
+	begun     bool            // a first message has arrived
+	size      int64           // estimated memory use of the current response
+	slot      *egress.Slot
+
+	// Write uses these fields concurrently with pgx's background reader.
+	loggedIn    atomic.Bool
+	commandSent atomic.Bool // a command was sent since the last message
+
+	errMu sync.Mutex // protects err, which the timer can set at any time
+	err   error
+	timer *time.Timer
+}
+
+func newBoundedConn(conn net.Conn, limits Limits) *boundedConn {
+	c := &boundedConn{Conn: conn, limits: limits.withDefaults(), names: map[string]bool{}, slot: largeResponses.NewSlot()}
+	if limits.ResponseTimeout > 0 {
+		c.timer = time.AfterFunc(limits.ResponseTimeout, c.onTimeout)
+		c.timer.Stop()
+	}
+	return c
+}
+
+// Write sends a command and restarts the size and time limits for its response.
+func (c *boundedConn) Write(p []byte) (int, error) {
+	if c.loggedIn.Load() {
+		c.commandSent.Store(true)
+		if c.timer != nil {
+			c.timer.Reset(c.limits.ResponseTimeout)
+		}
+	}
+	return c.Conn.Write(p)
+}
+
+// Read returns the server's messages with errors redacted. It fails as soon as a limit is exceeded.
+func (c *boundedConn) Read(p []byte) (int, error) {
+	c.readMu.Lock()
+	defer c.readMu.Unlock()
+	for len(c.pending) == 0 {
+		n, err := c.Conn.Read(p)
+		if failed := c.failure(); failed != nil {
+			return 0, failed
+		}
+		if violation := c.inspect(p[:n]); violation != nil {
+			c.fail(violation)
+			return 0, violation
+		}
+		if !c.rewriting {
+			return n, err
+		}
+		if c.pending, c.rewritten = c.rewritten, nil; len(c.pending) == 0 && err != nil {
+			return 0, err // with bytes pending, the next read reports the error again
+		}
+	}
+	n := copy(p, c.pending)
+	c.pending = c.pending[n:]
+	return n, nil
+}
+
+func (c *boundedConn) Close() error {
+	c.slot.Close() // even after a violation, pgx holds the received data until now
+	if c.timer != nil {
+		c.timer.Stop()
+	}
+	return c.Conn.Close()
+}
+
+func (c *boundedConn) failure() error {
+	c.errMu.Lock()
+	defer c.errMu.Unlock()
+	return c.err
+}
+
+func (c *boundedConn) fail(err error) {
+	c.errMu.Lock()
+	defer c.errMu.Unlock()
+	if c.err == nil {
+		c.err = err
+	}
+}
+
+// onTimeout fails the connection and interrupts a blocked read.
+func (c *boundedConn) onTimeout() {
+	c.fail(&egress.ResponseError{Slow: true,
+		Problem: "the server did not answer within " + c.limits.ResponseTimeout.String() +
+			": check it for load or locks"})
+	_ = c.SetReadDeadline(time.Unix(1, 0)) // fails only for a closed connection, which needs no deadline
+}
+
+// inspect parses a received chunk. If the chunk contains part of an error, inspect builds its
+// replacement in c.rewritten.
+func (c *boundedConn) inspect(chunk []byte) error {
+	whole := chunk
+	c.rewriting = c.header[0] == errorResponse && (c.headerLen > 0 || c.remaining > 0)
+	for len(chunk) > 0 {
+		if c.headerLen == 0 && c.remaining == 0 && chunk[0] == errorResponse && !c.rewriting {
+			c.rewritten = append(c.rewritten, whole[:len(whole)-len(chunk)]...)
+			c.rewriting = true
+		}
+		if c.remaining > 0 {
+			part := chunk[:min(c.remaining, len(chunk))]
+			if err := c.readBody(part); err != nil {
+				return err
+			}
+			c.forward(part)
+			chunk = chunk[len(part):]
+			continue
+		}
+		taken := copy(c.header[c.headerLen:], chunk)
+		c.headerLen += taken
+		c.forward(chunk[:taken])
+		chunk = chunk[taken:]
+		if !strings.ContainsRune(c.allowedTypes(), rune(c.header[0])) {
+			return egress.WrongProtocol("PostgreSQL")
+		}
+		if c.headerLen == len(c.header) {
+			c.headerLen = 0
+			if err := c.beginMessage(c.header[0], int64(binary.BigEndian.Uint32(c.header[1:]))); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// forward copies part of the current message to c.rewritten. It skips errors, which readBody appends
+// once they are complete.
+func (c *boundedConn) forward(part []byte) {
+	if c.rewriting && c.header[0] != errorResponse {
+		c.rewritten = append(c.rewritten, part...)
+	}
+}
+
+func (c *boundedConn) allowedTypes() string {
+	switch {
+	case c.loggedIn.Load():
+		return messageTypes
+	case c.begun:
+		return loginTypes
+	default:
+		return firstTypes
+	}
+}
+
+// beginMessage checks a message's announced length before its body is read.
+func (c *boundedConn) beginMessage(kind byte, length int64) error {
+	if length < 4 || (length == 4 && kind == errorResponse) {
+		return egress.WrongProtocol("PostgreSQL")
+	}
+	maxMessage, maxResponse := c.limits.MaxMessage, c.limits.MaxResponse
+	switch {
+	case !c.loggedIn.Load():
+		maxMessage, maxResponse = maxLogin, maxLogin
+	case kind == 'S':
+		maxMessage = maxParameter
+	case kind == 'T':
+		maxMessage = maxDescription
+	case kind == errorResponse || kind == 'N':
+		maxMessage = min(maxMessage, maxErrorSize)
+	}
+	if c.commandSent.Swap(false) {
+		c.size = 0
+	}
+	c.size += length
+	if kind == 'D' {
+		c.size += rowOverhead
+	}
+	if length > maxMessage {
+		return egress.TooLarge(maxMessage)
+	}
+	if maxResponse > 0 && c.size > maxResponse {
+		return egress.TooLarge(maxResponse)
+	}
+	if maxResponse > 0 {
+		if err := cmp.Or(c.slot.Reserve(c.size), c.failure()); err != nil { // Reserve may outlast the timeout
+			return err
+		}
+	}
+	c.remaining, c.payload, c.begun = int(length)-4, nil, true
+	if kind == 'Z' {
+		c.loggedIn.Store(true)
+		c.slot.Release()
+		if c.timer != nil {
+			c.timer.Stop()
+		}
+	}
+	return nil
+}
+
+// readBody consumes part of a message body. It inspects only parameters, errors and authentication
+// requests.
+func (c *boundedConn) readBody(part []byte) error {
+	c.remaining -= len(part)
+	kind := c.header[0]
+	if kind != 'S' && kind != 'R' && kind != errorResponse {
+		return nil
+	}
+	if c.payload = append(c.payload, part...); c.remaining > 0 {
+		return nil
+	}
+	payload := c.payload
+	c.payload = nil
+	switch kind {
+	case 'R':
+		return checkLogin(payload)
+	case errorResponse:
+		clean, err := redactErrorResponse(payload)
+		c.rewritten = append(c.rewritten, clean...)
+		return err
+	}
+	name, _, _ := bytes.Cut(payload, []byte{0})
+	c.names[string(name)] = true
+	if len(c.names) > maxParameters {
+		return egress.TooLarge(maxParameters * maxParameter)
+	}
+	return nil
+}
+
+// maxIterations limits SCRAM hashing. PostgreSQL defaults to 4096; a million take about a second.
+const maxIterations = 1_000_000
+
+// iterations matches the iteration count in a SCRAM server-first-message.
+var iterations = regexp.MustCompile(`,i=([0-9]{1,18})`)
+
+// checkLogin rejects an authentication request that would take too much CPU time.
+func checkLogin(text []byte) error {
+	const saslContinue = 11
+	if len(text) < 4 || binary.BigEndian.Uint32(text) != saslContinue {
+		return nil
+	}
+	found := iterations.FindSubmatch(text)
+	if found == nil {
+		return nil // the driver refuses it
+	}
+	if count, err := strconv.ParseInt(string(found[1]), 10, 64); err != nil || count > maxIterations {
+		return &egress.ResponseError{Problem: fmt.Sprintf("the server requests more than %d SCRAM iterations: "+
+			"lower its scram_iterations", maxIterations)}
+	}
+	return nil
+}

@@ -1,0 +1,172 @@
+package postgres
+
+import (
+	"bytes"
+	"errors"
+	"io"
+	"math/rand/v2"
+	"net"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgproto3"
+
+	"github.com/messaginginbox/operator/test/support/must"
+)
+
+// pgx reads in the background during a slow write. This test relies on the race detector.
+func TestBoundedConn_WritesDuringRead(t *testing.T) {
+	const messages = 1000
+	login, parameter := []byte("R\x00\x00\x00\x08\x00\x00\x00\x00Z\x00\x00\x00\x05I"), []byte("S\x00\x00\x00\x08a\x00b\x00")
+	ours, theirs := net.Pipe()
+	conn := newBoundedConn(ours, Limits{})
+	var others sync.WaitGroup
+	others.Go(func() { _, _ = io.Copy(io.Discard, theirs) })
+	others.Go(func() {
+		_, _ = theirs.Write(login)
+		for range messages {
+			_, _ = theirs.Write(parameter)
+		}
+	})
+	must.Get(io.ReadFull(conn, make([]byte, len(login)))).Or(t)
+	others.Go(func() {
+		for range messages {
+			_, _ = conn.Write([]byte("command"))
+		}
+	})
+	must.Get(io.ReadFull(conn, make([]byte, messages*len(parameter)))).Or(t)
+	must.Succeed(t, conn.Close())
+	others.Wait()
+}
+
+// pgx drains an abandoned connection while a background read may still be running.
+func TestBoundedConn_AllowsConcurrentReads(t *testing.T) {
+	stream := []byte("R\x00\x00\x00\x08\x00\x00\x00\x00Z\x00\x00\x00\x05I")
+	for range 1000 {
+		stream = append(stream, "C\x00\x00\x00\x0dDELETE 1\x00"...)
+	}
+	conn := newBoundedConn(&chunks{stream: stream, random: rand.New(rand.NewPCG(1, 1))}, Limits{})
+	var (
+		readers sync.WaitGroup
+		total   atomic.Int64
+	)
+	for range 2 {
+		readers.Go(func() {
+			n, err := io.Copy(io.Discard, conn)
+			total.Add(n)
+			if err != nil {
+				t.Error(err)
+			}
+		})
+	}
+	readers.Wait()
+	must.Equal(t, total.Load(), int64(len(stream)), "bytes")
+}
+
+func TestBoundedConn_TimesOutWithoutResponse(t *testing.T) {
+	login := []byte("R\x00\x00\x00\x08\x00\x00\x00\x00Z\x00\x00\x00\x05I")
+	client, server := net.Pipe()
+	conn := newBoundedConn(client, Limits{ResponseTimeout: 50 * time.Millisecond})
+	must.End(t, conn.Close)
+	go func() {
+		_, _ = server.Write(login)
+		_, _ = io.Copy(io.Discard, server)
+	}()
+	must.Get(io.ReadFull(conn, make([]byte, len(login)))).Or(t)
+	must.Get(conn.Write([]byte("command"))).Or(t)
+	must.Get(conn.Read(make([]byte, 1))).Fails(t, "did not answer within 50ms")
+}
+
+// chunks is a connection whose bytes arrive in pieces of random length.
+type chunks struct {
+	net.Conn
+	stream []byte
+	random *rand.Rand
+}
+
+func (c *chunks) Read(p []byte) (int, error) {
+	if len(c.stream) == 0 {
+		return 0, io.EOF
+	}
+	n := copy(p[:min(len(p), 1+c.random.IntN(40))], c.stream)
+	c.stream = c.stream[n:]
+	return n, nil
+}
+
+// Errors are redacted wherever reads split them. All other bytes pass unchanged, including row
+// values that look like errors.
+func TestBoundedConn_RedactsSplitMessages(t *testing.T) {
+	for seed := range uint64(3000) {
+		random := rand.New(rand.NewPCG(seed, 1))
+		sent, wanted := randomStream(t, random)
+		got := readInPieces(t, newBoundedConn(&chunks{stream: sent, random: random}, Limits{}), random)
+		if !bytes.Equal(got, wanted) {
+			t.Fatalf("seed %d: the stream reads\n%q\nwanted\n%q", seed, got, wanted)
+		}
+		if bytes.Contains(got, []byte("hunter2")) {
+			t.Fatalf("seed %d: a secret of an error passed: %q", seed, got)
+		}
+	}
+}
+
+// randomStream returns a server's message stream and its expected redaction.
+func randomStream(t *testing.T, random *rand.Rand) (sent, wanted []byte) {
+	t.Helper()
+	login, err := (&pgproto3.AuthenticationOk{}).Encode(nil)
+	if err == nil {
+		login, err = (&pgproto3.ReadyForQuery{TxStatus: 'I'}).Encode(login)
+	}
+	must.Succeed(t, err)
+	sent, wanted = append(sent, login...), append(wanted, login...)
+	for range 1 + random.IntN(12) {
+		one := randomMessage(t, random)
+		sent = append(sent, one...)
+		if one[0] == errorResponse {
+			if one, err = redactErrorResponse(one[5:]); err != nil {
+				t.Fatal(err)
+			}
+		}
+		wanted = append(wanted, one...)
+	}
+	return sent, wanted
+}
+
+func readInPieces(t *testing.T, conn io.Reader, random *rand.Rand) []byte {
+	t.Helper()
+	var got []byte
+	for {
+		room := make([]byte, 1+random.IntN(60))
+		n, err := conn.Read(room)
+		got = append(got, room[:n]...)
+		if errors.Is(err, io.EOF) {
+			return got
+		}
+		must.Succeed(t, err)
+	}
+}
+
+func randomMessage(t *testing.T, random *rand.Rand) []byte {
+	t.Helper()
+	looksLikeError := []byte("E\x00\x00\x00\x20SERROR\x00C42P01\x00Mno\x00\x00Z\x00\x00\x00\x05I")
+	texts := []string{
+		"", "relation \"hunter2\" does not exist", "100% of hunter2 %s %d %!", "пароль hunter2 密碼", "\xff\xfe hunter2",
+		"duplicate key value violates unique constraint", "\"hunter2 without an end",
+		string(bytes.Repeat([]byte("hunter2 é"), 4000)),
+	}
+	all := []pgproto3.BackendMessage{
+		&pgproto3.DataRow{Values: [][]byte{looksLikeError, nil, bytes.Repeat([]byte{'E'}, random.IntN(300))}},
+		&pgproto3.CommandComplete{CommandTag: []byte("SELECT 1")},
+		&pgproto3.ReadyForQuery{TxStatus: 'E'},
+		&pgproto3.CopyData{Data: looksLikeError},
+		&pgproto3.NoticeResponse{Severity: "NOTICE", Message: "E"},
+		&pgproto3.ParameterStatus{Name: "TimeZone", Value: "EST"},
+		&pgproto3.EmptyQueryResponse{},
+		&pgproto3.ErrorResponse{
+			Severity: "ERROR", Code: "23505", Message: texts[random.IntN(len(texts))], Detail: texts[random.IntN(len(texts))],
+			Hint: "hunter2", ConstraintName: "payments_key", Where: "hunter2", InternalQuery: "hunter2",
+		},
+	}
+	return must.Get(all[random.IntN(len(all))].Encode(nil)).Or(t)
+}

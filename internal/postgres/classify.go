@@ -1,0 +1,303 @@
+package postgres
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"strings"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
+	"github.com/jackc/puddle/v2"
+
+	"github.com/messaginginbox/operator/internal/egress"
+)
+
+// Failure reasons. They duplicate the API's condition reasons, which this package must not import.
+const (
+	ReasonInvalidURL           = "InvalidURL"
+	ReasonUnsupportedDatabase  = "UnsupportedDatabase"
+	ReasonUnreachable          = "Unreachable"
+	ReasonTLSFailed            = "TLSFailed"
+	ReasonAuthenticationFailed = "AuthenticationFailed"
+	ReasonDatabaseNotFound     = "DatabaseNotFound"
+	ReasonReadOnly             = "ReadOnly"
+	ReasonTooManyConnections   = "TooManyConnections"
+	ReasonUnsupportedServer    = "UnsupportedServer"
+	ReasonStatementTimeout     = "StatementTimeout"
+	ReasonLockTimeout          = "LockTimeout"
+	ReasonPermissionDenied     = "PermissionDenied"
+	ReasonRowLevelSecurity     = "RowLevelSecurity"
+	ReasonNotATable            = "NotATable"
+	ReasonAmbiguousTable       = "AmbiguousTable"
+	ReasonUnexpectedError      = "UnexpectedError"
+	ReasonProtocolViolation    = "ProtocolViolation"
+	ReasonAddressNotAllowed    = "AddressNotAllowed"
+	ReasonUnsafeSearchPath     = "UnsafeSearchPath"
+)
+
+// Class says who must act on a failure.
+type Class int
+
+const (
+	// Transient failures resolve on their own: retry with backoff.
+	Transient Class = iota
+	// WaitingOnUser failures need a changed Secret, a GRANT or another target: retry slowly.
+	WaitingOnUser
+	// Terminal failures need another server or another version of the operator: report the
+	// resource as stalled, and retry slowly.
+	Terminal
+)
+
+// String is the name of the class.
+func (c Class) String() string {
+	switch c {
+	case Transient:
+		return "Transient"
+	case WaitingOnUser:
+		return "WaitingOnUser"
+	default:
+		return "Terminal"
+	}
+}
+
+// Failure is a classified error.
+type Failure struct {
+	Class   Class
+	Reason  string // one of the Reason constants
+	Message string // what failed, on which target (without the password), and what to do next
+}
+
+// queryError is a query error together with its target.
+type queryError struct {
+	config *Config
+	cause  error
+}
+
+func (e *queryError) Error() string { return Classify(e).Message }
+
+func (e *queryError) Unwrap() error { return e.cause }
+
+// At adds the target to a query error, so that its message names the database. It returns nil and
+// connection errors, which already name their target, unchanged.
+func At(c *Config, err error) error {
+	var (
+		connectErr *ConnectError
+		driver     *pgconn.ConnectError
+	)
+	if err == nil || errors.As(err, &connectErr) || errors.As(err, &driver) {
+		return err
+	}
+	return &queryError{config: c, cause: err}
+}
+
+// UnsupportedServerError means that the server is older than MinimumMajor.
+type UnsupportedServerError struct {
+	VersionNum int // server_version_num, such as 120022
+}
+
+func (e *UnsupportedServerError) Error() string {
+	return fmt.Sprintf("the server is PostgreSQL %d, %d or later is needed: upgrade it", e.VersionNum/10000, MinimumMajor)
+}
+
+// ReadOnlyError means that the server does not accept writes.
+type ReadOnlyError struct {
+	InRecovery bool // the server is a standby; if false, default_transaction_read_only is on
+}
+
+func (e *ReadOnlyError) Error() string {
+	if e.InRecovery {
+		return "the server is a read-only replica (in recovery): point the URL at the primary"
+	}
+	return "transactions are read-only (default_transaction_read_only is on): turn it off for this role and database"
+}
+
+// Classify converts a connection or query error into a Failure, and nil into the zero Failure. The
+// message names the target if the error carries one, and never contains the password.
+func Classify(err error) Failure {
+	if err == nil {
+		return Failure{}
+	}
+	var (
+		connectErr *ConnectError
+		driver     *pgconn.ConnectError
+		query      *queryError
+	)
+	switch {
+	case errors.As(err, &connectErr):
+		return classifyLogin(connectErr.cause).withTarget(connectErr.config.String())
+	case errors.As(err, &driver):
+		return classifyLogin(err).withTarget(targetOf(driver.Config))
+	case errors.As(err, &query):
+		return classify(query.cause).withTarget(query.config.String())
+	default:
+		return classify(err)
+	}
+}
+
+func (f Failure) withTarget(target string) Failure {
+	f.Message = target + ": " + f.Message
+	return f
+}
+
+// unexpected is the message prefix for unrecognized errors.
+const unexpected = "unexpected error: "
+
+func classify(err error) Failure {
+	var (
+		url         *URLError
+		unsupported *UnsupportedServerError
+		readOnly    *ReadOnlyError
+		table       *TableError
+		certificate *ClientCertificateError
+		server      *pgconn.PgError
+	)
+	if failure, found := classifyRejection(err); found {
+		return failure
+	}
+	switch {
+	case errors.As(err, &table):
+		return Failure{WaitingOnUser, table.Reason, table.Message}
+	case errors.As(err, &certificate):
+		return Failure{WaitingOnUser, certificate.Reason, certificate.Message}
+	case errors.As(err, &url):
+		class := WaitingOnUser
+		if url.Reason == ReasonUnsupportedDatabase {
+			class = Terminal
+		}
+		return Failure{class, url.Reason, url.Message}
+	case errors.As(err, &unsupported):
+		return Failure{Terminal, ReasonUnsupportedServer, unsupported.Error()}
+	case errors.As(err, &readOnly):
+		return Failure{WaitingOnUser, ReasonReadOnly, readOnly.Error()}
+	case errors.As(err, &server):
+		return classifyState(server)
+	case strings.Contains(err.Error(), "ValidateConnect failed"):
+		return Failure{WaitingOnUser, ReasonReadOnly, "no host in the URL satisfies target_session_attrs: " +
+			"check the hosts, or wait for the failover to end"}
+	}
+	if failure, found := classifyTLS(err); found {
+		return failure
+	}
+	return classifyNetwork(err)
+}
+
+func classifyTLS(err error) (Failure, bool) {
+	message, found := DescribeCertificate(err, "provide the correct CA certificate",
+		"connect by a name in the certificate, or use sslmode=verify-ca")
+	if !found {
+		message, found = DescribeRefusedCertificate(err, "clientCertificateSecretRef")
+	}
+	var header tls.RecordHeaderError
+	switch {
+	case found:
+	case strings.Contains(err.Error(), "server refused TLS connection"):
+		message = "the server does not offer TLS, which the URL's sslmode requires: enable ssl on the server"
+	case errors.As(err, &header), strings.Contains(err.Error(), "tls: "):
+		message = "the TLS handshake failed (" + egress.Printable(rootCause(err)) +
+			"): check the TLS settings of the URL and the server"
+	default:
+		return Failure{}, false
+	}
+	return Failure{WaitingOnUser, ReasonTLSFailed, message}, true
+}
+
+func classifyNetwork(err error) Failure {
+	var (
+		name    *net.DNSError
+		network net.Error
+	)
+	unreachable := func(message string) Failure { return Failure{Transient, ReasonUnreachable, message} }
+	switch {
+	case errors.As(err, &name) && name.IsNotFound:
+		return unreachable(fmt.Sprintf("the host name %q does not resolve: check the URL and the cluster's DNS",
+			egress.Printable(name.Name)))
+	case errors.Is(err, context.Canceled):
+		return Failure{Transient, ReasonUnexpectedError, "the operation was canceled and can be retried"}
+	case timedOut(err):
+		return unreachable("no answer in time: check the host, port, network policies, server load and any pooler")
+	case errors.As(err, &network):
+		return unreachable("cannot reach the server (" + egress.Printable(rootCause(err)) +
+			"): check the host, port and network policies, and that the server is running")
+	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, net.ErrClosed),
+		errors.Is(err, pgconn.ErrConnClosed):
+		return unreachable("the connection was lost: if this persists, check the logs of the server and any proxy")
+	case strings.Contains(err.Error(), "too many failed attempts acquiring connection"): // pgxpool has no sentinel
+		return unreachable("several connections in a row were lost: check the logs of the server and any proxy")
+	case errors.Is(err, errClosed), errors.Is(err, puddle.ErrClosedPool):
+		return unreachable("the connection pool was closed or replaced; the operation can be retried")
+	default:
+		return Failure{Transient, ReasonUnexpectedError, unexpected + egress.Printable(err.Error())}
+	}
+}
+
+func timedOut(err error) bool {
+	var network net.Error
+	return errors.Is(err, context.DeadlineExceeded) || pgconn.Timeout(err) || errors.As(err, &network) && network.Timeout()
+}
+
+// rootCause returns the text of the innermost error. The outer errors only repeat addresses.
+func rootCause(err error) string {
+	for {
+		switch wrapper := err.(type) { //nolint:errorlint // this walks the chain itself
+		case interface{ Unwrap() error }:
+			if wrapper.Unwrap() == nil {
+				return err.Error()
+			}
+			err = wrapper.Unwrap()
+		case interface{ Unwrap() []error }:
+			err = wrapper.Unwrap()[0]
+		default:
+			return err.Error()
+		}
+	}
+}
+
+// targetOf is Config.String for pgx's own configuration.
+func targetOf(config *pgconn.Config) string {
+	hosts, ports := []string{config.Host}, []string{fmt.Sprint(config.Port)}
+	for _, fallback := range config.Fallbacks {
+		host, port := fallback.Host, fmt.Sprint(fallback.Port)
+		// sslmode=prefer has each host twice: with TLS and without.
+		if last := len(hosts) - 1; hosts[last] == host && ports[last] == port {
+			continue
+		}
+		hosts, ports = append(hosts, host), append(ports, port)
+	}
+	return Config{settings: map[string]string{
+		"host": strings.Join(hosts, ","), "port": strings.Join(ports, ","), "dbname": config.Database, "user": config.User,
+	}}.String()
+}
+
+// classifyRejection classifies errors with which the operator rejected a server or its response.
+func classifyRejection(err error) (Failure, bool) {
+	var (
+		response *egress.ResponseError
+		refused  *egress.RefusedError
+		path     *SearchPathError
+		scan     pgx.ScanArgError
+	)
+	switch {
+	case errors.As(err, &path):
+		return Failure{WaitingOnUser, ReasonUnsafeSearchPath, path.Error()}, true
+	case errors.As(err, &refused):
+		return Failure{WaitingOnUser, ReasonAddressNotAllowed, refused.Error()}, true
+	case errors.As(err, &response) && response.Slow:
+		return Failure{Transient, ReasonUnreachable, response.Problem}, true
+	case errors.As(err, &response):
+		return Failure{WaitingOnUser, ReasonProtocolViolation, response.Problem}, true
+	case errors.As(err, &scan):
+		// The driver's text contains the value.
+		return Failure{WaitingOnUser, ReasonProtocolViolation,
+			fmt.Sprintf("column %d of the response has an unexpected type: check that the URL names the right server",
+				scan.ColumnIndex+1)}, true
+	case errors.Is(err, pgx.ErrNoRows),
+		strings.Contains(err.Error(), "number of field descriptions must equal"): // pgx has no sentinel
+		return Failure{WaitingOnUser, ReasonProtocolViolation,
+			"the response has unexpected rows or columns: check that the URL names the right server"}, true
+	}
+	return Failure{}, false
+}

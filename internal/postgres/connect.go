@@ -1,0 +1,228 @@
+package postgres
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
+)
+
+// Limits bound the time and memory that a session may use. A zero field selects its default.
+type Limits struct {
+	ConnectTimeout           time.Duration // for each host; default 5 s. A shorter connect_timeout of the URL wins
+	StatementTimeout         time.Duration // default 10 s
+	LockTimeout              time.Duration // default 2 s
+	IdleInTransactionTimeout time.Duration // default 30 s
+	ApplicationName          string        // default "messaging-inbox"; one in the URL wins
+	// FilteredRows lets row-level security filter rows, as it does for an application. By default
+	// such a statement fails, because a hidden row would look like a missing one.
+	FilteredRows bool
+
+	ResponseTimeout time.Duration // per command, measured by the client; default unlimited
+	MaxMessage      int64         // bytes per protocol message, such as a row; default 16 MiB
+	MaxResponse     int64         // bytes per response; default unlimited
+}
+
+// Short returns the limits for the manager, where no single database may exhaust memory or time.
+// Catalog queries stay well below them. The response timeout covers servers that ignore
+// statement_timeout.
+func Short() Limits {
+	return Limits{ResponseTimeout: 15 * time.Second, MaxMessage: 1 << 20, MaxResponse: 4 << 20}
+}
+
+func (l Limits) withDefaults() Limits {
+	for _, field := range []struct {
+		value    *time.Duration
+		fallback time.Duration
+	}{
+		{&l.ConnectTimeout, 5 * time.Second},
+		{&l.StatementTimeout, 10 * time.Second},
+		{&l.LockTimeout, 2 * time.Second},
+		{&l.IdleInTransactionTimeout, 30 * time.Second},
+	} {
+		if *field.value <= 0 {
+			*field.value = field.fallback
+		}
+	}
+	if l.MaxMessage <= 0 {
+		l.MaxMessage = 16 << 20
+	}
+	if l.ApplicationName == "" {
+		l.ApplicationName = "messaging-inbox"
+	}
+	return l
+}
+
+// parameters returns the server settings that implement the limits.
+func (l Limits) parameters() map[string]string {
+	l = l.withDefaults()
+	parameters := map[string]string{
+		"statement_timeout":                   milliseconds(l.StatementTimeout),
+		"lock_timeout":                        milliseconds(l.LockTimeout),
+		"idle_in_transaction_session_timeout": milliseconds(l.IdleInTransactionTimeout),
+		// Catalog queries run in milliseconds, but their cost estimates trigger JIT compilation,
+		// which takes seconds on a busy server.
+		"jit": "off",
+	}
+	if !l.FilteredRows {
+		parameters["row_security"] = "off"
+	}
+	return parameters
+}
+
+// NoTransactionTimeout is a SQL expression that disables transaction_timeout (PostgreSQL 17 and
+// later) for the session's following transactions. The timeout would abort a long index build and
+// leave an invalid index.
+const NoTransactionTimeout = `(SELECT set_config(name, '0', false) FROM pg_catalog.pg_settings WHERE name = 'transaction_timeout')`
+
+// milliseconds rounds up: a limit under a millisecond must not become 0, which means no limit.
+func milliseconds(d time.Duration) string {
+	return strconv.FormatInt(int64((d+time.Millisecond-1)/time.Millisecond), 10) + "ms"
+}
+
+// ApplyLocal sets the limits for the current transaction only. Behind a pooler, limits reach the
+// server only in this way, so a transaction that relies on a limit calls it first.
+func (l Limits) ApplyLocal(ctx context.Context, tx Querier) error {
+	_, err := tx.Exec(ctx, l.setLocalSQL())
+	return err
+}
+
+// setLocalSQL returns the SET LOCAL statements for the limits. They contain no user input.
+func (l Limits) setLocalSQL() string {
+	var statements []string
+	for name, value := range l.parameters() {
+		statements = append(statements, fmt.Sprintf("SET LOCAL %s = '%s'", name, value))
+	}
+	return strings.Join(statements, "; ")
+}
+
+// Read calls read in a read-only transaction to which the limits apply.
+func (l Limits) Read(ctx context.Context, db Beginner, read func(pgx.Tx) error) error {
+	return pgx.BeginTxFunc(ctx, db, pgx.TxOptions{BeginQuery: "BEGIN READ ONLY; " + l.setLocalSQL()}, read)
+}
+
+// Beginner begins transactions: a connection or a pool.
+type Beginner interface {
+	BeginTx(ctx context.Context, options pgx.TxOptions) (pgx.Tx, error)
+}
+
+// Querier is what a connection, a pool and a transaction of pgx have in common.
+type Querier interface {
+	Query(ctx context.Context, sql string, args ...any) (pgx.Rows, error)
+	QueryRow(ctx context.Context, sql string, args ...any) pgx.Row
+	Exec(ctx context.Context, sql string, args ...any) (pgconn.CommandTag, error)
+}
+
+// ConnectError is a failure to connect. Its text is the redacted message from Classify, and it wraps
+// the driver's error.
+type ConnectError struct {
+	config *Config
+	cause  error
+}
+
+func (e *ConnectError) Error() string { return Classify(e).Message }
+
+func (e *ConnectError) Unwrap() error { return e.cause }
+
+// Connect opens one connection. The error is a *ConnectError.
+//
+// The limits are sent as startup parameters. PgBouncer refuses those: then the connection is
+// opened without them, and only ApplyLocal sets limits. A SET for the session would stay on the
+// pooler's server connection and apply to its next user. The time zone (UTC), the style of dates
+// (ISO), the encoding and the application name are always sent: PgBouncer keeps them for each
+// client. They override the settings of the role.
+//
+// Queries use the extended protocol in one round trip without a prepared or described
+// statement (pgx.QueryExecModeExec), so they also work in PgBouncer's transaction mode.
+// The Go types determine the types of parameters: cast in SQL where another type is wanted.
+func (c *Config) Connect(ctx context.Context, limits Limits) (*pgx.Conn, error) {
+	ctx, cancel := context.WithTimeout(ctx, c.dialTimeout(limits))
+	defer cancel()
+	conn, err := pgx.ConnectConfig(ctx, c.connConfig(limits, false))
+	if refusesStartupParameter(err) {
+		conn, err = pgx.ConnectConfig(ctx, c.connConfig(limits, true))
+	}
+	if err != nil {
+		return nil, &ConnectError{config: c, cause: err}
+	}
+	return conn, nil
+}
+
+// connConfig returns the pgx configuration. If pooler is true, it omits the startup parameters that
+// PgBouncer rejects.
+func (c *Config) connConfig(limits Limits, pooler bool) *pgx.ConnConfig {
+	limits = limits.withDefaults()
+	config := c.pgx.Copy()
+	applyEgressLimits(&config.Config, limits)
+	config.ConnectTimeout = c.timeoutPerHost(limits)
+	config.DefaultQueryExecMode = pgx.QueryExecModeExec
+	config.StatementCacheCapacity = 0
+	config.DescriptionCacheCapacity = 0
+	if config.RuntimeParams["application_name"] == "" {
+		config.RuntimeParams["application_name"] = limits.ApplicationName
+	}
+	if !pooler {
+		for key, value := range limits.parameters() {
+			config.RuntimeParams[key] = value
+		}
+		config.RuntimeParams["extra_float_digits"] = "1" // full precision, regardless of the role's setting
+	}
+	return config
+}
+
+func (c *Config) timeoutPerHost(limits Limits) time.Duration {
+	timeout := limits.withDefaults().ConnectTimeout
+	if c.connectTimeout > 0 {
+		timeout = min(timeout, c.connectTimeout)
+	}
+	return timeout
+}
+
+// dialTimeout limits a whole connection attempt, including DNS and all hosts.
+func (c *Config) dialTimeout(limits Limits) time.Duration {
+	return c.timeoutPerHost(limits) * time.Duration(len(c.hosts()))
+}
+
+// refusesStartupParameter reports whether PgBouncer rejected a startup parameter.
+func refusesStartupParameter(err error) bool {
+	var server *pgconn.PgError
+	return errors.As(err, &server) && server.Code == "08P01" && strings.Contains(server.Message, "startup parameter")
+}
+
+// Planned, passed as the first query argument, prepares the statement once per session. Use it for
+// frequent queries that take longer to plan than to run. It has no effect behind a pooler.
+type Planned struct{}
+
+// RewriteQuery implements pgx.QueryRewriter. pgx uses a prepared statement whose name equals the
+// SQL.
+func (Planned) RewriteQuery(ctx context.Context, conn *pgx.Conn, sql string, arguments []any) (string, []any, error) {
+	direct, err := IsDirect(ctx, conn)
+	if err == nil && direct {
+		_, err = conn.Prepare(ctx, sql, sql) // a no-op if already prepared
+	}
+	return sql, arguments, err
+}
+
+// directKey caches the result of IsDirect in a connection's custom data.
+const directKey = "direct"
+
+// IsDirect reports whether the connection reaches PostgreSQL without a pooler, which would announce
+// a different process ID than the backend's. The result is cached per connection.
+func IsDirect(ctx context.Context, conn *pgx.Conn) (bool, error) {
+	data := conn.PgConn().CustomData()
+	if cached, ok := data[directKey].(bool); ok {
+		return cached, nil
+	}
+	var pid uint32
+	if err := conn.QueryRow(ctx, "SELECT pg_backend_pid()").Scan(&pid); err != nil {
+		return false, err
+	}
+	isDirect := pid == conn.PgConn().PID()
+	data[directKey] = isDirect
+	return isDirect, nil
+}

@@ -1,0 +1,324 @@
+//go:build integration
+
+package postgres_test
+
+import (
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"math"
+	"net/http/httptest"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/messaginginbox/operator/internal/postgres"
+	"github.com/messaginginbox/operator/test/support/connect"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgbouncer"
+	"github.com/messaginginbox/operator/test/support/pgtest"
+)
+
+func TestConnect_SetsSessionLimits(t *testing.T) {
+	conn := connect.Limited(t, connect.Config(t, pgtest.Shared(t).NewDatabase(t)),
+		postgres.Limits{StatementTimeout: 7 * time.Second, ApplicationName: "drill"})
+	for setting, want := range map[string]string{
+		"statement_timeout": "7s", "jit": "off", "lock_timeout": "2s", "idle_in_transaction_session_timeout": "30s",
+		"TimeZone": "UTC", "client_encoding": "UTF8", "application_name": "drill",
+	} {
+		must.Equal(t, show(t, conn, setting), want, setting)
+	}
+}
+
+func TestConnect_ClassifiesFailures(t *testing.T) {
+	s := pgtest.Run(t, pgtest.Options{}) // for its roles and databases
+	pgtest.ExecuteAt(t, s.URL("postgres"),
+		"CREATE ROLE limited LOGIN PASSWORD 'p' CONNECTION LIMIT 0",
+		"CREATE ROLE barred LOGIN PASSWORD 'p'", "CREATE DATABASE private", "REVOKE CONNECT ON DATABASE private FROM PUBLIC",
+		"CREATE ROLE expired LOGIN PASSWORD 'hunter22' VALID UNTIL '2020-01-01'", "CREATE ROLE nologin PASSWORD 'p'",
+		"CREATE DATABASE closed ALLOW_CONNECTIONS false", "CREATE DATABASE full_up CONNECTION LIMIT 0",
+		"CREATE ROLE plain LOGIN PASSWORD 'p'")
+	address := strings.TrimPrefix(closedPort(t), "127.0.0.1:")
+	tests := []struct {
+		name, url string
+		class     postgres.Class
+		reason    string
+		wantText  []string
+	}{
+		{"a wrong password", s.URLFor("postgres", "hunter22", "postgres"), postgres.WaitingOnUser,
+			postgres.ReasonAuthenticationFailed,
+			[]string{s.Host(), "postgres as postgres: wrong password", "28P01"}},
+		{"an unknown user", s.URLFor("nobody", "hunter22", "postgres"), postgres.WaitingOnUser,
+			postgres.ReasonAuthenticationFailed, []string{"as nobody"}},
+		{"an unknown database", s.URL("no_such"), postgres.WaitingOnUser, postgres.ReasonDatabaseNotFound,
+			[]string{"create it", `no_such`}},
+		{"a database without CONNECT", s.URLFor("barred", "p", "private"), postgres.WaitingOnUser,
+			postgres.ReasonPermissionDenied, []string{"GRANT CONNECT ON DATABASE"}},
+		{"a password past its VALID UNTIL", s.URLFor("expired", "hunter22", "postgres"), postgres.WaitingOnUser,
+			postgres.ReasonAuthenticationFailed,
+			[]string{"wrong password", "expired password (VALID UNTIL)", "server's log"}},
+		{"a role that may not log in", s.URLFor("nologin", "p", "postgres"), postgres.WaitingOnUser,
+			postgres.ReasonAuthenticationFailed, []string{"ALTER ROLE ... LOGIN"}},
+		{"a database that accepts no connections", s.URL("closed"), postgres.WaitingOnUser,
+			postgres.ReasonUnreachable, []string{"ALLOW_CONNECTIONS true"}},
+		{"a database with its limit reached", s.URLFor("plain", "p", "full_up"), postgres.Transient,
+			postgres.ReasonTooManyConnections, []string{"ALTER DATABASE ... CONNECTION LIMIT"}},
+		{"too many connections", s.URLFor("limited", "p", "postgres"), postgres.Transient,
+			postgres.ReasonTooManyConnections, []string{"ALTER ROLE ... CONNECTION LIMIT"}},
+		{"a server without TLS", withOption(t, s.URL("postgres"), "sslmode", "require"), postgres.WaitingOnUser,
+			postgres.ReasonTLSFailed,
+			[]string{"does not offer TLS"}},
+		{"a closed port", "postgresql://u:hunter22@127.0.0.1:" + address + "/d", postgres.Transient,
+			postgres.ReasonUnreachable,
+			[]string{"127.0.0.1:" + address + "/d as u: cannot reach the server (connection refused)"}},
+		{"a silent host", "postgresql://u:hunter22@" + silentHost(t) + "/d?connect_timeout=1", postgres.Transient,
+			postgres.ReasonUnreachable,
+			[]string{"no answer in time"}},
+		{"a host name that does not resolve", "postgresql://u:hunter22@no-such-host.invalid/d", postgres.Transient,
+			postgres.ReasonUnreachable,
+			[]string{"no-such-host.invalid:5432/d as u: "}},
+		{"no host that takes writes", withOption(t, s.URL("postgres"), "target_session_attrs", "standby"),
+			postgres.WaitingOnUser, postgres.ReasonReadOnly,
+			[]string{"target_session_attrs"}},
+		{"an option that the server does not know", withOption(t, s.URL("postgres"), "options", "-c no_such=1"),
+			postgres.WaitingOnUser,
+			postgres.ReasonInvalidURL, []string{"correct the `options`", "42704"}},
+		{"an option with a wrong value", withOption(t, s.URL("postgres"), "options", "-c work_mem=hunter22"),
+			postgres.WaitingOnUser,
+			postgres.ReasonInvalidURL, []string{"correct the `options`", "22023"}},
+	}
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			f := failure(t, connect.Config(t, test.url))
+			if f.Class != test.class || f.Reason != test.reason {
+				t.Errorf("got %s, %s: %s", f.Class, f.Reason, f.Message)
+			}
+			must.Say(t, f.Message, test.wantText...)
+			if strings.Contains(f.Message, "hunter22") {
+				t.Errorf("the message has the password: %s", f.Message)
+			}
+		})
+	}
+}
+
+func TestConnect_TLS(t *testing.T) {
+	s := pgtest.Run(t, pgtest.Options{ListenAddress: "0.0.0.0", TLS: true, HBA: []string{"hostnossl all all all reject"}})
+	server := httptest.NewTLSServer(nil)
+	t.Cleanup(server.Close)
+	wrongCA := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw})
+	plain := strings.Split(s.URL("postgres"), "?")[0] + "?sslmode="
+	otherName := strings.Replace(plain, "127.0.0.1", "127.0.0.2", 1)
+
+	accepted := []struct {
+		name, url string
+		ca        []byte
+	}{
+		{"verify-full with the CA as a file", s.URL("postgres"), nil},
+		{"verify-full with the CA", plain + "verify-full", s.CAPEM()},
+		{"verify-ca by another name", otherName + "verify-ca", s.CAPEM()},
+		{"require with the CA by another name", otherName + "require", s.CAPEM()},
+		{"prefer with the CA", plain + "prefer", s.CAPEM()},
+		{"require without a CA", plain + "require", nil},
+		{"prefer without a CA", plain + "prefer", nil},
+	}
+	for _, test := range accepted {
+		t.Run(test.name, func(t *testing.T) {
+			var encrypted bool
+			err := connect.Limited(t, withCA(t, connect.Config(t, test.url), test.ca), postgres.Limits{}).
+				QueryRow(t.Context(), "SELECT ssl FROM pg_stat_ssl WHERE pid = pg_backend_pid()").Scan(&encrypted)
+			if err != nil || !encrypted {
+				t.Errorf("encrypted %t, %v", encrypted, err)
+			}
+		})
+	}
+
+	refused := []struct {
+		name, url string
+		ca        []byte
+		wantText  string
+	}{
+		{"no encryption", plain + "disable", nil, "accepts only encrypted connections"},
+		{"verify-full by another name", otherName + "verify-full", s.CAPEM(), "another host name"},
+		{"verify-full with the wrong CA", plain + "verify-full", wrongCA, "authority that is not trusted"},
+		{"verify-ca with the wrong CA", plain + "verify-ca", wrongCA, "authority that is not trusted"},
+		{"require with the wrong CA", plain + "require", wrongCA, "authority that is not trusted"},
+		{"prefer with the wrong CA", plain + "prefer", wrongCA, "authority that is not trusted"},
+		{"verify-full with the system's authorities", plain + "verify-full&sslrootcert=system", nil,
+			"authority that is not trusted"},
+	}
+	for _, test := range refused {
+		t.Run(test.name, func(t *testing.T) {
+			f := failure(t, withCA(t, connect.Config(t, test.url), test.ca))
+			if f.Class != postgres.WaitingOnUser || f.Reason != postgres.ReasonTLSFailed ||
+				!strings.Contains(f.Message, test.wantText) {
+				t.Errorf("got %s, %s: %s", f.Class, f.Reason, f.Message)
+			}
+		})
+	}
+}
+
+func withCA(t *testing.T, c *postgres.Config, ca []byte) *postgres.Config {
+	t.Helper()
+	if ca == nil {
+		return c
+	}
+	trusting := must.Get(c.WithCA(ca)).Or(t)
+	if trusting.Fingerprint() == c.Fingerprint() {
+		t.Error("the CA does not change the fingerprint")
+	}
+	return trusting
+}
+
+func TestClassify_QueryErrors(t *testing.T) {
+	url := pgtest.Shared(t).NewDatabase(t)
+	owner := connect.Open(t, url)
+	pgtest.Execute(t, owner, "CREATE TABLE inbox (id int)", "CREATE TABLE private (id int)")
+	reader := connect.Open(t, pgtest.NewRole(t, url).URL)
+	limited := connect.Limited(t, connect.Config(t, url),
+		postgres.Limits{StatementTimeout: 500 * time.Millisecond, LockTimeout: 50 * time.Millisecond})
+	readOnly := connect.Open(t, withOption(t, url, "options", "-c default_transaction_read_only=on"))
+	lock := must.Get(owner.Begin(t.Context())).Or(t)
+	pgtest.Execute(t, lock, "LOCK TABLE inbox")
+
+	tests := []struct {
+		name, sql string
+		on        postgres.Querier
+		class     postgres.Class
+		reason    string
+	}{
+		{"a statement that takes too long", "SELECT pg_sleep(30)", limited, postgres.Transient,
+			postgres.ReasonStatementTimeout},
+		{"a lock held by another session", "DELETE FROM inbox", limited, postgres.Transient, postgres.ReasonLockTimeout},
+		{"a missing privilege", "SELECT * FROM private", reader, postgres.WaitingOnUser, postgres.ReasonPermissionDenied},
+		{"a read-only session", "CREATE TABLE other (id int)", readOnly, postgres.WaitingOnUser, postgres.ReasonReadOnly},
+		{"a table that is missing", "SELECT * FROM no_such", limited, postgres.Terminal, postgres.ReasonUnexpectedError},
+	}
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			_, err := test.on.Exec(t.Context(), test.sql)
+			if f := postgres.Classify(err); f.Class != test.class || f.Reason != test.reason {
+				t.Errorf("got %s, %s: %s", f.Class, f.Reason, f.Message)
+			}
+		})
+	}
+	must.Succeed(t, lock.Rollback(t.Context()))
+}
+
+func TestApplyLocal_EndsWithTransaction(t *testing.T) {
+	conn := connect.Open(t, pgtest.Shared(t).NewDatabase(t))
+	tx := must.Get(conn.Begin(t.Context())).Or(t)
+	must.Succeed(t, (postgres.Limits{LockTimeout: 123 * time.Millisecond}).ApplyLocal(t.Context(), tx))
+	if got := show(t, tx, "lock_timeout"); got != "123ms" {
+		t.Errorf("lock_timeout is %s in the transaction", got)
+	}
+	must.Succeed(t, tx.Commit(t.Context()))
+	if got := show(t, conn, "lock_timeout"); got != "2s" {
+		t.Errorf("lock_timeout is %s after the transaction", got)
+	}
+}
+
+func TestConnect_RedactsQueryErrors(t *testing.T) {
+	conn := connect.Open(t, pgtest.Shared(t).NewDatabase(t))
+	for _, query := range []func() error{
+		func() error { _, err := conn.Exec(t.Context(), "SELECT * FROM hunter22"); return err },
+		func() error {
+			_, err := conn.Exec(t.Context(),
+				"DO $$BEGIN RAISE EXCEPTION 'hunter22' USING DETAIL = 'hunter22', HINT = 'hunter22', "+
+					"TABLE = 'hunter22'; END$$")
+			return err
+		},
+		func() error { var n int; return conn.QueryRow(t.Context(), "SELECT 'hunter22'::int").Scan(&n) },
+	} {
+		err := query()
+		if err == nil {
+			t.Fatal("no error")
+		}
+		var server *pgconn.PgError
+		if !errors.As(err, &server) || !strings.Contains(err.Error(), "SQLSTATE "+server.Code) {
+			t.Errorf("the code is missing: %v", err)
+		}
+		if text := fmt.Sprintf("%v %+v %+v", err, err, server) +
+			postgres.Classify(err).Message; strings.Contains(text, "hunter22") {
+			t.Errorf("the error is not redacted: %s", text)
+		}
+	}
+	if _, err := conn.Exec(t.Context(), "SELECT 1"); err != nil {
+		t.Errorf("the session ended after ordinary errors: %v", err)
+	}
+}
+
+// Behind a pooler, a prepared statement would leak to other clients.
+func TestPlanned_PreparesOnlyWithoutPooler(t *testing.T) {
+	s := pgtest.Shared(t)
+	direct := connect.Config(t, s.NewDatabase(t))
+	address := pgbouncer.Run(t, s, pgbouncer.Options{Mode: pgbouncer.Transaction, PoolSize: 1}).Address()
+	pooled := connect.Config(t, fmt.Sprintf("postgresql://postgres:%s@%s/%s?sslmode=disable", s.Password(), address,
+		direct.Database()))
+	for _, test := range []struct {
+		through *postgres.Config
+		kept    int64
+	}{{direct, 1}, {pooled, 0}} {
+		conn := connect.Limited(t, test.through, postgres.Limits{})
+		for i := range 3 {
+			var sum int
+			must.Succeed(t, conn.QueryRow(t.Context(), "SELECT $1::int + 1", postgres.Planned{}, i).Scan(&sum))
+			must.Equal(t, sum, i+1, "sum")
+		}
+		must.Equal(t, pgtest.Value[int64](t, conn, "SELECT count(*) FROM pg_prepared_statements"), test.kept,
+			"plans kept through", test.through)
+	}
+}
+
+// A role, database or server can set output formats that pgx does not expect.
+func TestConnect_OverridesOutputFormats(t *testing.T) {
+	s := pgtest.Shared(t)
+	pooler := pgbouncer.Run(t, s, pgbouncer.Options{Mode: pgbouncer.Transaction, PoolSize: 1})
+	for _, style := range []string{
+		"datestyle = 'German'", "datestyle = 'SQL, DMY'", "datestyle = 'SQL, MDY'", "datestyle = 'Postgres, DMY'",
+		"datestyle = 'ISO, DMY'",
+		"intervalstyle = 'iso_8601'", "intervalstyle = 'sql_standard'", "bytea_output = 'escape'",
+		"extra_float_digits = -15", "timezone = 'Asia/Kolkata'",
+	} {
+		t.Run(style, func(t *testing.T) {
+			direct := s.NewDatabase(t)
+			name := pgtest.DatabaseOf(t, direct)
+			pgtest.ExecuteAt(t, direct, fmt.Sprintf("ALTER ROLE postgres IN DATABASE %q SET %s", name, style))
+			for way, url := range map[string]string{"direct": direct, "through PgBouncer": pooler.URL(name)} {
+				t.Run(way, func(t *testing.T) {
+					wantReadable(t, connect.Open(t, url))
+					wantReadable(t, get(t, pools(t, postgres.PoolOptions{}), "a", connect.Config(t, url)))
+				})
+			}
+		})
+	}
+}
+
+func wantReadable(t *testing.T, q postgres.Querier) {
+	t.Helper()
+	facts, err := postgres.ReadFacts(t.Context(), q)
+	if err != nil || time.Since(facts.Now).Abs() > time.Minute {
+		t.Errorf("got %+v, %v", facts, err)
+	}
+	moment := time.Date(2026, 2, 3, 4, 5, 6, 789_000_000, time.UTC)
+	var withZone, without, day time.Time
+	var later bool
+	err = q.QueryRow(t.Context(), `SELECT $1::timestamptz, $1::timestamptz AT TIME ZONE 'UTC', $1::timestamptz::date,
+		$1::timestamptz + $2::interval = '2026-02-03 05:35:06.789+00'`, moment, 90*time.Minute).Scan(&withZone, &without, &day, &later)
+	if err != nil || !withZone.Equal(moment) || !without.Equal(moment) || !day.Equal(moment.Truncate(24*time.Hour)) ||
+		!later {
+		t.Errorf("got %s, %s, %s, %t, %v", withZone, without, day, later, err)
+	}
+}
+
+func TestConnect_KeepsFloatPrecision(t *testing.T) {
+	url := pgtest.Shared(t).NewDatabase(t)
+	admin := connect.Open(t, url)
+	pgtest.Execute(t, admin, fmt.Sprintf("ALTER ROLE postgres IN DATABASE %q SET extra_float_digits = -15",
+		connect.Config(t, url).Database()))
+	var pi float64
+	if err := connect.Open(t, url).QueryRow(t.Context(), "SELECT pi()").Scan(&pi); err != nil || pi != math.Pi {
+		t.Errorf("got %v, %v", pi, err)
+	}
+}

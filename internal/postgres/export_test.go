@@ -1,0 +1,46 @@
+package postgres
+
+import (
+	"context"
+	"time"
+)
+
+// Watched reports whether Watch is running.
+func (p *Pools) Watched() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.notify != nil
+}
+
+// Len returns the number of open pools.
+func (p *Pools) Len() int {
+	return p.count(func(t *target) bool { return t.pool != nil })
+}
+
+// CheckHealth runs rounds of health checks, and waits for each to finish.
+func (p *Pools) CheckHealth(ctx context.Context, rounds int) {
+	for range rounds {
+		p.startHealthChecks(ctx)
+		for p.count(func(t *target) bool { return t.checking }) > 0 {
+			time.Sleep(time.Millisecond)
+		}
+	}
+}
+
+// StateSize returns the total number of owners, targets, limiters and queued requests.
+func (p *Pools) StateSize() int {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return len(p.owners) + len(p.targets) + len(p.limiters) + len(p.queue)
+}
+
+func (p *Pools) count(matches func(*target) bool) (n int) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, t := range p.targets {
+		if matches(t) {
+			n++
+		}
+	}
+	return n
+}

@@ -1,0 +1,80 @@
+package postgres
+
+import (
+	"context"
+	"strings"
+	"time"
+)
+
+// MinimumMajor is the oldest major version of PostgreSQL that is supported.
+const MinimumMajor = 13
+
+// Facts are what a server reports about itself and the connection.
+type Facts struct {
+	VersionNum       int    // server_version_num, such as 150018 for 15.18
+	InRecovery       bool   // a standby
+	ReadOnly         bool   // a new transaction cannot write: a standby, or default_transaction_read_only
+	SystemIdentifier string // shared with replicas and clones; empty if the role may not read it
+	Database         string
+	User             string
+	Now              time.Time // the server's clock, in UTC
+}
+
+const factsSQL = `SELECT current_setting('server_version_num')::int, pg_is_in_recovery(),
+	current_setting('transaction_read_only')::bool, current_database()::text, current_user::text,
+	clock_timestamp(), has_function_privilege('pg_control_system()', 'EXECUTE')`
+
+// ReadFacts queries the server's Facts.
+func ReadFacts(ctx context.Context, q Querier) (Facts, error) {
+	var f Facts
+	var identifiable bool
+	err := q.QueryRow(ctx, factsSQL).
+		Scan(&f.VersionNum, &f.InRecovery, &f.ReadOnly, &f.Database, &f.User, &f.Now, &identifiable)
+	if err != nil {
+		return Facts{}, err
+	}
+	f.Now = f.Now.UTC()
+	if identifiable {
+		err = q.QueryRow(ctx, `SELECT system_identifier::text FROM pg_control_system()`).Scan(&f.SystemIdentifier)
+	}
+	return f, err
+}
+
+// Check returns an *UnsupportedServerError or a *ReadOnlyError unless the server is supported and
+// writable.
+func (f Facts) Check() error {
+	if f.VersionNum < MinimumMajor*10000 {
+		return &UnsupportedServerError{VersionNum: f.VersionNum}
+	}
+	if f.InRecovery || f.ReadOnly {
+		return &ReadOnlyError{InRecovery: f.InRecovery}
+	}
+	return nil
+}
+
+// SearchPathError means that search_path has another schema before pg_catalog.
+type SearchPathError struct{}
+
+func (*SearchPathError) Error() string {
+	return "search_path lists a schema before pg_catalog, where it could shadow built-in functions: " +
+		"remove pg_catalog from the search_path of the URL or the role"
+}
+
+// CheckSearchPath returns a *SearchPathError if another schema could shadow pg_catalog. It does not
+// change search_path: behind a pooler that would affect other clients, and the path may be needed to
+// find the application's tables.
+func CheckSearchPath(ctx context.Context, q Querier) error {
+	var schemas []string
+	if err := q.QueryRow(ctx, "SELECT pg_catalog.current_schemas(true)").Scan(&schemas); err != nil {
+		return err
+	}
+	for _, schema := range schemas {
+		if schema == "pg_catalog" {
+			return nil
+		}
+		if !strings.HasPrefix(schema, "pg_temp") { // neither functions nor operators are looked up there
+			return &SearchPathError{}
+		}
+	}
+	return &SearchPathError{}
+}

@@ -1,0 +1,152 @@
+//go:build integration
+
+package postgres_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/messaginginbox/operator/internal/postgres"
+	"github.com/messaginginbox/operator/test/support/connect"
+	"github.com/messaginginbox/operator/test/support/hostile"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
+)
+
+// maxRetained limits the bytes retained for all hostile servers together.
+const maxRetained = 16 << 20
+
+// hostileLimits returns the manager's limits with shorter timeouts.
+func hostileLimits() postgres.Limits {
+	limits := postgres.Short()
+	limits.ConnectTimeout, limits.ResponseTimeout = 2*time.Second, 2*time.Second
+	return limits
+}
+
+// assess runs the first queries of a reconcile.
+func assess(ctx context.Context, pools *postgres.Pools, owner string, c *postgres.Config) error {
+	pool, err := pools.Get(ctx, owner, c)
+	if err != nil {
+		return err
+	}
+	_, err = postgres.ReadFacts(ctx, pool)
+	return err
+}
+
+// Each hostile server must fail in time, with a message that names the server but does not quote it.
+// Meanwhile memory stays bounded, and every query to a healthy database succeeds.
+func TestPools_IsolateHostileServers(t *testing.T) {
+	addresses := hostile.Run(t, hostile.Postgres())
+	// Only the hostile URLs have a short timeout, so that a busy machine cannot fail the healthy database.
+	limits := postgres.Short()
+	limits.ConnectTimeout = time.Minute
+	p := pools(t, postgres.PoolOptions{Limits: limits})
+	healthy := connect.Config(t, pgtest.Shared(t).NewDatabase(t))
+	must.Succeed(t, assess(t.Context(), p, "healthy", healthy))
+	kept := hostile.Kept(func() {
+		var group sync.WaitGroup
+		for name, address := range addresses {
+			mode := "disable"
+			if strings.HasPrefix(name, "TLS") {
+				mode = "require"
+			}
+			c := connect.Config(t, "postgresql://inbox:Xk29-fqLm-77@"+address+"/shop?connect_timeout=2&sslmode="+mode)
+			group.Go(func() { mustFailCleanly(t, p, name, address, c) })
+		}
+		for range 20 {
+			if err := assess(t.Context(), p, "healthy", healthy); err != nil {
+				t.Errorf("the healthy database failed: %v", err)
+			}
+			time.Sleep(50 * time.Millisecond) // spreads the queries over the attack
+		}
+		group.Wait()
+	})
+	t.Logf("%d servers retained %d KiB", len(addresses), kept>>10)
+	if kept > maxRetained {
+		t.Errorf("%d MiB were kept, more than %d", kept>>20, maxRetained>>20)
+	}
+}
+
+func mustFailCleanly(t *testing.T, p *postgres.Pools, name, address string, c *postgres.Config) {
+	started := time.Now()
+	err := assess(t.Context(), p, name, c)
+	if err == nil {
+		t.Errorf("%s: got no error", name)
+		return
+	}
+	// The timeouts are much shorter. The margin is for a busy machine.
+	if took := time.Since(started); took > time.Minute {
+		t.Errorf("%s: failed only after %s", name, took)
+	}
+	f := postgres.Classify(postgres.At(c, err))
+	t.Logf("%s: %s, %s", name, f.Reason, f.Message)
+	if !strings.HasPrefix(f.Message, address+"/shop as inbox: ") {
+		t.Errorf("%s: the message does not name the server: %s", name, f.Message)
+	}
+	if strings.Contains(f.Message, "banner") || len(f.Message) > 600 {
+		t.Errorf("%s: the message repeats the server: %s", name, f.Message)
+	}
+	if f.Reason == postgres.ReasonUnexpectedError {
+		t.Errorf("%s: %s", name, f.Message)
+	}
+}
+
+// There is one server per concurrent reconcile, and each sends the largest allowed message.
+func TestPools_LimitConcurrentLargeResponses(t *testing.T) {
+	servers := map[string]hostile.Behaviour{}
+	for i := range 32 {
+		servers[fmt.Sprint(i)] = hostile.Postgres()["query: a row of nearly 1 MB without its end"]
+	}
+	p := pools(t, postgres.PoolOptions{Limits: hostileLimits()})
+	addresses := hostile.Run(t, servers)
+	kept := hostile.Kept(func() {
+		var group sync.WaitGroup
+		for name, address := range addresses {
+			c := connect.Config(t, "postgresql://inbox:Xk29-fqLm-77@"+address+"/shop?sslmode=disable")
+			group.Go(func() { mustFailCleanly(t, p, name, address, c) })
+		}
+		group.Wait()
+	})
+	t.Logf("%d servers retained %d KiB", len(addresses), kept>>10)
+	if kept > maxRetained {
+		t.Errorf("%d MiB were kept, more than %d", kept>>20, maxRetained>>20)
+	}
+}
+
+// An owner that got ErrConnecting must get a result after its notification. Otherwise its resource
+// would never get a condition.
+func TestGet_ReportsResultForHostileServers(t *testing.T) {
+	p := pools(t, postgres.PoolOptions{Limits: hostileLimits(), Clock: new(manualClock).now})
+	notified := startWatch(t, p)
+	connecting := map[string]*postgres.Config{}
+	for name, address := range hostile.Run(t, hostile.Postgres()) {
+		c := connect.Config(t, "postgresql://inbox:Xk29-fqLm-77@"+address+"/shop")
+		if _, err := p.Get(t.Context(), name, c); errors.Is(err, postgres.ErrConnecting) {
+			connecting[name] = c
+		}
+	}
+	for range connecting {
+		name := <-notified
+		if _, err := p.Get(t.Context(), name, connecting[name]); errors.Is(err, postgres.ErrConnecting) {
+			t.Errorf("%s: got ErrConnecting again", name)
+		}
+	}
+}
+
+func TestGet_RejectsUnsafeSearchPath(t *testing.T) {
+	url := pgtest.Shared(t).NewDatabase(t)
+	p := pools(t, postgres.PoolOptions{})
+	for path, refused := range map[string]bool{
+		"public": false, "pg_catalog,public": false, "shop,public": false, "public,pg_catalog": true,
+	} {
+		err := assess(t.Context(), p, path, connect.Config(t, withOption(t, url, "options", "-csearch_path="+path)))
+		if f := postgres.Classify(err); (f.Reason == postgres.ReasonUnsafeSearchPath) != refused {
+			t.Errorf("search_path %s: %s %s", path, f.Reason, f.Message)
+		}
+	}
+}

@@ -1,0 +1,302 @@
+//go:build integration
+
+package postgres_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/messaginginbox/operator/internal/postgres"
+	"github.com/messaginginbox/operator/test/support/beside"
+	"github.com/messaginginbox/operator/test/support/connect"
+	"github.com/messaginginbox/operator/test/support/hostile"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgbouncer"
+	"github.com/messaginginbox/operator/test/support/pgtest"
+	"github.com/messaginginbox/operator/test/support/wait"
+)
+
+// manualClock is a fake clock.
+type manualClock struct{ nanoseconds atomic.Int64 }
+
+func (c *manualClock) now() time.Time           { return time.Unix(1_700_000_000, c.nanoseconds.Load()) }
+func (c *manualClock) advance(by time.Duration) { c.nanoseconds.Add(int64(by)) }
+
+// countingSilentHost accepts connections, counts them and never answers.
+func countingSilentHost(t *testing.T) (string, *atomic.Int64) {
+	t.Helper()
+	listener := listen(t)
+	connections := new(atomic.Int64)
+	accepted := make(chan net.Conn, 100)
+	go func() {
+		defer close(accepted)
+		for {
+			conn, err := listener.Accept()
+			if err != nil {
+				return
+			}
+			connections.Add(1)
+			accepted <- conn
+		}
+	}()
+	t.Cleanup(func() {
+		_ = listener.Close()
+		for conn := range accepted {
+			_ = conn.Close()
+		}
+	})
+	return listener.Addr().String(), connections
+}
+
+func wantTimeout(t *testing.T, err error, address string) {
+	t.Helper()
+	f := postgres.Classify(err)
+	if f.Class != postgres.Transient || f.Reason != postgres.ReasonUnreachable ||
+		!strings.HasPrefix(f.Message, address) || !strings.Contains(f.Message, ": no answer in time: ") {
+		t.Errorf("got %s, %s: %s", f.Class, f.Reason, f.Message)
+	}
+}
+
+func TestGet_BacksOffExponentially(t *testing.T) {
+	clock := new(manualClock)
+	p := pools(t, postgres.PoolOptions{Clock: clock.now, Limits: postgres.Limits{ConnectTimeout: 200 * time.Millisecond}})
+	address, connections := countingSilentHost(t)
+	silent := "postgresql://u:hunter22@" + address + "/d?sslmode=disable"
+	get := func(url string) {
+		t.Helper()
+		_, err := p.Get(t.Context(), "a", connect.Config(t, url))
+		wantTimeout(t, err, address)
+	}
+	get(silent)
+	attempts := int64(1)
+	for _, backoff := range []time.Duration{15, 30, 60, 60} {
+		clock.advance(backoff*time.Second - 1)
+		get(silent)
+		if got := connections.Load(); got != attempts {
+			t.Errorf("%d attempts within %ds, want %d", got, backoff, attempts)
+		}
+		clock.advance(1)
+		get(silent)
+		attempts++
+		wait.Until(t, "another attempt", func() bool { return connections.Load() == attempts })
+	}
+	get(strings.Replace(silent, "hunter22", "hunter23", 1))
+	wait.Until(t, "an attempt with another password", func() bool { return connections.Load() == attempts+1 })
+}
+
+func TestGet_WaitsBrieflyForRedial(t *testing.T) {
+	const timeout = 5 * time.Second
+	clock := new(manualClock)
+	p := pools(t, postgres.PoolOptions{Clock: clock.now, Limits: postgres.Limits{ConnectTimeout: timeout}})
+	address := silentHost(t)
+	silent := connect.Config(t, "postgresql://u:p@"+address+"/d?sslmode=disable")
+	_, err := p.Get(t.Context(), "a", silent)
+	wantTimeout(t, err, address)
+	clock.advance(15 * time.Second)
+	started := time.Now()
+	_, err = p.Get(t.Context(), "a", silent)
+	wantTimeout(t, err, address)
+	if took := time.Since(started); took > timeout-time.Second {
+		t.Errorf("it took %s", took)
+	}
+}
+
+func TestGet_DoesNotCacheFastFailure(t *testing.T) {
+	url := pgtest.Shared(t).NewDatabase(t)
+	mistyped := pgtest.NewRole(t, url)
+	p := pools(t, postgres.PoolOptions{Clock: new(manualClock).now})
+	c := connect.Config(t, pgtest.As(t, url, mistyped.Name, "p"))
+	if _, err := p.Get(t.Context(), "a", c); postgres.Classify(err).Reason != postgres.ReasonAuthenticationFailed {
+		t.Errorf("got %v", err)
+	}
+	pgtest.ExecuteAt(t, url, mistyped.In("ALTER ROLE {role} PASSWORD 'p'"))
+	get(t, p, "a", c)
+}
+
+// The pooler accepts connections itself, so only a query shows that the server hangs.
+func TestPools_DetectHangBehindPooler(t *testing.T) {
+	const timeout = 5 * time.Second
+	s := pgtest.Run(t, pgtest.Options{})
+	address := pgbouncer.Run(t, s, pgbouncer.Options{Mode: pgbouncer.Transaction, PoolSize: 1}).Address()
+	c := connect.Config(t, fmt.Sprintf("postgresql://postgres:%s@%s/postgres?sslmode=disable", s.Password(), address))
+	clock := new(manualClock)
+	o := postgres.PoolOptions{Clock: clock.now, Limits: postgres.Limits{ConnectTimeout: timeout}}
+	p := pools(t, o)
+	before := get(t, p, "a", c)
+	must.Succeed(t, s.Pause())
+	t.Cleanup(func() { _ = s.Resume() })
+
+	within := func(limit time.Duration, what string, try func() error) {
+		t.Helper()
+		started := time.Now()
+		wantTimeout(t, try(), address)
+		if took := time.Since(started); took > limit {
+			t.Errorf("%s took %s", what, took)
+		}
+	}
+	within(2*timeout-time.Second/2, "a query", func() error {
+		_, err := before.Exec(t.Context(), "SELECT 1")
+		return err
+	})
+	within(timeout-time.Second/2, "Get of a pool that was silent", func() error {
+		_, err := p.Get(t.Context(), "a", c)
+		return err
+	})
+	within(2*timeout-time.Second/2, "Get of a new pool", func() error {
+		_, err := pools(t, o).Get(t.Context(), "a", c)
+		return err
+	})
+	must.Equal(t, p.Len(), 0, "pools are open")
+
+	must.Succeed(t, s.Resume())
+	wait.Until(t, "the server answers again", func() bool {
+		clock.advance(time.Minute)
+		pool, err := p.Get(t.Context(), "a", c)
+		return err == nil && pool != before && pool.Ping(t.Context()) == nil
+	})
+	// The owner has moved to the new pool, so forgetting it closes that pool.
+	p.Forget("a")
+	must.Equal(t, p.Len(), 0, "pools are open")
+}
+
+// startWatch runs Watch without health checks and returns the notified owners.
+func startWatch(t *testing.T, p *postgres.Pools) <-chan string {
+	t.Helper()
+	notified := make(chan string, 10)
+	ctx, stop := context.WithCancel(t.Context())
+	ended := make(chan struct{})
+	go func() {
+		p.Watch(ctx, time.Hour, func(owner string, _ bool) { notified <- owner })
+		close(ended)
+	}()
+	t.Cleanup(func() {
+		stop()
+		<-ended
+	})
+	wait.Until(t, "the watch", p.Watched)
+	return notified
+}
+
+func TestGet_DoesNotBlockOnUnresponsiveTarget(t *testing.T) {
+	clock := new(manualClock)
+	p := pools(t, postgres.PoolOptions{Clock: clock.now, Limits: postgres.Limits{ConnectTimeout: 2 * time.Second}})
+	notified := startWatch(t, p)
+	address, connections := countingSilentHost(t)
+	silent := connect.Config(t, "postgresql://u:p@"+address+"/d?sslmode=disable")
+	if _, err := p.Get(t.Context(), "a", silent); !errors.Is(err, postgres.ErrConnecting) {
+		t.Fatalf("during the attempt: %v", err)
+	}
+	if rest := p.RetryAfter(silent); rest <= 0 || rest > 10*time.Second {
+		t.Errorf("RetryAfter during the dial = %s", rest)
+	}
+	must.Equal(t, <-notified, "a", "notified")
+	_, err := p.Get(t.Context(), "a", silent)
+	wantTimeout(t, err, address)
+	must.Equal(t, p.RetryAfter(silent), 15*time.Second, "RetryAfter after the dial")
+
+	// A redial that fails in the same way causes no notification.
+	clock.advance(15 * time.Second)
+	before := connections.Load()
+	_, err = p.Get(t.Context(), "a", silent)
+	wantTimeout(t, err, address)
+	wait.Until(t, "the end of the second attempt", func() bool { return p.RetryAfter(silent) == 30*time.Second })
+	must.Equal(t, connections.Load()-before, 1, "connections in the second attempt")
+	select {
+	case owner := <-notified:
+		_, again := p.Get(t.Context(), "a", silent)
+		t.Errorf("%q was notified of an unchanged error: %+v and %+v", owner, postgres.Classify(again),
+			postgres.Classify(err))
+	default:
+	}
+}
+
+func TestGet_RecoversAfterBackoff(t *testing.T) {
+	s := pgtest.Run(t, pgtest.Options{})
+	c := connect.Config(t, s.URL("postgres"))
+	clock := new(manualClock)
+	p := pools(t, postgres.PoolOptions{Clock: clock.now, Limits: postgres.Limits{ConnectTimeout: 2 * time.Second}})
+	must.Succeed(t, s.Pause())
+	t.Cleanup(func() { _ = s.Resume() })
+	_, err := p.Get(t.Context(), "a", c)
+	if postgres.Classify(err).Reason != postgres.ReasonUnreachable {
+		t.Fatalf("got %v", err)
+	}
+	notified := startWatch(t, p)
+	must.Succeed(t, s.Resume())
+	clock.advance(time.Minute)
+	wait.Until(t, "a pool or a notification", func() bool {
+		if _, err = p.Get(t.Context(), "a", c); err == nil {
+			return true
+		}
+		select {
+		case owner := <-notified:
+			return owner == "a"
+		default:
+			return false
+		}
+	})
+	must.Equal(t, p.RetryAfter(c), 0, "RetryAfter for a healthy server")
+	get(t, p, "a", c)
+}
+
+func TestAwait_WaitsForFirstDial(t *testing.T) {
+	s := pgtest.Run(t, pgtest.Options{})
+	c := connect.Config(t, s.URL("postgres"))
+	p := pools(t, postgres.PoolOptions{Limits: postgres.Limits{ConnectTimeout: time.Minute}})
+	must.Succeed(t, s.Pause())
+	t.Cleanup(func() { _ = s.Resume() })
+	startWatch(t, p)
+	if _, err := p.Get(t.Context(), "a", c); !errors.Is(err, postgres.ErrConnecting) {
+		t.Fatalf("while the server is paused: %v", err)
+	}
+	answer := beside.Run(t, func(ctx context.Context) error {
+		_, err := p.Await(ctx, "a/transport", c)
+		return err
+	})
+	select {
+	case err := <-answer:
+		t.Fatalf("the server is paused, and the call returned %v", err)
+	case <-time.After(time.Second):
+	}
+	must.Succeed(t, s.Resume())
+	if err := <-answer; err != nil {
+		t.Errorf("after the server answers: %v", err)
+	}
+}
+
+// A distant server rejects the login after Get has returned. The next Get must return that error
+// instead of starting another dial.
+func TestGet_CachesSlowFailure(t *testing.T) {
+	var logins atomic.Int64
+	refuse := hostile.RefuseLate(time.Second)
+	address := hostile.Run(t, map[string]hostile.Behaviour{"far": func(ctx context.Context, c net.Conn) {
+		logins.Add(1)
+		refuse(ctx, c)
+	}})["far"]
+	clock := new(manualClock)
+	p := pools(t, postgres.PoolOptions{Clock: clock.now, Limits: postgres.Limits{ConnectTimeout: time.Minute}})
+	notified := startWatch(t, p)
+	far := connect.Config(t, "postgresql://u:p@"+address+"/d?sslmode=disable")
+	if _, err := p.Get(t.Context(), "a", far); !errors.Is(err, postgres.ErrConnecting) {
+		t.Fatalf("during the attempt: %v", err)
+	}
+	must.Equal(t, <-notified, "a", "notified")
+	for range 2 {
+		if _, err := p.Get(t.Context(), "a", far); postgres.Classify(err).Reason != postgres.ReasonAuthenticationFailed {
+			t.Errorf("after the attempt: %v", err)
+		}
+	}
+	must.Equal(t, p.RetryAfter(far), 15*time.Second, "RetryAfter after the dial")
+	must.Equal(t, logins.Load(), 1, "logins")
+	clock.advance(15 * time.Second)
+	if _, err := p.Get(t.Context(), "a", far); postgres.Classify(err).Reason != postgres.ReasonAuthenticationFailed {
+		t.Errorf("during the second attempt: %v", err)
+	}
+	wait.Until(t, "the end of the second attempt", func() bool { return p.RetryAfter(far) == 30*time.Second })
+}

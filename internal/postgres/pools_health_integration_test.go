@@ -1,0 +1,127 @@
+//go:build integration
+
+package postgres_test
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/messaginginbox/operator/internal/postgres"
+	"github.com/messaginginbox/operator/test/support/connect"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
+	"github.com/messaginginbox/operator/test/support/wait"
+)
+
+// notifications records the owners that Watch notifies.
+type notifications struct {
+	mutex  sync.Mutex
+	owners []string
+}
+
+func (l *notifications) record(owner string, _ bool) {
+	l.mutex.Lock()
+	defer l.mutex.Unlock()
+	l.owners = append(l.owners, owner)
+}
+
+func (l *notifications) sorted() []string {
+	l.mutex.Lock()
+	defer l.mutex.Unlock()
+	return slices.Sorted(slices.Values(l.owners))
+}
+
+func TestWatch_NotifiesOwnersOfOutageAndRecovery(t *testing.T) {
+	dying := must.Get(pgtest.Start(t.Context(), pgtest.Options{})).Or(t)
+	t.Cleanup(func() { _ = dying.Stop() }) // it may have been stopped
+	p := pools(t, postgres.PoolOptions{})
+	get(t, p, "one", connect.Config(t, dying.URL("postgres")))
+	get(t, p, "two", connect.Config(t, dying.URL("postgres")))
+	get(t, p, "unconcerned", connect.Config(t, pgtest.Shared(t).NewDatabase(t)))
+
+	watching, stop := context.WithCancel(t.Context())
+	defer stop()
+	notified := &notifications{}
+	go p.Watch(watching, 50*time.Millisecond, notified.record)
+	p.CheckHealth(t.Context(), 3)
+	if owners := notified.sorted(); len(owners) != 0 {
+		t.Fatalf("notified %v while all databases are healthy", owners)
+	}
+	must.Succeed(t, dying.ShutDown())
+	want := []string{"one", "two"}
+	wait.Until(t, "both owners are notified", func() bool { return slices.Equal(notified.sorted(), want) })
+	p.CheckHealth(t.Context(), 3)
+	must.EqualList(t, notified.sorted(), want, "notified owners")
+	must.Succeed(t, dying.StartAgain(t.Context()))
+	want = []string{"one", "one", "two", "two"}
+	wait.Until(t, "both owners are notified that it is back", func() bool { return slices.Equal(notified.sorted(), want) })
+}
+
+func TestWatch_DetectsHungServer(t *testing.T) {
+	frozen := must.Get(pgtest.Start(t.Context(), pgtest.Options{})).Or(t)
+	must.End(t, frozen.Stop)
+	p := pools(t, postgres.PoolOptions{})
+	get(t, p, "one", connect.Config(t, frozen.URL("postgres")))
+	watching, stop := context.WithCancel(t.Context())
+	defer stop()
+	notified := &notifications{}
+	go p.Watch(watching, 50*time.Millisecond, notified.record)
+	must.Succeed(t, frozen.Pause())
+	wait.Until(t, "its owner is notified", func() bool { return slices.Equal(notified.sorted(), []string{"one"}) })
+	last := p.LastAnswer("one")
+	if last.IsZero() {
+		t.Fatal("LastAnswer was lost with the pool")
+	}
+	p.CheckHealth(t.Context(), 1)
+	if got := p.LastAnswer("one"); !got.Equal(last) {
+		t.Errorf("a silent database answered at %s, after %s", got, last)
+	}
+}
+
+func TestWatch_AdvancesLastAnswer(t *testing.T) {
+	p := pools(t, postgres.PoolOptions{})
+	get(t, p, "one", connect.Config(t, pgtest.Shared(t).NewDatabase(t)))
+	asked := p.LastAnswer("one")
+	if asked.IsZero() || time.Since(asked) > time.Minute {
+		t.Fatalf("the check of the pool answered at %s", asked)
+	}
+	watching, stop := context.WithCancel(t.Context())
+	defer stop()
+	go p.Watch(watching, 50*time.Millisecond, func(string, bool) {})
+	wait.Until(t, "a health check advances LastAnswer", func() bool { return p.LastAnswer("one").After(asked) })
+	if at := p.LastAnswer("unknown"); !at.IsZero() {
+		t.Errorf("an unknown owner's database answered at %s", at)
+	}
+	p.Forget("one")
+	if at := p.LastAnswer("one"); !at.IsZero() {
+		t.Errorf("an owner that is gone is remembered: %s", at)
+	}
+}
+
+// idle_session_timeout closes pooled connections. That must not fail the next reconcile.
+func TestPools_ReplaceClosedIdleConnection(t *testing.T) {
+	url := pgtest.Shared(t).NewDatabase(t)
+	admin := connect.Open(t, url)
+	brief := pgtest.NewRole(t, url, "ALTER ROLE {role} SET idle_session_timeout = '1s'")
+	config := connect.Config(t, brief.URL)
+	p := pools(t, postgres.PoolOptions{})
+	for round := range 3 {
+		pool, err := p.Get(t.Context(), "owner", config)
+		if err != nil {
+			t.Fatalf("round %d: %v", round, err)
+		}
+		if err := pool.QueryRow(t.Context(), "SELECT 1").Scan(new(int)); err != nil {
+			t.Fatalf("round %d: %v", round, err)
+		}
+		wait.Until(t, "the server closes the connection", func() bool {
+			return pgtest.Value[bool](t, admin,
+				"SELECT NOT EXISTS (SELECT FROM pg_stat_activity WHERE usename = $1)", brief.Name)
+		})
+		if pool.Stat().IdleConns() == 0 {
+			t.Fatalf("round %d: no idle connection in the pool: nothing was tried", round)
+		}
+	}
+}

@@ -1,0 +1,209 @@
+//go:build integration
+
+package postgres_test
+
+import (
+	"context"
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgxpool"
+
+	"github.com/messaginginbox/operator/internal/postgres"
+	"github.com/messaginginbox/operator/test/support/connect"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
+	"github.com/messaginginbox/operator/test/support/wait"
+)
+
+func pools(t *testing.T, o postgres.PoolOptions) *postgres.Pools {
+	t.Helper()
+	p := postgres.NewPools(o)
+	t.Cleanup(p.Close)
+	return p
+}
+
+func get(t *testing.T, p *postgres.Pools, owner string, c *postgres.Config) *pgxpool.Pool {
+	t.Helper()
+	return must.Get(p.Get(t.Context(), owner, c)).Or(t)
+}
+
+func isClosed(t *testing.T, pool *pgxpool.Pool) bool {
+	t.Helper()
+	return pool.Ping(t.Context()) != nil
+}
+
+func TestGet_SharesPoolBetweenOwners(t *testing.T) {
+	url := pgtest.Shared(t).NewDatabase(t)
+	p := pools(t, postgres.PoolOptions{})
+	first, second := get(t, p, "a", connect.Config(t, url)), get(t, p, "b", connect.Config(t, url))
+	if first != second || p.Len() != 1 {
+		t.Errorf("%d pools", p.Len())
+	}
+	p.Forget("a")
+	if p.Len() != 1 || isClosed(t, second) {
+		t.Error("the pool was closed while an owner is left")
+	}
+	p.Forget("b")
+	p.Forget("b")
+	must.Equal(t, p.Len(), 0, "the pool is open without an owner")
+	wait.Until(t, "the pool is closed", func() bool { return isClosed(t, first) })
+}
+
+func TestGet_AppliesLimits(t *testing.T) {
+	pool := get(t, pools(t, postgres.PoolOptions{Limits: postgres.Limits{LockTimeout: 3 * time.Second}}), "a",
+		connect.Config(t, pgtest.Shared(t).NewDatabase(t)))
+	must.Equal(t, pool.Config().MaxConns, 2, "connections")
+	must.Equal(t, show(t, pool, "lock_timeout"), "3s", "lock_timeout")
+}
+
+func TestGet_ReplacesPoolOnceNewPasswordWorks(t *testing.T) {
+	url := pgtest.Shared(t).NewDatabase(t)
+	role := pgtest.NewRole(t, url)
+	p := pools(t, postgres.PoolOptions{})
+	before := get(t, p, "a", connect.Config(t, role.URL))
+	user := must.Get(before.Acquire(t.Context())).Or(t)
+
+	// The Secret has the new password, the database does not yet.
+	rotated := connect.Config(t, pgtest.As(t, url, role.Name, "new"))
+	pool, err := p.Get(t.Context(), "a", rotated)
+	if f := postgres.Classify(err); pool != nil || f.Reason != postgres.ReasonAuthenticationFailed {
+		t.Fatalf("got %v, %+v", pool, f)
+	}
+	if p.Len() != 1 || isClosed(t, before) {
+		t.Error("the old pool is gone before the new one works")
+	}
+
+	pgtest.ExecuteAt(t, url, role.In("ALTER ROLE {role} PASSWORD 'new'"))
+	after := get(t, p, "a", rotated)
+	if after == before || p.Len() != 1 {
+		t.Errorf("the pool was not replaced: %d pools", p.Len())
+	}
+	if _, err := user.Exec(t.Context(), "SELECT 1"); err != nil {
+		t.Errorf("a user of the old pool was disturbed: %v", err)
+	}
+	user.Release()
+	wait.Until(t, "the old pool is closed", func() bool { return isClosed(t, before) })
+}
+
+// An open session must not hide that Jobs and workers can no longer log in.
+func TestPools_DetectChangedPassword(t *testing.T) {
+	url := pgtest.Shared(t).NewDatabase(t)
+	role := pgtest.NewRole(t, url)
+	pool := get(t, pools(t, postgres.PoolOptions{IdleTimeout: 100 * time.Millisecond}), "a", connect.Config(t, role.URL))
+	pgtest.ExecuteAt(t, url, role.In("ALTER ROLE {role} PASSWORD 'new'"))
+	wait.Until(t, "the pool says that the password is wrong", func() bool {
+		return postgres.Classify(pool.Ping(t.Context())).Reason == postgres.ReasonAuthenticationFailed
+	})
+}
+
+func TestPools_RecoverFromRestart(t *testing.T) {
+	s := pgtest.Run(t, pgtest.Options{})
+	p := pools(t, postgres.PoolOptions{})
+	c := connect.Config(t, s.URL("postgres"))
+	get(t, p, "a", c)
+	must.Succeed(t, s.Restart(t.Context()))
+	if facts, err := postgres.ReadFacts(t.Context(), get(t, p, "a", c)); err != nil || facts.User != "postgres" {
+		t.Errorf("the first query after a restart: %+v, %v", facts, err)
+	}
+}
+
+func TestClassify_TerminatedSession(t *testing.T) {
+	url := pgtest.Shared(t).NewDatabase(t)
+	conn := connect.Open(t, url)
+	admin := connect.Open(t, url)
+	if _, err := admin.Exec(t.Context(), "SELECT pg_terminate_backend($1)",
+		int32(conn.PgConn().PID())); err != nil { //nolint:gosec // a process id
+		t.Fatal(err)
+	}
+	for range 2 { // first the server's FATAL error, then the closed connection
+		_, err := conn.Exec(t.Context(), "SELECT 1")
+		if f := postgres.Classify(err); f.Class != postgres.Transient || f.Reason != postgres.ReasonUnreachable {
+			t.Errorf("got %+v", f)
+		}
+	}
+}
+
+func TestCloseIdle_ClosesUnusedPool(t *testing.T) {
+	var now atomic.Int64
+	p := pools(t, postgres.PoolOptions{IdleTimeout: time.Minute, Clock: func() time.Time { return time.Unix(now.Load(), 0) }})
+	c := connect.Config(t, pgtest.Shared(t).NewDatabase(t))
+	pool := get(t, p, "a", c)
+	now.Store(60)
+	p.CloseIdle()
+	must.Equal(t, p.Len(), 1, "pools before the idle timeout")
+	user := must.Get(pool.Acquire(t.Context())).Or(t)
+	now.Store(61)
+	p.CloseIdle()
+	must.Equal(t, p.Len(), 1, "closed while in use")
+	user.Release()
+	wait.Until(t, "the pool is idle", func() bool { p.CloseIdle(); return p.Len() == 0 })
+	if again := get(t, p, "a", c); again == pool || isClosed(t, again) {
+		t.Error("a closed pool was returned")
+	}
+}
+
+func TestGet_IsolatesUnresponsiveHost(t *testing.T) {
+	const timeout = 60 * time.Second
+	p := pools(t, postgres.PoolOptions{Limits: postgres.Limits{ConnectTimeout: timeout}})
+	listener := listen(t)
+	t.Cleanup(func() { _ = listener.Close() })
+	silent := connect.Config(t, "postgresql://u:p@"+listener.Addr().String()+"/d")
+	impatient, cancel := context.WithCancel(t.Context())
+	ended := make(chan error, 1)
+	go func() {
+		_, err := p.Get(impatient, "slow", silent)
+		ended <- err
+	}()
+	conn := must.Get(listener.Accept()).Or(t) // now it connects, and gets no answer
+	t.Cleanup(func() { _ = conn.Close() })
+
+	start := time.Now()
+	get(t, p, "fast", connect.Config(t, pgtest.Shared(t).NewDatabase(t)))
+	cancel()
+	if f := postgres.Classify(<-ended); f.Class != postgres.Transient {
+		t.Errorf("got %+v", f)
+	}
+	if took := time.Since(start); took > timeout/2 {
+		t.Errorf("another owner and a cancelled one waited for %s", took)
+	}
+}
+
+func TestGet_ConcurrentOwners(t *testing.T) {
+	s := pgtest.Shared(t)
+	targets := []*postgres.Config{connect.Config(t, s.NewDatabase(t)), connect.Config(t, s.NewDatabase(t)),
+		connect.Config(t, s.NewDatabase(t))}
+	p := pools(t, postgres.PoolOptions{})
+	var owners sync.WaitGroup
+	for i := range 30 {
+		owners.Go(func() {
+			owner := fmt.Sprint(i % 10)
+			c := targets[i%len(targets)]
+			for range 5 {
+				pool, err := p.Get(t.Context(), owner, c)
+				if err != nil {
+					t.Error(err)
+					return
+				}
+				// Another goroutine may switch this owner's target and close the pool, which is a
+				// transient error.
+				if _, err := postgres.ReadFacts(t.Context(), pool); err != nil &&
+					postgres.Classify(err).Class != postgres.Transient {
+					t.Error(err)
+				}
+				p.CloseIdle()
+			}
+		})
+	}
+	owners.Wait()
+	if p.Len() > len(targets) {
+		t.Errorf("%d pools for %d targets", p.Len(), len(targets))
+	}
+	p.Close()
+	if _, err := p.Get(t.Context(), "a", targets[0]); err == nil || p.Len() != 0 {
+		t.Errorf("after Close: %v, %d pools", err, p.Len())
+	}
+}

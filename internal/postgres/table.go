@@ -1,0 +1,183 @@
+package postgres
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
+)
+
+// TableError means that querying a name might not return all rows of the intended table.
+type TableError struct {
+	// Reason is ReasonNotATable, ReasonAmbiguousTable or ReasonRowLevelSecurity.
+	Reason string
+	// Message describes the relation and the next step.
+	Message string
+}
+
+func (e *TableError) Error() string { return e.Message }
+
+// relation is the catalog entry that a name resolves to.
+type relation struct {
+	oid           uint32
+	kind          string // relkind
+	partition     bool
+	temporary     bool
+	schema, table string
+	others        []string // schemas with another table of the name
+	hidden        bool     // row-level security applies
+	role          string
+	owner         bool
+}
+
+// otherKinds are the relkinds that are not a table, or whose rows are elsewhere.
+// https://www.postgresql.org/docs/current/catalog-pg-class.html
+var otherKinds = map[string]string{"v": "a view", "m": "a materialized view", "f": "a foreign table"}
+
+// HoldTable resolves the name of a table, with or without its schema, and returns the quoted name
+// with its schema. Until the transaction ends, nobody can drop or rename the table, so every
+// statement with this name uses the same table.
+//
+// It refuses, with a *TableError, a name that may not show all rows: a view, a foreign table, one
+// partition, a temporary table, and a table whose row-level security applies to the role. It also
+// refuses a name without schema if several schemas have such a table, because the application's
+// search_path may find another one. If there is no such table, the error is ErrNotFound.
+func HoldTable(ctx context.Context, tx pgx.Tx, name pgx.Identifier) (string, error) {
+	found, err := resolve(ctx, tx, name)
+	if err != nil {
+		return "", err
+	}
+	qualified := pgx.Identifier{found.schema, found.table}.Sanitize()
+	if refused := found.validate(qualified, len(name) == 1); refused != nil {
+		return "", refused
+	}
+	if _, err = tx.Exec(ctx, `SELECT FROM `+qualified+` LIMIT 0`); err != nil {
+		return "", err
+	}
+	held, err := resolve(ctx, tx, pgx.Identifier{found.schema, found.table})
+	if err != nil {
+		return "", err
+	}
+	if held.oid != found.oid {
+		return "", fmt.Errorf("table %s was replaced while it was being read; the operation can be retried", qualified)
+	}
+	return qualified, nil
+}
+
+const resolveSQL = `SELECT c.oid::bigint, c.relkind::text, c.relispartition, c.relpersistence = 't',
+		n.nspname::text, c.relname::text,
+		ARRAY(SELECT quote_ident(o.nspname) FROM pg_catalog.pg_class t
+			JOIN pg_catalog.pg_namespace o ON o.oid = t.relnamespace
+			WHERE t.relname = c.relname AND t.oid <> c.oid AND t.relkind IN ('r', 'p')
+				AND NOT t.relispartition AND t.relpersistence <> 't' ORDER BY 1),
+		row_security_active(c.oid), quote_ident(current_user), pg_has_role(c.relowner, 'USAGE')
+	FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
+	WHERE c.oid = to_regclass($1::text)`
+
+func resolve(ctx context.Context, tx pgx.Tx, name pgx.Identifier) (r relation, err error) {
+	err = tx.QueryRow(ctx, resolveSQL, name.Sanitize()).
+		Scan(&r.oid, &r.kind, &r.partition, &r.temporary, &r.schema, &r.table, &r.others, &r.hidden, &r.role, &r.owner)
+	if errors.Is(err, pgx.ErrNoRows) {
+		return r, fmt.Errorf("table %s %w", name.Sanitize(), ErrNotFound)
+	}
+	return r, err
+}
+
+// validate returns a *TableError if querying the relation might not return all rows.
+func (r relation) validate(qualified string, withoutSchema bool) error {
+	switch {
+	case r.kind != "r" && r.kind != "p":
+		return &TableError{ReasonNotATable,
+			fmt.Sprintf("%s is %s, which may not show all rows: name the table behind it, with its schema", qualified,
+				cmp.Or(otherKinds[r.kind], "not a table"))}
+	case r.partition:
+		return &TableError{ReasonNotATable,
+			qualified + " is one partition, which does not have all rows: name the partitioned table, with its schema"}
+	case r.temporary:
+		return &TableError{ReasonNotATable,
+			qualified + " is a temporary table of this session: name the real one, with its schema"}
+	case withoutSchema && len(r.others) > 0:
+		return &TableError{ReasonAmbiguousTable,
+			fmt.Sprintf("the name means %s here, but the schemas %s also have a table with this name, "+
+				"and the application may use one of those: name the table with its schema",
+				qualified, strings.Join(r.others, ", "))}
+	case r.hidden:
+		return &TableError{ReasonRowLevelSecurity,
+			fmt.Sprintf("row-level security of %s applies to the role %s, so the role may not see every row: %s",
+				qualified, r.role, RowSecurityAdvice(r.role, qualified, r.owner))}
+	}
+	return nil
+}
+
+// ErrNotFound means that a schema or a table does not exist.
+var ErrNotFound = errors.New("does not exist")
+
+const missingPrivilegesSQL = `SELECT has_schema_privilege(n.oid, 'USAGE'), c.oid IS NOT NULL,
+		ARRAY(SELECT privilege FROM unnest($3::text[]) WITH ORDINALITY AS w(privilege, position)
+			WHERE NOT has_table_privilege(c.oid, privilege) ORDER BY position)
+	FROM pg_catalog.pg_namespace n
+	LEFT JOIN pg_catalog.pg_class c ON c.relnamespace = n.oid AND c.relname = $2 AND c.relkind IN ('r', 'p', 'v', 'm', 'f')
+	WHERE n.nspname = $1`
+
+// MissingPrivileges returns which of the wanted privileges on a table (SELECT, INSERT, DELETE,
+// ...) the current role lacks, in the given order. USAGE comes first when the role lacks it on
+// the schema. A privilege on only some columns counts as missing. If the schema or the table does
+// not exist, the error is ErrNotFound.
+func MissingPrivileges(ctx context.Context, q Querier, schema, table string, wanted ...string) ([]string, error) {
+	var usage, exists bool
+	var missing []string
+	// The query checks by OID: resolving a name would itself require USAGE.
+	err := q.QueryRow(ctx, missingPrivilegesSQL, schema, table, wanted).Scan(&usage, &exists, &missing)
+	switch {
+	case errors.Is(err, pgx.ErrNoRows):
+		return nil, fmt.Errorf("schema %s %w", pgx.Identifier{schema}.Sanitize(), ErrNotFound)
+	case err != nil:
+		return nil, err
+	case !exists:
+		return nil, fmt.Errorf("table %s %w", pgx.Identifier{schema, table}.Sanitize(), ErrNotFound)
+	case !usage:
+		return append([]string{"USAGE"}, missing...), nil
+	}
+	return missing, nil
+}
+
+// insufficientPrivilege is the SQLSTATE of a missing privilege, and also of a statement that
+// row-level security would filter while row_security is off.
+const insufficientPrivilege = "42501"
+
+// affectedByPolicy identifies the error if it lacks a routine name, as it may behind a pooler.
+const affectedByPolicy = "affected by row-level security policy"
+
+// rlsRoutine is the PostgreSQL function that raises the error (src/backend/utils/misc/rls.c).
+const rlsRoutine = "check_enable_rls"
+
+// HidesRows reports whether a statement failed because row-level security would have filtered it.
+func HidesRows(err error) bool {
+	var server *pgconn.PgError
+	return errors.As(err, &server) && hidesRows(server)
+}
+
+// hidesRows checks the routine first, because the message may be localized.
+func hidesRows(e *pgconn.PgError) bool {
+	return e.Code == insufficientPrivilege &&
+		(e.Routine == rlsRoutine || strings.Contains(e.Message, affectedByPolicy))
+}
+
+// RowSecurityAdvice says what makes every row of a table visible to a role. Both names are
+// quoted already. An owner is subject to its own policies only when they are forced.
+//
+// A policy does not help, not even USING (true): PostgreSQL refuses as soon as any policy applies
+// (https://www.postgresql.org/docs/current/ddl-rowsecurity.html), and a policy can change at any
+// time.
+func RowSecurityAdvice(role, table string, owner bool) string {
+	advice := "as a superuser run ALTER ROLE " + role + " BYPASSRLS"
+	if owner {
+		return fmt.Sprintf("%s, or as the table's owner ALTER TABLE %s NO FORCE ROW LEVEL SECURITY", advice, table)
+	}
+	return advice + ", or connect as a role that owns the table and is not forced; a policy does not help, " +
+		"not even USING (true)"
+}

@@ -1,0 +1,184 @@
+//go:build integration
+
+package postgres_test
+
+import (
+	"errors"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/messaginginbox/operator/internal/postgres"
+	"github.com/messaginginbox/operator/test/support/connect"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgbouncer"
+	"github.com/messaginginbox/operator/test/support/pgtest"
+)
+
+// hold resolves a name as the role of the connection does.
+func hold(t *testing.T, conn *pgx.Conn, name ...string) (held string, err error) {
+	t.Helper()
+	err = postgres.Limits{}.Read(t.Context(), conn, func(tx pgx.Tx) (failed error) {
+		held, failed = postgres.HoldTable(t.Context(), tx, name)
+		return failed
+	})
+	return held, err
+}
+
+func TestHoldTable_AcceptsOnlyCompleteTables(t *testing.T) {
+	const plain = `CREATE TABLE queue (id bigint)`
+	for name, test := range map[string]struct {
+		setUp    []string
+		table    []string
+		held     string // the expected qualified name
+		reason   string
+		wantText []string
+	}{
+		"a table":               {setUp: []string{plain}, table: []string{"queue"}, held: `"public"."queue"`},
+		"a table by its schema": {setUp: []string{plain}, table: []string{"public", "queue"}, held: `"public"."queue"`},
+		"a partitioned table": {setUp: []string{`CREATE TABLE queue (id bigint) PARTITION BY LIST (id)`,
+			`CREATE TABLE one PARTITION OF queue DEFAULT`},
+			table: []string{"queue"}, held: `"public"."queue"`},
+		"one partition": {setUp: []string{`CREATE TABLE all_of_it (id bigint) PARTITION BY LIST (id)`,
+			`CREATE TABLE queue PARTITION OF all_of_it DEFAULT`},
+			table: []string{"queue"}, reason: postgres.ReasonNotATable,
+			wantText: []string{"one partition", "name the partitioned table"}},
+		"a view": {setUp: []string{`CREATE TABLE behind (id bigint)`,
+			`CREATE VIEW queue AS SELECT * FROM behind WHERE id < 100`}, table: []string{"queue"},
+			reason:   postgres.ReasonNotATable,
+			wantText: []string{`"public"."queue" is a view`, "name the table behind it"}},
+		"a materialized view": {setUp: []string{`CREATE MATERIALIZED VIEW queue AS SELECT 1 AS id`},
+			table: []string{"queue"}, reason: postgres.ReasonNotATable, wantText: []string{"a materialized view"}},
+		"a foreign table": {setUp: []string{`CREATE FOREIGN DATA WRAPPER nowhere`,
+			`CREATE SERVER elsewhere FOREIGN DATA WRAPPER nowhere`,
+			`CREATE FOREIGN TABLE queue (id bigint) SERVER elsewhere`}, table: []string{"queue"},
+			reason: postgres.ReasonNotATable, wantText: []string{"a foreign table"}},
+		"duplicate name": {setUp: []string{plain, `CREATE SCHEMA shop`,
+			`CREATE TABLE shop.queue (id bigint)`}, table: []string{"queue"}, reason: postgres.ReasonAmbiguousTable,
+			wantText: []string{`the name means "public"."queue"`, "schemas shop", "name the table with its schema"}},
+		"duplicate name by schema": {setUp: []string{plain, `CREATE SCHEMA shop`,
+			`CREATE TABLE shop.queue (id bigint)`}, table: []string{"shop", "queue"}, held: `"shop"."queue"`},
+		"a view before the table": {setUp: []string{`CREATE SCHEMA shop`, `CREATE TABLE shop.queue (id bigint)`,
+			`CREATE VIEW queue AS SELECT * FROM shop.queue WHERE id < 100`}, table: []string{"queue"},
+			reason: postgres.ReasonNotATable, wantText: []string{"a view"}},
+		"a strange name": {setUp: []string{`CREATE TABLE "my ""queue.""" (id bigint)`},
+			table: []string{`my "queue."`}, held: `"public"."my ""queue."""`},
+	} {
+		t.Run(name, func(t *testing.T) {
+			conn := connect.Open(t, pgtest.Shared(t).NewDatabase(t))
+			pgtest.Execute(t, conn, test.setUp...)
+			held, err := hold(t, conn, test.table...)
+			if failure := postgres.Classify(err); held != test.held || failure.Reason != test.reason {
+				t.Fatalf("held %q with %+v, want %q with reason %q", held, failure, test.held, test.reason)
+			}
+			if err != nil {
+				must.Say(t, err.Error(), test.wantText...)
+			}
+		})
+	}
+	t.Run("none", func(t *testing.T) {
+		conn := connect.Open(t, pgtest.Shared(t).NewDatabase(t))
+		if _, err := hold(t, conn, "queue"); !errors.Is(err, postgres.ErrNotFound) {
+			t.Errorf("error %v, want one that the table is not there", err)
+		}
+	})
+	t.Run("a temporary table of the session", func(t *testing.T) {
+		conn := connect.Open(t, pgtest.Shared(t).NewDatabase(t))
+		pgtest.Execute(t, conn, plain, `CREATE TEMPORARY TABLE queue (id bigint)`)
+		if _, err := hold(t, conn, "queue"); postgres.Classify(err).Reason != postgres.ReasonNotATable {
+			t.Errorf("error %v, want a refusal of the temporary table", err)
+		}
+	})
+}
+
+func TestHoldTable_BlocksRename(t *testing.T) {
+	target := pgtest.Shared(t).NewDatabase(t)
+	conn, other := connect.Open(t, target),
+		connect.Limited(t, connect.Config(t, target), postgres.Limits{LockTimeout: 100 * time.Millisecond})
+	pgtest.Execute(t, conn, `CREATE TABLE queue (id bigint)`)
+	err := postgres.Limits{}.Read(t.Context(), conn, func(tx pgx.Tx) error {
+		if _, err := postgres.HoldTable(t.Context(), tx, pgx.Identifier{"queue"}); err != nil {
+			return err
+		}
+		_, err := other.Exec(t.Context(), `ALTER TABLE queue RENAME TO former`)
+		must.Equal(t, postgres.Classify(err).Reason, postgres.ReasonLockTimeout, "renaming the held table:", err)
+		return nil
+	})
+	if err != nil {
+		t.Error(err)
+	}
+}
+
+func TestHoldTable_RejectsRowLevelSecurity(t *testing.T) {
+	for name, test := range map[string]struct {
+		statements []string // {role} is the role
+		refused    string   // the expected advice; "" if the role sees all rows
+	}{
+		"a policy that hides rows": {[]string{`CREATE POLICY tenant ON queue USING (id <= 100)`},
+			"ALTER ROLE {role} BYPASSRLS, or connect as a role that owns the table"},
+		"a policy that hides nothing": {[]string{`CREATE POLICY tenant ON queue USING (true)`},
+			"a policy does not help, not even USING (true)"},
+		"no policy, so no row": {nil, "BYPASSRLS"},
+		"BYPASSRLS": {[]string{`CREATE POLICY tenant ON queue USING (id <= 100)`,
+			`ALTER ROLE {role} BYPASSRLS`}, ""},
+		"the owner": {[]string{`CREATE POLICY tenant ON queue USING (id <= 100)`,
+			`ALTER TABLE queue OWNER TO {role}`}, ""},
+		"a member of the owner": {[]string{`CREATE POLICY tenant ON queue USING (id <= 100)`,
+			`CREATE ROLE {role}_owner`, `ALTER TABLE queue OWNER TO {role}_owner`, `GRANT {role}_owner TO {role}`}, ""},
+		"the owner, forced": {[]string{`CREATE POLICY tenant ON queue USING (id <= 100)`,
+			`ALTER TABLE queue OWNER TO {role}`, `ALTER TABLE queue FORCE ROW LEVEL SECURITY`},
+			`ALTER TABLE "public"."queue" NO FORCE ROW LEVEL SECURITY`},
+	} {
+		t.Run(name, func(t *testing.T) {
+			target := pgtest.Shared(t).NewDatabase(t)
+			pgtest.ExecuteAt(t, target, `CREATE TABLE queue AS SELECT id FROM generate_series(1, 500) AS id`,
+				`ALTER TABLE queue ENABLE ROW LEVEL SECURITY`)
+			role := pgtest.NewRole(t, target, append([]string{`GRANT SELECT ON queue TO {role}`}, test.statements...)...)
+			conn := connect.Open(t, role.URL)
+			_, err := hold(t, conn, "queue")
+			var rows int
+			countErr := conn.QueryRow(t.Context(), `SELECT count(*) FROM queue`).Scan(&rows)
+			if test.refused != "" {
+				mustBeHidden(t, err, role.In(test.refused), countErr)
+			} else if err != nil || countErr != nil || rows != 500 {
+				t.Fatalf("refused with %v and %v, %d rows seen; want all 500", err, countErr, rows)
+			}
+		})
+	}
+}
+
+// mustBeHidden checks that both HoldTable and a plain query failed because of row-level security.
+func mustBeHidden(t *testing.T, refused error, advice string, bare error) {
+	t.Helper()
+	if failure := postgres.Classify(refused); failure.Reason != postgres.ReasonRowLevelSecurity ||
+		!strings.Contains(failure.Message, advice) {
+		t.Errorf("%+v, want the reason %s and %q", failure, postgres.ReasonRowLevelSecurity, advice)
+	}
+	if !postgres.HidesRows(bare) || postgres.Classify(bare).Reason != postgres.ReasonRowLevelSecurity {
+		t.Errorf("a bare statement ended with %v; want PostgreSQL's own refusal", bare)
+	}
+}
+
+// A pooler rejects row_security as a startup parameter, so the transaction must set it.
+func TestRead_RejectsRowLevelSecurityBehindPooler(t *testing.T) {
+	target := pgtest.Shared(t).NewDatabase(t)
+	pgtest.ExecuteAt(t, target, `CREATE TABLE queue AS SELECT id FROM generate_series(1, 500) AS id`)
+	role := pgtest.NewRole(t, target, `GRANT SELECT ON queue TO {role}`,
+		`ALTER TABLE queue ENABLE ROW LEVEL SECURITY`, `CREATE POLICY tenant ON queue USING (id <= 100)`)
+	pooler := pgbouncer.Run(t, pgtest.Shared(t), pgbouncer.Options{Mode: pgbouncer.Transaction, PoolSize: 1})
+	conn := connect.Open(t, pooler.URL(pgtest.DatabaseOf(t, target)))
+	for filtered, want := range map[bool]int{false: 0, true: 100} {
+		var rows int
+		err := postgres.Limits{FilteredRows: filtered}.Read(t.Context(), conn, func(tx pgx.Tx) error {
+			if _, err := tx.Exec(t.Context(), `SET LOCAL ROLE `+role.Name); err != nil {
+				return err
+			}
+			return tx.QueryRow(t.Context(), `SELECT count(*) FROM queue`).Scan(&rows)
+		})
+		if rows != want || postgres.HidesRows(err) == filtered {
+			t.Errorf("with FilteredRows %t: %d rows and %v, want %d", filtered, rows, err, want)
+		}
+	}
+}

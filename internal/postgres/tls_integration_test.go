@@ -1,0 +1,71 @@
+//go:build integration
+
+package postgres_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/messaginginbox/operator/internal/postgres"
+	"github.com/messaginginbox/operator/test/support/certificates"
+	"github.com/messaginginbox/operator/test/support/connect"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
+	"github.com/messaginginbox/operator/test/support/wait"
+)
+
+func TestConnect_ClientCertificate(t *testing.T) {
+	clients, strangers := certificates.New(t), certificates.New(t)
+	s := pgtest.Run(t, pgtest.Options{TLS: true, ClientAuthority: clients.PEM, HBA: []string{"hostssl all app all cert"}})
+	pgtest.ExecuteAt(t, s.URL("postgres"), "CREATE ROLE app LOGIN")
+	_, address, _ := strings.Cut(strings.Split(s.URL("postgres"), "?")[0], "@")
+	bare := "postgresql://app@" + address
+	with := func(t *testing.T, rawURL string, ca []byte, issued certificates.Certificate) *postgres.Config {
+		t.Helper()
+		certificate := must.Get(postgres.ParseClientCertificate(issued.Certificate, issued.Key, time.Now())).Or(t)
+		return must.Get(withCA(t, connect.Config(t, rawURL), ca).WithClientCertificate(certificate)).Or(t)
+	}
+	own := must.Get(clients.IssueClient("app")).Or(t)
+	for name, config := range map[string]*postgres.Config{
+		"with the CA":       with(t, bare+"?sslmode=verify-full", s.CAPEM(), own),
+		"without the CA":    with(t, bare, nil, own),
+		"the CA comes last": withCA(t, with(t, bare, nil, own), s.CAPEM()),
+	} {
+		t.Run(name, func(t *testing.T) {
+			var user, subject string
+			err := connect.Limited(t, config, postgres.Limits{}).QueryRow(t.Context(),
+				"SELECT current_user, client_dn FROM pg_stat_ssl WHERE pid = pg_backend_pid()").Scan(&user, &subject)
+			if err != nil || user != "app" || subject != "/CN=app" {
+				t.Errorf("connected as %q by %q: %v", user, subject, err)
+			}
+		})
+	}
+	for name, tested := range map[string]struct {
+		config   *postgres.Config
+		reason   string
+		wantText string
+	}{
+		"no certificate": {connect.Config(t, bare+"?sslmode=require"),
+			postgres.ReasonAuthenticationFailed, "clientCertificateSecretRef"},
+		"certificate from another CA": {with(t, bare, nil, must.Get(strangers.IssueClient("app")).Or(t)),
+			postgres.ReasonTLSFailed, "refuses the client certificate"},
+		"certificate for another role": {with(t, bare, nil, must.Get(clients.IssueClient("other")).Or(t)),
+			postgres.ReasonAuthenticationFailed, "certificate"},
+		"untrusted server": {with(t, bare, strangers.PEM, own), postgres.ReasonTLSFailed,
+			"authority that is not trusted"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			var f postgres.Failure
+			// Retry, because the connection reset can overtake the server's TLS alert.
+			wait.Until(t, "the server's answer arrives", func() bool {
+				f = failure(t, tested.config)
+				return f.Reason != postgres.ReasonUnreachable
+			})
+			if f.Class != postgres.WaitingOnUser || f.Reason != tested.reason ||
+				!strings.Contains(f.Message, tested.wantText) {
+				t.Errorf("got %s, %s: %s", f.Class, f.Reason, f.Message)
+			}
+		})
+	}
+}

@@ -1,0 +1,254 @@
+package metrics
+
+import (
+	"bytes"
+	"compress/gzip"
+	"errors"
+	"flag"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/collectors"
+	dto "github.com/prometheus/client_model/go"
+	"github.com/prometheus/common/expfmt"
+	"github.com/prometheus/common/model"
+
+	"github.com/messaginginbox/operator/test/support/must"
+)
+
+var update = flag.Bool("update", false, "write testdata/scrape.txt and the table of docs/metrics.md")
+
+// fullSnapshot returns a snapshot with every value set.
+func fullSnapshot() *Snapshot {
+	at := time.Unix(1_750_000_000, 500_000_000)
+	return &Snapshot{
+		Table: &Table{
+			Bytes: 4096, IndexBytes: 1024, Rows: 100, DeadRows: 7, Oldest: at, LastVacuum: at.Add(time.Second),
+			GrowthPerDay: new(int64(50)), GrowthBytesPerDay: new(int64(1600)), ProjectedBytes: new(int64(8192)),
+			ForeignDeletes: new(int64(3)), DuplicatesAndRollbacks: new(int64(9)),
+			ObservedRetention: new(time.Hour),
+		},
+		SchemaInspected:  new(true),
+		DatabaseAnswered: func() time.Time { return at.Add(-time.Second) },
+		Period:           168 * time.Hour, Kept: 194 * time.Hour, Effective: 160 * time.Hour,
+		ApplicationPeriod: new(160 * time.Hour), Required: 30 * time.Hour, MaxTableBytes: new(int64(1 << 20)),
+		Renewal: Renewal{
+			LastScan: at, Deadline: at.Add(121 * time.Hour), Interval: new(135 * time.Minute), Records: new(int64(6)),
+		},
+		Lost: &Lost{Until: at.Add(time.Hour)},
+		Pruning: Pruning{RowsDeleted: 77, LastDuration: new(1500 * time.Millisecond), LastEnd: at,
+			NextRun: at.Add(time.Minute), LastCutoff: at.Add(-194 * time.Hour)},
+		Drill:      Drill{LastEnd: at, LastDuration: new(250 * time.Millisecond), LockWait: new(60 * time.Millisecond)},
+		Conditions: map[string]float64{"RetentionSafe": 1, "PruningHealthy": 0, "ContractProven": -1},
+		Transports: []Transport{
+			{Name: "orders", Window: new(30 * time.Hour), Observed: new(true), ProbeFailures: new(int64(4)),
+				Pending: new(int64(11)), Delayed: new(int64(12)), InFlight: new(int64(13)), Stuck: new(int64(14)),
+				OldestAge: new(time.Minute), Redelivered: new(int64(5))},
+			{Name: "db_outbox", Outbox: true, Observed: new(false),
+				Pending: new(int64(21)), Stuck: new(int64(24)),
+				OldestAge: new(2 * time.Minute)},
+			{Name: "failed", Failure: true, Scanned: true, MaxAge: new(336 * time.Hour),
+				Pending:   new(int64(31)),
+				OldestAge: new(3 * time.Minute)},
+		},
+	}
+}
+
+// exposition scrapes the handler and returns the text after the process metrics.
+func exposition(t testing.TB, collector *Collector) []byte {
+	t.Helper()
+	const processMetrics = "# HELP up Another metric.\n# TYPE up gauge\nup 1\n"
+	registry, up := prometheus.NewRegistry(), prometheus.NewGauge(prometheus.GaugeOpts{Name: "up", Help: "Another metric."})
+	registry.MustRegister(up)
+	up.Set(1)
+	handler, response := collector.Handler(registry), httptest.NewRecorder()
+	handler.ServeHTTP(response, httptest.NewRequest(http.MethodGet, "/metrics", nil))
+	text, found := bytes.CutPrefix(response.Body.Bytes(), []byte(processMetrics))
+	if response.Code != http.StatusOK || !found {
+		t.Fatalf("the scrape failed: %s", response.Body)
+	}
+	return text
+}
+
+// series returns the lines of a scrape without comments.
+func series(t testing.TB, collector *Collector) []string {
+	t.Helper()
+	lines := strings.Split(strings.TrimSpace(string(exposition(t, collector))), "\n")
+	return slices.DeleteFunc(lines, func(line string) bool { return line == "" || line[0] == '#' })
+}
+
+// hack/promtool tests the alerts and the dashboard against this scrape.
+const scrapeFile = "testdata/scrape.txt"
+
+func TestHandler_MatchesGoldenScrape(t *testing.T) {
+	collector := &Collector{}
+	collector.Set("shop", "orders", fullSnapshot())
+	got := exposition(t, collector)
+	if *update {
+		must.Succeed(t, os.WriteFile(scrapeFile, got, 0o644))
+	}
+	want := must.Get(os.ReadFile(scrapeFile)).Or(t)
+	if !bytes.Equal(got, want) {
+		t.Errorf("the scrape is\n%s\nwant\n%s", got, want)
+	}
+	for _, metric := range Descriptions() {
+		if !bytes.Contains(want, []byte("\n"+metric.Name+"{")) {
+			t.Errorf("%s has no series in a full snapshot", metric.Name)
+		}
+	}
+}
+
+func TestHandler_OmitsUnknownValues(t *testing.T) {
+	collector := &Collector{}
+	collector.Set("shop", "orders", &Snapshot{Period: time.Hour, Kept: 2 * time.Hour, Effective: time.Hour, Unbounded: true,
+		Transports: []Transport{{Name: "ä"}}})
+	want := []string{
+		`messaginginbox_retention_period_seconds{name="orders",namespace="shop"} 3600`,
+		`messaginginbox_retention_kept_seconds{name="orders",namespace="shop"} 7200`,
+		`messaginginbox_retention_effective_seconds{name="orders",namespace="shop"} 3600`,
+		`messaginginbox_required_window_seconds{name="orders",namespace="shop"} +Inf`,
+		`messaginginbox_retention_margin_seconds{name="orders",namespace="shop"} -Inf`,
+		`messaginginbox_pruned_rows_total{name="orders",namespace="shop"} 0`,
+		`messaginginbox_transport_window_seconds{name="orders",namespace="shop",transport="ä"} +Inf`,
+	}
+	if got := series(t, collector); !slices.Equal(got, want) {
+		t.Errorf("the series are\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
+	}
+}
+
+func TestForget_RemovesSeries(t *testing.T) {
+	collector := &Collector{}
+	collector.Set("shop", "orders", fullSnapshot())
+	collector.Set("shop", "billing", fullSnapshot())
+	both := len(series(t, collector))
+	collector.Forget("shop", "orders")
+	left := series(t, collector)
+	if len(left) != both/2 || strings.Contains(strings.Join(left, "\n"), `name="orders"`) {
+		t.Errorf("of %d series %d are left", both, len(left))
+	}
+	collector.Forget("shop", "billing")
+	left = series(t, collector)
+	must.Equal(t, len(left), 0, "series are left:", left)
+}
+
+func TestCollector_AllowsConcurrentUse(t *testing.T) {
+	collector := &Collector{}
+	var reconciles sync.WaitGroup
+	for worker := range 4 {
+		reconciles.Go(func() {
+			for i := range 50 {
+				name := fmt.Sprintf("inbox-%d", (worker+i)%8)
+				collector.Set("shop", name, fullSnapshot())
+				if i%5 == 0 {
+					collector.Forget("shop", name)
+				}
+			}
+		})
+	}
+	for range 20 {
+		exposition(t, collector)
+	}
+	reconciles.Wait()
+}
+
+func TestDescriptions_FollowConventions(t *testing.T) {
+	for _, metric := range Descriptions() {
+		if !strings.HasPrefix(metric.Name, "messaginginbox_") || (metric.Type == "counter") != strings.HasSuffix(metric.Name, "_total") {
+			t.Errorf("%s is a %s", metric.Name, metric.Type)
+		}
+		if !strings.HasSuffix(metric.Help, ".") {
+			t.Errorf("the help of %s is not a sentence", metric.Name)
+		}
+	}
+}
+
+func TestDocumentation_ListsAllMetrics(t *testing.T) {
+	const file = "../../../docs/metrics.md"
+	const begin, end = "<!-- generated: go test ./internal/telemetry/metrics -run Documentation -update -->\n", "<!-- end -->"
+	page := must.Get(os.ReadFile(file)).Or(t)
+	before, rest, found := bytes.Cut(page, []byte(begin))
+	_, after, closed := bytes.Cut(rest, []byte(end))
+	if !found || !closed {
+		t.Fatalf("%s lacks its markers", file)
+	}
+	table := "| metric | type | labels | meaning |\n|---|---|---|---|\n"
+	for _, metric := range Descriptions() {
+		table += "| `" + metric.Name + "` | " +
+			strings.Join([]string{metric.Type, strings.Join(metric.Labels, ", "), metric.Help}, " | ") + " |\n"
+	}
+	current := slices.Concat(before, []byte(begin), []byte(table), []byte(end), after)
+	if *update {
+		must.Succeed(t, os.WriteFile(file, current, 0o644))
+		return
+	}
+	if !bytes.Equal(page, current) {
+		t.Errorf("%s is not current: run go test ./internal/telemetry/metrics -run Documentation -update", file)
+	}
+}
+
+func TestHandler_ServesValidGzip(t *testing.T) {
+	const name = "o\"r\\d\n"
+	collector := &Collector{}
+	collector.Set("shop", name, fullSnapshot())
+	registry := prometheus.NewRegistry()
+	registry.MustRegister(collectors.NewGoCollector())
+	server := httptest.NewServer(collector.Handler(registry))
+	t.Cleanup(server.Close)
+	request := must.Get(http.NewRequestWithContext(t.Context(), http.MethodGet, server.URL, nil)).Or(t)
+	request.Header.Set("Accept-Encoding", "gzip, zstd")
+	request.Header.Set("Accept", "application/openmetrics-text, text/plain")
+	response, err := server.Client().Do(request)
+	must.Succeed(t, err)
+	defer func() { _ = response.Body.Close() }()
+	parser := expfmt.NewTextParser(model.UTF8Validation)
+	families := must.Get(parser.TextToMetricFamilies(must.Get(gzip.NewReader(response.Body)).Or(t))).Or(t)
+	if families["go_goroutines"] == nil {
+		t.Error("the metrics of the process are missing")
+	}
+	for _, described := range Descriptions() {
+		family := families[described.Name]
+		if family == nil || strings.ToLower(family.GetType().String()) != described.Type || family.GetHelp() != described.Help {
+			t.Errorf("%s is read as %v", described.Name, family)
+			continue
+		}
+		for _, label := range family.Metric[0].GetLabel() {
+			if label.GetName() == "name" && label.GetValue() != name {
+				t.Errorf("%s has the name %q", described.Name, label.GetValue())
+			}
+		}
+	}
+}
+
+func TestHandler_ReportsGatherError(t *testing.T) {
+	handler := (&Collector{}).Handler(prometheus.GathererFunc(func() ([]*dto.MetricFamily, error) {
+		return nil, errors.New("no metrics")
+	}))
+	request := httptest.NewRequest(http.MethodGet, "/metrics", nil)
+	request.Header.Set("Accept-Encoding", "gzip")
+	response := httptest.NewRecorder()
+	handler.ServeHTTP(response, request)
+	if response.Code != http.StatusInternalServerError || !strings.Contains(response.Body.String(), "no metrics") ||
+		response.Header().Get("Content-Encoding") != "" {
+		t.Errorf("the answer is %d %q", response.Code, response.Body)
+	}
+}
+
+func BenchmarkScrape5000Resources(b *testing.B) {
+	collector := &Collector{}
+	for i := range 5000 {
+		collector.Set("shop", fmt.Sprintf("inbox-%d", i), fullSnapshot())
+	}
+	b.ReportAllocs()
+	for b.Loop() {
+		must.Succeed(b, collector.Write(io.Discard))
+	}
+}

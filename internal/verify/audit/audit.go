@@ -1,0 +1,284 @@
+// Package audit finds waiting messages whose inbox records Symfony's garbage collection will delete
+// or may have deleted. It only reads, and needs neither a manifest nor a cluster.
+package audit
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/messaginginbox/operator/internal/broker/probe"
+	"github.com/messaginginbox/operator/internal/broker/queuescan"
+	"github.com/messaginginbox/operator/internal/dbschema"
+	"github.com/messaginginbox/operator/internal/inbox/lease"
+	"github.com/messaginginbox/operator/internal/inbox/tablestats"
+	"github.com/messaginginbox/operator/internal/postgres"
+	"github.com/messaginginbox/operator/internal/redelivery"
+	"github.com/messaginginbox/operator/internal/verify/drill"
+)
+
+const (
+	// batchSize is the number of message ids per lookup.
+	batchSize = 1000
+	// ackDelay is the age below which a record is no finding: its worker may be about to acknowledge
+	// the message.
+	ackDelay = time.Minute
+)
+
+const countReservedSQL = `SELECT count(*) FROM %s WHERE consumer = ANY ($1::text[])`
+
+const selectOldestSQL = `
+SELECT name, handled_at FROM unnest($1::text[]) AS name,
+LATERAL (SELECT handled_at FROM %s WHERE consumer = name ORDER BY handled_at LIMIT 1) AS oldest
+ORDER BY handled_at, name`
+
+const selectRecordsSQL = `
+SELECT message_id, min(handled_at) FROM %s
+WHERE consumer = ANY ($1::text[]) AND message_id = ANY ($2::text[]) GROUP BY message_id`
+
+var limits = postgres.Limits{ApplicationName: "messaging-inbox audit"}
+
+// Options names the tables, each as NAME or SCHEMA.NAME.
+type Options struct {
+	// Table is the inbox table, with Symfony's columns. Its default schema is public.
+	Table string
+	// QueueTables are the tables of the Doctrine transports.
+	QueueTables []string
+}
+
+// Report is the result of an audit.
+type Report struct {
+	// AtRisk is true if a retry may repeat work, now or later, or if the audit is incomplete.
+	AtRisk bool `json:"atRisk"`
+	// Time is the database's clock at the start.
+	Time             time.Time `json:"time"`
+	Table            string    `json:"table"`
+	Bytes            int64     `json:"bytes"`
+	EstimatedRecords int64     `json:"estimatedRecords"`
+	// Transports and Queues are sorted by age, oldest first.
+	Transports []Transport       `json:"transports,omitempty"`
+	Queues     []queuescan.Queue `json:"queues,omitempty"`
+	// WithRecord counts the waiting messages that have a record.
+	WithRecord int64 `json:"withRecord"`
+	// EstimatedFirstDeletion is when the first of these records expires under Symfony's default retention.
+	EstimatedFirstDeletion time.Time `json:"estimatedFirstDeletion,omitzero"`
+	// OlderThanRecords counts the messages without a record that are older than the remaining
+	// records. It is a lower bound, because the age of a message restarts at each retry.
+	OlderThanRecords int64 `json:"olderThanRecords"`
+	// Unreadable counts the messages whose id could not be read.
+	Unreadable int64 `json:"unreadable"`
+	// Problems say why the audit is incomplete.
+	Problems []string `json:"problems,omitempty"`
+}
+
+// Transport describes the records of one transport.
+type Transport struct {
+	Name         string    `json:"name"`
+	OldestRecord time.Time `json:"oldestRecord"`
+}
+
+type auditor struct {
+	conn       *pgx.Conn
+	table      string // quoted
+	transports []string
+	report     Report
+
+	queues     queuescan.Summary
+	pending    []queuescan.Message
+	pendingIDs []string
+}
+
+// Run audits a database. An unreadable inbox table is an error; an unreadable queue table is a
+// problem in the report. Memory use does not depend on the number of records or messages.
+func Run(ctx context.Context, config *postgres.Config, options Options) (Report, error) {
+	if len(options.QueueTables) == 0 {
+		return Report{}, errors.New("no queue table given")
+	}
+	conn, err := config.Connect(ctx, limits)
+	if err != nil {
+		return Report{}, err
+	}
+	defer func() { _ = conn.Close(context.WithoutCancel(ctx)) }() // Nothing was written.
+	a := &auditor{conn: conn}
+	if err = a.readTable(ctx, symfonyContract(options.Table)); errors.Is(err, postgres.ErrNotFound) {
+		return Report{}, fmt.Errorf("%w; name the inbox table with --table", err)
+	} else if err != nil {
+		return Report{}, fmt.Errorf("read %s: %s", options.Table, postgres.Classify(err).Message)
+	}
+	if err = a.scanQueues(ctx, config, options.QueueTables); err != nil {
+		return Report{}, err
+	}
+	report := a.report
+	report.AtRisk = report.WithRecord > 0 || report.OlderThanRecords > 0 || len(report.Problems) > 0
+	return report, nil
+}
+
+func symfonyContract(name string) dbschema.Contract {
+	schema, table, qualified := strings.Cut(name, ".")
+	if !qualified {
+		schema, table = "public", name
+	}
+	return dbschema.Contract{
+		Schema: schema, Table: table,
+		Transport: "consumer", MessageID: "message_id", ProcessedAt: "handled_at", TimeZone: "UTC",
+	}
+}
+
+func (a *auditor) readTable(ctx context.Context, contract dbschema.Contract) error {
+	reserved := []string{lease.TransportName, drill.TransportName}
+	var reservedRows int64
+	err := limits.Read(ctx, a.conn, func(tx pgx.Tx) (err error) {
+		if a.table, err = postgres.HoldTable(ctx, tx, pgx.Identifier{contract.Schema, contract.Table}); err != nil {
+			return err
+		}
+		return tx.QueryRow(ctx, fmt.Sprintf(countReservedSQL, a.table), reserved).Scan(&reservedRows)
+	})
+	if err != nil {
+		return err
+	}
+	observed, err := dbschema.Inspect(ctx, a.conn, contract)
+	if err != nil {
+		return err
+	}
+	counters, err := tablestats.ReadCounters(ctx, a.conn, contract, observed)
+	if err != nil {
+		return err
+	}
+	a.report = Report{
+		Time: counters.Clock, Table: contract.Schema + "." + contract.Table,
+		Bytes: counters.Bytes, EstimatedRecords: max(counters.Rows-reservedRows, 0),
+	}
+	return a.readTransports(ctx, contract, observed, reserved)
+}
+
+func (a *auditor) readTransports(
+	ctx context.Context, contract dbschema.Contract, observed dbschema.Observed, reserved []string,
+) error {
+	found, err := tablestats.ReadTransports(ctx, a.conn, contract, observed, tablestats.Names{Known: reserved})
+	if err != nil {
+		return err
+	}
+	const maxTransports = 100 // ReadTransports returns no more
+	if a.transports = found.Others; !found.All || len(found.Others) >= maxTransports {
+		a.problem("some transports may be missing: %s lacks Symfony's indexes, or has %d transports or more",
+			a.report.Table, maxTransports)
+	}
+	return limits.Read(ctx, a.conn, func(tx pgx.Tx) error {
+		rows, err := tx.Query(ctx, fmt.Sprintf(selectOldestSQL, a.table), a.transports)
+		if err != nil {
+			return err
+		}
+		a.report.Transports, err = pgx.CollectRows(rows, pgx.RowToStructByPos[Transport])
+		return err
+	})
+}
+
+func (a *auditor) scanQueues(ctx context.Context, config *postgres.Config, tables []string) error {
+	pools := postgres.NewPools(postgres.PoolOptions{MaxConns: 1})
+	defer pools.Close()
+	var sources []string
+	for _, table := range tables {
+		target, err := probe.NewDoctrineTarget(table, "doctrine://default", probe.Place{Table: table}, config, pools, "audit")
+		if err != nil {
+			return err
+		}
+		read, err := queuescan.Scan(ctx, []probe.Target{target}, func(m queuescan.Message) error { return a.visit(ctx, m) })
+		if err != nil {
+			a.problem("%v (--queue-table names another table)", err)
+		}
+		sources = append(sources, read...)
+	}
+	a.report.Queues = a.queues.Queues(sources)
+	return a.flush(ctx)
+}
+
+func (a *auditor) visit(ctx context.Context, m queuescan.Message) error {
+	a.queues.Add(m)
+	if m.Unreadable {
+		if a.report.Unreadable++; a.report.Unreadable == 1 {
+			a.problem("some messages have no readable id, first row %.40s of queue %.60q in %s", m.Row, m.Queue, m.Source)
+		}
+	}
+	if len(m.IDs) == 0 {
+		a.count(m, time.Time{})
+		return nil
+	}
+	a.pending, a.pendingIDs = append(a.pending, m), append(a.pendingIDs, m.IDs...)
+	if len(a.pendingIDs) < batchSize {
+		return nil
+	}
+	return a.flush(ctx)
+}
+
+// flush looks up the records of the pending messages and counts the messages.
+func (a *auditor) flush(ctx context.Context) error {
+	records := map[string]time.Time{}
+	err := limits.Read(ctx, a.conn, func(tx pgx.Tx) error {
+		rows, err := tx.Query(ctx, fmt.Sprintf(selectRecordsSQL, a.table), a.transports, a.pendingIDs)
+		if err != nil {
+			return err
+		}
+		var id string
+		var handled time.Time
+		_, err = pgx.ForEachRow(rows, []any{&id, &handled}, func() error {
+			records[id] = handled
+			return nil
+		})
+		return err
+	})
+	if err != nil {
+		return fmt.Errorf("read %s: %s", a.report.Table, postgres.Classify(err).Message)
+	}
+	for _, m := range a.pending {
+		var oldest time.Time
+		for _, id := range m.IDs {
+			oldest = earliest(oldest, records[id])
+		}
+		a.count(m, oldest)
+	}
+	a.pending, a.pendingIDs = a.pending[:0], a.pendingIDs[:0]
+	return nil
+}
+
+// count classifies a message by the time of its oldest record, which is zero if it has none.
+func (a *auditor) count(m queuescan.Message, handled time.Time) {
+	r := &a.report
+	switch {
+	case handled.IsZero():
+		if r.predatesRecords(m.Created) {
+			r.OlderThanRecords++
+		}
+	case r.Time.Sub(handled) > ackDelay:
+		r.WithRecord++
+		r.EstimatedFirstDeletion = earliest(r.EstimatedFirstDeletion, handled.Add(redelivery.DefaultInboxRetention))
+	}
+}
+
+// predatesRecords reports whether a record of this time may be gone. Symfony collects each transport
+// separately, so the old records of a quiet transport say nothing about the expired records of others.
+func (r *Report) predatesRecords(created time.Time) bool {
+	expired := r.Time.Sub(created) > redelivery.DefaultInboxRetention
+	if len(r.Transports) == 0 {
+		return expired
+	}
+	if expired {
+		return created.Before(r.Transports[len(r.Transports)-1].OldestRecord)
+	}
+	return created.Before(r.Transports[0].OldestRecord)
+}
+
+func (a *auditor) problem(format string, args ...any) {
+	a.report.Problems = append(a.report.Problems, fmt.Sprintf(format, args...))
+}
+
+// earliest ignores zero times.
+func earliest(a, b time.Time) time.Time {
+	if a.IsZero() || !b.IsZero() && b.Before(a) {
+		return b
+	}
+	return a
+}

@@ -1,0 +1,186 @@
+// Package drill verifies the inbox contract on the real table. It simulates a redelivery, a failed
+// handler, and two workers handling the same message concurrently.
+//
+// A drill writes records with a reserved transport name, fixed message IDs and the database's current
+// time. It deletes them after each check, and starts by deleting any that a killed drill left behind.
+// It creates no database objects: a second record represents the business effect.
+package drill
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/messaginginbox/operator/internal/dbschema"
+	"github.com/messaginginbox/operator/internal/postgres"
+)
+
+// TransportName is the reserved transport name of the drills' records. It is the same as
+// v1alpha1.ReservedTransportName; the resource refuses a transport with this name.
+const TransportName = "messaginginbox.drill"
+
+// Limits of a drill.
+const (
+	// MaxDuration limits a whole drill.
+	MaxDuration = 2 * time.Minute
+	// cleanupDuration limits the removal of committed records.
+	cleanupDuration = 10 * time.Second
+	// responseTimeout is the client-side limit of one round trip. Server-side timeouts are not
+	// enough: a pooler without a free server connection can stall for minutes.
+	responseTimeout = 15 * time.Second
+)
+
+// limits returns the settings for each transaction of a drill.
+func limits() postgres.Limits {
+	return postgres.Limits{LockTimeout: 3 * time.Second, StatementTimeout: 10 * time.Second,
+		ApplicationName: "messaging-inbox-drill"}
+}
+
+// workerLimits is like limits, but lets row-level security apply as it does for the application.
+func workerLimits() postgres.Limits {
+	asApplication := limits()
+	asApplication.FilteredRows = true
+	return asApplication
+}
+
+// Options configures a drill.
+type Options struct {
+	// Contract names the table.
+	Contract dbschema.Contract
+	// Inbox is the inbox's own connection. Its role needs SELECT, INSERT and DELETE.
+	Inbox *postgres.Config
+	// Handlers are the connections that handlers write through. Their roles need the same
+	// privileges.
+	Handlers []*postgres.Config
+}
+
+// Run performs a drill and returns its report. If ctx is canceled, the drill stops but still deletes
+// its committed records.
+func Run(ctx context.Context, o Options) Report {
+	started := time.Now()
+	r := &run{options: o}
+	bounded, cancel := context.WithTimeout(ctx, MaxDuration)
+	defer cancel()
+	r.report.conclude(r.run(bounded))
+	r.report.DurationSeconds = time.Since(started).Seconds()
+	r.report.round()
+	return r.report
+}
+
+// run holds the state of one drill.
+type run struct {
+	options  Options
+	report   Report
+	lockTx   pgx.Tx    // holds the drill's lock, and watches the workers
+	cleaner  *pgx.Conn // counts and deletes committed records, through the inbox's connection
+	table    table
+	observed dbschema.Observed
+	dirty    bool // there may be a committed record that was not removed
+}
+
+func (r *run) run(ctx context.Context) (err error) {
+	r.cleaner, err = r.options.Inbox.Connect(ctx, limits())
+	if err != nil {
+		return r.explain(ctx, inboxName, err)
+	}
+	defer func() { closeQuietly(ctx, r.cleaner) }()
+	if proceed, err := r.preflight(ctx); err != nil || !proceed {
+		return r.explain(ctx, inboxName, err)
+	}
+	return r.explain(ctx, inboxName, r.runLocked(ctx))
+}
+
+// runLocked takes the drill lock, runs the checks and cleans up.
+func (r *run) runLocked(ctx context.Context) error {
+	holder, err := r.options.Inbox.Connect(ctx, limits())
+	if err != nil {
+		return err
+	}
+	defer closeQuietly(ctx, holder) // this also releases the lock
+	if r.lockTx, err = takeLock(ctx, holder, r.table); err != nil {
+		return err
+	}
+	if r.report.LeftoversRemoved, err = r.cleanUp(ctx); err != nil {
+		return err
+	}
+	err = r.drillAll(ctx)
+	cleanupErr := r.finalCleanUp(ctx)
+	if cleanupErr == nil {
+		return err
+	}
+	r.report.note("The clean-up failed, so records with the transport name %[2]s may be left in %[1]s until the "+
+		"next drill removes them: %[3]s.",
+		r.table.name, TransportName, describe(cleanupErr))
+	if err == nil {
+		return cleanupErr
+	}
+	return err
+}
+
+// drillAll tests the inbox connection and then each handler connection.
+func (r *run) drillAll(ctx context.Context) error {
+	inbox := &target{run: r, name: inboxName, config: r.options.Inbox}
+	if err := inbox.drill(ctx); err != nil {
+		return err
+	}
+	for i, config := range r.options.Handlers {
+		handler := &target{run: r, name: fmt.Sprintf("handler %d", i), config: config}
+		if shared, err := handler.sharesDatabase(ctx); err != nil {
+			return r.explain(ctx, handler.name, err)
+		} else if !shared {
+			continue // a drill writes only where it can clean up
+		}
+		if err := handler.drill(ctx); err != nil {
+			return r.explain(ctx, handler.name, err)
+		}
+	}
+	return nil
+}
+
+// preflight runs the read-only checks and reports whether the drill can proceed. Contract violations
+// go into the report as failed checks.
+func (r *run) preflight(ctx context.Context) (proceed bool, err error) {
+	facts, err := postgres.ReadFacts(ctx, r.cleaner)
+	if err == nil {
+		err = facts.Check()
+	}
+	if err != nil {
+		return false, err
+	}
+	r.observed, err = dbschema.Inspect(ctx, r.cleaner, r.options.Contract)
+	if err != nil {
+		return false, err
+	}
+	r.table = newTable(r.options.Contract, r.observed)
+	if proceed, err = r.checkTable(ctx); err != nil || !proceed {
+		return false, err
+	}
+	missing, err := postgres.MissingPrivileges(ctx, r.cleaner, r.options.Contract.Schema, r.options.Contract.Table,
+		"SELECT", "INSERT", "DELETE")
+	if err != nil {
+		return false, err
+	}
+	return true, privilegeError(facts.User, r.table, missing)
+}
+
+// privilegeError returns an abortError that lists the missing privileges, or nil if none are missing.
+func privilegeError(role string, t table, missing []string) error {
+	if len(missing) == 0 {
+		return nil
+	}
+	grant := fmt.Sprintf("GRANT %s ON %s TO %s", strings.Join(missing, ", "), t.name, quote(role))
+	if missing[0] == "USAGE" {
+		grant = "GRANT USAGE ON the schema, and " + strings.Join(missing[1:], ", ") + " ON the table"
+	}
+	return abortf(postgres.ReasonPermissionDenied, "role %s lacks %s on %s, which a drill needs: %s",
+		quote(role), strings.Join(missing, " and "), t.name, grant)
+}
+
+func closeQuietly(ctx context.Context, connection *pgx.Conn) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
+	defer cancel()
+	_ = connection.Close(ctx) // all work was committed or rolled back before
+}

@@ -1,0 +1,132 @@
+package drill
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/messaginginbox/operator/internal/dbschema"
+	"github.com/messaginginbox/operator/internal/postgres"
+)
+
+const (
+	checkTableName = "table"
+	inboxName      = "inbox"
+	expectedTable  = "a logged table with an immediate unique key, from which only pruning deletes"
+)
+
+// fatalFindings are the schema findings that prevent a drill from writing records.
+var fatalFindings = []string{
+	dbschema.ReasonSchemaNotFound, dbschema.ReasonTableMissing, dbschema.ReasonNotATable, dbschema.ReasonForeignTable,
+	dbschema.ReasonColumnMissing, dbschema.ReasonColumnTypeMismatch, dbschema.ReasonInvalidTimeZone,
+	dbschema.ReasonColumnsWithoutDefault, dbschema.ReasonColumnGenerated,
+	dbschema.ReasonInsertSwallowed,
+	dbschema.ReasonReplicaIdentityMissing, dbschema.ReasonDeleteSwallowed, // the drill's own records could not be deleted
+}
+
+// checkTable compares the catalog with the contract. It reports one failed check per problem, or one
+// passed check. proceed is false if the drill cannot write records.
+func (r *run) checkTable(ctx context.Context) (proceed bool, err error) {
+	started := time.Now()
+	problems, proceed := r.findings()
+	if proceed {
+		more, err := r.catalogProblems(ctx)
+		if err != nil {
+			return false, err
+		}
+		problems = append(problems, more...)
+	}
+	seconds := time.Since(started).Seconds()
+	for _, problem := range problems {
+		r.report.Checks = append(r.report.Checks, Check{
+			Name: checkTableName, Connection: inboxName, Expected: expectedTable, Happened: problem.happened,
+			Reason: problem.reason, Seconds: seconds,
+		})
+	}
+	if len(problems) == 0 {
+		r.report.Checks = append(r.report.Checks, Check{
+			Name: checkTableName, Connection: inboxName, Passed: true, Expected: expectedTable,
+			Happened: "the table is as expected", Seconds: seconds,
+		})
+	}
+	return proceed, nil
+}
+
+// findings returns the dbschema findings that violate the contract.
+func (r *run) findings() (problems []violation, proceed bool) {
+	proceed = r.observed.Exists
+	for _, finding := range dbschema.Compare(r.options.Contract, r.observed).Findings {
+		// Without handler connections, assume that consumers resolve the table name as the inbox
+		// connection does: testing a table that they do not use would prove nothing. A schema other
+		// than public is deliberate, so assume that consumers qualify the name or set a search_path.
+		otherTable := finding.Reason == dbschema.ReasonAmbiguousTable && len(r.options.Handlers) == 0 &&
+			r.options.Contract.Schema == "public"
+		// A taken index name only blocks migration. catalogProblems handles row-level security.
+		if !finding.Blocking && !otherTable || finding.Reason == dbschema.ReasonIndexNameTaken ||
+			finding.Reason == dbschema.ReasonRowLevelSecurity {
+			continue
+		}
+		reason := finding.Reason
+		if reason == dbschema.ReasonUniqueKeyMissing && r.keyIsDeferrable() {
+			reason = ReasonKeyDeferrable
+		}
+		problems = append(problems, violation{reason, finding.Message})
+		proceed = proceed && !slices.Contains(fatalFindings, finding.Reason)
+	}
+	return problems, proceed
+}
+
+func (r *run) keyIsDeferrable() bool {
+	return slices.ContainsFunc(r.observed.Indexes, func(index dbschema.Index) bool {
+		columns := slices.Sorted(slices.Values(index.Columns))
+		pair := slices.Sorted(slices.Values([]string{r.options.Contract.Transport, r.options.Contract.MessageID}))
+		return index.Unique && !index.Immediate && slices.Equal(columns, pair)
+	})
+}
+
+// cascadingKeysSQL describes the foreign keys of table $1 that delete or change its rows.
+const cascadingKeysSQL = `SELECT ARRAY(SELECT format('%I (to %s, ON DELETE %s)', k.conname, k.confrelid::regclass,
+			CASE k.confdeltype WHEN 'c' THEN 'CASCADE' WHEN 'n' THEN 'SET NULL' ELSE 'SET DEFAULT' END)
+		FROM pg_catalog.pg_constraint k
+		WHERE k.conrelid = c.oid AND k.contype = 'f' AND k.confdeltype IN ('c', 'n', 'd') ORDER BY k.conname)
+	FROM pg_catalog.pg_class c WHERE c.oid = $1::bigint::oid`
+
+// catalogProblems finds foreign keys that delete or change records, which dbschema does not check. It
+// returns an abortError if row-level security applies to the role.
+func (r *run) catalogProblems(ctx context.Context) ([]violation, error) {
+	if security := r.observed.RowSecurity; security.Active {
+		return nil, abortf(ReasonRowSecurity,
+			"row-level security of %s applies to the drill's role, so the drill may not see or remove its own "+
+				"records: %s",
+			r.table.name, postgres.RowSecurityAdvice(quote(security.Role), r.table.name, security.Owner))
+	}
+	var foreignKeys []string
+	err := r.cleaner.QueryRow(ctx, cascadingKeysSQL, int64(r.table.oid)).Scan(&foreignKeys)
+	if err != nil {
+		return nil, err
+	}
+	var problems []violation
+	for _, key := range foreignKeys {
+		message := fmt.Sprintf("foreign key %s of %s removes or changes records when the referenced row is deleted: "+
+			"drop the foreign key", key, r.table.name)
+		problems = append(problems, violation{ReasonForeignKeyDeletes, message})
+	}
+	return problems, nil
+}
+
+// suspects names the rules and triggers that may have dropped, changed or kept a record.
+func (r *run) suspects() string {
+	var named []string
+	for _, rule := range r.observed.Rules {
+		named = append(named, "rule "+quote(rule))
+	}
+	for _, trigger := range r.observed.Triggers {
+		named = append(named, "trigger "+quote(trigger))
+	}
+	if len(named) == 0 {
+		return "the table has no rule or trigger that would explain it"
+	}
+	return "the table has " + strings.Join(named, ", ")
+}

@@ -1,0 +1,169 @@
+package simulation
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"pgregory.net/rapid"
+
+	"github.com/messaginginbox/operator/internal/redelivery"
+	"github.com/messaginginbox/operator/test/support/must"
+)
+
+const episodesPerDeployment = 10
+
+// drawDeployment draws a topology with scanned queues, and configures the operator without a margin.
+func drawDeployment(t *rapid.T) deployment {
+	period := rapid.SampledFrom([]time.Duration{6 * time.Hour, 24 * time.Hour, time.Hour})
+	d := deployment{
+		transports:   topology(t, false),
+		covered:      map[string]bool{},
+		scanned:      map[string]bool{},
+		honorsMaxAge: rapid.IntRange(0, 4).Draw(t, "honorsMaxAge") == 4,
+		advance:      redelivery.RenewalPolicy.Advance,
+		deadline:     redelivery.RenewalPolicy.Deadline,
+	}
+	d.scans = redelivery.NewScans(period.Draw(t, "period"), or(d.transports[0].MaxDowntime, maxDowntime),
+		rapid.IntRange(0, 3).Draw(t, "oneSnapshot") == 3)
+	var routed []string
+	for i := range d.transports {
+		tr := &d.transports[i]
+		tr.Scanned = d.scans.OneSnapshot || !isMain(*tr) && rapid.IntRange(0, 3).Draw(t, "scanned") < 3
+		if d.scans.OneSnapshot {
+			tr.Type, tr.SyncRetry, tr.SyncFailureTransport = redelivery.Doctrine, false, false
+		}
+		if isMain(*tr) {
+			routed = append(routed, tr.Name)
+			tr.Inbox = i == 0 || rapid.Bool().Draw(t, "covered")
+		}
+		d.covered[tr.Name], d.scanned[tr.Name] = tr.Inbox, tr.Scanned
+	}
+	for _, name := range routed {
+		d.routes = append(d.routes, must.Get(RouteOf(name, d.transports)).Or(t))
+	}
+	d.configure(d.transports)
+	d.applicationPeriod = d.required * rapid.SampledFrom([]time.Duration{0, 3, 1, 2}).Draw(t, "applicationPeriod")
+	return d
+}
+
+// configure derives the operator's settings from the transports that it knows.
+func (d *deployment) configure(transports []redelivery.Transport) {
+	requirement := redelivery.RequireWithRenewal(transports, d.scans)
+	d.policy = requirement.RenewalPolicy(0)
+	if d.honorsMaxAge {
+		d.policy.Declared = max(redelivery.Require(transports).Required, 1)
+	}
+	d.required = max(requirement.Required, d.policy.Declared)
+	d.retention = d.required
+}
+
+func TestRenewal_KeepsNeededRecords(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		d, seed := drawDeployment(t), rapid.Uint64().Draw(t, "seed")
+		if rapid.Bool().Draw(t, "shared") {
+			d.retention = 0 // another resource prunes the transport, limited only by the safe cutoff
+		}
+		for i := range uint64(episodesPerDeployment) {
+			if e := play(d, seed+i); e.violation != "" {
+				t.Fatal(e)
+			}
+		}
+	})
+}
+
+// Random topologies rarely combine a long downtime on one route with long retries on another.
+func TestRenewal_CoversDowntimeBeforeRedispatch(t *testing.T) {
+	d := deployment{
+		transports: []redelivery.Transport{
+			lean(redelivery.Transport{Name: "orders", Type: redelivery.Doctrine, Inbox: true, Retry: hourly(5)}),
+			{Name: "mails", Type: redelivery.AMQP, FailureTransport: "failed"},
+			{Name: "failed", Type: redelivery.Doctrine, Scanned: true, MaxAge: none()},
+		},
+		covered: map[string]bool{"orders": true},
+		scanned: map[string]bool{"failed": true},
+		scans:   redelivery.Scans{Interval: time.Hour},
+		advance: redelivery.RenewalPolicy.Advance,
+	}
+	for _, name := range []string{"orders", "mails"} {
+		d.routes = append(d.routes, must.Get(RouteOf(name, d.transports)).Or(t))
+	}
+	d.configure(d.transports)
+	for seed := range uint64(500) {
+		if e := play(d, seed); e.violation != "" {
+			t.Fatal(e)
+		}
+	}
+}
+
+func TestRenewal_DetectsMissingRules(t *testing.T) {
+	type (
+		policy = redelivery.RenewalPolicy
+		state  = redelivery.ScanState
+	)
+	deployments := rapid.Custom(drawDeployment)
+	for name, test := range map[string]struct {
+		want   string
+		mutate func(*deployment)
+	}{
+		"no renewal":             {pruned, func(d *deployment) { d.skipRenewal = true }},
+		"no renewal, no pruning": {collected, func(d *deployment) { d.skipRenewal, d.retention = true, never }},
+		"every scan ends a gap":  {stalled, func(d *deployment) { d.policy.Interval = 0 }},
+		"no gap rule": {pruned, func(d *deployment) {
+			d.advance = func(p policy, s state, scan redelivery.Scan) state {
+				if !s.LastScan.IsZero() {
+					s.LastScan = scan.Start
+				}
+				return p.Advance(s, scan)
+			}
+		}},
+		"no hold for a new resource": {pruned, func(d *deployment) {
+			d.advance = func(p policy, s state, scan redelivery.Scan) state {
+				if s.LastScan.IsZero() {
+					s.LastScan = scan.Start
+				}
+				return p.Advance(s, scan)
+			}
+		}},
+		"no hold with one snapshot": {pruned, func(d *deployment) {
+			if d.scans.OneSnapshot {
+				d.policy.Hold = 0
+			}
+		}},
+		"cutoff one interval later": {pruned, func(d *deployment) {
+			d.policy.Lag -= d.policy.Interval
+			d.retention = 0
+		}},
+		"uncovered transports ignored": {pruned, func(d *deployment) {
+			d.configure(slices.DeleteFunc(slices.Clone(d.transports), func(tr redelivery.Transport) bool {
+				return tr.Name == "mails" && !tr.Inbox
+			}))
+		}},
+		"deadline ignores the hold": {collected, func(d *deployment) {
+			d.deadline = func(p policy, s state, period time.Duration) time.Time {
+				return s.LastScan.Add(period - p.Lag)
+			}
+		}},
+		"deadline ignores the scan that ends the hold": {unreachable, func(d *deployment) {
+			d.deadline = func(p policy, s state, period time.Duration) time.Time {
+				p.Hold -= p.Interval
+				return p.Deadline(s, period)
+			}
+		}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			var seed uint64
+			for example := range 5000 {
+				d := deployments.Example(example)
+				test.mutate(&d)
+				for range episodesPerDeployment {
+					seed++
+					if play(d, seed).violation == test.want {
+						return
+					}
+				}
+			}
+			t.Errorf("no episode found that %s", test.want)
+		})
+	}
+}

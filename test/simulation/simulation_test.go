@@ -1,0 +1,176 @@
+package simulation
+
+import (
+	"math/rand/v2"
+	"testing"
+	"time"
+
+	"github.com/messaginginbox/operator/internal/redelivery"
+	"github.com/messaginginbox/operator/test/support/must"
+)
+
+// latestOf plays the late adversary on the first transport.
+func latestOf(t *testing.T, first redelivery.Transport, others ...redelivery.Transport) Story {
+	t.Helper()
+	first.Name = "orders"
+	route := must.Get(RouteOf("orders", append([]redelivery.Transport{first}, others...))).Or(t)
+	return Run(route, Latest{})
+}
+
+func parse(t *testing.T, text string) time.Duration {
+	t.Helper()
+	d := must.Get(time.ParseDuration(text)).Or(t)
+	return d
+}
+
+func without(retries int64) redelivery.RetryStrategy {
+	return redelivery.RetryStrategy{MaxRetries: redelivery.DeclaredCount(retries)}
+}
+
+// The numbers are worked out manually from sections 2 and 3, for a transport without
+// handler time or downtime. The default retry strategy takes 7.7 s.
+func TestLatestRedeliveryOfEachBroker(t *testing.T) {
+	for _, test := range []struct {
+		name      string
+		transport redelivery.Transport
+		want      string
+	}{
+		{"doctrine waits for the time-out and a check, and each retry for a check", redelivery.Transport{Type: redelivery.Doctrine}, "1h4m15.7s"},
+		{"doctrine that polls waits for no check", redelivery.Transport{Type: redelivery.Doctrine, CheckDelayedInterval: none()}, "1h0m9.7s"},
+		{"redis claims one entry each minute", redelivery.Transport{Type: redelivery.Redis, MaxPending: redelivery.DeclaredCount(5)}, "1h5m7.7s"},
+		{"rabbitmq waits for the death of a hung worker", redelivery.Transport{Type: redelivery.AMQP}, "2h0m7.7s"},
+		{"rabbitmq misses three heartbeats", redelivery.Transport{Type: redelivery.AMQP, Heartbeat: declared(time.Minute)}, "3m7.7s"},
+		{"a lost acknowledgement that cannot be retried is given up", redelivery.Transport{Type: redelivery.AMQP, Retry: without(0)}, "0s"},
+		{"a worker can die again before it rejects", redelivery.Transport{Type: redelivery.AMQP, LostAcks: redelivery.DeclaredCount(3), Retry: without(1)}, "6h0m1.1s"},
+		{"one that is not rejected is redelivered all the same", redelivery.Transport{Type: redelivery.AMQP, HandlesRedelivered: true, Retry: without(0)}, "2h0m0s"},
+		{"sqs hides a message for its longest time-out", redelivery.Transport{Type: redelivery.SQS}, "12h0m10s"},
+		{"sqs delays by no more than 15 minutes", redelivery.Transport{Type: redelivery.SQS, VisibilityTimeout: none(), Retry: hourly(3)}, "45m0s"},
+		{"beanstalkd waits for the time to run", redelivery.Transport{Type: redelivery.Beanstalkd}, "1m37.7s"},
+		{"mongodb waits for the time-out", redelivery.Transport{Type: redelivery.MongoDB}, "1h0m7.7s"},
+		{"amp SQL waits for the time-out", redelivery.Transport{Type: redelivery.AmpSQL}, "1h0m7.7s"},
+		{"sync never hands a message out again", redelivery.Transport{Type: redelivery.Sync}, "0s"},
+		{"sync with retries does", redelivery.Transport{Type: redelivery.Sync, SyncRetry: true}, "7.7s"},
+		{"in-memory never does", redelivery.Transport{Type: redelivery.InMemory}, "0s"},
+		{"each lost acknowledgement counts", redelivery.Transport{Type: redelivery.Beanstalkd, LostAcks: redelivery.DeclaredCount(3)}, "4m37.7s"},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			if story := latestOf(t, lean(test.transport)); story.Latest() != parse(t, test.want) {
+				t.Errorf("latest redelivery %s after the proof, want %s:\n%s", story.Latest(), test.want, story)
+			}
+		})
+	}
+}
+
+// Section 3 has these sums.
+func TestRetryStrategyAddsUp(t *testing.T) {
+	five := redelivery.RetryStrategy{MaxRetries: redelivery.DeclaredCount(5), Delay: declared(time.Minute)}
+	capped := five
+	capped.MaxDelay = declared(2 * time.Minute)
+	for _, test := range []struct {
+		name     string
+		strategy redelivery.RetryStrategy
+		want     string
+	}{
+		{"defaults", redelivery.RetryStrategy{}, "7.7s"},
+		{"five retries from a minute", five, "2046s"},
+		{"each at most two minutes", capped, "546s"},
+		{"none", without(0), "0s"},
+		{"a service", redelivery.RetryStrategy{Service: "app.retry", MaxTotal: declared(time.Hour)}, "1h"},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			story := latestOf(t, lean(redelivery.Transport{Type: redelivery.Sync, SyncRetry: true, Retry: test.strategy}))
+			if story.Latest() != parse(t, test.want) {
+				t.Errorf("latest redelivery %s after the proof, want %s:\n%s", story.Latest(), test.want, story)
+			}
+		})
+	}
+}
+
+// The case of a chain behind the transport and another behind its outbox. By hand:
+// the relay dies, the outbox redelivers the message 1h1m2s later and retries it
+// for 3m13.7s, outbox_failed keeps it for 240h and is as slow; orders loses it to a
+// hung worker for 2h and retries it for 7.7s; failed 48h and parked 300h are each as
+// slow as the outbox; 24h of downtime.
+func TestEveryLinkOfEveryChainAddsUp(t *testing.T) {
+	failing := redelivery.Transport{Type: redelivery.Doctrine}
+	link := func(name, into string, maxAge time.Duration) redelivery.Transport {
+		t := failing
+		t.Name, t.FailureTransport, t.MaxAge = name, into, declared(maxAge)
+		return t
+	}
+	story := latestOf(t, redelivery.Transport{Type: redelivery.AMQP, Outbox: "outbox", FailureTransport: "failed"},
+		redelivery.Transport{Name: "outbox", Type: redelivery.Doctrine, FailureTransport: "outbox_failed"},
+		link("outbox_failed", "", 240*time.Hour), link("failed", "parked", 48*time.Hour), link("parked", "", 300*time.Hour))
+	slow := parse(t, "1h1m2s") + parse(t, "3m13.7s")
+	want := 4*slow + 588*time.Hour + parse(t, "2h0m7.7s") + 24*time.Hour
+	if story.Latest() != want {
+		t.Errorf("latest redelivery %s after the proof, want %s:\n%s", story.Latest(), want, story)
+	}
+}
+
+// The record carries the time at which its INSERT began: before it waited for another worker, and before the handlers ran.
+func TestHandlerTimeComesTwice(t *testing.T) {
+	story := latestOf(t, redelivery.Transport{Type: redelivery.Beanstalkd, MaxDowntime: none(), MaxHandlerTime: declared(time.Hour)})
+	if want := parse(t, "2h1m37.7s"); story.Latest() != want {
+		t.Errorf("latest redelivery %s after the proof, want %s:\n%s", story.Latest(), want, story)
+	}
+}
+
+// A message that goes round has no latest redelivery.
+func TestCycleOfFailureTransportsHasNoEnd(t *testing.T) {
+	transports := []redelivery.Transport{
+		{Name: "orders", Type: redelivery.AMQP, FailureTransport: "failed"},
+		{Name: "failed", Type: redelivery.Doctrine, FailureTransport: "parked", MaxAge: declared(time.Hour)},
+		{Name: "parked", Type: redelivery.Doctrine, FailureTransport: "failed", MaxAge: declared(time.Hour)},
+	}
+	route := must.Get(RouteOf("orders", transports)).Or(t)
+	if story := Run(route, Latest{}); !story.Cut || story.Latest() < 1000*time.Hour || !route.Endless() {
+		t.Errorf("cut %t, latest redelivery %s after the proof, endless %t", story.Cut, story.Latest(), route.Endless())
+	}
+}
+
+func TestRun_RollbackWritesNoRecord(t *testing.T) {
+	route := must.Get(RouteOf("orders", []redelivery.Transport{lean(redelivery.Transport{Name: "orders", Type: redelivery.Beanstalkd})})).Or(t)
+	if story := Run(route, rollsBack{}); story.Handled || story.Redeliveries != 0 || story.Deliveries != 4 {
+		t.Errorf("handled %t, %d redeliveries, %d deliveries; want none after the first delivery and three retries", story.Handled, story.Redeliveries, story.Deliveries)
+	}
+}
+
+type rollsBack struct{ Latest }
+
+func (rollsBack) Agrees(turn Turn) bool { return turn == ToRollBack }
+
+func TestRun_IsDeterministic(t *testing.T) {
+	transports := []redelivery.Transport{
+		{Name: "orders", Type: redelivery.Redis, Outbox: "outbox", FailureTransport: "failed"},
+		{Name: "outbox", Type: redelivery.Doctrine},
+		{Name: "failed", Type: redelivery.Doctrine, MaxAge: declared(time.Hour)},
+	}
+	route := must.Get(RouteOf("orders", transports)).Or(t)
+	seed := rand.Uint64()
+	first, second := Run(route, NewRandom(seed)), Run(route, NewRandom(seed))
+	must.EqualList(t, texts(first), texts(second), "seed", seed)
+}
+
+func texts(s Story) (texts []string) {
+	for _, e := range s.Timeline() {
+		texts = append(texts, e.At.String()+e.Where+e.What)
+	}
+	return texts
+}
+
+// Many random adversaries come near to the late one: they try the corners too.
+func TestRandomAdversariesReachTheCorners(t *testing.T) {
+	transports := []redelivery.Transport{
+		{Name: "orders", Type: redelivery.AMQP, FailureTransport: "failed"},
+		{Name: "failed", Type: redelivery.Doctrine, MaxAge: declared(48 * time.Hour)},
+	}
+	route := must.Get(RouteOf("orders", transports)).Or(t)
+	var latest time.Duration
+	for seed := range uint64(2000) {
+		latest = max(latest, Run(route, NewRandom(seed)).Latest())
+	}
+	if late := Run(route, Latest{}).Latest(); latest > late || latest < late*95/100 {
+		t.Errorf("the random adversaries reach %s, the late one %s", latest, late)
+	}
+}

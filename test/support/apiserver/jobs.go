@@ -1,0 +1,37 @@
+package apiserver
+
+import (
+	"testing"
+
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/messaginginbox/operator/test/support/must"
+)
+
+// EndJob ends a Job as the kubelet and the Job controller would, neither of which runs beside an API server
+// of tests: its pod has ended with the exit code, and has left the termination message.
+func EndJob(t testing.TB, kube client.Client, job *batchv1.Job, exitCode int32, message string) {
+	t.Helper()
+	now := metav1.Now()
+	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{
+		Namespace: job.Namespace, Name: job.Name + "-x", Labels: map[string]string{batchv1.JobNameLabel: job.Name},
+	}, Spec: job.Spec.Template.Spec}
+	must.Succeed(t, kube.Create(t.Context(), pod))
+	pod.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: pod.Spec.Containers[0].Name, State: corev1.ContainerState{
+		Terminated: &corev1.ContainerStateTerminated{ExitCode: exitCode, Message: message, FinishedAt: now},
+	}}}
+	must.Succeed(t, kube.Status().Update(t.Context(), pod))
+	job.Status.StartTime = &now
+	before, final, reason := batchv1.JobFailureTarget, batchv1.JobFailed, "BackoffLimitExceeded"
+	if exitCode == 0 {
+		job.Status.CompletionTime, job.Status.Succeeded = &now, 1
+		before, final, reason = batchv1.JobSuccessCriteriaMet, batchv1.JobComplete, "CompletionsReached"
+	}
+	for _, conditionType := range []batchv1.JobConditionType{before, final} {
+		job.Status.Conditions = append(job.Status.Conditions, batchv1.JobCondition{Type: conditionType, Status: corev1.ConditionTrue, Reason: reason, LastTransitionTime: now})
+	}
+	must.Succeed(t, kube.Status().Update(t.Context(), job))
+}

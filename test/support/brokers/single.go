@@ -1,0 +1,46 @@
+package brokers
+
+import (
+	"context"
+	"errors"
+	"net"
+	"os"
+	"os/exec"
+	"strconv"
+
+	"github.com/messaginginbox/operator/test/support/process"
+)
+
+// single is a server of one process that listens at one port and needs no set-up.
+type single struct {
+	process *process.Process
+	dir     string
+	port    int
+}
+
+// start returns once the server takes connections. The command is made for its port.
+func (s *single) start(ctx context.Context, name string, command func(port string) *exec.Cmd) error {
+	ports, err := process.FreePorts(ctx, host, 1)
+	if err != nil {
+		return err
+	}
+	s.port = ports[0]
+	if s.dir, err = os.MkdirTemp("", name+"-"); err != nil {
+		return err
+	}
+	server := command(strconv.Itoa(s.port))
+	server.Dir = s.dir
+	if s.process, err = process.Start(server, name); err == nil {
+		err = s.process.AwaitReady(ctx, func(ctx context.Context) error { return process.Listens(ctx, s.Address()) })
+	}
+	if err != nil {
+		return errors.Join(err, os.RemoveAll(s.dir))
+	}
+	return nil
+}
+
+// Address to connect to: host and port.
+func (s *single) Address() string { return net.JoinHostPort(host, strconv.Itoa(s.port)) }
+
+// Stop ends the server and removes its files.
+func (s *single) Stop() error { return errors.Join(s.process.Stop(), os.RemoveAll(s.dir)) }
