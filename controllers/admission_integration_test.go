@@ -22,7 +22,8 @@ import (
 	"github.com/messaginginbox/operator/test/support/wait"
 )
 
-// A policy engine may refuse with any code, or with none, which the API server makes 400: Kyverno does. One that is down refuses everything.
+// A webhook may reject with any status code. If it sets none, as Kyverno does, the API server uses
+// 400. An unreachable webhook rejects everything.
 func TestJob_ReportsWebhookRejection(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {
@@ -37,7 +38,7 @@ func TestJob_ReportsWebhookRejection(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			s := newLookedAt(t, "pruning: {schedule: '* * * * *'}\n  drill: {schedule: '@daily'}")
+			s := newReconciled(t, "pruning: {schedule: '* * * * *'}\n  drill: {schedule: '@daily'}")
 			must.Equal(t, len(s.drills(t)), 1, "drills without a policy")
 			s.guardJobs(t, test.answer)
 			s.later(t, time.Minute)
@@ -48,16 +49,16 @@ func TestJob_ReportsWebhookRejection(t *testing.T) {
 	}
 }
 
-// Nobody may believe that nothing is pruned while a run goes on that the operator may not stop.
+// The status must not suggest that pruning has stopped while a Job that cannot be deleted still runs.
 func TestJob_ReportsDeniedDeletion(t *testing.T) {
 	t.Parallel()
-	s := newLookedAt(t, "pruning: {schedule: '* * * * *'}")
+	s := newReconciled(t, "pruning: {schedule: '* * * * *'}")
 	s.later(t, time.Minute)
 	run := s.mustHaveJobs(t, 1)[0]
 	s.guardJobs(t, refuseWith(metav1.Status{Status: metav1.StatusFailure, Message: "Jobs are protected"}))
 	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) { spec.Suspend = true })
 	_, err := s.reconcile(t)
-	must.Fail(t, err, "Jobs are protected") // it is tried again soon
+	must.Fail(t, err, "Jobs are protected") // the error causes a prompt retry
 	s.inbox = get(t, s.inbox)
 	s.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonRunOverdue, run.Name, "Jobs are protected", "kubectl -n "+run.Namespace+" delete job "+run.Name)
 }
@@ -67,11 +68,12 @@ func refuseWith(result metav1.Status) func(http.ResponseWriter, admissionv1.Admi
 		review.Response = &admissionv1.AdmissionResponse{UID: review.Request.UID, Result: &result}
 		review.Request = nil
 		response.Header().Set("Content-Type", "application/json")
-		_ = json.NewEncoder(response).Encode(review) // the API server tells when it gets no answer
+		_ = json.NewEncoder(response).Encode(review) // the API server reports a missing response
 	}
 }
 
-// guardJobs has a webhook answer whenever a Job of the resource's namespace is made or deleted, once the API server knows of it.
+// guardJobs registers a webhook for Job creation and deletion in the resource's namespace. The API
+// server picks it up asynchronously.
 func (s *stepped) guardJobs(t *testing.T, answer func(http.ResponseWriter, admissionv1.AdmissionReview)) {
 	t.Helper()
 	server := httptest.NewTLSServer(http.HandlerFunc(func(response http.ResponseWriter, request *http.Request) {
@@ -96,8 +98,8 @@ func (s *stepped) guardJobs(t *testing.T, answer func(http.ResponseWriter, admis
 		}},
 	}
 	must.Succeed(t, kube.Create(t.Context(), webhook))
-	t.Cleanup(func() { _ = kube.Delete(context.WithoutCancel(t.Context()), webhook) }) // it concerns this test's namespace only
-	if !wait.Within(patience, 50*time.Millisecond, func() bool {
+	t.Cleanup(func() { _ = kube.Delete(context.WithoutCancel(t.Context()), webhook) }) // affects only this test's namespace
+	if !wait.Within(waitTimeout, 50*time.Millisecond, func() bool {
 		return kube.Create(t.Context(), pruningJob(s.inbox, s.Image, time.Unix(0, 0), jobconfig.ForPrune(s.inbox, time.Now())), client.DryRunAll) != nil
 	}) {
 		t.Fatal("the API server does not ask the webhook")

@@ -56,7 +56,7 @@ func TestObserve_RedisWithPrivateCA(t *testing.T) {
 	}
 	putCA(string(stranger.PEM))
 	unseen(t, inbox, "orders (TLSFailed)", "an authority that is not trusted")
-	putCA(string(stranger.PEM) + string(authority.PEM)) // as while an authority is rotated
+	putCA(string(stranger.PEM) + string(authority.PEM)) // as during a CA rotation
 	seen(t, inbox)
 }
 
@@ -90,7 +90,7 @@ func TestObserve_SentinelPasswordFromSecret(t *testing.T) {
 	}
 }
 
-// others is a resource whose failure transport is in another database than the inbox.
+// others is a spec whose failure transport is outside the inbox's database.
 const others = `
   database: {urlSecretRef: {name: database}%s}
   retention: {period: 1000h, applicationPeriod: 1000h}
@@ -111,7 +111,7 @@ func TestObserve_FailureTransportWithPrivateCA(t *testing.T) {
 		`INSERT INTO messenger_messages (body, headers, queue_name, created_at, available_at)
 		SELECT '', '[]', 'default', u, u FROM (SELECT now() AT TIME ZONE 'utc' AS u) now`)
 	for name, tested := range map[string]struct {
-		inbox, authority string // of spec.database
+		inbox, authority string // for spec.database
 		ofTheJob         string
 	}{
 		"of its own":               {pgtest.Shared(t).NewDatabase(t), "", "INBOX_QUEUE_FAILED_CA failed"},
@@ -133,15 +133,15 @@ func TestObserve_FailureTransportWithPrivateCA(t *testing.T) {
 			if found := seen(t, inbox); found.Messages == nil || *found.Messages != (v1alpha1.MessageCounts{Pending: 1}) {
 				t.Errorf("messages %+v", found.Messages)
 			}
-			// The pruning run reads the authority from the same Secret.
+			// The pruning Job reads the CA from the same Secret.
 			job := pruningJob(get(t, inbox), JobImage{}, time.Now(), jobconfig.ForPrune(get(t, inbox), time.Now()))
-			must.Equal(t, authoritiesOf(job.Spec.Template.Spec.Containers[0].Env), tested.ofTheJob, "the authorities of the Job")
+			must.Equal(t, caVariables(job.Spec.Template.Spec.Containers[0].Env), tested.ofTheJob, "the authorities of the Job")
 		})
 	}
 }
 
-// CAsOf are the variables with CAs, with their keys in the Secret authority.
-func authoritiesOf(environment []corev1.EnvVar) string {
+// caVariables formats the CA environment variables and their keys in the Secret "authority".
+func caVariables(environment []corev1.EnvVar) string {
 	var found []string
 	for _, variable := range environment {
 		if source := variable.ValueFrom; source != nil && source.SecretKeyRef.Name == "authority" {

@@ -38,7 +38,7 @@ func CacheOptions(selector labels.Selector, namespaces ...string) cache.Options 
 func trimForCache(object any) (any, error) {
 	meta, isObject := object.(metav1.Object)
 	if !isObject {
-		return object, nil // of an object that is gone, the informer may know only the name
+		return object, nil // a tombstone of a deleted object
 	}
 	meta.SetManagedFields(nil)
 	switch object := object.(type) {
@@ -71,11 +71,11 @@ func keepIndexed(inbox *v1alpha1.MessagingInbox) {
 func trimPod(pod *corev1.Pod) {
 	pod.ManagedFields, pod.Annotations = nil, nil
 	pod.Spec = trimPodSpec(&pod.Spec)
-	pod.Status = corev1.PodStatus{Phase: pod.Status.Phase, ContainerStatuses: endsOf(pod.Status.ContainerStatuses)}
+	pod.Status = corev1.PodStatus{Phase: pod.Status.Phase, ContainerStatuses: terminatedStatuses(pod.Status.ContainerStatuses)}
 }
 
-// trimPodSpec reduces a pod spec to the fields of its pruning configuration that the reconciler reads.
-// All of them have a fixed size.
+// trimPodSpec reduces a pod spec to the fields of its pruning configuration that the reconciler
+// reads. All of them have a fixed size.
 func trimPodSpec(spec *corev1.PodSpec) corev1.PodSpec {
 	kept := corev1.Container{Name: containerName}
 	if config := pruneConfigOf(*spec); config != nil {
@@ -85,7 +85,7 @@ func trimPodSpec(spec *corev1.PodSpec) corev1.PodSpec {
 	return corev1.PodSpec{Containers: []corev1.Container{kept}}
 }
 
-func endsOf(statuses []corev1.ContainerStatus) []corev1.ContainerStatus {
+func terminatedStatuses(statuses []corev1.ContainerStatus) []corev1.ContainerStatus {
 	kept := make([]corev1.ContainerStatus, 0, len(statuses))
 	for i := range statuses {
 		kept = append(kept, corev1.ContainerStatus{Name: statuses[i].Name, State: corev1.ContainerState{Terminated: statuses[i].State.Terminated}})

@@ -18,7 +18,7 @@ import (
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
-// A Job of the cache and a pod that ended tell the same of their run as those of the API server.
+// Trimmed Jobs and pods must yield the same run as the full objects.
 func TestCache_KeepsRunFields(t *testing.T) {
 	inbox := &v1alpha1.MessagingInbox{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "orders", UID: "1"}}
 	inbox.Spec.Retention.Period.Duration.Duration = 240 * time.Hour
@@ -60,7 +60,7 @@ func TestCache_KeepsRunFields(t *testing.T) {
 	}
 }
 
-// Anybody who may create Jobs can give them the operator's labels.
+// Any user who can create Jobs can apply the operator's labels.
 func TestCache_TrimsForeignJobs(t *testing.T) {
 	long := strings.Repeat("a", 200_000)
 	job := pruningJob(&v1alpha1.MessagingInbox{}, JobImage{Name: long}, time.Unix(600, 0), jobconfig.ForPrune(&v1alpha1.MessagingInbox{}, time.Now()))

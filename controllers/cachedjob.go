@@ -18,8 +18,8 @@ func trimJob(job *batchv1.Job) *batchv1.Job {
 		ObjectMeta: metav1.ObjectMeta{
 			Namespace: job.Namespace, Name: job.Name, UID: job.UID, ResourceVersion: job.ResourceVersion,
 			CreationTimestamp: job.CreationTimestamp, DeletionTimestamp: job.DeletionTimestamp,
-			Labels:          readOf(job.Labels, LabelManagedBy, labelInbox, labelPurpose),
-			Annotations:     readOf(job.Annotations, annotationTick, annotationGeneration, annotationImage, annotationSubject),
+			Labels:          selectKeys(job.Labels, LabelManagedBy, labelInbox, labelPurpose),
+			Annotations:     selectKeys(job.Annotations, annotationTick, annotationGeneration, annotationImage, annotationSubject),
 			OwnerReferences: controllerOf(job),
 		},
 		Spec: batchv1.JobSpec{Suspend: job.Spec.Suspend, Template: corev1.PodTemplateSpec{Spec: trimPodSpec(&job.Spec.Template.Spec)}},
@@ -30,7 +30,7 @@ func trimJob(job *batchv1.Job) *batchv1.Job {
 	}
 }
 
-func readOf(values map[string]string, keys ...string) map[string]string {
+func selectKeys(values map[string]string, keys ...string) map[string]string {
 	kept := map[string]string{}
 	for _, key := range keys {
 		if value, found := values[key]; found && len(value) <= maxCachedString {
@@ -40,7 +40,8 @@ func readOf(values map[string]string, keys ...string) map[string]string {
 	return kept
 }
 
-// controllerOf leads from an event to the resource.
+// controllerOf returns the controller owner reference, which maps Job events to the resource. An
+// oversized reference is dropped.
 func controllerOf(job *batchv1.Job) []metav1.OwnerReference {
 	owner := metav1.GetControllerOf(job)
 	if owner == nil || len(owner.APIVersion)+len(owner.Kind)+len(owner.Name)+len(owner.UID) > maxCachedString {
@@ -49,17 +50,19 @@ func controllerOf(job *batchv1.Job) []metav1.OwnerReference {
 	return []metav1.OwnerReference{*owner}
 }
 
-// terminalConditions are the conditions that say how the Job ended.
+// terminalConditions returns the Job's Failed and Complete conditions, with long strings truncated.
 func terminalConditions(job *batchv1.Job) []batchv1.JobCondition {
 	var ends []batchv1.JobCondition
 	for _, conditionType := range []batchv1.JobConditionType{batchv1.JobFailed, batchv1.JobComplete} {
 		if condition := hasCondition(job, conditionType); condition != nil {
 			end := *condition
-			end.Reason, end.Message = cut(end.Reason), cut(end.Message)
+			end.Reason, end.Message = truncateForCache(end.Reason), truncateForCache(end.Message)
 			ends = append(ends, end)
 		}
 	}
 	return ends
 }
 
-func cut(text string) string { return strings.ToValidUTF8(text[:min(len(text), maxCachedString)], "") }
+func truncateForCache(text string) string {
+	return strings.ToValidUTF8(text[:min(len(text), maxCachedString)], "")
+}

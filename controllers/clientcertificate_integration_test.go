@@ -18,8 +18,8 @@ import (
 	"github.com/messaginginbox/operator/test/support/pgtest"
 )
 
-// Both the database and the broker know their clients by certificates only. Each change of
-// a Secret is picked up without a restart.
+// The database and the broker accept only certificate authentication. Secret changes take effect
+// without a restart.
 func TestClientCertificate_LoadsFromSecret(t *testing.T) {
 	t.Parallel()
 	clients := certificates.New(t)
@@ -59,11 +59,11 @@ func TestClientCertificate_LoadsFromSecret(t *testing.T) {
 	if found := seen(t, inbox); found.Messages == nil || *found.Messages != (v1alpha1.MessageCounts{Pending: 50, InFlight: 10}) {
 		t.Errorf("messages %+v", found.Messages)
 	}
-	put(other.Certificate, other.Key) // a certificate of another role is no login of this one
+	put(other.Certificate, other.Key) // another role's certificate must not authenticate
 	awaitParity(t, inbox, v1alpha1.ConditionDatabaseReachable, metav1.ConditionFalse, "AuthenticationFailed", "client certificate")
 }
 
-// Each Job gets the certificate of the role that it connects as, by its environment.
+// Each Job's environment references the certificate of the role that it connects as.
 func TestClientCertificate_MatchesJobRole(t *testing.T) {
 	t.Parallel()
 	inbox := orders(t, "default", `database: {urlSecretRef: {name: database}, clientCertificateSecretRef: {name: client},

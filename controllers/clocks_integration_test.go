@@ -15,9 +15,9 @@ import (
 	"github.com/messaginginbox/operator/test/support/pgtest"
 )
 
-// getAhead puts the manager's clock on, and not that of the database. The test's own process has the clock of the manager, so the
-// database's must be behind.
-func (s *stepped) getAhead(t *testing.T, by time.Duration) {
+// skewManagerClock advances the manager's clock relative to the database's. The manager shares the
+// test process's clock, so the skew is simulated by setting the database's clock back.
+func (s *stepped) skewManagerClock(t *testing.T, by time.Duration) {
 	t.Helper()
 	s.now = s.now.Add(by)
 	pgtest.ExecuteAt(t, s.target(t), "SET allow_system_table_mods = on", fmt.Sprintf(
@@ -38,7 +38,7 @@ func TestClockAhead_KeepsPreviousRetention(t *testing.T) {
 	})
 	s.step(t)
 	s.endJobs(t)
-	s.getAhead(t, longAhead)
+	s.skewManagerClock(t, longAhead)
 	s.step(t)
 	jobs := s.jobs(t)
 	if job := &jobs[len(jobs)-1]; finished(job) || configOf(t, job).Prune.Retention.Duration != needed {
@@ -49,7 +49,7 @@ func TestClockAhead_KeepsPreviousRetention(t *testing.T) {
 func TestClockAhead_DoesNotRecreateTable(t *testing.T) {
 	t.Parallel()
 	s := steady(t, steadySpec)
-	s.getAhead(t, longAhead)
+	s.skewManagerClock(t, longAhead)
 	pgtest.ExecuteAt(t, s.target(t), "DROP TABLE messenger_inbox")
 	s.step(t)
 	s.mustHaveLost(t, tablestats.CauseDropped)

@@ -12,10 +12,10 @@ import (
 	"github.com/messaginginbox/operator/internal/postgres"
 )
 
-// connection has the URL of one role, and the certificates for it.
+// connection references the URL and client certificate of one database role.
 type connection struct {
 	url         v1alpha1.SecretKeyReference
-	certificate *v1alpha1.ClientCertificateReference // nil: none is shown
+	certificate *v1alpha1.ClientCertificateReference // nil if no client certificate is used
 }
 
 func inboxConnection(spec *v1alpha1.MessagingInboxSpec) connection {
@@ -38,29 +38,30 @@ func pruningConnection(spec *v1alpha1.MessagingInboxSpec) connection {
 	}
 }
 
-// handlerConnection shows the inbox's own certificate: a handler's URL leads to the inbox's database.
+// handlerConnection uses the inbox's client certificate, because a handler's URL must point to the
+// same database.
 func handlerConnection(spec *v1alpha1.MessagingInboxSpec, url v1alpha1.SecretKeyReference) connection {
 	return connection{url, spec.Database.ClientCertificateSecretRef}
 }
 
-// clientCertificate reads a Secret of the type kubernetes.io/tls.
+// clientCertificate loads a certificate and its key from a kubernetes.io/tls Secret.
 func (r *Reconciler) clientCertificate(ctx context.Context, namespace string, reference v1alpha1.ClientCertificateReference) (*postgres.ClientCertificate, *postgres.Failure) {
-	ofCertificate, ofKey := keysOf(reference)
-	certificate, failure := r.secretValue(ctx, namespace, ofCertificate, maxSecret)
+	certificateRef, keyRef := keysOf(reference)
+	certificate, failure := r.secretValue(ctx, namespace, certificateRef, maxSecret)
 	if failure != nil {
 		return nil, failure
 	}
-	key, failure := r.secretValue(ctx, namespace, ofKey, maxSecret)
+	key, failure := r.secretValue(ctx, namespace, keyRef, maxSecret)
 	if failure != nil {
 		return nil, failure
 	}
 	parsed, err := postgres.ParseClientCertificate(certificate, key, r.Clock())
-	var wrong *postgres.ClientCertificateError
+	var certErr *postgres.ClientCertificateError
 	switch {
-	case errors.As(err, &wrong) && wrong.InKey:
-		return nil, inSecret(ofKey, err)
+	case errors.As(err, &certErr) && certErr.InKey:
+		return nil, secretFailure(keyRef, err)
 	case err != nil:
-		return nil, inSecret(ofCertificate, err)
+		return nil, secretFailure(certificateRef, err)
 	}
 	return parsed, nil
 }
@@ -70,8 +71,8 @@ func keysOf(reference v1alpha1.ClientCertificateReference) (certificate, key v1a
 		v1alpha1.SecretKeyReference{Name: reference.Name, Key: corev1.TLSPrivateKeyKey}
 }
 
-// environment hands the credentials to a pod by reference, in variables that begin with the
-// prefix: they appear in no argument and in no object but the Secret.
+// environment returns the connection's environment variables, named with prefix. They are Secret
+// references, so credentials never appear in the pod spec.
 func (c connection) environment(prefix string) []corev1.EnvVar {
 	return append([]corev1.EnvVar{fromSecret(prefix+jobconfig.URLSuffix, c.url)}, certificateEnv(prefix, c.certificate)...)
 }

@@ -23,7 +23,7 @@ func (r *Reconciler) createJob(ctx context.Context, s *scope, job *batchv1.Job) 
 	switch {
 	case errors.As(err, &refusal):
 		return refusal.Message, nil
-	case apierrors.IsAlreadyExists(err): // by an earlier leader, or not yet in the cache
+	case apierrors.IsAlreadyExists(err): // created by a previous leader, or not cached yet
 		return "", nil
 	case isRefusal(err):
 		return explainRefusal(err), nil
@@ -38,19 +38,19 @@ func (r *Reconciler) createJob(ctx context.Context, s *scope, job *batchv1.Job) 
 // any status code and reject everything while unreachable. Other errors, such as quota update
 // conflicts, are retried immediately.
 func isRefusal(err error) bool {
-	var answer apierrors.APIStatus
-	if !errors.As(err, &answer) {
+	var apiStatus apierrors.APIStatus
+	if !errors.As(err, &apiStatus) {
 		return false
 	}
-	code, busy := answer.Status().Code, apierrors.IsConflict(err) || apierrors.IsTooManyRequests(err)
+	code, busy := apiStatus.Status().Code, apierrors.IsConflict(err) || apierrors.IsTooManyRequests(err)
 	return strings.Contains(err.Error(), `webhook "`) || (code >= http.StatusBadRequest && code < http.StatusInternalServerError && !busy)
 }
 
-// jobAdmission is the policy of the component job-admission and its binding.
+// jobAdmission is the name of the job-admission component's policy and of its binding.
 const jobAdmission = "messaging-inbox-job-admission"
 
-// explainRefusal adds what to do when the operator's own policy is the cause: it may be left from
-// an install of another version.
+// explainRefusal formats a Job rejection. It adds instructions if the cause is the operator's own
+// admission policy, which may be left over from another version.
 func explainRefusal(err error) string {
 	refusal := assessment.JobRefusal(err.Error())
 	if !strings.Contains(refusal, jobAdmission) {

@@ -29,20 +29,20 @@ var errNoSlot = errors.New("other resources use the database")
 // connect stores a verified pool or a connection failure in the scope. While the outcome is
 // pending, it returns postgres.ErrConnecting or errNoSlot, and the resource is enqueued later.
 func (r *Reconciler) connect(ctx context.Context, s *scope) error {
-	heard := r.Pools.LastAnswer(owner(client.ObjectKeyFromObject(s.inbox)))
+	lastAnswer := r.Pools.LastAnswer(owner(client.ObjectKeyFromObject(s.inbox)))
 	s.database.Inspected, s.database.Watched = true, true
 	var err error
 	if s.database.Connection, err = r.openPool(ctx, s); err != nil {
 		return err
 	}
 	if s.database.Connection != nil {
-		s.rememberAnswer(heard)
+		s.rememberAnswer(lastAnswer)
 	}
 	s.set(assessment.DatabaseReachable(s.database))
 	return nil
 }
 
-// releaseDatabase lets other resources use the database.
+// releaseDatabase releases the database's reconcile slot, if one is held.
 func (s *scope) releaseDatabase() {
 	if s.releaseSlot != nil {
 		s.releaseSlot()
@@ -51,18 +51,18 @@ func (s *scope) releaseDatabase() {
 
 // rememberAnswer records the last response time when a database becomes unreachable. Later
 // responses, for example from a Secret's previous database, do not change it.
-func (s *scope) rememberAnswer(heard time.Time) {
+func (s *scope) rememberAnswer(lastAnswer time.Time) {
 	if meta.IsStatusConditionFalse(s.before.Status.Conditions, v1alpha1.ConditionDatabaseReachable) {
-		heard = time.Time{}
+		lastAnswer = time.Time{}
 	}
-	s.answered(heard)
+	s.setLastAnswer(lastAnswer)
 	if known := s.status().Database; known != nil && known.LastAnswer != nil {
 		s.database.LastAnswer = known.LastAnswer.Time
 	}
 }
 
-// answered puts the time of an answer into the status, unless the status has a later one.
-func (s *scope) answered(at time.Time) {
+// setLastAnswer records the database's response time unless the status already has a later one.
+func (s *scope) setLastAnswer(at time.Time) {
 	known := s.status().Database
 	if at.IsZero() || (known != nil && known.LastAnswer != nil && !at.After(known.LastAnswer.Time)) {
 		return
@@ -103,15 +103,15 @@ func (r *Reconciler) databaseConfig(ctx context.Context, inbox *v1alpha1.Messagi
 	}
 	config, err := postgres.Parse(string(url))
 	if err != nil {
-		return nil, inSecret(declared.url, err)
+		return nil, secretFailure(declared.url, err)
 	}
-	if authority := inbox.Spec.Database.CASecretRef; authority != nil {
-		bundle, unread := r.secretValue(ctx, inbox.Namespace, *authority, maxAuthorities)
-		if unread != nil {
-			return nil, unread
+	if caRef := inbox.Spec.Database.CASecretRef; caRef != nil {
+		bundle, readFailure := r.secretValue(ctx, inbox.Namespace, *caRef, maxCABundle)
+		if readFailure != nil {
+			return nil, readFailure
 		}
 		if config, err = config.WithCA(bundle); err != nil {
-			return nil, inSecret(*authority, err)
+			return nil, secretFailure(*caRef, err)
 		}
 	}
 	if declared.certificate == nil {
@@ -122,28 +122,28 @@ func (r *Reconciler) databaseConfig(ctx context.Context, inbox *v1alpha1.Messagi
 		return nil, failure
 	}
 	if config, err = config.WithClientCertificate(certificate); err != nil {
-		return nil, inSecret(declared.url, err)
+		return nil, secretFailure(declared.url, err)
 	}
 	return config, nil
 }
 
-// inSecret says which Secret holds the value that is wrong.
-func inSecret(reference v1alpha1.SecretKeyReference, err error) *postgres.Failure {
+// secretFailure classifies err and prefixes its message with the Secret's name and key.
+func secretFailure(reference v1alpha1.SecretKeyReference, err error) *postgres.Failure {
 	failure := classified(err)
 	failure.Message = fmt.Sprintf("Secret %s, key %s: %s", reference.Name, reference.Key, failure.Message)
 	return failure
 }
 
-// Limits of the values that the manager reads from Secrets, in bytes. It keeps the value of each
-// reference, and one resource can have hundreds of them.
+// Size limits of Secret values, in bytes. The manager keeps every referenced value in memory, and
+// one resource can have hundreds of references.
 const (
-	maxURL         = 16 << 10 // and of a password
-	maxAuthorities = 256 << 10
-	maxSecret      = 1 << 20 // of Kubernetes: a client's certificate has limits of its own
+	maxURL      = 16 << 10 // also applies to passwords
+	maxCABundle = 256 << 10
+	maxSecret   = 1 << 20 // the Kubernetes limit; client certificates are checked separately
 )
 
-// maxKeysNamed is how many keys of a Secret a message has: a Secret can have thousands.
-const maxKeysNamed = 10
+// maxListedKeys limits the keys listed in a message, because a Secret can have thousands.
+const maxListedKeys = 10
 
 func (r *Reconciler) secretValue(ctx context.Context, namespace string, reference v1alpha1.SecretKeyReference, limit int) ([]byte, *postgres.Failure) {
 	secret := &corev1.Secret{}
@@ -154,7 +154,7 @@ func (r *Reconciler) secretValue(ctx context.Context, namespace string, referenc
 			Message: fmt.Sprintf("Secret %s does not exist in namespace %s. Create it; the operator notices it %s.", reference.Name, namespace, r.secretRecheckHint())}
 	case apierrors.IsForbidden(err):
 		return nil, &postgres.Failure{Class: postgres.WaitingOnUser, Reason: v1alpha1.ReasonSecretForbidden,
-			Message: fmt.Sprintf("The manager may not read Secret %s. Whoever administers namespace %s allows it with: %s", reference.Name, namespace, allowSecrets(namespace, err))}
+			Message: fmt.Sprintf("The manager may not read Secret %s. Whoever administers namespace %s allows it with: %s", reference.Name, namespace, secretBindingCommand(namespace, err))}
 	case err != nil:
 		return nil, &postgres.Failure{Class: postgres.Transient, Reason: v1alpha1.ReasonUnexpectedError,
 			Message: fmt.Sprintf("Secret %s could not be read: %v", reference.Name, err)}
@@ -164,16 +164,16 @@ func (r *Reconciler) secretValue(ctx context.Context, namespace string, referenc
 	case !found || len(value) == 0:
 		keys := slices.Sorted(maps.Keys(secret.Data))
 		return nil, &postgres.Failure{Class: postgres.WaitingOnUser, Reason: v1alpha1.ReasonSecretKeyMissing,
-			Message: fmt.Sprintf("Secret %s has no value under the key %q; its keys are %q.", reference.Name, reference.Key, keys[:min(len(keys), maxKeysNamed)])}
+			Message: fmt.Sprintf("Secret %s has no value under the key %q; its keys are %q.", reference.Name, reference.Key, keys[:min(len(keys), maxListedKeys)])}
 	case len(value) > limit:
 		return nil, &postgres.Failure{Class: postgres.WaitingOnUser, Reason: v1alpha1.ReasonSecretValueTooLarge,
 			Message: fmt.Sprintf("Secret %s has %d KiB under the key %q, and the operator reads at most %d KiB there. Name a key with nothing but the URL, the password or the certificates that are meant.",
 				reference.Name, (len(value)+1023)>>10, reference.Key, limit>>10)}
 	}
-	return bytes.Clone(value), nil // the Secret itself can be much larger, and is not kept
+	return bytes.Clone(value), nil // avoid retaining the whole Secret
 }
 
-// secretRecheckHint is how soon a Secret that was missing is read.
+// secretRecheckHint describes how soon the operator detects a newly created Secret.
 func (r *Reconciler) secretRecheckHint() string {
 	if r.SecretsUnwatched {
 		return "within a minute"
@@ -181,13 +181,13 @@ func (r *Reconciler) secretRecheckHint() string {
 	return "at once"
 }
 
-// refusedAccount finds the manager's ServiceAccount in the API server's refusal: the manager
-// itself does not know it.
+// refusedAccount extracts the ServiceAccount from a Forbidden error. The manager is not configured
+// with its own account name.
 var refusedAccount = regexp.MustCompile(`User "system:serviceaccount:([^":]+:[^":]+)"`)
 
-// allowSecrets is the command that binds the ClusterRole of the component secrets-per-namespace
-// in a namespace.
-func allowSecrets(namespace string, refusal error) string {
+// secretBindingCommand returns the kubectl command that binds the secrets-per-namespace component's
+// ClusterRole in a namespace.
+func secretBindingCommand(namespace string, refusal error) string {
 	account := "messaging-inbox-system:messaging-inbox-manager"
 	if found := refusedAccount.FindStringSubmatch(refusal.Error()); found != nil {
 		account = found[1]
@@ -200,8 +200,8 @@ func classified(err error) *postgres.Failure {
 	return &failure
 }
 
-// timestamp is the instant as the API stores it, in whole seconds: reading it back is
-// no change.
+// timestamp truncates a time to whole seconds, as the API does, so that it compares equal after a
+// round trip.
 func timestamp(instant *time.Time) *metav1.Time {
 	if instant == nil {
 		return nil

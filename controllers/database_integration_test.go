@@ -45,7 +45,8 @@ func TestDatabase_CreatesTableAndBecomesReady(t *testing.T) {
 	if ready.Status.ObservedGeneration != ready.Generation {
 		t.Errorf("observedGeneration = %d, generation = %d", ready.Status.ObservedGeneration, ready.Generation)
 	}
-	// amqp without heartbeat: 2m of handling, 2h of a hung worker, 1.1s to the first retry, 7.7s of retries, 24h of downtime.
+	// amqp without heartbeat: 2m of handling, 2h of a hung worker, 1.1s to the first retry, 7.7s of
+	// retries, 24h of downtime.
 	must.Equal(t, ready.Status.Retention.Required.Duration, 26*time.Hour+2*time.Minute+8800*time.Millisecond, "required")
 	if next := ready.Status.Pruning.NextRun; next == nil || time.Until(next.Time) > 15*time.Minute {
 		t.Errorf("nextRun = %v, want a quarter of an hour at most from now", next)
@@ -55,8 +56,8 @@ func TestDatabase_CreatesTableAndBecomesReady(t *testing.T) {
 	}
 }
 
-// Each row brings a database out of reach in its own way, and mends it. The resource
-// says what is wrong, and is ready by itself afterwards.
+// Each case makes the database unreachable in a different way and then fixes it. The resource must
+// report the cause and recover automatically.
 func TestDatabase_RecoversFromOutage(t *testing.T) {
 	t.Parallel()
 	server := pgtest.Shared(t)
@@ -152,13 +153,13 @@ func TestDatabase_RecoversAfterDrop(t *testing.T) {
 
 	name := pgtest.DatabaseOf(t, target)
 	must.Succeed(t, server.DropDatabase(t.Context(), name))
-	// The recheck is five minutes away: the connection that closed tells.
+	// The recheck is five minutes away, so the closed connection must trigger the reconcile.
 	awaitParity(t, inbox, v1alpha1.ConditionDatabaseReachable, metav1.ConditionFalse, v1alpha1.ReasonDatabaseNotFound)
 	must.Succeed(t, server.CreateDatabase(t.Context(), name))
 	awaitReadyParity(t, inbox)
 }
 
-// Nobody edits the resource, and the recheck is five minutes away.
+// The outage must be detected without a spec change and before the five-minute recheck.
 func TestDatabase_DetectsUnresponsiveServer(t *testing.T) {
 	t.Parallel()
 	server := pgtest.Run(t, pgtest.Options{})
@@ -189,7 +190,7 @@ func TestDatabase_UsesRotatedSecret(t *testing.T) {
 func TestDatabase_ReportsLockTimeout(t *testing.T) {
 	t.Parallel()
 	target := pgtest.Shared(t).NewDatabase(t)
-	// Without a unique key the operator wants to build one, for which it needs a lock.
+	// The table lacks a unique key, and building one requires a lock.
 	pgtest.ExecuteAt(t, target, "CREATE TABLE messenger_inbox (consumer varchar(190) NOT NULL, message_id varchar(190) NOT NULL, handled_at timestamp(0) NOT NULL)")
 	release := holdLock(t, target, "messenger_inbox")
 	inbox := declare(t, target, "")
@@ -227,7 +228,7 @@ func holdLock(t *testing.T, target, table string) (release func()) {
 	return func() { _ = transaction.Rollback(context.Background()) }
 }
 
-// touch makes the operator look again, by a change of a Secret that it watches.
+// touch triggers a reconcile by changing a watched Secret.
 func touch(t *testing.T, inbox *v1alpha1.MessagingInbox) {
 	t.Helper()
 	secret := &corev1.Secret{}

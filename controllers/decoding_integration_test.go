@@ -22,7 +22,7 @@ import (
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
-// One stored value that does not decode fails each list of the resources: a manager that starts sees none of any team.
+// A single undecodable value fails every list request, so a starting manager would see no resources.
 func TestCRD_RejectsUndecodableSpecs(t *testing.T) {
 	t.Parallel()
 	namespace := newNamespace(t)
@@ -100,7 +100,7 @@ func TestUndecodableStatus_DoesNotRecreateTable(t *testing.T) {
 	s.mustBe(t, v1alpha1.ConditionReady, metav1.ConditionTrue, v1alpha1.ReasonAllChecksPassed)
 }
 
-// isRefusedFor reports whether a field is among the reasons: those beside it may be others.
+// isRefusedFor reports whether the field at path is among the causes of err.
 func isRefusedFor(err error, path string) bool {
 	var status apierrors.APIStatus
 	if !errors.As(err, &status) || status.Status().Details == nil {
@@ -114,13 +114,14 @@ func isRefusedFor(err error, path string) bool {
 	return false
 }
 
-// eachField visits a field and all fields below it, with a function that makes the smallest spec in which the field has a value.
+// eachField visits a field and its descendants. The visitor receives a function that builds the
+// minimal spec with that field set.
 func eachField(schema apiextensionsv1.JSONSchemaProps, path string, holding func(any) any, visit func(path string, holding func(any) any)) {
 	visit(path, holding)
 	for name, property := range schema.Properties {
 		eachField(property, path+"."+name, func(value any) any {
 			object, _ := smallest(schema).(map[string]any)
-			object[name] = value // panics if it is no object, which one with properties always is
+			object[name] = value // a schema with properties is always an object
 			return holding(object)
 		}, visit)
 	}
@@ -132,7 +133,7 @@ func eachField(schema apiextensionsv1.JSONSchemaProps, path string, holding func
 	}
 }
 
-// smallest has what the schema requires.
+// smallest returns a value with only the schema's required fields.
 func smallest(schema apiextensionsv1.JSONSchemaProps) any {
 	switch {
 	case len(schema.Enum) > 0:

@@ -24,7 +24,8 @@ import (
 
 const (
 	purposeDrill = "drill"
-	// annotationSubject holds the digest of what a drill Job checks: DrillSubject.
+	// annotationSubject holds the digest of the table and connections that a drill Job checks. See
+	// assessment.DrillSubject.
 	annotationSubject = "messaginginbox.dev/drill-subject"
 )
 
@@ -35,11 +36,11 @@ func (r *Reconciler) reconcileDrill(ctx context.Context, s *scope) error {
 	if err != nil {
 		return err
 	}
-	reportErr := r.takeUpDrills(ctx, s, jobs)
+	reportErr := r.recordDrills(ctx, s, jobs)
 	if err = s.findSubject(); err != nil {
 		return errors.Join(reportErr, err)
 	}
-	notStarted, jobs, startErr := r.jobsThatStart(ctx, s, jobs, func(*batchv1.Job) {})
+	notStarted, jobs, startErr := r.dropStuckJobs(ctx, s, jobs, func(*batchv1.Job) {})
 	s.drill.NotStarted = notStarted
 	dueErr := r.drillWhenDue(ctx, s, jobs)
 	s.drill.Last = s.status().Drill
@@ -47,7 +48,7 @@ func (r *Reconciler) reconcileDrill(ctx context.Context, s *scope) error {
 	return errors.Join(reportErr, startErr, dueErr, r.removeOldJobs(ctx, jobs, s.drill.JobRejected, func(job *batchv1.Job) bool { return !endedAfter(job, s.before.Status.Drill) }))
 }
 
-func (r *Reconciler) takeUpDrills(ctx context.Context, s *scope, jobs []batchv1.Job) error {
+func (r *Reconciler) recordDrills(ctx context.Context, s *scope, jobs []batchv1.Job) error {
 	for i := range jobs {
 		job := &jobs[i]
 		if !finished(job) || !endedAfter(job, s.status().Drill) {
@@ -119,9 +120,9 @@ func (s *scope) findSubject() (err error) {
 	if last == nil {
 		return nil
 	}
-	// A drill by hand without a schedule checked the table as it is when the drill has ended.
-	byHand := last.Subject == "" && s.inbox.Spec.Drill.Schedule == nil && observed.Exists
-	if byHand || assessment.Drilled(last.Subject, s.drill.Subject) {
+	// Without a schedule, a manual drill has no subject. Attribute it to the current table.
+	isManualDrill := last.Subject == "" && s.inbox.Spec.Drill.Schedule == nil && observed.Exists
+	if isManualDrill || assessment.Drilled(last.Subject, s.drill.Subject) {
 		// The longer subject includes the server identifier, which the role may no longer be able to
 		// read.
 		s.drill.Subject = max(last.Subject, s.drill.Subject)
@@ -130,7 +131,7 @@ func (s *scope) findSubject() (err error) {
 	return nil
 }
 
-// wasProven reports whether the contract was proven for the spec as it is.
+// wasProven reports whether ContractProven was already True for the current generation.
 func (s *scope) wasProven() bool {
 	proven := meta.FindStatusCondition(s.before.Status.Conditions, v1alpha1.ConditionContractProven)
 	return proven != nil && proven.Status == metav1.ConditionTrue && proven.ObservedGeneration == s.inbox.Generation
@@ -143,9 +144,9 @@ func (s *scope) dueDrill(jobs []batchv1.Job, image JobImage, ticks *schedule.Sch
 	if last.Subject != s.drill.Subject {
 		ordinal, tick := int64(0), s.now
 		if last.Tick != nil {
-			ordinal = last.Tick.Unix() // a table that changes back gets a new drill too
+			ordinal = last.Tick.Unix() // gives the Job a new name if the table reverts to an earlier state
 			if next := last.Tick.Add(time.Second); next.After(tick) {
-				tick = next // ticks have whole seconds, and each drill its own
+				tick = next // each drill needs a distinct tick, and ticks have one-second resolution
 			}
 		}
 		return drillJob(s.inbox, image, tick, s.drill.Subject, fmt.Sprintf("%s-%d", s.drill.Subject[:8], ordinal)), true
@@ -154,19 +155,19 @@ func (s *scope) dueDrill(jobs []batchv1.Job, image JobImage, ticks *schedule.Sch
 	return drillJob(s.inbox, image, tick, s.drill.Subject, fmt.Sprintf("%d", tick.Unix()/60)), due
 }
 
-// lastDrill is the newest tick that was drilled for; for a new resource its creation.
+// lastDrill returns the latest handled drill tick, or the resource's creation time if there is none.
 func (s *scope) lastDrill(jobs []batchv1.Job) time.Time {
-	acted := []time.Time{s.inbox.CreationTimestamp.Time}
+	handledTicks := []time.Time{s.inbox.CreationTimestamp.Time}
 	if last := s.status().Drill; last.Tick != nil {
-		acted = append(acted, last.Tick.Time)
+		handledTicks = append(handledTicks, last.Tick.Time)
 	}
 	for i := range jobs {
-		acted = append(acted, tickOf(&jobs[i]))
+		handledTicks = append(handledTicks, tickOf(&jobs[i]))
 	}
-	return newestTick(acted, s.now)
+	return newestTick(handledTicks, s.now)
 }
 
-// drillJob drills the inbox's connection and those of the handlers.
+// drillJob builds a Job that drills the inbox connection and the handler connections.
 func drillJob(inbox *v1alpha1.MessagingInbox, image JobImage, tick time.Time, subject, suffix string) *batchv1.Job {
 	job := newJob(inbox, image, purposeDrill, suffix, jobconfig.ForDrill(&inbox.Spec))
 	job.Annotations[annotationTick], job.Annotations[annotationSubject] = tick.UTC().Format(time.RFC3339), subject
@@ -180,7 +181,7 @@ func drillJob(inbox *v1alpha1.MessagingInbox, image JobImage, tick time.Time, su
 	return job
 }
 
-// drillOf makes the status of an ended Job and its pods.
+// drillOf builds the drill status from a finished Job and its pods.
 func drillOf(job *batchv1.Job, pods []corev1.Pod) *v1alpha1.DrillStatus {
 	ended := endOf(job)
 	status := &v1alpha1.DrillStatus{
@@ -215,13 +216,13 @@ func inMilliseconds(measured float64) *metav1.Duration {
 	return &metav1.Duration{Duration: time.Duration(measured * float64(time.Second)).Round(time.Millisecond)}
 }
 
-// podsOf are the pods of a Job.
+// podsOf lists the pods of a Job.
 func podsOf(ctx context.Context, kube client.Reader, job *batchv1.Job) ([]corev1.Pod, error) {
 	var pods corev1.PodList
 	err := kube.List(ctx, &pods, client.InNamespace(job.Namespace), client.MatchingLabels{batchv1.JobNameLabel: job.Name})
 	if err != nil {
 		return nil, fmt.Errorf("listing the pods of Job %s: %w", job.Name, err)
 	}
-	// A Job that was created again has the same name as the one before it.
+	// Exclude the pods of an earlier Job with the same name.
 	return slices.DeleteFunc(pods.Items, func(pod corev1.Pod) bool { return jobUIDOf(&pod) != "" && jobUIDOf(&pod) != job.UID }), nil
 }

@@ -25,7 +25,7 @@ func (s *stepped) drills(t *testing.T) []batchv1.Job {
 	return must.Get(jobsOf(t.Context(), kube, s.inbox, purposeDrill)).Or(t)
 }
 
-// target is the URL of the resource's database.
+// target returns the URL of the resource's database.
 func (s *stepped) target(t *testing.T) string {
 	t.Helper()
 	value, failure := s.secretValue(t.Context(), s.inbox.Namespace, s.inbox.Spec.Database.URLSecretRef, maxURL)
@@ -35,7 +35,7 @@ func (s *stepped) target(t *testing.T) string {
 	return string(value)
 }
 
-// runDrill does what the Job's pod would: it drills the real table, and ends the Job.
+// runDrill simulates the Job's pod: it drills the real table and finishes the Job.
 func (s *stepped) runDrill(t *testing.T, job *batchv1.Job) drill.Report {
 	t.Helper()
 	config := must.Get(postgres.Parse(s.target(t))).Or(t)
@@ -46,8 +46,8 @@ func (s *stepped) runDrill(t *testing.T, job *batchv1.Job) drill.Report {
 	return report
 }
 
-// theOneDrill is the Job that is not ended, of which there must be one.
-func (s *stepped) theOneDrill(t *testing.T) *batchv1.Job {
+// activeDrill returns the active drill Job and fails unless there is exactly one.
+func (s *stepped) activeDrill(t *testing.T) *batchv1.Job {
 	t.Helper()
 	open := slices.DeleteFunc(s.drills(t), func(job batchv1.Job) bool { return finished(&job) })
 	if len(open) != 1 {
@@ -70,10 +70,10 @@ func TestDrill_RunsInitiallyOnTicksAndOnTableChanges(t *testing.T) {
 	s := newStepped(t, `pruning: {suspend: true}
   drill: {schedule: '0 3 * * *'}
   database: {urlSecretRef: {name: database}, handlerURLSecretRefs: [{name: database}]}`)
-	s.step(t) // makes the table, so a drill is due
+	s.step(t) // creates the table, so a drill is due
 	s.proven(t, metav1.ConditionUnknown, v1alpha1.ReasonAwaitingRun)
-	s.step(t) // a second look, and a second leader, make no second Job
-	job := s.theOneDrill(t)
+	s.step(t) // another reconcile or leader must not create a second Job
+	job := s.activeDrill(t)
 	container := job.Spec.Template.Spec.Containers[0]
 	if config := configOf(t, job); config.Drill == nil || config.Table.Table != "messenger_inbox" {
 		t.Errorf("the arguments are %q", container.Args)
@@ -94,9 +94,9 @@ func TestDrill_RunsInitiallyOnTicksAndOnTableChanges(t *testing.T) {
 		t.Fatalf("%d drills before the next tick", len(jobs))
 	}
 
-	// The tick. Its Job ends on a trigger that came meanwhile, which is itself a change.
+	// The scheduled drill runs into a newly added trigger, which also counts as a table change.
 	s.later(t, 24*time.Hour)
-	job = s.theOneDrill(t)
+	job = s.activeDrill(t)
 	pgtest.ExecuteAt(t, s.target(t), `CREATE FUNCTION swallow() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END'`,
 		`CREATE TRIGGER swallow BEFORE INSERT ON messenger_inbox FOR EACH ROW EXECUTE FUNCTION swallow()`)
 	s.runDrill(t, job)
@@ -105,14 +105,14 @@ func TestDrill_RunsInitiallyOnTicksAndOnTableChanges(t *testing.T) {
 	mustSay(t, s.inbox, v1alpha1.ConditionReady, "ContractProven is False", "InsertSwallowed")
 	mustSay(t, s.inbox, v1alpha1.ConditionContractProven, `trigger "swallow"`)
 	must.Equal(t, s.ready(), metav1.ConditionFalse, "Ready")
-	s.runDrill(t, s.theOneDrill(t)) // of the table with the trigger
+	s.runDrill(t, s.activeDrill(t)) // drills the table with the trigger
 	s.step(t)
 
-	// Mended, the table is the first one again, and is drilled anew.
+	// Dropping the trigger restores the original table, which is drilled again.
 	pgtest.ExecuteAt(t, s.target(t), `DROP TRIGGER swallow ON messenger_inbox`)
 	s.step(t)
 	s.proven(t, metav1.ConditionFalse, v1alpha1.ReasonContractBroken)
-	s.runDrill(t, s.theOneDrill(t))
+	s.runDrill(t, s.activeDrill(t))
 	s.step(t)
 	s.proven(t, metav1.ConditionTrue, v1alpha1.ReasonProven)
 	if s.ready() != metav1.ConditionTrue {
@@ -129,30 +129,30 @@ func TestDrill_ResumesAfterClockSkew(t *testing.T) {
 	right := s.now
 	s.now = right.AddDate(0, 0, 1)
 	s.step(t)
-	s.runDrill(t, s.theOneDrill(t))
+	s.runDrill(t, s.activeDrill(t))
 	s.step(t)
 
-	time.Sleep(1100 * time.Millisecond) // the API server's clock has whole seconds
+	time.Sleep(1100 * time.Millisecond) // API timestamps have one-second resolution
 	s.now = right.Add(5 * time.Minute)
 	s.step(t)
-	scheduled := s.theOneDrill(t)
+	scheduled := s.activeDrill(t)
 	s.runDrill(t, scheduled)
 	s.step(t)
 	must.Equal(t, s.inbox.Status.Drill.Job, scheduled.Name, "Job of the last drill")
 
 	time.Sleep(1100 * time.Millisecond)
-	byHand := must.Get(DrillNow(t.Context(), kube, s.inbox, s.Image)).Or(t)
-	s.runDrill(t, byHand)
+	isManualDrill := must.Get(DrillNow(t.Context(), kube, s.inbox, s.Image)).Or(t)
+	s.runDrill(t, isManualDrill)
 	s.step(t)
 	s.step(t)
-	must.Equal(t, s.inbox.Status.Drill.Job, byHand.Name, "Job of the last drill, by hand")
+	must.Equal(t, s.inbox.Status.Drill.Job, isManualDrill.Name, "Job of the last drill, by hand")
 }
 
 func TestDrill_FailsOnReportVersionMismatch(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "pruning: {suspend: true}\n  drill: {schedule: '0 3 * * *'}")
 	s.step(t)
-	apiserver.EndJob(t, kube, s.theOneDrill(t), 0, `{"result": "Splendid", "message": "All is well."}`)
+	apiserver.EndJob(t, kube, s.activeDrill(t), 0, `{"result": "Splendid", "message": "All is well."}`)
 	s.step(t)
 	s.proven(t, metav1.ConditionUnknown, v1alpha1.ReasonRunFailed)
 	must.Equal(t, s.inbox.Status.Drill.Result, v1alpha1.DrillFailed, "result")
@@ -174,14 +174,14 @@ func TestDrill_UndrilledTableIsUnverified(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := newStepped(t, "pruning: {suspend: true}\n  drill: {schedule: '0 3 * * *'}")
 			s.step(t)
-			s.runDrill(t, s.theOneDrill(t))
+			s.runDrill(t, s.activeDrill(t))
 			s.step(t)
 			s.proven(t, metav1.ConditionTrue, v1alpha1.ReasonProven)
 
 			url := s.target(t)
 			change(t, s.inbox, test.change)
 			putSecret(t, s.inbox.Namespace, "url", "postgresql://a:b@127.0.0.1:1/none")
-			s.lookAgain(t)
+			s.reconcileAgain(t)
 			s.proven(t, metav1.ConditionUnknown, v1alpha1.ReasonAwaitingRun)
 			mustSay(t, s.inbox, v1alpha1.ConditionContractProven, "the table cannot be inspected now")
 			putSecret(t, s.inbox.Namespace, "url", url)
@@ -197,7 +197,7 @@ func TestDrill_InconclusiveResultKeepsReady(t *testing.T) {
 	s := newStepped(t, "pruning: {suspend: true}\n  drill: {schedule: '0 3 * * *'}")
 	s.step(t)
 	release := holdLock(t, s.target(t), "messenger_inbox")
-	s.runDrill(t, s.theOneDrill(t))
+	s.runDrill(t, s.activeDrill(t))
 	release()
 	s.step(t)
 	s.proven(t, metav1.ConditionUnknown, v1alpha1.ReasonDrillNotTried)
@@ -210,7 +210,7 @@ func TestDrill_ExplainsMissingReport(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "pruning: {suspend: true}\n  drill: {schedule: '0 3 * * *'}")
 	s.step(t)
-	apiserver.EndJob(t, kube, s.theOneDrill(t), 137, "")
+	apiserver.EndJob(t, kube, s.activeDrill(t), 137, "")
 	s.step(t)
 	s.proven(t, metav1.ConditionUnknown, v1alpha1.ReasonRunFailed)
 	mustSay(t, s.inbox, v1alpha1.ConditionContractProven, "exit code 137")

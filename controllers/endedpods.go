@@ -13,7 +13,7 @@ import (
 	"github.com/messaginginbox/operator/api/v1alpha1"
 )
 
-// jobUIDOf is the UID of the Job that made a pod.
+// jobUIDOf returns the UID of the Job that created the pod.
 func jobUIDOf(pod *corev1.Pod) types.UID {
 	if controller := metav1.GetControllerOf(pod); controller != nil {
 		return controller.UID
@@ -25,37 +25,39 @@ func jobUIDOf(pod *corev1.Pod) types.UID {
 // reconciled. Entries are keyed by resource name and reset when the resource is recreated.
 type endedPods struct {
 	mutex   sync.Mutex
-	byInbox map[types.NamespacedName]*endedPodsOf
+	byInbox map[types.NamespacedName]*endedPodsEntry
 }
 
-// endedPodsOf holds the finished pods of one resource.
-type endedPodsOf struct {
+// endedPodsEntry holds the finished pods of one resource.
+type endedPodsEntry struct {
 	uid   types.UID
 	byJob map[types.UID][]corev1.Pod
 	// inProgress maps each Job that was last seen active to the run to record if it disappears.
 	inProgress map[types.UID]*v1alpha1.PruningRun
-	// settled are the Jobs whose runs are in the status, the newest last.
+	// settled lists the Jobs whose runs are recorded in the status, oldest first.
 	settled []types.UID
 }
 
-// settledKept is how many Jobs of a resource are remembered: more than are kept at once.
-const settledKept = 32
+// maxSettledJobs limits the settled Jobs remembered per resource. It exceeds the number of Jobs
+// that exist at one time.
+const maxSettledJobs = 32
 
 // entry returns the resource's entry, resetting it if the resource was recreated. No report is
 // lost, because a resource has no pods before its first reconcile.
-func (e *endedPods) entry(inbox *v1alpha1.MessagingInbox) *endedPodsOf {
+func (e *endedPods) entry(inbox *v1alpha1.MessagingInbox) *endedPodsEntry {
 	key := client.ObjectKeyFromObject(inbox)
 	if known := e.byInbox[key]; known != nil && known.uid == inbox.UID {
 		return known
 	}
 	if e.byInbox == nil {
-		e.byInbox = map[types.NamespacedName]*endedPodsOf{}
+		e.byInbox = map[types.NamespacedName]*endedPodsEntry{}
 	}
-	e.byInbox[key] = &endedPodsOf{uid: inbox.UID, byJob: map[types.UID][]corev1.Pod{}}
+	e.byInbox[key] = &endedPodsEntry{uid: inbox.UID, byJob: map[types.UID][]corev1.Pod{}}
 	return e.byInbox[key]
 }
 
-// remember stores a finished pod and reports whether it is new.
+// remember stores a pod and reports whether it did. It ignores pods that have not finished, belong
+// to another resource or belong to a settled Job.
 func (e *endedPods) remember(inbox *v1alpha1.MessagingInbox, pod *corev1.Pod) bool {
 	job := jobUIDOf(pod)
 	if job == "" || types.UID(pod.Labels[labelInbox]) != inbox.UID || terminationOf(pod) == nil {
@@ -72,14 +74,14 @@ func (e *endedPods) remember(inbox *v1alpha1.MessagingInbox, pod *corev1.Pod) bo
 	return true
 }
 
-// of are the pods of a Job of the resource that were seen to end.
+// of returns the stored pods of a Job.
 func (e *endedPods) of(inbox *v1alpha1.MessagingInbox, job types.UID) []corev1.Pod {
 	e.mutex.Lock()
 	defer e.mutex.Unlock()
 	return slices.Clone(e.entry(inbox).byJob[job])
 }
 
-// orphans are the pods that ended of the resource's Jobs that are gone, by Job.
+// orphans returns the stored pods of deleted Jobs, grouped by Job, oldest first.
 func (e *endedPods) orphans(inbox *v1alpha1.MessagingInbox, jobs []batchv1.Job) [][]corev1.Pod {
 	e.mutex.Lock()
 	defer e.mutex.Unlock()
@@ -93,7 +95,7 @@ func (e *endedPods) orphans(inbox *v1alpha1.MessagingInbox, jobs []batchv1.Job) 
 	return all
 }
 
-// settle forgets the pods of a Job whose run is in the status.
+// settle drops the pods of a Job whose run is recorded, and ignores their later events.
 func (e *endedPods) settle(inbox *v1alpha1.MessagingInbox, job types.UID) {
 	e.mutex.Lock()
 	defer e.mutex.Unlock()
@@ -102,11 +104,11 @@ func (e *endedPods) settle(inbox *v1alpha1.MessagingInbox, job types.UID) {
 	delete(entry.inProgress, job)
 	if !slices.Contains(entry.settled, job) {
 		entry.settled = append(entry.settled, job)
-		entry.settled = entry.settled[max(0, len(entry.settled)-settledKept):]
+		entry.settled = entry.settled[max(0, len(entry.settled)-maxSettledJobs):]
 	}
 }
 
-// forget drops what is known of a resource that is gone.
+// forget drops the entry of a resource.
 func (e *endedPods) forget(name types.NamespacedName) {
 	e.mutex.Lock()
 	defer e.mutex.Unlock()

@@ -21,11 +21,11 @@ import (
 	"github.com/messaginginbox/operator/test/support/pgtest"
 )
 
-// lookAgain reconciles, whatever comes of it, and reports whether the resource was written.
-func (s *stepped) lookAgain(t *testing.T) (written bool) {
+// reconcileAgain reconciles, ignoring errors, and reports whether the resource was written.
+func (s *stepped) reconcileAgain(t *testing.T) (written bool) {
 	t.Helper()
 	before := s.inbox.ResourceVersion
-	_, _ = s.Reconcile(quietLogger(t), ctrl.Request{NamespacedName: client.ObjectKeyFromObject(s.inbox)})
+	_, _ = s.Reconcile(testLogContext(t), ctrl.Request{NamespacedName: client.ObjectKeyFromObject(s.inbox)})
 	s.inbox = get(t, s.inbox)
 	return s.inbox.ResourceVersion != before
 }
@@ -39,13 +39,13 @@ func (s *stepped) lastAnswer(t *testing.T) time.Time {
 	return time.Time{}
 }
 
-// measured is what the metrics say of when the database answered.
+// measured returns the database's last response time according to the metrics.
 func (s *stepped) measured(t *testing.T) time.Time {
 	t.Helper()
 	return time.Unix(int64(scraped(t, s.Metrics)["messaginginbox_database_last_answer_timestamp_seconds"]), 0)
 }
 
-// scraped are the metrics by name, each with the value of its last series.
+// scraped maps each metric name to the value of its last series.
 func scraped(t *testing.T, collector *metrics.Collector) map[string]float64 {
 	t.Helper()
 	var text strings.Builder
@@ -59,8 +59,9 @@ func scraped(t *testing.T, collector *metrics.Collector) map[string]float64 {
 	return values
 }
 
-// setPoolsByTheClock gives the pools the time of the last look. Their own goroutines read it, too, and not only while a look lasts.
-func (s *stepped) setPoolsByTheClock(t *testing.T) {
+// useTestClockInPools makes the pools use the time of the last reconcile. Their goroutines also
+// read that clock between reconciles.
+func (s *stepped) useTestClockInPools(t *testing.T) {
 	t.Helper()
 	var nanoseconds atomic.Int64
 	clock := s.Clock
@@ -72,23 +73,22 @@ func (s *stepped) setPoolsByTheClock(t *testing.T) {
 	t.Cleanup(s.Pools.Close)
 }
 
-// The status tells how old the last look at the database is, and no look is written for its
-// own sake.
+// The status shows when the database last responded, but that time alone never causes a write.
 func TestFreshness_ReportsLastResponse(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "pruning: {suspend: true}")
-	s.setPoolsByTheClock(t)
+	s.useTestClockInPools(t)
 	s.Metrics = &metrics.Collector{}
 	server, target := pgtest.Shared(t), s.target(t)
 	name := strings.TrimPrefix(edit(target).Path, "/")
-	for s.lookAgain(t) { // until the status is at rest
+	for s.reconcileAgain(t) { // until the status is stable
 		s.now = s.now.Add(time.Second)
 	}
 	mustSay(t, s.inbox, v1alpha1.ConditionDatabaseReachable, "Connected to ", "within 15s")
 	first := s.lastAnswer(t)
 
 	s.now = s.now.Add(time.Hour)
-	if s.lookAgain(t) {
+	if s.reconcileAgain(t) {
 		t.Error("an answer was written, and nothing else had changed")
 	}
 	if got := s.lastAnswer(t); !got.Equal(first) {
@@ -104,7 +104,7 @@ func TestFreshness_ReportsLastResponse(t *testing.T) {
 
 	must.Succeed(t, server.DropDatabase(t.Context(), name))
 	s.now = s.now.Add(time.Minute)
-	if !s.lookAgain(t) {
+	if !s.reconcileAgain(t) {
 		t.Fatal("the end of the database was not written")
 	}
 	s.mustBe(t, v1alpha1.ConditionDatabaseReachable, metav1.ConditionFalse, v1alpha1.ReasonDatabaseNotFound)
@@ -114,7 +114,7 @@ func TestFreshness_ReportsLastResponse(t *testing.T) {
 	mustSay(t, s.inbox, v1alpha1.ConditionDatabaseReachable, "The database last answered at "+answered.Format(time.RFC3339)+".")
 	for range 3 {
 		s.now = s.now.Add(time.Minute)
-		if s.lookAgain(t) {
+		if s.reconcileAgain(t) {
 			t.Errorf("a look that found the same was written:\n%s", describe(s.inbox))
 		}
 		if got := s.measured(t); !got.Equal(answered) {
@@ -122,10 +122,10 @@ func TestFreshness_ReportsLastResponse(t *testing.T) {
 		}
 	}
 
-	s.Pools.Close() // as by a manager that begins anew: it knows from the status alone
+	s.Pools.Close() // simulates a restart, after which only the status has the time
 	s.Pools = postgres.NewPools(postgres.PoolOptions{})
 	t.Cleanup(s.Pools.Close)
-	if s.lookAgain(t) {
+	if s.reconcileAgain(t) {
 		t.Errorf("a new manager forgot when the database answered:\n%s", describe(s.inbox))
 	}
 	must.Succeed(t, server.CreateDatabase(t.Context(), name))
@@ -136,22 +136,22 @@ func TestFreshness_ReportsLastResponse(t *testing.T) {
 	}
 }
 
-// A Secret that leads to another place says nothing new of when the place before answered.
+// Once the Secret points elsewhere, responses from the previous database must not count.
 func TestFreshness_IgnoresPreviousDatabase(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "")
-	s.setPoolsByTheClock(t)
+	s.useTestClockInPools(t)
 	s.step(t)
 	putSecret(t, s.inbox.Namespace, "url", "postgresql://app@127.0.0.1:1/app")
 	s.now = s.now.Add(time.Minute)
-	s.lookAgain(t)
+	s.reconcileAgain(t)
 	s.mustBe(t, v1alpha1.ConditionDatabaseReachable, metav1.ConditionFalse, v1alpha1.ReasonUnreachable)
 	last := s.lastAnswer(t)
 	s.now = s.now.Add(time.Minute)
 	watching, stop := context.WithTimeout(t.Context(), time.Second)
 	defer stop()
-	s.Pools.Watch(watching, 100*time.Millisecond, func(string, bool) {}) // the former pool answers
-	if s.lookAgain(t) || !s.lastAnswer(t).Equal(last) {
+	s.Pools.Watch(watching, 100*time.Millisecond, func(string, bool) {}) // the previous pool still responds
+	if s.reconcileAgain(t) || !s.lastAnswer(t).Equal(last) {
 		t.Errorf("lastAnswer = %s, want %s as it was", s.lastAnswer(t), last)
 	}
 }

@@ -20,7 +20,7 @@ import (
 	"github.com/messaginginbox/operator/test/support/pgtest"
 )
 
-// mustBe wants a condition with the status and the reason, whose message says all of the parts.
+// mustBe asserts a condition's status and reason, and that its message contains all given substrings.
 func (s *stepped) mustBe(t *testing.T, conditionType string, status metav1.ConditionStatus, reason string, says ...string) {
 	t.Helper()
 	found := meta.FindStatusCondition(s.inbox.Status.Conditions, conditionType)
@@ -60,7 +60,7 @@ func TestPruning_ReportsOverdueRun(t *testing.T) {
 	s := newStepped(t, "pruning: {schedule: '* * * * *', maxDuration: 1m}")
 	s.step(t)
 	s.pod(t, &s.jobs(t)[0], corev1.PodStatus{ContainerStatuses: running()})
-	s.now = time.Now().Add(20 * time.Minute) // the Job's age is by the API server's clock
+	s.now = time.Now().Add(20 * time.Minute) // the Job's creation time comes from the API server's clock
 	s.step(t)
 	s.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonRunOverdue)
 	before := message(t, s.inbox, v1alpha1.ConditionPruningHealthy)
@@ -112,7 +112,7 @@ func TestRoles_MustReachInboxDatabase(t *testing.T) {
 	}
 }
 
-// What a run would refuse for is told before any Job is made, with the statement that mends it.
+// Missing privileges are reported before a Job is created, with the statement that grants them.
 func TestRoles_ReportsMissingPrivilegesBeforeJob(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {
@@ -149,8 +149,8 @@ func TestRoles_ReportsMissingPrivilegesBeforeJob(t *testing.T) {
 	}
 }
 
-// A run takes the only connection that its role may have. The look cannot ask then, and
-// leaves the run alone.
+// A run holds the role's only allowed connection. The role check then fails, which must not stop
+// the run.
 func TestRoles_FailedCheckKeepsActiveRun(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "database: {urlSecretRef: {name: database}, pruningURLSecretRef: {name: database, key: other}}\n  pruning: {schedule: '* * * * *'}")
@@ -159,7 +159,7 @@ func TestRoles_FailedCheckKeepsActiveRun(t *testing.T) {
 	secretWithOther(t, s.inbox.Namespace, own)
 	s.step(t)
 	s.mustHaveJobs(t, 1)
-	pgtest.Connect(t, own) // the run's
+	pgtest.Connect(t, own) // the run's connection
 	s.step(t)
 	s.mustHaveJobs(t, 1)
 	s.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonPruningElsewhere)
@@ -187,8 +187,8 @@ func secretWithOther(t *testing.T, namespace, address string) {
 	must.Succeed(t, kube.Update(t.Context(), secret))
 }
 
-// What was pruned rightly has no record any more when the window grows: longer retention
-// does not bring it back.
+// When the window grows, it can include records that were already pruned. A longer retention does
+// not restore them.
 func TestWindowGrowth_BlocksUntilAcknowledged(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "transports: [{name: orders, type: amqp}]\n  retention: {period: 168h}\n  pruning: {schedule: '* * * * *'}")
@@ -213,10 +213,10 @@ func TestWindowGrowth_BlocksUntilAcknowledged(t *testing.T) {
 	s.mustBe(t, v1alpha1.ConditionRetentionSafe, metav1.ConditionTrue, v1alpha1.ReasonCoversWindow)
 }
 
-// Symfony deletes old records by itself, and no run of the operator reports them.
+// Symfony's garbage collection deletes old records, and no pruning run reports those deletions.
 func TestWindowGrowth_UnsafeAfterApplicationPurge(t *testing.T) {
 	t.Parallel()
-	s := newLookedAt(t, "transports: [{name: orders, type: amqp}]\n  retention: {period: 1000h, applicationPeriod: 168h}\n  pruning: {schedule: '@yearly'}")
+	s := newReconciled(t, "transports: [{name: orders, type: amqp}]\n  retention: {period: 1000h, applicationPeriod: 168h}\n  pruning: {schedule: '@yearly'}")
 	pgtest.ExecuteAt(t, s.target(t), "INSERT INTO messenger_inbox SELECT 'orders', n::text, now() AT TIME ZONE 'utc' - n * interval '1 hour' FROM generate_series(1, 200) n")
 	s.stepUntil(t, func() bool { return s.inbox.Status.Table.Rows == 200 })
 	pgtest.ExecuteAt(t, s.target(t), "DELETE FROM messenger_inbox WHERE handled_at < now() AT TIME ZONE 'utc' - interval '168 hours'")
@@ -231,7 +231,7 @@ func TestWindowGrowth_UnsafeAfterApplicationPurge(t *testing.T) {
 	s.mustBe(t, v1alpha1.ConditionRetentionSafe, metav1.ConditionFalse, v1alpha1.ReasonWindowGrew)
 }
 
-// The pod of a run that is stopped may go with its node before it says what it deleted.
+// A stopped run's pod may be lost with its node before it reports its deletions.
 func TestWindowGrowth_UnsafeDuringRun(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "transports: [{name: orders, type: amqp}]\n  retention: {period: 168h}\n  pruning: {schedule: '* * * * *'}")
@@ -249,7 +249,7 @@ func TestWindowGrowth_UnsafeDuringRun(t *testing.T) {
 	s.mustBe(t, v1alpha1.ConditionRetentionSafe, metav1.ConditionFalse, v1alpha1.ReasonWindowGrew)
 }
 
-// On a crowded server a resource waits until others have looked at theirs.
+// On a busy server, a resource has to wait for a reconcile slot.
 func TestPruning_StopsRunWhileWaitingForSlot(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "pruning: {schedule: '* * * * *'}")

@@ -16,13 +16,15 @@ import (
 	"github.com/messaginginbox/operator/test/support/pgtest"
 )
 
-// Another team gives a table on a server of its own the names and the oid of this one, and says that it pruned everything.
+// Another team creates a table with the same names and OID on its own server, and claims to have
+// pruned everything.
 func TestTableIdentity_ImpostorCannotHideLoss(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "retention: {period: 720h, applicationPeriod: 720h}\n  transports: [{name: orders, type: amqp, redelivery: {window: 300h}}]\n  pruning: {schedule: '* * * * *'}")
 	target := s.target(t)
-	pgtest.ExecuteAt(t, target, "SELECT count(lo_creat(-1)) FROM generate_series(1, 100)") // a later oid than on a new server
-	s.now = s.inbox.CreationTimestamp.Time                                                 // no tick is due yet
+	// Advance the OID counter past that of a new server.
+	pgtest.ExecuteAt(t, target, "SELECT count(lo_creat(-1)) FROM generate_series(1, 100)")
+	s.now = s.inbox.CreationTimestamp.Time // no tick is due yet
 	s.step(t)
 	pgtest.ExecuteAt(t, target, "INSERT INTO messenger_inbox SELECT 'orders', n::text, now() AT TIME ZONE 'utc' - n * interval '1 hour' FROM generate_series(0, 400) n")
 
@@ -47,17 +49,18 @@ func TestTableIdentity_ImpostorCannotHideLoss(t *testing.T) {
 	s.mustHaveLost(t, tablestats.CauseDeleted)
 }
 
-// A restored copy in the same cluster, whose messages can be redelivered later than those of the original.
+// The cluster also has a resource for a restored copy, with a longer window than the original.
 func TestTableIdentity_CopyDoesNotBlockPruning(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "pruning: {schedule: '* * * * *'}")
-	pgtest.ExecuteAt(t, s.target(t), "SELECT count(lo_creat(-1)) FROM generate_series(1, 100)") // a later oid than on a new server
-	s.now = s.inbox.CreationTimestamp.Time                                                      // no tick is due yet
+	// Advance the OID counter past that of a new server.
+	pgtest.ExecuteAt(t, s.target(t), "SELECT count(lo_creat(-1)) FROM generate_series(1, 100)")
+	s.now = s.inbox.CreationTimestamp.Time // no tick is due yet
 	s.step(t)
 	namespace := newNamespace(t)
 	putSecret(t, namespace, "url", lookalike(t, s.target(t)))
 	other := &v1alpha1.MessagingInbox{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "staging"}, Spec: *s.inbox.Spec.DeepCopy()}
-	needsLonger(&other.Spec)
+	extendWindow(&other.Spec)
 	apply(t, other)
 	staging := &stepped{Reconciler: s.Reconciler, inbox: other, events: s.events}
 	staging.step(t)
@@ -74,11 +77,12 @@ func TestTableIdentity_CopyDoesNotBlockPruning(t *testing.T) {
 	s.mustHaveJobs(t, 0)
 }
 
-// What is pruned from a restored copy, whose messages come back sooner, is still in the original.
+// Records pruned from a restored copy with a shorter window still exist in the original.
 func TestTableIdentity_PruningCopyDoesNotAffectOriginal(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "retention: {period: 500h, applicationPeriod: 500h}\n  transports: [{name: orders, type: amqp, redelivery: {window: 300h}}]\n  pruning: {schedule: '* * * * *'}")
-	pgtest.ExecuteAt(t, s.target(t), "SELECT count(lo_creat(-1)) FROM generate_series(1, 100)") // a later oid than on a new server
+	// Advance the OID counter past that of a new server.
+	pgtest.ExecuteAt(t, s.target(t), "SELECT count(lo_creat(-1)) FROM generate_series(1, 100)")
 	s.step(t)
 	putSecretValues(t, s.inbox.Namespace, "staging", map[string]string{"url": lookalike(t, s.target(t))})
 	staging := s.beside(t, s.inbox.Namespace, "staging", func(spec *v1alpha1.MessagingInboxSpec) {
@@ -94,7 +98,8 @@ func TestTableIdentity_PruningCopyDoesNotAffectOriginal(t *testing.T) {
 	s.mustBeSafe(t)
 }
 
-// lookalike is the URL of a table on a new server that does not tell which one it is. Large objects use up the oids before that of the table.
+// lookalike returns the URL of a new server that hides its system identifier and has a table with
+// the original's OID. Large objects consume the preceding OIDs.
 func lookalike(t *testing.T, original string) string {
 	t.Helper()
 	name, oid := pgtest.DatabaseOf(t, original), pgtest.ValueAt[int64](t, original, "SELECT 'messenger_inbox'::regclass::oid::bigint")

@@ -26,17 +26,17 @@ import (
 
 // Labels and annotations of the Jobs.
 const (
-	// LabelManagedBy and its value mark what the operator made.
+	// LabelManagedBy marks the objects that the operator created.
 	LabelManagedBy = "app.kubernetes.io/managed-by"
 	// ManagedBy is the value of LabelManagedBy.
 	ManagedBy = "messaging-inbox-operator"
-	// labelInbox holds the UID of the resource: a name can be too long for a label.
+	// labelInbox holds the resource's UID, because its name can be too long for a label value.
 	labelInbox = "messaginginbox.dev/inbox-uid"
 	// labelPurpose is purposePrune, purposeMigrate or purposeDrill.
 	labelPurpose = "messaginginbox.dev/purpose"
-	// annotationTick holds the tick that a pruning or drill Job is for, in RFC 3339.
+	// annotationTick holds the scheduled time of a pruning or drill Job, in RFC 3339 format.
 	annotationTick = "messaginginbox.dev/tick"
-	// annotationGeneration holds the generation of the spec that a Job was made from.
+	// annotationGeneration holds the resource's generation at the time the Job was created.
 	annotationGeneration = "messaginginbox.dev/generation"
 	// annotationImage holds the image that the operator set, plus a digest of any defaults. The pod
 	// template cannot be compared, because webhooks may rewrite its image.
@@ -51,16 +51,15 @@ const (
 
 const (
 	containerName = assessment.JobContainer
-	// exitRefused is the exit code with which "inbox prune" refuses, and "inbox drill" says
-	// that the contract is broken: trying again would end the same way.
+	// exitRefused is the exit code of a refused pruning run or of a drill that found the contract
+	// broken. A retry would have the same result.
 	exitRefused = 4
-	// backoffLimit is how often the Job's pod is tried again after an error, such as a
-	// database that restarts.
+	// backoffLimit is the number of pod retries after an error, such as a database restart.
 	backoffLimit = 2
-	// deadlineSlack is what a pod may take beside its own time limit: to be scheduled,
-	// to pull the image and to be tried again.
+	// deadlineSlack is added to a Job's deadline to allow for scheduling, image pulls and retry
+	// delays.
 	deadlineSlack = 10 * time.Minute
-	// migrationTimeToLive is how long a migration Job stays after its end.
+	// migrationTimeToLive is how long a finished migration Job is kept.
 	migrationTimeToLive = 10 * time.Minute
 )
 
@@ -99,7 +98,7 @@ func zoneMarginOf(job *batchv1.Job) time.Duration {
 	}
 }
 
-// migrationJob applies one plan. Its name follows from the plan's digest.
+// migrationJob builds the Job that applies a plan. The name derives from the plan's digest.
 func migrationJob(inbox *v1alpha1.MessagingInbox, image JobImage, plan dbschema.Plan) *batchv1.Job {
 	config := jobconfig.ForMigrate(&inbox.Spec, plan)
 	job := newJob(inbox, image, purposeMigrate, strings.TrimPrefix(plan.Digest(), "sha256:")[:10], config)
@@ -120,14 +119,14 @@ func newJob(inbox *v1alpha1.MessagingInbox, image JobImage, purpose, suffix stri
 			Name:            jobName(inbox, purpose, suffix),
 			Namespace:       inbox.Namespace,
 			Labels:          labels,
-			Annotations:     map[string]string{annotationGeneration: strconv.FormatInt(inbox.Generation, 10), annotationImage: image.mark()},
+			Annotations:     map[string]string{annotationGeneration: strconv.FormatInt(inbox.Generation, 10), annotationImage: image.fingerprint()},
 			OwnerReferences: []metav1.OwnerReference{ownerReference(inbox)},
 		},
 		Spec: batchv1.JobSpec{
 			BackoffLimit:     &limit,
 			PodFailurePolicy: podFailurePolicy(),
 			Template: corev1.PodTemplateSpec{
-				ObjectMeta: metav1.ObjectMeta{Labels: joinedMaps(settings.PodLabels, labels), Annotations: settings.PodAnnotations},
+				ObjectMeta: metav1.ObjectMeta{Labels: mergeMaps(settings.PodLabels, labels), Annotations: settings.PodAnnotations},
 				Spec:       podSpec(settings, image),
 			},
 		},
@@ -148,7 +147,7 @@ func (r *Reconciler) create(ctx context.Context, inbox *v1alpha1.MessagingInbox,
 	}
 	err := r.Client.Create(ctx, job)
 	if apierrors.IsAlreadyExists(err) {
-		err = r.createInPlace(ctx, inbox, job, err)
+		err = r.replaceOrphanedJob(ctx, inbox, job, err)
 	}
 	if err != nil {
 		return err
@@ -157,14 +156,14 @@ func (r *Reconciler) create(ctx context.Context, inbox *v1alpha1.MessagingInbox,
 	return nil
 }
 
-// createInPlace replaces a Job left by a deleted resource of the same name, as after kubectl
+// replaceOrphanedJob replaces a Job left by a deleted resource of the same name, as after kubectl
 // delete --cascade=orphan or kubectl replace --force. Nothing would stop that Job if it became
-// unsafe. If this resource owns the existing Job, createInPlace returns taken.
-func (r *Reconciler) createInPlace(ctx context.Context, inbox *v1alpha1.MessagingInbox, job *batchv1.Job, taken error) error {
+// unsafe. If this resource owns the existing Job, replaceOrphanedJob returns taken.
+func (r *Reconciler) replaceOrphanedJob(ctx context.Context, inbox *v1alpha1.MessagingInbox, job *batchv1.Job, taken error) error {
 	var other batchv1.Job
 	switch err := r.Live.Get(ctx, client.ObjectKeyFromObject(job), &other); {
 	case apierrors.IsNotFound(err):
-		return taken // it went a moment ago: the next look creates the Job
+		return taken // just deleted; the next reconcile creates the Job
 	case err != nil:
 		return fmt.Errorf("reading Job %s: %w", job.Name, err)
 	case metav1.IsControlledBy(&other, inbox):
@@ -190,11 +189,11 @@ func ownerReference(inbox *v1alpha1.MessagingInbox) metav1.OwnerReference {
 	return *reference
 }
 
-// connectionEnv is the connection of a Job, and the CAs that it trusts.
-func connectionEnv(inbox *v1alpha1.MessagingInbox, through connection) []corev1.EnvVar {
-	env := through.environment(jobconfig.DatabasePrefix)
-	if authority := inbox.Spec.Database.CASecretRef; authority != nil {
-		env = append(env, fromSecret(jobconfig.DatabasePrefix+jobconfig.CASuffix, *authority))
+// connectionEnv returns the environment variables for a Job's database connection and CA bundle.
+func connectionEnv(inbox *v1alpha1.MessagingInbox, conn connection) []corev1.EnvVar {
+	env := conn.environment(jobconfig.DatabasePrefix)
+	if caRef := inbox.Spec.Database.CASecretRef; caRef != nil {
+		env = append(env, fromSecret(jobconfig.DatabasePrefix+jobconfig.CASuffix, *caRef))
 	}
 	return env
 }
@@ -236,8 +235,8 @@ func secretOr(own *v1alpha1.SecretKeyReference, otherwise v1alpha1.SecretKeyRefe
 	return otherwise
 }
 
-// jobName fits in the 63 characters of a label. A resource name that is cut keeps its
-// difference from others by a hash.
+// jobName returns a name within the 63-character limit of a label value. If the resource name has
+// to be truncated or contains dots, a hash keeps the result unique.
 func jobName(inbox *v1alpha1.MessagingInbox, purpose, suffix string) string {
 	const limit = 63
 	tail := fmt.Sprintf("-%s-%s", purpose, suffix)

@@ -15,7 +15,7 @@ import (
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
-// What assessment.InvalidJob says of a Job, a real API server says too.
+// assessment.InvalidJob must agree with a real API server.
 func TestJob_ValidationMatchesAPIServer(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "suspend: true")

@@ -53,7 +53,7 @@ func TestQueueEnv_ReferencesOnlyDeclaredSecrets(t *testing.T) {
 func TestJob_StaysBelowMemoryLimit(t *testing.T) {
 	for name, test := range map[string]struct {
 		resources *v1alpha1.ContainerResources
-		want      string // of GOMEMLIMIT, in bytes
+		want      string // GOMEMLIMIT, in bytes
 	}{
 		"of the default":  {nil, "107374180"},
 		"of its own":      {&v1alpha1.ContainerResources{Limits: map[corev1.ResourceName]v1alpha1.Quantity{corev1.ResourceMemory: {Quantity: resource.MustParse("1Gi")}}}, "858993456"},

@@ -24,12 +24,12 @@ type JobImage struct {
 	PullPolicy corev1.PullPolicy
 	// Network is the manager's egress policy and trace collector.
 	Network jobconfig.Network
-	// Defaults of the pods, as ParseJobDefaults reads them.
+	// Defaults holds the default pod settings, in the format of ParseJobDefaults.
 	Defaults string
 }
 
-// mark identifies this combination of image and defaults.
-func (i JobImage) mark() string {
+// fingerprint identifies this combination of image and defaults.
+func (i JobImage) fingerprint() string {
 	if i.Defaults == "" {
 		return i.Name
 	}
@@ -37,9 +37,8 @@ func (i JobImage) mark() string {
 	return i.Name + " " + hex.EncodeToString(digest[:5])
 }
 
-// ParseJobDefaults reads the settings of the Jobs' pods for resources that do not declare them: a
-// JSON object with the fields of spec.pruning.job; empty: none. The error names the field that is
-// unknown, or that the API server would refuse.
+// ParseJobDefaults parses the default pod settings of Jobs: a JSON object with the fields of
+// spec.pruning.job. Empty text means no defaults. The error names an unknown or invalid field.
 func ParseJobDefaults(text string) (defaults v1alpha1.JobSpec, err error) {
 	if text == "" {
 		return defaults, nil
@@ -61,7 +60,7 @@ func ParseJobDefaults(text string) (defaults v1alpha1.JobSpec, err error) {
 // jobSettings fills unset fields from the operator's defaults. Labels and annotations are merged,
 // because a policy may require them on every pod.
 func (i JobImage) jobSettings(declared v1alpha1.JobSpec) v1alpha1.JobSpec {
-	settings, _ := ParseJobDefaults(i.Defaults) // the manager did not start with wrong ones
+	settings, _ := ParseJobDefaults(i.Defaults) // validated when the manager started
 	settings.Resources = cmp.Or(declared.Resources, settings.Resources)
 	settings.ServiceAccountName = cmp.Or(declared.ServiceAccountName, settings.ServiceAccountName)
 	settings.PriorityClassName = cmp.Or(declared.PriorityClassName, settings.PriorityClassName)
@@ -74,13 +73,13 @@ func (i JobImage) jobSettings(declared v1alpha1.JobSpec) v1alpha1.JobSpec {
 	if declared.ImagePullSecrets != nil {
 		settings.ImagePullSecrets = declared.ImagePullSecrets
 	}
-	settings.PodLabels = joinedMaps(settings.PodLabels, declared.PodLabels)
-	settings.PodAnnotations = joinedMaps(settings.PodAnnotations, declared.PodAnnotations)
+	settings.PodLabels = mergeMaps(settings.PodLabels, declared.PodLabels)
+	settings.PodAnnotations = mergeMaps(settings.PodAnnotations, declared.PodAnnotations)
 	return settings
 }
 
-// joinedMaps merges maps. Later values win.
-func joinedMaps(all ...map[string]string) map[string]string {
+// mergeMaps merges maps. Later values win.
+func mergeMaps(all ...map[string]string) map[string]string {
 	joined := map[string]string{}
 	for _, one := range all {
 		maps.Copy(joined, one)

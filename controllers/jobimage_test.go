@@ -63,14 +63,15 @@ func TestJobDefaults_ReportsInvalidValues(t *testing.T) {
 	}
 }
 
-// A pod that no node takes would otherwise keep the next Job away until its deadline, although the operator tolerates the taint by now.
+// Otherwise an unschedulable pod would block the next Job until its deadline, even after a
+// toleration was added to the defaults.
 func TestJobDefaults_ChangeOutdatesJob(t *testing.T) {
 	r := &Reconciler{Image: JobImage{Name: "inbox:1"}}
-	look := newScope(&v1alpha1.MessagingInbox{}, time.Unix(0, 0))
-	job := keep(t, drillJob(look.inbox, r.Image, look.now, "subject", "1"))
-	must.Equal(t, r.isOutdated(look, job), false, "outdated with the same defaults")
+	sample := newScope(&v1alpha1.MessagingInbox{}, time.Unix(0, 0))
+	job := keep(t, drillJob(sample.inbox, r.Image, sample.now, "subject", "1"))
+	must.Equal(t, r.isOutdated(sample, job), false, "outdated with the same defaults")
 	r.Image.Defaults = everySetting
-	must.Equal(t, r.isOutdated(look, job), true, "outdated with new defaults")
-	job = keep(t, drillJob(look.inbox, r.Image, look.now, "subject", "1"))
-	must.Equal(t, r.isOutdated(look, job), false, "outdated once it has them")
+	must.Equal(t, r.isOutdated(sample, job), true, "outdated with new defaults")
+	job = keep(t, drillJob(sample.inbox, r.Image, sample.now, "subject", "1"))
+	must.Equal(t, r.isOutdated(sample, job), false, "outdated once it has them")
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/messaginginbox/operator/api/v1alpha1"
 )
 
-// podFailurePolicy does not count an eviction or a drained node as a failed try, and
-// does not try again what was refused.
+// podFailurePolicy ignores disruptions such as evictions and node drains, and fails the Job without
+// a retry on exitRefused.
 func podFailurePolicy() *batchv1.PodFailurePolicy {
 	name := containerName
 	return &batchv1.PodFailurePolicy{Rules: []batchv1.PodFailurePolicyRule{
@@ -28,7 +28,7 @@ func podFailurePolicy() *batchv1.PodFailurePolicy {
 	}}
 }
 
-// podSpec keeps to the restricted Pod Security Standard whatever the resource says.
+// podSpec builds a pod spec that always satisfies the restricted Pod Security Standard.
 func podSpec(spec v1alpha1.JobSpec, image JobImage) corev1.PodSpec {
 	yes, no := true, false
 	resources := jobResources(spec.Resources)
@@ -70,9 +70,8 @@ func jobResources(declared *v1alpha1.ContainerResources) corev1.ResourceRequirem
 	}
 }
 
-// memoryEnv makes the process collect garbage rather than reach the memory limit, where
-// the kernel would end it: a run that holds many records needs much for a while. A fifth is
-// left for what the runtime does not count.
+// memoryEnv sets GOMEMLIMIT to 80% of the memory limit, so that an allocation peak triggers garbage
+// collection instead of an OOM kill. The rest is for memory that the Go runtime does not track.
 func memoryEnv(resources corev1.ResourceRequirements) []corev1.EnvVar {
 	limit, limited := resources.Limits[corev1.ResourceMemory]
 	if !limited {

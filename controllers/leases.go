@@ -46,7 +46,7 @@ func (r *Reconciler) reconcileLease(ctx context.Context, s *scope) {
 	if retention := s.status().Retention; retention.Lease != s.leaseID {
 		retention.Lease = s.leaseID
 		assessment.InheritLease(s.inbox, *s.leases, assessment.LeaseClaim(s.inbox, s.observations))
-		s.findKeptFor()
+		s.updateKeptFor()
 	}
 	claim := assessment.LeaseClaim(s.inbox, s.observations)
 	if !s.leases.Outdated(claim) {
@@ -81,8 +81,8 @@ func (s *scope) evaluateLeases() {
 		assessment.KeepRefusal(&s.pruning, s.before)
 		return
 	}
-	s.elsewhere = assessment.EvaluateLeases(&s.pruning, s.inbox, *s.leases)
-	s.status().Retention.OtherLeases = assessment.OtherLeases(s.elsewhere)
+	s.otherLeases = assessment.EvaluateLeases(&s.pruning, s.inbox, *s.leases)
+	s.status().Retention.OtherLeases = assessment.OtherLeases(s.otherLeases)
 }
 
 // assessRenewal sets status.renewal and RecordsRenewed. The last known state stays while the leases
@@ -107,11 +107,11 @@ func (s *scope) leaseRows() int64 {
 	return int64(len(s.leases.RowIDs))
 }
 
-// publishLease writes through the pruning role's connection: it may delete from the table anyway, and
-// the role that observes keeps to reading.
+// publishLease writes the lease as the pruning role, which already modifies the table. This lets
+// the observing role remain read-only.
 func (r *Reconciler) publishLease(ctx context.Context, s *scope, claim lease.Claim) *postgres.Failure {
 	spec := &s.inbox.Spec
-	var through leaseWriter = s.pool
+	var writer leaseWriter = s.pool
 	if spec.Database.PruningURLSecretRef != nil {
 		if s.pruning.Elsewhere != "" {
 			return &postgres.Failure{Class: postgres.WaitingOnUser, Message: "spec.database.pruningURLSecretRef: " + s.pruning.Elsewhere}
@@ -124,13 +124,13 @@ func (r *Reconciler) publishLease(ctx context.Context, s *scope, claim lease.Cla
 		if err != nil {
 			return classified(err)
 		}
-		defer func() { _ = connection.Close(context.WithoutCancel(ctx)) }() // what it wrote is committed
-		through = connection
+		defer func() { _ = connection.Close(context.WithoutCancel(ctx)) }() // any write is already committed
+		writer = connection
 	}
-	if missing := inspection.MayWriteLease(ctx, through, spec); missing != nil {
+	if missing := inspection.MayWriteLease(ctx, writer, spec); missing != nil {
 		return missing
 	}
-	return explainLeaseError(s.leaseTable().Publish(ctx, through, claim), s)
+	return explainLeaseError(s.leaseTable().Publish(ctx, writer, claim), s)
 }
 
 // leaseWriter is a connection or a pool.
@@ -139,20 +139,20 @@ type leaseWriter interface {
 	postgres.Querier
 }
 
-// checkViolation is the SQLSTATE of a CHECK constraint that refuses a record, and of a partitioned
-// table without a partition for it.
+// checkViolation is the SQLSTATE for a row that violates a CHECK constraint or matches no partition.
 const checkViolation = "23514"
 
-// explainLeaseError says what a person can change.
+// explainLeaseError converts a lease write error to an actionable failure. It returns nil if err is
+// nil.
 func explainLeaseError(err error, s *scope) *postgres.Failure {
-	var answer *pgconn.PgError
+	var pgErr *pgconn.PgError
 	table := pgx.Identifier{string(s.inbox.Spec.Database.Schema), string(s.inbox.Spec.Table.Name)}.Sanitize()
 	switch {
 	case err == nil:
 		return nil
 	case errors.Is(err, lease.ErrSwallowed):
 		return &postgres.Failure{Class: postgres.WaitingOnUser, Message: fmt.Sprintf("In %s, %v.", table, err)}
-	case errors.As(err, &answer) && answer.Code == checkViolation && answer.ConstraintName == "":
+	case errors.As(err, &pgErr) && pgErr.Code == checkViolation && pgErr.ConstraintName == "":
 		return &postgres.Failure{Class: postgres.WaitingOnUser, Message: fmt.Sprintf("%s has no partition for the transport %s. Run CREATE TABLE with a name PARTITION OF %[1]s FOR VALUES IN ('%[2]s'), or make a DEFAULT partition.", table, lease.TransportName)}
 	}
 	failure := classified(err)

@@ -24,7 +24,7 @@ import (
 	"github.com/messaginginbox/operator/test/support/pgtest"
 )
 
-// cluster sees the objects of one namespace only, as if it were a cluster of its own.
+// cluster simulates a separate cluster by exposing only one namespace.
 type cluster struct {
 	client.Client
 	namespace string
@@ -34,7 +34,7 @@ func (c cluster) List(ctx context.Context, list client.ObjectList, options ...cl
 	return c.Client.List(ctx, list, append(options, client.InNamespace(c.namespace))...)
 }
 
-// newCluster is a control plane of its own, with one resource of the database.
+// newCluster creates a simulated cluster with one resource for the target database.
 func newCluster(t *testing.T, target, spec string) *stepped {
 	t.Helper()
 	s := newStepped(t, spec)
@@ -45,15 +45,15 @@ func newCluster(t *testing.T, target, spec string) *stepped {
 
 const countLeaseRows = "SELECT count(*) FROM messenger_inbox WHERE consumer = '" + lease.TransportName + "'"
 
-// pruneByHand is "inbox prune" by a person, who knows of no resource.
-func pruneByHand(t *testing.T, s *stepped, target string) pruner.Report {
+// pruneManually simulates a manual "inbox prune" without a resource.
+func pruneManually(t *testing.T, s *stepped, target string) pruner.Report {
 	t.Helper()
 	return must.Get(pruner.Prune(t.Context(), connect.Open(t, target), pruner.Options{
 		Contract: assessment.Contract(&s.inbox.Spec), Retention: 48 * time.Hour, ZoneMargin: new(time.Duration), BatchSize: 1000, MaxDuration: time.Minute,
 	}, nil)).Or(t)
 }
 
-// Blue and green, each with its own control plane, on one database.
+// Two clusters, blue and green, share one database.
 func TestLease_TwoClustersShareDatabase(t *testing.T) {
 	t.Parallel()
 	target := pgtest.Shared(t).NewDatabase(t)
@@ -69,17 +69,18 @@ func TestLease_TwoClustersShareDatabase(t *testing.T) {
 
 	uid := blue.inbox.Status.Retention.Lease
 	green.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonTooShortForOthers, "Lease "+uid, "a retention of 330h")
-	green.mustKnow(t, uid, 330*time.Hour)
+	green.mustListOtherLease(t, uid, 330*time.Hour)
 	green.mustHaveJobs(t, 0)
 	must.Get(PruneNow(t.Context(), green.Client, green.inbox, green.Image, false)).Fails(t, "330h")
-	if report := pruneByHand(t, green, target); report.Result != pruner.ResultRefused || report.Reason != pruner.ReasonTooShortForOthers {
+	if report := pruneManually(t, green, target); report.Result != pruner.ResultRefused || report.Reason != pruner.ReasonTooShortForOthers {
 		t.Errorf("a run by hand: %+v", report)
 	}
 	blue.step(t)
 	blue.mustBeSafe(t)
-	blue.mustKnow(t, green.inbox.Status.Retention.Lease, green.inbox.Status.Retention.RequiredWithMargin.Duration)
+	blue.mustListOtherLease(t, green.inbox.Status.Retention.Lease, green.inbox.Status.Retention.RequiredWithMargin.Duration)
 
-	// Blue is gone: nobody renews. Its window is 330 hours, and a lease holds two days longer.
+	// Blue is deleted and stops renewing its lease, which lasts for its 330-hour window plus two
+	// days.
 	must.Succeed(t, kube.Delete(t.Context(), blue.inbox))
 	redate := func(days int) {
 		pgtest.ExecuteAt(t, target, fmt.Sprintf("UPDATE messenger_inbox SET handled_at = handled_at - %d * interval '1 day' WHERE consumer = '%s' AND message_id LIKE '%%%s'",
@@ -96,12 +97,12 @@ func TestLease_TwoClustersShareDatabase(t *testing.T) {
 	if known := green.inbox.Status.Retention.OtherLeases; len(known) != 0 {
 		t.Errorf("green's status still knows %+v", known)
 	}
-	if report := pruneByHand(t, green, target); report.Result != pruner.ResultDone || report.RowsDeleted < 2 {
+	if report := pruneManually(t, green, target); report.Result != pruner.ResultDone || report.RowsDeleted < 2 {
 		t.Errorf("a run by hand: %+v", report)
 	}
 }
 
-// Messages of a transport that a resource no longer names still come back as late as before.
+// Messages of a transport removed from the spec can still be redelivered within its previous window.
 func TestLease_ProtectsRemovedTransport(t *testing.T) {
 	t.Parallel()
 	target := pgtest.Shared(t).NewDatabase(t)
@@ -127,7 +128,7 @@ func TestLease_ProtectsRemovedTransport(t *testing.T) {
 	}
 }
 
-// What another cluster needs stays known while somebody locks the table, so that its leases cannot be read.
+// Another cluster's required retention still applies while a table lock makes the leases unreadable.
 func TestLease_TableLockKeepsPruningBlocked(t *testing.T) {
 	t.Parallel()
 	target := pgtest.Shared(t).NewDatabase(t)
@@ -139,14 +140,15 @@ func TestLease_TableLockKeepsPruningBlocked(t *testing.T) {
 	pgtest.Execute(t, holder, "BEGIN; LOCK TABLE messenger_inbox")
 	for range 2 {
 		green.now = green.now.Add(time.Minute)
-		green.lookAgain(t)
+		green.reconcileAgain(t)
 		green.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonTooShortForOthers, "cannot be read now")
 		green.mustHaveJobs(t, 0)
 	}
 }
 
-// mustKnow checks what the status shows of the one other resource.
-func (s *stepped) mustKnow(t *testing.T, uid string, needs time.Duration) {
+// mustListOtherLease asserts that the status lists exactly one other lease, with the given ID and
+// retention.
+func (s *stepped) mustListOtherLease(t *testing.T, uid string, needs time.Duration) {
 	t.Helper()
 	if known := s.inbox.Status.Retention.OtherLeases; len(known) != 1 || known[0].ID != uid || known[0].Retention.Round(time.Second) != needs.Round(time.Second) {
 		t.Errorf("the status knows %+v, want %s with %s", known, uid, needs)
@@ -191,7 +193,7 @@ func TestLease_WrittenOnlyOnChange(t *testing.T) {
 const observedTable = `CREATE TABLE messenger_inbox (consumer varchar(190) NOT NULL, message_id varchar(190) NOT NULL,
 	handled_at timestamp(0) NOT NULL, PRIMARY KEY (consumer, message_id)); CREATE INDEX idx_inbox_time ON messenger_inbox (handled_at)`
 
-// A resource that cannot say what it needs says that, and its own pruning goes on.
+// A resource that cannot write its lease reports the failure and continues pruning.
 func TestLease_ReportsWriteFailure(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {
@@ -230,7 +232,7 @@ func TestLease_ReportsWriteFailure(t *testing.T) {
 	}
 }
 
-// The resource got other columns than its table has, as by another tool that applies its manifest. Nothing can be written there.
+// The spec names columns that the table lacks, so the lease cannot be written.
 func TestLease_ReportsWrongColumns(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "retention: {period: 400h}")

@@ -21,10 +21,10 @@ import (
 // steadySpec has a window of 28h38m21.68s with its margin, and a retention a little longer.
 const steadySpec = "retention: {period: 30h}\n  pruning: {schedule: '@yearly'}\n  transports: [{name: orders, type: amqp}, {name: mail, type: amqp}]"
 
-// owners are who makes the table. Doctrine makes it with Symfony's own index only.
+// owners maps each table creator to its spec. Doctrine creates only Symfony's own index.
 var owners = map[string]string{"the operator's table": "", "Doctrine's table": "\n  schema: {policy: Observe}"}
 
-// newOwned has a table of the owner whom the spec names.
+// newOwned creates a resource whose table is created by the operator or Doctrine, depending on spec.
 func newOwned(t *testing.T, spec string) *stepped {
 	t.Helper()
 	s := newStepped(t, spec)
@@ -35,10 +35,10 @@ func newOwned(t *testing.T, spec string) *stepped {
 	return s
 }
 
-// steadyRecords are a record for every ten minutes of the retention, half of each transport.
+// steadyRecords inserts one record per ten minutes of the retention, alternating between transports.
 const steadyRecords = `INSERT INTO messenger_inbox SELECT CASE n % 2 WHEN 0 THEN 'orders' ELSE 'mail' END, n::text, now() AT TIME ZONE 'utc' - n * interval '10 minutes' FROM generate_series(0, 180) n`
 
-// steady is a resource whose oldest record is as old as its retention.
+// steady creates a resource whose oldest record is as old as its retention.
 func steady(t *testing.T, spec string) *stepped {
 	t.Helper()
 	s := newOwned(t, spec)
@@ -55,7 +55,7 @@ func (s *stepped) mustBeSafe(t *testing.T) {
 	}
 }
 
-// mustHaveLost wants the condition of a loss, and returns the loss.
+// mustHaveLost asserts that a loss with the given cause is reported, and returns it.
 func (s *stepped) mustHaveLost(t *testing.T, cause tablestats.Cause) *v1alpha1.LostProofs {
 	t.Helper()
 	s.mustBe(t, v1alpha1.ConditionRetentionSafe, metav1.ConditionFalse, v1alpha1.ReasonProofsLost)
@@ -77,7 +77,7 @@ func TestLoss_ReportedAfterRestart(t *testing.T) {
 	for name, loss := range map[string]struct {
 		statements string
 		cause      tablestats.Cause
-		// oldest and newest are the ages of the bounds that must be said, to within two hours.
+		// oldest and newest are the expected ages of the loss's bounds, within two hours.
 		oldest, newest time.Duration
 	}{
 		"TRUNCATE":                        {"TRUNCATE messenger_inbox", tablestats.CauseEmptied, 28 * time.Hour, 0},
@@ -92,11 +92,11 @@ func TestLoss_ReportedAfterRestart(t *testing.T) {
 				s.restart(t)
 				pgtest.ExecuteAt(t, s.target(t), loss.statements)
 				if loss.cause == tablestats.CauseDeleted {
-					awaitStatistics(t, s.target(t)) // the cause is told by them; the loss is found without
+					awaitStatistics(t, s.target(t)) // needed to find the cause, but not to detect the loss
 				}
 				drain(s.events)
 				s.step(t)
-				s.mustTell(t, s.mustHaveLost(t, loss.cause), loss.oldest, loss.newest)
+				s.mustReportBounds(t, s.mustHaveLost(t, loss.cause), loss.oldest, loss.newest)
 				ready := meta.FindStatusCondition(s.inbox.Status.Conditions, v1alpha1.ConditionReady)
 				if ready.Status != metav1.ConditionFalse || ready.Reason != v1alpha1.ReasonProofsLost || !meta.IsStatusConditionTrue(s.inbox.Status.Conditions, v1alpha1.ConditionStalled) {
 					t.Errorf("Ready = %s (%s)", ready.Status, ready.Reason)
@@ -111,8 +111,9 @@ func TestLoss_ReportedAfterRestart(t *testing.T) {
 	}
 }
 
-// mustTell wants the bounds of a loss, as ages to within two hours, and what to do.
-func (s *stepped) mustTell(t *testing.T, lost *v1alpha1.LostProofs, oldest, newest time.Duration) {
+// mustReportBounds asserts the ages of a loss's bounds, within two hours, and the suggested next
+// step.
+func (s *stepped) mustReportBounds(t *testing.T, lost *v1alpha1.LostProofs, oldest, newest time.Duration) {
 	t.Helper()
 	mustSay(t, s.inbox, v1alpha1.ConditionRetentionSafe, "public.messenger_inbox", "handled between "+lost.From.UTC().Format(time.RFC3339),
 		"Pause the consumers of orders, mail", "until "+lost.Until.UTC().Format(time.RFC3339), "spec.retention.acknowledgedLoss to "+lost.ID, "meanwhile nothing is pruned")
@@ -135,7 +136,7 @@ func TestLoss_EndsOnAcknowledgementOrExpiry(t *testing.T) {
 		_, tells := scraped(t, s.Metrics)["messaginginbox_lost_proofs_until_timestamp_seconds"]
 		return tells
 	}
-	s.acknowledge(t, "lost-20990101-000000") // nobody can name one in advance
+	s.acknowledge(t, "lost-20990101-000000") // a loss cannot be acknowledged in advance
 	if s.step(t); told() {
 		t.Error("the metric tells of a loss before there is one")
 	}
@@ -145,7 +146,7 @@ func TestLoss_EndsOnAcknowledgementOrExpiry(t *testing.T) {
 	if !told() {
 		t.Error("no metric tells of the loss")
 	}
-	awaitStatistics(t, s.target(t)) // the numbers of dead rows are news
+	awaitStatistics(t, s.target(t)) // late dead-row counts would change the status
 	s.step(t)
 	version := s.inbox.ResourceVersion
 	s.now = s.now.Add(time.Minute)
@@ -161,7 +162,7 @@ func TestLoss_EndsOnAcknowledgementOrExpiry(t *testing.T) {
 		t.Errorf("lostProofs = %+v, want it acknowledged", lost)
 	}
 	drain(s.events)
-	time.Sleep(time.Until(first.FoundAt.Add(1100 * time.Millisecond))) // names have the second of the finding
+	time.Sleep(time.Until(first.FoundAt.Add(1100 * time.Millisecond))) // loss IDs have one-second resolution
 	pgtest.ExecuteAt(t, s.target(t), "DELETE FROM messenger_inbox WHERE consumer = 'mail'")
 	s.step(t)
 	second := s.mustHaveLost(t, s.cause())
@@ -182,12 +183,12 @@ func TestLoss_EndsOnAcknowledgementOrExpiry(t *testing.T) {
 		t.Errorf("a further loss is no event: %q", told)
 	}
 
-	s.now = third.Until.Time // no message can come back any more
+	s.now = third.Until.Time // no affected message can be redelivered any more
 	s.step(t)
 	s.mustBeSafe(t)
 }
 
-// cause is the one that was told, for tests that are not about it.
+// cause returns the reported cause, for tests that accept any.
 func (s *stepped) cause() tablestats.Cause {
 	if lost := s.inbox.Status.Table.LostProofs; lost != nil {
 		return tablestats.Cause(lost.Cause)
@@ -261,7 +262,7 @@ func TestLoss_RecreatesTableWithoutRequiredRecords(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newStepped(t, steadySpec)
-			s.now = time.Now() // the ages are the table's own
+			s.now = time.Now() // record ages are based on real time
 			s.step(t)
 			if records != "" {
 				pgtest.ExecuteAt(t, s.target(t), records)
@@ -278,7 +279,7 @@ func TestLoss_RecreatesTableWithoutRequiredRecords(t *testing.T) {
 	}
 }
 
-// What a policy hides is not gone, and the operator does not take it for that.
+// Records hidden by row-level security must not be reported as lost.
 func TestLoss_IgnoresHiddenRecords(t *testing.T) {
 	t.Parallel()
 	s := steady(t, steadySpec)

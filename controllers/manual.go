@@ -22,20 +22,20 @@ import (
 // Refusal explains why a Job cannot be created. Retrying fails until the cause is resolved.
 type Refusal struct{ Message string }
 
-// Error is the text of the refusal.
+// Error returns the message.
 func (r *Refusal) Error() string { return r.Message }
 
 func refuse(format string, arguments ...any) *Refusal {
 	return &Refusal{Message: fmt.Sprintf(format, arguments...)}
 }
 
-// PruneNow creates a pruning Job at once, after the same checks as for a scheduled run. When
-// a check fails, or a run is active, the error is a *Refusal. The operator looks at the Job
-// at once. It stops the Job when a check fails that the caller had no right to make, and
-// records the result like that of any run. A dry run deletes nothing.
+// PruneNow creates a pruning Job immediately, after the same checks as for a scheduled run. It
+// returns a *Refusal if a check fails or a run is active. The operator repeats the checks,
+// including those that the caller lacks permission for, and stops the Job if one fails. It records
+// the result as for any other run. A dry run deletes nothing.
 //
-// inbox must be fresh from the API server. The Job has no tick: its creation time counts,
-// which is the API server's time. The caller's clock decides nothing.
+// inbox must be freshly read from the API server. The Job has no tick and is ordered by its
+// creation timestamp, which does not depend on the caller's clock.
 func PruneNow(ctx context.Context, kube client.Client, inbox *v1alpha1.MessagingInbox, image JobImage, dryRun bool) (*batchv1.Job, error) {
 	if why := whyNotPrune(inbox); why != "" {
 		return nil, &Refusal{Message: why}
@@ -57,16 +57,16 @@ func PruneNow(ctx context.Context, kube client.Client, inbox *v1alpha1.Messaging
 	config := jobconfig.ForPrune(inbox, time.Now())
 	config.Prune.DryRun = config.Prune.DryRun || dryRun
 	job := pruningJob(inbox, image, time.Time{}, config)
-	job.Name = jobName(inbox, purposePrune, manualJobName(inbox, jobs))
+	job.Name = jobName(inbox, purposePrune, manualJobSuffix(inbox, jobs))
 	return createManualJob(ctx, kube, job)
 }
 
-// DrillNow creates a drill Job at once, after the same checks as for a scheduled drill. When
-// a check fails, or a drill is active, the error is a *Refusal. It needs no schedule.
+// DrillNow creates a drill Job immediately, after the same checks as for a scheduled drill. It
+// returns a *Refusal if a check fails or a drill is active. No schedule is required.
 //
-// With a schedule the Job has the subject of the last drill: if the table has changed since,
-// the operator still runs its own drill of the change. Without a schedule its subject is the
-// table as the operator sees it when the drill has ended.
+// With a schedule, the Job reuses the last drill's subject, so the operator still runs its own
+// drill if the table has changed. Without one, the result applies to the table that the operator
+// observes when the drill finishes.
 func DrillNow(ctx context.Context, kube client.Client, inbox *v1alpha1.MessagingInbox, image JobImage) (*batchv1.Job, error) {
 	if why := whyNotDrill(inbox); why != "" {
 		return nil, &Refusal{Message: why}
@@ -82,21 +82,21 @@ func DrillNow(ctx context.Context, kube client.Client, inbox *v1alpha1.Messaging
 	if inbox.Status.Drill != nil && inbox.Spec.Drill.Schedule != nil {
 		subject = inbox.Status.Drill.Subject
 	}
-	return createManualJob(ctx, kube, drillJob(inbox, image, time.Time{}, subject, manualJobName(inbox, jobs)))
+	return createManualJob(ctx, kube, drillJob(inbox, image, time.Time{}, subject, manualJobSuffix(inbox, jobs)))
 }
 
-// manualJobName is the end of a Job's name. It follows from the resource and its Jobs: when two
-// people ask at the same time, one gets a Job and the other a refusal.
-func manualJobName(inbox *v1alpha1.MessagingInbox, jobs []batchv1.Job) string {
+// manualJobSuffix derives a name suffix from the resource and its existing Jobs. Concurrent
+// requests get the same name, so only one succeeds.
+func manualJobSuffix(inbox *v1alpha1.MessagingInbox, jobs []batchv1.Job) string {
 	digest := sha256.New()
-	_, _ = fmt.Fprintln(digest, inbox.UID) // a digest takes every write
+	_, _ = fmt.Fprintln(digest, inbox.UID) // writing to a hash never fails
 	for i := range jobs {
 		_, _ = fmt.Fprintln(digest, jobs[i].UID)
 	}
 	return "now-" + hex.EncodeToString(digest.Sum(nil)[:4])
 }
 
-// isManual says that a Job belongs to no tick. A migration belongs to no tick either.
+// isManual reports whether the Job is a pruning or drill Job without a tick.
 func isManual(job *batchv1.Job) bool {
 	_, hasTick := job.Annotations[annotationTick]
 	return !hasTick && job.Labels[labelPurpose] != purposeMigrate
@@ -114,7 +114,7 @@ func createManualJob(ctx context.Context, kube client.Client, job *batchv1.Job) 
 	return job, nil
 }
 
-// whyNotPrune says why no pruning Job may be created, for a tick or by hand; empty when one may.
+// whyNotPrune explains why scheduled and manual pruning are blocked, or returns "".
 func whyNotPrune(inbox *v1alpha1.MessagingInbox) string {
 	spec := &inbox.Spec
 	switch {
@@ -129,7 +129,7 @@ func whyNotPrune(inbox *v1alpha1.MessagingInbox) string {
 	case len(assessment.CoveredTransports(spec)) == 0:
 		return "No transport is declared with an inbox and without batch handlers: there is nothing that may be pruned."
 	}
-	return shut(assessment.Blocker(inbox.Status.Conditions, inbox.Generation), inbox.Generation)
+	return describeBlocker(assessment.Blocker(inbox.Status.Conditions, inbox.Generation), inbox.Generation)
 }
 
 // operatorOnlyReasons lists the PruningHealthy reasons that also block manual runs. The caller
@@ -138,9 +138,9 @@ var operatorOnlyReasons = []string{
 	v1alpha1.ReasonTooShortForOthers, v1alpha1.ReasonLeaseUnreadable, v1alpha1.ReasonPruningElsewhere, v1alpha1.ReasonPermissionDenied, v1alpha1.ReasonRowLevelSecurity,
 }
 
-// whyNotByOperator refuses for what the operator knows about the pruning role and the other
-// resources of the same table. A caller who may not list resources in all namespaces relies on
-// the operator's condition, and on the resources of the own namespace.
+// whyNotByOperator explains why the pruning role or another resource of the same table blocks
+// pruning, or returns "". If the caller cannot list resources cluster-wide, it relies on
+// PruningHealthy and the resources in the same namespace.
 func whyNotByOperator(ctx context.Context, kube client.Reader, inbox *v1alpha1.MessagingInbox) (string, error) {
 	healthy := meta.FindStatusCondition(inbox.Status.Conditions, v1alpha1.ConditionPruningHealthy)
 	if healthy != nil && healthy.ObservedGeneration == inbox.Generation && slices.Contains(operatorOnlyReasons, healthy.Reason) {
@@ -153,7 +153,7 @@ func whyNotByOperator(ctx context.Context, kube client.Reader, inbox *v1alpha1.M
 	return why, err
 }
 
-// whyNotDrill says why no drill may be created, for a tick or by hand; empty when one may.
+// whyNotDrill explains why scheduled and manual drills are blocked, or returns "".
 func whyNotDrill(inbox *v1alpha1.MessagingInbox) string {
 	switch {
 	case !inbox.DeletionTimestamp.IsZero():
@@ -163,10 +163,10 @@ func whyNotDrill(inbox *v1alpha1.MessagingInbox) string {
 	case assessment.InvalidJob(&inbox.Spec) != "":
 		return "The API server would refuse the Job: " + assessment.InvalidJob(&inbox.Spec)
 	}
-	return shut(assessment.DrillBlocker(inbox.Status.Conditions, inbox.Generation), inbox.Generation)
+	return describeBlocker(assessment.DrillBlocker(inbox.Status.Conditions, inbox.Generation), inbox.Generation)
 }
 
-func shut(blocker *metav1.Condition, generation int64) string {
+func describeBlocker(blocker *metav1.Condition, generation int64) string {
 	switch {
 	case blocker == nil:
 		return ""
@@ -180,9 +180,9 @@ func shut(blocker *metav1.Condition, generation int64) string {
 
 func inProgress(job batchv1.Job) bool { return !finished(&job) }
 
-// PruningResult is the result of a pruning Job's run, or nil while it is active.
+// PruningResult returns the result of a pruning Job, or nil while the Job is active.
 func PruningResult(ctx context.Context, kube client.Reader, job *batchv1.Job) (*v1alpha1.PruningRun, error) {
-	if err := endWithRun(ctx, kube, job); err != nil || !finished(job) {
+	if err := finishIfMainExited(ctx, kube, job); err != nil || !finished(job) {
 		return nil, err
 	}
 	pods, err := podsOf(ctx, kube, job)
@@ -192,9 +192,9 @@ func PruningResult(ctx context.Context, kube client.Reader, job *batchv1.Job) (*
 	return runOf(job, pods), nil
 }
 
-// DrillResult is the result of a drill Job, or nil while it is active.
+// DrillResult returns the result of a drill Job, or nil while the Job is active.
 func DrillResult(ctx context.Context, kube client.Reader, job *batchv1.Job) (*v1alpha1.DrillStatus, error) {
-	if err := endWithRun(ctx, kube, job); err != nil || !finished(job) {
+	if err := finishIfMainExited(ctx, kube, job); err != nil || !finished(job) {
 		return nil, err
 	}
 	pods, err := podsOf(ctx, kube, job)
@@ -204,10 +204,10 @@ func DrillResult(ctx context.Context, kube client.Reader, job *batchv1.Job) (*v1
 	return drillOf(job, pods), nil
 }
 
-// WhyNotStarted tells why the pod of an active Job has not started, such as an image that
-// cannot be pulled; empty when it has, or may still take its time.
+// WhyNotStarted explains why an active Job's pod has not started, for example because of a failed
+// image pull. It returns "" if the pod has started or is within its grace period.
 func WhyNotStarted(ctx context.Context, kube client.Reader, job *batchv1.Job) (string, error) {
-	why, _, err := scheduleStartCheck(ctx, kube, job, time.Now())
+	why, _, err := checkPodStart(ctx, kube, job, time.Now())
 	return why, err
 }
 

@@ -25,7 +25,7 @@ import (
 
 const once = "pruning: {schedule: '0 0 1 1 *'}"
 
-// refused checks that the error is a refusal that says why.
+// refused asserts that err is a *Refusal containing the given text.
 func refused(t *testing.T, err error, says string) {
 	t.Helper()
 	var refusal *Refusal
@@ -40,7 +40,7 @@ func TestManualJob_IsRecorded(t *testing.T) {
 	s.now = time.Now()
 	image := JobImage{Name: "localhost/inbox:test"}
 	_, err := PruneNow(t.Context(), kube, s.inbox, image, false)
-	refused(t, err, "DatabaseReachable is Unknown (NotInspected)") // nobody has looked yet
+	refused(t, err, "DatabaseReachable is Unknown (NotInspected)") // not reconciled yet
 
 	s.step(t)
 	job := must.Get(PruneNow(t.Context(), kube, s.inbox, image, false)).Or(t)
@@ -57,7 +57,7 @@ func TestManualJob_IsRecorded(t *testing.T) {
 		t.Errorf("status.pruning is %+v", status)
 	}
 
-	// The schedule goes on, and after it the hand.
+	// Scheduled runs continue, and another manual run can follow.
 	s.now = time.Date(time.Now().Year()+1, 1, 1, 0, 0, 1, 0, time.UTC)
 	s.step(t)
 	jobs := s.mustHaveJobs(t, 2)
@@ -65,10 +65,10 @@ func TestManualJob_IsRecorded(t *testing.T) {
 	refused(t, err, "Job "+jobs[1].Name+" is at work")
 }
 
-// A dry run by hand after a failed run neither hides the failure, nor counts as the run of a tick.
+// A manual dry run neither hides a previous failure nor replaces a scheduled run.
 func TestManualJob_DryRunDoesNotReplaceRun(t *testing.T) {
 	t.Parallel()
-	s := newLookedAt(t, once)
+	s := newReconciled(t, once)
 	image := JobImage{Name: "localhost/inbox:test"}
 	run := func(dryRun bool, exitCode int32, report *pruner.Report) string {
 		t.Helper()
@@ -91,11 +91,11 @@ func TestManualJob_DryRunDoesNotReplaceRun(t *testing.T) {
 	must.Equal(t, s.inbox.ResourceVersion, version, "the dry run is written again at each look")
 }
 
-// A change of the spec, a pause and an unsafe retention stop a manual run as they stop one
-// of the schedule: its arguments are what nobody declares any more.
+// A spec change, suspension or unsafe retention stops a manual run like a scheduled one, because
+// its arguments are outdated.
 func TestManualJob_StopsOnSuspend(t *testing.T) {
 	t.Parallel()
-	s := newLookedAt(t, once)
+	s := newReconciled(t, once)
 	must.Get(PruneNow(t.Context(), kube, s.inbox, JobImage{Name: "localhost/inbox:test"}, false)).Or(t)
 	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) { spec.Suspend = true })
 	s.step(t)
@@ -106,7 +106,7 @@ func TestManualJob_StopsOnSuspend(t *testing.T) {
 
 func TestManualJob_RequiresCurrentStatus(t *testing.T) {
 	t.Parallel()
-	s := newLookedAt(t, once)
+	s := newReconciled(t, once)
 	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) {
 		spec.Retention.Period = v1alpha1.Duration{Duration: metav1.Duration{Duration: time.Hour}}
 	})
@@ -119,7 +119,7 @@ func TestManualJob_RequiresCurrentStatus(t *testing.T) {
 
 func TestManualJob_DrillNeedsNoSchedule(t *testing.T) {
 	t.Parallel()
-	s := newLookedAt(t, "pruning: {suspend: true}")
+	s := newReconciled(t, "pruning: {suspend: true}")
 	job := must.Get(DrillNow(t.Context(), kube, s.inbox, JobImage{Name: "localhost/inbox:test"})).Or(t)
 	_, err := DrillNow(t.Context(), kube, s.inbox, JobImage{Name: "localhost/inbox:test"})
 	refused(t, err, "Job "+job.Name+" is at work")
@@ -132,7 +132,7 @@ func TestManualJob_DrillNeedsNoSchedule(t *testing.T) {
 	s.proven(t, metav1.ConditionTrue, v1alpha1.ReasonProven)
 	mustSay(t, s.inbox, v1alpha1.ConditionContractProven, "The drill of "+s.inbox.Status.Drill.LastRun.UTC().Format(time.RFC3339), "passed on the real table", "It holds.")
 	s.step(t)
-	s.proven(t, metav1.ConditionTrue, v1alpha1.ReasonProven) // it stays, until the table is another one
+	s.proven(t, metav1.ConditionTrue, v1alpha1.ReasonProven) // the result holds until the table changes
 
 	pgtest.ExecuteAt(t, s.target(t), "ALTER TABLE messenger_inbox ADD COLUMN note text")
 	s.step(t)
@@ -142,7 +142,7 @@ func TestManualJob_DrillNeedsNoSchedule(t *testing.T) {
 		t.Errorf("Ready is %s after %d drills", s.ready(), len(s.drills(t)))
 	}
 
-	// Drilled again, an hour later, the table as it is now is proven.
+	// Another drill, an hour later, verifies the changed table.
 	s.inbox.Status.Drill.Tick.Time = s.inbox.Status.Drill.Tick.Add(-time.Hour)
 	must.Succeed(t, kube.Status().Update(t.Context(), s.inbox))
 	if job, err = DrillNow(t.Context(), kube, s.inbox, JobImage{Name: "localhost/inbox:test", Defaults: `{"podLabels": {"team": "platform"}}`}); err != nil {
@@ -157,8 +157,8 @@ func TestManualJob_DrillNeedsNoSchedule(t *testing.T) {
 	}
 }
 
-// needsLonger makes the messages of a resource come back later.
-func needsLonger(spec *v1alpha1.MessagingInboxSpec) {
+// extendWindow extends the resource's redelivery window.
+func extendWindow(spec *v1alpha1.MessagingInboxSpec) {
 	spec.Retention.Period.Duration.Duration = 500 * time.Hour
 	spec.Retention.ApplicationPeriod = v1alpha1.ApplicationNeverDeletes
 	spec.Transports[0].Redelivery = &v1alpha1.TransportRedelivery{Window: &v1alpha1.Duration{Duration: metav1.Duration{Duration: 300 * time.Hour}}}
@@ -166,28 +166,28 @@ func needsLonger(spec *v1alpha1.MessagingInboxSpec) {
 
 func TestManualJob_KeepsOtherResourcesRecords(t *testing.T) {
 	t.Parallel()
-	s := newLookedAt(t, once)
+	s := newReconciled(t, once)
 	image := JobImage{Name: "localhost/inbox:test"}
 	must.Get(PruneNow(t.Context(), kube, s.inbox, image, false)).Or(t)
-	s.beside(t, s.inbox.Namespace, "reports", needsLonger)
-	_, err := PruneNow(t.Context(), kube, s.inbox, image, false) // the operator has not said so yet
+	s.beside(t, s.inbox.Namespace, "reports", extendWindow)
+	_, err := PruneNow(t.Context(), kube, s.inbox, image, false) // the status does not show the conflict yet
 	refused(t, err, "MessagingInbox reports names the same table and transports and needs the records for 330h")
 
-	// Who cannot see the other resource has created the Job: the operator stops it.
+	// The operator stops a Job whose creator could not see the other resource.
 	s.step(t)
 	must.Equal(t, len(s.jobs(t)), 0, "Jobs are left that delete the other's proofs")
 	_, err = PruneNow(t.Context(), kube, s.inbox, image, false)
 	refused(t, err, "No pruning Job is created: MessagingInbox reports")
 }
 
-// The operator does not wait for its next look at the resource to stop such a Job.
+// The operator stops an outdated manual Job without waiting for the next recheck.
 func TestManualJob_TriggersReconcile(t *testing.T) {
 	t.Parallel()
 	inbox := declare(t, pgtest.Shared(t).NewDatabase(t), once)
 	ready := awaitReady(t, inbox)
 	job := pruningJob(ready, JobImage{Name: "localhost/inbox:test"}, time.Time{}, jobconfig.ForPrune(ready, time.Now()))
 	delete(job.Annotations, annotationTick)
-	job.Annotations[annotationGeneration] = "0" // of a spec that nobody declares any more
+	job.Annotations[annotationGeneration] = "0" // an outdated generation
 	must.Succeed(t, kube.Create(t.Context(), job))
 	wait.Until(t, "the Job is deleted", func() bool {
 		return apierrors.IsNotFound(kube.Get(t.Context(), client.ObjectKeyFromObject(job), job)) || !job.DeletionTimestamp.IsZero()

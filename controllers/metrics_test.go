@@ -52,7 +52,8 @@ func TestAddProbe_UsesOnlyLatestResult(t *testing.T) {
 	}
 }
 
-// InboxPruningBehind compares the oldest record with it, also after the retention became shorter.
+// The InboxPruningBehind alert compares the oldest record with this cutoff, even after the
+// retention is shortened.
 func TestSnapshot_UsesCutoffOfLastRun(t *testing.T) {
 	now := time.Now()
 	cutoff := now.Add(-194 * time.Hour)

@@ -31,7 +31,7 @@ func (n *newJobs) add(inbox types.NamespacedName, job *batchv1.Job) {
 	n.byInbox[inbox] = append(n.byInbox[inbox], created)
 }
 
-// drop forgets the Jobs of a resource for which the condition holds.
+// drop stops tracking the resource's Jobs that match the condition.
 func (n *newJobs) drop(inbox types.NamespacedName, condition func(batchv1.Job) bool) {
 	n.mutex.Lock()
 	defer n.mutex.Unlock()
@@ -48,13 +48,13 @@ func (n *newJobs) of(inbox types.NamespacedName, purpose string) []batchv1.Job {
 	return slices.DeleteFunc(slices.Clone(n.byInbox[inbox]), func(job batchv1.Job) bool { return job.Labels[labelPurpose] != purpose })
 }
 
-// forget drops what is known of a resource that is gone.
+// forget stops tracking all Jobs of a resource.
 func (n *newJobs) forget(inbox types.NamespacedName) {
 	n.drop(inbox, func(batchv1.Job) bool { return true })
 }
 
-// jobsOf are the resource's Jobs of one purpose in the order of their starts: those of the cache,
-// and those that it does not have yet.
+// jobsOf returns the resource's Jobs with the given purpose, oldest first. It includes new Jobs
+// that are not cached yet.
 func (r *Reconciler) jobsOf(ctx context.Context, inbox *v1alpha1.MessagingInbox, purpose string) ([]batchv1.Job, error) {
 	jobs, err := jobsOf(ctx, r.Client, inbox, purpose)
 	if err != nil {
@@ -62,7 +62,8 @@ func (r *Reconciler) jobsOf(ctx context.Context, inbox *v1alpha1.MessagingInbox,
 	}
 	key := client.ObjectKeyFromObject(inbox)
 	r.created.drop(key, func(created batchv1.Job) bool {
-		return hasJob(jobs, created.UID) || created.Labels[labelInbox] != string(inbox.UID) // of a deleted resource of the same name
+		// A different inbox UID means that the resource was recreated.
+		return hasJob(jobs, created.UID) || created.Labels[labelInbox] != string(inbox.UID)
 	})
 	for _, created := range r.created.of(key, purpose) {
 		var job batchv1.Job
@@ -70,14 +71,14 @@ func (r *Reconciler) jobsOf(ctx context.Context, inbox *v1alpha1.MessagingInbox,
 		switch {
 		case client.IgnoreNotFound(err) != nil:
 			return nil, fmt.Errorf("reading Job %s of namespace %s: %w", created.Name, created.Namespace, err)
-		case err != nil || job.UID != created.UID: // it is gone
+		case err != nil || job.UID != created.UID: // deleted
 			r.created.drop(key, func(other batchv1.Job) bool { return other.UID == created.UID })
 		default:
 			jobs = append(jobs, job)
 		}
 	}
 	for i := range jobs {
-		if err = endWithRun(ctx, r.Live, &jobs[i]); err != nil {
+		if err = finishIfMainExited(ctx, r.Live, &jobs[i]); err != nil {
 			return nil, err
 		}
 	}

@@ -15,13 +15,13 @@ import (
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
-// lateJobs knows Jobs as a cache does whose watch is late: those of an earlier moment.
-type lateJobs struct {
+// staleJobCache simulates a lagging cache by serving an earlier list of Jobs.
+type staleJobCache struct {
 	client.Client
 	jobs []batchv1.Job
 }
 
-func (b lateJobs) List(ctx context.Context, list client.ObjectList, options ...client.ListOption) error {
+func (b staleJobCache) List(ctx context.Context, list client.ObjectList, options ...client.ListOption) error {
 	jobs, ofJobs := list.(*batchv1.JobList)
 	if !ofJobs {
 		return b.Client.List(ctx, list, options...)
@@ -38,7 +38,7 @@ func (b lateJobs) List(ctx context.Context, list client.ObjectList, options ...c
 func TestNewJobs_StopsUncachedUnsafeRun(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "pruning: {schedule: '* * * * *'}")
-	s.Client = lateJobs{Client: kube}
+	s.Client = staleJobCache{Client: kube}
 	s.later(t, time.Minute)
 	must.Equal(t, len(must.Get(jobsOf(t.Context(), kube, s.inbox, purposePrune)).Or(t)), 1, "Jobs at the tick")
 	s.later(t, time.Minute)
@@ -59,7 +59,7 @@ func TestNewJobs_DeletionKeepsSuccessor(t *testing.T) {
 	successor := s.mustHaveJobs(t, 1)[0]
 	must.Equal(t, successor.Name, earlier[0].Name, "name of the Job for the same tick")
 
-	s.Client = lateJobs{Client: kube, jobs: earlier}
+	s.Client = staleJobCache{Client: kube, jobs: earlier}
 	s.step(t)
 	left := must.Get(jobsOf(t.Context(), kube, s.inbox, purposePrune)).Or(t)
 	if len(left) != 1 || left[0].UID != successor.UID {

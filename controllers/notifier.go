@@ -27,7 +27,7 @@ type notifier struct {
 // notification requests the reconcile of one resource.
 type notification struct {
 	request reconcile.Request
-	// priority in the work queue.
+	// priority is the work queue priority.
 	priority int
 }
 
@@ -40,17 +40,17 @@ func (n *notifier) notify(owner string) { n.notifyDatabase(owner, true) }
 
 // notifyDatabase enqueues a resource whose database became reachable or unreachable. Unreachable
 // ones get the lowest priority, because many can fail at once after a start.
-func (n *notifier) notifyDatabase(owner string, answers bool) {
+func (n *notifier) notifyDatabase(owner string, reachable bool) {
 	parts := strings.SplitN(owner, "/", 3)
 	if len(parts) < 2 {
 		return
 	}
-	told := notification{request: reconcile.Request{NamespacedName: types.NamespacedName{Namespace: parts[0], Name: parts[1]}}}
-	if !answers {
-		told.priority = priorityLast
+	item := notification{request: reconcile.Request{NamespacedName: types.NamespacedName{Namespace: parts[0], Name: parts[1]}}}
+	if !reachable {
+		item.priority = priorityLast
 	}
 	select {
-	case n.events <- event.TypedGenericEvent[notification]{Object: told}:
+	case n.events <- event.TypedGenericEvent[notification]{Object: item}:
 	case <-n.done:
 	}
 }
@@ -71,9 +71,9 @@ func (n *notifier) source() source.Source {
 }
 
 // startDatabaseWatch triggers an immediate reconcile when a database goes down or recovers.
-func (r *Reconciler) startDatabaseWatch(operator ctrl.Manager, news *notifier) error {
+func (r *Reconciler) startDatabaseWatch(operator ctrl.Manager, notifications *notifier) error {
 	err := operator.Add(manager.RunnableFunc(func(ctx context.Context) error {
-		r.Pools.Watch(ctx, assessment.DatabaseTried, news.notifyDatabase)
+		r.Pools.Watch(ctx, assessment.DatabaseTried, notifications.notifyDatabase)
 		return nil
 	}))
 	if err != nil {

@@ -41,13 +41,13 @@ func (r *Reconciler) observeTransports(ctx context.Context, s *scope) {
 		}
 		targets = append(targets, target)
 	}
-	if r.observer != nil { // set up with a manager
+	if r.observer != nil { // nil without a manager
 		results = append(results, r.observer.Results(owner(client.ObjectKeyFromObject(s.inbox)), targets)...)
 	}
 	s.observations = assessment.Observe(results, s.status().Transports, s.now)
 }
 
-// probeTarget reads the URL from its Secret. The error is a *probe.Failure.
+// probeTarget builds a transport's probe target from its Secrets. Any error is a *probe.Failure.
 func (r *Reconciler) probeTarget(ctx context.Context, s *scope, transport *v1alpha1.Transport) (probe.Target, error) {
 	observe := transport.Observe
 	url, err := r.observedURL(ctx, s.inbox.Namespace, observe)
@@ -66,7 +66,7 @@ func (r *Reconciler) probeTarget(ctx context.Context, s *scope, transport *v1alp
 		target, err = probe.NewTarget(name, transportType, url, place)
 	}
 	if err != nil {
-		return probe.Target{}, ofURL(observe, err)
+		return probe.Target{}, wrapURLError(observe, err)
 	}
 	if declared := transport.Redelivery; declared != nil && declared.RedeliverTimeout != nil {
 		target.DeclareRedeliverTimeout(declared.RedeliverTimeout.Duration.Duration)
@@ -77,7 +77,7 @@ func (r *Reconciler) probeTarget(ctx context.Context, s *scope, transport *v1alp
 	return r.withCertificates(ctx, s.inbox.Namespace, target, observe)
 }
 
-// withSentinelLogin adds the login that the sentinels ask for.
+// withSentinelLogin adds the Redis Sentinel credentials, if declared.
 func (r *Reconciler) withSentinelLogin(ctx context.Context, namespace string, target probe.Target, observe *v1alpha1.ObserveSpec) (probe.Target, error) {
 	if observe.SentinelPasswordSecretRef == nil {
 		return target, nil
@@ -88,12 +88,12 @@ func (r *Reconciler) withSentinelLogin(ctx context.Context, namespace string, ta
 	}
 	target, err := target.WithSentinelLogin(observe.SentinelUsername, string(password))
 	if err != nil {
-		return probe.Target{}, ofURL(observe, err)
+		return probe.Target{}, wrapURLError(observe, err)
 	}
 	return target, nil
 }
 
-// observedURL is the URL of its Secret; without one the transport is in the inbox's own database.
+// observedURL reads the transport's URL from its Secret. The default is the inbox's database.
 func (r *Reconciler) observedURL(ctx context.Context, namespace string, observe *v1alpha1.ObserveSpec) (string, error) {
 	if observe.URLSecretRef == nil {
 		return jobconfig.InboxDSN, nil
@@ -105,16 +105,16 @@ func (r *Reconciler) observedURL(ctx context.Context, namespace string, observe 
 	return string(url), nil
 }
 
-// withCertificates adds what the Secrets of the transport have for TLS.
+// withCertificates adds the transport's CA bundle and client certificate, if declared.
 func (r *Reconciler) withCertificates(ctx context.Context, namespace string, target probe.Target, observe *v1alpha1.ObserveSpec) (probe.Target, error) {
 	if observe.CASecretRef != nil {
-		bundle, failure := r.secretValue(ctx, namespace, *observe.CASecretRef, maxAuthorities)
+		bundle, failure := r.secretValue(ctx, namespace, *observe.CASecretRef, maxCABundle)
 		if failure != nil {
 			return probe.Target{}, &probe.Failure{Reason: failure.Reason, Message: failure.Message}
 		}
 		var err error
 		if target, err = target.WithAuthorities(bundle); err != nil {
-			return probe.Target{}, ofSecret(*observe.CASecretRef, err)
+			return probe.Target{}, wrapSecretError(*observe.CASecretRef, err)
 		}
 	}
 	if observe.ClientCertificateSecretRef == nil {
@@ -126,20 +126,20 @@ func (r *Reconciler) withCertificates(ctx context.Context, namespace string, tar
 	}
 	target, err := target.WithClientCertificate(certificate)
 	if err != nil {
-		return probe.Target{}, ofURL(observe, err)
+		return probe.Target{}, wrapURLError(observe, err)
 	}
 	return target, nil
 }
 
-// ofURL names the Secret with the URL, when there is one.
-func ofURL(observe *v1alpha1.ObserveSpec, err error) error {
+// wrapURLError prefixes a probe failure with the name and key of the URL's Secret, if there is one.
+func wrapURLError(observe *v1alpha1.ObserveSpec, err error) error {
 	if observe.URLSecretRef == nil {
 		return err
 	}
-	return ofSecret(*observe.URLSecretRef, err)
+	return wrapSecretError(*observe.URLSecretRef, err)
 }
 
-func ofSecret(reference v1alpha1.SecretKeyReference, err error) error {
+func wrapSecretError(reference v1alpha1.SecretKeyReference, err error) error {
 	var failure *probe.Failure
 	if !errors.As(err, &failure) {
 		return err
@@ -147,17 +147,17 @@ func ofSecret(reference v1alpha1.SecretKeyReference, err error) error {
 	return &probe.Failure{Reason: failure.Reason, Message: fmt.Sprintf("Secret %s, key %s: %s", reference.Name, reference.Key, failure.Message)}
 }
 
-// transportOwner is the key of the pool of a doctrine transport in another database.
+// transportOwner returns the pool key of a Doctrine transport in another database.
 func transportOwner(inbox *v1alpha1.MessagingInbox, transport v1alpha1.TransportName) string {
 	return owner(client.ObjectKeyFromObject(inbox)) + "/" + string(transport)
 }
 
 // startObserver runs probes for the manager's lifetime. Changed results trigger a reconcile.
-func (r *Reconciler) startObserver(operator ctrl.Manager, news *notifier) error {
-	r.observer = probe.NewObserver(observeInterval, r.Clock, news.notify)
+func (r *Reconciler) startObserver(operator ctrl.Manager, notifications *notifier) error {
+	r.observer = probe.NewObserver(observeInterval, r.Clock, notifications.notify)
 	err := operator.Add(manager.RunnableFunc(func(ctx context.Context) error {
 		<-ctx.Done()
-		news.end()
+		notifications.end()
 		r.observer.Close()
 		return nil
 	}))

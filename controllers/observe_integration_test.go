@@ -23,8 +23,7 @@ import (
 	"github.com/messaginginbox/operator/test/symfony"
 )
 
-// observed is a resource with a redis transport and a doctrine failure transport in the
-// inbox's own database.
+// observed is a spec with a Redis transport and a Doctrine failure transport in the inbox's database.
 const observed = `
   database: {urlSecretRef: {name: database}}
   retention: {period: 1000h, applicationPeriod: 1000h}
@@ -33,8 +32,8 @@ const observed = `
   - {name: orders, type: redis, failureTransport: failed, observe: {urlSecretRef: {name: redis}}}
   - {name: failed, type: doctrine, scan: false, inbox: false, redelivery: {maxAge: 336h}, observe: {urlSecretRef: {name: failed}}}`
 
-// The commonest shape: the failure transport is a table beside the inbox, and the Secret of the
-// database is the only one.
+// In the most common setup, the failure transport is in the inbox's database and needs no Secret of
+// its own.
 func TestObserve_ReusesInboxConnection(t *testing.T) {
 	t.Parallel()
 	namespace, target := managed(t), pgtest.Shared(t).NewDatabase(t)
@@ -82,7 +81,8 @@ func TestObserve_ReportsTransports(t *testing.T) {
 	if *failed.Messages != (v1alpha1.MessageCounts{Pending: 1}) || failed.OldestAge.Duration != 50*time.Hour {
 		t.Errorf("failed: %+v, %s", failed.Messages, failed.OldestAge)
 	}
-	// redeliver_timeout of the DSN, and 250 observed entries of a minute each for claim and handler.
+	// The DSN's redeliver_timeout, plus one minute to claim and one to handle each of 250 observed
+	// entries.
 	if term := first.Terms[1]; term.Value.Duration != 2*time.Hour+250*2*time.Minute || term.Origin != "observed" {
 		t.Errorf("the redelivery is %s (%s)", term.Value.Duration, term.Origin)
 	}
@@ -90,23 +90,24 @@ func TestObserve_ReportsTransports(t *testing.T) {
 
 	t.Run("and nothing is written while nothing changes", func(t *testing.T) {
 		awaitReadyParity(t, inbox)
-		// The minute's pruning tick may write; what was observed does not.
-		mustComeToRest(t, inbox, func(after *v1alpha1.MessagingInbox) any { return after.Status.Transports })
+		// A pruning tick may change the status, but the transport observations must be stable.
+		mustStabilize(t, inbox, func(after *v1alpha1.MessagingInbox) any { return after.Status.Transports })
 	})
 	t.Run("a queue with scan: false is not passed to the Job", func(t *testing.T) {
 		must.Equal(t, len(pruneConfigOf(awaitPruningJob(t, namespace).Spec.Template.Spec).Queues), 0, "scanned queues")
 	})
 	t.Run("a message that is older than maxAge makes the retention unsafe", func(t *testing.T) { overstays(t, inbox, target) })
-	t.Run("a message that waits for longer than the retention makes it unsafe", func(t *testing.T) { waitsTooLong(t, inbox, messages, broker.URL()) })
+	t.Run("a message that waits for longer than the retention makes it unsafe", func(t *testing.T) { stallWorkers(t, inbox, messages, broker.URL()) })
 	t.Run("a broker that is down is named, and what was seen still counts", func(t *testing.T) { brokerGoesDown(t, inbox, broker.URL()) })
 }
 
 func overstays(t *testing.T, inbox *v1alpha1.MessagingInbox, target string) {
 	t.Helper()
 	pgtest.ExecuteAt(t, target, `UPDATE messenger_messages SET created_at = '2020-02-02 02:02:02', available_at = '2020-02-02 02:02:02'`)
-	putSecretValues(t, inbox.Namespace, "failed", map[string]string{"url": "doctrine://default?queue_name=failed&look=again"}) // looks at once
+	// Changing the URL triggers an immediate probe.
+	putSecretValues(t, inbox.Namespace, "failed", map[string]string{"url": "doctrine://default?queue_name=failed&look=again"})
 	awaitParity(t, inbox, v1alpha1.ConditionRetentionSafe, metav1.ConditionFalse, v1alpha1.ReasonMaxAgeExceeded, "maxAge is 336h", "2020-02-02T02:02:02Z")
-	// A look that fails refutes nothing.
+	// A failed probe does not clear the earlier finding.
 	putSecretValues(t, inbox.Namespace, "failed", map[string]string{"url": "doctrine://default?queue_name=failed&table_name=gone"})
 	blind := await(t, inbox, v1alpha1.ConditionTransportsObserved, metav1.ConditionFalse, v1alpha1.ReasonProbeFailed)
 	mustSay(t, blind, v1alpha1.ConditionRetentionSafe, "maxAge is 336h", "2020-02-02T02:02:02Z")
@@ -115,8 +116,8 @@ func overstays(t *testing.T, inbox *v1alpha1.MessagingInbox, target string) {
 	awaitReadyParity(t, inbox)
 }
 
-// waitsTooLong has workers stand still for 1100 hours.
-func waitsTooLong(t *testing.T, inbox *v1alpha1.MessagingInbox, messages *redis.Client, brokerURL string) {
+// stallWorkers simulates workers that have been stalled for 1100 hours.
+func stallWorkers(t *testing.T, inbox *v1alpha1.MessagingInbox, messages *redis.Client, brokerURL string) {
 	t.Helper()
 	since := time.Now().Add(-1100*time.Hour - time.Minute)
 	add := &redis.XAddArgs{Stream: "late", ID: fmt.Sprintf("%d-0", since.UnixMilli()), Values: []any{"message", "{}"}}
@@ -154,7 +155,7 @@ func seedRedis(t *testing.T, messages *redis.Client, count int) {
 func awaitPruningJob(t *testing.T, namespace string) *batchv1.Job {
 	t.Helper()
 	var jobs batchv1.JobList
-	if !wait.Within(patience, time.Second, func() bool {
+	if !wait.Within(waitTimeout, time.Second, func() bool {
 		must.Succeed(t, kube.List(t.Context(), &jobs, client.InNamespace(namespace)))
 		return len(jobs.Items) > 0
 	}) {

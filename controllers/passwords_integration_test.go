@@ -32,10 +32,10 @@ import (
 	"github.com/messaginginbox/operator/test/symfony"
 )
 
-// anotherPassword is what the servers want when the resource's is wrong.
+// anotherPassword is set on the servers to make the resource's password invalid.
 const anotherPassword = "another-0-Word"
 
-// guarded is a resource whose every connection logs in with the password.
+// guarded is a spec in which every connection uses password authentication.
 const guarded = `
   database: {urlSecretRef: {name: database}, pruningURLSecretRef: {name: database}, migrationURLSecretRef: {name: database}, handlerURLSecretRefs: [{name: database}]}
   drill: {schedule: '@hourly'}
@@ -47,19 +47,19 @@ const guarded = `
   - {name: mail, type: amqp, observe: {urlSecretRef: {name: rabbitmq}, queue: mail}}
   - {name: failed, type: doctrine, inbox: false, redelivery: {maxAge: 72h}, observe: {urlSecretRef: {name: database}}}`
 
-// servers are a real PostgreSQL, redis with a sentinel, and RabbitMQ.
+// servers holds real PostgreSQL, Redis, Redis Sentinel and RabbitMQ servers.
 type servers struct {
 	redis    *redis.Client
 	sentinel *brokers.RedisSentinel
 	rabbit   *brokers.RabbitMQ
-	where    string // redis
+	where    string // the Redis address
 }
 
-// account is one user of all servers, of the name of keeper, with a database of its own.
+// account is the user "keeper" on all servers, with its own database.
 type account struct {
 	*servers
-	target   string // of an administrator
-	database string // its name
+	target   string // the administrator's URL
+	database string // the database name
 	keeper   pgtest.Role
 }
 
@@ -87,7 +87,7 @@ func (w *servers) newAccount(t *testing.T) *account {
 	return &account{servers: w, target: target, database: pgtest.ValueAt[string](t, target, "SELECT current_database()"), keeper: keeper}
 }
 
-// want makes all servers want this password of keeper, and ends the sessions that have another.
+// want sets the account's password on all servers and closes sessions that used another one.
 func (w *account) want(t *testing.T, password string) {
 	t.Helper()
 	pgtest.ExecuteAt(t, w.target, w.keeper.In("ALTER ROLE {role} PASSWORD '"+password+"'; SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = '{role}'"))
@@ -97,7 +97,7 @@ func (w *account) want(t *testing.T, password string) {
 	w.rabbit.Manage(t, "permissions/%2F/"+w.keeper.Name, `{"configure": ".*", "write": ".*", "read": ".*"}`)
 }
 
-// secrets are those of the resource.
+// secrets writes the resource's Secrets.
 func (w *account) secrets(t *testing.T, namespace, password string) {
 	t.Helper()
 	keeper := url.UserPassword(w.keeper.Name, password)
@@ -112,7 +112,7 @@ func (w *account) secrets(t *testing.T, namespace, password string) {
 	putSecretValues(t, namespace, "rabbitmq", login(w.rabbit.ManagementURL()))
 }
 
-// transcript is all that the operator says of a resource.
+// transcript records all of the operator's output for a resource.
 type transcript struct {
 	*stepped
 	account *account
@@ -125,7 +125,7 @@ func (w *transcript) say(kind, text string) {
 	w.lines = append(w.lines, fmt.Sprintf("%s: %s: %s", w.stage, kind, normalized(own.Replace(text))))
 }
 
-// changing is what differs from run to run, whatever the password is.
+// changing matches output that varies between runs regardless of the password.
 var changing = []struct {
 	what *regexp.Regexp
 	with string
@@ -135,7 +135,7 @@ var changing = []struct {
 	{regexp.MustCompile(`orders-(drill|prune|migrate)-[a-z0-9-]+`), "JOB"},
 	{regexp.MustCompile(`("[a-zA-Z]*[sS]econds":)[0-9.e-]+`), "${1}NUMBER"},
 	{regexp.MustCompile(`,"yieldedTo":"Locks"`), ""},          // a busy machine may leave no time to wait
-	{regexp.MustCompile(`"subject":"[0-9a-f@]+"`), "SUBJECT"}, // has the oid of the table, which is made anew
+	{regexp.MustCompile(`"subject":"[0-9a-f@]+"`), "SUBJECT"}, // includes the OID of the recreated table
 	{regexp.MustCompile(`[0-9]+(\.[0-9]+)?(ms|µs)\b|[0-9]+\.[0-9]+ ?s\b`), "DURATION"},
 	{regexp.MustCompile(`pid \d+`), "pid NUMBER"},
 	{regexp.MustCompile(`sha256:[0-9a-f]+`), "DIGEST"},
@@ -148,20 +148,20 @@ func normalized(text string) string {
 	return text
 }
 
-// look reconciles, waits for the looks at the brokers, and writes down what is said of it.
-func (w *transcript) look(t *testing.T) {
+// sample reconciles, waits for the broker probes and records the output.
+func (w *transcript) sample(t *testing.T) {
 	t.Helper()
 	w.observer = probe.NewObserver(time.Hour, time.Now, func(string) {})
 	defer func() { w.observer.Close() }()
 	w.reconcileOnce(t)
-	deadline := time.Now().Add(patience)
+	deadline := time.Now().Add(waitTimeout)
 	for key := owner(client.ObjectKeyFromObject(w.inbox)); ; time.Sleep(20 * time.Millisecond) {
-		look := newScope(w.inbox.DeepCopy(), w.now)
-		must.Succeed(t, w.connect(t.Context(), look))
-		w.observeTransports(t.Context(), look)
-		look.releaseDatabase()
-		if look.observations.Complete() {
-			if !overloaded(look.observations) {
+		sample := newScope(w.inbox.DeepCopy(), w.now)
+		must.Succeed(t, w.connect(t.Context(), sample))
+		w.observeTransports(t.Context(), sample)
+		sample.releaseDatabase()
+		if sample.observations.Complete() {
+			if !overloaded(sample.observations) {
 				break
 			}
 			w.observer.Close()
@@ -182,7 +182,8 @@ func (w *transcript) look(t *testing.T) {
 	w.say("last run and drill", string(encoded))
 }
 
-// overloaded says that a broker had no better answer than a status such as 500, as RabbitMQ has on a machine that is too busy for it.
+// overloaded reports whether a broker returned a status such as 500, as RabbitMQ does on a busy
+// machine.
 func overloaded(observations assessment.Observations) bool {
 	for _, result := range observations.Results {
 		if result.Failure != nil && result.Failure.Reason == probe.ReasonUnexpectedError {
@@ -209,12 +210,12 @@ func (w *transcript) reconcileOnce(t *testing.T) {
 	}
 }
 
-// runJobs does what the pods of the active Jobs would, and ends them with their reports.
+// runJobs simulates the pods of the active Jobs and finishes the Jobs with their reports.
 func (w *transcript) runJobs(t *testing.T) {
 	t.Helper()
 	config := must.Get(postgres.Parse(w.target(t))).Or(t)
 	drilled := drill.Run(t.Context(), drill.Options{Contract: assessment.Contract(&w.inbox.Spec), Inbox: config, Handlers: []*postgres.Config{config}})
-	for i := range drilled.Checks { // how long the machine takes is not the password's doing
+	for i := range drilled.Checks { // durations do not depend on the password
 		drilled.Checks[i].Seconds = 0
 	}
 	drilled.DurationSeconds, drilled.LockWaitSeconds = 0, 0
@@ -252,7 +253,7 @@ func (w *transcript) report(t *testing.T, purpose string, encode func() ([]byte,
 	}
 }
 
-// through brings the operator through its states, and returns what it said.
+// through drives the operator through its states and returns the output.
 func (w *transcript) through(t *testing.T, password string) []string {
 	t.Helper()
 	const raise = `CREATE FUNCTION refuse() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RAISE EXCEPTION ''a password is wrong: %'', session_user; END'; CREATE TRIGGER refuse BEFORE INSERT OR DELETE ON messenger_inbox FOR EACH ROW EXECUTE FUNCTION refuse()`
@@ -279,15 +280,15 @@ func (w *transcript) through(t *testing.T, password string) []string {
 		w.stage = state.name
 		state.begin()
 		w.now = w.now.Add(time.Hour)
-		w.look(t)
+		w.sample(t)
 		w.runJobs(t)
-		w.look(t)
+		w.sample(t)
 		state.end()
 	}
 	return w.lines
 }
 
-// begin is a manager that starts anew.
+// begin simulates a manager restart.
 func (w *transcript) begin(t *testing.T) {
 	t.Helper()
 	w.Reconciler = &Reconciler{
@@ -297,8 +298,8 @@ func (w *transcript) begin(t *testing.T) {
 	t.Cleanup(w.Pools.Close)
 }
 
-// All that the operator says of a resource is the same, byte by byte but for times, whatever
-// the password is: nobody who reads it can guess one.
+// Apart from times, the operator's output must be identical for every password, so that it reveals
+// nothing about the password.
 func TestOutput_IsIndependentOfPassword(t *testing.T) {
 	t.Parallel()
 	servers, base := startServers(t), time.Now().Truncate(time.Hour).Add(time.Hour+10*time.Second)
@@ -318,7 +319,7 @@ func TestOutput_IsIndependentOfPassword(t *testing.T) {
 		}
 	})
 	first, by := said[0], passwords[0]
-	mustHaveHappened(t, first)
+	mustCoverStates(t, first)
 	for i, password := range passwords[1:] {
 		lines := said[i+1]
 		for _, line := range slices.DeleteFunc(slices.Clone(lines), func(line string) bool { return slices.Contains(first, line) }) {
@@ -333,8 +334,8 @@ func TestOutput_IsIndependentOfPassword(t *testing.T) {
 	}
 }
 
-// mustHaveHappened sees to it that the states were those that are meant.
-func mustHaveHappened(t *testing.T, lines []string) {
+// mustCoverStates asserts that the transcript covers the intended states.
+func mustCoverStates(t *testing.T, lines []string) {
 	t.Helper()
 	all := strings.Join(lines, "\n")
 	for _, part := range []string{

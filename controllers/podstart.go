@@ -28,7 +28,7 @@ func (r *Reconciler) whyNotStarted(ctx context.Context, s *scope, jobs []batchv1
 		if finished(job) || isReady(job) {
 			continue
 		}
-		why, next, err := scheduleStartCheck(ctx, r.Live, job, s.now)
+		why, next, err := checkPodStart(ctx, r.Live, job, s.now)
 		if err != nil {
 			return "", err
 		}
@@ -40,10 +40,10 @@ func (r *Reconciler) whyNotStarted(ctx context.Context, s *scope, jobs []batchv1
 	return "", nil
 }
 
-// jobsThatStart filters out outdated Jobs whose pods cannot start, which would block the next Job
+// dropStuckJobs filters out outdated Jobs whose pods cannot start, which would block the next Job
 // until their deadline. It deletes them unless they are manual. Jobs with running pods are kept.
 // The first result describes the first remaining Job that cannot start, if any.
-func (r *Reconciler) jobsThatStart(ctx context.Context, s *scope, jobs []batchv1.Job, removed func(*batchv1.Job)) (notStarted string, kept []batchv1.Job, err error) {
+func (r *Reconciler) dropStuckJobs(ctx context.Context, s *scope, jobs []batchv1.Job, removed func(*batchv1.Job)) (notStarted string, kept []batchv1.Job, err error) {
 	var failures []error
 	for i := range jobs {
 		job := &jobs[i]
@@ -64,7 +64,7 @@ func (r *Reconciler) jobsThatStart(ctx context.Context, s *scope, jobs []batchv1
 // isReady reports whether the Job's status shows a ready pod, which saves listing its pods.
 func isReady(job *batchv1.Job) bool { return job.Status.Ready != nil && *job.Status.Ready > 0 }
 
-func scheduleStartCheck(ctx context.Context, kube client.Reader, job *batchv1.Job, now time.Time) (why string, next time.Time, err error) {
+func checkPodStart(ctx context.Context, kube client.Reader, job *batchv1.Job, now time.Time) (why string, next time.Time, err error) {
 	facts := assessment.StartFacts{Job: job}
 	if facts.Pods, err = podsOf(ctx, kube, job); err != nil {
 		return "", time.Time{}, err
@@ -95,7 +95,7 @@ func podRefusal(ctx context.Context, kube client.Reader, job *batchv1.Job) (stri
 
 // isOutdated reports whether the spec, image or defaults changed since the Job was created.
 func (r *Reconciler) isOutdated(s *scope, job *batchv1.Job) bool {
-	return job.Annotations[annotationGeneration] != strconv.FormatInt(s.inbox.Generation, 10) || job.Annotations[annotationImage] != r.Image.mark()
+	return job.Annotations[annotationGeneration] != strconv.FormatInt(s.inbox.Generation, 10) || job.Annotations[annotationImage] != r.Image.fingerprint()
 }
 
 // scheduleStartCheck schedules a reconcile no later than the given time.

@@ -24,7 +24,7 @@ import (
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
-// pod makes a Job's pod, or gives the one there is this status, as a scheduler and a kubelet would.
+// pod creates the Job's pod if necessary and sets its status, as the scheduler and kubelet would.
 func (s *stepped) pod(t *testing.T, job *batchv1.Job, status corev1.PodStatus) {
 	t.Helper()
 	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{
@@ -52,11 +52,11 @@ func noNode() corev1.PodStatus {
 		Reason: corev1.PodReasonUnschedulable, Message: "0/1 nodes are available: 1 node(s) didn't match Pod's node affinity/selector."}}}
 }
 
-// untilGrace moves the clock to when a pod that was made just now should have started, on a new node if there was none.
-func (s *stepped) untilGrace() { s.now = time.Now().Add(assessment.ScaleUpGrace + time.Second) }
+// skipGracePeriod advances the clock past a new pod's grace period, including the time to add a node.
+func (s *stepped) skipGracePeriod() { s.now = time.Now().Add(assessment.ScaleUpGrace + time.Second) }
 
-// From the tick on: nothing is said at once, everything when the pod has had its time, nothing is written while only
-// time goes by, and it ends when the pod starts.
+// A pending pod is reported only after its grace period. The status then stays unchanged until the
+// pod starts.
 func TestPodStart_ReportsPendingRun(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {
@@ -68,7 +68,7 @@ func TestPodStart_ReportsPendingRun(t *testing.T) {
 		"no key in its Secret": {waitsFor("CreateContainerConfigError", "couldn't find key url in Secret shop/failed"), []string{"CreateContainerConfigError: couldn't find key url in Secret shop/failed"}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := newLookedAt(t, "pruning: {schedule: '* * * * *'}")
+			s := newReconciled(t, "pruning: {schedule: '* * * * *'}")
 			s.now = s.now.Truncate(time.Minute).Add(time.Minute) // the tick
 			if wait := s.step(t).RequeueAfter; wait > assessment.StartGrace {
 				t.Errorf("the new Job is looked at in %s", wait)
@@ -82,7 +82,7 @@ func TestPodStart_ReportsPendingRun(t *testing.T) {
 			if s.now = s.now.Add(wait); wait > assessment.StartGrace {
 				t.Errorf("the Job's pod is looked at in %s", wait)
 			}
-			s.untilGrace()
+			s.skipGracePeriod()
 			if wait = s.step(t).RequeueAfter; wait > time.Minute || wait < time.Second {
 				t.Errorf("the pod that did not start is looked at again in %s", wait)
 			}
@@ -103,8 +103,8 @@ func TestPodStart_ReportsPendingRun(t *testing.T) {
 	}
 }
 
-// A Job whose image cannot be pulled would keep every later tick away until its deadline. A new
-// image of the operator replaces it, once; while nothing changed, the same Job stays.
+// A Job whose image cannot be pulled would block later ticks until its deadline. It is replaced
+// once when the operator's image changes, and kept otherwise.
 func TestPodStart_ReplacesRunOnNewImage(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "pruning: {schedule: '* * * * *'}")
@@ -132,8 +132,8 @@ func TestPodStart_ReplacesRunOnNewImage(t *testing.T) {
 	s.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionTrue, v1alpha1.ReasonRunSucceeded)
 }
 
-// A cause that was fixed outside the resource starts the very same Job: the next tick finds it
-// ended, as after any other run.
+// If the cause is fixed outside the resource, the existing Job runs and the next tick follows as
+// usual.
 func TestPodStart_NextTickFollowsLateRun(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "pruning: {schedule: '* * * * *'}")
@@ -150,7 +150,7 @@ func TestPodStart_NextTickFollowsLateRun(t *testing.T) {
 	}
 }
 
-// withoutEvents is the API server for whoever may not list events, as the manager may not.
+// withoutEvents is a reader that, like the manager, is forbidden to list events.
 type withoutEvents struct{ client.Reader }
 
 func (w withoutEvents) List(ctx context.Context, list client.ObjectList, options ...client.ListOption) error {
@@ -172,7 +172,7 @@ func TestPodStart_ExplainsMissingPod(t *testing.T) {
 		LastTimestamp:  metav1.Now(),
 	})
 	s.Live = withoutEvents{kube}
-	s.untilGrace()
+	s.skipGracePeriod()
 	s.step(t)
 	s.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonPodNotStarted, "had no pod after 30s", "describe job "+job.Name, "ResourceQuota")
 
@@ -181,10 +181,10 @@ func TestPodStart_ExplainsMissingPod(t *testing.T) {
 	mustSay(t, s.inbox, v1alpha1.ConditionPruningHealthy, "Job "+job.Name+" has no pod: pods", "exceeded quota: none, requested: pods=1, limited: pods=0")
 }
 
-// A pod by hand is looked at by whoever asked for it, in the same words.
+// The creator of a manual Job gets the same explanation as the status shows.
 func TestPodStart_ExplainsDelayToCaller(t *testing.T) {
 	t.Parallel()
-	s := newLookedAt(t, once)
+	s := newReconciled(t, once)
 	job := must.Get(PruneNow(t.Context(), kube, s.inbox, s.Image, false)).Or(t)
 	s.pod(t, job, noNode())
 	if why, _, err := scheduleStartCheck(t.Context(), kube, job, time.Now().Add(assessment.ScaleUpGrace+time.Second)); err != nil || !strings.Contains(why, "no node takes it") {
@@ -194,10 +194,10 @@ func TestPodStart_ExplainsDelayToCaller(t *testing.T) {
 
 func TestPodStart_RecreatesDrillOnSpecChange(t *testing.T) {
 	t.Parallel()
-	s := newLookedAt(t, "drill: {schedule: '@yearly'}\n  pruning: {suspend: true}")
+	s := newReconciled(t, "drill: {schedule: '@yearly'}\n  pruning: {suspend: true}")
 	before := s.drills(t)[0]
 	s.pod(t, &before, noNode())
-	s.untilGrace()
+	s.skipGracePeriod()
 	s.step(t)
 	s.proven(t, metav1.ConditionUnknown, v1alpha1.ReasonPodNotStarted)
 	mustSay(t, s.inbox, v1alpha1.ConditionContractProven, before.Name, "no node takes it")
@@ -214,36 +214,36 @@ func TestPodStart_RecreatesDrillOnSpecChange(t *testing.T) {
 	}
 }
 
-// A drill by hand and one of the schedule can meet when both are asked for at once.
+// A manual and a scheduled drill can overlap if both are requested at the same time.
 func TestPodStart_KeepsActiveDrill(t *testing.T) {
 	t.Parallel()
-	s := newLookedAt(t, "drill: {schedule: '@yearly'}\n  pruning: {suspend: true}")
+	s := newReconciled(t, "drill: {schedule: '@yearly'}\n  pruning: {suspend: true}")
 	inProgress := s.drills(t)[0]
 	s.pod(t, &inProgress, corev1.PodStatus{Phase: corev1.PodRunning, ContainerStatuses: running()})
-	byHand := must.Get(createManualJob(t.Context(), kube, drillJob(s.inbox, s.Image, time.Time{}, "", "now-12345678"))).Or(t)
-	s.pod(t, byHand, noNode())
+	isManualDrill := must.Get(createManualJob(t.Context(), kube, drillJob(s.inbox, s.Image, time.Time{}, "", "now-12345678"))).Or(t)
+	s.pod(t, isManualDrill, noNode())
 	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) {
 		spec.Pruning.Job.NodeSelector = map[string]string{"disk": "any"}
 	})
-	s.untilGrace()
+	s.skipGracePeriod()
 	s.step(t)
 	if err := kube.Get(t.Context(), client.ObjectKeyFromObject(&inProgress), &batchv1.Job{}); err != nil {
 		t.Errorf("the drill at work was removed (%v)", err)
 	}
 	s.proven(t, metav1.ConditionUnknown, v1alpha1.ReasonPodNotStarted)
-	mustSay(t, s.inbox, v1alpha1.ConditionContractProven, byHand.Name, "no node takes it")
+	mustSay(t, s.inbox, v1alpha1.ConditionContractProven, isManualDrill.Name, "no node takes it")
 }
 
 func TestPodStart_RecreatesMigrationOnSpecChange(t *testing.T) {
 	t.Parallel()
-	s := newLookedAt(t, "")
+	s := newReconciled(t, "")
 	plan := dbschema.Plan{Steps: []dbschema.Step{{Description: "build an index", SQL: "CREATE INDEX CONCURRENTLY a"}}}
 	migrate := func() (string, string) {
 		t.Helper()
-		look := newScope(s.inbox, s.now)
-		defer look.releaseDatabase()
-		must.Succeed(t, s.connect(t.Context(), look))
-		building, failure := s.migrateInJob(quietLogger(t), look, plan)
+		sample := newScope(s.inbox, s.now)
+		defer sample.releaseDatabase()
+		must.Succeed(t, s.connect(t.Context(), sample))
+		building, failure := s.migrateInJob(testLogContext(t), sample, plan)
 		if failure != nil {
 			return failure.Reason, failure.Message
 		}
@@ -257,7 +257,7 @@ func TestPodStart_RecreatesMigrationOnSpecChange(t *testing.T) {
 	if reason, says := migrate(); reason != v1alpha1.ReasonApplying {
 		t.Errorf("a pod that may take its time is told: %s: %s", reason, says)
 	}
-	s.untilGrace()
+	s.skipGracePeriod()
 	if reason, says := migrate(); reason != v1alpha1.ReasonPodNotStarted || !strings.Contains(says, "no node takes it") {
 		t.Errorf("%s: %s", reason, says)
 	}
@@ -277,12 +277,12 @@ func TestPodStart_RecreatesMigrationOnSpecChange(t *testing.T) {
 	}
 }
 
-// Only a pod that may not start is worth a look between two rechecks.
+// Only a pod that has not started needs a reconcile between rechecks.
 func TestPodStart_DoesNotRecheckRunningPod(t *testing.T) {
 	t.Parallel()
-	s := newLookedAt(t, "pruning: {schedule: '0 0 1 1 *'}")
+	s := newReconciled(t, "pruning: {schedule: '0 0 1 1 *'}")
 	must.Get(PruneNow(t.Context(), kube, s.inbox, s.Image, false)).Or(t)
-	s.now = time.Now() // not before the Job was made, by the API server's clock
+	s.now = time.Now() // must not precede the Job's creation timestamp
 	if wait := s.step(t).RequeueAfter; wait > assessment.StartGrace {
 		t.Errorf("the pod of a Job by hand is looked at in %s", wait)
 	}
@@ -293,16 +293,16 @@ func TestPodStart_DoesNotRecheckRunningPod(t *testing.T) {
 	}
 }
 
-// An admission webhook may send the pods of every Job to a mirror: that makes no Job another one.
+// A webhook that rewrites images to use a mirror must not make Jobs appear outdated.
 func TestPodStart_ToleratesMutatedImage(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "")
-	look := newScope(s.inbox, s.now)
+	sample := newScope(s.inbox, s.now)
 	job := drillJob(s.inbox, s.Image, s.now, "12345678", "1")
-	if job.Spec.Template.Spec.Containers[0].Image = "mirror.example/inbox"; s.isOutdated(look, job) {
+	if job.Spec.Template.Spec.Containers[0].Image = "mirror.example/inbox"; s.isOutdated(sample, job) {
 		t.Error("a Job is made again for what a webhook changes each time")
 	}
-	if s.Image.Name = "localhost/inbox:next"; !s.isOutdated(look, job) {
+	if s.Image.Name = "localhost/inbox:next"; !s.isOutdated(sample, job) {
 		t.Error("a Job of the former image is kept")
 	}
 }

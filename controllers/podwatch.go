@@ -55,7 +55,7 @@ func (w podWatch) Replace(objects []any, _ string) error {
 	return nil
 }
 
-// Resync has nothing to do.
+// Resync is a no-op.
 func (podWatch) Resync() error { return nil }
 
 // Transformer reduces most pods to their name, because the Reflector buffers the whole list.
@@ -68,9 +68,9 @@ func (w podWatch) Transformer() cache.TransformFunc {
 	}
 }
 
-// endsOfPods saves a finished pruning pod's report if the pod or its Job was deleted. Otherwise
-// the Job's completion triggers a reconcile, which reads the pod.
-func (r *Reconciler) endsOfPods(operator ctrl.Manager) (source.Source, error) {
+// finishedPodSource returns an event source that saves a finished pruning pod's report if the pod
+// or its Job was deleted. Otherwise the Job's completion triggers a reconcile, which reads the pod.
+func (r *Reconciler) finishedPodSource(operator ctrl.Manager) (source.Source, error) {
 	kube, err := client.NewWithWatch(operator.GetConfig(), client.Options{HTTPClient: operator.GetHTTPClient(), Scheme: operator.GetScheme(), Mapper: operator.GetRESTMapper()})
 	if err != nil {
 		return nil, fmt.Errorf("making the client that watches pods: %w", err)
@@ -80,19 +80,19 @@ func (r *Reconciler) endsOfPods(operator ctrl.Manager) (source.Source, error) {
 		namespaces = []string{metav1.NamespaceAll}
 	}
 	return source.Func(func(ctx context.Context, queue workqueue.TypedRateLimitingInterface[reconcile.Request]) error {
-		heard := podWatch{
+		store := podWatch{
 			shouldReport: func(pod *corev1.Pod) bool { return terminationOf(pod) != nil && !r.hasJobOf(ctx, pod) },
 			take:         func(pod *corev1.Pod) { r.recordPod(ctx, pod, queue) },
 		}
 		for _, namespace := range namespaces {
-			go cache.NewReflector(pruningPods(kube, namespace), &corev1.Pod{}, heard, 0).RunWithContext(ctx)
+			go cache.NewReflector(pruningPods(kube, namespace), &corev1.Pod{}, store, 0).RunWithContext(ctx)
 		}
 		return nil
 	}), nil
 }
 
 func pruningPods(kube client.WithWatch, namespace string) cache.ListerWatcher {
-	ofInterest := func(options metav1.ListOptions) []client.ListOption {
+	listOptions := func(options metav1.ListOptions) []client.ListOption {
 		return []client.ListOption{
 			&client.ListOptions{Namespace: namespace, Limit: options.Limit, Continue: options.Continue, Raw: &options},
 			client.MatchingLabels{LabelManagedBy: ManagedBy, labelPurpose: purposePrune},
@@ -101,15 +101,15 @@ func pruningPods(kube client.WithWatch, namespace string) cache.ListerWatcher {
 	return &cache.ListWatch{
 		ListWithContextFunc: func(ctx context.Context, options metav1.ListOptions) (runtime.Object, error) {
 			pods := &corev1.PodList{}
-			return pods, kube.List(ctx, pods, ofInterest(options)...)
+			return pods, kube.List(ctx, pods, listOptions(options)...)
 		},
 		WatchFuncWithContext: func(ctx context.Context, options metav1.ListOptions) (watch.Interface, error) {
-			return kube.Watch(ctx, &corev1.PodList{}, ofInterest(options)...)
+			return kube.Watch(ctx, &corev1.PodList{}, listOptions(options)...)
 		},
 	}
 }
 
-// hasJobOf reports whether the Job that made a pod is there.
+// hasJobOf reports whether the pod's Job is in the cache.
 func (r *Reconciler) hasJobOf(ctx context.Context, pod *corev1.Pod) bool {
 	var job batchv1.Job
 	err := r.Client.Get(ctx, client.ObjectKey{Namespace: pod.Namespace, Name: pod.Labels[batchv1.JobNameLabel]}, &job)

@@ -11,9 +11,8 @@ import (
 	"github.com/messaginginbox/operator/internal/verify/samedatabase"
 )
 
-// checkPreconditions checks what the team declared of its application: that the handlers
-// write in the inbox's own database, and that business keys are unique there. Both only
-// read, and cost nothing when nothing is declared.
+// checkPreconditions verifies that the declared handlers use the inbox's database and that the
+// declared business keys are unique. Both checks are read-only and run only if declared.
 func (r *Reconciler) checkPreconditions(ctx context.Context, s *scope) {
 	spec := &s.inbox.Spec
 	var keys assessment.BusinessKeyFacts
@@ -50,9 +49,9 @@ func (r *Reconciler) checkPruningRole(ctx context.Context, s *scope) {
 	s.pruning.Elsewhere, s.pruning.Denied = databaseMismatch(verdict, failure), denied
 }
 
-// elsewhere says why a connection does not lead to the inbox's own database, which the
-// Jobs of the resource must change and no other.
-func (r *Reconciler) elsewhere(ctx context.Context, s *scope, config *postgres.Config) string {
+// checkSameDatabase returns "" if config connects to the inbox's database, and the reason
+// otherwise. The operator must not modify any other database.
+func (r *Reconciler) checkSameDatabase(ctx context.Context, s *scope, config *postgres.Config) string {
 	return databaseMismatch(inspection.Handler(ctx, s.pool, config, &s.inbox.Spec))
 }
 

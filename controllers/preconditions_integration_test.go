@@ -46,7 +46,7 @@ func TestPreconditions_ReportsHandlerDatabaseMismatch(t *testing.T) {
 	secret(own, pooler.URL(edit(own).Path[1:]))
 	mustSay(t, awaitReady(t, inbox), v1alpha1.ConditionTransactionShared, "All 2 connections")
 
-	// A promise that cannot be looked at is not broken: nobody is woken for it.
+	// A precondition that cannot be checked is not reported as violated, so no alert fires.
 	secret(own, edited(own, func(u *url.URL) { u.Host = "127.0.0.1:1" }))
 	await(t, inbox, v1alpha1.ConditionTransactionShared, metav1.ConditionUnknown, v1alpha1.ReasonUnreachable, "127.0.0.1:1")
 	awaitReady(t, inbox)
@@ -73,21 +73,23 @@ func TestPreconditions_FullCoverageIsOptIn(t *testing.T) {
 	awaitParity(t, inbox, v1alpha1.ConditionReady, metav1.ConditionFalse, v1alpha1.ReasonFullCoverageRequired)
 }
 
-// deafTo fails to read one Secret, as while the API server is away for a moment or makes a role anew.
-type deafTo struct {
+// failingSecretReader fails to read one Secret, as during a brief API server outage or while a role
+// is recreated.
+type failingSecretReader struct {
 	client.Reader
 	secret string
 	err    error
 }
 
-func (d deafTo) Get(ctx context.Context, key client.ObjectKey, into client.Object, options ...client.GetOption) error {
+func (d failingSecretReader) Get(ctx context.Context, key client.ObjectKey, into client.Object, options ...client.GetOption) error {
 	if _, isSecret := into.(*corev1.Secret); isSecret && key.Name == d.secret {
 		return d.err
 	}
 	return d.Reader.Get(ctx, key, into, options...)
 }
 
-// That the pruning role's Secret cannot be read for a moment is no reason to end a run, nor to begin one.
+// While the pruning role's Secret is temporarily unreadable, an active run continues and no new run
+// starts.
 func TestPreconditions_TransientSecretErrorKeepsRun(t *testing.T) {
 	t.Parallel()
 	for says, err := range map[string]error{
@@ -99,7 +101,7 @@ func TestPreconditions_TransientSecretErrorKeepsRun(t *testing.T) {
 			putSecretValues(t, s.inbox.Namespace, "pruning", map[string]string{"url": s.target(t)})
 			s.step(t)
 			job := s.mustHaveJobs(t, 1)[0]
-			s.Live = deafTo{kube, "pruning", err}
+			s.Live = failingSecretReader{kube, "pruning", err}
 			s.later(t, time.Minute)
 			must.Equal(t, s.mustHaveJobs(t, 1)[0].Name, job.Name, "the Job at work while a Secret cannot be read")
 			mustSay(t, s.inbox, v1alpha1.ConditionPruningHealthy, says)

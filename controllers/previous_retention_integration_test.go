@@ -13,8 +13,8 @@ import (
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
-// A message that failed before the change still lies in the transport that is no longer named, and is retried from there as late
-// as ever.
+// A message that failed before the change remains in the removed transport and can still be retried
+// within the previous window.
 func TestRetention_ShorteningWaitsForOlderMessages(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "transports: [{name: orders, type: amqp, failureTransport: failed}, {name: failed, type: doctrine, scan: false, inbox: false, redelivery: {maxAge: 100h}}]\n  pruning: {schedule: '* * * * *'}")

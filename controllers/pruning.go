@@ -25,7 +25,7 @@ import (
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
-// finishedJobsKept is how many ended pruning Jobs stay, for their logs.
+// finishedJobsKept is the number of finished Jobs kept for their logs, for pruning and drills each.
 const finishedJobsKept = 3
 
 // reconcilePruning records finished runs and creates a Job if a tick is due and pruning is
@@ -54,12 +54,12 @@ func (s *scope) pruningStatus() *v1alpha1.PruningStatus {
 	return s.status().Pruning
 }
 
-// pruningJobs are the resource's pruning Jobs in the order of their starts.
+// pruningJobs returns the resource's pruning Jobs, oldest first.
 func (r *Reconciler) pruningJobs(ctx context.Context, inbox *v1alpha1.MessagingInbox) ([]batchv1.Job, error) {
 	return r.jobsOf(ctx, inbox, purposePrune)
 }
 
-// jobsOf are the resource's Jobs of one purpose in the order of their starts.
+// jobsOf lists the resource's Jobs with the given purpose, oldest first.
 func jobsOf(ctx context.Context, kube client.Reader, inbox *v1alpha1.MessagingInbox, purpose string) ([]batchv1.Job, error) {
 	var list batchv1.JobList
 	err := kube.List(ctx, &list, client.InNamespace(inbox.Namespace), client.MatchingLabels(jobLabels(inbox, purpose)))
@@ -71,7 +71,7 @@ func jobsOf(ctx context.Context, kube client.Reader, inbox *v1alpha1.MessagingIn
 	return jobs, nil
 }
 
-// byStart puts Jobs in the order in which the API server created them. Their ticks order those of one second.
+// byStart orders Jobs by creation time, then by tick, then by name.
 func byStart(a, b batchv1.Job) int {
 	return cmp.Or(a.CreationTimestamp.Compare(b.CreationTimestamp.Time), tickOf(&a).Compare(tickOf(&b)), cmp.Compare(a.Name, b.Name))
 }
@@ -86,7 +86,7 @@ func (r *Reconciler) followSchedule(ctx context.Context, s *scope, jobs []batchv
 	if jobs, err = r.stopOutdatedRuns(ctx, s, jobs); err != nil {
 		return err
 	}
-	s.set(s.retentionSafe()) // a run that was stopped may have deleted what a larger window needs
+	s.set(s.retentionSafe()) // a stopped run may have deleted records that a larger window requires
 	ticks, err := schedule.Parse(string(spec.Pruning.Schedule), spec.Pruning.TimeZone, ownMinute(s.inbox))
 	if err != nil {
 		if !errors.As(err, &s.pruning.ScheduleError) {
@@ -95,8 +95,8 @@ func (r *Reconciler) followSchedule(ctx context.Context, s *scope, jobs []batchv
 		return nil
 	}
 	s.pruning.Blocker = assessment.Blocker(s.status().Conditions, s.inbox.Generation)
-	stopped := func(job *batchv1.Job) { r.rememberStopped(s, job) }
-	if s.pruning.NotStarted, jobs, err = r.jobsThatStart(ctx, s, jobs, stopped); err != nil {
+	stopped := func(job *batchv1.Job) { r.recordStopped(s, job) }
+	if s.pruning.NotStarted, jobs, err = r.dropStuckJobs(ctx, s, jobs, stopped); err != nil {
 		return err
 	}
 	s.pruning.Overdue = overdueRun(s, jobs)
@@ -109,14 +109,15 @@ func (r *Reconciler) followSchedule(ctx context.Context, s *scope, jobs []batchv
 
 	tick, due := ticks.Latest(s.lastTick(jobs), s.now)
 	if !due && status.LastRun == nil && len(jobs) == 0 && s.mayRenew() {
-		// Symfony may delete the record of a waiting message at any moment, so do not wait for a tick.
+		// Symfony may delete the record of a waiting message at any moment, so do not wait for a
+		// tick.
 		tick, due = s.inbox.CreationTimestamp.Time, true
 	}
 	if !due || slices.ContainsFunc(jobs, inProgress) {
 		return nil
 	}
 	if !s.observations.Complete() {
-		return nil // the first look is under way; it reconciles again when it ends
+		return nil // the first probes are still running and trigger a reconcile when they finish
 	}
 	return r.createPruningJob(ctx, s, tick)
 }
@@ -140,9 +141,9 @@ func (r *Reconciler) stopOutdatedRuns(ctx context.Context, s *scope, jobs []batc
 	margin, _ := assessment.ZoneMargin(s.inbox)
 	return r.stopRuns(ctx, s, jobs, func(job *batchv1.Job) bool {
 		if isRenewOnly(job.Spec.Template.Spec) {
-			return isOfFormerSpec(s.inbox, job) || s.pruning.Elsewhere != ""
+			return hasOldGeneration(s.inbox, job) || s.pruning.Elsewhere != ""
 		}
-		return forbidden || isOfFormerSpec(s.inbox, job) || zoneMarginOf(job) < margin
+		return forbidden || hasOldGeneration(s.inbox, job) || zoneMarginOf(job) < margin
 	})
 }
 
@@ -154,21 +155,21 @@ func (r *Reconciler) stopRunsOfOldSpec(ctx context.Context, s *scope) error {
 		return err
 	}
 	if slices.ContainsFunc(jobs, func(job batchv1.Job) bool { return finished(&job) && !alreadyRecorded(s.inbox, &job) }) {
-		return nil // its report comes first: the status has room for the last run only
+		return nil // record the finished run first, because the status holds only the last run
 	}
-	_, err = r.stopRuns(ctx, s, jobs, func(job *batchv1.Job) bool { return isOfFormerSpec(s.inbox, job) })
+	_, err = r.stopRuns(ctx, s, jobs, func(job *batchv1.Job) bool { return hasOldGeneration(s.inbox, job) })
 	return err
 }
 
-func isOfFormerSpec(inbox *v1alpha1.MessagingInbox, job *batchv1.Job) bool {
+func hasOldGeneration(inbox *v1alpha1.MessagingInbox, job *batchv1.Job) bool {
 	return job.Annotations[annotationGeneration] != strconv.FormatInt(inbox.Generation, 10)
 }
 
 // stopRuns deletes the active Jobs that must not continue and returns the rest.
-func (r *Reconciler) stopRuns(ctx context.Context, s *scope, jobs []batchv1.Job, mayNotGoOn func(*batchv1.Job) bool) ([]batchv1.Job, error) {
+func (r *Reconciler) stopRuns(ctx context.Context, s *scope, jobs []batchv1.Job, mustStop func(*batchv1.Job) bool) ([]batchv1.Job, error) {
 	var failures []error
 	kept := slices.DeleteFunc(slices.Clone(jobs), func(job batchv1.Job) bool {
-		if finished(&job) || !mayNotGoOn(&job) {
+		if finished(&job) || !mustStop(&job) {
 			return false
 		}
 		if err := r.removeJob(ctx, &job); err != nil {
@@ -179,44 +180,45 @@ func (r *Reconciler) stopRuns(ctx context.Context, s *scope, jobs []batchv1.Job,
 			}
 			return true
 		}
-		r.rememberStopped(s, &job)
+		r.recordStopped(s, &job)
 		return true
 	})
 	return kept, errors.Join(failures...)
 }
 
-// lastTick is the newest tick that was acted on; for a new resource its creation.
+// lastTick returns the latest handled tick, or the resource's creation time if there is none.
 func (s *scope) lastTick(jobs []batchv1.Job) time.Time {
-	acted := []time.Time{s.inbox.CreationTimestamp.Time}
+	handledTicks := []time.Time{s.inbox.CreationTimestamp.Time}
 	if run := s.pruningStatus().LastRun; run != nil {
 		tick := run.Tick.Time
 		if run.Result == v1alpha1.RunStopped {
-			tick = tick.Add(-time.Nanosecond) // its work is still to be done
+			tick = tick.Add(-time.Nanosecond) // the tick of a stopped run is still due
 		}
-		acted = append(acted, tick)
+		handledTicks = append(handledTicks, tick)
 	}
 	for i := range jobs {
-		if job := &jobs[i]; !isManual(job) || !isDryRun(job.Spec.Template.Spec) { // a dry run does no tick's work
-			acted = append(acted, tickOf(job))
+		// A manual dry run does not replace a scheduled run.
+		if job := &jobs[i]; !isManual(job) || !isDryRun(job.Spec.Template.Spec) {
+			handledTicks = append(handledTicks, tickOf(job))
 		}
 	}
-	return newestTick(acted, s.now)
+	return newestTick(handledTicks, s.now)
 }
 
 // newestTick returns the latest handled tick. Future ticks, caused by clock skew or manual edits,
 // are ignored because they would stall the schedule.
-func newestTick(acted []time.Time, now time.Time) time.Time {
-	passed := slices.DeleteFunc(acted, func(tick time.Time) bool { return tick.After(now) })
+func newestTick(handledTicks []time.Time, now time.Time) time.Time {
+	passed := slices.DeleteFunc(handledTicks, func(tick time.Time) bool { return tick.After(now) })
 	if len(passed) == 0 {
 		return now
 	}
 	return slices.MaxFunc(passed, time.Time.Compare)
 }
 
-// overdueSlack is what a run may take beside its time limit before it is called overdue.
+// overdueSlack is how long a run may exceed its time limit before it is reported as overdue.
 const overdueSlack = 5 * time.Minute
 
-// overdueRun reports an active Job that should have ended.
+// overdueRun describes the first active Job that should have finished, or returns "".
 func overdueRun(s *scope, jobs []batchv1.Job) string {
 	limit := s.inbox.Spec.Pruning.MaxDuration.Duration.Duration + overdueSlack
 	for i := range jobs {

@@ -27,15 +27,14 @@ import (
 	"github.com/messaginginbox/operator/test/support/pgtest"
 )
 
-// stepped reconciles one resource by hand, with a clock that the test moves. The API
-// server has no kubelet, so the tests end the Jobs themselves; the end-to-end test runs
-// real pods.
+// stepped reconciles one resource on demand, with a clock that the test controls. There is no
+// kubelet, so tests finish the Jobs themselves. The end-to-end tests run real pods.
 type stepped struct {
 	*Reconciler
 	inbox  *v1alpha1.MessagingInbox
 	events *events.FakeRecorder
 	now    time.Time
-	// written counts the batches of records that looks wrote.
+	// written counts the record batches that sampleWrites inserted.
 	written int
 }
 
@@ -45,7 +44,8 @@ func newStepped(t *testing.T, spec string) *stepped {
 	putSecret(t, namespace, "url", pgtest.Shared(t).NewDatabase(t))
 	s := &stepped{inbox: orders(t, namespace, spec), events: events.NewFakeRecorder(100)}
 	apply(t, s.inbox)
-	// The tenth second of a minute: no tick is at hand unless the test moves on to it.
+	// Start ten seconds into a minute, so that the next tick comes only when the test advances the
+	// clock.
 	s.now = s.inbox.CreationTimestamp.Truncate(time.Hour).Add(time.Hour + 10*time.Second)
 	s.Reconciler = &Reconciler{
 		Client: kube, Live: kube, Events: s.events, Pools: postgres.NewPools(postgres.PoolOptions{}), Image: JobImage{Name: "localhost/inbox:test", PullPolicy: corev1.PullNever},
@@ -55,8 +55,8 @@ func newStepped(t *testing.T, spec string) *stepped {
 	return s
 }
 
-// newLookedAt has had its first look, at this moment.
-func newLookedAt(t *testing.T, spec string) *stepped {
+// newReconciled creates a resource and reconciles it once at the current time.
+func newReconciled(t *testing.T, spec string) *stepped {
 	t.Helper()
 	s := newStepped(t, spec)
 	s.now = time.Now()
@@ -67,15 +67,15 @@ func newLookedAt(t *testing.T, spec string) *stepped {
 func (s *stepped) step(t *testing.T) ctrl.Result {
 	t.Helper()
 	var result ctrl.Result
-	must.Succeed(t, patiently(func() (err error) {
-		result, err = s.Reconcile(quietLogger(t), ctrl.Request{NamespacedName: client.ObjectKeyFromObject(s.inbox)})
+	must.Succeed(t, retryOnTimeout(func() (err error) {
+		result, err = s.Reconcile(testLogContext(t), ctrl.Request{NamespacedName: client.ObjectKeyFromObject(s.inbox)})
 		return err
 	}))
 	s.inbox = get(t, s.inbox)
 	return result
 }
 
-// later looks after a while.
+// later advances the clock and reconciles.
 func (s *stepped) later(t *testing.T, while time.Duration) {
 	t.Helper()
 	s.now = s.now.Add(while)
@@ -87,7 +87,7 @@ func (s *stepped) jobs(t *testing.T) []batchv1.Job {
 	return must.Get(s.pruningJobs(t.Context(), s.inbox)).Or(t)
 }
 
-// mustHaveJobs returns the pruning Jobs, of which there must be so many.
+// mustHaveJobs asserts the number of pruning Jobs and returns them.
 func (s *stepped) mustHaveJobs(t *testing.T, count int) []batchv1.Job {
 	t.Helper()
 	jobs := s.jobs(t)
@@ -97,7 +97,7 @@ func (s *stepped) mustHaveJobs(t *testing.T, count int) []batchv1.Job {
 	return jobs
 }
 
-// end ends a Job as the kubelet and the Job controller would.
+// end finishes a Job as the kubelet and the Job controller would.
 func (s *stepped) end(t *testing.T, job *batchv1.Job, exitCode int32, report *pruner.Report) {
 	t.Helper()
 	text := ""
@@ -121,7 +121,7 @@ func TestPruning_CreatesAndReportsOneJobPerTick(t *testing.T) {
 
 	s.now = next.Add(time.Second)
 	s.step(t)
-	s.step(t) // a second look, and a second leader, at the same tick
+	s.step(t) // another reconcile or leader at the same tick
 	jobs := s.mustHaveJobs(t, 1)
 	job := jobs[0]
 	must.Equal(t, job.Name, fmt.Sprintf("orders-prune-%d", next.Unix()/60), "name")
@@ -204,7 +204,7 @@ func TestPruning_KeepsOtherResourcesRecords(t *testing.T) {
 	short := newStepped(t, "pruning: {schedule: '* * * * *'}")
 	short.now = short.inbox.CreationTimestamp.Time // no tick is due yet
 	short.step(t)
-	long := short.beside(t, short.inbox.Namespace, "reports", needsLonger)
+	long := short.beside(t, short.inbox.Namespace, "reports", extendWindow)
 
 	short.later(t, 2*time.Minute)
 	must.Equal(t, len(short.jobs(t)), 0, "a Job was created that deletes the other's proofs")
@@ -262,7 +262,7 @@ func TestPruning_ReportsRunOutcome(t *testing.T) {
 			if run.report != nil && run.report.DryRun && s.inbox.Status.Pruning.RowsDeleted != 0 {
 				t.Errorf("a dry run was counted: %d", s.inbox.Status.Pruning.RowsDeleted)
 			}
-			// What failed once is tried again at the next tick.
+			// A failed run is retried at the next tick.
 			s.later(t, time.Minute)
 			must.Equal(t, len(s.jobs(t)), 2, "Jobs after the next tick")
 		})
@@ -294,7 +294,7 @@ func TestPruning_RequiresSafeRetention(t *testing.T) {
 			if !meta.IsStatusConditionTrue(s.inbox.Status.Conditions, v1alpha1.ConditionStalled) {
 				t.Error("only a change of the spec helps, so it is stalled")
 			}
-			// Mended, the tick that was missed is made up for.
+			// Once the retention is fixed, the missed tick runs.
 			change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) {
 				spec.Retention = v1alpha1.RetentionSpec{Period: v1alpha1.Duration{Duration: metav1.Duration{Duration: 168 * time.Hour}}, MarginPercent: 10}
 				spec.Transports = []v1alpha1.Transport{{Name: "orders", Type: v1alpha1.TransportAMQP, Inbox: true}}
@@ -380,32 +380,32 @@ func TestEvents_OneForHealthyNewResource(t *testing.T) {
 func TestJob_ReportsNamespaceRejection(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "pruning: {schedule: '* * * * *'}")
-	s.mostJobs(t, "0", "0")
+	s.createJobQuota(t, "0", "0")
 	s.awaitRejection(t)
 }
 
-// The Jobs that are kept for their logs can fill a quota. Nothing would be pruned until somebody removed them.
+// Jobs kept for their logs can exhaust a quota, which would block pruning until they are deleted.
 func TestJob_CleanupFreesQuota(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "pruning: {schedule: '* * * * *'}")
 	s.later(t, time.Minute)
 	run := s.mustHaveJobs(t, 1)[0]
 	s.end(t, &run, 0, &pruner.Report{Result: pruner.ResultDone, RowsDeleted: 3})
-	quota := s.mostJobs(t, "1", "1")
+	quota := s.createJobQuota(t, "1", "1")
 	s.awaitRejection(t)
 	s.later(t, time.Minute)
 	s.mustHaveJobs(t, 0)
-	quota.Status.Used["count/jobs.batch"] = resource.MustParse("0") // as Kubernetes counts then
+	quota.Status.Used["count/jobs.batch"] = resource.MustParse("0") // as the quota controller would
 	must.Succeed(t, kube.Status().Update(t.Context(), quota))
-	for deadline := time.Now().Add(patience); len(s.jobs(t)) == 0 && time.Now().Before(deadline); time.Sleep(200 * time.Millisecond) {
+	for deadline := time.Now().Add(waitTimeout); len(s.jobs(t)) == 0 && time.Now().Before(deadline); time.Sleep(200 * time.Millisecond) {
 		s.later(t, time.Minute)
 	}
 	s.mustHaveJobs(t, 1)
 	must.Equal(t, s.inbox.Status.Pruning.RowsDeleted, 3, "rowsDeleted")
 }
 
-// mostJobs is a quota as Kubernetes' controller would fill it in.
-func (s *stepped) mostJobs(t *testing.T, hard, used string) *corev1.ResourceQuota {
+// createJobQuota creates a Job quota and sets its status as the quota controller would.
+func (s *stepped) createJobQuota(t *testing.T, hard, used string) *corev1.ResourceQuota {
 	t.Helper()
 	quota := &corev1.ResourceQuota{ObjectMeta: metav1.ObjectMeta{Namespace: s.inbox.Namespace, Name: "jobs"},
 		Spec: corev1.ResourceQuotaSpec{Hard: corev1.ResourceList{"count/jobs.batch": resource.MustParse(hard)}}}
@@ -415,10 +415,10 @@ func (s *stepped) mostJobs(t *testing.T, hard, used string) *corev1.ResourceQuot
 	return quota
 }
 
-// awaitRejection looks until the API server knows of a quota: its admission has a cache.
+// awaitRejection reconciles until the quota reaches the API server's admission cache.
 func (s *stepped) awaitRejection(t *testing.T) {
 	t.Helper()
-	for deadline := time.Now().Add(patience); ; time.Sleep(200 * time.Millisecond) {
+	for deadline := time.Now().Add(waitTimeout); ; time.Sleep(200 * time.Millisecond) {
 		s.later(t, time.Minute)
 		healthy := meta.FindStatusCondition(s.inbox.Status.Conditions, v1alpha1.ConditionPruningHealthy)
 		if healthy.Reason == v1alpha1.ReasonJobRejected && strings.Contains(healthy.Message, "quota") {

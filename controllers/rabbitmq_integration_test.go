@@ -20,7 +20,8 @@ import (
 	"github.com/messaginginbox/operator/test/symfony"
 )
 
-// A policy keeps the rejected messages of mail, and since twelve days nobody has handled a message of orders. No manifest says either.
+// A broker policy retains the rejected messages of mail, and orders has been stalled for twelve
+// days. The spec declares neither.
 func TestRabbitMQ_StalledQueuesBlockPruning(t *testing.T) {
 	t.Parallel()
 	broker, target, namespace := brokers.Run(t, brokers.StartRabbitMQ), pgtest.Shared(t).NewDatabase(t), managed(t)
@@ -58,11 +59,12 @@ func TestRabbitMQ_StalledQueuesBlockPruning(t *testing.T) {
 	awaitReady(t, inbox)
 }
 
-// awaitOrders waits until the management API says so of the queue orders: its numbers are some seconds old.
+// awaitOrders waits until the management API's response for the orders queue contains the given
+// text. Its statistics lag by a few seconds.
 func awaitOrders(t *testing.T, broker *brokers.RabbitMQ, says string) {
 	t.Helper()
 	var answer []byte
-	if !wait.Within(patience, 200*time.Millisecond, func() bool {
+	if !wait.Within(waitTimeout, 200*time.Millisecond, func() bool {
 		request := must.Get(http.NewRequestWithContext(t.Context(), http.MethodGet, broker.ManagementURL()+"/api/queues/%2F/orders", http.NoBody)).Or(t)
 		response, err := http.DefaultClient.Do(request)
 		if err != nil {

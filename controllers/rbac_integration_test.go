@@ -16,8 +16,8 @@ import (
 	"github.com/messaginginbox/operator/test/support/pgtest"
 )
 
-// The component secrets-per-namespace: no right to list or watch any Secret, and to get those of
-// one namespace only.
+// With the secrets-per-namespace component, the manager cannot list or watch Secrets and can get
+// them in only one namespace.
 func TestRBAC_NamespacedSecretGetSuffices(t *testing.T) {
 	t.Parallel()
 	const user = "system:serviceaccount:platform:manager-that-gets-secrets"
@@ -34,10 +34,11 @@ func TestRBAC_NamespacedSecretGetSuffices(t *testing.T) {
 	bindSecretReader(t, user, namespace)
 	await(t, inbox, v1alpha1.ConditionDatabaseReachable, metav1.ConditionFalse, v1alpha1.ReasonSecretNotFound, "notices it within a minute")
 	putSecret(t, namespace, "url", pgtest.Shared(t).NewDatabase(t))
-	awaitReady(t, inbox) // at the slow recheck: nothing tells of the Secret
+	awaitReady(t, inbox) // at the slow recheck, because Secrets are not watched
 }
 
-// bindManagerWithoutSecrets gives the user what config/rbac/role.yaml gives the manager, but for Secrets.
+// bindManagerWithoutSecrets grants the user the rules of config/rbac/role.yaml, except those for
+// Secrets.
 func bindManagerWithoutSecrets(t *testing.T, user string) {
 	t.Helper()
 	content := must.Get(os.ReadFile("../config/rbac/role.yaml")).Or(t)

@@ -43,11 +43,11 @@ type Reconciler struct {
 	Client client.Client
 	// Live reads resources, Secrets and Pods directly from the API server.
 	Live client.Reader
-	// Events records what changed.
+	// Events records Kubernetes events.
 	Events events.EventRecorder
-	// Pools are the connections to the databases, which resources share.
+	// Pools holds the database connection pools, which resources share.
 	Pools *postgres.Pools
-	// Image of the Jobs' pods: the operator's own.
+	// Image holds the operator's image and the settings that Jobs inherit.
 	Image JobImage
 	// Clock returns the current time.
 	Clock func() time.Time
@@ -79,11 +79,11 @@ type Reconciler struct {
 // is missed. An attempt takes at most five seconds per host.
 const connectRecheck = 30 * time.Second
 
-// timeLimit of one reconcile. The slowest part, applying a plan, has limits of its own.
+// timeLimit is the timeout of one reconcile. Applying a plan, the slowest step, has its own timeouts.
 const timeLimit = 2 * time.Minute
 
-// Reconcile runs the phases in order. When a phase fails, the later phases work with the
-// facts that it found: the retention is evaluated also while the database is down.
+// Reconcile runs the phases in order. If a phase fails, later phases use its partial results. For
+// example, the retention is still evaluated while the database is down.
 func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (_ ctrl.Result, err error) {
 	r.active.Store(request, r.Clock())
 	defer r.active.Delete(request)
@@ -108,7 +108,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (_ ctr
 		r.forget(request.NamespacedName)
 		return ctrl.Result{}, nil
 	}
-	inbox.ManagedFields = nil // as long as all the rest, and would be compared with it
+	inbox.ManagedFields = nil // large, and would slow down computing the patch
 
 	s := newScope(inbox, r.Clock())
 	defer func() { err = errors.Join(err, r.patchStatus(ctx, s)) }()
@@ -204,28 +204,28 @@ func (r *Reconciler) assessDeclaration(_ context.Context, s *scope) {
 	}
 	var overruled []string
 	s.requirement, overruled = assessment.ObservedRequirement(spec, s.observations)
-	if s.pool != nil { // otherwise nobody knows the database's time
-		assessment.EndFormerNeed(s.inbox, s.passed)
+	if s.pool != nil { // requires the database's clock
+		assessment.EndFormerNeed(s.inbox, s.earliestNow)
 	}
 	last := s.status().Retention
 	s.status().Retention = assessment.RetentionStatus(spec, s.requirement)
 	s.status().Retention.FormerNeed = assessment.FormerNeed(last, s.status().Retention, s.status().ObservedGeneration != s.inbox.Generation, spec.Retention.AcknowledgedLoss, s.clock)
 	if last != nil {
-		s.status().Retention.Lease, s.status().Retention.OtherLeases = last.Lease, last.OtherLeases // until the table was read again
+		// Keep the last values until the leases are read again.
+		s.status().Retention.Lease, s.status().Retention.OtherLeases = last.Lease, last.OtherLeases
 	}
-	s.findKeptFor()
+	s.updateKeptFor()
 	s.status().Transports = assessment.TransportStatuses(s.requirement)
 	assessment.ShowObserved(s.status().Transports, s.observations, s.now)
 	s.declared = assessment.ObservedRetentionSafe(spec, s.requirement, s.observations, overruled)
 	s.set(s.retentionSafe(), s.coverageComplete(), assessment.TransportsObserved(spec, s.observations))
 }
 
-// nextReconcile is the next tick of the schedule, the next recheck, or the time by which a pod
-// should have started, whichever is sooner.
+// nextReconcile requeues at the earliest of the next tick, recheck, server retry and pod start check.
 func (r *Reconciler) nextReconcile(s *scope) ctrl.Result {
 	wait := r.Recheck
-	if silent := r.serverBackoff(s); silent > 0 {
-		wait = min(wait, silent+time.Second)
+	if backoff := r.serverBackoff(s); backoff > 0 {
+		wait = min(wait, backoff+time.Second)
 	}
 	if s.needsManualFix() {
 		wait = min(wait, r.SlowRecheck)
@@ -261,5 +261,5 @@ func (r *Reconciler) serverBackoff(s *scope) time.Duration {
 	return r.Pools.RetryAfter(s.config)
 }
 
-// owner is the key of a resource's connection pool.
+// owner returns the key of a resource's connection pool.
 func owner(name types.NamespacedName) string { return name.String() }

@@ -17,8 +17,7 @@ import (
 	"github.com/messaginginbox/operator/internal/pruner"
 )
 
-// tickOf is the tick that a Job is for. A Job whose annotation somebody removed counts
-// by its creation.
+// tickOf returns the Job's scheduled time, or its creation time if it has no valid tick annotation.
 func tickOf(job *batchv1.Job) time.Time {
 	if tick, err := time.Parse(time.RFC3339, job.Annotations[annotationTick]); err == nil {
 		return tick
@@ -26,7 +25,7 @@ func tickOf(job *batchv1.Job) time.Time {
 	return job.CreationTimestamp.Time
 }
 
-// finished reports whether the Job has ended, in success or not.
+// finished reports whether the Job has completed or failed.
 func finished(job *batchv1.Job) bool {
 	_, failed := failureOf(job)
 	return failed || hasCondition(job, batchv1.JobComplete) != nil
@@ -51,8 +50,8 @@ func hasCondition(job *batchv1.Job, conditionType batchv1.JobConditionType) *bat
 	return nil
 }
 
-// reportOf reads what an ended Job's newest pod reported in its termination message. Pods
-// that are gone are known if they were seen to end.
+// reportOf builds a finished Job's run from its newest pod's termination message. It includes
+// deleted pods that the pod watch saved.
 func (r *Reconciler) reportOf(ctx context.Context, inbox *v1alpha1.MessagingInbox, job *batchv1.Job) (*v1alpha1.PruningRun, error) {
 	pods, err := podsOf(ctx, r.Live, job)
 	if err != nil {
@@ -66,8 +65,8 @@ func (r *Reconciler) reportOf(ctx context.Context, inbox *v1alpha1.MessagingInbo
 	return runOf(job, pods), nil
 }
 
-// runOf makes one run of a Job and its pods. The number of deleted records is exact when
-// its pod was the only one, came to its end, and had nothing rolled back.
+// runOf builds a run from a Job and its pods. The count of deleted records is exact only if a
+// single pod reported, without a failure or retries.
 func runOf(job *batchv1.Job, pods []corev1.Pod) *v1alpha1.PruningRun {
 	run := &v1alpha1.PruningRun{
 		Job:         job.Name,
@@ -94,8 +93,9 @@ func runOf(job *batchv1.Job, pods []corev1.Pod) *v1alpha1.PruningRun {
 	return run
 }
 
-// reportOf decodes what the newest pod of a Job left as its termination message. Every report has
-// a result. Without a report it returns a sentence that says so, and what is known of the pod.
+// reportOf decodes the newest termination message into report. result must point to the report's
+// result field, which is set in every valid report. If there is no valid report, reportOf returns
+// an explanation.
 func reportOf(pods []corev1.Pod, report any, result *string) (missing string) {
 	terminated := newestTermination(pods)
 	if terminated == nil {
@@ -110,8 +110,8 @@ func reportOf(pods []corev1.Pod, report any, result *string) (missing string) {
 // maxUncovered is the API's item limit, which a report from another version may exceed.
 const maxUncovered = 16
 
-// copyReport copies a report. A Job that failed after a pod reported success, at its
-// deadline for example, stays failed.
+// copyReport copies a report into run. A failed Job stays failed even if a pod reported success,
+// for example just before the Job's deadline.
 func copyReport(run *v1alpha1.PruningRun, report pruner.Report) {
 	if run.Result != v1alpha1.RunFailed || report.Result == pruner.ResultRefused {
 		run.Result = resultOf(report.Result, v1alpha1.RunFailed, v1alpha1.RunDone, v1alpha1.RunTimeLimit, v1alpha1.RunRefused)
@@ -132,7 +132,7 @@ func copyReport(run *v1alpha1.PruningRun, report pruner.Report) {
 	}
 }
 
-// copyPace copies how much of its time the run worked, and why not more.
+// copyPace copies the share of time that the run spent working, why it yielded, and its backlog.
 func copyPace(run *v1alpha1.PruningRun, report pruner.Report) {
 	if report.DurationSeconds > 0 {
 		run.WorkedPercent = new(int32(math.Round(100 * max(1-report.YieldedSeconds/report.DurationSeconds, 0))))
@@ -161,7 +161,8 @@ func newestTermination(pods []corev1.Pod) *corev1.ContainerStateTerminated {
 	return newest
 }
 
-// terminationOf is the end of the pod's run; nil: it has not ended.
+// terminationOf returns the terminated state of the pod's main container, or nil if it has not
+// exited.
 func terminationOf(pod *corev1.Pod) *corev1.ContainerStateTerminated {
 	return assessment.StateOf(pod).Terminated
 }
@@ -176,15 +177,16 @@ func endOf(job *batchv1.Job) metav1.Time {
 	return job.CreationTimestamp
 }
 
-// wrongClock is how far a Job's start must follow its end to indicate a wrong API server clock.
-const wrongClock = 5 * time.Minute
+// clockSkewThreshold is how far a Job's start must follow its end to indicate a wrong API server
+// clock.
+const clockSkewThreshold = 5 * time.Minute
 
 // startOf returns the Job's creation time, or its end if the API server's clock was ahead. A
 // future start time would prevent later runs from being recorded.
 func startOf(job *batchv1.Job) metav1.Time { return startBefore(job, endOf(job)) }
 
 func startBefore(job *batchv1.Job, end metav1.Time) metav1.Time {
-	if job.CreationTimestamp.Sub(end.Time) >= wrongClock {
+	if job.CreationTimestamp.Sub(end.Time) >= clockSkewThreshold {
 		return end
 	}
 	return job.CreationTimestamp

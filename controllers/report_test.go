@@ -25,7 +25,7 @@ func TestReport_IncludesWorkShare(t *testing.T) {
 	}
 }
 
-// The proxy of a mesh ends after the run, and before it in a pod that is told to end.
+// A mesh proxy normally exits after the main container, but exits first in a terminating pod.
 func TestReport_IgnoresSidecar(t *testing.T) {
 	now := time.Now()
 	ended := func(name, message string, at time.Time) corev1.ContainerStatus {

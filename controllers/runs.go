@@ -14,15 +14,14 @@ import (
 	"github.com/messaginginbox/operator/internal/assessment"
 )
 
-// recordedRuns sums up the runs that this reconcile added to the status.
+// recordedRuns summarizes the runs that this reconcile added to the status.
 type recordedRuns struct {
-	// uncounted: a run deleted a number of records that nobody knows exactly.
+	// uncounted is true if a run deleted an unknown number of records.
 	uncounted bool
 }
 
-// recordReports adds each ended run to the status once. Runs do not overlap, so their
-// starts order them. When a run's Job was removed, the report comes from its pod, which the
-// operator watched while it ended.
+// recordReports adds each finished run to the status exactly once. Runs do not overlap, so they are
+// ordered by start time. Reports of deleted Jobs come from the pod watch.
 func (r *Reconciler) recordReports(ctx context.Context, s *scope, jobs []batchv1.Job) (recordedRuns, error) {
 	status := s.pruningStatus()
 	var runs recordedRuns
@@ -44,7 +43,7 @@ func (r *Reconciler) recordReports(ctx context.Context, s *scope, jobs []batchv1
 	for _, pods := range r.pods.orphans(s.inbox, jobs) {
 		if run := runOfStopped(status, pods); run != nil {
 			runs.add(s.inbox, run)
-			r.announceStopped(s, run)
+			r.emitStoppedEvent(s, run)
 		}
 		s.alreadyRecorded = append(s.alreadyRecorded, jobUIDOf(&pods[0]))
 	}
@@ -52,8 +51,8 @@ func (r *Reconciler) recordReports(ctx context.Context, s *scope, jobs []batchv1
 	return runs, nil
 }
 
-// add puts one run into the status, and its deleted records into the total. A stopped run may
-// be in the status already, from before its pod reported what it had deleted.
+// add records a run in the status and adds its deletions to the total. The status may already hold
+// an entry for a stopped run, written before its pod reported.
 func (runs *recordedRuns) add(inbox *v1alpha1.MessagingInbox, run *v1alpha1.PruningRun) {
 	status := inbox.Status.Pruning
 	runs.uncounted = runs.uncounted || (run.Uncounted && !run.DryRun)
@@ -61,15 +60,15 @@ func (runs *recordedRuns) add(inbox *v1alpha1.MessagingInbox, run *v1alpha1.Prun
 		status.RowsDeleted += run.RowsDeleted
 	}
 	status.PrunedBefore = assessment.PrunedBefore(status.PrunedBefore, run)
-	slot := lastOf(inbox, run.DryRun)
+	slot := lastRunField(inbox, run.DryRun)
 	if last := *slot; last == nil || run.Result != v1alpha1.RunStopped || !last.CompletedAt.After(run.CompletedAt.Time) || last.Job == run.Job {
 		*slot = run
 	}
 }
 
-// lastOf returns the status field for this kind of run. Unless the spec enables dryRun, dry runs
-// are stored separately so that they cannot mask the last real result.
-func lastOf(inbox *v1alpha1.MessagingInbox, dryRun bool) **v1alpha1.PruningRun {
+// lastRunField returns the status field for this kind of run. Unless the spec enables dryRun, dry
+// runs are stored separately so that they cannot mask the last real result.
+func lastRunField(inbox *v1alpha1.MessagingInbox, dryRun bool) **v1alpha1.PruningRun {
 	if dryRun && !inbox.Spec.Pruning.DryRun {
 		return &inbox.Status.Pruning.LastDryRun
 	}
@@ -78,7 +77,7 @@ func lastOf(inbox *v1alpha1.MessagingInbox, dryRun bool) **v1alpha1.PruningRun {
 
 // alreadyRecorded reports whether the Job's run is in the status already.
 func alreadyRecorded(inbox *v1alpha1.MessagingInbox, job *batchv1.Job) bool {
-	return isRecorded(*lastOf(inbox, isDryRun(job.Spec.Template.Spec)), startOf(job).Time, tickOf(job))
+	return isRecorded(*lastRunField(inbox, isDryRun(job.Spec.Template.Spec)), startOf(job).Time, tickOf(job))
 }
 
 // isRecorded reports whether a run is already in the status. Start times use the API server's
@@ -93,20 +92,21 @@ func isRecorded(last *v1alpha1.PruningRun, started, tick time.Time) bool {
 	return order < 0 || (order == 0 && last.Result != v1alpha1.RunStopped)
 }
 
-// rememberStopped puts a run in the status whose Job the operator removed a moment ago.
-func (r *Reconciler) rememberStopped(s *scope, job *batchv1.Job) {
+// recordStopped records the run of a Job that the operator has just deleted.
+func (r *Reconciler) recordStopped(s *scope, job *batchv1.Job) {
 	run := stoppedRun(job, s.now, "The Job was removed before its end: the spec, the operator's image or its --job-defaults changed, or pruning is not allowed any more.")
-	if status := s.pruningStatus(); isReady(job) || job.Status.Failed > 0 { // what a pod deleted is gone, whether it can still report it or not
+	// A pod that started may have deleted records, even if it never reports.
+	if status := s.pruningStatus(); isReady(job) || job.Status.Failed > 0 {
 		status.PrunedBefore = assessment.PrunedBefore(status.PrunedBefore, run)
 	}
-	*lastOf(s.inbox, run.DryRun) = run
+	*lastRunField(s.inbox, run.DryRun) = run
 	s.vanished = append(s.vanished, job.UID)
-	r.announceStopped(s, run)
+	r.emitStoppedEvent(s, run)
 }
 
-// announceStopped makes an event for a stopped run, because no condition may show it: the
-// resource may be suspended now.
-func (r *Reconciler) announceStopped(s *scope, run *v1alpha1.PruningRun) {
+// emitStoppedEvent emits an event for a stopped run. The conditions might not show the run, for
+// example if the resource is now suspended.
+func (r *Reconciler) emitStoppedEvent(s *scope, run *v1alpha1.PruningRun) {
 	count := fmt.Sprintf("it deleted %d records", run.RowsDeleted)
 	if run.Uncounted {
 		count = "how many records it deleted is not known yet"
@@ -114,8 +114,8 @@ func (r *Reconciler) announceStopped(s *scope, run *v1alpha1.PruningRun) {
 	r.Events.Eventf(s.inbox, nil, corev1.EventTypeNormal, v1alpha1.ReasonRunStopped, "Prune", "Job %s was stopped: %s.", run.Job, count)
 }
 
-// runOfStopped makes one run of the pods of a Job that is gone, with the tick and start of the stopped run
-// in the status when that is of the same Job. It is nil when the pods tell nothing.
+// runOfStopped builds a run from the pods of a deleted Job, or returns nil if none has terminated.
+// If the status already lists the Job as stopped, its tick and start time are preserved.
 func runOfStopped(status *v1alpha1.PruningStatus, pods []corev1.Pod) *v1alpha1.PruningRun {
 	if newestTermination(pods) == nil {
 		return nil
@@ -154,8 +154,8 @@ func isDryRun(pod corev1.PodSpec) bool {
 	return config != nil && config.DryRun
 }
 
-// stoppedJustNow says that a run was stopped whose pod may still be at work: it has half a
-// minute to end.
-func stoppedJustNow(status *v1alpha1.PruningStatus, now time.Time) bool {
+// recentlyStopped reports whether the last run was stopped so recently that its pod may still be
+// running. The termination grace period is 30 seconds.
+func recentlyStopped(status *v1alpha1.PruningStatus, now time.Time) bool {
 	return status != nil && status.LastRun != nil && status.LastRun.Result == v1alpha1.RunStopped && now.Sub(status.LastRun.CompletedAt.Time) < time.Minute
 }

@@ -24,7 +24,7 @@ import (
 	"github.com/messaginginbox/operator/test/support/wait"
 )
 
-// endedPod is a Job's pod that ended with a termination message, as its last event has it.
+// endedPod returns a Job's pod in its final state, with the report as its termination message.
 func endedPod(t *testing.T, job *batchv1.Job, report *pruner.Report) *corev1.Pod {
 	t.Helper()
 	text := ""
@@ -45,7 +45,7 @@ func endedPod(t *testing.T, job *batchv1.Job, report *pruner.Report) *corev1.Pod
 	}
 }
 
-// beginPod creates a pod that ended as it was before, at work, and returns what ends it.
+// beginPod creates the pod in a running state and returns a function that applies its final status.
 func beginPod(t *testing.T, pod *corev1.Pod) (end func()) {
 	t.Helper()
 	status := pod.Status
@@ -73,7 +73,7 @@ func TestRuns_CountsStoppedRun(t *testing.T) {
 	if told := drain(s.events); !containsText(told, "RunStopped") {
 		t.Errorf("events = %q", told)
 	}
-	s.restart(t) // and the pod ends after it
+	s.restart(t) // the pod finishes after the restart
 	cutoff := time.Now().Add(-170 * time.Hour).UTC()
 	if !s.pods.remember(s.inbox, endedPod(t, &job, &pruner.Report{Result: pruner.ResultTimeLimit, Message: "Interrupted.", RowsDeleted: 677_036, Cutoff: &cutoff})) {
 		t.Fatal("the end of the pod is no news")
@@ -104,7 +104,7 @@ func TestRuns_CountsStoppedRun(t *testing.T) {
 
 func TestRuns_RecordsDeletedJobFromPod(t *testing.T) {
 	t.Parallel()
-	s := newLookedAt(t, "pruning: {schedule: '@yearly'}")
+	s := newReconciled(t, "pruning: {schedule: '@yearly'}")
 	job := must.Get(PruneNow(t.Context(), kube, s.inbox, JobImage{Name: "localhost/inbox:test"}, false)).Or(t)
 	s.step(t)
 	must.Succeed(t, kube.Delete(t.Context(), job, client.PropagationPolicy(metav1.DeletePropagationBackground)))
@@ -116,10 +116,10 @@ func TestRuns_RecordsDeletedJobFromPod(t *testing.T) {
 	s.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionTrue, v1alpha1.ReasonRunStopped)
 }
 
-// The event that reports a pod's end is missed together with the pod when the watch breaks and all pods are listed again.
+// A relist after a broken watch misses both a deleted pod and its termination event.
 func TestRuns_ReportsVanishedJob(t *testing.T) {
 	t.Parallel()
-	s := newLookedAt(t, "pruning: {schedule: '@yearly'}")
+	s := newReconciled(t, "pruning: {schedule: '@yearly'}")
 	job := must.Get(PruneNow(t.Context(), kube, s.inbox, JobImage{Name: "localhost/inbox:test"}, false)).Or(t)
 	s.step(t)
 	must.Succeed(t, kube.Delete(t.Context(), job, client.PropagationPolicy(metav1.DeletePropagationBackground)))
@@ -144,11 +144,11 @@ func TestRuns_ReportsVanishedJob(t *testing.T) {
 	}
 }
 
-// A resource that is created again before anybody saw that it was gone begins with nothing of
-// the deleted one, and nothing of that is kept.
+// A resource that is recreated before its deletion is observed inherits no pods, and the old
+// entries are released.
 func TestRuns_IgnoresPredecessorsPods(t *testing.T) {
 	t.Parallel()
-	s := newLookedAt(t, "pruning: {schedule: '@yearly'}")
+	s := newReconciled(t, "pruning: {schedule: '@yearly'}")
 	job := must.Get(PruneNow(t.Context(), kube, s.inbox, JobImage{Name: "localhost/inbox:test"}, false)).Or(t)
 	old := s.inbox
 	if !s.pods.remember(old, endedPod(t, job, &pruner.Report{Result: pruner.ResultDone, RowsDeleted: 42})) {
@@ -167,11 +167,10 @@ func TestRuns_IgnoresPredecessorsPods(t *testing.T) {
 	}
 }
 
-// A tenant who labels a pod with the UID of another namespace's resource neither counts there
-// nor takes the manager's memory.
+// A pod labeled with the UID of another namespace's resource is neither counted nor kept in memory.
 func TestRuns_IgnoresOtherNamespaces(t *testing.T) {
 	t.Parallel()
-	s := newLookedAt(t, "pruning: {schedule: '@yearly'}")
+	s := newReconciled(t, "pruning: {schedule: '@yearly'}")
 	job := must.Get(PruneNow(t.Context(), kube, s.inbox, JobImage{Name: "localhost/inbox:test"}, false)).Or(t)
 	queue := workqueue.NewTypedRateLimitingQueue(workqueue.DefaultTypedControllerRateLimiter[reconcile.Request]())
 	defer queue.ShutDown()
@@ -195,8 +194,8 @@ func TestRuns_IgnoresOtherNamespaces(t *testing.T) {
 	must.Equal(t, queue.Len(), 0, "resources are looked at")
 }
 
-// A pod that was killed leaves no number, but its Job's arguments say what it could not
-// have deleted. What it may have deleted counts as deleted.
+// A killed pod reports no count, but the Job's arguments bound its cutoff. All records that it
+// could have deleted are assumed to be deleted.
 func TestRuns_KilledRunHasCutoff(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "pruning: {schedule: '* * * * *'}")
@@ -212,7 +211,7 @@ func TestRuns_KilledRunHasCutoff(t *testing.T) {
 	}
 }
 
-// The manager watches the pods: their last event has the report of a Job that it removed.
+// After the manager deletes a Job, it gets the report from the pod's last watch event.
 func TestRuns_ObservesStoppedPod(t *testing.T) {
 	t.Parallel()
 	namespace := managed(t)
@@ -227,7 +226,7 @@ func TestRuns_ObservesStoppedPod(t *testing.T) {
 	endPod()
 	must.Succeed(t, kube.Delete(t.Context(), pod, client.GracePeriodSeconds(0)))
 	var pruning *v1alpha1.PruningStatus
-	if !wait.Within(patience, 50*time.Millisecond, func() bool {
+	if !wait.Within(waitTimeout, 50*time.Millisecond, func() bool {
 		pruning = get(t, inbox).Status.Pruning
 		return pruning != nil && pruning.RowsDeleted == 4321 && pruning.LastRun.Result == v1alpha1.RunStopped && !pruning.LastRun.Uncounted
 	}) {
@@ -235,7 +234,7 @@ func TestRuns_ObservesStoppedPod(t *testing.T) {
 	}
 }
 
-// Somebody deletes a Job, but not its pod, while no manager is there. The pod ends meanwhile.
+// While the manager is down, a Job is deleted and its orphaned pod finishes.
 func TestRuns_CountsPodFinishedDuringDowntime(t *testing.T) {
 	namespace := newNamespace(t)
 	run := func() (end func()) {
@@ -256,10 +255,11 @@ func TestRuns_CountsPodFinishedDuringDowntime(t *testing.T) {
 	})
 }
 
-// A run by hand has the API server's time as its tick, which is still to come for a manager whose clock is behind.
+// A manual run's tick comes from the API server's clock, so it is in the future for a manager whose
+// clock is behind.
 func TestRuns_CountedOnceWithClockBehind(t *testing.T) {
 	t.Parallel()
-	s := newLookedAt(t, "pruning: {schedule: '@yearly'}")
+	s := newReconciled(t, "pruning: {schedule: '@yearly'}")
 	job := must.Get(PruneNow(t.Context(), kube, s.inbox, s.Image, false)).Or(t)
 	s.end(t, job, 0, &pruner.Report{Result: pruner.ResultDone, RowsDeleted: 100})
 	s.now = job.CreationTimestamp.Add(-30 * time.Second)
@@ -284,7 +284,7 @@ func TestRuns_CountedOnceAfterClockAhead(t *testing.T) {
 	right := s.now
 	s.now = right.AddDate(0, 0, 1)
 	run(20)
-	time.Sleep(1100 * time.Millisecond) // the API server's clock has whole seconds
+	time.Sleep(1100 * time.Millisecond) // API timestamps have one-second resolution
 	s.now = right.Add(time.Minute)
 	s.step(t)
 	must.Equal(t, s.inbox.Status.Pruning.RowsDeleted, int64(21), "rowsDeleted when the clock is right again")

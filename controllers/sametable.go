@@ -20,24 +20,24 @@ import (
 func (r *Reconciler) findOthers(ctx context.Context, s *scope) error {
 	schema := s.status().Schema
 	if schema == nil || schema.TableID == "" {
-		return nil // it has no table yet, so no other resource can name the same one
+		return nil // no table to share yet
 	}
 	others, err := r.othersOf(ctx, s.inbox, schema.TableID)
 	if err != nil {
 		return fmt.Errorf("reading the resources of the same table: %w", err)
 	}
 	for i := range others {
-		assessment.EndFormerNeed(&others[i], s.passed)
+		assessment.EndFormerNeed(&others[i], s.earliestNow)
 	}
 	others = r.withoutCopies(ctx, s, others)
-	s.others, s.harmed = assessment.SameTable(s.inbox, others), assessment.HarmedBy(s.inbox, others)
+	s.others, s.conflicting = assessment.SameTable(s.inbox, others), assessment.HarmedBy(s.inbox, others)
 	s.pruning.TooShortForOthers = assessment.TooShortForOthers(s.inbox, others)
 	s.evaluateLeases()
 	if s.pool == nil {
-		return nil // a copy could not be told from this table
+		return nil // copies cannot be detected without a connection
 	}
 	pruning := s.pruningStatus()
-	pruning.PrunedBefore = assessment.PrunedByOthers(pruning.PrunedBefore, s.inbox, s.sharers(), assessment.WindowWithMargin(&s.inbox.Spec, s.requirement), s.passed)
+	pruning.PrunedBefore = assessment.PrunedByOthers(pruning.PrunedBefore, s.inbox, s.sharers(), assessment.WindowWithMargin(&s.inbox.Spec, s.requirement), s.earliestNow)
 	return nil
 }
 
@@ -77,8 +77,8 @@ func (r *Reconciler) withoutCopies(ctx context.Context, s *scope, others []v1alp
 	defer cancel()
 	var copies []types.UID
 	others = slices.DeleteFunc(others, func(other v1alpha1.MessagingInbox) bool {
-		isHarmed := len(assessment.HarmedBy(s.inbox, []v1alpha1.MessagingInbox{other})) > 0
-		if !isHarmed && len(assessment.HarmedBy(&other, []v1alpha1.MessagingInbox{*s.inbox})) == 0 {
+		needsLongerRetention := len(assessment.HarmedBy(s.inbox, []v1alpha1.MessagingInbox{other})) > 0
+		if !needsLongerRetention && len(assessment.HarmedBy(&other, []v1alpha1.MessagingInbox{*s.inbox})) == 0 {
 			return false
 		}
 		var verdict samedatabase.Verdict
@@ -87,9 +87,11 @@ func (r *Reconciler) withoutCopies(ctx context.Context, s *scope, others []v1alp
 			verdict, failure = inspection.Handler(ctx, s.pool, config, &s.inbox.Spec)
 		}
 		if failure != nil {
-			return !isHarmed // whoever cannot be asked may need the proofs of this table, and is no reason why some are missing
+			// Assume the worst: an unreachable resource may require this table's records, but its
+			// runs do not explain missing ones.
+			return !needsLongerRetention
 		}
-		if isHarmed && verdict.OtherDatabase() {
+		if needsLongerRetention && verdict.OtherDatabase() {
 			copies = append(copies, other.UID)
 		}
 		return verdict.OtherDatabase()
@@ -99,7 +101,8 @@ func (r *Reconciler) withoutCopies(ctx context.Context, s *scope, others []v1alp
 	return others
 }
 
-// tooShortForOthers reports whether another resource needs the records of this table for longer.
+// tooShortForOthers returns a message if another resource requires a longer retention for this
+// table, and "" otherwise.
 func tooShortForOthers(ctx context.Context, kube client.Reader, inbox *v1alpha1.MessagingInbox, where ...client.ListOption) (string, error) {
 	var all v1alpha1.MessagingInboxList
 	if err := kube.List(ctx, &all, where...); err != nil {
@@ -111,7 +114,7 @@ func tooShortForOthers(ctx context.Context, kube client.Reader, inbox *v1alpha1.
 	return assessment.TooShortForOthers(inbox, others), nil
 }
 
-// tableUsers are all resources that delete from the table by right.
+// tableUsers returns all resources that legitimately delete from the table, including this one.
 func (s *scope) tableUsers() []*v1alpha1.MessagingInbox {
 	return append([]*v1alpha1.MessagingInbox{s.inbox}, s.sharers()...)
 }
@@ -125,22 +128,23 @@ func (s *scope) sharers() []*v1alpha1.MessagingInbox {
 	})
 }
 
-// mayHaveLeaseOf is also true while the leases cannot be read, because only a person can end a false alarm.
+// mayHaveLeaseOf reports whether other has a lease in the table. It returns true if the leases are
+// unreadable, because a falsely reported loss requires a manual acknowledgement.
 func (s *scope) mayHaveLeaseOf(other *v1alpha1.MessagingInbox) bool {
 	return s.leases == nil || s.leases.Retention(assessment.LeaseID(other)) > 0
 }
 
-// deletions are what the operator itself deleted from a table, for whichever resource.
+// deletions summarizes the operator's deletions from a table, across all resources.
 type deletions struct {
-	// rows so far.
+	// rows is the total number of deleted rows.
 	rows int64
-	// uncounted: since the last look it may have been more.
+	// uncounted is true if rows may omit deletions since the last sample.
 	uncounted bool
-	// cutoffs are the times before which it deleted, with the transports.
+	// cutoffs holds the cutoff and transports of each resource's last run.
 	cutoffs []tablestats.Cutoff
 }
 
-// ownDeletions adds up what the runs of all resources of one table deleted.
+// ownDeletions sums the deletions of all resources that share a table.
 func ownDeletions(inboxes []*v1alpha1.MessagingInbox, history *tablestats.History) deletions {
 	var own deletions
 	for _, inbox := range inboxes {
@@ -160,7 +164,7 @@ func ownDeletions(inboxes []*v1alpha1.MessagingInbox, history *tablestats.Histor
 			own.cutoffs = append(own.cutoffs, tablestats.Cutoff{Before: run.Cutoff.Time, Transports: assessment.CoveredTransports(&inbox.Spec)})
 		}
 	}
-	// The number of a resource that was deleted is lost with it.
+	// The total drops when a resource is deleted along with its count.
 	if history != nil && own.rows < history.Pruned {
 		own.uncounted = true
 	}

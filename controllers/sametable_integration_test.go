@@ -19,8 +19,7 @@ import (
 	"github.com/messaginginbox/operator/test/support/pgtest"
 )
 
-// beside creates a resource of the same table in a namespace, and reconciles it by the
-// same manager.
+// beside creates another resource for the same table, reconciled by the same manager.
 func (s *stepped) beside(t *testing.T, namespace, name string, edit func(*v1alpha1.MessagingInboxSpec)) *stepped {
 	t.Helper()
 	if namespace != s.inbox.Namespace {
@@ -34,7 +33,7 @@ func (s *stepped) beside(t *testing.T, namespace, name string, edit func(*v1alph
 	return second
 }
 
-// Two resources, both with enough for the window; the Jobs of the shorter one delete.
+// Both retentions cover the window. The resource with the shorter one deletes the records.
 func TestSharedTable_PeerRunsAreNotForeign(t *testing.T) {
 	t.Parallel()
 	for name, elsewhere := range map[string]bool{"in one namespace": false, "in two": true} {
@@ -57,10 +56,10 @@ func TestSharedTable_PeerRunsAreNotForeign(t *testing.T) {
 			jobs := short.mustHaveJobs(t, 1)
 			pgtest.ExecuteAt(t, target, "DELETE FROM messenger_inbox WHERE handled_at < now() AT TIME ZONE 'utc' - interval '168 hours'")
 			awaitStatistics(t, target)
-			long.step(t) // while the Job is at work
+			long.step(t) // while the Job is active
 			cutoff := time.Now().Add(-168 * time.Hour).UTC()
 			short.end(t, &jobs[0], 0, &pruner.Report{Result: pruner.ResultDone, RowsDeleted: 163, Cutoff: &cutoff})
-			long.later(t, 5*time.Minute) // the report is not taken up yet
+			long.later(t, 5*time.Minute) // the report is not recorded yet
 			short.step(t)
 			long.step(t)
 
@@ -81,7 +80,7 @@ func TestSharedTable_PeerRunsAreNotForeign(t *testing.T) {
 	}
 }
 
-// What another resource pruned while that was right is missing, too, when the window grows.
+// When the window grows, it can also include records that another resource pruned.
 func TestSharedTable_WindowGrowthPastPeerCutoffIsUnsafe(t *testing.T) {
 	t.Parallel()
 	long := newStepped(t, "retention: {period: 720h, applicationPeriod: 720h}\n  pruning: {schedule: '0 0 29 2 *'}")
@@ -141,7 +140,7 @@ func TestSharedTable_AllowsDisjointTransports(t *testing.T) {
 	}
 }
 
-// The runs of mail delete no records of orders, whatever their cutoff.
+// Runs for mail never delete records of orders, so their cutoff cannot explain the loss.
 func TestSharedTable_DetectsLossDespitePeerPruning(t *testing.T) {
 	t.Parallel()
 	orders := newStepped(t, "retention: {period: 720h, applicationPeriod: 720h}\n  transports: [{name: orders, type: amqp, redelivery: {window: 300h}}]\n  pruning: {schedule: '@yearly'}")
@@ -166,10 +165,10 @@ func TestSharedTable_DetectsLossDespitePeerPruning(t *testing.T) {
 	orders.mustHaveLost(t, tablestats.CauseDeleted)
 }
 
-// awaitEvent waits for the note of an event of this reason about the resource.
+// awaitEvent waits for an event with the given reason on the resource and returns its note.
 func awaitEvent(t *testing.T, inbox *v1alpha1.MessagingInbox, reason string) string {
 	t.Helper()
-	for deadline := time.Now().Add(patience); time.Now().Before(deadline); time.Sleep(100 * time.Millisecond) {
+	for deadline := time.Now().Add(waitTimeout); time.Now().Before(deadline); time.Sleep(100 * time.Millisecond) {
 		var list eventsv1.EventList
 		must.Succeed(t, kube.List(t.Context(), &list, client.InNamespace(inbox.Namespace)))
 		for i := range list.Items {
@@ -182,8 +181,8 @@ func awaitEvent(t *testing.T, inbox *v1alpha1.MessagingInbox, reason string) str
 	return ""
 }
 
-// The team whose pruning is refused and the team for whose sake it is both learn of it, and
-// neither learns the name of the other or of its namespace.
+// Both the blocked and the protected resource report the conflict, without revealing each other's
+// name or namespace.
 func TestSharedTable_ReportsConflictToBothResources(t *testing.T) {
 	t.Parallel()
 	near, far := newNamespace(t), newNamespace(t)
@@ -214,20 +213,20 @@ func TestSharedTable_ReportsConflictToBothResources(t *testing.T) {
 	}
 }
 
-// One look at the catalogue that fails does not tell that a resource has left its table.
+// A failed catalog query does not mean that a resource has stopped using its table.
 func TestSharedTable_ProtectsUninspectedResource(t *testing.T) {
 	t.Parallel()
 	short := newStepped(t, "pruning: {schedule: '* * * * *'}")
 	short.now = short.inbox.CreationTimestamp.Time // no tick is due yet
 	short.step(t)
-	long := short.beside(t, short.inbox.Namespace, "reports", needsLonger)
+	long := short.beside(t, short.inbox.Namespace, "reports", extendWindow)
 
 	holder := pgtest.Connect(t, short.target(t))
 	pgtest.Execute(t, holder, "BEGIN; LOCK TABLE pg_catalog.pg_publication")
-	long.lookAgain(t)
+	long.reconcileAgain(t)
 	long.mustBe(t, v1alpha1.ConditionSchemaReady, metav1.ConditionFalse, v1alpha1.ReasonLockTimeout)
 	pgtest.Execute(t, holder, "ROLLBACK")
-	pgtest.ExecuteAt(t, short.target(t), "DELETE FROM messenger_inbox") // with what the other said in the table
+	pgtest.ExecuteAt(t, short.target(t), "DELETE FROM messenger_inbox") // also deletes the other resource's lease
 
 	short.later(t, 2*time.Minute)
 	short.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonTooShortForOthers, "MessagingInbox reports")

@@ -16,12 +16,12 @@ import (
 	"github.com/messaginginbox/operator/internal/postgres"
 )
 
-// inlineBuildLimit is the size in bytes of the largest table whose indexes are built
-// within a reconcile. A larger one is indexed by a Job, which may take its time.
+// inlineBuildLimit is the size in bytes of the largest table that is indexed during a reconcile.
+// Larger tables are indexed by a Job.
 const inlineBuildLimit = 256 << 20
 
-// inlineBuildTimeout bounds such a build, which waits for the transactions that were
-// open before it. What an interrupted build leaves is cleaned up by the next one.
+// inlineBuildTimeout limits an inline index build, which waits for older transactions. The next
+// build cleans up after an interrupted one.
 const inlineBuildTimeout = time.Minute
 
 // reconcileSchema compares the table with the contract, and applies the plan where the
@@ -60,29 +60,29 @@ func (r *Reconciler) observeAndApply(ctx context.Context, s *scope) assessment.S
 	case failure != nil:
 		facts.ApplyFailure = failure
 		return facts
-	case hasMigrationRole(&s.inbox.Spec): // it may see more than the inbox's role
+	case hasMigrationRole(&s.inbox.Spec): // the migration role may see more than the inbox role
 		return inspection.Schema(ctx, s.pool, &s.inbox.Spec)
 	default:
 		return inspection.SchemaOf(ctx, s.pool, &s.inbox.Spec, after)
 	}
 }
 
-// tableVanished says why the operator must not create a missing table by itself. It is empty
-// when the table held no record that is still needed, or a person acknowledged the loss.
+// tableVanished explains why a missing table must not be recreated automatically. It returns "" if
+// the table held no required records or the loss was acknowledged.
 func (s *scope) tableVanished() string {
 	if id := s.status().ResetID; id != "" {
 		return "The table is missing and may have held records. " + assessment.StatusUnreadable(id).Message
 	}
 	protected := assessment.ProtectedAge(&s.inbox.Spec, s.requirement)
-	if !assessment.HeldProofs(s.status().Table, s.history, s.passed, protected) {
+	if !assessment.HeldProofs(s.status().Table, s.history, s.earliestNow, protected) {
 		return ""
 	}
 	s.history = s.history.TableGone(s.clock, protected)
-	return assessment.TableVanished(&s.inbox.Spec, s.history, assessment.WindowWithMargin(&s.inbox.Spec, s.requirement), s.passed)
+	return assessment.TableVanished(&s.inbox.Spec, s.history, assessment.WindowWithMargin(&s.inbox.Spec, s.requirement), s.earliestNow)
 }
 
-// stopOutdatedMigrations removes the active Jobs whose plan may no longer be applied: the
-// resource is suspended, its policy changed, or the table calls for another plan.
+// stopOutdatedMigrations deletes active migration Jobs whose plan must no longer be applied,
+// because the resource is suspended or the policy or plan has changed.
 func (r *Reconciler) stopOutdatedMigrations(ctx context.Context, s *scope, verdict dbschema.Verdict) error {
 	jobs, err := r.jobsOf(ctx, s.inbox, purposeMigrate)
 	if err != nil {
@@ -98,7 +98,7 @@ func (r *Reconciler) stopOutdatedMigrations(ctx context.Context, s *scope, verdi
 				return err
 			}
 		}
-		// An empty plan is done: the Job that applied it ends by itself.
+		// An empty plan means that the migration is complete, so let its Job exit normally.
 		if finished(&jobs[i]) || jobs[i].Name == wanted || (verdict.Plan.Empty() && !s.inbox.Spec.Suspend) {
 			continue
 		}
@@ -111,11 +111,11 @@ func (r *Reconciler) stopOutdatedMigrations(ctx context.Context, s *scope, verdi
 
 // apply runs the plan in one session from the advisory lock to the last step.
 func (r *Reconciler) apply(ctx context.Context, s *scope, facts assessment.SchemaFacts) (dbschema.Observed, *postgres.Failure) {
-	connection, leave, failure := r.migrationSession(ctx, s, facts.Observed.Exists)
+	connection, release, failure := r.migrationSession(ctx, s, facts.Observed.Exists)
 	if failure != nil {
 		return dbschema.Observed{}, failure
 	}
-	defer leave()
+	defer release()
 	after, err := dbschema.Apply(ctx, connection, assessment.Contract(&s.inbox.Spec), facts.Verdict.Plan.Digest(), dbschema.ApplyOptions{BuildTimeout: inlineBuildTimeout})
 	if err != nil {
 		return dbschema.Observed{}, classified(err)
@@ -143,7 +143,7 @@ func (r *Reconciler) migrationSession(ctx context.Context, s *scope, tableExists
 		return nil, nil, failure
 	}
 	if s.inbox.Spec.Database.MigrationURLSecretRef != nil {
-		if problem := r.elsewhere(ctx, s, config); problem != "" {
+		if problem := r.checkSameDatabase(ctx, s, config); problem != "" {
 			return nil, nil, &postgres.Failure{Class: postgres.WaitingOnUser, Reason: v1alpha1.ReasonMigratesElsewhere, Message: "spec.database.migrationURLSecretRef: " + problem}
 		}
 	}
@@ -153,11 +153,11 @@ func (r *Reconciler) migrationSession(ctx context.Context, s *scope, tableExists
 	if err != nil {
 		return nil, nil, classified(err)
 	}
-	return connection, func() { _ = connection.Close(context.WithoutCancel(ctx)) }, nil // nothing depends on a clean goodbye
+	return connection, func() { _ = connection.Close(context.WithoutCancel(ctx)) }, nil // a close error is harmless
 }
 
-// migrateInJob says how far the Job is, and creates it when there is none. A Job that
-// failed is removed after ten minutes by its time to live, and then tried again.
+// migrateInJob creates the migration Job if necessary and describes its progress. A failed Job is
+// recreated after migrationTimeToLive has expired.
 func (r *Reconciler) migrateInJob(ctx context.Context, s *scope, plan dbschema.Plan) (string, *postgres.Failure) {
 	if problem := assessment.InvalidJob(&s.inbox.Spec); problem != "" {
 		return "", &postgres.Failure{Class: postgres.Terminal, Reason: v1alpha1.ReasonInvalidJob,
@@ -174,16 +174,16 @@ func (r *Reconciler) migrateInJob(ctx context.Context, s *scope, plan dbschema.P
 			Message: "The migration Job was not accepted: " + explainRefusal(err)}
 	}
 	if err = r.Client.Get(ctx, client.ObjectKeyFromObject(job), job); err != nil {
-		return fmt.Sprintf("Job %s builds the indexes.", job.Name), nil // created a moment ago, not yet in the cache
+		return fmt.Sprintf("Job %s builds the indexes.", job.Name), nil // not cached yet
 	}
-	if err = endWithRun(ctx, r.Live, job); err != nil {
+	if err = finishIfMainExited(ctx, r.Live, job); err != nil {
 		return "", &postgres.Failure{Class: postgres.Transient, Reason: v1alpha1.ReasonUnexpectedError, Message: err.Error()}
 	}
 	if message, failed := failureOf(job); failed {
 		return "", &postgres.Failure{Class: postgres.WaitingOnUser, Reason: v1alpha1.ReasonMigrationFailed,
 			Message: fmt.Sprintf("Job %s failed: %s. It is tried again ten minutes after it ended; its log has the cause.", job.Name, message)}
 	}
-	if building, failure := r.migrationThatStarts(ctx, s, job); building != "" || failure != nil {
+	if building, failure := r.checkMigrationStart(ctx, s, job); building != "" || failure != nil {
 		return building, failure
 	}
 	progress, err := dbschema.IndexBuildProgress(ctx, s.pool, assessment.Contract(&s.inbox.Spec))
@@ -193,10 +193,9 @@ func (r *Reconciler) migrateInJob(ctx context.Context, s *scope, plan dbschema.P
 	return fmt.Sprintf("Job %s builds the indexes: %s, %d of %d blocks.", job.Name, progress.Phase, progress.BlocksDone, progress.BlocksTotal), nil
 }
 
-// migrationThatStarts reports a migration whose pod does not start; nothing when it has
-// started. When the spec has changed, the Job is created again, since the change may have
-// fixed the cause.
-func (r *Reconciler) migrationThatStarts(ctx context.Context, s *scope, job *batchv1.Job) (string, *postgres.Failure) {
+// checkMigrationStart returns a failure if the migration's pod is overdue to start. If the Job is
+// also outdated, it is deleted instead, because the new settings may fix the cause.
+func (r *Reconciler) checkMigrationStart(ctx context.Context, s *scope, job *batchv1.Job) (string, *postgres.Failure) {
 	why, err := r.whyNotStarted(ctx, s, []batchv1.Job{*job})
 	if err == nil && why != "" && r.isOutdated(s, job) {
 		if err = r.removeJob(ctx, job); err == nil {

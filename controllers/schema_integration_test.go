@@ -121,7 +121,7 @@ func TestReconcile_DeletionLeavesDatabaseUntouched(t *testing.T) {
 	}
 	pgtest.ExecuteAt(t, target, "INSERT INTO messenger_inbox VALUES ('orders', 'id', now())")
 
-	if err := server.Pause(); err != nil { // the database answers nobody
+	if err := server.Pause(); err != nil { // makes the database unresponsive
 		t.Fatal(err)
 	}
 	must.Succeed(t, kube.Delete(t.Context(), inbox))
@@ -137,12 +137,12 @@ func TestReconcile_WritesNothingWhenUnchanged(t *testing.T) {
 	t.Parallel()
 	inbox := declare(t, pgtest.Shared(t).NewDatabase(t), once)
 	awaitReady(t, inbox)
-	mustComeToRest(t, inbox, func(after *v1alpha1.MessagingInbox) any { return after.ResourceVersion })
+	mustStabilize(t, inbox, func(after *v1alpha1.MessagingInbox) any { return after.ResourceVersion })
 }
 
-// mustComeToRest has the operator look again and again, until five looks in a row leave a part of the resource as it is. The first ones may
-// still learn something, such as statistics that arrive late.
-func mustComeToRest(t *testing.T, inbox *v1alpha1.MessagingInbox, part func(*v1alpha1.MessagingInbox) any) {
+// mustStabilize triggers reconciles until five in a row leave the selected part of the resource
+// unchanged. Early ones may still pick up late statistics.
+func mustStabilize(t *testing.T, inbox *v1alpha1.MessagingInbox, part func(*v1alpha1.MessagingInbox) any) {
 	t.Helper()
 	wait.Until(t, "looks write nothing while nothing changes", func() bool {
 		before := part(get(t, inbox))

@@ -26,8 +26,8 @@ type scope struct {
 	now time.Time
 	// clock is the database's time, or the manager's if the database is unreachable.
 	clock time.Time
-	// passed is the earlier of now and clock. A retention ends only when both clocks agree.
-	passed time.Time
+	// earliestNow is the earlier of now and clock. A retention ends only when both clocks agree.
+	earliestNow time.Time
 
 	requirement redelivery.Requirement
 	database    assessment.DatabaseFacts
@@ -38,41 +38,41 @@ type scope struct {
 	pool        *pgxpool.Pool
 	// releaseSlot releases the database slot. It is nil if no slot is held.
 	releaseSlot func()
-	// declared is RetentionSafe evaluated by what is declared and what was observed of the transports.
+	// declared is RetentionSafe based only on the spec and the transport probes.
 	declared metav1.Condition
-	// look is this reconcile's table sample, or nil if sampling failed.
-	look *tablestats.Sample
+	// sample is this reconcile's table sample, or nil if sampling failed.
+	sample *tablestats.Sample
 	// unwatched explains why record loss cannot be detected, or is empty.
 	unwatched string
 	// others are the other resources of the same table.
 	others []*v1alpha1.MessagingInbox
-	// harmed lists the resources whose required retention blocks pruning.
-	harmed  []*v1alpha1.MessagingInbox
-	leaseID string
+	// conflicting lists the resources whose required retention blocks pruning.
+	conflicting []*v1alpha1.MessagingInbox
+	leaseID     string
 	// leases are the leases in the table, or nil if they were not read.
 	leases *lease.Set
-	// elsewhere is the verdict on the leases of other resources.
-	elsewhere lease.Verdict
+	// otherLeases is the verdict on the leases of other resources.
+	otherLeases lease.Verdict
 	// leaseProblem says why the lease cannot be written, or is empty.
 	leaseProblem string
-	// history is the result of all samples of the table; nil: there was none yet.
+	// history accumulates the table samples. It is nil before the first sample.
 	history *tablestats.History
 
-	// writers is the result of all samples of the times in new records; nil: there was none yet.
+	// writers accumulates the timestamp samples of new records. It is nil before the first sample.
 	writers *writerclock.State
 
 	observations assessment.Observations
 
 	// startCheckAt is when to check for a pending pod's start, or zero.
 	startCheckAt time.Time
-	// alreadyRecorded are the Jobs whose runs this reconcile put into the status.
+	// alreadyRecorded lists the finished Jobs to settle once the status is written.
 	alreadyRecorded []types.UID
-	// vanished are the Jobs that were active and are gone, which the status tells now.
+	// vanished lists the deleted active Jobs to stop tracking once the status is written.
 	vanished []types.UID
 }
 
 func newScope(inbox *v1alpha1.MessagingInbox, now time.Time) *scope {
-	return &scope{before: inbox.DeepCopy(), inbox: inbox, now: now, clock: now, passed: now}
+	return &scope{before: inbox.DeepCopy(), inbox: inbox, now: now, clock: now, earliestNow: now}
 }
 
 // clockTolerance is the apparent clock difference that query latency can explain.
@@ -84,13 +84,13 @@ func (s *scope) compareClocks(ahead time.Duration) {
 		return
 	}
 	s.clock = s.now.Add(ahead)
-	s.passed = s.now.Add(min(ahead, 0))
+	s.earliestNow = s.now.Add(min(ahead, 0))
 }
 
 func (s *scope) status() *v1alpha1.MessagingInboxStatus { return &s.inbox.Status }
 
-// set records conditions for the generation that was reconciled. The transition time
-// moves only when the status does.
+// set records conditions for the current generation. A condition's transition time changes only
+// when its status changes.
 func (s *scope) set(conditions ...metav1.Condition) {
 	for _, condition := range conditions {
 		condition.ObservedGeneration = s.inbox.Generation
@@ -99,17 +99,17 @@ func (s *scope) set(conditions ...metav1.Condition) {
 	}
 }
 
-// retentionSafe evaluates the declared retention, whether records live that long, and whether
-// their times fit the mapping.
+// retentionSafe evaluates the declared retention, whether records actually survive that long, and
+// whether their timestamps match the declared time zone.
 func (s *scope) retentionSafe() metav1.Condition {
 	if id := s.status().ResetID; id != "" {
 		return assessment.StatusUnreadable(id)
 	}
 	window := assessment.WindowWithMargin(&s.inbox.Spec, s.requirement)
 	verdict := assessment.WatchApplication(s.declared, &s.inbox.Spec, s.status().Retention)
-	verdict = assessment.WatchRetention(verdict, &s.inbox.Spec, s.history, window, s.passed)
-	verdict = assessment.WatchWriters(verdict, &s.inbox.Spec, assessment.OwnPeriod(&s.inbox.Spec, s.status().Retention), s.writers, s.passed)
-	verdict = assessment.WatchGrowth(verdict, &s.inbox.Spec, s.status().Pruning, window, s.passed)
+	verdict = assessment.WatchRetention(verdict, &s.inbox.Spec, s.history, window, s.earliestNow)
+	verdict = assessment.WatchWriters(verdict, &s.inbox.Spec, assessment.OwnPeriod(&s.inbox.Spec, s.status().Retention), s.writers, s.earliestNow)
+	verdict = assessment.WatchGrowth(verdict, &s.inbox.Spec, s.status().Pruning, window, s.earliestNow)
 	return assessment.Remark(verdict, assessment.KeptSinceChange(&s.inbox.Spec, s.status().Retention), assessment.OthersPrune(s.inbox, s.sharers()), assessment.Unwatched(s.unwatched), assessment.LeaseUnpublished(s.leaseProblem))
 }
 

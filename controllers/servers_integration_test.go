@@ -14,8 +14,9 @@ import (
 	"github.com/messaginginbox/operator/test/support/pgtest"
 )
 
-// ofNewServer is the URL of the database app on a server of its own. Two such servers give their tables the same oids.
-func ofNewServer(t *testing.T) string {
+// newServerURL starts a server and returns the URL of its database "app". Two such servers assign
+// the same OIDs to their tables.
+func newServerURL(t *testing.T) string {
 	t.Helper()
 	server := pgtest.Run(t, pgtest.Options{})
 	must.Succeed(t, server.CreateDatabase(t.Context(), "app"))
@@ -24,19 +25,19 @@ func ofNewServer(t *testing.T) string {
 
 func TestServerIdentity_SeparatesResources(t *testing.T) {
 	t.Parallel()
-	first, second := ofNewServer(t), ofNewServer(t)
+	first, second := newServerURL(t), newServerURL(t)
 	s := newStepped(t, "pruning: {schedule: '* * * * *'}\n  drill: {schedule: '0 3 * * *'}")
 	putSecret(t, s.inbox.Namespace, "url", first)
 	s.now = s.inbox.CreationTimestamp.Time // no tick is due yet
 	s.step(t)
-	s.runDrill(t, s.theOneDrill(t))
+	s.runDrill(t, s.activeDrill(t))
 	s.step(t)
 	s.proven(t, metav1.ConditionTrue, v1alpha1.ReasonProven)
 
 	namespace := newNamespace(t)
 	putSecret(t, namespace, "url", second)
 	other := orders(t, namespace, "")
-	needsLonger(&other.Spec)
+	extendWindow(&other.Spec)
 	apply(t, other)
 	stranger := &stepped{Reconciler: s.Reconciler, inbox: other, events: s.events}
 	stranger.step(t)
@@ -44,22 +45,22 @@ func TestServerIdentity_SeparatesResources(t *testing.T) {
 	s.later(t, 2*time.Minute)
 	s.mustHaveJobs(t, 1)
 
-	// The other server has a table of the same names and oids, which nobody drilled.
+	// The second server's table has the same names and OIDs but has not been drilled.
 	putSecret(t, s.inbox.Namespace, "url", second)
 	s.step(t)
 	s.proven(t, metav1.ConditionUnknown, v1alpha1.ReasonAwaitingRun)
-	s.theOneDrill(t)
+	s.activeDrill(t)
 }
 
-// A status from before the servers were told apart still stands for the same table and drill.
+// A status without a system identifier still refers to the same table and drill.
 func TestServerIdentity_BackfilledOnce(t *testing.T) {
 	t.Parallel()
 	short := newStepped(t, "pruning: {schedule: '* * * * *'}\n  drill: {schedule: '0 3 * * *'}")
 	short.now = short.inbox.CreationTimestamp.Time // no tick is due yet
 	short.step(t)
-	short.runDrill(t, short.theOneDrill(t))
+	short.runDrill(t, short.activeDrill(t))
 	short.step(t)
-	long := short.beside(t, short.inbox.Namespace, "reports", needsLonger)
+	long := short.beside(t, short.inbox.Namespace, "reports", extendWindow)
 	subject, server := short.inbox.Status.Drill.Subject, short.inbox.Status.Schema.SystemIdentifier
 	for _, s := range []*stepped{short, long} {
 		s.inbox.Status.Schema.SystemIdentifier = ""
@@ -86,7 +87,7 @@ func TestServerIdentity_RevokedPrivilegeKeepsDrillResult(t *testing.T) {
 	s := newStepped(t, "drill: {schedule: '0 3 * * *'}")
 	s.now = s.inbox.CreationTimestamp.Time // no tick is due yet
 	s.step(t)
-	s.runDrill(t, s.theOneDrill(t))
+	s.runDrill(t, s.activeDrill(t))
 	s.step(t)
 	subject, target := s.inbox.Status.Drill.Subject, s.target(t)
 	role := pgtest.NewRole(t, target, "GRANT SELECT, INSERT, DELETE ON messenger_inbox TO {role}")
@@ -99,17 +100,17 @@ func TestServerIdentity_RevokedPrivilegeKeepsDrillResult(t *testing.T) {
 	must.Equal(t, s.inbox.Status.Drill.Subject, subject, "subject, which still names the server")
 }
 
-// pg_upgrade keeps the table's oid and changes the system identifier. Who cannot connect does not learn the new one, and has
-// said nothing in the table for so long that nobody heeds it there.
+// pg_upgrade keeps the table's OID but changes the system identifier. A resource that cannot
+// connect still has the old identifier, and its lease has expired.
 func TestServerIdentity_UpgradeProtectsDisconnectedResource(t *testing.T) {
 	t.Parallel()
 	short := newStepped(t, "pruning: {schedule: '* * * * *'}")
 	short.now = short.inbox.CreationTimestamp.Time // no tick is due yet
 	short.step(t)
 	target, namespace := short.target(t), newNamespace(t)
-	long := short.beside(t, namespace, "reports", needsLonger)
+	long := short.beside(t, namespace, "reports", extendWindow)
 	putSecret(t, namespace, "url", "postgres://nobody:wrong@127.0.0.1:1/app")
-	long.lookAgain(t)
+	long.reconcileAgain(t)
 	long.inbox.Status.Schema.SystemIdentifier = "7000000000000000001"
 	must.Succeed(t, kube.Status().Update(t.Context(), long.inbox))
 	pgtest.ExecuteAt(t, target, "DELETE FROM messenger_inbox")

@@ -23,43 +23,41 @@ import (
 	"github.com/messaginginbox/operator/api/v1alpha1"
 )
 
-// secretIndex finds the resources that read a Secret, by its name.
+// secretIndex indexes resources by the names of the Secrets that they reference.
 const secretIndex = "spec.secrets"
 
-// tableIndex finds the resources of one table. The API server knows the field by the same name
-// (selectableFields of the CRD).
+// tableIndex indexes resources by table ID. The name matches the CRD's selectable field.
 const tableIndex = "status.schema.tableID"
 
-// Backoff of transient failures.
+// Minimum and maximum backoff after transient failures.
 const (
-	firstRetry = time.Second
-	lastRetry  = time.Minute
+	minRetryDelay = time.Second
+	maxRetryDelay = time.Minute
 )
 
-// DefaultConcurrency is how many resources are reconciled at once. A reconcile spends nearly
-// all of its time waiting for its own database, so a few whose database answers one byte a
-// second must not hold up the others.
+// DefaultConcurrency is the default number of concurrent reconciles. Reconciles mostly wait for
+// I/O, and a few slow databases must not occupy all workers.
 const DefaultConcurrency = 32
 
-// SetupWithManager starts the controller with the manager. At most so many resources
-// are reconciled at once: one slow database holds up one of them.
+// SetupWithManager registers the controller with the manager. At most maxConcurrent resources are
+// reconciled concurrently.
 func (r *Reconciler) SetupWithManager(ctx context.Context, manager ctrl.Manager, maxConcurrent int) error {
 	if err := addIndexes(ctx, manager); err != nil {
 		return err
 	}
-	news := newNotifier()
-	ends, err := r.endsOfPods(manager)
-	if err = errors.Join(err, r.startObserver(manager, news), r.startDatabaseWatch(manager, news)); err != nil {
+	notifications := newNotifier()
+	podSource, err := r.finishedPodSource(manager)
+	if err = errors.Join(err, r.startObserver(manager, notifications), r.startDatabaseWatch(manager, notifications)); err != nil {
 		return err
 	}
 	controlled := ctrl.NewControllerManagedBy(manager).
 		For(&v1alpha1.MessagingInbox{}, builder.WithPredicates(predicate.GenerationChangedPredicate{})).
 		Owns(&batchv1.Job{}, builder.WithPredicates(relevantJobEvents())).
-		WatchesRawSource(ends).
-		WatchesRawSource(news.source()).
+		WatchesRawSource(podSource).
+		WatchesRawSource(notifications.source()).
 		WithOptions(controller.Options{
 			MaxConcurrentReconciles: maxConcurrent,
-			RateLimiter:             workqueue.NewTypedItemExponentialFailureRateLimiter[reconcile.Request](firstRetry, lastRetry),
+			RateLimiter:             workqueue.NewTypedItemExponentialFailureRateLimiter[reconcile.Request](minRetryDelay, maxRetryDelay),
 		})
 	if !r.SecretsUnwatched {
 		controlled = controlled.WatchesMetadata(&corev1.Secret{}, handler.EnqueueRequestsFromMapFunc(r.readersOfSecret))
@@ -93,7 +91,7 @@ func tableOf(inbox *v1alpha1.MessagingInbox) []string {
 	return []string{inbox.Status.Schema.TableID}
 }
 
-// secretsOf names every Secret that the resource's connections come from.
+// secretsOf returns the sorted names of the Secrets that the resource's connections use.
 func secretsOf(inbox *v1alpha1.MessagingInbox) []string {
 	declared := inbox.Spec.Database
 	names := sets.New(declared.URLSecretRef.Name)

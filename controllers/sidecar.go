@@ -9,13 +9,13 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// reasonSidecarRunning is the reason of the condition that endWithRun gives a Job.
+// reasonSidecarRunning is the reason of the in-memory Job condition that finishIfMainExited adds.
 const reasonSidecarRunning = "OtherContainersGoOn"
 
-// endWithRun treats a Job as finished when its main container has exited but a non-native
+// finishIfMainExited treats a Job as finished when its main container has exited but a non-native
 // sidecar, such as a mesh proxy, still runs. Kubernetes would wait until the deadline and fail
 // the Job.
-func endWithRun(ctx context.Context, kube client.Reader, job *batchv1.Job) error {
+func finishIfMainExited(ctx context.Context, kube client.Reader, job *batchv1.Job) error {
 	if finished(job) || isReady(job) {
 		return nil
 	}
@@ -35,15 +35,16 @@ func endWithRun(ctx context.Context, kube client.Reader, job *batchv1.Job) error
 	return nil
 }
 
-// onlySidecarsRunning says that containers are active in the pods of a Job, and none in a pod
-// whose run has not ended.
+// onlySidecarsRunning reports whether containers are still running, but only in pods whose main
+// container has exited.
 func onlySidecarsRunning(pods []corev1.Pod) bool {
 	found := false
 	for i := range pods {
 		if !slices.ContainsFunc(pods[i].Status.ContainerStatuses, func(container corev1.ContainerStatus) bool { return container.State.Running != nil }) {
 			continue
 		}
-		if terminationOf(&pods[i]) == nil || pods[i].DeletionTimestamp != nil { // of a pod that is evicted, Kubernetes makes another one
+		// A terminating pod does not finish the Job, because Kubernetes replaces evicted pods.
+		if terminationOf(&pods[i]) == nil || pods[i].DeletionTimestamp != nil {
 			return false
 		}
 		found = true
@@ -51,15 +52,16 @@ func onlySidecarsRunning(pods []corev1.Pod) bool {
 	return found
 }
 
-// waitsForSidecar says that endWithRun ended the Job: Kubernetes still waits for it.
+// waitsForSidecar reports whether finishIfMainExited marked the Job as finished while Kubernetes
+// still considers it active.
 func waitsForSidecar(job *batchv1.Job) bool {
 	return slices.ContainsFunc(job.Status.Conditions, func(condition batchv1.JobCondition) bool { return condition.Reason == reasonSidecarRunning })
 }
 
-// requireNoActiveJob refuses while one of the Jobs is active.
+// requireNoActiveJob returns a *Refusal if any of the Jobs is active.
 func requireNoActiveJob(ctx context.Context, kube client.Reader, jobs []batchv1.Job) error {
 	for i := range jobs {
-		if err := endWithRun(ctx, kube, &jobs[i]); err != nil {
+		if err := finishIfMainExited(ctx, kube, &jobs[i]); err != nil {
 			return err
 		}
 		if inProgress(jobs[i]) {

@@ -14,8 +14,9 @@ import (
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
-// endBesideAProxy ends the run of a Job in whose pod a mesh has put its proxy: that goes on, so the Job controller sees no end.
-func (s *stepped) endBesideAProxy(t *testing.T, job *batchv1.Job, exitCode int32, report string) {
+// finishWithSidecar terminates the main container while a mesh proxy keeps running, so the Job
+// controller still considers the Job active.
+func (s *stepped) finishWithSidecar(t *testing.T, job *batchv1.Job, exitCode int32, report string) {
 	t.Helper()
 	s.pod(t, job, corev1.PodStatus{Phase: corev1.PodRunning, ContainerStatuses: []corev1.ContainerStatus{
 		{Name: "linkerd-proxy", State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{StartedAt: metav1.NewTime(s.now)}}},
@@ -23,8 +24,8 @@ func (s *stepped) endBesideAProxy(t *testing.T, job *batchv1.Job, exitCode int32
 	}})
 }
 
-// atATick has the Job of the first tick.
-func atATick(t *testing.T, spec string) (*stepped, *batchv1.Job) {
+// newWithFirstJob creates a resource and returns it with the Job of its first tick.
+func newWithFirstJob(t *testing.T, spec string) (*stepped, *batchv1.Job) {
 	t.Helper()
 	s := newStepped(t, spec)
 	s.now = s.inbox.CreationTimestamp.Truncate(time.Hour).Add(time.Hour + time.Second)
@@ -34,12 +35,12 @@ func atATick(t *testing.T, spec string) (*stepped, *batchv1.Job) {
 
 func TestSidecar_RunCompletes(t *testing.T) {
 	t.Parallel()
-	s, job := atATick(t, "pruning: {schedule: '@hourly'}")
-	s.endBesideAProxy(t, job, 0, `{"result":"Done","rowsDeleted":7}`)
+	s, job := newWithFirstJob(t, "pruning: {schedule: '@hourly'}")
+	s.finishWithSidecar(t, job, 0, `{"result":"Done","rowsDeleted":7}`)
 	s.later(t, 5*time.Minute)
 	s.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionTrue, v1alpha1.ReasonRunSucceeded)
 	s.later(t, 5*time.Minute)
-	s.mustHaveJobs(t, 0) // and the proxy ends with it
+	s.mustHaveJobs(t, 0) // deleting the Job stops the proxy
 	s.later(t, 50*time.Minute)
 	s.mustHaveJobs(t, 1)
 	must.Equal(t, s.inbox.Status.Pruning.RowsDeleted, 7, "records deleted")
@@ -47,16 +48,16 @@ func TestSidecar_RunCompletes(t *testing.T) {
 
 func TestSidecar_RunFailureIsReported(t *testing.T) {
 	t.Parallel()
-	s, job := atATick(t, "pruning: {schedule: '@hourly'}")
-	s.endBesideAProxy(t, job, 2, "")
+	s, job := newWithFirstJob(t, "pruning: {schedule: '@hourly'}")
+	s.finishWithSidecar(t, job, 2, "")
 	s.later(t, 5*time.Minute)
 	s.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonRunFailed, "exit code 2")
 }
 
 func TestSidecar_DrillCompletes(t *testing.T) {
 	t.Parallel()
-	s := newLookedAt(t, "drill: {schedule: '@yearly'}")
-	s.endBesideAProxy(t, s.theOneDrill(t), 0, `{"result":"Proven"}`)
+	s := newReconciled(t, "drill: {schedule: '@yearly'}")
+	s.finishWithSidecar(t, s.activeDrill(t), 0, `{"result":"Proven"}`)
 	s.later(t, 5*time.Minute)
 	s.proven(t, metav1.ConditionTrue, v1alpha1.ReasonProven)
 	s.later(t, 5*time.Minute)

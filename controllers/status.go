@@ -19,12 +19,12 @@ import (
 	"github.com/messaginginbox/operator/internal/assessment"
 )
 
-// patchStatus writes the status when it differs, and makes events of the transitions. The
-// reports that went into the status are dropped from memory only after it is written.
+// patchStatus writes the status if it changed and emits events for condition transitions. Recorded
+// reports are dropped from memory only after a successful write.
 func (r *Reconciler) patchStatus(ctx context.Context, s *scope) error {
 	if !equality.Semantic.DeepEqual(s.before.Status, s.inbox.Status) {
 		if s.pool != nil {
-			s.answered(s.now) // never a reason to write, but as fresh as what is written
+			s.setLastAnswer(s.now) // refreshed with every write, but never the cause of one
 		}
 		if err := r.writeStatus(ctx, s); err != nil {
 			return fmt.Errorf("writing the status of %s: %w", client.ObjectKeyFromObject(s.inbox), err)
@@ -35,20 +35,19 @@ func (r *Reconciler) patchStatus(ctx context.Context, s *scope) error {
 		r.pods.settle(s.inbox, job)
 	}
 	for _, job := range s.vanished {
-		r.pods.miss(s.inbox, job)
+		r.pods.untrack(s.inbox, job)
 	}
 	return nil
 }
 
-// statusTries limits status write attempts after conflicts.
-const statusTries = 5
+// maxStatusAttempts limits status write attempts after conflicts.
+const maxStatusAttempts = 5
 
-// writeStatus changes exactly the version that was read. A merge patch on another version
-// would mix two statuses: a field that the older one did not have is not removed from the
-// newer one. When only the spec or the metadata changed meanwhile, the status stays true
-// of the generation that it names.
+// writeStatus patches the status with an optimistic lock. Without the lock, a merge patch would
+// keep fields that another writer added and so mix two statuses. It retries if only the spec or
+// metadata changed, because the status remains valid for its observed generation.
 func (r *Reconciler) writeStatus(ctx context.Context, s *scope) error {
-	for range statusTries {
+	for range maxStatusAttempts {
 		patch, err := statusPatch(s)
 		if err != nil {
 			return err
@@ -65,7 +64,7 @@ func (r *Reconciler) writeStatus(ctx context.Context, s *scope) error {
 			return client.IgnoreNotFound(err)
 		}
 		if live.UID != s.inbox.UID {
-			return nil // another resource of the same name, which has a reconcile of its own
+			return nil // the resource was recreated and is reconciled separately
 		}
 		if !equality.Semantic.DeepEqual(live.Status, s.before.Status) {
 			return fmt.Errorf("the status changed since version %s was read: it is looked at again", s.before.ResourceVersion)
@@ -74,7 +73,7 @@ func (r *Reconciler) writeStatus(ctx context.Context, s *scope) error {
 		s.before, s.inbox = live, live.DeepCopy()
 		s.inbox.Status = status
 	}
-	return fmt.Errorf("the resource changed %d times while its status was written: it is looked at again", statusTries)
+	return fmt.Errorf("the resource changed %d times while its status was written: it is looked at again", maxStatusAttempts)
 }
 
 // statusPatch returns a merge patch, or replaces the whole status if the stored one may be
@@ -84,7 +83,7 @@ func statusPatch(s *scope) (client.Patch, error) {
 		return client.MergeFromWithOptions(s.before, client.MergeFromWithOptimisticLock{}), nil
 	}
 	content, err := json.Marshal([]map[string]any{
-		{"op": "replace", "path": "/metadata/resourceVersion", "value": s.before.ResourceVersion}, // refused when it is another one by now
+		{"op": "replace", "path": "/metadata/resourceVersion", "value": s.before.ResourceVersion}, // optimistic lock
 		{"op": "add", "path": "/status", "value": s.inbox.Status},
 	})
 	return client.RawPatch(types.JSONPatchType, content), err
@@ -99,7 +98,7 @@ func lossOf(inbox *v1alpha1.MessagingInbox) string {
 	return inbox.Status.Table.LostProofs.ID
 }
 
-// maxNote is the API's limit of an event's note, in bytes.
+// maxNote is the API's size limit for an event note, in bytes.
 const maxNote = 1024
 
 // recordTransitions emits an event and a log line for each notable condition change.
@@ -118,15 +117,15 @@ func (r *Reconciler) recordTransitions(ctx context.Context, s *scope) {
 		r.emitEvent(s.inbox, severity, after.Reason, fmt.Sprintf("%s: %s", after.Type, after.Message))
 		log.FromContext(ctx).Info("condition changed", "condition", after.Type, "status", after.Status, "reason", after.Reason, "message", after.Message)
 		if after.Type == v1alpha1.ConditionPruningHealthy && after.Reason == v1alpha1.ReasonTooShortForOthers {
-			for _, harmed := range s.harmed {
-				r.emitEvent(harmed, severity, after.Reason, assessment.KeptFromHarm(harmed, s.inbox))
+			for _, conflicting := range s.conflicting {
+				r.emitEvent(conflicting, severity, after.Reason, assessment.KeptFromHarm(conflicting, s.inbox))
 			}
 		}
 	}
 }
 
-// shouldReport reports whether a condition change warrants an event. A healthy new resource emits only
-// Ready, because thousands can start at once.
+// shouldReport reports whether a condition change warrants an event. A healthy new resource emits
+// only Ready, because thousands can start at once.
 func shouldReport(before, after *metav1.Condition) bool {
 	switch {
 	case after == nil || after.Status == metav1.ConditionUnknown:

@@ -18,7 +18,7 @@ import (
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
-// behind reads one resource once as it was, as if it changed right afterwards, and the rest as it is.
+// behind returns a stale version of one resource once, to simulate a concurrent update.
 type behind struct {
 	client.Client
 	inbox *v1alpha1.MessagingInbox
@@ -35,7 +35,7 @@ func (b *behind) Get(ctx context.Context, key client.ObjectKey, into client.Obje
 
 func (s *stepped) reconcile(t *testing.T) (ctrl.Result, error) {
 	t.Helper()
-	return s.Reconcile(quietLogger(t), ctrl.Request{NamespacedName: client.ObjectKeyFromObject(s.inbox)})
+	return s.Reconcile(testLogContext(t), ctrl.Request{NamespacedName: client.ObjectKeyFromObject(s.inbox)})
 }
 
 func TestStatus_SetsAllNonSummaryConditions(t *testing.T) {
@@ -49,7 +49,7 @@ func TestStatus_SetsAllNonSummaryConditions(t *testing.T) {
 	}
 }
 
-// Somebody labels the resource while it is reconciled: the status is written all the same.
+// The status is written even if the resource is labeled during the reconcile.
 func TestStatus_ToleratesMetadataChange(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "pruning: {schedule: '* * * * *'}")
@@ -63,11 +63,11 @@ func TestStatus_ToleratesMetadataChange(t *testing.T) {
 	s.mustBe(t, v1alpha1.ConditionReady, metav1.ConditionTrue, v1alpha1.ReasonAllChecksPassed)
 }
 
-// Another manager wrote a status since ours was read. Both would be mixed: ours is not
-// written, and what it took up is taken up by the next look.
+// If another manager wrote the status in the meantime, the write is abandoned to avoid mixing the
+// two. The next reconcile records the pending results.
 func TestStatus_NeverMergesConcurrentWrites(t *testing.T) {
 	t.Parallel()
-	s := newLookedAt(t, "pruning: {schedule: '@yearly'}")
+	s := newReconciled(t, "pruning: {schedule: '@yearly'}")
 	old := get(t, s.inbox)
 	job := must.Get(PruneNow(t.Context(), kube, s.inbox, JobImage{Name: "localhost/inbox:test"}, false)).Or(t)
 	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) { spec.Pruning.Suspend = true })
@@ -88,7 +88,7 @@ func TestStatus_NeverMergesConcurrentWrites(t *testing.T) {
 	}
 }
 
-// The finalizer of another program can hold a resource for months, in which nobody looks after it.
+// Another controller's finalizer can hold a resource for months, during which it is not reconciled.
 func TestMetrics_OmitTerminatingResource(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "")

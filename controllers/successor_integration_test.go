@@ -15,7 +15,8 @@ import (
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
-// replace deletes the resource without its Jobs and applies it again. The API server of the tests has no garbage collector.
+// replace deletes and recreates the resource. Its Jobs remain, because the test API server has no
+// garbage collector.
 func (s *stepped) replace(t *testing.T) {
 	t.Helper()
 	again := &v1alpha1.MessagingInbox{ObjectMeta: metav1.ObjectMeta{Namespace: s.inbox.Namespace, Name: s.inbox.Name}, Spec: *s.inbox.Spec.DeepCopy()}
@@ -27,7 +28,7 @@ func (s *stepped) replace(t *testing.T) {
 func TestJob_NotInheritedByRecreatedResource(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "pruning: {schedule: '* * * * *'}\n  drill: {schedule: '0 3 * * *'}")
-	s.Client = lateJobs{Client: kube} // whose cache shows no Job yet
+	s.Client = staleJobCache{Client: kube} // the cache has no Job yet
 	s.step(t)
 	earlierRun, earlierDrill := s.mustHaveJobs(t, 1)[0], must.Get(s.Reconciler.jobsOf(t.Context(), s.inbox, purposeDrill)).Or(t)[0]
 	s.end(t, &earlierRun, 0, &pruner.Report{Result: pruner.ResultDone, RowsDeleted: 77})

@@ -35,17 +35,16 @@ import (
 	"github.com/messaginginbox/operator/test/support/wait"
 )
 
-// The suite has one real API server and one real PostgreSQL. A manager reconciles in
-// all namespaces but those of tests that call Reconcile themselves, with a clock of
-// their own.
+// The suite shares one real API server and one real PostgreSQL server. Each test either starts a
+// manager for its namespaces or calls Reconcile directly with its own clock.
 var (
 	apiConfig *rest.Config
 	kube      client.Client
 )
 
 const (
-	patience    = 3 * time.Minute // for what takes a second or two, or the next look if a busy machine missed one
-	slowRecheck = time.Second     // in the tests; a minute in production
+	waitTimeout = 3 * time.Minute // long enough for another reconcile on a busy machine
+	slowRecheck = time.Second     // one minute in production
 )
 
 func TestMain(m *testing.M) { os.Exit(runSuite(m)) }
@@ -62,7 +61,7 @@ func runSuite(m *testing.M) int {
 	if kube, err = apiserver.Client(restConfig, clientgoscheme.AddToScheme, v1alpha1.AddToScheme); err != nil {
 		panic(err)
 	}
-	// An ANALYZE that comes whenever the server likes is news of the table.
+	// An automatic ANALYZE would change the table statistics at unpredictable times.
 	return pgtest.Main(m, pgtest.Options{Settings: map[string]string{"autovacuum": "off"}})
 }
 
@@ -72,14 +71,15 @@ func startManager(t *testing.T, namespaces ...string) {
 	startManagerAs(t, apiConfig, func(*Reconciler) {}, namespaces...)
 }
 
-// startManagerAs runs it with the privileges of a configuration, after a change.
-func startManagerAs(t *testing.T, rights *rest.Config, change func(*Reconciler), namespaces ...string) {
+// startManagerAs is like startManager, with the given credentials and a function that adjusts the
+// reconciler.
+func startManagerAs(t *testing.T, restConfig *rest.Config, change func(*Reconciler), namespaces ...string) {
 	t.Helper()
-	runManager(t, rights, func(*ctrl.Options) {}, change, namespaces...)
+	runManager(t, restConfig, func(*ctrl.Options) {}, change, namespaces...)
 }
 
-// runManager runs it until the returned function is called, or the test ends.
-func runManager(t *testing.T, rights *rest.Config, configure func(*ctrl.Options), change func(*Reconciler), namespaces ...string) (end func()) {
+// runManager runs a manager until the returned function is called or the test ends.
+func runManager(t *testing.T, restConfig *rest.Config, configure func(*ctrl.Options), change func(*Reconciler), namespaces ...string) (end func()) {
 	t.Helper()
 	ctx, stop := context.WithCancel(t.Context())
 	skipNameValidation, untilAllHasEnded := true, time.Duration(-1)
@@ -93,7 +93,7 @@ func runManager(t *testing.T, rights *rest.Config, configure func(*ctrl.Options)
 		GracefulShutdownTimeout: &untilAllHasEnded,
 	}
 	configure(&options)
-	operator, err := ctrl.NewManager(rights, options)
+	operator, err := ctrl.NewManager(restConfig, options)
 	must.Succeed(t, err)
 	pools := postgres.NewPools(postgres.PoolOptions{})
 	reconciler := &Reconciler{
@@ -117,7 +117,7 @@ func runManager(t *testing.T, rights *rest.Config, configure func(*ctrl.Options)
 
 var namespaceNumber atomic.Int64
 
-// newNamespace makes a namespace that enforces the restricted Pod Security Standard.
+// newNamespace creates a namespace that enforces the restricted Pod Security Standard.
 func newNamespace(t *testing.T) string {
 	t.Helper()
 	namespace := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{
@@ -128,7 +128,7 @@ func newNamespace(t *testing.T) string {
 	return namespace.Name
 }
 
-// managed makes a namespace in which a manager reconciles.
+// managed creates a namespace and starts a manager for it.
 func managed(t *testing.T) string {
 	t.Helper()
 	namespace := newNamespace(t)
@@ -136,7 +136,7 @@ func managed(t *testing.T) string {
 	return namespace
 }
 
-// putSecret writes the Secret database.
+// putSecret writes the Secret "database".
 func putSecret(t *testing.T, namespace, key, value string) {
 	t.Helper()
 	putSecretValues(t, namespace, "database", map[string]string{key: value})
@@ -152,13 +152,14 @@ func putSecretValues(t *testing.T, namespace, name string, values map[string]str
 	must.Succeed(t, err)
 }
 
-// orders is a resource whose retention covers its window; spec is more YAML of the spec.
+// orders creates a resource whose retention covers its window. spec holds additional spec fields as
+// YAML.
 func orders(t *testing.T, namespace, spec string) *v1alpha1.MessagingInbox {
 	t.Helper()
 	if !strings.Contains(spec, "transports:") {
 		spec += "\n  transports: [{name: orders, type: amqp}]"
 	}
-	spec += "\n  discardsFailedMessages: true" // but for transports that name a failure transport
+	spec += "\n  discardsFailedMessages: true" // applies to transports without a failure transport
 	if !strings.Contains(spec, "database:") {
 		spec += "\n  database: {urlSecretRef: {name: database}}"
 	}
@@ -168,11 +169,11 @@ func orders(t *testing.T, namespace, spec string) *v1alpha1.MessagingInbox {
 
 func apply(t *testing.T, object client.Object) {
 	t.Helper()
-	must.Succeed(t, patiently(func() error { return kube.Create(t.Context(), object) }))
+	must.Succeed(t, retryOnTimeout(func() error { return kube.Create(t.Context(), object) }))
 }
 
-// patiently tries again when the API server of a busy machine did not check a large resource within its time limit.
-func patiently(try func() error) error {
+// retryOnTimeout retries when the API server times out validating a large resource on a busy machine.
+func retryOnTimeout(try func() error) error {
 	err := try()
 	for apierrors.IsTimeout(err) {
 		err = try()
@@ -180,7 +181,7 @@ func patiently(try func() error) error {
 	return err
 }
 
-// declare makes a namespace in which a manager reconciles, with the URL of a database, and creates the resource orders in it.
+// declare creates a managed namespace with a Secret for the database URL and the resource "orders".
 func declare(t *testing.T, url, spec string) *v1alpha1.MessagingInbox {
 	t.Helper()
 	namespace := managed(t)
@@ -196,7 +197,7 @@ func change(t *testing.T, inbox *v1alpha1.MessagingInbox, edit func(*v1alpha1.Me
 	newest := get(t, inbox)
 	before := newest.DeepCopy()
 	edit(&newest.Spec)
-	must.Succeed(t, patiently(func() error { return kube.Patch(t.Context(), newest, client.MergeFrom(before)) }))
+	must.Succeed(t, retryOnTimeout(func() error { return kube.Patch(t.Context(), newest, client.MergeFrom(before)) }))
 }
 
 func get(t *testing.T, inbox *v1alpha1.MessagingInbox) *v1alpha1.MessagingInbox {
@@ -206,12 +207,12 @@ func get(t *testing.T, inbox *v1alpha1.MessagingInbox) *v1alpha1.MessagingInbox 
 	return newest
 }
 
-// await waits until the condition of the newest generation has the status and reason and
-// says all of the parts, and returns the resource.
+// await waits until a condition of the current generation has the given status, reason and message
+// substrings. It returns the resource.
 func await(t *testing.T, inbox *v1alpha1.MessagingInbox, conditionType string, status metav1.ConditionStatus, reason string, says ...string) *v1alpha1.MessagingInbox {
 	t.Helper()
 	var newest *v1alpha1.MessagingInbox
-	if !wait.Within(patience, 50*time.Millisecond, func() bool {
+	if !wait.Within(waitTimeout, 50*time.Millisecond, func() bool {
 		newest = get(t, inbox)
 		found := meta.FindStatusCondition(newest.Status.Conditions, conditionType)
 		return found != nil && found.Status == status && found.Reason == reason && found.ObservedGeneration == newest.Generation &&
@@ -235,7 +236,7 @@ func describe(inbox *v1alpha1.MessagingInbox) string {
 	return text.String()
 }
 
-// message returns what a condition says.
+// message returns a condition's message.
 func message(t *testing.T, inbox *v1alpha1.MessagingInbox, conditionType string) string {
 	t.Helper()
 	found := meta.FindStatusCondition(inbox.Status.Conditions, conditionType)
@@ -251,5 +252,5 @@ func mustSay(t *testing.T, inbox *v1alpha1.MessagingInbox, conditionType string,
 	must.Say(t, text, parts...)
 }
 
-// quietLogger passes the reconciler's log to the test's own.
-func quietLogger(t *testing.T) context.Context { return ctrl.LoggerInto(t.Context(), testr.New(t)) }
+// testLogContext returns a context that sends the reconciler's log to the test log.
+func testLogContext(t *testing.T) context.Context { return ctrl.LoggerInto(t.Context(), testr.New(t)) }

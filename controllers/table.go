@@ -16,8 +16,8 @@ import (
 	"github.com/messaginginbox/operator/internal/inbox/tablestats"
 )
 
-// measureTable fills in the table's size and age. It never fails the reconcile: the
-// numbers inform, and the last known ones stay.
+// measureTable samples the table's size and record ages. It never fails the reconcile; on error,
+// the status keeps the previous values.
 func (r *Reconciler) measureTable(ctx context.Context, s *scope) {
 	observed, verdict := s.database.Schema.Observed, s.database.Schema.Verdict
 	if s.pool == nil || !observed.Exists || !verdict.Met() {
@@ -49,17 +49,17 @@ func (r *Reconciler) measureTable(ctx context.Context, s *scope) {
 		table.Indexes = append(table.Indexes, v1alpha1.IndexSize(index))
 	}
 	table.LastVacuum = timestamp(counters.LastVacuum)
-	s.look = &tablestats.Sample{Counters: counters, Ages: ages, Protected: assessment.ProtectedAge(&s.inbox.Spec, s.requirement)}
+	s.sample = &tablestats.Sample{Counters: counters, Ages: ages, Protected: assessment.ProtectedAge(&s.inbox.Spec, s.requirement)}
 	r.checkCanaries(ctx, s)
 }
 
-// checkCanaries asks whether the records of the last sample are still there.
+// checkCanaries checks that the canary records of the previous sample still exist.
 func (r *Reconciler) checkCanaries(ctx context.Context, s *scope) {
-	question := tablestats.CanaryQuery{Now: s.look.Clock, Protected: s.look.Protected, Transports: assessment.CoveredTransports(&s.inbox.Spec)}
+	query := tablestats.CanaryQuery{Now: s.sample.Clock, Protected: s.sample.Protected, Transports: assessment.CoveredTransports(&s.inbox.Spec)}
 	if s.history != nil {
-		question.Earlier, question.Oldest = s.history.Canaries, s.history.OldestKey
+		query.Earlier, query.Oldest = s.history.Canaries, s.history.OldestKey
 	}
-	check, err := tablestats.CheckCanaries(ctx, s.pool, assessment.Contract(&s.inbox.Spec), s.database.Schema.Observed, question)
+	check, err := tablestats.CheckCanaries(ctx, s.pool, assessment.Contract(&s.inbox.Spec), s.database.Schema.Observed, query)
 	switch {
 	case err != nil:
 		s.unwatched = classified(err).Message
@@ -67,7 +67,7 @@ func (r *Reconciler) checkCanaries(ctx context.Context, s *scope) {
 	case !check.Known:
 		s.unwatched = "it needs a btree index on the transport and the time."
 	}
-	s.look.Check = check
+	s.sample.Check = check
 }
 
 func (s *scope) tableStatus() *v1alpha1.TableStatus {
@@ -81,19 +81,19 @@ func (s *scope) tableStatus() *v1alpha1.TableStatus {
 // Finished runs must be recorded first, so that the operator's own deletions are known.
 func (r *Reconciler) compareTable(ctx context.Context, s *scope, runs recordedRuns) error {
 	key := client.ObjectKeyFromObject(s.inbox)
-	if s.look != nil {
+	if s.sample != nil {
 		quiet, drilled, err := r.checkJobActivity(ctx, s)
 		if err != nil {
 			return err
 		}
-		s.look.Quiet, s.look.Drilled = quiet, drilled
+		s.sample.Quiet, s.sample.Drilled = quiet, drilled
 		own := ownDeletions(s.tableUsers(), s.history)
-		s.look.Pruned, s.look.Cutoffs = own.rows, own.cutoffs
-		s.look.PrunedKnown = !r.histories.uncounted(key, runs.uncounted || own.uncounted, quiet)
-		s.look.Retention = assessment.RetentionOf(s.inbox, s.sharers())
-		s.look.Window = assessment.WindowWithMargin(&s.inbox.Spec, s.requirement)
-		s.look.Acknowledged = s.inbox.Spec.Retention.AcknowledgedLoss
-		s.history = tablestats.Advance(s.history, *s.look)
+		s.sample.Pruned, s.sample.Cutoffs = own.rows, own.cutoffs
+		s.sample.PrunedKnown = !r.histories.uncounted(key, runs.uncounted || own.uncounted, quiet)
+		s.sample.Retention = assessment.RetentionOf(s.inbox, s.sharers())
+		s.sample.Window = assessment.WindowWithMargin(&s.inbox.Spec, s.requirement)
+		s.sample.Acknowledged = s.inbox.Spec.Retention.AcknowledgedLoss
+		s.history = tablestats.Advance(s.history, *s.sample)
 	}
 	r.histories.set(key, s.inbox.UID, s.history)
 	if s.history == nil {
@@ -103,7 +103,7 @@ func (r *Reconciler) compareTable(ctx context.Context, s *scope, runs recordedRu
 	table := s.tableStatus()
 	if s.history.WorthSaving(assessment.History(table)) {
 		assessment.SaveHistory(table, s.history)
-		if pruning := s.pruningStatus(); s.look != nil {
+		if pruning := s.pruningStatus(); s.sample != nil {
 			pruning.PrunedBefore = assessment.PurgedBefore(pruning.PrunedBefore, &s.inbox.Spec, s.history, s.clock)
 		}
 	}
@@ -114,8 +114,8 @@ func (r *Reconciler) compareTable(ctx context.Context, s *scope, runs recordedRu
 	return nil
 }
 
-// statisticsDelay is how long after its end a session's numbers may be missing from
-// the statistics: a second in PostgreSQL, and the rest for two machines' clocks.
+// statisticsDelay is how long the table statistics may lag behind a finished session: one second
+// for PostgreSQL, plus an allowance for clock skew.
 const statisticsDelay = 15 * time.Second
 
 // checkJobActivity reports whether the table has no active or just-finished Job, and whether a
@@ -138,13 +138,14 @@ func (r *Reconciler) checkJobActivity(ctx context.Context, s *scope) (quiet, dri
 				drilled = true
 			}
 		}
-		quiet = quiet && !stoppedJustNow(inbox.Status.Pruning, s.now)
+		quiet = quiet && !recentlyStopped(inbox.Status.Pruning, s.now)
 		drilled = drilled || drilledSince(inbox.Status.Drill, s.history)
 	}
 	return quiet, drilled, nil
 }
 
-// drilledSince reports a drill whose Job is no longer kept.
+// drilledSince reports whether the status shows a drill since the last sample. This covers drills
+// whose Jobs were deleted.
 func drilledSince(drill *v1alpha1.DrillStatus, history *tablestats.History) bool {
 	return drill != nil && drill.LastRun != nil && history != nil && uncountedAt(history.Last.Clock, drill.LastRun.Time)
 }
@@ -152,12 +153,11 @@ func drilledSince(drill *v1alpha1.DrillStatus, history *tablestats.History) bool
 // uncountedAt reports whether the last idle sample predates the statistics of a Job that ended at
 // the given time. Idle samples follow earlier Jobs by at least statisticsDelay. Half of that
 // delay is the tolerance for rounding and clock skew.
-func uncountedAt(look, end time.Time) bool {
-	return end.After(look.Add(-statisticsDelay / 2))
+func uncountedAt(sample, end time.Time) bool {
+	return end.After(sample.Add(-statisticsDelay / 2))
 }
 
-// histories holds what was learned of each table since the manager began, or since the
-// status saved it.
+// histories holds each resource's table history in memory. Entries are initialized from the status.
 type histories struct {
 	mutex   sync.Mutex
 	entries map[types.NamespacedName]historyEntry
@@ -169,7 +169,7 @@ type historyEntry struct {
 	uncounted bool
 }
 
-// of returns the resource's history; the saved one when the manager has none yet.
+// of returns the resource's history, initializing it to saved if there is no entry.
 func (h *histories) of(key types.NamespacedName, uid types.UID, saved *tablestats.History) *tablestats.History {
 	h.mutex.Lock()
 	defer h.mutex.Unlock()
@@ -187,8 +187,8 @@ func (h *histories) set(key types.NamespacedName, uid types.UID, history *tables
 	h.put(key, historyEntry{uid: uid, history: history, uncounted: h.entries[key].uncounted})
 }
 
-// uncounted reports whether a run since the last quiet sample deleted a number of rows that
-// nobody knows, and remembers it until then.
+// uncounted reports whether a run deleted an unknown number of rows since the last idle sample. The
+// flag persists until the next idle sample.
 func (h *histories) uncounted(key types.NamespacedName, now, quiet bool) bool {
 	h.mutex.Lock()
 	defer h.mutex.Unlock()
@@ -206,7 +206,7 @@ func (h *histories) put(key types.NamespacedName, entry historyEntry) {
 	h.entries[key] = entry
 }
 
-// forget drops the history of a resource that is gone.
+// forget drops the history of a resource.
 func (h *histories) forget(key types.NamespacedName) {
 	h.mutex.Lock()
 	defer h.mutex.Unlock()

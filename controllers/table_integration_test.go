@@ -25,7 +25,7 @@ import (
 	"github.com/messaginginbox/operator/test/support/wait"
 )
 
-// restart makes a new manager, which knows only what the status says.
+// restart simulates a manager restart, which loses all state except the status.
 func (s *stepped) restart(t *testing.T) {
 	t.Helper()
 	s.Reconciler = &Reconciler{
@@ -35,15 +35,15 @@ func (s *stepped) restart(t *testing.T) {
 	t.Cleanup(s.Pools.Close)
 }
 
-// stepUntil looks again and again, since the statistics arrive a moment late.
+// stepUntil reconciles until done returns true, because table statistics lag.
 func (s *stepped) stepUntil(t *testing.T, done func() bool) {
 	t.Helper()
-	if !wait.Within(patience, 100*time.Millisecond, func() bool { s.step(t); return done() }) {
+	if !wait.Within(waitTimeout, 100*time.Millisecond, func() bool { s.step(t); return done() }) {
 		t.Fatalf("it did not come to pass; the table's status is %+v and the conditions are\n%s", s.inbox.Status.Table, describe(s.inbox))
 	}
 }
 
-// hourlyRecords are a record for each of the last hours.
+// hourlyRecords inserts one record for each recent hour.
 const hourlyRecords = `INSERT INTO messenger_inbox SELECT 'orders', n::text, date_trunc('second', now() AT TIME ZONE 'utc' - n * interval '1 hour') FROM generate_series(0, 330) n`
 
 func TestTable_DetectsApplicationPurge(t *testing.T) {
@@ -119,7 +119,7 @@ func TestTable_OwnDeletionsAreNotForeign(t *testing.T) {
 		jobs := s.jobs(t)
 		job := &jobs[len(jobs)-1]
 		pgtest.ExecuteAt(t, target, fmt.Sprintf("DELETE FROM messenger_inbox WHERE ctid IN (SELECT ctid FROM messenger_inbox ORDER BY handled_at LIMIT %d)", rows))
-		s.step(t) // a look while the Job is at work
+		s.step(t) // while the Job is active
 		if !reported {
 			s.end(t, job, exitCode, nil)
 		} else {
@@ -154,7 +154,7 @@ func TestTable_OwnDeletionsAreNotForeign(t *testing.T) {
 	}
 }
 
-// countedWrites counts the status writes that are begun.
+// countedWrites counts attempted status writes.
 type countedWrites struct {
 	client.Client
 	count int
@@ -183,7 +183,7 @@ func mustCauseNoWrites(t *testing.T, columns string) {
 	pgtest.ExecuteAt(t, s.target(t), hourlyRecords,
 		"INSERT INTO messenger_inbox VALUES ('orders', 'x', clock_timestamp() - interval '333 hours')")
 	s.stepUntil(t, func() bool { return s.inbox.Status.Table != nil && s.inbox.Status.Table.Rows == 332 })
-	awaitStatistics(t, s.target(t)) // the sessions above may have more to report
+	awaitStatistics(t, s.target(t)) // the sessions above may not have flushed their statistics
 	s.step(t)
 	table, writes := s.inbox.Status.Table.DeepCopy(), &countedWrites{Client: kube}
 	s.Client = writes
@@ -242,13 +242,14 @@ func TestMetrics_FollowResourceLifecycle(t *testing.T) {
 		}
 	}
 	must.Succeed(t, kube.Delete(t.Context(), s.inbox))
-	must.Get(s.Reconcile(quietLogger(t), ctrl.Request{NamespacedName: client.ObjectKeyFromObject(s.inbox)})).Or(t)
+	must.Get(s.Reconcile(testLogContext(t), ctrl.Request{NamespacedName: client.ObjectKeyFromObject(s.inbox)})).Or(t)
 	if left := names(); len(left) != 0 {
 		t.Errorf("the resource is gone, its series are not: %q", left)
 	}
 }
 
-// InboxUnprotected wakes nobody then: SchemaReady is False, but nothing is known to be wrong with the table.
+// InboxUnprotected must not fire when access is denied: SchemaReady is False, but the table is not
+// known to be broken.
 func TestMetrics_DistinguishDeniedFromBrokenTable(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "schema: {policy: Observe}")
@@ -277,11 +278,11 @@ func TestDrill_ExcludedFromStatistics(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "pruning: {suspend: true}\n  drill: {schedule: '@yearly'}")
 	s.step(t)
-	s.runDrill(t, s.theOneDrill(t))
+	s.runDrill(t, s.activeDrill(t))
 	history := func() *tablestats.History {
 		return s.histories.of(client.ObjectKeyFromObject(s.inbox), s.inbox.UID, nil)
 	}
-	awaitStatistics(t, s.target(t)) // in a cluster a look waits for them by itself
+	awaitStatistics(t, s.target(t)) // in production, statisticsDelay covers this wait
 	s.step(t)
 	drilled := history().Last
 	if drilled.Deleted == 0 || drilled.Inserted == 0 {
@@ -294,14 +295,13 @@ func TestDrill_ExcludedFromStatistics(t *testing.T) {
 	}
 }
 
-// awaitStatistics waits until the sessions that ended have handed in their numbers: until
-// none has changed for longer than uncountedAt leaves for two clocks: a busy machine ends
-// sessions late, too.
+// awaitStatistics waits for closed sessions to flush their statistics. The counters must be stable
+// for longer than the tolerance of uncountedAt, because sessions can exit late on a busy machine.
 func awaitStatistics(t *testing.T, target string) {
 	t.Helper()
 	const numbers = "SELECT n_tup_del + n_tup_ins FROM pg_stat_user_tables WHERE relname = 'messenger_inbox'"
 	last, since := pgtest.ValueAt[int64](t, target, numbers), time.Now()
-	for deadline := time.Now().Add(patience); time.Now().Before(deadline); time.Sleep(100 * time.Millisecond) {
+	for deadline := time.Now().Add(waitTimeout); time.Now().Before(deadline); time.Sleep(100 * time.Millisecond) {
 		if now := pgtest.ValueAt[int64](t, target, numbers); now != last || now == 0 {
 			last, since = now, time.Now()
 		}

@@ -13,7 +13,7 @@ import (
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
-// It is not parallel to others: the process has one trace provider.
+// This test is not parallel, because the trace provider is global.
 func TestTracing_PropagatesToJob(t *testing.T) {
 	s := newStepped(t, "pruning: {schedule: '*/15 * * * *'}")
 	s.now = s.inbox.CreationTimestamp.Truncate(15 * time.Minute).Add(15 * time.Minute)

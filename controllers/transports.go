@@ -13,9 +13,9 @@ import (
 	"github.com/messaginginbox/operator/internal/inspection"
 )
 
-// firstDay is the time in which nobody expects a record of a transport that was just declared:
-// its workers may wait until the resource is Ready.
-const firstDay = 24 * time.Hour
+// coverageGracePeriod is the grace period in which a newly declared transport need not have
+// records. Its workers may be waiting for the resource to become Ready.
+const coverageGracePeriod = 24 * time.Hour
 
 // sampleTransports checks which covered transports have records, and finds transports without a
 // window, whose records are never pruned. On error it keeps the previous results.
@@ -41,28 +41,28 @@ func (r *Reconciler) sampleTransports(ctx context.Context, s *scope) {
 		return
 	}
 	assessment.SaveLastRecords(spec, statuses, found.LastRecords, s.observations)
-	if s.leases != nil { // without them, the transports of other clusters would look forgotten
+	if s.leases != nil { // without the leases, transports of other clusters would appear uncovered
 		table := s.tableStatus()
-		table.UncoveredTransports = assessment.UncoveredTransports(table.UncoveredTransports, found, known, s.elsewhere, assessment.EffectiveRetention(spec), s.now)
+		table.UncoveredTransports = assessment.UncoveredTransports(table.UncoveredTransports, found, known, s.otherLeases, assessment.EffectiveRetention(spec), s.now)
 	}
 	s.set(s.coverageComplete())
 }
 
-// coverageComplete evaluates the declaration and what samples found in the table so far.
+// coverageComplete evaluates CoverageComplete from the spec and the table samples.
 func (s *scope) coverageComplete() metav1.Condition {
 	facts := assessment.CoverageFacts{LastRecords: assessment.LastRecords(s.status().Transports), New: true}
 	if before := meta.FindStatusCondition(s.before.Status.Conditions, v1alpha1.ConditionCoverageComplete); before != nil && before.Status == metav1.ConditionUnknown {
-		facts.New = s.now.Sub(before.LastTransitionTime.Time) < firstDay
+		facts.New = s.now.Sub(before.LastTransitionTime.Time) < coverageGracePeriod
 	}
 	if table := s.status().Table; table != nil {
 		facts.Uncovered = table.UncoveredTransports
 	} else {
-		facts.LastRecords = nil // nobody has looked at it yet
+		facts.LastRecords = nil // the table has not been sampled yet
 	}
 	return assessment.CoverageComplete(&s.inbox.Spec, facts)
 }
 
-// changedTable says that this reconcile found another table than the last one.
+// changedTable reports whether the table ID changed in this reconcile.
 func (s *scope) changedTable() bool {
 	before, now := s.before.Status.Schema, s.status().Schema
 	return before != nil && now != nil && before.TableID != now.TableID

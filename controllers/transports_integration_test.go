@@ -12,7 +12,8 @@ import (
 	"github.com/messaginginbox/operator/test/support/pgtest"
 )
 
-// Nothing of such a transport is ever deleted, and a run would say so only when its records expire.
+// Records of an undeclared transport are never pruned, and a run would report them only once they
+// expire.
 func TestCoverage_ReportsUndeclaredTransport(t *testing.T) {
 	s := newStepped(t, "pruning: {suspend: true}")
 	s.step(t)
@@ -28,7 +29,7 @@ func TestCoverage_ReportsUndeclaredTransport(t *testing.T) {
 	s.covered(t, metav1.ConditionFalse, v1alpha1.ReasonUncoveredRecords, `"audit", "mail" (not declared: declare it`)
 	mustSay(t, s.inbox, v1alpha1.ConditionReady, `"audit", "mail" (not declared`)
 
-	// Its records are no longer among those that a look reads.
+	// Push the transport's records out of the sampled range.
 	pgtest.ExecuteAt(t, s.target(t), `INSERT INTO messenger_inbox SELECT 'orders', n::text, now() AT TIME ZONE 'UTC' + (n - 1000) * interval '1 second' FROM generate_series(1, 2000) n`)
 	s.later(t, time.Hour)
 	s.covered(t, metav1.ConditionFalse, v1alpha1.ReasonUncoveredRecords, `"audit"`)
@@ -43,7 +44,8 @@ func TestCoverage_ReportsUndeclaredTransport(t *testing.T) {
 	s.covered(t, metav1.ConditionFalse, v1alpha1.ReasonUncoveredRecords, `"orders" (not declared`)
 }
 
-// Workers that wait until the inbox is ready leave no record before. A day later, that there is none says that nothing protects them.
+// Workers may wait for Ready, so missing records are expected at first. After a day, they indicate
+// that the inbox is not in use.
 func TestCoverage_RequiresRecordsAfterFirstDay(t *testing.T) {
 	s := newStepped(t, "requireFullCoverage: true\n  pruning: {suspend: true}\n  transports: [{name: orders, type: amqp}]")
 	record := func(of string) {

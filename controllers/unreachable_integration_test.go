@@ -20,9 +20,9 @@ import (
 	"github.com/messaginginbox/operator/test/support/pgtest"
 )
 
-// Databases that accept connections and say nothing, databases that refuse connections, some that
-// answer one byte a second, and some that refuse the password after a second, each with a resource
-// of its own. DEAD_DATABASES sets how many of the first two there are; -v shows what was measured.
+// Each faulty database has its own resource. The databases hang, refuse connections, send one byte
+// per second, or reject the password after a second. DEAD_DATABASES sets the number of the first
+// two kinds. Run with -v to see the measurements.
 func TestDatabase_UnreachableServersDoNotBlockOthers(t *testing.T) {
 	t.Parallel()
 	dead := 100
@@ -35,7 +35,7 @@ func TestDatabase_UnreachableServersDoNotBlockOthers(t *testing.T) {
 	namespace := newNamespace(t)
 	servers := hostile.Run(t, map[string]hostile.Behaviour{
 		"silent":   hostile.Silence,
-		"dripping": hostile.Postgres()["query: dripping"], // lets everybody in, and then answers one byte at a time
+		"dripping": hostile.Postgres()["query: dripping"], // accepts any login, then sends one byte at a time
 		"late":     hostile.RefuseLate(time.Second),
 	})
 	for n := range dead {
@@ -52,7 +52,7 @@ func TestDatabase_UnreachableServersDoNotBlockOthers(t *testing.T) {
 	before.Name = "before"
 	apply(t, before)
 
-	// So long that waiting for a few of the dead takes longer than the test is patient.
+	// With these timeouts, waiting for just a few dead databases would fail the test.
 	pools := postgres.NewPools(postgres.PoolOptions{Limits: postgres.Limits{ConnectTimeout: time.Minute, ResponseTimeout: time.Minute}})
 	t.Cleanup(pools.Close)
 	started := time.Now()
@@ -77,11 +77,11 @@ func TestDatabase_UnreachableServersDoNotBlockOthers(t *testing.T) {
 	}
 }
 
-// awaitJob waits for the Job of a tick, of which the name has the minute, and logs how much later
-// it is made. Its time has whole seconds.
+// awaitJob waits for a scheduled Job and logs its creation delay in whole seconds. The Job's name
+// contains the tick.
 func awaitJob(t *testing.T, inbox *v1alpha1.MessagingInbox) {
 	t.Helper()
-	for deadline := time.Now().Add(time.Minute + patience); time.Now().Before(deadline); time.Sleep(100 * time.Millisecond) {
+	for deadline := time.Now().Add(time.Minute + waitTimeout); time.Now().Before(deadline); time.Sleep(100 * time.Millisecond) {
 		var jobs batchv1.JobList
 		must.Succeed(t, kube.List(t.Context(), &jobs, client.InNamespace(inbox.Namespace)))
 		for i := range jobs.Items {
@@ -96,8 +96,8 @@ func awaitJob(t *testing.T, inbox *v1alpha1.MessagingInbox) {
 	t.Errorf("no Job was made; the conditions are\n%s", describe(get(t, inbox)))
 }
 
-// deadInbox is a resource whose database is at an address where none answers. Each has a
-// database of its own, so that none shares what was learned of another.
+// deadInbox creates a resource for an unresponsive address. Each uses its own database name, so
+// that they share no per-database state.
 func deadInbox(t *testing.T, namespace, name, address string) *v1alpha1.MessagingInbox {
 	t.Helper()
 	putSecretValues(t, namespace, name, map[string]string{"url": fmt.Sprintf("postgresql://inbox:secret@%s/%s?sslmode=disable", address, name)})

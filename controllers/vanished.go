@@ -54,8 +54,8 @@ func (e *endedPods) vanished(inbox *v1alpha1.MessagingInbox, jobs []batchv1.Job,
 	return gone
 }
 
-// miss stops tracking a Job once the status records its deletion. Its pod may still report.
-func (e *endedPods) miss(inbox *v1alpha1.MessagingInbox, job types.UID) {
+// untrack stops tracking a Job once the status records its deletion. Its pod may still report.
+func (e *endedPods) untrack(inbox *v1alpha1.MessagingInbox, job types.UID) {
 	e.mutex.Lock()
 	defer e.mutex.Unlock()
 	delete(e.entry(inbox).inProgress, job)
@@ -64,9 +64,10 @@ func (e *endedPods) miss(inbox *v1alpha1.MessagingInbox, job types.UID) {
 // recordVanished adds unreported runs to the status.
 func (r *Reconciler) recordVanished(s *scope, jobs []batchv1.Job, runs *recordedRuns) {
 	for uid, run := range r.pods.vanished(s.inbox, jobs, s.now) {
-		if !isRecorded(*lastOf(s.inbox, run.DryRun), run.StartedAt.Time, run.Tick.Time) { // by another manager, while the resource was its own
+		// Another manager may have recorded the run while it owned the resource.
+		if !isRecorded(*lastRunField(s.inbox, run.DryRun), run.StartedAt.Time, run.Tick.Time) {
 			runs.add(s.inbox, run)
-			r.announceStopped(s, run)
+			r.emitStoppedEvent(s, run)
 		}
 		s.vanished = append(s.vanished, uid)
 	}

@@ -35,26 +35,27 @@ func (r *Reconciler) watchWriters(ctx context.Context, s *scope) {
 	key := client.ObjectKeyFromObject(s.inbox)
 	if last := r.writerSamples.of(key, s.inbox.UID, subject); s.now.Sub(last.at) >= writerSampleInterval {
 		transports := assessment.CoveredTransports(&s.inbox.Spec)
-		look, err := writerclock.TakeInserted(ctx, s.pool, contract, schema.Observed, transports, last.look)
+		sample, err := writerclock.TakeInserted(ctx, s.pool, contract, schema.Observed, transports, last.sample)
 		if err != nil {
 			log.FromContext(ctx).Info("cannot read the newest records", "reason", classified(err).Message)
 			r.writerSamples.forget(key) // the previous ids may not fit a changed column type
 		} else {
 			untilCommit := redelivery.UntilCommit(assessment.MaxHandlerTime(&s.inbox.Spec))
-			s.writers = s.writers.Advance(last.look, look, untilCommit, retention)
-			look.Times = nil // the next sample needs only the keys
-			r.writerSamples.set(key, writerSample{uid: s.inbox.UID, subject: subject, at: s.now, look: look})
+			s.writers = s.writers.Advance(last.sample, sample, untilCommit, retention)
+			sample.Times = nil // the next sample needs only the keys
+			r.writerSamples.set(key, writerSample{uid: s.inbox.UID, subject: subject, at: s.now, sample: sample})
 		}
 	}
 	assessment.SaveWriterState(s.tableStatus(), s.writers)
-	s.findKeptFor()
+	s.updateKeptFor()
 	s.set(s.retentionSafe())
 }
 
-// findKeptFor says in the status for how long the operator's own pruning keeps a record.
-func (s *scope) findKeptFor() {
+// updateKeptFor sets status.retention.keptFor, the time for which the operator's pruning keeps a
+// record.
+func (s *scope) updateKeptFor() {
 	retention := s.status().Retention
-	retention.KeptFor = assessment.KeptFor(assessment.OwnPeriod(&s.inbox.Spec, retention), s.writers, s.passed)
+	retention.KeptFor = assessment.KeptFor(assessment.OwnPeriod(&s.inbox.Spec, retention), s.writers, s.earliestNow)
 }
 
 // writerSample is the last sample of the newest records of one resource's table.
@@ -62,7 +63,7 @@ type writerSample struct {
 	uid     types.UID
 	subject writerclock.Subject
 	at      time.Time // by the manager's clock
-	look    writerclock.Sample
+	sample  writerclock.Sample
 }
 
 // writerSamples holds the latest samples in memory. The status preserves their verdict across
@@ -83,13 +84,13 @@ func (l *writerSamples) of(key types.NamespacedName, uid types.UID, subject writ
 	return last
 }
 
-func (l *writerSamples) set(key types.NamespacedName, look writerSample) {
+func (l *writerSamples) set(key types.NamespacedName, sample writerSample) {
 	l.mutex.Lock()
 	defer l.mutex.Unlock()
 	if l.entries == nil {
 		l.entries = map[types.NamespacedName]writerSample{}
 	}
-	l.entries[key] = look
+	l.entries[key] = sample
 }
 
 func (l *writerSamples) forget(key types.NamespacedName) {

@@ -20,10 +20,10 @@ import (
 	"github.com/messaginginbox/operator/test/symfony"
 )
 
-// looks are some looks a minute apart by the manager's clock, with new records that are
-// written as the expression says before each. There are so few that those of all looks, which
-// the test makes within a second or two, are among the newest ones.
-func (s *stepped) looks(t *testing.T, count int, written string) {
+// sampleWrites reconciles count times, one minute apart on the manager's clock. Before each
+// reconcile, it inserts records timestamped by the SQL expression written. All batches are inserted
+// within seconds, so they are kept small enough to fit in one sample.
+func (s *stepped) sampleWrites(t *testing.T, count int, written string) {
 	t.Helper()
 	for range count {
 		s.written++
@@ -34,7 +34,7 @@ func (s *stepped) looks(t *testing.T, count int, written string) {
 
 func (s *stepped) writers() *v1alpha1.WriterClockStatus { return s.inbox.Status.Table.WriterClock }
 
-// margin is how much longer than the retention a Job keeps records.
+// margin returns how much longer than the retention a Job keeps records.
 func margin(t *testing.T, job *batchv1.Job) string {
 	t.Helper()
 	config := configOf(t, job).Prune
@@ -49,7 +49,7 @@ const (
 	hourly = "retention: {period: 168h}\n  pruning: {schedule: '0 * * * *'}"
 )
 
-// pruneAtNextTick returns the Job of the next tick. It and the one before end at once.
+// pruneAtNextTick returns the Job of the next tick, after finishing it and any earlier Job.
 func (s *stepped) pruneAtNextTick(t *testing.T) *batchv1.Job {
 	t.Helper()
 	s.endJobs(t)
@@ -62,7 +62,7 @@ func (s *stepped) pruneAtNextTick(t *testing.T) *batchv1.Job {
 	return &jobs[len(jobs)-1]
 }
 
-// endJobs ends the Jobs that are active, and counts them.
+// endJobs finishes the active Jobs and returns their number.
 func (s *stepped) endJobs(t *testing.T) (count int) {
 	t.Helper()
 	for _, job := range s.jobs(t) {
@@ -86,13 +86,13 @@ func TestWriterClock_ExtendsRetentionUntilVerified(t *testing.T) {
 		t.Errorf("the Job keeps records %s longer, want 26h", said)
 	}
 
-	s.looks(t, 2, inUTC)
+	s.sampleWrites(t, 2, inUTC)
 	if writers := s.writers(); writers.State != v1alpha1.WriterClockUnverified || writers.FittingLooks != 2 {
 		t.Fatalf("after two looks %+v", writers)
 	}
-	s.restart(t) // the first look of a new manager only begins
+	s.restart(t) // the first sample after a restart is only a baseline
 	s.step(t)
-	s.looks(t, 1, inUTC)
+	s.sampleWrites(t, 1, inUTC)
 	if writers := s.writers(); writers.State != v1alpha1.WriterClockVerified || writers.TimeZone != "UTC" || writers.TableID != s.inbox.Status.Schema.TableID {
 		t.Fatalf("after three looks %+v", writers)
 	}
@@ -103,8 +103,7 @@ func TestWriterClock_ExtendsRetentionUntilVerified(t *testing.T) {
 		t.Errorf("the Job keeps records %s longer, want 0s", said)
 	}
 
-	// Another mapping of the same table: what was verified says nothing of it, and the
-	// records so far are read otherwise than they were written.
+	// Changing the time zone invalidates the verification and reinterprets the existing timestamps.
 	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) { spec.Table.TimeZone = "Europe/Rome" })
 	s.step(t)
 	if writers := s.writers(); writers.State != v1alpha1.WriterClockUnverified || writers.FittingLooks != 0 || writers.TimeZone != "Europe/Rome" || writers.MisdatedUntil == nil {
@@ -114,7 +113,7 @@ func TestWriterClock_ExtendsRetentionUntilVerified(t *testing.T) {
 		t.Errorf("the Job keeps records %s longer, want 26h", said)
 	}
 
-	// Another table of the same name, into which the records may have been copied.
+	// Replace the table. The new one may contain copied records.
 	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) { spec.Table.TimeZone = "UTC" })
 	pgtest.ExecuteAt(t, s.target(t), "ALTER TABLE messenger_inbox RENAME TO former; CREATE TABLE messenger_inbox (LIKE former INCLUDING ALL)")
 	s.step(t)
@@ -128,17 +127,17 @@ func TestWriterClock_NeedsOnlyTheUniqueKey(t *testing.T) {
 	s := newStepped(t, hourly+"\n  schema: {policy: Observe}")
 	pgtest.ExecuteAt(t, s.target(t), symfony.InboxTable)
 	s.step(t)
-	s.looks(t, 3, inUTC)
+	s.sampleWrites(t, 3, inUTC)
 	must.Equal(t, s.writers().State, v1alpha1.WriterClockVerified, "state")
 }
 
-// A Job waits for its node while a migration takes the time zone from the column.
+// A Job is pending while a migration changes the column to timestamp without time zone.
 func TestWriterClock_StopsJobWithShortRetention(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, hourly+"\n  schema: {policy: Observe}")
 	pgtest.ExecuteAt(t, s.target(t), strings.Replace(observedTable, "timestamp(0)", "timestamptz", 1))
 	s.step(t)
-	s.looks(t, 4, "now()")
+	s.sampleWrites(t, 4, "now()")
 	s.endJobs(t)
 	s.now = s.now.Truncate(time.Hour).Add(time.Hour)
 	s.step(t)
@@ -153,7 +152,7 @@ func TestWriterClock_StopsJobWithShortRetention(t *testing.T) {
 	}
 }
 
-// wrongZone is a mapping that is not that of the writers.
+// wrongZone is a test case whose declared time zone differs from the writers'.
 type wrongZone struct {
 	mapped, written string
 	offset          time.Duration
@@ -173,7 +172,7 @@ func TestWriterClock_WrongTimeZoneBlocksPruning(t *testing.T) {
 			s.now = s.now.Truncate(time.Hour).Add(time.Hour)
 			s.step(t)
 			s.mustHaveJobs(t, 1)
-			s.looks(t, 3, zone.written)
+			s.sampleWrites(t, 3, zone.written)
 			s.mustBeContradicted(t, zone)
 			s.mustNotPrune(t, zone)
 
@@ -215,7 +214,7 @@ func (s *stepped) mustEndWithTheRightZone(t *testing.T, zone wrongZone) {
 		t.Errorf("after the correction:\n%s", describe(s.inbox))
 	}
 	s.later(t, time.Minute)
-	s.looks(t, 3, zone.written)
+	s.sampleWrites(t, 3, zone.written)
 	if writers := s.writers(); writers.State != v1alpha1.WriterClockVerified || writers.Offset != nil {
 		t.Errorf("the corrected mapping is not verified: %+v", writers)
 	}
@@ -225,13 +224,13 @@ func TestWriterClock_IgnoresSingleManualRecord(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, hourly)
 	s.step(t)
-	s.looks(t, 3, inUTC)
+	s.sampleWrites(t, 3, inUTC)
 	pgtest.ExecuteAt(t, s.target(t), `INSERT INTO messenger_inbox VALUES ('orders', 'by hand', now() AT TIME ZONE 'Asia/Tokyo')`)
-	s.looks(t, 3, inUTC)
+	s.sampleWrites(t, 3, inUTC)
 	if writers := s.writers(); writers.State != v1alpha1.WriterClockVerified || writers.DeviatingLooks != 1 {
 		t.Errorf("%+v", writers)
 	}
-	s.looks(t, 10, inUTC) // twelve without another one
+	s.sampleWrites(t, 10, inUTC) // twelve samples without another outlier
 	if writers := s.writers(); writers.State != v1alpha1.WriterClockVerified || writers.DeviatingLooks != 0 {
 		t.Errorf("an hour later %+v", writers)
 	}
@@ -243,7 +242,7 @@ func TestWriterClock_IdleTableStaysUnverified(t *testing.T) {
 	s.step(t)
 	pgtest.ExecuteAt(t, s.target(t), `INSERT INTO messenger_inbox VALUES ('orders', '1', now() AT TIME ZONE 'UTC')`)
 	s.stepUntil(t, func() bool { return s.inbox.Status.Table.Rows == 1 })
-	awaitStatistics(t, s.target(t)) // the sessions above may have more to report
+	awaitStatistics(t, s.target(t)) // the sessions above may not have flushed their statistics
 	s.later(t, time.Minute)
 	version := s.inbox.ResourceVersion
 	for range 10 {
