@@ -30,8 +30,16 @@ func TestJob_ReportsWebhookRejection(t *testing.T) {
 		answer func(http.ResponseWriter, admissionv1.AdmissionReview)
 		says   string
 	}{
-		"without a code": {refuseWith(metav1.Status{Status: metav1.StatusFailure, Message: "validation error: CPU limits are required"}), "CPU limits are required"},
-		"with another":   {refuseWith(metav1.Status{Status: metav1.StatusFailure, Message: "a label is missing", Code: http.StatusNotAcceptable}), "a label is missing"},
+		"without a code": {
+			refuseWith(metav1.Status{Status: metav1.StatusFailure, Message: "validation error: CPU limits are required"}),
+			"CPU limits are required",
+		},
+		"with another": {
+			refuseWith(metav1.Status{
+				Status: metav1.StatusFailure, Message: "a label is missing", Code: http.StatusNotAcceptable,
+			}),
+			"a label is missing",
+		},
 		"that is down": {func(response http.ResponseWriter, _ admissionv1.AdmissionReview) {
 			response.WriteHeader(http.StatusBadGateway)
 		}, "failed calling webhook"},
@@ -60,7 +68,8 @@ func TestJob_ReportsDeniedDeletion(t *testing.T) {
 	_, err := s.reconcile(t)
 	must.Fail(t, err, "Jobs are protected") // the error causes a prompt retry
 	s.inbox = get(t, s.inbox)
-	s.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonRunOverdue, run.Name, "Jobs are protected", "kubectl -n "+run.Namespace+" delete job "+run.Name)
+	s.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonRunOverdue, run.Name,
+		"Jobs are protected", "kubectl -n "+run.Namespace+" delete job "+run.Name)
 }
 
 func refuseWith(result metav1.Status) func(http.ResponseWriter, admissionv1.AdmissionReview) {
@@ -72,8 +81,8 @@ func refuseWith(result metav1.Status) func(http.ResponseWriter, admissionv1.Admi
 	}
 }
 
-// guardJobs registers a webhook for Job creation and deletion in the resource's namespace. The API
-// server picks it up asynchronously.
+// guardJobs registers a webhook for Job creation and deletion in the resource's namespace, and
+// waits until the API server uses it.
 func (s *stepped) guardJobs(t *testing.T, answer func(http.ResponseWriter, admissionv1.AdmissionReview)) {
 	t.Helper()
 	server := httptest.NewTLSServer(http.HandlerFunc(func(response http.ResponseWriter, request *http.Request) {
@@ -89,18 +98,28 @@ func (s *stepped) guardJobs(t *testing.T, answer func(http.ResponseWriter, admis
 		ObjectMeta: metav1.ObjectMeta{Name: s.inbox.Namespace},
 		Webhooks: []admissionregistrationv1.ValidatingWebhook{{
 			Name: "policies.example.com", AdmissionReviewVersions: []string{"v1"}, SideEffects: &none, FailurePolicy: &fail,
-			ClientConfig:      admissionregistrationv1.WebhookClientConfig{URL: &server.URL, CABundle: pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw})},
-			NamespaceSelector: &metav1.LabelSelector{MatchLabels: map[string]string{"kubernetes.io/metadata.name": s.inbox.Namespace}},
+			ClientConfig: admissionregistrationv1.WebhookClientConfig{
+				URL:      &server.URL,
+				CABundle: pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw}),
+			},
+			NamespaceSelector: &metav1.LabelSelector{
+				MatchLabels: map[string]string{"kubernetes.io/metadata.name": s.inbox.Namespace},
+			},
 			Rules: []admissionregistrationv1.RuleWithOperations{{
-				Operations: []admissionregistrationv1.OperationType{admissionregistrationv1.Create, admissionregistrationv1.Delete},
-				Rule:       admissionregistrationv1.Rule{APIGroups: []string{"batch"}, APIVersions: []string{"v1"}, Resources: []string{"jobs"}},
+				Operations: []admissionregistrationv1.OperationType{
+					admissionregistrationv1.Create, admissionregistrationv1.Delete,
+				},
+				Rule: admissionregistrationv1.Rule{
+					APIGroups: []string{"batch"}, APIVersions: []string{"v1"}, Resources: []string{"jobs"},
+				},
 			}},
 		}},
 	}
 	must.Succeed(t, kube.Create(t.Context(), webhook))
 	t.Cleanup(func() { _ = kube.Delete(context.WithoutCancel(t.Context()), webhook) }) // affects only this test's namespace
 	if !wait.Within(waitTimeout, 50*time.Millisecond, func() bool {
-		return kube.Create(t.Context(), pruningJob(s.inbox, s.Image, time.Unix(0, 0), jobconfig.ForPrune(s.inbox, time.Now())), client.DryRunAll) != nil
+		return kube.Create(t.Context(),
+			pruningJob(s.inbox, s.Image, time.Unix(0, 0), jobconfig.ForPrune(s.inbox, time.Now())), client.DryRunAll) != nil
 	}) {
 		t.Fatal("the API server does not ask the webhook")
 	}

@@ -26,7 +26,8 @@ func unseen(t *testing.T, inbox *v1alpha1.MessagingInbox, says ...string) {
 
 func seen(t *testing.T, inbox *v1alpha1.MessagingInbox) v1alpha1.TransportStatus {
 	t.Helper()
-	return awaitParity(t, inbox, v1alpha1.ConditionTransportsObserved, metav1.ConditionTrue, v1alpha1.ReasonObserved).Status.Transports[0]
+	return awaitParity(t, inbox, v1alpha1.ConditionTransportsObserved, metav1.ConditionTrue,
+		v1alpha1.ReasonObserved).Status.Transports[0]
 }
 
 func TestObserve_RedisWithPrivateCA(t *testing.T) {
@@ -51,7 +52,8 @@ func TestObserve_RedisWithPrivateCA(t *testing.T) {
 	putCA("no certificate")
 	unseen(t, inbox, "orders (InvalidURL)", "Secret redis-ca, key ca.crt", "PEM")
 	putCA(string(authority.PEM))
-	if found := seen(t, inbox); found.Messages == nil || *found.Messages != (v1alpha1.MessageCounts{Pending: 50, InFlight: 10}) {
+	if found := seen(t, inbox); found.Messages == nil ||
+		*found.Messages != (v1alpha1.MessageCounts{Pending: 50, InFlight: 10}) {
 		t.Errorf("messages %+v", found.Messages)
 	}
 	putCA(string(stranger.PEM))
@@ -68,7 +70,9 @@ func TestObserve_SentinelPasswordFromSecret(t *testing.T) {
 	seedRedis(t, messages, 60)
 	namespace := managed(t)
 	putSecretValues(t, namespace, "database", map[string]string{"url": pgtest.Shared(t).NewDatabase(t)})
-	putSecretValues(t, namespace, "redis", map[string]string{"url": "redis://" + sentinel.Address() + "/orders/workers?sentinel=" + brokers.RedisMasterName})
+	putSecretValues(t, namespace, "redis", map[string]string{
+		"url": "redis://" + sentinel.Address() + "/orders/workers?sentinel=" + brokers.RedisMasterName,
+	})
 	inbox := orders(t, namespace, `transports: [{name: orders, type: redis, observe: {urlSecretRef: {name: redis}}}]`)
 	apply(t, inbox)
 	unseen(t, inbox, "orders (AuthenticationFailed)", sentinel.Address(), "observe.sentinelPasswordSecretRef")
@@ -80,7 +84,8 @@ func TestObserve_SentinelPasswordFromSecret(t *testing.T) {
 	putSecretValues(t, namespace, "sentinels", map[string]string{"password": "hunter2"})
 	unseen(t, inbox, "orders (AuthenticationFailed)", "refuse the login")
 	putSecretValues(t, namespace, "sentinels", map[string]string{"password": "opensesame"})
-	if found := seen(t, inbox); found.Messages == nil || *found.Messages != (v1alpha1.MessageCounts{Pending: 50, InFlight: 10}) {
+	if found := seen(t, inbox); found.Messages == nil ||
+		*found.Messages != (v1alpha1.MessageCounts{Pending: 50, InFlight: 10}) {
 		t.Errorf("messages %+v", found.Messages)
 	}
 	putSecretValues(t, namespace, "redis", map[string]string{"url": "redis://" + sentinel.Address() + "/orders/workers"})
@@ -114,18 +119,25 @@ func TestObserve_FailureTransportWithPrivateCA(t *testing.T) {
 		inbox, authority string // for spec.database
 		ofTheJob         string
 	}{
-		"of its own":               {pgtest.Shared(t).NewDatabase(t), "", "INBOX_QUEUE_FAILED_CA failed"},
-		"that is also the inbox's": {withoutOptions(server.NewDatabase(t)), ", caSecretRef: {name: authority, key: inbox}", "INBOX_DATABASE_CA inbox"},
+		"of its own": {pgtest.Shared(t).NewDatabase(t), "", "INBOX_QUEUE_FAILED_CA failed"},
+		"that is also the inbox's": {
+			withoutOptions(server.NewDatabase(t)),
+			", caSecretRef: {name: authority, key: inbox}",
+			"INBOX_DATABASE_CA inbox",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			namespace := managed(t)
 			putSecretValues(t, namespace, "database", map[string]string{"url": tested.inbox})
 			putSecretValues(t, namespace, "failed", map[string]string{"url": withoutOptions(failed) + "?sslmode=verify-full"})
-			putSecretValues(t, namespace, "authority", map[string]string{"inbox": string(server.CAPEM()), "failed": string(server.CAPEM())})
+			putSecretValues(t, namespace, "authority", map[string]string{
+				"inbox": string(server.CAPEM()), "failed": string(server.CAPEM()),
+			})
 			inbox := orders(t, namespace, strings.Replace(others, "%s", tested.authority, 1))
 			apply(t, inbox)
 			if tested.authority == "" {
-				unseen(t, inbox, "failed (TLSFailed)", "an authority that is not trusted", "observe.caSecretRef", "spec.database.caSecretRef")
+				unseen(t, inbox, "failed (TLSFailed)", "an authority that is not trusted", "observe.caSecretRef",
+					"spec.database.caSecretRef")
 				change(t, inbox, func(spec *v1alpha1.MessagingInboxSpec) {
 					spec.Transports[0].Observe.CASecretRef = &v1alpha1.SecretKeyReference{Name: "authority", Key: "failed"}
 				})

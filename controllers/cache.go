@@ -57,9 +57,12 @@ func trimForCache(object any) (any, error) {
 func keepIndexed(inbox *v1alpha1.MessagingInbox) {
 	inbox.Labels, inbox.Annotations, inbox.OwnerReferences, inbox.Finalizers = nil, nil, nil, nil
 	secrets := secretsOf(inbox)
-	inbox.Spec = v1alpha1.MessagingInboxSpec{Database: v1alpha1.DatabaseSpec{URLSecretRef: v1alpha1.SecretKeyReference{Name: secrets[0]}}}
+	inbox.Spec = v1alpha1.MessagingInboxSpec{
+		Database: v1alpha1.DatabaseSpec{URLSecretRef: v1alpha1.SecretKeyReference{Name: secrets[0]}},
+	}
 	for _, name := range secrets[1:] {
-		inbox.Spec.Database.HandlerURLSecretRefs = append(inbox.Spec.Database.HandlerURLSecretRefs, v1alpha1.SecretKeyReference{Name: name})
+		inbox.Spec.Database.HandlerURLSecretRefs = append(inbox.Spec.Database.HandlerURLSecretRefs,
+			v1alpha1.SecretKeyReference{Name: name})
 	}
 	inbox.Status = v1alpha1.MessagingInboxStatus{Schema: inbox.Status.Schema}
 	if schema := inbox.Status.Schema; schema != nil {
@@ -88,7 +91,9 @@ func trimPodSpec(spec *corev1.PodSpec) corev1.PodSpec {
 func terminatedStatuses(statuses []corev1.ContainerStatus) []corev1.ContainerStatus {
 	kept := make([]corev1.ContainerStatus, 0, len(statuses))
 	for i := range statuses {
-		kept = append(kept, corev1.ContainerStatus{Name: statuses[i].Name, State: corev1.ContainerState{Terminated: statuses[i].State.Terminated}})
+		kept = append(kept, corev1.ContainerStatus{
+			Name: statuses[i].Name, State: corev1.ContainerState{Terminated: statuses[i].State.Terminated},
+		})
 	}
 	return kept
 }

@@ -27,13 +27,19 @@ func TestCache_KeepsRunFields(t *testing.T) {
 	job := pruningJob(inbox, JobImage{Name: "inbox:1"}, time.Unix(600, 0), jobconfig.ForPrune(inbox, time.Now()))
 	job.UID, job.ManagedFields = "2", []metav1.ManagedFieldsEntry{{Manager: "us"}}
 	job.Status = batchv1.JobStatus{Failed: 1, Conditions: []batchv1.JobCondition{{
-		Type: batchv1.JobFailed, Status: corev1.ConditionTrue, Reason: "BackoffLimitExceeded", LastTransitionTime: metav1.Unix(864000, 0),
+		Type: batchv1.JobFailed, Status: corev1.ConditionTrue, Reason: "BackoffLimitExceeded",
+		LastTransitionTime: metav1.Unix(864000, 0),
 	}}}
 	pod := corev1.Pod{
 		ObjectMeta: metav1.ObjectMeta{Labels: job.Spec.Template.Labels, CreationTimestamp: metav1.Unix(660, 0)},
 		Spec:       *job.Spec.Template.Spec.DeepCopy(),
 		Status: corev1.PodStatus{Phase: corev1.PodFailed, ContainerStatuses: []corev1.ContainerStatus{{
-			Name: containerName, ImageID: "sha256:1", State: corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{ExitCode: 137, Reason: "OOMKilled", FinishedAt: metav1.Unix(720, 0)}},
+			Name: containerName, ImageID: "sha256:1",
+			State: corev1.ContainerState{
+				Terminated: &corev1.ContainerStateTerminated{
+					ExitCode: 137, Reason: "OOMKilled", FinishedAt: metav1.Unix(720, 0),
+				},
+			},
 		}}},
 	}
 	run, stopped := runOf(job, []corev1.Pod{pod}), runOfStopped(&v1alpha1.PruningStatus{}, []corev1.Pod{pod})
@@ -63,13 +69,17 @@ func TestCache_KeepsRunFields(t *testing.T) {
 // Any user who can create Jobs can apply the operator's labels.
 func TestCache_TrimsForeignJobs(t *testing.T) {
 	long := strings.Repeat("a", 200_000)
-	job := pruningJob(&v1alpha1.MessagingInbox{}, JobImage{Name: long}, time.Unix(600, 0), jobconfig.ForPrune(&v1alpha1.MessagingInbox{}, time.Now()))
-	job.Labels["a"], job.Annotations[annotationTick], job.Annotations["a"], job.GenerateName, job.Finalizers = "b", long, long, long, []string{long}
+	job := pruningJob(&v1alpha1.MessagingInbox{}, JobImage{Name: long}, time.Unix(600, 0),
+		jobconfig.ForPrune(&v1alpha1.MessagingInbox{}, time.Now()))
+	job.Labels["a"], job.Annotations[annotationTick], job.Annotations["a"], job.GenerateName, job.Finalizers =
+		"b", long, long, long, []string{long}
 	job.OwnerReferences[0].Name = long
 	container := &job.Spec.Template.Spec.Containers[0]
 	container.Args = jobconfig.Config{Version: jobconfig.Version, Prune: &jobconfig.Prune{Transports: []string{long}}}.Args()
 	job.Spec.Template.Spec.Containers = append(job.Spec.Template.Spec.Containers, corev1.Container{Name: long})
-	job.Status.Conditions = []batchv1.JobCondition{{Type: batchv1.JobFailed, Status: corev1.ConditionTrue, Message: long}, {Type: batchv1.JobConditionType(long)}}
+	job.Status.Conditions = []batchv1.JobCondition{
+		{Type: batchv1.JobFailed, Status: corev1.ConditionTrue, Message: long}, {Type: batchv1.JobConditionType(long)},
+	}
 	if kept := keep(t, job); kept.Size() > 3<<10 {
 		t.Errorf("%d bytes are kept", kept.Size())
 	}
@@ -77,7 +87,11 @@ func TestCache_TrimsForeignJobs(t *testing.T) {
 
 // kubectl writes the values of a Secret into an annotation.
 func TestCache_DropsSecretData(t *testing.T) {
-	secret := &metav1.PartialObjectMetadata{ObjectMeta: metav1.ObjectMeta{Name: "database", Annotations: map[string]string{corev1.LastAppliedConfigAnnotation: "password"}}}
+	secret := &metav1.PartialObjectMetadata{
+		ObjectMeta: metav1.ObjectMeta{
+			Name: "database", Annotations: map[string]string{corev1.LastAppliedConfigAnnotation: "password"},
+		},
+	}
 	if keep(t, secret); secret.Name != "database" || secret.Annotations != nil {
 		t.Errorf("kept %+v", secret)
 	}
@@ -87,12 +101,16 @@ func TestCache_DropsSecretData(t *testing.T) {
 func TestCache_KeepsIndexedFields(t *testing.T) {
 	inbox := &v1alpha1.MessagingInbox{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "orders", UID: "1", Generation: 3}}
 	inbox.Spec.Database.URLSecretRef.Name = "database"
-	inbox.Spec.Transports = []v1alpha1.Transport{{Name: "mails"}, {Name: "orders", Observe: &v1alpha1.ObserveSpec{URLSecretRef: &v1alpha1.SecretKeyReference{Name: "broker"}}}}
+	inbox.Spec.Transports = []v1alpha1.Transport{
+		{Name: "mails"},
+		{Name: "orders", Observe: &v1alpha1.ObserveSpec{URLSecretRef: &v1alpha1.SecretKeyReference{Name: "broker"}}},
+	}
 	inbox.Status.Schema = &v1alpha1.SchemaStatus{TableID: "shop/16384"}
 	inbox.Status.Conditions = []metav1.Condition{{Type: v1alpha1.ConditionReady}}
 	secrets, table := secretsOf(inbox), tableOf(inbox)
 	keep(t, inbox)
-	if !slices.Equal(secretsOf(inbox), secrets) || len(secrets) != 2 || !slices.Equal(tableOf(inbox), table) || len(table) != 1 {
+	if !slices.Equal(secretsOf(inbox), secrets) || len(secrets) != 2 || !slices.Equal(tableOf(inbox), table) ||
+		len(table) != 1 {
 		t.Errorf("found by %q and %q, from the cache by %q and %q", secrets, table, secretsOf(inbox), tableOf(inbox))
 	}
 	if inbox.Generation != 3 || inbox.UID != "1" || inbox.Spec.Transports != nil || inbox.Status.Conditions != nil {

@@ -18,11 +18,14 @@ func trimJob(job *batchv1.Job) *batchv1.Job {
 		ObjectMeta: metav1.ObjectMeta{
 			Namespace: job.Namespace, Name: job.Name, UID: job.UID, ResourceVersion: job.ResourceVersion,
 			CreationTimestamp: job.CreationTimestamp, DeletionTimestamp: job.DeletionTimestamp,
-			Labels:          selectKeys(job.Labels, LabelManagedBy, labelInbox, labelPurpose),
-			Annotations:     selectKeys(job.Annotations, annotationTick, annotationGeneration, annotationImage, annotationSubject),
+			Labels: selectKeys(job.Labels, LabelManagedBy, labelInbox, labelPurpose),
+			Annotations: selectKeys(job.Annotations, annotationTick, annotationGeneration, annotationImage,
+				annotationSubject),
 			OwnerReferences: controllerOf(job),
 		},
-		Spec: batchv1.JobSpec{Suspend: job.Spec.Suspend, Template: corev1.PodTemplateSpec{Spec: trimPodSpec(&job.Spec.Template.Spec)}},
+		Spec: batchv1.JobSpec{
+			Suspend: job.Spec.Suspend, Template: corev1.PodTemplateSpec{Spec: trimPodSpec(&job.Spec.Template.Spec)},
+		},
 		Status: batchv1.JobStatus{
 			Conditions: terminalConditions(job), StartTime: job.Status.StartTime, CompletionTime: job.Status.CompletionTime,
 			Active: job.Status.Active, Succeeded: job.Status.Succeeded, Failed: job.Status.Failed, Ready: job.Status.Ready,

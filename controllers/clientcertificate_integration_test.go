@@ -37,10 +37,16 @@ func TestClientCertificate_LoadsFromSecret(t *testing.T) {
 	put := func(certificate, key []byte) {
 		putSecretValues(t, namespace, "client", map[string]string{"tls.crt": string(certificate), "tls.key": string(key)})
 	}
-	putSecretValues(t, namespace, "database", map[string]string{"url": "postgresql://app@" + address, "ca.crt": string(server.CAPEM())})
-	putSecretValues(t, namespace, "redis", map[string]string{"url": broker.URL() + "/orders/workers", "ca.crt": string(clients.PEM)})
-	inbox := orders(t, namespace, `database: {urlSecretRef: {name: database}, caSecretRef: {name: database, key: ca.crt}, clientCertificateSecretRef: {name: client}}
-  transports: [{name: orders, type: redis, observe: {urlSecretRef: {name: redis}, caSecretRef: {name: redis, key: ca.crt}, clientCertificateSecretRef: {name: client}}}]`)
+	putSecretValues(t, namespace, "database", map[string]string{
+		"url": "postgresql://app@" + address, "ca.crt": string(server.CAPEM()),
+	})
+	putSecretValues(t, namespace, "redis", map[string]string{
+		"url": broker.URL() + "/orders/workers", "ca.crt": string(clients.PEM),
+	})
+	inbox := orders(t, namespace, `database: {urlSecretRef: {name: database}, caSecretRef: {name: database, `+
+		`key: ca.crt}, clientCertificateSecretRef: {name: client}}
+  transports: [{name: orders, type: redis, observe: {urlSecretRef: {name: redis}, caSecretRef: {name: redis, `+
+		`key: ca.crt}, clientCertificateSecretRef: {name: client}}}]`)
 	apply(t, inbox)
 	unreachable := func(reason string, says ...string) {
 		t.Helper()
@@ -56,11 +62,13 @@ func TestClientCertificate_LoadsFromSecret(t *testing.T) {
 	unreachable("TLSFailed", "Secret client, key tls.crt", "has expired")
 	put(own.Certificate, own.Key)
 	awaitParity(t, inbox, v1alpha1.ConditionDatabaseReachable, metav1.ConditionTrue, v1alpha1.ReasonConnected)
-	if found := seen(t, inbox); found.Messages == nil || *found.Messages != (v1alpha1.MessageCounts{Pending: 50, InFlight: 10}) {
+	if found := seen(t, inbox); found.Messages == nil ||
+		*found.Messages != (v1alpha1.MessageCounts{Pending: 50, InFlight: 10}) {
 		t.Errorf("messages %+v", found.Messages)
 	}
 	put(other.Certificate, other.Key) // another role's certificate must not authenticate
-	awaitParity(t, inbox, v1alpha1.ConditionDatabaseReachable, metav1.ConditionFalse, "AuthenticationFailed", "client certificate")
+	awaitParity(t, inbox, v1alpha1.ConditionDatabaseReachable, metav1.ConditionFalse, "AuthenticationFailed",
+		"client certificate")
 }
 
 // Each Job's environment references the certificate of the role that it connects as.
@@ -70,14 +78,19 @@ func TestClientCertificate_MatchesJobRole(t *testing.T) {
     pruningURLSecretRef: {name: pruning}, pruningClientCertificateSecretRef: {name: pruner},
     migrationURLSecretRef: {name: migration}}
   transports:
-  - {name: failed, type: redis, inbox: false, redelivery: {maxAge: 336h}, observe: {urlSecretRef: {name: redis}, clientCertificateSecretRef: {name: broker}}}
+  - {name: failed, type: redis, inbox: false, redelivery: {maxAge: 336h}, `+
+		`observe: {urlSecretRef: {name: redis}, clientCertificateSecretRef: {name: broker}}}
   - {name: orders, type: amqp, failureTransport: failed}`)
-	const pruning = "INBOX_DATABASE_CERTIFICATE pruner/tls.crt, INBOX_DATABASE_KEY pruner/tls.key, INBOX_QUEUE_FAILED_CERTIFICATE broker/tls.crt, INBOX_QUEUE_FAILED_KEY broker/tls.key, " +
+	const pruning = "INBOX_DATABASE_CERTIFICATE pruner/tls.crt, INBOX_DATABASE_KEY pruner/tls.key, " +
+		"INBOX_QUEUE_FAILED_CERTIFICATE broker/tls.crt, INBOX_QUEUE_FAILED_KEY broker/tls.key, " +
 		"INBOX_SCAN_DATABASE_CERTIFICATE client/tls.crt, INBOX_SCAN_DATABASE_KEY client/tls.key"
-	container := pruningJob(inbox, JobImage{}, time.Now(), jobconfig.ForPrune(inbox, time.Now())).Spec.Template.Spec.Containers[0]
+	container := pruningJob(inbox, JobImage{}, time.Now(),
+		jobconfig.ForPrune(inbox, time.Now())).Spec.Template.Spec.Containers[0]
 	must.Equal(t, certificatesOf(container.Env), pruning, "certificates of the pruning Job")
-	must.Equal(t, certificatesOf(connectionEnv(inbox, migrationConnection(&inbox.Spec))), "INBOX_DATABASE_CERTIFICATE client/tls.crt, INBOX_DATABASE_KEY client/tls.key", "certificates of the migration Job")
-	must.Equal(t, strings.Join(secretsOf(inbox), " "), "broker client database migration pruner pruning redis", "watched Secrets")
+	must.Equal(t, certificatesOf(connectionEnv(inbox, migrationConnection(&inbox.Spec))),
+		"INBOX_DATABASE_CERTIFICATE client/tls.crt, INBOX_DATABASE_KEY client/tls.key", "certificates of the migration Job")
+	must.Equal(t, strings.Join(secretsOf(inbox), " "), "broker client database migration pruner pruning redis",
+		"watched Secrets")
 }
 
 func certificatesOf(environment []corev1.EnvVar) string {

@@ -21,14 +21,18 @@ func (s *stepped) skewManagerClock(t *testing.T, by time.Duration) {
 	t.Helper()
 	s.now = s.now.Add(by)
 	pgtest.ExecuteAt(t, s.target(t), "SET allow_system_table_mods = on", fmt.Sprintf(
-		"CREATE OR REPLACE FUNCTION pg_catalog.clock_timestamp() RETURNS timestamptz LANGUAGE sql VOLATILE AS $$ SELECT statement_timestamp() - interval '%d seconds' $$", int(by.Seconds())))
+		"CREATE OR REPLACE FUNCTION pg_catalog.clock_timestamp() RETURNS timestamptz LANGUAGE sql VOLATILE AS $$ "+
+			"SELECT statement_timestamp() - interval '%d seconds' $$", int(by.Seconds())))
 }
 
 const longAhead = 60 * 24 * time.Hour
 
 func TestClockAhead_KeepsPreviousRetention(t *testing.T) {
 	t.Parallel()
-	s := newStepped(t, "transports: [{name: orders, type: amqp, failureTransport: failed}, {name: failed, type: doctrine, scan: false, inbox: false, redelivery: {maxAge: 100h}}]\n  pruning: {schedule: '* * * * *'}")
+	s := newStepped(t,
+		"transports: [{name: orders, type: amqp, failureTransport: failed}, "+
+			"{name: failed, type: doctrine, scan: false, inbox: false, redelivery: {maxAge: 100h}}]\n"+
+			"  pruning: {schedule: '* * * * *'}")
 	s.step(t)
 	needed := redelivery.RoundUp(s.inbox.Status.Retention.RequiredWithMargin.Duration)
 	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) {

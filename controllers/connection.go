@@ -45,7 +45,9 @@ func handlerConnection(spec *v1alpha1.MessagingInboxSpec, url v1alpha1.SecretKey
 }
 
 // clientCertificate loads a certificate and its key from a kubernetes.io/tls Secret.
-func (r *Reconciler) clientCertificate(ctx context.Context, namespace string, reference v1alpha1.ClientCertificateReference) (*postgres.ClientCertificate, *postgres.Failure) {
+func (r *Reconciler) clientCertificate(
+	ctx context.Context, namespace string, reference v1alpha1.ClientCertificateReference,
+) (*postgres.ClientCertificate, *postgres.Failure) {
 	certificateRef, keyRef := keysOf(reference)
 	certificate, failure := r.secretValue(ctx, namespace, certificateRef, maxSecret)
 	if failure != nil {

@@ -37,7 +37,8 @@ func TestConnections_AreBoundedPerDatabase(t *testing.T) {
 				secret := fmt.Sprintf("team-%d", n)
 				putSecretValues(t, namespace, secret, map[string]string{"url": url + "&application_name=" + secret})
 				inbox := orders(t, namespace, fmt.Sprintf(
-					"database: {urlSecretRef: {name: %s}, handlerURLSecretRefs: [{name: %[1]s}]}\n  table: {name: inbox_%d}", secret, n))
+					"database: {urlSecretRef: {name: %s}, handlerURLSecretRefs: [{name: %[1]s}]}\n"+
+						"  table: {name: inbox_%d}", secret, n))
 				inbox.Name = secret
 				apply(t, inbox)
 				inboxes = append(inboxes, inbox)
@@ -59,7 +60,8 @@ func TestConnections_AreBoundedPerDatabase(t *testing.T) {
 func TestConnections_ServeMoreDatabasesThanMaxConnections(t *testing.T) {
 	t.Parallel()
 	const connections, databases = 24, 30
-	server := must.Get(pgtest.Start(t.Context(), pgtest.Options{Settings: map[string]string{"max_connections": fmt.Sprint(connections)}})).Or(t)
+	server := must.Get(pgtest.Start(t.Context(),
+		pgtest.Options{Settings: map[string]string{"max_connections": fmt.Sprint(connections)}})).Or(t)
 	must.End(t, server.Stop)
 	namespace := newNamespace(t)
 	var inboxes []*v1alpha1.MessagingInbox
@@ -77,7 +79,8 @@ func TestConnections_ServeMoreDatabasesThanMaxConnections(t *testing.T) {
 	}
 	observer := connect.Open(t, server.URL("postgres"))
 	wait.Until(t, "most connections are free", func() bool {
-		return pgtest.Value[int](t, observer, `SELECT count(*) FROM pg_stat_activity WHERE backend_type = 'client backend'`) <= connections/4
+		return pgtest.Value[int](t, observer,
+			`SELECT count(*) FROM pg_stat_activity WHERE backend_type = 'client backend'`) <= connections/4
 	})
 }
 

@@ -43,7 +43,8 @@ func isRefusal(err error) bool {
 		return false
 	}
 	code, busy := apiStatus.Status().Code, apierrors.IsConflict(err) || apierrors.IsTooManyRequests(err)
-	return strings.Contains(err.Error(), `webhook "`) || (code >= http.StatusBadRequest && code < http.StatusInternalServerError && !busy)
+	return strings.Contains(err.Error(), `webhook "`) ||
+		(code >= http.StatusBadRequest && code < http.StatusInternalServerError && !busy)
 }
 
 // jobAdmission is the name of the job-admission component's policy and of its binding.
@@ -56,5 +57,11 @@ func explainRefusal(err error) string {
 	if !strings.Contains(refusal, jobAdmission) {
 		return refusal
 	}
-	return fmt.Sprintf("%s. This policy belongs to the operator's component job-admission. If a webhook changes images here, install the operator with the image as it then is. If the policy is left from another install, install the component of this version, too, or run kubectl delete validatingadmissionpolicybinding,validatingadmissionpolicy %s", refusal, jobAdmission)
+	return fmt.Sprintf(
+		"%s. This policy belongs to the operator's component job-admission. "+
+			"If a webhook changes images here, install the operator with the image as it then is. "+
+			"If the policy is left from another install, install the component of this version, too, "+
+			"or run kubectl delete validatingadmissionpolicybinding,validatingadmissionpolicy %s",
+		refusal, jobAdmission,
+	)
 }

@@ -96,7 +96,9 @@ func (r *Reconciler) openPool(ctx context.Context, s *scope) (*postgres.Failure,
 }
 
 // databaseConfig reads a connection URL and its certificates from their Secrets.
-func (r *Reconciler) databaseConfig(ctx context.Context, inbox *v1alpha1.MessagingInbox, declared connection) (*postgres.Config, *postgres.Failure) {
+func (r *Reconciler) databaseConfig(
+	ctx context.Context, inbox *v1alpha1.MessagingInbox, declared connection,
+) (*postgres.Config, *postgres.Failure) {
 	url, failure := r.secretValue(ctx, inbox.Namespace, declared.url, maxURL)
 	if failure != nil {
 		return nil, failure
@@ -145,16 +147,22 @@ const (
 // maxListedKeys limits the keys listed in a message, because a Secret can have thousands.
 const maxListedKeys = 10
 
-func (r *Reconciler) secretValue(ctx context.Context, namespace string, reference v1alpha1.SecretKeyReference, limit int) ([]byte, *postgres.Failure) {
+func (r *Reconciler) secretValue(
+	ctx context.Context, namespace string, reference v1alpha1.SecretKeyReference, limit int,
+) ([]byte, *postgres.Failure) {
 	secret := &corev1.Secret{}
 	err := r.Live.Get(ctx, client.ObjectKey{Namespace: namespace, Name: reference.Name}, secret)
 	switch {
 	case apierrors.IsNotFound(err):
 		return nil, &postgres.Failure{Class: postgres.WaitingOnUser, Reason: v1alpha1.ReasonSecretNotFound,
-			Message: fmt.Sprintf("Secret %s does not exist in namespace %s. Create it; the operator notices it %s.", reference.Name, namespace, r.secretRecheckHint())}
+			Message: fmt.Sprintf("Secret %s does not exist in namespace %s. Create it; the operator notices it %s.",
+				reference.Name, namespace, r.secretRecheckHint())}
 	case apierrors.IsForbidden(err):
 		return nil, &postgres.Failure{Class: postgres.WaitingOnUser, Reason: v1alpha1.ReasonSecretForbidden,
-			Message: fmt.Sprintf("The manager may not read Secret %s. Whoever administers namespace %s allows it with: %s", reference.Name, namespace, secretBindingCommand(namespace, err))}
+			Message: fmt.Sprintf(
+				"The manager may not read Secret %s. Whoever administers namespace %s allows it with: %s",
+				reference.Name, namespace, secretBindingCommand(namespace, err),
+			)}
 	case err != nil:
 		return nil, &postgres.Failure{Class: postgres.Transient, Reason: v1alpha1.ReasonUnexpectedError,
 			Message: fmt.Sprintf("Secret %s could not be read: %v", reference.Name, err)}
@@ -164,10 +172,13 @@ func (r *Reconciler) secretValue(ctx context.Context, namespace string, referenc
 	case !found || len(value) == 0:
 		keys := slices.Sorted(maps.Keys(secret.Data))
 		return nil, &postgres.Failure{Class: postgres.WaitingOnUser, Reason: v1alpha1.ReasonSecretKeyMissing,
-			Message: fmt.Sprintf("Secret %s has no value under the key %q; its keys are %q.", reference.Name, reference.Key, keys[:min(len(keys), maxListedKeys)])}
+			Message: fmt.Sprintf("Secret %s has no value under the key %q; its keys are %q.", reference.Name,
+				reference.Key, keys[:min(len(keys), maxListedKeys)])}
 	case len(value) > limit:
 		return nil, &postgres.Failure{Class: postgres.WaitingOnUser, Reason: v1alpha1.ReasonSecretValueTooLarge,
-			Message: fmt.Sprintf("Secret %s has %d KiB under the key %q, and the operator reads at most %d KiB there. Name a key with nothing but the URL, the password or the certificates that are meant.",
+			Message: fmt.Sprintf("Secret %s has %d KiB under the key %q, "+
+				"and the operator reads at most %d KiB there. "+
+				"Name a key with nothing but the URL, the password or the certificates that are meant.",
 				reference.Name, (len(value)+1023)>>10, reference.Key, limit>>10)}
 	}
 	return bytes.Clone(value), nil // avoid retaining the whole Secret
@@ -192,7 +203,11 @@ func secretBindingCommand(namespace string, refusal error) string {
 	if found := refusedAccount.FindStringSubmatch(refusal.Error()); found != nil {
 		account = found[1]
 	}
-	return fmt.Sprintf("kubectl -n %s create rolebinding messaging-inbox-secret-reader --clusterrole=messaging-inbox-secret-reader --serviceaccount=%s", namespace, account)
+	return fmt.Sprintf(
+		"kubectl -n %s create rolebinding messaging-inbox-secret-reader --clusterrole=messaging-inbox-secret-reader "+
+			"--serviceaccount=%s",
+		namespace, account,
+	)
 }
 
 func classified(err error) *postgres.Failure {

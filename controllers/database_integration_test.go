@@ -28,7 +28,9 @@ func TestDatabase_CreatesTableAndBecomesReady(t *testing.T) {
 	inbox := declare(t, target, "")
 
 	ready := awaitReadyParity(t, inbox)
-	if count := pgtest.ValueAt[int64](t, target, "SELECT count(*) FROM public.messenger_inbox WHERE consumer <> '"+lease.TransportName+"'"); count != 0 {
+	if count := pgtest.ValueAt[int64](
+		t, target, "SELECT count(*) FROM public.messenger_inbox WHERE consumer <> '"+lease.TransportName+"'",
+	); count != 0 {
 		t.Errorf("the new table has %d rows", count)
 	}
 	for conditionType, status := range map[string]metav1.ConditionStatus{
@@ -69,17 +71,40 @@ func TestDatabase_RecoversFromOutage(t *testing.T) {
 		stalled bool
 		retried bool
 	}{
-		"no Secret":        {nil, "url", v1alpha1.ReasonSecretNotFound, []string{"Secret database does not exist"}, false, false},
-		"no such key":      {func(good string) string { return good }, "dsn", v1alpha1.ReasonSecretKeyMissing, []string{`"url"`, `"dsn"`}, false, false},
-		"a long value":     {func(good string) string { return good + strings.Repeat("a", maxURL) }, "url", v1alpha1.ReasonSecretValueTooLarge, []string{"at most 16 KiB"}, false, false},
-		"not a URL":        {func(string) string { return "postgresql://[" }, "url", v1alpha1.ReasonInvalidURL, []string{"Secret database, key url"}, false, false},
-		"another database": {func(string) string { return "mysql://app:hunter2@db/app" }, "url", v1alpha1.ReasonUnsupportedDatabase, []string{"PostgreSQL"}, true, false},
+		"no Secret": {
+			nil, "url", v1alpha1.ReasonSecretNotFound, []string{"Secret database does not exist"}, false, false,
+		},
+		"no such key": {
+			func(good string) string { return good }, "dsn", v1alpha1.ReasonSecretKeyMissing,
+			[]string{`"url"`, `"dsn"`}, false, false,
+		},
+		"a long value": {
+			func(good string) string { return good + strings.Repeat("a", maxURL) }, "url",
+			v1alpha1.ReasonSecretValueTooLarge, []string{"at most 16 KiB"}, false, false,
+		},
+		"not a URL": {
+			func(string) string { return "postgresql://[" }, "url", v1alpha1.ReasonInvalidURL,
+			[]string{"Secret database, key url"}, false, false,
+		},
+		"another database": {
+			func(string) string { return "mysql://app:hunter2@db/app" }, "url", v1alpha1.ReasonUnsupportedDatabase,
+			[]string{"PostgreSQL"}, true, false,
+		},
 		"a wrong password": {func(good string) string {
 			return edited(good, func(u *url.URL) { u.User = url.UserPassword(u.User.Username(), "hunter2") })
 		}, "url", v1alpha1.ReasonAuthenticationFailed, nil, false, false},
-		"a port nobody is on": {func(good string) string { return edited(good, func(u *url.URL) { u.Host = "127.0.0.1:1" }) }, "url", v1alpha1.ReasonUnreachable, []string{"127.0.0.1:1"}, false, true},
-		"an unknown database": {func(good string) string { return edited(good, func(u *url.URL) { u.Path = "/nowhere" }) }, "url", v1alpha1.ReasonDatabaseNotFound, []string{"nowhere"}, false, false},
-		"TLS that is refused": {func(good string) string { return edited(good, func(u *url.URL) { u.RawQuery = "sslmode=require" }) }, "url", v1alpha1.ReasonTLSFailed, nil, false, false},
+		"a port nobody is on": {
+			func(good string) string { return edited(good, func(u *url.URL) { u.Host = "127.0.0.1:1" }) }, "url",
+			v1alpha1.ReasonUnreachable, []string{"127.0.0.1:1"}, false, true,
+		},
+		"an unknown database": {
+			func(good string) string { return edited(good, func(u *url.URL) { u.Path = "/nowhere" }) }, "url",
+			v1alpha1.ReasonDatabaseNotFound, []string{"nowhere"}, false, false,
+		},
+		"TLS that is refused": {
+			func(good string) string { return edited(good, func(u *url.URL) { u.RawQuery = "sslmode=require" }) },
+			"url", v1alpha1.ReasonTLSFailed, nil, false, false,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -91,14 +116,18 @@ func TestDatabase_RecoversFromOutage(t *testing.T) {
 			apply(t, inbox)
 
 			broken := await(t, inbox, v1alpha1.ConditionDatabaseReachable, metav1.ConditionFalse, fault.reason, fault.says...)
-			if ready := meta.FindStatusCondition(broken.Status.Conditions, v1alpha1.ConditionReady); ready.Status != metav1.ConditionFalse || ready.Reason != fault.reason {
+			if ready := meta.FindStatusCondition(
+				broken.Status.Conditions, v1alpha1.ConditionReady,
+			); ready.Status != metav1.ConditionFalse || ready.Reason != fault.reason {
 				t.Errorf("Ready = %s (%s)", ready.Status, ready.Reason)
 			}
 			if !meta.IsStatusConditionTrue(broken.Status.Conditions, v1alpha1.ConditionRetentionSafe) {
 				t.Error("the retention is judged also while the database is out of reach")
 			}
-			must.Equal(t, meta.IsStatusConditionTrue(broken.Status.Conditions, v1alpha1.ConditionStalled), fault.stalled, "Stalled")
-			must.Equal(t, meta.IsStatusConditionTrue(broken.Status.Conditions, v1alpha1.ConditionReconciling), fault.retried, "Reconciling")
+			must.Equal(t, meta.IsStatusConditionTrue(broken.Status.Conditions, v1alpha1.ConditionStalled),
+				fault.stalled, "Stalled")
+			must.Equal(t, meta.IsStatusConditionTrue(broken.Status.Conditions, v1alpha1.ConditionReconciling),
+				fault.retried, "Reconciling")
 			if strings.Contains(describe(broken), "hunter2") {
 				t.Errorf("a password is in the status:\n%s", describe(broken))
 			}
@@ -126,7 +155,8 @@ func TestDatabase_RecoversAfterGrant(t *testing.T) {
 	limited := pgtest.NewRole(t, good)
 	inbox := declare(t, limited.URL, "")
 
-	await(t, inbox, v1alpha1.ConditionSchemaReady, metav1.ConditionFalse, v1alpha1.ReasonPermissionDenied, "CREATE", limited.Name, "public")
+	await(t, inbox, v1alpha1.ConditionSchemaReady, metav1.ConditionFalse, v1alpha1.ReasonPermissionDenied, "CREATE",
+		limited.Name, "public")
 	pgtest.ExecuteAt(t, good, limited.In("GRANT CREATE ON SCHEMA public TO {role}"))
 	awaitReadyParity(t, inbox)
 }
@@ -139,7 +169,8 @@ func TestDatabase_ReportsMissingDeletePrivilege(t *testing.T) {
 	reader := pgtest.NewRole(t, good, "GRANT SELECT ON messenger_inbox TO {role}")
 	inbox := declare(t, reader.URL, "")
 
-	awaitParity(t, inbox, v1alpha1.ConditionSchemaReady, metav1.ConditionFalse, v1alpha1.ReasonPermissionDenied, "DELETE", "public.messenger_inbox", reader.In(`GRANT DELETE ON "public"."messenger_inbox" TO "{role}"`))
+	awaitParity(t, inbox, v1alpha1.ConditionSchemaReady, metav1.ConditionFalse, v1alpha1.ReasonPermissionDenied,
+		"DELETE", "public.messenger_inbox", reader.In(`GRANT DELETE ON "public"."messenger_inbox" TO "{role}"`))
 	pgtest.ExecuteAt(t, good, reader.In("GRANT DELETE ON messenger_inbox TO {role}"))
 	awaitReadyParity(t, inbox)
 }
@@ -191,7 +222,9 @@ func TestDatabase_ReportsLockTimeout(t *testing.T) {
 	t.Parallel()
 	target := pgtest.Shared(t).NewDatabase(t)
 	// The table lacks a unique key, and building one requires a lock.
-	pgtest.ExecuteAt(t, target, "CREATE TABLE messenger_inbox (consumer varchar(190) NOT NULL, message_id varchar(190) NOT NULL, handled_at timestamp(0) NOT NULL)")
+	pgtest.ExecuteAt(t, target,
+		"CREATE TABLE messenger_inbox (consumer varchar(190) NOT NULL, message_id varchar(190) NOT NULL, "+
+			"handled_at timestamp(0) NOT NULL)")
 	release := holdLock(t, target, "messenger_inbox")
 	inbox := declare(t, target, "")
 

@@ -29,21 +29,25 @@ func TestCRD_RejectsUndecodableSpecs(t *testing.T) {
 	var definition apiextensionsv1.CustomResourceDefinition
 	must.Succeed(t, yaml.Unmarshal(crd.Definition, &definition))
 	refused := 0
-	eachField(definition.Spec.Versions[0].Schema.OpenAPIV3Schema.Properties["spec"], "spec", func(spec any) any { return spec }, func(path string, holding func(any) any) {
-		for _, value := range []any{"", "1e1.5", ".", "1h1", "9999999999h", "2026-01-01t00:00:00z", true, 1.5, int64(-1), int64(1) << 31, 1e19, 1e300} {
-			inbox := &unstructured.Unstructured{Object: map[string]any{"spec": holding(value)}}
-			inbox.SetGroupVersionKind(v1alpha1.GroupVersion.WithKind(v1alpha1.Kind))
-			inbox.SetNamespace(namespace)
-			inbox.SetName("orders")
-			if json.Unmarshal(must.Get(inbox.MarshalJSON()).Or(t), &v1alpha1.MessagingInbox{}) == nil {
-				continue
+	eachField(definition.Spec.Versions[0].Schema.OpenAPIV3Schema.Properties["spec"], "spec",
+		func(spec any) any { return spec }, func(path string, holding func(any) any) {
+			for _, value := range []any{
+				"", "1e1.5", ".", "1h1", "9999999999h", "2026-01-01t00:00:00z", true, 1.5, int64(-1), int64(1) << 31,
+				1e19, 1e300,
+			} {
+				inbox := &unstructured.Unstructured{Object: map[string]any{"spec": holding(value)}}
+				inbox.SetGroupVersionKind(v1alpha1.GroupVersion.WithKind(v1alpha1.Kind))
+				inbox.SetNamespace(namespace)
+				inbox.SetName("orders")
+				if json.Unmarshal(must.Get(inbox.MarshalJSON()).Or(t), &v1alpha1.MessagingInbox{}) == nil {
+					continue
+				}
+				refused++
+				if err := kube.Create(t.Context(), inbox, client.DryRunAll); !isRefusedFor(err, path) {
+					t.Errorf("%s: %v does not decode, and the API server says: %v", path, value, err)
+				}
 			}
-			refused++
-			if err := kube.Create(t.Context(), inbox, client.DryRunAll); !isRefusedFor(err, path) {
-				t.Errorf("%s: %v does not decode, and the API server says: %v", path, value, err)
-			}
-		}
-	})
+		})
 	if refused < 500 {
 		t.Errorf("only %d values were tried", refused)
 	}
@@ -53,7 +57,8 @@ func TestUndecodableStatus_KeepsListsAndValidHolds(t *testing.T) {
 	t.Parallel()
 	inbox := orders(t, newNamespace(t), "")
 	apply(t, inbox)
-	must.Succeed(t, kube.Status().Patch(t.Context(), inbox, client.RawPatch(types.MergePatchType, []byte(`{"status": {"observedGeneration": 1,
+	must.Succeed(t, kube.Status().Patch(t.Context(), inbox, client.RawPatch(types.MergePatchType,
+		[]byte(`{"status": {"observedGeneration": 1,
 		"retention": {"formerNeed": {"keep": "400h", "until": "2026-01-01T00:00:00Z"}},
 		"database": {"lastAnswer": "2026-01-01t00:00:00z"}}}`))))
 	var all v1alpha1.MessagingInboxList
@@ -116,7 +121,10 @@ func isRefusedFor(err error, path string) bool {
 
 // eachField visits a field and its descendants. The visitor receives a function that builds the
 // minimal spec with that field set.
-func eachField(schema apiextensionsv1.JSONSchemaProps, path string, holding func(any) any, visit func(path string, holding func(any) any)) {
+func eachField(
+	schema apiextensionsv1.JSONSchemaProps, path string, holding func(any) any,
+	visit func(path string, holding func(any) any),
+) {
 	visit(path, holding)
 	for name, property := range schema.Properties {
 		eachField(property, path+"."+name, func(value any) any {
@@ -129,7 +137,9 @@ func eachField(schema apiextensionsv1.JSONSchemaProps, path string, holding func
 		eachField(*schema.Items.Schema, path+"[0]", func(value any) any { return holding([]any{value}) }, visit)
 	}
 	if schema.AdditionalProperties != nil {
-		eachField(*schema.AdditionalProperties.Schema, path, func(value any) any { return holding(map[string]any{"a": value}) }, visit)
+		eachField(*schema.AdditionalProperties.Schema, path, func(value any) any {
+			return holding(map[string]any{"a": value})
+		}, visit)
 	}
 }
 

@@ -45,7 +45,10 @@ func (r *Reconciler) reconcileDrill(ctx context.Context, s *scope) error {
 	dueErr := r.drillWhenDue(ctx, s, jobs)
 	s.drill.Last = s.status().Drill
 	s.set(assessment.ContractProven(&s.inbox.Spec, s.drill))
-	return errors.Join(reportErr, startErr, dueErr, r.removeOldJobs(ctx, jobs, s.drill.JobRejected, func(job *batchv1.Job) bool { return !endedAfter(job, s.before.Status.Drill) }))
+	return errors.Join(reportErr, startErr, dueErr,
+		r.removeOldJobs(ctx, jobs, s.drill.JobRejected, func(job *batchv1.Job) bool {
+			return !endedAfter(job, s.before.Status.Drill)
+		}))
 }
 
 func (r *Reconciler) recordDrills(ctx context.Context, s *scope, jobs []batchv1.Job) error {
@@ -194,7 +197,8 @@ func drillOf(job *batchv1.Job, pods []corev1.Pod) *v1alpha1.DrillStatus {
 		status.Message = joined(status.Message, missing)
 		return status
 	}
-	status.Result = resultOf(report.Result, v1alpha1.DrillFailed, v1alpha1.DrillProven, v1alpha1.DrillBroken, v1alpha1.DrillNotTried)
+	status.Result = resultOf(report.Result, v1alpha1.DrillFailed, v1alpha1.DrillProven, v1alpha1.DrillBroken,
+		v1alpha1.DrillNotTried)
 	status.Reason, status.Message = report.Reason, report.Message
 	status.Duration = inMilliseconds(report.DurationSeconds)
 	if report.LockWaitSeconds > 0 {
@@ -202,7 +206,8 @@ func drillOf(job *batchv1.Job, pods []corev1.Pod) *v1alpha1.DrillStatus {
 	}
 	for _, check := range report.Checks {
 		shown := v1alpha1.DrillCheck{
-			Name: check.Name, Connection: check.Connection, Passed: check.Passed, Reason: check.Reason, Duration: *inMilliseconds(check.Seconds),
+			Name: check.Name, Connection: check.Connection, Passed: check.Passed, Reason: check.Reason,
+			Duration: *inMilliseconds(check.Seconds),
 		}
 		if !check.Passed {
 			shown.Expected, shown.Happened = check.Expected, check.Happened
@@ -224,5 +229,7 @@ func podsOf(ctx context.Context, kube client.Reader, job *batchv1.Job) ([]corev1
 		return nil, fmt.Errorf("listing the pods of Job %s: %w", job.Name, err)
 	}
 	// Exclude the pods of an earlier Job with the same name.
-	return slices.DeleteFunc(pods.Items, func(pod corev1.Pod) bool { return jobUIDOf(&pod) != "" && jobUIDOf(&pod) != job.UID }), nil
+	return slices.DeleteFunc(pods.Items, func(pod corev1.Pod) bool {
+		return jobUIDOf(&pod) != "" && jobUIDOf(&pod) != job.UID
+	}), nil
 }

@@ -39,7 +39,9 @@ func (s *stepped) target(t *testing.T) string {
 func (s *stepped) runDrill(t *testing.T, job *batchv1.Job) drill.Report {
 	t.Helper()
 	config := must.Get(postgres.Parse(s.target(t))).Or(t)
-	report := drill.Run(t.Context(), drill.Options{Contract: assessment.Contract(&s.inbox.Spec), Inbox: config, Handlers: []*postgres.Config{config}})
+	report := drill.Run(t.Context(), drill.Options{
+		Contract: assessment.Contract(&s.inbox.Spec), Inbox: config, Handlers: []*postgres.Config{config},
+	})
 	encoded := must.Get(report.JSON()).Or(t)
 	exitCode := map[string]int32{drill.ResultProven: 0, drill.ResultBroken: 4, drill.ResultNotTried: 3}[report.Result]
 	apiserver.EndJob(t, kube, job, exitCode, string(encoded))
@@ -78,7 +80,8 @@ func TestDrill_RunsInitiallyOnTicksAndOnTableChanges(t *testing.T) {
 	if config := configOf(t, job); config.Drill == nil || config.Table.Table != "messenger_inbox" {
 		t.Errorf("the arguments are %q", container.Args)
 	}
-	if env := container.Env; len(env) != 3 || env[1].Name != "INBOX_DATABASE_URL" || env[2].Name != "INBOX_HANDLER_URL_0" || env[2].ValueFrom.SecretKeyRef.Name != "database" {
+	if env := container.Env; len(env) != 3 || env[1].Name != "INBOX_DATABASE_URL" || env[2].Name != "INBOX_HANDLER_URL_0" ||
+		env[2].ValueFrom.SecretKeyRef.Name != "database" {
 		t.Errorf("the environment is %+v", env)
 	}
 
@@ -86,7 +89,8 @@ func TestDrill_RunsInitiallyOnTicksAndOnTableChanges(t *testing.T) {
 	s.step(t)
 	s.proven(t, metav1.ConditionTrue, v1alpha1.ReasonProven)
 	status := s.inbox.Status.Drill
-	if status.Result != v1alpha1.DrillProven || len(status.Checks) != len(report.Checks) || status.LockWait.Duration < 50*time.Millisecond || status.Job != job.Name {
+	if status.Result != v1alpha1.DrillProven || len(status.Checks) != len(report.Checks) ||
+		status.LockWait.Duration < 50*time.Millisecond || status.Job != job.Name {
 		t.Errorf("the status is %+v", status)
 	}
 	s.step(t)
@@ -168,8 +172,12 @@ func TestDrill_UndrilledTableIsUnverified(t *testing.T) {
 		reason string
 		says   string
 	}{
-		"it does not exist":      {other, v1alpha1.ReasonAwaitingRun, "no new one starts while SchemaReady is False"},
-		"the resource is paused": {func(spec *v1alpha1.MessagingInboxSpec) { other(spec); spec.Suspend = true }, v1alpha1.ReasonSuspended, "spec.suspend is true"},
+		"it does not exist": {other, v1alpha1.ReasonAwaitingRun, "no new one starts while SchemaReady is False"},
+		"the resource is paused": {
+			func(spec *v1alpha1.MessagingInboxSpec) { other(spec); spec.Suspend = true },
+			v1alpha1.ReasonSuspended,
+			"spec.suspend is true",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newStepped(t, "pruning: {suspend: true}\n  drill: {schedule: '0 3 * * *'}")
@@ -187,7 +195,8 @@ func TestDrill_UndrilledTableIsUnverified(t *testing.T) {
 			putSecret(t, s.inbox.Namespace, "url", url)
 			s.step(t)
 			s.proven(t, metav1.ConditionUnknown, test.reason)
-			mustSay(t, s.inbox, v1alpha1.ConditionContractProven, "The table or its connections changed since the drill of", test.says)
+			mustSay(t, s.inbox, v1alpha1.ConditionContractProven,
+				"The table or its connections changed since the drill of", test.says)
 		})
 	}
 }

@@ -81,7 +81,9 @@ func TestPruning_FailsOnReportVersionMismatch(t *testing.T) {
 
 func TestPruning_RequiresCoveredTransport(t *testing.T) {
 	t.Parallel()
-	s := newStepped(t, "transports: [{name: orders, type: amqp, inbox: false}, {name: bulk, type: amqp, batchHandlers: true}]\n  retention: {period: 1s}\n  pruning: {schedule: '* * * * *'}")
+	s := newStepped(t,
+		"transports: [{name: orders, type: amqp, inbox: false}, {name: bulk, type: amqp, batchHandlers: true}]\n"+
+			"  retention: {period: 1s}\n  pruning: {schedule: '* * * * *'}")
 	s.step(t)
 	must.Equal(t, len(s.jobs(t)), 0, "a Job was created that would prune proofs of transports whose window nobody knows")
 	s.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionUnknown, v1alpha1.ReasonNotDeclared)
@@ -89,7 +91,9 @@ func TestPruning_RequiresCoveredTransport(t *testing.T) {
 
 func TestPruning_LimitedToCoveredTransports(t *testing.T) {
 	t.Parallel()
-	s := newStepped(t, "transports: [{name: orders, type: amqp}, {name: '$(INBOX_DATABASE_URL)', type: amqp}, {name: bulk, type: amqp, batchHandlers: true}]\n  pruning: {schedule: '* * * * *'}")
+	s := newStepped(t,
+		"transports: [{name: orders, type: amqp}, {name: '$(INBOX_DATABASE_URL)', type: amqp}, "+
+			"{name: bulk, type: amqp, batchHandlers: true}]\n  pruning: {schedule: '* * * * *'}")
 	s.step(t)
 	must.EqualList(t, configOf(t, &s.jobs(t)[0]).Prune.Transports, []string{"orders", "$(INBOX_DATABASE_URL)"})
 }
@@ -99,8 +103,16 @@ func TestRoles_MustReachInboxDatabase(t *testing.T) {
 	elsewhere := pgtest.Shared(t).NewDatabase(t)
 	pgtest.ExecuteAt(t, elsewhere, doctrineTable)
 	for name, test := range map[string]struct{ database, conditionType, reason string }{
-		"the pruning role":   {"{urlSecretRef: {name: database}, pruningURLSecretRef: {name: database, key: other}}", v1alpha1.ConditionPruningHealthy, v1alpha1.ReasonPruningElsewhere},
-		"the migration role": {"{urlSecretRef: {name: database}, migrationURLSecretRef: {name: database, key: other}}", v1alpha1.ConditionSchemaReady, v1alpha1.ReasonMigratesElsewhere},
+		"the pruning role": {
+			"{urlSecretRef: {name: database}, pruningURLSecretRef: {name: database, key: other}}",
+			v1alpha1.ConditionPruningHealthy,
+			v1alpha1.ReasonPruningElsewhere,
+		},
+		"the migration role": {
+			"{urlSecretRef: {name: database}, migrationURLSecretRef: {name: database, key: other}}",
+			v1alpha1.ConditionSchemaReady,
+			v1alpha1.ReasonMigratesElsewhere,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newStepped(t, "database: "+test.database+"\n  pruning: {schedule: '* * * * *'}")
@@ -121,20 +133,26 @@ func TestRoles_ReportsMissingPrivilegesBeforeJob(t *testing.T) {
 		mend               string
 	}{
 		"no DELETE": {"GRANT SELECT ON messenger_inbox TO {role}", v1alpha1.ReasonPermissionDenied,
-			[]string{"lacks DELETE on public.messenger_inbox", `GRANT DELETE ON "public"."messenger_inbox" TO "{role}"`}, `GRANT DELETE ON "public"."messenger_inbox" TO "{role}"`},
+			[]string{
+				"lacks DELETE on public.messenger_inbox", `GRANT DELETE ON "public"."messenger_inbox" TO "{role}"`,
+			}, `GRANT DELETE ON "public"."messenger_inbox" TO "{role}"`},
 		"nothing": {"SELECT 1", v1alpha1.ReasonPermissionDenied,
 			[]string{"lacks SELECT and DELETE"}, "GRANT SELECT, DELETE ON messenger_inbox TO {role}"},
-		"records that it does not see": {"GRANT SELECT, DELETE ON messenger_inbox TO {role}; ALTER TABLE messenger_inbox ENABLE ROW LEVEL SECURITY", v1alpha1.ReasonRowLevelSecurity,
+		"records that it does not see": {"GRANT SELECT, DELETE ON messenger_inbox TO {role}; " +
+			"ALTER TABLE messenger_inbox ENABLE ROW LEVEL SECURITY", v1alpha1.ReasonRowLevelSecurity,
 			[]string{`applies to the role "{role}"`, "BYPASSRLS"}, "ALTER ROLE {role} BYPASSRLS"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := newStepped(t, "database: {urlSecretRef: {name: database}, pruningURLSecretRef: {name: database, key: other}}\n  pruning: {schedule: '* * * * *'}")
+			s := newStepped(t,
+				"database: {urlSecretRef: {name: database}, pruningURLSecretRef: {name: database, key: other}}\n"+
+					"  pruning: {schedule: '* * * * *'}")
 			pgtest.ExecuteAt(t, s.target(t), doctrineTable)
 			role := pgtest.NewRole(t, s.target(t), test.statements)
 			secretWithOther(t, s.inbox.Namespace, role.URL)
 
 			s.step(t)
-			s.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, test.reason, "No pruning Job is created: spec.database.pruningURLSecretRef")
+			s.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, test.reason,
+				"No pruning Job is created: spec.database.pruningURLSecretRef")
 			for _, part := range test.says {
 				mustSay(t, s.inbox, v1alpha1.ConditionPruningHealthy, role.In(part))
 			}
@@ -153,9 +171,12 @@ func TestRoles_ReportsMissingPrivilegesBeforeJob(t *testing.T) {
 // the run.
 func TestRoles_FailedCheckKeepsActiveRun(t *testing.T) {
 	t.Parallel()
-	s := newStepped(t, "database: {urlSecretRef: {name: database}, pruningURLSecretRef: {name: database, key: other}}\n  pruning: {schedule: '* * * * *'}")
+	s := newStepped(t,
+		"database: {urlSecretRef: {name: database}, pruningURLSecretRef: {name: database, key: other}}\n"+
+			"  pruning: {schedule: '* * * * *'}")
 	pgtest.ExecuteAt(t, s.target(t), doctrineTable)
-	own := pgtest.NewRole(t, s.target(t), "ALTER ROLE {role} CONNECTION LIMIT 1; GRANT SELECT, DELETE ON messenger_inbox TO {role}").URL
+	own := pgtest.NewRole(t, s.target(t),
+		"ALTER ROLE {role} CONNECTION LIMIT 1; GRANT SELECT, DELETE ON messenger_inbox TO {role}").URL
 	secretWithOther(t, s.inbox.Namespace, own)
 	s.step(t)
 	s.mustHaveJobs(t, 1)
@@ -173,7 +194,8 @@ func TestMigration_StopsOnSuspend(t *testing.T) {
 	must.Succeed(t, kube.Create(t.Context(), job))
 	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) { spec.Suspend = true })
 	s.step(t)
-	if err := kube.Get(t.Context(), client.ObjectKeyFromObject(job), &batchv1.Job{}); client.IgnoreNotFound(err) != nil || err == nil {
+	if err := kube.Get(t.Context(), client.ObjectKeyFromObject(job), &batchv1.Job{}); client.IgnoreNotFound(err) != nil ||
+		err == nil {
 		t.Errorf("the migration Job is still there: %v", err)
 	}
 }
@@ -191,11 +213,14 @@ func secretWithOther(t *testing.T, namespace, address string) {
 // not restore them.
 func TestWindowGrowth_BlocksUntilAcknowledged(t *testing.T) {
 	t.Parallel()
-	s := newStepped(t, "transports: [{name: orders, type: amqp}]\n  retention: {period: 168h}\n  pruning: {schedule: '* * * * *'}")
+	s := newStepped(t,
+		"transports: [{name: orders, type: amqp}]\n  retention: {period: 168h}\n  pruning: {schedule: '* * * * *'}")
 	s.step(t)
 	job := s.jobs(t)[0]
 	cutoff := s.now.Add(-168 * time.Hour)
-	s.end(t, &job, 0, &pruner.Report{Result: pruner.ResultDone, Reason: pruner.ReasonCompleted, RowsDeleted: 3, Cutoff: &cutoff})
+	s.end(t, &job, 0, &pruner.Report{
+		Result: pruner.ResultDone, Reason: pruner.ReasonCompleted, RowsDeleted: 3, Cutoff: &cutoff,
+	})
 	s.step(t)
 	s.mustBe(t, v1alpha1.ConditionRetentionSafe, metav1.ConditionTrue, v1alpha1.ReasonCoversWindow)
 
@@ -216,10 +241,15 @@ func TestWindowGrowth_BlocksUntilAcknowledged(t *testing.T) {
 // Symfony's garbage collection deletes old records, and no pruning run reports those deletions.
 func TestWindowGrowth_UnsafeAfterApplicationPurge(t *testing.T) {
 	t.Parallel()
-	s := newReconciled(t, "transports: [{name: orders, type: amqp}]\n  retention: {period: 1000h, applicationPeriod: 168h}\n  pruning: {schedule: '@yearly'}")
-	pgtest.ExecuteAt(t, s.target(t), "INSERT INTO messenger_inbox SELECT 'orders', n::text, now() AT TIME ZONE 'utc' - n * interval '1 hour' FROM generate_series(1, 200) n")
+	s := newReconciled(t,
+		"transports: [{name: orders, type: amqp}]\n  retention: {period: 1000h, applicationPeriod: 168h}\n"+
+			"  pruning: {schedule: '@yearly'}")
+	pgtest.ExecuteAt(t, s.target(t),
+		"INSERT INTO messenger_inbox SELECT 'orders', n::text, now() AT TIME ZONE 'utc' - n * interval '1 hour' "+
+			"FROM generate_series(1, 200) n")
 	s.stepUntil(t, func() bool { return s.inbox.Status.Table.Rows == 200 })
-	pgtest.ExecuteAt(t, s.target(t), "DELETE FROM messenger_inbox WHERE handled_at < now() AT TIME ZONE 'utc' - interval '168 hours'")
+	pgtest.ExecuteAt(t, s.target(t),
+		"DELETE FROM messenger_inbox WHERE handled_at < now() AT TIME ZONE 'utc' - interval '168 hours'")
 	s.stepUntil(t, func() bool { return s.inbox.Status.Table.ForeignDeletes > 0 })
 	s.mustBe(t, v1alpha1.ConditionRetentionSafe, metav1.ConditionTrue, v1alpha1.ReasonCoversWindow)
 
@@ -234,7 +264,8 @@ func TestWindowGrowth_UnsafeAfterApplicationPurge(t *testing.T) {
 // A stopped run's pod may be lost with its node before it reports its deletions.
 func TestWindowGrowth_UnsafeDuringRun(t *testing.T) {
 	t.Parallel()
-	s := newStepped(t, "transports: [{name: orders, type: amqp}]\n  retention: {period: 168h}\n  pruning: {schedule: '* * * * *'}")
+	s := newStepped(t,
+		"transports: [{name: orders, type: amqp}]\n  retention: {period: 168h}\n  pruning: {schedule: '* * * * *'}")
 	s.step(t)
 	job := s.mustHaveJobs(t, 1)[0]
 	job.Status.StartTime, job.Status.Active, job.Status.Ready = &job.CreationTimestamp, 1, new(int32(1))

@@ -20,17 +20,23 @@ import (
 // pruned everything.
 func TestTableIdentity_ImpostorCannotHideLoss(t *testing.T) {
 	t.Parallel()
-	s := newStepped(t, "retention: {period: 720h, applicationPeriod: 720h}\n  transports: [{name: orders, type: amqp, redelivery: {window: 300h}}]\n  pruning: {schedule: '* * * * *'}")
+	s := newStepped(t,
+		"retention: {period: 720h, applicationPeriod: 720h}\n"+
+			"  transports: [{name: orders, type: amqp, redelivery: {window: 300h}}]\n  pruning: {schedule: '* * * * *'}")
 	target := s.target(t)
 	// Advance the OID counter past that of a new server.
 	pgtest.ExecuteAt(t, target, "SELECT count(lo_creat(-1)) FROM generate_series(1, 100)")
 	s.now = s.inbox.CreationTimestamp.Time // no tick is due yet
 	s.step(t)
-	pgtest.ExecuteAt(t, target, "INSERT INTO messenger_inbox SELECT 'orders', n::text, now() AT TIME ZONE 'utc' - n * interval '1 hour' FROM generate_series(0, 400) n")
+	pgtest.ExecuteAt(t, target,
+		"INSERT INTO messenger_inbox SELECT 'orders', n::text, now() AT TIME ZONE 'utc' - n * interval '1 hour' "+
+			"FROM generate_series(0, 400) n")
 
 	namespace := newNamespace(t)
 	putSecret(t, namespace, "url", lookalike(t, target))
-	other := &v1alpha1.MessagingInbox{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "impostor"}, Spec: *s.inbox.Spec.DeepCopy()}
+	other := &v1alpha1.MessagingInbox{
+		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "impostor"}, Spec: *s.inbox.Spec.DeepCopy(),
+	}
 	apply(t, other)
 	impostor := &stepped{Reconciler: s.Reconciler, inbox: other, events: s.events}
 	impostor.step(t)
@@ -59,7 +65,9 @@ func TestTableIdentity_CopyDoesNotBlockPruning(t *testing.T) {
 	s.step(t)
 	namespace := newNamespace(t)
 	putSecret(t, namespace, "url", lookalike(t, s.target(t)))
-	other := &v1alpha1.MessagingInbox{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "staging"}, Spec: *s.inbox.Spec.DeepCopy()}
+	other := &v1alpha1.MessagingInbox{
+		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "staging"}, Spec: *s.inbox.Spec.DeepCopy(),
+	}
 	extendWindow(&other.Spec)
 	apply(t, other)
 	staging := &stepped{Reconciler: s.Reconciler, inbox: other, events: s.events}
@@ -80,7 +88,9 @@ func TestTableIdentity_CopyDoesNotBlockPruning(t *testing.T) {
 // Records pruned from a restored copy with a shorter window still exist in the original.
 func TestTableIdentity_PruningCopyDoesNotAffectOriginal(t *testing.T) {
 	t.Parallel()
-	s := newStepped(t, "retention: {period: 500h, applicationPeriod: 500h}\n  transports: [{name: orders, type: amqp, redelivery: {window: 300h}}]\n  pruning: {schedule: '* * * * *'}")
+	s := newStepped(t,
+		"retention: {period: 500h, applicationPeriod: 500h}\n"+
+			"  transports: [{name: orders, type: amqp, redelivery: {window: 300h}}]\n  pruning: {schedule: '* * * * *'}")
 	// Advance the OID counter past that of a new server.
 	pgtest.ExecuteAt(t, s.target(t), "SELECT count(lo_creat(-1)) FROM generate_series(1, 100)")
 	s.step(t)
@@ -92,7 +102,9 @@ func TestTableIdentity_PruningCopyDoesNotAffectOriginal(t *testing.T) {
 	})
 	must.Equal(t, staging.inbox.Status.Schema.TableID, s.inbox.Status.Schema.TableID, "tableID")
 	cutoff := s.now.Add(-48 * time.Hour)
-	staging.end(t, &staging.mustHaveJobs(t, 1)[0], 0, &pruner.Report{Result: pruner.ResultDone, RowsDeleted: 3, Cutoff: &cutoff})
+	staging.end(t, &staging.mustHaveJobs(t, 1)[0], 0, &pruner.Report{
+		Result: pruner.ResultDone, RowsDeleted: 3, Cutoff: &cutoff,
+	})
 	staging.step(t)
 	s.step(t)
 	s.mustBeSafe(t)
@@ -102,10 +114,12 @@ func TestTableIdentity_PruningCopyDoesNotAffectOriginal(t *testing.T) {
 // the original's OID. Large objects consume the preceding OIDs.
 func lookalike(t *testing.T, original string) string {
 	t.Helper()
-	name, oid := pgtest.DatabaseOf(t, original), pgtest.ValueAt[int64](t, original, "SELECT 'messenger_inbox'::regclass::oid::bigint")
+	name, oid := pgtest.DatabaseOf(t, original), pgtest.ValueAt[int64](t, original,
+		"SELECT 'messenger_inbox'::regclass::oid::bigint")
 	server := pgtest.Run(t, pgtest.Options{})
 	must.Succeed(t, server.CreateDatabase(t.Context(), name))
-	pgtest.ExecuteAt(t, server.URL(name), "CREATE ROLE impostor LOGIN PASSWORD 'impostor'", "GRANT ALL ON SCHEMA public TO impostor", "REVOKE EXECUTE ON FUNCTION pg_control_system() FROM PUBLIC")
+	pgtest.ExecuteAt(t, server.URL(name), "CREATE ROLE impostor LOGIN PASSWORD 'impostor'",
+		"GRANT ALL ON SCHEMA public TO impostor", "REVOKE EXECUTE ON FUNCTION pg_control_system() FROM PUBLIC")
 	next := pgtest.ValueAt[int64](t, server.URL(name), "SELECT lo_creat(-1)::bigint") + 1
 	pgtest.ExecuteAt(t, server.URL(name), fmt.Sprintf("SELECT count(lo_creat(-1)) FROM generate_series(1, %d)", oid-next))
 	table := server.URLFor("impostor", "impostor", name)

@@ -116,18 +116,22 @@ func newJob(inbox *v1alpha1.MessagingInbox, image JobImage, purpose, suffix stri
 	limit := int32(backoffLimit)
 	job := &batchv1.Job{
 		ObjectMeta: metav1.ObjectMeta{
-			Name:            jobName(inbox, purpose, suffix),
-			Namespace:       inbox.Namespace,
-			Labels:          labels,
-			Annotations:     map[string]string{annotationGeneration: strconv.FormatInt(inbox.Generation, 10), annotationImage: image.fingerprint()},
+			Name:      jobName(inbox, purpose, suffix),
+			Namespace: inbox.Namespace,
+			Labels:    labels,
+			Annotations: map[string]string{
+				annotationGeneration: strconv.FormatInt(inbox.Generation, 10), annotationImage: image.fingerprint(),
+			},
 			OwnerReferences: []metav1.OwnerReference{ownerReference(inbox)},
 		},
 		Spec: batchv1.JobSpec{
 			BackoffLimit:     &limit,
 			PodFailurePolicy: podFailurePolicy(),
 			Template: corev1.PodTemplateSpec{
-				ObjectMeta: metav1.ObjectMeta{Labels: mergeMaps(settings.PodLabels, labels), Annotations: settings.PodAnnotations},
-				Spec:       podSpec(settings, image),
+				ObjectMeta: metav1.ObjectMeta{
+					Labels: mergeMaps(settings.PodLabels, labels), Annotations: settings.PodAnnotations,
+				},
+				Spec: podSpec(settings, image),
 			},
 		},
 	}
@@ -159,7 +163,9 @@ func (r *Reconciler) create(ctx context.Context, inbox *v1alpha1.MessagingInbox,
 // replaceOrphanedJob replaces a Job left by a deleted resource of the same name, as after kubectl
 // delete --cascade=orphan or kubectl replace --force. Nothing would stop that Job if it became
 // unsafe. If this resource owns the existing Job, replaceOrphanedJob returns taken.
-func (r *Reconciler) replaceOrphanedJob(ctx context.Context, inbox *v1alpha1.MessagingInbox, job *batchv1.Job, taken error) error {
+func (r *Reconciler) replaceOrphanedJob(
+	ctx context.Context, inbox *v1alpha1.MessagingInbox, job *batchv1.Job, taken error,
+) error {
 	var other batchv1.Job
 	switch err := r.Live.Get(ctx, client.ObjectKeyFromObject(job), &other); {
 	case apierrors.IsNotFound(err):

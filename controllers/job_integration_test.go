@@ -24,7 +24,12 @@ func TestJob_ValidationMatchesAPIServer(t *testing.T) {
 		refused bool
 	}{
 		{"{}", false},
-		{"{podLabels: {app.example.com/team: orders}, podAnnotations: {any/thing: at all}, nodeSelector: {disk: ssd}, tolerations: [{key: a, operator: Exists, effect: NoExecute, tolerationSeconds: 5}, {operator: Exists}]}", false},
+		{
+			"{podLabels: {app.example.com/team: orders}, podAnnotations: {any/thing: at all}, " +
+				"nodeSelector: {disk: ssd}, " +
+				"tolerations: [{key: a, operator: Exists, effect: NoExecute, tolerationSeconds: 5}, {operator: Exists}]}",
+			false,
+		},
 		{"{resources: {requests: {cpu: 10m, example.com/gpu: 1}, limits: {memory: 32Mi, example.com/gpu: 1}}}", false},
 		{"{podLabels: {'not a key': x}}", true},
 		{"{podLabels: {team: 'a b'}}", true},
@@ -41,7 +46,8 @@ func TestJob_ValidationMatchesAPIServer(t *testing.T) {
 	} {
 		inbox := orders(t, s.inbox.Namespace, "pruning: {job: "+test.job+"}")
 		inbox.UID, inbox.Name = s.inbox.UID, fmt.Sprintf("orders-%d", i)
-		rejected := must.Get(s.createJob(t.Context(), newScope(inbox, s.now), pruningJob(inbox, s.Image, time.Unix(0, 0), jobconfig.ForPrune(inbox, time.Now())))).Or(t)
+		rejected := must.Get(s.createJob(t.Context(), newScope(inbox, s.now),
+			pruningJob(inbox, s.Image, time.Unix(0, 0), jobconfig.ForPrune(inbox, time.Now())))).Or(t)
 		must.Equal(t, rejected != "", test.refused, test.job, "the API server says", rejected)
 		if problem := assessment.InvalidJob(&inbox.Spec); (problem != "") != test.refused {
 			t.Errorf("%s: InvalidJob says %q", test.job, problem)

@@ -47,7 +47,9 @@ func TestQueueEnv_ReferencesOnlyDeclaredSecrets(t *testing.T) {
 	for _, variable := range queueEnv(spec, jobconfig.Queues(spec)) {
 		got = append(got, variable.Name+" "+variable.ValueFrom.SecretKeyRef.Name+"/"+variable.ValueFrom.SecretKeyRef.Key)
 	}
-	must.EqualList(t, got, []string{"INBOX_QUEUE_FAILED_URL redis/url", "INBOX_QUEUE_FAILED_SENTINEL_PASSWORD sentinel/password"})
+	must.EqualList(t, got, []string{
+		"INBOX_QUEUE_FAILED_URL redis/url", "INBOX_QUEUE_FAILED_SENTINEL_PASSWORD sentinel/password",
+	})
 }
 
 func TestJob_StaysBelowMemoryLimit(t *testing.T) {
@@ -55,12 +57,23 @@ func TestJob_StaysBelowMemoryLimit(t *testing.T) {
 		resources *v1alpha1.ContainerResources
 		want      string // GOMEMLIMIT, in bytes
 	}{
-		"of the default":  {nil, "107374180"},
-		"of its own":      {&v1alpha1.ContainerResources{Limits: map[corev1.ResourceName]v1alpha1.Quantity{corev1.ResourceMemory: {Quantity: resource.MustParse("1Gi")}}}, "858993456"},
+		"of the default": {nil, "107374180"},
+		"of its own": {
+			&v1alpha1.ContainerResources{
+				Limits: map[corev1.ResourceName]v1alpha1.Quantity{
+					corev1.ResourceMemory: {Quantity: resource.MustParse("1Gi")},
+				},
+			},
+			"858993456",
+		},
 		"when it has one": {&v1alpha1.ContainerResources{}, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			inbox := &v1alpha1.MessagingInbox{Spec: v1alpha1.MessagingInboxSpec{Pruning: v1alpha1.PruningSpec{Job: v1alpha1.JobSpec{Resources: test.resources}}}}
+			inbox := &v1alpha1.MessagingInbox{
+				Spec: v1alpha1.MessagingInboxSpec{
+					Pruning: v1alpha1.PruningSpec{Job: v1alpha1.JobSpec{Resources: test.resources}},
+				},
+			}
 			job := pruningJob(inbox, JobImage{}, time.Unix(0, 0), jobconfig.ForPrune(inbox, time.Now()))
 			limit, url := "", false
 			for _, variable := range job.Spec.Template.Spec.Containers[0].Env {
@@ -77,8 +90,12 @@ func TestJob_StaysBelowMemoryLimit(t *testing.T) {
 }
 
 func TestJob_ExplainsOwnPolicyRejection(t *testing.T) {
-	refused := errors.New("jobs.batch \"orders\" is forbidden: ValidatingAdmissionPolicy 'messaging-inbox-job-admission' with binding 'messaging-inbox-job-admission' denied request: no params found")
-	must.Say(t, explainRefusal(refused), refused.Error(), "If a webhook changes images here", "kubectl delete validatingadmissionpolicybinding,validatingadmissionpolicy messaging-inbox-job-admission")
+	refused := errors.New(
+		"jobs.batch \"orders\" is forbidden: ValidatingAdmissionPolicy 'messaging-inbox-job-admission' with binding " +
+			"'messaging-inbox-job-admission' denied request: no params found",
+	)
+	must.Say(t, explainRefusal(refused), refused.Error(), "If a webhook changes images here",
+		"kubectl delete validatingadmissionpolicybinding,validatingadmissionpolicy messaging-inbox-job-admission")
 	quota := errors.New("jobs.batch \"orders\" is forbidden: exceeded quota: jobs")
 	must.Equal(t, explainRefusal(quota), quota.Error(), "another refusal")
 }

@@ -51,7 +51,9 @@ func ParseJobDefaults(text string) (defaults v1alpha1.JobSpec, err error) {
 	if _, err = decoder.Token(); !errors.Is(err, io.EOF) {
 		return defaults, errors.New("it must be one JSON object, and something follows it")
 	}
-	if problem := assessment.InvalidJob(&v1alpha1.MessagingInboxSpec{Pruning: v1alpha1.PruningSpec{Job: defaults}}); problem != "" {
+	if problem := assessment.InvalidJob(
+		&v1alpha1.MessagingInboxSpec{Pruning: v1alpha1.PruningSpec{Job: defaults}},
+	); problem != "" {
 		return defaults, errors.New(problem)
 	}
 	return defaults, nil

@@ -14,8 +14,10 @@ import (
 )
 
 // everySetting has a value for each field of spec.pruning.job.
-const everySetting = `{"resources": {"limits": {"memory": "256Mi"}}, "nodeSelector": {"pool": "batch"}, "tolerations": [{"key": "batch", "operator": "Exists"}],
-	"serviceAccountName": "jobs", "priorityClassName": "low", "imagePullSecrets": [{"name": "registry"}], "podLabels": {"sidecar.istio.io/inject": "false"}, "podAnnotations": {"owner": "platform"}}`
+const everySetting = `{"resources": {"limits": {"memory": "256Mi"}}, "nodeSelector": {"pool": "batch"}, ` +
+	`"tolerations": [{"key": "batch", "operator": "Exists"}],
+	"serviceAccountName": "jobs", "priorityClassName": "low", "imagePullSecrets": [{"name": "registry"}], ` +
+	`"podLabels": {"sidecar.istio.io/inject": "false"}, "podAnnotations": {"owner": "platform"}}`
 
 func TestJobDefaults_ApplyWhenUnset(t *testing.T) {
 	defaults := must.Get(ParseJobDefaults(everySetting)).Or(t)
@@ -34,14 +36,16 @@ func TestJobDefaults_ApplyWhenUnset(t *testing.T) {
 		"drill":   drillJob(inbox, image, time.Unix(0, 0), "subject", "1"),
 	} {
 		pod := job.Spec.Template
-		if pod.Spec.Tolerations[0].Key != "batch" || pod.Spec.ImagePullSecrets[0].Name != "registry" || pod.Labels["sidecar.istio.io/inject"] != "false" || pod.Labels[LabelManagedBy] != ManagedBy {
+		if pod.Spec.Tolerations[0].Key != "batch" || pod.Spec.ImagePullSecrets[0].Name != "registry" ||
+			pod.Labels["sidecar.istio.io/inject"] != "false" || pod.Labels[LabelManagedBy] != ManagedBy {
 			t.Errorf("the pod of %s is %+v", purpose, pod)
 		}
 	}
 }
 
 func TestJobDefaults_SpecTakesPrecedence(t *testing.T) {
-	own := must.Get(ParseJobDefaults(`{"resources": {"limits": {"memory": "1Gi"}}, "nodeSelector": {"disk": "ssd"}, "tolerations": [], "serviceAccountName": "own", "priorityClassName": "high",
+	own := must.Get(ParseJobDefaults(`{"resources": {"limits": {"memory": "1Gi"}}, ` +
+		`"nodeSelector": {"disk": "ssd"}, "tolerations": [], "serviceAccountName": "own", "priorityClassName": "high",
 		"imagePullSecrets": [{"name": "own"}], "podLabels": {"team": "shop"}, "podAnnotations": {"owner": "shop"}}`)).Or(t)
 	want := own
 	want.PodLabels = map[string]string{"team": "shop", "sidecar.istio.io/inject": "false"}

@@ -114,7 +114,9 @@ func (r *Reconciler) publishLease(ctx context.Context, s *scope, claim lease.Cla
 	var writer leaseWriter = s.pool
 	if spec.Database.PruningURLSecretRef != nil {
 		if s.pruning.Elsewhere != "" {
-			return &postgres.Failure{Class: postgres.WaitingOnUser, Message: "spec.database.pruningURLSecretRef: " + s.pruning.Elsewhere}
+			return &postgres.Failure{
+				Class: postgres.WaitingOnUser, Message: "spec.database.pruningURLSecretRef: " + s.pruning.Elsewhere,
+			}
 		}
 		config, failure := r.databaseConfig(ctx, s.inbox, pruningConnection(spec))
 		if failure != nil {
@@ -153,7 +155,14 @@ func explainLeaseError(err error, s *scope) *postgres.Failure {
 	case errors.Is(err, lease.ErrSwallowed):
 		return &postgres.Failure{Class: postgres.WaitingOnUser, Message: fmt.Sprintf("In %s, %v.", table, err)}
 	case errors.As(err, &pgErr) && pgErr.Code == checkViolation && pgErr.ConstraintName == "":
-		return &postgres.Failure{Class: postgres.WaitingOnUser, Message: fmt.Sprintf("%s has no partition for the transport %s. Run CREATE TABLE with a name PARTITION OF %[1]s FOR VALUES IN ('%[2]s'), or make a DEFAULT partition.", table, lease.TransportName)}
+		return &postgres.Failure{
+			Class: postgres.WaitingOnUser,
+			Message: fmt.Sprintf(
+				"%s has no partition for the transport %s. Run CREATE TABLE with a name PARTITION OF %[1]s "+
+					"FOR VALUES IN ('%[2]s'), or make a DEFAULT partition.",
+				table, lease.TransportName,
+			),
+		}
 	}
 	failure := classified(err)
 	failure.Message = fmt.Sprintf("%s stores no records of the transport %s: %s", table, lease.TransportName, failure.Message)

@@ -49,7 +49,8 @@ const countLeaseRows = "SELECT count(*) FROM messenger_inbox WHERE consumer = '"
 func pruneManually(t *testing.T, s *stepped, target string) pruner.Report {
 	t.Helper()
 	return must.Get(pruner.Prune(t.Context(), connect.Open(t, target), pruner.Options{
-		Contract: assessment.Contract(&s.inbox.Spec), Retention: 48 * time.Hour, ZoneMargin: new(time.Duration), BatchSize: 1000, MaxDuration: time.Minute,
+		Contract: assessment.Contract(&s.inbox.Spec), Retention: 48 * time.Hour, ZoneMargin: new(time.Duration),
+		BatchSize: 1000, MaxDuration: time.Minute,
 	}, nil)).Or(t)
 }
 
@@ -57,7 +58,9 @@ func pruneManually(t *testing.T, s *stepped, target string) pruner.Report {
 func TestLease_TwoClustersShareDatabase(t *testing.T) {
 	t.Parallel()
 	target := pgtest.Shared(t).NewDatabase(t)
-	blue := newCluster(t, target, "retention: {period: 400h, applicationPeriod: 400h}\n  transports: [{name: orders, type: amqp, redelivery: {window: 300h}}]")
+	blue := newCluster(t, target,
+		"retention: {period: 400h, applicationPeriod: 400h}\n"+
+			"  transports: [{name: orders, type: amqp, redelivery: {window: 300h}}]")
 	blue.step(t)
 	if there := pgtest.ValueAt[int64](t, target, countLeaseRows); there != 1 {
 		t.Fatalf("%d leases of blue, want 1:\n%s", there, describe(blue.inbox))
@@ -68,11 +71,13 @@ func TestLease_TwoClustersShareDatabase(t *testing.T) {
 	green.later(t, 2*time.Minute)
 
 	uid := blue.inbox.Status.Retention.Lease
-	green.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonTooShortForOthers, "Lease "+uid, "a retention of 330h")
+	green.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonTooShortForOthers,
+		"Lease "+uid, "a retention of 330h")
 	green.mustListOtherLease(t, uid, 330*time.Hour)
 	green.mustHaveJobs(t, 0)
 	must.Get(PruneNow(t.Context(), green.Client, green.inbox, green.Image, false)).Fails(t, "330h")
-	if report := pruneManually(t, green, target); report.Result != pruner.ResultRefused || report.Reason != pruner.ReasonTooShortForOthers {
+	if report := pruneManually(t, green, target); report.Result != pruner.ResultRefused ||
+		report.Reason != pruner.ReasonTooShortForOthers {
 		t.Errorf("a run by hand: %+v", report)
 	}
 	blue.step(t)
@@ -83,7 +88,8 @@ func TestLease_TwoClustersShareDatabase(t *testing.T) {
 	// days.
 	must.Succeed(t, kube.Delete(t.Context(), blue.inbox))
 	redate := func(days int) {
-		pgtest.ExecuteAt(t, target, fmt.Sprintf("UPDATE messenger_inbox SET handled_at = handled_at - %d * interval '1 day' WHERE consumer = '%s' AND message_id LIKE '%%%s'",
+		pgtest.ExecuteAt(t, target, fmt.Sprintf("UPDATE messenger_inbox SET handled_at = handled_at - %d * interval "+
+			"'1 day' WHERE consumer = '%s' AND message_id LIKE '%%%s'",
 			days, lease.TransportName, uid))
 	}
 	redate(15)
@@ -106,7 +112,9 @@ func TestLease_TwoClustersShareDatabase(t *testing.T) {
 func TestLease_ProtectsRemovedTransport(t *testing.T) {
 	t.Parallel()
 	target := pgtest.Shared(t).NewDatabase(t)
-	const both = "retention: {period: 400h, applicationPeriod: 400h}\n  transports: [{name: mail, type: amqp, redelivery: {window: 300h}}, {name: orders, type: amqp, redelivery: {window: 300h}}]"
+	const both = "retention: {period: 400h, applicationPeriod: 400h}\n" +
+		"  transports: [{name: mail, type: amqp, redelivery: {window: 300h}}, " +
+		"{name: orders, type: amqp, redelivery: {window: 300h}}]"
 	before := newCluster(t, target, both)
 	before.step(t)
 	mail := func(spec *v1alpha1.MessagingInboxSpec) {
@@ -123,7 +131,8 @@ func TestLease_ProtectsRemovedTransport(t *testing.T) {
 	for _, other := range []*stepped{green, beside} {
 		other.now = time.Now().Add(2 * time.Minute)
 		other.step(t)
-		other.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonTooShortForOthers, "a retention of 330h")
+		other.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonTooShortForOthers,
+			"a retention of 330h")
 		other.mustHaveJobs(t, 0)
 	}
 }
@@ -132,7 +141,9 @@ func TestLease_ProtectsRemovedTransport(t *testing.T) {
 func TestLease_TableLockKeepsPruningBlocked(t *testing.T) {
 	t.Parallel()
 	target := pgtest.Shared(t).NewDatabase(t)
-	newCluster(t, target, "retention: {period: 400h, applicationPeriod: 400h}\n  transports: [{name: orders, type: amqp, redelivery: {window: 300h}}]").step(t)
+	newCluster(t, target,
+		"retention: {period: 400h, applicationPeriod: 400h}\n"+
+			"  transports: [{name: orders, type: amqp, redelivery: {window: 300h}}]").step(t)
 	green := newCluster(t, target, "retention: {period: 48h}\n  pruning: {schedule: '* * * * *'}")
 	green.step(t)
 	green.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonTooShortForOthers)
@@ -141,7 +152,8 @@ func TestLease_TableLockKeepsPruningBlocked(t *testing.T) {
 	for range 2 {
 		green.now = green.now.Add(time.Minute)
 		green.reconcileAgain(t)
-		green.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonTooShortForOthers, "cannot be read now")
+		green.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonTooShortForOthers,
+			"cannot be read now")
 		green.mustHaveJobs(t, 0)
 	}
 }
@@ -150,14 +162,17 @@ func TestLease_TableLockKeepsPruningBlocked(t *testing.T) {
 // retention.
 func (s *stepped) mustListOtherLease(t *testing.T, uid string, needs time.Duration) {
 	t.Helper()
-	if known := s.inbox.Status.Retention.OtherLeases; len(known) != 1 || known[0].ID != uid || known[0].Retention.Round(time.Second) != needs.Round(time.Second) {
+	if known := s.inbox.Status.Retention.OtherLeases; len(known) != 1 || known[0].ID != uid ||
+		known[0].Retention.Round(time.Second) != needs.Round(time.Second) {
 		t.Errorf("the status knows %+v, want %s with %s", known, uid, needs)
 	}
 }
 
 func TestLease_WrittenOnlyOnChange(t *testing.T) {
 	t.Parallel()
-	s := newStepped(t, "retention: {period: 400h, applicationPeriod: 400h}\n  suspend: true\n  schema: {policy: Observe}\n  transports: [{name: orders, type: amqp, redelivery: {window: 300h}}, {name: mail, type: amqp}]")
+	s := newStepped(t,
+		"retention: {period: 400h, applicationPeriod: 400h}\n  suspend: true\n  schema: {policy: Observe}\n"+
+			"  transports: [{name: orders, type: amqp, redelivery: {window: 300h}}, {name: mail, type: amqp}]")
 	target := s.target(t)
 	pgtest.ExecuteAt(t, target, observedTable)
 	expect := func(want int64, when string) {
@@ -201,19 +216,34 @@ func TestLease_ReportsWriteFailure(t *testing.T) {
 		want        []string
 	}{
 		"no right to INSERT": {observedTable, `GRANT INSERT ON messenger_inbox TO cleaner`,
-			[]string{"lease cannot be written", "The role lacks INSERT on public.messenger_inbox", `GRANT INSERT ON "public"."messenger_inbox" TO "cleaner"`}},
-		"no partition": {strings.Replace(observedTable, "message_id));", "message_id)) PARTITION BY LIST (consumer); CREATE TABLE orders PARTITION OF messenger_inbox FOR VALUES IN ('orders');", 1) + "; GRANT INSERT ON messenger_inbox TO cleaner",
-			`CREATE TABLE others PARTITION OF messenger_inbox DEFAULT`, []string{"has no partition for the transport messaginginbox.lease", "FOR VALUES IN ('messaginginbox.lease')"}},
-		"a constraint": {strings.Replace(observedTable, "PRIMARY KEY", "CONSTRAINT known CHECK (consumer = 'orders'), PRIMARY KEY", 1) + "; GRANT INSERT ON messenger_inbox TO cleaner",
-			`ALTER TABLE messenger_inbox DROP CONSTRAINT known`, []string{"stores no records of the transport messaginginbox.lease"}},
+			[]string{
+				"lease cannot be written",
+				"The role lacks INSERT on public.messenger_inbox",
+				`GRANT INSERT ON "public"."messenger_inbox" TO "cleaner"`,
+			}},
+		"no partition": {strings.Replace(observedTable, "message_id));",
+			"message_id)) PARTITION BY LIST (consumer); CREATE TABLE orders PARTITION OF messenger_inbox "+
+				"FOR VALUES IN ('orders');", 1) + "; GRANT INSERT ON messenger_inbox TO cleaner",
+			`CREATE TABLE others PARTITION OF messenger_inbox DEFAULT`,
+			[]string{"has no partition for the transport messaginginbox.lease", "FOR VALUES IN ('messaginginbox.lease')"}},
+		"a constraint": {strings.Replace(observedTable, "PRIMARY KEY",
+			"CONSTRAINT known CHECK (consumer = 'orders'), PRIMARY KEY", 1) +
+			"; GRANT INSERT ON messenger_inbox TO cleaner",
+			`ALTER TABLE messenger_inbox DROP CONSTRAINT known`,
+			[]string{"stores no records of the transport messaginginbox.lease"}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := newStepped(t, "database: {urlSecretRef: {name: database}, pruningURLSecretRef: {name: pruning}}\n  schema: {policy: Observe}\n  retention: {period: 400h}\n  pruning: {schedule: '* * * * *'}")
+			s := newStepped(t,
+				"database: {urlSecretRef: {name: database}, pruningURLSecretRef: {name: pruning}}\n"+
+					"  schema: {policy: Observe}\n  retention: {period: 400h}\n  pruning: {schedule: '* * * * *'}")
 			target := s.target(t)
-			pgtest.ExecuteAt(t, target, "DO $$ BEGIN CREATE ROLE cleaner LOGIN PASSWORD 'cleaner'; EXCEPTION WHEN duplicate_object THEN NULL; END $$")
+			pgtest.ExecuteAt(t, target,
+				"DO $$ BEGIN CREATE ROLE cleaner LOGIN PASSWORD 'cleaner'; EXCEPTION WHEN duplicate_object THEN NULL; END $$")
 			pgtest.ExecuteAt(t, target, test.table)
 			pgtest.ExecuteAt(t, target, "GRANT SELECT, UPDATE, DELETE ON messenger_inbox TO cleaner")
-			putSecretValues(t, s.inbox.Namespace, "pruning", map[string]string{"url": edited(target, func(u *url.URL) { u.User = url.UserPassword("cleaner", "cleaner") })})
+			putSecretValues(t, s.inbox.Namespace, "pruning", map[string]string{"url": edited(target, func(u *url.URL) {
+				u.User = url.UserPassword("cleaner", "cleaner")
+			})})
 			s.later(t, 2*time.Minute)
 			s.mustBeSafe(t)
 			for _, part := range test.want {
@@ -222,7 +252,9 @@ func TestLease_ReportsWriteFailure(t *testing.T) {
 			s.mustHaveJobs(t, 1)
 			pgtest.ExecuteAt(t, target, test.cure)
 			s.step(t)
-			if said := meta.FindStatusCondition(s.inbox.Status.Conditions, v1alpha1.ConditionRetentionSafe).Message; strings.Contains(said, "lease cannot be written") {
+			if said := meta.FindStatusCondition(
+				s.inbox.Status.Conditions, v1alpha1.ConditionRetentionSafe,
+			).Message; strings.Contains(said, "lease cannot be written") {
 				t.Errorf("after %s it still says: %s", test.cure, said)
 			}
 			if there := pgtest.ValueAt[int64](t, target, countLeaseRows); there == 0 {
@@ -249,9 +281,11 @@ func TestLease_UnreadableLeaseBlocksPruning(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "retention: {period: 400h}")
 	s.step(t)
-	pgtest.ExecuteAt(t, s.target(t), "INSERT INTO messenger_inbox SELECT consumer, 'who knows', handled_at FROM messenger_inbox")
+	pgtest.ExecuteAt(t, s.target(t),
+		"INSERT INTO messenger_inbox SELECT consumer, 'who knows', handled_at FROM messenger_inbox")
 	s.step(t)
-	s.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonLeaseUnreadable, "rows under the transport name messaginginbox.lease")
+	s.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonLeaseUnreadable,
+		"rows under the transport name messaginginbox.lease")
 }
 
 func (s *stepped) readLeases(t *testing.T) lease.Set {
@@ -267,7 +301,9 @@ func TestLease_IsInheritedBySuccessor(t *testing.T) {
 		predecessor string
 		retention   time.Duration
 	}{
-		"unbounded":     {"transports: [{name: orders, type: amqp, failureTransport: f}, {name: f, type: amqp}]", 168 * time.Hour},
+		"unbounded": {
+			"transports: [{name: orders, type: amqp, failureTransport: f}, {name: f, type: amqp}]", 168 * time.Hour,
+		},
 		"longer window": {"transports: [{name: orders, type: amqp, redelivery: {window: 300h}}]", 330 * time.Hour},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -25,7 +25,9 @@ func TestCheckLiveness_FailsWhileReconcileIsStuck(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, done := &Reconciler{Live: stuckReader{}, Clock: time.Now}, make(chan error)
 		go func() {
-			_, err := r.Reconcile(t.Context(), ctrl.Request{NamespacedName: client.ObjectKey{Namespace: "shop", Name: "orders"}})
+			_, err := r.Reconcile(t.Context(), ctrl.Request{
+				NamespacedName: client.ObjectKey{Namespace: "shop", Name: "orders"},
+			})
 			done <- err
 		}()
 		time.Sleep(2 * timeLimit)

@@ -19,7 +19,8 @@ import (
 )
 
 // steadySpec has a window of 28h38m21.68s with its margin, and a retention a little longer.
-const steadySpec = "retention: {period: 30h}\n  pruning: {schedule: '@yearly'}\n  transports: [{name: orders, type: amqp}, {name: mail, type: amqp}]"
+const steadySpec = "retention: {period: 30h}\n  pruning: {schedule: '@yearly'}\n" +
+	"  transports: [{name: orders, type: amqp}, {name: mail, type: amqp}]"
 
 // owners maps each table creator to its spec. Doctrine creates only Symfony's own index.
 var owners = map[string]string{"the operator's table": "", "Doctrine's table": "\n  schema: {policy: Observe}"}
@@ -36,7 +37,8 @@ func newOwned(t *testing.T, spec string) *stepped {
 }
 
 // steadyRecords inserts one record per ten minutes of the retention, alternating between transports.
-const steadyRecords = `INSERT INTO messenger_inbox SELECT CASE n % 2 WHEN 0 THEN 'orders' ELSE 'mail' END, n::text, now() AT TIME ZONE 'utc' - n * interval '10 minutes' FROM generate_series(0, 180) n`
+const steadyRecords = `INSERT INTO messenger_inbox SELECT CASE n % 2 WHEN 0 THEN 'orders' ELSE 'mail' END, n::text, ` +
+	`now() AT TIME ZONE 'utc' - n * interval '10 minutes' FROM generate_series(0, 180) n`
 
 // steady creates a resource whose oldest record is as old as its retention.
 func steady(t *testing.T, spec string) *stepped {
@@ -73,18 +75,32 @@ func (s *stepped) acknowledge(t *testing.T, id string) {
 
 func TestLoss_ReportedAfterRestart(t *testing.T) {
 	t.Parallel()
-	const create = `CREATE TABLE messenger_inbox (consumer varchar(190) NOT NULL, message_id varchar(190) NOT NULL, handled_at timestamp(0) NOT NULL, PRIMARY KEY (consumer, message_id)); CREATE INDEX ON messenger_inbox (handled_at)`
+	const create = `CREATE TABLE messenger_inbox (consumer varchar(190) NOT NULL, message_id varchar(190) NOT NULL, ` +
+		`handled_at timestamp(0) NOT NULL, PRIMARY KEY (consumer, message_id)); ` +
+		`CREATE INDEX ON messenger_inbox (handled_at)`
 	for name, loss := range map[string]struct {
 		statements string
 		cause      tablestats.Cause
 		// oldest and newest are the expected ages of the loss's bounds, within two hours.
 		oldest, newest time.Duration
 	}{
-		"TRUNCATE":                        {"TRUNCATE messenger_inbox", tablestats.CauseEmptied, 28 * time.Hour, 0},
-		"DELETE of all":                   {"DELETE FROM messenger_inbox", tablestats.CauseDeleted, 28 * time.Hour, 0},
-		"DELETE of the youngest 24 hours": {"DELETE FROM messenger_inbox WHERE handled_at > now() AT TIME ZONE 'utc' - interval '24 hours'", tablestats.CauseDeleted, 25 * time.Hour, 0},
-		"DELETE of all older than 1 hour": {"DELETE FROM messenger_inbox WHERE handled_at < now() AT TIME ZONE 'utc' - interval '1 hour'", tablestats.CauseDeleted, 28 * time.Hour, time.Hour},
-		"dropped and made again":          {"DROP TABLE messenger_inbox; " + create, tablestats.CauseReplaced, 28 * time.Hour, 0},
+		"TRUNCATE":      {"TRUNCATE messenger_inbox", tablestats.CauseEmptied, 28 * time.Hour, 0},
+		"DELETE of all": {"DELETE FROM messenger_inbox", tablestats.CauseDeleted, 28 * time.Hour, 0},
+		"DELETE of the youngest 24 hours": {
+			"DELETE FROM messenger_inbox WHERE handled_at > now() AT TIME ZONE 'utc' - interval '24 hours'",
+			tablestats.CauseDeleted,
+			25 * time.Hour,
+			0,
+		},
+		"DELETE of all older than 1 hour": {
+			"DELETE FROM messenger_inbox WHERE handled_at < now() AT TIME ZONE 'utc' - interval '1 hour'",
+			tablestats.CauseDeleted,
+			28 * time.Hour,
+			time.Hour,
+		},
+		"dropped and made again": {
+			"DROP TABLE messenger_inbox; " + create, tablestats.CauseReplaced, 28 * time.Hour, 0,
+		},
 	} {
 		for owner, policy := range owners {
 			t.Run(owner+"/"+name, func(t *testing.T) {
@@ -98,7 +114,8 @@ func TestLoss_ReportedAfterRestart(t *testing.T) {
 				s.step(t)
 				s.mustReportBounds(t, s.mustHaveLost(t, loss.cause), loss.oldest, loss.newest)
 				ready := meta.FindStatusCondition(s.inbox.Status.Conditions, v1alpha1.ConditionReady)
-				if ready.Status != metav1.ConditionFalse || ready.Reason != v1alpha1.ReasonProofsLost || !meta.IsStatusConditionTrue(s.inbox.Status.Conditions, v1alpha1.ConditionStalled) {
+				if ready.Status != metav1.ConditionFalse || ready.Reason != v1alpha1.ReasonProofsLost ||
+					!meta.IsStatusConditionTrue(s.inbox.Status.Conditions, v1alpha1.ConditionStalled) {
 					t.Errorf("Ready = %s (%s)", ready.Status, ready.Reason)
 				}
 				if told := drain(s.events); !containsText(told, "Warning ProofsLost") {
@@ -116,7 +133,8 @@ func TestLoss_ReportedAfterRestart(t *testing.T) {
 func (s *stepped) mustReportBounds(t *testing.T, lost *v1alpha1.LostProofs, oldest, newest time.Duration) {
 	t.Helper()
 	mustSay(t, s.inbox, v1alpha1.ConditionRetentionSafe, "public.messenger_inbox", "handled between "+lost.From.UTC().Format(time.RFC3339),
-		"Pause the consumers of orders, mail", "until "+lost.Until.UTC().Format(time.RFC3339), "spec.retention.acknowledgedLoss to "+lost.ID, "meanwhile nothing is pruned")
+		"Pause the consumers of orders, mail", "until "+lost.Until.UTC().Format(time.RFC3339),
+		"spec.retention.acknowledgedLoss to "+lost.ID, "meanwhile nothing is pruned")
 	for instant, age := range map[metav1.Time]time.Duration{lost.From: oldest, lost.To: newest} {
 		if got := time.Since(instant.Time); got < age-2*time.Hour || got > age+2*time.Hour {
 			t.Errorf("a bound is %s ago, want about %s", got, age)
@@ -140,7 +158,8 @@ func TestLoss_EndsOnAcknowledgementOrExpiry(t *testing.T) {
 	if s.step(t); told() {
 		t.Error("the metric tells of a loss before there is one")
 	}
-	pgtest.ExecuteAt(t, s.target(t), "DELETE FROM messenger_inbox WHERE handled_at > now() AT TIME ZONE 'utc' - interval '5 hours'")
+	pgtest.ExecuteAt(t, s.target(t),
+		"DELETE FROM messenger_inbox WHERE handled_at > now() AT TIME ZONE 'utc' - interval '5 hours'")
 	s.step(t)
 	first := s.mustHaveLost(t, s.cause())
 	if !told() {
@@ -153,7 +172,8 @@ func TestLoss_EndsOnAcknowledgementOrExpiry(t *testing.T) {
 	s.restart(t)
 	s.Metrics = &metrics.Collector{}
 	s.step(t)
-	must.Equal(t, s.inbox.ResourceVersion, version, "a restart changed the finding:", first, "then", s.inbox.Status.Table.LostProofs)
+	must.Equal(t, s.inbox.ResourceVersion, version, "a restart changed the finding:", first, "then",
+		s.inbox.Status.Table.LostProofs)
 
 	s.acknowledge(t, first.ID)
 	s.step(t)
@@ -220,7 +240,8 @@ func TestLoss_BlocksTableRecreation(t *testing.T) {
 			s.step(t)
 			s.step(t)
 			lost := s.mustHaveLost(t, tablestats.CauseDropped)
-			s.mustBe(t, v1alpha1.ConditionSchemaReady, metav1.ConditionFalse, v1alpha1.ReasonTableVanished, "creates no empty table", "the consumers would then handle messages twice", lost.ID)
+			s.mustBe(t, v1alpha1.ConditionSchemaReady, metav1.ConditionFalse, v1alpha1.ReasonTableVanished,
+				"creates no empty table", "the consumers would then handle messages twice", lost.ID)
 			if pgtest.ValueAt[int64](t, s.target(t), "SELECT count(*) FROM pg_class WHERE relname = 'messenger_inbox'") != 0 {
 				t.Fatal("the table was made again")
 			}
@@ -257,8 +278,10 @@ func TestLoss_ClearedByRestoredTable(t *testing.T) {
 func TestLoss_RecreatesTableWithoutRequiredRecords(t *testing.T) {
 	t.Parallel()
 	for name, records := range map[string]string{
-		"it was empty":                         "",
-		"its proofs are older than the window": "INSERT INTO messenger_inbox SELECT 'orders', n::text, now() AT TIME ZONE 'utc' - interval '29 hours' - n * interval '1 second' FROM generate_series(1, 100) n",
+		"it was empty": "",
+		"its proofs are older than the window": "INSERT INTO messenger_inbox " +
+			"SELECT 'orders', n::text, now() AT TIME ZONE 'utc' - interval '29 hours' - n * interval '1 second' " +
+			"FROM generate_series(1, 100) n",
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newStepped(t, steadySpec)
@@ -284,7 +307,9 @@ func TestLoss_IgnoresHiddenRecords(t *testing.T) {
 	t.Parallel()
 	s := steady(t, steadySpec)
 	owner := s.target(t)
-	role := pgtest.NewRole(t, owner, "GRANT SELECT, DELETE ON messenger_inbox TO {role}; ALTER TABLE messenger_inbox ENABLE ROW LEVEL SECURITY; CREATE POLICY recent ON messenger_inbox USING (handled_at > now() AT TIME ZONE 'utc' - interval '1 hour')")
+	role := pgtest.NewRole(t, owner,
+		"GRANT SELECT, DELETE ON messenger_inbox TO {role}; ALTER TABLE messenger_inbox ENABLE ROW LEVEL SECURITY; "+
+			"CREATE POLICY recent ON messenger_inbox USING (handled_at > now() AT TIME ZONE 'utc' - interval '1 hour')")
 	putSecret(t, s.inbox.Namespace, "url", role.URL)
 	s.step(t)
 	if lost := s.inbox.Status.Table.LostProofs; lost != nil {
@@ -296,7 +321,9 @@ func TestLoss_IgnoresHiddenRecords(t *testing.T) {
 func TestLoss_ReportsNoDetectionWithoutIndex(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, "schema: {policy: Observe}\n  retention: {period: 30h}\n  pruning: {schedule: '@yearly'}")
-	pgtest.ExecuteAt(t, s.target(t), "CREATE TABLE messenger_inbox (consumer varchar(190), message_id varchar(190), handled_at timestamptz NOT NULL, PRIMARY KEY (consumer, message_id))")
+	pgtest.ExecuteAt(t, s.target(t),
+		"CREATE TABLE messenger_inbox (consumer varchar(190), message_id varchar(190), "+
+			"handled_at timestamptz NOT NULL, PRIMARY KEY (consumer, message_id))")
 	s.step(t)
 	mustSay(t, s.inbox, v1alpha1.ConditionRetentionSafe, "The operator cannot detect lost records", "btree index")
 }

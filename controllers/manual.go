@@ -36,7 +36,9 @@ func refuse(format string, arguments ...any) *Refusal {
 //
 // inbox must be freshly read from the API server. The Job has no tick and is ordered by its
 // creation timestamp, which does not depend on the caller's clock.
-func PruneNow(ctx context.Context, kube client.Client, inbox *v1alpha1.MessagingInbox, image JobImage, dryRun bool) (*batchv1.Job, error) {
+func PruneNow(
+	ctx context.Context, kube client.Client, inbox *v1alpha1.MessagingInbox, image JobImage, dryRun bool,
+) (*batchv1.Job, error) {
 	if why := whyNotPrune(inbox); why != "" {
 		return nil, &Refusal{Message: why}
 	}
@@ -135,7 +137,8 @@ func whyNotPrune(inbox *v1alpha1.MessagingInbox) string {
 // operatorOnlyReasons lists the PruningHealthy reasons that also block manual runs. The caller
 // may lack the permissions to repeat these checks.
 var operatorOnlyReasons = []string{
-	v1alpha1.ReasonTooShortForOthers, v1alpha1.ReasonLeaseUnreadable, v1alpha1.ReasonPruningElsewhere, v1alpha1.ReasonPermissionDenied, v1alpha1.ReasonRowLevelSecurity,
+	v1alpha1.ReasonTooShortForOthers, v1alpha1.ReasonLeaseUnreadable, v1alpha1.ReasonPruningElsewhere,
+	v1alpha1.ReasonPermissionDenied, v1alpha1.ReasonRowLevelSecurity,
 }
 
 // whyNotByOperator explains why the pruning role or another resource of the same table blocks
@@ -143,7 +146,8 @@ var operatorOnlyReasons = []string{
 // PruningHealthy and the resources in the same namespace.
 func whyNotByOperator(ctx context.Context, kube client.Reader, inbox *v1alpha1.MessagingInbox) (string, error) {
 	healthy := meta.FindStatusCondition(inbox.Status.Conditions, v1alpha1.ConditionPruningHealthy)
-	if healthy != nil && healthy.ObservedGeneration == inbox.Generation && slices.Contains(operatorOnlyReasons, healthy.Reason) {
+	if healthy != nil && healthy.ObservedGeneration == inbox.Generation &&
+		slices.Contains(operatorOnlyReasons, healthy.Reason) {
 		return healthy.Message, nil
 	}
 	why, err := tooShortForOthers(ctx, kube, inbox)
@@ -226,7 +230,8 @@ func NewestJobImage(ctx context.Context, kube client.Reader, inbox *v1alpha1.Mes
 		container := newest.Spec.Template.Spec.Containers[0]
 		config, err := jobconfig.FromArgs(container.Args)
 		if err != nil {
-			return JobImage{}, false, fmt.Errorf("cannot read Job %s (is the plugin of the operator's version?): %w", newest.Name, err)
+			return JobImage{}, false, fmt.Errorf("cannot read Job %s (is the plugin of the operator's version?): %w",
+				newest.Name, err)
 		}
 		return JobImage{
 			Name: container.Image, PullPolicy: container.ImagePullPolicy,

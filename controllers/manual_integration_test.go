@@ -83,7 +83,8 @@ func TestManualJob_DryRunDoesNotReplaceRun(t *testing.T) {
 	dry := run(true, 0, &pruner.Report{Result: pruner.ResultDone, RowsDeleted: 12, DryRun: true})
 	s.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonRunFailed)
 	status := s.inbox.Status.Pruning
-	if status.LastRun.Job != failed || status.LastDryRun == nil || status.LastDryRun.Job != dry || status.LastDryRun.RowsDeleted != 12 || status.RowsDeleted != 0 {
+	if status.LastRun.Job != failed || status.LastDryRun == nil || status.LastDryRun.Job != dry ||
+		status.LastDryRun.RowsDeleted != 12 || status.RowsDeleted != 0 {
 		t.Errorf("lastRun is %+v, lastDryRun %+v, rowsDeleted %d", status.LastRun, status.LastDryRun, status.RowsDeleted)
 	}
 	version := s.inbox.ResourceVersion
@@ -130,7 +131,8 @@ func TestManualJob_DrillNeedsNoSchedule(t *testing.T) {
 		t.Errorf("status.drill is %+v", status)
 	}
 	s.proven(t, metav1.ConditionTrue, v1alpha1.ReasonProven)
-	mustSay(t, s.inbox, v1alpha1.ConditionContractProven, "The drill of "+s.inbox.Status.Drill.LastRun.UTC().Format(time.RFC3339), "passed on the real table", "It holds.")
+	mustSay(t, s.inbox, v1alpha1.ConditionContractProven,
+		"The drill of "+s.inbox.Status.Drill.LastRun.UTC().Format(time.RFC3339), "passed on the real table", "It holds.")
 	s.step(t)
 	s.proven(t, metav1.ConditionTrue, v1alpha1.ReasonProven) // the result holds until the table changes
 
@@ -145,7 +147,10 @@ func TestManualJob_DrillNeedsNoSchedule(t *testing.T) {
 	// Another drill, an hour later, verifies the changed table.
 	s.inbox.Status.Drill.Tick.Time = s.inbox.Status.Drill.Tick.Add(-time.Hour)
 	must.Succeed(t, kube.Status().Update(t.Context(), s.inbox))
-	if job, err = DrillNow(t.Context(), kube, s.inbox, JobImage{Name: "localhost/inbox:test", Defaults: `{"podLabels": {"team": "platform"}}`}); err != nil {
+	if job, err = DrillNow(
+		t.Context(), kube, s.inbox,
+		JobImage{Name: "localhost/inbox:test", Defaults: `{"podLabels": {"team": "platform"}}`},
+	); err != nil {
 		t.Fatal(err)
 	}
 	s.runDrill(t, job)
@@ -161,7 +166,9 @@ func TestManualJob_DrillNeedsNoSchedule(t *testing.T) {
 func extendWindow(spec *v1alpha1.MessagingInboxSpec) {
 	spec.Retention.Period.Duration.Duration = 500 * time.Hour
 	spec.Retention.ApplicationPeriod = v1alpha1.ApplicationNeverDeletes
-	spec.Transports[0].Redelivery = &v1alpha1.TransportRedelivery{Window: &v1alpha1.Duration{Duration: metav1.Duration{Duration: 300 * time.Hour}}}
+	spec.Transports[0].Redelivery = &v1alpha1.TransportRedelivery{
+		Window: &v1alpha1.Duration{Duration: metav1.Duration{Duration: 300 * time.Hour}},
+	}
 }
 
 func TestManualJob_KeepsOtherResourcesRecords(t *testing.T) {
@@ -190,6 +197,7 @@ func TestManualJob_TriggersReconcile(t *testing.T) {
 	job.Annotations[annotationGeneration] = "0" // an outdated generation
 	must.Succeed(t, kube.Create(t.Context(), job))
 	wait.Until(t, "the Job is deleted", func() bool {
-		return apierrors.IsNotFound(kube.Get(t.Context(), client.ObjectKeyFromObject(job), job)) || !job.DeletionTimestamp.IsZero()
+		return apierrors.IsNotFound(kube.Get(t.Context(), client.ObjectKeyFromObject(job), job)) ||
+			!job.DeletionTimestamp.IsZero()
 	})
 }

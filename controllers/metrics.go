@@ -129,7 +129,9 @@ func tableSnapshot(table *v1alpha1.TableStatus, history *tablestats.History) *me
 	return snapshot
 }
 
-func transportSnapshots(inbox *v1alpha1.MessagingInbox, observations assessment.Observations, now time.Time) []metrics.Transport {
+func transportSnapshots(
+	inbox *v1alpha1.MessagingInbox, observations assessment.Observations, now time.Time,
+) []metrics.Transport {
 	outboxes, failures := map[v1alpha1.TransportName]bool{}, map[v1alpha1.TransportName]bool{}
 	maxAges := map[v1alpha1.TransportName]*time.Duration{}
 	for i := range inbox.Spec.Transports {

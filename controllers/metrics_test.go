@@ -45,7 +45,8 @@ func TestAddProbe_UsesOnlyLatestResult(t *testing.T) {
 			if snapshot.OldestAge != nil {
 				oldest = *snapshot.OldestAge
 			}
-			if observed != test.observed || pending != test.pending || oldest != test.oldest || *snapshot.ProbeFailures != test.result.Failures {
+			if observed != test.observed || pending != test.pending || oldest != test.oldest ||
+				*snapshot.ProbeFailures != test.result.Failures {
 				t.Errorf("observed %s, %d pending, oldest %s, %d failures", observed, pending, oldest, *snapshot.ProbeFailures)
 			}
 		})
@@ -59,7 +60,9 @@ func TestSnapshot_UsesCutoffOfLastRun(t *testing.T) {
 	cutoff := now.Add(-194 * time.Hour)
 	inbox := &v1alpha1.MessagingInbox{Status: v1alpha1.MessagingInboxStatus{
 		Retention: &v1alpha1.RetentionStatus{KeptFor: &metav1.Duration{Duration: 168 * time.Hour}},
-		Pruning:   &v1alpha1.PruningStatus{LastRun: &v1alpha1.PruningRun{CompletedAt: metav1.Time{Time: now}, Cutoff: &metav1.Time{Time: cutoff}}},
+		Pruning: &v1alpha1.PruningStatus{
+			LastRun: &v1alpha1.PruningRun{CompletedAt: metav1.Time{Time: now}, Cutoff: &metav1.Time{Time: cutoff}},
+		},
 	}}
 	must.Equal(t, snapshotOf(inbox, nil, assessment.Observations{}, now).Pruning.LastCutoff, cutoff, "the cutoff")
 }
@@ -94,7 +97,9 @@ spec:
 			inbox := &v1alpha1.MessagingInbox{Spec: must.Get(manifest.Parse("inbox.yaml", []byte(document))).Or(t)[0].Spec}
 			inbox.Spec.Transports[1].Observe = test.observe
 			inbox.Status = v1alpha1.MessagingInboxStatus{
-				Renewal:    &v1alpha1.RenewalStatus{LastScan: &metav1.Time{Time: now}, Deadline: &metav1.Time{Time: now.Add(day)}},
+				Renewal: &v1alpha1.RenewalStatus{
+					LastScan: &metav1.Time{Time: now}, Deadline: &metav1.Time{Time: now.Add(day)},
+				},
 				Pruning:    &v1alpha1.PruningStatus{LastRun: &v1alpha1.PruningRun{Scan: scan}},
 				Transports: []v1alpha1.TransportStatus{{Name: "failed"}},
 			}

@@ -45,7 +45,9 @@ func (n *newJobs) drop(inbox types.NamespacedName, condition func(batchv1.Job) b
 func (n *newJobs) of(inbox types.NamespacedName, purpose string) []batchv1.Job {
 	n.mutex.Lock()
 	defer n.mutex.Unlock()
-	return slices.DeleteFunc(slices.Clone(n.byInbox[inbox]), func(job batchv1.Job) bool { return job.Labels[labelPurpose] != purpose })
+	return slices.DeleteFunc(slices.Clone(n.byInbox[inbox]), func(job batchv1.Job) bool {
+		return job.Labels[labelPurpose] != purpose
+	})
 }
 
 // forget stops tracking all Jobs of a resource.

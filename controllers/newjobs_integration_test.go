@@ -42,11 +42,13 @@ func TestNewJobs_StopsUncachedUnsafeRun(t *testing.T) {
 	s.later(t, time.Minute)
 	must.Equal(t, len(must.Get(jobsOf(t.Context(), kube, s.inbox, purposePrune)).Or(t)), 1, "Jobs at the tick")
 	s.later(t, time.Minute)
-	must.Equal(t, len(must.Get(jobsOf(t.Context(), kube, s.inbox, purposePrune)).Or(t)), 1, "Jobs at the next tick, while the first is at work")
+	must.Equal(t, len(must.Get(jobsOf(t.Context(), kube, s.inbox, purposePrune)).Or(t)), 1,
+		"Jobs at the next tick, while the first is at work")
 
 	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) { spec.Retention.Period.Duration.Duration = time.Hour })
 	s.step(t)
-	must.Equal(t, len(must.Get(jobsOf(t.Context(), kube, s.inbox, purposePrune)).Or(t)), 0, "Jobs that delete proofs which are still needed")
+	must.Equal(t, len(must.Get(jobsOf(t.Context(), kube, s.inbox, purposePrune)).Or(t)), 0,
+		"Jobs that delete proofs which are still needed")
 }
 
 func TestNewJobs_DeletionKeepsSuccessor(t *testing.T) {

@@ -60,7 +60,10 @@ func (n *notifier) end() { close(n.done) }
 
 func (n *notifier) source() source.Source {
 	return source.TypedChannel(n.events, handler.TypedFuncs[notification, reconcile.Request]{
-		GenericFunc: func(_ context.Context, e event.TypedGenericEvent[notification], queue workqueue.TypedRateLimitingInterface[reconcile.Request]) {
+		GenericFunc: func(
+			_ context.Context, e event.TypedGenericEvent[notification],
+			queue workqueue.TypedRateLimitingInterface[reconcile.Request],
+		) {
 			if ordered, has := queue.(priorityqueue.PriorityQueue[reconcile.Request]); has {
 				ordered.AddWithOpts(priorityqueue.AddOpts{Priority: &e.Object.priority}, e.Object.request)
 				return

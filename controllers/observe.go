@@ -58,7 +58,9 @@ func (r *Reconciler) probeTarget(ctx context.Context, s *scope, transport *v1alp
 	transportType := redelivery.Type(transport.Type)
 	var target probe.Target
 	if lost := s.database.Connection; lost != nil && s.config == nil && strings.HasPrefix(strings.TrimSpace(url), "doctrine:") {
-		return probe.Target{}, &probe.Failure{Reason: lost.Reason, Message: "it is in the inbox's own database: " + lost.Message}
+		return probe.Target{}, &probe.Failure{
+			Reason: lost.Reason, Message: "it is in the inbox's own database: " + lost.Message,
+		}
 	}
 	if probe.InDatabase(transportType) {
 		target, err = probe.NewDoctrineTarget(name, url, place, s.config, r.Pools, transportOwner(s.inbox, transport.Name))
@@ -78,7 +80,9 @@ func (r *Reconciler) probeTarget(ctx context.Context, s *scope, transport *v1alp
 }
 
 // withSentinelLogin adds the Redis Sentinel credentials, if declared.
-func (r *Reconciler) withSentinelLogin(ctx context.Context, namespace string, target probe.Target, observe *v1alpha1.ObserveSpec) (probe.Target, error) {
+func (r *Reconciler) withSentinelLogin(
+	ctx context.Context, namespace string, target probe.Target, observe *v1alpha1.ObserveSpec,
+) (probe.Target, error) {
 	if observe.SentinelPasswordSecretRef == nil {
 		return target, nil
 	}
@@ -106,7 +110,9 @@ func (r *Reconciler) observedURL(ctx context.Context, namespace string, observe 
 }
 
 // withCertificates adds the transport's CA bundle and client certificate, if declared.
-func (r *Reconciler) withCertificates(ctx context.Context, namespace string, target probe.Target, observe *v1alpha1.ObserveSpec) (probe.Target, error) {
+func (r *Reconciler) withCertificates(
+	ctx context.Context, namespace string, target probe.Target, observe *v1alpha1.ObserveSpec,
+) (probe.Target, error) {
 	if observe.CASecretRef != nil {
 		bundle, failure := r.secretValue(ctx, namespace, *observe.CASecretRef, maxCABundle)
 		if failure != nil {
@@ -144,7 +150,10 @@ func wrapSecretError(reference v1alpha1.SecretKeyReference, err error) error {
 	if !errors.As(err, &failure) {
 		return err
 	}
-	return &probe.Failure{Reason: failure.Reason, Message: fmt.Sprintf("Secret %s, key %s: %s", reference.Name, reference.Key, failure.Message)}
+	return &probe.Failure{
+		Reason:  failure.Reason,
+		Message: fmt.Sprintf("Secret %s, key %s: %s", reference.Name, reference.Key, failure.Message),
+	}
 }
 
 // transportOwner returns the pool key of a Doctrine transport in another database.

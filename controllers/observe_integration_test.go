@@ -45,10 +45,12 @@ func TestObserve_ReusesInboxConnection(t *testing.T) {
   retention: {period: 1000h, applicationPeriod: 1000h}
   transports:
   - {name: orders, type: amqp, failureTransport: failed}
-  - {name: failed, type: doctrine, scan: false, inbox: false, redelivery: {maxAge: 336h}, observe: {table: messenger_messages, queueName: failed}}`)
+  - {name: failed, type: doctrine, scan: false, inbox: false, redelivery: {maxAge: 336h}, `+
+		`observe: {table: messenger_messages, queueName: failed}}`)
 	apply(t, inbox)
 	await(t, inbox, v1alpha1.ConditionTransportsObserved, metav1.ConditionFalse, v1alpha1.ReasonProbeFailed,
-		"failed (SecretNotFound): it is in the inbox's own database: Secret database does not exist in namespace "+namespace+". Create it; the operator notices it at once.")
+		"failed (SecretNotFound): it is in the inbox's own database: Secret database does not exist "+
+			"in namespace "+namespace+". Create it; the operator notices it at once.")
 	putSecretValues(t, namespace, "database", map[string]string{"url": target})
 	seen := awaitParity(t, inbox, v1alpha1.ConditionTransportsObserved, metav1.ConditionTrue, v1alpha1.ReasonObserved)
 	if counts := seen.Status.Transports[1].Messages; counts == nil || *counts != (v1alpha1.MessageCounts{Pending: 2}) {
@@ -75,7 +77,8 @@ func TestObserve_ReportsTransports(t *testing.T) {
 
 	seen := awaitParity(t, inbox, v1alpha1.ConditionTransportsObserved, metav1.ConditionTrue, v1alpha1.ReasonObserved)
 	first, failed := seen.Status.Transports[0], seen.Status.Transports[1]
-	if *first.Messages != (v1alpha1.MessageCounts{Pending: 50, InFlight: 250}) || first.Observed.PendingEntries == nil || *first.Observed.PendingEntries != 250 {
+	if *first.Messages != (v1alpha1.MessageCounts{Pending: 50, InFlight: 250}) || first.Observed.PendingEntries == nil ||
+		*first.Observed.PendingEntries != 250 {
 		t.Errorf("orders: %+v, %+v", first.Messages, first.Observed)
 	}
 	if *failed.Messages != (v1alpha1.MessageCounts{Pending: 1}) || failed.OldestAge.Duration != 50*time.Hour {
@@ -97,18 +100,26 @@ func TestObserve_ReportsTransports(t *testing.T) {
 		must.Equal(t, len(pruneConfigOf(awaitPruningJob(t, namespace).Spec.Template.Spec).Queues), 0, "scanned queues")
 	})
 	t.Run("a message that is older than maxAge makes the retention unsafe", func(t *testing.T) { overstays(t, inbox, target) })
-	t.Run("a message that waits for longer than the retention makes it unsafe", func(t *testing.T) { stallWorkers(t, inbox, messages, broker.URL()) })
-	t.Run("a broker that is down is named, and what was seen still counts", func(t *testing.T) { brokerGoesDown(t, inbox, broker.URL()) })
+	t.Run("a message that waits for longer than the retention makes it unsafe", func(t *testing.T) {
+		stallWorkers(t, inbox, messages, broker.URL())
+	})
+	t.Run("a broker that is down is named, and what was seen still counts", func(t *testing.T) {
+		brokerGoesDown(t, inbox, broker.URL())
+	})
 }
 
 func overstays(t *testing.T, inbox *v1alpha1.MessagingInbox, target string) {
 	t.Helper()
-	pgtest.ExecuteAt(t, target, `UPDATE messenger_messages SET created_at = '2020-02-02 02:02:02', available_at = '2020-02-02 02:02:02'`)
+	pgtest.ExecuteAt(t, target,
+		`UPDATE messenger_messages SET created_at = '2020-02-02 02:02:02', available_at = '2020-02-02 02:02:02'`)
 	// Changing the URL triggers an immediate probe.
 	putSecretValues(t, inbox.Namespace, "failed", map[string]string{"url": "doctrine://default?queue_name=failed&look=again"})
-	awaitParity(t, inbox, v1alpha1.ConditionRetentionSafe, metav1.ConditionFalse, v1alpha1.ReasonMaxAgeExceeded, "maxAge is 336h", "2020-02-02T02:02:02Z")
+	awaitParity(t, inbox, v1alpha1.ConditionRetentionSafe, metav1.ConditionFalse, v1alpha1.ReasonMaxAgeExceeded,
+		"maxAge is 336h", "2020-02-02T02:02:02Z")
 	// A failed probe does not clear the earlier finding.
-	putSecretValues(t, inbox.Namespace, "failed", map[string]string{"url": "doctrine://default?queue_name=failed&table_name=gone"})
+	putSecretValues(t, inbox.Namespace, "failed", map[string]string{
+		"url": "doctrine://default?queue_name=failed&table_name=gone",
+	})
 	blind := await(t, inbox, v1alpha1.ConditionTransportsObserved, metav1.ConditionFalse, v1alpha1.ReasonProbeFailed)
 	mustSay(t, blind, v1alpha1.ConditionRetentionSafe, "maxAge is 336h", "2020-02-02T02:02:02Z")
 	pgtest.ExecuteAt(t, target, `DELETE FROM messenger_messages`)
@@ -121,9 +132,13 @@ func stallWorkers(t *testing.T, inbox *v1alpha1.MessagingInbox, messages *redis.
 	t.Helper()
 	since := time.Now().Add(-1100*time.Hour - time.Minute)
 	add := &redis.XAddArgs{Stream: "late", ID: fmt.Sprintf("%d-0", since.UnixMilli()), Values: []any{"message", "{}"}}
-	must.Succeed(t, errors.Join(messages.XGroupCreateMkStream(t.Context(), "late", "workers", "0").Err(), messages.XAdd(t.Context(), add).Err()))
+	must.Succeed(t,
+		errors.Join(messages.XGroupCreateMkStream(t.Context(), "late", "workers", "0").Err(),
+			messages.XAdd(t.Context(), add).Err()))
 	putSecretValues(t, inbox.Namespace, "redis", map[string]string{"url": brokerURL + "/late/workers"})
-	awaitParity(t, inbox, v1alpha1.ConditionRetentionSafe, metav1.ConditionFalse, v1alpha1.ReasonTooShort, "spec.retention.period is 1000h", "orders has a message that has waited for up to 1101h, longer than its maxDowntime of 24h")
+	awaitParity(t, inbox, v1alpha1.ConditionRetentionSafe, metav1.ConditionFalse, v1alpha1.ReasonTooShort,
+		"spec.retention.period is 1000h",
+		"orders has a message that has waited for up to 1101h, longer than its maxDowntime of 24h")
 	putSecretValues(t, inbox.Namespace, "redis", map[string]string{"url": brokerURL + "/orders/workers"})
 	awaitReadyParity(t, inbox)
 }
@@ -131,7 +146,8 @@ func stallWorkers(t *testing.T, inbox *v1alpha1.MessagingInbox, messages *redis.
 func brokerGoesDown(t *testing.T, inbox *v1alpha1.MessagingInbox, brokerURL string) {
 	t.Helper()
 	putSecretValues(t, inbox.Namespace, "redis", map[string]string{"url": "redis://:hunter2@127.0.0.1:1/orders/workers"})
-	down := awaitParity(t, inbox, v1alpha1.ConditionTransportsObserved, metav1.ConditionFalse, v1alpha1.ReasonProbeFailed, "orders (Unreachable)", "127.0.0.1:1")
+	down := awaitParity(t, inbox, v1alpha1.ConditionTransportsObserved, metav1.ConditionFalse,
+		v1alpha1.ReasonProbeFailed, "orders (Unreachable)", "127.0.0.1:1")
 	if strings.Contains(describe(down), "hunter2") {
 		t.Error("a password is in the status")
 	}
@@ -149,7 +165,11 @@ func seedRedis(t *testing.T, messages *redis.Client, count int) {
 	for range count {
 		must.Succeed(t, messages.XAdd(ctx, &redis.XAddArgs{Stream: "orders", Values: []any{"message", "{}"}}).Err())
 	}
-	must.Succeed(t, messages.XReadGroup(ctx, &redis.XReadGroupArgs{Group: "workers", Consumer: "one", Streams: []string{"orders", ">"}, Count: int64(count) - 50}).Err())
+	must.Succeed(t,
+		messages.XReadGroup(ctx,
+			&redis.XReadGroupArgs{
+				Group: "workers", Consumer: "one", Streams: []string{"orders", ">"}, Count: int64(count) - 50,
+			}).Err())
 }
 
 func awaitPruningJob(t *testing.T, namespace string) *batchv1.Job {

@@ -30,7 +30,8 @@ import (
 // awaitParity is await, and also requires that inbox check reaches the same verdict. Use it unless
 // the scenario depends on history or on another role, which inbox check cannot see.
 func awaitParity(
-	t *testing.T, inbox *v1alpha1.MessagingInbox, conditionType string, status metav1.ConditionStatus, reason string, says ...string,
+	t *testing.T, inbox *v1alpha1.MessagingInbox, conditionType string, status metav1.ConditionStatus, reason string,
+	says ...string,
 ) *v1alpha1.MessagingInbox {
 	t.Helper()
 	var reconciled, checked *v1alpha1.MessagingInbox
@@ -69,7 +70,9 @@ func verdictOf(inbox *v1alpha1.MessagingInbox, further ...string) string {
 func runCheck(t *testing.T, inbox *v1alpha1.MessagingInbox) *v1alpha1.MessagingInbox {
 	t.Helper()
 	spec, env := &inbox.Spec, jobconfig.Env{}
-	for _, variable := range slices.Concat(connectionEnv(inbox, inboxConnection(spec)), queueEnv(spec, jobconfig.Queues(spec))) {
+	for _, variable := range slices.Concat(
+		connectionEnv(inbox, inboxConnection(spec)), queueEnv(spec, jobconfig.Queues(spec)),
+	) {
 		reference, secret := variable.ValueFrom.SecretKeyRef, &corev1.Secret{}
 		key := client.ObjectKey{Namespace: inbox.Namespace, Name: reference.Name}
 		must.Succeed(t, client.IgnoreNotFound(kube.Get(t.Context(), key, secret)))
@@ -83,7 +86,8 @@ func TestParity_Declarations(t *testing.T) {
 	for reason, spec := range map[string]string{
 		v1alpha1.ReasonNothingProtected: "transports: [{name: orders, type: amqp, inbox: false}]",
 		v1alpha1.ReasonTooShort:         "retention: {period: 1h}",
-		v1alpha1.ReasonUnbounded:        "transports: [{name: a, type: amqp, failureTransport: f}, {name: f, type: amqp, inbox: false}]",
+		v1alpha1.ReasonUnbounded: "transports: [{name: a, type: amqp, failureTransport: f}, " +
+			"{name: f, type: amqp, inbox: false}]",
 	} {
 		t.Run(reason, func(t *testing.T) {
 			inbox := declare(t, pgtest.Shared(t).NewDatabase(t), spec)
@@ -106,9 +110,13 @@ func TestParity_Renewal(t *testing.T) {
 		"beyond maxAge":              {maxAge, "", []string{ready, "RecordsRenewed=True"}},
 		"renewal off":                {"scan: false", "", []string{"Ready=False/Unbounded"}},
 		"renewal off, beyond maxAge": {"scan: false, " + maxAge, "", []string{"Ready=False/MaxAgeExceeded"}},
-		"role without UPDATE":        {"", "REVOKE UPDATE ON messenger_inbox FROM {role}", []string{"Ready=False/PermissionDenied"}},
-		"missing queue table":        {"", "DROP TABLE messenger_messages", []string{ready, "False/RenewalIncomplete"}},
-		"unreadable id":              {"", "UPDATE messenger_messages SET headers = '[]', body = 'x'", []string{ready, "False/RenewalIncomplete"}},
+		"role without UPDATE": {
+			"", "REVOKE UPDATE ON messenger_inbox FROM {role}", []string{"Ready=False/PermissionDenied"},
+		},
+		"missing queue table": {"", "DROP TABLE messenger_messages", []string{ready, "False/RenewalIncomplete"}},
+		"unreadable id": {
+			"", "UPDATE messenger_messages SET headers = '[]', body = 'x'", []string{ready, "False/RenewalIncomplete"},
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			url := pgtest.Shared(t).NewDatabase(t)

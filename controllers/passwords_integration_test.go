@@ -37,13 +37,15 @@ const anotherPassword = "another-0-Word"
 
 // guarded is a spec in which every connection uses password authentication.
 const guarded = `
-  database: {urlSecretRef: {name: database}, pruningURLSecretRef: {name: database}, migrationURLSecretRef: {name: database}, handlerURLSecretRefs: [{name: database}]}
+  database: {urlSecretRef: {name: database}, pruningURLSecretRef: {name: database}, ` +
+	`migrationURLSecretRef: {name: database}, handlerURLSecretRefs: [{name: database}]}
   drill: {schedule: '@hourly'}
   pruning: {schedule: '* * * * *'}
   businessKeys: [{table: payments, columns: [id]}]
   transports:
   - {name: orders, type: redis, observe: {urlSecretRef: {name: redis}, stream: orders, group: workers}}
-  - {name: late, type: redis, observe: {urlSecretRef: {name: sentinels}, sentinelPasswordSecretRef: {name: sentinels, key: password}, sentinelUsername: %s}}
+  - {name: late, type: redis, observe: {urlSecretRef: {name: sentinels}, ` +
+	`sentinelPasswordSecretRef: {name: sentinels, key: password}, sentinelUsername: %s}}
   - {name: mail, type: amqp, observe: {urlSecretRef: {name: rabbitmq}, queue: mail}}
   - {name: failed, type: doctrine, inbox: false, redelivery: {maxAge: 72h}, observe: {urlSecretRef: {name: database}}}`
 
@@ -55,7 +57,7 @@ type servers struct {
 	where    string // the Redis address
 }
 
-// account is the user "keeper" on all servers, with its own database.
+// account is a user, named after the role keeper, on all servers, with its own database.
 type account struct {
 	*servers
 	target   string // the administrator's URL
@@ -68,7 +70,8 @@ func startServers(t *testing.T) *servers {
 	broker := brokers.RunRedis(t)
 	w := &servers{
 		redis: broker.Client(), where: broker.Address(),
-		sentinel: brokers.RunRedisSentinel(t, brokers.SentinelOptions{Password: anotherPassword}), rabbit: brokers.Run(t, brokers.StartRabbitMQ),
+		sentinel: brokers.RunRedisSentinel(t, brokers.SentinelOptions{Password: anotherPassword}),
+		rabbit:   brokers.Run(t, brokers.StartRabbitMQ),
 	}
 	host, port, err := net.SplitHostPort(w.where)
 	must.Succeed(t, err)
@@ -83,14 +86,24 @@ func (w *servers) newAccount(t *testing.T) *account {
 	t.Helper()
 	target := pgtest.Shared(t).NewDatabase(t)
 	pgtest.ExecuteAt(t, target, "CREATE TABLE payments (id int PRIMARY KEY); "+symfony.MessagesTable)
-	keeper := pgtest.NewRole(t, target, "GRANT CREATE ON SCHEMA public TO {role}; GRANT SELECT ON messenger_messages, payments TO {role}")
-	return &account{servers: w, target: target, database: pgtest.ValueAt[string](t, target, "SELECT current_database()"), keeper: keeper}
+	keeper := pgtest.NewRole(t, target,
+		"GRANT CREATE ON SCHEMA public TO {role}; GRANT SELECT ON messenger_messages, payments TO {role}")
+	return &account{
+		servers:  w,
+		target:   target,
+		database: pgtest.ValueAt[string](t, target, "SELECT current_database()"),
+		keeper:   keeper,
+	}
 }
 
 // want sets the account's password on all servers and closes sessions that used another one.
 func (w *account) want(t *testing.T, password string) {
 	t.Helper()
-	pgtest.ExecuteAt(t, w.target, w.keeper.In("ALTER ROLE {role} PASSWORD '"+password+"'; SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = '{role}'"))
+	pgtest.ExecuteAt(t, w.target,
+		w.keeper.In(
+			"ALTER ROLE {role} PASSWORD '"+password+"'; SELECT pg_terminate_backend(pid) FROM pg_stat_activity "+
+				"WHERE usename = '{role}'",
+		))
 	must.Succeed(t, w.redis.ACLSetUser(t.Context(), w.keeper.Name, "reset", "on", ">"+password, "~*", "+@all").Err())
 	must.Succeed(t, w.sentinel.SetUser(t.Context(), w.keeper.Name, "on", ">"+password, "+@all"))
 	w.rabbit.Manage(t, "users/"+w.keeper.Name, fmt.Sprintf(`{"password": %q, "tags": "monitoring"}`, password))
@@ -214,7 +227,9 @@ func (w *transcript) reconcileOnce(t *testing.T) {
 func (w *transcript) runJobs(t *testing.T) {
 	t.Helper()
 	config := must.Get(postgres.Parse(w.target(t))).Or(t)
-	drilled := drill.Run(t.Context(), drill.Options{Contract: assessment.Contract(&w.inbox.Spec), Inbox: config, Handlers: []*postgres.Config{config}})
+	drilled := drill.Run(t.Context(), drill.Options{
+		Contract: assessment.Contract(&w.inbox.Spec), Inbox: config, Handlers: []*postgres.Config{config},
+	})
 	for i := range drilled.Checks { // durations do not depend on the password
 		drilled.Checks[i].Seconds = 0
 	}
@@ -235,7 +250,8 @@ func (w *transcript) prune(t *testing.T, config *postgres.Config) pruner.Report 
 	}
 	defer func() { _ = connection.Close(context.Background()) }()
 	report, err := pruner.Prune(t.Context(), connection, pruner.Options{
-		Contract: assessment.Contract(&w.inbox.Spec), Retention: 168 * time.Hour, Required: time.Hour, BatchSize: 100, MaxDuration: 3 * time.Second,
+		Contract: assessment.Contract(&w.inbox.Spec), Retention: 168 * time.Hour, Required: time.Hour, BatchSize: 100,
+		MaxDuration: 3 * time.Second,
 	}, nil)
 	w.say("error of the run", fmt.Sprintf("%v", err))
 	return report
@@ -256,7 +272,9 @@ func (w *transcript) report(t *testing.T, purpose string, encode func() ([]byte,
 // through drives the operator through its states and returns the output.
 func (w *transcript) through(t *testing.T, password string) []string {
 	t.Helper()
-	const raise = `CREATE FUNCTION refuse() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RAISE EXCEPTION ''a password is wrong: %'', session_user; END'; CREATE TRIGGER refuse BEFORE INSERT OR DELETE ON messenger_inbox FOR EACH ROW EXECUTE FUNCTION refuse()`
+	const raise = `CREATE FUNCTION refuse() RETURNS trigger LANGUAGE plpgsql ` +
+		`AS 'BEGIN RAISE EXCEPTION ''a password is wrong: %'', session_user; END'; ` +
+		`CREATE TRIGGER refuse BEFORE INSERT OR DELETE ON messenger_inbox FOR EACH ROW EXECUTE FUNCTION refuse()`
 	target, release := w.account.target, func() {}
 	for _, state := range []struct {
 		name  string
@@ -267,10 +285,16 @@ func (w *transcript) through(t *testing.T, password string) []string {
 			w.account.want(t, password)
 			w.account.secrets(t, w.inbox.Namespace, password)
 		}, func() {
-			pgtest.ExecuteAt(t, target, "INSERT INTO messenger_inbox SELECT 'orders', n::text, now() AT TIME ZONE 'utc' - interval '1000 hours' FROM generate_series(1, 50) n")
+			pgtest.ExecuteAt(t, target,
+				"INSERT INTO messenger_inbox SELECT 'orders', n::text, "+
+					"now() AT TIME ZONE 'utc' - interval '1000 hours' FROM generate_series(1, 50) n")
 		}},
 		{"locked", func() { release = holdLock(t, target, "messenger_inbox") }, func() { release() }},
-		{"a trigger refuses", func() { pgtest.ExecuteAt(t, target, raise) }, func() { pgtest.ExecuteAt(t, target, "DROP FUNCTION refuse CASCADE") }},
+		{
+			"a trigger refuses",
+			func() { pgtest.ExecuteAt(t, target, raise) },
+			func() { pgtest.ExecuteAt(t, target, "DROP FUNCTION refuse CASCADE") },
+		},
 		{"without privileges", func() {
 			pgtest.ExecuteAt(t, target, w.account.keeper.In("REVOKE ALL ON messenger_inbox, payments FROM {role}"))
 		}, func() { pgtest.ExecuteAt(t, target, w.account.keeper.In("GRANT ALL ON messenger_inbox TO {role}")) }},
@@ -292,7 +316,8 @@ func (w *transcript) through(t *testing.T, password string) []string {
 func (w *transcript) begin(t *testing.T) {
 	t.Helper()
 	w.Reconciler = &Reconciler{
-		Client: kube, Live: kube, Events: w.events, Pools: postgres.NewPools(postgres.PoolOptions{}), Image: JobImage{Name: "localhost/inbox:test"},
+		Client: kube, Live: kube, Events: w.events, Pools: postgres.NewPools(postgres.PoolOptions{}),
+		Image: JobImage{Name: "localhost/inbox:test"},
 		Clock: func() time.Time { return w.now }, Recheck: 5 * time.Minute, SlowRecheck: time.Minute,
 	}
 	t.Cleanup(w.Pools.Close)
@@ -311,7 +336,9 @@ func TestOutput_IsIndependentOfPassword(t *testing.T) {
 				t.Parallel()
 				account := servers.newAccount(t)
 				inbox := orders(t, newNamespace(t), fmt.Sprintf(guarded, account.keeper.Name))
-				w := &transcript{stepped: &stepped{inbox: inbox, events: events.NewFakeRecorder(1000), now: base}, account: account}
+				w := &transcript{
+					stepped: &stepped{inbox: inbox, events: events.NewFakeRecorder(1000), now: base}, account: account,
+				}
 				apply(t, w.inbox)
 				w.begin(t)
 				said[i] = w.through(t, password)
@@ -322,10 +349,14 @@ func TestOutput_IsIndependentOfPassword(t *testing.T) {
 	mustCoverStates(t, first)
 	for i, password := range passwords[1:] {
 		lines := said[i+1]
-		for _, line := range slices.DeleteFunc(slices.Clone(lines), func(line string) bool { return slices.Contains(first, line) }) {
+		for _, line := range slices.DeleteFunc(slices.Clone(lines), func(line string) bool {
+			return slices.Contains(first, line)
+		}) {
 			t.Errorf("only with %q: %s", password, line)
 		}
-		for _, line := range slices.DeleteFunc(slices.Clone(first), func(line string) bool { return slices.Contains(lines, line) }) {
+		for _, line := range slices.DeleteFunc(slices.Clone(first), func(line string) bool {
+			return slices.Contains(lines, line)
+		}) {
 			t.Errorf("with %q, and not with %q: %s", by, password, line)
 		}
 		if !t.Failed() && !slices.Equal(first, lines) {
@@ -339,13 +370,20 @@ func mustCoverStates(t *testing.T, lines []string) {
 	t.Helper()
 	all := strings.Join(lines, "\n")
 	for _, part := range []string{
-		"connected: condition: DatabaseReachable=True", "connected: condition: TransportsObserved=True", `connected: termination message: {"result":"Proven"`,
-		`a trigger refuses: termination message: {"result":"NotTried"`, "LockTimeout", "without privileges: condition: SchemaReady=False (PermissionDenied)",
-		"the password changes: condition: DatabaseReachable=False (AuthenticationFailed)", "the password changes: condition: TransportsObserved=False (ProbeFailed)",
-		"refused from the start: condition: DatabaseReachable=False (AuthenticationFailed)", ": event: Warning AuthenticationFailed",
+		"connected: condition: DatabaseReachable=True", "connected: condition: TransportsObserved=True",
+		`connected: termination message: {"result":"Proven"`,
+		`a trigger refuses: termination message: {"result":"NotTried"`, "LockTimeout",
+		"without privileges: condition: SchemaReady=False (PermissionDenied)",
+		"the password changes: condition: DatabaseReachable=False (AuthenticationFailed)",
+		"the password changes: condition: TransportsObserved=False (ProbeFailed)",
+		"refused from the start: condition: DatabaseReachable=False (AuthenticationFailed)",
+		": event: Warning AuthenticationFailed",
 	} {
 		if !strings.Contains(all, part) {
-			t.Errorf("nothing says %q; the conditions are\n%s", part, strings.Join(slices.DeleteFunc(slices.Clone(lines), func(line string) bool { return !strings.Contains(line, ": condition: ") }), "\n"))
+			t.Errorf("nothing says %q; the conditions are\n%s", part,
+				strings.Join(slices.DeleteFunc(slices.Clone(lines), func(line string) bool {
+					return !strings.Contains(line, ": condition: ")
+				}), "\n"))
 		}
 	}
 }

@@ -43,7 +43,9 @@ func (r *Reconciler) whyNotStarted(ctx context.Context, s *scope, jobs []batchv1
 // dropStuckJobs filters out outdated Jobs whose pods cannot start, which would block the next Job
 // until their deadline. It deletes them unless they are manual. Jobs with running pods are kept.
 // The first result describes the first remaining Job that cannot start, if any.
-func (r *Reconciler) dropStuckJobs(ctx context.Context, s *scope, jobs []batchv1.Job, removed func(*batchv1.Job)) (notStarted string, kept []batchv1.Job, err error) {
+func (r *Reconciler) dropStuckJobs(
+	ctx context.Context, s *scope, jobs []batchv1.Job, removed func(*batchv1.Job),
+) (notStarted string, kept []batchv1.Job, err error) {
 	var failures []error
 	for i := range jobs {
 		job := &jobs[i]
@@ -64,7 +66,9 @@ func (r *Reconciler) dropStuckJobs(ctx context.Context, s *scope, jobs []batchv1
 // isReady reports whether the Job's status shows a ready pod, which saves listing its pods.
 func isReady(job *batchv1.Job) bool { return job.Status.Ready != nil && *job.Status.Ready > 0 }
 
-func checkPodStart(ctx context.Context, kube client.Reader, job *batchv1.Job, now time.Time) (why string, next time.Time, err error) {
+func checkPodStart(
+	ctx context.Context, kube client.Reader, job *batchv1.Job, now time.Time,
+) (why string, next time.Time, err error) {
 	facts := assessment.StartFacts{Job: job}
 	if facts.Pods, err = podsOf(ctx, kube, job); err != nil {
 		return "", time.Time{}, err
@@ -95,7 +99,8 @@ func podRefusal(ctx context.Context, kube client.Reader, job *batchv1.Job) (stri
 
 // isOutdated reports whether the spec, image or defaults changed since the Job was created.
 func (r *Reconciler) isOutdated(s *scope, job *batchv1.Job) bool {
-	return job.Annotations[annotationGeneration] != strconv.FormatInt(s.inbox.Generation, 10) || job.Annotations[annotationImage] != r.Image.fingerprint()
+	return job.Annotations[annotationGeneration] != strconv.FormatInt(s.inbox.Generation, 10) ||
+		job.Annotations[annotationImage] != r.Image.fingerprint()
 }
 
 // scheduleStartCheck schedules a reconcile no later than the given time.

@@ -40,16 +40,31 @@ func (s *stepped) pod(t *testing.T, job *batchv1.Job, status corev1.PodStatus) {
 }
 
 func running() []corev1.ContainerStatus {
-	return []corev1.ContainerStatus{{Name: containerName, State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{StartedAt: metav1.Now()}}}}
+	return []corev1.ContainerStatus{
+		{
+			Name:  containerName,
+			State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{StartedAt: metav1.Now()}},
+		},
+	}
 }
 
 func waitsFor(reason, message string) corev1.PodStatus {
-	return corev1.PodStatus{Phase: corev1.PodPending, ContainerStatuses: []corev1.ContainerStatus{{Name: containerName, State: corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: reason, Message: message}}}}}
+	return corev1.PodStatus{
+		Phase: corev1.PodPending,
+		ContainerStatuses: []corev1.ContainerStatus{
+			{
+				Name:  containerName,
+				State: corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: reason, Message: message}},
+			},
+		},
+	}
 }
 
 func noNode() corev1.PodStatus {
-	return corev1.PodStatus{Phase: corev1.PodPending, Conditions: []corev1.PodCondition{{Type: corev1.PodScheduled, Status: corev1.ConditionFalse,
-		Reason: corev1.PodReasonUnschedulable, Message: "0/1 nodes are available: 1 node(s) didn't match Pod's node affinity/selector."}}}
+	return corev1.PodStatus{Phase: corev1.PodPending, Conditions: []corev1.PodCondition{{
+		Type: corev1.PodScheduled, Status: corev1.ConditionFalse,
+		Reason: corev1.PodReasonUnschedulable, Message: "0/1 nodes are available: 1 node(s) didn't match Pod's node " +
+			"affinity/selector."}}}
 }
 
 // skipGracePeriod advances the clock past a new pod's grace period, including the time to add a node.
@@ -63,9 +78,20 @@ func TestPodStart_ReportsPendingRun(t *testing.T) {
 		status corev1.PodStatus
 		says   []string
 	}{
-		"no node fits":         {noNode(), []string{"no node takes it: 0/1 nodes are available: 1 node(s) didn't match Pod's node affinity/selector. It starts"}},
-		"no such image":        {waitsFor("ImagePullBackOff", `Back-off pulling image "localhost/inbox:test"`), []string{"its image localhost/inbox:test cannot be pulled"}},
-		"no key in its Secret": {waitsFor("CreateContainerConfigError", "couldn't find key url in Secret shop/failed"), []string{"CreateContainerConfigError: couldn't find key url in Secret shop/failed"}},
+		"no node fits": {
+			noNode(),
+			[]string{
+				"no node takes it: 0/1 nodes are available: 1 node(s) didn't match Pod's node affinity/selector. It starts",
+			},
+		},
+		"no such image": {
+			waitsFor("ImagePullBackOff", `Back-off pulling image "localhost/inbox:test"`),
+			[]string{"its image localhost/inbox:test cannot be pulled"},
+		},
+		"no key in its Secret": {
+			waitsFor("CreateContainerConfigError", "couldn't find key url in Secret shop/failed"),
+			[]string{"CreateContainerConfigError: couldn't find key url in Secret shop/failed"},
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newReconciled(t, "pruning: {schedule: '* * * * *'}")
@@ -166,19 +192,27 @@ func TestPodStart_ExplainsMissingPod(t *testing.T) {
 	s.step(t)
 	job := s.jobs(t)[0]
 	apply(t, &corev1.Event{
-		ObjectMeta: metav1.ObjectMeta{Namespace: job.Namespace, Name: "refused"}, Type: corev1.EventTypeWarning, Reason: "FailedCreate",
-		InvolvedObject: corev1.ObjectReference{APIVersion: "batch/v1", Kind: "Job", Namespace: job.Namespace, Name: job.Name, UID: job.UID},
-		Message:        fmt.Sprintf("Error creating: pods %q is forbidden: exceeded quota: none, requested: pods=1, used: pods=0, limited: pods=0", job.Name+"-x7k2p"),
-		LastTimestamp:  metav1.Now(),
+		ObjectMeta: metav1.ObjectMeta{Namespace: job.Namespace, Name: "refused"}, Type: corev1.EventTypeWarning,
+		Reason: "FailedCreate",
+		InvolvedObject: corev1.ObjectReference{
+			APIVersion: "batch/v1", Kind: "Job", Namespace: job.Namespace, Name: job.Name, UID: job.UID,
+		},
+		Message: fmt.Sprintf(
+			"Error creating: pods %q is forbidden: exceeded quota: none, requested: pods=1, used: pods=0, limited: pods=0",
+			job.Name+"-x7k2p",
+		),
+		LastTimestamp: metav1.Now(),
 	})
 	s.Live = withoutEvents{kube}
 	s.skipGracePeriod()
 	s.step(t)
-	s.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonPodNotStarted, "had no pod after 30s", "describe job "+job.Name, "ResourceQuota")
+	s.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonPodNotStarted,
+		"had no pod after 30s", "describe job "+job.Name, "ResourceQuota")
 
 	s.Live = kube
 	s.step(t)
-	mustSay(t, s.inbox, v1alpha1.ConditionPruningHealthy, "Job "+job.Name+" has no pod: pods", "exceeded quota: none, requested: pods=1, limited: pods=0")
+	mustSay(t, s.inbox, v1alpha1.ConditionPruningHealthy, "Job "+job.Name+" has no pod: pods",
+		"exceeded quota: none, requested: pods=1, limited: pods=0")
 }
 
 // The creator of a manual Job gets the same explanation as the status shows.
@@ -187,7 +221,9 @@ func TestPodStart_ExplainsDelayToCaller(t *testing.T) {
 	s := newReconciled(t, once)
 	job := must.Get(PruneNow(t.Context(), kube, s.inbox, s.Image, false)).Or(t)
 	s.pod(t, job, noNode())
-	if why, _, err := scheduleStartCheck(t.Context(), kube, job, time.Now().Add(assessment.ScaleUpGrace+time.Second)); err != nil || !strings.Contains(why, "no node takes it") {
+	if why, _, err := checkPodStart(
+		t.Context(), kube, job, time.Now().Add(assessment.ScaleUpGrace+time.Second),
+	); err != nil || !strings.Contains(why, "no node takes it") {
 		t.Errorf("says %q (%v)", why, err)
 	}
 }
@@ -220,7 +256,8 @@ func TestPodStart_KeepsActiveDrill(t *testing.T) {
 	s := newReconciled(t, "drill: {schedule: '@yearly'}\n  pruning: {suspend: true}")
 	inProgress := s.drills(t)[0]
 	s.pod(t, &inProgress, corev1.PodStatus{Phase: corev1.PodRunning, ContainerStatuses: running()})
-	isManualDrill := must.Get(createManualJob(t.Context(), kube, drillJob(s.inbox, s.Image, time.Time{}, "", "now-12345678"))).Or(t)
+	isManualDrill := must.Get(createManualJob(t.Context(), kube,
+		drillJob(s.inbox, s.Image, time.Time{}, "", "now-12345678"))).Or(t)
 	s.pod(t, isManualDrill, noNode())
 	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) {
 		spec.Pruning.Job.NodeSelector = map[string]string{"disk": "any"}
@@ -272,7 +309,8 @@ func TestPodStart_RecreatesMigrationOnSpecChange(t *testing.T) {
 	if reason, says := migrate(); reason != v1alpha1.ReasonApplying {
 		t.Errorf("%s: %s", reason, says)
 	}
-	if err := kube.Get(t.Context(), client.ObjectKeyFromObject(job), job); err != nil || job.Spec.Template.Spec.NodeSelector["disk"] != "any" {
+	if err := kube.Get(t.Context(), client.ObjectKeyFromObject(job), job); err != nil ||
+		job.Spec.Template.Spec.NodeSelector["disk"] != "any" {
 		t.Errorf("the Job was not made again (%v)", err)
 	}
 }

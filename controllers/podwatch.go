@@ -71,7 +71,9 @@ func (w podWatch) Transformer() cache.TransformFunc {
 // finishedPodSource returns an event source that saves a finished pruning pod's report if the pod
 // or its Job was deleted. Otherwise the Job's completion triggers a reconcile, which reads the pod.
 func (r *Reconciler) finishedPodSource(operator ctrl.Manager) (source.Source, error) {
-	kube, err := client.NewWithWatch(operator.GetConfig(), client.Options{HTTPClient: operator.GetHTTPClient(), Scheme: operator.GetScheme(), Mapper: operator.GetRESTMapper()})
+	kube, err := client.NewWithWatch(operator.GetConfig(), client.Options{
+		HTTPClient: operator.GetHTTPClient(), Scheme: operator.GetScheme(), Mapper: operator.GetRESTMapper(),
+	})
 	if err != nil {
 		return nil, fmt.Errorf("making the client that watches pods: %w", err)
 	}
@@ -118,7 +120,9 @@ func (r *Reconciler) hasJobOf(ctx context.Context, pod *corev1.Pod) bool {
 
 // recordPod enqueues the resource of a finished pod. Labels can be forged, so a pod counts only
 // for an existing resource in its own namespace.
-func (r *Reconciler) recordPod(ctx context.Context, pod *corev1.Pod, queue workqueue.TypedRateLimitingInterface[reconcile.Request]) {
+func (r *Reconciler) recordPod(
+	ctx context.Context, pod *corev1.Pod, queue workqueue.TypedRateLimitingInterface[reconcile.Request],
+) {
 	var inboxes v1alpha1.MessagingInboxList
 	if err := r.Client.List(ctx, &inboxes, client.InNamespace(pod.Namespace)); err != nil {
 		ctrl.LoggerFrom(ctx).Error(err, "finding the resource of a pod", "pod", client.ObjectKeyFromObject(pod))

@@ -43,7 +43,9 @@ func (r *Reconciler) checkPruningRole(ctx context.Context, s *scope) {
 	}
 	if assessment.CouldNotLook(failure) {
 		// An active run passed this check when it started, so block only new runs.
-		s.pruning.Denied = &postgres.Failure{Class: failure.Class, Reason: v1alpha1.ReasonPruningElsewhere, Message: failure.Message}
+		s.pruning.Denied = &postgres.Failure{
+			Class: failure.Class, Reason: v1alpha1.ReasonPruningElsewhere, Message: failure.Message,
+		}
 		return
 	}
 	s.pruning.Elsewhere, s.pruning.Denied = databaseMismatch(verdict, failure), denied

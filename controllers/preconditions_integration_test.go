@@ -20,7 +20,8 @@ import (
 	"github.com/messaginginbox/operator/test/support/pgtest"
 )
 
-const withHandlers = `database: {urlSecretRef: {name: database}, handlerURLSecretRefs: [{name: handler}, {name: handler, key: pooled}]}`
+const withHandlers = `database: {urlSecretRef: {name: database}, handlerURLSecretRefs: [{name: handler}, ` +
+	`{name: handler, key: pooled}]}`
 
 func TestPreconditions_ReportsHandlerDatabaseMismatch(t *testing.T) {
 	t.Parallel()
@@ -41,7 +42,8 @@ func TestPreconditions_ReportsHandlerDatabaseMismatch(t *testing.T) {
 	}
 	secret(edited(own, func(u *url.URL) { u.Host = "localhost:" + u.Port() }), pooler.URL(edit(other).Path[1:]))
 	broken = await(t, inbox, v1alpha1.ConditionReady, metav1.ConditionFalse, v1alpha1.ReasonOtherDatabase)
-	mustSay(t, broken, v1alpha1.ConditionTransactionShared, "handlerURLSecretRefs[1] (Secret handler, key pooled)", edit(other).Path[1:])
+	mustSay(t, broken, v1alpha1.ConditionTransactionShared, "handlerURLSecretRefs[1] (Secret handler, key pooled)",
+		edit(other).Path[1:])
 
 	secret(own, pooler.URL(edit(own).Path[1:]))
 	mustSay(t, awaitReady(t, inbox), v1alpha1.ConditionTransactionShared, "All 2 connections")
@@ -59,14 +61,16 @@ func TestPreconditions_SuggestsBusinessKeyIndex(t *testing.T) {
 	inbox := declare(t, target, "businessKeys: [{table: payments, columns: [attempt]}]")
 
 	broken := awaitParity(t, inbox, v1alpha1.ConditionReady, metav1.ConditionFalse, v1alpha1.ReasonBusinessKeyMissing)
-	mustSay(t, broken, v1alpha1.ConditionBusinessKeysEnforced, `CREATE UNIQUE INDEX CONCURRENTLY ON "public"."payments" ("attempt")`)
+	mustSay(t, broken, v1alpha1.ConditionBusinessKeysEnforced,
+		`CREATE UNIQUE INDEX CONCURRENTLY ON "public"."payments" ("attempt")`)
 	pgtest.ExecuteAt(t, target, `CREATE UNIQUE INDEX CONCURRENTLY ON "public"."payments" ("attempt")`)
 	awaitReadyParity(t, inbox)
 }
 
 func TestPreconditions_FullCoverageIsOptIn(t *testing.T) {
 	t.Parallel()
-	inbox := declare(t, pgtest.Shared(t).NewDatabase(t), "transports: [{name: orders, type: amqp}, {name: reports, type: amqp, batchHandlers: true}]")
+	inbox := declare(t, pgtest.Shared(t).NewDatabase(t),
+		"transports: [{name: orders, type: amqp}, {name: reports, type: amqp, batchHandlers: true}]")
 	mustSay(t, awaitReadyParity(t, inbox), v1alpha1.ConditionReady, "Not protected by the inbox: reports")
 
 	change(t, inbox, func(spec *v1alpha1.MessagingInboxSpec) { spec.RequireFullCoverage = true })
@@ -81,7 +85,9 @@ type failingSecretReader struct {
 	err    error
 }
 
-func (d failingSecretReader) Get(ctx context.Context, key client.ObjectKey, into client.Object, options ...client.GetOption) error {
+func (d failingSecretReader) Get(
+	ctx context.Context, key client.ObjectKey, into client.Object, options ...client.GetOption,
+) error {
 	if _, isSecret := into.(*corev1.Secret); isSecret && key.Name == d.secret {
 		return d.err
 	}
@@ -93,11 +99,14 @@ func (d failingSecretReader) Get(ctx context.Context, key client.ObjectKey, into
 func TestPreconditions_TransientSecretErrorKeepsRun(t *testing.T) {
 	t.Parallel()
 	for says, err := range map[string]error{
-		"Secret pruning could not be read":        apierrors.NewServiceUnavailable("no leader of etcd"),
-		"The manager may not read Secret pruning": apierrors.NewForbidden(corev1.Resource("secrets"), "pruning", errors.New("the ClusterRole was not found")),
+		"Secret pruning could not be read": apierrors.NewServiceUnavailable("no leader of etcd"),
+		"The manager may not read Secret pruning": apierrors.NewForbidden(corev1.Resource("secrets"), "pruning",
+			errors.New("the ClusterRole was not found")),
 	} {
 		t.Run(says, func(t *testing.T) {
-			s := newStepped(t, "database: {urlSecretRef: {name: database}, pruningURLSecretRef: {name: pruning}}\n  pruning: {schedule: '* * * * *'}")
+			s := newStepped(t,
+				"database: {urlSecretRef: {name: database}, pruningURLSecretRef: {name: pruning}}\n"+
+					"  pruning: {schedule: '* * * * *'}")
 			putSecretValues(t, s.inbox.Namespace, "pruning", map[string]string{"url": s.target(t)})
 			s.step(t)
 			job := s.mustHaveJobs(t, 1)[0]

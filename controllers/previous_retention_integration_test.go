@@ -17,7 +17,10 @@ import (
 // within the previous window.
 func TestRetention_ShorteningWaitsForOlderMessages(t *testing.T) {
 	t.Parallel()
-	s := newStepped(t, "transports: [{name: orders, type: amqp, failureTransport: failed}, {name: failed, type: doctrine, scan: false, inbox: false, redelivery: {maxAge: 100h}}]\n  pruning: {schedule: '* * * * *'}")
+	s := newStepped(t,
+		"transports: [{name: orders, type: amqp, failureTransport: failed}, "+
+			"{name: failed, type: doctrine, scan: false, inbox: false, redelivery: {maxAge: 100h}}]\n"+
+			"  pruning: {schedule: '* * * * *'}")
 	s.step(t)
 	needed := redelivery.RoundUp(s.inbox.Status.Retention.RequiredWithMargin.Duration)
 	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) {
@@ -34,7 +37,8 @@ func TestRetention_ShorteningWaitsForOlderMessages(t *testing.T) {
 		s.endJobs(t)
 	}
 	kept(needed)
-	s.mustBe(t, v1alpha1.ConditionRetentionSafe, metav1.ConditionTrue, v1alpha1.ReasonCoversWindow, "messages from before the spec changed")
+	s.mustBe(t, v1alpha1.ConditionRetentionSafe, metav1.ConditionTrue, v1alpha1.ReasonCoversWindow,
+		"messages from before the spec changed")
 	s.later(t, needed-time.Hour)
 	kept(needed)
 	s.later(t, time.Hour)

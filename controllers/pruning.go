@@ -44,7 +44,10 @@ func (r *Reconciler) reconcilePruning(ctx context.Context, s *scope) error {
 	scheduleErr := r.followSchedule(ctx, s, jobs)
 	s.pruning.LastRun = s.pruningStatus().LastRun
 	s.set(assessment.WarnOfSize(assessment.PruningHealthy(&s.inbox.Spec, s.pruning), &s.inbox.Spec, s.status().Table))
-	return errors.Join(reportErr, compareErr, scheduleErr, r.removeOldJobs(ctx, jobs, s.pruning.JobRejected, func(job *batchv1.Job) bool { return alreadyRecorded(s.before, job) }))
+	return errors.Join(reportErr, compareErr, scheduleErr,
+		r.removeOldJobs(ctx, jobs, s.pruning.JobRejected, func(job *batchv1.Job) bool {
+			return alreadyRecorded(s.before, job)
+		}))
 }
 
 func (s *scope) pruningStatus() *v1alpha1.PruningStatus {
@@ -73,7 +76,8 @@ func jobsOf(ctx context.Context, kube client.Reader, inbox *v1alpha1.MessagingIn
 
 // byStart orders Jobs by creation time, then by tick, then by name.
 func byStart(a, b batchv1.Job) int {
-	return cmp.Or(a.CreationTimestamp.Compare(b.CreationTimestamp.Time), tickOf(&a).Compare(tickOf(&b)), cmp.Compare(a.Name, b.Name))
+	return cmp.Or(a.CreationTimestamp.Compare(b.CreationTimestamp.Time), tickOf(&a).Compare(tickOf(&b)),
+		cmp.Compare(a.Name, b.Name))
 }
 
 // followSchedule creates the Job for the latest due tick. Missed ticks are coalesced into one
@@ -166,7 +170,9 @@ func hasOldGeneration(inbox *v1alpha1.MessagingInbox, job *batchv1.Job) bool {
 }
 
 // stopRuns deletes the active Jobs that must not continue and returns the rest.
-func (r *Reconciler) stopRuns(ctx context.Context, s *scope, jobs []batchv1.Job, mustStop func(*batchv1.Job) bool) ([]batchv1.Job, error) {
+func (r *Reconciler) stopRuns(
+	ctx context.Context, s *scope, jobs []batchv1.Job, mustStop func(*batchv1.Job) bool,
+) ([]batchv1.Job, error) {
 	var failures []error
 	kept := slices.DeleteFunc(slices.Clone(jobs), func(job batchv1.Job) bool {
 		if finished(&job) || !mustStop(&job) {
@@ -175,7 +181,8 @@ func (r *Reconciler) stopRuns(ctx context.Context, s *scope, jobs []batchv1.Job,
 		if err := r.removeJob(ctx, &job); err != nil {
 			failures = append(failures, err)
 			if isRefusal(err) {
-				s.pruning.NotStopped = fmt.Sprintf("Job %[1]s must not go on deleting records, and the operator may not remove it. Run kubectl -n %[2]s delete job %[1]s. The API server says: %[3]s",
+				s.pruning.NotStopped = fmt.Sprintf("Job %[1]s must not go on deleting records, "+
+					"and the operator may not remove it. Run kubectl -n %[2]s delete job %[1]s. The API server says: %[3]s",
 					job.Name, job.Namespace, explainRefusal(err))
 			}
 			return true
@@ -224,7 +231,8 @@ func overdueRun(s *scope, jobs []batchv1.Job) string {
 	for i := range jobs {
 		job := &jobs[i]
 		if !finished(job) && s.now.Sub(job.CreationTimestamp.Time) >= limit {
-			return fmt.Sprintf("Job %s has not ended after %s: spec.pruning.maxDuration and %s. kubectl -n %s logs job/%s shows what it does.",
+			return fmt.Sprintf("Job %s has not ended after %s: spec.pruning.maxDuration and %s. "+
+				"kubectl -n %s logs job/%s shows what it does.",
 				job.Name, redelivery.Human(limit), redelivery.Human(overdueSlack), job.Namespace, job.Name)
 		}
 	}
@@ -241,11 +249,14 @@ func (r *Reconciler) createPruningJob(ctx context.Context, s *scope, tick time.T
 // removeOldJobs keeps only the newest finished Jobs, for their logs. Recorded Jobs are also
 // deleted if a sidecar keeps them running or a quota rejected the next Job. Manual Jobs stay for
 // a minute so that their creator can read the result.
-func (r *Reconciler) removeOldJobs(ctx context.Context, jobs []batchv1.Job, rejected string, isKnown func(*batchv1.Job) bool) error {
+func (r *Reconciler) removeOldJobs(
+	ctx context.Context, jobs []batchv1.Job, rejected string, isKnown func(*batchv1.Job) bool,
+) error {
 	ended := slices.DeleteFunc(slices.Clone(jobs), func(job batchv1.Job) bool { return !finished(&job) })
 	full := strings.Contains(rejected, "exceeded quota")
 	for i := range ended {
-		if job := &ended[i]; i < len(ended)-finishedJobsKept || ((full || waitsForSidecar(job)) && isKnown(job) && r.Clock().Sub(endOf(job).Time) >= time.Minute) {
+		if job := &ended[i]; i < len(ended)-finishedJobsKept ||
+			((full || waitsForSidecar(job)) && isKnown(job) && r.Clock().Sub(endOf(job).Time) >= time.Minute) {
 			if err := r.removeJob(ctx, job); err != nil {
 				return err
 			}
@@ -257,7 +268,8 @@ func (r *Reconciler) removeOldJobs(ctx context.Context, jobs []batchv1.Job, reje
 // removeJob deletes a Job and, in the background, its pods. If the cached Job is stale, a newer
 // Job with the same name is not deleted.
 func (r *Reconciler) removeJob(ctx context.Context, job *batchv1.Job) error {
-	err := r.Client.Delete(ctx, job, client.PropagationPolicy(metav1.DeletePropagationBackground), client.Preconditions{UID: &job.UID})
+	err := r.Client.Delete(ctx, job, client.PropagationPolicy(metav1.DeletePropagationBackground),
+		client.Preconditions{UID: &job.UID})
 	if client.IgnoreNotFound(err) != nil && !apierrors.IsConflict(err) {
 		return fmt.Errorf("removing Job %s: %w", job.Name, err)
 	}

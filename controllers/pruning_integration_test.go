@@ -48,7 +48,8 @@ func newStepped(t *testing.T, spec string) *stepped {
 	// clock.
 	s.now = s.inbox.CreationTimestamp.Truncate(time.Hour).Add(time.Hour + 10*time.Second)
 	s.Reconciler = &Reconciler{
-		Client: kube, Live: kube, Events: s.events, Pools: postgres.NewPools(postgres.PoolOptions{}), Image: JobImage{Name: "localhost/inbox:test", PullPolicy: corev1.PullNever},
+		Client: kube, Live: kube, Events: s.events, Pools: postgres.NewPools(postgres.PoolOptions{}),
+		Image: JobImage{Name: "localhost/inbox:test", PullPolicy: corev1.PullNever},
 		Clock: func() time.Time { return s.now }, Recheck: 5 * time.Minute, SlowRecheck: time.Minute,
 	}
 	t.Cleanup(s.Pools.Close)
@@ -144,7 +145,8 @@ func TestPruning_CreatesAndReportsOneJobPerTick(t *testing.T) {
 	s.step(t)
 	s.step(t) // the report counts once
 	pruning := s.inbox.Status.Pruning
-	if run := pruning.LastRun; run == nil || run.Result != v1alpha1.RunDone || run.RowsDeleted != 1234 || run.Duration.Duration != 1500*time.Millisecond || run.Job != job.Name {
+	if run := pruning.LastRun; run == nil || run.Result != v1alpha1.RunDone || run.RowsDeleted != 1234 ||
+		run.Duration.Duration != 1500*time.Millisecond || run.Job != job.Name {
 		t.Errorf("lastRun = %+v", run)
 	}
 	must.Equal(t, pruning.RowsDeleted, 1234, "rowsDeleted")
@@ -185,7 +187,9 @@ func TestPruning_StopsWhenSuspendedOrUnsafe(t *testing.T) {
 	for name, edit := range map[string]func(*v1alpha1.MessagingInboxSpec){
 		"suspended":             func(spec *v1alpha1.MessagingInboxSpec) { spec.Suspend = true },
 		"its pruning suspended": func(spec *v1alpha1.MessagingInboxSpec) { spec.Pruning.Suspend = true },
-		"unsafe":                func(spec *v1alpha1.MessagingInboxSpec) { spec.Retention.Period.Duration.Duration = time.Hour },
+		"unsafe": func(spec *v1alpha1.MessagingInboxSpec) {
+			spec.Retention.Period.Duration.Duration = time.Hour
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newStepped(t, "pruning: {schedule: '* * * * *'}")
@@ -211,7 +215,9 @@ func TestPruning_KeepsOtherResourcesRecords(t *testing.T) {
 	mustSay(t, short.inbox, v1alpha1.ConditionPruningHealthy, "MessagingInbox reports", "330h", "168h")
 	long.step(t)
 	long.mustHaveJobs(t, 1)
-	change(t, short.inbox, func(spec *v1alpha1.MessagingInboxSpec) { spec.Retention.Period.Duration.Duration = 330 * time.Hour })
+	change(t, short.inbox, func(spec *v1alpha1.MessagingInboxSpec) {
+		spec.Retention.Period.Duration.Duration = 330 * time.Hour
+	})
 	short.step(t)
 	must.Equal(t, len(short.jobs(t)), 1, "Jobs once both are covered")
 }
@@ -239,12 +245,35 @@ func TestPruning_ReportsRunOutcome(t *testing.T) {
 		says     string
 		ready    metav1.ConditionStatus
 	}{
-		"its time was up":   {0, &pruner.Report{Result: pruner.ResultTimeLimit, RowsDeleted: 5}, metav1.ConditionTrue, v1alpha1.ReasonWorkLeft, "5 expired records deleted", metav1.ConditionTrue},
-		"a dry run":         {0, &pruner.Report{Result: pruner.ResultDone, RowsDeleted: 7, DryRun: true}, metav1.ConditionTrue, v1alpha1.ReasonRunSucceeded, "7 records are expired, none was deleted", metav1.ConditionTrue},
-		"of other names":    {0, &pruner.Report{Result: pruner.ResultDone, RowsDeleted: 7, Uncovered: []pruner.Uncovered{{Transport: "old", Records: 12, AtLeast: true}}}, metav1.ConditionTrue, v1alpha1.ReasonRunSucceeded, `12 or more under "old" (not declared`, metav1.ConditionTrue},
-		"it refused":        {4, &pruner.Report{Result: pruner.ResultRefused, Message: "DELETE is missing"}, metav1.ConditionFalse, v1alpha1.ReasonRunRefused, "DELETE is missing", metav1.ConditionFalse},
-		"it failed":         {1, &pruner.Report{Result: pruner.ResultFailed, Message: "connection lost"}, metav1.ConditionFalse, v1alpha1.ReasonRunFailed, "connection lost", metav1.ConditionFalse},
-		"it left no report": {137, nil, metav1.ConditionFalse, v1alpha1.ReasonRunFailed, "exit code 137", metav1.ConditionFalse},
+		"its time was up": {
+			0, &pruner.Report{Result: pruner.ResultTimeLimit, RowsDeleted: 5}, metav1.ConditionTrue,
+			v1alpha1.ReasonWorkLeft, "5 expired records deleted", metav1.ConditionTrue,
+		},
+		"a dry run": {
+			0, &pruner.Report{Result: pruner.ResultDone, RowsDeleted: 7, DryRun: true}, metav1.ConditionTrue,
+			v1alpha1.ReasonRunSucceeded, "7 records are expired, none was deleted", metav1.ConditionTrue,
+		},
+		"of other names": {
+			0,
+			&pruner.Report{
+				Result:      pruner.ResultDone,
+				RowsDeleted: 7,
+				Uncovered:   []pruner.Uncovered{{Transport: "old", Records: 12, AtLeast: true}},
+			},
+			metav1.ConditionTrue, v1alpha1.ReasonRunSucceeded, `12 or more under "old" (not declared`,
+			metav1.ConditionTrue,
+		},
+		"it refused": {
+			4, &pruner.Report{Result: pruner.ResultRefused, Message: "DELETE is missing"}, metav1.ConditionFalse,
+			v1alpha1.ReasonRunRefused, "DELETE is missing", metav1.ConditionFalse,
+		},
+		"it failed": {
+			1, &pruner.Report{Result: pruner.ResultFailed, Message: "connection lost"}, metav1.ConditionFalse,
+			v1alpha1.ReasonRunFailed, "connection lost", metav1.ConditionFalse,
+		},
+		"it left no report": {
+			137, nil, metav1.ConditionFalse, v1alpha1.ReasonRunFailed, "exit code 137", metav1.ConditionFalse,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			dryRun := run.report != nil && run.report.DryRun
@@ -253,7 +282,9 @@ func TestPruning_ReportsRunOutcome(t *testing.T) {
 			s.end(t, &s.jobs(t)[0], run.exitCode, run.report)
 			s.step(t)
 			s.mustBe(t, v1alpha1.ConditionPruningHealthy, run.status, run.reason, run.says)
-			if ready := meta.FindStatusCondition(s.inbox.Status.Conditions, v1alpha1.ConditionReady); ready.Status != run.ready {
+			if ready := meta.FindStatusCondition(
+				s.inbox.Status.Conditions, v1alpha1.ConditionReady,
+			); ready.Status != run.ready {
 				t.Errorf("Ready = %s (%s)", ready.Status, ready.Reason)
 			}
 			if last := s.inbox.Status.Pruning.LastRun; run.report != nil && len(last.Uncovered) != len(run.report.Uncovered) {
@@ -275,11 +306,25 @@ func TestPruning_RequiresSafeRetention(t *testing.T) {
 		spec, reason string
 		says         []string
 	}{
-		"too short":                       {"retention: {period: 24h}", v1alpha1.ReasonTooShort, []string{"orders", "26h3m", "29h"}},
-		"shortened by the application":    {"retention: {period: 168h, applicationPeriod: 24h}", v1alpha1.ReasonTooShort, []string{"spec.retention.applicationPeriod is 24h"}},
-		"zero":                            {"retention: {period: 0s}", v1alpha1.ReasonRetentionZero, []string{"0s"}},
-		"a failure queue without an end":  {"transports: [{name: orders, type: amqp, failureTransport: failed}, {name: failed, type: doctrine, scan: false}]", v1alpha1.ReasonUnbounded, []string{"spec.transports[failed].redelivery.maxAge"}},
-		"a retry service without a bound": {"transports: [{name: orders, type: redis, redelivery: {retryStrategy: {service: app.retry}}}]", v1alpha1.ReasonUnbounded, []string{"spec.transports[orders].redelivery.retryStrategy.maxTotal"}},
+		"too short": {
+			"retention: {period: 24h}", v1alpha1.ReasonTooShort, []string{"orders", "26h3m", "29h"},
+		},
+		"shortened by the application": {
+			"retention: {period: 168h, applicationPeriod: 24h}",
+			v1alpha1.ReasonTooShort,
+			[]string{"spec.retention.applicationPeriod is 24h"},
+		},
+		"zero": {"retention: {period: 0s}", v1alpha1.ReasonRetentionZero, []string{"0s"}},
+		"a failure queue without an end": {
+			"transports: [{name: orders, type: amqp, failureTransport: failed}, {name: failed, type: doctrine, scan: false}]",
+			v1alpha1.ReasonUnbounded,
+			[]string{"spec.transports[failed].redelivery.maxAge"},
+		},
+		"a retry service without a bound": {
+			"transports: [{name: orders, type: redis, redelivery: {retryStrategy: {service: app.retry}}}]",
+			v1alpha1.ReasonUnbounded,
+			[]string{"spec.transports[orders].redelivery.retryStrategy.maxTotal"},
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newStepped(t, unsafe.spec+"\n  pruning: {schedule: '* * * * *'}")
@@ -296,7 +341,9 @@ func TestPruning_RequiresSafeRetention(t *testing.T) {
 			}
 			// Once the retention is fixed, the missed tick runs.
 			change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) {
-				spec.Retention = v1alpha1.RetentionSpec{Period: v1alpha1.Duration{Duration: metav1.Duration{Duration: 168 * time.Hour}}, MarginPercent: 10}
+				spec.Retention = v1alpha1.RetentionSpec{
+					Period: v1alpha1.Duration{Duration: metav1.Duration{Duration: 168 * time.Hour}}, MarginPercent: 10,
+				}
 				spec.Transports = []v1alpha1.Transport{{Name: "orders", Type: v1alpha1.TransportAMQP, Inbox: true}}
 			})
 			s.step(t)
@@ -349,7 +396,8 @@ func TestPruning_Supports300Transports(t *testing.T) {
 	}
 	s := newStepped(t, list)
 	s.step(t)
-	if !meta.IsStatusConditionTrue(s.inbox.Status.Conditions, v1alpha1.ConditionReady) || len(s.inbox.Status.Transports) != 300 {
+	if !meta.IsStatusConditionTrue(s.inbox.Status.Conditions, v1alpha1.ConditionReady) ||
+		len(s.inbox.Status.Transports) != 300 {
 		t.Errorf("%d transports in the status;\n%s", len(s.inbox.Status.Transports), describe(s.inbox))
 	}
 }
@@ -397,7 +445,8 @@ func TestJob_CleanupFreesQuota(t *testing.T) {
 	s.mustHaveJobs(t, 0)
 	quota.Status.Used["count/jobs.batch"] = resource.MustParse("0") // as the quota controller would
 	must.Succeed(t, kube.Status().Update(t.Context(), quota))
-	for deadline := time.Now().Add(waitTimeout); len(s.jobs(t)) == 0 && time.Now().Before(deadline); time.Sleep(200 * time.Millisecond) {
+	for deadline := time.Now().Add(waitTimeout); len(s.jobs(t)) == 0 &&
+		time.Now().Before(deadline); time.Sleep(200 * time.Millisecond) {
 		s.later(t, time.Minute)
 	}
 	s.mustHaveJobs(t, 1)

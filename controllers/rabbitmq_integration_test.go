@@ -25,17 +25,21 @@ import (
 func TestRabbitMQ_StalledQueuesBlockPruning(t *testing.T) {
 	t.Parallel()
 	broker, target, namespace := brokers.Run(t, brokers.StartRabbitMQ), pgtest.Shared(t).NewDatabase(t), managed(t)
-	broker.Manage(t, "policies/%2F/dead", `{"pattern": "^mail$", "definition": {"dead-letter-exchange": "dead"}, "apply-to": "queues"}`)
+	broker.Manage(t, "policies/%2F/dead",
+		`{"pattern": "^mail$", "definition": {"dead-letter-exchange": "dead"}, "apply-to": "queues"}`)
 	broker.Manage(t, "queues/%2F/mail", `{"durable": true}`)
 	broker.Manage(t, "queues/%2F/orders", `{"durable": true}`)
 	connection := must.Get(amqp.Dial(broker.URL())).Or(t)
 	t.Cleanup(func() { _ = connection.Close() })
 	queue := must.Get(connection.Channel()).Or(t)
 	still := time.Now().Add(-12 * 24 * time.Hour)
-	must.Succeed(t, queue.PublishWithContext(t.Context(), "", "orders", false, false, amqp.Publishing{Timestamp: still.Add(time.Minute)}))
+	must.Succeed(t,
+		queue.PublishWithContext(t.Context(), "", "orders", false, false,
+			amqp.Publishing{Timestamp: still.Add(time.Minute)}))
 	awaitOrders(t, broker, `"head_message_timestamp":1`)
 	pgtest.ExecuteAt(t, target, symfony.InboxTable, symfony.InboxIndex,
-		`INSERT INTO messenger_inbox VALUES ('orders', 'a', now() AT TIME ZONE 'UTC' - interval '12 days'), ('mail', 'a', now() AT TIME ZONE 'UTC')`)
+		`INSERT INTO messenger_inbox VALUES ('orders', 'a', now() AT TIME ZONE 'UTC' - interval '12 days'), `+
+			`('mail', 'a', now() AT TIME ZONE 'UTC')`)
 	putSecretValues(t, namespace, "database", map[string]string{"url": target})
 	putSecretValues(t, namespace, "rabbitmq", map[string]string{"url": broker.ManagementURL()})
 	inbox := orders(t, namespace, `
@@ -45,11 +49,13 @@ func TestRabbitMQ_StalledQueuesBlockPruning(t *testing.T) {
   - {name: mail, type: amqp, observe: {urlSecretRef: {name: rabbitmq}, queue: mail}}`)
 	apply(t, inbox)
 
-	await(t, inbox, v1alpha1.ConditionRetentionSafe, metav1.ConditionFalse, v1alpha1.ReasonUnbounded, "Declare spec.transports[mail].redelivery.replayWindow.")
+	await(t, inbox, v1alpha1.ConditionRetentionSafe, metav1.ConditionFalse, v1alpha1.ReasonUnbounded,
+		"Declare spec.transports[mail].redelivery.replayWindow.")
 	change(t, inbox, func(spec *v1alpha1.MessagingInboxSpec) {
 		spec.Transports[1].Redelivery = &v1alpha1.TransportRedelivery{ReplayWindow: &v1alpha1.Duration{}}
 	})
-	await(t, inbox, v1alpha1.ConditionRetentionSafe, metav1.ConditionFalse, v1alpha1.ReasonTooShort, "orders has a message that has waited for up to 288h, longer than its maxDowntime of 24h")
+	await(t, inbox, v1alpha1.ConditionRetentionSafe, metav1.ConditionFalse, v1alpha1.ReasonTooShort,
+		"orders has a message that has waited for up to 288h, longer than its maxDowntime of 24h")
 
 	_, found, err := queue.Get("orders", true)
 	must.Succeed(t, err)
@@ -65,7 +71,8 @@ func awaitOrders(t *testing.T, broker *brokers.RabbitMQ, says string) {
 	t.Helper()
 	var answer []byte
 	if !wait.Within(waitTimeout, 200*time.Millisecond, func() bool {
-		request := must.Get(http.NewRequestWithContext(t.Context(), http.MethodGet, broker.ManagementURL()+"/api/queues/%2F/orders", http.NoBody)).Or(t)
+		request := must.Get(http.NewRequestWithContext(t.Context(), http.MethodGet,
+			broker.ManagementURL()+"/api/queues/%2F/orders", http.NoBody)).Or(t)
 		response, err := http.DefaultClient.Do(request)
 		if err != nil {
 			return false

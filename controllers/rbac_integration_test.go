@@ -32,7 +32,8 @@ func TestRBAC_NamespacedSecretGetSuffices(t *testing.T) {
 	await(t, inbox, v1alpha1.ConditionDatabaseReachable, metav1.ConditionFalse, v1alpha1.ReasonSecretForbidden,
 		"kubectl -n "+namespace+" create rolebinding ", "--serviceaccount=platform:manager-that-gets-secrets")
 	bindSecretReader(t, user, namespace)
-	await(t, inbox, v1alpha1.ConditionDatabaseReachable, metav1.ConditionFalse, v1alpha1.ReasonSecretNotFound, "notices it within a minute")
+	await(t, inbox, v1alpha1.ConditionDatabaseReachable, metav1.ConditionFalse, v1alpha1.ReasonSecretNotFound,
+		"notices it within a minute")
 	putSecret(t, namespace, "url", pgtest.Shared(t).NewDatabase(t))
 	awaitReady(t, inbox) // at the slow recheck, because Secrets are not watched
 }
@@ -63,7 +64,10 @@ func bindManagerWithoutSecrets(t *testing.T, user string) {
 // bindSecretReader lets the user get the Secrets of one namespace, as a team would.
 func bindSecretReader(t *testing.T, user, namespace string) {
 	t.Helper()
-	apply(t, &rbacv1.Role{ObjectMeta: metav1.ObjectMeta{Name: user, Namespace: namespace}, Rules: []rbacv1.PolicyRule{{APIGroups: []string{""}, Resources: []string{"secrets"}, Verbs: []string{"get"}}}})
+	apply(t, &rbacv1.Role{
+		ObjectMeta: metav1.ObjectMeta{Name: user, Namespace: namespace},
+		Rules:      []rbacv1.PolicyRule{{APIGroups: []string{""}, Resources: []string{"secrets"}, Verbs: []string{"get"}}},
+	})
 	apply(t, &rbacv1.RoleBinding{
 		ObjectMeta: metav1.ObjectMeta{Name: user, Namespace: namespace},
 		RoleRef:    rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "Role", Name: user},

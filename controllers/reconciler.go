@@ -87,7 +87,8 @@ const timeLimit = 2 * time.Minute
 func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (_ ctrl.Result, err error) {
 	r.active.Store(request, r.Clock())
 	defer r.active.Delete(request)
-	ctx, end := tracing.Begin(ctx, "reconcile", attribute.String("k8s.namespace.name", request.Namespace), attribute.String("messaginginbox.name", request.Name))
+	ctx, end := tracing.Begin(ctx, "reconcile", attribute.String("k8s.namespace.name", request.Namespace),
+		attribute.String("messaginginbox.name", request.Name))
 	defer func() { end(err) }()
 	inbox := &v1alpha1.MessagingInbox{}
 	if err = r.Live.Get(ctx, request.NamespacedName, inbox); err != nil {
@@ -209,7 +210,8 @@ func (r *Reconciler) assessDeclaration(_ context.Context, s *scope) {
 	}
 	last := s.status().Retention
 	s.status().Retention = assessment.RetentionStatus(spec, s.requirement)
-	s.status().Retention.FormerNeed = assessment.FormerNeed(last, s.status().Retention, s.status().ObservedGeneration != s.inbox.Generation, spec.Retention.AcknowledgedLoss, s.clock)
+	s.status().Retention.FormerNeed = assessment.FormerNeed(last, s.status().Retention,
+		s.status().ObservedGeneration != s.inbox.Generation, spec.Retention.AcknowledgedLoss, s.clock)
 	if last != nil {
 		// Keep the last values until the leases are read again.
 		s.status().Retention.Lease, s.status().Retention.OtherLeases = last.Lease, last.OtherLeases

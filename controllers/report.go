@@ -52,7 +52,9 @@ func hasCondition(job *batchv1.Job, conditionType batchv1.JobConditionType) *bat
 
 // reportOf builds a finished Job's run from its newest pod's termination message. It includes
 // deleted pods that the pod watch saved.
-func (r *Reconciler) reportOf(ctx context.Context, inbox *v1alpha1.MessagingInbox, job *batchv1.Job) (*v1alpha1.PruningRun, error) {
+func (r *Reconciler) reportOf(
+	ctx context.Context, inbox *v1alpha1.MessagingInbox, job *batchv1.Job,
+) (*v1alpha1.PruningRun, error) {
 	pods, err := podsOf(ctx, r.Live, job)
 	if err != nil {
 		return nil, err

@@ -61,7 +61,8 @@ func (runs *recordedRuns) add(inbox *v1alpha1.MessagingInbox, run *v1alpha1.Prun
 	}
 	status.PrunedBefore = assessment.PrunedBefore(status.PrunedBefore, run)
 	slot := lastRunField(inbox, run.DryRun)
-	if last := *slot; last == nil || run.Result != v1alpha1.RunStopped || !last.CompletedAt.After(run.CompletedAt.Time) || last.Job == run.Job {
+	if last := *slot; last == nil || run.Result != v1alpha1.RunStopped || !last.CompletedAt.After(run.CompletedAt.Time) ||
+		last.Job == run.Job {
 		*slot = run
 	}
 }
@@ -94,7 +95,9 @@ func isRecorded(last *v1alpha1.PruningRun, started, tick time.Time) bool {
 
 // recordStopped records the run of a Job that the operator has just deleted.
 func (r *Reconciler) recordStopped(s *scope, job *batchv1.Job) {
-	run := stoppedRun(job, s.now, "The Job was removed before its end: the spec, the operator's image or its --job-defaults changed, or pruning is not allowed any more.")
+	run := stoppedRun(job, s.now,
+		"The Job was removed before its end: the spec, the operator's image or its --job-defaults changed, "+
+			"or pruning is not allowed any more.")
 	// A pod that started may have deleted records, even if it never reports.
 	if status := s.pruningStatus(); isReady(job) || job.Status.Failed > 0 {
 		status.PrunedBefore = assessment.PrunedBefore(status.PrunedBefore, run)
@@ -111,7 +114,8 @@ func (r *Reconciler) emitStoppedEvent(s *scope, run *v1alpha1.PruningRun) {
 	if run.Uncounted {
 		count = "how many records it deleted is not known yet"
 	}
-	r.Events.Eventf(s.inbox, nil, corev1.EventTypeNormal, v1alpha1.ReasonRunStopped, "Prune", "Job %s was stopped: %s.", run.Job, count)
+	r.Events.Eventf(s.inbox, nil, corev1.EventTypeNormal, v1alpha1.ReasonRunStopped, "Prune", "Job %s was stopped: %s.",
+		run.Job, count)
 }
 
 // runOfStopped builds a run from the pods of a deleted Job, or returns nil if none has terminated.
@@ -157,5 +161,6 @@ func isDryRun(pod corev1.PodSpec) bool {
 // recentlyStopped reports whether the last run was stopped so recently that its pod may still be
 // running. The termination grace period is 30 seconds.
 func recentlyStopped(status *v1alpha1.PruningStatus, now time.Time) bool {
-	return status != nil && status.LastRun != nil && status.LastRun.Result == v1alpha1.RunStopped && now.Sub(status.LastRun.CompletedAt.Time) < time.Minute
+	return status != nil && status.LastRun != nil && status.LastRun.Result == v1alpha1.RunStopped &&
+		now.Sub(status.LastRun.CompletedAt.Time) < time.Minute
 }

@@ -37,15 +37,24 @@ func endedPod(t *testing.T, job *batchv1.Job, report *pruner.Report) *corev1.Pod
 		labels[name] = value
 	}
 	return &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Namespace: job.Namespace, Name: job.Name + "-ended", UID: "ended-" + job.UID, Labels: labels, CreationTimestamp: metav1.Now()},
-		Spec:       job.Spec.Template.Spec,
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace:         job.Namespace,
+			Name:              job.Name + "-ended",
+			UID:               "ended-" + job.UID,
+			Labels:            labels,
+			CreationTimestamp: metav1.Now(),
+		},
+		Spec: job.Spec.Template.Spec,
 		Status: corev1.PodStatus{Phase: corev1.PodSucceeded, ContainerStatuses: []corev1.ContainerStatus{{
-			Name: containerName, State: corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{Message: text, FinishedAt: metav1.Now()}},
+			Name: containerName,
+			State: corev1.ContainerState{
+				Terminated: &corev1.ContainerStateTerminated{Message: text, FinishedAt: metav1.Now()},
+			},
 		}}},
 	}
 }
 
-// beginPod creates the pod in a running state and returns a function that applies its final status.
+// beginPod creates the pod without a status and returns a function that applies its final status.
 func beginPod(t *testing.T, pod *corev1.Pod) (end func()) {
 	t.Helper()
 	status := pod.Status
@@ -67,7 +76,8 @@ func TestRuns_CountsStoppedRun(t *testing.T) {
 	drain(s.events)
 	s.step(t)
 	run := s.inbox.Status.Pruning.LastRun
-	if run == nil || run.Result != v1alpha1.RunStopped || !run.Uncounted || run.Job != job.Name || run.Cutoff == nil || run.Cutoff.Sub(s.now.Add(-168*time.Hour)).Abs() > 2*time.Second {
+	if run == nil || run.Result != v1alpha1.RunStopped || !run.Uncounted || run.Job != job.Name || run.Cutoff == nil ||
+		run.Cutoff.Sub(s.now.Add(-168*time.Hour)).Abs() > 2*time.Second {
 		t.Fatalf("lastRun of a Job that was stopped = %+v", run)
 	}
 	if told := drain(s.events); !containsText(told, "RunStopped") {
@@ -75,13 +85,19 @@ func TestRuns_CountsStoppedRun(t *testing.T) {
 	}
 	s.restart(t) // the pod finishes after the restart
 	cutoff := time.Now().Add(-170 * time.Hour).UTC()
-	if !s.pods.remember(s.inbox, endedPod(t, &job, &pruner.Report{Result: pruner.ResultTimeLimit, Message: "Interrupted.", RowsDeleted: 677_036, Cutoff: &cutoff})) {
+	if !s.pods.remember(
+		s.inbox,
+		endedPod(t, &job, &pruner.Report{
+			Result: pruner.ResultTimeLimit, Message: "Interrupted.", RowsDeleted: 677_036, Cutoff: &cutoff,
+		}),
+	) {
 		t.Fatal("the end of the pod is no news")
 	}
 	s.step(t)
 	s.step(t)
 	pruning := s.inbox.Status.Pruning
-	if run = pruning.LastRun; run.Result != v1alpha1.RunStopped || run.Uncounted || run.RowsDeleted != 677_036 || pruning.RowsDeleted != 677_036 {
+	if run = pruning.LastRun; run.Result != v1alpha1.RunStopped || run.Uncounted || run.RowsDeleted != 677_036 ||
+		pruning.RowsDeleted != 677_036 {
 		t.Errorf("rowsDeleted = %d, lastRun = %+v", pruning.RowsDeleted, run)
 	}
 	if told := drain(s.events); !containsText(told, "it deleted 677036 records") {
@@ -110,7 +126,8 @@ func TestRuns_RecordsDeletedJobFromPod(t *testing.T) {
 	must.Succeed(t, kube.Delete(t.Context(), job, client.PropagationPolicy(metav1.DeletePropagationBackground)))
 	s.pods.remember(s.inbox, endedPod(t, job, &pruner.Report{Result: pruner.ResultTimeLimit, RowsDeleted: 42}))
 	s.step(t)
-	if pruning := s.inbox.Status.Pruning; pruning.RowsDeleted != 42 || pruning.LastRun == nil || pruning.LastRun.Result != v1alpha1.RunStopped || pruning.LastRun.Job != job.Name {
+	if pruning := s.inbox.Status.Pruning; pruning.RowsDeleted != 42 || pruning.LastRun == nil ||
+		pruning.LastRun.Result != v1alpha1.RunStopped || pruning.LastRun.Job != job.Name {
 		t.Errorf("pruning = %+v", pruning)
 	}
 	s.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionTrue, v1alpha1.ReasonRunStopped)
@@ -127,7 +144,8 @@ func TestRuns_ReportsVanishedJob(t *testing.T) {
 	s.step(t)
 	pruning := s.inbox.Status.Pruning
 	run := pruning.LastRun
-	if run == nil || run.Job != job.Name || run.Result != v1alpha1.RunStopped || !run.Uncounted || run.Cutoff == nil || run.Cutoff.Sub(s.now.Add(-168*time.Hour)).Abs() > 2*time.Second {
+	if run == nil || run.Job != job.Name || run.Result != v1alpha1.RunStopped || !run.Uncounted || run.Cutoff == nil ||
+		run.Cutoff.Sub(s.now.Add(-168*time.Hour)).Abs() > 2*time.Second {
 		t.Fatalf("lastRun of a Job that vanished = %+v", run)
 	}
 	if before := pruning.PrunedBefore; before == nil || !before.Equal(run.Cutoff) {
@@ -135,7 +153,8 @@ func TestRuns_ReportsVanishedJob(t *testing.T) {
 	}
 	mustSay(t, s.inbox, v1alpha1.ConditionPruningHealthy, "The Job was removed before its report was read.")
 	s.step(t)
-	must.Equal(t, strings.Count(strings.Join(drain(s.events), "\n"), "how many records it deleted is not known yet"), 1, "events of the stopped run")
+	must.Equal(t, strings.Count(strings.Join(drain(s.events), "\n"), "how many records it deleted is not known yet"), 1,
+		"events of the stopped run")
 
 	s.pods.remember(s.inbox, endedPod(t, job, &pruner.Report{Result: pruner.ResultTimeLimit, RowsDeleted: 42}))
 	s.step(t)
@@ -180,7 +199,8 @@ func TestRuns_IgnoresOtherNamespaces(t *testing.T) {
 	forged.Labels[batchv1.ControllerUidLabel] = "a-job-of-nobody"
 	s.recordPod(t.Context(), forged, queue)
 	s.step(t)
-	if pruning := s.inbox.Status.Pruning; pruning != nil && (pruning.RowsDeleted != 0 || pruning.LastRun != nil || pruning.PrunedBefore != nil) {
+	if pruning := s.inbox.Status.Pruning; pruning != nil &&
+		(pruning.RowsDeleted != 0 || pruning.LastRun != nil || pruning.PrunedBefore != nil) {
 		t.Errorf("a pod of another namespace was taken up: %+v", pruning)
 	}
 	gone := endedPod(t, job, &pruner.Report{Result: pruner.ResultDone})
@@ -206,7 +226,8 @@ func TestRuns_KilledRunHasCutoff(t *testing.T) {
 	if before := s.inbox.Status.Pruning.PrunedBefore; before == nil || !before.Equal(run.Cutoff) {
 		t.Errorf("prunedBefore = %v, want the cutoff of the killed run, %v", before, run.Cutoff)
 	}
-	if run.Result != v1alpha1.RunFailed || !run.Uncounted || run.Cutoff == nil || time.Since(run.Cutoff.Time.Add(168*time.Hour)).Abs() > time.Minute {
+	if run.Result != v1alpha1.RunFailed || !run.Uncounted || run.Cutoff == nil ||
+		time.Since(run.Cutoff.Time.Add(168*time.Hour)).Abs() > time.Minute {
 		t.Errorf("lastRun = %+v", run)
 	}
 }
@@ -228,7 +249,8 @@ func TestRuns_ObservesStoppedPod(t *testing.T) {
 	var pruning *v1alpha1.PruningStatus
 	if !wait.Within(waitTimeout, 50*time.Millisecond, func() bool {
 		pruning = get(t, inbox).Status.Pruning
-		return pruning != nil && pruning.RowsDeleted == 4321 && pruning.LastRun.Result == v1alpha1.RunStopped && !pruning.LastRun.Uncounted
+		return pruning != nil && pruning.RowsDeleted == 4321 && pruning.LastRun.Result == v1alpha1.RunStopped &&
+			!pruning.LastRun.Uncounted
 	}) {
 		t.Fatalf("pruning = %+v, last run = %+v", pruning, pruning.LastRun)
 	}
@@ -251,7 +273,8 @@ func TestRuns_CountsPodFinishedDuringDowntime(t *testing.T) {
 	run()
 	wait.Until(t, "the run of the pod counts", func() bool {
 		pruning := get(t, inbox).Status.Pruning
-		return pruning != nil && pruning.RowsDeleted == 4321 && pruning.LastRun.Result == v1alpha1.RunStopped && pruning.LastRun.Job == job.Name
+		return pruning != nil && pruning.RowsDeleted == 4321 && pruning.LastRun.Result == v1alpha1.RunStopped &&
+			pruning.LastRun.Job == job.Name
 	})
 }
 

@@ -37,12 +37,15 @@ func (r *Reconciler) findOthers(ctx context.Context, s *scope) error {
 		return nil // copies cannot be detected without a connection
 	}
 	pruning := s.pruningStatus()
-	pruning.PrunedBefore = assessment.PrunedByOthers(pruning.PrunedBefore, s.inbox, s.sharers(), assessment.WindowWithMargin(&s.inbox.Spec, s.requirement), s.earliestNow)
+	pruning.PrunedBefore = assessment.PrunedByOthers(pruning.PrunedBefore, s.inbox, s.sharers(),
+		assessment.WindowWithMargin(&s.inbox.Spec, s.requirement), s.earliestNow)
 	return nil
 }
 
 // othersOf returns the table's other resources. It uses the cache index to avoid quadratic cost.
-func (r *Reconciler) othersOf(ctx context.Context, inbox *v1alpha1.MessagingInbox, tableID string) ([]v1alpha1.MessagingInbox, error) {
+func (r *Reconciler) othersOf(
+	ctx context.Context, inbox *v1alpha1.MessagingInbox, tableID string,
+) ([]v1alpha1.MessagingInbox, error) {
 	var known v1alpha1.MessagingInboxList
 	if err := r.Client.List(ctx, &known, client.MatchingFields{tableIndex: tableID}); err != nil {
 		return nil, err
@@ -103,7 +106,9 @@ func (r *Reconciler) withoutCopies(ctx context.Context, s *scope, others []v1alp
 
 // tooShortForOthers returns a message if another resource requires a longer retention for this
 // table, and "" otherwise.
-func tooShortForOthers(ctx context.Context, kube client.Reader, inbox *v1alpha1.MessagingInbox, where ...client.ListOption) (string, error) {
+func tooShortForOthers(
+	ctx context.Context, kube client.Reader, inbox *v1alpha1.MessagingInbox, where ...client.ListOption,
+) (string, error) {
 	var all v1alpha1.MessagingInboxList
 	if err := kube.List(ctx, &all, where...); err != nil {
 		return "", fmt.Errorf("listing the resources of the same table: %w", err)
@@ -161,7 +166,9 @@ func ownDeletions(inboxes []*v1alpha1.MessagingInbox, history *tablestats.Histor
 			own.uncounted = true
 		}
 		if run.Cutoff != nil {
-			own.cutoffs = append(own.cutoffs, tablestats.Cutoff{Before: run.Cutoff.Time, Transports: assessment.CoveredTransports(&inbox.Spec)})
+			own.cutoffs = append(own.cutoffs, tablestats.Cutoff{
+				Before: run.Cutoff.Time, Transports: assessment.CoveredTransports(&inbox.Spec),
+			})
 		}
 	}
 	// The total drops when a resource is deleted along with its count.

@@ -25,7 +25,9 @@ func (s *stepped) beside(t *testing.T, namespace, name string, edit func(*v1alph
 	if namespace != s.inbox.Namespace {
 		putSecret(t, namespace, "url", s.target(t))
 	}
-	other := &v1alpha1.MessagingInbox{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name}, Spec: *s.inbox.Spec.DeepCopy()}
+	other := &v1alpha1.MessagingInbox{
+		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name}, Spec: *s.inbox.Spec.DeepCopy(),
+	}
 	edit(&other.Spec)
 	apply(t, other)
 	second := &stepped{Reconciler: s.Reconciler, inbox: other, events: s.events}
@@ -54,7 +56,8 @@ func TestSharedTable_PeerRunsAreNotForeign(t *testing.T) {
 			long.now = long.now.AddDate(0, 1, 0)
 			short.step(t)
 			jobs := short.mustHaveJobs(t, 1)
-			pgtest.ExecuteAt(t, target, "DELETE FROM messenger_inbox WHERE handled_at < now() AT TIME ZONE 'utc' - interval '168 hours'")
+			pgtest.ExecuteAt(t, target,
+				"DELETE FROM messenger_inbox WHERE handled_at < now() AT TIME ZONE 'utc' - interval '168 hours'")
 			awaitStatistics(t, target)
 			long.step(t) // while the Job is active
 			cutoff := time.Now().Add(-168 * time.Hour).UTC()
@@ -108,27 +111,34 @@ func TestSharedTable_WindowGrowthPastPeerCutoffIsUnsafe(t *testing.T) {
 
 func TestSharedTable_AllowsDisjointTransports(t *testing.T) {
 	t.Parallel()
-	orders := newStepped(t, "retention: {period: 720h, applicationPeriod: 720h}\n  transports: [{name: orders, type: amqp, redelivery: {window: 300h}}]\n  pruning: {schedule: '* * * * *'}")
+	orders := newStepped(t,
+		"retention: {period: 720h, applicationPeriod: 720h}\n"+
+			"  transports: [{name: orders, type: amqp, redelivery: {window: 300h}}]\n  pruning: {schedule: '* * * * *'}")
 	orders.now = orders.inbox.CreationTimestamp.Time // no tick is due yet
 	orders.step(t)
 	mail := orders.beside(t, orders.inbox.Namespace, "mail", func(spec *v1alpha1.MessagingInboxSpec) {
 		spec.Retention.Period.Duration.Duration = 48 * time.Hour
 		spec.Transports = []v1alpha1.Transport{{Name: "mail", Type: v1alpha1.TransportAMQP, Inbox: true}}
 	})
-	pgtest.ExecuteAt(t, orders.target(t), `INSERT INTO messenger_inbox SELECT CASE n % 2 WHEN 0 THEN 'orders' ELSE 'mail' END, n::text, now() AT TIME ZONE 'utc' - n * interval '1 hour' FROM generate_series(0, 400) n`)
+	pgtest.ExecuteAt(t, orders.target(t),
+		`INSERT INTO messenger_inbox SELECT CASE n % 2 WHEN 0 THEN 'orders' ELSE 'mail' END, n::text, `+
+			`now() AT TIME ZONE 'utc' - n * interval '1 hour' FROM generate_series(0, 400) n`)
 	orders.stepUntil(t, func() bool { return orders.inbox.Status.Table.Rows == 401 })
 
 	mail.now = orders.now.Add(2 * time.Minute)
 	orders.now = mail.now
 	mail.step(t)
 	jobs := mail.mustHaveJobs(t, 1)
-	pgtest.ExecuteAt(t, orders.target(t), "DELETE FROM messenger_inbox WHERE consumer = 'mail' AND handled_at < now() AT TIME ZONE 'utc' - interval '48 hours'")
+	pgtest.ExecuteAt(t, orders.target(t),
+		"DELETE FROM messenger_inbox WHERE consumer = 'mail' AND handled_at < now() AT TIME ZONE 'utc' - interval '48 hours'")
 	mail.end(t, &jobs[0], 0, &pruner.Report{Result: pruner.ResultDone, RowsDeleted: 176})
 	mail.step(t)
 	orders.step(t)
 	orders.mustBeSafe(t)
-	mustSay(t, orders.inbox, v1alpha1.ConditionRetentionSafe, "MessagingInbox mail prunes records of other transports in this table after 48h.")
-	mustSay(t, mail.inbox, v1alpha1.ConditionRetentionSafe, "MessagingInbox orders prunes records of other transports in this table after 720h.")
+	mustSay(t, orders.inbox, v1alpha1.ConditionRetentionSafe,
+		"MessagingInbox mail prunes records of other transports in this table after 48h.")
+	mustSay(t, mail.inbox, v1alpha1.ConditionRetentionSafe,
+		"MessagingInbox orders prunes records of other transports in this table after 720h.")
 
 	change(t, mail.inbox, func(spec *v1alpha1.MessagingInboxSpec) {
 		spec.Transports = append(spec.Transports, v1alpha1.Transport{Name: "orders", Type: v1alpha1.TransportAMQP, Inbox: true})
@@ -143,7 +153,9 @@ func TestSharedTable_AllowsDisjointTransports(t *testing.T) {
 // Runs for mail never delete records of orders, so their cutoff cannot explain the loss.
 func TestSharedTable_DetectsLossDespitePeerPruning(t *testing.T) {
 	t.Parallel()
-	orders := newStepped(t, "retention: {period: 720h, applicationPeriod: 720h}\n  transports: [{name: orders, type: amqp, redelivery: {window: 300h}}]\n  pruning: {schedule: '@yearly'}")
+	orders := newStepped(t,
+		"retention: {period: 720h, applicationPeriod: 720h}\n"+
+			"  transports: [{name: orders, type: amqp, redelivery: {window: 300h}}]\n  pruning: {schedule: '@yearly'}")
 	orders.now = orders.inbox.CreationTimestamp.Time
 	orders.step(t)
 	mail := orders.beside(t, orders.inbox.Namespace, "mail", func(spec *v1alpha1.MessagingInboxSpec) {
@@ -151,7 +163,9 @@ func TestSharedTable_DetectsLossDespitePeerPruning(t *testing.T) {
 		spec.Pruning.Schedule = "* * * * *"
 		spec.Transports = []v1alpha1.Transport{{Name: "mail", Type: v1alpha1.TransportAMQP, Inbox: true}}
 	})
-	pgtest.ExecuteAt(t, orders.target(t), "INSERT INTO messenger_inbox SELECT 'orders', n::text, now() AT TIME ZONE 'utc' - n * interval '1 hour' FROM generate_series(0, 400) n")
+	pgtest.ExecuteAt(t, orders.target(t),
+		"INSERT INTO messenger_inbox SELECT 'orders', n::text, now() AT TIME ZONE 'utc' - n * interval '1 hour' "+
+			"FROM generate_series(0, 400) n")
 	orders.stepUntil(t, func() bool { return orders.inbox.Status.Table.Rows == 401 })
 
 	orders.now = orders.now.Add(2 * time.Minute)
@@ -159,7 +173,8 @@ func TestSharedTable_DetectsLossDespitePeerPruning(t *testing.T) {
 	cutoff := time.Now().Add(-48 * time.Hour).UTC()
 	mail.end(t, &mail.mustHaveJobs(t, 1)[0], 0, &pruner.Report{Result: pruner.ResultDone, Cutoff: &cutoff})
 	mail.step(t)
-	pgtest.ExecuteAt(t, orders.target(t), "DELETE FROM messenger_inbox WHERE handled_at < now() AT TIME ZONE 'utc' - interval '50 hours'")
+	pgtest.ExecuteAt(t, orders.target(t),
+		"DELETE FROM messenger_inbox WHERE handled_at < now() AT TIME ZONE 'utc' - interval '50 hours'")
 	awaitStatistics(t, orders.target(t))
 	orders.later(t, 5*time.Minute)
 	orders.mustHaveLost(t, tablestats.CauseDeleted)
@@ -172,7 +187,8 @@ func awaitEvent(t *testing.T, inbox *v1alpha1.MessagingInbox, reason string) str
 		var list eventsv1.EventList
 		must.Succeed(t, kube.List(t.Context(), &list, client.InNamespace(inbox.Namespace)))
 		for i := range list.Items {
-			if event := &list.Items[i]; event.Regarding.UID == inbox.UID && event.Regarding.Kind == "MessagingInbox" && event.Reason == reason {
+			if event := &list.Items[i]; event.Regarding.UID == inbox.UID && event.Regarding.Kind == "MessagingInbox" &&
+				event.Reason == reason {
 				return event.Note
 			}
 		}
@@ -190,16 +206,20 @@ func TestSharedTable_ReportsConflictToBothResources(t *testing.T) {
 	target := pgtest.Shared(t).NewDatabase(t)
 	putSecret(t, near, "url", target)
 	putSecret(t, far, "url", target)
-	long := orders(t, far, "retention: {period: 400h, applicationPeriod: 400h}\n  transports: [{name: orders, type: amqp, redelivery: {window: 300h}}]")
+	long := orders(t, far,
+		"retention: {period: 400h, applicationPeriod: 400h}\n"+
+			"  transports: [{name: orders, type: amqp, redelivery: {window: 300h}}]")
 	long.Name = "payroll"
 	apply(t, long)
 	awaitReady(t, long)
 	short := orders(t, near, "retention: {period: 48h}")
 	short.Name = "webshop"
 	apply(t, short)
-	refused := await(t, short, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonTooShortForOthers, "A MessagingInbox of another namespace", "330h", "48h")
+	refused := await(t, short, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse,
+		v1alpha1.ReasonTooShortForOthers, "A MessagingInbox of another namespace", "330h", "48h")
 
-	toShort, toLong := awaitEvent(t, short, v1alpha1.ReasonTooShortForOthers), awaitEvent(t, long, v1alpha1.ReasonTooShortForOthers)
+	toShort, toLong := awaitEvent(t, short,
+		v1alpha1.ReasonTooShortForOthers), awaitEvent(t, long, v1alpha1.ReasonTooShortForOthers)
 	must.Say(t, toLong, "A MessagingInbox of another namespace", "after 48h", "needs them for 330h", "may not prune")
 	for _, secret := range []string{far, "payroll"} {
 		if strings.Contains(toShort+describe(refused), secret) {
@@ -229,6 +249,7 @@ func TestSharedTable_ProtectsUninspectedResource(t *testing.T) {
 	pgtest.ExecuteAt(t, short.target(t), "DELETE FROM messenger_inbox") // also deletes the other resource's lease
 
 	short.later(t, 2*time.Minute)
-	short.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonTooShortForOthers, "MessagingInbox reports")
+	short.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonTooShortForOthers,
+		"MessagingInbox reports")
 	short.mustHaveJobs(t, 0)
 }

@@ -32,7 +32,8 @@ func (r *Reconciler) reconcileSchema(ctx context.Context, s *scope) {
 		// If inspection fails, keep the last result: other resources use it to find this one.
 		if s.database.Schema.Failure == nil || s.status().Schema == nil {
 			s.status().Schema = assessment.SchemaStatus(s.database.Schema, s.status().Schema)
-			s.status().Schema.TableID = assessment.TableID(s.pool.Config().ConnConfig.Database, assessment.Contract(&s.inbox.Spec), s.database.Schema.Observed)
+			s.status().Schema.TableID = assessment.TableID(s.pool.Config().ConnConfig.Database,
+				assessment.Contract(&s.inbox.Spec), s.database.Schema.Observed)
 			s.status().Schema.SystemIdentifier = s.database.Server.SystemIdentifier
 		}
 	}
@@ -42,7 +43,9 @@ func (r *Reconciler) reconcileSchema(ctx context.Context, s *scope) {
 func (r *Reconciler) observeAndApply(ctx context.Context, s *scope) assessment.SchemaFacts {
 	facts := inspection.Schema(ctx, s.pool, &s.inbox.Spec)
 	if err := r.stopOutdatedMigrations(ctx, s, facts.Verdict); err != nil {
-		facts.ApplyFailure = &postgres.Failure{Class: postgres.Transient, Reason: v1alpha1.ReasonUnexpectedError, Message: err.Error()}
+		facts.ApplyFailure = &postgres.Failure{
+			Class: postgres.Transient, Reason: v1alpha1.ReasonUnexpectedError, Message: err.Error(),
+		}
 		return facts
 	}
 	if facts.Failure == nil && !facts.Observed.Exists {
@@ -78,7 +81,8 @@ func (s *scope) tableVanished() string {
 		return ""
 	}
 	s.history = s.history.TableGone(s.clock, protected)
-	return assessment.TableVanished(&s.inbox.Spec, s.history, assessment.WindowWithMargin(&s.inbox.Spec, s.requirement), s.earliestNow)
+	return assessment.TableVanished(&s.inbox.Spec, s.history, assessment.WindowWithMargin(&s.inbox.Spec, s.requirement),
+		s.earliestNow)
 }
 
 // stopOutdatedMigrations deletes active migration Jobs whose plan must no longer be applied,
@@ -116,7 +120,8 @@ func (r *Reconciler) apply(ctx context.Context, s *scope, facts assessment.Schem
 		return dbschema.Observed{}, failure
 	}
 	defer release()
-	after, err := dbschema.Apply(ctx, connection, assessment.Contract(&s.inbox.Spec), facts.Verdict.Plan.Digest(), dbschema.ApplyOptions{BuildTimeout: inlineBuildTimeout})
+	after, err := dbschema.Apply(ctx, connection, assessment.Contract(&s.inbox.Spec), facts.Verdict.Plan.Digest(),
+		dbschema.ApplyOptions{BuildTimeout: inlineBuildTimeout})
 	if err != nil {
 		return dbschema.Observed{}, classified(err)
 	}
@@ -144,7 +149,11 @@ func (r *Reconciler) migrationSession(ctx context.Context, s *scope, tableExists
 	}
 	if s.inbox.Spec.Database.MigrationURLSecretRef != nil {
 		if problem := r.checkSameDatabase(ctx, s, config); problem != "" {
-			return nil, nil, &postgres.Failure{Class: postgres.WaitingOnUser, Reason: v1alpha1.ReasonMigratesElsewhere, Message: "spec.database.migrationURLSecretRef: " + problem}
+			return nil, nil, &postgres.Failure{
+				Class:   postgres.WaitingOnUser,
+				Reason:  v1alpha1.ReasonMigratesElsewhere,
+				Message: "spec.database.migrationURLSecretRef: " + problem,
+			}
 		}
 	}
 	limits := postgres.Short()
@@ -181,7 +190,10 @@ func (r *Reconciler) migrateInJob(ctx context.Context, s *scope, plan dbschema.P
 	}
 	if message, failed := failureOf(job); failed {
 		return "", &postgres.Failure{Class: postgres.WaitingOnUser, Reason: v1alpha1.ReasonMigrationFailed,
-			Message: fmt.Sprintf("Job %s failed: %s. It is tried again ten minutes after it ended; its log has the cause.", job.Name, message)}
+			Message: fmt.Sprintf(
+				"Job %s failed: %s. It is tried again ten minutes after it ended; its log has the cause.", job.Name,
+				message,
+			)}
 	}
 	if building, failure := r.checkMigrationStart(ctx, s, job); building != "" || failure != nil {
 		return building, failure
@@ -190,7 +202,8 @@ func (r *Reconciler) migrateInJob(ctx context.Context, s *scope, plan dbschema.P
 	if err != nil || progress == nil {
 		return fmt.Sprintf("Job %s builds the indexes.", job.Name), nil
 	}
-	return fmt.Sprintf("Job %s builds the indexes: %s, %d of %d blocks.", job.Name, progress.Phase, progress.BlocksDone, progress.BlocksTotal), nil
+	return fmt.Sprintf("Job %s builds the indexes: %s, %d of %d blocks.", job.Name, progress.Phase, progress.BlocksDone,
+		progress.BlocksTotal), nil
 }
 
 // checkMigrationStart returns a failure if the migration's pod is overdue to start. If the Job is

@@ -45,7 +45,8 @@ func TestSchema_ObserveDoesNotMigrate(t *testing.T) {
 	target := pgtest.Shared(t).NewDatabase(t)
 	inbox := declare(t, target, "schema: {policy: Observe}")
 
-	awaitParity(t, inbox, v1alpha1.ConditionSchemaReady, metav1.ConditionFalse, v1alpha1.ReasonTableMissing, "Observe", "migrations")
+	awaitParity(t, inbox, v1alpha1.ConditionSchemaReady, metav1.ConditionFalse, v1alpha1.ReasonTableMissing, "Observe",
+		"migrations")
 	pgtest.ExecuteAt(t, target, doctrineTable) // the application's migration
 	awaitReadyParity(t, inbox)
 }
@@ -53,7 +54,9 @@ func TestSchema_ObserveDoesNotMigrate(t *testing.T) {
 func TestSchema_AdoptsExistingTable(t *testing.T) {
 	t.Parallel()
 	namespace, target := managed(t), pgtest.Shared(t).NewDatabase(t)
-	pgtest.ExecuteAt(t, target, `CREATE SCHEMA app; CREATE TABLE app."In""box" ("von" text NOT NULL, "Nr" uuid NOT NULL, wann timestamptz NOT NULL, PRIMARY KEY ("Nr", "von"))`)
+	pgtest.ExecuteAt(t, target,
+		`CREATE SCHEMA app; CREATE TABLE app."In""box" ("von" text NOT NULL, "Nr" uuid NOT NULL, `+
+			`wann timestamptz NOT NULL, PRIMARY KEY ("Nr", "von"))`)
 	putSecret(t, namespace, "url", target)
 	inbox := orders(t, namespace, `table: {name: 'In"box', columns: {transport: von, messageID: Nr, processedAt: wann}}
   database: {schema: app, urlSecretRef: {name: database}}`)
@@ -75,13 +78,18 @@ func TestSchema_RejectsUnrelatedTable(t *testing.T) {
 		sql, reason string
 		says        []string
 	}{
-		"another package's table": {"CREATE TABLE messenger_inbox (id uuid PRIMARY KEY, body text, headers text, queue_name text, created_at timestamp, available_at timestamp, delivered_at timestamp)",
+		"another package's table": {"CREATE TABLE messenger_inbox (id uuid PRIMARY KEY, body text, headers text, " +
+			"queue_name text, created_at timestamp, available_at timestamp, delivered_at timestamp)",
 			v1alpha1.ReasonForeignTable, []string{"queue_name"}},
 		"a view": {"CREATE VIEW messenger_inbox AS SELECT 'a'::text AS consumer, 'b'::text AS message_id, now() AS handled_at",
 			v1alpha1.ReasonNotATable, []string{"view"}},
-		"duplicates": {"CREATE TABLE messenger_inbox AS SELECT 'a'::varchar(190) AS consumer, (n % 5)::varchar(255) AS message_id, now()::timestamp(0) AS handled_at FROM generate_series(1, 12) n; ALTER TABLE messenger_inbox ALTER consumer SET NOT NULL, ALTER message_id SET NOT NULL, ALTER handled_at SET NOT NULL",
+		"duplicates": {"CREATE TABLE messenger_inbox AS SELECT 'a'::varchar(190) AS consumer, (n % 5)::varchar(255) " +
+			"AS message_id, now()::timestamp(0) AS handled_at FROM generate_series(1, 12) n; " +
+			"ALTER TABLE messenger_inbox ALTER consumer SET NOT NULL, ALTER message_id SET NOT NULL, " +
+			"ALTER handled_at SET NOT NULL",
 			v1alpha1.ReasonDuplicateRecords, []string{"5", "12"}},
-		"a date instead of a time": {"CREATE TABLE messenger_inbox (consumer text, message_id text, handled_at date NOT NULL, PRIMARY KEY (consumer, message_id))",
+		"a date instead of a time": {"CREATE TABLE messenger_inbox (consumer text, message_id text, " +
+			"handled_at date NOT NULL, PRIMARY KEY (consumer, message_id))",
 			v1alpha1.ReasonColumnType, []string{"date"}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -94,7 +102,10 @@ func TestSchema_RejectsUnrelatedTable(t *testing.T) {
 			if !meta.IsStatusConditionTrue(refused.Status.Conditions, v1alpha1.ConditionStalled) {
 				t.Errorf("only a person can mend this, so it is stalled:\n%s", describe(refused))
 			}
-			must.Equal(t, pgtest.ValueAt[int64](t, target, "SELECT count(*) FROM pg_indexes WHERE tablename = 'messenger_inbox' AND indexname NOT LIKE '%pkey'"), 0, "indexes were added to it")
+			must.Equal(t,
+				pgtest.ValueAt[int64](t, target,
+					"SELECT count(*) FROM pg_indexes WHERE tablename = 'messenger_inbox' AND indexname NOT "+
+						"LIKE '%pkey'"), 0, "indexes were added to it")
 		})
 	}
 }
@@ -104,9 +115,11 @@ func TestSchema_UnchangedWhileSuspended(t *testing.T) {
 	target := pgtest.Shared(t).NewDatabase(t)
 	inbox := declare(t, target, "suspend: true\n  pruning: {schedule: '* * * * *'}")
 
-	awaitParity(t, inbox, v1alpha1.ConditionSchemaReady, metav1.ConditionFalse, v1alpha1.ReasonTableMissing, "spec.suspend is true")
+	awaitParity(t, inbox, v1alpha1.ConditionSchemaReady, metav1.ConditionFalse, v1alpha1.ReasonTableMissing,
+		"spec.suspend is true")
 	awaitParity(t, inbox, v1alpha1.ConditionPruningHealthy, metav1.ConditionUnknown, v1alpha1.ReasonSuspended)
-	must.Equal(t, pgtest.ValueAt[int64](t, target, "SELECT count(*) FROM pg_tables WHERE schemaname = 'public'"), 0, "tables were made")
+	must.Equal(t, pgtest.ValueAt[int64](t, target, "SELECT count(*) FROM pg_tables WHERE schemaname = 'public'"), 0,
+		"tables were made")
 	change(t, inbox, func(spec *v1alpha1.MessagingInboxSpec) { spec.Suspend = false })
 	awaitReadyParity(t, inbox)
 }
@@ -130,7 +143,8 @@ func TestReconcile_DeletionLeavesDatabaseUntouched(t *testing.T) {
 		t.Errorf("the resource is still there: %v", err)
 	}
 	must.Succeed(t, server.Resume())
-	must.Equal(t, pgtest.ValueAt[int64](t, target, "SELECT count(*) FROM messenger_inbox WHERE consumer = 'orders'"), 1, "rows are left")
+	must.Equal(t, pgtest.ValueAt[int64](t, target, "SELECT count(*) FROM messenger_inbox WHERE consumer = 'orders'"), 1,
+		"rows are left")
 }
 
 func TestReconcile_WritesNothingWhenUnchanged(t *testing.T) {

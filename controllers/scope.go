@@ -108,9 +108,12 @@ func (s *scope) retentionSafe() metav1.Condition {
 	window := assessment.WindowWithMargin(&s.inbox.Spec, s.requirement)
 	verdict := assessment.WatchApplication(s.declared, &s.inbox.Spec, s.status().Retention)
 	verdict = assessment.WatchRetention(verdict, &s.inbox.Spec, s.history, window, s.earliestNow)
-	verdict = assessment.WatchWriters(verdict, &s.inbox.Spec, assessment.OwnPeriod(&s.inbox.Spec, s.status().Retention), s.writers, s.earliestNow)
+	verdict = assessment.WatchWriters(verdict, &s.inbox.Spec, assessment.OwnPeriod(&s.inbox.Spec, s.status().Retention),
+		s.writers, s.earliestNow)
 	verdict = assessment.WatchGrowth(verdict, &s.inbox.Spec, s.status().Pruning, window, s.earliestNow)
-	return assessment.Remark(verdict, assessment.KeptSinceChange(&s.inbox.Spec, s.status().Retention), assessment.OthersPrune(s.inbox, s.sharers()), assessment.Unwatched(s.unwatched), assessment.LeaseUnpublished(s.leaseProblem))
+	return assessment.Remark(verdict, assessment.KeptSinceChange(&s.inbox.Spec, s.status().Retention),
+		assessment.OthersPrune(s.inbox, s.sharers()), assessment.Unwatched(s.unwatched),
+		assessment.LeaseUnpublished(s.leaseProblem))
 }
 
 // summarize sets Ready. Reconciling and Stalled are present only while they are True,

@@ -41,7 +41,8 @@ func TestServerIdentity_SeparatesResources(t *testing.T) {
 	apply(t, other)
 	stranger := &stepped{Reconciler: s.Reconciler, inbox: other, events: s.events}
 	stranger.step(t)
-	must.Equal(t, stranger.inbox.Status.Schema.TableID, s.inbox.Status.Schema.TableID, "tableID on a server with the same names")
+	must.Equal(t, stranger.inbox.Status.Schema.TableID, s.inbox.Status.Schema.TableID,
+		"tableID on a server with the same names")
 	s.later(t, 2*time.Minute)
 	s.mustHaveJobs(t, 1)
 
@@ -71,7 +72,8 @@ func TestServerIdentity_BackfilledOnce(t *testing.T) {
 	}
 
 	short.later(t, 2*time.Minute)
-	short.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonTooShortForOthers, "MessagingInbox reports")
+	short.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonTooShortForOthers,
+		"MessagingInbox reports")
 	short.mustHaveJobs(t, 0)
 	short.proven(t, metav1.ConditionTrue, v1alpha1.ReasonProven)
 	must.Equal(t, len(short.drills(t)), 1, "drills")

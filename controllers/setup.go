@@ -47,7 +47,9 @@ func (r *Reconciler) SetupWithManager(ctx context.Context, manager ctrl.Manager,
 	}
 	notifications := newNotifier()
 	podSource, err := r.finishedPodSource(manager)
-	if err = errors.Join(err, r.startObserver(manager, notifications), r.startDatabaseWatch(manager, notifications)); err != nil {
+	if err = errors.Join(
+		err, r.startObserver(manager, notifications), r.startDatabaseWatch(manager, notifications),
+	); err != nil {
 		return err
 	}
 	controlled := ctrl.NewControllerManagedBy(manager).
@@ -57,7 +59,9 @@ func (r *Reconciler) SetupWithManager(ctx context.Context, manager ctrl.Manager,
 		WatchesRawSource(notifications.source()).
 		WithOptions(controller.Options{
 			MaxConcurrentReconciles: maxConcurrent,
-			RateLimiter:             workqueue.NewTypedItemExponentialFailureRateLimiter[reconcile.Request](minRetryDelay, maxRetryDelay),
+			RateLimiter: workqueue.NewTypedItemExponentialFailureRateLimiter[reconcile.Request](
+				minRetryDelay, maxRetryDelay,
+			),
 		})
 	if !r.SecretsUnwatched {
 		controlled = controlled.WatchesMetadata(&corev1.Secret{}, handler.EnqueueRequestsFromMapFunc(r.readersOfSecret))
@@ -95,20 +99,25 @@ func tableOf(inbox *v1alpha1.MessagingInbox) []string {
 func secretsOf(inbox *v1alpha1.MessagingInbox) []string {
 	declared := inbox.Spec.Database
 	names := sets.New(declared.URLSecretRef.Name)
-	for _, reference := range []*v1alpha1.SecretKeyReference{declared.MigrationURLSecretRef, declared.PruningURLSecretRef, declared.CASecretRef} {
+	for _, reference := range []*v1alpha1.SecretKeyReference{
+		declared.MigrationURLSecretRef, declared.PruningURLSecretRef, declared.CASecretRef,
+	} {
 		if reference != nil {
 			names.Insert(reference.Name)
 		}
 	}
 	certificates := []*v1alpha1.ClientCertificateReference{
-		declared.ClientCertificateSecretRef, declared.MigrationClientCertificateSecretRef, declared.PruningClientCertificateSecretRef,
+		declared.ClientCertificateSecretRef, declared.MigrationClientCertificateSecretRef,
+		declared.PruningClientCertificateSecretRef,
 	}
 	for _, reference := range declared.HandlerURLSecretRefs {
 		names.Insert(reference.Name)
 	}
 	for i := range inbox.Spec.Transports {
 		if observe := inbox.Spec.Transports[i].Observe; observe != nil {
-			for _, reference := range []*v1alpha1.SecretKeyReference{observe.URLSecretRef, observe.CASecretRef, observe.SentinelPasswordSecretRef} {
+			for _, reference := range []*v1alpha1.SecretKeyReference{
+				observe.URLSecretRef, observe.CASecretRef, observe.SentinelPasswordSecretRef,
+			} {
 				if reference != nil {
 					names.Insert(reference.Name)
 				}
@@ -126,9 +135,11 @@ func secretsOf(inbox *v1alpha1.MessagingInbox) []string {
 
 func (r *Reconciler) readersOfSecret(ctx context.Context, secret client.Object) []reconcile.Request {
 	var readers v1alpha1.MessagingInboxList
-	err := r.Client.List(ctx, &readers, client.InNamespace(secret.GetNamespace()), client.MatchingFields{secretIndex: secret.GetName()})
+	err := r.Client.List(ctx, &readers, client.InNamespace(secret.GetNamespace()),
+		client.MatchingFields{secretIndex: secret.GetName()})
 	if err != nil {
-		ctrl.LoggerFrom(ctx).Error(err, "finding the resources that read a Secret", "secret", client.ObjectKeyFromObject(secret))
+		ctrl.LoggerFrom(ctx).Error(err, "finding the resources that read a Secret",
+			"secret", client.ObjectKeyFromObject(secret))
 		return nil
 	}
 	requests := make([]reconcile.Request, 0, len(readers.Items))

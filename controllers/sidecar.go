@@ -27,9 +27,15 @@ func finishIfMainExited(ctx context.Context, kube client.Reader, job *batchv1.Jo
 	if ended == nil || !onlySidecarsRunning(pods) {
 		return nil
 	}
-	condition := batchv1.JobCondition{Type: batchv1.JobComplete, Status: corev1.ConditionTrue, Reason: reasonSidecarRunning, LastTransitionTime: ended.FinishedAt}
+	condition := batchv1.JobCondition{
+		Type:               batchv1.JobComplete,
+		Status:             corev1.ConditionTrue,
+		Reason:             reasonSidecarRunning,
+		LastTransitionTime: ended.FinishedAt,
+	}
 	if ended.ExitCode != 0 {
-		condition.Type, condition.Message = batchv1.JobFailed, "Another container of the pod goes on, so that Kubernetes does not try again"
+		condition.Type, condition.Message = batchv1.JobFailed, "Another container of the pod goes on, "+
+			"so that Kubernetes does not try again"
 	}
 	job.Status.Conditions = append(job.Status.Conditions, condition)
 	return nil
@@ -40,7 +46,9 @@ func finishIfMainExited(ctx context.Context, kube client.Reader, job *batchv1.Jo
 func onlySidecarsRunning(pods []corev1.Pod) bool {
 	found := false
 	for i := range pods {
-		if !slices.ContainsFunc(pods[i].Status.ContainerStatuses, func(container corev1.ContainerStatus) bool { return container.State.Running != nil }) {
+		if !slices.ContainsFunc(pods[i].Status.ContainerStatuses, func(container corev1.ContainerStatus) bool {
+			return container.State.Running != nil
+		}) {
 			continue
 		}
 		// A terminating pod does not finish the Job, because Kubernetes replaces evicted pods.
@@ -55,7 +63,9 @@ func onlySidecarsRunning(pods []corev1.Pod) bool {
 // waitsForSidecar reports whether finishIfMainExited marked the Job as finished while Kubernetes
 // still considers it active.
 func waitsForSidecar(job *batchv1.Job) bool {
-	return slices.ContainsFunc(job.Status.Conditions, func(condition batchv1.JobCondition) bool { return condition.Reason == reasonSidecarRunning })
+	return slices.ContainsFunc(job.Status.Conditions, func(condition batchv1.JobCondition) bool {
+		return condition.Reason == reasonSidecarRunning
+	})
 }
 
 // requireNoActiveJob returns a *Refusal if any of the Jobs is active.

@@ -19,8 +19,18 @@ import (
 func (s *stepped) finishWithSidecar(t *testing.T, job *batchv1.Job, exitCode int32, report string) {
 	t.Helper()
 	s.pod(t, job, corev1.PodStatus{Phase: corev1.PodRunning, ContainerStatuses: []corev1.ContainerStatus{
-		{Name: "linkerd-proxy", State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{StartedAt: metav1.NewTime(s.now)}}},
-		{Name: containerName, State: corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{ExitCode: exitCode, Message: report, FinishedAt: metav1.NewTime(s.now)}}},
+		{
+			Name:  "linkerd-proxy",
+			State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{StartedAt: metav1.NewTime(s.now)}},
+		},
+		{
+			Name: containerName,
+			State: corev1.ContainerState{
+				Terminated: &corev1.ContainerStateTerminated{
+					ExitCode: exitCode, Message: report, FinishedAt: metav1.NewTime(s.now),
+				},
+			},
+		},
 	}})
 }
 

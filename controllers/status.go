@@ -115,7 +115,8 @@ func (r *Reconciler) recordTransitions(ctx context.Context, s *scope) {
 			severity = corev1.EventTypeWarning
 		}
 		r.emitEvent(s.inbox, severity, after.Reason, fmt.Sprintf("%s: %s", after.Type, after.Message))
-		log.FromContext(ctx).Info("condition changed", "condition", after.Type, "status", after.Status, "reason", after.Reason, "message", after.Message)
+		log.FromContext(ctx).Info("condition changed",
+			"condition", after.Type, "status", after.Status, "reason", after.Reason, "message", after.Message)
 		if after.Type == v1alpha1.ConditionPruningHealthy && after.Reason == v1alpha1.ReasonTooShortForOthers {
 			for _, conflicting := range s.conflicting {
 				r.emitEvent(conflicting, severity, after.Reason, assessment.KeptFromHarm(conflicting, s.inbox))

@@ -19,7 +19,9 @@ import (
 // garbage collector.
 func (s *stepped) replace(t *testing.T) {
 	t.Helper()
-	again := &v1alpha1.MessagingInbox{ObjectMeta: metav1.ObjectMeta{Namespace: s.inbox.Namespace, Name: s.inbox.Name}, Spec: *s.inbox.Spec.DeepCopy()}
+	again := &v1alpha1.MessagingInbox{
+		ObjectMeta: metav1.ObjectMeta{Namespace: s.inbox.Namespace, Name: s.inbox.Name}, Spec: *s.inbox.Spec.DeepCopy(),
+	}
 	must.Succeed(t, kube.Delete(t.Context(), s.inbox))
 	apply(t, again)
 	s.inbox = again
@@ -30,7 +32,8 @@ func TestJob_NotInheritedByRecreatedResource(t *testing.T) {
 	s := newStepped(t, "pruning: {schedule: '* * * * *'}\n  drill: {schedule: '0 3 * * *'}")
 	s.Client = staleJobCache{Client: kube} // the cache has no Job yet
 	s.step(t)
-	earlierRun, earlierDrill := s.mustHaveJobs(t, 1)[0], must.Get(s.Reconciler.jobsOf(t.Context(), s.inbox, purposeDrill)).Or(t)[0]
+	earlierRun, earlierDrill := s.mustHaveJobs(t, 1)[0], must.Get(s.Reconciler.jobsOf(t.Context(), s.inbox,
+		purposeDrill)).Or(t)[0]
 	s.end(t, &earlierRun, 0, &pruner.Report{Result: pruner.ResultDone, RowsDeleted: 77})
 	s.runDrill(t, &earlierDrill)
 
@@ -50,10 +53,14 @@ func TestJob_ReportsNameCollision(t *testing.T) {
 	s.step(t)
 	run := s.mustHaveJobs(t, 1)[0]
 	must.Succeed(t, kube.Delete(t.Context(), &run, client.PropagationPolicy(metav1.DeletePropagationBackground)))
-	foreign := &batchv1.Job{ObjectMeta: metav1.ObjectMeta{Namespace: run.Namespace, Name: run.Name}, Spec: batchv1.JobSpec{Template: run.Spec.Template}}
+	foreign := &batchv1.Job{
+		ObjectMeta: metav1.ObjectMeta{Namespace: run.Namespace, Name: run.Name},
+		Spec:       batchv1.JobSpec{Template: run.Spec.Template},
+	}
 	foreign.Spec.Template.Labels = nil
 	must.Succeed(t, kube.Create(t.Context(), foreign))
 	s.restart(t)
 	s.later(t, time.Second)
-	s.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonJobRejected, "Job "+run.Name+" exists already, and the operator did not create it")
+	s.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonJobRejected,
+		"Job "+run.Name+" exists already, and the operator did not create it")
 }

@@ -79,7 +79,10 @@ func startManagerAs(t *testing.T, restConfig *rest.Config, change func(*Reconcil
 }
 
 // runManager runs a manager until the returned function is called or the test ends.
-func runManager(t *testing.T, restConfig *rest.Config, configure func(*ctrl.Options), change func(*Reconciler), namespaces ...string) (end func()) {
+func runManager(
+	t *testing.T, restConfig *rest.Config, configure func(*ctrl.Options), change func(*Reconciler),
+	namespaces ...string,
+) (end func()) {
 	t.Helper()
 	ctx, stop := context.WithCancel(t.Context())
 	skipNameValidation, untilAllHasEnded := true, time.Duration(-1)
@@ -98,7 +101,8 @@ func runManager(t *testing.T, restConfig *rest.Config, configure func(*ctrl.Opti
 	pools := postgres.NewPools(postgres.PoolOptions{})
 	reconciler := &Reconciler{
 		Client: operator.GetClient(), Live: operator.GetAPIReader(), Events: operator.GetEventRecorder(ManagedBy),
-		Pools: pools, Image: JobImage{Name: "localhost/inbox:test"}, Clock: time.Now, Recheck: 5 * time.Minute, SlowRecheck: slowRecheck, Namespaces: namespaces,
+		Pools: pools, Image: JobImage{Name: "localhost/inbox:test"}, Clock: time.Now, Recheck: 5 * time.Minute,
+		SlowRecheck: slowRecheck, Namespaces: namespaces,
 	}
 	change(reconciler)
 	must.Succeed(t, reconciler.SetupWithManager(ctx, operator, DefaultConcurrency))
@@ -163,7 +167,11 @@ func orders(t *testing.T, namespace, spec string) *v1alpha1.MessagingInbox {
 	if !strings.Contains(spec, "database:") {
 		spec += "\n  database: {urlSecretRef: {name: database}}"
 	}
-	inboxes := must.Get(manifest.Parse("test", []byte("apiVersion: messaginginbox.dev/v1alpha1\nkind: MessagingInbox\nmetadata: {name: orders, namespace: "+namespace+"}\nspec:\n  "+spec))).Or(t)
+	inboxes := must.Get(manifest.Parse("test",
+		[]byte(
+			"apiVersion: messaginginbox.dev/v1alpha1\nkind: MessagingInbox\n"+
+				"metadata: {name: orders, namespace: "+namespace+"}\nspec:\n  "+spec,
+		))).Or(t)
 	return inboxes[0]
 }
 
@@ -209,13 +217,17 @@ func get(t *testing.T, inbox *v1alpha1.MessagingInbox) *v1alpha1.MessagingInbox 
 
 // await waits until a condition of the current generation has the given status, reason and message
 // substrings. It returns the resource.
-func await(t *testing.T, inbox *v1alpha1.MessagingInbox, conditionType string, status metav1.ConditionStatus, reason string, says ...string) *v1alpha1.MessagingInbox {
+func await(
+	t *testing.T, inbox *v1alpha1.MessagingInbox, conditionType string, status metav1.ConditionStatus, reason string,
+	says ...string,
+) *v1alpha1.MessagingInbox {
 	t.Helper()
 	var newest *v1alpha1.MessagingInbox
 	if !wait.Within(waitTimeout, 50*time.Millisecond, func() bool {
 		newest = get(t, inbox)
 		found := meta.FindStatusCondition(newest.Status.Conditions, conditionType)
-		return found != nil && found.Status == status && found.Reason == reason && found.ObservedGeneration == newest.Generation &&
+		return found != nil && found.Status == status && found.Reason == reason &&
+			found.ObservedGeneration == newest.Generation &&
 			!slices.ContainsFunc(says, func(part string) bool { return !strings.Contains(found.Message, part) })
 	}) {
 		t.Fatalf("%s did not become %s (%s) %q; the conditions are\n%s", conditionType, status, reason, says, describe(newest))

@@ -49,13 +49,17 @@ func (r *Reconciler) measureTable(ctx context.Context, s *scope) {
 		table.Indexes = append(table.Indexes, v1alpha1.IndexSize(index))
 	}
 	table.LastVacuum = timestamp(counters.LastVacuum)
-	s.sample = &tablestats.Sample{Counters: counters, Ages: ages, Protected: assessment.ProtectedAge(&s.inbox.Spec, s.requirement)}
+	s.sample = &tablestats.Sample{
+		Counters: counters, Ages: ages, Protected: assessment.ProtectedAge(&s.inbox.Spec, s.requirement),
+	}
 	r.checkCanaries(ctx, s)
 }
 
 // checkCanaries checks that the canary records of the previous sample still exist.
 func (r *Reconciler) checkCanaries(ctx context.Context, s *scope) {
-	query := tablestats.CanaryQuery{Now: s.sample.Clock, Protected: s.sample.Protected, Transports: assessment.CoveredTransports(&s.inbox.Spec)}
+	query := tablestats.CanaryQuery{
+		Now: s.sample.Clock, Protected: s.sample.Protected, Transports: assessment.CoveredTransports(&s.inbox.Spec),
+	}
 	if s.history != nil {
 		query.Earlier, query.Oldest = s.history.Canaries, s.history.OldestKey
 	}
@@ -107,7 +111,8 @@ func (r *Reconciler) compareTable(ctx context.Context, s *scope, runs recordedRu
 			pruning.PrunedBefore = assessment.PurgedBefore(pruning.PrunedBefore, &s.inbox.Spec, s.history, s.clock)
 		}
 	}
-	table.LostProofs = assessment.LostProofs(&s.inbox.Spec, s.history.Lost, assessment.WindowWithMargin(&s.inbox.Spec, s.requirement))
+	table.LostProofs = assessment.LostProofs(&s.inbox.Spec, s.history.Lost,
+		assessment.WindowWithMargin(&s.inbox.Spec, s.requirement))
 	table.GrowthBytesPerDay = s.history.GrowthBytesPerDay(table.Rows, table.Bytes)
 	table.ProjectedBytes = s.history.ProjectedBytes(table.Rows, table.Bytes)
 	s.set(s.retentionSafe())
@@ -124,7 +129,9 @@ func (r *Reconciler) checkJobActivity(ctx context.Context, s *scope) (quiet, dri
 	quiet = true
 	for _, inbox := range s.tableUsers() {
 		var jobs batchv1.JobList
-		err = r.Client.List(ctx, &jobs, client.InNamespace(inbox.Namespace), client.MatchingLabels{LabelManagedBy: ManagedBy, labelInbox: string(inbox.UID)})
+		err = r.Client.List(ctx, &jobs, client.InNamespace(inbox.Namespace), client.MatchingLabels{
+			LabelManagedBy: ManagedBy, labelInbox: string(inbox.UID),
+		})
 		if err != nil {
 			return false, false, fmt.Errorf("listing the Jobs of %s: %w", client.ObjectKeyFromObject(inbox), err)
 		}

@@ -39,12 +39,14 @@ func (s *stepped) restart(t *testing.T) {
 func (s *stepped) stepUntil(t *testing.T, done func() bool) {
 	t.Helper()
 	if !wait.Within(waitTimeout, 100*time.Millisecond, func() bool { s.step(t); return done() }) {
-		t.Fatalf("it did not come to pass; the table's status is %+v and the conditions are\n%s", s.inbox.Status.Table, describe(s.inbox))
+		t.Fatalf("it did not come to pass; the table's status is %+v and the conditions are\n%s", s.inbox.Status.Table,
+			describe(s.inbox))
 	}
 }
 
 // hourlyRecords inserts one record for each recent hour.
-const hourlyRecords = `INSERT INTO messenger_inbox SELECT 'orders', n::text, date_trunc('second', now() AT TIME ZONE 'utc' - n * interval '1 hour') FROM generate_series(0, 330) n`
+const hourlyRecords = `INSERT INTO messenger_inbox SELECT 'orders', n::text, date_trunc('second', ` +
+	`now() AT TIME ZONE 'utc' - n * interval '1 hour') FROM generate_series(0, 330) n`
 
 func TestTable_DetectsApplicationPurge(t *testing.T) {
 	t.Parallel()
@@ -65,20 +67,24 @@ func mustFindThePurge(t *testing.T, s *stepped) {
 		t.Fatalf("before anything was deleted:\n%s", describe(s.inbox))
 	}
 
-	pgtest.ExecuteAt(t, target, "DELETE FROM messenger_inbox WHERE handled_at < now() AT TIME ZONE 'utc' - interval '168 hours'")
+	pgtest.ExecuteAt(t, target,
+		"DELETE FROM messenger_inbox WHERE handled_at < now() AT TIME ZONE 'utc' - interval '168 hours'")
 	s.stepUntil(t, func() bool {
 		return s.histories.of(client.ObjectKeyFromObject(s.inbox), s.inbox.UID, nil).ForeignDeletes == 163
 	})
-	pgtest.ExecuteAt(t, target, "DELETE FROM messenger_inbox WHERE handled_at < now() AT TIME ZONE 'utc' - interval '167 hours'")
+	pgtest.ExecuteAt(t, target,
+		"DELETE FROM messenger_inbox WHERE handled_at < now() AT TIME ZONE 'utc' - interval '167 hours'")
 	wait.Until(t, "the deletion is in the statistics", func() bool {
-		return pgtest.ValueAt[int64](t, target, "SELECT n_dead_tup FROM pg_stat_user_tables WHERE relname = 'messenger_inbox'") == 164
+		return pgtest.ValueAt[int64](t, target,
+			"SELECT n_dead_tup FROM pg_stat_user_tables WHERE relname = 'messenger_inbox'") == 164
 	})
 	s.step(t)
 	unsafe := meta.FindStatusCondition(s.inbox.Status.Conditions, v1alpha1.ConditionRetentionSafe)
 	if unsafe.Status != metav1.ConditionFalse || unsafe.Reason != v1alpha1.ReasonForeignPurge {
 		t.Fatalf("RetentionSafe = %s (%s)", unsafe.Status, unsafe.Reason)
 	}
-	mustSay(t, s.inbox, v1alpha1.ConditionRetentionSafe, "spec.retention.period is 336h", "at most 167h old", "about 160 deletions by others", "applicationPeriod")
+	mustSay(t, s.inbox, v1alpha1.ConditionRetentionSafe, "spec.retention.period is 336h", "at most 167h old",
+		"about 160 deletions by others", "applicationPeriod")
 	s.mustBe(t, v1alpha1.ConditionReady, metav1.ConditionFalse, v1alpha1.ReasonForeignPurge)
 	if observed := s.inbox.Status.Table.ObservedRetention; observed == nil || observed.Truncate(time.Minute) != 167*time.Hour {
 		t.Errorf("observedRetention = %v, want 167h", observed)
@@ -90,7 +96,8 @@ func mustFindThePurge(t *testing.T, s *stepped) {
 	s.step(t)
 	after := meta.FindStatusCondition(s.inbox.Status.Conditions, v1alpha1.ConditionRetentionSafe)
 	if *after != *unsafe || s.inbox.ResourceVersion != version {
-		t.Errorf("a restart changed the finding:\n%+v\n%+v\nor the table:\n%+v\n%+v", unsafe, after, table, s.inbox.Status.Table)
+		t.Errorf("a restart changed the finding:\n%+v\n%+v\nor the table:\n%+v\n%+v", unsafe, after, table,
+			s.inbox.Status.Table)
 	}
 	s.now = s.now.Add(time.Hour)
 	must.Equal(t, len(s.jobs(t)), 0, "a pruning Job was created although records vanish too early")
@@ -99,7 +106,8 @@ func mustFindThePurge(t *testing.T, s *stepped) {
 		spec.Retention.ApplicationPeriod = "167h"
 	})
 	s.step(t)
-	if !meta.IsStatusConditionTrue(s.inbox.Status.Conditions, v1alpha1.ConditionRetentionSafe) || s.inbox.Status.Table.ObservedRetention != nil {
+	if !meta.IsStatusConditionTrue(s.inbox.Status.Conditions, v1alpha1.ConditionRetentionSafe) ||
+		s.inbox.Status.Table.ObservedRetention != nil {
 		t.Errorf("the application's retention is declared now, and covers the window:\n%s", describe(s.inbox))
 	}
 }
@@ -118,13 +126,19 @@ func TestTable_OwnDeletionsAreNotForeign(t *testing.T) {
 		s.step(t)
 		jobs := s.jobs(t)
 		job := &jobs[len(jobs)-1]
-		pgtest.ExecuteAt(t, target, fmt.Sprintf("DELETE FROM messenger_inbox WHERE ctid IN (SELECT ctid FROM messenger_inbox ORDER BY handled_at LIMIT %d)", rows))
+		pgtest.ExecuteAt(t, target,
+			fmt.Sprintf(
+				"DELETE FROM messenger_inbox WHERE ctid IN (SELECT ctid FROM messenger_inbox ORDER BY handled_at LIMIT %d)",
+				rows,
+			))
 		s.step(t) // while the Job is active
 		if !reported {
 			s.end(t, job, exitCode, nil)
 		} else {
 			cutoff := time.Now().Add(-168 * time.Hour).UTC()
-			s.end(t, job, exitCode, &pruner.Report{Result: pruner.ResultDone, Message: "Nothing is left.", RowsDeleted: rows, Cutoff: &cutoff})
+			s.end(t, job, exitCode, &pruner.Report{
+				Result: pruner.ResultDone, Message: "Nothing is left.", RowsDeleted: rows, Cutoff: &cutoff,
+			})
 		}
 	}
 	prune(100, 0, true)
@@ -145,7 +159,8 @@ func TestTable_OwnDeletionsAreNotForeign(t *testing.T) {
 	if s.stepUntil(t, counted(120)); history() != 0 {
 		t.Errorf("after a run that left no report %d foreign deletions", history())
 	}
-	pgtest.ExecuteAt(t, target, "DELETE FROM messenger_inbox WHERE ctid IN (SELECT ctid FROM messenger_inbox ORDER BY handled_at LIMIT 7)")
+	pgtest.ExecuteAt(t, target,
+		"DELETE FROM messenger_inbox WHERE ctid IN (SELECT ctid FROM messenger_inbox ORDER BY handled_at LIMIT 7)")
 	if s.stepUntil(t, counted(127)); history() != 7 {
 		t.Errorf("after 7 deletions by another %d foreign deletions", history())
 	}
@@ -177,8 +192,11 @@ func TestTable_IdleCausesNoWrites(t *testing.T) {
 
 func mustCauseNoWrites(t *testing.T, columns string) {
 	t.Helper()
-	s := newStepped(t, "schema: {policy: Observe}\n  pruning: {suspend: true}\n  retention: {period: 336h, maxTableSize: 1Gi}\n  transports: [{name: orders, type: amqp}, {name: quiet, type: amqp}]")
-	pgtest.ExecuteAt(t, s.target(t), "CREATE TABLE messenger_inbox (consumer varchar(190), message_id varchar(190), handled_at timestamptz NOT NULL, PRIMARY KEY (consumer, message_id))",
+	s := newStepped(t,
+		"schema: {policy: Observe}\n  pruning: {suspend: true}\n  retention: {period: 336h, maxTableSize: 1Gi}\n"+
+			"  transports: [{name: orders, type: amqp}, {name: quiet, type: amqp}]")
+	pgtest.ExecuteAt(t, s.target(t), "CREATE TABLE messenger_inbox (consumer varchar(190), message_id varchar(190), "+
+		"handled_at timestamptz NOT NULL, PRIMARY KEY (consumer, message_id))",
 		"CREATE INDEX ON messenger_inbox ("+columns+")")
 	pgtest.ExecuteAt(t, s.target(t), hourlyRecords,
 		"INSERT INTO messenger_inbox VALUES ('orders', 'x', clock_timestamp() - interval '333 hours')")
@@ -194,9 +212,12 @@ func mustCauseNoWrites(t *testing.T, columns string) {
 	s.Client = writes
 	s.step(t)
 	if writes.count != 0 {
-		t.Errorf("the status was written %d times although nothing changed:\n%+v\n%+v", writes.count, table, s.inbox.Status.Table)
+		t.Errorf("the status was written %d times although nothing changed:\n%+v\n%+v", writes.count, table,
+			s.inbox.Status.Table)
 	}
-	if table = s.inbox.Status.Table; table.IndexBytes == 0 || len(table.Indexes) != 2 || table.Indexes[1].Name != "messenger_inbox_pkey" || table.LookedAt == nil || table.Baseline == nil || table.Baseline.Oldest.Nanosecond() == 0 {
+	if table = s.inbox.Status.Table; table.IndexBytes == 0 || len(table.Indexes) != 2 ||
+		table.Indexes[1].Name != "messenger_inbox_pkey" || table.LookedAt == nil || table.Baseline == nil ||
+		table.Baseline.Oldest.Nanosecond() == 0 {
 		t.Errorf("table = %+v", table)
 	}
 }
@@ -229,13 +250,16 @@ func TestTable_OversizeWarnsAndStaysReady(t *testing.T) {
 
 func TestMetrics_FollowResourceLifecycle(t *testing.T) {
 	t.Parallel()
-	s := newStepped(t, `transports: [{name: orders, type: amqp, failureTransport: failed}, {name: failed, type: doctrine, scan: false, inbox: false, redelivery: {maxAge: 24h}}]`)
+	s := newStepped(t,
+		`transports: [{name: orders, type: amqp, failureTransport: failed}, `+
+			`{name: failed, type: doctrine, scan: false, inbox: false, redelivery: {maxAge: 24h}}]`)
 	s.Metrics = &metrics.Collector{}
 	names := func() []string { return slices.Collect(maps.Keys(scraped(t, s.Metrics))) }
 	s.step(t)
 	for _, want := range []string{
 		"messaginginbox_table_size_bytes", "messaginginbox_retention_margin_seconds", "messaginginbox_transport_window_seconds",
-		"messaginginbox_condition_status", "messaginginbox_foreign_deleted_rows_total", "messaginginbox_failure_max_age_seconds", "messaginginbox_pruned_rows_total",
+		"messaginginbox_condition_status", "messaginginbox_foreign_deleted_rows_total",
+		"messaginginbox_failure_max_age_seconds", "messaginginbox_pruned_rows_total",
 	} {
 		if !slices.Contains(names(), want) {
 			t.Errorf("no series of %s", want)
@@ -265,12 +289,18 @@ func TestMetrics_DistinguishDeniedFromBrokenTable(t *testing.T) {
 	}{
 		{"SELECT 1", metav1.ConditionTrue, 1},
 		{"REVOKE SELECT ON messenger_inbox FROM {role}", metav1.ConditionFalse, 0},
-		{"GRANT SELECT ON messenger_inbox TO {role}; ALTER TABLE messenger_inbox DROP CONSTRAINT messenger_inbox_pkey", metav1.ConditionFalse, 1},
+		{
+			"GRANT SELECT ON messenger_inbox TO {role}; ALTER TABLE messenger_inbox DROP CONSTRAINT messenger_inbox_pkey",
+			metav1.ConditionFalse,
+			1,
+		},
 	} {
 		pgtest.ExecuteAt(t, target, role.In(test.statement))
 		s.later(t, time.Minute)
-		must.Equal(t, meta.FindStatusCondition(s.inbox.Status.Conditions, v1alpha1.ConditionSchemaReady).Status, test.status, "SchemaReady after", test.statement)
-		must.Equal(t, scraped(t, s.Metrics)["messaginginbox_schema_inspected"], test.inspected, "messaginginbox_schema_inspected after", test.statement)
+		must.Equal(t, meta.FindStatusCondition(s.inbox.Status.Conditions, v1alpha1.ConditionSchemaReady).Status,
+			test.status, "SchemaReady after", test.statement)
+		must.Equal(t, scraped(t, s.Metrics)["messaginginbox_schema_inspected"], test.inspected,
+			"messaginginbox_schema_inspected after", test.statement)
 	}
 }
 
@@ -288,7 +318,9 @@ func TestDrill_ExcludedFromStatistics(t *testing.T) {
 	if drilled.Deleted == 0 || drilled.Inserted == 0 {
 		t.Fatalf("the drill left no traces to leave out: %+v", drilled)
 	}
-	pgtest.ExecuteAt(t, s.target(t), "INSERT INTO messenger_inbox SELECT 'orders', n::text, now() FROM generate_series(1, 10) n; DELETE FROM messenger_inbox WHERE consumer = 'orders' AND message_id < '3'")
+	pgtest.ExecuteAt(t, s.target(t),
+		"INSERT INTO messenger_inbox SELECT 'orders', n::text, now() FROM generate_series(1, 10) n; DELETE "+
+			"FROM messenger_inbox WHERE consumer = 'orders' AND message_id < '3'")
 	s.stepUntil(t, func() bool { return history().Last.Deleted > drilled.Deleted })
 	if found := history(); found.ForeignDeletes != 3 || found.DuplicatesAndRollbacks != 0 { // 1, 10 and 2
 		t.Errorf("%d foreign deletions and %d skips, want 3 and 0", found.ForeignDeletes, found.DuplicatesAndRollbacks)

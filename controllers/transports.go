@@ -35,7 +35,8 @@ func (r *Reconciler) sampleTransports(ctx context.Context, s *scope) {
 			statuses[i].LastRecord = nil
 		}
 	}
-	found, failure := inspection.Transports(ctx, s.pool, spec, s.database.Schema, assessment.NamesToLookFor(spec, known, assessment.LastRecords(statuses)))
+	found, failure := inspection.Transports(ctx, s.pool, spec, s.database.Schema,
+		assessment.NamesToLookFor(spec, known, assessment.LastRecords(statuses)))
 	if failure != nil {
 		log.FromContext(ctx).Info("cannot list the table's transports", "reason", failure.Message)
 		return
@@ -43,7 +44,8 @@ func (r *Reconciler) sampleTransports(ctx context.Context, s *scope) {
 	assessment.SaveLastRecords(spec, statuses, found.LastRecords, s.observations)
 	if s.leases != nil { // without the leases, transports of other clusters would appear uncovered
 		table := s.tableStatus()
-		table.UncoveredTransports = assessment.UncoveredTransports(table.UncoveredTransports, found, known, s.otherLeases, assessment.EffectiveRetention(spec), s.now)
+		table.UncoveredTransports = assessment.UncoveredTransports(table.UncoveredTransports, found, known,
+			s.otherLeases, assessment.EffectiveRetention(spec), s.now)
 	}
 	s.set(s.coverageComplete())
 }
@@ -51,7 +53,8 @@ func (r *Reconciler) sampleTransports(ctx context.Context, s *scope) {
 // coverageComplete evaluates CoverageComplete from the spec and the table samples.
 func (s *scope) coverageComplete() metav1.Condition {
 	facts := assessment.CoverageFacts{LastRecords: assessment.LastRecords(s.status().Transports), New: true}
-	if before := meta.FindStatusCondition(s.before.Status.Conditions, v1alpha1.ConditionCoverageComplete); before != nil && before.Status == metav1.ConditionUnknown {
+	if before := meta.FindStatusCondition(s.before.Status.Conditions, v1alpha1.ConditionCoverageComplete); before != nil &&
+		before.Status == metav1.ConditionUnknown {
 		facts.New = s.now.Sub(before.LastTransitionTime.Time) < coverageGracePeriod
 	}
 	if table := s.status().Table; table != nil {

@@ -24,13 +24,16 @@ func TestCoverage_ReportsUndeclaredTransport(t *testing.T) {
 	pgtest.ExecuteAt(t, s.target(t), `DELETE FROM messenger_inbox`) // as if it had expired
 	s.later(t, time.Minute)
 	s.covered(t, metav1.ConditionTrue, v1alpha1.ReasonAllCovered)
-	pgtest.ExecuteAt(t, s.target(t), `INSERT INTO messenger_inbox VALUES ('audit', '1', now() AT TIME ZONE 'UTC'), ('mail', '1', now() AT TIME ZONE 'UTC')`)
+	pgtest.ExecuteAt(t, s.target(t),
+		`INSERT INTO messenger_inbox VALUES ('audit', '1', now() AT TIME ZONE 'UTC'), ('mail', '1', now() AT TIME ZONE 'UTC')`)
 	s.later(t, time.Minute)
 	s.covered(t, metav1.ConditionFalse, v1alpha1.ReasonUncoveredRecords, `"audit", "mail" (not declared: declare it`)
 	mustSay(t, s.inbox, v1alpha1.ConditionReady, `"audit", "mail" (not declared`)
 
 	// Push the transport's records out of the sampled range.
-	pgtest.ExecuteAt(t, s.target(t), `INSERT INTO messenger_inbox SELECT 'orders', n::text, now() AT TIME ZONE 'UTC' + (n - 1000) * interval '1 second' FROM generate_series(1, 2000) n`)
+	pgtest.ExecuteAt(t, s.target(t),
+		`INSERT INTO messenger_inbox SELECT 'orders', n::text, now() AT TIME ZONE 'UTC' + (n - 1000) * interval '1 `+
+			`second' FROM generate_series(1, 2000) n`)
 	s.later(t, time.Hour)
 	s.covered(t, metav1.ConditionFalse, v1alpha1.ReasonUncoveredRecords, `"audit"`)
 

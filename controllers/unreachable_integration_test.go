@@ -53,7 +53,9 @@ func TestDatabase_UnreachableServersDoNotBlockOthers(t *testing.T) {
 	apply(t, before)
 
 	// With these timeouts, waiting for just a few dead databases would fail the test.
-	pools := postgres.NewPools(postgres.PoolOptions{Limits: postgres.Limits{ConnectTimeout: time.Minute, ResponseTimeout: time.Minute}})
+	pools := postgres.NewPools(postgres.PoolOptions{
+		Limits: postgres.Limits{ConnectTimeout: time.Minute, ResponseTimeout: time.Minute},
+	})
 	t.Cleanup(pools.Close)
 	started := time.Now()
 	startManagerAs(t, apiConfig, func(r *Reconciler) { r.Pools = pools }, namespace)
@@ -89,7 +91,8 @@ func awaitJob(t *testing.T, inbox *v1alpha1.MessagingInbox) {
 			if _, err := fmt.Sscanf(jobs.Items[i].Name, inbox.Name+"-prune-%d", &minute); err != nil {
 				t.Fatalf("Job %s: %v", jobs.Items[i].Name, err)
 			}
-			t.Logf("Job %s is made %s after its tick", jobs.Items[i].Name, jobs.Items[i].CreationTimestamp.Sub(time.Unix(60*minute, 0)))
+			t.Logf("Job %s is made %s after its tick", jobs.Items[i].Name,
+				jobs.Items[i].CreationTimestamp.Sub(time.Unix(60*minute, 0)))
 			return
 		}
 	}
@@ -100,7 +103,9 @@ func awaitJob(t *testing.T, inbox *v1alpha1.MessagingInbox) {
 // that they share no per-database state.
 func deadInbox(t *testing.T, namespace, name, address string) *v1alpha1.MessagingInbox {
 	t.Helper()
-	putSecretValues(t, namespace, name, map[string]string{"url": fmt.Sprintf("postgresql://inbox:secret@%s/%s?sslmode=disable", address, name)})
+	putSecretValues(t, namespace, name, map[string]string{
+		"url": fmt.Sprintf("postgresql://inbox:secret@%s/%s?sslmode=disable", address, name),
+	})
 	inbox := orders(t, namespace, "database: {urlSecretRef: {name: "+name+"}}")
 	inbox.Name = name
 	apply(t, inbox)

@@ -15,9 +15,15 @@ import (
 func stoppedRun(job *batchv1.Job, removed time.Time, message string) *v1alpha1.PruningRun {
 	started := startBefore(job, metav1.Time{Time: removed.Truncate(time.Second)})
 	return &v1alpha1.PruningRun{
-		Job: job.Name, Tick: metav1.Time{Time: tickOf(job).Truncate(time.Second)}, Result: v1alpha1.RunStopped, Message: message,
-		StartedAt: started, CompletedAt: metav1.Time{Time: removed.Truncate(time.Second)}, Uncounted: true, DryRun: isDryRun(job.Spec.Template.Spec),
-		Cutoff: latestCutoff(job.Spec.Template.Spec, removed),
+		Job:         job.Name,
+		Tick:        metav1.Time{Time: tickOf(job).Truncate(time.Second)},
+		Result:      v1alpha1.RunStopped,
+		Message:     message,
+		StartedAt:   started,
+		CompletedAt: metav1.Time{Time: removed.Truncate(time.Second)},
+		Uncounted:   true,
+		DryRun:      isDryRun(job.Spec.Template.Spec),
+		Cutoff:      latestCutoff(job.Spec.Template.Spec, removed),
 	}
 }
 
@@ -36,7 +42,9 @@ func (e *endedPods) trackActive(inbox *v1alpha1.MessagingInbox, job *batchv1.Job
 
 // vanished returns the runs of active Jobs that disappeared without a report. Each cutoff
 // advances by the time since the Job was last seen.
-func (e *endedPods) vanished(inbox *v1alpha1.MessagingInbox, jobs []batchv1.Job, now time.Time) map[types.UID]*v1alpha1.PruningRun {
+func (e *endedPods) vanished(
+	inbox *v1alpha1.MessagingInbox, jobs []batchv1.Job, now time.Time,
+) map[types.UID]*v1alpha1.PruningRun {
 	e.mutex.Lock()
 	defer e.mutex.Unlock()
 	entry, gone := e.entry(inbox), map[types.UID]*v1alpha1.PruningRun{}

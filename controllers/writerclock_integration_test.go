@@ -27,7 +27,9 @@ func (s *stepped) sampleWrites(t *testing.T, count int, written string) {
 	t.Helper()
 	for range count {
 		s.written++
-		pgtest.ExecuteAt(t, s.target(t), fmt.Sprintf(`INSERT INTO messenger_inbox SELECT 'orders', '%d-' || n, %s FROM generate_series(1, 3) AS n`, s.written, written))
+		pgtest.ExecuteAt(t, s.target(t),
+			fmt.Sprintf(`INSERT INTO messenger_inbox SELECT 'orders', '%d-' || n, %s FROM generate_series(1, 3) AS n`,
+				s.written, written))
 		s.later(t, time.Minute)
 	}
 }
@@ -78,7 +80,9 @@ func TestWriterClock_ExtendsRetentionUntilVerified(t *testing.T) {
 	t.Parallel()
 	s := newStepped(t, hourly)
 	s.step(t)
-	mustSay(t, s.inbox, v1alpha1.ConditionRetentionSafe, "It is not verified yet that handled_at is written in the time zone UTC", "26h longer, until they are 194h old", "(0 so far)")
+	mustSay(t, s.inbox, v1alpha1.ConditionRetentionSafe,
+		"It is not verified yet that handled_at is written in the time zone UTC", "26h longer, until they are 194h old",
+		"(0 so far)")
 	if kept := s.inbox.Status.Retention.KeptFor; kept == nil || kept.Duration != 194*time.Hour {
 		t.Errorf("keptFor = %v, want 194h", kept)
 	}
@@ -93,10 +97,12 @@ func TestWriterClock_ExtendsRetentionUntilVerified(t *testing.T) {
 	s.restart(t) // the first sample after a restart is only a baseline
 	s.step(t)
 	s.sampleWrites(t, 1, inUTC)
-	if writers := s.writers(); writers.State != v1alpha1.WriterClockVerified || writers.TimeZone != "UTC" || writers.TableID != s.inbox.Status.Schema.TableID {
+	if writers := s.writers(); writers.State != v1alpha1.WriterClockVerified || writers.TimeZone != "UTC" ||
+		writers.TableID != s.inbox.Status.Schema.TableID {
 		t.Fatalf("after three looks %+v", writers)
 	}
-	if text := message(t, s.inbox, v1alpha1.ConditionRetentionSafe); strings.Contains(text, "longer") || s.inbox.Status.Retention.KeptFor.Duration != 168*time.Hour {
+	if text := message(t, s.inbox, v1alpha1.ConditionRetentionSafe); strings.Contains(text, "longer") ||
+		s.inbox.Status.Retention.KeptFor.Duration != 168*time.Hour {
 		t.Errorf("kept for %v: %s", s.inbox.Status.Retention.KeptFor, text)
 	}
 	if said := margin(t, s.pruneAtNextTick(t)); said != "0s" {
@@ -106,7 +112,8 @@ func TestWriterClock_ExtendsRetentionUntilVerified(t *testing.T) {
 	// Changing the time zone invalidates the verification and reinterprets the existing timestamps.
 	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) { spec.Table.TimeZone = "Europe/Rome" })
 	s.step(t)
-	if writers := s.writers(); writers.State != v1alpha1.WriterClockUnverified || writers.FittingLooks != 0 || writers.TimeZone != "Europe/Rome" || writers.MisdatedUntil == nil {
+	if writers := s.writers(); writers.State != v1alpha1.WriterClockUnverified || writers.FittingLooks != 0 ||
+		writers.TimeZone != "Europe/Rome" || writers.MisdatedUntil == nil {
 		t.Errorf("under another mapping %+v", writers)
 	}
 	if said := margin(t, s.pruneAtNextTick(t)); said != "26h0m0s" {
@@ -115,9 +122,11 @@ func TestWriterClock_ExtendsRetentionUntilVerified(t *testing.T) {
 
 	// Replace the table. The new one may contain copied records.
 	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) { spec.Table.TimeZone = "UTC" })
-	pgtest.ExecuteAt(t, s.target(t), "ALTER TABLE messenger_inbox RENAME TO former; CREATE TABLE messenger_inbox (LIKE former INCLUDING ALL)")
+	pgtest.ExecuteAt(t, s.target(t),
+		"ALTER TABLE messenger_inbox RENAME TO former; CREATE TABLE messenger_inbox (LIKE former INCLUDING ALL)")
 	s.step(t)
-	if writers := s.writers(); writers.State != v1alpha1.WriterClockUnverified || writers.FittingLooks != 0 || writers.MisdatedUntil == nil {
+	if writers := s.writers(); writers.State != v1alpha1.WriterClockUnverified || writers.FittingLooks != 0 ||
+		writers.MisdatedUntil == nil {
 		t.Errorf("of another table %+v", writers)
 	}
 }
@@ -143,7 +152,8 @@ func TestWriterClock_StopsJobWithShortRetention(t *testing.T) {
 	s.step(t)
 	waiting := s.mustHaveJobs(t, 2)[1]
 	must.Equal(t, margin(t, &waiting), "0s", "the margin of a column with time zone")
-	pgtest.ExecuteAt(t, s.target(t), "ALTER TABLE messenger_inbox ALTER handled_at TYPE timestamp USING handled_at AT TIME ZONE 'America/New_York'")
+	pgtest.ExecuteAt(t, s.target(t),
+		"ALTER TABLE messenger_inbox ALTER handled_at TYPE timestamp USING handled_at AT TIME ZONE 'America/New_York'")
 	s.later(t, time.Minute)
 	s.later(t, time.Minute)
 	next := s.mustHaveJobs(t, 2)[1]
@@ -163,8 +173,20 @@ type wrongZone struct {
 func TestWriterClock_WrongTimeZoneBlocksPruning(t *testing.T) {
 	t.Parallel()
 	for name, zone := range map[string]wrongZone{
-		"written in UTC, read as Tokyo": {"Asia/Tokyo", inUTC, -9 * time.Hour, "UTC", []string{"spec.table.timeZone is Asia/Tokyo", "9h earlier than they were written", "such as UTC"}},
-		"written in Tokyo, read as UTC": {"UTC", `now() AT TIME ZONE 'Asia/Tokyo'`, 9 * time.Hour, "Asia/Tokyo", []string{"spec.table.timeZone is UTC", "9h later than they were written", "such as Asia/Tokyo"}},
+		"written in UTC, read as Tokyo": {
+			"Asia/Tokyo",
+			inUTC,
+			-9 * time.Hour,
+			"UTC",
+			[]string{"spec.table.timeZone is Asia/Tokyo", "9h earlier than they were written", "such as UTC"},
+		},
+		"written in Tokyo, read as UTC": {
+			"UTC",
+			`now() AT TIME ZONE 'Asia/Tokyo'`,
+			9 * time.Hour,
+			"Asia/Tokyo",
+			[]string{"spec.table.timeZone is UTC", "9h later than they were written", "such as Asia/Tokyo"},
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newStepped(t, hourly+"\n  table: {timeZone: "+zone.mapped+"}")
@@ -190,10 +212,12 @@ func TestWriterClock_WrongTimeZoneBlocksPruning(t *testing.T) {
 func (s *stepped) mustBeContradicted(t *testing.T, zone wrongZone) {
 	t.Helper()
 	s.mustBe(t, v1alpha1.ConditionRetentionSafe, metav1.ConditionFalse, v1alpha1.ReasonTimeZoneContradicted, zone.says...)
-	if writers := s.writers(); writers.Offset == nil || writers.Offset.Duration != zone.offset || !slices.Contains(writers.FittingTimeZones, zone.fits) {
+	if writers := s.writers(); writers.Offset == nil || writers.Offset.Duration != zone.offset ||
+		!slices.Contains(writers.FittingTimeZones, zone.fits) {
 		t.Errorf("%+v, want an offset of %s and %s", writers, zone.offset, zone.fits)
 	}
-	if stalled := meta.FindStatusCondition(s.inbox.Status.Conditions, v1alpha1.ConditionStalled); stalled == nil || stalled.Reason != v1alpha1.ReasonTimeZoneContradicted {
+	if stalled := meta.FindStatusCondition(s.inbox.Status.Conditions, v1alpha1.ConditionStalled); stalled == nil ||
+		stalled.Reason != v1alpha1.ReasonTimeZoneContradicted {
 		t.Errorf("Stalled is %v", stalled)
 	}
 }
@@ -225,7 +249,8 @@ func TestWriterClock_IgnoresSingleManualRecord(t *testing.T) {
 	s := newStepped(t, hourly)
 	s.step(t)
 	s.sampleWrites(t, 3, inUTC)
-	pgtest.ExecuteAt(t, s.target(t), `INSERT INTO messenger_inbox VALUES ('orders', 'by hand', now() AT TIME ZONE 'Asia/Tokyo')`)
+	pgtest.ExecuteAt(t, s.target(t),
+		`INSERT INTO messenger_inbox VALUES ('orders', 'by hand', now() AT TIME ZONE 'Asia/Tokyo')`)
 	s.sampleWrites(t, 3, inUTC)
 	if writers := s.writers(); writers.State != v1alpha1.WriterClockVerified || writers.DeviatingLooks != 1 {
 		t.Errorf("%+v", writers)
