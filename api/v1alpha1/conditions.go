@@ -1,7 +1,7 @@
 package v1alpha1
 
-// Condition types of a MessagingInbox. Ready sums up the others; Reconciling and
-// Stalled follow kstatus: they are present with status True, or absent.
+// Condition types of a MessagingInbox. Ready summarizes the others. Reconciling and Stalled follow
+// kstatus: they are either True or absent.
 const (
 	ConditionReady                = "Ready"
 	ConditionReconciling          = "Reconciling"
@@ -21,13 +21,13 @@ const (
 // Reasons of the conditions. docs/runbook.md has an entry for each.
 const (
 	// Shared by several conditions.
-	ReasonNotInspected     = "NotInspected"     // the database was not looked at
+	ReasonNotInspected     = "NotInspected"     // the database was not inspected
 	ReasonNotDeclared      = "NotDeclared"      // the spec declares nothing to check
 	ReasonSuspended        = "Suspended"        // spec.suspend or spec.pruning.suspend
-	ReasonUnexpectedError  = "UnexpectedError"  // an error of no known class
+	ReasonUnexpectedError  = "UnexpectedError"  // an unclassified error
 	ReasonPermissionDenied = "PermissionDenied" // a GRANT is missing
 	ReasonRowLevelSecurity = "RowLevelSecurity" // policies may hide rows from the role
-	ReasonAmbiguousTable   = "AmbiguousTable"   // two tables have the name
+	ReasonAmbiguousTable   = "AmbiguousTable"   // the name matches two tables
 
 	// Ready, Reconciling and Stalled.
 	ReasonAllChecksPassed = "AllChecksPassed"
@@ -38,7 +38,7 @@ const (
 	ReasonSecretNotFound       = "SecretNotFound"
 	ReasonSecretKeyMissing     = "SecretKeyMissing"
 	ReasonSecretValueTooLarge  = "SecretValueTooLarge"
-	ReasonSecretForbidden      = "SecretForbidden" // nobody let the manager read it
+	ReasonSecretForbidden      = "SecretForbidden" // RBAC denies the manager access
 	ReasonInvalidURL           = "InvalidURL"
 	ReasonUnsupportedDatabase  = "UnsupportedDatabase"
 	ReasonUnreachable          = "Unreachable"
@@ -51,8 +51,8 @@ const (
 	ReasonStatementTimeout     = "StatementTimeout"
 	ReasonLockTimeout          = "LockTimeout"
 	ReasonCollationChanged     = "CollationChanged"  // an index may not find its records
-	ReasonProtocolViolation    = "ProtocolViolation" // an answer that is too large, or none of the protocol
-	ReasonAddressNotAllowed    = "AddressNotAllowed" // a flag of the manager forbids the host
+	ReasonProtocolViolation    = "ProtocolViolation" // an oversized or malformed response
+	ReasonAddressNotAllowed    = "AddressNotAllowed" // the egress policy denies the host
 	ReasonUnsafeSearchPath     = "UnsafeSearchPath"  // another schema comes before pg_catalog
 
 	// SchemaReady.
@@ -77,14 +77,14 @@ const (
 	ReasonColumnsWithoutDefault  = "ColumnsWithoutDefault"
 	ReasonColumnGenerated        = "ColumnGenerated"
 	ReasonReplicaIdentityMissing = "ReplicaIdentityMissing"
-	ReasonInsertSwallowed        = "InsertSwallowed" // a rule replaces it
+	ReasonInsertSwallowed        = "InsertSwallowed" // a rule replaces the INSERT
 	ReasonDeleteSwallowed        = "DeleteSwallowed"
 	ReasonMigratesElsewhere      = "MigratesElsewhere"
 	ReasonMigrationFailed        = "MigrationFailed"
 	ReasonInvalidTimeZone        = "InvalidTimeZone"
-	ReasonTableVanished          = "TableVanished" // it held proofs that are still needed
+	ReasonTableVanished          = "TableVanished" // a dropped table held required records
 
-	// Remarks in the message of SchemaReady; they never decide it.
+	// Warnings in the SchemaReady message. They never change its status.
 	ReasonTimestampIndexMissing = "TimestampIndexMissing"
 	ReasonInvalidIndex          = "InvalidIndex"
 	ReasonTriggersOrRules       = "TriggersOrRules"
@@ -95,11 +95,11 @@ const (
 	ReasonUnbounded        = "Unbounded"
 	ReasonRetentionZero    = "RetentionZero"
 	ReasonMaxAgeExceeded   = "MaxAgeExceeded"
-	ReasonForeignPurge     = "ForeignPurge" // somebody else deletes records younger than the retention
-	ReasonProofsLost       = "ProofsLost"   // records are gone whose messages can still come back
+	ReasonForeignPurge     = "ForeignPurge" // another client deletes unexpired records
+	ReasonProofsLost       = "ProofsLost"   // records of redeliverable messages were lost
 	ReasonStatusUnreadable = "StatusUnreadable"
-	ReasonWindowGrew       = "WindowGrew" // it now needs proofs that were pruned under a smaller window
-	// New records are dated otherwise than spec.table.timeZone says, or than the clock.
+	ReasonWindowGrew       = "WindowGrew" // the window now requires records that were already pruned
+	// The timestamps of new records contradict spec.table.timeZone or the database clock.
 	ReasonTimeZoneContradicted = "TimeZoneContradicted"
 	ReasonWriterClockWrong     = "WriterClockWrong"
 
@@ -112,15 +112,16 @@ const (
 	// CoverageComplete.
 	ReasonAllCovered    = "AllCovered"
 	ReasonNotAllCovered = "NotAllCovered"
-	// Records of the table have names of transports without a window.
+	// The table contains records of transports that have no redelivery window.
 	ReasonUncoveredRecords = "UncoveredRecords"
-	// The same, when spec.requireFullCoverage makes it count.
+	// Coverage is incomplete and spec.requireFullCoverage is set.
 	ReasonFullCoverageRequired = "FullCoverageRequired"
 	// The inbox records none of the declared transports.
 	ReasonNothingProtected = "NothingProtected"
-	// No record of a transport was ever found: either it has handled nothing yet, or the application does not record it.
+	// A transport has no record yet: either it has handled no message, or its inbox is disabled in
+	// the application.
 	ReasonNoRecordsYet = "NoRecordsYet"
-	// The same, when spec.requireFullCoverage makes it count.
+	// A transport has had no record for a day and spec.requireFullCoverage is set.
 	ReasonRecordsRequired = "RecordsRequired"
 
 	// TransactionShared.
@@ -159,7 +160,7 @@ const (
 	ReasonJobRejected       = "JobRejected"
 	ReasonPruningElsewhere  = "PruningElsewhere"
 	ReasonRunOverdue        = "RunOverdue"
-	ReasonPodNotStarted     = "PodNotStarted" // also of drills and migrations
+	ReasonPodNotStarted     = "PodNotStarted" // also used for drills and migrations
 	ReasonTooShortForOthers = "TooShortForOthers"
 	ReasonLeaseUnreadable   = "LeaseUnreadable"
 	ReasonTableGrows        = "TableGrowsTooLarge" // a warning: the condition stays True

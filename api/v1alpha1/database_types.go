@@ -16,10 +16,9 @@ type SecretKeyReference struct {
 	Key string `json:"key"`
 }
 
-// ClientCertificateReference names a Secret of the type kubernetes.io/tls in the resource's
-// own namespace: a client's certificate in PEM under the key tls.crt (at most 32 KiB, with
-// its intermediate certificates), and its private key under tls.key (at most 16 KiB, without
-// a passphrase).
+// ClientCertificateReference names a kubernetes.io/tls Secret in the resource's namespace. tls.crt
+// holds the PEM client certificate and its intermediates (at most 32 KiB). tls.key holds the
+// unencrypted private key (at most 16 KiB).
 type ClientCertificateReference struct {
 	// name of the Secret.
 	// +required
@@ -28,7 +27,7 @@ type ClientCertificateReference struct {
 	Name string `json:"name"`
 }
 
-// DatabaseSpec says how to reach the database.
+// DatabaseSpec configures the database connections.
 //
 // +kubebuilder:validation:XValidation:rule="!has(self.migrationClientCertificateSecretRef) || has(self.migrationURLSecretRef)",message="migrationClientCertificateSecretRef is that of the role in migrationURLSecretRef: declare both, or neither"
 // +kubebuilder:validation:XValidation:rule="!has(self.pruningClientCertificateSecretRef) || has(self.pruningURLSecretRef)",message="pruningClientCertificateSecretRef is that of the role in pruningURLSecretRef: declare both, or neither"
@@ -49,8 +48,8 @@ type DatabaseSpec struct {
 	// +optional
 	PruningURLSecretRef *SecretKeyReference `json:"pruningURLSecretRef,omitempty"`
 
-	// handlerURLSecretRefs name the connections that the handlers write through.
-	// The inbox protects nothing unless each of them reaches the inbox's own database.
+	// handlerURLSecretRefs name the connection URLs that the message handlers use for writes. The
+	// inbox only works if each of them connects to the inbox's database.
 	// +optional
 	// +listType=map
 	// +listMapKey=name
@@ -64,9 +63,9 @@ type DatabaseSpec struct {
 	// +optional
 	CASecretRef *SecretKeyReference `json:"caSecretRef,omitempty"`
 
-	// clientCertificateSecretRef names the client certificate for a server that asks for
-	// one (hostssl ... cert, or clientcert=verify-ca). The operator and its Jobs use it.
-	// Connections with it are always encrypted. Default: none.
+	// clientCertificateSecretRef names the client certificate for a server that requires one
+	// (hostssl ... cert, or clientcert=verify-ca). The operator and its Jobs use it, and then
+	// always connect with TLS. Default: none.
 	// +optional
 	ClientCertificateSecretRef *ClientCertificateReference `json:"clientCertificateSecretRef,omitempty"`
 
@@ -102,22 +101,22 @@ type TableSpec struct {
 	// +default="messenger_inbox"
 	Name Identifier `json:"name"`
 
-	// columns says which columns hold the transport, the message's id and the time.
+	// columns names the columns for the transport, the message id and the handling time.
 	// +optional
 	// +default={}
 	Columns ColumnsSpec `json:"columns"`
 
-	// timeZone in which a processedAt column of type timestamp without time zone is
-	// written: an IANA name. It has no effect on a timestamp with time zone.
+	// timeZone is the IANA time zone in which the application writes processedAt. It only applies
+	// to a column of type timestamp without time zone.
 	// +optional
 	// +default="UTC"
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=64
 	TimeZone string `json:"timeZone"`
 
-	// timestampIndex is the name of the index on transport and processedAt. Set it when a
-	// migration of the application makes that index, so that both use the same one.
-	// Default: the name that Doctrine generates for Symfony's index.
+	// timestampIndex is the name of the index on transport and processedAt. Set it if an
+	// application migration creates that index, to avoid a duplicate. Default: the name that
+	// Doctrine generates for Symfony's index.
 	// +optional
 	TimestampIndex Identifier `json:"timestampIndex,omitempty"`
 }
@@ -141,13 +140,13 @@ type ColumnsSpec struct {
 	ProcessedAt Identifier `json:"processedAt"`
 }
 
-// SchemaPolicy says who applies the table's migrations.
+// SchemaPolicy controls whether and when the operator migrates the table.
 //
 // +kubebuilder:validation:Enum=Apply;Plan;Observe
 type SchemaPolicy string
 
 const (
-	// SchemaPolicyApply lets the operator apply its additive plan at once.
+	// SchemaPolicyApply lets the operator apply its additive plan immediately.
 	SchemaPolicyApply SchemaPolicy = "Apply"
 	// SchemaPolicyPlan makes the operator wait until approvedPlan equals the plan's digest.
 	SchemaPolicyPlan SchemaPolicy = "Plan"
@@ -155,7 +154,7 @@ const (
 	SchemaPolicyObserve SchemaPolicy = "Observe"
 )
 
-// SchemaSpec says who owns the table's migrations.
+// SchemaSpec configures the table's migrations.
 type SchemaSpec struct {
 	// policy is Apply (the operator applies its additive plan), Plan (it waits for
 	// approvedPlan) or Observe (the application's migrations own the table).

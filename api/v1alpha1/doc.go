@@ -1,7 +1,6 @@
-// Package v1alpha1 is the API of the messaging inbox operator: one resource,
-// MessagingInbox, that declares the transports, the database and the retention
-// of a consumer inbox. Defaults and validation live in the generated CRD alone;
-// there is no webhook, so what Git holds and what the cluster stores agree.
+// Package v1alpha1 defines the MessagingInbox resource, which declares the transports, database and
+// retention of a consumer inbox. The generated CRD does all defaulting and validation. There is no
+// webhook, so stored resources do not drift from their manifests.
 //
 // +kubebuilder:object:generate=true
 // +groupName=messaginginbox.dev

@@ -7,10 +7,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// Duration is a metav1.Duration that is not negative: a sum of decimal numbers
-// with the units ns, us, ms, s, m and h, such as 90s, 15m or 168h; at most 292 years.
-// The CRD refuses what Go's time.ParseDuration would, since one stored value
-// that does not decode would blind the operator to all resources.
+// Duration is a non-negative duration of at most 292 years, such as 90s, 15m or 168h. Valid units
+// are ns, us, ms, s, m and h. The CRD rejects values that Go cannot parse, because one undecodable
+// resource would prevent the operator from listing all others.
 //
 // +kubebuilder:validation:Type=string
 // +kubebuilder:validation:MaxLength=40

@@ -9,7 +9,7 @@ import (
 // GroupVersion identifies this API.
 var GroupVersion = schema.GroupVersion{Group: "messaginginbox.dev", Version: "v1alpha1"}
 
-// Kind is the kind of the one resource of this API.
+// Kind is the kind of the only resource in this API.
 const Kind = "MessagingInbox"
 
 // AddToScheme registers the types of this package in a scheme.

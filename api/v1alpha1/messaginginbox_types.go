@@ -26,7 +26,7 @@ type MessagingInbox struct {
 	// spec is the desired state of the inbox.
 	// +required
 	Spec MessagingInboxSpec `json:"spec"`
-	// status is what the operator observed and decided.
+	// status is the observed state of the inbox.
 	// +optional
 	Status MessagingInboxStatus `json:"status,omitzero"`
 }
@@ -52,7 +52,8 @@ type MessagingInboxSpec struct {
 	// +default=false
 	Suspend bool `json:"suspend"`
 
-	// database says how to reach the database whose transactions the handlers use.
+	// database configures the connections to the database that holds the inbox and the handlers'
+	// data.
 	// +required
 	Database DatabaseSpec `json:"database"`
 
@@ -61,23 +62,23 @@ type MessagingInboxSpec struct {
 	// +default={}
 	Table TableSpec `json:"table"`
 
-	// schema says who owns the table's migrations.
+	// schema configures the table's migrations.
 	// +optional
 	// +default={}
 	Schema SchemaSpec `json:"schema"`
 
-	// retention says how long a record is kept.
+	// retention configures how long records are kept.
 	// +optional
 	// +default={}
 	Retention RetentionSpec `json:"retention"`
 
-	// redelivery holds the settings of all transports; a transport can override each of them.
+	// redelivery holds defaults for all transports. A transport can override each setting.
 	// +optional
 	// +default={}
 	Redelivery RedeliverySpec `json:"redelivery"`
 
-	// transports are all the transports that matter to the inbox: those whose
-	// messages it records, their outboxes and their failure transports.
+	// transports lists the transports that use the inbox, with their outboxes and failure
+	// transports.
 	// +required
 	// +listType=map
 	// +listMapKey=name
@@ -92,9 +93,9 @@ type MessagingInboxSpec struct {
 	// +default=false
 	DiscardsFailedMessages bool `json:"discardsFailedMessages"`
 
-	// requireFullCoverage makes Ready False while CoverageComplete is False, and Unknown when a record of a
-	// transport has been missing for a day. Without it, a transport that the inbox does not protect is only a
-	// visible warning.
+	// requireFullCoverage sets Ready to False while CoverageComplete is False, and to Unknown if no
+	// record of a transport has been found after a day. By default, an unprotected transport only
+	// causes a warning.
 	// +optional
 	// +default=false
 	RequireFullCoverage bool `json:"requireFullCoverage"`
@@ -106,7 +107,7 @@ type MessagingInboxSpec struct {
 	// +kubebuilder:validation:MaxItems=64
 	BusinessKeys []BusinessKey `json:"businessKeys,omitempty"`
 
-	// pruning says when and how expired records are deleted.
+	// pruning configures the deletion of expired records.
 	// +optional
 	// +default={}
 	Pruning PruningSpec `json:"pruning"`
@@ -116,7 +117,7 @@ type MessagingInboxSpec struct {
 	Drill DrillSpec `json:"drill,omitzero"`
 }
 
-// RetentionSpec says how long a record is kept.
+// RetentionSpec configures how long records are kept.
 type RetentionSpec struct {
 	// period for which a record is kept, counted from processedAt.
 	// +optional
@@ -142,9 +143,9 @@ type RetentionSpec struct {
 	// +optional
 	// +kubebuilder:validation:Pattern=`^((lost|pruned|former)-[0-9]{8}-[0-9]{6}|status-[0-9a-f]{12})$`
 	AcknowledgedLoss string `json:"acknowledgedLoss,omitempty"`
-	// maxTableSize is a size of the table with its indexes, such as 20Gi. The operator warns
-	// when the table will become larger at the current growth and retention. It only warns:
-	// no record is pruned because of it.
+	// maxTableSize is a warning threshold for the size of the table and its indexes, such as 20Gi.
+	// The operator warns if the current or projected size exceeds it, but never prunes records to
+	// meet it.
 	// +optional
 	// +kubebuilder:validation:XValidation:rule="string(self).matches('^[0-9.]+[A-Za-z]*$') && quantity(string(self)).isGreaterThan(quantity('0'))",message="maxTableSize must be more than 0"
 	MaxTableSize *Quantity `json:"maxTableSize,omitempty"`
@@ -165,11 +166,11 @@ type BusinessKey struct {
 
 // DrillSpec schedules drills.
 type DrillSpec struct {
-	// schedule is a cron expression of five fields, or a descriptor such as @daily, in
-	// spec.pruning.timeZone; H is as in spec.pruning.schedule. With a schedule, a drill also runs whenever the table or
-	// its connections change. A drill writes a few records to the table, under the
-	// transport name messaginginbox.drill, and removes them at once; the role of
-	// database.urlSecretRef needs SELECT, INSERT and DELETE for it. Default: no drills.
+	// schedule is a five-field cron expression or a descriptor such as @daily, evaluated in
+	// spec.pruning.timeZone. H works as in spec.pruning.schedule. If set, a drill also runs
+	// whenever the table or its connections change. A drill inserts a few records under the
+	// transport name messaginginbox.drill and deletes them immediately, so the role in
+	// database.urlSecretRef needs SELECT, INSERT and DELETE. Default: no drills.
 	// +optional
 	Schedule *Schedule `json:"schedule,omitempty"`
 }

@@ -4,23 +4,22 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// Schedule is a cron expression of five fields (minute, hour, day of month, month,
-// day of week) or a descriptor such as @hourly. Whether it ever fires is checked by
-// the operator, which says so in the condition PruningHealthy. H in the field of the minute or the
-// hour stands for a number that follows from the resource's name.
+// Schedule is a five-field cron expression (minute, hour, day of month, month, day of week) or a
+// descriptor such as @hourly. H in the minute or hour field is replaced with a number derived from
+// the resource's name. The operator reports a schedule that never fires as InvalidSchedule.
 //
 // +kubebuilder:validation:MinLength=1
 // +kubebuilder:validation:MaxLength=100
 // +kubebuilder:validation:XValidation:rule="self.matches('^(@(yearly|annually|monthly|weekly|daily|midnight|hourly)|[0-9A-Za-z*/,?-]+( +[0-9A-Za-z*/,?-]+){4})$')",message="must be a cron expression of five fields, such as H/15 * * * *, or one of @hourly, @daily, @weekly, @monthly, @yearly; the time zone has its own field"
 type Schedule string
 
-// PruningSpec says when and how expired records are deleted.
+// PruningSpec configures the deletion of expired records.
 //
 // +kubebuilder:validation:XValidation:rule="!has(self.minSharePercent) || !has(self.maxSharePercent) || self.minSharePercent <= self.maxSharePercent",message="minSharePercent (5 by default) must be at most maxSharePercent (30 by default)"
 type PruningSpec struct {
-	// schedule of the pruning Jobs: a cron expression of five fields, or a descriptor such as @hourly. H in the
-	// field of the minute or the hour stands for a number that follows from the resource's name: H/15 * * * *
-	// is every 15 minutes, and not all resources start at the same time.
+	// schedule of the pruning Jobs: a five-field cron expression or a descriptor such as @hourly. H
+	// in the minute or hour field is replaced with a number derived from the resource's name, which
+	// staggers the Jobs of different resources. For example, H/15 * * * * runs every 15 minutes.
 	// +optional
 	// +default="H/15 * * * *"
 	Schedule Schedule `json:"schedule"`
@@ -34,18 +33,18 @@ type PruningSpec struct {
 	// +optional
 	// +default=false
 	Suspend bool `json:"suspend"`
-	// dryRun makes the Jobs count what they would delete, and delete nothing.
+	// dryRun makes the Jobs count records without deleting or renewing them.
 	// +optional
 	// +default=false
 	DryRun bool `json:"dryRun"`
-	// batchSize is the largest number of records that one transaction deletes. A run
-	// begins with fewer, and adapts to how long they take.
+	// batchSize is the maximum number of records deleted in one transaction. A run starts with
+	// smaller batches and adapts their size to their duration.
 	// +optional
 	// +default=20000
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=100000
 	BatchSize int32 `json:"batchSize"`
-	// maxDuration of one run. The next run deletes what is left.
+	// maxDuration is the time limit of one run. The next run deletes any remaining records.
 	// +optional
 	// +default="10m"
 	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('1s') && duration(self) <= duration('24h')",message="maxDuration must be from 1s to 24h"
@@ -56,15 +55,15 @@ type PruningSpec struct {
 	// +optional
 	// +kubebuilder:validation:XValidation:rule="duration(self) <= duration('1m')",message="pace must be at most 1m"
 	Pace *Duration `json:"pace,omitempty"`
-	// minSharePercent is the share of the time in which a run works even while other sessions
-	// slow it down.
+	// minSharePercent is the minimum percentage of time that a run spends working, even if other
+	// sessions slow it down.
 	// +optional
 	// +default=5
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=100
 	MinSharePercent int32 `json:"minSharePercent"`
-	// maxSharePercent is the share of the time in which a run works while other sessions are
-	// at work and do not slow it down.
+	// maxSharePercent is the percentage of time that a run spends working while other sessions are
+	// active but do not slow it down.
 	// +optional
 	// +default=30
 	// +kubebuilder:validation:Minimum=1
@@ -81,11 +80,11 @@ type PruningSpec struct {
 	Job JobSpec `json:"job,omitzero"`
 }
 
-// JobSpec has settings for the pods of the operator's Jobs. Their security context is the
-// restricted one and cannot be changed.
+// JobSpec configures the pods of the operator's Jobs. They always use a restricted security
+// context.
 type JobSpec struct {
-	// resources of the pod's one container. Default: requests of 10m CPU and 32Mi
-	// memory, and a limit of 128Mi memory.
+	// resources of the pod's container. Default: requests of 10m CPU and 32Mi memory, and a limit
+	// of 128Mi memory.
 	// +optional
 	Resources *ContainerResources `json:"resources,omitempty"`
 	// nodeSelector of the pod.

@@ -5,11 +5,12 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 )
 
-// A value that Go does not decode would blind the operator to all resources, and the pattern of
-// resource.Quantity takes some: 1e1.5. Others, such as 1e-3000000, take Go seconds. So there are no exponents. Rules of
-// fields that call quantity() must look for them, too, since they are evaluated beside that of the type.
+// Quantity forbids exponents. The pattern of resource.Quantity accepts values that Go cannot decode
+// (1e1.5), which would fail every list of resources, and values that take seconds to decode
+// (1e-3000000). Field rules that call quantity() must exclude exponents too, because they are
+// evaluated even if the type's rule fails.
 
-// Quantity is a number that is not negative, with or without a suffix, such as 20Gi, 100m or 1.5.
+// Quantity is a non-negative number with an optional suffix, such as 20Gi, 100m or 1.5.
 //
 // +kubebuilder:validation:Type=""
 // +kubebuilder:validation:XIntOrString
@@ -21,17 +22,17 @@ type Quantity struct {
 
 // ContainerResources are the resources of a container.
 type ContainerResources struct {
-	// limits are what the container can use at most.
+	// limits are the maximum resources that the container may use.
 	// +optional
 	// +kubebuilder:validation:MaxProperties=16
 	Limits map[corev1.ResourceName]Quantity `json:"limits,omitempty"`
-	// requests are what is reserved for the container. Default: its limits.
+	// requests are the resources reserved for the container. Default: the limits.
 	// +optional
 	// +kubebuilder:validation:MaxProperties=16
 	Requests map[corev1.ResourceName]Quantity `json:"requests,omitempty"`
 }
 
-// Requirements are the resources as a pod declares them.
+// Requirements converts r to the type used in a pod spec.
 func (r *ContainerResources) Requirements() corev1.ResourceRequirements {
 	return corev1.ResourceRequirements{Limits: listed(r.Limits), Requests: listed(r.Requests)}
 }

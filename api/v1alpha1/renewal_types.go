@@ -30,7 +30,7 @@ type RenewalStatus struct {
 type ScanResult struct {
 	// recordsRenewed is the number of records that the run renewed, or would renew in a dry run.
 	RecordsRenewed int64 `json:"recordsRenewed"`
-	// problem says why the scan is incomplete.
+	// problem explains why the scan is incomplete.
 	// +optional
 	Problem string `json:"problem,omitempty"`
 	// unreadable is the number of messages with unreadable ids, if they are the only problem.

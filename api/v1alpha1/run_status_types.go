@@ -7,15 +7,14 @@ import (
 
 // PruningStatus describes the last and the next run.
 type PruningStatus struct {
-	// nextRun is the next tick of the schedule; omitted while pruning is off.
+	// nextRun is the time of the next scheduled run. It is omitted while pruning is disabled.
 	// +optional
 	NextRun *metav1.Time `json:"nextRun,omitempty"`
-	// lastRun is the newest run that ended. It is a dry run only where spec.pruning.dryRun
-	// was true.
+	// lastRun is the last finished run. It is a dry run only if spec.pruning.dryRun was true.
 	// +optional
 	LastRun *PruningRun `json:"lastRun,omitempty"`
-	// lastDryRun is the newest dry run that ended while spec.pruning.dryRun was false, such as
-	// one that was started by hand. It does not change the condition PruningHealthy.
+	// lastDryRun is the last dry run that finished while spec.pruning.dryRun was false, such as a
+	// manual run. It does not affect PruningHealthy.
 	// +optional
 	LastDryRun *PruningRun `json:"lastDryRun,omitempty"`
 	// rowsDeleted is the number of rows that all runs deleted since the resource was created.
@@ -32,7 +31,7 @@ type PruningStatus struct {
 	Copies []types.UID `json:"copies,omitempty"`
 }
 
-// RunResult says how a run ended.
+// RunResult is the outcome of a run.
 //
 // +kubebuilder:validation:Enum=Done;TimeLimit;Refused;Failed;Stopped
 type RunResult string
@@ -42,7 +41,7 @@ const (
 	RunDone RunResult = "Done"
 	// RunTimeLimit means that expired records were left for the next run.
 	RunTimeLimit RunResult = "TimeLimit"
-	// RunRefused means that the pruner found a reason not to delete anything.
+	// RunRefused means that a safety check prevented deletion.
 	RunRefused RunResult = "Refused"
 	// RunFailed means that the run ended in an error.
 	RunFailed RunResult = "Failed"
@@ -50,19 +49,19 @@ const (
 	RunStopped RunResult = "Stopped"
 )
 
-// PruningRun is one run that ended.
+// PruningRun describes a finished run.
 type PruningRun struct {
-	// tick of the schedule that the run was for.
+	// tick is the time for which the run was scheduled.
 	Tick metav1.Time `json:"tick"`
 	// job is the name of the run's Job.
 	Job string `json:"job"`
 	// result of the run.
 	Result RunResult `json:"result"`
-	// message says what happened.
+	// message describes the result.
 	// +optional
 	Message string `json:"message,omitempty"`
-	// startedAt is when the run's Job was created, by the API server's clock. It puts the runs in
-	// their order.
+	// startedAt is the creation time of the run's Job, by the API server's clock. Runs are ordered
+	// by this time.
 	// +optional
 	StartedAt metav1.Time `json:"startedAt,omitzero"`
 	// completedAt is when the run ended.
@@ -70,59 +69,59 @@ type PruningRun struct {
 	// duration of the run.
 	// +optional
 	Duration *metav1.Duration `json:"duration,omitempty"`
-	// workedPercent is the share of its duration in which the run worked. It paused or waited
-	// for the rest.
+	// workedPercent is the percentage of the duration that the run spent working rather than
+	// pausing or waiting.
 	// +optional
 	WorkedPercent *int32 `json:"workedPercent,omitempty"`
-	// yieldedTo is what the run paused or waited for most: OtherSessions, which were active,
-	// Pace, which asks for a fixed pause, Locks of other sessions, or Replicas that were behind.
+	// yieldedTo is the main cause of pauses and waits: OtherSessions (other sessions were active),
+	// Pace (a fixed pause), Locks (held by other sessions) or Replicas (replication lag).
 	// +optional
 	YieldedTo string `json:"yieldedTo,omitempty"`
-	// behind is how much longer a run that reached its time limit would have needed at its rate.
+	// behind estimates how much more time a run needed when it reached its time limit.
 	// +optional
 	Behind *metav1.Duration `json:"behind,omitempty"`
-	// dryRun runs delete nothing.
+	// dryRun is true if the run only counted records.
 	// +optional
 	DryRun bool `json:"dryRun,omitempty"`
-	// renewOnly runs renew records and delete none, because deletion is suspended or refused.
+	// renewOnly is true if the run only renewed records, because deletion was suspended or refused.
 	// +optional
 	RenewOnly bool `json:"renewOnly,omitempty"`
 	// scan describes the scan of the failure queues and outboxes.
 	// +optional
 	Scan *ScanResult `json:"scan,omitempty"`
-	// rowsDeleted by the run; under dryRun, the rows that it would have deleted.
+	// rowsDeleted is the number of rows that the run deleted, or would have deleted in a dry run.
 	// +optional
 	RowsDeleted int64 `json:"rowsDeleted"`
-	// uncounted says that the run may have deleted more than rowsDeleted, because one of its
-	// pods left no report, or repeated a transaction whose outcome it did not know.
+	// uncounted is true if rowsDeleted is a lower bound, because a pod left no report or retried a
+	// transaction with an unknown outcome.
 	// +optional
 	Uncounted bool `json:"uncounted,omitempty"`
 	// cutoff is the time before which records were expired. If no pod reported it, it is the
 	// latest time that the Job's arguments allow.
 	// +optional
 	Cutoff *metav1.Time `json:"cutoff,omitempty"`
-	// uncovered are the transports without a window that have the most expired records.
-	// These records were kept, because nobody declared when they may be deleted. Omitted
-	// if no btree index orders the records by time.
+	// uncovered lists the transports with the most expired records among those that have no
+	// redelivery window. Their records are kept, because it is unknown when deletion is safe. It is
+	// omitted if no btree index orders the records by time.
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=16
 	Uncovered []UncoveredRecords `json:"uncovered,omitempty"`
 }
 
-// UncoveredRecords counts the expired records that were kept under the name of a transport
-// that has no window.
+// UncoveredRecords counts the expired records that were kept because their transport has no
+// redelivery window.
 type UncoveredRecords struct {
-	// transport is the name in the table, cut at 190 characters.
+	// transport is the name stored in the table, truncated to 190 characters.
 	Transport string `json:"transport"`
 	// records is the number of expired records.
 	Records int64 `json:"records"`
-	// atLeast says that there may be more: the run stopped counting there.
+	// atLeast is true if records is a lower bound, because the run stopped counting.
 	// +optional
 	AtLeast bool `json:"atLeast,omitempty"`
 }
 
-// DrillResult says how a drill ended.
+// DrillResult is the outcome of a drill.
 //
 // +kubebuilder:validation:Enum=Proven;Broken;NotTried;Failed
 type DrillResult string
@@ -132,7 +131,7 @@ const (
 	DrillProven DrillResult = "Proven"
 	// DrillBroken means that a check failed: the contract does not hold.
 	DrillBroken DrillResult = "Broken"
-	// DrillNotTried means that the drill could not finish for a reason outside the contract.
+	// DrillNotTried means that the drill could not finish for a reason unrelated to the contract.
 	DrillNotTried DrillResult = "NotTried"
 	// DrillFailed means that the drill ended in an error, or left no report.
 	DrillFailed DrillResult = "Failed"
@@ -140,30 +139,30 @@ const (
 
 // DrillStatus describes the last and the next drill.
 type DrillStatus struct {
-	// nextRun is the next tick of drill.schedule; omitted while drills are off.
+	// nextRun is the time of the next scheduled drill. It is omitted while drills are disabled.
 	// +optional
 	NextRun *metav1.Time `json:"nextRun,omitempty"`
 	// lastRun is when the last drill ended.
 	// +optional
 	LastRun *metav1.Time `json:"lastRun,omitempty"`
-	// tick of the schedule for which the last drill ran, or the time of the change of the
-	// table that required it.
+	// tick is the time for which the last drill was scheduled, or the time of the table change that
+	// triggered it.
 	// +optional
 	Tick *metav1.Time `json:"tick,omitempty"`
 	// job is the name of the last drill's Job.
 	// +optional
 	Job string `json:"job,omitempty"`
-	// subject is a digest of what the last drill checked: the table, and the
-	// connections to it, with PostgreSQL's system identifier. When it changes, a drill runs at once.
+	// subject identifies the setup that the last drill checked: a digest of the table and its
+	// connections, plus PostgreSQL's system identifier. A change triggers a new drill.
 	// +optional
 	Subject string `json:"subject,omitempty"`
 	// result of the last drill.
 	// +optional
 	Result DrillResult `json:"result,omitempty"`
-	// reason is one word for the result, such as DuplicateAccepted.
+	// reason is a machine-readable cause of the result, such as DuplicateAccepted.
 	// +optional
 	Reason string `json:"reason,omitempty"`
-	// message says what happened.
+	// message describes the result.
 	// +optional
 	Message string `json:"message,omitempty"`
 	// duration of the last drill.
@@ -178,23 +177,24 @@ type DrillStatus struct {
 	Checks []DrillCheck `json:"checks,omitempty"`
 }
 
-// DrillCheck is one claim of the contract on one connection.
+// DrillCheck is the result of checking one guarantee of the contract on one connection.
 type DrillCheck struct {
 	// name of the check.
 	Name string `json:"name"`
-	// connection is "inbox", or "handler N": the handlerURLSecretRefs, counted from 0.
+	// connection is "inbox" or "handler N", where N is a zero-based index into
+	// handlerURLSecretRefs.
 	Connection string `json:"connection"`
-	// passed says whether the claim held.
+	// passed is true if the check succeeded.
 	Passed bool `json:"passed"`
 	// duration of the check.
 	Duration metav1.Duration `json:"duration"`
-	// reason of a failed check, in one word.
+	// reason is the machine-readable cause of a failed check.
 	// +optional
 	Reason string `json:"reason,omitempty"`
-	// expected is the claim of a failed check.
+	// expected is the behavior that a failed check expected.
 	// +optional
 	Expected string `json:"expected,omitempty"`
-	// happened is what was seen in a failed check.
+	// happened is the behavior that a failed check observed.
 	// +optional
 	Happened string `json:"happened,omitempty"`
 }

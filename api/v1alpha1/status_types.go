@@ -8,8 +8,8 @@ import (
 	"k8s.io/apimachinery/pkg/util/json"
 )
 
-// MessagingInboxStatus is what the operator observed and decided. Every part says
-// what was true at the conditions' observedGeneration.
+// MessagingInboxStatus is the observed state of the inbox. All fields refer to the
+// observedGeneration of the conditions.
 type MessagingInboxStatus struct {
 	// observedGeneration is the newest generation of the spec that was reconciled.
 	// +optional
@@ -23,15 +23,15 @@ type MessagingInboxStatus struct {
 	// retention compares the period with the required window.
 	// +optional
 	Retention *RetentionStatus `json:"retention,omitempty"`
-	// transports shows each transport's window with every term that entered it.
+	// transports shows the redelivery window of each transport and its terms.
 	// +optional
 	// +listType=map
 	// +listMapKey=name
 	Transports []TransportStatus `json:"transports,omitempty"`
-	// database says when the database last answered.
+	// database reports when the database last responded.
 	// +optional
 	Database *DatabaseStatus `json:"database,omitempty"`
-	// schema is the observed shape of the table, and the plan of the steps that are missing.
+	// schema describes the observed table and any pending migration steps.
 	// +optional
 	Schema *SchemaStatus `json:"schema,omitempty"`
 	// table holds the table's size and age.
@@ -85,13 +85,13 @@ func (v *ifValid[T]) UnmarshalJSON(content []byte) error {
 	return nil
 }
 
-// DatabaseStatus says when the database last answered.
+// DatabaseStatus reports when the database last responded.
 type DatabaseStatus struct {
-	// lastAnswer is when the database last answered the operator. While DatabaseReachable is
-	// True, it is as of the last write of this status: the operator tries the database every
-	// ten seconds, but an answer alone is not written. The metric
-	// messaginginbox_database_last_answer_timestamp_seconds has the newest answer. While
-	// DatabaseReachable is False, the database has not answered since this time.
+	// lastAnswer is when the database last responded to the operator. While DatabaseReachable is
+	// True, the value may be stale: the operator probes every ten seconds, but only updates this
+	// field along with other status changes. The metric
+	// messaginginbox_database_last_answer_timestamp_seconds is always current. While
+	// DatabaseReachable is False, the database has not responded since this time.
 	// +optional
 	LastAnswer *metav1.Time `json:"lastAnswer,omitempty"`
 }
@@ -108,19 +108,20 @@ type RetentionStatus struct {
 	// effective is the shorter of period and applicationPeriod.
 	// +optional
 	Effective *metav1.Duration `json:"effective,omitempty"`
-	// keptFor is how long the operator's own pruning keeps a record: the period or formerNeed, and 26h more
-	// while the time zone of its time is not verified (status.table.writerClock).
+	// keptFor is the age at which the operator prunes a record: the longer of period and
+	// formerNeed, plus 26h while the time zone is unverified (see status.table.writerClock).
 	// +optional
 	KeptFor *metav1.Duration `json:"keptFor,omitempty"`
 	// formerNeed is the retention required before a spec change shortened the window. It still
 	// applies to messages handled before the change.
 	// +optional
 	FormerNeed *FormerNeed `json:"formerNeed,omitempty"`
-	// recommended is requiredWithMargin rounded up to whole hours, or below a day to whole
-	// minutes. While effective suffices, it is rounded so finely that it is not above effective.
+	// recommended is requiredWithMargin rounded up to whole hours, or to whole minutes if it is
+	// less than a day. If effective is sufficient, finer rounding keeps the value from exceeding
+	// it.
 	// +optional
 	Recommended *metav1.Duration `json:"recommended,omitempty"`
-	// decidingTransport is the transport whose window is the required one.
+	// decidingTransport is the transport whose window determines required.
 	// +optional
 	DecidingTransport string `json:"decidingTransport,omitempty"`
 	// lease is the id of this resource's retention lease in the inbox table.
@@ -135,9 +136,10 @@ type RetentionStatus struct {
 
 // FormerNeed is the retention that was required before a spec change.
 type FormerNeed struct {
-	// keep is how long pruning keeps a record at least, also when the period is shorter now.
+	// keep is the minimum age at which records are pruned, even if period is now shorter.
 	Keep metav1.Duration `json:"keep"`
-	// until is when this ends, because no message from before the change can be redelivered any more.
+	// until is when the previous retention expires. No message from before the change can be
+	// redelivered after this time.
 	Until metav1.Time `json:"until"`
 	// kept is the effective retention before the change. The application must not delete records
 	// sooner.

@@ -4,25 +4,25 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// SchemaStatus is the observed shape of the table, and the plan of the steps that are missing.
+// SchemaStatus describes the observed table and any pending migration steps.
 type SchemaStatus struct {
-	// tableID identifies the table. It is equal for two resources of the same table, also
-	// when they use different hosts and roles.
+	// tableID identifies the table. Resources that share a table have the same ID, even if they use
+	// different hosts and roles.
 	// +optional
 	TableID string `json:"tableID,omitempty"`
-	// systemIdentifier of the PostgreSQL server that has the table. It tells two servers apart
-	// on which all names are equal. Unset when the role may not execute pg_control_system().
+	// systemIdentifier of the PostgreSQL server. It distinguishes servers with identical object
+	// names. It is omitted if the role may not execute pg_control_system().
 	// +optional
 	SystemIdentifier string `json:"systemIdentifier,omitempty"`
-	// columns of the table, in its order.
+	// columns of the table, in table order.
 	// +optional
 	// +listType=atomic
 	Columns []ColumnStatus `json:"columns,omitempty"`
-	// indexes of the table, by name.
+	// indexes of the table, sorted by name.
 	// +optional
 	// +listType=atomic
 	Indexes []IndexStatus `json:"indexes,omitempty"`
-	// plan has the steps that are left to do; omitted when there are none.
+	// plan lists the pending migration steps. It is omitted if there are none.
 	// +optional
 	Plan *PlanStatus `json:"plan,omitempty"`
 }
@@ -33,7 +33,7 @@ type ColumnStatus struct {
 	Name string `json:"name"`
 	// type of the column, as PostgreSQL formats it.
 	Type string `json:"type"`
-	// nullable columns accept NULL.
+	// nullable is true if the column accepts NULL.
 	Nullable bool `json:"nullable"`
 }
 
@@ -47,7 +47,7 @@ type IndexStatus struct {
 	Valid bool `json:"valid"`
 }
 
-// PlanStatus has the steps that are left to do.
+// PlanStatus lists the pending migration steps.
 type PlanStatus struct {
 	// digest of the steps, for spec.schema.approvedPlan.
 	Digest string `json:"digest"`
@@ -69,7 +69,7 @@ type TableStatus struct {
 	// rows is PostgreSQL's own estimate of the number of records.
 	// +optional
 	Rows int64 `json:"rows"`
-	// bytes of the table with its indexes.
+	// bytes is the size of the table, including its indexes.
 	// +optional
 	Bytes int64 `json:"bytes"`
 	// oldestRecord is the earliest processedAt.
@@ -78,29 +78,29 @@ type TableStatus struct {
 	// newestRecord is the latest processedAt.
 	// +optional
 	NewestRecord *metav1.Time `json:"newestRecord,omitempty"`
-	// indexBytes of the table's indexes, within bytes.
+	// indexBytes is the total size of the indexes. It is included in bytes.
 	// +optional
 	IndexBytes int64 `json:"indexBytes"`
 	// indexes of the table and their sizes.
 	// +optional
 	// +listType=atomic
 	Indexes []IndexSize `json:"indexes,omitempty"`
-	// deadRows wait for a vacuum: deleted records, and inserts that were rolled back.
+	// deadRows is the number of deleted or rolled-back rows that have not been vacuumed.
 	// +optional
 	DeadRows int64 `json:"deadRows"`
-	// lastVacuum is the end of the last vacuum, by hand or automatic.
+	// lastVacuum is when the last manual or automatic vacuum ended.
 	// +optional
 	LastVacuum *metav1.Time `json:"lastVacuum,omitempty"`
-	// growthPerDay is the number of records added in the last whole day, rounded to two
-	// digits; an extrapolation in the first day, omitted in the first hour.
+	// growthPerDay is the number of records added in the last full day, rounded to two significant
+	// digits. It is omitted during the first hour and extrapolated during the first day.
 	// +optional
 	GrowthPerDay *int64 `json:"growthPerDay,omitempty"`
-	// growthBytesPerDay is growthPerDay in bytes, at the present size of a record with its
-	// indexes and bloat, rounded to two digits.
+	// growthBytesPerDay is growthPerDay times the current record size, including indexes and bloat,
+	// rounded to two significant digits.
 	// +optional
 	GrowthBytesPerDay *int64 `json:"growthBytesPerDay,omitempty"`
-	// projectedBytes is the size that the table with its indexes reaches at the current
-	// retention, growth and size of a record, rounded to two digits.
+	// projectedBytes is the expected size of the table and its indexes at the current retention,
+	// growth rate and record size, rounded to two significant digits.
 	// +optional
 	ProjectedBytes *int64 `json:"projectedBytes,omitempty"`
 	// foreignDeletes counts the records deleted by other clients between the first sample and
@@ -111,7 +111,7 @@ type TableStatus struct {
 	// PostgreSQL's counters cannot tell the two apart. See docs/metrics.md.
 	// +optional
 	DuplicatesAndRollbacks int64 `json:"duplicatesAndRollbacks"`
-	// observedRetention approximates, from above, the lowest age at which another client deleted
+	// observedRetention is an upper bound on the lowest age at which another client deleted
 	// unexpired records. It is omitted while there are no such deletions.
 	// +optional
 	ObservedRetention *metav1.Duration `json:"observedRetention,omitempty"`
@@ -119,19 +119,18 @@ type TableStatus struct {
 	// It is cleared when redelivery is no longer possible.
 	// +optional
 	LostProofs *LostProofs `json:"lostProofs,omitempty"`
-	// uncoveredTransports are transport names that records of the table have although no
-	// transport with a window is declared under them, neither here nor by another resource of
-	// the table. Such records are never pruned.
+	// uncoveredTransports lists transport names found in the table for which no resource declares a
+	// redelivery window. Their records are never pruned.
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=10
 	UncoveredTransports []UncoveredTransport `json:"uncoveredTransports,omitempty"`
-	// lookedAt is when the numbers that need two samples were last written to this status:
-	// hourly while the table changes. The metrics have these numbers as of the last sample.
+	// lookedAt is when the statistics derived from successive samples were last written to the
+	// status. This happens hourly while the table changes. The metrics reflect the latest sample.
 	// +optional
 	LookedAt *metav1.Time `json:"lookedAt,omitempty"`
-	// writerClock says whether the application writes the time of its records in the declared
-	// time zone and by a correct clock.
+	// writerClock reports whether the application's timestamps match the declared time zone and the
+	// database clock.
 	// +optional
 	WriterClock *WriterClockStatus `json:"writerClock,omitempty"`
 	// baseline is internal state: the last sample, kept for comparison after a manager restart.
@@ -139,34 +138,34 @@ type TableStatus struct {
 	Baseline *TableBaseline `json:"baseline,omitempty"`
 }
 
-// UncoveredTransport is a transport name of records that are never pruned.
+// UncoveredTransport is a transport whose records are never pruned.
 type UncoveredTransport struct {
-	// name in the table, cut at 190 characters.
+	// name is the transport name stored in the table, truncated to 190 characters.
 	Name string `json:"name"`
-	// lastSeen is when a sample last found a record with this name, to within a day. The entry is
-	// removed when a transport with a window is declared under the name, and when no such record
-	// was seen for longer than the retention.
+	// lastSeen is when a sample last found a record with this name, accurate to a day. The entry is
+	// removed once the transport has a redelivery window, or when no such record has been seen for
+	// longer than the retention.
 	LastSeen metav1.Time `json:"lastSeen"`
 }
 
-// LostProofs describes records that are gone before their time.
+// LostProofs describes inbox records that were deleted too early.
 type LostProofs struct {
-	// id for spec.retention.acknowledgedLoss.
+	// id identifies the loss in spec.retention.acknowledgedLoss.
 	ID string `json:"id"`
-	// foundAt is when the operator found that they are gone.
+	// foundAt is when the operator detected the loss.
 	FoundAt metav1.Time `json:"foundAt"`
-	// from is the start of the time in which the messages without a record were handled.
+	// from is the start of the period in which the affected messages were handled.
 	From metav1.Time `json:"from"`
-	// to is the end of that time.
+	// to is the end of the period in which the affected messages were handled.
 	To metav1.Time `json:"to"`
-	// until is when the last of these messages can be redelivered and be handled twice; omitted
-	// while nothing bounds the window.
+	// until is the latest time at which an affected message can be redelivered and handled twice.
+	// It is omitted if the window is unbounded.
 	// +optional
 	Until *metav1.Time `json:"until,omitempty"`
-	// cause says how they were removed, as far as PostgreSQL tells.
+	// cause is how the records were removed, inferred from PostgreSQL's catalog and statistics.
 	// +kubebuilder:validation:Enum=TableDropped;TableReplaced;FilesReplaced;RowsDeleted;Unknown
 	Cause string `json:"cause"`
-	// acknowledged says that spec.retention.acknowledgedLoss names this loss, or has named it.
+	// acknowledged is true once spec.retention.acknowledgedLoss has been set to this id.
 	// +optional
 	Acknowledged bool `json:"acknowledged,omitempty"`
 }
@@ -175,7 +174,7 @@ type LostProofs struct {
 type IndexSize struct {
 	// name of the index.
 	Name string `json:"name"`
-	// bytes of the index: the sum of its partitions.
+	// bytes is the size of the index, summed over its partitions.
 	Bytes int64 `json:"bytes"`
 }
 
@@ -183,10 +182,10 @@ type IndexSize struct {
 type TableBaseline struct {
 	// oid of the table.
 	OID int64 `json:"oid"`
-	// files is the sum of the numbers of the table's files.
+	// files is the sum of the table's file node numbers.
 	// +optional
 	Files int64 `json:"files,omitempty"`
-	// serverStart is when the server began to run.
+	// serverStart is when the server started.
 	// +optional
 	ServerStart *metav1.MicroTime `json:"serverStart,omitempty"`
 	// canaries are the encoded keys of a few records that must still exist at the next check.
@@ -195,34 +194,34 @@ type TableBaseline struct {
 	// statsReset is when the statistics were last reset.
 	// +optional
 	StatsReset *metav1.MicroTime `json:"statsReset,omitempty"`
-	// inserted rows.
+	// inserted is the cumulative number of inserted rows.
 	Inserted int64 `json:"inserted"`
-	// deleted rows.
+	// deleted is the cumulative number of deleted rows.
 	Deleted int64 `json:"deleted"`
-	// live rows.
+	// live is the estimated number of live rows.
 	Live int64 `json:"live"`
-	// recounts by vacuum and analyze.
+	// recounts is the number of vacuum and analyze runs, which re-estimate live.
 	Recounts int64 `json:"recounts"`
 	// leases is how many of the live rows are retention leases.
 	// +optional
 	Leases int64 `json:"leases,omitempty"`
 	// pruned is the number of rows that the operator deleted since the resource was created.
 	Pruned int64 `json:"pruned"`
-	// oldest record.
+	// oldest is the timestamp of the oldest record.
 	// +optional
 	Oldest *metav1.MicroTime `json:"oldest,omitempty"`
-	// retention that was in force.
+	// retention is the retention in effect at the sample.
 	Retention metav1.Duration `json:"retention"`
-	// protected is the age below which no record may be deleted, as it was in force.
+	// protected is the age below which no record could safely be deleted at the sample.
 	// +optional
 	Protected metav1.Duration `json:"protected,omitzero"`
 	// dayStart is the start of the day whose growth is being measured.
 	DayStart metav1.Time `json:"dayStart"`
-	// added rows since dayStart.
+	// added is the number of rows added since dayStart.
 	Added int64 `json:"added"`
-	// extrapolated says that growthPerDay was computed from less than a day.
+	// extrapolated is true if growthPerDay is based on less than a day.
 	Extrapolated bool `json:"extrapolated"`
-	// vanishedAt is when records were last seen to vanish before their time.
+	// vanishedAt is when a deletion of unexpired records was last detected.
 	// +optional
 	VanishedAt *metav1.Time `json:"vanishedAt,omitempty"`
 }

@@ -8,7 +8,7 @@ import (
 type TransportStatus struct {
 	// name of the transport.
 	Name string `json:"name"`
-	// covered says whether the inbox records this transport's messages.
+	// covered is true if the inbox records this transport's messages.
 	Covered bool `json:"covered"`
 	// window is the sum of the terms; omitted when it is unbounded.
 	// +optional
@@ -21,60 +21,62 @@ type TransportStatus struct {
 	// +optional
 	// +listType=atomic
 	Undeclared []string `json:"undeclared,omitempty"`
-	// messages by state, as observed.
+	// messages holds the observed message counts.
 	// +optional
 	Messages *MessageCounts `json:"messages,omitempty"`
-	// oldestAge is the age of the oldest message that is due in the transport, at the last
-	// look: in whole minutes under an hour, in tens of minutes under a day, in hours above.
+	// oldestAge is the age of the oldest due message at the last probe. It is rounded down to
+	// minutes below an hour, to ten minutes below a day, and to hours otherwise.
 	// +optional
 	OldestAge *metav1.Duration `json:"oldestAge,omitempty"`
-	// oldestSince is when the oldest message that is due entered the transport, as last
-	// seen; omitted under a minute. While a sample cannot tell, the last value stays and counts.
+	// oldestSince is when the oldest due message entered the transport. It is omitted for waits
+	// under a minute. If a probe is inconclusive, the last value remains in effect.
 	// +optional
 	OldestSince *metav1.Time `json:"oldestSince,omitempty"`
-	// lastRecord is the time of the transport's newest record that a sample of the table found, to within
-	// an hour; omitted until there was one. Of an amqp transport it stays while messages wait since then.
+	// lastRecord is the timestamp of the transport's newest record, accurate to an hour. It is
+	// omitted until a record is found. For an amqp transport, it does not advance until a backlog
+	// caused by stalled workers has drained.
 	// +optional
 	LastRecord *metav1.Time `json:"lastRecord,omitempty"`
-	// observed are the broker's own settings that decide the window, as last seen. They
-	// stay while the broker cannot be reached.
+	// observed holds the broker settings that affect the window. The last values are kept while the
+	// broker is unreachable.
 	// +optional
 	Observed *ObservedSettings `json:"observed,omitempty"`
 }
 
-// ObservedSettings are a broker's own settings. The larger of what is declared and what
-// is observed enters the window.
+// ObservedSettings holds settings read from a broker or its DSN. The window uses the larger of the
+// declared and the observed value.
 type ObservedSettings struct {
-	// visibilityTimeout of the SQS queue, or the longer one of the DSN.
+	// visibilityTimeout of the SQS queue or the DSN, whichever is longer.
 	// +optional
 	VisibilityTimeout *metav1.Duration `json:"visibilityTimeout,omitempty"`
 	// consumerTimeout of the RabbitMQ queue, from its arguments or its policy.
 	// +optional
 	ConsumerTimeout *metav1.Duration `json:"consumerTimeout,omitempty"`
-	// ttr of the jobs in the beanstalkd tube, or the longer one of the DSN.
+	// ttr of the jobs in the beanstalkd tube or of the DSN, whichever is longer.
 	// +optional
 	TTR *metav1.Duration `json:"ttr,omitempty"`
-	// pendingEntries of the redis consumer group, when they are more than maxPending.
+	// pendingEntries is the number of pending entries of the redis consumer group, if it exceeds
+	// the default of maxPending.
 	// +optional
 	PendingEntries *int64 `json:"pendingEntries,omitempty"`
 	// messageTTL is how long a message may stay in the RabbitMQ queue.
 	// +optional
 	MessageTTL *metav1.Duration `json:"messageTTL,omitempty"`
-	// queueExpiry is how long the RabbitMQ queue stays when nobody uses it.
+	// queueExpiry is how long RabbitMQ keeps the queue while it is unused.
 	// +optional
 	QueueExpiry *metav1.Duration `json:"queueExpiry,omitempty"`
 	// retention is how long SQS keeps a message.
 	// +optional
 	Retention *metav1.Duration `json:"retention,omitempty"`
-	// deliveryLimit is how often the queue delivers a message.
+	// deliveryLimit is the queue's limit on deliveries of one message.
 	// +optional
 	DeliveryLimit *int64 `json:"deliveryLimit,omitempty"`
-	// keepsHandled says that the broker keeps messages that can have been handled: in a dead-letter
-	// queue, buried, or in a redis stream. The window is then unbounded until replayWindow is declared.
+	// keepsHandled is true if the broker keeps messages that may have been handled: dead letters,
+	// buried jobs or redis stream entries. The window is then unbounded until replayWindow is
+	// declared.
 	// +optional
 	KeepsHandled bool `json:"keepsHandled,omitempty"`
-	// redeliverTimeout, checkDelayedInterval, claimInterval and heartbeat come from the
-	// transport's DSN.
+	// redeliverTimeout of the DSN.
 	// +optional
 	RedeliverTimeout *metav1.Duration `json:"redeliverTimeout,omitempty"`
 	// checkDelayedInterval of the DSN.
@@ -88,7 +90,7 @@ type ObservedSettings struct {
 	Heartbeat *metav1.Duration `json:"heartbeat,omitempty"`
 }
 
-// WindowTerm is one duration that entered a window.
+// WindowTerm is one of the durations that add up to a window.
 type WindowTerm struct {
 	// name of the term.
 	Name string `json:"name"`
@@ -111,6 +113,6 @@ type MessageCounts struct {
 	Delayed int64 `json:"delayed"`
 	// inFlight messages are delivered and not yet acknowledged.
 	InFlight int64 `json:"inFlight"`
-	// stuck messages were delivered longer ago than their redelivery time-out.
+	// stuck messages have been in flight for longer than their redelivery timeout.
 	Stuck int64 `json:"stuck"`
 }

@@ -5,7 +5,7 @@ package v1alpha1
 // +kubebuilder:validation:Enum=amqp;doctrine;redis;sqs;beanstalkd;mongodb;ampSQL;sync;inMemory;custom
 type TransportType string
 
-// The transport types, by the broker behind Symfony's DSN.
+// Transport types, named after the broker in Symfony's DSN.
 const (
 	TransportAMQP       TransportType = "amqp"
 	TransportDoctrine   TransportType = "doctrine"
@@ -30,41 +30,40 @@ const ReservedTransportName = "messaginginbox.drill"
 // +kubebuilder:validation:Pattern=`^[^\x00-\x1f\x7f-\x9f]+$`
 type TransportName string
 
-// ReservedLeaseTransportName is the transport name of the records by which the resources of
-// different clusters learn of each other in a common table. No transport can have it.
+// ReservedLeaseTransportName is the transport name under which retention leases are stored in the
+// inbox table. No transport may be declared with it.
 const ReservedLeaseTransportName = "messaginginbox.lease"
 
-// ReservedTransportNames are those of the records that the operator itself writes.
+// ReservedTransportNames returns the transport names under which the operator writes records.
 func ReservedTransportNames() []string {
 	return []string{ReservedTransportName, ReservedLeaseTransportName}
 }
 
-// RedeliverySpec holds the settings of all transports; a transport can override each of them.
+// RedeliverySpec holds defaults for all transports. A transport can override each setting.
 type RedeliverySpec struct {
-	// maxDowntime is the longest time without workers, plus the time that they then
-	// need to drain the backlog. When a message is observed to wait longer, that time counts
-	// instead in the window of its transport.
+	// maxDowntime is the longest worker outage, including the time to drain the backlog. If a
+	// message is observed to wait longer, its transport's window uses the observed wait.
 	// +optional
 	// +default="24h"
 	MaxDowntime Duration `json:"maxDowntime"`
-	// replayWindow is how long after its first delivery an operator of the broker may
-	// still replay a message.
+	// replayWindow is how long after its first delivery a broker administrator may replay a
+	// message.
 	// +optional
 	// +default="0s"
 	ReplayWindow Duration `json:"replayWindow"`
-	// lostAcks is the total number of lost acknowledgements of one message in one transport
-	// that the window allows for.
+	// lostAcks is the number of lost acknowledgements that the window allows for, per message and
+	// transport.
 	// +optional
 	// +default=1
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=1000
 	LostAcks int32 `json:"lostAcks"`
-	// maxHandlerTime is the longest time that handling one message takes, from when a worker
-	// receives it. It includes how long a worker may stall before it looks for the record.
+	// maxHandlerTime is the longest time from receiving a message to finishing its handling. It
+	// includes any stall before the worker checks the inbox.
 	// +optional
 	// +default="60s"
 	MaxHandlerTime Duration `json:"maxHandlerTime"`
-	// maxWorkerHang is the time after which a hung or cut-off worker is surely killed.
+	// maxWorkerHang is the longest time until a hung or disconnected worker is killed.
 	// +optional
 	// +default="2h"
 	MaxWorkerHang Duration `json:"maxWorkerHang"`
@@ -96,43 +95,42 @@ type Transport struct {
 	// +required
 	Type TransportType `json:"type"`
 
-	// inbox says whether handled messages of this transport are recorded.
+	// inbox declares whether the application records this transport's handled messages.
 	// +optional
 	// +default=true
 	Inbox bool `json:"inbox"`
 
-	// batchHandlers says that messages of this transport go to batch handlers, which
-	// Symfony does not record: the inbox cannot protect them.
+	// batchHandlers declares that this transport uses batch handlers. Symfony does not record their
+	// messages, so the inbox cannot protect them.
 	// +optional
 	// +default=false
 	BatchHandlers bool `json:"batchHandlers"`
 
-	// ordinaryHandlers says that messages of this transport go, or went before, to other
-	// handlers beside its batch handlers. Symfony records those messages. With
-	// ordinaryHandlers the transport has a window, and pruning deletes records that are older
-	// than the retention. Without it, records under the name of a transport with batch
-	// handlers are kept for ever.
+	// ordinaryHandlers declares that a transport with batch handlers also uses, or once used,
+	// ordinary handlers, whose messages Symfony records. If true, the transport has a redelivery
+	// window and its expired records are pruned. Otherwise, the records of a transport with batch
+	// handlers are never pruned.
 	// +optional
 	OrdinaryHandlers bool `json:"ordinaryHandlers,omitempty"`
 
-	// outbox is the transport through which messages reach this one: a relay stores
-	// them in the sender's transaction and publishes them afterwards.
+	// outbox is the transport that stores this transport's messages in the sender's transaction
+	// until a relay publishes them.
 	// +optional
 	Outbox TransportName `json:"outbox,omitempty"`
 
-	// failureTransport receives the messages whose retries are exhausted. A failure
-	// transport can have its own failureTransport: every transport of such a chain counts.
+	// failureTransport receives messages whose retries are exhausted. It can have its own
+	// failureTransport, in which case the window covers the whole chain.
 	// +optional
 	FailureTransport TransportName `json:"failureTransport,omitempty"`
 
-	// dispatchesAfterCurrentBus are the transports to which handlers of this one
-	// dispatch with DispatchAfterCurrentBusStamp. Each needs an outbox.
+	// dispatchesAfterCurrentBus lists the transports to which this transport's handlers dispatch
+	// with DispatchAfterCurrentBusStamp. Each needs an outbox.
 	// +optional
 	// +listType=set
 	// +kubebuilder:validation:MaxItems=32
 	DispatchesAfterCurrentBus []TransportName `json:"dispatchesAfterCurrentBus,omitempty"`
 
-	// redelivery holds the settings that decide how late a message can be redelivered.
+	// redelivery holds the settings that determine how late a message can be redelivered.
 	// +optional
 	Redelivery *TransportRedelivery `json:"redelivery,omitempty"`
 
@@ -144,20 +142,19 @@ type Transport struct {
 	// +optional
 	Scan *bool `json:"scan,omitempty"`
 
-	// observe says where the operator may look at the transport.
+	// observe configures how the operator probes the transport.
 	// +optional
 	Observe *ObserveSpec `json:"observe,omitempty"`
 }
 
-// TransportRedelivery holds the settings that decide how late a message of one transport
-// can be redelivered. The default of each is that of Symfony or of the broker;
-// status.transports shows each value with its origin.
+// TransportRedelivery holds the settings that determine how late a transport can redeliver a
+// message. Defaults match those of Symfony or the broker. status.transports shows each value and
+// its origin.
 type TransportRedelivery struct {
-	// window declares how long after its handling a message can still be redelivered from this
-	// transport, with the longest downtime, unless the transport is observed to need more. The
-	// outbox and the failure transports of the transport count beside it. On an outbox or a
-	// failure transport it is that transport's own part in the windows of others, without the
-	// failure transports behind it.
+	// window declares how long after handling this transport can redeliver a message, including the
+	// longest downtime. A longer observed value takes precedence. Time spent in the outbox and the
+	// failure transports is added. On an outbox or failure transport, window is that transport's
+	// contribution to other windows, excluding its own failure transports.
 	// +optional
 	Window *Duration `json:"window,omitempty"`
 	// redeliverTimeout is the option redeliver_timeout of a doctrine, redis, mongodb or
@@ -171,8 +168,8 @@ type TransportRedelivery struct {
 	// claimInterval is the option claim_interval of a redis transport. Default: 60s.
 	// +optional
 	ClaimInterval *Duration `json:"claimInterval,omitempty"`
-	// maxPending is the largest number of pending entries of a redis consumer group. It
-	// counts because a worker claims only the oldest entry, once per claimInterval. Default: 100.
+	// maxPending is the maximum number of pending entries of a redis consumer group. It affects the
+	// window because a worker claims only the oldest entry in each claimInterval. Default: 100.
 	// +optional
 	// +kubebuilder:validation:Minimum=1
 	MaxPending *int32 `json:"maxPending,omitempty"`
@@ -182,9 +179,9 @@ type TransportRedelivery struct {
 	// heartbeat is the option heartbeat of an amqp transport; 0s means none. Default: 0s.
 	// +optional
 	Heartbeat *Duration `json:"heartbeat,omitempty"`
-	// rejectRedeliveredMessages is the option reject_redelivered_messages of an amqp
-	// transport. With false a redelivery reaches the handlers at once: it waits for no retry
-	// delay and uses no retry up. Default: true.
+	// rejectRedeliveredMessages is the option reject_redelivered_messages of an amqp transport. If
+	// false, a redelivered message is handled immediately, without a retry delay and without
+	// counting as a retry. Default: true.
 	// +optional
 	RejectRedeliveredMessages *bool `json:"rejectRedeliveredMessages,omitempty"`
 	// visibilityTimeout is the visibility timeout of an SQS queue. Default: 12h, the
@@ -194,11 +191,11 @@ type TransportRedelivery struct {
 	// ttr is the time to run of a beanstalkd transport. Default: 90s.
 	// +optional
 	TTR *Duration `json:"ttr,omitempty"`
-	// sync holds the options of a sync transport with which a message comes back.
-	// Default: none, so nothing comes back.
+	// sync holds the options that let a sync transport redeliver messages. By default, it never
+	// redelivers.
 	// +optional
 	Sync *SyncRedelivery `json:"sync,omitempty"`
-	// retryStrategy of the transport. Default: the framework's.
+	// retryStrategy of the transport. Default: Symfony's default strategy.
 	// +optional
 	RetryStrategy *RetryStrategy `json:"retryStrategy,omitempty"`
 	// maxAge is the longest time from a message's first entry into this failure transport until it
@@ -206,22 +203,22 @@ type TransportRedelivery struct {
 	// For a scanned transport, it sets the alert threshold and covers messages with unreadable ids.
 	// +optional
 	MaxAge *Duration `json:"maxAge,omitempty"`
-	// lostAcks overrides spec.redelivery.lostAcks. For an outbox or a failure transport the
-	// larger value counts: its own, or that of the transport whose window is computed.
+	// lostAcks overrides spec.redelivery.lostAcks. An outbox or failure transport uses the larger
+	// of its own value and that of the transport whose window is computed.
 	// +optional
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=1000
 	LostAcks *int32 `json:"lostAcks,omitempty"`
-	// maxDowntime overrides spec.redelivery.maxDowntime. The longest value of a transport,
-	// its outbox and its failure transports counts.
+	// maxDowntime overrides spec.redelivery.maxDowntime. A window uses the longest value among the
+	// transport, its outbox and its failure transports.
 	// +optional
 	MaxDowntime *Duration `json:"maxDowntime,omitempty"`
-	// replayWindow overrides spec.redelivery.replayWindow. The longest value of a transport,
-	// its outbox and its failure transports counts.
+	// replayWindow overrides spec.redelivery.replayWindow. A window uses the longest value among
+	// the transport, its outbox and its failure transports.
 	// +optional
 	ReplayWindow *Duration `json:"replayWindow,omitempty"`
-	// maxHandlerTime overrides spec.redelivery.maxHandlerTime. For a failure transport the
-	// longest value of the transports that send their failed messages to it counts, too.
+	// maxHandlerTime overrides spec.redelivery.maxHandlerTime. A failure transport uses the longest
+	// value among itself and the transports that send it failed messages.
 	// +optional
 	MaxHandlerTime *Duration `json:"maxHandlerTime,omitempty"`
 	// maxWorkerHang overrides spec.redelivery.maxWorkerHang.
@@ -229,14 +226,15 @@ type TransportRedelivery struct {
 	MaxWorkerHang *Duration `json:"maxWorkerHang,omitempty"`
 }
 
-// SyncRedelivery holds the options of a sync transport with which a message comes back.
+// SyncRedelivery holds the options that let a sync transport redeliver messages.
 type SyncRedelivery struct {
-	// retry is the option retry: a message that fails is retried by the retry strategy.
+	// retry is the option retry. If true, failed messages are retried according to the retry
+	// strategy.
 	// +optional
 	// +default=false
 	Retry bool `json:"retry"`
-	// failureTransport is the option failure_transport: a message whose retries are used up
-	// goes to the failure transport.
+	// failureTransport is the option failure_transport. If true, messages whose retries are
+	// exhausted are sent to the failure transport.
 	// +optional
 	// +default=false
 	FailureTransport bool `json:"failureTransport"`
@@ -253,7 +251,7 @@ type RetryStrategy struct {
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=253
 	Service string `json:"service,omitempty"`
-	// maxTotal is the largest sum of all delays that the service gives one message.
+	// maxTotal is the maximum total delay that the service applies to one message.
 	// +optional
 	MaxTotal *Duration `json:"maxTotal,omitempty"`
 	// maxRetries is the number of retries after the first delivery. With service it is
@@ -272,7 +270,7 @@ type RetryStrategy struct {
 	// maxDelay caps each delay; 0s means no cap.
 	// +optional
 	MaxDelay *Duration `json:"maxDelay,omitempty"`
-	// jitter is the part of each delay that is randomly added or subtracted, from 0 to 1.
+	// jitter is the fraction of each delay that is randomly added or subtracted, from 0 to 1.
 	// +optional
 	// +kubebuilder:validation:XValidation:rule="string(self).matches('^[0-9.]+[A-Za-z]*$') && quantity(string(self)).compareTo(quantity('0')) >= 0 && quantity(string(self)).compareTo(quantity('1')) <= 0",message="jitter must be from 0 to 1"
 	Jitter *Quantity `json:"jitter,omitempty"`

@@ -4,7 +4,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// WriterClockState says whether the times in new records fit spec.table.timeZone.
+// WriterClockState indicates whether the timestamps of new records match spec.table.timeZone.
 //
 // +kubebuilder:validation:Enum=Unverified;Verified;Contradicted
 type WriterClockState string
@@ -12,33 +12,32 @@ type WriterClockState string
 const (
 	// WriterClockUnverified means that too few new records were seen.
 	WriterClockUnverified WriterClockState = "Unverified"
-	// WriterClockVerified means that the times in new records fit.
+	// WriterClockVerified means that the timestamps of new records match.
 	WriterClockVerified WriterClockState = "Verified"
-	// WriterClockContradicted means that the times in new records do not fit.
+	// WriterClockContradicted means that the timestamps of new records do not match.
 	WriterClockContradicted WriterClockState = "Contradicted"
 )
 
-// WriterClockStatus says whether the application writes the time of its records in the
-// declared time zone and by a correct clock: a record that appears between two samples must
-// have a time between them.
+// WriterClockStatus reports whether the application's timestamps match the declared time zone and
+// the database clock. A record that appears between two samples must have a timestamp between them.
 type WriterClockStatus struct {
-	// state of the evidence.
+	// state is the result of the clock check.
 	State WriterClockState `json:"state"`
-	// tableID of the table to which the evidence belongs.
+	// tableID identifies the table that was sampled.
 	TableID string `json:"tableID"`
 	// timeZone in which the column is read; omitted for a column with time zone.
 	// +optional
 	TimeZone string `json:"timeZone,omitempty"`
-	// fittingLooks is the number of samples, since the last deviating one, in which the times of
-	// all new records fit. Three such samples verify the time zone.
+	// fittingLooks counts the samples in which all new timestamps matched, since the last mismatch.
+	// Three such samples verify the time zone.
 	// +optional
 	FittingLooks int32 `json:"fittingLooks,omitempty"`
-	// deviatingLooks is the number of samples that saw new records whose times do not fit.
-	// Three such samples contradict the time zone; more are not counted. About an hour without such a record ends the contradiction.
+	// deviatingLooks counts the samples with mismatched timestamps, up to three. At three, the
+	// state is Contradicted until about an hour passes without a mismatch.
 	// +optional
 	DeviatingLooks int32 `json:"deviatingLooks,omitempty"`
-	// offset is the time in those records minus the moment at which they were written. With a
-	// negative offset they would expire too early.
+	// offset is a mismatched record's timestamp minus the time at which it was written. A negative
+	// offset makes records expire too early.
 	// +optional
 	Offset *metav1.Duration `json:"offset,omitempty"`
 	// leastDeviation is the lower bound of the offset.
@@ -47,21 +46,21 @@ type WriterClockStatus struct {
 	// mostDeviation is the upper bound of the offset.
 	// +optional
 	MostDeviation *metav1.Duration `json:"mostDeviation,omitempty"`
-	// scattered says that no single offset explains all of those records.
+	// scattered is true if no single offset explains all mismatches.
 	// +optional
 	Scattered bool `json:"scattered,omitempty"`
-	// lastDeviation is when such a record last appeared.
+	// lastDeviation is when a mismatch was last seen.
 	// +optional
 	LastDeviation *metav1.Time `json:"lastDeviation,omitempty"`
-	// fittingTimeZones are values for spec.table.timeZone with which the times would fit.
+	// fittingTimeZones lists values for spec.table.timeZone that would match the timestamps.
 	// +optional
 	// +listType=atomic
 	FittingTimeZones []string `json:"fittingTimeZones,omitempty"`
-	// misdatedUntil is the time until which the table may have records whose time is too
-	// early, because they were written before the zone was corrected. Until then all records are kept longer.
+	// misdatedUntil is the time until which the table may hold backdated records from before the
+	// time zone was corrected. Until then, all records are kept longer.
 	// +optional
 	MisdatedUntil *metav1.Time `json:"misdatedUntil,omitempty"`
-	// misdatedBy is how much too early their time can be, at most.
+	// misdatedBy is the maximum amount by which records may be backdated.
 	// +optional
 	MisdatedBy *metav1.Duration `json:"misdatedBy,omitempty"`
 }

@@ -17,10 +17,15 @@ import (
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
-// declared is the spec of a manifest, with the CRD's defaults.
+// declared parses a spec and applies the CRD's defaults.
 func declared(t *testing.T, spec string) *v1alpha1.MessagingInboxSpec {
 	t.Helper()
-	inboxes := must.Get(manifest.Parse("test", []byte("apiVersion: messaginginbox.dev/v1alpha1\nkind: MessagingInbox\nmetadata: {name: orders}\nspec:\n  database: {urlSecretRef: {name: database}}\n  discardsFailedMessages: true\n  "+spec))).Or(t)
+	inboxes := must.Get(
+		manifest.Parse("test",
+			[]byte(
+				"apiVersion: messaginginbox.dev/v1alpha1\nkind: MessagingInbox\nmetadata: {name: "+
+					"orders}\nspec:\n  database: {urlSecretRef: {name: database}}\n  discardsFailedMessages: true\n  "+
+					spec))).Or(t)
 	return &inboxes[0].Spec
 }
 
@@ -68,14 +73,17 @@ func TestRequirement_UsesEveryDeclaredField(t *testing.T) {
 			t.Errorf("%s with %s needs %s, with %s %s", test.transportType, test.field, smaller.Required, test.other, larger.Required)
 		}
 	}
-	failed := declared(t, "transports: [{name: a, type: amqp, failureTransport: f}, {name: f, type: amqp, redelivery: {maxAge: 336h}}]")
+	failed := declared(t,
+		"transports: [{name: a, type: amqp, failureTransport: f}, {name: f, type: amqp, redelivery: {maxAge: 336h}}]")
 	if required := Requirement(failed).Required; required < 336*time.Hour {
 		t.Errorf("with a failure queue of 336h the requirement is %s", required)
 	}
 }
 
 func TestRetentionSafe_NamesEveryShortPeriod(t *testing.T) {
-	const period, application = "Set spec.retention.period to 100h or more.", "The application prunes the table, too: first set the inbox.retention of each transport to 360000 (100h) or more, and then spec.retention.applicationPeriod."
+	const period, application = "Set spec.retention.period to 100h or more.",
+		"The application prunes the table, too: first set the inbox.retention of each transport to 360000 (100h) or " +
+			"more, and then spec.retention.applicationPeriod."
 	for name, test := range map[string]struct{ retention, advice string }{
 		"the period, and the application does not prune": {"{period: 99h}", "margin. " + period},
 		"the period":      {"{period: 99h, applicationPeriod: 100h}", "margin. " + period},
@@ -83,7 +91,8 @@ func TestRetentionSafe_NamesEveryShortPeriod(t *testing.T) {
 		"both":            {"{period: 99h, applicationPeriod: 99h}", "margin. " + period + " " + application},
 	} {
 		t.Run(name, func(t *testing.T) {
-			spec := declared(t, "retention: "+test.retention+"\n  transports: [{name: a, type: custom, redelivery: {window: 90h30m}}]")
+			spec := declared(t,
+				"retention: "+test.retention+"\n  transports: [{name: a, type: custom, redelivery: {window: 90h30m}}]")
 			condition := RetentionSafe(spec, Requirement(spec))
 			if condition.Reason != v1alpha1.ReasonTooShort || !strings.HasSuffix(condition.Message, test.advice) {
 				t.Errorf("RetentionSafe = %s %q, want TooShort with %q at its end", condition.Reason, condition.Message, test.advice)
@@ -94,10 +103,13 @@ func TestRetentionSafe_NamesEveryShortPeriod(t *testing.T) {
 
 func TestRetentionSafe_SuggestsShorterMaxAge(t *testing.T) {
 	for name, test := range map[string]struct{ transports, advice string }{
-		"a failure transport": {"[{name: a, type: amqp, failureTransport: f}, {name: f, type: amqp, inbox: false, redelivery: {maxAge: 336h}}]",
-			"Set spec.retention.period to 401h or more. " + symfony("1443600 (401h)") + " Or set spec.transports[f].redelivery.maxAge to 124h or less, and retry or remove each message there in that time."},
+		"a failure transport": {
+			"[{name: a, type: amqp, failureTransport: f}, {name: f, type: amqp, inbox: false, redelivery: {maxAge: 336h}}]",
+			"Set spec.retention.period to 401h or more. " + symfony("1443600 (401h)") +
+				" Or set spec.transports[f].redelivery.maxAge to 124h or less, and retry or remove each message there in that time."},
 		"a replay window": {"[{name: a, type: amqp, redelivery: {replayWindow: 300h}}]",
-			"Set spec.retention.period to 359h or more. " + symfony("1292400 (359h)") + " Or set replayWindow to 126h or less, and replay no older message."},
+			"Set spec.retention.period to 359h or more. " + symfony("1292400 (359h)") +
+				" Or set replayWindow to 126h or less, and replay no older message."},
 	} {
 		t.Run(name, func(t *testing.T) {
 			spec := declared(t, "transports: "+test.transports)
@@ -109,20 +121,24 @@ func TestRetentionSafe_SuggestsShorterMaxAge(t *testing.T) {
 	}
 }
 
-// symfony is the advice where nothing says when the application deletes records.
+// symfony returns the expected advice to raise the application's retention.
 func symfony(atLeast string) string {
-	return "The application prunes the table, too: first set the inbox.retention of each transport to " + atLeast + " or more, and then spec.retention.applicationPeriod."
+	return "The application prunes the table, too: first set the inbox.retention of each transport to " + atLeast +
+		" or more, and then spec.retention.applicationPeriod."
 }
 
-// Symfony always deletes old records. What nobody declared is its default, which is shorter than this window.
+// An undeclared applicationPeriod means Symfony's default, which is shorter than this window.
 func TestRetentionSafe_DefaultsToSymfonyRetention(t *testing.T) {
 	const spec = "retention: {period: 720h%s}\n  transports: [{name: a, type: custom, redelivery: {window: %s}}]"
 	for name, test := range map[string]struct{ declared, window, reason, message string }{
-		"a window that the default covers":       {"", "150h", v1alpha1.ReasonCoversWindow, "covers the 165h"},
-		"a longer window":                        {"", "153h", v1alpha1.ReasonTooShort, symfony("608400 (169h)")},
-		"an application that never deletes":      {", applicationPeriod: Never", "600h", v1alpha1.ReasonCoversWindow, ""},
-		"the application's own, long enough":     {", applicationPeriod: 169h", "153h", v1alpha1.ReasonCoversWindow, ""},
-		"the application's own, a bit too short": {", applicationPeriod: 168h", "153h", v1alpha1.ReasonTooShort, "The application prunes the table, too: first set the inbox.retention of each transport to 608400 (169h) or more"},
+		"a window that the default covers":   {"", "150h", v1alpha1.ReasonCoversWindow, "covers the 165h"},
+		"a longer window":                    {"", "153h", v1alpha1.ReasonTooShort, symfony("608400 (169h)")},
+		"an application that never deletes":  {", applicationPeriod: Never", "600h", v1alpha1.ReasonCoversWindow, ""},
+		"the application's own, long enough": {", applicationPeriod: 169h", "153h", v1alpha1.ReasonCoversWindow, ""},
+		"the application's own, a bit too short": {
+			", applicationPeriod: 168h", "153h", v1alpha1.ReasonTooShort,
+			"The application prunes the table, too: first set the inbox.retention of each transport to 608400 (169h) or more",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			spec := declared(t, fmt.Sprintf(spec, test.declared, test.window))
@@ -134,7 +150,8 @@ func TestRetentionSafe_DefaultsToSymfonyRetention(t *testing.T) {
 }
 
 func TestRetentionStatus_ShowsComparison(t *testing.T) {
-	spec := declared(t, "retention: {period: 200h, applicationPeriod: 100h}\n  transports: [{name: a, type: custom, redelivery: {window: 90h30m}}]")
+	spec := declared(t,
+		"retention: {period: 200h, applicationPeriod: 100h}\n  transports: [{name: a, type: custom, redelivery: {window: 90h30m}}]")
 	requirement := Requirement(spec)
 	status := RetentionStatus(spec, requirement)
 	for name, pair := range map[string][2]time.Duration{
@@ -161,7 +178,8 @@ func TestRetentionSafe_TreatsOverflowAsUnbounded(t *testing.T) {
 
 func TestRetentionSafe_WarnsOfShortDeclaredWindow(t *testing.T) {
 	spec := declared(t, "transports: [{name: a, type: amqp, redelivery: {window: 1m}}]")
-	mustBe(t, RetentionSafe(spec, Requirement(spec)), metav1.ConditionTrue, v1alpha1.ReasonCoversWindow, "a declares a window of 1m, but its broker and its retries alone take up to 2h0m8.8s")
+	mustBe(t, RetentionSafe(spec, Requirement(spec)), metav1.ConditionTrue, v1alpha1.ReasonCoversWindow,
+		"a declares a window of 1m, but its broker and its retries alone take up to 2h0m8.8s")
 }
 
 func TestRetentionSafe_CountsRetriesBeyondDeclaredWindow(t *testing.T) {
@@ -171,12 +189,15 @@ func TestRetentionSafe_CountsRetriesBeyondDeclaredWindow(t *testing.T) {
 		"the window of a counts as 240h")
 }
 
-// How late Kafka redelivers, and for how long a failed message may stay, are two questions: both answers count.
+// Kafka's redelivery window and the time in the failure transport are independent, so they add up.
 func TestRetentionSafe_AddsMaxAgeToDeclaredWindow(t *testing.T) {
-	spec := declared(t, "transports: [{name: a, type: custom, failureTransport: f, redelivery: {window: 1h}}, {name: f, type: amqp, inbox: false, redelivery: {maxAge: 720h}}]")
+	spec := declared(t,
+		"transports: [{name: a, type: custom, failureTransport: f, redelivery: {window: 1h}}, {name: f, type: amqp, "+
+			"inbox: false, redelivery: {maxAge: 720h}}]")
 	// 2m + 1h + (720h + 2h0m1.1s + 7.7s) + 24h
 	must.Equal(t, Requirement(spec).Required, 747*time.Hour+2*time.Minute+8800*time.Millisecond)
-	mustBe(t, RetentionSafe(spec, Requirement(spec)), metav1.ConditionFalse, v1alpha1.ReasonTooShort, "transport a requires", "a redelivery window of 747h", "Or set spec.transports[f].redelivery.maxAge to")
+	mustBe(t, RetentionSafe(spec, Requirement(spec)), metav1.ConditionFalse, v1alpha1.ReasonTooShort,
+		"transport a requires", "a redelivery window of 747h", "Or set spec.transports[f].redelivery.maxAge to")
 }
 
 func TestCoverage_NamesUnprotectedTransports(t *testing.T) {
@@ -185,17 +206,48 @@ func TestCoverage_NamesUnprotectedTransports(t *testing.T) {
 		status     metav1.ConditionStatus
 		says       string
 	}{
-		"all recorded":                       {"[{name: a, type: amqp}]", metav1.ConditionTrue, ""},
-		"batch handlers":                     {"[{name: a, type: amqp, batchHandlers: true}]", metav1.ConditionFalse, "a: Symfony does not record messages of batch handlers"},
-		"their records are kept":             {"[{name: a, type: amqp, batchHandlers: true}]", metav1.ConditionFalse, "a: records of a transport with batch handlers are never pruned, also those of the messages that complete a batch; set ordinaryHandlers: true, which gives them a window"},
-		"batch and other handlers":           {"[{name: a, type: amqp, batchHandlers: true, ordinaryHandlers: true}]", metav1.ConditionFalse, "Not protected by the inbox: a: Symfony does not record messages of batch handlers, so make those handlers idempotent by a business key."},
-		"inbox off on sync that retries":     {"[{name: a, type: sync, inbox: false, redelivery: {sync: {retry: true}}}]", metav1.ConditionFalse, "a: inbox is false"},
-		"inbox off":                          {"[{name: a, type: amqp, inbox: false}]", metav1.ConditionFalse, "a: inbox is false"},
-		"inbox off where nothing comes back": {"[{name: covered, type: amqp}, {name: a, type: sync, inbox: false}]", metav1.ConditionTrue, ""},
-		"inbox off behind an outbox":         {"[{name: a, type: sync, inbox: false, outbox: o}, {name: o, type: doctrine, inbox: false}]", metav1.ConditionFalse, "a: inbox is false"},
-		"an outbox and a failure transport":  {"[{name: a, type: amqp, outbox: o, failureTransport: f}, {name: o, type: doctrine, inbox: false}, {name: f, type: doctrine, inbox: false, redelivery: {maxAge: 1h}}]", metav1.ConditionTrue, ""},
-		"a second failure transport":         {"[{name: a, type: amqp, failureTransport: f}, {name: f, type: amqp, inbox: false, failureTransport: g}, {name: g, type: amqp, inbox: false}]", metav1.ConditionFalse, "a: a message that is retried from g is handled again"},
-		"a second one behind an outbox":      {"[{name: a, type: amqp, outbox: o}, {name: o, type: amqp, inbox: false, failureTransport: f}, {name: f, type: amqp, inbox: false, failureTransport: g}, {name: g, type: amqp, inbox: false}]", metav1.ConditionTrue, ""},
+		"all recorded": {"[{name: a, type: amqp}]", metav1.ConditionTrue, ""},
+		"batch handlers": {
+			"[{name: a, type: amqp, batchHandlers: true}]", metav1.ConditionFalse,
+			"a: Symfony does not record messages of batch handlers",
+		},
+		"their records are kept": {
+			"[{name: a, type: amqp, batchHandlers: true}]", metav1.ConditionFalse,
+			"a: records of a transport with batch handlers are never pruned, " +
+				"also those of the messages that complete a batch; set ordinaryHandlers: true, which gives them a window",
+		},
+		"batch and other handlers": {
+			"[{name: a, type: amqp, batchHandlers: true, ordinaryHandlers: true}]", metav1.ConditionFalse,
+			"Not protected by the inbox: a: Symfony does not record messages of batch handlers, " +
+				"so make those handlers idempotent by a business key.",
+		},
+		"inbox off on sync that retries": {
+			"[{name: a, type: sync, inbox: false, redelivery: {sync: {retry: true}}}]", metav1.ConditionFalse,
+			"a: inbox is false",
+		},
+		"inbox off": {"[{name: a, type: amqp, inbox: false}]", metav1.ConditionFalse, "a: inbox is false"},
+		"inbox off where nothing comes back": {
+			"[{name: covered, type: amqp}, {name: a, type: sync, inbox: false}]", metav1.ConditionTrue, "",
+		},
+		"inbox off behind an outbox": {
+			"[{name: a, type: sync, inbox: false, outbox: o}, {name: o, type: doctrine, inbox: false}]",
+			metav1.ConditionFalse, "a: inbox is false",
+		},
+		"an outbox and a failure transport": {
+			"[{name: a, type: amqp, outbox: o, failureTransport: f}, {name: o, type: doctrine, inbox: false}, {name: " +
+				"f, type: doctrine, inbox: false, redelivery: {maxAge: 1h}}]",
+			metav1.ConditionTrue, "",
+		},
+		"a second failure transport": {
+			"[{name: a, type: amqp, failureTransport: f}, {name: f, type: amqp, inbox: false, failureTransport: g}, " +
+				"{name: g, type: amqp, inbox: false}]",
+			metav1.ConditionFalse, "a: a message that is retried from g is handled again",
+		},
+		"a second one behind an outbox": {
+			"[{name: a, type: amqp, outbox: o}, {name: o, type: amqp, inbox: false, failureTransport: f}, {name: f, " +
+				"type: amqp, inbox: false, failureTransport: g}, {name: g, type: amqp, inbox: false}]",
+			metav1.ConditionTrue, "",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			condition := coverageOf(declared(t, "transports: "+test.transports), nil)
@@ -223,26 +275,53 @@ func TestSchemaReady(t *testing.T) {
 		reason string
 		says   string
 	}{
-		"nobody looked":                   {DatabaseFacts{}, metav1.ConditionUnknown, v1alpha1.ReasonNotInspected, ""},
-		"no connection":                   {DatabaseFacts{Inspected: true, Connection: locked}, metav1.ConditionUnknown, v1alpha1.ReasonNotInspected, ""},
-		"all is well":                     {DatabaseFacts{Inspected: true, Schema: met}, metav1.ConditionTrue, v1alpha1.ReasonContractMet, "public.messenger_inbox has the columns and the unique key that an inbox needs."},
-		"the inspection failed":           {DatabaseFacts{Inspected: true, Schema: SchemaFacts{Failure: locked}}, metav1.ConditionFalse, v1alpha1.ReasonLockTimeout, "locked."},
-		"the table could not be made":     {DatabaseFacts{Inspected: true, Schema: SchemaFacts{Verdict: missing, ApplyFailure: locked}}, metav1.ConditionFalse, v1alpha1.ReasonLockTimeout, "Planned: create it."},
-		"a wished-for index is not there": {DatabaseFacts{Inspected: true, Schema: SchemaFacts{Verdict: wished, ApplyFailure: locked}}, metav1.ConditionTrue, v1alpha1.ReasonContractMet, "the index is missing. Planned: index it. It failed: locked."},
-		"a Job is at it":                  {DatabaseFacts{Inspected: true, Schema: SchemaFacts{Verdict: missing, Building: "Job x builds."}}, metav1.ConditionFalse, v1alpha1.ReasonApplying, "Job x builds."},
-		"a step is left":                  {DatabaseFacts{Inspected: true, Schema: SchemaFacts{Verdict: missing}}, metav1.ConditionFalse, v1alpha1.ReasonTableMissing, "the table is missing. Planned: create it."},
+		"nobody looked": {DatabaseFacts{}, metav1.ConditionUnknown, v1alpha1.ReasonNotInspected, ""},
+		"no connection": {
+			DatabaseFacts{Inspected: true, Connection: locked}, metav1.ConditionUnknown, v1alpha1.ReasonNotInspected,
+			"",
+		},
+		"all is well": {
+			DatabaseFacts{Inspected: true, Schema: met}, metav1.ConditionTrue, v1alpha1.ReasonContractMet,
+			"public.messenger_inbox has the columns and the unique key that an inbox needs.",
+		},
+		"the inspection failed": {
+			DatabaseFacts{Inspected: true, Schema: SchemaFacts{Failure: locked}}, metav1.ConditionFalse,
+			v1alpha1.ReasonLockTimeout, "locked.",
+		},
+		"the table could not be made": {
+			DatabaseFacts{Inspected: true, Schema: SchemaFacts{Verdict: missing, ApplyFailure: locked}},
+			metav1.ConditionFalse, v1alpha1.ReasonLockTimeout, "Planned: create it.",
+		},
+		"a wished-for index is not there": {
+			DatabaseFacts{Inspected: true, Schema: SchemaFacts{Verdict: wished, ApplyFailure: locked}},
+			metav1.ConditionTrue, v1alpha1.ReasonContractMet,
+			"the index is missing. Planned: index it. It failed: locked.",
+		},
+		"a Job is at it": {
+			DatabaseFacts{Inspected: true, Schema: SchemaFacts{Verdict: missing, Building: "Job x builds."}},
+			metav1.ConditionFalse, v1alpha1.ReasonApplying, "Job x builds.",
+		},
+		"a step is left": {
+			DatabaseFacts{Inspected: true, Schema: SchemaFacts{Verdict: missing}}, metav1.ConditionFalse,
+			v1alpha1.ReasonTableMissing, "the table is missing. Planned: create it.",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			mustBe(t, SchemaReady(declared(t, "transports: [{name: a, type: amqp}]"), test.facts), test.status, test.reason, test.says)
+			mustBe(t, SchemaReady(declared(t, "transports: [{name: a, type: amqp}]"), test.facts), test.status,
+				test.reason, test.says)
 		})
 	}
 	facts := DatabaseFacts{Inspected: true, Schema: SchemaFacts{Verdict: missing}}
-	must.Equal(t, SchemaBeforeApply(declared(t, "transports: [{name: a, type: amqp}]"), facts).Reason, v1alpha1.ReasonPlanPending, "a check of a plan that will be applied")
-	must.Equal(t, SchemaBeforeApply(declared(t, "schema: {policy: Observe}\n  transports: [{name: a, type: amqp}]"), facts).Reason, v1alpha1.ReasonTableMissing, "a check of a plan that nobody will apply")
+	must.Equal(t, SchemaBeforeApply(declared(t, "transports: [{name: a, type: amqp}]"), facts).Reason,
+		v1alpha1.ReasonPlanPending, "a check of a plan that will be applied")
+	must.Equal(t,
+		SchemaBeforeApply(declared(t, "schema: {policy: Observe}\n  transports: [{name: a, type: amqp}]"), facts).Reason,
+		v1alpha1.ReasonTableMissing, "a check of a plan that nobody will apply")
 }
 
 func TestCondition_SanitizesTerminalEscapes(t *testing.T) {
-	must.Equal(t, isTrue("X", "Y", "The table %s is there.", "in\x1b[2Jbox\n").Message, "The table in [2Jbox  is there.", "the message")
+	must.Equal(t, isTrue("X", "Y", "The table %s is there.", "in\x1b[2Jbox\n").Message,
+		"The table in [2Jbox  is there.", "the message")
 }
 
 func TestCondition_TruncatesAtRuneBoundary(t *testing.T) {

@@ -20,6 +20,8 @@ func chainedFailureWarning(spec *v1alpha1.MessagingInboxSpec) string {
 		return ""
 	}
 	slices.Sort(blind)
-	return fmt.Sprintf("%s: a message that is retried from %s is handled again, because Symfony does not find its record there; use one failure transport, or let the first one name itself as its failure_transport",
-		named(covered), named(slices.Compact(blind)))
+	return fmt.Sprintf(
+		"%s: a message that is retried from %s is handled again, because Symfony does not find its record there; "+
+			"use one failure transport, or let the first one name itself as its failure_transport",
+		joinNames(covered), joinNames(slices.Compact(blind)))
 }

@@ -2,5 +2,5 @@ package assessment
 
 import "time"
 
-// start is when the tests begin.
+// start is the reference time of the tests.
 var start = time.Date(2026, 5, 4, 12, 0, 0, 0, time.UTC)

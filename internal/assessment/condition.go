@@ -9,8 +9,8 @@ import (
 	"github.com/messaginginbox/operator/internal/egress"
 )
 
-// maxMessage is the longest condition message. The API allows 32768 bytes; nobody
-// reads that at night, and 300 transports would fill it.
+// maxMessage is the maximum length of a condition message in bytes. The API's limit of 32768 is too
+// long to read, and a message about 300 transports would reach it.
 const maxMessage = 2048
 
 func isTrue(conditionType, reason, format string, args ...any) metav1.Condition {
@@ -26,18 +26,18 @@ func isUnknown(conditionType, reason, format string, args ...any) metav1.Conditi
 }
 
 func condition(conditionType string, status metav1.ConditionStatus, reason, format string, args ...any) metav1.Condition {
-	message := egress.OneLine(fmt.Sprintf(format, args...)) // the name of a table can have escapes, which command a terminal
+	message := egress.OneLine(fmt.Sprintf(format, args...)) // names may contain terminal escapes
 	if len(message) > maxMessage {
 		message = strings.ToValidUTF8(message[:maxMessage-len("…")], "") + "…"
 	}
 	return metav1.Condition{Type: conditionType, Status: status, Reason: reason, Message: message}
 }
 
-// maxNamed is the number of names that a message lists before it counts the rest.
+// maxNamed is the maximum number of items that a message lists.
 const maxNamed = 5
 
-// named joins names for a message.
-func named[S ~string](names []S) string {
+// joinNames joins up to maxNamed names and appends a count of the rest.
+func joinNames[S ~string](names []S) string {
 	var list []string
 	for i, name := range names {
 		if i == maxNamed {

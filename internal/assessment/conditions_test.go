@@ -19,8 +19,8 @@ const (
 	runbookFile = "../../docs/runbook.md"
 )
 
-// constantsIn are the values of a file's text constants whose names begin with the prefix,
-// in upper or lower case, with their names.
+// constantsIn maps value to name for a file's string constants whose names start with the prefix,
+// ignoring case.
 func constantsIn(t *testing.T, file, prefix string) map[string]string {
 	t.Helper()
 	parsed := must.Get(parser.ParseFile(token.NewFileSet(), file, nil, 0)).Or(t)
@@ -42,7 +42,7 @@ func constantsIn(t *testing.T, file, prefix string) map[string]string {
 	return constants
 }
 
-// runbookReasons are the reasons that each section of docs/runbook.md explains.
+// runbookReasons parses the reasons documented in each section of docs/runbook.md.
 func runbookReasons(t *testing.T) map[string][]string {
 	t.Helper()
 	runbook := must.Get(os.ReadFile(runbookFile)).Or(t)
@@ -110,7 +110,8 @@ func TestReasons_AreListedAndDocumentedOnce(t *testing.T) {
 			t.Errorf("%s has %d entries in docs/runbook.md %q, want 1", reason, len(inRunbook[reason]), inRunbook[reason])
 		}
 		if !slices.Equal(inTable[reason], inRunbook[reason]) {
-			t.Errorf("%s is in the section %q of reasons.go, and in %q of docs/runbook.md", reason, inTable[reason], inRunbook[reason])
+			t.Errorf("%s is in the section %q of reasons.go, and in %q of docs/runbook.md", reason, inTable[reason],
+				inRunbook[reason])
 		}
 	}
 	for reason, titles := range inRunbook {
@@ -120,10 +121,12 @@ func TestReasons_AreListedAndDocumentedOnce(t *testing.T) {
 	}
 }
 
-// The packages below do not import the API, and so repeat the reasons that they need.
+// Lower-level packages do not import the API, so they duplicate the reasons that they use.
 func TestReasons_IncludeFailureReasons(t *testing.T) {
 	known := constantsIn(t, apiFile, "reason")
-	for _, file := range []string{"../postgres/classify.go", "../dbschema/verdict.go", "../dbschema/errors.go", "../job/schedule/schedule.go"} {
+	for _, file := range []string{
+		"../postgres/classify.go", "../dbschema/verdict.go", "../dbschema/errors.go", "../job/schedule/schedule.go",
+	} {
 		for reason, name := range constantsIn(t, file, "reason") {
 			if _, exists := known[reason]; !exists {
 				t.Errorf("%s: %s is %q, which the API does not have", file, name, reason)
@@ -132,11 +135,11 @@ func TestReasons_IncludeFailureReasons(t *testing.T) {
 	}
 }
 
-// A gate that did not decide Ready would stop the pruning of a resource that says it is Ready.
+// Every gate must affect Ready. Otherwise, pruning could be blocked on a Ready resource.
 func TestGates_DetermineReady(t *testing.T) {
 	for _, gate := range slices.Concat(pruningGates, drillGates) {
 		at := slices.IndexFunc(kinds, func(kind conditionKind) bool { return kind.conditionType == gate })
-		if at < 0 || kinds[at].role != decides {
+		if at < 0 || kinds[at].role != roleRequired {
 			t.Errorf("%s is a gate and does not decide Ready", gate)
 		}
 	}

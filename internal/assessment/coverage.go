@@ -11,7 +11,7 @@ import (
 	"github.com/messaginginbox/operator/api/v1alpha1"
 )
 
-// CoveredTransports are the transports whose windows decide how long a record is kept.
+// CoveredTransports returns the transports whose windows determine the required retention.
 func CoveredTransports(spec *v1alpha1.MessagingInboxSpec) []string {
 	var names []string
 	for i := range spec.Transports {
@@ -22,16 +22,16 @@ func CoveredTransports(spec *v1alpha1.MessagingInboxSpec) []string {
 	return names
 }
 
-// isCovered says that records of the transport's messages are written. Symfony 8.2 writes
-// none for what a batch handler collects: what lies under the name of such a transport came from the
-// messages that completed a batch, from other handlers, or from before, and only ordinaryHandlers says that it may have a window.
+// isCovered reports whether the inbox records the transport's messages. Symfony 8.2 does not record
+// messages that a batch handler collects. Such a transport can still have records, from messages
+// that complete a batch or from other or earlier handlers, but it is only covered if it sets
+// ordinaryHandlers.
 func isCovered(transport *v1alpha1.Transport) bool {
 	return transport.Inbox && (!transport.BatchHandlers || transport.OrdinaryHandlers)
 }
 
-// FailureTransports are those in which a message of a covered transport can stay and from
-// which it can be redelivered, by the covered transport's name and in the order in which the
-// message goes on: those behind its outbox, then its own.
+// FailureTransports maps each covered transport to the failure transports that can hold and
+// redeliver its messages. The failure transports of its outbox come first, followed by its own.
 func FailureTransports(spec *v1alpha1.MessagingInboxSpec) map[string][]string {
 	chains := map[string][]string{}
 	for _, window := range Requirement(spec).Windows {
@@ -42,22 +42,24 @@ func FailureTransports(spec *v1alpha1.MessagingInboxSpec) map[string][]string {
 	return chains
 }
 
-// CoverageFacts is what looks found in the table so far.
+// CoverageFacts describes the transports found in the table so far.
 type CoverageFacts struct {
-	// Uncovered are names that the table has without a window.
+	// Uncovered lists the transports that have records but no window.
 	Uncovered []v1alpha1.UncoveredTransport
-	// LastRecords are the times of the newest records by transport; nil: nobody looked.
+	// LastRecords maps each transport to the time of its newest record. It is nil if the table was
+	// not queried.
 	LastRecords map[string]time.Time
-	// New says that a record has been missing for less than a day: the workers of a transport that was just declared may wait until the
-	// resource is Ready before they leave one.
+	// New is true if records have been missing for less than a day. This grace period is needed
+	// because the workers of a new transport may not start until the resource is Ready.
 	New bool
 }
 
-// CoverageComplete says which declared transports the inbox does not protect, and which names the table has without
-// a window. It is True only when a record of each transport was found. It is a warning, unless no transport
-// is covered or spec.requireFullCoverage is set.
-// A transport that handlers dispatch to after the current bus without an outbox cannot be declared: the
-// CRD refuses it.
+// CoverageComplete reports declared transports that the inbox does not protect, and transports that
+// have records but no window. It is True only after a record of each transport was found. It only
+// blocks Ready if no transport is covered or spec.requireFullCoverage is set.
+//
+// Dispatching after the current bus to a transport without an outbox is not checked here, because
+// the CRD rejects it.
 func CoverageComplete(spec *v1alpha1.MessagingInboxSpec, facts CoverageFacts) metav1.Condition {
 	const conditionType = v1alpha1.ConditionCoverageComplete
 	auxiliary := auxiliaryTransports(spec)
@@ -70,19 +72,30 @@ func CoverageComplete(spec *v1alpha1.MessagingInboxSpec, facts CoverageFacts) me
 			if transport.Inbox && !transport.OrdinaryHandlers {
 				unpruned = append(unpruned, transport.Name)
 			}
-		case !transport.Inbox && !auxiliary[transport.Name] && comesBack(transport):
+		case !transport.Inbox && !auxiliary[transport.Name] && canRedeliver(transport):
 			without = append(without, transport.Name)
 		}
 	}
 	var gaps []string
 	if len(batch) > 0 {
-		gaps = append(gaps, fmt.Sprintf("%s: Symfony does not record messages of batch handlers, so make those handlers idempotent by a business key", named(batch)))
+		gaps = append(gaps,
+			fmt.Sprintf(
+				"%s: Symfony does not record messages of batch handlers, so make those handlers idempotent by a business key",
+				joinNames(batch)))
 	}
 	if len(unpruned) > 0 {
-		gaps = append(gaps, fmt.Sprintf("%s: records of a transport with batch handlers are never pruned, also those of the messages that complete a batch; set ordinaryHandlers: true, which gives them a window", named(unpruned)))
+		gaps = append(gaps,
+			fmt.Sprintf(
+				"%s: records of a transport with batch handlers are never pruned, "+
+					"also those of the messages that complete a batch; set ordinaryHandlers: true, which gives them a window",
+				joinNames(unpruned)))
 	}
 	if len(without) > 0 {
-		gaps = append(gaps, fmt.Sprintf("%s: inbox is false, so this table does not keep a redelivery from running the handlers again; set inbox: true on the transport in the application and here, unless another table records it", named(without)))
+		gaps = append(gaps,
+			fmt.Sprintf(
+				"%s: inbox is false, so this table does not keep a redelivery from running the handlers again; "+
+					"set inbox: true on the transport in the application and here, unless another table records it",
+				joinNames(without)))
 	}
 	if blind := chainedFailureWarning(spec); blind != "" {
 		gaps = append(gaps, blind)
@@ -103,22 +116,27 @@ func CoverageComplete(spec *v1alpha1.MessagingInboxSpec, facts CoverageFacts) me
 		return isFalse(conditionType, v1alpha1.ReasonNothingProtected, "The inbox protects no transport. %s",
 			cmp.Or(message, "Set inbox: true on a transport, in the application and here."))
 	case message != "" && spec.RequireFullCoverage:
-		return isFalse(conditionType, v1alpha1.ReasonFullCoverageRequired, "%s spec.requireFullCoverage is true, so Ready is False.", strings.TrimSpace(message+" "+unrecorded))
+		return isFalse(conditionType, v1alpha1.ReasonFullCoverageRequired,
+			"%s spec.requireFullCoverage is true, so Ready is False.", strings.TrimSpace(message+" "+unrecorded))
 	case message != "":
 		return isFalse(conditionType, reason, "%s", strings.TrimSpace(message+" "+unrecorded))
 	case facts.LastRecords == nil:
-		return isUnknown(conditionType, v1alpha1.ReasonNotInspected, "Every declared transport that can redeliver messages has an inbox here. The table was not checked for their records.")
+		return isUnknown(conditionType, v1alpha1.ReasonNotInspected,
+			"Every declared transport that can redeliver messages has an inbox here. "+
+				"The table was not checked for their records.")
 	case unrecorded != "" && spec.RequireFullCoverage && !facts.New:
-		return isUnknown(conditionType, v1alpha1.ReasonRecordsRequired, "%s spec.requireFullCoverage is true, so Ready is Unknown until then.", unrecorded)
+		return isUnknown(conditionType, v1alpha1.ReasonRecordsRequired,
+			"%s spec.requireFullCoverage is true, so Ready is Unknown until then.", unrecorded)
 	case unrecorded != "":
 		return isUnknown(conditionType, v1alpha1.ReasonNoRecordsYet, "%s", unrecorded)
 	}
-	return isTrue(conditionType, v1alpha1.ReasonAllCovered, "The inbox records every declared transport that can redeliver messages. Failure transports and outboxes need no records of their own.")
+	return isTrue(conditionType, v1alpha1.ReasonAllCovered,
+		"The inbox records every declared transport that can redeliver messages. "+
+			"Failure transports and outboxes need no records of their own.")
 }
 
-// comesBack says whether a transport ever delivers a message again, or sends it to where
-// that can happen: one without a broker does so through its outbox, or when it is sync and
-// retries or has a failure transport of its own.
-func comesBack(transport *v1alpha1.Transport) bool {
+// canRedeliver reports whether a transport's messages can be redelivered. Without a broker, this
+// requires an outbox, or a sync transport with retries or a failure transport.
+func canRedeliver(transport *v1alpha1.Transport) bool {
 	return transport.Outbox != "" || declaredTransport(transport, v1alpha1.RedeliverySpec{}).Returns()
 }

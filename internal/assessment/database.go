@@ -15,51 +15,50 @@ import (
 )
 
 const (
-	// DatabaseTried is how often one connection of each database is tried.
+	// DatabaseTried is the interval between health probes of each database.
 	DatabaseTried = 10 * time.Second
-	// DatabaseNoticed is the longest time until the status of most resources says that a database no longer
-	// answers: the time between two tries, and the time-out of one.
+	// DatabaseNoticed is the usual maximum delay until the status reports an outage: one probe
+	// interval plus the probe timeout.
 	DatabaseNoticed = 15 * time.Second
 )
 
-// DatabaseFacts is what was learned of the database. The zero value means that
-// nobody looked.
+// DatabaseFacts is the result of inspecting the database. The zero value means that it was not
+// inspected.
 type DatabaseFacts struct {
-	// Inspected is false when nobody looked, as in "inbox check" without a database.
+	// Inspected is false if no connection was attempted, as in "inbox check" without a database.
 	Inspected bool
 	// Target is the server, database and role, without credentials.
 	Target string
-	// Connection is what went wrong on the way to a usable connection.
+	// Connection is the connection failure, or nil.
 	Connection *postgres.Failure
-	// Watched says that the connection is tried every DatabaseTried from now on. On a server with more databases than
-	// connections for them it is tried less often.
+	// Watched is true if the connection is probed every DatabaseTried. Probes are less frequent on
+	// a server with more databases than probe connections.
 	Watched bool
-	// LastAnswer is when a database that is out of reach answered last; zero: no answer is known.
+	// LastAnswer is when an unreachable database last responded, or zero if unknown.
 	LastAnswer time.Time
-	// Server is what it says about itself, once the connection is usable.
+	// Server describes the server. It is only valid if the connection is usable.
 	Server postgres.Facts
-	// Schema is what was learned of the table, once the connection is usable.
+	// Schema describes the table. It is only valid if the connection is usable.
 	Schema SchemaFacts
 }
 
-// SchemaFacts is what was learned of the table, after the plan was applied where the
-// policy allows it.
+// SchemaFacts describes the table after any migration that the policy allows.
 type SchemaFacts struct {
-	// Failure is what went wrong while the table was inspected.
+	// Failure is the error from inspecting the table, or nil.
 	Failure *postgres.Failure
-	// ApplyFailure is what went wrong while the plan was applied.
+	// ApplyFailure is the error from applying the plan, or nil.
 	ApplyFailure *postgres.Failure
-	// Observed is the table as it is.
+	// Observed is the table's current definition.
 	Observed dbschema.Observed
-	// Verdict compares it with the contract.
+	// Verdict is the result of comparing Observed with the contract.
 	Verdict dbschema.Verdict
-	// Withheld is why a table that is missing is not made again; empty: it may be.
+	// Withheld explains why a missing table must not be recreated, or is empty.
 	Withheld string
-	// Building describes a step that another session or a Job is working on; empty for none.
+	// Building describes a step that another session or a Job is running, or is empty.
 	Building string
 }
 
-// DatabaseReachable says whether the operator has a usable connection.
+// DatabaseReachable reports whether the operator has a usable connection.
 func DatabaseReachable(facts DatabaseFacts) metav1.Condition {
 	const conditionType = v1alpha1.ConditionDatabaseReachable
 	switch {
@@ -68,13 +67,15 @@ func DatabaseReachable(facts DatabaseFacts) metav1.Condition {
 	case facts.Connection != nil:
 		return isFalse(conditionType, facts.Connection.Reason, "%s%s", facts.Connection.Message, lastAnswer(facts))
 	case facts.Watched:
-		return isTrue(conditionType, v1alpha1.ReasonConnected, "Connected to %s. A failure is usually reported here within %s.", facts.Target, redelivery.Human(DatabaseNoticed))
+		return isTrue(conditionType, v1alpha1.ReasonConnected,
+			"Connected to %s. A failure is usually reported here within %s.", facts.Target,
+			redelivery.Human(DatabaseNoticed))
 	default:
 		return isTrue(conditionType, v1alpha1.ReasonConnected, "Connected to %s.", facts.Target)
 	}
 }
 
-// lastAnswer is a sentence that ends the message of a failure.
+// lastAnswer returns a suffix for a failure message with the time of the last response, if known.
 func lastAnswer(facts DatabaseFacts) string {
 	if facts.LastAnswer.IsZero() {
 		return ""
@@ -86,7 +87,7 @@ func lastAnswer(facts DatabaseFacts) string {
 	return end + "The database last answered at " + facts.LastAnswer.UTC().Format(time.RFC3339) + "."
 }
 
-// SchemaReady says whether the table keeps the contract.
+// SchemaReady reports whether the table meets the contract.
 func SchemaReady(spec *v1alpha1.MessagingInboxSpec, facts DatabaseFacts) metav1.Condition {
 	const conditionType = v1alpha1.ConditionSchemaReady
 	schema := facts.Schema
@@ -96,30 +97,36 @@ func SchemaReady(spec *v1alpha1.MessagingInboxSpec, facts DatabaseFacts) metav1.
 	case schema.Failure != nil:
 		return isFalse(conditionType, schema.Failure.Reason, "%s", schema.Failure.Message)
 	case schema.Verdict.Met():
-		return isTrue(conditionType, v1alpha1.ReasonContractMet, "%s has the columns and the unique key that an inbox needs.%s%s", tableName(spec), wishes(schema.Verdict), pendingPlan(spec, schema))
+		return isTrue(conditionType, v1alpha1.ReasonContractMet,
+			"%s has the columns and the unique key that an inbox needs.%s%s", tableName(spec),
+			schemaWarnings(schema.Verdict), pendingPlan(spec, schema))
 	case schema.Withheld != "":
 		return isFalse(conditionType, v1alpha1.ReasonTableVanished, "%s", schema.Withheld)
 	case schema.ApplyFailure != nil:
-		return isFalse(conditionType, schema.ApplyFailure.Reason, "%s%s", schema.ApplyFailure.Message, pendingPlan(spec, schema))
+		return isFalse(conditionType, schema.ApplyFailure.Reason, "%s%s", schema.ApplyFailure.Message,
+			pendingPlan(spec, schema))
 	case schema.Building != "":
 		return isFalse(conditionType, v1alpha1.ReasonApplying, "%s", schema.Building)
 	case awaitsApproval(spec, schema.Verdict):
-		return isFalse(conditionType, v1alpha1.ReasonPlanApproval, "%s%s", problems(schema.Verdict), pendingPlan(spec, schema))
+		return isFalse(conditionType, v1alpha1.ReasonPlanApproval, "%s%s", problems(schema.Verdict),
+			pendingPlan(spec, schema))
 	default:
-		return isFalse(conditionType, firstBlocking(schema.Verdict).Reason, "%s%s", problems(schema.Verdict), pendingPlan(spec, schema))
+		return isFalse(conditionType, firstBlocking(schema.Verdict).Reason, "%s%s", problems(schema.Verdict),
+			pendingPlan(spec, schema))
 	}
 }
 
-// SchemaBeforeApply is SchemaReady for a check that applies nothing: a plan that the
-// operator would apply is no failure.
+// SchemaBeforeApply is SchemaReady for read-only checks. It returns Unknown instead of False if the
+// operator would apply the pending plan.
 func SchemaBeforeApply(spec *v1alpha1.MessagingInboxSpec, facts DatabaseFacts) metav1.Condition {
 	if facts.Schema.Failure == nil && !facts.Schema.Verdict.Met() && MayApply(spec, facts.Schema.Verdict) {
-		return isUnknown(v1alpha1.ConditionSchemaReady, v1alpha1.ReasonPlanPending, "%s%s", problems(facts.Schema.Verdict), pendingPlan(spec, facts.Schema))
+		return isUnknown(v1alpha1.ConditionSchemaReady, v1alpha1.ReasonPlanPending, "%s%s",
+			problems(facts.Schema.Verdict), pendingPlan(spec, facts.Schema))
 	}
 	return SchemaReady(spec, facts)
 }
 
-// MayApply says whether the operator may apply the verdict's plan.
+// MayApply reports whether the operator may apply the verdict's plan.
 func MayApply(spec *v1alpha1.MessagingInboxSpec, verdict dbschema.Verdict) bool {
 	if spec.Suspend || verdict.Plan.Empty() {
 		return false
@@ -135,10 +142,11 @@ func MayApply(spec *v1alpha1.MessagingInboxSpec, verdict dbschema.Verdict) bool 
 }
 
 func awaitsApproval(spec *v1alpha1.MessagingInboxSpec, verdict dbschema.Verdict) bool {
-	return spec.Schema.Policy == v1alpha1.SchemaPolicyPlan && !verdict.Plan.Empty() && spec.Schema.ApprovedPlan != verdict.Plan.Digest()
+	return spec.Schema.Policy == v1alpha1.SchemaPolicyPlan && !verdict.Plan.Empty() &&
+		spec.Schema.ApprovedPlan != verdict.Plan.Digest()
 }
 
-// pendingPlan says what happens with the steps that are left.
+// pendingPlan describes the pending steps and why they are not yet applied.
 func pendingPlan(spec *v1alpha1.MessagingInboxSpec, schema SchemaFacts) string {
 	plan := schema.Verdict.Plan
 	if plan.Empty() {
@@ -148,14 +156,15 @@ func pendingPlan(spec *v1alpha1.MessagingInboxSpec, schema SchemaFacts) string {
 	for _, step := range plan.Steps {
 		descriptions = append(descriptions, step.Description)
 	}
-	steps := " Planned: " + named(descriptions) + "."
+	steps := " Planned: " + joinNames(descriptions) + "."
 	switch {
 	case schema.Building != "":
 		return " " + schema.Building
 	case spec.Suspend:
 		return steps + " spec.suspend is true, so nothing is applied."
 	case spec.Schema.Policy == v1alpha1.SchemaPolicyObserve:
-		return steps + " spec.schema.policy is Observe: apply it with the application's own migrations; status.schema.plan has the SQL."
+		return steps +
+			" spec.schema.policy is Observe: apply it with the application's own migrations; status.schema.plan has the SQL."
 	case schema.ApplyFailure != nil && schema.Verdict.Met():
 		return fmt.Sprintf("%s It failed: %s", steps, schema.ApplyFailure.Message)
 	case awaitsApproval(spec, schema.Verdict):
@@ -180,8 +189,8 @@ func firstBlocking(verdict dbschema.Verdict) dbschema.Finding {
 
 func problems(verdict dbschema.Verdict) string { return messages(verdict, true) }
 
-// wishes are the findings that do not break the contract.
-func wishes(verdict dbschema.Verdict) string {
+// schemaWarnings returns the messages of the non-blocking findings, with a leading space.
+func schemaWarnings(verdict dbschema.Verdict) string {
 	if text := messages(verdict, false); text != "" {
 		return " " + text
 	}
@@ -198,7 +207,7 @@ func messages(verdict dbschema.Verdict, blocking bool) string {
 	return strings.Join(texts, " ")
 }
 
-// Contract is the table that the spec declares.
+// Contract returns the table contract that the spec declares.
 func Contract(spec *v1alpha1.MessagingInboxSpec) dbschema.Contract {
 	return dbschema.Contract{
 		Schema:         string(spec.Database.Schema),
@@ -211,9 +220,9 @@ func Contract(spec *v1alpha1.MessagingInboxSpec) dbschema.Contract {
 	}
 }
 
-// SchemaStatus shows the observed table and the steps that are left. PostgreSQL cannot
-// format an index while somebody holds or awaits an exclusive lock on its table: then
-// the last known definition stays.
+// SchemaStatus converts the observed table and the pending plan to their status form. It keeps the
+// last known index definitions while another session holds or awaits an exclusive table lock,
+// because PostgreSQL cannot format them then.
 func SchemaStatus(schema SchemaFacts, last *v1alpha1.SchemaStatus) *v1alpha1.SchemaStatus {
 	known := map[string]string{}
 	if last != nil {
@@ -223,10 +232,14 @@ func SchemaStatus(schema SchemaFacts, last *v1alpha1.SchemaStatus) *v1alpha1.Sch
 	}
 	status := &v1alpha1.SchemaStatus{}
 	for _, column := range schema.Observed.Columns {
-		status.Columns = append(status.Columns, v1alpha1.ColumnStatus{Name: column.Name, Type: column.Type, Nullable: column.Nullable})
+		status.Columns = append(status.Columns,
+			v1alpha1.ColumnStatus{Name: column.Name, Type: column.Type, Nullable: column.Nullable})
 	}
 	for _, index := range schema.Observed.Indexes {
-		status.Indexes = append(status.Indexes, v1alpha1.IndexStatus{Name: index.Name, Definition: cmp.Or(index.Definition, known[index.Name]), Valid: index.Valid})
+		status.Indexes = append(status.Indexes,
+			v1alpha1.IndexStatus{
+				Name: index.Name, Definition: cmp.Or(index.Definition, known[index.Name]), Valid: index.Valid,
+			})
 	}
 	if plan := schema.Verdict.Plan; !plan.Empty() {
 		status.Plan = &v1alpha1.PlanStatus{Digest: plan.Digest()}

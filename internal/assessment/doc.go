@@ -1,4 +1,4 @@
-// Package assessment turns a MessagingInbox and what was observed into conditions
-// and status. Every function is pure: the controller and the command line call the
-// same ones, so that "inbox check" and the status cannot disagree.
+// Package assessment derives conditions and status from a MessagingInbox and observations. All
+// functions are pure. The controller and the CLI share them, so "inbox check" and the status always
+// agree.
 package assessment

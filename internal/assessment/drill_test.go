@@ -16,11 +16,13 @@ import (
 const drilledDaily = "drill: {schedule: \"@daily\"}\n  transports: [{name: a, type: amqp}]"
 
 func TestContractProven(t *testing.T) {
-	mustBe(t, ContractProven(declared(t, "transports: [{name: a, type: amqp}]"), DrillFacts{}), metav1.ConditionUnknown, v1alpha1.ReasonNotDeclared)
+	mustBe(t, ContractProven(declared(t, "transports: [{name: a, type: amqp}]"), DrillFacts{}), metav1.ConditionUnknown,
+		v1alpha1.ReasonNotDeclared)
 	spec := declared(t, drilledDaily)
 	ended := &metav1.Time{Time: time.Date(2026, 7, 1, 2, 3, 4, 0, time.UTC)}
 	last := func(result v1alpha1.DrillResult) *v1alpha1.DrillStatus {
-		return &v1alpha1.DrillStatus{LastRun: ended, Job: "orders-drill-1", Subject: "old", Result: result, Reason: "InsertSwallowed", Message: "a trigger.",
+		return &v1alpha1.DrillStatus{LastRun: ended, Job: "orders-drill-1", Subject: "old", Result: result,
+			Reason: "InsertSwallowed", Message: "a trigger.",
 			LockWait: &metav1.Duration{Duration: 53 * time.Millisecond}}
 	}
 	for name, test := range map[string]struct {
@@ -29,26 +31,99 @@ func TestContractProven(t *testing.T) {
 		reason string
 		says   []string
 	}{
-		"a schedule that never fires":           {DrillFacts{ScheduleError: &schedule.Error{Reason: v1alpha1.ReasonInvalidSchedule, Message: "never"}}, metav1.ConditionUnknown, v1alpha1.ReasonInvalidSchedule, []string{"spec.drill.schedule", "never"}},
-		"a schedule with a mistake, proven":     {DrillFacts{ScheduleError: &schedule.Error{Reason: v1alpha1.ReasonInvalidSchedule, Message: "no hour 25"}, Last: last(v1alpha1.DrillProven), Subject: "old"}, metav1.ConditionUnknown, v1alpha1.ReasonInvalidSchedule, []string{"No drill is made: spec.drill.schedule: no hour 25."}},
-		"a schedule with a mistake, broken":     {DrillFacts{ScheduleError: &schedule.Error{Reason: v1alpha1.ReasonInvalidSchedule, Message: "no hour 25"}, Last: last(v1alpha1.DrillBroken), Subject: "old"}, metav1.ConditionFalse, v1alpha1.ReasonContractBroken, []string{"a trigger. No new drill is made: spec.drill.schedule: no hour 25."}},
-		"no drill yet":                          {DrillFacts{}, metav1.ConditionUnknown, v1alpha1.ReasonAwaitingRun, []string{"@daily"}},
-		"only the next run is known":            {DrillFacts{Last: &v1alpha1.DrillStatus{NextRun: ended}}, metav1.ConditionUnknown, v1alpha1.ReasonAwaitingRun, nil},
-		"a gate that is shut":                   {DrillFacts{Blocker: &metav1.Condition{Type: "SchemaReady", Status: "False", Reason: "TableMissing"}}, metav1.ConditionUnknown, v1alpha1.ReasonAwaitingRun, []string{"SchemaReady is False (TableMissing)"}},
-		"a Job that is not accepted":            {DrillFacts{JobRejected: "quota", Last: last(v1alpha1.DrillProven)}, metav1.ConditionUnknown, v1alpha1.ReasonJobRejected, []string{"quota"}},
-		"a Job that is not accepted, broken":    {DrillFacts{JobRejected: "quota", Last: last(v1alpha1.DrillBroken), Subject: "old"}, metav1.ConditionFalse, v1alpha1.ReasonContractBroken, nil},
-		"a pod that does not start":             {DrillFacts{NotStarted: "no node", Last: last(v1alpha1.DrillProven), Subject: "old"}, metav1.ConditionUnknown, v1alpha1.ReasonPodNotStarted, []string{"no node"}},
-		"a pod that does not start, broken":     {DrillFacts{NotStarted: "no node", Last: last(v1alpha1.DrillBroken), Subject: "old"}, metav1.ConditionFalse, v1alpha1.ReasonContractBroken, nil},
-		"proven":                                {DrillFacts{Last: last(v1alpha1.DrillProven), Subject: "old"}, metav1.ConditionTrue, v1alpha1.ReasonProven, []string{"2026-07-01T02:03:04Z", "orders-drill-1", "53ms"}},
-		"proven, database out of reach now":     {DrillFacts{Last: last(v1alpha1.DrillProven)}, metav1.ConditionTrue, v1alpha1.ReasonProven, nil},
-		"proven, and not seen since":            {DrillFacts{Last: last(v1alpha1.DrillProven), Unseen: true}, metav1.ConditionUnknown, v1alpha1.ReasonAwaitingRun, []string{"cannot be inspected now"}},
-		"proven, by a role that may not ask":    {DrillFacts{Last: last(v1alpha1.DrillProven), Subject: "old@7001"}, metav1.ConditionTrue, v1alpha1.ReasonProven, nil},
-		"proven, another table, gate shut":      {DrillFacts{Last: last(v1alpha1.DrillProven), Subject: "new", Blocker: &metav1.Condition{Type: "SchemaReady", Status: "False", Reason: "TableMissing"}}, metav1.ConditionUnknown, v1alpha1.ReasonAwaitingRun, []string{"changed since the drill of 2026-07-01T02:03:04Z", "no new one starts while SchemaReady is False (TableMissing)"}},
-		"proven, of another table":              {DrillFacts{Last: last(v1alpha1.DrillProven), Subject: "new"}, metav1.ConditionUnknown, v1alpha1.ReasonAwaitingRun, []string{"changed"}},
-		"broken":                                {DrillFacts{Last: last(v1alpha1.DrillBroken), Subject: "old"}, metav1.ConditionFalse, v1alpha1.ReasonContractBroken, []string{"InsertSwallowed", "a trigger."}},
-		"broken, until a new drill says better": {DrillFacts{Last: last(v1alpha1.DrillBroken), Subject: "new"}, metav1.ConditionFalse, v1alpha1.ReasonContractBroken, nil},
-		"not tried":                             {DrillFacts{Last: last(v1alpha1.DrillNotTried), Subject: "old"}, metav1.ConditionUnknown, v1alpha1.ReasonDrillNotTried, []string{"a trigger."}},
-		"failed":                                {DrillFacts{Last: last(v1alpha1.DrillFailed), Subject: "old"}, metav1.ConditionUnknown, v1alpha1.ReasonRunFailed, []string{"a trigger."}},
+		"a schedule that never fires": {
+			DrillFacts{ScheduleError: &schedule.Error{Reason: v1alpha1.ReasonInvalidSchedule, Message: "never"}},
+			metav1.ConditionUnknown, v1alpha1.ReasonInvalidSchedule, []string{"spec.drill.schedule", "never"},
+		},
+		"a schedule with a mistake, proven": {
+			DrillFacts{
+				ScheduleError: &schedule.Error{Reason: v1alpha1.ReasonInvalidSchedule, Message: "no hour 25"},
+				Last:          last(v1alpha1.DrillProven), Subject: "old",
+			},
+			metav1.ConditionUnknown, v1alpha1.ReasonInvalidSchedule,
+			[]string{"No drill is made: spec.drill.schedule: no hour 25."},
+		},
+		"a schedule with a mistake, broken": {
+			DrillFacts{
+				ScheduleError: &schedule.Error{Reason: v1alpha1.ReasonInvalidSchedule, Message: "no hour 25"},
+				Last:          last(v1alpha1.DrillBroken), Subject: "old",
+			},
+			metav1.ConditionFalse, v1alpha1.ReasonContractBroken,
+			[]string{"a trigger. No new drill is made: spec.drill.schedule: no hour 25."},
+		},
+		"no drill yet": {
+			DrillFacts{}, metav1.ConditionUnknown, v1alpha1.ReasonAwaitingRun, []string{"@daily"},
+		},
+		"only the next run is known": {
+			DrillFacts{Last: &v1alpha1.DrillStatus{NextRun: ended}}, metav1.ConditionUnknown,
+			v1alpha1.ReasonAwaitingRun, nil,
+		},
+		"a gate that is shut": {
+			DrillFacts{Blocker: &metav1.Condition{Type: "SchemaReady", Status: "False", Reason: "TableMissing"}},
+			metav1.ConditionUnknown, v1alpha1.ReasonAwaitingRun, []string{"SchemaReady is False (TableMissing)"},
+		},
+		"a Job that is not accepted": {
+			DrillFacts{JobRejected: "quota", Last: last(v1alpha1.DrillProven)}, metav1.ConditionUnknown,
+			v1alpha1.ReasonJobRejected, []string{"quota"},
+		},
+		"a Job that is not accepted, broken": {
+			DrillFacts{JobRejected: "quota", Last: last(v1alpha1.DrillBroken), Subject: "old"}, metav1.ConditionFalse,
+			v1alpha1.ReasonContractBroken, nil,
+		},
+		"a pod that does not start": {
+			DrillFacts{NotStarted: "no node", Last: last(v1alpha1.DrillProven), Subject: "old"},
+			metav1.ConditionUnknown, v1alpha1.ReasonPodNotStarted, []string{"no node"},
+		},
+		"a pod that does not start, broken": {
+			DrillFacts{NotStarted: "no node", Last: last(v1alpha1.DrillBroken), Subject: "old"}, metav1.ConditionFalse,
+			v1alpha1.ReasonContractBroken, nil,
+		},
+		"proven": {
+			DrillFacts{Last: last(v1alpha1.DrillProven), Subject: "old"}, metav1.ConditionTrue, v1alpha1.ReasonProven,
+			[]string{"2026-07-01T02:03:04Z", "orders-drill-1", "53ms"},
+		},
+		"proven, database out of reach now": {
+			DrillFacts{Last: last(v1alpha1.DrillProven)}, metav1.ConditionTrue, v1alpha1.ReasonProven, nil,
+		},
+		"proven, and not seen since": {
+			DrillFacts{Last: last(v1alpha1.DrillProven), Unseen: true}, metav1.ConditionUnknown,
+			v1alpha1.ReasonAwaitingRun, []string{"cannot be inspected now"},
+		},
+		"proven, by a role that may not ask": {
+			DrillFacts{Last: last(v1alpha1.DrillProven), Subject: "old@7001"}, metav1.ConditionTrue,
+			v1alpha1.ReasonProven, nil,
+		},
+		"proven, another table, gate shut": {
+			DrillFacts{
+				Last: last(v1alpha1.DrillProven), Subject: "new",
+				Blocker: &metav1.Condition{Type: "SchemaReady", Status: "False", Reason: "TableMissing"},
+			},
+			metav1.ConditionUnknown, v1alpha1.ReasonAwaitingRun,
+			[]string{
+				"changed since the drill of 2026-07-01T02:03:04Z",
+				"no new one starts while SchemaReady is False (TableMissing)",
+			},
+		},
+		"proven, of another table": {
+			DrillFacts{Last: last(v1alpha1.DrillProven), Subject: "new"}, metav1.ConditionUnknown,
+			v1alpha1.ReasonAwaitingRun, []string{"changed"},
+		},
+		"broken": {
+			DrillFacts{Last: last(v1alpha1.DrillBroken), Subject: "old"}, metav1.ConditionFalse,
+			v1alpha1.ReasonContractBroken, []string{"InsertSwallowed", "a trigger."},
+		},
+		"broken, until a new drill says better": {
+			DrillFacts{Last: last(v1alpha1.DrillBroken), Subject: "new"}, metav1.ConditionFalse,
+			v1alpha1.ReasonContractBroken, nil,
+		},
+		"not tried": {
+			DrillFacts{Last: last(v1alpha1.DrillNotTried), Subject: "old"}, metav1.ConditionUnknown,
+			v1alpha1.ReasonDrillNotTried, []string{"a trigger."},
+		},
+		"failed": {
+			DrillFacts{Last: last(v1alpha1.DrillFailed), Subject: "old"}, metav1.ConditionUnknown,
+			v1alpha1.ReasonRunFailed, []string{"a trigger."},
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			mustBe(t, ContractProven(spec, test.facts), test.status, test.reason, test.says...)
@@ -61,13 +136,35 @@ func TestContractProven(t *testing.T) {
 		reason string
 		says   []string
 	}{
-		"proven by hand":                   {DrillFacts{Last: last(v1alpha1.DrillProven), Subject: "old"}, metav1.ConditionTrue, v1alpha1.ReasonProven, []string{"2026-07-01T02:03:04Z", "orders-drill-1"}},
-		"proven by hand, of another table": {DrillFacts{Last: last(v1alpha1.DrillProven), Subject: "new"}, metav1.ConditionUnknown, v1alpha1.ReasonNotDeclared, []string{"changed since the drill of 2026-07-01T02:03:04Z", "kubectl inbox drill"}},
-		"broken by hand":                   {DrillFacts{Last: last(v1alpha1.DrillBroken), Subject: "old"}, metav1.ConditionFalse, v1alpha1.ReasonContractBroken, []string{"2026-07-01T02:03:04Z", "a trigger."}},
-		"broken by hand, table changed":    {DrillFacts{Last: last(v1alpha1.DrillBroken), Subject: "new"}, metav1.ConditionFalse, v1alpha1.ReasonContractBroken, []string{"drill again with kubectl inbox drill"}},
-		"not tried by hand":                {DrillFacts{Last: last(v1alpha1.DrillNotTried), Subject: "old"}, metav1.ConditionUnknown, v1alpha1.ReasonDrillNotTried, []string{"a trigger."}},
-		"a pod that does not start":        {DrillFacts{NotStarted: "no node"}, metav1.ConditionUnknown, v1alpha1.ReasonPodNotStarted, []string{"no node"}},
-		"never drilled":                    {DrillFacts{Last: &v1alpha1.DrillStatus{}, Subject: "new"}, metav1.ConditionUnknown, v1alpha1.ReasonNotDeclared, []string{"No drill has proved"}},
+		"proven by hand": {
+			DrillFacts{Last: last(v1alpha1.DrillProven), Subject: "old"}, metav1.ConditionTrue, v1alpha1.ReasonProven,
+			[]string{"2026-07-01T02:03:04Z", "orders-drill-1"},
+		},
+		"proven by hand, of another table": {
+			DrillFacts{Last: last(v1alpha1.DrillProven), Subject: "new"}, metav1.ConditionUnknown,
+			v1alpha1.ReasonNotDeclared,
+			[]string{"changed since the drill of 2026-07-01T02:03:04Z", "kubectl inbox drill"},
+		},
+		"broken by hand": {
+			DrillFacts{Last: last(v1alpha1.DrillBroken), Subject: "old"}, metav1.ConditionFalse,
+			v1alpha1.ReasonContractBroken, []string{"2026-07-01T02:03:04Z", "a trigger."},
+		},
+		"broken by hand, table changed": {
+			DrillFacts{Last: last(v1alpha1.DrillBroken), Subject: "new"}, metav1.ConditionFalse,
+			v1alpha1.ReasonContractBroken, []string{"drill again with kubectl inbox drill"},
+		},
+		"not tried by hand": {
+			DrillFacts{Last: last(v1alpha1.DrillNotTried), Subject: "old"}, metav1.ConditionUnknown,
+			v1alpha1.ReasonDrillNotTried, []string{"a trigger."},
+		},
+		"a pod that does not start": {
+			DrillFacts{NotStarted: "no node"}, metav1.ConditionUnknown, v1alpha1.ReasonPodNotStarted,
+			[]string{"no node"},
+		},
+		"never drilled": {
+			DrillFacts{Last: &v1alpha1.DrillStatus{}, Subject: "new"}, metav1.ConditionUnknown,
+			v1alpha1.ReasonNotDeclared, []string{"No drill has proved"},
+		},
 	} {
 		t.Run("without a schedule, "+name, func(t *testing.T) {
 			mustBe(t, ContractProven(unscheduled, test.facts), test.status, test.reason, test.says...)
@@ -75,8 +172,10 @@ func TestContractProven(t *testing.T) {
 	}
 	spec.Suspend = true
 	mustBe(t, ContractProven(spec, DrillFacts{}), metav1.ConditionUnknown, v1alpha1.ReasonSuspended)
-	mustBe(t, ContractProven(spec, DrillFacts{Last: last(v1alpha1.DrillBroken)}), metav1.ConditionFalse, v1alpha1.ReasonContractBroken)
-	mustBe(t, ContractProven(spec, DrillFacts{Last: last(v1alpha1.DrillProven), Subject: "new"}), metav1.ConditionUnknown, v1alpha1.ReasonSuspended, "changed since the drill of 2026-07-01T02:03:04Z")
+	mustBe(t, ContractProven(spec, DrillFacts{Last: last(v1alpha1.DrillBroken)}), metav1.ConditionFalse,
+		v1alpha1.ReasonContractBroken)
+	mustBe(t, ContractProven(spec, DrillFacts{Last: last(v1alpha1.DrillProven), Subject: "new"}),
+		metav1.ConditionUnknown, v1alpha1.ReasonSuspended, "changed since the drill of 2026-07-01T02:03:04Z")
 }
 
 func TestDrill_IsBlockedByEachGate(t *testing.T) {
@@ -107,7 +206,8 @@ func TestDrill_IsBlockedByEachGate(t *testing.T) {
 func TestDrill_SubjectTracksInputs(t *testing.T) {
 	table := func() dbschema.Observed {
 		return dbschema.Observed{OID: 1, Kind: dbschema.KindTable, Persistence: dbschema.Permanent,
-			Columns: []dbschema.Column{{Name: "consumer", Type: "text"}}, Indexes: []dbschema.Index{{Name: "key", Unique: true, Valid: true, Definition: "CREATE"}}}
+			Columns: []dbschema.Column{{Name: "consumer", Type: "text"}},
+			Indexes: []dbschema.Index{{Name: "key", Unique: true, Valid: true, Definition: "CREATE"}}}
 	}
 	subject := func(change func(*v1alpha1.MessagingInboxSpec, *dbschema.Observed)) string {
 		spec, observed := declared(t, drilledDaily), table()
@@ -167,7 +267,8 @@ func TestDrill_AppliesOnlyToItsServer(t *testing.T) {
 
 func TestDrill_ConstantsMatchAPI(t *testing.T) {
 	for ours, theirs := range map[string]string{
-		drill.TransportName: v1alpha1.ReservedTransportName, drill.ResultProven: string(v1alpha1.DrillProven), drill.ResultBroken: string(v1alpha1.DrillBroken),
+		drill.TransportName: v1alpha1.ReservedTransportName, drill.ResultProven: string(v1alpha1.DrillProven),
+		drill.ResultBroken:   string(v1alpha1.DrillBroken),
 		drill.ResultNotTried: string(v1alpha1.DrillNotTried), drill.ResultFailed: string(v1alpha1.DrillFailed),
 	} {
 		if ours != theirs {

@@ -15,7 +15,9 @@ import (
 // transport or a longer delay. last is the status of the previous reconcile, and changed reports
 // whether the spec has changed since. A matching acknowledged ID drops the previous retention. now
 // is the database's time.
-func FormerNeed(last, present *v1alpha1.RetentionStatus, changed bool, acknowledged string, now time.Time) *v1alpha1.FormerNeed {
+func FormerNeed(
+	last, present *v1alpha1.RetentionStatus, changed bool, acknowledged string, now time.Time,
+) *v1alpha1.FormerNeed {
 	if last == nil {
 		return nil
 	}
@@ -23,8 +25,8 @@ func FormerNeed(last, present *v1alpha1.RetentionStatus, changed bool, acknowled
 	if former != nil && acknowledged == formerID(former) {
 		former = nil
 	}
-	// What nothing bounded was no need that anybody declared, and nothing was pruned then. Nothing was pruned either while the retention was
-	// shorter than the window, so all of the window counts.
+	// An unbounded window is not carried over. A bounded window is carried over in full, even if
+	// the retention was shorter, because nothing was pruned in that case.
 	if !changed || last.RequiredWithMargin == nil {
 		return former
 	}
@@ -32,8 +34,13 @@ func FormerNeed(last, present *v1alpha1.RetentionStatus, changed bool, acknowled
 	if present.RequiredWithMargin != nil && needed <= present.RequiredWithMargin.Duration {
 		return former
 	}
-	needed = redelivery.RoundUp(needed) // a notice has whole seconds, and two resources that changed together must not refuse each other
-	next := &v1alpha1.FormerNeed{Keep: metav1.Duration{Duration: needed}, Until: *wholeSeconds(now.Add(needed + time.Second)), Kept: last.Effective}
+	// Leases store whole seconds. Round up so that two resources that changed together do not block
+	// each other.
+	needed = redelivery.RoundUp(needed)
+	next := &v1alpha1.FormerNeed{
+		Keep: metav1.Duration{Duration: needed}, Until: *wholeSeconds(now.Add(needed + time.Second)),
+		Kept: last.Effective,
+	}
 	if former != nil {
 		next.Keep.Duration = max(next.Keep.Duration, former.Keep.Duration)
 		if former.Until.After(next.Until.Time) {
@@ -54,7 +61,8 @@ func formerID(former *v1alpha1.FormerNeed) string {
 // EndFormerNeed drops an expired previous retention. It is also applied to other resources, whose
 // own manager may not be running.
 func EndFormerNeed(inbox *v1alpha1.MessagingInbox, now time.Time) {
-	if status := inbox.Status.Retention; status != nil && status.FormerNeed != nil && !now.Before(status.FormerNeed.Until.Time) {
+	if status := inbox.Status.Retention; status != nil && status.FormerNeed != nil &&
+		!now.Before(status.FormerNeed.Until.Time) {
 		status.FormerNeed = nil
 	}
 }
@@ -71,7 +79,9 @@ func OwnPeriod(spec *v1alpha1.MessagingInboxSpec, status *v1alpha1.RetentionStat
 
 // WatchApplication sets RetentionSafe to False while the application deletes records that it used
 // to keep and that the previous retention still requires. It only changes a True verdict.
-func WatchApplication(verdict metav1.Condition, spec *v1alpha1.MessagingInboxSpec, status *v1alpha1.RetentionStatus) metav1.Condition {
+func WatchApplication(
+	verdict metav1.Condition, spec *v1alpha1.MessagingInboxSpec, status *v1alpha1.RetentionStatus,
+) metav1.Condition {
 	if verdict.Status != metav1.ConditionTrue || status == nil || status.FormerNeed == nil || status.FormerNeed.Kept == nil {
 		return verdict
 	}
@@ -80,10 +90,14 @@ func WatchApplication(verdict metav1.Condition, spec *v1alpha1.MessagingInboxSpe
 		return verdict
 	}
 	return isFalse(v1alpha1.ConditionRetentionSafe, v1alpha1.ReasonTooShort,
-		"spec.retention.applicationPeriod %s%s, but until %s messages from before the spec changed can be redelivered up to %s after they were handled. "+
-			"Until then, set the inbox.retention of each transport to %d (%[4]s) or more, and then spec.retention.applicationPeriod, which is enough where the application deletes nothing. "+
-			"If you know that no such message will be redelivered, set spec.retention.acknowledgedLoss to %[6]s. Meanwhile nothing is pruned.",
-		declared, redelivery.Human(application), instantText(former.Until.Time), redelivery.Human(former.Keep.Duration), int64(former.Keep.Seconds()), formerID(former))
+		"spec.retention.applicationPeriod %s%s, but until %s messages from before the spec changed can be "+
+			"redelivered up to %s after they were handled. "+
+			"Until then, set the inbox.retention of each transport to %d (%[4]s) or more, "+
+			"and then spec.retention.applicationPeriod, which is enough where the application deletes nothing. "+
+			"If you know that no such message will be redelivered, set spec.retention.acknowledgedLoss to %[6]s. "+
+			"Meanwhile nothing is pruned.",
+		declared, redelivery.Human(application), instantText(former.Until.Time), redelivery.Human(former.Keep.Duration),
+		int64(former.Keep.Seconds()), formerID(former))
 }
 
 // KeptSinceChange explains why records are kept longer than the period, or returns "" if they are
@@ -94,10 +108,14 @@ func KeptSinceChange(spec *v1alpha1.MessagingInboxSpec, status *v1alpha1.Retenti
 		return ""
 	}
 	until := instantText(status.FormerNeed.Until.Time)
-	text := fmt.Sprintf("Until %s, pruning keeps records for %s, because messages from before the spec changed can still be redelivered. If no such message remains, set spec.retention.acknowledgedLoss to %s.",
+	text := fmt.Sprintf(
+		"Until %s, pruning keeps records for %s, because messages from before the spec changed can still be "+
+			"redelivered. If no such message remains, set spec.retention.acknowledgedLoss to %s.",
 		until, redelivery.Human(kept), formerID(status.FormerNeed))
 	if application := spec.Retention.ApplicationPeriod.Duration(); application < kept {
-		text += fmt.Sprintf(" The application deletes records after %s: set its inbox.retention to %d (%s) or more until then.", redelivery.Human(application), int64(kept.Seconds()), redelivery.Human(kept))
+		text += fmt.Sprintf(
+			" The application deletes records after %s: set its inbox.retention to %d (%s) or more until then.",
+			redelivery.Human(application), int64(kept.Seconds()), redelivery.Human(kept))
 	}
 	return text
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
-// needs is a status with a window and a retention in hours; a window of 0 is unbounded.
+// needs returns a status with a window and a retention in hours. A window of 0 is unbounded.
 func needs(window, effective time.Duration, former *v1alpha1.FormerNeed) *v1alpha1.RetentionStatus {
 	status := &v1alpha1.RetentionStatus{Effective: &metav1.Duration{Duration: effective * time.Hour}, FormerNeed: former}
 	if window > 0 {
@@ -22,12 +22,14 @@ func needs(window, effective time.Duration, former *v1alpha1.FormerNeed) *v1alph
 
 func TestPreviousRetention_LastsUntilMessagesExpire(t *testing.T) {
 	keep := func(hours, until time.Duration) *v1alpha1.FormerNeed {
-		return &v1alpha1.FormerNeed{Keep: metav1.Duration{Duration: hours * time.Hour}, Until: metav1.NewTime(start.Add(until * time.Hour))}
+		return &v1alpha1.FormerNeed{
+			Keep: metav1.Duration{Duration: hours * time.Hour}, Until: metav1.NewTime(start.Add(until * time.Hour)),
+		}
 	}
 	for name, test := range map[string]struct {
 		last, present *v1alpha1.RetentionStatus
 		changed       bool
-		kept          time.Duration // 0: nothing is needed for longer
+		kept          time.Duration // 0 if there is no previous retention
 		until         time.Duration
 	}{
 		"a new resource":                          {nil, needs(50, 72, nil), true, 0, 0},
@@ -51,7 +53,8 @@ func TestPreviousRetention_LastsUntilMessagesExpire(t *testing.T) {
 			if (former == nil) != (test.kept == 0) {
 				t.Fatalf("formerNeed = %+v", former)
 			}
-			if former != nil && (former.Keep.Duration != test.kept*time.Hour || former.Until.Sub(start).Round(time.Minute) != test.until*time.Hour) {
+			if former != nil &&
+				(former.Keep.Duration != test.kept*time.Hour || former.Until.Sub(start).Round(time.Minute) != test.until*time.Hour) {
 				t.Errorf("kept for %s until %s, want %d h for %d h", former.Keep.Duration, former.Until, test.kept, test.until)
 			}
 		})
@@ -62,7 +65,9 @@ func TestPreviousRetention_LimitsPruning(t *testing.T) {
 	spec := declared(t, "retention: {period: 72h, applicationPeriod: 72h}\n  transports: [{name: orders, type: amqp}]")
 	former := &v1alpha1.FormerNeed{Keep: metav1.Duration{Duration: 150 * time.Hour}, Until: metav1.NewTime(start)}
 	must.Equal(t, OwnPeriod(spec, needs(50, 72, former)), 150*time.Hour, "kept")
-	must.Say(t, KeptSinceChange(spec, needs(50, 72, former)), "Until 2026-05-04T12:00:00Z, pruning keeps records for 150h", "acknowledgedLoss to former-20260504-120000", "The application deletes records after 72h: set its inbox.retention to 540000 (150h) or more until then.")
+	must.Say(t, KeptSinceChange(spec, needs(50, 72, former)),
+		"Until 2026-05-04T12:00:00Z, pruning keeps records for 150h", "acknowledgedLoss to former-20260504-120000",
+		"The application deletes records after 72h: set its inbox.retention to 540000 (150h) or more until then.")
 	former.Keep.Duration = 60 * time.Hour
 	must.Equal(t, OwnPeriod(spec, needs(50, 72, former)), 72*time.Hour, "kept where the period is longer all the same")
 	must.Equal(t, KeptSinceChange(spec, needs(50, 72, former)), "", "said")
@@ -72,27 +77,35 @@ func TestPreviousRetention_LimitsPruning(t *testing.T) {
 	other.Status.Retention.FormerNeed = &v1alpha1.FormerNeed{Keep: metav1.Duration{Duration: 150 * time.Hour}}
 	inbox := ofTable(t, "inbox", "retention: {period: 100h}\n  transports: [{name: orders, type: amqp}]", 50*time.Hour, nil)
 	must.Say(t, TooShortForOthers(&inbox, []v1alpha1.MessagingInbox{other}), "needs the records for 150h")
-	inbox.Status.Retention.FormerNeed = other.Status.Retention.FormerNeed // both were changed
+	inbox.Status.Retention.FormerNeed = other.Status.Retention.FormerNeed // both specs changed
 	must.Equal(t, TooShortForOthers(&inbox, []v1alpha1.MessagingInbox{other}), "", "refused while both keep records for as long")
 	must.Equal(t, OwnPeriod(&inbox.Spec, inbox.Status.Retention), 150*time.Hour, "compared with what other clusters need")
 	must.Equal(t, LeaseClaim(&other, Observations{}).Retention, 150*time.Hour, "said to other clusters")
 }
 
-// The application is the one that deletes them, and no run of the operator can keep them from it.
+// The operator cannot stop the application from deleting records that are still required.
 func TestPreviousRetention_LimitsApplicationPeriod(t *testing.T) {
 	for name, test := range map[string]struct {
 		application string
-		before      time.Duration // how long proofs stayed before the change
-		says        string        // empty: it is safe
+		before      time.Duration // retention before the change
+		says        string        // empty if the retention is safe
 	}{
-		"lowered with the window":          {", applicationPeriod: 72h", 168, "spec.retention.applicationPeriod is 72h, but until 2026-05-04T12:00:00Z messages from before the spec changed can be redelivered up to 150h after they were handled. Until then, set the inbox.retention of each transport to 540000 (150h) or more, and then spec.retention.applicationPeriod"},
+		"lowered with the window": {
+			", applicationPeriod: 72h", 168,
+			"spec.retention.applicationPeriod is 72h, but until 2026-05-04T12:00:00Z messages from before the spec " +
+				"changed can be redelivered up to 150h after they were handled. Until then, " +
+				"set the inbox.retention of each transport to 540000 (150h) or more, and then spec.retention.applicationPeriod",
+		},
 		"as long as they are needed":       {", applicationPeriod: 150h", 168, ""},
 		"it never kept them for so long":   {", applicationPeriod: 72h", 72, ""},
 		"sooner than before, and too soon": {", applicationPeriod: 72h", 100, "acknowledgedLoss to former-20260504-120000"},
-		"not declared":                     {"", 168, ""}, // 168h, as by default
+		"not declared":                     {"", 168, ""}, // defaults to 168h
 	} {
 		spec := declared(t, "retention: {period: 72h"+test.application+"}\n  transports: [{name: orders, type: amqp}]")
-		former := &v1alpha1.FormerNeed{Keep: metav1.Duration{Duration: 150 * time.Hour}, Until: metav1.NewTime(start), Kept: &metav1.Duration{Duration: test.before * time.Hour}}
+		former := &v1alpha1.FormerNeed{
+			Keep: metav1.Duration{Duration: 150 * time.Hour}, Until: metav1.NewTime(start),
+			Kept: &metav1.Duration{Duration: test.before * time.Hour},
+		}
 		verdict := WatchApplication(metav1.Condition{Status: metav1.ConditionTrue}, spec, needs(50, 72, former))
 		if (verdict.Status == metav1.ConditionTrue) != (test.says == "") || !strings.Contains(verdict.Message, test.says) {
 			t.Errorf("%s: %s (%s) %s", name, verdict.Status, verdict.Reason, verdict.Message)

@@ -13,8 +13,12 @@ import (
 // WatchGrowth sets RetentionSafe to False when a grown window requires records that were already
 // pruned. The condition clears when their messages can no longer be redelivered or the loss is
 // acknowledged. It only changes a True verdict. window includes the margin and is nil if unbounded.
-func WatchGrowth(verdict metav1.Condition, spec *v1alpha1.MessagingInboxSpec, pruning *v1alpha1.PruningStatus, window *time.Duration, now time.Time) metav1.Condition {
-	if verdict.Status != metav1.ConditionTrue || pruning == nil || pruning.PrunedBefore == nil || window == nil || len(CoveredTransports(spec)) == 0 {
+func WatchGrowth(
+	verdict metav1.Condition, spec *v1alpha1.MessagingInboxSpec, pruning *v1alpha1.PruningStatus, window *time.Duration,
+	now time.Time,
+) metav1.Condition {
+	if verdict.Status != metav1.ConditionTrue || pruning == nil || pruning.PrunedBefore == nil || window == nil ||
+		len(CoveredTransports(spec)) == 0 {
 		return verdict
 	}
 	prunedBefore := pruning.PrunedBefore.Time
@@ -24,23 +28,25 @@ func WatchGrowth(verdict metav1.Condition, spec *v1alpha1.MessagingInboxSpec, pr
 		return verdict
 	}
 	return isFalse(v1alpha1.ConditionRetentionSafe, v1alpha1.ReasonWindowGrew,
-		"The window has grown to %s with its margin, and records of messages handled before %s are already pruned. If such a message of %s is redelivered, which is possible until %s, it is handled twice. %s",
-		redelivery.Human(*window), instantText(prunedBefore), named(CoveredTransports(spec)), instantText(until.Add(time.Second-1)), acknowledgeAdvice(spec, id))
+		"The window has grown to %s with its margin, and records of messages handled before %s are already pruned. "+
+			"If such a message of %s is redelivered, which is possible until %s, it is handled twice. %s",
+		redelivery.Human(*window), instantText(prunedBefore), joinNames(CoveredTransports(spec)),
+		instantText(until.Add(time.Second-1)), acknowledgeAdvice(spec, id))
 }
 
 // isAfter reports whether until is more than a minute after now. The tolerance covers the rounding
 // of cutoffs and clock skew.
 func isAfter(until, now time.Time) bool { return until.Sub(now) > time.Minute }
 
-// PrunedBefore is the time before which records may be pruned after one more run: the later of
-// that time before the run, and the run's cutoff. A run that surely deleted nothing changes nothing.
+// PrunedBefore returns the later of before and the run's cutoff. It returns before if the run is
+// known to have deleted nothing.
 //
-// A run that failed, or left no report, counts with its cutoff, although it may have deleted
-// nothing: a pod that was killed can have committed deletions that it did not report, and a record
-// that may be gone must be treated as gone. This costs little: the next run that deletes a record
-// moves the time as far.
+// A run with an uncertain count advances the time, because a killed pod may have committed
+// deletions without reporting them. This costs little, since the next run that deletes a record
+// would advance it anyway.
 func PrunedBefore(before *metav1.Time, run *v1alpha1.PruningRun) *metav1.Time {
-	if run.DryRun || run.Cutoff == nil || (run.RowsDeleted == 0 && !run.Uncounted) || (before != nil && !before.Before(run.Cutoff)) {
+	if run.DryRun || run.Cutoff == nil || (run.RowsDeleted == 0 && !run.Uncounted) ||
+		(before != nil && !before.Before(run.Cutoff)) {
 		return before
 	}
 	return run.Cutoff
@@ -48,7 +54,9 @@ func PrunedBefore(before *metav1.Time, run *v1alpha1.PruningRun) *metav1.Time {
 
 // PurgedBefore advances PrunedBefore to the application's own purge cutoff, but only if deletions
 // by other clients were observed.
-func PurgedBefore(before *metav1.Time, spec *v1alpha1.MessagingInboxSpec, history *tablestats.History, now time.Time) *metav1.Time {
+func PurgedBefore(
+	before *metav1.Time, spec *v1alpha1.MessagingInboxSpec, history *tablestats.History, now time.Time,
+) *metav1.Time {
 	if history == nil || history.ForeignDeletes == 0 || spec.Retention.ApplicationPeriod == v1alpha1.ApplicationNeverDeletes {
 		return before
 	}
@@ -61,10 +69,14 @@ func PurgedBefore(before *metav1.Time, spec *v1alpha1.MessagingInboxSpec, histor
 
 // PrunedByOthers advances PrunedBefore to the cutoffs of other resources that share the table and a
 // transport, if those cutoffs fall within the window.
-func PrunedByOthers(before *metav1.Time, inbox *v1alpha1.MessagingInbox, others []*v1alpha1.MessagingInbox, window *time.Duration, now time.Time) *metav1.Time {
+func PrunedByOthers(
+	before *metav1.Time, inbox *v1alpha1.MessagingInbox, others []*v1alpha1.MessagingInbox, window *time.Duration,
+	now time.Time,
+) *metav1.Time {
 	for _, other := range others {
 		pruning := other.Status.Pruning
-		if window == nil || pruning == nil || pruning.PrunedBefore == nil || !isAfter(pruning.PrunedBefore.Add(*window), now) || !shareTransport(inbox, other) {
+		if window == nil || pruning == nil || pruning.PrunedBefore == nil ||
+			!isAfter(pruning.PrunedBefore.Add(*window), now) || !shareTransport(inbox, other) {
 			continue
 		}
 		if before == nil || before.Before(pruning.PrunedBefore) {

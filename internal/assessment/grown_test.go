@@ -14,7 +14,9 @@ import (
 
 func TestWatchGrowth_ReportsPrunedRecords(t *testing.T) {
 	now := time.Date(2026, 12, 9, 12, 0, 0, 0, time.UTC)
-	spec := &v1alpha1.MessagingInboxSpec{Transports: []v1alpha1.Transport{{Name: "orders", Type: v1alpha1.TransportAMQP, Inbox: true}}}
+	spec := &v1alpha1.MessagingInboxSpec{
+		Transports: []v1alpha1.Transport{{Name: "orders", Type: v1alpha1.TransportAMQP, Inbox: true}},
+	}
 	pruned := func(age time.Duration) *v1alpha1.PruningStatus {
 		return &v1alpha1.PruningStatus{PrunedBefore: &metav1.Time{Time: now.Add(-age)}}
 	}
@@ -27,17 +29,28 @@ func TestWatchGrowth_ReportsPrunedRecords(t *testing.T) {
 		acknowledged string
 		want         string
 	}{
-		"nothing was pruned yet":              {safe, nil, hours(720), "", v1alpha1.ReasonCoversWindow},
-		"no run deleted anything":             {safe, &v1alpha1.PruningStatus{}, hours(720), "", v1alpha1.ReasonCoversWindow},
-		"pruned at the retention":             {safe, pruned(168 * time.Hour), hours(100), "", v1alpha1.ReasonCoversWindow},
-		"pruned at the window to the hour":    {safe, pruned(100 * time.Hour), hours(100), "", v1alpha1.ReasonCoversWindow},
-		"the window grew beyond":              {safe, pruned(168 * time.Hour), hours(720), "", v1alpha1.ReasonWindowGrew},
-		"by two minutes":                      {safe, pruned(720*time.Hour - 2*time.Minute), hours(720), "", v1alpha1.ReasonWindowGrew},
-		"by as much as two clocks differ":     {safe, pruned(720*time.Hour - time.Minute), hours(720), "", v1alpha1.ReasonCoversWindow},
-		"and a person has dealt with it":      {safe, pruned(168 * time.Hour), hours(720), "pruned-20261202-120000", v1alpha1.ReasonCoversWindow},
-		"and a person dealt with another":     {safe, pruned(168 * time.Hour), hours(720), "pruned-20261202-120001", v1alpha1.ReasonWindowGrew},
-		"a verdict that is False comes first": {isFalse(v1alpha1.ConditionRetentionSafe, v1alpha1.ReasonTooShort, "short"), pruned(168 * time.Hour), hours(720), "", v1alpha1.ReasonTooShort},
-		"an unbounded window tells itself":    {safe, pruned(168 * time.Hour), nil, "", v1alpha1.ReasonCoversWindow},
+		"nothing was pruned yet":           {safe, nil, hours(720), "", v1alpha1.ReasonCoversWindow},
+		"no run deleted anything":          {safe, &v1alpha1.PruningStatus{}, hours(720), "", v1alpha1.ReasonCoversWindow},
+		"pruned at the retention":          {safe, pruned(168 * time.Hour), hours(100), "", v1alpha1.ReasonCoversWindow},
+		"pruned at the window to the hour": {safe, pruned(100 * time.Hour), hours(100), "", v1alpha1.ReasonCoversWindow},
+		"the window grew beyond":           {safe, pruned(168 * time.Hour), hours(720), "", v1alpha1.ReasonWindowGrew},
+		"by two minutes": {
+			safe, pruned(720*time.Hour - 2*time.Minute), hours(720), "", v1alpha1.ReasonWindowGrew,
+		},
+		"by as much as two clocks differ": {
+			safe, pruned(720*time.Hour - time.Minute), hours(720), "", v1alpha1.ReasonCoversWindow,
+		},
+		"and a person has dealt with it": {
+			safe, pruned(168 * time.Hour), hours(720), "pruned-20261202-120000", v1alpha1.ReasonCoversWindow,
+		},
+		"and a person dealt with another": {
+			safe, pruned(168 * time.Hour), hours(720), "pruned-20261202-120001", v1alpha1.ReasonWindowGrew,
+		},
+		"a verdict that is False comes first": {
+			isFalse(v1alpha1.ConditionRetentionSafe, v1alpha1.ReasonTooShort, "short"), pruned(168 * time.Hour),
+			hours(720), "", v1alpha1.ReasonTooShort,
+		},
+		"an unbounded window tells itself": {safe, pruned(168 * time.Hour), nil, "", v1alpha1.ReasonCoversWindow},
 	} {
 		t.Run(name, func(t *testing.T) {
 			declared := spec.DeepCopy()
@@ -45,7 +58,8 @@ func TestWatchGrowth_ReportsPrunedRecords(t *testing.T) {
 			got := WatchGrowth(test.verdict, declared, test.pruning, test.window, now)
 			must.Equal(t, got.Reason, test.want, got.Message)
 			mustBeBrief(t, got)
-			if got.Reason == v1alpha1.ReasonWindowGrew && (!strings.Contains(got.Message, "orders") || !strings.Contains(got.Message, "acknowledgedLoss to pruned-2026")) {
+			if got.Reason == v1alpha1.ReasonWindowGrew &&
+				(!strings.Contains(got.Message, "orders") || !strings.Contains(got.Message, "acknowledgedLoss to pruned-2026")) {
 				t.Errorf("the message names neither the transport nor the way out: %s", got.Message)
 			}
 		})
@@ -87,12 +101,14 @@ func TestPrunedBefore_OnlyAdvances(t *testing.T) {
 		run    v1alpha1.PruningRun
 		want   *metav1.Time
 	}{
-		"a first run":                          {nil, v1alpha1.PruningRun{Cutoff: &early, RowsDeleted: 1}, &early},
-		"a later run":                          {&early, v1alpha1.PruningRun{Cutoff: &late, RowsDeleted: 1}, &late},
-		"a run under a longer retention":       {&late, v1alpha1.PruningRun{Cutoff: &early, RowsDeleted: 1}, &late},
-		"a run that deleted nothing":           {&early, v1alpha1.PruningRun{Cutoff: &late}, &early},
-		"a run of which nobody knows":          {&early, v1alpha1.PruningRun{Cutoff: &late, Uncounted: true}, &late},
-		"a run that failed without a report":   {&early, v1alpha1.PruningRun{Cutoff: &late, Uncounted: true, Result: v1alpha1.RunFailed}, &late},
+		"a first run":                    {nil, v1alpha1.PruningRun{Cutoff: &early, RowsDeleted: 1}, &early},
+		"a later run":                    {&early, v1alpha1.PruningRun{Cutoff: &late, RowsDeleted: 1}, &late},
+		"a run under a longer retention": {&late, v1alpha1.PruningRun{Cutoff: &early, RowsDeleted: 1}, &late},
+		"a run that deleted nothing":     {&early, v1alpha1.PruningRun{Cutoff: &late}, &early},
+		"a run of which nobody knows":    {&early, v1alpha1.PruningRun{Cutoff: &late, Uncounted: true}, &late},
+		"a run that failed without a report": {
+			&early, v1alpha1.PruningRun{Cutoff: &late, Uncounted: true, Result: v1alpha1.RunFailed}, &late,
+		},
 		"a dry run":                            {&early, v1alpha1.PruningRun{Cutoff: &late, RowsDeleted: 9, DryRun: true}, &early},
 		"a run that was refused before a look": {&early, v1alpha1.PruningRun{}, &early},
 	} {
@@ -100,7 +116,7 @@ func TestPrunedBefore_OnlyAdvances(t *testing.T) {
 	}
 }
 
-// Symfony deletes records by itself, also where no run of the operator ever finds one that is expired.
+// Symfony deletes records even if no pruning run ever finds an expired one.
 func TestPurgedBefore_CountsApplicationPurge(t *testing.T) {
 	now := time.Date(2026, 12, 9, 12, 0, 0, 0, time.UTC)
 	ago := func(hours time.Duration) *metav1.Time { return &metav1.Time{Time: now.Add(-hours * time.Hour)} }
@@ -123,15 +139,18 @@ func TestPurgedBefore_CountsApplicationPurge(t *testing.T) {
 	}
 }
 
-// The field has one id. Who writes the next one there has not taken back the last.
+// acknowledgedLoss holds one ID. Replacing it must not revoke the earlier acknowledgement.
 func TestLoss_IsAcknowledgedSeparatelyFromGrowth(t *testing.T) {
 	now := start.Add(time.Hour)
 	window := 300 * time.Hour
 	spec := declared(t, "retention: {period: 400h, applicationPeriod: 400h}\n  transports: [{name: orders, type: amqp}]")
-	history, pruning := &tablestats.History{Lost: &someLoss}, &v1alpha1.PruningStatus{PrunedBefore: &metav1.Time{Time: now.Add(-168 * time.Hour)}}
+	history, pruning := &tablestats.History{Lost: &someLoss},
+		&v1alpha1.PruningStatus{PrunedBefore: &metav1.Time{Time: now.Add(-168 * time.Hour)}}
 	look := func() string {
 		pruning.PrunedBefore = NotDealtWith(pruning.PrunedBefore, spec)
-		sample := tablestats.Sample{Counters: tablestats.Counters{Clock: now}, Window: &window, Acknowledged: spec.Retention.AcknowledgedLoss}
+		sample := tablestats.Sample{
+			Counters: tablestats.Counters{Clock: now}, Window: &window, Acknowledged: spec.Retention.AcknowledgedLoss,
+		}
 		history = tablestats.Advance(history, sample)
 		verdict := isTrue(v1alpha1.ConditionRetentionSafe, v1alpha1.ReasonCoversWindow, "safe")
 		return WatchGrowth(WatchRetention(verdict, spec, history, &window, now), spec, pruning, &window, now).Reason

@@ -13,8 +13,8 @@ import (
 	"github.com/messaginginbox/operator/api/v1alpha1"
 )
 
-// InvalidJob says for which of its fields the API server would refuse every Job of the
-// resource; empty when it would take them. Quotas and admission policies are not known here.
+// InvalidJob describes the fields of spec.pruning.job that would make the API server reject a Job,
+// or returns "". It does not consider quotas or admission policies.
 func InvalidJob(spec *v1alpha1.MessagingInboxSpec) string {
 	job, path := &spec.Pruning.Job, field.NewPath("spec", "pruning", "job")
 	problems := metav1validation.ValidateLabels(job.PodLabels, path.Child("podLabels"))
@@ -33,16 +33,19 @@ func InvalidJob(spec *v1alpha1.MessagingInboxSpec) string {
 	for _, problem := range problems {
 		sentences = append(sentences, problem.Error())
 	}
-	slices.Sort(sentences) // labels have no order
-	return joinedFew(sentences)
+	slices.Sort(sentences) // map iteration order is random
+	return joinClauses(sentences)
 }
 
-// jobsOwnLabels are those with which Kubernetes finds the pods of a Job: it refuses other values.
-var jobsOwnLabels = []string{"controller-uid", "job-name", "batch.kubernetes.io/controller-uid", "batch.kubernetes.io/job-name"}
+// jobControllerLabels are the labels that Kubernetes uses to find a Job's pods. It rejects custom
+// values.
+var jobControllerLabels = []string{
+	"controller-uid", "job-name", "batch.kubernetes.io/controller-uid", "batch.kubernetes.io/job-name",
+}
 
 func reservedLabels(labels map[string]string, path *field.Path) field.ErrorList {
 	var problems field.ErrorList
-	for _, label := range jobsOwnLabels {
+	for _, label := range jobControllerLabels {
 		if _, set := labels[label]; set {
 			problems = append(problems, field.Forbidden(path.Key(label), "Kubernetes sets it on the pods of a Job"))
 		}
@@ -61,7 +64,7 @@ func validName(name string, path *field.Path) field.ErrorList {
 	return problems
 }
 
-// validToleration follows the rules of a pod's toleration.
+// validToleration applies the API server's validation rules for tolerations.
 func validToleration(toleration *corev1.Toleration, path *field.Path) field.ErrorList {
 	var problems field.ErrorList
 	if toleration.Key != "" {
@@ -69,7 +72,8 @@ func validToleration(toleration *corev1.Toleration, path *field.Path) field.Erro
 			problems = append(problems, field.Invalid(path.Child("key"), toleration.Key, problem))
 		}
 	} else if toleration.Operator != corev1.TolerationOpExists {
-		problems = append(problems, field.Invalid(path.Child("operator"), toleration.Operator, "it must be Exists when key is empty"))
+		problems = append(problems,
+			field.Invalid(path.Child("operator"), toleration.Operator, "it must be Exists when key is empty"))
 	}
 	switch toleration.Operator {
 	case corev1.TolerationOpEqual, "":
@@ -78,15 +82,19 @@ func validToleration(toleration *corev1.Toleration, path *field.Path) field.Erro
 		}
 	case corev1.TolerationOpExists:
 		if toleration.Value != "" {
-			problems = append(problems, field.Invalid(path.Child("value"), toleration.Value, "it must be empty when operator is Exists"))
+			problems = append(problems,
+				field.Invalid(path.Child("value"), toleration.Value, "it must be empty when operator is Exists"))
 		}
 	}
-	effects := []corev1.TaintEffect{"", corev1.TaintEffectNoSchedule, corev1.TaintEffectPreferNoSchedule, corev1.TaintEffectNoExecute}
+	effects := []corev1.TaintEffect{
+		"", corev1.TaintEffectNoSchedule, corev1.TaintEffectPreferNoSchedule, corev1.TaintEffectNoExecute,
+	}
 	if !slices.Contains(effects, toleration.Effect) {
 		problems = append(problems, field.NotSupported(path.Child("effect"), toleration.Effect, effects[1:]))
 	}
 	if toleration.TolerationSeconds != nil && toleration.Effect != corev1.TaintEffectNoExecute {
-		problems = append(problems, field.Invalid(path.Child("effect"), toleration.Effect, "it must be NoExecute when tolerationSeconds is set"))
+		problems = append(problems,
+			field.Invalid(path.Child("effect"), toleration.Effect, "it must be NoExecute when tolerationSeconds is set"))
 	}
 	return problems
 }
@@ -100,7 +108,9 @@ func validResources(resources corev1.ResourceRequirements, path *field.Path) fie
 		for name := range list.quantities {
 			at := path.Child(list.name).Key(string(name))
 			if !isContainerResource(name) {
-				problems = append(problems, field.Invalid(at, name, "it must be cpu, memory, ephemeral-storage, hugepages-SIZE, or a name with a domain"))
+				problems = append(problems,
+					field.Invalid(at, name,
+						"it must be cpu, memory, ephemeral-storage, hugepages-SIZE, or a name with a domain"))
 			}
 		}
 	}
@@ -109,9 +119,12 @@ func validResources(resources corev1.ResourceRequirements, path *field.Path) fie
 		at := path.Child("requests").Key(string(name))
 		switch {
 		case limited && request.Cmp(limit) > 0:
-			problems = append(problems, field.Invalid(at, request.String(), "it must be at most the limit of "+limit.String()))
-		case isWhole(name) && (!limited || request.Cmp(limit) != 0):
-			problems = append(problems, field.Invalid(at, request.String(), "it must equal the limit, since "+string(name)+" cannot be overcommitted"))
+			problems = append(problems,
+				field.Invalid(at, request.String(), "it must be at most the limit of "+limit.String()))
+		case forbidsOvercommit(name) && (!limited || request.Cmp(limit) != 0):
+			problems = append(problems,
+				field.Invalid(at, request.String(),
+					"it must equal the limit, since "+string(name)+" cannot be overcommitted"))
 		}
 	}
 	return problems
@@ -126,7 +139,7 @@ func isContainerResource(name corev1.ResourceName) bool {
 		strings.Contains(string(name), "/") && len(validation.IsQualifiedName(string(name))) == 0
 }
 
-// isWhole says that a resource is given to a container wholly: its request is its limit.
-func isWhole(name corev1.ResourceName) bool {
+// forbidsOvercommit reports whether a resource's request must equal its limit.
+func forbidsOvercommit(name corev1.ResourceName) bool {
 	return strings.Contains(string(name), "/") || strings.HasPrefix(string(name), corev1.ResourceHugePagesPrefix)
 }

@@ -22,7 +22,7 @@ func LeaseID(inbox *v1alpha1.MessagingInbox) string {
 	return lease.ID(inbox.Namespace, inbox.Name)
 }
 
-// LeaseClaim returns what the resource publishes in its lease. A suspended resource has a lease too,
+// LeaseClaim returns the contents of the resource's lease. A suspended resource has a lease too,
 // because its messages can still be redelivered.
 func LeaseClaim(inbox *v1alpha1.MessagingInbox, observations Observations) lease.Claim {
 	spec, status := &inbox.Spec, inbox.Status.Retention
@@ -35,7 +35,7 @@ func LeaseClaim(inbox *v1alpha1.MessagingInbox, observations Observations) lease
 		Provisional: !observations.Complete(),
 	}
 	if status.RequiredWithMargin != nil {
-		// Messages with unreadable ids depend on the retention by declared maxAge.
+		// Messages with unreadable ids are only protected by the retention derived from maxAge.
 		claim.Retention = max(status.RequiredWithMargin.Duration, renewal.Policy.Declared)
 	}
 	if status.FormerNeed != nil {
@@ -112,7 +112,7 @@ func OtherLeases(verdict lease.Verdict) []v1alpha1.Lease {
 	return shown
 }
 
-// LeaseUnpublished returns a sentence on why the lease could not be written, or "" if why is empty.
+// LeaseUnpublished returns a warning that the lease could not be written, or "" if why is empty.
 func LeaseUnpublished(why string) string {
 	if why == "" {
 		return ""

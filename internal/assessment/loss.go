@@ -38,7 +38,9 @@ func WindowWithMargin(spec *v1alpha1.MessagingInboxSpec, requirement redelivery.
 
 // OpenLoss returns the recorded loss, or nil if there is none, it was acknowledged, or its messages
 // can no longer be redelivered.
-func OpenLoss(spec *v1alpha1.MessagingInboxSpec, history *tablestats.History, window *time.Duration, now time.Time) *tablestats.Loss {
+func OpenLoss(
+	spec *v1alpha1.MessagingInboxSpec, history *tablestats.History, window *time.Duration, now time.Time,
+) *tablestats.Loss {
 	switch {
 	case history == nil || history.Lost == nil || isAcknowledged(spec, history.Lost):
 		return nil
@@ -70,16 +72,21 @@ func LostProofs(spec *v1alpha1.MessagingInboxSpec, loss *tablestats.Loss, window
 	return lost
 }
 
-// lossOf reads what LostProofs wrote.
+// lossOf is the inverse of LostProofs.
 func lossOf(lost *v1alpha1.LostProofs) *tablestats.Loss {
 	if lost == nil {
 		return nil
 	}
-	return &tablestats.Loss{ID: lost.ID, FoundAt: lost.FoundAt.Time, From: lost.From.Time, To: lost.To.Time, Cause: tablestats.Cause(lost.Cause), Acknowledged: lost.Acknowledged}
+	return &tablestats.Loss{
+		ID: lost.ID, FoundAt: lost.FoundAt.Time, From: lost.From.Time, To: lost.To.Time,
+		Cause: tablestats.Cause(lost.Cause), Acknowledged: lost.Acknowledged,
+	}
 }
 
 // recordsLost returns the RetentionSafe condition for an open loss.
-func recordsLost(verdict metav1.Condition, spec *v1alpha1.MessagingInboxSpec, loss tablestats.Loss, window *time.Duration) metav1.Condition {
+func recordsLost(
+	verdict metav1.Condition, spec *v1alpha1.MessagingInboxSpec, loss tablestats.Loss, window *time.Duration,
+) metav1.Condition {
 	redeliverable := "at any time"
 	if window != nil {
 		redeliverable = "until " + instantText(loss.Until(*window).Add(time.Second-1))
@@ -89,14 +96,19 @@ func recordsLost(verdict metav1.Condition, spec *v1alpha1.MessagingInboxSpec, lo
 		besides = " Also: " + verdict.Message
 	}
 	return isFalse(v1alpha1.ConditionRetentionSafe, v1alpha1.ReasonProofsLost,
-		"Records of messages handled between %s and %s are gone from %s (%s). If such a message is redelivered, which is possible %s, it is handled twice. Pause the consumers of %s now. %s%s",
-		instantText(loss.From), instantText(loss.To), tableName(spec), causeText(loss.Cause), redeliverable, named(CoveredTransports(spec)), acknowledgeAdvice(spec, loss.ID), besides)
+		"Records of messages handled between %s and %s are gone from %s (%s). If such a message is redelivered, "+
+			"which is possible %s, it is handled twice. Pause the consumers of %s now. %s%s",
+		instantText(loss.From), instantText(loss.To), tableName(spec), causeText(loss.Cause), redeliverable,
+		joinNames(CoveredTransports(spec)), acknowledgeAdvice(spec, loss.ID), besides)
 }
 
 // acknowledgeAdvice returns the next step after a loss. It names the failure transports, which are
 // the most likely source of redeliveries.
 func acknowledgeAdvice(spec *v1alpha1.MessagingInboxSpec, id string) string {
-	return fmt.Sprintf("Check whether one was handled before you retry or replay it%s. Then set spec.retention.acknowledgedLoss to %s; meanwhile nothing is pruned.", failureQueues(spec), id)
+	return fmt.Sprintf(
+		"Check whether one was handled before you retry or replay it%s. "+
+			"Then set spec.retention.acknowledgedLoss to %s; meanwhile nothing is pruned.",
+		failureQueues(spec), id)
 }
 
 func instantText(instant time.Time) string { return instant.UTC().Format(time.RFC3339) }
@@ -116,7 +128,7 @@ func causeText(cause tablestats.Cause) string {
 	}
 }
 
-// failureQueues names the failure transports; empty: there is none.
+// failureQueues returns a clause that lists the failure transports, or "" if there are none.
 func failureQueues(spec *v1alpha1.MessagingInboxSpec) string {
 	var queues []string
 	for _, chain := range FailureTransports(spec) {
@@ -126,7 +138,7 @@ func failureQueues(spec *v1alpha1.MessagingInboxSpec) string {
 		return ""
 	}
 	slices.Sort(queues)
-	return fmt.Sprintf(", also from %s", named(slices.Compact(queues)))
+	return fmt.Sprintf(", also from %s", joinNames(slices.Compact(queues)))
 }
 
 // HeldProofs reports whether the table, when last seen, held records that are still required.
@@ -144,11 +156,16 @@ func HeldProofs(table *v1alpha1.TableStatus, history *tablestats.History, now ti
 // TableVanished explains why a dropped table is not recreated under any policy: without the table
 // consumers fail safely, but with an empty table they handle redeliveries twice. It returns "" if
 // no loss is open.
-func TableVanished(spec *v1alpha1.MessagingInboxSpec, history *tablestats.History, window *time.Duration, now time.Time) string {
+func TableVanished(
+	spec *v1alpha1.MessagingInboxSpec, history *tablestats.History, window *time.Duration, now time.Time,
+) string {
 	loss := OpenLoss(spec, history, window, now)
 	if loss == nil {
 		return ""
 	}
-	return fmt.Sprintf("%s is gone, and it held records that are still needed: the operator creates no empty table, because the consumers would then handle messages twice. "+
-		"Restore the table from a backup, or accept an empty one by setting spec.retention.acknowledgedLoss to %s.", tableName(spec), loss.ID)
+	return fmt.Sprintf(
+		"%s is gone, and it held records that are still needed: the operator creates no empty table, "+
+			"because the consumers would then handle messages twice. "+
+			"Restore the table from a backup, or accept an empty one by setting spec.retention.acknowledgedLoss to %s.",
+		tableName(spec), loss.ID)
 }

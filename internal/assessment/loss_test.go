@@ -13,11 +13,16 @@ import (
 )
 
 var someLoss = tablestats.Loss{
-	ID: "lost-20260504-120000", FoundAt: start, From: start.Add(-50 * time.Hour), To: start.Add(-2 * time.Hour), Cause: tablestats.CauseEmptied,
+	ID: "lost-20260504-120000", FoundAt: start, From: start.Add(-50 * time.Hour), To: start.Add(-2 * time.Hour),
+	Cause: tablestats.CauseEmptied,
 }
 
-const lossSpec = "retention: {period: 336h}\n  transports: [{name: orders, type: amqp, outbox: outbox, failureTransport: failed}, {name: failed, type: doctrine, scan: false, inbox: false, failureTransport: parked, redelivery: {maxAge: 24h}}, " +
-	"{name: parked, type: doctrine, scan: false, inbox: false, redelivery: {maxAge: 24h}}, {name: outbox, type: doctrine, scan: false, inbox: false, failureTransport: outbox_failed}, {name: outbox_failed, type: doctrine, scan: false, inbox: false, redelivery: {maxAge: 24h}}]"
+const lossSpec = "retention: {period: 336h}\n  transports: [{name: orders, type: amqp, outbox: outbox, " +
+	"failureTransport: failed}, {name: failed, type: doctrine, scan: false, inbox: false, failureTransport: parked, " +
+	"redelivery: {maxAge: 24h}}, " +
+	"{name: parked, type: doctrine, scan: false, inbox: false, redelivery: {maxAge: 24h}}, {name: outbox, type: " +
+	"doctrine, scan: false, inbox: false, failureTransport: outbox_failed}, {name: outbox_failed, type: " +
+	"doctrine, scan: false, inbox: false, redelivery: {maxAge: 24h}}]"
 
 func TestLoss_MessageGivesNextStep(t *testing.T) {
 	spec := declared(t, lossSpec)
@@ -33,13 +38,17 @@ func TestLoss_MessageGivesNextStep(t *testing.T) {
 		says         []string
 	}{
 		"a loss": {safe, &window, start, "", v1alpha1.ReasonProofsLost, []string{
-			"handled between 2026-05-02T10:00:00Z and 2026-05-04T10:00:00Z", "public.messenger_inbox", "TRUNCATE", "Pause the consumers of orders", "before you retry or replay it, also from failed, outbox_failed, parked.",
+			"handled between 2026-05-02T10:00:00Z and 2026-05-04T10:00:00Z", "public.messenger_inbox", "TRUNCATE",
+			"Pause the consumers of orders", "before you retry or replay it, also from failed, outbox_failed, parked.",
 			"until 2026-05-08T14:00:00Z", "spec.retention.acknowledgedLoss to lost-20260504-120000", "meanwhile nothing is pruned."}},
-		"its last second":               {safe, &window, start.Add(98*time.Hour - time.Second), "", v1alpha1.ReasonProofsLost, nil},
-		"its end":                       {safe, &window, start.Add(98 * time.Hour), "", v1alpha1.ReasonCoversWindow, nil},
-		"acknowledged":                  {safe, &window, start, "lost-20260504-120000", v1alpha1.ReasonCoversWindow, nil},
-		"another one acknowledged":      {safe, &window, start, "lost-20260503-120000", v1alpha1.ReasonProofsLost, nil},
-		"without a bound":               {safe, nil, start.Add(9999 * time.Hour), "", v1alpha1.ReasonProofsLost, []string{"which is possible at any time", "spec.retention.acknowledgedLoss"}},
+		"its last second":          {safe, &window, start.Add(98*time.Hour - time.Second), "", v1alpha1.ReasonProofsLost, nil},
+		"its end":                  {safe, &window, start.Add(98 * time.Hour), "", v1alpha1.ReasonCoversWindow, nil},
+		"acknowledged":             {safe, &window, start, "lost-20260504-120000", v1alpha1.ReasonCoversWindow, nil},
+		"another one acknowledged": {safe, &window, start, "lost-20260503-120000", v1alpha1.ReasonProofsLost, nil},
+		"without a bound": {
+			safe, nil, start.Add(9999 * time.Hour), "", v1alpha1.ReasonProofsLost,
+			[]string{"which is possible at any time", "spec.retention.acknowledgedLoss"},
+		},
 		"it comes before another cause": {short, &window, start, "", v1alpha1.ReasonProofsLost, []string{"Also: It is too short."}},
 		"which is told again after it":  {short, &window, start, "lost-20260504-120000", v1alpha1.ReasonTooShort, nil},
 	} {
@@ -51,7 +60,7 @@ func TestLoss_MessageGivesNextStep(t *testing.T) {
 				t.Errorf("RetentionSafe = %s (%s)", told.Status, told.Reason)
 			}
 			must.Say(t, told.Message, test.says...)
-			if test.verdict.Status == metav1.ConditionTrue { // else the verdict's own message follows
+			if test.verdict.Status == metav1.ConditionTrue { // otherwise the verdict's message is appended
 				mustBeBrief(t, told)
 			}
 		})
@@ -62,7 +71,8 @@ func TestLoss_Status(t *testing.T) {
 	spec := declared(t, lossSpec)
 	window := 100*time.Hour + 500*time.Millisecond
 	lost := LostProofs(spec, &someLoss, &window)
-	if lost.ID != someLoss.ID || lost.Acknowledged || !lost.Until.Time.Equal(start.Add(98*time.Hour+time.Second)) || !lost.To.Time.Equal(someLoss.To) {
+	if lost.ID != someLoss.ID || lost.Acknowledged || !lost.Until.Time.Equal(start.Add(98*time.Hour+time.Second)) ||
+		!lost.To.Time.Equal(someLoss.To) {
 		t.Errorf("lostProofs = %+v", lost)
 	}
 	spec.Retention.AcknowledgedLoss = someLoss.ID
@@ -78,11 +88,18 @@ func TestTableVanished_BlocksCreation(t *testing.T) {
 	spec := declared(t, lossSpec)
 	window, history := 100*time.Hour, &tablestats.History{Lost: &someLoss}
 	said := TableVanished(spec, history, &window, start)
-	must.Say(t, said, "public.messenger_inbox is gone", "the consumers would then handle messages twice", "handle messages twice", "Restore the table", someLoss.ID)
+	must.Say(t, said, "public.messenger_inbox is gone",
+		"the consumers would then handle messages twice", "handle messages twice", "Restore the table", someLoss.ID)
 	must.Equal(t, TableVanished(spec, history, &window, start.Add(98*time.Hour)), "", "no message can come back any more")
 	spec.Retention.AcknowledgedLoss = someLoss.ID
 	must.Equal(t, TableVanished(spec, history, &window, start), "", "it is acknowledged")
-	facts := DatabaseFacts{Inspected: true, Schema: SchemaFacts{Withheld: said, Verdict: dbschema.Verdict{Findings: []dbschema.Finding{{Reason: v1alpha1.ReasonTableMissing, Blocking: true}}}}}
+	facts := DatabaseFacts{
+		Inspected: true,
+		Schema: SchemaFacts{
+			Withheld: said,
+			Verdict:  dbschema.Verdict{Findings: []dbschema.Finding{{Reason: v1alpha1.ReasonTableMissing, Blocking: true}}},
+		},
+	}
 	mustBe(t, SchemaReady(spec, facts), metav1.ConditionFalse, v1alpha1.ReasonTableVanished)
 }
 
@@ -91,11 +108,27 @@ func TestProtectedAge(t *testing.T) {
 		spec string
 		want time.Duration
 	}{
-		"the window with its margin":        {"retention: {period: 168h, marginPercent: 10}\n  transports: [{name: orders, type: amqp, redelivery: {window: 100h}}]", 110 * time.Hour},
-		"the retention while it is shorter": {"retention: {period: 48h}\n  transports: [{name: orders, type: amqp, redelivery: {window: 100h}}]", 48 * time.Hour},
-		"the application's retention":       {"retention: {period: 168h, applicationPeriod: 60h}\n  transports: [{name: orders, type: amqp, redelivery: {window: 100h}}]", 60 * time.Hour},
-		"without a bound, the retention":    {"retention: {period: 168h}\n  transports: [{name: orders, type: amqp, failureTransport: failed}, {name: failed, type: doctrine, scan: false, inbox: false}]", 168 * time.Hour},
-		"nothing needs a proof":             {"retention: {period: 168h}\n  transports: [{name: orders, type: amqp, inbox: false}]", 0},
+		"the window with its margin": {
+			"retention: {period: 168h, marginPercent: 10}\n  transports: [{name: orders, type: amqp, redelivery: {window: 100h}}]",
+			110 * time.Hour,
+		},
+		"the retention while it is shorter": {
+			"retention: {period: 48h}\n  transports: [{name: orders, type: amqp, redelivery: {window: 100h}}]",
+			48 * time.Hour,
+		},
+		"the application's retention": {
+			"retention: {period: 168h, applicationPeriod: 60h}\n  transports: [{name: orders, type: amqp, " +
+				"redelivery: {window: 100h}}]",
+			60 * time.Hour,
+		},
+		"without a bound, the retention": {
+			"retention: {period: 168h}\n  transports: [{name: orders, type: amqp, failureTransport: failed}, {name: " +
+				"failed, type: doctrine, scan: false, inbox: false}]",
+			168 * time.Hour,
+		},
+		"nothing needs a proof": {
+			"retention: {period: 168h}\n  transports: [{name: orders, type: amqp, inbox: false}]", 0,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			spec := declared(t, test.spec)

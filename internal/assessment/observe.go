@@ -14,25 +14,30 @@ import (
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
-// Observations are the newest looks at the transports that declare observe, by name, and
-// what earlier looks left in the status.
+// Observations combines the latest probe results with earlier results saved in the status. All maps
+// are keyed by transport name.
 type Observations struct {
 	Results  map[string]probe.Result
 	Settings map[string]*v1alpha1.ObservedSettings
-	// Oldest is when the oldest message that is due entered the transport.
+	// Oldest is when the oldest due message entered the transport.
 	Oldest map[string]time.Time
-	// Unconfirmed are the transports whose oldest message an earlier look saw, and the newest one neither saw nor missed.
+	// Unconfirmed marks transports whose Oldest comes from an earlier probe because the latest
+	// probe was inconclusive.
 	Unconfirmed map[string]bool
-	// LastRecords are when the messages of the transports were last handled, also of those that are not observed.
+	// LastRecords is the time of each transport's newest record, including transports that are not
+	// probed.
 	LastRecords map[string]time.Time
-	// Now is when the observations are judged.
+	// Now is the time of the evaluation.
 	Now time.Time
 }
 
-// Observe joins the newest looks with the status of earlier ones: the settings of a broker and
-// the wait of its oldest message count until a later look sees other values.
+// Observe merges the latest probe results with the earlier status. Broker settings and the time of
+// the oldest message remain in effect until a later probe replaces them.
 func Observe(results []probe.Result, earlier []v1alpha1.TransportStatus, now time.Time) Observations {
-	observations := Observations{Results: map[string]probe.Result{}, Settings: map[string]*v1alpha1.ObservedSettings{}, Oldest: map[string]time.Time{}, Unconfirmed: map[string]bool{}, LastRecords: LastRecords(earlier), Now: now}
+	observations := Observations{
+		Results: map[string]probe.Result{}, Settings: map[string]*v1alpha1.ObservedSettings{},
+		Oldest: map[string]time.Time{}, Unconfirmed: map[string]bool{}, LastRecords: LastRecords(earlier), Now: now,
+	}
 	for _, result := range results {
 		observations.Results[result.Transport] = result
 		if result.Seen == nil {
@@ -60,24 +65,26 @@ func Observe(results []probe.Result, earlier []v1alpha1.TransportStatus, now tim
 	return observations
 }
 
-// remember counts the message of an earlier look, unless the newest one saw it again, or an older one. The status has whole seconds.
+// remember carries over the oldest message of an earlier probe, unless the latest probe found the
+// same or an older message. It allows for the status truncating times to seconds.
 func (o Observations) remember(newest probe.Result, entered time.Time) {
 	if known, found := o.Oldest[newest.Transport]; found && known.Before(entered.Add(time.Second)) {
 		return
 	}
 	o.Oldest[newest.Transport] = entered
-	o.Unconfirmed[newest.Transport] = newest.Seen != nil || newest.Failure != nil // else there was no look since the operator started
+	// Seen and Failure are both nil until the first probe after the operator starts.
+	o.Unconfirmed[newest.Transport] = newest.Seen != nil || newest.Failure != nil
 }
 
-// whoSaw follows a sentence about the oldest message of a transport; empty when the newest look saw it.
-func (o Observations) whoSaw(name string) string {
+// unconfirmedNote returns a caveat if the latest probe did not confirm the oldest message, or "".
+func (o Observations) unconfirmedNote(name string) string {
 	if !o.Unconfirmed[name] {
 		return ""
 	}
 	return " (seen by an earlier probe; the latest probe was inconclusive)"
 }
 
-// wait of the oldest message that is due in the transport; 0 when there is none.
+// wait returns the age of the transport's oldest due message, or 0 if there is none.
 func (o Observations) wait(name string) time.Duration {
 	entered, found := o.Oldest[name]
 	if !found {
@@ -86,7 +93,7 @@ func (o Observations) wait(name string) time.Duration {
 	return o.Now.Sub(entered)
 }
 
-// LastSeen is what the status holds of the transports that declare observe.
+// LastSeen reconstructs the observations from the status, without new probe results.
 func LastSeen(inbox *v1alpha1.MessagingInbox, now time.Time) Observations {
 	var unseen []probe.Result
 	for i := range inbox.Spec.Transports {
@@ -97,8 +104,8 @@ func LastSeen(inbox *v1alpha1.MessagingInbox, now time.Time) Observations {
 	return Observe(unseen, inbox.Status.Transports, now)
 }
 
-// Complete says that every transport that declares observe was looked at since the
-// operator started, with success or not.
+// Complete reports whether every observed transport has been probed, successfully or not, since the
+// operator started.
 func (o Observations) Complete() bool {
 	for _, result := range o.Results {
 		if result.Failure == nil && result.At.IsZero() {
@@ -111,12 +118,14 @@ func (o Observations) Complete() bool {
 func settingsOf(result probe.Result) *v1alpha1.ObservedSettings {
 	seen := result.Seen.Settings
 	settings := &v1alpha1.ObservedSettings{
-		MessageTTL: shown(seen.MessageTTL), QueueExpiry: shown(seen.QueueExpiry), Retention: shown(seen.Retention), DeliveryLimit: seen.DeliveryLimit, KeepsHandled: seen.KeepsHandled,
+		MessageTTL: durationOrNil(seen.MessageTTL), QueueExpiry: durationOrNil(seen.QueueExpiry),
+		Retention: durationOrNil(seen.Retention), DeliveryLimit: seen.DeliveryLimit, KeepsHandled: seen.KeepsHandled,
 	}
 	for _, known := range apiSettings {
 		*known.observed(settings) = known.found(&seen, result.Declared)
 	}
-	// A smaller number changes all the time and decides nothing.
+	// Smaller counts are omitted because they change constantly and the default already covers
+	// them.
 	if seen.PendingEntries != nil && *seen.PendingEntries > redelivery.DefaultMaxPending {
 		settings.PendingEntries = seen.PendingEntries
 	}
@@ -126,34 +135,39 @@ func settingsOf(result probe.Result) *v1alpha1.ObservedSettings {
 	return settings
 }
 
-func shown(d *time.Duration) *metav1.Duration {
+func durationOrNil(d *time.Duration) *metav1.Duration {
 	if d == nil {
 		return nil
 	}
 	return &metav1.Duration{Duration: *d}
 }
 
-// ObservedRetentionSafe is RetentionSafe with what was observed. A failure transport whose
-// oldest message is older than its maxAge shows that the declared window is wrong.
-func ObservedRetentionSafe(spec *v1alpha1.MessagingInboxSpec, requirement redelivery.Requirement, observations Observations, overruled []string) metav1.Condition {
+// ObservedRetentionSafe extends RetentionSafe with observations. It returns False if an unscanned
+// failure transport holds a message older than its maxAge.
+func ObservedRetentionSafe(
+	spec *v1alpha1.MessagingInboxSpec, requirement redelivery.Requirement, observations Observations,
+	overruled []string,
+) metav1.Condition {
 	safe := RetentionSafe(spec, requirement)
 	if safe.Status == metav1.ConditionTrue {
 		if broken := exceeded(spec, observations); len(broken) > 0 {
 			return isFalse(v1alpha1.ConditionRetentionSafe, v1alpha1.ReasonMaxAgeExceeded,
-				"%s, so nothing is pruned. Remove such messages, or check whether the work of each was done before you retry it. Or raise the field.", strings.Join(broken, "; "))
+				"%s, so nothing is pruned. Remove such messages, "+
+					"or check whether the work of each was done before you retry it. Or raise the field.",
+				strings.Join(broken, "; "))
 		}
 	}
 	if len(overruled) > 0 {
-		safe = condition(safe.Type, safe.Status, safe.Reason, "%s Observed values that count instead of the declared ones: %s.", safe.Message, named(overruled))
+		safe = condition(safe.Type, safe.Status, safe.Reason,
+			"%s Observed values that count instead of the declared ones: %s.", safe.Message, joinNames(overruled))
 	}
 	return safe
 }
 
-// exceeded names the failure transports of covered transports that hold a message longer
-// than declared: than maxAge, or than the window that is declared in its place. RabbitMQ
-// counts a message's age from its first publish, some retries before it fails, which errs
-// on the safe side. The message tells when the oldest one entered: that stays the same as
-// long as it waits.
+// exceeded describes the unscanned failure transports that hold a message for longer than their
+// declared maxAge or window. RabbitMQ measures age from the first publish, before any retries,
+// which errs on the safe side. The text gives the message's entry time rather than its age, so that
+// it is stable across reconciles.
 func exceeded(spec *v1alpha1.MessagingInboxSpec, observations Observations) []string {
 	var broken []string
 	behind := slices.Concat(slices.Collect(maps.Values(FailureTransports(spec)))...)
@@ -166,14 +180,17 @@ func exceeded(spec *v1alpha1.MessagingInboxSpec, observations Observations) []st
 		if observations.wait(string(failure.Name)) <= longest.Duration.Duration {
 			continue
 		}
-		broken = append(broken, fmt.Sprintf("spec.transports[%s].redelivery.%s is %s, but its oldest message has waited since %s%s",
-			failure.Name, field, redelivery.Human(longest.Duration.Duration), observations.Oldest[string(failure.Name)].UTC().Format(time.RFC3339), observations.whoSaw(string(failure.Name))))
+		broken = append(broken,
+			fmt.Sprintf("spec.transports[%s].redelivery.%s is %s, but its oldest message has waited since %s%s",
+				failure.Name, field, redelivery.Human(longest.Duration.Duration),
+				observations.Oldest[string(failure.Name)].UTC().Format(time.RFC3339),
+				observations.unconfirmedNote(string(failure.Name))))
 	}
 	return broken
 }
 
-// LongestStay is the field that bounds a stay in a failure transport, and its value; nil
-// when none is declared.
+// LongestStay returns the name and value of the field that limits how long a message stays in a
+// failure transport. The value is nil if no limit is declared.
 func LongestStay(failure *v1alpha1.Transport) (field string, longest *v1alpha1.Duration) {
 	switch {
 	case failure.Redelivery == nil:
@@ -186,15 +203,15 @@ func LongestStay(failure *v1alpha1.Transport) (field string, longest *v1alpha1.D
 	}
 }
 
-// leastWait of a message that the status tells: shorter ones come and go with every look.
-const leastWait = time.Minute
+// minReportedWait is the shortest wait shown in the status. Shorter waits change with every probe.
+const minReportedWait = time.Minute
 
-// ShowObserved adds to the statuses what was seen of the transports.
+// ShowObserved adds the observations to the transport statuses.
 func ShowObserved(statuses []v1alpha1.TransportStatus, observations Observations, now time.Time) {
 	for i := range statuses {
 		status := &statuses[i]
 		status.Observed = observations.Settings[status.Name]
-		if wait := observations.wait(status.Name); wait >= leastWait {
+		if wait := observations.wait(status.Name); wait >= minReportedWait {
 			status.OldestSince = &metav1.Time{Time: observations.Oldest[status.Name].Truncate(time.Second)}
 		}
 		if at, recorded := observations.LastRecords[status.Name]; recorded {
@@ -205,15 +222,17 @@ func ShowObserved(statuses []v1alpha1.TransportStatus, observations Observations
 			continue
 		}
 		seen := result.Seen
-		status.Messages = &v1alpha1.MessageCounts{Pending: seen.Pending, Delayed: seen.Delayed, InFlight: seen.InFlight, Stuck: seen.Stuck}
+		status.Messages = &v1alpha1.MessageCounts{
+			Pending: seen.Pending, Delayed: seen.Delayed, InFlight: seen.InFlight, Stuck: seen.Stuck,
+		}
 		if seen.Oldest != nil {
-			status.OldestAge = &metav1.Duration{Duration: inSteps(now.Sub(*seen.Oldest))}
+			status.OldestAge = &metav1.Duration{Duration: truncateAge(now.Sub(*seen.Oldest))}
 		}
 	}
 }
 
-// inSteps keeps the status from changing with every look at a message that just waits.
-func inSteps(age time.Duration) time.Duration {
+// truncateAge rounds age down so that a waiting message does not change the status on every probe.
+func truncateAge(age time.Duration) time.Duration {
 	switch {
 	case age < time.Hour:
 		return max(age, 0).Truncate(time.Minute)
@@ -224,8 +243,7 @@ func inSteps(age time.Duration) time.Duration {
 	}
 }
 
-// TransportsObserved says whether the operator could look at the transports that declare
-// observe, and what it could not see.
+// TransportsObserved reports whether the probes succeeded and which values they could not read.
 func TransportsObserved(spec *v1alpha1.MessagingInboxSpec, observations Observations) metav1.Condition {
 	const conditionType = v1alpha1.ConditionTransportsObserved
 	var unseen, gaps []string
@@ -251,44 +269,49 @@ func TransportsObserved(spec *v1alpha1.MessagingInboxSpec, observations Observat
 	}
 	switch {
 	case observed == 0:
-		return isUnknown(conditionType, v1alpha1.ReasonNotDeclared, "No transport declares observe. The windows are computed from what is declared, not from what the brokers hold.")
+		return isUnknown(conditionType, v1alpha1.ReasonNotDeclared,
+			"No transport declares observe. The windows are computed from what is declared, not from what the brokers hold.")
 	case len(failures) > 0:
-		return isFalse(conditionType, v1alpha1.ReasonProbeFailed, "%d of %d transports could not be probed, so their declared or last seen values count: %s.", failed, observed, joinedFew(toldFailures(failures)))
+		return isFalse(conditionType, v1alpha1.ReasonProbeFailed,
+			"%d of %d transports could not be probed, so their declared or last seen values count: %s.", failed,
+			observed, joinClauses(describeFailures(failures)))
 	case len(unseen) > 0:
-		return isUnknown(conditionType, v1alpha1.ReasonNotLookedYet, "Not probed yet: %s.", named(unseen))
+		return isUnknown(conditionType, v1alpha1.ReasonNotLookedYet, "Not probed yet: %s.", joinNames(unseen))
 	case len(gaps) > 0:
-		return isTrue(conditionType, v1alpha1.ReasonPartlyObserved, "The %d transports that declare observe were probed. Not visible: %s.", observed, joinedFew(gaps))
+		return isTrue(conditionType, v1alpha1.ReasonPartlyObserved,
+			"The %d transports that declare observe were probed. Not visible: %s.", observed, joinClauses(gaps))
 	default:
 		return isTrue(conditionType, v1alpha1.ReasonObserved, "The %d transports that declare observe were probed.", observed)
 	}
 }
 
-// probeFailure is what went wrong, and at which transports: those of one database fail together.
+// probeFailure groups the transports that failed with the same error, such as those in one
+// database.
 type probeFailure struct {
 	transports []string
-	what       string
+	message    string
 }
 
-func addFailure(failures []probeFailure, transport, what string) []probeFailure {
+func addFailure(failures []probeFailure, transport, message string) []probeFailure {
 	for i := range failures {
-		if failures[i].what == what {
+		if failures[i].message == message {
 			failures[i].transports = append(failures[i].transports, transport)
 			return failures
 		}
 	}
-	return append(failures, probeFailure{[]string{transport}, what})
+	return append(failures, probeFailure{[]string{transport}, message})
 }
 
-func toldFailures(failures []probeFailure) []string {
-	told := make([]string, 0, len(failures))
+func describeFailures(failures []probeFailure) []string {
+	descriptions := make([]string, 0, len(failures))
 	for _, failure := range failures {
-		told = append(told, named(failure.transports)+" "+failure.what)
+		descriptions = append(descriptions, joinNames(failure.transports)+" "+failure.message)
 	}
-	return told
+	return descriptions
 }
 
-// joinedFew is a part of a sentence: the sentences lose their full stops.
-func joinedFew(sentences []string) string {
+// joinClauses joins up to maxNamed sentences with semicolons, dropping their final periods.
+func joinClauses(sentences []string) string {
 	sentences = slices.Clone(sentences)
 	for i := range sentences {
 		sentences[i] = strings.TrimSuffix(sentences[i], ".")

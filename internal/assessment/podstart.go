@@ -16,60 +16,64 @@ import (
 const (
 	// JobContainer is the name of the container of each Job.
 	JobContainer = "inbox"
-	// StartGrace is what a pod may take to be made, scheduled and started before its Job is
-	// said not to start.
+	// StartGrace is how long a pod may take to be created, scheduled and started before it is
+	// reported as not started.
 	StartGrace = 30 * time.Second
-	// quietGrace is what it may take while nobody says that something is wrong: a node that
-	// pulls the image says nothing until it has it.
+	// quietGrace replaces StartGrace while Kubernetes reports no problem, as during an image pull.
 	quietGrace = 2 * time.Minute
-	// ScaleUpGrace is what it may take while no node takes it. An autoscaler adds one within some minutes, and where it removes idle nodes,
-	// it does so for each run.
+	// ScaleUpGrace replaces StartGrace while the pod is unschedulable. An autoscaler takes minutes
+	// to add a node, and may have to do so for every run if it removes idle nodes.
 	ScaleUpGrace = 5 * time.Minute
-	// startRecheck is how soon a pod that has not started is looked at again.
+	// startRecheck is the polling interval for a pod that has not started.
 	startRecheck = 30 * time.Second
 )
 
-// StartFacts is what was seen of the start of a Job that has not ended.
+// StartFacts describes the startup of an unfinished Job.
 type StartFacts struct {
-	// Job is the Job.
+	// Job is the unfinished Job.
 	Job *batchv1.Job
 	// Pods are the Job's pods.
 	Pods []corev1.Pod
-	// Refusal is why Kubernetes makes no pod, as PodRefusal words it; empty when nobody
-	// said so to us.
+	// Refusal is the result of PodRefusal, or empty if no refusal is known.
 	Refusal string
 }
 
-// NotStarted says why the newest pod of a Job has not started; empty when it has, or may
-// still take its time. The words stay the same while only time passes. Next is when to look
-// again, and zero when the pod is at work.
+// NotStarted explains why a Job's newest pod has not started. why is empty if the pod has started
+// or is within its grace period, and never includes the elapsed time. next is when to check again,
+// or zero if the pod is running.
 func NotStarted(facts StartFacts, now time.Time) (why string, next time.Time) {
 	job, pod := facts.Job, newestPod(facts.Pods)
-	since, grace := begun(job), StartGrace
+	since, grace := jobStartTime(job), StartGrace
 	switch {
 	case pod != nil && hasStarted(pod):
-		if isAtWork(pod) {
+		if isRunning(pod) {
 			return "", time.Time{}
 		}
-		return "", now.Add(startRecheck) // its Job ends, or tries again
+		return "", now.Add(startRecheck) // the Job will finish or retry
 	case pod != nil:
-		cause, named := causeOf(pod)
+		cause, isProblem := causeOf(pod)
 		switch {
-		case !named:
+		case !isProblem:
 			grace = quietGrace
 		case hasNoNode(pod):
 			grace = ScaleUpGrace
 		}
 		since = pod.CreationTimestamp.Time
-		why = fmt.Sprintf("The pod of Job %s has not started: %s. It starts by itself once that is fixed; kubectl -n %s describe pod %s says more.", job.Name, cause, pod.Namespace, pod.Name)
+		why = fmt.Sprintf(
+			"The pod of Job %s has not started: %s. It starts by itself once that is fixed; "+
+				"kubectl -n %s describe pod %s says more.",
+			job.Name, cause, pod.Namespace, pod.Name)
 	case job.Spec.Suspend != nil && *job.Spec.Suspend:
 		why = fmt.Sprintf("Job %s has no pod: its own spec.suspend is true. A user or a Job queue suspended it.", job.Name)
 	case hadPods(job):
-		return "", now.Add(startRecheck) // the next one is about to be made
+		return "", now.Add(startRecheck) // a replacement pod is about to be created
 	case facts.Refusal != "":
-		why = fmt.Sprintf("Job %s has no pod: %s. Kubernetes tries again by itself once that is fixed.", job.Name, facts.Refusal)
+		why = fmt.Sprintf("Job %s has no pod: %s. Kubernetes tries again by itself once that is fixed.", job.Name,
+			facts.Refusal)
 	default:
-		why = fmt.Sprintf("Job %s had no pod after %s. kubectl -n %s describe job %s says why: most often a ResourceQuota, a LimitRange, an admission policy, or a ServiceAccount that does not exist.",
+		why = fmt.Sprintf(
+			"Job %s had no pod after %s. kubectl -n %s describe job %s says why: most often a ResourceQuota, "+
+				"a LimitRange, an admission policy, or a ServiceAccount that does not exist.",
 			job.Name, StartGrace, job.Namespace, job.Name)
 	}
 	if now.Sub(since) < StartGrace {
@@ -81,26 +85,28 @@ func NotStarted(facts StartFacts, now time.Time) (why string, next time.Time) {
 	return why, now.Add(startRecheck)
 }
 
-// PodWaits is a sentence on what the newest pod waits for; empty when it has started, or
-// nobody says that something is wrong.
+// PodWaits explains why the newest pod is waiting. It returns "" if the pod has started or
+// Kubernetes reports no problem.
 func PodWaits(pods []corev1.Pod) string {
 	pod := newestPod(pods)
 	if pod == nil || hasStarted(pod) {
 		return ""
 	}
-	if cause, named := causeOf(pod); named {
+	if cause, isProblem := causeOf(pod); isProblem {
 		return "The pod has not started: " + cause + "."
 	}
 	return ""
 }
 
-// MayHaveNoPod says that only the events of a Job tell why it has no pod.
+// MayHaveNoPod reports whether a Job has had no pod for StartGrace. Only its events can explain
+// why.
 func MayHaveNoPod(facts StartFacts, now time.Time) bool {
-	return newestPod(facts.Pods) == nil && !hadPods(facts.Job) && now.Sub(begun(facts.Job)) >= StartGrace
+	return newestPod(facts.Pods) == nil && !hadPods(facts.Job) && now.Sub(jobStartTime(facts.Job)) >= StartGrace
 }
 
-// begun is when the Job controller began with a Job, or began again.
-func begun(job *batchv1.Job) time.Time {
+// jobStartTime returns when the Job controller started or resumed the Job, or else its creation
+// time.
+func jobStartTime(job *batchv1.Job) time.Time {
 	if start := job.Status.StartTime; start != nil && start.After(job.CreationTimestamp.Time) {
 		return start.Time
 	}
@@ -111,7 +117,8 @@ func hadPods(job *batchv1.Job) bool {
 	return job.Status.Active+job.Status.Failed+job.Status.Succeeded > 0
 }
 
-// newestPod leaves out those that are being removed without having started.
+// newestPod returns the most recently created pod, or nil. It ignores terminating pods that never
+// started.
 func newestPod(pods []corev1.Pod) *corev1.Pod {
 	var newest *corev1.Pod
 	for i := range pods {
@@ -126,16 +133,17 @@ func newestPod(pods []corev1.Pod) *corev1.Pod {
 	return newest
 }
 
-// hasStarted says that the run was begun, or that the pod is over without it.
+// hasStarted reports whether the Job's container has started or the pod has terminated.
 func hasStarted(pod *corev1.Pod) bool {
 	state := StateOf(pod)
-	return pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed || state.Running != nil || state.Terminated != nil
+	return pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed || state.Running != nil ||
+		state.Terminated != nil
 }
 
-func isAtWork(pod *corev1.Pod) bool { return StateOf(pod).Running != nil }
+func isRunning(pod *corev1.Pod) bool { return StateOf(pod).Running != nil }
 
-// StateOf is the state of a Job's own container; empty: the kubelet says nothing of it. What others put beside it, such as
-// a mesh its proxy, tells nothing of the run.
+// StateOf returns the state of the Job's container, or the zero value if the kubelet has not
+// reported it. It ignores injected sidecars, such as a service mesh proxy.
 func StateOf(pod *corev1.Pod) corev1.ContainerState {
 	for i := range pod.Status.ContainerStatuses {
 		if status := &pod.Status.ContainerStatuses[i]; status.Name == JobContainer {
@@ -151,9 +159,9 @@ func hasNoNode(pod *corev1.Pod) bool {
 	})
 }
 
-// causeOf says what a pod waits for. It is named when the scheduler or the kubelet says that
-// something is wrong; else it may only take its time.
-func causeOf(pod *corev1.Pod) (cause string, named bool) {
+// causeOf explains why a pod is waiting. isProblem is true if the scheduler or the kubelet reports
+// a problem, and false if the pod may just be slow.
+func causeOf(pod *corev1.Pod) (cause string, isProblem bool) {
 	if waiting := StateOf(pod).Waiting; waiting != nil {
 		return waitingFor(pod.Spec.Containers, waiting)
 	}
@@ -170,27 +178,29 @@ func causeOf(pod *corev1.Pod) (cause string, named bool) {
 	return "no scheduler has processed it", false
 }
 
-// waitingFor tells the reasons of the kubelet. The words of the reasons about images and
-// configuration name objects; what a container runtime says of others is left to describe.
-func waitingFor(containers []corev1.Container, waiting *corev1.ContainerStateWaiting) (cause string, named bool) {
+// waitingFor explains a container's waiting state. It quotes the kubelet's message for image and
+// configuration errors, which name the affected object. Other messages come from the container
+// runtime and are left to kubectl describe.
+func waitingFor(containers []corev1.Container, waiting *corev1.ContainerStateWaiting) (cause string, isProblem bool) {
 	switch waiting.Reason {
 	case "", "ContainerCreating", "PodInitializing":
 		return "its container is being created", false
 	case "ErrImagePull", "ImagePullBackOff":
 		image := ""
-		if own := slices.IndexFunc(containers, func(container corev1.Container) bool { return container.Name == JobContainer }); own >= 0 {
+		if own := slices.IndexFunc(containers,
+			func(container corev1.Container) bool { return container.Name == JobContainer }); own >= 0 {
 			image = " " + containers[own].Image
 		}
-		return withWords("its image"+image+" cannot be pulled", pullError(waiting.Message)), true
+		return withDetail("its image"+image+" cannot be pulled", pullError(waiting.Message)), true
 	case "ErrImageNeverPull", "InvalidImageName", "CreateContainerConfigError":
-		return withWords(waiting.Reason, waiting.Message), true
+		return withDetail(waiting.Reason, waiting.Message), true
 	default:
 		return "the kubelet says " + clause(waiting.Reason), true
 	}
 }
 
-// pullError is what both states of an image that is tried again have in common, between
-// which the kubelet goes back and forth. An older kubelet has it in one of them only.
+// pullError returns the text common to ErrImagePull and ImagePullBackOff, so that the message is
+// stable while the kubelet alternates between them. Older kubelets report it in only one state.
 func pullError(message string) string {
 	if rest, isBackOff := strings.CutPrefix(message, "Back-off pulling image "); isBackOff {
 		_, message, _ = strings.Cut(rest, ": ")
@@ -198,11 +208,11 @@ func pullError(message string) string {
 	return strings.TrimPrefix(message, "ErrImagePull: ")
 }
 
-// usedOfQuota is what changes from try to try in the words of a quota.
+// usedOfQuota matches the usage in a quota error, which varies between attempts.
 var usedOfQuota = regexp.MustCompile(`used: [^ ]*, `)
 
-// PodRefusal is what the newest event of a Job says of the pod that could not be made; empty
-// when none does. What differs from try to try is left out.
+// PodRefusal returns the message of the Job's newest FailedCreate event, or "". It removes details
+// that vary between attempts.
 func PodRefusal(job *batchv1.Job, events []corev1.Event) string {
 	var newest *corev1.Event
 	for i := range events {
@@ -222,8 +232,8 @@ func PodRefusal(job *batchv1.Job, events []corev1.Event) string {
 	return clause(usedOfQuota.ReplaceAllString(generatedName(job).ReplaceAllString(message, "$1..."), ""))
 }
 
-// generatedName matches the name of a pod of the Job, which the API server ends with five
-// characters of its own, after 58 at most.
+// generatedName returns a pattern for the names of the Job's pods. The API server appends five
+// random characters to a prefix of at most 58.
 func generatedName(job *batchv1.Job) *regexp.Regexp {
 	prefix := job.Name + "-"
 	return regexp.MustCompile("(" + regexp.QuoteMeta(prefix[:min(len(prefix), 58)]) + ")[a-z0-9]{5}")
@@ -242,39 +252,40 @@ func lastSeen(event *corev1.Event) time.Time {
 	return last
 }
 
-func withWords(cause, words string) string {
-	if words = clause(words); words == "" {
+func withDetail(cause, text string) string {
+	if text = clause(text); text == "" {
 		return cause
 	}
-	return cause + ": " + words
+	return cause + ": " + text
 }
 
-// withoutSecrets takes out where a URL has a password or the signature of a registry's storage,
-// and what differs from try to try: it would change a condition at each look.
-var withoutSecrets = []struct {
-	what *regexp.Regexp
-	with string
+// redactions remove passwords and signed query strings from URLs. They also remove details that
+// vary between attempts, which would change a condition on every reconcile.
+var redactions = []struct {
+	pattern *regexp.Regexp
+	with    string
 }{
 	{regexp.MustCompile(`://[^/\s@]*@`), "://" + egress.Redacted + "@"},
 	{regexp.MustCompile(`(://[^\s"'?]*)\?[^\s"']*`), "$1?" + egress.Redacted},
-	{regexp.MustCompile(`[0-9a-fA-F.:\[\]]+:[0-9]+->`), ""},                            // the port of our end of a connection
-	{regexp.MustCompile(`[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}`), "(id)"}, // of a request
+	{regexp.MustCompile(`[0-9a-fA-F.:\[\]]+:[0-9]+->`), ""},                            // local address and port
+	{regexp.MustCompile(`[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}`), "(id)"}, // request ID
 }
 
-// JobRefusal makes one line of what the API server says of a Job that it does not take. What differs from try to try is left out.
-func JobRefusal(words string) string {
-	return strings.Join(strings.Fields(cleaned(usedOfQuota.ReplaceAllString(words, ""))), " ")
+// JobRefusal formats the API server's rejection of a Job as one line. It removes details that vary
+// between attempts.
+func JobRefusal(text string) string {
+	return strings.Join(strings.Fields(redact(usedOfQuota.ReplaceAllString(text, ""))), " ")
 }
 
-func cleaned(words string) string {
-	for _, part := range withoutSecrets {
-		words = part.what.ReplaceAllString(words, part.with)
+func redact(text string) string {
+	for _, part := range redactions {
+		text = part.pattern.ReplaceAllString(text, part.with)
 	}
-	return words
+	return text
 }
 
-// clause makes another's words a part of a sentence: one short printable line.
-func clause(words string) string {
-	words = cleaned(words)
-	return egress.Printable(strings.TrimRight(strings.TrimSpace(words), "."))
+// clause converts external text to a short, redacted, printable line for use within a sentence.
+func clause(text string) string {
+	text = redact(text)
+	return egress.Printable(strings.TrimRight(strings.TrimSpace(text), "."))
 }

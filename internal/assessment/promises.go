@@ -12,35 +12,38 @@ import (
 	"github.com/messaginginbox/operator/internal/verify/samedatabase"
 )
 
-// HandlerFacts is what was learned of one connection of spec.database.handlerURLSecretRefs.
+// HandlerFacts is the result of checking one connection in spec.database.handlerURLSecretRefs.
 type HandlerFacts struct {
-	// Secret that holds the connection URL.
+	// Secret holds the connection URL.
 	Secret v1alpha1.SecretKeyReference
-	// Failure is what went wrong on the way to a verdict.
+	// Failure is the error that prevented a verdict, or nil.
 	Failure *postgres.Failure
-	// Verdict compares it with the inbox's connection.
+	// Verdict is the result of comparing this connection with the inbox's.
 	Verdict samedatabase.Verdict
 }
 
-// CouldNotLook says whether a failure kept the operator from looking, so that nothing is known to be wrong. That it
-// may not read a Secret can pass as well: the API server refuses that for a moment while a role is made anew.
+// CouldNotLook reports whether a failure makes a check inconclusive rather than failed. This
+// includes a forbidden Secret, because the API server briefly denies access while a Role is
+// recreated.
 func CouldNotLook(failure *postgres.Failure) bool {
 	return failure != nil && (failure.Class == postgres.Transient || failure.Reason == v1alpha1.ReasonSecretForbidden)
 }
 
-// TransactionShared says whether the handlers' transactions can hold the inbox's records:
-// whether each of their connections reaches the inbox's own table. No facts mean that
-// nobody looked.
+// TransactionShared reports whether every handler connection reaches the inbox table, so that
+// records can be written in the handlers' transactions. facts is empty if the connections were not
+// checked.
 func TransactionShared(spec *v1alpha1.MessagingInboxSpec, facts []HandlerFacts) metav1.Condition {
 	const conditionType = v1alpha1.ConditionTransactionShared
 	switch {
 	case len(spec.Database.HandlerURLSecretRefs) == 0:
 		return isUnknown(conditionType, v1alpha1.ReasonNotDeclared,
-			"spec.database.handlerURLSecretRefs is not declared, so it is not known whether the handlers write in the inbox's own database.")
+			"spec.database.handlerURLSecretRefs is not declared, "+
+				"so it is not known whether the handlers write in the inbox's own database.")
 	case len(facts) == 0:
-		return isUnknown(conditionType, v1alpha1.ReasonNotInspected, "The handlers' connections were not compared with the inbox's.")
+		return isUnknown(conditionType, v1alpha1.ReasonNotInspected,
+			"The handlers' connections were not compared with the inbox's.")
 	}
-	var broken, uncertain objections
+	var broken, uncertain problemList
 	for i := range facts {
 		switch fact := &facts[i]; {
 		case CouldNotLook(fact.Failure):
@@ -59,31 +62,32 @@ func TransactionShared(spec *v1alpha1.MessagingInboxSpec, facts []HandlerFacts) 
 	case uncertain.reason != "":
 		return isUnknown(conditionType, uncertain.reason, "%s", uncertain.text())
 	default:
-		return isTrue(conditionType, v1alpha1.ReasonSharedTransaction, "All %d connections of the handlers reach the inbox's own database.%s",
+		return isTrue(conditionType, v1alpha1.ReasonSharedTransaction,
+			"All %d connections of the handlers reach the inbox's own database.%s",
 			len(facts), remarks(facts))
 	}
 }
 
-// objections are a list of what is wrong, under the reason of the first.
-type objections struct {
+// problemList collects problem messages and keeps the reason of the first.
+type problemList struct {
 	reason   string
 	messages []string
 }
 
-func (p *objections) add(reason, where, what string) {
+func (p *problemList) add(reason, where, what string) {
 	if p.reason == "" {
 		p.reason = reason
 	}
 	p.messages = append(p.messages, where+": "+what)
 }
 
-func (p *objections) text() string { return strings.Join(p.messages, "; ") + "." }
+func (p *problemList) text() string { return strings.Join(p.messages, "; ") + "." }
 
 func location(i int, fact *HandlerFacts) string {
 	return fmt.Sprintf("spec.database.handlerURLSecretRefs[%d] (Secret %s, key %s)", i, fact.Secret.Name, fact.Secret.Key)
 }
 
-// remarks are those of the verdicts that are worth knowing though they are good.
+// remarks returns the search_path warnings of the verdicts, or "".
 func remarks(facts []HandlerFacts) string {
 	var outside []string
 	for i := range facts {
@@ -97,24 +101,24 @@ func remarks(facts []HandlerFacts) string {
 	return " " + strings.Join(outside, "; ") + "."
 }
 
-// BusinessKeyFacts is what was learned of spec.businessKeys. The zero value means that
-// nobody looked.
+// BusinessKeyFacts is the result of checking spec.businessKeys.
 type BusinessKeyFacts struct {
-	// Inspected is false when nobody looked.
+	// Inspected is false if the keys were not checked.
 	Inspected bool
-	// Failure is what went wrong while the tables were inspected.
+	// Failure is the error from inspecting the tables, or nil.
 	Failure *postgres.Failure
-	// Findings has one for each declared key.
+	// Findings has one entry per declared key.
 	Findings []businesskeys.Finding
 }
 
-// BusinessKeysEnforced says whether PostgreSQL refuses a second row of each business key.
+// BusinessKeysEnforced reports whether a unique index enforces each business key.
 func BusinessKeysEnforced(spec *v1alpha1.MessagingInboxSpec, facts BusinessKeyFacts) metav1.Condition {
 	const conditionType = v1alpha1.ConditionBusinessKeysEnforced
 	switch {
 	case len(spec.BusinessKeys) == 0:
 		return isUnknown(conditionType, v1alpha1.ReasonNotDeclared,
-			"spec.businessKeys is not declared. An inbox does not notice when two different messages ask for the same work, such as one payment.")
+			"spec.businessKeys is not declared. An inbox does not notice when two different messages ask for the "+
+				"same work, such as one payment.")
 	case !facts.Inspected:
 		return isUnknown(conditionType, v1alpha1.ReasonNotInspected, "The tables of the business keys were not inspected.")
 	case facts.Failure != nil:
@@ -138,13 +142,18 @@ func BusinessKeysEnforced(spec *v1alpha1.MessagingInboxSpec, facts BusinessKeyFa
 			len(missing), len(facts.Findings), strings.Join(missing, "; "))
 	}
 	if len(doubtful) > 0 {
-		return isUnknown(conditionType, v1alpha1.ReasonCollationChanged, "The operating system or ICU sorts texts by another version than when PostgreSQL built the unique indexes of %d business keys. "+
-			"They may miss rows, and accept them again. Run: %s. When that is done for all tables, run ALTER DATABASE or ALTER COLLATION with REFRESH VERSION.", len(doubtful), named(doubtful))
+		return isUnknown(conditionType, v1alpha1.ReasonCollationChanged,
+			"The operating system or ICU sorts texts by another version than when PostgreSQL built the unique "+
+				"indexes of %d business keys. "+
+				"They may miss rows, and accept them again. Run: %s. "+
+				"When that is done for all tables, run ALTER DATABASE or ALTER COLLATION with REFRESH VERSION.",
+			len(doubtful), joinNames(doubtful))
 	}
-	return isTrue(conditionType, v1alpha1.ReasonKeysEnforced, "Unique indexes enforce all %d business keys: %s.", len(indexes), named(indexes))
+	return isTrue(conditionType, v1alpha1.ReasonKeysEnforced,
+		"Unique indexes enforce all %d business keys: %s.", len(indexes), joinNames(indexes))
 }
 
-// BusinessKeys are the keys that the spec declares.
+// BusinessKeys returns the keys that the spec declares.
 func BusinessKeys(spec *v1alpha1.MessagingInboxSpec) []businesskeys.Key {
 	keys := make([]businesskeys.Key, 0, len(spec.BusinessKeys))
 	for _, declared := range spec.BusinessKeys {

@@ -11,8 +11,8 @@ import (
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
-// ObservedRequirement is Requirement with what was observed where that is larger. It
-// returns one sentence for each declared value that an observed one has overruled.
+// ObservedRequirement is like Requirement, but uses observed values that exceed the declared ones.
+// It also returns a description of each override.
 func ObservedRequirement(spec *v1alpha1.MessagingInboxSpec, observations Observations) (redelivery.Requirement, []string) {
 	transports, overruled := observedTransports(spec, observations)
 	return require(spec, transports), overruled
@@ -23,12 +23,13 @@ func observedTransports(spec *v1alpha1.MessagingInboxSpec, observations Observat
 	var overruled []string
 	for i := range transports {
 		transport := &transports[i]
-		r := raising{transport: transport}
+		r := overrider{transport: transport}
 		if settings := observations.Settings[transport.Name]; settings != nil {
 			r.apply(settings)
 		}
 		if delivering[spec.Transports[i].Name] {
-			r.applyWait(observations.waitForWorkers(transport.Name, transport.Type), observations.whoSaw(transport.Name))
+			r.applyWait(observations.waitForWorkers(transport.Name, transport.Type),
+				observations.unconfirmedNote(transport.Name))
 		}
 		r.applyToWindow()
 		overruled = append(overruled, r.overruled...)
@@ -36,8 +37,8 @@ func observedTransports(spec *v1alpha1.MessagingInboxSpec, observations Observat
 	return transports, overruled
 }
 
-// delivering are the covered transports and their outboxes: what waits there is a message
-// that their workers have yet to deliver, maybe for the second time.
+// delivering returns the covered transports and their outboxes. A message waiting in one of them
+// may be a duplicate that has yet to be delivered.
 func delivering(spec *v1alpha1.MessagingInboxSpec) map[v1alpha1.TransportName]bool {
 	found, chains := map[v1alpha1.TransportName]bool{}, FailureTransports(spec)
 	for i := range spec.Transports {
@@ -48,13 +49,13 @@ func delivering(spec *v1alpha1.MessagingInboxSpec) map[v1alpha1.TransportName]bo
 	return found
 }
 
-// raising puts observed values into one transport.
-type raising struct {
+// overrider applies observed values to one transport and records the overrides.
+type overrider struct {
 	transport *redelivery.Transport
 	overruled []string
 }
 
-func (r *raising) apply(settings *v1alpha1.ObservedSettings) {
+func (r *overrider) apply(settings *v1alpha1.ObservedSettings) {
 	for _, known := range apiSettings {
 		r.raise(known, *known.observed(settings))
 	}
@@ -72,10 +73,10 @@ func (r *raising) apply(settings *v1alpha1.ObservedSettings) {
 	}
 }
 
-// applyWait counts the longest wait as a downtime: the message that waits can be the second copy
-// of one that was handled, which then comes back that late. The number of messages does not
-// matter. Whole hours keep the window from changing with every look. The sentence ends with who saw the message.
-func (r *raising) applyWait(wait time.Duration, whoSaw string) {
+// applyWait treats the longest observed wait as downtime, regardless of the backlog's size, because
+// the waiting message may duplicate a handled one. The wait is rounded up to whole hours to keep
+// the window stable. unconfirmedNote is appended to the description.
+func (r *overrider) applyWait(wait time.Duration, unconfirmedNote string) {
 	field, declared, counting := "maxDowntime", r.transport.MaxDowntime, &r.transport.LongestWait
 	if r.transport.Window.IsSet() {
 		field, declared, counting = "window", r.transport.Window, &r.transport.Window
@@ -85,13 +86,13 @@ func (r *raising) applyWait(wait time.Duration, whoSaw string) {
 	}
 	counted := (wait + time.Hour - 1).Truncate(time.Hour)
 	r.overruled = append(r.overruled, fmt.Sprintf("%s has a message that has waited for up to %s, longer than its %s of %s%s",
-		r.transport.Name, redelivery.Human(counted), field, redelivery.Human(declared.Value), whoSaw))
+		r.transport.Name, redelivery.Human(counted), field, redelivery.Human(declared.Value), unconfirmedNote))
 	*counting = redelivery.Setting{Value: counted, Origin: redelivery.OriginObserved}
 }
 
-// applyToWindow raises a window that is declared outright, when the broker was seen to need
-// more than that for the transport's own redelivery and retries.
-func (r *raising) applyToWindow() {
+// applyToWindow raises an explicitly declared window if the observed broker settings and the
+// transport's retries alone exceed it.
+func (r *overrider) applyToWindow() {
 	window := &r.transport.Window
 	if !window.IsSet() {
 		return
@@ -101,7 +102,8 @@ func (r *raising) applyToWindow() {
 	own.MaxDowntime, own.ReplayWindow = redelivery.Declared(0), redelivery.Declared(0)
 	own.LongestWait = redelivery.Setting{}
 	least := redelivery.Require([]redelivery.Transport{own}).Windows[0]
-	observed := slices.ContainsFunc(least.Terms, func(term redelivery.Term) bool { return term.Origin == redelivery.OriginObserved })
+	observed := slices.ContainsFunc(least.Terms,
+		func(term redelivery.Term) bool { return term.Origin == redelivery.OriginObserved })
 	if !observed || !least.Bounded || least.Duration <= window.Value {
 		return
 	}
@@ -109,9 +111,9 @@ func (r *raising) applyToWindow() {
 	*window = redelivery.Setting{Value: least.Duration, Origin: redelivery.OriginObserved}
 }
 
-// raise takes the observed value when a message comes back later with it than with the
-// declared one, or when nothing is declared and it is at least the least that counts.
-func (r *raising) raise(setting apiSetting, observed *metav1.Duration) {
+// raise applies an observed value if it allows later redelivery than the declared value. If the
+// setting is undeclared, the observed value must be at least setting.least().
+func (r *overrider) raise(setting apiSetting, observed *metav1.Duration) {
 	declared := setting.In(r.transport)
 	switch {
 	case observed == nil:
@@ -119,7 +121,7 @@ func (r *raising) raise(setting apiSetting, observed *metav1.Duration) {
 		r.overrule(setting.Field, "0s", "a "+setting.Field)
 		*declared = redelivery.Setting{Origin: setting.Observed}
 	case setting.ZeroIsLongest && declared.IsSet() && declared.Value == 0:
-		// Nothing is longer.
+		// The declared zero is already the longest value.
 	case !declared.IsSet() && observed.Duration >= setting.least():
 		*declared = redelivery.Setting{Value: observed.Duration, Origin: setting.Observed}
 	case declared.IsSet() && observed.Duration > declared.Value:
@@ -128,6 +130,6 @@ func (r *raising) raise(setting apiSetting, observed *metav1.Duration) {
 	}
 }
 
-func (r *raising) overrule(field, observed, declared string) {
+func (r *overrider) overrule(field, observed, declared string) {
 	r.overruled = append(r.overruled, fmt.Sprintf("%s has a %s of %s, not %s", r.transport.Name, field, observed, declared))
 }

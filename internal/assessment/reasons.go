@@ -2,33 +2,32 @@ package assessment
 
 import "github.com/messaginginbox/operator/api/v1alpha1"
 
-// bearing is what a reason means for Ready and Stalled.
-type bearing int
+// reasonEffect defines how a reason affects Ready and Stalled.
+type reasonEffect int
 
 const (
-	// ordinary: the condition's status alone says what it means.
-	ordinary bearing = iota
-	// harmless: an Unknown condition with this reason does not keep Ready from True. It is
-	// what the user asked for, what is not due yet, or what a check without a database
-	// cannot know.
+	// ordinary reasons have no effect beyond the condition's status.
+	ordinary reasonEffect = iota
+	// harmless reasons let Ready be True while the condition is Unknown: the check is disabled, is
+	// not yet due, or needs a database that was not provided.
 	harmless
-	// needsUser: only a change by a person helps, so the resource is Stalled.
+	// needsUser reasons require user action and mark the resource as Stalled.
 	needsUser
 )
 
 // section is a part of docs/runbook.md with the reasons that it explains.
 type section struct {
 	title   string
-	reasons map[string]bearing
+	reasons map[string]reasonEffect
 }
 
-// sections have every reason of the API exactly once, in the order of the runbook.
+// sections lists every API reason exactly once, in runbook order.
 var sections = []section{
-	{title: "Ready, Reconciling, Stalled", reasons: map[string]bearing{
+	{title: "Ready, Reconciling, Stalled", reasons: map[string]reasonEffect{
 		v1alpha1.ReasonAllChecksPassed: ordinary,
 		v1alpha1.ReasonProgressing:     ordinary,
 	}},
-	{title: "Reasons of several conditions", reasons: map[string]bearing{
+	{title: "Reasons of several conditions", reasons: map[string]reasonEffect{
 		v1alpha1.ReasonNotInspected:     harmless,
 		v1alpha1.ReasonNotDeclared:      harmless,
 		v1alpha1.ReasonSuspended:        harmless,
@@ -40,7 +39,7 @@ var sections = []section{
 		v1alpha1.ReasonLockTimeout:      ordinary,
 		v1alpha1.ReasonCollationChanged: needsUser,
 	}},
-	{title: "DatabaseReachable", reasons: map[string]bearing{
+	{title: "DatabaseReachable", reasons: map[string]reasonEffect{
 		v1alpha1.ReasonConnected:            ordinary,
 		v1alpha1.ReasonSecretNotFound:       ordinary,
 		v1alpha1.ReasonSecretKeyMissing:     ordinary,
@@ -59,7 +58,7 @@ var sections = []section{
 		v1alpha1.ReasonAddressNotAllowed:    ordinary,
 		v1alpha1.ReasonUnsafeSearchPath:     ordinary,
 	}},
-	{title: "SchemaReady", reasons: map[string]bearing{
+	{title: "SchemaReady", reasons: map[string]reasonEffect{
 		v1alpha1.ReasonContractMet:            ordinary,
 		v1alpha1.ReasonTableMissing:           ordinary,
 		v1alpha1.ReasonTableVanished:          needsUser,
@@ -90,7 +89,7 @@ var sections = []section{
 		v1alpha1.ReasonDeleteSwallowed:        needsUser,
 		v1alpha1.ReasonInvalidTimeZone:        needsUser,
 	}},
-	{title: "RetentionSafe", reasons: map[string]bearing{
+	{title: "RetentionSafe", reasons: map[string]reasonEffect{
 		v1alpha1.ReasonCoversWindow:         ordinary,
 		v1alpha1.ReasonTooShort:             needsUser,
 		v1alpha1.ReasonUnbounded:            needsUser,
@@ -103,16 +102,16 @@ var sections = []section{
 		v1alpha1.ReasonWriterClockWrong:     needsUser,
 		v1alpha1.ReasonMaxAgeExceeded:       needsUser,
 	}},
-	{title: "CoverageComplete", reasons: map[string]bearing{
+	{title: "CoverageComplete", reasons: map[string]reasonEffect{
 		v1alpha1.ReasonAllCovered:           ordinary,
 		v1alpha1.ReasonNotAllCovered:        ordinary,
 		v1alpha1.ReasonUncoveredRecords:     ordinary,
 		v1alpha1.ReasonFullCoverageRequired: needsUser,
 		v1alpha1.ReasonNothingProtected:     needsUser,
 		v1alpha1.ReasonNoRecordsYet:         ordinary,
-		v1alpha1.ReasonRecordsRequired:      ordinary, // the first message ends it
+		v1alpha1.ReasonRecordsRequired:      ordinary, // clears with the first handled message
 	}},
-	{title: "TransactionShared", reasons: map[string]bearing{
+	{title: "TransactionShared", reasons: map[string]reasonEffect{
 		v1alpha1.ReasonSharedTransaction: ordinary,
 		v1alpha1.ReasonReplica:           needsUser,
 		v1alpha1.ReasonOtherServer:       needsUser,
@@ -121,27 +120,27 @@ var sections = []section{
 		v1alpha1.ReasonOtherTable:        needsUser,
 		v1alpha1.ReasonNoAnswer:          ordinary,
 	}},
-	{title: "BusinessKeysEnforced", reasons: map[string]bearing{
+	{title: "BusinessKeysEnforced", reasons: map[string]reasonEffect{
 		v1alpha1.ReasonKeysEnforced:       ordinary,
 		v1alpha1.ReasonBusinessKeyMissing: needsUser,
 	}},
-	{title: "ContractProven", reasons: map[string]bearing{
+	{title: "ContractProven", reasons: map[string]reasonEffect{
 		v1alpha1.ReasonProven:         ordinary,
 		v1alpha1.ReasonContractBroken: needsUser,
 		v1alpha1.ReasonDrillNotTried:  ordinary,
 	}},
-	{title: "TransportsObserved", reasons: map[string]bearing{
+	{title: "TransportsObserved", reasons: map[string]reasonEffect{
 		v1alpha1.ReasonObserved:       ordinary,
 		v1alpha1.ReasonPartlyObserved: ordinary,
 		v1alpha1.ReasonNotLookedYet:   ordinary,
 		v1alpha1.ReasonProbeFailed:    ordinary,
 	}},
-	{title: "RecordsRenewed", reasons: map[string]bearing{
+	{title: "RecordsRenewed", reasons: map[string]reasonEffect{
 		v1alpha1.ReasonRenewed:           ordinary,
 		v1alpha1.ReasonRenewalIncomplete: ordinary,
 		v1alpha1.ReasonRenewalOverdue:    ordinary,
 	}},
-	{title: "PruningHealthy", reasons: map[string]bearing{
+	{title: "PruningHealthy", reasons: map[string]reasonEffect{
 		v1alpha1.ReasonRunSucceeded:      ordinary,
 		v1alpha1.ReasonAwaitingRun:       harmless,
 		v1alpha1.ReasonWorkLeft:          ordinary,
@@ -161,12 +160,12 @@ var sections = []section{
 	}},
 }
 
-// bearings are the reasons of all sections.
-var bearings = func() map[string]bearing {
-	all := map[string]bearing{}
+// reasonEffects maps every reason to its effect.
+var reasonEffects = func() map[string]reasonEffect {
+	all := map[string]reasonEffect{}
 	for _, section := range sections {
-		for reason, bears := range section.reasons {
-			all[reason] = bears
+		for reason, effect := range section.reasons {
+			all[reason] = effect
 		}
 	}
 	return all

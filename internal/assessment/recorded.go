@@ -12,11 +12,11 @@ import (
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
-// recordedAgain is how old the last records in the status get before newer ones are written: it would else
-// change with every message.
-const recordedAgain = time.Hour
+// lastRecordInterval is how far lastRecord may lag before it is updated. Without it, every message
+// would change the status.
+const lastRecordInterval = time.Hour
 
-// LastRecords are the times of the last records that looks found, by transport.
+// LastRecords returns the lastRecord of each transport that has one.
 func LastRecords(statuses []v1alpha1.TransportStatus) map[string]time.Time {
 	last := map[string]time.Time{}
 	for i := range statuses {
@@ -27,9 +27,13 @@ func LastRecords(statuses []v1alpha1.TransportStatus) map[string]time.Time {
 	return last
 }
 
-// SaveLastRecords puts into the statuses what a look found. While messages wait since the workers stood still, it keeps when
-// that began: once they are back, new records come long before the last of these messages is handled.
-func SaveLastRecords(spec *v1alpha1.MessagingInboxSpec, statuses []v1alpha1.TransportStatus, found map[string]time.Time, observations Observations) {
+// SaveLastRecords stores the times of the newest records in the statuses. It keeps the old time
+// while a backlog from stalled workers remains, because restarted workers write new records long
+// before they drain the backlog.
+func SaveLastRecords(
+	spec *v1alpha1.MessagingInboxSpec, statuses []v1alpha1.TransportStatus, found map[string]time.Time,
+	observations Observations,
+) {
 	fresh := map[string]time.Time{}
 	for i := range spec.Transports {
 		name, kind := string(spec.Transports[i].Name), redelivery.Type(spec.Transports[i].Type)
@@ -41,7 +45,7 @@ func SaveLastRecords(spec *v1alpha1.MessagingInboxSpec, statuses []v1alpha1.Tran
 	due := false
 	for i := range statuses {
 		at, seen := fresh[statuses[i].Name]
-		due = due || seen && (statuses[i].LastRecord == nil || at.Sub(statuses[i].LastRecord.Time) >= recordedAgain)
+		due = due || seen && (statuses[i].LastRecord == nil || at.Sub(statuses[i].LastRecord.Time) >= lastRecordInterval)
 	}
 	for i := range statuses {
 		if at, seen := fresh[statuses[i].Name]; due && seen {
@@ -50,27 +54,27 @@ func SaveLastRecords(spec *v1alpha1.MessagingInboxSpec, statuses []v1alpha1.Tran
 	}
 }
 
-// standstill is the shortest time without a record in which workers count as standing still: the last
-// record in the status may be an hour older than the last one.
-const standstill = 2 * recordedAgain
+// stallThreshold is how long a transport must have no new record before its workers count as
+// stalled. It allows for lastRecord lagging by lastRecordInterval.
+const stallThreshold = 2 * lastRecordInterval
 
-// waitForWorkers is for how long the oldest message that is due in the transport has waited for a worker. Where its age counts
-// from its first publish, it may have waited for a delay of its own instead. Then it counts only while no message of the
-// transport is handled.
+// waitForWorkers returns how long the oldest due message has waited for a worker. If the broker
+// measures age from the first publish, the age may include an intended delay, so only the time
+// since the transport's last record counts.
 func (o Observations) waitForWorkers(name string, kind redelivery.Type) time.Duration {
 	wait := o.wait(name)
 	if !probe.AgesFromPublish(kind) {
 		return wait
 	}
 	last, recorded := o.LastRecords[name]
-	if wait = min(wait, o.Now.Sub(last)); !recorded || wait < standstill {
+	if wait = min(wait, o.Now.Sub(last)); !recorded || wait < stallThreshold {
 		return 0
 	}
 	return wait
 }
 
-// NamesToLookFor are what a look at the transports in the table asks about. known are those of
-// TransportsWithAWindow, last are the records that earlier looks found.
+// NamesToLookFor returns the transport names for tablestats.ReadTransports. known is the result of
+// TransportsWithAWindow, and last holds the records found by earlier samples.
 func NamesToLookFor(spec *v1alpha1.MessagingInboxSpec, known []string, last map[string]time.Time) tablestats.Names {
 	names := tablestats.Names{Known: known, Covered: CoveredTransports(spec)}
 	for _, name := range names.Covered {
@@ -81,20 +85,25 @@ func NamesToLookFor(spec *v1alpha1.MessagingInboxSpec, known []string, last map[
 	return names
 }
 
-// neverRecorded says of which transports no record was ever found, though their messages should leave some; empty when
-// there is none. What is declared tells nothing of what the application does.
+// neverRecorded describes the transports that should have records but never had any, or returns "".
+// Their inbox may be declared in the spec but disabled in the application.
 func neverRecorded(spec *v1alpha1.MessagingInboxSpec, last map[string]time.Time) string {
 	auxiliary := auxiliaryTransports(spec)
 	var missing []v1alpha1.TransportName
 	for i := range spec.Transports {
 		transport := &spec.Transports[i]
 		_, seen := last[string(transport.Name)]
-		if !seen && transport.Inbox && !transport.BatchHandlers && !auxiliary[transport.Name] && redelivery.Type(transport.Type).HasBroker() {
+		if !seen && transport.Inbox && !transport.BatchHandlers && !auxiliary[transport.Name] &&
+			redelivery.Type(transport.Type).HasBroker() {
 			missing = append(missing, transport.Name)
 		}
 	}
 	if len(missing) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("No record was found yet of %s. If messages were handled there, nothing protects them: check in the application that identity_stamps is on, that the transport has an inbox, and that its bus has the default middleware.", named(missing))
+	return fmt.Sprintf(
+		"No record was found yet of %s. If messages were handled there, nothing protects them: "+
+			"check in the application that identity_stamps is on, that the transport has an inbox, "+
+			"and that its bus has the default middleware.",
+		joinNames(missing))
 }

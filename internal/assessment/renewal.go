@@ -245,7 +245,7 @@ func RecordsRenewed(
 	}
 	slices.Sort(sources)
 	message := fmt.Sprintf("The records of the messages in %s are renewed.",
-		cmp.Or(named(slices.Compact(sources)), "the scanned queues"))
+		cmp.Or(joinNames(slices.Compact(sources)), "the scanned queues"))
 	if status.HoldUntil != nil {
 		message += fmt.Sprintf(" Deletion is on hold until %s, in case a message left a queue before it was scanned.",
 			instantText(status.HoldUntil.Time))
@@ -258,7 +258,7 @@ func RecordsRenewed(
 	return isTrue(conditionType, v1alpha1.ReasonRenewed, "%s", message)
 }
 
-// unverifiedMaxAges returns a sentence on the failure transports that are not scanned, or "".
+// unverifiedMaxAges returns a caveat that lists the unscanned failure transports, or "".
 func unverifiedMaxAges(requirement redelivery.Requirement) string {
 	var names []string
 	for _, window := range requirement.Windows {
@@ -272,5 +272,5 @@ func unverifiedMaxAges(requirement redelivery.Requirement) string {
 	if len(names) == 0 {
 		return ""
 	}
-	return fmt.Sprintf(" The maxAge of %s is declared but not verified by a scan.", named(names))
+	return fmt.Sprintf(" The maxAge of %s is declared but not verified by a scan.", joinNames(names))
 }

@@ -7,16 +7,16 @@ import (
 	"github.com/messaginginbox/operator/api/v1alpha1"
 )
 
-// Role says what a transport that the inbox does not cover is used for.
+// Role describes the purpose of a transport that the inbox does not cover.
 type Role struct {
-	// Is it in a few words, such as failure transport of orders; "" for a covered transport.
+	// Is is a short label, such as "failure transport of orders". It is empty for a covered
+	// transport.
 	Is string
-	// Meaning says which part of it counts in a window, or what the role means; a sentence
-	// without its full stop.
+	// Meaning explains the role or its effect on windows, without a final period.
 	Meaning string
 }
 
-// Roles of the transports by name. Those that the inbox covers are left out.
+// Roles returns the role of each uncovered transport by name.
 func Roles(spec *v1alpha1.MessagingInboxSpec) map[string]Role {
 	covered, chains := CoveredTransports(spec), FailureTransports(spec)
 	roles := map[string]Role{}
@@ -28,7 +28,7 @@ func Roles(spec *v1alpha1.MessagingInboxSpec) map[string]Role {
 	return roles
 }
 
-// roleOf takes the failure transports behind each covered transport.
+// roleOf returns a transport's role. chains is the result of FailureTransports.
 func roleOf(spec *v1alpha1.MessagingInboxSpec, transport *v1alpha1.Transport, chains map[string][]string) Role {
 	if transport.BatchHandlers {
 		return Role{"batch handlers", "Symfony does not record messages of batch handlers"}
@@ -37,13 +37,14 @@ func roleOf(spec *v1alpha1.MessagingInboxSpec, transport *v1alpha1.Transport, ch
 	for i := range spec.Transports {
 		user := &spec.Transports[i]
 		chain, covered := chains[string(user.Name)]
-		asFailure.note(user, user.FailureTransport == transport.Name, covered && slices.Contains(chain, string(transport.Name)))
+		asFailure.note(user, user.FailureTransport == transport.Name,
+			covered && slices.Contains(chain, string(transport.Name)))
 		asOutbox.note(user, user.Outbox == transport.Name, covered && user.Outbox == transport.Name)
 	}
 	var is, meaning []string
 	add := func(role, part string, of uses) {
 		if len(of.users) > 0 {
-			is = append(is, role+" of "+named(of.users))
+			is = append(is, role+" of "+joinNames(of.users))
 			meaning = append(meaning, of.meaning(transport, part))
 		}
 	}
@@ -56,17 +57,17 @@ func roleOf(spec *v1alpha1.MessagingInboxSpec, transport *v1alpha1.Transport, ch
 	switch {
 	case len(is) > 0:
 		return Role{strings.Join(is, "; "), strings.Join(meaning, "; ")}
-	case !comesBack(transport):
+	case !canRedeliver(transport):
 		return Role{"no broker", "nothing comes back from it"}
 	default:
 		return Role{"no inbox", "a redelivery runs its handlers again"}
 	}
 }
 
-// uses of a transport in one role.
+// uses lists the transports that use a given transport in one role.
 type uses struct {
-	users    []string // that name it
-	counting []string // covered transports that it is on the way of
+	users    []string // transports that reference it directly
+	counting []string // covered transports whose windows include it
 }
 
 func (u *uses) note(user *v1alpha1.Transport, names, counts bool) {
@@ -78,19 +79,20 @@ func (u *uses) note(user *v1alpha1.Transport, names, counts bool) {
 	}
 }
 
-// meaning of the part of the transport that enters the windows of others.
+// meaning describes how the transport contributes to other windows. part names the relevant
+// setting.
 func (u *uses) meaning(transport *v1alpha1.Transport, part string) string {
 	switch {
-	case !comesBack(transport):
+	case !canRedeliver(transport):
 		return "nothing comes back from it"
 	case len(u.counting) > 0:
-		return "its " + part + " counts in the window of " + named(u.counting)
+		return "its " + part + " counts in the window of " + joinNames(u.counting)
 	default:
 		return "it counts in no window, since no covered transport needs it"
 	}
 }
 
-// declaredOr is the part of a transport that enters the windows of others.
+// declaredOr returns "window" if the transport declares one, and part otherwise.
 func declaredOr(transport *v1alpha1.Transport, part string) string {
 	if transport.Redelivery != nil && transport.Redelivery.Window != nil {
 		return "window"

@@ -8,13 +8,14 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// sentenceEnd is a full stop before a capital letter, or the last one: those in names and numbers are none.
+// sentenceEnd matches a period before a capital letter or at the end, but not within a name or
+// number.
 var sentenceEnd = regexp.MustCompile(`[.!?](?: [A-Z]|$)`)
 
-// longestSentence in words: one that a person understands at night, at the first reading.
+// longestSentence is the maximum number of words in a sentence.
 const longestSentence = 30
 
-// mustBeBrief expects a few short sentences: what is wrong, which Ready repeats, then what to do. More is in the runbook.
+// mustBeBrief asserts that a message consists of a few short sentences.
 func mustBeBrief(t *testing.T, told metav1.Condition) {
 	t.Helper()
 	sentences := sentenceEnd.Split(told.Message, -1)

@@ -10,15 +10,14 @@ import (
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
-// apiSetting joins a setting with its fields in the API and with the value that a look at the
-// broker finds. The windows, what raises them and the status all use this table.
+// apiSetting maps a redelivery setting to its spec field, status field and probe result.
 type apiSetting struct {
 	*redelivery.Definition
-	// declared is the field of the spec.
+	// declared returns the spec field.
 	declared func(*v1alpha1.TransportRedelivery) *v1alpha1.Duration
-	// observed is the field of the status.
+	// observed returns a pointer to the status field.
 	observed func(*v1alpha1.ObservedSettings) **metav1.Duration
-	// seen is what the broker tells; nil where only the option in the DSN counts.
+	// seen returns the broker's value. It is nil for settings that only exist in the DSN.
 	seen func(*probe.Settings) *time.Duration
 }
 
@@ -63,8 +62,9 @@ var apiSettings = []apiSetting{
 	},
 }
 
-// found is the value that a look found; nil when there is none. With visibility_timeout and ttr in the DSN, Symfony asks the broker for another
-// time than the queue's, or than that of the jobs in it (receiveMessage and put in the Transport/Connection.php of both): the longer one counts.
+// found returns the longer of the broker's and the DSN's value, or nil if neither is set. The DSN
+// options visibility_timeout and ttr override the broker's value per request (see receiveMessage
+// and put in Transport/Connection.php of Symfony's SQS and Beanstalkd bridges).
 func (s apiSetting) found(seen *probe.Settings, dsn probe.Declared) *metav1.Duration {
 	var longest *time.Duration
 	if s.seen != nil {
@@ -73,10 +73,11 @@ func (s apiSetting) found(seen *probe.Settings, dsn probe.Declared) *metav1.Dura
 	if declared, found := dsn[s.Definition]; found && (longest == nil || declared > *longest) {
 		longest = &declared
 	}
-	return shown(longest)
+	return durationOrNil(longest)
 }
 
-// withFailed adds to what earlier looks saw, nil for nothing, what is known of a transport although the newest look failed: at least its DSN.
+// withFailed merges the partial result of a failed probe, such as the DSN options, into a copy of
+// the last observed settings, which may be nil.
 func withFailed(last *v1alpha1.ObservedSettings, result probe.Result) *v1alpha1.ObservedSettings {
 	settings := &v1alpha1.ObservedSettings{}
 	if last != nil {
@@ -95,9 +96,9 @@ func withFailed(last *v1alpha1.ObservedSettings, result probe.Result) *v1alpha1.
 	return settings
 }
 
-// least is the smallest observed value that replaces the default when nothing is declared: the
-// default itself. Any value replaces a default that is only the service's maximum, and any value
-// of the application's own DSN counts.
+// least returns the smallest observed value that overrides an undeclared setting, normally the
+// default. It returns 0 if the default is only the service's upper limit or the value comes from
+// the DSN.
 func (s apiSetting) least() time.Duration {
 	if s.DefaultIsLimit || s.Observed == redelivery.OriginDSN {
 		return 0

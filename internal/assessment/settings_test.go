@@ -18,7 +18,8 @@ func TestSettings_HaveAPIFields(t *testing.T) {
 	for _, transportType := range redelivery.Types() {
 		for _, setting := range transportType.Settings() {
 			if !slices.ContainsFunc(apiSettings, func(known apiSetting) bool { return known.Definition == setting }) {
-				t.Errorf("the setting %s of type %s has no row in apiSettings, so it has no effect when it is declared", setting.Field, transportType)
+				t.Errorf("the setting %s of type %s has no row in apiSettings, so it has no effect when it is declared",
+					setting.Field, transportType)
 			}
 		}
 	}
@@ -34,6 +35,7 @@ func TestSettings_HaveAPIFields(t *testing.T) {
 		if shown, err := json.Marshal(status); err != nil || string(shown) != written {
 			t.Errorf("the status shows %s as %s (%v)", setting.Field, shown, err)
 		}
-		must.Equal(t, setting.seen == nil, setting.Observed == redelivery.OriginDSN, setting.Field, "a value with the origin", setting.Observed, "comes from elsewhere")
+		must.Equal(t, setting.seen == nil, setting.Observed == redelivery.OriginDSN, setting.Field,
+			"a value with the origin", setting.Observed, "comes from elsewhere")
 	}
 }

@@ -16,8 +16,8 @@ import (
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
-// TableID identifies a table within its server. It is made of names and oids only, so that it
-// does not depend on the host name and the role that a resource connects with.
+// TableID identifies a table within its server. It uses only object names and the table's OID, so
+// it is independent of the connection's host name and role.
 func TableID(database string, contract dbschema.Contract, observed dbschema.Observed) string {
 	if observed.OID == 0 {
 		return ""
@@ -33,8 +33,8 @@ func sameTable(a, b *v1alpha1.MessagingInbox) bool {
 	return sameID(a, b) && !differentServers(a, b)
 }
 
-// perhapsSameTable is also true when one of the databases does not answer. pg_upgrade keeps the oids and
-// changes the system identifier, and the status of such a resource may still have the old one.
+// perhapsSameTable is like sameTable, but ignores the system identifier if either database is
+// unreachable. The saved identifier may then be stale: pg_upgrade changes it but keeps the OIDs.
 func perhapsSameTable(a, b *v1alpha1.MessagingInbox) bool {
 	return sameID(a, b) && (!databaseAnswers(a) || !databaseAnswers(b) || !differentServers(a, b))
 }
@@ -49,7 +49,7 @@ func differentServers(a, b *v1alpha1.MessagingInbox) bool {
 	return one != "" && two != "" && one != two
 }
 
-// OnOneServer says whether both resources are known to use one server, or copies of one.
+// OnOneServer reports whether both resources are known to use the same server or copies of it.
 func OnOneServer(a, b *v1alpha1.MessagingInbox) bool {
 	one, two := a.Status.Schema, b.Status.Schema
 	return one != nil && two != nil && one.SystemIdentifier != "" && one.SystemIdentifier == two.SystemIdentifier
@@ -59,12 +59,14 @@ func databaseAnswers(inbox *v1alpha1.MessagingInbox) bool {
 	return meta.IsStatusConditionTrue(inbox.Status.Conditions, v1alpha1.ConditionDatabaseReachable)
 }
 
-// SameTable are the other resources that name the inbox's table.
+// SameTable returns the other resources that use the inbox's table.
 func SameTable(inbox *v1alpha1.MessagingInbox, all []v1alpha1.MessagingInbox) []*v1alpha1.MessagingInbox {
 	return othersWith(sameTable, inbox, all)
 }
 
-func othersWith(same func(a, b *v1alpha1.MessagingInbox) bool, inbox *v1alpha1.MessagingInbox, all []v1alpha1.MessagingInbox) []*v1alpha1.MessagingInbox {
+func othersWith(
+	same func(a, b *v1alpha1.MessagingInbox) bool, inbox *v1alpha1.MessagingInbox, all []v1alpha1.MessagingInbox,
+) []*v1alpha1.MessagingInbox {
 	var others []*v1alpha1.MessagingInbox
 	for i := range all {
 		if other := &all[i]; other.UID != inbox.UID && same(inbox, other) {
@@ -90,13 +92,18 @@ func TooShortForOthers(inbox *v1alpha1.MessagingInbox, all []v1alpha1.MessagingI
 		return fmt.Sprintf("%s names the same table and transports, and its redelivery window is unbounded. %s%s",
 			nameFor(inbox, other), sharedNameAdvice, otherServerCaveat(inbox, other))
 	}
-	return fmt.Sprintf("%s names the same table and transports and needs the records for %s, but spec.retention.period is %s here. Set it to %s or more. %s%s",
-		nameFor(inbox, other), redelivery.Human(required.Duration), redelivery.Human(period), redelivery.Human(redelivery.RoundUp(required.Duration)), sharedNameAdvice, otherServerCaveat(inbox, other))
+	return fmt.Sprintf(
+		"%s names the same table and transports and needs the records for %s, but spec.retention.period is %s here. "+
+			"Set it to %s or more. %s%s",
+		nameFor(inbox, other), redelivery.Human(required.Duration), redelivery.Human(period),
+		redelivery.Human(redelivery.RoundUp(required.Duration)), sharedNameAdvice, otherServerCaveat(inbox, other))
 }
 
-// sharedNameAdvice is what to do when two resources of one table declare a transport of the same name. Whether that is one queue only
-// people know: async of the shop and async of the mailer are two, and who declares only one of them leaves the other's records without a window.
-const sharedNameAdvice = "If both mean the same queue, declare it in one resource only, with the longer settings. If two applications only use the same name, give one of them a table of its own (inbox.table_name)."
+// sharedNameAdvice is the advice for two resources that share a table and a transport name. It
+// covers two cases, because the operator cannot know whether the name refers to the same queue. If
+// the queues differ, removing one declaration would leave that queue's records without a window.
+const sharedNameAdvice = "If both mean the same queue, declare it in one resource only, with the longer settings. " +
+	"If two applications only use the same name, give one of them a table of its own (inbox.table_name)."
 
 // otherServerCaveat returns a caveat if the two resources may be on different servers, or "".
 func otherServerCaveat(inbox, other *v1alpha1.MessagingInbox) string {
@@ -113,7 +120,8 @@ func HarmedBy(inbox *v1alpha1.MessagingInbox, all []v1alpha1.MessagingInbox) []*
 		if other.Status.Retention == nil || !shareTransport(inbox, other) {
 			continue
 		}
-		if required := neededBy(other); required == nil || required.Duration > OwnPeriod(&inbox.Spec, inbox.Status.Retention) {
+		if required := neededBy(other); required == nil ||
+			required.Duration > OwnPeriod(&inbox.Spec, inbox.Status.Retention) {
 			harmed = append(harmed, other)
 		}
 	}
@@ -148,7 +156,10 @@ func KeptFromHarm(harmed, inbox *v1alpha1.MessagingInbox) string {
 	if required := neededBy(harmed); required != nil {
 		needs = "but this resource needs them for " + redelivery.Human(required.Duration)
 	}
-	return fmt.Sprintf("%s names the same table and transports and would prune records after %s, %s. The other one may not prune until it keeps them for as long, or the two no longer share a transport's name in this table.",
+	return fmt.Sprintf(
+		"%s names the same table and transports and would prune records after %s, %s. "+
+			"The other one may not prune until it keeps them for as long, "+
+			"or the two no longer share a transport's name in this table.",
 		nameFor(harmed, inbox), redelivery.Human(inbox.Spec.Retention.Period.Duration.Duration), needs)
 }
 
@@ -163,7 +174,9 @@ func OthersPrune(inbox *v1alpha1.MessagingInbox, others []*v1alpha1.MessagingInb
 		if shareTransport(inbox, other) {
 			what = "records of the same transports"
 		}
-		sentences = append(sentences, fmt.Sprintf("%s prunes %s in this table after %s.", nameFor(inbox, other), what, redelivery.Human(other.Spec.Retention.Period.Duration.Duration)))
+		sentences = append(sentences,
+			fmt.Sprintf("%s prunes %s in this table after %s.", nameFor(inbox, other), what,
+				redelivery.Human(other.Spec.Retention.Period.Duration.Duration)))
 		if len(sentences) == maxNamed {
 			break
 		}
@@ -183,8 +196,8 @@ func RetentionOf(inbox *v1alpha1.MessagingInbox, others []*v1alpha1.MessagingInb
 	return shortest
 }
 
-// mayPrune says whether the Jobs of another resource delete records of the inbox's table, as
-// far as the specs decide. One whose retention is too short for the inbox is refused.
+// mayPrune reports whether the specs allow other to delete records from the shared table. This is
+// false if its retention is too short for inbox.
 func mayPrune(inbox, other *v1alpha1.MessagingInbox) bool {
 	spec := &other.Spec
 	if spec.Suspend || spec.Pruning.Suspend || spec.Pruning.DryRun || len(CoveredTransports(spec)) == 0 {

@@ -34,7 +34,8 @@ func Summarize(conditions []metav1.Condition, failures ...*postgres.Failure) []m
 	}
 }
 
-// firstSentence ends at a full stop. The dots of "run ALTER ROLE ... LOGIN" are none.
+// firstSentence matches up to the first period and space, skipping an ellipsis as in "ALTER ROLE
+// ... LOGIN".
 var firstSentence = regexp.MustCompile(`^(?s:.*?)[^.]\. `)
 
 // briefCause formats a condition for Ready: its type, status, reason and first sentence. The next
@@ -54,10 +55,10 @@ func firstCause(conditions []metav1.Condition) *metav1.Condition {
 	for _, kind := range kinds {
 		found := meta.FindStatusCondition(conditions, kind.conditionType)
 		switch {
-		case kind.role != decides || found == nil || found.Status == metav1.ConditionTrue:
+		case kind.role != roleRequired || found == nil || found.Status == metav1.ConditionTrue:
 		case found.Status == metav1.ConditionFalse:
 			return found
-		case unknown == nil && bearings[found.Reason] != harmless:
+		case unknown == nil && reasonEffects[found.Reason] != harmless:
 			unknown = found
 		}
 	}
@@ -75,7 +76,7 @@ func failedDeclaration(conditions []metav1.Condition) *metav1.Condition {
 		found := meta.FindStatusCondition(conditions, kind.conditionType)
 		switch {
 		case found == nil || found.Status == metav1.ConditionTrue:
-		case kind.role == promise && found.Status == metav1.ConditionFalse:
+		case kind.role == roleDeclaration && found.Status == metav1.ConditionFalse:
 			return found
 		case counts == nil && slices.Contains(kind.decidingReasons, found.Reason):
 			counts = found
@@ -85,7 +86,7 @@ func failedDeclaration(conditions []metav1.Condition) *metav1.Condition {
 }
 
 func stalls(cause metav1.Condition, failures []*postgres.Failure) bool {
-	return bearings[cause.Reason] == needsUser || hasClass(failures, postgres.Terminal)
+	return reasonEffects[cause.Reason] == needsUser || hasClass(failures, postgres.Terminal)
 }
 
 func retries(cause metav1.Condition, failures []*postgres.Failure) bool {
@@ -101,7 +102,7 @@ func hasClass(failures []*postgres.Failure, class postgres.Class) bool {
 	return false
 }
 
-// warningReasons are the reasons of conditions that are not False, and of which the message of Ready tells all the same.
+// warningReasons add a condition's message to Ready even though the condition is not False.
 var warningReasons = []string{v1alpha1.ReasonSuspended, v1alpha1.ReasonTableGrows, v1alpha1.ReasonNoRecordsYet}
 
 // summary returns the message of Ready=True, followed by any warnings.
@@ -112,7 +113,8 @@ func summary(conditions []metav1.Condition) string {
 	}
 	for _, kind := range kinds {
 		found := meta.FindStatusCondition(conditions, kind.conditionType)
-		if kind.inReadyMessage && found != nil && (found.Status == metav1.ConditionFalse || slices.Contains(warningReasons, found.Reason)) {
+		if kind.inReadyMessage && found != nil &&
+			(found.Status == metav1.ConditionFalse || slices.Contains(warningReasons, found.Reason)) {
 			text += fmt.Sprintf(" %s", found.Message)
 		}
 	}
@@ -140,7 +142,7 @@ func Concerns(conditions []metav1.Condition) []metav1.Condition {
 		case found == nil || found.Reason == v1alpha1.ReasonNotSafe:
 		case found.Status == metav1.ConditionFalse:
 			wrong = append(wrong, *found)
-		case found.Status == metav1.ConditionUnknown && bearings[found.Reason] != harmless:
+		case found.Status == metav1.ConditionUnknown && reasonEffects[found.Reason] != harmless:
 			unknown = append(unknown, *found)
 		}
 	}

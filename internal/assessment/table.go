@@ -12,31 +12,35 @@ import (
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
-// EffectiveRetention is how long a record is meant to stay: the shorter of the period
-// and the application's own.
+// EffectiveRetention returns the shorter of period and applicationPeriod.
 func EffectiveRetention(spec *v1alpha1.MessagingInboxSpec) time.Duration {
 	return effectivePeriod(spec.Retention)
 }
 
-// WatchRetention turns RetentionSafe False when records are gone, or when somebody else deletes
-// records before their time. Proofs that are gone replace every other cause, because their
-// messages can be redelivered now. A purge by others changes only a verdict that is True.
-func WatchRetention(verdict metav1.Condition, spec *v1alpha1.MessagingInboxSpec, history *tablestats.History, window *time.Duration, now time.Time) metav1.Condition {
+// WatchRetention sets RetentionSafe to False if required records were lost or another client
+// deletes unexpired records. A loss overrides every other cause, because its messages can be
+// handled twice now. A foreign purge only changes a True verdict.
+func WatchRetention(
+	verdict metav1.Condition, spec *v1alpha1.MessagingInboxSpec, history *tablestats.History, window *time.Duration,
+	now time.Time,
+) metav1.Condition {
 	if loss := OpenLoss(spec, history, window, now); loss != nil {
 		return recordsLost(verdict, spec, *loss, window)
 	}
-	if history == nil || history.Vanished == nil || verdict.Status != metav1.ConditionTrue || history.Vanished.Age >= effectivePeriod(spec.Retention) {
+	if history == nil || history.Vanished == nil || verdict.Status != metav1.ConditionTrue ||
+		history.Vanished.Age >= effectivePeriod(spec.Retention) {
 		return verdict
 	}
 	kept := effectivePeriod(spec.Retention)
 	return isFalse(v1alpha1.ConditionRetentionSafe, v1alpha1.ReasonForeignPurge,
-		"Another client deletes records of %s that are at most %s old%s, but %s is %s. Usually it is the application's own purge (Symfony: after 168h). "+
+		"Another client deletes records of %s that are at most %s old%s, but %s is %s. "+
+			"Usually it is the application's own purge (Symfony: after 168h). "+
 			"Raise its inbox.retention to %d (%[5]s) or more today, or declare it in spec.retention.applicationPeriod.",
 		tableName(spec), redelivery.Human(history.Vanished.Age.Truncate(time.Minute)), foreignDeletes(history),
 		effectiveField(spec.Retention), redelivery.Human(kept), int64(kept.Seconds()))
 }
 
-// Remark adds sentences to a verdict that is True.
+// Remark appends the non-empty sentences to the message of a True verdict.
 func Remark(verdict metav1.Condition, sentences ...string) metav1.Condition {
 	if verdict.Status != metav1.ConditionTrue {
 		return verdict
@@ -49,8 +53,7 @@ func Remark(verdict metav1.Condition, sentences ...string) metav1.Condition {
 	return verdict
 }
 
-// Unwatched is a sentence on why the operator would not notice a loss of records; empty when it
-// would.
+// Unwatched returns a warning that lost records cannot be detected, or "" if why is empty.
 func Unwatched(why string) string {
 	if why == "" {
 		return ""
@@ -65,8 +68,9 @@ func foreignDeletes(history *tablestats.History) string {
 	return fmt.Sprintf(" (about %d deletions by others so far)", tablestats.Round(history.ForeignDeletes))
 }
 
-// WarnOfSize adds to PruningHealthy that the table will outgrow spec.retention.maxTableSize.
-// It never changes the status: a table that is too large is no reason to lose a record.
+// WarnOfSize adds a warning to PruningHealthy if the table's current or projected size exceeds
+// spec.retention.maxTableSize. It never changes the status, because size does not justify deleting
+// required records.
 func WarnOfSize(verdict metav1.Condition, spec *v1alpha1.MessagingInboxSpec, table *v1alpha1.TableStatus) metav1.Condition {
 	limit := spec.Retention.MaxTableSize
 	if limit == nil || table == nil {
@@ -83,11 +87,13 @@ func WarnOfSize(verdict metav1.Condition, spec *v1alpha1.MessagingInboxSpec, tab
 	if verdict.Status == metav1.ConditionTrue {
 		reason = v1alpha1.ReasonTableGrows
 	}
-	return condition(verdict.Type, verdict.Status, reason, "%s %s %s %s with its indexes at a retention of %s; spec.retention.maxTableSize is %s. The runbook (TableGrowsTooLarge) says how to make it smaller safely.",
+	return condition(verdict.Type, verdict.Status, reason,
+		"%s %s %s %s with its indexes at a retention of %s; spec.retention.maxTableSize is %s. "+
+			"The runbook (TableGrowsTooLarge) says how to make it smaller safely.",
 		verdict.Message, tableName(spec), when, binarySize(size), redelivery.Human(effectivePeriod(spec.Retention)), limit)
 }
 
-// binarySize prints about so many bytes: 21Gi.
+// binarySize formats an approximate size with a binary suffix, such as 21Gi.
 func binarySize(bytes int64) string {
 	unit := int64(1)
 	for bytes/unit >= 100*1024 {
@@ -96,7 +102,7 @@ func binarySize(bytes int64) string {
 	return resource.NewQuantity(bytes/unit*unit, resource.BinarySI).String()
 }
 
-// History is what the status saved of the table's past; nil: nothing.
+// History restores the table's history from the status. It returns nil if none was saved.
 func History(table *v1alpha1.TableStatus) *tablestats.History {
 	if table == nil || table.Baseline == nil || table.LookedAt == nil {
 		return nil
@@ -135,7 +141,7 @@ func History(table *v1alpha1.TableStatus) *tablestats.History {
 	return history
 }
 
-// SaveHistory writes to the status what History reads from it.
+// SaveHistory stores the table's history in the status.
 func SaveHistory(table *v1alpha1.TableStatus, history *tablestats.History) {
 	last := history.Last
 	table.LookedAt = wholeSeconds(last.Clock)
@@ -170,7 +176,7 @@ func SaveHistory(table *v1alpha1.TableStatus, history *tablestats.History) {
 	}
 }
 
-// wholeSeconds is the instant as the API stores it, so that reading it back is no change.
+// wholeSeconds truncates a time to the API's precision, so that it survives a round trip unchanged.
 func wholeSeconds(instant time.Time) *metav1.Time {
 	return &metav1.Time{Time: instant.Truncate(time.Second)}
 }

@@ -17,14 +17,19 @@ import (
 func TestWatchRetention_ReportsForeignPurge(t *testing.T) {
 	spec := declared(t, "retention: {period: 336h, applicationPeriod: Never}\n  transports: [{name: orders, type: amqp}]")
 	verdict := RetentionSafe(spec, Requirement(spec))
-	if watched := WatchRetention(verdict, spec, &tablestats.History{ForeignDeletes: 12_345}, nil, start); !reflect.DeepEqual(watched, verdict) {
+	if watched := WatchRetention(verdict, spec, &tablestats.History{ForeignDeletes: 12_345}, nil,
+		start); !reflect.DeepEqual(watched, verdict) {
 		t.Errorf("deletions of expired records are no harm, yet RetentionSafe = %s (%s)", watched.Status, watched.Reason)
 	}
-	history := &tablestats.History{ForeignDeletes: 12_345, Vanished: &tablestats.Vanishing{Age: 168*time.Hour + 5*time.Minute + 7*time.Second}}
+	history := &tablestats.History{
+		ForeignDeletes: 12_345, Vanished: &tablestats.Vanishing{Age: 168*time.Hour + 5*time.Minute + 7*time.Second},
+	}
 	mustBe(t, WatchRetention(verdict, spec, history, nil, start), metav1.ConditionFalse, v1alpha1.ReasonForeignPurge,
-		"spec.retention.period is 336h", "at most 168h5m old", "about 12000 deletions by others", "spec.retention.applicationPeriod", "public.messenger_inbox")
+		"spec.retention.period is 336h", "at most 168h5m old", "about 12000 deletions by others",
+		"spec.retention.applicationPeriod", "public.messenger_inbox")
 	short := declared(t, "retention: {period: 1h}\n  transports: [{name: orders, type: amqp}]")
-	must.Equal(t, WatchRetention(RetentionSafe(short, Requirement(short)), short, history, nil, start).Reason, v1alpha1.ReasonTooShort, "the first cause")
+	must.Equal(t, WatchRetention(RetentionSafe(short, Requirement(short)), short, history, nil, start).Reason,
+		v1alpha1.ReasonTooShort, "the first cause")
 }
 
 func TestTableGrowth_IsWarning(t *testing.T) {
@@ -37,12 +42,35 @@ func TestTableGrowth_IsWarning(t *testing.T) {
 		reason  string
 		says    string
 	}{
-		"no limit":       {"", &v1alpha1.TableStatus{Bytes: 1 << 40}, isTrue(v1alpha1.ConditionPruningHealthy, v1alpha1.ReasonRunSucceeded, healthy), v1alpha1.ReasonRunSucceeded, ""},
-		"within it":      {"20Gi", &v1alpha1.TableStatus{Bytes: 20 << 30}, isTrue(v1alpha1.ConditionPruningHealthy, v1alpha1.ReasonRunSucceeded, healthy), v1alpha1.ReasonRunSucceeded, ""},
-		"beyond it":      {"20Gi", &v1alpha1.TableStatus{Bytes: 20<<30 + 1<<29}, isTrue(v1alpha1.ConditionPruningHealthy, v1alpha1.ReasonRunSucceeded, healthy), v1alpha1.ReasonTableGrows, "is 20992Mi with its indexes"},
-		"on its way":     {"20Gi", &v1alpha1.TableStatus{Bytes: 1 << 30, ProjectedBytes: &projected}, isTrue(v1alpha1.ConditionPruningHealthy, v1alpha1.ReasonRunSucceeded, healthy), v1alpha1.ReasonTableGrows, "will grow to 21Gi with its indexes at a retention of 168h; spec.retention.maxTableSize is 20Gi"},
-		"and not pruned": {"20Gi", &v1alpha1.TableStatus{Bytes: 21 << 30}, isFalse(v1alpha1.ConditionPruningHealthy, v1alpha1.ReasonRunFailed, "Job a failed."), v1alpha1.ReasonRunFailed, "Job a failed. public.messenger_inbox is 21Gi"},
-		"nobody looked":  {"20Gi", nil, isTrue(v1alpha1.ConditionPruningHealthy, v1alpha1.ReasonRunSucceeded, healthy), v1alpha1.ReasonRunSucceeded, ""},
+		"no limit": {
+			"", &v1alpha1.TableStatus{Bytes: 1 << 40},
+			isTrue(v1alpha1.ConditionPruningHealthy, v1alpha1.ReasonRunSucceeded, healthy), v1alpha1.ReasonRunSucceeded,
+			"",
+		},
+		"within it": {
+			"20Gi", &v1alpha1.TableStatus{Bytes: 20 << 30},
+			isTrue(v1alpha1.ConditionPruningHealthy, v1alpha1.ReasonRunSucceeded, healthy), v1alpha1.ReasonRunSucceeded,
+			"",
+		},
+		"beyond it": {
+			"20Gi", &v1alpha1.TableStatus{Bytes: 20<<30 + 1<<29},
+			isTrue(v1alpha1.ConditionPruningHealthy, v1alpha1.ReasonRunSucceeded, healthy), v1alpha1.ReasonTableGrows,
+			"is 20992Mi with its indexes",
+		},
+		"on its way": {
+			"20Gi", &v1alpha1.TableStatus{Bytes: 1 << 30, ProjectedBytes: &projected},
+			isTrue(v1alpha1.ConditionPruningHealthy, v1alpha1.ReasonRunSucceeded, healthy), v1alpha1.ReasonTableGrows,
+			"will grow to 21Gi with its indexes at a retention of 168h; spec.retention.maxTableSize is 20Gi",
+		},
+		"and not pruned": {
+			"20Gi", &v1alpha1.TableStatus{Bytes: 21 << 30},
+			isFalse(v1alpha1.ConditionPruningHealthy, v1alpha1.ReasonRunFailed, "Job a failed."),
+			v1alpha1.ReasonRunFailed, "Job a failed. public.messenger_inbox is 21Gi",
+		},
+		"nobody looked": {
+			"20Gi", nil, isTrue(v1alpha1.ConditionPruningHealthy, v1alpha1.ReasonRunSucceeded, healthy),
+			v1alpha1.ReasonRunSucceeded, "",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			retention := "retention: {}"
@@ -52,25 +80,31 @@ func TestTableGrowth_IsWarning(t *testing.T) {
 			warned := WarnOfSize(test.verdict, declared(t, retention+"\n  transports: [{name: orders, type: amqp}]"), test.table)
 			mustBe(t, warned, test.verdict.Status, test.reason, test.says)
 			summary := Summarize([]metav1.Condition{warned})[0]
-			if wantReady := test.verdict.Status; summary.Status != wantReady || (test.reason == v1alpha1.ReasonTableGrows && !strings.Contains(summary.Message, test.says)) {
+			if wantReady := test.verdict.Status; summary.Status != wantReady ||
+				(test.reason == v1alpha1.ReasonTableGrows && !strings.Contains(summary.Message, test.says)) {
 				t.Errorf("Ready = %s: %s", summary.Status, summary.Message)
 			}
 		})
 	}
 }
 
-// What is read back must be what was saved, or a restart would find records vanished.
+// A lossy round trip would cause false reports of lost records after a restart.
 func TestHistory_RoundTripsThroughStatus(t *testing.T) {
 	instant := time.Date(2026, 5, 4, 12, 0, 0, 123_456_000, time.UTC)
 	whole, growth := instant.Truncate(time.Second), int64(250)
 	history := &tablestats.History{
-		Last: tablestats.Counters{Clock: whole, Table: 1, StatsReset: &instant, ServerStart: &instant, Files: 22, Inserted: 3, Deleted: 5, Live: 6,
+		Last: tablestats.Counters{Clock: whole, Table: 1, StatsReset: &instant, ServerStart: &instant, Files: 22,
+			Inserted: 3, Deleted: 5, Live: 6,
 			Recounts: 7, Leases: 8},
-		Oldest: &instant, Pruned: 10, Retention: time.Hour, Protected: time.Minute, ForeignDeletes: 12, DuplicatesAndRollbacks: 13, DayStart: whole, Added: 14,
+		Oldest: &instant, Pruned: 10, Retention: time.Hour, Protected: time.Minute, ForeignDeletes: 12,
+		DuplicatesAndRollbacks: 13, DayStart: whole, Added: 14,
 		GrowthPerDay: &growth, Extrapolated: true, Vanished: &tablestats.Vanishing{Age: time.Minute, SeenAt: whole},
 		OldestKey: tablestats.Key{Transport: "mail", ID: "15"},
 		Canaries:  []tablestats.Canary{{Key: tablestats.Key{Transport: "orders", ID: "16"}, Handled: instant}},
-		Lost:      &tablestats.Loss{ID: "lost-20260504-120000", FoundAt: whole, From: whole.Add(-time.Hour), To: whole.Add(-time.Minute), Cause: tablestats.CauseDeleted},
+		Lost: &tablestats.Loss{
+			ID: "lost-20260504-120000", FoundAt: whole, From: whole.Add(-time.Hour), To: whole.Add(-time.Minute),
+			Cause: tablestats.CauseDeleted,
+		},
 	}
 	var saved, restored v1alpha1.TableStatus
 	SaveHistory(&saved, history)
@@ -78,7 +112,10 @@ func TestHistory_RoundTripsThroughStatus(t *testing.T) {
 	encoded := must.Get(json.Marshal(saved)).Or(t)
 	must.Succeed(t, json.Unmarshal(encoded, &restored))
 	got := History(&restored)
-	for _, instant := range []*time.Time{&got.Last.Clock, got.Last.StatsReset, got.Last.ServerStart, &got.Lost.FoundAt, &got.Lost.From, &got.Lost.To, got.Oldest, &got.DayStart, &got.Vanished.SeenAt} {
+	for _, instant := range []*time.Time{
+		&got.Last.Clock, got.Last.StatsReset, got.Last.ServerStart, &got.Lost.FoundAt, &got.Lost.From, &got.Lost.To,
+		got.Oldest, &got.DayStart, &got.Vanished.SeenAt,
+	} {
 		*instant = instant.UTC()
 	}
 	if !reflect.DeepEqual(got, history) {

@@ -15,12 +15,13 @@ import (
 // Limits of status.table.uncoveredTransports.
 const (
 	maxUncovered = 10
-	// seenAgain is how old a last sight gets before a new one is written.
-	seenAgain = 24 * time.Hour
+	// lastSeenInterval is the minimum time between updates of lastSeen.
+	lastSeenInterval = 24 * time.Hour
 )
 
-// TransportsWithAWindow are the names under which the table may have records: those that the resource or another
-// one of the table gives a window, those that another one declares without, which says so itself, and the operator's own.
+// TransportsWithAWindow returns the transport names expected in the table: the resource's covered
+// transports, the reserved names, and all transports of the other resources. Those resources report
+// their own uncovered transports.
 func TransportsWithAWindow(spec *v1alpha1.MessagingInboxSpec, others ...*v1alpha1.MessagingInboxSpec) []string {
 	names := append(CoveredTransports(spec), v1alpha1.ReservedTransportNames()...)
 	for _, other := range others {
@@ -31,24 +32,28 @@ func TransportsWithAWindow(spec *v1alpha1.MessagingInboxSpec, others ...*v1alpha
 	return names
 }
 
-// UncoveredTransports adds what a look found in the table to the names that are known to be there without a window. known are
-// those of TransportsWithAWindow, elsewhere is what the resources of other clusters say. A look does not see every record, so
-// a name stays for as long as its last record may wait to expire; after that, a run of pruning counts the record.
-func UncoveredTransports(before []v1alpha1.UncoveredTransport, found tablestats.Transports, known []string, elsewhere lease.Verdict, retention time.Duration, now time.Time) []v1alpha1.UncoveredTransport {
+// UncoveredTransports updates the list of transports that have records but no window. known is the
+// result of TransportsWithAWindow, and elsewhere holds the leases of other resources. A sample may
+// miss records, so a name is kept until its last record has expired. After that, pruning runs count
+// the record.
+func UncoveredTransports(
+	before []v1alpha1.UncoveredTransport, found tablestats.Transports, known []string, elsewhere lease.Verdict,
+	retention time.Duration, now time.Time,
+) []v1alpha1.UncoveredTransport {
 	hasWindow := func(name string) bool { return slices.Contains(known, name) || elsewhere.Covers(name) }
 	var uncovered []v1alpha1.UncoveredTransport
 	for _, old := range before {
 		seen := slices.Contains(found.Others, old.Name)
-		if hasWindow(old.Name) || !seen && (found.All || now.Sub(old.LastSeen.Time) > retention+seenAgain) {
+		if hasWindow(old.Name) || !seen && (found.All || now.Sub(old.LastSeen.Time) > retention+lastSeenInterval) {
 			continue
 		}
-		if seen && now.Sub(old.LastSeen.Time) >= seenAgain {
+		if seen && now.Sub(old.LastSeen.Time) >= lastSeenInterval {
 			old.LastSeen = *wholeSeconds(now)
 		}
 		uncovered = append(uncovered, old)
 	}
 	if elsewhere.Unreadable {
-		return uncovered // a new name may be that of another resource
+		return uncovered // a new name may belong to another resource
 	}
 	for _, name := range found.Others {
 		isOld := slices.ContainsFunc(uncovered, func(old v1alpha1.UncoveredTransport) bool { return old.Name == name })
@@ -60,8 +65,8 @@ func UncoveredTransports(before []v1alpha1.UncoveredTransport, found tablestats.
 	return uncovered
 }
 
-// neverPruned says which names the table has without a window, and how each can get one; empty when there are none, or when the
-// spec gives them all a window by now.
+// neverPruned describes the uncovered transports and how to give each a window. It skips transports
+// that the spec now covers, and returns "" if none remain.
 func neverPruned(spec *v1alpha1.MessagingInboxSpec, uncovered []v1alpha1.UncoveredTransport) string {
 	covered := CoveredTransports(spec)
 	var ways []string
@@ -70,7 +75,7 @@ func neverPruned(spec *v1alpha1.MessagingInboxSpec, uncovered []v1alpha1.Uncover
 		if slices.Contains(covered, transport.Name) {
 			continue
 		}
-		way := wayToAWindow(spec, transport.Name)
+		way := windowAdvice(spec, transport.Name)
 		if len(namesOf[way]) == 0 {
 			ways = append(ways, way)
 		}
@@ -80,14 +85,15 @@ func neverPruned(spec *v1alpha1.MessagingInboxSpec, uncovered []v1alpha1.Uncover
 		return ""
 	}
 	for n, way := range ways {
-		ways[n] = fmt.Sprintf("%s (%s)", named(namesOf[way]), way)
+		ways[n] = fmt.Sprintf("%s (%s)", joinNames(namesOf[way]), way)
 	}
-	return fmt.Sprintf("The table has records that are never pruned, because their transport has no window: %s.", strings.Join(ways, ", "))
+	return fmt.Sprintf("The table has records that are never pruned, because their transport has no window: %s.",
+		strings.Join(ways, ", "))
 }
 
-// keptUncovered says what a run kept under the names of transports without a window, and
-// how each can get one. A declaration is the only way: it first makes the retention reach
-// that window, and only then lets the records go.
+// keptUncovered describes the expired records that a run kept because their transports have no
+// window. The only fix is to declare the transport, so that the retention is checked against its
+// window before any record is deleted.
 func keptUncovered(spec *v1alpha1.MessagingInboxSpec, kept []v1alpha1.UncoveredRecords) string {
 	if len(kept) == 0 {
 		return ""
@@ -98,18 +104,20 @@ func keptUncovered(spec *v1alpha1.MessagingInboxSpec, kept []v1alpha1.UncoveredR
 		if under.AtLeast {
 			count += " or more"
 		}
-		sentences = append(sentences, fmt.Sprintf("%s under %q (%s)", count, under.Transport, wayToAWindow(spec, under.Transport)))
+		sentences = append(sentences,
+			fmt.Sprintf("%s under %q (%s)", count, under.Transport, windowAdvice(spec, under.Transport)))
 	}
 	return "; other expired records are kept, because their transport has no window: " + strings.Join(sentences, ", ")
 }
 
-func wayToAWindow(spec *v1alpha1.MessagingInboxSpec, name string) string {
+func windowAdvice(spec *v1alpha1.MessagingInboxSpec, name string) string {
 	at := slices.IndexFunc(spec.Transports, func(transport v1alpha1.Transport) bool { return string(transport.Name) == name })
 	switch {
 	case name == v1alpha1.ReservedTransportName:
 		return "left by a drill: the next drill removes them"
 	case at < 0:
-		return "not declared: declare it; if the transport no longer exists, with type custom, redelivery.window and its failureTransport; if it was renamed, copy its records to the new name"
+		return "not declared: declare it; if the transport no longer exists, with type custom, " +
+			"redelivery.window and its failureTransport; if it was renamed, copy its records to the new name"
 	case isCovered(&spec.Transports[at]):
 		return "declared after this run"
 	case !spec.Transports[at].Inbox:

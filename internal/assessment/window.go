@@ -20,18 +20,20 @@ func declaredTransports(spec *v1alpha1.MessagingInboxSpec) []redelivery.Transpor
 	transports, senders := make([]redelivery.Transport, 0, len(spec.Transports)), map[v1alpha1.TransportName]bool{}
 	for i := range spec.Transports {
 		if transport := &spec.Transports[i]; transport.Inbox {
-			senders[transport.Name], senders[transport.Outbox] = true, true // a relay sends there what it cannot publish
+			// An outbox needs a failure transport too, for messages that the relay cannot publish.
+			senders[transport.Name], senders[transport.Outbox] = true, true
 		}
 	}
 	for i := range spec.Transports {
 		transport := declaredTransport(&spec.Transports[i], spec.Redelivery)
-		transport.FailureTransportUndeclared = senders[spec.Transports[i].Name] && transport.FailureTransport == "" && !spec.DiscardsFailedMessages
+		transport.FailureTransportUndeclared = senders[spec.Transports[i].Name] && transport.FailureTransport == "" &&
+			!spec.DiscardsFailedMessages
 		transports = append(transports, transport)
 	}
 	return transports
 }
 
-// auxiliaryTransports are the outboxes and the failure transports of others.
+// auxiliaryTransports returns the transports used as an outbox or a failure transport.
 func auxiliaryTransports(spec *v1alpha1.MessagingInboxSpec) map[v1alpha1.TransportName]bool {
 	auxiliary := map[v1alpha1.TransportName]bool{}
 	for i := range spec.Transports {
@@ -105,8 +107,8 @@ var defaultRedelivery = v1alpha1.RedeliverySpec{
 	MaxWorkerHang:  v1alpha1.Duration{Duration: metav1.Duration{Duration: 2 * time.Hour}},
 }
 
-// settingOr takes the transport's own value, else the resource's. The CRD stores its
-// defaults in the resource, so a value that equals the default counts as one.
+// settingOr returns the transport's value if set, and the resource's value otherwise. The API
+// server fills in defaults, so a resource value equal to the default gets OriginDefault.
 func settingOr(own *v1alpha1.Duration, common, byDefault v1alpha1.Duration) redelivery.Setting {
 	if own != nil {
 		return setting(own)
@@ -155,7 +157,7 @@ func RetentionStatus(spec *v1alpha1.MessagingInboxSpec, requirement redelivery.R
 	return status
 }
 
-// TransportStatuses shows each transport's window with its terms.
+// TransportStatuses returns each transport's window and terms in status form.
 func TransportStatuses(requirement redelivery.Requirement) []v1alpha1.TransportStatus {
 	statuses := make([]v1alpha1.TransportStatus, 0, len(requirement.Windows))
 	for _, window := range requirement.Windows {
@@ -169,7 +171,8 @@ func TransportStatuses(requirement redelivery.Requirement) []v1alpha1.TransportS
 		}
 		for _, term := range window.Terms {
 			status.Terms = append(status.Terms, v1alpha1.WindowTerm{
-				Name: term.Name, Transport: term.Transport, Value: metav1.Duration{Duration: term.Value}, Origin: string(term.Origin),
+				Name: term.Name, Transport: term.Transport, Value: metav1.Duration{Duration: term.Value},
+				Origin: string(term.Origin),
 			})
 		}
 		statuses = append(statuses, status)
@@ -177,7 +180,7 @@ func TransportStatuses(requirement redelivery.Requirement) []v1alpha1.TransportS
 	return statuses
 }
 
-// ratio keeps a quantity exact: a quantity is never finer than a billionth.
+// ratio converts a quantity without rounding, since quantities have at most nine decimal places.
 func ratio(declared *v1alpha1.Quantity) *redelivery.Ratio {
 	if declared == nil {
 		return nil

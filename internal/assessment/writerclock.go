@@ -13,7 +13,7 @@ import (
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
-// MaxHandlerTime is the longest that the handlers of any transport take.
+// MaxHandlerTime returns the longest maxHandlerTime in the spec.
 func MaxHandlerTime(spec *v1alpha1.MessagingInboxSpec) time.Duration {
 	longest := spec.Redelivery.MaxHandlerTime.Duration.Duration
 	for i := range spec.Transports {
@@ -24,10 +24,13 @@ func MaxHandlerTime(spec *v1alpha1.MessagingInboxSpec) time.Duration {
 	return longest
 }
 
-// WatchWriters turns RetentionSafe False when the times in new records do not fit the
-// mapping, and says how much longer records are kept while this is not known. A verdict that
-// is False already is kept: its cause comes first. A nil state: nobody looked.
-func WatchWriters(verdict metav1.Condition, spec *v1alpha1.MessagingInboxSpec, period time.Duration, state *writerclock.State, now time.Time) metav1.Condition {
+// WatchWriters sets RetentionSafe to False if the timestamps of new records contradict the time
+// zone or the database clock. Otherwise, it appends a note on any extra retention. It only changes
+// a True verdict. state is nil if the table was not sampled.
+func WatchWriters(
+	verdict metav1.Condition, spec *v1alpha1.MessagingInboxSpec, period time.Duration, state *writerclock.State,
+	now time.Time,
+) metav1.Condition {
 	if state == nil || verdict.Status != metav1.ConditionTrue {
 		return verdict
 	}
@@ -40,9 +43,12 @@ func WatchWriters(verdict metav1.Condition, spec *v1alpha1.MessagingInboxSpec, p
 	return verdict
 }
 
-// keptLonger says why records stay longer than declared, and what ends it.
-func keptLonger(spec *v1alpha1.MessagingInboxSpec, period time.Duration, state *writerclock.State, margin time.Duration) string {
-	kept := fmt.Sprintf("pruning keeps records %s longer, until they are %s old", redelivery.Human(margin), redelivery.Human(period+margin))
+// keptLonger explains why, and until when, records are kept longer than declared.
+func keptLonger(
+	spec *v1alpha1.MessagingInboxSpec, period time.Duration, state *writerclock.State, margin time.Duration,
+) string {
+	kept := fmt.Sprintf("pruning keeps records %s longer, until they are %s old", redelivery.Human(margin),
+		redelivery.Human(period+margin))
 	if state.Verdict == writerclock.Verified {
 		return fmt.Sprintf(" Until %s, %s can hold records with a wrong time from before the correction, so %s.",
 			state.HoldUntil.UTC().Format(time.RFC3339), tableName(spec), kept)
@@ -51,7 +57,9 @@ func keptLonger(spec *v1alpha1.MessagingInboxSpec, period time.Duration, state *
 	if state.Zone == "" {
 		how = "with an offset, or in the time zone of the session"
 	}
-	return fmt.Sprintf(" It is not verified yet that %s is written %s. Until then, %s. The operator verifies it after three samples of new records (%d so far).",
+	return fmt.Sprintf(
+		" It is not verified yet that %s is written %s. Until then, %s. "+
+			"The operator verifies it after three samples of new records (%d so far).",
 		spec.Table.Columns.ProcessedAt, how, kept, state.Fitting)
 }
 
@@ -59,38 +67,48 @@ func contradicted(spec *v1alpha1.MessagingInboxSpec, state *writerclock.State) m
 	const conditionType = v1alpha1.ConditionRetentionSafe
 	offset, ofZones := state.Deviation.Offset()
 	column := string(spec.Table.Columns.ProcessedAt)
-	if zones := writerclock.FittingZones(state.Zone, offset, state.LastDeviation); state.Zone != "" && ofZones && !state.Scattered && len(zones) > 0 {
+	if zones := writerclock.FittingZones(state.Zone, offset, state.LastDeviation); state.Zone != "" && ofZones &&
+		!state.Scattered && len(zones) > 0 {
 		return isFalse(conditionType, v1alpha1.ReasonTimeZoneContradicted,
-			"spec.table.timeZone is %s, but new records of %s are dated %s than they were written, so nothing is pruned. Set spec.table.timeZone to the zone that the application writes %s in, such as %s.",
+			"spec.table.timeZone is %s, but new records of %s are dated %s than they were written, "+
+				"so nothing is pruned. Set spec.table.timeZone to the zone that the application writes %s in, such as %s.",
 			state.Zone, tableName(spec), dated(offset), column, strings.Join(zones, ", "))
 	}
 	by := "about " + dated(offset)
 	if state.Scattered {
-		by = fmt.Sprintf("between %s and %s", dated(state.Deviation.Least.Round(time.Minute)), dated(state.Deviation.Most.Round(time.Minute)))
+		by = fmt.Sprintf("between %s and %s", dated(state.Deviation.Least.Round(time.Minute)),
+			dated(state.Deviation.Most.Round(time.Minute)))
 	}
 	return isFalse(conditionType, v1alpha1.ReasonWriterClockWrong,
-		"New records of %s are dated %s than they were written (by the database's clock, %s), so nothing is pruned. Correct the clock of the workers, or how they write %s, "+
-			"or raise spec.redelivery.maxHandlerTime (%s) if the handlers take that long.", tableName(spec), by, readAs(state), column, redelivery.Human(MaxHandlerTime(spec)))
+		"New records of %s are dated %s than they were written (by the database's clock, %s), so nothing is pruned. "+
+			"Correct the clock of the workers, or how they write %s, "+
+			"or raise spec.redelivery.maxHandlerTime (%s) if the handlers take that long.", tableName(spec), by,
+		readAs(state), column, redelivery.Human(MaxHandlerTime(spec)))
 }
 
-// WatchWritersOnce is WatchWriters for a check that looks only once: records that are dated
-// so far after the database's clock contradict the mapping at once.
-func WatchWritersOnce(verdict metav1.Condition, spec *v1alpha1.MessagingInboxSpec, state *writerclock.State, ahead time.Duration, now time.Time) metav1.Condition {
+// WatchWritersOnce is WatchWriters for a single sample. ahead is how far the newest records are
+// ahead of the database clock. A non-zero value sets RetentionSafe to False immediately.
+func WatchWritersOnce(
+	verdict metav1.Condition, spec *v1alpha1.MessagingInboxSpec, state *writerclock.State, ahead time.Duration,
+	now time.Time,
+) metav1.Condition {
 	if state == nil || ahead == 0 || verdict.Status != metav1.ConditionTrue {
 		return WatchWriters(verdict, spec, spec.Retention.Period.Duration.Duration, state, now)
 	}
 	reason, advice := v1alpha1.ReasonWriterClockWrong, "correct the clock of the workers, or how they write it"
 	if state.Zone != "" {
-		reason, advice = v1alpha1.ReasonTimeZoneContradicted, "set spec.table.timeZone to the zone that the application writes it in"
+		reason, advice = v1alpha1.ReasonTimeZoneContradicted,
+			"set spec.table.timeZone to the zone that the application writes it in"
 		if zones := writerclock.ZonesAhead(state.Zone, ahead, now); len(zones) > 0 {
 			advice += ", such as " + strings.Join(zones, ", ")
 		}
 	}
-	return isFalse(v1alpha1.ConditionRetentionSafe, reason, "The newest records of %s are dated up to %s after the database's clock (%s is %s): %s.",
+	return isFalse(v1alpha1.ConditionRetentionSafe, reason,
+		"The newest records of %s are dated up to %s after the database's clock (%s is %s): %s.",
 		tableName(spec), redelivery.Human(ahead.Round(time.Minute)), spec.Table.Columns.ProcessedAt, readAs(state), advice)
 }
 
-// dated is an offset in words.
+// dated formats an offset, such as "2h earlier".
 func dated(offset time.Duration) string {
 	if offset < 0 {
 		return redelivery.Human(-offset) + " earlier"
@@ -105,7 +123,8 @@ func readAs(state *writerclock.State) string {
 	return "read in the time zone " + state.Zone
 }
 
-// KeptFor is how long the operator's own pruning keeps a record, of which period is the least; nil: not known yet.
+// KeptFor returns the age at which the operator prunes records: period plus the time zone margin.
+// It returns nil if the state is unknown.
 func KeptFor(period time.Duration, state *writerclock.State, now time.Time) *metav1.Duration {
 	if state == nil {
 		return nil
@@ -113,8 +132,8 @@ func KeptFor(period time.Duration, state *writerclock.State, now time.Time) *met
 	return &metav1.Duration{Duration: period + state.Margin(now)}
 }
 
-// ZoneMargin is by how much longer than OwnPeriod a pruning Job keeps records; false: not
-// known, and the Job decides by what it finds.
+// ZoneMargin returns how much longer than OwnPeriod a pruning Job keeps records. It returns false
+// if the margin is unknown, in which case the Job determines it.
 func ZoneMargin(inbox *v1alpha1.MessagingInbox) (time.Duration, bool) {
 	retention := inbox.Status.Retention
 	if retention == nil || retention.KeptFor == nil {
@@ -123,7 +142,7 @@ func ZoneMargin(inbox *v1alpha1.MessagingInbox) (time.Duration, bool) {
 	return max(0, retention.KeptFor.Duration-OwnPeriod(&inbox.Spec, retention)), true
 }
 
-// ZoneMarginType is the type of the column that ZoneMargin is about.
+// ZoneMarginType returns the column type for which ZoneMargin was computed.
 func ZoneMarginType(inbox *v1alpha1.MessagingInbox) string {
 	if state := WriterState(inbox.Status.Table); state != nil && state.Zone != "" {
 		return dbschema.TimeWithoutZone
@@ -131,12 +150,12 @@ func ZoneMarginType(inbox *v1alpha1.MessagingInbox) string {
 	return dbschema.TimeWithZone
 }
 
-// WrittenTransports are those whose records tell how the application dates them.
+// WrittenTransports selects the transports that the clock check samples.
 func WrittenTransports(spec *v1alpha1.MessagingInboxSpec) writerclock.Transports {
 	return writerclock.Transports{Reserved: v1alpha1.ReservedTransportNames(), Declared: CoveredTransports(spec)}
 }
 
-// WriterState is what the status saved of the looks; nil: nothing.
+// WriterState restores the clock check's state from the status. It returns nil if none was saved.
 func WriterState(table *v1alpha1.TableStatus) *writerclock.State {
 	if table == nil || table.WriterClock == nil {
 		return nil
@@ -155,7 +174,7 @@ func WriterState(table *v1alpha1.TableStatus) *writerclock.State {
 	}
 }
 
-// SaveWriterState writes to the status what WriterState reads from it.
+// SaveWriterState stores the clock check's state in the status.
 func SaveWriterState(table *v1alpha1.TableStatus, state *writerclock.State) {
 	saved := &v1alpha1.WriterClockStatus{
 		State: v1alpha1.WriterClockState(state.Verdict), TableID: state.Table, TimeZone: state.Zone,

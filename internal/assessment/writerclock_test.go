@@ -27,23 +27,58 @@ func TestWriterClock_MismatchMakesRetentionUnsafe(t *testing.T) {
 		status metav1.ConditionStatus
 		reason string
 		says   []string
-		kept   time.Duration // 0: not known
+		kept   time.Duration // 0 if unknown
 	}{
 		"nobody looked": {spec, nil, metav1.ConditionTrue, v1alpha1.ReasonCoversWindow, nil, 0},
-		"unverified": {spec, &writerclock.State{Subject: rome, Verdict: writerclock.Unverified, Fitting: 2}, metav1.ConditionTrue, v1alpha1.ReasonCoversWindow,
-			[]string{"It is not verified yet that handled_at is written in the time zone Europe/Rome", "26h longer, until they are 194h old", "(2 so far)"}, 194 * time.Hour},
-		"unverified, with time zone": {spec, &writerclock.State{Subject: aware, Verdict: writerclock.Unverified}, metav1.ConditionTrue, v1alpha1.ReasonCoversWindow,
-			[]string{"handled_at is written with an offset, or in the time zone of the session", "26h longer, until they are 194h old", "(0 so far)"}, 194 * time.Hour},
-		"verified": {spec, &writerclock.State{Subject: rome, Verdict: writerclock.Verified}, metav1.ConditionTrue, v1alpha1.ReasonCoversWindow, nil, 168 * time.Hour},
-		"verified, with misdated records": {spec, &writerclock.State{Subject: rome, Verdict: writerclock.Verified, HoldUntil: now.Add(time.Hour), Misdated: 73 * time.Hour}, metav1.ConditionTrue, v1alpha1.ReasonCoversWindow,
+		"unverified": {spec, &writerclock.State{Subject: rome, Verdict: writerclock.Unverified, Fitting: 2},
+			metav1.ConditionTrue, v1alpha1.ReasonCoversWindow,
+			[]string{
+				"It is not verified yet that handled_at is written in the time zone Europe/Rome",
+				"26h longer, until they are 194h old", "(2 so far)",
+			},
+			194 * time.Hour},
+		"unverified, with time zone": {spec, &writerclock.State{Subject: aware, Verdict: writerclock.Unverified},
+			metav1.ConditionTrue, v1alpha1.ReasonCoversWindow,
+			[]string{
+				"handled_at is written with an offset, or in the time zone of the session",
+				"26h longer, until they are 194h old", "(0 so far)",
+			},
+			194 * time.Hour},
+		"verified": {
+			spec, &writerclock.State{Subject: rome, Verdict: writerclock.Verified}, metav1.ConditionTrue,
+			v1alpha1.ReasonCoversWindow, nil, 168 * time.Hour,
+		},
+		"verified, with misdated records": {spec,
+			&writerclock.State{Subject: rome, Verdict: writerclock.Verified, HoldUntil: now.Add(time.Hour), Misdated: 73 * time.Hour},
+			metav1.ConditionTrue, v1alpha1.ReasonCoversWindow,
 			[]string{"Until 2026-12-09T13:00:00Z", "73h longer, until they are 241h old"}, 241 * time.Hour},
-		"in another zone": {spec, &writerclock.State{Subject: rome, Verdict: writerclock.Contradicted, Deviating: 3, Deviation: about(-time.Hour), LastDeviation: now}, metav1.ConditionFalse, v1alpha1.ReasonTimeZoneContradicted,
-			[]string{"spec.table.timeZone is Europe/Rome", "1h earlier than they were written", "nothing is pruned", "such as UTC"}, 194 * time.Hour},
-		"by a clock that is behind": {spec, &writerclock.State{Subject: aware, Verdict: writerclock.Contradicted, Deviating: 3, Deviation: about(-40 * time.Minute), LastDeviation: now}, metav1.ConditionFalse, v1alpha1.ReasonWriterClockWrong,
+		"in another zone": {spec,
+			&writerclock.State{
+				Subject: rome, Verdict: writerclock.Contradicted, Deviating: 3, Deviation: about(-time.Hour),
+				LastDeviation: now,
+			},
+			metav1.ConditionFalse, v1alpha1.ReasonTimeZoneContradicted,
+			[]string{"spec.table.timeZone is Europe/Rome", "1h earlier than they were written", "nothing is pruned", "such as UTC"},
+			194 * time.Hour},
+		"by a clock that is behind": {spec,
+			&writerclock.State{
+				Subject: aware, Verdict: writerclock.Contradicted, Deviating: 3, Deviation: about(-40 * time.Minute),
+				LastDeviation: now,
+			},
+			metav1.ConditionFalse, v1alpha1.ReasonWriterClockWrong,
 			[]string{"about 40m earlier", "column with time zone", "maxHandlerTime (1m)"}, 194 * time.Hour},
-		"at random": {spec, &writerclock.State{Subject: rome, Verdict: writerclock.Contradicted, Deviating: 3, Scattered: true, Deviation: writerclock.Range{Least: -20 * time.Hour, Most: -time.Hour}, LastDeviation: now}, metav1.ConditionFalse, v1alpha1.ReasonWriterClockWrong,
+		"at random": {spec,
+			&writerclock.State{
+				Subject: rome, Verdict: writerclock.Contradicted, Deviating: 3, Scattered: true,
+				Deviation: writerclock.Range{Least: -20 * time.Hour, Most: -time.Hour}, LastDeviation: now,
+			},
+			metav1.ConditionFalse, v1alpha1.ReasonWriterClockWrong,
 			[]string{"between 20h earlier and 1h earlier"}, 194 * time.Hour},
-		"beside a retention that is too short": {short, &writerclock.State{Subject: rome, Verdict: writerclock.Contradicted, Deviating: 3, Deviation: about(-time.Hour)}, metav1.ConditionFalse, v1alpha1.ReasonTooShort, nil, 27 * time.Hour},
+		"beside a retention that is too short": {
+			short,
+			&writerclock.State{Subject: rome, Verdict: writerclock.Contradicted, Deviating: 3, Deviation: about(-time.Hour)},
+			metav1.ConditionFalse, v1alpha1.ReasonTooShort, nil, 27 * time.Hour,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			before := RetentionSafe(test.spec, Requirement(test.spec))
@@ -58,7 +93,7 @@ func TestWriterClock_MismatchMakesRetentionUnsafe(t *testing.T) {
 	}
 }
 
-// mustKeepFor compares how long records are kept; 0: not known.
+// mustKeepFor asserts how long records are kept. 0 means unknown.
 func mustKeepFor(t *testing.T, kept *metav1.Duration, want time.Duration) {
 	t.Helper()
 	if (kept == nil) != (want == 0) || kept != nil && kept.Duration != want {
@@ -66,13 +101,17 @@ func mustKeepFor(t *testing.T, kept *metav1.Duration, want time.Duration) {
 	}
 }
 
-// A manager goes on after a restart with what the status says.
+// A restarted manager resumes the clock check from the status.
 func TestWriterClock_RoundTripsThroughStatus(t *testing.T) {
 	second := time.Date(2026, 12, 9, 12, 0, 5, 0, time.UTC)
 	for _, state := range []writerclock.State{
 		{Subject: writerclock.Subject{Table: "t", Zone: "UTC"}, Verdict: writerclock.Unverified},
-		{Subject: writerclock.Subject{Table: "t"}, Verdict: writerclock.Verified, Fitting: 3, HoldUntil: second, Misdated: 26 * time.Hour},
-		{Subject: writerclock.Subject{Table: "t", Zone: "UTC"}, Verdict: writerclock.Contradicted, Fitting: 7, Deviating: 3, Scattered: true,
+		{
+			Subject: writerclock.Subject{Table: "t"}, Verdict: writerclock.Verified, Fitting: 3, HoldUntil: second,
+			Misdated: 26 * time.Hour,
+		},
+		{Subject: writerclock.Subject{Table: "t", Zone: "UTC"}, Verdict: writerclock.Contradicted, Fitting: 7,
+			Deviating: 3, Scattered: true,
 			Deviation: writerclock.Range{Least: -time.Hour - time.Nanosecond, Most: -time.Minute}, LastDeviation: second},
 	} {
 		var saved, read v1alpha1.TableStatus

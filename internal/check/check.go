@@ -27,7 +27,7 @@ type Result struct {
 	// Inbox is a copy of the manifest with the conditions and the retention status that the
 	// controller would set.
 	Inbox *v1alpha1.MessagingInbox
-	// Scan is what the next run would find in the queues, or nil if they were not scanned.
+	// Scan is the result of a read-only scan of the queues, or nil if they were not scanned.
 	Scan *v1alpha1.ScanResult
 	// Unread lists the queries that failed. If there are any, Ready is not True.
 	Unread []string
@@ -39,8 +39,8 @@ func (r Result) Ready() bool {
 }
 
 // Manifests evaluates the manifests as resources of one cluster. It inspects the database and the
-// queues that env names. If env is nil, it opens no connection. Of a manifest's status it reads
-// only the lease id.
+// queues that env names. If env is nil, it opens no connection. It ignores a manifest's status,
+// except for the lease id.
 func Manifests(ctx context.Context, inboxes []*v1alpha1.MessagingInbox, env jobconfig.Env) []Result {
 	results := make([]Result, 0, len(inboxes))
 	all := asClusterResources(inboxes)

@@ -23,7 +23,7 @@ type inspected struct {
 	keys  assessment.BusinessKeyFacts
 	// probes are the results of probing the transports.
 	probes []probe.Result
-	// writers and ahead tell how the newest records are dated.
+	// writers and ahead are the results of inspection.Writers.
 	writers *writerclock.State
 	ahead   time.Duration
 	// leases are the retention leases in the table.
@@ -37,7 +37,9 @@ type inspected struct {
 
 // inspectDatabase inspects the database. It reports an invalid URL as the controller would for a
 // Secret.
-func inspectDatabase(ctx context.Context, inbox *v1alpha1.MessagingInbox, others []*v1alpha1.MessagingInboxSpec, env jobconfig.Env) (seen inspected) {
+func inspectDatabase(
+	ctx context.Context, inbox *v1alpha1.MessagingInbox, others []*v1alpha1.MessagingInboxSpec, env jobconfig.Env,
+) (seen inspected) {
 	spec, facts := &inbox.Spec, &seen.facts
 	facts.Inspected = true
 	target, err := env.Database()
@@ -65,7 +67,9 @@ func inspectDatabase(ctx context.Context, inbox *v1alpha1.MessagingInbox, others
 
 // readRecords queries the records. A failed query, for example on a locked table, affects neither
 // the schema verdict nor the other queries.
-func (seen *inspected) readRecords(ctx context.Context, on postgres.Beginner, inbox *v1alpha1.MessagingInbox, others []*v1alpha1.MessagingInboxSpec) {
+func (seen *inspected) readRecords(
+	ctx context.Context, on postgres.Beginner, inbox *v1alpha1.MessagingInbox, others []*v1alpha1.MessagingInboxSpec,
+) {
 	spec, schema := &inbox.Spec, seen.facts.Schema
 	var failure *postgres.Failure
 	if seen.writers, seen.ahead, failure = inspection.Writers(ctx, on, spec, schema); failure != nil {
@@ -73,7 +77,7 @@ func (seen *inspected) readRecords(ctx context.Context, on postgres.Beginner, in
 	}
 	leases, failure := inspection.Leases(ctx, on, spec, schema)
 	if failure != nil {
-		// Without the leases, the transports of other resources would look forgotten.
+		// Without the leases, the transports of other resources would appear undeclared.
 		seen.miss("what other resources need of this table, and whether it has transports that nobody declared", failure)
 		return
 	}
@@ -85,8 +89,9 @@ func (seen *inspected) readRecords(ctx context.Context, on postgres.Beginner, in
 		seen.miss("whether the table has transports that nobody declared", failure)
 	}
 	seen.coverage = assessment.CoverageFacts{
-		Uncovered:   assessment.UncoveredTransports(nil, found, known, leased, assessment.EffectiveRetention(spec), time.Now()),
-		LastRecords: found.LastRecords, New: true, // as the resource would be
+		Uncovered: assessment.UncoveredTransports(nil, found, known, leased, assessment.EffectiveRetention(spec),
+			time.Now()),
+		LastRecords: found.LastRecords, New: true, // treat the manifest as a new resource
 	}
 }
 

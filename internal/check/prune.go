@@ -15,7 +15,7 @@ import (
 	"github.com/messaginginbox/operator/internal/pruner"
 )
 
-// Pruning is what the controller would do with a manifest at a tick of its schedule.
+// Pruning describes the scheduled run that the controller would start for a manifest.
 type Pruning struct {
 	// Run is the configuration of the Job, or nil if no Job would be created. If Refusal is set too,
 	// the Job only renews records.

@@ -16,11 +16,11 @@ func asClusterResources(inboxes []*v1alpha1.MessagingInbox) []v1alpha1.Messaging
 	for i, inbox := range inboxes {
 		resource := *inbox.DeepCopy()
 		isCopy := slices.ContainsFunc(all, func(earlier v1alpha1.MessagingInbox) bool { return earlier.UID == inbox.UID })
-		if inbox.UID == "" || isCopy { // with the UID of what kubectl printed
+		if inbox.UID == "" || isCopy { // copies of kubectl output share a UID
 			resource.UID = types.UID(strconv.Itoa(i))
 		}
 		resource.Status = v1alpha1.MessagingInboxStatus{
-			Schema:    &v1alpha1.SchemaStatus{TableID: "one table"}, // of those that sharingTable returns together
+			Schema:    &v1alpha1.SchemaStatus{TableID: "one table"}, // sharingTable does the real grouping
 			Retention: assessment.RetentionStatus(&inbox.Spec, assessment.Requirement(&inbox.Spec)),
 		}
 		if retention := inbox.Status.Retention; retention != nil {
@@ -58,11 +58,11 @@ func mayShareTable(one, other *v1alpha1.MessagingInbox, oneDatabase bool) bool {
 		return true
 	}
 	inOneNamespace := one.Namespace == other.Namespace || one.Namespace == "" || other.Namespace == ""
-	sameResource := one.Name == other.Name // such as for production and for a test: only one of them can be there
+	sameResource := one.Name == other.Name // variants of one resource, such as production and test, cannot coexist
 	return inOneNamespace && !sameResource && one.Spec.Database.URLSecretRef == other.Spec.Database.URLSecretRef
 }
 
-// specsOfTable are those of the other manifests of the inbox's table.
+// specsOfTable returns the specs of the other manifests that share the inbox's table.
 func specsOfTable(inbox *v1alpha1.MessagingInbox, all []v1alpha1.MessagingInbox) []*v1alpha1.MessagingInboxSpec {
 	var specs []*v1alpha1.MessagingInboxSpec
 	for _, other := range assessment.SameTable(inbox, all) {

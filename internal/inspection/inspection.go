@@ -1,5 +1,5 @@
-// Package inspection reads the facts of a database for the controller and the command line.
-// Package assessment judges them.
+// Package inspection gathers facts about a database for the controller and the CLI. Package
+// assessment evaluates them.
 package inspection
 
 import (
@@ -42,7 +42,9 @@ func Schema(ctx context.Context, q Querier, spec *v1alpha1.MessagingInboxSpec) a
 }
 
 // SchemaOf is Schema for a table that the same role has just inspected.
-func SchemaOf(ctx context.Context, q postgres.Querier, spec *v1alpha1.MessagingInboxSpec, observed dbschema.Observed) assessment.SchemaFacts {
+func SchemaOf(
+	ctx context.Context, q postgres.Querier, spec *v1alpha1.MessagingInboxSpec, observed dbschema.Observed,
+) assessment.SchemaFacts {
 	facts := assessment.SchemaFacts{Observed: observed, Verdict: dbschema.Compare(assessment.Contract(spec), observed)}
 	if facts.Verdict.Met() {
 		wanted := []string{"SELECT"}
@@ -54,8 +56,8 @@ func SchemaOf(ctx context.Context, q postgres.Querier, spec *v1alpha1.MessagingI
 	return facts
 }
 
-// hiddenRecords returns a failure if row-level security applies to the connection's role, so that it
-// may not see every record; nil if it sees all.
+// hiddenRecords returns a failure if row-level security may hide records from the connection's
+// role.
 func hiddenRecords(ctx context.Context, q Querier, spec *v1alpha1.MessagingInboxSpec) *postgres.Failure {
 	contract := assessment.Contract(spec)
 	observed, err := dbschema.Inspect(ctx, q, contract)
@@ -70,9 +72,11 @@ func hiddenRecords(ctx context.Context, q Querier, spec *v1alpha1.MessagingInbox
 	return nil
 }
 
-// missingPrivileges returns a failure that names the wanted privileges which the connection's role
-// lacks on the table; nil if it has all.
-func missingPrivileges(ctx context.Context, q postgres.Querier, spec *v1alpha1.MessagingInboxSpec, wanted ...string) *postgres.Failure {
+// missingPrivileges returns a failure if the connection's role lacks any of the wanted table
+// privileges.
+func missingPrivileges(
+	ctx context.Context, q postgres.Querier, spec *v1alpha1.MessagingInboxSpec, wanted ...string,
+) *postgres.Failure {
 	missing, err := postgres.MissingPrivileges(ctx, q, string(spec.Database.Schema), string(spec.Table.Name), wanted...)
 	if errors.Is(err, postgres.ErrNotFound) {
 		return nil // the table was just dropped; the next inspection reports it
@@ -86,21 +90,23 @@ func missingPrivileges(ctx context.Context, q postgres.Querier, spec *v1alpha1.M
 	return &postgres.Failure{
 		Class:  postgres.WaitingOnUser,
 		Reason: postgres.ReasonPermissionDenied,
-		Message: fmt.Sprintf("The role lacks %s on %s.%s. Run as the table's owner: %s. The operator notices the grant within a minute.",
+		Message: fmt.Sprintf(
+			"The role lacks %s on %s.%s. Run as the table's owner: %s. The operator notices the grant within a minute.",
 			strings.Join(missing, " and "), spec.Database.Schema, spec.Table.Name, grants(ctx, q, spec, missing)),
 	}
 }
 
-// grants are the statements that give the connection's role the missing privileges.
+// grants returns the statements that grant the missing privileges to the connection's role.
 func grants(ctx context.Context, q postgres.Querier, spec *v1alpha1.MessagingInboxSpec, missing []string) string {
-	role := "..." // only if the server stops answering now
+	role := "..." // placeholder in case the query fails
 	if facts, err := postgres.ReadFacts(ctx, q); err == nil {
 		role = pgx.Identifier{facts.User}.Sanitize()
 	}
 	var statements, onTable []string
 	for _, privilege := range missing {
 		if privilege == "USAGE" {
-			statements = append(statements, fmt.Sprintf("GRANT USAGE ON SCHEMA %s TO %s", pgx.Identifier{string(spec.Database.Schema)}.Sanitize(), role))
+			statements = append(statements,
+				fmt.Sprintf("GRANT USAGE ON SCHEMA %s TO %s", pgx.Identifier{string(spec.Database.Schema)}.Sanitize(), role))
 			continue
 		}
 		onTable = append(onTable, privilege)

@@ -25,7 +25,7 @@ func MayWriteLease(ctx context.Context, q postgres.Querier, spec *v1alpha1.Messa
 	return missingPrivileges(ctx, q, spec, "INSERT", "UPDATE")
 }
 
-// pruningPrivileges are the privileges on the inbox table without which a run refuses to start.
+// pruningPrivileges returns the table privileges that a pruning run requires.
 func pruningPrivileges(spec *v1alpha1.MessagingInboxSpec) []string {
 	if assessment.Renews(spec) {
 		return []string{"SELECT", "INSERT", "UPDATE", "DELETE"}

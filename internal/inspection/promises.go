@@ -13,9 +13,10 @@ import (
 	"github.com/messaginginbox/operator/internal/verify/samedatabase"
 )
 
-// Handler compares one connection of the handlers with the inbox's. It opens the connection and
-// closes it again.
-func Handler(ctx context.Context, inbox samedatabase.Beginner, handler *postgres.Config, spec *v1alpha1.MessagingInboxSpec) (samedatabase.Verdict, *postgres.Failure) {
+// Handler opens a temporary handler connection and compares it with the inbox's connection.
+func Handler(
+	ctx context.Context, inbox samedatabase.Beginner, handler *postgres.Config, spec *v1alpha1.MessagingInboxSpec,
+) (samedatabase.Verdict, *postgres.Failure) {
 	connection, closeConn, failure := open(ctx, handler)
 	if failure != nil {
 		return samedatabase.Verdict{}, failure
@@ -24,10 +25,12 @@ func Handler(ctx context.Context, inbox samedatabase.Beginner, handler *postgres
 	return compare(ctx, inbox, connection, spec)
 }
 
-// Pruner compares the pruning role's connection with the inbox's, as Handler does. If both reach
-// the same database, it also checks through this connection what would make a run refuse to start:
-// denied says which privilege the role lacks, or that it may not see every record; nil if neither.
-func Pruner(ctx context.Context, inbox samedatabase.Beginner, pruner *postgres.Config, spec *v1alpha1.MessagingInboxSpec) (verdict samedatabase.Verdict, denied, failure *postgres.Failure) {
+// Pruner compares the pruning connection with the inbox's, like Handler. If both reach the same
+// database, it also checks the pruning role: denied is set if the role lacks a privilege or is
+// subject to row-level security.
+func Pruner(
+	ctx context.Context, inbox samedatabase.Beginner, pruner *postgres.Config, spec *v1alpha1.MessagingInboxSpec,
+) (verdict samedatabase.Verdict, denied, failure *postgres.Failure) {
 	connection, closeConn, failure := open(ctx, pruner)
 	if failure != nil {
 		return verdict, nil, failure
@@ -45,10 +48,11 @@ func Pruner(ctx context.Context, inbox samedatabase.Beginner, pruner *postgres.C
 	return verdict, denied, nil
 }
 
-// IsInboxsOwn says whether a connection reaches the inbox's own database. Its search_path does not
-// matter for the operator's Jobs, because their statements name the schema.
+// IsInboxsOwn reports whether a connection reaches the inbox's database. It ignores search_path,
+// because the operator's Jobs use schema-qualified names.
 func IsInboxsOwn(verdict samedatabase.Verdict) bool {
-	return verdict.Shared || verdict.Reason == samedatabase.ReasonTableMissing || verdict.Reason == samedatabase.ReasonOtherTable
+	return verdict.Shared || verdict.Reason == samedatabase.ReasonTableMissing ||
+		verdict.Reason == samedatabase.ReasonOtherTable
 }
 
 func open(ctx context.Context, target *postgres.Config) (connection *pgx.Conn, closeConn func(), failure *postgres.Failure) {
@@ -59,17 +63,22 @@ func open(ctx context.Context, target *postgres.Config) (connection *pgx.Conn, c
 	return connection, func() { _ = connection.Close(context.WithoutCancel(ctx)) }, nil // nothing was written
 }
 
-func compare(ctx context.Context, inbox samedatabase.Beginner, connection *pgx.Conn, spec *v1alpha1.MessagingInboxSpec) (samedatabase.Verdict, *postgres.Failure) {
+func compare(
+	ctx context.Context, inbox samedatabase.Beginner, connection *pgx.Conn, spec *v1alpha1.MessagingInboxSpec,
+) (samedatabase.Verdict, *postgres.Failure) {
 	verdict, err := samedatabase.Compare(ctx, inbox, connection, string(spec.Database.Schema), string(spec.Table.Name))
 	if errors.Is(err, samedatabase.ErrNoAnswer) {
 		return samedatabase.Verdict{}, &postgres.Failure{Class: postgres.Transient, Reason: v1alpha1.ReasonNoAnswer,
-			Message: "the connection opens but then does not answer; a pooler that also serves the inbox needs two server connections in its pool"}
+			Message: "the connection opens but then does not answer; " +
+				"a pooler that also serves the inbox needs two server connections in its pool"}
 	}
 	return verdict, failureOf(err)
 }
 
-// BusinessKeys looks for the unique indexes of the declared business keys.
-func BusinessKeys(ctx context.Context, q businesskeys.Querier, spec *v1alpha1.MessagingInboxSpec) assessment.BusinessKeyFacts {
+// BusinessKeys checks that a unique index enforces each declared business key.
+func BusinessKeys(
+	ctx context.Context, q businesskeys.Querier, spec *v1alpha1.MessagingInboxSpec,
+) assessment.BusinessKeyFacts {
 	findings, err := businesskeys.Check(ctx, q, assessment.BusinessKeys(spec))
 	return assessment.BusinessKeyFacts{Inspected: true, Failure: failureOf(err), Findings: findings}
 }

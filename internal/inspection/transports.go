@@ -11,7 +11,10 @@ import (
 
 // Transports finds unknown transport names in the table and the newest record of each covered
 // transport. The result is empty if the table does not meet the contract.
-func Transports(ctx context.Context, on postgres.Beginner, spec *v1alpha1.MessagingInboxSpec, schema assessment.SchemaFacts, names tablestats.Names) (tablestats.Transports, *postgres.Failure) {
+func Transports(
+	ctx context.Context, on postgres.Beginner, spec *v1alpha1.MessagingInboxSpec, schema assessment.SchemaFacts,
+	names tablestats.Names,
+) (tablestats.Transports, *postgres.Failure) {
 	if schema.Failure != nil || !schema.Observed.Exists || !schema.Verdict.Met() {
 		return tablestats.Transports{}, nil
 	}

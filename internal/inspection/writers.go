@@ -13,7 +13,9 @@ import (
 // Writers samples the newest records and returns how far they are ahead of the database's clock.
 // One sample cannot verify the time zone, so the state is unverified. The state is nil if the table
 // does not meet the contract or its rows may be hidden.
-func Writers(ctx context.Context, on postgres.Beginner, spec *v1alpha1.MessagingInboxSpec, schema assessment.SchemaFacts) (*writerclock.State, time.Duration, *postgres.Failure) {
+func Writers(
+	ctx context.Context, on postgres.Beginner, spec *v1alpha1.MessagingInboxSpec, schema assessment.SchemaFacts,
+) (*writerclock.State, time.Duration, *postgres.Failure) {
 	if schema.Failure != nil || !schema.Observed.Exists || !schema.Verdict.Met() {
 		return nil, 0, nil
 	}
@@ -22,9 +24,9 @@ func Writers(ctx context.Context, on postgres.Beginner, spec *v1alpha1.Messaging
 	if !writerclock.Possible(contract, schema.Observed) {
 		return state, 0, nil
 	}
-	look, err := writerclock.Take(ctx, on, contract, schema.Observed, assessment.WrittenTransports(spec))
+	sample, err := writerclock.Take(ctx, on, contract, schema.Observed, assessment.WrittenTransports(spec))
 	if err != nil {
 		return state, 0, failureOf(err)
 	}
-	return state, writerclock.Ahead(look), nil
+	return state, writerclock.Ahead(sample), nil
 }

@@ -116,8 +116,9 @@ spec:
                 type: array
                 x-kubernetes-list-type: atomic
               database:
-                description: database says how to reach the database whose transactions
-                  the handlers use.
+                description: |-
+                  database configures the connections to the database that holds the inbox and the handlers'
+                  data.
                 properties:
                   caSecretRef:
                     description: |-
@@ -145,9 +146,9 @@ spec:
                       rule: '!self.name.contains(''/'') && (!has(self.key) || !self.key.contains(''/''))'
                   clientCertificateSecretRef:
                     description: |-
-                      clientCertificateSecretRef names the client certificate for a server that asks for
-                      one (hostssl ... cert, or clientcert=verify-ca). The operator and its Jobs use it.
-                      Connections with it are always encrypted. Default: none.
+                      clientCertificateSecretRef names the client certificate for a server that requires one
+                      (hostssl ... cert, or clientcert=verify-ca). The operator and its Jobs use it, and then
+                      always connect with TLS. Default: none.
                     properties:
                       name:
                         description: name of the Secret.
@@ -159,8 +160,8 @@ spec:
                     type: object
                   handlerURLSecretRefs:
                     description: |-
-                      handlerURLSecretRefs name the connections that the handlers write through.
-                      The inbox protects nothing unless each of them reaches the inbox's own database.
+                      handlerURLSecretRefs name the connection URLs that the message handlers use for writes. The
+                      inbox only works if each of them connects to the inbox's database.
                     items:
                       description: SecretKeyReference names one key of a Secret in
                         the resource's own namespace.
@@ -318,11 +319,11 @@ spec:
                 properties:
                   schedule:
                     description: |-
-                      schedule is a cron expression of five fields, or a descriptor such as @daily, in
-                      spec.pruning.timeZone; H is as in spec.pruning.schedule. With a schedule, a drill also runs whenever the table or
-                      its connections change. A drill writes a few records to the table, under the
-                      transport name messaginginbox.drill, and removes them at once; the role of
-                      database.urlSecretRef needs SELECT, INSERT and DELETE for it. Default: no drills.
+                      schedule is a five-field cron expression or a descriptor such as @daily, evaluated in
+                      spec.pruning.timeZone. H works as in spec.pruning.schedule. If set, a drill also runs
+                      whenever the table or its connections change. A drill inserts a few records under the
+                      transport name messaginginbox.drill and deletes them immediately, so the role in
+                      database.urlSecretRef needs SELECT, INSERT and DELETE. Default: no drills.
                     maxLength: 100
                     minLength: 1
                     type: string
@@ -335,21 +336,21 @@ spec:
                 type: object
               pruning:
                 default: {}
-                description: pruning says when and how expired records are deleted.
+                description: pruning configures the deletion of expired records.
                 properties:
                   batchSize:
                     default: 20000
                     description: |-
-                      batchSize is the largest number of records that one transaction deletes. A run
-                      begins with fewer, and adapts to how long they take.
+                      batchSize is the maximum number of records deleted in one transaction. A run starts with
+                      smaller batches and adapts their size to their duration.
                     format: int32
                     maximum: 100000
                     minimum: 1
                     type: integer
                   dryRun:
                     default: false
-                    description: dryRun makes the Jobs count what they would delete,
-                      and delete nothing.
+                    description: dryRun makes the Jobs count records without deleting
+                      or renewing them.
                     type: boolean
                   job:
                     description: |-
@@ -402,16 +403,16 @@ spec:
                         type: string
                       resources:
                         description: |-
-                          resources of the pod's one container. Default: requests of 10m CPU and 32Mi
-                          memory, and a limit of 128Mi memory.
+                          resources of the pod's container. Default: requests of 10m CPU and 32Mi memory, and a limit
+                          of 128Mi memory.
                         properties:
                           limits:
                             additionalProperties:
                               anyOf:
                               - type: integer
                               - type: string
-                              description: Quantity is a number that is not negative,
-                                with or without a suffix, such as 20Gi, 100m or 1.5.
+                              description: Quantity is a non-negative number with
+                                an optional suffix, such as 20Gi, 100m or 1.5.
                               maxLength: 32
                               pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                               x-kubernetes-int-or-string: true
@@ -419,8 +420,8 @@ spec:
                               - message: must be a quantity that is not negative and
                                   has no exponent, such as 20Gi, 100m or 1.5
                                 rule: string(self).matches('^[0-9]+([.][0-9]+)?([numkMGTPE]|[KMGTPE]i)?$')
-                            description: limits are what the container can use at
-                              most.
+                            description: limits are the maximum resources that the
+                              container may use.
                             maxProperties: 16
                             type: object
                           requests:
@@ -428,8 +429,8 @@ spec:
                               anyOf:
                               - type: integer
                               - type: string
-                              description: Quantity is a number that is not negative,
-                                with or without a suffix, such as 20Gi, 100m or 1.5.
+                              description: Quantity is a non-negative number with
+                                an optional suffix, such as 20Gi, 100m or 1.5.
                               maxLength: 32
                               pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                               x-kubernetes-int-or-string: true
@@ -437,8 +438,8 @@ spec:
                               - message: must be a quantity that is not negative and
                                   has no exponent, such as 20Gi, 100m or 1.5
                                 rule: string(self).matches('^[0-9]+([.][0-9]+)?([numkMGTPE]|[KMGTPE]i)?$')
-                            description: 'requests are what is reserved for the container.
-                              Default: its limits.'
+                            description: 'requests are the resources reserved for
+                              the container. Default: the limits.'
                             maxProperties: 16
                             type: object
                         type: object
@@ -493,8 +494,8 @@ spec:
                     type: object
                   maxDuration:
                     default: 10m
-                    description: maxDuration of one run. The next run deletes what
-                      is left.
+                    description: maxDuration is the time limit of one run. The next
+                      run deletes any remaining records.
                     maxLength: 40
                     type: string
                     x-kubernetes-validations:
@@ -522,8 +523,8 @@ spec:
                   maxSharePercent:
                     default: 30
                     description: |-
-                      maxSharePercent is the share of the time in which a run works while other sessions are
-                      at work and do not slow it down.
+                      maxSharePercent is the percentage of time that a run spends working while other sessions are
+                      active but do not slow it down.
                     format: int32
                     maximum: 100
                     minimum: 1
@@ -531,8 +532,8 @@ spec:
                   minSharePercent:
                     default: 5
                     description: |-
-                      minSharePercent is the share of the time in which a run works even while other sessions
-                      slow it down.
+                      minSharePercent is the minimum percentage of time that a run spends working, even if other
+                      sessions slow it down.
                     format: int32
                     maximum: 100
                     minimum: 1
@@ -554,9 +555,9 @@ spec:
                   schedule:
                     default: H/15 * * * *
                     description: |-
-                      schedule of the pruning Jobs: a cron expression of five fields, or a descriptor such as @hourly. H in the
-                      field of the minute or the hour stands for a number that follows from the resource's name: H/15 * * * *
-                      is every 15 minutes, and not all resources start at the same time.
+                      schedule of the pruning Jobs: a five-field cron expression or a descriptor such as @hourly. H
+                      in the minute or hour field is replaced with a number derived from the resource's name, which
+                      staggers the Jobs of different resources. For example, H/15 * * * * runs every 15 minutes.
                     maxLength: 100
                     minLength: 1
                     type: string
@@ -585,14 +586,14 @@ spec:
                     || self.minSharePercent <= self.maxSharePercent'
               redelivery:
                 default: {}
-                description: redelivery holds the settings of all transports; a transport
-                  can override each of them.
+                description: redelivery holds defaults for all transports. A transport
+                  can override each setting.
                 properties:
                   lostAcks:
                     default: 1
                     description: |-
-                      lostAcks is the total number of lost acknowledgements of one message in one transport
-                      that the window allows for.
+                      lostAcks is the number of lost acknowledgements that the window allows for, per message and
+                      transport.
                     format: int32
                     maximum: 1000
                     minimum: 1
@@ -600,9 +601,8 @@ spec:
                   maxDowntime:
                     default: 24h
                     description: |-
-                      maxDowntime is the longest time without workers, plus the time that they then
-                      need to drain the backlog. When a message is observed to wait longer, that time counts
-                      instead in the window of its transport.
+                      maxDowntime is the longest worker outage, including the time to drain the backlog. If a
+                      message is observed to wait longer, its transport's window uses the observed wait.
                     maxLength: 40
                     type: string
                     x-kubernetes-validations:
@@ -613,8 +613,8 @@ spec:
                   maxHandlerTime:
                     default: 60s
                     description: |-
-                      maxHandlerTime is the longest time that handling one message takes, from when a worker
-                      receives it. It includes how long a worker may stall before it looks for the record.
+                      maxHandlerTime is the longest time from receiving a message to finishing its handling. It
+                      includes any stall before the worker checks the inbox.
                     maxLength: 40
                     type: string
                     x-kubernetes-validations:
@@ -624,8 +624,8 @@ spec:
                         ? duration(self) >= duration(''0s'') : false'
                   maxWorkerHang:
                     default: 2h
-                    description: maxWorkerHang is the time after which a hung or cut-off
-                      worker is surely killed.
+                    description: maxWorkerHang is the longest time until a hung or
+                      disconnected worker is killed.
                     maxLength: 40
                     type: string
                     x-kubernetes-validations:
@@ -636,8 +636,8 @@ spec:
                   replayWindow:
                     default: 0s
                     description: |-
-                      replayWindow is how long after its first delivery an operator of the broker may
-                      still replay a message.
+                      replayWindow is how long after its first delivery a broker administrator may replay a
+                      message.
                     maxLength: 40
                     type: string
                     x-kubernetes-validations:
@@ -649,13 +649,13 @@ spec:
               requireFullCoverage:
                 default: false
                 description: |-
-                  requireFullCoverage makes Ready False while CoverageComplete is False, and Unknown when a record of a
-                  transport has been missing for a day. Without it, a transport that the inbox does not protect is only a
-                  visible warning.
+                  requireFullCoverage sets Ready to False while CoverageComplete is False, and to Unknown if no
+                  record of a transport has been found after a day. By default, an unprotected transport only
+                  causes a warning.
                 type: boolean
               retention:
                 default: {}
-                description: retention says how long a record is kept.
+                description: retention configures how long records are kept.
                 properties:
                   acknowledgedLoss:
                     description: |-
@@ -692,9 +692,9 @@ spec:
                     - type: integer
                     - type: string
                     description: |-
-                      maxTableSize is a size of the table with its indexes, such as 20Gi. The operator warns
-                      when the table will become larger at the current growth and retention. It only warns:
-                      no record is pruned because of it.
+                      maxTableSize is a warning threshold for the size of the table and its indexes, such as 20Gi.
+                      The operator warns if the current or projected size exceeds it, but never prunes records to
+                      meet it.
                     maxLength: 32
                     pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                     x-kubernetes-int-or-string: true
@@ -717,7 +717,7 @@ spec:
                 type: object
               schema:
                 default: {}
-                description: schema says who owns the table's migrations.
+                description: schema configures the table's migrations.
                 properties:
                   approvedPlan:
                     description: |-
@@ -748,8 +748,8 @@ spec:
                 properties:
                   columns:
                     default: {}
-                    description: columns says which columns hold the transport, the
-                      message's id and the time.
+                    description: columns names the columns for the transport, the
+                      message id and the handling time.
                     properties:
                       messageID:
                         default: message_id
@@ -809,16 +809,16 @@ spec:
                   timeZone:
                     default: UTC
                     description: |-
-                      timeZone in which a processedAt column of type timestamp without time zone is
-                      written: an IANA name. It has no effect on a timestamp with time zone.
+                      timeZone is the IANA time zone in which the application writes processedAt. It only applies
+                      to a column of type timestamp without time zone.
                     maxLength: 64
                     minLength: 1
                     type: string
                   timestampIndex:
                     description: |-
-                      timestampIndex is the name of the index on transport and processedAt. Set it when a
-                      migration of the application makes that index, so that both use the same one.
-                      Default: the name that Doctrine generates for Symfony's index.
+                      timestampIndex is the name of the index on transport and processedAt. Set it if an
+                      application migration creates that index, to avoid a duplicate. Default: the name that
+                      Doctrine generates for Symfony's index.
                     maxLength: 63
                     minLength: 1
                     type: string
@@ -830,21 +830,21 @@ spec:
                 type: object
               transports:
                 description: |-
-                  transports are all the transports that matter to the inbox: those whose
-                  messages it records, their outboxes and their failure transports.
+                  transports lists the transports that use the inbox, with their outboxes and failure
+                  transports.
                 items:
                   description: Transport declares one transport.
                   properties:
                     batchHandlers:
                       default: false
                       description: |-
-                        batchHandlers says that messages of this transport go to batch handlers, which
-                        Symfony does not record: the inbox cannot protect them.
+                        batchHandlers declares that this transport uses batch handlers. Symfony does not record their
+                        messages, so the inbox cannot protect them.
                       type: boolean
                     dispatchesAfterCurrentBus:
                       description: |-
-                        dispatchesAfterCurrentBus are the transports to which handlers of this one
-                        dispatch with DispatchAfterCurrentBusStamp. Each needs an outbox.
+                        dispatchesAfterCurrentBus lists the transports to which this transport's handlers dispatch
+                        with DispatchAfterCurrentBusStamp. Each needs an outbox.
                       items:
                         description: TransportName is the name of a transport as Symfony
                           records it.
@@ -857,16 +857,16 @@ spec:
                       x-kubernetes-list-type: set
                     failureTransport:
                       description: |-
-                        failureTransport receives the messages whose retries are exhausted. A failure
-                        transport can have its own failureTransport: every transport of such a chain counts.
+                        failureTransport receives messages whose retries are exhausted. It can have its own
+                        failureTransport, in which case the window covers the whole chain.
                       maxLength: 190
                       minLength: 1
                       pattern: ^[^\x00-\x1f\x7f-\x9f]+$
                       type: string
                     inbox:
                       default: true
-                      description: inbox says whether handled messages of this transport
-                        are recorded.
+                      description: inbox declares whether the application records
+                        this transport's handled messages.
                       type: boolean
                     name:
                       description: name of the transport, as in the application's
@@ -876,14 +876,14 @@ spec:
                       pattern: ^[^\x00-\x1f\x7f-\x9f]+$
                       type: string
                     observe:
-                      description: observe says where the operator may look at the
+                      description: observe configures how the operator probes the
                         transport.
                       properties:
                         caSecretRef:
                           description: |-
-                            caSecretRef names the certificate authorities, in PEM, that sign the broker's
-                            certificate. Default: the public ones; for a database those of
-                            spec.database.caSecretRef, unless its URL has sslrootcert or sslmode=disable.
+                            caSecretRef names a PEM bundle of the CAs that verify the broker's certificate. Default: the
+                            system's CAs. For a database, the default is spec.database.caSecretRef, unless the URL sets
+                            sslrootcert or sslmode=disable.
                           properties:
                             key:
                               default: url
@@ -906,9 +906,9 @@ spec:
                               !self.key.contains(''/''))'
                         clientCertificateSecretRef:
                           description: |-
-                            clientCertificateSecretRef names the client certificate for a broker that asks for
-                            one. The URL must use TLS. Default: none; for a doctrine DSN
-                            that of the inbox's own connection, which is never shown to another database.
+                            clientCertificateSecretRef names the client certificate for a broker that requires one. The
+                            URL must use TLS. Default: none, except that a doctrine DSN uses the certificate of the
+                            inbox's connection. That certificate is never presented to another database.
                           properties:
                             name:
                               description: name of the Secret.
@@ -919,8 +919,8 @@ spec:
                           - name
                           type: object
                         group:
-                          description: 'group of a redis transport. Default: the URL''s,
-                            else symfony.'
+                          description: 'group is the consumer group of a redis transport.
+                            Default: the value in the URL, or symfony.'
                           maxLength: 255
                           type: string
                         queue:
@@ -930,13 +930,13 @@ spec:
                           type: string
                         queueName:
                           description: 'queueName of a doctrine transport. Default:
-                            the URL''s, else default.'
+                            the value in the URL, or default.'
                           maxLength: 190
                           type: string
                         sentinelPasswordSecretRef:
                           description: |-
-                            sentinelPasswordSecretRef names the password of the sentinels of a redis transport, when they
-                            ask for one. The password in the URL is the servers' own, and is never sent to a sentinel.
+                            sentinelPasswordSecretRef names the Redis Sentinel password, if the sentinels require one.
+                            The password in the URL is for the Redis servers and is never sent to a sentinel.
                           properties:
                             key:
                               default: url
@@ -958,19 +958,19 @@ spec:
                             rule: '!self.name.contains(''/'') && (!has(self.key) ||
                               !self.key.contains(''/''))'
                         sentinelUsername:
-                          description: 'sentinelUsername is the ACL user of that password.
+                          description: 'sentinelUsername is the ACL user for the sentinels.
                             Default: default.'
                           maxLength: 255
                           type: string
                         stream:
                           description: 'stream of a redis transport. Default: the
-                            URL''s, else messages.'
+                            value in the URL, or messages.'
                           maxLength: 255
                           type: string
                         table:
                           description: |-
-                            table of a doctrine transport, as table or schema.table. Default: the URL's, else
-                            messenger_messages. Where two schemas have a table of the name, the schema is needed.
+                            table of a doctrine transport, as table or schema.table. The schema is required if the name
+                            exists in several schemas. Default: the value in the URL, or messenger_messages.
                           maxLength: 63
                           minLength: 1
                           type: string
@@ -982,9 +982,8 @@ spec:
                             rule: '!self.contains(''\u0000'')'
                         urlSecretRef:
                           description: |-
-                            urlSecretRef names the URL at which to look: the transport's DSN, or for amqp the
-                            URL of RabbitMQ's management API. A doctrine transport needs no URL when its table is in
-                            the inbox's own database.
+                            urlSecretRef names the URL to probe: the transport's DSN or, for amqp, the URL of RabbitMQ's
+                            management API. A doctrine transport needs no URL if its table is in the inbox's database.
                           properties:
                             key:
                               default: url
@@ -1007,7 +1006,7 @@ spec:
                               !self.key.contains(''/''))'
                         virtualHost:
                           description: 'virtualHost of an amqp queue. Default: the
-                            URL''s, else /.'
+                            value in the URL, or /.'
                           maxLength: 255
                           type: string
                       type: object
@@ -1017,23 +1016,22 @@ spec:
                         rule: '!has(self.sentinelUsername) || has(self.sentinelPasswordSecretRef)'
                     ordinaryHandlers:
                       description: |-
-                        ordinaryHandlers says that messages of this transport go, or went before, to other
-                        handlers beside its batch handlers. Symfony records those messages. With
-                        ordinaryHandlers the transport has a window, and pruning deletes records that are older
-                        than the retention. Without it, records under the name of a transport with batch
-                        handlers are kept for ever.
+                        ordinaryHandlers declares that a transport with batch handlers also uses, or once used,
+                        ordinary handlers, whose messages Symfony records. If true, the transport has a redelivery
+                        window and its expired records are pruned. Otherwise, the records of a transport with batch
+                        handlers are never pruned.
                       type: boolean
                     outbox:
                       description: |-
-                        outbox is the transport through which messages reach this one: a relay stores
-                        them in the sender's transaction and publishes them afterwards.
+                        outbox is the transport that stores this transport's messages in the sender's transaction
+                        until a relay publishes them.
                       maxLength: 190
                       minLength: 1
                       pattern: ^[^\x00-\x1f\x7f-\x9f]+$
                       type: string
                     redelivery:
-                      description: redelivery holds the settings that decide how late
-                        a message can be redelivered.
+                      description: redelivery holds the settings that determine how
+                        late a message can be redelivered.
                       properties:
                         checkDelayedInterval:
                           description: |-
@@ -1078,8 +1076,8 @@ spec:
                               ? duration(self) >= duration(''0s'') : false'
                         lostAcks:
                           description: |-
-                            lostAcks overrides spec.redelivery.lostAcks. For an outbox or a failure transport the
-                            larger value counts: its own, or that of the transport whose window is computed.
+                            lostAcks overrides spec.redelivery.lostAcks. An outbox or failure transport uses the larger
+                            of its own value and that of the transport whose window is computed.
                           format: int32
                           maximum: 1000
                           minimum: 1
@@ -1098,8 +1096,8 @@ spec:
                               ? duration(self) >= duration(''0s'') : false'
                         maxDowntime:
                           description: |-
-                            maxDowntime overrides spec.redelivery.maxDowntime. The longest value of a transport,
-                            its outbox and its failure transports counts.
+                            maxDowntime overrides spec.redelivery.maxDowntime. A window uses the longest value among the
+                            transport, its outbox and its failure transports.
                           maxLength: 40
                           type: string
                           x-kubernetes-validations:
@@ -1109,8 +1107,8 @@ spec:
                               ? duration(self) >= duration(''0s'') : false'
                         maxHandlerTime:
                           description: |-
-                            maxHandlerTime overrides spec.redelivery.maxHandlerTime. For a failure transport the
-                            longest value of the transports that send their failed messages to it counts, too.
+                            maxHandlerTime overrides spec.redelivery.maxHandlerTime. A failure transport uses the longest
+                            value among itself and the transports that send it failed messages.
                           maxLength: 40
                           type: string
                           x-kubernetes-validations:
@@ -1120,8 +1118,8 @@ spec:
                               ? duration(self) >= duration(''0s'') : false'
                         maxPending:
                           description: |-
-                            maxPending is the largest number of pending entries of a redis consumer group. It
-                            counts because a worker claims only the oldest entry, once per claimInterval. Default: 100.
+                            maxPending is the maximum number of pending entries of a redis consumer group. It affects the
+                            window because a worker claims only the oldest entry in each claimInterval. Default: 100.
                           format: int32
                           minimum: 1
                           type: integer
@@ -1147,14 +1145,14 @@ spec:
                               ? duration(self) >= duration(''0s'') : false'
                         rejectRedeliveredMessages:
                           description: |-
-                            rejectRedeliveredMessages is the option reject_redelivered_messages of an amqp
-                            transport. With false a redelivery reaches the handlers at once: it waits for no retry
-                            delay and uses no retry up. Default: true.
+                            rejectRedeliveredMessages is the option reject_redelivered_messages of an amqp transport. If
+                            false, a redelivered message is handled immediately, without a retry delay and without
+                            counting as a retry. Default: true.
                           type: boolean
                         replayWindow:
                           description: |-
-                            replayWindow overrides spec.redelivery.replayWindow. The longest value of a transport,
-                            its outbox and its failure transports counts.
+                            replayWindow overrides spec.redelivery.replayWindow. A window uses the longest value among
+                            the transport, its outbox and its failure transports.
                           maxLength: 40
                           type: string
                           x-kubernetes-validations:
@@ -1163,8 +1161,8 @@ spec:
                             rule: 'self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
                               ? duration(self) >= duration(''0s'') : false'
                         retryStrategy:
-                          description: 'retryStrategy of the transport. Default: the
-                            framework''s.'
+                          description: 'retryStrategy of the transport. Default: Symfony''s
+                            default strategy.'
                           properties:
                             delay:
                               description: delay before the first retry.
@@ -1179,8 +1177,8 @@ spec:
                               anyOf:
                               - type: integer
                               - type: string
-                              description: jitter is the part of each delay that is
-                                randomly added or subtracted, from 0 to 1.
+                              description: jitter is the fraction of each delay that
+                                is randomly added or subtracted, from 0 to 1.
                               maxLength: 32
                               pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                               x-kubernetes-int-or-string: true
@@ -1211,8 +1209,8 @@ spec:
                               minimum: 0
                               type: integer
                             maxTotal:
-                              description: maxTotal is the largest sum of all delays
-                                that the service gives one message.
+                              description: maxTotal is the maximum total delay that
+                                the service applies to one message.
                               maxLength: 40
                               type: string
                               x-kubernetes-validations:
@@ -1256,19 +1254,20 @@ spec:
                             rule: '!has(self.maxTotal) || has(self.service)'
                         sync:
                           description: |-
-                            sync holds the options of a sync transport with which a message comes back.
-                            Default: none, so nothing comes back.
+                            sync holds the options that let a sync transport redeliver messages. By default, it never
+                            redelivers.
                           properties:
                             failureTransport:
                               default: false
                               description: |-
-                                failureTransport is the option failure_transport: a message whose retries are used up
-                                goes to the failure transport.
+                                failureTransport is the option failure_transport. If true, messages whose retries are
+                                exhausted are sent to the failure transport.
                               type: boolean
                             retry:
                               default: false
-                              description: 'retry is the option retry: a message that
-                                fails is retried by the retry strategy.'
+                              description: |-
+                                retry is the option retry. If true, failed messages are retried according to the retry
+                                strategy.
                               type: boolean
                           type: object
                         ttr:
@@ -1294,11 +1293,10 @@ spec:
                               ? duration(self) >= duration(''0s'') : false'
                         window:
                           description: |-
-                            window declares how long after its handling a message can still be redelivered from this
-                            transport, with the longest downtime, unless the transport is observed to need more. The
-                            outbox and the failure transports of the transport count beside it. On an outbox or a
-                            failure transport it is that transport's own part in the windows of others, without the
-                            failure transports behind it.
+                            window declares how long after handling this transport can redeliver a message, including the
+                            longest downtime. A longer observed value takes precedence. Time spent in the outbox and the
+                            failure transports is added. On an outbox or failure transport, window is that transport's
+                            contribution to other windows, excluding its own failure transports.
                           maxLength: 40
                           type: string
                           x-kubernetes-validations:
@@ -1462,7 +1460,7 @@ spec:
               rule: self.transports.all(t, !has(t.dispatchesAfterCurrentBus) || sets.contains(self.transports.filter(o,
                 has(o.outbox)).map(o, o.name), t.dispatchesAfterCurrentBus))
           status:
-            description: status is what the operator observed and decided.
+            description: status is the observed state of the inbox.
             properties:
               conditions:
                 description: |-
@@ -1527,15 +1525,15 @@ spec:
                 - type
                 x-kubernetes-list-type: map
               database:
-                description: database says when the database last answered.
+                description: database reports when the database last responded.
                 properties:
                   lastAnswer:
                     description: |-
-                      lastAnswer is when the database last answered the operator. While DatabaseReachable is
-                      True, it is as of the last write of this status: the operator tries the database every
-                      ten seconds, but an answer alone is not written. The metric
-                      messaginginbox_database_last_answer_timestamp_seconds has the newest answer. While
-                      DatabaseReachable is False, the database has not answered since this time.
+                      lastAnswer is when the database last responded to the operator. While DatabaseReachable is
+                      True, the value may be stale: the operator probes every ten seconds, but only updates this
+                      field along with other status changes. The metric
+                      messaginginbox_database_last_answer_timestamp_seconds is always current. While
+                      DatabaseReachable is False, the database has not responded since this time.
                     format: date-time
                     type: string
                 type: object
@@ -1545,30 +1543,34 @@ spec:
                   checks:
                     description: checks of the last drill.
                     items:
-                      description: DrillCheck is one claim of the contract on one
-                        connection.
+                      description: DrillCheck is the result of checking one guarantee
+                        of the contract on one connection.
                       properties:
                         connection:
-                          description: 'connection is "inbox", or "handler N": the
-                            handlerURLSecretRefs, counted from 0.'
+                          description: |-
+                            connection is "inbox" or "handler N", where N is a zero-based index into
+                            handlerURLSecretRefs.
                           type: string
                         duration:
                           description: duration of the check.
                           type: string
                         expected:
-                          description: expected is the claim of a failed check.
+                          description: expected is the behavior that a failed check
+                            expected.
                           type: string
                         happened:
-                          description: happened is what was seen in a failed check.
+                          description: happened is the behavior that a failed check
+                            observed.
                           type: string
                         name:
                           description: name of the check.
                           type: string
                         passed:
-                          description: passed says whether the claim held.
+                          description: passed is true if the check succeeded.
                           type: boolean
                         reason:
-                          description: reason of a failed check, in one word.
+                          description: reason is the machine-readable cause of a failed
+                            check.
                           type: string
                       required:
                       - connection
@@ -1593,15 +1595,16 @@ spec:
                       the first, which held its lock for 50 ms.
                     type: string
                   message:
-                    description: message says what happened.
+                    description: message describes the result.
                     type: string
                   nextRun:
-                    description: nextRun is the next tick of drill.schedule; omitted
-                      while drills are off.
+                    description: nextRun is the time of the next scheduled drill.
+                      It is omitted while drills are disabled.
                     format: date-time
                     type: string
                   reason:
-                    description: reason is one word for the result, such as DuplicateAccepted.
+                    description: reason is a machine-readable cause of the result,
+                      such as DuplicateAccepted.
                     type: string
                   result:
                     description: result of the last drill.
@@ -1613,13 +1616,13 @@ spec:
                     type: string
                   subject:
                     description: |-
-                      subject is a digest of what the last drill checked: the table, and the
-                      connections to it, with PostgreSQL's system identifier. When it changes, a drill runs at once.
+                      subject identifies the setup that the last drill checked: a digest of the table and its
+                      connections, plus PostgreSQL's system identifier. A change triggers a new drill.
                     type: string
                   tick:
                     description: |-
-                      tick of the schedule for which the last drill ran, or the time of the change of the
-                      table that required it.
+                      tick is the time for which the last drill was scheduled, or the time of the table change that
+                      triggered it.
                     format: date-time
                     type: string
                 type: object
@@ -1645,12 +1648,12 @@ spec:
                     x-kubernetes-list-type: atomic
                   lastDryRun:
                     description: |-
-                      lastDryRun is the newest dry run that ended while spec.pruning.dryRun was false, such as
-                      one that was started by hand. It does not change the condition PruningHealthy.
+                      lastDryRun is the last dry run that finished while spec.pruning.dryRun was false, such as a
+                      manual run. It does not affect PruningHealthy.
                     properties:
                       behind:
-                        description: behind is how much longer a run that reached
-                          its time limit would have needed at its rate.
+                        description: behind estimates how much more time a run needed
+                          when it reached its time limit.
                         type: string
                       completedAt:
                         description: completedAt is when the run ended.
@@ -1663,7 +1666,7 @@ spec:
                         format: date-time
                         type: string
                       dryRun:
-                        description: dryRun runs delete nothing.
+                        description: dryRun is true if the run only counted records.
                         type: boolean
                       duration:
                         description: duration of the run.
@@ -1672,11 +1675,11 @@ spec:
                         description: job is the name of the run's Job.
                         type: string
                       message:
-                        description: message says what happened.
+                        description: message describes the result.
                         type: string
                       renewOnly:
-                        description: renewOnly runs renew records and delete none,
-                          because deletion is suspended or refused.
+                        description: renewOnly is true if the run only renewed records,
+                          because deletion was suspended or refused.
                         type: boolean
                       result:
                         description: result of the run.
@@ -1688,8 +1691,8 @@ spec:
                         - Stopped
                         type: string
                       rowsDeleted:
-                        description: rowsDeleted by the run; under dryRun, the rows
-                          that it would have deleted.
+                        description: rowsDeleted is the number of rows that the run
+                          deleted, or would have deleted in a dry run.
                         format: int64
                         type: integer
                       scan:
@@ -1697,7 +1700,7 @@ spec:
                           and outboxes.
                         properties:
                           problem:
-                            description: problem says why the scan is incomplete.
+                            description: problem explains why the scan is incomplete.
                             type: string
                           queues:
                             description: queues are the scanned queues with the oldest
@@ -1745,40 +1748,40 @@ spec:
                         type: object
                       startedAt:
                         description: |-
-                          startedAt is when the run's Job was created, by the API server's clock. It puts the runs in
-                          their order.
+                          startedAt is the creation time of the run's Job, by the API server's clock. Runs are ordered
+                          by this time.
                         format: date-time
                         type: string
                       tick:
-                        description: tick of the schedule that the run was for.
+                        description: tick is the time for which the run was scheduled.
                         format: date-time
                         type: string
                       uncounted:
                         description: |-
-                          uncounted says that the run may have deleted more than rowsDeleted, because one of its
-                          pods left no report, or repeated a transaction whose outcome it did not know.
+                          uncounted is true if rowsDeleted is a lower bound, because a pod left no report or retried a
+                          transaction with an unknown outcome.
                         type: boolean
                       uncovered:
                         description: |-
-                          uncovered are the transports without a window that have the most expired records.
-                          These records were kept, because nobody declared when they may be deleted. Omitted
-                          if no btree index orders the records by time.
+                          uncovered lists the transports with the most expired records among those that have no
+                          redelivery window. Their records are kept, because it is unknown when deletion is safe. It is
+                          omitted if no btree index orders the records by time.
                         items:
                           description: |-
-                            UncoveredRecords counts the expired records that were kept under the name of a transport
-                            that has no window.
+                            UncoveredRecords counts the expired records that were kept because their transport has no
+                            redelivery window.
                           properties:
                             atLeast:
-                              description: 'atLeast says that there may be more: the
-                                run stopped counting there.'
+                              description: atLeast is true if records is a lower bound,
+                                because the run stopped counting.
                               type: boolean
                             records:
                               description: records is the number of expired records.
                               format: int64
                               type: integer
                             transport:
-                              description: transport is the name in the table, cut
-                                at 190 characters.
+                              description: transport is the name stored in the table,
+                                truncated to 190 characters.
                               type: string
                           required:
                           - records
@@ -1789,14 +1792,14 @@ spec:
                         x-kubernetes-list-type: atomic
                       workedPercent:
                         description: |-
-                          workedPercent is the share of its duration in which the run worked. It paused or waited
-                          for the rest.
+                          workedPercent is the percentage of the duration that the run spent working rather than
+                          pausing or waiting.
                         format: int32
                         type: integer
                       yieldedTo:
                         description: |-
-                          yieldedTo is what the run paused or waited for most: OtherSessions, which were active,
-                          Pace, which asks for a fixed pause, Locks of other sessions, or Replicas that were behind.
+                          yieldedTo is the main cause of pauses and waits: OtherSessions (other sessions were active),
+                          Pace (a fixed pause), Locks (held by other sessions) or Replicas (replication lag).
                         type: string
                     required:
                     - completedAt
@@ -1805,13 +1808,12 @@ spec:
                     - tick
                     type: object
                   lastRun:
-                    description: |-
-                      lastRun is the newest run that ended. It is a dry run only where spec.pruning.dryRun
-                      was true.
+                    description: lastRun is the last finished run. It is a dry run
+                      only if spec.pruning.dryRun was true.
                     properties:
                       behind:
-                        description: behind is how much longer a run that reached
-                          its time limit would have needed at its rate.
+                        description: behind estimates how much more time a run needed
+                          when it reached its time limit.
                         type: string
                       completedAt:
                         description: completedAt is when the run ended.
@@ -1824,7 +1826,7 @@ spec:
                         format: date-time
                         type: string
                       dryRun:
-                        description: dryRun runs delete nothing.
+                        description: dryRun is true if the run only counted records.
                         type: boolean
                       duration:
                         description: duration of the run.
@@ -1833,11 +1835,11 @@ spec:
                         description: job is the name of the run's Job.
                         type: string
                       message:
-                        description: message says what happened.
+                        description: message describes the result.
                         type: string
                       renewOnly:
-                        description: renewOnly runs renew records and delete none,
-                          because deletion is suspended or refused.
+                        description: renewOnly is true if the run only renewed records,
+                          because deletion was suspended or refused.
                         type: boolean
                       result:
                         description: result of the run.
@@ -1849,8 +1851,8 @@ spec:
                         - Stopped
                         type: string
                       rowsDeleted:
-                        description: rowsDeleted by the run; under dryRun, the rows
-                          that it would have deleted.
+                        description: rowsDeleted is the number of rows that the run
+                          deleted, or would have deleted in a dry run.
                         format: int64
                         type: integer
                       scan:
@@ -1858,7 +1860,7 @@ spec:
                           and outboxes.
                         properties:
                           problem:
-                            description: problem says why the scan is incomplete.
+                            description: problem explains why the scan is incomplete.
                             type: string
                           queues:
                             description: queues are the scanned queues with the oldest
@@ -1906,40 +1908,40 @@ spec:
                         type: object
                       startedAt:
                         description: |-
-                          startedAt is when the run's Job was created, by the API server's clock. It puts the runs in
-                          their order.
+                          startedAt is the creation time of the run's Job, by the API server's clock. Runs are ordered
+                          by this time.
                         format: date-time
                         type: string
                       tick:
-                        description: tick of the schedule that the run was for.
+                        description: tick is the time for which the run was scheduled.
                         format: date-time
                         type: string
                       uncounted:
                         description: |-
-                          uncounted says that the run may have deleted more than rowsDeleted, because one of its
-                          pods left no report, or repeated a transaction whose outcome it did not know.
+                          uncounted is true if rowsDeleted is a lower bound, because a pod left no report or retried a
+                          transaction with an unknown outcome.
                         type: boolean
                       uncovered:
                         description: |-
-                          uncovered are the transports without a window that have the most expired records.
-                          These records were kept, because nobody declared when they may be deleted. Omitted
-                          if no btree index orders the records by time.
+                          uncovered lists the transports with the most expired records among those that have no
+                          redelivery window. Their records are kept, because it is unknown when deletion is safe. It is
+                          omitted if no btree index orders the records by time.
                         items:
                           description: |-
-                            UncoveredRecords counts the expired records that were kept under the name of a transport
-                            that has no window.
+                            UncoveredRecords counts the expired records that were kept because their transport has no
+                            redelivery window.
                           properties:
                             atLeast:
-                              description: 'atLeast says that there may be more: the
-                                run stopped counting there.'
+                              description: atLeast is true if records is a lower bound,
+                                because the run stopped counting.
                               type: boolean
                             records:
                               description: records is the number of expired records.
                               format: int64
                               type: integer
                             transport:
-                              description: transport is the name in the table, cut
-                                at 190 characters.
+                              description: transport is the name stored in the table,
+                                truncated to 190 characters.
                               type: string
                           required:
                           - records
@@ -1950,14 +1952,14 @@ spec:
                         x-kubernetes-list-type: atomic
                       workedPercent:
                         description: |-
-                          workedPercent is the share of its duration in which the run worked. It paused or waited
-                          for the rest.
+                          workedPercent is the percentage of the duration that the run spent working rather than
+                          pausing or waiting.
                         format: int32
                         type: integer
                       yieldedTo:
                         description: |-
-                          yieldedTo is what the run paused or waited for most: OtherSessions, which were active,
-                          Pace, which asks for a fixed pause, Locks of other sessions, or Replicas that were behind.
+                          yieldedTo is the main cause of pauses and waits: OtherSessions (other sessions were active),
+                          Pace (a fixed pause), Locks (held by other sessions) or Replicas (replication lag).
                         type: string
                     required:
                     - completedAt
@@ -1966,8 +1968,8 @@ spec:
                     - tick
                     type: object
                   nextRun:
-                    description: nextRun is the next tick of the schedule; omitted
-                      while pruning is off.
+                    description: nextRun is the time of the next scheduled run. It
+                      is omitted while pruning is disabled.
                     format: date-time
                     type: string
                   prunedBefore:
@@ -2023,8 +2025,8 @@ spec:
                 description: retention compares the period with the required window.
                 properties:
                   decidingTransport:
-                    description: decidingTransport is the transport whose window is
-                      the required one.
+                    description: decidingTransport is the transport whose window determines
+                      required.
                     type: string
                   effective:
                     description: effective is the shorter of period and applicationPeriod.
@@ -2035,8 +2037,8 @@ spec:
                       applies to messages handled before the change.
                     properties:
                       keep:
-                        description: keep is how long pruning keeps a record at least,
-                          also when the period is shorter now.
+                        description: keep is the minimum age at which records are
+                          pruned, even if period is now shorter.
                         type: string
                       kept:
                         description: |-
@@ -2044,8 +2046,9 @@ spec:
                           sooner.
                         type: string
                       until:
-                        description: until is when this ends, because no message from
-                          before the change can be redelivered any more.
+                        description: |-
+                          until is when the previous retention expires. No message from before the change can be
+                          redelivered after this time.
                         format: date-time
                         type: string
                     required:
@@ -2054,8 +2057,8 @@ spec:
                     type: object
                   keptFor:
                     description: |-
-                      keptFor is how long the operator's own pruning keeps a record: the period or formerNeed, and 26h more
-                      while the time zone of its time is not verified (status.table.writerClock).
+                      keptFor is the age at which the operator prunes a record: the longer of period and
+                      formerNeed, plus 26h while the time zone is unverified (see status.table.writerClock).
                     type: string
                   lease:
                     description: lease is the id of this resource's retention lease
@@ -2089,8 +2092,9 @@ spec:
                     x-kubernetes-list-type: atomic
                   recommended:
                     description: |-
-                      recommended is requiredWithMargin rounded up to whole hours, or below a day to whole
-                      minutes. While effective suffices, it is rounded so finely that it is not above effective.
+                      recommended is requiredWithMargin rounded up to whole hours, or to whole minutes if it is
+                      less than a day. If effective is sufficient, finer rounding keeps the value from exceeding
+                      it.
                     type: string
                   required:
                     description: required is the largest redelivery window of the
@@ -2102,11 +2106,11 @@ spec:
                     type: string
                 type: object
               schema:
-                description: schema is the observed shape of the table, and the plan
-                  of the steps that are missing.
+                description: schema describes the observed table and any pending migration
+                  steps.
                 properties:
                   columns:
-                    description: columns of the table, in its order.
+                    description: columns of the table, in table order.
                     items:
                       description: ColumnStatus is one observed column.
                       properties:
@@ -2114,7 +2118,7 @@ spec:
                           description: name of the column.
                           type: string
                         nullable:
-                          description: nullable columns accept NULL.
+                          description: nullable is true if the column accepts NULL.
                           type: boolean
                         type:
                           description: type of the column, as PostgreSQL formats it.
@@ -2127,7 +2131,7 @@ spec:
                     type: array
                     x-kubernetes-list-type: atomic
                   indexes:
-                    description: indexes of the table, by name.
+                    description: indexes of the table, sorted by name.
                     items:
                       description: IndexStatus is one observed index.
                       properties:
@@ -2150,8 +2154,8 @@ spec:
                     type: array
                     x-kubernetes-list-type: atomic
                   plan:
-                    description: plan has the steps that are left to do; omitted when
-                      there are none.
+                    description: plan lists the pending migration steps. It is omitted
+                      if there are none.
                     properties:
                       digest:
                         description: digest of the steps, for spec.schema.approvedPlan.
@@ -2179,13 +2183,13 @@ spec:
                     type: object
                   systemIdentifier:
                     description: |-
-                      systemIdentifier of the PostgreSQL server that has the table. It tells two servers apart
-                      on which all names are equal. Unset when the role may not execute pg_control_system().
+                      systemIdentifier of the PostgreSQL server. It distinguishes servers with identical object
+                      names. It is omitted if the role may not execute pg_control_system().
                     type: string
                   tableID:
                     description: |-
-                      tableID identifies the table. It is equal for two resources of the same table, also
-                      when they use different hosts and roles.
+                      tableID identifies the table. Resources that share a table have the same ID, even if they use
+                      different hosts and roles.
                     type: string
                 type: object
               table:
@@ -2196,7 +2200,7 @@ spec:
                       for comparison after a manager restart.'
                     properties:
                       added:
-                        description: added rows since dayStart.
+                        description: added is the number of rows added since dayStart.
                         format: int64
                         type: integer
                       canaries:
@@ -2210,20 +2214,20 @@ spec:
                         format: date-time
                         type: string
                       deleted:
-                        description: deleted rows.
+                        description: deleted is the cumulative number of deleted rows.
                         format: int64
                         type: integer
                       extrapolated:
-                        description: extrapolated says that growthPerDay was computed
-                          from less than a day.
+                        description: extrapolated is true if growthPerDay is based
+                          on less than a day.
                         type: boolean
                       files:
-                        description: files is the sum of the numbers of the table's
-                          files.
+                        description: files is the sum of the table's file node numbers.
                         format: int64
                         type: integer
                       inserted:
-                        description: inserted rows.
+                        description: inserted is the cumulative number of inserted
+                          rows.
                         format: int64
                         type: integer
                       leases:
@@ -2232,7 +2236,7 @@ spec:
                         format: int64
                         type: integer
                       live:
-                        description: live rows.
+                        description: live is the estimated number of live rows.
                         format: int64
                         type: integer
                       oid:
@@ -2240,12 +2244,12 @@ spec:
                         format: int64
                         type: integer
                       oldest:
-                        description: oldest record.
+                        description: oldest is the timestamp of the oldest record.
                         format: date-time
                         type: string
                       protected:
-                        description: protected is the age below which no record may
-                          be deleted, as it was in force.
+                        description: protected is the age below which no record could
+                          safely be deleted at the sample.
                         type: string
                       pruned:
                         description: pruned is the number of rows that the operator
@@ -2253,14 +2257,15 @@ spec:
                         format: int64
                         type: integer
                       recounts:
-                        description: recounts by vacuum and analyze.
+                        description: recounts is the number of vacuum and analyze
+                          runs, which re-estimate live.
                         format: int64
                         type: integer
                       retention:
-                        description: retention that was in force.
+                        description: retention is the retention in effect at the sample.
                         type: string
                       serverStart:
-                        description: serverStart is when the server began to run.
+                        description: serverStart is when the server started.
                         format: date-time
                         type: string
                       statsReset:
@@ -2268,8 +2273,8 @@ spec:
                         format: date-time
                         type: string
                       vanishedAt:
-                        description: vanishedAt is when records were last seen to
-                          vanish before their time.
+                        description: vanishedAt is when a deletion of unexpired records
+                          was last detected.
                         format: date-time
                         type: string
                     required:
@@ -2285,12 +2290,12 @@ spec:
                     - retention
                     type: object
                   bytes:
-                    description: bytes of the table with its indexes.
+                    description: bytes is the size of the table, including its indexes.
                     format: int64
                     type: integer
                   deadRows:
-                    description: 'deadRows wait for a vacuum: deleted records, and
-                      inserts that were rolled back.'
+                    description: deadRows is the number of deleted or rolled-back
+                      rows that have not been vacuumed.
                     format: int64
                     type: integer
                   duplicatesAndRollbacks:
@@ -2307,18 +2312,19 @@ spec:
                     type: integer
                   growthBytesPerDay:
                     description: |-
-                      growthBytesPerDay is growthPerDay in bytes, at the present size of a record with its
-                      indexes and bloat, rounded to two digits.
+                      growthBytesPerDay is growthPerDay times the current record size, including indexes and bloat,
+                      rounded to two significant digits.
                     format: int64
                     type: integer
                   growthPerDay:
                     description: |-
-                      growthPerDay is the number of records added in the last whole day, rounded to two
-                      digits; an extrapolation in the first day, omitted in the first hour.
+                      growthPerDay is the number of records added in the last full day, rounded to two significant
+                      digits. It is omitted during the first hour and extrapolated during the first day.
                     format: int64
                     type: integer
                   indexBytes:
-                    description: indexBytes of the table's indexes, within bytes.
+                    description: indexBytes is the total size of the indexes. It is
+                      included in bytes.
                     format: int64
                     type: integer
                   indexes:
@@ -2327,7 +2333,8 @@ spec:
                       description: IndexSize is the size of one index.
                       properties:
                         bytes:
-                          description: 'bytes of the index: the sum of its partitions.'
+                          description: bytes is the size of the index, summed over
+                            its partitions.
                           format: int64
                           type: integer
                         name:
@@ -2340,14 +2347,14 @@ spec:
                     type: array
                     x-kubernetes-list-type: atomic
                   lastVacuum:
-                    description: lastVacuum is the end of the last vacuum, by hand
-                      or automatic.
+                    description: lastVacuum is when the last manual or automatic vacuum
+                      ended.
                     format: date-time
                     type: string
                   lookedAt:
                     description: |-
-                      lookedAt is when the numbers that need two samples were last written to this status:
-                      hourly while the table changes. The metrics have these numbers as of the last sample.
+                      lookedAt is when the statistics derived from successive samples were last written to the
+                      status. This happens hourly while the table changes. The metrics reflect the latest sample.
                     format: date-time
                     type: string
                   lostProofs:
@@ -2356,12 +2363,12 @@ spec:
                       It is cleared when redelivery is no longer possible.
                     properties:
                       acknowledged:
-                        description: acknowledged says that spec.retention.acknowledgedLoss
-                          names this loss, or has named it.
+                        description: acknowledged is true once spec.retention.acknowledgedLoss
+                          has been set to this id.
                         type: boolean
                       cause:
-                        description: cause says how they were removed, as far as PostgreSQL
-                          tells.
+                        description: cause is how the records were removed, inferred
+                          from PostgreSQL's catalog and statistics.
                         enum:
                         - TableDropped
                         - TableReplaced
@@ -2370,26 +2377,26 @@ spec:
                         - Unknown
                         type: string
                       foundAt:
-                        description: foundAt is when the operator found that they
-                          are gone.
+                        description: foundAt is when the operator detected the loss.
                         format: date-time
                         type: string
                       from:
-                        description: from is the start of the time in which the messages
-                          without a record were handled.
+                        description: from is the start of the period in which the
+                          affected messages were handled.
                         format: date-time
                         type: string
                       id:
-                        description: id for spec.retention.acknowledgedLoss.
+                        description: id identifies the loss in spec.retention.acknowledgedLoss.
                         type: string
                       to:
-                        description: to is the end of that time.
+                        description: to is the end of the period in which the affected
+                          messages were handled.
                         format: date-time
                         type: string
                       until:
                         description: |-
-                          until is when the last of these messages can be redelivered and be handled twice; omitted
-                          while nothing bounds the window.
+                          until is the latest time at which an affected message can be redelivered and handled twice.
+                          It is omitted if the window is unbounded.
                         format: date-time
                         type: string
                     required:
@@ -2405,7 +2412,7 @@ spec:
                     type: string
                   observedRetention:
                     description: |-
-                      observedRetention approximates, from above, the lowest age at which another client deleted
+                      observedRetention is an upper bound on the lowest age at which another client deleted
                       unexpired records. It is omitted while there are no such deletions.
                     type: string
                   oldestRecord:
@@ -2414,8 +2421,8 @@ spec:
                     type: string
                   projectedBytes:
                     description: |-
-                      projectedBytes is the size that the table with its indexes reaches at the current
-                      retention, growth and size of a record, rounded to two digits.
+                      projectedBytes is the expected size of the table and its indexes at the current retention,
+                      growth rate and record size, rounded to two significant digits.
                     format: int64
                     type: integer
                   rows:
@@ -2425,22 +2432,22 @@ spec:
                     type: integer
                   uncoveredTransports:
                     description: |-
-                      uncoveredTransports are transport names that records of the table have although no
-                      transport with a window is declared under them, neither here nor by another resource of
-                      the table. Such records are never pruned.
+                      uncoveredTransports lists transport names found in the table for which no resource declares a
+                      redelivery window. Their records are never pruned.
                     items:
-                      description: UncoveredTransport is a transport name of records
-                        that are never pruned.
+                      description: UncoveredTransport is a transport whose records
+                        are never pruned.
                       properties:
                         lastSeen:
                           description: |-
-                            lastSeen is when a sample last found a record with this name, to within a day. The entry is
-                            removed when a transport with a window is declared under the name, and when no such record
-                            was seen for longer than the retention.
+                            lastSeen is when a sample last found a record with this name, accurate to a day. The entry is
+                            removed once the transport has a redelivery window, or when no such record has been seen for
+                            longer than the retention.
                           format: date-time
                           type: string
                         name:
-                          description: name in the table, cut at 190 characters.
+                          description: name is the transport name stored in the table,
+                            truncated to 190 characters.
                           type: string
                       required:
                       - lastSeen
@@ -2451,43 +2458,43 @@ spec:
                     x-kubernetes-list-type: atomic
                   writerClock:
                     description: |-
-                      writerClock says whether the application writes the time of its records in the declared
-                      time zone and by a correct clock.
+                      writerClock reports whether the application's timestamps match the declared time zone and the
+                      database clock.
                     properties:
                       deviatingLooks:
                         description: |-
-                          deviatingLooks is the number of samples that saw new records whose times do not fit.
-                          Three such samples contradict the time zone; more are not counted. About an hour without such a record ends the contradiction.
+                          deviatingLooks counts the samples with mismatched timestamps, up to three. At three, the
+                          state is Contradicted until about an hour passes without a mismatch.
                         format: int32
                         type: integer
                       fittingLooks:
                         description: |-
-                          fittingLooks is the number of samples, since the last deviating one, in which the times of
-                          all new records fit. Three such samples verify the time zone.
+                          fittingLooks counts the samples in which all new timestamps matched, since the last mismatch.
+                          Three such samples verify the time zone.
                         format: int32
                         type: integer
                       fittingTimeZones:
-                        description: fittingTimeZones are values for spec.table.timeZone
-                          with which the times would fit.
+                        description: fittingTimeZones lists values for spec.table.timeZone
+                          that would match the timestamps.
                         items:
                           type: string
                         type: array
                         x-kubernetes-list-type: atomic
                       lastDeviation:
-                        description: lastDeviation is when such a record last appeared.
+                        description: lastDeviation is when a mismatch was last seen.
                         format: date-time
                         type: string
                       leastDeviation:
                         description: leastDeviation is the lower bound of the offset.
                         type: string
                       misdatedBy:
-                        description: misdatedBy is how much too early their time can
-                          be, at most.
+                        description: misdatedBy is the maximum amount by which records
+                          may be backdated.
                         type: string
                       misdatedUntil:
                         description: |-
-                          misdatedUntil is the time until which the table may have records whose time is too
-                          early, because they were written before the zone was corrected. Until then all records are kept longer.
+                          misdatedUntil is the time until which the table may hold backdated records from before the
+                          time zone was corrected. Until then, all records are kept longer.
                         format: date-time
                         type: string
                       mostDeviation:
@@ -2495,22 +2502,22 @@ spec:
                         type: string
                       offset:
                         description: |-
-                          offset is the time in those records minus the moment at which they were written. With a
-                          negative offset they would expire too early.
+                          offset is a mismatched record's timestamp minus the time at which it was written. A negative
+                          offset makes records expire too early.
                         type: string
                       scattered:
-                        description: scattered says that no single offset explains
-                          all of those records.
+                        description: scattered is true if no single offset explains
+                          all mismatches.
                         type: boolean
                       state:
-                        description: state of the evidence.
+                        description: state is the result of the clock check.
                         enum:
                         - Unverified
                         - Verified
                         - Contradicted
                         type: string
                       tableID:
-                        description: tableID of the table to which the evidence belongs.
+                        description: tableID identifies the table that was sampled.
                         type: string
                       timeZone:
                         description: timeZone in which the column is read; omitted
@@ -2522,23 +2529,24 @@ spec:
                     type: object
                 type: object
               transports:
-                description: transports shows each transport's window with every term
-                  that entered it.
+                description: transports shows the redelivery window of each transport
+                  and its terms.
                 items:
                   description: TransportStatus shows one transport's redelivery window.
                   properties:
                     covered:
-                      description: covered says whether the inbox records this transport's
+                      description: covered is true if the inbox records this transport's
                         messages.
                       type: boolean
                     lastRecord:
                       description: |-
-                        lastRecord is the time of the transport's newest record that a sample of the table found, to within
-                        an hour; omitted until there was one. Of an amqp transport it stays while messages wait since then.
+                        lastRecord is the timestamp of the transport's newest record, accurate to an hour. It is
+                        omitted until a record is found. For an amqp transport, it does not advance until a backlog
+                        caused by stalled workers has drained.
                       format: date-time
                       type: string
                     messages:
-                      description: messages by state, as observed.
+                      description: messages holds the observed message counts.
                       properties:
                         delayed:
                           description: delayed messages are due later.
@@ -2554,8 +2562,8 @@ spec:
                           format: int64
                           type: integer
                         stuck:
-                          description: stuck messages were delivered longer ago than
-                            their redelivery time-out.
+                          description: stuck messages have been in flight for longer
+                            than their redelivery timeout.
                           format: int64
                           type: integer
                       required:
@@ -2569,8 +2577,8 @@ spec:
                       type: string
                     observed:
                       description: |-
-                        observed are the broker's own settings that decide the window, as last seen. They
-                        stay while the broker cannot be reached.
+                        observed holds the broker settings that affect the window. The last values are kept while the
+                        broker is unreachable.
                       properties:
                         checkDelayedInterval:
                           description: checkDelayedInterval of the DSN.
@@ -2583,8 +2591,8 @@ spec:
                             its arguments or its policy.
                           type: string
                         deliveryLimit:
-                          description: deliveryLimit is how often the queue delivers
-                            a message.
+                          description: deliveryLimit is the queue's limit on deliveries
+                            of one message.
                           format: int64
                           type: integer
                         heartbeat:
@@ -2592,54 +2600,55 @@ spec:
                           type: string
                         keepsHandled:
                           description: |-
-                            keepsHandled says that the broker keeps messages that can have been handled: in a dead-letter
-                            queue, buried, or in a redis stream. The window is then unbounded until replayWindow is declared.
+                            keepsHandled is true if the broker keeps messages that may have been handled: dead letters,
+                            buried jobs or redis stream entries. The window is then unbounded until replayWindow is
+                            declared.
                           type: boolean
                         messageTTL:
                           description: messageTTL is how long a message may stay in
                             the RabbitMQ queue.
                           type: string
                         pendingEntries:
-                          description: pendingEntries of the redis consumer group,
-                            when they are more than maxPending.
+                          description: |-
+                            pendingEntries is the number of pending entries of the redis consumer group, if it exceeds
+                            the default of maxPending.
                           format: int64
                           type: integer
                         queueExpiry:
-                          description: queueExpiry is how long the RabbitMQ queue
-                            stays when nobody uses it.
+                          description: queueExpiry is how long RabbitMQ keeps the
+                            queue while it is unused.
                           type: string
                         redeliverTimeout:
-                          description: |-
-                            redeliverTimeout, checkDelayedInterval, claimInterval and heartbeat come from the
-                            transport's DSN.
+                          description: redeliverTimeout of the DSN.
                           type: string
                         retention:
                           description: retention is how long SQS keeps a message.
                           type: string
                         ttr:
-                          description: ttr of the jobs in the beanstalkd tube, or
-                            the longer one of the DSN.
+                          description: ttr of the jobs in the beanstalkd tube or of
+                            the DSN, whichever is longer.
                           type: string
                         visibilityTimeout:
-                          description: visibilityTimeout of the SQS queue, or the
-                            longer one of the DSN.
+                          description: visibilityTimeout of the SQS queue or the DSN,
+                            whichever is longer.
                           type: string
                       type: object
                     oldestAge:
                       description: |-
-                        oldestAge is the age of the oldest message that is due in the transport, at the last
-                        look: in whole minutes under an hour, in tens of minutes under a day, in hours above.
+                        oldestAge is the age of the oldest due message at the last probe. It is rounded down to
+                        minutes below an hour, to ten minutes below a day, and to hours otherwise.
                       type: string
                     oldestSince:
                       description: |-
-                        oldestSince is when the oldest message that is due entered the transport, as last
-                        seen; omitted under a minute. While a sample cannot tell, the last value stays and counts.
+                        oldestSince is when the oldest due message entered the transport. It is omitted for waits
+                        under a minute. If a probe is inconclusive, the last value remains in effect.
                       format: date-time
                       type: string
                     terms:
                       description: terms are the durations whose sum is the window.
                       items:
-                        description: WindowTerm is one duration that entered a window.
+                        description: WindowTerm is one of the durations that add up
+                          to a window.
                         properties:
                           name:
                             description: name of the term.
