@@ -40,7 +40,7 @@ Exit code 0: nothing is at risk. 1: a message is at risk, or something could not
 	flags.StringVar(&options.Table, "table", "messenger_inbox", "the inbox table, as NAME or SCHEMA.NAME")
 	flags.StringSliceVar(&options.QueueTables, "queue-table", []string{"messenger_messages"},
 		"the tables of the Doctrine transports")
-	flags.StringVarP(&format, "output", "o", outputText, "the format: text or json")
+	flags.StringVarP(&format, "output", "o", outputText, "output format: text or json")
 	return command
 }
 

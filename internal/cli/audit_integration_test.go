@@ -43,7 +43,7 @@ func TestAudit_ReportsRisksWithReadOnlyRole(t *testing.T) {
 	enqueue("m1", 40, 1)
 	run().must(t, exitFailure, "have a record: 1", "at any moment")
 
-	// The old record of a quiet transport does not hide that others are gone.
+	// An old record of an idle transport must not hide that other records were deleted.
 	pgtest.Execute(t, conn, `INSERT INTO messenger_inbox VALUES ('quiet', 'm1', now() - interval '90 days')`,
 		`INSERT INTO messenger_messages (headers, body, queue_name) VALUES ('', 'encrypted', 'failed')`)
 	enqueue("collected", 50, 2)

@@ -31,26 +31,28 @@ func newCheckCommand() *cobra.Command {
 	command := &cobra.Command{
 		Use:   "check -f FILE...",
 		Short: "Evaluate manifests as the operator would, without a cluster",
-		Long: `Evaluates MessagingInbox manifests with the operator's own code and prints the
-conditions that they would get. With --database-url, or the environment variable
-INBOX_DATABASE_URL, it also inspects that database and reads the queues. It changes nothing.
+		Long: `Evaluates MessagingInbox manifests and prints the conditions that the operator would set. With
+--database-url or INBOX_DATABASE_URL, it also inspects the database and scans the queues.
+The command is read-only.
 
 ` + environmentHelp + `
 
-Manifests that name one table are compared, too: one whose retention is too short for another's
-messages would not be allowed to prune. Without a database URL, one table means the same Secret.
+Manifests that share a table are checked against each other: a resource may not prune if its
+retention is too short for another resource. Without a database URL, manifests are assumed to
+share a database only if they refer to the same Secret.
 
 For a manifest that is already deployed, pass its status.retention.lease as --lease. The check
 then reports an overdue renewal, and does not mistake that lease for another resource's.
 
-It does not know the past. When a window gets larger, proofs that it needs may have been pruned already: the resource then is not Ready for
-a while (WindowGrew).
+The check has no pruning history. If a window has grown, required records may already have been
+deleted, and the deployed resource is temporarily not Ready (WindowGrew).
 
-Exit code 0: Ready would be True for every resource. Exit code 1: it would not, or a
-manifest would be refused, or the table could not be read, for example because it is locked.`,
+Exit code 0: every resource would be Ready. 1: a resource would not be Ready, a manifest is
+invalid, or the table could not be read.`,
 		Example: `  inbox check -f inbox.yaml
   inbox check -f orders.yaml -f shop.yaml -o json
-  INBOX_DATABASE_URL=postgresql://... inbox check -f inbox.yaml --lease="$(kubectl get inbox orders -o jsonpath={.status.retention.lease})"`,
+  INBOX_DATABASE_URL=postgresql://... inbox check -f inbox.yaml \
+    --lease="$(kubectl get inbox orders -o jsonpath={.status.retention.lease})"`,
 		RunE: func(command *cobra.Command, arguments []string) error {
 			inboxes, err := readManifests(append(files, arguments...))
 			if err != nil {
@@ -60,7 +62,7 @@ manifest would be refused, or the table could not be read, for example because i
 				return err
 			}
 			if databaseURL == "" {
-				if command.Flags().Changed("database-url") { // a variable that a pipeline does not have
+				if command.Flags().Changed("database-url") { // Probably an unset variable in a CI pipeline.
 					return errors.New("--database-url is empty, so no database would be looked at: leave it out to check the manifests alone")
 				}
 				databaseURL = os.Getenv(databaseURLVariable)
@@ -69,24 +71,24 @@ manifest would be refused, or the table could not be read, for example because i
 		},
 	}
 	addManifestFlags(command, &files, &output)
-	command.Flags().StringVar(&databaseURL, "database-url", "", "also inspect this database; prefer the environment variable "+databaseURLVariable+", since arguments show in the list of processes")
+	command.Flags().StringVar(&databaseURL, "database-url", "", "URL of the database to inspect; prefer "+databaseURLVariable+", because arguments are visible to other processes")
 	addLeaseFlag(command, &leaseID)
 	return command
 }
 
-// checkReport is the verdict on one resource.
+// checkReport is the result of checking one resource.
 type checkReport struct {
 	Namespace string `json:"namespace,omitempty"`
 	Name      string `json:"name"`
 	Ready     bool   `json:"ready"`
-	// DatabaseInspected is false when the verdict is about the manifest alone.
+	// DatabaseInspected is false if only the manifest was checked.
 	DatabaseInspected bool               `json:"databaseInspected"`
 	Conditions        []metav1.Condition `json:"conditions"`
 	// OtherLeases are the retention leases of other resources in the table.
 	OtherLeases []v1alpha1.Lease `json:"otherLeases,omitempty"`
 	// Unread lists the failed queries. If there are any, Ready is not True.
 	Unread []string `json:"unread,omitempty"`
-	// Scan is what the next run would find in the queues.
+	// Scan is the result of a read-only scan of the queues.
 	Scan *v1alpha1.ScanResult `json:"scan,omitempty"`
 	// Renewal is the scan state in the resource's lease.
 	Renewal *v1alpha1.RenewalStatus `json:"renewal,omitempty"`
@@ -121,8 +123,8 @@ func checkAll(ctx context.Context, inboxes []*v1alpha1.MessagingInbox, databaseU
 
 func printChecks(out io.Writer, format string, checks []checkReport) error {
 	allReady := true
-	for _, one := range checks {
-		allReady = allReady && one.Ready
+	for _, report := range checks {
+		allReady = allReady && report.Ready
 	}
 	var err error
 	if format == outputJSON {
@@ -143,27 +145,27 @@ func printChecks(out io.Writer, format string, checks []checkReport) error {
 }
 
 func printCheckTable(out io.Writer, checks []checkReport) error {
-	for i, one := range checks {
+	for i, report := range checks {
 		if i > 0 {
-			_, _ = fmt.Fprintln(out) // the table's own writer reports a broken output
+			_, _ = fmt.Fprintln(out) // Flush reports write errors.
 		}
-		_, _ = fmt.Fprintln(out, qualified(one.Namespace, one.Name))
+		_, _ = fmt.Fprintln(out, qualified(report.Namespace, report.Name))
 		table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 		_, _ = fmt.Fprintln(table, "CONDITION\tSTATUS\tREASON\tMESSAGE")
-		for _, condition := range one.Conditions {
+		for _, condition := range report.Conditions {
 			_, _ = fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", condition.Type, condition.Status, condition.Reason, oneLine(condition.Message))
 		}
 		if err := table.Flush(); err != nil {
 			return fmt.Errorf("printing the conditions: %w", err)
 		}
-		_, _ = fmt.Fprint(out, scanText(one.Scan, true))
-		for _, other := range one.OtherLeases {
+		_, _ = fmt.Fprint(out, scanText(report.Scan, true))
+		for _, other := range report.OtherLeases {
 			_, _ = fmt.Fprintln(out, otherLeaseLine(other))
 		}
-		if one.leaseUnknown && len(one.OtherLeases) > 0 {
+		if report.leaseUnknown && len(report.OtherLeases) > 0 {
 			_, _ = fmt.Fprintln(out, "If that is this resource's own lease, pass its id as --lease.")
 		}
-		for _, unread := range one.Unread {
+		for _, unread := range report.Unread {
 			_, _ = fmt.Fprintln(out, oneLine(unread))
 		}
 	}
@@ -187,16 +189,16 @@ func readManifests(files []string) ([]*v1alpha1.MessagingInbox, error) {
 	}
 	var (
 		inboxes []*v1alpha1.MessagingInbox
-		broken  []error
+		errs    []error
 	)
 	for _, file := range files {
 		read, err := manifest.Read(file)
 		inboxes = append(inboxes, read...)
 		if err != nil {
-			broken = append(broken, err)
+			errs = append(errs, err)
 		}
 	}
-	return inboxes, errors.Join(broken...)
+	return inboxes, errors.Join(errs...)
 }
 
 func oneLine(text string) string { return strings.Join(strings.Fields(text), " ") }

@@ -22,9 +22,8 @@ spec:
   transports: [{name: orders, type: amqp}]
 `
 
-// The server's certificate is verified against the authority of the same variable that
-// the Jobs have.
-func TestACheckTrustsTheAuthorityOfTheEnvironment(t *testing.T) {
+// The check reads the CA from the same environment variable as the Jobs.
+func TestCheck_UsesCAFromEnvironment(t *testing.T) {
 	server := pgtest.Run(t, pgtest.Options{TLS: true})
 	target := must.Get(url.Parse(server.NewDatabase(t))).Or(t)
 	target.RawQuery = "sslmode=verify-full"
@@ -34,9 +33,9 @@ func TestACheckTrustsTheAuthorityOfTheEnvironment(t *testing.T) {
 		string(server.CAPEM()): "DatabaseReachable     True     Connected",
 		"":                     "DatabaseReachable     False",
 	} {
-		checked := command(target.String(), "check", "-f", manifest)
-		checked.Env = append(checked.Env, "INBOX_DATABASE_CA="+authority)
-		if ended := finish(t, checked, nil); !strings.Contains(ended.stdout, says) {
+		runCheck := command(target.String(), "check", "-f", manifest)
+		runCheck.Env = append(runCheck.Env, "INBOX_DATABASE_CA="+authority)
+		if ended := finish(t, runCheck, nil); !strings.Contains(ended.stdout, says) {
 			t.Errorf("with an authority of %d bytes: exit code %d\n%s%s", len(authority), ended.code, ended.stdout, ended.stderr)
 		}
 	}

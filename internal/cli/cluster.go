@@ -33,7 +33,8 @@ func newCluster() *cluster {
 func (c *cluster) addFlags(command *cobra.Command) {
 	names := clientcmd.RecommendedConfigOverrideFlags("")
 	names.ClusterOverrideFlags.APIServer.ShortName = "s"
-	names.AuthOverrideFlags.Username.LongName, names.AuthOverrideFlags.Password.LongName = "", "" // kubectl has them no more
+	// kubectl has removed these flags.
+	names.AuthOverrideFlags.Username.LongName, names.AuthOverrideFlags.Password.LongName = "", ""
 	flags := command.Flags()
 	flags.StringVar(&c.rules.ExplicitPath, clientcmd.RecommendedConfigPathFlag, "", "Path to the kubeconfig file to use for CLI requests.")
 	clientcmd.BindOverrideFlags(&c.overrides, flags, names)
@@ -47,7 +48,7 @@ func (c *cluster) kubeconfig() clientcmd.ClientConfig {
 }
 
 func (c *cluster) addAllNamespacesFlag(command *cobra.Command) {
-	command.Flags().BoolVarP(&c.allNamespaces, "all-namespaces", "A", false, "look at the resources of all namespaces")
+	command.Flags().BoolVarP(&c.allNamespaces, "all-namespaces", "A", false, "list resources in all namespaces")
 }
 
 // connection provides access to a cluster.
@@ -81,13 +82,13 @@ func (c *cluster) connect() (*connection, error) {
 	return &connection{Client: kube, namespace: namespace}, nil
 }
 
-// inbox reads one resource of the namespace.
+// inbox gets the named resource from the connection's namespace.
 func (c *connection) inbox(ctx context.Context, name string) (*v1alpha1.MessagingInbox, error) {
 	inbox := &v1alpha1.MessagingInbox{}
 	if err := c.Get(ctx, client.ObjectKey{Namespace: c.namespace, Name: name}, inbox); err != nil {
-		return nil, fmt.Errorf("reading %s in namespace %s: %w", name, c.namespace, explained(err))
+		return nil, fmt.Errorf("reading %s in namespace %s: %w", name, c.namespace, explainMissingCRD(err))
 	}
-	identify(inbox)
+	setKind(inbox)
 	return inbox, nil
 }
 
@@ -99,7 +100,7 @@ func (c *connection) onlyInbox(ctx context.Context, name string) ([]*v1alpha1.Me
 	return []*v1alpha1.MessagingInbox{inbox}, nil
 }
 
-// inboxes lists the resources of the namespace, or of all.
+// inboxes lists the resources in the connection's namespace or in all namespaces.
 func (c *connection) inboxes(ctx context.Context, allNamespaces bool) (*v1alpha1.MessagingInboxList, error) {
 	list := &v1alpha1.MessagingInboxList{}
 	where := "all namespaces"
@@ -109,29 +110,29 @@ func (c *connection) inboxes(ctx context.Context, allNamespaces bool) (*v1alpha1
 		options = append(options, client.InNamespace(c.namespace))
 	}
 	if err := c.List(ctx, list, options...); err != nil {
-		return nil, fmt.Errorf("listing the resources of %s: %w", where, explained(err))
+		return nil, fmt.Errorf("listing the resources of %s: %w", where, explainMissingCRD(err))
 	}
 	list.SetGroupVersionKind(v1alpha1.GroupVersion.WithKind(v1alpha1.Kind + "List"))
 	for i := range list.Items {
-		identify(&list.Items[i])
+		setKind(&list.Items[i])
 	}
 	return list, nil
 }
 
-// explained adds an explanation to the error for an unknown kind.
-func explained(err error) error {
+// explainMissingCRD wraps a no-match error with a hint that the CRD is not installed.
+func explainMissingCRD(err error) error {
 	if meta.IsNoMatchError(err) {
 		return fmt.Errorf("the operator's CRD is not installed in this cluster: %w", err)
 	}
 	return err
 }
 
-// identify sets the kind, which the client leaves empty and printers need.
-func identify(inbox *v1alpha1.MessagingInbox) {
+// setKind sets the kind, which the client leaves empty and printers need.
+func setKind(inbox *v1alpha1.MessagingInbox) {
 	inbox.SetGroupVersionKind(v1alpha1.GroupVersion.WithKind(v1alpha1.Kind))
 }
 
-// resourceName is the name as kubectl prints it.
+// resourceName formats a resource name as kubectl does.
 func resourceName(name string) string {
 	return fmt.Sprintf("messaginginbox.%s/%s", v1alpha1.GroupVersion.Group, name)
 }

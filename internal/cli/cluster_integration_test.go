@@ -25,7 +25,7 @@ import (
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
-// apiServer is the one real API server of the tests, started when the first asks for it.
+// apiServer is the API server that all tests share. It starts on first use.
 var apiServer struct {
 	once        sync.Once
 	environment *envtest.Environment
@@ -67,11 +67,11 @@ func stopAPIServer() {
 		fmt.Fprintln(os.Stderr, "stopping the API server:", err)
 	}
 	if apiServer.kubeconfig != "" {
-		_ = os.RemoveAll(filepath.Dir(apiServer.kubeconfig)) // a file of the temporary directory
+		_ = os.RemoveAll(filepath.Dir(apiServer.kubeconfig)) // Best effort; the directory is temporary.
 	}
 }
 
-// kubeClient is a client of the API server.
+// kubeClient returns a client for the shared API server.
 func kubeClient(t *testing.T) client.Client {
 	t.Helper()
 	apiServer.once.Do(startAPIServer)
@@ -95,7 +95,7 @@ func put(t *testing.T, object client.Object) {
 	must.Succeed(t, kubeClient(t).Create(t.Context(), object))
 }
 
-// resource creates a MessagingInbox; spec is more YAML of the spec.
+// resource creates a MessagingInbox. spec holds additional spec fields as YAML.
 func resource(t *testing.T, namespace, name, spec string) *v1alpha1.MessagingInbox {
 	t.Helper()
 	document := "apiVersion: messaginginbox.dev/v1alpha1\nkind: MessagingInbox\nmetadata: {name: " + name + ", namespace: " + namespace + "}\nspec:\n" +
@@ -108,8 +108,7 @@ func resource(t *testing.T, namespace, name, spec string) *v1alpha1.MessagingInb
 	return inboxes[0]
 }
 
-// assessed writes the status that an operator would have written: every gate open, but
-// for the changed conditions.
+// assessed writes the status of a healthy resource, overridden by the changed conditions.
 func assessed(t *testing.T, inbox *v1alpha1.MessagingInbox, changed ...metav1.Condition) {
 	t.Helper()
 	good := []metav1.Condition{
@@ -149,7 +148,7 @@ func jobsIn(t *testing.T, namespace string) []batchv1.Job {
 	return list.Items
 }
 
-// plugin runs "kubectl inbox" as kubectl would: as a process of that name.
+// plugin returns a command that runs the test binary under the plugin's name.
 func plugin(t *testing.T, arguments ...string) *exec.Cmd {
 	t.Helper()
 	kubeClient(t)
@@ -164,7 +163,7 @@ func runPlugin(t *testing.T, arguments ...string) outcome {
 	return finish(t, plugin(t, arguments...), nil)
 }
 
-// must checks the exit code, and what the output says.
+// must asserts the exit code and that the output contains the given strings.
 func (o outcome) must(t *testing.T, code int, says ...string) outcome {
 	t.Helper()
 	if o.code != code {

@@ -14,16 +14,16 @@ const completionTimeout = "3s"
 // complete registers the completion of a flag's value.
 func complete(command *cobra.Command, flag string, values cobra.CompletionFunc) {
 	if err := command.RegisterFlagCompletionFunc(flag, values); err != nil {
-		panic(err) // the flag was not defined, or has a completion already
+		panic(err) // The flag is undefined or already has a completion function.
 	}
 }
 
-// completeName completes the one argument with the names of the namespace's resources.
+// completeName completes the first argument with the resource names in the namespace.
 func (c *cluster) completeName(command *cobra.Command, arguments []string, typed string) ([]cobra.Completion, cobra.ShellCompDirective) {
 	if len(arguments) > 0 {
 		return nil, cobra.ShellCompDirectiveNoFileComp
 	}
-	connected, ok := c.connectBriefly()
+	connected, ok := c.connectForCompletion()
 	if !ok {
 		return nil, cobra.ShellCompDirectiveNoFileComp
 	}
@@ -35,11 +35,11 @@ func (c *cluster) completeName(command *cobra.Command, arguments []string, typed
 	for i := range list.Items {
 		names = append(names, list.Items[i].Name)
 	}
-	return beginning(names, typed), cobra.ShellCompDirectiveNoFileComp
+	return filterByPrefix(names, typed), cobra.ShellCompDirectiveNoFileComp
 }
 
 func (c *cluster) completeNamespaces(command *cobra.Command, _ []string, typed string) ([]cobra.Completion, cobra.ShellCompDirective) {
-	connected, ok := c.connectBriefly()
+	connected, ok := c.connectForCompletion()
 	if !ok {
 		return nil, cobra.ShellCompDirectiveNoFileComp
 	}
@@ -51,7 +51,7 @@ func (c *cluster) completeNamespaces(command *cobra.Command, _ []string, typed s
 	for i := range list.Items {
 		names = append(names, list.Items[i].Name)
 	}
-	return beginning(names, typed), cobra.ShellCompDirectiveNoFileComp
+	return filterByPrefix(names, typed), cobra.ShellCompDirectiveNoFileComp
 }
 
 func (c *cluster) completeContexts(_ *cobra.Command, _ []string, typed string) ([]cobra.Completion, cobra.ShellCompDirective) {
@@ -63,11 +63,11 @@ func (c *cluster) completeContexts(_ *cobra.Command, _ []string, typed string) (
 	for name := range config.Contexts {
 		names = append(names, name)
 	}
-	return beginning(names, typed), cobra.ShellCompDirectiveNoFileComp
+	return filterByPrefix(names, typed), cobra.ShellCompDirectiveNoFileComp
 }
 
-// connectBriefly connects for shell completion, with a short timeout and no error messages.
-func (c *cluster) connectBriefly() (*connection, bool) {
+// connectForCompletion connects for shell completion, with a short timeout and no error messages.
+func (c *cluster) connectForCompletion() (*connection, bool) {
 	if c.overrides.Timeout == "0" {
 		c.overrides.Timeout = completionTimeout
 	}
@@ -75,7 +75,7 @@ func (c *cluster) connectBriefly() (*connection, bool) {
 	return connected, err == nil
 }
 
-func beginning(names []string, typed string) []string {
+func filterByPrefix(names []string, typed string) []string {
 	names = slices.DeleteFunc(names, func(name string) bool { return !strings.HasPrefix(name, typed) })
 	slices.Sort(names)
 	return names

@@ -29,20 +29,20 @@ func newDiffCommand() *cobra.Command {
 	flags := &diffFlags{}
 	command := &cobra.Command{
 		Use:   "diff {FILE... | --project DIR} -f MANIFEST",
-		Short: "Check that a manifest still agrees with Symfony's messenger.yaml",
-		Long: `Compares what Symfony configuration files declare with a MessagingInbox manifest: the
-table of the inbox and how long Symfony keeps its records, the transports, their types, inboxes,
-outboxes, failure transports, timeouts and retry strategies. A value that is written nowhere counts as its default, and what the
-configuration does not say, such as maxAge, is no disagreement.
+		Short: "Check that a manifest matches Symfony's messenger.yaml",
+		Long: `Compares Symfony configuration with a MessagingInbox manifest: the inbox table, Symfony's
+retention, and each transport's type, inbox, outbox, failure transport, timeouts and retry
+strategy. Unset values use their defaults. Manifest-only fields, such as maxAge, are ignored.
 
-A difference that a person decided is shown as kept and is no drift: a number that was
-set by hand and makes no window shorter, a transport that was added since the last import,
-and what the manifest's annotation ` + importer.KeepAnnotation + ` lists, separated by
-commas, as TRANSPORT/FIELD, TRANSPORT, or FIELD for one below spec.
+Intentional differences are reported as kept and do not count as drift:
+  - a manually set number that does not shorten any window
+  - a transport that was added since the last import
+  - an entry in the annotation ` + importer.KeepAnnotation + `, a comma-separated list of
+    TRANSPORT/FIELD, TRANSPORT, or FIELD (relative to spec)
 
-Exit code 0: they agree, but for what was kept. Exit code 1: they do not, or a file cannot
-be read. The name - stands for standard input, and --project DIR for the files that Symfony's
-kernel reads in the folder of an application.`,
+Use - to read standard input, or --project DIR to read the files that Symfony's kernel loads.
+
+Exit code 0: no drift. 1: drift was found, or a file could not be read.`,
 		Example: "  inbox diff config/packages/messenger.yaml -f deploy/inbox.yaml",
 		PreRunE: func(*cobra.Command, []string) error {
 			if flags.output != outputTable && flags.output != outputJSON {
@@ -55,10 +55,10 @@ kernel reads in the folder of an application.`,
 		},
 	}
 	flags.sources.add(command)
-	command.Flags().StringVarP(&flags.manifest, "filename", "f", "", "the manifest")
-	command.Flags().StringVar(&flags.name, "name", "", "the resource that is meant, when the manifest holds several")
+	command.Flags().StringVarP(&flags.manifest, "filename", "f", "", "manifest to compare")
+	command.Flags().StringVar(&flags.name, "name", "", "resource to compare, if the manifest contains several")
 	addInboxFlags(command, &flags.options)
-	command.Flags().StringVarP(&flags.output, "output", "o", outputTable, "the format: table or json")
+	command.Flags().StringVarP(&flags.output, "output", "o", outputTable, "output format: table or json")
 	return command
 }
 
@@ -103,17 +103,17 @@ func (f *diffFlags) run(files []string, out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	judged := importer.Classify(differences)
+	classified := importer.Classify(differences)
 	if f.output == outputJSON {
-		err = printJSON(out, differencesJSON(judged, unknown, f.sources.unread(configuration)))
+		err = printJSON(out, differencesJSON(classified, unknown, f.sources.unread(configuration)))
 	} else {
-		err = printDifferences(out, judged, unknown, f.sources.unread(configuration))
+		err = printDifferences(out, classified, unknown, f.sources.unread(configuration))
 	}
 	if err != nil {
 		return err
 	}
-	if len(judged.Drift) > 0 {
-		return errors.New("the manifest does not agree with the configuration: " + nextStep(judged.Drift))
+	if len(classified.Drift) > 0 {
+		return errors.New("the manifest does not agree with the configuration: " + nextStep(classified.Drift))
 	}
 	return nil
 }
@@ -128,7 +128,7 @@ func notCompared(unknown []*messenger.Transport) []string {
 	var notes []string
 	for _, transport := range unknown {
 		notes = append(notes, egress.OneLine(fmt.Sprintf("note: %s: the broker of %s is not known, so its type and what its DSN sets were not compared%s",
-			transport.At, transport.Name, answer(transport))))
+			transport.At, transport.Name, unknownDSNHint(transport))))
 	}
 	return notes
 }
@@ -141,8 +141,9 @@ func namesOf(transports []*messenger.Transport) []string {
 	return names
 }
 
-// answer explains how to supply an unknown DSN. It returns "" if these commands have no advice.
-func answer(transport *messenger.Transport) string {
+// unknownDSNHint explains how to supply an unknown DSN. It returns "" if setting a variable would
+// not help.
+func unknownDSNHint(transport *messenger.Transport) string {
 	if transport.DSN.Value.OpaqueProcessor() != "" || len(transport.DSN.Value.Variables()) == 0 {
 		return ""
 	}
@@ -157,8 +158,8 @@ func pathsOf(differences []importer.Difference) []string {
 	return paths
 }
 
-// nextStep distinguishes the differences that an import fixes from the user-set values that it
-// keeps.
+// nextStep explains how to resolve the drift. An import fixes only the values that the user has not
+// edited.
 func nextStep(drift []importer.Difference) string {
 	edited := pathsOf(slices.DeleteFunc(slices.Clone(drift), func(difference importer.Difference) bool { return !difference.Manual }))
 	var steps []string
@@ -174,31 +175,31 @@ func nextStep(drift []importer.Difference) string {
 // noTransport fills the TRANSPORT column for fields that belong to no transport.
 const noTransport = "-"
 
-func printDifferences(out io.Writer, judged importer.Classification, unknown []*messenger.Transport, unread []string) error {
+func printDifferences(out io.Writer, classified importer.Classification, unknown []*messenger.Transport, unread []string) error {
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-	switch { // Flush reports a broken output
-	case len(judged.Drift) > 0:
+	switch { // Flush reports write errors.
+	case len(classified.Drift) > 0:
 		_, _ = fmt.Fprintln(table, "TRANSPORT\tFIELD\tCONFIGURATION\tMANIFEST")
 	case len(unknown) > 0:
 		_, _ = fmt.Fprintf(table, "The manifest agrees with what was compared. The type of %s and what the DSN sets were not.\n", strings.Join(namesOf(unknown), ", "))
-	case len(judged.Unknown) > 0:
+	case len(classified.Unknown) > 0:
 		_, _ = fmt.Fprintln(table, "The manifest agrees with what was compared.")
 	case len(unread) > 0:
 		_, _ = fmt.Fprintln(table, "The manifest agrees with what was read.")
 	default:
 		_, _ = fmt.Fprintln(table, "The manifest agrees with the configuration.")
 	}
-	for _, difference := range judged.Drift {
+	for _, difference := range classified.Drift {
 		_, _ = fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", cmp.Or(difference.Transport, noTransport), difference.Field, difference.Configuration, difference.Manifest)
 	}
-	if len(judged.Kept) > 0 {
+	if len(classified.Kept) > 0 {
 		_, _ = fmt.Fprintln(table, "\nKept as a person decided it:\n\nTRANSPORT\tFIELD\tCONFIGURATION\tMANIFEST\tWHY")
 	}
-	for _, difference := range judged.Kept {
+	for _, difference := range classified.Kept {
 		_, _ = fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\n", cmp.Or(difference.Transport, noTransport), difference.Field, difference.Configuration, difference.Manifest, difference.Kept)
 	}
-	if len(judged.Unknown) > 0 {
-		_, _ = fmt.Fprintf(table, "\nNot compared, since the files do not show the value: %s. Give its variable with --set-env or --env-file.\n", strings.Join(pathsOf(judged.Unknown), ", "))
+	if len(classified.Unknown) > 0 {
+		_, _ = fmt.Fprintf(table, "\nNot compared, since the files do not show the value: %s. Give its variable with --set-env or --env-file.\n", strings.Join(pathsOf(classified.Unknown), ", "))
 	}
 	if len(unread) > 0 {
 		_, _ = fmt.Fprintf(table, "\nNot read, though Symfony reads it: %s.\n", strings.Join(unread, ", "))
@@ -227,7 +228,7 @@ type differenceJSON struct {
 	Field         string   `json:"field,omitempty"`
 	Configuration sideJSON `json:"configuration"`
 	Manifest      sideJSON `json:"manifest"`
-	// Why the difference was kept; "" for drift.
+	// Why is the reason for keeping the difference. It is empty for drift.
 	Why string `json:"why,omitempty"`
 }
 
@@ -238,10 +239,10 @@ type sideJSON struct {
 	Line    int    `json:"line,omitempty"`
 }
 
-func differencesJSON(judged importer.Classification, unknown []*messenger.Transport, unread []string) diffJSON {
+func differencesJSON(classified importer.Classification, unknown []*messenger.Transport, unread []string) diffJSON {
 	return diffJSON{
-		Agree: len(judged.Drift) == 0, Differences: listJSON(judged.Drift), Kept: listJSON(judged.Kept),
-		NotCompared: append(namesOf(unknown), pathsOf(judged.Unknown)...), NotRead: unread,
+		Agree: len(classified.Drift) == 0, Differences: listJSON(classified.Drift), Kept: listJSON(classified.Kept),
+		NotCompared: append(namesOf(unknown), pathsOf(classified.Unknown)...), NotRead: unread,
 	}
 }
 

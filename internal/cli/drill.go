@@ -32,21 +32,23 @@ func newDrillCommand() *cobra.Command {
 	d := &drillFlags{}
 	command := &cobra.Command{
 		Use:   "drill [-f FILE]",
-		Short: "Prove the inbox's contract on the real table",
-		Long: `Tries on the real table what the inbox promises: a redelivered message is refused
-after a commit, failed work leaves nothing behind and can be retried, and of two workers
-with one message the second waits for the first. It writes a few records under the
-reserved transport name ` + drill.TransportName + `, with the database's clock, and removes them at
-once; what a killed drill left is removed by the next.
+		Short: "Verify that the inbox table deduplicates messages",
+		Long: `Verifies three guarantees on the live inbox table:
+  - a redelivered message is rejected after a commit
+  - a failed handler leaves no record, so its message can be retried
+  - if two workers receive the same message, the second waits for the first
 
-The connection URL comes from the environment variable ` + databaseURLVariable + `; its role needs
-SELECT, INSERT and DELETE on the table. Connections that handlers write through come from
-` + jobconfig.HandlerURLPrefix + `0, ` + jobconfig.HandlerURLPrefix + `1 and so on; their roles need the same. Certificate
-authorities in PEM come from INBOX_DATABASE_CA. Through a pooler a drill needs three server
-connections. Without -f the drill uses Symfony's default table, public.messenger_inbox.
+The drill writes a few records under the reserved transport name ` + drill.TransportName + `,
+using the database's clock, and deletes them immediately. It also deletes records left by an
+interrupted drill. Without -f, it uses Symfony's default table, public.messenger_inbox.
 
-Exit code 0: the contract is proven. 4: it is broken. 3: it could not be tried, because of
-a lock, another drill, a missing privilege or a database out of reach. 1: an error.`,
+Set ` + databaseURLVariable + ` to the connection URL and, if needed, INBOX_DATABASE_CA to PEM CA
+certificates. To test the handlers' connections too, set ` + jobconfig.HandlerURLPrefix + `0,
+` + jobconfig.HandlerURLPrefix + `1 and so on. Every role needs SELECT, INSERT and DELETE on the table.
+A connection pooler must allow three server connections.
+
+Exit code 0: the drill passed. 4: a guarantee is broken. 3: the drill could not run because of a
+lock, another drill, a missing privilege or an unreachable database. 1: an error.`,
 		Example: `  inbox drill
   INBOX_HANDLER_URL_0=postgresql://... inbox drill -f inbox.yaml -o json`,
 		Args: noResource("drill %s"),
@@ -81,7 +83,7 @@ func (d *drillFlags) run(command *cobra.Command) error {
 func printDrill(out io.Writer, report drill.Report) error {
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	if len(report.Checks) > 0 {
-		_, _ = fmt.Fprintln(table, "CONNECTION\tCHECK\tRESULT\tTIME\tEXPECTED\tHAPPENED") // Flush reports a broken output
+		_, _ = fmt.Fprintln(table, "CONNECTION\tCHECK\tRESULT\tTIME\tEXPECTED\tHAPPENED") // Flush reports write errors.
 	}
 	for _, check := range report.Checks {
 		result := "passed"

@@ -17,7 +17,7 @@ import (
 	"github.com/messaginginbox/operator/test/symfony"
 )
 
-// drilledDatabase is the URL of a database with what the statements make.
+// drilledDatabase creates a database, executes the statements and returns its URL.
 func drilledDatabase(t *testing.T, statements ...string) string {
 	t.Helper()
 	url := pgtest.Shared(t).NewDatabase(t)
@@ -37,7 +37,7 @@ func withHandlers(c *exec.Cmd, urls ...string) *exec.Cmd {
 	return c
 }
 
-func TestDrillAsAProcess(t *testing.T) {
+func TestDrill_ExitCodesAndReports(t *testing.T) {
 	good := drilledDatabase(t, symfony.InboxTable)
 	for name, test := range map[string]struct {
 		url      string
@@ -77,7 +77,7 @@ func TestDrillAsAProcess(t *testing.T) {
 	}
 }
 
-func TestDrillAsATable(t *testing.T) {
+func TestDrill_PrintsTable(t *testing.T) {
 	ended := finish(t, command(drilledDatabase(t, symfony.InboxTable), "drill"), nil)
 	ended.must(t, 0, "CONNECTION", "two workers, first commits", "passed", "Proven. All 7 checks passed.")
 	other := drilledDatabase(t, symfony.InboxTable, "ALTER TABLE messenger_inbox RENAME TO other")
@@ -85,7 +85,7 @@ func TestDrillAsATable(t *testing.T) {
 	finish(t, command("", "drill", "-o", "yaml"), nil).must(t, 1, "--output")
 }
 
-func TestDrillThatIsTerminatedStopsAndLeavesNothing(t *testing.T) {
+func TestDrill_CleansUpOnSignal(t *testing.T) {
 	url := drilledDatabase(t, symfony.InboxTable)
 	holder := pgtest.Connect(t, url)
 	pgtest.Execute(t, holder, `BEGIN; LOCK TABLE messenger_inbox`)
@@ -102,7 +102,7 @@ func TestDrillThatIsTerminatedStopsAndLeavesNothing(t *testing.T) {
 	}
 }
 
-func TestCheckWithADatabaseLooksForTheBusinessKeys(t *testing.T) {
+func TestCheck_InspectsBusinessKeys(t *testing.T) {
 	manifest := filepath.Join(t.TempDir(), "inbox.yaml")
 	content := `{apiVersion: messaginginbox.dev/v1alpha1, kind: MessagingInbox, metadata: {name: orders}, spec: {database: {urlSecretRef: {name: database}},
 		discardsFailedMessages: true, transports: [{name: orders, type: amqp}], businessKeys: [{table: payments, columns: [attempt]}]}}`

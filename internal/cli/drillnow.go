@@ -15,49 +15,50 @@ import (
 )
 
 func newDrillNowCommand() *cobra.Command {
-	b := newByHand()
+	m := newManualJob()
 	command := &cobra.Command{
 		Use:   "drill NAME",
-		Short: "Prove a resource's contract on its real table now",
-		Long: `Creates the Job of a drill, with or without a schedule, and shows its result. A drill writes
-a few records under the transport name ` + drill.TransportName + `, and removes them at once. A
-resource that is suspended, whose database or schema is not found good for its newest spec,
-or that is being drilled already, is refused with the reason.
+		Short: "Run a Job that verifies a resource's inbox table",
+		Long: `Creates a drill Job and prints its result. No drill schedule is required. The drill writes a few
+records under the transport name ` + drill.TransportName + ` and deletes them immediately.
 
-With -o json or yaml the result is printed as it stands in status.drill, and with
---wait=false the Job.
+The request is refused if the resource is suspended, a drill is already running, or the database
+or schema is not ready for the current spec.
 
-Exit code 0: the contract is proven. 4: it is broken. 3: the drill was refused or could not
-be tried to its end, or --timeout was up and the Job goes on. 1: an error.`,
+With -o json or -o yaml, the output has the format of status.drill. With --wait=false, the Job
+is printed instead.
+
+Exit code 0: the drill passed. 4: a guarantee is broken. 3: the drill was refused or could not
+finish, or --timeout expired while the Job was running. 1: an error.`,
 		Example:           "  kubectl inbox drill orders -n shop",
 		Args:              exactlyOneName,
-		ValidArgsFunction: b.completeName,
-		RunE:              func(command *cobra.Command, arguments []string) error { return drillNow(command, b, arguments[0]) },
+		ValidArgsFunction: m.completeName,
+		RunE:              func(command *cobra.Command, arguments []string) error { return drillNow(command, m, arguments[0]) },
 	}
-	b.addFlags(command)
+	m.addFlags(command)
 	return command
 }
 
-func drillNow(command *cobra.Command, b *manualJob, name string) error {
+func drillNow(command *cobra.Command, m *manualJob, name string) error {
 	ctx := command.Context()
-	connected, job, err := b.start(ctx, name, func(kube *connection, inbox *v1alpha1.MessagingInbox, image controllers.JobImage) (*batchv1.Job, error) {
+	connected, job, err := m.start(ctx, name, func(kube *connection, inbox *v1alpha1.MessagingInbox, image controllers.JobImage) (*batchv1.Job, error) {
 		return controllers.DrillNow(ctx, kube, inbox, image)
 	})
 	if err != nil {
-		return withCode(err, exitNotTried)
+		return withRefusalCode(err, exitNotTried)
 	}
-	if err = b.announce(command, job); err != nil || !b.wait {
+	if err = m.announce(command, job); err != nil || !m.wait {
 		return err
 	}
-	status, err := await(ctx, b, connected, job, controllers.DrillResult)
+	status, err := await(ctx, m, connected, job, controllers.DrillResult)
 	if err != nil {
 		return err
 	}
-	return errors.Join(showDrill(command, b.output, status), drillExitError(status))
+	return errors.Join(showDrill(command, m.output, status), drillExitError(status))
 }
 
 func showDrill(command *cobra.Command, format *output, status *v1alpha1.DrillStatus) error {
-	if !format.forPeople() {
+	if !format.humanReadable() {
 		return format.printValue(command.OutOrStdout(), status)
 	}
 	options := layout(command.OutOrStdout(), status.LastRun.Time, programOf(command))

@@ -23,8 +23,8 @@ const (
 	exitBroken    = jobrun.ExitBroken
 )
 
-// Main runs the program that arguments[0] names with the other arguments, prints an error, and
-// returns the exit code of the process.
+// Main runs the command line, prints any error and returns the exit code. arguments[0] is the
+// binary name, as in os.Args.
 func Main(arguments []string) int {
 	err := NewCommand(arguments).Execute()
 	if err != nil {
@@ -39,20 +39,20 @@ func withoutCredentials(message string, arguments []string) string {
 	for _, argument := range arguments {
 		if _, address, isURL := strings.Cut(argument, "://"); isURL {
 			shown := strings.TrimPrefix(messenger.MaskValue("url://"+address), "url://")
-			message = replaceWritten(message, "://"+address, "://"+shown)
+			message = replacePlainAndQuoted(message, "://"+address, "://"+shown)
 		}
 		if _, password, isSetting := strings.Cut(argument, "password="); isSetting {
-			message = replaceWritten(message, "password="+password, "password="+messenger.Masked)
+			message = replacePlainAndQuoted(message, "password="+password, "password="+messenger.Masked)
 		}
-		if strings.Contains(argument, "@") { // a URL with a typing error, such as postgresql:/user:password@host
-			message = replaceWritten(message, argument, messenger.MaskValue(argument))
+		if strings.Contains(argument, "@") { // Possibly a mistyped URL, such as postgresql:/user:password@host.
+			message = replacePlainAndQuoted(message, argument, messenger.MaskValue(argument))
 		}
 	}
 	return message
 }
 
-// replaceWritten replaces both the plain and the quoted form of a text.
-func replaceWritten(message, text, by string) string {
+// replacePlainAndQuoted replaces both the plain and the quoted form of a text.
+func replacePlainAndQuoted(message, text, by string) string {
 	quoted := strconv.Quote(text)
 	return strings.NewReplacer(text, by, quoted[1:len(quoted)-1], by).Replace(message)
 }

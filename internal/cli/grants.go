@@ -16,11 +16,13 @@ func newGrantsCommand() *cobra.Command {
 	)
 	command := &cobra.Command{
 		Use:   "grants -f FILE...",
-		Short: "Print the SQL that gives each database role the least rights it needs",
-		Long: `Reads MessagingInbox manifests and prints the SQL that gives their database roles the least
-rights they need, for PostgreSQL 13 to 18. It connects to nothing. A manifest names Secrets, not
-roles: say the roles' names with the flags. Without migrationURLSecretRef or
-pruningURLSecretRef, the observing role has that duty too, and the flag of the other role is not used.`,
+		Short: "Print the SQL that grants each database role its minimum privileges",
+		Long: `Prints the SQL that grants the minimum privileges required by MessagingInbox manifests, for
+PostgreSQL 13 to 18. The command does not connect to a database.
+
+Manifests do not contain role names, so pass them as flags. If migrationURLSecretRef or
+pruningURLSecretRef is unset, the observing role receives those privileges and the corresponding
+flag is ignored.`,
 		Example: `  inbox grants -f inbox.yaml | psql "$DATABASE_URL"
   inbox grants -f inbox.yaml --observing-role=shop_inbox --handler-role=shop`,
 		RunE: func(command *cobra.Command, arguments []string) error {
@@ -33,7 +35,7 @@ pruningURLSecretRef, the observing role has that duty too, and the flag of the o
 			}
 			for i, inbox := range inboxes {
 				if i > 0 {
-					_, _ = fmt.Fprintln(command.OutOrStdout()) // the next print reports a broken output
+					_, _ = fmt.Fprintln(command.OutOrStdout()) // The next write reports errors.
 				}
 				if _, err := fmt.Fprint(command.OutOrStdout(), grants.SQL(inbox, roles)); err != nil {
 					return fmt.Errorf("printing the grants: %w", err)
@@ -47,6 +49,6 @@ pruningURLSecretRef, the observing role has that duty too, and the flag of the o
 	flags.StringVar(&roles.Observe, "observing-role", roles.Observe, "the role of spec.database.urlSecretRef")
 	flags.StringVar(&roles.Migrate, "migration-role", roles.Migrate, "the role of migrationURLSecretRef")
 	flags.StringVar(&roles.Prune, "pruning-role", roles.Prune, "the role of pruningURLSecretRef")
-	flags.StringVar(&roles.Handlers, "handler-role", "", "the role of the application's workers; empty leaves it out")
+	flags.StringVar(&roles.Handlers, "handler-role", "", "the role of the application's workers; omitted if empty")
 	return command
 }

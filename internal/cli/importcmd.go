@@ -19,7 +19,7 @@ import (
 	"github.com/messaginginbox/operator/internal/symfony/messenger"
 )
 
-// defaultName of an imported resource.
+// defaultName is the default name of an imported resource.
 const defaultName = "messenger-inbox"
 
 type importFlags struct {
@@ -32,22 +32,20 @@ func newImportCommand() *cobra.Command {
 	flags := &importFlags{}
 	command := &cobra.Command{
 		Use:   "import FILE... | --project DIR",
-		Short: "Write a manifest from Symfony's messenger.yaml",
-		Long: `Reads framework.messenger and messenger from Symfony configuration files, in the order in which
-Symfony loads them, and prints a complete MessagingInbox manifest. Comments say where
-each value came from. What the files do not say becomes a TODO comment and a line on
-standard error, never a guess; a window that depends on it has a placeholder, so
-that nothing is pruned before you declare it.
+		Short: "Generate a manifest from Symfony's messenger.yaml",
+		Long: `Generates a MessagingInbox manifest from the framework.messenger and messenger sections of Symfony
+configuration files, in Symfony's load order. Comments show the source of each value. Unknown
+values become TODO comments and are listed on standard error. A window that depends on an unknown
+value gets a placeholder, which prevents pruning until you replace it.
 
-Only the named files are read (- is standard input), nothing is executed, and no environment variable is
-looked up but those given with --set-env and --env-file. With --project DIR those files of the
-application are read that Symfony's kernel reads for --env, with what they import and the .env files;
---set-env and --env-file still win. Credentials are never
-written: the manifest refers to Secrets, and the commands that create them are printed.
+The command executes no application code. It reads only the named files (- for standard input)
+and the variables from --set-env and --env-file. With --project DIR, it reads the files that
+Symfony's kernel loads for --env, their imports and the .env files; --set-env and --env-file take
+precedence. The manifest contains no credentials. It refers to Secrets, and the command prints
+how to create them.
 
-With --write FILE the manifest is written to FILE. A manifest that is already there is
-brought up to date: what came from the configuration follows it, what you have set,
-added or deleted stays.`,
+With --write FILE, the manifest is written to FILE. If the file exists, imported values are
+updated and your edits are preserved.`,
 		Example: `  inbox import config/packages/messenger.yaml --name orders > inbox.yaml
   inbox import --project . --write deploy/inbox.yaml
   inbox import config/packages/messenger.yaml config/packages/prod/messenger.yaml --env-file .env --write inbox.yaml`,
@@ -56,18 +54,18 @@ added or deleted stays.`,
 		},
 	}
 	flags.sources.add(command)
-	command.Flags().StringVar(&flags.options.Name, "name", "", "the name of the resource (default: that of the manifest under --write, else "+defaultName+")")
+	command.Flags().StringVar(&flags.options.Name, "name", "", "resource name (default: the name in the --write file, or "+defaultName+")")
 	command.Flags().StringVar(&flags.options.Namespace, "namespace", "", "the namespace of the resource")
-	command.Flags().StringVar(&flags.options.Secret, "secret", "", "the Secret with the database's URL under the key url (default: NAME-database)")
+	command.Flags().StringVar(&flags.options.Secret, "secret", "", "Secret that holds the database URL in the key url (default: NAME-database)")
 	addInboxFlags(command, &flags.options)
-	command.Flags().StringVarP(&flags.write, "write", "w", "", "write to this file; update the manifest that is there and keep its edits")
+	command.Flags().StringVarP(&flags.write, "write", "w", "", "create or update this file, preserving manual edits")
 	return command
 }
 
 // addInboxFlags adds the flags that select an inbox.
 func addInboxFlags(command *cobra.Command, options *importer.Options) {
-	command.Flags().StringVar(&options.Connection, "connection", "", "the Doctrine connection whose inbox is meant, when there are several")
-	command.Flags().StringVar(&options.Table, "table", "", "the table whose inbox is meant, when there are several")
+	command.Flags().StringVar(&options.Connection, "connection", "", "Doctrine connection of the inbox, if there are several")
+	command.Flags().StringVar(&options.Table, "table", "", "inbox table, if there are several")
 }
 
 func (f *importFlags) run(files []string, out, messages io.Writer) error {
@@ -97,7 +95,7 @@ func (f *importFlags) run(files []string, out, messages io.Writer) error {
 	if err != nil {
 		return err
 	}
-	content, kept, err := produce(configuration, declarations, options, existing)
+	content, kept, err := renderManifest(configuration, declarations, options, existing)
 	if err != nil {
 		return err
 	}
@@ -112,15 +110,16 @@ func (f *importFlags) run(files []string, out, messages io.Writer) error {
 	if err != nil {
 		return fmt.Errorf("writing the manifest: %w", err)
 	}
-	asks := func(note importer.Note) bool { return !note.Deferred }
+	isOpen := func(note importer.Note) bool { return !note.Deferred }
 	if existing != nil {
-		asks = existing.HasTODO
+		isOpen = existing.HasTODO
 		table.Remarks = slices.DeleteFunc(table.Remarks, existing.Declares)
 	}
-	return report(messages, configuration, append(f.sources.readingNotes(configuration), f.sources.dotenvNote(configuration)...), append([]importer.Declaration{table}, declarations...), options, asks, kept)
+	return printNextSteps(messages, configuration, append(f.sources.readingNotes(configuration), f.sources.dotenvNote(configuration)...), append([]importer.Declaration{table}, declarations...), options, isOpen, kept)
 }
 
-// openExisting returns nil when there is nothing to update.
+// openExisting opens the manifest to update. It returns nil if path is empty or the file does not
+// exist yet.
 func openExisting(path, name string) (*importer.Manifest, error) {
 	if path == "" {
 		return nil, nil
@@ -144,7 +143,7 @@ func openExisting(path, name string) (*importer.Manifest, error) {
 	return importer.OpenManifest(path, content, name)
 }
 
-func produce(configuration *messenger.Configuration, declarations []importer.Declaration, options importer.Options, existing *importer.Manifest) ([]byte, []string, error) {
+func renderManifest(configuration *messenger.Configuration, declarations []importer.Declaration, options importer.Options, existing *importer.Manifest) ([]byte, []string, error) {
 	document, err := importer.Document(configuration, declarations, options)
 	if err != nil {
 		return nil, nil, err
@@ -161,7 +160,7 @@ func produce(configuration *messenger.Configuration, declarations []importer.Dec
 	return content, kept, err
 }
 
-// replaceFile leaves either the old or the new content, also when it is interrupted.
+// replaceFile replaces a file atomically and preserves its permissions.
 func replaceFile(path string, content []byte) (err error) {
 	temporary, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+".*")
 	if err != nil {
@@ -169,7 +168,7 @@ func replaceFile(path string, content []byte) (err error) {
 	}
 	defer func() {
 		if err != nil {
-			_ = os.Remove(temporary.Name()) // the error that matters is already there
+			_ = os.Remove(temporary.Name()) // Best effort; the original error is returned.
 		}
 	}()
 	mode := fs.FileMode(0o644)
@@ -185,15 +184,15 @@ func replaceFile(path string, content []byte) (err error) {
 	return os.Rename(temporary.Name(), path)
 }
 
-// report prints the remaining steps to standard error.
-func report(messages io.Writer, configuration *messenger.Configuration, readingNotes []string, declarations []importer.Declaration, options importer.Options, asks func(importer.Note) bool, kept []string) error {
+// printNextSteps prints the remaining steps to standard error.
+func printNextSteps(messages io.Writer, configuration *messenger.Configuration, readingNotes []string, declarations []importer.Declaration, options importer.Options, isOpen func(importer.Note) bool, kept []string) error {
 	var lines []string
 	covered := false
 	for _, declaration := range declarations {
 		inbox, _ := declaration.Field("inbox")
 		covered = covered || inbox.Value == "true"
 		for _, note := range declaration.Notes {
-			if asks(note) {
+			if isOpen(note) {
 				lines = append(lines, "TODO "+note.String())
 			}
 		}

@@ -15,14 +15,14 @@ import (
 	"github.com/messaginginbox/operator/internal/operator"
 )
 
-// operatorLabels are those of the operator's Deployment, as config/default and the Helm
-// chart set them.
+// operatorLabels selects the operator's Deployment. Both config/default and the Helm chart set this
+// label.
 var operatorLabels = client.MatchingLabels{"app.kubernetes.io/name": "messaging-inbox-operator"}
 
-// jobImage returns the image settings that a manual Job inherits from the operator. An explicit
-// image overrides the operator's; only then may the other settings be unknown.
+// jobImage returns the image settings that a manual Job inherits from the operator. If declared is
+// set, it overrides the image name, and a failure to find the other settings is ignored.
 func jobImage(ctx context.Context, kube client.Reader, inbox *v1alpha1.MessagingInbox, declared string) (controllers.JobImage, error) {
-	image, err := operatorsImage(ctx, kube, inbox)
+	image, err := inheritedImage(ctx, kube, inbox)
 	if declared == "" {
 		return image, err
 	}
@@ -30,9 +30,9 @@ func jobImage(ctx context.Context, kube client.Reader, inbox *v1alpha1.Messaging
 	return image, nil
 }
 
-// operatorsImage returns the image of the resource's newest Job, falling back to the operator's
+// inheritedImage returns the image of the resource's newest Job, falling back to the operator's
 // Deployment.
-func operatorsImage(ctx context.Context, kube client.Reader, inbox *v1alpha1.MessagingInbox) (controllers.JobImage, error) {
+func inheritedImage(ctx context.Context, kube client.Reader, inbox *v1alpha1.MessagingInbox) (controllers.JobImage, error) {
 	image, found, err := controllers.NewestJobImage(ctx, kube, inbox)
 	if err != nil || found {
 		return image, err

@@ -15,7 +15,7 @@ func deployment(containers ...corev1.Container) appsv1.Deployment {
 	return appsv1.Deployment{Spec: appsv1.DeploymentSpec{Template: corev1.PodTemplateSpec{Spec: corev1.PodSpec{Containers: containers}}}}
 }
 
-func TestTheImageThatADeployedOperatorGivesItsJobs(t *testing.T) {
+func TestJobImage_ComesFromDeployment(t *testing.T) {
 	network := jobconfig.Network{AllowedHosts: []string{"*.svc"}, DeniedCIDRs: []string{"10.0.0.0/8", "fd00::/8"}}
 	manager := corev1.Container{Image: "inbox:v1", ImagePullPolicy: corev1.PullAlways, Args: []string{"manager", "--leader-elect"}}
 	newer := corev1.Container{Image: "inbox:v2", Args: []string{"manager"}}

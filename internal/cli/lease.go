@@ -40,7 +40,7 @@ Exit code 0: the lease was removed. 1: there is no such lease, or an error.`,
 			if err != nil {
 				return err
 			}
-			return say(command.OutOrStdout(), "Released lease %s.", id)
+			return printLine(command.OutOrStdout(), "Released lease %s.", id)
 		},
 	}
 	command.Flags().StringArrayVarP(&files, "filename", "f", nil, "a manifest that names the table, or - for standard input")

@@ -14,7 +14,7 @@ import (
 
 const testLease = "3f2a91bc07"
 
-// newLeasedInbox has ten records that are 240h old, and a lease that requires 300h.
+// newLeasedInbox creates an inbox with ten records that are 240h old and a lease that requires 300h.
 func newLeasedInbox(t *testing.T) string {
 	t.Helper()
 	url := newExpiredInbox(t, 10)

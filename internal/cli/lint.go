@@ -31,15 +31,18 @@ func newLintCommand() *cobra.Command {
 	flags := &lintFlags{}
 	command := &cobra.Command{
 		Use:   "lint FILE... | --project DIR",
-		Short: "Find mistakes in Symfony's messenger.yaml that make an inbox useless",
-		Long: `Reads framework.messenger and messenger from Symfony configuration files and reports what makes an
-inbox useless or dangerous: each finding with a rule, its place, why it matters and what to
-change. With -f MANIFEST it also knows what only the manifest says: handler times, batch
-handlers, dispatches after the current bus, the age of failed messages.
+		Short: "Find inbox configuration mistakes in Symfony's messenger.yaml",
+		Long: `Checks the framework.messenger and messenger sections of Symfony configuration files for settings
+that make an inbox ineffective or unsafe. Each finding gives the rule, location, impact and fix.
+With -f MANIFEST, the rules also use the manifest's handler times, batch handlers, dispatches
+after the current bus and maximum age of failed messages.
 
-Exit code 0: no error, perhaps warnings and notes. Exit code 1: an error was found, or a file
-cannot be read. A note says where lint could not look; with --strict it is an error. The name - stands for standard input, and --project DIR for the
-files that Symfony's kernel reads in the folder of an application.`,
+A note marks something that could not be checked. --strict treats notes as errors.
+
+Use - to read standard input, or --project DIR to read the files that Symfony's kernel loads.
+
+Exit code 0: no errors; warnings and notes are allowed. 1: an error was found, or a file could
+not be read.`,
 		Example: `  inbox lint config/packages/messenger.yaml
   inbox lint --project .
   inbox lint config/packages/*.yaml -f inbox.yaml -o sarif > inbox.sarif`,
@@ -56,9 +59,9 @@ files that Symfony's kernel reads in the folder of an application.`,
 	}
 	flags.sources.add(command)
 	command.Flags().StringVarP(&flags.manifest, "filename", "f", "", "the MessagingInbox manifest of the application")
-	command.Flags().StringVarP(&flags.output, "output", "o", outputText, "the format: text, json or sarif")
-	command.Flags().DurationVar(&flags.maxHandlerTime, "max-handler-time", 0, "the longest time that handling one message takes (default: the manifest's, else 60s)")
-	command.Flags().BoolVar(&flags.strict, "strict", false, "make an error of each note: of each place where lint could not look, such as a transport whose broker is not known")
+	command.Flags().StringVarP(&flags.output, "output", "o", outputText, "output format: text, json or sarif")
+	command.Flags().DurationVar(&flags.maxHandlerTime, "max-handler-time", 0, "maximum time to handle one message (default: from the manifest, or 60s)")
+	command.Flags().BoolVar(&flags.strict, "strict", false, "treat notes, such as an unknown broker, as errors")
 	return command
 }
 
@@ -93,7 +96,8 @@ func (f *lintFlags) run(files []string, out io.Writer) error {
 	return nil
 }
 
-// lint turns what Symfony would refuse into findings, so that they show in their place.
+// lint loads the configuration and runs the rules. Configuration that Symfony would reject is
+// reported as findings with source positions, not as an error.
 func (f *lintFlags) lint(files []string, facts lint.Facts, declared *lintManifest) (*lint.Report, error) {
 	sources, options, err := f.sources.read(files)
 	var unreadable *messenger.Error

@@ -17,7 +17,7 @@ type lintManifest struct {
 	name    string
 	content []byte
 	inboxes []*v1alpha1.MessagingInbox
-	// maxHandlerTime is that of --max-handler-time; 0 is the manifest's.
+	// maxHandlerTime is the value of --max-handler-time. If 0, the manifest's value applies.
 	maxHandlerTime time.Duration
 }
 

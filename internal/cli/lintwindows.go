@@ -86,7 +86,8 @@ func (m *lintManifest) misplacedQueues(configuration *messenger.Configuration) (
 	return misplaced, nil
 }
 
-// compare returns no differences for a resource that covers no inbox of the configuration.
+// compare returns the differences between the configuration and a resource, or nil if the resource
+// covers none of the configuration's inbox transports.
 func (m *lintManifest) compare(
 	configuration *messenger.Configuration, inbox *v1alpha1.MessagingInbox,
 ) ([]importer.Difference, error) {
@@ -121,7 +122,8 @@ func withTypes(configuration *messenger.Configuration, declared *importer.Manife
 	return &typed
 }
 
-// removePlaceholders removes the open windows that an import adds where the DSN is not known, although the manifest has the type.
+// removePlaceholders removes the placeholder windows that an import adds for unknown DSNs, if the
+// existing manifest declares the transport's type and no window.
 func removePlaceholders(imported, existing *v1alpha1.MessagingInboxSpec) {
 	for _, declared := range existing.Transports {
 		i := slices.IndexFunc(imported.Transports, func(transport v1alpha1.Transport) bool { return transport.Name == declared.Name })
@@ -153,7 +155,7 @@ func (m *lintManifest) imported(configuration *messenger.Configuration, recorded
 	if err != nil {
 		return nil, err
 	}
-	content, _, err := produce(configuration, declarations, options, existing)
+	content, _, err := renderManifest(configuration, declarations, options, existing)
 	if err != nil {
 		return nil, err
 	}
@@ -173,11 +175,11 @@ func lintWindows(spec *v1alpha1.MessagingInboxSpec) map[string]lint.Window {
 	windows := map[string]lint.Window{}
 	for i, window := range assessment.Requirement(spec).Windows {
 		if transport := &spec.Transports[i]; transport.BatchHandlers && !transport.OrdinaryHandlers {
-			continue // Symfony records none of its messages
+			continue // Symfony writes no records for batch handlers.
 		}
 		windows[window.Transport] = lint.Window{
 			Minimum:           withRedispatch(least.Windows[i], least.Windows),
-			OnlyMaxAgeMissing: lacksOnlyStays(window),
+			OnlyMaxAgeMissing: lacksOnlyMaxAge(window),
 			FailureTransports: window.FailureTransports,
 			MarginPercent:     int64(spec.Retention.MarginPercent),
 		}
@@ -221,8 +223,8 @@ func withMinimums(spec *v1alpha1.MessagingInboxSpec) *v1alpha1.MessagingInboxSpe
 	return spec
 }
 
-// lacksOnlyStays reports whether the time in failure transports is the window's only unknown term.
-func lacksOnlyStays(window redelivery.Window) bool {
+// lacksOnlyMaxAge reports whether the time in failure transports is the window's only unknown term.
+func lacksOnlyMaxAge(window redelivery.Window) bool {
 	return !window.Bounded &&
 		!slices.ContainsFunc(window.Undeclared, func(field string) bool { return !strings.HasSuffix(field, ".redelivery.maxAge") }) &&
 		!slices.ContainsFunc(window.Terms, func(term redelivery.Term) bool { return term.Value >= importer.UnboundedDuration })

@@ -10,11 +10,11 @@ import (
 	"github.com/messaginginbox/operator/internal/operator"
 )
 
-// runAsCommand makes the test binary behave as the command inbox, so that tests see true
-// exit codes and send true signals.
+// runAsCommand is the environment variable that makes the test binary act as the inbox command, so
+// that tests can use real exit codes and signals.
 const runAsCommand = "INBOX_TEST_RUN_AS_COMMAND"
 
-// testRun is the run of the tests; the integration tests put a database around it.
+// testRun runs the tests. Integration tests wrap it with database setup and teardown.
 type testRun func() int
 
 // Run runs the tests.
@@ -34,7 +34,7 @@ func TestMain(m *testing.M) {
 	testscript.Main(aroundTests(m), map[string]func(){"inbox": command, pluginProgram: command, completionProgram: command})
 }
 
-// TestScripts runs the scenarios of testdata, one readable file each.
+// TestScripts runs the scripts in testdata.
 func TestScripts(t *testing.T) {
 	testscript.Run(t, testscript.Params{Dir: "testdata", UpdateScripts: os.Getenv("UPDATE_SCRIPTS") != ""})
 }

@@ -33,7 +33,7 @@ replace it with _SENTINEL_PASSWORD.`
 // addManifestFlags adds the flags shared by commands that read manifests.
 func addManifestFlags(command *cobra.Command, files *[]string, output *string) {
 	command.Flags().StringArrayVarP(files, "filename", "f", nil, "a manifest, or - for standard input; may be repeated")
-	command.Flags().StringVarP(output, "output", "o", outputTable, "the format: table or json")
+	command.Flags().StringVarP(output, "output", "o", outputTable, "output format: table or json")
 	command.PreRunE = func(*cobra.Command, []string) error {
 		if *output != outputTable && *output != outputJSON {
 			return fmt.Errorf("--output is %q; it can be %s or %s", *output, outputTable, outputJSON)
@@ -82,11 +82,11 @@ func noResource(clusterCommand string) cobra.PositionalArgs {
 		if extension := filepath.Ext(arguments[0]); extension == ".yaml" || extension == ".yml" {
 			return fmt.Errorf("%s takes no arguments; name the manifest with -f", command.CommandPath())
 		}
-		return onADatabase(command, fmt.Sprintf(clusterCommand, arguments[0]))
+		return usePluginError(command, fmt.Sprintf(clusterCommand, arguments[0]))
 	}
 }
 
-func onADatabase(command *cobra.Command, clusterCommand string) error {
+func usePluginError(command *cobra.Command, clusterCommand string) error {
 	return fmt.Errorf("%[1]s works on the database of %[2]s, and knows no resources; for a resource of a cluster, say: kubectl inbox %[3]s (or inbox kubectl %[3]s)",
 		command.CommandPath(), databaseURLVariable, clusterCommand)
 }

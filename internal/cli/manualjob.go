@@ -32,26 +32,26 @@ type manualJob struct {
 	timeout time.Duration
 }
 
-func newByHand() *manualJob { return &manualJob{cluster: newCluster(), output: newOutput()} }
+func newManualJob() *manualJob { return &manualJob{cluster: newCluster(), output: newOutput()} }
 
-func (b *manualJob) addFlags(command *cobra.Command) {
-	b.cluster.addFlags(command)
-	b.output.addFlags(command)
+func (m *manualJob) addFlags(command *cobra.Command) {
+	m.cluster.addFlags(command)
+	m.output.addFlags(command)
 	flags := command.Flags()
-	flags.StringVar(&b.image, "image", "", "image of the Job; default: that of the resource's newest Job, else of the operator's Deployment")
-	flags.BoolVar(&b.wait, "wait", true, "wait for the Job's end and show its result")
-	flags.DurationVar(&b.timeout, "timeout", 15*time.Minute, "the longest wait; the Job goes on after it")
+	flags.StringVar(&m.image, "image", "", "Job image (default: from the resource's newest Job, or the operator's Deployment)")
+	flags.BoolVar(&m.wait, "wait", true, "wait for the Job to finish and print its result")
+	flags.DurationVar(&m.timeout, "timeout", 15*time.Minute, "maximum time to wait; the Job keeps running afterwards")
 }
 
 // start reads the resource, finds the image, and creates the Job.
-func (b *manualJob) start(ctx context.Context, name string, create func(*connection, *v1alpha1.MessagingInbox, controllers.JobImage) (*batchv1.Job, error)) (*connection, *batchv1.Job, error) {
-	if err := b.output.check(); err != nil {
+func (m *manualJob) start(ctx context.Context, name string, create func(*connection, *v1alpha1.MessagingInbox, controllers.JobImage) (*batchv1.Job, error)) (*connection, *batchv1.Job, error) {
+	if err := m.output.check(); err != nil {
 		return nil, nil, err
 	}
-	if b.timeout <= 0 {
-		return nil, nil, fmt.Errorf("--timeout is %s; it must be more than 0s (--wait=false does not wait)", b.timeout)
+	if m.timeout <= 0 {
+		return nil, nil, fmt.Errorf("--timeout is %s; it must be more than 0s (--wait=false does not wait)", m.timeout)
 	}
-	connected, err := b.connect()
+	connected, err := m.connect()
 	if err != nil {
 		return nil, nil, err
 	}
@@ -59,7 +59,7 @@ func (b *manualJob) start(ctx context.Context, name string, create func(*connect
 	if err != nil {
 		return nil, nil, err
 	}
-	image, err := jobImage(ctx, connected, inbox, b.image)
+	image, err := jobImage(ctx, connected, inbox, m.image)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -72,20 +72,20 @@ func (b *manualJob) start(ctx context.Context, name string, create func(*connect
 }
 
 // announce reports the created Job. Machine-readable output is written only if no result follows.
-func (b *manualJob) announce(command *cobra.Command, job *batchv1.Job) error {
+func (m *manualJob) announce(command *cobra.Command, job *batchv1.Job) error {
 	switch {
-	case b.output.forPeople():
-		return say(command.OutOrStdout(), "job.batch/%s created", job.Name)
-	case !b.wait || b.output.format == outputName:
-		return b.output.print(command.OutOrStdout(), job)
+	case m.output.humanReadable():
+		return printLine(command.OutOrStdout(), "job.batch/%s created", job.Name)
+	case !m.wait || m.output.format == outputName:
+		return m.output.print(command.OutOrStdout(), job)
 	}
 	return nil
 }
 
 // await polls the Job until it has a result. The wait timeout does not cancel a request in flight,
 // because the error would then depend on timing.
-func await[Result any](ctx context.Context, b *manualJob, kube client.Reader, job *batchv1.Job, result func(context.Context, client.Reader, *batchv1.Job) (*Result, error)) (*Result, error) {
-	timeUp := time.NewTimer(b.timeout)
+func await[Result any](ctx context.Context, m *manualJob, kube client.Reader, job *batchv1.Job, result func(context.Context, client.Reader, *batchv1.Job) (*Result, error)) (*Result, error) {
+	timeUp := time.NewTimer(m.timeout)
 	defer timeUp.Stop()
 	ticker := time.NewTicker(pollInterval)
 	defer ticker.Stop()
@@ -96,7 +96,7 @@ func await[Result any](ctx context.Context, b *manualJob, kube client.Reader, jo
 		}
 		select {
 		case <-timeUp.C:
-			return nil, b.timeoutError(ctx, kube, job)
+			return nil, m.timeoutError(ctx, kube, job)
 		case <-ticker.C:
 		}
 	}
@@ -117,22 +117,22 @@ func poll[Result any](ctx context.Context, kube client.Reader, job *batchv1.Job,
 }
 
 // timeoutError reports the wait timeout and, if known, why the Pod is waiting.
-func (b *manualJob) timeoutError(ctx context.Context, kube client.Reader, job *batchv1.Job) error {
+func (m *manualJob) timeoutError(ctx context.Context, kube client.Reader, job *batchv1.Job) error {
 	ctx, cancel := context.WithTimeout(ctx, pollTimeout)
 	defer cancel()
 	reason, err := controllers.WhyNotStarted(ctx, kube, job)
 	if err != nil {
 		reason = err.Error()
 	}
-	message := fmt.Sprintf("Job %s has not ended after %s; it goes on. See kubectl describe job %s -n %s.", job.Name, b.timeout, job.Name, job.Namespace)
+	message := fmt.Sprintf("Job %s has not ended after %s; it goes on. See kubectl describe job %s -n %s.", job.Name, m.timeout, job.Name, job.Namespace)
 	if reason != "" {
 		message += " " + reason
 	}
 	return &jobrun.ExitError{Code: exitTimeLimit, Err: errors.New(message)}
 }
 
-// withCode gives a refusal its exit code.
-func withCode(err error, refused int) error {
+// withRefusalCode attaches the exit code to a controllers.Refusal. Other errors are returned unchanged.
+func withRefusalCode(err error, refused int) error {
 	var refusal *controllers.Refusal
 	if errors.As(err, &refusal) {
 		return &jobrun.ExitError{Code: refused, Err: fmt.Errorf("refused: %w", err)}
@@ -140,7 +140,7 @@ func withCode(err error, refused int) error {
 	return err
 }
 
-func say(out io.Writer, format string, arguments ...any) error {
+func printLine(out io.Writer, format string, arguments ...any) error {
 	if _, err := fmt.Fprintf(out, format+"\n", arguments...); err != nil {
 		return fmt.Errorf("saying what was done: %w", err)
 	}

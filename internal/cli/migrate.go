@@ -97,7 +97,7 @@ func printSchema(out io.Writer, format string, verdict dbschema.Verdict, applied
 	if format == outputJSON {
 		err = printJSON(out, report)
 	} else {
-		err = say(out, "%s", schemaText(report))
+		err = printLine(out, "%s", schemaText(report))
 	}
 	return cmp.Or(err, report.Err())
 }

@@ -22,7 +22,7 @@ const (
 // output implements kubectl's -o flag: machine-readable formats or text.
 type output struct {
 	format        string
-	text          []string // the formats for people, beside none
+	text          []string // human-readable formats other than the default
 	managedFields bool
 }
 
@@ -34,11 +34,11 @@ func (o *output) formats() []string {
 
 func (o *output) addFlags(command *cobra.Command) {
 	command.Flags().BoolVar(&o.managedFields, "show-managed-fields", false, "If true, keep the managedFields when printing objects in JSON or YAML format.")
-	command.Flags().StringVarP(&o.format, "output", "o", "", "the format: "+strings.Join(o.formats(), ", ")+"; text for people by default")
+	command.Flags().StringVarP(&o.format, "output", "o", "", "output format: "+strings.Join(o.formats(), ", ")+" (default: text)")
 	complete(command, "output", oneOf(o.formats()...))
 }
 
-// check refuses an unknown format before anything is done.
+// check returns an error if the format is unknown.
 func (o *output) check() error {
 	if o.format != "" && !slices.Contains(o.formats(), o.format) {
 		return fmt.Errorf("--output is %q; it can be %s", o.format, strings.Join(o.formats(), ", "))
@@ -46,7 +46,7 @@ func (o *output) check() error {
 	return nil
 }
 
-func (o *output) forPeople() bool {
+func (o *output) humanReadable() bool {
 	return o.format == "" || slices.Contains(o.text, o.format)
 }
 
@@ -61,7 +61,7 @@ func (o *output) print(out io.Writer, object client.Object) error {
 	return o.printValue(out, object)
 }
 
-// printList writes the list as one object, or its names one by one.
+// printList writes the list as one object or, with -o name, as one name per line.
 func (o *output) printList(out io.Writer, list *v1alpha1.MessagingInboxList) error {
 	for i := range list.Items {
 		if o.format != outputName {
@@ -83,7 +83,8 @@ func (o *output) withoutManagedFields(object client.Object) {
 	}
 }
 
-// printValue writes as JSON or YAML. Of a value that is no object of the API the name was printed before.
+// printValue writes a value as JSON or YAML. It writes nothing for -o name, because the caller has
+// already printed the name.
 func (o *output) printValue(out io.Writer, value any) error {
 	switch o.format {
 	case outputJSON:

@@ -19,7 +19,7 @@ var ownershipMarks = []struct{ tool, key string }{
 	{"Flux", "helm.toolkit.fluxcd.io/name"},
 }
 
-// ownershipManagers are the names under which those tools write fields.
+// ownershipManagers maps the field managers of Argo CD and Flux to the tool's name.
 var ownershipManagers = map[string]string{
 	"argocd-controller":             "Argo CD",
 	"argocd-application-controller": "Argo CD",
@@ -66,7 +66,7 @@ func ownsSuspend(entry metav1.ManagedFieldsEntry) bool {
 		Spec map[string]json.RawMessage `json:"f:spec"`
 	}
 	if err := json.Unmarshal(entry.FieldsV1.GetRawBytes(), &owned); err != nil {
-		return false // a form of a later API server: then nothing is known
+		return false // Unknown format, possibly from a newer API server.
 	}
 	_, owns := owned.Spec["f:suspend"]
 	return owns

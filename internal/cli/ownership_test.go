@@ -16,7 +16,7 @@ func managedBy(manager string, operation metav1.ManagedFieldsOperationType, fiel
 	}}}
 }
 
-func TestWhoMayRevertAPause(t *testing.T) {
+func TestPause_DetectsRevertingTools(t *testing.T) {
 	const specWithSuspend, specWithout = `{"f:spec":{"f:suspend":{}}}`, `{"f:spec":{"f:database":{"f:schema":{}}}}`
 	for name, test := range map[string]struct {
 		metadata metav1.ObjectMeta

@@ -16,14 +16,14 @@ import (
 	"github.com/messaginginbox/operator/test/support/pgtest"
 )
 
-// elapsed is what differs from run to run, whatever the password is.
+// elapsed matches output that varies between runs: durations, timestamps, process IDs and rates.
 var elapsed = regexp.MustCompile(`[0-9]+(\.[0-9]+)?(ms|µs)\b|[0-9]+\.[0-9]+ ?s\b|"[a-zA-Z]*[sS]econds":[0-9.e-]+|[0-9]{4}-[0-9]{2}-[0-9]{2}[T ][0-9:.]+Z?|pid [0-9]+|[0-9]+ records?/s`)
 
-// yielded is in a report only when a busy machine left a reason to wait.
+// yielded matches a report field that depends on the machine's load.
 var yielded = regexp.MustCompile(`,"yieldedTo":"[A-Za-z]+"`)
 
-// said is all that a command leaves: its exit code, both outputs and the termination message.
-func said(t *testing.T, database, broker string, arguments ...string) string {
+// captureOutput runs a command and returns its exit code, stdout, stderr and termination message.
+func captureOutput(t *testing.T, database, broker string, arguments ...string) string {
 	t.Helper()
 	termination := filepath.Join(t.TempDir(), "termination-log")
 	if config, err := jobconfig.FromArgs(arguments); err == nil {
@@ -41,9 +41,8 @@ func said(t *testing.T, database, broker string, arguments ...string) string {
 	return elapsed.ReplaceAllString(yielded.ReplaceAllString(all, ""), "NUMBER")
 }
 
-// What the Jobs and a pipeline's check print is the same, byte by byte but for times, whatever
-// the password is.
-func TestNoCommandSaysMoreOfOnePasswordThanOfAnother(t *testing.T) {
+// Apart from timing, the output of the Jobs and of inbox check must be identical for all passwords.
+func TestOutput_IsIndependentOfPassword(t *testing.T) {
 	target := pgtest.Shared(t).NewDatabase(t)
 	expireInbox(t, target, 30)
 	teller := pgtest.NewRole(t, target, `GRANT SELECT, INSERT, DELETE ON messenger_inbox TO {role}`)
@@ -80,7 +79,7 @@ func TestNoCommandSaysMoreOfOnePasswordThanOfAnother(t *testing.T) {
 			pgtest.ExecuteAt(t, target, teller.In(state.before))
 			want(state.wanted)
 			for name, arguments := range commands {
-				all[state.name+": "+name] = said(t, login(target), login(broker.URL()), arguments...)
+				all[state.name+": "+name] = captureOutput(t, login(target), login(broker.URL()), arguments...)
 			}
 			pgtest.ExecuteAt(t, target, teller.In(state.after))
 		}

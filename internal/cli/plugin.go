@@ -12,7 +12,7 @@ import (
 const (
 	// pluginProgram is the file name under which kubectl finds the plugin.
 	pluginProgram = "kubectl-inbox"
-	// completionProgram is the file name under which kubectl asks for the plugin's completions.
+	// completionProgram is the binary that kubectl runs to complete the plugin's arguments.
 	completionProgram = "kubectl_complete-inbox"
 )
 
@@ -56,19 +56,20 @@ func newPluginCommand() *cobra.Command {
 	return plugin
 }
 
-// newKubectlCommand has the plugin's commands below inbox, where prune and drill already
-// work directly on a database.
+// newKubectlCommand returns "inbox kubectl". The plugin's commands need their own parent, because
+// "inbox prune" and "inbox drill" connect directly to a database.
 func newKubectlCommand() *cobra.Command {
 	return newClusterCommands(&cobra.Command{Use: "kubectl"})
 }
 
 func newClusterCommands(parent *cobra.Command) *cobra.Command {
-	parent.Short = "Look after the MessagingInbox resources of a cluster"
-	parent.Long = `Shows how the MessagingInbox resources of a cluster are, and acts on them: as a kubectl
-plugin, when the program inbox is on the PATH under the name kubectl-inbox, and otherwise
-as "inbox kubectl". The flags are those of kubectl. "inbox status", "inbox pause" and the
-like are the same commands; "inbox prune" and "inbox drill" are not: they work on a
-database directly.`
+	parent.Short = "Manage the MessagingInbox resources in a cluster"
+	parent.Long = `Inspects and manages the MessagingInbox resources in a cluster, using kubectl's connection flags.
+Run these commands as "inbox kubectl", or put the binary on the PATH as kubectl-inbox and run
+"kubectl inbox".
+
+The status, window, pause and resume commands are also available directly under "inbox".
+"inbox prune" and "inbox drill" are different commands that connect directly to a database.`
 	parent.AddCommand(
 		newStatusCommand(),
 		newWindowCommand(),

@@ -24,7 +24,7 @@ import (
 	"github.com/messaginginbox/operator/test/support/wait"
 )
 
-func TestPauseAndResumeChangeOneField(t *testing.T) {
+func TestPauseAndResume_PatchOneField(t *testing.T) {
 	namespace := newNamespace(t)
 	inbox := resource(t, namespace, "orders", "")
 	runPlugin(t, "pause", "orders", "-n", namespace).must(t, exitDone, "messaginginbox.messaginginbox.dev/orders paused\n")
@@ -53,11 +53,11 @@ func encode(t *testing.T, value any) string {
 	return string(document)
 }
 
-func TestPauseWarnsOfWhoeverAppliesTheField(t *testing.T) {
+func TestPause_WarnsAboutFieldManager(t *testing.T) {
 	namespace := newNamespace(t)
 	inbox := resource(t, namespace, "orders", "")
 	applied := &v1alpha1.MessagingInbox{ObjectMeta: metav1.ObjectMeta{Name: "orders", Namespace: namespace, Labels: map[string]string{"argocd.argoproj.io/instance": "shop"}}, Spec: inbox.Spec}
-	identify(applied)
+	setKind(applied)
 	document := encode(t, applied)
 	must.Succeed(t, kubeClient(t).Patch(t.Context(), applied, client.RawPatch("application/apply-patch+yaml", []byte(document)), client.FieldOwner("deploy-bot"), client.ForceOwnership))
 	runPlugin(t, "pause", "orders", "-n", namespace).must(t, exitDone,
@@ -68,7 +68,7 @@ func TestPauseWarnsOfWhoeverAppliesTheField(t *testing.T) {
 	}
 }
 
-func TestPruneIsRefusedByTheGatesOfTheSchedule(t *testing.T) {
+func TestPruneNow_AppliesSafetyChecks(t *testing.T) {
 	namespace := newNamespace(t)
 	prune := func(name string) outcome {
 		return runPlugin(t, "prune", name, "--now", "--wait=false", "--image", "inbox:test", "-n", namespace)
@@ -96,7 +96,7 @@ func TestPruneIsRefusedByTheGatesOfTheSchedule(t *testing.T) {
 	}
 }
 
-func TestPruneNowCreatesTheSchedulesJobAndShowsItsResult(t *testing.T) {
+func TestPruneNow_CreatesJobAndPrintsResult(t *testing.T) {
 	namespace := newNamespace(t)
 	inbox := resource(t, namespace, "orders", "")
 	assessed(t, inbox)
@@ -109,7 +109,7 @@ func TestPruneNowCreatesTheSchedulesJobAndShowsItsResult(t *testing.T) {
 	}).must(t, exitDone, " created\n", "Done, 1,833 rows deleted in 412ms\n")
 	must.Equal(t, out.stderr, "", "standard error")
 
-	// The image is now that of the newest Job, and the next Job has a name of its own.
+	// The second Job inherits the image of the first and gets a different name.
 	out = runPlugin(t, "prune", "orders", "--dry-run", "--wait=false", "-o", "json", "-n", namespace).must(t, exitDone)
 	var job batchv1.Job
 	if err := json.Unmarshal([]byte(out.stdout), &job); err != nil || job.Kind != "Job" {
@@ -137,14 +137,14 @@ func checkPruningJob(t *testing.T, inbox *v1alpha1.MessagingInbox, job *batchv1.
 	if !metav1.IsControlledBy(job, inbox) {
 		t.Errorf("the owners are %+v", job.OwnerReferences)
 	}
-	// Without a tick it counts by its creation: the API server's clock, not this machine's.
+	// A Job without a tick is ordered by its creation time, which does not depend on the client's clock.
 	if tick, has := job.Annotations["messaginginbox.dev/tick"]; has {
 		t.Errorf("the Job has the tick %s", tick)
 	}
 	must.Equal(t, job.Annotations["messaginginbox.dev/generation"], "1", "the annotations are", job.Annotations)
 }
 
-func TestWhatARunCameToIsTheExitCode(t *testing.T) {
+func TestPruneNow_ExitCodes(t *testing.T) {
 	for name, test := range map[string]struct {
 		podCode int32
 		report  string
@@ -167,7 +167,7 @@ func TestWhatARunCameToIsTheExitCode(t *testing.T) {
 	}
 }
 
-func TestAWaitEnds(t *testing.T) {
+func TestManualJob_StopsWaiting(t *testing.T) {
 	namespace := newNamespace(t)
 	assessed(t, resource(t, namespace, "orders", ""))
 	runPlugin(t, "prune", "orders", "--now", "--image", "inbox:test", "--timeout", "2s", "-n", namespace).must(t, exitTimeLimit, "has not ended after 2s; it goes on")
@@ -179,14 +179,14 @@ func TestAWaitEnds(t *testing.T) {
 	}).must(t, exitFailure, "was removed before its end")
 }
 
-func TestWithoutAJobOrAnOperatorTheImageMustBeNamed(t *testing.T) {
+func TestManualJob_RequiresImageIfUnknown(t *testing.T) {
 	namespace := newNamespace(t)
 	assessed(t, resource(t, namespace, "orders", ""))
 	runPlugin(t, "prune", "orders", "--now", "-n", namespace).must(t, exitFailure, "name the image with --image")
 }
 
-// Who names another image, such as that of a mirror, still gets a Job that connects where the operator allows it, and that its nodes take.
-func TestANamedImageChangesNothingElseOfAJob(t *testing.T) {
+// With --image, the Job still inherits the operator's egress policy and scheduling settings.
+func TestManualJob_ImageFlagKeepsOtherSettings(t *testing.T) {
 	namespace := newNamespace(t)
 	inbox := resource(t, namespace, "orders", "")
 	assessed(t, inbox)
@@ -222,8 +222,8 @@ func TestDrillNow(t *testing.T) {
 	runPlugin(t, "drill", "away", "--image", "inbox:test", "-n", namespace).must(t, exitNotTried, "refused: DatabaseReachable is False (Unreachable). The host does not answer.")
 }
 
-// The rights that docs/kubectl-plugin.md names are all that a member of a team needs.
-func TestAMemberOfATeamNeedsRightsInOneNamespaceOnly(t *testing.T) {
+// The permissions listed in docs/kubectl-plugin.md must be sufficient.
+func TestPlugin_NeedsOnlyNamespacedPermissions(t *testing.T) {
 	namespace := newNamespace(t)
 	assessed(t, resource(t, namespace, "orders", ""))
 	put(t, &rbacv1.Role{ObjectMeta: metav1.ObjectMeta{Name: "member", Namespace: namespace}, Rules: []rbacv1.PolicyRule{
@@ -247,10 +247,11 @@ func TestAMemberOfATeamNeedsRightsInOneNamespaceOnly(t *testing.T) {
 	runPlugin(t, member("pause", "orders")...).must(t, exitDone, "orders paused")
 }
 
-func TestStatusOfOneAndOfAllNamespaces(t *testing.T) {
+func TestStatus_OneAndAllNamespaces(t *testing.T) {
 	here, there := newNamespace(t), newNamespace(t)
 	assessed(t, resource(t, here, "orders", ""))
-	runPlugin(t, "status", "-n", here).must(t, exitDone, here+"/orders  READY\n", "What to do\n  Nothing.\n") // the only one is shown whole
+	// A single resource is shown in full.
+	runPlugin(t, "status", "-n", here).must(t, exitDone, here+"/orders  READY\n", "What to do\n  Nothing.\n")
 	unsafe := resource(t, there, "newsletter", "")
 	message := metav1.Condition{Status: metav1.ConditionFalse, Reason: v1alpha1.ReasonTooShort, Message: "Set spec.retention.period to 402h or more."}
 	ready, safe := message, message
@@ -281,9 +282,9 @@ func TestStatusOfOneAndOfAllNamespaces(t *testing.T) {
 	runPlugin(t, "status", "--context", "elsewhere").must(t, exitFailure, `context "elsewhere" does not exist`)
 }
 
-// TestScriptsOfACluster runs the scenarios of testdata/cluster, each with a resource orders
-// that is ready.
-func TestScriptsOfACluster(t *testing.T) {
+// TestScripts_Cluster runs the scripts in testdata/cluster. Each script starts with a ready
+// resource named orders.
+func TestScripts_Cluster(t *testing.T) {
 	namespace := newNamespace(t)
 	assessed(t, resource(t, namespace, "orders", ""))
 	testscript.Run(t, testscript.Params{Dir: "testdata/cluster", Setup: func(script *testscript.Env) error {
@@ -293,7 +294,7 @@ func TestScriptsOfACluster(t *testing.T) {
 	}})
 }
 
-func TestWindowAndCompletionReadTheCluster(t *testing.T) {
+func TestWindowAndCompletion_ReadCluster(t *testing.T) {
 	namespace := newNamespace(t)
 	resource(t, namespace, "orders", "")
 	resource(t, namespace, "newsletter", "")

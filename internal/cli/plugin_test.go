@@ -9,7 +9,7 @@ import (
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
-func TestTheNameOfTheProgramDecidesWhatItIs(t *testing.T) {
+func TestNewCommand_DependsOnBinaryName(t *testing.T) {
 	for path, want := range map[string]string{
 		"inbox":                            "inbox",
 		"/usr/local/bin/inbox":             "inbox",
@@ -24,9 +24,8 @@ func TestTheNameOfTheProgramDecidesWhatItIs(t *testing.T) {
 	must.Equal(t, NewCommand(nil).CommandPath(), "inbox", "without a path")
 }
 
-// Two flags of one letter, or an argument that two commands read differently, show only
-// when somebody uses them.
-func TestEveryCommandExplainsItself(t *testing.T) {
+// Cobra detects conflicting flags only when a command is used, so visit every command.
+func TestCommands_HaveHelp(t *testing.T) {
 	var visit func(command *cobra.Command)
 	visit = func(command *cobra.Command) {
 		if command.Short == "" || strings.HasSuffix(command.Short, ".") {

@@ -57,7 +57,7 @@ Exit code 0: done. 3: stopped by spec.pruning.maxDuration or a signal, with work
 	}
 	command.SetFlagErrorFunc(func(command *cobra.Command, err error) error {
 		if strings.Contains(err.Error(), "--now") { // the plugin's flag
-			return fmt.Errorf("%w: %w", err, onADatabase(command, "prune NAME --now"))
+			return fmt.Errorf("%w: %w", err, usePluginError(command, "prune NAME --now"))
 		}
 		return flagError(command, err)
 	})
@@ -65,7 +65,7 @@ Exit code 0: done. 3: stopped by spec.pruning.maxDuration or a signal, with work
 	addLeaseFlag(command, &p.leaseID)
 	command.Flags().BoolVar(&p.dryRun, "dry-run", false, "count the expired records and change nothing")
 	command.Flags().DurationVar(&p.zoneMargin, "zone-margin", writerclock.WidestDifference,
-		"how much longer than the retention records are kept, in case their time zone is wrong")
+		"extra retention, in case the records' time zone is wrong")
 	return command
 }
 
@@ -89,7 +89,7 @@ func (p *pruneFlags) run(command *cobra.Command) error {
 	if report.Result == pruner.ResultDone {
 		outcome = "Done: " + strings.TrimSuffix(report.Message, ".")
 	}
-	return errors.Join(say(command.OutOrStdout(), "%s%s.", scanText(scan, report.DryRun), outcome), err)
+	return errors.Join(printLine(command.OutOrStdout(), "%s%s.", scanText(scan, report.DryRun), outcome), err)
 }
 
 func (p *pruneFlags) prune(command *cobra.Command, inbox *v1alpha1.MessagingInbox) (pruner.Report, error) {

@@ -28,13 +28,13 @@ import (
 	"github.com/messaginginbox/operator/test/support/wait"
 )
 
-// outcome is what a run of the command left.
+// outcome holds the exit code and output of a command.
 type outcome struct {
 	code           int
 	stdout, stderr string
 }
 
-// command is inbox with the arguments, and with the URL in its environment.
+// command returns an inbox command with the database URL in its environment.
 func command(url string, arguments ...string) *exec.Cmd {
 	c := exec.Command(os.Args[0], arguments...) // #nosec G204 -- this test binary
 	c.Env = append(os.Environ(), runAsCommand+"=1", databaseURLVariable+"="+url)
@@ -46,7 +46,7 @@ func finish(t testing.TB, c *exec.Cmd, meanwhile func(*os.Process)) outcome {
 	var stdout, stderr bytes.Buffer
 	c.Stdout, c.Stderr = &stdout, &stderr
 	must.Succeed(t, c.Start())
-	t.Cleanup(func() { _ = c.Process.Kill() }) // it has ended unless the test did before
+	t.Cleanup(func() { _ = c.Process.Kill() }) // Needed only if the test ends early.
 	if meanwhile != nil {
 		meanwhile(c.Process)
 	}
@@ -58,7 +58,7 @@ func finish(t testing.TB, c *exec.Cmd, meanwhile func(*os.Process)) outcome {
 	return outcome{code: c.ProcessState.ExitCode(), stdout: stdout.String(), stderr: stderr.String()}
 }
 
-// report is the one JSON object on standard output.
+// report decodes the pruning report from standard output.
 func (o outcome) report(t testing.TB) pruner.Report {
 	t.Helper()
 	if strings.Count(o.stdout, "\n") != 1 {
@@ -67,7 +67,7 @@ func (o outcome) report(t testing.TB) pruner.Report {
 	return decode[pruner.Report](t, o.stdout)
 }
 
-// decode reads JSON that has no fields but those of the type.
+// decode parses JSON and rejects unknown fields.
 func decode[T any](t testing.TB, text string) (report T) {
 	t.Helper()
 	decoder := json.NewDecoder(strings.NewReader(text))
@@ -78,7 +78,7 @@ func decode[T any](t testing.TB, text string) (report T) {
 	return report
 }
 
-// newExpiredInbox is a database with an inbox of expired records, one a second, and ten fresh ones.
+// newExpiredInbox creates a database, populates it with expireInbox and returns its URL.
 func newExpiredInbox(t *testing.T, records int) string {
 	t.Helper()
 	url := pgtest.Shared(t).NewDatabase(t)
@@ -86,7 +86,8 @@ func newExpiredInbox(t *testing.T, records int) string {
 	return url
 }
 
-// expireInbox makes an inbox with so many expired records and ten new ones.
+// expireInbox creates an inbox with ten fresh records and the given number of expired records, one
+// second apart.
 func expireInbox(t *testing.T, url string, records int) {
 	t.Helper()
 	pgtest.ExecuteAt(t, url, `CREATE TABLE messenger_inbox (consumer varchar(190), message_id varchar(190), handled_at timestamp(0) NOT NULL, PRIMARY KEY (consumer, message_id))`,
@@ -200,7 +201,7 @@ func TestPrune_KeepsAndNamesUndeclaredTransports(t *testing.T) {
 	must.Equal(t, recordsLeft(t, url), 40, "remaining records")
 }
 
-func TestPruneStopsAtItsTimeLimit(t *testing.T) {
+func TestPrune_StopsAtTimeLimit(t *testing.T) {
 	url := newExpiredInbox(t, 3000)
 	const spec = "pruning: {batchSize: 100, pace: 1s, maxDuration: 4s}"
 	o := finish(t, command(url, pruneArgs(t, spec)...), nil)
@@ -213,7 +214,7 @@ func TestPruneStopsAtItsTimeLimit(t *testing.T) {
 	}
 }
 
-func TestPruneStopsCleanlyOnASignal(t *testing.T) {
+func TestPrune_StopsOnSignal(t *testing.T) {
 	for _, signal := range []syscall.Signal{syscall.SIGTERM, syscall.SIGINT} {
 		t.Run(signal.String(), func(t *testing.T) {
 			url := newExpiredInbox(t, 3000)
@@ -230,8 +231,8 @@ func TestPruneStopsCleanlyOnASignal(t *testing.T) {
 	}
 }
 
-// A database that no longer answers must not use up the time that a pod has to end.
-func TestPruneEndsSoonThoughTheServerStandsStill(t *testing.T) {
+// An unresponsive database must not exhaust the Pod's termination grace period.
+func TestPrune_StopsWithUnresponsiveServer(t *testing.T) {
 	url := newExpiredInbox(t, 3000)
 	c := command(url, pruneConfig(t, "pruning: {batchSize: 20, pace: 10ms}").Args()...)
 	var stopped time.Time
@@ -240,11 +241,11 @@ func TestPruneEndsSoonThoughTheServerStandsStill(t *testing.T) {
 		backend := pgtest.ValueAt[int](t, url, "SELECT pid FROM pg_stat_activity WHERE datname = current_database() AND application_name = 'messaging-inbox prune'")
 		must.Succeed(t, syscall.Kill(backend, syscall.SIGSTOP))
 		t.Cleanup(func() { _ = syscall.Kill(backend, syscall.SIGCONT) })
-		time.Sleep(50 * time.Millisecond) // so that the run waits for the server
+		time.Sleep(50 * time.Millisecond) // Let the run block on the server.
 		stopped = time.Now()
 		must.Succeed(t, process.Signal(syscall.SIGTERM))
 	})
-	if took := time.Since(stopped); took > 30*time.Second { // which a pod has by default
+	if took := time.Since(stopped); took > 30*time.Second { // the default termination grace period
 		t.Errorf("it took %s from SIGTERM to the end, the aim is a second", took)
 	}
 	if r := o.report(t); r.Reason != pruner.ReasonInterrupted || r.OutcomeUnknown != (o.code == 1) || r.OutcomeUnknown != (r.Result == pruner.ResultFailed) {
@@ -252,7 +253,7 @@ func TestPruneEndsSoonThoughTheServerStandsStill(t *testing.T) {
 	}
 }
 
-func TestPruneWritesTheTerminationLog(t *testing.T) {
+func TestPrune_WritesTerminationLog(t *testing.T) {
 	url := newExpiredInbox(t, 5)
 	log := filepath.Join(t.TempDir(), "termination-log")
 	config := pruneConfig(t, "")
@@ -264,7 +265,7 @@ func TestPruneWritesTheTerminationLog(t *testing.T) {
 	}
 }
 
-func TestARunIsPartOfItsReconcilesTrace(t *testing.T) {
+func TestJob_JoinsReconcileTrace(t *testing.T) {
 	traces := collector.Start(t, http.StatusOK)
 	config := pruneConfig(t, "")
 	config.Network.OTLPEndpoint = traces.URL
@@ -278,7 +279,7 @@ func TestARunIsPartOfItsReconcilesTrace(t *testing.T) {
 	must.Equal(t, string(traces.Spans(t, "delete")[0].ParentSpanId), string(run.SpanId))
 }
 
-func TestPruneNeverShowsThePassword(t *testing.T) {
+func TestPrune_RedactsPassword(t *testing.T) {
 	const password = "S3cret/P4ss"
 	server := pgtest.Shared(t)
 	for name, url := range map[string]string{
@@ -315,10 +316,10 @@ func TestPrune_RejectsInvalidUsage(t *testing.T) {
 	}
 }
 
-func TestPruneVerifiesTheServerWithTheGivenAuthority(t *testing.T) {
+func TestPrune_VerifiesServerWithCA(t *testing.T) {
 	server := pgtest.Run(t, pgtest.Options{TLS: true})
 	pgtest.ExecuteAt(t, server.URL("postgres"), `CREATE TABLE messenger_inbox (consumer varchar(190), message_id varchar(190), handled_at timestamptz NOT NULL, PRIMARY KEY (consumer, message_id))`)
-	// Without sslrootcert the authority comes from the environment alone.
+	// Remove sslrootcert, so that the CA comes only from the environment.
 	url := strings.Split(server.URL("postgres"), "?")[0] + "?sslmode=verify-full"
 	arguments := pruneArgs(t, "")
 	if o := finish(t, command(url, arguments...), nil); o.code != 1 || o.report(t).Reason != "TLSFailed" {

@@ -22,22 +22,22 @@ type pruneNow struct {
 }
 
 func newPruneNowCommand() *cobra.Command {
-	p := &pruneNow{manualJob: newByHand()}
+	p := &pruneNow{manualJob: newManualJob()}
 	command := &cobra.Command{
 		Use:   "prune NAME (--now | --dry-run)",
-		Short: "Prune a resource's table now, through the same gates as the schedule",
-		Long: `Creates the Job that the schedule would create, and shows its result. It passes the same
-gates: a resource that is suspended, whose database, schema or retention is not found good
-for its newest spec, or whose pruning is at work already, is refused with the reason. With
---dry-run the Job counts what is expired, and deletes nothing.
+		Short: "Prune a resource's table now, with the safety checks of a scheduled run",
+		Long: `Creates the same Job as a scheduled run and prints its result. With --dry-run, the Job only counts
+expired records.
 
-With -o json or yaml the result is printed as it stands in status.pruning.lastRun (a dry
-run's in lastDryRun), and with --wait=false the Job.
+The request is refused if the resource is suspended, pruning is already running, or the database,
+schema or retention has not passed its checks for the current spec.
 
-Exit code 0: nothing expired is left, or with --dry-run it was counted. 3: the run's time
-was up with work left for the next one, or --timeout was and the Job goes on. 4: refused,
-by a gate or by the pruner, or --now only counted, since spec.pruning.dryRun is true. 1: an error,
-or an incomplete scan of the queues.`,
+With -o json or -o yaml, the output has the format of status.pruning.lastRun (lastDryRun for a
+dry run). With --wait=false, the Job is printed instead.
+
+Exit code 0: the run completed. 3: the run reached its time limit with work left, or --timeout
+expired while the Job was running. 4: pruning was refused, or --now deleted nothing because
+spec.pruning.dryRun is true. 1: an error or an incomplete scan of the queues.`,
 		Example: `  kubectl inbox prune orders -n shop --dry-run
   kubectl inbox prune orders -n shop --now`,
 		Args:              exactlyOneName,
@@ -46,8 +46,8 @@ or an incomplete scan of the queues.`,
 	}
 	p.addFlags(command)
 	flags := command.Flags()
-	flags.BoolVar(&p.now, "now", false, "delete what is expired")
-	flags.BoolVar(&p.dryRun, "dry-run", false, "count what is expired, and delete nothing; also beside --now")
+	flags.BoolVar(&p.now, "now", false, "delete expired records")
+	flags.BoolVar(&p.dryRun, "dry-run", false, "count expired records without deleting them; overrides --now")
 	return command
 }
 
@@ -61,7 +61,7 @@ func (p *pruneNow) run(command *cobra.Command, name string) error {
 		return controllers.PruneNow(ctx, kube, inbox, image, p.dryRun)
 	})
 	if err != nil {
-		return withCode(err, exitRefused)
+		return withRefusalCode(err, exitRefused)
 	}
 	if err = p.announce(command, job); err != nil || !p.wait {
 		return err
@@ -74,17 +74,17 @@ func (p *pruneNow) run(command *cobra.Command, name string) error {
 }
 
 func (p *pruneNow) show(command *cobra.Command, run *v1alpha1.PruningRun) error {
-	if !p.output.forPeople() {
+	if !p.output.humanReadable() {
 		return p.output.printValue(command.OutOrStdout(), run)
 	}
 	text := scanText(run.Scan, run.DryRun) + statusview.RunOutcome(run)
 	if run.Scan != nil && run.Result == v1alpha1.RunDone && run.RowsDeleted == 0 {
 		text += "\n" + egress.OneLine(run.Message) // says whether deletion is on hold
 	}
-	return say(command.OutOrStdout(), "%s", text)
+	return printLine(command.OutOrStdout(), "%s", text)
 }
 
-// verdict is the error with the exit code for the run.
+// verdict converts the run's result to an error with an exit code, or nil on success.
 func (p *pruneNow) verdict(run *v1alpha1.PruningRun) error {
 	switch run.Result {
 	case v1alpha1.RunDone:

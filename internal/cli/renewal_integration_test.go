@@ -76,7 +76,8 @@ func pruneWith(t *testing.T, url, spec string, env ...string) outcome {
 	return finish(t, c, nil)
 }
 
-// mustHaveRecords counts all records, and those that Symfony's garbage collection would keep.
+// mustHaveRecords asserts the total number of records and the number that Symfony's garbage
+// collection would keep.
 func mustHaveRecords(t *testing.T, url string, all, renewed int64) {
 	t.Helper()
 	const count = `SELECT count(*) FROM messenger_inbox WHERE consumer = 'orders'`
@@ -84,7 +85,7 @@ func mustHaveRecords(t *testing.T, url string, all, renewed int64) {
 	must.Equal(t, pgtest.ValueAt[int64](t, url, count+` AND handled_at > now() - interval '7 days'`), renewed, "renewed records")
 }
 
-// editScanState changes the scan state that the reported run has stored, to let time pass.
+// editScanState modifies the scan state stored by the reported run, to simulate elapsed time.
 func editScanState(t *testing.T, url, spec string, report pruner.Report, edit func(*redelivery.ScanState)) {
 	t.Helper()
 	conn, config := pgtest.Connect(t, url), pruneConfig(t, spec).Prune

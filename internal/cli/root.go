@@ -10,15 +10,16 @@ import (
 	"github.com/messaginginbox/operator/internal/version"
 )
 
-// NewRootCommand is the command inbox with all its subcommands.
+// NewRootCommand returns the inbox command with all its subcommands.
 func NewRootCommand() *cobra.Command {
 	root := &cobra.Command{
 		Use:   "inbox",
-		Short: "Owns the contract of a consumer inbox",
-		Long: `A message broker delivers at least once. A consumer inbox records each handled
-message in the handlers' own transaction, so that a redelivery skips the work. The
-proof helps only while it exists: inbox works out how long a message can come back,
-checks the retention against it, keeps the table in shape and prunes what expired.`,
+		Short: "Check and maintain a Symfony Messenger inbox",
+		Long: `Message brokers deliver at least once. An inbox records each handled message in the handler's
+transaction, so a redelivered message is skipped for as long as its record exists.
+
+The inbox command computes how long messages can be redelivered, checks the retention against
+that window, migrates the table, renews the records of waiting messages and prunes expired records.`,
 		Version:       version.String(),
 		SilenceUsage:  true,
 		SilenceErrors: true,

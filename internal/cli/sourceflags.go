@@ -20,31 +20,31 @@ import (
 	"github.com/messaginginbox/operator/internal/symfony/project"
 )
 
-// sourceFlags say how Symfony's configuration files are read.
+// sourceFlags holds the flags that select the Symfony configuration.
 type sourceFlags struct {
 	environment      string
 	variables        []string
 	environmentFiles []string
-	folder           string
+	projectDir       string
 	local            bool
-	project          *project.Project // what --project has opened; nil without it
-	input            func() io.Reader // what the name - stands for
+	project          *project.Project // nil without --project
+	input            func() io.Reader // returns standard input
 	notes            func() io.Writer
 }
 
-// standardInput is the name of a file that stands for standard input.
+// standardInput is the file name that selects standard input.
 const standardInput = "-"
 
 func (f *sourceFlags) add(command *cobra.Command) {
 	f.input, f.notes = command.InOrStdin, command.ErrOrStderr
-	command.Flags().StringVar(&f.environment, "env", "prod", "the kernel's environment, whose when@ blocks count")
-	command.Flags().StringVar(&f.folder, "project", "", "the folder of the application: read what Symfony's kernel reads there, in the place of named files")
+	command.Flags().StringVar(&f.environment, "env", "prod", "Symfony environment, which selects the when@ blocks")
+	command.Flags().StringVar(&f.projectDir, "project", "", "application directory; read the files that Symfony's kernel loads instead of named files")
 	command.Flags().BoolVar(&f.local, "dotenv-local", false, "with --project, read .env.local and .env.ENV.local too")
 	command.Flags().StringArrayVar(&f.variables, "set-env", nil, "an environment variable of the application, as NAME=VALUE; may be repeated")
-	command.Flags().StringArrayVar(&f.environmentFiles, "env-file", nil, "a file of environment variables in the syntax of Symfony's Dotenv; may be repeated")
+	command.Flags().StringArrayVar(&f.environmentFiles, "env-file", nil, "environment file in Symfony Dotenv syntax; may be repeated")
 }
 
-// load reads the files that were named and no others.
+// load reads and parses the named files or the project.
 func (f *sourceFlags) load(files []string) (*messenger.Configuration, error) {
 	sources, options, err := f.read(files)
 	if err != nil {
@@ -61,9 +61,9 @@ func (f *sourceFlags) read(files []string) ([]messenger.Source, messenger.Option
 	}
 	options.Variables = variables
 	switch {
-	case f.folder != "" && len(files) > 0:
+	case f.projectDir != "" && len(files) > 0:
 		return nil, options, errors.New("--project reads the files of the application: name a folder or files, not both")
-	case f.folder != "":
+	case f.projectDir != "":
 		return f.readProject(options)
 	case f.local:
 		return nil, options, errors.New("--dotenv-local needs --project: name the file with --env-file")
@@ -76,7 +76,7 @@ func (f *sourceFlags) read(files []string) ([]messenger.Source, messenger.Option
 
 // readProject leaves the project open, because imports are resolved during loading.
 func (f *sourceFlags) readProject(options messenger.Options) ([]messenger.Source, messenger.Options, error) {
-	opened, err := project.Read(f.folder, project.Options{Environment: f.environment, Local: f.local, Given: options.Variables})
+	opened, err := project.Read(f.projectDir, project.Options{Environment: f.environment, Local: f.local, Given: options.Variables})
 	if err != nil {
 		return nil, options, err
 	}
@@ -103,17 +103,17 @@ func (f *sourceFlags) readSources(files []string) ([]messenger.Source, error) {
 		}
 		sources = append(sources, source)
 	}
-	if !slices.ContainsFunc(sources, func(source messenger.Source) bool { return !holdsInbox.Match(source.Content) }) {
+	if !slices.ContainsFunc(sources, func(source messenger.Source) bool { return !manifestPattern.Match(source.Content) }) {
 		return nil, fmt.Errorf("%s holds a %s, but this command reads Symfony's configuration, such as messenger.yaml; for the manifest, say: inbox check -f %s",
 			egress.OneLine(sources[0].Name), v1alpha1.Kind, egress.OneLine(files[0]))
 	}
 	return sources, nil
 }
 
-// holdsInbox detects a manifest that was passed as Symfony configuration.
-var holdsInbox = regexp.MustCompile(`(?m)^[^#\n]*\bkind["']?:\s*["']?` + v1alpha1.Kind + `\b`)
+// manifestPattern detects a manifest that was passed as Symfony configuration.
+var manifestPattern = regexp.MustCompile(`(?m)^[^#\n]*\bkind["']?:\s*["']?` + v1alpha1.Kind + `\b`)
 
-// printNotes reports ignored files on standard error.
+// printNotes prints readingNotes and any further notes to standard error.
 func (f *sourceFlags) printNotes(configuration *messenger.Configuration, more ...string) error {
 	for _, note := range append(f.readingNotes(configuration), more...) {
 		if _, err := fmt.Fprintln(f.notes(), note); err != nil {
@@ -123,13 +123,14 @@ func (f *sourceFlags) printNotes(configuration *messenger.Configuration, more ..
 	return nil
 }
 
-// readVariables prefers --set-env to the files, and a later file to an earlier one.
+// readVariables returns the application's environment variables. --set-env overrides --env-file,
+// and later files override earlier files.
 func (f *sourceFlags) readVariables() (map[string]string, error) {
 	given := map[string]string{}
 	for _, pair := range f.variables {
 		name, value, found := strings.Cut(pair, "=")
 		if !found || name == "" {
-			return nil, errors.New("--set-env needs NAME=VALUE") // the text may be a secret
+			return nil, errors.New("--set-env needs NAME=VALUE") // Omit the argument, which may be a secret.
 		}
 		given[name] = value
 	}
@@ -195,7 +196,7 @@ func (f *sourceFlags) dotenvNote(configuration *messenger.Configuration) []strin
 	return []string{"note: the .env files gave " + strings.Join(names, ", ") + ": use --set-env for what has another value where the application runs"}
 }
 
-// unread are the files that Symfony reads, too, and that were not read here.
+// unread returns the files that Symfony loads but this command did not read.
 func (f *sourceFlags) unread(configuration *messenger.Configuration) []string {
 	var names []string
 	for _, imported := range configuration.Imports {
@@ -209,7 +210,7 @@ func (f *sourceFlags) unread(configuration *messenger.Configuration) []string {
 	return names
 }
 
-// close ends the reading of a project.
+// close closes the project, if any.
 func (f *sourceFlags) close() error {
 	if f.project == nil {
 		return nil

@@ -23,16 +23,15 @@ func newStatusCommand() *cobra.Command {
 	s := &statusCommand{cluster: newCluster(), output: newOutput(outputWide)}
 	command := &cobra.Command{
 		Use:   "status [NAME]",
-		Short: "Show on one screen how a resource is, and what to do",
-		Long: `Shows one resource: the verdict first, then how long a proof is kept against how long it
-is needed, the table, the last and next runs, the transports, the checks, and at the end
-what to do. Without a name, a namespace with several resources, or all namespaces with -A,
-get one line for each. -o wide shows more of either.
+		Short: "Show the status of a resource and the next steps",
+		Long: `Shows a resource's readiness, its configured and required retention, the table, the last and next
+runs, the transports, the checks and the next steps. With -A, or without a name in a namespace
+that has several resources, it prints one line per resource. -o wide adds detail to both views.
 
-Colours appear on a terminal only, and never when NO_COLOR is set.
+Output is colored only on a terminal. Set NO_COLOR to disable colors.
 
-Exit code 0: the status was shown, whatever it says (to wait for a verdict or to test one,
-use "kubectl wait --for=condition=Ready"). 1: an error.`,
+Exit code 0: the status was printed, even if the resource is not ready. 1: an error.
+To test or wait for readiness, use "kubectl wait --for=condition=Ready".`,
 		Example: `  kubectl inbox status orders -n shop
   kubectl inbox status -A
   kubectl inbox status orders -o wide`,
@@ -64,7 +63,7 @@ func (s *statusCommand) run(command *cobra.Command, arguments []string) error {
 	if err != nil {
 		return err
 	}
-	if len(list.Items) == 0 && s.output.forPeople() {
+	if len(list.Items) == 0 && s.output.humanReadable() {
 		if _, err = fmt.Fprintln(command.ErrOrStderr(), noneFound(connected, s.allNamespaces)); err != nil {
 			return fmt.Errorf("saying that there is none: %w", err)
 		}
@@ -85,11 +84,11 @@ func (s *statusCommand) show(command *cobra.Command, connected *connection, name
 	if err != nil {
 		return err
 	}
-	return s.one(command, inbox)
+	return s.printOne(command, inbox)
 }
 
-func (s *statusCommand) one(command *cobra.Command, inbox *v1alpha1.MessagingInbox) error {
-	if !s.output.forPeople() {
+func (s *statusCommand) printOne(command *cobra.Command, inbox *v1alpha1.MessagingInbox) error {
+	if !s.output.humanReadable() {
 		return s.output.print(command.OutOrStdout(), inbox)
 	}
 	options := layout(command.OutOrStdout(), time.Now(), programOf(command))
@@ -100,17 +99,17 @@ func (s *statusCommand) one(command *cobra.Command, inbox *v1alpha1.MessagingInb
 // list prints the resources, or the full status if the namespace has only one.
 func (s *statusCommand) list(command *cobra.Command, list *v1alpha1.MessagingInboxList) error {
 	switch {
-	case !s.output.forPeople():
+	case !s.output.humanReadable():
 		return s.output.printList(command.OutOrStdout(), list)
 	case len(list.Items) == 1 && !s.allNamespaces:
-		return s.one(command, &list.Items[0])
+		return s.printOne(command, &list.Items[0])
 	}
 	options := layout(command.OutOrStdout(), time.Now(), programOf(command))
 	options.Wide = s.output.format == outputWide
 	return statusview.List(command.OutOrStdout(), list.Items, s.allNamespaces, options)
 }
 
-// programOf is how the command's parent was called, such as "kubectl inbox".
+// programOf returns the path of the parent command, such as "kubectl inbox".
 func programOf(command *cobra.Command) string {
 	if parent := command.Parent(); parent != nil {
 		return parent.CommandPath()

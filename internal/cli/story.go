@@ -21,9 +21,9 @@ const (
 	outputSVG     = "svg"
 )
 
-// checkStory validates the output format, which differs between timelines and tables. It also
+// validateFlags validates the output format, which differs between timelines and tables. It also
 // detects "--story -f FILE", where -f is parsed as the transport name.
-func (w *windowCommand) checkStory(*cobra.Command, []string) error {
+func (w *windowCommand) validateFlags(*cobra.Command, []string) error {
 	if len(w.files) == 0 && strings.HasPrefix(w.story, "-") {
 		return fmt.Errorf("--story needs the name of a transport, such as --story=orders, and got %q", w.story)
 	}
@@ -37,8 +37,8 @@ func (w *windowCommand) checkStory(*cobra.Command, []string) error {
 	return nil
 }
 
-// printStory prints the worst-case timeline of one transport.
-func printStory(out io.Writer, format, transport string, inbox *v1alpha1.MessagingInbox) error {
+// printTimeline prints the worst-case timeline of one transport.
+func printTimeline(out io.Writer, format, transport string, inbox *v1alpha1.MessagingInbox) error {
 	if role, is := assessment.Roles(&inbox.Spec)[transport]; is {
 		return fmt.Errorf("the inbox records no message of %s itself, so there is no proof to tell of (%s: %s)", transport, role.Is, role.Meaning)
 	}
@@ -46,7 +46,7 @@ func printStory(out io.Writer, format, transport string, inbox *v1alpha1.Messagi
 	names := make([]string, 0, len(requirement.Windows))
 	for _, window := range requirement.Windows {
 		if window.Transport == transport {
-			_, err := fmt.Fprint(out, told(format, window, assessment.EffectiveRetention(&inbox.Spec)))
+			_, err := fmt.Fprint(out, renderTimeline(format, window, assessment.EffectiveRetention(&inbox.Spec)))
 			if safe := retentionSafe(inbox, requirement); err == nil && format == outputTable && safe.Status != metav1.ConditionTrue {
 				// The operator may know of problems outside this route, such as lost records.
 				_, err = fmt.Fprintf(out, "\nRetentionSafe: %s (%s). %s\n", safe.Status, safe.Reason, safe.Message)
@@ -61,7 +61,7 @@ func printStory(out io.Writer, format, transport string, inbox *v1alpha1.Messagi
 	return fmt.Errorf("%s has no transport %q; it has %s", qualified(inbox.Namespace, inbox.Name), transport, strings.Join(names, ", "))
 }
 
-func told(format string, window redelivery.Window, kept time.Duration) string {
+func renderTimeline(format string, window redelivery.Window, kept time.Duration) string {
 	worst := timeline.Of(window, kept)
 	switch format {
 	case outputMermaid:

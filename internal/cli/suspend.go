@@ -10,7 +10,7 @@ import (
 	"github.com/messaginginbox/operator/api/v1alpha1"
 )
 
-// fieldManager is the name under which the commands write fields.
+// fieldManager is the field manager of the plugin's patches.
 const fieldManager = "kubectl-inbox"
 
 // suspendCommand holds the options of the pause and resume commands.
@@ -23,9 +23,12 @@ type suspendCommand struct {
 func newPauseCommand() *cobra.Command {
 	return newSuspendCommand(true, &cobra.Command{
 		Use:   "pause NAME",
-		Short: "Let the operator only observe: no schema change, no pruning, no drill",
-		Long: `Sets spec.suspend. The operator goes on to observe and to judge, changes no schema, creates
-no Job, and stops a pruning Job that is at work; what it left is pruned after the resume.
+		Short: "Suspend schema changes, pruning, renewal and drills",
+		Long: `Sets spec.suspend. The operator keeps updating the status, but changes no schema, creates no Jobs
+and stops any active pruning Job. Pruning continues after you resume the resource.
+
+Records of waiting messages are not renewed during a pause. To stop only deletion, set
+spec.pruning.suspend instead.
 
 ` + suspendLong,
 		Example: "  kubectl inbox pause orders -n shop",
@@ -35,18 +38,18 @@ no Job, and stops a pruning Job that is at work; what it left is pruned after th
 func newResumeCommand() *cobra.Command {
 	return newSuspendCommand(false, &cobra.Command{
 		Use:   "resume NAME",
-		Short: "Let the operator act again",
-		Long: `Clears spec.suspend. A tick of the schedule that passed meanwhile is made up for by one run.
+		Short: "Resume a paused resource",
+		Long: `Clears spec.suspend. If scheduled runs were missed, the operator starts one run to catch up.
 
 ` + suspendLong,
 		Example: "  kubectl inbox resume orders -n shop",
 	})
 }
 
-const suspendLong = `The change is a patch of this one field. When labels or field managers show that Argo CD,
-Flux or another tool applies the resource from Git, a warning says that it may be reverted.
+const suspendLong = `The command patches only this field. It prints a warning if Argo CD, Flux or another tool manages
+the resource and may revert the change.
 
-Exit code 0: spec.suspend is as asked. 1: an error.`
+Exit code 0: spec.suspend has the requested value. 1: an error.`
 
 func newSuspendCommand(suspend bool, command *cobra.Command) *cobra.Command {
 	s := &suspendCommand{cluster: newCluster(), output: newOutput(), suspend: suspend}
@@ -81,20 +84,20 @@ func (s *suspendCommand) run(command *cobra.Command, name string) error {
 	if changed {
 		before := inbox.DeepCopy()
 		inbox.Spec.Suspend = s.suspend
-		// A merge patch of the one field: an apply would take the field away from its manager.
+		// Use a merge patch, because server-side apply would take the field from its manager.
 		if err := connected.Patch(command.Context(), inbox, client.MergeFrom(before), client.FieldOwner(fieldManager)); err != nil {
 			return fmt.Errorf("setting spec.suspend of %s in namespace %s: %w", name, connected.namespace, err)
 		}
-		identify(inbox)
+		setKind(inbox)
 		if warning := revertWarning(before, s.suspend); warning != "" {
-			_, _ = fmt.Fprintln(command.ErrOrStderr(), "Warning:", warning) // the change is made, told or not
+			_, _ = fmt.Fprintln(command.ErrOrStderr(), "Warning:", warning) // Best effort; the patch succeeded.
 		}
 	}
-	return s.tell(command, inbox, changed)
+	return s.printResult(command, inbox, changed)
 }
 
-func (s *suspendCommand) tell(command *cobra.Command, inbox *v1alpha1.MessagingInbox, changed bool) error {
-	if !s.output.forPeople() {
+func (s *suspendCommand) printResult(command *cobra.Command, inbox *v1alpha1.MessagingInbox, changed bool) error {
+	if !s.output.humanReadable() {
 		return s.output.print(command.OutOrStdout(), inbox)
 	}
 	done := "resumed"

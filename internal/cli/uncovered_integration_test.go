@@ -12,8 +12,8 @@ import (
 	"github.com/messaginginbox/operator/test/support/pgtest"
 )
 
-// A transport that was forgotten in the manifest is named before its proofs expire.
-func TestACheckNamesTheTransportsThatTheManifestForgot(t *testing.T) {
+// A transport that is missing from the manifest is reported before its records expire.
+func TestCheck_ReportsUndeclaredTransports(t *testing.T) {
 	target := pgtest.Shared(t).NewDatabase(t)
 	pgtest.ExecuteAt(t, target, `CREATE TABLE messenger_inbox (consumer varchar(190), message_id varchar(190), handled_at timestamptz NOT NULL, PRIMARY KEY (consumer, message_id))`,
 		`CREATE INDEX ON messenger_inbox (handled_at)`,

@@ -10,15 +10,17 @@ import (
 	"github.com/messaginginbox/operator/test/support/pgtest"
 )
 
-// A look at the records that fails says nothing about the schema, and the check goes on without it. It cannot say that all is well.
-func TestACheckNamesWhatItCouldNotRead(t *testing.T) {
+// A failed query on the records is not a schema problem. The check continues, but does not report
+// Ready.
+func TestCheck_ReportsFailedQueries(t *testing.T) {
 	for name, test := range map[string]struct {
 		more, locked string
 		unknown      []string
 	}{
 		"a locked table": {`CREATE INDEX ON messenger_inbox (handled_at)`, "messenger_inbox",
 			[]string{"how the newest records are dated: ", "what other resources need of this table, and whether it has transports that nobody declared: "}},
-		// Without an index on the time the notices are found in their own partition, and the newest records are not looked for.
+		// Leases are read from another partition. Without a timestamp index, the newest records are not
+		// queried.
 		"a locked partition": {``, "of_orders", []string{"whether the table has transports that nobody declared: "}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -27,7 +29,7 @@ func TestACheckNamesWhatItCouldNotRead(t *testing.T) {
 				`CREATE TABLE of_orders PARTITION OF messenger_inbox FOR VALUES IN ('orders')`, `CREATE TABLE others PARTITION OF messenger_inbox DEFAULT`, test.more)
 			holder := pgtest.Connect(t, target)
 			pgtest.Execute(t, holder, `BEGIN; LOCK TABLE `+test.locked)
-			said := checked(t, target).must(t, exitFailure, "lock timeout", "SchemaReady           True     ContractMet", "Ready                 Unknown  LockTimeout")
+			said := runCheck(t, target).must(t, exitFailure, "lock timeout", "SchemaReady           True     ContractMet", "Ready                 Unknown  LockTimeout")
 			var unknown []string
 			for line := range strings.Lines(said.stdout) {
 				if what, found := strings.CutPrefix(line, "It is not known "); found {

@@ -12,13 +12,13 @@ func newVersionCommand() *cobra.Command {
 	var format string
 	command := &cobra.Command{
 		Use:     "version",
-		Short:   "Print which build this is",
+		Short:   "Print version information",
 		Example: "  inbox version -o json",
 		Args:    cobra.NoArgs,
 		RunE: func(command *cobra.Command, _ []string) error {
 			switch format {
 			case "":
-				return say(command.OutOrStdout(), "inbox %s", version.String())
+				return printLine(command.OutOrStdout(), "inbox %s", version.String())
 			case outputJSON, outputYAML:
 				return (&output{format: format}).printValue(command.OutOrStdout(), version.Of())
 			default:
@@ -26,7 +26,7 @@ func newVersionCommand() *cobra.Command {
 			}
 		},
 	}
-	command.Flags().StringVarP(&format, "output", "o", "", "the format: json or yaml; text for people by default")
+	command.Flags().StringVarP(&format, "output", "o", "", "output format: json or yaml (default: text)")
 	complete(command, "output", oneOf(outputJSON, outputYAML))
 	return command
 }

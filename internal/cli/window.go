@@ -30,17 +30,16 @@ func newWindowCommand() *cobra.Command {
 	w := &windowCommand{cluster: newCluster()}
 	command := &cobra.Command{
 		Use:   "window (-f FILE... | [NAME])",
-		Short: "Print how long a message of each transport can come back, term by term",
-		Long: `Prints each transport's redelivery window with every term that entered it, its value
-and where it came from (default, declared, dsn or observed), and the retention that
-they require together. With -f it reads manifests and needs no cluster; otherwise it reads
-the named resource, or all of the namespace, from the cluster that kubectl would use, and
-what the operator has observed counts as it does in the status. With -o json, one object is
-printed for each resource.
+		Short: "Print each transport's redelivery window and its terms",
+		Long: `Prints each transport's redelivery window and the required retention. Every term is listed with
+its value and origin (default, declared, dsn or observed). -o json prints one object per resource.
 
-With --story, it tells how one message of a transport comes back as late as it can, and whether
-its proof is still there: as text, as a Mermaid timeline for a pull request (-o mermaid), or as a
-picture (-o svg).`,
+With -f, the command reads manifests and needs no cluster. Otherwise it reads the named resource,
+or all resources in the namespace, from the current kubectl context and includes the values that
+the operator has observed.
+
+With --story, it prints the timeline of a transport's latest possible redelivery and whether the
+record still exists by then: as text, a Mermaid diagram (-o mermaid) or an image (-o svg).`,
 		Example: `  inbox window -f inbox.yaml
   inbox window -f inbox.yaml --story=orders -o mermaid
   kubectl inbox window orders -n shop`,
@@ -52,7 +51,7 @@ picture (-o svg).`,
 			}
 			for i, inbox := range inboxes {
 				if i > 0 && w.output != outputJSON {
-					_, _ = fmt.Fprintln(command.OutOrStdout()) // printWindow reports a broken output
+					_, _ = fmt.Fprintln(command.OutOrStdout()) // The next write reports errors.
 				}
 				if err := w.print(command.OutOrStdout(), inbox); err != nil {
 					return err
@@ -62,8 +61,8 @@ picture (-o svg).`,
 		},
 	}
 	addManifestFlags(command, &w.files, &w.output)
-	command.Flags().StringVar(&w.story, "story", "", "the transport whose worst case is told; -o is then table, mermaid or svg")
-	command.PreRunE = w.checkStory
+	command.Flags().StringVar(&w.story, "story", "", "print the worst-case timeline of this transport; -o accepts table, mermaid or svg")
+	command.PreRunE = w.validateFlags
 	w.addFlags(command)
 	w.addAllNamespacesFlag(command)
 	complete(command, "output", oneOf(outputTable, outputJSON, outputMermaid, outputSVG))
@@ -72,16 +71,16 @@ picture (-o svg).`,
 
 func (w *windowCommand) print(out io.Writer, inbox *v1alpha1.MessagingInbox) error {
 	if w.story != "" {
-		return printStory(out, w.output, w.story, inbox)
+		return printTimeline(out, w.output, w.story, inbox)
 	}
 	return printWindow(out, w.output, inbox)
 }
 
-// read takes the resources from the files, and without one from the cluster.
+// read returns the resources from the files or, without -f, from the cluster.
 func (w *windowCommand) read(command *cobra.Command, arguments []string) ([]*v1alpha1.MessagingInbox, error) {
 	switch {
 	case len(w.files) > 0:
-		return readManifests(append(w.files, arguments...)) // -f a.yaml b.yaml, as a shell expands -f *.yaml
+		return readManifests(append(w.files, arguments...)) // A shell expands -f *.yaml to -f a.yaml b.yaml.
 	case len(arguments) > 1:
 		return nil, errors.New("name one MessagingInbox, or manifests with -f FILE")
 	case len(arguments) == 1 && w.allNamespaces:
@@ -110,7 +109,7 @@ func (w *windowCommand) read(command *cobra.Command, arguments []string) ([]*v1a
 	return inboxes, nil
 }
 
-// isFile says whether an argument looks like a manifest rather than a resource.
+// isFile reports whether an argument looks like a file name rather than a resource name.
 func isFile(argument string) bool {
 	extension := filepath.Ext(argument)
 	return extension == ".yaml" || extension == ".yml" || extension == ".json" || strings.Contains(argument, "/") || argument == "-"
@@ -128,9 +127,9 @@ func printWindow(out io.Writer, format string, inbox *v1alpha1.MessagingInbox) e
 // retentionSafe prefers the operator's condition if it matches this spec, because the operator also
 // observes failure transports and other deleters.
 func retentionSafe(inbox *v1alpha1.MessagingInbox, requirement redelivery.Requirement) metav1.Condition {
-	told := meta.FindStatusCondition(inbox.Status.Conditions, v1alpha1.ConditionRetentionSafe)
-	if told != nil && told.ObservedGeneration == inbox.Generation {
-		return *told
+	condition := meta.FindStatusCondition(inbox.Status.Conditions, v1alpha1.ConditionRetentionSafe)
+	if condition != nil && condition.ObservedGeneration == inbox.Generation {
+		return *condition
 	}
 	return assessment.RetentionSafe(&inbox.Spec, requirement)
 }

@@ -12,15 +12,15 @@ import (
 	"github.com/messaginginbox/operator/test/support/pgtest"
 )
 
-// checked is what a check of the manifest says of a database.
-func checked(t *testing.T, target string) outcome {
+// runCheck runs inbox check against the database.
+func runCheck(t *testing.T, target string) outcome {
 	t.Helper()
 	manifest := filepath.Join(t.TempDir(), "inbox.yaml")
 	must.Succeed(t, os.WriteFile(manifest, []byte(checkedManifest), 0o600))
 	return finish(t, command(target, "check", "-f", manifest), nil)
 }
 
-func TestACheckSeesHowTheNewestRecordsAreDated(t *testing.T) {
+func TestCheck_InspectsRecordTimestamps(t *testing.T) {
 	for name, test := range map[string]struct {
 		column, written string
 		says            []string
@@ -36,7 +36,7 @@ func TestACheckSeesHowTheNewestRecordsAreDated(t *testing.T) {
 			pgtest.ExecuteAt(t, target, `CREATE TABLE messenger_inbox (consumer varchar(190), message_id varchar(190), handled_at `+test.column+` NOT NULL, PRIMARY KEY (consumer, message_id))`,
 				`CREATE INDEX ON messenger_inbox (handled_at)`)
 			pgtest.ExecuteAt(t, target, `INSERT INTO messenger_inbox SELECT 'orders', n::text, `+test.written+` FROM generate_series(1, 10) AS n`)
-			said := checked(t, target)
+			said := runCheck(t, target)
 			must.Say(t, said.stdout, test.says...)
 			if strings.Contains(said.stdout, test.never) {
 				t.Errorf("the check says %q:\n%s", test.never, said.stdout)
@@ -45,14 +45,14 @@ func TestACheckSeesHowTheNewestRecordsAreDated(t *testing.T) {
 	}
 }
 
-func TestACheckNamesRowLevelSecurityWithItsCure(t *testing.T) {
+func TestCheck_ReportsRowLevelSecurity(t *testing.T) {
 	target := newExpiredInbox(t, 10)
 	role := pgtest.NewRole(t, target, `GRANT SELECT, DELETE ON messenger_inbox TO {role}`,
 		`ALTER TABLE messenger_inbox ENABLE ROW LEVEL SECURITY`, `CREATE POLICY everybody ON messenger_inbox USING (true)`)
-	checked(t, role.URL).must(t, 1, "SchemaReady           False    RowLevelSecurity", role.In(`ALTER ROLE "{role}" BYPASSRLS`))
+	runCheck(t, role.URL).must(t, 1, "SchemaReady           False    RowLevelSecurity", role.In(`ALTER ROLE "{role}" BYPASSRLS`))
 }
 
-func TestPruneByHandKeepsLongerUntilItIsTold(t *testing.T) {
+func TestPrune_AddsZoneMarginByDefault(t *testing.T) {
 	const rows = `INSERT INTO messenger_inbox SELECT 'orders', 'young-' || n, (now() AT TIME ZONE 'UTC') - interval '8 days' FROM generate_series(1, 50) n`
 	prune := pruneArgs(t, "")
 	target := newExpiredInbox(t, 100)

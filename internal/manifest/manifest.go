@@ -21,16 +21,16 @@ import (
 	"github.com/messaginginbox/operator/api/v1alpha1"
 )
 
-// maxBytes is far above the largest object that the API server stores (1.5 MiB).
+// maxBytes limits the file size. It is well above the API server's object size limit of 1.5 MiB.
 const maxBytes = 8 << 20
 
 // compiled is initialized lazily: compiling the CRD's rules takes tens of milliseconds, and the
 // manager never needs them.
 var compiled = sync.OnceValues(newValidator)
 
-// Read returns the MessagingInboxes of a file, or of standard input for "-", with defaults filled
-// in. It ignores documents of other kinds, so that a team can keep its Secret or Deployment in the
-// same file. The error names the file and the documents, and has all problems.
+// Read returns the validated and defaulted MessagingInboxes in a file, or in standard input for
+// "-". Documents of other kinds are ignored. The error lists every problem with its file name and
+// document number.
 func Read(path string) ([]*v1alpha1.MessagingInbox, error) {
 	content, err := Content(path)
 	if err != nil {
@@ -39,7 +39,7 @@ func Read(path string) ([]*v1alpha1.MessagingInbox, error) {
 	return Parse(path, content)
 }
 
-// Content reads a file, or standard input for "-". A content of more than 8 MiB is an error.
+// Content reads a file, or standard input for "-". It returns an error if the input exceeds 8 MiB.
 func Content(path string) ([]byte, error) {
 	source := io.Reader(os.Stdin)
 	if path != "-" {
@@ -47,7 +47,7 @@ func Content(path string) ([]byte, error) {
 		if err != nil {
 			return nil, fmt.Errorf("reading the manifest: %w", err)
 		}
-		defer func() { _ = file.Close() }() // only read
+		defer func() { _ = file.Close() }() // The file is read-only.
 		if info, err := file.Stat(); err == nil && info.IsDir() {
 			return nil, fmt.Errorf("%s is a folder: name the manifests in it, such as %s", path, filepath.Join(path, "inbox.yaml"))
 		}
@@ -63,11 +63,11 @@ func Content(path string) ([]byte, error) {
 	return content, nil
 }
 
-// Parse is Read for a content that is already in memory. Errors call it by name.
+// Parse is like Read for content in memory. name identifies the content in errors.
 func Parse(name string, content []byte) ([]*v1alpha1.MessagingInbox, error) {
 	var (
 		inboxes []*v1alpha1.MessagingInbox
-		broken  []error
+		errs    []error
 		others  []string
 	)
 	documents := utilyaml.NewYAMLReader(bufio.NewReader(bytes.NewReader(content)))
@@ -85,21 +85,21 @@ func Parse(name string, content []byte) ([]*v1alpha1.MessagingInbox, error) {
 		}
 		switch {
 		case err != nil:
-			broken = append(broken, fmt.Errorf("%s, document %d: %w", name, number, err))
+			errs = append(errs, fmt.Errorf("%s, document %d: %w", name, number, err))
 		case inbox != nil:
 			inboxes = append(inboxes, inbox)
 		}
 	}
-	if len(broken) == 0 && len(inboxes) == 0 {
-		return nil, fmt.Errorf("%s holds no %s of %s: %s", name, v1alpha1.Kind, v1alpha1.GroupVersion, listed(others))
+	if len(errs) == 0 && len(inboxes) == 0 {
+		return nil, fmt.Errorf("%s holds no %s of %s: %s", name, v1alpha1.Kind, v1alpha1.GroupVersion, summarize(others))
 	}
-	return inboxes, errors.Join(broken...)
+	return inboxes, errors.Join(errs...)
 }
 
-// maxListed is how many documents a message describes; it only counts the rest.
+// maxListed is the maximum number of documents that an error message describes.
 const maxListed = 5
 
-func listed(others []string) string {
+func summarize(others []string) string {
 	switch more := len(others) - maxListed; {
 	case len(others) == 0:
 		return "it is empty"
@@ -109,8 +109,9 @@ func listed(others []string) string {
 	return strings.Join(others, ", ")
 }
 
-// described describes a document of another kind; "" for one without content.
-func described(object *unstructured.Unstructured) string {
+// describeDocument describes a document that is not a MessagingInbox. It returns "" for an empty
+// document.
+func describeDocument(object *unstructured.Unstructured) string {
 	switch {
 	case len(object.Object) == 0:
 		return ""
@@ -133,15 +134,15 @@ func parseDocument(document []byte) (inbox *v1alpha1.MessagingInbox, other strin
 	}
 	object := &unstructured.Unstructured{Object: content}
 	if object.GetKind() != v1alpha1.Kind {
-		return nil, described(object), refuseHidden(object)
+		return nil, describeDocument(object), rejectHidden(object)
 	}
-	inbox, err = admitted(object)
+	inbox, err = toInbox(object)
 	return inbox, "", err
 }
 
-// refuseHidden rejects documents that would hide a MessagingInbox: a misspelled or missing kind, or
+// rejectHidden rejects documents that would hide a MessagingInbox: a misspelled or missing kind, or
 // a possibly nested list that contains the resource.
-func refuseHidden(object *unstructured.Unstructured) error {
+func rejectHidden(object *unstructured.Unstructured) error {
 	if group, _, _ := strings.Cut(object.GetAPIVersion(), "/"); group == v1alpha1.GroupVersion.Group && object.GetKind() != v1alpha1.Kind+"List" {
 		return fmt.Errorf("the kind is %q, but %s has only %s", object.GetKind(), group, v1alpha1.Kind)
 	}
@@ -157,15 +158,15 @@ func refuseHidden(object *unstructured.Unstructured) error {
 		if fields["kind"] == v1alpha1.Kind {
 			return fmt.Errorf("it is a %s that holds a %s, which is not read there: write each as a document of its own", object.GetKind(), v1alpha1.Kind)
 		}
-		if err := refuseHidden(&unstructured.Unstructured{Object: fields}); err != nil {
+		if err := rejectHidden(&unstructured.Unstructured{Object: fields}); err != nil {
 			return fmt.Errorf("in a %s: %w", object.GetKind(), err)
 		}
 	}
 	return nil
 }
 
-// admitted returns the object as the API server would store it.
-func admitted(object *unstructured.Unstructured) (*v1alpha1.MessagingInbox, error) {
+// toInbox validates and defaults the object as the API server would, and converts it.
+func toInbox(object *unstructured.Unstructured) (*v1alpha1.MessagingInbox, error) {
 	if version := object.GetAPIVersion(); version != v1alpha1.GroupVersion.String() {
 		return nil, fmt.Errorf("%s %s: apiVersion is %q, but this version of the operator serves %s", v1alpha1.Kind, object.GetName(), version, v1alpha1.GroupVersion)
 	}
@@ -191,7 +192,7 @@ func hasTrailingObject(document []byte) bool {
 	return decoder.Decode(&first) == nil && !errors.Is(decoder.Decode(&second), io.EOF)
 }
 
-// decode refuses repeated keys, and keeps whole numbers as integers, as the API server does.
+// decode parses YAML. Like the API server, it rejects duplicate keys and preserves integers.
 func decode(document []byte) (map[string]any, error) {
 	asJSON, err := yaml.YAMLToJSONStrict(document)
 	if err != nil {

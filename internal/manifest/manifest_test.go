@@ -12,7 +12,7 @@ import (
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
-// smallest is the smallest useful manifest; %s is put at the end of its spec.
+// smallest is a minimal manifest. The %s verb appends fields to its spec.
 const smallest = `
 apiVersion: messaginginbox.dev/v1alpha1
 kind: MessagingInbox
@@ -23,7 +23,7 @@ spec:
 
 const oneTransport = "  transports: [{name: orders, type: amqp}]\n"
 
-func TestTheSmallestManifestGetsEveryDefault(t *testing.T) {
+func TestParse_AppliesDefaults(t *testing.T) {
 	inboxes := must.Get(Parse("shop.yaml", fmt.Appendf(nil, smallest, oneTransport))).Or(t)
 	spec := inboxes[0].Spec
 	if spec.Database.URLSecretRef.Key != "url" || spec.Database.Schema != "public" {
@@ -139,7 +139,7 @@ func TestParse_RejectsInvalidManifests(t *testing.T) {
 	}
 }
 
-func TestFilesOfSeveralDocuments(t *testing.T) {
+func TestManifest_MultipleDocuments(t *testing.T) {
 	secret := "apiVersion: v1\nkind: Secret\nmetadata: {name: shop-database}\n"
 	good := fmt.Sprintf(smallest, oneTransport)
 
@@ -147,7 +147,7 @@ func TestFilesOfSeveralDocuments(t *testing.T) {
 	if err != nil || len(inboxes) != 2 {
 		t.Errorf("%d inboxes, error %v; want the 2 inboxes and the Secret passed over", len(inboxes), err)
 	}
-	for name, broken := range map[string]struct{ content, why string }{
+	for name, errs := range map[string]struct{ content, why string }{
 		"nothing of ours":          {secret, "all.yaml holds no MessagingInbox"},
 		"an empty file":            {"", "all.yaml holds no MessagingInbox"},
 		"a misspelt kind":          {good + "---\n" + strings.Replace(good, "kind: MessagingInbox", "kind: MessagingInbx", 1), `document 2: the kind is "MessagingInbx"`},
@@ -164,7 +164,7 @@ func TestFilesOfSeveralDocuments(t *testing.T) {
 		"binary content":           {"\x00\x01\x02\xff", "all.yaml, document 1: not valid YAML"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			must.Get(Parse("all.yaml", []byte(broken.content))).Fails(t, broken.why)
+			must.Get(Parse("all.yaml", []byte(errs.content))).Fails(t, errs.why)
 		})
 	}
 	must.Get(Read("does-not-exist.yaml")).Fails(t, "does-not-exist.yaml")

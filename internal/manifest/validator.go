@@ -1,7 +1,6 @@
-// Package manifest reads MessagingInbox manifests as the API server would store them: it refuses
-// unknown and repeated fields, fills in the CRD's defaults, and applies the CRD's schema, list and
-// CEL rules. The CRD is the one that is installed in the cluster, so a pipeline and the cluster
-// cannot disagree.
+// Package manifest reads MessagingInbox manifests as the API server would. It rejects unknown and
+// duplicate fields, applies defaults, and validates the schema, list keys and CEL rules. It embeds
+// the CRD that is shipped with the operator, so offline validation matches the cluster's.
 package manifest
 
 import (
@@ -67,23 +66,23 @@ func compile(versioned *apiextensionsv1.CustomResourceValidation) (*validator, e
 	}, nil
 }
 
-// admit fills in the defaults and returns every rule that the object breaks, in
-// the order of the API server: names of fields, schema, list keys, CEL.
+// admit applies defaults and returns the validation errors in the API server's order: unknown
+// fields, metadata, schema, list keys, CEL rules.
 func (v *validator) admit(object *unstructured.Unstructured) field.ErrorList {
 	content := object.UnstructuredContent()
 	delete(content, "status")
 	defaulting.PruneNonNullableNullsWithoutDefaults(content, v.structural)
 	defaulting.Default(content, v.structural)
 
-	var broken field.ErrorList
+	var errs field.ErrorList
 	for _, path := range v.unknownFields(content) {
-		broken = append(broken, field.Forbidden(field.NewPath(path), "unknown field"))
+		errs = append(errs, field.Forbidden(field.NewPath(path), "unknown field"))
 	}
-	broken = append(broken, v.metadata(object)...)
-	broken = append(broken, validation.ValidateCustomResource(nil, content, v.openAPI)...)
-	broken = append(broken, listtype.ValidateListSetsAndMaps(nil, v.structural, content)...)
-	if len(broken) > 0 {
-		return broken // CEL rules need objects that match the schema
+	errs = append(errs, v.metadata(object)...)
+	errs = append(errs, validation.ValidateCustomResource(nil, content, v.openAPI)...)
+	errs = append(errs, listtype.ValidateListSetsAndMaps(nil, v.structural, content)...)
+	if len(errs) > 0 {
+		return errs // CEL rules need objects that match the schema
 	}
 	violated, _ := v.rules.Validate(context.Background(), nil, v.structural, content, nil, celconfig.RuntimeCELCostBudget)
 	return violated

@@ -1,6 +1,6 @@
 package redelivery
 
-// AmpSQL is a table that is read through amp-postgres, amp-mysql or amp-sqlite.
+// AmpSQL is the SQL transport based on amp-postgres, amp-mysql or amp-sqlite.
 const AmpSQL Type = "ampSQL"
 
 func init() {

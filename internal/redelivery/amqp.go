@@ -2,7 +2,7 @@ package redelivery
 
 import "time"
 
-// AMQP is a queue of RabbitMQ.
+// AMQP is the RabbitMQ transport.
 const AMQP Type = "amqp"
 
 // Heartbeat is the heartbeat interval of a RabbitMQ connection; 0 disables heartbeats.
@@ -10,7 +10,7 @@ var Heartbeat = &Definition{
 	Field: "heartbeat", Option: "heartbeat", Unit: time.Second,
 	Default:       0,
 	Observed:      OriginDSN,
-	ZeroIsLongest: true, // without a heartbeat nothing ends the connection of a hung worker
+	ZeroIsLongest: true, // Without heartbeats, a hung worker's connection stays open.
 	In:            func(t *Transport) *Setting { return &t.Heartbeat },
 }
 
@@ -22,8 +22,7 @@ var ConsumerTimeout = &Definition{
 	In:       func(t *Transport) *Setting { return &t.ConsumerTimeout },
 }
 
-// RejectRedelivered is framework.messenger.reject_redelivered_messages, which is no option
-// of one transport.
+// RejectRedelivered is the global setting framework.messenger.reject_redelivered_messages.
 var RejectRedelivered = &Switch{Field: "rejectRedeliveredMessages", Default: true}
 
 // These values were measured with real workers.
@@ -31,7 +30,8 @@ const (
 	// consumerTimeoutSlack is how late RabbitMQ may enforce consumer_timeout, which it checks once a
 	// minute.
 	consumerTimeoutSlack = time.Minute
-	// missedHeartbeats is after how many heartbeats a connection surely counts as dead.
+	// missedHeartbeats is the maximum number of heartbeat intervals until RabbitMQ closes a dead
+	// connection.
 	missedHeartbeats int64 = 3
 )
 
@@ -41,21 +41,21 @@ func init() {
 			if t.HandlesRedelivered {
 				return known(connectionLoss(t))
 			}
-			// Symfony rejects what RabbitMQ redelivers and sends it again through the retry
-			// strategy: handlers see it one retry delay later.
+			// Symfony rejects a redelivered message and resends it through the retry strategy, so
+			// handlers receive it one retry delay later.
 			return known(connectionLoss(t)).plus(firstRetryDelay(t))
 		},
 		retryDelays: strategyDelays,
-		// Each delay has a queue of its own. Since Symfony 8.2 it rounds them, to need fewer queues.
+		// Each distinct delay needs a queue. Since 8.2, Symfony rounds delays to use fewer queues.
 		rounding: rounding{delay: twoDigits, total: func(all time.Duration, _ int64) time.Duration { return add(all, add(all, 9)/10) }},
 		settings: []*Definition{Heartbeat, ConsumerTimeout},
 		switches: []*Switch{RejectRedelivered},
 	})
 }
 
-// connectionLoss is how long RabbitMQ can keep a message for a hung or cut-off worker.
-// Without a heartbeat only the worker's death is certain to release it: when
-// consumer_timeout closes a channel, what was fetched with basic.get stays unacknowledged.
+// connectionLoss returns how long RabbitMQ can hold a message for a hung or unreachable worker.
+// Without heartbeats, only the worker's exit reliably releases it: messages fetched with basic.get
+// stay unacknowledged when consumer_timeout closes the channel.
 func connectionLoss(t Transport) Setting {
 	heartbeat := Heartbeat.of(t)
 	if heartbeat.Value > 0 {
@@ -70,8 +70,8 @@ func connectionLoss(t Transport) Setting {
 	return workerHang
 }
 
-// firstRetryDelay is part of R on amqp. Without retries there is none: what is
-// redelivered goes to the failure transport at once.
+// firstRetryDelay returns the retry delay that is part of R on AMQP. It is 0 without retries,
+// because a redelivered message then moves directly to the failure transport.
 func firstRetryDelay(t Transport) part {
 	if t.Retry.Service != "" {
 		return serviceDelays(t)

@@ -15,7 +15,7 @@ func delaysOf(strategy RetryStrategy) time.Duration {
 }
 
 // Since Symfony 8.2 amqp rounds each delay up to two significant digits, after the cap.
-func TestDelaysOfAMQPAreRoundedUp(t *testing.T) {
+func TestBackoff_RoundsAMQPDelaysUp(t *testing.T) {
 	tests := map[string]struct {
 		strategy RetryStrategy
 		want     time.Duration
@@ -38,7 +38,7 @@ func TestDelaysOfAMQPAreRoundedUp(t *testing.T) {
 	must.Equal(t, first.known.Value, 3*time.Minute+5300*time.Millisecond, "R with its retry delay")
 }
 
-func TestBackoffSumsTheLongestDelays(t *testing.T) {
+func TestBackoff_SumsLongestDelays(t *testing.T) {
 	const (
 		half   = One / 2
 		eighth = One / 8
@@ -79,7 +79,7 @@ func TestBackoffSumsTheLongestDelays(t *testing.T) {
 	}
 }
 
-func TestBackoffWithoutABoundAsksForMaxDelay(t *testing.T) {
+func TestBackoff_OverflowRequiresMaxDelay(t *testing.T) {
 	tests := map[string]RetryStrategy{
 		"doubling for 60 retries":      {MaxRetries: DeclaredCount(60)},
 		"the largest numbers":          {MaxRetries: DeclaredCount(math.MaxInt64), Delay: Declared(math.MaxInt64), Multiplier: new(Ratio(math.MaxInt64)), Jitter: new(Ratio(math.MaxInt64))},
@@ -99,8 +99,8 @@ func TestBackoffWithoutABoundAsksForMaxDelay(t *testing.T) {
 	}
 }
 
-// A fraction of all ones carries into the whole milliseconds, upwards.
-func TestMillisecondsCarryTheirRounding(t *testing.T) {
+// Rounding up the largest fraction carries into the integer part.
+func TestMilliseconds_RoundingCarries(t *testing.T) {
 	got := milliseconds{whole: 1, fraction: math.MaxUint64}.times(One / 2)
 	if (got != milliseconds{whole: 1, inexact: true}) {
 		t.Errorf("got %+v", got)
@@ -109,13 +109,13 @@ func TestMillisecondsCarryTheirRounding(t *testing.T) {
 	if got.whole != 2 || got.roundedUp() != 3 {
 		t.Errorf("got %+v", got)
 	}
-	// A billionth of the last bit is less than a fraction holds, and still counts.
+	// A product below the fraction's resolution still rounds up.
 	if got = (milliseconds{fraction: 1}).times(1); got.fraction != 1 || got.roundedUp() != 1 {
 		t.Errorf("got %+v", got)
 	}
 }
 
-// simulate is Symfony's getWaitingTime as PHP computes it, in floats, with the largest jitter.
+// simulate sums Symfony's getWaitingTime in floating point, as PHP does, with maximum jitter.
 func simulate(retries, delay int64, multiplier float64, maxDelay int64, jitter float64) (sum float64) {
 	for k := range retries {
 		wait := float64(delay) * math.Pow(multiplier, float64(k))
@@ -130,9 +130,9 @@ func simulate(retries, delay int64, multiplier float64, maxDelay int64, jitter f
 	return sum
 }
 
-func TestBackoffBoundsSymfonysFloats(t *testing.T) {
+func TestBackoff_BoundsPHPFloats(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		// Steps of all sizes, so that neat and odd ratios are both tried.
+		// Vary the step to cover ratios with and without an exact binary representation.
 		step := rapid.SampledFrom([]Ratio{1, 1000, One / 128, One / 100, One / 10, One / 8, One / 4, One / 2, One})
 		ratioUpTo := func(label string, low, high Ratio) Ratio {
 			s := step.Draw(t, label+" step")
@@ -149,7 +149,7 @@ func TestBackoffBoundsSymfonysFloats(t *testing.T) {
 			MaxDelay: Declared(time.Duration(maxDelay) * time.Millisecond), Multiplier: &multiplier, Jitter: &jitter,
 		})
 		sum := simulate(retries, delay, float64(multiplier)/float64(One), maxDelay, float64(jitter)/float64(One))
-		if sum > 9e12 { // milliseconds in a time.Duration
+		if sum > 9e12 { // roughly the largest time.Duration, in milliseconds
 			return
 		}
 		got := float64(bound / time.Millisecond)
@@ -162,7 +162,7 @@ func TestBackoffBoundsSymfonysFloats(t *testing.T) {
 	})
 }
 
-func TestBackoffOfVeryManyRetriesIsAtMostThreePercentTooLong(t *testing.T) {
+func TestBackoff_OverestimatesByAtMostThreePercent(t *testing.T) {
 	for _, retries := range []int64{2047, 2048, 2049, 4096, 50_001, 1_000_000} {
 		for _, multiplier := range []Ratio{One + 1, One + 1000, One + 10_000, One + One/10_000, One + One/1000, One + One/100} {
 			for _, maxDelay := range []int64{0, 50_000} {

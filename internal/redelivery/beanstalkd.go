@@ -2,10 +2,10 @@ package redelivery
 
 import "time"
 
-// Beanstalkd is a tube of beanstalkd.
+// Beanstalkd is the beanstalkd transport.
 const Beanstalkd Type = "beanstalkd"
 
-// TTR is the time to run: how long a worker may keep a job.
+// TTR is beanstalkd's time to run: how long a worker may reserve a job.
 var TTR = &Definition{
 	Field: "ttr", Option: "ttr", Unit: time.Second,
 	Default:  90 * time.Second,

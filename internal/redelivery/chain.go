@@ -9,12 +9,12 @@ import (
 // transport discards the message.
 type chain struct {
 	links []Transport
-	// broken is the field to correct when the chain does not end, or not in a declared
-	// transport; "" for one that ends.
+	// broken names the field to fix if the chain has a cycle or an undeclared link. It is empty for a
+	// valid chain.
 	broken string
 }
 
-// failureChain begins at the failure transport of start.
+// failureChain returns the chain that begins at the failure transport of start.
 func failureChain(start Transport, transports map[string]Transport) chain {
 	var c chain
 	if start.FailureTransportUndeclared && start.Type.HasBroker() {
@@ -34,7 +34,7 @@ func failureChain(start Transport, transports map[string]Transport) chain {
 			return c
 		}
 		if !next.Window.IsSet() && !next.Returns() {
-			return c // handled where it is sent to, or lost with its process
+			return c // The message is handled synchronously or lost when the process exits.
 		}
 		passed = append(passed, next.Name)
 		c.links = append(c.links, next)
@@ -60,9 +60,9 @@ func closesCycle(field string, members []string) string {
 	return field + " (it closes the cycle " + strings.Join(members, " -> ") + ")"
 }
 
-// withLongestHandlers raises MaxHandlerTime to that of all messages that are handled from
-// a transport: the workers of a failure transport run the handlers of every transport that
-// fails into it, and a relay those of a transport without a broker.
+// withLongestHandlers indexes the transports by name and raises each MaxHandlerTime to cover all
+// handlers that the transport's workers run. A failure transport runs the handlers of every
+// transport that fails into it. An outbox relay runs the handlers of a target without a broker.
 func withLongestHandlers(transports []Transport) map[string]Transport {
 	raised := byName(transports)
 	raise := func(name string, handlers Setting) {

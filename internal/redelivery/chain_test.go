@@ -6,8 +6,9 @@ import (
 	"time"
 )
 
-// What the formula adds up to, worked out manually: doctrine R = 3600 + 60 + 2 = 3662 s and
-// D = 7.7 + 3 * 62 = 193.7 s; amqp without a heartbeat R = 7200 + 1.1 = 7201.1 s and D = 7.7 s.
+// The expected values are calculated manually:
+//   - doctrine: R = 3600 + 60 + 2 = 3662 s, D = 7.7 + 3 * 62 = 193.7 s
+//   - amqp without heartbeats: R = 7200 + 1.1 = 7201.1 s, D = 7.7 s
 func TestWindow_CountsEveryFailureTransport(t *testing.T) {
 	doctrine := func(name, failure string, maxAge time.Duration) Transport {
 		return at(name, Transport{Type: Doctrine, FailureTransport: failure, MaxAge: Declared(maxAge)})
@@ -27,7 +28,8 @@ func TestWindow_CountsEveryFailureTransport(t *testing.T) {
 		want   time.Duration
 		chain  []string
 	}{
-		// 120 + (3662 + 193.7) + (864000 + 193.7 + 3662) + (7201.1 + 7.7) + (172800 + 193.7 + 3662) + (1080000 + 193.7 + 3662) + 86400
+		// 120 + (3662 + 193.7) + (864000 + 193.7 + 3662) + (7201.1 + 7.7) +
+		// (172800 + 193.7 + 3662) + (1080000 + 193.7 + 3662) + 86400
 		"orders with an outbox, and a chain behind both": {orders, all, 2_225_951_600 * time.Millisecond, []string{"outbox_failed", "failed", "parked"}},
 		// as above with R twice: + 4 * 3662 + 7201.1
 		"two lost acknowledgements at each hop": {func() Transport { t := orders; t.LostAcks = DeclaredCount(2); return t }(), all, 2_247_800_700 * time.Millisecond, []string{"outbox_failed", "failed", "parked"}},
@@ -57,7 +59,7 @@ func TestWindow_CountsEveryFailureTransport(t *testing.T) {
 		},
 		// 120 + 90 + 7.7 + 86400
 		"a transport that is its own failure transport has none": {at("orders", Transport{Type: Beanstalkd, FailureTransport: "orders"}), nil, 86_617_700 * time.Millisecond, nil},
-		// 120 + 90 + 7.7 + 86400: a sync transport handles at once what fails, and keeps nothing
+		// 120 + 90 + 7.7 + 86400: a sync transport handles failed messages immediately
 		"a failure transport without a broker ends the chain": {
 			at("orders", Transport{Type: Beanstalkd, FailureTransport: "now"}),
 			link(at("now", Transport{Type: Sync, FailureTransport: "failed"}), at("failed", Transport{Type: Beanstalkd})),

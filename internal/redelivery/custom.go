@@ -1,6 +1,6 @@
 package redelivery
 
-// Custom is a broker of which nothing is known: the window of such a transport must be declared.
+// Custom is a transport with an unknown broker. Its window must be declared.
 const Custom Type = "custom"
 
 func init() {

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-func TestDeclaredWindowThatIsShorterThanItsOwnRedelivery(t *testing.T) {
+func TestWindow_ReportsShortDeclaration(t *testing.T) {
 	own := (7200+1)*second + 100*time.Millisecond + 7700*time.Millisecond
 	tests := map[string]struct {
 		transport Transport

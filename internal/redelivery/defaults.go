@@ -7,7 +7,7 @@ const (
 	DefaultMaxRetries int64 = 3
 	DefaultDelay            = time.Second
 	DefaultMultiplier       = 2 * One
-	DefaultMaxDelay         = time.Duration(0) // none
+	DefaultMaxDelay         = time.Duration(0) // no limit
 	DefaultJitter           = One / 10
 )
 

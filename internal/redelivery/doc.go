@@ -9,30 +9,29 @@
 //	  + replay window
 //	  + downtime
 //
-// W is the redelivery window of one transport. H is the longest time that a handler takes.
-// It counts twice: until the commit of a record whose INSERT waited for another worker (record.go). R is
-// the latest moment, after a commit whose acknowledgement was lost, at which the broker
-// redelivers the message (kinds.go, and a file for each transport type). k is the
-// number of acknowledgements in a row that may be lost, at each hop. D is the longest that a
-// retry strategy can delay a message in all (retry.go). F is how long a message may stay in a
-// failure transport. What cannot be handled there goes on to the next one, and only the last
-// one discards it (chain.go).
+// The symbols are:
 //
-// R is 0 for a transport without a broker of its own (sync, inMemory), and D too, unless a
-// sync transport retries. When it neither retries, nor has a failure transport of its own,
-// nor is behind an outbox, whose relay then handles its messages, nothing is redelivered: W is 0.
+//   - W: the redelivery window of one transport.
+//   - H: the maximum handler time. It counts twice, because a record's INSERT can wait for another
+//     worker (see [UntilCommit]).
+//   - R: the maximum time from a commit whose acknowledgement is lost to the redelivery. Each
+//     transport type defines R in its own file.
+//   - k: the number of consecutive acknowledgements that may be lost at each hop.
+//   - D: the maximum total delay of the retry strategy (retry.go).
+//   - F: the maximum time in a failure transport. A message that fails there moves to the next
+//     failure transport, and the last in the chain discards it (chain.go).
 //
-// Each hop counts with its own settings. Of the transport and its hops, k is the larger of
-// the two, the replay window and the downtime are the longest of all, once, and handlers
-// take as long as the longest of the messages that are handled there (route.go, chain.go).
+// For a transport without a broker (sync, inMemory), R is 0, and so is D unless a sync transport
+// retries. If such a transport has no retries, failure transport or outbox, W is 0.
 //
-// Require sums up all transports: the retention must reach the largest window of
-// those that count. A window that something undeclared decides is
-// unbounded, and names the fields to declare; nothing is guessed. So is one with a cycle
-// of failure transports, in which a message can go round forever, and a sum that
-// a time.Duration cannot hold (292 years). All values are pure, all arithmetic is
-// in integers, and every rounding is upwards: a window may be a little too
-// long, never too short.
+// Each hop uses its own settings, with three exceptions. k is the larger of the hop's and the
+// transport's value. The replay window and the downtime count once, with their maximum on the
+// route. A hop's handler time is the maximum over all messages handled there.
+//
+// [Require] returns the largest window that counts. A window is unbounded if it depends on an
+// undeclared value, if its failure transports form a cycle, or if it overflows time.Duration (292
+// years). An unbounded window lists the fields to fix. All functions are pure, use integer
+// arithmetic and round windows up, so a window is never too short.
 //
 // A window counts if the inbox covers its transport. It also counts if the transport has a failure
 // transport, because a redispatch sends a failed message to all transports of its route again.

@@ -2,7 +2,7 @@ package redelivery
 
 import "time"
 
-// Doctrine is a table of the application's database.
+// Doctrine is the transport that stores messages in a table of the application's database.
 const Doctrine Type = "doctrine"
 
 // CheckDelayedInterval is how often a doctrine worker on PostgreSQL checks for messages that
@@ -13,7 +13,7 @@ var CheckDelayedInterval = &Definition{
 	Field: "checkDelayedInterval", Option: "check_delayed_interval", Unit: time.Millisecond,
 	Default:     time.Minute,
 	Observed:    OriginDSN,
-	ZeroWithout: "use_notify", // without LISTEN a worker polls, so a delayed message waits for no notification
+	ZeroWithout: "use_notify", // Without LISTEN, workers poll instead of waiting for notifications.
 	Beside:      "get_notify_timeout",
 	In:          func(t *Transport) *Setting { return &t.CheckDelayedInterval },
 }
@@ -32,8 +32,8 @@ func init() {
 	})
 }
 
-// delayedWakeUps is what doctrine on PostgreSQL adds to the delays: nothing notifies a
-// worker when a delayed message is due, so each retry can wait for one more periodic check.
+// delayedWakeUps returns the extra retry delay of Doctrine on PostgreSQL. Workers are not notified
+// when a delayed message is due, so each retry can wait for the next periodic check.
 func delayedWakeUps(t Transport) part {
 	interval := CheckDelayedInterval.of(t)
 	if interval.Value == 0 {

@@ -1,6 +1,6 @@
 package redelivery
 
-// InMemory keeps messages in the process that dispatches them, for tests: nothing is redelivered.
+// InMemory is Symfony's in-process transport for tests. It never redelivers.
 const InMemory Type = "inMemory"
 
-func init() { register(InMemory, kind{retryDelays: nothing}) }
+func init() { register(InMemory, kind{retryDelays: noDelay}) }

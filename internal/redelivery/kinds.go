@@ -8,14 +8,12 @@ type Type string
 // kind describes one transport type. Each type registers itself in its own file; no other code in
 // this package branches on the type.
 type kind struct {
-	// redelivery is R: the latest moment, after a commit whose acknowledgement was lost, at
-	// which a live worker gets the message again. It is nil for a type that handles a message
-	// in the process that dispatched it: there is no queue from which it could be redelivered.
+	// redelivery returns R, the maximum time from a commit whose acknowledgement is lost until a
+	// running worker receives the message again. It is nil for types without a broker.
 	redelivery func(Transport) part
-	// retryDelays is D: the longest that its retry strategy can delay one message in all, and
-	// what the transport adds to each of the delays.
+	// retryDelays returns D, the maximum total retry delay, including the transport's overhead.
 	retryDelays func(Transport) part
-	// longestDelay is how long the broker can delay a message; 0 is no limit.
+	// longestDelay is the broker's limit on a single delay. 0 means no limit.
 	longestDelay time.Duration
 	// rounding is how the transport rounds each delay up.
 	rounding rounding
@@ -23,9 +21,9 @@ type kind struct {
 	// redelivery or send a message to the failure transport. Nil means false.
 	returns, forwards func(Transport) bool
 
-	// settings that decide R and D, in the order in which they are declared.
+	// settings lists the durations that determine R and D, in declaration order.
 	settings []*Definition
-	// switches are its settings that are true or false.
+	// switches lists the boolean settings.
 	switches []*Switch
 	// handsOutAfter is the timeout after which the broker redelivers a message that is still being
 	// handled, or nil.
@@ -43,17 +41,16 @@ func kindOf(t Type) kind {
 	return kinds[Custom]
 }
 
-// Types are all transport types, in alphabetical order.
+// Types returns all transport types in alphabetical order.
 func Types() []Type { return kinds.Types() }
 
-// HasBroker is false for the types that handle a message in the process that dispatched
-// it: there is no queue from which it could be redelivered.
+// HasBroker reports whether the type queues messages outside the dispatching process.
 func (t Type) HasBroker() bool { return kindOf(t).redelivery != nil }
 
-// Settings of the type that decide how late a message is redelivered, in the order in which they are declared.
+// Settings returns the type's duration settings that affect the window, in declaration order.
 func (t Type) Settings() []*Definition { return kindOf(t).settings }
 
-// Switches are the settings of the type that are true or false.
+// Switches returns the type's boolean settings.
 func (t Type) Switches() []*Switch { return kindOf(t).switches }
 
 // CanReturn reports whether any configuration of the type can redeliver a message.
@@ -87,15 +84,15 @@ func SwitchOf(field string) *Switch {
 	return nil
 }
 
-// Returns reports whether the transport itself delivers a message again, or sends it to where
-// that can happen.
+// Returns reports whether the transport can redeliver a message, directly or through a failure
+// transport.
 func (t Transport) Returns() bool {
 	returns := kindOf(t.Type).returns
 	return t.Type.HasBroker() || returns != nil && returns(t)
 }
 
-// forwards reports whether the transport sends what it cannot handle to a failure transport.
-// The global failure transport is its own, where Symfony sends nothing a second time.
+// forwards reports whether the transport sends failed messages to another transport. The global
+// failure transport refers to itself, and Symfony does not resend messages to it.
 func (t Transport) forwards() bool {
 	if t.FailureTransport == "" || t.FailureTransport == t.Name {
 		return false
@@ -104,11 +101,11 @@ func (t Transport) forwards() bool {
 	return t.Type.HasBroker() || forwards != nil && forwards(t)
 }
 
-// redelivery is R of a transport that has a broker.
+// redelivery returns R. The transport must have a broker.
 func redelivery(t Transport) part { return kindOf(t.Type).redelivery(t) }
 
 func retryDelays(t Transport) part { return kindOf(t.Type).retryDelays(t) }
 
-func nothing(Transport) part { return known(byDefault(time.Duration(0))) }
+func noDelay(Transport) part { return known(byDefault(time.Duration(0))) }
 
 func windowField(t Transport) string { return t.Path + ".redelivery.window" }

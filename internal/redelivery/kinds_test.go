@@ -7,7 +7,7 @@ import (
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
-func TestEachTypeOwnsItsSettings(t *testing.T) {
+func TestSettings_BelongToEachType(t *testing.T) {
 	for _, transportType := range Types() {
 		for _, setting := range transportType.Settings() {
 			must.Equal(t, SettingOf(setting.Field), setting, transportType, "another setting has the field", setting.Field)
@@ -27,7 +27,7 @@ func TestEachTypeOwnsItsSettings(t *testing.T) {
 	}
 }
 
-func TestOnlyInMemoryNeverReturns(t *testing.T) {
+func TestCanReturn_FalseOnlyForInMemory(t *testing.T) {
 	for _, transportType := range Types() {
 		if transportType.CanReturn() == (transportType == InMemory) {
 			t.Errorf("%s: can return is %t", transportType, transportType.CanReturn())
@@ -35,7 +35,7 @@ func TestOnlyInMemoryNeverReturns(t *testing.T) {
 	}
 }
 
-// A setting by which the broker redelivers a message is one of the type's own.
+// A type's redelivery timeout must be among its settings.
 func TestHandsOutAfter_IsSettingOfType(t *testing.T) {
 	for _, transportType := range Types() {
 		setting := transportType.HandsOutAfter()
@@ -52,7 +52,7 @@ func TestHandsOutAfter_IsSettingOfType(t *testing.T) {
 	}
 }
 
-func TestATypeIsRegisteredOnce(t *testing.T) {
+func TestRegistry_RejectsDuplicateType(t *testing.T) {
 	defer func() {
 		if recover() == nil {
 			t.Error("a second file for a type replaced the first")

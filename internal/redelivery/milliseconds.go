@@ -5,25 +5,24 @@ import (
 	"time"
 )
 
-// milliseconds is an exact number as long as a binary fraction can hold it, and is
-// rounded upwards from then on. Symfony computes a delay in PHP's floats; asFloat
-// bounds what it gets.
+// milliseconds is a 64.64 fixed-point number whose operations round up. Symfony computes delays
+// with PHP floats; asFloat gives an upper bound for its result.
 type milliseconds struct {
 	whole    uint64
 	fraction uint64 // in units of 2^-64
-	inexact  bool   // a ratio or a product was one that no binary fraction holds
+	inexact  bool   // a factor or product had no exact binary representation
 }
 
 // tooLong is the saturation value: far above any time.Duration, but safe to add to itself.
 const tooLong = 1 << 61
 
-// floatError is more than a float can stray upwards in all. The float of a
-// multiplier is up to 2^-53 of itself too large, its power (of at most a million
-// retries, which the CRD allows) up to 2^-33, and power and product round once more.
+// floatError bounds the relative error of PHP's computation. The multiplier's error is at most
+// 2^-53, which grows to 2^-33 over the million retries that the CRD allows. The power and the
+// product each add one rounding error.
 const floatError Ratio = 1
 
-// asFloat is the largest number that PHP can have in place of m. A whole number
-// that was reached without rounding is the same there.
+// asFloat returns an upper bound for the float that PHP computes for m. An integer computed without
+// rounding is returned unchanged.
 func (m milliseconds) asFloat() milliseconds {
 	if m.inexact || m.fraction > 0 {
 		return m.times(One + floatError)
@@ -31,7 +30,7 @@ func (m milliseconds) asFloat() milliseconds {
 	return m
 }
 
-// times multiplies by a ratio that is not negative.
+// times multiplies m by a non-negative ratio, saturating at tooLong.
 func (m milliseconds) times(ratio Ratio) milliseconds {
 	top, middle := bits.Mul64(m.whole, unsigned(ratio))
 	carried, low := bits.Mul64(m.fraction, unsigned(ratio))
@@ -56,11 +55,11 @@ func (m milliseconds) roundedUp() uint64 {
 	return m.whole
 }
 
-// isBinary reports that a binary fraction holds the ratio: One is 2^9 * 5^9, so the
-// ratio must have all of those fives.
+// isBinary reports whether r has an exact binary representation. One is 2^9 * 5^9, so r must be a
+// multiple of 5^9.
 func (r Ratio) isBinary() bool { return r%1_953_125 == 0 }
 
-// squared is rounded up to a billionth.
+// squared returns r*r, rounded up to a billionth.
 func (r Ratio) squared() Ratio {
 	return Ratio(milliseconds{whole: unsigned(r)}.times(r).roundedUp()) //nolint:gosec // times ends at tooLong
 }
@@ -82,7 +81,7 @@ func twoDigits(count uint64) uint64 {
 	return multipleOf(step, count)
 }
 
-// wholeSeconds rounds milliseconds up: 1100 become 2000.
+// wholeSeconds rounds milliseconds up to whole seconds: 1100 becomes 2000.
 func wholeSeconds(count uint64) uint64 { return multipleOf(1000, count) }
 
 func multipleOf(step, count uint64) uint64 { return (count + step - 1) / step * step }
@@ -98,7 +97,7 @@ func duration(milliseconds uint64) time.Duration {
 	return time.Duration(milliseconds) * time.Millisecond
 }
 
-// unsigned takes a value that is not negative, as all of this package are.
+// unsigned converts a non-negative value to uint64.
 func unsigned[T ~int64](value T) uint64 {
 	return uint64(value)
 }

@@ -1,6 +1,6 @@
 package redelivery
 
-// MongoDB is a collection of MongoDB.
+// MongoDB is the MongoDB transport.
 const MongoDB Type = "mongodb"
 
 func init() {

@@ -46,7 +46,7 @@ var (
 func drawTransport(t *rapid.T, name string) Transport {
 	transport := at(name, Transport{Type: anyType.Draw(t, name+" type")})
 	for _, field := range settingNames {
-		// A declared window hides defaults: most transports have none.
+		// Declare windows rarely, because they override the defaults under test.
 		if field != "window" || rapid.IntRange(0, 9).Draw(t, name+" has a window") == 0 {
 			*settings(&transport)[field] = Setting{Value: anyDuration.Draw(t, name+" "+field), Origin: setBy.Draw(t, name+" "+field+" origin")}
 		}
@@ -71,7 +71,7 @@ func drawTransports(t *rapid.T) []Transport {
 	return []Transport{drawTransport(t, "a"), drawTransport(t, "b"), drawTransport(t, "c")}
 }
 
-func TestTermsAddUpAndNothingIsNegative(t *testing.T) {
+func TestTerms_AreNonNegativeAndAddUp(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		for _, w := range Require(drawTransports(t)).Windows {
 			sum := sumOfTerms(t, w)
@@ -85,7 +85,7 @@ func TestTermsAddUpAndNothingIsNegative(t *testing.T) {
 	})
 }
 
-// sumOfTerms also checks each term by itself.
+// sumOfTerms validates each term and returns the sum.
 func sumOfTerms(t *rapid.T, w Window) (sum time.Duration) {
 	names := map[string]bool{}
 	for _, term := range w.Terms {
@@ -101,10 +101,9 @@ func sumOfTerms(t *rapid.T, w Window) (sum time.Duration) {
 	return sum
 }
 
-// Two settings mean something else at 0, and shorten the window when they leave it: a
-// heartbeat of 0 is none, and so is a maxDelay of 0. They grow from more than that. And
-// a ratio grows by more than the error of a float that its bound allows for.
-func TestWindowNeverFallsWhenATermGrows(t *testing.T) {
+// heartbeat and maxDelay start above 0, because 0 disables them and raising them from 0 can shorten
+// the window. Ratios grow by more than floatError.
+func TestWindow_IsMonotonic(t *testing.T) {
 	growing := slices.Concat([]string{"multiplier", "jitter"}, settingNames, countNames)
 	rapid.Check(t, func(t *rapid.T) {
 		before := drawTransports(t)
@@ -126,7 +125,7 @@ func TestWindowNeverFallsWhenATermGrows(t *testing.T) {
 	})
 }
 
-// declare sets the field when it is not set, so that growth is not compared with a default.
+// declare sets an unset field, so that the increased value is not compared with a default.
 func declare(t *rapid.T, transport *Transport, field string) {
 	if setting, found := settings(transport)[field]; found {
 		setting.Origin = OriginDeclared

@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// Symfony finds the record of a message that it retries from the first failure transport, and of none behind that.
-func TestFromASecondFailureTransportAMessageIsHandledAgain(t *testing.T) {
+// Symfony finds a message's record only when retrying from the first failure transport.
+func TestBlindTransports_StartAtSecondFailureTransport(t *testing.T) {
 	link := func(name, failure string) Transport {
 		return at(name, Transport{Type: Doctrine, FailureTransport: failure, MaxAge: Declared(hour)})
 	}
@@ -28,7 +28,7 @@ func TestWindow_UndeclaredFailureTransportIsUnbounded(t *testing.T) {
 	}
 }
 
-func TestARecordedTransportThatTakesFailedMessagesCanBeAMistake(t *testing.T) {
+func TestRequire_FlagsInboxOnFailureTransport(t *testing.T) {
 	failed := at("failed", Transport{Type: AMQP, Inbox: true, FailureTransportUndeclared: true})
 	window := windowIn(failed, at("orders", Transport{Type: AMQP, FailureTransport: "failed"}))
 	if !slices.ContainsFunc(window.Undeclared, func(field string) bool { return strings.HasPrefix(field, "spec.transports[failed].inbox: false") }) {

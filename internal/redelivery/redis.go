@@ -2,7 +2,7 @@ package redelivery
 
 import "time"
 
-// Redis is a stream of redis or valkey, read by a consumer group.
+// Redis is the transport that reads a Redis or Valkey stream through a consumer group.
 const Redis Type = "redis"
 
 // ClaimInterval is how often a redis worker claims the oldest pending entry.
@@ -13,14 +13,15 @@ var ClaimInterval = &Definition{
 	In:       func(t *Transport) *Setting { return &t.ClaimInterval },
 }
 
-// DefaultMaxPending is the operator's own: no software can know how many entries will be pending.
+// DefaultMaxPending is the operator's assumed limit on pending entries, whose number cannot be
+// predicted.
 const DefaultMaxPending int64 = 100
 
 func init() {
 	register(Redis, kind{
 		redelivery: func(t Transport) part {
-			// Only the oldest pending entry is claimed, once per interval, so a slow head
-			// holds up all that are pending behind it, also while workers are idle.
+			// Workers claim only the oldest pending entry, once per interval. A slow entry therefore
+			// blocks all later entries, even while workers are idle.
 			oneEntry := ClaimInterval.of(t).plus(t.MaxHandlerTime.or(DefaultMaxHandlerTime))
 			return known(RedeliverTimeout.of(t).plus(oneEntry.times(t.MaxPending.or(DefaultMaxPending))))
 		},

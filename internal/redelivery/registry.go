@@ -8,7 +8,7 @@ import (
 // Registry holds one value per transport type. Each type adds itself in its own file.
 type Registry[Kind any] map[Type]Kind
 
-// Add panics when two files add the same type.
+// Add registers the value for a type. It panics if the type is already registered.
 func (r Registry[Kind]) Add(t Type, k Kind) {
 	if _, twice := r[t]; twice {
 		panic("the transport type " + string(t) + " is registered twice")
@@ -16,5 +16,5 @@ func (r Registry[Kind]) Add(t Type, k Kind) {
 	r[t] = k
 }
 
-// Types that were added, in alphabetical order.
+// Types returns the registered types in alphabetical order.
 func (r Registry[Kind]) Types() []Type { return slices.Sorted(maps.Keys(r)) }

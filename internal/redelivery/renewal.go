@@ -8,7 +8,7 @@ import (
 // maxThreshold limits renewal to two rewrites of a record per day.
 const maxThreshold = 12 * time.Hour
 
-// Scans describes how the scanned queues are read. The zero value means that none is scanned.
+// Scans describes how the scanned queues are read. The zero value means that no queue is scanned.
 type Scans struct {
 	// Interval is the longest time from the start of one complete scan to the end of the next.
 	// A longer time is a gap.
@@ -26,8 +26,8 @@ func NewScans(period, maxDowntime time.Duration, oneSnapshot bool) Scans {
 	return Scans{Interval: add(period, max(period/2, threshold/6)), Threshold: threshold, OneSnapshot: oneSnapshot}
 }
 
-// RequireWithRenewal is Require for transports of which some are scanned. A window then counts
-// from a record's last renewal, and a scanned failure transport needs no MaxAge.
+// RequireWithRenewal is like Require but accounts for scanned transports. Windows start at a
+// record's last renewal, and a scanned failure transport needs no MaxAge.
 func RequireWithRenewal(transports []Transport, scans Scans) Requirement {
 	transports = slices.Clone(transports)
 	for i := range transports {
@@ -52,9 +52,10 @@ func RequireWithRenewal(transports []Transport, scans Scans) Requirement {
 	return r
 }
 
-// renewalDelay returns the threshold plus two intervals: a message can stay for one interval after
-// the last scan that saw it, and a safe cutoff must remain valid for another. With one snapshot no
-// stay goes unseen, so the scan interval of a failure transport serves as the first.
+// renewalDelay returns the threshold plus two scan intervals. A message can remain queued for one
+// interval after the last scan that saw it, and the safe cutoff must stay valid for a second
+// interval. With one snapshot, scans miss no queued message, so a TermScanInterval in the window
+// already covers the first interval.
 func (w Window) renewalDelay(scans Scans) time.Duration {
 	if scans.OneSnapshot && w.sumOf(TermScanInterval) > 0 {
 		return add(scans.Threshold, scans.Interval)
@@ -81,9 +82,9 @@ func (w Window) unseenRoute(windows []Window) time.Duration {
 		if !earlier.Counts() || earlier.sumOf(TermScanInterval) == 0 {
 			continue
 		}
-		// A maxAge includes redispatches, so the earlier window covers such a stay by itself.
+		// maxAge includes redispatches, so the earlier window already covers the time that it bounds.
 		route := earlier.sum() - earlier.sumOf(TermFailureStay, TermOutboxFailureStay, TermRedispatch, TermRenewal)
-		for _, once := range []string{TermDowntime, TermReplay} { // only the longer of the two routes' counts
+		for _, once := range []string{TermDowntime, TermReplay} { // These count once, with the larger value.
 			route -= min(earlier.sumOf(once), w.sumOf(once))
 		}
 		result = max(result, route)
@@ -93,7 +94,7 @@ func (w Window) unseenRoute(windows []Window) time.Duration {
 
 // RenewalPolicy holds the durations that turn scans into a safe cutoff.
 type RenewalPolicy struct {
-	// Interval and Threshold are those of Scans.
+	// Interval and Threshold are copied from Scans.
 	Interval  time.Duration `json:"interval"`
 	Threshold time.Duration `json:"threshold"`
 	// Lag is the greatest age of a needed record at the start of a scan, if there was no gap.
@@ -101,8 +102,8 @@ type RenewalPolicy struct {
 	Lag time.Duration `json:"lag,omitempty"`
 	// Hold is how long a message that a scan missed can remain outside the scanned queues.
 	Hold time.Duration `json:"hold,omitempty"`
-	// Declared is the required retention by declared maxAge alone. It is 0 if that is unbounded
-	// or longer than the effective retention.
+	// Declared is the retention required without renewal, based on the declared maxAge. It is 0 if
+	// that retention is unbounded or exceeds the effective retention.
 	Declared time.Duration `json:"declared,omitempty"`
 }
 
@@ -129,12 +130,13 @@ type Scan struct {
 	ExceedsMaxAge bool
 }
 
-// ScanState is the result of all complete scans of one set of queues. The zero value means that
-// there was none.
+// ScanState is the accumulated result of the complete scans of a set of queues. The zero value
+// means that no scan has completed.
 type ScanState struct {
 	// LastScan is the start of the last complete scan.
 	LastScan time.Time
-	// SafeCutoff is the time before which no record is needed. If zero, any record may be needed.
+	// SafeCutoff is the timestamp below which records are no longer needed. If zero, any record may
+	// be needed.
 	SafeCutoff time.Time
 	// HoldUntil is the time from which a scan advances SafeCutoff again. If zero, there is no hold.
 	HoldUntil time.Time
@@ -167,8 +169,8 @@ func (p RenewalPolicy) Advance(state ScanState, scan Scan) ScanState {
 // garbage collection cannot delete a needed record. It does not cover messages that left their
 // queue before the first scan. state.LastScan must be set.
 //
-// Without a safe cutoff, and with one that may stem from a declared maxAge, the deadline counts
-// from the last scan. It then does not cover a second gap during a hold.
+// If the safe cutoff is unset or may derive from a declared maxAge, the deadline is based on the
+// last scan. It then does not cover a second gap during a hold.
 func (p RenewalPolicy) Deadline(state ScanState, applicationPeriod time.Duration) time.Time {
 	cutoff := state.SafeCutoff
 	if cutoff.IsZero() || p.Declared > 0 {

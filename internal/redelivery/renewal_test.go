@@ -7,7 +7,7 @@ import (
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
-// atHour returns a time so many hours after a fixed one, or the zero time for 0.
+// atHour returns a fixed base time plus the given hours, or the zero time for 0.
 func atHour(hours time.Duration) time.Time {
 	if hours == 0 {
 		return time.Time{}

@@ -8,16 +8,16 @@ import (
 
 // Requirement is the retention that a set of transports requires.
 type Requirement struct {
-	// Windows of all transports, in their order.
+	// Windows holds the window of each transport, in input order.
 	Windows []Window
-	// Bounded is false when the window of a covered transport is unbounded.
+	// Bounded is false if any window that counts is unbounded. See Window.Counts.
 	Bounded bool
-	// Required is the largest window of the covered transports; 0 when none is covered, and when it is unbounded.
+	// Required is the largest window that counts. It is 0 if no window counts or Bounded is false.
 	Required time.Duration
-	// Deciding is the covered transport with the largest window, the first of several;
-	// the first unbounded one when there is one; "" when none is covered.
+	// Deciding names the first transport whose window is unbounded or, failing that, equals Required.
+	// Only windows that count are considered; without any, Deciding is empty.
 	Deciding string
-	// Undeclared are the fields to declare to make the requirement bounded.
+	// Undeclared lists the fields that must be declared to bound the requirement.
 	Undeclared []string
 	// Scans is the argument of RequireWithRenewal, or zero.
 	Scans Scans
@@ -85,8 +85,8 @@ func (r Requirement) WithMargin(percent int64) (time.Duration, bool) {
 	return time.Duration(total), true
 }
 
-// Recommended returns WithMargin rounded up for display, or false if it is unbounded. The result
-// never exceeds a sufficient period, which would then appear too short.
+// Recommended returns WithMargin rounded up for display, or false if it is unbounded. If period is
+// sufficient, the result is rounded finely enough not to exceed it.
 func (r Requirement) Recommended(percent int64, period time.Duration) (time.Duration, bool) {
 	total, bounded := r.WithMargin(percent)
 	recommended := RoundUp(total)
@@ -101,7 +101,7 @@ func (r Requirement) Recommended(percent int64, period time.Duration) (time.Dura
 	return recommended, true
 }
 
-// RoundUp rounds to whole hours, and below a day to whole minutes: there an hour is a large part of the time.
+// RoundUp rounds d up to whole hours, or to whole minutes if d is less than a day.
 func RoundUp(d time.Duration) time.Duration {
 	if d < 24*time.Hour {
 		return roundedUp(d, time.Minute)
@@ -109,7 +109,7 @@ func RoundUp(d time.Duration) time.Duration {
 	return roundedUp(d, time.Hour)
 }
 
-// roundedUp is the next multiple of the step, or overflow.
+// roundedUp rounds d up to a multiple of step, saturating at overflow.
 func roundedUp(d, step time.Duration) time.Duration {
 	if d%step == 0 {
 		return d
@@ -117,8 +117,8 @@ func roundedUp(d, step time.Duration) time.Duration {
 	return add(d-d%step, step)
 }
 
-// Protects reports that a retention of this effective period keeps every record for the
-// required window and the margin. No period protects when the window is unbounded.
+// Protects reports whether the effective retention covers the requirement plus the margin. It
+// returns false for an unbounded requirement.
 func Protects(effective time.Duration, r Requirement, marginPercent int64) bool {
 	needed, bounded := r.WithMargin(marginPercent)
 	return bounded && effective >= needed

@@ -14,7 +14,7 @@ func lasting(name string, window time.Duration) Transport {
 	return at(name, Transport{Type: Custom, Window: Declared(window)})
 }
 
-func TestRequireTakesTheLargestWindowOfTheCovered(t *testing.T) {
+func TestRequire_UsesLargestCoveredWindow(t *testing.T) {
 	uncovered := lasting("mail", 100*hour)
 	uncovered.Inbox = false
 	batched := lasting("batch", 100*hour)
@@ -63,7 +63,7 @@ func TestRequireTakesTheLargestWindowOfTheCovered(t *testing.T) {
 	}
 }
 
-func TestMarginAndRecommendation(t *testing.T) {
+func TestRequirement_MarginAndRecommendation(t *testing.T) {
 	const never = -1
 	tests := map[string]struct {
 		required                time.Duration
@@ -100,8 +100,8 @@ func TestMarginAndRecommendation(t *testing.T) {
 	}
 }
 
-// Whoever compares the two sees which one is larger.
-func TestTheRecommendationIsNeverAboveAPeriodThatSuffices(t *testing.T) {
+// Rounding must not make a sufficient period look too short.
+func TestRecommended_NeverExceedsSufficientPeriod(t *testing.T) {
 	for name, test := range map[string]struct{ required, period, want time.Duration }{
 		"the period has room":       {100*hour + minute, 168 * hour, 101 * hour},
 		"the period is too short":   {100*hour + minute, 100 * hour, 101 * hour},
@@ -138,7 +138,7 @@ func TestProtects(t *testing.T) {
 	}
 }
 
-func TestUnboundedHasNoMarginAndNoRecommendation(t *testing.T) {
+func TestRequirement_UnboundedHasNoRecommendation(t *testing.T) {
 	r := Require([]Transport{at("kafka", Transport{Type: Custom})})
 	if got, bounded := r.WithMargin(10); bounded || got != 0 {
 		t.Errorf("WithMargin: got %v, %v", got, bounded)

@@ -1,6 +1,6 @@
 package redelivery
 
-// strategyDelays is the longest that a retry strategy can delay one message in all.
+// strategyDelays returns the maximum total delay of the transport's retry strategy.
 func strategyDelays(t Transport) part {
 	if t.Retry.Service != "" {
 		return serviceDelays(t)

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// ReplayWindowField is the field below a transport that says how late a message can be replayed.
+// ReplayWindowField is the path of the replay window field, relative to a transport.
 const ReplayWindowField = "redelivery.replayWindow"
 
 // route lists the transports through which a message can be redelivered. The outbox is nil if it is
@@ -14,7 +14,7 @@ const ReplayWindowField = "redelivery.replayWindow"
 type route struct {
 	transport   Transport
 	outbox      *Transport
-	noOutbox    string // the field to correct when the outbox is not declared
+	noOutbox    string // field to fix if the named outbox is not declared
 	outboxChain chain
 	chain       chain
 }
@@ -34,13 +34,13 @@ func routeOf(t Transport, transports map[string]Transport) route {
 	return found
 }
 
-// returns is false when nothing on the route delivers a message twice.
+// returns reports whether any transport on the route can redeliver a message.
 func (p route) returns() bool {
 	return p.transport.Window.IsSet() || p.transport.Returns() || p.outbox != nil || p.noOutbox != ""
 }
 
-// hops are the transports on the route whose replays and downtimes count, the transport itself
-// first. When its window is declared, that contains its own.
+// hops returns the transports whose replay window and downtime count. The route's own transport
+// comes first. It is omitted if it has a declared window, which already includes both terms.
 func (p route) hops() []Transport {
 	hops := slices.Concat(p.outboxChain.links, p.chain.links)
 	if !p.transport.Window.IsSet() {

@@ -5,13 +5,13 @@ import "time"
 // Definition describes a setting that affects the redelivery window. The importer, lint, probes,
 // assessment and status all use it.
 type Definition struct {
-	// Field of the setting below redelivery of a transport, and below observed in its status.
+	// Field is the field name in a transport's redelivery spec and observed status.
 	Field string
-	// Option of Symfony's transport, in options or in its DSN; "" when it has none.
+	// Option is the name of the Symfony transport option or DSN parameter, if any.
 	Option string
-	// Unit in which the option counts.
+	// Unit is the unit of Option.
 	Unit time.Duration
-	// Default applies when nothing is declared: Symfony's, or the broker's.
+	// Default is Symfony's or the broker's default value.
 	Default time.Duration
 	// DefaultIsLimit marks Default as an upper bound for an unknown broker value. An observed value
 	// replaces it even if smaller.
@@ -21,12 +21,12 @@ type Definition struct {
 	Observed Origin
 	// ZeroIsLongest means that 0 disables the setting and gives the longest window.
 	ZeroIsLongest bool
-	// ZeroWithout is an option that makes the setting 0 when it is off; "" when there is none.
+	// ZeroWithout optionally names a boolean option. If that option is false, the setting is 0.
 	ZeroWithout string
-	// Beside is another option in this unit that adds to the setting, and without which it is
-	// no shorter than the Default; "" when there is none.
+	// Beside optionally names a second option, in the same unit, that is added to the setting. If
+	// that option is unset, the setting is at least Default.
 	Beside string
-	// In is the setting of a transport.
+	// In returns a pointer to the setting's field in a Transport.
 	In func(*Transport) *Setting
 }
 
@@ -42,16 +42,16 @@ func (d *Definition) With(option, beside *time.Duration) time.Duration {
 	return add(own, *beside)
 }
 
-// of is the setting of the transport, or its default.
+// of returns the transport's value for the setting, or the default.
 func (d *Definition) of(t Transport) Setting { return d.In(&t).or(d.Default) }
 
-// Switch is a setting that is true or false.
+// Switch describes a boolean setting.
 type Switch struct {
-	// Field of the switch below redelivery of a transport.
+	// Field is the field path in a transport's redelivery spec.
 	Field string
-	// Option of Symfony's transport; "" when it is no option of the transport.
+	// Option is the name of the Symfony transport option, if any.
 	Option string
-	// Default applies when nothing is declared.
+	// Default is the value of an undeclared switch.
 	Default bool
 }
 

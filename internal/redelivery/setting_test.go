@@ -8,7 +8,7 @@ import (
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
-// A doctrine worker looks for delayed messages once per interval, and can have begun to wait for a notification just before.
+// A Doctrine worker can start waiting for a notification just before its periodic check is due.
 func TestDefinition_AddsSecondOption(t *testing.T) {
 	for name, test := range map[string]struct{ interval, notify, want *time.Duration }{
 		"neither is set":            {nil, nil, new(time.Minute)},

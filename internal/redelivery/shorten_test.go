@@ -8,7 +8,7 @@ import (
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
-// shortened are the transports after somebody followed the advice.
+// shortened returns a copy of the transports with the result of Shorten applied.
 func shortened(transports []Transport, term Term, to time.Duration) []Transport {
 	transports = slices.Clone(transports)
 	for i := range transports {
@@ -29,7 +29,7 @@ func TestShorten_FindsUserControlledTerm(t *testing.T) {
 	for name, test := range map[string]struct {
 		retention  time.Duration
 		transports []Transport
-		want       string // the term; "": nothing helps
+		want       string // term to shorten, or "" if there is none
 	}{
 		"the stay in a failure transport": {168 * hour, []Transport{orders, failed(336 * hour)}, stay},
 		"to less than an hour":            {32 * hour, []Transport{orders, failed(336 * hour)}, stay},

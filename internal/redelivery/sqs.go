@@ -2,32 +2,33 @@ package redelivery
 
 import "time"
 
-// SQS is a queue of Amazon SQS.
+// SQS is the Amazon SQS transport.
 const SQS Type = "sqs"
 
 // VisibilityTimeout is how long SQS hides a message that a worker received.
 var VisibilityTimeout = &Definition{
 	Field: "visibilityTimeout", Option: "visibility_timeout", Unit: time.Second,
-	Default:        12 * time.Hour, // the most that SQS allows
+	Default:        12 * time.Hour, // the SQS maximum
 	DefaultIsLimit: true,
 	Observed:       OriginObserved,
 	In:             func(t *Transport) *Setting { return &t.VisibilityTimeout },
 }
 
-// receivedBefore is how many messages can be ahead of one in its worker. Symfony receives up to buffer_size (9 by default; SQS
-// gives at most 10) at once and handles one after the other, also when SQS has long handed them to another worker
+// maxBufferedAhead is the maximum number of messages ahead of a message in a worker's buffer.
+// Symfony fetches up to buffer_size messages (default 9, SQS maximum 10) and handles them in order,
+// even after SQS has redelivered them to another worker
 // (Messenger/Bridge/AmazonSqs/Transport/Connection.php).
-const receivedBefore int64 = 9
+const maxBufferedAhead int64 = 9
 
 func init() {
 	register(SQS, kind{
 		redelivery: func(t Transport) part {
-			inBuffer := t.MaxHandlerTime.or(DefaultMaxHandlerTime).times(byDefault(receivedBefore))
+			inBuffer := t.MaxHandlerTime.or(DefaultMaxHandlerTime).times(byDefault(maxBufferedAhead))
 			return known(VisibilityTimeout.of(t).plus(inBuffer))
 		},
 		retryDelays:  strategyDelays,
 		longestDelay: 15 * time.Minute,
-		// SQS knows whole seconds only, and Symfony rounds up (AmazonSqsSender.php).
+		// SQS delays are whole seconds, and Symfony rounds up (AmazonSqsSender.php).
 		rounding: rounding{delay: wholeSeconds, total: func(all time.Duration, retries int64) time.Duration {
 			return add(all, multiply(time.Second, retries))
 		}},

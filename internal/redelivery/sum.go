@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// overflow is where sums and products stop. A duration that reaches it is unbounded.
+// overflow is the value at which sums and products saturate. It represents an unbounded duration.
 const overflow = math.MaxInt64
 
 // add returns the saturating sum of non-negative values.

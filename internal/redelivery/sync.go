@@ -1,10 +1,10 @@
 package redelivery
 
-// Sync handles a message where it is dispatched. With its options it retries there, or
-// sends what fails to a failure transport.
+// Sync is the transport that handles messages in the dispatching process. It can optionally retry
+// them or send them to a failure transport.
 const Sync Type = "sync"
 
-// The options of a sync transport with which a message is redelivered.
+// Options that let a sync transport redeliver a message.
 var (
 	SyncRetry            = &Switch{Field: "sync.retry", Option: "retry"}
 	SyncFailureTransport = &Switch{Field: "sync.failureTransport", Option: "failure_transport"}
@@ -16,7 +16,7 @@ func init() {
 			if t.SyncRetry {
 				return strategyDelays(t)
 			}
-			return nothing(t)
+			return noDelay(t)
 		},
 		returns:  func(t Transport) bool { return t.SyncRetry || t.SyncFailureTransport },
 		forwards: func(t Transport) bool { return t.SyncFailureTransport },

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// Human prints a duration without its zero parts: 168h instead of 168h0m0s.
+// Human formats a duration without trailing zero units: 168h instead of 168h0m0s.
 func Human(d time.Duration) string {
 	text := d.String()
 	if strings.HasSuffix(text, "m0s") {

@@ -8,7 +8,7 @@ import (
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
-func TestHumanLeavesOutZeroParts(t *testing.T) {
+func TestHuman_OmitsZeroUnits(t *testing.T) {
 	for want, duration := range map[string]time.Duration{
 		"168h":                     168 * time.Hour,
 		"1h1m":                     61 * time.Minute,
@@ -29,7 +29,7 @@ func TestBriefly_RoundsToMinutes(t *testing.T) {
 	const window = 98*time.Hour + 47*time.Minute + 43400*time.Millisecond
 	for want, period := range map[string]time.Duration{
 		"98h48m":      168 * time.Hour,
-		"98h47m43.4s": 98*time.Hour + 47*time.Minute + 50*time.Second, // 98h48m would be longer than the period, which covers the window
+		"98h47m43.4s": 98*time.Hour + 47*time.Minute + 50*time.Second, // 98h48m would exceed this sufficient period.
 	} {
 		must.Equal(t, Briefly(window, period), want, "beside", period)
 	}

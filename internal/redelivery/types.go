@@ -5,11 +5,11 @@ import (
 	"time"
 )
 
-// Origin says where a value came from.
+// Origin is the source of a value.
 type Origin string
 
-// The origins, from the least to the most informative. A value that was made from
-// several has the most informative one: it is a default only when every part is.
+// Origins, from least to most informative. A derived value takes the most informative origin of its
+// inputs, so it is a default only if all inputs are defaults.
 const (
 	OriginDefault  Origin = "default"
 	OriginDSN      Origin = "dsn"
@@ -25,30 +25,30 @@ func mostInformative(origins ...Origin) Origin {
 	})
 }
 
-// Sourced is a value and where it came from. One without an Origin is not set:
-// the default applies. A negative value counts as 0.
+// Sourced is a value with its origin. If Origin is empty, the value is unset and the default
+// applies. A negative value is treated as 0.
 type Sourced[T ~int64] struct {
 	Value  T
 	Origin Origin
 }
 
-// Setting is a duration and where it came from.
+// Setting is a duration with its origin.
 type Setting = Sourced[time.Duration]
 
-// Count is a number and where it came from.
+// Count is an integer with its origin.
 type Count = Sourced[int64]
 
-// Declared is a duration that the user declared.
+// Declared returns a Setting with OriginDeclared.
 func Declared(value time.Duration) Setting {
 	return Setting{Value: value, Origin: OriginDeclared}
 }
 
-// DeclaredCount is a number that the user declared.
+// DeclaredCount returns a Count with OriginDeclared.
 func DeclaredCount(value int64) Count {
 	return Count{Value: value, Origin: OriginDeclared}
 }
 
-// IsSet reports whether the value is known from anywhere but the defaults of this package.
+// IsSet reports whether the value has an origin.
 func (s Sourced[T]) IsSet() bool { return s.Origin != "" }
 
 func (s Sourced[T]) or(fallback T) Sourced[T] {
@@ -62,51 +62,50 @@ func byDefault[T ~int64](value T) Sourced[T] {
 	return Sourced[T]{Value: value, Origin: OriginDefault}
 }
 
-// Ratio is a decimal number in billionths, as a time.Duration is a time in
-// billionths of a second: Ratio(1_500_000_000) is 1.5. A billionth is the finest
-// step of a Kubernetes quantity, whose ScaledValue(resource.Nano) is this number.
+// Ratio is a fixed-point number in billionths: Ratio(1_500_000_000) is 1.5. This matches the
+// precision of a Kubernetes quantity, as returned by ScaledValue(resource.Nano).
 type Ratio int64
 
 // One is the ratio 1.
 const One Ratio = 1_000_000_000
 
-// RetryStrategy is the retry_strategy of a transport. What is not set has the
-// default of the framework.
+// RetryStrategy is a transport's retry_strategy. Unset fields use Symfony's defaults.
 type RetryStrategy struct {
 	// Service is the id of a retry strategy service, or empty. A service is opaque: only MaxTotal
 	// bounds its delays and, on a doctrine transport, MaxRetries their number.
 	Service string
-	// MaxTotal is the largest sum of the delays that the service gives one message.
+	// MaxTotal is the maximum total delay that the service applies to one message.
 	MaxTotal Setting
 	// MaxRetries is the number of retries after the first delivery.
 	MaxRetries Count
-	// Delay before the first retry. Symfony counts in milliseconds: a part of one counts as a whole one.
+	// Delay is the delay before the first retry. It is rounded up to milliseconds, Symfony's unit.
 	Delay Setting
-	// MaxDelay caps each delay; 0 is no cap.
+	// MaxDelay caps each delay. 0 means no limit.
 	MaxDelay Setting
-	// Multiplier of the delay from one retry to the next; below 1, which Symfony refuses, it counts as 1.
+	// Multiplier is the factor between consecutive delays. Values below 1, which Symfony rejects, are
+	// treated as 1.
 	Multiplier *Ratio
-	// Jitter is the part of each delay that is added at random, from 0 to 1.
+	// Jitter is the maximum fraction of a delay that is added at random, from 0 to 1.
 	Jitter *Ratio
 }
 
 // Transport holds the settings of one transport. Options of other transport types are ignored.
 type Transport struct {
-	// Name of the transport, unique among all.
+	// Name is the transport's unique name.
 	Name string
 	// Path is the prefix of the transport's fields in Window.Undeclared, such as spec.transports[orders].
 	Path string
-	// Type of the transport.
+	// Type selects the broker model.
 	Type Type
 
 	// Inbox reports that the inbox records the handled messages of this transport.
 	Inbox bool
-	// BatchHandlers reports that its messages go to batch handlers, which Symfony does not record.
+	// BatchHandlers reports that the transport uses batch handlers, for which Symfony writes no records.
 	BatchHandlers bool
-	// OrdinaryHandlers reports that, beside BatchHandlers, some of its messages go or went to
-	// other handlers: their records need a window.
+	// OrdinaryHandlers reports that a transport with BatchHandlers also uses or used other handlers,
+	// whose records must be retained.
 	OrdinaryHandlers bool
-	// Outbox is the name of the transport through which messages reach this one; "" is none.
+	// Outbox names the transport that relays messages to this transport, or is empty.
 	Outbox string
 	// FailureTransport names the transport that receives messages after the last retry, or is empty.
 	FailureTransport string
@@ -114,71 +113,73 @@ type Transport struct {
 	// Symfony's recipe configures one for every application.
 	FailureTransportUndeclared bool
 
-	// Window is the transport's own part of the window, declared outright: how long after its
-	// handling a message can still be redelivered from there, with the transport's own replays and
-	// downtime. On an outbox it stands for k * R + D of that outbox. On a failure
-	// transport it stands for all of that transport's part, F + D + k * R: it says how
-	// long after its first entry a message can still be redelivered from there. The other
-	// transports on the route are always added. Settings that add up to more override it.
+	// Window is a declared replacement for this transport's computed terms:
+	//   - In its own window, it runs from the handling and includes replays and downtime.
+	//   - For an outbox, it replaces k * R + D.
+	//   - For a failure transport, it replaces F + k * R + D and runs from the first arrival.
+	//
+	// Other transports on the route are still added. If the transport's non-default settings add up
+	// to more than Window, their sum is used instead.
 	Window Setting
 
-	// RedeliverTimeout of a doctrine, redis, mongodb or ampSQL transport.
+	// RedeliverTimeout is the redeliver_timeout of a doctrine, redis, mongodb or ampSQL transport.
 	RedeliverTimeout Setting
-	// CheckDelayedInterval of a doctrine transport; 0 says that it polls and so waits for no notification.
+	// CheckDelayedInterval is the check_delayed_interval of a doctrine transport. 0 means that
+	// workers poll instead of waiting for notifications.
 	CheckDelayedInterval Setting
-	// ClaimInterval of a redis transport.
+	// ClaimInterval is the claim_interval of a redis transport.
 	ClaimInterval Setting
 	// MaxPending is the largest number of pending entries of a redis consumer group.
 	MaxPending Count
 	// ConsumerTimeout is the consumer_timeout of RabbitMQ.
 	ConsumerTimeout Setting
-	// Heartbeat of an amqp transport; 0 is none.
+	// Heartbeat is the heartbeat interval of an amqp transport. 0 disables heartbeats.
 	Heartbeat Setting
-	// HandlesRedelivered is reject_redelivered_messages: false of an amqp transport: what
-	// RabbitMQ redelivers reaches the handlers at once, without a retry delay.
+	// HandlesRedelivered corresponds to reject_redelivered_messages: false. Messages that RabbitMQ
+	// redelivers then reach the handlers without a retry delay.
 	HandlesRedelivered bool
-	// VisibilityTimeout of an SQS queue.
+	// VisibilityTimeout is the visibility timeout of an SQS queue.
 	VisibilityTimeout Setting
 	// TTR is the time to run of a beanstalkd transport.
 	TTR Setting
-	// SyncRetry is retry=true of a sync transport: its retry strategy applies.
+	// SyncRetry is the retry option of a sync transport, which enables the retry strategy.
 	SyncRetry bool
-	// SyncFailureTransport is failure_transport=true of a sync transport: what it cannot
-	// handle goes to its failure transport.
+	// SyncFailureTransport is the failure_transport option of a sync transport, which enables sending
+	// failed messages to FailureTransport.
 	SyncFailureTransport bool
 
-	// Retry strategy of the transport.
+	// Retry is the transport's retry strategy.
 	Retry RetryStrategy
 
-	// MaxAge is F, for a failure transport: how long a message may stay in it, from its
-	// first entry. In a doctrine table created_at restarts at each retry and skip (onMessageSkip in
-	// Messenger/EventListener/SendFailedMessageToFailureTransportListener.php), so there a
-	// clean-up of rows older than A makes this up to (1 + maxRetries) * A, and more with skips.
+	// MaxAge is F, the maximum time in a failure transport since the message first arrived. Doctrine
+	// resets created_at on each retry and skip (onMessageSkip in
+	// Messenger/EventListener/SendFailedMessageToFailureTransportListener.php). Deleting rows older
+	// than A therefore allows an age of (1 + maxRetries) * A, or more with skips.
 	MaxAge Setting
-	// Scanned reports that the records of the messages that wait here are renewed. Only
+	// Scanned reports that scans renew the records of messages waiting in this transport. Only
 	// RequireWithRenewal honors it.
 	Scanned bool
 	// scanInterval is Scans.Interval, or 0 without renewal.
 	scanInterval time.Duration
 
-	// LostAcks is k; below 1 it counts as 1. An outbox and a failure transport use the
-	// larger of their own and the transport's.
+	// LostAcks is k. Values below 1 are treated as 1. An outbox or failure transport uses the larger
+	// of its own value and the original transport's.
 	LostAcks Count
-	// MaxDowntime is the longest time without workers, and the time that they then need for
-	// the backlog. The longest one on a message's route counts, once.
+	// MaxDowntime is the maximum time without workers, including the time to clear the backlog. Only
+	// the largest value on a route counts.
 	MaxDowntime Setting
-	// LongestWait is how long a message was seen to wait in the transport. It counts as a
-	// downtime there and of an outbox; in a failure transport it is part of the stay.
+	// LongestWait is the longest observed wait of a message. It counts as downtime, except in a
+	// failure transport, where it is part of F.
 	LongestWait Setting
-	// ReplayWindow is how long an operator of the broker may still replay a message. The
-	// longest one on a message's route counts, once.
+	// ReplayWindow is how long a broker administrator may still replay a message. Only the largest
+	// value on a route counts.
 	ReplayWindow Setting
-	// KeepsHandled reports that the broker was seen to keep messages that can have been handled: in a
-	// dead-letter queue, buried, or in a stream. Only a declared ReplayWindow then bounds how late one is redelivered.
+	// KeepsHandled reports that the broker was observed to retain possibly handled messages: in a
+	// dead-letter queue, as buried jobs or in a stream. ReplayWindow must then be declared.
 	KeepsHandled bool
-	// MaxHandlerTime is the longest time that handling one message takes. Where workers
-	// handle the messages of several transports, the longest of all counts.
+	// MaxHandlerTime is the maximum time to handle one message. Workers that handle messages of
+	// several transports use the largest value.
 	MaxHandlerTime Setting
-	// MaxWorkerHang is the time after which a hung or cut-off worker is surely killed.
+	// MaxWorkerHang is the maximum time until a hung or unreachable worker is killed.
 	MaxWorkerHang Setting
 }

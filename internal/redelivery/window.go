@@ -5,18 +5,17 @@ import (
 	"time"
 )
 
-// Names of the terms of a window, in the order in which they appear. The terms of an
-// outbox and of a failure transport also say whose they are.
+// Names of the terms of a window.
 const (
-	TermDeclaredWindow = "declared window" // in place of all terms of the transport itself
+	TermDeclaredWindow = "declared window" // replaces the transport's own terms
 
-	TermHandling = "handler time, twice" // from the date of the proof to its commit
+	TermHandling = "handler time, twice" // from the record's timestamp to its commit
 
-	TermOutboxWindow     = "outbox declared window" // in place of the two below
+	TermOutboxWindow     = "outbox declared window" // replaces the next two terms
 	TermOutboxRedelivery = "outbox redelivery after lost acknowledgements"
 	TermOutboxRetries    = "outbox retry delays"
 
-	TermOutboxFailureWindow     = "outbox's failure transport declared window" // in place of the three below
+	TermOutboxFailureWindow     = "outbox's failure transport declared window" // replaces the next three terms
 	TermOutboxFailureStay       = "stay in the outbox's failure transport"
 	TermOutboxFailureRetries    = "outbox's failure transport retry delays"
 	TermOutboxFailureRedelivery = "outbox's failure transport redelivery after lost acknowledgements"
@@ -24,7 +23,7 @@ const (
 	TermRedelivery = "redelivery after lost acknowledgements" // k * R
 	TermRetries    = "retry delays"
 
-	TermFailureWindow     = "failure transport declared window" // in place of the three below
+	TermFailureWindow     = "failure transport declared window" // replaces the next three terms
 	TermFailureStay       = "stay in the failure transport"
 	TermFailureRetries    = "failure transport retry delays"
 	TermFailureRedelivery = "failure transport redelivery after lost acknowledgements" // k * R(failure)
@@ -47,16 +46,17 @@ var (
 	outboxFailureTerms = hopTerms{window: TermOutboxFailureWindow, stay: TermOutboxFailureStay, redelivery: TermOutboxFailureRedelivery, retries: TermOutboxFailureRetries}
 )
 
-// Term is one duration that was added to a window.
+// Term is one summand of a window.
 type Term struct {
 	Name string
-	// Transport is the outbox or failure transport whose term it is; "" for the transport's own.
+	// Transport names the outbox or failure transport that contributes the term. It is empty for the
+	// window's own transport.
 	Transport string
 	Value     time.Duration
 	Origin    Origin
 }
 
-// String is the term's name with the transport that it is of.
+// String returns the term's name, followed by its transport if set.
 func (t Term) String() string {
 	if t.Transport == "" {
 		return t.Name
@@ -66,36 +66,35 @@ func (t Term) String() string {
 
 // Window is how long after its handling a message of one transport can be redelivered.
 type Window struct {
-	// Transport is its name.
+	// Transport is the transport's name.
 	Transport string
 	// Covered reports that the inbox records the transport's messages.
 	Covered bool
 	// Redispatches reports that the transport is not covered, but its failed messages can reach a
 	// covered one: messenger:failed:retry --redispatch sends a message to its whole route again.
 	Redispatches bool
-	// Bounded is false when a term is unknown, and when the sum exceeds time.Duration.
+	// Bounded is false if a term is unknown or the sum overflows time.Duration.
 	Bounded bool
-	// Duration is the sum of the terms; 0 when the window is unbounded.
+	// Duration is the sum of the terms, or 0 if the window is unbounded.
 	Duration time.Duration
-	// Terms are those that are known, in the order of the formula. One that is 0 by default is left out.
+	// Terms lists the known terms in formula order. Terms that are 0 by default are omitted.
 	Terms []Term
 	// Way lists Terms and the unbounded terms in formula order. Unbounded terms have no Origin or
 	// Value.
 	Way []Term
-	// Undeclared are the fields to declare or to correct to make an unbounded window bounded.
+	// Undeclared lists the fields that must be declared or fixed to bound the window.
 	Undeclared []string
-	// ShorterThan is k * R + D of the transport when its declared window is shorter, else nil.
+	// ShorterThan is the transport's k * R + D if that exceeds its declared window, and nil otherwise.
 	ShorterThan *time.Duration
 	// Raised lists the declared windows on the route that longer settings override, with the
 	// transport's name and the value that counts.
 	Raised []Term
-	// FailureTransports are the names of those in which a message of the transport can stay
-	// and from which it can be redelivered: the chain of its outbox, then its own, each in the
-	// order in which the message goes on. One can be in both.
+	// FailureTransports names the failure transports on the route, in order: the outbox's chain, then
+	// the transport's own chain. A name can appear in both chains.
 	FailureTransports []string
-	// OwnFailureTransports are those behind the transport itself.
+	// OwnFailureTransports is FailureTransports without the outbox's chain.
 	OwnFailureTransports []string
-	// longest is the longest part so far: the one to correct when the sum is too large.
+	// longest tracks the largest term, whose field is reported if the sum overflows.
 	longest struct {
 		value time.Duration
 		field string
@@ -126,13 +125,13 @@ func windowOf(t Transport, transports map[string]Transport) Window {
 // transaction.
 func (w *Window) addRoute(through route) {
 	t := through.transport
-	if len(through.hops()) > 0 { // a declared window contains it, as long as nothing else counts from the commit
+	if len(through.hops()) > 0 { // Without other hops, a declared window includes the handler time.
 		handlers := t.MaxHandlerTime.or(DefaultMaxHandlerTime)
 		handlers.Value = UntilCommit(handlers.Value)
 		w.add(t, Term{Name: TermHandling}, known(handlers))
 	}
 	if through.noOutbox != "" {
-		w.miss(through.noOutbox)
+		w.markUnbounded(through.noOutbox)
 	}
 	if through.outbox != nil {
 		w.addHop(t, *through.outbox, outboxTerms)
@@ -144,7 +143,7 @@ func (w *Window) addRoute(through route) {
 	w.add(t, Term{Name: TermDowntime}, known(through.downtime()))
 }
 
-// addHop adds one transport on the route of a message of t.
+// addHop adds the terms of one hop on the route of t.
 func (w *Window) addHop(t, hop Transport, names hopTerms) {
 	name := ""
 	if names != ownTerms {
@@ -198,14 +197,14 @@ func (w *Window) declaredWindow(t, hop Transport, names hopTerms) part {
 	return known(sum)
 }
 
-// addChain adds F + k * R + D of every link. F is added once for each: it is declared from
-// the first entry, so it spans all stays of a message in that failure transport.
+// addChain adds F + k * R + D for each failure transport. F counts once per transport, because it
+// runs from the message's first arrival and so spans all retries there.
 func (w *Window) addChain(t Transport, c chain, names hopTerms) {
 	for _, link := range c.links {
 		w.addHop(t, link, names)
 	}
 	if c.broken != "" {
-		w.miss(c.broken)
+		w.markUnbounded(c.broken)
 	}
 }
 
@@ -220,7 +219,7 @@ func stay(failure Transport) part {
 // the window of the hop with the longest term.
 func (w *Window) add(hop Transport, term Term, p part) {
 	if len(p.missing) > 0 {
-		w.miss(p.missing...)
+		w.markUnbounded(p.missing...)
 		w.Way = append(w.Way, term)
 		return
 	}
@@ -232,7 +231,7 @@ func (w *Window) add(hop Transport, term Term, p part) {
 	}
 	sum := add(w.sum(), p.known.Value)
 	if sum == overflow {
-		w.miss(w.longest.field)
+		w.markUnbounded(w.longest.field)
 		return
 	}
 	if p.known.Value == 0 && p.known.Origin == OriginDefault {
@@ -253,12 +252,12 @@ func (w *Window) sum() time.Duration {
 	return sum
 }
 
-func (w *Window) miss(fields ...string) {
+func (w *Window) markUnbounded(fields ...string) {
 	w.Bounded, w.Duration = false, 0
 	w.Undeclared = appendNew(w.Undeclared, fields...)
 }
 
-// shorterThan is k * R + D when that is longer than the declared window.
+// shorterThan returns k * R + D if that is bounded and exceeds the declared window, and nil otherwise.
 func shorterThan(t Transport) *time.Duration {
 	own := retryDelays(t)
 	if t.Type.HasBroker() {
@@ -270,8 +269,8 @@ func shorterThan(t Transport) *time.Duration {
 	return &own.known.Value
 }
 
-// lostAcks is k at a hop: the larger of what the transport and the hop tolerate. A broker
-// that never loses an acknowledgement would need no inbox.
+// lostAcks returns k for a hop: the larger of the transport's and the hop's value. It is at least
+// 1, because a broker that never loses an acknowledgement would need no inbox.
 func lostAcks(t, hop Transport) Count {
 	k, other := t.LostAcks.or(DefaultLostAcks), hop.LostAcks.or(DefaultLostAcks)
 	if other.Value > k.Value || hop.Window.IsSet() && k.Origin == OriginDefault {

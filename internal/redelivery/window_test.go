@@ -19,12 +19,12 @@ func at(name string, t Transport) Transport {
 	return t
 }
 
-// windowIn is the window of the first of the transports.
+// windowIn returns the window of the first transport.
 func windowIn(first Transport, others ...Transport) Window {
 	return Require(append([]Transport{first}, others...)).Windows[0]
 }
 
-func TestRedeliveryOfEachType(t *testing.T) {
+func TestRedelivery_EachType(t *testing.T) {
 	tests := map[string]struct {
 		transport Transport
 		want      time.Duration
@@ -82,8 +82,8 @@ func TestRedeliveryOfEachType(t *testing.T) {
 	}
 }
 
-// What is kept can be handed out again at any time, also years later, and only the team knows whether anybody does that.
-func TestABrokerThatKeepsHandledMessagesNeedsAReplayWindow(t *testing.T) {
+// A retained message can be replayed at any time, so only the user can declare a bound.
+func TestWindow_RetainedMessagesRequireReplayWindow(t *testing.T) {
 	keeps, failed := Transport{Type: AMQP, KeepsHandled: true}, Transport{Type: AMQP, KeepsHandled: true, MaxAge: Declared(hour)}
 	with := func(t Transport, edit func(*Transport)) Transport { edit(&t); return t }
 	toFailed := Transport{Type: SQS, FailureTransport: "failed"}
@@ -108,7 +108,7 @@ func TestABrokerThatKeepsHandledMessagesNeedsAReplayWindow(t *testing.T) {
 	}
 }
 
-func TestRetryDelaysOfEachType(t *testing.T) {
+func TestRetryDelays_EachType(t *testing.T) {
 	hourly := RetryStrategy{MaxRetries: DeclaredCount(2), Delay: Declared(hour), Jitter: new(Ratio(0))}
 	service := RetryStrategy{Service: "app.retry", MaxTotal: Declared(hour)}
 	counted := RetryStrategy{Service: "app.retry", MaxTotal: Declared(hour), MaxRetries: DeclaredCount(10)}
@@ -150,12 +150,12 @@ func TestRetryDelaysOfEachType(t *testing.T) {
 	}
 }
 
-// term is one of the transport's own terms, or of the hop that is named.
+// term returns a Term of the named hop or, by default, of the transport itself.
 func term(name string, value time.Duration, origin Origin, hop ...string) Term {
 	return Term{Name: name, Value: value, Origin: origin, Transport: strings.Join(hop, "")}
 }
 
-func TestWindowAddsItsTerms(t *testing.T) {
+func TestWindow_SumsTerms(t *testing.T) {
 	const retries = 7700 * time.Millisecond
 	outbox := at("db_outbox", Transport{Type: Doctrine})
 	failed := at("failed", Transport{Type: Doctrine, MaxAge: Declared(336 * hour), CheckDelayedInterval: Declared(10 * second)})
@@ -240,7 +240,7 @@ func expectTerms(t *testing.T, w Window, want []Term) {
 	}
 }
 
-func TestUnboundedWindowNamesTheFieldsToDeclare(t *testing.T) {
+func TestWindow_UnboundedListsMissingFields(t *testing.T) {
 	const orders = "spec.transports[orders]"
 	opaque := RetryStrategy{Service: "app.retry"}
 	bounded := RetryStrategy{Service: "app.retry", MaxTotal: Declared(hour)}
@@ -285,7 +285,7 @@ func TestUnboundedWindowNamesTheFieldsToDeclare(t *testing.T) {
 	}
 }
 
-func TestUnboundedWindowStillListsWhatIsKnown(t *testing.T) {
+func TestWindow_UnboundedListsKnownTerms(t *testing.T) {
 	got := windowIn(at("orders", Transport{Type: Redis, Outbox: "relay", FailureTransport: "failed", Retry: RetryStrategy{Service: "app.retry"}}),
 		at("relay", Transport{Type: Beanstalkd}), at("failed", Transport{Type: SQS}))
 	want := []Term{

@@ -6,28 +6,28 @@ import (
 	"time"
 )
 
-// An Adversary makes every choice that the reference leaves open, within what the user declared.
+// An Adversary makes the simulation's nondeterministic choices, within the declared limits.
 type Adversary interface {
-	// Takes says how long something takes, from 0 to limit.
+	// Takes chooses a duration from 0 to limit.
 	Takes(what Delay, limit time.Duration) time.Duration
-	// Agrees reports whether something happens.
+	// Agrees reports whether an optional event occurs.
 	Agrees(what Turn) bool
-	// Ends picks how a delivery ends. The options are never empty.
+	// Ends chooses the outcome of a delivery. options is never empty.
 	Ends(options []Ending) Ending
 }
 
 // Delay identifies a duration that the adversary chooses.
 type Delay int
 
-// The delays.
+// Durations that an Adversary chooses.
 const (
 	// UntilCheck is the time until a worker's next periodic check.
 	UntilCheck Delay = iota
-	// InHandlers is the time of one handling.
+	// InHandlers is the time to handle one message.
 	InHandlers
-	// BehindAnotherWorker is the time for which another worker holds the key of the record, and then rolls back.
+	// BehindAnotherWorker is how long another worker locks the record's key before rolling back.
 	BehindAnotherWorker
-	// UntilConnectionEnds is the time for which a worker hangs or is cut off.
+	// UntilConnectionEnds is how long a hung or unreachable worker keeps its connection.
 	UntilConnectionEnds
 	// ForService is the delay that a retry strategy service picks.
 	ForService
@@ -37,56 +37,57 @@ const (
 	InFirstQueue
 	// InDowntime is the time without workers, or behind a backlog, before a further delivery.
 	InDowntime
-	// InFailureTransport is the time until somebody retries a message from a failure transport.
+	// InFailureTransport is the time until a message is retried from a failure transport.
 	InFailureTransport
-	// UntilReplay is the time from the commit until somebody replays the message.
+	// UntilReplay is the time from the commit until the message is replayed.
 	UntilReplay
-	// InOpaqueTransport is the time in a transport of which only a window is declared.
+	// InOpaqueTransport is the time in an opaque transport, which is modeled only by its declared window.
 	InOpaqueTransport
 )
 
 // Turn identifies an optional event.
 type Turn int
 
-// The turns.
+// Optional events that an Adversary can trigger.
 const (
-	// ToWorkerRestart reports that a redis worker restarts under its consumer name.
+	// ToWorkerRestart restarts a Redis worker under the same consumer name.
 	ToWorkerRestart Turn = iota
-	// ToRollBack reports that a handling that would commit fails and rolls back.
+	// ToRollBack makes a handler fail and roll back.
 	ToRollBack
-	// ToTwoWorkers reports that messenger:consume and failed:retry take one message of a failure transport.
+	// ToTwoWorkers delivers a failed message to both messenger:consume and messenger:failed:retry.
 	ToTwoWorkers
-	// ToPublishNothing reports that a relay fails before the broker took the message.
+	// ToPublishNothing makes a relay fail before the broker accepts the message.
 	ToPublishNothing
 )
 
-// Ending is how one delivery ends for the worker that got it.
+// Ending is the outcome of a delivery.
 type Ending int
 
-// The endings.
+// Outcomes of a delivery.
 const (
-	// Acknowledged: the message is gone.
+	// Acknowledged means that the broker removes the message.
 	Acknowledged Ending = iota
-	// AckLost: the worker dies, hangs or is cut off before its acknowledgement arrives.
+	// AckLost means that the worker dies, hangs or is disconnected before it acknowledges.
 	AckLost
-	// Failed: an exception, also one after the commit: a retry is sent, then the original is rejected.
+	// Failed means that an exception occurs, possibly after the commit. The worker sends a retry and
+	// then rejects the original.
 	Failed
-	// FailedAndAckLost: the worker dies between the two, which leaves two copies.
+	// FailedAndAckLost means that the worker dies after sending the retry, leaving two copies.
 	FailedAndAckLost
-	// LeftInRow: failed:retry dies; the row waits for the next manual retry.
+	// LeftInRow means that messenger:failed:retry dies, leaving the row for the next manual retry.
 	LeftInRow
-	// ComesBack: a transport of which only a window is declared redelivers the message.
+	// ComesBack means that an opaque transport redelivers the message.
 	ComesBack
-	// Exhausted: a transport of which only a window is declared gives the message up.
+	// Exhausted means that an opaque transport stops retrying the message.
 	Exhausted
 )
 
-// Latest is the adversary that makes everything as late as it can: it loses each
-// acknowledgement that it may, then fails each retry, then leaves the message in
-// each failure transport for as long as it may. Only the first handling succeeds, at once.
+// Latest is the worst-case Adversary. It lets the first delivery commit, and then loses as many
+// acknowledgements as allowed, fails every retry, and keeps the message in each failure transport
+// for the maximum time.
 type Latest struct{}
 
-// Takes returns the limit, except for delays before the first handling.
+// Takes returns the limit, or 0 for InFirstQueue.
 func (Latest) Takes(what Delay, limit time.Duration) time.Duration {
 	if what == InFirstQueue {
 		return 0
@@ -94,10 +95,10 @@ func (Latest) Takes(what Delay, limit time.Duration) time.Duration {
 	return limit
 }
 
-// Agrees to nothing: each turn makes a redelivery earlier, or prevents the first handling.
+// Agrees returns false, because no optional event makes the last redelivery later.
 func (Latest) Agrees(Turn) bool { return false }
 
-// Ends with what keeps the message alive for longest.
+// Ends returns the outcome that keeps the message alive longest.
 func (Latest) Ends(options []Ending) Ending {
 	for _, ending := range []Ending{AckLost, ComesBack, Failed, Exhausted} {
 		if slices.Contains(options, ending) {
@@ -110,39 +111,39 @@ func (Latest) Ends(options []Ending) Ending {
 // Random is a randomized adversary. Each seed has its own bias, so that many seeds cover the edge
 // cases.
 type Random struct {
-	dice *rand.Rand
-	late float64 // how often something takes as long as it may
-	kind float64 // how often a message is simply acknowledged
-	turn float64 // how often a turn is taken
+	rng          *rand.Rand
+	maxDelayRate float64 // probability of the maximum delay
+	ackRate      float64 // probability of forcing an acknowledgement
+	eventRate    float64 // probability of an optional event
 }
 
-// NewRandom makes the random adversary of a seed.
+// NewRandom returns a Random whose choices are determined by the seed.
 func NewRandom(seed uint64) *Random {
-	dice := rand.New(rand.NewPCG(seed, 0)) //nolint:gosec // the same seed must give the same story again
-	return &Random{dice: dice, late: dice.Float64(), kind: dice.Float64() / 2, turn: dice.Float64() / 2}
+	rng := rand.New(rand.NewPCG(seed, 0)) //nolint:gosec // the same seed must give the same story again
+	return &Random{rng: rng, maxDelayRate: rng.Float64(), ackRate: rng.Float64() / 2, eventRate: rng.Float64() / 2}
 }
 
-// Takes all of the limit, nothing, or something between.
+// Takes returns the limit, 0 or a random duration in between.
 func (r *Random) Takes(_ Delay, limit time.Duration) time.Duration {
 	if limit <= 0 {
 		return 0
 	}
-	if r.dice.Float64() < r.late {
+	if r.rng.Float64() < r.maxDelayRate {
 		return limit
 	}
-	if r.dice.IntN(3) == 0 {
+	if r.rng.IntN(3) == 0 {
 		return 0
 	}
-	return time.Duration(r.dice.Int64N(int64(limit)))
+	return time.Duration(r.rng.Int64N(int64(limit)))
 }
 
 // Agrees returns true at random.
-func (r *Random) Agrees(Turn) bool { return r.dice.Float64() < r.turn }
+func (r *Random) Agrees(Turn) bool { return r.rng.Float64() < r.eventRate }
 
-// Ends with any of the options.
+// Ends returns a random option, with a bias towards Acknowledged.
 func (r *Random) Ends(options []Ending) Ending {
-	if options[0] == Acknowledged && r.dice.Float64() < r.kind {
+	if options[0] == Acknowledged && r.rng.Float64() < r.ackRate {
 		return Acknowledged
 	}
-	return options[r.dice.IntN(len(options))]
+	return options[r.rng.IntN(len(options))]
 }

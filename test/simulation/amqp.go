@@ -7,7 +7,7 @@ import (
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
-// What RabbitMQ does when nothing is declared.
+// RabbitMQ's default consumer_timeout and the interval at which it is enforced.
 const (
 	consumerTimeout = 1800 * time.Second
 	consumerLatency = 60 * time.Second
@@ -19,20 +19,20 @@ func init() {
 	}
 }
 
-// amqp redelivers a message as soon as the worker's connection ends: at once
-// when the worker dies, later when it hangs or is cut off.
+// amqp redelivers a message when the worker's connection closes. That is immediate if the worker
+// dies, and delayed if it hangs or is unreachable.
 type amqp struct {
 	hang   time.Duration
 	reject bool
-	plain
+	baseBroker
 }
 
 func (q amqp) redelivery(a Adversary) time.Duration { return a.Takes(UntilConnectionEnds, q.hang) }
 
 func (q amqp) rejectsRedelivered() bool { return q.reject }
 
-// waitsFor rounds a delay up to two significant digits of its milliseconds.
-func (amqp) waitsFor(delay time.Duration) time.Duration {
+// effectiveDelay rounds a delay in milliseconds up to two significant digits.
+func (amqp) effectiveDelay(delay time.Duration) time.Duration {
 	count := float64(delay.Milliseconds())
 	if count < 100 {
 		return delay
@@ -41,7 +41,7 @@ func (amqp) waitsFor(delay time.Duration) time.Duration {
 	return milliseconds(math.Ceil(count/unit) * unit)
 }
 
-// hangOf is how long a worker that hangs or is cut off can keep its connection to RabbitMQ.
+// hangOf returns how long a hung or unreachable worker can keep its RabbitMQ connection.
 func hangOf(t redelivery.Transport) time.Duration {
 	if heartbeat := or(t.Heartbeat, 0); heartbeat > 0 {
 		return 3 * heartbeat

@@ -6,7 +6,7 @@ import (
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
-// ttr is the time to run when nothing is declared.
+// ttr is the default time to run.
 const ttr = 90 * time.Second
 
 func init() {

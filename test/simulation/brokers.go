@@ -2,42 +2,41 @@ package simulation
 
 import "time"
 
-// broker is what a transport's broker does with a message (section 2).
+// broker models the delivery timing of a transport type (section 2).
 type broker interface {
-	// redelivery says how long after a lost acknowledgement the broker redelivers the message.
+	// redelivery returns the time from a lost acknowledgement to the redelivery.
 	redelivery(a Adversary) time.Duration
-	// waitsFor is for how long a message with this delay is kept: some transports cut or round it.
-	waitsFor(delay time.Duration) time.Duration
-	// wakeUp is how long after its delay a worker gets a delayed message.
+	// effectiveDelay returns a retry delay after the transport has capped or rounded it.
+	effectiveDelay(delay time.Duration) time.Duration
+	// wakeUp returns the time from when a delayed message is due until a worker receives it.
 	wakeUp(a Adversary) time.Duration
-	// wakesUpLate reports that this is ever later than at once.
+	// wakesUpLate reports whether wakeUp can be positive.
 	wakesUpLate() bool
-	// rejectsRedelivered reports that Symfony rejects and retries a redelivered message
-	// before any handler sees it.
+	// rejectsRedelivered reports whether Symfony rejects and retries a redelivered message without
+	// running its handlers.
 	rejectsRedelivered() bool
 }
 
-// timer redelivers a message when a timeout has passed since it was handed out.
+// timer is a broker that redelivers after a fixed timeout.
 type timer struct {
 	timeout time.Duration
-	plain
+	baseBroker
 }
 
 func (t timer) redelivery(Adversary) time.Duration { return t.timeout }
 
-// inProcess is a type without a broker: the process that dispatches a message handles it,
-// and no broker keeps it.
-type inProcess struct{ plain }
+// inProcess models a transport without a broker, whose messages stay in the dispatching process.
+type inProcess struct{ baseBroker }
 
 func (inProcess) redelivery(Adversary) time.Duration { return 0 }
 
-// plain is what most brokers do.
-type plain struct{}
+// baseBroker provides default implementations of the broker methods.
+type baseBroker struct{}
 
-func (plain) waitsFor(delay time.Duration) time.Duration { return delay }
+func (baseBroker) effectiveDelay(delay time.Duration) time.Duration { return delay }
 
-func (plain) wakeUp(Adversary) time.Duration { return 0 }
+func (baseBroker) wakeUp(Adversary) time.Duration { return 0 }
 
-func (plain) wakesUpLate() bool { return false }
+func (baseBroker) wakesUpLate() bool { return false }
 
-func (plain) rejectsRedelivered() bool { return false }
+func (baseBroker) rejectsRedelivered() bool { return false }

@@ -6,7 +6,8 @@ import (
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
-// Of a custom transport nothing is known: it is opaque when its window is declared, else unbounded.
+// A custom transport has no broker model. It is opaque if it declares a window, and unbounded
+// otherwise.
 func init() {
 	brokersByType[redelivery.Custom] = func(redelivery.Transport, time.Duration) broker { return nil }
 }

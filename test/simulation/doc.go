@@ -11,5 +11,5 @@
 // The tests also use these rules to simulate renewal: scans, redispatches, operator outages,
 // pruning and Symfony's garbage collection (episode_test.go).
 //
-// The sections that comments name are those of docs/simulation.md.
+// Section numbers in comments refer to docs/simulation.md.
 package simulation

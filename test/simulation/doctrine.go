@@ -6,10 +6,10 @@ import (
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
-// checkInterval is check_delayed_interval when nothing is declared.
+// checkInterval is the default check_delayed_interval.
 const checkInterval = 60000 * time.Millisecond
 
-// workerLatency is how much later than its periodic check a doctrine worker was seen to look.
+// workerLatency is the measured lateness of a Doctrine worker's periodic check.
 const workerLatency = 2 * time.Second
 
 func init() {
@@ -18,12 +18,12 @@ func init() {
 	}
 }
 
-// doctrine looks for delayed and for stuck messages only at a periodic check; with
-// checkInterval 0 it polls.
+// doctrine finds delayed and unacknowledged messages only during a periodic check. If checkInterval
+// is 0, it polls.
 type doctrine struct {
 	redeliverTimeout time.Duration
 	checkInterval    time.Duration
-	plain
+	baseBroker
 }
 
 func (d doctrine) redelivery(a Adversary) time.Duration {

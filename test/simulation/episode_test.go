@@ -62,7 +62,7 @@ type episode struct {
 	scanStart, scanEnd time.Duration // the next complete scan
 	regularSince       time.Duration
 	outages            int
-	outageOdds         int // one scan in so many is followed by an outage
+	outageOdds         int // an outage follows a scan with probability 1/outageOdds
 
 	where        string
 	visibleSince time.Duration // never while the copy is outside the scanned queues
@@ -84,11 +84,11 @@ var unused = allowances{maxAgeEnd: never, lastDelivery: never}
 func play(d deployment, seed uint64) *episode {
 	e := &episode{deployment: d, Random: NewRandom(seed), visibleSince: never, used: unused}
 	if e.oneIn(2) {
-		e.late = 1
+		e.maxDelayRate = 1
 	}
-	e.outageOdds = 2 << e.dice.IntN(10)
+	e.outageOdds = 2 << e.rng.IntN(10)
 	// The resource is created before or after the record.
-	e.scanStart = time.Duration(e.dice.Int64N(int64(4*d.required))) - 2*d.required
+	e.scanStart = time.Duration(e.rng.Int64N(int64(4*d.required))) - 2*d.required
 	e.scanEnd = e.scanStart + e.upTo(d.scans.Interval/2)
 	e.regularSince = e.scanEnd
 
@@ -173,7 +173,7 @@ func (e *episode) failDeliveries(s *stop) {
 	for retry := range s.retry.retries {
 		delay := s.delayOf(retry, delays, e)
 		delays += delay
-		e.wait(s.waitsFor(delay) + s.wakeUp(e))
+		e.wait(s.effectiveDelay(delay) + s.wakeUp(e))
 	}
 }
 
@@ -323,8 +323,8 @@ func (e *episode) String() string {
 	return text
 }
 
-func (e *episode) anyRoute() Route { return e.routes[e.dice.IntN(len(e.routes))] }
+func (e *episode) anyRoute() Route { return e.routes[e.rng.IntN(len(e.routes))] }
 
-func (e *episode) oneIn(n int) bool { return e.dice.IntN(n) == 0 }
+func (e *episode) oneIn(n int) bool { return e.rng.IntN(n) == 0 }
 
 func (e *episode) upTo(limit time.Duration) time.Duration { return e.Takes(InFailureTransport, limit) }

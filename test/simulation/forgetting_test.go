@@ -72,9 +72,9 @@ func comesTooLate(t *testing.T, transports []redelivery.Transport, requirement r
 	})
 }
 
-type which func(redelivery.Transport) bool
+type predicate func(redelivery.Transport) bool
 
-func of(some which, forget func(*redelivery.Transport)) func(*redelivery.Transport) {
+func of(some predicate, forget func(*redelivery.Transport)) func(*redelivery.Transport) {
 	return func(t *redelivery.Transport) {
 		if some(*t) {
 			forget(t)
@@ -90,6 +90,6 @@ func isFailure(t redelivery.Transport) bool { return !isMain(t) && !isOutbox(t) 
 
 func hasService(t redelivery.Transport) bool { return t.Retry.Service != "" }
 
-func isType(kind redelivery.Type) which {
+func isType(kind redelivery.Type) predicate {
 	return func(t redelivery.Transport) bool { return t.Type == kind }
 }

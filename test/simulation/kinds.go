@@ -8,9 +8,9 @@ import (
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
-// brokersByType make the broker of a transport with every default filled in, by its type; longest
-// is the time of the longest handling of any message that it holds. Each type has a file of
-// its own, named after it. Of a type that has none nothing is known: it is opaque, or unbounded.
+// brokersByType holds the broker constructor of each transport type, which registers it in its own
+// file. longest is the maximum handler time of any message in the transport. A type without a model
+// is opaque or unbounded.
 var brokersByType = map[redelivery.Type]func(t redelivery.Transport, longest time.Duration) broker{}
 
 func brokerOf(t redelivery.Transport, longest time.Duration) broker {
@@ -20,11 +20,11 @@ func brokerOf(t redelivery.Transport, longest time.Duration) broker {
 	return nil
 }
 
-// hasBroker is false for a type of which the process that dispatches a message handles it.
+// hasBroker reports whether the type queues messages outside the dispatching process.
 func hasBroker(t redelivery.Type) bool {
 	_, within := brokerOf(redelivery.Transport{Type: t}, 0).(inProcess)
 	return !within
 }
 
-// Types are those of which it is known what their broker does.
+// Types returns the registered transport types in alphabetical order.
 func Types() []redelivery.Type { return slices.Sorted(maps.Keys(brokersByType)) }

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// TestMain lets rapid try more topologies than its usual 100, unless a flag says how many.
+// TestMain raises the default of -rapid.checks from 100 to 2000.
 func TestMain(m *testing.M) {
 	flag.Parse()
 	given := false

@@ -6,7 +6,7 @@ import (
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
-// What a redis worker does when nothing is declared, and the operator's own default.
+// Symfony's default claim_interval and the operator's default maxPending.
 const (
 	claimInterval = 60000 * time.Millisecond
 	maxPending    = 100
@@ -21,19 +21,19 @@ func init() {
 	}
 }
 
-// redis claims only the oldest pending entry of the group, once per interval, and
-// the worker that is to look may be busy. So the entries ahead of the message hold it up.
+// redis claims only the group's oldest pending entry, once per interval, and the claiming worker
+// may be busy. Each earlier pending entry therefore delays the message.
 type redis struct {
 	redeliverTimeout time.Duration
 	claimInterval    time.Duration
 	pending          int64
 	handlerTime      time.Duration
-	plain
+	baseBroker
 }
 
 func (r redis) redelivery(a Adversary) time.Duration {
 	if a.Agrees(ToWorkerRestart) {
-		return 0 // a worker that restarts under the same consumer name gets its pending entries at once
+		return 0 // A restarted worker immediately receives the pending entries of its consumer name.
 	}
 	after := r.redeliverTimeout
 	for range r.pending {

@@ -5,25 +5,25 @@ import (
 	"time"
 )
 
-// retryStrategy is Symfony's MultiplierRetryStrategy, or a service of which only the
-// sum of its delays is known (section 3).
+// retryStrategy models Symfony's MultiplierRetryStrategy, or a custom service with a known total
+// delay (section 3).
 type retryStrategy struct {
 	retries    int64
 	delay      time.Duration
 	multiplier float64
-	maxDelay   time.Duration // 0 is none
+	maxDelay   time.Duration // 0 means no limit
 	jitter     float64
 
 	service bool
-	total   time.Duration // of a service
+	total   time.Duration // maximum total delay of a service
 }
 
-// delayOf is the delay before a retry, counted from 0; given is the sum of the delays before
-// it. A service picks none that is longer than the broker allows.
+// delayOf returns the delay before the zero-based retry. given is the sum of the earlier delays. A
+// service never exceeds the broker's delay limit.
 func (s *stop) delayOf(retry int64, given time.Duration, a Adversary) time.Duration {
 	if s.retry.service {
 		left := s.retry.total - given
-		return a.Takes(ForService, min(left, s.waitsFor(left)))
+		return a.Takes(ForService, min(left, s.effectiveDelay(left)))
 	}
 	return s.retry.delayOf(retry, a)
 }
@@ -39,7 +39,7 @@ func (s retryStrategy) delayOf(retry int64, a Adversary) time.Duration {
 	return delay
 }
 
-// milliseconds of PHP's float; one that is too large for any delay is the longest.
+// milliseconds converts a number of milliseconds to a duration, saturating on overflow.
 func milliseconds(count float64) time.Duration {
 	if count > float64(math.MaxInt64/time.Millisecond) {
 		return math.MaxInt64

@@ -9,18 +9,18 @@ import (
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
-// ErrUndeclared reports that a route cannot be simulated: something has no bound until the user declares one.
+// ErrUndeclared means that a route cannot be simulated because a required bound is not declared.
 var ErrUndeclared = errors.New("no bound is declared")
 
-// A Route is every place where a message of one transport can be: the transport, its
-// outbox, and the failure transports behind each of them (sections 4 and 5).
+// A Route holds all stops that a message can visit: its transport, the outbox, and the failure
+// transports of both (sections 4 and 5).
 type Route struct {
-	entry    *stop // the outbox, when there is one, else handlers
+	entry    *stop // the outbox, if any; otherwise equal to handlers
 	handlers *stop // the transport itself
 }
 
-// RouteOf finds the route of the named transport's messages. The error wraps
-// ErrUndeclared when it cannot be simulated.
+// RouteOf returns the route of the named transport. The error wraps ErrUndeclared if the route
+// cannot be simulated.
 func RouteOf(name string, transports []redelivery.Transport) (Route, error) {
 	b := builder{declared: map[string]redelivery.Transport{}, stops: map[place]*stop{}}
 	for _, t := range transports {
@@ -38,14 +38,14 @@ func RouteOf(name string, transports []redelivery.Transport) (Route, error) {
 	return route, nil
 }
 
-// Endless reports that the failure transports form a cycle, in which a message can go round forever.
+// Endless reports whether the route's failure transports form a cycle.
 func (r Route) Endless() bool {
 	_, entryEnds := chain(r.entry)
 	_, handlersEnd := chain(r.handlers)
 	return !entryEnds || !handlersEnd
 }
 
-// stops are all places of the route.
+// stops returns all stops on the route.
 func (r Route) stops() []*stop {
 	stops, _ := chain(r.handlers)
 	if r.entry != r.handlers {
@@ -55,7 +55,7 @@ func (r Route) stops() []*stop {
 	return stops
 }
 
-// chain is a stop and the failure transports behind it; it ends unless they form a cycle.
+// chain returns first and its failure transports in order. ends is false if they form a cycle.
 func chain(first *stop) (stops []*stop, ends bool) {
 	for s := first; s != nil; s = s.next {
 		if slices.Contains(stops, s) {
@@ -66,8 +66,8 @@ func chain(first *stop) (stops []*stop, ends bool) {
 	return stops, true
 }
 
-// place is a transport and what it is to the message: an outbox's failure
-// transport publishes what is retried there, as the outbox does; the others handle it.
+// place identifies a transport and its role on a route. An outbox and its failure transports relay
+// messages; all other transports run the handlers.
 type place struct {
 	name    string
 	relays  bool
@@ -90,14 +90,15 @@ func (b *builder) stopAt(p place) *stop {
 	if s.unbounded {
 		b.undeclared = append(b.undeclared, p.name)
 	}
-	// Only the end of the chain discards (section 4).
-	if t.FailureTransport != "" && s.gives {
+	// Only the last transport in a chain discards messages (section 4).
+	if t.FailureTransport != "" && s.forwards {
 		s.next = b.stopAt(place{name: t.FailureTransport, relays: p.relays, failure: true})
 	}
 	return s
 }
 
-// longestHandling is that of the transport itself, and of those whose exhausted messages it holds.
+// longestHandling returns the maximum handler time of the named transport and of all transports
+// that fail into it.
 func (b *builder) longestHandling(name string) time.Duration {
 	var longest time.Duration
 	for _, t := range b.declared {
@@ -108,9 +109,9 @@ func (b *builder) longestHandling(name string) time.Duration {
 	return longest
 }
 
-// leadsTo reports that what the transport cannot handle can come to the named one.
+// leadsTo reports whether the named transport is t or is in the failure chain of t.
 func (b *builder) leadsTo(t redelivery.Transport, name string) bool {
-	for range b.declared { // a cycle leads nowhere new
+	for range b.declared { // Bound the loop in case of a cycle.
 		if t.Name == name {
 			return true
 		}

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// maxDeliveries ends a simulation that goes on forever, as in a cycle of failure transports.
+// maxDeliveries limits a simulation that would not terminate, as with a cycle of failure transports.
 const maxDeliveries = 20_000
 
 // Run simulates one message from its first delivery until no copy of it is left.
@@ -28,8 +28,8 @@ type run struct {
 	adversary Adversary
 	due       deliveries
 	story     Story
-	handled   bool          // a handling commits, or has committed
-	locked    time.Duration // until then a transaction holds the key of the proof
+	handled   bool          // a handler transaction has committed or will commit
+	locked    time.Duration // time until which a transaction locks the record's key
 }
 
 // deliver hands one copy to a worker.
@@ -41,7 +41,7 @@ func (r *run) deliver(d delivery) {
 	case d.stop.relays:
 		r.relay(d)
 	case d.at < r.locked:
-		r.arrive(d.message, r.locked) // a second worker waits for the first one's transaction (section 1)
+		r.arrive(d.message, r.locked) // Wait for the other worker's transaction (section 1).
 	case r.handled:
 		d.note(d.at, "reaches the handlers: the proof is needed")
 		r.story.redelivered(d.at, d.last)
@@ -51,8 +51,8 @@ func (r *run) deliver(d delivery) {
 	}
 }
 
-// handle runs the handlers. The record carries the time at which its INSERT began, before they
-// ran; the commit comes when they are done (section 5).
+// handle runs the handlers. The record's timestamp is the start of its INSERT, and the transaction
+// commits after the handlers finish (section 5).
 func (r *run) handle(d delivery) {
 	wait := r.adversary.Takes(BehindAnotherWorker, r.route.handlers.handlerTime)
 	r.locked = d.at + wait + r.adversary.Takes(InHandlers, r.route.handlers.handlerTime)
@@ -63,7 +63,7 @@ func (r *run) handle(d delivery) {
 	}
 	r.handled = true
 	d.note(d.at, "reaches the handlers for the first time; the proof is written")
-	r.story.proven(d.at, d.last)
+	r.story.recorded(d.at, d.last)
 	if wait > 0 {
 		d.note(d.at+wait, "another worker, which had the message too, rolls back")
 	}
@@ -72,8 +72,8 @@ func (r *run) handle(d delivery) {
 	r.end(d.message, r.locked)
 }
 
-// reject retries a redelivered message before any handler sees it (section 2). The
-// worker can die before it has done so, or half-way.
+// reject retries a redelivered message without running the handlers (section 2). The worker can die
+// before or after it sends the retry.
 func (r *run) reject(m message, at time.Duration) {
 	m.note(at, "is redelivered, to be rejected before a handler sees it")
 	options := []Ending{Failed}
@@ -91,7 +91,7 @@ func (r *run) reject(m message, at time.Duration) {
 	}
 }
 
-// relay publishes what was in the outbox, or in one of its failure transports.
+// relay publishes a message from the outbox or from one of its failure transports.
 func (r *run) relay(d delivery) {
 	if r.adversary.Agrees(ToPublishNothing) {
 		r.fail(d.message, d.at, "cannot be published")
@@ -100,7 +100,7 @@ func (r *run) relay(d delivery) {
 	published := message{stop: r.route.handlers, entered: d.at, waited: d.waited, last: d.last}
 	published.note(d.at, "is published by the relay")
 	if d.first() {
-		d.entered = d.at // how long it waited in the outbox before is of no consequence (section 5)
+		d.entered = d.at // The initial wait in the outbox does not count (section 5).
 		r.schedule(published, d.at, InFirstQueue)
 	} else {
 		r.schedule(published, d.at, InDowntime)
@@ -108,14 +108,14 @@ func (r *run) relay(d delivery) {
 	r.end(d.message, d.at)
 }
 
-// replay is an operator of the broker who publishes the message once more (section 5).
+// replay simulates a broker administrator republishing the message (section 5).
 func (r *run) replay(m message) {
 	for _, s := range r.route.stops() {
 		if s.brokered && s.replay > 0 {
 			at := r.locked + r.adversary.Takes(UntilReplay, s.replay)
 			again := message{stop: s, entered: at, last: m.last}
 			again.note(at, "is replayed by an operator of the broker")
-			r.schedule(again, again.stillThere(at, r.adversary), InDowntime)
+			r.schedule(again, again.retryAt(at, r.adversary), InDowntime)
 		}
 	}
 }
@@ -133,11 +133,11 @@ func (r *run) end(m message, at time.Duration) {
 		r.loseAck(m, at)
 	case LeftInRow:
 		m.note(at, "stays in its row after failed:retry")
-		r.schedule(m, at+r.adversary.Takes(InFailureTransport, m.leaves()-at), InDowntime)
+		r.schedule(m, at+r.adversary.Takes(InFailureTransport, m.expiresAt()-at), InDowntime)
 	case ComesBack:
 		m.note(at, "comes back within the declared window")
 		m.retries++
-		r.schedule(m, at+r.adversary.Takes(InOpaqueTransport, m.leaves()-at), InDowntime)
+		r.schedule(m, at+r.adversary.Takes(InOpaqueTransport, m.expiresAt()-at), InDowntime)
 	case Exhausted:
 		r.exhaust(m, at)
 	}
@@ -147,7 +147,7 @@ func (r *run) endings(m message, at time.Duration) []Ending {
 	options := []Ending{Acknowledged}
 	s := m.stop
 	if s.opaque {
-		if at < m.leaves() {
+		if at < m.expiresAt() {
 			options = append(options, ComesBack)
 		}
 		return append(options, Exhausted)
@@ -163,13 +163,13 @@ func (r *run) endings(m message, at time.Duration) []Ending {
 	if mayLose && mayReturn {
 		options = append(options, FailedAndAckLost)
 	}
-	if s.failure && at < m.leaves() {
+	if s.failure && at < m.expiresAt() {
 		options = append(options, LeftInRow)
 	}
 	return options
 }
 
-// loseAck leaves the message with its broker, which hands it out again (section 2).
+// loseAck drops the acknowledgement and schedules the broker's redelivery (section 2).
 func (r *run) loseAck(m message, at time.Duration) {
 	m.lostAcks++
 	m.note(at, "its acknowledgement is lost")
@@ -177,7 +177,8 @@ func (r *run) loseAck(m message, at time.Duration) {
 	r.schedule(m, at+m.stop.redelivery(r.adversary), InDowntime)
 }
 
-// fail sends a retry, or the message to the next failure transport when none is left (sections 3 and 4).
+// fail schedules a retry or, after the last retry, moves the message to the next failure transport
+// (sections 3 and 4).
 func (r *run) fail(m message, at time.Duration, how string) {
 	m.note(at, how)
 	if m.stop.opaque || m.retries >= m.stop.retry.retries {
@@ -187,12 +188,13 @@ func (r *run) fail(m message, at time.Duration, how string) {
 	delay := m.stop.delayOf(m.retries, m.delays, r.adversary)
 	m.retries++
 	m.delays += delay
-	delay = m.stop.waitsFor(delay)
+	delay = m.stop.effectiveDelay(delay)
 	m.note(at, "is sent again with a delay of "+delay.String())
-	r.schedule(m, m.stillThere(at+delay+m.stop.wakeUp(r.adversary), r.adversary), InDowntime)
+	r.schedule(m, m.retryAt(at+delay+m.stop.wakeUp(r.adversary), r.adversary), InDowntime)
 }
 
-// exhaust sends the message on to the next failure transport; the end of the chain discards it (section 4).
+// exhaust moves the message to the next failure transport, or discards it at the end of the chain
+// (section 4).
 func (r *run) exhaust(m message, at time.Duration) {
 	next := m.stop.next
 	if next == nil {
@@ -200,14 +202,14 @@ func (r *run) exhaust(m message, at time.Duration) {
 	}
 	m = message{stop: next, entered: at, waited: m.waited, last: m.last}
 	m.note(at, "is exhausted and comes here")
-	r.schedule(m, m.stillThere(at, r.adversary), InDowntime)
+	r.schedule(m, m.retryAt(at, r.adversary), InDowntime)
 	if r.adversary.Agrees(ToTwoWorkers) {
-		r.schedule(m, m.stillThere(at, r.adversary), InDowntime)
+		r.schedule(m, m.retryAt(at, r.adversary), InDowntime)
 	}
 }
 
-// schedule is a delivery for a message that is due; without workers, or behind a
-// backlog, it comes later. One downtime is counted (section 5).
+// schedule queues a delivery at the due time plus any downtime. All stops share one downtime
+// allowance (section 5).
 func (r *run) schedule(m message, due time.Duration, what Delay) {
 	if wait := m.stop.waits(m.waited, what, r.adversary); wait > 0 {
 		m.note(due, "waits "+wait.String()+" for workers, or behind a backlog")

@@ -9,7 +9,7 @@ import (
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
-// latestOf plays the late adversary on the first transport.
+// latestOf simulates the first transport with the Latest adversary.
 func latestOf(t *testing.T, first redelivery.Transport, others ...redelivery.Transport) Story {
 	t.Helper()
 	first.Name = "orders"
@@ -29,7 +29,7 @@ func without(retries int64) redelivery.RetryStrategy {
 
 // The numbers are worked out manually from sections 2 and 3, for a transport without
 // handler time or downtime. The default retry strategy takes 7.7 s.
-func TestLatestRedeliveryOfEachBroker(t *testing.T) {
+func TestRun_LatestRedeliveryPerBroker(t *testing.T) {
 	for _, test := range []struct {
 		name      string
 		transport redelivery.Transport
@@ -61,8 +61,8 @@ func TestLatestRedeliveryOfEachBroker(t *testing.T) {
 	}
 }
 
-// Section 3 has these sums.
-func TestRetryStrategyAddsUp(t *testing.T) {
+// The expected totals come from section 3.
+func TestRun_SumsRetryDelays(t *testing.T) {
 	five := redelivery.RetryStrategy{MaxRetries: redelivery.DeclaredCount(5), Delay: declared(time.Minute)}
 	capped := five
 	capped.MaxDelay = declared(2 * time.Minute)
@@ -86,12 +86,12 @@ func TestRetryStrategyAddsUp(t *testing.T) {
 	}
 }
 
-// The case of a chain behind the transport and another behind its outbox. By hand:
-// the relay dies, the outbox redelivers the message 1h1m2s later and retries it
-// for 3m13.7s, outbox_failed keeps it for 240h and is as slow; orders loses it to a
-// hung worker for 2h and retries it for 7.7s; failed 48h and parked 300h are each as
-// slow as the outbox; 24h of downtime.
-func TestEveryLinkOfEveryChainAddsUp(t *testing.T) {
+// Both the transport and its outbox have a failure chain. The expected value is the sum of:
+//   - 1h1m2s for a redelivery and 3m13.7s for retries in each of the four Doctrine transports
+//   - 240h in outbox_failed, 48h in failed and 300h in parked
+//   - 2h for a hung worker and 7.7s for retries in orders
+//   - 24h of downtime
+func TestRun_SumsAllFailureChains(t *testing.T) {
 	failing := redelivery.Transport{Type: redelivery.Doctrine}
 	link := func(name, into string, maxAge time.Duration) redelivery.Transport {
 		t := failing
@@ -108,16 +108,16 @@ func TestEveryLinkOfEveryChainAddsUp(t *testing.T) {
 	}
 }
 
-// The record carries the time at which its INSERT began: before it waited for another worker, and before the handlers ran.
-func TestHandlerTimeComesTwice(t *testing.T) {
+// The record's timestamp precedes both the wait for another worker and the handlers.
+func TestRun_CountsHandlerTimeTwice(t *testing.T) {
 	story := latestOf(t, redelivery.Transport{Type: redelivery.Beanstalkd, MaxDowntime: none(), MaxHandlerTime: declared(time.Hour)})
 	if want := parse(t, "2h1m37.7s"); story.Latest() != want {
 		t.Errorf("latest redelivery %s after the proof, want %s:\n%s", story.Latest(), want, story)
 	}
 }
 
-// A message that goes round has no latest redelivery.
-func TestCycleOfFailureTransportsHasNoEnd(t *testing.T) {
+// A message in a cycle is redelivered forever.
+func TestRun_FailureCycleIsEndless(t *testing.T) {
 	transports := []redelivery.Transport{
 		{Name: "orders", Type: redelivery.AMQP, FailureTransport: "failed"},
 		{Name: "failed", Type: redelivery.Doctrine, FailureTransport: "parked", MaxAge: declared(time.Hour)},
@@ -159,8 +159,8 @@ func texts(s Story) (texts []string) {
 	return texts
 }
 
-// Many random adversaries come near to the late one: they try the corners too.
-func TestRandomAdversariesReachTheCorners(t *testing.T) {
+// Across many seeds, Random must come within 5% of Latest without exceeding it.
+func TestRandom_ApproachesWorstCase(t *testing.T) {
 	transports := []redelivery.Transport{
 		{Name: "orders", Type: redelivery.AMQP, FailureTransport: "failed"},
 		{Name: "failed", Type: redelivery.Doctrine, MaxAge: declared(48 * time.Hour)},

@@ -7,9 +7,9 @@ import (
 )
 
 const (
-	// visibilityTimeout is the most that SQS allows.
+	// visibilityTimeout is the SQS maximum.
 	visibilityTimeout = 43200 * time.Second
-	// receivedAtOnce is the most messages that SQS gives a worker at once.
+	// receivedAtOnce is the maximum size of an SQS receive batch.
 	receivedAtOnce = 10
 )
 
@@ -19,11 +19,11 @@ func init() {
 	}
 }
 
-// sqs hides a message for its timeout. The next worker receives it with others, and handles those first.
+// sqs redelivers a message after the visibility timeout, as the last message of a full batch.
 type sqs struct {
 	visibilityTimeout time.Duration
 	handlerTime       time.Duration
-	plain
+	baseBroker
 }
 
 func (s sqs) redelivery(a Adversary) time.Duration {
@@ -34,7 +34,7 @@ func (s sqs) redelivery(a Adversary) time.Duration {
 	return after
 }
 
-// waitsFor counts in whole seconds, up to 15 minutes.
-func (sqs) waitsFor(delay time.Duration) time.Duration {
+// effectiveDelay rounds a delay up to whole seconds and caps it at 15 minutes.
+func (sqs) effectiveDelay(delay time.Duration) time.Duration {
 	return min((delay + time.Second - 1).Truncate(time.Second), 15*time.Minute)
 }

@@ -6,8 +6,7 @@ import (
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
-// What Symfony and the brokers do when nothing is declared (sections 2 and 3), and
-// the operator's own visible defaults (section 5).
+// Defaults of Symfony and the brokers (sections 2 and 3), and of the operator (section 5).
 const (
 	redeliverTimeout = 3600 * time.Second
 
@@ -22,35 +21,35 @@ const (
 	maxWorkerHang  = 2 * time.Hour
 )
 
-// A stop is one transport on the route of a message, with every default filled in.
+// A stop is one transport on a route, with defaults applied.
 type stop struct {
 	place
 	broker
-	next *stop // where an exhausted message goes; nil discards it
+	next *stop // failure transport; if nil, exhausted messages are discarded
 
-	brokered bool // a broker keeps the message, so that it survives its worker
-	gives    bool // an exhausted message goes to the failure transport
+	brokered bool // messages are stored in a broker and survive a worker crash
+	forwards bool // exhausted messages are sent to the failure transport
 	retry    retryStrategy
-	lostAcks int64 // k, for one stay of a message here
+	lostAcks int64 // k, per visit to this stop
 
-	stay   time.Duration // F of a failure transport, from the first entry
-	window time.Duration // what is declared of an opaque transport, from the first delivery
+	stay   time.Duration // F of a failure transport, from the first arrival
+	window time.Duration // declared window of an opaque transport, from the first delivery
 	opaque bool
 
 	handlerTime time.Duration
 	downtime    time.Duration
 	replay      time.Duration
-	unbounded   bool // something must be declared first
+	unbounded   bool // a required bound is not declared
 }
 
-// stopOf fills in the defaults. longest is the time of the longest handling of any
-// message that the transport holds.
+// stopOf returns the stop for a transport. longest is the maximum handler time of any message in
+// the transport.
 func stopOf(t redelivery.Transport, p place, longest time.Duration) *stop {
 	s := &stop{
 		place:       p,
 		broker:      brokerOf(t, longest),
 		brokered:    hasBroker(t.Type),
-		gives:       hasBroker(t.Type) || t.SyncFailureTransport,
+		forwards:    hasBroker(t.Type) || t.SyncFailureTransport,
 		lostAcks:    max(or(t.LostAcks, lostAcks), 1),
 		stay:        or(t.MaxAge, 0),
 		window:      or(t.Window, 0),
@@ -60,7 +59,7 @@ func stopOf(t redelivery.Transport, p place, longest time.Duration) *stop {
 		replay:      or(t.ReplayWindow, 0),
 	}
 	if s.opaque && !p.relays && !p.failure {
-		s.downtime, s.replay = 0, 0 // what is declared of a transport with an inbox contains them
+		s.downtime, s.replay = 0, 0 // The declared window of an inbox transport includes both.
 	}
 	s.retry = strategyOf(t.Retry)
 	if !s.brokered && !t.SyncRetry {
@@ -74,8 +73,8 @@ func stopOf(t redelivery.Transport, p place, longest time.Duration) *stop {
 	return s
 }
 
-// declaredDelay is how long an opaque transport holds a message when it uses up every declared
-// setting. Symfony and the broker follow their settings, whatever window the manifest declares.
+// declaredDelay returns the maximum time in an opaque transport according to its declared settings.
+// Symfony and the broker follow these settings regardless of the declared window.
 func (s *stop) declaredDelay(t redelivery.Transport) time.Duration {
 	played := *s
 	if played.broker == nil {
@@ -87,7 +86,7 @@ func (s *stop) declaredDelay(t redelivery.Transport) time.Duration {
 		for retry := range s.retry.retries {
 			delay := played.delayOf(retry, delays, Latest{})
 			delays += delay
-			total += played.waitsFor(delay) + played.wakeUp(Latest{})
+			total += played.effectiveDelay(delay) + played.wakeUp(Latest{})
 		}
 	}
 	if s.broker != nil {
@@ -104,8 +103,8 @@ func (s *stop) declaredDelay(t redelivery.Transport) time.Duration {
 	return total
 }
 
-// waits is how long a message that has already waited stands here without workers or
-// behind a backlog. What is handled in the process that sent it waits for nobody.
+// waits returns the downtime at this stop, given that the message has already used waited. A
+// transport without a broker has no downtime.
 func (s *stop) waits(waited time.Duration, what Delay, a Adversary) time.Duration {
 	if !s.brokered {
 		return 0
@@ -113,8 +112,8 @@ func (s *stop) waits(waited time.Duration, what Delay, a Adversary) time.Duratio
 	return a.Takes(what, max(s.downtime-waited, 0))
 }
 
-// opaqueService reports that nobody knows how long a retry strategy service delays a
-// message, or how often: each retry of doctrine waits for a worker's check as well.
+// opaqueService reports whether a retry strategy service lacks a required bound. MaxTotal is always
+// required. Doctrine also requires MaxRetries if each retry waits for a periodic check.
 func (s *stop) opaqueService(t redelivery.Transport) bool {
 	if t.Retry.Service == "" || !s.brokered && !t.SyncRetry {
 		return false

@@ -9,7 +9,7 @@ import (
 
 // A Story is the simulated history of one message.
 type Story struct {
-	// Handled reports that a handling committed, so that there is a record.
+	// Handled reports that a handler transaction committed a record.
 	Handled bool
 	// Proof is the record's timestamp, relative to the first dispatch.
 	Proof time.Duration
@@ -23,20 +23,20 @@ type Story struct {
 	first, latest *Event
 }
 
-// An Event is one thing that happened to one copy of the message.
+// An Event is a step in the history of one copy of the message.
 type Event struct {
 	// At is the time since the message was dispatched.
 	At time.Duration
 	// Where is the name of the transport.
 	Where string
-	// What happened, in plain words.
+	// What describes the event.
 	What string
 
 	before *Event
 }
 
-// Latest is how long after the time of its record the message reached the handlers
-// for the last time; 0 when it never did again.
+// Latest returns the time from the record's timestamp to the last redelivery, or 0 if the message
+// was not redelivered.
 func (s Story) Latest() time.Duration {
 	if s.latest == nil {
 		return 0
@@ -44,8 +44,8 @@ func (s Story) Latest() time.Duration {
 	return s.latest.At - s.Proof
 }
 
-// Timeline is how the last redelivery came about, together with the handling that
-// wrote the record, in the order of time.
+// Timeline returns the events that led to the last redelivery and the event that wrote the record,
+// in chronological order.
 func (s Story) Timeline() []Event {
 	var timeline []Event
 	for e := s.latest; e != nil; e = e.before {
@@ -59,7 +59,7 @@ func (s Story) Timeline() []Event {
 	return timeline
 }
 
-// String is the timeline, one event a line, the times counted from the record.
+// String formats the timeline with one event per line. Times are relative to the record's timestamp.
 func (s Story) String() string {
 	var text strings.Builder
 	for _, e := range s.Timeline() {
@@ -68,7 +68,7 @@ func (s Story) String() string {
 	return text.String()
 }
 
-func (s *Story) proven(at time.Duration, e *Event) {
+func (s *Story) recorded(at time.Duration, e *Event) {
 	s.Handled, s.Proof, s.first = true, at, e
 }
 
@@ -79,7 +79,7 @@ func (s *Story) redelivered(at time.Duration, e *Event) {
 	}
 }
 
-// note records what happened to this copy.
+// note appends an event to this copy's history.
 func (m *message) note(at time.Duration, what string) {
 	m.last = &Event{At: at, Where: m.stop.name, What: what, before: m.last}
 }

@@ -10,8 +10,7 @@ import (
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
-// withBroker are the types of which it is known what their broker does, the others those
-// of which the process that dispatches a message handles it.
+// withBroker and inProcessTypes partition the transport types, excluding Custom.
 var withBroker, inProcessTypes = func() (with, without []redelivery.Type) {
 	for _, transportType := range redelivery.Types() {
 		switch {
@@ -25,9 +24,9 @@ var withBroker, inProcessTypes = func() (with, without []redelivery.Type) {
 	return with, without
 }()
 
-// topology draws one or two transports with an inbox, an outbox that each may use,
-// and up to four failure transports. Each failure transport goes on to a later one or to
-// none; with cycles also to an earlier one.
+// topology draws one or two inbox transports, an outbox that they may use, and up to four failure
+// transports. A failure transport may forward to a later one or, if cycles is set, to an earlier
+// one.
 func topology(t *rapid.T, cycles bool) []redelivery.Transport {
 	failures := make([]string, rapid.IntRange(0, 4).Draw(t, "failure transports"))
 	for i := range failures {
@@ -38,7 +37,7 @@ func topology(t *rapid.T, cycles bool) []redelivery.Transport {
 		kind := rapid.SampledFrom(slices.Concat(inProcessTypes, withBroker)).Draw(t, "type")
 		main := transport(t, name, kind)
 		main.Inbox = true
-		if rapid.IntRange(0, 9).Draw(t, "windowDeclared") == 9 { // it contains the time of the handlers
+		if rapid.IntRange(0, 9).Draw(t, "windowDeclared") == 9 { // The window includes the handler time.
 			main.Window = redelivery.Declared(or(main.MaxHandlerTime, maxHandlerTime) + span(t, "window", 10*24*time.Hour))
 		}
 		main.FailureTransport = firstOf(t, failures)
@@ -63,7 +62,7 @@ func topology(t *rapid.T, cycles bool) []redelivery.Transport {
 	return all
 }
 
-// link draws an outbox or a failure transport. One of an unknown type has a declared window.
+// link draws an outbox or a failure transport. A custom transport always gets a declared window.
 func link(t *rapid.T, name string) redelivery.Transport {
 	drawn := transport(t, name, rapid.SampledFrom(append([]redelivery.Type{redelivery.Custom}, withBroker...)).Draw(t, "type"))
 	if drawn.Type == redelivery.Custom || rapid.IntRange(0, 9).Draw(t, "windowDeclared") == 9 {
@@ -111,7 +110,7 @@ func strategy(t *rapid.T) redelivery.RetryStrategy {
 	return drawn
 }
 
-// setting draws what is declared in half of the cases.
+// setting draws a duration that is unset half of the time.
 func setting(t *rapid.T, name string, most time.Duration) redelivery.Setting {
 	if !rapid.Bool().Draw(t, name+" is declared") {
 		return redelivery.Setting{}
@@ -119,7 +118,7 @@ func setting(t *rapid.T, name string, most time.Duration) redelivery.Setting {
 	return redelivery.Declared(span(t, name, most))
 }
 
-// span draws a whole number of milliseconds: rapid favours the small ones.
+// span draws a duration in whole milliseconds. rapid favors small values.
 func span(t *rapid.T, name string, most time.Duration) time.Duration {
 	return time.Duration(rapid.Int64Range(0, most.Milliseconds()).Draw(t, name)) * time.Millisecond
 }
@@ -136,7 +135,7 @@ func ratio(t *rapid.T, name string, least, most redelivery.Ratio) *redelivery.Ra
 		return nil
 	}
 	drawn := rapid.Custom(func(t *rapid.T) redelivery.Ratio {
-		if rapid.Bool().Draw(t, "round") { // as people write them
+		if rapid.Bool().Draw(t, "round") { // Real configurations use round values.
 			return redelivery.Ratio(rapid.Int64Range(int64(least)/100_000_000, int64(most)/100_000_000).Draw(t, "tenths") * 100_000_000)
 		}
 		return redelivery.Ratio(rapid.Int64Range(int64(least), int64(most)).Draw(t, "billionths"))
@@ -144,7 +143,7 @@ func ratio(t *rapid.T, name string, least, most redelivery.Ratio) *redelivery.Ra
 	return &drawn
 }
 
-// firstOf draws the first name in half of the cases, so that there are long chains.
+// firstOf is like oneOf but favors the first name, to produce long chains.
 func firstOf(t *rapid.T, names []string) string {
 	if len(names) > 0 && rapid.Bool().Draw(t, "the first") {
 		return names[0]

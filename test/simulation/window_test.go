@@ -11,13 +11,11 @@ import (
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
-// adversaries is how many random adversaries play each random topology, after the
-// one that makes everything late.
+// adversaries is the number of Random adversaries per topology, in addition to Latest.
 const adversaries = 8
 
-// No redelivery comes after the window, whatever the topology and whoever chooses.
-// A failure prints the seed: -rapid.seed plays it again, and the story of the redelivery.
-// "make soak" tries more topologies than "go test".
+// No topology or adversary may cause a redelivery after the window. A failure prints the timeline
+// and a seed for -rapid.seed. "make soak" checks more topologies.
 func TestNoRedeliveryComesAfterTheWindow(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		transports := topology(t, false)
@@ -46,11 +44,11 @@ func checkStory(t *rapid.T, window redelivery.Window, story Story) {
 	}
 }
 
-// Where the same is declared of every transport, as spec.redelivery does, the window is
-// hardly longer than the latest redelivery. docs/simulation.md names what is left out here.
-func TestWindowIsHardlyLongerThanTheLatestRedelivery(t *testing.T) {
+// If all transports share the settings of spec.redelivery, the window must be close to the latest
+// redelivery. docs/simulation.md lists the excluded cases.
+func TestWindow_IsTight(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		transports := alike(topology(t, false))
+		transports := withUniformSettings(topology(t, false))
 		for _, window := range redelivery.Require(transports).Windows {
 			if !window.Covered {
 				continue
@@ -58,16 +56,16 @@ func TestWindowIsHardlyLongerThanTheLatestRedelivery(t *testing.T) {
 			route := must.Get(RouteOf(window.Transport, transports)).Or(t)
 			story, needed := Run(route, Latest{}), window.Duration
 			if route.entry != route.handlers {
-				needed -= 2 * route.handlers.handlerTime // what comes from the outbox need not wait for the commit
+				needed -= 2 * route.handlers.handlerTime // A duplicate from the outbox need not wait for the commit.
 			}
-			if latest := story.Latest(); float64(needed) > mostOverLatest*float64(latest) {
+			if latest := story.Latest(); float64(needed) > maxWindowRatio*float64(latest) {
 				t.Fatalf("%s: the window is %s, the latest redelivery comes %s after the proof:\n%s\n%v", window.Transport, window.Duration, latest, story, window.Terms)
 			}
 		}
 	})
 }
 
-func alike(transports []redelivery.Transport) []redelivery.Transport {
+func withUniformSettings(transports []redelivery.Transport) []redelivery.Transport {
 	first := transports[0]
 	for i := range transports {
 		t := &transports[i]
@@ -76,10 +74,10 @@ func alike(transports []redelivery.Transport) []redelivery.Transport {
 		t.Retry.Service, t.Retry.MaxTotal = "", redelivery.Setting{}
 		t.HandlesRedelivered = true
 		if t.Inbox {
-			t.Window = redelivery.Setting{} // how long a declared one is, is not the formula's
+			t.Window = redelivery.Setting{} // The formula does not control a declared window's length.
 		}
 		if t.Window.IsSet() {
-			t.Type = redelivery.Custom // The simulator plays only timeouts above the default within a window.
+			t.Type = redelivery.Custom // Within a declared window, only timeouts above the default are simulated.
 		}
 		if !hasBroker(t.Type) {
 			t.Type = redelivery.Beanstalkd
@@ -89,7 +87,7 @@ func alike(transports []redelivery.Transport) []redelivery.Transport {
 }
 
 // Endless and unbounded routes have no finite window.
-func TestWindowWithoutAnEndIsUnbounded(t *testing.T) {
+func TestWindow_EndlessRouteIsUnbounded(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		transports := topology(t, true)
 		for i := range transports {

@@ -8,13 +8,14 @@ import (
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
-// The window must be tight, because excess retention enlarges the table.
-const mostOverLatest = 1.25
+// maxWindowRatio limits the ratio of the window to the latest redelivery, because excess retention
+// enlarges the table.
+const maxWindowRatio = 1.25
 
 func none() redelivery.Setting { return redelivery.Declared(0) }
 
-// lean has nothing but its broker's own redelivery and its retries: no time for
-// handlers or downtime hides how exact these are.
+// lean removes the handler time and downtime, which would mask errors in the redelivery and retry
+// terms.
 func lean(t redelivery.Transport) redelivery.Transport {
 	t.MaxHandlerTime, t.MaxDowntime = none(), none()
 	return t
@@ -24,7 +25,7 @@ func hourly(retries int64) redelivery.RetryStrategy {
 	return redelivery.RetryStrategy{MaxRetries: redelivery.DeclaredCount(retries), Delay: declared(time.Hour)}
 }
 
-func TestEngineeredWorstCases(t *testing.T) {
+func TestFormula_MatchesWorstCases(t *testing.T) {
 	type transports = []redelivery.Transport
 	doctrine := redelivery.Transport{Type: redelivery.Doctrine}
 	named := func(name string, t redelivery.Transport) redelivery.Transport {
@@ -103,8 +104,8 @@ func TestEngineeredWorstCases(t *testing.T) {
 				t.Errorf("the window is unbounded: %v", window.Undeclared)
 			case latest > window.Duration:
 				t.Errorf("the latest redelivery comes %s after the window:\n%s\n%v", latest-window.Duration, story, window.Terms)
-			case float64(window.Duration) > mostOverLatest*float64(latest):
-				t.Errorf("the window is more than %.2f times the latest redelivery:\n%s\n%v", mostOverLatest, story, window.Terms)
+			case float64(window.Duration) > maxWindowRatio*float64(latest):
+				t.Errorf("the window is more than %.2f times the latest redelivery:\n%s\n%v", maxWindowRatio, story, window.Terms)
 			}
 		})
 	}

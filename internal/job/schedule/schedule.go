@@ -21,8 +21,8 @@ import (
 // ReasonInvalidSchedule is the Reason of every Error.
 const ReasonInvalidSchedule = "InvalidSchedule"
 
-// horizon exceeds the longest gap between two ticks: when the last year of a century is not a leap
-// year, eight years pass between two 29 February.
+// horizon exceeds the longest gap between two ticks. Leap days can be eight years apart, as in 2096
+// and 2104.
 const horizon = 9 * 366 * 24 * time.Hour
 
 const day = 24 * time.Hour
@@ -31,7 +31,7 @@ const day = 24 * time.Hour
 type Error struct {
 	// Reason is ReasonInvalidSchedule.
 	Reason string
-	// Message is for the person who wrote the schedule.
+	// Message is the user-facing explanation.
 	Message string
 }
 
@@ -46,17 +46,18 @@ type Schedule struct {
 	sparsest *cron.SpecSchedule
 }
 
-// Parse reads a cron expression of five fields, or one of @yearly, @annually,
-// @monthly, @weekly, @daily, @midnight and @hourly, whose times are read on the wall
-// clock of the IANA time zone. own is the resource's minute of the day, from 0 to 1439: H stands for its minute or its
-// hour, and H/15 for the four minutes of an hour that are 15 apart and among which its minute is. An expression that never
-// fires is an error. Errors are of type *Error.
-func Parse(expression, timeZone string, own int) (*Schedule, error) {
+// Parse parses a five-field cron expression, or one of @yearly, @annually, @monthly, @weekly,
+// @daily, @midnight and @hourly, in an IANA time zone. It returns an *Error if either is invalid or
+// the schedule never fires.
+//
+// minuteOfDay is a per-resource value from 0 to 1439 that determines H. For example, with 17:38, H
+// is 17 in the hour field and 38 in the minute field, where H/15 is 8,23,38,53.
+func Parse(expression, timeZone string, minuteOfDay int) (*Schedule, error) {
 	zone, err := loadZone(timeZone)
 	if err != nil {
 		return nil, err
 	}
-	spec, err := parseExpression(expression, own)
+	spec, err := parseExpression(expression, minuteOfDay)
 	if err != nil {
 		return nil, err
 	}
@@ -65,7 +66,7 @@ func Parse(expression, timeZone string, own int) (*Schedule, error) {
 		return nil, err
 	}
 	s := &Schedule{spec: spec, zone: zone, sparsest: sparsest}
-	// Any start is right: a schedule that fires at all fires within the horizon.
+	// The start date is arbitrary: any schedule that fires does so within the horizon.
 	if s.Next(time.Date(2024, time.January, 1, 0, 0, 0, 0, time.UTC)).IsZero() {
 		return nil, invalid("the schedule %q never fires: no month has the day that it names; write for example \"0 3 1 * *\"", expression)
 	}
@@ -73,7 +74,7 @@ func Parse(expression, timeZone string, own int) (*Schedule, error) {
 }
 
 func loadZone(name string) (*time.Location, error) {
-	// Go reads "" as UTC and "Local" as the zone of the process. A resource cannot mean either.
+	// time.LoadLocation accepts "" and "Local", which are not IANA names.
 	if name == "" || name == "Local" {
 		return nil, invalid("the time zone %q is not an IANA name; write for example UTC or Europe/Berlin", name)
 	}
@@ -84,37 +85,37 @@ func loadZone(name string) (*time.Location, error) {
 	return zone, nil
 }
 
-// lastOfStep, in place of a minute of the day, starts each H/n at n-1.
+// lastOfStep is a special minuteOfDay that makes each H/n start at n-1.
 const lastOfStep = -1
 
 // expandHash replaces H with the resource's values.
-func expandHash(expression string, own int) (string, error) {
+func expandHash(expression string, minuteOfDay int) (string, error) {
 	fields := strings.Fields(expression)
-	for n, field := range []struct{ value, length int }{{own % 60, 60}, {own / 60, 24}} {
+	for n, field := range []struct{ value, length int }{{minuteOfDay % 60, 60}, {minuteOfDay / 60, 24}} {
 		if n >= len(fields) {
 			break
 		}
 		if fields[n] == "H" {
 			fields[n] = strconv.Itoa(max(field.value, 0))
 		} else if step, found := strings.CutPrefix(fields[n], "H/"); found {
-			apart, err := strconv.Atoi(step)
-			if err != nil || apart < 1 || apart > field.length {
+			stride, err := strconv.Atoi(step)
+			if err != nil || stride < 1 || stride > field.length {
 				return "", invalid("the schedule %q has H with the step %q; write a number from 1 to %d, for example H/%d", expression, step, field.length, field.length/4)
 			}
-			if own == lastOfStep {
-				field.value = apart - 1
+			if minuteOfDay == lastOfStep {
+				field.value = stride - 1
 			}
-			fields[n] = fmt.Sprintf("%d-%d/%d", field.value%apart, field.length-1, apart)
+			fields[n] = fmt.Sprintf("%d-%d/%d", field.value%stride, field.length-1, stride)
 		}
 	}
 	return strings.Join(fields, " "), nil
 }
 
-func parseExpression(expression string, own int) (*cron.SpecSchedule, error) {
+func parseExpression(expression string, minuteOfDay int) (*cron.SpecSchedule, error) {
 	if strings.Contains(expression, "TZ=") {
 		return nil, invalid("the schedule %q names a time zone; the time zone has its own field, so write only the five fields, for example \"H/15 * * * *\"", expression)
 	}
-	standard, err := expandHash(expression, own)
+	standard, err := expandHash(expression, minuteOfDay)
 	if err != nil {
 		return nil, err
 	}
@@ -133,8 +134,8 @@ func invalid(format string, args ...any) *Error {
 	return &Error{Reason: ReasonInvalidSchedule, Message: fmt.Sprintf(format, args...)}
 }
 
-// Next returns the first tick after the given time, in UTC. It is the zero time only
-// for a schedule that never fires, which Parse refuses.
+// Next returns the first tick after the given time, in UTC. It returns the zero time only for a
+// schedule that never fires, which Parse rejects.
 func (s *Schedule) Next(after time.Time) time.Time {
 	// The library can skip ticks or loop forever across offset changes (Africa/Cairo, Pacific/Apia),
 	// so query it separately for each period with a constant offset.
@@ -180,8 +181,8 @@ func (s *Schedule) offsetValidUntil(t time.Time) time.Time {
 	}
 }
 
-// Latest returns the last tick that is later than after and not later than now, in UTC, and whether
-// there is one. Its work is limited, however long ago after is.
+// Latest returns the last tick in (after, now], in UTC, or false if there is no such tick. Its
+// running time is bounded regardless of the length of the interval.
 func (s *Schedule) Latest(after, now time.Time) (time.Time, bool) {
 	if limit := now.Add(-horizon); after.Before(limit) {
 		after = limit

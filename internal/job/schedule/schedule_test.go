@@ -102,9 +102,9 @@ func TestNext(t *testing.T) {
 	}
 }
 
-// Resources with one schedule get different minutes, and each keeps its own.
+// Resources that share a schedule get different but stable minutes.
 func TestParse_ExpandsHPerResource(t *testing.T) {
-	const own = 17*60 + 38 // 17:38
+	const minuteOfDay = 17*60 + 38 // 17:38
 	cases := []struct {
 		name, expression string
 		want             []string
@@ -116,7 +116,7 @@ func TestParse_ExpandsHPerResource(t *testing.T) {
 	}
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
-			s := must.Get(Parse(c.expression, "UTC", own)).Or(t)
+			s := must.Get(Parse(c.expression, "UTC", minuteOfDay)).Or(t)
 			at := instant(t, "2026-03-01T00:00:00Z")
 			for _, want := range c.want {
 				at = s.Next(at)
@@ -153,12 +153,11 @@ func TestLatest(t *testing.T) {
 	}
 }
 
-// Latest and Next must agree with looking at every minute in turn, for every hour
-// around changes of the offset.
-func TestTicksAgreeWithAScanOfEveryMinute(t *testing.T) {
+// Latest and Next must match a minute-by-minute search around UTC offset changes.
+func TestSchedule_MatchesBruteForce(t *testing.T) {
 	expressions := []string{"*/15 * * * *", "7 1-3 * * *", "30 2 * * *", "0 0 * * *", "59 23 * * 0", "0 12 1,15 * 5", "45 0 31 * *", "10,50 */6 * 3,4,10,11 *", "0 0 * * 1", "5 0 * * 6", "59 23 * * 6", "55 23 * * 4", "40 */2 * * *", "@hourly", "@weekly", "@monthly"}
 	zones := []string{"UTC", "Europe/Berlin", "America/New_York", "Australia/Lord_Howe", "Africa/Cairo", "Asia/Kolkata", "Pacific/Chatham", "America/St_Johns", "America/Santiago", "Pacific/Apia"}
-	// The last is the week in which Samoa skipped a day.
+	// The last entry is the week in which Samoa skipped a day.
 	starts := []string{"2026-03-27T00:00:00Z", "2026-10-23T00:00:00Z", "2026-03-06T00:00:00Z", "2026-10-30T00:00:00Z", "2026-04-02T00:00:00Z", "2026-10-02T00:00:00Z", "2026-04-22T00:00:00Z", "2011-12-28T00:00:00Z"}
 	const span = 96 * time.Hour
 	for _, zone := range zones {
@@ -175,7 +174,7 @@ func TestTicksAgreeWithAScanOfEveryMinute(t *testing.T) {
 	}
 }
 
-// scan returns all ticks after from and not after to.
+// scan returns all ticks in (from, to].
 func scan(s *Schedule, from, to time.Time) []time.Time {
 	var ticks []time.Time
 	for at := from.Add(time.Minute); !at.After(to); at = at.Add(time.Minute) {
@@ -218,8 +217,8 @@ func TestLongestInterval(t *testing.T) {
 		{"@yearly", "Europe/Berlin", 366*day + time.Hour},
 		{"0 0 29 2 *", "UTC", 1461 * day},
 	} {
-		for _, own := range []int{0, 2*60 + 30, 6*60 + 44} {
-			s := must.Get(Parse(c.expression, c.zone, own)).Or(t)
+		for _, minuteOfDay := range []int{0, 2*60 + 30, 6*60 + 44} {
+			s := must.Get(Parse(c.expression, c.zone, minuteOfDay)).Or(t)
 			must.Equal(t, s.LongestInterval(), c.want, c.expression)
 			tick := s.Next(instant(t, "2028-03-01T00:00:00Z"))
 			for n := 0; n < 25_000 && tick.Year() < 2033; n++ {
@@ -233,7 +232,7 @@ func TestLongestInterval(t *testing.T) {
 	}
 }
 
-// compareWithScan compares the last tick in (from, at] and the first one after at.
+// compareWithScan checks Latest(from, at) and Next(at) against the expected ticks.
 func compareWithScan(t *testing.T, s *Schedule, ticks []time.Time, from, at time.Time) {
 	t.Helper()
 	passed := sort.Search(len(ticks), func(i int) bool { return ticks[i].After(at) })

@@ -5,20 +5,20 @@ import "time"
 const (
 	// firstBatch is the initial batch size, used until the storage speed is known.
 	firstBatch = 1000
-	// leastBrief is the minimum size of a brief batch. Smaller batches save little, and on an
-	// overloaded server every batch is slow.
-	leastBrief = 250
+	// minBusyBatch is the minimum target size on a busy server. Smaller batches save little, and on
+	// an overloaded server every batch is slow.
+	minBusyBatch = 250
 )
 
 // batch adapts the batch size to a target duration. Only the per-record cost counts: smaller
 // batches would just pay a fixed cost, such as a round trip, more often.
 type batch struct {
 	size, limit int
-	fixed       time.Duration // the estimated cost of a slice, independent of its size
-	last        sample        // the previous slice; of several with the same size, the shortest duration
+	fixed       time.Duration // estimated cost of a batch, independent of its size
+	last        sample        // previous batch size and its shortest duration
 }
 
-// sample is how long a batch of a size took.
+// sample is the size and duration of a batch.
 type sample struct {
 	size int
 	took time.Duration
@@ -28,8 +28,8 @@ func newBatch(limit int) *batch {
 	return &batch{size: min(firstBatch, limit), limit: limit}
 }
 
-// succeeded adapts the size to the duration of a batch: batches that grow beyond twice idleBatchTime
-// get smaller, and those that stay below it larger.
+// succeeded adapts the size to a batch's duration, excluding the fixed cost. The size shrinks above
+// twice idleBatchTime and doubles below idleBatchTime.
 func (b *batch) succeeded(took time.Duration) {
 	b.learn(sample{size: b.size, took: took})
 	switch growing := took - b.fixed; {
@@ -40,10 +40,10 @@ func (b *batch) succeeded(took time.Duration) {
 	}
 }
 
-// brief sizes the batch for the given work at the best per-record cost. After a failure the size
-// grows back to that value.
-func (b *batch) brief(perRecord, work time.Duration) {
-	wanted := min(max(int(work/max(perRecord, 1)), leastBrief), b.limit)
+// fitTo sizes the batch to take the duration work at the given per-record cost. The size at most
+// doubles per call, so it recovers gradually after a failure.
+func (b *batch) fitTo(perRecord, work time.Duration) {
+	wanted := min(max(int(work/max(perRecord, 1)), minBusyBatch), b.limit)
 	b.size = min(b.size*2, wanted)
 }
 
@@ -62,7 +62,7 @@ func (b *batch) learn(now sample) {
 	b.last = now
 }
 
-// failed reduces the size to an eighth, so that a few tries isolate the records that are the cause.
+// failed divides the size by eight, so that a few retries isolate the failing records.
 func (b *batch) failed() {
 	b.size = max(b.size/8, 1)
 }

@@ -7,7 +7,7 @@ import (
 
 // Each database has a fixed and a per-record cost. The batch size must converge to just below the
 // time limit, and a fixed cost must not shrink it.
-func TestBatchFindsTheSizeThatFitsTheDatabase(t *testing.T) {
+func TestBatch_SizeConverges(t *testing.T) {
 	for name, database := range map[string]struct {
 		fixed, perRecord time.Duration
 		limit            int
@@ -49,7 +49,7 @@ func TestBatch_RecoversFromLatencySpike(t *testing.T) {
 	}
 }
 
-func TestBatchGetsSmallAfterFailures(t *testing.T) {
+func TestBatch_ShrinksAfterFailures(t *testing.T) {
 	b := newBatch(5000)
 	for range 10 {
 		b.failed()

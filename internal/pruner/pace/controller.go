@@ -13,16 +13,16 @@ const (
 	idleBatchTime = 60 * time.Millisecond
 	// busyBatchTime is the target while other sessions compete for CPU and WAL.
 	busyBatchTime = 250 * time.Microsecond
-	// calm is how long other sessions must be inactive before the server counts as idle.
-	calm = time.Second
+	// idleAfter is how long other sessions must be inactive before the server counts as idle.
+	idleAfter = time.Second
 	// shortestPause approximates the timer resolution. Shorter pauses accumulate.
 	shortestPause = 500 * time.Microsecond
-	// longestPause bounds a pause: on an overloaded server a batch takes long because it waits,
-	// and the run must still delete more than the workers insert.
+	// longestPause caps a pause. Batches are slow on an overloaded server, but the run must still
+	// delete records faster than the workers insert them.
 	longestPause = 50 * time.Millisecond
-	// fullLog is the fraction of max_wal_size at which WAL volume forces a checkpoint, which slows
+	// checkpointWALFraction is the fraction of max_wal_size at which WAL volume forces a checkpoint, which slows
 	// all sessions.
-	fullLog = 0.5
+	checkpointWALFraction = 0.5
 	// readingEffort is the cost of reading a record relative to deleting it.
 	readingEffort = 0.25
 )
@@ -41,57 +41,57 @@ type Limits struct {
 type Slice struct {
 	// Ended is the end time on the run's clock.
 	Ended time.Time
-	// Took is the duration with its round trips.
+	// Took is the batch's duration, including round trips.
 	Took time.Duration
-	// RoundTrip is how long an exchange takes for which the server has nothing to do.
+	// RoundTrip is the network round-trip time to the server.
 	RoundTrip time.Duration
 	// Rows is the number of deleted records.
 	Rows int64
-	// Others is the number of transactions of other sessions that wrote since the batch before.
+	// Others is the number of write transactions by other sessions since the previous batch.
 	Others int64
 }
 
 // View is a periodic sample of server activity.
 type View struct {
-	// At is the time on the clock of the run.
+	// At is the sample time on the run's clock.
 	At time.Time
-	// Active is the number of other sessions that execute a statement.
+	// Active is the number of other sessions that are executing a statement.
 	Active int
-	// Waiting is the number of sessions that wait for a lock on the table.
+	// Waiting is the number of sessions that are waiting for a lock on the table.
 	Waiting int
-	// Log is the size of the log since the last checkpoint, as a part of max_wal_size.
+	// Log is the WAL volume since the last checkpoint, as a fraction of max_wal_size.
 	Log float64
 }
 
-// Controller follows one run.
+// Controller paces one pruning run.
 type Controller struct {
-	limits  Limits
-	batch   *batch
-	company time.Time     // when other sessions were last at work
-	ended   time.Time     // the last slice
-	owed    time.Duration // of pauses; negative after a longer one
-	lowest  least         // cost of one record's effort in any slice, in nanoseconds
-	late    recent        // the same of the latest slices beside others, which pay more for each record
-	brief   least         // what late was at best
-	log     float64
+	limits      Limits
+	batch       *batch
+	lastBusy    time.Time     // when other sessions were last active
+	ended       time.Time     // end of the previous batch
+	owed        time.Duration // outstanding pause; negative after oversleeping
+	minCost     windowedMin   // minimum per-record cost of any batch, in nanoseconds
+	busyCosts   recent        // recent per-record costs on a busy server
+	minBusyCost windowedMin   // minimum of busyCosts.lowerQuartile
+	walFraction float64
 }
 
-// New returns the controller of a run that begins.
+// New returns a Controller for a new run.
 func New(l Limits) *Controller {
 	return &Controller{limits: l, batch: newBatch(l.Records)}
 }
 
-// Size is the number of records for the next batch.
+// Size returns the number of records for the next batch.
 func (c *Controller) Size() int { return c.batch.size }
 
-// Failed makes the next batches smaller.
+// Failed records a failed batch and reduces the batch size.
 func (c *Controller) Failed() { c.batch.failed() }
 
 // Saw records a sample of server activity.
 func (c *Controller) Saw(v View) {
-	c.log = v.Log
+	c.walFraction = v.Log
 	if v.Active > 0 || v.Waiting > 0 {
-		c.company = v.At
+		c.lastBusy = v.At
 	}
 }
 
@@ -102,56 +102,56 @@ func (c *Controller) Succeeded(s Slice) time.Duration {
 		return *c.limits.Pause
 	}
 	if s.Others > 0 {
-		c.company = s.Ended
+		c.lastBusy = s.Ended
 	}
 	effort := float64(c.batch.size)*readingEffort + float64(s.Rows)
 	cost := float64(max(s.Took-s.RoundTrip, 0)) / effort
-	c.lowest.add(s.Ended, cost)
-	if !c.accompanied(s.Ended) {
+	c.minCost.add(s.Ended, cost)
+	if !c.isBusy(s.Ended) {
 		c.batch.succeeded(s.Took)
 		c.ended, c.owed = s.Ended, 0
 		return 0
 	}
-	c.late.add(cost)
-	c.brief.add(s.Ended, c.late.low())
-	perRecord := time.Duration(c.lowest.value() * (1 + readingEffort))
-	if perRecord*leastBrief < idleBatchTime {
-		c.batch.brief(perRecord, max(busyBatchTime, c.leastWork(s.RoundTrip)))
-	} else { // even at best the records take long
+	c.busyCosts.add(cost)
+	c.minBusyCost.add(s.Ended, c.busyCosts.lowerQuartile())
+	perRecord := time.Duration(c.minCost.value() * (1 + readingEffort))
+	if perRecord*minBusyBatch < idleBatchTime {
+		c.batch.fitTo(perRecord, max(busyBatchTime, c.minWork(s.RoundTrip)))
+	} else { // Even minBusyBatch records would take too long.
 		c.batch.succeeded(s.Took)
 	}
-	return c.rest(s, time.Duration(c.brief.value()*effort))
+	return c.nextPause(s, time.Duration(c.minBusyCost.value()*effort))
 }
 
-// accompanied reports whether other sessions are active.
-func (c *Controller) accompanied(now time.Time) bool {
-	return !c.company.IsZero() && now.Sub(c.company) < calm
+// isBusy reports whether other sessions are active.
+func (c *Controller) isBusy(now time.Time) bool {
+	return !c.lastBusy.IsZero() && now.Sub(c.lastBusy) < idleAfter
 }
 
 // share returns the duty cycle on a busy server. It falls with the square of the slowdown, the
 // ratio of recent to best batch cost. Both costs use several batches to filter out noise.
 func (c *Controller) share() float64 {
 	share := c.limits.Most
-	if late := c.late.low(); late > 0 {
-		faster := c.brief.value() / late
+	if busyCosts := c.busyCosts.lowerQuartile(); busyCosts > 0 {
+		faster := c.minBusyCost.value() / busyCosts
 		share *= faster * faster
 	}
-	if c.log > fullLog {
+	if c.walFraction > checkpointWALFraction {
 		share /= 2
 	}
 	return max(share, c.limits.Least)
 }
 
-// leastWork returns the batch duration that gives the minimum duty cycle if the round trip is the
+// minWork returns the batch duration that gives the minimum duty cycle if the round trip is the
 // only pause.
-func (c *Controller) leastWork(roundTrip time.Duration) time.Duration {
+func (c *Controller) minWork(roundTrip time.Duration) time.Duration {
 	return min(time.Duration(float64(roundTrip)*c.limits.Least/(1-min(c.limits.Least, 0.5))), idleBatchTime)
 }
 
-// rest returns the pause that achieves the duty cycle. Work is the batch's duration on an idle
+// nextPause returns the pause that achieves the duty cycle. Work is the batch's duration on an idle
 // server; time spent waiting for other sessions counts as a pause. The result compensates for the
 // error of the previous pause.
-func (c *Controller) rest(s Slice, work time.Duration) time.Duration {
+func (c *Controller) nextPause(s Slice, work time.Duration) time.Duration {
 	if !c.ended.IsZero() {
 		c.owed = max(c.owed-s.Ended.Add(-s.Took).Sub(c.ended), -2*shortestPause)
 	}

@@ -11,14 +11,14 @@ type server struct {
 	now                  time.Time
 	roundTrip, perRecord time.Duration
 	others               int     // write transactions of other sessions per second
-	slowdown             float64 // of the run by them
+	slowdown             float64 // factor by which other sessions slow the run
 }
 
-// period is what a run did in some simulated time.
+// period summarizes an interval of a simulated run.
 type period struct {
-	share   float64 // of the time that its work would take alone
+	share   float64 // duty cycle, based on the work's duration on an idle server
 	rows    int
-	longest time.Duration // slice, without its round trip
+	longest time.Duration // longest batch, excluding its round trip
 }
 
 // run simulates pruning for the duration.
@@ -68,13 +68,13 @@ func TestController_YieldsToLoadAndRecovers(t *testing.T) {
 		t.Errorf("slowed down to a tenth, the run worked %.2f of the time, want its least share of 0.05", slowed.share)
 	}
 	s.others, s.slowdown = 0, 1
-	s.run(c, calm+100*time.Millisecond)
+	s.run(c, idleAfter+100*time.Millisecond)
 	if again := s.run(c, time.Second); again.share < 0.9 || c.Size() != 5000 {
 		t.Errorf("alone again the run worked %.2f of the time with slices of %d", again.share, c.Size())
 	}
 }
 
-// Batches never take equally long. That alone does not say that the server is busy.
+// Variation in batch duration alone must not be mistaken for load.
 func TestController_IgnoresOutliers(t *testing.T) {
 	s, c := newServer(), New(Limits{Records: 5000, Least: 0.05, Most: 0.25})
 	s.others = 500
@@ -87,7 +87,7 @@ func TestController_IgnoresOutliers(t *testing.T) {
 		case 1:
 			s.slowdown = 5
 		}
-		s.run(c, time.Nanosecond) // one slice
+		s.run(c, time.Nanosecond) // one batch
 	}
 	if share := c.share(); share < 0.15 {
 		t.Errorf("the share fell to %.2f of the time, want about 0.25", share)
@@ -95,7 +95,7 @@ func TestController_IgnoresOutliers(t *testing.T) {
 }
 
 // Each batch waits up to 300 ms for the CPU, however small it is.
-func TestAnOverloadedServerIsPrunedToo(t *testing.T) {
+func TestController_ProgressesOnOverloadedServer(t *testing.T) {
 	c := New(Limits{Records: 20_000, Least: 0.05, Most: 0.25})
 	begin := newServer().now
 	now, rows := begin, 0
@@ -118,7 +118,7 @@ func TestController_KeepsBatchSizeOnSlowNetwork(t *testing.T) {
 	}
 }
 
-func TestAFixedPauseDoesNotDependOnOthers(t *testing.T) {
+func TestController_FixedPauseIgnoresLoad(t *testing.T) {
 	c := New(Limits{Records: 5000, Pause: new(10 * time.Millisecond)})
 	now := newServer().now
 	for range 20 {
@@ -132,7 +132,7 @@ func TestAFixedPauseDoesNotDependOnOthers(t *testing.T) {
 	}
 }
 
-func TestWhatIsSeenOfTheServer(t *testing.T) {
+func TestController_UsesActivitySamples(t *testing.T) {
 	for name, test := range map[string]struct {
 		view       View
 		accompany  bool
@@ -147,23 +147,23 @@ func TestWhatIsSeenOfTheServer(t *testing.T) {
 			c := New(Limits{Records: 5000, Least: 0.05, Most: 0.4})
 			test.view.At = newServer().now
 			c.Saw(test.view)
-			if c.accompanied(test.view.At.Add(calm/2)) != test.accompany || c.accompanied(test.view.At.Add(calm)) || c.share() != test.wantsShare {
+			if c.isBusy(test.view.At.Add(idleAfter/2)) != test.accompany || c.isBusy(test.view.At.Add(idleAfter)) || c.share() != test.wantsShare {
 				t.Errorf("accompanied: %t, then %t; share %.2f, want %t, false and %.2f",
-					c.accompanied(test.view.At.Add(calm/2)), c.accompanied(test.view.At.Add(calm)), c.share(), test.accompany, test.wantsShare)
+					c.isBusy(test.view.At.Add(idleAfter/2)), c.isBusy(test.view.At.Add(idleAfter)), c.share(), test.accompany, test.wantsShare)
 			}
 		})
 	}
 }
 
 func TestMinimumCost_Expires(t *testing.T) {
-	var l least
+	var l windowedMin
 	at := newServer().now
 	l.add(at, 1)
-	l.add(at.Add(memory/2), 3)
+	l.add(at.Add(minWindow/2), 3)
 	if l.value() != 1 {
 		t.Errorf("the least is %.0f, want 1", l.value())
 	}
-	for passed := memory; passed < 4*memory; passed += memory / 2 {
+	for passed := minWindow; passed < 4*minWindow; passed += minWindow / 2 {
 		l.add(at.Add(passed), 3)
 	}
 	if l.value() != 3 {

@@ -5,31 +5,31 @@ import (
 	"time"
 )
 
-// memory is how long the least value counts, at least: a cost that was true for a warm cache
-// must not slow down a run forever.
-const memory = 10 * time.Second
+// minWindow is how long a minimum stays valid. It expires so that a cost measured with a warm cache
+// does not throttle the run forever.
+const minWindow = 10 * time.Second
 
-// least is the smallest value of the last one to two times memory.
-type least struct {
-	since           time.Time
-	present, former float64 // 0: none
+// windowedMin tracks the minimum over the current and the previous minWindow.
+type windowedMin struct {
+	since             time.Time
+	current, previous float64 // 0 if unset
 }
 
-func (l *least) add(now time.Time, value float64) {
-	if now.Sub(l.since) > memory {
-		l.since, l.former, l.present = now, l.present, value
+func (l *windowedMin) add(now time.Time, value float64) {
+	if now.Sub(l.since) > minWindow {
+		l.since, l.previous, l.current = now, l.current, value
 	}
-	l.present = min(l.present, value)
+	l.current = min(l.current, value)
 }
 
-func (l *least) value() float64 {
-	if l.former > 0 {
-		return min(l.present, l.former)
+func (l *windowedMin) value() float64 {
+	if l.previous > 0 {
+		return min(l.current, l.previous)
 	}
-	return l.present
+	return l.current
 }
 
-// recent has the latest values.
+// recent is a ring buffer of the latest values.
 type recent struct {
 	values [16]float64
 	count  int
@@ -40,9 +40,9 @@ func (r *recent) add(value float64) {
 	r.count++
 }
 
-// low returns the lower quartile of the recent values, which ignores outliers, or 0 if there are
+// lowerQuartile returns the lower quartile of the recent values, which ignores outliers, or 0 if there are
 // none.
-func (r *recent) low() float64 {
+func (r *recent) lowerQuartile() float64 {
 	if r.count == 0 {
 		return 0
 	}
