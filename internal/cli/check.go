@@ -63,7 +63,8 @@ invalid, or the table could not be read.`,
 			}
 			if databaseURL == "" {
 				if command.Flags().Changed("database-url") { // Probably an unset variable in a CI pipeline.
-					return errors.New("--database-url is empty, so no database would be looked at: leave it out to check the manifests alone")
+					return errors.New("--database-url is empty, so no database would be looked at: " +
+						"leave it out to check the manifests alone")
 				}
 				databaseURL = os.Getenv(databaseURLVariable)
 			}
@@ -71,7 +72,8 @@ invalid, or the table could not be read.`,
 		},
 	}
 	addManifestFlags(command, &files, &output)
-	command.Flags().StringVar(&databaseURL, "database-url", "", "URL of the database to inspect; prefer "+databaseURLVariable+", because arguments are visible to other processes")
+	command.Flags().StringVar(&databaseURL, "database-url", "",
+		"URL of the database to inspect; prefer "+databaseURLVariable+", because arguments are visible to other processes")
 	addLeaseFlag(command, &leaseID)
 	return command
 }
@@ -153,7 +155,8 @@ func printCheckTable(out io.Writer, checks []checkReport) error {
 		table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 		_, _ = fmt.Fprintln(table, "CONDITION\tSTATUS\tREASON\tMESSAGE")
 		for _, condition := range report.Conditions {
-			_, _ = fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", condition.Type, condition.Status, condition.Reason, oneLine(condition.Message))
+			_, _ = fmt.Fprintf(table, "%s\t%s\t%s\t%s\n",
+				condition.Type, condition.Status, condition.Reason, oneLine(condition.Message))
 		}
 		if err := table.Flush(); err != nil {
 			return fmt.Errorf("printing the conditions: %w", err)

@@ -36,7 +36,8 @@ func TestCheck_UsesCAFromEnvironment(t *testing.T) {
 		runCheck := command(target.String(), "check", "-f", manifest)
 		runCheck.Env = append(runCheck.Env, "INBOX_DATABASE_CA="+authority)
 		if ended := finish(t, runCheck, nil); !strings.Contains(ended.stdout, says) {
-			t.Errorf("with an authority of %d bytes: exit code %d\n%s%s", len(authority), ended.code, ended.stdout, ended.stderr)
+			t.Errorf("with an authority of %d bytes: exit code %d\n%s%s",
+				len(authority), ended.code, ended.stdout, ended.stderr)
 		}
 	}
 }

@@ -36,7 +36,8 @@ func (c *cluster) addFlags(command *cobra.Command) {
 	// kubectl has removed these flags.
 	names.AuthOverrideFlags.Username.LongName, names.AuthOverrideFlags.Password.LongName = "", ""
 	flags := command.Flags()
-	flags.StringVar(&c.rules.ExplicitPath, clientcmd.RecommendedConfigPathFlag, "", "Path to the kubeconfig file to use for CLI requests.")
+	flags.StringVar(&c.rules.ExplicitPath, clientcmd.RecommendedConfigPathFlag, "",
+		"Path to the kubeconfig file to use for CLI requests.")
 	clientcmd.BindOverrideFlags(&c.overrides, flags, names)
 	complete(command, "namespace", c.completeNamespaces)
 	complete(command, "context", c.completeContexts)

@@ -98,8 +98,10 @@ func put(t *testing.T, object client.Object) {
 // resource creates a MessagingInbox. spec holds additional spec fields as YAML.
 func resource(t *testing.T, namespace, name, spec string) *v1alpha1.MessagingInbox {
 	t.Helper()
-	document := "apiVersion: messaginginbox.dev/v1alpha1\nkind: MessagingInbox\nmetadata: {name: " + name + ", namespace: " + namespace + "}\nspec:\n" +
-		"  database: {urlSecretRef: {name: database}}\n  discardsFailedMessages: true\n  transports: [{name: orders, type: amqp}]\n"
+	document := "apiVersion: messaginginbox.dev/v1alpha1\nkind: MessagingInbox\nmetadata: {name: " + name +
+		", namespace: " + namespace + "}\nspec:\n" +
+		"  database: {urlSecretRef: {name: database}}\n  discardsFailedMessages: true\n  transports: [{name: " +
+		"orders, type: amqp}]\n"
 	if spec != "" {
 		document += "  " + spec + "\n"
 	}
@@ -112,10 +114,22 @@ func resource(t *testing.T, namespace, name, spec string) *v1alpha1.MessagingInb
 func assessed(t *testing.T, inbox *v1alpha1.MessagingInbox, changed ...metav1.Condition) {
 	t.Helper()
 	good := []metav1.Condition{
-		{Type: v1alpha1.ConditionReady, Status: metav1.ConditionTrue, Reason: v1alpha1.ReasonAllChecksPassed, Message: "The inbox keeps its contract."},
-		{Type: v1alpha1.ConditionRetentionSafe, Status: metav1.ConditionTrue, Reason: v1alpha1.ReasonCoversWindow, Message: "It covers the window."},
-		{Type: v1alpha1.ConditionDatabaseReachable, Status: metav1.ConditionTrue, Reason: v1alpha1.ReasonConnected, Message: "Connected."},
-		{Type: v1alpha1.ConditionSchemaReady, Status: metav1.ConditionTrue, Reason: v1alpha1.ReasonContractMet, Message: "It meets the contract."},
+		{
+			Type: v1alpha1.ConditionReady, Status: metav1.ConditionTrue, Reason: v1alpha1.ReasonAllChecksPassed,
+			Message: "The inbox keeps its contract.",
+		},
+		{
+			Type: v1alpha1.ConditionRetentionSafe, Status: metav1.ConditionTrue, Reason: v1alpha1.ReasonCoversWindow,
+			Message: "It covers the window.",
+		},
+		{
+			Type: v1alpha1.ConditionDatabaseReachable, Status: metav1.ConditionTrue, Reason: v1alpha1.ReasonConnected,
+			Message: "Connected.",
+		},
+		{
+			Type: v1alpha1.ConditionSchemaReady, Status: metav1.ConditionTrue, Reason: v1alpha1.ReasonContractMet,
+			Message: "It meets the contract.",
+		},
 	}
 	for _, other := range changed {
 		for i := range good {

@@ -19,7 +19,9 @@ func complete(command *cobra.Command, flag string, values cobra.CompletionFunc) 
 }
 
 // completeName completes the first argument with the resource names in the namespace.
-func (c *cluster) completeName(command *cobra.Command, arguments []string, typed string) ([]cobra.Completion, cobra.ShellCompDirective) {
+func (c *cluster) completeName(
+	command *cobra.Command, arguments []string, typed string,
+) ([]cobra.Completion, cobra.ShellCompDirective) {
 	if len(arguments) > 0 {
 		return nil, cobra.ShellCompDirectiveNoFileComp
 	}
@@ -38,7 +40,9 @@ func (c *cluster) completeName(command *cobra.Command, arguments []string, typed
 	return filterByPrefix(names, typed), cobra.ShellCompDirectiveNoFileComp
 }
 
-func (c *cluster) completeNamespaces(command *cobra.Command, _ []string, typed string) ([]cobra.Completion, cobra.ShellCompDirective) {
+func (c *cluster) completeNamespaces(
+	command *cobra.Command, _ []string, typed string,
+) ([]cobra.Completion, cobra.ShellCompDirective) {
 	connected, ok := c.connectForCompletion()
 	if !ok {
 		return nil, cobra.ShellCompDirectiveNoFileComp

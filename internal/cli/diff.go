@@ -127,8 +127,9 @@ func withUnknownBroker(configuration *messenger.Configuration) []*messenger.Tran
 func notCompared(unknown []*messenger.Transport) []string {
 	var notes []string
 	for _, transport := range unknown {
-		notes = append(notes, egress.OneLine(fmt.Sprintf("note: %s: the broker of %s is not known, so its type and what its DSN sets were not compared%s",
-			transport.At, transport.Name, unknownDSNHint(transport))))
+		notes = append(notes,
+			egress.OneLine(fmt.Sprintf("note: %s: the broker of %s is not known, so its type and what its DSN sets were not compared%s",
+				transport.At, transport.Name, unknownDSNHint(transport))))
 	}
 	return notes
 }
@@ -161,13 +162,17 @@ func pathsOf(differences []importer.Difference) []string {
 // nextStep explains how to resolve the drift. An import fixes only the values that the user has not
 // edited.
 func nextStep(drift []importer.Difference) string {
-	edited := pathsOf(slices.DeleteFunc(slices.Clone(drift), func(difference importer.Difference) bool { return !difference.Manual }))
+	edited := pathsOf(slices.DeleteFunc(slices.Clone(drift), func(difference importer.Difference) bool {
+		return !difference.Manual
+	}))
 	var steps []string
 	if len(edited) < len(drift) {
 		steps = append(steps, "inbox import --write brings up to date what nobody edited")
 	}
 	if len(edited) > 0 {
-		steps = append(steps, fmt.Sprintf("change what was set by hand, or accept it with the annotation %s: %q", importer.KeepAnnotation, strings.Join(edited, ", ")))
+		steps = append(steps,
+			fmt.Sprintf("change what was set by hand, or accept it with the annotation %s: %q",
+				importer.KeepAnnotation, strings.Join(edited, ", ")))
 	}
 	return strings.Join(steps, "; ")
 }
@@ -175,13 +180,17 @@ func nextStep(drift []importer.Difference) string {
 // noTransport fills the TRANSPORT column for fields that belong to no transport.
 const noTransport = "-"
 
-func printDifferences(out io.Writer, classified importer.Classification, unknown []*messenger.Transport, unread []string) error {
+func printDifferences(
+	out io.Writer, classified importer.Classification, unknown []*messenger.Transport, unread []string,
+) error {
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	switch { // Flush reports write errors.
 	case len(classified.Drift) > 0:
 		_, _ = fmt.Fprintln(table, "TRANSPORT\tFIELD\tCONFIGURATION\tMANIFEST")
 	case len(unknown) > 0:
-		_, _ = fmt.Fprintf(table, "The manifest agrees with what was compared. The type of %s and what the DSN sets were not.\n", strings.Join(namesOf(unknown), ", "))
+		_, _ = fmt.Fprintf(table,
+			"The manifest agrees with what was compared. The type of %s and what the DSN sets were not.\n",
+			strings.Join(namesOf(unknown), ", "))
 	case len(classified.Unknown) > 0:
 		_, _ = fmt.Fprintln(table, "The manifest agrees with what was compared.")
 	case len(unread) > 0:
@@ -190,16 +199,20 @@ func printDifferences(out io.Writer, classified importer.Classification, unknown
 		_, _ = fmt.Fprintln(table, "The manifest agrees with the configuration.")
 	}
 	for _, difference := range classified.Drift {
-		_, _ = fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", cmp.Or(difference.Transport, noTransport), difference.Field, difference.Configuration, difference.Manifest)
+		_, _ = fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", cmp.Or(difference.Transport, noTransport), difference.Field,
+			difference.Configuration, difference.Manifest)
 	}
 	if len(classified.Kept) > 0 {
 		_, _ = fmt.Fprintln(table, "\nKept as a person decided it:\n\nTRANSPORT\tFIELD\tCONFIGURATION\tMANIFEST\tWHY")
 	}
 	for _, difference := range classified.Kept {
-		_, _ = fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\n", cmp.Or(difference.Transport, noTransport), difference.Field, difference.Configuration, difference.Manifest, difference.Kept)
+		_, _ = fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\n", cmp.Or(difference.Transport, noTransport), difference.Field,
+			difference.Configuration, difference.Manifest, difference.Kept)
 	}
 	if len(classified.Unknown) > 0 {
-		_, _ = fmt.Fprintf(table, "\nNot compared, since the files do not show the value: %s. Give its variable with --set-env or --env-file.\n", strings.Join(pathsOf(classified.Unknown), ", "))
+		_, _ = fmt.Fprintf(table,
+			"\nNot compared, since the files do not show the value: %s. "+
+				"Give its variable with --set-env or --env-file.\n", strings.Join(pathsOf(classified.Unknown), ", "))
 	}
 	if len(unread) > 0 {
 		_, _ = fmt.Fprintf(table, "\nNot read, though Symfony reads it: %s.\n", strings.Join(unread, ", "))

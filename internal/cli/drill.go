@@ -75,7 +75,9 @@ func (d *drillFlags) run(command *cobra.Command) error {
 	}
 	err := jobrun.DrillError(report)
 	if err != nil { // The table already shows the message.
-		err = &jobrun.ExitError{Code: jobrun.ExitCode(err), Err: fmt.Errorf("the drill ended: %s (%s)", report.Result, report.Reason)}
+		err = &jobrun.ExitError{
+			Code: jobrun.ExitCode(err), Err: fmt.Errorf("the drill ended: %s (%s)", report.Result, report.Reason),
+		}
 	}
 	return errors.Join(printDrill(command.OutOrStdout(), report), err)
 }
@@ -91,7 +93,8 @@ func printDrill(out io.Writer, report drill.Report) error {
 			result = check.Reason
 		}
 		took := time.Duration(check.Seconds * float64(time.Second)).Round(time.Millisecond)
-		_, _ = fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\t%s\n", check.Connection, check.Name, result, took, check.Expected, oneLine(check.Happened))
+		_, _ = fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\t%s\n",
+			check.Connection, check.Name, result, took, check.Expected, oneLine(check.Happened))
 	}
 	if len(report.Checks) > 0 {
 		_, _ = fmt.Fprintln(table)

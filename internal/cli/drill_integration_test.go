@@ -45,9 +45,14 @@ func TestDrill_ExitCodesAndReports(t *testing.T) {
 		code     int
 		reason   string
 	}{
-		"proven":                            {good, nil, 0, drill.ReasonProven},
-		"proven through two handlers":       {good, []string{good, strings.Replace(good, "127.0.0.1", "localhost", 1)}, 0, drill.ReasonProven},
-		"broken":                            {drilledDatabase(t, symfony.InboxTable, `CREATE RULE swallow AS ON INSERT TO messenger_inbox DO INSTEAD NOTHING`), nil, 4, drill.ReasonInsertSwallowed},
+		"proven": {good, nil, 0, drill.ReasonProven},
+		"proven through two handlers": {
+			good, []string{good, strings.Replace(good, "127.0.0.1", "localhost", 1)}, 0, drill.ReasonProven,
+		},
+		"broken": {
+			drilledDatabase(t, symfony.InboxTable,
+				`CREATE RULE swallow AS ON INSERT TO messenger_inbox DO INSTEAD NOTHING`), nil, 4, drill.ReasonInsertSwallowed,
+		},
 		"no table":                          {drilledDatabase(t), nil, 4, "TableMissing"},
 		"a handler that commits elsewhere":  {good, []string{drilledDatabase(t, symfony.InboxTable)}, 4, "OtherDatabase"},
 		"nobody at the other end":           {"postgresql://app:hunter2@127.0.0.1:1/app", nil, 3, "Unreachable"},
@@ -57,11 +62,14 @@ func TestDrill_ExitCodesAndReports(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			log := filepath.Join(t.TempDir(), "termination-log")
-			config := jobconfig.Config{Version: jobconfig.Version, Table: symfonyTable, ReportFile: log, Drill: &jobconfig.Drill{}}
+			config := jobconfig.Config{
+				Version: jobconfig.Version, Table: symfonyTable, ReportFile: log, Drill: &jobconfig.Drill{},
+			}
 			ended := finish(t, withHandlers(command(test.url, config.Args()...), test.handlers...), nil)
 			report := drillReport(t, ended.stdout)
 			if ended.code != test.code || report.Reason != test.reason {
-				t.Errorf("exit code %d, reason %s, want %d, %s: %s%s", ended.code, report.Reason, test.code, test.reason, ended.stdout, ended.stderr)
+				t.Errorf("exit code %d, reason %s, want %d, %s: %s%s",
+					ended.code, report.Reason, test.code, test.reason, ended.stdout, ended.stderr)
 			}
 			if wanted := 7 + 7*len(test.handlers); test.code == 0 && len(report.Checks)+report.ChecksOmitted != wanted {
 				t.Errorf("%d checks, want %d", len(report.Checks)+report.ChecksOmitted, wanted)
@@ -91,7 +99,8 @@ func TestDrill_CleansUpOnSignal(t *testing.T) {
 	pgtest.Execute(t, holder, `BEGIN; LOCK TABLE messenger_inbox`)
 	ended := finish(t, command(url, "drill", "-o", "json"), func(process *os.Process) {
 		wait.Until(t, "the drill waits for the table", func() bool {
-			return pgtest.Value[bool](t, holder, `SELECT EXISTS (SELECT FROM pg_locks WHERE NOT granted AND relation = 'messenger_inbox'::regclass)`)
+			return pgtest.Value[bool](t, holder,
+				`SELECT EXISTS (SELECT FROM pg_locks WHERE NOT granted AND relation = 'messenger_inbox'::regclass)`)
 		})
 		if err := process.Signal(os.Interrupt); err != nil {
 			t.Error(err)
@@ -104,7 +113,8 @@ func TestDrill_CleansUpOnSignal(t *testing.T) {
 
 func TestCheck_InspectsBusinessKeys(t *testing.T) {
 	manifest := filepath.Join(t.TempDir(), "inbox.yaml")
-	content := `{apiVersion: messaginginbox.dev/v1alpha1, kind: MessagingInbox, metadata: {name: orders}, spec: {database: {urlSecretRef: {name: database}},
+	content := `{apiVersion: messaginginbox.dev/v1alpha1, kind: MessagingInbox, metadata: {name: orders}, ` +
+		`spec: {database: {urlSecretRef: {name: database}},
 		discardsFailedMessages: true, transports: [{name: orders, type: amqp}], businessKeys: [{table: payments, columns: [attempt]}]}}`
 	must.Succeed(t, os.WriteFile(manifest, []byte(content), 0o600))
 	for name, test := range map[string]struct {
@@ -112,11 +122,15 @@ func TestCheck_InspectsBusinessKeys(t *testing.T) {
 		code      int
 		says      string
 	}{
-		"one that no index enforces": {`CREATE TABLE payments (attempt text NOT NULL)`, 1, `CREATE UNIQUE INDEX CONCURRENTLY ON "public"."payments" ("attempt")`},
-		"one that is enforced":       {`CREATE TABLE payments (attempt text PRIMARY KEY)`, 0, "KeysEnforced"},
+		"one that no index enforces": {
+			`CREATE TABLE payments (attempt text NOT NULL)`, 1,
+			`CREATE UNIQUE INDEX CONCURRENTLY ON "public"."payments" ("attempt")`,
+		},
+		"one that is enforced": {`CREATE TABLE payments (attempt text PRIMARY KEY)`, 0, "KeysEnforced"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			finish(t, command(drilledDatabase(t, symfony.InboxTable, test.statement), "check", "-f", manifest), nil).must(t, test.code, test.says)
+			finish(t, command(drilledDatabase(t, symfony.InboxTable, test.statement), "check", "-f", manifest), nil).
+				must(t, test.code, test.says)
 		})
 	}
 }

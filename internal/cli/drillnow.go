@@ -41,9 +41,10 @@ finish, or --timeout expired while the Job was running. 1: an error.`,
 
 func drillNow(command *cobra.Command, m *manualJob, name string) error {
 	ctx := command.Context()
-	connected, job, err := m.start(ctx, name, func(kube *connection, inbox *v1alpha1.MessagingInbox, image controllers.JobImage) (*batchv1.Job, error) {
-		return controllers.DrillNow(ctx, kube, inbox, image)
-	})
+	connected, job, err := m.start(ctx, name,
+		func(kube *connection, inbox *v1alpha1.MessagingInbox, image controllers.JobImage) (*batchv1.Job, error) {
+			return controllers.DrillNow(ctx, kube, inbox, image)
+		})
 	if err != nil {
 		return withRefusalCode(err, exitNotTried)
 	}
@@ -71,10 +72,16 @@ func drillExitError(status *v1alpha1.DrillStatus) error {
 	case v1alpha1.DrillProven:
 		return nil
 	case v1alpha1.DrillBroken:
-		return &jobrun.ExitError{Code: exitBroken, Err: fmt.Errorf("the contract is broken (%s): %s", status.Reason, status.Message)}
+		return &jobrun.ExitError{
+			Code: exitBroken, Err: fmt.Errorf("the contract is broken (%s): %s", status.Reason, status.Message),
+		}
 	case v1alpha1.DrillNotTried:
-		return &jobrun.ExitError{Code: exitNotTried, Err: fmt.Errorf("the contract could not be tried (%s): %s", status.Reason, status.Message)}
+		return &jobrun.ExitError{
+			Code: exitNotTried, Err: fmt.Errorf("the contract could not be tried (%s): %s", status.Reason, status.Message),
+		}
 	default:
-		return &jobrun.ExitError{Code: exitFailure, Err: fmt.Errorf("the drill (Job %s) failed: %s", status.Job, status.Message)}
+		return &jobrun.ExitError{
+			Code: exitFailure, Err: fmt.Errorf("the drill (Job %s) failed: %s", status.Job, status.Message),
+		}
 	}
 }

@@ -54,9 +54,11 @@ updated and your edits are preserved.`,
 		},
 	}
 	flags.sources.add(command)
-	command.Flags().StringVar(&flags.options.Name, "name", "", "resource name (default: the name in the --write file, or "+defaultName+")")
+	command.Flags().StringVar(&flags.options.Name, "name", "",
+		"resource name (default: the name in the --write file, or "+defaultName+")")
 	command.Flags().StringVar(&flags.options.Namespace, "namespace", "", "the namespace of the resource")
-	command.Flags().StringVar(&flags.options.Secret, "secret", "", "Secret that holds the database URL in the key url (default: NAME-database)")
+	command.Flags().StringVar(&flags.options.Secret, "secret", "",
+		"Secret that holds the database URL in the key url (default: NAME-database)")
 	addInboxFlags(command, &flags.options)
 	command.Flags().StringVarP(&flags.write, "write", "w", "", "create or update this file, preserving manual edits")
 	return command
@@ -115,7 +117,9 @@ func (f *importFlags) run(files []string, out, messages io.Writer) error {
 		isOpen = existing.HasTODO
 		table.Remarks = slices.DeleteFunc(table.Remarks, existing.Declares)
 	}
-	return printNextSteps(messages, configuration, append(f.sources.readingNotes(configuration), f.sources.dotenvNote(configuration)...), append([]importer.Declaration{table}, declarations...), options, isOpen, kept)
+	return printNextSteps(messages, configuration,
+		append(f.sources.readingNotes(configuration), f.sources.dotenvNote(configuration)...),
+		append([]importer.Declaration{table}, declarations...), options, isOpen, kept)
 }
 
 // openExisting opens the manifest to update. It returns nil if path is empty or the file does not
@@ -130,7 +134,8 @@ func openExisting(path, name string) (*importer.Manifest, error) {
 	content, err := os.ReadFile(path) // #nosec G304 -- the user names the file to update
 	if errors.Is(err, fs.ErrNotExist) {
 		if _, err = os.Stat(filepath.Dir(path)); errors.Is(err, fs.ErrNotExist) {
-			return nil, fmt.Errorf("%s cannot be written: the folder %s does not exist; create it first", path, filepath.Dir(path))
+			return nil, fmt.Errorf("%s cannot be written: the folder %s does not exist; create it first",
+				path, filepath.Dir(path))
 		}
 		return nil, nil
 	}
@@ -143,7 +148,10 @@ func openExisting(path, name string) (*importer.Manifest, error) {
 	return importer.OpenManifest(path, content, name)
 }
 
-func renderManifest(configuration *messenger.Configuration, declarations []importer.Declaration, options importer.Options, existing *importer.Manifest) ([]byte, []string, error) {
+func renderManifest(
+	configuration *messenger.Configuration, declarations []importer.Declaration, options importer.Options,
+	existing *importer.Manifest,
+) ([]byte, []string, error) {
 	document, err := importer.Document(configuration, declarations, options)
 	if err != nil {
 		return nil, nil, err
@@ -185,7 +193,10 @@ func replaceFile(path string, content []byte) (err error) {
 }
 
 // printNextSteps prints the remaining steps to standard error.
-func printNextSteps(messages io.Writer, configuration *messenger.Configuration, readingNotes []string, declarations []importer.Declaration, options importer.Options, isOpen func(importer.Note) bool, kept []string) error {
+func printNextSteps(
+	messages io.Writer, configuration *messenger.Configuration, readingNotes []string,
+	declarations []importer.Declaration, options importer.Options, isOpen func(importer.Note) bool, kept []string,
+) error {
 	var lines []string
 	covered := false
 	for _, declaration := range declarations {
@@ -198,7 +209,9 @@ func printNextSteps(messages io.Writer, configuration *messenger.Configuration, 
 		}
 	}
 	if !covered {
-		lines = append(lines, "warning: no transport has inbox: true, so the manifest protects nothing yet: set it in the configuration of a transport, and import again")
+		lines = append(lines,
+			"warning: no transport has inbox: true, so the manifest protects nothing yet: "+
+				"set it in the configuration of a transport, and import again")
 	}
 	unrecognized := configuration.Unrecognized
 	for _, transport := range configuration.Transports {
@@ -214,10 +227,15 @@ func printNextSteps(messages io.Writer, configuration *messenger.Configuration, 
 	}
 	lines = append(lines, readingNotes...)
 	for _, imported := range configuration.Imports {
-		lines = append(lines, fmt.Sprintf("warning: %s: %s is imported there and was not read: name it too if it concerns Messenger", imported.At, messenger.MaskText(imported.Value.String())))
+		lines = append(lines,
+			fmt.Sprintf("warning: %s: %s is imported there and was not read: name it too if it concerns Messenger",
+				imported.At, messenger.MaskText(imported.Value.String())))
 	}
 	for _, name := range configuration.VariableNames() {
-		lines = append(lines, fmt.Sprintf("note: %s was not given, so its default at %s counts: use --set-env if it is set where the application runs", messenger.MaskValue(name), configuration.DefaultedVariables[name]))
+		lines = append(lines,
+			fmt.Sprintf("note: %s was not given, so its default at %s counts: "+
+				"use --set-env if it is set where the application runs", messenger.MaskValue(name),
+				configuration.DefaultedVariables[name]))
 	}
 	for _, edit := range kept {
 		lines = append(lines, "kept: "+edit)

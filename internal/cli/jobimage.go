@@ -21,7 +21,9 @@ var operatorLabels = client.MatchingLabels{"app.kubernetes.io/name": "messaging-
 
 // jobImage returns the image settings that a manual Job inherits from the operator. If declared is
 // set, it overrides the image name, and a failure to find the other settings is ignored.
-func jobImage(ctx context.Context, kube client.Reader, inbox *v1alpha1.MessagingInbox, declared string) (controllers.JobImage, error) {
+func jobImage(
+	ctx context.Context, kube client.Reader, inbox *v1alpha1.MessagingInbox, declared string,
+) (controllers.JobImage, error) {
 	image, err := inheritedImage(ctx, kube, inbox)
 	if declared == "" {
 		return image, err
@@ -39,14 +41,16 @@ func inheritedImage(ctx context.Context, kube client.Reader, inbox *v1alpha1.Mes
 	}
 	var deployments appsv1.DeploymentList
 	if err = kube.List(ctx, &deployments, operatorLabels); err != nil {
-		return image, fmt.Errorf("no Job of %s is left to take the image from, and the operator's Deployment cannot be found (name the image with --image): %w", inbox.Name, err)
+		return image, fmt.Errorf("no Job of %s is left to take the image from, and the operator's Deployment cannot "+
+			"be found (name the image with --image): %w", inbox.Name, err)
 	}
 	images, err := deployedImages(deployments.Items)
 	if err != nil {
 		return image, err
 	}
 	if len(images) != 1 {
-		return image, fmt.Errorf("no Job of %s is left to take the image from, and %s: name the image with --image", inbox.Name, candidates(images))
+		return image, fmt.Errorf("no Job of %s is left to take the image from, and %s: name the image with --image",
+			inbox.Name, candidates(images))
 	}
 	return images[0], nil
 }

@@ -60,7 +60,8 @@ not be read.`,
 	flags.sources.add(command)
 	command.Flags().StringVarP(&flags.manifest, "filename", "f", "", "the MessagingInbox manifest of the application")
 	command.Flags().StringVarP(&flags.output, "output", "o", outputText, "output format: text, json or sarif")
-	command.Flags().DurationVar(&flags.maxHandlerTime, "max-handler-time", 0, "maximum time to handle one message (default: from the manifest, or 60s)")
+	command.Flags().DurationVar(&flags.maxHandlerTime, "max-handler-time", 0,
+		"maximum time to handle one message (default: from the manifest, or 60s)")
 	command.Flags().BoolVar(&flags.strict, "strict", false, "treat notes, such as an unknown broker, as errors")
 	return command
 }

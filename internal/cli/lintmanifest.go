@@ -56,7 +56,9 @@ func (m *lintManifest) facts() lint.Facts {
 }
 
 func transportFacts(transport *v1alpha1.Transport) lint.TransportFacts {
-	facts := lint.TransportFacts{BatchHandlers: transport.BatchHandlers, WindowKnown: transport.Type != v1alpha1.TransportCustom}
+	facts := lint.TransportFacts{
+		BatchHandlers: transport.BatchHandlers, WindowKnown: transport.Type != v1alpha1.TransportCustom,
+	}
 	for _, target := range transport.DispatchesAfterCurrentBus {
 		facts.DispatchesAfterCurrentBus = append(facts.DispatchesAfterCurrentBus, string(target))
 	}

@@ -19,7 +19,9 @@ import (
 // windows computes the windows that inbox window would print after an import. The manifest's
 // declarations apply to the transports that it covers.
 func (m *lintManifest) windows(configuration *messenger.Configuration) (map[string]lint.Window, error) {
-	recorded := slices.DeleteFunc(slices.Clone(configuration.Transports), func(transport *messenger.Transport) bool { return !transport.Inbox.IsTrue() })
+	recorded := slices.DeleteFunc(slices.Clone(configuration.Transports), func(transport *messenger.Transport) bool {
+		return !transport.Inbox.IsTrue()
+	})
 	if len(recorded) == 0 {
 		return nil, nil
 	}
@@ -31,7 +33,9 @@ func (m *lintManifest) windows(configuration *messenger.Configuration) (map[stri
 	scanAsDeclared(imported, nil)
 	windows := lintWindows(imported)
 	for _, inbox := range m.inboxes {
-		own := slices.DeleteFunc(slices.Clone(recorded), func(transport *messenger.Transport) bool { return !covers(inbox, transport.Name) })
+		own := slices.DeleteFunc(slices.Clone(recorded), func(transport *messenger.Transport) bool {
+			return !covers(inbox, transport.Name)
+		})
 		if len(own) == 0 {
 			continue
 		}
@@ -126,8 +130,11 @@ func withTypes(configuration *messenger.Configuration, declared *importer.Manife
 // existing manifest declares the transport's type and no window.
 func removePlaceholders(imported, existing *v1alpha1.MessagingInboxSpec) {
 	for _, declared := range existing.Transports {
-		i := slices.IndexFunc(imported.Transports, func(transport v1alpha1.Transport) bool { return transport.Name == declared.Name })
-		if i < 0 || declared.Type == v1alpha1.TransportCustom || declared.Redelivery != nil && declared.Redelivery.Window != nil {
+		i := slices.IndexFunc(imported.Transports, func(transport v1alpha1.Transport) bool {
+			return transport.Name == declared.Name
+		})
+		if i < 0 || declared.Type == v1alpha1.TransportCustom ||
+			declared.Redelivery != nil && declared.Redelivery.Window != nil {
 			continue
 		}
 		if own := imported.Transports[i].Redelivery; own != nil {
@@ -144,7 +151,9 @@ func covers(inbox *v1alpha1.MessagingInbox, name string) bool {
 
 // imported performs an in-memory import of the inbox that records a transport, merging into the
 // existing manifest if there is one.
-func (m *lintManifest) imported(configuration *messenger.Configuration, recorded *messenger.Transport, existing *importer.Manifest) (*v1alpha1.MessagingInboxSpec, error) {
+func (m *lintManifest) imported(
+	configuration *messenger.Configuration, recorded *messenger.Transport, existing *importer.Manifest,
+) (*v1alpha1.MessagingInboxSpec, error) {
 	options := importer.Options{Name: defaultName}
 	if existing != nil {
 		options.Name = existing.Name()
@@ -163,7 +172,9 @@ func (m *lintManifest) imported(configuration *messenger.Configuration, recorded
 	if err != nil {
 		return nil, fmt.Errorf("the manifest would be refused: %w", err)
 	}
-	spec := &inboxes[slices.IndexFunc(inboxes, func(inbox *v1alpha1.MessagingInbox) bool { return inbox.Name == options.Name })].Spec
+	spec := &inboxes[slices.IndexFunc(inboxes, func(inbox *v1alpha1.MessagingInbox) bool {
+		return inbox.Name == options.Name
+	})].Spec
 	if m.maxHandlerTime > 0 {
 		spec.Redelivery.MaxHandlerTime.Duration.Duration = m.maxHandlerTime
 	}
@@ -226,6 +237,8 @@ func withMinimums(spec *v1alpha1.MessagingInboxSpec) *v1alpha1.MessagingInboxSpe
 // lacksOnlyMaxAge reports whether the time in failure transports is the window's only unknown term.
 func lacksOnlyMaxAge(window redelivery.Window) bool {
 	return !window.Bounded &&
-		!slices.ContainsFunc(window.Undeclared, func(field string) bool { return !strings.HasSuffix(field, ".redelivery.maxAge") }) &&
+		!slices.ContainsFunc(window.Undeclared, func(field string) bool {
+			return !strings.HasSuffix(field, ".redelivery.maxAge")
+		}) &&
 		!slices.ContainsFunc(window.Terms, func(term redelivery.Term) bool { return term.Value >= importer.UnboundedDuration })
 }

@@ -77,7 +77,8 @@ func noResource(clusterCommand string) cobra.PositionalArgs {
 			return nil
 		}
 		if strings.Contains(arguments[0], "://") {
-			return fmt.Errorf("%s takes no URL as an argument: set the environment variable %s to it", command.CommandPath(), databaseURLVariable)
+			return fmt.Errorf("%s takes no URL as an argument: set the environment variable %s to it",
+				command.CommandPath(), databaseURLVariable)
 		}
 		if extension := filepath.Ext(arguments[0]); extension == ".yaml" || extension == ".yml" {
 			return fmt.Errorf("%s takes no arguments; name the manifest with -f", command.CommandPath())
@@ -87,6 +88,7 @@ func noResource(clusterCommand string) cobra.PositionalArgs {
 }
 
 func usePluginError(command *cobra.Command, clusterCommand string) error {
-	return fmt.Errorf("%[1]s works on the database of %[2]s, and knows no resources; for a resource of a cluster, say: kubectl inbox %[3]s (or inbox kubectl %[3]s)",
+	return fmt.Errorf("%[1]s works on the database of %[2]s, and knows no resources; for a resource of a cluster, "+
+		"say: kubectl inbox %[3]s (or inbox kubectl %[3]s)",
 		command.CommandPath(), databaseURLVariable, clusterCommand)
 }

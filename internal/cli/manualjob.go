@@ -44,7 +44,10 @@ func (m *manualJob) addFlags(command *cobra.Command) {
 }
 
 // start reads the resource, finds the image, and creates the Job.
-func (m *manualJob) start(ctx context.Context, name string, create func(*connection, *v1alpha1.MessagingInbox, controllers.JobImage) (*batchv1.Job, error)) (*connection, *batchv1.Job, error) {
+func (m *manualJob) start(
+	ctx context.Context, name string,
+	create func(*connection, *v1alpha1.MessagingInbox, controllers.JobImage) (*batchv1.Job, error),
+) (*connection, *batchv1.Job, error) {
 	if err := m.output.check(); err != nil {
 		return nil, nil, err
 	}
@@ -84,7 +87,10 @@ func (m *manualJob) announce(command *cobra.Command, job *batchv1.Job) error {
 
 // await polls the Job until it has a result. The wait timeout does not cancel a request in flight,
 // because the error would then depend on timing.
-func await[Result any](ctx context.Context, m *manualJob, kube client.Reader, job *batchv1.Job, result func(context.Context, client.Reader, *batchv1.Job) (*Result, error)) (*Result, error) {
+func await[Result any](
+	ctx context.Context, m *manualJob, kube client.Reader, job *batchv1.Job,
+	result func(context.Context, client.Reader, *batchv1.Job) (*Result, error),
+) (*Result, error) {
 	timeUp := time.NewTimer(m.timeout)
 	defer timeUp.Stop()
 	ticker := time.NewTicker(pollInterval)
@@ -103,13 +109,17 @@ func await[Result any](ctx context.Context, m *manualJob, kube client.Reader, jo
 }
 
 // poll reads the Job and its result, which is nil while the Job is active.
-func poll[Result any](ctx context.Context, kube client.Reader, job *batchv1.Job, result func(context.Context, client.Reader, *batchv1.Job) (*Result, error)) (*Result, error) {
+func poll[Result any](
+	ctx context.Context, kube client.Reader, job *batchv1.Job,
+	result func(context.Context, client.Reader, *batchv1.Job) (*Result, error),
+) (*Result, error) {
 	ctx, cancel := context.WithTimeout(ctx, pollTimeout)
 	defer cancel()
 	err := kube.Get(ctx, client.ObjectKeyFromObject(job), job)
 	switch {
 	case apierrors.IsNotFound(err):
-		return nil, fmt.Errorf("the Job %s was removed before its end: the operator does so when the spec changes, and when the resource is suspended or no longer safe", job.Name)
+		return nil, fmt.Errorf("the Job %s was removed before its end: the operator does so when the spec changes, "+
+			"and when the resource is suspended or no longer safe", job.Name)
 	case err != nil:
 		return nil, fmt.Errorf("waiting for Job %s: %w", job.Name, err)
 	}
@@ -124,7 +134,8 @@ func (m *manualJob) timeoutError(ctx context.Context, kube client.Reader, job *b
 	if err != nil {
 		reason = err.Error()
 	}
-	message := fmt.Sprintf("Job %s has not ended after %s; it goes on. See kubectl describe job %s -n %s.", job.Name, m.timeout, job.Name, job.Namespace)
+	message := fmt.Sprintf("Job %s has not ended after %s; it goes on. See kubectl describe job %s -n %s.",
+		job.Name, m.timeout, job.Name, job.Namespace)
 	if reason != "" {
 		message += " " + reason
 	}

@@ -19,7 +19,8 @@ func TestMigrate_FollowsSchemaPolicy(t *testing.T) {
 	migrate := func(spec string, flags ...string) outcome {
 		return finish(t, command(url, append([]string{"migrate", "-f", writeManifest(t, spec)}, flags...)...), nil)
 	}
-	plan := decode[jobrun.SchemaReport](t, migrate("", "--dry-run", "-o", "json").must(t, exitDone, "CREATE TABLE").stdout).PendingPlan
+	plan := decode[jobrun.SchemaReport](t,
+		migrate("", "--dry-run", "-o", "json").must(t, exitDone, "CREATE TABLE").stdout).PendingPlan
 	migrate("suspend: true").must(t, exitRefused, "spec.suspend")
 	migrate("schema: {policy: Plan}").must(t, exitRefused, "CREATE TABLE", "spec.schema.approvedPlan", plan)
 	must.Equal(t, pgtest.ValueAt[bool](t, url, "SELECT to_regclass('messenger_inbox') IS NULL"), true, "table is missing")

@@ -78,6 +78,7 @@ func revertWarning(inbox *v1alpha1.MessagingInbox, suspend bool) string {
 	if len(tools) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("%s manages this resource and may revert the change. To keep it, set spec.suspend: %t where the manifest is kept.",
+	return fmt.Sprintf("%s manages this resource and may revert the change. To keep it, set spec.suspend: "+
+		"%t where the manifest is kept.",
 		strings.Join(tools, " and "), suspend)
 }

@@ -22,14 +22,43 @@ func TestPause_DetectsRevertingTools(t *testing.T) {
 		metadata metav1.ObjectMeta
 		want     string
 	}{
-		"nobody":                         {metav1.ObjectMeta{Labels: map[string]string{"app.kubernetes.io/instance": "shop"}}, ""},
-		"Argo CD by its tracking id":     {metav1.ObjectMeta{Annotations: map[string]string{"argocd.argoproj.io/tracking-id": "shop:messaginginbox.dev/MessagingInbox:shop/orders"}}, "Argo CD (argocd.argoproj.io/tracking-id=shop:messaginginbox.dev/MessagingInbox:shop/orders)"},
-		"Argo CD by its label":           {metav1.ObjectMeta{Labels: map[string]string{"argocd.argoproj.io/instance": "shop"}}, "Argo CD (argocd.argoproj.io/instance=shop)"},
-		"Argo CD by its field manager":   {managedBy("argocd-controller", metav1.ManagedFieldsOperationUpdate, specWithout), "Argo CD (field manager argocd-controller)"},
-		"a Flux Kustomization":           {metav1.ObjectMeta{Labels: map[string]string{"kustomize.toolkit.fluxcd.io/name": "apps", "kustomize.toolkit.fluxcd.io/namespace": "flux-system"}}, "Flux (kustomize.toolkit.fluxcd.io/name=apps)"},
-		"a Flux HelmRelease":             {metav1.ObjectMeta{Labels: map[string]string{"helm.toolkit.fluxcd.io/name": "shop"}}, "Flux (helm.toolkit.fluxcd.io/name=shop)"},
-		"Flux by its field manager":      {managedBy("kustomize-controller", metav1.ManagedFieldsOperationApply, specWithSuspend), "Flux (field manager kustomize-controller)"},
-		"whoever applies the field":      {managedBy("deploy-bot", metav1.ManagedFieldsOperationApply, specWithSuspend), "whoever applies spec.suspend as field manager deploy-bot"},
+		"nobody": {
+			metav1.ObjectMeta{Labels: map[string]string{"app.kubernetes.io/instance": "shop"}}, "",
+		},
+		"Argo CD by its tracking id": {
+			metav1.ObjectMeta{
+				Annotations: map[string]string{
+					"argocd.argoproj.io/tracking-id": "shop:messaginginbox.dev/MessagingInbox:shop/orders",
+				},
+			}, "Argo CD (argocd.argoproj.io/tracking-id=shop:messaginginbox.dev/MessagingInbox:shop/orders)",
+		},
+		"Argo CD by its label": {
+			metav1.ObjectMeta{Labels: map[string]string{"argocd.argoproj.io/instance": "shop"}},
+			"Argo CD (argocd.argoproj.io/instance=shop)",
+		},
+		"Argo CD by its field manager": {
+			managedBy("argocd-controller", metav1.ManagedFieldsOperationUpdate, specWithout),
+			"Argo CD (field manager argocd-controller)",
+		},
+		"a Flux Kustomization": {
+			metav1.ObjectMeta{
+				Labels: map[string]string{
+					"kustomize.toolkit.fluxcd.io/name": "apps", "kustomize.toolkit.fluxcd.io/namespace": "flux-system",
+				},
+			}, "Flux (kustomize.toolkit.fluxcd.io/name=apps)",
+		},
+		"a Flux HelmRelease": {
+			metav1.ObjectMeta{Labels: map[string]string{"helm.toolkit.fluxcd.io/name": "shop"}},
+			"Flux (helm.toolkit.fluxcd.io/name=shop)",
+		},
+		"Flux by its field manager": {
+			managedBy("kustomize-controller", metav1.ManagedFieldsOperationApply, specWithSuspend),
+			"Flux (field manager kustomize-controller)",
+		},
+		"whoever applies the field": {
+			managedBy("deploy-bot", metav1.ManagedFieldsOperationApply, specWithSuspend),
+			"whoever applies spec.suspend as field manager deploy-bot",
+		},
 		"not who applies other fields":   {managedBy("deploy-bot", metav1.ManagedFieldsOperationApply, specWithout), ""},
 		"not who once edited the field":  {managedBy("kubectl-edit", metav1.ManagedFieldsOperationUpdate, specWithSuspend), ""},
 		"not who left fields of no form": {managedBy("deploy-bot", metav1.ManagedFieldsOperationApply, `[`), ""},

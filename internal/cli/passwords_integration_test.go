@@ -17,7 +17,8 @@ import (
 )
 
 // elapsed matches output that varies between runs: durations, timestamps, process IDs and rates.
-var elapsed = regexp.MustCompile(`[0-9]+(\.[0-9]+)?(ms|µs)\b|[0-9]+\.[0-9]+ ?s\b|"[a-zA-Z]*[sS]econds":[0-9.e-]+|[0-9]{4}-[0-9]{2}-[0-9]{2}[T ][0-9:.]+Z?|pid [0-9]+|[0-9]+ records?/s`)
+var elapsed = regexp.MustCompile(`[0-9]+(\.[0-9]+)?(ms|µs)\b|[0-9]+\.[0-9]+ ?s\b|"[a-zA-Z]*[sS]econds":[0-9.e-]+|` +
+	`[0-9]{4}-[0-9]{2}-[0-9]{2}[T ][0-9:.]+Z?|pid [0-9]+|[0-9]+ records?/s`)
 
 // yielded matches a report field that depends on the machine's load.
 var yielded = regexp.MustCompile(`,"yieldedTo":"[A-Za-z]+"`)
@@ -50,9 +51,14 @@ func TestOutput_IsIndependentOfPassword(t *testing.T) {
 	admin := broker.Client()
 	t.Cleanup(func() { _ = admin.Close() })
 	manifest := filepath.Join(t.TempDir(), "inbox.yaml")
-	must.Succeed(t, os.WriteFile(manifest, []byte("apiVersion: messaginginbox.dev/v1alpha1\nkind: MessagingInbox\nmetadata: {name: orders}\nspec: {database: {urlSecretRef: {name: database}}, transports: [{name: orders, type: amqp}]}\n"), 0o600))
+	must.Succeed(t,
+		os.WriteFile(manifest,
+			[]byte("apiVersion: messaginginbox.dev/v1alpha1\nkind: MessagingInbox\nmetadata: {name: orders}\nspec: "+
+				"{database: {urlSecretRef: {name: database}}, transports: [{name: orders, type: amqp}]}\n"), 0o600))
 
-	const refuse = `CREATE FUNCTION refuse() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RAISE EXCEPTION ''a password is wrong''; END'; CREATE TRIGGER refuse BEFORE INSERT OR DELETE ON messenger_inbox FOR EACH ROW EXECUTE FUNCTION refuse()`
+	const refuse = `CREATE FUNCTION refuse() RETURNS trigger LANGUAGE plpgsql ` +
+		`AS 'BEGIN RAISE EXCEPTION ''a password is wrong''; END'; ` +
+		`CREATE TRIGGER refuse BEFORE INSERT OR DELETE ON messenger_inbox FOR EACH ROW EXECUTE FUNCTION refuse()`
 	const withRedis = `pruning: {dryRun: true}, transports: [{name: orders, type: amqp, failureTransport: failed},
 		{name: failed, type: redis, inbox: false, redelivery: {maxAge: 24h}, observe: {urlSecretRef: {name: redis}, stream: failed}}]`
 	commands := map[string][]string{
@@ -73,7 +79,10 @@ func TestOutput_IsIndependentOfPassword(t *testing.T) {
 			name, before, after, wanted string
 		}{
 			{"a trigger refuses", refuse, "DROP FUNCTION refuse CASCADE", password},
-			{"without privileges", "REVOKE ALL ON messenger_inbox FROM {role}", "GRANT SELECT, INSERT, DELETE ON messenger_inbox TO {role}", password},
+			{
+				"without privileges", "REVOKE ALL ON messenger_inbox FROM {role}",
+				"GRANT SELECT, INSERT, DELETE ON messenger_inbox TO {role}", password,
+			},
 			{"refused", "SELECT 1", "SELECT 1", "another-0-Word"},
 		} {
 			pgtest.ExecuteAt(t, target, teller.In(state.before))
@@ -88,8 +97,9 @@ func TestOutput_IsIndependentOfPassword(t *testing.T) {
 	const first = "Xk29-fqLm-77-zzQ4-unusual"
 	expected := everything(first)
 	for name, part := range map[string]string{
-		"a trigger refuses: drill": "InsertRefused", "a trigger refuses: prune for good": "P0001", "without privileges: prune": "SELECT",
-		"refused: prune": "28P01", "refused: drill": "28P01", "refused: check": "28P01", "refused: migrate": "28P01",
+		"a trigger refuses: drill": "InsertRefused", "a trigger refuses: prune for good": "P0001",
+		"without privileges: prune": "SELECT",
+		"refused: prune":            "28P01", "refused: drill": "28P01", "refused: check": "28P01", "refused: migrate": "28P01",
 	} {
 		if !strings.Contains(expected[name], part) {
 			t.Errorf("%s does not say %q: %s", name, part, expected[name])

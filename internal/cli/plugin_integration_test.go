@@ -44,7 +44,8 @@ func TestPauseAndResume_PatchOneField(t *testing.T) {
 		t.Errorf("the spec was\n%s\nand is\n%s", before, after)
 	}
 	runPlugin(t, "resume", "orders", "-n", namespace).must(t, exitDone, "orders was not paused")
-	runPlugin(t, "pause", "nothing", "-n", namespace).must(t, exitFailure, `reading nothing in namespace `+namespace, "not found")
+	runPlugin(t, "pause", "nothing", "-n", namespace).must(t, exitFailure, `reading nothing in namespace `+namespace,
+		"not found")
 }
 
 func encode(t *testing.T, value any) string {
@@ -56,12 +57,19 @@ func encode(t *testing.T, value any) string {
 func TestPause_WarnsAboutFieldManager(t *testing.T) {
 	namespace := newNamespace(t)
 	inbox := resource(t, namespace, "orders", "")
-	applied := &v1alpha1.MessagingInbox{ObjectMeta: metav1.ObjectMeta{Name: "orders", Namespace: namespace, Labels: map[string]string{"argocd.argoproj.io/instance": "shop"}}, Spec: inbox.Spec}
+	applied := &v1alpha1.MessagingInbox{
+		ObjectMeta: metav1.ObjectMeta{
+			Name: "orders", Namespace: namespace, Labels: map[string]string{"argocd.argoproj.io/instance": "shop"},
+		}, Spec: inbox.Spec,
+	}
 	setKind(applied)
 	document := encode(t, applied)
-	must.Succeed(t, kubeClient(t).Patch(t.Context(), applied, client.RawPatch("application/apply-patch+yaml", []byte(document)), client.FieldOwner("deploy-bot"), client.ForceOwnership))
+	must.Succeed(t,
+		kubeClient(t).Patch(t.Context(), applied, client.RawPatch("application/apply-patch+yaml", []byte(document)),
+			client.FieldOwner("deploy-bot"), client.ForceOwnership))
 	runPlugin(t, "pause", "orders", "-n", namespace).must(t, exitDone,
-		"Warning: Argo CD (argocd.argoproj.io/instance=shop) and whoever applies spec.suspend as field manager deploy-bot manages this resource and may revert the change",
+		"Warning: Argo CD (argocd.argoproj.io/instance=shop) and whoever applies spec.suspend as field manager "+
+			"deploy-bot manages this resource and may revert the change",
 		"set spec.suspend: true where the manifest is kept")
 	if !reread(t, inbox).Spec.Suspend {
 		t.Error("it was warned of, and not done")
@@ -77,9 +85,15 @@ func TestPruneNow_AppliesSafetyChecks(t *testing.T) {
 	prune("new").must(t, exitRefused, "refused: DatabaseReachable is Unknown (NotInspected). It was not assessed.")
 
 	short := resource(t, namespace, "short", "")
-	assessed(t, short, metav1.Condition{Type: v1alpha1.ConditionRetentionSafe, Status: metav1.ConditionFalse, Reason: v1alpha1.ReasonTooShort, Message: "Set spec.retention.period to 402h or more."})
-	prune("short").must(t, exitRefused, "refused: RetentionSafe is False (TooShort). Set spec.retention.period to 402h or more.")
-	runPlugin(t, "prune", "short", "--dry-run", "--wait=false", "--image", "inbox:test", "-n", namespace).must(t, exitRefused, "TooShort")
+	assessed(t, short,
+		metav1.Condition{
+			Type: v1alpha1.ConditionRetentionSafe, Status: metav1.ConditionFalse, Reason: v1alpha1.ReasonTooShort,
+			Message: "Set spec.retention.period to 402h or more.",
+		})
+	prune("short").must(t, exitRefused,
+		"refused: RetentionSafe is False (TooShort). Set spec.retention.period to 402h or more.")
+	runPlugin(t, "prune", "short", "--dry-run", "--wait=false", "--image", "inbox:test", "-n", namespace).must(t,
+		exitRefused, "TooShort")
 
 	suspended := resource(t, namespace, "suspended", "pruning: {suspend: true}")
 	assessed(t, suspended)
@@ -151,9 +165,15 @@ func TestPruneNow_ExitCodes(t *testing.T) {
 		want    int
 		says    string
 	}{
-		"work is left":         {0, `{"result":"TimeLimit","rowsDeleted":5}`, exitTimeLimit, "expired records are left for the next one"},
-		"the pruner refused":   {4, `{"result":"Refused","message":"the table changed"}`, exitRefused, "the pruner refused: the table changed"},
-		"the pod failed":       {1, `{"result":"Failed","message":"the database restarts"}`, exitFailure, "the database restarts"},
+		"work is left": {
+			0, `{"result":"TimeLimit","rowsDeleted":5}`, exitTimeLimit, "expired records are left for the next one",
+		},
+		"the pruner refused": {
+			4, `{"result":"Refused","message":"the table changed"}`, exitRefused, "the pruner refused: the table changed",
+		},
+		"the pod failed": {
+			1, `{"result":"Failed","message":"the database restarts"}`, exitFailure, "the database restarts",
+		},
 		"the pod said nothing": {137, ``, exitFailure, "left no report"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -170,12 +190,14 @@ func TestPruneNow_ExitCodes(t *testing.T) {
 func TestManualJob_StopsWaiting(t *testing.T) {
 	namespace := newNamespace(t)
 	assessed(t, resource(t, namespace, "orders", ""))
-	runPlugin(t, "prune", "orders", "--now", "--image", "inbox:test", "--timeout", "2s", "-n", namespace).must(t, exitTimeLimit, "has not ended after 2s; it goes on")
+	runPlugin(t, "prune", "orders", "--now", "--image", "inbox:test", "--timeout", "2s", "-n", namespace).must(t,
+		exitTimeLimit, "has not ended after 2s; it goes on")
 
 	other := newNamespace(t)
 	assessed(t, resource(t, other, "orders", ""))
 	finish(t, plugin(t, "prune", "orders", "--now", "--image", "inbox:test", "-n", other), func(*os.Process) {
-		must.Succeed(t, kubeClient(t).Delete(t.Context(), awaitJob(t, other), client.PropagationPolicy(metav1.DeletePropagationBackground)))
+		must.Succeed(t,
+			kubeClient(t).Delete(t.Context(), awaitJob(t, other), client.PropagationPolicy(metav1.DeletePropagationBackground)))
 	}).must(t, exitFailure, "was removed before its end")
 }
 
@@ -190,14 +212,19 @@ func TestManualJob_ImageFlagKeepsOtherSettings(t *testing.T) {
 	namespace := newNamespace(t)
 	inbox := resource(t, namespace, "orders", "")
 	assessed(t, inbox)
-	settings := controllers.JobImage{Name: "inbox:v1", Network: jobconfig.Network{DeniedCIDRs: []string{"10.0.0.0/8"}}, Defaults: `{"nodeSelector": {"pool": "batch"}}`}
+	settings := controllers.JobImage{
+		Name: "inbox:v1", Network: jobconfig.Network{DeniedCIDRs: []string{"10.0.0.0/8"}},
+		Defaults: `{"nodeSelector": {"pool": "batch"}}`,
+	}
 	first := must.Get(controllers.DrillNow(t.Context(), kubeClient(t), reread(t, inbox), settings)).Or(t)
 	apiserver.EndJob(t, kubeClient(t), first, 0, `{"result":"Proven"}`)
 
 	runPlugin(t, "drill", "orders", "--image", "mirror/inbox:v1", "--wait=false", "-n", namespace).must(t, exitDone)
 	for _, job := range jobsIn(t, namespace) {
 		pod := job.Spec.Template.Spec
-		if job.Name != first.Name && (pod.Containers[0].Image != "mirror/inbox:v1" || !slices.Contains(configOf(t, &job).Network.DeniedCIDRs, "10.0.0.0/8") || pod.NodeSelector["pool"] != "batch") {
+		if job.Name != first.Name &&
+			(pod.Containers[0].Image != "mirror/inbox:v1" ||
+				!slices.Contains(configOf(t, &job).Network.DeniedCIDRs, "10.0.0.0/8") || pod.NodeSelector["pool"] != "batch") {
 			t.Errorf("the second Job's pod is %+v", pod)
 		}
 	}
@@ -213,13 +240,21 @@ func TestDrillNow(t *testing.T) {
 		if config := configOf(t, job); config.Drill == nil {
 			t.Errorf("the configuration is %+v", config)
 		}
-		apiserver.EndJob(t, kubeClient(t), job, 4, `{"result":"Broken","reason":"DuplicateAccepted","message":"A second record was accepted.","checks":[
-			{"name":"redelivery","connection":"inbox","passed":false,"reason":"DuplicateAccepted","expected":"a refusal","happened":"it was accepted","seconds":0.004},
+		apiserver.EndJob(t, kubeClient(t), job, 4,
+			`{"result":"Broken","reason":"DuplicateAccepted","message":"A second record was accepted.","checks":[
+			{"name":"redelivery","connection":"inbox","passed":false,"reason":"DuplicateAccepted",`+
+				`"expected":"a refusal","happened":"it was accepted","seconds":0.004},
 			{"name":"rollback","connection":"inbox","passed":true,"seconds":0.003}]}`)
-	}).must(t, exitBroken, "no  inbox       redelivery", "Broken (DuplicateAccepted). A second record was accepted.", "the contract is broken (DuplicateAccepted): A second record was accepted.")
+	}).must(t, exitBroken, "no  inbox       redelivery", "Broken (DuplicateAccepted). A second record was accepted.",
+		"the contract is broken (DuplicateAccepted): A second record was accepted.")
 
-	assessed(t, resource(t, namespace, "away", ""), metav1.Condition{Type: v1alpha1.ConditionDatabaseReachable, Status: metav1.ConditionFalse, Reason: v1alpha1.ReasonUnreachable, Message: "The host does not answer."})
-	runPlugin(t, "drill", "away", "--image", "inbox:test", "-n", namespace).must(t, exitNotTried, "refused: DatabaseReachable is False (Unreachable). The host does not answer.")
+	assessed(t, resource(t, namespace, "away", ""),
+		metav1.Condition{
+			Type: v1alpha1.ConditionDatabaseReachable, Status: metav1.ConditionFalse,
+			Reason: v1alpha1.ReasonUnreachable, Message: "The host does not answer.",
+		})
+	runPlugin(t, "drill", "away", "--image", "inbox:test", "-n", namespace).must(t, exitNotTried,
+		"refused: DatabaseReachable is False (Unreachable). The host does not answer.")
 }
 
 // The permissions listed in docs/kubectl-plugin.md must be sufficient.
@@ -227,7 +262,10 @@ func TestPlugin_NeedsOnlyNamespacedPermissions(t *testing.T) {
 	namespace := newNamespace(t)
 	assessed(t, resource(t, namespace, "orders", ""))
 	put(t, &rbacv1.Role{ObjectMeta: metav1.ObjectMeta{Name: "member", Namespace: namespace}, Rules: []rbacv1.PolicyRule{
-		{APIGroups: []string{v1alpha1.GroupVersion.Group}, Resources: []string{"messaginginboxes"}, Verbs: []string{"get", "list", "patch"}},
+		{
+			APIGroups: []string{v1alpha1.GroupVersion.Group}, Resources: []string{"messaginginboxes"},
+			Verbs: []string{"get", "list", "patch"},
+		},
 		{APIGroups: []string{"batch"}, Resources: []string{"jobs"}, Verbs: []string{"get", "list", "create"}},
 		{APIGroups: []string{""}, Resources: []string{"pods"}, Verbs: []string{"list"}},
 	}})
@@ -253,17 +291,23 @@ func TestStatus_OneAndAllNamespaces(t *testing.T) {
 	// A single resource is shown in full.
 	runPlugin(t, "status", "-n", here).must(t, exitDone, here+"/orders  READY\n", "What to do\n  Nothing.\n")
 	unsafe := resource(t, there, "newsletter", "")
-	message := metav1.Condition{Status: metav1.ConditionFalse, Reason: v1alpha1.ReasonTooShort, Message: "Set spec.retention.period to 402h or more."}
+	message := metav1.Condition{
+		Status: metav1.ConditionFalse, Reason: v1alpha1.ReasonTooShort, Message: "Set spec.retention.period to 402h or more.",
+	}
 	ready, safe := message, message
 	ready.Type, safe.Type = v1alpha1.ConditionReady, v1alpha1.ConditionRetentionSafe
 	assessed(t, unsafe, ready, safe)
 
-	out := runPlugin(t, "status", "newsletter", "-n", there).must(t, exitDone, there+"/newsletter  NOT READY\n", "1. RetentionSafe (TooShort): Set spec.retention.period to 402h or more.\n")
+	out := runPlugin(t, "status", "newsletter", "-n", there).must(t, exitDone, there+"/newsletter  NOT READY\n",
+		"1. RetentionSafe (TooShort): Set spec.retention.period to 402h or more.\n")
 	if strings.Contains(out.stdout, "\x1b") {
 		t.Error("there are colours, and no terminal")
 	}
 	all := runPlugin(t, "status", "-A").must(t, exitDone)
-	for _, line := range [][]string{{here, "orders", "READY", v1alpha1.ReasonAllChecksPassed}, {there, "newsletter", "NOT", "READY", v1alpha1.ReasonTooShort}} {
+	for _, line := range [][]string{
+		{here, "orders", "READY", v1alpha1.ReasonAllChecksPassed},
+		{there, "newsletter", "NOT", "READY", v1alpha1.ReasonTooShort},
+	} {
 		if !slices.ContainsFunc(strings.Split(all.stdout, "\n"), func(shown string) bool {
 			return strings.HasPrefix(oneLine(shown), strings.Join(line, " ")+" ")
 		}) {
@@ -274,10 +318,12 @@ func TestStatus_OneAndAllNamespaces(t *testing.T) {
 	runPlugin(t, "status", "-n", here, "-o", "name").must(t, exitDone, "messaginginbox.messaginginbox.dev/orders\n")
 	var list v1alpha1.MessagingInboxList
 	out = runPlugin(t, "status", "-n", here, "-o", "json").must(t, exitDone)
-	if err := json.Unmarshal([]byte(out.stdout), &list); err != nil || list.Kind != "MessagingInboxList" || len(list.Items) != 1 || list.Items[0].Kind != v1alpha1.Kind {
+	if err := json.Unmarshal([]byte(out.stdout), &list); err != nil || list.Kind != "MessagingInboxList" ||
+		len(list.Items) != 1 || list.Items[0].Kind != v1alpha1.Kind {
 		t.Errorf("%v: %s", err, out.stdout)
 	}
-	runPlugin(t, "status", "orders", "-n", here, "-o", "yaml").must(t, exitDone, "\nkind: MessagingInbox\n", "\n  name: orders\n")
+	runPlugin(t, "status", "orders", "-n", here, "-o", "yaml").must(t, exitDone, "\nkind: MessagingInbox\n",
+		"\n  name: orders\n")
 	runPlugin(t, "status", "-n", newNamespace(t)).must(t, exitDone, "No MessagingInbox found in namespace ")
 	runPlugin(t, "status", "--context", "elsewhere").must(t, exitFailure, `context "elsewhere" does not exist`)
 }
@@ -298,17 +344,28 @@ func TestWindowAndCompletion_ReadCluster(t *testing.T) {
 	namespace := newNamespace(t)
 	resource(t, namespace, "orders", "")
 	resource(t, namespace, "newsletter", "")
-	runPlugin(t, "window", "orders", "-n", namespace).must(t, exitDone, namespace+"/orders\n", "RetentionSafe: True (CoversWindow)")
+	runPlugin(t, "window", "orders", "-n", namespace).must(t, exitDone, namespace+"/orders\n",
+		"RetentionSafe: True (CoversWindow)")
 	observed := resource(t, namespace, "observed", "")
 	observed.Spec.Transports = []v1alpha1.Transport{{
 		Name: "orders", Type: v1alpha1.TransportSQS, Inbox: true,
 		Observe: &v1alpha1.ObserveSpec{URLSecretRef: &v1alpha1.SecretKeyReference{Name: "broker", Key: "url"}},
 	}}
 	must.Succeed(t, kubeClient(t).Update(t.Context(), observed))
-	observed.Status.Transports = []v1alpha1.TransportStatus{{Name: "orders", Covered: true, Observed: &v1alpha1.ObservedSettings{VisibilityTimeout: &metav1.Duration{Duration: 90 * time.Second}}}}
-	assessed(t, observed, metav1.Condition{Type: v1alpha1.ConditionRetentionSafe, Status: metav1.ConditionFalse, Reason: v1alpha1.ReasonMaxAgeExceeded, Message: "As the operator says."})
+	observed.Status.Transports = []v1alpha1.TransportStatus{
+		{
+			Name: "orders", Covered: true,
+			Observed: &v1alpha1.ObservedSettings{VisibilityTimeout: &metav1.Duration{Duration: 90 * time.Second}},
+		},
+	}
+	assessed(t, observed,
+		metav1.Condition{
+			Type: v1alpha1.ConditionRetentionSafe, Status: metav1.ConditionFalse, Reason: v1alpha1.ReasonMaxAgeExceeded,
+			Message: "As the operator says.",
+		})
 	runPlugin(t, "window", "observed", "-n", namespace).must(t, exitDone,
-		"           redelivery after lost acknowledgements  10m30s     observed\n", "RetentionSafe: False (MaxAgeExceeded). As the operator says.")
+		"           redelivery after lost acknowledgements  10m30s     observed\n",
+		"RetentionSafe: False (MaxAgeExceeded). As the operator says.")
 	runPlugin(t, "window", "-n", namespace).must(t, exitDone, "\n\n"+namespace+"/observed\n", "\n\n"+namespace+"/orders\n")
 	must.Succeed(t, kubeClient(t).Delete(t.Context(), observed))
 	out := runPlugin(t, "__complete", "status", "-n", namespace, "o").must(t, exitDone)

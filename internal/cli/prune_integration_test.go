@@ -90,9 +90,12 @@ func newExpiredInbox(t *testing.T, records int) string {
 // second apart.
 func expireInbox(t *testing.T, url string, records int) {
 	t.Helper()
-	pgtest.ExecuteAt(t, url, `CREATE TABLE messenger_inbox (consumer varchar(190), message_id varchar(190), handled_at timestamp(0) NOT NULL, PRIMARY KEY (consumer, message_id))`,
+	pgtest.ExecuteAt(t, url,
+		`CREATE TABLE messenger_inbox (consumer varchar(190), message_id varchar(190), handled_at timestamp(0) NOT NULL, `+
+			`PRIMARY KEY (consumer, message_id))`,
 		`CREATE INDEX messenger_inbox_handled_at_idx ON messenger_inbox (handled_at)`,
-		fmt.Sprintf(`INSERT INTO messenger_inbox SELECT 'orders', n::text, now() - interval '10 days' - n * interval '1 second' FROM generate_series(1, %d) n`, records),
+		fmt.Sprintf(`INSERT INTO messenger_inbox SELECT 'orders', n::text, now() - interval '10 days' - n * interval '1 second' `+
+			`FROM generate_series(1, %d) n`, records),
 		`INSERT INTO messenger_inbox SELECT 'mails', n::text, now() FROM generate_series(1, 10) n`)
 }
 
@@ -238,7 +241,9 @@ func TestPrune_StopsWithUnresponsiveServer(t *testing.T) {
 	var stopped time.Time
 	o := finish(t, c, func(process *os.Process) {
 		awaitDeletion(t, url)
-		backend := pgtest.ValueAt[int](t, url, "SELECT pid FROM pg_stat_activity WHERE datname = current_database() AND application_name = 'messaging-inbox prune'")
+		backend := pgtest.ValueAt[int](t, url,
+			"SELECT pid FROM pg_stat_activity WHERE datname = current_database() AND application_name = "+
+				"'messaging-inbox prune'")
 		must.Succeed(t, syscall.Kill(backend, syscall.SIGSTOP))
 		t.Cleanup(func() { _ = syscall.Kill(backend, syscall.SIGCONT) })
 		time.Sleep(50 * time.Millisecond) // Let the run block on the server.
@@ -248,7 +253,8 @@ func TestPrune_StopsWithUnresponsiveServer(t *testing.T) {
 	if took := time.Since(stopped); took > 30*time.Second { // the default termination grace period
 		t.Errorf("it took %s from SIGTERM to the end, the aim is a second", took)
 	}
-	if r := o.report(t); r.Reason != pruner.ReasonInterrupted || r.OutcomeUnknown != (o.code == 1) || r.OutcomeUnknown != (r.Result == pruner.ResultFailed) {
+	if r := o.report(t); r.Reason != pruner.ReasonInterrupted || r.OutcomeUnknown != (o.code == 1) ||
+		r.OutcomeUnknown != (r.Result == pruner.ResultFailed) {
 		t.Errorf("exit code %d: %s%s", o.code, o.stdout, o.stderr)
 	}
 }
@@ -318,7 +324,9 @@ func TestPrune_RejectsInvalidUsage(t *testing.T) {
 
 func TestPrune_VerifiesServerWithCA(t *testing.T) {
 	server := pgtest.Run(t, pgtest.Options{TLS: true})
-	pgtest.ExecuteAt(t, server.URL("postgres"), `CREATE TABLE messenger_inbox (consumer varchar(190), message_id varchar(190), handled_at timestamptz NOT NULL, PRIMARY KEY (consumer, message_id))`)
+	pgtest.ExecuteAt(t, server.URL("postgres"),
+		`CREATE TABLE messenger_inbox (consumer varchar(190), message_id varchar(190), handled_at timestamptz NOT NULL, `+
+			`PRIMARY KEY (consumer, message_id))`)
 	// Remove sslrootcert, so that the CA comes only from the environment.
 	url := strings.Split(server.URL("postgres"), "?")[0] + "?sslmode=verify-full"
 	arguments := pruneArgs(t, "")

@@ -57,9 +57,10 @@ func (p *pruneNow) run(command *cobra.Command, name string) error {
 		return fmt.Errorf("say whether to delete: %s --now deletes what is expired, %s --dry-run counts it", call, call)
 	}
 	ctx := command.Context()
-	connected, job, err := p.start(ctx, name, func(kube *connection, inbox *v1alpha1.MessagingInbox, image controllers.JobImage) (*batchv1.Job, error) {
-		return controllers.PruneNow(ctx, kube, inbox, image, p.dryRun)
-	})
+	connected, job, err := p.start(ctx, name,
+		func(kube *connection, inbox *v1alpha1.MessagingInbox, image controllers.JobImage) (*batchv1.Job, error) {
+			return controllers.PruneNow(ctx, kube, inbox, image, p.dryRun)
+		})
 	if err != nil {
 		return withRefusalCode(err, exitRefused)
 	}
@@ -89,11 +90,16 @@ func (p *pruneNow) verdict(run *v1alpha1.PruningRun) error {
 	switch run.Result {
 	case v1alpha1.RunDone:
 		if run.DryRun && !p.dryRun {
-			return &jobrun.ExitError{Code: exitRefused, Err: errors.New("nothing was deleted, since spec.pruning.dryRun is true: the run only counted")}
+			return &jobrun.ExitError{
+				Code: exitRefused,
+				Err:  errors.New("nothing was deleted, since spec.pruning.dryRun is true: the run only counted"),
+			}
 		}
 		return nil
 	case v1alpha1.RunTimeLimit:
-		return &jobrun.ExitError{Code: exitTimeLimit, Err: errors.New("the run's time was up, and expired records are left for the next one")}
+		return &jobrun.ExitError{
+			Code: exitTimeLimit, Err: errors.New("the run's time was up, and expired records are left for the next one"),
+		}
 	case v1alpha1.RunRefused:
 		return &jobrun.ExitError{Code: exitRefused, Err: fmt.Errorf("the pruner refused: %s", run.Message)}
 	default:

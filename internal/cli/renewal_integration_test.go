@@ -82,7 +82,8 @@ func mustHaveRecords(t *testing.T, url string, all, renewed int64) {
 	t.Helper()
 	const count = `SELECT count(*) FROM messenger_inbox WHERE consumer = 'orders'`
 	must.Equal(t, pgtest.ValueAt[int64](t, url, count), all, "records")
-	must.Equal(t, pgtest.ValueAt[int64](t, url, count+` AND handled_at > now() - interval '7 days'`), renewed, "renewed records")
+	must.Equal(t, pgtest.ValueAt[int64](t, url, count+` AND handled_at > now() - interval '7 days'`), renewed,
+		"renewed records")
 }
 
 // editScanState modifies the scan state stored by the reported run, to simulate elapsed time.
@@ -90,12 +91,13 @@ func editScanState(t *testing.T, url, spec string, report pruner.Report, edit fu
 	t.Helper()
 	conn, config := pgtest.Connect(t, url), pruneConfig(t, spec).Prune
 	table := lease.NewTable(symfonyTable, must.Get(dbschema.Inspect(t.Context(), conn, symfonyTable)).Or(t))
-	must.Succeed(t, table.AdvanceScan(t.Context(), conn, config.Lease, config.Renewal.Scope, []string{report.Scan.Queues[0].Source},
-		func(state redelivery.ScanState, _ time.Time) redelivery.ScanState {
-			must.Equal(t, state.HoldUntil.After(state.LastScan), true, "the run has stored a hold")
-			edit(&state)
-			return state
-		}))
+	must.Succeed(t,
+		table.AdvanceScan(t.Context(), conn, config.Lease, config.Renewal.Scope, []string{report.Scan.Queues[0].Source},
+			func(state redelivery.ScanState, _ time.Time) redelivery.ScanState {
+				must.Equal(t, state.HoldUntil.After(state.LastScan), true, "the run has stored a hold")
+				edit(&state)
+				return state
+			}))
 }
 
 func TestPrune_RenewsWaitingMessageAndDeletesTheRest(t *testing.T) {
@@ -124,7 +126,8 @@ func TestPrune_RenewsWaitingMessageAndDeletesTheRest(t *testing.T) {
 			must.Equal(t, pruneWith(t, url, spec, env).must(t, exitDone).report(t).RowsDeleted, 999)
 			// Symfony collects garbage, and then the message is retried.
 			conn := pgtest.Connect(t, url)
-			pgtest.Execute(t, conn, `DELETE FROM messenger_inbox WHERE consumer = 'orders' AND handled_at < now() - interval '7 days'`)
+			pgtest.Execute(t, conn,
+				`DELETE FROM messenger_inbox WHERE consumer = 'orders' AND handled_at < now() - interval '7 days'`)
 			must.Get(conn.Exec(t.Context(), `INSERT INTO messenger_inbox VALUES ('orders', '42', now())`)).Fails(t, "23505")
 		})
 	}
@@ -154,7 +157,8 @@ func TestPrune_FailsOnIncompleteScan(t *testing.T) {
 	local, remote := withFailureQueue(inInboxDatabase), withFailureQueue(inRedis)
 	pruneWith(t, url, local).must(t, exitFailure, "incomplete", "messenger_messages")
 	pruneWith(t, url, remote).must(t, exitFailure, "INBOX_QUEUE_FAILED_URL is empty")
-	o := pruneWith(t, url, remote, "INBOX_QUEUE_FAILED_URL=redis://:hunter2@127.0.0.1:1").must(t, exitFailure, `transport "failed"`)
+	o := pruneWith(t, url, remote, "INBOX_QUEUE_FAILED_URL=redis://:hunter2@127.0.0.1:1").must(t, exitFailure,
+		`transport "failed"`)
 	must.Equal(t, strings.Contains(o.stdout+o.stderr, "hunter2"), false, "the password is shown")
 
 	role := pgtest.NewRole(t, seedTable(t, url), `GRANT ALL ON messenger_inbox, messenger_messages TO {role}`,
@@ -190,7 +194,8 @@ func TestPrune_UsesCredentialsOfEachQueue(t *testing.T) {
 	ca := certificates.New(t)
 	broker := brokers.RunRedisTLS(t, must.Get(ca.Issue("127.0.0.1")).Or(t), "--tls-auth-clients", "yes")
 	seedStream(t, broker.Client())
-	sentinel := brokers.RunRedisSentinel(t, brokers.SentinelOptions{Password: "opensesame", Users: []string{"watcher on >lantern +@all"}})
+	sentinel := brokers.RunRedisSentinel(t,
+		brokers.SentinelOptions{Password: "opensesame", Users: []string{"watcher on >lantern +@all"}})
 	seedStream(t, must.Get(sentinel.Master(t.Context())).Or(t).Client())
 	server := pgtest.Run(t, pgtest.Options{TLS: true})
 	messages, _, _ := strings.Cut(seedTable(t, server.NewDatabase(t)), "?")
@@ -230,7 +235,8 @@ func TestPrune_UsesCredentialsOfEachQueue(t *testing.T) {
 
 func TestPrune_UsesClientCertificateOfEachRole(t *testing.T) {
 	ca := certificates.New(t)
-	server := pgtest.Run(t, pgtest.Options{TLS: true, ClientAuthority: ca.PEM, HBA: []string{"hostssl all writer,reader all cert"}})
+	server := pgtest.Run(t,
+		pgtest.Options{TLS: true, ClientAuthority: ca.PEM, HBA: []string{"hostssl all writer,reader all cert"}})
 	pgtest.ExecuteAt(t, server.URL("postgres"), "CREATE ROLE writer LOGIN SUPERUSER; CREATE ROLE reader LOGIN SUPERUSER")
 	writer, reader := must.Get(ca.IssueClient("writer")).Or(t), must.Get(ca.IssueClient("reader")).Or(t)
 	for name, test := range map[string]struct {
@@ -240,16 +246,21 @@ func TestPrune_UsesClientCertificateOfEachRole(t *testing.T) {
 		"own certificates":    {writer, reader, ""},
 		"wrong certificate":   {writer, writer, "client certificate"},
 		"missing certificate": {writer, certificates.Certificate{}, "client certificate"},
-		"wrong key":           {certificates.Certificate{Certificate: writer.Certificate, Key: reader.Key}, reader, "INBOX_DATABASE_KEY"},
+		"wrong key": {
+			certificates.Certificate{Certificate: writer.Certificate, Key: reader.Key}, reader, "INBOX_DATABASE_KEY",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			url := seedTable(t, seedInbox(t, server.NewDatabase(t)))
 			_, address, _ := strings.Cut(strings.Split(url, "?")[0], "@")
 			o := pruneWith(t, "postgresql://writer@"+address, withFailureQueue(inInboxDatabase), slices.Concat(
 				certificateEnv("INBOX_DATABASE", test.prune), certificateEnv("INBOX_SCAN_DATABASE", test.scan),
-				[]string{"INBOX_DATABASE_CA=" + string(server.CAPEM()), "INBOX_SCAN_DATABASE_URL=postgresql://reader@" + address})...)
+				[]string{
+					"INBOX_DATABASE_CA=" + string(server.CAPEM()), "INBOX_SCAN_DATABASE_URL=postgresql://reader@" + address,
+				})...)
 			mustRenewUnless(t, o, url, test.problem)
-			must.Equal(t, strings.Contains(o.stdout+o.stderr, strings.Split(string(reader.Key), "\n")[1]), false, "the key is shown")
+			must.Equal(t, strings.Contains(o.stdout+o.stderr, strings.Split(string(reader.Key), "\n")[1]), false,
+				"the key is shown")
 		})
 	}
 }
@@ -275,7 +286,8 @@ func TestCheck_ScansWithoutWriting(t *testing.T) {
 	finish(t, command(url, "check", "-f", writeManifest(t, withFailureQueue(inInboxDatabase))), nil).
 		must(t, exitDone, "public.messenger_messages", "Records to renew: 1")
 	const unscanned = "type: doctrine, scan: false, redelivery: {maxAge: 48h}, observe: {queueName: failed}"
-	finish(t, command(url, "check", "-f", writeManifest(t, withFailureQueue(unscanned))), nil).must(t, exitFailure, "MaxAgeExceeded")
+	finish(t, command(url, "check", "-f", writeManifest(t, withFailureQueue(unscanned))), nil).must(t, exitFailure,
+		"MaxAgeExceeded")
 	pruneWith(t, url, withFailureQueue(unscanned)).must(t, exitRefused, "MaxAgeExceeded")
 	mustHaveRecords(t, url, 1000, 0)
 	must.Equal(t, recordsLeft(t, url), 1000, "rows, including leases")

@@ -38,10 +38,13 @@ const standardInput = "-"
 func (f *sourceFlags) add(command *cobra.Command) {
 	f.input, f.notes = command.InOrStdin, command.ErrOrStderr
 	command.Flags().StringVar(&f.environment, "env", "prod", "Symfony environment, which selects the when@ blocks")
-	command.Flags().StringVar(&f.projectDir, "project", "", "application directory; read the files that Symfony's kernel loads instead of named files")
+	command.Flags().StringVar(&f.projectDir, "project", "",
+		"application directory; read the files that Symfony's kernel loads instead of named files")
 	command.Flags().BoolVar(&f.local, "dotenv-local", false, "with --project, read .env.local and .env.ENV.local too")
-	command.Flags().StringArrayVar(&f.variables, "set-env", nil, "an environment variable of the application, as NAME=VALUE; may be repeated")
-	command.Flags().StringArrayVar(&f.environmentFiles, "env-file", nil, "environment file in Symfony Dotenv syntax; may be repeated")
+	command.Flags().StringArrayVar(&f.variables, "set-env", nil,
+		"an environment variable of the application, as NAME=VALUE; may be repeated")
+	command.Flags().StringArrayVar(&f.environmentFiles, "env-file", nil,
+		"environment file in Symfony Dotenv syntax; may be repeated")
 }
 
 // load reads and parses the named files or the project.
@@ -68,7 +71,9 @@ func (f *sourceFlags) read(files []string) ([]messenger.Source, messenger.Option
 	case f.local:
 		return nil, options, errors.New("--dotenv-local needs --project: name the file with --env-file")
 	case len(files) == 0:
-		return nil, options, errors.New("name at least one configuration file, such as config/packages/messenger.yaml, or the application's folder with --project")
+		return nil, options,
+			errors.New("name at least one configuration file, such as config/packages/messenger.yaml, " +
+				"or the application's folder with --project")
 	}
 	sources, err := f.readSources(files)
 	return sources, options, err
@@ -76,7 +81,8 @@ func (f *sourceFlags) read(files []string) ([]messenger.Source, messenger.Option
 
 // readProject leaves the project open, because imports are resolved during loading.
 func (f *sourceFlags) readProject(options messenger.Options) ([]messenger.Source, messenger.Options, error) {
-	opened, err := project.Read(f.projectDir, project.Options{Environment: f.environment, Local: f.local, Given: options.Variables})
+	opened, err := project.Read(f.projectDir,
+		project.Options{Environment: f.environment, Local: f.local, Given: options.Variables})
 	if err != nil {
 		return nil, options, err
 	}
@@ -104,7 +110,8 @@ func (f *sourceFlags) readSources(files []string) ([]messenger.Source, error) {
 		sources = append(sources, source)
 	}
 	if !slices.ContainsFunc(sources, func(source messenger.Source) bool { return !manifestPattern.Match(source.Content) }) {
-		return nil, fmt.Errorf("%s holds a %s, but this command reads Symfony's configuration, such as messenger.yaml; for the manifest, say: inbox check -f %s",
+		return nil, fmt.Errorf("%s holds a %s, but this command reads Symfony's configuration, "+
+			"such as messenger.yaml; for the manifest, say: inbox check -f %s",
 			egress.OneLine(sources[0].Name), v1alpha1.Kind, egress.OneLine(files[0]))
 	}
 	return sources, nil
@@ -153,8 +160,10 @@ func (f *sourceFlags) readingNotes(configuration *messenger.Configuration) []str
 	notes := f.projectNotes(configuration)
 	if f.project == nil && configuration.Declared {
 		for _, name := range configuration.Unused {
-			notes = append(notes, fmt.Sprintf("note: nothing in %s counts: it has no framework.messenger, messenger, parameters, doctrine or imports for --env %s",
-				egress.OneLine(name), configuration.Environment))
+			notes = append(notes,
+				fmt.Sprintf("note: nothing in %s counts: it has no framework.messenger, messenger, parameters, "+
+					"doctrine or imports for --env %s",
+					egress.OneLine(name), configuration.Environment))
 		}
 	}
 	for _, key := range configuration.UnknownKeys {
@@ -169,15 +178,21 @@ func (f *sourceFlags) projectNotes(configuration *messenger.Configuration) []str
 		return nil
 	}
 	read := append(configuration.Contributing(), f.project.DotenvFiles...)
-	notes := []string{fmt.Sprintf("note: read for --env %s: %s", configuration.Environment, cmp.Or(egress.OneLine(strings.Join(read, ", ")), "no file that concerns Messenger"))}
+	notes := []string{
+		fmt.Sprintf("note: read for --env %s: %s", configuration.Environment,
+			cmp.Or(egress.OneLine(strings.Join(read, ", ")), "no file that concerns Messenger")),
+	}
 	if others := len(configuration.Unused); others > 0 {
 		notes = append(notes, fmt.Sprintf("note: other files that were read: %d; nothing in them concerns Messenger", others))
 	}
 	for _, unread := range f.project.Unread {
 		notes = append(notes, fmt.Sprintf("warning: %s was not read: %s", egress.OneLine(unread.Name), unread.Why))
 	}
-	if configuration.Declared && slices.ContainsFunc(f.project.Unread, func(unread project.Unread) bool { return filepath.Ext(unread.Name) == ".php" }) {
-		notes = append(notes, "note: if the PHP configures Messenger, let Symfony write the whole with "+messenger.DebugConfig+", and name messenger.yaml in the place of --project")
+	if configuration.Declared &&
+		slices.ContainsFunc(f.project.Unread, func(unread project.Unread) bool { return filepath.Ext(unread.Name) == ".php" }) {
+		notes = append(notes,
+			"note: if the PHP configures Messenger, let Symfony write the whole with "+messenger.DebugConfig+
+				", and name messenger.yaml in the place of --project")
 	}
 	return notes
 }
@@ -193,7 +208,10 @@ func (f *sourceFlags) dotenvNote(configuration *messenger.Configuration) []strin
 	if len(names) == 0 {
 		return nil
 	}
-	return []string{"note: the .env files gave " + strings.Join(names, ", ") + ": use --set-env for what has another value where the application runs"}
+	return []string{
+		"note: the .env files gave " + strings.Join(names, ", ") +
+			": use --set-env for what has another value where the application runs",
+	}
 }
 
 // unread returns the files that Symfony loads but this command did not read.

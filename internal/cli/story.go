@@ -40,14 +40,16 @@ func (w *windowCommand) validateFlags(*cobra.Command, []string) error {
 // printTimeline prints the worst-case timeline of one transport.
 func printTimeline(out io.Writer, format, transport string, inbox *v1alpha1.MessagingInbox) error {
 	if role, is := assessment.Roles(&inbox.Spec)[transport]; is {
-		return fmt.Errorf("the inbox records no message of %s itself, so there is no proof to tell of (%s: %s)", transport, role.Is, role.Meaning)
+		return fmt.Errorf("the inbox records no message of %s itself, so there is no proof to tell of (%s: %s)",
+			transport, role.Is, role.Meaning)
 	}
 	requirement, _ := assessment.ObservedRequirement(&inbox.Spec, assessment.LastSeen(inbox, time.Now()))
 	names := make([]string, 0, len(requirement.Windows))
 	for _, window := range requirement.Windows {
 		if window.Transport == transport {
 			_, err := fmt.Fprint(out, renderTimeline(format, window, assessment.EffectiveRetention(&inbox.Spec)))
-			if safe := retentionSafe(inbox, requirement); err == nil && format == outputTable && safe.Status != metav1.ConditionTrue {
+			if safe := retentionSafe(inbox, requirement); err == nil && format == outputTable &&
+				safe.Status != metav1.ConditionTrue {
 				// The operator may know of problems outside this route, such as lost records.
 				_, err = fmt.Fprintf(out, "\nRetentionSafe: %s (%s). %s\n", safe.Status, safe.Reason, safe.Message)
 			}
@@ -58,7 +60,8 @@ func printTimeline(out io.Writer, format, transport string, inbox *v1alpha1.Mess
 		}
 		names = append(names, window.Transport)
 	}
-	return fmt.Errorf("%s has no transport %q; it has %s", qualified(inbox.Namespace, inbox.Name), transport, strings.Join(names, ", "))
+	return fmt.Errorf("%s has no transport %q; it has %s",
+		qualified(inbox.Namespace, inbox.Name), transport, strings.Join(names, ", "))
 }
 
 func renderTimeline(format string, window redelivery.Window, kept time.Duration) string {

@@ -85,7 +85,8 @@ func (s *suspendCommand) run(command *cobra.Command, name string) error {
 		before := inbox.DeepCopy()
 		inbox.Spec.Suspend = s.suspend
 		// Use a merge patch, because server-side apply would take the field from its manager.
-		if err := connected.Patch(command.Context(), inbox, client.MergeFrom(before), client.FieldOwner(fieldManager)); err != nil {
+		if err := connected.Patch(command.Context(), inbox, client.MergeFrom(before),
+			client.FieldOwner(fieldManager)); err != nil {
 			return fmt.Errorf("setting spec.suspend of %s in namespace %s: %w", name, connected.namespace, err)
 		}
 		setKind(inbox)

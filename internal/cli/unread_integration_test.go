@@ -18,18 +18,25 @@ func TestCheck_ReportsFailedQueries(t *testing.T) {
 		unknown      []string
 	}{
 		"a locked table": {`CREATE INDEX ON messenger_inbox (handled_at)`, "messenger_inbox",
-			[]string{"how the newest records are dated: ", "what other resources need of this table, and whether it has transports that nobody declared: "}},
+			[]string{
+				"how the newest records are dated: ",
+				"what other resources need of this table, and whether it has transports that nobody declared: ",
+			}},
 		// Leases are read from another partition. Without a timestamp index, the newest records are not
 		// queried.
 		"a locked partition": {``, "of_orders", []string{"whether the table has transports that nobody declared: "}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			target := pgtest.Shared(t).NewDatabase(t)
-			pgtest.ExecuteAt(t, target, `CREATE TABLE messenger_inbox (consumer varchar(190), message_id varchar(190), handled_at timestamptz NOT NULL, PRIMARY KEY (consumer, message_id)) PARTITION BY LIST (consumer)`,
-				`CREATE TABLE of_orders PARTITION OF messenger_inbox FOR VALUES IN ('orders')`, `CREATE TABLE others PARTITION OF messenger_inbox DEFAULT`, test.more)
+			pgtest.ExecuteAt(t, target,
+				`CREATE TABLE messenger_inbox (consumer varchar(190), message_id varchar(190), handled_at timestamptz NOT NULL, `+
+					`PRIMARY KEY (consumer, message_id)) PARTITION BY LIST (consumer)`,
+				`CREATE TABLE of_orders PARTITION OF messenger_inbox FOR VALUES IN ('orders')`,
+				`CREATE TABLE others PARTITION OF messenger_inbox DEFAULT`, test.more)
 			holder := pgtest.Connect(t, target)
 			pgtest.Execute(t, holder, `BEGIN; LOCK TABLE `+test.locked)
-			said := runCheck(t, target).must(t, exitFailure, "lock timeout", "SchemaReady           True     ContractMet", "Ready                 Unknown  LockTimeout")
+			said := runCheck(t, target).must(t, exitFailure, "lock timeout",
+				"SchemaReady           True     ContractMet", "Ready                 Unknown  LockTimeout")
 			var unknown []string
 			for line := range strings.Lines(said.stdout) {
 				if what, found := strings.CutPrefix(line, "It is not known "); found {

@@ -61,7 +61,8 @@ record still exists by then: as text, a Mermaid diagram (-o mermaid) or an image
 		},
 	}
 	addManifestFlags(command, &w.files, &w.output)
-	command.Flags().StringVar(&w.story, "story", "", "print the worst-case timeline of this transport; -o accepts table, mermaid or svg")
+	command.Flags().StringVar(&w.story, "story", "",
+		"print the worst-case timeline of this transport; -o accepts table, mermaid or svg")
 	command.PreRunE = w.validateFlags
 	w.addFlags(command)
 	w.addAllNamespacesFlag(command)
@@ -112,7 +113,8 @@ func (w *windowCommand) read(command *cobra.Command, arguments []string) ([]*v1a
 // isFile reports whether an argument looks like a file name rather than a resource name.
 func isFile(argument string) bool {
 	extension := filepath.Ext(argument)
-	return extension == ".yaml" || extension == ".yml" || extension == ".json" || strings.Contains(argument, "/") || argument == "-"
+	return extension == ".yaml" || extension == ".yml" || extension == ".json" || strings.Contains(argument, "/") ||
+		argument == "-"
 }
 
 func printWindow(out io.Writer, format string, inbox *v1alpha1.MessagingInbox) error {
@@ -190,7 +192,10 @@ func windowDocument(inbox *v1alpha1.MessagingInbox, requirement redelivery.Requi
 			Undeclared: append([]string{}, window.Undeclared...),
 		}
 		for _, term := range window.Terms {
-			transport.Terms = append(transport.Terms, termJSON{Name: term.Name, Transport: term.Transport, Seconds: term.Value.Seconds(), Origin: string(term.Origin)})
+			transport.Terms = append(transport.Terms,
+				termJSON{
+					Name: term.Name, Transport: term.Transport, Seconds: term.Value.Seconds(), Origin: string(term.Origin),
+				})
 		}
 		document.Transports = append(document.Transports, transport)
 	}
@@ -205,7 +210,9 @@ func boundedSeconds(d time.Duration, bounded bool) *float64 {
 	return &seconds
 }
 
-func printWindowTable(out io.Writer, inbox *v1alpha1.MessagingInbox, requirement redelivery.Requirement, safe metav1.Condition) error {
+func printWindowTable(
+	out io.Writer, inbox *v1alpha1.MessagingInbox, requirement redelivery.Requirement, safe metav1.Condition,
+) error {
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	_, _ = fmt.Fprintf(table, "%s\n\n", qualified(inbox.Namespace, inbox.Name))
 	_, _ = fmt.Fprintln(table, "TRANSPORT\tTERM\tVALUE\tORIGIN")
@@ -231,7 +238,8 @@ func printWindowTable(out io.Writer, inbox *v1alpha1.MessagingInbox, requirement
 		_, _ = fmt.Fprintf(table, "\nNot covered:\n%s\n", strings.Join(notCovered, "\n"))
 	}
 	withMargin, bounded := requirement.WithMargin(int64(inbox.Spec.Retention.MarginPercent))
-	_, _ = fmt.Fprintf(table, "\nRequired: %s, with a margin of %d %%: %s\n", humanOr(requirement.Required, requirement.Bounded), inbox.Spec.Retention.MarginPercent, humanOr(withMargin, bounded))
+	_, _ = fmt.Fprintf(table, "\nRequired: %s, with a margin of %d %%: %s\n",
+		humanOr(requirement.Required, requirement.Bounded), inbox.Spec.Retention.MarginPercent, humanOr(withMargin, bounded))
 	_, _ = fmt.Fprintf(table, "RetentionSafe: %s (%s). %s\n", safe.Status, safe.Reason, safe.Message)
 	if err := table.Flush(); err != nil {
 		return fmt.Errorf("printing the windows: %w", err)

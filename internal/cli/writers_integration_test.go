@@ -26,16 +26,39 @@ func TestCheck_InspectsRecordTimestamps(t *testing.T) {
 		says            []string
 		never           string
 	}{
-		"as they should be":        {"timestamp(0)", "now() AT TIME ZONE 'UTC'", []string{"RetentionSafe         True     CoversWindow", "It is not verified yet that handled_at is written in the time zone UTC. Until then, pruning keeps records 26h longer"}, "Contradicted"},
-		"written in Tokyo's":       {"timestamp(0)", "now() AT TIME ZONE 'Asia/Tokyo'", []string{"RetentionSafe         False    TimeZoneContradicted", "dated up to 9h after the database's clock", "such as Asia/Tokyo"}, "True     CoversWindow"},
-		"by a clock that is ahead": {"timestamptz", "now() + interval '40 minutes'", []string{"RetentionSafe         False    WriterClockWrong", "up to 40m after"}, "True     CoversWindow"},
-		"with time zone":           {"timestamptz", "now()", []string{"RetentionSafe         True     CoversWindow", "Until then, pruning keeps records 26h longer"}, "Contradicted"},
+		"as they should be": {
+			"timestamp(0)", "now() AT TIME ZONE 'UTC'",
+			[]string{
+				"RetentionSafe         True     CoversWindow",
+				"It is not verified yet that handled_at is written in the time zone UTC. Until then, " +
+					"pruning keeps records 26h longer",
+			}, "Contradicted",
+		},
+		"written in Tokyo's": {
+			"timestamp(0)", "now() AT TIME ZONE 'Asia/Tokyo'",
+			[]string{
+				"RetentionSafe         False    TimeZoneContradicted", "dated up to 9h after the database's clock",
+				"such as Asia/Tokyo",
+			}, "True     CoversWindow",
+		},
+		"by a clock that is ahead": {
+			"timestamptz", "now() + interval '40 minutes'",
+			[]string{"RetentionSafe         False    WriterClockWrong", "up to 40m after"}, "True     CoversWindow",
+		},
+		"with time zone": {
+			"timestamptz", "now()",
+			[]string{"RetentionSafe         True     CoversWindow", "Until then, pruning keeps records 26h longer"},
+			"Contradicted",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			target := pgtest.Shared(t).NewDatabase(t)
-			pgtest.ExecuteAt(t, target, `CREATE TABLE messenger_inbox (consumer varchar(190), message_id varchar(190), handled_at `+test.column+` NOT NULL, PRIMARY KEY (consumer, message_id))`,
+			pgtest.ExecuteAt(t, target,
+				`CREATE TABLE messenger_inbox (consumer varchar(190), message_id varchar(190), handled_at `+test.column+` NOT NULL, `+
+					`PRIMARY KEY (consumer, message_id))`,
 				`CREATE INDEX ON messenger_inbox (handled_at)`)
-			pgtest.ExecuteAt(t, target, `INSERT INTO messenger_inbox SELECT 'orders', n::text, `+test.written+` FROM generate_series(1, 10) AS n`)
+			pgtest.ExecuteAt(t, target,
+				`INSERT INTO messenger_inbox SELECT 'orders', n::text, `+test.written+` FROM generate_series(1, 10) AS n`)
 			said := runCheck(t, target)
 			must.Say(t, said.stdout, test.says...)
 			if strings.Contains(said.stdout, test.never) {
@@ -49,16 +72,19 @@ func TestCheck_ReportsRowLevelSecurity(t *testing.T) {
 	target := newExpiredInbox(t, 10)
 	role := pgtest.NewRole(t, target, `GRANT SELECT, DELETE ON messenger_inbox TO {role}`,
 		`ALTER TABLE messenger_inbox ENABLE ROW LEVEL SECURITY`, `CREATE POLICY everybody ON messenger_inbox USING (true)`)
-	runCheck(t, role.URL).must(t, 1, "SchemaReady           False    RowLevelSecurity", role.In(`ALTER ROLE "{role}" BYPASSRLS`))
+	runCheck(t, role.URL).must(t, 1, "SchemaReady           False    RowLevelSecurity",
+		role.In(`ALTER ROLE "{role}" BYPASSRLS`))
 }
 
 func TestPrune_AddsZoneMarginByDefault(t *testing.T) {
-	const rows = `INSERT INTO messenger_inbox SELECT 'orders', 'young-' || n, (now() AT TIME ZONE 'UTC') - interval '8 days' FROM generate_series(1, 50) n`
+	const rows = `INSERT INTO messenger_inbox SELECT 'orders', 'young-' || n, (now() AT TIME ZONE 'UTC') - interval '8 days' ` +
+		`FROM generate_series(1, 50) n`
 	prune := pruneArgs(t, "")
 	target := newExpiredInbox(t, 100)
 	pgtest.ExecuteAt(t, target, rows)
 	o := finish(t, command(target, prune...), nil)
-	if r := o.report(t); o.code != 0 || r.RowsDeleted != 100 || !strings.Contains(r.Message, "26h0m0s longer") || !strings.Contains(r.Message, "not been verified") {
+	if r := o.report(t); o.code != 0 || r.RowsDeleted != 100 || !strings.Contains(r.Message, "26h0m0s longer") ||
+		!strings.Contains(r.Message, "not been verified") {
 		t.Errorf("exit code %d, report %s%s", o.code, o.stdout, o.stderr)
 	}
 	o = finish(t, command(target, append(prune, "--zone-margin=0s")...), nil)

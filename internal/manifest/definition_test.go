@@ -20,7 +20,9 @@ func TestCRD_PassesAPIServerValidation(t *testing.T) {
 	apiextensionsv1.SetDefaults_CustomResourceDefinition(&versioned)
 	apiextensionsv1.SetDefaults_CustomResourceDefinitionSpec(&versioned.Spec)
 	var internal apiextensions.CustomResourceDefinition
-	must.Succeed(t, apiextensionsv1.Convert_v1_CustomResourceDefinition_To_apiextensions_CustomResourceDefinition(&versioned, &internal, nil))
+	must.Succeed(t,
+		apiextensionsv1.Convert_v1_CustomResourceDefinition_To_apiextensions_CustomResourceDefinition(&versioned,
+			&internal, nil))
 	internal.Status.StoredVersions = []string{versioned.Spec.Versions[0].Name}
 	for _, errs := range validation.ValidateCustomResourceDefinition(t.Context(), &internal) {
 		t.Error(errs)
@@ -30,6 +32,7 @@ func TestCRD_PassesAPIServerValidation(t *testing.T) {
 func TestCRD_StaysSmall(t *testing.T) {
 	const limit = 150 << 10
 	if size := len(crd.Definition); size > limit {
-		t.Errorf("the CRD has %d bytes, more than %d: client-side kubectl apply stores it in an annotation of at most 256 KiB", size, limit)
+		t.Errorf("the CRD has %d bytes, more than %d: client-side kubectl apply stores it in an "+
+			"annotation of at most 256 KiB", size, limit)
 	}
 }

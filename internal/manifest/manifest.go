@@ -49,7 +49,8 @@ func Content(path string) ([]byte, error) {
 		}
 		defer func() { _ = file.Close() }() // The file is read-only.
 		if info, err := file.Stat(); err == nil && info.IsDir() {
-			return nil, fmt.Errorf("%s is a folder: name the manifests in it, such as %s", path, filepath.Join(path, "inbox.yaml"))
+			return nil, fmt.Errorf("%s is a folder: name the manifests in it, such as %s",
+				path, filepath.Join(path, "inbox.yaml"))
 		}
 		source = file
 	}
@@ -130,7 +131,8 @@ func parseDocument(document []byte) (inbox *v1alpha1.MessagingInbox, other strin
 		return nil, "", fmt.Errorf("not valid YAML: %w", err)
 	}
 	if hasTrailingObject(document) {
-		return nil, "", errors.New("more follows behind the first object, and would not be read: begin each object with a line ---")
+		return nil, "",
+			errors.New("more follows behind the first object, and would not be read: begin each object with a line ---")
 	}
 	object := &unstructured.Unstructured{Object: content}
 	if object.GetKind() != v1alpha1.Kind {
@@ -143,7 +145,8 @@ func parseDocument(document []byte) (inbox *v1alpha1.MessagingInbox, other strin
 // rejectHidden rejects documents that would hide a MessagingInbox: a misspelled or missing kind, or
 // a possibly nested list that contains the resource.
 func rejectHidden(object *unstructured.Unstructured) error {
-	if group, _, _ := strings.Cut(object.GetAPIVersion(), "/"); group == v1alpha1.GroupVersion.Group && object.GetKind() != v1alpha1.Kind+"List" {
+	if group, _, _ := strings.Cut(object.GetAPIVersion(), "/"); group == v1alpha1.GroupVersion.Group &&
+		object.GetKind() != v1alpha1.Kind+"List" {
 		return fmt.Errorf("the kind is %q, but %s has only %s", object.GetKind(), group, v1alpha1.Kind)
 	}
 	if object.GetKind() == "" && object.Object["spec"] != nil {
@@ -156,7 +159,8 @@ func rejectHidden(object *unstructured.Unstructured) error {
 			continue
 		}
 		if fields["kind"] == v1alpha1.Kind {
-			return fmt.Errorf("it is a %s that holds a %s, which is not read there: write each as a document of its own", object.GetKind(), v1alpha1.Kind)
+			return fmt.Errorf("it is a %s that holds a %s, which is not read there: write each as a document of its own",
+				object.GetKind(), v1alpha1.Kind)
 		}
 		if err := rejectHidden(&unstructured.Unstructured{Object: fields}); err != nil {
 			return fmt.Errorf("in a %s: %w", object.GetKind(), err)
@@ -168,7 +172,8 @@ func rejectHidden(object *unstructured.Unstructured) error {
 // toInbox validates and defaults the object as the API server would, and converts it.
 func toInbox(object *unstructured.Unstructured) (*v1alpha1.MessagingInbox, error) {
 	if version := object.GetAPIVersion(); version != v1alpha1.GroupVersion.String() {
-		return nil, fmt.Errorf("%s %s: apiVersion is %q, but this version of the operator serves %s", v1alpha1.Kind, object.GetName(), version, v1alpha1.GroupVersion)
+		return nil, fmt.Errorf("%s %s: apiVersion is %q, but this version of the operator serves %s",
+			v1alpha1.Kind, object.GetName(), version, v1alpha1.GroupVersion)
 	}
 	rules, err := compiled()
 	if err != nil {

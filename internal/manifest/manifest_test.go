@@ -29,7 +29,10 @@ func TestParse_AppliesDefaults(t *testing.T) {
 	if spec.Database.URLSecretRef.Key != "url" || spec.Database.Schema != "public" {
 		t.Errorf("database = %+v", spec.Database)
 	}
-	if spec.Table.Name != "messenger_inbox" || spec.Table.Columns != (v1alpha1.ColumnsSpec{Transport: "consumer", MessageID: "message_id", ProcessedAt: "handled_at"}) || spec.Table.TimeZone != "UTC" {
+	if spec.Table.Name != "messenger_inbox" ||
+		spec.Table.Columns != (v1alpha1.ColumnsSpec{
+			Transport: "consumer", MessageID: "message_id", ProcessedAt: "handled_at",
+		}) || spec.Table.TimeZone != "UTC" {
 		t.Errorf("table = %+v", spec.Table)
 	}
 	if spec.Retention.Period != hours(168) || spec.Retention.MarginPercent != 10 || spec.Retention.ApplicationPeriod != "168h" {
@@ -46,29 +49,39 @@ func TestParse_AppliesDefaults(t *testing.T) {
 	if !spec.Transports[0].Inbox || spec.Transports[0].BatchHandlers {
 		t.Errorf("transport = %+v", spec.Transports[0])
 	}
-	if spec.Pruning.Schedule != "H/15 * * * *" || spec.Pruning.BatchSize != 20000 || spec.Pruning.MaxDuration != minutes(10) || spec.Pruning.Pace != nil || spec.Pruning.MaxSharePercent != 30 {
+	if spec.Pruning.Schedule != "H/15 * * * *" || spec.Pruning.BatchSize != 20000 ||
+		spec.Pruning.MaxDuration != minutes(10) || spec.Pruning.Pace != nil || spec.Pruning.MaxSharePercent != 30 {
 		t.Errorf("pruning = %+v", spec.Pruning)
 	}
 }
 
 func TestParse_AcceptsValidManifests(t *testing.T) {
 	for name, spec := range map[string]string{
-		"a quote in a table name":              oneTransport + `  table: {name: "in\"box"}`,
-		"an identifier of 63 bytes":            oneTransport + "  table: {name: " + strings.Repeat("a", 63) + "}",
-		"300 transports":                       manyTransports(300),
-		"a multiplier as a number or a string": "  transports: [{name: a, type: amqp, redelivery: {retryStrategy: {multiplier: 2, jitter: \"0.1\"}}}]",
-		"an outbox and a target that has one":  "  transports: [{name: a, type: amqp, outbox: o, dispatchesAfterCurrentBus: [a]}, {name: o, type: doctrine}]",
-		"quantities of every kind":             oneTransport + "  retention: {maxTableSize: 1.5Ti}\n  pruning: {job: {resources: {limits: {cpu: 1, memory: 134217728}, requests: {cpu: 100m, memory: 128Mi}}}}",
-		"a retention of zero, judged later":    oneTransport + "  retention: {period: 0s}",
-		"a custom transport with its window":   "  transports: [{name: a, type: custom, redelivery: {window: 96h}}]",
-		"sync that retries and forwards":       "  transports: [{name: a, type: sync, failureTransport: f, redelivery: {sync: {retry: true, failureTransport: true}, retryStrategy: {maxRetries: 2}}}, {name: f, type: mongodb, redelivery: {redeliverTimeout: 1h, maxAge: 1h}}]",
-		"redeliveries that are not rejected":   "  transports: [{name: a, type: amqp, redelivery: {rejectRedeliveredMessages: false}}, {name: b, type: ampSQL, redelivery: {redeliverTimeout: 1h}}]",
-		"batch and ordinary handlers":          "  transports: [{name: a, type: amqp, batchHandlers: true, ordinaryHandlers: true}]",
-		"a cycle, judged later":                "  transports: [{name: a, type: amqp, failureTransport: f}, {name: f, type: amqp, failureTransport: a}]",
-		"a schedule that is judged later":      oneTransport + "  pruning: {schedule: '0 0 30 2 *', timeZone: Mars/Olympus}",
-		"names of a pod":                       oneTransport + "  pruning: {maxReplicaLag: 1s, job: {serviceAccountName: pruner.of-1, priorityClassName: low}}",
-		"empty names of a pod":                 oneTransport + "  pruning: {job: {serviceAccountName: '', priorityClassName: ''}}",
-		"a schedule by name":                   oneTransport + "  pruning: {schedule: '@hourly'}",
+		"a quote in a table name":   oneTransport + `  table: {name: "in\"box"}`,
+		"an identifier of 63 bytes": oneTransport + "  table: {name: " + strings.Repeat("a", 63) + "}",
+		"300 transports":            manyTransports(300),
+		"a multiplier as a number or a string": "  transports: [{name: a, type: amqp, " +
+			"redelivery: {retryStrategy: {multiplier: 2, jitter: \"0.1\"}}}]",
+		"an outbox and a target that has one": "  transports: [{name: a, type: amqp, outbox: o, " +
+			"dispatchesAfterCurrentBus: [a]}, {name: o, type: doctrine}]",
+		"quantities of every kind": oneTransport + "  retention: {maxTableSize: 1.5Ti}\n  pruning: {job: " +
+			"{resources: {limits: {cpu: 1, memory: 134217728}, requests: {cpu: 100m, memory: 128Mi}}}}",
+		"a retention of zero, judged later":  oneTransport + "  retention: {period: 0s}",
+		"a custom transport with its window": "  transports: [{name: a, type: custom, redelivery: {window: 96h}}]",
+		"sync that retries and forwards": "  transports: [{name: a, type: sync, failureTransport: f, " +
+			"redelivery: {sync: {retry: true, failureTransport: true}, retryStrategy: {maxRetries: 2}}}, {name: f, " +
+			"type: mongodb, redelivery: {redeliverTimeout: 1h, maxAge: 1h}}]",
+		"redeliveries that are not rejected": "  transports: [{name: a, type: amqp, redelivery: " +
+			"{rejectRedeliveredMessages: false}}, {name: b, type: ampSQL, redelivery: {redeliverTimeout: 1h}}]",
+		"batch and ordinary handlers": "  transports: [{name: a, type: amqp, batchHandlers: true, ordinaryHandlers: true}]",
+		"a cycle, judged later": "  transports: [{name: a, type: amqp, " +
+			"failureTransport: f}, {name: f, type: amqp, failureTransport: a}]",
+		"a schedule that is judged later": oneTransport + "  pruning: {schedule: '0 0 30 2 *', timeZone: Mars/Olympus}",
+		"names of a pod": oneTransport +
+			"  pruning: {maxReplicaLag: 1s, job: {serviceAccountName: pruner.of-1, priorityClassName: low}}",
+		"empty names of a pod": oneTransport +
+			"  pruning: {job: {serviceAccountName: '', priorityClassName: ''}}",
+		"a schedule by name": oneTransport + "  pruning: {schedule: '@hourly'}",
 	} {
 		t.Run(name, func(t *testing.T) {
 			if _, err := Parse("shop.yaml", fmt.Appendf(nil, smallest, spec)); err != nil {
@@ -80,57 +93,181 @@ func TestParse_AcceptsValidManifests(t *testing.T) {
 
 func TestParse_RejectsInvalidManifests(t *testing.T) {
 	for name, refused := range map[string]struct{ spec, why string }{
-		"no transports":                                     {"  transports: []", "at least 1 items"},
-		"too many transports":                               {manyTransports(321), "must have at most 320 items"},
-		"two transports of one name":                        {"  transports: [{name: a, type: amqp}, {name: a, type: redis}]", "spec.transports[1]: Duplicate value"},
-		"a name that is not declared, as failure transport": {"  transports: [{name: a, type: amqp, failureTransport: failed}]", "transport a: failureTransport must name another transport that is declared in spec.transports, and names failed"},
-		"itself as failure transport":                       {"  transports: [{name: a, type: amqp, failureTransport: a}]", "transport a: failureTransport must name another transport that is declared in spec.transports"},
-		"a name that is not declared, as outbox":            {"  transports: [{name: a, type: amqp, outbox: o}]", "transport a: outbox must name another transport that is declared in spec.transports"},
-		"itself as outbox":                                  {"  transports: [{name: a, type: amqp, outbox: a}]", "transport a: outbox must name another transport that is declared in spec.transports"},
-		"a dispatch after the current bus without outbox":   {"  transports: [{name: a, type: amqp, dispatchesAfterCurrentBus: [b]}, {name: b, type: amqp}]", "transport a: each transport in dispatchesAfterCurrentBus must be declared in spec.transports and have an outbox: Symfony refuses"},
-		"a dispatch after the current bus to nowhere":       {"  transports: [{name: a, type: amqp, dispatchesAfterCurrentBus: [mail]}]", "transport a: each transport in dispatchesAfterCurrentBus must be declared"},
-		"a custom transport without window":                 {"  transports: [{name: a, type: custom}]", "transport a: a custom transport must declare redelivery.window"},
-		"the reserved name of notices":                      {"  transports: [{name: messaginginbox.lease, type: amqp}]", "is reserved for leases"},
-		"the reserved name":                                 {"  transports: [{name: messaginginbox.drill, type: amqp}]", "is reserved for drills"},
-		"an unknown type":                                   {"  transports: [{name: a, type: kafka}]", `supported values: "amqp"`},
-		"sync options on amqp":                              {"  transports: [{name: a, type: amqp, redelivery: {sync: {retry: true}}}]", "redelivery.sync holds options of sync transports"},
-		"a sync failure transport without a name":           {"  transports: [{name: a, type: sync, redelivery: {sync: {failureTransport: true}}}]", "redelivery.sync.failureTransport needs failureTransport"},
-		"a rejection on redis":                              {"  transports: [{name: a, type: redis, redelivery: {rejectRedeliveredMessages: false}}]", "redelivery.rejectRedeliveredMessages is an option of amqp transports"},
-		"redeliverTimeout on beanstalkd":                    {"  transports: [{name: a, type: beanstalkd, redelivery: {redeliverTimeout: 1h}}]", "redelivery.redeliverTimeout is an option of doctrine, redis, mongodb and ampSQL transports"},
-		"ordinary handlers without batch handlers":          {"  transports: [{name: a, type: amqp, ordinaryHandlers: true}]", "it needs batchHandlers"},
-		"an option of another type":                         {"  transports: [{name: a, type: amqp, redelivery: {ttr: 90s}}]", "transport a: redelivery.ttr is an option of beanstalkd transports"},
-		"a password of sentinels on amqp":                   {"  transports: [{name: a, type: amqp, observe: {urlSecretRef: {name: s}, sentinelPasswordSecretRef: {name: s}}}]", "transport a: observe.sentinelPasswordSecretRef is for the sentinels of redis transports"},
-		"a user of sentinels without a password":            {"  transports: [{name: a, type: redis, observe: {urlSecretRef: {name: s}, sentinelUsername: watcher}}]", "sentinelUsername needs sentinelPasswordSecretRef"},
-		"a URL in place of a Secret's name":                 {"  transports: [{name: a, type: redis, observe: {urlSecretRef: {name: 'redis://redis/a'}}}]", "observe.urlSecretRef: Invalid value: name and key are those of a Secret"},
-		"a URL in place of a Secret's key":                  {"  transports: [{name: a, type: redis, observe: {urlSecretRef: {name: a, key: 'redis://redis/a'}}}]", "name and key are those of a Secret"},
-		"a retry service beside its numbers":                {"  transports: [{name: a, type: amqp, redelivery: {retryStrategy: {service: x, delay: 3s}}}]", "service excludes delay"},
-		"a bound without a retry service":                   {"  transports: [{name: a, type: amqp, redelivery: {retryStrategy: {maxTotal: 1h}}}]", "maxTotal bounds a retry service"},
-		"a multiplier below one":                            {"  transports: [{name: a, type: amqp, redelivery: {retryStrategy: {multiplier: \"0.5\"}}}]", "multiplier must be from 1 to 1000"},
-		"a jitter above one":                                {"  transports: [{name: a, type: amqp, redelivery: {retryStrategy: {jitter: 2}}}]", "jitter must be from 0 to 1"},
-		"a multiplier that Go decodes only in minutes":      {"  transports: [{name: a, type: amqp, redelivery: {retryStrategy: {multiplier: \"1e-999999999\"}}}]", "multiplier must be from 1 to 1000"},
-		"a size that Go decodes only in minutes":            {oneTransport + "  retention: {maxTableSize: \"1e-999999999\"}", "must be a quantity that is not negative and has no exponent"},
-		"a memory that Go does not decode":                  {oneTransport + "  pruning: {job: {resources: {limits: {memory: \"1e1.5\"}}}}", "must be a quantity that is not negative and has no exponent"},
-		"a negative CPU":                                    {oneTransport + "  pruning: {job: {resources: {requests: {cpu: -1}}}}", "must be a quantity that is not negative"},
-		"a name that would command a terminal":              {`  transports: [{name: "a\e[2J", type: amqp}]`, "spec.transports[0].name: Invalid value"},
-		"no lost acknowledgements":                          {oneTransport + "  redelivery: {lostAcks: 0}", "spec.redelivery.lostAcks: Invalid value"},
-		"a negative duration":                               {oneTransport + "  retention: {period: -1h}", "must be a duration that is not negative"},
-		"a duration in days":                                {oneTransport + "  retention: {period: 7d}", "must be a duration that is not negative"},
-		"a duration in words":                               {oneTransport + "  retention: {period: 7 days}", "must be a duration that is not negative"},
-		"a duration that overflows":                         {oneTransport + "  retention: {period: 9999999999h}", "spec.retention.period"},
-		"a run without time":                                {oneTransport + "  pruning: {maxDuration: 0s}", "maxDuration must be from 1s to 24h"},
-		"a share below the default of the other":            {oneTransport + "  pruning: {maxSharePercent: 3}", "minSharePercent (5 by default) must be at most maxSharePercent (30 by default)"},
-		"a replica that must not lag at all":                {oneTransport + "  pruning: {maxReplicaLag: 0s}", "maxReplicaLag must be more than 0s: leave it out when replicas are not to be looked at"},
-		"a service account that is no name":                 {oneTransport + "  pruning: {job: {serviceAccountName: Not_A_Name}}", "spec.pruning.job.serviceAccountName: Invalid value"},
-		"a priority class that is no name":                  {oneTransport + "  pruning: {job: {priorityClassName: -low}}", "spec.pruning.job.priorityClassName: Invalid value"},
-		"an identifier of 64 bytes in 32 characters":        {oneTransport + "  table: {name: " + strings.Repeat("ä", 32) + "}", "at most 63 bytes"},
-		"a NUL in a table name":                             {oneTransport + `  table: {name: "in\0box"}`, "cannot contain a NUL"},
-		"an empty column name":                              {oneTransport + "  table: {columns: {transport: ''}}", "spec.table.columns.transport"},
-		"one column for two facts":                          {oneTransport + "  table: {columns: {transport: message_id}}", "must be three different columns"},
-		"a schedule of six fields":                          {oneTransport + "  pruning: {schedule: '0 */15 * * * *'}", "cron expression of five fields"},
-		"a time zone inside the schedule":                   {oneTransport + "  pruning: {schedule: 'TZ=UTC * * * * *'}", "the time zone has its own field"},
-		"an approved plan that is no digest":                {oneTransport + "  schema: {approvedPlan: latest}", "spec.schema.approvedPlan"},
-		"a field that does not exist":                       {oneTransport + "  retention: {days: 7}", "spec.retention.days: Forbidden: unknown field"},
-		"a field that is given twice":                       {oneTransport + "  suspend: true\n  suspend: false", `key "suspend" already set`},
+		"no transports":       {"  transports: []", "at least 1 items"},
+		"too many transports": {manyTransports(321), "must have at most 320 items"},
+		"two transports of one name": {
+			"  transports: [{name: a, type: amqp}, {name: a, type: redis}]", "spec.transports[1]: Duplicate value",
+		},
+		"a name that is not declared, as failure transport": {
+			"  transports: [{name: a, type: amqp, failureTransport: failed}]",
+			"transport a: failureTransport must name another transport that is declared in spec.transports, and names failed",
+		},
+		"itself as failure transport": {
+			"  transports: [{name: a, type: amqp, failureTransport: a}]",
+			"transport a: failureTransport must name another transport that is declared in spec.transports",
+		},
+		"a name that is not declared, as outbox": {
+			"  transports: [{name: a, type: amqp, outbox: o}]",
+			"transport a: outbox must name another transport that is declared in spec.transports",
+		},
+		"itself as outbox": {
+			"  transports: [{name: a, type: amqp, outbox: a}]",
+			"transport a: outbox must name another transport that is declared in spec.transports",
+		},
+		"a dispatch after the current bus without outbox": {
+			"  transports: [{name: a, type: amqp, dispatchesAfterCurrentBus: [b]}, {name: b, type: amqp}]",
+			"transport a: each transport in dispatchesAfterCurrentBus must be declared in spec.transports and have " +
+				"an outbox: Symfony refuses",
+		},
+		"a dispatch after the current bus to nowhere": {
+			"  transports: [{name: a, type: amqp, dispatchesAfterCurrentBus: [mail]}]",
+			"transport a: each transport in dispatchesAfterCurrentBus must be declared",
+		},
+		"a custom transport without window": {
+			"  transports: [{name: a, type: custom}]", "transport a: a custom transport must declare redelivery.window",
+		},
+		"the reserved name of notices": {
+			"  transports: [{name: messaginginbox.lease, type: amqp}]", "is reserved for leases",
+		},
+		"the reserved name": {
+			"  transports: [{name: messaginginbox.drill, type: amqp}]", "is reserved for drills",
+		},
+		"an unknown type": {
+			"  transports: [{name: a, type: kafka}]", `supported values: "amqp"`,
+		},
+		"sync options on amqp": {
+			"  transports: [{name: a, type: amqp, redelivery: {sync: {retry: true}}}]",
+			"redelivery.sync holds options of sync transports",
+		},
+		"a sync failure transport without a name": {
+			"  transports: [{name: a, type: sync, redelivery: {sync: {failureTransport: true}}}]",
+			"redelivery.sync.failureTransport needs failureTransport",
+		},
+		"a rejection on redis": {
+			"  transports: [{name: a, type: redis, redelivery: {rejectRedeliveredMessages: false}}]",
+			"redelivery.rejectRedeliveredMessages is an option of amqp transports",
+		},
+		"redeliverTimeout on beanstalkd": {
+			"  transports: [{name: a, type: beanstalkd, redelivery: {redeliverTimeout: 1h}}]",
+			"redelivery.redeliverTimeout is an option of doctrine, redis, mongodb and ampSQL transports",
+		},
+		"ordinary handlers without batch handlers": {
+			"  transports: [{name: a, type: amqp, ordinaryHandlers: true}]", "it needs batchHandlers",
+		},
+		"an option of another type": {
+			"  transports: [{name: a, type: amqp, redelivery: {ttr: 90s}}]",
+			"transport a: redelivery.ttr is an option of beanstalkd transports",
+		},
+		"a password of sentinels on amqp": {
+			"  transports: [{name: a, type: amqp, observe: {urlSecretRef: {name: s}, " +
+				"sentinelPasswordSecretRef: {name: s}}}]",
+			"transport a: observe.sentinelPasswordSecretRef is for the sentinels of redis transports",
+		},
+		"a user of sentinels without a password": {
+			"  transports: [{name: a, type: redis, observe: {urlSecretRef: {name: s}, sentinelUsername: watcher}}]",
+			"sentinelUsername needs sentinelPasswordSecretRef",
+		},
+		"a URL in place of a Secret's name": {
+			"  transports: [{name: a, type: redis, observe: {urlSecretRef: {name: 'redis://redis/a'}}}]",
+			"observe.urlSecretRef: Invalid value: name and key are those of a Secret",
+		},
+		"a URL in place of a Secret's key": {
+			"  transports: [{name: a, type: redis, observe: {urlSecretRef: {name: a, key: 'redis://redis/a'}}}]",
+			"name and key are those of a Secret",
+		},
+		"a retry service beside its numbers": {
+			"  transports: [{name: a, type: amqp, redelivery: {retryStrategy: {service: x, delay: 3s}}}]",
+			"service excludes delay",
+		},
+		"a bound without a retry service": {
+			"  transports: [{name: a, type: amqp, redelivery: {retryStrategy: {maxTotal: 1h}}}]",
+			"maxTotal bounds a retry service",
+		},
+		"a multiplier below one": {
+			"  transports: [{name: a, type: amqp, redelivery: {retryStrategy: {multiplier: \"0.5\"}}}]",
+			"multiplier must be from 1 to 1000",
+		},
+		"a jitter above one": {
+			"  transports: [{name: a, type: amqp, redelivery: {retryStrategy: {jitter: 2}}}]", "jitter must be from 0 to 1",
+		},
+		"a multiplier that Go decodes only in minutes": {
+			"  transports: [{name: a, type: amqp, redelivery: {retryStrategy: {multiplier: \"1e-999999999\"}}}]",
+			"multiplier must be from 1 to 1000",
+		},
+		"a size that Go decodes only in minutes": {
+			oneTransport + "  retention: {maxTableSize: \"1e-999999999\"}",
+			"must be a quantity that is not negative and has no exponent",
+		},
+		"a memory that Go does not decode": {
+			oneTransport + "  pruning: {job: {resources: {limits: {memory: \"1e1.5\"}}}}",
+			"must be a quantity that is not negative and has no exponent",
+		},
+		"a negative CPU": {
+			oneTransport + "  pruning: {job: {resources: {requests: {cpu: -1}}}}", "must be a quantity that is not negative",
+		},
+		"a name that would command a terminal": {
+			`  transports: [{name: "a\e[2J", type: amqp}]`, "spec.transports[0].name: Invalid value",
+		},
+		"no lost acknowledgements": {
+			oneTransport + "  redelivery: {lostAcks: 0}", "spec.redelivery.lostAcks: Invalid value",
+		},
+		"a negative duration": {
+			oneTransport + "  retention: {period: -1h}", "must be a duration that is not negative",
+		},
+		"a duration in days": {
+			oneTransport + "  retention: {period: 7d}", "must be a duration that is not negative",
+		},
+		"a duration in words": {
+			oneTransport + "  retention: {period: 7 days}", "must be a duration that is not negative",
+		},
+		"a duration that overflows": {
+			oneTransport + "  retention: {period: 9999999999h}", "spec.retention.period",
+		},
+		"a run without time": {
+			oneTransport + "  pruning: {maxDuration: 0s}", "maxDuration must be from 1s to 24h",
+		},
+		"a share below the default of the other": {
+			oneTransport + "  pruning: {maxSharePercent: 3}",
+			"minSharePercent (5 by default) must be at most maxSharePercent (30 by default)",
+		},
+		"a replica that must not lag at all": {
+			oneTransport + "  pruning: {maxReplicaLag: 0s}",
+			"maxReplicaLag must be more than 0s: leave it out when replicas are not to be looked at",
+		},
+		"a service account that is no name": {
+			oneTransport + "  pruning: {job: {serviceAccountName: Not_A_Name}}",
+			"spec.pruning.job.serviceAccountName: Invalid value",
+		},
+		"a priority class that is no name": {
+			oneTransport + "  pruning: {job: {priorityClassName: -low}}", "spec.pruning.job.priorityClassName: Invalid value",
+		},
+		"an identifier of 64 bytes in 32 characters": {
+			oneTransport + "  table: {name: " + strings.Repeat("ä", 32) + "}", "at most 63 bytes",
+		},
+		"a NUL in a table name": {
+			oneTransport + `  table: {name: "in\0box"}`, "cannot contain a NUL",
+		},
+		"an empty column name": {
+			oneTransport + "  table: {columns: {transport: ''}}", "spec.table.columns.transport",
+		},
+		"one column for two facts": {
+			oneTransport + "  table: {columns: {transport: message_id}}", "must be three different columns",
+		},
+		"a schedule of six fields": {
+			oneTransport + "  pruning: {schedule: '0 */15 * * * *'}", "cron expression of five fields",
+		},
+		"a time zone inside the schedule": {
+			oneTransport + "  pruning: {schedule: 'TZ=UTC * * * * *'}", "the time zone has its own field",
+		},
+		"an approved plan that is no digest": {
+			oneTransport + "  schema: {approvedPlan: latest}", "spec.schema.approvedPlan",
+		},
+		"a field that does not exist": {
+			oneTransport + "  retention: {days: 7}", "spec.retention.days: Forbidden: unknown field",
+		},
+		"a field that is given twice": {
+			oneTransport + "  suspend: true\n  suspend: false", `key "suspend" already set`,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, err := Parse("shop.yaml", fmt.Appendf(nil, smallest, refused.spec))
@@ -148,20 +285,35 @@ func TestManifest_MultipleDocuments(t *testing.T) {
 		t.Errorf("%d inboxes, error %v; want the 2 inboxes and the Secret passed over", len(inboxes), err)
 	}
 	for name, errs := range map[string]struct{ content, why string }{
-		"nothing of ours":          {secret, "all.yaml holds no MessagingInbox"},
-		"an empty file":            {"", "all.yaml holds no MessagingInbox"},
-		"a misspelt kind":          {good + "---\n" + strings.Replace(good, "kind: MessagingInbox", "kind: MessagingInbx", 1), `document 2: the kind is "MessagingInbx"`},
-		"no kind":                  {good + "---\n" + strings.Replace(good, "kind: MessagingInbox\n", "", 1), `document 2: the kind is ""`},
-		"one in a list":            {good + "---\napiVersion: v1\nkind: List\nitems: [{kind: MessagingInbox}]\n", "document 2: it is a List that holds a MessagingInbox"},
-		"neither kind nor version": {good + "---\nmetadata: {name: mail}\nspec: {suspend: true}\n", "document 2: it has a spec, but no kind"},
-		"one in a list of a list":  {good + "---\nkind: List\nitems: [{kind: List, items: [{kind: MessagingInbox}]}]\n", "document 2: in a List: it is a List that holds a MessagingInbox"},
-		"a later version":          {strings.Replace(good, "v1alpha1", "v9", 1), "apiVersion is"},
-		"a stream of JSON":         {`{"kind": "Secret"}` + "\n" + `{"kind": "MessagingInbox"}`, "document 1: more follows behind the first object"},
-		"behind an end":            {good + "...\n" + good, "document 1: more follows behind the first object"},
-		"a broken second one":      {good + "---\nkind: [", "all.yaml, document 2: not valid YAML"},
-		"no name":                  {strings.Replace(good, "{name: shop}", "{}", 1), "metadata.name: Required"},
-		"a name in upper case":     {strings.Replace(good, "{name: shop}", "{name: Shop}", 1), "metadata.name: Invalid value"},
-		"binary content":           {"\x00\x01\x02\xff", "all.yaml, document 1: not valid YAML"},
+		"nothing of ours": {secret, "all.yaml holds no MessagingInbox"},
+		"an empty file":   {"", "all.yaml holds no MessagingInbox"},
+		"a misspelt kind": {
+			good + "---\n" + strings.Replace(good, "kind: MessagingInbox", "kind: MessagingInbx", 1),
+			`document 2: the kind is "MessagingInbx"`,
+		},
+		"no kind": {
+			good + "---\n" + strings.Replace(good, "kind: MessagingInbox\n", "", 1), `document 2: the kind is ""`,
+		},
+		"one in a list": {
+			good + "---\napiVersion: v1\nkind: List\nitems: [{kind: MessagingInbox}]\n",
+			"document 2: it is a List that holds a MessagingInbox",
+		},
+		"neither kind nor version": {
+			good + "---\nmetadata: {name: mail}\nspec: {suspend: true}\n", "document 2: it has a spec, but no kind",
+		},
+		"one in a list of a list": {
+			good + "---\nkind: List\nitems: [{kind: List, items: [{kind: MessagingInbox}]}]\n",
+			"document 2: in a List: it is a List that holds a MessagingInbox",
+		},
+		"a later version": {strings.Replace(good, "v1alpha1", "v9", 1), "apiVersion is"},
+		"a stream of JSON": {
+			`{"kind": "Secret"}` + "\n" + `{"kind": "MessagingInbox"}`, "document 1: more follows behind the first object",
+		},
+		"behind an end":        {good + "...\n" + good, "document 1: more follows behind the first object"},
+		"a broken second one":  {good + "---\nkind: [", "all.yaml, document 2: not valid YAML"},
+		"no name":              {strings.Replace(good, "{name: shop}", "{}", 1), "metadata.name: Required"},
+		"a name in upper case": {strings.Replace(good, "{name: shop}", "{name: Shop}", 1), "metadata.name: Invalid value"},
+		"binary content":       {"\x00\x01\x02\xff", "all.yaml, document 1: not valid YAML"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			must.Get(Parse("all.yaml", []byte(errs.content))).Fails(t, errs.why)

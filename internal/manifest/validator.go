@@ -48,7 +48,8 @@ func newValidator() (*validator, error) {
 
 func compile(versioned *apiextensionsv1.CustomResourceValidation) (*validator, error) {
 	var internal apiextensions.CustomResourceValidation
-	if err := apiextensionsv1.Convert_v1_CustomResourceValidation_To_apiextensions_CustomResourceValidation(versioned, &internal, nil); err != nil {
+	if err := apiextensionsv1.Convert_v1_CustomResourceValidation_To_apiextensions_CustomResourceValidation(versioned,
+		&internal, nil); err != nil {
 		return nil, fmt.Errorf("converting the embedded CRD: %w", err)
 	}
 	structural, err := schema.NewStructural(internal.OpenAPIV3Schema)

@@ -47,7 +47,9 @@ func init() {
 		},
 		retryDelays: strategyDelays,
 		// Each distinct delay needs a queue. Since 8.2, Symfony rounds delays to use fewer queues.
-		rounding: rounding{delay: twoDigits, total: func(all time.Duration, _ int64) time.Duration { return add(all, add(all, 9)/10) }},
+		rounding: rounding{
+			delay: twoDigits, total: func(all time.Duration, _ int64) time.Duration { return add(all, add(all, 9)/10) },
+		},
 		settings: []*Definition{Heartbeat, ConsumerTimeout},
 		switches: []*Switch{RejectRedelivered},
 	})

@@ -20,12 +20,26 @@ func TestBackoff_RoundsAMQPDelaysUp(t *testing.T) {
 		strategy RetryStrategy
 		want     time.Duration
 	}{
-		"the defaults have two digits":             {RetryStrategy{}, 7700 * time.Millisecond},
-		"delays of 5234, 10468 and 20936 ms":       {RetryStrategy{Delay: Declared(5234 * time.Millisecond), Jitter: new(Ratio(0))}, (5300 + 11_000 + 21_000) * time.Millisecond},
-		"99 ms and 198 ms":                         {RetryStrategy{MaxRetries: DeclaredCount(2), Delay: Declared(99 * time.Millisecond), Jitter: new(Ratio(0))}, (99 + 200) * time.Millisecond},
-		"996 ms become 1 s":                        {RetryStrategy{MaxRetries: DeclaredCount(1), Delay: Declared(996 * time.Millisecond), Jitter: new(Ratio(0))}, time.Second},
-		"a million delays of maxDelay":             {RetryStrategy{MaxRetries: DeclaredCount(1_000_000), MaxDelay: Declared(101 * time.Millisecond)}, 110_000 * time.Second},
-		"a service, whose delays nobody knows":     {RetryStrategy{Service: "own", MaxTotal: Declared(time.Hour)}, 66 * time.Minute},
+		"the defaults have two digits": {RetryStrategy{}, 7700 * time.Millisecond},
+		"delays of 5234, 10468 and 20936 ms": {
+			RetryStrategy{Delay: Declared(5234 * time.Millisecond), Jitter: new(Ratio(0))},
+			(5300 + 11_000 + 21_000) * time.Millisecond,
+		},
+		"99 ms and 198 ms": {
+			RetryStrategy{MaxRetries: DeclaredCount(2), Delay: Declared(99 * time.Millisecond), Jitter: new(Ratio(0))},
+			(99 + 200) * time.Millisecond,
+		},
+		"996 ms become 1 s": {
+			RetryStrategy{MaxRetries: DeclaredCount(1), Delay: Declared(996 * time.Millisecond), Jitter: new(Ratio(0))},
+			time.Second,
+		},
+		"a million delays of maxDelay": {
+			RetryStrategy{MaxRetries: DeclaredCount(1_000_000), MaxDelay: Declared(101 * time.Millisecond)},
+			110_000 * time.Second,
+		},
+		"a service, whose delays nobody knows": {
+			RetryStrategy{Service: "own", MaxTotal: Declared(time.Hour)}, 66 * time.Minute,
+		},
 		"a service that delays nothing":            {RetryStrategy{Service: "own", MaxTotal: Declared(0)}, 0},
 		"a service with an odd number, rounded up": {RetryStrategy{Service: "own", MaxTotal: Declared(11)}, 13},
 	}
@@ -34,7 +48,10 @@ func TestBackoff_RoundsAMQPDelaysUp(t *testing.T) {
 			must.Equal(t, strategyDelays(Transport{Type: AMQP, Retry: test.strategy}).known.Value, test.want)
 		})
 	}
-	first := redelivery(Transport{Type: AMQP, Heartbeat: Declared(time.Minute), Retry: RetryStrategy{Delay: Declared(5234 * time.Millisecond), Jitter: new(Ratio(0))}})
+	first := redelivery(Transport{
+		Type: AMQP, Heartbeat: Declared(time.Minute),
+		Retry: RetryStrategy{Delay: Declared(5234 * time.Millisecond), Jitter: new(Ratio(0))},
+	})
 	must.Equal(t, first.known.Value, 3*time.Minute+5300*time.Millisecond, "R with its retry delay")
 }
 
@@ -47,30 +64,79 @@ func TestBackoff_SumsLongestDelays(t *testing.T) {
 		strategy RetryStrategy
 		want     time.Duration
 	}{
-		"the defaults of the framework":                  {RetryStrategy{}, 7700 * time.Millisecond},
-		"reference: 5 retries from 60 s":                 {RetryStrategy{MaxRetries: DeclaredCount(5), Delay: Declared(time.Minute), Multiplier: new(2 * One), Jitter: new(One / 10)}, 2046 * time.Second},
-		"reference: no retries":                          {RetryStrategy{MaxRetries: DeclaredCount(0)}, 0},
-		"a negative number of retries is none":           {RetryStrategy{MaxRetries: DeclaredCount(-1)}, 0},
-		"one retry":                                      {RetryStrategy{MaxRetries: DeclaredCount(1)}, 1100 * time.Millisecond},
-		"no delay":                                       {RetryStrategy{MaxRetries: DeclaredCount(1_000_000), Delay: Declared(0), MaxDelay: Declared(time.Hour)}, 0},
-		"no jitter":                                      {RetryStrategy{Jitter: new(Ratio(0))}, 7 * time.Second},
-		"a negative jitter is none":                      {RetryStrategy{Jitter: new(-half)}, 7 * time.Second},
-		"full jitter doubles":                            {RetryStrategy{Jitter: new(One)}, 14 * time.Second},
-		"the jitter is whole milliseconds, rounded down": {RetryStrategy{MaxRetries: DeclaredCount(1), Delay: Declared(19 * time.Millisecond)}, 20 * time.Millisecond},
-		"the delay is whole milliseconds, rounded up":    {RetryStrategy{MaxRetries: DeclaredCount(1), Delay: Declared(time.Millisecond + time.Nanosecond)}, 2 * time.Millisecond},
-		"a fractional delay is rounded up":               {RetryStrategy{MaxRetries: DeclaredCount(2), Delay: Declared(time.Millisecond), Multiplier: new(One + half), Jitter: new(Ratio(0))}, 3 * time.Millisecond},
-		"multiplier 1.5 is exact":                        {RetryStrategy{Multiplier: new(One + half), Jitter: new(Ratio(0))}, 4750 * time.Millisecond},
-		"multiplier 1.125 is exact":                      {RetryStrategy{Multiplier: new(One + eighth), Jitter: new(Ratio(0)), Delay: Declared(512 * time.Millisecond)}, 1736 * time.Millisecond},
-		"multiplier 1.1: PHP makes 1210 ms 1211 ms":      {RetryStrategy{Multiplier: new(One + One/10), Jitter: new(Ratio(0))}, (1000 + 1101 + 1211) * time.Millisecond},
-		"jitter 0.125 is exact":                          {RetryStrategy{Jitter: new(eighth)}, 7875 * time.Millisecond},
-		"a multiplier below 1 counts as 1":               {RetryStrategy{Multiplier: new(half), Jitter: new(Ratio(0))}, 3 * time.Second},
-		"a million equal delays":                         {RetryStrategy{MaxRetries: DeclaredCount(1_000_000), Multiplier: new(One)}, 1_100_000 * time.Second},
-		"maxDelay caps after the jitter":                 {RetryStrategy{MaxDelay: Declared(2100 * time.Millisecond)}, (1100 + 2100 + 2100) * time.Millisecond},
-		"maxDelay below the first delay":                 {RetryStrategy{MaxDelay: Declared(time.Second)}, 3 * time.Second},
-		"maxDelay makes a million retries finite":        {RetryStrategy{MaxRetries: DeclaredCount(1_000_000), MaxDelay: Declared(1100 * time.Millisecond)}, 1_100_000 * time.Second},
-		"a million delays of 1 ms that hardly grow":      {RetryStrategy{MaxRetries: DeclaredCount(1_000_000), Delay: Declared(time.Millisecond), Multiplier: new(One + 1), Jitter: new(Ratio(0))}, 1_999_999 * time.Millisecond},
-		"maxDelay caps what overflowed":                  {RetryStrategy{MaxRetries: DeclaredCount(2), Multiplier: new(Ratio(math.MaxInt64)), Delay: Declared(math.MaxInt64), MaxDelay: Declared(time.Hour)}, 2 * time.Hour},
-		"the largest delay that fits":                    {RetryStrategy{MaxRetries: DeclaredCount(1), Jitter: new(Ratio(0)), Delay: Declared(9_223_372_036_854 * time.Millisecond)}, 9_223_372_036_854 * time.Millisecond},
+		"the defaults of the framework": {RetryStrategy{}, 7700 * time.Millisecond},
+		"reference: 5 retries from 60 s": {
+			RetryStrategy{
+				MaxRetries: DeclaredCount(5), Delay: Declared(time.Minute), Multiplier: new(2 * One), Jitter: new(One / 10),
+			}, 2046 * time.Second,
+		},
+		"reference: no retries":                {RetryStrategy{MaxRetries: DeclaredCount(0)}, 0},
+		"a negative number of retries is none": {RetryStrategy{MaxRetries: DeclaredCount(-1)}, 0},
+		"one retry": {
+			RetryStrategy{MaxRetries: DeclaredCount(1)}, 1100 * time.Millisecond,
+		},
+		"no delay": {
+			RetryStrategy{MaxRetries: DeclaredCount(1_000_000), Delay: Declared(0), MaxDelay: Declared(time.Hour)}, 0,
+		},
+		"no jitter":                 {RetryStrategy{Jitter: new(Ratio(0))}, 7 * time.Second},
+		"a negative jitter is none": {RetryStrategy{Jitter: new(-half)}, 7 * time.Second},
+		"full jitter doubles":       {RetryStrategy{Jitter: new(One)}, 14 * time.Second},
+		"the jitter is whole milliseconds, rounded down": {
+			RetryStrategy{MaxRetries: DeclaredCount(1), Delay: Declared(19 * time.Millisecond)}, 20 * time.Millisecond,
+		},
+		"the delay is whole milliseconds, rounded up": {
+			RetryStrategy{MaxRetries: DeclaredCount(1), Delay: Declared(time.Millisecond + time.Nanosecond)},
+			2 * time.Millisecond,
+		},
+		"a fractional delay is rounded up": {
+			RetryStrategy{
+				MaxRetries: DeclaredCount(2), Delay: Declared(time.Millisecond), Multiplier: new(One + half),
+				Jitter: new(Ratio(0)),
+			}, 3 * time.Millisecond,
+		},
+		"multiplier 1.5 is exact": {
+			RetryStrategy{Multiplier: new(One + half), Jitter: new(Ratio(0))}, 4750 * time.Millisecond,
+		},
+		"multiplier 1.125 is exact": {
+			RetryStrategy{
+				Multiplier: new(One + eighth), Jitter: new(Ratio(0)), Delay: Declared(512 * time.Millisecond),
+			}, 1736 * time.Millisecond,
+		},
+		"multiplier 1.1: PHP makes 1210 ms 1211 ms": {
+			RetryStrategy{Multiplier: new(One + One/10), Jitter: new(Ratio(0))}, (1000 + 1101 + 1211) * time.Millisecond,
+		},
+		"jitter 0.125 is exact": {RetryStrategy{Jitter: new(eighth)}, 7875 * time.Millisecond},
+		"a multiplier below 1 counts as 1": {
+			RetryStrategy{Multiplier: new(half), Jitter: new(Ratio(0))}, 3 * time.Second,
+		},
+		"a million equal delays": {
+			RetryStrategy{MaxRetries: DeclaredCount(1_000_000), Multiplier: new(One)}, 1_100_000 * time.Second,
+		},
+		"maxDelay caps after the jitter": {
+			RetryStrategy{MaxDelay: Declared(2100 * time.Millisecond)}, (1100 + 2100 + 2100) * time.Millisecond,
+		},
+		"maxDelay below the first delay": {RetryStrategy{MaxDelay: Declared(time.Second)}, 3 * time.Second},
+		"maxDelay makes a million retries finite": {
+			RetryStrategy{MaxRetries: DeclaredCount(1_000_000), MaxDelay: Declared(1100 * time.Millisecond)},
+			1_100_000 * time.Second,
+		},
+		"a million delays of 1 ms that hardly grow": {
+			RetryStrategy{
+				MaxRetries: DeclaredCount(1_000_000), Delay: Declared(time.Millisecond), Multiplier: new(One + 1),
+				Jitter: new(Ratio(0)),
+			}, 1_999_999 * time.Millisecond,
+		},
+		"maxDelay caps what overflowed": {
+			RetryStrategy{
+				MaxRetries: DeclaredCount(2), Multiplier: new(Ratio(math.MaxInt64)), Delay: Declared(math.MaxInt64),
+				MaxDelay: Declared(time.Hour),
+			}, 2 * time.Hour,
+		},
+		"the largest delay that fits": {
+			RetryStrategy{
+				MaxRetries: DeclaredCount(1), Jitter: new(Ratio(0)), Delay: Declared(9_223_372_036_854 * time.Millisecond),
+			}, 9_223_372_036_854 * time.Millisecond,
+		},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -81,13 +147,20 @@ func TestBackoff_SumsLongestDelays(t *testing.T) {
 
 func TestBackoff_OverflowRequiresMaxDelay(t *testing.T) {
 	tests := map[string]RetryStrategy{
-		"doubling for 60 retries":      {MaxRetries: DeclaredCount(60)},
-		"the largest numbers":          {MaxRetries: DeclaredCount(math.MaxInt64), Delay: Declared(math.MaxInt64), Multiplier: new(Ratio(math.MaxInt64)), Jitter: new(Ratio(math.MaxInt64))},
+		"doubling for 60 retries": {MaxRetries: DeclaredCount(60)},
+		"the largest numbers": {
+			MaxRetries: DeclaredCount(math.MaxInt64), Delay: Declared(math.MaxInt64),
+			Multiplier: new(Ratio(math.MaxInt64)), Jitter: new(Ratio(math.MaxInt64)),
+		},
 		"one delay too long":           {MaxRetries: DeclaredCount(1), Delay: Declared(math.MaxInt64)},
 		"equal delays too often":       {MaxRetries: DeclaredCount(math.MaxInt64), Multiplier: new(One)},
 		"the cap for too many retries": {MaxRetries: DeclaredCount(math.MaxInt64), MaxDelay: Declared(time.Hour)},
-		"slow growth for ever":         {MaxRetries: DeclaredCount(math.MaxInt64), Delay: Declared(time.Millisecond), Multiplier: new(One + 1)},
-		"a delay past all bounds":      {MaxRetries: DeclaredCount(3), Delay: Declared(24 * time.Hour), Multiplier: new(1_000_000 * One)},
+		"slow growth for ever": {
+			MaxRetries: DeclaredCount(math.MaxInt64), Delay: Declared(time.Millisecond), Multiplier: new(One + 1),
+		},
+		"a delay past all bounds": {
+			MaxRetries: DeclaredCount(3), Delay: Declared(24 * time.Hour), Multiplier: new(1_000_000 * One),
+		},
 	}
 	for name, strategy := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -140,7 +213,8 @@ func TestBackoff_BoundsPHPFloats(t *testing.T) {
 		}
 		retries := rapid.Int64Range(0, 200).Draw(t, "retries")
 		delay := rapid.Int64Range(0, 100_000).Draw(t, "delay")
-		multiplier := ratioUpTo("multiplier", One, rapid.SampledFrom([]Ratio{One + One/50, 3 * One, 1000 * One}).Draw(t, "high"))
+		multiplier := ratioUpTo("multiplier", One,
+			rapid.SampledFrom([]Ratio{One + One/50, 3 * One, 1000 * One}).Draw(t, "high"))
 		jitter := ratioUpTo("jitter", 0, One)
 		maxDelay := rapid.SampledFrom([]int64{0, 1, 999, 60_000, 86_400_000}).Draw(t, "maxDelay")
 
@@ -176,7 +250,8 @@ func TestBackoff_OverestimatesByAtMostThreePercent(t *testing.T) {
 				}
 				got := float64(bound / time.Millisecond)
 				if got < sum || got > sum*1.03+2*float64(retries) {
-					t.Errorf("%d retries, multiplier %d, maxDelay %d: got %.0f ms, Symfony waits %.0f ms", retries, multiplier, maxDelay, got, sum)
+					t.Errorf("%d retries, multiplier %d, maxDelay %d: got %.0f ms, Symfony waits %.0f ms",
+						retries, multiplier, maxDelay, got, sum)
 				}
 			}
 		}

@@ -46,7 +46,8 @@ func failureChain(start Transport, transports map[string]Transport) chain {
 func undeclaredFailureTransport(t Transport, transports map[string]Transport) string {
 	for _, other := range transports {
 		if other.FailureTransport == t.Name {
-			return t.Path + ".inbox: false (if it takes only what failed elsewhere; otherwise its failureTransport, or spec.discardsFailedMessages: true)"
+			return t.Path + ".inbox: false (if it takes only what failed elsewhere; otherwise its failureTransport, " +
+				"or spec.discardsFailedMessages: true)"
 		}
 	}
 	return t.Path + ".failureTransport (who takes its failed messages; if nobody does, spec.discardsFailedMessages: true)"

@@ -13,7 +13,8 @@ func TestSettings_BelongToEachType(t *testing.T) {
 			must.Equal(t, SettingOf(setting.Field), setting, transportType, "another setting has the field", setting.Field)
 			transport := Transport{}
 			*setting.In(&transport) = Declared(7 * time.Second)
-			must.Equal(t, setting.of(transport), Declared(7*time.Second), transportType, "the setting", setting.Field, "of a transport")
+			must.Equal(t, setting.of(transport), Declared(7*time.Second), transportType, "the setting", setting.Field,
+				"of a transport")
 			if own := setting.of(Transport{}); own != (Setting{Value: setting.Default, Origin: OriginDefault}) {
 				t.Errorf("%s: the setting %s is %v by default", transportType, setting.Field, own)
 			}

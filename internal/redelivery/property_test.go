@@ -15,9 +15,10 @@ var (
 		rapid.Map(rapid.Int64(), func(n int64) time.Duration { return time.Duration(n) }),
 	)
 	anyCount = rapid.OneOf(rapid.Int64Range(0, 40), rapid.Int64())
-	anyRatio = rapid.OneOf(rapid.Map(rapid.Int64Range(0, 40), func(n int64) Ratio { return Ratio(n) * One / 8 }), rapid.Map(rapid.Int64(), func(n int64) Ratio { return Ratio(n) }))
-	anyType  = rapid.SampledFrom([]Type{AMQP, Doctrine, Redis, SQS, Beanstalkd, MongoDB, AmpSQL, Sync, InMemory, Custom})
-	setBy    = rapid.SampledFrom([]Origin{"", OriginDSN, OriginDeclared, OriginObserved})
+	anyRatio = rapid.OneOf(rapid.Map(rapid.Int64Range(0, 40), func(n int64) Ratio { return Ratio(n) * One / 8 }),
+		rapid.Map(rapid.Int64(), func(n int64) Ratio { return Ratio(n) }))
+	anyType = rapid.SampledFrom([]Type{AMQP, Doctrine, Redis, SQS, Beanstalkd, MongoDB, AmpSQL, Sync, InMemory, Custom})
+	setBy   = rapid.SampledFrom([]Origin{"", OriginDSN, OriginDeclared, OriginObserved})
 )
 
 func settings(t *Transport) map[string]*Setting {
@@ -48,11 +49,15 @@ func drawTransport(t *rapid.T, name string) Transport {
 	for _, field := range settingNames {
 		// Declare windows rarely, because they override the defaults under test.
 		if field != "window" || rapid.IntRange(0, 9).Draw(t, name+" has a window") == 0 {
-			*settings(&transport)[field] = Setting{Value: anyDuration.Draw(t, name+" "+field), Origin: setBy.Draw(t, name+" "+field+" origin")}
+			*settings(&transport)[field] = Setting{
+				Value: anyDuration.Draw(t, name+" "+field), Origin: setBy.Draw(t, name+" "+field+" origin"),
+			}
 		}
 	}
 	for _, field := range countNames {
-		*counts(&transport)[field] = Count{Value: anyCount.Draw(t, name+" "+field), Origin: setBy.Draw(t, name+" "+field+" origin")}
+		*counts(&transport)[field] = Count{
+			Value: anyCount.Draw(t, name+" "+field), Origin: setBy.Draw(t, name+" "+field+" origin"),
+		}
 	}
 	if rapid.Bool().Draw(t, name+" has ratios") {
 		transport.Retry.Multiplier = new(anyRatio.Draw(t, name+" multiplier"))
@@ -111,12 +116,14 @@ func TestWindow_IsMonotonic(t *testing.T) {
 		field := rapid.SampledFrom(growing).Draw(t, "what grows")
 		declare(t, &before[which], field)
 		after := slices.Clone(before)
-		grow(&after[which], field, rapid.OneOf(rapid.Int64Range(0, int64(time.Hour)), rapid.Int64Range(0, 1<<62)).Draw(t, "growth"))
+		grow(&after[which], field,
+			rapid.OneOf(rapid.Int64Range(0, int64(time.Hour)), rapid.Int64Range(0, 1<<62)).Draw(t, "growth"))
 
 		from, to := Require(before), Require(after)
 		for i := range from.Windows {
 			if to.Windows[i].Bounded && (!from.Windows[i].Bounded || to.Windows[i].Duration < from.Windows[i].Duration) {
-				t.Fatalf("%s of %s grew and the window fell from %+v to %+v", field, before[which].Name, from.Windows[i], to.Windows[i])
+				t.Fatalf("%s of %s grew and the window fell from %+v to %+v",
+					field, before[which].Name, from.Windows[i], to.Windows[i])
 			}
 		}
 		if to.Bounded && (!from.Bounded || to.Required < from.Required) {
@@ -137,7 +144,8 @@ func declare(t *rapid.T, transport *Transport, field string) {
 		count.Origin = OriginDeclared
 	}
 	if transport.Retry.Multiplier == nil {
-		transport.Retry.Multiplier, transport.Retry.Jitter = new(anyRatio.Draw(t, "multiplier")), new(anyRatio.Draw(t, "jitter"))
+		transport.Retry.Multiplier, transport.Retry.Jitter = new(anyRatio.Draw(t, "multiplier")),
+			new(anyRatio.Draw(t, "jitter"))
 	}
 }
 

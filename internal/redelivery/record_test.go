@@ -22,7 +22,8 @@ func TestBlindTransports_StartAtSecondFailureTransport(t *testing.T) {
 func TestWindow_UndeclaredFailureTransportIsUnbounded(t *testing.T) {
 	for transportType, bounded := range map[Type]bool{AMQP: false, Sync: true} {
 		transport := at("orders", Transport{Type: transportType, Inbox: true, FailureTransportUndeclared: true})
-		if requirement := Require([]Transport{transport}); requirement.Bounded != bounded || len(requirement.Undeclared) > 0 == bounded {
+		if requirement := Require([]Transport{transport}); requirement.Bounded != bounded ||
+			len(requirement.Undeclared) > 0 == bounded {
 			t.Errorf("%s: bounded is %t, undeclared are %q", transportType, requirement.Bounded, requirement.Undeclared)
 		}
 	}
@@ -31,7 +32,9 @@ func TestWindow_UndeclaredFailureTransportIsUnbounded(t *testing.T) {
 func TestRequire_FlagsInboxOnFailureTransport(t *testing.T) {
 	failed := at("failed", Transport{Type: AMQP, Inbox: true, FailureTransportUndeclared: true})
 	window := windowIn(failed, at("orders", Transport{Type: AMQP, FailureTransport: "failed"}))
-	if !slices.ContainsFunc(window.Undeclared, func(field string) bool { return strings.HasPrefix(field, "spec.transports[failed].inbox: false") }) {
+	if !slices.ContainsFunc(window.Undeclared, func(field string) bool {
+		return strings.HasPrefix(field, "spec.transports[failed].inbox: false")
+	}) {
 		t.Errorf("undeclared are %q", window.Undeclared)
 	}
 }

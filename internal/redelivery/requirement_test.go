@@ -37,25 +37,37 @@ func TestRequire_UsesLargestCoveredWindow(t *testing.T) {
 		deciding   string
 		undeclared []string
 	}{
-		"none":                         {nil, true, 0, "", nil},
-		"none covered":                 {[]Transport{uncovered, batched, unknownUncovered}, true, 0, "", nil},
-		"one":                          {[]Transport{lasting("a", hour)}, true, hour, "a", nil},
-		"the largest":                  {[]Transport{lasting("a", hour), lasting("b", 3*hour), lasting("c", 2*hour)}, true, 3 * hour, "b", nil},
-		"the first of equals":          {[]Transport{lasting("a", hour), lasting("b", hour)}, true, hour, "a", nil},
-		"the first of empty ones":      {[]Transport{at("now", Transport{Type: Sync}), lasting("a", 0)}, true, 0, "now", nil},
-		"the covered only":             {[]Transport{uncovered, batched, unknownUncovered, lasting("a", hour)}, true, hour, "a", nil},
-		"batch and other handlers":     {[]Transport{batched, mixed, lasting("a", hour)}, true, 3 * hour, "mixed", nil},
-		"unbounded decides":            {[]Transport{lasting("a", hour), unknown, unknownToo, lasting("b", 2*hour)}, false, 0, "kafka", []string{"spec.transports[kafka].redelivery.window", "spec.transports[pubsub].redelivery.window"}},
-		"a shared cause is named once": {[]Transport{failing("a"), failing("b"), failed}, false, 0, "a", []string{"spec.transports[failed].redelivery.maxAge"}},
+		"none":         {nil, true, 0, "", nil},
+		"none covered": {[]Transport{uncovered, batched, unknownUncovered}, true, 0, "", nil},
+		"one":          {[]Transport{lasting("a", hour)}, true, hour, "a", nil},
+		"the largest": {
+			[]Transport{lasting("a", hour), lasting("b", 3*hour), lasting("c", 2*hour)}, true, 3 * hour, "b", nil,
+		},
+		"the first of equals":     {[]Transport{lasting("a", hour), lasting("b", hour)}, true, hour, "a", nil},
+		"the first of empty ones": {[]Transport{at("now", Transport{Type: Sync}), lasting("a", 0)}, true, 0, "now", nil},
+		"the covered only": {
+			[]Transport{uncovered, batched, unknownUncovered, lasting("a", hour)}, true, hour, "a", nil,
+		},
+		"batch and other handlers": {[]Transport{batched, mixed, lasting("a", hour)}, true, 3 * hour, "mixed", nil},
+		"unbounded decides": {
+			[]Transport{lasting("a", hour), unknown, unknownToo, lasting("b", 2*hour)}, false, 0, "kafka",
+			[]string{"spec.transports[kafka].redelivery.window", "spec.transports[pubsub].redelivery.window"},
+		},
+		"a shared cause is named once": {
+			[]Transport{failing("a"), failing("b"), failed}, false, 0, "a",
+			[]string{"spec.transports[failed].redelivery.maxAge"},
+		},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			r := Require(test.transports)
-			if r.Bounded != test.bounded || r.Required != test.required || r.Deciding != test.deciding || !slices.Equal(r.Undeclared, test.undeclared) {
+			if r.Bounded != test.bounded || r.Required != test.required || r.Deciding != test.deciding ||
+				!slices.Equal(r.Undeclared, test.undeclared) {
 				t.Errorf("got %+v", r)
 			}
 			for i, transport := range test.transports {
-				if w := r.Windows[i]; w.Transport != transport.Name || w.Covered != (transport.Inbox && (!transport.BatchHandlers || transport.OrdinaryHandlers)) {
+				if w := r.Windows[i]; w.Transport != transport.Name ||
+					w.Covered != (transport.Inbox && (!transport.BatchHandlers || transport.OrdinaryHandlers)) {
 					t.Errorf("window %d is %+v, want that of %s", i, w, transport.Name)
 				}
 			}
@@ -154,7 +166,8 @@ func manyTransports(retry RetryStrategy) []Transport {
 		at("failed", Transport{Type: Doctrine, MaxAge: Declared(336 * hour)}),
 	}
 	for i := len(transports); i < 300; i++ {
-		transports = append(transports, at("orders"+strconv.Itoa(i), Transport{Type: AMQP, Outbox: "db_outbox", FailureTransport: "failed", Retry: retry}))
+		transports = append(transports,
+			at("orders"+strconv.Itoa(i), Transport{Type: AMQP, Outbox: "db_outbox", FailureTransport: "failed", Retry: retry}))
 	}
 	return transports
 }

@@ -85,5 +85,7 @@ func (p route) downtime() Setting {
 
 // longest returns the first maximum, or 0 for no input.
 func longest(settings []Setting) Setting {
-	return slices.MaxFunc(append(settings, byDefault(time.Duration(0))), func(a, b Setting) int { return cmp.Compare(a.Value, b.Value) })
+	return slices.MaxFunc(append(settings, byDefault(time.Duration(0))), func(a, b Setting) int {
+		return cmp.Compare(a.Value, b.Value)
+	})
 }

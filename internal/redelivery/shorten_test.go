@@ -33,16 +33,39 @@ func TestShorten_FindsUserControlledTerm(t *testing.T) {
 	}{
 		"the stay in a failure transport": {168 * hour, []Transport{orders, failed(336 * hour)}, stay},
 		"to less than an hour":            {32 * hour, []Transport{orders, failed(336 * hour)}, stay},
-		"the longer of two": {168 * hour, []Transport{orders, at("failed", Transport{Type: AMQP, MaxAge: Declared(200 * hour), FailureTransport: "last"}),
-			at("last", Transport{Type: AMQP, MaxAge: Declared(20 * hour)})}, stay},
-		"one stay that counts twice": {168 * hour, []Transport{at("orders", Transport{Type: AMQP, FailureTransport: "failed", Outbox: "outbox"}),
-			at("outbox", Transport{Type: Doctrine, FailureTransport: "failed"}), failed(100 * hour)}, outboxStay},
-		"of two transports with one failure transport": {168 * hour, []Transport{orders, at("slow", Transport{Type: AMQP, FailureTransport: "failed", MaxDowntime: Declared(50 * hour)}), failed(336 * hour)}, stay},
-		"the replay window":                            {168 * hour, []Transport{at("orders", Transport{Type: AMQP, ReplayWindow: Declared(300 * hour)}), at("mail", Transport{Type: AMQP, ReplayWindow: Declared(200 * hour)})}, TermReplay},
+		"the longer of two": {168 * hour,
+			[]Transport{orders, at("failed", Transport{Type: AMQP, MaxAge: Declared(200 * hour), FailureTransport: "last"}),
+				at("last", Transport{Type: AMQP, MaxAge: Declared(20 * hour)})}, stay},
+		"one stay that counts twice": {168 * hour,
+			[]Transport{at("orders", Transport{Type: AMQP, FailureTransport: "failed", Outbox: "outbox"}),
+				at("outbox", Transport{Type: Doctrine, FailureTransport: "failed"}), failed(100 * hour)}, outboxStay},
+		"of two transports with one failure transport": {
+			168 * hour, []Transport{
+				orders, at("slow", Transport{Type: AMQP, FailureTransport: "failed", MaxDowntime: Declared(50 * hour)}),
+				failed(336 * hour),
+			}, stay,
+		},
+		"the replay window": {
+			168 * hour, []Transport{
+				at("orders", Transport{Type: AMQP, ReplayWindow: Declared(300 * hour)}),
+				at("mail", Transport{Type: AMQP, ReplayWindow: Declared(200 * hour)}),
+			}, TermReplay,
+		},
 
-		"a stay that is too short to matter":   {168 * hour, []Transport{at("orders", Transport{Type: AMQP, FailureTransport: "failed", MaxDowntime: Declared(400 * hour)}), failed(10 * hour)}, ""},
-		"another transport needs too much":     {168 * hour, []Transport{orders, failed(336 * hour), at("kafka", Transport{Type: Custom, Window: Declared(200 * hour)})}, ""},
-		"a declared window is what it is":      {168 * hour, []Transport{at("kafka", Transport{Type: Custom, Window: Declared(200 * hour)})}, ""},
+		"a stay that is too short to matter": {
+			168 * hour, []Transport{
+				at("orders", Transport{Type: AMQP, FailureTransport: "failed", MaxDowntime: Declared(400 * hour)}),
+				failed(10 * hour),
+			}, "",
+		},
+		"another transport needs too much": {
+			168 * hour, []Transport{
+				orders, failed(336 * hour), at("kafka", Transport{Type: Custom, Window: Declared(200 * hour)}),
+			}, "",
+		},
+		"a declared window is what it is": {
+			168 * hour, []Transport{at("kafka", Transport{Type: Custom, Window: Declared(200 * hour)})}, "",
+		},
 		"the retention suffices":               {168 * hour, []Transport{orders, failed(10 * hour)}, ""},
 		"nothing bounds the stay in the first": {168 * hour, []Transport{orders, at("failed", Transport{Type: AMQP})}, ""},
 	} {

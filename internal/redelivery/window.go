@@ -40,10 +40,15 @@ const (
 type hopTerms struct{ window, stay, retries, redelivery string }
 
 var (
-	ownTerms           = hopTerms{window: TermDeclaredWindow, redelivery: TermRedelivery, retries: TermRetries}
-	outboxTerms        = hopTerms{window: TermOutboxWindow, redelivery: TermOutboxRedelivery, retries: TermOutboxRetries}
-	failureTerms       = hopTerms{window: TermFailureWindow, stay: TermFailureStay, redelivery: TermFailureRedelivery, retries: TermFailureRetries}
-	outboxFailureTerms = hopTerms{window: TermOutboxFailureWindow, stay: TermOutboxFailureStay, redelivery: TermOutboxFailureRedelivery, retries: TermOutboxFailureRetries}
+	ownTerms     = hopTerms{window: TermDeclaredWindow, redelivery: TermRedelivery, retries: TermRetries}
+	outboxTerms  = hopTerms{window: TermOutboxWindow, redelivery: TermOutboxRedelivery, retries: TermOutboxRetries}
+	failureTerms = hopTerms{
+		window: TermFailureWindow, stay: TermFailureStay, redelivery: TermFailureRedelivery, retries: TermFailureRetries,
+	}
+	outboxFailureTerms = hopTerms{
+		window: TermOutboxFailureWindow, stay: TermOutboxFailureStay, redelivery: TermOutboxFailureRedelivery,
+		retries: TermOutboxFailureRetries,
+	}
 )
 
 // Term is one summand of a window.

@@ -30,46 +30,112 @@ func TestRedelivery_EachType(t *testing.T) {
 		want      time.Duration
 		origin    Origin
 	}{
-		"doctrine by default":           {Transport{Type: Doctrine}, 3662 * second, OriginDefault},
-		"doctrine that polls":           {Transport{Type: Doctrine, CheckDelayedInterval: Declared(0)}, 3602 * second, OriginDeclared},
-		"doctrine from its DSN":         {Transport{Type: Doctrine, RedeliverTimeout: Setting{600 * second, OriginDSN}}, 662 * second, OriginDSN},
-		"doctrine, a negative time-out": {Transport{Type: Doctrine, RedeliverTimeout: Declared(-hour)}, 62 * second, OriginDeclared},
+		"doctrine by default": {Transport{Type: Doctrine}, 3662 * second, OriginDefault},
+		"doctrine that polls": {
+			Transport{Type: Doctrine, CheckDelayedInterval: Declared(0)}, 3602 * second, OriginDeclared,
+		},
+		"doctrine from its DSN": {
+			Transport{Type: Doctrine, RedeliverTimeout: Setting{600 * second, OriginDSN}}, 662 * second, OriginDSN,
+		},
+		"doctrine, a negative time-out": {
+			Transport{Type: Doctrine, RedeliverTimeout: Declared(-hour)}, 62 * second, OriginDeclared,
+		},
 
-		"redis by default":           {Transport{Type: Redis}, (3600 + 100*(60+60)) * second, OriginDefault},
-		"redis, redeliverTimeout":    {Transport{Type: Redis, RedeliverTimeout: Declared(minute)}, (60 + 100*(60+60)) * second, OriginDeclared},
-		"redis, claimInterval":       {Transport{Type: Redis, ClaimInterval: Declared(second)}, (3600 + 100*(1+60)) * second, OriginDeclared},
-		"redis, maxHandlerTime":      {Transport{Type: Redis, MaxHandlerTime: Declared(5 * minute)}, (3600 + 100*(60+300)) * second, OriginDeclared},
-		"redis, maxPending observed": {Transport{Type: Redis, MaxPending: Count{7, OriginObserved}, ClaimInterval: Declared(minute)}, (3600 + 7*(60+60)) * second, OriginObserved},
+		"redis by default": {Transport{Type: Redis}, (3600 + 100*(60+60)) * second, OriginDefault},
+		"redis, redeliverTimeout": {
+			Transport{Type: Redis, RedeliverTimeout: Declared(minute)}, (60 + 100*(60+60)) * second, OriginDeclared,
+		},
+		"redis, claimInterval": {
+			Transport{Type: Redis, ClaimInterval: Declared(second)}, (3600 + 100*(1+60)) * second, OriginDeclared,
+		},
+		"redis, maxHandlerTime": {
+			Transport{Type: Redis, MaxHandlerTime: Declared(5 * minute)}, (3600 + 100*(60+300)) * second, OriginDeclared,
+		},
+		"redis, maxPending observed": {
+			Transport{Type: Redis, MaxPending: Count{7, OriginObserved}, ClaimInterval: Declared(minute)},
+			(3600 + 7*(60+60)) * second, OriginObserved,
+		},
 
-		"amqp by default: a hung worker":                 {Transport{Type: AMQP}, 7201100 * time.Millisecond, OriginDefault},
-		"amqp, a short maxWorkerHang":                    {Transport{Type: AMQP, MaxWorkerHang: Declared(minute)}, (1860*1000 + 1100) * time.Millisecond, OriginDeclared},
-		"amqp, maxWorkerHang":                            {Transport{Type: AMQP, MaxWorkerHang: Declared(3 * hour)}, (10800*1000 + 1100) * time.Millisecond, OriginDeclared},
-		"amqp, consumerTimeout":                          {Transport{Type: AMQP, ConsumerTimeout: Declared(4 * hour)}, (14460*1000 + 1100) * time.Millisecond, OriginDeclared},
-		"amqp, consumerTimeout that does not decide":     {Transport{Type: AMQP, ConsumerTimeout: Declared(minute)}, 7201100 * time.Millisecond, OriginDefault},
-		"amqp, heartbeat":                                {Transport{Type: AMQP, Heartbeat: Declared(20 * second)}, 61100 * time.Millisecond, OriginDeclared},
-		"amqp, no heartbeat, declared":                   {Transport{Type: AMQP, Heartbeat: Declared(0)}, 7201100 * time.Millisecond, OriginDefault},
-		"amqp without retries has no retry delay":        {Transport{Type: AMQP, Heartbeat: Declared(20 * second), Retry: RetryStrategy{MaxRetries: DeclaredCount(0)}}, minute, OriginDeclared},
-		"amqp, the first retry delay is capped":          {Transport{Type: AMQP, Heartbeat: Declared(20 * second), Retry: RetryStrategy{Delay: Declared(minute), MaxDelay: Declared(hour / 60)}}, 2 * minute, OriginDeclared},
-		"amqp, a service delays once for all its delays": {Transport{Type: AMQP, Heartbeat: Declared(20 * second), Retry: RetryStrategy{Service: "app.retry", MaxTotal: Declared(hour)}}, 66*minute + minute, OriginDeclared},
+		"amqp by default: a hung worker": {Transport{Type: AMQP}, 7201100 * time.Millisecond, OriginDefault},
+		"amqp, a short maxWorkerHang": {
+			Transport{Type: AMQP, MaxWorkerHang: Declared(minute)}, (1860*1000 + 1100) * time.Millisecond, OriginDeclared,
+		},
+		"amqp, maxWorkerHang": {
+			Transport{Type: AMQP, MaxWorkerHang: Declared(3 * hour)}, (10800*1000 + 1100) * time.Millisecond, OriginDeclared,
+		},
+		"amqp, consumerTimeout": {
+			Transport{Type: AMQP, ConsumerTimeout: Declared(4 * hour)}, (14460*1000 + 1100) * time.Millisecond, OriginDeclared,
+		},
+		"amqp, consumerTimeout that does not decide": {
+			Transport{Type: AMQP, ConsumerTimeout: Declared(minute)}, 7201100 * time.Millisecond, OriginDefault,
+		},
+		"amqp, heartbeat": {
+			Transport{Type: AMQP, Heartbeat: Declared(20 * second)}, 61100 * time.Millisecond, OriginDeclared,
+		},
+		"amqp, no heartbeat, declared": {
+			Transport{Type: AMQP, Heartbeat: Declared(0)}, 7201100 * time.Millisecond, OriginDefault,
+		},
+		"amqp without retries has no retry delay": {
+			Transport{Type: AMQP, Heartbeat: Declared(20 * second), Retry: RetryStrategy{MaxRetries: DeclaredCount(0)}},
+			minute, OriginDeclared,
+		},
+		"amqp, the first retry delay is capped": {
+			Transport{
+				Type: AMQP, Heartbeat: Declared(20 * second),
+				Retry: RetryStrategy{Delay: Declared(minute), MaxDelay: Declared(hour / 60)},
+			}, 2 * minute, OriginDeclared,
+		},
+		"amqp, a service delays once for all its delays": {
+			Transport{
+				Type: AMQP, Heartbeat: Declared(20 * second),
+				Retry: RetryStrategy{Service: "app.retry", MaxTotal: Declared(hour)},
+			}, 66*minute + minute, OriginDeclared,
+		},
 
-		"amqp whose redeliveries are not rejected": {Transport{Type: AMQP, Heartbeat: Declared(20 * second), HandlesRedelivered: true}, minute, OriginDeclared},
-		"amqp like that, with a service":           {Transport{Type: AMQP, Heartbeat: Declared(20 * second), HandlesRedelivered: true, Retry: RetryStrategy{Service: "app.retry", MaxTotal: Declared(hour)}}, minute, OriginDeclared},
+		"amqp whose redeliveries are not rejected": {
+			Transport{Type: AMQP, Heartbeat: Declared(20 * second), HandlesRedelivered: true}, minute, OriginDeclared,
+		},
+		"amqp like that, with a service": {
+			Transport{
+				Type: AMQP, Heartbeat: Declared(20 * second), HandlesRedelivered: true,
+				Retry: RetryStrategy{Service: "app.retry", MaxTotal: Declared(hour)},
+			}, minute, OriginDeclared,
+		},
 
 		"sqs by default: the service's maximum": {Transport{Type: SQS}, (43200 + 9*60) * second, OriginDefault},
-		"sqs as observed":                       {Transport{Type: SQS, VisibilityTimeout: Setting{30 * second, OriginObserved}}, (30 + 9*60) * second, OriginObserved},
-		"sqs, nine handlers before it":          {Transport{Type: SQS, VisibilityTimeout: Declared(hour), MaxHandlerTime: Declared(10 * minute)}, 150 * minute, OriginDeclared},
-		"beanstalkd by default":                 {Transport{Type: Beanstalkd}, 90 * second, OriginDefault},
-		"beanstalkd, ttr":                       {Transport{Type: Beanstalkd, TTR: Declared(10 * minute)}, 10 * minute, OriginDeclared},
-		"mongodb by default":                    {Transport{Type: MongoDB}, hour, OriginDefault},
-		"mongodb, redeliverTimeout":             {Transport{Type: MongoDB, RedeliverTimeout: Declared(minute), CheckDelayedInterval: Declared(hour)}, minute, OriginDeclared},
-		"amp SQL by default":                    {Transport{Type: AmpSQL}, hour, OriginDefault},
-		"amp SQL from its DSN":                  {Transport{Type: AmpSQL, RedeliverTimeout: Setting{600 * second, OriginDSN}}, 600 * second, OriginDSN},
-		"a declared 0 is shown":                 {Transport{Type: Beanstalkd, TTR: Declared(0)}, 0, OriginDeclared},
+		"sqs as observed": {
+			Transport{Type: SQS, VisibilityTimeout: Setting{30 * second, OriginObserved}}, (30 + 9*60) * second, OriginObserved,
+		},
+		"sqs, nine handlers before it": {
+			Transport{Type: SQS, VisibilityTimeout: Declared(hour), MaxHandlerTime: Declared(10 * minute)},
+			150 * minute, OriginDeclared,
+		},
+		"beanstalkd by default": {Transport{Type: Beanstalkd}, 90 * second, OriginDefault},
+		"beanstalkd, ttr": {
+			Transport{Type: Beanstalkd, TTR: Declared(10 * minute)}, 10 * minute, OriginDeclared,
+		},
+		"mongodb by default": {Transport{Type: MongoDB}, hour, OriginDefault},
+		"mongodb, redeliverTimeout": {
+			Transport{Type: MongoDB, RedeliverTimeout: Declared(minute), CheckDelayedInterval: Declared(hour)}, minute,
+			OriginDeclared,
+		},
+		"amp SQL by default": {Transport{Type: AmpSQL}, hour, OriginDefault},
+		"amp SQL from its DSN": {
+			Transport{Type: AmpSQL, RedeliverTimeout: Setting{600 * second, OriginDSN}}, 600 * second, OriginDSN,
+		},
+		"a declared 0 is shown": {Transport{Type: Beanstalkd, TTR: Declared(0)}, 0, OriginDeclared},
 
-		"two lost acknowledgements":     {Transport{Type: Doctrine, LostAcks: DeclaredCount(2)}, 7324 * second, OriginDeclared},
-		"two with one retry delay each": {Transport{Type: AMQP, LostAcks: DeclaredCount(2)}, 14402200 * time.Millisecond, OriginDeclared},
-		"at least one is tolerated":     {Transport{Type: Beanstalkd, LostAcks: DeclaredCount(0)}, 90 * second, OriginDeclared},
-		"options of another type":       {Transport{Type: Beanstalkd, RedeliverTimeout: Declared(hour), VisibilityTimeout: Declared(hour), Heartbeat: Declared(hour)}, 90 * second, OriginDefault},
+		"two lost acknowledgements": {Transport{Type: Doctrine, LostAcks: DeclaredCount(2)}, 7324 * second, OriginDeclared},
+		"two with one retry delay each": {
+			Transport{Type: AMQP, LostAcks: DeclaredCount(2)}, 14402200 * time.Millisecond, OriginDeclared,
+		},
+		"at least one is tolerated": {Transport{Type: Beanstalkd, LostAcks: DeclaredCount(0)}, 90 * second, OriginDeclared},
+		"options of another type": {
+			Transport{
+				Type: Beanstalkd, RedeliverTimeout: Declared(hour), VisibilityTimeout: Declared(hour),
+				Heartbeat: Declared(hour),
+			}, 90 * second, OriginDefault,
+		},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -84,15 +150,19 @@ func TestRedelivery_EachType(t *testing.T) {
 
 // A retained message can be replayed at any time, so only the user can declare a bound.
 func TestWindow_RetainedMessagesRequireReplayWindow(t *testing.T) {
-	keeps, failed := Transport{Type: AMQP, KeepsHandled: true}, Transport{Type: AMQP, KeepsHandled: true, MaxAge: Declared(hour)}
+	keeps, failed := Transport{Type: AMQP, KeepsHandled: true},
+		Transport{Type: AMQP, KeepsHandled: true, MaxAge: Declared(hour)}
 	with := func(t Transport, edit func(*Transport)) Transport { edit(&t); return t }
 	toFailed := Transport{Type: SQS, FailureTransport: "failed"}
 	for name, test := range map[string]struct {
 		transport, failed Transport
 		missing           []string
 	}{
-		"nobody says":                     {keeps, failed, []string{"spec.transports[orders].redelivery.replayWindow"}},
-		"only the default of all":         {with(keeps, func(t *Transport) { t.ReplayWindow = Setting{Origin: OriginDefault} }), failed, []string{"spec.transports[orders].redelivery.replayWindow"}},
+		"nobody says": {keeps, failed, []string{"spec.transports[orders].redelivery.replayWindow"}},
+		"only the default of all": {
+			with(keeps, func(t *Transport) { t.ReplayWindow = Setting{Origin: OriginDefault} }), failed,
+			[]string{"spec.transports[orders].redelivery.replayWindow"},
+		},
 		"never":                           {with(keeps, func(t *Transport) { t.ReplayWindow = Declared(0) }), failed, nil},
 		"for an hour":                     {with(keeps, func(t *Transport) { t.ReplayWindow = Declared(hour) }), failed, nil},
 		"the whole window is declared":    {with(keeps, func(t *Transport) { t.Window = Declared(hour) }), failed, nil},
@@ -117,26 +187,56 @@ func TestRetryDelays_EachType(t *testing.T) {
 		want      time.Duration
 		origin    Origin
 	}{
-		"amqp by default":                             {Transport{Type: AMQP}, 7700 * time.Millisecond, OriginDefault},
-		"redis by default":                            {Transport{Type: Redis}, 7700 * time.Millisecond, OriginDefault},
-		"beanstalkd by default":                       {Transport{Type: Beanstalkd}, 7700 * time.Millisecond, OriginDefault},
-		"sqs rounds 1.1, 2.2 and 4.4 s up":            {Transport{Type: SQS}, 10 * second, OriginDefault},
-		"doctrine waits for its check at each retry":  {Transport{Type: Doctrine}, (7700 + 3*62000) * time.Millisecond, OriginDefault},
-		"doctrine, checkDelayedInterval":              {Transport{Type: Doctrine, CheckDelayedInterval: Declared(10 * second)}, (7700 + 3*12000) * time.Millisecond, OriginDeclared},
-		"doctrine that polls adds nothing":            {Transport{Type: Doctrine, CheckDelayedInterval: Declared(0)}, 7700 * time.Millisecond, OriginDeclared},
-		"doctrine without retries":                    {Transport{Type: Doctrine, Retry: RetryStrategy{MaxRetries: DeclaredCount(0)}}, 0, OriginDeclared},
-		"amqp keeps long delays":                      {Transport{Type: AMQP, Retry: hourly}, 3 * hour, OriginDeclared},
-		"sqs cuts each delay to 900 s":                {Transport{Type: SQS, Retry: hourly}, 1800 * second, OriginDeclared},
-		"sqs keeps a shorter maxDelay":                {Transport{Type: SQS, Retry: RetryStrategy{MaxRetries: DeclaredCount(2), Delay: Declared(hour), MaxDelay: Declared(minute)}}, 2 * minute, OriginDeclared},
-		"sqs cuts a longer maxDelay":                  {Transport{Type: SQS, Retry: RetryStrategy{MaxRetries: DeclaredCount(2), Delay: Declared(hour), MaxDelay: Declared(hour)}}, 1800 * second, OriginDeclared},
-		"sqs makes many retries finite":               {Transport{Type: SQS, Retry: RetryStrategy{MaxRetries: DeclaredCount(100), Jitter: new(Ratio(0))}}, (1023 + 90*900) * second, OriginDeclared},
-		"mongodb by default":                          {Transport{Type: MongoDB}, 7700 * time.Millisecond, OriginDefault},
-		"amp SQL by default":                          {Transport{Type: AmpSQL}, 7700 * time.Millisecond, OriginDefault},
-		"sync that retries":                           {Transport{Type: Sync, SyncRetry: true, Retry: hourly}, 3 * hour, OriginDeclared},
-		"a declared multiplier":                       {Transport{Type: AMQP, Retry: RetryStrategy{Multiplier: new(One)}}, 3300 * time.Millisecond, OriginDeclared},
-		"a service within maxTotal":                   {Transport{Type: Redis, Retry: service}, hour, OriginDeclared},
-		"a service on doctrine that polls":            {Transport{Type: Doctrine, CheckDelayedInterval: Declared(0), Retry: service}, hour, OriginDeclared},
-		"a service on doctrine with so many retries":  {Transport{Type: Doctrine, Retry: counted}, hour + 620*second, OriginDeclared},
+		"amqp by default":                  {Transport{Type: AMQP}, 7700 * time.Millisecond, OriginDefault},
+		"redis by default":                 {Transport{Type: Redis}, 7700 * time.Millisecond, OriginDefault},
+		"beanstalkd by default":            {Transport{Type: Beanstalkd}, 7700 * time.Millisecond, OriginDefault},
+		"sqs rounds 1.1, 2.2 and 4.4 s up": {Transport{Type: SQS}, 10 * second, OriginDefault},
+		"doctrine waits for its check at each retry": {
+			Transport{Type: Doctrine}, (7700 + 3*62000) * time.Millisecond, OriginDefault,
+		},
+		"doctrine, checkDelayedInterval": {
+			Transport{Type: Doctrine, CheckDelayedInterval: Declared(10 * second)}, (7700 + 3*12000) * time.Millisecond,
+			OriginDeclared,
+		},
+		"doctrine that polls adds nothing": {
+			Transport{Type: Doctrine, CheckDelayedInterval: Declared(0)}, 7700 * time.Millisecond, OriginDeclared,
+		},
+		"doctrine without retries": {
+			Transport{Type: Doctrine, Retry: RetryStrategy{MaxRetries: DeclaredCount(0)}}, 0, OriginDeclared,
+		},
+		"amqp keeps long delays":       {Transport{Type: AMQP, Retry: hourly}, 3 * hour, OriginDeclared},
+		"sqs cuts each delay to 900 s": {Transport{Type: SQS, Retry: hourly}, 1800 * second, OriginDeclared},
+		"sqs keeps a shorter maxDelay": {
+			Transport{
+				Type: SQS, Retry: RetryStrategy{
+					MaxRetries: DeclaredCount(2), Delay: Declared(hour), MaxDelay: Declared(minute),
+				},
+			}, 2 * minute, OriginDeclared,
+		},
+		"sqs cuts a longer maxDelay": {
+			Transport{
+				Type: SQS, Retry: RetryStrategy{MaxRetries: DeclaredCount(2), Delay: Declared(hour), MaxDelay: Declared(hour)},
+			}, 1800 * second, OriginDeclared,
+		},
+		"sqs makes many retries finite": {
+			Transport{Type: SQS, Retry: RetryStrategy{MaxRetries: DeclaredCount(100), Jitter: new(Ratio(0))}},
+			(1023 + 90*900) * second, OriginDeclared,
+		},
+		"mongodb by default": {Transport{Type: MongoDB}, 7700 * time.Millisecond, OriginDefault},
+		"amp SQL by default": {Transport{Type: AmpSQL}, 7700 * time.Millisecond, OriginDefault},
+		"sync that retries": {
+			Transport{Type: Sync, SyncRetry: true, Retry: hourly}, 3 * hour, OriginDeclared,
+		},
+		"a declared multiplier": {
+			Transport{Type: AMQP, Retry: RetryStrategy{Multiplier: new(One)}}, 3300 * time.Millisecond, OriginDeclared,
+		},
+		"a service within maxTotal": {Transport{Type: Redis, Retry: service}, hour, OriginDeclared},
+		"a service on doctrine that polls": {
+			Transport{Type: Doctrine, CheckDelayedInterval: Declared(0), Retry: service}, hour, OriginDeclared,
+		},
+		"a service on doctrine with so many retries": {
+			Transport{Type: Doctrine, Retry: counted}, hour + 620*second, OriginDeclared,
+		},
 		"a service on sqs, which rounds each of them": {Transport{Type: SQS, Retry: counted}, hour + 10*second, OriginDeclared},
 	}
 	for name, test := range tests {
@@ -160,7 +260,9 @@ func TestWindow_SumsTerms(t *testing.T) {
 	outbox := at("db_outbox", Transport{Type: Doctrine})
 	failed := at("failed", Transport{Type: Doctrine, MaxAge: Declared(336 * hour), CheckDelayedInterval: Declared(10 * second)})
 	relay := at("relay", Transport{Type: Custom, Window: Declared(2 * hour)})
-	orders := Transport{Type: Beanstalkd, LostAcks: DeclaredCount(2), MaxDowntime: Declared(48 * hour), ReplayWindow: Declared(hour)}
+	orders := Transport{
+		Type: Beanstalkd, LostAcks: DeclaredCount(2), MaxDowntime: Declared(48 * hour), ReplayWindow: Declared(hour),
+	}
 	with := func(outbox, failure string) Transport {
 		transport := orders
 		transport.Outbox, transport.FailureTransport = outbox, failure
@@ -174,7 +276,10 @@ func TestWindow_SumsTerms(t *testing.T) {
 	first := []Term{term(TermHandling, 2*minute, OriginDefault)}
 	own := []Term{term(TermRedelivery, 180*second, OriginDeclared), term(TermRetries, retries, OriginDefault)}
 	around := []Term{term(TermReplay, hour, OriginDeclared), term(TermDowntime, 48*hour, OriginDeclared)}
-	ofOutbox := []Term{term(TermOutboxRedelivery, 2*3662*second, OriginDeclared, "db_outbox"), term(TermOutboxRetries, 193700*time.Millisecond, OriginDefault, "db_outbox")}
+	ofOutbox := []Term{
+		term(TermOutboxRedelivery, 2*3662*second, OriginDeclared, "db_outbox"),
+		term(TermOutboxRetries, 193700*time.Millisecond, OriginDefault, "db_outbox"),
+	}
 	ofFailed := []Term{
 		term(TermFailureStay, 336*hour, OriginDeclared, "failed"),
 		term(TermFailureRedelivery, 2*(3600+10+2)*second, OriginDeclared, "failed"),
@@ -188,26 +293,44 @@ func TestWindow_SumsTerms(t *testing.T) {
 		"by itself":                {with("", ""), nil, slices.Concat(first, own, around)},
 		"with an outbox":           {with("db_outbox", ""), []Transport{outbox}, slices.Concat(first, ofOutbox, own, around)},
 		"with a failure transport": {with("", "failed"), []Transport{failed}, slices.Concat(first, own, ofFailed, around)},
-		"with both":                {with("db_outbox", "failed"), []Transport{failed, outbox}, slices.Concat(first, ofOutbox, own, ofFailed, around)},
+		"with both": {
+			with("db_outbox", "failed"), []Transport{failed, outbox}, slices.Concat(first, ofOutbox, own, ofFailed, around),
+		},
 		"by default the handler time and the downtime are added": {at("orders", Transport{Type: Beanstalkd}), nil, []Term{
-			term(TermHandling, 2*minute, OriginDefault), term(TermRedelivery, 90*second, OriginDefault), term(TermRetries, retries, OriginDefault), term(TermDowntime, 24*hour, OriginDefault),
+			term(TermHandling, 2*minute, OriginDefault), term(TermRedelivery, 90*second, OriginDefault),
+			term(TermRetries, retries, OriginDefault), term(TermDowntime, 24*hour, OriginDefault),
 		}},
-		"the handler time counts twice, however many acknowledgements are lost": {at("orders", Transport{Type: Beanstalkd, MaxHandlerTime: Declared(hour), LostAcks: DeclaredCount(3)}), nil, []Term{
-			term(TermHandling, 2*hour, OriginDeclared), term(TermRedelivery, 270*second, OriginDeclared), term(TermRetries, retries, OriginDefault), term(TermDowntime, 24*hour, OriginDefault),
+		"the handler time counts twice, however many acknowledgements are lost": {at("orders",
+			Transport{Type: Beanstalkd, MaxHandlerTime: Declared(hour), LostAcks: DeclaredCount(3)}), nil, []Term{
+			term(TermHandling, 2*hour, OriginDeclared), term(TermRedelivery, 270*second, OriginDeclared),
+			term(TermRetries, retries, OriginDefault), term(TermDowntime, 24*hour, OriginDefault),
 		}},
 		"an outbox with a declared window": {with("relay", ""), []Transport{relay},
 			slices.Concat(first, []Term{term(TermOutboxWindow, 2*hour, OriginDeclared, "relay")}, own, around)},
-		"a failure transport with a declared window needs no maxAge": {with("", "dead"), []Transport{at("dead", Transport{Type: Doctrine, Window: Declared(200 * hour)})},
+		"a failure transport with a declared window needs no maxAge": {with("", "dead"),
+			[]Transport{at("dead", Transport{Type: Doctrine, Window: Declared(200 * hour)})},
 			slices.Concat(first, own, []Term{term(TermFailureWindow, 200*hour, OriginDeclared, "dead")}, around)},
-		"an outbox and a failure transport that never redeliver": {with("now", "memory"), []Transport{at("now", Transport{Type: Sync}), at("memory", Transport{Type: InMemory})}, slices.Concat(first, own, around)},
-		"the outbox of an outbox does not count": {with("loop", ""), []Transport{at("loop", Transport{Type: Beanstalkd, Outbox: "loop"})},
-			slices.Concat(first, []Term{term(TermOutboxRedelivery, 180*second, OriginDeclared, "loop"), term(TermOutboxRetries, retries, OriginDefault, "loop")}, own, around)},
+		"an outbox and a failure transport that never redeliver": {
+			with("now", "memory"),
+			[]Transport{at("now", Transport{Type: Sync}), at("memory", Transport{Type: InMemory})},
+			slices.Concat(first, own, around),
+		},
+		"the outbox of an outbox does not count": {with("loop", ""),
+			[]Transport{at("loop", Transport{Type: Beanstalkd, Outbox: "loop"})},
+			slices.Concat(first,
+				[]Term{
+					term(TermOutboxRedelivery, 180*second, OriginDeclared, "loop"),
+					term(TermOutboxRetries, retries, OriginDefault, "loop"),
+				}, own, around)},
 
-		"sync":                        {of(Sync, "", "failed"), []Transport{failed}, nil},
-		"inMemory":                    {of(InMemory, "", "failed"), []Transport{failed}, nil},
-		"sync behind an outbox":       {of(Sync, "db_outbox", "failed"), []Transport{outbox, failed}, slices.Concat(first, ofOutbox, around)},
+		"sync":     {of(Sync, "", "failed"), []Transport{failed}, nil},
+		"inMemory": {of(InMemory, "", "failed"), []Transport{failed}, nil},
+		"sync behind an outbox": {
+			of(Sync, "db_outbox", "failed"), []Transport{outbox, failed}, slices.Concat(first, ofOutbox, around),
+		},
 		"sync behind an outbox of no": {of(Sync, "memory", ""), []Transport{at("memory", Transport{Type: InMemory})}, nil},
-		"sync behind an outbox with a failure transport": {of(Sync, "relayed", ""), []Transport{at("relayed", Transport{Type: Beanstalkd, FailureTransport: "failed"}), failed},
+		"sync behind an outbox with a failure transport": {of(Sync, "relayed", ""),
+			[]Transport{at("relayed", Transport{Type: Beanstalkd, FailureTransport: "failed"}), failed},
 			slices.Concat(first, []Term{
 				term(TermOutboxRedelivery, 180*second, OriginDeclared, "relayed"),
 				term(TermOutboxRetries, retries, OriginDefault, "relayed"),
@@ -215,14 +338,29 @@ func TestWindow_SumsTerms(t *testing.T) {
 				term(TermOutboxFailureRedelivery, 2*(3600+10+2)*second, OriginDeclared, "failed"),
 				term(TermOutboxFailureRetries, retries+3*12*second, OriginDeclared, "failed"),
 			}, around)},
-		"inMemory behind an outbox with a declared window": {at("orders", Transport{Type: InMemory, MaxDowntime: Declared(48 * hour), Outbox: "relay"}), []Transport{relay},
+		"inMemory behind an outbox with a declared window": {at("orders",
+			Transport{Type: InMemory, MaxDowntime: Declared(48 * hour), Outbox: "relay"}), []Transport{relay},
 			slices.Concat(first, []Term{term(TermOutboxWindow, 2*hour, OriginDeclared, "relay"), around[1]})},
 
-		"custom with a declared window": {at("orders", Transport{Type: Custom, Window: Declared(96 * hour), MaxDowntime: Declared(hour)}), nil, []Term{term(TermDeclaredWindow, 96*hour, OriginDeclared)}},
-		"a declared window replaces only what the transport itself needs": {at("orders", Transport{Type: Custom, Window: Declared(96 * hour), LostAcks: DeclaredCount(2), MaxDowntime: Declared(50 * hour), ReplayWindow: Declared(40 * hour), Outbox: "db_outbox", FailureTransport: "failed"}), []Transport{outbox, failed},
-			slices.Concat(first, ofOutbox, []Term{term(TermDeclaredWindow, 96*hour, OriginDeclared)}, ofFailed, []Term{term(TermDowntime, 24*hour, OriginDefault)})},
-		"sync with a declared window": {at("orders", Transport{Type: Sync, Window: Declared(hour)}), nil, []Term{term(TermDeclaredWindow, hour, OriginDeclared)}},
-		"a negative declared window":  {at("orders", Transport{Type: Custom, Window: Declared(-hour)}), nil, []Term{term(TermDeclaredWindow, 0, OriginDeclared)}},
+		"custom with a declared window": {
+			at("orders", Transport{Type: Custom, Window: Declared(96 * hour), MaxDowntime: Declared(hour)}), nil,
+			[]Term{term(TermDeclaredWindow, 96*hour, OriginDeclared)},
+		},
+		"a declared window replaces only what the transport itself needs": {at("orders",
+			Transport{
+				Type: Custom, Window: Declared(96 * hour), LostAcks: DeclaredCount(2), MaxDowntime: Declared(50 * hour),
+				ReplayWindow: Declared(40 * hour), Outbox: "db_outbox", FailureTransport: "failed",
+			}), []Transport{outbox, failed},
+			slices.Concat(first, ofOutbox, []Term{term(TermDeclaredWindow, 96*hour, OriginDeclared)}, ofFailed,
+				[]Term{term(TermDowntime, 24*hour, OriginDefault)})},
+		"sync with a declared window": {
+			at("orders", Transport{Type: Sync, Window: Declared(hour)}), nil,
+			[]Term{term(TermDeclaredWindow, hour, OriginDeclared)},
+		},
+		"a negative declared window": {
+			at("orders", Transport{Type: Custom, Window: Declared(-hour)}), nil,
+			[]Term{term(TermDeclaredWindow, 0, OriginDeclared)},
+		},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) { expectTerms(t, windowIn(test.transport, test.others...), test.want) })
@@ -249,30 +387,67 @@ func TestWindow_UnboundedListsMissingFields(t *testing.T) {
 		others    []Transport
 		want      []string
 	}{
-		"custom":                    {Transport{Type: Custom}, nil, []string{orders + ".redelivery.window"}},
-		"a type that nobody knows":  {Transport{Type: "kafka"}, nil, []string{orders + ".redelivery.window"}},
-		"an opaque retry service":   {Transport{Type: Redis, Retry: opaque}, nil, []string{orders + ".redelivery.retryStrategy.maxTotal"}},
-		"amqp needs it once":        {Transport{Type: AMQP, Retry: opaque}, nil, []string{orders + ".redelivery.retryStrategy.maxTotal"}},
-		"doctrine needs more of it": {Transport{Type: Doctrine, Retry: opaque}, nil, []string{orders + ".redelivery.retryStrategy.maxTotal", orders + ".redelivery.retryStrategy.maxRetries"}},
-		"a number of retries":       {Transport{Type: Doctrine, Retry: bounded}, nil, []string{orders + ".redelivery.retryStrategy.maxRetries"}},
-		"a failure transport without maxAge": {Transport{Type: AMQP, FailureTransport: "failed"}, []Transport{at("failed", Transport{Type: Doctrine})},
+		"custom":                   {Transport{Type: Custom}, nil, []string{orders + ".redelivery.window"}},
+		"a type that nobody knows": {Transport{Type: "kafka"}, nil, []string{orders + ".redelivery.window"}},
+		"an opaque retry service": {
+			Transport{Type: Redis, Retry: opaque}, nil, []string{orders + ".redelivery.retryStrategy.maxTotal"},
+		},
+		"amqp needs it once": {
+			Transport{Type: AMQP, Retry: opaque}, nil, []string{orders + ".redelivery.retryStrategy.maxTotal"},
+		},
+		"doctrine needs more of it": {
+			Transport{Type: Doctrine, Retry: opaque}, nil,
+			[]string{orders + ".redelivery.retryStrategy.maxTotal", orders + ".redelivery.retryStrategy.maxRetries"},
+		},
+		"a number of retries": {
+			Transport{Type: Doctrine, Retry: bounded}, nil, []string{orders + ".redelivery.retryStrategy.maxRetries"},
+		},
+		"a failure transport without maxAge": {Transport{Type: AMQP, FailureTransport: "failed"},
+			[]Transport{at("failed", Transport{Type: Doctrine})},
 			[]string{"spec.transports[failed].redelivery.maxAge"}},
-		"a custom failure transport": {Transport{Type: AMQP, FailureTransport: "failed"}, []Transport{at("failed", Transport{Type: Custom, MaxAge: Declared(hour)})},
+		"a custom failure transport": {Transport{Type: AMQP, FailureTransport: "failed"},
+			[]Transport{at("failed", Transport{Type: Custom, MaxAge: Declared(hour)})},
 			[]string{"spec.transports[failed].redelivery.window"}},
 		"a custom outbox": {Transport{Type: AMQP, Outbox: "relay"}, []Transport{at("relay", Transport{Type: Custom})},
 			[]string{"spec.transports[relay].redelivery.window"}},
-		"an outbox with an opaque service": {Transport{Type: AMQP, Outbox: "relay"}, []Transport{at("relay", Transport{Type: SQS, Retry: opaque})},
+		"an outbox with an opaque service": {Transport{Type: AMQP, Outbox: "relay"},
+			[]Transport{at("relay", Transport{Type: SQS, Retry: opaque})},
 			[]string{"spec.transports[relay].redelivery.retryStrategy.maxTotal"}},
 		"no such transports": {Transport{Type: AMQP, Outbox: "relay", FailureTransport: "failed"}, nil,
-			[]string{orders + ".outbox (no transport is named relay)", orders + ".failureTransport (no transport is named failed)"}},
-		"delays that overflow":     {Transport{Type: Redis, Retry: RetryStrategy{MaxRetries: DeclaredCount(60)}}, nil, []string{orders + ".redelivery.retryStrategy.maxDelay"}},
-		"a redelivery that does":   {Transport{Type: Doctrine, LostAcks: DeclaredCount(math.MaxInt64)}, nil, []string{orders + ".redelivery.window"}},
-		"a first delay that does":  {Transport{Type: AMQP, Retry: RetryStrategy{Delay: Declared(math.MaxInt64)}}, nil, []string{orders + ".redelivery.window", orders + ".redelivery.retryStrategy.maxDelay"}},
-		"wake-ups that do":         {Transport{Type: Doctrine, Retry: RetryStrategy{MaxRetries: DeclaredCount(1_000_000_000), MaxDelay: Declared(second)}}, nil, []string{orders + ".redelivery.window"}},
-		"a sum that does":          {Transport{Type: Redis, MaxDowntime: Declared(math.MaxInt64 - hour)}, nil, []string{orders + ".redelivery.window"}},
-		"a declared window too":    {Transport{Type: Redis, Window: Declared(math.MaxInt64)}, nil, []string{orders + ".redelivery.window (too long, or still a placeholder)"}},
-		"a failure transport does": {Transport{Type: Redis, FailureTransport: "failed"}, []Transport{at("failed", Transport{Type: SQS, MaxAge: Declared(math.MaxInt64)})}, []string{"spec.transports[failed].redelivery.window"}},
-		"the placeholder behind a transport with a window": {Transport{Type: Custom, Window: Declared(hour), FailureTransport: "failed"}, []Transport{at("failed", Transport{Type: Custom, Window: Declared(2562047 * hour)})},
+			[]string{
+				orders + ".outbox (no transport is named relay)", orders + ".failureTransport (no transport is named failed)",
+			}},
+		"delays that overflow": {
+			Transport{Type: Redis, Retry: RetryStrategy{MaxRetries: DeclaredCount(60)}}, nil,
+			[]string{orders + ".redelivery.retryStrategy.maxDelay"},
+		},
+		"a redelivery that does": {
+			Transport{Type: Doctrine, LostAcks: DeclaredCount(math.MaxInt64)}, nil, []string{orders + ".redelivery.window"},
+		},
+		"a first delay that does": {
+			Transport{Type: AMQP, Retry: RetryStrategy{Delay: Declared(math.MaxInt64)}}, nil,
+			[]string{orders + ".redelivery.window", orders + ".redelivery.retryStrategy.maxDelay"},
+		},
+		"wake-ups that do": {
+			Transport{
+				Type: Doctrine, Retry: RetryStrategy{MaxRetries: DeclaredCount(1_000_000_000), MaxDelay: Declared(second)},
+			}, nil, []string{orders + ".redelivery.window"},
+		},
+		"a sum that does": {
+			Transport{Type: Redis, MaxDowntime: Declared(math.MaxInt64 - hour)}, nil, []string{orders + ".redelivery.window"},
+		},
+		"a declared window too": {
+			Transport{Type: Redis, Window: Declared(math.MaxInt64)}, nil,
+			[]string{orders + ".redelivery.window (too long, or still a placeholder)"},
+		},
+		"a failure transport does": {
+			Transport{Type: Redis, FailureTransport: "failed"},
+			[]Transport{at("failed", Transport{Type: SQS, MaxAge: Declared(math.MaxInt64)})},
+			[]string{"spec.transports[failed].redelivery.window"},
+		},
+		"the placeholder behind a transport with a window": {Transport{
+			Type: Custom, Window: Declared(hour), FailureTransport: "failed",
+		}, []Transport{at("failed", Transport{Type: Custom, Window: Declared(2562047 * hour)})},
 			[]string{"spec.transports[failed].redelivery.window (too long, or still a placeholder)"}},
 	}
 	for name, test := range tests {
@@ -286,7 +461,8 @@ func TestWindow_UnboundedListsMissingFields(t *testing.T) {
 }
 
 func TestWindow_UnboundedListsKnownTerms(t *testing.T) {
-	got := windowIn(at("orders", Transport{Type: Redis, Outbox: "relay", FailureTransport: "failed", Retry: RetryStrategy{Service: "app.retry"}}),
+	got := windowIn(at("orders",
+		Transport{Type: Redis, Outbox: "relay", FailureTransport: "failed", Retry: RetryStrategy{Service: "app.retry"}}),
 		at("relay", Transport{Type: Beanstalkd}), at("failed", Transport{Type: SQS}))
 	want := []Term{
 		term(TermHandling, 2*minute, OriginDefault),

@@ -14,7 +14,10 @@ const workerLatency = 2 * time.Second
 
 func init() {
 	brokersByType[redelivery.Doctrine] = func(t redelivery.Transport, _ time.Duration) broker {
-		return doctrine{redeliverTimeout: or(t.RedeliverTimeout, redeliverTimeout), checkInterval: or(t.CheckDelayedInterval, checkInterval)}
+		return doctrine{
+			redeliverTimeout: or(t.RedeliverTimeout, redeliverTimeout),
+			checkInterval:    or(t.CheckDelayedInterval, checkInterval),
+		}
 	}
 }
 

@@ -35,23 +35,50 @@ func TestRun_LatestRedeliveryPerBroker(t *testing.T) {
 		transport redelivery.Transport
 		want      string
 	}{
-		{"doctrine waits for the time-out and a check, and each retry for a check", redelivery.Transport{Type: redelivery.Doctrine}, "1h4m15.7s"},
-		{"doctrine that polls waits for no check", redelivery.Transport{Type: redelivery.Doctrine, CheckDelayedInterval: none()}, "1h0m9.7s"},
-		{"redis claims one entry each minute", redelivery.Transport{Type: redelivery.Redis, MaxPending: redelivery.DeclaredCount(5)}, "1h5m7.7s"},
+		{
+			"doctrine waits for the time-out and a check, and each retry for a check",
+			redelivery.Transport{Type: redelivery.Doctrine}, "1h4m15.7s",
+		},
+		{
+			"doctrine that polls waits for no check",
+			redelivery.Transport{Type: redelivery.Doctrine, CheckDelayedInterval: none()}, "1h0m9.7s",
+		},
+		{
+			"redis claims one entry each minute",
+			redelivery.Transport{Type: redelivery.Redis, MaxPending: redelivery.DeclaredCount(5)}, "1h5m7.7s",
+		},
 		{"rabbitmq waits for the death of a hung worker", redelivery.Transport{Type: redelivery.AMQP}, "2h0m7.7s"},
-		{"rabbitmq misses three heartbeats", redelivery.Transport{Type: redelivery.AMQP, Heartbeat: declared(time.Minute)}, "3m7.7s"},
-		{"a lost acknowledgement that cannot be retried is given up", redelivery.Transport{Type: redelivery.AMQP, Retry: without(0)}, "0s"},
-		{"a worker can die again before it rejects", redelivery.Transport{Type: redelivery.AMQP, LostAcks: redelivery.DeclaredCount(3), Retry: without(1)}, "6h0m1.1s"},
-		{"one that is not rejected is redelivered all the same", redelivery.Transport{Type: redelivery.AMQP, HandlesRedelivered: true, Retry: without(0)}, "2h0m0s"},
+		{
+			"rabbitmq misses three heartbeats",
+			redelivery.Transport{Type: redelivery.AMQP, Heartbeat: declared(time.Minute)}, "3m7.7s",
+		},
+		{
+			"a lost acknowledgement that cannot be retried is given up",
+			redelivery.Transport{Type: redelivery.AMQP, Retry: without(0)}, "0s",
+		},
+		{
+			"a worker can die again before it rejects",
+			redelivery.Transport{Type: redelivery.AMQP, LostAcks: redelivery.DeclaredCount(3), Retry: without(1)}, "6h0m1.1s",
+		},
+		{
+			"one that is not rejected is redelivered all the same",
+			redelivery.Transport{Type: redelivery.AMQP, HandlesRedelivered: true, Retry: without(0)}, "2h0m0s",
+		},
 		{"sqs hides a message for its longest time-out", redelivery.Transport{Type: redelivery.SQS}, "12h0m10s"},
-		{"sqs delays by no more than 15 minutes", redelivery.Transport{Type: redelivery.SQS, VisibilityTimeout: none(), Retry: hourly(3)}, "45m0s"},
+		{
+			"sqs delays by no more than 15 minutes",
+			redelivery.Transport{Type: redelivery.SQS, VisibilityTimeout: none(), Retry: hourly(3)}, "45m0s",
+		},
 		{"beanstalkd waits for the time to run", redelivery.Transport{Type: redelivery.Beanstalkd}, "1m37.7s"},
 		{"mongodb waits for the time-out", redelivery.Transport{Type: redelivery.MongoDB}, "1h0m7.7s"},
 		{"amp SQL waits for the time-out", redelivery.Transport{Type: redelivery.AmpSQL}, "1h0m7.7s"},
 		{"sync never hands a message out again", redelivery.Transport{Type: redelivery.Sync}, "0s"},
 		{"sync with retries does", redelivery.Transport{Type: redelivery.Sync, SyncRetry: true}, "7.7s"},
 		{"in-memory never does", redelivery.Transport{Type: redelivery.InMemory}, "0s"},
-		{"each lost acknowledgement counts", redelivery.Transport{Type: redelivery.Beanstalkd, LostAcks: redelivery.DeclaredCount(3)}, "4m37.7s"},
+		{
+			"each lost acknowledgement counts",
+			redelivery.Transport{Type: redelivery.Beanstalkd, LostAcks: redelivery.DeclaredCount(3)}, "4m37.7s",
+		},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			if story := latestOf(t, lean(test.transport)); story.Latest() != parse(t, test.want) {
@@ -110,7 +137,8 @@ func TestRun_SumsAllFailureChains(t *testing.T) {
 
 // The record's timestamp precedes both the wait for another worker and the handlers.
 func TestRun_CountsHandlerTimeTwice(t *testing.T) {
-	story := latestOf(t, redelivery.Transport{Type: redelivery.Beanstalkd, MaxDowntime: none(), MaxHandlerTime: declared(time.Hour)})
+	story := latestOf(t,
+		redelivery.Transport{Type: redelivery.Beanstalkd, MaxDowntime: none(), MaxHandlerTime: declared(time.Hour)})
 	if want := parse(t, "2h1m37.7s"); story.Latest() != want {
 		t.Errorf("latest redelivery %s after the proof, want %s:\n%s", story.Latest(), want, story)
 	}
@@ -130,9 +158,11 @@ func TestRun_FailureCycleIsEndless(t *testing.T) {
 }
 
 func TestRun_RollbackWritesNoRecord(t *testing.T) {
-	route := must.Get(RouteOf("orders", []redelivery.Transport{lean(redelivery.Transport{Name: "orders", Type: redelivery.Beanstalkd})})).Or(t)
+	route := must.Get(RouteOf("orders",
+		[]redelivery.Transport{lean(redelivery.Transport{Name: "orders", Type: redelivery.Beanstalkd})})).Or(t)
 	if story := Run(route, rollsBack{}); story.Handled || story.Redeliveries != 0 || story.Deliveries != 4 {
-		t.Errorf("handled %t, %d redeliveries, %d deliveries; want none after the first delivery and three retries", story.Handled, story.Redeliveries, story.Deliveries)
+		t.Errorf("handled %t, %d redeliveries, %d deliveries; want none after the first delivery and three retries",
+			story.Handled, story.Redeliveries, story.Deliveries)
 	}
 }
 

@@ -136,7 +136,8 @@ func ratio(t *rapid.T, name string, least, most redelivery.Ratio) *redelivery.Ra
 	}
 	drawn := rapid.Custom(func(t *rapid.T) redelivery.Ratio {
 		if rapid.Bool().Draw(t, "round") { // Real configurations use round values.
-			return redelivery.Ratio(rapid.Int64Range(int64(least)/100_000_000, int64(most)/100_000_000).Draw(t, "tenths") * 100_000_000)
+			return redelivery.Ratio(rapid.Int64Range(int64(least)/100_000_000, int64(most)/100_000_000).Draw(t,
+				"tenths") * 100_000_000)
 		}
 		return redelivery.Ratio(rapid.Int64Range(int64(least), int64(most)).Draw(t, "billionths"))
 	}).Draw(t, name)

@@ -40,7 +40,8 @@ func checkWindow(t *rapid.T, window redelivery.Window, transports []redelivery.T
 
 func checkStory(t *rapid.T, window redelivery.Window, story Story) {
 	if late := story.Latest() - window.Duration; late > 0 {
-		t.Fatalf("%s: a redelivery comes %s after the window of %s:\n%s\n%v", window.Transport, late, window.Duration, story, window.Terms)
+		t.Fatalf("%s: a redelivery comes %s after the window of %s:\n%s\n%v",
+			window.Transport, late, window.Duration, story, window.Terms)
 	}
 }
 
@@ -59,7 +60,8 @@ func TestWindow_IsTight(t *testing.T) {
 				needed -= 2 * route.handlers.handlerTime // A duplicate from the outbox need not wait for the commit.
 			}
 			if latest := story.Latest(); float64(needed) > maxWindowRatio*float64(latest) {
-				t.Fatalf("%s: the window is %s, the latest redelivery comes %s after the proof:\n%s\n%v", window.Transport, window.Duration, latest, story, window.Terms)
+				t.Fatalf("%s: the window is %s, the latest redelivery comes %s after the proof:\n%s\n%v",
+					window.Transport, window.Duration, latest, story, window.Terms)
 			}
 		}
 	})
@@ -104,7 +106,8 @@ func TestWindow_EndlessRouteIsUnbounded(t *testing.T) {
 				t.Fatal(err)
 			}
 			if endless := err != nil || route.Endless(); window.Bounded == endless {
-				t.Fatalf("%s: bounded %t, but without an end %t (%v): %v", window.Transport, window.Bounded, endless, err, window.Undeclared)
+				t.Fatalf("%s: bounded %t, but without an end %t (%v): %v",
+					window.Transport, window.Bounded, endless, err, window.Undeclared)
 			}
 		}
 	})

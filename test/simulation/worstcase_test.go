@@ -36,26 +36,60 @@ func TestFormula_MatchesWorstCases(t *testing.T) {
 		return redelivery.Transport{Name: name, Type: redelivery.Doctrine, FailureTransport: into, MaxAge: declared(maxAge)}
 	}
 	for name, transports := range map[string]transports{
-		"doctrine":                    {lean(doctrine)},
-		"doctrine that polls":         {lean(redelivery.Transport{Type: redelivery.Doctrine, CheckDelayedInterval: none()})},
-		"doctrine, all defaults":      {doctrine},
-		"redis":                       {lean(redelivery.Transport{Type: redelivery.Redis})},
-		"redis, slow handlers":        {{Type: redelivery.Redis, MaxDowntime: none(), MaxHandlerTime: declared(10 * time.Minute)}},
-		"amqp":                        {lean(redelivery.Transport{Type: redelivery.AMQP})},
-		"amqp that rounds its delays": {lean(redelivery.Transport{Type: redelivery.AMQP, HandlesRedelivered: true, Heartbeat: declared(time.Second), Retry: redelivery.RetryStrategy{Delay: declared(100_001 * time.Millisecond), Jitter: new(redelivery.Ratio(0))}})},
-		"amqp with heartbeat":         {lean(redelivery.Transport{Type: redelivery.AMQP, Heartbeat: declared(time.Minute)})},
-		"amqp that handles at once":   {lean(redelivery.Transport{Type: redelivery.AMQP, HandlesRedelivered: true, Heartbeat: declared(30 * time.Second), LostAcks: redelivery.DeclaredCount(3), Retry: hourly(1)})},
-		"amqp without retries":        {lean(redelivery.Transport{Type: redelivery.AMQP, HandlesRedelivered: true, Retry: hourly(0)})},
-		"sqs":                         {lean(redelivery.Transport{Type: redelivery.SQS})},
-		"sqs, slow handlers":          {{Type: redelivery.SQS, MaxDowntime: none(), MaxHandlerTime: declared(10 * time.Minute), VisibilityTimeout: declared(time.Hour)}},
-		"sqs, delays that it rounds":  {lean(redelivery.Transport{Type: redelivery.SQS, VisibilityTimeout: none(), Retry: redelivery.RetryStrategy{MaxRetries: redelivery.DeclaredCount(100), Delay: declared(time.Millisecond), Multiplier: new(redelivery.One)}})},
-		"sqs, delays that it cuts":    {lean(redelivery.Transport{Type: redelivery.SQS, VisibilityTimeout: declared(30 * time.Second), Retry: hourly(5)})},
-		"beanstalkd":                  {lean(redelivery.Transport{Type: redelivery.Beanstalkd})},
-		"mongodb":                     {lean(redelivery.Transport{Type: redelivery.MongoDB})},
-		"amp SQL":                     {lean(redelivery.Transport{Type: redelivery.AmpSQL})},
-		"three lost acknowledgements": {lean(redelivery.Transport{Type: redelivery.Doctrine, LostAcks: redelivery.DeclaredCount(3)})},
+		"doctrine":               {lean(doctrine)},
+		"doctrine that polls":    {lean(redelivery.Transport{Type: redelivery.Doctrine, CheckDelayedInterval: none()})},
+		"doctrine, all defaults": {doctrine},
+		"redis":                  {lean(redelivery.Transport{Type: redelivery.Redis})},
+		"redis, slow handlers": {
+			{Type: redelivery.Redis, MaxDowntime: none(), MaxHandlerTime: declared(10 * time.Minute)},
+		},
+		"amqp": {lean(redelivery.Transport{Type: redelivery.AMQP})},
+		"amqp that rounds its delays": {
+			lean(redelivery.Transport{
+				Type: redelivery.AMQP, HandlesRedelivered: true, Heartbeat: declared(time.Second),
+				Retry: redelivery.RetryStrategy{Delay: declared(100_001 * time.Millisecond), Jitter: new(redelivery.Ratio(0))},
+			}),
+		},
+		"amqp with heartbeat": {lean(redelivery.Transport{Type: redelivery.AMQP, Heartbeat: declared(time.Minute)})},
+		"amqp that handles at once": {
+			lean(redelivery.Transport{
+				Type: redelivery.AMQP, HandlesRedelivered: true, Heartbeat: declared(30 * time.Second),
+				LostAcks: redelivery.DeclaredCount(3), Retry: hourly(1),
+			}),
+		},
+		"amqp without retries": {
+			lean(redelivery.Transport{Type: redelivery.AMQP, HandlesRedelivered: true, Retry: hourly(0)}),
+		},
+		"sqs": {lean(redelivery.Transport{Type: redelivery.SQS})},
+		"sqs, slow handlers": {
+			{
+				Type: redelivery.SQS, MaxDowntime: none(), MaxHandlerTime: declared(10 * time.Minute),
+				VisibilityTimeout: declared(time.Hour),
+			},
+		},
+		"sqs, delays that it rounds": {
+			lean(redelivery.Transport{
+				Type: redelivery.SQS, VisibilityTimeout: none(),
+				Retry: redelivery.RetryStrategy{
+					MaxRetries: redelivery.DeclaredCount(100), Delay: declared(time.Millisecond),
+					Multiplier: new(redelivery.One),
+				},
+			}),
+		},
+		"sqs, delays that it cuts": {
+			lean(redelivery.Transport{Type: redelivery.SQS, VisibilityTimeout: declared(30 * time.Second), Retry: hourly(5)}),
+		},
+		"beanstalkd": {lean(redelivery.Transport{Type: redelivery.Beanstalkd})},
+		"mongodb":    {lean(redelivery.Transport{Type: redelivery.MongoDB})},
+		"amp SQL":    {lean(redelivery.Transport{Type: redelivery.AmpSQL})},
+		"three lost acknowledgements": {
+			lean(redelivery.Transport{Type: redelivery.Doctrine, LostAcks: redelivery.DeclaredCount(3)}),
+		},
 		"sync that retries": {
-			lean(redelivery.Transport{Type: redelivery.Sync, SyncRetry: true, SyncFailureTransport: true, FailureTransport: "failed", Retry: hourly(3)}),
+			lean(redelivery.Transport{
+				Type: redelivery.Sync, SyncRetry: true, SyncFailureTransport: true, FailureTransport: "failed",
+				Retry: hourly(3),
+			}),
 			lean(failing("failed", "", time.Hour)),
 		},
 		"outbox and two chains": {
@@ -74,7 +108,10 @@ func TestFormula_MatchesWorstCases(t *testing.T) {
 			failing("f1", "f2", 24*time.Hour), failing("f2", "f3", 48*time.Hour),
 			failing("f3", "f4", 96*time.Hour), failing("f4", "", 192*time.Hour),
 		},
-		"replay": {{Type: redelivery.Doctrine, ReplayWindow: declared(72 * time.Hour), FailureTransport: "failed"}, failing("failed", "", time.Hour)},
+		"replay": {
+			{Type: redelivery.Doctrine, ReplayWindow: declared(72 * time.Hour), FailureTransport: "failed"},
+			failing("failed", "", time.Hour),
+		},
 		"a declared window, and all that is beside it": {
 			{Type: redelivery.Custom, Window: declared(time.Hour), Outbox: "outbox", FailureTransport: "failed"},
 			{Name: "outbox", Type: redelivery.Doctrine, ReplayWindow: declared(72 * time.Hour)},
@@ -98,14 +135,17 @@ func TestFormula_MatchesWorstCases(t *testing.T) {
 			route := must.Get(RouteOf("orders", transports)).Or(t)
 			story := Run(route, Latest{})
 			latest := story.Latest()
-			t.Logf("window %s, latest redelivery %s after the proof: %.3f", window.Duration, latest, float64(window.Duration)/float64(latest))
+			t.Logf("window %s, latest redelivery %s after the proof: %.3f",
+				window.Duration, latest, float64(window.Duration)/float64(latest))
 			switch {
 			case !window.Bounded:
 				t.Errorf("the window is unbounded: %v", window.Undeclared)
 			case latest > window.Duration:
-				t.Errorf("the latest redelivery comes %s after the window:\n%s\n%v", latest-window.Duration, story, window.Terms)
+				t.Errorf("the latest redelivery comes %s after the window:\n%s\n%v",
+					latest-window.Duration, story, window.Terms)
 			case float64(window.Duration) > maxWindowRatio*float64(latest):
-				t.Errorf("the window is more than %.2f times the latest redelivery:\n%s\n%v", maxWindowRatio, story, window.Terms)
+				t.Errorf("the window is more than %.2f times the latest redelivery:\n%s\n%v",
+					maxWindowRatio, story, window.Terms)
 			}
 		})
 	}

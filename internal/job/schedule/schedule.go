@@ -100,7 +100,8 @@ func expandHash(expression string, minuteOfDay int) (string, error) {
 		} else if step, found := strings.CutPrefix(fields[n], "H/"); found {
 			stride, err := strconv.Atoi(step)
 			if err != nil || stride < 1 || stride > field.length {
-				return "", invalid("the schedule %q has H with the step %q; write a number from 1 to %d, for example H/%d", expression, step, field.length, field.length/4)
+				return "", invalid("the schedule %q has H with the step %q; write a number from 1 to %d, for example H/%d",
+					expression, step, field.length, field.length/4)
 			}
 			if minuteOfDay == lastOfStep {
 				field.value = stride - 1
@@ -113,7 +114,8 @@ func expandHash(expression string, minuteOfDay int) (string, error) {
 
 func parseExpression(expression string, minuteOfDay int) (*cron.SpecSchedule, error) {
 	if strings.Contains(expression, "TZ=") {
-		return nil, invalid("the schedule %q names a time zone; the time zone has its own field, so write only the five fields, for example \"H/15 * * * *\"", expression)
+		return nil, invalid("the schedule %q names a time zone; the time zone has its own field, "+
+			"so write only the five fields, for example \"H/15 * * * *\"", expression)
 	}
 	standard, err := expandHash(expression, minuteOfDay)
 	if err != nil {
@@ -121,11 +123,14 @@ func parseExpression(expression string, minuteOfDay int) (*cron.SpecSchedule, er
 	}
 	parsed, err := cron.ParseStandard(standard)
 	if err != nil {
-		return nil, invalid("the schedule %q is not a cron expression (%v); write five fields, for example \"H/15 * * * *\", or @hourly. H stands alone or with a step, as H/15, in the fields of the minute and the hour", expression, err)
+		return nil, invalid("the schedule %q is not a cron expression (%v); write five fields, "+
+			"for example \"H/15 * * * *\", or @hourly. H stands alone or with a step, as H/15, "+
+			"in the fields of the minute and the hour", expression, err)
 	}
 	spec, ok := parsed.(*cron.SpecSchedule)
 	if !ok {
-		return nil, invalid("the schedule %q is an interval, which has no fixed ticks; write five fields, for example \"H/15 * * * *\"", expression)
+		return nil, invalid("the schedule %q is an interval, which has no fixed ticks; write five fields, "+
+			"for example \"H/15 * * * *\"", expression)
 	}
 	return spec, nil
 }

@@ -75,7 +75,10 @@ func TestNext(t *testing.T) {
 		{"over the end of a year", "@yearly", "UTC", "2026-01-01T00:00:00Z", []string{"2027-01-01T00:00:00Z"}},
 		{"over the end of a leap year", "@yearly", "Europe/Berlin", "2028-01-01T00:00:00Z",
 			[]string{"2028-12-31T23:00:00Z", "2029-12-31T23:00:00Z"}},
-		{"either day field", "0 0 13 * 5", "UTC", "2026-02-06T00:00:00Z", []string{"2026-02-13T00:00:00Z", "2026-02-20T00:00:00Z"}},
+		{
+			"either day field", "0 0 13 * 5", "UTC", "2026-02-06T00:00:00Z",
+			[]string{"2026-02-13T00:00:00Z", "2026-02-20T00:00:00Z"},
+		},
 		{"29 February", "0 0 29 2 *", "UTC", "2024-03-01T00:00:00Z", []string{"2028-02-29T00:00:00Z"}},
 		{"29 February around a century", "0 0 29 2 *", "UTC", "2096-03-01T00:00:00Z", []string{"2104-02-29T00:00:00Z"}},
 		{"a reading that is skipped ticks at the change", "30 2 * * *", "Europe/Berlin", "2026-03-28T02:00:00Z",
@@ -110,9 +113,21 @@ func TestParse_ExpandsHPerResource(t *testing.T) {
 		want             []string
 	}{
 		{"a minute", "H * * * *", []string{"2026-03-01T00:38:00Z", "2026-03-01T01:38:00Z"}},
-		{"some minutes", "H/15 * * * *", []string{"2026-03-01T00:08:00Z", "2026-03-01T00:23:00Z", "2026-03-01T00:38:00Z", "2026-03-01T00:53:00Z", "2026-03-01T01:08:00Z"}},
+		{
+			"some minutes", "H/15 * * * *",
+			[]string{
+				"2026-03-01T00:08:00Z", "2026-03-01T00:23:00Z", "2026-03-01T00:38:00Z", "2026-03-01T00:53:00Z",
+				"2026-03-01T01:08:00Z",
+			},
+		},
 		{"a time", "H H * * *", []string{"2026-03-01T17:38:00Z", "2026-03-02T17:38:00Z"}},
-		{"some hours", "30 H/6 * * *", []string{"2026-03-01T05:30:00Z", "2026-03-01T11:30:00Z", "2026-03-01T17:30:00Z", "2026-03-01T23:30:00Z", "2026-03-02T05:30:00Z"}},
+		{
+			"some hours", "30 H/6 * * *",
+			[]string{
+				"2026-03-01T05:30:00Z", "2026-03-01T11:30:00Z", "2026-03-01T17:30:00Z", "2026-03-01T23:30:00Z",
+				"2026-03-02T05:30:00Z",
+			},
+		},
 	}
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
@@ -136,9 +151,18 @@ func TestLatest(t *testing.T) {
 		{"the first time is after now", "* * * * *", "UTC", "2026-03-01T10:15:00Z", "2026-03-01T10:00:00Z", ""},
 		{"years without a run", "0 3 * * *", "UTC", "2001-01-01T00:00:00Z", "2026-03-01T02:59:00Z", "2026-02-28T03:00:00Z"},
 		{"since the zero time", "0 0 29 2 *", "UTC", "0001-01-01T00:00:00Z", "2104-02-28T00:00:00Z", "2096-02-29T00:00:00Z"},
-		{"the second of two readings", "30 2 * * *", "Europe/Berlin", "2026-10-25T00:30:00Z", "2026-10-25T12:00:00Z", "2026-10-25T01:30:00Z"},
-		{"the first of two readings", "30 2 * * *", "Europe/Berlin", "2026-10-24T12:00:00Z", "2026-10-25T01:29:00Z", "2026-10-25T00:30:00Z"},
-		{"a skipped reading", "30 2 * * *", "Europe/Berlin", "2026-03-28T12:00:00Z", "2026-03-29T12:00:00Z", "2026-03-29T01:00:00Z"},
+		{
+			"the second of two readings", "30 2 * * *", "Europe/Berlin", "2026-10-25T00:30:00Z", "2026-10-25T12:00:00Z",
+			"2026-10-25T01:30:00Z",
+		},
+		{
+			"the first of two readings", "30 2 * * *", "Europe/Berlin", "2026-10-24T12:00:00Z", "2026-10-25T01:29:00Z",
+			"2026-10-25T00:30:00Z",
+		},
+		{
+			"a skipped reading", "30 2 * * *", "Europe/Berlin", "2026-03-28T12:00:00Z", "2026-03-29T12:00:00Z",
+			"2026-03-29T01:00:00Z",
+		},
 	}
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
@@ -155,10 +179,20 @@ func TestLatest(t *testing.T) {
 
 // Latest and Next must match a minute-by-minute search around UTC offset changes.
 func TestSchedule_MatchesBruteForce(t *testing.T) {
-	expressions := []string{"*/15 * * * *", "7 1-3 * * *", "30 2 * * *", "0 0 * * *", "59 23 * * 0", "0 12 1,15 * 5", "45 0 31 * *", "10,50 */6 * 3,4,10,11 *", "0 0 * * 1", "5 0 * * 6", "59 23 * * 6", "55 23 * * 4", "40 */2 * * *", "@hourly", "@weekly", "@monthly"}
-	zones := []string{"UTC", "Europe/Berlin", "America/New_York", "Australia/Lord_Howe", "Africa/Cairo", "Asia/Kolkata", "Pacific/Chatham", "America/St_Johns", "America/Santiago", "Pacific/Apia"}
+	expressions := []string{
+		"*/15 * * * *", "7 1-3 * * *", "30 2 * * *", "0 0 * * *", "59 23 * * 0", "0 12 1,15 * 5", "45 0 31 * *",
+		"10,50 */6 * 3,4,10,11 *", "0 0 * * 1", "5 0 * * 6", "59 23 * * 6", "55 23 * * 4", "40 */2 * * *", "@hourly",
+		"@weekly", "@monthly",
+	}
+	zones := []string{
+		"UTC", "Europe/Berlin", "America/New_York", "Australia/Lord_Howe", "Africa/Cairo", "Asia/Kolkata",
+		"Pacific/Chatham", "America/St_Johns", "America/Santiago", "Pacific/Apia",
+	}
 	// The last entry is the week in which Samoa skipped a day.
-	starts := []string{"2026-03-27T00:00:00Z", "2026-10-23T00:00:00Z", "2026-03-06T00:00:00Z", "2026-10-30T00:00:00Z", "2026-04-02T00:00:00Z", "2026-10-02T00:00:00Z", "2026-04-22T00:00:00Z", "2011-12-28T00:00:00Z"}
+	starts := []string{
+		"2026-03-27T00:00:00Z", "2026-10-23T00:00:00Z", "2026-03-06T00:00:00Z", "2026-10-30T00:00:00Z",
+		"2026-04-02T00:00:00Z", "2026-10-02T00:00:00Z", "2026-04-22T00:00:00Z", "2011-12-28T00:00:00Z",
+	}
 	const span = 96 * time.Hour
 	for _, zone := range zones {
 		for _, expression := range expressions {

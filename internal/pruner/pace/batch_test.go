@@ -13,11 +13,17 @@ func TestBatch_SizeConverges(t *testing.T) {
 		limit            int
 		least, most      int
 	}{
-		"quick":                        {fixed: time.Millisecond, perRecord: 4 * time.Microsecond, limit: 5000, least: 5000, most: 5000},
-		"with slow records":            {perRecord: time.Millisecond, limit: 5000, least: 30, most: 120},
-		"with very slow records":       {perRecord: 80 * time.Millisecond, limit: 5000, least: 1, most: 1},
-		"behind a slow network":        {fixed: 400 * time.Millisecond, perRecord: 4 * time.Microsecond, limit: 5000, least: 5000, most: 5000},
-		"behind one and slow":          {fixed: 400 * time.Millisecond, perRecord: time.Millisecond, limit: 5000, least: 30, most: 120},
+		"quick": {
+			fixed: time.Millisecond, perRecord: 4 * time.Microsecond, limit: 5000, least: 5000, most: 5000,
+		},
+		"with slow records":      {perRecord: time.Millisecond, limit: 5000, least: 30, most: 120},
+		"with very slow records": {perRecord: 80 * time.Millisecond, limit: 5000, least: 1, most: 1},
+		"behind a slow network": {
+			fixed: 400 * time.Millisecond, perRecord: 4 * time.Microsecond, limit: 5000, least: 5000, most: 5000,
+		},
+		"behind one and slow": {
+			fixed: 400 * time.Millisecond, perRecord: time.Millisecond, limit: 5000, least: 30, most: 120,
+		},
 		"with a limit below the start": {perRecord: time.Microsecond, limit: 3, least: 3, most: 3},
 	} {
 		t.Run(name, func(t *testing.T) {

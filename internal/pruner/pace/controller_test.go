@@ -32,7 +32,9 @@ func (s *server) run(c *Controller, lasting time.Duration) period {
 		s.now = s.now.Add(s.roundTrip + work)
 		seen := int64(s.now.Sub(begin).Seconds()*float64(s.others)) - int64(previous.Sub(begin).Seconds()*float64(s.others))
 		previous = s.now
-		pause := c.Succeeded(Slice{Ended: s.now, Took: s.roundTrip + work, RoundTrip: s.roundTrip, Rows: int64(size), Others: seen})
+		pause := c.Succeeded(Slice{
+			Ended: s.now, Took: s.roundTrip + work, RoundTrip: s.roundTrip, Rows: int64(size), Others: seen,
+		})
 		s.now = s.now.Add(pause)
 		did.rows += size
 		did.longest = max(did.longest, work)
@@ -43,7 +45,10 @@ func (s *server) run(c *Controller, lasting time.Duration) period {
 }
 
 func newServer() *server {
-	return &server{now: time.Date(2026, 7, 8, 10, 0, 0, 0, time.UTC), roundTrip: 100 * time.Microsecond, perRecord: 500 * time.Nanosecond, slowdown: 1}
+	return &server{
+		now: time.Date(2026, 7, 8, 10, 0, 0, 0, time.UTC), roundTrip: 100 * time.Microsecond,
+		perRecord: 500 * time.Nanosecond, slowdown: 1,
+	}
 }
 
 func TestController_YieldsToLoadAndRecovers(t *testing.T) {
@@ -55,7 +60,8 @@ func TestController_YieldsToLoadAndRecovers(t *testing.T) {
 	s.run(c, 100*time.Millisecond)
 	beside := s.run(c, time.Second)
 	if beside.share < 0.2 || beside.share > 0.26 || beside.longest > 2*busyBatchTime {
-		t.Errorf("beside others the run worked %.2f of the time, want about 0.25, and its longest slice took %s", beside.share, beside.longest)
+		t.Errorf("beside others the run worked %.2f of the time, want about 0.25, and its longest slice took %s",
+			beside.share, beside.longest)
 	}
 	s.slowdown = 2
 	s.run(c, 100*time.Millisecond)
@@ -114,7 +120,8 @@ func TestController_KeepsBatchSizeOnSlowNetwork(t *testing.T) {
 	s.roundTrip, s.others = 50*time.Millisecond, 500
 	s.run(c, 5*time.Second)
 	if did := s.run(c, 5*time.Second); did.share < 0.04 || did.share > 0.06 {
-		t.Errorf("the run worked %.3f of the time, want about its least share of 0.05; slices have %d records", did.share, c.Size())
+		t.Errorf("the run worked %.3f of the time, want about its least share of 0.05; slices have %d records",
+			did.share, c.Size())
 	}
 }
 
@@ -147,9 +154,11 @@ func TestController_UsesActivitySamples(t *testing.T) {
 			c := New(Limits{Records: 5000, Least: 0.05, Most: 0.4})
 			test.view.At = newServer().now
 			c.Saw(test.view)
-			if c.isBusy(test.view.At.Add(idleAfter/2)) != test.accompany || c.isBusy(test.view.At.Add(idleAfter)) || c.share() != test.wantsShare {
+			if c.isBusy(test.view.At.Add(idleAfter/2)) != test.accompany || c.isBusy(test.view.At.Add(idleAfter)) ||
+				c.share() != test.wantsShare {
 				t.Errorf("accompanied: %t, then %t; share %.2f, want %t, false and %.2f",
-					c.isBusy(test.view.At.Add(idleAfter/2)), c.isBusy(test.view.At.Add(idleAfter)), c.share(), test.accompany, test.wantsShare)
+					c.isBusy(test.view.At.Add(idleAfter/2)), c.isBusy(test.view.At.Add(idleAfter)), c.share(),
+					test.accompany, test.wantsShare)
 			}
 		})
 	}
