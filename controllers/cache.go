@@ -82,7 +82,9 @@ func trimPod(pod *corev1.Pod) {
 func trimPodSpec(spec *corev1.PodSpec) corev1.PodSpec {
 	kept := corev1.Container{Name: containerName}
 	if config := pruneConfigOf(*spec); config != nil {
-		prune := &jobconfig.Prune{Retention: config.Retention, ZoneMargin: config.ZoneMargin, DryRun: config.DryRun}
+		prune := &jobconfig.Prune{
+			Retention: config.Retention, ZoneMargin: config.ZoneMargin, DryRun: config.DryRun, RenewOnly: config.RenewOnly,
+		}
 		kept.Args = jobconfig.Config{Version: jobconfig.Version, Prune: prune}.Args()
 	}
 	return corev1.PodSpec{Containers: []corev1.Container{kept}}

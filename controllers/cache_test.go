@@ -122,3 +122,12 @@ func keep[T client.Object](t *testing.T, object T) T {
 	t.Helper()
 	return must.Get(trimForCache(object)).Or(t).(T) //nolint:errcheck,forcetypeassert // a test may panic
 }
+
+// Otherwise the manager would stop a renew-only Job as if it deleted records.
+func TestCache_KeepsRenewOnly(t *testing.T) {
+	inbox := &v1alpha1.MessagingInbox{}
+	config := jobconfig.ForPrune(inbox, time.Now())
+	config.Prune.RenewOnly = true
+	job := keep(t, pruningJob(inbox, JobImage{}, time.Unix(600, 0), config))
+	must.Equal(t, isRenewOnly(job.Spec.Template.Spec), true)
+}

@@ -109,3 +109,17 @@ func TestRenewal_MissingQueueTableHoldsDeletionButNotReady(t *testing.T) {
 	s.mustBe(t, v1alpha1.ConditionRecordsRenewed, metav1.ConditionFalse, v1alpha1.ReasonRenewalIncomplete, "messenger_messages")
 	s.mustBe(t, v1alpha1.ConditionReady, metav1.ConditionTrue, v1alpha1.ReasonAllChecksPassed)
 }
+
+func TestRenewal_ManagerRecordsRenewOnlyRun(t *testing.T) {
+	t.Parallel()
+	s := newApplication(t, "pruning: {suspend: true}")
+	startManager(t, s.inbox.Namespace)
+	awaitReady(t, s.inbox)
+	job := &s.mustHaveJobs(t, 1)[0]
+	env := jobconfig.Env{jobconfig.DatabasePrefix + jobconfig.URLSuffix: s.target(t)}
+	s.end(t, job, 0, new(must.Get(jobrun.Prune(t.Context(), configOf(t, job), env, nil)).Or(t)))
+	inbox := await(t, s.inbox, v1alpha1.ConditionRecordsRenewed, metav1.ConditionTrue, v1alpha1.ReasonRenewed,
+		"public.messenger_messages")
+	must.Equal(t, inbox.Status.Pruning.LastRun.RenewOnly, true)
+	must.Equal(t, inbox.Status.Pruning.LastRun.Result, v1alpha1.RunDone)
+}
