@@ -47,7 +47,8 @@ type MessagingInboxList struct {
 // +kubebuilder:validation:XValidation:rule="self.transports.all(t, !has(t.dispatchesAfterCurrentBus) || sets.contains(self.transports.filter(o, has(o.outbox)).map(o, o.name), t.dispatchesAfterCurrentBus))",message="each transport in dispatchesAfterCurrentBus must be declared in spec.transports and have an outbox: Symfony refuses to dispatch after the current bus to a transport without one",messageExpression="self.transports.map(t, has(t.dispatchesAfterCurrentBus) && !sets.contains(self.transports.filter(o, has(o.outbox)).map(o, o.name), t.dispatchesAfterCurrentBus), 'transport ' + t.name + ': each transport in dispatchesAfterCurrentBus must be declared in spec.transports and have an outbox: Symfony refuses to dispatch after the current bus to a transport without one')[0]"
 type MessagingInboxSpec struct {
 	// suspend stops schema changes, pruning and drills. The operator still observes the inbox and
-	// still writes its retention lease to the database.
+	// still writes its retention lease to the database. Renewal stops too: to stop only deletion, use
+	// pruning.suspend.
 	// +optional
 	// +default=false
 	Suspend bool `json:"suspend"`

@@ -77,10 +77,10 @@ func TestRenewalStatus_KeepsDeadlineUntilFirstScan(t *testing.T) {
 
 func TestRecordsRenewed_ReportsLateAndFailedScans(t *testing.T) {
 	spec := declared(t, withFailureQueue("type: doctrine"))
-	policy, start := PlanRenewal(spec, Observations{}).Policy, time.Date(2026, 3, 2, 12, 0, 0, 0, time.UTC)
-	status := RenewalStatus(spec, policy, redelivery.ScanState{LastScan: start}, nil, start)
+	policy, scanned := PlanRenewal(spec, Observations{}).Policy, time.Date(2026, 3, 2, 12, 0, 0, 0, time.UTC)
+	status := RenewalStatus(spec, policy, redelivery.ScanState{LastScan: scanned}, nil, scanned)
 	killed := LastScan(&v1alpha1.PruningRun{Result: v1alpha1.RunFailed})
-	must.Equal(t, RecordsRenewed(spec, status, killed, start).Reason, v1alpha1.ReasonRenewalIncomplete)
+	must.Equal(t, RecordsRenewed(spec, status, killed, scanned).Reason, v1alpha1.ReasonRenewalIncomplete)
 
 	late := status.Deadline.Add(time.Hour)
 	must.Equal(t, RecordsRenewed(spec, status, killed, late).Reason, v1alpha1.ReasonRenewalOverdue)
@@ -89,7 +89,7 @@ func TestRecordsRenewed_ReportsLateAndFailedScans(t *testing.T) {
 
 	for _, at := range []time.Time{late, late.Add(time.Hour)} {
 		status = RenewalStatus(spec, policy, redelivery.ScanState{LastScan: at}, status, at)
-		scan := &v1alpha1.ScanResult{Queues: []v1alpha1.ScannedQueue{{OldestMessage: timeOrNil(start)}}}
+		scan := &v1alpha1.ScanResult{Queues: []v1alpha1.ScannedQueue{{OldestMessage: timeOrNil(scanned)}}}
 		must.Say(t, RecordsRenewed(spec, status, scan, at).Message, "Renewal was late at "+instantText(late))
 	}
 }

@@ -38,11 +38,11 @@ func WrongProtocol(protocol string) *ResponseError {
 	return &ResponseError{Problem: "the server does not speak the protocol of " + protocol + ": check host and port"}
 }
 
-func size(bytes int64) string {
-	if bytes >= 1<<20 {
-		return fmt.Sprintf("%d MiB", bytes>>20)
+func size(n int64) string {
+	if n >= 1<<20 {
+		return fmt.Sprintf("%d MiB", n>>20)
 	}
-	return fmt.Sprintf("%d KiB", bytes>>10)
+	return fmt.Sprintf("%d KiB", n>>10)
 }
 
 const maxJSONDepth = 32

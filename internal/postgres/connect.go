@@ -194,7 +194,7 @@ func refusesStartupParameter(err error) bool {
 	return errors.As(err, &server) && server.Code == "08P01" && strings.Contains(server.Message, "startup parameter")
 }
 
-// Planned, passed as the first query argument, prepares the statement once per session. Use it for
+// Planned prepares a statement once per session if it is the first query argument. Use it for
 // frequent queries that take longer to plan than to run. It has no effect behind a pooler.
 type Planned struct{}
 

@@ -27,8 +27,8 @@ var bundleCache sync.Map // digest -> weak.Pointer[CABundle]
 
 // ParseCABundle parses PEM data, and returns nil if it contains no certificate. Equal bundles share
 // one value, because hundreds of connections may use the same large bundle.
-func ParseCABundle(pem []byte) *CABundle {
-	sum := sha256.Sum256(pem)
+func ParseCABundle(encoded []byte) *CABundle {
+	sum := sha256.Sum256(encoded)
 	digest := hex.EncodeToString(sum[:])
 	if known, found := bundleCache.Load(digest); found {
 		pointer, _ := known.(weak.Pointer[CABundle])
@@ -37,7 +37,7 @@ func ParseCABundle(pem []byte) *CABundle {
 		}
 	}
 	bundle := &CABundle{pool: x509.NewCertPool(), digest: digest}
-	if !bundle.pool.AppendCertsFromPEM(pem) {
+	if !bundle.pool.AppendCertsFromPEM(encoded) {
 		return nil
 	}
 	pointer := weak.Make(bundle)

@@ -200,5 +200,5 @@ func (r *run) complete(ctx context.Context, err error) (Report, error) {
 		report.note("it is not known whether the last batch was committed; it contained only expired records")
 	}
 	name := pgx.Identifier{r.options.Contract.Schema, r.options.Contract.Table}.Sanitize()
-	return *report, fmt.Errorf("prune %s: %s", name, err)
+	return *report, fmt.Errorf("prune %s: %w", name, err)
 }

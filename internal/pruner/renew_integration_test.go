@@ -36,7 +36,8 @@ func newApplication(t testing.TB) (*inbox, Options) {
 	i.exec("INSERT INTO messenger_inbox VALUES ('orders', $1, now() - interval '40 days')", waitingID)
 	_, body := symfony.PHP(waitingID)
 	i.enqueue(body, 40*day)
-	return i, i.renewalOptions()
+	o := i.renewalOptions()
+	return i, o
 }
 
 func (i *inbox) renewalOptions() Options {

@@ -26,7 +26,7 @@ func TestATransportTypeIsAddedByItsNameAndAFilePerRoom(t *testing.T) {
 		}
 		replace[absolute(t, filepath.Join(root, room, "pigeon.go"))] = absolute(t, added)
 	}
-	dsnSource := filepath.Join(root, "internal/broker/dsn/dsn.go")
+	dsnSource := filepath.Join(root, "internal", "broker", "dsn", "dsn.go")
 	withPrefix := strings.Replace(string(must.Get(os.ReadFile(dsnSource)).Or(t)),
 		"redelivery.Sync:", `redelivery.Pigeon: {"pigeon://"}, redelivery.Sync:`, 1)
 	patched := filepath.Join(t.TempDir(), "dsn.go")

@@ -119,7 +119,7 @@ type Random struct {
 
 // NewRandom returns a Random whose choices are determined by the seed.
 func NewRandom(seed uint64) *Random {
-	rng := rand.New(rand.NewPCG(seed, 0)) //nolint:gosec // the same seed must give the same story again
+	rng := rand.New(rand.NewPCG(seed, 0)) // the same seed must give the same story again
 	return &Random{rng: rng, maxDelayRate: rng.Float64(), ackRate: rng.Float64() / 2, eventRate: rng.Float64() / 2}
 }
 

@@ -152,18 +152,25 @@ func TestRenewal_DetectsMissingRules(t *testing.T) {
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			var seed uint64
 			for example := range 5000 {
 				d := deployments.Example(example)
 				test.mutate(&d)
-				for range episodesPerDeployment {
-					seed++
-					if play(d, seed).violation == test.want {
-						return
-					}
+				if violates(d, example, test.want) {
+					return
 				}
 			}
 			t.Errorf("no episode found that %s", test.want)
 		})
 	}
+}
+
+// violates reports whether an episode of the numbered deployment ends in the violation.
+func violates(d deployment, example int, want string) bool {
+	for episode := range episodesPerDeployment {
+		seed := uint64(example*episodesPerDeployment + episode + 1) // #nosec G115 -- not negative
+		if play(d, seed).violation == want {
+			return true
+		}
+	}
+	return false
 }

@@ -740,7 +740,8 @@ spec:
                 default: false
                 description: |-
                   suspend stops schema changes, pruning and drills. The operator still observes the inbox and
-                  still writes its retention lease to the database.
+                  still writes its retention lease to the database. Renewal stops too: to stop only deletion, use
+                  pruning.suspend.
                 type: boolean
               table:
                 default: {}
@@ -1347,7 +1348,7 @@ spec:
                   - message: the transport name messaginginbox.lease is reserved for
                       leases
                     messageExpression: '''transport '' + self.name + '': the transport
-                      name messaginginbox.lease is reserved for notices'''
+                      name messaginginbox.lease is reserved for leases'''
                     rule: self.name != 'messaginginbox.lease'
                   - message: redelivery.redeliverTimeout is an option of doctrine,
                       redis, mongodb and ampSQL transports

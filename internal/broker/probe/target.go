@@ -294,9 +294,9 @@ func (p pooled) with(config *postgres.Config) *pooled {
 // inherits the inbox's CA bundle unless it specifies otherwise. Connections are taken from pools on
 // behalf of owner.
 func NewDoctrineTarget(name, rawURL string, place Place, inbox *postgres.Config, pools *postgres.Pools, owner string) (Target, error) {
-	config, dsn := inbox, ""
+	config, doctrineDSN := inbox, ""
 	if trimmed := strings.TrimSpace(rawURL); strings.HasPrefix(trimmed, "doctrine:") {
-		dsn = trimmed
+		doctrineDSN = trimmed
 	} else {
 		parsed, err := postgres.Parse(trimmed)
 		if err == nil && inbox != nil {
@@ -307,7 +307,7 @@ func NewDoctrineTarget(name, rawURL string, place Place, inbox *postgres.Config,
 		}
 		config = parsed
 	}
-	target, err := NewTarget(name, redelivery.Doctrine, dsn, place)
+	target, err := NewTarget(name, redelivery.Doctrine, doctrineDSN, place)
 	if err != nil {
 		return Target{}, err
 	}

@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/messaginginbox/operator/internal/broker/probe"
@@ -44,10 +45,7 @@ func Scan(ctx context.Context, targets []probe.Target, visit func(Message) error
 	defer cancel()
 	var sources []string
 	var firstErr error
-	for i, target := range targets {
-		if i > 0 && sameTable(targets[i-1], target) {
-			continue
-		}
+	for _, target := range slices.CompactFunc(slices.Clone(targets), sameTable) {
 		scan := scanStream
 		if target.Type == redelivery.Doctrine {
 			scan = scanTable

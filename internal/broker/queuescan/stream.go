@@ -62,7 +62,7 @@ func scanEntries(ctx context.Context, client redis.UniversalClient, stream, star
 		if err != nil {
 			return "", err
 		}
-		message, _ := entry.Values["message"].(string) //nolint:errcheck // an entry without it is unreadable
+		message, _ := entry.Values["message"].(string) // an entry without it is unreadable
 		if err = visit(entry.ID, message); err != nil {
 			return "", err
 		}

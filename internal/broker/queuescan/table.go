@@ -42,7 +42,7 @@ func sameTable(a, b probe.Target) bool {
 
 // scanTable reads all queues of a Doctrine table in one snapshot, in which a message that moves
 // between them is either still its old row or already its new one.
-func scanTable(ctx context.Context, target probe.Target, visit func(Message) error) (source string, err error) {
+func scanTable(ctx context.Context, target probe.Target, visit func(Message) error) (string, error) {
 	pool, err := target.Open(ctx)
 	if err != nil {
 		return "", err
@@ -50,7 +50,8 @@ func scanTable(ctx context.Context, target probe.Target, visit func(Message) err
 	name, _ := target.DoctrineTable()
 	// The transaction is idle while visit handles the rows that the server has already sent.
 	limits := postgres.Limits{StatementTimeout: timeout, IdleInTransactionTimeout: timeout}
-	err = limits.Read(ctx, pool, func(tx pgx.Tx) error {
+	var source string
+	err = limits.Read(ctx, pool, func(tx pgx.Tx) (err error) {
 		table, err := lockTable(ctx, tx, name)
 		if err != nil {
 			return err
@@ -59,7 +60,7 @@ func scanTable(ctx context.Context, target probe.Target, visit func(Message) err
 		if !target.InInboxDatabase() {
 			source += " at " + target.Broker()
 		}
-		rows, err := tx.Query(ctx, fmt.Sprintf(selectMessages, table), int32(maxTextLength))
+		rows, err := tx.Query(ctx, fmt.Sprintf(selectMessages, table), int32(maxTextLength)) //nolint:rowserrcheck // ForEachRow checks it
 		if err != nil {
 			return err
 		}

@@ -106,7 +106,7 @@ func (t Table) read(ctx context.Context, tx pgx.Tx) (Set, error) {
 	if err := tx.QueryRow(ctx, selectClock).Scan(&set.Now); err != nil {
 		return Set{}, err
 	}
-	rows, err := tx.Query(ctx, t.sql(selectRows), int64(maxRows+1))
+	rows, err := tx.Query(ctx, t.sql(selectRows), int64(maxRows+1)) //nolint:rowserrcheck // ForEachRow checks it
 	if err != nil {
 		return Set{}, err
 	}

@@ -93,7 +93,7 @@ func (o orderedReader) lookUp(ctx context.Context, tx pgx.Tx, canaries []Canary)
 	}
 	args := arguments{transports, ids}
 	statement := fmt.Sprintf(recordsByKey, o.inZone(&args, "found.at"))
-	rows, err := tx.Query(ctx, o.fill(statement), args...)
+	rows, err := tx.Query(ctx, o.fill(statement), args...) //nolint:rowserrcheck // ForEachRow checks it
 	if err != nil {
 		return nil, err
 	}

@@ -30,7 +30,7 @@ const (
 	SentinelPasswordSuffix = "_SENTINEL_PASSWORD" // #nosec G101 -- part of a variable name
 )
 
-// HandlerURLPrefix, followed by 0, 1 and so on, names the URLs of the handlers' connections.
+// HandlerURLPrefix is followed by 0, 1 and so on to name the URLs of the handlers' connections.
 const HandlerURLPrefix = "INBOX_HANDLER_URL_"
 
 // InboxDSN is the DSN of a Doctrine transport in the inbox's database.

@@ -10,7 +10,7 @@ import (
 var amqpPorts = map[string]string{"amqp": "5672", "amqps": "5671"}
 
 func init() {
-	register(redelivery.AMQP, kind{
+	register(redelivery.AMQP, kind{ // #nosec G101 -- option names, not values
 		ports: amqpPorts,
 		options: map[string]optionType{
 			"auto_setup": text, "cacert": text, "cert": text, "channel_max": number, "confirm_timeout": number,

@@ -7,7 +7,7 @@ import (
 )
 
 func init() {
-	register(redelivery.Redis, kind{
+	register(redelivery.Redis, kind{ // #nosec G101 -- option names, not values
 		ports: map[string]string{"redis": "6379", "rediss": "6379", "valkey": "6379", "valkeys": "6379"},
 		options: map[string]optionType{
 			"auth": secret, "auto_setup": text, "claim_interval": number, "consumer": text, "dbindex": number,

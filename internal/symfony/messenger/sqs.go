@@ -3,7 +3,7 @@ package messenger
 import "github.com/messaginginbox/operator/internal/redelivery"
 
 func init() {
-	register(redelivery.SQS, kind{
+	register(redelivery.SQS, kind{ // #nosec G101 -- option names, not values
 		options: map[string]optionType{
 			"access_key": secret, "account": text, "auto_setup": text, "buffer_size": number, "debug": text,
 			"delete_on_rejection": text, "endpoint": text, "poll_timeout": number, "queue_attributes": text,
