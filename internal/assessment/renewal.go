@@ -244,8 +244,12 @@ func RecordsRenewed(
 		sources = append(sources, queue.Source)
 	}
 	slices.Sort(sources)
-	message := fmt.Sprintf("The records of the messages in %s are renewed.",
-		cmp.Or(joinNames(slices.Compact(sources)), "the scanned queues"))
+	verb := "are"
+	if status.LastScan == nil { // as after the read-only scan of inbox check
+		verb = "can be"
+	}
+	message := fmt.Sprintf("The records of the messages in %s %s renewed.",
+		cmp.Or(joinNames(slices.Compact(sources)), "the scanned queues"), verb)
 	if status.HoldUntil != nil {
 		message += fmt.Sprintf(" Deletion is on hold until %s, in case a message left a queue before it was scanned.",
 			instantText(status.HoldUntil.Time))
