@@ -28,7 +28,8 @@ messages whose records Symfony's garbage collection will delete, or may have del
 
 It needs only SELECT on the tables, and the connection URL in ` + databaseURLVariable + `.
 It assumes Symfony's default retention of 7 days and no operator; with an operator, use inbox check.
-Records of the last minute are ignored, because their messages may be about to be acknowledged.
+A record of the last minute is ignored if its message has waited less than an hour, because the
+message may be about to be acknowledged.
 
 Exit code 0: nothing is at risk. 1: a message is at risk, or something could not be read.`,
 		Example: `  inbox audit
@@ -76,9 +77,13 @@ func printAudit(out io.Writer, r audit.Report) error {
 		}
 		return duration.HumanDuration(max(r.Time.Sub(at), 0)) + " ago"
 	}
+	estimate := ""
+	if r.EstimatedRecords >= audit.CountLimit {
+		estimate = " (estimate)"
+	}
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0) // Flush reports write errors.
-	_, _ = fmt.Fprintf(table, "Table %s: %.1f MiB, %d records (estimate)\n\nTRANSPORT\tOLDEST RECORD\n",
-		r.Table, float64(r.Bytes)/(1<<20), r.EstimatedRecords)
+	_, _ = fmt.Fprintf(table, "Table %s: %.1f MiB, %d records%s\n\nTRANSPORT\tOLDEST RECORD\n",
+		r.Table, float64(r.Bytes)/(1<<20), r.EstimatedRecords, estimate)
 	for _, transport := range r.Transports {
 		_, _ = fmt.Fprintf(table, "%s\t%s\n", egress.OneLine(transport.Name), age(transport.OldestRecord))
 	}
@@ -97,13 +102,22 @@ func auditFindings(r audit.Report) []string {
 	}
 	var lines []string
 	if r.WithRecord > 0 {
+		advice := "  A later retry repeats the work. Run the operator to renew these records."
+		if !r.LastRenewal.IsZero() {
+			advice = "  Renewal postpones this, and last ran " + duration.HumanDuration(max(r.Time.Sub(r.LastRenewal), 0)) +
+				" ago. Use inbox check to verify that it covers these queues."
+		}
 		when := "at any moment"
 		if left := r.EstimatedFirstDeletion.Sub(r.Time); left > 0 {
 			when = "in " + duration.HumanDuration(left)
 		}
 		lines = append(lines, fmt.Sprintf("Waiting messages that have a record: %d", r.WithRecord),
 			"  Symfony can delete the first record "+when+" (estimate, for its default retention of 7 days).",
-			"  A later retry repeats the work. Run the operator to renew these records.")
+			advice)
+	}
+	if r.WithoutID > 0 {
+		lines = append(lines, fmt.Sprintf("Waiting messages without an id: %d", r.WithoutID),
+			"  They have no MessageIdStamp, so the inbox cannot protect them. Check them before you retry them.")
 	}
 	if r.OlderThanRecords > 0 {
 		lines = append(lines, fmt.Sprintf("Waiting messages older than the oldest record: at least %d", r.OlderThanRecords),

@@ -3,6 +3,7 @@
 package cli
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/messaginginbox/operator/internal/verify/audit"
@@ -35,13 +36,16 @@ func TestAudit_ReportsRisksWithReadOnlyRole(t *testing.T) {
 		`INSERT INTO messenger_inbox
 		VALUES ('messaginginbox.lease', 'unhandled', '2000-01-01'), ('messaginginbox.drill', 'unhandled', '2000-01-01')`)
 	enqueue("unhandled", 1, 999)
-	run().must(t, exitDone, "No message in these queues is at risk", "orders", "40d ago", "999")
+	run().must(t, exitDone, "No message in these queues is at risk", "orders", "40d ago", "999", " 1000 records\n")
 
-	run("--queue-table", "missing").must(t, exitFailure, "Incomplete", "--queue-table")
+	out := run("--queue-table", "missing").must(t, exitFailure, "Incomplete", "has no table", "--queue-table").stdout
+	if strings.Contains(out, "observe.") || strings.Contains(out, "scan transport") {
+		t.Errorf("the output refers to a manifest:\n%s", out)
+	}
 	run("--table", "missing").must(t, exitFailure, "missing", "--table")
 
 	enqueue("m1", 40, 1)
-	run().must(t, exitFailure, "have a record: 1", "at any moment")
+	run().must(t, exitFailure, "have a record: 1", "at any moment", "Run the operator")
 
 	// An old record of an idle transport must not hide that other records were deleted.
 	pgtest.Execute(t, conn, `INSERT INTO messenger_inbox VALUES ('quiet', 'm1', now() - interval '90 days')`,
@@ -54,4 +58,18 @@ func TestAudit_ReportsRisksWithReadOnlyRole(t *testing.T) {
 
 	pgtest.Execute(t, conn, "REVOKE SELECT ON messenger_messages FROM PUBLIC")
 	run().must(t, exitFailure, "Incomplete")
+}
+
+func TestAudit_CountsMessagesWithoutID(t *testing.T) {
+	url := drilledDatabase(t, symfony.InboxTable, symfony.InboxIndex, symfony.MessagesTable,
+		`INSERT INTO messenger_messages (headers, body, queue_name, created_at)
+		SELECT '{"X-Message-Stamp-BusNameStamp":"[]"}', '{}', 'failed', unnest(ARRAY[now(), now() - interval '50 days'])`)
+	o := finish(t, command(url, "audit"), nil).must(t, exitFailure, "without an id: 2", "cannot protect")
+	must.Equal(t, strings.Contains(o.stdout, "may be gone"), false, "lost records are reported")
+}
+
+func TestAudit_CountsRenewedRecord(t *testing.T) {
+	url := newApplication(t)
+	pruneWith(t, url, withFailureQueue(inInboxDatabase)).must(t, exitDone)
+	finish(t, command(url, "audit"), nil).must(t, exitFailure, "have a record: 1", "Renewal postpones this")
 }

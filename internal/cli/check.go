@@ -63,7 +63,7 @@ invalid, or the table could not be read.`,
 			}
 			if databaseURL == "" {
 				if command.Flags().Changed("database-url") { // Probably an unset variable in a CI pipeline.
-					return errors.New("--database-url is empty, so no database would be looked at: " +
+					return errors.New("--database-url is empty, so no database would be inspected: " +
 						"leave it out to check the manifests alone")
 				}
 				databaseURL = os.Getenv(databaseURLVariable)

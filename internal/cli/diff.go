@@ -167,11 +167,11 @@ func nextStep(drift []importer.Difference) string {
 	}))
 	var steps []string
 	if len(edited) < len(drift) {
-		steps = append(steps, "inbox import --write brings up to date what nobody edited")
+		steps = append(steps, "inbox import --write updates the unedited fields")
 	}
 	if len(edited) > 0 {
 		steps = append(steps,
-			fmt.Sprintf("change what was set by hand, or accept it with the annotation %s: %q",
+			fmt.Sprintf("change the manually set fields, or accept them with the annotation %s: %q",
 				importer.KeepAnnotation, strings.Join(edited, ", ")))
 	}
 	return strings.Join(steps, "; ")
@@ -203,7 +203,7 @@ func printDifferences(
 			difference.Configuration, difference.Manifest)
 	}
 	if len(classified.Kept) > 0 {
-		_, _ = fmt.Fprintln(table, "\nKept as a person decided it:\n\nTRANSPORT\tFIELD\tCONFIGURATION\tMANIFEST\tWHY")
+		_, _ = fmt.Fprintln(table, "\nManual values that are kept:\n\nTRANSPORT\tFIELD\tCONFIGURATION\tMANIFEST\tWHY")
 	}
 	for _, difference := range classified.Kept {
 		_, _ = fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\n", cmp.Or(difference.Transport, noTransport), difference.Field,

@@ -27,7 +27,7 @@ flag is ignored.`,
   inbox grants -f inbox.yaml --observing-role=shop_inbox --handler-role=shop`,
 		RunE: func(command *cobra.Command, arguments []string) error {
 			if roles.Observe == "" || roles.Migrate == "" || roles.Prune == "" {
-				return errors.New("the name of a role is empty: only --handler-role may be")
+				return errors.New("a role name is empty; only --handler-role is optional")
 			}
 			inboxes, err := readManifests(append(files, arguments...))
 			if err != nil {

@@ -129,12 +129,12 @@ func openExisting(path, name string) (*importer.Manifest, error) {
 		return nil, nil
 	}
 	if info, err := os.Stat(path); err == nil && info.IsDir() {
-		return nil, fmt.Errorf("%s is a folder: name the file to write, such as %s", path, filepath.Join(path, "inbox.yaml"))
+		return nil, fmt.Errorf("%s is a directory: name the file to write, such as %s", path, filepath.Join(path, "inbox.yaml"))
 	}
 	content, err := os.ReadFile(path) // #nosec G304 -- the user names the file to update
 	if errors.Is(err, fs.ErrNotExist) {
 		if _, err = os.Stat(filepath.Dir(path)); errors.Is(err, fs.ErrNotExist) {
-			return nil, fmt.Errorf("%s cannot be written: the folder %s does not exist; create it first",
+			return nil, fmt.Errorf("%s cannot be written: the directory %s does not exist; create it first",
 				path, filepath.Dir(path))
 		}
 		return nil, nil
@@ -143,7 +143,7 @@ func openExisting(path, name string) (*importer.Manifest, error) {
 		return nil, fmt.Errorf("reading the manifest to update: %w", err)
 	}
 	if _, err := manifest.Parse(path, content); err != nil {
-		return nil, fmt.Errorf("mend the manifest before it is updated: %w", err)
+		return nil, fmt.Errorf("fix the manifest before it is updated: %w", err)
 	}
 	return importer.OpenManifest(path, content, name)
 }
@@ -245,7 +245,7 @@ func printNextSteps(
 		lines = append(lines, "  "+command)
 	}
 	if _, err := fmt.Fprintln(messages, strings.Join(lines, "\n")); err != nil {
-		return fmt.Errorf("reporting what is left to do: %w", err)
+		return fmt.Errorf("printing the next steps: %w", err)
 	}
 	return nil
 }

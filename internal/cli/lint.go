@@ -119,7 +119,7 @@ func (f *lintFlags) lint(files []string, facts lint.Facts, declared *lintManifes
 	if err != nil {
 		return nil, err
 	}
-	if err := f.sources.printNotes(configuration); err != nil {
+	if err = f.sources.printNotes(configuration); err != nil {
 		return nil, err
 	}
 	if !configuration.Declared {

@@ -89,6 +89,6 @@ func noResource(clusterCommand string) cobra.PositionalArgs {
 
 func usePluginError(command *cobra.Command, clusterCommand string) error {
 	return fmt.Errorf("%[1]s works on the database of %[2]s, and knows no resources; for a resource of a cluster, "+
-		"say: kubectl inbox %[3]s (or inbox kubectl %[3]s)",
+		"run: kubectl inbox %[3]s (or inbox kubectl %[3]s)",
 		command.CommandPath(), databaseURLVariable, clusterCommand)
 }

@@ -153,7 +153,7 @@ func withRefusalCode(err error, refused int) error {
 
 func printLine(out io.Writer, format string, arguments ...any) error {
 	if _, err := fmt.Fprintf(out, format+"\n", arguments...); err != nil {
-		return fmt.Errorf("saying what was done: %w", err)
+		return fmt.Errorf("printing the result: %w", err)
 	}
 	return nil
 }

@@ -54,6 +54,15 @@ func encode(t *testing.T, value any) string {
 	return string(document)
 }
 
+func TestPause_WarnsThatRenewalStops(t *testing.T) {
+	inbox := resource(t, newNamespace(t), "orders", "")
+	inbox.Status.Renewal = &v1alpha1.RenewalStatus{Deadline: new(metav1.Date(2030, 1, 2, 3, 0, 0, 0, time.UTC))}
+	must.Succeed(t, kubeClient(t).Status().Update(t.Context(), inbox))
+	out := runPlugin(t, "pause", "orders", "-n", inbox.Namespace).
+		must(t, exitDone, "not renewed", "2030-01-02T03:00:00Z", "spec.pruning.suspend")
+	must.Equal(t, out.stdout, resourceName("orders")+" paused\n")
+}
+
 func TestPause_WarnsAboutFieldManager(t *testing.T) {
 	namespace := newNamespace(t)
 	inbox := resource(t, namespace, "orders", "")

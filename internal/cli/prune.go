@@ -87,7 +87,11 @@ func (p *pruneFlags) run(command *cobra.Command) error {
 	}
 	outcome := fmt.Sprintf("%s (%s)", report.Result, report.Reason) // The error has the message.
 	if report.Result == pruner.ResultDone {
-		outcome = "Done: " + strings.TrimSuffix(report.Message, ".")
+		outcome = "Done: "
+		if scanError(scan) != nil {
+			outcome = "Incomplete: "
+		}
+		outcome += strings.TrimSuffix(report.Message, ".")
 	}
 	return errors.Join(printLine(command.OutOrStdout(), "%s%s.", scanText(scan, report.DryRun), outcome), err)
 }

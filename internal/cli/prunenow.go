@@ -54,7 +54,7 @@ spec.pruning.dryRun is true. 1: an error or an incomplete scan of the queues.`,
 func (p *pruneNow) run(command *cobra.Command, name string) error {
 	if !p.now && !p.dryRun {
 		call := command.CommandPath() + " " + name
-		return fmt.Errorf("say whether to delete: %s --now deletes what is expired, %s --dry-run counts it", call, call)
+		return fmt.Errorf("choose a mode: %s --now deletes what is expired, %s --dry-run counts it", call, call)
 	}
 	ctx := command.Context()
 	connected, job, err := p.start(ctx, name,
@@ -98,7 +98,7 @@ func (p *pruneNow) verdict(run *v1alpha1.PruningRun) error {
 		return nil
 	case v1alpha1.RunTimeLimit:
 		return &jobrun.ExitError{
-			Code: exitTimeLimit, Err: errors.New("the run's time was up, and expired records are left for the next one"),
+			Code: exitTimeLimit, Err: errors.New("the run reached its time limit, and expired records are left for the next one"),
 		}
 	case v1alpha1.RunRefused:
 		return &jobrun.ExitError{Code: exitRefused, Err: fmt.Errorf("the pruner refused: %s", run.Message)}

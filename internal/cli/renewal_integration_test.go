@@ -142,7 +142,7 @@ func TestPrune_RenewsWhileDeletionIsRefused(t *testing.T) {
 		"retention: {period: 1h}":  {exitRefused, 1, []string{"TooShort", "Records renewed: 1"}},
 		"pruning: {suspend: true}": {exitRefused, 1, []string{"Suspended", "Records renewed: 1"}},
 		"suspend: true":            {exitRefused, 0, []string{"Suspended"}},
-		"pruning: {dryRun: true}":  {exitDone, 0, []string{"would renew 1 "}},
+		"pruning: {dryRun: true}":  {exitDone, 0, []string{"would renew 1 ", "upper bound", "after any hold"}},
 	} {
 		t.Run(spec, func(t *testing.T) {
 			url, file := newApplication(t), writeManifest(t, withFailureQueue(inInboxDatabase)+spec)
@@ -156,6 +156,8 @@ func TestPrune_FailsOnIncompleteScan(t *testing.T) {
 	url := seedInbox(t, pgtest.Shared(t).NewDatabase(t))
 	local, remote := withFailureQueue(inInboxDatabase), withFailureQueue(inRedis)
 	pruneWith(t, url, local).must(t, exitFailure, "incomplete", "messenger_messages")
+	text := finish(t, command(url, "prune", "-f", writeManifest(t, local)), nil).must(t, exitFailure, "\nIncomplete: ")
+	must.Equal(t, strings.Count(text.stdout+text.stderr, "has no table"), 1, "mentions of the problem")
 	pruneWith(t, url, remote).must(t, exitFailure, "INBOX_QUEUE_FAILED_URL is empty")
 	o := pruneWith(t, url, remote, "INBOX_QUEUE_FAILED_URL=redis://:hunter2@127.0.0.1:1").must(t, exitFailure,
 		`transport "failed"`)

@@ -65,7 +65,7 @@ func (f *sourceFlags) read(files []string) ([]messenger.Source, messenger.Option
 	options.Variables = variables
 	switch {
 	case f.projectDir != "" && len(files) > 0:
-		return nil, options, errors.New("--project reads the files of the application: name a folder or files, not both")
+		return nil, options, errors.New("--project reads the files of the application: name a directory or files, not both")
 	case f.projectDir != "":
 		return f.readProject(options)
 	case f.local:
@@ -73,7 +73,7 @@ func (f *sourceFlags) read(files []string) ([]messenger.Source, messenger.Option
 	case len(files) == 0:
 		return nil, options,
 			errors.New("name at least one configuration file, such as config/packages/messenger.yaml, " +
-				"or the application's folder with --project")
+				"or the application's directory with --project")
 	}
 	sources, err := f.readSources(files)
 	return sources, options, err
@@ -111,7 +111,7 @@ func (f *sourceFlags) readSources(files []string) ([]messenger.Source, error) {
 	}
 	if !slices.ContainsFunc(sources, func(source messenger.Source) bool { return !manifestPattern.Match(source.Content) }) {
 		return nil, fmt.Errorf("%s holds a %s, but this command reads Symfony's configuration, "+
-			"such as messenger.yaml; for the manifest, say: inbox check -f %s",
+			"such as messenger.yaml; for the manifest, run: inbox check -f %s",
 			egress.OneLine(sources[0].Name), v1alpha1.Kind, egress.OneLine(files[0]))
 	}
 	return sources, nil
@@ -191,8 +191,8 @@ func (f *sourceFlags) projectNotes(configuration *messenger.Configuration) []str
 	if configuration.Declared &&
 		slices.ContainsFunc(f.project.Unread, func(unread project.Unread) bool { return filepath.Ext(unread.Name) == ".php" }) {
 		notes = append(notes,
-			"note: if the PHP configures Messenger, let Symfony write the whole with "+messenger.DebugConfig+
-				", and name messenger.yaml in the place of --project")
+			"note: if the PHP configures Messenger, dump the full configuration with "+messenger.DebugConfig+
+				", and name messenger.yaml instead of --project")
 	}
 	return notes
 }
@@ -210,7 +210,7 @@ func (f *sourceFlags) dotenvNote(configuration *messenger.Configuration) []strin
 	}
 	return []string{
 		"note: the .env files gave " + strings.Join(names, ", ") +
-			": use --set-env for what has another value where the application runs",
+			": use --set-env for values that differ where the application runs",
 	}
 }
 

@@ -65,7 +65,7 @@ func (s *statusCommand) run(command *cobra.Command, arguments []string) error {
 	}
 	if len(list.Items) == 0 && s.output.humanReadable() {
 		if _, err = fmt.Fprintln(command.ErrOrStderr(), noneFound(connected, s.allNamespaces)); err != nil {
-			return fmt.Errorf("saying that there is none: %w", err)
+			return fmt.Errorf("printing the result: %w", err)
 		}
 		return nil
 	}

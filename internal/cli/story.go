@@ -40,7 +40,7 @@ func (w *windowCommand) validateFlags(*cobra.Command, []string) error {
 // printTimeline prints the worst-case timeline of one transport.
 func printTimeline(out io.Writer, format, transport string, inbox *v1alpha1.MessagingInbox) error {
 	if role, is := assessment.Roles(&inbox.Spec)[transport]; is {
-		return fmt.Errorf("the inbox records no message of %s itself, so there is no proof to tell of (%s: %s)",
+		return fmt.Errorf("the inbox records no message of %s itself, so there is no timeline to show (%s: %s)",
 			transport, role.Is, role.Meaning)
 	}
 	requirement, _ := assessment.ObservedRequirement(&inbox.Spec, assessment.LastSeen(inbox, time.Now()))
@@ -54,7 +54,7 @@ func printTimeline(out io.Writer, format, transport string, inbox *v1alpha1.Mess
 				_, err = fmt.Fprintf(out, "\nRetentionSafe: %s (%s). %s\n", safe.Status, safe.Reason, safe.Message)
 			}
 			if err != nil {
-				return fmt.Errorf("printing the story: %w", err)
+				return fmt.Errorf("printing the timeline: %w", err)
 			}
 			return nil
 		}

@@ -3,6 +3,7 @@ package cli
 import (
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/spf13/cobra"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -94,7 +95,18 @@ func (s *suspendCommand) run(command *cobra.Command, name string) error {
 			_, _ = fmt.Fprintln(command.ErrOrStderr(), "Warning:", warning) // Best effort; the patch succeeded.
 		}
 	}
+	if s.suspend && inbox.Status.Renewal != nil {
+		command.PrintErrln("Warning:", renewalWarning(inbox.Status.Renewal))
+	}
 	return s.printResult(command, inbox, changed)
+}
+
+func renewalWarning(renewal *v1alpha1.RenewalStatus) string {
+	warning := "records of waiting messages are not renewed during a pause. "
+	if renewal.Deadline != nil {
+		warning += "Symfony can delete them unless a scan completes by " + renewal.Deadline.UTC().Format(time.RFC3339) + ". "
+	}
+	return warning + "To stop only deletion, resume and set spec.pruning.suspend."
 }
 
 func (s *suspendCommand) printResult(command *cobra.Command, inbox *v1alpha1.MessagingInbox, changed bool) error {
@@ -112,7 +124,7 @@ func (s *suspendCommand) printResult(command *cobra.Command, inbox *v1alpha1.Mes
 		}
 	}
 	if _, err := fmt.Fprintln(command.OutOrStdout(), resourceName(inbox.Name), done); err != nil {
-		return fmt.Errorf("saying what was done: %w", err)
+		return fmt.Errorf("printing the result: %w", err)
 	}
 	return nil
 }

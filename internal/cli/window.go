@@ -87,7 +87,7 @@ func (w *windowCommand) read(command *cobra.Command, arguments []string) ([]*v1a
 	case len(arguments) == 1 && w.allNamespaces:
 		return nil, errNamedAcrossNamespaces
 	case len(arguments) == 1 && isFile(arguments[0]):
-		return nil, fmt.Errorf("%[1]s is a file: to read it, say -f %[1]s", arguments[0])
+		return nil, fmt.Errorf("%[1]s is a file: to read it, use -f %[1]s", arguments[0])
 	}
 	connected, err := w.connect()
 	if err != nil {

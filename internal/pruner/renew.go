@@ -114,12 +114,10 @@ func (r *run) renew(ctx context.Context) error {
 		}
 	}
 	if r.options.DryRun {
-		r.report.note("would renew %d records of waiting messages instead of deleting them", report.RecordsRenewed)
+		r.report.note("would renew %d records of waiting messages; the number to delete is an upper bound "+
+			"that includes those that have expired, and applies only after any hold", report.RecordsRenewed)
 	} else {
 		r.report.note("renewed %d records of waiting messages", report.RecordsRenewed)
-	}
-	if report.Problem != "" {
-		r.report.note("the scan is incomplete: %s", report.Problem)
 	}
 	return nil
 }

@@ -77,6 +77,16 @@ func (s Set) Retention(id string) (longest time.Duration) {
 	return longest
 }
 
+// LastScan returns the start of the latest complete scan of any lease, or the zero time.
+func (s Set) LastScan() (latest time.Time) {
+	for _, r := range s.rows {
+		if r.field == fieldLastScan && r.time().After(latest) {
+			latest = r.time()
+		}
+	}
+	return latest
+}
+
 // ScanState returns the state of the lease's scans, or the zero state if they had another scope.
 func (s Set) ScanState(id, scope string) redelivery.ScanState {
 	return s.scanState(id, scopeDigest(scope))

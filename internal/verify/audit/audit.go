@@ -3,6 +3,7 @@
 package audit
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -27,9 +28,16 @@ const (
 	// ackDelay is the age below which a record is no finding: its worker may be about to acknowledge
 	// the message.
 	ackDelay = time.Minute
+	// backlogAge is the message age above which ackDelay does not apply, because a fresh record has
+	// more likely been renewed.
+	backlogAge = time.Hour
+	// recentScan is the age up to which a lease's scan is reported.
+	recentScan = 24 * time.Hour
+	// CountLimit is the number of records from which their number is estimated.
+	CountLimit = 100_000
 )
 
-const countReservedSQL = `SELECT count(*) FROM %s WHERE consumer = ANY ($1::text[])`
+const countRecordsSQL = `SELECT count(*) FROM (SELECT FROM %s WHERE consumer <> ALL ($1::text[]) LIMIT $2) AS records`
 
 const selectOldestSQL = `
 SELECT name, handled_at FROM unnest($1::text[]) AS name,
@@ -41,6 +49,10 @@ SELECT message_id, min(handled_at) FROM %s
 WHERE consumer = ANY ($1::text[]) AND message_id = ANY ($2::text[]) GROUP BY message_id`
 
 var limits = postgres.Limits{ApplicationName: "messaging-inbox audit"}
+
+// manifestHints removes advice about manifest fields from scan errors.
+var manifestHints = strings.NewReplacer(
+	": check observe.table, or table_name in the DSN", "", " (observe.table, or table_name in the DSN)", "")
 
 // Options names the tables, each as NAME or SCHEMA.NAME.
 type Options struct {
@@ -69,6 +81,10 @@ type Report struct {
 	// OlderThanRecords counts the messages without a record that are older than the remaining
 	// records. It is a lower bound, because the age of a message restarts at each retry.
 	OlderThanRecords int64 `json:"olderThanRecords"`
+	// WithoutID counts the messages that have no MessageIdStamp.
+	WithoutID int64 `json:"withoutId"`
+	// LastRenewal is the latest complete scan of any lease. It is zero if that is over a day ago.
+	LastRenewal time.Time `json:"lastRenewal,omitzero"`
 	// Unreadable counts the messages whose id could not be read.
 	Unreadable int64 `json:"unreadable"`
 	// Problems say why the audit is incomplete.
@@ -113,7 +129,8 @@ func Run(ctx context.Context, config *postgres.Config, options Options) (Report,
 		return Report{}, err
 	}
 	report := a.report
-	report.AtRisk = report.WithRecord > 0 || report.OlderThanRecords > 0 || len(report.Problems) > 0
+	report.AtRisk = report.WithRecord > 0 || report.OlderThanRecords > 0 || report.WithoutID > 0 ||
+		len(report.Problems) > 0
 	return report, nil
 }
 
@@ -130,12 +147,12 @@ func symfonyContract(name string) dbschema.Contract {
 
 func (a *auditor) readTable(ctx context.Context, contract dbschema.Contract) error {
 	reserved := []string{lease.TransportName, drill.TransportName}
-	var reservedRows int64
+	var records int64
 	err := limits.Read(ctx, a.conn, func(tx pgx.Tx) (err error) {
 		if a.table, err = postgres.HoldTable(ctx, tx, pgx.Identifier{contract.Schema, contract.Table}); err != nil {
 			return err
 		}
-		return tx.QueryRow(ctx, fmt.Sprintf(countReservedSQL, a.table), reserved).Scan(&reservedRows)
+		return tx.QueryRow(ctx, fmt.Sprintf(countRecordsSQL, a.table), reserved, CountLimit).Scan(&records)
 	})
 	if err != nil {
 		return err
@@ -148,9 +165,19 @@ func (a *auditor) readTable(ctx context.Context, contract dbschema.Contract) err
 	if err != nil {
 		return err
 	}
+	if records == CountLimit {
+		records = max(records, counters.Rows)
+	}
 	a.report = Report{
 		Time: counters.Clock, Table: contract.Schema + "." + contract.Table,
-		Bytes: counters.Bytes, EstimatedRecords: max(counters.Rows-reservedRows, 0),
+		Bytes: counters.Bytes, EstimatedRecords: records,
+	}
+	leases, err := lease.NewTable(contract, observed).Read(ctx, a.conn)
+	if err != nil {
+		return err
+	}
+	if last := leases.LastScan(); leases.Now.Sub(last) < recentScan {
+		a.report.LastRenewal = last
 	}
 	return a.readTransports(ctx, contract, observed, reserved)
 }
@@ -188,7 +215,8 @@ func (a *auditor) scanQueues(ctx context.Context, config *postgres.Config, table
 		}
 		read, err := queuescan.Scan(ctx, []probe.Target{target}, func(m queuescan.Message) error { return a.visit(ctx, m) })
 		if err != nil {
-			a.problem("%v (--queue-table names another table)", err)
+			cause := cmp.Or(errors.Unwrap(err), err) // The wrapper names a transport.
+			a.problem("%s (--queue-table names another table)", manifestHints.Replace(cause.Error()))
 		}
 		sources = append(sources, read...)
 	}
@@ -218,7 +246,8 @@ func (a *auditor) visit(ctx context.Context, m queuescan.Message) error {
 func (a *auditor) flush(ctx context.Context) error {
 	records := map[string]time.Time{}
 	err := limits.Read(ctx, a.conn, func(tx pgx.Tx) error {
-		rows, err := tx.Query(ctx, fmt.Sprintf(selectRecordsSQL, a.table), a.transports, a.pendingIDs)
+		query := fmt.Sprintf(selectRecordsSQL, a.table)
+		rows, err := tx.Query(ctx, query, a.transports, a.pendingIDs) //nolint:rowserrcheck // ForEachRow checks it
 		if err != nil {
 			return err
 		}
@@ -248,11 +277,13 @@ func (a *auditor) flush(ctx context.Context) error {
 func (a *auditor) count(m queuescan.Message, handled time.Time) {
 	r := &a.report
 	switch {
+	case len(m.IDs) == 0 && !m.Unreadable:
+		r.WithoutID++
 	case handled.IsZero():
 		if r.predatesRecords(m.Created) {
 			r.OlderThanRecords++
 		}
-	case r.Time.Sub(handled) > ackDelay:
+	case r.Time.Sub(handled) > ackDelay || r.Time.Sub(m.Created) > backlogAge:
 		r.WithRecord++
 		r.EstimatedFirstDeletion = earliest(r.EstimatedFirstDeletion, handled.Add(redelivery.DefaultInboxRetention))
 	}
