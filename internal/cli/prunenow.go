@@ -79,7 +79,7 @@ func (p *pruneNow) show(command *cobra.Command, run *v1alpha1.PruningRun) error 
 		return p.output.printValue(command.OutOrStdout(), run)
 	}
 	text := scanText(run.Scan, run.DryRun) + statusview.RunOutcome(run)
-	if run.Scan != nil && run.Result == v1alpha1.RunDone && run.RowsDeleted == 0 {
+	if run.Scan != nil && run.Result == v1alpha1.RunDone && (run.RowsDeleted == 0 || run.DryRun) {
 		text += "\n" + egress.OneLine(run.Message) // says whether deletion is on hold
 	}
 	return printLine(command.OutOrStdout(), "%s", text)
