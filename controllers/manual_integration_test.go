@@ -184,7 +184,7 @@ func TestManualJob_KeepsOtherResourcesRecords(t *testing.T) {
 	s.step(t)
 	must.Equal(t, len(s.jobs(t)), 0, "Jobs are left that delete the other's proofs")
 	_, err = PruneNow(t.Context(), kube, s.inbox, image, false)
-	refused(t, err, "No pruning Job is created: MessagingInbox reports")
+	refused(t, err, "Nothing is deleted: MessagingInbox reports")
 }
 
 // The operator stops an outdated manual Job without waiting for the next recheck.

@@ -53,7 +53,7 @@ func TestTable_DetectsApplicationPurge(t *testing.T) {
 	for owner, policy := range owners {
 		t.Run(owner, func(t *testing.T) {
 			t.Parallel()
-			mustFindThePurge(t, newOwned(t, "retention: {period: 336h}\n  pruning: {schedule: '@yearly'}"+policy))
+			mustFindThePurge(t, newOwned(t, "retention: {period: 336h, applicationPeriod: Never}\n  pruning: {schedule: '@yearly'}"+policy))
 		})
 	}
 }

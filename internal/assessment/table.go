@@ -34,8 +34,7 @@ func WatchRetention(
 	kept := effectivePeriod(spec.Retention)
 	return isFalse(v1alpha1.ConditionRetentionSafe, v1alpha1.ReasonForeignPurge,
 		"Another client deletes records of %s that are at most %s old%s, but %s is %s. "+
-			"Usually it is the application's own purge (Symfony: after 168h). "+
-			"Raise its inbox.retention to %d (%[5]s) or more today, or declare it in spec.retention.applicationPeriod.",
+			"Raise the application's inbox.retention to %d (%[5]s) or more, or declare it in spec.retention.applicationPeriod.",
 		tableName(spec), redelivery.Human(history.Vanished.Age.Truncate(time.Minute)), foreignDeletes(history),
 		effectiveField(spec.Retention), redelivery.Human(kept), int64(kept.Seconds()))
 }
