@@ -14,7 +14,7 @@ import (
 var states = map[string]Failure{
 	"08": {Transient, ReasonUnreachable, "the connection failed: if this persists, check the server's log"},
 	"28": {WaitingOnUser, ReasonAuthenticationFailed,
-		"the server rejected the login: check pg_hba.conf and the credentials (if there is one, " +
+		"the server rejected the login: check pg_hba.conf and the credentials (with clientCertificateSecretRef, " +
 			"the client certificate's common name must match the role)"},
 	"28P01": {WaitingOnUser, ReasonAuthenticationFailed,
 		"wrong password, unknown user, or expired password (VALID UNTIL): " +
