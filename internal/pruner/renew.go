@@ -183,10 +183,13 @@ func (n *renewer) flush(ctx context.Context) error {
 		arguments:    []any{t.covered, n.pending, t.value(n.staleBefore), t.value(n.renewTo)},
 		rowsAffected: &renewed,
 	}
-	if n.options.DryRun {
-		err := n.retry(ctx, func() error { return n.session.transaction(ctx, count) })
-		n.report.Scan.RecordsRenewed += stale
+	// In most runs no record is due, and the batch ends with this query.
+	if err := n.retry(ctx, func() error { return n.session.transaction(ctx, count) }); err != nil {
 		return err
+	}
+	if stale == 0 || n.options.DryRun {
+		n.report.Scan.RecordsRenewed += stale
+		return nil
 	}
 	for attempt := 1; ; attempt++ {
 		if err := n.retry(ctx, func() error { return n.session.transaction(ctx, update, count) }); err != nil {
@@ -228,6 +231,8 @@ func (n *renewer) advanceLease(ctx context.Context, sources []string) error {
 	advance := func(state redelivery.ScanState, now time.Time) redelivery.ScanState {
 		return renewal.Policy.Advance(state, redelivery.Scan{Start: n.start, End: now, ExceedsMaxAge: n.exceedsMaxAge})
 	}
+	// Otherwise the pacer would attribute this write to another session, and slow the deletion down.
+	n.session.writes = writeCounter{}
 	return n.retry(ctx, func() error {
 		request, done := n.session.requestContext(ctx, n.session.timeFor(preflightStatements))
 		defer done()

@@ -273,15 +273,17 @@ func BenchmarkRenewal(b *testing.B) {
 				run()
 				return time.Since(started).Seconds()
 			}
-			var bare, without, with float64
+			var bare, without, with, next float64
 			for b.Loop() {
 				bare += timed(func() {
 					i.exec("DELETE FROM messenger_inbox WHERE consumer = 'orders' AND handled_at < now() - interval '7 days'")
 				})
 				without += timed(func() { i.expect(i.prune(unscanned), ResultDone, ReasonCompleted, expired) })
 				with += timed(func() { i.expect(i.prune(scanned), ResultDone, ReasonCompleted, expired-messages) })
+				next += i.prune(scanned).DurationSeconds // nothing is due or expired
 			}
 			b.ReportMetric(with/float64(b.N), "s/run")
+			b.ReportMetric(next/float64(b.N), "s/next-run")
 			b.ReportMetric(with/without, "x-unscanned")
 			b.ReportMetric(with/bare, "x-bare-DELETE")
 			b.ReportMetric(without/bare, "unscanned-x-bare-DELETE")
