@@ -75,6 +75,7 @@ type renewer struct {
 
 	pending       []string
 	queues        queuescan.Summary
+	lastBatchDue  bool
 	exceedsMaxAge bool
 	stale         int64 // records that could not be renewed
 	unreadable    int64
@@ -183,19 +184,23 @@ func (n *renewer) flush(ctx context.Context) error {
 		arguments:    []any{t.covered, n.pending, t.value(n.staleBefore), t.value(n.renewTo)},
 		rowsAffected: &renewed,
 	}
-	// In most runs no record is due, and the batch ends with this query.
-	if err := n.retry(ctx, func() error { return n.session.transaction(ctx, count) }); err != nil {
-		return err
-	}
-	if stale == 0 || n.options.DryRun {
-		n.report.Scan.RecordsRenewed += stale
-		return nil
+	// In most runs no record is due, and this query suffices. Records that were renewed together
+	// fall due together, so it is skipped after a batch that had some.
+	if !n.lastBatchDue {
+		if err := n.retry(ctx, func() error { return n.session.transaction(ctx, count) }); err != nil {
+			return err
+		}
+		if stale == 0 || n.options.DryRun {
+			n.report.Scan.RecordsRenewed += stale
+			return nil
+		}
 	}
 	for attempt := 1; ; attempt++ {
 		if err := n.retry(ctx, func() error { return n.session.transaction(ctx, update, count) }); err != nil {
 			return err
 		}
 		n.report.Scan.RecordsRenewed += renewed
+		n.lastBatchDue = renewed > 0
 		// Once the scan is incomplete, waiting would only delay the remaining batches.
 		if stale == 0 || n.stale > 0 || attempt == renewAttempts {
 			n.stale += stale
