@@ -74,7 +74,13 @@ func TestTheServiceMonitorFindsTheManager(t *testing.T) {
 func TestThePrometheusRuleHasNoUnknownField(t *testing.T) {
 	var rule monitoring.PrometheusRule
 	built(t, "config/prometheus", "PrometheusRule", &rule)
-	if want := len(alerts(t).Groups[0].Rules); len(rule.Spec.Groups) != 1 || len(rule.Spec.Groups[0].Rules) != want {
-		t.Errorf("groups %+v, want one of %d rules", rule.Spec.Groups, want)
+	groups := alerts(t).Groups
+	if len(rule.Spec.Groups) != len(groups) {
+		t.Fatalf("%d groups, want %d", len(rule.Spec.Groups), len(groups))
+	}
+	for i, group := range rule.Spec.Groups {
+		if len(group.Rules) != len(groups[i].Rules) {
+			t.Errorf("group %s has %d rules, want %d", group.Name, len(group.Rules), len(groups[i].Rules))
+		}
 	}
 }

@@ -50,6 +50,7 @@ func TestScan_RefusesRedisReplica(t *testing.T) {
 	master, replica := brokers.RunRedis(t), brokers.RunRedis(t)
 	host, port, err := net.SplitHostPort(master.Address())
 	must.Succeed(t, err)
+	must.Succeed(t, brokers.Dial(t, master.URL()).XGroupCreateMkStream(t.Context(), "failed", "symfony", "0").Err())
 	must.Succeed(t, brokers.Dial(t, replica.URL()).Do(t.Context(), "REPLICAOF", host, port).Err())
 	for server, want := range map[*brokers.Redis]string{master: "", replica: postgres.ReasonReadOnly} {
 		target := must.Get(probe.NewTarget("failed", redelivery.Redis, server.URL()+"/failed", probe.Place{})).Or(t)
@@ -59,7 +60,6 @@ func TestScan_RefusesRedisReplica(t *testing.T) {
 			t.Errorf("%v, want the reason %q", err, want)
 		}
 	}
-	must.Succeed(t, brokers.Dial(t, master.URL()).XGroupCreateMkStream(t.Context(), "failed", "symfony", "0").Err())
 	target := must.Get(probe.NewTarget("failed", redelivery.Redis, replica.URL()+"/failed", probe.Place{})).Or(t)
 	wait.Until(t, "the probe reports the replica", func() bool {
 		seen, err := probe.Probe(t.Context(), target)
