@@ -14,7 +14,7 @@ comma := ,
 space := $(subst ,, )
 KUBECTL  ?= kubectl
 
-tool           = go tool -modfile=$(CURDIR)/hack/tools/go.mod $(1)
+tool           = $(CURDIR)/hack/tool $(1)
 CONTROLLER_GEN = $(call tool,controller-gen)
 GOLANGCI_LINT  = $(call tool,golangci-lint)
 KUSTOMIZE      = $(call tool,kustomize)
