@@ -337,7 +337,7 @@ func TestPrune_VerifiesServerWithCA(t *testing.T) {
 	server := pgtest.Run(t, pgtest.Options{TLS: true})
 	pgtest.ExecuteAt(t, server.URL("postgres"),
 		`CREATE TABLE messenger_inbox (consumer varchar(190), message_id varchar(190), handled_at timestamptz NOT NULL, `+
-			`PRIMARY KEY (consumer, message_id))`)
+			`PRIMARY KEY (consumer, message_id))`, `CREATE INDEX ON messenger_inbox (consumer, handled_at)`)
 	// Remove sslrootcert, so that the CA comes only from the environment.
 	url := strings.Split(server.URL("postgres"), "?")[0] + "?sslmode=verify-full"
 	arguments := pruneArgs(t, "")

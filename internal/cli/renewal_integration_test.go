@@ -188,7 +188,7 @@ func TestPrune_RenewsEveryFormOfAnID(t *testing.T) {
 		"text": append([]string{"01ARZ3NDEKTSV4RRFFQ69G5FAV", "1AaLyDYFxmKZxXbNo18znE"}, uuids...),
 	} {
 		from := ` FROM unnest(ARRAY['` + strings.Join(ids, "','") + `']) id`
-		url := newDatabase(t, symfony.InboxTable, symfony.MessagesTable,
+		url := newDatabase(t, symfony.InboxTable, symfony.InboxIndex, symfony.MessagesTable,
 			`ALTER TABLE messenger_inbox ALTER message_id TYPE `+column+` USING message_id::`+column,
 			`INSERT INTO messenger_messages (headers, body, queue_name) SELECT json_build_object('message_id', id), '{}', 'failed'`+from,
 			`INSERT INTO messenger_inbox SELECT 'orders', id::`+column+`, now() - interval '40 days'`+from)

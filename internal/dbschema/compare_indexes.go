@@ -89,17 +89,34 @@ func compareTimestampIndex(c Contract, o Observed) (verdict Verdict) {
 	if slices.ContainsFunc(o.Indexes, func(index Index) bool { return servesPruning(c, index) }) {
 		return verdict
 	}
-	message := c.sql("{table} has no index on ({transport}, {time}), so pruning reads the whole table.")
+	message := c.sql("{table} has no index on ({transport}, {time}), so no record is pruned.")
 	switch {
 	case isBeingBuilt(c, o, servesPruning):
 		message += " The index is currently being built."
 	case o.Kind == KindPartitioned: // PostgreSQL cannot index a partitioned table concurrently.
-		message += " Add the index in a migration."
+		message += " Add the index in a migration: " + c.sql(createTimestampIndexSQL) + ";"
 	default:
 		verdict.Plan.Steps = planIndex(c, o, CreateTimestampIndex, c.TimestampIndexName(), addTimestampIndexSQL)
 	}
 	verdict.Findings = []Finding{advisory(ReasonTimestampIndexMissing, "%s", message)}
 	return verdict
+}
+
+// MissingTimestampIndex describes a table that has no index for pruning, and ends with the SQL that
+// adds one. It returns "" if the table has such an index.
+func MissingTimestampIndex(c Contract, o Observed) string {
+	verdict := compareTimestampIndex(c, o)
+	if len(verdict.Findings) == 0 {
+		return ""
+	}
+	message := verdict.Findings[0].Message
+	if !verdict.Plan.Empty() {
+		message += " Run"
+	}
+	for _, step := range verdict.Plan.Steps {
+		message += " " + step.SQL + ";"
+	}
+	return message
 }
 
 // servesPruning reports whether the index finds expired records without a table scan.

@@ -29,14 +29,10 @@ func (i *inbox) pruneBefore(cutoff string) {
 		position = must.Get(earliestWallTime(ctx, r.session, instant, tab.timeZone)).Or(i.t)
 	}
 	r.deleter = &deleter{session: r.session, table: tab}
-	w := must.Get(newScanner(ctx, r.deleter, cutoffAt(instant, position))).Or(i.t)
+	w := must.Get(newScanner(ctx, r.deleter, position)).Or(i.t)
 	if err := r.deleteExpired(ctx, w); err != nil || r.report.Result != ResultDone {
 		i.t.Fatal(err, r.report)
 	}
-}
-
-func cutoffAt(instant, position time.Time) cutoff {
-	return cutoff{instant: instant, position: position}
 }
 
 // The server's clock cannot be set, so the test passes an exact cutoff to the scanner.

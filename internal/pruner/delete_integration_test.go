@@ -31,7 +31,7 @@ func TestPrune_RechecksConcurrentlyUpdatedRecord(t *testing.T) {
 				t.Run(layout.name+", "+name+", "+update, func(t *testing.T) {
 					i := layout.newInbox(t, "timestamptz")
 					i.exec(`INSERT INTO messenger_inbox SELECT 'orders', n::text, ` + times + ` FROM generate_series(1, 300) n`)
-					i.expectKeptAfterUpdate(update, kept, name == "ties" || layout.columns == "")
+					i.expectKeptAfterUpdate(update, kept, name == "ties")
 				})
 			}
 		}
@@ -97,7 +97,7 @@ func TestPrune_StopsWhenClockMovesBack(t *testing.T) {
 			r := newRun(conn, i.options(), nil)
 			r.session = &session{conn: conn, lockTimeout: time.Second, statementTimeout: 10 * time.Second}
 			r.deleter = &deleter{session: r.session, table: tab}
-			w := must.Get(newScanner(t.Context(), r.deleter, cutoffAt(time.Now(), time.Now()))).Or(t)
+			w := must.Get(newScanner(t.Context(), r.deleter, time.Now())).Or(t)
 			r.session.earliest = time.Now().Add(time.Minute)
 			report, err := r.complete(t.Context(), r.deleteExpired(t.Context(), w))
 			if err != nil || report.Result != ResultRefused || report.Reason != ReasonClockMovedBack || i.count() != 2000 {
@@ -189,35 +189,11 @@ func TestPrune_StopsWhenTableIsReplaced(t *testing.T) {
 	}
 }
 
-// VACUUM FULL moves records to pages that were already scanned.
-func TestPrune_StopsPageScanWhenTableIsRewritten(t *testing.T) {
-	for name, test := range map[string]struct {
-		partitions []string
-		layout     indexLayout
-	}{
-		"page scan":               {nil, unindexedLayout},
-		"page scan of partitions": {fourByHash, unindexedLayout},
-		"index scan":              {nil, symfonyLayout},
-	} {
-		t.Run(name, func(t *testing.T) {
-			i := test.layout.newInbox(t, "timestamptz")
-			if test.partitions != nil {
-				i.partitioned("HASH (message_id)", test.layout, test.partitions...)
-			}
-			i.fill(4000, week+time.Hour)
-			o := i.options()
-			r := i.during(o, func() { i.exec("VACUUM FULL messenger_inbox") })
-			if test.layout != unindexedLayout {
-				i.expect(r, ResultDone, ReasonCompleted, 4000)
-				return
-			}
-			i.expect(r, ResultTimeLimit, ReasonTableChanged, 4000-i.count())
-			if left := i.count(); left == 0 {
-				t.Error("the run continued")
-			}
-			i.expect(i.prune(o), ResultDone, ReasonCompleted, 4000-r.RowsDeleted)
-		})
-	}
+func TestPrune_ContinuesWhenTableIsRewritten(t *testing.T) {
+	i := symfonyLayout.newInbox(t, "timestamptz")
+	i.fill(4000, week+time.Hour)
+	r := i.during(i.options(), func() { i.exec("VACUUM FULL messenger_inbox") })
+	i.expect(r, ResultDone, ReasonCompleted, 4000)
 }
 
 // during prunes in small batches, and calls change after the first batch.

@@ -130,16 +130,13 @@ func (i *inbox) expect(r Report, result, reason string, rows int64) {
 // indexLayout is the index that a test table has besides its primary key.
 type indexLayout struct {
 	name    string
-	columns string // empty for no index
+	columns string
 }
 
 var (
-	symfonyLayout   = indexLayout{"Symfony's index", "consumer, handled_at"}
-	timeLayout      = indexLayout{"time index", "handled_at"}
-	unindexedLayout = indexLayout{name: "no index"}
-
-	indexedLayouts = []indexLayout{symfonyLayout, timeLayout}
-	layouts        = []indexLayout{symfonyLayout, timeLayout, unindexedLayout}
+	symfonyLayout = indexLayout{"Symfony's index", "consumer, handled_at"}
+	timeLayout    = indexLayout{"time index", "handled_at"}
+	layouts       = []indexLayout{symfonyLayout, timeLayout}
 )
 
 // newInbox creates an inbox table with this layout.
@@ -153,9 +150,7 @@ func (l indexLayout) newInbox(t testing.TB, columnType string) *inbox {
 
 func (l indexLayout) createIndex(i *inbox) {
 	i.t.Helper()
-	if l.columns != "" {
-		i.exec("CREATE INDEX ON messenger_inbox (" + l.columns + ")")
-	}
+	i.exec("CREATE INDEX ON messenger_inbox (" + l.columns + ")")
 }
 
 // as creates a role in the inbox's database.

@@ -118,9 +118,8 @@ func TestPrune_RefusesUnreadableLeases(t *testing.T) {
 
 func TestPrune_HonorsLeaseWrittenDuringRun(t *testing.T) {
 	const (
-		byPages = "DROP INDEX messenger_inbox_handled_at_idx"
 		ties    = "UPDATE messenger_inbox SET handled_at = '2020-01-01'"
-		idFirst = "; ALTER TABLE messenger_inbox DROP CONSTRAINT messenger_inbox_pkey, ADD PRIMARY KEY (message_id, consumer)"
+		idFirst = "ALTER TABLE messenger_inbox DROP CONSTRAINT messenger_inbox_pkey, ADD PRIMARY KEY (message_id, consumer)"
 	)
 	for name, test := range map[string]struct {
 		prepare   string // after the table was filled
@@ -128,14 +127,12 @@ func TestPrune_HonorsLeaseWrittenDuringRun(t *testing.T) {
 		transport string
 		stops     bool
 	}{
-		"by time":                 {"", 300 * time.Hour, "orders", true},
-		"by pages":                {byPages, 300 * time.Hour, "orders", true},
-		"by pages, id first":      {byPages + idFirst, 300 * time.Hour, "orders", true},
-		"timestamp ties":          {ties, 300 * time.Hour, "orders", true},
-		"shorter lease":           {"", 100 * time.Hour, "orders", false},
-		"other transport":         {"", 300 * time.Hour, "mail", false},
-		"shorter lease, ties":     {ties, 100 * time.Hour, "orders", false},
-		"shorter lease, by pages": {byPages, 100 * time.Hour, "orders", false},
+		"by time":             {"", 300 * time.Hour, "orders", true},
+		"id first":            {idFirst, 300 * time.Hour, "orders", true},
+		"timestamp ties":      {ties, 300 * time.Hour, "orders", true},
+		"shorter lease":       {"", 100 * time.Hour, "orders", false},
+		"other transport":     {"", 300 * time.Hour, "mail", false},
+		"shorter lease, ties": {ties, 100 * time.Hour, "orders", false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			i := newInbox(t, "timestamptz")

@@ -39,8 +39,7 @@ type Options struct {
 	Renewal *Renewal
 	// RenewOnly ends the run after the renewal. Retention and Required are then ignored.
 	RenewOnly bool
-	// BatchSize is the maximum number of records per transaction. It defaults to 20,000. Without an
-	// index on the timestamp the limit is approximate, because a batch consists of whole pages.
+	// BatchSize is the maximum number of records per transaction. It defaults to 20,000.
 	BatchSize int
 	// MaxDuration is the time limit of the run, excluding renewal.
 	MaxDuration time.Duration

@@ -48,7 +48,7 @@ func checkDatabase(ctx context.Context, conn pgx.Tx, o Options) (table, error) {
 			return table{}, &refusal{reason: finding.Reason, message: finding.Message}
 		}
 	}
-	t := newTable(o.Contract, observed, facts.VersionNum, o.Transports)
+	t := newTable(o.Contract, observed, o.Transports)
 	privileges := []string{"SELECT"}
 	if o.Renewal != nil && !o.DryRun {
 		privileges = append(privileges, "INSERT", "UPDATE")

@@ -55,6 +55,36 @@ func TestPrune_RefusesInvalidOptionsAndTables(t *testing.T) {
 	}
 }
 
+func TestPrune_RenewsButRefusesToDeleteWithoutIndex(t *testing.T) {
+	const drop = "DROP INDEX messenger_inbox_consumer_handled_at_idx"
+	for name, prepare := range map[string]func(*inbox){
+		"no index":   func(i *inbox) { i.exec(drop) },
+		"BRIN index": func(i *inbox) { i.exec(drop + "; CREATE INDEX ON messenger_inbox USING brin (handled_at)") },
+		"partitions": func(i *inbox) {
+			i.exec("CREATE TABLE saved AS TABLE messenger_inbox")
+			i.partitioned("HASH (message_id)", symfonyLayout, fourByHash...)
+			i.exec(drop + "; INSERT INTO messenger_inbox TABLE saved")
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			i, o := newApplication(t)
+			prepare(i)
+			i.scannedAgo(blue, time.Minute)
+			r := i.prune(o)
+			i.expect(r, ResultRefused, dbschema.ReasonTimestampIndexMissing, 0)
+			must.Equal(t, i.ageInHours("orders"), 0, "age of the waiting message's record")
+
+			o.RenewOnly = true
+			i.expect(i.prune(o), ResultDone, ReasonCompleted, 0)
+
+			_, statement, _ := strings.Cut(r.Message, "CREATE INDEX")
+			i.exec("CREATE INDEX" + statement)
+			o.RenewOnly = false
+			i.expect(i.prune(o), ResultDone, ReasonCompleted, 999)
+		})
+	}
+}
+
 func TestPrune_NeedsOnlySelectAndDelete(t *testing.T) {
 	for _, layout := range layouts {
 		t.Run(layout.name, func(t *testing.T) {

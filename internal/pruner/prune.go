@@ -8,18 +8,19 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/messaginginbox/operator/internal/dbschema"
 	"github.com/messaginginbox/operator/internal/plural"
 	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/telemetry/tracing"
 )
 
 // Prune renews the records of waiting messages if o.Renewal is set, and then deletes the expired
-// records of the table, oldest first where an index allows it.
+// records of the table, oldest first.
 //
 // It refuses to start unless the retention covers the required window, the table meets the
-// contract, the database accepts writes, and the role has the necessary privileges. When ctx is
-// canceled, the run stops after the current batch. If progress is not nil, it is called after
-// every batch.
+// contract, the database accepts writes, and the role has the necessary privileges. Without an
+// index on the time it renews, but refuses to delete. When ctx is canceled, the run stops after the
+// current batch. If progress is not nil, it is called after every batch.
 //
 // Prune needs exclusive use of conn. It returns an error if and only if the result is Failed; the
 // report then counts the records that were deleted before the failure.
@@ -89,6 +90,9 @@ func (r *run) prune(ctx context.Context) (err error) {
 		r.report.Result, r.report.Reason = ResultDone, ReasonCompleted
 		return nil
 	}
+	if r.table.missingIndex != "" {
+		return refuse(dbschema.ReasonTimestampIndexMissing, "%s", r.table.missingIndex)
+	}
 	unlock, err := takeLock(ctx, r.session, r.table)
 	if err != nil {
 		return err
@@ -98,7 +102,7 @@ func (r *run) prune(ctx context.Context) (err error) {
 			err = unlockErr
 		}
 	}()
-	var s scanner
+	var s *scanner
 	if err = tracing.Do(ctx, "prepare", func(ctx context.Context) (err error) {
 		s, err = r.prepare(ctx)
 		return err
@@ -108,7 +112,7 @@ func (r *run) prune(ctx context.Context) (err error) {
 	if err = tracing.Do(ctx, "delete", func(ctx context.Context) error { return r.deleteExpired(ctx, s) }); err != nil {
 		return err
 	}
-	return tracing.Do(ctx, "conclude", func(ctx context.Context) error { return r.conclude(ctx, s) })
+	return tracing.Do(ctx, "conclude", r.conclude)
 }
 
 // setCutoff sets the time before which records are deleted: now minus the retention, or the leases'
@@ -137,14 +141,14 @@ func (r *run) setCutoff(ctx context.Context) error {
 }
 
 // prepare determines the cutoff and where the scan of the table begins.
-func (r *run) prepare(ctx context.Context) (s scanner, err error) {
+func (r *run) prepare(ctx context.Context) (s *scanner, err error) {
 	r.deleter = &deleter{dryRun: r.options.DryRun, session: r.session, table: r.table}
 	if err = r.setCutoff(ctx); err != nil {
 		return nil, err
 	}
 	r.report.Cutoff = &r.cutoff.instant
 	err = r.retry(ctx, func() (err error) {
-		s, err = newScanner(ctx, r.deleter, r.cutoff)
+		s, err = newScanner(ctx, r.deleter, r.cutoff.position)
 		return err
 	})
 	return s, err

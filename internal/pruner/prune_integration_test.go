@@ -57,10 +57,6 @@ func TestPrune_KeepsUncoveredTransports(t *testing.T) {
 			if kept := i.number("SELECT count(*) FROM messenger_inbox WHERE consumer = 'forgotten'"); kept != 1250 || i.count() != 1250 {
 				t.Errorf("%d of 1250 records of the other transport are left, and %d of all", kept, i.count())
 			}
-			// Without an index, uncovered records are not counted.
-			if layout == unindexedLayout {
-				return
-			}
 			must.Contain(t, report.Message,
 				`Kept 1250 expired records of transports without a window: "forgotten" (1250). To prune them, declare`)
 			if want := []Uncovered{{Transport: "forgotten", Records: 1250}}; !slices.Equal(report.Uncovered, want) {
@@ -172,8 +168,6 @@ func TestPrune_AcceptsEmptyTable(t *testing.T) {
 	if r.OldestRemaining != nil || r.Cutoff == nil {
 		t.Errorf("report of an empty table: %+v", r)
 	}
-	i.exec("DROP INDEX messenger_inbox_handled_at_idx")
-	i.expect(i.prune(i.options()), ResultDone, ReasonCompleted, 0)
 }
 
 func TestPrune_QuotesIdentifiers(t *testing.T) {

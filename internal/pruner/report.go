@@ -33,7 +33,7 @@ const (
 	ReasonAlreadyRunning    = "AlreadyRunning"               // another run is pruning the table
 	ReasonDeleteSwallowed   = dbschema.ReasonDeleteSwallowed // a trigger or rule discards the DELETE
 	ReasonRecordsLeft       = "RecordsLeft"                  // expired records were written to an already scanned range
-	ReasonTableChanged      = "TableChanged"                 // the table, a partition or the time type changed
+	ReasonTableChanged      = "TableChanged"                 // the table or the time type changed
 	ReasonClockMovedBack    = "ClockMovedBack"               // the database's clock was set back
 	ReasonClockSkew         = "ClockSkew"                    // the database's clock is far ahead of the pod's
 	ReasonTooShort          = "TooShort"                     // the retention does not cover the required window
@@ -70,11 +70,9 @@ type Report struct {
 	// Cutoff is the time, in UTC, before which records were expired. It is nil if deletion did not
 	// start.
 	Cutoff *time.Time `json:"cutoff,omitempty"`
-	// OldestRemaining is the time of the oldest record after the run. Unset when the table is
-	// empty or has no btree index on the time.
+	// OldestRemaining is the time of the oldest record after the run. It is nil if the table is empty.
 	OldestRemaining *time.Time `json:"oldestRemaining,omitempty"`
-	// Uncovered lists the uncovered transports with the most expired records, which were kept. It is
-	// empty without a btree index on the time, where counting would need another table scan.
+	// Uncovered lists the uncovered transports with the most expired records, which were kept.
 	Uncovered []Uncovered `json:"uncovered,omitempty"`
 	// DurationSeconds is the duration of the run.
 	DurationSeconds float64 `json:"durationSeconds"`

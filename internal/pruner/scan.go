@@ -9,44 +9,22 @@ import (
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
-// scanner divides the expired records into batches and deletes them.
-type scanner interface {
-	// step deletes about size records and advances. After an error the position is unchanged.
-	step(ctx context.Context, size int) (int64, error)
-	// skip advances by about size records without deleting them.
-	skip(ctx context.Context, size int) error
-	// finished reports whether every range has been scanned or skipped.
-	finished() bool
-	// requeueSkipped makes the skipped ranges pending again, and reports whether there are any.
-	requeueSkipped() bool
-	// rescanCost estimates how many records a second scan would read. Deleted records count,
-	// because they stay in the table and its indexes until it is vacuumed.
-	rescanCost(deleted int64) int64
-}
-
-// newScanner returns the scanner that suits the table's indexes.
-func newScanner(ctx context.Context, d *deleter, c cutoff) (scanner, error) {
-	if d.table.index == noIndex {
-		return newPageScanner(ctx, d, c.position)
-	}
-	return newTimeScanner(ctx, d, c.position)
-}
-
-// span is a half-open range of times or page numbers.
-type span[T any] struct {
-	from, to T
+// span is a half-open range of times.
+type span struct {
+	from, to time.Time
 }
 
 // spans tracks the position of a scan.
-type spans[T any] struct {
-	pending []span[T] // the current range comes first
-	skipped []span[T] // ranges with locked records
+type spans struct {
+	pending []span // the current range comes first
+	skipped []span // ranges with locked records
 }
 
-func (s *spans[T]) finished() bool { return len(s.pending) == 0 }
+// finished reports whether every range has been scanned or skipped.
+func (s *spans) finished() bool { return len(s.pending) == 0 }
 
 // advance moves the start of the current range, or removes the range if last is true.
-func (s *spans[T]) advance(to T, last bool) {
+func (s *spans) advance(to time.Time, last bool) {
 	if last {
 		s.pending = s.pending[1:]
 		return
@@ -55,23 +33,22 @@ func (s *spans[T]) advance(to T, last bool) {
 }
 
 // skipTo is like advance, but records the range in between as skipped.
-func (s *spans[T]) skipTo(to T, last bool) {
-	s.skipped = append(s.skipped, span[T]{from: s.pending[0].from, to: to})
+func (s *spans) skipTo(to time.Time, last bool) {
+	s.skipped = append(s.skipped, span{from: s.pending[0].from, to: to})
 	s.advance(to, last)
 }
 
-func (s *spans[T]) requeueSkipped() bool {
-	s.pending, s.skipped = s.remaining(), nil
+// requeueSkipped makes the skipped ranges pending again, and reports whether there are any.
+func (s *spans) requeueSkipped() bool {
+	s.pending, s.skipped = slices.Concat(s.pending, s.skipped), nil
 	return len(s.pending) > 0
 }
-
-func (s *spans[T]) remaining() []span[T] { return slices.Concat(s.pending, s.skipped) }
 
 // scanPasses is the number of passes over the table. Later passes retry only the skipped ranges.
 const scanPasses = 2
 
 // deleteExpired deletes batches until no expired record is left or the run must stop, and sets the result.
-func (r *run) deleteExpired(ctx context.Context, s scanner) error {
+func (r *run) deleteExpired(ctx context.Context, s *scanner) error {
 	pacing, retries := newPacer(r.options.BatchSize), newRetryState()
 	for range scanPasses {
 		for !s.finished() {
@@ -94,7 +71,7 @@ func (r *run) deleteExpired(ctx context.Context, s scanner) error {
 }
 
 // runBatch deletes one batch and pauses. It returns the reason to stop, if any.
-func (r *run) runBatch(ctx context.Context, s scanner, p *pacer, retries *retryState) (reason string, err error) {
+func (r *run) runBatch(ctx context.Context, s *scanner, p *pacer, retries *retryState) (reason string, err error) {
 	if reason, err = r.awaitReplicas(ctx); reason != "" || err != nil {
 		return reason, err
 	}

@@ -3,7 +3,6 @@
 package pruner
 
 import (
-	"context"
 	"testing"
 	"time"
 
@@ -66,7 +65,7 @@ func TestPrune_DeletesInterleavedTransportsTogether(t *testing.T) {
 }
 
 func TestPrune_SplitsTiesIntoBatches(t *testing.T) {
-	for _, layout := range indexedLayouts {
+	for _, layout := range layouts {
 		t.Run(layout.name, func(t *testing.T) {
 			i := layout.newInbox(t, "timestamp(0) without time zone")
 			i.exec(`INSERT INTO messenger_inbox SELECT 'orders', n::text, '2026-01-01' FROM generate_series(1, 60000) n`)
@@ -124,7 +123,7 @@ func TestPrune_GetsPastTiesThatATriggerKeeps(t *testing.T) {
 }
 
 func TestPrune_SupportsBatchSizeOne(t *testing.T) {
-	for _, layout := range indexedLayouts {
+	for _, layout := range layouts {
 		t.Run(layout.name, func(t *testing.T) {
 			i := layout.newInbox(t, "timestamptz")
 			i.fill(50, week+time.Hour)
@@ -133,25 +132,6 @@ func TestPrune_SupportsBatchSizeOne(t *testing.T) {
 			o.BatchSize = 1
 			i.expect(i.prune(o), ResultDone, ReasonCompleted, 70)
 		})
-	}
-}
-
-func TestPageScanner_WorksWithoutTIDRangeScan(t *testing.T) {
-	i := symfonyLayout.newInbox(t, "timestamptz")
-	i.fill(9000, 0)
-	conn := i.connect(i.url)
-	tab := must.Get(preflight(context.Background(), conn, i.options())).Or(t)
-	tab.pageRange = pageRangeByList
-	expired := i.number(`SELECT count(*) FROM messenger_inbox WHERE handled_at < now() - interval '7 days'`)
-	db := &session{conn: conn, lockTimeout: time.Second, statementTimeout: 10 * time.Second}
-	w := must.Get(newPageScanner(context.Background(), &deleter{session: db, table: tab}, time.Now().Add(-week))).Or(t)
-	rows := int64(0)
-	for !w.finished() {
-		n := must.Get(w.step(context.Background(), 1000)).Or(t)
-		rows += n
-	}
-	if rows < expired || rows > expired+1 {
-		t.Errorf("%d of %d expired records were deleted", rows, expired)
 	}
 }
 

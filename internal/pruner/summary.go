@@ -36,9 +36,10 @@ type Uncovered struct {
 
 // withTransportsSQL defines the CTE "transports": the distinct transport names followed by a NULL,
 // found with one index lookup per name. It reads the index backward to land on each transport's
-// newest record, which avoids the dead entries that pruning leaves at the old end.
+// newest record, which avoids the dead entries that pruning leaves at the old end. Records
+// without a transport are never deleted, and are not reported with this index.
 const withTransportsSQL = `WITH RECURSIVE transports AS (
-		(SELECT {transport} FROM {table} ORDER BY {transport} DESC LIMIT 1)
+		(SELECT {transport} FROM {table} WHERE {transport} IS NOT NULL ORDER BY {transport} DESC LIMIT 1)
 		UNION ALL
 		SELECT (SELECT r.{transport} FROM {table} r WHERE r.{transport} < t.{transport} ORDER BY 1 DESC LIMIT 1)
 		FROM transports t WHERE t.{transport} IS NOT NULL)`
@@ -59,7 +60,7 @@ const (
 
 // firstRecords returns the query for the first records in time order that suits the table's index.
 func (t table) firstRecords(transports, times string, limit int) string {
-	if t.index == transportIndex {
+	if t.byTransport {
 		return fmt.Sprintf(firstByTransportIndexSQL, transports, times, limit)
 	}
 	return fmt.Sprintf(firstByTimeIndexSQL, transports, times, limit)
@@ -78,10 +79,6 @@ func (r *run) summarize(ctx context.Context) error {
 	}
 	if margin, why := r.options.zoneMargin(r.table); margin > 0 {
 		r.report.note("records are kept an extra %s %s", redelivery.Human(margin), why)
-	}
-	if r.table.index == noIndex {
-		r.report.note("the run scanned the whole table, because column %s has no btree index", r.table.column)
-		return nil
 	}
 
 	from, err := r.noteUncovered(ctx)
@@ -128,7 +125,7 @@ const countUncoveredSQL = `WITH sample AS (%s)
 func (r *run) noteUncovered(ctx context.Context) (oldest time.Time, err error) {
 	oldest = r.cutoff.position
 	transports := lease.IsRecord
-	if r.table.index == transportIndex { // with this index, the covered transports' records need not be read
+	if r.table.byTransport { // with this index, the covered transports' records need not be read
 		transports += ` AND {transport}::text <> ALL ($2::text[])`
 	}
 	sample := r.table.firstRecords(transports, `{time} < $1 AND {time} > '-infinity'`, maxSampled)

@@ -24,7 +24,7 @@ func TestPrune_ReportEncodesAsJSON(t *testing.T) {
 }
 
 func TestPrune_ReportsLargestUncoveredTransports(t *testing.T) {
-	for _, layout := range indexedLayouts {
+	for _, layout := range layouts {
 		t.Run(layout.name, func(t *testing.T) {
 			i := layout.newInbox(t, "timestamptz")
 			i.exec("ALTER TABLE messenger_inbox ALTER COLUMN consumer TYPE text")
@@ -51,7 +51,7 @@ func TestPrune_ReportsLargestUncoveredTransports(t *testing.T) {
 }
 
 func TestPrune_LimitsUncoveredCount(t *testing.T) {
-	for _, layout := range indexedLayouts {
+	for _, layout := range layouts {
 		t.Run(layout.name, func(t *testing.T) {
 			i := layout.newInbox(t, "timestamptz")
 			i.exec(`INSERT INTO messenger_inbox
@@ -70,7 +70,7 @@ func TestPrune_LimitsUncoveredCount(t *testing.T) {
 }
 
 func TestPrune_OldestIncludesUncoveredRecords(t *testing.T) {
-	for _, layout := range indexedLayouts {
+	for _, layout := range layouts {
 		t.Run(layout.name, func(t *testing.T) {
 			i := layout.newInbox(t, "timestamptz")
 			i.exec(`INSERT INTO messenger_inbox VALUES ('orders', 'a', now() - interval '8 days'),
@@ -87,7 +87,7 @@ func TestPrune_OldestIncludesUncoveredRecords(t *testing.T) {
 }
 
 func TestPrune_OldestIncludesRecordsKeptByTrigger(t *testing.T) {
-	for _, layout := range indexedLayouts {
+	for _, layout := range layouts {
 		t.Run(layout.name, func(t *testing.T) {
 			i := layout.newInbox(t, "timestamptz")
 			i.exec(`INSERT INTO messenger_inbox VALUES ('mails', 'a', '2026-02-01'), ('orders', 'a', '2026-02-02'),
@@ -105,7 +105,7 @@ func TestPrune_OldestIncludesRecordsKeptByTrigger(t *testing.T) {
 }
 
 func TestPrune_OldestIncludesScannedRangeAtTimeLimit(t *testing.T) {
-	for _, layout := range indexedLayouts {
+	for _, layout := range layouts {
 		t.Run(layout.name, func(t *testing.T) {
 			i := layout.newInbox(t, "timestamptz")
 			i.exec(`INSERT INTO messenger_inbox
@@ -152,11 +152,11 @@ func TestPrune_KeepsResultWhenSummaryTimesOut(t *testing.T) {
 	o := i.options()
 	r := newRun(i.connect(i.url), o, nil)
 	must.Succeed(t, r.begin(t.Context()))
-	w := must.Get(r.prepare(t.Context())).Or(t)
+	must.Get(r.prepare(t.Context())).Or(t)
 	i.exec("DELETE FROM messenger_inbox WHERE handled_at < (SELECT max(handled_at) FROM messenger_inbox)")
 	r.stop(t.Context(), ReasonTimeLimit) // before the first batch
 	r.session.statementTimeout = time.Millisecond
-	report, err := r.complete(t.Context(), r.conclude(t.Context(), w))
+	report, err := r.complete(t.Context(), r.conclude(t.Context()))
 	if err != nil || report.Result != ResultTimeLimit || report.Reason != ReasonTimeLimit {
 		t.Errorf("%+v, %v", report, err)
 	}

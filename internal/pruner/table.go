@@ -14,15 +14,6 @@ import (
 	"github.com/messaginginbox/operator/internal/inbox/lease"
 )
 
-// indexKind is the kind of btree index that orders a table's records by time.
-type indexKind int
-
-const (
-	noIndex        indexKind = iota
-	timeIndex                // on the time column
-	transportIndex           // on the transport and time columns, as in Symfony's table
-)
-
 // table describes the inbox table as the preflight found it.
 type table struct {
 	name      string   // quoted and schema-qualified
@@ -37,12 +28,15 @@ type table struct {
 	timeType  uint32 // OID of the time column's type
 	zoneless  bool   // the time column has no time zone
 	timeZone  string // zone in which a zoneless column is written
-	index     indexKind
-	pageRange string // pageRangeByBounds or pageRangeByList
-	files     string // result of tableFilesSQL during a page scan, otherwise empty
+	// byTransport is true if the index is on the transport and time columns, as in Symfony's table,
+	// and false if it is on the time column.
+	byTransport bool
+	// missingIndex is the reason to refuse deletion if the table has neither index, otherwise empty.
+	missingIndex string
 }
 
-func newTable(c dbschema.Contract, o dbschema.Observed, serverVersion int, covered []string) table {
+func newTable(c dbschema.Contract, o dbschema.Observed, covered []string) table {
+	_, byTime := o.TimestampIndex(c)
 	t := table{
 		name:      pgx.Identifier{c.Schema, c.Table}.Sanitize(),
 		column:    pgx.Identifier{c.HandledAt}.Sanitize(),
@@ -54,28 +48,14 @@ func newTable(c dbschema.Contract, o dbschema.Observed, serverVersion int, cover
 		oid:       o.OID,
 		timeName:  c.HandledAt,
 		timeZone:  cmp.Or(c.TimeZone, "UTC"),
-		index:     usableIndex(c, o),
-		pageRange: pageRangeByBounds,
+
+		byTransport:  !byTime,
+		missingIndex: dbschema.MissingTimestampIndex(c, o),
 	}
 	if column, found := o.Column(c.HandledAt); found {
 		t.zoneless, t.timeType = column.WithoutTimeZone(), column.TypeOID
 	}
-	if serverVersion < tidRangeScanVersion {
-		t.pageRange = pageRangeByList
-	}
 	return t
-}
-
-func usableIndex(c dbschema.Contract, o dbschema.Observed) indexKind {
-	if index, found := o.TimestampIndex(c); found && index.Method == "btree" {
-		return timeIndex
-	}
-	// The summary reads this index by transport, and would miss records whose transport is NULL.
-	transport, _ := o.Column(c.Transport)
-	if _, found := o.TransportIndex(c); found && !transport.Nullable {
-		return transportIndex
-	}
-	return noIndex
 }
 
 // sql replaces the table and column placeholders in a statement with quoted identifiers.
@@ -96,7 +76,7 @@ func (t table) value(position time.Time) any {
 
 // onlyCovered restricts a predicate to the transports that the run may prune, which excludes lease
 // rows. Appending an empty string to the column keeps the planner from searching the unique key by
-// transport, which would read far more than the batch's range of times or pages.
+// transport, which would read far more than the batch's range of times.
 func (t table) onlyCovered(where predicate) predicate {
 	return where.and(`({transport} || '') = ANY ($%d::text[])`, t.covered)
 }
@@ -104,26 +84,19 @@ func (t table) onlyCovered(where predicate) predicate {
 // errTableChanged ends a run whose preflight no longer describes the table.
 var errTableChanged = &stopped{reason: ReasonTableChanged}
 
-// tableUnchangedSQL is true while the name still refers to the table that the preflight checked,
-// the time column has the same type and, in a page scan, the table has the same files. Its
-// parameter is table.identity. The statement's own table lock keeps the result valid until commit.
+// tableUnchangedSQL is true while the name still refers to the table that the preflight checked and
+// the time column has the same type. Its parameter is table.identity. The statement's own table lock
+// keeps the result valid until commit.
 const tableUnchangedSQL = `EXISTS (
 	SELECT FROM pg_attribute, (
-		SELECT v[1] AS name, v[2]::oid AS root, v[3] AS time_name, v[4]::oid AS time_type, v[5] AS files
+		SELECT v[1] AS name, v[2]::oid AS root, v[3] AS time_name, v[4]::oid AS time_type
 		FROM (SELECT $%d::text[] AS v) AS identity) AS expected
 	WHERE attrelid = root AND attrelid = to_regclass(name)
-		AND attname = time_name AND atttypid = time_type
-		AND (files = '' OR files = ` + tableFilesSQL + `))`
-
-// tableFilesSQL fingerprints the files of the table "root" and its partitions. VACUUM FULL and
-// CLUSTER write new files, and can move a record to a page that was already scanned.
-const tableFilesSQL = `(
-	SELECT coalesce(sum(pg_relation_filenode(oid)::bigint), 0)::text
-	FROM (SELECT root::oid AS oid UNION SELECT relid FROM pg_partition_tree(root::oid::regclass)) AS parts)`
+		AND attname = time_name AND atttypid = time_type)`
 
 // identity returns the parameter of tableUnchangedSQL.
 func (t table) identity() []string {
-	return []string{t.name, fmt.Sprint(t.oid), t.timeName, fmt.Sprint(t.timeType), t.files}
+	return []string{t.name, fmt.Sprint(t.oid), t.timeName, fmt.Sprint(t.timeType)}
 }
 
 // checkUnchanged returns errTableChanged if the table has changed since the preflight.

@@ -11,8 +11,8 @@ const (
 	// maxLeft is where the count of leftover records stops.
 	maxLeft = 10_000
 	// maxRescanCost limits the second scan, which looks for expired records that survived the first. If
-	// it would read more records than this, it is skipped, unless the table has a trigger that can
-	// cancel deletions. The second scan takes about a quarter of the time of the deletion.
+	// the run deleted more records than this, it is skipped, unless the table has a trigger that can
+	// cancel deletions. It reads past the deleted records, in about a quarter of the time of the deletion.
 	maxRescanCost = 100_000
 )
 
@@ -26,16 +26,16 @@ const deleteTriggersSQL = `SELECT coalesce(array_agg(name), '{}') FROM (
 	ORDER BY name LIMIT 5) AS found`
 
 // conclude verifies a completed scan, removes expired leases and adds the summary to the report.
-func (r *run) conclude(ctx context.Context, s scanner) error {
+func (r *run) conclude(ctx context.Context) error {
 	if r.report.Result == ResultDone {
 		// Check that the table was not altered or replaced during the scan. Each DELETE checks this too,
 		// but a dry run executes none.
-		if err := r.session.checkUnchanged(ctx, r.deleter.table); err != nil && !isContention(err) {
+		if err := r.session.checkUnchanged(ctx, r.table); err != nil && !isContention(err) {
 			return err
 		}
 	}
 	if r.deletedAll() {
-		if err := r.checkLeftovers(ctx, s); err != nil {
+		if err := r.checkLeftovers(ctx); err != nil {
 			return err
 		}
 	}
@@ -62,13 +62,13 @@ func (r *run) deletedAll() bool { return r.report.Result == ResultDone && !r.opt
 
 // checkLeftovers changes the result if expired records survived a complete scan. A trigger can keep
 // a record silently, and another session can write one into a range that was already scanned.
-func (r *run) checkLeftovers(ctx context.Context, s scanner) error {
+func (r *run) checkLeftovers(ctx context.Context) error {
 	var triggers []string
 	err := r.retry(ctx, func() error { return r.session.read(ctx, &triggers, deleteTriggersSQL, int64(r.table.oid)) })
 	if err != nil {
 		return fmt.Errorf("read the triggers of %s: %w", r.table.name, err)
 	}
-	if len(triggers) == 0 && s.rescanCost(r.report.RowsDeleted) > maxRescanCost {
+	if len(triggers) == 0 && r.report.RowsDeleted > maxRescanCost {
 		return nil
 	}
 	left, err := r.countLeftovers(ctx)
@@ -94,9 +94,9 @@ func (r *run) checkLeftovers(ctx context.Context, s scanner) error {
 
 // countLeftovers repeats the scan as a dry run, and counts up to maxLeft records.
 func (r *run) countLeftovers(ctx context.Context) (left int64, err error) {
-	var s scanner
+	var s *scanner
 	err = r.retry(ctx, func() (err error) {
-		s, err = newScanner(ctx, &deleter{session: r.session, table: r.table, dryRun: true}, r.cutoff)
+		s, err = newScanner(ctx, &deleter{session: r.session, table: r.table, dryRun: true}, r.cutoff.position)
 		return err
 	})
 	for size := r.options.BatchSize; err == nil && !s.finished() && left < maxLeft; {

@@ -99,7 +99,8 @@ func (p *attempt) play(ctx context.Context) (violations []string, err error) {
 	if err = p.harness.build(ctx, p.table, append(p.obstacle.make, p.slow()...)); err != nil {
 		return nil, err
 	}
-	seen := observation{job: p.job, ordered: p.table.ordered(), obstacle: p.obstacle, faultKind: noFault, snapshots: p.harness.snapshots}
+	seen := observation{job: p.job, obstacle: p.obstacle, faultKind: noFault, snapshots: p.harness.snapshots}
+	seen.unindexed, seen.byTransport = !p.table.indexed(), p.table.index == ofSymfony
 	seen.policy = policy{zone: p.zone, covered: p.job.Transports}
 	if seen.before, seen.began, err = p.settledSnapshot(ctx); err != nil {
 		return nil, err

@@ -165,7 +165,7 @@ func (v *verdict) checkLeases() {
 	// Above READ COMMITTED, one batch may have taken its snapshot before the lease was committed.
 	allowed := int64(0)
 	if v.snapshots {
-		allowed = v.maxBatch()
+		allowed = int64(v.job.BatchSize)
 	}
 	if gone := v.atLateLease.withoutLeases().without(v.after); int64(len(gone)) > allowed {
 		v.failf("%d records were deleted after a lease was published, such as %v", len(gone), anyOf(gone))

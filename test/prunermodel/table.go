@@ -61,13 +61,16 @@ func randomTable(d random, schema string) table {
 		time:      pick(d, "timestamptz", "timestamptz(0)", "timestamp(0)", "timestamp(0)", "timestamp", "timestamp(3)"),
 		nullable:  d.chance(20),
 		key:       pick(d, "PRIMARY KEY (%[1]s, %[2]s)", "PRIMARY KEY (%[2]s, %[1]s)", "UNIQUE (%[1]s, %[2]s)"),
-		index:     pick(d, ofSymfony, ofSymfony, ofSymfony, btree, descending, brin, noIndex),
+		index:     pick(d, ofSymfony, ofSymfony, ofSymfony, btree, descending),
 		parts:     partitions{kind: unpartitioned, count: d.between(2, 5), shuffled: d.chance(40)},
 		fill:      pick(d, 100, 100, 50, 10),
 		garbage:   pick(d, 0, 0, 300),
 	}
 	if d.chance(65) {
 		t.parts.kind = pick(d, byTransport, byTransport, byTransportHash, byID, byIDHash, byIDHash, byBothHash)
+	}
+	if d.chance(6) {
+		t.index = pick(d, brin, noIndex)
 	}
 	if t.nullable {
 		t.key = "UNIQUE NULLS NOT DISTINCT (%[1]s, %[2]s)"
@@ -91,10 +94,8 @@ var zones = []string{"", "UTC", "Europe/Berlin", "America/New_York", "Asia/Tokyo
 // hasTimeZone reports whether the time column is a timestamptz.
 func (t table) hasTimeZone() bool { return strings.HasPrefix(t.time, "timestamptz") }
 
-// ordered reports whether an index orders the records by time.
-func (t table) ordered() bool {
-	return t.index == btree || t.index == descending || t.index == ofSymfony && !t.nullable
-}
+// indexed reports whether an index orders the records by time. The pruner refuses other tables.
+func (t table) indexed() bool { return t.index != brin && t.index != noIndex }
 
 func (t table) name() string { return pgx.Identifier{t.contract.Schema, t.contract.Table}.Sanitize() }
 

@@ -2,6 +2,7 @@ package prunermodel
 
 import (
 	"fmt"
+	"maps"
 	"regexp"
 	"strconv"
 	"time"
@@ -17,8 +18,10 @@ type observation struct {
 	// began and ended are the database's clock before and after the run.
 	began, ended  time.Time
 	before, after records
-	// ordered is true if an index orders the records by time.
-	ordered bool
+	// unindexed is true if no index orders the records by time, so that nothing may be deleted.
+	unindexed bool
+	// byTransport is true for Symfony's index, with which the summary omits records without a transport.
+	byTransport bool
 	// snapshots is true if the pruner's isolation level is above READ COMMITTED.
 	snapshots bool
 	// atLateLease are the records when a lease was published during the run.
@@ -92,6 +95,8 @@ func (v *verdict) checkTable() {
 		switch {
 		case v.job.DryRun:
 			v.failf("%v was deleted in a dry run", k)
+		case v.unindexed:
+			v.failf("%v was deleted from a table without an index", k)
 		case v.renewed[k]:
 			v.failf("%v was renewed, and was deleted", k)
 		case !due && !expiredLease:
@@ -131,7 +136,7 @@ func (v *verdict) checkCount() {
 	least, most := v.result.rows, v.result.rows
 	if v.result.report == nil || v.result.report.OutcomeUnknown {
 		// A client that lost its connection cannot know whether the last batch was committed.
-		most += v.maxBatch()
+		most += int64(v.job.BatchSize)
 	}
 	if v.faultKind == crashed {
 		least = 0 // commits do not wait for the disk
@@ -140,16 +145,8 @@ func (v *verdict) checkCount() {
 		v.failf("the outcome is not known, and the result is %s", r.Result)
 	}
 	if deleted := int64(len(v.deleted)); deleted < least || deleted > most {
-		v.failf("%d records were deleted, and the run reported %d (a batch is %d)", deleted, v.result.rows, v.maxBatch())
+		v.failf("%d records were deleted, and the run reported %d (a batch is %d)", deleted, v.result.rows, v.job.BatchSize)
 	}
-}
-
-// maxBatch returns how many records one transaction may delete. A page scan has no exact limit.
-func (v *verdict) maxBatch() int64 {
-	if v.ordered {
-		return int64(v.job.BatchSize)
-	}
-	return int64(len(v.due))
 }
 
 // left returns the remaining due records that no worker touched.
@@ -202,7 +199,7 @@ func (v *verdict) checkProgress() {
 	r := v.result.report
 	want := pruner.ResultDone
 	switch {
-	case v.obstacle.refused, v.forbidden:
+	case v.obstacle.refused, v.forbidden, v.unindexed:
 		want = pruner.ResultRefused
 	case v.obstacle.keepsSome() && r.Result == pruner.ResultRefused:
 		return // before or after it deleted what it could
@@ -272,6 +269,13 @@ func numberIn(message string, pattern *regexp.Regexp) (number int64, found bool)
 	return number, err == nil
 }
 
+// summarized returns the records that the summary can find with the table's index.
+func (v *verdict) summarized(all records) records {
+	found := maps.Clone(all)
+	maps.DeleteFunc(found, func(k key, _ timestamp) bool { return v.byTransport && k.noTransport })
+	return found
+}
+
 // checkSummary checks the report's message, uncovered transports and oldest record.
 func (v *verdict) checkSummary() {
 	r := v.result.report
@@ -281,12 +285,13 @@ func (v *verdict) checkSummary() {
 	if len(v.renewed)+len(v.uncertain)+len(v.inserted) > 0 || v.faultKind != noFault {
 		return
 	}
-	if said, found := numberIn(r.Message, uncoveredPattern); found && said != int64(len(v.uncovered)) {
-		v.failf("the message says %d records of other transports, and there are %d", said, len(v.uncovered))
+	uncovered := v.summarized(v.uncovered)
+	if said, found := numberIn(r.Message, uncoveredPattern); found && said != int64(len(uncovered)) {
+		v.failf("the message says %d records of other transports, and there are %d", said, len(uncovered))
 	}
 	for _, result := range r.Uncovered {
 		kept := int64(0)
-		for k := range v.uncovered {
+		for k := range uncovered {
 			if k.transport == result.Transport {
 				kept++
 			}
@@ -295,10 +300,10 @@ func (v *verdict) checkSummary() {
 			v.failf("the report says %d records of the transport %q, and there are %d", result.Records, result.Transport, kept)
 		}
 	}
-	oldest, found := v.after.withoutLeases().oldest()
+	oldest, found := v.summarized(v.after.withoutLeases()).oldest()
 	if at := r.OldestRemaining; at != nil && (!found || !v.sameInstant(*at, oldest)) {
 		v.failf("the oldest remaining is of %s, and in the table it is %v", at, oldest)
-	} else if at == nil && found && v.ordered && r.Result == pruner.ResultDone {
+	} else if at == nil && found && r.Result == pruner.ResultDone {
 		v.failf("the report has no oldest remaining record, and in the table it is of %v", oldest)
 	}
 }

@@ -27,7 +27,6 @@ func validObservation() observation {
 		policy:    policy{covered: []string{"orders"}},
 		began:     noon,
 		ended:     noon.Add(time.Second),
-		ordered:   true,
 		faultKind: noFault,
 		before: records{
 			oldOne: {at: cut.Add(-time.Second)}, oldTwo: {at: cut.Add(-2 * time.Second)},
@@ -95,6 +94,7 @@ func TestEvaluate_DetectsEachViolation(t *testing.T) {
 		}, "2 records of the transport \"mails\", and there are 1"},
 		{"another oldest record", func(o *observation) { o.result.report.OldestRemaining = &noon }, "the oldest remaining"},
 		{"no oldest record", func(o *observation) { o.result.report.OldestRemaining = nil }, "no oldest remaining"},
+		{"deleted without an index", func(o *observation) { o.unindexed = true }, "without an index"},
 		{"wrong leftover count", func(o *observation) { o.result.report.Left = 7 }, "7 due records are left"},
 		{"refused for no reason", func(o *observation) {
 			o.after, o.result.rows = o.before, 0
@@ -158,11 +158,6 @@ func TestEvaluate_ToleratesEffectsOfFaults(t *testing.T) {
 		o := validObservation()
 		o.faultKind, o.result.err, o.result.rows = terminated, "connection lost", 1
 		*o.result.report = pruner.Report{Result: pruner.ResultFailed, OutcomeUnknown: true, RowsDeleted: 1}
-		expectValid(t, o)
-	})
-	t.Run("a page more after a kill, without an index", func(t *testing.T) {
-		o := validObservation()
-		o.ordered, o.faultKind, o.result = false, killed, result{}
 		expectValid(t, o)
 	})
 	t.Run("deletes that a crash of the server lost", func(t *testing.T) {

@@ -20,11 +20,11 @@ const (
 	orderedTimesSQL = `(SELECT {time} AS at FROM {table} WHERE %s ORDER BY 1)`
 )
 
-// timeScanner deletes ranges of an index, oldest records first. Its positions are values of the
+// scanner deletes ranges of an index, oldest records first. Its positions are values of the
 // time column; a value without a time zone is represented as UTC. A batch covers all transports,
 // because their records share heap pages, which would otherwise be rewritten once per transport.
-type timeScanner struct {
-	spans[time.Time]
+type scanner struct {
+	spans
 	*deleter
 	next *batchEnd // end of the next batch, if already known
 	ties *ties     // timestamp ties at the current position, if any
@@ -36,22 +36,22 @@ type batchEnd struct {
 	size int        // the batch size for which the bound was computed
 }
 
-// newTimeScanner starts at the oldest record. Records dated -infinity have no age and are kept.
-func newTimeScanner(ctx context.Context, d *deleter, cutoff time.Time) (*timeScanner, error) {
-	s := &timeScanner{deleter: d}
+// newScanner starts at the oldest record. Records dated -infinity have no age and are kept.
+func newScanner(ctx context.Context, d *deleter, cutoff time.Time) (*scanner, error) {
+	s := &scanner{deleter: d}
 	expired := predicate{condition: `{time} > '-infinity' AND {time} < $1`, arguments: []any{d.table.value(cutoff)}}
 	var oldest *time.Time
 	if err := d.session.transaction(ctx, s.nthTime(expired, 0, &oldest)); err != nil {
 		return nil, fmt.Errorf("find the oldest record of %s: %w", d.table.name, err)
 	}
 	if oldest != nil {
-		s.pending = []span[time.Time]{{from: *oldest, to: cutoff}}
+		s.pending = []span{{from: *oldest, to: cutoff}}
 	}
 	return s, nil
 }
 
 // between selects the records in a half-open time range.
-func (s *timeScanner) between(from, to time.Time) predicate {
+func (s *scanner) between(from, to time.Time) predicate {
 	return predicate{
 		condition: `{time} >= $1 AND {time} < $2`,
 		arguments: []any{s.table.value(from), s.table.value(to)},
@@ -59,17 +59,17 @@ func (s *timeScanner) between(from, to time.Time) predicate {
 }
 
 // deletable restricts a predicate to the transports whose records this scanner deletes.
-func (s *timeScanner) deletable(where predicate) predicate {
-	if s.table.index == transportIndex {
+func (s *scanner) deletable(where predicate) predicate {
+	if s.table.byTransport {
 		return where.and(`{transport} = ANY ($%d)`, s.table.covered)
 	}
 	return s.table.onlyCovered(where)
 }
 
 // nthTime builds nthTimeSQL. It filters on indexed columns only, to allow an index-only scan.
-func (s *timeScanner) nthTime(where predicate, offset int, result **time.Time) statement {
+func (s *scanner) nthTime(where predicate, offset int, result **time.Time) statement {
 	var branches []string
-	if s.table.index == transportIndex { // Symfony's index is in time order only within a transport.
+	if s.table.byTransport { // Symfony's index is in time order only within a transport.
 		for _, transport := range s.table.covered {
 			condition := where.condition + where.bind(` AND {transport} = $%d`, transport)
 			branches = append(branches, fmt.Sprintf(orderedTimesSQL, condition))
@@ -83,7 +83,7 @@ func (s *timeScanner) nthTime(where predicate, offset int, result **time.Time) s
 
 // nextBatch returns the end of a batch of size records at the current position. last reports that
 // the batch ends the current range, and tied that more than size records share its first timestamp.
-func (s *timeScanner) nextBatch(ctx context.Context, size int) (end time.Time, last, tied bool, err error) {
+func (s *scanner) nextBatch(ctx context.Context, size int) (end time.Time, last, tied bool, err error) {
 	current, next := s.pending[0], s.next
 	s.next = nil
 	if next == nil || next.size > size+size/2 {
@@ -102,7 +102,8 @@ func (s *timeScanner) nextBatch(ctx context.Context, size int) (end time.Time, l
 	return *next.at, false, false, nil
 }
 
-func (s *timeScanner) step(ctx context.Context, size int) (int64, error) {
+// step deletes up to size records and advances. After an error the position is unchanged.
+func (s *scanner) step(ctx context.Context, size int) (int64, error) {
 	if s.ties != nil {
 		return s.stepTies(ctx, size)
 	}
@@ -131,7 +132,8 @@ func (s *timeScanner) step(ctx context.Context, size int) (int64, error) {
 	return rows, nil
 }
 
-func (s *timeScanner) skip(ctx context.Context, size int) error {
+// skip advances by about size records without deleting them.
+func (s *scanner) skip(ctx context.Context, size int) error {
 	if s.ties != nil {
 		s.ties.skipped = true
 		s.advanceTies(len(s.ties.nextBatch(size)), 0)
@@ -143,8 +145,6 @@ func (s *timeScanner) skip(ctx context.Context, size int) error {
 	}
 	return err
 }
-
-func (s *timeScanner) rescanCost(deleted int64) int64 { return deleted }
 
 // listTies lists enough records for batchesPerListing batches, but at most maxListedTies, which take
 // 12 bytes of memory each. It lists many at once, because each query has to read past the dead index
@@ -188,7 +188,7 @@ func (t *ties) nextBatch(size int) []pgtype.TID {
 	return tids
 }
 
-func (s *timeScanner) listTies(ctx context.Context, size int) error {
+func (s *scanner) listTies(ctx context.Context, size int) error {
 	limit := s.ties.kept + min(size*batchesPerListing, maxListedTies)
 	where := s.deletable(predicate{condition: `{time} = $1`, arguments: []any{s.table.value(s.pending[0].from)}})
 	sql := s.table.sql(fmt.Sprintf(listTiesSQL, where.condition, where.bind("$%d", int64(limit))))
@@ -206,7 +206,7 @@ func (s *timeScanner) listTies(ctx context.Context, size int) error {
 }
 
 // stepTies deletes up to size of the ties at the current position.
-func (s *timeScanner) stepTies(ctx context.Context, size int) (rows int64, err error) {
+func (s *scanner) stepTies(ctx context.Context, size int) (rows int64, err error) {
 	if len(s.ties.listed) == 0 {
 		if err = s.listTies(ctx, size); err != nil {
 			return 0, err
@@ -228,7 +228,7 @@ func (s *timeScanner) stepTies(ctx context.Context, size int) (rows int64, err e
 
 // advanceTies drops the processed records from the list. Once all records with this timestamp
 // are processed, it moves the scan to the next timestamp.
-func (s *timeScanner) advanceTies(processed, deleted int) {
+func (s *scanner) advanceTies(processed, deleted int) {
 	s.ties.listed = s.ties.listed[processed:]
 	s.ties.kept += processed - deleted
 	if len(s.ties.listed) > 0 || !s.ties.complete {
