@@ -18,7 +18,6 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/dbschema"
-	"github.com/messaginginbox/operator/test/support/apiserver"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/wait"
 )
@@ -47,8 +46,8 @@ func TestJob_ReportsWebhookRejection(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			s := newReconciled(t, "pruning: {schedule: '* * * * *'}\n  drill: {schedule: '@daily'}")
-			must.Equal(t, len(s.drills(t)), 1, "drills without a policy")
+			s := newReconciled(t, "pruning: {schedule: '* * * * *'}")
+			s.request(t, v1alpha1.RequestDrill) // Jobs are admitted without a policy
 			s.installJobWebhook(t, test.respond)
 			s.advance(t, time.Minute)
 			s.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonRunNotStarted, test.wantText)
@@ -127,25 +126,14 @@ func (s *harness) installJobWebhook(t *testing.T, respond func(http.ResponseWrit
 
 func TestJob_ReportsInvalidPodSettings(t *testing.T) {
 	t.Parallel()
-	s := newHarness(t, "pruning: {schedule: '* * * * *', job: {podLabels: {team: 'a b'}}}\n  drill: {schedule: '@daily'}")
+	s := newHarness(t, "pruning: {schedule: '* * * * *', job: {podLabels: {team: 'a b'}}}")
 	s.mustRefuse(t, v1alpha1.RequestPrune, `Invalid value: "a b"`)
 	s.mustRefuse(t, v1alpha1.RequestDrill, `Invalid value: "a b"`)
 	s.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonRunNotStarted, "was rejected")
-	s.mustHaveDrillCondition(t, metav1.ConditionUnknown, v1alpha1.ReasonRunNotStarted)
 
 	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) { spec.Pruning.Job.PodLabels = nil })
 	s.step(t)
-	must.Equal(t, len(s.jobs(t))+len(s.drills(t)), 2, "Jobs after the fix")
-}
-
-func TestJob_RejectionDoesNotHideFailedDrill(t *testing.T) {
-	t.Parallel()
-	s := newReconciled(t, "drill: {schedule: '@hourly'}")
-	apiserver.FinishJob(t, kube, s.activeDrill(t), 4, `{"result":"Broken"}`)
-	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) { spec.Pruning.Job.PodLabels = map[string]string{"team": "a b"} })
-	s.advance(t, 2*time.Hour)
-	must.Equal(t, len(s.drills(t)), 1, "drills")
-	s.mustHaveDrillCondition(t, metav1.ConditionFalse, v1alpha1.ReasonVerificationFailed)
+	must.Equal(t, len(s.jobs(t)), 1, "Jobs after the fix")
 }
 
 func TestJob_CRDValidatesPodNames(t *testing.T) {

@@ -108,9 +108,6 @@ func TestLoss_ReportedAfterRestart(t *testing.T) {
 				s := newSteadyState(t, steadySpec+policy)
 				s.restart(t)
 				pgtest.ExecuteAt(t, s.target(t), loss.statements)
-				if loss.cause == tablestats.CauseDeleted {
-					s.flushStatistics(t) // needed to find the cause, but not to detect the loss
-				}
 				drain(s.events)
 				s.step(t)
 				s.mustReportBounds(t, s.mustHaveLost(t, loss.cause), loss.oldest, loss.newest)

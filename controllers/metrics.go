@@ -26,16 +26,13 @@ func (r *Reconciler) publish(s *scope) {
 func snapshotOf(
 	inbox *v1alpha1.MessagingInbox, history *tablestats.History, observations conditions.Observations, now time.Time,
 ) *metrics.Snapshot {
-	retention, status := inbox.Spec.Retention, &inbox.Status
+	status := &inbox.Status
 	snapshot := &metrics.Snapshot{
 		Effective:  conditions.EffectiveRetention(&inbox.Spec),
 		Table:      tableSnapshot(status.Table, history),
 		Renewal:    renewalSnapshot(inbox, observations),
 		Conditions: map[string]float64{},
 		Transports: transportSnapshots(inbox, observations, now),
-	}
-	if retention.ApplicationPeriod != v1alpha1.ApplicationNeverDeletes {
-		snapshot.ApplicationPeriod = new(retention.ApplicationPeriod.Duration())
 	}
 	if evaluated := status.Retention; evaluated != nil {
 		snapshot.Required, snapshot.PruneAfter = duration(evaluated.Required), duration(evaluated.PruneAfter)
@@ -53,9 +50,6 @@ func snapshotOf(
 			snapshot.Pruning.LastCutoff = instant(run.Cutoff)
 			snapshot.Pruning.LastDuration = duration(run.Duration)
 		}
-	}
-	if drill := status.Drill; drill != nil {
-		snapshot.LastDrill = instant(drill.LastRun)
 	}
 	return snapshot
 }
@@ -90,7 +84,7 @@ func tableSnapshot(table *v1alpha1.TableStatus, history *tablestats.History) *me
 	snapshot := &metrics.Table{Bytes: table.Bytes, Rows: table.Rows, Oldest: instant(table.OldestRecord)}
 	if history != nil {
 		snapshot.DeadRows = history.Last.Dead
-		snapshot.ForeignDeletes, snapshot.DuplicatesAndRollbacks = &history.ForeignDeletes, &history.DuplicatesAndRollbacks
+		snapshot.DuplicatesAndRollbacks = &history.DuplicatesAndRollbacks
 		if history.EarlyPurge != nil {
 			snapshot.ObservedRetention = &history.EarlyPurge.Age
 		}

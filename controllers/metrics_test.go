@@ -111,7 +111,6 @@ spec:
 			must.Equal(t, renewal.Deadline.Sub(renewal.LastScan), day)
 			must.Equal(t, *renewal.Records, 7)
 			must.Equal(t, *renewal.Interval > 0, true)
-			must.Equal(t, *snapshot.ApplicationPeriod, 7*day, "the default, which silences InboxForeignDeletes")
 		})
 	}
 }

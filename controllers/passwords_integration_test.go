@@ -40,7 +40,6 @@ const anotherPassword = "another-0-Word"
 const passwordSpec = `
   database: {secretRef: {name: database}, pruningSecretRef: {name: database}, ` +
 	`migrationSecretRef: {name: database}, handlerSecretRefs: [{name: database}]}
-  drill: {schedule: '@hourly'}
   pruning: {schedule: '* * * * *'}
   businessKeys: [{table: payments, columns: [id]}]
   transports:
@@ -191,8 +190,8 @@ func (w *transcript) sample(t *testing.T) {
 	}
 	encoded := must.Get(json.Marshal(w.inbox.Status.Transports)).Or(t)
 	w.record("transports", string(encoded))
-	encoded = must.Get(json.Marshal([]any{w.inbox.Status.Pruning.LastRun, w.inbox.Status.Drill})).Or(t)
-	w.record("last run and drill", string(encoded))
+	encoded = must.Get(json.Marshal(w.inbox.Status.Pruning.LastRun)).Or(t)
+	w.record("last run", string(encoded))
 }
 
 // overloaded reports whether a broker returned a status such as 500, as RabbitMQ does on a busy
@@ -231,10 +230,10 @@ func (w *transcript) runJobs(t *testing.T) {
 		Contract: contractOf(w.inbox), Inbox: config, Handlers: []*postgres.Config{config},
 	})
 	drilled.DurationSeconds = 0
-	w.report(t, jobs.Drill, drilled.JSON, drilled.Result == drill.ResultProven)
+	w.record("termination message", string(must.Get(drilled.JSON()).Or(t)))
 	pruned := w.prune(t, config)
 	pruned.DurationSeconds = 0
-	w.report(t, jobs.Prune, pruned.JSON, pruned.Result == pruner.ResultDone)
+	w.report(t, pruned.JSON, pruned.Result == pruner.ResultDone)
 }
 
 func (w *transcript) prune(t *testing.T, config *postgres.Config) pruner.Report {
@@ -254,11 +253,11 @@ func (w *transcript) prune(t *testing.T, config *postgres.Config) pruner.Report 
 	return report
 }
 
-func (w *transcript) report(t *testing.T, purpose jobs.Purpose, encode func() ([]byte, error), succeeded bool) {
+func (w *transcript) report(t *testing.T, encode func() ([]byte, error), succeeded bool) {
 	t.Helper()
 	encoded := must.Get(encode()).Or(t)
 	w.record("termination message", string(encoded))
-	list := listJobs(t, w.inbox, purpose)
+	list := listJobs(t, w.inbox, jobs.Prune)
 	for i := range list {
 		if !jobs.Finished(&list[i]) {
 			apiserver.FinishJob(t, kube, &list[i], map[bool]int32{true: 0, false: 1}[succeeded], string(encoded))

@@ -67,8 +67,8 @@ func TestSharedTable_PeerRunsAreNotForeign(t *testing.T) {
 			long.step(t)
 
 			history := long.history()
-			if history.Last.Deleted != 163 || history.ForeignDeletes != 0 || history.EarlyPurge != nil {
-				t.Errorf("deleted %d, foreign %d, early purge %+v", history.Last.Deleted, history.ForeignDeletes, history.EarlyPurge)
+			if history.Last.Deleted != 163 || history.EarlyPurge != nil {
+				t.Errorf("deleted %d, early purge %+v", history.Last.Deleted, history.EarlyPurge)
 			}
 			long.mustBeSafe(t)
 			if text := describe(long.inbox); elsewhere && strings.Contains(text, namespace) {
@@ -166,7 +166,6 @@ func TestSharedTable_DetectsLossDespitePeerPruning(t *testing.T) {
 	mail.step(t)
 	pgtest.ExecuteAt(t, orders.target(t),
 		"DELETE FROM messenger_inbox WHERE handled_at < now() AT TIME ZONE 'utc' - interval '50 hours'")
-	orders.flushStatistics(t)
 	orders.advance(t, 5*time.Minute)
 	orders.mustHaveLost(t, tablestats.CauseDeleted)
 }

@@ -142,37 +142,31 @@ func TestPodStart_ExplainsMissingPod(t *testing.T) {
 	s.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonRunNotStarted, "describe job "+job.Name)
 }
 
-func TestPodStart_RecreatesDrillOnSpecChange(t *testing.T) {
+func TestPodStart_StopsPendingDrillOnSpecChange(t *testing.T) {
 	t.Parallel()
-	s := newReconciled(t, "drill: {schedule: '@yearly'}\n  pruning: {suspend: true}")
-	before := s.drills(t)[0]
-	s.setPodStatus(t, &before, unschedulableStatus())
+	s := newReconciled(t, "pruning: {suspend: true}")
+	s.setPodStatus(t, s.request(t, v1alpha1.RequestDrill), unschedulableStatus())
 	s.skipGracePeriod()
 	s.step(t)
-	s.mustHaveDrillCondition(t, metav1.ConditionUnknown, v1alpha1.ReasonRunNotStarted)
-	mustMention(t, s.inbox, v1alpha1.ConditionDeduplicationVerified, before.Name, "Unschedulable")
-	must.Equal(t, s.ready(), metav1.ConditionTrue, "Ready")
+	s.mustHaveOutcome(t, "", "Unschedulable")
 
 	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) {
 		spec.Pruning.Job.NodeSelector = map[string]string{"disk": "any"}
 	})
 	s.step(t)
-	s.step(t)
-	list := s.drills(t)
-	if len(list) != 1 || list[0].UID == before.UID || list[0].Spec.Template.Spec.NodeSelector["disk"] != "any" {
-		t.Fatalf("the drill of the earlier spec was not replaced: %d Jobs", len(list))
-	}
+	s.mustHaveOutcome(t, string(v1alpha1.RunStopped))
+	must.Equal(t, s.request(t, v1alpha1.RequestDrill).Spec.Template.Spec.NodeSelector["disk"], "any")
 }
 
 func TestPodStart_KeepsRunningDrillOnSpecChange(t *testing.T) {
 	t.Parallel()
-	s := newReconciled(t, "drill: {schedule: '@yearly'}")
-	job := s.activeDrill(t)
+	s := newReconciled(t, noTickSpec)
+	job := s.request(t, v1alpha1.RequestDrill)
 	s.setPodStatus(t, job, corev1.PodStatus{Phase: corev1.PodRunning, ContainerStatuses: running()})
 	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) { spec.Pruning.Suspend = true })
 	s.skipGracePeriod()
 	s.step(t)
-	must.Equal(t, s.activeDrill(t).UID, job.UID)
+	must.Equal(t, activeJob(t, s.drills(t)).UID, job.UID)
 }
 
 func TestPodStart_RecreatesMigrationOnSpecChange(t *testing.T) {
@@ -272,11 +266,11 @@ func TestSidecar_RunFailureIsReported(t *testing.T) {
 
 func TestSidecar_DrillCompletes(t *testing.T) {
 	t.Parallel()
-	s := newReconciled(t, "drill: {schedule: '@yearly'}")
-	s.finishWithSidecar(t, s.activeDrill(t), 0, `{"result":"Proven"}`)
+	s := newReconciled(t, noTickSpec)
+	s.finishWithSidecar(t, s.request(t, v1alpha1.RequestDrill), 0, `{"result":"Proven"}`)
 	s.advance(t, 5*time.Minute)
-	s.mustHaveDrillCondition(t, metav1.ConditionTrue, v1alpha1.ReasonSucceeded)
+	s.mustHaveOutcome(t, "Proven")
 	s.advance(t, 5*time.Minute)
 	must.Equal(t, len(s.drills(t)), 0, "remaining drill Jobs")
-	s.mustHaveDrillCondition(t, metav1.ConditionTrue, v1alpha1.ReasonSucceeded)
+	s.mustHaveOutcome(t, "Proven")
 }

@@ -72,7 +72,6 @@ func (r *Reconciler) recordPruning(s *scope, run *jobs.Run) {
 	status.LastRun = result
 	if !result.DryRun {
 		status.RowsDeleted += result.RowsDeleted
-		s.memory.uncounted = s.memory.uncounted || result.Uncounted
 	}
 	if result.Result != v1alpha1.RunStopped || run.MayHaveStarted() {
 		s.resource.RecordCutoff(result)

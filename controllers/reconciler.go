@@ -217,10 +217,8 @@ func (r *Reconciler) nextReconcile(s *scope) ctrl.Result {
 	if s.pollPods {
 		wait = min(wait, podRecheck)
 	}
-	for _, next := range []time.Time{s.pruning.NextRun, s.drill.NextRun} {
-		if !next.IsZero() {
-			wait = min(wait, max(next.Sub(s.now), time.Second))
-		}
+	if next := s.pruning.NextRun; !next.IsZero() {
+		wait = min(wait, max(next.Sub(s.now), time.Second))
 	}
 	return ctrl.Result{RequeueAfter: wait, Priority: s.priority()}
 }

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	batchv1 "k8s.io/api/batch/v1"
-	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -149,20 +148,6 @@ func TestRequest_FailsOnIncompleteScan(t *testing.T) {
 	s.request(t, v1alpha1.RequestPrune)
 	s.runJob(t)
 	s.mustHaveOutcome(t, "Failed", "messenger_messages")
-}
-
-func TestRequest_DrillNeedsNoSchedule(t *testing.T) {
-	t.Parallel()
-	s := newHarness(t, "pruning: {suspend: true}")
-	s.runDrill(t, s.request(t, v1alpha1.RequestDrill))
-	s.step(t)
-	s.mustHaveOutcome(t, string(v1alpha1.DrillProven))
-	s.mustHaveDrillCondition(t, metav1.ConditionTrue, v1alpha1.ReasonSucceeded)
-
-	pgtest.ExecuteAt(t, s.target(t), "ALTER TABLE messenger_inbox ADD COLUMN note text")
-	s.step(t)
-	must.Equal(t, meta.FindStatusCondition(s.inbox.Status.Conditions, v1alpha1.ConditionDeduplicationVerified), nil)
-	must.Equal(t, len(s.drills(t)), 1, "drills")
 }
 
 // The annotation and a pod that stops being ready each trigger a reconcile through the cache.

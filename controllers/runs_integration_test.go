@@ -85,13 +85,12 @@ func TestRuns_RecordsJobDeletedDuringDowntime(t *testing.T) {
 // A policy that deletes finished Jobs immediately must not cause an endless series of runs.
 func TestRuns_DeletedJobsWaitForNextTick(t *testing.T) {
 	t.Parallel()
-	s, job := newWithFirstJob(t, "pruning: {schedule: '@hourly'}\n  drill: {schedule: '@hourly'}")
+	s, job := newWithFirstJob(t, "pruning: {schedule: '@hourly'}")
 	must.Succeed(t, jobs.Tracker{Client: kube}.Delete(t.Context(), job))
-	must.Succeed(t, jobs.Tracker{Client: kube}.Delete(t.Context(), s.activeDrill(t)))
 	s.step(t)
-	must.Equal(t, len(s.jobs(t))+len(s.drills(t)), 0, "Jobs before the tick")
+	must.Equal(t, len(s.jobs(t)), 0, "Jobs before the tick")
 	s.advance(t, time.Hour)
-	must.Equal(t, len(s.jobs(t))+len(s.drills(t)), 2, "Jobs after the tick")
+	must.Equal(t, len(s.jobs(t)), 1, "Jobs after the tick")
 }
 
 // A killed pod reports no count, but the Job's arguments bound its cutoff. All records that it
@@ -166,13 +165,10 @@ func TestRuns_AdoptsJobMissingFromStatus(t *testing.T) {
 
 func TestRuns_NotInheritedByRecreatedResource(t *testing.T) {
 	t.Parallel()
-	s, job := newWithFirstJob(t, "pruning: {schedule: '* * * * *'}\n  drill: {schedule: '@daily'}")
+	s, job := newWithFirstJob(t, "pruning: {schedule: '* * * * *'}")
 	s.finishJob(t, job, 0, &pruner.Report{Result: pruner.ResultDone, RowsDeleted: 77})
-	s.runDrill(t, s.activeDrill(t))
 	s.replace(t)
 	s.advance(t, time.Minute)
 	must.Equal(t, s.inbox.Status.Pruning.RowsDeleted, 0)
-	s.mustHaveDrillCondition(t, metav1.ConditionUnknown, v1alpha1.ReasonPending)
 	activeJob(t, s.jobs(t))
-	s.activeDrill(t)
 }

@@ -36,7 +36,6 @@ type scope struct {
 	database conditions.DatabaseFacts
 	handlers []conditions.HandlerFacts
 	pruning  conditions.PruningFacts
-	drill    conditions.DrillFacts
 	config   *postgres.Config
 	pool     *pgxpool.Pool
 	// releaseSlot releases the database slot. It is nil if no slot is held.
@@ -65,9 +64,6 @@ type memory struct {
 	uid types.UID
 	// history accumulates the table samples. It is nil before the first sample.
 	history *tablestats.History
-	// uncounted is true if a run deleted an unknown number of rows since the last sample that was
-	// taken while all Jobs were idle.
-	uncounted bool
 	// clockSample is the last sample of new records, taken at clockSampledAt by the manager's clock.
 	clockSample    writerclock.Sample
 	clockSampledAt time.Time
@@ -153,7 +149,7 @@ func (s *scope) priority() *int {
 }
 
 func (s *scope) needsManualFix() bool {
-	return !meta.IsStatusConditionTrue(s.status().Conditions, v1alpha1.ConditionReady) || s.drill.JobRejected != "" ||
+	return !meta.IsStatusConditionTrue(s.status().Conditions, v1alpha1.ConditionReady) ||
 		meta.IsStatusConditionFalse(s.status().Conditions, v1alpha1.ConditionPruningHealthy) ||
 		slices.ContainsFunc(s.handlers, func(handler conditions.HandlerFacts) bool { return handler.Failure != nil })
 }

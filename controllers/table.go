@@ -78,7 +78,7 @@ func (s *scope) advanceHistory() {
 	state := &s.resource.State
 	if s.sample != nil {
 		peers := s.trustedPeers()
-		s.addJobActivity(append([]*conditions.Resource{s.resource}, peers...))
+		s.addPruningRuns(append([]*conditions.Resource{s.resource}, peers...))
 		s.sample.Retention = s.resource.ShortestRetention(peers)
 		s.sample.Window, s.sample.Acknowledged = state.Required, s.inbox.Spec.Retention.AcknowledgedLoss
 		s.memory.history = tablestats.Advance(s.memory.history, *s.sample)
@@ -87,7 +87,7 @@ func (s *scope) advanceHistory() {
 		if history.NeedsSaving(state.History) {
 			state.History = history
 			if s.sample != nil {
-				s.resource.RecordApplicationCutoff(history, s.clock)
+				s.resource.RecordApplicationCutoff(s.sample.Ages, s.clock)
 			}
 		}
 		s.tableStatus().LostRecords = s.resource.LostRecords(history, s.earliestNow)
@@ -95,67 +95,24 @@ func (s *scope) advanceHistory() {
 	s.set(s.retentionSafe())
 }
 
-// addJobActivity adds the effects of the resources' Jobs to the sample.
-func (s *scope) addJobActivity(resources []*conditions.Resource) {
-	sample, history := s.sample, cmp.Or(s.memory.history, &tablestats.History{})
-	uncounted := s.memory.uncounted
-	sample.Quiet = true
+// addPruningRuns adds the cutoffs of the resources' pruning runs to the sample.
+func (s *scope) addPruningRuns(resources []*conditions.Resource) {
+	s.sample.Quiet = true
 	for _, resource := range resources {
-		sample.Quiet = sample.Quiet && jobsIdle(resource, s.now)
-		if drill := resource.Status.Drill; drill != nil && drill.LastRun != nil {
-			sample.Drilled = sample.Drilled || uncountedAt(history.Last.Clock, drill.LastRun.Time)
+		run := cmp.Or(resource.Status.Pruning, &v1alpha1.PruningStatus{}).LastRun
+		terminating := run != nil && run.Result == v1alpha1.RunStopped && s.now.Sub(run.CompletedAt.Time) < terminationDelay
+		if terminating || resource.State.PruneJobs.Active() {
+			s.sample.Quiet = false
 		}
-		pruning := cmp.Or(resource.Status.Pruning, &v1alpha1.PruningStatus{})
-		sample.Pruned += pruning.RowsDeleted
-		run := pruning.LastRun
-		if run == nil || run.DryRun {
-			continue
-		}
-		uncounted = uncounted || run.Uncounted && !history.Last.Clock.After(run.CompletedAt.Time)
-		if run.Cutoff != nil {
+		if run != nil && !run.DryRun && run.Cutoff != nil {
 			cutoff := tablestats.Cutoff{Before: run.Cutoff.Time, Transports: conditions.CoveredTransports(&resource.Spec)}
-			sample.Cutoffs = append(sample.Cutoffs, cutoff)
+			s.sample.Cutoffs = append(s.sample.Cutoffs, cutoff)
 		}
 	}
-	// Pruned is a sum over all resources, so it decreases when a peer is deleted. The number of rows
-	// pruned since the last sample is then unknown.
-	sample.PrunedKnown = !uncounted && sample.Pruned >= history.Pruned
-	s.memory.uncounted = !sample.PrunedKnown && !sample.Quiet
 }
-
-// statisticsDelay is how long the table statistics may lag behind a finished session: one second
-// for PostgreSQL, plus an allowance for clock skew.
-const statisticsDelay = 15 * time.Second
 
 // terminationDelay is how long the pod of a deleted Job may keep running.
 const terminationDelay = time.Minute
-
-// jobsIdle reports whether the table statistics include all work of a resource's Jobs.
-func jobsIdle(resource *conditions.Resource, now time.Time) bool {
-	status := &resource.Status
-	if resource.State.PruneJobs.Active() || resource.State.DrillJobs.Active() {
-		return false
-	}
-	if last := status.Drill; last != nil && last.LastRun != nil && now.Sub(last.LastRun.Time) < statisticsDelay {
-		return false
-	}
-	if status.Pruning == nil || status.Pruning.LastRun == nil {
-		return true
-	}
-	run, delay := status.Pruning.LastRun, statisticsDelay
-	if run.Result == v1alpha1.RunStopped {
-		delay = terminationDelay
-	}
-	return now.Sub(run.CompletedAt.Time) >= delay
-}
-
-// uncountedAt reports whether the work of a Job that finished at end is missing from the statistics
-// read at sample. The sample was taken while all Jobs were idle, so any Job that it includes
-// finished at least statisticsDelay earlier. Comparing with half that delay tolerates rounding and
-// clock skew.
-func uncountedAt(sample, end time.Time) bool {
-	return end.After(sample.Add(-statisticsDelay / 2))
-}
 
 // clockSampleInterval is the minimum time between samples of new records.
 const clockSampleInterval = 30 * time.Second

@@ -3,7 +3,6 @@
 package controllers
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 	"testing"
@@ -15,9 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/inbox/tablestats"
 	"github.com/messaginginbox/operator/internal/postgres"
-	"github.com/messaginginbox/operator/internal/pruner"
 	"github.com/messaginginbox/operator/internal/telemetry/metrics"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
@@ -57,6 +54,11 @@ func TestTable_DetectsApplicationPurge(t *testing.T) {
 	}
 }
 
+func TestTable_DetectsPurgeBeforeApplicationPeriod(t *testing.T) {
+	t.Parallel()
+	mustDetectPurge(t, newReconciled(t, "retention: {period: 720h, applicationPeriod: 336h}\n  pruning: {schedule: '@yearly'}"))
+}
+
 func mustDetectPurge(t *testing.T, s *harness) {
 	t.Helper()
 	target := s.target(t)
@@ -68,15 +70,9 @@ func mustDetectPurge(t *testing.T, s *harness) {
 
 	pgtest.ExecuteAt(t, target,
 		"DELETE FROM messenger_inbox WHERE handled_at < now() AT TIME ZONE 'utc' - interval '168 hours'")
-	s.stepUntil(t, func() bool {
-		return s.history().ForeignDeletes == 163
-	})
+	s.step(t)
 	pgtest.ExecuteAt(t, target,
 		"DELETE FROM messenger_inbox WHERE handled_at < now() AT TIME ZONE 'utc' - interval '167 hours'")
-	wait.Until(t, "the deletion is in the statistics", func() bool {
-		return pgtest.ValueAt[int64](t, target,
-			"SELECT n_dead_tup FROM pg_stat_user_tables WHERE relname = 'messenger_inbox'") == 164
-	})
 	s.step(t)
 	unsafe := meta.FindStatusCondition(s.inbox.Status.Conditions, v1alpha1.ConditionRetentionSafe)
 	if unsafe.Status != metav1.ConditionFalse || unsafe.Reason != v1alpha1.ReasonForeignPurge {
@@ -110,63 +106,6 @@ func mustDetectPurge(t *testing.T, s *harness) {
 	}
 	s.advance(t, time.Minute)
 	s.mustHaveJobs(t, 1)
-}
-
-func TestTable_OwnDeletionsAreNotForeign(t *testing.T) {
-	t.Parallel()
-	s := newHarness(t, "retention: {period: 168h}\n  pruning: {schedule: '@yearly'}")
-	target := s.target(t)
-	s.step(t)
-	pgtest.ExecuteAt(t, target, hourlyRecords)
-	s.stepUntil(t, func() bool { return s.inbox.Status.Table.Rows == 331 })
-
-	prune := func(rows int64, exitCode int32, reported bool) {
-		t.Helper()
-		s.now = s.now.AddDate(1, 0, 0)
-		s.step(t)
-		jobs := s.jobs(t)
-		job := &jobs[len(jobs)-1]
-		pgtest.ExecuteAt(t, target,
-			fmt.Sprintf(
-				"DELETE FROM messenger_inbox WHERE ctid IN (SELECT ctid FROM messenger_inbox ORDER BY handled_at LIMIT %d)",
-				rows,
-			))
-		s.step(t) // while the Job is active
-		if !reported {
-			s.finishJob(t, job, exitCode, nil)
-		} else {
-			cutoff := time.Now().Add(-168 * time.Hour).UTC()
-			s.finishJob(t, job, exitCode, &pruner.Report{
-				Result: pruner.ResultDone, Message: "Nothing is left.", RowsDeleted: rows, Cutoff: &cutoff,
-			})
-		}
-	}
-	prune(100, 0, true)
-	s.now = s.now.Add(5 * time.Minute)
-	history := func() int64 {
-		return s.history().ForeignDeletes
-	}
-	counted := func(deleted int64) func() bool {
-		return func() bool {
-			return s.history().Last.Deleted == deleted
-		}
-	}
-	if s.stepUntil(t, counted(100)); history() != 0 {
-		t.Errorf("got %d foreign deletions after the operator's own run, want 0", history())
-	}
-	prune(20, 1, false)
-	s.now = s.now.Add(5 * time.Minute)
-	if s.stepUntil(t, counted(120)); history() != 0 {
-		t.Errorf("got %d foreign deletions after a run without a report, want 0", history())
-	}
-	pgtest.ExecuteAt(t, target,
-		"DELETE FROM messenger_inbox WHERE ctid IN (SELECT ctid FROM messenger_inbox ORDER BY handled_at LIMIT 7)")
-	if s.stepUntil(t, counted(127)); history() != 7 {
-		t.Errorf("got %d foreign deletions, want 7", history())
-	}
-	if !meta.IsStatusConditionTrue(s.inbox.Status.Conditions, v1alpha1.ConditionRetentionSafe) {
-		t.Errorf("foreign deletion of expired records must leave RetentionSafe True:\n%s", describe(s.inbox))
-	}
 }
 
 // countedWrites counts attempted status writes.
@@ -228,7 +167,7 @@ func TestMetrics_FollowResourceLifecycle(t *testing.T) {
 	s.step(t)
 	for _, want := range []string{
 		"messaginginbox_table_size_bytes", "messaginginbox_retention_required_seconds", "messaginginbox_transport_window_seconds",
-		"messaginginbox_condition_status", "messaginginbox_foreign_deleted_rows_total",
+		"messaginginbox_condition_status", "messaginginbox_duplicates_and_rollbacks_total",
 		"messaginginbox_failure_max_age_seconds", "messaginginbox_pruned_rows_total",
 	} {
 		if !slices.Contains(names(), want) {
@@ -271,31 +210,5 @@ func TestMetrics_DistinguishDeniedFromBrokenTable(t *testing.T) {
 			test.status, "SchemaReady after", test.statement)
 		must.Equal(t, scrape(t, s.Metrics)["messaginginbox_schema_inspected"], test.inspected,
 			"messaginginbox_schema_inspected after", test.statement)
-	}
-}
-
-func TestDrill_ExcludedFromStatistics(t *testing.T) {
-	t.Parallel()
-	s := newHarness(t, "pruning: {suspend: true}\n  drill: {schedule: '@yearly'}")
-	s.step(t)
-	s.runDrill(t, s.activeDrill(t))
-	history := func() *tablestats.History {
-		return s.history()
-	}
-	s.flushStatistics(t) // in production, statisticsDelay covers this wait
-	s.step(t)            // records the drill, so that the next sample is idle
-	s.step(t)
-	s.inbox.Status.Drill.LastRun.Time = s.inbox.Status.Drill.LastRun.Add(-statisticsDelay)
-	must.Succeed(t, kube.Status().Update(t.Context(), s.inbox))
-	drilled := history().Last
-	if drilled.Deleted == 0 || drilled.Inserted == 0 {
-		t.Fatalf("the drill did not change the table's counters: %+v", drilled)
-	}
-	pgtest.ExecuteAt(t, s.target(t),
-		"INSERT INTO messenger_inbox SELECT 'orders', n::text, now() FROM generate_series(1, 10) n; DELETE "+
-			"FROM messenger_inbox WHERE consumer = 'orders' AND message_id < '3'")
-	s.stepUntil(t, func() bool { return history().Last.Deleted > drilled.Deleted })
-	if found := history(); found.ForeignDeletes != 3 || found.DuplicatesAndRollbacks != 0 { // IDs 1, 10 and 2 sort before '3'
-		t.Errorf("%d foreign deletions and %d skips, want 3 and 0", found.ForeignDeletes, found.DuplicatesAndRollbacks)
 	}
 }

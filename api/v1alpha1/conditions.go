@@ -19,11 +19,10 @@ const (
 
 // Condition types that are present only while their feature is in use.
 const (
-	ConditionRecordsRenewed        = "RecordsRenewed"
-	ConditionTransactionShared     = "TransactionShared"
-	ConditionBusinessKeysEnforced  = "BusinessKeysEnforced"
-	ConditionDeduplicationVerified = "DeduplicationVerified"
-	ConditionTransportsObserved    = "TransportsObserved"
+	ConditionRecordsRenewed       = "RecordsRenewed"
+	ConditionTransactionShared    = "TransactionShared"
+	ConditionBusinessKeysEnforced = "BusinessKeysEnforced"
+	ConditionTransportsObserved   = "TransportsObserved"
 )
 
 // Reasons of the conditions. Causes that need the same action share a reason and differ in their
@@ -92,6 +91,5 @@ const (
 	ReasonUncoveredRecords      = "UncoveredRecords" // the table has records of transports without a window
 	ReasonNoRecords             = "NoRecords"
 	ReasonBusinessKeyMissing    = "BusinessKeyMissing"
-	ReasonVerificationFailed    = "VerificationFailed"
 	ReasonProbeFailed           = "ProbeFailed"
 )

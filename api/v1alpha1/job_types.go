@@ -24,7 +24,7 @@ type RequestStatus struct {
 	// Job is active.
 	// +optional
 	Result string `json:"result,omitempty"`
-	// message describes the result.
+	// message describes the result, or why the pod of a drill has not started.
 	// +optional
 	Message string `json:"message,omitempty"`
 }

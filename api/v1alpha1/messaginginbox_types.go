@@ -108,10 +108,6 @@ type MessagingInboxSpec struct {
 	// +optional
 	// +default={}
 	Pruning PruningSpec `json:"pruning"`
-
-	// drill schedules checks of deduplication on the real table.
-	// +optional
-	Drill DrillSpec `json:"drill,omitzero"`
 }
 
 // RetentionSpec configures how long records are kept.
@@ -160,15 +156,4 @@ type BusinessKey struct {
 	// +kubebuilder:validation:MinItems=1
 	// +kubebuilder:validation:MaxItems=32
 	Columns []Identifier `json:"columns"`
-}
-
-// DrillSpec schedules drills.
-type DrillSpec struct {
-	// schedule is a five-field cron expression or a descriptor such as @daily, evaluated in
-	// spec.pruning.timeZone. H works as in spec.pruning.schedule. If set, a drill also runs
-	// whenever the table or its connections change. A drill inserts a few records under the
-	// transport name messaginginbox.drill and deletes them immediately, so the role in
-	// database.secretRef needs SELECT, INSERT and DELETE. Default: no drills.
-	// +optional
-	Schedule *Schedule `json:"schedule,omitempty"`
 }

@@ -37,9 +37,6 @@ type MessagingInboxStatus struct {
 	// renewal describes the scans of the failure queues and outboxes.
 	// +optional
 	Renewal *RenewalStatus `json:"renewal,omitempty"`
-	// drill describes the last drill.
-	// +optional
-	Drill *DrillStatus `json:"drill,omitempty"`
 	// lastRequest describes the last run that was requested, for example by kubectl inbox prune.
 	// +optional
 	LastRequest *RequestStatus `json:"lastRequest,omitempty"`
@@ -210,7 +207,7 @@ type LostRecords struct {
 	// It is omitted if the window is unbounded.
 	// +optional
 	Until *metav1.Time `json:"until,omitempty"`
-	// cause is how the records were removed, inferred from PostgreSQL's catalog and statistics.
+	// cause is how the records were removed, inferred from PostgreSQL's catalog.
 	// +kubebuilder:validation:Enum=TableDropped;TableReplaced;FilesReplaced;RowsDeleted;Unknown
 	Cause string `json:"cause"`
 }

@@ -41,13 +41,9 @@ tests:
     values: 1x20
   - series: messaginginbox_condition_status{namespace="shop",name="billing",condition="TransactionShared"}
     values: 1 0x20
-  - series: messaginginbox_condition_status{namespace="shop",name="billing",condition="DeduplicationVerified"}
-    values: 1 0x20
   - series: messaginginbox_condition_status{namespace="shop",name="unknown",condition="SchemaReady"}
     values: -1x20
   - series: messaginginbox_condition_status{namespace="shop",name="unknown",condition="TransactionShared"}
-    values: -1x20
-  - series: messaginginbox_condition_status{namespace="shop",name="unknown",condition="DeduplicationVerified"}
     values: -1x20
   - series: messaginginbox_condition_status{namespace="shop",name="moment",condition="SchemaReady"}
     values: 1 0x3 1x20
@@ -76,13 +72,6 @@ tests:
         summary: Inbox shop/billing may not detect redelivered messages.
         description: >-
           TransactionShared has been False for 5 minutes. Messages may be handled twice right now, or workers may fail.
-          kubectl -n shop describe inbox billing shows the cause.
-        runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxunprotected
-    - exp_labels: {severity: critical, namespace: shop, name: billing, condition: DeduplicationVerified}
-      exp_annotations:
-        summary: Inbox shop/billing may not detect redelivered messages.
-        description: >-
-          DeduplicationVerified has been False for 5 minutes. Messages may be handled twice right now, or workers may fail.
           kubectl -n shop describe inbox billing shows the cause.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxunprotected
 
@@ -138,32 +127,6 @@ tests:
   - alertname: InboxForeignPurge
     eval_time: 15m
     exp_alerts: []
-
-- name: foreign deletes with and without an application period
-  interval: 1m
-  input_series:
-  - series: messaginginbox_foreign_deleted_rows_total{namespace="shop",name="orders"}
-    values: 0+1x400
-  - series: messaginginbox_foreign_deleted_rows_total{namespace="shop",name="declared"}
-    values: 0+1x400
-  - series: messaginginbox_retention_application_seconds{namespace="shop",name="declared"}
-    values: 604800x400
-  - series: messaginginbox_foreign_deleted_rows_total{namespace="shop",name="quiet"}
-    values: 7x400
-  alert_rule_test:
-  - alertname: InboxForeignDeletes
-    eval_time: 30m
-    exp_alerts: []
-  - alertname: InboxForeignDeletes
-    eval_time: 6h
-    exp_alerts:
-    - exp_labels: {severity: warning, namespace: shop, name: orders}
-      exp_annotations:
-        summary: Another client deletes records of inbox shop/orders.
-        description: >-
-          About 360 records were deleted in 6 hours, but spec.retention.applicationPeriod is Never.
-          Set it to the application's retention.
-        runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxforeigndeletes
 
 - name: old and recent failed messages in unscanned queues
   interval: 1m
@@ -682,10 +645,6 @@ tests:
     values: 1x240
   - series: messaginginbox_failure_oldest_message_age_seconds{namespace="shop",name="orders",transport="failed"}
     values: 3456000+60x240
-  - series: messaginginbox_foreign_deleted_rows_total{namespace="shop",name="orders"}
-    values: 0+100x240
-  - series: messaginginbox_retention_application_seconds{namespace="shop",name="orders"}
-    values: 604800x240
   - series: messaginginbox_retention_effective_seconds{namespace="shop",name="orders"}
     values: 604800x240
   - series: messaginginbox_prune_next_run_timestamp_seconds{namespace="shop",name="orders"}

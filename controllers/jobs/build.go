@@ -53,8 +53,6 @@ const (
 	// annotationTemplate holds a digest of the Template. Pod specs cannot be compared instead,
 	// because webhooks may rewrite them.
 	annotationTemplate = "messaginginbox.dev/template"
-	// annotationSubject holds the conditions.DrillSubject that a drill checks.
-	annotationSubject = "messaginginbox.dev/drill-subject"
 )
 
 const (
@@ -86,10 +84,8 @@ func (t Template) Prune(inbox *v1alpha1.MessagingInbox, config jobconfig.Config)
 }
 
 // Drill builds a Job that drills the inbox and handler connections. Tracker.Start names it.
-func (t Template) Drill(inbox *v1alpha1.MessagingInbox, subject string) *batchv1.Job {
-	job := t.newJob(inbox, Drill, jobconfig.ForDrill(&inbox.Spec), drill.MaxDuration*(backoffLimit+1)+deadlineSlack)
-	job.Annotations[annotationSubject] = subject
-	return job
+func (t Template) Drill(inbox *v1alpha1.MessagingInbox) *batchv1.Job {
+	return t.newJob(inbox, Drill, jobconfig.ForDrill(&inbox.Spec), drill.MaxDuration*(backoffLimit+1)+deadlineSlack)
 }
 
 // Migrate builds the Job that applies a plan. Its name derives from the plan's digest.

@@ -65,8 +65,8 @@ func TestTemplate_MountsOnlySecretsOfRole(t *testing.T) {
 	must.Equal(t, files, "ca/ca.crt owner/user")
 	must.Equal(t, must.Get(migrate.Database()).Or(t).User(), "owner")
 
-	drills, files := mountSecrets(t, Template{}.Drill(inbox, ""), secrets)
-	must.Equal(t, files, "app/DATABASE_URL app/handler ca/ca.crt")
+	drills, files := mountSecrets(t, Template{}.Drill(inbox), secrets)
+	must.Equal(t, files, "app/handler ca/ca.crt pruner/user")
 	must.Equal(t, must.Get(drills.Handlers()).Or(t)[0].User(), "handler")
 
 	empty, _ := mountSecrets(t, Template{}.Prune(inbox, config), nil)
@@ -94,7 +94,7 @@ func TestTemplate_AppliesToAllJobs(t *testing.T) {
 	for _, job := range []*batchv1.Job{
 		template.Prune(inbox, jobconfig.Config{Version: jobconfig.Version, Prune: &jobconfig.Prune{}}),
 		template.Migrate(inbox, dbschema.Plan{}),
-		template.Drill(inbox, "subject"),
+		template.Drill(inbox),
 	} {
 		pod := job.Spec.Template
 		config := must.Get(jobconfig.FromArgs(pod.Spec.Containers[0].Args)).Or(t)
@@ -124,7 +124,7 @@ func TestTemplate_SpecOverridesDefaults(t *testing.T) {
 
 func TestTemplate_Outdated(t *testing.T) {
 	inbox, template := testInbox(), Template{Image: "inbox:1"}
-	job := template.Drill(inbox, "subject")
+	job := template.Drill(inbox)
 	job.Spec.Template.Spec.Containers[0].Image = "mirror.example/inbox:1"
 	must.Equal(t, template.Outdated(inbox, job), false, "image rewritten by a webhook")
 	must.Equal(t, Template{Image: "inbox:2"}.Outdated(inbox, job), true, "new image")
@@ -139,7 +139,7 @@ func TestTemplate_SetsGoMemoryLimit(t *testing.T) {
 		"{resources: {limits: {memory: 1Gi}}}": "858993456",
 		"{resources: {}}":                      "",
 	} {
-		job, got := Template{Defaults: parseJobSpec(t, settings)}.Drill(testInbox(), ""), ""
+		job, got := Template{Defaults: parseJobSpec(t, settings)}.Drill(testInbox()), ""
 		for _, variable := range job.Spec.Template.Spec.Containers[0].Env {
 			if variable.Name == "GOMEMLIMIT" {
 				got = variable.Value
@@ -158,7 +158,8 @@ func TestJobName_IsValidLabel(t *testing.T) {
 
 func TestTrim_BoundsForeignJobs(t *testing.T) {
 	long := strings.Repeat("a", 200_000)
-	job := Template{Image: long}.Drill(testInbox(), long)
+	job := Template{Image: long}.Drill(testInbox())
+	job.Annotations["note"] = long
 	job.OwnerReferences[0].Name, job.Finalizers = long, []string{long}
 	job.Status.Conditions = []batchv1.JobCondition{{Type: batchv1.JobFailed, Status: corev1.ConditionTrue, Message: long}}
 	if trimmed := Trim(job); trimmed.Size() > 1<<10 || !Finished(trimmed) {

@@ -73,20 +73,13 @@ func copyReport(run *v1alpha1.PruningRun, report pruner.Report) {
 	}
 }
 
-// DrillResult describes a drill. A drill that has not finished counts as failed at now.
-func (r *Run) DrillResult(now time.Time) *v1alpha1.DrillStatus {
-	end := cmp.Or(r.End(), &End{Time: metav1.Unix(now.Unix(), 0), Failure: stoppedMessage})
-	result := &v1alpha1.DrillStatus{
-		Job: r.Job.Name, LastRun: &end.Time, Subject: r.Job.Annotations[annotationSubject], Result: v1alpha1.DrillFailed,
-	}
+// DrillResult returns the result and the message of a drill. An unfinished drill counts as failed.
+func (r *Run) DrillResult() (result, message string) {
 	var report drill.Report
 	if problem := r.decodeReport(&report, &report.Result); problem != "" {
-		result.Message = strings.TrimSpace(end.Failure + " " + problem)
-		return result
+		return drill.ResultFailed, strings.TrimSpace(cmp.Or(r.End(), &End{Failure: stoppedMessage}).Failure + " " + problem)
 	}
-	result.Result = resultOf(report.Result, v1alpha1.DrillFailed, v1alpha1.DrillProven, v1alpha1.DrillBroken, v1alpha1.DrillNotTried)
-	result.Reason, result.Message = report.Reason, report.Message
-	return result
+	return resultOf(report.Result, drill.ResultFailed, drill.ResultProven, drill.ResultBroken, drill.ResultNotTried), report.Message
 }
 
 // decodeReport decodes the newest termination message, or explains why it cannot. result points to
@@ -105,7 +98,7 @@ func (r *Run) decodeReport(report any, result *string) (problem string) {
 	return "No pod left a report."
 }
 
-// resultOf maps unknown results to a failure, because the API would reject them.
+// resultOf maps unknown results to a failure, because clients act on the known ones only.
 func resultOf[Result ~string](reported string, failed Result, known ...Result) Result {
 	if result := Result(reported); slices.Contains(known, result) {
 		return result

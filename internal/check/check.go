@@ -88,10 +88,6 @@ func (c checker) evaluate(ctx context.Context, inbox *v1alpha1.MessagingInbox, a
 	}
 	pruning.Blocker = expectedBlocker(results)
 	_, pruning.ScheduleError = schedule.Parse(string(spec.Pruning.Schedule), spec.Pruning.TimeZone, 0)
-	var drills conditions.DrillFacts
-	if ticks := spec.Drill.Schedule; ticks != nil {
-		_, drills.ScheduleError = schedule.Parse(string(*ticks), spec.Pruning.TimeZone, 0)
-	}
 	results = append(results,
 		conditions.PruningHealthy(spec, pruning),
 		conditions.UnlessRenewalBlocked(conditions.RecordsRenewed(spec, status.Renewal, scan, now), results),
@@ -99,7 +95,6 @@ func (c checker) evaluate(ctx context.Context, inbox *v1alpha1.MessagingInbox, a
 		conditions.TransportsObserved(spec, observations),
 		conditions.TransactionShared(spec, nil), // The handlers' URLs are in Secrets.
 		conditions.BusinessKeysEnforced(spec, seen.keys),
-		conditions.DeduplicationVerified(spec, drills),
 	)
 	summary := conditions.Summarize(results, facts.Connection, facts.Schema.Failure)
 	if ready := &summary[0]; ready.Status == metav1.ConditionTrue && len(seen.unread) > 0 {

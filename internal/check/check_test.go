@@ -24,7 +24,6 @@ func TestManifests_ReportsOnlyFeaturesInUse(t *testing.T) {
 
 	inbox.Spec.Database.HandlerSecretRefs = []v1alpha1.SecretKeyReference{{Name: "handler"}}
 	inbox.Spec.BusinessKeys = []v1alpha1.BusinessKey{{Table: "payments"}}
-	inbox.Spec.Drill.Schedule = new(v1alpha1.Schedule("@daily"))
 	inbox.Spec.Transports = []v1alpha1.Transport{
 		{Name: "orders", Type: v1alpha1.TransportDoctrine, Inbox: true, FailureTransport: "failed"},
 		{Name: "failed", Type: v1alpha1.TransportDoctrine, Observe: &v1alpha1.ObserveSpec{}},

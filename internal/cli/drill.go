@@ -8,7 +8,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/messaginginbox/operator/internal/cli/statusview"
 	"github.com/messaginginbox/operator/internal/conditions"
 	"github.com/messaginginbox/operator/internal/dbschema"
 	"github.com/messaginginbox/operator/internal/egress"
@@ -99,7 +98,11 @@ func printDrill(out io.Writer, report drill.Report) error {
 	if len(report.Checks) > 0 {
 		_, _ = fmt.Fprintln(table)
 	}
-	_, _ = fmt.Fprintf(table, "%s. %s\n", statusview.DrillVerdict(report.Result, report.Reason), egress.OneLine(report.Message))
+	verdict := report.Result
+	if report.Result != drill.ResultProven && report.Reason != "" {
+		verdict += " (" + report.Reason + ")"
+	}
+	_, _ = fmt.Fprintf(table, "%s. %s\n", verdict, egress.OneLine(report.Message))
 	if err := table.Flush(); err != nil {
 		return fmt.Errorf("printing the drill: %w", err)
 	}

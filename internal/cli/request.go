@@ -83,8 +83,8 @@ func newDrillNowCommand() *cobra.Command {
 	command := &cobra.Command{
 		Use:   "drill NAME",
 		Short: "Run a Job that verifies a resource's inbox table",
-		Long: `Asks the operator for a drill and prints its result. No drill schedule is required. The drill writes
-a few records under the transport name ` + drill.TransportName + ` and deletes them immediately.
+		Long: `Asks the operator for a drill and prints its result. The drill writes a few records
+under the transport name ` + drill.TransportName + ` and deletes them immediately.
 
 ` + requestHelp + `
 
@@ -95,10 +95,10 @@ finish, or --timeout expired. 1: an error.`,
 	request := newRunRequest(command)
 	command.RunE = func(_ *cobra.Command, arguments []string) error {
 		return request.run(command, arguments[0], v1alpha1.RequestDrill, map[string]int{
-			string(v1alpha1.DrillProven):   exitDone,
-			string(v1alpha1.DrillBroken):   exitBroken,
-			string(v1alpha1.DrillNotTried): exitNotTried,
-			string(v1alpha1.RunRefused):    exitNotTried,
+			drill.ResultProven:          exitDone,
+			drill.ResultBroken:          exitBroken,
+			drill.ResultNotTried:        exitNotTried,
+			string(v1alpha1.RunRefused): exitNotTried,
 		})
 	}
 	return command
@@ -172,6 +172,9 @@ func (r *runRequest) await(ctx context.Context, connected *connection, name, id 
 			return last, nil
 		case last.ID == id:
 			progress = "Job " + last.Job + " has not finished"
+			if last.Message != "" {
+				progress += " (" + egress.OneLine(last.Message) + ")"
+			}
 		case inbox.Annotations[v1alpha1.RequestAnnotation] != id:
 			return nil, errors.New("another client replaced or removed the request; run the command again")
 		}

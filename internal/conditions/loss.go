@@ -123,9 +123,11 @@ func (r *Resource) RecordCutoff(run *v1alpha1.PruningRun) {
 }
 
 // RecordApplicationCutoff advances State.PrunedBefore to the cutoff of Symfony's garbage collection,
-// if the history shows that another client deletes records.
-func (r *Resource) RecordApplicationCutoff(history *tablestats.History, now time.Time) {
-	if period := r.Spec.Retention.ApplicationPeriod; history.HasForeignDeletes && period != v1alpha1.ApplicationNeverDeletes {
+// which is assumed to have deleted every older record. A table that has only been seen empty is
+// exempt, so that the window can still be corrected before the first message.
+func (r *Resource) RecordApplicationCutoff(ages tablestats.Ages, now time.Time) {
+	unused := ages.Known && ages.Oldest == nil && r.State.PrunedBefore == nil
+	if period := r.Spec.Retention.ApplicationPeriod; !unused && period != v1alpha1.ApplicationNeverDeletes {
 		r.advancePrunedBefore(wholeSeconds(now.Add(-period.Duration())))
 	}
 }

@@ -132,14 +132,26 @@ func TestRecordCutoff_AdvancesOnPossibleDeletion(t *testing.T) {
 	}
 }
 
-func TestRecordApplicationCutoff_RequiresForeignDeletes(t *testing.T) {
-	r, deletes := evaluated(t, 100, 720), &tablestats.History{HasForeignDeletes: true}
-	r.RecordApplicationCutoff(deletes, start)
-	r.Spec.Retention.ApplicationPeriod = "200h"
-	r.RecordApplicationCutoff(&tablestats.History{}, start)
-	must.Equal(t, r.State.PrunedBefore, nil)
-	r.RecordApplicationCutoff(deletes, start)
-	must.Equal(t, *r.State.PrunedBefore, *hoursAgo(200))
+func TestRecordApplicationCutoff_AssumesGarbageCollection(t *testing.T) {
+	empty, used := tablestats.Ages{Known: true}, tablestats.Ages{Known: true, Oldest: &hoursAgo(1).Time}
+	for name, test := range map[string]struct {
+		never        bool
+		ages         tablestats.Ages
+		before, want *metav1.Time
+	}{
+		"records":       {false, used, nil, hoursAgo(200)},
+		"unknown ages":  {false, tablestats.Ages{}, nil, hoursAgo(200)},
+		"emptied table": {false, empty, hoursAgo(300), hoursAgo(200)},
+		"unused table":  {false, empty, nil, nil},
+		"never deletes": {true, used, nil, nil},
+	} {
+		r := evaluated(t, 100, 720)
+		if r.State.PrunedBefore = test.before; !test.never {
+			r.Spec.Retention.ApplicationPeriod = "200h"
+		}
+		r.RecordApplicationCutoff(test.ages, start)
+		must.Equal(t, r.State.PrunedBefore.Equal(test.want), true, name, r.State.PrunedBefore)
+	}
 }
 
 func TestRecordPeerCutoffs_CountsOnlyRequiredRecords(t *testing.T) {

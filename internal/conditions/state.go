@@ -35,7 +35,7 @@ type State struct {
 	Required *time.Duration `json:"required,omitempty"`
 	// Previous is the retention that was required before a spec change, if it still applies.
 	Previous *PreviousRetention `json:"previous,omitempty"`
-	// PrunedBefore is the latest cutoff before which any client is known to have deleted records.
+	// PrunedBefore is the latest cutoff before which any client is known or assumed to have deleted records.
 	PrunedBefore *metav1.Time `json:"prunedBefore,omitempty"`
 	// NewestRecord is the time of the newest record at the last sample.
 	NewestRecord *metav1.Time `json:"newestRecord,omitempty"`

@@ -72,7 +72,7 @@ func TestState_RoundTrips(t *testing.T) {
 				Clock: at, Table: 1, Files: 2, StatsReset: &at, ServerStart: &at,
 				Inserted: 3, Deleted: 4, Live: 5, Recounts: 6, Leases: 7,
 			},
-			Oldest: &at, Pruned: 8, Retention: 9, Protected: 10, HasForeignDeletes: true,
+			Oldest: &at, Retention: 9, Protected: 10,
 			EarlyPurge: &tablestats.EarlyPurge{Age: 11, SeenAt: at},
 			OldestKey:  tablestats.Key{Transport: "mail", ID: `"ü`},
 			Canaries:   []tablestats.Canary{{Key: tablestats.Key{Transport: "orders", ID: "12"}, Handled: at}},

@@ -21,7 +21,6 @@ var (
 		v1alpha1.ConditionSchemaReady,
 		v1alpha1.ConditionTransactionShared,
 		v1alpha1.ConditionBusinessKeysEnforced,
-		v1alpha1.ConditionDeduplicationVerified,
 	}
 	// warningTypes leave Ready True unless they have one of the blockingReasons. The inbox still
 	// deduplicates when they fail, so they must not hold up the application's rollout.
@@ -55,7 +54,7 @@ var (
 		v1alpha1.ReasonTooShort, v1alpha1.ReasonUnbounded, v1alpha1.ReasonMaxAgeExceeded,
 		v1alpha1.ReasonForeignPurge, v1alpha1.ReasonRecordsLost, v1alpha1.ReasonWindowGrew,
 		v1alpha1.ReasonClockMismatch, v1alpha1.ReasonStatusUnreadable,
-		v1alpha1.ReasonDatabaseMismatch, v1alpha1.ReasonBusinessKeyMissing, v1alpha1.ReasonVerificationFailed,
+		v1alpha1.ReasonDatabaseMismatch, v1alpha1.ReasonBusinessKeyMissing,
 	}
 )
 

@@ -52,15 +52,12 @@ func TestSummarize_FollowsKstatus(t *testing.T) {
 		"RecordsRenewed Unknown Suspended":       ready,
 		"RecordsRenewed False RenewalIncomplete": ready,
 
-		"CoverageComplete False UnprotectedTransports":   ready,
-		"CoverageComplete False NothingProtected":        "False NothingProtected Stalled",
-		"TransactionShared False DatabaseMismatch":       "False DatabaseMismatch Stalled",
-		"TransactionShared False SecretNotFound":         "False SecretNotFound",
-		"TransactionShared Unknown Unreachable":          ready,
-		"BusinessKeysEnforced False BusinessKeyMissing":  "False BusinessKeyMissing Stalled",
-		"DeduplicationVerified False VerificationFailed": "False VerificationFailed Stalled",
-		"DeduplicationVerified Unknown RunFailed":        ready,
-		"DeduplicationVerified Unknown InvalidSpec":      "False InvalidSpec Stalled",
+		"CoverageComplete False UnprotectedTransports":  ready,
+		"CoverageComplete False NothingProtected":       "False NothingProtected Stalled",
+		"TransactionShared False DatabaseMismatch":      "False DatabaseMismatch Stalled",
+		"TransactionShared False SecretNotFound":        "False SecretNotFound",
+		"TransactionShared Unknown Unreachable":         ready,
+		"BusinessKeysEnforced False BusinessKeyMissing": "False BusinessKeyMissing Stalled",
 
 		"PruningHealthy False RunFailed, RecordsRenewed False RenewalOverdue":   "False RenewalOverdue",
 		"DatabaseReachable False Unreachable, RetentionSafe False Unbounded":    "False Unbounded Stalled",
@@ -139,7 +136,6 @@ func TestGates_EachBlocksPruning(t *testing.T) {
 func TestConcerns_ListsActionableConditions(t *testing.T) {
 	conditions := append(allGood(),
 		isUnknown(v1alpha1.ConditionTransportsObserved, v1alpha1.ReasonPending, "later."),
-		isUnknown(v1alpha1.ConditionDeduplicationVerified, v1alpha1.ReasonPending, "no schedule."),
 		isUnknown(v1alpha1.ConditionTransactionShared, v1alpha1.ReasonUnreachable, "no answer."))
 	for _, changed := range []metav1.Condition{
 		isFalse(v1alpha1.ConditionReady, v1alpha1.ReasonTooShort, "too short."),

@@ -65,33 +65,33 @@ func (h helm) upgrade(t *testing.T, c *chart.Chart, values string) {
 	must.Get(upgrade.Run("inbox", c, parseYAML(t, values))).Or(t)
 }
 
-// previousChart returns a chart whose CRD lacks spec.drill.
+// previousChart returns a chart whose CRD lacks spec.businessKeys.
 func previousChart(t *testing.T) *chart.Chart {
 	t.Helper()
 	c := loadChart(t)
 	i := slices.IndexFunc(c.Files, func(file *common.File) bool {
 		return bytes.Contains(file.Data, []byte("kind: CustomResourceDefinition"))
 	})
-	changed := bytes.Replace(c.Files[i].Data, []byte("\n              drill:\n"), []byte("\n              olderName:\n"), 1)
+	changed := bytes.Replace(c.Files[i].Data, []byte("\n              businessKeys:\n"), []byte("\n              olderName:\n"), 1)
 	if bytes.Equal(changed, c.Files[i].Data) {
-		t.Fatal("the CRD has no spec.drill")
+		t.Fatal("the CRD has no spec.businessKeys")
 	}
 	c.Files[i].Data = changed
 	return c
 }
 
-func (h helm) crdHasDrill(t *testing.T) bool {
+func (h helm) crdHasBusinessKeys(t *testing.T) bool {
 	t.Helper()
 	var found extensions.CustomResourceDefinition
 	must.Succeed(t, h.kube.Get(t.Context(), client.ObjectKey{Name: crdName}, &found))
-	_, known := found.Spec.Versions[0].Schema.OpenAPIV3Schema.Properties["spec"].Properties["drill"]
+	_, known := found.Spec.Versions[0].Schema.OpenAPIV3Schema.Properties["spec"].Properties["businessKeys"]
 	return known
 }
 
 func TestHelm_UpgradesCRDAndKeepsResources(t *testing.T) {
 	h := newHelm(t)
 	h.install(t, previousChart(t))
-	if h.crdHasDrill(t) {
+	if h.crdHasBusinessKeys(t) {
 		t.Fatal("the previous chart installed the current CRD")
 	}
 	inbox := &unstructured.Unstructured{Object: parseYAML(t, `
@@ -105,7 +105,7 @@ spec:
 	must.Succeed(t, h.kube.Create(t.Context(), inbox))
 
 	h.upgrade(t, loadChart(t), "replicas: 2")
-	if !h.crdHasDrill(t) {
+	if !h.crdHasBusinessKeys(t) {
 		t.Error("the upgrade did not update the CRD")
 	}
 	var manager apps.Deployment

@@ -84,8 +84,7 @@ func TestMetrics_RequireAuthorization(t *testing.T) {
 	}
 }
 
-// Jobs report their deletions. All other deletions count as foreign.
-func TestMetrics_SeparateForeignDeletions(t *testing.T) {
+func TestMetrics_CountOnlyPrunedRows(t *testing.T) {
 	t.Parallel()
 	app := newTeam(t)
 	app.apply(t, safe+everyMinute)
@@ -94,11 +93,11 @@ func TestMetrics_SeparateForeignDeletions(t *testing.T) {
 	of := func(metric string, value int) string {
 		return fmt.Sprintf(`messaginginbox_%s{name="orders",namespace=%q} %d`, metric, app.namespace, value)
 	}
-	app.awaitSeries(t, of("pruned_rows_total", 40), of("foreign_deleted_rows_total", 0),
+	app.awaitSeries(t, of("pruned_rows_total", 40),
 		fmt.Sprintf(`messaginginbox_condition_status{condition="Ready",name="orders",namespace=%q} 1`, app.namespace))
 	app.execute(t, "INSERT INTO messenger_inbox SELECT 'orders', 'new-' || n, now() FROM generate_series(1, 9) n")
 	app.execute(t, "DELETE FROM messenger_inbox WHERE message_id IN ('new-1', 'new-2', 'new-3')")
-	app.awaitSeries(t, of("pruned_rows_total", 40), of("foreign_deleted_rows_total", 3), of("table_rows", 6))
+	app.awaitSeries(t, of("pruned_rows_total", 40), of("table_rows", 6))
 	kubectl(t, "-n", app.namespace, "delete", "inbox", "orders", "--wait=true")
 	if !wait.Within(timeout, time.Second, func() bool { return app.scrape(t) == "" }) {
 		t.Fatalf("the deleted resource still has series:\n%s", app.scrape(t))

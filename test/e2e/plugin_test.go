@@ -70,9 +70,11 @@ func TestPlugin_PrunesDrillsAndSuspends(t *testing.T) {
 		return inbox.Status.Pruning != nil && inbox.Status.Pruning.RowsDeleted == 1000
 	})
 	p.must(t, 0, "Proven: All 7 checks passed.", inbox("drill", "orders")...)
-	app.await(t, "the manual drill in the status", func(inbox *v1alpha1.MessagingInbox) bool {
-		return inbox.Status.Drill != nil && inbox.Status.Drill.Result == v1alpha1.DrillProven
-	})
+	// Schema inspection does not detect that this trigger discards rows.
+	app.execute(t, "CREATE FUNCTION swallow() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END'")
+	app.execute(t, "CREATE TRIGGER swallow BEFORE INSERT ON messenger_inbox FOR EACH ROW EXECUTE FUNCTION swallow()")
+	p.must(t, 4, `trigger "swallow"`, inbox("drill", "orders")...)
+	app.execute(t, "DROP TRIGGER swallow ON messenger_inbox")
 	t.Log("\n" + p.must(t, 0, "  Ready\n", inbox("status", "orders")...))
 
 	p.must(t, 0, "orders suspended", inbox("suspend", "orders")...)

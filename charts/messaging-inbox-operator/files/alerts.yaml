@@ -25,7 +25,7 @@ spec:
     - alert: InboxUnprotected
       # SchemaReady is also False if the table cannot be inspected, which does not mean that it is broken.
       expr: >-
-        messaginginbox_condition_status{condition=~"TransactionShared|DeduplicationVerified"} == 0
+        messaginginbox_condition_status{condition="TransactionShared"} == 0
         or (messaginginbox_condition_status{condition="SchemaReady"} == 0
         unless on (cluster, namespace, exported_namespace, name) messaginginbox_schema_inspected == 0)
       for: 5m
@@ -64,20 +64,6 @@ spec:
           }}{{ . | first | value | humanizeDuration }}{{ end }}.
           Check Symfony's inbox.retention.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxforeignpurge
-    - alert: InboxForeignDeletes
-      expr: >-
-        increase(messaginginbox_foreign_deleted_rows_total[6h]) > 0
-        unless on (cluster, namespace, exported_namespace, name) messaginginbox_retention_application_seconds
-        unless on (cluster, namespace, exported_namespace, name) messaginginbox_observed_retention_seconds
-      for: 1h
-      labels:
-        severity: warning
-      annotations:
-        summary: Another client deletes records of inbox {{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.name }}.
-        description: >-
-          About {{ $value | humanize }} records were deleted in 6 hours, but spec.retention.applicationPeriod is Never.
-          Set it to the application's retention.
-        runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxforeigndeletes
     - alert: InboxFailedMessageOld
       # The records of a scanned queue are renewed, so it needs no early warning.
       expr: >-

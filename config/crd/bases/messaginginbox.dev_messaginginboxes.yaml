@@ -228,8 +228,8 @@ spec:
                       rule: '!self.contains(''\u0000'')'
                   pruningSecretRef:
                     description: |-
-                      pruningSecretRef names the credentials of the role that prunes and renews records and writes
-                      the retention lease. It needs SELECT, INSERT, UPDATE and DELETE on the inbox table.
+                      pruningSecretRef names the credentials of the role that prunes and renews records, writes the
+                      retention lease and runs drills. It needs SELECT, INSERT, UPDATE and DELETE on the inbox table.
                       Default: secretRef.
                     properties:
                       key:
@@ -302,26 +302,6 @@ spec:
                   transports that set failureTransport. If neither is set, the redelivery window is unknown and
                   no retention is safe.
                 type: boolean
-              drill:
-                description: drill schedules checks of deduplication on the real table.
-                properties:
-                  schedule:
-                    description: |-
-                      schedule is a five-field cron expression or a descriptor such as @daily, evaluated in
-                      spec.pruning.timeZone. H works as in spec.pruning.schedule. If set, a drill also runs
-                      whenever the table or its connections change. A drill inserts a few records under the
-                      transport name messaginginbox.drill and deletes them immediately, so the role in
-                      database.secretRef needs SELECT, INSERT and DELETE. Default: no drills.
-                    maxLength: 100
-                    minLength: 1
-                    type: string
-                    x-kubernetes-validations:
-                    - message: must be a cron expression of five fields, such as H/15
-                        * * * *, or one of @hourly, @daily, @weekly, @monthly, @yearly;
-                        the time zone has its own field
-                      rule: self.matches('^(@(yearly|annually|monthly|weekly|daily|midnight|hourly)|[0-9A-Za-z*/,?-]+(
-                        +[0-9A-Za-z*/,?-]+){4})$')
-                type: object
               pruning:
                 default: {}
                 description: pruning configures the deletion of expired records.
@@ -1247,42 +1227,6 @@ spec:
                 x-kubernetes-list-map-keys:
                 - type
                 x-kubernetes-list-type: map
-              drill:
-                description: drill describes the last drill.
-                properties:
-                  job:
-                    description: job is the name of the last drill's Job.
-                    type: string
-                  lastRun:
-                    description: lastRun is when the last drill ended.
-                    format: date-time
-                    type: string
-                  message:
-                    description: message describes the result.
-                    type: string
-                  nextRun:
-                    description: nextRun is the time of the next scheduled drill.
-                      It is omitted while drills are disabled.
-                    format: date-time
-                    type: string
-                  reason:
-                    description: reason is a machine-readable cause of the result,
-                      such as DuplicateAccepted.
-                    type: string
-                  result:
-                    description: result of the last drill.
-                    enum:
-                    - Proven
-                    - Broken
-                    - NotTried
-                    - Failed
-                    type: string
-                  subject:
-                    description: |-
-                      subject identifies the setup that the last drill checked: a digest of the table and its
-                      connections, plus PostgreSQL's system identifier. A change triggers a new drill.
-                    type: string
-                type: object
               internal:
                 description: |-
                   internal is the operator's private state. Its format is not part of the API. Do not edit it:
@@ -1301,7 +1245,8 @@ spec:
                       the request was refused.
                     type: string
                   message:
-                    description: message describes the result.
+                    description: message describes the result, or why the pod of a
+                      drill has not started.
                     type: string
                   result:
                     description: |-
@@ -1579,7 +1524,7 @@ spec:
                     properties:
                       cause:
                         description: cause is how the records were removed, inferred
-                          from PostgreSQL's catalog and statistics.
+                          from PostgreSQL's catalog.
                         enum:
                         - TableDropped
                         - TableReplaced

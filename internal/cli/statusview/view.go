@@ -74,10 +74,6 @@ func Show(out io.Writer, inbox *v1alpha1.MessagingInbox, options Options) error 
 		}
 		v.row("Pruning:", last+v.clause("next run", p.NextRun))
 	}
-	if d := status.Drill; d != nil && d.LastRun != nil {
-		last := fmt.Sprintf("%s (%s)", DrillVerdict(string(d.Result), d.Reason), v.when(d.LastRun))
-		v.row("Drill:", last+v.clause("next run", d.NextRun))
-	}
 	if len(status.Conditions) > 0 {
 		v.transports(status.Transports)
 		v.conditions(status.Conditions)
@@ -215,24 +211,13 @@ func length(d *metav1.Duration) string {
 // date. It allows for load, a leader change and clock skew.
 const reconcileSlack = 5 * time.Minute
 
-// missedReconcile reports whether the next scheduled run or drill is overdue. An unchanged status is
+// missedReconcile reports whether the next scheduled run is overdue. An unchanged status is
 // never rewritten, so this is the only sign that the operator has stopped.
 func missedReconcile(inbox *v1alpha1.MessagingInbox, now time.Time) (due *metav1.Time, missed bool) {
 	if pruning := inbox.Status.Pruning; pruning != nil {
 		due = pruning.NextRun
 	}
-	if drill := inbox.Status.Drill; drill != nil && drill.NextRun != nil && (due == nil || drill.NextRun.Before(due)) {
-		due = drill.NextRun
-	}
 	return due, due != nil && now.Sub(due.Time) > reconcileSlack
-}
-
-// DrillVerdict returns the result, followed by the reason unless the drill passed.
-func DrillVerdict(result, reason string) string {
-	if result == string(v1alpha1.DrillProven) || reason == "" {
-		return result
-	}
-	return fmt.Sprintf("%s (%s)", result, reason)
 }
 
 // grouped formats 1234567 as 1,234,567.

@@ -68,7 +68,6 @@ func TestShowAndList_ReportReadiness(t *testing.T) {
 		"Not reconciled":            func(i *inbox) { i.Status = v1alpha1.MessagingInboxStatus{} },
 		"the spec has changed":      func(i *inbox) { i.Generation++ },
 		"an update was due 30m ago": func(i *inbox) { i.Status.Pruning.NextRun = ago(30) },
-		"an update was due 40m ago": func(i *inbox) { i.Status.Drill.NextRun = ago(40) },
 	} {
 		edited := read(t)
 		edited.Status.Conditions = edited.Status.Conditions[:2] // without the warning

@@ -94,9 +94,6 @@ func minimal(spec *v1alpha1.MessagingInboxSpec, roles Roles) []section {
 		add("Create the table and its indexes.", roles.Migrate, onSchema, schema, "CREATE")
 	}
 	add("Count and sample the records.", roles.Observe, onTable, table, "SELECT")
-	if spec.Drill.Schedule != nil {
-		add("Run drills.", roles.Observe, onTable, table, "INSERT", "DELETE")
-	}
 	if queues := queueGrants(spec, roles.Observe); len(queues) > 0 {
 		sections = append(sections, section{"Read the waiting messages.", queues})
 	}

@@ -140,7 +140,7 @@ func (f *fixture) probe(t *testing.T, config *postgres.Config) string {
 
 func (f *fixture) drill(t *testing.T) string {
 	report := drill.Run(t.Context(), drill.Options{
-		Contract: conditions.Contract(&f.inbox.Spec), Inbox: f.config(t, roles.Observe),
+		Contract: conditions.Contract(&f.inbox.Spec), Inbox: f.config(t, f.role(roles.Prune)),
 		Handlers: []*postgres.Config{f.config(t, roles.Handlers)},
 	})
 	if report.Result == drill.ResultProven {
@@ -201,7 +201,6 @@ func (f *fixture) publishLease(t *testing.T) string {
 
 const fullSpec = `database: {schema: public, secretRef: {name: db, key: url},
     migrationSecretRef: {name: db, key: m}, pruningSecretRef: {name: db, key: p}}
-  drill: {schedule: "@daily"}
   transports:
   - {name: orders, type: doctrine, failureTransport: failed}
   - {name: failed, type: doctrine, inbox: false, redelivery: {maxAge: 24h}, observe: {}}`

@@ -1,6 +1,6 @@
 // Package tablestats samples the inbox table: record ages, PostgreSQL's cumulative statistics and
-// canary records. Pure functions compare consecutive samples to detect deletions by other clients
-// (foreign deletes) and the loss of records that are still needed.
+// canary records. Pure functions compare consecutive samples to detect the loss of records that are
+// still needed (Loss), and clients that delete records before their retention ends (EarlyPurge).
 //
 // # Loss detection
 //
@@ -11,9 +11,7 @@
 //
 // Only canaries decide whether records were lost, because the other signals are unreliable. The
 // oldest record also disappears in normal pruning. The table's OID and filenodes change in lossless
-// rewrites, but not on DELETE. The delete counter includes rollbacks and expired records, misses
-// TRUNCATE, and is reset by a crash or failover. The OID, filenodes and counters serve only to name
-// the cause.
+// rewrites, but not on DELETE. The OID and filenodes serve only to name the cause.
 //
 // Canaries are spread over the protected period, which is the time for which records must be kept
 // (see targetAges). They come only from the resource's own transports, because records of other

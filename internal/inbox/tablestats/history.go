@@ -20,17 +20,9 @@ const (
 type Sample struct {
 	Counters
 	Ages
-	// Quiet is true if no operator Job is active on the table and the last Job's statistics have
-	// been flushed. Counters are compared only between quiet samples.
+	// Quiet is true if no pruning Job is active on the table, so that Cutoffs covers all of the
+	// operator's deletions.
 	Quiet bool
-	// Pruned is the number of rows that the operator has deleted so far.
-	Pruned int64
-	// PrunedKnown is false if a run since the last sample deleted an unknown number of rows,
-	// because its pod died or a transaction was retried.
-	PrunedKnown bool
-	// Drilled reports that a drill ran since the last sample. The counters of this interval are
-	// ignored, because they include the drill's inserts and deletions.
-	Drilled bool
 	// Cutoffs are the pruning cutoffs of all resources that share the table.
 	Cutoffs []Cutoff
 	// Retention is the expected lifetime of a record: the shortest retention of this resource, the
@@ -57,15 +49,11 @@ type History struct {
 	Oldest *time.Time `json:"oldest,omitzero"`
 	// OldestKey is the key of that record.
 	OldestKey Key `json:"oldestKey,omitzero"`
-	// Pruned, Retention and Protected are copied from the last sample.
-	Pruned    int64         `json:"pruned,omitzero"`
+	// Retention and Protected are copied from the last sample.
 	Retention time.Duration `json:"retention,omitzero"`
 	Protected time.Duration `json:"protected,omitzero"`
-	// HasForeignDeletes reports that a client other than the operator has ever deleted rows.
-	HasForeignDeletes bool `json:"hasForeignDeletes,omitzero"`
-	// ForeignDeletes counts those rows. Like the next counter, it is a metric and is not saved.
-	ForeignDeletes int64 `json:"-"`
-	// DuplicatesAndRollbacks counts inserts that the unique key refused or that were rolled back.
+	// DuplicatesAndRollbacks counts inserts that the unique key refused or that were rolled back. It is
+	// a metric and is not saved.
 	DuplicatesAndRollbacks int64 `json:"-"`
 	// EarlyPurge is set if records were deleted before their retention ended.
 	EarlyPurge *EarlyPurge `json:"earlyPurge,omitzero"`
@@ -92,27 +80,18 @@ func Advance(history *History, sample Sample) *History {
 			return nil
 		}
 		return &History{
-			Last: sample.Counters, Oldest: sample.Oldest, OldestKey: sample.OldestKey, Pruned: sample.Pruned,
+			Last: sample.Counters, Oldest: sample.Oldest, OldestKey: sample.OldestKey,
 			Retention: sample.Retention, Protected: sample.Protected, Canaries: sample.Check.Next,
 		}
 	}
-	since := between(history.Last, sample.Counters)
-	lost := openLoss(history, since, sample)
+	lost := openLoss(history, sample)
 	if !sample.Quiet {
 		return history.withLoss(lost, sample)
 	}
-	if sample.Drilled {
-		since = interval{}
-	}
 	next := *history
-	next.Last, next.Oldest, next.Pruned, next.Retention, next.Protected = sample.Counters, sample.Oldest, sample.Pruned,
-		sample.Retention, sample.Protected
-	next.OldestKey = sample.OldestKey
-	next.DuplicatesAndRollbacks += since.aborted
-	if sample.PrunedKnown {
-		next.ForeignDeletes += max(0, since.deleted-(sample.Pruned-history.Pruned))
-	}
-	next.HasForeignDeletes = next.HasForeignDeletes || next.ForeignDeletes > 0
+	next.Last, next.Oldest, next.OldestKey = sample.Counters, sample.Oldest, sample.OldestKey
+	next.Retention, next.Protected = sample.Retention, sample.Protected
+	next.DuplicatesAndRollbacks += abortedInserts(history.Last, sample.Counters)
 	// Do not report the records of a new loss as an early purge too.
 	if next.Lost = lost; lost == nil || lost.FoundAt.Before(history.Last.Clock.Truncate(time.Second)) {
 		next.EarlyPurge = detectEarlyPurge(history, sample)
@@ -144,7 +123,6 @@ const saveInterval = time.Hour
 
 // NeedsSaving reports whether h should replace the saved history: a finding changed, or the
 // table changed and the saved history is an hour old.
-// PostgreSQL's counters are cumulative, so a restart costs at most an hour of precision.
 func (h *History) NeedsSaving(saved *History) bool {
 	switch {
 	case saved == nil || saved.Last.Table != h.Last.Table:
@@ -153,11 +131,9 @@ func (h *History) NeedsSaving(saved *History) bool {
 		return true
 	case len(saved.Canaries) == 0 && len(h.Canaries) > 0:
 		return true
-	case saved.HasForeignDeletes != h.HasForeignDeletes:
-		return true
 	}
 	unchanged := saved.Last.Inserted == h.Last.Inserted && saved.Last.Deleted == h.Last.Deleted &&
-		saved.Pruned == h.Pruned && saved.Retention == h.Retention && saved.Protected == h.Protected &&
+		saved.Retention == h.Retention && saved.Protected == h.Protected &&
 		sameInstant(saved.Oldest, h.Oldest)
 	return !unchanged && h.Last.Clock.Sub(saved.Last.Clock) >= saveInterval
 }
@@ -184,35 +160,18 @@ func sameEarlyPurge(a, b *EarlyPurge) bool {
 	return a.Age == b.Age
 }
 
-// interval holds the changes to the table between two samples.
-type interval struct {
-	// known is false if the counters are not comparable, because the statistics were reset, the
-	// table was replaced, or the server restarted or failed over.
-	known bool
-	// deleted counts the deleted records, including deletions that were rolled back.
-	deleted int64
-	// aborted counts the inserts that the unique key refused or that were rolled back with their
-	// handler. The table's counters cannot tell the two apart. It is 0 if VACUUM, ANALYZE or TRUNCATE
-	// ran in the interval, because it then cannot be computed.
-	aborted int64
-}
-
-// between derives an interval from two readings of the counters. An UPDATE changes none of the
-// counters used here, so renewals do not count.
-func between(before, after Counters) interval {
-	if before.Table != after.Table ||
-		!sameInstant(before.StatsReset, after.StatsReset) || !sameInstant(before.ServerStart, after.ServerStart) ||
-		after.Inserted < before.Inserted || after.Deleted < before.Deleted || after.Recounts < before.Recounts {
-		return interval{}
-	}
+// abortedInserts counts the inserts between two readings that the unique key refused or that were
+// rolled back with their handler; the counters cannot tell the two apart. An UPDATE changes none of
+// the counters used here, so renewals do not count. It returns 0 if the readings are not comparable.
+func abortedInserts(before, after Counters) int64 {
 	inserted, deleted := after.Inserted-before.Inserted, after.Deleted-before.Deleted
-	var aborted int64
+	reset := before.Table != after.Table || inserted < 0 || deleted < 0 ||
+		!sameInstant(before.StatsReset, after.StatsReset) || !sameInstant(before.ServerStart, after.ServerStart)
 	// VACUUM, ANALYZE and TRUNCATE overwrite the live count.
-	if before.Recounts == after.Recounts && before.Files == after.Files {
-		aborted = min(max(inserted-deleted-(after.Live-before.Live), 0), inserted)
+	if reset || before.Recounts != after.Recounts || before.Files != after.Files {
+		return 0
 	}
-	leasesDeleted := max(before.Leases-after.Leases, 0)
-	return interval{known: true, deleted: max(deleted-leasesDeleted, 0), aborted: aborted}
+	return min(max(inserted-deleted-(after.Live-before.Live), 0), inserted)
 }
 
 // AfterZoneChange returns the history to use after the declared time zone has changed. It clears the oldest

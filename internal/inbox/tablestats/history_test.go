@@ -14,12 +14,11 @@ var start = time.Date(2026, 5, 4, 12, 0, 0, 0, time.UTC)
 // at returns a quiet sample taken at start + elapsed, with a retention of 14 days.
 func at(elapsed time.Duration, edit func(*Sample)) Sample {
 	sample := Sample{
-		Counters:    Counters{Clock: start.Add(elapsed), Table: 1},
-		Check:       CanaryCheck{OldestGone: true},
-		Ages:        Ages{Known: true},
-		Quiet:       true,
-		PrunedKnown: true,
-		Retention:   14 * day,
+		Counters:  Counters{Clock: start.Add(elapsed), Table: 1},
+		Check:     CanaryCheck{OldestGone: true},
+		Ages:      Ages{Known: true},
+		Quiet:     true,
+		Retention: 14 * day,
 	}
 	if edit != nil {
 		edit(&sample)
@@ -70,9 +69,9 @@ func TestAdvance_DetectsEarlyPurge(t *testing.T) {
 			[]Sample{at(0, oldest(week)), at(time.Hour, func(sample *Sample) { sample.Known = false })}, 0},
 		"another table of the same name": {
 			[]Sample{at(0, oldest(week)), at(time.Hour, func(sample *Sample) { sample.Table = 9 })}, 0},
-		"a renewal while other records are deleted": {
+		"a renewal": {
 			[]Sample{at(0, oldest(week)),
-				at(time.Hour, func(sample *Sample) { oldest(day)(sample); sample.Check.OldestGone, sample.Deleted = false, 10 })}, 0},
+				at(time.Hour, func(sample *Sample) { oldest(day)(sample); sample.Check.OldestGone = false })}, 0},
 		"a reset of the statistics hides nothing": {
 			[]Sample{at(0, func(sample *Sample) { oldest(week)(sample); sample.Inserted = 100 }),
 				at(time.Hour, oldest(day))}, week + time.Hour},
@@ -99,63 +98,30 @@ func TestAdvance_DetectsEarlyPurge(t *testing.T) {
 	}
 }
 
-func TestAdvance_CountsForeignDeletes(t *testing.T) {
-	deleted := func(elapsed time.Duration, deleted, pruned int64) Sample {
-		return at(elapsed, func(sample *Sample) { sample.Deleted, sample.Pruned = deleted, pruned })
-	}
-	for name, test := range map[string]struct {
-		samples []Sample
-		want    int64
-	}{
-		"deletes before the first sample": {[]Sample{deleted(0, 500, 0)}, 0},
-		"only operator deletes":           {[]Sample{deleted(0, 500, 100), deleted(time.Hour, 700, 300)}, 0},
-		"some foreign deletes":            {[]Sample{deleted(0, 500, 100), deleted(time.Hour, 700, 250)}, 50},
-		"summed up over the samples":      {[]Sample{deleted(0, 0, 0), deleted(time.Hour, 5, 0), deleted(2*time.Hour, 12, 3)}, 9},
-		"a run with an unknown count": {
-			[]Sample{deleted(0, 0, 0),
-				at(time.Hour, func(sample *Sample) { sample.Deleted, sample.PrunedKnown = 900, false }), deleted(2*time.Hour, 907, 0)}, 7},
-		"drill deletes": {
-			[]Sample{deleted(0, 0, 0), at(time.Hour, func(sample *Sample) { sample.Deleted, sample.Drilled = 6, true }),
-				deleted(2*time.Hour, 10, 0)}, 4},
-		"a reset of the statistics": {[]Sample{deleted(0, 500, 0), at(time.Hour, func(sample *Sample) {
-			reset := start.Add(time.Minute)
-			sample.Deleted, sample.StatsReset = 900, &reset
-		}), deleted(2*time.Hour, 0, 0)}, 0},
-	} {
-		t.Run(name, func(t *testing.T) {
-			must.Equal(t, follow(test.samples...).ForeignDeletes, test.want, "foreign deletions")
-		})
-	}
-}
-
 func TestNeedsSaving_HourlyOrOnFindings(t *testing.T) {
 	saved := follow(at(0, oldest(day)))
 	skipped := func(sample *Sample) { oldest(day + time.Minute)(sample); sample.Inserted = 1 }
 	deleted := func(sample *Sample) { oldest(day + time.Minute)(sample); sample.Deleted = 1 }
 	for name, test := range map[string]struct {
 		next Sample
-		seen int64 // earlier foreign deletes
 		want bool
 	}{
-		"nothing changed for a week": {at(7*day, oldest(8*day)), 0, false},
+		"nothing changed for a week": {at(7*day, oldest(8*day)), false},
 		"inserts within the hour": {
 			at(59*time.Minute,
-				func(sample *Sample) { oldest(day + 59*time.Minute)(sample); sample.Inserted, sample.Live = 1, 1 }), 0, false,
+				func(sample *Sample) { oldest(day + 59*time.Minute)(sample); sample.Inserted, sample.Live = 1, 1 }), false,
 		},
 		"inserts after an hour": {
-			at(time.Hour, func(sample *Sample) { oldest(day + time.Hour)(sample); sample.Inserted, sample.Live = 1, 1 }), 0, true,
+			at(time.Hour, func(sample *Sample) { oldest(day + time.Hour)(sample); sample.Inserted, sample.Live = 1, 1 }), true,
 		},
-		"records vanished a minute ago": {at(time.Minute, oldest(time.Hour)), 0, true},
-		"another table":                 {at(time.Minute, func(sample *Sample) { sample.Table = 9 }), 0, true},
-		"a redelivery was skipped":      {at(time.Minute, skipped), 0, false},
-		"first foreign delete":          {at(time.Minute, deleted), 0, true},
-		"1001st foreign delete":         {at(time.Minute, deleted), 1000, false},
+		"records vanished a minute ago": {at(time.Minute, oldest(time.Hour)), true},
+		"another table":                 {at(time.Minute, func(sample *Sample) { sample.Table = 9 }), true},
+		"a redelivery was skipped":      {at(time.Minute, skipped), false},
+		"a delete within the hour":      {at(time.Minute, deleted), false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			before := *saved
-			before.ForeignDeletes, before.HasForeignDeletes = test.seen, test.seen > 0
-			next := Advance(&before, test.next)
-			must.Equal(t, next.NeedsSaving(&before), test.want, "needs saving")
+			next := Advance(saved, test.next)
+			must.Equal(t, next.NeedsSaving(saved), test.want, "needs saving")
 		})
 	}
 	if !saved.NeedsSaving(nil) {
@@ -166,21 +132,18 @@ func TestNeedsSaving_HourlyOrOnFindings(t *testing.T) {
 	}
 }
 
-func TestBetween_ClassifiesChanges(t *testing.T) {
-	before := Counters{Live: 100, Leases: 2}
+func TestAbortedInserts_NeedsComparableCounters(t *testing.T) {
 	for name, test := range map[string]struct {
 		after Counters
-		want  interval
+		want  int64
 	}{
-		"records and duplicates": {Counters{Inserted: 30, Live: 120, Leases: 2}, interval{aborted: 10}},
-		"duplicates and GC":      {Counters{Inserted: 10, Deleted: 50, Live: 50, Leases: 2}, interval{deleted: 50, aborted: 10}},
-		"recount":                {Counters{Inserted: 10, Live: 90, Recounts: 1, Leases: 2}, interval{}},
-		"truncate":               {Counters{Inserted: 10, Files: 1}, interval{}},
-		"leases added":           {Counters{Inserted: 53, Live: 153, Leases: 5}, interval{}},
-		"leases deleted":         {Counters{Deleted: 2, Live: 98}, interval{}},
-		"leases not yet counted": {Counters{Live: 100, Leases: 5}, interval{}},
+		"records and duplicates": {Counters{Inserted: 30, Live: 120}, 10},
+		"duplicates and GC":      {Counters{Inserted: 10, Deleted: 50, Live: 50}, 10},
+		"only records":           {Counters{Inserted: 53, Live: 153}, 0},
+		"recount":                {Counters{Inserted: 10, Live: 90, Recounts: 1}, 0},
+		"truncate":               {Counters{Inserted: 10, Files: 1}, 0},
+		"statistics reset":       {Counters{Inserted: 10, StatsReset: &start}, 0},
 	} {
-		test.want.known = true
-		must.Equal(t, between(before, test.after), test.want, name)
+		must.Equal(t, abortedInserts(Counters{Live: 100}, test.after), test.want, name)
 	}
 }

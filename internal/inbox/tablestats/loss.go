@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// Cause is the likely cause of a loss, inferred from the catalog and statistics. It plays no part
+// Cause is the likely cause of a loss, inferred from the catalog. It plays no part
 // in detecting the loss.
 type Cause string
 
@@ -15,7 +15,7 @@ const (
 	CauseReplaced Cause = "TableReplaced" // the table was recreated or swapped
 	CauseEmptied  Cause = "FilesReplaced" // the table has new files, as after TRUNCATE
 	CauseDeleted  Cause = "RowsDeleted"   // another client deleted rows
-	CauseUnknown  Cause = "Unknown"       // the statistics were reset, as after a failover or a restore
+	CauseUnknown  Cause = "Unknown"       // the server restarted, as after a failover or a restore
 )
 
 // Loss describes records that are missing although their messages can still be redelivered.
@@ -53,7 +53,7 @@ func lossID(foundAt time.Time) string { return foundAt.UTC().Format("lost-200601
 // openLoss returns the loss to report after this sample, or nil. An earlier loss ends when its
 // messages can no longer be redelivered. Until then it is merged into a new loss, unless the user has
 // acknowledged it.
-func openLoss(history *History, since interval, sample Sample) *Loss {
+func openLoss(history *History, sample Sample) *Loss {
 	open := history.Lost
 	if open != nil && sample.Window != nil && !sample.Clock.Before(open.Until(*sample.Window)) {
 		open = nil
@@ -63,7 +63,7 @@ func openLoss(history *History, since interval, sample Sample) *Loss {
 		known.Acknowledged = true
 		open = &known
 	}
-	found, complete := detectLoss(history, since, sample)
+	found, complete := detectLoss(history, sample)
 	switch {
 	case open != nil && open.Cause == CauseDropped && found == nil && complete:
 		return nil // the table is back with its records
@@ -81,7 +81,7 @@ func openLoss(history *History, since interval, sample Sample) *Loss {
 
 // detectLoss derives a loss from the missing canaries. complete reports whether at least one canary
 // was required to exist.
-func detectLoss(history *History, since interval, sample Sample) (found *Loss, complete bool) {
+func detectLoss(history *History, sample Sample) (found *Loss, complete bool) {
 	var due []Checked
 	for _, record := range sample.Check.Checked {
 		if mustBePresent(history, sample, record) {
@@ -108,7 +108,7 @@ func detectLoss(history *History, since interval, sample Sample) (found *Loss, c
 			to = due[last+1].Handled
 		}
 	}
-	return newLoss(sample.Clock, from, to, causeOf(history, since, sample)), true
+	return newLoss(sample.Clock, from, to, causeOf(history, sample)), true
 }
 
 // isContiguousLoss reports whether all records in a time range appear to be missing, regardless of
@@ -153,16 +153,16 @@ func oldestProtected(history *History, sample Sample) time.Time {
 	return first
 }
 
-func causeOf(history *History, since interval, sample Sample) Cause {
+func causeOf(history *History, sample Sample) Cause {
 	switch {
 	case history.Last.Table != sample.Table:
 		return CauseReplaced
-	case since.known && since.deleted > sample.Pruned-history.Pruned:
-		return CauseDeleted
-	case history.Last.Files != sample.Files && sameInstant(history.Last.ServerStart, sample.ServerStart):
+	case !sameInstant(history.Last.ServerStart, sample.ServerStart):
+		return CauseUnknown
+	case history.Last.Files != sample.Files:
 		return CauseEmptied
 	default:
-		return CauseUnknown
+		return CauseDeleted
 	}
 }
 

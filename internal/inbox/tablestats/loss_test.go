@@ -203,7 +203,7 @@ func TestAdvance_InfersLossCause(t *testing.T) {
 	server, other := start.Add(-99*day), start.Add(-time.Hour)
 	for want, edit := range map[Cause]func(*Sample){
 		CauseReplaced: func(sample *Sample) { sample.Table, sample.Files = 9, 9 },
-		CauseDeleted:  func(sample *Sample) { sample.Deleted = 100 },
+		CauseDeleted:  func(*Sample) {},
 		CauseEmptied:  func(sample *Sample) { sample.Files = 9 },
 		CauseUnknown:  func(sample *Sample) { sample.ServerStart, sample.Files = &other, 9 },
 	} {

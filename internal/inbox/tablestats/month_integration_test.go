@@ -140,8 +140,8 @@ func (m *month) traffic() {
 
 func (m *month) prune() {
 	cutoff := m.now.Add(-steadyPeriod)
-	tag := must.Get(m.conn.Exec(m.t.Context(), "DELETE FROM messenger_inbox WHERE handled_at < "+m.literal(cutoff))).Or(m.t)
-	m.pruned, m.cutoffs = m.pruned+tag.RowsAffected(), []Cutoff{{Before: cutoff, Transports: declared}}
+	m.run("DELETE FROM messenger_inbox WHERE handled_at < " + m.literal(cutoff))
+	m.cutoffs = []Cutoff{{Before: cutoff, Transports: declared}}
 }
 
 // renew sets some records of all ages to the current time, like ON CONFLICT DO UPDATE in a

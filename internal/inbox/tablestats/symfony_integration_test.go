@@ -62,7 +62,7 @@ func TestAdvance_CountsOnlyDuplicatesAndRollbacks(t *testing.T) {
 		before := w.history
 		step.run()
 		pgtest.FlushStatistics(t, conn)
-		after := w.sample(0)
+		after := w.sample()
 		must.Equal(t, after.DuplicatesAndRollbacks-before.DuplicatesAndRollbacks, step.aborted, step.name)
 	}
 }

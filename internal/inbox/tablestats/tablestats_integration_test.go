@@ -42,7 +42,7 @@ func watch(t *testing.T, statements string) *watched {
 	w := &watched{t: t, url: pgtest.Shared(t).NewDatabase(t)}
 	w.operator = w.connect()
 	w.session(func(run func(string, ...any)) { run(statements) })
-	w.sample(0)
+	w.sample()
 	return w
 }
 
@@ -82,9 +82,8 @@ func (w *watched) observed() dbschema.Observed {
 	return must.Get(dbschema.Inspect(w.t.Context(), w.operator, contract)).Or(w.t)
 }
 
-// sample adds a sample to the history. pruned is the total number of rows that the operator has
-// deleted.
-func (w *watched) sample(pruned int64) *History {
+// sample adds a sample to the history.
+func (w *watched) sample() *History {
 	w.t.Helper()
 	ages := must.Get(ReadAges(w.t.Context(), w.operator, contract, w.observed())).Or(w.t)
 	var query CanaryQuery
@@ -93,41 +92,38 @@ func (w *watched) sample(pruned int64) *History {
 	}
 	check := must.Get(CheckCanaries(w.t.Context(), w.operator, contract, w.observed(), query)).Or(w.t)
 	w.history = Advance(w.history, Sample{
-		Counters: w.counters(), Ages: ages, Check: check, Quiet: true, Pruned: pruned, PrunedKnown: true, Retention: 14 * day,
+		Counters: w.counters(), Ages: ages, Check: check, Quiet: true, Retention: 14 * day,
 	})
 	return w.history
 }
 
-func TestAdvance_DetectsForeignDeletesOnRealTable(t *testing.T) {
+func TestAdvance_DetectsEarlyPurgeOnRealTable(t *testing.T) {
 	w := watch(t,
 		table+"; INSERT INTO messenger_inbox SELECT 'orders', n::text, now() AT TIME ZONE 'utc' - n * interval '1 "+
 			"hour' + interval '1 minute' FROM generate_series(0, 400) n")
 	w.session(func(run func(string, ...any)) {
 		run("DELETE FROM messenger_inbox WHERE handled_at < now() AT TIME ZONE 'utc' - interval '14 days'")
 	})
-	history := w.sample(64)
-	if history.ForeignDeletes != 0 || history.EarlyPurge != nil {
-		t.Errorf("after the operator's own run: %d foreign deletions, vanished %+v", history.ForeignDeletes, history.EarlyPurge)
+	history := w.sample()
+	if history.EarlyPurge != nil {
+		t.Errorf("after the operator's own run: vanished %+v", history.EarlyPurge)
 	}
 	w.session(func(run func(string, ...any)) {
 		run("DELETE FROM messenger_inbox WHERE handled_at < now() AT TIME ZONE 'utc' - interval '7 days'")
 	})
-	history = w.sample(64)
-	if history.ForeignDeletes < 167 || history.ForeignDeletes > 169 {
-		t.Errorf("%d foreign deletions, want the 168 of the second week", history.ForeignDeletes)
-	}
+	history = w.sample()
 	if history.EarlyPurge != nil {
 		t.Errorf("records at the very end of their retention are no finding: %+v", history.EarlyPurge)
 	}
 	w.session(func(run func(string, ...any)) {
 		run("DELETE FROM messenger_inbox WHERE handled_at < now() AT TIME ZONE 'utc' - interval '3 days'")
 	})
-	history = w.sample(64)
+	history = w.sample()
 	if history.EarlyPurge == nil || history.EarlyPurge.Age < 7*day-2*time.Hour || history.EarlyPurge.Age > 7*day+time.Hour {
 		t.Errorf("vanished = %+v, want records of a week", history.EarlyPurge)
 	}
 	w.session(func(run func(string, ...any)) { run("TRUNCATE messenger_inbox") })
-	history = w.sample(64)
+	history = w.sample()
 	if history.EarlyPurge == nil || history.EarlyPurge.Age > 3*day+time.Hour {
 		t.Errorf("after TRUNCATE vanished = %+v, want records of at most three days", history.EarlyPurge)
 	}
@@ -167,7 +163,7 @@ func TestCounters_SumPartitions(t *testing.T) {
 			run("INSERT INTO messenger_inbox VALUES ('orders', $1::text, now())", n+1)
 		}
 	})
-	history := w.sample(0)
+	history := w.sample()
 	if history.Last.Inserted != 1100 || history.Last.Live != 1000 || history.DuplicatesAndRollbacks != 100 {
 		t.Errorf("inserted %d, live %d, skips %d", history.Last.Inserted, history.Last.Live, history.DuplicatesAndRollbacks)
 	}

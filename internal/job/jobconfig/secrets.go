@@ -65,7 +65,7 @@ func (c Config) roles() []*v1alpha1.SecretKeyReference {
 	case c.Migrate != nil:
 		return []*v1alpha1.SecretKeyReference{c.Database.MigrationSecretRef}
 	}
-	roles := []*v1alpha1.SecretKeyReference{nil}
+	roles := []*v1alpha1.SecretKeyReference{c.Database.PruningSecretRef} // This role may write records.
 	for i := range c.Database.HandlerSecretRefs {
 		roles = append(roles, &c.Database.HandlerSecretRefs[i])
 	}

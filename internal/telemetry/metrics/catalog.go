@@ -37,8 +37,6 @@ var tableMetrics = []metric[Table]{
 		"Dead rows that have not been vacuumed."},
 	{"table_oldest_record_timestamp_seconds", func(t *Table) *float64 { return unix(t.Oldest) },
 		"Time of the oldest record."},
-	{"foreign_deleted_rows_total", func(t *Table) *float64 { return count(t.ForeignDeletes) },
-		"Records deleted by other clients, including Symfony's garbage collection."},
 	{"observed_retention_seconds", func(t *Table) *float64 { return seconds(t.ObservedRetention) },
 		"Upper bound of the age at which another client deletes records too early. Absent if none does."},
 	{"duplicates_and_rollbacks_total", func(t *Table) *float64 { return count(t.DuplicatesAndRollbacks) },
@@ -54,8 +52,6 @@ var resourceMetrics = []metric[Snapshot]{
 
 	{"retention_prune_after_seconds", func(s *Snapshot) *float64 { return seconds(s.PruneAfter) },
 		"Age at which the operator prunes: the period, extended for an unverified time zone or a previous retention."},
-	{"retention_application_seconds", func(s *Snapshot) *float64 { return seconds(s.ApplicationPeriod) },
-		"spec.retention.applicationPeriod. Absent if it is Never."},
 	{"retention_effective_seconds", func(s *Snapshot) *float64 { return seconds(&s.Effective) },
 		"The shorter of spec.retention.period and applicationPeriod."},
 	{"retention_required_seconds", func(s *Snapshot) *float64 { return secondsOrInf(s.Required) },
@@ -80,9 +76,6 @@ var resourceMetrics = []metric[Snapshot]{
 		"Time before which the last pruning run considered records expired."},
 	{"prune_next_run_timestamp_seconds", func(s *Snapshot) *float64 { return unix(s.Pruning.NextRun) },
 		"Time of the next run. Absent if no run is scheduled."},
-
-	{"drill_last_end_timestamp_seconds", func(s *Snapshot) *float64 { return unix(s.LastDrill) },
-		"End of the last drill, successful or not."},
 }
 
 // transportMetrics have one series per transport.

@@ -33,20 +33,19 @@ func fullSnapshot() *Snapshot {
 	return &Snapshot{
 		Table: &Table{
 			Bytes: 4096, Rows: 100, DeadRows: 7, Oldest: at,
-			ForeignDeletes: new(int64(3)), DuplicatesAndRollbacks: new(int64(9)),
-			ObservedRetention: new(time.Hour),
+			DuplicatesAndRollbacks: new(int64(9)),
+			ObservedRetention:      new(time.Hour),
 		},
 		SchemaInspected: new(true),
 		PruneAfter:      new(194 * time.Hour), Effective: 160 * time.Hour,
-		ApplicationPeriod: new(160 * time.Hour), Required: new(30 * time.Hour),
+		Required: new(30 * time.Hour),
 		Renewal: Renewal{
 			LastScan: at, Deadline: at.Add(121 * time.Hour), Interval: new(135 * time.Minute), Records: new(int64(6)),
 		},
 		Lost: &Lost{Until: at.Add(time.Hour)},
 		Pruning: Pruning{RowsDeleted: 77, LastDuration: new(1500 * time.Millisecond), LastEnd: at,
 			NextRun: at.Add(time.Minute), LastCutoff: at.Add(-194 * time.Hour)},
-		LastDrill:  at,
-		Conditions: map[string]float64{"Ready": 1, "RetentionSafe": 1, "PruningHealthy": 0, "DeduplicationVerified": -1},
+		Conditions: map[string]float64{"Ready": 1, "RetentionSafe": 1, "PruningHealthy": 0, "CoverageComplete": -1},
 		Transports: []Transport{
 			{Name: "orders", Window: new(30 * time.Hour), Observed: new(true),
 				Pending: new(int64(11)), Stuck: new(int64(14)),

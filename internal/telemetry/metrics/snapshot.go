@@ -13,14 +13,11 @@ type Snapshot struct {
 	// Effective, Required and PruneAfter are those of status.retention. A nil Required is unbounded.
 	Effective            time.Duration
 	Required, PruneAfter *time.Duration
-	// ApplicationPeriod is spec.retention.applicationPeriod.
-	ApplicationPeriod *time.Duration
-	Lost              *Lost
-	Renewal           Renewal
-	Pruning           Pruning
+	Lost                 *Lost
+	Renewal              Renewal
+	Pruning              Pruning
 	// Conditions maps condition types to 1 (True), 0 (False) or -1 (Unknown).
 	Conditions map[string]float64
-	LastDrill  time.Time
 	Transports []Transport
 }
 
@@ -59,9 +56,9 @@ type Transport struct {
 
 // Table holds the statistics of the inbox table.
 type Table struct {
-	Bytes, Rows, DeadRows                  int64
-	Oldest                                 time.Time
-	ForeignDeletes, DuplicatesAndRollbacks *int64
+	Bytes, Rows, DeadRows  int64
+	Oldest                 time.Time
+	DuplicatesAndRollbacks *int64
 	// ObservedRetention is the age at which another client deletes records too early.
 	ObservedRetention *time.Duration
 }

@@ -19,7 +19,6 @@ status:
       rowsDeleted: 1833
       scan:
         queues: [{source: public.messenger_messages, queue: failed, messages: 3, oldestMessage: "2026-10-21T12:00:00Z"}]
-  drill: {lastRun: "2026-11-30T00:00:04Z", nextRun: "2026-12-01T00:00:00Z", result: Proven}
   transports:
   - {name: orders, covered: true, window: 98h46m43.4s, lastRecord: "2026-11-30T11:30:00Z", oldestMessage: "2026-11-30T11:58:00Z"}
   - {name: failed, covered: false}
