@@ -248,7 +248,7 @@ func TestSQL_RunsAsOwnerOfExistingTable(t *testing.T) {
 	owner := pgtest.NewRole(t, f.server.URL(f.name), "ALTER SCHEMA public OWNER TO {role}",
 		"ALTER TABLE messenger_messages OWNER TO {role}", "ALTER DATABASE "+quote(f.name)+" OWNER TO {role}")
 	t.Cleanup(func() { f.exec(t, "ALTER DATABASE "+quote(f.name)+" OWNER TO postgres") })
-	pgtest.ExecuteAt(t, owner.URL, symfony.InboxTable)
+	pgtest.ExecuteAt(t, owner.URL, symfony.InboxTable, symfony.InboxIndex)
 	must.Equal(t, f.runScript(t, owner.URL), "", "warnings")
 	must.Equal(t, f.failures(t), "", "failures")
 }
