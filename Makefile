@@ -2,8 +2,9 @@ SHELL := /bin/bash -o pipefail
 .DEFAULT_GOAL := help
 
 # Builds, tests and tools use the same flags, so that Go compiles each dependency once.
+# "make lint" runs go vet. In "go test", it would also analyze every dependency.
 export CGO_ENABLED := 0
-export GOFLAGS := $(filter-out -trimpath,$(shell go env GOFLAGS)) -trimpath
+export GOFLAGS := $(filter-out -trimpath -vet=off,$(shell go env GOFLAGS)) -trimpath -vet=off
 
 VERSION  ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo unknown)
 REVISION ?= $(shell git rev-parse HEAD 2>/dev/null || echo unknown)
@@ -30,11 +31,8 @@ SOURCE_DATE_EPOCH ?= $(shell git log -1 --format=%ct 2>/dev/null || echo 0)
 release = go -C hack/release run . $(1) -version $(VERSION) -revision $(REVISION) -created $(SOURCE_DATE_EPOCH) -image $(IMG)
 
 # The modules that are linted and tested. The others only pin third-party binaries.
-MODULES = . hack/cluster hack/promtool hack/release hack/sqs test/chart test/faults test/gitops
+MODULES = . hack/cluster hack/promtool hack/release hack/sqs test/gitops
 in_each_module = @set -e; for module in $(MODULES); do (cd $$module && set -x && $(1)); done
-
-# Packages whose tests run with the race detector, as an extended regular expression.
-RACE = /(postgres|dbschema|drill|metrics|probe|pruner|tablestats|controllers|prunermodel)$$
 
 # The chart has copies of these files, because packaged charts and Flux do not support symlinks.
 CHART        = charts/messaging-inbox-operator
@@ -66,24 +64,25 @@ demo: dependencies build ## Run the demo on a local cluster. KEEP=1 keeps it run
 	@bin/demo $(if $(KEEP),-keep) $(if $(CLI),-cli)
 
 .PHONY: test
-test: dependencies ## Run all checks and tests.
-	@for part in static unit-remaining coverage fuzz test-integration test-versions test-alerts test-e2e; do \
-		start=$$SECONDS; FUZZTIME=$${FUZZTIME:-50000x} $(MAKE) --no-print-directory $$part || exit; \
-		echo "--- $$part: $$((SECONDS - start)) s"; \
-	done
+test: PURPOSE = test
+test: dependencies ## Run the unit and integration tests against PostgreSQL, brokers and an API server.
+	@hack/run-parts test-integration
 
-.PHONY: check static
-check: static unit coverage ## Run the checks and tests that need no database or cluster.
-static: fmt-check check-generated lint
+# The end-to-end tests mostly wait, so the parts without timeouts run meanwhile.
+# .github/workflows/test.yaml lists the same parts.
+.PHONY: test-all
+test-all: ## Run make test and every other check, including the end-to-end tests.
+	@hack/run-parts test dependencies test-race test-faults test-chart test-versions test-e2e \
+		--meanwhile fmt-check check-generated lint coverage test-tools fuzz test-alerts test-site
+
+.PHONY: check
+check: fmt-check check-generated lint coverage ## Run the checks and tests that need no server.
+	go test ./...
 
 # Nested modules need -count=1, because the test cache ignores files outside a module.
-.PHONY: unit unit-remaining
-unit: ## Run the unit tests of every module.
-	$(call in_each_module,go test $$([ $$module = . ] || echo -count=1) ./...)
-
-# test-integration and test-alerts include the unit tests of their modules.
-unit-remaining:
-	@$(MAKE) --no-print-directory unit MODULES="$(filter-out . test/faults test/chart hack/promtool,$(MODULES))"
+.PHONY: test-tools
+test-tools: ## Run the unit tests of the nested modules.
+	@for module in $(filter-out . hack/promtool,$(MODULES)); do (set -x; go -C $$module test -count=1 ./...) || exit; done
 
 .PHONY: coverage
 coverage: ## Fail unless the tests cover every statement of the redelivery window.
@@ -91,23 +90,44 @@ coverage: ## Fail unless the tests cover every statement of the redelivery windo
 
 # FUZZTIME is a count, because Go's fuzzer can fail at a time limit on a busy machine.
 .PHONY: fuzz
-fuzz: ## Fuzz the Symfony configuration parsers with FUZZTIME inputs each (default: 400000x).
+fuzz: ## Fuzz the Symfony configuration parsers with FUZZTIME inputs each (default: 50000x).
 	@for target in FuzzLoad FuzzDotenv; do \
-		(set -x; go test -run '^$$' -fuzz "^$$target\$$" -fuzztime $${FUZZTIME:-400000x} -fuzzminimizetime 100x \
+		(set -x; go test -run '^$$' -fuzz "^$$target\$$" -fuzztime $${FUZZTIME:-50000x} -fuzzminimizetime 100x \
 			./internal/symfony/messenger) || exit; \
 	done
 
 # Most of these tests wait for a server or a timeout, so run more of them than there are CPUs.
-PARALLELISM = -p 4 -parallel 8
+INTEGRATION = -tags integration -p 4 -parallel 8 -timeout 30m
+with_api_server = assets=$$(go -C hack/cluster run . binaries --envtest) && KUBEBUILDER_ASSETS="$$assets"
 
 .PHONY: test-integration
-test-integration: ## Run the tests that need PostgreSQL, brokers or an API server.
-	@assets=$$(go -C hack/cluster run . binaries --envtest) && export KUBEBUILDER_ASSETS="$$assets" && \
-	packages=$$(go list -tags integration ./...) && set -x && \
-	CGO_ENABLED=1 go test -race $(PARALLELISM) -tags integration -timeout 30m $$(grep -E '$(RACE)' <<<"$$packages") && \
-	go test $(PARALLELISM) -tags integration -timeout 30m $$(grep -vE '$(RACE)' <<<"$$packages") && \
-	(cd test/faults && go test -count=1 -tags integration -timeout 30m ./...) && \
-	cd test/chart && go test -count=1 -tags integration -timeout 30m ./...
+test-integration: ## Run the tests of make test without installing packages.
+	@packages=$$(go list -tags integration ./... | grep -vE '/test/(chart|faults)(/|$$)') && \
+		$(with_api_server) go test $(INTEGRATION) $$packages
+
+# The packages that share memory between goroutines. The pruner does so only to cancel a statement.
+RACE = ./controllers ./internal/broker/probe ./internal/dbschema ./internal/egress ./internal/postgres \
+	./internal/telemetry/metrics ./internal/verify/drill
+PRUNER_RACE = TestPrune_FinishesBatchWhenInterrupted TestPrune_CancelsSlowBatchWhenInterrupted \
+	TestPrune_AbandonsFrozenBackendWhenInterrupted TestPrune_TimesOutOnUnresponsiveServer
+
+.PHONY: test-race
+test-race: ## Run the tests of concurrent code with the race detector.
+	$(with_api_server) CGO_ENABLED=1 go test -race $(INTEGRATION) $(RACE)
+	tests=$$(hack/select-tests internal/pruner -- $(PRUNER_RACE)) && \
+		CGO_ENABLED=1 go test -race $(INTEGRATION) -run "$$tests" ./internal/pruner
+
+.PHONY: test-faults
+test-faults: ## Run a short version of make faults, and the tests of its brokers.
+	go test -count=1 -tags integration -timeout 30m ./test/faults/...
+
+.PHONY: test-chart
+test-chart: ## Test the Helm chart and the kustomize manifests.
+	$(with_api_server) go test -count=1 $(INTEGRATION) ./test/chart
+
+.PHONY: test-site
+test-site: ## Build the documentation site and check its links.
+	go test -count=1 -tags site -run '^TestSite_' ./test/docs
 
 .PHONY: test-versions
 test-versions: ## Run selected tests on the oldest and newest PostgreSQL, Valkey and the oldest Kubernetes.
@@ -128,6 +148,8 @@ test-alerts: ## Test the alerts and the dashboard with Prometheus' own promtool 
 
 .PHONY: test-e2e
 test-e2e: ## Run the end-to-end tests on a local node, or in the kubeconfig context INBOX_TEST_CONTEXT.
+	@[ -n "$$INBOX_TEST_CONTEXT" ] || go -C hack/cluster run . check || \
+		{ echo "NOT TESTED: end-to-end tests, because this host cannot run a Kubernetes node"; exit 1; }
 	go test -tags e2e -count=1 -parallel 8 -timeout 40m -v ./test/e2e
 	go test -tags e2e -count=1 -timeout 40m -v -run Tutorial ./test/docs # not in parallel: both write dist/install.yaml
 
@@ -136,7 +158,7 @@ SOAK ?= 10
 
 .PHONY: faults
 faults: ## Test deduplication under faults on RabbitMQ, Redis and Doctrine (SOAK=200 runs longer).
-	cd test/faults && go run . --soak $(SOAK)
+	go run ./test/faults --soak $(SOAK)
 
 # Random transport topologies per soak test.
 SOAK_TOPOLOGIES ?= 300000
@@ -154,8 +176,7 @@ bench: ## Run the benchmarks of docs/reference/benchmarks.md.
 	go run ./test/deletion -parts gc -records 2000000
 	go run ./test/deletion -parts alone,load -rounds 5
 	go test -tags integration -run '^$$' -bench Renewal -benchtime 4x ./internal/pruner
-	assets=$$(go -C hack/cluster run . binaries --envtest) && KUBEBUILDER_ASSETS="$$assets" \
-		go test -tags bench -run '^$$' -bench . -benchtime 1x -timeout 40m -v ./test/scale
+	$(with_api_server) go test -tags bench -run '^$$' -bench . -benchtime 1x -timeout 40m -v ./test/scale
 
 ## Develop
 
@@ -264,11 +285,11 @@ release: ## Write the manifests, chart, image, CLI archives and checksums of VER
 
 .PHONY: test-release
 test-release: dependencies ## Install the manifest, chart and image in dist/release on a real node.
-	cd test/chart && go test -tags e2e -count=1 -timeout 30m -v -run TestRelease .
+	go test -tags e2e -count=1 -timeout 30m -v -run TestRelease ./test/chart
 
 .PHONY: test-gitops
-test-gitops: dependencies ## Deploy with real Flux controllers on a real node. Not part of make test.
-	go -C hack/flux build -buildvcs=false -ldflags '-s -w' -o $(CURDIR)/bin/flux/ tool
+test-gitops: dependencies ## Deploy with real Flux controllers on a real node. Not part of make test-all.
+	go -C test/gitops build -buildvcs=false -ldflags '-s -w' -o $(CURDIR)/bin/flux/ tool
 	cd test/gitops && go test -tags e2e -count=1 -timeout 40m -v -run TestFlux .
 
 # The shards component copies the Deployment, so it must come last.

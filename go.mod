@@ -11,6 +11,7 @@ require (
 	github.com/beanstalkd/go-beanstalk v0.2.0 // Beanstalkd probes
 	github.com/fxamacker/cbor/v2 v2.9.1 // tests: CloudWatch server
 	github.com/go-logr/logr v1.4.4 // logging
+	github.com/google/go-cmp v0.7.0 // tests: compares manifests
 	github.com/jackc/pgx/v5 v5.13.0 // PostgreSQL
 	github.com/jackc/puddle/v2 v2.2.3 // pgxpool's errors
 	github.com/prometheus/client_golang v1.24.0 // metrics

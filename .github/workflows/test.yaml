@@ -22,9 +22,19 @@ jobs:
       fail-fast: false
       matrix:
         include:
-        - {name: all, target: test}
-        - {name: flux, target: test-gitops}
-        - {name: kind, target: test-e2e, context: kind-kind}
+        # The parts of "make test-all".
+        - {name: test, targets: test}
+        - {name: static, targets: dependencies fmt-check check-generated lint coverage test-tools test-site}
+        - {name: race, targets: dependencies test-race}
+        - {name: fuzz, targets: fuzz}
+        - {name: faults, targets: dependencies test-faults}
+        - {name: versions, targets: dependencies test-versions}
+        - {name: chart, targets: test-chart}
+        - {name: alerts, targets: test-alerts}
+        - {name: e2e, targets: dependencies test-e2e}
+        # Only on GitHub.
+        - {name: flux, targets: test-gitops}
+        - {name: kind, targets: dependencies test-e2e, context: kind-kind}
     steps:
     - uses: actions/checkout@v5
       with:
@@ -34,12 +44,12 @@ jobs:
         go-version: 1.26.x
         check-latest: true
         cache-dependency-path: "**/go.sum"
-    # The tests use micromamba to install prebuilt Kubernetes and PostgreSQL binaries.
+    # The tests use micromamba to install prebuilt servers and tools.
     - uses: mamba-org/setup-micromamba@v2
     - if: matrix.name == 'kind'
       uses: helm/kind-action@v1
       with:
         cluster_name: kind
-    - run: make dependencies ${{ matrix.target }}
+    - run: hack/run-parts ${{ matrix.targets }}
       env:
         INBOX_TEST_CONTEXT: ${{ matrix.context }}

@@ -18,7 +18,7 @@ import (
 // buildObject builds a kustomization and strictly decodes its only object of the given kind.
 func buildObject(t *testing.T, directory, kind string, into any) {
 	t.Helper()
-	command := exec.Command("go", "tool", "-modfile=hack/tools/go.mod", "kustomize", "build", directory)
+	command := exec.Command("hack/tool", "kustomize", "build", directory)
 	command.Dir = "../.."
 	output, err := command.Output()
 	if err != nil {

@@ -22,17 +22,23 @@ const (
 	runbookURL  = "https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#"
 )
 
-// promtool builds and runs promtool. Omitting service discovery shortens the build.
+// promtool builds and runs promtool, which conda-forge does not have. It shares most packages with
+// these tests, and omitting service discovery shortens the rest of the build.
 func promtool(t *testing.T, directory, input string, arguments ...string) {
 	t.Helper()
-	build := exec.Command("go", "build", "-tags", "remove_all_sd,netgo", "-o", t.TempDir(), "github.com/prometheus/prometheus/cmd/promtool")
-	if output, err := build.CombinedOutput(); err != nil {
+	binary, err := filepath.Abs("../../bin/tools/promtool")
+	if err != nil {
+		t.Fatal(err)
+	}
+	build := exec.Command("go", "build", "-tags", "remove_all_sd,netgo", "-ldflags", "-s -w", "-o", binary,
+		"github.com/prometheus/prometheus/cmd/promtool")
+	output, err := build.CombinedOutput()
+	if err != nil {
 		t.Fatalf("building promtool: %v\n%s", err, output)
 	}
-	command := exec.Command(filepath.Join(build.Args[5], "promtool"), arguments...)
+	command := exec.Command(binary, arguments...)
 	command.Dir, command.Stdin = directory, strings.NewReader(input)
-	output, err := command.CombinedOutput()
-	if err != nil {
+	if output, err = command.CombinedOutput(); err != nil {
 		t.Errorf("promtool %s: %v\n%s", strings.Join(arguments, " "), err, output)
 	}
 }

@@ -6,14 +6,8 @@ import (
 	"bytes"
 	"os"
 	"path/filepath"
-	"slices"
 	"testing"
 
-	"helm.sh/helm/v4/pkg/action"
-	"helm.sh/helm/v4/pkg/chart/common"
-	chart "helm.sh/helm/v4/pkg/chart/v2"
-	"helm.sh/helm/v4/pkg/cli"
-	"helm.sh/helm/v4/pkg/kube"
 	apps "k8s.io/api/apps/v1"
 	core "k8s.io/api/core/v1"
 	rbac "k8s.io/api/rbac/v1"
@@ -32,8 +26,8 @@ const crdName = "messaginginboxes.messaginginbox.dev"
 
 // helm runs Helm against an API server without nodes, so it never waits for pods.
 type helm struct {
-	configuration *action.Configuration
-	kube          client.Client
+	kubeconfig string
+	kube       client.Client
 }
 
 func newHelm(t *testing.T) helm {
@@ -41,57 +35,41 @@ func newHelm(t *testing.T) helm {
 	server, config, err := apiserver.StartWith()
 	must.Succeed(t, err)
 	must.Cleanup(t, server.Stop)
-	settings := cli.New()
-	settings.KubeConfig = filepath.Join(t.TempDir(), "kubeconfig")
-	must.Succeed(t, os.WriteFile(settings.KubeConfig, server.KubeConfig, 0o600))
-	settings.SetNamespace(namespace)
-	configuration := action.NewConfiguration()
-	must.Succeed(t, configuration.Init(settings.RESTClientGetter(), namespace, "secret"))
-	return helm{configuration, must.Get(apiserver.Client(config, clientgoscheme.AddToScheme, extensions.AddToScheme)).Or(t)}
+	kubeconfig := filepath.Join(t.TempDir(), "kubeconfig")
+	must.Succeed(t, os.WriteFile(kubeconfig, server.KubeConfig, 0o600))
+	return helm{kubeconfig, must.Get(apiserver.Client(config, clientgoscheme.AddToScheme, extensions.AddToScheme)).Or(t)}
 }
 
-func (h helm) install(t *testing.T, c *chart.Chart) {
+func (h helm) run(t *testing.T, arguments ...string) {
 	t.Helper()
-	install := action.NewInstall(h.configuration)
-	install.ReleaseName, install.Namespace, install.CreateNamespace = "inbox", namespace, true
-	install.ServerSideApply, install.WaitStrategy = true, kube.HookOnlyStrategy
-	must.Get(install.Run(c, nil)).Or(t)
+	must.Get(tool(t, "", "helm", append(arguments, "--kubeconfig", h.kubeconfig, "--namespace", namespace)...)).Or(t)
 }
 
-func (h helm) upgrade(t *testing.T, c *chart.Chart, values string) {
+// previousChart returns a copy of the chart whose CRD has the additional field spec.olderField.
+func previousChart(t *testing.T) string {
 	t.Helper()
-	upgrade := action.NewUpgrade(h.configuration)
-	upgrade.Namespace, upgrade.ServerSideApply, upgrade.WaitStrategy = namespace, "auto", kube.HookOnlyStrategy
-	must.Get(upgrade.Run("inbox", c, parseYAML(t, values))).Or(t)
+	const next = "\n              database:\n"
+	dir := t.TempDir()
+	must.Succeed(t, os.CopyFS(dir, os.DirFS(chartDir)))
+	file := filepath.Join(dir, "files", "messaginginbox.dev_messaginginboxes.yaml")
+	current := must.Get(os.ReadFile(file)).Or(t)
+	previous := bytes.Replace(current, []byte(next), []byte("\n              olderField: {type: string}"+next), 1)
+	must.Succeed(t, os.WriteFile(file, previous, 0o600))
+	return dir
 }
 
-// previousChart returns a chart whose CRD lacks spec.businessKeys.
-func previousChart(t *testing.T) *chart.Chart {
-	t.Helper()
-	c := loadChart(t)
-	i := slices.IndexFunc(c.Files, func(file *common.File) bool {
-		return bytes.Contains(file.Data, []byte("kind: CustomResourceDefinition"))
-	})
-	changed := bytes.Replace(c.Files[i].Data, []byte("\n              businessKeys:\n"), []byte("\n              olderName:\n"), 1)
-	if bytes.Equal(changed, c.Files[i].Data) {
-		t.Fatal("the CRD has no spec.businessKeys")
-	}
-	c.Files[i].Data = changed
-	return c
-}
-
-func (h helm) crdHasBusinessKeys(t *testing.T) bool {
+func (h helm) hasPreviousCRD(t *testing.T) bool {
 	t.Helper()
 	var found extensions.CustomResourceDefinition
 	must.Succeed(t, h.kube.Get(t.Context(), client.ObjectKey{Name: crdName}, &found))
-	_, known := found.Spec.Versions[0].Schema.OpenAPIV3Schema.Properties["spec"].Properties["businessKeys"]
+	_, known := found.Spec.Versions[0].Schema.OpenAPIV3Schema.Properties["spec"].Properties["olderField"]
 	return known
 }
 
 func TestHelm_UpgradesCRDAndKeepsResources(t *testing.T) {
 	h := newHelm(t)
-	h.install(t, previousChart(t))
-	if h.crdHasBusinessKeys(t) {
+	h.run(t, "install", "inbox", previousChart(t), "--create-namespace")
+	if !h.hasPreviousCRD(t) {
 		t.Fatal("the previous chart installed the current CRD")
 	}
 	inbox := &unstructured.Unstructured{Object: parseYAML(t, `
@@ -104,8 +82,8 @@ spec:
 `)}
 	must.Succeed(t, h.kube.Create(t.Context(), inbox))
 
-	h.upgrade(t, loadChart(t), "replicas: 2")
-	if !h.crdHasBusinessKeys(t) {
+	h.run(t, "upgrade", "inbox", chartDir, "--set", "replicas=2")
+	if h.hasPreviousCRD(t) {
 		t.Error("the upgrade did not update the CRD")
 	}
 	var manager apps.Deployment
@@ -114,9 +92,7 @@ spec:
 		t.Errorf("%d replicas after the upgrade, want 2", *manager.Spec.Replicas)
 	}
 
-	uninstall := action.NewUninstall(h.configuration)
-	uninstall.WaitStrategy = kube.HookOnlyStrategy
-	must.Get(uninstall.Run("inbox")).Or(t)
+	h.run(t, "uninstall", "inbox")
 	for _, object := range []client.Object{
 		&apps.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "messaging-inbox-manager"}},
 		&core.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "messaging-inbox-manager"}},
@@ -128,6 +104,6 @@ spec:
 	}
 	must.Succeed(t, h.kube.Get(t.Context(), client.ObjectKeyFromObject(inbox), inbox))
 
-	h.install(t, loadChart(t)) // adopts the remaining CRD
+	h.run(t, "install", "inbox", chartDir) // adopts the remaining CRD
 	must.Succeed(t, h.kube.Get(t.Context(), client.ObjectKeyFromObject(inbox), inbox))
 }

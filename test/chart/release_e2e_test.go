@@ -10,13 +10,8 @@ import (
 	"runtime"
 	"strings"
 	"testing"
-	"time"
 
-	"helm.sh/helm/v4/pkg/action"
-	chart "helm.sh/helm/v4/pkg/chart/v2"
-	"helm.sh/helm/v4/pkg/chart/v2/loader"
-	"helm.sh/helm/v4/pkg/cli"
-	"helm.sh/helm/v4/pkg/kube"
+	"sigs.k8s.io/yaml"
 
 	"github.com/messaginginbox/operator/test/support/environment"
 	"github.com/messaginginbox/operator/test/support/must"
@@ -34,13 +29,13 @@ spec:
   pruning: {schedule: "* * * * *"}
 `
 
-func releasedChart(t *testing.T) *chart.Chart {
+func releasedChart(t *testing.T) string {
 	t.Helper()
 	paths := must.Get(filepath.Glob(releaseDir + "*.tgz")).Or(t)
 	if len(paths) != 1 {
 		t.Fatalf("found %d charts in dist/release: run make release first", len(paths))
 	}
-	return must.Get(loader.Load(paths[0])).Or(t)
+	return paths[0]
 }
 
 func TestRelease_CLIMatchesChecksumsAndKrew(t *testing.T) {
@@ -49,7 +44,9 @@ func TestRelease_CLIMatchesChecksumsAndKrew(t *testing.T) {
 		command.Dir, command.Stderr = releaseDir, t.Output()
 		return string(must.Get(command.Output()).Or(t))
 	}
-	version := releasedChart(t).AppVersion()
+	var chart struct{ AppVersion string }
+	must.Succeed(t, yaml.Unmarshal([]byte(must.Get(tool(t, "", "helm", "show", "chart", releasedChart(t))).Or(t)), &chart))
+	version := chart.AppVersion
 	archive := "inbox_" + version + "_" + runtime.GOOS + "_" + runtime.GOARCH + ".tar.gz"
 	must.Contain(t, run("sha256sum", "--check", "SHA256SUMS"), archive, "install.yaml", "image.tar", ".tgz")
 
@@ -77,15 +74,8 @@ func TestRelease_InstallsAndPrunes(t *testing.T) {
 		must.Get(env.Kubectl(t.Context(), "delete", "-f", releaseDir+"install.yaml", "--timeout=4m")).Or(t)
 	})
 	t.Run("chart", func(t *testing.T) {
-		settings := cli.New()
-		settings.KubeConfig = env.Kubeconfig
-		settings.SetNamespace(namespace)
-		config := action.NewConfiguration()
-		must.Succeed(t, config.Init(settings.RESTClientGetter(), namespace, "secret"))
-		install := action.NewInstall(config)
-		install.ReleaseName, install.Namespace, install.CreateNamespace = "inbox", namespace, true
-		install.WaitStrategy, install.Timeout = kube.StatusWatcherStrategy, 4*time.Minute
-		must.Get(install.Run(released, nil)).Or(t)
+		must.Get(tool(t, "", "helm", "install", "inbox", released, "--kubeconfig", env.Kubeconfig,
+			"--namespace", namespace, "--create-namespace", "--wait", "--timeout=4m")).Or(t)
 		requirePruning(t, env, "chart")
 	})
 }

@@ -54,16 +54,10 @@ func TestHelm_AdoptsUpgradesAndUninstalls(t *testing.T) {
 	app.apply(t, safe)
 	app.awaitReady(t)
 	name, tag := imageOfManager(t)
-	helm := filepath.Join(t.TempDir(), "helm")
-	build := exec.CommandContext(t.Context(), "go", "build", "-o", helm, "helm.sh/helm/v4/cmd/helm")
-	build.Dir = filepath.Join(env.Root(), "test", "chart")
-	if output, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, output)
-	}
 	run := func(arguments ...string) {
 		t.Helper()
 		arguments = append(arguments, "--namespace", environment.Namespace, "--kubeconfig", env.Kubeconfig, "--timeout", "3m", "--wait")
-		command := exec.CommandContext(t.Context(), helm, arguments...) // #nosec G204 -- our own command
+		command := exec.CommandContext(t.Context(), filepath.Join(env.Root(), "hack", "tool"), append([]string{"helm"}, arguments...)...)
 		if output, err := command.CombinedOutput(); err != nil {
 			t.Fatalf("helm %s: %v: %s", arguments[0], err, output)
 		}

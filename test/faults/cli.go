@@ -10,7 +10,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strings"
 	"time"
 )
 
@@ -26,24 +25,16 @@ const (
 	exitUnready = 1 // check
 )
 
-// buildCLI builds cmd/inbox from the root module into a temporary directory.
+// buildCLI builds cmd/inbox into a temporary directory.
 func buildCLI(ctx context.Context) (*inboxCLI, error) {
 	dir, err := os.MkdirTemp("", "inbox-")
 	if err != nil {
 		return nil, err
 	}
 	p := &inboxCLI{dir: dir}
-	root, err := exec.CommandContext(ctx, "go", "list", "-m", "-f", "{{.Dir}}", "github.com/messaginginbox/operator").Output()
-	if err == nil {
-		build := exec.CommandContext(ctx, "go", "build", "-o", p.binary(), "./cmd/inbox")
-		build.Dir = strings.TrimSpace(string(root))
-		var output []byte
-		if output, err = build.CombinedOutput(); err != nil {
-			err = fmt.Errorf("%w\n%s", err, output)
-		}
-	}
-	if err != nil {
-		return nil, errors.Join(fmt.Errorf("build inbox: %w", err), p.remove())
+	build := exec.CommandContext(ctx, "go", "build", "-o", p.binary(), "github.com/messaginginbox/operator/cmd/inbox")
+	if output, err := build.CombinedOutput(); err != nil {
+		return nil, errors.Join(fmt.Errorf("build inbox: %w\n%s", err, output), p.remove())
 	}
 	return p, nil
 }

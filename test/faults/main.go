@@ -1,7 +1,7 @@
 // Command faults tests deduplication under injected faults. It uses real brokers and PostgreSQL,
 // and runs consumers as separate processes so that they can be killed.
 //
-//	go run . [--soak N] [--cycles N] [--brokers LIST] [--seed N]
+//	go run ./test/faults [--soak N] [--cycles N] [--brokers LIST] [--seed N]
 //
 // It prints the expected and actual outcome of each scenario, and exits with code 1 if any fails.
 // It requires the packages postgresql, rabbitmq-server and redis-server.

@@ -64,7 +64,7 @@ func startCluster(t *testing.T) *cluster {
 
 func (c *cluster) startController(t *testing.T, name string, args ...string) {
 	t.Helper()
-	module := output(t, exec.Command("go", "-C", "../../hack/flux", "list", "-m", "-f", "{{.Dir}}", "github.com/fluxcd/"+name))
+	module := output(t, exec.Command("go", "list", "-m", "-f", "{{.Dir}}", "github.com/fluxcd/"+name))
 	crds := filepath.Join(module, "config", "crd", "bases")
 	must.Get(c.Kubectl(t.Context(), "apply", "--server-side", "-f", crds)).Or(t)
 	must.Get(c.Kubectl(t.Context(), "wait", "--for=condition=Established", "-f", crds)).Or(t)

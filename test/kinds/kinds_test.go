@@ -33,7 +33,7 @@ func TestRegistries_ContainEachType(t *testing.T) {
 		known := types()
 		for _, transportType := range declared {
 			file := fmt.Sprintf("%s/%s.go", pkg, strings.ToLower(string(transportType)))
-			if !exists(t, file) || !slices.Contains(known, transportType) {
+			if _, err := os.Stat(filepath.Join(root, file)); err != nil || !slices.Contains(known, transportType) {
 				t.Errorf("type %s is in the API but not in package %s; register it in %s", transportType, pkg, file)
 			}
 		}
@@ -78,17 +78,6 @@ spec:
   - {name: orders, type: %s, failureTransport: failed, redelivery: {window: 1h, %s}}
   - {name: failed, type: doctrine}
 `, transportType, setting)
-}
-
-// exists reports whether a file exists on disk or in the overlay.
-func exists(t *testing.T, file string) bool {
-	t.Helper()
-	path := absolute(t, filepath.Join(root, file))
-	if _, found := overlay(t)[path]; found {
-		return true
-	}
-	_, err := os.Stat(path)
-	return err == nil
 }
 
 // declaredTypes returns the transport types in the generated CRD.

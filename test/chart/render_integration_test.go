@@ -1,3 +1,5 @@
+//go:build integration
+
 package chart
 
 import (
@@ -9,27 +11,15 @@ import (
 	"testing"
 
 	gocmp "github.com/google/go-cmp/cmp"
-	"helm.sh/helm/v4/pkg/action"
-	"helm.sh/helm/v4/pkg/chart/common"
-	chart "helm.sh/helm/v4/pkg/chart/v2"
-	"helm.sh/helm/v4/pkg/chart/v2/loader"
-	release "helm.sh/helm/v4/pkg/release/v1"
-	"sigs.k8s.io/kustomize/api/krusty"
-	"sigs.k8s.io/kustomize/kyaml/filesys"
 	"sigs.k8s.io/yaml"
 
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
-const (
-	chartDir  = "../../charts/messaging-inbox-operator"
-	namespace = "messaging-inbox-system"
-)
+const chartDir = "../../charts/messaging-inbox-operator"
 
-func loadChart(t *testing.T) *chart.Chart {
-	t.Helper()
-	return must.Get(loader.LoadDir(chartDir)).Or(t)
-}
+// kubeVersion is the oldest supported Kubernetes version.
+const kubeVersion = "--kube-version=v1.31.0"
 
 func parseYAML(t *testing.T, text string) map[string]any {
 	t.Helper()
@@ -38,27 +28,10 @@ func parseYAML(t *testing.T, text string) map[string]any {
 	return read
 }
 
-// kubeVersion returns the oldest supported Kubernetes version.
-func kubeVersion(t *testing.T) *common.KubeVersion {
-	t.Helper()
-	return must.Get(common.ParseKubeVersion("v1.31.0")).Or(t)
-}
-
 // helmTemplate returns the output of "helm template".
 func helmTemplate(t *testing.T, target, values string) (string, error) {
 	t.Helper()
-	install := action.NewInstall(action.NewConfiguration())
-	install.KubeVersion = kubeVersion(t)
-	install.DryRunStrategy, install.ReleaseName, install.Namespace = action.DryRunClient, "inbox", target
-	result, err := install.Run(loadChart(t), parseYAML(t, values))
-	if err != nil {
-		return "", err
-	}
-	got, ok := result.(*release.Release)
-	if !ok {
-		t.Fatalf("Helm returned a %T", result)
-	}
-	return got.Manifest, nil
+	return tool(t, values, "helm", "template", "inbox", chartDir, kubeVersion, "--namespace", target, "--values=-")
 }
 
 // buildOverlay builds a base from config/ with the given components.
@@ -84,8 +57,7 @@ func writeKustomization(t *testing.T, dir, text string) {
 
 func kustomizeBuild(t *testing.T, dir string) string {
 	t.Helper()
-	built := must.Get(krusty.MakeKustomizer(krusty.MakeDefaultOptions()).Run(filesys.MakeFsOnDisk(), dir)).Or(t)
-	return string(must.Get(built.AsYaml()).Or(t))
+	return must.Get(tool(t, "", "kustomize", "build", dir)).Or(t)
 }
 
 // objects returns the normalized YAML of each object, keyed by kind and name.
@@ -176,15 +148,11 @@ func TestChart_PassesLint(t *testing.T) {
 		"{replicas: 3, networkPolicy: {enabled: true}, jobAdmission: {enabled: true}}",
 		"metrics: {serviceMonitor: {enabled: true}, alerts: {enabled: true}}",
 	} {
-		lint := action.NewLint()
-		lint.Strict, lint.Namespace, lint.KubeVersion = true, namespace, kubeVersion(t)
-		result := lint.Run([]string{chartDir}, parseYAML(t, values))
-		for _, err := range result.Errors {
+		output, err := tool(t, values, "helm", "lint", "--strict", chartDir, kubeVersion, "--namespace", namespace, "--values=-")
+		if err != nil {
 			t.Errorf("with %q: %v", values, err)
 		}
-		if result.TotalChartsLinted != 1 {
-			t.Errorf("linted %d charts, want 1", result.TotalChartsLinted)
-		}
+		must.Contain(t, output, "1 chart(s) linted")
 	}
 }
 
@@ -289,7 +257,7 @@ func TestValues_AcceptsDependencyCondition(t *testing.T) {
 
 func TestReadme_DocumentsEveryValue(t *testing.T) {
 	readme := string(must.Get(os.ReadFile(filepath.Join(chartDir, "README.md"))).Or(t))
-	names := valuePaths("", loadChart(t).Values)
+	names := valuePaths("", parseYAML(t, string(must.Get(os.ReadFile(filepath.Join(chartDir, "values.yaml"))).Or(t))))
 	slices.Sort(names)
 	for _, name := range names {
 		if !strings.Contains(readme, "`"+name+"`") {
