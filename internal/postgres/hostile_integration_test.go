@@ -21,10 +21,13 @@ import (
 // maxRetained limits the bytes retained for all hostile servers together.
 const maxRetained = 16 << 20
 
+// hostileTimeout is the time that a hostile server gets for a login or a response.
+const hostileTimeout = 2 * time.Second
+
 // hostileLimits returns the manager's limits with shorter timeouts.
 func hostileLimits() postgres.Limits {
 	limits := postgres.Short()
-	limits.ConnectTimeout, limits.ResponseTimeout = 2*time.Second, 2*time.Second
+	limits.ConnectTimeout, limits.ResponseTimeout = hostileTimeout, hostileTimeout
 	return limits
 }
 
@@ -42,9 +45,10 @@ func readFacts(ctx context.Context, pools *postgres.Pools, owner string, c *post
 // Meanwhile memory stays bounded, and every query to a healthy database succeeds.
 func TestPools_IsolateHostileServers(t *testing.T) {
 	addresses := hostile.Run(t, hostile.Postgres())
-	// Only the hostile URLs have a short timeout, so that a busy machine cannot fail the healthy database.
+	// Only the hostile URLs have a short connect timeout, so that a busy machine cannot fail the healthy
+	// database. The response timeout applies to both.
 	limits := postgres.Short()
-	limits.ConnectTimeout = time.Minute
+	limits.ConnectTimeout, limits.ResponseTimeout = time.Minute, 5*time.Second
 	p := newPools(t, postgres.PoolOptions{Limits: limits})
 	healthy := connect.Config(t, pgtest.Shared(t).NewDatabase(t))
 	must.Succeed(t, readFacts(t.Context(), p, "healthy", healthy))
@@ -56,7 +60,11 @@ func TestPools_IsolateHostileServers(t *testing.T) {
 				mode = "require"
 			}
 			c := connect.Config(t, "postgresql://inbox:Xk29-fqLm-77@"+address+"/shop?connect_timeout=2&sslmode="+mode)
-			group.Go(func() { mustFailCleanly(t, p, name, address, c) })
+			timeout := hostileTimeout
+			if strings.HasPrefix(name, "query") {
+				timeout = limits.ResponseTimeout
+			}
+			group.Go(func() { mustFailCleanly(t, p, name, address, c, timeout) })
 		}
 		for range 20 {
 			if err := readFacts(t.Context(), p, "healthy", healthy); err != nil {
@@ -72,16 +80,34 @@ func TestPools_IsolateHostileServers(t *testing.T) {
 	}
 }
 
-func mustFailCleanly(t *testing.T, p *postgres.Pools, name, address string, c *postgres.Config) {
-	started := time.Now()
-	err := readFacts(t.Context(), p, name, c)
+// waitedFor calls run and measures its duration by counting short sleeps. On a busy machine the sleeps
+// overrun, so the result excludes the time in which the test process could not run.
+func waitedFor(run func()) (waited time.Duration) {
+	const tick = 20 * time.Millisecond
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		run()
+	}()
+	for {
+		select {
+		case <-done:
+			return waited
+		case <-time.After(tick):
+			waited += tick
+		}
+	}
+}
+
+func mustFailCleanly(t *testing.T, p *postgres.Pools, name, address string, c *postgres.Config, timeout time.Duration) {
+	var err error
+	waited := waitedFor(func() { err = readFacts(t.Context(), p, name, c) })
 	if err == nil {
 		t.Errorf("%s: got no error", name)
 		return
 	}
-	// The timeouts are much shorter. The margin is for a busy machine.
-	if took := time.Since(started); took > time.Minute {
-		t.Errorf("%s: failed only after %s", name, took)
+	if waited > 2*timeout {
+		t.Errorf("%s: failed only after %s, with a timeout of %s", name, waited, timeout)
 	}
 	f := postgres.Classify(postgres.At(c, err))
 	t.Logf("%s: %s, %s", name, f.Reason, f.Message)
@@ -108,7 +134,7 @@ func TestPools_LimitConcurrentLargeResponses(t *testing.T) {
 		var group sync.WaitGroup
 		for name, address := range addresses {
 			c := connect.Config(t, "postgresql://inbox:Xk29-fqLm-77@"+address+"/shop?sslmode=disable")
-			group.Go(func() { mustFailCleanly(t, p, name, address, c) })
+			group.Go(func() { mustFailCleanly(t, p, name, address, c, hostileTimeout) })
 		}
 		group.Wait()
 	})
@@ -121,6 +147,7 @@ func TestPools_LimitConcurrentLargeResponses(t *testing.T) {
 // An owner that got ErrConnecting must get a result after its notification. Otherwise its resource
 // would never get a condition.
 func TestGet_ReportsResultForHostileServers(t *testing.T) {
+	t.Parallel()
 	p := newPools(t, postgres.PoolOptions{Limits: hostileLimits(), Clock: new(manualClock).now})
 	notified := startWatch(t, p)
 	connecting := map[string]*postgres.Config{}
@@ -139,6 +166,7 @@ func TestGet_ReportsResultForHostileServers(t *testing.T) {
 }
 
 func TestGet_RejectsUnsafeSearchPath(t *testing.T) {
+	t.Parallel()
 	url := pgtest.Shared(t).NewDatabase(t)
 	p := newPools(t, postgres.PoolOptions{})
 	for path, refused := range map[string]bool{

@@ -107,8 +107,8 @@ func formatObservation(seen probe.Observation) string {
 	return string(text)
 }
 
-// probeWithinLimits probes target and requires total allocations below 20 MB. The one-second limit applies
-// only in benchmarks, because tests may run on a busy machine.
+// probeWithinLimits probes target and requires it to take under a second and allocate under 20 MB. It
+// repeats a slow probe: a busy machine delays some attempts, but an expensive probe is always slow.
 func probeWithinLimits(t testing.TB, target probe.Target) probe.Observation {
 	t.Helper()
 	var (
@@ -123,11 +123,10 @@ func probeWithinLimits(t testing.TB, target probe.Target) probe.Observation {
 		seen, err = probe.Probe(t.Context(), target)
 		took = time.Since(started)
 		runtime.ReadMemStats(&after)
-		return !isTimeout(err)
+		return !isTimeout(err) && took <= time.Second
 	})
 	must.Succeed(t, err)
-	_, timed := t.(*testing.B)
-	if used := after.TotalAlloc - before.TotalAlloc; (timed && took > time.Second) || used > 20<<20 {
+	if used := after.TotalAlloc - before.TotalAlloc; took > time.Second || used > 20<<20 {
 		t.Errorf("took %s and %d bytes, want under 1 s and 20 MB", took, used)
 	}
 	return seen
