@@ -13,6 +13,7 @@ import (
 )
 
 func TestAudit_ReportsRisksWithReadOnlyRole(t *testing.T) {
+	t.Parallel()
 	url := pgtest.Shared(t).NewDatabase(t)
 	conn := pgtest.Connect(t, url)
 	pgtest.Execute(t, conn, "SET TIME ZONE 'UTC'", symfony.InboxTable, symfony.InboxIndex, symfony.MessagesTable,
@@ -61,6 +62,7 @@ func TestAudit_ReportsRisksWithReadOnlyRole(t *testing.T) {
 }
 
 func TestAudit_CountsMessagesWithoutID(t *testing.T) {
+	t.Parallel()
 	url := newDatabase(t, symfony.InboxTable, symfony.InboxIndex, symfony.MessagesTable,
 		`INSERT INTO messenger_messages (headers, body, queue_name, created_at)
 		SELECT '{"X-Message-Stamp-BusNameStamp":"[]"}', '{}', 'failed', unnest(ARRAY[now(), now() - interval '50 days'])`)
@@ -69,6 +71,7 @@ func TestAudit_CountsMessagesWithoutID(t *testing.T) {
 }
 
 func TestAudit_IgnoresMessageAboutToBeAcknowledged(t *testing.T) {
+	t.Parallel()
 	url := newDatabase(t, symfony.InboxTable, symfony.InboxIndex, symfony.MessagesTable,
 		`INSERT INTO messenger_inbox VALUES ('orders', '1', now() AT TIME ZONE 'UTC')`,
 		`INSERT INTO messenger_messages (headers, body, queue_name, created_at)
@@ -80,6 +83,7 @@ func TestAudit_IgnoresMessageAboutToBeAcknowledged(t *testing.T) {
 }
 
 func TestAudit_CountsRenewedRecord(t *testing.T) {
+	t.Parallel()
 	url := newApplication(t)
 	pruneWith(t, url, withFailureQueue(inInboxDatabase)).must(t, exitDone)
 	finish(t, command(url, "audit"), nil).must(t, exitFailure, "have a record: 1", "Renewal postpones this")

@@ -24,6 +24,7 @@ spec:
 
 // The check reads the CA from the same environment variable as the Jobs.
 func TestCheck_UsesCAFromEnvironment(t *testing.T) {
+	t.Parallel()
 	server := pgtest.Run(t, pgtest.Options{TLS: true})
 	target := must.Get(url.Parse(server.NewDatabase(t))).Or(t)
 	target.RawQuery = "sslmode=verify-full"
@@ -51,6 +52,7 @@ func runCheck(t *testing.T, target string) outcome {
 }
 
 func TestCheck_ReportsRowLevelSecurity(t *testing.T) {
+	t.Parallel()
 	target := newExpiredInbox(t, 10)
 	role := pgtest.NewRole(t, target, `GRANT SELECT, INSERT, DELETE ON messenger_inbox TO {role}`,
 		`ALTER TABLE messenger_inbox ENABLE ROW LEVEL SECURITY`, `CREATE POLICY everybody ON messenger_inbox USING (true)`)
@@ -60,6 +62,7 @@ func TestCheck_ReportsRowLevelSecurity(t *testing.T) {
 
 // A transport that is missing from the manifest is reported before its records expire.
 func TestCheck_ReportsUndeclaredTransports(t *testing.T) {
+	t.Parallel()
 	target := pgtest.Shared(t).NewDatabase(t)
 	pgtest.ExecuteAt(t, target,
 		`CREATE TABLE messenger_inbox (consumer varchar(190), message_id varchar(190), handled_at timestamptz NOT NULL, `+
@@ -77,6 +80,7 @@ func TestCheck_ReportsUndeclaredTransports(t *testing.T) {
 // A failed query on the records is not a schema problem. The check continues, but does not report
 // Ready.
 func TestCheck_ReportsFailedQueries(t *testing.T) {
+	t.Parallel()
 	for name, test := range map[string]struct {
 		extraSQL, locked string
 		unknown          []string
@@ -88,6 +92,7 @@ func TestCheck_ReportsFailedQueries(t *testing.T) {
 		"a locked partition": {``, "of_orders", []string{"transport names: "}},
 	} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			target := pgtest.Shared(t).NewDatabase(t)
 			pgtest.ExecuteAt(t, target,
 				`CREATE TABLE messenger_inbox (consumer varchar(190), message_id varchar(190), handled_at timestamptz NOT NULL, `+

@@ -39,6 +39,7 @@ func withHandlers(c *exec.Cmd, urls ...string) *exec.Cmd {
 }
 
 func TestDrill_ExitCodesAndReports(t *testing.T) {
+	t.Parallel()
 	good := newDatabase(t, symfony.InboxTable)
 	for name, test := range map[string]struct {
 		url      string
@@ -87,6 +88,7 @@ func TestDrill_ExitCodesAndReports(t *testing.T) {
 }
 
 func TestDrill_PrintsTable(t *testing.T) {
+	t.Parallel()
 	out := finish(t, command(newDatabase(t, symfony.InboxTable), "drill"), nil)
 	out.must(t, 0, "CONNECTION", "two workers, first commits", "passed", "Proven. All 7 checks passed.")
 	other := newDatabase(t, symfony.InboxTable, "ALTER TABLE messenger_inbox RENAME TO other")
@@ -95,6 +97,7 @@ func TestDrill_PrintsTable(t *testing.T) {
 }
 
 func TestDrill_CleansUpOnSignal(t *testing.T) {
+	t.Parallel()
 	url := newDatabase(t, symfony.InboxTable)
 	holder := pgtest.Connect(t, url)
 	pgtest.Execute(t, holder, `BEGIN; LOCK TABLE messenger_inbox`)
@@ -113,6 +116,7 @@ func TestDrill_CleansUpOnSignal(t *testing.T) {
 }
 
 func TestCheck_InspectsBusinessKeys(t *testing.T) {
+	t.Parallel()
 	manifest := filepath.Join(t.TempDir(), "inbox.yaml")
 	content := `{apiVersion: messaginginbox.dev/v1alpha1, kind: MessagingInbox, metadata: {name: orders}, ` +
 		`spec: {database: {secretRef: {name: database}},
@@ -130,6 +134,7 @@ func TestCheck_InspectsBusinessKeys(t *testing.T) {
 		"enforced": {`CREATE TABLE payments (attempt text PRIMARY KEY)`, 0, "payments_pkey"},
 	} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			finish(t, command(newDatabase(t, symfony.InboxTable, test.statement), "check", "-f", manifest), nil).
 				must(t, test.code, test.wantText)
 		})

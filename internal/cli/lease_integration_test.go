@@ -33,6 +33,7 @@ func newLeasedInbox(t *testing.T) string {
 }
 
 func TestLease_BlocksOthersUntilReleased(t *testing.T) {
+	t.Parallel()
 	url, file := newLeasedInbox(t), writeManifest(t, "")
 	run := func(arguments ...string) outcome {
 		return finish(t, command(url, append(arguments, "-f", file)...), nil)
@@ -46,6 +47,7 @@ func TestLease_BlocksOthersUntilReleased(t *testing.T) {
 }
 
 func TestLease_OwnLeaseExtendsRetention(t *testing.T) {
+	t.Parallel()
 	url := newLeasedInbox(t)
 	finish(t, command(url, "check", "-f", writeManifest(t, ""), "--lease", testLease), nil).must(t, exitDone)
 	pgtest.ExecuteAt(t, url, `INSERT INTO messenger_inbox VALUES ('orders', 'old', now() - interval '400 hours')`)

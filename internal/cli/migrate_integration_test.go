@@ -16,6 +16,7 @@ import (
 )
 
 func TestMigrate_FollowsSchemaPolicy(t *testing.T) {
+	t.Parallel()
 	url := pgtest.Shared(t).NewDatabase(t)
 	migrate := func(spec string, flags ...string) outcome {
 		return finish(t, command(url, append([]string{"migrate", "-f", writeManifest(t, spec)}, flags...)...), nil)
@@ -35,6 +36,7 @@ func TestMigrate_FollowsSchemaPolicy(t *testing.T) {
 }
 
 func TestJob_AppliesOnlyApprovedPlan(t *testing.T) {
+	t.Parallel()
 	url := pgtest.Shared(t).NewDatabase(t)
 	spec := &must.Get(manifest.Read(writeManifest(t, ""))).Or(t)[0].Spec
 	spec.Database.Schema = "public"
@@ -45,6 +47,7 @@ func TestJob_AppliesOnlyApprovedPlan(t *testing.T) {
 }
 
 func TestCommands_FollowSearchPath(t *testing.T) {
+	t.Parallel()
 	database := pgtest.Shared(t).NewDatabase(t)
 	url := database + "&options=-csearch_path%3Dt1"
 	pgtest.ExecuteAt(t, database, "CREATE SCHEMA t1", symfony.MessagesTable, "SET search_path = t1", symfony.MessagesTable)

@@ -41,6 +41,7 @@ func captureOutput(t *testing.T, database, broker string, arguments ...string) s
 
 // Apart from timing, the output of the Jobs and of inbox check must be identical for all passwords.
 func TestOutput_IsIndependentOfPassword(t *testing.T) {
+	t.Parallel()
 	target := pgtest.Shared(t).NewDatabase(t)
 	seedExpiredInbox(t, target, 30)
 	role := pgtest.NewRole(t, target, `GRANT SELECT, INSERT, DELETE ON messenger_inbox TO {role}`)

@@ -20,6 +20,7 @@ import (
 )
 
 func TestSuspendAndResume_PatchOneField(t *testing.T) {
+	t.Parallel()
 	namespace := newNamespace(t)
 	inbox := createInbox(t, namespace, "orders")
 	runPlugin(t, "suspend", "orders", "-n", namespace).must(t, exitDone, "messaginginbox.messaginginbox.dev/orders suspended\n")
@@ -50,6 +51,7 @@ func encode(t *testing.T, value any) string {
 }
 
 func TestSuspend_WarnsThatRenewalStops(t *testing.T) {
+	t.Parallel()
 	inbox := createInbox(t, newNamespace(t), "orders")
 	inbox.Status.Renewal = &v1alpha1.RenewalStatus{Deadline: new(metav1.Date(2030, 1, 2, 3, 0, 0, 0, time.UTC))}
 	must.Succeed(t, kubeClient(t).Status().Update(t.Context(), inbox))
@@ -59,6 +61,7 @@ func TestSuspend_WarnsThatRenewalStops(t *testing.T) {
 }
 
 func TestSuspend_WarnsAboutFieldManager(t *testing.T) {
+	t.Parallel()
 	namespace := newNamespace(t)
 	inbox := createInbox(t, namespace, "orders")
 	applied := &v1alpha1.MessagingInbox{
@@ -89,6 +92,7 @@ func awaitRequest(t *testing.T, inbox *v1alpha1.MessagingInbox, kind string) *v1
 }
 
 func TestRunRequest_ReportsOutcome(t *testing.T) {
+	t.Parallel()
 	for _, test := range []struct {
 		command, kind, result string
 		code                  int
@@ -118,6 +122,7 @@ func TestRunRequest_ReportsOutcome(t *testing.T) {
 }
 
 func TestRunRequest_StopsWaiting(t *testing.T) {
+	t.Parallel()
 	inbox := createInbox(t, newNamespace(t), "orders")
 	inbox.Status.LastRequest = &v1alpha1.RequestStatus{ID: "prune@earlier", Result: "Done"}
 	must.Succeed(t, kubeClient(t).Status().Update(t.Context(), inbox))
@@ -130,6 +135,7 @@ func TestRunRequest_StopsWaiting(t *testing.T) {
 
 // The permissions listed in docs/guides/kubectl-plugin.md must be sufficient.
 func TestPlugin_NeedsOnlyNamespacedPermissions(t *testing.T) {
+	t.Parallel()
 	namespace := newNamespace(t)
 	setStatus(t, createInbox(t, namespace, "orders"))
 	put(t, &rbacv1.Role{ObjectMeta: metav1.ObjectMeta{Name: "member", Namespace: namespace}, Rules: []rbacv1.PolicyRule{
@@ -152,6 +158,7 @@ func TestPlugin_NeedsOnlyNamespacedPermissions(t *testing.T) {
 }
 
 func TestStatus_OneAndAllNamespaces(t *testing.T) {
+	t.Parallel()
 	here, there := newNamespace(t), newNamespace(t)
 	setStatus(t, createInbox(t, here, "orders"))
 	// A single resource is shown in full.
@@ -192,6 +199,7 @@ func TestStatus_OneAndAllNamespaces(t *testing.T) {
 }
 
 func TestWindowAndCompletion_ReadCluster(t *testing.T) {
+	t.Parallel()
 	namespace := newNamespace(t)
 	createInbox(t, namespace, "orders")
 	createInbox(t, namespace, "newsletter")

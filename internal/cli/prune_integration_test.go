@@ -138,6 +138,7 @@ func pruneConfig(t *testing.T, spec string) jobconfig.Config {
 }
 
 func TestPrune_ExitCodesAndReports(t *testing.T) {
+	t.Parallel()
 	for name, test := range map[string]struct {
 		spec          string
 		flags         []string
@@ -155,6 +156,7 @@ func TestPrune_ExitCodesAndReports(t *testing.T) {
 		"missing table":     {"table: {name: other}", nil, exitRefused, "Pending", 0, 3010},
 	} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			url := newExpiredInbox(t, 3000)
 			o := finish(t, command(url, pruneArgs(t, test.spec, test.flags...)...), nil).must(t, test.code)
 			report := o.report(t)
@@ -169,12 +171,14 @@ func TestPrune_ExitCodesAndReports(t *testing.T) {
 }
 
 func TestPrune_PrintsTextByDefault(t *testing.T) {
+	t.Parallel()
 	o := finish(t, command(newExpiredInbox(t, 30), "prune", "-f", writeManifest(t, "")), nil)
 	o.must(t, exitDone, "Done: Deleted 30 records")
 	must.Equal(t, o.stderr, "")
 }
 
 func TestJob_DeletesNothingWithUnsafeConfiguration(t *testing.T) {
+	t.Parallel()
 	url := newExpiredInbox(t, 30)
 	for wantText, test := range map[string]struct {
 		edit func(*jobconfig.Config)
@@ -194,11 +198,13 @@ func TestJob_DeletesNothingWithUnsafeConfiguration(t *testing.T) {
 }
 
 func TestJob_RejectsLocalFiles(t *testing.T) {
+	t.Parallel()
 	const url = "postgresql://app@db/app?sslmode=verify-full&sslrootcert=/etc/passwd"
 	finish(t, command(url, pruneConfig(t, "").Args()...), nil).must(t, exitFailure, "sslrootcert", "caSecretRef")
 }
 
 func TestPrune_KeepsAndNamesUndeclaredTransports(t *testing.T) {
+	t.Parallel()
 	url := newExpiredInbox(t, 30)
 	o := finish(t, command(url, pruneArgs(t, "discardsFailedMessages: true, transports: [{name: ordrs, type: amqp}]")...), nil)
 	must.Contain(t, o.stderr, "Warning:", "ordrs", "orders")
@@ -216,6 +222,7 @@ func newSlowInbox(t *testing.T) string {
 }
 
 func TestPrune_StopsAtTimeLimit(t *testing.T) {
+	t.Parallel()
 	url := newSlowInbox(t)
 	const spec = "pruning: {maxDuration: 3s}"
 	o := finish(t, command(url, pruneArgs(t, spec)...), nil)
@@ -229,8 +236,10 @@ func TestPrune_StopsAtTimeLimit(t *testing.T) {
 }
 
 func TestPrune_StopsOnSignal(t *testing.T) {
+	t.Parallel()
 	for _, signal := range []syscall.Signal{syscall.SIGTERM, syscall.SIGINT} {
 		t.Run(signal.String(), func(t *testing.T) {
+			t.Parallel()
 			url := newSlowInbox(t)
 			c := command(url, pruneArgs(t, "")...)
 			o := finish(t, c, func(process *os.Process) {
@@ -247,6 +256,7 @@ func TestPrune_StopsOnSignal(t *testing.T) {
 
 // An unresponsive database must not exhaust the Pod's termination grace period.
 func TestPrune_StopsWithUnresponsiveServer(t *testing.T) {
+	t.Parallel()
 	url := newSlowInbox(t)
 	c := command(url, pruneConfig(t, "").Args()...)
 	var stopped time.Time
@@ -271,6 +281,7 @@ func TestPrune_StopsWithUnresponsiveServer(t *testing.T) {
 }
 
 func TestPrune_WritesTerminationLog(t *testing.T) {
+	t.Parallel()
 	url := newExpiredInbox(t, 5)
 	log := filepath.Join(t.TempDir(), "termination-log")
 	config := pruneConfig(t, "")
@@ -283,6 +294,7 @@ func TestPrune_WritesTerminationLog(t *testing.T) {
 }
 
 func TestJob_JoinsReconcileTrace(t *testing.T) {
+	t.Parallel()
 	traces := collector.Start(t, http.StatusOK)
 	config := pruneConfig(t, "")
 	config.Network.OTLPEndpoint = traces.URL
@@ -297,6 +309,7 @@ func TestJob_JoinsReconcileTrace(t *testing.T) {
 }
 
 func TestPrune_RedactsPassword(t *testing.T) {
+	t.Parallel()
 	const password = "S3cret/P4ss"
 	server := pgtest.Shared(t)
 	for name, url := range map[string]string{
@@ -322,6 +335,7 @@ func TestPrune_RedactsPassword(t *testing.T) {
 }
 
 func TestPrune_RejectsInvalidUsage(t *testing.T) {
+	t.Parallel()
 	file := writeManifest(t, "")
 	for wantText, arguments := range map[string][]string{
 		"name one with -f":            {"prune"},
@@ -334,6 +348,7 @@ func TestPrune_RejectsInvalidUsage(t *testing.T) {
 }
 
 func TestPrune_VerifiesServerWithCA(t *testing.T) {
+	t.Parallel()
 	server := pgtest.Run(t, pgtest.Options{TLS: true})
 	pgtest.ExecuteAt(t, server.URL("postgres"),
 		`CREATE TABLE messenger_inbox (consumer varchar(190), message_id varchar(190), handled_at timestamptz NOT NULL, `+
@@ -352,6 +367,7 @@ func TestPrune_VerifiesServerWithCA(t *testing.T) {
 }
 
 func TestPrune_AddsZoneMarginByDefault(t *testing.T) {
+	t.Parallel()
 	const rows = `INSERT INTO messenger_inbox SELECT 'orders', 'young-' || n, (now() AT TIME ZONE 'UTC') - interval '8 days' ` +
 		`FROM generate_series(1, 50) n`
 	prune := pruneArgs(t, "")

@@ -106,6 +106,7 @@ func editScanState(t *testing.T, url, spec string, report pruner.Report, edit fu
 }
 
 func TestPrune_RenewsWaitingMessageAndDeletesTheRest(t *testing.T) {
+	t.Parallel()
 	broker := brokers.RunRedis(t)
 	seedStream(t, broker.Client())
 	for name, test := range map[string]struct{ failed, queueURL string }{
@@ -114,6 +115,7 @@ func TestPrune_RenewsWaitingMessageAndDeletesTheRest(t *testing.T) {
 		"redis":          {inRedis, broker.URL()},
 	} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			url, spec := seedInbox(t, pgtest.Shared(t).NewDatabase(t)), withFailureQueue(test.failed)
 			env := "INBOX_QUEUE_FAILED_URL=" + test.queueURL
 			first := func() pruner.Report {
@@ -139,6 +141,7 @@ func TestPrune_RenewsWaitingMessageAndDeletesTheRest(t *testing.T) {
 }
 
 func TestPrune_RenewsWhileDeletionIsRefused(t *testing.T) {
+	t.Parallel()
 	for spec, want := range map[string]struct {
 		code     int
 		renewed  int64
@@ -150,6 +153,7 @@ func TestPrune_RenewsWhileDeletionIsRefused(t *testing.T) {
 		"pruning: {dryRun: true}":  {exitDone, 0, []string{"Would renew 1 ", "upper bound", "ignores renewal and holds"}},
 	} {
 		t.Run(spec, func(t *testing.T) {
+			t.Parallel()
 			url, file := newApplication(t), writeManifest(t, withFailureQueue(inInboxDatabase)+spec)
 			finish(t, command(url, "prune", "-f", file), nil).must(t, want.code, want.wantText...)
 			mustHaveRecords(t, url, 1000, want.renewed)
@@ -158,6 +162,7 @@ func TestPrune_RenewsWhileDeletionIsRefused(t *testing.T) {
 }
 
 func TestPrune_FailsOnIncompleteScan(t *testing.T) {
+	t.Parallel()
 	url := seedInbox(t, pgtest.Shared(t).NewDatabase(t))
 	local, remote := withFailureQueue(inInboxDatabase), withFailureQueue(inRedis)
 	pruneWith(t, url, local).must(t, exitFailure, "incomplete", "messenger_messages")
@@ -179,6 +184,7 @@ func TestPrune_FailsOnIncompleteScan(t *testing.T) {
 
 // Symfony inserts the id as the message carries it, and a uuid column normalizes it.
 func TestPrune_RenewsEveryFormOfAnID(t *testing.T) {
+	t.Parallel()
 	uuids := []string{
 		"01563e3a-b5d3-d676-4c61-efb99302bd51", "{01563E3A-B5D3-D676-4C61-EFB99302BD52}",
 		"01563e3ab5d3d6764c61efb99302bd53", "0156-3e3a-b5d3-d676-4c61-efb9-9302-bd54",
@@ -198,6 +204,7 @@ func TestPrune_RenewsEveryFormOfAnID(t *testing.T) {
 }
 
 func TestPrune_UsesCredentialsOfEachQueue(t *testing.T) {
+	t.Parallel()
 	ca := certificates.New(t)
 	broker := brokers.RunRedisTLS(t, must.Get(ca.Issue("127.0.0.1")).Or(t), "--tls-auth-clients", "yes")
 	seedStream(t, broker.Client())
@@ -230,6 +237,7 @@ func TestPrune_UsesCredentialsOfEachQueue(t *testing.T) {
 		"sentinel without password":    {inRedis, sentinelEnv, "", "refuse the login"},
 	} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			url, env := seedInbox(t, pgtest.Shared(t).NewDatabase(t)), slices.Clone(test.env)
 			if test.override != "" {
 				env = append(env, prefix+test.override)
@@ -240,6 +248,7 @@ func TestPrune_UsesCredentialsOfEachQueue(t *testing.T) {
 }
 
 func TestPrune_UsesClientCertificateOfEachRole(t *testing.T) {
+	t.Parallel()
 	ca := certificates.New(t)
 	server := pgtest.Run(t,
 		pgtest.Options{TLS: true, ClientCA: ca.PEM, HBA: []string{"hostssl all writer,reader all cert"}})
@@ -336,6 +345,7 @@ func mustRenewUnless(t *testing.T, o outcome, url, problem string) {
 }
 
 func TestCheck_ScansWithoutWriting(t *testing.T) {
+	t.Parallel()
 	url := newApplication(t)
 	finish(t, command(url, "check", "-f", writeManifest(t, withFailureQueue(inInboxDatabase))), nil).
 		must(t, exitDone, "public.messenger_messages", "Records to renew: 1")
@@ -348,6 +358,7 @@ func TestCheck_ScansWithoutWriting(t *testing.T) {
 }
 
 func TestCheck_FailsOnIncompleteScan(t *testing.T) {
+	t.Parallel()
 	for _, sql := range []string{"DROP TABLE messenger_messages", "UPDATE messenger_messages SET headers = '[]', body = 'x'"} {
 		url := newApplication(t)
 		pgtest.ExecuteAt(t, url, sql)
@@ -357,6 +368,7 @@ func TestCheck_FailsOnIncompleteScan(t *testing.T) {
 }
 
 func TestCheck_ReportsOverdueRenewal(t *testing.T) {
+	t.Parallel()
 	url, spec := newApplication(t), withFailureQueue(inInboxDatabase)
 	editScanState(t, url, spec, pruneWith(t, url, spec).report(t), func(s *redelivery.ScanState) {
 		s.LastScan = s.LastScan.AddDate(0, 0, -8)

@@ -24,6 +24,7 @@ const keylessTable = `CREATE TABLE messenger_inbox (consumer varchar(190) NOT NU
 	handled_at timestamptz NOT NULL)`
 
 func TestApply_CreatesTable(t *testing.T) {
+	t.Parallel()
 	db := newDatabase(t)
 	o := db.mustApply(defaultContract)
 
@@ -49,6 +50,7 @@ func TestApply_CreatesTable(t *testing.T) {
 // Consumers use the unqualified name. If an empty table shadowed theirs, they would handle every
 // redelivery again.
 func TestApply_DoesNotShadowExistingTable(t *testing.T) {
+	t.Parallel()
 	insert := "INSERT INTO messenger_inbox VALUES ('orders', '1', now())"
 	db := newDatabase(t, "CREATE SCHEMA app", "SET search_path = app", symfony.InboxTable, "SET search_path = public, app", insert)
 	assertSteps(t, db.compare(defaultContract))
@@ -58,6 +60,7 @@ func TestApply_DoesNotShadowExistingTable(t *testing.T) {
 }
 
 func TestApply_LeavesCompleteTableUnchanged(t *testing.T) {
+	t.Parallel()
 	db := newDatabase(t)
 	db.mustApply(defaultContract)
 	before := db.count("SELECT count(*) FROM pg_class")
@@ -70,6 +73,7 @@ func TestApply_LeavesCompleteTableUnchanged(t *testing.T) {
 }
 
 func TestApply_AdoptsDoctrineTable(t *testing.T) {
+	t.Parallel()
 	db := newDatabase(t, symfony.InboxTable, "INSERT INTO messenger_inbox VALUES ('orders', '1', now())")
 	c := defaultContract
 	o := db.mustApply(c)
@@ -86,6 +90,7 @@ func TestApply_AdoptsDoctrineTable(t *testing.T) {
 }
 
 func TestApply_AddsMissingUniqueKey(t *testing.T) {
+	t.Parallel()
 	db := newDatabase(t, keylessTable, "INSERT INTO messenger_inbox SELECT 'orders', n::text, now() FROM generate_series(1, 1000) n")
 	o := db.mustApply(defaultContract)
 	if verdict := Compare(defaultContract, o); len(verdict.Findings) > 0 {
@@ -94,6 +99,7 @@ func TestApply_AddsMissingUniqueKey(t *testing.T) {
 }
 
 func TestApply_QuotesIdentifiers(t *testing.T) {
+	t.Parallel()
 	c := Contract{
 		Schema: `Sch"ema; DROP`, Table: strings.Repeat("ü", 20) + ` "T'able" %s --$1;/*`, Transport: `Trans"port`, MessageID: "message id",
 		HandledAt: "ORDER", TimeZone: "Europe/Paris",
@@ -107,6 +113,7 @@ func TestApply_QuotesIdentifiers(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			db := newDatabase(t, statements...)
 			if verdict := Compare(c, db.mustApply(c)); len(verdict.Findings) > 0 || !verdict.Plan.Empty() {
 				t.Errorf("findings %+v, steps %+v", verdict.Findings, verdict.Plan.Steps)
@@ -116,8 +123,10 @@ func TestApply_QuotesIdentifiers(t *testing.T) {
 }
 
 func TestApply_SerializesConcurrentCallers(t *testing.T) {
+	t.Parallel()
 	for name, statements := range map[string][]string{"new table": nil, "table without key and index": {keylessTable}} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			db := newDatabase(t, statements...)
 			digest := db.compare(defaultContract).Plan.Digest()
 			var operators sync.WaitGroup
@@ -141,6 +150,7 @@ func TestApply_SerializesConcurrentCallers(t *testing.T) {
 }
 
 func TestApply_RejectsUnapprovedPlan(t *testing.T) {
+	t.Parallel()
 	db := newDatabase(t)
 	approved := db.compare(defaultContract).Plan.Digest()
 	db.run(symfony.InboxTable)
@@ -150,6 +160,7 @@ func TestApply_RejectsUnapprovedPlan(t *testing.T) {
 }
 
 func TestApply_DetectsConcurrentlyCreatedTable(t *testing.T) {
+	t.Parallel()
 	db := newDatabase(t)
 	digest := db.compare(defaultContract).Plan.Digest()
 	other := pgtest.Connect(t, db.url)
@@ -163,6 +174,7 @@ func TestApply_DetectsConcurrentlyCreatedTable(t *testing.T) {
 }
 
 func TestApply_ReportsAdvisoryLockHolder(t *testing.T) {
+	t.Parallel()
 	db := newDatabase(t)
 	other := pgtest.Connect(t, db.url)
 	pgtest.Execute(t, other, "SET application_name = 'busy operator'")
@@ -180,6 +192,7 @@ func TestApply_ReportsAdvisoryLockHolder(t *testing.T) {
 }
 
 func TestApply_LockTimeoutLeavesNoIndex(t *testing.T) {
+	t.Parallel()
 	db := newDatabase(t, symfony.InboxTable)
 	digest := db.compare(defaultContract).Plan.Digest()
 	other := pgtest.Connect(t, db.url)
@@ -194,6 +207,7 @@ func TestApply_LockTimeoutLeavesNoIndex(t *testing.T) {
 }
 
 func TestApply_StatementTimeoutLeavesNoTable(t *testing.T) {
+	t.Parallel()
 	db := newDatabase(t)
 	other := pgtest.Connect(t, db.url)
 	pgtest.Execute(t, other, "BEGIN; "+symfony.InboxTable)
@@ -204,6 +218,7 @@ func TestApply_StatementTimeoutLeavesNoTable(t *testing.T) {
 }
 
 func TestApply_RestoresSession(t *testing.T) {
+	t.Parallel()
 	db := newDatabase(t)
 	config := db.Config()
 	config.RuntimeParams["statement_timeout"] = "77s"
@@ -224,6 +239,7 @@ func TestApply_RestoresSession(t *testing.T) {
 
 // A pooler reports its own process id, and may run each transaction in a different session.
 func TestApply_RejectsPooler(t *testing.T) {
+	t.Parallel()
 	db := newDatabase(t)
 	config := db.Config()
 	config.BuildFrontend = func(r io.Reader, w io.Writer) *pgproto3.Frontend {
@@ -248,6 +264,7 @@ func (r otherProcess) Read(p []byte) (int, error) {
 }
 
 func TestApply_NamesConflictingIndex(t *testing.T) {
+	t.Parallel()
 	db := newDatabase(t, symfony.InboxTable, symfony.InboxIndex, "ALTER TABLE messenger_inbox RENAME TO old_inbox")
 	_, err := db.apply(defaultContract, ApplyOptions{})
 	assertFailure(t, err, postgres.Transient, reasonProgressing, defaultContract.TimestampIndexName(), "rename")

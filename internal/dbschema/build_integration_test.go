@@ -58,12 +58,18 @@ func (b *build) releaseWriter() {
 	must.Succeed(b.db.t, b.writer.Commit(b.db.t.Context()))
 }
 
+func (b *build) terminate() {
+	b.db.t.Helper()
+	b.db.run("SELECT pg_terminate_backend(pid) FROM pg_stat_progress_create_index WHERE datname = current_database()")
+}
+
 const oneRecord = "INSERT INTO messenger_inbox VALUES ('orders', 'written', now())"
 
 // recovers checks that an invalid index remains and that a retry with the same digest replaces it.
 func (b *build) recovers() {
 	b.db.t.Helper()
-	b.db.eventually("the build has ended", "SELECT NOT EXISTS (SELECT FROM pg_stat_progress_create_index)")
+	b.db.eventually("the build has ended",
+		"SELECT NOT EXISTS (SELECT FROM pg_stat_progress_create_index WHERE datname = current_database())")
 	b.releaseWriter()
 	verdict := b.db.compare(defaultContract)
 	assertSteps(b.db.t, verdict, DropInvalidIndex, CreateTimestampIndex)
@@ -79,19 +85,22 @@ func (b *build) recovers() {
 }
 
 func TestIndexBuild_RecoversFromTerminatedSession(t *testing.T) {
+	t.Parallel()
 	b := startBuild(t, newDatabase(t, symfony.InboxTable), ApplyOptions{})
-	b.db.run("SELECT pg_terminate_backend(pid) FROM pg_stat_progress_create_index")
+	b.terminate()
 	assertCode(t, <-b.done, "57P01")
 	b.recovers()
 }
 
 func TestIndexBuild_RecoversFromTimeout(t *testing.T) {
+	t.Parallel()
 	b := startBuild(t, newDatabase(t, symfony.InboxTable), ApplyOptions{BuildTimeout: 3 * time.Second})
 	assertFailure(t, <-b.done, postgres.Transient, postgres.ReasonStatementTimeout, "timed out after 3s")
 	b.recovers()
 }
 
 func TestIndexBuild_RecoversFromCancellation(t *testing.T) {
+	t.Parallel()
 	b := startBuild(t, newDatabase(t, symfony.InboxTable), ApplyOptions{})
 	b.cancel()
 	if err := <-b.done; !errors.Is(err, context.Canceled) {
@@ -103,6 +112,7 @@ func TestIndexBuild_RecoversFromCancellation(t *testing.T) {
 // If lock_timeout applied to this wait, every build would fail on a database with long
 // transactions.
 func TestIndexBuild_WaitsForLongTransactions(t *testing.T) {
+	t.Parallel()
 	b := startBuild(t, newDatabase(t, symfony.InboxTable), ApplyOptions{LockTimeout: 50 * time.Millisecond})
 	select {
 	case err := <-b.done:
@@ -128,6 +138,7 @@ func (b *build) waitingFor(statement string) <-chan error {
 
 // Handlers would otherwise queue behind the migration for the rest of the build.
 func TestIndexBuild_YieldsToMigration(t *testing.T) {
+	t.Parallel()
 	b := startBuild(t, newDatabase(t, symfony.InboxTable), ApplyOptions{})
 	migrated := b.waitingFor("ALTER TABLE messenger_inbox ADD note text")
 	err := <-b.done
@@ -141,6 +152,7 @@ func TestIndexBuild_YieldsToMigration(t *testing.T) {
 
 // A waiting VACUUM does not block writers.
 func TestIndexBuild_DoesNotYieldToVacuum(t *testing.T) {
+	t.Parallel()
 	b := startBuild(t, newDatabase(t, symfony.InboxTable), ApplyOptions{})
 	vacuumed := b.waitingFor("VACUUM messenger_inbox")
 	time.Sleep(time.Second) // give the monitor time to see the VACUUM
@@ -151,6 +163,7 @@ func TestIndexBuild_DoesNotYieldToVacuum(t *testing.T) {
 
 // Administrators may set transaction_timeout for a whole database.
 func TestIndexBuild_IgnoresTransactionTimeout(t *testing.T) {
+	t.Parallel()
 	if pgtest.MajorVersion(t) < 17 {
 		t.Skip("PostgreSQL has transaction_timeout since version 17")
 	}
@@ -163,6 +176,7 @@ func TestIndexBuild_IgnoresTransactionTimeout(t *testing.T) {
 }
 
 func TestCompare_PlansNothingDuringIndexBuild(t *testing.T) {
+	t.Parallel()
 	db := newDatabase(t, symfony.InboxTable)
 	watcher := connectAs(t, pgtest.NewRole(t, db.url))
 	b := startBuild(t, db, ApplyOptions{})
@@ -181,8 +195,9 @@ func TestCompare_PlansNothingDuringIndexBuild(t *testing.T) {
 }
 
 func TestInspect_DoesNotMistakeVacuumForBuild(t *testing.T) {
+	t.Parallel()
 	b := startBuild(t, newDatabase(t, symfony.InboxTable), ApplyOptions{})
-	b.db.run("SELECT pg_terminate_backend(pid) FROM pg_stat_progress_create_index")
+	b.terminate()
 	assertCode(t, <-b.done, "57P01")
 	b.releaseWriter()
 	other := pgtest.Connect(t, b.db.url)
@@ -191,6 +206,7 @@ func TestInspect_DoesNotMistakeVacuumForBuild(t *testing.T) {
 }
 
 func TestIndexBuild_DropsIndexAfterConcurrentDuplicate(t *testing.T) {
+	t.Parallel()
 	db := newDatabase(t, keylessTable, oneRecord)
 	b := startBuild(t, db, ApplyOptions{})
 	b.releaseWriter()
@@ -204,6 +220,7 @@ func TestIndexBuild_DropsIndexAfterConcurrentDuplicate(t *testing.T) {
 }
 
 func TestApply_KeepsIndexThatBecameValid(t *testing.T) {
+	t.Parallel()
 	db := newDatabase(t, symfony.InboxTable, symfony.InboxIndex)
 	drop := Step{Kind: DropInvalidIndex, SQL: "DROP INDEX CONCURRENTLY public.idx_45cfa50d705b37276f4b26c",
 		Concurrent: true, index: "idx_45cfa50d705b37276f4b26c"}
@@ -212,6 +229,7 @@ func TestApply_KeepsIndexThatBecameValid(t *testing.T) {
 }
 
 func TestInspect_IgnoresBuildOnOtherTable(t *testing.T) {
+	t.Parallel()
 	db := newDatabase(t, symfony.InboxTable, symfony.InboxIndex,
 		"UPDATE pg_index SET indisvalid = false WHERE indexrelid = 'idx_45cfa50d705b37276f4b26c'::regclass", "CREATE TABLE other (a int)")
 	watcher := connectAs(t, pgtest.NewRole(t, db.url))
@@ -231,6 +249,7 @@ func TestInspect_IgnoresBuildOnOtherTable(t *testing.T) {
 }
 
 func TestApply_DetectsConcurrentlyCreatedIndex(t *testing.T) {
+	t.Parallel()
 	db := newDatabase(t, symfony.InboxTable)
 	digest := db.compare(defaultContract).Plan.Digest()
 	other := pgtest.Connect(t, db.url)
@@ -243,6 +262,7 @@ func TestApply_DetectsConcurrentlyCreatedIndex(t *testing.T) {
 
 // Dropping a transient index would make the REINDEX fail.
 func TestCompare_IgnoresRunningReindex(t *testing.T) {
+	t.Parallel()
 	db := newDatabase(t, symfony.InboxTable, symfony.InboxIndex)
 	writer := pgtest.Connect(t, db.url)
 	pgtest.Execute(t, writer, "BEGIN", oneRecord)

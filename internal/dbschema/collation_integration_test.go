@@ -19,6 +19,7 @@ var sortedByICU = []string{"CREATE COLLATION sorted (provider = icu, locale = 'u
 	"UPDATE pg_collation SET collversion = 'former' WHERE collname = 'sorted'"}
 
 func TestInspect_TestsKeyAfterCollationChange(t *testing.T) {
+	t.Parallel()
 	if !pgtest.Supports(t, sortedByICU...) {
 		t.Skip("this PostgreSQL has no ICU")
 	}
@@ -48,6 +49,7 @@ func TestInspect_TestsKeyAfterCollationChange(t *testing.T) {
 // PostgreSQL 15 does not report the current version of the default collation like that of other
 // collations.
 func TestInspect_DetectsDefaultCollationChange(t *testing.T) {
+	t.Parallel()
 	const options = "TEMPLATE template0 ENCODING 'UTF8' LOCALE 'C' ICU_LOCALE 'en' LOCALE_PROVIDER icu"
 	if !pgtest.Supports(t, options, "provider = icu") {
 		t.Skip("this PostgreSQL has no databases that are sorted by ICU")

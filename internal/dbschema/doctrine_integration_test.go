@@ -25,6 +25,7 @@ func (db *testDatabase) doctrineDiff(table string) string {
 }
 
 func TestApply_LeavesDoctrineDiffEmpty(t *testing.T) {
+	t.Parallel()
 	for name, test := range map[string]struct {
 		table    string
 		existing []string
@@ -34,6 +35,7 @@ func TestApply_LeavesDoctrineDiffEmpty(t *testing.T) {
 		"table without index": {table: "messenger_inbox", existing: []string{symfony.InboxTable}},
 	} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			db, c := newDatabase(t, test.existing...), defaultContract
 			c.Table = test.table
 			must.Contain(t, db.doctrineDiff(c.Table), "CREATE INDEX "+strings.ToUpper(c.TimestampIndexName()))
@@ -44,6 +46,7 @@ func TestApply_LeavesDoctrineDiffEmpty(t *testing.T) {
 }
 
 func TestCompare_AcceptsTableCreatedByDoctrine(t *testing.T) {
+	t.Parallel()
 	db := newDatabase(t)
 	db.run(db.doctrineDiff(defaultContract.Table))
 	verdict := db.compare(defaultContract)

@@ -16,6 +16,7 @@ const (
 )
 
 func TestCompare_NeverChangesTableOfOtherFramework(t *testing.T) {
+	t.Parallel()
 	advisesChange := regexp.MustCompile(`(?i)\b(alter|drop|delete the|change its|add)\b`)
 	for name, test := range map[string]struct{ columns, reason string }{
 		"status and body":    {inboxColumns + "status text DEFAULT 'new', body text, " + primaryKey, ReasonForeignTable},
@@ -32,6 +33,7 @@ func TestCompare_NeverChangesTableOfOtherFramework(t *testing.T) {
 		"nullable transport": {"id serial, consumer text, message_id text, handled_at timestamp", ReasonColumnNullable},
 	} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			verdict := newDatabase(t, "CREATE TABLE messenger_inbox ("+test.columns+")").compare(defaultContract)
 			if verdict.Met() {
 				t.Fatal("the table is accepted")

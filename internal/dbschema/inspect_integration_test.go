@@ -14,6 +14,7 @@ import (
 )
 
 func TestInspect_DescribesDoctrineTable(t *testing.T) {
+	t.Parallel()
 	db := newDatabase(t, symfony.InboxTable,
 		"CREATE INDEX covering ON messenger_inbox (handled_at, lower(consumer)) INCLUDE (message_id) WHERE consumer <> ''",
 		"INSERT INTO messenger_inbox SELECT 'orders', n::text, now() FROM generate_series(1, 1000) n", "ANALYZE messenger_inbox")
@@ -46,6 +47,7 @@ func TestInspect_DescribesDoctrineTable(t *testing.T) {
 }
 
 func TestInspect_NeedsNoTablePrivileges(t *testing.T) {
+	t.Parallel()
 	o := connectAs(t, pgtest.NewRole(t, newDatabase(t, symfony.InboxTable).url)).inspect(defaultContract)
 	if verdict := Compare(defaultContract, o); !verdict.Met() || o.Bytes == 0 {
 		t.Errorf("findings %+v, %d bytes", verdict.Findings, o.Bytes)
@@ -53,6 +55,7 @@ func TestInspect_NeedsNoTablePrivileges(t *testing.T) {
 }
 
 func TestInspect_DoesNotWaitForTableLock(t *testing.T) {
+	t.Parallel()
 	db := newDatabase(t, symfony.InboxTable,
 		"INSERT INTO messenger_inbox SELECT 'orders', n::text, now() FROM generate_series(1, 1000) n", "VACUUM ANALYZE messenger_inbox")
 	other := pgtest.Connect(t, db.url)
@@ -64,6 +67,7 @@ func TestInspect_DoesNotWaitForTableLock(t *testing.T) {
 }
 
 func TestInspect_RejectsInvalidNames(t *testing.T) {
+	t.Parallel()
 	db := newDatabase(t)
 	c := defaultContract
 	c.Table = "inbox\x00"
@@ -73,6 +77,7 @@ func TestInspect_RejectsInvalidNames(t *testing.T) {
 }
 
 func TestCompare_ReportsFindingsOnRealTables(t *testing.T) {
+	t.Parallel()
 	queue := "CREATE TABLE messenger_inbox (id bigserial PRIMARY KEY, body text NOT NULL, headers text NOT NULL, " +
 		"queue_name varchar(190) NOT NULL, " +
 		"created_at timestamp(0) NOT NULL, available_at timestamp(0) NOT NULL, delivered_at timestamp(0))"
@@ -277,6 +282,7 @@ func TestCompare_ReportsFindingsOnRealTables(t *testing.T) {
 			continue
 		}
 		t.Run(test.name, func(t *testing.T) {
+			t.Parallel()
 			db := newDatabase(t, test.statements...)
 			c := defaultContract
 			if test.contract != nil {
@@ -294,6 +300,7 @@ func TestCompare_ReportsFindingsOnRealTables(t *testing.T) {
 }
 
 func TestInspect_BoundsDuplicateCount(t *testing.T) {
+	t.Parallel()
 	db := newDatabase(t,
 		"CREATE TABLE messenger_inbox AS SELECT 'orders' AS consumer, n::text AS message_id, "+
 			"now() AS handled_at FROM generate_series(1, 500000) n",
@@ -306,6 +313,7 @@ func TestInspect_BoundsDuplicateCount(t *testing.T) {
 }
 
 func TestResolveSchema_FollowsSearchPath(t *testing.T) {
+	t.Parallel()
 	db := newDatabase(t, "CREATE SCHEMA t1", "CREATE SCHEMA t2", `CREATE TABLE t2."Inbox" ()`)
 	for path, want := range map[string]string{"DEFAULT": "public", "absent, t1, public": "t1", "t1, t2": "t2"} {
 		db.run("SET search_path = " + path)

@@ -13,6 +13,7 @@ import (
 // The verdict must agree with whether PostgreSQL accepts two distinct messages with equal
 // timestamps.
 func TestCompare_ReportsNarrowKeys(t *testing.T) {
+	t.Parallel()
 	const constant = "ADD tenant text NOT NULL DEFAULT 'a'"
 	for _, test := range []struct {
 		name    string
@@ -35,6 +36,7 @@ func TestCompare_ReportsNarrowKeys(t *testing.T) {
 			continue
 		}
 		t.Run(test.name, func(t *testing.T) {
+			t.Parallel()
 			db := newDatabase(t, "CREATE EXTENSION btree_gist",
 				symfony.InboxTable, "CREATE INDEX ON messenger_inbox (handled_at)", "ALTER TABLE messenger_inbox "+test.alter)
 			verdict := db.compare(defaultContract)

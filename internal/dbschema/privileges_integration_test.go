@@ -27,6 +27,7 @@ func (db *testDatabase) followAdvice(err error) {
 }
 
 func TestApply_SucceedsAfterSuggestedGrant(t *testing.T) {
+	t.Parallel()
 	superuser := newDatabase(t, "REVOKE ALL ON SCHEMA public FROM PUBLIC")
 	db := connectAs(t, pgtest.NewRoleNamed(t, superuser.url, "some role "))
 	_, err := db.apply(defaultContract, ApplyOptions{})
@@ -35,6 +36,7 @@ func TestApply_SucceedsAfterSuggestedGrant(t *testing.T) {
 }
 
 func TestApply_NamesOwnerOfTable(t *testing.T) {
+	t.Parallel()
 	role := pgtest.NewRole(t, newDatabase(t, symfony.InboxTable).url, "GRANT CREATE ON SCHEMA public TO {role}")
 	_, err := connectAs(t, role).apply(defaultContract, ApplyOptions{})
 	assertFailure(t, err, postgres.WaitingOnUser, postgres.ReasonPermissionDenied, `owner "postgres"`, "migrationSecretRef")
@@ -42,6 +44,7 @@ func TestApply_NamesOwnerOfTable(t *testing.T) {
 
 // Vault creates a login role per lease, and drops it when the lease ends.
 func TestApply_TableOutlivesLeasedRole(t *testing.T) {
+	t.Parallel()
 	superuser := newDatabase(t, "GRANT CREATE ON SCHEMA public TO PUBLIC")
 	c := defaultContract
 	c.Owner = pgtest.NewRole(t, superuser.url).Name
@@ -57,6 +60,7 @@ func TestApply_TableOutlivesLeasedRole(t *testing.T) {
 }
 
 func TestRequirePrivileges_SuggestsGrantThatLetsWorkersRun(t *testing.T) {
+	t.Parallel()
 	superuser := newDatabase(t, symfony.InboxTable, "REVOKE ALL ON SCHEMA public FROM PUBLIC")
 	worker := connectAs(t, pgtest.NewRole(t, superuser.url))
 	superuser.followAdvice(RequirePrivileges(t.Context(), worker, defaultContract, WorkerPrivileges()...))
@@ -65,6 +69,7 @@ func TestRequirePrivileges_SuggestsGrantThatLetsWorkersRun(t *testing.T) {
 }
 
 func TestInspect_NeedsSelectToCountDuplicates(t *testing.T) {
+	t.Parallel()
 	db := connectAs(t, pgtest.NewRole(t, newDatabase(t, keylessTable).url))
 	_, err := Inspect(t.Context(), db, defaultContract)
 	assertCode(t, err, "42501")

@@ -12,6 +12,7 @@ import (
 
 // The finding must appear if and only if PostgreSQL rejects the DELETE.
 func TestCompare_ReportsMissingReplicaIdentity(t *testing.T) {
+	t.Parallel()
 	const (
 		withKey = symfony.InboxTable
 		keyed   = "CREATE TABLE messenger_inbox (consumer varchar(190) NOT NULL, message_id varchar(190) NOT " +
@@ -51,6 +52,7 @@ func TestCompare_ReportsMissingReplicaIdentity(t *testing.T) {
 			continue
 		}
 		t.Run(test.name, func(t *testing.T) {
+			t.Parallel()
 			db := newDatabase(t, append(test.statements, "CREATE INDEX ON messenger_inbox (handled_at)",
 				"INSERT INTO messenger_inbox VALUES ('orders', '1', now())")...)
 			verdict := db.compare(defaultContract)

@@ -11,6 +11,7 @@ import (
 )
 
 func TestCompare_ReportsActiveRowLevelSecurity(t *testing.T) {
+	t.Parallel()
 	const secured = `; ALTER TABLE messenger_inbox ENABLE ROW LEVEL SECURITY; CREATE POLICY everybody ON messenger_inbox USING (true)`
 	for name, test := range map[string]struct {
 		statements, role string
@@ -36,6 +37,7 @@ func TestCompare_ReportsActiveRowLevelSecurity(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			db := newDatabase(t)
 			role := pgtest.Role{Name: pgtest.Superuser}
 			if test.role != role.Name {

@@ -15,6 +15,7 @@ import (
 )
 
 func TestConnect_ThroughPgBouncer(t *testing.T) {
+	t.Parallel()
 	s := pgtest.Shared(t)
 	direct := connect.Config(t, s.NewDatabase(t))
 	address := pgbouncer.Run(t, s, pgbouncer.Options{Mode: pgbouncer.Transaction, PoolSize: 1}).Address()

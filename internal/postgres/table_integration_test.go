@@ -28,6 +28,7 @@ func holdTable(t *testing.T, conn *pgx.Conn, name ...string) (held string, err e
 }
 
 func TestHoldTable_AcceptsOnlyCompleteTables(t *testing.T) {
+	t.Parallel()
 	const plain = `CREATE TABLE queue (id bigint)`
 	for name, test := range map[string]struct {
 		setUp    []string
@@ -67,6 +68,7 @@ func TestHoldTable_AcceptsOnlyCompleteTables(t *testing.T) {
 			table: []string{`my "queue."`}, held: `"public"."my ""queue."""`},
 	} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			conn := connect.Open(t, pgtest.Shared(t).NewDatabase(t))
 			pgtest.Execute(t, conn, test.setUp...)
 			held, err := holdTable(t, conn, test.table...)
@@ -79,12 +81,14 @@ func TestHoldTable_AcceptsOnlyCompleteTables(t *testing.T) {
 		})
 	}
 	t.Run("missing table", func(t *testing.T) {
+		t.Parallel()
 		conn := connect.Open(t, pgtest.Shared(t).NewDatabase(t))
 		if _, err := holdTable(t, conn, "queue"); !errors.Is(err, postgres.ErrNotFound) {
 			t.Errorf("got %v, want ErrNotFound", err)
 		}
 	})
 	t.Run("temporary table", func(t *testing.T) {
+		t.Parallel()
 		conn := connect.Open(t, pgtest.Shared(t).NewDatabase(t))
 		pgtest.Execute(t, conn, plain, `CREATE TEMPORARY TABLE queue (id bigint)`)
 		if _, err := holdTable(t, conn, "queue"); postgres.Classify(err).Reason != postgres.ReasonSchemaMismatch {
@@ -94,6 +98,7 @@ func TestHoldTable_AcceptsOnlyCompleteTables(t *testing.T) {
 }
 
 func TestHoldTable_BlocksRename(t *testing.T) {
+	t.Parallel()
 	target := pgtest.Shared(t).NewDatabase(t)
 	conn, other := connect.Open(t, target),
 		connect.Limited(t, connect.Config(t, target), postgres.Limits{LockTimeout: 100 * time.Millisecond})
@@ -112,6 +117,7 @@ func TestHoldTable_BlocksRename(t *testing.T) {
 }
 
 func TestHoldTable_RejectsRowLevelSecurity(t *testing.T) {
+	t.Parallel()
 	for name, test := range map[string]struct {
 		statements []string // {role} is the role
 		refused    string   // the expected advice; "" if the role sees all rows
@@ -132,6 +138,7 @@ func TestHoldTable_RejectsRowLevelSecurity(t *testing.T) {
 			`ALTER TABLE "public"."queue" NO FORCE ROW LEVEL SECURITY`},
 	} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			target := pgtest.Shared(t).NewDatabase(t)
 			pgtest.ExecuteAt(t, target, `CREATE TABLE queue AS SELECT id FROM generate_series(1, 500) AS id`,
 				`ALTER TABLE queue ENABLE ROW LEVEL SECURITY`)
@@ -163,6 +170,7 @@ func assertRowSecurityErrors(t *testing.T, refused error, advice string, queryEr
 
 // A pooler rejects row_security as a startup parameter, so the transaction must set it.
 func TestRead_RejectsRowLevelSecurityBehindPooler(t *testing.T) {
+	t.Parallel()
 	target := pgtest.Shared(t).NewDatabase(t)
 	pgtest.ExecuteAt(t, target, `CREATE TABLE queue AS SELECT id FROM generate_series(1, 500) AS id`)
 	role := pgtest.NewRole(t, target, `GRANT SELECT ON queue TO {role}`,
@@ -185,6 +193,7 @@ func TestRead_RejectsRowLevelSecurityBehindPooler(t *testing.T) {
 
 // A prepared transaction has no session, and its locks survive a server restart.
 func TestLockHolders_NamesPreparedTransaction(t *testing.T) {
+	t.Parallel()
 	url := pgtest.Run(t, pgtest.Options{Settings: map[string]string{"max_prepared_transactions": "1"}}).URL("postgres")
 	conn := pgtest.Connect(t, url)
 	pgtest.Execute(t, conn, "CREATE TABLE inbox (id int)", "BEGIN", "LOCK TABLE inbox IN SHARE MODE",

@@ -16,6 +16,7 @@ import (
 )
 
 func TestConnect_ClientCertificate(t *testing.T) {
+	t.Parallel()
 	clients, otherCA := certificates.New(t), certificates.New(t)
 	s := pgtest.Run(t, pgtest.Options{TLS: true, ClientCA: clients.PEM, HBA: []string{"hostssl all app all cert"}})
 	pgtest.ExecuteAt(t, s.URL("postgres"), "CREATE ROLE app LOGIN")

@@ -64,6 +64,7 @@ func (f fixture) countScan(scope string, sources ...string) error {
 func (f fixture) scans(scope string) int64 { return f.read().ScanState(own, scope).LastScan.Unix() }
 
 func TestTable_PublishesAndReleasesInEveryTableKind(t *testing.T) {
+	t.Parallel()
 	variant := func(pairs ...string) string { return strings.NewReplacer(pairs...).Replace(plainTable) }
 	for name, ddl := range map[string]string{
 		"Symfony's table": plainTable,
@@ -98,10 +99,12 @@ func TestTable_PublishesAndReleasesInEveryTableKind(t *testing.T) {
 }
 
 func TestPublish_FailsWithoutPartition(t *testing.T) {
+	t.Parallel()
 	must.Fail(t, newFixture(t, listPartitions).publish(own, week), "23514")
 }
 
 func TestPublish_DetectsSwallowedWrites(t *testing.T) {
+	t.Parallel()
 	f := newFixture(t, plainTable)
 	must.Succeed(t, f.publish(own, week))
 	pgtest.Execute(t, f.conn, "UPDATE inbox SET at = at - interval '1 day'",
@@ -115,6 +118,7 @@ func TestPublish_DetectsSwallowedWrites(t *testing.T) {
 }
 
 func TestAdvanceScan_RestartsWhenScopeOrSourcesChange(t *testing.T) {
+	t.Parallel()
 	f := newFixture(t, plainTable)
 	for i, scan := range []struct {
 		scope, source string
@@ -126,6 +130,7 @@ func TestAdvanceScan_RestartsWhenScopeOrSourcesChange(t *testing.T) {
 }
 
 func TestAdvanceScan_SerializesWriters(t *testing.T) {
+	t.Parallel()
 	const writers, scansEach = 4, 10
 	f := newFixture(t, plainTable)
 	var group sync.WaitGroup

@@ -32,6 +32,7 @@ func check(t *testing.T, connection *pgx.Conn, columns ...string) businesskeys.F
 const table = `CREATE TABLE "pay""ments" (id bigint PRIMARY KEY, attempt text NOT NULL, tenant text NOT NULL, note text)`
 
 func TestCheck_EnforcedKeys(t *testing.T) {
+	t.Parallel()
 	for name, test := range map[string]struct {
 		statements []string
 		columns    []string
@@ -65,6 +66,7 @@ func TestCheck_EnforcedKeys(t *testing.T) {
 			continue
 		}
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			connection := newDatabase(t)
 			pgtest.Execute(t, connection, test.statements...)
 			if finding := check(t, connection, test.columns...); !finding.Enforced || finding.Index == "" ||
@@ -76,6 +78,7 @@ func TestCheck_EnforcedKeys(t *testing.T) {
 }
 
 func TestCheck_SuggestsWorkingFix(t *testing.T) {
+	t.Parallel()
 	for name, test := range map[string]struct {
 		statements []string
 		columns    []string
@@ -132,6 +135,7 @@ func TestCheck_SuggestsWorkingFix(t *testing.T) {
 			continue
 		}
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			connection := newDatabase(t)
 			pgtest.Execute(t, connection, test.statements...)
 			finding := check(t, connection, test.columns...)
@@ -147,6 +151,7 @@ func TestCheck_SuggestsWorkingFix(t *testing.T) {
 }
 
 func TestCheck_UnsuitableTables(t *testing.T) {
+	t.Parallel()
 	for name, test := range map[string]struct {
 		statements []string
 		missing    string
@@ -160,6 +165,7 @@ func TestCheck_UnsuitableTables(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			connection := newDatabase(t)
 			pgtest.Execute(t, connection, test.statements...)
 			if finding := check(t, connection, "attempt"); finding.Enforced ||
@@ -171,6 +177,7 @@ func TestCheck_UnsuitableTables(t *testing.T) {
 }
 
 func TestCheck_NeedsNoTablePrivileges(t *testing.T) {
+	t.Parallel()
 	s := pgtest.Run(t, pgtest.Options{})
 	pgtest.ExecuteAt(t, s.URL("postgres"), table, `REVOKE ALL ON SCHEMA public FROM PUBLIC`)
 	connection := pgtest.Connect(t, pgtest.NewRole(t, s.URL("postgres")).URL)
@@ -181,6 +188,7 @@ func TestCheck_NeedsNoTablePrivileges(t *testing.T) {
 
 // After an operating system or ICU upgrade, an index's order may no longer match its collation.
 func TestCheck_DetectsCollationChange(t *testing.T) {
+	t.Parallel()
 	created := []string{"CREATE COLLATION sorted (provider = icu, locale = 'und')",
 		`CREATE TABLE "pay""ments" (attempt text COLLATE sorted UNIQUE NULLS NOT DISTINCT, id int PRIMARY KEY)`}
 	if !pgtest.Supports(t, created...) {

@@ -16,6 +16,7 @@ import (
 )
 
 func TestRun_TimesOutWithoutSynchronousStandby(t *testing.T) {
+	t.Parallel()
 	inbox := pgtest.Run(t, pgtest.Options{}).URL("postgres")
 	pgtest.ExecuteAt(t, inbox, symfony.InboxTable, `ALTER SYSTEM SET synchronous_standby_names = 'elsewhere'`, `SELECT pg_reload_conf()`)
 	wait.Until(t, "the setting is read", func() bool {
@@ -28,6 +29,7 @@ func TestRun_TimesOutWithoutSynchronousStandby(t *testing.T) {
 }
 
 func TestRun_ReportsStatementPooling(t *testing.T) {
+	t.Parallel()
 	s := pgtest.Shared(t)
 	inbox := newInbox(t, symfony.InboxTable)
 	statement := pgbouncer.Run(t, s, pgbouncer.Options{Mode: pgbouncer.Statement})

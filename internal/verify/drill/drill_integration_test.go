@@ -18,6 +18,7 @@ import (
 )
 
 func TestRun_PassesOnConformingTables(t *testing.T) {
+	t.Parallel()
 	for name, statements := range map[string][]string{
 		"created by Doctrine": {symfony.InboxTable},
 		"with a time zone": {
@@ -48,6 +49,7 @@ func TestRun_PassesOnConformingTables(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			inbox := newInbox(t, statements...)
 			report := run(t, inbox)
 			wantResult(t, report, drill.ResultProven, drill.ReasonProven)
@@ -58,8 +60,10 @@ func TestRun_PassesOnConformingTables(t *testing.T) {
 }
 
 func TestRun_PassesAtEveryIsolationLevel(t *testing.T) {
+	t.Parallel()
 	for _, level := range []string{"read committed", "repeatable read", "serializable"} {
 		t.Run(level, func(t *testing.T) {
+			t.Parallel()
 			inbox := newInbox(t, symfony.InboxTable, symfony.InboxIndex)
 			role := pgtest.NewRole(t, inbox, `GRANT SELECT, INSERT, DELETE ON messenger_inbox TO {role}`,
 				`ALTER ROLE {role} SET default_transaction_isolation = '`+level+`'`)
@@ -72,6 +76,7 @@ func TestRun_PassesAtEveryIsolationLevel(t *testing.T) {
 }
 
 func TestRun_KeepsOtherRecords(t *testing.T) {
+	t.Parallel()
 	inbox := newInbox(t, symfony.InboxTable,
 		`INSERT INTO messenger_inbox SELECT 'orders', i::text, now() FROM generate_series(1, 100) i`)
 	wantResult(t, run(t, inbox), drill.ResultProven, drill.ReasonProven)
@@ -79,6 +84,7 @@ func TestRun_KeepsOtherRecords(t *testing.T) {
 }
 
 func TestRun_ChecksEveryHandlerConnection(t *testing.T) {
+	t.Parallel()
 	s := pgtest.Shared(t)
 	inbox := newInbox(t, symfony.InboxTable)
 	name := pgtest.DatabaseOf(t, inbox)
@@ -91,6 +97,7 @@ func TestRun_ChecksEveryHandlerConnection(t *testing.T) {
 }
 
 func TestRun_DoesNotWriteToOtherDatabase(t *testing.T) {
+	t.Parallel()
 	inbox, other := newInbox(t, symfony.InboxTable), newInbox(t, symfony.InboxTable,
 		`CREATE FUNCTION refuse() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RAISE EXCEPTION ''written to''; END'`,
 		`CREATE TRIGGER refuse BEFORE INSERT ON messenger_inbox FOR EACH STATEMENT EXECUTE FUNCTION refuse()`)
@@ -104,6 +111,7 @@ func TestRun_DoesNotWriteToOtherDatabase(t *testing.T) {
 const swallow = `CREATE FUNCTION swallow() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END'`
 
 func TestRun_ReportsContractViolations(t *testing.T) {
+	t.Parallel()
 	keyless := strings.Replace(symfony.InboxTable, ", PRIMARY KEY (consumer, message_id)", "", 1)
 	for name, test := range map[string]struct {
 		statements []string
@@ -166,6 +174,7 @@ func TestRun_ReportsContractViolations(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			inbox := newInbox(t, test.statements...)
 			report := run(t, inbox)
 			wantResult(t, report, drill.ResultBroken, test.reasons[0])
@@ -183,6 +192,7 @@ func TestRun_ReportsContractViolations(t *testing.T) {
 
 // The application qualifies the table name, and public has an unrelated table of the same name.
 func TestRun_PassesInDeclaredSchema(t *testing.T) {
+	t.Parallel()
 	inbox := newInbox(t, symfony.InboxTable, `CREATE SCHEMA audit`,
 		`CREATE TABLE audit.messenger_inbox (LIKE messenger_inbox INCLUDING ALL)`)
 	declared := contract
@@ -192,6 +202,7 @@ func TestRun_PassesInDeclaredSchema(t *testing.T) {
 }
 
 func TestRun_ReportsUnsafeSettings(t *testing.T) {
+	t.Parallel()
 	inbox := newInbox(t, symfony.InboxTable)
 	for setting, reasons := range map[string][]string{
 		"synchronous_commit = off":           {drill.ReasonAsynchronousCommit},
@@ -209,8 +220,10 @@ func TestRun_ReportsUnsafeSettings(t *testing.T) {
 }
 
 func TestRun_ExplainsWhyNotTried(t *testing.T) {
+	t.Parallel()
 	s := pgtest.Shared(t)
 	t.Run("a role without INSERT", func(t *testing.T) {
+		t.Parallel()
 		inbox := newInbox(t, symfony.InboxTable)
 		role := pgtest.NewRole(t, inbox, `GRANT SELECT, DELETE ON messenger_inbox TO {role}`)
 		report := run(t, role.URL)
@@ -218,6 +231,7 @@ func TestRun_ExplainsWhyNotTried(t *testing.T) {
 		must.Contain(t, report.Message, role.In(`GRANT INSERT ON "public"."messenger_inbox" TO "{role}"`))
 	})
 	t.Run("a handler's role without SELECT", func(t *testing.T) {
+		t.Parallel()
 		inbox := newInbox(t, symfony.InboxTable)
 		report := run(t, inbox, pgtest.NewRole(t, inbox, `GRANT INSERT ON messenger_inbox TO {role}`).URL)
 		wantResult(t, report, drill.ResultNotTried, postgres.ReasonPermissionDenied)
@@ -227,11 +241,13 @@ func TestRun_ExplainsWhyNotTried(t *testing.T) {
 		wantNothingLeft(t, inbox)
 	})
 	t.Run("row-level security", func(t *testing.T) {
+		t.Parallel()
 		inbox := newInbox(t, symfony.InboxTable, `ALTER TABLE messenger_inbox ENABLE ROW LEVEL SECURITY`)
 		wantResult(t, run(t, pgtest.NewRole(t, inbox, `GRANT ALL ON messenger_inbox TO {role}`).URL),
 			drill.ResultNotTried, dbschema.ReasonRowLevelSecurity)
 	})
 	t.Run("columns that a drill cannot fill", func(t *testing.T) {
+		t.Parallel()
 		inbox := newInbox(t, symfony.InboxTable,
 			`ALTER TABLE messenger_inbox ADD tenant text NOT NULL, ADD "work er" text NOT NULL`)
 		report := run(t, inbox)
@@ -239,6 +255,7 @@ func TestRun_ExplainsWhyNotTried(t *testing.T) {
 		must.Contain(t, report.Message, `"tenant", "work er"`)
 	})
 	t.Run("a publication that refuses to delete the record", func(t *testing.T) {
+		t.Parallel()
 		inbox := newInbox(t, symfony.InboxTable, `ALTER TABLE messenger_inbox REPLICA IDENTITY NOTHING`,
 			`CREATE PUBLICATION feed FOR TABLE messenger_inbox`)
 		report := run(t, inbox)
@@ -246,6 +263,7 @@ func TestRun_ExplainsWhyNotTried(t *testing.T) {
 		wantNothingLeft(t, inbox)
 	})
 	t.Run("a constraint that refuses the record", func(t *testing.T) {
+		t.Parallel()
 		inbox := newInbox(t, symfony.InboxTable,
 			`ALTER TABLE messenger_inbox ADD CONSTRAINT known CHECK (consumer IN ('orders'))`)
 		report := run(t, inbox)
@@ -253,6 +271,7 @@ func TestRun_ExplainsWhyNotTried(t *testing.T) {
 		must.Contain(t, report.Message, "known")
 	})
 	t.Run("transactions that cannot write", func(t *testing.T) {
+		t.Parallel()
 		wantResult(t, run(t, newInbox(t, symfony.InboxTable)+"&options=-cdefault_transaction_read_only%3Don"),
 			drill.ResultNotTried, postgres.ReasonReadOnly)
 	})
@@ -261,6 +280,7 @@ func TestRun_ExplainsWhyNotTried(t *testing.T) {
 			postgres.ReasonAuthenticationFailed)
 	})
 	t.Run("a pooler with two server connections", func(t *testing.T) {
+		t.Parallel()
 		inbox := newInbox(t, symfony.InboxTable)
 		small := pgbouncer.Run(t, s, pgbouncer.Options{Mode: pgbouncer.Transaction, PoolSize: 2})
 		report := runWithShortTimeout(t, small.URL(pgtest.DatabaseOf(t, inbox)))

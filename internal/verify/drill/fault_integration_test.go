@@ -55,6 +55,7 @@ func killAfter(t *testing.T, url string, delay time.Duration) {
 }
 
 func TestRun_CleansUpAfterKilledDrill(t *testing.T) {
+	t.Parallel()
 	inbox := newInbox(t, symfony.InboxTable)
 	usual := run(t, inbox)
 	wantResult(t, usual, drill.ResultProven, drill.ReasonProven)
@@ -78,6 +79,7 @@ func TestRun_CleansUpAfterKilledDrill(t *testing.T) {
 }
 
 func TestRun_TimesOutAndReportsLockHolder(t *testing.T) {
+	t.Parallel()
 	inbox := newInbox(t, symfony.InboxTable)
 	holder := connect.Open(t, inbox+"&application_name=migration")
 	tx := must.Get(holder.Begin(t.Context())).Or(t)
@@ -90,6 +92,7 @@ func TestRun_TimesOutAndReportsLockHolder(t *testing.T) {
 }
 
 func TestRun_TableLockedMidway(t *testing.T) {
+	t.Parallel()
 	inbox := newInbox(t, symfony.InboxTable)
 	holder := connect.Open(t, inbox)
 	for range 5 {
@@ -108,6 +111,7 @@ func TestRun_TableLockedMidway(t *testing.T) {
 }
 
 func TestRun_ExcludesConcurrentDrills(t *testing.T) {
+	t.Parallel()
 	inbox := newInbox(t, symfony.InboxTable)
 	const atOnce = 6
 	var reports []<-chan drill.Report
@@ -127,6 +131,7 @@ func TestRun_ExcludesConcurrentDrills(t *testing.T) {
 
 // A drill that lost its lock may collide with another drill, and must not report that as a violation.
 func TestRun_NotTriedAfterLosingLock(t *testing.T) {
+	t.Parallel()
 	inbox := newInbox(t, symfony.InboxTable)
 	admin := connect.Open(t, inbox)
 	for range 5 {
@@ -154,6 +159,7 @@ func TestRun_NotTriedAfterLosingLock(t *testing.T) {
 }
 
 func TestRun_ServerRestartsMidway(t *testing.T) {
+	t.Parallel()
 	s := pgtest.Run(t, pgtest.Options{})
 	inbox := s.URL("postgres")
 	pgtest.ExecuteAt(t, inbox, symfony.InboxTable)
@@ -175,6 +181,7 @@ func TestRun_ServerRestartsMidway(t *testing.T) {
 }
 
 func TestRun_CleansUpWhenCanceled(t *testing.T) {
+	t.Parallel()
 	inbox := newInbox(t, symfony.InboxTable)
 	for range 10 {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Duration(rand.IntN(200))*time.Millisecond)

@@ -15,9 +15,11 @@ import (
 )
 
 func TestRun_UsesContractTimeZone(t *testing.T) {
+	t.Parallel()
 	for _, zone := range []string{"", "UTC", "Europe/Paris", "Asia/Kolkata", "America/St_Johns"} {
 		for _, column := range []string{"timestamp(0)", "timestamp", "timestamptz(0)"} {
 			t.Run(zone+" "+column, func(t *testing.T) {
+				t.Parallel()
 				inbox := newInbox(t, strings.Replace(symfony.InboxTable, "timestamp(0)", column, 1))
 				pgtest.ExecuteAt(t, inbox,
 					fmt.Sprintf(`ALTER ROLE postgres IN DATABASE %q SET timezone = 'Asia/Tokyo'`,
@@ -35,6 +37,7 @@ func TestRun_UsesContractTimeZone(t *testing.T) {
 
 // The remaining checks are skipped, because they would commit records with a wrong timestamp.
 func TestRun_ReportsTriggerThatChangesTime(t *testing.T) {
+	t.Parallel()
 	for name, test := range map[string]struct {
 		column, time string // time is the value that the trigger writes
 		says         string

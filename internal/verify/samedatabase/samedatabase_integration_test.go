@@ -34,6 +34,7 @@ func wantReason(t *testing.T, verdict samedatabase.Verdict, reason string, says 
 }
 
 func TestCompare_SameDatabaseByAnyRoute(t *testing.T) {
+	t.Parallel()
 	s := pgtest.Shared(t)
 	direct := s.NewDatabase(t)
 	pgtest.ExecuteAt(t, direct, symfony.InboxTable)
@@ -58,6 +59,7 @@ func TestCompare_SameDatabaseByAnyRoute(t *testing.T) {
 }
 
 func TestCompare_OtherDatabase(t *testing.T) {
+	t.Parallel()
 	s := pgtest.Shared(t)
 	inbox, other := s.NewDatabase(t), s.NewDatabase(t)
 	pgtest.ExecuteAt(t, inbox, symfony.InboxTable)
@@ -70,6 +72,7 @@ func TestCompare_OtherDatabase(t *testing.T) {
 }
 
 func TestCompare_OtherServer(t *testing.T) {
+	t.Parallel()
 	other := pgtest.Run(t, pgtest.Options{})
 	wantReason(t, compare(t, pgtest.Shared(t).URL("postgres"), other.URL("postgres")), samedatabase.ReasonDatabaseMismatch,
 		"another server")
@@ -77,6 +80,7 @@ func TestCompare_OtherServer(t *testing.T) {
 
 // The owner of a server can override the lock function to refuse every lock.
 func TestCompare_DetectsImpostor(t *testing.T) {
+	t.Parallel()
 	other := pgtest.Run(t, pgtest.Options{})
 	pgtest.ExecuteAt(t, other.URL("postgres"),
 		"CREATE FUNCTION public.pg_try_advisory_xact_lock(bigint) RETURNS boolean LANGUAGE sql AS 'SELECT false'",
@@ -86,6 +90,7 @@ func TestCompare_DetectsImpostor(t *testing.T) {
 }
 
 func TestCompare_ReplicaAndPromotedClone(t *testing.T) {
+	t.Parallel()
 	s := pgtest.Run(t, pgtest.Options{})
 	inbox := s.URL("postgres")
 	pgtest.ExecuteAt(t, inbox, symfony.InboxTable)
@@ -101,6 +106,7 @@ func TestCompare_ReplicaAndPromotedClone(t *testing.T) {
 }
 
 func TestCompare_WithoutSystemIdentifier(t *testing.T) {
+	t.Parallel()
 	s := pgtest.Run(t, pgtest.Options{})
 	for _, name := range []string{"inbox", "other"} {
 		must.Succeed(t, s.CreateDatabase(t.Context(), name))
@@ -114,6 +120,7 @@ func TestCompare_WithoutSystemIdentifier(t *testing.T) {
 }
 
 func TestCompare_ResolvesHandlerTable(t *testing.T) {
+	t.Parallel()
 	inbox := pgtest.Shared(t).NewDatabase(t)
 	handler := inbox + "&options=-csearch_path%3Dapp,public"
 	pgtest.ExecuteAt(t, inbox, "CREATE SCHEMA app")
@@ -130,6 +137,7 @@ func TestCompare_ResolvesHandlerTable(t *testing.T) {
 }
 
 func TestCompare_ReadOnlyHandler(t *testing.T) {
+	t.Parallel()
 	inbox := pgtest.Shared(t).NewDatabase(t)
 	pgtest.ExecuteAt(t, inbox, symfony.InboxTable)
 	wantReason(t, compare(t, inbox, inbox+"&options=-cdefault_transaction_read_only%3Don"), samedatabase.ReasonReadOnly,
@@ -137,6 +145,7 @@ func TestCompare_ReadOnlyHandler(t *testing.T) {
 }
 
 func TestCompare_TimesOutOnExhaustedPooler(t *testing.T) {
+	t.Parallel()
 	s := pgtest.Shared(t)
 	name := pgtest.DatabaseOf(t, s.NewDatabase(t))
 	small := pgbouncer.Run(t, s, pgbouncer.Options{Mode: pgbouncer.Transaction, PoolSize: 1})
