@@ -37,6 +37,7 @@ func (i *inbox) pruneBefore(cutoff string) {
 
 // The server's clock cannot be set, so the test passes an exact cutoff to the scanner.
 func TestPrune_KeepsRecordAtCutoff(t *testing.T) {
+	t.Parallel()
 	cases := []struct {
 		name, columnType, zone, cutoff string
 		expired, kept                  []string
@@ -64,6 +65,7 @@ func TestPrune_KeepsRecordAtCutoff(t *testing.T) {
 	for _, c := range cases {
 		for _, layout := range layouts {
 			t.Run(c.name+" "+layout.name, func(t *testing.T) {
+				t.Parallel()
 				i := layout.newInbox(t, c.columnType)
 				for n, at := range append(append([]string{}, c.expired...), c.kept...) {
 					i.exec(`INSERT INTO messenger_inbox VALUES ('orders', $1, '`+at+`')`, fmt.Sprint(n))
@@ -80,7 +82,8 @@ func TestPrune_KeepsRecordAtCutoff(t *testing.T) {
 }
 
 func TestPrune_IgnoresSessionTimeZone(t *testing.T) {
-	i := symfonyLayout.newInbox(t, "timestamp(0) without time zone")
+	t.Parallel()
+	i := newInbox(t)
 	i.contract.TimeZone = "Asia/Tokyo"
 	i.exec(`ALTER DATABASE ` + pgx.Identifier{i.conn.Config().Database}.Sanitize() + ` SET TimeZone = 'America/Los_Angeles'`)
 	i.exec(`INSERT INTO messenger_inbox

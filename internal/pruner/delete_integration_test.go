@@ -20,6 +20,7 @@ import (
 
 // The DELETE waits for the lock on an expired record, and must then evaluate the new row version.
 func TestPrune_RechecksConcurrentlyUpdatedRecord(t *testing.T) {
+	t.Parallel()
 	for _, layout := range layouts {
 		for name, times := range map[string]string{
 			"ties":           "'2026-01-01'",
@@ -29,6 +30,7 @@ func TestPrune_RechecksConcurrentlyUpdatedRecord(t *testing.T) {
 				"handled_at = now()": 1, "consumer = 'newsletter'": 1, "message_id = message_id": 0,
 			} {
 				t.Run(layout.name+", "+name+", "+update, func(t *testing.T) {
+					t.Parallel()
 					i := layout.newInbox(t, "timestamptz")
 					i.exec(`INSERT INTO messenger_inbox SELECT 'orders', n::text, ` + times + ` FROM generate_series(1, 300) n`)
 					i.expectKeptAfterUpdate(update, kept, name == "ties")
@@ -88,8 +90,10 @@ func commitOnceBlocking(ctx context.Context, watcher, worker *pgx.Conn) error {
 
 // The server's clock cannot be set, so the test pretends that the run has seen a later time.
 func TestPrune_StopsWhenClockMovesBack(t *testing.T) {
+	t.Parallel()
 	for _, layout := range layouts {
 		t.Run(layout.name, func(t *testing.T) {
+			t.Parallel()
 			i := layout.newInbox(t, "timestamptz")
 			i.exec(`INSERT INTO messenger_inbox SELECT 'orders', n::text, '2026-01-01' FROM generate_series(1, 2000) n`)
 			conn := i.connect(i.url)
@@ -108,7 +112,8 @@ func TestPrune_StopsWhenClockMovesBack(t *testing.T) {
 }
 
 func TestPrune_FailsWhenRowLevelSecurityIsEnabled(t *testing.T) {
-	i := symfonyLayout.newInbox(t, "timestamptz")
+	t.Parallel()
+	i := newInbox(t)
 	i.fill(3000, week+24*time.Hour)
 	role := i.as(`GRANT SELECT, DELETE ON messenger_inbox TO {role}`)
 	o := i.options()
@@ -127,7 +132,8 @@ func TestPrune_FailsWhenRowLevelSecurityIsEnabled(t *testing.T) {
 }
 
 func TestPrune_FailsWhenPublicationForbidsDeletes(t *testing.T) {
-	i := symfonyLayout.newInbox(t, "timestamptz")
+	t.Parallel()
+	i := newInbox(t)
 	i.exec("ALTER TABLE messenger_inbox REPLICA IDENTITY NOTHING")
 	i.fill(1000, week+time.Hour)
 	o := i.options()
@@ -150,8 +156,10 @@ func TestPrune_FailsWhenPublicationForbidsDeletes(t *testing.T) {
 
 // After the change, PostgreSQL would compare in the session's time zone: twelve hours off here.
 func TestPrune_StopsWhenTimeTypeChanges(t *testing.T) {
+	t.Parallel()
 	for _, layout := range layouts {
 		t.Run(layout.name, func(t *testing.T) {
+			t.Parallel()
 			i := layout.newInbox(t, "timestamptz")
 			i.fill(4000, week-100*time.Hour)
 			const inside = "SELECT count(*) FROM messenger_inbox WHERE handled_at > now() - interval '7 days' + interval '1 minute'"
@@ -170,9 +178,11 @@ func TestPrune_StopsWhenTimeTypeChanges(t *testing.T) {
 }
 
 func TestPrune_StopsWhenTableIsReplaced(t *testing.T) {
+	t.Parallel()
 	for _, layout := range layouts {
 		t.Run(layout.name, func(t *testing.T) {
-			i := newInbox(t, "timestamptz")
+			t.Parallel()
+			i := newInbox(t)
 			i.partitioned("HASH (message_id)", layout, fourByHash...)
 			i.fill(4000, week+time.Hour)
 			archived := int64(0)
@@ -190,7 +200,8 @@ func TestPrune_StopsWhenTableIsReplaced(t *testing.T) {
 }
 
 func TestPrune_ContinuesWhenTableIsRewritten(t *testing.T) {
-	i := symfonyLayout.newInbox(t, "timestamptz")
+	t.Parallel()
+	i := newInbox(t)
 	i.fill(4000, week+time.Hour)
 	r := i.during(i.options(), func() { i.exec("VACUUM FULL messenger_inbox") })
 	i.expect(r, ResultDone, ReasonCompleted, 4000)

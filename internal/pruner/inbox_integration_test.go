@@ -18,11 +18,7 @@ import (
 	"github.com/messaginginbox/operator/test/support/pgtest"
 )
 
-func TestMain(m *testing.M) {
-	// Use production durability, so that the benchmarks include the cost of writes.
-	settings := map[string]string{"fsync": "on", "full_page_writes": "on", "shared_buffers": "1GB", "max_wal_size": "8GB"}
-	os.Exit(pgtest.Main(m, pgtest.Options{Settings: settings}))
-}
+func TestMain(m *testing.M) { os.Exit(pgtest.Main(m, pgtest.Options{})) }
 
 // week is the retention of the tests.
 const week = 7 * 24 * time.Hour
@@ -39,12 +35,16 @@ type inbox struct {
 var defaultContract = dbschema.Contract{Schema: "public", Table: "messenger_inbox", Transport: "consumer",
 	MessageID: "message_id", HandledAt: "handled_at"}
 
-// newInbox makes a table with an index on the timestamp, whose type is columnType.
-func newInbox(t testing.TB, columnType string) *inbox {
+// symfonyTime is the type of the time column in Symfony's table.
+const symfonyTime = "timestamp(0)"
+
+// newInbox creates Symfony's table in a new database of the shared server.
+func newInbox(t testing.TB) *inbox {
 	t.Helper()
-	return newInboxOf(t, defaultContract, columnType)
+	return newInboxOf(t, defaultContract, symfonyTime)
 }
 
+// newInboxOf is like newInbox, but with other names or another type of the time column.
 func newInboxOf(t testing.TB, c dbschema.Contract, columnType string) *inbox {
 	t.Helper()
 	return newInboxAt(t, pgtest.Shared(t).NewDatabase(t), c, columnType)
@@ -54,13 +54,14 @@ func newInboxAt(t testing.TB, url string, c dbschema.Contract, columnType string
 	t.Helper()
 	i := &inbox{t: t, url: url, contract: c, table: pgx.Identifier{c.Schema, c.Table}.Sanitize()}
 	i.conn = i.connect(i.url)
+	i.exec("SET TimeZone = 'UTC'") // as Symfony writes its timestamps
 	quote := func(name string) string { return pgx.Identifier{name}.Sanitize() }
 	if c.Schema != "public" {
 		i.exec("CREATE SCHEMA " + quote(c.Schema))
 	}
-	i.exec(fmt.Sprintf("CREATE TABLE %s (%s varchar(190) NOT NULL, %s varchar(255) NOT NULL, %s %s NOT NULL, PRIMARY KEY (%s, %s))",
+	i.exec(fmt.Sprintf("CREATE TABLE %s (%s varchar(190) NOT NULL, %s varchar(190) NOT NULL, %s %s NOT NULL, PRIMARY KEY (%s, %s))",
 		i.table, quote(c.Transport), quote(c.MessageID), quote(c.HandledAt), columnType, quote(c.Transport), quote(c.MessageID)))
-	i.exec(fmt.Sprintf("CREATE INDEX ON %s (%s)", i.table, quote(c.HandledAt)))
+	i.exec(fmt.Sprintf("CREATE INDEX ON %s (%s, %s)", i.table, quote(c.Transport), quote(c.HandledAt)))
 	return i
 }
 
@@ -142,8 +143,8 @@ var (
 // newInbox creates an inbox table with this layout.
 func (l indexLayout) newInbox(t testing.TB, columnType string) *inbox {
 	t.Helper()
-	i := newInbox(t, columnType)
-	i.exec("DROP INDEX messenger_inbox_handled_at_idx")
+	i := newInboxOf(t, defaultContract, columnType)
+	i.exec("DROP INDEX messenger_inbox_consumer_handled_at_idx")
 	l.createIndex(i)
 	return i
 }

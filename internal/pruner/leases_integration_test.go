@@ -38,9 +38,11 @@ func (i *inbox) backdateLeases(days int) {
 }
 
 func TestPrune_HonorsOtherLeasesUntilTheyExpire(t *testing.T) {
+	t.Parallel()
 	for _, columnType := range []string{"timestamp(0)", "timestamptz"} {
 		t.Run(columnType, func(t *testing.T) {
-			i := newInbox(t, columnType)
+			t.Parallel()
+			i := symfonyLayout.newInbox(t, columnType)
 			const expired = 1500
 			i.fill(expired, week+time.Hour)
 			i.exec("INSERT INTO messenger_inbox VALUES ('orders', 'young', now())")
@@ -76,7 +78,8 @@ func TestPrune_HonorsOtherLeasesUntilTheyExpire(t *testing.T) {
 }
 
 func TestPrune_DoesNotTreatLeasesAsRecords(t *testing.T) {
-	i := newInbox(t, "timestamp(0)")
+	t.Parallel()
+	i := newInbox(t)
 	i.publish(green, 100*time.Hour, "orders")
 	i.backdateLeases(8) // green has expired
 	i.publish(blue, week, "orders", "mail")
@@ -95,12 +98,14 @@ func TestPrune_DoesNotTreatLeasesAsRecords(t *testing.T) {
 }
 
 func TestPrune_RefusesUnreadableLeases(t *testing.T) {
+	t.Parallel()
 	for name, id := range map[string]string{
 		"later version": "1b0f" + strings.Repeat("0", 28),
 		"garbage":       "'; DROP TABLE messenger_inbox; --",
 	} {
 		t.Run(name, func(t *testing.T) {
-			i := newInbox(t, "timestamptz")
+			t.Parallel()
+			i := newInbox(t)
 			i.fill(100, week+time.Hour)
 			i.publish(green, time.Hour, "orders")
 			i.exec("INSERT INTO messenger_inbox SELECT consumer, $1, handled_at FROM messenger_inbox WHERE consumer = $2",
@@ -117,7 +122,9 @@ func TestPrune_RefusesUnreadableLeases(t *testing.T) {
 }
 
 func TestPrune_HonorsLeaseWrittenDuringRun(t *testing.T) {
+	t.Parallel()
 	const (
+		byTime  = "CREATE INDEX ON messenger_inbox (handled_at)"
 		ties    = "UPDATE messenger_inbox SET handled_at = '2020-01-01'"
 		idFirst = "ALTER TABLE messenger_inbox DROP CONSTRAINT messenger_inbox_pkey, ADD PRIMARY KEY (message_id, consumer)"
 	)
@@ -127,7 +134,9 @@ func TestPrune_HonorsLeaseWrittenDuringRun(t *testing.T) {
 		transport string
 		stops     bool
 	}{
-		"by time":             {"", 300 * time.Hour, "orders", true},
+		"time index":          {byTime, 300 * time.Hour, "orders", true},
+		"ties, time index":    {byTime + ";" + ties, 300 * time.Hour, "orders", true},
+		"Symfony's index":     {"", 300 * time.Hour, "orders", true},
 		"id first":            {idFirst, 300 * time.Hour, "orders", true},
 		"timestamp ties":      {ties, 300 * time.Hour, "orders", true},
 		"shorter lease":       {"", 100 * time.Hour, "orders", false},
@@ -135,7 +144,8 @@ func TestPrune_HonorsLeaseWrittenDuringRun(t *testing.T) {
 		"shorter lease, ties": {ties, 100 * time.Hour, "orders", false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			i := newInbox(t, "timestamptz")
+			t.Parallel()
+			i := newInbox(t)
 			i.fill(2000, week+time.Hour)
 			i.exec(test.prepare, pgx.QueryExecModeSimpleProtocol)
 			o := i.options()
@@ -154,7 +164,8 @@ func TestPrune_HonorsLeaseWrittenDuringRun(t *testing.T) {
 }
 
 func TestPrune_StopsWhenExpiredLeaseIsRefreshed(t *testing.T) {
-	i := symfonyLayout.newInbox(t, "timestamp(0)")
+	t.Parallel()
+	i := newInbox(t)
 	i.fill(2000, week+time.Hour)
 	i.publish(green, 300*time.Hour, "orders")
 	i.backdateLeases(15)
@@ -166,7 +177,8 @@ func TestPrune_StopsWhenExpiredLeaseIsRefreshed(t *testing.T) {
 
 // A Job on a node that cannot reach the API server keeps running after the retention is raised.
 func TestPrune_StopsWhenOwnLeaseGrows(t *testing.T) {
-	i := newInbox(t, "timestamptz")
+	t.Parallel()
+	i := newInbox(t)
 	i.fill(2000, week+time.Hour)
 	i.publish(blue, week, "orders")
 	o := i.options()
@@ -199,7 +211,8 @@ func (i *inbox) pruneWhile(o Options, action func()) (report Report, remaining i
 }
 
 func TestDelete_IsBlockedByUnknownLease(t *testing.T) {
-	i := newInbox(t, "timestamp(0)")
+	t.Parallel()
+	i := newInbox(t)
 	i.fill(100, week+time.Hour)
 	i.publish(green, 300*time.Hour, "orders")
 	d, deletion := i.deletion()
@@ -234,7 +247,8 @@ func (i *inbox) deletion() (*deleter, statement) {
 }
 
 func TestDelete_ChecksLeasesOncePerStatement(t *testing.T) {
-	i := newInbox(t, "timestamp(0)")
+	t.Parallel()
+	i := newInbox(t)
 	i.fill(20_000, 0)
 	i.exec("VACUUM ANALYZE messenger_inbox")
 	i.publish(green, time.Hour, "orders")

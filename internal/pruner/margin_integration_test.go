@@ -26,6 +26,7 @@ func inZone(t *testing.T, columnType, written, mapped string) *inbox {
 }
 
 func TestPrune_KeepsRecordsInUnverifiedZone(t *testing.T) {
+	t.Parallel()
 	for _, zones := range []struct{ written, mapped string }{
 		{"UTC", "Europe/Rome"}, {"UTC", "Asia/Tokyo"}, {"Asia/Tokyo", "UTC"}, {"Etc/GMT+12", "Etc/GMT-14"}, {"Etc/GMT-14", "Etc/GMT+12"},
 	} {
@@ -51,8 +52,10 @@ func TestPrune_KeepsRecordsInUnverifiedZone(t *testing.T) {
 
 // The column's type changes between the verification of its time zone and the run.
 func TestPrune_IgnoresMarginOfOtherColumnType(t *testing.T) {
+	t.Parallel()
 	for _, changed := range []bool{false, true} {
 		t.Run(fmt.Sprintf("changed=%t", changed), func(t *testing.T) {
+			t.Parallel()
 			i := symfonyLayout.newInbox(t, "timestamptz")
 			i.exec("INSERT INTO messenger_inbox SELECT 'orders', n::text, " +
 				"clock_timestamp() - n * interval '1 hour' - interval '1 minute' FROM generate_series(0, 240) AS n")
@@ -75,6 +78,7 @@ func TestPrune_IgnoresMarginOfOtherColumnType(t *testing.T) {
 
 // Doctrine's datetime type writes UTC without an offset, which this session reads as Tokyo time.
 func TestPrune_KeepsRecordsWrittenWithoutOffset(t *testing.T) {
+	t.Parallel()
 	i := symfonyLayout.newInbox(t, "timestamptz")
 	i.exec("SET timezone = 'Asia/Tokyo'")
 	i.exec(`INSERT INTO messenger_inbox
@@ -86,6 +90,7 @@ func TestPrune_KeepsRecordsWrittenWithoutOffset(t *testing.T) {
 }
 
 func TestPrune_AppliesZoneMargin(t *testing.T) {
+	t.Parallel()
 	hours := func(n int) *time.Duration { d := time.Duration(n) * time.Hour; return &d }
 	for name, test := range map[string]struct {
 		column  string
@@ -115,6 +120,7 @@ func TestPrune_AppliesZoneMargin(t *testing.T) {
 		})
 	}
 	t.Run("that is negative", func(t *testing.T) {
+		t.Parallel()
 		i := symfonyLayout.newInbox(t, "timestamp")
 		o := i.options()
 		o.ZoneMargin = hours(-1)

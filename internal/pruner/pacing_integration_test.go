@@ -12,9 +12,10 @@ import (
 )
 
 func TestPrune_UsesSmallBatchesOnlyWhileOthersWrite(t *testing.T) {
+	t.Parallel()
 	server := pgtest.Run(t, pgtest.Options{Settings: map[string]string{"autovacuum": "off"}})
 	for _, othersWrite := range []bool{false, true} {
-		i := newInboxAt(t, server.NewDatabase(t), defaultContract, "timestamptz")
+		i := newInboxAt(t, server.NewDatabase(t), defaultContract, symfonyTime)
 		i.fill(10_000, week+time.Hour)
 		unprivileged := i.connect(i.as("GRANT SELECT, DELETE ON messenger_inbox TO {role}").URL)
 		var deleted, largest int64
@@ -30,9 +31,11 @@ func TestPrune_UsesSmallBatchesOnlyWhileOthersWrite(t *testing.T) {
 }
 
 func TestPrune_WaitsForLaggingReplica(t *testing.T) {
-	i := symfonyLayout.newInbox(t, "timestamptz")
+	t.Parallel()
+	server := pgtest.Run(t, pgtest.Options{})
+	i := newInboxAt(t, server.URL("postgres"), defaultContract, symfonyTime)
 	i.fill(3000, week+time.Hour)
-	replica := pgtest.Shared(t).RunReplica(t, pgtest.Options{})
+	replica := server.RunReplica(t, pgtest.Options{})
 	follower := i.connect(replica.URL("postgres"))
 	pgtest.Execute(t, follower, "SELECT pg_wal_replay_pause()")
 	o := i.options()
@@ -54,7 +57,8 @@ func TestPrune_WaitsForLaggingReplica(t *testing.T) {
 }
 
 func TestPrune_WaitsForInactiveReplicationSlot(t *testing.T) {
-	i := newInboxAt(t, pgtest.Run(t, pgtest.Options{}).URL("postgres"), defaultContract, "timestamptz")
+	t.Parallel()
+	i := newInboxAt(t, pgtest.Run(t, pgtest.Options{}).URL("postgres"), defaultContract, symfonyTime)
 	i.fill(3000, week+time.Hour)
 	i.exec("SELECT pg_create_physical_replication_slot('away', true)")
 	o := i.options()

@@ -12,9 +12,11 @@ import (
 )
 
 func TestPrune_KeepsRecordsOfDetachedPartition(t *testing.T) {
+	t.Parallel()
 	for _, layout := range layouts {
 		t.Run(layout.name, func(t *testing.T) {
-			i := newInbox(t, "timestamptz")
+			t.Parallel()
+			i := newInbox(t)
 			i.partitioned("HASH (message_id)", layout, fourByHash...)
 			i.fill(4000, week+time.Hour)
 			var detached int64
@@ -30,9 +32,11 @@ func TestPrune_KeepsRecordsOfDetachedPartition(t *testing.T) {
 }
 
 func TestPrune_ReportsLockedPartition(t *testing.T) {
+	t.Parallel()
 	for _, mode := range []string{"ACCESS EXCLUSIVE", "SHARE"} {
 		t.Run(mode, func(t *testing.T) {
-			i := newInbox(t, "timestamptz")
+			t.Parallel()
+			i := newInbox(t)
 			i.partitioned("HASH (message_id)", symfonyLayout, fourByHash...)
 			i.fill(200, week+time.Hour)
 			other := i.connect(i.url)
@@ -64,9 +68,11 @@ func (i *inbox) partitioned(by string, layout indexLayout, partitions ...string)
 }
 
 func TestPrune_DeletesFromAllPartitions(t *testing.T) {
+	t.Parallel()
 	for _, layout := range layouts {
 		t.Run(layout.name, func(t *testing.T) {
-			i := newInbox(t, "timestamptz")
+			t.Parallel()
+			i := newInbox(t)
 			i.partitioned("HASH (message_id)", layout, fourByHash...)
 			i.fill(9000, week+time.Hour)
 			i.exec(`INSERT INTO messenger_inbox SELECT 'mails', n::text, now() - interval '6 days'
@@ -81,9 +87,10 @@ func TestPrune_DeletesFromAllPartitions(t *testing.T) {
 
 // Unlike durations, page accesses barely depend on the machine's load.
 func TestPrune_PartitionsAddFewPageAccesses(t *testing.T) {
+	t.Parallel()
 	const records = 120_000
 	pages := func(partitions ...string) float64 {
-		i := newInbox(t, "timestamptz")
+		i := newInbox(t)
 		if len(partitions) > 0 {
 			i.partitioned(partitions[0], symfonyLayout, partitions[1:]...)
 		}
@@ -107,7 +114,8 @@ func TestPrune_PartitionsAddFewPageAccesses(t *testing.T) {
 }
 
 func TestPrune_NeedsNoPrivilegesOnPartitions(t *testing.T) {
-	i := newInbox(t, "timestamptz")
+	t.Parallel()
+	i := newInbox(t)
 	i.partitioned("HASH (message_id)", symfonyLayout, fourByHash...)
 	i.fill(3000, week+time.Hour)
 	role := i.as("GRANT SELECT, DELETE ON messenger_inbox TO {role}")
@@ -115,7 +123,8 @@ func TestPrune_NeedsNoPrivilegesOnPartitions(t *testing.T) {
 }
 
 func TestPrune_FiresStatementTriggersOfParent(t *testing.T) {
-	i := newInbox(t, "timestamptz")
+	t.Parallel()
+	i := newInbox(t)
 	i.partitioned("HASH (message_id)", symfonyLayout, fourByHash...)
 	i.fill(3000, week+time.Hour)
 	i.exec(`CREATE TABLE audit (records bigint)`)
@@ -131,10 +140,11 @@ func TestPrune_FiresStatementTriggersOfParent(t *testing.T) {
 
 // After an interrupted DETACH CONCURRENTLY, the partition no longer belongs to the inbox.
 func TestPrune_KeepsRecordsOfPartitionPendingDetach(t *testing.T) {
+	t.Parallel()
 	if pgtest.MajorVersion(t) < 14 {
 		t.Skip("this version detaches in one transaction")
 	}
-	i := newInbox(t, "timestamptz")
+	i := newInbox(t)
 	i.partitioned("HASH (message_id)", symfonyLayout, fourByHash...)
 	i.fill(3000, week+time.Hour)
 	reader, other := i.connect(i.url), i.connect(i.url)
@@ -149,7 +159,8 @@ func TestPrune_KeepsRecordsOfPartitionPendingDetach(t *testing.T) {
 }
 
 func TestPrune_ReportsRecordsOfAttachedPartition(t *testing.T) {
-	i := newInbox(t, "timestamptz")
+	t.Parallel()
+	i := newInbox(t)
 	i.partitioned("LIST (consumer)", symfonyLayout, "FOR VALUES IN ('orders')")
 	i.fill(1000, week+time.Hour)
 	i.exec("CREATE TABLE more (LIKE messenger_inbox)")
@@ -164,9 +175,11 @@ func TestPrune_ReportsRecordsOfAttachedPartition(t *testing.T) {
 
 // Records in different partitions have the same ctid.
 func TestPrune_DistinguishesTiesByPartition(t *testing.T) {
+	t.Parallel()
 	for _, layout := range layouts {
 		t.Run(layout.name, func(t *testing.T) {
-			i := newInbox(t, "timestamptz")
+			t.Parallel()
+			i := newInbox(t)
 			i.partitioned("LIST (consumer)", layout, "FOR VALUES IN ('orders')", "FOR VALUES IN ('newsletter')", "DEFAULT")
 			i.exec(`INSERT INTO messenger_inbox SELECT transport, n::text, '2026-01-01 10:00:00.123456+00'
 				FROM generate_series(1, 3000) n, unnest(ARRAY['orders', 'newsletter']) transport`)

@@ -15,7 +15,8 @@ import (
 )
 
 func TestPrune_RefusesInvalidOptionsAndTables(t *testing.T) {
-	i := symfonyLayout.newInbox(t, "timestamptz")
+	t.Parallel()
+	i := newInbox(t)
 	i.fill(100, week+time.Hour)
 	i.exec("CREATE VIEW a_view AS SELECT * FROM messenger_inbox")
 	i.exec("CREATE TABLE no_key (LIKE messenger_inbox)")
@@ -56,6 +57,7 @@ func TestPrune_RefusesInvalidOptionsAndTables(t *testing.T) {
 }
 
 func TestPrune_RenewsButRefusesToDeleteWithoutIndex(t *testing.T) {
+	t.Parallel()
 	const drop = "DROP INDEX messenger_inbox_consumer_handled_at_idx"
 	for name, prepare := range map[string]func(*inbox){
 		"no index":   func(i *inbox) { i.exec(drop) },
@@ -67,6 +69,7 @@ func TestPrune_RenewsButRefusesToDeleteWithoutIndex(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			i, o := newApplication(t)
 			prepare(i)
 			i.scannedAgo(blue, time.Minute)
@@ -86,8 +89,10 @@ func TestPrune_RenewsButRefusesToDeleteWithoutIndex(t *testing.T) {
 }
 
 func TestPrune_NeedsOnlySelectAndDelete(t *testing.T) {
+	t.Parallel()
 	for _, layout := range layouts {
 		t.Run(layout.name, func(t *testing.T) {
+			t.Parallel()
 			i := layout.newInbox(t, "timestamp(0) without time zone")
 			i.fill(1000, week+time.Hour)
 			i.url = i.as("GRANT SELECT, DELETE ON messenger_inbox TO {role}").URL
@@ -97,7 +102,8 @@ func TestPrune_NeedsOnlySelectAndDelete(t *testing.T) {
 }
 
 func TestPrune_NamesMissingPrivilege(t *testing.T) {
-	i := symfonyLayout.newInbox(t, "timestamptz")
+	t.Parallel()
+	i := newInbox(t)
 	i.url = i.as("GRANT SELECT ON messenger_inbox TO {role}").URL
 	r := i.prune(i.options())
 	i.expect(r, ResultRefused, postgres.ReasonPermissionDenied, 0)
@@ -107,8 +113,9 @@ func TestPrune_NamesMissingPrivilege(t *testing.T) {
 	}
 }
 
+// The test is serial, because the replica copies every database of the shared server.
 func TestPrune_RefusesReadOnlyServer(t *testing.T) {
-	i := symfonyLayout.newInbox(t, "timestamptz")
+	i := newInbox(t)
 	t.Run("a replica", func(t *testing.T) {
 		replica := pgtest.Shared(t).RunReplica(t, pgtest.Options{})
 		conn := i.connect(replica.URL(i.conn.Config().Database))
@@ -123,6 +130,7 @@ func TestPrune_RefusesReadOnlyServer(t *testing.T) {
 }
 
 func TestPrune_RefusesRowLevelSecurity(t *testing.T) {
+	t.Parallel()
 	for name, test := range map[string]struct {
 		statements []string
 		advice     string // "" when the run deletes all that is expired
@@ -136,7 +144,8 @@ func TestPrune_RefusesRowLevelSecurity(t *testing.T) {
 			`ALTER TABLE messenger_inbox FORCE ROW LEVEL SECURITY`}, "NO FORCE ROW LEVEL SECURITY"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			i := symfonyLayout.newInbox(t, "timestamptz")
+			t.Parallel()
+			i := newInbox(t)
 			i.fill(3000, week+24*time.Hour)
 			role := i.as(append([]string{`GRANT SELECT, DELETE ON messenger_inbox TO {role}`,
 				`ALTER TABLE messenger_inbox ENABLE ROW LEVEL SECURITY`}, test.statements...)...)
@@ -156,6 +165,7 @@ func TestPrune_RefusesRowLevelSecurity(t *testing.T) {
 
 // With such a rule, the server would report the row count of the rule's statement.
 func TestPrune_RefusesInsteadRule(t *testing.T) {
+	t.Parallel()
 	for name, rule := range map[string]string{
 		"nothing instead":              `DO INSTEAD NOTHING`,
 		"another DELETE instead":       `DO INSTEAD DELETE FROM other WHERE message_id = OLD.message_id`,
@@ -163,7 +173,8 @@ func TestPrune_RefusesInsteadRule(t *testing.T) {
 		"an UPDATE of another instead": `DO INSTEAD UPDATE other SET consumer = 'gone' WHERE message_id = OLD.message_id`,
 	} {
 		t.Run(name, func(t *testing.T) {
-			i := symfonyLayout.newInbox(t, "timestamptz")
+			t.Parallel()
+			i := newInbox(t)
 			i.exec("CREATE TABLE other (LIKE messenger_inbox)")
 			i.fill(3000, week+time.Hour)
 			i.exec("INSERT INTO other SELECT * FROM messenger_inbox")
@@ -183,7 +194,8 @@ func TestPrune_RefusesInsteadRule(t *testing.T) {
 }
 
 func TestPrune_RefusesMissingReplicaIdentity(t *testing.T) {
-	i := symfonyLayout.newInbox(t, "timestamptz")
+	t.Parallel()
+	i := newInbox(t)
 	i.exec("ALTER TABLE messenger_inbox REPLICA IDENTITY NOTHING; CREATE PUBLICATION all_of_it FOR TABLE messenger_inbox")
 	i.fill(100, week+time.Hour)
 	r := i.prune(i.options())
@@ -197,7 +209,8 @@ func TestPrune_RefusesMissingReplicaIdentity(t *testing.T) {
 }
 
 func TestPrune_RefusesConcurrentRun(t *testing.T) {
-	i := symfonyLayout.newInbox(t, "timestamptz")
+	t.Parallel()
+	i := newInbox(t)
 	i.fill(2000, week+time.Hour)
 	o := i.options()
 	o.BatchSize = 1000
@@ -214,7 +227,8 @@ func TestPrune_RefusesConcurrentRun(t *testing.T) {
 }
 
 func TestPrune_RefusesMessageStore(t *testing.T) {
-	i := symfonyLayout.newInbox(t, "timestamptz")
+	t.Parallel()
+	i := newInbox(t)
 	i.fill(100, week+time.Hour)
 	i.exec("ALTER TABLE messenger_inbox ADD status text DEFAULT 'new', ADD body text")
 	i.expect(i.prune(i.options()), ResultRefused, dbschema.ReasonForeignTable, 0)

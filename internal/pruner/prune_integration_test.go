@@ -17,9 +17,11 @@ import (
 )
 
 func TestPrune_DeletesExactlyExpiredRecords(t *testing.T) {
+	t.Parallel()
 	for _, layout := range layouts {
 		for _, columnType := range []string{"timestamptz", "timestamp(0) without time zone", "timestamp(6) without time zone"} {
 			t.Run(layout.name+", "+columnType, func(t *testing.T) {
+				t.Parallel()
 				i := layout.newInbox(t, columnType)
 				i.exec(`INSERT INTO messenger_inbox
 					SELECT 'orders', 'expired ' || n, now() - interval '7 days 2 seconds' - n * interval '1 minute'
@@ -41,8 +43,10 @@ func TestPrune_DeletesExactlyExpiredRecords(t *testing.T) {
 }
 
 func TestPrune_KeepsUncoveredTransports(t *testing.T) {
+	t.Parallel()
 	for _, layout := range layouts {
 		t.Run(layout.name, func(t *testing.T) {
+			t.Parallel()
 			i := layout.newInbox(t, "timestamp(0) without time zone")
 			i.exec(`INSERT INTO messenger_inbox
 				SELECT CASE n % 4 WHEN 0 THEN 'forgotten' WHEN 1 THEN 'exports' ELSE 'orders' END,
@@ -67,8 +71,10 @@ func TestPrune_KeepsUncoveredTransports(t *testing.T) {
 }
 
 func TestPrune_DryRunOnlyCounts(t *testing.T) {
+	t.Parallel()
 	for _, layout := range layouts {
 		t.Run(layout.name, func(t *testing.T) {
+			t.Parallel()
 			i := layout.newInbox(t, "timestamp(0) without time zone")
 			i.fill(20000, 0)
 			i.exec(`INSERT INTO messenger_inbox SELECT 'orders', 'same ' || n, '2020-01-01' FROM generate_series(1, 777) n`)
@@ -88,8 +94,10 @@ func TestPrune_DryRunOnlyCounts(t *testing.T) {
 }
 
 func TestPrune_StopsAtTimeLimit(t *testing.T) {
+	t.Parallel()
 	for _, layout := range layouts {
 		t.Run(layout.name, func(t *testing.T) {
+			t.Parallel()
 			i := layout.newInbox(t, "timestamptz")
 			i.fill(5000, week+time.Hour)
 			o := i.options()
@@ -107,7 +115,8 @@ func TestPrune_StopsAtTimeLimit(t *testing.T) {
 }
 
 func TestPrune_FinishesBatchWhenInterrupted(t *testing.T) {
-	i := symfonyLayout.newInbox(t, "timestamptz")
+	t.Parallel()
+	i := newInbox(t)
 	i.fill(5000, week+time.Hour)
 	ctx, cancel := context.WithCancel(context.Background())
 	o := i.options()
@@ -128,7 +137,8 @@ func TestPrune_FinishesBatchWhenInterrupted(t *testing.T) {
 }
 
 func TestPrune_DeletesOnlyExpiredRecordsWhenKilled(t *testing.T) {
-	i := symfonyLayout.newInbox(t, "timestamptz")
+	t.Parallel()
+	i := newInbox(t)
 	i.fill(30000, week+time.Hour)
 	i.exec(`INSERT INTO messenger_inbox SELECT 'mails', n::text, now() - interval '6 days 23 hours'
 		FROM generate_series(1, 1000) n`)
@@ -162,7 +172,8 @@ func TestPrune_DeletesOnlyExpiredRecordsWhenKilled(t *testing.T) {
 }
 
 func TestPrune_AcceptsEmptyTable(t *testing.T) {
-	i := newInbox(t, "timestamptz")
+	t.Parallel()
+	i := newInbox(t)
 	r := i.prune(i.options())
 	i.expect(r, ResultDone, ReasonCompleted, 0)
 	if r.OldestRemaining != nil || r.Cutoff == nil {
@@ -171,6 +182,7 @@ func TestPrune_AcceptsEmptyTable(t *testing.T) {
 }
 
 func TestPrune_QuotesIdentifiers(t *testing.T) {
+	t.Parallel()
 	c := defaultContract
 	c.Schema, c.Table, c.HandledAt, c.MessageID, c.Transport = `Sch"ema`, `in'box; DROP TABLE {time}`, `{table} "at" ž`, "id $1", "прт"
 	i := newInboxOf(t, c, "timestamptz")
@@ -179,7 +191,8 @@ func TestPrune_QuotesIdentifiers(t *testing.T) {
 }
 
 func TestPrune_KeepsConcurrentInserts(t *testing.T) {
-	i := symfonyLayout.newInbox(t, "timestamp(0) without time zone")
+	t.Parallel()
+	i := newInbox(t)
 	i.fill(60000, week+time.Hour)
 	worker := i.connect(i.url)
 	pruning, finish := context.WithCancel(t.Context())
@@ -201,10 +214,11 @@ func TestPrune_KeepsConcurrentInserts(t *testing.T) {
 
 // The contract allows nullable columns if the unique key is NULLS NOT DISTINCT.
 func TestPrune_HandlesNulls(t *testing.T) {
+	t.Parallel()
 	if !pgtest.Supports(t, "NULLS NOT DISTINCT") {
 		t.Skip("this version lacks NULLS NOT DISTINCT")
 	}
-	i := newInbox(t, "timestamptz")
+	i := newInbox(t)
 	i.exec(`DROP TABLE messenger_inbox`)
 	i.exec(`CREATE TABLE messenger_inbox (consumer text, message_id text, handled_at timestamptz,
 		UNIQUE NULLS NOT DISTINCT (consumer, message_id))`)

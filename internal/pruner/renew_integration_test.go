@@ -16,6 +16,7 @@ import (
 	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/test/support/connect"
 	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
 	"github.com/messaginginbox/operator/test/symfony"
 )
 
@@ -29,8 +30,7 @@ const (
 // waited in the failure queue for 40 days.
 func newApplication(t testing.TB) (*inbox, Options) {
 	t.Helper()
-	i := symfonyLayout.newInbox(t, "timestamp(0)")
-	i.exec("SET TimeZone = 'UTC'")
+	i := newInbox(t)
 	i.exec(symfony.MessagesTable)
 	i.fill(999, week+day)
 	i.exec("INSERT INTO messenger_inbox VALUES ('orders', $1, now() - interval '40 days')", waitingID)
@@ -85,6 +85,7 @@ func (i *inbox) ageInHours(transport string) int64 {
 }
 
 func TestPrune_RenewsAtOnceAndDeletesAfterTheHold(t *testing.T) {
+	t.Parallel()
 	for name, alter := range map[string]string{
 		"Symfony's table": "ALTER consumer SET NOT NULL",
 		"uuid":            "ALTER message_id TYPE uuid USING message_id::uuid, ALTER handled_at TYPE timestamptz",
@@ -92,6 +93,7 @@ func TestPrune_RenewsAtOnceAndDeletesAfterTheHold(t *testing.T) {
 		"id first":        "DROP CONSTRAINT messenger_inbox_pkey, ADD PRIMARY KEY (message_id, consumer)",
 	} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			i, o := newApplication(t)
 			i.exec("ALTER TABLE messenger_inbox " + alter)
 			_, neverHandled := symfony.PHP("no record")
@@ -114,6 +116,7 @@ func TestPrune_RenewsAtOnceAndDeletesAfterTheHold(t *testing.T) {
 }
 
 func TestPrune_RenewsCoveredTransportsInTheColumnsZone(t *testing.T) {
+	t.Parallel()
 	i, o := newApplication(t)
 	o.Contract.TimeZone, o.Transports = "Asia/Tokyo", append(o.Transports, "future")
 	i.exec(`INSERT INTO messenger_inbox VALUES ('billing', $1, now() - interval '100 hours'),
@@ -125,6 +128,7 @@ func TestPrune_RenewsCoveredTransportsInTheColumnsZone(t *testing.T) {
 }
 
 func TestPrune_KeepsRecordOfMessageThatLeftDuringGap(t *testing.T) {
+	t.Parallel()
 	i, o := newApplication(t)
 	i.exec("UPDATE messenger_inbox SET handled_at = now() - interval '10 days' WHERE message_id = $1", waitingID)
 	i.scannedAgo(blue, 10*day)
@@ -136,6 +140,7 @@ func TestPrune_KeepsRecordOfMessageThatLeftDuringGap(t *testing.T) {
 }
 
 func TestPrune_HoldsAgainWhenQueuesChange(t *testing.T) {
+	t.Parallel()
 	i, o := newApplication(t)
 	i.scannedAgo(blue, time.Minute)
 	o.Renewal.Scope = "other queues"
@@ -143,6 +148,7 @@ func TestPrune_HoldsAgainWhenQueuesChange(t *testing.T) {
 }
 
 func TestPrune_IncompleteScanDoesNotAdvanceTheLease(t *testing.T) {
+	t.Parallel()
 	trigger := func(body string) func(*inbox) {
 		return func(i *inbox) {
 			i.exec("CREATE FUNCTION veto() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN " + body + "; END$$")
@@ -163,6 +169,7 @@ func TestPrune_IncompleteScanDoesNotAdvanceTheLease(t *testing.T) {
 		}, "may be locked"},
 	} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			i, o := newApplication(t)
 			test.prepare(i)
 			report := i.prune(o)
@@ -174,6 +181,7 @@ func TestPrune_IncompleteScanDoesNotAdvanceTheLease(t *testing.T) {
 }
 
 func TestPrune_FallsBackToDeclaredMaxAge(t *testing.T) {
+	t.Parallel()
 	for name, test := range map[string]struct {
 		failedAge, unreadableAge time.Duration
 		deleted                  int64
@@ -184,6 +192,7 @@ func TestPrune_FallsBackToDeclaredMaxAge(t *testing.T) {
 		"old unreadable message": {day, 40 * day, 0, false},
 	} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			i, o := newApplication(t)
 			o.Renewal.MaxAge, o.Renewal.Policy.Declared = 5*day, week
 			i.exec("DELETE FROM messenger_messages")
@@ -199,6 +208,7 @@ func TestPrune_FallsBackToDeclaredMaxAge(t *testing.T) {
 }
 
 func TestPrune_PrintsGrantForRoleWithoutUpdate(t *testing.T) {
+	t.Parallel()
 	i, o := newApplication(t)
 	role := i.as()
 	i.exec("GRANT SELECT, INSERT, DELETE ON messenger_inbox TO PUBLIC")
@@ -213,6 +223,7 @@ func TestPrune_PrintsGrantForRoleWithoutUpdate(t *testing.T) {
 }
 
 func TestPrune_DryRunWritesNothing(t *testing.T) {
+	t.Parallel()
 	i, o := newApplication(t)
 	o.DryRun = true
 	must.Equal(t, i.prune(o).Scan.RecordsRenewed, 1)
@@ -221,6 +232,7 @@ func TestPrune_DryRunWritesNothing(t *testing.T) {
 }
 
 func TestPrune_RenewOnlyDeletesNothing(t *testing.T) {
+	t.Parallel()
 	i, o := newApplication(t)
 	i.scannedAgo(blue, time.Minute)
 	o.RenewOnly, o.Retention = true, 0
@@ -229,6 +241,7 @@ func TestPrune_RenewOnlyDeletesNothing(t *testing.T) {
 }
 
 func TestPrune_HonorsSafeCutoffOfOtherLease(t *testing.T) {
+	t.Parallel()
 	i, _ := newApplication(t)
 	o := i.options()
 	o.BatchSize = 100
@@ -250,9 +263,13 @@ func TestPrune_HonorsSafeCutoffOfOtherLease(t *testing.T) {
 // for renewal, it also times one UPDATE of the same records that reads no queue.
 func BenchmarkRenewal(b *testing.B) {
 	const expired = 1_000_000
+	// Use production durability, so that the result includes the cost of writes.
+	server := pgtest.Run(b, pgtest.Options{Settings: map[string]string{
+		"fsync": "on", "full_page_writes": "on", "shared_buffers": "1GB", "max_wal_size": "8GB",
+	}})
 	for _, messages := range []int64{1000, 200_000} {
 		b.Run(fmt.Sprintf("waiting=%d", messages), func(b *testing.B) {
-			i := symfonyLayout.newInbox(b, "timestamp(0)")
+			i := newInboxAt(b, server.NewDatabase(b), defaultContract, symfonyTime)
 			i.exec("ALTER TABLE messenger_inbox SET (autovacuum_enabled = false)")
 			i.exec(symfony.MessagesTable)
 			placeholder := strings.Repeat("x", 32)

@@ -17,8 +17,10 @@ import (
 )
 
 func TestPrune_SkipsLockedRecords(t *testing.T) {
+	t.Parallel()
 	for _, layout := range layouts {
 		t.Run(layout.name, func(t *testing.T) {
+			t.Parallel()
 			i := layout.newInbox(t, "timestamptz")
 			i.fill(8000, week+time.Hour)
 			worker := i.connect(i.url)
@@ -38,7 +40,8 @@ func TestPrune_SkipsLockedRecords(t *testing.T) {
 }
 
 func TestPrune_RetriesSkippedRecords(t *testing.T) {
-	i := symfonyLayout.newInbox(t, "timestamptz")
+	t.Parallel()
+	i := newInbox(t)
 	i.fill(20000, week+time.Hour)
 	worker := i.connect(i.url)
 	pgtest.Execute(t, worker, "BEGIN", "SELECT 1 FROM messenger_inbox ORDER BY handled_at LIMIT 2 FOR UPDATE")
@@ -49,7 +52,8 @@ func TestPrune_RetriesSkippedRecords(t *testing.T) {
 }
 
 func TestPrune_WaitsForTableLockDuringRun(t *testing.T) {
-	i := symfonyLayout.newInbox(t, "timestamptz")
+	t.Parallel()
+	i := newInbox(t)
 	i.fill(1000, week+time.Hour)
 	worker := i.connect(i.url)
 	conn := i.connect(i.url)
@@ -69,9 +73,11 @@ func TestPrune_WaitsForTableLockDuringRun(t *testing.T) {
 }
 
 func TestPrune_WaitsForTableLockAtStart(t *testing.T) {
+	t.Parallel()
 	for _, layout := range layouts {
 		for _, mode := range []string{"ACCESS EXCLUSIVE", "SHARE"} {
 			t.Run(mode+", "+layout.name, func(t *testing.T) {
+				t.Parallel()
 				i := layout.newInbox(t, "timestamptz")
 				expectWaitForTableLock(t, i, mode)
 			})
@@ -103,7 +109,8 @@ func expectWaitForTableLock(t *testing.T, i *inbox, mode string) {
 }
 
 func TestPrune_AppliesLockTimeoutBehindPooler(t *testing.T) {
-	i := symfonyLayout.newInbox(t, "timestamptz")
+	t.Parallel()
+	i := newInbox(t)
 	i.fill(100, week+time.Hour)
 	worker := i.connect(i.url)
 	pgtest.Execute(t, worker, "BEGIN", "LOCK TABLE messenger_inbox")
@@ -115,7 +122,8 @@ func TestPrune_AppliesLockTimeoutBehindPooler(t *testing.T) {
 }
 
 func TestPrune_ShrinksBatchesAfterStatementTimeout(t *testing.T) {
-	i := symfonyLayout.newInbox(t, "timestamptz")
+	t.Parallel()
+	i := newInbox(t)
 	i.fill(600, week+time.Hour)
 	i.exec(`CREATE FUNCTION slow() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM pg_sleep(0.002); RETURN OLD; END'`)
 	i.exec("CREATE TRIGGER slow BEFORE DELETE ON messenger_inbox FOR EACH ROW EXECUTE FUNCTION slow()")
@@ -129,7 +137,8 @@ func TestPrune_ShrinksBatchesAfterStatementTimeout(t *testing.T) {
 }
 
 func TestPrune_RetriesSerializationFailures(t *testing.T) {
-	i := symfonyLayout.newInbox(t, "timestamptz")
+	t.Parallel()
+	i := newInbox(t)
 	i.exec("ALTER DATABASE " + pgx.Identifier{i.conn.Config().Database}.Sanitize() + " SET default_transaction_isolation = 'serializable'")
 	i.fill(20000, week+time.Hour)
 	other := i.connect(i.url)
@@ -153,7 +162,8 @@ func TestPrune_RetriesSerializationFailures(t *testing.T) {
 
 // Symfony's GC deletes records inside a handler's transaction, and in a different order.
 func TestPrune_YieldsBeforeDeadlockAbortsHandler(t *testing.T) {
-	i := symfonyLayout.newInbox(t, "timestamptz")
+	t.Parallel()
+	i := newInbox(t)
 	i.exec(`ALTER DATABASE ` + pgx.Identifier{i.conn.Config().Database}.Sanitize() + ` SET deadlock_timeout = '200ms'`)
 	i.exec(`INSERT INTO messenger_inbox VALUES ('orders', 'first', now() - interval '9 days'),
 		('orders', 'second', now() - interval '8 days')`)

@@ -13,7 +13,8 @@ import (
 )
 
 func TestPrune_UsesSymfonyIndex(t *testing.T) {
-	i := symfonyLayout.newInbox(t, "timestamp(0) without time zone")
+	t.Parallel()
+	i := newInbox(t)
 	i.exec(`INSERT INTO messenger_inbox
 		SELECT 'orders', n::text, (now() AT TIME ZONE 'utc') - interval '1 day' - n * interval '1 second'
 		FROM generate_series(1, 200000) n`)
@@ -39,7 +40,8 @@ func TestPrune_UsesSymfonyIndex(t *testing.T) {
 }
 
 func TestPrune_StartsWithOldestTransport(t *testing.T) {
-	i := symfonyLayout.newInbox(t, "timestamp(0)")
+	t.Parallel()
+	i := newInbox(t)
 	i.exec(`INSERT INTO messenger_inbox VALUES ('a', '1', '2020-02-01'), ('b', '1', '2020-01-01'),
 		('c', '1', '2020-03-01')`)
 	o := i.options()
@@ -52,7 +54,8 @@ func TestPrune_StartsWithOldestTransport(t *testing.T) {
 
 // Deleting one transport after the other would visit every heap page once per transport.
 func TestPrune_DeletesInterleavedTransportsTogether(t *testing.T) {
-	i := symfonyLayout.newInbox(t, "timestamp(0)")
+	t.Parallel()
+	i := newInbox(t)
 	i.exec(`INSERT INTO messenger_inbox SELECT 'transport ' || n % 4, n::text, timestamp '2020-01-01' + n * interval '1 second'
 		FROM generate_series(1, 1000) n`)
 	o := i.options()
@@ -65,8 +68,10 @@ func TestPrune_DeletesInterleavedTransportsTogether(t *testing.T) {
 }
 
 func TestPrune_SplitsTiesIntoBatches(t *testing.T) {
+	t.Parallel()
 	for _, layout := range layouts {
 		t.Run(layout.name, func(t *testing.T) {
+			t.Parallel()
 			i := layout.newInbox(t, "timestamp(0) without time zone")
 			i.exec(`INSERT INTO messenger_inbox SELECT 'orders', n::text, '2026-01-01' FROM generate_series(1, 60000) n`)
 			i.exec(`INSERT INTO messenger_inbox
@@ -86,8 +91,9 @@ func TestPrune_SplitsTiesIntoBatches(t *testing.T) {
 // Renewed records share one timestamp and expire together. The cost per record must stay constant,
 // even if an open snapshot keeps the deleted index entries alive and the statistics are stale.
 func TestPrune_DeletesManyTiesAtLinearCost(t *testing.T) {
+	t.Parallel()
 	const records = 2*maxListedTies + 1
-	i := symfonyLayout.newInbox(t, "timestamp(0)")
+	i := newInbox(t)
 	i.exec("ALTER TABLE messenger_inbox SET (autovacuum_enabled = false)")
 	i.exec(`INSERT INTO messenger_inbox VALUES ('orders', 'young', now())`)
 	i.exec("ANALYZE messenger_inbox")
@@ -112,7 +118,8 @@ func TestPrune_DeletesManyTiesAtLinearCost(t *testing.T) {
 
 // More ties survive the DELETE than one listing holds. The scan must still reach the others.
 func TestPrune_GetsPastTiesThatATriggerKeeps(t *testing.T) {
-	i := symfonyLayout.newInbox(t, "timestamptz")
+	t.Parallel()
+	i := newInbox(t)
 	i.exec(`INSERT INTO messenger_inbox SELECT 'orders', n::text, '2026-01-01' FROM generate_series(1, 500) n`)
 	i.exec(`CREATE FUNCTION keep() RETURNS trigger LANGUAGE plpgsql
 		AS 'BEGIN RETURN CASE WHEN OLD.message_id::int > 450 THEN OLD END; END'`)
@@ -123,8 +130,10 @@ func TestPrune_GetsPastTiesThatATriggerKeeps(t *testing.T) {
 }
 
 func TestPrune_SupportsBatchSizeOne(t *testing.T) {
+	t.Parallel()
 	for _, layout := range layouts {
 		t.Run(layout.name, func(t *testing.T) {
+			t.Parallel()
 			i := layout.newInbox(t, "timestamptz")
 			i.fill(50, week+time.Hour)
 			i.exec(`INSERT INTO messenger_inbox SELECT 'mails', n::text, '2026-01-01' FROM generate_series(1, 20) n`)

@@ -21,7 +21,8 @@ import (
 
 // Without keepalives, a lost client would hold the advisory lock for hours.
 func TestOpenSession_EnablesKeepalives(t *testing.T) {
-	i := symfonyLayout.newInbox(t, "timestamptz")
+	t.Parallel()
+	i := newInbox(t)
 	conn := i.connect(i.url)
 	must.Get(openSession(t.Context(), conn, i.options().withDefaults())).Or(t)
 	for name, want := range map[string]string{"tcp_keepalives_idle": "30", "tcp_keepalives_interval": "10",
@@ -31,10 +32,11 @@ func TestOpenSession_EnablesKeepalives(t *testing.T) {
 }
 
 func TestPrune_SurvivesIdleSessionTimeout(t *testing.T) {
+	t.Parallel()
 	if !pgtest.Supports(t, "idle_session_timeout") {
 		t.Skip("this version lacks idle_session_timeout")
 	}
-	i := symfonyLayout.newInbox(t, "timestamptz")
+	i := newInbox(t)
 	i.fill(600, week+time.Hour)
 	i.exec(`ALTER DATABASE ` + pgx.Identifier{i.conn.Config().Database}.Sanitize() + ` SET idle_session_timeout = '200ms'`)
 	o := i.options()
@@ -43,8 +45,9 @@ func TestPrune_SurvivesIdleSessionTimeout(t *testing.T) {
 }
 
 func TestPrune_WorksBehindTransactionPooler(t *testing.T) {
+	t.Parallel()
 	endsIdleSessions := pgtest.Supports(t, "idle_session_timeout")
-	i := newInbox(t, "timestamptz")
+	i := newInbox(t)
 	database := i.conn.Config().Database
 	if endsIdleSessions {
 		i.exec(`ALTER DATABASE ` + pgx.Identifier{database}.Sanitize() + ` SET idle_session_timeout = '20min'`)
@@ -90,7 +93,8 @@ func (s droppingConn) Write(b []byte) (int, error) {
 
 // The server stops responding at various points of the session setup and the preflight.
 func TestPrune_TimesOutOnUnresponsiveServer(t *testing.T) {
-	i := symfonyLayout.newInbox(t, "timestamptz")
+	t.Parallel()
+	i := newInbox(t)
 	i.fill(100, week+time.Hour)
 	o := i.options()
 	o.StatementTimeout = 100 * time.Millisecond
@@ -145,7 +149,8 @@ func stopWithin(t *testing.T, i *inbox, o Options, meanwhile func(*pgx.Conn)) (R
 }
 
 func TestPrune_AbandonsFrozenBackendWhenInterrupted(t *testing.T) {
-	i := symfonyLayout.newInbox(t, "timestamptz")
+	t.Parallel()
+	i := newInbox(t)
 	i.fill(1000, week+time.Hour)
 	o := i.options()
 	o.StatementTimeout = time.Minute
@@ -157,7 +162,8 @@ func TestPrune_AbandonsFrozenBackendWhenInterrupted(t *testing.T) {
 }
 
 func TestPrune_CancelsSlowBatchWhenInterrupted(t *testing.T) {
-	i := symfonyLayout.newInbox(t, "timestamptz")
+	t.Parallel()
+	i := newInbox(t)
 	i.fill(1000, week+time.Hour)
 	i.exec(`CREATE FUNCTION slow() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM pg_sleep(60); RETURN OLD; END'`)
 	i.exec("CREATE TRIGGER slow BEFORE DELETE ON messenger_inbox FOR EACH ROW EXECUTE FUNCTION slow()")

@@ -13,7 +13,8 @@ import (
 )
 
 func TestPrune_ReportEncodesAsJSON(t *testing.T) {
-	i := symfonyLayout.newInbox(t, "timestamptz")
+	t.Parallel()
+	i := newInbox(t)
 	i.fill(10, week+time.Hour)
 	encoded := must.Get(i.prune(i.options()).JSON()).Or(t)
 	var object map[string]any
@@ -24,8 +25,10 @@ func TestPrune_ReportEncodesAsJSON(t *testing.T) {
 }
 
 func TestPrune_ReportsLargestUncoveredTransports(t *testing.T) {
+	t.Parallel()
 	for _, layout := range layouts {
 		t.Run(layout.name, func(t *testing.T) {
+			t.Parallel()
 			i := layout.newInbox(t, "timestamptz")
 			i.exec("ALTER TABLE messenger_inbox ALTER COLUMN consumer TYPE text")
 			i.exec(`INSERT INTO messenger_inbox SELECT 'other ' || n % 7, 'm' || n, '2020-01-01'
@@ -51,8 +54,10 @@ func TestPrune_ReportsLargestUncoveredTransports(t *testing.T) {
 }
 
 func TestPrune_LimitsUncoveredCount(t *testing.T) {
+	t.Parallel()
 	for _, layout := range layouts {
 		t.Run(layout.name, func(t *testing.T) {
+			t.Parallel()
 			i := layout.newInbox(t, "timestamptz")
 			i.exec(`INSERT INTO messenger_inbox
 				SELECT 'other', 'm' || n, '2020-01-01'::timestamptz + n * interval '1 second'
@@ -70,8 +75,10 @@ func TestPrune_LimitsUncoveredCount(t *testing.T) {
 }
 
 func TestPrune_OldestIncludesUncoveredRecords(t *testing.T) {
+	t.Parallel()
 	for _, layout := range layouts {
 		t.Run(layout.name, func(t *testing.T) {
+			t.Parallel()
 			i := layout.newInbox(t, "timestamptz")
 			i.exec(`INSERT INTO messenger_inbox VALUES ('orders', 'a', now() - interval '8 days'),
 				('mails', 'a', '2026-02-01'), ('orders', 'young', now())`)
@@ -87,8 +94,10 @@ func TestPrune_OldestIncludesUncoveredRecords(t *testing.T) {
 }
 
 func TestPrune_OldestIncludesRecordsKeptByTrigger(t *testing.T) {
+	t.Parallel()
 	for _, layout := range layouts {
 		t.Run(layout.name, func(t *testing.T) {
+			t.Parallel()
 			i := layout.newInbox(t, "timestamptz")
 			i.exec(`INSERT INTO messenger_inbox VALUES ('mails', 'a', '2026-02-01'), ('orders', 'a', '2026-02-02'),
 				('orders', 'young', now())`)
@@ -105,8 +114,10 @@ func TestPrune_OldestIncludesRecordsKeptByTrigger(t *testing.T) {
 }
 
 func TestPrune_OldestIncludesScannedRangeAtTimeLimit(t *testing.T) {
+	t.Parallel()
 	for _, layout := range layouts {
 		t.Run(layout.name, func(t *testing.T) {
+			t.Parallel()
 			i := layout.newInbox(t, "timestamptz")
 			i.exec(`INSERT INTO messenger_inbox
 				SELECT 'orders', n::text, timestamptz '2026-01-01 00:00:00+00' + n * interval '1 second'
@@ -127,7 +138,8 @@ func TestPrune_OldestIncludesScannedRangeAtTimeLimit(t *testing.T) {
 }
 
 func TestPrune_ClampsTimesOutsideRFC3339(t *testing.T) {
-	i := symfonyLayout.newInbox(t, "timestamptz")
+	t.Parallel()
+	i := newInbox(t)
 	i.exec(`INSERT INTO messenger_inbox VALUES ('mails', 'a', '0044-03-15 12:00:00+00 BC'),
 		('orders', 'a', '0044-03-15 12:00:00+00 BC')`)
 	o := i.options()
@@ -146,7 +158,8 @@ func TestPrune_ClampsTimesOutsideRFC3339(t *testing.T) {
 
 // The search for the oldest record reads past all deleted records, and can time out.
 func TestPrune_KeepsResultWhenSummaryTimesOut(t *testing.T) {
-	i := symfonyLayout.newInbox(t, "timestamptz")
+	t.Parallel()
+	i := newInbox(t)
 	i.exec("ALTER TABLE messenger_inbox SET (autovacuum_enabled = false)")
 	i.fill(100_000, week+time.Hour)
 	o := i.options()

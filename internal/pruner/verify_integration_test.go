@@ -11,6 +11,7 @@ import (
 )
 
 func TestPrune_NamesTriggerThatKeepsRecords(t *testing.T) {
+	t.Parallel()
 	const keep = `CREATE FUNCTION keep() RETURNS trigger LANGUAGE plpgsql
 		AS 'BEGIN RETURN CASE WHEN OLD.consumer <> ''mails'' THEN OLD END; END'; `
 	for _, layout := range layouts {
@@ -31,6 +32,7 @@ func TestPrune_NamesTriggerThatKeepsRecords(t *testing.T) {
 				keep + `CREATE TRIGGER keep BEFORE DELETE ON part2 FOR EACH ROW EXECUTE FUNCTION keep()`, `keep on part2`, -1},
 		} {
 			t.Run(name+", "+layout.name, func(t *testing.T) {
+				t.Parallel()
 				i := layout.newInbox(t, "timestamptz")
 				if c.partitions != nil {
 					i.partitioned("HASH (message_id)", layout, c.partitions...)
@@ -58,7 +60,8 @@ func TestPrune_NamesTriggerThatKeepsRecords(t *testing.T) {
 }
 
 func TestPrune_AcceptsTriggerThatReturnsOld(t *testing.T) {
-	i := symfonyLayout.newInbox(t, "timestamptz")
+	t.Parallel()
+	i := newInbox(t)
 	i.fill(500, week+time.Hour)
 	i.exec(`CREATE TABLE archive (LIKE messenger_inbox)`)
 	i.exec(`CREATE FUNCTION archive() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN INSERT INTO archive
@@ -68,8 +71,10 @@ func TestPrune_AcceptsTriggerThatReturnsOld(t *testing.T) {
 }
 
 func TestPrune_ReportsRecordsInsertedBehindScan(t *testing.T) {
+	t.Parallel()
 	for _, layout := range layouts {
 		t.Run(layout.name, func(t *testing.T) {
+			t.Parallel()
 			i := layout.newInbox(t, "timestamptz")
 			i.exec(`INSERT INTO messenger_inbox
 				SELECT 'orders', n::text, timestamptz '2026-01-01' + n * interval '1 second'
