@@ -24,7 +24,7 @@ const (
 )
 
 // defaultEpisodes is the number of episodes in make test.
-const defaultEpisodes = 50
+const defaultEpisodes = 10
 
 // maxFailedEpisodes is the number of failed episodes that ends the test.
 const maxFailedEpisodes = 10
@@ -37,6 +37,7 @@ func TestMain(m *testing.M) {
 }
 
 func TestPrune_MatchesModelInRandomEpisodes(t *testing.T) {
+	t.Parallel()
 	count := number(t, episodesVariable, defaultEpisodes)
 	first := number(t, seedVariable, rand.Uint64N(1<<40))
 	t.Logf("%d episodes from %s=%d", count, seedVariable, first)

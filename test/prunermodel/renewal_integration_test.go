@@ -48,11 +48,13 @@ var (
 )
 
 func TestRenewal_KeepsExactlyTheNeededRecords(t *testing.T) {
+	t.Parallel()
 	server := pgtest.Run(t, pgtest.Options{})
 	seed := number(t, seedVariable, rand.Uint64N(1<<40))
 	t.Logf("%s=%d", seedVariable, seed)
 	for name, d := range map[string]deployment{"doctrine": onDoctrine, "amqp": onAMQP, "suspended": suspended} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			m := newRenewalModel(t, server, d, seed)
 			must.Succeed(t, m.play())
 			t.Logf("retention %s, %d redispatches, %d missed runs", m.options.Retention, m.redispatches, m.missedRuns)
@@ -67,6 +69,7 @@ func TestRenewal_KeepsExactlyTheNeededRecords(t *testing.T) {
 }
 
 func TestRenewal_ModelDetectsMutations(t *testing.T) {
+	t.Parallel()
 	server := pgtest.Run(t, pgtest.Options{})
 	noRenewal := func(m *renewalModel) { m.options.Renewal = nil }
 	for name, test := range map[string]struct {
@@ -80,6 +83,7 @@ func TestRenewal_ModelDetectsMutations(t *testing.T) {
 		"missed deadline":       {onDoctrine, func(m *renewalModel) { m.overrun = 7 * day }, "Symfony's GC"},
 	} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			m := newRenewalModel(t, server, test.deployment, 1)
 			test.mutate(m)
 			must.Fail(t, m.play(), test.deletedBy+" deleted")
