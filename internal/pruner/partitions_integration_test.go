@@ -87,7 +87,7 @@ func TestPrune_DeletesFromAllPartitions(t *testing.T) {
 
 // Unlike durations, page accesses barely depend on the machine's load.
 func TestPrune_PartitionsAddFewPageAccesses(t *testing.T) {
-	t.Parallel()
+	// Not parallel: a run uses full batches only while no other session writes to the server.
 	const records = 120_000
 	pages := func(partitions ...string) float64 {
 		i := newInbox(t)

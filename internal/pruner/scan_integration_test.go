@@ -68,10 +68,9 @@ func TestPrune_DeletesInterleavedTransportsTogether(t *testing.T) {
 }
 
 func TestPrune_SplitsTiesIntoBatches(t *testing.T) {
-	t.Parallel()
+	// Not parallel: a run uses full batches only while no other session writes to the server.
 	for _, layout := range layouts {
 		t.Run(layout.name, func(t *testing.T) {
-			t.Parallel()
 			i := layout.newInbox(t, "timestamp(0) without time zone")
 			i.exec(`INSERT INTO messenger_inbox SELECT 'orders', n::text, '2026-01-01' FROM generate_series(1, 60000) n`)
 			i.exec(`INSERT INTO messenger_inbox
@@ -91,7 +90,7 @@ func TestPrune_SplitsTiesIntoBatches(t *testing.T) {
 // Renewed records share one timestamp and expire together. The cost per record must stay constant,
 // even if an open snapshot keeps the deleted index entries alive and the statistics are stale.
 func TestPrune_DeletesManyTiesAtLinearCost(t *testing.T) {
-	t.Parallel()
+	// Not parallel: a run uses full batches only while no other session writes to the server.
 	const records = 2*maxListedTies + 1
 	i := newInbox(t)
 	i.exec("ALTER TABLE messenger_inbox SET (autovacuum_enabled = false)")
