@@ -72,7 +72,7 @@ test: dependencies ## Run the unit and integration tests against PostgreSQL, bro
 # .github/workflows/test.yaml lists the same parts.
 .PHONY: test-all
 test-all: ## Run make test and every other check, including the end-to-end tests.
-	@hack/run-parts test dependencies test-race test-faults test-chart test-versions test-e2e \
+	@hack/run-parts test dependencies test-race test-model test-faults test-chart test-versions test-e2e \
 		--meanwhile fmt-check check-generated lint coverage test-tools fuzz test-alerts test-site
 
 .PHONY: check
@@ -116,6 +116,10 @@ test-race: ## Run the tests of concurrent code with the race detector.
 	$(with_api_server) CGO_ENABLED=1 go test -race $(INTEGRATION) $(RACE)
 	tests=$$(hack/select-tests internal/pruner -- $(PRUNER_RACE)) && \
 		CGO_ENABLED=1 go test -race $(INTEGRATION) -run "$$tests" ./internal/pruner
+
+.PHONY: test-model
+test-model: ## Play more random episodes of the pruner model than make test does.
+	PRUNER_EPISODES=50 go test -count=1 $(INTEGRATION) -run Episodes ./test/prunermodel
 
 .PHONY: test-faults
 test-faults: ## Run a short version of make faults, and the tests of its brokers.
