@@ -22,6 +22,7 @@ import (
 	"github.com/messaginginbox/operator/internal/telemetry/metrics"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
+	"github.com/messaginginbox/operator/test/support/promtest"
 )
 
 // staleReader returns a stale version of one resource once, to simulate a concurrent update.
@@ -119,10 +120,8 @@ func (s *harness) reconcileAgain(t *testing.T) (written bool) {
 // scrape maps each metric name to the value of its last series.
 func scrape(t *testing.T, collector *metrics.Collector) map[string]float64 {
 	t.Helper()
-	var text strings.Builder
-	must.Succeed(t, collector.Write(&text))
 	values := map[string]float64{}
-	for line := range strings.Lines(text.String()) {
+	for line := range strings.Lines(promtest.Scrape(t, collector)) {
 		if name, _, isSeries := strings.Cut(line, "{"); isSeries && !strings.HasPrefix(line, "#") {
 			values[name] = must.Get(strconv.ParseFloat(strings.TrimSpace(line[strings.LastIndex(line, " "):]), 64)).Or(t)
 		}
@@ -143,9 +142,8 @@ var managerMetrics = &metrics.Collector{}
 
 func mustReportPending(t *testing.T, inbox *v1alpha1.MessagingInbox, transport string, want int) {
 	t.Helper()
-	var text strings.Builder
-	must.Succeed(t, managerMetrics.Write(&text))
-	must.Contain(t, text.String(), fmt.Sprintf("transport_pending_messages{name=%q,namespace=%q,transport=%q} %d\n",
+	text := promtest.Scrape(t, managerMetrics)
+	must.Contain(t, text, fmt.Sprintf("transport_pending_messages{name=%q,namespace=%q,transport=%q} %d\n",
 		inbox.Name, inbox.Namespace, transport, want))
 }
 

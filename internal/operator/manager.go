@@ -19,7 +19,6 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime"
 	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
-	"k8s.io/client-go/rest"
 	"k8s.io/klog/v2"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/healthz"
@@ -141,10 +140,13 @@ func runManager(ctx context.Context, o managerOptions) error {
 		return err
 	}
 	collector := &metrics.Collector{}
+	if err = ctrlmetrics.Registry.Register(collector); err != nil {
+		return fmt.Errorf("registering the metrics: %w", err)
+	}
 	options := ctrl.Options{
 		Scheme:                        scheme,
 		Cache:                         controllers.CacheOptions(selector, splitNamespaces(o.namespaces)...),
-		Metrics:                       o.metricsServer(collector),
+		Metrics:                       o.metricsServer(),
 		HealthProbeBindAddress:        o.probeAddress,
 		PprofBindAddress:              o.pprofAddress,
 		LeaderElection:                o.leaderElect,
@@ -167,20 +169,13 @@ func runManager(ctx context.Context, o managerOptions) error {
 }
 
 // metricsServer configures the endpoint that serves process and per-resource metrics.
-func (o managerOptions) metricsServer(resources *metrics.Collector) server.Options {
-	all := resources.Handler(ctrlmetrics.Registry)
+func (o managerOptions) metricsServer() server.Options {
 	if !o.metricsSecure {
-		unauthenticated := func(*rest.Config, *http.Client) (server.Filter, error) {
-			return func(logr.Logger, http.Handler) (http.Handler, error) { return all, nil }, nil
-		}
-		return server.Options{BindAddress: o.metricsAddress, FilterProvider: unauthenticated}
-	}
-	authenticated := func(config *rest.Config, httpClient *http.Client) (server.Filter, error) {
-		filter, err := filters.WithAuthenticationAndAuthorization(config, httpClient)
-		return func(log logr.Logger, _ http.Handler) (http.Handler, error) { return filter(log, all) }, err
+		return server.Options{BindAddress: o.metricsAddress}
 	}
 	return server.Options{
-		BindAddress: o.metricsAddress, SecureServing: true, CertDir: o.metricsCertDir, FilterProvider: authenticated,
+		BindAddress: o.metricsAddress, SecureServing: true, CertDir: o.metricsCertDir,
+		FilterProvider: filters.WithAuthenticationAndAuthorization,
 		// Disable HTTP/2: scrapes do not need it, and it permits rapid reset attacks.
 		TLSOpts: []func(*tls.Config){func(config *tls.Config) {
 			config.MinVersion, config.NextProtos = tls.VersionTLS12, []string{"http/1.1"}

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/go-logr/logr"
+	"github.com/prometheus/client_golang/prometheus/promhttp"
 	authenticationv1 "k8s.io/api/authentication/v1"
 	corev1 "k8s.io/api/core/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
@@ -17,7 +18,6 @@ import (
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
 
-	"github.com/messaginginbox/operator/internal/telemetry/metrics"
 	"github.com/messaginginbox/operator/test/support/apiserver"
 	"github.com/messaginginbox/operator/test/support/must"
 )
@@ -62,8 +62,8 @@ func TestMetricsServer_DeniesWithoutAPIServer(t *testing.T) {
 func serveMetrics(t *testing.T, config *rest.Config) string {
 	t.Helper()
 	client := must.Get(rest.HTTPClientFor(config)).Or(t)
-	filter := must.Get(managerOptions{metricsSecure: true}.metricsServer(&metrics.Collector{}).FilterProvider(config, client)).Or(t)
-	handler := must.Get(filter(logr.Discard(), nil)).Or(t)
+	filter := must.Get(managerOptions{metricsSecure: true}.metricsServer().FilterProvider(config, client)).Or(t)
+	handler := must.Get(filter(logr.Discard(), promhttp.Handler())).Or(t)
 	server := httptest.NewServer(handler)
 	t.Cleanup(server.Close)
 	return server.URL

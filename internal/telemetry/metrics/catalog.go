@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	dto "github.com/prometheus/client_model/go"
+	"github.com/prometheus/client_golang/prometheus"
 )
 
 const prefix = "messaginginbox_"
@@ -20,11 +20,11 @@ type metric[T any] struct {
 	help  string
 }
 
-func (m metric[T]) kind() dto.MetricType {
+func (m metric[T]) kind() prometheus.ValueType {
 	if strings.HasSuffix(m.name, "_total") {
-		return dto.MetricType_COUNTER
+		return prometheus.CounterValue
 	}
-	return dto.MetricType_GAUGE
+	return prometheus.GaugeValue
 }
 
 // tableMetrics have one series per resource whose table has been sampled.

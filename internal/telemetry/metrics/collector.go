@@ -3,16 +3,16 @@
 package metrics
 
 import (
-	"cmp"
-	"iter"
 	"maps"
 	"slices"
 	"strings"
 	"sync"
+
+	"github.com/prometheus/client_golang/prometheus"
 )
 
-// Collector holds one snapshot per resource. The zero value is ready for use. Set and Forget do
-// nothing on a nil Collector.
+// Collector is a prometheus.Collector that holds one snapshot per resource. The zero value is ready
+// for use. Set and Forget do nothing on a nil Collector.
 type Collector struct {
 	mutex     sync.RWMutex
 	snapshots map[key]*Snapshot
@@ -63,25 +63,53 @@ func Descriptions() []Description {
 func descriptions[T any](metrics []metric[T], labels ...string) []Description {
 	list := make([]Description, 0, len(metrics))
 	for _, m := range metrics {
-		kind := strings.ToLower(m.kind().String())
+		kind := strings.ToLower(m.kind().ToDTO().String())
 		list = append(list, Description{Name: prefix + m.name, Type: kind, Help: m.help, Labels: labels})
 	}
 	return list
 }
 
-// all yields the snapshots, sorted by namespace and name.
-func (c *Collector) all() iter.Seq2[key, *Snapshot] {
+// descriptors maps the name of each metric to its descriptor.
+var descriptors = func() map[string]*prometheus.Desc {
+	all := map[string]*prometheus.Desc{}
+	for _, d := range Descriptions() {
+		all[d.Name] = prometheus.NewDesc(d.Name, d.Help, d.Labels, nil)
+	}
+	return all
+}()
+
+// Describe implements prometheus.Collector.
+func (*Collector) Describe(out chan<- *prometheus.Desc) {
+	for _, descriptor := range descriptors {
+		out <- descriptor
+	}
+}
+
+// Collect implements prometheus.Collector.
+func (c *Collector) Collect(out chan<- prometheus.Metric) {
+	// Copy the map, so that a scrape does not block reconciles.
 	c.mutex.RLock()
 	snapshots := maps.Clone(c.snapshots)
 	c.mutex.RUnlock()
-	order := slices.SortedFunc(maps.Keys(snapshots), func(a, b key) int {
-		return cmp.Or(strings.Compare(a.namespace, b.namespace), strings.Compare(a.name, b.name))
-	})
-	return func(yield func(key, *Snapshot) bool) {
-		for _, resource := range order {
-			if !yield(resource, snapshots[resource]) {
-				return
-			}
+	for resource, s := range snapshots {
+		collect(out, resourceMetrics, s, resource.namespace, resource.name)
+		if s.Table != nil {
+			collect(out, tableMetrics, s.Table, resource.namespace, resource.name)
+		}
+		for _, transport := range s.Transports {
+			collect(out, transportMetrics, &transport, resource.namespace, resource.name, transport.Name)
+		}
+		for condition, status := range s.Conditions {
+			collect(out, conditionMetrics, &status, resource.namespace, resource.name, condition)
+		}
+	}
+}
+
+// collect sends one series for each metric whose value is known.
+func collect[T any](out chan<- prometheus.Metric, metrics []metric[T], subject *T, labels ...string) {
+	for _, m := range metrics {
+		if value := m.value(subject); value != nil {
+			out <- prometheus.MustNewConstMetric(descriptors[prefix+m.name], m.kind(), *value, labels...)
 		}
 	}
 }

@@ -2,13 +2,8 @@ package metrics
 
 import (
 	"bytes"
-	"compress/gzip"
-	"errors"
 	"flag"
 	"fmt"
-	"io"
-	"net/http"
-	"net/http/httptest"
 	"os"
 	"slices"
 	"strings"
@@ -16,13 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
-	"github.com/prometheus/client_golang/prometheus/collectors"
-	dto "github.com/prometheus/client_model/go"
-	"github.com/prometheus/common/expfmt"
-	"github.com/prometheus/common/model"
-
 	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/promtest"
 )
 
 var update = flag.Bool("update", false, "write testdata/scrape.txt and the table of docs/reference/metrics.md")
@@ -60,36 +50,20 @@ func fullSnapshot() *Snapshot {
 	}
 }
 
-// exposition scrapes the handler and returns the text after the process metrics.
-func exposition(t testing.TB, collector *Collector) []byte {
-	t.Helper()
-	const processMetrics = "# HELP up Another metric.\n# TYPE up gauge\nup 1\n"
-	registry, up := prometheus.NewRegistry(), prometheus.NewGauge(prometheus.GaugeOpts{Name: "up", Help: "Another metric."})
-	registry.MustRegister(up)
-	up.Set(1)
-	handler, response := collector.Handler(registry), httptest.NewRecorder()
-	handler.ServeHTTP(response, httptest.NewRequest(http.MethodGet, "/metrics", nil))
-	text, found := bytes.CutPrefix(response.Body.Bytes(), []byte(processMetrics))
-	if response.Code != http.StatusOK || !found {
-		t.Fatalf("the scrape failed: %s", response.Body)
-	}
-	return text
-}
-
 // series returns the lines of a scrape without comments.
 func series(t testing.TB, collector *Collector) []string {
 	t.Helper()
-	lines := strings.Split(strings.TrimSpace(string(exposition(t, collector))), "\n")
+	lines := strings.Split(strings.TrimSpace(promtest.Scrape(t, collector)), "\n")
 	return slices.DeleteFunc(lines, func(line string) bool { return line == "" || line[0] == '#' })
 }
 
 // hack/promtool tests the alerts and the dashboard against this scrape.
 const scrapeFile = "testdata/scrape.txt"
 
-func TestHandler_MatchesGoldenScrape(t *testing.T) {
+func TestCollect_MatchesGoldenScrape(t *testing.T) {
 	collector := &Collector{}
 	collector.Set("shop", "orders", fullSnapshot())
-	got := exposition(t, collector)
+	got := []byte(promtest.Scrape(t, collector))
 	if *update {
 		must.Succeed(t, os.WriteFile(scrapeFile, got, 0o644))
 	}
@@ -104,13 +78,13 @@ func TestHandler_MatchesGoldenScrape(t *testing.T) {
 	}
 }
 
-func TestHandler_OmitsUnknownValues(t *testing.T) {
+func TestCollect_OmitsUnknownValues(t *testing.T) {
 	collector := &Collector{}
 	collector.Set("shop", "orders", &Snapshot{Effective: time.Hour, Transports: []Transport{{Name: "ä"}}})
 	want := []string{
+		`messaginginbox_pruned_rows_total{name="orders",namespace="shop"} 0`,
 		`messaginginbox_retention_effective_seconds{name="orders",namespace="shop"} 3600`,
 		`messaginginbox_retention_required_seconds{name="orders",namespace="shop"} +Inf`,
-		`messaginginbox_pruned_rows_total{name="orders",namespace="shop"} 0`,
 		`messaginginbox_transport_window_seconds{name="orders",namespace="shop",transport="ä"} +Inf`,
 	}
 	if got := series(t, collector); !slices.Equal(got, want) {
@@ -148,7 +122,7 @@ func TestCollector_AllowsConcurrentUse(t *testing.T) {
 		})
 	}
 	for range 20 {
-		exposition(t, collector)
+		promtest.Scrape(t, collector)
 	}
 	reconciles.Wait()
 }
@@ -188,53 +162,6 @@ func TestDocumentation_ListsAllMetrics(t *testing.T) {
 	}
 }
 
-func TestHandler_ServesValidGzip(t *testing.T) {
-	const name = "o\"r\\d\n"
-	collector := &Collector{}
-	collector.Set("shop", name, fullSnapshot())
-	registry := prometheus.NewRegistry()
-	registry.MustRegister(collectors.NewGoCollector())
-	server := httptest.NewServer(collector.Handler(registry))
-	t.Cleanup(server.Close)
-	request := must.Get(http.NewRequestWithContext(t.Context(), http.MethodGet, server.URL, nil)).Or(t)
-	request.Header.Set("Accept-Encoding", "gzip, zstd")
-	request.Header.Set("Accept", "application/openmetrics-text, text/plain")
-	response, err := server.Client().Do(request)
-	must.Succeed(t, err)
-	defer func() { _ = response.Body.Close() }()
-	parser := expfmt.NewTextParser(model.UTF8Validation)
-	families := must.Get(parser.TextToMetricFamilies(must.Get(gzip.NewReader(response.Body)).Or(t))).Or(t)
-	if families["go_goroutines"] == nil {
-		t.Error("the metrics of the process are missing")
-	}
-	for _, described := range Descriptions() {
-		family := families[described.Name]
-		if family == nil || strings.ToLower(family.GetType().String()) != described.Type || family.GetHelp() != described.Help {
-			t.Errorf("%s is read as %v", described.Name, family)
-			continue
-		}
-		for _, label := range family.Metric[0].GetLabel() {
-			if label.GetName() == "name" && label.GetValue() != name {
-				t.Errorf("%s has the name %q", described.Name, label.GetValue())
-			}
-		}
-	}
-}
-
-func TestHandler_ReportsGatherError(t *testing.T) {
-	handler := (&Collector{}).Handler(prometheus.GathererFunc(func() ([]*dto.MetricFamily, error) {
-		return nil, errors.New("no metrics")
-	}))
-	request := httptest.NewRequest(http.MethodGet, "/metrics", nil)
-	request.Header.Set("Accept-Encoding", "gzip")
-	response := httptest.NewRecorder()
-	handler.ServeHTTP(response, request)
-	if response.Code != http.StatusInternalServerError || !strings.Contains(response.Body.String(), "no metrics") ||
-		response.Header().Get("Content-Encoding") != "" {
-		t.Errorf("the answer is %d %q", response.Code, response.Body)
-	}
-}
-
 func BenchmarkScrape5000Resources(b *testing.B) {
 	collector := &Collector{}
 	for i := range 5000 {
@@ -242,6 +169,6 @@ func BenchmarkScrape5000Resources(b *testing.B) {
 	}
 	b.ReportAllocs()
 	for b.Loop() {
-		must.Succeed(b, collector.Write(io.Discard))
+		promtest.Scrape(b, collector)
 	}
 }
