@@ -10,6 +10,7 @@ import (
 	"syscall"
 
 	"github.com/messaginginbox/operator/internal/job/jobrun"
+	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/symfony/messenger"
 )
 
@@ -26,6 +27,7 @@ const (
 // Main runs the command line, prints any error and returns the exit code. arguments[0] is the
 // binary name, as in os.Args.
 func Main(arguments []string) int {
+	postgres.ShowRowData()
 	err := NewCommand(arguments).Execute()
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "inbox:", withoutCredentials(err.Error(), arguments))

@@ -260,7 +260,7 @@ func (c *boundedConn) inspect(message []byte) ([]byte, error) {
 	case 'R':
 		return message, checkLogin(body)
 	case errorResponse:
-		return redactErrorResponse(body)
+		return redactErrorResponse(body, c.loggedIn.Load())
 	}
 	name, _, _ := bytes.Cut(body, []byte{0})
 	c.names[string(name)] = true

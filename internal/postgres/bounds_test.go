@@ -111,6 +111,18 @@ func TestBoundedConn_RedactsSplitMessages(t *testing.T) {
 	}
 }
 
+func TestBoundedConn_ShowsMessageOnlyAfterLogin(t *testing.T) {
+	const failure = "E\x00\x00\x00\x15CXX000\x00Mhunter2\x00\x00"
+	const accepted, ready = "R\x00\x00\x00\x08\x00\x00\x00\x00", "Z\x00\x00\x00\x05I"
+	for before, shown := range map[string]bool{"": false, accepted: false, accepted + ready: true} {
+		server := &chunkedConn{stream: []byte(before + failure), random: rand.New(rand.NewPCG(1, 1))}
+		got := must.Get(io.ReadAll(newBoundedConn(server, Limits{}))).Or(t)
+		if !bytes.Contains(got, []byte("XX000")) || bytes.Contains(got, []byte("hunter2")) != shown {
+			t.Errorf("after %q: got %q", before, got)
+		}
+	}
+}
+
 // randomStream returns a server's message stream and its expected redaction.
 func randomStream(t *testing.T, random *rand.Rand) (sent, want []byte) {
 	t.Helper()
@@ -124,7 +136,7 @@ func randomStream(t *testing.T, random *rand.Rand) (sent, want []byte) {
 		message := randomMessage(t, random)
 		sent = append(sent, message...)
 		if message[0] == errorResponse {
-			if message, err = redactErrorResponse(message[5:]); err != nil {
+			if message, err = redactErrorResponse(message[5:], true); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -164,7 +176,7 @@ func randomMessage(t *testing.T, random *rand.Rand) []byte {
 		&pgproto3.ParameterStatus{Name: "TimeZone", Value: "EST"},
 		&pgproto3.EmptyQueryResponse{},
 		&pgproto3.ErrorResponse{
-			Severity: "ERROR", Code: "23505", Message: texts[random.IntN(len(texts))], Detail: texts[random.IntN(len(texts))],
+			Severity: "ERROR", Code: "P0001", Message: texts[random.IntN(len(texts))], Detail: texts[random.IntN(len(texts))],
 			Hint: "hunter2", ConstraintName: "payments_key", Where: "hunter2", InternalQuery: "hunter2",
 		},
 	}

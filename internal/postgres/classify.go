@@ -89,7 +89,7 @@ func At(c *Config, err error) error {
 }
 
 // Classify converts a connection or query error into a Failure, and nil into the zero Failure. The
-// message names the target if the error carries one, and never contains the password.
+// message names the target if the error carries one, and quotes the server only after login.
 func Classify(err error) Failure {
 	if err == nil {
 		return Failure{}

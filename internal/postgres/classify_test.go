@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"regexp"
 	"strings"
 	"syscall"
 	"testing"
@@ -73,7 +74,9 @@ func TestClassify_SQLSTATE(t *testing.T) {
 			if f.Class != test.class || f.Reason != test.reason {
 				t.Errorf("got %+v", f)
 			}
-			must.Contain(t, f.Message, fmt.Sprintf("%q (SQLSTATE %s)", test.message, test.code))
+			must.Contain(t, f.Message, "(SQLSTATE "+test.code+")")
+			withheld := regexp.MustCompile(`^(08|28|P0|$)`).MatchString(test.code)
+			must.Equal(t, strings.Contains(f.Message, "the server says: "+test.message), !withheld, f.Message)
 		})
 	}
 }

@@ -216,7 +216,11 @@ func TestApplyLocal_EndsWithTransaction(t *testing.T) {
 func TestConnect_RedactsQueryErrors(t *testing.T) {
 	conn := connect.Open(t, pgtest.Shared(t).NewDatabase(t))
 	for _, query := range []func() error{
-		func() error { _, err := conn.Exec(t.Context(), "SELECT * FROM hunter22"); return err },
+		func() error {
+			_, err := conn.Exec(t.Context(), // the Detail field quotes the key
+				"CREATE TABLE keys (id text PRIMARY KEY); INSERT INTO keys VALUES ('hunter22'), ('hunter22')")
+			return err
+		},
 		func() error {
 			_, err := conn.Exec(t.Context(),
 				"DO $$BEGIN RAISE EXCEPTION 'hunter22' USING DETAIL = 'hunter22', HINT = 'hunter22', "+

@@ -62,6 +62,8 @@ func TestClassify_IsIndependentOfPassword(t *testing.T) {
 	})
 }
 
+// No error shows an echoed password during login. After login, classes 08 and 28 and the Detail
+// field do not.
 func TestClassify_OmitsEchoedPassword(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		one, other := passwords().Draw(t, "one"), passwords().Draw(t, "other")
@@ -73,39 +75,41 @@ func TestClassify_OmitsEchoedPassword(t *testing.T) {
 				t.Fatalf("with %s: %s\nwith %s: %s", one, first, other, second)
 			}
 		}
+		for _, echo := range []*pgconn.PgError{
+			{Code: "08006", Message: one}, {Code: "28P01", Message: one}, {Code: "XX000", Detail: one},
+		} {
+			if got := Classify(echo); got != Classify(&pgconn.PgError{Code: echo.Code}) {
+				t.Fatalf("with %s: %s", one, got.Message)
+			}
+		}
 	})
 }
 
-func TestRedactError_KeepsOnlyVocabulary(t *testing.T) {
-	for message, want := range map[string]string{
-		`permission denied for table orders`:                             `permission denied for table …`,
-		`relation "public.orders" does not exist`:                        `relation … does not exist`,
-		`column "a b" of relation "orders" violates not-null constraint`: `column … of relation … violates not-null constraint`,
-		`deadlock detected`:                                              `deadlock detected`,
-		`canceling statement due to lock timeout`:                        `canceling statement due to lock timeout`,
-		`cannot execute DELETE in a read-only transaction`:               `cannot execute DELETE in a read-only transaction`,
-		`function now(integer, text) does not exist`:                     `function … integer, … does not exist`,
-		"hunter2\x07 and hunter3":                                        `… and …`,
-		`"unbalanced and so on`:                                          `…`,
-		`Zugriff verweigert`:                                             `…`,
-		``:                                                               ``,
-		strings.Repeat("no table ", 100_000):                             strings.Repeat("no table ", maxWords/2) + "…",
+func TestRedactError_KeepsOnlyPrimaryMessage(t *testing.T) {
+	t.Cleanup(func() { showRowData.Store(false) })
+	for _, test := range []struct{ code, message, inLogs, inCLI string }{
+		{"42P01", `relation "audit" does not exist`, `relation "audit" does not exist`, `relation "audit" does not exist`},
+		{"42501", "Zugriff\x1b[2J\nverweigert", "Zugriff [2J verweigert", "Zugriff [2J verweigert"},
+		{"XX000", strings.Repeat("é", 100_000), strings.Repeat("é", 300) + "...", strings.Repeat("é", 300) + "..."},
+		{"22P02", `invalid input syntax: "alice"`, "", `invalid input syntax: "alice"`},
+		{"P0001", "alice has too many orders", "", "alice has too many orders"},
+		{"28P01", "hunter2 is wrong", "", ""},
+		{"08P01", "no such user: hunter2", "no such user", "no such user"},
+		{"", "hunter2", "", ""},
 	} {
-		received := &pgconn.PgError{Severity: "ERROR", Code: "XX000", Message: message, Detail: "hunter2",
-			Hint: "hunter2", Where: "hunter2", TableName: "hunter2", Routine: "hunter2"}
-		received = redactError(received)
-		if *received != (pgconn.PgError{Severity: "ERROR", SeverityUnlocalized: "ERROR", Code: "XX000", Message: want}) {
-			t.Errorf("redactError(%.100q) = %+v, want %q", message, *received, want)
+		for rowData, message := range map[bool]string{false: test.inLogs, true: test.inCLI} {
+			showRowData.Store(rowData)
+			got := redactError(&pgconn.PgError{Severity: "ERROR", Code: test.code, Message: test.message,
+				Detail: "hunter2", Hint: "hunter2", Where: "hunter2", TableName: "hunter2", Routine: "hunter2"}, true)
+			want := pgconn.PgError{Severity: "ERROR", SeverityUnlocalized: "ERROR", Code: test.code, Message: message}
+			must.Equal(t, *got, want, test.code, "with row data:", rowData)
 		}
-		again := *received
-		again = *redactError(&again)
-		must.Equal(t, again, *received, "redacted twice:", again.Message)
 	}
 }
 
 func TestRedactError_PreservesClassification(t *testing.T) {
 	received := &pgconn.PgError{Severity: "FATAL", Code: "08P01", Message: "xyz: unsupported startup parameter: hunter2"}
-	received = redactError(received)
+	received = redactError(received, false)
 	must.Equal(t, received.Severity, "FATAL", "severity")
 	if !refusesStartupParameter(received) {
 		t.Errorf("the redacted pooler error is not recognized: %s", received.Message)
@@ -114,7 +118,7 @@ func TestRedactError_PreservesClassification(t *testing.T) {
 		t.Errorf("the error is not redacted: %s", received.Message)
 	}
 	policy := &pgconn.PgError{Severity: "ERROR", Code: "42501", Message: "x", Routine: "check_enable_rls"}
-	if !HidesRows(redactError(policy)) {
+	if !HidesRows(redactError(policy, true)) {
 		t.Error("the redacted row-level security error is not recognized")
 	}
 }
@@ -122,7 +126,7 @@ func TestRedactError_PreservesClassification(t *testing.T) {
 func TestClassify_RedactsUnexpectedError(t *testing.T) {
 	c := must.Get(Parse("postgresql://inbox:hunter22x@db/shop")).Or(t)
 	message := Classify(&ConnectError{config: c, cause: errors.New("got hunter22x and a half")}).Message
-	if message != "db:5432/shop as inbox: unexpected error: … and a …" {
+	if !strings.HasPrefix(message, "db:5432/shop as inbox: unexpected error: ") || strings.Contains(message, "hunter22x") {
 		t.Error(message)
 	}
 }

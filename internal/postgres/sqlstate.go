@@ -41,6 +41,7 @@ var states = map[string]Failure{
 		"the session was idle in a transaction for too long; the operation can be retried"},
 	"40": {Transient, ReasonUnexpectedError, "the transaction conflicted with another transaction and can be retried"},
 	"58": {Transient, ReasonUnexpectedError, "the server reported a system error: see its log"},
+	"P0": {Transient, ReasonUnexpectedError, "a trigger or function raised an error: see the server's log"},
 	"XX": {Transient, ReasonUnexpectedError, "the server has an internal error: see its log"},
 	"0A": {Terminal, ReasonUnsupportedDatabase, "the server does not support a feature that the operator needs"},
 	"22": {Terminal, ReasonUnexpectedError, "the server refuses a value"},
@@ -83,8 +84,8 @@ func classifyState(e *pgconn.PgError) Failure {
 	if e.ConstraintName != "" {
 		failure.Message += fmt.Sprintf(" (constraint %q)", egress.Printable(e.ConstraintName))
 	}
-	if e.Message != "" && e.Message != withheld {
-		failure.Message = fmt.Sprintf("%s; the server says %q", failure.Message, egress.Printable(e.Message))
+	if e.Message != "" && showsMessage(e.Code) {
+		failure.Message = fmt.Sprintf("%s; the server says: %s", failure.Message, egress.Printable(e.Message))
 	}
 	failure.Message += fmt.Sprintf(" (SQLSTATE %s)", egress.Printable(e.Code))
 	return failure
