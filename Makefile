@@ -118,7 +118,8 @@ test-race: ## Run the tests of concurrent code with the race detector.
 		CGO_ENABLED=1 go test -race $(INTEGRATION) -run "$$tests" ./internal/pruner
 
 .PHONY: test-model
-test-model: ## Play more random episodes of the pruner model than make test does.
+test-model: ## Run the simulator and the pruner model for longer than make test does.
+	go test -count=1 -run 'Window|Renewal' ./test/simulation -rapid.checks=2000
 	PRUNER_EPISODES=50 go test -count=1 $(INTEGRATION) -run Episodes ./test/prunermodel
 
 .PHONY: test-faults
