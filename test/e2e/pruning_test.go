@@ -99,7 +99,8 @@ func TestPrune_WaitsForSafeRetention(t *testing.T) {
 	app := newTeam(t)
 	unsafe := "transports: [{name: orders, type: amqp, failureTransport: failed}, " +
 		"{name: failed, type: doctrine, inbox: false, scan: false, redelivery: {maxAge: 336h}}]\n"
-	app.apply(t, unsafe+everyMinute)
+	// With a short applicationPeriod, Symfony would be assumed to have deleted records (WindowGrew).
+	app.apply(t, unsafe+everyMinute+"retention: {applicationPeriod: 1000h}")
 	app.awaitCondition(t, v1alpha1.ConditionRetentionSafe, metav1.ConditionFalse, v1alpha1.ReasonTooShort)
 	app.awaitCondition(t, v1alpha1.ConditionSchemaReady, metav1.ConditionTrue, v1alpha1.ReasonSucceeded)
 	app.execute(t, records)
@@ -114,7 +115,7 @@ func TestPrune_WaitsForSafeRetention(t *testing.T) {
 		t.Errorf("%d records are left of 1110", left)
 	}
 	described := kubectl(t, "-n", app.namespace, "describe", "inbox", "orders")
-	must.Contain(t, described, "TooShort", "Raise Symfony's inbox.retention", "spec.retention.period to")
+	must.Contain(t, described, "TooShort", "Set spec.retention.period to")
 	app.apply(t, unsafe+everyMinute+"retention: {period: 1000h, applicationPeriod: 1000h}")
 	app.awaitReady(t)
 	if run := app.awaitRun(t); run.Result != v1alpha1.RunDone || run.RowsDeleted != 0 {
