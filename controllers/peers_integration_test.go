@@ -36,7 +36,7 @@ func (s *harness) addPeer(t *testing.T, namespace, name string, edit func(*v1alp
 }
 
 // Both retentions cover the window. The resource with the shorter one deletes the records.
-func TestSharedTable_PeerRunsAreNotForeign(t *testing.T) {
+func TestSharedTable_PeerRunsAreNotEarlyPurges(t *testing.T) {
 	t.Parallel()
 	for name, elsewhere := range map[string]bool{"same namespace": false, "different namespaces": true} {
 		t.Run(name, func(t *testing.T) {

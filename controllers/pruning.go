@@ -140,7 +140,7 @@ func (r *Reconciler) stopPruning(ctx context.Context, s *scope, run *jobs.Run) e
 // allowed, a scheduled run only renews records.
 func (r *Reconciler) pruneWhenDue(ctx context.Context, s *scope) (err error) {
 	status, sequence := s.pruningStatus(), &s.resource.State.PruneJobs
-	ticks, invalid := s.parseSchedule(s.inbox.Spec.Pruning.Schedule)
+	ticks, invalid := s.parseSchedule()
 	status.NextRun, s.pruning.ScheduleError = nil, invalid
 	mayDelete, mayRenew := s.mayDelete(), conditions.MayRenew(&s.inbox.Spec, s.status().Conditions)
 	if !s.mayStartPruning() || !mayDelete && !mayRenew {

@@ -71,9 +71,10 @@ func (s *scope) markStopped(run *jobs.Run, sequence *conditions.JobSequence) {
 	}
 }
 
-// parseSchedule parses one of the resource's schedules.
-func (s *scope) parseSchedule(expression v1alpha1.Schedule) (*schedule.Schedule, error) {
-	return schedule.Parse(string(expression), s.inbox.Spec.Pruning.TimeZone, staggerMinute(s.inbox))
+// parseSchedule parses the pruning schedule.
+func (s *scope) parseSchedule() (*schedule.Schedule, error) {
+	pruning := &s.inbox.Spec.Pruning
+	return schedule.Parse(string(pruning.Schedule), pruning.TimeZone, staggerMinute(s.inbox))
 }
 
 // staggerMinute hashes the resource's name to a minute of the day. It determines the placeholder H
