@@ -97,12 +97,12 @@ func (s *scope) advanceHistory() {
 
 // addPruningRuns adds the cutoffs of the resources' pruning runs to the sample.
 func (s *scope) addPruningRuns(resources []*conditions.Resource) {
-	s.sample.Quiet = true
+	s.sample.PruningIdle = true
 	for _, resource := range resources {
 		run := cmp.Or(resource.Status.Pruning, &v1alpha1.PruningStatus{}).LastRun
 		terminating := run != nil && run.Result == v1alpha1.RunStopped && s.now.Sub(run.CompletedAt.Time) < terminationDelay
 		if terminating || resource.State.PruneJobs.Active() {
-			s.sample.Quiet = false
+			s.sample.PruningIdle = false
 		}
 		if run != nil && !run.DryRun && run.Cutoff != nil {
 			cutoff := tablestats.Cutoff{Before: run.Cutoff.Time, Transports: conditions.CoveredTransports(&resource.Spec)}

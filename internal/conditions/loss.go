@@ -98,7 +98,7 @@ func (r *Resource) checkPrunedRecords(now time.Time) *metav1.Condition {
 		return nil
 	}
 	return retentionUnsafe(v1alpha1.ReasonWindowGrew,
-		"The window grew after records from before %s were pruned, so messages can be handled twice until %s. "+
+		"The window grew, and records from before %s may be deleted, so messages can be handled twice until %s. "+
 			"Check older messages, then set spec.retention.acknowledgedLoss to %s.",
 		instantText(cutoff.Time), instantText(cutoff.Add(*r.State.Required).Add(time.Second-1)), prunedID(cutoff))
 }

@@ -18,6 +18,11 @@ func Blocker(conditions []metav1.Condition, generation int64) *metav1.Condition 
 	return failingGate(pruningGates, conditions, generation)
 }
 
+// DrillBlocker returns the first condition that forbids a drill, or nil.
+func DrillBlocker(conditions []metav1.Condition, generation int64) *metav1.Condition {
+	return failingGate(drillGates, conditions, generation)
+}
+
 func failingGate(gates []string, conditions []metav1.Condition, generation int64) *metav1.Condition {
 	for _, gate := range gates {
 		found := meta.FindStatusCondition(conditions, gate)

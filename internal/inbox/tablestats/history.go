@@ -20,9 +20,9 @@ const (
 type Sample struct {
 	Counters
 	Ages
-	// Quiet is true if no pruning Job is active on the table, so that Cutoffs covers all of the
+	// PruningIdle is true if no pruning Job is active on the table, so that Cutoffs covers all of the
 	// operator's deletions.
-	Quiet bool
+	PruningIdle bool
 	// Cutoffs are the pruning cutoffs of all resources that share the table.
 	Cutoffs []Cutoff
 	// Retention is the expected lifetime of a record: the shortest retention of this resource, the
@@ -73,10 +73,10 @@ type EarlyPurge struct {
 }
 
 // Advance returns the history with the sample added. A sample that was taken while a Job was active
-// (see Sample.Quiet) is used only for loss detection, and cannot start a new history.
+// (see Sample.PruningIdle) is used only for loss detection, and cannot start a new history.
 func Advance(history *History, sample Sample) *History {
 	if history == nil {
-		if !sample.Quiet {
+		if !sample.PruningIdle {
 			return nil
 		}
 		return &History{
@@ -85,7 +85,7 @@ func Advance(history *History, sample Sample) *History {
 		}
 	}
 	lost := openLoss(history, sample)
-	if !sample.Quiet {
+	if !sample.PruningIdle {
 		return history.withLoss(lost, sample)
 	}
 	next := *history

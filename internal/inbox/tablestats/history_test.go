@@ -14,11 +14,11 @@ var start = time.Date(2026, 5, 4, 12, 0, 0, 0, time.UTC)
 // at returns a quiet sample taken at start + elapsed, with a retention of 14 days.
 func at(elapsed time.Duration, edit func(*Sample)) Sample {
 	sample := Sample{
-		Counters:  Counters{Clock: start.Add(elapsed), Table: 1},
-		Check:     CanaryCheck{OldestGone: true},
-		Ages:      Ages{Known: true},
-		Quiet:     true,
-		Retention: 14 * day,
+		Counters:    Counters{Clock: start.Add(elapsed), Table: 1},
+		Check:       CanaryCheck{OldestGone: true},
+		Ages:        Ages{Known: true},
+		PruningIdle: true,
+		Retention:   14 * day,
 	}
 	if edit != nil {
 		edit(&sample)
@@ -76,7 +76,7 @@ func TestAdvance_DetectsEarlyPurge(t *testing.T) {
 			[]Sample{at(0, func(sample *Sample) { oldest(week)(sample); sample.Inserted = 100 }),
 				at(time.Hour, oldest(day))}, week + time.Hour},
 		"a sample while a Job is active is not compared": {
-			[]Sample{at(0, oldest(week)), at(time.Hour, func(sample *Sample) { oldest(day)(sample); sample.Quiet = false })}, 0},
+			[]Sample{at(0, oldest(week)), at(time.Hour, func(sample *Sample) { oldest(day)(sample); sample.PruningIdle = false })}, 0},
 		"records outlive the purge age": {
 			[]Sample{at(0, oldest(day)), at(time.Hour, oldest(day/2)), at(day, oldest(day*3/2))}, 0},
 		"not yet a quarter older": {
@@ -127,7 +127,7 @@ func TestNeedsSaving_HourlyOrOnFindings(t *testing.T) {
 	if !saved.NeedsSaving(nil) {
 		t.Error("the first history is not saved")
 	}
-	if Advance(nil, at(0, func(sample *Sample) { sample.Quiet = false })) != nil {
+	if Advance(nil, at(0, func(sample *Sample) { sample.PruningIdle = false })) != nil {
 		t.Error("a history began while a Job was active")
 	}
 }

@@ -77,7 +77,7 @@ func TestAdvance_BoundsLoss(t *testing.T) {
 			records(-9*day, 5*day), func(sample *Sample) { sample.Protected = 8 * day }, 0, 0,
 		},
 		"while a Job is active": {
-			records(9*day, -5*day, day), func(sample *Sample) { sample.Quiet = false }, 9 * day, day,
+			records(9*day, -5*day, day), func(sample *Sample) { sample.PruningIdle = false }, 9 * day, day,
 		},
 		"a promoted replica that lacks the newest nine minutes": {records(9*day, -9*time.Minute), on(other), 0, 0},
 		"a promoted replica that lacks eleven minutes":          {records(9*day, -11*time.Minute), on(other), 9 * day, -hour},
@@ -171,7 +171,7 @@ func TestAdvance_DoesNotReportLossAsPurge(t *testing.T) {
 		t.Errorf("lost = %+v, vanished = %+v", history.Lost, history.EarlyPurge)
 	}
 	busy := follow(protectedSample(0, nil, oldest(8*day)),
-		protectedSample(time.Hour, records(-7*day), func(sample *Sample) { sample.Quiet = false }), protectedSample(2*time.Hour, nil, nil))
+		protectedSample(time.Hour, records(-7*day), func(sample *Sample) { sample.PruningIdle = false }), protectedSample(2*time.Hour, nil, nil))
 	if busy.Lost == nil || busy.EarlyPurge != nil {
 		t.Errorf("found while a Job was active: lost = %+v, vanished = %+v", busy.Lost, busy.EarlyPurge)
 	}
@@ -274,7 +274,7 @@ func TestChoose_BalancesTransportsAndSkipsUnsuitableRecords(t *testing.T) {
 
 // If pods cannot start, each Job is replaced as soon as it fails, and no sample is quiet.
 func TestAdvance_ReplacesCanariesWhileJobsStayActive(t *testing.T) {
-	busy := protectedSample(day, nil, func(sample *Sample) { sample.Quiet = false })
+	busy := protectedSample(day, nil, func(sample *Sample) { sample.PruningIdle = false })
 	history := follow(protectedSample(0, nil, nil), busy)
 	must.Equal(t, history.Canaries[0], busy.Check.Next[0])
 	must.Equal(t, history.Last.Clock, start, "the counters must not advance")

@@ -92,7 +92,7 @@ func (w *watched) sample() *History {
 	}
 	check := must.Get(CheckCanaries(w.t.Context(), w.operator, contract, w.observed(), query)).Or(w.t)
 	w.history = Advance(w.history, Sample{
-		Counters: w.counters(), Ages: ages, Check: check, Quiet: true, Retention: 14 * day,
+		Counters: w.counters(), Ages: ages, Check: check, PruningIdle: true, Retention: 14 * day,
 	})
 	return w.history
 }
