@@ -134,7 +134,7 @@ func planAdvice(spec *v1alpha1.MessagingInboxSpec, schema SchemaFacts) string {
 	case schema.Building != "":
 		return schema.Building
 	case spec.Schema.Policy == v1alpha1.SchemaPolicyObserve:
-		return "spec.schema.policy is Observe, so run the SQL in status.schema.plan in your own migration."
+		return "spec.schema.policy is Observe, so add the SQL to your own migration. It is in status.schema.plan, and inbox migrate --dry-run prints it."
 	case spec.Suspend:
 		return "Set spec.suspend to false to apply status.schema.plan."
 	case schema.ApplyFailure != nil:
