@@ -68,12 +68,7 @@ func publishedSchema(ctx context.Context, config *rest.Config) (*openAPISchema, 
 
 // unknownField returns the path of the first field of typ that the schema lacks, or "".
 func unknownField(typ reflect.Type, known *openAPISchema) string {
-	for typ.Kind() == reflect.Pointer || typ.Kind() == reflect.Slice {
-		if typ.Kind() == reflect.Slice && known != nil {
-			known = known.Items
-		}
-		typ = typ.Elem()
-	}
+	typ, known = elementOf(typ, known)
 	if typ.Kind() != reflect.Struct || known == nil || known.Properties == nil { // includes structs encoded as strings
 		return ""
 	}
@@ -98,4 +93,15 @@ func unknownField(typ reflect.Type, known *openAPISchema) string {
 		}
 	}
 	return ""
+}
+
+// elementOf returns the type and the schema behind any pointers and slices.
+func elementOf(typ reflect.Type, known *openAPISchema) (reflect.Type, *openAPISchema) {
+	for typ.Kind() == reflect.Pointer || typ.Kind() == reflect.Slice {
+		if typ.Kind() == reflect.Slice && known != nil {
+			known = known.Items
+		}
+		typ = typ.Elem()
+	}
+	return typ, known
 }
