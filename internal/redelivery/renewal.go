@@ -163,8 +163,9 @@ func (p RenewalPolicy) Advance(state ScanState, scan Scan) ScanState {
 	if p.Declared > 0 && !scan.ExceedsMaxAge {
 		state.SafeCutoff = later(state.SafeCutoff, scan.Start.Add(-p.Declared))
 	}
-	// The cutoff moves backwards if the window has grown, even during a hold.
-	if cutoff := scan.Start.Add(-p.Lag); state.HoldUntil.IsZero() || cutoff.Before(state.SafeCutoff) {
+	// The cutoff moves backwards if the window has grown, even during a hold. It trails by Declared
+	// too, because the record of a message without a readable id is never renewed.
+	if cutoff := scan.Start.Add(-max(p.Lag, p.Declared)); state.HoldUntil.IsZero() || cutoff.Before(state.SafeCutoff) {
 		state.SafeCutoff = cutoff
 	}
 	return state

@@ -126,7 +126,8 @@ func TestAdvance(t *testing.T) {
 		"window has grown":       {before: scanState(199, 180, 210), want: scanState(200, 150, 210)},
 		"declared maxAge":        {declared: 80, want: scanState(200, 120, 231)},
 		"contradicted maxAge":    {declared: 80, exceedsMaxAge: true, want: scanState(200, 0, 231)},
-		"gap, declared maxAge":   {declared: 80, before: scanState(197, 147, 0), want: scanState(200, 147, 231)},
+		"gap, declared maxAge":   {declared: 80, before: scanState(197, 117, 0), want: scanState(200, 120, 231)},
+		"regular scan, maxAge":   {declared: 80, before: scanState(199, 119, 0), want: scanState(200, 120, 0)},
 	} {
 		p := RenewalPolicy{Interval: 3 * hour, Lag: 50 * hour, Hold: 30 * hour, Declared: test.declared * hour}
 		scan := Scan{Start: atHour(200), End: atHour(201), ExceedsMaxAge: test.exceedsMaxAge}

@@ -64,6 +64,7 @@ func TestRenewal_KeepsNeededRecords(t *testing.T) {
 		if rapid.Bool().Draw(t, "shared") {
 			d.retention = 0 // another resource prunes the transport, limited only by the safe cutoff
 		}
+		d.skipRenewal = d.honorsMaxAge && rapid.Bool().Draw(t, "unreadable")
 		for i := range uint64(episodesPerDeployment) {
 			if e := runEpisode(d, seed+i); e.violation != "" {
 				t.Fatal(e)
@@ -133,6 +134,15 @@ func TestRenewal_DetectsMissingRules(t *testing.T) {
 		"cutoff one interval later": {pruned, func(d *deployment) {
 			d.policy.Lag -= d.policy.Interval
 			d.retention = 0
+		}},
+		"cutoff passes the maxAge of an unreadable message": {pruned, func(d *deployment) {
+			d.skipRenewal, d.retention = d.honorsMaxAge, 0
+			d.advance = func(p policy, s state, scan redelivery.Scan) state {
+				if s = p.Advance(s, scan); s.HoldUntil.IsZero() {
+					s.SafeCutoff = scan.Start.Add(-p.Lag)
+				}
+				return s
+			}
 		}},
 		"uncovered transports ignored": {pruned, func(d *deployment) {
 			d.configure(slices.DeleteFunc(slices.Clone(d.transports), func(tr redelivery.Transport) bool {
