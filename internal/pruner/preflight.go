@@ -2,6 +2,7 @@ package pruner
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/jackc/pgx/v5"
@@ -53,19 +54,31 @@ func checkDatabase(ctx context.Context, conn pgx.Tx, o Options) (table, error) {
 	if o.Renewal != nil && !o.DryRun {
 		privileges = append(privileges, "INSERT", "UPDATE")
 	}
-	if !o.RenewOnly {
-		privileges = append(privileges, "DELETE")
+	if o.RenewOnly {
+		return t, requirePrivileges(ctx, conn, o, privileges)
 	}
-	if err = dbschema.RequirePrivileges(ctx, conn, o.Contract, privileges...); err != nil {
-		if failure := dbschema.Classify(err); failure.Reason == postgres.ReasonPermissionDenied {
-			return table{}, &refusal{reason: failure.Reason, message: failure.Message}
-		}
-		return table{}, err
+	// Check all privileges together, so that one GRANT fixes them.
+	err = requirePrivileges(ctx, conn, o, append(privileges, "DELETE"))
+	if err == nil && o.MaxReplicaLag > 0 {
+		err = checkReplicasVisible(ctx, conn, facts.User)
 	}
-	if o.MaxReplicaLag > 0 && !o.RenewOnly {
-		return t, checkReplicasVisible(ctx, conn, facts.User)
+	var refused *refusal
+	if errors.As(err, &refused) && o.Renewal != nil && requirePrivileges(ctx, conn, o, privileges) == nil {
+		t.deletionRefusal, err = refused, nil
 	}
-	return t, nil
+	return t, err
+}
+
+// requirePrivileges returns a *refusal if the role lacks a privilege on the table.
+func requirePrivileges(ctx context.Context, conn pgx.Tx, o Options, privileges []string) error {
+	err := dbschema.RequirePrivileges(ctx, conn, o.Contract, privileges...)
+	if err == nil {
+		return nil
+	}
+	if failure := dbschema.Classify(err); failure.Reason == postgres.ReasonPermissionDenied {
+		return &refusal{reason: failure.Reason, message: failure.Message}
+	}
+	return err
 }
 
 // checkReplicasVisible refuses a run whose role cannot see the replication lag.

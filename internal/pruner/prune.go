@@ -8,7 +8,6 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/messaginginbox/operator/internal/dbschema"
 	"github.com/messaginginbox/operator/internal/plural"
 	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/telemetry/tracing"
@@ -19,8 +18,9 @@ import (
 //
 // It refuses to start unless the retention covers the required window, the table meets the
 // contract, the database accepts writes, and the role has the necessary privileges. Without an
-// index on the time it renews, but refuses to delete. When ctx is canceled, the run stops after the
-// current batch. If progress is not nil, it is called after every batch.
+// index on the time, or a privilege that only deletion needs, it renews but refuses to delete. When
+// ctx is canceled, the run stops after the current batch. If progress is not nil, it is called after
+// every batch.
 //
 // Prune needs exclusive use of conn. It returns an error if and only if the result is Failed; the
 // report then counts the records that were deleted before the failure.
@@ -90,8 +90,8 @@ func (r *run) prune(ctx context.Context) (err error) {
 		r.report.Result, r.report.Reason = ResultDone, ReasonCompleted
 		return nil
 	}
-	if r.table.missingIndex != "" {
-		return refuse(dbschema.ReasonTimestampIndexMissing, "%s", r.table.missingIndex)
+	if r.table.deletionRefusal != nil {
+		return r.table.deletionRefusal
 	}
 	unlock, err := takeLock(ctx, r.session, r.table)
 	if err != nil {

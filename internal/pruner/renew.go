@@ -24,7 +24,7 @@ type Renewal struct {
 	Scan func(ctx context.Context, visit func(queuescan.Message) error) (sources []string, err error)
 	// Policy turns complete scans into a safe cutoff.
 	Policy redelivery.RenewalPolicy
-	// Scope identifies the scanned queues and the transports whose records are renewed. It must equal
+	// Scope identifies the scanned queues and the covered transports. It must equal
 	// the lease.Claim.Scope that the manager publishes.
 	Scope string
 	// MaxAge is the shortest declared maxAge of the scanned queues. It matters only if
@@ -45,18 +45,33 @@ type ScanReport struct {
 	Queues []queuescan.Queue `json:"queues,omitempty"`
 }
 
-// staleSQL matches the records that are due for renewal: those of the transports $1 and the ids $2
-// that are older than $3. Adding a zero interval prevents the planner from using an index on the
-// time, so that it uses the unique key.
-const staleSQL = `{transport} = ANY ($1) AND {id} = ANY ($2::text[]::%s[]) AND {time} + interval '0' < $3`
+// staleSQL matches the records that are due for renewal: those of the ids $1 that are older than $2.
+// Adding a zero interval prevents the planner from using an index on the time, so that it uses the
+// unique key. The operands are a transport condition and the type of an id.
+const staleSQL = `%s AND {id} = ANY ($1::text[]::%s[]) AND {time} + interval '0' < $2`
 
-// renewSQL sets the time of the records that are due for renewal to $4. It skips locked records
+// everyTransportSQL is equivalent to lease.IsRecord, but lets PostgreSQL search a unique key that
+// starts with the transport.
+const everyTransportSQL = `{transport} = ANY (ARRAY(` + withTransportsSQL + `
+	SELECT {transport} FROM transports WHERE ` + lease.IsRecord + `))`
+
+// renewalSQL completes a statement that contains staleSQL. It matches the records of all transports,
+// because Symfony's garbage collection also deletes those that the spec does not declare.
+func (t table) renewalSQL(statement string) string {
+	transports := everyTransportSQL
+	if t.keyStartsWithID {
+		transports = lease.IsRecord
+	}
+	return t.sql(fmt.Sprintf(statement, transports, t.idType))
+}
+
+// renewSQL sets the time of the records that are due for renewal to $3. It skips locked records
 // instead of waiting, because Symfony's garbage collection holds its locks until the handler ends.
 const renewSQL = `
 	WITH stale AS MATERIALIZED (
 		SELECT tableoid, ctid FROM {table} WHERE ` + staleSQL + ` FOR NO KEY UPDATE SKIP LOCKED
 	)
-	UPDATE {table} AS record SET {time} = $4
+	UPDATE {table} AS record SET {time} = $3
 	FROM stale WHERE record.ctid = stale.ctid AND record.tableoid = stale.tableoid`
 
 const countStaleSQL = `SELECT count(*) FROM {table} WHERE ` + staleSQL
@@ -71,6 +86,8 @@ const (
 	renewBatchSize = 1000
 	// renewAttempts is how often a batch is tried while stale records remain in it.
 	renewAttempts = 4
+	// scanLockWait is how long a batch may wait for locks while the scan is still reading a queue.
+	scanLockWait = 2 * time.Second
 )
 
 // uuidPunctuation removes the braces and hyphens that PostgreSQL accepts in a uuid, but pgx does not.
@@ -170,9 +187,18 @@ func (n *renewer) visit(ctx context.Context, m queuescan.Message) error {
 		}
 	}
 	if len(n.pending) >= renewBatchSize {
-		n.renewErr = n.flush(ctx)
+		n.renewErr = n.flushDuringScan(ctx)
 	}
 	return n.renewErr
+}
+
+// flushDuringScan is like flush, but waits at most scanLockWait for a lock. The scan holds a lock on
+// the queue table through another connection. If a migration has locked the inbox table and waits for
+// the queue table, PostgreSQL cannot see that deadlock, and every dispatch waits behind the migration.
+func (n *renewer) flushDuringScan(ctx context.Context) error {
+	defer func(until time.Time) { n.until = until }(n.until)
+	n.until = time.Now().Add(scanLockWait)
+	return n.flush(ctx)
 }
 
 // flush renews the records of the pending ids. It then counts the records that are still due, because
@@ -185,13 +211,13 @@ func (n *renewer) flush(ctx context.Context) error {
 	var renewed, stale int64
 	t := n.table
 	count := statement{
-		sql:       t.sql(fmt.Sprintf(countStaleSQL, t.idType)),
-		arguments: []any{t.covered, n.pending, t.value(n.staleBefore)},
+		sql:       t.renewalSQL(countStaleSQL),
+		arguments: []any{n.pending, t.value(n.staleBefore)},
 		row:       []any{&stale},
 	}
 	update := statement{
-		sql:          t.sql(fmt.Sprintf(renewSQL, t.idType)),
-		arguments:    []any{t.covered, n.pending, t.value(n.staleBefore), t.value(n.renewTo)},
+		sql:          t.renewalSQL(renewSQL),
+		arguments:    []any{n.pending, t.value(n.staleBefore), t.value(n.renewTo)},
 		rowsAffected: &renewed,
 	}
 	// Count first: in most runs no record is due, and no UPDATE is needed. Skip this count if the
@@ -223,7 +249,10 @@ func (n *renewer) flush(ctx context.Context) error {
 
 // problem says why the scan is incomplete, or returns "".
 func (n *renewer) problem(scanErr error) string {
+	var early *stopped
 	switch {
+	case errors.As(n.renewErr, &early) && early.reason == ReasonLockTimeout:
+		return fmt.Sprintf("another session has locked %s. Find it in pg_locks if this persists", n.table.name)
 	case n.renewErr != nil:
 		return fmt.Sprintf("the UPDATE of %s failed: %s", n.table.name, postgres.Classify(n.renewErr).Message)
 	case scanErr != nil:

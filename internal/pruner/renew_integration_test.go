@@ -115,15 +115,29 @@ func TestPrune_RenewsAtOnceAndDeletesAfterTheHold(t *testing.T) {
 	}
 }
 
-func TestPrune_RenewsCoveredTransportsInTheColumnsZone(t *testing.T) {
+func TestPrune_RenewsEveryTransportInTheColumnsZone(t *testing.T) {
 	t.Parallel()
 	i, o := newApplication(t)
 	o.Contract.TimeZone, o.Transports = "Asia/Tokyo", append(o.Transports, "future")
 	i.exec(`INSERT INTO messenger_inbox VALUES ('billing', $1, now() - interval '100 hours'),
 		('foreign', $1, now() - interval '100 hours'), ('future', $1, now() + interval '100 hours')`, waitingID)
 	i.prune(o)
-	for transport, age := range map[string]int64{"orders": -9, "billing": -9, "foreign": 100, "future": -100} {
+	for transport, age := range map[string]int64{"orders": -9, "billing": -9, "foreign": -9, "future": -100} {
 		must.Equal(t, i.ageInHours(transport), age, transport)
+	}
+}
+
+func TestPrune_RenewsUndeclaredTransportButNoLease(t *testing.T) {
+	t.Parallel()
+	for _, key := range []string{"consumer, message_id", "message_id, consumer"} {
+		i, o := newApplication(t)
+		i.exec("ALTER TABLE messenger_inbox DROP CONSTRAINT messenger_inbox_pkey, ADD PRIMARY KEY (" + key + ")")
+		i.exec(`INSERT INTO messenger_inbox VALUES ('undeclared', $1, now() - interval '100 hours'),
+			($2, $1, now() - interval '100 hours')`, waitingID, lease.TransportName)
+		o.RenewOnly = true
+		must.Equal(t, i.prune(o).Scan.RecordsRenewed, 2, key)
+		must.Equal(t, i.ageInHours("undeclared"), 0, key)
+		must.Equal(t, i.ageInHours(lease.TransportName), 100, key)
 	}
 }
 
@@ -220,6 +234,45 @@ func TestPrune_PrintsGrantForRoleWithoutUpdate(t *testing.T) {
 	}
 	must.Get(Prune(t.Context(), i.connect(role.URL), o, nil)).Or(t)
 	must.Equal(t, i.ageInHours("orders"), 0)
+}
+
+func TestPrune_RenewsWithoutDeletePrivilege(t *testing.T) {
+	t.Parallel()
+	i, o := newApplication(t)
+	role := i.as()
+	i.exec("GRANT SELECT, INSERT, UPDATE ON messenger_inbox TO PUBLIC")
+	report := must.Get(Prune(t.Context(), i.connect(role.URL), o, nil)).Or(t)
+	i.expect(report, ResultRefused, postgres.ReasonPermissionDenied, 0)
+	must.Contain(t, report.Message, "GRANT DELETE")
+	must.Equal(t, i.ageInHours("orders"), 0)
+}
+
+func TestPrune_ReleasesScanForMigrationOfBothTables(t *testing.T) {
+	t.Parallel()
+	i, o := newApplication(t)
+	i.exec(`INSERT INTO messenger_messages (headers, body, queue_name)
+		SELECT headers, body, queue_name FROM messenger_messages, generate_series(1, $1::int)`, renewBatchSize)
+	migration, migrated := i.connect(i.url), make(chan error, 1)
+	scan, started := o.Renewal.Scan, false
+	o.MaxDuration = time.Hour
+	o.Renewal.Scan = func(ctx context.Context, visit func(queuescan.Message) error) ([]string, error) {
+		return scan(ctx, func(m queuescan.Message) error {
+			if !started {
+				started = true
+				pgtest.Execute(t, migration, "BEGIN", "SET LOCAL lock_timeout = '15s'", "LOCK TABLE messenger_inbox")
+				go func() {
+					_, err := migration.Exec(ctx, "LOCK TABLE messenger_messages; COMMIT")
+					migrated <- err
+				}()
+			}
+			return visit(m)
+		})
+	}
+	report := i.prune(o)
+	must.Succeed(t, <-migrated)
+	i.expect(report, ResultTimeLimit, ReasonLockTimeout, 0)
+	must.Contain(t, report.Scan.Problem, "another session has locked")
+	must.Equal(t, i.scanState(), redelivery.ScanState{})
 }
 
 func TestPrune_DryRunWritesNothing(t *testing.T) {

@@ -31,8 +31,10 @@ type table struct {
 	// byTransport is true if the index is on the transport and time columns, as in Symfony's table,
 	// and false if it is on the time column.
 	byTransport bool
-	// missingIndex is the reason to refuse deletion if the table has neither index, otherwise empty.
-	missingIndex string
+	// keyStartsWithID is true if the unique key can be searched without a transport.
+	keyStartsWithID bool
+	// deletionRefusal is nil if records may be deleted. It does not prevent renewal.
+	deletionRefusal error
 }
 
 func newTable(c dbschema.Contract, o dbschema.Observed, covered []string) table {
@@ -49,8 +51,13 @@ func newTable(c dbschema.Contract, o dbschema.Observed, covered []string) table 
 		timeName:  c.HandledAt,
 		timeZone:  cmp.Or(c.TimeZone, "UTC"),
 
-		byTransport:  !byTime,
-		missingIndex: dbschema.MissingTimestampIndex(c, o),
+		byTransport: !byTime,
+	}
+	if missing := dbschema.MissingTimestampIndex(c, o); missing != "" {
+		t.deletionRefusal = refuse(dbschema.ReasonTimestampIndexMissing, "%s", missing)
+	}
+	if key, found := o.UniqueKey(c); found {
+		t.keyStartsWithID = key.Columns[0] == c.MessageID
 	}
 	if column, found := o.Column(c.HandledAt); found {
 		t.zoneless, t.timeType = column.WithoutTimeZone(), column.TypeOID
