@@ -182,9 +182,9 @@ func (r *Reconciler) CheckLiveness(*http.Request) error {
 
 // forget drops the in-memory state of a resource.
 func (r *Reconciler) forget(name types.NamespacedName) {
+	r.forgetTransports(name) // first, so that no new probe opens a pool again
 	r.Pools.Forget(owner(name))
 	r.memories.Delete(name)
-	r.forgetTransports(name)
 	r.Metrics.Forget(name.Namespace, name.Name)
 }
 

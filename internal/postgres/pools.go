@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"strings"
 	"sync"
 	"time"
 
@@ -263,11 +264,16 @@ func (p *Pools) RetryAfter(c *Config) time.Duration {
 	}
 }
 
-// Forget removes an owner, and closes its pool unless other owners share it.
+// Forget removes an owner and the owners below it, such as "shop/orders/failed" for "shop/orders".
+// It closes their pools unless other owners share them.
 func (p *Pools) Forget(owner string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.removeOwnerLocked(owner)
+	for other := range p.owners {
+		if other == owner || strings.HasPrefix(other, owner+"/") {
+			p.removeOwnerLocked(other)
+		}
+	}
 	p.dequeueLocked(owner)
 }
 

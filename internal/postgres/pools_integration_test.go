@@ -207,3 +207,13 @@ func TestGet_ConcurrentOwners(t *testing.T) {
 		t.Errorf("after Close: %v, %d pools", err, p.Len())
 	}
 }
+
+func TestPools_ForgetClosesPoolsOfTransports(t *testing.T) {
+	t.Parallel()
+	p := newPools(t, postgres.PoolOptions{})
+	deleted := mustGet(t, p, "shop/orders/failed", connect.Config(t, pgtest.Shared(t).NewDatabase(t)))
+	other := mustGet(t, p, "shop/orders2", connect.Config(t, pgtest.Shared(t).NewDatabase(t)))
+	p.Forget("shop/orders")
+	wait.Until(t, "the transport's pool is closed", func() bool { return isClosed(t, deleted) })
+	must.Succeed(t, other.Ping(t.Context()))
+}
