@@ -54,8 +54,8 @@ type PruningSpec struct {
 // JobSpec configures the pods of the operator's Jobs. They always use a restricted security
 // context.
 type JobSpec struct {
-	// resources of the pod's container. Default: requests of 10m CPU and 32Mi memory, and a limit
-	// of 128Mi memory.
+	// resources of the pod's container. They are merged key by key with the defaults: requests of
+	// 10m CPU and 32Mi memory, and limits of 1 CPU and 128Mi memory.
 	// +optional
 	Resources *ContainerResources `json:"resources,omitempty"`
 	// nodeSelector of the pod.
@@ -71,11 +71,6 @@ type JobSpec struct {
 	// +kubebuilder:validation:MaxLength=253
 	// +kubebuilder:validation:Pattern=`^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*)?$`
 	ServiceAccountName string `json:"serviceAccountName,omitempty"`
-	// priorityClassName of the pod.
-	// +optional
-	// +kubebuilder:validation:MaxLength=253
-	// +kubebuilder:validation:Pattern=`^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*)?$`
-	PriorityClassName string `json:"priorityClassName,omitempty"`
 	// imagePullSecrets of the pod.
 	// +optional
 	// +listType=map

@@ -27,24 +27,8 @@ type ContainerResources struct {
 	// +optional
 	// +kubebuilder:validation:MaxProperties=16
 	Limits map[corev1.ResourceName]Quantity `json:"limits,omitempty"`
-	// requests are the resources reserved for the container. Default: the limits.
+	// requests are the resources reserved for the container.
 	// +optional
 	// +kubebuilder:validation:MaxProperties=16
 	Requests map[corev1.ResourceName]Quantity `json:"requests,omitempty"`
-}
-
-// Requirements converts r to the type used in a pod spec.
-func (r *ContainerResources) Requirements() corev1.ResourceRequirements {
-	return corev1.ResourceRequirements{Limits: resourceList(r.Limits), Requests: resourceList(r.Requests)}
-}
-
-func resourceList(quantities map[corev1.ResourceName]Quantity) corev1.ResourceList {
-	if len(quantities) == 0 {
-		return nil
-	}
-	list := corev1.ResourceList{}
-	for name, quantity := range quantities {
-		list[name] = quantity.Quantity
-	}
-	return list
 }

@@ -76,6 +76,8 @@ type Template struct {
 	Network jobconfig.Network
 	// Defaults applies to the fields that spec.pruning.job does not set.
 	Defaults v1alpha1.JobSpec
+	// PriorityClassName is not in spec.pruning.job, because a tenant could use it to evict other pods.
+	PriorityClassName string
 }
 
 // Prune builds a pruning Job. Tracker.Start names it.
@@ -168,9 +170,8 @@ func addEnv(job *batchv1.Job, variables ...corev1.EnvVar) {
 // because a policy may require them on every pod.
 func (t Template) withDefaults(declared v1alpha1.JobSpec) v1alpha1.JobSpec {
 	settings := t.Defaults
-	settings.Resources = cmp.Or(declared.Resources, settings.Resources)
+	settings.Resources = declared.Resources // podSpec merges them with the defaults
 	settings.ServiceAccountName = cmp.Or(declared.ServiceAccountName, settings.ServiceAccountName)
-	settings.PriorityClassName = cmp.Or(declared.PriorityClassName, settings.PriorityClassName)
 	if declared.NodeSelector != nil {
 		settings.NodeSelector = declared.NodeSelector
 	}
@@ -203,7 +204,7 @@ func podFailurePolicy() *batchv1.PodFailurePolicy {
 
 // podSpec builds a pod spec that always satisfies the restricted Pod Security Standard.
 func (t Template) podSpec(spec v1alpha1.JobSpec, config jobconfig.Config) corev1.PodSpec {
-	resources := jobResources(spec.Resources)
+	resources := jobResources(t.Defaults.Resources, spec.Resources)
 	return corev1.PodSpec{
 		RestartPolicy:                corev1.RestartPolicyNever,
 		AutomountServiceAccountToken: new(false),
@@ -211,7 +212,7 @@ func (t Template) podSpec(spec v1alpha1.JobSpec, config jobconfig.Config) corev1
 		ServiceAccountName:           spec.ServiceAccountName,
 		NodeSelector:                 spec.NodeSelector,
 		Tolerations:                  spec.Tolerations,
-		PriorityClassName:            spec.PriorityClassName,
+		PriorityClassName:            t.PriorityClassName,
 		ImagePullSecrets:             spec.ImagePullSecrets,
 		SecurityContext: &corev1.PodSecurityContext{
 			RunAsNonRoot:   new(true),
@@ -252,24 +253,37 @@ func secretsVolume(config jobconfig.Config) corev1.Volume {
 	return corev1.Volume{Name: secretsVolumeName, VolumeSource: corev1.VolumeSource{Projected: projected}}
 }
 
-func jobResources(declared *v1alpha1.ContainerResources) corev1.ResourceRequirements {
-	if declared != nil {
-		return declared.Requirements()
+// jobResources merges the layers key by key into the built-in values. A ResourceQuota rejects a pod
+// that lacks a value it counts, so there is a request and a limit for both CPU and memory. An
+// inherited value gives way if it would put a request above its limit.
+func jobResources(layers ...*v1alpha1.ContainerResources) corev1.ResourceRequirements {
+	requests := corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("10m"), corev1.ResourceMemory: resource.MustParse("32Mi")}
+	limits := corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("1"), corev1.ResourceMemory: resource.MustParse("128Mi")}
+	for _, layer := range layers {
+		if layer == nil {
+			continue
+		}
+		for name, request := range layer.Requests {
+			if limit, found := limits[name]; found && limit.Cmp(request.Quantity) < 0 {
+				limits[name] = request.Quantity
+			}
+		}
+		for name, limit := range layer.Limits {
+			limits[name] = limit.Quantity
+			if request := requests[name]; limit.Cmp(request) < 0 {
+				requests[name] = limit.Quantity
+			}
+		}
+		for name, request := range layer.Requests {
+			requests[name] = request.Quantity
+		}
 	}
-	return corev1.ResourceRequirements{
-		Requests: corev1.ResourceList{
-			corev1.ResourceCPU: resource.MustParse("10m"), corev1.ResourceMemory: resource.MustParse("32Mi"),
-		},
-		Limits: corev1.ResourceList{corev1.ResourceMemory: resource.MustParse("128Mi")},
-	}
+	return corev1.ResourceRequirements{Requests: requests, Limits: limits}
 }
 
 // memoryEnv sets GOMEMLIMIT to 80% of the memory limit, so that an allocation peak triggers garbage
 // collection instead of an OOM kill. The rest is for memory that the Go runtime does not track.
 func memoryEnv(resources corev1.ResourceRequirements) []corev1.EnvVar {
-	limit, limited := resources.Limits[corev1.ResourceMemory]
-	if !limited {
-		return nil
-	}
+	limit := resources.Limits.Memory()
 	return []corev1.EnvVar{{Name: "GOMEMLIMIT", Value: strconv.FormatInt(limit.Value()/5*4, 10)}}
 }

@@ -1,6 +1,7 @@
 package jobs
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -85,12 +86,13 @@ func parseJobSpec(t *testing.T, text string) (spec v1alpha1.JobSpec) {
 
 // everySetting has a value for each field of spec.pruning.job.
 const everySetting = `{resources: {limits: {memory: 256Mi}}, nodeSelector: {pool: batch}, tolerations: [{key: batch}],
-  serviceAccountName: jobs, priorityClassName: low, imagePullSecrets: [{name: registry}],
+  serviceAccountName: jobs, imagePullSecrets: [{name: registry}],
   podLabels: {mesh: disabled}, podAnnotations: {owner: platform}}`
 
 func TestTemplate_AppliesToAllJobs(t *testing.T) {
 	inbox := testInbox()
 	template := Template{Network: jobconfig.Network{AllowedHosts: []string{"*.svc"}}, Defaults: parseJobSpec(t, everySetting)}
+	template.PriorityClassName = "low"
 	for _, job := range []*batchv1.Job{
 		template.Prune(inbox, jobconfig.Config{Version: jobconfig.Version, Prune: &jobconfig.Prune{}}),
 		template.Migrate(inbox, dbschema.Plan{}),
@@ -102,6 +104,7 @@ func TestTemplate_AppliesToAllJobs(t *testing.T) {
 		must.Equal(t, config.ConnectWait.Duration, connectWait)
 		must.Equal(t, pod.Spec.Tolerations[0].Key, "batch")
 		must.Equal(t, pod.Spec.ImagePullSecrets[0].Name, "registry")
+		must.Equal(t, pod.Spec.PriorityClassName, "low")
 		must.Equal(t, pod.Labels["mesh"], "disabled")
 		must.Equal(t, pod.Labels[LabelManagedBy], ManagedBy)
 	}
@@ -110,15 +113,31 @@ func TestTemplate_AppliesToAllJobs(t *testing.T) {
 func TestTemplate_SpecOverridesDefaults(t *testing.T) {
 	template := Template{Defaults: parseJobSpec(t, everySetting)}
 	for field, value := range reflect.ValueOf(template.withDefaults(v1alpha1.JobSpec{})).Fields() {
-		must.Equal(t, value.IsZero(), false, field.Name, "has no default")
+		must.Equal(t, value.IsZero(), field.Name == "Resources", field.Name, "has no default")
 	}
 	declared := parseJobSpec(t, `{resources: {limits: {memory: 1Gi}}, nodeSelector: {disk: ssd}, tolerations: [],
-  serviceAccountName: own, priorityClassName: high, imagePullSecrets: [{name: own}],
+  serviceAccountName: own, imagePullSecrets: [{name: own}],
   podLabels: {team: shop}, podAnnotations: {owner: shop}}`)
 	want := declared
 	want.PodLabels = map[string]string{"team": "shop", "mesh": "disabled"}
 	if got := template.withDefaults(declared); !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v, want %+v", got, want)
+	}
+}
+
+func TestTemplate_MergesResourcesByKey(t *testing.T) {
+	template := Template{Defaults: parseJobSpec(t, everySetting)}
+	for declared, want := range map[string]string{
+		"{}":                                       "cpu 10m to 1, memory 32Mi to 256Mi",
+		"{resources: {limits: {cpu: 200m}}}":       "cpu 10m to 200m, memory 32Mi to 256Mi",
+		"{resources: {limits: {memory: 30Mi}}}":    "cpu 10m to 1, memory 30Mi to 30Mi",
+		"{resources: {requests: {memory: 512Mi}}}": "cpu 10m to 1, memory 512Mi to 512Mi",
+	} {
+		inbox := testInbox()
+		inbox.Spec.Pruning.Job = parseJobSpec(t, declared)
+		got := template.Drill(inbox).Spec.Template.Spec.Containers[0].Resources
+		must.Equal(t, fmt.Sprintf("cpu %s to %s, memory %s to %s",
+			got.Requests.Cpu(), got.Limits.Cpu(), got.Requests.Memory(), got.Limits.Memory()), want, declared)
 	}
 }
 
@@ -137,7 +156,6 @@ func TestTemplate_SetsGoMemoryLimit(t *testing.T) {
 	for settings, want := range map[string]string{
 		"{}":                                   "107374180",
 		"{resources: {limits: {memory: 1Gi}}}": "858993456",
-		"{resources: {}}":                      "",
 	} {
 		job, got := Template{Defaults: parseJobSpec(t, settings)}.Drill(testInbox()), ""
 		for _, variable := range job.Spec.Template.Spec.Containers[0].Env {

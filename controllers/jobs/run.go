@@ -111,7 +111,7 @@ func (r *Run) NotStarted(now time.Time) string {
 			return ""
 		}
 		return fmt.Sprintf("Job %[1]s has no pod, usually because of a ResourceQuota, an admission policy or a missing "+
-			"ServiceAccount. Run kubectl -n %[2]s describe job %[1]s.", job.Name, job.Namespace)
+			"ServiceAccount. Run kubectl -n %[2]s describe job %[1]s; for a quota, lower spec.pruning.job.resources.", job.Name, job.Namespace)
 	}
 	pod := &r.pods[0]
 	if container := mainState(pod); container.Running != nil || container.Terminated != nil || pod.Status.Phase == corev1.PodFailed {

@@ -73,9 +73,9 @@ func TestParse_AcceptsValidManifests(t *testing.T) {
 			"failureTransport: f}, {name: f, type: amqp, failureTransport: a}]",
 		"schedule that never fires": oneTransport + "  pruning: {schedule: '0 0 30 2 *', timeZone: Mars/Olympus}",
 		"pod settings": oneTransport +
-			"  pruning: {maxReplicaLag: 1s, job: {serviceAccountName: pruner.of-1, priorityClassName: low}}",
+			"  pruning: {maxReplicaLag: 1s, job: {serviceAccountName: pruner.of-1}}",
 		"empty pod settings": oneTransport +
-			"  pruning: {job: {serviceAccountName: '', priorityClassName: ''}}",
+			"  pruning: {job: {serviceAccountName: ''}}",
 		"schedule descriptor": oneTransport + "  pruning: {schedule: '@hourly'}",
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -205,8 +205,8 @@ func TestParse_RejectsInvalidManifests(t *testing.T) {
 			oneTransport + "  pruning: {job: {serviceAccountName: Not_A_Name}}",
 			"spec.pruning.job.serviceAccountName: Invalid value",
 		},
-		"invalid priority class": {
-			oneTransport + "  pruning: {job: {priorityClassName: -low}}", "spec.pruning.job.priorityClassName: Invalid value",
+		"priority class of a tenant": {
+			oneTransport + "  pruning: {job: {priorityClassName: system-node-critical}}", "priorityClassName",
 		},
 		"identifier of 64 bytes in 32 characters": {
 			oneTransport + "  table: {name: " + strings.Repeat("ä", 32) + "}", "at most 63 bytes",

@@ -106,9 +106,12 @@ func runManager(ctx context.Context, o managerOptions) error {
 	if err := o.jobs.network.applyPolicy(); err != nil {
 		return err
 	}
-	var defaults v1alpha1.JobSpec
+	var defaults struct {
+		v1alpha1.JobSpec
+		PriorityClassName string `json:"priorityClassName"`
+	}
 	if err := yaml.UnmarshalStrict([]byte(o.jobs.defaults), &defaults); err != nil {
-		return fmt.Errorf("--job-defaults must be an object with the fields of spec.pruning.job: %w", err)
+		return fmt.Errorf("--job-defaults must be an object with priorityClassName or fields of spec.pruning.job: %w", err)
 	}
 	// Silence the standard logger: net/http writes unsolicited responses from untrusted servers to it.
 	stdlog.SetOutput(io.Discard)
@@ -135,7 +138,8 @@ func runManager(ctx context.Context, o managerOptions) error {
 	if err != nil {
 		return err
 	}
-	template.Network, template.Defaults = o.jobs.network.Network, defaults
+	template.Network, template.Defaults = o.jobs.network.Network, defaults.JobSpec
+	template.PriorityClassName = defaults.PriorityClassName
 	if err = checkCRD(ctx, config, log); err != nil {
 		return err
 	}

@@ -148,7 +148,8 @@ pruning:
 	}
 	pod := pods.Items[0]
 	if pod.Annotations["example.com/note"] != "kept" || pod.Spec.NodeSelector["kubernetes.io/os"] != "linux" ||
-		pod.Spec.Containers[0].Resources.Limits.Memory().String() != "64Mi" {
+		pod.Spec.Containers[0].Resources.Limits.Memory().String() != "64Mi" ||
+		pod.Spec.Containers[0].Resources.Limits.Cpu().String() != "1" {
 		t.Errorf("the pod does not match spec.pruning.job: %+v", pod)
 	}
 	if automount := pod.Spec.AutomountServiceAccountToken; automount == nil || *automount || len(pod.Spec.Volumes) != 1 {

@@ -355,15 +355,10 @@ spec:
                         description: podLabels are added to the pod. They cannot replace
                           the operator's own labels.
                         type: object
-                      priorityClassName:
-                        description: priorityClassName of the pod.
-                        maxLength: 253
-                        pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*)?$
-                        type: string
                       resources:
                         description: |-
-                          resources of the pod's container. Default: requests of 10m CPU and 32Mi memory, and a limit
-                          of 128Mi memory.
+                          resources of the pod's container. They are merged key by key with the defaults: requests of
+                          10m CPU and 32Mi memory, and limits of 1 CPU and 128Mi memory.
                         properties:
                           limits:
                             additionalProperties:
@@ -399,8 +394,8 @@ spec:
                               x-kubernetes-validations:
                               - message: must not be negative
                                 rule: type(self) != int || self >= 0
-                            description: 'requests are the resources reserved for
-                              the container. Default: the limits.'
+                            description: requests are the resources reserved for the
+                              container.
                             maxProperties: 16
                             type: object
                         type: object
