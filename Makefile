@@ -5,6 +5,8 @@ SHELL := /bin/bash -o pipefail
 # "make lint" runs go vet. In "go test", it would also analyze every dependency.
 export CGO_ENABLED := 0
 export GOFLAGS := $(filter-out -trimpath -vet=off,$(shell go env GOFLAGS)) -trimpath -vet=off
+# With -trimpath, a shared cache would replay the findings of another checkout under its paths.
+export GOLANGCI_LINT_CACHE := $(CURDIR)/bin/lint-cache
 
 VERSION  ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo unknown)
 REVISION ?= $(shell git rev-parse HEAD 2>/dev/null || echo unknown)
