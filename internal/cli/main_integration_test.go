@@ -12,7 +12,8 @@ func init() {
 	wrapTests = func(m *testing.M) testRun {
 		return func() int {
 			defer stopAPIServer()
-			return pgtest.Main(m, pgtest.Options{})
+			// Drills run in parallel, and each opens many connections.
+			return pgtest.Main(m, pgtest.Options{Settings: map[string]string{"max_connections": "300"}})
 		}
 	}
 }

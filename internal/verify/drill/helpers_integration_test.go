@@ -20,7 +20,8 @@ func TestMain(m *testing.M) {
 	if url := os.Getenv(victimURL); url != "" {
 		os.Exit(runChildDrill(url))
 	}
-	os.Exit(pgtest.Main(m, pgtest.Options{}))
+	// Drills run in parallel, and each opens many connections.
+	os.Exit(pgtest.Main(m, pgtest.Options{Settings: map[string]string{"max_connections": "300"}}))
 }
 
 var contract = dbschema.Contract{
