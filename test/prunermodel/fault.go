@@ -110,7 +110,7 @@ var obstacles = []obstacle{
 		undo:    []string{"ALTER TABLE {table} DISABLE ROW LEVEL SECURITY", "DROP POLICY few ON {table}"},
 		refused: true},
 	{name: "a trigger keeps the records of a transport",
-		make: []string{"CREATE FUNCTION {schema}.keep() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN " +
+		make: []string{"CREATE OR REPLACE FUNCTION {schema}.keep() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN " +
 			"IF OLD.{transport} = 'orders' THEN RETURN NULL; END IF; RETURN OLD; END$$",
 			"CREATE TRIGGER keep BEFORE DELETE ON {table} FOR EACH ROW EXECUTE FUNCTION {schema}.keep()"},
 		undo: []string{"DROP TRIGGER keep ON {table}"}},
