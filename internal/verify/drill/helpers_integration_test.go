@@ -20,8 +20,7 @@ func TestMain(m *testing.M) {
 	if url := os.Getenv(victimURL); url != "" {
 		os.Exit(runChildDrill(url))
 	}
-	// Drills run in parallel, and each opens many connections.
-	os.Exit(pgtest.Main(m, pgtest.Options{Settings: map[string]string{"max_connections": "300"}}))
+	os.Exit(pgtest.Main(m, pgtest.Options{}))
 }
 
 var contract = dbschema.Contract{

@@ -68,6 +68,8 @@ func (s *Server) settings() (map[string]string, error) {
 		"logging_collector":       "off",
 		"fsync":                   "off",
 		"full_page_writes":        "off",
+		// -parallel does not bound connections: a test keeps its own while its subtests wait for a turn.
+		"max_connections": "500",
 	}
 	if s.options.ListenAddress == "" {
 		settings["listen_addresses"] = "127.0.0.1"
