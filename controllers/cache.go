@@ -1,6 +1,8 @@
 package controllers
 
 import (
+	"fmt"
+
 	batchv1 "k8s.io/api/batch/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
@@ -52,11 +54,14 @@ func trimForCache(object any) (any, error) {
 }
 
 // keepIndexed reduces a cached resource to the fields that the indexes and the watch use: its table
-// ID, Secret names and request annotation. The Secret names are all stored under spec.database,
+// ID, Secret names and two annotations. The Secret names are all stored under spec.database,
 // where secretsOf finds them. Decisions use the full resource from the API server.
 func keepIndexed(inbox *v1alpha1.MessagingInbox) {
 	inbox.Labels, inbox.OwnerReferences, inbox.Finalizers = nil, nil, nil
-	inbox.Annotations = map[string]string{v1alpha1.RequestAnnotation: requestID(inbox)} // A change triggers a reconcile.
+	inbox.Annotations = map[string]string{ // A change triggers a reconcile.
+		v1alpha1.RequestAnnotation:     requestID(inbox),
+		v1alpha1.AcknowledgeAnnotation: fmt.Sprintf("%.100s", inbox.Annotations[v1alpha1.AcknowledgeAnnotation]),
+	}
 	secrets := secretsOf(inbox)
 	inbox.Spec = v1alpha1.MessagingInboxSpec{
 		Database: v1alpha1.DatabaseSpec{SecretRef: v1alpha1.SecretKeyReference{Name: secrets[0]}},

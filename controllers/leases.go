@@ -41,7 +41,7 @@ func (r *Reconciler) reconcileLease(ctx context.Context, s *scope) {
 		return
 	}
 	if !schema.Verdict.Met() {
-		s.warnings = append(s.warnings, leaseUnwritable+"See SchemaReady.")
+		s.notes = append(s.notes, leaseUnwritable+"See SchemaReady.")
 		return
 	}
 	if s.readLeases(ctx); s.leases == nil {
@@ -59,7 +59,7 @@ func (r *Reconciler) reconcileLease(ctx context.Context, s *scope) {
 	if failure := r.publishLease(ctx, s, claim); failure != nil {
 		log.FromContext(ctx).Info("cannot write the lease", "reason", failure.Message)
 		if failure.Class != postgres.Transient {
-			s.warnings = append(s.warnings, leaseUnwritable+failure.Message)
+			s.notes = append(s.notes, leaseUnwritable+failure.Message)
 		}
 		return
 	}

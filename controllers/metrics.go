@@ -40,8 +40,10 @@ func snapshotOf(
 	for i := range status.Conditions {
 		snapshot.Conditions[status.Conditions[i].Type] = statusNumber(status.Conditions[i].Status)
 	}
-	if status.Table != nil && status.Table.LostRecords != nil {
-		snapshot.Lost = &metrics.Lost{Until: instant(status.Table.LostRecords.Until)}
+	for _, w := range status.Warnings {
+		if w.Reason == v1alpha1.ReasonRecordsLost && w.Critical {
+			snapshot.Lost = &metrics.Lost{Until: instant(w.Until)}
+		}
 	}
 	if pruning := status.Pruning; pruning != nil {
 		snapshot.Pruning = metrics.Pruning{RowsDeleted: pruning.RowsDeleted, NextRun: instant(pruning.NextRun)}

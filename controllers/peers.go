@@ -53,7 +53,7 @@ func (r *Reconciler) loadPeers(ctx context.Context, s *scope, tableID string) ([
 		switch err := r.Live.Get(ctx, key, live); {
 		case err == nil:
 			peer := conditions.Load(live)
-			peer.ExpirePrevious(s.earliestNow)
+			peer.ExpireHolds(s.earliestNow)
 			peers = append(peers, peer)
 		case client.IgnoreNotFound(err) != nil:
 			return nil, err

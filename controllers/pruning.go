@@ -35,11 +35,12 @@ func (r *Reconciler) reconcilePruning(ctx context.Context, s *scope) error {
 		return err
 	}
 	s.advanceHistory()
+	r.endHarmlessLoss(ctx, s)
+	s.pruning.Blocker = cmp.Or(conditions.Blocker(s.status().Conditions, s.inbox.Generation),
+		conditions.DeletionHold(s.resource.Warnings(s.warningFacts())))
 	if active != nil {
 		err = r.supervisePruning(ctx, s, active)
 	}
-	s.set(s.retentionSafe()) // A stopped run may have deleted records that a larger window requires.
-	s.pruning.Blocker = conditions.Blocker(s.status().Conditions, s.inbox.Generation)
 	err = errors.Join(err, r.pruneWhenDue(ctx, s))
 
 	s.pruning.LastRun = s.pruningStatus().LastRun
@@ -107,7 +108,7 @@ func (s *scope) mustStop(run *jobs.Run) bool {
 	}
 	margin, _ := s.resource.ZoneMargin()
 	marginGrew := run.Prune.ZoneMargin != nil && run.Prune.ZoneMargin.Duration < margin // nil is the widest margin
-	return marginGrew || s.pruning.BlockedByPeers() ||
+	return marginGrew || s.pruning.BlockedByPeers() || conditions.DeletionHold(s.resource.Warnings(s.warningFacts())) != nil ||
 		!meta.IsStatusConditionTrue(s.status().Conditions, v1alpha1.ConditionRetentionSafe)
 }
 

@@ -128,6 +128,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (_ ctr
 	s.refuseInvalidRequest()
 	jobsErr := errors.Join(r.reconcilePruning(bounded, s), r.reconcileDrill(bounded, s))
 	s.evaluateRenewal()
+	s.evaluateWarnings()
 	s.summarize()
 	r.publish(s)
 	if err = errors.Join(jobsErr, r.transientError(s)); err != nil {
@@ -155,6 +156,7 @@ func (r *Reconciler) runPhases(ctx context.Context, s *scope) {
 		phase.run(traced, s)
 		end(nil)
 	}
+	s.set(conditions.WithNotes(s.resource.RetentionSafe(s.observations, s.earliestNow), s.notes...))
 }
 
 // Work queue priorities. Changed resources come first, then scheduled reconciles, then the
@@ -188,21 +190,18 @@ func (r *Reconciler) forget(name types.NamespacedName) {
 	r.Metrics.Forget(name.Namespace, name.Name)
 }
 
-// evaluateSpec evaluates the spec and the observed transports. The table is sampled in a later
-// phase, so this phase uses the previous samples. Without them, a condition could change here and
-// change back later, which would reset its transition time.
+// evaluateSpec evaluates the spec and the observed transports.
 func (r *Reconciler) evaluateSpec(_ context.Context, s *scope) {
 	spec := &s.inbox.Spec
-	s.resource.Acknowledge()
+	s.memory.history = s.resource.Acknowledge(s.memory.history)
 	if s.pool != nil { // requires the database's clock
-		s.resource.ExpirePrevious(s.earliestNow)
+		s.resource.ExpireHolds(s.earliestNow)
 	}
-	requirement, overrides := conditions.ObservedRequirement(spec, s.observations)
+	requirement, _ := conditions.ObservedRequirement(spec, s.observations)
 	s.resource.SetRequirement(requirement, s.clock)
 	s.resource.SetPruneAfter(s.earliestNow)
 	s.resource.SetTransports(requirement, s.observations)
-	s.declared = conditions.ObservedRetentionSafe(spec, requirement, s.observations, overrides)
-	s.set(s.retentionSafe(), s.coverageComplete(), conditions.TransportsObserved(spec, s.observations))
+	s.set(s.coverageComplete(), conditions.TransportsObserved(spec, s.observations))
 }
 
 // nextReconcile requeues at the earliest of the next tick, recheck, server retry and pod start check.

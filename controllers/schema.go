@@ -46,7 +46,7 @@ func (r *Reconciler) observeAndApply(ctx context.Context, s *scope) conditions.S
 		return facts
 	}
 	if facts.Failure == nil && !facts.Observed.Exists {
-		facts.RecreateRefusal = s.recordMissingTable()
+		facts.RecreateRefusal = r.recordMissingTable(ctx, s)
 	}
 	if facts.Failure != nil || facts.RecreateRefusal != "" || !conditions.MayApply(&s.inbox.Spec, facts.Verdict) {
 		return facts
@@ -69,11 +69,12 @@ func (r *Reconciler) observeAndApply(ctx context.Context, s *scope) conditions.S
 
 // recordMissingTable adds the loss of a dropped table's records to the history, and explains why the
 // table must not be recreated automatically. It returns "" if the table held no required records or
-// the loss was acknowledged.
-func (s *scope) recordMissingTable() string {
+// the loss has ended.
+func (r *Reconciler) recordMissingTable(ctx context.Context, s *scope) string {
 	if s.resource.HeldRecords(s.memory.history, s.earliestNow) {
 		s.memory.history = s.memory.history.AfterDrop(s.clock, s.resource.ProtectedAge())
 	}
+	r.endHarmlessLoss(ctx, s)
 	return s.resource.RefuseNewTable(s.memory.history, s.earliestNow)
 }
 

@@ -40,12 +40,10 @@ type scope struct {
 	pool     *pgxpool.Pool
 	// releaseSlot releases the database slot. It is nil if no slot is held.
 	releaseSlot func()
-	// declared is RetentionSafe based only on the spec and the transport probes.
-	declared metav1.Condition
 	// sample is this reconcile's table sample, or nil if sampling failed.
 	sample *tablestats.Sample
-	// warnings are appended to a True RetentionSafe.
-	warnings []string
+	// notes are appended to a True RetentionSafe.
+	notes []string
 	// peers are the other resources of the same table.
 	peers   []*conditions.Resource
 	leaseID string
@@ -113,12 +111,6 @@ func (s *scope) set(updates ...metav1.Condition) {
 		condition.LastTransitionTime = metav1.NewTime(s.now)
 		meta.SetStatusCondition(&s.status().Conditions, condition)
 	}
-}
-
-// retentionSafe evaluates the declared retention, whether records actually survive that long, and
-// whether their timestamps match the declared time zone.
-func (s *scope) retentionSafe() metav1.Condition {
-	return conditions.WithNotes(s.resource.RetentionSafe(s.declared, s.memory.history, s.earliestNow), s.warnings...)
 }
 
 // summarize sets Ready. Reconciling and Stalled are present only while they are True,

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
@@ -82,25 +83,16 @@ func statusPatch(s *scope) (client.Patch, error) {
 	return client.RawPatch(types.JSONPatchType, content), err
 }
 
-// lossID returns the ID of the reported loss. A new ID warrants an event even if the condition is
-// unchanged.
-func lossID(inbox *v1alpha1.MessagingInbox) string {
-	if inbox.Status.Table == nil || inbox.Status.Table.LostRecords == nil {
-		return ""
-	}
-	return inbox.Status.Table.LostRecords.ID
-}
-
 // maxNote is the API's size limit for an event note, in bytes.
 const maxNote = 1024
 
-// recordTransitions emits an event and a log line for each notable condition change.
+// recordTransitions emits an event and a log line for each notable condition change and each new
+// warning.
 func (r *Reconciler) recordTransitions(ctx context.Context, s *scope) {
 	for _, conditionType := range conditions.EventTypes() {
 		before := meta.FindStatusCondition(s.before.Status.Conditions, conditionType)
 		after := meta.FindStatusCondition(s.inbox.Status.Conditions, conditionType)
-		anotherLoss := after != nil && after.Reason == v1alpha1.ReasonRecordsLost && lossID(s.before) != lossID(s.inbox)
-		if !anotherLoss && !shouldReport(before, after) {
+		if !shouldReport(before, after) {
 			continue
 		}
 		severity := corev1.EventTypeNormal
@@ -111,6 +103,15 @@ func (r *Reconciler) recordTransitions(ctx context.Context, s *scope) {
 		log.FromContext(ctx).Info("condition changed",
 			"condition", after.Type, "status", after.Status, "reason", after.Reason, "message", after.Message)
 	}
+	for _, w := range s.inbox.Status.Warnings {
+		same := func(old v1alpha1.Warning) bool {
+			return old.Reason == w.Reason && old.ID == w.ID && old.Critical == w.Critical
+		}
+		if !slices.ContainsFunc(s.before.Status.Warnings, same) {
+			r.emitEvent(s.inbox, corev1.EventTypeWarning, new(conditions.RecordsProtected([]v1alpha1.Warning{w})))
+			log.FromContext(ctx).Info("new warning", "reason", w.Reason, "critical", w.Critical, "message", w.Message)
+		}
+	}
 }
 
 // shouldReport reports whether a condition change warrants an event. A healthy new resource emits
@@ -119,6 +120,8 @@ func shouldReport(before, after *metav1.Condition) bool {
 	switch {
 	case after == nil || after.Status == metav1.ConditionUnknown:
 		return false
+	case after.Type == v1alpha1.ConditionRecordsProtected && after.Status == metav1.ConditionFalse:
+		return false // Each warning has its own event.
 	case before == nil:
 		return after.Status == metav1.ConditionFalse || after.Type == v1alpha1.ConditionReady
 	default:

@@ -23,10 +23,10 @@ func (r *Reconciler) sampleTable(ctx context.Context, s *scope) {
 	}
 	const undetected = "The operator cannot detect lost records: "
 	if err := s.readSample(ctx); err != nil {
-		s.warnings = append(s.warnings, undetected+classified(err).Message)
+		s.notes = append(s.notes, undetected+classified(err).Message)
 		log.FromContext(ctx).Info("cannot sample the table", "reason", classified(err).Message)
 	} else if !s.sample.Check.Known {
-		s.warnings = append(s.warnings, undetected+"the table needs a btree index on its transport and timestamp columns.")
+		s.notes = append(s.notes, undetected+"the table needs a btree index on its transport and timestamp columns.")
 	}
 }
 
@@ -80,19 +80,14 @@ func (s *scope) advanceHistory() {
 		peers := s.trustedPeers()
 		s.addPruningRuns(append([]*conditions.Resource{s.resource}, peers...))
 		s.sample.Retention = s.resource.ShortestRetention(peers)
-		s.sample.Window, s.sample.Acknowledged = state.Required, s.inbox.Spec.Retention.AcknowledgedLoss
 		s.memory.history = tablestats.Advance(s.memory.history, *s.sample)
 	}
-	if history := s.memory.history; history != nil {
-		if history.NeedsSaving(state.History) {
-			state.History = history
-			if s.sample != nil {
-				s.resource.RecordApplicationCutoff(s.sample.Ages, s.clock)
-			}
+	if history := s.memory.history; history != nil && history.NeedsSaving(state.History) {
+		state.History = history
+		if s.sample != nil {
+			s.resource.RecordApplicationCutoff(s.sample.Ages, s.clock)
 		}
-		s.tableStatus().LostRecords = s.resource.LostRecords(history, s.earliestNow)
 	}
-	s.set(s.retentionSafe())
 }
 
 // addPruningRuns adds the cutoffs of the resources' pruning runs to the sample.
@@ -148,5 +143,4 @@ func (r *Reconciler) verifyWriterClock(ctx context.Context, s *scope) {
 	}
 	s.resource.State.WriterClock, s.tableStatus().WriterClock = state, string(state.Verdict)
 	s.resource.SetPruneAfter(s.earliestNow)
-	s.set(s.retentionSafe())
 }

@@ -39,6 +39,9 @@ func (r *Reconciler) sampleTransports(ctx context.Context, s *scope) {
 		return
 	}
 	conditions.SaveLastRecords(spec, statuses, found.LastRecords, s.observations)
+	if s.tableUsable() {
+		s.resource.RecordUnusedTransports(s.clock)
+	}
 	if s.leases != nil { // without the leases, transports of other clusters would appear uncovered
 		table := s.tableStatus()
 		table.UncoveredTransports = conditions.UncoveredTransports(table.UncoveredTransports, found, known,

@@ -15,6 +15,7 @@ const (
 	ConditionSchemaReady       = "SchemaReady"
 	ConditionPruningHealthy    = "PruningHealthy"
 	ConditionCoverageComplete  = "CoverageComplete"
+	ConditionRecordsProtected  = "RecordsProtected"
 )
 
 // Condition types that are present only while their feature is in use.
@@ -67,14 +68,20 @@ const (
 	ReasonCollationChanged = "CollationChanged"
 
 	// Retention.
-	ReasonTooShort         = "TooShort"
-	ReasonUnbounded        = "Unbounded"
-	ReasonMaxAgeExceeded   = "MaxAgeExceeded"
-	ReasonForeignPurge     = "ForeignPurge" // another client deletes unexpired records
-	ReasonRecordsLost      = "RecordsLost"
-	ReasonWindowGrew       = "WindowGrew"    // the window now requires records that were already pruned
-	ReasonClockMismatch    = "ClockMismatch" // new records contradict the time zone or the database clock
-	ReasonStatusUnreadable = "StatusUnreadable"
+	ReasonTooShort  = "TooShort"
+	ReasonUnbounded = "Unbounded"
+
+	// Warnings.
+	ReasonRecordsLost        = "RecordsLost"
+	ReasonForeignPurge       = "ForeignPurge" // another client deletes unexpired records
+	ReasonRenewalOverdue     = "RenewalOverdue"
+	ReasonWindowGrew         = "WindowGrew"    // the window now requires records that were already pruned
+	ReasonClockMismatch      = "ClockMismatch" // new records contradict the time zone or the database clock
+	ReasonMaxAgeExceeded     = "MaxAgeExceeded"
+	ReasonBacklog            = "Backlog" // a message has waited longer than declared
+	ReasonStatusUnreadable   = "StatusUnreadable"
+	ReasonPreviousRetention  = "PreviousRetention"
+	ReasonUnreadableMessages = "UnreadableMessages"
 
 	// Jobs.
 	ReasonRunNotStarted     = "RunNotStarted" // the Job was rejected or its pod cannot start
@@ -83,7 +90,6 @@ const (
 	ReasonTooShortForOthers = "TooShortForOthers"
 	ReasonLeaseUnreadable   = "LeaseUnreadable"
 	ReasonRenewalIncomplete = "RenewalIncomplete"
-	ReasonRenewalOverdue    = "RenewalOverdue"
 
 	// Coverage and optional checks.
 	ReasonNothingProtected      = "NothingProtected"

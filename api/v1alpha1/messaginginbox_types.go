@@ -16,6 +16,7 @@ import (
 // +kubebuilder:printcolumn:name="Effective",type=string,JSONPath=`.status.retention.effective`
 // +kubebuilder:printcolumn:name="Required",type=string,JSONPath=`.status.retention.required`
 // +kubebuilder:printcolumn:name="Pruning",type=string,JSONPath=`.status.conditions[?(@.type=="PruningHealthy")].reason`
+// +kubebuilder:printcolumn:name="Warning",type=string,JSONPath=`.status.warnings[0].reason`
 // +kubebuilder:printcolumn:name="Rows",type=integer,JSONPath=`.status.table.rows`
 // +kubebuilder:printcolumn:name="Next-Prune",type=string,JSONPath=`.status.pruning.nextRun`,priority=1
 // +kubebuilder:printcolumn:name="Message",type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].message`,priority=1
@@ -127,22 +128,6 @@ type RetentionSpec struct {
 	// +optional
 	// +default="168h"
 	ApplicationPeriod ApplicationPeriod `json:"applicationPeriod,omitempty"`
-	// acknowledgedLoss accepts that some messages have no record and may be handled twice. Set it to
-	// the id in the RetentionSafe message. Pruning then resumes, and a dropped table may be recreated.
-	// +optional
-	// +kubebuilder:validation:Pattern=`^(lost|pruned)-[0-9]{8}-[0-9]{6}$`
-	AcknowledgedLoss string `json:"acknowledgedLoss,omitempty"`
-	// releasePrevious permits earlier deletion. After a spec change shortens the required retention,
-	// the previous one still applies to older messages. If none of them can be redelivered, set this
-	// field to the id in the RetentionSafe message.
-	// +optional
-	// +kubebuilder:validation:Pattern=`^previous-[0-9]{8}-[0-9]{6}$`
-	ReleasePrevious string `json:"releasePrevious,omitempty"`
-	// acknowledgedReset resumes pruning after the operator discarded an unreadable status, which may
-	// have contained holds on deletion. Set it to the id in the RetentionSafe message.
-	// +optional
-	// +kubebuilder:validation:Pattern=`^reset-[0-9a-f]{12}$`
-	AcknowledgedReset string `json:"acknowledgedReset,omitempty"`
 }
 
 // BusinessKey is a unique key of one of the application's tables.

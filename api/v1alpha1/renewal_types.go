@@ -36,6 +36,9 @@ type ScanResult struct {
 	// unreadable is the number of messages with unreadable ids, if they are the only problem.
 	// +optional
 	Unreadable int64 `json:"unreadable,omitempty"`
+	// firstUnreadable names the row and the queue of the first such message.
+	// +optional
+	FirstUnreadable string `json:"firstUnreadable,omitempty"`
 	// queues are the scanned queues with the oldest messages.
 	// +optional
 	// +listType=atomic

@@ -17,6 +17,12 @@ type MessagingInboxStatus struct {
 	// +listType=map
 	// +listMapKey=type
 	Conditions []metav1.Condition `json:"conditions,omitempty"`
+	// warnings lists the events and the evidence that put records at risk, critical ones first. The
+	// condition RecordsProtected summarizes them.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=16
+	Warnings []Warning `json:"warnings,omitempty"`
 	// retention compares the effective with the required retention.
 	// +optional
 	Retention *RetentionStatus `json:"retention,omitempty"`
@@ -168,10 +174,6 @@ type TableStatus struct {
 	// oldestRecord is the earliest handledAt.
 	// +optional
 	OldestRecord *metav1.Time `json:"oldestRecord,omitempty"`
-	// lostRecords describes records that were deleted while their messages could still be redelivered.
-	// It is cleared when the loss is acknowledged or redelivery is no longer possible.
-	// +optional
-	LostRecords *LostRecords `json:"lostRecords,omitempty"`
 	// uncoveredTransports lists transport names found in the table for which no resource declares a
 	// redelivery window. Their records are never pruned.
 	// +optional
@@ -193,21 +195,4 @@ type UncoveredTransport struct {
 	// removed once the transport has a redelivery window, or when no such record has been seen for
 	// longer than the retention.
 	LastSeen metav1.Time `json:"lastSeen"`
-}
-
-// LostRecords describes inbox records that were deleted too early.
-type LostRecords struct {
-	// id identifies the loss in spec.retention.acknowledgedLoss.
-	ID string `json:"id"`
-	// from is the start of the period in which the affected messages were handled.
-	From metav1.Time `json:"from"`
-	// to is the end of the period in which the affected messages were handled.
-	To metav1.Time `json:"to"`
-	// until is the latest time at which an affected message can be redelivered and handled twice.
-	// It is omitted if the window is unbounded.
-	// +optional
-	Until *metav1.Time `json:"until,omitempty"`
-	// cause is how the records were removed, inferred from PostgreSQL's catalog.
-	// +kubebuilder:validation:Enum=TableDropped;TableReplaced;FilesReplaced;RowsDeleted;Unknown
-	Cause string `json:"cause"`
 }

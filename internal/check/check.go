@@ -4,6 +4,7 @@
 package check
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -66,7 +67,7 @@ func (c checker) evaluate(ctx context.Context, inbox *v1alpha1.MessagingInbox, a
 	}
 	facts, now := seen.facts, time.Now()
 	observations := conditions.Observe(seen.probes, nil, nil, now)
-	requirement, overrides := conditions.ObservedRequirement(spec, observations)
+	requirement, _ := conditions.ObservedRequirement(spec, observations)
 	resource := conditions.Load(inbox)
 	resource.SetRequirement(requirement, now)
 	resource.SetTransports(requirement, observations)
@@ -76,9 +77,8 @@ func (c checker) evaluate(ctx context.Context, inbox *v1alpha1.MessagingInbox, a
 	resource.Save()
 	setRenewalStatus(inbox, seen.leases, observations)
 
-	safe := conditions.ObservedRetentionSafe(spec, requirement, observations, overrides)
 	results := []metav1.Condition{
-		safe,
+		resource.RetentionSafe(observations, now),
 		conditions.DatabaseReachable(facts),
 		conditions.SchemaBeforeApply(spec, facts),
 	}
@@ -86,9 +86,11 @@ func (c checker) evaluate(ctx context.Context, inbox *v1alpha1.MessagingInbox, a
 	if c.scan && conditions.MayRenew(spec, results) {
 		scan = c.scanQueues(ctx, inbox)
 	}
-	pruning.Blocker = expectedBlocker(results)
+	status.Warnings = resource.Warnings(conditions.WarningFacts{Observations: observations, Scan: scan, Now: now})
+	pruning.Blocker = cmp.Or(expectedBlocker(results), conditions.DeletionHold(status.Warnings))
 	_, pruning.ScheduleError = schedule.Parse(string(spec.Pruning.Schedule), spec.Pruning.TimeZone, 0)
 	results = append(results,
+		conditions.RecordsProtected(status.Warnings),
 		conditions.PruningHealthy(spec, pruning),
 		conditions.UnlessRenewalBlocked(conditions.RecordsRenewed(spec, status.Renewal, scan, now), results),
 		conditions.CoverageComplete(spec, seen.coverage),

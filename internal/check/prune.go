@@ -44,7 +44,7 @@ func PlanPruning(ctx context.Context, inbox *v1alpha1.MessagingInbox, env jobcon
 
 func refusal(inbox *v1alpha1.MessagingInbox) *pruner.Report {
 	results := inbox.Status.Conditions
-	cause := cmp.Or(conditions.Blocker(results, inbox.Generation),
+	cause := cmp.Or(conditions.Blocker(results, inbox.Generation), conditions.DeletionHold(inbox.Status.Warnings),
 		meta.FindStatusCondition(results, v1alpha1.ConditionPruningHealthy))
 	report := &pruner.Report{
 		Result: pruner.ResultRefused, Reason: cause.Reason, Message: cause.Message, DryRun: inbox.Spec.Pruning.DryRun,

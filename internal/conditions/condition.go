@@ -33,11 +33,16 @@ func isUnknown(conditionType, reason, format string, args ...any) metav1.Conditi
 }
 
 func condition(conditionType string, status metav1.ConditionStatus, reason, format string, args ...any) metav1.Condition {
-	message := egress.OneLine(fmt.Sprintf(format, args...)) // names may contain terminal escapes
-	if len(message) > maxMessage {
-		message = strings.ToValidUTF8(message[:maxMessage-len("…")], "") + "…"
+	return metav1.Condition{Type: conditionType, Status: status, Reason: reason, Message: displayText(fmt.Sprintf(format, args...))}
+}
+
+// displayText limits the length of a text, and removes line breaks and terminal escapes, which names
+// may contain.
+func displayText(text string) string {
+	if text = egress.OneLine(text); len(text) > maxMessage {
+		return strings.ToValidUTF8(text[:maxMessage-len("…")], "") + "…"
 	}
-	return metav1.Condition{Type: conditionType, Status: status, Reason: reason, Message: message}
+	return text
 }
 
 // maxNamed is the maximum number of items that a message lists.

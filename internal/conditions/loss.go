@@ -1,6 +1,7 @@
 package conditions
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
@@ -24,30 +25,73 @@ func (r *Resource) ProtectedAge() time.Duration {
 	}
 }
 
-// LostRecords returns the history's loss, or nil if there is none, it was acknowledged, or its
-// messages can no longer be redelivered.
-func (r *Resource) LostRecords(history *tablestats.History, now time.Time) *v1alpha1.LostRecords {
-	if history == nil || history.Lost == nil {
+// lossUntil returns when the last message of a loss can be redelivered without a manual retry. It
+// returns nil if the window is unbounded.
+func (r *Resource) lossUntil(loss *tablestats.Loss) *metav1.Time {
+	if r.State.Required == nil {
 		return nil
 	}
-	loss, window := history.Lost, r.State.Required
-	if loss.Acknowledged || loss.ID == r.Spec.Retention.AcknowledgedLoss || window != nil && !now.Before(loss.Until(*window)) {
-		return nil
-	}
-	lost := &v1alpha1.LostRecords{
-		ID: loss.ID, From: *wholeSeconds(loss.From), To: *wholeSeconds(loss.To), Cause: string(loss.Cause),
-	}
-	if window != nil {
-		lost.Until = wholeSeconds(loss.Until(*window).Add(time.Second - 1))
-	}
-	return lost
+	return wholeSeconds(loss.Until(*r.State.Required).Add(time.Second - 1))
 }
 
-func (r *Resource) recordsLost(lost *v1alpha1.LostRecords) metav1.Condition {
-	return isFalse(v1alpha1.ConditionRetentionSafe, v1alpha1.ReasonRecordsLost,
-		"%s lost records from %s to %s, so messages can be handled twice. "+
-			"Pause the workers, restore the records or remove handled messages, then set spec.retention.acknowledgedLoss to %s.",
-		tableName(&r.Spec), instantText(lost.From.Time), instantText(lost.To.Time), lost.ID)
+// recordsLost warns about missing records. Pruning goes on, because it deletes only older records.
+func (r *Resource) recordsLost(f WarningFacts) *v1alpha1.Warning {
+	if f.History == nil || f.History.Lost == nil {
+		return nil
+	}
+	loss := f.History.Lost
+	warning := &v1alpha1.Warning{Reason: v1alpha1.ReasonRecordsLost, ID: loss.ID, Critical: true, Until: r.lossUntil(loss)}
+	const restore = "Unless this was intended, pause the workers and restore the records."
+	var risk string
+	switch until := warning.Until; {
+	case until == nil:
+		risk = "Messages can be handled twice. " + restore
+	case f.Now.Before(until.Time):
+		risk = fmt.Sprintf("Messages can be handled twice until %s. %s", instantText(until.Time), restore)
+	case failedMessagesWait(&r.Spec, f.Scan):
+		warning.Critical, warning.Until = false, nil
+		risk = "Failed messages may be that old. " + endsWhenDrained + " " + checkBeforeRetry
+	default:
+		return nil
+	}
+	warning.Message = fmt.Sprintf("%s lost records from %s to %s (%s). %s",
+		tableName(&r.Spec), instantText(loss.From), instantText(loss.To), loss.Cause, risk)
+	return warning
+}
+
+// EndPastEvents forgets a loss or a late scan that can no longer affect a message, and returns the
+// history to use from now on.
+func (r *Resource) EndPastEvents(f WarningFacts) *tablestats.History {
+	if renewal := r.Status.Renewal; renewal != nil && renewal.LastLateScan != nil &&
+		!r.failedMessagesMayPredate(renewal.LastLateScan.Time, f.Scan) {
+		renewal.LastLateScan = nil
+	}
+	if f.History == nil || f.History.Lost == nil {
+		return f.History
+	}
+	until := r.lossUntil(f.History.Lost)
+	if until == nil || f.Now.Before(until.Time) || r.failedMessagesMayPredate(until.Time, f.Scan) {
+		return f.History
+	}
+	return r.EndLoss(f.History)
+}
+
+// EndLoss forgets the history's loss and returns the history to use from now on.
+func (r *Resource) EndLoss(history *tablestats.History) *tablestats.History {
+	r.State.History = history.WithoutLoss()
+	return r.State.History
+}
+
+// SoleQueueTable returns a transport of the Doctrine table that holds every message that can be
+// redelivered, or nil if a message can be elsewhere. While that table is empty, a loss affects no
+// message.
+func (r *Resource) SoleQueueTable() *v1alpha1.Transport {
+	shared := len(cmp.Or(r.Status.Retention, &v1alpha1.RetentionStatus{}).OtherLeases) > 0 ||
+		len(cmp.Or(r.Status.Table, &v1alpha1.TableStatus{}).UncoveredTransports) > 0
+	if shared || r.State.Previous != nil || r.State.Reset != nil || !Requirement(&r.Spec).Scans.OneSnapshot {
+		return nil
+	}
+	return ScannedTransports(&r.Spec)[0]
 }
 
 // HeldRecords reports whether the table, when last sampled, held records that are still protected.
@@ -65,88 +109,48 @@ func (r *Resource) HeldRecords(history *tablestats.History, now time.Time) bool 
 // RefuseNewTable explains why a missing table must not be recreated, or returns "". Without the table
 // consumers fail safely, but with an empty one they handle redeliveries twice.
 func (r *Resource) RefuseNewTable(history *tablestats.History, now time.Time) string {
-	if r.State.ResetID != "" {
-		return "The table is missing and may have held records. " + r.resetMessage()
+	if reset := r.State.Reset; reset != nil {
+		return fmt.Sprintf("%s is missing and may have held records, but the stored status was unreadable. "+
+			"If no message can be redelivered, run %s.", tableName(&r.Spec), r.acknowledgeCommand(reset.ID))
 	}
-	lost := r.LostRecords(history, now)
-	if lost == nil || !r.HeldRecords(history, now) {
+	if history == nil || history.Lost == nil || history.Lost.Cause != tablestats.CauseDropped {
 		return ""
 	}
-	return fmt.Sprintf("%s was dropped with records that are still required (id for acknowledgedLoss: %s). "+
-		"With an empty table, messages could be handled twice. Restore the table from a backup.",
-		tableName(&r.Spec), lost.ID)
+	until, end := r.lossUntil(history.Lost), ""
+	if until != nil {
+		if end = " until " + instantText(until.Time); !now.Before(until.Time) {
+			return ""
+		}
+	}
+	return fmt.Sprintf("%s was dropped with required records. It is not recreated%s, because messages could be handled twice. "+
+		"Restore it from a backup, or run %s.", tableName(&r.Spec), end, r.acknowledgeCommand(history.Lost.ID))
 }
 
-// checkEarlyPurge returns a False RetentionSafe if another client deletes records that are younger
-// than the effective retention, and nil otherwise.
-func (r *Resource) checkEarlyPurge(history *tablestats.History) *metav1.Condition {
+// foreignPurge warns if another client deletes records that are younger than the effective retention,
+// as workers do that still run with an earlier inbox.retention.
+func (r *Resource) foreignPurge(history *tablestats.History) *v1alpha1.Warning {
 	effective := EffectiveRetention(&r.Spec)
 	if history == nil || history.EarlyPurge == nil || history.EarlyPurge.Age >= effective {
 		return nil
 	}
-	return retentionUnsafe(v1alpha1.ReasonForeignPurge,
-		"Another client deletes records of %s that are at most %s old, but the effective retention is %s. "+
-			"Set spec.retention.applicationPeriod to the application's actual retention.",
-		tableName(&r.Spec), redelivery.Human(history.EarlyPurge.Age.Truncate(time.Minute)), redelivery.WithDays(effective))
+	warning := &v1alpha1.Warning{Reason: v1alpha1.ReasonForeignPurge, Critical: history.EarlyPurge.Age < r.ProtectedAge()}
+	risk := "They are no longer required by then."
+	if warning.Critical {
+		risk = "They are still required by then."
+	}
+	warning.Message = fmt.Sprintf("Another client deletes records of %s that are at most %s old, but the effective retention is %s. "+
+		"%s The warning ends when records outlive that age. Check that Symfony's inbox.retention matches "+
+		"spec.retention.applicationPeriod.",
+		tableName(&r.Spec), redelivery.Human(history.EarlyPurge.Age.Truncate(time.Minute)), redelivery.WithDays(effective), risk)
+	return warning
 }
 
-// checkPrunedRecords returns a False RetentionSafe if the required retention has grown to include
-// records that were already deleted, and nil otherwise.
-func (r *Resource) checkPrunedRecords(now time.Time) *metav1.Condition {
-	cutoff := r.State.PrunedBefore
-	if !r.requiresRecordsBefore(cutoff, now) {
-		return nil
+// ApplicationRetention returns the age at which other clients delete records: the declared
+// applicationPeriod, or the observed age if that is less. history may be nil.
+func ApplicationRetention(spec *v1alpha1.MessagingInboxSpec, history *tablestats.History) time.Duration {
+	declared := spec.Retention.ApplicationPeriod.Duration()
+	if history == nil || history.EarlyPurge == nil {
+		return declared
 	}
-	return retentionUnsafe(v1alpha1.ReasonWindowGrew,
-		"The window grew, and records from before %s may be deleted, so messages can be handled twice until %s. "+
-			"Check older messages, then set spec.retention.acknowledgedLoss to %s.",
-		instantText(cutoff.Time), instantText(cutoff.Add(*r.State.Required).Add(time.Second-1)), prunedID(cutoff))
-}
-
-// requiresRecordsBefore reports whether records older than cutoff are still required, and the user
-// has not acknowledged their loss. It tolerates a minute of rounding and clock skew.
-func (r *Resource) requiresRecordsBefore(cutoff *metav1.Time, now time.Time) bool {
-	if cutoff == nil || r.State.Required == nil || len(CoveredTransports(&r.Spec)) == 0 {
-		return false
-	}
-	return cutoff.Add(*r.State.Required).Sub(now) > time.Minute && prunedID(cutoff) != r.Spec.Retention.AcknowledgedLoss
-}
-
-func prunedID(cutoff *metav1.Time) string { return cutoff.UTC().Format("pruned-20060102-150405") }
-
-// RecordCutoff advances State.PrunedBefore to the run's cutoff, unless the run is known to have
-// deleted nothing. A killed pod may have committed deletions without reporting them.
-func (r *Resource) RecordCutoff(run *v1alpha1.PruningRun) {
-	if !run.DryRun && run.Cutoff != nil && (run.RowsDeleted > 0 || run.Uncounted) {
-		r.advancePrunedBefore(run.Cutoff)
-	}
-}
-
-// RecordApplicationCutoff advances State.PrunedBefore to the cutoff of Symfony's garbage collection,
-// which is assumed to have deleted every older record. A table that has only been seen empty is
-// exempt, so that the window can still be corrected before the first message.
-func (r *Resource) RecordApplicationCutoff(ages tablestats.Ages, now time.Time) {
-	unused := ages.Known && ages.Oldest == nil && r.State.PrunedBefore == nil
-	if period := r.Spec.Retention.ApplicationPeriod; !unused && period != v1alpha1.ApplicationNeverDeletes {
-		r.advancePrunedBefore(wholeSeconds(now.Add(-period.Duration())))
-	}
-}
-
-// RecordPeerCutoffs advances State.PrunedBefore if peers have pruned records that r requires.
-func (r *Resource) RecordPeerCutoffs(peers []*Resource, now time.Time) {
-	var latest *metav1.Time
-	for _, peer := range peers {
-		if cutoff := peer.State.PrunedBefore; r.sharesTransport(peer) && (latest == nil || latest.Before(cutoff)) {
-			latest = cutoff
-		}
-	}
-	if r.requiresRecordsBefore(latest, now) {
-		r.advancePrunedBefore(latest)
-	}
-}
-
-func (r *Resource) advancePrunedBefore(cutoff *metav1.Time) {
-	if r.State.PrunedBefore == nil || r.State.PrunedBefore.Before(cutoff) {
-		r.State.PrunedBefore = cutoff
-	}
+	return min(declared, history.EarlyPurge.Age)
 }

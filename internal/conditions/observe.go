@@ -138,49 +138,29 @@ func durationOrNil(d *time.Duration) *metav1.Duration {
 	return &metav1.Duration{Duration: *d}
 }
 
-// ObservedRetentionSafe extends RetentionSafe with observations. It returns False if an unscanned
-// failure transport holds a message older than its maxAge.
-func ObservedRetentionSafe(
-	spec *v1alpha1.MessagingInboxSpec, requirement redelivery.Requirement, observations Observations,
-	overrides []string,
-) metav1.Condition {
-	safe := RetentionSafe(spec, requirement)
-	if safe.Status == metav1.ConditionTrue {
-		if problems := exceededMaxAges(spec, observations); len(problems) > 0 {
-			return isFalse(v1alpha1.ConditionRetentionSafe, v1alpha1.ReasonMaxAgeExceeded,
-				"%s. Check whether such messages were handled, then retry or remove them.", problems[0])
-		}
-	}
-	if len(overrides) > 0 {
-		safe = condition(safe.Type, safe.Status, safe.Reason,
-			"%s Observed: %s.", safe.Message, joinNames(overrides))
-	}
-	return safe
-}
-
-// exceededMaxAges describes the unscanned failure transports that hold a message for longer than
-// their declared maxAge or window. RabbitMQ measures age from the first publish, before any retries,
-// which errs on the safe side. The text gives the message's entry time rather than its age, so that
-// it is stable across reconciles.
-func exceededMaxAges(spec *v1alpha1.MessagingInboxSpec, observations Observations) []string {
-	var problems []string
-	failureTransports := slices.Concat(slices.Collect(maps.Values(FailureTransports(spec)))...)
-	for i := range spec.Transports {
-		failure := &spec.Transports[i]
+// maxAgeExceeded warns if an unscanned failure transport holds a message for longer than its declared
+// maxAge or window. RabbitMQ measures age from the first publish, before any retries, which errs on
+// the safe side. The text gives the message's entry time rather than its age, so that it is stable
+// across reconciles.
+func (r *Resource) maxAgeExceeded(observations Observations) *v1alpha1.Warning {
+	failureTransports := slices.Concat(slices.Collect(maps.Values(FailureTransports(&r.Spec)))...)
+	for i := range r.Spec.Transports {
+		failure := &r.Spec.Transports[i]
+		name := string(failure.Name)
 		field, longest := DeclaredMaxAge(failure)
-		if longest == nil || canScan(failure) || !slices.Contains(failureTransports, string(failure.Name)) {
+		if longest == nil || canScan(failure) || !slices.Contains(failureTransports, name) ||
+			observations.wait(name) <= longest.Duration.Duration {
 			continue
 		}
-		if observations.wait(string(failure.Name)) <= longest.Duration.Duration {
-			continue
+		return &v1alpha1.Warning{
+			Reason: v1alpha1.ReasonMaxAgeExceeded, Critical: true, HoldsDeletion: true, Subject: "transport " + name,
+			Message: fmt.Sprintf("spec.transports[%s].redelivery.%s is %s, but its oldest message has waited since %s%s. "+
+				"Nothing is pruned while it waits. Check whether such messages were handled, then retry or remove them.",
+				name, field, redelivery.WithDays(longest.Duration.Duration), instantText(observations.Oldest[name]),
+				observations.unconfirmedNote(name)),
 		}
-		problems = append(problems,
-			fmt.Sprintf("spec.transports[%s].redelivery.%s is %s, but its oldest message has waited since %s%s",
-				failure.Name, field, redelivery.WithDays(longest.Duration.Duration),
-				observations.Oldest[string(failure.Name)].UTC().Format(time.RFC3339),
-				observations.unconfirmedNote(string(failure.Name))))
 	}
-	return problems
+	return nil
 }
 
 // DeclaredMaxAge returns the name and value of the field that limits how long a message stays in a

@@ -3,7 +3,6 @@ package conditions
 import (
 	"fmt"
 	"slices"
-	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -11,7 +10,7 @@ import (
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
-// ObservedRequirement is like Requirement, but uses observed values that exceed the declared ones.
+// ObservedRequirement is like Requirement, but uses observed broker settings that exceed the declared ones.
 // It also returns a description of each override.
 func ObservedRequirement(spec *v1alpha1.MessagingInboxSpec, observations Observations) (redelivery.Requirement, []string) {
 	transports, overrides := observedTransports(spec, observations)
@@ -19,7 +18,7 @@ func ObservedRequirement(spec *v1alpha1.MessagingInboxSpec, observations Observa
 }
 
 func observedTransports(spec *v1alpha1.MessagingInboxSpec, observations Observations) ([]redelivery.Transport, []string) {
-	transports, delivering := declaredTransports(spec), delivering(spec)
+	transports := declaredTransports(spec)
 	var overrides []string
 	for i := range transports {
 		transport := &transports[i]
@@ -27,26 +26,10 @@ func observedTransports(spec *v1alpha1.MessagingInboxSpec, observations Observat
 		if settings := observations.Settings[transport.Name]; settings != nil {
 			r.apply(settings)
 		}
-		if delivering[spec.Transports[i].Name] {
-			r.applyWait(observations.waitForWorkers(transport.Name, transport.Type),
-				observations.unconfirmedNote(transport.Name))
-		}
 		r.applyToWindow()
 		overrides = append(overrides, r.overrides...)
 	}
 	return transports, overrides
-}
-
-// delivering returns the covered transports and their outboxes. A message waiting in one of them
-// may be a duplicate that has yet to be delivered.
-func delivering(spec *v1alpha1.MessagingInboxSpec) map[v1alpha1.TransportName]bool {
-	found, chains := map[v1alpha1.TransportName]bool{}, FailureTransports(spec)
-	for i := range spec.Transports {
-		if transport := &spec.Transports[i]; transport.Inbox || len(chains[string(transport.Name)]) > 0 {
-			found[transport.Name], found[transport.Outbox] = true, true
-		}
-	}
-	return found
 }
 
 // overrider applies observed values to one transport and records the overrides.
@@ -73,23 +56,6 @@ func (r *overrider) apply(settings *ObservedSettings) {
 	}
 }
 
-// applyWait treats the longest observed wait as downtime, regardless of the backlog's size, because
-// the waiting message may duplicate a handled one. The wait is rounded up to whole hours to keep
-// the window stable. unconfirmedNote is appended to the description.
-func (r *overrider) applyWait(wait time.Duration, unconfirmedNote string) {
-	field, declared, overridden := "maxDowntime", r.transport.MaxDowntime, &r.transport.LongestWait
-	if r.transport.Window.IsSet() {
-		field, declared, overridden = "window", r.transport.Window, &r.transport.Window
-	}
-	if wait <= declared.Value {
-		return
-	}
-	counted := (wait + time.Hour - 1).Truncate(time.Hour)
-	r.overrides = append(r.overrides, fmt.Sprintf("%s has a message that has waited about %s, longer than its %s of %s%s",
-		r.transport.Name, redelivery.WithDays(counted), field, redelivery.Human(declared.Value), unconfirmedNote))
-	*overridden = redelivery.Setting{Value: counted, Origin: redelivery.OriginObserved}
-}
-
 // applyToWindow raises an explicitly declared window if the observed broker settings and the
 // transport's retries alone exceed it.
 func (r *overrider) applyToWindow() {
@@ -100,7 +66,6 @@ func (r *overrider) applyToWindow() {
 	own := *r.transport
 	own.Window, own.Outbox, own.FailureTransport, own.FailureTransportUndeclared = redelivery.Setting{}, "", "", false
 	own.MaxDowntime, own.ReplayWindow = redelivery.Declared(0), redelivery.Declared(0)
-	own.LongestWait = redelivery.Setting{}
 	least := redelivery.Require([]redelivery.Transport{own}).Windows[0]
 	observed := slices.ContainsFunc(least.Terms,
 		func(term redelivery.Term) bool { return term.Origin == redelivery.OriginObserved })

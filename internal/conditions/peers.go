@@ -68,10 +68,10 @@ func (r *Resource) requiredOfPeers() time.Duration {
 	if r.Status.ObservedGeneration != r.Generation {
 		declared = requiredRetention(&r.Spec, Requirement(&r.Spec))
 	}
-	if r.State.Required == nil || declared == nil || r.State.ResetID != "" {
+	if r.State.Required == nil || declared == nil || r.State.Reset != nil {
 		return lease.Unbounded
 	}
-	return r.atLeastPrevious(max(*r.State.Required, *declared))
+	return r.atLeastPrevious(max(*r.State.Required, *declared, r.State.Backlog))
 }
 
 // ShortestRetention returns the shortest effective retention of r and the peers that may prune.
@@ -154,13 +154,13 @@ func (r *Resource) LeaseClaim(observations Observations) lease.Claim {
 		Retention:  lease.Unbounded,
 		Scope:      renewal.Scope,
 		// A provisional claim does not shorten the stored lease. After status.internal was lost
-		// (ResetID), that lease may be the only record of a longer retention.
-		Provisional: !observations.Complete() || r.State.ResetID != "",
+		// (Reset), that lease may be the only record of a longer retention.
+		Provisional: !observations.Complete() || r.State.Reset != nil,
 	}
 	if r.State.Required != nil {
 		// A scan cannot renew the record of a message whose id it cannot read. Such a record relies on
 		// Policy.Declared, the retention derived from maxAge, so the lease must cover that too.
-		claim.Retention = r.atLeastPrevious(max(*r.State.Required, renewal.Policy.Declared))
+		claim.Retention = r.atLeastPrevious(max(*r.State.Required, r.State.Backlog, renewal.Policy.Declared))
 	}
 	return claim
 }
@@ -171,6 +171,6 @@ func (r *Resource) InheritLease(leases lease.Set, observations Observations) {
 	claim := r.LeaseClaim(observations)
 	inherited := leases.Retention(claim.ID)
 	if inherited > 0 && (claim.Retention == lease.Unbounded || inherited > redelivery.RoundUp(claim.Retention)) {
-		r.extendPrevious(inherited, 0, leases.Now)
+		r.extendPrevious(inherited, leases.Now)
 	}
 }

@@ -3,6 +3,7 @@ package conditions
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -14,15 +15,36 @@ import (
 // PreviousRetention is the retention that was required before a spec change. Messages sent earlier
 // still follow the old settings, such as a removed failure transport or a longer delay.
 type PreviousRetention struct {
-	// Required and Effective are the values before the change. Effective is 0 if unknown.
-	Required  time.Duration `json:"required"`
-	Effective time.Duration `json:"effective,omitempty"`
+	// Required is the value before the change.
+	Required time.Duration `json:"required"`
 	// Until is the last time at which a message from before the change can be redelivered.
 	Until time.Time `json:"until"`
+	// Kept and KeptFor are set if applicationPeriod was lowered below Required. They are Kept.Age at that
+	// time, and how long it had exceeded the new period.
+	Kept    time.Duration `json:"kept,omitempty"`
+	KeptFor time.Duration `json:"keptFor,omitempty"`
 }
 
-// id returns the value of spec.retention.releasePrevious that ends this retention early.
-func (p *PreviousRetention) id() string { return p.Until.UTC().Format("previous-20060102-150405") }
+// Kept tracks the age up to which records are both required and left alone by the application. It
+// tells a commit that is reverted after a minute from a setting that messages have relied on for weeks.
+type Kept struct {
+	Age time.Duration `json:"age"`
+	// RaisedAt is when Age last grew, and RaisedFrom is its value before. They are zero if it never has.
+	RaisedAt   time.Time     `json:"raisedAt,omitzero"`
+	RaisedFrom time.Duration `json:"raisedFrom,omitempty"`
+}
+
+// briefChange is how long a setting may be in force and still count as a slip. Raises that follow each
+// other within this time count as one.
+const briefChange = time.Hour
+
+// exceededFor returns an upper bound on how long Age has exceeded period.
+func (k Kept) exceededFor(period time.Duration, now time.Time) time.Duration {
+	if k.RaisedAt.IsZero() || k.RaisedFrom > period {
+		return math.MaxInt64
+	}
+	return now.Sub(k.RaisedAt)
+}
 
 // SetRequirement records the required retention in the status and the state. If a spec change has
 // lowered it, the old value becomes the previous retention. now is the database's time.
@@ -33,9 +55,14 @@ func (r *Resource) SetRequirement(requirement redelivery.Requirement, now time.T
 	// configured retention was shorter: pruning was blocked then, so the older records may still
 	// exist.
 	if r.Status.ObservedGeneration != r.Generation && before != nil && (after == nil || *after < *before) {
-		r.extendPrevious(*before, cmp.Or(status.Effective, &metav1.Duration{}).Duration, now)
+		r.extendPrevious(*before, now)
 	}
-	r.State.Required = after
+	if r.State.Required = after; after != nil {
+		r.trackKept(now)
+		if reset := r.State.Reset; reset != nil && reset.Until.IsZero() {
+			reset.Until = now.Add(*after + time.Second).Truncate(time.Second)
+		}
+	}
 
 	effective := EffectiveRetention(&r.Spec)
 	status.Effective, status.DecidingTransport = &metav1.Duration{Duration: effective}, requirement.Deciding
@@ -43,6 +70,22 @@ func (r *Resource) SetRequirement(requirement redelivery.Requirement, now time.T
 	if rounded, bounded := requirement.Recommended(int64(r.Spec.Retention.MarginPercent), effective); bounded {
 		status.Required = &metav1.Duration{Duration: rounded}
 	}
+}
+
+// trackKept updates State.Kept, and notes in the previous retention if applicationPeriod was lowered.
+func (r *Resource) trackKept(now time.Time) {
+	kept, application := &r.State.Kept, r.Spec.Retention.ApplicationPeriod.Duration()
+	if application < *r.State.Required {
+		return // RetentionSafe is False, so this spec is not rolled out.
+	}
+	if p := r.State.Previous; p != nil && application < min(kept.Age, p.Required) {
+		p.Kept, p.KeptFor = max(p.Kept, kept.Age), max(p.KeptFor, kept.exceededFor(application, now))
+	}
+	age := min(r.atLeastPrevious(redelivery.RoundUp(*r.State.Required)), application)
+	if age > kept.Age && kept.Age > 0 && now.Sub(kept.RaisedAt) > briefChange {
+		kept.RaisedAt, kept.RaisedFrom = now.Truncate(time.Second), kept.Age
+	}
+	kept.Age = age
 }
 
 // requiredRetention returns the longest window plus the margin, or nil if it is unbounded.
@@ -56,25 +99,17 @@ func requiredRetention(spec *v1alpha1.MessagingInboxSpec, requirement redelivery
 
 // extendPrevious keeps the required retention in force for its own length, counted from now. It never
 // shortens an existing previous retention.
-func (r *Resource) extendPrevious(required, effective time.Duration, now time.Time) {
+func (r *Resource) extendPrevious(required time.Duration, now time.Time) {
 	// Round up as leases do. Otherwise, if two resources of one table lowered their retention
 	// together, each would find the other's lease slightly longer than its own retention and stop
 	// pruning.
 	required = redelivery.RoundUp(required)
 	p := cmp.Or(r.State.Previous, &PreviousRetention{})
-	p.Required, p.Effective = max(p.Required, required), max(p.Effective, effective)
+	p.Required = max(p.Required, required)
 	if until := now.Add(required).Add(time.Second).Truncate(time.Second); until.After(p.Until) {
 		p.Until = until
 	}
 	r.State.Previous = p
-}
-
-// ExpirePrevious drops an expired previous retention. It is also applied to peers, whose own manager
-// may not be running.
-func (r *Resource) ExpirePrevious(now time.Time) {
-	if p := r.State.Previous; p != nil && !now.Before(p.Until) {
-		r.State.Previous = nil
-	}
 }
 
 // PruningPeriod returns the longer of spec.retention.period and the previous retention.
@@ -89,30 +124,35 @@ func (r *Resource) atLeastPrevious(d time.Duration) time.Duration {
 	return max(d, r.State.Previous.Required)
 }
 
-// checkApplicationPeriod returns a False RetentionSafe if applicationPeriod was lowered too early,
-// so that the application deletes records that messages from before the spec change still require.
+// checkApplicationPeriod returns a False RetentionSafe if rolling out a lowered applicationPeriod would
+// delete required records at once. This is the only past event that makes Ready False.
 func (r *Resource) checkApplicationPeriod() *metav1.Condition {
 	p, application := r.State.Previous, r.Spec.Retention.ApplicationPeriod.Duration()
-	if p == nil || application >= min(p.Required, p.Effective) {
+	if p == nil || application >= min(p.Kept, p.KeptFor) {
 		return nil
 	}
-	return retentionUnsafe(v1alpha1.ReasonTooShort,
-		"Messages from before the spec changed require %s until %s. "+
-			"Set Symfony's inbox.retention to %d seconds, then spec.retention.applicationPeriod to %s (id for releasePrevious: %s).",
-		redelivery.WithDays(p.Required), instantText(p.Until), int64(p.Required.Seconds()), redelivery.Human(p.Required), p.id())
+	return new(isFalse(v1alpha1.ConditionRetentionSafe, v1alpha1.ReasonTooShort,
+		"With an applicationPeriod of %s, Symfony would delete records that messages from before the spec changed require "+
+			"until %s. Restore Symfony's inbox.retention and spec.retention.applicationPeriod to %s or more until then.",
+		redelivery.WithDays(application), instantText(p.Until), redelivery.Human(p.Kept)))
 }
 
-// previousRetentionNote explains why records are kept longer than the period, or returns "".
-func (r *Resource) previousRetentionNote() string {
-	p := r.State.Previous
-	if p == nil || p.Required <= r.Spec.Retention.Period.Duration.Duration {
-		return ""
+// previousRetention warns while messages from before a spec change require more than the effective
+// retention. The operator keeps their records, but Symfony may not.
+func (r *Resource) previousRetention() *v1alpha1.Warning {
+	p, application := r.State.Previous, r.Spec.Retention.ApplicationPeriod.Duration()
+	if p == nil || p.Required <= EffectiveRetention(&r.Spec) {
+		return nil
 	}
-	next := "If none can be redelivered, set spec.retention.releasePrevious to " + p.id()
-	if r.Spec.Retention.ApplicationPeriod.Duration() < p.Required {
-		next = fmt.Sprintf("Set Symfony's inbox.retention to %d seconds until then (id for releasePrevious: %s)",
-			int64(p.Required.Seconds()), p.id())
+	id := eventID("previous", p.Until)
+	risk := "The operator keeps records that long."
+	if application < p.Required {
+		risk = fmt.Sprintf("Symfony deletes their records after %s.", redelivery.WithDays(application))
 	}
-	return fmt.Sprintf("Until %s, messages from before the spec changed require %s. %s.",
-		instantText(p.Until), redelivery.WithDays(p.Required), next)
+	return &v1alpha1.Warning{
+		Reason: v1alpha1.ReasonPreviousRetention, Until: wholeSeconds(p.Until), ID: id,
+		Critical: application < p.Kept && p.KeptFor > briefChange,
+		Message: fmt.Sprintf("Until %s, messages from before the spec changed require %s. %s If none of them can be redelivered, run %s.",
+			instantText(p.Until), redelivery.WithDays(p.Required), risk, r.acknowledgeCommand(id)),
+	}
 }

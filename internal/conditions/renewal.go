@@ -134,7 +134,7 @@ func PlanRenewal(spec *v1alpha1.MessagingInboxSpec, observations Observations) R
 	if len(scanned) == 0 {
 		return RenewalPlan{}
 	}
-	transports, _ := observedTransports(spec, observations)
+	transports := backloggedTransports(spec, observations)
 	margin := int64(spec.Retention.MarginPercent)
 	plan := RenewalPlan{Policy: require(spec, transports).RenewalPolicy(margin), MaxAge: math.MaxInt64}
 	if declared := redelivery.Require(transports); redelivery.Protects(EffectiveRetention(spec), declared, margin) {
@@ -188,6 +188,7 @@ func ScanResult(report *pruner.ScanReport) *v1alpha1.ScanResult {
 	}
 	result := &v1alpha1.ScanResult{
 		RecordsRenewed: report.RecordsRenewed, Problem: report.Problem, Unreadable: report.Unreadable,
+		FirstUnreadable: report.FirstUnreadable,
 	}
 	for _, q := range report.Queues {
 		result.Queues = append(result.Queues, v1alpha1.ScannedQueue{
@@ -231,7 +232,7 @@ func RecordsRenewed(
 	const conditionType = v1alpha1.ConditionRecordsRenewed
 	status, scan = cmp.Or(status, &v1alpha1.RenewalStatus{}), cmp.Or(scan, &v1alpha1.ScanResult{})
 	var problem string
-	if scan.Problem != "" {
+	if scan.Problem != "" && scan.Unreadable == 0 { // Unreadable messages have their own warning.
 		problem = "The last scan is incomplete: " + strings.TrimSuffix(scan.Problem, ".") + "."
 	}
 	paused := spec.Suspend || spec.Pruning.DryRun
@@ -242,10 +243,8 @@ func RecordsRenewed(
 	switch {
 	case !Renews(spec):
 		return omitted(conditionType)
-	// RenewalOverdue makes Ready False, which can block a rollout. It is not reported for a scan with
-	// unreadable messages, because that scan still renews the records of all other messages.
-	case status.Deadline != nil && now.After(status.Deadline.Time) && (scan.Unreadable == 0 || paused):
-		next := cmp.Or(problem, "Check whether a failed message was handled before you retry it.")
+	case status.Deadline != nil && now.After(status.Deadline.Time):
+		next := cmp.Or(problem, checkBeforeRetry)
 		if paused {
 			next = resume
 		}
@@ -268,16 +267,15 @@ func RecordsRenewed(
 	if status.LastScan == nil { // as after the read-only scan of inbox check
 		verb = "can be"
 	}
-	message := fmt.Sprintf("The records of the messages in %s %s renewed.",
+	messages := "messages"
+	if scan.Unreadable > 0 {
+		messages = "readable messages"
+	}
+	message := fmt.Sprintf("The records of the %s in %s %s renewed.", messages,
 		cmp.Or(joinNames(slices.Compact(sources)), "the scanned queues"), verb)
 	if status.HoldUntil != nil {
 		message += fmt.Sprintf(" Deletion is on hold until %s, in case a message left a queue before it was scanned.",
 			instantText(status.HoldUntil.Time))
-	}
-	failedBefore := func(q v1alpha1.ScannedQueue) bool { return q.OldestMessage.Before(status.LastLateScan) }
-	if slices.ContainsFunc(scan.Queues, failedBefore) {
-		message += fmt.Sprintf(" Renewal was late at %s: check whether an older message was handled before you retry it.",
-			instantText(status.LastLateScan.Time))
 	}
 	return isTrue(conditionType, v1alpha1.ReasonSucceeded, "%s", message)
 }

@@ -55,6 +55,20 @@ func RetentionSafe(spec *v1alpha1.MessagingInboxSpec, requirement redelivery.Req
 	}
 }
 
+// RetentionSafe extends the function RetentionSafe with the brokers' observed settings and a lowered
+// applicationPeriod. SetRequirement must be called first.
+func (r *Resource) RetentionSafe(observations Observations, now time.Time) metav1.Condition {
+	requirement, overrides := ObservedRequirement(&r.Spec, observations)
+	safe := RetentionSafe(&r.Spec, requirement)
+	if lowered := r.checkApplicationPeriod(); lowered != nil && safe.Status == metav1.ConditionTrue {
+		return *lowered
+	}
+	if len(overrides) > 0 {
+		safe = condition(safe.Type, safe.Status, safe.Reason, "%s Observed: %s.", safe.Message, joinNames(overrides))
+	}
+	return WithNotes(safe, clockMarginNote(r.State.WriterClock, now))
+}
+
 // redisScanHint offers a scan in place of the undeclared maxAge of a redis failure transport.
 func redisScanHint(spec *v1alpha1.MessagingInboxSpec, requirement redelivery.Requirement) string {
 	for i := range spec.Transports {

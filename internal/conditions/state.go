@@ -1,7 +1,6 @@
 package conditions
 
 import (
-	"cmp"
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
@@ -20,7 +19,7 @@ import (
 const (
 	// stateVersion must increase whenever an older operator would misread State, or ignore a field
 	// that prevents deletion.
-	stateVersion = 1
+	stateVersion = 2
 	// maxStateBytes is the CRD's limit on status.internal.
 	maxStateBytes = 256 << 10
 )
@@ -29,14 +28,22 @@ const (
 // status.internal, so that it changes atomically with the conditions.
 type State struct {
 	Version int `json:"version"`
-	// ResetID is set if an earlier state was lost. It stops pruning until it is acknowledged.
-	ResetID string `json:"resetID,omitempty"`
+	// Reset is set if an earlier state was lost, and stops deletion.
+	Reset *Reset `json:"reset,omitempty"`
 	// Required is the required retention before rounding, or nil if it is unbounded.
 	Required *time.Duration `json:"required,omitempty"`
+	// Backlog is the retention that a backlog requires, or 0 if that is no more than Required.
+	Backlog time.Duration `json:"backlog,omitempty"`
+	// Kept tracks how long required records survive the application's garbage collection.
+	Kept Kept `json:"kept,omitzero"`
 	// Previous is the retention that was required before a spec change, if it still applies.
 	Previous *PreviousRetention `json:"previous,omitempty"`
 	// PrunedBefore is the latest cutoff before which any client is known or assumed to have deleted records.
 	PrunedBefore *metav1.Time `json:"prunedBefore,omitempty"`
+	// NoRecordsBefore maps a transport to a Unix time after PrunedBefore at which it never had a record.
+	NoRecordsBefore map[string]int64 `json:"noRecordsBefore,omitempty"`
+	// AcknowledgedGrowth is the id of the last WindowGrew warning that was acknowledged.
+	AcknowledgedGrowth string `json:"acknowledgedGrowth,omitempty"`
 	// NewestRecord is the time of the newest record at the last sample.
 	NewestRecord *metav1.Time `json:"newestRecord,omitempty"`
 	// History summarizes earlier table samples, against which lost records are detected. This stored
@@ -52,6 +59,14 @@ type State struct {
 	// PruneJobs and DrillJobs track the resource's Jobs.
 	PruneJobs JobSequence `json:"pruneJobs,omitzero"`
 	DrillJobs JobSequence `json:"drillJobs,omitzero"`
+}
+
+// Reset describes the loss of an earlier state, which may have held deletion back.
+type Reset struct {
+	ID string `json:"id"`
+	// Until is when no message from before the reset can be redelivered any more. It is zero until a
+	// bounded window is known.
+	Until time.Time `json:"until,omitzero"`
 }
 
 // JobSequence tracks consecutively numbered Jobs, of which only the newest can be active.
@@ -76,7 +91,7 @@ type Resource struct {
 	State State
 }
 
-// Load decodes the state of inbox. It sets State.ResetID if the status is undecodable, or if the
+// Load decodes the state of inbox. It sets State.Reset if the status is undecodable, or if the
 // state is invalid, has an unknown version or was removed.
 func Load(inbox *v1alpha1.MessagingInbox) *Resource {
 	r, status := &Resource{MessagingInbox: inbox}, &inbox.Status
@@ -87,7 +102,10 @@ func Load(inbox *v1alpha1.MessagingInbox) *Resource {
 	}
 	if !valid || status.Undecodable {
 		// The resource version keeps an old acknowledgement from covering a new reset.
-		r.State.ResetID = fmt.Sprintf("reset-%.6x", sha256.Sum256([]byte(string(inbox.UID)+inbox.ResourceVersion)))
+		r.State.Reset = &Reset{ID: fmt.Sprintf("reset-%.6x", sha256.Sum256([]byte(string(inbox.UID)+inbox.ResourceVersion)))}
+		if status.Retention != nil {
+			status.Retention.Lease = "" // so that InheritLease recovers a previous retention
+		}
 	}
 	return r
 }
@@ -106,55 +124,39 @@ func (r *Resource) Save() {
 	r.Status.Internal, r.Status.Undecodable = string(encoded), false
 }
 
-// Acknowledge clears the state reset, previous retention or loss of pruned records whose id the user
-// has entered in spec.retention. Removing the id from the spec later does not bring it back.
-func (r *Resource) Acknowledge() {
-	spec, state := r.Spec.Retention, &r.State
-	if state.ResetID == spec.AcknowledgedReset {
-		state.ResetID = ""
-	}
-	if state.Previous != nil && state.Previous.id() == spec.ReleasePrevious {
-		state.Previous = nil
-	}
-	if state.PrunedBefore != nil && prunedID(state.PrunedBefore) == spec.AcknowledgedLoss {
-		state.PrunedBefore = nil
-	}
-}
-
-// SetTransports records the windows and the probe results of the transports.
+// SetTransports records the windows and the probe results of the transports. SetRequirement must be
+// called first.
 func (r *Resource) SetTransports(requirement redelivery.Requirement, observations Observations) {
 	r.Status.Transports, r.State.Brokers = transportStatuses(requirement), observations.Settings
 	addObservations(r.Status.Transports, observations)
+	r.State.Backlog = r.backlogRetention(observations)
 }
 
-// RetentionSafe returns the final RetentionSafe condition. declared is the condition based only on
-// the spec and the probes. Problems in the stored state or in the table's history, such as lost
-// records, override it. history may be nil.
-func (r *Resource) RetentionSafe(declared metav1.Condition, history *tablestats.History, now time.Time) metav1.Condition {
-	if r.State.ResetID != "" {
-		return isFalse(v1alpha1.ConditionRetentionSafe, v1alpha1.ReasonStatusUnreadable, "%s", r.resetMessage())
+// ExpireHolds drops an expired previous retention or reset. It is also applied to peers, whose own
+// manager may not be running.
+func (r *Resource) ExpireHolds(now time.Time) {
+	if p := r.State.Previous; p != nil && !now.Before(p.Until) {
+		r.State.Previous = nil
 	}
-	// A loss comes before other causes, because its messages can be handled twice right now.
-	if lost := r.LostRecords(history, now); lost != nil {
-		return r.recordsLost(lost)
+	if reset := r.State.Reset; reset != nil && !reset.Until.IsZero() && !now.Before(reset.Until) {
+		r.State.Reset = nil
 	}
-	if declared.Status != metav1.ConditionTrue {
-		return declared
-	}
-	failed := cmp.Or(r.checkApplicationPeriod(), r.checkEarlyPurge(history), r.checkWriterClock(), r.checkPrunedRecords(now))
-	if failed != nil {
-		return *failed
-	}
-	return WithNotes(declared, clockMarginNote(r.State.WriterClock, now), r.previousRetentionNote())
 }
 
-func (r *Resource) resetMessage() string {
-	return "The stored status is unreadable, so holds on deletion may be lost. When no older message can be redelivered, " +
-		"set spec.retention.acknowledgedReset to " + r.State.ResetID + "."
-}
-
-func retentionUnsafe(reason, format string, args ...any) *metav1.Condition {
-	return new(isFalse(v1alpha1.ConditionRetentionSafe, reason, format, args...))
+func (r *Resource) statusUnreadable() *v1alpha1.Warning {
+	reset := r.State.Reset
+	if reset == nil {
+		return nil
+	}
+	end := "the window is bounded"
+	if !reset.Until.IsZero() {
+		end = instantText(reset.Until)
+	}
+	return &v1alpha1.Warning{
+		Reason: v1alpha1.ReasonStatusUnreadable, HoldsDeletion: true, Until: timeOrNil(reset.Until), ID: reset.ID,
+		Message: "The stored status was unreadable, so holds on deletion may be lost. Nothing is pruned until " + end +
+			". Find out what changed status.internal.",
+	}
 }
 
 // wholeSeconds truncates a time to the API's precision, so that it survives a round trip unchanged.

@@ -25,6 +25,7 @@ var (
 	// warningTypes leave Ready True unless they have one of the blockingReasons. The inbox still
 	// deduplicates when they fail, so they must not hold up the application's rollout.
 	warningTypes = []string{
+		v1alpha1.ConditionRecordsProtected,
 		v1alpha1.ConditionPruningHealthy,
 		v1alpha1.ConditionRecordsRenewed,
 		v1alpha1.ConditionCoverageComplete,
@@ -41,7 +42,7 @@ var (
 
 var (
 	// blockingReasons make Ready False, whichever condition has them.
-	blockingReasons = []string{v1alpha1.ReasonInvalidSpec, v1alpha1.ReasonRenewalOverdue, v1alpha1.ReasonNothingProtected}
+	blockingReasons = []string{v1alpha1.ReasonInvalidSpec, v1alpha1.ReasonNothingProtected}
 	// benignReasons mark Unknown conditions that need no attention: the state is temporary, intended,
 	// or caused by another condition.
 	benignReasons = []string{
@@ -51,9 +52,7 @@ var (
 	stalledReasons = []string{
 		v1alpha1.ReasonInvalidSpec, v1alpha1.ReasonNothingProtected,
 		v1alpha1.ReasonSchemaMismatch, v1alpha1.ReasonRowLevelSecurity, v1alpha1.ReasonCollationChanged,
-		v1alpha1.ReasonTooShort, v1alpha1.ReasonUnbounded, v1alpha1.ReasonMaxAgeExceeded,
-		v1alpha1.ReasonForeignPurge, v1alpha1.ReasonRecordsLost, v1alpha1.ReasonWindowGrew,
-		v1alpha1.ReasonClockMismatch, v1alpha1.ReasonStatusUnreadable,
+		v1alpha1.ReasonTooShort, v1alpha1.ReasonUnbounded, v1alpha1.ReasonRecordsLost,
 		v1alpha1.ReasonDatabaseMismatch, v1alpha1.ReasonBusinessKeyMissing,
 	}
 )

@@ -24,33 +24,36 @@ func MaxHandlerTime(spec *v1alpha1.MessagingInboxSpec) time.Duration {
 	return longest
 }
 
-// checkWriterClock returns a False RetentionSafe if the timestamps of new records contradict the
-// time zone or the database's clock.
-func (r *Resource) checkWriterClock() *metav1.Condition {
+// clockMismatch warns if the timestamps of new records contradict the time zone or the database's
+// clock.
+func (r *Resource) clockMismatch() *v1alpha1.Warning {
 	state := r.State.WriterClock
 	if state == nil || state.Verdict != writerclock.Contradicted {
 		return nil
 	}
 	if state.Scattered {
 		least, most := state.Deviation.Least.Round(time.Minute), state.Deviation.Most.Round(time.Minute)
-		return clockMismatch(&r.Spec, "between "+offsetText(least)+" and "+offsetText(most), nil)
+		return wrongTimestamps(&r.Spec, "between "+offsetText(least)+" and "+offsetText(most), nil)
 	}
 	var zones []string
 	offset, isZoneOffset := state.Deviation.Offset()
 	if isZoneOffset {
 		zones = writerclock.MatchingZones(state.Zone, offset, state.LastDeviation)
 	}
-	return clockMismatch(&r.Spec, offsetText(offset), zones)
+	return wrongTimestamps(&r.Spec, offsetText(offset), zones)
 }
 
-// clockMismatch reports wrong timestamps. zones are the time zones that would explain them.
-func clockMismatch(spec *v1alpha1.MessagingInboxSpec, offset string, zones []string) *metav1.Condition {
+// wrongTimestamps reports wrong timestamps. zones are the time zones that would explain them.
+func wrongTimestamps(spec *v1alpha1.MessagingInboxSpec, offset string, zones []string) *v1alpha1.Warning {
 	next := "Correct the clock or time zone of the workers"
 	if len(zones) > 0 {
 		next = "Set spec.table.timeZone to the application's time zone, such as " + strings.Join(zones, ", ")
 	}
-	return retentionUnsafe(v1alpha1.ReasonClockMismatch,
-		"New records of %s are dated %s than they were written. %s.", tableName(spec), offset, next)
+	return &v1alpha1.Warning{
+		Reason: v1alpha1.ReasonClockMismatch, Critical: true, HoldsDeletion: true,
+		Message: fmt.Sprintf("New records of %s are dated %s than they were written. Nothing is pruned until they are correct. %s.",
+			tableName(spec), offset, next),
+	}
 }
 
 // offsetText formats an offset, such as "2h earlier".

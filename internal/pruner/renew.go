@@ -41,6 +41,8 @@ type ScanReport struct {
 	// Unreadable is the number of messages whose ids could not be read. It is set only if these
 	// messages are the sole reason why the scan is incomplete.
 	Unreadable int64 `json:"unreadable,omitempty"`
+	// FirstUnreadable names the row and the queue of the first such message.
+	FirstUnreadable string `json:"firstUnreadable,omitempty"`
 	// Queues are the scanned queues, oldest message first.
 	Queues []queuescan.Queue `json:"queues,omitempty"`
 }
@@ -106,7 +108,7 @@ type renewer struct {
 	exceedsMaxAge bool  // a message is older than Renewal.MaxAge
 	stale         int64 // records that could not be renewed
 	unreadable    int64 // messages without a readable id that maxAge does not cover
-	firstUnread   queuescan.Message
+	firstUnread   string
 	renewErr      error // from the inbox table, as opposed to a queue
 }
 
@@ -128,8 +130,8 @@ func (r *run) renew(ctx context.Context) error {
 		n.renewErr = n.flush(ctx) // also after a failed scan
 	}
 	report.Queues, report.Problem = n.queues.Queues(sources), n.problem(err)
-	if err == nil && n.renewErr == nil && n.stale == 0 {
-		report.Unreadable = n.unreadable
+	if err == nil && n.renewErr == nil && n.stale == 0 && n.unreadable > 0 {
+		report.Unreadable, report.FirstUnreadable = n.unreadable, n.firstUnread
 	}
 	if err = errors.Join(n.renewErr, ctx.Err()); err != nil {
 		return err
@@ -176,7 +178,7 @@ func (n *renewer) visit(ctx context.Context, m queuescan.Message) error {
 	// covers the declared maxAge, and the message is within it.
 	if m.Unreadable && (renewal.Policy.Declared == 0 || exceedsMaxAge) {
 		if n.unreadable++; n.unreadable == 1 {
-			n.firstUnread = m
+			n.firstUnread = fmt.Sprintf("row %.40s of queue %.60q in %.200s", m.Row, m.Queue, m.Source)
 		}
 	}
 	for _, id := range m.IDs {
@@ -261,9 +263,9 @@ func (n *renewer) problem(scanErr error) string {
 		return fmt.Sprintf("%s of %s may be locked, or a trigger discards the UPDATE. "+
 			"Check the table's triggers if this persists", plural.Count(n.stale, "record"), n.table.name)
 	case n.unreadable > 0:
-		return fmt.Sprintf("it found %s with no readable id, starting at row %.40s of queue %.60q in %s. "+
+		return fmt.Sprintf("it found %s with no readable id, starting at %s. "+
 			"Check whether each was handled, then retry or remove it",
-			plural.Count(n.unreadable, "message"), n.firstUnread.Row, n.firstUnread.Queue, n.firstUnread.Source)
+			plural.Count(n.unreadable, "message"), n.firstUnread)
 	}
 	return ""
 }

@@ -34,6 +34,9 @@ spec:
     - jsonPath: .status.conditions[?(@.type=="PruningHealthy")].reason
       name: Pruning
       type: string
+    - jsonPath: .status.warnings[0].reason
+      name: Warning
+      type: string
     - jsonPath: .status.table.rows
       name: Rows
       type: integer
@@ -551,18 +554,6 @@ spec:
                 default: {}
                 description: retention configures how long records are kept.
                 properties:
-                  acknowledgedLoss:
-                    description: |-
-                      acknowledgedLoss accepts that some messages have no record and may be handled twice. Set it to
-                      the id in the RetentionSafe message. Pruning then resumes, and a dropped table may be recreated.
-                    pattern: ^(lost|pruned)-[0-9]{8}-[0-9]{6}$
-                    type: string
-                  acknowledgedReset:
-                    description: |-
-                      acknowledgedReset resumes pruning after the operator discarded an unreadable status, which may
-                      have contained holds on deletion. Set it to the id in the RetentionSafe message.
-                    pattern: ^reset-[0-9a-f]{12}$
-                    type: string
                   applicationPeriod:
                     default: 168h
                     description: |-
@@ -591,13 +582,6 @@ spec:
                     - message: must be a duration such as 90s, 15m or 168h
                       rule: 'self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
                         ? duration(self) >= duration(''0s'') : false'
-                  releasePrevious:
-                    description: |-
-                      releasePrevious permits earlier deletion. After a spec change shortens the required retention,
-                      the previous one still applies to older messages. If none of them can be redelivered, set this
-                      field to the id in the RetentionSafe message.
-                    pattern: ^previous-[0-9]{8}-[0-9]{6}$
-                    type: string
                 type: object
               schema:
                 default: {}
@@ -1307,6 +1291,10 @@ spec:
                         description: scan describes the scan of the failure queues
                           and outboxes.
                         properties:
+                          firstUnreadable:
+                            description: firstUnreadable names the row and the queue
+                              of the first such message.
+                            type: string
                           problem:
                             description: problem explains why the scan is incomplete.
                             type: string
@@ -1512,46 +1500,6 @@ spec:
                     description: bytes is the size of the table, including its indexes.
                     format: int64
                     type: integer
-                  lostRecords:
-                    description: |-
-                      lostRecords describes records that were deleted while their messages could still be redelivered.
-                      It is cleared when the loss is acknowledged or redelivery is no longer possible.
-                    properties:
-                      cause:
-                        description: cause is how the records were removed, inferred
-                          from PostgreSQL's catalog.
-                        enum:
-                        - TableDropped
-                        - TableReplaced
-                        - FilesReplaced
-                        - RowsDeleted
-                        - Unknown
-                        type: string
-                      from:
-                        description: from is the start of the period in which the
-                          affected messages were handled.
-                        format: date-time
-                        type: string
-                      id:
-                        description: id identifies the loss in spec.retention.acknowledgedLoss.
-                        type: string
-                      to:
-                        description: to is the end of the period in which the affected
-                          messages were handled.
-                        format: date-time
-                        type: string
-                      until:
-                        description: |-
-                          until is the latest time at which an affected message can be redelivered and handled twice.
-                          It is omitted if the window is unbounded.
-                        format: date-time
-                        type: string
-                    required:
-                    - cause
-                    - from
-                    - id
-                    - to
-                    type: object
                   oldestRecord:
                     description: oldestRecord is the earliest handledAt.
                     format: date-time
@@ -1634,6 +1582,51 @@ spec:
                 x-kubernetes-list-map-keys:
                 - name
                 x-kubernetes-list-type: map
+              warnings:
+                description: |-
+                  warnings lists the events and the evidence that put records at risk, critical ones first. The
+                  condition RecordsProtected summarizes them.
+                items:
+                  description: Warning describes an event or evidence that puts records
+                    at risk. It does not affect Ready.
+                  properties:
+                    critical:
+                      description: |-
+                        critical is true if a message can be handled twice without anybody retrying it manually, or if
+                        the application is deleting records that are still needed.
+                      type: boolean
+                    holdsDeletion:
+                      description: holdsDeletion is true if runs only renew records
+                        while the warning lasts.
+                      type: boolean
+                    id:
+                      description: |-
+                        id identifies the event for kubectl inbox acknowledge. It is unset if the warning describes the
+                        present, and so ends with its cause.
+                      type: string
+                    message:
+                      description: message gives the fact and the next step.
+                      type: string
+                    reason:
+                      description: reason is the kind of warning. docs/guides/runbook.md
+                        has an entry for each.
+                      type: string
+                    subject:
+                      description: subject is the transport, queue row or lease that
+                        the warning is about.
+                      type: string
+                    until:
+                      description: until is when the warning ends by itself. If unset,
+                        the message says what ends it.
+                      format: date-time
+                      type: string
+                  required:
+                  - message
+                  - reason
+                  type: object
+                maxItems: 16
+                type: array
+                x-kubernetes-list-type: atomic
             type: object
         required:
         - spec

@@ -87,13 +87,15 @@ const maxCountedRows = 100_000
 const countMessagesSQL = `
 	WITH now AS MATERIALIZED (SELECT (clock_timestamp() AT TIME ZONE 'UTC')::timestamp(0) AS clock),
 	oldest AS (
-		SELECT available_at, delivered_at FROM %s
+		SELECT id, available_at, delivered_at FROM %s
 		WHERE queue_name = $1 AND (delivered_at IS NULL OR delivered_at < '9999-01-01')
 		ORDER BY available_at LIMIT $3)
 	SELECT count(*) FILTER (WHERE delivered_at IS NULL AND available_at <= clock),
 	       count(*) FILTER (WHERE delivered_at >= clock - $2::interval),
 	       count(*) FILTER (WHERE delivered_at < clock - $2::interval),
 	       min(available_at) FILTER (WHERE delivered_at IS NOT NULL OR available_at <= clock) AT TIME ZONE 'UTC',
+	       coalesce((SELECT left(id::text, 40) FROM oldest, now WHERE delivered_at IS NOT NULL OR available_at <= clock
+	                 ORDER BY available_at, id LIMIT 1), ''),
 	       pg_is_in_recovery()
 	FROM now, oldest`
 
@@ -121,7 +123,7 @@ func probeDoctrine(ctx context.Context, target Target) (seen Observation, err er
 		}
 		stuckAfter := pgtype.Interval{Microseconds: target.RedeliverTimeout.Microseconds(), Valid: true}
 		return tx.QueryRow(ctx, fmt.Sprintf(countMessagesSQL, held), queue, stuckAfter, maxCountedRows).
-			Scan(&seen.Pending, &seen.InFlight, &seen.Stuck, &oldest, &replica)
+			Scan(&seen.Pending, &seen.InFlight, &seen.Stuck, &oldest, &seen.OldestRow, &replica)
 	})
 	if oldest != nil {
 		seen.updateOldest(*oldest)

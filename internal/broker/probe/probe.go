@@ -24,6 +24,8 @@ type Observation struct {
 	Stuck int64
 	// Oldest is when the oldest message that is due entered the transport.
 	Oldest *time.Time
+	// OldestRow is the id of that message's row. Only Doctrine transports have one.
+	OldestRow string
 	// AgeUnknown is true if there may be due messages whose age the probe could not read.
 	AgeUnknown bool
 	// Settings are the broker settings that affect the redelivery window.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgtype"
@@ -88,4 +89,23 @@ func lockTable(ctx context.Context, tx pgx.Tx, target probe.Target) (string, err
 		}
 	}
 	return table, err
+}
+
+// TableIsEmpty reports whether the table of a Doctrine transport has no message in any queue. A
+// message that a worker is handling still has its row. If the table does not exist, the error is
+// postgres.ErrNotFound.
+func TableIsEmpty(ctx context.Context, target probe.Target) (empty bool, err error) {
+	pool, err := target.Open(ctx)
+	if err != nil {
+		return false, err
+	}
+	limits := postgres.Limits{StatementTimeout: 5 * time.Second, LockTimeout: 500 * time.Millisecond}
+	err = limits.Read(ctx, pool, func(tx pgx.Tx) error {
+		table, lockErr := lockTable(ctx, tx, target)
+		if lockErr != nil {
+			return lockErr
+		}
+		return tx.QueryRow(ctx, "SELECT NOT EXISTS (SELECT FROM "+table+")").Scan(&empty)
+	})
+	return empty && err == nil, err
 }

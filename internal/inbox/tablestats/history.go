@@ -33,10 +33,6 @@ type Sample struct {
 	// Protected is the age below which no record may be deleted: the required window plus its
 	// margin, or the retention if that is shorter.
 	Protected time.Duration
-	// Window is how long after handling a message can be redelivered. If nil, it is unbounded.
-	Window *time.Duration
-	// Acknowledged is the ID of the loss that the user has acknowledged.
-	Acknowledged string
 }
 
 // History holds the last sample and the accumulated results. It is sufficient to resume after a
@@ -59,7 +55,8 @@ type History struct {
 	EarlyPurge *EarlyPurge `json:"earlyPurge,omitzero"`
 	// Canaries are the records that the next sample must find.
 	Canaries []Canary `json:"canaries,omitzero"`
-	// Lost is set if records are missing while their messages can still be redelivered.
+	// Lost is set if records went missing while their messages could be redelivered. It stays until
+	// the caller removes it with WithoutLoss.
 	Lost *Loss `json:"lost,omitzero"`
 }
 
@@ -149,7 +146,7 @@ func sameLoss(a, b *Loss) bool {
 	if a == nil || b == nil {
 		return a == b
 	}
-	return a.ID == b.ID && a.Cause == b.Cause && a.Acknowledged == b.Acknowledged
+	return a.ID == b.ID && a.Cause == b.Cause
 }
 
 // sameEarlyPurge does not compare SeenAt: the hourly save keeps it recent enough.

@@ -30,9 +30,6 @@ type Loss struct {
 	To   time.Time `json:"to,omitzero"`
 	// Cause is the likely cause.
 	Cause Cause `json:"cause,omitzero"`
-	// Acknowledged is true once the user has acknowledged this loss, even if the spec later names a
-	// different loss.
-	Acknowledged bool `json:"acknowledged,omitzero"`
 }
 
 // Until returns the latest time at which an affected message can be redelivered, given the
@@ -50,19 +47,10 @@ func newLoss(foundAt, from, to time.Time, cause Cause) *Loss {
 // lossID includes the detection time, so that a loss cannot be acknowledged in advance.
 func lossID(foundAt time.Time) string { return foundAt.UTC().Format("lost-20060102-150405") }
 
-// openLoss returns the loss to report after this sample, or nil. An earlier loss ends when its
-// messages can no longer be redelivered. Until then it is merged into a new loss, unless the user has
-// acknowledged it.
+// openLoss returns the loss to report after this sample, or nil. An earlier loss is merged into a
+// new one.
 func openLoss(history *History, sample Sample) *Loss {
 	open := history.Lost
-	if open != nil && sample.Window != nil && !sample.Clock.Before(open.Until(*sample.Window)) {
-		open = nil
-	}
-	if open != nil && open.ID == sample.Acknowledged {
-		known := *open
-		known.Acknowledged = true
-		open = &known
-	}
 	found, complete := detectLoss(history, sample)
 	switch {
 	case open != nil && open.Cause == CauseDropped && found == nil && complete:
@@ -73,8 +61,10 @@ func openLoss(history *History, sample Sample) *Loss {
 		return &known // already reported when the table was dropped
 	case found == nil:
 		return open
-	case open != nil && !open.Acknowledged:
-		found.From, found.To = earlier(open.From, found.From), later(open.To, found.To)
+	case open != nil:
+		// Limit From, which would otherwise never advance for a table that is emptied every night.
+		found.From = earlier(later(open.From, sample.Clock.Add(-sample.Protected).Truncate(time.Second)), found.From)
+		found.To = later(open.To, found.To)
 	}
 	return found
 }
@@ -184,6 +174,17 @@ func (h *History) AfterDrop(now time.Time, protected time.Duration) *History {
 	return &next
 }
 
+// WithoutLoss returns the history after its loss has ended. It returns nil if the table is still
+// missing, because the canaries would otherwise report the same loss in the next table.
+func (h *History) WithoutLoss() *History {
+	if h.Lost.Cause == CauseDropped {
+		return nil
+	}
+	next := *h
+	next.Lost = nil
+	return &next
+}
+
 func earlier(a, b time.Time) time.Time {
 	if a.Before(b) {
 		return a
@@ -246,6 +247,10 @@ func oldestDeletedEarly(history *History, sample Sample) (time.Duration, bool) {
 	}
 	// A renewal also moves the oldest time forward, but keeps the record.
 	if !sample.Check.OldestGone || sample.Oldest != nil && !sample.Oldest.After(*watermark) {
+		return 0, false
+	}
+	// A table that was emptied, as in a staging reset, says nothing about the application's retention.
+	if sample.Oldest == nil || sample.Oldest.After(history.Last.Clock) || history.Last.Files != sample.Files {
 		return 0, false
 	}
 	age := sample.Clock.Sub(*watermark)

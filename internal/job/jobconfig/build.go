@@ -31,7 +31,7 @@ func ForPrune(inbox *v1alpha1.MessagingInbox, now time.Time) Config {
 		DryRun:      pruning.DryRun,
 		MaxDuration: pruning.MaxDuration.Duration,
 	}
-	if state := resource.State; state.Required != nil && state.ResetID == "" {
+	if state := resource.State; state.Required != nil && state.Reset == nil {
 		prune.Required = &metav1.Duration{Duration: *state.Required}
 	}
 	if margin, known := resource.ZoneMargin(); known {

@@ -1,0 +1,93 @@
+package conditions
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/plural"
+)
+
+// checkBeforeRetry is the next step for a failed message that may have no record.
+const checkBeforeRetry = "Check whether a failed message was handled before you retry it."
+
+// failedMessagesMayPredate reports whether a scanned failure queue may still hold a message that was
+// there at the given time. Only an empty queue rules that out, because created_at restarts at each
+// retry.
+func (r *Resource) failedMessagesMayPredate(instant time.Time, scan *v1alpha1.ScanResult) bool {
+	if !Renews(&r.Spec) {
+		return false
+	}
+	last := cmp.Or(r.Status.Renewal, &v1alpha1.RenewalStatus{}).LastScan
+	incomplete := scan == nil || scan.Problem != "" && scan.Unreadable == 0
+	return last == nil || last.Time.Before(instant) || incomplete || failedMessagesWait(&r.Spec, scan)
+}
+
+// failedMessagesWait reports whether the scan found a message outside the declared work queues.
+func failedMessagesWait(spec *v1alpha1.MessagingInboxSpec, scan *v1alpha1.ScanResult) bool {
+	failureTransports := slices.Concat(slices.Collect(maps.Values(FailureTransports(spec)))...)
+	isWorkQueue := map[string]bool{}
+	for i := range spec.Transports {
+		t := &spec.Transports[i]
+		if t.Type != v1alpha1.TransportDoctrine || !isInScannedTable(spec, t) ||
+			slices.Contains(failureTransports, string(t.Name)) {
+			continue
+		}
+		if t.Observe != nil && t.Observe.Queue != "" {
+			isWorkQueue[t.Observe.Queue] = true
+		} else {
+			isWorkQueue[string(t.Name)], isWorkQueue["default"] = true, true // Symfony's default queue_name
+		}
+	}
+	return scan != nil && slices.ContainsFunc(scan.Queues,
+		func(q v1alpha1.ScannedQueue) bool { return q.Messages > 0 && !isWorkQueue[q.Queue] })
+}
+
+// isInScannedTable reports whether runs renew the records of the transport's waiting messages. A scan
+// reads every queue of a Doctrine table.
+func isInScannedTable(spec *v1alpha1.MessagingInboxSpec, t *v1alpha1.Transport) bool {
+	return canScan(t) && slices.ContainsFunc(ScannedTransports(spec),
+		func(scanned *v1alpha1.Transport) bool { return queueLocation(scanned) == queueLocation(t) })
+}
+
+// renewalOverdue warns while the deadline is missed, and afterwards while messages wait whose records
+// Symfony may have deleted meanwhile.
+func (r *Resource) renewalOverdue(f WarningFacts) *v1alpha1.Warning {
+	switch status := r.Status.Renewal; {
+	case status == nil:
+		return nil
+	case status.Deadline != nil && f.Now.After(status.Deadline.Time):
+		return &v1alpha1.Warning{
+			Reason: v1alpha1.ReasonRenewalOverdue, Critical: true,
+			Message: fmt.Sprintf("Renewal was due at %s, so Symfony may be deleting records of waiting messages until "+
+				"a scan completes. See the condition RecordsRenewed.", instantText(status.Deadline.Time)),
+		}
+	case status.LastLateScan != nil:
+		return &v1alpha1.Warning{
+			Reason: v1alpha1.ReasonRenewalOverdue, ID: eventID("late", status.LastLateScan.Time),
+			Message: fmt.Sprintf("Renewal resumed late, at %s, so failed messages may have lost their records. %s %s",
+				instantText(status.LastLateScan.Time), endsWhenDrained, checkBeforeRetry),
+		}
+	}
+	return nil
+}
+
+const endsWhenDrained = "The warning ends when the failure queues are empty."
+
+// unreadableMessages warns about messages whose records cannot be renewed. The safe cutoff protects
+// these records from pruning, but not from Symfony.
+func unreadableMessages(scan *v1alpha1.ScanResult) *v1alpha1.Warning {
+	if scan == nil || scan.Unreadable == 0 {
+		return nil
+	}
+	return &v1alpha1.Warning{
+		Reason: v1alpha1.ReasonUnreadableMessages, Subject: displayText(scan.FirstUnreadable),
+		Message: fmt.Sprintf("The scan found %s with no readable id, starting at %s. Symfony will delete the record of "+
+			"such a message, and the operator prunes no newer record while it waits. "+
+			"Check whether it was handled, then retry or remove it.",
+			plural.Count(scan.Unreadable, "message"), scan.FirstUnreadable),
+	}
+}
