@@ -64,9 +64,7 @@ func (s *harness) editStatus(t *testing.T, patch string) {
 
 func (s *harness) acknowledgeReset(t *testing.T) {
 	t.Helper()
-	id := s.state().ResetID
-	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) { spec.Retention.AcknowledgedReset = id })
-	s.step(t)
+	s.acknowledge(t, s.state().Reset.ID)
 }
 
 func TestUnreadableStatus_KeepsListsAndValidState(t *testing.T) {
@@ -85,15 +83,15 @@ func TestUnreadableStatus_StopsDeletionUntilAcknowledged(t *testing.T) {
 	t.Parallel()
 	s := newHarness(t, "pruning: {schedule: '* * * * *'}")
 	s.step(t)
-	for _, patch := range []string{undecodableStatus, undecodableStatus, `{"internal": "{\"version\":2}"}`, `{"internal": null}`} {
+	for _, patch := range []string{undecodableStatus, undecodableStatus, `{"internal": "{\"version\":99}"}`, `{"internal": null}`} {
 		s.advance(t, 2*time.Minute)
 		s.mustHaveJobs(t, 1)
 		s.editStatus(t, patch)
 		s.mustRefuse(t, v1alpha1.RequestPrune)
-		id := s.state().ResetID
+		id := s.state().Reset.ID
 		s.restart(t)
 		s.advance(t, 2*time.Minute)
-		s.mustBe(t, v1alpha1.ConditionRetentionSafe, metav1.ConditionFalse, v1alpha1.ReasonStatusUnreadable, id)
+		must.Equal(t, s.mustWarn(t, v1alpha1.ReasonStatusUnreadable).ID, id)
 		s.mustHaveJobs(t, 0)
 
 		s.acknowledgeReset(t)

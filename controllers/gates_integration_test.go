@@ -184,11 +184,12 @@ func addOtherURL(t *testing.T, namespace, address string) {
 
 // When the window grows, it can include records that were already pruned. A longer retention does
 // not restore them.
-func TestWindowGrowth_BlocksUntilAcknowledged(t *testing.T) {
+func TestWindowGrowth_WarnsUntilAcknowledged(t *testing.T) {
 	t.Parallel()
 	s := newHarness(t,
 		"transports: [{name: orders, type: amqp}]\n  retention: {period: 168h}\n  pruning: {schedule: '* * * * *'}")
 	s.step(t)
+	s.addRecord(t)
 	job := s.jobs(t)[0]
 	cutoff := s.now.Add(-168 * time.Hour)
 	s.finishJob(t, &job, 0, &pruner.Report{
@@ -203,16 +204,12 @@ func TestWindowGrowth_BlocksUntilAcknowledged(t *testing.T) {
 		spec.Redelivery.MaxDowntime = v1alpha1.Duration{Duration: metav1.Duration{Duration: 700 * time.Hour}}
 	})
 	s.step(t)
-	s.mustBe(t, v1alpha1.ConditionRetentionSafe, metav1.ConditionFalse, v1alpha1.ReasonWindowGrew)
-	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) {
-		spec.Retention.AcknowledgedLoss = cutoff.UTC().Format("pruned-20060102-150405")
-	})
-	s.step(t)
-	s.mustBe(t, v1alpha1.ConditionRetentionSafe, metav1.ConditionTrue, v1alpha1.ReasonSucceeded)
+	s.acknowledge(t, s.mustWarn(t, v1alpha1.ReasonWindowGrew).ID)
+	s.mustBeSafe(t)
 }
 
 // Symfony's garbage collection may have deleted old records, although no deletion was observed.
-func TestWindowGrowth_UnsafeAfterApplicationPurge(t *testing.T) {
+func TestWindowGrowth_WarnsAfterApplicationPurge(t *testing.T) {
 	t.Parallel()
 	s := newReconciled(t,
 		"transports: [{name: orders, type: amqp}]\n  retention: {period: 1000h, applicationPeriod: 168h}\n"+
@@ -228,16 +225,17 @@ func TestWindowGrowth_UnsafeAfterApplicationPurge(t *testing.T) {
 		spec.Redelivery.MaxDowntime = v1alpha1.Duration{Duration: metav1.Duration{Duration: 700 * time.Hour}}
 	})
 	s.step(t)
-	s.mustBe(t, v1alpha1.ConditionRetentionSafe, metav1.ConditionFalse, v1alpha1.ReasonWindowGrew)
+	s.mustWarn(t, v1alpha1.ReasonWindowGrew)
 }
 
 // A stopped run's pod may be lost with its node before it reports its deletions.
-func TestWindowGrowth_UnsafeDuringRun(t *testing.T) {
+func TestWindowGrowth_WarnsDuringRun(t *testing.T) {
 	t.Parallel()
 	s := newHarness(t,
 		"transports: [{name: orders, type: amqp}]\n  retention: {period: 168h}\n  pruning: {schedule: '* * * * *'}")
 	s.step(t)
 	job := s.mustHaveJobs(t, 1)[0]
+	s.addRecord(t)
 	job.Status.StartTime, job.Status.Active, job.Status.Ready = &job.CreationTimestamp, 1, new(int32(1))
 	must.Succeed(t, kube.Status().Update(t.Context(), &job))
 	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) {
@@ -246,8 +244,8 @@ func TestWindowGrowth_UnsafeDuringRun(t *testing.T) {
 		spec.Redelivery.MaxDowntime = v1alpha1.Duration{Duration: metav1.Duration{Duration: 700 * time.Hour}}
 	})
 	s.step(t)
-	s.mustHaveJobs(t, 0)
-	s.mustBe(t, v1alpha1.ConditionRetentionSafe, metav1.ConditionFalse, v1alpha1.ReasonWindowGrew)
+	must.Equal(t, s.inbox.Status.Pruning.LastRun.Result, v1alpha1.RunStopped)
+	s.mustWarn(t, v1alpha1.ReasonWindowGrew)
 }
 
 // On a busy server, a resource has to wait for a reconcile slot.

@@ -151,14 +151,32 @@ func (s *harness) mustHaveJobs(t *testing.T, count int) []batchv1.Job {
 	return list
 }
 
-// mustSkipNextTick asserts that RetentionSafe blocks a due run. It shortens the schedule, because a
-// finding may expire before a distant tick.
-func (s *harness) mustSkipNextTick(t *testing.T) {
+// mustWarn asserts that the resource has a warning whose message contains all given substrings, and
+// returns it.
+func (s *harness) mustWarn(t *testing.T, reason string, wantText ...string) v1alpha1.Warning {
 	t.Helper()
-	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) { spec.Pruning.Schedule = "* * * * *" })
-	s.advance(t, time.Minute)
-	s.mustHaveJobs(t, 0)
-	mustMention(t, s.inbox, v1alpha1.ConditionPruningHealthy, "RetentionSafe is False")
+	warnings := s.inbox.Status.Warnings
+	i := slices.IndexFunc(warnings, func(w v1alpha1.Warning) bool { return w.Reason == reason })
+	if i < 0 {
+		t.Fatalf("no warning %s:\n%s", reason, describe(s.inbox))
+	}
+	must.Contain(t, warnings[i].Message, wantText...)
+	return warnings[i]
+}
+
+// acknowledge sets the annotation, as kubectl inbox acknowledge does, and reconciles.
+func (s *harness) acknowledge(t *testing.T, id string) {
+	t.Helper()
+	inbox := s.inbox.DeepCopy()
+	metav1.SetMetaDataAnnotation(&inbox.ObjectMeta, v1alpha1.AcknowledgeAnnotation, id)
+	must.Succeed(t, kube.Patch(t.Context(), inbox, client.MergeFrom(s.inbox)))
+	s.step(t)
+}
+
+// addRecord inserts a new record of the transport orders.
+func (s *harness) addRecord(t *testing.T) {
+	t.Helper()
+	pgtest.ExecuteAt(t, s.target(t), "INSERT INTO messenger_inbox VALUES ('orders', 'new', now() AT TIME ZONE 'utc')")
 }
 
 // finishJob finishes a Job as the kubelet and the Job controller would.

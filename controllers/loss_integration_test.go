@@ -12,7 +12,6 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/inbox/tablestats"
-	"github.com/messaginginbox/operator/internal/telemetry/metrics"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
 	"github.com/messaginginbox/operator/test/symfony"
@@ -51,27 +50,20 @@ func newSteadyState(t *testing.T, spec string) *harness {
 	return s
 }
 
+// mustBeSafe asserts that the retention is safe and that there is no warning.
 func (s *harness) mustBeSafe(t *testing.T) {
 	t.Helper()
-	if !meta.IsStatusConditionTrue(s.inbox.Status.Conditions, v1alpha1.ConditionRetentionSafe) {
-		t.Fatalf("RetentionSafe is not True:\n%s", describe(s.inbox))
+	if status := s.inbox.Status; !meta.IsStatusConditionTrue(status.Conditions, v1alpha1.ConditionRetentionSafe) || len(status.Warnings) > 0 {
+		t.Fatalf("RetentionSafe is not True, or there is a warning:\n%s", describe(s.inbox))
 	}
 }
 
 // mustHaveLost asserts that a loss with the given cause is reported, and returns it.
-func (s *harness) mustHaveLost(t *testing.T, cause tablestats.Cause) *v1alpha1.LostRecords {
+func (s *harness) mustHaveLost(t *testing.T, cause tablestats.Cause) v1alpha1.Warning {
 	t.Helper()
-	s.mustBe(t, v1alpha1.ConditionRetentionSafe, metav1.ConditionFalse, v1alpha1.ReasonRecordsLost)
-	lost := s.inbox.Status.Table.LostRecords
-	if lost == nil || lost.Cause != string(cause) {
-		t.Fatalf("lostRecords = %+v, want the cause %s", lost, cause)
-	}
-	return lost
-}
-
-func (s *harness) acknowledge(t *testing.T, id string) {
-	t.Helper()
-	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) { spec.Retention.AcknowledgedLoss = id })
+	warning := s.mustWarn(t, v1alpha1.ReasonRecordsLost, string(cause))
+	must.Equal(t, warning.Critical, true, "critical")
+	return warning
 }
 
 func TestLoss_ReportedAfterRestart(t *testing.T) {
@@ -111,15 +103,10 @@ func TestLoss_ReportedAfterRestart(t *testing.T) {
 				drain(s.events)
 				s.step(t)
 				s.mustReportBounds(t, s.mustHaveLost(t, loss.cause), loss.oldest, loss.newest)
-				ready := meta.FindStatusCondition(s.inbox.Status.Conditions, v1alpha1.ConditionReady)
-				if ready.Status != metav1.ConditionFalse || ready.Reason != v1alpha1.ReasonRecordsLost ||
-					!meta.IsStatusConditionTrue(s.inbox.Status.Conditions, v1alpha1.ConditionStalled) {
-					t.Errorf("Ready = %s (%s)", ready.Status, ready.Reason)
-				}
+				s.mustBe(t, v1alpha1.ConditionReady, metav1.ConditionTrue, v1alpha1.ReasonSucceeded, "RecordsProtected")
 				if reported := drain(s.events); !containsText(reported, "Warning RecordsLost") {
 					t.Errorf("events = %q", reported)
 				}
-				s.mustSkipNextTick(t)
 			})
 		}
 	}
@@ -127,18 +114,17 @@ func TestLoss_ReportedAfterRestart(t *testing.T) {
 
 // mustReportBounds asserts the ages of a loss's bounds, within two hours, and the suggested next
 // step.
-func (s *harness) mustReportBounds(t *testing.T, lost *v1alpha1.LostRecords, oldest, newest time.Duration) {
+func (s *harness) mustReportBounds(t *testing.T, warning v1alpha1.Warning, oldest, newest time.Duration) {
 	t.Helper()
-	mustMention(t, s.inbox, v1alpha1.ConditionRetentionSafe, "public.messenger_inbox", "from "+lost.From.UTC().Format(time.RFC3339),
-		"Pause the workers",
-		"spec.retention.acknowledgedLoss to "+lost.ID)
-	for instant, age := range map[metav1.Time]time.Duration{lost.From: oldest, lost.To: newest} {
-		if got := time.Since(instant.Time); got < age-2*time.Hour || got > age+2*time.Hour {
+	lost := s.history().Lost
+	must.Contain(t, warning.Message, "public.messenger_inbox", "from "+lost.From.UTC().Format(time.RFC3339), "restore the records")
+	for instant, age := range map[time.Time]time.Duration{lost.From: oldest, lost.To: newest} {
+		if got := time.Since(instant); got < age-2*time.Hour || got > age+2*time.Hour {
 			t.Errorf("a bound is %s ago, want about %s", got, age)
 		}
 	}
 	window := *s.state().Required
-	if lasts := lost.Until.Sub(lost.To.Time); lasts < window || lasts > window+time.Second {
+	if lasts := warning.Until.Sub(lost.To); lasts < window || lasts > window+time.Second {
 		t.Errorf("until is %s after to, want the window of %s", lasts, window)
 	}
 }
@@ -146,43 +132,26 @@ func (s *harness) mustReportBounds(t *testing.T, lost *v1alpha1.LostRecords, old
 func TestLoss_EndsOnAcknowledgementOrExpiry(t *testing.T) {
 	t.Parallel()
 	s := newSteadyState(t, steadySpec)
-	s.Metrics = &metrics.Collector{}
-	reported := func() bool {
-		_, found := scrape(t, s.Metrics)["messaginginbox_lost_records_until_timestamp_seconds"]
-		return found
-	}
-	s.acknowledge(t, "lost-20990101-000000") // a loss cannot be acknowledged in advance
-	if s.step(t); reported() {
-		t.Error("the metric reports a loss before any record was deleted")
-	}
 	pgtest.ExecuteAt(t, s.target(t),
 		"DELETE FROM messenger_inbox WHERE handled_at > now() AT TIME ZONE 'utc' - interval '5 hours'")
 	s.step(t)
-	first := s.mustHaveLost(t, s.cause())
-	if !reported() {
-		t.Error("no metric reports the loss")
-	}
+	first := s.mustWarn(t, v1alpha1.ReasonRecordsLost)
 	s.flushStatistics(t) // late row counts would change the status
 	s.step(t)
 	version := s.inbox.ResourceVersion
 	s.now = s.now.Add(time.Minute)
 	s.restart(t)
-	s.Metrics = &metrics.Collector{}
 	s.step(t)
-	must.Equal(t, s.inbox.ResourceVersion, version, "a restart changed the finding:", first, "then",
-		s.inbox.Status.Table.LostRecords)
+	must.Equal(t, s.inbox.ResourceVersion, version, "a restart changed the finding:", first, "then", s.inbox.Status.Warnings)
 
+	nextID := s.history().Lost.FoundAt.Add(1100 * time.Millisecond) // loss IDs have one-second resolution
 	s.acknowledge(t, first.ID)
-	s.step(t)
 	s.mustBeSafe(t)
-	if lost := s.state().History.Lost; lost == nil || !lost.Acknowledged {
-		t.Errorf("lostRecords = %+v, want it acknowledged", lost)
-	}
 	drain(s.events)
-	time.Sleep(time.Until(s.history().Lost.FoundAt.Add(1100 * time.Millisecond))) // loss IDs have one-second resolution
+	time.Sleep(time.Until(nextID))
 	pgtest.ExecuteAt(t, s.target(t), "DELETE FROM messenger_inbox WHERE consumer = 'mail'")
 	s.step(t)
-	second := s.mustHaveLost(t, s.cause())
+	second := s.mustWarn(t, v1alpha1.ReasonRecordsLost)
 	if second.ID == first.ID {
 		t.Error("the second loss reuses the acknowledged ID")
 	}
@@ -192,8 +161,8 @@ func TestLoss_EndsOnAcknowledgementOrExpiry(t *testing.T) {
 	time.Sleep(time.Until(s.history().Lost.FoundAt.Add(1100 * time.Millisecond)))
 	pgtest.ExecuteAt(t, s.target(t), "TRUNCATE messenger_inbox")
 	s.step(t)
-	third := s.mustHaveLost(t, s.cause())
-	if third.ID == second.ID || third.From.After(second.From.Time) {
+	third := s.mustWarn(t, v1alpha1.ReasonRecordsLost)
+	if third.ID == second.ID || third.Until.Before(second.Until) {
 		t.Errorf("the unacknowledged loss %+v became %+v, want a new ID and a range that covers both losses", second, third)
 	}
 	if reported := drain(s.events); !containsText(reported, "Warning RecordsLost") {
@@ -203,14 +172,6 @@ func TestLoss_EndsOnAcknowledgementOrExpiry(t *testing.T) {
 	s.now = third.Until.Time // no affected message can be redelivered any more
 	s.step(t)
 	s.mustBeSafe(t)
-}
-
-// cause returns the reported cause, for tests that accept any.
-func (s *harness) cause() tablestats.Cause {
-	if lost := s.inbox.Status.Table.LostRecords; lost != nil {
-		return tablestats.Cause(lost.Cause)
-	}
-	return ""
 }
 
 func TestLoss_BlocksTableRecreation(t *testing.T) {
@@ -238,20 +199,16 @@ func TestLoss_BlocksTableRecreation(t *testing.T) {
 			s.step(t)
 			lost := s.mustHaveLost(t, tablestats.CauseDropped)
 			s.mustBe(t, v1alpha1.ConditionSchemaReady, metav1.ConditionFalse, v1alpha1.ReasonRecordsLost,
-				"Restore the table", lost.ID)
+				"Restore it", lost.ID)
 			if pgtest.ValueAt[int64](t, s.target(t), "SELECT count(*) FROM pg_class WHERE relname = 'messenger_inbox'") != 0 {
 				t.Fatal("the table was recreated")
 			}
 
 			s.acknowledge(t, lost.ID)
 			s.step(t)
-			s.step(t)
 			s.mustBeSafe(t)
 			if !meta.IsStatusConditionTrue(s.inbox.Status.Conditions, v1alpha1.ConditionSchemaReady) {
 				t.Errorf("the table was not created after the acknowledgement:\n%s", describe(s.inbox))
-			}
-			if after := s.state().History.Lost; after == nil || after.ID != lost.ID || !after.Acknowledged {
-				t.Errorf("lostRecords = %+v, want the acknowledged one", after)
 			}
 		})
 	}
@@ -267,9 +224,6 @@ func TestLoss_ClearedByRestoredTable(t *testing.T) {
 	s.restart(t)
 	s.step(t)
 	s.mustBeSafe(t)
-	if lost := s.inbox.Status.Table.LostRecords; lost != nil {
-		t.Errorf("lostRecords = %+v", lost)
-	}
 }
 
 func TestLoss_RecreatesTableWithoutRequiredRecords(t *testing.T) {
@@ -309,9 +263,7 @@ func TestLoss_IgnoresHiddenRecords(t *testing.T) {
 			"CREATE POLICY recent ON messenger_inbox USING (handled_at > now() AT TIME ZONE 'utc' - interval '1 hour')")
 	putSecret(t, s.inbox.Namespace, "url", role.URL)
 	s.step(t)
-	if lost := s.inbox.Status.Table.LostRecords; lost != nil {
-		t.Errorf("lostRecords = %+v", lost)
-	}
+	s.mustBeSafe(t)
 	s.mustBe(t, v1alpha1.ConditionSchemaReady, metav1.ConditionFalse, v1alpha1.ReasonRowLevelSecurity)
 }
 

@@ -103,17 +103,17 @@ func exceedMaxAge(t *testing.T, inbox *v1alpha1.MessagingInbox, target string) {
 		`UPDATE messenger_messages SET created_at = '2020-02-02 02:02:02', available_at = '2020-02-02 02:02:02'`)
 	// Changing the URL triggers an immediate probe.
 	putSecretValues(t, inbox.Namespace, "failed", map[string]string{"url": "doctrine://default?queue_name=failed&revision=2"})
-	awaitParity(t, inbox, v1alpha1.ConditionRetentionSafe, metav1.ConditionFalse, v1alpha1.ReasonMaxAgeExceeded,
+	awaitParity(t, inbox, v1alpha1.ConditionRecordsProtected, metav1.ConditionFalse, v1alpha1.ReasonMaxAgeExceeded,
 		"maxAge is 336h", "2020-02-02T02:02:02Z")
 	// A failed probe does not clear the earlier finding.
 	putSecretValues(t, inbox.Namespace, "failed", map[string]string{
 		"url": "doctrine://default?queue_name=failed&table_name=gone",
 	})
 	unobserved := await(t, inbox, v1alpha1.ConditionTransportsObserved, metav1.ConditionFalse, v1alpha1.ReasonProbeFailed)
-	mustMention(t, unobserved, v1alpha1.ConditionRetentionSafe, "maxAge is 336h", "2020-02-02T02:02:02Z")
+	mustMention(t, unobserved, v1alpha1.ConditionRecordsProtected, "maxAge is 336h", "2020-02-02T02:02:02Z")
 	pgtest.ExecuteAt(t, target, `DELETE FROM messenger_messages`)
 	putSecretValues(t, inbox.Namespace, "failed", map[string]string{"url": "doctrine://default?queue_name=failed&revision=3"})
-	awaitReadyParity(t, inbox)
+	awaitParity(t, inbox, v1alpha1.ConditionRecordsProtected, metav1.ConditionTrue, v1alpha1.ReasonSucceeded)
 }
 
 // stallWorkers simulates workers that have been stalled for 1100 hours.
@@ -125,11 +125,10 @@ func stallWorkers(t *testing.T, inbox *v1alpha1.MessagingInbox, messages *redis.
 		errors.Join(messages.XGroupCreateMkStream(t.Context(), "late", "workers", "0").Err(),
 			messages.XAdd(t.Context(), add).Err()))
 	putSecretValues(t, inbox.Namespace, "redis", map[string]string{"url": brokerURL + "/late/workers"})
-	awaitParity(t, inbox, v1alpha1.ConditionRetentionSafe, metav1.ConditionFalse, v1alpha1.ReasonTooShort,
-		"spec.retention.period is 1000h",
-		"orders has a message that has waited about 1101h (45d 21h), longer than its maxDowntime of 24h")
+	awaitParity(t, inbox, v1alpha1.ConditionRecordsProtected, metav1.ConditionFalse, v1alpha1.ReasonBacklog,
+		"transport orders", "longer than the maxDowntime of 24h", "othing is pruned")
 	putSecretValues(t, inbox.Namespace, "redis", map[string]string{"url": brokerURL + "/orders/workers"})
-	awaitReadyParity(t, inbox)
+	awaitParity(t, inbox, v1alpha1.ConditionRecordsProtected, metav1.ConditionTrue, v1alpha1.ReasonSucceeded)
 }
 
 func disconnectBroker(t *testing.T, inbox *v1alpha1.MessagingInbox, brokerURL string) {

@@ -59,6 +59,7 @@ func verdictOf(inbox *v1alpha1.MessagingInbox, further ...string) string {
 	for _, conditionType := range append([]string{
 		v1alpha1.ConditionReady, v1alpha1.ConditionStalled,
 		v1alpha1.ConditionDatabaseReachable, v1alpha1.ConditionSchemaReady, v1alpha1.ConditionRetentionSafe,
+		v1alpha1.ConditionRecordsProtected,
 	}, further...) {
 		if found := meta.FindStatusCondition(inbox.Status.Conditions, conditionType); found != nil {
 			fmt.Fprintf(&verdict, "%s=%s/%s ", found.Type, found.Status, found.Reason)
@@ -126,13 +127,13 @@ func TestParity_Renewal(t *testing.T) {
 		"old message without maxAge": {"", "", []string{ready, "RecordsRenewed=True"}},
 		"beyond maxAge":              {maxAge, "", []string{ready, "RecordsRenewed=True"}},
 		"renewal off":                {"scan: false", "", []string{"Ready=False/Unbounded"}},
-		"renewal off, beyond maxAge": {"scan: false, " + maxAge, "", []string{"Ready=False/MaxAgeExceeded"}},
+		"renewal off, beyond maxAge": {"scan: false, " + maxAge, "", []string{ready, "RecordsProtected=False/MaxAgeExceeded"}},
 		"role without UPDATE": {
 			"", "REVOKE UPDATE ON messenger_inbox FROM {role}", []string{"Ready=False/PermissionDenied"},
 		},
 		"missing queue table": {"", "DROP TABLE messenger_messages", []string{ready, "False/RenewalIncomplete"}},
 		"unreadable id": {
-			"", "UPDATE messenger_messages SET headers = '[]', body = 'x'", []string{ready, "False/RenewalIncomplete"},
+			"", "UPDATE messenger_messages SET headers = '[]', body = 'x'", []string{ready, "False/UnreadableMessages"},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

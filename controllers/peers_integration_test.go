@@ -79,7 +79,7 @@ func TestSharedTable_PeerRunsAreNotEarlyPurges(t *testing.T) {
 }
 
 // When the window grows, it can also include records that another resource pruned.
-func TestSharedTable_WindowGrowthPastPeerCutoffIsUnsafe(t *testing.T) {
+func TestSharedTable_WindowGrowthPastPeerCutoffWarns(t *testing.T) {
 	t.Parallel()
 	long := newHarness(t, "retention: {period: 720h, applicationPeriod: 720h}\n  pruning: {schedule: '0 0 29 2 *'}")
 	long.step(t)
@@ -87,6 +87,7 @@ func TestSharedTable_WindowGrowthPastPeerCutoffIsUnsafe(t *testing.T) {
 		spec.Retention.Period.Duration.Duration = 168 * time.Hour
 		spec.Pruning.Schedule = "* * * * *"
 	})
+	long.addRecord(t)
 	cutoff := long.now.Add(-168 * time.Hour)
 	short.finishJob(t, &short.mustHaveJobs(t, 1)[0], 0, &pruner.Report{Result: pruner.ResultDone, RowsDeleted: 3, Cutoff: &cutoff})
 	short.step(t)
@@ -95,11 +96,8 @@ func TestSharedTable_WindowGrowthPastPeerCutoffIsUnsafe(t *testing.T) {
 	change(t, long.inbox, func(spec *v1alpha1.MessagingInboxSpec) {
 		spec.Redelivery.MaxDowntime = v1alpha1.Duration{Duration: metav1.Duration{Duration: 400 * time.Hour}}
 	})
-	for range 2 {
-		long.step(t)
-		long.mustBe(t, v1alpha1.ConditionRetentionSafe, metav1.ConditionFalse, v1alpha1.ReasonWindowGrew)
-	}
-	long.acknowledge(t, cutoff.UTC().Format("pruned-20060102-150405"))
+	long.step(t)
+	long.acknowledge(t, long.mustWarn(t, v1alpha1.ReasonWindowGrew).ID)
 	long.step(t)
 	long.mustBeSafe(t)
 }

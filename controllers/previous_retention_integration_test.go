@@ -37,8 +37,7 @@ func TestRetention_ShorteningWaitsForOlderMessages(t *testing.T) {
 		s.finishJobs(t)
 	}
 	mustPruneWith(required)
-	s.mustBe(t, v1alpha1.ConditionRetentionSafe, metav1.ConditionTrue, v1alpha1.ReasonSucceeded,
-		"messages from before the spec changed")
+	s.mustWarn(t, v1alpha1.ReasonPreviousRetention, "messages from before the spec changed")
 	s.advance(t, required-time.Hour)
 	mustPruneWith(required)
 	s.advance(t, time.Hour)

@@ -71,6 +71,7 @@ func TestRuns_RecordsJobDeletedDuringDowntime(t *testing.T) {
 	t.Parallel()
 	s, job := newWithFirstJob(t, "pruning: {schedule: '@hourly'}")
 	must.Succeed(t, jobs.Tracker{Client: kube}.Delete(t.Context(), job))
+	s.addRecord(t)
 	change(t, s.inbox, extendWindow)
 	s.restart(t)
 	s.step(t)
@@ -79,7 +80,7 @@ func TestRuns_RecordsJobDeletedDuringDowntime(t *testing.T) {
 		run.Cutoff.Sub(s.now.Add(-168*time.Hour)).Abs() > 2*time.Second {
 		t.Errorf("lastRun = %+v", run)
 	}
-	s.mustBe(t, v1alpha1.ConditionRetentionSafe, metav1.ConditionFalse, v1alpha1.ReasonWindowGrew)
+	s.mustWarn(t, v1alpha1.ReasonWindowGrew)
 }
 
 // A policy that deletes finished Jobs immediately must not cause an endless series of runs.

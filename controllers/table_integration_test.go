@@ -64,9 +64,7 @@ func mustDetectPurge(t *testing.T, s *harness) {
 	target := s.target(t)
 	pgtest.ExecuteAt(t, target, hourlyRecords)
 	s.stepUntil(t, func() bool { return s.inbox.Status.Table.Rows == 331 })
-	if !meta.IsStatusConditionTrue(s.inbox.Status.Conditions, v1alpha1.ConditionRetentionSafe) {
-		t.Fatalf("before anything was deleted:\n%s", describe(s.inbox))
-	}
+	s.mustBeSafe(t)
 
 	pgtest.ExecuteAt(t, target,
 		"DELETE FROM messenger_inbox WHERE handled_at < now() AT TIME ZONE 'utc' - interval '168 hours'")
@@ -74,38 +72,24 @@ func mustDetectPurge(t *testing.T, s *harness) {
 	pgtest.ExecuteAt(t, target,
 		"DELETE FROM messenger_inbox WHERE handled_at < now() AT TIME ZONE 'utc' - interval '167 hours'")
 	s.step(t)
-	unsafe := meta.FindStatusCondition(s.inbox.Status.Conditions, v1alpha1.ConditionRetentionSafe)
-	if unsafe.Status != metav1.ConditionFalse || unsafe.Reason != v1alpha1.ReasonForeignPurge {
-		t.Fatalf("RetentionSafe = %s (%s)", unsafe.Status, unsafe.Reason)
-	}
-	mustMention(t, s.inbox, v1alpha1.ConditionRetentionSafe, "retention is 336h", "at most 167h old",
-		"applicationPeriod")
-	s.mustBe(t, v1alpha1.ConditionReady, metav1.ConditionFalse, v1alpha1.ReasonForeignPurge)
+	s.mustWarn(t, v1alpha1.ReasonForeignPurge, "retention is 336h", "at most 167h old", "applicationPeriod")
+	s.mustBe(t, v1alpha1.ConditionReady, metav1.ConditionTrue, v1alpha1.ReasonSucceeded)
 	if observed := s.state().History.EarlyPurge; observed == nil || observed.Age.Truncate(time.Minute) != 167*time.Hour {
 		t.Errorf("early purge = %v, want 167h", observed)
 	}
 
 	s.now = s.now.Add(10 * time.Minute)
 	s.restart(t)
-	version, table := s.inbox.ResourceVersion, s.inbox.Status.Table.DeepCopy()
+	version := s.inbox.ResourceVersion
 	s.step(t)
-	after := meta.FindStatusCondition(s.inbox.Status.Conditions, v1alpha1.ConditionRetentionSafe)
-	if *after != *unsafe || s.inbox.ResourceVersion != version {
-		t.Errorf("a restart changed the finding:\n%+v\n%+v\nor the table:\n%+v\n%+v", unsafe, after, table,
-			s.inbox.Status.Table)
-	}
-	s.mustSkipNextTick(t)
+	must.Equal(t, s.inbox.ResourceVersion, version, "a restart changed the status:", describe(s.inbox))
 
 	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) {
 		spec.Retention.ApplicationPeriod = "167h"
 	})
 	s.step(t)
-	if !meta.IsStatusConditionTrue(s.inbox.Status.Conditions, v1alpha1.ConditionRetentionSafe) ||
-		s.state().History.EarlyPurge != nil {
-		t.Errorf("RetentionSafe must be True once applicationPeriod is declared:\n%s", describe(s.inbox))
-	}
-	s.advance(t, time.Minute)
-	s.mustHaveJobs(t, 1)
+	s.mustBeSafe(t)
+	must.Equal(t, s.state().History.EarlyPurge, nil)
 }
 
 // countedWrites counts attempted status writes.

@@ -210,13 +210,10 @@ func TestWriterClock_WrongTimeZoneBlocksPruning(t *testing.T) {
 
 func (s *harness) mustReportMismatch(t *testing.T, zone wrongZone) {
 	t.Helper()
-	s.mustBe(t, v1alpha1.ConditionRetentionSafe, metav1.ConditionFalse, v1alpha1.ReasonClockMismatch, zone.wantText...)
+	s.mustWarn(t, v1alpha1.ReasonClockMismatch, zone.wantText...)
 	offset, _ := s.writerClock().Deviation.Offset()
 	must.Equal(t, offset, zone.offset)
-	if stalled := meta.FindStatusCondition(s.inbox.Status.Conditions, v1alpha1.ConditionStalled); stalled == nil ||
-		stalled.Reason != v1alpha1.ReasonClockMismatch {
-		t.Errorf("Stalled is %v", stalled)
-	}
+	s.mustBe(t, v1alpha1.ConditionReady, metav1.ConditionTrue, v1alpha1.ReasonSucceeded)
 }
 
 func (s *harness) mustNotPrune(t *testing.T, zone wrongZone) {

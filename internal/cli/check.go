@@ -46,7 +46,7 @@ For a manifest that is already deployed, pass its status.retention.lease as --le
 then reports an overdue renewal, and does not mistake that lease for another resource's.
 
 The check has no pruning history. If a window has grown, required records may already have been
-deleted, and the deployed resource is temporarily not Ready (WindowGrew).
+deleted, and the deployed resource warns about that (WindowGrew).
 
 Exit code 0: every resource would be Ready. 1: a resource would not be Ready or not be pruned,
 a manifest is invalid, or the table or a queue could not be read.`,
@@ -87,6 +87,8 @@ type checkReport struct {
 	// DatabaseInspected is false if only the manifest was checked.
 	DatabaseInspected bool               `json:"databaseInspected"`
 	Conditions        []metav1.Condition `json:"conditions"`
+	// Warnings are those that need no history.
+	Warnings []v1alpha1.Warning `json:"warnings,omitempty"`
 	// OtherLeases are the retention leases of other resources in the table.
 	OtherLeases []v1alpha1.Lease `json:"otherLeases,omitempty"`
 	// Unread lists the failed queries. If there are any, Ready is not True.
@@ -117,6 +119,7 @@ func checkAll(ctx context.Context, inboxes []*v1alpha1.MessagingInbox, databaseU
 			OtherLeases:       inbox.Status.Retention.OtherLeases,
 			Unread:            result.Unread,
 			leaseUnknown:      inbox.Status.Retention.Lease == "",
+			Warnings:          inbox.Status.Warnings,
 			Scan:              result.Scan,
 			Renewal:           inbox.Status.Renewal,
 		})
@@ -148,7 +151,8 @@ func printChecks(out io.Writer, format string, checks []checkReport) error {
 		// Neither PruningHealthy=False nor an incomplete scan affects Ready. Fail anyway, so that the
 		// cause is corrected before the manifest is deployed.
 		if meta.IsStatusConditionFalse(report.Conditions, v1alpha1.ConditionPruningHealthy) ||
-			meta.IsStatusConditionFalse(report.Conditions, v1alpha1.ConditionRecordsRenewed) {
+			meta.IsStatusConditionFalse(report.Conditions, v1alpha1.ConditionRecordsRenewed) ||
+			report.Scan != nil && report.Scan.Unreadable > 0 {
 			return fmt.Errorf("%s would not be pruned", qualified(report.Namespace, report.Name))
 		}
 	}

@@ -214,12 +214,12 @@ func TestWindowAndCompletion_ReadCluster(t *testing.T) {
 	observed.Status.Internal = `{"version":1,"brokers":{"orders":{"visibilityTimeout":"90s"}}}`
 	setStatus(t, observed,
 		metav1.Condition{
-			Type: v1alpha1.ConditionRetentionSafe, Status: metav1.ConditionFalse, Reason: v1alpha1.ReasonMaxAgeExceeded,
+			Type: v1alpha1.ConditionRetentionSafe, Status: metav1.ConditionFalse, Reason: v1alpha1.ReasonTooShort,
 			Message: "Message from the status.",
 		})
 	runPlugin(t, "window", "observed", "-n", namespace).must(t, exitDone,
 		"           redelivery after lost acknowledgements  10m30s     observed\n",
-		"RetentionSafe: False (MaxAgeExceeded). Message from the status.")
+		"RetentionSafe: False (TooShort). Message from the status.")
 	runPlugin(t, "window", "-n", namespace).must(t, exitDone, "\n\n"+namespace+"/observed\n", "\n\n"+namespace+"/orders\n")
 	must.Succeed(t, kubeClient(t).Delete(t.Context(), observed))
 	out := runPlugin(t, "__complete", "status", "-n", namespace, "o").must(t, exitDone)

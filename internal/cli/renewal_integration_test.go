@@ -359,11 +359,14 @@ func TestCheck_ScansWithoutWriting(t *testing.T) {
 
 func TestCheck_FailsOnIncompleteScan(t *testing.T) {
 	t.Parallel()
-	for _, sql := range []string{"DROP TABLE messenger_messages", "UPDATE messenger_messages SET headers = '[]', body = 'x'"} {
+	for sql, reason := range map[string]string{
+		"DROP TABLE messenger_messages":                            "RenewalIncomplete",
+		"UPDATE messenger_messages SET headers = '[]', body = 'x'": "UnreadableMessages",
+	} {
 		url := newApplication(t)
 		pgtest.ExecuteAt(t, url, sql)
 		finish(t, command(url, "check", "-f", writeManifest(t, withFailureQueue(inInboxDatabase))), nil).
-			must(t, exitFailure, "RenewalIncomplete", "would not be pruned")
+			must(t, exitFailure, reason, "would not be pruned")
 	}
 }
 

@@ -1,6 +1,7 @@
 package conditions
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"testing"
@@ -107,8 +108,7 @@ func TestObservation_DeadLettersRequireReplayWindow(t *testing.T) {
 		earlier map[string]*ObservedSettings) (metav1.Condition, map[string]*ObservedSettings) {
 		spec := declared(t, "transports: [{name: a, type: amqp, redelivery: {"+options+"}}]")
 		observations := Observe(results, nil, earlier, noon)
-		requirement, overrides := ObservedRequirement(spec, observations)
-		return ObservedRetentionSafe(spec, requirement, observations, overrides), observations.Settings
+		return observed(spec, observations).RetentionSafe(observations, noon), observations.Settings
 	}
 	const asks = "Declare spec.transports[a].redelivery.replayWindow. The broker keeps messages that may have been handled"
 	silent, settings := evaluate("", keeps, nil)
@@ -194,15 +194,15 @@ func TestObservation_BacklogRaisesWindow(t *testing.T) {
 		},
 		"a second longer": {
 			"{name: a, type: doctrine, scan: false}", day + time.Second, 25 * time.Hour, redelivery.OriginObserved,
-			"a has a message that has waited about 25h, longer than its maxDowntime of 24h",
+			"transport a, has waited since 2026-06-30T11:59:59Z",
 		},
 		"a week, by whole hours": {
 			"{name: a, type: redis}", 7*day + time.Minute, 7*day + time.Hour, redelivery.OriginObserved,
-			"about 169h (7d 1h), longer than its maxDowntime of 24h",
+			"longer than the maxDowntime of 24h",
 		},
 		"longer than the whole window": {
 			"{name: a, type: redis, redelivery: {window: 48h}}", 50 * time.Hour, 50 * time.Hour,
-			redelivery.OriginObserved, "about 50h (2d 2h), longer than its window of 48h",
+			redelivery.OriginObserved, "longer than the window of 48h",
 		},
 		"in RabbitMQ, where an age includes a message's own delays": {
 			"{name: a, type: amqp}", 3 * day, day, redelivery.OriginDefault, "",
@@ -210,7 +210,7 @@ func TestObservation_BacklogRaisesWindow(t *testing.T) {
 		"in an outbox": {
 			"{name: b, type: beanstalkd, outbox: a}, {name: a, type: doctrine, scan: false, inbox: false}",
 			day + time.Second, 25 * time.Hour, redelivery.OriginObserved,
-			"a has a message that has waited about 25h, longer than its maxDowntime of 24h",
+			"transport a, has waited since 2026-06-30T11:59:59Z",
 		},
 		"in a failure transport, where it may stay": {
 			"{name: b, type: beanstalkd, failureTransport: a}, {name: a, type: doctrine, scan: false, inbox: false, " +
@@ -230,21 +230,20 @@ func TestObservation_BacklogRaisesWindow(t *testing.T) {
 				probe.Result{Transport: "a", Failure: &probe.Failure{}, At: noon}
 			for _, results := range [][]probe.Result{waits, {blind}, {down}, {{Transport: "a"}}} {
 				observations := Observe(results, earlier, nil, noon)
-				requirement, overrides := ObservedRequirement(spec, observations)
+				requirement := require(spec, backloggedTransports(spec, observations))
 				terms := requirement.Windows[0].Terms
 				if last := terms[len(terms)-1]; last.Value != test.want || last.Origin != test.origin {
 					t.Errorf("%s = %s (%s), want %s (%s)", last.Name, last.Value, last.Origin, test.want, test.origin)
 				}
-				if text := strings.Join(overrides, "; "); !strings.Contains(text, test.says) || (test.says == "") != (text == "") {
-					t.Errorf("overrides %q, want %q", text, test.says)
+				warning := cmp.Or(observed(spec, observations).backlog(observations), &v1alpha1.Warning{})
+				if text := warning.Message; !strings.Contains(text, test.says) || (test.says == "") != (text == "") {
+					t.Errorf("warning %q, want %q", text, test.says)
 				}
 				earlier = transportStatuses(requirement)
 				addObservations(earlier, observations)
 			}
 			emptied := Observe([]probe.Result{seen("a", probe.Observation{})}, earlier, nil, noon)
-			if _, overrides := ObservedRequirement(spec, emptied); len(overrides) != 0 {
-				t.Errorf("an empty transport still raises the window: %q", overrides)
-			}
+			must.Equal(t, observed(spec, emptied).backlog(emptied), nil, "an empty transport")
 		})
 	}
 }
@@ -278,7 +277,7 @@ func TestObservation_StatusReproducesWindows(t *testing.T) {
 	}
 }
 
-func TestMaxAge_ExceededMakesRetentionUnsafe(t *testing.T) {
+func TestMaxAge_WarnsWhenExceeded(t *testing.T) {
 	const transports = `retention: {period: 1000h, applicationPeriod: 1000h}
   transports:
   - {name: a, type: amqp, failureTransport: failed}
@@ -287,8 +286,7 @@ func TestMaxAge_ExceededMakesRetentionUnsafe(t *testing.T) {
 	spec := declared(t, transports)
 	evaluate := func(transport string, age time.Duration) metav1.Condition {
 		observations := Observe([]probe.Result{seen(transport, probe.Observation{Pending: 1, Oldest: of(noon.Add(-age))})}, nil, nil, noon)
-		requirement, overrides := ObservedRequirement(spec, observations)
-		return ObservedRetentionSafe(spec, requirement, observations, overrides)
+		return RecordsProtected(observed(spec, observations).Warnings(WarningFacts{Observations: observations}))
 	}
 	if condition := evaluate("failed", 336*time.Hour); condition.Status != metav1.ConditionTrue {
 		t.Errorf("a message of just that age: %s (%s)", condition.Status, condition.Message)
@@ -329,15 +327,14 @@ func TestObservation_ContradictionPersistsUntilRefuted(t *testing.T) {
 		{"a young message", seen("failed", probe.Observation{Pending: 1, Oldest: of(noon.Add(-time.Hour))}), metav1.ConditionTrue},
 	} {
 		observations := Observe([]probe.Result{step.result}, statuses, nil, noon)
-		requirement, overrides := ObservedRequirement(spec, observations)
-		found := ObservedRetentionSafe(spec, requirement, observations, overrides)
+		r := observed(spec, observations)
+		found := RecordsProtected(r.Warnings(WarningFacts{Observations: observations}))
 		if found.Status != step.want {
 			t.Errorf("probe that reports %s: %s (%s)", step.reports, found.Status, found.Message)
 		}
 		inconclusive := step.result.Seen != nil && step.result.Seen.AgeUnknown || step.result.Failure != nil
 		must.Equal(t, strings.Contains(found.Message, "has waited since 2026-06-14T20:00:00Z "+unconfirmed), inconclusive, found.Message)
-		statuses = transportStatuses(requirement)
-		addObservations(statuses, observations)
+		statuses = r.Status.Transports
 	}
 }
 
@@ -357,7 +354,7 @@ func TestObservation_RaisedWindowPersistsWithoutProbe(t *testing.T) {
 }
 
 func TestTransportsObserved_ReportsProbeResults(t *testing.T) {
-	const observed = "transports: [{name: a, type: redis, observe: {secretRef: {name: redis}}}, {name: b, type: " +
+	const probed = "transports: [{name: a, type: redis, observe: {secretRef: {name: redis}}}, {name: b, type: " +
 		"amqp, observe: {secretRef: {name: rabbit}}}]"
 	failure := probe.Result{Transport: "b", Failure: &probe.Failure{Reason: probe.ReasonNoAnswer, Message: "timed out"}}
 	for name, test := range map[string]struct {
@@ -372,24 +369,24 @@ func TestTransportsObserved_ReportsProbeResults(t *testing.T) {
 			"",
 		},
 		"not yet": {
-			observed, []probe.Result{seen("a", probe.Observation{}), {Transport: "b"}}, metav1.ConditionUnknown,
+			probed, []probe.Result{seen("a", probe.Observation{}), {Transport: "b"}}, metav1.ConditionUnknown,
 			v1alpha1.ReasonPending, ": b.",
 		},
 		"all seen": {
-			observed, []probe.Result{seen("a", probe.Observation{}), seen("b", probe.Observation{})},
+			probed, []probe.Result{seen("a", probe.Observation{}), seen("b", probe.Observation{})},
 			metav1.ConditionTrue, v1alpha1.ReasonSucceeded, "Probed a, b.",
 		},
 		"missing privilege": {
-			observed,
+			probed,
 			[]probe.Result{seen("a", probe.Observation{Gaps: []string{"grant it"}}), seen("b", probe.Observation{})},
 			metav1.ConditionTrue, v1alpha1.ReasonSucceeded, "a: grant it",
 		},
 		"a failure": {
-			observed, []probe.Result{seen("a", probe.Observation{}), failure}, metav1.ConditionFalse,
+			probed, []probe.Result{seen("a", probe.Observation{}), failure}, metav1.ConditionFalse,
 			v1alpha1.ReasonProbeFailed,
 			"Cannot probe transport b (NoAnswer): timed out.",
 		},
-		"two failures": {observed, []probe.Result{{Transport: "a", Failure: failure.Failure}, failure},
+		"two failures": {probed, []probe.Result{{Transport: "a", Failure: failure.Failure}, failure},
 			metav1.ConditionFalse, v1alpha1.ReasonProbeFailed,
 			"a (NoAnswer): timed out. (1 of 2 problems)"},
 	} {
@@ -404,7 +401,6 @@ func TestObservation_ComparesBacklogWithDeclaredDowntime(t *testing.T) {
 	backlog := Observe([]probe.Result{seen("a", probe.Observation{Pending: 1, Oldest: new(noon.Add(-48 * time.Hour))})}, nil, nil, noon)
 	for downtime, raised := range map[string]bool{"1h": true, "72h": false} {
 		spec := declared(t, "redelivery: {maxDowntime: "+downtime+"}\n  transports: [{name: a, type: redis}]")
-		requirement, _ := ObservedRequirement(spec, backlog)
-		must.Equal(t, requirement.Required > Requirement(spec).Required, raised, downtime)
+		must.Equal(t, observed(spec, backlog).State.Backlog > 0, raised, downtime)
 	}
 }

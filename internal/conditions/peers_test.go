@@ -25,7 +25,7 @@ func TestProtectPeers_RefusesShorterRetention(t *testing.T) {
 		"long enough":        {200, unchanged, ""},
 		"too short":          {300, unchanged, byPeer},
 		"unbounded":          {0, unchanged, "unbounded"},
-		"unreadable state":   {100, func(_, p *Resource) { p.State.ResetID = "reset-1" }, "unbounded"},
+		"unreadable state":   {100, func(_, p *Resource) { p.State.Reset = &Reset{ID: "reset-1"} }, "unbounded"},
 		"suspended":          {300, func(_, p *Resource) { p.Spec.Suspend = true }, byPeer},
 		"other namespace":    {300, func(_, p *Resource) { p.Namespace, p.Name = "secret", "secret" }, "another namespace"},
 		"other transport":    {300, func(_, p *Resource) { p.Spec.Transports[0].Name = "mail" }, ""},

@@ -53,39 +53,59 @@ func TestSetRequirement_DoesNotKeepObservedWindow(t *testing.T) {
 func TestPreviousRetention_LimitsPruningUntilReleased(t *testing.T) {
 	r := evaluated(t, 150, 168)
 	changeSpec(t, r, 50, 72, start)
-	r.Spec.Retention.ReleasePrevious = "previous-20260101-000000"
-	mustBe(t, safetyOf(r, nil, start), metav1.ConditionTrue, v1alpha1.ReasonSucceeded,
-		"require 150h", "releasePrevious to previous-20260510-180001")
+	must.Equal(t, warningsOf(r, WarningFacts{Now: start}), "PreviousRetention")
+	must.Contain(t, r.Status.Warnings[0].Message, "require 150h", "acknowledge -n shop orders previous-20260510-180001")
+	acknowledge(r, "previous-20260101-000000", nil)
 	must.Equal(t, r.PruningPeriod(), 150*time.Hour)
 	must.Equal(t, r.LeaseClaim(Observations{}).Retention, 150*time.Hour)
 	must.Equal(t, evaluated(t, 50, 100).TooShortFor(r), true, "a peer with a shorter period")
 	must.Equal(t, r.TooShortFor(r), false, "a peer that changed in the same way")
 
-	r.Spec.Retention.ReleasePrevious = "previous-20260510-180001"
-	r.Acknowledge()
+	acknowledge(r, "previous-20260510-180001", nil)
 	must.Equal(t, r.PruningPeriod(), 72*time.Hour)
 }
 
 // The operator cannot stop the application from deleting records that are still required.
-func TestPreviousRetention_LimitsApplicationPeriod(t *testing.T) {
+func TestRetentionSafe_RefusesApplicationPeriodThatDeletesRequiredRecordsAtOnce(t *testing.T) {
+	// A commit sets the window and applicationPeriod, in hours, at a time after start.
+	type commit struct{ window, application, at time.Duration }
+	const hour, critical = time.Hour, "PreviousRetention critical"
+	created := commit{50, 168, 0}
 	for name, test := range map[string]struct {
-		before       time.Duration
-		application  v1alpha1.ApplicationPeriod
-		reason, says string
+		commits []commit
+		safe    bool
+		warning string
 	}{
-		"lowered with the window": {168, "72h", v1alpha1.ReasonTooShort, "inbox.retention to 540000"},
-		"lowered further":         {100, "72h", v1alpha1.ReasonTooShort, "previous-20260510-180001"},
-		"long enough":             {168, "150h", v1alpha1.ReasonSucceeded, "releasePrevious"},
-		"was never longer":        {72, "72h", v1alpha1.ReasonSucceeded, "inbox.retention to 540000"},
+		"reverted after a minute": {[]commit{created, {400, 400, hour}, {50, 168, hour + time.Minute}}, true, "PreviousRetention"},
+		"reverted twice": {
+			[]commit{created, {400, 400, hour}, {50, 168, hour}, {400, 400, 300 * hour}, {50, 168, 300 * hour}}, true, "PreviousRetention",
+		},
+		"raised in two steps":           {[]commit{created, {300, 300, hour}, {400, 400, hour}, {50, 168, hour}}, true, "PreviousRetention"},
+		"reverted after a day":          {[]commit{created, {400, 400, hour}, {50, 168, 25 * hour}}, true, critical},
+		"still rolled out a week later": {[]commit{created, {400, 400, hour}, {50, 168, 25 * hour}, {50, 168, 300 * hour}}, true, critical},
+		"reverted after the new period": {[]commit{created, {400, 400, hour}, {50, 168, 170 * hour}}, false, critical},
+		"in force since creation":       {[]commit{{400, 400, 0}, {50, 168, time.Minute}}, false, critical},
+		"raised from a longer window":   {[]commit{{300, 300, 0}, {400, 400, hour}, {50, 168, hour}}, false, critical},
+		"lowered in a later commit":     {[]commit{{400, 400, 0}, {50, 400, hour}, {50, 168, 2 * hour}}, false, critical},
+		"lowered before the window":     {[]commit{{400, 400, 0}, {400, 168, hour}, {50, 168, 2 * hour}}, false, critical},
+		"restored":                      {[]commit{{400, 400, 0}, {50, 168, hour}, {50, 400, 2 * hour}}, true, ""},
+		"restored and lowered again":    {[]commit{{400, 400, 0}, {50, 168, hour}, {50, 400, 2 * hour}, {50, 168, 2 * hour}}, false, critical},
+		"was never longer":              {[]commit{{400, 168, 0}, {50, 168, 999 * hour}}, true, "PreviousRetention"},
+		"previous retention expired":    {[]commit{{400, 400, 0}, {50, 400, hour}, {50, 168, 402 * hour}}, true, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			r := evaluated(t, 150, test.before)
-			changeSpec(t, r, 50, 72, start)
-			changeSpec(t, r, 30, 72, start)
-			r.Spec.Retention.ApplicationPeriod = test.application
-			got := safetyOf(r, nil, start)
-			must.Equal(t, got.Reason, test.reason)
-			must.Contain(t, got.Message, test.says)
+			r := Load(&v1alpha1.MessagingInbox{})
+			for _, c := range test.commits {
+				spec := specWithWindow(t, c.window, 400)
+				spec.Retention.ApplicationPeriod = v1alpha1.ApplicationPeriod((c.application * hour).String())
+				applySpec(r, spec, start.Add(c.at))
+			}
+			must.Equal(t, r.RetentionSafe(Observations{}, start).Status == metav1.ConditionTrue, test.safe)
+			must.Equal(t, warningsOf(r, WarningFacts{Now: start}), test.warning)
+			if !test.safe {
+				acknowledge(r, r.Status.Warnings[0].ID, nil)
+				must.Equal(t, r.RetentionSafe(Observations{}, start).Status, metav1.ConditionTrue, "acknowledged")
+			}
 		})
 	}
 }

@@ -123,7 +123,7 @@ func TestObservation_StalledRabbitMQWorkersRaiseWindow(t *testing.T) {
 		now := noon.Add(step.after)
 		observations := Observe(
 			[]probe.Result{seen("a", probe.Observation{Pending: 1, Oldest: of(now.Add(-step.oldest))})}, statuses, nil, now)
-		requirement, _ := ObservedRequirement(spec, observations)
+		requirement := require(spec, backloggedTransports(spec, observations))
 		terms := requirement.Windows[0].Terms
 		must.Equal(t, terms[len(terms)-1].Value, step.downtime, step.what)
 		statuses = transportStatuses(requirement)

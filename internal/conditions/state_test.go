@@ -2,6 +2,7 @@ package conditions
 
 import (
 	"fmt"
+	"math"
 	"reflect"
 	"strings"
 	"testing"
@@ -44,16 +45,15 @@ func specWithWindow(t *testing.T, window, period time.Duration) v1alpha1.Messagi
 // changeSpec applies a new generation of the spec as a reconcile does.
 func changeSpec(t *testing.T, r *Resource, window, period time.Duration, now time.Time) {
 	t.Helper()
-	r.Spec = specWithWindow(t, window, period)
-	r.Generation++
-	r.ExpirePrevious(now)
-	r.SetRequirement(Requirement(&r.Spec), now)
-	r.Status.ObservedGeneration = r.Generation
+	applySpec(r, specWithWindow(t, window, period), now)
 }
 
-func safetyOf(r *Resource, history *tablestats.History, now time.Time) metav1.Condition {
-	r.Acknowledge()
-	return r.RetentionSafe(RetentionSafe(&r.Spec, Requirement(&r.Spec)), history, now)
+func applySpec(r *Resource, spec v1alpha1.MessagingInboxSpec, now time.Time) {
+	r.Spec = spec
+	r.Generation++
+	r.ExpireHolds(now)
+	r.SetRequirement(Requirement(&r.Spec), now)
+	r.Status.ObservedGeneration = r.Generation
 }
 
 func hoursAgo(hours time.Duration) *metav1.Time {
@@ -65,8 +65,10 @@ func TestState_RoundTrips(t *testing.T) {
 	at, whole := start.Add(123456*time.Microsecond), &metav1.Time{Time: start.Local()}
 	r := evaluated(t, 100, 168)
 	r.State = State{
-		ResetID: "reset-1", Required: new(time.Duration), PrunedBefore: whole, NewestRecord: whole,
-		Previous: &PreviousRetention{Required: 1, Effective: 2, Until: at},
+		Reset: &Reset{ID: "reset-1", Until: at}, Backlog: 1, Kept: Kept{Age: 1, RaisedAt: at, RaisedFrom: 2},
+		NoRecordsBefore: map[string]int64{"mail": 1}, AcknowledgedGrowth: "grown-1",
+		Required: new(time.Duration), PrunedBefore: whole, NewestRecord: whole,
+		Previous: &PreviousRetention{Required: 1, Kept: 2, KeptFor: math.MaxInt64, Until: at},
 		History: &tablestats.History{
 			Last: tablestats.Counters{
 				Clock: at, Table: 1, Files: 2, StatsReset: &at, ServerStart: &at,
@@ -76,7 +78,7 @@ func TestState_RoundTrips(t *testing.T) {
 			EarlyPurge: &tablestats.EarlyPurge{Age: 11, SeenAt: at},
 			OldestKey:  tablestats.Key{Transport: "mail", ID: `"ü`},
 			Canaries:   []tablestats.Canary{{Key: tablestats.Key{Transport: "orders", ID: "12"}, Handled: at}},
-			Lost:       &tablestats.Loss{ID: "a", FoundAt: at, From: at, To: at, Cause: tablestats.CauseDeleted, Acknowledged: true},
+			Lost:       &tablestats.Loss{ID: "a", FoundAt: at, From: at, To: at, Cause: tablestats.CauseDeleted},
 		},
 		WriterClock: &writerclock.State{
 			Subject: writerclock.Subject{Table: "t", Zone: "UTC"}, Verdict: writerclock.Contradicted,
@@ -97,11 +99,11 @@ func TestState_RoundTrips(t *testing.T) {
 	must.Equal(t, loaded.Status.Internal, r.Status.Internal, "an unchanged state must not cause a write")
 }
 
-func TestLoad_HoldsUnreadableStateUntilAcknowledged(t *testing.T) {
+func TestLoad_HoldsDeletionAfterUnreadableState(t *testing.T) {
 	for name, damage := range map[string]func(*Resource){
 		"truncated":          func(r *Resource) { r.Status.Internal = r.Status.Internal[:15] },
-		"wrong type":         func(r *Resource) { r.Status.Internal = `{"version":1,"previous":7}` },
-		"unknown version":    func(r *Resource) { r.Status.Internal = `{"version":2}` },
+		"wrong type":         func(r *Resource) { r.Status.Internal = `{"version":2,"previous":7}` },
+		"unknown version":    func(r *Resource) { r.Status.Internal = `{"version":99}` },
 		"removed":            func(r *Resource) { r.Status.Internal = "" },
 		"undecodable status": func(r *Resource) { r.Status.Undecodable = true },
 		"too large": func(r *Resource) {
@@ -117,12 +119,20 @@ func TestLoad_HoldsUnreadableStateUntilAcknowledged(t *testing.T) {
 				r.ResourceVersion = version
 				Load(r.MessagingInbox).Save()
 				r = Load(r.MessagingInbox)
-				mustBe(t, safetyOf(r, nil, start), metav1.ConditionFalse, v1alpha1.ReasonStatusUnreadable, r.State.ResetID)
+				r.SetRequirement(Requirement(&r.Spec), start)
+				r.Acknowledge(nil)
+				r.ExpireHolds(start.Add(100 * time.Hour))
+				must.Equal(t, warningsOf(r, WarningFacts{Now: start}), "StatusUnreadable holds")
 				must.Equal(t, r.LeaseClaim(Observations{}).Provisional, true, "the lease must not be lowered")
 
-				r.Spec.Retention.AcknowledgedReset = r.State.ResetID
-				r.SetRequirement(Requirement(&r.Spec), start)
-				must.Equal(t, safetyOf(r, nil, start).Status, metav1.ConditionTrue)
+				if version == "1" {
+					acknowledge(r, r.State.Reset.ID, nil)
+					r.Save()
+					must.Equal(t, Load(r.MessagingInbox).State.Reset, nil, "acknowledged")
+				} else {
+					r.ExpireHolds(start.Add(100*time.Hour + time.Second))
+					must.Equal(t, r.State.Reset, nil, "after the window")
+				}
 			}
 		})
 	}
@@ -133,12 +143,7 @@ func TestSave_StoresEmptyStateOnlyAfterEvaluation(t *testing.T) {
 	created.Save()
 	unbounded.Save()
 	must.Equal(t, created.Status.Internal, "")
-	must.Equal(t, Load(unbounded.MessagingInbox).State.ResetID, "")
-}
-
-func TestRetentionSafe_NamesTableWithUnresolvedSchema(t *testing.T) {
-	message := safetyOf(evaluated(t, 300, 400), &tablestats.History{Lost: &someLoss}, start).Message
-	must.Equal(t, strings.HasPrefix(message, "messenger_inbox lost records"), true, message)
+	must.Equal(t, Load(unbounded.MessagingInbox).State.Reset, nil)
 }
 
 // A note can quote an error from the database.

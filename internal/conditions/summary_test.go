@@ -59,7 +59,7 @@ func TestSummarize_FollowsKstatus(t *testing.T) {
 		"TransactionShared Unknown Unreachable":         ready,
 		"BusinessKeysEnforced False BusinessKeyMissing": "False BusinessKeyMissing Stalled",
 
-		"PruningHealthy False RunFailed, RecordsRenewed False RenewalOverdue":   "False RenewalOverdue",
+		"PruningHealthy False RunFailed, RecordsRenewed False RenewalOverdue":   ready,
 		"DatabaseReachable False Unreachable, RetentionSafe False Unbounded":    "False Unbounded Stalled",
 		"SchemaReady Unknown UnexpectedError, TransactionShared False ReadOnly": "False ReadOnly",
 	} {

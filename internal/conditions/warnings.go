@@ -79,27 +79,25 @@ func DeletionHold(warnings []v1alpha1.Warning) *metav1.Condition {
 }
 
 // Acknowledge ends the warning that the annotation names, and returns the history to use from now
-// on. Only a warning in the status can be acknowledged, because only that one can have been read.
+// on. Only a warning in the status can be acknowledged, because only that one can have been read. The
+// state may already hold a later event, so its id must match too.
 func (r *Resource) Acknowledge(history *tablestats.History) *tablestats.History {
 	id, state := r.Annotations[v1alpha1.AcknowledgeAnnotation], &r.State
 	i := slices.IndexFunc(r.Status.Warnings, func(w v1alpha1.Warning) bool { return w.ID == id })
 	if id == "" || i < 0 {
 		return history
 	}
-	switch r.Status.Warnings[i].Reason {
-	case v1alpha1.ReasonRecordsLost:
-		// The history in memory may already hold a later loss than the status shows.
-		if history != nil && history.Lost != nil && history.Lost.ID == id {
-			return r.EndLoss(history)
-		}
-	case v1alpha1.ReasonRenewalOverdue:
-		cmp.Or(r.Status.Renewal, &v1alpha1.RenewalStatus{}).LastLateScan = nil
-	case v1alpha1.ReasonWindowGrew:
-		state.AcknowledgedGrowth = id
-	case v1alpha1.ReasonStatusUnreadable:
+	switch renewal := cmp.Or(r.Status.Renewal, &v1alpha1.RenewalStatus{}); {
+	case history != nil && history.Lost != nil && id == history.Lost.ID:
+		return r.EndLoss(history)
+	case renewal.LastLateScan != nil && id == eventID("late", renewal.LastLateScan.Time):
+		renewal.LastLateScan = nil
+	case state.Reset != nil && id == state.Reset.ID:
 		state.Reset = nil
-	case v1alpha1.ReasonPreviousRetention:
+	case state.Previous != nil && id == eventID("previous", state.Previous.Until):
 		state.Previous = nil
+	case r.Status.Warnings[i].Reason == v1alpha1.ReasonWindowGrew:
+		state.AcknowledgedGrowth = id
 	}
 	return history
 }

@@ -28,13 +28,13 @@ func TestWriterClock_ExtendsRetentionUntilTrusted(t *testing.T) {
 			r := evaluated(t, 100, 168)
 			r.State.WriterClock = &test.state
 			r.SetPruneAfter(start)
-			mustBe(t, safetyOf(r, nil, start), metav1.ConditionTrue, v1alpha1.ReasonSucceeded, test.note)
+			mustBe(t, r.RetentionSafe(Observations{}, start), metav1.ConditionTrue, v1alpha1.ReasonSucceeded, test.note)
 			must.Equal(t, r.Status.Retention.PruneAfter.Duration, (168+test.margin)*time.Hour)
 		})
 	}
 }
 
-func TestWriterClock_MismatchMakesRetentionUnsafe(t *testing.T) {
+func TestWriterClock_MismatchHoldsDeletion(t *testing.T) {
 	twoHours := writerclock.Range{Least: -125 * time.Minute, Most: -115 * time.Minute}
 	for name, test := range map[string]struct {
 		zone      string
@@ -51,7 +51,8 @@ func TestWriterClock_MismatchMakesRetentionUnsafe(t *testing.T) {
 				Subject: writerclock.Subject{Zone: test.zone}, Verdict: writerclock.Contradicted,
 				Deviation: twoHours, Scattered: test.scattered, LastDeviation: start,
 			}
-			mustBe(t, safetyOf(r, nil, start), metav1.ConditionFalse, v1alpha1.ReasonClockMismatch, test.says...)
+			must.Equal(t, warningsOf(r, WarningFacts{}), "ClockMismatch critical holds")
+			must.Contain(t, r.Status.Warnings[0].Message, test.says...)
 		})
 	}
 }

@@ -52,7 +52,6 @@ func TestAdvance_DetectsEarlyPurge(t *testing.T) {
 		"the oldest record is still there": {[]Sample{at(0, oldest(week)), at(time.Hour, oldest(week+time.Hour))}, 0},
 		"a purge after a week under a retention of a fortnight": {
 			[]Sample{at(0, oldest(week)), at(5*time.Minute, oldest(week))}, week + 5*time.Minute},
-		"the table was emptied": {[]Sample{at(0, oldest(week)), at(time.Hour, nil)}, week + time.Hour},
 		"the smallest age wins": {
 			[]Sample{at(0, oldest(9*day)), at(time.Hour, oldest(week)), at(2*time.Hour, oldest(week))}, week + time.Hour},
 		"an expired record is deleted": {[]Sample{at(0, oldest(14*day)), at(time.Hour, oldest(13*day))}, 0},

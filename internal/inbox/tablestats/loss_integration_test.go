@@ -109,7 +109,7 @@ func (g *steadyTable) sample() *History {
 	check := must.Get(CheckCanaries(g.t.Context(), g.conn, g.contract, observed, query)).Or(g.t)
 	g.history = Advance(g.history, Sample{
 		Counters: counters, Ages: ages, Check: check, PruningIdle: true, Cutoffs: g.cutoffs,
-		Retention: g.period, Protected: g.window, Window: &g.window,
+		Retention: g.period, Protected: g.window,
 	})
 	if g.history.NeedsSaving(g.saved) {
 		g.save()

@@ -12,8 +12,7 @@ import (
 // protectedSample returns a sample with a protected period of 10 days and a retention of 14 days.
 func protectedSample(elapsed time.Duration, checked []Checked, edit func(*Sample)) Sample {
 	return at(elapsed, func(sample *Sample) {
-		window := 10 * day
-		sample.Protected, sample.Window = 10*day, &window
+		sample.Protected = 10 * day
 		sample.Check = CanaryCheck{Known: true, OldestGone: true, Checked: checked, Next: []Canary{{Handled: sample.Clock}}}
 		if edit != nil {
 			edit(sample)
@@ -123,7 +122,6 @@ func TestAdvance_TracksOpenLoss(t *testing.T) {
 	const hour = time.Hour
 	gone := records(9*day, -5*day, day)
 	first := protectedSample(hour, gone, nil)
-	acknowledged := func(id string) func(*Sample) { return func(sample *Sample) { sample.Acknowledged = id } }
 	for name, test := range map[string]struct {
 		samples []Sample
 		id      string // empty: no loss
@@ -132,24 +130,12 @@ func TestAdvance_TracksOpenLoss(t *testing.T) {
 		"stays open": {
 			[]Sample{first, protectedSample(2*hour, records(9*day, day), nil)}, "lost-20260504-130000", 9 * day,
 		},
-		"stays open when acknowledged": {
-			[]Sample{first, protectedSample(2*hour, records(9*day, day), acknowledged("lost-20260504-130000"))},
-			"lost-20260504-130000", 9 * day,
-		},
-		"closes when the window ends": {[]Sample{first, protectedSample(9*day, records(day), nil)}, "", 0},
-		"open a second before the window ends": {
-			[]Sample{first, protectedSample(9*day-time.Second, records(day), nil)}, "lost-20260504-130000", 9 * day,
-		},
-		"stays open with an unbounded window": {
-			[]Sample{first, protectedSample(999*day, records(day), func(sample *Sample) { sample.Window = nil })},
-			"lost-20260504-130000", 9 * day,
-		},
-		"merges with an unacknowledged loss": {
+		"merges with a later loss": {
 			[]Sample{first, protectedSample(2*hour, records(-hour), nil)}, "lost-20260504-140000", 10*day - 2*hour,
 		},
-		"replaces an acknowledged loss": {
-			[]Sample{first, protectedSample(2*hour, ofTransports(records(day, -hour), "a", "a"),
-				acknowledged("lost-20260504-130000"))}, "lost-20260504-140000", day},
+		"merges only the protected period": {
+			[]Sample{first, protectedSample(5*day, records(-hour), nil)}, "lost-20260509-120000", 5 * day,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			history := follow(append([]Sample{protectedSample(0, nil, nil)}, test.samples...)...)
@@ -174,6 +160,21 @@ func TestAdvance_DoesNotReportLossAsPurge(t *testing.T) {
 		protectedSample(time.Hour, records(-7*day), func(sample *Sample) { sample.PruningIdle = false }), protectedSample(2*time.Hour, nil, nil))
 	if busy.Lost == nil || busy.EarlyPurge != nil {
 		t.Errorf("found while a Job was active: lost = %+v, vanished = %+v", busy.Lost, busy.EarlyPurge)
+	}
+}
+
+func TestAdvance_DoesNotReportResetAsPurge(t *testing.T) {
+	for name, test := range map[string]struct {
+		edit  func(*Sample)
+		purge bool
+	}{
+		"younger records remain": {oldest(11 * day), true},
+		"no record remains":      {func(sample *Sample) { sample.Oldest = nil }, false},
+		"only new records":       {oldest(time.Minute), false},
+		"truncated and reloaded": {func(sample *Sample) { oldest(11 * day)(sample); sample.Files = 9 }, false},
+	} {
+		history := follow(protectedSample(0, nil, oldest(12*day)), protectedSample(time.Hour, nil, test.edit))
+		must.Equal(t, history.EarlyPurge != nil, test.purge, name)
 	}
 }
 
