@@ -40,7 +40,7 @@ func (r *Reconciler) reconcileLease(ctx context.Context, s *scope) {
 	if s.pool == nil || !schema.Observed.Exists {
 		return
 	}
-	if !schema.Verdict.Met() {
+	if schema.Verdict.RenewalBlocker() != nil {
 		s.notes = append(s.notes, leaseUnwritable+"See SchemaReady.")
 		return
 	}
@@ -91,7 +91,7 @@ func (s *scope) evaluateRenewal() {
 	}
 	s.pruning.LastRun = s.pruningStatus().LastRun // reconcilePruning may have returned early.
 	renewed := conditions.RecordsRenewed(spec, status.Renewal, s.pruning.LastScan(), s.clock)
-	s.set(conditions.UnlessRenewalBlocked(renewed, status.Conditions))
+	s.set(conditions.UnlessRenewalBlocked(renewed, s.database))
 }
 
 // publishLease writes the lease as the pruning role, which already modifies the table. This lets

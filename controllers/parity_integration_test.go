@@ -150,7 +150,7 @@ func TestParity_Renewal(t *testing.T) {
 			predicted := runCheck(t, inbox)
 			want := verdictOf(predicted, v1alpha1.ConditionRecordsRenewed)
 			must.Contain(t, want, test.want...)
-			if conditions.MayRenew(&inbox.Spec, predicted.Status.Conditions) {
+			if conditions.Renews(&inbox.Spec) && meta.IsStatusConditionTrue(predicted.Status.Conditions, v1alpha1.ConditionSchemaReady) {
 				var list []batchv1.Job
 				wait.Until(t, "a Job is created", func() bool {
 					list = listJobs(t, inbox, jobs.Prune)

@@ -32,21 +32,18 @@ func (r *Reconciler) checkPruningRole(ctx context.Context, s *scope) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, comparisonTimeLimit)
 	defer cancel()
-	var (
-		verdict samedatabase.Verdict
-		denied  *postgres.Failure
-	)
+	var role inspection.PruningRole
 	config, failure := r.databaseConfig(ctx, s.inbox, s.inbox.Spec.Database.PruningSecretRef)
 	if failure == nil {
-		verdict, denied, failure = inspection.Pruner(ctx, s.pool, config, &s.inbox.Spec)
+		role, failure = inspection.Pruner(ctx, s.pool, config, &s.inbox.Spec)
 	}
 	if conditions.Inconclusive(failure) {
 		// An active run passed this check when it started, so block only new runs.
 		s.pruning.Denied = failure
 		return
 	}
-	s.pruning.Denied = denied
-	if mismatch := databaseMismatch(verdict, failure); mismatch != nil {
+	s.pruning.Denied, s.pruning.DeniedOnlyDeletion = role.Denied, role.DeniedOnlyDeletion
+	if mismatch := databaseMismatch(role.Verdict, failure); mismatch != nil {
 		s.pruning.WrongDatabase, s.pruning.Denied = mismatch.Message, mismatch
 	}
 }

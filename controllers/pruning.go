@@ -46,7 +46,7 @@ func (r *Reconciler) reconcilePruning(ctx context.Context, s *scope) error {
 	s.pruning.LastRun = s.pruningStatus().LastRun
 	healthy := conditions.PruningHealthy(&s.inbox.Spec, s.pruning)
 	s.set(healthy)
-	if s.pruningRequested() && (!s.mayStartPruning() || !s.mayDelete() || s.pruning.JobRejected != "") {
+	if s.pruningRequested() && (!s.mayDelete() || s.pruning.JobRejected != "") {
 		s.refuseRequestFor(cmp.Or(s.pruning.Blocker, &healthy))
 	}
 	return errors.Join(err, r.tracker(s).CleanUp(ctx, jobs.Prune, saved, s.pruning.JobRejected))
@@ -143,8 +143,8 @@ func (r *Reconciler) pruneWhenDue(ctx context.Context, s *scope) (err error) {
 	status, sequence := s.pruningStatus(), &s.resource.State.PruneJobs
 	ticks, invalid := s.parseSchedule()
 	status.NextRun, s.pruning.ScheduleError = nil, invalid
-	mayDelete, mayRenew := s.mayDelete(), conditions.MayRenew(&s.inbox.Spec, s.status().Conditions)
-	if !s.mayStartPruning() || !mayDelete && !mayRenew {
+	mayDelete, mayRenew := s.mayDelete(), conditions.MayRenew(&s.inbox.Spec, s.database) && !s.pruning.RenewalDenied()
+	if !mayDelete && !mayRenew {
 		return nil
 	}
 	s.pruning.NextRun = ticks.Next(s.now)
@@ -174,13 +174,11 @@ func (s *scope) pruningRequested() bool {
 	return kind == v1alpha1.RequestPrune || kind == v1alpha1.RequestDryRun
 }
 
-// mayStartPruning reports whether the schedule and the pruning role permit any pruning Job.
-func (s *scope) mayStartPruning() bool {
-	return s.pruning.ScheduleError == nil && s.pruning.WrongDatabase == "" && s.pruning.Denied == nil
-}
-
 // mayDelete reports whether a new run may delete records.
 func (s *scope) mayDelete() bool {
+	if s.pruning.ScheduleError != nil || s.pruning.Denied != nil {
+		return false
+	}
 	spec := &s.inbox.Spec
 	return !spec.Suspend && !spec.Pruning.Suspend && len(conditions.CoveredTransports(spec)) > 0 &&
 		s.pruning.Blocker == nil && !s.pruning.BlockedByPeers()

@@ -133,3 +133,41 @@ func TestRenewal_ManagerRecordsRenewOnlyRun(t *testing.T) {
 	must.Equal(t, inbox.Status.Pruning.LastRun.RenewOnly, true)
 	must.Equal(t, inbox.Status.Pruning.LastRun.Result, v1alpha1.RunDone)
 }
+
+func TestRenewal_ContinuesWhileTableOrRoleForbidsDeletion(t *testing.T) {
+	t.Parallel()
+	const pruningRole = "database: {secretRef: {name: database}, pruningSecretRef: {name: database, key: other}}"
+	for name, test := range map[string]struct{ spec, sql, cause string }{
+		"metadata column": {"", "ALTER TABLE messenger_inbox ADD metadata jsonb", "SchemaReady is False"},
+		"foreign key": {
+			"", "CREATE TABLE audit (c text, id text, FOREIGN KEY (c, id) REFERENCES messenger_inbox)", "SchemaReady is False",
+		},
+		"pruning role without DELETE": {pruningRole, "REVOKE DELETE ON messenger_inbox FROM {role}", "GRANT DELETE"},
+		"invalid schedule":            {"pruning: {timeZone: Europe/Berln}", "SELECT 1", "Europe/Berln"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := newApplication(t, test.spec)
+			addOtherURL(t, s.inbox.Namespace, pgtest.NewRole(t, s.target(t), "GRANT ALL ON messenger_inbox TO {role}", test.sql).URL)
+			s.step(t)
+			run := s.runJob(t)
+			must.Equal(t, run.RenewOnly, true)
+			must.Equal(t, run.Scan.RecordsRenewed, 1)
+			s.mustBe(t, v1alpha1.ConditionRecordsRenewed, metav1.ConditionTrue, v1alpha1.ReasonSucceeded)
+			mustMention(t, s.inbox, v1alpha1.ConditionPruningHealthy, test.cause)
+			must.Equal(t, s.inbox.Status.Retention.Lease != "", true, "the lease is published")
+
+			s.advance(t, 15*time.Minute)
+			must.Equal(t, configOf(t, activeJob(t, s.jobs(t))).Prune.RenewOnly, true, "the next run")
+		})
+	}
+}
+
+func TestRenewal_NeverWritesToMessageStore(t *testing.T) {
+	t.Parallel()
+	s := newApplication(t, "")
+	pgtest.ExecuteAt(t, s.target(t), "ALTER TABLE messenger_inbox ADD metadata jsonb, ADD payload text")
+	s.advance(t, time.Hour)
+	s.mustHaveJobs(t, 0)
+	must.Equal(t, pgtest.ValueAt[int](t, s.target(t), "SELECT count(*) FROM messenger_inbox"), 1000, "rows, including leases")
+}

@@ -71,10 +71,17 @@ func (s *scope) markStopped(run *jobs.Run, sequence *conditions.JobSequence) {
 	}
 }
 
-// parseSchedule parses the pruning schedule.
+// fallbackSchedule replaces an invalid schedule, so that a typo does not stop renewal.
+const fallbackSchedule = "H/15 * * * *"
+
+// parseSchedule parses the pruning schedule. With an error, it returns fallbackSchedule.
 func (s *scope) parseSchedule() (*schedule.Schedule, error) {
 	pruning := &s.inbox.Spec.Pruning
-	return schedule.Parse(string(pruning.Schedule), pruning.TimeZone, staggerMinute(s.inbox))
+	ticks, err := schedule.Parse(string(pruning.Schedule), pruning.TimeZone, staggerMinute(s.inbox))
+	if err != nil {
+		ticks, _ = schedule.Parse(fallbackSchedule, "UTC", staggerMinute(s.inbox)) // The constant is valid.
+	}
+	return ticks, err
 }
 
 // staggerMinute hashes the resource's name to a minute of the day. It determines the placeholder H

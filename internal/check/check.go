@@ -30,6 +30,8 @@ type Result struct {
 	Scan *v1alpha1.ScanResult
 	// Unread lists the queries that failed. If there are any, Ready is not True.
 	Unread []string
+
+	database conditions.DatabaseFacts
 }
 
 // Ready reports whether the Ready condition is True.
@@ -83,7 +85,7 @@ func (c checker) evaluate(ctx context.Context, inbox *v1alpha1.MessagingInbox, a
 		conditions.SchemaBeforeApply(spec, facts),
 	}
 	var scan *v1alpha1.ScanResult
-	if c.scan && conditions.MayRenew(spec, results) {
+	if c.scan && conditions.MayRenew(spec, facts) {
 		scan = c.scanQueues(ctx, inbox)
 	}
 	status.Warnings = resource.Warnings(conditions.WarningFacts{Observations: observations, Scan: scan, Now: now})
@@ -92,7 +94,7 @@ func (c checker) evaluate(ctx context.Context, inbox *v1alpha1.MessagingInbox, a
 	results = append(results,
 		conditions.RecordsProtected(status.Warnings),
 		conditions.PruningHealthy(spec, pruning),
-		conditions.UnlessRenewalBlocked(conditions.RecordsRenewed(spec, status.Renewal, scan, now), results),
+		conditions.UnlessRenewalBlocked(conditions.RecordsRenewed(spec, status.Renewal, scan, now), facts),
 		conditions.CoverageComplete(spec, seen.coverage),
 		conditions.TransportsObserved(spec, observations),
 		conditions.TransactionShared(spec, nil), // The handlers' URLs are in Secrets.
@@ -104,7 +106,7 @@ func (c checker) evaluate(ctx context.Context, inbox *v1alpha1.MessagingInbox, a
 	}
 	inbox.Status.Conditions = slices.DeleteFunc(slices.Concat(summary, results), conditions.IsOmitted)
 	conditions.Sort(inbox.Status.Conditions)
-	return Result{Inbox: inbox, Scan: scan, Unread: seen.unread}
+	return Result{Inbox: inbox, Scan: scan, Unread: seen.unread, database: facts}
 }
 
 // setRenewalStatus copies the scan state from the resource's lease.

@@ -29,9 +29,10 @@ type Pruning struct {
 // PlanPruning evaluates a manifest like Manifests, but leaves the scan of the queues to the run.
 func PlanPruning(ctx context.Context, inbox *v1alpha1.MessagingInbox, env jobconfig.Env) Pruning {
 	all := asClusterResources([]*v1alpha1.MessagingInbox{inbox})
-	inbox = checker{env: env}.evaluate(ctx, all[0].DeepCopy(), all).Inbox
+	result := checker{env: env}.evaluate(ctx, all[0].DeepCopy(), all)
+	inbox = result.Inbox
 	plan := Pruning{Refusal: refusal(inbox)}
-	if plan.Refusal == nil || conditions.MayRenew(&inbox.Spec, inbox.Status.Conditions) {
+	if plan.Refusal == nil || conditions.MayRenew(&inbox.Spec, result.database) {
 		plan.Run = new(jobconfig.ForPrune(inbox, time.Now()))
 		plan.Run.Prune.RenewOnly = plan.Refusal != nil
 	}

@@ -161,6 +161,39 @@ func TestPrune_RenewsWhileDeletionIsRefused(t *testing.T) {
 	}
 }
 
+func TestPrune_RenewsWhileDatabaseForbidsDeletion(t *testing.T) {
+	t.Parallel()
+	for sql, want := range map[string]struct {
+		code     int
+		renewed  int64
+		wantText string
+	}{
+		"ALTER TABLE messenger_inbox ADD metadata jsonb":                  {exitRefused, 1, `column "metadata"`},
+		"ALTER TABLE messenger_inbox ADD payload jsonb":                   {exitRefused, 0, `column "payload"`},
+		"REVOKE DELETE ON messenger_inbox FROM {role}":                    {exitRefused, 1, "GRANT DELETE"},
+		"REVOKE INSERT ON messenger_inbox FROM {role}":                    {exitFailure, 1, "GRANT INSERT"},
+		"CREATE SCHEMA backup; CREATE TABLE backup.messenger_messages ()": {exitFailure, 1, "schemas backup"},
+	} {
+		t.Run(sql, func(t *testing.T) {
+			t.Parallel()
+			url, file := newApplication(t), writeManifest(t, withFailureQueue(inInboxDatabase))
+			role := pgtest.NewRole(t, url, "GRANT ALL ON messenger_inbox, messenger_messages TO {role}", sql)
+			finish(t, command(role.URL, "prune", "-f", file), nil).must(t, want.code, want.wantText)
+			mustHaveRecords(t, url, 1000, want.renewed)
+		})
+	}
+}
+
+func TestPrune_ScansOtherQueuesIfOneHasNoURL(t *testing.T) {
+	t.Parallel()
+	url := newApplication(t)
+	pruneWith(t, url, `transports: [{name: orders, type: doctrine, failureTransport: failed},
+		{name: mails, type: doctrine, failureTransport: broken}, {name: failed, type: doctrine, inbox: false},
+		{name: broken, inbox: false, `+inRedis+`}], `).must(t, exitFailure, "INBOX_QUEUE_BROKEN_URL is empty")
+	mustHaveRecords(t, url, 1000, 1)
+	must.Equal(t, pgtest.ValueAt[int](t, url, "SELECT count(*) FROM messenger_inbox"), 1000, "rows, including the scan state")
+}
+
 func TestPrune_FailsOnIncompleteScan(t *testing.T) {
 	t.Parallel()
 	url := seedInbox(t, pgtest.Shared(t).NewDatabase(t))

@@ -41,6 +41,8 @@ type SchemaFacts struct {
 	RecreateRefusal string
 	// Building describes a step that another session or a Job is running, or is empty.
 	Building string
+	// Renewable is true if the table is an inbox that can be written, even if it violates the contract.
+	Renewable bool
 }
 
 // Usable reports whether the table was inspected, exists and meets the contract.

@@ -57,6 +57,8 @@ type PruningFacts struct {
 	WrongDatabase string
 	// Denied is a failure of the pruning role, such as a missing privilege.
 	Denied *postgres.Failure
+	// DeniedOnlyDeletion is true if the pruning role can renew records despite Denied.
+	DeniedOnlyDeletion bool
 	// NotStarted explains why a run's pod has not started.
 	NotStarted string
 	// NotStopped describes a run that must stop but that the operator is not allowed to stop.
@@ -70,6 +72,9 @@ type PruningFacts struct {
 	// NextRun is the time of the next scheduled run.
 	NextRun time.Time
 }
+
+// RenewalDenied reports whether a failure of the pruning role prevents even a run that only renews.
+func (f PruningFacts) RenewalDenied() bool { return f.Denied != nil && !f.DeniedOnlyDeletion }
 
 // BlockedByPeers reports whether pruning is refused to protect other resources that share the table.
 func (f PruningFacts) BlockedByPeers() bool {

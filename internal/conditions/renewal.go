@@ -9,7 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
@@ -51,12 +50,10 @@ func ScannedTransports(spec *v1alpha1.MessagingInboxSpec) []*v1alpha1.Transport 
 // Renews reports whether the resource has queues to scan.
 func Renews(spec *v1alpha1.MessagingInboxSpec) bool { return len(ScannedTransports(spec)) > 0 }
 
-// MayRenew reports whether a run may renew records. It does not depend on RetentionSafe, because
-// renewal only keeps records longer.
-func MayRenew(spec *v1alpha1.MessagingInboxSpec, conditions []metav1.Condition) bool {
-	return !spec.Suspend && !spec.Pruning.DryRun && Renews(spec) &&
-		meta.IsStatusConditionTrue(conditions, v1alpha1.ConditionDatabaseReachable) &&
-		meta.IsStatusConditionTrue(conditions, v1alpha1.ConditionSchemaReady)
+// MayRenew reports whether a run may renew records. It does not depend on the conditions that
+// permit deletion, because renewal only keeps records longer.
+func MayRenew(spec *v1alpha1.MessagingInboxSpec, facts DatabaseFacts) bool {
+	return !spec.Suspend && !spec.Pruning.DryRun && Renews(spec) && facts.Schema.Renewable
 }
 
 func canScan(t *v1alpha1.Transport) bool {
@@ -202,7 +199,7 @@ func ScanResult(report *pruner.ScanReport) *v1alpha1.ScanResult {
 // error before it scanned, counts as an incomplete scan.
 func (f PruningFacts) LastScan() *v1alpha1.ScanResult {
 	obstacle := cmp.Or(f.NotStarted, f.JobRejected)
-	if f.Denied != nil && !Inconclusive(f.Denied) {
+	if f.RenewalDenied() && !Inconclusive(f.Denied) {
 		obstacle = "spec.database.pruningSecretRef: " + f.Denied.Message
 	}
 	switch run := f.LastRun; {
@@ -282,13 +279,15 @@ func RecordsRenewed(
 
 // UnlessRenewalBlocked replaces a True RecordsRenewed, which describes the last run, while a problem
 // with the database or the table prevents further runs.
-func UnlessRenewalBlocked(renewed metav1.Condition, conditions []metav1.Condition) metav1.Condition {
-	for _, gate := range []string{v1alpha1.ConditionDatabaseReachable, v1alpha1.ConditionSchemaReady} {
-		if renewed.Status == metav1.ConditionTrue && meta.IsStatusConditionFalse(conditions, gate) {
-			return isUnknown(renewed.Type, v1alpha1.ReasonBlocked, "Nothing is renewed while %s is False.", gate)
-		}
+func UnlessRenewalBlocked(renewed metav1.Condition, facts DatabaseFacts) metav1.Condition {
+	if renewed.Status != metav1.ConditionTrue || !facts.Inspected || facts.Schema.Renewable {
+		return renewed
 	}
-	return renewed
+	gate := v1alpha1.ConditionSchemaReady
+	if facts.Connection != nil {
+		gate = v1alpha1.ConditionDatabaseReachable
+	}
+	return isUnknown(renewed.Type, v1alpha1.ReasonBlocked, "Nothing is renewed while %s is False.", gate)
 }
 
 // unverifiedMaxAges returns a caveat that lists the unscanned failure transports, or "".

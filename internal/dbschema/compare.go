@@ -46,6 +46,8 @@ type Finding struct {
 	Message string
 	// Blocking findings violate the contract. Other findings are advisory.
 	Blocking bool
+	// allowsRenewal marks a blocking finding with which the table is still a writable inbox.
+	allowsRenewal bool
 }
 
 // Verdict is the outcome of a comparison.
@@ -60,6 +62,17 @@ type Verdict struct {
 // Met reports whether the contract holds: no finding is blocking.
 func (v Verdict) Met() bool {
 	return !anyBlocking(v.Findings)
+}
+
+// RenewalBlocker returns the first finding that forbids renewal, because the table may not be an
+// inbox or cannot be written. It returns nil if records and leases may be written.
+func (v Verdict) RenewalBlocker() *Finding {
+	for _, finding := range v.Findings {
+		if finding.Blocking && !finding.allowsRenewal {
+			return &finding
+		}
+	}
+	return nil
 }
 
 func anyBlocking(findings []Finding) bool {
@@ -82,17 +95,22 @@ func Compare(c Contract, o Observed) Verdict {
 	case o.Kind != KindTable && o.Kind != KindPartitioned:
 		return refuse(ReasonNotATable, "%s is not a standalone table (found: %s). "+checkTableName, c.qualifiedTable(), o.Kind)
 	}
+	var findings []Finding
 	if column, found := messageStoreColumn(c, o); found {
-		return refuse(ReasonForeignTable,
+		findings = []Finding{blockingDeletion(ReasonForeignTable,
 			"%s looks like a message store because of its column %s, so pruning could delete unprocessed messages. "+
-				checkTableName, c.qualifiedTable(), quote(column))
+				checkTableName, c.qualifiedTable(), quote(column))}
+		if !isExtendedInbox(c, o) {
+			findings[0].allowsRenewal = false
+			return Verdict{Findings: findings}
+		}
 	}
 	if missing := missingColumns(c, o); len(missing) > 0 {
 		return refuse(ReasonColumnMissing, "%s has no column %s. "+checkTableName, c.qualifiedTable(), quoteAll(missing))
 	}
 
-	findings := slices.Concat(compareColumns(c, o), compareTable(c, o), compareRules(c, o), compareCollation(c, o),
-		compareNarrowKeys(c, o))
+	findings = slices.Concat(findings, compareColumns(c, o), compareTable(c, o), compareRules(c, o),
+		compareCollation(c, o), compareNarrowKeys(c, o))
 	key, index := compareUniqueKey(c, o), compareTimestampIndex(c, o)
 	verdict := Verdict{Findings: slices.Concat(findings, key.Findings, index.Findings)}
 	slices.SortStableFunc(verdict.Findings, blockingFirst)
@@ -119,6 +137,11 @@ func refuse(reason, format string, arguments ...any) Verdict {
 
 func blocking(reason, format string, arguments ...any) Finding {
 	return Finding{Reason: reason, Message: fmt.Sprintf(format, arguments...), Blocking: true}
+}
+
+// blockingDeletion returns a blocking finding that does not prevent renewal.
+func blockingDeletion(reason, format string, arguments ...any) Finding {
+	return Finding{Reason: reason, Message: fmt.Sprintf(format, arguments...), Blocking: true, allowsRenewal: true}
 }
 
 func advisory(reason, format string, arguments ...any) Finding {
@@ -150,7 +173,7 @@ func compareTable(c Contract, o Observed) []Finding {
 				"If consumers use that table, set spec.database.schema to its schema.", c.qualifiedTable(), o.ResolvedTable))
 	}
 	if o.Persistence != Permanent {
-		findings = append(findings, blocking(ReasonUnloggedTable, "%s is %s, so a server crash would delete every record. "+
+		findings = append(findings, blockingDeletion(ReasonUnloggedTable, "%s is %s, so a server crash would delete every record. "+
 			"Run ALTER TABLE %s SET LOGGED.", c.qualifiedTable(), o.Persistence, c.qualifiedTable()))
 	}
 	if o.RowSecurity.Active {
@@ -160,7 +183,7 @@ func compareTable(c Contract, o Observed) []Finding {
 				postgres.RowSecurityAdvice(quote(o.RowSecurity.Role), c.qualifiedTable(), o.RowSecurity.Owner)))
 	}
 	if len(o.ReferencedBy) > 0 {
-		findings = append(findings, blocking(ReasonReferencedTable,
+		findings = append(findings, blockingDeletion(ReasonReferencedTable,
 			"The foreign key %s references %s, so pruning would fail or change other tables. "+checkTableName,
 			o.ReferencedBy[0], c.qualifiedTable()))
 	}
@@ -182,11 +205,11 @@ func compareTable(c Contract, o Observed) []Finding {
 func compareRules(c Contract, o Observed) []Finding {
 	var findings []Finding
 	for _, rule := range o.ReplacingRules {
-		reason, consequence := ReasonInsertSwallowed, "consumers handle messages without recording them"
+		newFinding, reason, consequence := blocking, ReasonInsertSwallowed, "consumers handle messages without recording them"
 		if rule.Statement == "DELETE" {
-			reason, consequence = ReasonDeleteSwallowed, "deletions cannot be verified and nothing is pruned"
+			newFinding, reason, consequence = blockingDeletion, ReasonDeleteSwallowed, "deletions cannot be verified and nothing is pruned"
 		}
-		findings = append(findings, blocking(reason, "The rule %s of %s replaces %s, so %s. "+checkTableName,
+		findings = append(findings, newFinding(reason, "The rule %s of %s replaces %s, so %s. "+checkTableName,
 			quote(rule.Name), c.qualifiedTable(), rule.Statement, consequence))
 	}
 	return findings
@@ -200,7 +223,7 @@ func compareCollation(c Contract, o Observed) []Finding {
 	}
 	const changed = "The collation of %s changed after it was indexed, and its unique key %s. Run REINDEX TABLE CONCURRENTLY %[1]s"
 	if o.KeySearch.Missed > 0 {
-		return []Finding{blocking(ReasonCollationChanged, changed+".", c.qualifiedTable(), "misses existing records")}
+		return []Finding{blockingDeletion(ReasonCollationChanged, changed+".", c.qualifiedTable(), "misses existing records")}
 	}
 	return []Finding{advisory(ReasonCollationChanged, changed+". Once all tables are reindexed, refresh the collation version.",
 		c.qualifiedTable(), "may miss records")}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/jackc/pgx/v5/pgtype"
 )
@@ -30,6 +31,18 @@ func messageStoreColumn(c Contract, o Observed) (name string, found bool) {
 		}
 	}
 	return "", false
+}
+
+// isExtendedInbox reports whether a table that messageStoreColumn suspects is more likely an inbox
+// with additional columns: it has Symfony's column names, and no name suggests a payload or a status.
+// That is enough to renew its records, but not to delete them.
+func isExtendedInbox(c Contract, o Observed) bool {
+	if c.Transport != "consumer" || c.MessageID != "message_id" || c.HandledAt != "handled_at" {
+		return false
+	}
+	return len(missingColumns(c, o)) == 0 && !slices.ContainsFunc(o.Columns, func(col Column) bool {
+		return messageStoreNames.MatchString(strings.ReplaceAll(strings.ToLower(col.Name), "metadata", ""))
+	})
 }
 
 func missingColumns(c Contract, o Observed) []string {
@@ -94,7 +107,7 @@ func compareNullability(c Contract, o Observed, transport, messageID, handledAt 
 	key, found := o.UniqueKey(c)
 	for _, col := range []Column{transport, messageID} {
 		if col.Nullable && (!found || !key.NullsNotDistinct) {
-			findings = append(findings, blocking(ReasonColumnNullable,
+			findings = append(findings, blockingDeletion(ReasonColumnNullable,
 				"Column %s of %s accepts NULL, but a unique key treats two NULLs as different. "+checkTableName,
 				quote(col.Name), c.qualifiedTable()))
 		}

@@ -42,6 +42,9 @@ func requireSchemaAccess(ctx context.Context, q Querier, c Contract) error {
 // runs a DELETE with a WHERE clause, which requires SELECT.
 func WorkerPrivileges() []string { return []string{"SELECT", "INSERT", "DELETE"} }
 
+// RenewalPrivileges returns the table privileges without which no record can be renewed.
+func RenewalPrivileges() []string { return []string{"SELECT", "UPDATE"} }
+
 // RequirePrivileges fails if the connection's role lacks any of the privileges on the table. The
 // error has the GRANT statement, and is postgres.ErrNotFound for a missing table.
 func RequirePrivileges(ctx context.Context, q postgres.Querier, c Contract, wanted ...string) error {

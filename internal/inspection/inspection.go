@@ -56,7 +56,14 @@ func SchemaOf(
 	if facts.Verdict.Met() {
 		facts.Failure = missingPrivileges(ctx, q, spec, mainPrivileges(spec)...)
 	}
+	facts.Renewable = facts.Usable() ||
+		facts.Verdict.RenewalBlocker() == nil && (spec.Database.PruningSecretRef != nil || mayRenew(ctx, q, spec))
 	return facts
+}
+
+// mayRenew reports whether the connection's role has the privileges to renew records.
+func mayRenew(ctx context.Context, q postgres.Querier, spec *v1alpha1.MessagingInboxSpec) bool {
+	return missingPrivileges(ctx, q, spec, dbschema.RenewalPrivileges()...) == nil
 }
 
 // hiddenRecords returns a failure if row-level security may hide records from the connection's

@@ -9,11 +9,11 @@ import (
 	"github.com/messaginginbox/operator/internal/postgres"
 )
 
-// Leases reads the leases. The set is empty if the table does not meet the contract.
+// Leases reads the leases. The set is empty if the table is not a usable inbox.
 func Leases(
 	ctx context.Context, db postgres.Beginner, spec *v1alpha1.MessagingInboxSpec, schema conditions.SchemaFacts,
 ) (lease.Set, *postgres.Failure) {
-	if !schema.Usable() {
+	if !schema.Renewable {
 		return lease.Set{}, nil
 	}
 	set, err := lease.NewTable(conditions.Contract(spec), schema.Observed).Read(ctx, db)

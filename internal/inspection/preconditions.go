@@ -1,6 +1,7 @@
 package inspection
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -51,27 +52,36 @@ func Handler(
 	return verdict, failure
 }
 
+// PruningRole describes the pruning connection.
+type PruningRole struct {
+	// Verdict compares the connection with the inbox's. The other fields are set only if ReachesInbox.
+	Verdict samedatabase.Verdict
+	// Denied is set if the role lacks a privilege or is subject to row-level security.
+	Denied *postgres.Failure
+	// DeniedOnlyDeletion is true if the role can renew records despite Denied.
+	DeniedOnlyDeletion bool
+}
+
 // Pruner compares the pruning connection with the inbox's, like SameDatabase. If both reach the same
-// database, it also checks the pruning role: denied is set if the role lacks a privilege or is
-// subject to row-level security.
+// database, it also checks the pruning role.
 func Pruner(
 	ctx context.Context, inbox samedatabase.Beginner, pruner *postgres.Config, spec *v1alpha1.MessagingInboxSpec,
-) (verdict samedatabase.Verdict, denied, failure *postgres.Failure) {
+) (role PruningRole, failure *postgres.Failure) {
 	connection, closeConn, failure := open(ctx, pruner)
 	if failure != nil {
-		return verdict, nil, failure
+		return role, failure
 	}
 	defer closeConn()
-	if verdict, failure = compare(ctx, inbox, connection, spec); failure != nil || !ReachesInbox(verdict) {
-		return verdict, nil, failure
+	if role.Verdict, failure = compare(ctx, inbox, connection, spec); failure != nil || !ReachesInbox(role.Verdict) {
+		return role, failure
 	}
-	if denied = missingPrivileges(ctx, connection, spec, pruningPrivileges(spec)...); denied == nil {
-		denied = hiddenRecords(ctx, connection, spec)
-	}
+	hidden := hiddenRecords(ctx, connection, spec)
+	denied := cmp.Or(missingPrivileges(ctx, connection, spec, pruningPrivileges(spec)...), hidden)
 	if denied != nil && denied.Class == postgres.Transient {
-		return verdict, nil, denied // the check itself failed
+		return role, denied // the check itself failed
 	}
-	return verdict, denied, nil
+	role.Denied, role.DeniedOnlyDeletion = denied, denied != nil && hidden == nil && mayRenew(ctx, connection, spec)
+	return role, nil
 }
 
 // ReachesInbox reports whether a connection reaches the inbox's database. It ignores search_path,

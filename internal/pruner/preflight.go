@@ -15,7 +15,7 @@ import (
 const lockClass = 0x70727565 // "prue"
 
 // preflightStatements is how many statements preflight needs at most.
-const preflightStatements = 10
+const preflightStatements = 12
 
 // preflight checks the server, the table and the role's privileges. The error is a *refusal if the
 // run must not start. It uses one transaction, because behind a pooler only a transaction can have a
@@ -44,33 +44,54 @@ func checkDatabase(ctx context.Context, conn pgx.Tx, o Options) (table, error) {
 	if err != nil {
 		return table{}, err
 	}
-	for _, finding := range dbschema.Compare(o.Contract, observed).Findings {
-		if finding.Blocking {
-			return table{}, &refusal{reason: finding.Reason, message: finding.Message}
-		}
+	verdict := dbschema.Compare(o.Contract, observed)
+	if finding := verdict.RenewalBlocker(); finding != nil && o.Renewal != nil {
+		return table{}, &refusal{reason: finding.Reason, message: finding.Message}
 	}
 	t := newTable(o.Contract, observed, o.Transports)
-	privileges := []string{"SELECT"}
-	if o.Renewal != nil && !o.DryRun {
-		privileges = append(privileges, "INSERT", "UPDATE")
-	}
-	if o.RenewOnly {
-		return t, requirePrivileges(ctx, conn, o, privileges)
-	}
-	// Check all privileges together, so that one GRANT fixes them.
-	err = requirePrivileges(ctx, conn, o, append(privileges, "DELETE"))
-	if err == nil && o.MaxReplicaLag > 0 {
-		err = checkReplicasVisible(ctx, conn, facts.User)
-	}
+	err = checkDeletion(ctx, conn, o, verdict, facts.User)
 	var refused *refusal
-	if errors.As(err, &refused) && o.Renewal != nil && requirePrivileges(ctx, conn, o, privileges) == nil {
-		t.deletionRefusal, err = refused, nil
+	if o.Renewal == nil || !errors.As(err, &refused) {
+		return t, err
+	}
+	t.deletionRefusal = refused
+	if observed.KeySearch.Missed > 0 {
+		t.scanProblem = "the unique key of " + t.name + " misses existing records. Run REINDEX TABLE CONCURRENTLY on it"
+	}
+	if o.DryRun {
+		return t, requirePrivileges(ctx, conn, o, "SELECT")
+	}
+	if err = requirePrivileges(ctx, conn, o, dbschema.RenewalPrivileges()...); err != nil {
+		if refused.reason == postgres.ReasonPermissionDenied {
+			err = refused // It lists all missing privileges, so that one GRANT fixes them.
+		}
+		return t, err
+	}
+	if err = requirePrivileges(ctx, conn, o, "INSERT"); errors.As(err, &refused) {
+		t.scanProblem, err = "the lease cannot be written. "+refused.message, nil
 	}
 	return t, err
 }
 
+// checkDeletion returns a *refusal if the table or the role's privileges forbid deletion.
+func checkDeletion(ctx context.Context, conn pgx.Tx, o Options, verdict dbschema.Verdict, user string) error {
+	for _, finding := range verdict.Findings {
+		if finding.Blocking {
+			return &refusal{reason: finding.Reason, message: finding.Message}
+		}
+	}
+	privileges := []string{"SELECT", "DELETE"}
+	if o.Renewal != nil && !o.DryRun {
+		privileges = []string{"SELECT", "INSERT", "UPDATE", "DELETE"}
+	}
+	if err := requirePrivileges(ctx, conn, o, privileges...); err != nil || o.MaxReplicaLag == 0 {
+		return err
+	}
+	return checkReplicasVisible(ctx, conn, user)
+}
+
 // requirePrivileges returns a *refusal if the role lacks a privilege on the table.
-func requirePrivileges(ctx context.Context, conn pgx.Tx, o Options, privileges []string) error {
+func requirePrivileges(ctx context.Context, conn pgx.Tx, o Options, privileges ...string) error {
 	err := dbschema.RequirePrivileges(ctx, conn, o.Contract, privileges...)
 	if err == nil {
 		return nil

@@ -16,11 +16,10 @@ import (
 // Prune renews the records of waiting messages if o.Renewal is set, and then deletes the expired
 // records of the table, oldest first.
 //
-// It refuses to start unless the retention covers the required window, the table meets the
-// contract, the database accepts writes, and the role has the necessary privileges. Without an
-// index on the time, or a privilege that only deletion needs, it renews but refuses to delete. When
-// ctx is canceled, the run stops after the current batch. If progress is not nil, it is called after
-// every batch.
+// It refuses to start unless the retention covers the required window and the table is an inbox that
+// the role can write. After any other problem with the table, the privileges or the clock, it renews
+// but refuses to delete. When ctx is canceled, the run stops after the current batch. If progress is
+// not nil, it is called after every batch.
 //
 // Prune needs exclusive use of conn. It returns an error if and only if the result is Failed; the
 // report then counts the records that were deleted before the failure.

@@ -126,6 +126,9 @@ func (r *run) renew(ctx context.Context) error {
 	report := &ScanReport{}
 	r.report.Scan = report
 	sources, err := renewal.Scan(ctx, func(m queuescan.Message) error { return n.visit(ctx, m) })
+	if err == nil && r.table.scanProblem != "" {
+		err = errors.New(r.table.scanProblem)
+	}
 	if n.renewErr == nil {
 		n.renewErr = n.flush(ctx) // also after a failed scan
 	}
@@ -154,6 +157,10 @@ func (r *run) renew(ctx context.Context) error {
 
 func (r *run) newRenewer(ctx context.Context) (*renewer, error) {
 	now, err := readClock(ctx, r.session)
+	if skew := (*refusal)(nil); errors.As(err, &skew) {
+		// A clock that is ahead only keeps renewed records longer, but must not advance the safe cutoff.
+		r.table.scanProblem, err = skew.message, nil
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/messaginginbox/operator/test/support/connect"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
+	"github.com/messaginginbox/operator/test/support/wait"
 	"github.com/messaginginbox/operator/test/symfony"
 )
 
@@ -31,13 +32,17 @@ const (
 func newApplication(t testing.TB) (*inbox, Options) {
 	t.Helper()
 	i := newInbox(t)
+	return i, i.seedApplication()
+}
+
+func (i *inbox) seedApplication() Options {
+	i.t.Helper()
 	i.exec(symfony.MessagesTable)
 	i.fill(999, week+day)
 	i.exec("INSERT INTO messenger_inbox VALUES ('orders', $1, now() - interval '40 days')", waitingID)
 	_, body := symfony.PHP(waitingID)
 	i.enqueue(body, 40*day)
-	o := i.renewalOptions()
-	return i, o
+	return i.renewalOptions()
 }
 
 func (i *inbox) renewalOptions() Options {
@@ -245,6 +250,62 @@ func TestPrune_RenewsWithoutDeletePrivilege(t *testing.T) {
 	i.expect(report, ResultRefused, postgres.ReasonPermissionDenied, 0)
 	must.Contain(t, report.Message, "GRANT DELETE")
 	must.Equal(t, i.ageInHours("orders"), 0)
+}
+
+func TestPrune_RenewsOnlyTablesThatAreAnInbox(t *testing.T) {
+	t.Parallel()
+	const alter = "ALTER TABLE messenger_inbox "
+	for sql, renews := range map[string]bool{
+		alter + "ADD metadata jsonb, ADD updated_at timestamp":                                 true,
+		alter + "SET UNLOGGED":                                                                 true,
+		alter + "ADD UNIQUE (message_id)":                                                      true,
+		"CREATE RULE keep AS ON DELETE TO messenger_inbox DO INSTEAD NOTHING":                  true,
+		"CREATE TABLE audit (c text, id text, FOREIGN KEY (c, id) REFERENCES messenger_inbox)": true,
+
+		alter + "ADD metadata jsonb, ADD status text":                                       false,
+		alter + "ADD metadata jsonb, DROP CONSTRAINT messenger_inbox_pkey":                  false,
+		alter + "ADD tenant int NOT NULL DEFAULT 1; " + alter + "ALTER tenant DROP DEFAULT": false,
+	} {
+		t.Run(sql, func(t *testing.T) {
+			t.Parallel()
+			i, o := newApplication(t)
+			i.exec(sql)
+			report := i.prune(o)
+			must.Equal(t, report.Result, ResultRefused)
+			must.Equal(t, i.ageInHours("orders") == 0, renews, "the record is renewed")
+			must.Equal(t, i.number("SELECT count(*) FROM messenger_inbox WHERE consumer = 'orders'"), 1000)
+			must.Equal(t, i.number("SELECT count(*) FROM messenger_inbox") > 1000, renews, "a lease is written")
+		})
+	}
+}
+
+func TestPrune_RenewsWhileReplicaLagIsHidden(t *testing.T) {
+	t.Parallel()
+	server := pgtest.Run(t, pgtest.Options{})
+	i := newInboxAt(t, server.URL("postgres"), defaultContract, symfonyTime)
+	o := i.seedApplication()
+	server.RunReplica(t, pgtest.Options{})
+	wait.Until(t, "the replica streams", func() bool { return i.number("SELECT count(*) FROM pg_stat_replication") > 0 })
+	i.url, o.MaxReplicaLag = i.as("GRANT ALL ON messenger_inbox TO {role}").URL, time.Minute
+	report := i.prune(o)
+	i.expect(report, ResultRefused, postgres.ReasonPermissionDenied, 0)
+	must.Contain(t, report.Message, "pg_monitor")
+	must.Equal(t, i.ageInHours("orders"), 0)
+}
+
+func TestPrune_RenewsWhileDatabaseClockIsAhead(t *testing.T) {
+	t.Parallel()
+	i, o := newApplication(t)
+	conn := i.connect(i.url)
+	pgtest.Execute(t, conn, `CREATE FUNCTION clock_timestamp() RETURNS timestamptz
+		LANGUAGE sql AS $$SELECT pg_catalog.clock_timestamp() + interval '1 hour'$$`, "SET search_path = public, pg_catalog")
+	r := newRun(conn, o, nil)
+	r.session = must.Get(openSession(t.Context(), conn, r.options)).Or(t)
+	r.table = must.Get(preflight(t.Context(), i.conn, r.options)).Or(t) // It would refuse the search_path of conn.
+	must.Succeed(t, r.renew(t.Context()))
+	must.Contain(t, r.report.Scan.Problem, "ahead of this machine's")
+	must.Equal(t, i.ageInHours("orders"), -1)
+	must.Equal(t, i.number("SELECT count(*) FROM messenger_inbox"), 1000, "rows, including the scan state")
 }
 
 func TestPrune_ReleasesScanForMigrationOfBothTables(t *testing.T) {

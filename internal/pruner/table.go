@@ -35,6 +35,8 @@ type table struct {
 	keyStartsWithID bool
 	// deletionRefusal is nil if records may be deleted. It does not prevent renewal.
 	deletionRefusal error
+	// scanProblem says why no scan of this run can be complete, or is empty. Records are still renewed.
+	scanProblem string
 }
 
 func newTable(c dbschema.Contract, o dbschema.Observed, covered []string) table {

@@ -42,7 +42,8 @@ type Message struct {
 // whatever the target's queue name.
 //
 // An error from visit ends the scan and is returned unchanged. If a target fails, the others are
-// still scanned and the first such error is returned.
+// still scanned and the first such error is returned. A table or stream that may lack messages, such
+// as a replica, is read and then counts as failed.
 func Scan(ctx context.Context, targets []probe.Target, visit func(Message) error) ([]string, error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()

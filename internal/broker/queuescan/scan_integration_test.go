@@ -156,6 +156,23 @@ func TestScan_ReadsTheStartOfOversizedMessages(t *testing.T) {
 	must.Equal(t, result.Unreadable, 1)
 }
 
+func TestScan_ContinuesAfterOversizedRedisMessages(t *testing.T) {
+	failed, client := newStream(t)
+	failed.LargestReply = 100_000
+	huge := strings.Repeat("x", 200_000)
+	entry := func(id string) string { return `{"body":"{}","headers":{"message_id":"` + id + `"}}` }
+	for n, message := range []string{huge, entry("a"), huge + "1", huge + "2", entry("b"), huge + "3"} {
+		must.Succeed(t, client.XAdd(t.Context(), &redis.XAddArgs{
+			Stream: "failed", ID: fmt.Sprintf("%d-%d", 1_700_000_000_000+n/3, n%3), Values: []any{"message", message},
+		}).Err())
+		delayed := redis.Z{Score: float64(n), Member: strings.Replace(message, `_id":"`, `_id":"later `, 1)}
+		must.Succeed(t, client.ZAdd(t.Context(), "failed__queue", delayed).Err())
+	}
+	result := mustScan(t, failed)
+	must.EqualList(t, result.IDs, []string{"a", "b", "later a", "later b"})
+	must.Equal(t, result.Unreadable, 8)
+}
+
 func TestScan_ReportsMissingStreamAndContinues(t *testing.T) {
 	outbox, client := newStream(t)
 	failed, _ := newTable(t, [2]string{"[]", symfony.AddSlashes(envelope)})

@@ -5,6 +5,9 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
+	"sort"
+	"strconv"
 
 	"github.com/redis/go-redis/v9"
 
@@ -26,12 +29,6 @@ func scanStream(ctx context.Context, target probe.Target, visit func(Message) er
 	if err != nil {
 		return "", err
 	}
-	if replica {
-		return "", &probe.Failure{
-			Reason:  postgres.ReasonReadOnly,
-			Message: target.Broker() + " is a replica and may lack messages: point the URL at its master",
-		}
-	}
 
 	stream, delayed, _ := target.StreamKeys()
 	source = "stream " + stream + " at " + target.Broker()
@@ -46,6 +43,12 @@ func scanStream(ctx context.Context, target probe.Target, visit func(Message) er
 	}
 	if err == nil {
 		_, err = scanEntries(ctx, client, stream, next, visitEntry)
+	}
+	if replica {
+		return source, &probe.Failure{
+			Reason:  postgres.ReasonReadOnly,
+			Message: target.Broker() + " is a replica and may lack messages: point the URL at its master",
+		}
 	}
 	if err == nil && next == "-" {
 		// No entry was found, but XRANGE also returns nothing for a misspelled stream name. XINFO
@@ -66,6 +69,11 @@ func scanEntries(ctx context.Context, client redis.UniversalClient, stream, star
 		if pages.shrink(err) {
 			continue
 		}
+		if pages.skip(err) {
+			if id := findOversized(ctx, client, stream, start); id != "" {
+				entries, err = []redis.XMessage{{ID: id}}, nil
+			}
+		}
 		if err != nil {
 			return "", err
 		}
@@ -82,6 +90,37 @@ func scanEntries(ctx context.Context, client redis.UniversalClient, stream, star
 	}
 }
 
+// Upper bounds for the two parts of an entry id: Unix milliseconds and a sequence number.
+const (
+	maxEntryTime     = 1 << 43
+	maxEntrySequence = 10_000
+)
+
+// findOversized returns the id of the first entry from start on, which is too large to read, or "" if
+// the search fails. Redis has no read-only command that returns an id without its entry, so the
+// function searches for the shortest range whose reply is too large.
+func findOversized(ctx context.Context, client redis.UniversalClient, stream, start string) string {
+	failed := false
+	includes := func(end string) bool {
+		if failed {
+			return true
+		}
+		entries, err := client.XRangeN(ctx, stream, start, end, 1).Result()
+		failed = len(entries) > 0 || err != nil && !isOversized(err)
+		return failed || err != nil
+	}
+	millis := sort.Search(maxEntryTime, func(millis int) bool { return includes(strconv.Itoa(millis)) })
+	for sequence := range maxEntrySequence {
+		if id := fmt.Sprintf("%d-%d", millis, sequence); includes(id) {
+			if failed || id == "0-0" { // No entry can have the id 0-0.
+				break
+			}
+			return id
+		}
+	}
+	return ""
+}
+
 // scanDelayed pages through the sorted set of delayed messages from its end. Workers remove due
 // messages from the front, which would shift offsets counted from there and skip messages.
 func scanDelayed(ctx context.Context, client redis.UniversalClient, key string, visit entryVisitor) error {
@@ -91,6 +130,9 @@ func scanDelayed(ctx context.Context, client redis.UniversalClient, key string, 
 		members, err := client.ZRevRange(ctx, key, start, start+page-1).Result()
 		if pages.shrink(err) {
 			continue
+		}
+		if pages.skip(err) {
+			members, err = []string{""}, nil
 		}
 		if err != nil {
 			return err
@@ -130,11 +172,13 @@ const (
 	maxPageSize = 1000
 	// pageBytes is the target size of a page, which is held in memory as a whole.
 	pageBytes = 1 << 20
+	// maxSkipped limits the oversized messages that one pass skips. Each costs the server several copies.
+	maxSkipped = 100
 )
 
 // pager chooses how many messages to fetch per command. It starts with one and grows while a page of
 // the largest message so far would fit in pageBytes.
-type pager struct{ size, largest, limit int }
+type pager struct{ size, largest, limit, skipped int }
 
 func (p *pager) next() int64 {
 	p.size = max(min(4*p.size, cmp.Or(p.limit, maxPageSize), pageBytes/max(p.largest, 1)), 1)
@@ -143,10 +187,23 @@ func (p *pager) next() int64 {
 
 // shrink reports whether a failed page should be retried, and if so makes all later pages smaller.
 func (p *pager) shrink(err error) bool {
-	var response *egress.ResponseError
-	if !errors.As(err, &response) || response.Slow || p.size <= 1 {
+	if !isOversized(err) || p.size <= 1 {
 		return false
 	}
 	p.limit = max(p.size/4, 1)
 	return true
+}
+
+// skip reports whether a page that cannot shrink should count as one unreadable message.
+func (p *pager) skip(err error) bool {
+	if !isOversized(err) {
+		return false
+	}
+	p.skipped++
+	return p.skipped <= maxSkipped
+}
+
+func isOversized(err error) bool {
+	var response *egress.ResponseError
+	return errors.As(err, &response) && !response.Slow
 }

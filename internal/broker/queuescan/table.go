@@ -1,7 +1,9 @@
 package queuescan
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -41,8 +43,15 @@ func scanTable(ctx context.Context, target probe.Target, visit func(Message) err
 	// rows that it has already sent.
 	limits := postgres.Limits{StatementTimeout: timeout, IdleInTransactionTimeout: timeout}
 	var source string
+	var partial error
 	err = limits.Read(ctx, pool, func(tx pgx.Tx) (err error) {
 		table, err := lockTable(ctx, tx, target)
+		if refused := (*postgres.Failure)(nil); errors.As(err, &refused) {
+			// The table may lack messages, but the records of the visible ones must still be renewed.
+			name, _ := target.DoctrineTable()
+			table, partial = name.Sanitize(), err
+			_, err = tx.Exec(ctx, "SET LOCAL row_security = on")
+		}
 		if err != nil {
 			return err
 		}
@@ -62,12 +71,12 @@ func scanTable(ctx context.Context, target probe.Target, visit func(Message) err
 		})
 		return err
 	})
-	return source, err
+	return source, cmp.Or(partial, err)
 }
 
-// lockTable keeps the table from being replaced and returns its quoted name. It refuses a table on a
-// standby or one that logical replication fills, because such a copy can lag by days and lack
-// messages.
+// lockTable keeps the table from being replaced and returns its quoted name. The error is a
+// *postgres.Failure if a query might miss messages. That includes a table on a standby or one that
+// logical replication fills, because such a copy can lag by days.
 func lockTable(ctx context.Context, tx pgx.Tx, target probe.Target) (string, error) {
 	facts, err := postgres.ReadFacts(ctx, tx)
 	if err != nil {

@@ -27,13 +27,15 @@ func queueForRole(t *testing.T, statements string) probe.Target {
 	return doctrineTarget(t, pgtest.NewRole(t, target, statements).URL)
 }
 
-func TestScan_RefusesPartlyVisibleTable(t *testing.T) {
+func TestScan_ReadsAndReportsPartlyVisibleTable(t *testing.T) {
 	const (
 		rowSecurity = `GRANT SELECT ON messenger_messages TO {role};
 			ALTER TABLE messenger_messages ENABLE ROW LEVEL SECURITY;
 			CREATE POLICY tenant ON messenger_messages USING (id <= 100)`
 		renamed = `ALTER TABLE messenger_messages RENAME TO all_messages; `
 	)
+	// The records of these messages can be renewed although the scan fails.
+	visible := map[string]int{"row-level security": 100, "forced row-level security": 100, "view": 100, "subscription": 500}
 	for name, test := range map[string]struct {
 		setUp    string
 		reason   string // "" when all messages are read
@@ -98,8 +100,9 @@ func TestScan_RefusesPartlyVisibleTable(t *testing.T) {
 			}
 			var failure *probe.Failure
 			if !errors.As(err, &failure) || failure.Reason != test.reason ||
-				!strings.Contains(failure.Message, test.wantText) || visited > 0 {
-				t.Errorf("got %d messages and %v, want none and reason %s containing %q", visited, err, test.reason, test.wantText)
+				!strings.Contains(failure.Message, test.wantText) || visited != visible[name] {
+				t.Errorf("got %d messages and %v, want %d and reason %s containing %q",
+					visited, err, visible[name], test.reason, test.wantText)
 			}
 		})
 	}

@@ -1,7 +1,9 @@
 package jobrun
 
 import (
+	"cmp"
 	"context"
+	"fmt"
 
 	"go.opentelemetry.io/otel/attribute"
 
@@ -40,19 +42,15 @@ func Prune(
 			pools.Close()
 		}
 	}()
-	targets, err := scanTargets(config, env, pools)
-	if err != nil {
-		return failed(err), err
-	}
 	conn, err := connect(ctx, env, limits)
 	if err != nil {
 		return failed(err), err
 	}
 	defer func() { _ = conn.Close(context.WithoutCancel(ctx)) }() // No transaction is open.
-	return pruner.Prune(ctx, conn, prunerOptions(config, targets), progress)
+	return pruner.Prune(ctx, conn, prunerOptions(config, env, pools), progress)
 }
 
-func prunerOptions(config jobconfig.Config, targets []probe.Target) pruner.Options {
+func prunerOptions(config jobconfig.Config, env jobconfig.Connections, pools *postgres.Pools) pruner.Options {
 	prune := config.Prune
 	options := pruner.Options{
 		Contract:       config.Table,
@@ -68,11 +66,13 @@ func prunerOptions(config jobconfig.Config, targets []probe.Target) pruner.Optio
 	if prune.Required != nil {
 		options.Required = prune.Required.Duration
 	}
-	if len(targets) > 0 {
+	if len(prune.Queues) > 0 {
 		options.Renewal = &pruner.Renewal{
 			Policy: prune.Renewal.Policy, Scope: prune.Renewal.Scope, MaxAge: prune.Renewal.MaxAge,
 			Scan: func(ctx context.Context, visit func(queuescan.Message) error) ([]string, error) {
-				return queuescan.Scan(ctx, targets, visit)
+				targets, unresolved := scanTargets(config, env, pools)
+				sources, err := queuescan.Scan(ctx, targets, visit)
+				return sources, cmp.Or(unresolved, err)
 			},
 		}
 	}
@@ -82,18 +82,21 @@ func prunerOptions(config jobconfig.Config, targets []probe.Target) pruner.Optio
 	return options
 }
 
-// scanTargets resolves the queues and keeps their order.
-func scanTargets(config jobconfig.Config, env jobconfig.Connections, pools *postgres.Pools) ([]probe.Target, error) {
-	targets := make([]probe.Target, 0, len(config.Prune.Queues))
+// scanTargets resolves the queues and keeps their order. It omits the queues that it cannot resolve,
+// and returns the first such error.
+func scanTargets(
+	config jobconfig.Config, env jobconfig.Connections, pools *postgres.Pools,
+) (targets []probe.Target, firstErr error) {
 	for _, queue := range config.Prune.Queues {
 		target, err := env.Target(queue, pools)
 		if err != nil {
-			return nil, err
+			firstErr = cmp.Or(firstErr, fmt.Errorf("scan transport %q: %s", queue.Name, postgres.Classify(err).Message))
+			continue
 		}
 		target.LargestReply, target.InboxSchema = maxRedisMessage, config.Table.Schema
 		targets = append(targets, target)
 	}
-	return targets, nil
+	return targets, firstErr
 }
 
 func failed(err error) pruner.Report {
