@@ -186,6 +186,7 @@ func TestLease_WrittenOnlyOnChange(t *testing.T) {
 	before := s.inbox.ResourceVersion
 	expect(2, "at the third reconcile")
 	must.Equal(t, s.inbox.ResourceVersion, before, "the status was written although nothing changed")
+	s.flushStatistics(t) // PostgreSQL ignores a deletion that is counted before its insertion.
 	pgtest.ExecuteAt(t, target, "DELETE FROM messenger_inbox")
 	expect(2, "after the application purged them")
 	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) {
