@@ -87,7 +87,8 @@ func (s *scope) evaluateRenewal() {
 		status.Renewal = nil
 	} else if s.leases != nil {
 		state := s.leases.ScanState(s.leaseID, plan.Scope)
-		status.Renewal = conditions.RenewalStatus(spec, plan.Policy, state, status.Renewal, s.clock)
+		application := spec.Retention.ApplicationPeriod.Duration()
+		status.Renewal = conditions.RenewalStatus(spec, plan.Policy, state, application, status.Renewal, s.clock)
 	}
 	s.pruning.LastRun = s.pruningStatus().LastRun // reconcilePruning may have returned early.
 	renewed := conditions.RecordsRenewed(spec, status.Renewal, s.pruning.LastScan(), s.clock)

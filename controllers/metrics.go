@@ -10,6 +10,7 @@ import (
 	"github.com/messaginginbox/operator/internal/broker/probe"
 	"github.com/messaginginbox/operator/internal/conditions"
 	"github.com/messaginginbox/operator/internal/inbox/tablestats"
+	"github.com/messaginginbox/operator/internal/job/schedule"
 	"github.com/messaginginbox/operator/internal/telemetry/metrics"
 )
 
@@ -65,6 +66,14 @@ func renewalSnapshot(inbox *v1alpha1.MessagingInbox, observations conditions.Obs
 		LastScan: instant(status.LastScan),
 		Deadline: instant(status.Deadline),
 		Interval: new(conditions.PlanRenewal(&inbox.Spec, observations).Policy.Interval),
+	}
+	// A scheduled pause is expected if it ends before the deadline. Looking ahead by half an interval
+	// tolerates the failure of the last runs before the pause.
+	pruning, half := &inbox.Spec.Pruning, *renewal.Interval/2
+	if ticks, err := schedule.Parse(string(pruning.Schedule), pruning.TimeZone, staggerMinute(inbox)); err == nil && status.LastScan != nil {
+		if due := ticks.Next(renewal.LastScan.Add(half)).Add(half); status.Deadline == nil || due.Before(renewal.Deadline) {
+			renewal.Interval = new(due.Sub(renewal.LastScan))
+		}
 	}
 	if scan := lastScanResult(&inbox.Status); scan != nil && !inbox.Status.Pruning.LastRun.DryRun {
 		renewal.Records = new(scan.RecordsRenewed)

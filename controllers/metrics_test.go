@@ -11,6 +11,7 @@ import (
 	"github.com/messaginginbox/operator/internal/broker/probe"
 	"github.com/messaginginbox/operator/internal/conditions"
 	"github.com/messaginginbox/operator/internal/manifest"
+	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/internal/telemetry/metrics"
 	"github.com/messaginginbox/operator/test/support/must"
 )
@@ -112,6 +113,24 @@ spec:
 			must.Equal(t, *renewal.Records, 7)
 			must.Equal(t, *renewal.Interval > 0, true)
 		})
+	}
+}
+
+func TestRenewalSnapshot_ExpectsScheduledPauseThatEndsBeforeDeadline(t *testing.T) {
+	friday := time.Date(2026, time.January, 2, 19, 0, 0, 0, time.UTC)
+	inbox := &v1alpha1.MessagingInbox{Spec: v1alpha1.MessagingInboxSpec{
+		Transports: []v1alpha1.Transport{
+			{Name: "orders", Type: v1alpha1.TransportDoctrine, Inbox: true, FailureTransport: "failed"},
+			{Name: "failed", Type: v1alpha1.TransportDoctrine},
+		},
+	}}
+	inbox.Spec.Pruning.Schedule, inbox.Spec.Pruning.TimeZone = "*/15 7-19 * * 1-5", "UTC"
+	inbox.Spec.Redelivery.MaxDowntime.Duration.Duration = redelivery.DefaultMaxDowntime
+	for deadline, want := range map[time.Duration]time.Duration{70 * time.Hour: 61 * time.Hour, 50 * time.Hour: 2 * time.Hour} {
+		inbox.Status.Renewal = &v1alpha1.RenewalStatus{
+			LastScan: &metav1.Time{Time: friday}, Deadline: &metav1.Time{Time: friday.Add(deadline)},
+		}
+		must.Equal(t, renewalSnapshot(inbox, conditions.Observations{}).Interval.Truncate(time.Hour), want, deadline)
 	}
 }
 

@@ -6,14 +6,14 @@ import (
 
 // RenewalStatus is the result of all scans of the failure queues and outboxes.
 type RenewalStatus struct {
-	// lastScan is the start of the last complete scan.
+	// lastScan is the start of the last scan that renewed the records of all readable messages.
 	// +optional
 	LastScan *metav1.Time `json:"lastScan,omitempty"`
 	// safeCutoff is the time before which this resource needs no record. If unset, nothing is deleted.
 	// +optional
 	SafeCutoff *metav1.Time `json:"safeCutoff,omitempty"`
-	// holdUntil is set while expired records are kept after the first scan or a gap in the scans.
-	// The first run after this time deletes them.
+	// holdUntil is set while expired records are kept after the first scan or an unreadable message.
+	// It is the earliest time at which a run deletes them.
 	// +optional
 	HoldUntil *metav1.Time `json:"holdUntil,omitempty"`
 	// deadline is the time by which the next scan must complete. After it, Symfony's garbage

@@ -199,8 +199,8 @@ spec:
     rules:
     - alert: InboxRenewalDue
       # The series disappear with the operator, so the rule falls back to the deadlines that existed
-      # when a stable leader was last seen. That excludes deleted resources. During a hold the
-      # deadline can be close although scans succeed, so a recent scan suppresses the alert.
+      # when a stable leader was last seen. That excludes deleted resources. The deadline can
+      # be close although scans keep to their schedule, so the alert waits until a scan is overdue.
       expr: |-
         (
           max by (cluster, namespace, exported_namespace, name) (messaginginbox_renewal_deadline_timestamp_seconds)
@@ -214,8 +214,8 @@ spec:
           )
         ) < time() + 48 * 3600
         unless on (cluster, namespace, exported_namespace, name)
-          time() - last_over_time(messaginginbox_renewal_last_scan_timestamp_seconds[2d:10m])
-            <= last_over_time(messaginginbox_renewal_interval_seconds[2d:10m])
+          time() - last_over_time(messaginginbox_renewal_last_scan_timestamp_seconds[7d:10m])
+            <= last_over_time(messaginginbox_renewal_interval_seconds[7d:10m])
         unless on (cluster, namespace, exported_namespace, name)
           time() - messaginginbox_renewal_last_scan_timestamp_seconds <= messaginginbox_renewal_interval_seconds
       for: 15m

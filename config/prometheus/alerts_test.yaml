@@ -582,6 +582,30 @@ tests:
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxrenewaldue
   - {alertname: InboxRenewalDue, eval_time: 205m, exp_alerts: []}
 
+- name: the operator sleeps through a scheduled pause of 61 hours and does not wake up
+  interval: 5m
+  input_series:
+  - series: leader_election_master_status{name="manager.messaginginbox.dev",pod="a"}
+    values: 1x9 stale
+  - series: messaginginbox_renewal_deadline_timestamp_seconds{namespace="shop",name="orders"}
+    values: 259200x9 stale
+  - series: messaginginbox_renewal_last_scan_timestamp_seconds{namespace="shop",name="orders"}
+    values: 0x9 stale
+  - series: messaginginbox_renewal_interval_seconds{namespace="shop",name="orders"}
+    values: 219600x9 stale
+  alert_rule_test:
+  - {alertname: InboxRenewalDue, eval_time: 60h, exp_alerts: []}
+  - alertname: InboxRenewalDue
+    eval_time: 62h
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: shop, name: orders}
+      exp_annotations:
+        summary: The records of inbox shop/orders are not being renewed.
+        description: >-
+          Unless a scan completes by 1970-01-04 00:00:00 +0000 UTC, Symfony can delete the records of waiting messages.
+          Check that the operator is running, then read the condition RecordsRenewed.
+        runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxrenewaldue
+
 - name: persistent and temporary renewal failures
   interval: 1m
   input_series:

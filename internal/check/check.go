@@ -119,7 +119,7 @@ func setRenewalStatus(inbox *v1alpha1.MessagingInbox, leases lease.Set, observat
 	obsolete := status.Retention.Lease == "" && verdict.HeldBy != ""
 	plan := conditions.PlanRenewal(spec, observations)
 	if state := leases.ScanState(conditions.LeaseID(inbox), plan.Scope); !state.LastScan.IsZero() && !obsolete {
-		status.Renewal = conditions.RenewalStatus(spec, plan.Policy, state, nil, leases.Now)
+		status.Renewal = conditions.RenewalStatus(spec, plan.Policy, state, spec.Retention.ApplicationPeriod.Duration(), nil, leases.Now)
 	}
 }
 

@@ -37,8 +37,9 @@ func newPruneCommand() *cobra.Command {
 failure queue or an outbox, and deletes expired records in short transactions. The retention,
 the transports and the limits come from the manifest.
 
-If queues are scanned, run the command as often as spec.pruning.schedule says. The first run,
-and a run after a longer pause, can put deletion on hold; the output says until when.
+If queues are scanned, run the command at least daily. The first run can put deletion on hold;
+the output says until when. A run that comes too late to stay ahead of Symfony's garbage
+collection still renews and deletes, but fails.
 
 Records are kept 26h longer than the retention, because a single run cannot verify the time
 zone of their timestamps. Use --zone-margin=0s if you know that spec.table.timeZone is right.
@@ -49,7 +50,8 @@ use "kubectl inbox prune NAME --now".
 ` + environmentHelp + `
 
 Exit code 0: done. 3: stopped by spec.pruning.maxDuration or a signal, with work left.
-4: deletion is refused; records are still renewed if possible. 1: an error or an incomplete scan.`,
+4: deletion is refused; records are still renewed if possible. 1: an error, an incomplete scan
+or a missed renewal deadline.`,
 		Example: `  inbox prune -f inbox.yaml --dry-run
   INBOX_QUEUE_FAILED_URL=redis://redis/failed inbox prune -f inbox.yaml -o json`,
 		Args: noResource("prune %s --now"),
@@ -80,8 +82,8 @@ func (p *pruneFlags) run(command *cobra.Command) error {
 	inbox.Spec.Pruning.DryRun = inbox.Spec.Pruning.DryRun || p.dryRun
 	report, err := p.prune(command, inbox)
 	scan := conditions.ScanResult(report.Scan)
-	// An incomplete scan comes first, so that it decides the exit code.
-	err = errors.Join(scanError(scan), jobrun.PruneError(report, err))
+	// The scan's errors come first, so that they decide the exit code.
+	err = errors.Join(scanError(scan), lateError(report.Scan), jobrun.PruneError(report, err))
 	if p.output == outputJSON {
 		return errors.Join(jobrun.Publish(command.OutOrStdout(), "", report), err)
 	}
@@ -143,4 +145,15 @@ func scanError(scan *v1alpha1.ScanResult) error {
 		return nil
 	}
 	return &jobrun.ExitError{Code: exitFailure, Err: fmt.Errorf("the scan is incomplete: %s", egress.OneLine(scan.Problem))}
+}
+
+// lateError returns an error if the scan missed its deadline.
+func lateError(scan *pruner.ScanReport) error {
+	if scan == nil || scan.MissedDeadline.IsZero() {
+		return nil
+	}
+	return &jobrun.ExitError{Code: exitFailure, Err: fmt.Errorf(
+		"renewal was due at %s, so Symfony may have deleted records of waiting messages. "+
+			"Check whether a failed message was handled before you retry it, and run this command more often",
+		scan.MissedDeadline.UTC().Format(time.RFC3339))}
 }

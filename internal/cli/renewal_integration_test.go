@@ -140,6 +140,23 @@ func TestPrune_RenewsWaitingMessageAndDeletesTheRest(t *testing.T) {
 	}
 }
 
+func TestPrune_DeletesFromCronAndFailsAfterMissedDeadline(t *testing.T) {
+	t.Parallel()
+	for days, want := range map[int]struct {
+		code int
+		text []string
+	}{1: {exitDone, nil}, 7: {exitFailure, []string{"renewal was due at", "missedDeadline"}}} {
+		url, spec := newApplication(t), withFailureQueue(inInboxDatabase)
+		editScanState(t, url, spec, pruneWith(t, url, spec).report(t), func(s *redelivery.ScanState) {
+			s.LastScan, s.HoldUntil = s.LastScan.AddDate(0, 0, -days), s.HoldUntil.AddDate(0, 0, -days)
+		})
+		pgtest.ExecuteAt(t, url, `UPDATE messenger_inbox SET handled_at = now() - interval '1 day' WHERE message_id = '42'`)
+		report := pruneWith(t, url, spec).must(t, want.code, want.text...).report(t)
+		must.Equal(t, report.Scan.RecordsRenewed, 1, days)
+		must.Equal(t, report.RowsDeleted, 999, days)
+	}
+}
+
 func TestPrune_RenewsWhileDeletionIsRefused(t *testing.T) {
 	t.Parallel()
 	for spec, want := range map[string]struct {

@@ -90,32 +90,57 @@ func require(spec *v1alpha1.MessagingInboxSpec, transports []redelivery.Transpor
 			oneSnapshot = false
 		}
 	}
-	// Runs do not overlap, so a long run delays the next scan.
-	period := max(scheduleInterval(spec), spec.Pruning.MaxDuration.Duration.Duration)
-	scans := redelivery.NewScans(period, spec.Redelivery.MaxDowntime.Duration.Duration, oneSnapshot)
-	return redelivery.RequireWithRenewal(transports, scans)
-}
-
-// scheduleInterval returns the longest time between two scheduled pruning runs. It returns 0 for an
-// invalid schedule, which PruningHealthy reports.
-func scheduleInterval(spec *v1alpha1.MessagingInboxSpec) time.Duration {
-	ticks, err := schedule.Parse(string(spec.Pruning.Schedule), spec.Pruning.TimeZone, 0)
-	if err != nil {
-		return 0
-	}
-	return ticks.LongestInterval()
+	return redelivery.RequireWithRenewal(transports, redelivery.NewScans(spec.Redelivery.MaxDowntime.Duration.Duration, oneSnapshot))
 }
 
 const defaultSchedule = "H/15 * * * *"
 
-// scheduleTooRare reports whether the retention is too short only because pruning runs, which renew
-// records, are scheduled less often than by default.
-func scheduleTooRare(spec *v1alpha1.MessagingInboxSpec) bool {
+// scheduleTooRare reports whether a scheduled run would miss its renewal deadline. It is false for an
+// invalid schedule, which PruningHealthy reports.
+func scheduleTooRare(spec *v1alpha1.MessagingInboxSpec, requirement redelivery.Requirement) bool {
+	policy := requirement.RenewalPolicy(int64(spec.Retention.MarginPercent))
+	application := spec.Retention.ApplicationPeriod.Duration()
+	ticks, err := schedule.Parse(string(spec.Pruning.Schedule), spec.Pruning.TimeZone, 0)
+	if err != nil || policy.Interval == 0 || !hasDeadline(policy, application) {
+		return false
+	}
+	// Runs do not overlap, so a long run delays the next scan.
+	runTime := spec.Pruning.MaxDuration.Duration.Duration
+	longest := max(ticks.LongestInterval(), runTime)
+	now := time.Date(2026, time.January, 1, 0, 0, 0, 0, time.UTC) // fixed, so that the result never changes
+	tolerated := policy.Deadline(redelivery.ScanState{LastScan: now}, application).Sub(now)
+	switch {
+	case longest > tolerated:
+		return true
+	case longest <= max(policy.Interval, (tolerated-policy.Hold)/3):
+		return false
+	}
+	// The deadline depends on how the pauses follow each other, so play a few hundred runs.
+	const runs, runsPerPeriod = 800, 168
+	var state redelivery.ScanState
+	policy.ApplicationPeriod = application
+	for i := 0; i < runs && state.LastLate.IsZero(); i++ {
+		now = ticks.Next(now.Add(max(runTime, min(application/runsPerPeriod, longest/4)) - 1))
+		state = policy.Advance(state, redelivery.Scan{Start: now, End: now})
+	}
+	return !state.LastLate.IsZero()
+}
+
+// scheduleAdvice says how to fix a schedule that is too rare.
+func scheduleAdvice(spec *v1alpha1.MessagingInboxSpec, requirement redelivery.Requirement) string {
 	frequent := *spec
 	frequent.Pruning.Schedule = defaultSchedule
-	effective, margin := EffectiveRetention(spec), int64(spec.Retention.MarginPercent)
-	return !redelivery.Protects(effective, Requirement(spec), margin) &&
-		redelivery.Protects(effective, Requirement(&frequent), margin)
+	if scheduleTooRare(&frequent, requirement) {
+		return "Raise Symfony's inbox.retention, then spec.retention.applicationPeriod."
+	}
+	return fmt.Sprintf("Set spec.pruning.schedule to %q.", defaultSchedule)
+}
+
+// hasDeadline reports whether scans have a deadline. They have none if Symfony never deletes records,
+// or if no scan could renew them in time, which RetentionSafe reports.
+func hasDeadline(policy redelivery.RenewalPolicy, applicationPeriod time.Duration) bool {
+	return policy.Lag > 0 && applicationPeriod > policy.Lag &&
+		applicationPeriod < v1alpha1.ApplicationNeverDeletes.Duration()
 }
 
 // RenewalPlan holds the settings of pruner.Renewal. It is zero if no queue is scanned.
@@ -137,6 +162,9 @@ func PlanRenewal(spec *v1alpha1.MessagingInboxSpec, observations Observations) R
 	if declared := redelivery.Require(transports); redelivery.Protects(EffectiveRetention(spec), declared, margin) {
 		plan.Policy.Declared, _ = declared.WithMargin(margin)
 	}
+	if application := spec.Retention.ApplicationPeriod.Duration(); hasDeadline(plan.Policy, application) {
+		plan.Policy.ApplicationPeriod = application
+	}
 	scope := CoveredTransports(spec)
 	for _, transport := range scanned {
 		scope = append(scope, queueLocation(transport))
@@ -149,31 +177,36 @@ func PlanRenewal(spec *v1alpha1.MessagingInboxSpec, observations Observations) R
 	return plan
 }
 
-// RenewalStatus describes the scan state. previous is the last status, or nil.
+// RenewalStatus describes the scan state. application is the age at which the application deletes
+// records, or the Duration of ApplicationNeverDeletes. previous is the last status, or nil.
 func RenewalStatus(
 	spec *v1alpha1.MessagingInboxSpec, policy redelivery.RenewalPolicy, state redelivery.ScanState,
-	previous *v1alpha1.RenewalStatus, now time.Time,
+	application time.Duration, previous *v1alpha1.RenewalStatus, now time.Time,
 ) *v1alpha1.RenewalStatus {
 	status := &v1alpha1.RenewalStatus{LastScan: timeOrNil(state.LastScan), SafeCutoff: timeOrNil(state.SafeCutoff)}
 	if state.SafeCutoff.Before(state.LastScan.Add(-spec.Retention.Period.Duration.Duration)) {
 		status.HoldUntil = timeOrNil(state.HoldUntil)
 	}
 	previous = cmp.Or(previous, &v1alpha1.RenewalStatus{})
-	status.LastLateScan = previous.LastLateScan
-	if previous.Deadline.Before(status.LastScan) {
+	switch late := timeOrNil(state.LastLate); {
+	case previous.Deadline.Before(status.LastScan): // It can be earlier than the deadline that the run knew.
 		status.LastLateScan = status.LastScan
+	case late != nil && (previous.LastScan == nil || previous.LastScan.Before(late)):
+		status.LastLateScan = late
+	default: // The lease keeps a late scan after its warning has ended.
+		status.LastLateScan = previous.LastLateScan
 	}
-	application := spec.Retention.ApplicationPeriod
+	if status.LastLateScan != nil && status.LastLateScan.After(state.LastLate) {
+		state.LastLate = status.LastLateScan.Time
+	}
 	switch {
-	case application == v1alpha1.ApplicationNeverDeletes || policy.Lag == 0 || application.Duration() <= policy.Lag:
-		// No deadline applies. Either Symfony never deletes records, or no scan could renew them in
-		// time, which RetentionSafe already reports.
+	case !hasDeadline(policy, application):
 	case !state.LastScan.IsZero():
-		status.Deadline = timeOrNil(policy.Deadline(state, application.Duration()))
+		status.Deadline = timeOrNil(policy.Deadline(state, application))
 	case previous.Deadline != nil:
 		status.Deadline = previous.Deadline
 	default: // The first scan gets as much time as any other.
-		status.Deadline = timeOrNil(policy.Deadline(redelivery.ScanState{LastScan: now}, application.Duration()))
+		status.Deadline = timeOrNil(policy.Deadline(redelivery.ScanState{LastScan: now}, application))
 	}
 	return status
 }

@@ -1,6 +1,8 @@
 package conditions
 
 import (
+	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -41,7 +43,8 @@ func TestRetentionSafe_NeedsMaxAgeOnlyWithoutScan(t *testing.T) {
 		"redis with URL":        {withFailureQueue("type: redis, observe: {secretRef: {name: redis}}"), safe, ""},
 		"redis without URL":     {withFailureQueue("type: redis"), unbounded, "maxAge"},
 		"amqp":                  {withFailureQueue("type: amqp, redelivery: {maxAge: 48h}"), safe, "declared but not verified"},
-		"rare schedule":         {withFailureQueue("type: doctrine") + "pruning: {schedule: '@weekly'}", tooShort, "too rare"},
+		"rare schedule":         {withFailureQueue("type: doctrine") + "pruning: {schedule: '@weekly'}", tooShort, defaultSchedule},
+		"long runs":             {withFailureQueue("type: doctrine") + "pruning: {maxDuration: 24h}\n  retention: {applicationPeriod: 48h}", tooShort, "Raise Symfony's"},
 		"redispatch by maxAge":  {redispatch + "amqp}", tooShort, "mail"},
 		"redispatch by renewal": {redispatch + "doctrine}", safe, ""},
 	} {
@@ -52,6 +55,49 @@ func TestRetentionSafe_NeedsMaxAgeOnlyWithoutScan(t *testing.T) {
 			must.Contain(t, condition.Message, test.message)
 		})
 	}
+}
+
+func TestRetentionSafe_RefusesOnlySchedulesThatSymfonyOvertakes(t *testing.T) {
+	for _, test := range []struct {
+		schedule, applicationPeriod string
+		doctrine, amqp              bool
+	}{
+		{"H/15 7-19 * * 1-5", "168h", true, true},
+		{"H/15 4-23 * * *", "168h", true, true},
+		{"@daily", "168h", true, true},
+		{"0 0 * * 1,4", "168h", false, false}, // each pause alone would be tolerated
+		{"0 0 * * 1,3,5", "168h", true, false},
+		{"H/15 * * * 1-2", "168h", true, false},
+		{"H/15 * * 1-11 *", "168h", false, false},
+		{"@weekly", "168h", false, false},
+		{"@weekly", "8760h", true, true},
+		{"@yearly", "Never", true, true},
+		{defaultSchedule, "57h", true, true}, // the advised retention
+	} {
+		for workQueue, want := range map[string]bool{"doctrine": test.doctrine, "amqp": test.amqp} {
+			transports := strings.Replace(withFailureQueue("type: doctrine"), "doctrine", workQueue, 1)
+			spec := declared(t, fmt.Sprintf("%spruning: {schedule: %q}\n  retention: {applicationPeriod: %s}",
+				transports, test.schedule, test.applicationPeriod))
+			safe := RetentionSafe(spec, Requirement(spec))
+			must.Equal(t, safe.Reason == v1alpha1.ReasonSucceeded, want, workQueue, test, safe.Message)
+			must.Equal(t, Requirement(spec).Required, Requirement(declared(t, transports)).Required, "window", test)
+		}
+	}
+}
+
+func TestRenewalStatus_ReportsLateScanOfTheLease(t *testing.T) {
+	spec := declared(t, withFailureQueue("type: doctrine"))
+	policy, late := PlanRenewal(spec, Observations{}).Policy, start.AddDate(0, 0, 7)
+	var state redelivery.ScanState
+	for _, at := range []time.Time{start, late, late.Add(time.Minute)} {
+		state = policy.Advance(state, redelivery.Scan{Start: at, End: at})
+	}
+	status := RenewalStatus(spec, policy, state, 168*time.Hour, nil, late)
+	must.Equal(t, status.LastLateScan.Equal(timeOrNil(late)), true, status.LastLateScan)
+	must.Equal(t, status.Deadline.After(late.AddDate(0, 0, 6)), true, status.Deadline)
+
+	status.LastLateScan = nil // acknowledged
+	must.Equal(t, RenewalStatus(spec, policy, state, 168*time.Hour, status, late).LastLateScan, nil)
 }
 
 func TestRequirement_HasOneSnapshotOnlyForOneTable(t *testing.T) {
@@ -77,21 +123,21 @@ func TestPlanRenewal_ReliesOnMaxAgeOnlyIfRetentionCoversIt(t *testing.T) {
 func TestRenewalStatus_KeepsDeadlineUntilFirstScan(t *testing.T) {
 	spec := declared(t, withFailureQueue("type: doctrine"))
 	policy, created := PlanRenewal(spec, Observations{}).Policy, time.Date(2026, 3, 2, 12, 0, 0, 0, time.UTC)
-	status := RenewalStatus(spec, policy, redelivery.ScanState{}, nil, created)
+	status := RenewalStatus(spec, policy, redelivery.ScanState{}, 168*time.Hour, nil, created)
 	must.Equal(t, RecordsRenewed(spec, status, nil, created).Reason, v1alpha1.ReasonPending)
 
 	weekLater := created.Add(168 * time.Hour)
-	status = RenewalStatus(spec, policy, redelivery.ScanState{}, status, weekLater)
+	status = RenewalStatus(spec, policy, redelivery.ScanState{}, 168*time.Hour, status, weekLater)
 	must.Equal(t, RecordsRenewed(spec, status, nil, weekLater).Reason, v1alpha1.ReasonRenewalOverdue)
 
-	spec.Retention.ApplicationPeriod = v1alpha1.ApplicationNeverDeletes
-	must.Equal(t, RenewalStatus(spec, policy, redelivery.ScanState{}, status, weekLater).Deadline, nil)
+	never := v1alpha1.ApplicationNeverDeletes.Duration()
+	must.Equal(t, RenewalStatus(spec, policy, redelivery.ScanState{}, never, status, weekLater).Deadline, nil)
 }
 
 func TestRecordsRenewed_ReportsLateAndFailedScans(t *testing.T) {
 	spec := declared(t, withFailureQueue("type: doctrine"))
 	policy, scanned := PlanRenewal(spec, Observations{}).Policy, time.Date(2026, 3, 2, 12, 0, 0, 0, time.UTC)
-	status := RenewalStatus(spec, policy, redelivery.ScanState{LastScan: scanned}, nil, scanned)
+	status := RenewalStatus(spec, policy, redelivery.ScanState{LastScan: scanned}, 168*time.Hour, nil, scanned)
 	killed := PruningFacts{LastRun: &v1alpha1.PruningRun{Result: v1alpha1.RunFailed}}.LastScan()
 	must.Equal(t, RecordsRenewed(spec, status, killed, scanned).Reason, v1alpha1.ReasonRenewalIncomplete)
 
@@ -101,7 +147,7 @@ func TestRecordsRenewed_ReportsLateAndFailedScans(t *testing.T) {
 	must.Equal(t, RecordsRenewed(spec, status, unreadable, scanned).Reason, v1alpha1.ReasonSucceeded)
 
 	for _, at := range []time.Time{late, late.Add(time.Hour)} {
-		status = RenewalStatus(spec, policy, redelivery.ScanState{LastScan: at}, status, at)
+		status = RenewalStatus(spec, policy, redelivery.ScanState{LastScan: at}, 168*time.Hour, status, at)
 		must.Equal(t, status.LastLateScan.Time, late)
 	}
 }
@@ -109,7 +155,7 @@ func TestRecordsRenewed_ReportsLateAndFailedScans(t *testing.T) {
 // While deletion is suspended or blocked, PruningHealthy does not report these problems.
 func TestRecordsRenewed_ReportsJobThatCannotStart(t *testing.T) {
 	spec := declared(t, withFailureQueue("type: doctrine")+"pruning: {suspend: true}")
-	status := RenewalStatus(spec, PlanRenewal(spec, Observations{}).Policy, redelivery.ScanState{LastScan: start}, nil, start)
+	status := RenewalStatus(spec, PlanRenewal(spec, Observations{}).Policy, redelivery.ScanState{LastScan: start}, 168*time.Hour, nil, start)
 	for cause, facts := range map[string]PruningFacts{
 		"no node":   {NotStarted: "no node"},
 		"quota":     {JobRejected: "quota"},

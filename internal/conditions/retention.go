@@ -42,13 +42,13 @@ func RetentionSafe(spec *v1alpha1.MessagingInboxSpec, requirement redelivery.Req
 			"The window of transport %s exceeds 292 years. Correct its redelivery settings.", requirement.Deciding)
 	case requirement.Deciding == "":
 		return isTrue(conditionType, v1alpha1.ReasonSucceeded, "No transport requires inbox records.")
+	case redelivery.Protects(effective, requirement, margin) && scheduleTooRare(spec, requirement):
+		return isFalse(conditionType, v1alpha1.ReasonTooShort,
+			"The schedule %q is too rare to renew records before Symfony deletes them after %s. %s",
+			spec.Pruning.Schedule, redelivery.WithDays(spec.Retention.ApplicationPeriod.Duration()), scheduleAdvice(spec, requirement))
 	case redelivery.Protects(effective, requirement, margin):
 		return isTrue(conditionType, v1alpha1.ReasonSucceeded, "%s and covers the %s that transport %s requires.%s%s",
 			period, redelivery.WithDays(required), requirement.Deciding, unverifiedMaxAges(requirement), shortWindowWarning(requirement))
-	case scheduleTooRare(spec):
-		return isFalse(conditionType, v1alpha1.ReasonTooShort,
-			"The schedule %q is too rare to renew records within the retention of %s. Set spec.pruning.schedule to %q.",
-			spec.Pruning.Schedule, redelivery.WithDays(effective), defaultSchedule)
 	default:
 		return isFalse(conditionType, v1alpha1.ReasonTooShort, "%s, but transport %s requires %s. %s",
 			period, requirement.Deciding, redelivery.WithDays(required), raiseAdvice(spec.Retention, requirement))

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/messaginginbox/operator/internal/inbox/lease"
+	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
 // errLeasesChanged reports that a DELETE was blocked by a lease that the run has not evaluated.
@@ -59,12 +60,20 @@ func (r *run) readLeases(ctx context.Context) (safe safeCutoff, err error) {
 	if renewal := r.options.Renewal; renewal != nil && !r.options.DryRun {
 		if own := set.ScanState(r.options.Lease, renewal.Scope); !safe.set || !own.SafeCutoff.After(safe.at) {
 			safe = safeCutoff{own.SafeCutoff, "until a scan of the queues is complete", true}
-			if r.report.Scan.Problem == "" && !own.HoldUntil.IsZero() {
-				safe.why = "until the first run after " + own.HoldUntil.Format(time.RFC3339)
+			if r.report.Scan.Problem == "" {
+				safe.why = keptUntil(own)
 			}
 		}
 	}
 	return safe, nil
+}
+
+// keptUntil says for how long the safe cutoff of a complete scan keeps records.
+func keptUntil(state redelivery.ScanState) string {
+	if state.HoldUntil.IsZero() {
+		return "until later scans show that no message needs them"
+	}
+	return "until a run after " + state.HoldUntil.Format(time.RFC3339)
 }
 
 // recheckLeases ends the run if the leases no longer permit its cutoff.

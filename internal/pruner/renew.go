@@ -43,6 +43,8 @@ type ScanReport struct {
 	Unreadable int64 `json:"unreadable,omitempty"`
 	// FirstUnreadable names the row and the queue of the first such message.
 	FirstUnreadable string `json:"firstUnreadable,omitempty"`
+	// MissedDeadline is the deadline by which the scan should have completed, if it was late.
+	MissedDeadline time.Time `json:"missedDeadline,omitzero"`
 	// Queues are the scanned queues, oldest message first.
 	Queues []queuescan.Queue `json:"queues,omitempty"`
 }
@@ -112,8 +114,9 @@ type renewer struct {
 	renewErr      error // from the inbox table, as opposed to a queue
 }
 
-// renew scans the queues, renews the records of their messages and, if the scan is complete, advances
-// the lease. An incomplete scan is reported, but is not an error: the old safe cutoff stays valid.
+// renew scans the queues, renews the records of their messages and, if every readable message was
+// renewed, stores the scan in the lease. An incomplete scan is reported, but is not an error: the old
+// safe cutoff stays valid.
 func (r *run) renew(ctx context.Context) error {
 	// Extend the time limit by the duration of the scan. A scan cannot be continued by the next run, so
 	// it does not count towards MaxDuration.
@@ -140,9 +143,9 @@ func (r *run) renew(ctx context.Context) error {
 		return err
 	}
 
-	if report.Problem == "" && !r.options.DryRun {
+	if (report.Problem == "" || report.Unreadable > 0) && !r.options.DryRun {
 		if err = n.advanceLease(ctx, sources); errors.Is(err, lease.ErrSwallowed) {
-			report.Problem = err.Error()
+			report.Problem, report.Unreadable, report.FirstUnreadable = err.Error(), 0, ""
 		} else if err != nil {
 			return fmt.Errorf("store the safe cutoff in %s: %w", r.table.name, err)
 		}
@@ -283,7 +286,14 @@ func (n *renewer) advanceLease(ctx context.Context, sources []string) error {
 	}
 	renewal := n.options.Renewal
 	advance := func(state redelivery.ScanState, now time.Time) redelivery.ScanState {
-		return renewal.Policy.Advance(state, redelivery.Scan{Start: n.start, End: now, ExceedsMaxAge: n.exceedsMaxAge})
+		policy := renewal.Policy
+		next := policy.Advance(state, redelivery.Scan{
+			Start: n.start, End: now, ExceedsMaxAge: n.exceedsMaxAge, Unreadable: n.unreadable > 0,
+		})
+		if next.LastLate.After(state.LastLate) {
+			n.report.Scan.MissedDeadline = policy.Deadline(state, policy.ApplicationPeriod).Truncate(time.Second)
+		}
+		return next
 	}
 	// Reset the write counter, which does not observe the following lease update. The pacer would
 	// otherwise attribute that write to another session, and slow the deletion down.

@@ -108,7 +108,7 @@ func TestPrune_RenewsAtOnceAndDeletesAfterTheHold(t *testing.T) {
 			i.expect(report, ResultDone, ReasonHeld, 0)
 			must.Equal(t, report.Scan.RecordsRenewed, 1)
 			must.Equal(t, report.Scan.Queues[0].Source, "public.messenger_messages")
-			must.Contain(t, report.Message, "on hold until the first run after")
+			must.Contain(t, report.Message, "on hold until a run after")
 			i.expect(i.prune(o), ResultDone, ReasonHeld, 0)
 
 			i.scannedAgo(blue, time.Minute)
@@ -179,7 +179,6 @@ func TestPrune_IncompleteScanDoesNotAdvanceTheLease(t *testing.T) {
 		problem string
 	}{
 		"missing table":    {func(i *inbox) { i.exec("DROP TABLE messenger_messages") }, `no table "messenger_messages"`},
-		"unreadable id":    {func(i *inbox) { i.enqueue("<order/>", 0) }, `row 2 of queue "failed" in public.messenger_messages`},
 		"swallowed UPDATE": {trigger("RETURN NULL"), "a trigger discards"},
 		"reverted UPDATE":  {trigger("RETURN OLD"), "a trigger discards"},
 		"locked record": {func(i *inbox) {
@@ -194,9 +193,25 @@ func TestPrune_IncompleteScanDoesNotAdvanceTheLease(t *testing.T) {
 			report := i.prune(o)
 			i.expect(report, ResultDone, ReasonHeld, 0)
 			must.Contain(t, report.Scan.Problem, test.problem)
-			must.Equal(t, i.scanState(), redelivery.ScanState{})
+			must.Equal(t, i.scanState().LastScan, time.Time{})
 		})
 	}
+}
+
+func TestPrune_UnreadableMessageMeetsDeadlineButHoldsCutoff(t *testing.T) {
+	t.Parallel()
+	i, o := newApplication(t)
+	o.Renewal.MaxAge, o.Renewal.Policy.Declared = 5*day, week
+	i.enqueue("<order/>", 40*day)
+	report := i.prune(o)
+	i.expect(report, ResultDone, ReasonHeld, 0)
+	must.Contain(t, report.Scan.Problem, `row 2 of queue "failed" in public.messenger_messages`)
+	must.Equal(t, report.Scan.Unreadable, 1)
+	must.Equal(t, i.scanState().LastScan.IsZero(), false, "the scan is not stored")
+
+	// The messages are redispatched to a broker, so that nothing contradicts maxAge any more.
+	i.exec("DELETE FROM messenger_messages")
+	i.expect(i.prune(o), ResultDone, ReasonHeld, 0)
 }
 
 func TestPrune_FallsBackToDeclaredMaxAge(t *testing.T) {
@@ -333,7 +348,7 @@ func TestPrune_ReleasesScanForMigrationOfBothTables(t *testing.T) {
 	must.Succeed(t, <-migrated)
 	i.expect(report, ResultTimeLimit, ReasonLockTimeout, 0)
 	must.Contain(t, report.Scan.Problem, "another session has locked")
-	must.Equal(t, i.scanState(), redelivery.ScanState{})
+	must.Equal(t, i.scanState().LastScan, time.Time{})
 }
 
 func TestPrune_DryRunWritesNothing(t *testing.T) {

@@ -5,13 +5,17 @@ import (
 	"time"
 )
 
-// maxThreshold limits renewal to two rewrites of a record per day.
-const maxThreshold = 12 * time.Hour
+const (
+	// maxThreshold limits renewal to two rewrites of a record per day.
+	maxThreshold = 12 * time.Hour
+	// maxGaps limits the size of a ScanState.
+	maxGaps = 6
+)
 
 // Scans describes how the scanned queues are read. The zero value means that no queue is scanned.
 type Scans struct {
-	// Interval is the longest time from the start of one complete scan to the end of the next. If
-	// scans are further apart, there is a gap, during which records may have missed their renewal.
+	// Interval is the time from the start of one scan to the end of the next that the window allows
+	// for. It does not depend on the schedule. A longer time is a Gap.
 	Interval time.Duration
 	// Threshold is the age at which the record of a waiting message is renewed.
 	Threshold time.Duration
@@ -19,11 +23,12 @@ type Scans struct {
 	OneSnapshot bool
 }
 
-// NewScans derives the scan settings from the time between two runs. The threshold and the
-// allowance for late runs scale with the tolerated downtime, so that short windows stay short.
-func NewScans(period, maxDowntime time.Duration, oneSnapshot bool) Scans {
+// NewScans derives the scan settings. The threshold and the interval scale with the
+// tolerated downtime, so that short windows stay short.
+func NewScans(maxDowntime time.Duration, oneSnapshot bool) Scans {
 	threshold := min(maxThreshold, maxDowntime/2)
-	return Scans{Interval: add(period, max(period/2, threshold/6)), Threshold: threshold, OneSnapshot: oneSnapshot}
+	interval := max(threshold*3/16, time.Second) // 2h15m by default
+	return Scans{Interval: interval, Threshold: threshold, OneSnapshot: oneSnapshot}
 }
 
 // RequireWithRenewal is like Require but accounts for scanned transports. Windows start at a
@@ -79,15 +84,15 @@ func (w Window) sumOf(termNames ...string) time.Duration {
 // two scans, so that its record is never renewed.
 func (w Window) unseenRoute(windows []Window) time.Duration {
 	var result time.Duration
-	for _, earlier := range windows {
-		if !earlier.Counts() || earlier.sumOf(TermScanInterval) == 0 {
+	for _, other := range windows {
+		if !other.Counts() || other.sumOf(TermScanInterval) == 0 {
 			continue
 		}
 		// Omit the time in unscanned failure transports. Their maxAge includes redispatches, so the
 		// earlier window already covers that time.
-		route := earlier.sum() - earlier.sumOf(TermFailureStay, TermRedispatch, TermRenewal)
+		route := other.sum() - other.sumOf(TermFailureStay, TermRedispatch, TermRenewal)
 		for _, once := range []string{TermDowntime, TermReplay} { // These count once, with the larger value.
-			route -= min(earlier.sumOf(once), w.sumOf(once))
+			route -= min(other.sumOf(once), w.sumOf(once))
 		}
 		result = max(result, route)
 	}
@@ -97,24 +102,27 @@ func (w Window) unseenRoute(windows []Window) time.Duration {
 // RenewalPolicy holds the durations from which Advance computes the safe cutoff, the timestamp
 // before which records may be deleted.
 type RenewalPolicy struct {
-	// Interval and Threshold are copied from Scans.
-	Interval  time.Duration `json:"interval"`
-	Threshold time.Duration `json:"threshold"`
+	// Interval, Threshold and OneSnapshot are copied from Scans.
+	Interval    time.Duration `json:"interval"`
+	Threshold   time.Duration `json:"threshold"`
+	OneSnapshot bool          `json:"oneSnapshot,omitempty"`
 	// Lag is how far the safe cutoff trails the start of a scan. It is the greatest age that a
 	// required record can have if scans were at most Interval apart. If 0, the window is unbounded and
 	// the cutoff never advances.
 	Lag time.Duration `json:"lag,omitempty"`
-	// Hold is how long a message that a scan missed can remain outside the scanned queues. After a
-	// late scan, the safe cutoff is held back for this long.
+	// Hold is how long a message that a scan missed can remain outside the scanned queues.
 	Hold time.Duration `json:"hold,omitempty"`
 	// Declared is the retention required without renewal, based on the declared maxAge. It is 0 if
 	// that retention is unbounded or exceeds the effective retention.
 	Declared time.Duration `json:"declared,omitempty"`
+	// ApplicationPeriod is the retention by which Advance recognizes a late scan. If 0, no scan is late.
+	ApplicationPeriod time.Duration `json:"applicationPeriod,omitempty"`
 }
 
-// RenewalPolicy returns the policy for a result of RequireWithRenewal. Declared is left unset.
+// RenewalPolicy returns the policy for a result of RequireWithRenewal. Declared and
+// ApplicationPeriod are left unset.
 func (r Requirement) RenewalPolicy(marginPercent int64) RenewalPolicy {
-	p := RenewalPolicy{Interval: r.Scans.Interval, Threshold: r.Scans.Threshold}
+	p := RenewalPolicy{Interval: r.Scans.Interval, Threshold: r.Scans.Threshold, OneSnapshot: r.Scans.OneSnapshot}
 	required, bounded := r.WithMargin(marginPercent)
 	if !bounded {
 		return p
@@ -122,74 +130,175 @@ func (r Requirement) RenewalPolicy(marginPercent int64) RenewalPolicy {
 	p.Lag = required - p.Interval // The cutoff must stay valid for one interval, until the next scan.
 	p.Hold = p.Lag - p.Threshold - p.Interval
 	if r.Scans.OneSnapshot { // a scan can miss only a copy in a worker's memory
-		p.Hold, _ = Requirement{Bounded: true, Required: r.inMemory}.WithMargin(marginPercent)
+		inMemory, _ := Requirement{Bounded: true, Required: r.inMemory}.WithMargin(marginPercent)
+		p.Hold = min(p.Hold, inMemory)
 	}
 	return p
 }
 
-// Scan is a complete scan: every queue was read, and every matching record was renewed.
+// Scan is a scan that read every queue and renewed the record of every message with a readable id.
 type Scan struct {
 	// Start and End are read from the database's clock.
 	Start, End time.Time
 	// ExceedsMaxAge reports that the scan saw a message older than a declared maxAge.
 	ExceedsMaxAge bool
+	// Unreadable reports that the scan saw a message without a readable id that no maxAge covers.
+	Unreadable bool
 }
 
-// ScanState is the accumulated result of the complete scans of a set of queues. The zero value
-// means that no scan has completed.
+// Gap runs from the start of one scan to the end of the next, if that is longer than the interval.
+// A message can wait in a queue for all of that time without a renewal.
+type Gap struct {
+	Start, End time.Time
+	// Length is End minus Start. If the Gap stands for several joined ones, it is the longest of them.
+	Length time.Duration
+}
+
+// ScanState is the accumulated result of the scans of a set of queues. The zero value means that no
+// scan has completed.
 type ScanState struct {
-	// LastScan is the start of the last complete scan.
+	// LastScan is the start of the last scan.
 	LastScan time.Time
 	// SafeCutoff is the timestamp below which records are no longer needed. If zero, any record may
 	// be needed.
 	SafeCutoff time.Time
-	// HoldUntil is the time from which a scan advances SafeCutoff again. If zero, there is no hold.
+	// HoldUntil is the earliest time at which a scan advances SafeCutoff again. It is set while a
+	// needed record can have any age: after the first scan, and after an unreadable message.
 	HoldUntil time.Time
+	// LastUnreadable is the start of the last scan with Scan.Unreadable.
+	LastUnreadable time.Time
+	// LastLate is the start of the last scan that missed its deadline.
+	LastLate time.Time
+	// Gaps are the gaps that still affect the cutoff, oldest first.
+	Gaps []Gap
 }
 
-// Advance returns the state after a complete scan.
+// Advance returns the state after a scan.
 func (p RenewalPolicy) Advance(state ScanState, scan Scan) ScanState {
 	if p.Lag == 0 {
 		return ScanState{}
 	}
-	// During a gap, a message may have left a queue without its record being renewed.
-	gap := scan.End.Sub(state.LastScan) > p.Interval || scan.Start.Before(state.LastScan)
+	// An unreadable message may have stayed in its queue until just before the next scan.
+	hold := state.LastScan.IsZero() || scan.Unreadable || !state.LastUnreadable.Before(state.LastScan)
+	state.Gaps = slices.Clone(state.Gaps)
+	switch {
+	case state.LastScan.IsZero():
+	case scan.Start.Before(state.LastScan): // The clock was set back.
+		hold = true
+		state.Gaps = slices.DeleteFunc(state.Gaps, func(g Gap) bool { return g.End.After(scan.End) })
+		state.LastUnreadable, state.LastLate = earlier(state.LastUnreadable, scan.Start), earlier(state.LastLate, scan.Start)
+	case scan.End.Sub(state.LastScan) > p.Interval:
+		if p.ApplicationPeriod > 0 && scan.End.After(p.Deadline(state, p.ApplicationPeriod)) {
+			state.LastLate = scan.Start
+		}
+		state.Gaps = append(state.Gaps, Gap{Start: state.LastScan, End: scan.End, Length: scan.End.Sub(state.LastScan)})
+	}
 	state.LastScan = scan.Start
-	if gap {
+	if scan.Unreadable {
+		state.LastUnreadable = scan.Start
+	}
+	if hold {
 		state.HoldUntil = scan.End.Add(p.Hold)
-	} else if !scan.Start.Before(state.HoldUntil) {
+		if !state.LastUnreadable.IsZero() { // The message can fail again, which restarts its maxAge.
+			state.HoldUntil = scan.End.Add(max(p.Hold, p.Declared))
+		}
+	} else if !scan.Start.Add(-p.unseenStay(state)).Before(state.HoldUntil) {
 		state.HoldUntil = time.Time{}
 	}
-	if p.Declared > 0 && !scan.ExceedsMaxAge {
-		state.SafeCutoff = later(state.SafeCutoff, scan.Start.Add(-p.Declared))
-	}
-	// The cutoff moves backwards if the window has grown, even during a hold. It trails by Declared
-	// too, because the record of a message without a readable id is never renewed.
-	if cutoff := scan.Start.Add(-max(p.Lag, p.Declared)); state.HoldUntil.IsZero() || cutoff.Before(state.SafeCutoff) {
-		state.SafeCutoff = cutoff
-	}
+	left := p.leftQueue(state)
+	state.Gaps = limitGaps(slices.DeleteFunc(state.Gaps, func(g Gap) bool { return !g.End.After(left) }))
+	state.SafeCutoff = p.safeCutoff(state, scan)
 	return state
+}
+
+func (p RenewalPolicy) safeCutoff(state ScanState, scan Scan) time.Time {
+	// This limit moves the cutoff backwards if the window has grown, even during a hold. It includes
+	// Declared, because the record of a message without a readable id is never renewed.
+	limit := scan.Start.Add(-max(p.Lag, p.Declared))
+	switch {
+	case state.HoldUntil.IsZero():
+		return earlier(limit, p.oldestNeeded(state))
+	case p.Declared > 0 && !scan.ExceedsMaxAge && state.LastUnreadable.IsZero():
+		return limit
+	default:
+		return earlier(limit, state.SafeCutoff)
+	}
+}
+
+// unseenStay returns how long a message that the last scan missed can have waited in a queue between
+// two scans, in addition to Hold. Only one such stay is assumed to be longer than the interval.
+func (p RenewalPolicy) unseenStay(state ScanState) (longest time.Duration) {
+	if p.OneSnapshot { // Only the last scan can have missed the message.
+		return 0
+	}
+	for _, g := range state.Gaps {
+		if g.End.After(state.LastScan.Add(-p.Hold)) {
+			longest = max(longest, g.Length)
+		}
+	}
+	return longest
+}
+
+// leftQueue returns the earliest time at which a message that can still be redelivered left the queue
+// in which a scan last saw it.
+func (p RenewalPolicy) leftQueue(state ScanState) time.Time {
+	return state.LastScan.Add(-p.Hold).Add(-p.unseenStay(state))
+}
+
+// oldestNeeded returns the earliest timestamp of a needed record: the start of the last scan that
+// ended before leftQueue, minus the threshold.
+func (p RenewalPolicy) oldestNeeded(state ScanState) time.Time {
+	left := p.leftQueue(state)
+	seen := left.Add(-p.Interval)
+	for _, g := range state.Gaps {
+		if g.End.After(left) {
+			seen = earlier(seen, later(g.Start, left.Add(-g.Length)))
+		}
+	}
+	return seen.Add(-p.Threshold)
+}
+
+// limitGaps joins the two shortest neighbors if there are too many gaps. That only keeps records
+// longer.
+func limitGaps(gaps []Gap) []Gap {
+	if len(gaps) <= maxGaps {
+		return gaps
+	}
+	joined := func(i int) Gap {
+		return Gap{Start: gaps[i].Start, End: gaps[i+1].End, Length: max(gaps[i].Length, gaps[i+1].Length)}
+	}
+	shortest := 0
+	for i := range len(gaps) - 1 {
+		if joined(i).Length < joined(shortest).Length {
+			shortest = i
+		}
+	}
+	return slices.Replace(gaps, shortest, shortest+2, joined(shortest))
 }
 
 // Deadline returns the time by which the next scan must complete, so that the application's
 // garbage collection cannot delete a needed record. It does not cover messages that left their
-// queue before the first scan. state.LastScan must be set.
-//
-// If the safe cutoff is unset or may derive from a declared maxAge, the deadline is based on the
-// last scan. Such a deadline can be too late if scans are interrupted again before state.HoldUntil.
+// queue before the first scan or before a late one. state.LastScan must be set.
 func (p RenewalPolicy) Deadline(state ScanState, applicationPeriod time.Duration) time.Time {
-	cutoff := state.SafeCutoff
-	if cutoff.IsZero() || p.Declared > 0 {
-		cutoff = state.LastScan.Add(-p.Lag)
+	collected := later(p.oldestNeeded(state), state.LastLate.Add(-p.Threshold)).Add(applicationPeriod)
+
+	// A scan that ends a gap does not move oldestNeeded past that gap until Hold has passed. Until
+	// then, and for one more scan, a record can be as old as both that gap and an earlier one.
+	earlierGap := p.Interval
+	for _, g := range state.Gaps {
+		if !g.Start.Before(state.LastLate) {
+			earlierGap = max(earlierGap, g.Length)
+		}
 	}
-	collected := cutoff.Add(applicationPeriod)
-	withoutGap := state.LastScan.Add(p.Interval)
-	if collected.Before(withoutGap) {
-		return collected
+	longestGap := applicationPeriod - p.Threshold - earlierGap - p.Hold - p.Interval
+	return earlier(collected, state.LastScan.Add(max(p.Interval, longestGap)))
+}
+
+func earlier(a, b time.Time) time.Time {
+	if a.Before(b) {
+		return a
 	}
-	// A scan that completes after withoutGap starts a hold. The application must not delete the
-	// records until that hold has ended and one more scan has completed.
-	return later(withoutGap, collected.Add(-p.Hold).Add(-p.Interval))
+	return b
 }
 
 func later(a, b time.Time) time.Time {

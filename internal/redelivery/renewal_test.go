@@ -1,6 +1,7 @@
 package redelivery
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
@@ -26,15 +27,32 @@ func stockTransports(workQueue Type) []Transport {
 	}
 }
 
+// withGaps adds gaps, given as pairs of start and end.
+func (s ScanState) withGaps(hours ...time.Duration) ScanState {
+	for i := 0; i < len(hours); i += 2 {
+		s.Gaps = append(s.Gaps, Gap{Start: atHour(hours[i]), End: atHour(hours[i+1]), Length: (hours[i+1] - hours[i]) * hour})
+	}
+	return s
+}
+
+func (s ScanState) unreadableAt(hours time.Duration) ScanState {
+	s.LastUnreadable = atHour(hours)
+	return s
+}
+
+func (s ScanState) lateAt(hours time.Duration) ScanState {
+	s.LastLate = atHour(hours)
+	return s
+}
+
 func TestNewScans(t *testing.T) {
-	for name, test := range map[string]struct{ period, downtime, interval, threshold time.Duration }{
-		"defaults":      {15 * time.Minute, 24 * hour, 135 * time.Minute, 12 * hour},
-		"daily":         {24 * hour, 24 * hour, 36 * hour, 12 * hour},
-		"long downtime": {hour, 240 * hour, 3 * hour, 12 * hour},
-		"short windows": {time.Minute, 2 * time.Second, 90 * time.Second, time.Second},
+	for name, test := range map[string]struct{ downtime, interval, threshold time.Duration }{
+		"defaults":      {24 * hour, 135 * time.Minute, 12 * hour},
+		"long downtime": {240 * hour, 135 * time.Minute, 12 * hour},
+		"short windows": {2 * time.Second, time.Second, time.Second},
 	} {
 		want := Scans{Interval: test.interval, Threshold: test.threshold, OneSnapshot: true}
-		must.Equal(t, NewScans(test.period, test.downtime, true), want, name)
+		must.Equal(t, NewScans(test.downtime, true), want, name)
 	}
 }
 
@@ -77,7 +95,7 @@ func TestRequire_CountsFailureQueueOfUncoveredTransport(t *testing.T) {
 		{Name: "mail", Type: Doctrine, FailureTransport: "mail_failed"},
 		{Name: "mail_failed", Type: Doctrine, MaxAge: Declared(720 * hour), Scanned: true},
 	}
-	scans := NewScans(15*time.Minute, DefaultMaxDowntime, false)
+	scans := NewScans(DefaultMaxDowntime, false)
 	for name, test := range map[string]struct {
 		requirement Requirement
 		deciding    string
@@ -105,58 +123,87 @@ func TestRenewalPolicy_Durations(t *testing.T) {
 	} {
 		scans := Scans{Interval: 2 * hour, Threshold: 12 * hour, OneSnapshot: test.oneSnapshot}
 		r := Requirement{Bounded: test.bounded, Required: 100 * hour, Scans: scans, inMemory: hour}
-		want := RenewalPolicy{Interval: 2 * hour, Threshold: 12 * hour, Lag: test.lag, Hold: test.hold}
+		want := RenewalPolicy{Interval: 2 * hour, Threshold: 12 * hour, OneSnapshot: test.oneSnapshot, Lag: test.lag, Hold: test.hold}
 		must.Equal(t, r.RenewalPolicy(10), want, name)
 	}
 }
 
+func testPolicy() RenewalPolicy {
+	return RenewalPolicy{Interval: 3 * hour, Threshold: 17 * hour, Lag: 50 * hour, Hold: 30 * hour, ApplicationPeriod: 168 * hour}
+}
+
+// Every scan runs from hour 200 to hour 201.
 func TestAdvance(t *testing.T) {
 	for name, test := range map[string]struct {
-		before, want  ScanState
-		declared      time.Duration
-		exceedsMaxAge bool
+		before, want                           ScanState
+		declared                               time.Duration
+		exceedsMaxAge, unreadable, oneSnapshot bool
 	}{
-		"first scan":             {want: scanState(200, 0, 231)},
-		"longest regular scan":   {before: scanState(198, 148, 0), want: scanState(200, 150, 0)},
-		"gap":                    {before: scanState(197, 147, 0), want: scanState(200, 147, 231)},
-		"gap during a hold":      {before: scanState(197, 100, 210), want: scanState(200, 100, 231)},
+		"first scan":           {want: scanState(200, 0, 231)},
+		"longest regular scan": {before: scanState(198, 148, 0), want: scanState(200, 150, 0)},
+		"gap":                  {before: scanState(191, 141, 0), want: scanState(200, 140, 0).withGaps(191, 201)},
+		"gap, one snapshot":    {oneSnapshot: true, before: scanState(191, 141, 0), want: scanState(200, 150, 0).withGaps(191, 201)},
+		"two gaps": {
+			before: scanState(191, 120, 0).withGaps(145, 165), want: scanState(200, 128, 0).withGaps(145, 165, 191, 201),
+		},
+		"gap has passed":         {before: scanState(199, 129, 0).withGaps(150, 170), want: scanState(200, 150, 0)},
+		"gap during a hold":      {before: scanState(191, 100, 195), want: scanState(200, 100, 195).withGaps(191, 201)},
+		"gap after a hold":       {before: scanState(191, 100, 190), want: scanState(200, 140, 0).withGaps(191, 201)},
+		"late scan":              {before: scanState(80, 30, 0), want: scanState(200, 29, 0).withGaps(80, 201).lateAt(200)},
 		"starts during the hold": {before: scanState(199, 100, 201), want: scanState(200, 100, 201)},
 		"starts after the hold":  {before: scanState(199, 100, 200), want: scanState(200, 150, 0)},
-		"clock moved backwards":  {before: scanState(205, 155, 0), want: scanState(200, 150, 231)},
-		"window has grown":       {before: scanState(199, 180, 210), want: scanState(200, 150, 210)},
-		"declared maxAge":        {declared: 80, want: scanState(200, 120, 231)},
-		"contradicted maxAge":    {declared: 80, exceedsMaxAge: true, want: scanState(200, 0, 231)},
-		"gap, declared maxAge":   {declared: 80, before: scanState(197, 117, 0), want: scanState(200, 120, 231)},
-		"regular scan, maxAge":   {declared: 80, before: scanState(199, 119, 0), want: scanState(200, 120, 0)},
+		"clock moved backwards": {
+			before: scanState(215, 155, 0).withGaps(199, 215).lateAt(215).unreadableAt(215),
+			want:   scanState(200, 150, 231).lateAt(200).unreadableAt(200),
+		},
+		"window has grown":     {before: scanState(199, 180, 210), want: scanState(200, 150, 210)},
+		"declared maxAge":      {declared: 80, want: scanState(200, 120, 231)},
+		"contradicted maxAge":  {declared: 80, exceedsMaxAge: true, want: scanState(200, 0, 231)},
+		"regular scan, maxAge": {declared: 80, before: scanState(199, 119, 0), want: scanState(200, 120, 0)},
+		"unreadable":           {unreadable: true, before: scanState(199, 149, 0), want: scanState(200, 149, 231).unreadableAt(200)},
+		"unreadable has left": {
+			declared: 80, before: scanState(199, 100, 280).unreadableAt(199), want: scanState(200, 100, 281).unreadableAt(199),
+		},
+		"hold after unreadable ends": {
+			before: scanState(199, 100, 200).unreadableAt(168), want: scanState(200, 150, 0).unreadableAt(168),
+		},
 	} {
-		p := RenewalPolicy{Interval: 3 * hour, Lag: 50 * hour, Hold: 30 * hour, Declared: test.declared * hour}
-		scan := Scan{Start: atHour(200), End: atHour(201), ExceedsMaxAge: test.exceedsMaxAge}
-		must.Equal(t, p.Advance(test.before, scan), test.want, name)
-		must.Equal(t, RenewalPolicy{}.Advance(test.before, scan), ScanState{}, name+", unbounded")
+		p := testPolicy()
+		p.Declared, p.OneSnapshot = test.declared*hour, test.oneSnapshot
+		scan := Scan{Start: atHour(200), End: atHour(201), ExceedsMaxAge: test.exceedsMaxAge, Unreadable: test.unreadable}
+		must.Equal(t, fmt.Sprint(p.Advance(test.before, scan)), fmt.Sprint(test.want), name)
+		must.Equal(t, fmt.Sprint(RenewalPolicy{}.Advance(test.before, scan)), fmt.Sprint(ScanState{}), name+", unbounded")
 	}
+}
+
+func TestAdvance_JoinsShortestGaps(t *testing.T) {
+	before := scanState(195, 100, 0).withGaps(160, 170, 170, 176, 177, 181, 181, 186, 186, 192, 191, 195)
+	want := ScanState{}.withGaps(160, 170, 170, 176, 177, 186, 186, 192, 191, 195, 195, 201).Gaps
+	want[2].Length = 5 * hour
+	must.EqualList(t, testPolicy().Advance(before, Scan{Start: atHour(200), End: atHour(201)}).Gaps, want)
 }
 
 func TestDeadline(t *testing.T) {
 	for name, test := range map[string]struct {
-		state                  ScanState
-		declared, period, want time.Duration
+		state        ScanState
+		period, want time.Duration
 	}{
-		"regular scans":                {scanState(200, 150, 0), 0, 168, 285},
-		"first hold":                   {scanState(200, 0, 231), 0, 168, 285},
-		"first hold, declared maxAge":  {scanState(200, 32, 231), 168, 168, 285},
-		"hold after a gap":             {scanState(200, 100, 231), 0, 168, 235},
-		"no time for a gap":            {scanState(200, 150, 0), 0, 60, 203},
-		"hold after a missed deadline": {scanState(200, 10, 231), 0, 168, 178},
+		"regular scans":      {scanState(200, 150, 0), 168, 315},
+		"first hold":         {scanState(200, 0, 231), 168, 315},
+		"unreadable message": {scanState(200, 10, 231).unreadableAt(200), 168, 315},
+		"after a gap":        {scanState(200, 90, 0).withGaps(140, 200), 168, 258},
+		"after two gaps":     {scanState(200, 83, 0).withGaps(100, 150, 160, 200), 168, 251},
+		"no time for a gap":  {scanState(200, 150, 0), 53, 203},
+		"after a late scan":  {scanState(200, 10, 0).withGaps(60, 200).lateAt(200), 168, 315},
 	} {
-		p := RenewalPolicy{Interval: 3 * hour, Lag: 50 * hour, Hold: 30 * hour, Declared: test.declared * hour}
-		must.Equal(t, p.Deadline(test.state, test.period*hour), atHour(test.want), name)
+		must.Equal(t, testPolicy().Deadline(test.state, test.period*hour), atHour(test.want), name)
 	}
 }
 
 func TestDeadline_DefaultsTolerateWeekendOutage(t *testing.T) {
 	const period, weekend = 15 * time.Minute, 63 * hour
-	for workQueue, documented := range map[Type]time.Duration{Doctrine: 121 * hour, AMQP: 71 * hour} {
-		scans := NewScans(period, DefaultMaxDowntime, workQueue == Doctrine)
+	for workQueue, documented := range map[Type]time.Duration{Doctrine: 151 * hour, AMQP: 111 * hour} {
+		scans := NewScans(DefaultMaxDowntime, workQueue == Doctrine)
 		p := RequireWithRenewal(stockTransports(workQueue), scans).RenewalPolicy(10)
 		for _, p.Declared = range []time.Duration{0, DefaultInboxRetention} {
 			var state ScanState

@@ -79,7 +79,7 @@ func TestRenewal_ModelDetectsMutations(t *testing.T) {
 	}{
 		"no renewal":            {onDoctrine, noRenewal, "the pruner"},
 		"no renewal, suspended": {suspended, noRenewal, "Symfony's GC"},
-		"no gap rule":           {onAMQP, func(m *renewalModel) { m.options.Renewal.Policy.Interval = 365 * day }, "the pruner"},
+		"no gap rule":           {onAMQP, func(m *renewalModel) { m.hideGaps = true }, "the pruner"},
 		"missed deadline":       {onDoctrine, func(m *renewalModel) { m.overrun = 7 * day }, "Symfony's GC"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -110,6 +110,7 @@ type renewalModel struct {
 	options          pruner.Options
 	renewal          pruner.Renewal // unaffected by mutations of options
 	overrun          time.Duration  // by how much an outage may exceed the deadline
+	hideGaps         bool           // every scan seems to follow the previous one at once
 
 	// Times count from the start of the episode.
 	now, deadline, outageUntil        time.Duration
@@ -139,7 +140,7 @@ func newRenewalModel(t *testing.T, server *pgtest.Server, d deployment, seed uin
 		{Name: "orders", Type: d.workQueue, Inbox: true, FailureTransport: "failed"},
 		{Name: "billing", Type: d.workQueue, Inbox: true, FailureTransport: "failed"},
 		{Name: "failed", Type: redelivery.Doctrine, Scanned: true},
-	}, redelivery.NewScans(step, redelivery.DefaultMaxDowntime, d.workQueue == redelivery.Doctrine))
+	}, redelivery.NewScans(redelivery.DefaultMaxDowntime, d.workQueue == redelivery.Doctrine))
 	m.renewal = pruner.Renewal{
 		Scope:  "model",
 		Policy: requirement.RenewalPolicy(0),
@@ -182,12 +183,13 @@ func (m *renewalModel) play() error {
 	return nil
 }
 
-// settle empties the work queues and prunes, without Symfony's GC, until the retention has passed.
+// settle empties the work queues and prunes, without Symfony's GC, until the retention and two
+// gaps have passed.
 func (m *renewalModel) settle() {
 	m.exec("DELETE FROM messenger_messages WHERE queue_name <> 'failed'")
 	m.messages = slices.DeleteFunc(m.messages, func(msg *message) bool { return msg.queue != "failed" })
 	m.options.RenewOnly = false
-	for end := m.now + m.options.Retention + step; m.now < end; m.advance() {
+	for end := m.now + m.options.Retention + 3*step; m.now < end; m.advance() {
 		m.prune()
 	}
 }
@@ -256,7 +258,14 @@ func (m *renewalModel) advance() {
 		if !state.LastScan.IsZero() {
 			m.deadline = m.now + m.renewal.Policy.Deadline(state, m.applicationPeriod).Sub(now)
 		}
-		for _, at := range []*time.Time{&state.LastScan, &state.SafeCutoff, &state.HoldUntil} {
+		times := []*time.Time{&state.SafeCutoff, &state.HoldUntil}
+		if !m.hideGaps {
+			times = append(times, &state.LastScan)
+		}
+		for i := range state.Gaps {
+			times = append(times, &state.Gaps[i].Start, &state.Gaps[i].End)
+		}
+		for _, at := range times {
 			if !at.IsZero() {
 				*at = at.Add(-step)
 			}

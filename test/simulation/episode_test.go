@@ -17,7 +17,8 @@ const (
 const (
 	pruned      = "pruning deleted a needed record"
 	collected   = "Symfony's garbage collection deleted a needed record"
-	stalled     = "the safe cutoff does not advance although scans are regular"
+	stalled     = "the safe cutoff trails further than the window and the gaps explain"
+	missed      = "a scheduled scan misses its deadline"
 	unreachable = "regular scans cannot meet the deadline although all earlier deadlines were met"
 )
 
@@ -33,6 +34,11 @@ type deployment struct {
 	scans      redelivery.Scans
 	// honorsMaxAge makes messages obey maxAge in scanned queues too.
 	honorsMaxAge bool
+	// unreadable hides the message's id from scans, so that its record is never renewed.
+	unreadable bool
+	// resumes returns the first time from the given one at which scans are scheduled. If nil, scans
+	// are always scheduled and outages are random.
+	resumes func(time.Duration) time.Duration
 
 	policy              redelivery.RenewalPolicy
 	required, retention time.Duration
@@ -57,11 +63,13 @@ type episode struct {
 	handledAt time.Duration
 	deletedBy string // pruned, collected or empty
 	collects  bool   // the deadline covers the record
+	excused   bool   // the record relies on a maxAge that the copy ignores, and no scan has noticed
 
 	state              redelivery.ScanState
 	scanStart, scanEnd time.Duration // the next complete scan
 	regularSince       time.Duration
-	outages            int
+	firstScan          time.Duration
+	longestGap         time.Duration
 	outageOdds         int // an outage follows a scan with probability 1/outageOdds
 
 	transport    string
@@ -75,6 +83,7 @@ type allowances struct {
 	downtime         time.Duration
 	inMemory         bool
 	unseenRedispatch bool
+	longUnseenStay   bool
 	maxAgeEnd        time.Duration // set on entering a queue that relies on maxAge
 	lastDelivery     time.Duration // maxAgeEnd at the time of a redispatch
 }
@@ -86,11 +95,12 @@ func runEpisode(d deployment, seed uint64) *episode {
 	if e.oneIn(2) {
 		e.maxDelayRate = 1
 	}
-	e.outageOdds = 2 << e.rng.IntN(10)
+	e.outageOdds = 1 << e.rng.IntN(11)
 	// The resource is created before or after the record.
 	e.scanStart = time.Duration(e.rng.Int64N(int64(4*d.required))) - 2*d.required
 	e.scanEnd = e.scanStart + e.upTo(d.scans.Interval/2)
-	e.regularSince = e.scanEnd
+	e.regularSince, e.firstScan = e.scanEnd, e.scanEnd
+	e.excused = d.policy.Declared > 0 && !d.honorsMaxAge
 
 	route := e.anyRoute()
 	e.holdInMemory(route)
@@ -144,6 +154,7 @@ func (e *episode) visit(s *hop) {
 	}
 	if e.scanned[s.name] && !e.honorsMaxAge && (s.failure || e.scans.OneSnapshot) {
 		e.stayUnbounded()
+		e.countUnseenStay()
 		return
 	}
 	maxAge := s.maxAge
@@ -193,6 +204,18 @@ func (e *episode) stayUnbounded() {
 	}
 }
 
+// countUnseenStay applies the assumption that only one stay that no scan saw is longer than the
+// interval. A second one must end in the last delivery.
+func (e *episode) countUnseenStay() {
+	if e.seen || e.scans.OneSnapshot || e.now-e.visibleSince <= e.scans.Interval {
+		return
+	}
+	if e.used.longUnseenStay {
+		e.used.lastDelivery = min(e.used.lastDelivery, e.now)
+	}
+	e.used.longUnseenStay = true
+}
+
 // holdInMemory leaves the only copy with a worker, after another worker acknowledged the message.
 func (e *episode) holdInMemory(route Route) {
 	e.logEvent("is only in a worker's memory")
@@ -217,7 +240,7 @@ func (e *episode) redispatch() bool {
 }
 
 func (e *episode) needRecord() {
-	if e.deletedBy != "" && e.now <= e.used.lastDelivery {
+	if e.deletedBy != "" && !e.excused && e.now <= e.used.lastDelivery {
 		e.violate(e.deletedBy)
 	}
 }
@@ -253,24 +276,40 @@ func (e *episode) deleteExpired() {
 
 // completeScan sees the copy only if it was visible from the scan's start to its end.
 func (e *episode) completeScan() {
+	scan := redelivery.Scan{Start: epoch.Add(e.scanStart), End: epoch.Add(e.scanEnd)}
 	stale := e.scanStart - e.scans.Threshold
 	if e.visibleSince <= e.scanStart && e.now <= e.used.lastDelivery {
 		e.seen = true
 		if !e.honorsMaxAge {
 			e.used = unused
+			scan.Unreadable, scan.ExceedsMaxAge = e.unreadable, true
+			e.excused = e.excused && e.deletedBy != ""
 		}
-		if e.handledAt < stale && !e.skipRenewal {
+		if e.handledAt < stale && !e.skipRenewal && !e.unreadable {
 			e.handledAt = e.scanStart
 		}
 	}
 	if e.state.LastScan.IsZero() {
 		e.logEvent("first scan")
-		e.collects = e.applicationPeriod > 0 && e.handledAt >= stale
+		e.collects = e.applicationPeriod > 0 && e.handledAt >= stale && (e.honorsMaxAge || !e.unreadable)
+	} else {
+		e.longestGap = max(e.longestGap, scan.End.Sub(e.state.LastScan))
 	}
-	e.state = e.advance(e.policy, e.state, redelivery.Scan{Start: epoch.Add(e.scanStart), End: epoch.Add(e.scanEnd)})
+	e.state = e.advance(e.policy, e.state, scan)
+	e.checkProgress()
+}
 
-	settled := e.honorsMaxAge || e.scanStart-e.regularSince >= max(e.required, e.policy.Hold)
-	if settled && e.state.SafeCutoff.Before(epoch.Add(e.scanStart-e.required)) {
+// checkProgress requires the cutoff to trail by at most the window after regular scans. Otherwise it
+// may also trail by two gaps.
+func (e *episode) checkProgress() {
+	trail, since := e.required, e.regularSince
+	if e.scanStart-since < e.required {
+		trail, since = e.required+2*e.longestGap, e.firstScan
+	}
+	if !e.state.LastUnreadable.IsZero() {
+		since = max(since, e.state.LastUnreadable.Sub(epoch)+2*e.longestGap)
+	}
+	if e.scanStart-since >= trail && e.state.SafeCutoff.Before(epoch.Add(e.scanStart-trail)) {
 		e.violate(stalled)
 	}
 }
@@ -284,16 +323,19 @@ func (e *episode) scheduleScan() {
 		if longestOutage < 0 {
 			e.violate(unreachable)
 		}
-		if e.state.SafeCutoff.IsZero() && e.outages > 0 {
-			longestOutage = 0 // the deadline covers only one outage during the first hold
-		}
 	}
 	e.scanEnd = due - half + 1 + e.upTo(half-1)
-	if longestOutage > 0 && e.oneIn(e.outageOdds) {
+	if e.resumes != nil {
+		e.scanEnd = e.resumes(e.scanEnd)
+		if e.scanEnd > due+longestOutage {
+			e.violate(missed)
+		}
+	} else if longestOutage > 0 && e.oneIn(e.outageOdds) {
 		e.scanEnd = due + e.upTo(longestOutage)
-		e.regularSince = e.scanEnd
-		e.outages++
 		e.logEvent("outage until " + e.scanEnd.String())
+	}
+	if e.scanEnd > due {
+		e.regularSince = e.scanEnd
 	}
 	e.scanStart = e.scanEnd
 	if e.oneIn(2) {

@@ -15,7 +15,6 @@ const episodesPerDeployment = 10
 
 // drawDeployment draws a topology with scanned queues, and configures the operator without a margin.
 func drawDeployment(t *rapid.T) deployment {
-	period := rapid.SampledFrom([]time.Duration{6 * time.Hour, 24 * time.Hour, time.Hour})
 	d := deployment{
 		transports:   topology(t, false),
 		covered:      map[string]bool{},
@@ -24,14 +23,16 @@ func drawDeployment(t *rapid.T) deployment {
 		advance:      redelivery.RenewalPolicy.Advance,
 		deadline:     redelivery.RenewalPolicy.Deadline,
 	}
-	d.scans = redelivery.NewScans(period.Draw(t, "period"), or(d.transports[0].MaxDowntime, maxDowntime),
-		rapid.IntRange(0, 3).Draw(t, "oneSnapshot") == 3)
+	d.scans = redelivery.NewScans(or(d.transports[0].MaxDowntime, maxDowntime), rapid.IntRange(0, 3).Draw(t, "oneSnapshot") == 3)
+	// The rules hold for any interval, and a long one needs fewer scans.
+	d.scans.Interval = rapid.SampledFrom([]time.Duration{9 * time.Hour, 36 * time.Hour, 3 * time.Hour}).Draw(t, "interval")
 	var routed []string
 	for i := range d.transports {
 		tr := &d.transports[i]
 		tr.Scanned = d.scans.OneSnapshot || !isMain(*tr) && rapid.IntRange(0, 3).Draw(t, "scanned") < 3
 		if d.scans.OneSnapshot {
 			tr.Type, tr.SyncRetry, tr.SyncFailureTransport = redelivery.Doctrine, false, false
+			tr.ReplayWindow = zero() // A replayed message is in no snapshot.
 		}
 		if isMain(*tr) {
 			routed = append(routed, tr.Name)
@@ -58,13 +59,21 @@ func (d *deployment) configure(transports []redelivery.Transport) {
 	d.retention = d.required
 }
 
+// exceedMaxAge makes the operator rely on a maxAge that an unreadable message exceeds.
+func (d *deployment) exceedMaxAge() {
+	d.unreadable, d.retention, d.policy.Declared = true, 0, d.required
+}
+
 func TestRenewal_KeepsNeededRecords(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		d, seed := drawDeployment(t), rapid.Uint64().Draw(t, "seed")
 		if rapid.Bool().Draw(t, "shared") {
 			d.retention = 0 // another resource prunes the transport, limited only by the safe cutoff
 		}
-		d.skipRenewal = d.honorsMaxAge && rapid.Bool().Draw(t, "unreadable")
+		d.unreadable = rapid.IntRange(0, 2).Draw(t, "unreadable") == 2
+		if d.unreadable && !d.honorsMaxAge && rapid.Bool().Draw(t, "exceedsMaxAge") {
+			d.exceedMaxAge()
+		}
 		for i := range uint64(episodesPerDeployment) {
 			if e := runEpisode(d, seed+i); e.violation != "" {
 				t.Fatal(e)
@@ -109,13 +118,54 @@ func TestRenewal_DetectsMissingRules(t *testing.T) {
 	}{
 		"no renewal":             {pruned, func(d *deployment) { d.skipRenewal = true }},
 		"no renewal, no pruning": {collected, func(d *deployment) { d.skipRenewal, d.retention = true, never }},
-		"every scan ends a gap":  {stalled, func(d *deployment) { d.policy.Interval = 0 }},
 		"no gap rule": {pruned, func(d *deployment) {
 			d.advance = func(p policy, s state, scan redelivery.Scan) state {
 				if !s.LastScan.IsZero() {
 					s.LastScan = scan.Start
 				}
 				return p.Advance(s, scan)
+			}
+		}},
+		"no unseen stay": {pruned, func(d *deployment) { d.policy.OneSnapshot = true }},
+		"only the last gap counts": {pruned, func(d *deployment) {
+			d.advance = func(p policy, s state, scan redelivery.Scan) state {
+				if scan.End.Sub(s.LastScan) > p.Interval {
+					s.Gaps = nil
+				}
+				return p.Advance(s, scan)
+			}
+		}},
+		"every gap restarts the hold": {stalled, func(d *deployment) {
+			d.advance = func(p policy, s state, scan redelivery.Scan) state {
+				if scan.End.Sub(s.LastScan) > p.Interval {
+					s.HoldUntil = scan.End.Add(p.Hold)
+				}
+				return p.Advance(s, scan)
+			}
+		}},
+		"no hold for an unreadable message": {pruned, func(d *deployment) {
+			d.unreadable = true
+			d.advance = func(p policy, s state, scan redelivery.Scan) state {
+				scan.Unreadable = false
+				return p.Advance(s, scan)
+			}
+		}},
+		"hold starts before the unreadable message has left": {pruned, func(d *deployment) {
+			d.unreadable = true
+			d.advance = func(p policy, s state, scan redelivery.Scan) state {
+				s.LastUnreadable = time.Time{}
+				return p.Advance(s, scan)
+			}
+		}},
+		"maxAge is trusted again once the unreadable message has left": {pruned, func(d *deployment) {
+			if !d.honorsMaxAge {
+				d.exceedMaxAge()
+			}
+			d.advance = func(p policy, s state, scan redelivery.Scan) state {
+				if s = p.Advance(s, scan); p.Declared > 0 && !scan.ExceedsMaxAge {
+					s.SafeCutoff = scan.Start.Add(-max(p.Lag, p.Declared))
+				}
+				return s
 			}
 		}},
 		"no hold for a new resource": {pruned, func(d *deployment) {
@@ -132,11 +182,16 @@ func TestRenewal_DetectsMissingRules(t *testing.T) {
 			}
 		}},
 		"cutoff one interval later": {pruned, func(d *deployment) {
-			d.policy.Lag -= d.policy.Interval
 			d.retention = 0
+			d.advance = func(p policy, s state, scan redelivery.Scan) state {
+				if s = p.Advance(s, scan); s.HoldUntil.IsZero() && p.Declared == 0 {
+					s.SafeCutoff = s.SafeCutoff.Add(p.Interval)
+				}
+				return s
+			}
 		}},
 		"cutoff passes the maxAge of an unreadable message": {pruned, func(d *deployment) {
-			d.skipRenewal, d.retention = d.honorsMaxAge, 0
+			d.unreadable, d.retention = d.honorsMaxAge, 0
 			d.advance = func(p policy, s state, scan redelivery.Scan) state {
 				if s = p.Advance(s, scan); s.HoldUntil.IsZero() {
 					s.SafeCutoff = scan.Start.Add(-p.Lag)
@@ -149,14 +204,16 @@ func TestRenewal_DetectsMissingRules(t *testing.T) {
 				return tr.Name == "mails" && !tr.Inbox
 			}))
 		}},
-		"deadline ignores the hold": {collected, func(d *deployment) {
+		"deadline ignores gaps": {collected, func(d *deployment) {
 			d.deadline = func(p policy, s state, period time.Duration) time.Time {
 				return s.LastScan.Add(period - p.Lag)
 			}
 		}},
-		"deadline ignores the scan that ends the hold": {unreachable, func(d *deployment) {
+		"deadline leaves no time to recover from a gap": {unreachable, func(d *deployment) {
 			d.deadline = func(p policy, s state, period time.Duration) time.Time {
-				p.Hold -= p.Interval
+				if len(s.Gaps) == 0 {
+					return s.LastScan.Add(period - p.Threshold - p.Hold - p.Interval)
+				}
 				return p.Deadline(s, period)
 			}
 		}},

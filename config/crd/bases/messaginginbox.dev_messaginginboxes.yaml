@@ -1375,8 +1375,8 @@ spec:
                     type: string
                   holdUntil:
                     description: |-
-                      holdUntil is set while expired records are kept after the first scan or a gap in the scans.
-                      The first run after this time deletes them.
+                      holdUntil is set while expired records are kept after the first scan or an unreadable message.
+                      It is the earliest time at which a run deletes them.
                     format: date-time
                     type: string
                   lastLateScan:
@@ -1386,7 +1386,8 @@ spec:
                     format: date-time
                     type: string
                   lastScan:
-                    description: lastScan is the start of the last complete scan.
+                    description: lastScan is the start of the last scan that renewed
+                      the records of all readable messages.
                     format: date-time
                     type: string
                   safeCutoff:

@@ -106,21 +106,48 @@ func (s Set) ScanState(id, scope string) redelivery.ScanState {
 }
 
 func (s Set) scanState(id, scope string) redelivery.ScanState {
-	fields := map[string]row{}
+	fields, required := map[string]row{}, 0
 	for _, r := range s.rows {
 		if r.lease == id && r.field != fieldRetention {
-			fields[r.field] = r
+			fields[r.field+r.transport] = r
 		}
 	}
-	const scanFields = 4
-	if len(fields) < scanFields || fields[fieldScanned].scope() != scope {
+	for _, r := range fields {
+		if !r.optional() {
+			required++
+		}
+	}
+	const requiredFields = 4
+	if required < requiredFields || fields[fieldScanned+noTransport].scope() != scope {
 		return redelivery.ScanState{}
 	}
-	return redelivery.ScanState{
-		LastScan:   fields[fieldLastScan].time(),
-		SafeCutoff: fields[fieldSafeCutoff].time(),
-		HoldUntil:  fields[fieldHoldUntil].time(),
+	at := func(field string, index int) time.Time { return fields[field+indexDigits(index)].time() }
+	state := redelivery.ScanState{
+		LastScan:       at(fieldLastScan, 0),
+		SafeCutoff:     at(fieldSafeCutoff, 0),
+		HoldUntil:      at(fieldHoldUntil, 0),
+		LastUnreadable: at(fieldLastUnreadable, 0),
+		LastLate:       at(fieldLastLate, 0),
 	}
+	for i := 0; !at(fieldGapEnd, i).IsZero(); i++ {
+		state.Gaps = append(state.Gaps, redelivery.Gap{
+			Start: at(fieldGapStart, i), End: at(fieldGapEnd, i), Length: at(fieldGapLength, i).Sub(time.Unix(0, 0)),
+		})
+	}
+	return state
+}
+
+// clearUnused appends the lease's stored optional rows that are not among rows, with the zero time.
+// They are not deleted, because renewal must work without the DELETE privilege.
+func (s Set) clearUnused(id string, rows []row) []row {
+	for _, stored := range s.rows {
+		if stored.lease == id && stored.optional() &&
+			!slices.ContainsFunc(rows, func(r row) bool { return r.key() == stored.key() }) {
+			stored.value = noTime
+			rows = append(rows, stored)
+		}
+	}
+	return rows
 }
 
 func (s Set) find(like row) (row, bool) {

@@ -1,6 +1,7 @@
 package lease
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 	"time"
@@ -52,10 +53,25 @@ func TestRow_RoundsTowardsKeepingRecords(t *testing.T) {
 	}
 	fraction := noon.Add(time.Second / 2)
 	for _, test := range []struct{ at, down, up time.Time }{{}, {noon, noon, noon}, {fraction, noon, noon.Add(time.Second)}} {
-		rows := scanRows(own, "queues", nil, redelivery.ScanState{LastScan: test.at, SafeCutoff: test.at, HoldUntil: test.at})
-		must.Equal(t, setOf(0, rows...).ScanState(own, "queues"),
-			redelivery.ScanState{LastScan: test.down, SafeCutoff: test.down, HoldUntil: test.up})
+		state := func(start, end time.Time, length time.Duration) redelivery.ScanState {
+			s := redelivery.ScanState{LastScan: start, SafeCutoff: start, HoldUntil: end, LastUnreadable: start, LastLate: start}
+			if !start.IsZero() {
+				s.Gaps = []redelivery.Gap{{Start: start.Add(-day), End: end, Length: day}, {Start: start, End: end, Length: length}}
+			}
+			return s
+		}
+		rows := scanRows(own, "queues", nil, state(test.at, test.at, time.Hour-1))
+		must.Equal(t, fmt.Sprint(setOf(0, rows...).ScanState(own, "queues")), fmt.Sprint(state(test.down, test.up, time.Hour)))
 	}
+}
+
+func TestClearUnused_RemovesGapsThatHavePassed(t *testing.T) {
+	state := redelivery.ScanState{LastScan: noon, Gaps: []redelivery.Gap{{Start: noon.Add(-day), End: noon, Length: day}}}
+	stored := scanRows(own, "queues", nil, state)
+	state.Gaps = nil
+	written := setOf(0, stored...).clearUnused(own, scanRows(own, "queues", nil, state))
+	must.Equal(t, len(written), len(stored), "rows")
+	must.EqualList(t, setOf(0, written...).ScanState(own, "queues").Gaps, nil)
 }
 
 func TestEvaluate_RefusesShorterRetention(t *testing.T) {

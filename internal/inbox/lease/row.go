@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"fmt"
 	"regexp"
+	"slices"
 	"strconv"
 	"time"
 
@@ -20,16 +21,23 @@ import (
 // was last written, always in UTC.
 const (
 	prefix     = "1b0"
-	rowPattern = "^" + prefix + "([1-5])([0-9a-f]{12})([0-9a-f]{6})([0-9a-f]{10})$"
+	rowPattern = "^" + prefix + "([1-9a])([0-9a-f]{12})([0-9a-f]{6})([0-9a-f]{10})$"
 
 	fieldRetention  = "1" // seconds (8) and scope (4); one row per transport
 	fieldScanned    = "2" // digest of the scanned sources (8) and scope (4)
-	fieldLastScan   = "3" // Unix time, as are the next two; 0 is the zero time
+	fieldLastScan   = "3" // Unix time, as are the next six; 0 is the zero time
 	fieldSafeCutoff = "4"
 	fieldHoldUntil  = "5"
+	// The following fields are absent until they are first set.
+	fieldLastUnreadable = "6"
+	fieldLastLate       = "7"
+	fieldGapStart       = "8" // three rows per gap, with the gap's index as the transport digest
+	fieldGapEnd         = "9"
+	fieldGapLength      = "a" // seconds
 
 	noTransport      = "000000"
 	noScope          = "0000"
+	noTime           = "000000000000"
 	unboundedSeconds = 1<<32 - 1
 )
 
@@ -54,6 +62,8 @@ func (r row) id() string { return prefix + r.field + r.value + r.transport + r.l
 // key identifies the row regardless of its value. Unlike id, it stays the same when the row is
 // updated.
 func (r row) key() string { return r.field + r.transport + r.lease }
+
+func (r row) optional() bool { return r.field >= fieldLastUnreadable }
 
 func (r row) scope() string { return r.value[8:] }
 
@@ -96,19 +106,29 @@ func retentionRow(id, transport string, retention time.Duration, scope string) r
 }
 
 // scanRows returns the rows that store a scan state. Times are rounded to whole seconds in the
-// direction that keeps records longer: HoldUntil up, the others down.
+// direction that keeps records longer: the ends of holds and gaps up, the others down.
 func scanRows(id, scope string, sources []string, state redelivery.ScanState) []row {
-	field := func(name, value string) row {
-		return row{field: name, value: value, transport: noTransport, lease: id}
+	const up = time.Second - 1
+	field := func(name string, index int, t time.Time) row {
+		return row{field: name, value: fmt.Sprintf("%012x", max(t.Unix(), 0)), transport: indexDigits(index), lease: id}
 	}
-	unix := func(t time.Time) string { return fmt.Sprintf("%012x", max(t.Unix(), 0)) }
-	return []row{
-		field(fieldScanned, digest(8, append([]string{scope}, sources...)...)+scopeDigest(scope)),
-		field(fieldLastScan, unix(state.LastScan)),
-		field(fieldSafeCutoff, unix(state.SafeCutoff)),
-		field(fieldHoldUntil, unix(state.HoldUntil.Add(time.Second-1))),
+	scanned := digest(8, append([]string{scope}, sources...)...) + scopeDigest(scope)
+	rows := []row{
+		{field: fieldScanned, value: scanned, transport: noTransport, lease: id},
+		field(fieldLastScan, 0, state.LastScan),
+		field(fieldSafeCutoff, 0, state.SafeCutoff),
+		field(fieldHoldUntil, 0, state.HoldUntil.Add(up)),
+		field(fieldLastUnreadable, 0, state.LastUnreadable),
+		field(fieldLastLate, 0, state.LastLate),
 	}
+	for i, gap := range state.Gaps {
+		rows = append(rows, field(fieldGapStart, i, gap.Start), field(fieldGapEnd, i, gap.End.Add(up)),
+			field(fieldGapLength, i, time.Unix(0, 0).Add(gap.Length+up)))
+	}
+	return slices.DeleteFunc(rows, func(r row) bool { return r.optional() && r.value == noTime })
 }
+
+func indexDigits(index int) string { return fmt.Sprintf("%06x", index) }
 
 // TransportDigest returns the short hash that identifies a transport in a lease. If two names
 // collide, a lease on either applies to both.

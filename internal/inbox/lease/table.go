@@ -142,7 +142,7 @@ func (t Table) AdvanceScan(ctx context.Context, db postgres.Beginner, id, scope 
 		if stored, _ := s.find(scanned); stored.value == scanned.value {
 			state = s.ScanState(id, scope)
 		}
-		return scanRows(id, scope, sources, advance(state, s.Now))
+		return s.clearUnused(id, scanRows(id, scope, sources, advance(state, s.Now)))
 	})
 }
 

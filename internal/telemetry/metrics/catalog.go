@@ -62,7 +62,7 @@ var resourceMetrics = []metric[Snapshot]{
 	{"renewal_last_scan_timestamp_seconds", func(s *Snapshot) *float64 { return unix(s.Renewal.LastScan) },
 		"Start of the last complete scan of the queues."},
 	{"renewal_interval_seconds", func(s *Snapshot) *float64 { return seconds(s.Renewal.Interval) },
-		"Longest expected time between complete scans. A longer gap starts a hold."},
+		"Time from the last scan until the next is overdue. Includes a scheduled pause that ends before the deadline."},
 	{"renewal_last_run_records", func(s *Snapshot) *float64 { return count(s.Renewal.Records) },
 		"Records that the last run renewed."},
 

@@ -66,8 +66,7 @@ type Table struct {
 // Renewal describes the scans of the queues. It is zero if no queue is scanned.
 type Renewal struct {
 	LastScan, Deadline time.Time
-	// Interval is the longest expected time between complete scans. After a longer gap, deletion is put
-	// on hold.
+	// Interval is the time from LastScan until the next scan is overdue.
 	Interval *time.Duration
 	// Records is the number of records that the last run renewed.
 	Records *int64

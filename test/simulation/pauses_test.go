@@ -1,0 +1,71 @@
+package simulation
+
+import (
+	"testing"
+	"time"
+
+	"github.com/messaginginbox/operator/internal/redelivery"
+	"github.com/messaginginbox/operator/test/support/must"
+)
+
+// every returns a deployment.resumes function that pauses scans at the start of each period.
+func every(period, pause time.Duration) func(time.Duration) time.Duration {
+	return func(at time.Duration) time.Duration { return at + max(0, pause-(at%period+period)%period) }
+}
+
+// stockDeployment has Symfony's defaults, a work queue of the given type and a Doctrine failure queue.
+func stockDeployment(t *testing.T, workQueue redelivery.Type) deployment {
+	t.Helper()
+	orders := redelivery.Transport{
+		Name: "orders", Type: workQueue, Inbox: true, FailureTransport: "failed", Scanned: workQueue == redelivery.Doctrine,
+		ReplayWindow: zero(), MaxPending: redelivery.DeclaredCount(10), VisibilityTimeout: declared(time.Minute),
+	}
+	if workQueue == redelivery.Custom {
+		orders.Window = declared(6 * time.Hour)
+	}
+	d := deployment{
+		transports: []redelivery.Transport{orders, {Name: "failed", Type: redelivery.Doctrine, Scanned: true, MaxAge: zero()}},
+		covered:    map[string]bool{"orders": true},
+		scanned:    map[string]bool{"orders": orders.Scanned, "failed": true},
+		scans:      redelivery.NewScans(redelivery.DefaultMaxDowntime, orders.Scanned),
+		advance:    redelivery.RenewalPolicy.Advance,
+		deadline:   redelivery.RenewalPolicy.Deadline,
+
+		applicationPeriod: redelivery.DefaultInboxRetention,
+	}
+	d.routes = []Route{must.Get(RouteOf("orders", d.transports)).Or(t)}
+	d.configure(d.transports)
+	must.Equal(t, d.policy.Lag > 0, true, "the window is bounded")
+	return d
+}
+
+// Every episode checks that no needed record is deleted, that every scan meets its deadline, and that
+// the cutoff advances. The last one continues for three years.
+func TestRenewal_ProgressesThroughYearsOfPauses(t *testing.T) {
+	const day, week = 24 * time.Hour, 168 * time.Hour
+	nights, weekends := every(day, 11*time.Hour), every(week, 59*time.Hour)
+	for name, resumes := range map[string]func(time.Duration) time.Duration{
+		"four hours each night": every(day, 4*time.Hour),
+		"daily":                 every(day, day),
+		"weekends":              every(week, 60*time.Hour),
+		"office hours":          func(at time.Duration) time.Duration { return weekends(nights(at)) },
+	} {
+		for _, workQueue := range []redelivery.Type{
+			redelivery.Doctrine, redelivery.AMQP, redelivery.Redis, redelivery.SQS, redelivery.Beanstalkd,
+			redelivery.MongoDB, redelivery.AmpSQL, redelivery.Custom,
+		} {
+			t.Run(name+"/"+string(workQueue), func(t *testing.T) {
+				d := stockDeployment(t, workQueue)
+				d.resumes = resumes
+				var e *episode
+				for seed := uint64(0); seed < 100 && (e == nil || e.violation == ""); seed++ {
+					e = runEpisode(d, seed)
+				}
+				if e.wait(3 * 365 * day); e.violation != "" {
+					t.Fatal(e)
+				}
+				must.Equal(t, e.state.LastScan.Sub(e.state.SafeCutoff) < week, true, "the cutoff trails by less than a week")
+			})
+		}
+	}
+}
