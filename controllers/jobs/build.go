@@ -78,6 +78,9 @@ type Template struct {
 	Defaults v1alpha1.JobSpec
 	// PriorityClassName is not in spec.pruning.job, because a tenant could use it to evict other pods.
 	PriorityClassName string
+	// Locked ignores spec.pruning.job, except for its resources and pull Secrets. The other fields let
+	// a tenant borrow a ServiceAccount, use reserved nodes, join a Service or configure a sidecar.
+	Locked bool
 }
 
 // Prune builds a pruning Job. Tracker.Start names it.
@@ -166,11 +169,20 @@ func addEnv(job *batchv1.Job, variables ...corev1.EnvVar) {
 	container.Env = append(container.Env, variables...)
 }
 
+// appArmorAnnotation can turn AppArmor off, which the restricted Pod Security Standard forbids.
+const appArmorAnnotation = "container.apparmor.security.beta.kubernetes.io/" + ContainerName
+
 // withDefaults fills unset fields from the operator's defaults. Labels and annotations are merged,
 // because a policy may require them on every pod.
 func (t Template) withDefaults(declared v1alpha1.JobSpec) v1alpha1.JobSpec {
 	settings := t.Defaults
 	settings.Resources = declared.Resources // podSpec merges them with the defaults
+	if declared.ImagePullSecrets != nil {
+		settings.ImagePullSecrets = declared.ImagePullSecrets
+	}
+	if t.Locked {
+		return settings
+	}
 	settings.ServiceAccountName = cmp.Or(declared.ServiceAccountName, settings.ServiceAccountName)
 	if declared.NodeSelector != nil {
 		settings.NodeSelector = declared.NodeSelector
@@ -178,11 +190,10 @@ func (t Template) withDefaults(declared v1alpha1.JobSpec) v1alpha1.JobSpec {
 	if declared.Tolerations != nil {
 		settings.Tolerations = declared.Tolerations
 	}
-	if declared.ImagePullSecrets != nil {
-		settings.ImagePullSecrets = declared.ImagePullSecrets
-	}
 	settings.PodLabels = labels.Merge(settings.PodLabels, declared.PodLabels)
-	settings.PodAnnotations = labels.Merge(settings.PodAnnotations, declared.PodAnnotations)
+	annotations := maps.Clone(declared.PodAnnotations)
+	delete(annotations, appArmorAnnotation)
+	settings.PodAnnotations = labels.Merge(settings.PodAnnotations, annotations)
 	return settings
 }
 

@@ -125,6 +125,19 @@ func TestTemplate_SpecOverridesDefaults(t *testing.T) {
 	}
 }
 
+func TestTemplate_LockedIgnoresPrivilegedSettings(t *testing.T) {
+	got := Template{Locked: true}.withDefaults(parseJobSpec(t, everySetting))
+	for field, value := range reflect.ValueOf(got).Fields() {
+		must.Equal(t, !value.IsZero(), field.Name == "Resources" || field.Name == "ImagePullSecrets", field.Name, "applies")
+	}
+}
+
+func TestTemplate_SpecCannotDisableAppArmor(t *testing.T) {
+	inbox := testInbox()
+	inbox.Spec.Pruning.Job = parseJobSpec(t, "{podAnnotations: {container.apparmor.security.beta.kubernetes.io/inbox: unconfined}}")
+	must.Equal(t, len(Template{}.Drill(inbox).Spec.Template.Annotations), 0)
+}
+
 func TestTemplate_MergesResourcesByKey(t *testing.T) {
 	template := Template{Defaults: parseJobSpec(t, everySetting)}
 	for declared, want := range map[string]string{

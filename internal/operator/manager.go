@@ -109,9 +109,10 @@ func runManager(ctx context.Context, o managerOptions) error {
 	var defaults struct {
 		v1alpha1.JobSpec
 		PriorityClassName string `json:"priorityClassName"`
+		Locked            bool   `json:"locked"`
 	}
 	if err := yaml.UnmarshalStrict([]byte(o.jobs.defaults), &defaults); err != nil {
-		return fmt.Errorf("--job-defaults must be an object with priorityClassName or fields of spec.pruning.job: %w", err)
+		return fmt.Errorf("--job-defaults must be an object with locked, priorityClassName or fields of spec.pruning.job: %w", err)
 	}
 	// Silence the standard logger: net/http writes unsolicited responses from untrusted servers to it.
 	stdlog.SetOutput(io.Discard)
@@ -139,7 +140,7 @@ func runManager(ctx context.Context, o managerOptions) error {
 		return err
 	}
 	template.Network, template.Defaults = o.jobs.network.Network, defaults.JobSpec
-	template.PriorityClassName = defaults.PriorityClassName
+	template.PriorityClassName, template.Locked = defaults.PriorityClassName, defaults.Locked
 	if err = checkCRD(ctx, config, log); err != nil {
 		return err
 	}
