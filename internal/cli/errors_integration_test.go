@@ -37,6 +37,9 @@ func TestOutput_ShowsTriggerErrors(t *testing.T) {
 					t.Errorf("inbox %s: want the message shown: %t, and no detail:\n%s", arguments[0], shown, output)
 				}
 			}
+			if code == "P0001" {
+				finish(t, command(target, "prune", "-f", writeManifest(t, "")), nil).must(t, exitFailure, "then fix it")
+			}
 			check(test.inCLI, "prune", "-f", writeManifest(t, ""))
 			check(test.inJob, pruneConfig(t, "").Args()...)
 		})

@@ -41,7 +41,7 @@ var states = map[string]Failure{
 		"the session was idle in a transaction for too long; the operation can be retried"},
 	"40": {Transient, ReasonUnexpectedError, "the transaction conflicted with another transaction and can be retried"},
 	"58": {Transient, ReasonUnexpectedError, "the server reported a system error: see its log"},
-	"P0": {Transient, ReasonUnexpectedError, "a trigger or function raised an error: see the server's log"},
+	"P0": {Transient, ReasonUnexpectedError, "a trigger or function raised an error: see the server's log for its name, then fix it"},
 	"XX": {Transient, ReasonUnexpectedError, "the server has an internal error: see its log"},
 	"0A": {Terminal, ReasonUnsupportedDatabase, "the server does not support a feature that the operator needs"},
 	"22": {Terminal, ReasonUnexpectedError, "the server refuses a value"},

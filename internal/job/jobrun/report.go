@@ -1,7 +1,6 @@
 package jobrun
 
 import (
-	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -56,9 +55,11 @@ func PruneError(report pruner.Report, err error) error {
 		return &ExitError{Code: ExitTimeLimit, Err: errors.New(report.Message)}
 	case pruner.ResultRefused:
 		return &ExitError{Code: ExitRefused, Err: fmt.Errorf("refused: %s", report.Message)}
-	default:
-		return cmp.Or(err, errors.New(report.Message))
 	}
+	if err != nil && report.Message == "" {
+		return err
+	}
+	return errors.New(report.Message) // Unlike err, the message has a next step.
 }
 
 // DrillError maps the outcome of a drill to an error with an exit code.
