@@ -22,7 +22,7 @@ type Observations struct {
 	// Oldest is when the oldest due message entered the transport.
 	Oldest map[string]time.Time
 	// Unconfirmed marks transports whose Oldest comes from an earlier probe because the latest
-	// probe was inconclusive.
+	// probe failed or was inconclusive.
 	Unconfirmed map[string]bool
 	// LastRecords is the time of each transport's newest record, including transports that are not
 	// probed.
@@ -49,6 +49,7 @@ func Observe(
 		observations.Settings[result.Transport] = settingsOf(result)
 		if oldest := result.Seen.Oldest; oldest != nil {
 			observations.Oldest[result.Transport] = *oldest
+			observations.Unconfirmed[result.Transport] = result.Failure != nil
 		}
 	}
 	for i := range earlier {

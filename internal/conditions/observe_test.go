@@ -180,6 +180,16 @@ func TestObservation_PersistsWhileBrokerIsUnreachable(t *testing.T) {
 	}
 }
 
+func TestObservation_MarksResultOfEarlierProbe(t *testing.T) {
+	spec := declared(t, "transports: [{name: a, type: redis}]")
+	result := seen("a", probe.Observation{Pending: 1, Oldest: of(noon.Add(-100 * time.Hour))})
+	for _, result.Failure = range []*probe.Failure{nil, {}} {
+		observations := Observe([]probe.Result{result}, nil, nil, noon)
+		text := observed(spec, observations).backlog(observations).Message
+		must.Equal(t, strings.Contains(text, "as of an earlier probe"), result.Failure != nil, text)
+	}
+}
+
 func TestObservation_BacklogRaisesWindow(t *testing.T) {
 	const day = 24 * time.Hour
 	for name, test := range map[string]struct {

@@ -19,7 +19,8 @@ const (
 // Result is the latest known state of one target.
 type Result struct {
 	Transport string
-	// Seen is the latest successful observation, or nil if no probe has succeeded.
+	// Seen is the latest successful observation, or nil if no probe has succeeded. It is stale if
+	// Failure is set.
 	Seen *Observation
 	// Declared holds the settings from the DSN.
 	Declared Declared
