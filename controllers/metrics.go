@@ -51,6 +51,7 @@ func snapshotOf(
 		if run := pruning.LastRun; run != nil {
 			snapshot.Pruning.LastEnd = run.CompletedAt.Time
 			snapshot.Pruning.LastCutoff = instant(run.Cutoff)
+			snapshot.Pruning.LastComplete = new(run.Result == v1alpha1.RunDone && run.Cutoff != nil && !run.DryRun)
 			snapshot.Pruning.LastDuration = duration(run.Duration)
 		}
 	}

@@ -67,6 +67,14 @@ func TestSnapshot_UsesCutoffOfLastRun(t *testing.T) {
 	must.Equal(t, snapshotOf(inbox, nil, conditions.Observations{}, now).Pruning.LastCutoff, cutoff, "the cutoff")
 }
 
+func TestSnapshot_ReportsWhetherLastRunWasComplete(t *testing.T) {
+	for result, want := range map[v1alpha1.RunResult]bool{v1alpha1.RunDone: true, v1alpha1.RunTimeLimit: false} {
+		inbox := &v1alpha1.MessagingInbox{}
+		inbox.Status.Pruning = &v1alpha1.PruningStatus{LastRun: &v1alpha1.PruningRun{Result: result, Cutoff: new(metav1.Now())}}
+		must.Equal(t, *snapshotOf(inbox, nil, conditions.Observations{}, time.Now()).Pruning.LastComplete, want, result)
+	}
+}
+
 func TestSnapshot_ReportsScannedFailureQueue(t *testing.T) {
 	const day = 24 * time.Hour
 	const document = `apiVersion: messaginginbox.dev/v1alpha1

@@ -276,6 +276,17 @@ tests:
     values: 0x1439 86400x60
   - series: messaginginbox_prune_next_run_timestamp_seconds{namespace="shop",name="nightly"}
     values: 86400x1500
+  - series: messaginginbox_prune_last_complete{namespace="shop",name="orders"}
+    values: 0x1500
+  # The oldest record belongs to a transport that was removed from the spec.
+  - series: messaginginbox_table_oldest_record_timestamp_seconds{namespace="shop",name="removed"}
+    values: -630000x1500
+  - series: messaginginbox_prune_last_cutoff_timestamp_seconds{namespace="shop",name="removed"}
+    values: -604800x1500
+  - series: messaginginbox_prune_next_run_timestamp_seconds{namespace="shop",name="removed"}
+    values: 900x1500
+  - series: messaginginbox_prune_last_complete{namespace="shop",name="removed"}
+    values: 1x1500
   # The last run kept its records for 26 hours more; an hour later the time zone is verified.
   - series: messaginginbox_table_oldest_record_timestamp_seconds{namespace="shop",name="verified"}
     values: -698400x1500
@@ -297,7 +308,7 @@ tests:
         summary: Pruning of inbox shop/orders is behind.
         description: >-
           When the last run began, the oldest record had been expired for 7h 0m 0s, and it still exists.
-          If runs reach their time limit, raise spec.pruning.maxDuration.
+          The condition PruningHealthy shows the cause.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxpruningbehind
   - alertname: InboxPruningBehind
     eval_time: 23h
@@ -307,7 +318,7 @@ tests:
         summary: Pruning of inbox shop/orders is behind.
         description: >-
           When the last run began, the oldest record had been expired for 7h 0m 0s, and it still exists.
-          If runs reach their time limit, raise spec.pruning.maxDuration.
+          The condition PruningHealthy shows the cause.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxpruningbehind
   - alertname: InboxPruningBehind
     eval_time: 24h59m
@@ -317,7 +328,7 @@ tests:
         summary: Pruning of inbox shop/orders is behind.
         description: >-
           When the last run began, the oldest record had been expired for 7h 0m 0s, and it still exists.
-          If runs reach their time limit, raise spec.pruning.maxDuration.
+          The condition PruningHealthy shows the cause.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxpruningbehind
 
 - name: unreachable broker and database

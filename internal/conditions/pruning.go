@@ -151,10 +151,11 @@ func afterRun(run v1alpha1.PruningRun) metav1.Condition {
 	case v1alpha1.RunDone:
 		return isTrue(conditionType, v1alpha1.ReasonSucceeded, "Job %s %s.", run.Job, deleted)
 	case v1alpha1.RunTimeLimit:
-		return isTrue(conditionType, v1alpha1.ReasonRunIncomplete,
-			"Job %s %s before its time limit; the next run continues. "+
-				"If this persists, raise spec.pruning.maxDuration.",
-			run.Job, deleted)
+		// The run's message names the cause, which can also be a lock or a lagging replica.
+		if run.RowsDeleted == 0 {
+			return isFalse(conditionType, v1alpha1.ReasonRunIncomplete, "Job %s made no progress: %s", run.Job, run.Message)
+		}
+		return isTrue(conditionType, v1alpha1.ReasonRunIncomplete, "Job %s %s and did not finish. %s", run.Job, deleted, run.Message)
 	case v1alpha1.RunStopped:
 		return isTrue(conditionType, v1alpha1.ReasonRunIncomplete,
 			"Job %s %s before it was stopped; the next run continues. %s", run.Job, deleted, run.Message)

@@ -27,8 +27,8 @@ func TestPruningHealthy_ReportsLastRun(t *testing.T) {
 			v1alpha1.ReasonSucceeded, "dry run and counted 5 expired records",
 		},
 		"with work left": {
-			v1alpha1.PruningRun{Result: v1alpha1.RunTimeLimit, RowsDeleted: 5}, metav1.ConditionTrue,
-			v1alpha1.ReasonRunIncomplete, "raise spec.pruning.maxDuration",
+			v1alpha1.PruningRun{Result: v1alpha1.RunTimeLimit, RowsDeleted: 5, Message: "a replica lagged"}, metav1.ConditionTrue,
+			v1alpha1.ReasonRunIncomplete, "did not finish. a replica lagged",
 		},
 		"refused": {
 			v1alpha1.PruningRun{Result: v1alpha1.RunRefused, Message: "too many wait"}, metav1.ConditionFalse,

@@ -67,7 +67,7 @@ func TestPrune_WaitsForInactiveReplicationSlot(t *testing.T) {
 	if r.Result != ResultTimeLimit || r.Reason != ReasonReplicaLag {
 		t.Errorf("with an inactive slot: %+v", r)
 	}
-	must.Contain(t, r.Message, "pg_replication_slots")
+	must.Contain(t, r.Message, "pg_replication_slots", "drop the unused slot")
 	i.exec("SELECT pg_drop_replication_slot('away')")
 	o.MaxDuration = time.Minute
 	must.Equal(t, i.prune(o).Result, ResultDone, "without the slot")

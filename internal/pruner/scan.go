@@ -128,8 +128,14 @@ func (r *run) stop(ctx context.Context, reason string) {
 		ReasonReplicaLag: "a replica or an inactive slot in pg_replication_slots lagged by more than " +
 			r.options.MaxReplicaLag.String() + " until the time limit",
 	}[reason])
-	if reason == ReasonLockTimeout || reason == ReasonRecordsLocked {
+	switch reason {
+	case ReasonTimeLimit:
+		r.report.note("if this persists, raise spec.pruning.maxDuration")
+	case ReasonReplicaLag:
+		r.report.note("if this persists, repair the replica or drop the unused slot")
+	case ReasonLockTimeout, ReasonRecordsLocked:
 		r.noteLocks(ctx)
+		r.report.note("if this persists, end the transaction that holds the lock")
 	}
 }
 

@@ -131,10 +131,12 @@ spec:
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxpruningfails
     - alert: InboxPruningBehind
       # Uses the last run's cutoff, so that a hold or a shortened retention does not fire the alert.
+      # A complete run leaves only records of transports that the resource does not prune.
       expr: >-
         messaginginbox_prune_last_cutoff_timestamp_seconds - on (cluster, namespace, exported_namespace, name)
         messaginginbox_table_oldest_record_timestamp_seconds > 21600
         and on (cluster, namespace, exported_namespace, name) messaginginbox_prune_next_run_timestamp_seconds
+        unless on (cluster, namespace, exported_namespace, name) messaginginbox_prune_last_complete == 1
       for: 1h
       labels:
         severity: warning
@@ -142,7 +144,7 @@ spec:
         summary: Pruning of inbox {{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.name }} is behind.
         description: >-
           When the last run began, the oldest record had been expired for {{ $value | humanizeDuration }}, and it still exists.
-          If runs reach their time limit, raise spec.pruning.maxDuration.
+          The condition PruningHealthy shows the cause.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxpruningbehind
     - alert: InboxProbeFails
       expr: messaginginbox_transport_observed == 0

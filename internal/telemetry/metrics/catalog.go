@@ -72,6 +72,8 @@ var resourceMetrics = []metric[Snapshot]{
 		"Duration of the last pruning run."},
 	{"prune_last_end_timestamp_seconds", func(s *Snapshot) *float64 { return unix(s.Pruning.LastEnd) },
 		"End of the last pruning run, successful or not."},
+	{"prune_last_complete", func(s *Snapshot) *float64 { return boolean(s.Pruning.LastComplete) },
+		"Whether the last pruning run deleted every expired record of the covered transports."},
 	{"prune_last_cutoff_timestamp_seconds", func(s *Snapshot) *float64 { return unix(s.Pruning.LastCutoff) },
 		"Time before which the last pruning run considered records expired."},
 	{"prune_next_run_timestamp_seconds", func(s *Snapshot) *float64 { return unix(s.Pruning.NextRun) },

@@ -34,7 +34,7 @@ func fullSnapshot() *Snapshot {
 		},
 		Lost: &Lost{Until: at.Add(time.Hour)},
 		Pruning: Pruning{RowsDeleted: 77, LastDuration: new(1500 * time.Millisecond), LastEnd: at,
-			NextRun: at.Add(time.Minute), LastCutoff: at.Add(-194 * time.Hour)},
+			NextRun: at.Add(time.Minute), LastCutoff: at.Add(-194 * time.Hour), LastComplete: new(true)},
 		Conditions: map[string]float64{"Ready": 1, "RetentionSafe": 1, "PruningHealthy": 0, "CoverageComplete": -1},
 		Transports: []Transport{
 			{Name: "orders", Window: new(30 * time.Hour), Observed: new(true),

@@ -34,6 +34,9 @@ type Pruning struct {
 	LastEnd, NextRun time.Time
 	// LastCutoff is the time before which the last run considered records expired.
 	LastCutoff time.Time
+	// LastComplete reports whether the last run deleted all records that it could. It is nil before
+	// the first run.
+	LastComplete *bool
 }
 
 // Transport holds the metric values of one transport.
