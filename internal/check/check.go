@@ -88,7 +88,9 @@ func (c checker) evaluate(ctx context.Context, inbox *v1alpha1.MessagingInbox, a
 	if c.scan && conditions.MayRenew(spec, facts) {
 		scan = c.scanQueues(ctx, inbox)
 	}
-	status.Warnings = resource.Warnings(conditions.WarningFacts{Observations: observations, Scan: scan, Now: now})
+	events := conditions.WarningFacts{Observations: observations, Scan: scan, Now: now}
+	resource.EndPastEvents(events) // The lease keeps a late scan forever.
+	status.Warnings = resource.Warnings(events)
 	pruning.Blocker = cmp.Or(expectedBlocker(results), conditions.DeletionHold(status.Warnings))
 	_, pruning.ScheduleError = schedule.Parse(string(spec.Pruning.Schedule), spec.Pruning.TimeZone, 0)
 	results = append(results,
