@@ -71,7 +71,8 @@ func renewalSnapshot(inbox *v1alpha1.MessagingInbox, observations conditions.Obs
 	// A scheduled pause is expected if it ends before the deadline. Looking ahead by half an interval
 	// tolerates the failure of the last runs before the pause.
 	pruning, half := &inbox.Spec.Pruning, *renewal.Interval/2
-	if ticks, err := schedule.Parse(string(pruning.Schedule), pruning.TimeZone, staggerMinute(inbox)); err == nil && status.LastScan != nil {
+	ticks, err := schedule.Parse(string(pruning.Schedule), pruning.TimeZone, staggerMinute(inbox))
+	if err == nil && status.LastScan != nil {
 		if due := ticks.Next(renewal.LastScan.Add(half)).Add(half); status.Deadline == nil || due.Before(renewal.Deadline) {
 			renewal.Interval = new(due.Sub(renewal.LastScan))
 		}

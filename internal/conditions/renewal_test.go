@@ -36,6 +36,7 @@ func TestRetentionSafe_NeedsMaxAgeOnlyWithoutScan(t *testing.T) {
   - {name: billing_failed, type: amqp, inbox: false, redelivery: {maxAge: 48h}}
   - {name: mail, type: amqp, inbox: false, failureTransport: mail_failed}
   - {name: mail_failed, inbox: false, redelivery: {maxAge: 720h}, type: `
+	longRuns := withFailureQueue("type: doctrine") + "pruning: {maxDuration: 24h}\n  retention: {applicationPeriod: 48h}"
 	const safe, unbounded, tooShort = v1alpha1.ReasonSucceeded, v1alpha1.ReasonUnbounded, v1alpha1.ReasonTooShort
 	for name, test := range map[string]struct{ spec, reason, message string }{
 		"doctrine":              {withFailureQueue("type: doctrine"), safe, ""},
@@ -44,7 +45,7 @@ func TestRetentionSafe_NeedsMaxAgeOnlyWithoutScan(t *testing.T) {
 		"redis without URL":     {withFailureQueue("type: redis"), unbounded, "maxAge"},
 		"amqp":                  {withFailureQueue("type: amqp, redelivery: {maxAge: 48h}"), safe, "declared but not verified"},
 		"rare schedule":         {withFailureQueue("type: doctrine") + "pruning: {schedule: '@weekly'}", tooShort, defaultSchedule},
-		"long runs":             {withFailureQueue("type: doctrine") + "pruning: {maxDuration: 24h}\n  retention: {applicationPeriod: 48h}", tooShort, "Raise Symfony's"},
+		"long runs":             {longRuns, tooShort, "Raise Symfony's"},
 		"redispatch by maxAge":  {redispatch + "amqp}", tooShort, "mail"},
 		"redispatch by renewal": {redispatch + "doctrine}", safe, ""},
 	} {
@@ -155,7 +156,8 @@ func TestRecordsRenewed_ReportsLateAndFailedScans(t *testing.T) {
 // While deletion is suspended or blocked, PruningHealthy does not report these problems.
 func TestRecordsRenewed_ReportsJobThatCannotStart(t *testing.T) {
 	spec := declared(t, withFailureQueue("type: doctrine")+"pruning: {suspend: true}")
-	status := RenewalStatus(spec, PlanRenewal(spec, Observations{}).Policy, redelivery.ScanState{LastScan: start}, 168*time.Hour, nil, start)
+	policy := PlanRenewal(spec, Observations{}).Policy
+	status := RenewalStatus(spec, policy, redelivery.ScanState{LastScan: start}, 168*time.Hour, nil, start)
 	for cause, facts := range map[string]PruningFacts{
 		"no node":   {NotStarted: "no node"},
 		"quota":     {JobRejected: "quota"},

@@ -79,7 +79,7 @@ func TestRenewal_ModelDetectsMutations(t *testing.T) {
 	}{
 		"no renewal":            {onDoctrine, noRenewal, "the pruner"},
 		"no renewal, suspended": {suspended, noRenewal, "Symfony's GC"},
-		"no gap rule":           {onAMQP, func(m *renewalModel) { m.hideGaps = true }, "the pruner"},
+		"no gap rule":           {onAMQP, func(m *renewalModel) { m.forgetGaps = true }, "the pruner"},
 		"missed deadline":       {onDoctrine, func(m *renewalModel) { m.overrun = 7 * day }, "Symfony's GC"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -110,7 +110,7 @@ type renewalModel struct {
 	options          pruner.Options
 	renewal          pruner.Renewal // unaffected by mutations of options
 	overrun          time.Duration  // by how much an outage may exceed the deadline
-	hideGaps         bool           // every scan seems to follow the previous one at once
+	forgetGaps       bool           // a gap affects only the run that ends it
 
 	// Times count from the start of the episode.
 	now, deadline, outageUntil        time.Duration
@@ -258,10 +258,10 @@ func (m *renewalModel) advance() {
 		if !state.LastScan.IsZero() {
 			m.deadline = m.now + m.renewal.Policy.Deadline(state, m.applicationPeriod).Sub(now)
 		}
-		times := []*time.Time{&state.SafeCutoff, &state.HoldUntil}
-		if !m.hideGaps {
-			times = append(times, &state.LastScan)
+		if m.forgetGaps {
+			state.Gaps = nil
 		}
+		times := []*time.Time{&state.LastScan, &state.SafeCutoff, &state.HoldUntil}
 		for i := range state.Gaps {
 			times = append(times, &state.Gaps[i].Start, &state.Gaps[i].End)
 		}
