@@ -52,6 +52,7 @@ func (r *Reconciler) reconcileLease(ctx context.Context, s *scope) {
 		s.resource.InheritLease(*s.leases, s.observations)
 		s.resource.SetPruneAfter(s.earliestNow)
 	}
+	r.releaseAcknowledgedLease(ctx, s)
 	claim := s.resource.LeaseClaim(s.observations)
 	if !s.leases.Outdated(claim) {
 		return
@@ -95,9 +96,39 @@ func (s *scope) evaluateRenewal() {
 	s.set(conditions.UnlessRenewalBlocked(renewed, s.database))
 }
 
-// publishLease writes the lease as the pruning role, which already modifies the table. This lets
-// the observing role remain read-only.
 func (r *Reconciler) publishLease(ctx context.Context, s *scope, claim lease.Claim) *postgres.Failure {
+	return r.asPruningRole(ctx, s, func(writer leaseWriter) *postgres.Failure {
+		if missing := inspection.MayWriteLease(ctx, writer, &s.inbox.Spec); missing != nil {
+			return missing
+		}
+		return explainLeaseError(s.leaseTable().Publish(ctx, writer, claim), s)
+	})
+}
+
+// releaseAcknowledgedLease deletes the abandoned lease that the acknowledge annotation names.
+func (r *Reconciler) releaseAcknowledgedLease(ctx context.Context, s *scope) {
+	abandoned := s.resource.AcknowledgedLease(*s.leases)
+	if abandoned == nil {
+		return
+	}
+	failure := r.asPruningRole(ctx, s, func(writer leaseWriter) *postgres.Failure {
+		switch err := s.leaseTable().Release(ctx, writer, abandoned.ID, abandoned.Refreshed); {
+		case err == nil:
+			r.Events.Eventf(s.inbox, nil, corev1.EventTypeNormal, "LeaseReleased", "Acknowledge", "Released lease %s.", abandoned.ID)
+		case !errors.Is(err, lease.ErrRefreshed) && !errors.Is(err, lease.ErrNoLease): // Both end the warning.
+			return classified(err)
+		}
+		return nil
+	})
+	if failure != nil {
+		s.releaseFailure = failure.Message
+	}
+	s.readLeases(ctx)
+}
+
+// asPruningRole changes leases as the pruning role, which already modifies the table. This lets the
+// observing role remain read-only.
+func (r *Reconciler) asPruningRole(ctx context.Context, s *scope, write func(leaseWriter) *postgres.Failure) *postgres.Failure {
 	spec := &s.inbox.Spec
 	var writer leaseWriter = s.pool
 	if spec.Database.PruningSecretRef != nil {
@@ -117,10 +148,7 @@ func (r *Reconciler) publishLease(ctx context.Context, s *scope, claim lease.Cla
 		defer func() { _ = connection.Close(context.WithoutCancel(ctx)) }() // any write is already committed
 		writer = connection
 	}
-	if missing := inspection.MayWriteLease(ctx, writer, spec); missing != nil {
-		return missing
-	}
-	return explainLeaseError(s.leaseTable().Publish(ctx, writer, claim), s)
+	return write(writer)
 }
 
 // leaseWriter is a connection or a pool.

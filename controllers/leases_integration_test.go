@@ -321,3 +321,43 @@ func TestLease_IsInheritedBySuccessor(t *testing.T) {
 		})
 	}
 }
+
+func TestLease_AbandonedIsReleasedWhenAcknowledged(t *testing.T) {
+	t.Parallel()
+	target := pgtest.Shared(t).NewDatabase(t)
+	blue := newCluster(t, target,
+		"retention: {period: 400h, applicationPeriod: 400h}\n"+
+			"  transports: [{name: orders, type: amqp, redelivery: {window: 300h}}]")
+	blue.step(t)
+	green, id := newCluster(t, target, "retention: {period: 48h}"), blue.inbox.Status.Retention.Lease
+	abandon := func(age string) string {
+		t.Helper()
+		pgtest.ExecuteAt(t, target,
+			"UPDATE messenger_inbox SET handled_at = handled_at - interval '"+age+"' WHERE message_id LIKE '%"+id+"'")
+		green.step(t)
+		green.mustBe(t, v1alpha1.ConditionRecordsProtected, metav1.ConditionFalse, v1alpha1.ReasonAbandonedLease, id)
+		return green.inbox.Status.Warnings[0].ID
+	}
+	acknowledge := func(event string) {
+		t.Helper()
+		green.inbox.Annotations = map[string]string{v1alpha1.AcknowledgeAnnotation: event}
+		must.Succeed(t, kube.Update(t.Context(), green.inbox))
+		green.step(t)
+		green.mustBe(t, v1alpha1.ConditionRecordsProtected, metav1.ConditionTrue, v1alpha1.ReasonSucceeded)
+	}
+
+	// Blue's manager returns before green's acts on the annotation.
+	first := abandon("30 hours")
+	blue.step(t)
+	acknowledge(first)
+	green.mustListOtherLease(t, id, 330*time.Hour)
+
+	// The annotation does not cover the next outage.
+	second := abandon("26 hours")
+	green.step(t)
+	green.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonTooShortForOthers)
+
+	acknowledge(second)
+	must.Equal(t, green.readLeases(t).Retention(id), 0)
+	green.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionUnknown, v1alpha1.ReasonPending)
+}

@@ -49,6 +49,8 @@ type scope struct {
 	leaseID string
 	// leases are the leases in the table, or nil if they were not read.
 	leases *lease.Set
+	// releaseFailure explains why an acknowledged lease could not be released.
+	releaseFailure string
 
 	observations conditions.Observations
 

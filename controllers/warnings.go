@@ -14,7 +14,10 @@ import (
 )
 
 func (s *scope) warningFacts() conditions.WarningFacts {
-	facts := conditions.WarningFacts{History: s.memory.history, Observations: s.observations, Now: s.earliestNow}
+	facts := conditions.WarningFacts{
+		History: s.memory.history, Observations: s.observations, Now: s.earliestNow,
+		Leases: s.leases, ReleaseFailure: s.releaseFailure,
+	}
 	if pruning := s.status().Pruning; pruning != nil && pruning.LastRun != nil {
 		facts.Scan = pruning.LastRun.Scan
 	}

@@ -82,6 +82,7 @@ const (
 	ReasonStatusUnreadable   = "StatusUnreadable"
 	ReasonPreviousRetention  = "PreviousRetention"
 	ReasonUnreadableMessages = "UnreadableMessages"
+	ReasonAbandonedLease     = "AbandonedLease"
 
 	// Jobs.
 	ReasonRunNotStarted     = "RunNotStarted" // the Job was rejected or its pod cannot start

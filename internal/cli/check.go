@@ -16,6 +16,7 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/check"
+	"github.com/messaginginbox/operator/internal/cli/statusview"
 	"github.com/messaginginbox/operator/internal/egress"
 	"github.com/messaginginbox/operator/internal/job/jobconfig"
 	"github.com/messaginginbox/operator/internal/manifest"
@@ -165,13 +166,7 @@ func printCheckTable(out io.Writer, checks []checkReport) error {
 			_, _ = fmt.Fprintln(out) // Flush reports write errors.
 		}
 		_, _ = fmt.Fprintln(out, qualified(report.Namespace, report.Name))
-		table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-		_, _ = fmt.Fprintln(table, "CONDITION\tSTATUS\tREASON\tMESSAGE")
-		for _, condition := range report.Conditions {
-			_, _ = fmt.Fprintf(table, "%s\t%s\t%s\t%s\n",
-				condition.Type, condition.Status, condition.Reason, egress.OneLine(condition.Message))
-		}
-		if err := table.Flush(); err != nil {
+		if err := printConditions(out, &report); err != nil {
 			return fmt.Errorf("printing the conditions: %w", err)
 		}
 		_, _ = fmt.Fprint(out, scanText(report.Scan, true))
@@ -186,6 +181,22 @@ func printCheckTable(out io.Writer, checks []checkReport) error {
 		}
 	}
 	return nil
+}
+
+// printConditions prints a table of the conditions, followed by the warnings.
+func printConditions(out io.Writer, report *checkReport) error {
+	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
+	_, _ = fmt.Fprintln(table, "CONDITION\tSTATUS\tREASON\tMESSAGE") // Flush reports write errors.
+	for _, c := range report.Conditions {
+		if c.Type == v1alpha1.ConditionRecordsProtected && len(report.Warnings) > 0 {
+			c.Message = "See the warnings below."
+		}
+		_, _ = fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", c.Type, c.Status, c.Reason, egress.OneLine(c.Message))
+	}
+	for i := range report.Warnings {
+		_, _ = fmt.Fprintln(table, statusview.Warning(&report.Warnings[i], time.Now()))
+	}
+	return table.Flush()
 }
 
 // otherLeaseLine formats the retention lease of another resource.

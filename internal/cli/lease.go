@@ -19,12 +19,13 @@ func newReleaseLeaseCommand() *cobra.Command {
 		Short: "Remove the retention lease of a deleted MessagingInbox",
 		Long: `Removes a retention lease from the inbox table of the manifest, before it expires. Other
 resources may then delete the records that it protected. Release a lease only if its resource
-is gone and none of its messages can be redelivered.
+is gone and none of its messages can be redelivered. Only rows that have not been refreshed for
+25 hours are removed. "kubectl inbox acknowledge" does the same without database access.
 
 "inbox check" and status.retention.otherLeases list the ids. The connection URL comes from the
 environment variable ` + databaseURLVariable + `; its role needs SELECT and DELETE.
 
-Exit code 0: the lease was removed. 1: there is no such lease, or an error.`,
+Exit code 0: the lease was removed. 1: there is no such lease, it is still being refreshed, or an error.`,
 		Example: "  inbox release-lease 3f2a91bc07 -f inbox.yaml",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(command *cobra.Command, arguments []string) error {

@@ -41,6 +41,8 @@ func TestLease_BlocksOthersUntilReleased(t *testing.T) {
 	run("check").must(t, exitFailure, "TooShortForOthers", "Lease "+testLease, "--lease")
 	run("release-lease", "orders").must(t, exitFailure, "not a lease id")
 	run("release-lease", "0123456789").must(t, exitFailure, "has no lease 0123456789")
+	run("release-lease", testLease).must(t, exitFailure, "still being refreshed")
+	pgtest.ExecuteAt(t, url, "UPDATE messenger_inbox SET handled_at = handled_at - interval '26 hours'")
 	run("prune").must(t, exitRefused, "TooShortForOthers", "300h")
 	run("release-lease", testLease).must(t, exitDone, "Released")
 	run("prune").must(t, exitDone, "Deleted 10 records")

@@ -75,6 +75,7 @@ The status, window, suspend and resume commands are also available directly unde
 		newWindowCommand(),
 		newPruneNowCommand(),
 		newDrillNowCommand(),
+		newAcknowledgeCommand(),
 		newSuspendCommand(),
 		newResumeCommand(),
 	)

@@ -118,7 +118,7 @@ func (r *runRequest) run(command *cobra.Command, name, kind string, exitCodes ma
 	}
 	ctx, out := command.Context(), command.OutOrStdout()
 	id := kind + "@" + time.Now().UTC().Format(time.RFC3339Nano)
-	inbox, err := connected.request(ctx, name, id)
+	inbox, err := connected.annotate(ctx, name, v1alpha1.RequestAnnotation, id)
 	switch {
 	case err != nil:
 	case r.output.humanReadable():
@@ -145,11 +145,11 @@ func (r *runRequest) run(command *cobra.Command, name, kind string, exitCodes ma
 	return errors.Join(err, r.output.printValue(out, outcome))
 }
 
-// request sets the request annotation and returns the updated resource.
-func (c *connection) request(ctx context.Context, name, id string) (*v1alpha1.MessagingInbox, error) {
+// annotate sets an annotation and returns the updated resource.
+func (c *connection) annotate(ctx context.Context, name, key, value string) (*v1alpha1.MessagingInbox, error) {
 	inbox := &v1alpha1.MessagingInbox{ObjectMeta: metav1.ObjectMeta{Namespace: c.namespace, Name: name}}
 	patch := client.MergeFrom(inbox.DeepCopy())
-	inbox.Annotations = map[string]string{v1alpha1.RequestAnnotation: id}
+	inbox.Annotations = map[string]string{key: value}
 	if err := c.Patch(ctx, inbox, patch, client.FieldOwner(fieldManager)); err != nil {
 		return nil, fmt.Errorf("annotating %s in namespace %s: %w", name, c.namespace, explainMissingCRD(err))
 	}

@@ -91,7 +91,7 @@ func (r *Resource) ShortestRetention(peers []*Resource) time.Duration {
 // result to facts. It has two inputs: the peers in this cluster, which may be unable to write a lease,
 // and the leases, which include other clusters. If leases is nil, the last ones read still apply.
 func (r *Resource) ProtectPeers(facts *PruningFacts, peers []*Resource, leases *lease.Set) {
-	deletion := lease.Deletion{ID: LeaseID(r.MessagingInbox), Transports: CoveredTransports(&r.Spec), Retention: r.PruningPeriod()}
+	deletion := r.deletion()
 	if leases != nil {
 		verdict := leases.Evaluate(deletion)
 		r.State.BlockingLease, r.State.LeasesUnreadable = verdict.Blocking, verdict.Unreadable

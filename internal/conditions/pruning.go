@@ -120,8 +120,8 @@ func PruningHealthy(spec *v1alpha1.MessagingInboxSpec, facts PruningFacts) metav
 			"Job %s was a dry run. The next run deletes expired records.", facts.LastRun.Job)
 	case facts.HeldBy != "":
 		return WithNotes(afterRun(*facts.LastRun),
-			"Deletion is on hold for another MessagingInbox whose queue scans are behind. "+
-				"If that resource no longer uses these transports, run inbox release-lease "+facts.HeldBy+" -f MANIFEST.")
+			"Deletion is on hold for lease "+facts.HeldBy+" of another MessagingInbox, whose queue scans are behind. "+
+				"If that resource is gone, wait for the warning AbandonedLease, which says how to release the lease.")
 	default:
 		return afterRun(*facts.LastRun)
 	}

@@ -58,8 +58,9 @@ func TestPruningHealthy_IgnoresStaleDryRun(t *testing.T) {
 		"Job a was a dry run. The next run deletes")
 }
 
-func TestPruningHealthy_GivesCompleteReleaseCommand(t *testing.T) {
+func TestPruningHealthy_NamesLeaseThatHoldsDeletion(t *testing.T) {
 	spec := declared(t, "transports: [{name: orders, type: amqp}]")
 	facts := PruningFacts{LastRun: &v1alpha1.PruningRun{Result: v1alpha1.RunDone}, HeldBy: "0123456789"}
-	mustBe(t, PruningHealthy(spec, facts), metav1.ConditionTrue, v1alpha1.ReasonSucceeded, "release-lease 0123456789 -f ")
+	mustBe(t, PruningHealthy(spec, facts), metav1.ConditionTrue, v1alpha1.ReasonSucceeded,
+		"lease 0123456789", v1alpha1.ReasonAbandonedLease)
 }

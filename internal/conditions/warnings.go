@@ -9,6 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/internal/inbox/tablestats"
 )
 
@@ -20,6 +21,10 @@ type WarningFacts struct {
 	Observations Observations
 	// Scan is the scan of the last run, or nil.
 	Scan *v1alpha1.ScanResult
+	// Leases are the leases in the table, or nil if they were not read.
+	Leases *lease.Set
+	// ReleaseFailure explains why an acknowledged lease could not be released.
+	ReleaseFailure string
 	// Now is the time of the evaluation.
 	Now time.Time
 }
@@ -39,6 +44,7 @@ func (r *Resource) Warnings(f WarningFacts) []v1alpha1.Warning {
 		r.statusUnreadable(),
 		r.previousRetention(),
 		unreadableMessages(f.Scan),
+		r.abandonedLease(f),
 	} {
 		if w == nil {
 			continue

@@ -76,7 +76,7 @@ func Show(out io.Writer, inbox *v1alpha1.MessagingInbox, options Options) error 
 	}
 	if len(status.Conditions) > 0 {
 		v.transports(status.Transports)
-		v.conditions(status.Conditions)
+		v.conditions(status.Conditions, status.Warnings)
 	}
 	return v.write(out)
 }
@@ -94,6 +94,8 @@ func (v *view) readiness(inbox *v1alpha1.MessagingInbox) string {
 		return "Out of date: an update was due " + v.when(due) + ". Check that the operator is running."
 	case ready.Status != metav1.ConditionTrue:
 		return "Not ready (" + ready.Reason + ")"
+	case len(inbox.Status.Warnings) > 0 && inbox.Status.Warnings[0].Critical:
+		return "Ready, with a critical warning (" + inbox.Status.Warnings[0].Reason + ")"
 	case inbox.Spec.Suspend:
 		return "Ready, suspended"
 	case len(concerns) > 0 && concerns[0].Status == metav1.ConditionFalse:
@@ -148,8 +150,8 @@ func (v *view) transports(transports []v1alpha1.TransportStatus) {
 	}
 }
 
-// conditions writes a table of the checks, followed by the messages that need attention.
-func (v *view) conditions(all []metav1.Condition) {
+// conditions writes a table of the checks, followed by the messages that need attention and the warnings.
+func (v *view) conditions(all []metav1.Condition, warnings []v1alpha1.Warning) {
 	v.row()
 	v.row("CONDITION", "STATUS", "REASON")
 	for _, c := range all {
@@ -159,9 +161,30 @@ func (v *view) conditions(all []metav1.Condition) {
 		all = conditions.Concerns(all)
 	}
 	for _, c := range all {
-		v.row()
-		v.row(c.Type + ": " + c.Message)
+		if c.Type != v1alpha1.ConditionRecordsProtected || len(warnings) == 0 { // It repeats the first warning.
+			v.row()
+			v.row(c.Type + ": " + c.Message)
+		}
 	}
+	for i := range warnings {
+		v.row()
+		v.row(Warning(&warnings[i], v.Now))
+	}
+}
+
+// Warning formats a warning as one line.
+func Warning(w *v1alpha1.Warning, now time.Time) string {
+	traits := "not critical"
+	if w.Critical {
+		traits = "critical"
+	}
+	if w.HoldsDeletion {
+		traits += ", holds deletion"
+	}
+	if w.Until != nil {
+		traits += fmt.Sprintf(", ends %s at %s", (&view{Options: Options{Now: now}}).when(w.Until), w.Until.UTC().Format(time.RFC3339))
+	}
+	return egress.OneLine(fmt.Sprintf("Warning %s (%s): %s", w.Reason, traits, w.Message))
 }
 
 // runOutcome summarizes a pruning run.

@@ -13,6 +13,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/conditions"
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
@@ -50,6 +51,19 @@ func show(t *testing.T, inbox *v1alpha1.MessagingInbox, o Options) string {
 
 func TestShow_MatchesGoldenFile(t *testing.T) {
 	compare(t, "ready", show(t, read(t), Options{Now: now}))
+}
+
+func TestShow_PrintsEachWarningOnce(t *testing.T) {
+	inbox := read(t)
+	inbox.Status.Warnings = []v1alpha1.Warning{
+		{
+			Reason: v1alpha1.ReasonRecordsLost, Message: "Records are gone.", Critical: true,
+			Until: new(metav1.NewTime(now.Add(47 * time.Hour))),
+		},
+		{Reason: v1alpha1.ReasonBacklog, Message: "A message waits.", HoldsDeletion: true},
+	}
+	inbox.Status.Conditions = append(inbox.Status.Conditions, conditions.RecordsProtected(inbox.Status.Warnings))
+	compare(t, "warnings", show(t, inbox, Options{Now: now}))
 }
 
 func TestShow_WideAddsHealthyMessages(t *testing.T) {

@@ -40,7 +40,6 @@ VALUES ('` + TransportName + `', $1::text::{idType}, {now})`
 	updateRow = `
 UPDATE {table} SET {id} = $1::text::{idType}, {time} = {now}
 WHERE {isLease} AND {id} = $2::text::{idType}`
-	deleteLease = `DELETE FROM {table} WHERE {isLease} AND right(` + rowID + `, 10) = $1`
 )
 
 // ErrSwallowed reports that a lease was written without an error, but is not in the table.
@@ -144,16 +143,6 @@ func (t Table) AdvanceScan(ctx context.Context, db postgres.Beginner, id, scope 
 		}
 		return s.clearUnused(id, scanRows(id, scope, sources, advance(state, s.Now)))
 	})
-}
-
-// Release deletes a lease and reports whether it existed. It needs SELECT and DELETE.
-func (t Table) Release(ctx context.Context, db postgres.Beginner, id string) (existed bool, err error) {
-	err = locked(ctx, db, id, func(tx pgx.Tx) error {
-		tag, execErr := tx.Exec(ctx, t.sql(deleteLease), id)
-		existed = tag.RowsAffected() > 0
-		return execErr
-	})
-	return existed, err
 }
 
 // write reads the current leases, passes them to change, and stores the rows that change returns. It

@@ -89,9 +89,12 @@ func TestTable_PublishesAndReleasesInEveryTableKind(t *testing.T) {
 			must.Equal(t, set.Now.Sub(set.rows[0].written).Round(time.Hour), 0, "age of a new row")
 			must.Equal(t, f.scans("queues"), 2)
 
-			for _, existed := range []bool{true, false} {
-				must.Equal(t, must.Get(f.table.Release(t.Context(), f.conn, own)).Or(t), existed)
-			}
+			release := func(refreshed time.Time) error { return f.table.Release(t.Context(), f.conn, own, refreshed) }
+			must.Equal(t, errors.Is(release(time.Time{}), ErrRefreshed), true, "a fresh lease")
+			pgtest.Execute(t, f.conn, "UPDATE inbox SET at = at - interval '2 days'")
+			must.Equal(t, errors.Is(release(set.Now.Add(-3*day)), ErrRefreshed), true, "a lease that was abandoned again")
+			must.Succeed(t, release(set.Now.Add(-2*day)))
+			must.Equal(t, errors.Is(release(time.Time{}), ErrNoLease), true, "a released lease")
 			must.Equal(t, f.read().Retention(other), day)
 			must.Equal(t, pgtest.Value[int](t, f.conn, "SELECT count(*) FROM inbox"), 3, "the record and the other lease")
 		})

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/jackc/pgx/v5"
 	"go.opentelemetry.io/otel/attribute"
@@ -85,7 +86,7 @@ func Drill(ctx context.Context, table dbschema.Contract, env jobconfig.Connectio
 	return drill.Run(ctx, options)
 }
 
-// ReleaseLease removes a retention lease from the table. A missing lease is an error.
+// ReleaseLease removes an abandoned retention lease from the table. A missing lease is an error.
 func ReleaseLease(ctx context.Context, table dbschema.Contract, env jobconfig.Connections, id string) error {
 	table, err := ResolveSchema(ctx, table, env)
 	if err != nil {
@@ -96,18 +97,20 @@ func ReleaseLease(ctx context.Context, table dbschema.Contract, env jobconfig.Co
 		return err
 	}
 	defer func() { _ = conn.Close(context.WithoutCancel(ctx)) }() // No transaction is open.
-	existed := false
 	observed, err := dbschema.Inspect(ctx, conn, table)
 	if err == nil {
-		existed, err = lease.NewTable(table, observed).Release(ctx, conn, id)
+		err = lease.NewTable(table, observed).Release(ctx, conn, id, time.Time{})
 	}
-	if err != nil {
-		return errors.New(dbschema.Classify(err).Message)
-	}
-	if !existed {
+	switch {
+	case errors.Is(err, lease.ErrNoLease):
 		return fmt.Errorf("%s.%s has no lease %s; run inbox check to list the leases", table.Schema, table.Table, id)
+	case errors.Is(err, lease.ErrRefreshed):
+		return fmt.Errorf("lease %s is still being refreshed; delete its MessagingInbox and try again after 25 hours", id)
+	case err != nil:
+		return errors.New(dbschema.Classify(err).Message)
+	default:
+		return nil
 	}
-	return nil
 }
 
 func connect(ctx context.Context, env jobconfig.Connections, limits postgres.Limits) (*pgx.Conn, error) {

@@ -1,0 +1,120 @@
+package lease
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/messaginginbox/operator/internal/postgres"
+)
+
+// abandonedAfter is the age at which a row has missed its refresh.
+const abandonedAfter = refreshInterval + time.Hour
+
+var (
+	// ErrNoLease reports that the table has no row of a lease.
+	ErrNoLease = errors.New("no such lease")
+	// ErrRefreshed reports that a lease cannot be released, because its resource still writes it.
+	ErrRefreshed = errors.New("the lease is still being refreshed")
+)
+
+// Abandoned describes the rows of a lease that are no longer refreshed.
+type Abandoned struct {
+	// ID is the lease id.
+	ID string
+	// Refreshed is when the newest of these rows was written, and Expires is when the last one expires.
+	Refreshed, Expires time.Time
+	// Partial is true if the resource still refreshes the rows of other transports.
+	Partial bool
+
+	rowIDs []string
+}
+
+// staleRows returns the rows that may be released: all rows of a lease that nothing writes any more,
+// and the retention rows of transports that a live resource no longer covers. A lease that only runs
+// write, as during an outage of its manager, is live as a whole.
+func (s Set) staleRows() []row {
+	fresh := func(r row) bool { return s.Now.Sub(r.written) <= abandonedAfter }
+	published, written := map[string]bool{}, map[string]bool{}
+	for _, r := range s.rows {
+		if fresh(r) {
+			written[r.lease] = true
+			published[r.lease] = published[r.lease] || r.field == fieldRetention
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(s.rows), func(r row) bool {
+		dropped := published[r.lease] && r.field == fieldRetention && !fresh(r)
+		return written[r.lease] && !dropped
+	})
+}
+
+// abandoned returns the stale rows of a lease, or nil if it has none.
+func (s Set) abandoned(id string) *Abandoned {
+	a := &Abandoned{ID: id}
+	for _, r := range s.staleRows() {
+		if r.lease != id {
+			continue
+		}
+		a.rowIDs = append(a.rowIDs, r.id())
+		if r.written.After(a.Refreshed) {
+			a.Refreshed = r.written
+		}
+		if r.field == fieldRetention && r.expires().After(a.Expires) {
+			a.Expires = r.expires()
+		}
+	}
+	if len(a.rowIDs) == 0 {
+		return nil
+	}
+	a.Partial = len(a.rowIDs) < s.countRows(id)
+	return a
+}
+
+func (s Set) countRows(id string) (n int) {
+	for _, r := range s.rows {
+		if r.lease == id {
+			n++
+		}
+	}
+	return n
+}
+
+// Abandoned returns another resource's lease whose stale rows block or delay the deletion, or nil.
+func (s Set) Abandoned(d Deletion) *Abandoned {
+	stale := Set{Now: s.Now, rows: slices.Concat(
+		slices.DeleteFunc(s.staleRows(), func(r row) bool { return r.field != fieldRetention || r.lease == d.ID }),
+		slices.DeleteFunc(slices.Clone(s.rows), func(r row) bool { return r.field == fieldRetention }),
+	)}
+	switch v := stale.Evaluate(d); {
+	case v.Blocking != nil:
+		return s.abandoned(v.Blocking.ID)
+	case v.HeldBy != "" && v.SafeCutoff.Before(s.Now.Add(-d.Retention)):
+		return s.abandoned(v.HeldBy)
+	default:
+		return nil
+	}
+}
+
+// Release deletes the rows of a lease that are no longer refreshed. If refreshed is not zero, no
+// such row may be newer. It needs SELECT and DELETE, and may return ErrNoLease or ErrRefreshed.
+func (t Table) Release(ctx context.Context, db postgres.Beginner, id string, refreshed time.Time) error {
+	return locked(ctx, db, id, func(tx pgx.Tx) error {
+		set, err := t.read(ctx, tx)
+		if err != nil {
+			return err
+		}
+		if set.countRows(id) == 0 {
+			return ErrNoLease
+		}
+		a := set.abandoned(id)
+		if a == nil || !refreshed.IsZero() && a.Refreshed.After(refreshed) {
+			return ErrRefreshed
+		}
+		_, err = tx.Exec(ctx, t.sql(`DELETE FROM {table} WHERE `+fmt.Sprintf(t.OneOf(), 1)), a.rowIDs)
+		return err
+	})
+}
