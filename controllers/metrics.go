@@ -42,9 +42,8 @@ func snapshotOf(
 		snapshot.Conditions[status.Conditions[i].Type] = statusNumber(status.Conditions[i].Status)
 	}
 	for _, w := range status.Warnings {
-		if w.Reason == v1alpha1.ReasonRecordsLost && w.Critical {
-			snapshot.Lost = &metrics.Lost{Until: instant(w.Until)}
-		}
+		snapshot.Warnings = append(snapshot.Warnings,
+			metrics.Warning{Reason: w.Reason, Subject: w.Subject, Critical: w.Critical, HoldsDeletion: w.HoldsDeletion})
 	}
 	if pruning := status.Pruning; pruning != nil {
 		snapshot.Pruning = metrics.Pruning{RowsDeleted: pruning.RowsDeleted, NextRun: instant(pruning.NextRun)}
@@ -98,9 +97,6 @@ func tableSnapshot(table *v1alpha1.TableStatus, history *tablestats.History) *me
 	if history != nil {
 		snapshot.DeadRows = history.Last.Dead
 		snapshot.DuplicatesAndRollbacks = &history.DuplicatesAndRollbacks
-		if history.EarlyPurge != nil {
-			snapshot.ObservedRetention = &history.EarlyPurge.Age
-		}
 	}
 	return snapshot
 }

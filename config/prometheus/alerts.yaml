@@ -37,39 +37,64 @@ spec:
           {{ $labels.condition }} has been False for 5 minutes. Messages may be handled twice right now, or workers may fail.
           kubectl -n {{ or $labels.exported_namespace $labels.namespace }} describe inbox {{ $labels.name }} shows the cause.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxunprotected
-    - alert: InboxRecordsLost
-      expr: messaginginbox_lost_records_until_timestamp_seconds > time()
+    # The next three alerts look up the subject instead of keeping its label, so that they do not
+    # restart whenever another row becomes the oldest.
+    - alert: InboxRecordsAtRisk
+      # InboxRenewalDue covers RenewalOverdue, and InboxRetentionUnsafe a refused applicationPeriod.
+      expr: >-
+        max without (subject, holds_deletion) (messaginginbox_warning{severity="critical",reason!="RenewalOverdue"})
+        unless (max without (subject, holds_deletion) (messaginginbox_warning{reason="PreviousRetention"})
+        and on (cluster, namespace, exported_namespace, name) messaginginbox_condition_status{condition="RetentionSafe"} == 0)
       labels:
         severity: critical
       annotations:
         summary: >-
-          Inbox {{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.name }} has lost records of messages that
-          can still be redelivered.
+          Messages of inbox {{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.name }} can be handled twice
+          ({{ $labels.reason }}).
         description: >-
-          Until {{ $value | humanizeTimestamp }} a redelivered message can be handled twice. Pause the workers;
-          kubectl -n {{ or $labels.exported_namespace $labels.namespace }} describe inbox {{ $labels.name }} names the affected transports.
-        runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxrecordslost
-    - alert: InboxForeignPurge
-      expr: >-
-        messaginginbox_observed_retention_seconds < on (cluster, namespace, exported_namespace, name)
-        messaginginbox_retention_effective_seconds
+          The inbox has the critical warning {{ $labels.reason }}{{ with printf
+          `messaginginbox_warning{cluster=%q,namespace=%q,exported_namespace=%q,name=%q,reason=%q,subject!=""}`
+          $labels.cluster $labels.namespace $labels.exported_namespace $labels.name $labels.reason | query
+          }} for {{ . | first | label "subject" }}{{ end }}.
+          kubectl inbox status -n {{ or $labels.exported_namespace $labels.namespace }} {{ $labels.name }} shows its end and the next step.
+        runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxrecordsatrisk
+    - alert: InboxWarning
+      expr: max without (subject, holds_deletion) (messaginginbox_warning{severity="warning",reason!="UnreadableMessages"})
+      for: 15m
       labels:
-        severity: critical
+        severity: warning
       annotations:
-        summary: Another client deletes records of inbox {{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.name }} too early.
+        summary: Inbox {{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.name }} has a warning ({{ $labels.reason }}).
         description: >-
-          Records are deleted when they are at most {{ $value | humanizeDuration }} old; the retention is
-          {{ with printf `messaginginbox_retention_effective_seconds{cluster=%q,namespace=%q,exported_namespace=%q,name=%q}`
-          $labels.cluster $labels.namespace $labels.exported_namespace $labels.name | query
-          }}{{ . | first | value | humanizeDuration }}{{ end }}.
-          Check Symfony's inbox.retention.
-        runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxforeignpurge
+          The inbox has the warning {{ $labels.reason }}{{ with printf
+          `messaginginbox_warning{cluster=%q,namespace=%q,exported_namespace=%q,name=%q,reason=%q,subject!=""}`
+          $labels.cluster $labels.namespace $labels.exported_namespace $labels.name $labels.reason | query
+          }} for {{ . | first | label "subject" }}{{ end }}.
+          kubectl inbox status -n {{ or $labels.exported_namespace $labels.namespace }} {{ $labels.name }} shows its end and the next step.
+        runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxwarning
+    - alert: InboxMessageUnreadable
+      expr: max without (subject, holds_deletion) (messaginginbox_warning{reason="UnreadableMessages"})
+      for: 15m
+      labels:
+        severity: warning
+      annotations:
+        summary: A waiting message of inbox {{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.name }} has no readable id.
+        description: >-
+          The record of the message{{ with printf
+          `messaginginbox_warning{cluster=%q,namespace=%q,exported_namespace=%q,name=%q,reason=%q,subject!=""}`
+          $labels.cluster $labels.namespace $labels.exported_namespace $labels.name $labels.reason | query
+          }} in {{ . | first | label "subject" }}{{ end }} cannot be renewed, so Symfony will delete it.
+          Check whether the message was handled, then retry or remove it.
+        runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxmessageunreadable
     - alert: InboxFailedMessageOld
-      # The records of a scanned queue are renewed, so it needs no early warning.
+      # The records of a scanned queue are renewed, so it needs no early warning. Once an unscanned
+      # queue exceeds maxAge, InboxRecordsAtRisk takes over.
       expr: >-
-        messaginginbox_failure_oldest_message_age_seconds > messaginginbox_failure_max_age_seconds
+        (messaginginbox_failure_oldest_message_age_seconds > messaginginbox_failure_max_age_seconds
         or (messaginginbox_failure_oldest_message_age_seconds > 0.8 * messaginginbox_failure_max_age_seconds
-        unless messaginginbox_failure_scanned == 1)
+        unless messaginginbox_failure_scanned == 1))
+        unless on (cluster, namespace, exported_namespace, name, transport)
+        label_replace(messaginginbox_warning{reason="MaxAgeExceeded"}, "transport", "$1", "subject", "transport (.+)")
       for: 10m
       labels:
         severity: warning
@@ -112,11 +137,14 @@ spec:
           Check that the relay is running.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxoutboxstuck
     - alert: InboxPruningFails
+      # Excludes the causes that have their own alert.
       expr: >-
         messaginginbox_condition_status{condition="PruningHealthy"} == 0
         unless on (cluster, namespace, exported_namespace, name) messaginginbox_condition_status{condition="RetentionSafe"} == 0
         unless on (cluster, namespace, exported_namespace, name) (messaginginbox_condition_status{condition="SchemaReady"} ==
         0 unless on (cluster, namespace, exported_namespace, name) messaginginbox_schema_inspected == 0)
+        unless on (cluster, namespace, exported_namespace, name)
+        (messaginginbox_warning{holds_deletion="true"} or messaginginbox_warning{reason="AbandonedLease"})
       for: 1h
       labels:
         severity: warning

@@ -75,58 +75,98 @@ tests:
           kubectl -n shop describe inbox billing shows the cause.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxunprotected
 
-- name: lost records alert until the window ends or the loss is acknowledged
+- name: critical warnings alert at once, unless another critical alert covers them
   interval: 1m
   input_series:
-  - series: messaginginbox_lost_records_until_timestamp_seconds{namespace="shop",name="orders"}
-    values: _x5 600x20
-  - series: messaginginbox_lost_records_until_timestamp_seconds{namespace="shop",name="endless"}
-    values: +Inf +Inf +Inf +Inf +Inf +Inf +Inf +Inf +Inf +Inf +Inf +Inf +Inf stale
+  - series: messaginginbox_warning{namespace="shop",name="orders",reason="RecordsLost",severity="critical",subject="",holds_deletion="false"}
+    values: _x5 1x5 stale
+  - series: messaginginbox_warning{namespace="shop",name="orders",reason="RenewalOverdue",severity="critical",subject="",holds_deletion="false"}
+    values: 1x20
+  - series: messaginginbox_warning{namespace="shop",name="orders",reason="ForeignPurge",severity="warning",subject="",holds_deletion="false"}
+    values: 1x20
+  - series: messaginginbox_warning{namespace="shop",name="lowered",reason="PreviousRetention",severity="critical",subject="",holds_deletion="false"}
+    values: _x5 1x5 stale
+  - series: messaginginbox_warning{namespace="shop",name="refused",reason="PreviousRetention",severity="critical",subject="",holds_deletion="false"}
+    values: 1x20
+  - series: messaginginbox_condition_status{namespace="shop",name="refused",condition="RetentionSafe"}
+    values: 0x20
   alert_rule_test:
-  - alertname: InboxRecordsLost
-    eval_time: 7m
+  - {alertname: InboxRecordsAtRisk, eval_time: 4m, exp_alerts: []}
+  - alertname: InboxRecordsAtRisk
+    eval_time: 5m
     exp_alerts:
-    - exp_labels: {severity: critical, namespace: shop, name: endless}
+    - exp_labels: {severity: critical, namespace: shop, name: orders, reason: RecordsLost}
       exp_annotations:
-        summary: Inbox shop/endless has lost records of messages that can still be redelivered.
+        summary: Messages of inbox shop/orders can be handled twice (RecordsLost).
         description: >-
-          Until +Inf a redelivered message can be handled twice. Pause the workers; kubectl -n shop describe inbox endless
-          names the affected transports.
-        runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxrecordslost
-    - exp_labels: {severity: critical, namespace: shop, name: orders}
+          The inbox has the critical warning RecordsLost.
+          kubectl inbox status -n shop orders shows its end and the next step.
+        runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxrecordsatrisk
+    - exp_labels: {severity: critical, namespace: shop, name: lowered, reason: PreviousRetention}
       exp_annotations:
-        summary: Inbox shop/orders has lost records of messages that can still be redelivered.
+        summary: Messages of inbox shop/lowered can be handled twice (PreviousRetention).
         description: >-
-          Until 1970-01-01 00:10:00 +0000 UTC a redelivered message can be handled twice. Pause the workers; kubectl -n shop
-          describe inbox orders names the affected transports.
-        runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxrecordslost
-  - alertname: InboxRecordsLost
-    eval_time: 15m
-    exp_alerts: []
+          The inbox has the critical warning PreviousRetention.
+          kubectl inbox status -n shop lowered shows its end and the next step.
+        runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxrecordsatrisk
+  - {alertname: InboxRecordsAtRisk, eval_time: 15m, exp_alerts: []}
 
-- name: foreign purge starts and ends
+- name: other warnings name the current row
   interval: 1m
   input_series:
-  - series: messaginginbox_observed_retention_seconds{namespace="shop",name="orders"}
-    values: _x5 604800x5 stale
-  - series: messaginginbox_retention_effective_seconds{namespace="shop",name="orders"}
-    values: 1209600x20
+  - series: messaginginbox_warning{namespace="shop",name="orders",reason="Backlog",severity="warning",subject="row 7 of transport orders",holds_deletion="false"}
+    values: 1x9 stale
+  - series: messaginginbox_warning{namespace="shop",name="orders",reason="Backlog",severity="warning",subject="row 8 of transport orders",holds_deletion="false"}
+    values: _x10 1x10
+  - series: messaginginbox_warning{namespace="shop",name="orders",reason="UnreadableMessages",severity="warning",subject="row 3 of queue failed",holds_deletion="false"}
+    values: 1x20
+  - series: messaginginbox_warning{namespace="shop",name="orders",reason="RecordsLost",severity="critical",subject="",holds_deletion="false"}
+    values: 1x20
   alert_rule_test:
-  - alertname: InboxForeignPurge
-    eval_time: 4m
-    exp_alerts: []
-  - alertname: InboxForeignPurge
-    eval_time: 7m
-    exp_alerts:
-    - exp_labels: {severity: critical, namespace: shop, name: orders}
-      exp_annotations:
-        summary: Another client deletes records of inbox shop/orders too early.
-        description: >-
-          Records are deleted when they are at most 7d 0h 0m 0s old; the retention is 14d 0h 0m 0s. Check Symfony's inbox.retention.
-        runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxforeignpurge
-  - alertname: InboxForeignPurge
+  - {alertname: InboxWarning, eval_time: 14m, exp_alerts: []}
+  - alertname: InboxWarning
     eval_time: 15m
-    exp_alerts: []
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: shop, name: orders, reason: Backlog}
+      exp_annotations:
+        summary: Inbox shop/orders has a warning (Backlog).
+        description: >-
+          The inbox has the warning Backlog for row 8 of transport orders.
+          kubectl inbox status -n shop orders shows its end and the next step.
+        runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxwarning
+  - {alertname: InboxMessageUnreadable, eval_time: 14m, exp_alerts: []}
+  - alertname: InboxMessageUnreadable
+    eval_time: 15m
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: shop, name: orders, reason: UnreadableMessages}
+      exp_annotations:
+        summary: A waiting message of inbox shop/orders has no readable id.
+        description: >-
+          The record of the message in row 3 of queue failed cannot be renewed, so Symfony will delete it.
+          Check whether the message was handled, then retry or remove it.
+        runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxmessageunreadable
+
+- name: a warning that holds deletion fires one alert
+  interval: 1m
+  input_series:
+  - series: messaginginbox_warning{namespace="shop",name="orders",reason="MaxAgeExceeded",severity="critical",subject="transport failed",holds_deletion="true"}
+    values: 1x90
+  - series: messaginginbox_condition_status{namespace="shop",name="orders",condition="PruningHealthy"}
+    values: 0x90
+  - series: messaginginbox_failure_oldest_message_age_seconds{namespace="shop",name="orders",transport="failed"}
+    values: 90000x90
+  - series: messaginginbox_failure_max_age_seconds{namespace="shop",name="orders",transport="failed"}
+    values: 86400x90
+  - series: messaginginbox_warning{namespace="shop",name="billing",reason="AbandonedLease",severity="warning",subject="lease 3f2a91bc07",holds_deletion="false"}
+    values: 1x90
+  - series: messaginginbox_condition_status{namespace="shop",name="billing",condition="PruningHealthy"}
+    values: 0x90
+  promql_expr_test:
+  - expr: count by (name, alertname) (ALERTS{name!=""})
+    eval_time: 90m
+    exp_samples:
+    - {labels: '{name="orders",alertname="InboxRecordsAtRisk"}', value: 1}
+    - {labels: '{name="billing",alertname="InboxWarning"}', value: 1}
 
 - name: old and recent failed messages in unscanned queues
   interval: 1m
@@ -208,6 +248,8 @@ tests:
     values: -1x90
   - series: messaginginbox_table_size_bytes{namespace="shop",name="orders"}
     values: 3221225472x90
+  - series: messaginginbox_warning{namespace="shop",name="orders",reason="Backlog",severity="warning",subject="transport orders",holds_deletion="false"}
+    values: 1x90
   - series: messaginginbox_condition_status{namespace="shop",name="unsafe",condition="PruningHealthy"}
     values: 0x90
   - series: messaginginbox_condition_status{namespace="shop",name="unsafe",condition="RetentionSafe"}
@@ -447,12 +489,10 @@ tests:
     values: 0x20
   - series: messaginginbox_schema_inspected{namespace="messaging-inbox-system",exported_namespace="billing",name="orders"}
     values: 0x20
-  - series: messaginginbox_observed_retention_seconds{namespace="messaging-inbox-system",exported_namespace="shop",name="orders"}
-    values: 3600x20
-  - series: messaginginbox_retention_effective_seconds{namespace="messaging-inbox-system",exported_namespace="shop",name="orders"}
-    values: 7200x20
-  - series: messaginginbox_retention_effective_seconds{namespace="messaging-inbox-system",exported_namespace="billing",name="orders"}
-    values: 1800x20
+  - series: messaginginbox_warning{namespace="messaging-inbox-system",exported_namespace="billing",name="orders",reason="Backlog",severity="warning",subject="transport async",holds_deletion="false"}
+    values: 1x20
+  - series: messaginginbox_warning{namespace="messaging-inbox-system",exported_namespace="shop",name="orders",reason="Backlog",severity="critical",subject="transport mail",holds_deletion="false"}
+    values: 1x20
   alert_rule_test:
   - alertname: InboxUnprotected
     eval_time: 6m
@@ -464,26 +504,25 @@ tests:
           SchemaReady has been False for 5 minutes. Messages may be handled twice right now, or workers may fail.
           kubectl -n shop describe inbox orders shows the cause.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxunprotected
-  - alertname: InboxForeignPurge
+  - alertname: InboxRecordsAtRisk
     eval_time: 6m
     exp_alerts:
-    - exp_labels: {severity: critical, namespace: messaging-inbox-system, exported_namespace: shop, name: orders}
+    - exp_labels: {severity: critical, namespace: messaging-inbox-system, exported_namespace: shop, name: orders, reason: Backlog}
       exp_annotations:
-        summary: Another client deletes records of inbox shop/orders too early.
+        summary: Messages of inbox shop/orders can be handled twice (Backlog).
         description: >-
-          Records are deleted when they are at most 1h 0m 0s old; the retention is 2h 0m 0s. Check Symfony's inbox.retention.
-        runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxforeignpurge
+          The inbox has the critical warning Backlog for transport mail.
+          kubectl inbox status -n shop orders shows its end and the next step.
+        runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxrecordsatrisk
 
 # Thanos or Mimir can evaluate the rules for several clusters at once.
 - name: same name in two clusters
   interval: 1m
   input_series:
-  - series: messaginginbox_observed_retention_seconds{cluster="production",namespace="shop",name="orders"}
-    values: 3600x120
-  - series: messaginginbox_retention_effective_seconds{cluster="production",namespace="shop",name="orders"}
-    values: 7200x120
-  - series: messaginginbox_retention_effective_seconds{cluster="staging",namespace="shop",name="orders"}
-    values: 1800x120
+  - series: messaginginbox_warning{cluster="staging",namespace="shop",name="orders",reason="Backlog",severity="warning",subject="transport async",holds_deletion="true"}
+    values: 1x120
+  - series: messaginginbox_warning{cluster="production",namespace="shop",name="orders",reason="WindowGrew",severity="critical",subject="transport mail",holds_deletion="false"}
+    values: 1x120
   - series: messaginginbox_condition_status{cluster="production",namespace="shop",name="orders",condition="PruningHealthy"}
     values: 0x120
   - series: messaginginbox_table_size_bytes{cluster="production",namespace="shop",name="orders"}
@@ -493,15 +532,16 @@ tests:
   - series: messaginginbox_condition_status{cluster="staging",namespace="shop",name="orders",condition="RetentionSafe"}
     values: 0x120
   alert_rule_test:
-  - alertname: InboxForeignPurge
+  - alertname: InboxRecordsAtRisk
     eval_time: 6m
     exp_alerts:
-    - exp_labels: {severity: critical, cluster: production, namespace: shop, name: orders}
+    - exp_labels: {severity: critical, cluster: production, namespace: shop, name: orders, reason: WindowGrew}
       exp_annotations:
-        summary: Another client deletes records of inbox shop/orders too early.
+        summary: Messages of inbox shop/orders can be handled twice (WindowGrew).
         description: >-
-          Records are deleted when they are at most 1h 0m 0s old; the retention is 2h 0m 0s. Check Symfony's inbox.retention.
-        runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxforeignpurge
+          The inbox has the critical warning WindowGrew for transport mail.
+          kubectl inbox status -n shop orders shows its end and the next step.
+        runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxrecordsatrisk
   - alertname: InboxPruningFails
     eval_time: 90m
     exp_alerts:

@@ -37,8 +37,6 @@ var tableMetrics = []metric[Table]{
 		"Dead rows that have not been vacuumed."},
 	{"table_oldest_record_timestamp_seconds", func(t *Table) *float64 { return unix(t.Oldest) },
 		"Time of the oldest record."},
-	{"observed_retention_seconds", func(t *Table) *float64 { return seconds(t.ObservedRetention) },
-		"Upper bound of the age at which another client deletes records too early. Absent if none does."},
 	{"duplicates_and_rollbacks_total", func(t *Table) *float64 { return count(t.DuplicatesAndRollbacks) },
 		"Skipped duplicates plus rolled-back handlers, estimated from the table's insert and live-row counters."},
 }
@@ -47,8 +45,6 @@ var tableMetrics = []metric[Table]{
 var resourceMetrics = []metric[Snapshot]{
 	{"schema_inspected", func(s *Snapshot) *float64 { return boolean(s.SchemaInspected) },
 		"Whether the last schema inspection succeeded. Absent while the database is unreachable."},
-	{"lost_records_until_timestamp_seconds", func(s *Snapshot) *float64 { return s.lostUntil() },
-		"Last possible redelivery of a message whose record is lost, or +Inf. Absent without an unacknowledged loss."},
 
 	{"retention_prune_after_seconds", func(s *Snapshot) *float64 { return seconds(s.PruneAfter) },
 		"Age at which the operator prunes: the period, extended for an unverified time zone or a previous retention."},
@@ -114,15 +110,10 @@ var conditionMetrics = []metric[float64]{
 		"Status of a condition: 1 True, 0 False, -1 Unknown."},
 }
 
-func (s *Snapshot) lostUntil() *float64 {
-	switch {
-	case s.Lost == nil:
-		return nil
-	case s.Lost.Until.IsZero():
-		return new(math.Inf(1))
-	default:
-		return unix(s.Lost.Until)
-	}
+// warningMetrics have one series per warning.
+var warningMetrics = []metric[Warning]{
+	{"warning", func(*Warning) *float64 { return new(1.0) },
+		"1 for each entry of status.warnings. The severity is critical or warning."},
 }
 
 func when(applies bool, value *float64) *float64 {

@@ -5,6 +5,7 @@ package metrics
 import (
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 
@@ -55,6 +56,7 @@ func Descriptions() []Description {
 		descriptions(tableMetrics, "namespace", "name"),
 		descriptions(resourceMetrics, "namespace", "name"),
 		descriptions(transportMetrics, "namespace", "name", "transport"),
+		descriptions(warningMetrics, "namespace", "name", "reason", "severity", "subject", "holds_deletion"),
 		descriptions(conditionMetrics, "namespace", "name", "condition"))
 	slices.SortFunc(all, func(a, b Description) int { return strings.Compare(a.Name, b.Name) })
 	return all
@@ -98,6 +100,10 @@ func (c *Collector) Collect(out chan<- prometheus.Metric) {
 		}
 		for _, transport := range s.Transports {
 			collect(out, transportMetrics, &transport, resource.namespace, resource.name, transport.Name)
+		}
+		for _, w := range s.Warnings {
+			collect(out, warningMetrics, &w, resource.namespace, resource.name,
+				w.Reason, w.severity(), w.Subject, strconv.FormatBool(w.HoldsDeletion))
 		}
 		for condition, status := range s.Conditions {
 			collect(out, conditionMetrics, &status, resource.namespace, resource.name, condition)

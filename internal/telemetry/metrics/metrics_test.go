@@ -24,7 +24,6 @@ func fullSnapshot() *Snapshot {
 		Table: &Table{
 			Bytes: 4096, Rows: 100, DeadRows: 7, Oldest: at,
 			DuplicatesAndRollbacks: new(int64(9)),
-			ObservedRetention:      new(time.Hour),
 		},
 		SchemaInspected: new(true),
 		PruneAfter:      new(194 * time.Hour), Effective: 160 * time.Hour,
@@ -32,7 +31,10 @@ func fullSnapshot() *Snapshot {
 		Renewal: Renewal{
 			LastScan: at, Deadline: at.Add(121 * time.Hour), Interval: new(135 * time.Minute), Records: new(int64(6)),
 		},
-		Lost: &Lost{Until: at.Add(time.Hour)},
+		Warnings: []Warning{
+			{Reason: "RecordsLost", Critical: true},
+			{Reason: "Backlog", Subject: "row 7 of transport orders", HoldsDeletion: true},
+		},
 		Pruning: Pruning{RowsDeleted: 77, LastDuration: new(1500 * time.Millisecond), LastEnd: at,
 			NextRun: at.Add(time.Minute), LastCutoff: at.Add(-194 * time.Hour), LastComplete: new(true)},
 		Conditions: map[string]float64{"Ready": 1, "RetentionSafe": 1, "PruningHealthy": 0, "CoverageComplete": -1},

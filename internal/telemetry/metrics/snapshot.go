@@ -13,18 +13,25 @@ type Snapshot struct {
 	// Effective, Required and PruneAfter are those of status.retention. A nil Required is unbounded.
 	Effective            time.Duration
 	Required, PruneAfter *time.Duration
-	Lost                 *Lost
 	Renewal              Renewal
 	Pruning              Pruning
 	// Conditions maps condition types to 1 (True), 0 (False) or -1 (Unknown).
 	Conditions map[string]float64
+	Warnings   []Warning
 	Transports []Transport
 }
 
-// Lost describes an unacknowledged loss of records whose messages can still be redelivered.
-type Lost struct {
-	// Until is the last possible redelivery. If zero, there is no bound.
-	Until time.Time
+// Warning is an entry of status.warnings. A resource has at most one per reason.
+type Warning struct {
+	Reason, Subject         string
+	Critical, HoldsDeletion bool
+}
+
+func (w *Warning) severity() string {
+	if w.Critical {
+		return "critical"
+	}
+	return "warning"
 }
 
 // Pruning describes the pruning runs.
@@ -62,8 +69,6 @@ type Table struct {
 	Bytes, Rows, DeadRows  int64
 	Oldest                 time.Time
 	DuplicatesAndRollbacks *int64
-	// ObservedRetention is the age at which another client deletes records too early.
-	ObservedRetention *time.Duration
 }
 
 // Renewal describes the scans of the queues. It is zero if no queue is scanned.
