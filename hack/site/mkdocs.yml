@@ -20,6 +20,7 @@ nav:
   - Managed PostgreSQL: docs/guides/managed-postgresql.md
   - Observe transports: docs/guides/observe.md
   - GitOps: docs/guides/gitops.md
+  - Staging, previews and restores: docs/guides/staging.md
   - Monitoring: docs/guides/monitoring.md
   - kubectl plugin: docs/guides/kubectl-plugin.md
   - Scaling: docs/guides/scaling.md
