@@ -88,7 +88,7 @@ func (s *scope) evaluateRenewal() {
 		status.Renewal = nil
 	} else if s.leases != nil {
 		state := s.leases.ScanState(s.leaseID, plan.Scope)
-		application := spec.Retention.ApplicationPeriod.Duration()
+		application := conditions.ApplicationRetention(spec, s.memory.history)
 		status.Renewal = conditions.RenewalStatus(spec, plan.Policy, state, application, status.Renewal, s.clock)
 	}
 	s.pruning.LastRun = s.pruningStatus().LastRun // reconcilePruning may have returned early.
