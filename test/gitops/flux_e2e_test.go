@@ -7,11 +7,13 @@ import (
 	"os"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/test/support/environment"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
+	"github.com/messaginginbox/operator/test/support/wait"
 	"github.com/messaginginbox/operator/test/symfony"
 )
 
@@ -24,6 +26,8 @@ const (
 	shopInbox    = "-n shop messaginginbox/shop"
 	shopWorkers  = "-n shop deployment/workers"
 )
+
+const warningReasons = "{.status.warnings[*].reason}"
 
 const inboxManifest = `apiVersion: messaginginbox.dev/v1alpha1
 kind: MessagingInbox
@@ -72,6 +76,8 @@ func TestFlux_Rollout(t *testing.T) {
 	step("revert recovers", c.testRevert)
 	step("failed pruning does not block", c.testFailedPruning)
 	step("pause does not block", c.testPause)
+	step("reverted transport rolls out", c.testRevertedTransport)
+	step("raised retention rolls out", c.testRaisedRetention)
 }
 
 func (c *cluster) testInstall(t *testing.T) {
@@ -140,6 +146,38 @@ func (c *cluster) testPause(t *testing.T) {
 	c.release(t, "v5", "suspend: true")
 	c.awaitRollout(t, "v5")
 	must.Equal(t, c.get(t, shopInbox, conditionField(v1alpha1.ConditionPruningHealthy, "reason")), v1alpha1.ReasonSuspended)
+}
+
+// testRevertedTransport reverts a commit that was rolled out, and that had raised the required retention.
+func (c *cluster) testRevertedTransport(t *testing.T) {
+	c.release(t, "v6", "")
+	c.release(t, "v7", `- {name: newsletter, type: amqp, failureTransport: parked}
+  - {name: parked, type: amqp, inbox: false, redelivery: {maxAge: 336h}}
+  retention: {period: 720h, applicationPeriod: 720h}`)
+	c.awaitRollout(t, "v7")
+	must.Equal(t, c.get(t, shopInbox, warningReasons), "")
+
+	c.git(t, "revert", "--no-edit", "HEAD")
+	c.awaitRollout(t, "v6")
+	must.Equal(t, c.get(t, shopInbox, warningReasons), v1alpha1.ReasonPreviousRetention)
+}
+
+// testRaisedRetention rolls out while old workers still delete records after seven days.
+func (c *cluster) testRaisedRetention(t *testing.T) {
+	// Each run causes a reconcile, which samples the table.
+	const raised = "retention: {period: 720h, applicationPeriod: 8760h}\n  pruning: {schedule: '* * * * *'}"
+	database := pgtest.Connect(t, c.Postgres.URL("shop"))
+	pgtest.Execute(t, database, `INSERT INTO messenger_inbox
+		SELECT 'async', n::text, now() AT TIME ZONE 'utc' - n * interval '1 minute' FROM generate_series(0, 171 * 60) n`)
+	c.release(t, "v8", raised)
+	c.awaitRollout(t, "v8")
+	wait.Within(4*time.Minute, 2*time.Second, func() bool {
+		pgtest.Execute(t, database, "DELETE FROM messenger_inbox WHERE handled_at = (SELECT min(handled_at) FROM messenger_inbox)")
+		return c.get(t, shopInbox, warningReasons) != ""
+	})
+	c.release(t, "v9", raised)
+	c.awaitRollout(t, "v9")
+	must.Equal(t, c.get(t, shopInbox, warningReasons), v1alpha1.ReasonForeignPurge)
 }
 
 // release commits a version of the workers, and the inbox with one additional spec field.
