@@ -72,7 +72,7 @@ func (r *Reconciler) openPool(ctx context.Context, s *scope) (*postgres.Failure,
 		return failure, nil
 	}
 	s.pool = pool
-	s.compareClocks(time.Until(s.database.Server.Now))
+	s.compareClocks(s.database.Server.Now.Sub(r.wallTime()))
 	return nil, nil
 }
 

@@ -72,6 +72,15 @@ type Reconciler struct {
 	observer *probe.Observer
 	// active maps the request of each running reconcile to its start time.
 	active sync.Map
+	// wallClock is compared with the database's clock. If nil, it is time.Now.
+	wallClock func() time.Time
+}
+
+func (r *Reconciler) wallTime() time.Time {
+	if r.wallClock == nil {
+		return time.Now()
+	}
+	return r.wallClock()
 }
 
 // connectRecheck is the requeue delay in case the notification of a finished connection attempt

@@ -1,0 +1,292 @@
+//go:build integration
+
+package controllers
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/broker/probe"
+	"github.com/messaginginbox/operator/internal/job/jobconfig"
+	"github.com/messaginginbox/operator/internal/job/jobrun"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
+	"github.com/messaginginbox/operator/test/symfony"
+)
+
+const day = 24 * time.Hour
+
+// timelineStart is a Monday. It lies in the past, because a run refuses a database whose clock is
+// ahead of its own.
+var timelineStart = time.Date(2024, time.January, 8, 11, 50, 0, 0, time.UTC)
+
+// timeline plays a Symfony application and the operator on a simulated clock. After every reconcile
+// and every garbage collection, it checks Ready and that no required record is missing.
+type timeline struct {
+	*harness
+	t    *testing.T
+	conn *pgx.Conn
+	// stride is the longest time between two pruning runs.
+	stride time.Duration
+	// symfonyRetention is the inbox.retention of the running workers, which may differ from the spec.
+	symfonyRetention time.Duration
+	// ready is the expected reason of Ready.
+	ready string
+	// required maps a message id to the last time at which the message can be redelivered.
+	required map[string]time.Time
+	// deleted is the number of records that the operator deleted in the last step.
+	deleted int64
+}
+
+// newTimeline creates a resource for an application that has run for three days, and plays one more
+// day.
+func newTimeline(t *testing.T, spec string) *timeline {
+	t.Helper()
+	l := &timeline{
+		harness: newHarness(t, spec), t: t, stride: day, ready: v1alpha1.ReasonSucceeded,
+		required: map[string]time.Time{},
+	}
+	l.conn, l.symfonyRetention = pgtest.Connect(t, l.target(t)), l.inbox.Spec.Retention.ApplicationPeriod.Duration()
+	l.Live, l.wallClock = backdatedReader{kube}, l.Clock
+	l.events.Events = nil // discards events
+	l.sql("SET allow_system_table_mods = on", symfony.InboxTable, symfony.InboxIndex, symfony.MessagesTable)
+	l.setClock(timelineStart.Add(-3 * day))
+	for _, builtIn := range []string{"now", "statement_timestamp", "clock_timestamp"} {
+		l.defineClock(builtIn, "simulated_time()")
+	}
+	l.work(3 * day)
+	l.operate()
+	l.pass(day)
+	return l
+}
+
+// backdatedReader dates the creation of each resource to the start of the timeline, because the API
+// server's clock is real.
+type backdatedReader struct{ client.Reader }
+
+func (r backdatedReader) Get(ctx context.Context, key client.ObjectKey, object client.Object, options ...client.GetOption) error {
+	err := r.Reader.Get(ctx, key, object, options...)
+	if inbox, ok := object.(*v1alpha1.MessagingInbox); ok {
+		inbox.CreationTimestamp = metav1.NewTime(timelineStart)
+	}
+	return err
+}
+
+func (l *timeline) sql(statements ...string) {
+	l.t.Helper()
+	pgtest.Execute(l.t, l.conn, statements...)
+}
+
+// setClock stops the clocks of the manager and the database at the given time.
+func (l *timeline) setClock(now time.Time) {
+	l.t.Helper()
+	l.now = now
+	l.defineClock("simulated_time", "timestamptz '"+now.Format(time.RFC3339)+"'")
+}
+
+// defineClock defines a function in this database's catalog. A replaced built-in function takes effect
+// because the planner inlines it. It must not change again, because cached plans ignore changes to
+// built-in functions.
+func (l *timeline) defineClock(name, expression string) {
+	l.t.Helper()
+	l.sql(fmt.Sprintf("CREATE OR REPLACE FUNCTION pg_catalog.%s() RETURNS timestamptz LANGUAGE sql STABLE AS $$ SELECT %s $$",
+		name, expression))
+}
+
+// work lets time pass for the application alone. It handles a message of the transport "orders" at
+// every full hour, and then collects garbage.
+func (l *timeline) work(d time.Duration) {
+	l.t.Helper()
+	const window = 47 * time.Hour // of a transport with default settings
+	end := l.now.Add(d)
+	for at := l.now.Truncate(time.Hour).Add(time.Hour); !at.After(end); at = at.Add(time.Hour) {
+		l.handle("orders", at.Format(time.RFC3339), at, window)
+	}
+	l.setClock(end)
+	must.Get(l.conn.Exec(l.t.Context(), "DELETE FROM messenger_inbox WHERE handled_at < $1", end.Add(-l.symfonyRetention))).Or(l.t)
+	l.mustHaveRequiredRecords("Symfony's garbage collection")
+}
+
+// handle inserts the record of a message that can be redelivered within window.
+func (l *timeline) handle(transport, id string, at time.Time, window time.Duration) {
+	l.t.Helper()
+	must.Get(l.conn.Exec(l.t.Context(), "INSERT INTO messenger_inbox VALUES ($1, $2, $3)", transport, id, at)).Or(l.t)
+	l.required[id] = at.Add(window)
+}
+
+// enqueue puts a duplicate of a handled message into a Doctrine queue. Its record is required until
+// drainQueues is called.
+func (l *timeline) enqueue(queue, transport, id string) {
+	l.t.Helper()
+	l.handle(transport, id, l.now, 1000*day)
+	headers, body := symfony.PHP(id)
+	must.Get(l.conn.Exec(l.t.Context(), "INSERT INTO messenger_messages (headers, body, queue_name) VALUES ($1, $2, $3)",
+		headers, body, queue)).Or(l.t)
+}
+
+// drainQueues removes the waiting messages, which have the given ids.
+func (l *timeline) drainQueues(ids ...string) {
+	l.t.Helper()
+	l.sql("DELETE FROM messenger_messages")
+	for _, id := range ids {
+		delete(l.required, id)
+	}
+}
+
+// destroy runs statements that remove required records, and stops expecting those records.
+func (l *timeline) destroy(statements ...string) {
+	l.t.Helper()
+	l.sql(statements...)
+	var left []string
+	if pgtest.Value[bool](l.t, l.conn, "SELECT to_regclass('messenger_inbox') IS NOT NULL") {
+		left = pgtest.Values[string](l.t, l.conn, "SELECT message_id FROM messenger_inbox")
+	}
+	maps.DeleteFunc(l.required, func(id string, _ time.Time) bool { return !slices.Contains(left, id) })
+}
+
+func (l *timeline) mustHaveRequiredRecords(after string) {
+	l.t.Helper()
+	maps.DeleteFunc(l.required, func(_ string, until time.Time) bool { return until.Before(l.now) })
+	if len(l.required) == 0 {
+		return
+	}
+	missing := pgtest.Values[string](l.t, l.conn,
+		"SELECT unnest($1::text[]) EXCEPT SELECT message_id FROM messenger_inbox ORDER BY 1", slices.Collect(maps.Keys(l.required)))
+	if len(missing) > 0 {
+		l.fatalf("%s deleted the required records %q", after, missing)
+	}
+}
+
+// commit changes the spec and reconciles.
+func (l *timeline) commit(edit func(*v1alpha1.MessagingInboxSpec)) {
+	l.t.Helper()
+	change(l.t, l.inbox, edit)
+	l.operate()
+}
+
+// operate reconciles, and executes the pruning Job if one is due.
+func (l *timeline) operate() {
+	l.t.Helper()
+	l.probe()
+	l.reconcile()
+	if l.deleted = 0; !l.state().PruneJobs.Active() {
+		return
+	}
+	job := activeJob(l.t, l.jobs(l.t))
+	env := jobconfig.Env{jobconfig.DatabasePrefix + jobconfig.URLSuffix: l.target(l.t)}
+	report := must.Get(jobrun.Prune(l.t.Context(), configOf(l.t, job), env, nil)).Or(l.t)
+	l.deleted = report.RowsDeleted
+	l.mustHaveRequiredRecords("the pruning run")
+	l.finishJob(l.t, job, 0, &report)
+	l.reconcile()
+}
+
+// probe replaces the results of the observed transports with current ones.
+func (l *timeline) probe() {
+	l.t.Helper()
+	if !slices.ContainsFunc(l.inbox.Spec.Transports, func(t v1alpha1.Transport) bool { return t.Observe != nil }) {
+		return
+	}
+	now, probed := l.now, make(chan string, 1)
+	l.observer = probe.NewObserver(observeInterval, func() time.Time { return now }, func(owner string) { probed <- owner })
+	l.t.Cleanup(l.observer.Close)
+	l.reconcile() // starts the probe
+	<-probed
+}
+
+func (l *timeline) reconcile() {
+	l.t.Helper()
+	l.step(l.t)
+	if ready := meta.FindStatusCondition(l.inbox.Status.Conditions, v1alpha1.ConditionReady); ready.Reason != l.ready ||
+		(ready.Status == metav1.ConditionTrue) != (l.ready == v1alpha1.ReasonSucceeded) {
+		l.fatalf("Ready is %s (%s), want the reason %s", ready.Status, ready.Reason, l.ready)
+	}
+}
+
+// critical marks an expected warning as critical.
+func critical(reason string) string { return reason + " (critical)" }
+
+func (l *timeline) warnings() (reasons []string) {
+	for _, warning := range l.inbox.Status.Warnings {
+		if warning.Critical {
+			warning.Reason = critical(warning.Reason)
+		}
+		reasons = append(reasons, warning.Reason)
+	}
+	return reasons
+}
+
+// mustWarn asserts that the status has exactly the given warnings.
+func (l *timeline) mustWarn(want ...string) {
+	l.t.Helper()
+	protected := meta.IsStatusConditionTrue(l.inbox.Status.Conditions, v1alpha1.ConditionRecordsProtected)
+	if got := l.warnings(); !slices.Equal(got, want) || protected != (len(want) == 0) {
+		l.fatalf("the warnings are %q, want %q", got, want)
+	}
+}
+
+// pass lets time pass, during which the status must have exactly the given warnings. It returns the
+// number of records that the operator deleted.
+func (l *timeline) pass(d time.Duration, warnings ...string) (deleted int64) {
+	l.t.Helper()
+	for ; d > 0; d -= l.stride {
+		l.work(min(d, l.stride))
+		l.operate()
+		l.mustWarn(warnings...)
+		deleted += l.deleted
+	}
+	return deleted
+}
+
+// passUntil lets at most limit pass, until the status has exactly the given warnings.
+func (l *timeline) passUntil(limit time.Duration, warnings ...string) {
+	l.t.Helper()
+	for end := l.now.Add(limit); l.now.Before(end) && !slices.Equal(l.warnings(), warnings); {
+		l.work(l.stride)
+		l.operate()
+	}
+	l.mustWarn(warnings...)
+}
+
+// passStatedEnd asserts that the only warning states an end within limit, and lasts exactly until then.
+// after are the warnings that replace it. It returns the number of records deleted before the end.
+func (l *timeline) passStatedEnd(warning string, limit time.Duration, after ...string) (deleted int64) {
+	l.t.Helper()
+	l.mustWarn(warning)
+	until := l.inbox.Status.Warnings[0].Until
+	if until == nil || until.Sub(l.now) > limit {
+		l.fatalf("the warning ends at %v, want an end within %s", until, limit)
+	}
+	deleted = l.pass(until.Sub(l.now)-time.Second, warning)
+	l.pass(time.Second, after...)
+	return deleted
+}
+
+// mustPruneWithin lets at most limit pass, until a run deletes expired records. Until then, the status
+// must have exactly the given warnings.
+func (l *timeline) mustPruneWithin(limit time.Duration, warnings ...string) {
+	l.t.Helper()
+	for end := l.now.Add(limit); l.now.Before(end); {
+		if l.pass(l.stride, warnings...) > 0 {
+			return
+		}
+	}
+	l.fatalf("no record was pruned within %s", limit)
+}
+
+func (l *timeline) fatalf(format string, args ...any) {
+	l.t.Helper()
+	l.t.Fatalf("at %s, hour %.0f: %s\n%s", l.now.Format(time.RFC3339), l.now.Sub(timelineStart).Hours(),
+		fmt.Sprintf(format, args...), strings.TrimSuffix(describe(l.inbox), "\n"))
+}
