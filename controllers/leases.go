@@ -84,12 +84,11 @@ func (s *scope) leaseTable() lease.Table {
 // cannot be read.
 func (s *scope) evaluateRenewal() {
 	spec, status := &s.inbox.Spec, s.status()
-	if plan := conditions.PlanRenewal(spec, s.observations); plan.Scope == "" {
+	if plan := conditions.PlanRenewal(spec, s.observations, s.memory.history); plan.Scope == "" {
 		status.Renewal = nil
 	} else if s.leases != nil {
 		state := s.leases.ScanState(s.leaseID, plan.Scope)
-		application := conditions.ApplicationRetention(spec, s.memory.history)
-		status.Renewal = conditions.RenewalStatus(spec, plan.Policy, state, application, status.Renewal, s.clock)
+		status.Renewal = conditions.RenewalStatus(spec, plan.Policy, state, status.Renewal, s.clock)
 	}
 	s.pruning.LastRun = s.pruningStatus().LastRun // reconcilePruning may have returned early.
 	renewed := conditions.RecordsRenewed(spec, status.Renewal, s.pruning.LastScan(), s.clock)

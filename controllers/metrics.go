@@ -65,7 +65,7 @@ func renewalSnapshot(inbox *v1alpha1.MessagingInbox, observations conditions.Obs
 	renewal := metrics.Renewal{
 		LastScan: instant(status.LastScan),
 		Deadline: instant(status.Deadline),
-		Interval: new(conditions.PlanRenewal(&inbox.Spec, observations).Policy.Interval),
+		Interval: new(conditions.PlanRenewal(&inbox.Spec, observations, nil).Policy.Interval),
 	}
 	// A scheduled pause is expected if it ends before the deadline. Looking ahead by half an interval
 	// tolerates the failure of the last runs before the pause.

@@ -54,15 +54,16 @@ func TestRabbitMQ_StalledQueuesBlockPruning(t *testing.T) {
 	change(t, inbox, func(spec *v1alpha1.MessagingInboxSpec) {
 		spec.Transports[1].Redelivery = &v1alpha1.TransportRedelivery{ReplayWindow: &v1alpha1.Duration{}}
 	})
-	await(t, inbox, v1alpha1.ConditionRetentionSafe, metav1.ConditionFalse, v1alpha1.ReasonTooShort,
-		"orders has a message that has waited about 288h (12d), longer than its maxDowntime of 24h")
+	await(t, inbox, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonBlocked, v1alpha1.ReasonBacklog)
+	await(t, inbox, v1alpha1.ConditionRecordsProtected, metav1.ConditionFalse, v1alpha1.ReasonBacklog,
+		"transport orders", "longer than the maxDowntime of 24h", "Symfony may delete")
 
 	_, found, err := queue.Get("orders", true)
 	must.Succeed(t, err)
 	must.Equal(t, found, true, "a message was consumed")
 	awaitOrders(t, broker, `"messages_ready":0`)
 	putSecretValues(t, namespace, "rabbitmq", map[string]string{"url": broker.ManagementURL() + "?revision=2"})
-	awaitReady(t, inbox)
+	await(t, inbox, v1alpha1.ConditionRecordsProtected, metav1.ConditionTrue, v1alpha1.ReasonSucceeded)
 }
 
 // awaitOrders waits until the management API's response for the orders queue contains the given

@@ -58,7 +58,7 @@ func TestStatus_RemovesConditionsOfUnusedFeatures(t *testing.T) {
 		types = append(types, condition.Type)
 	}
 	must.EqualList(t, types,
-		[]string{"Ready", "RetentionSafe", "DatabaseReachable", "SchemaReady", "PruningHealthy", "CoverageComplete"})
+		[]string{"Ready", "RetentionSafe", "DatabaseReachable", "SchemaReady", "RecordsProtected", "PruningHealthy", "CoverageComplete"})
 }
 
 // The status is written even if the resource is labeled during the reconcile.

@@ -119,9 +119,9 @@ func setRenewalStatus(inbox *v1alpha1.MessagingInbox, leases lease.Set, observat
 	// A manifest without a lease id has only the scan state that CLI runs wrote. That state is
 	// obsolete once an operator scans the queues under its own lease.
 	obsolete := status.Retention.Lease == "" && verdict.HeldBy != ""
-	plan := conditions.PlanRenewal(spec, observations)
+	plan := conditions.PlanRenewal(spec, observations, nil)
 	if state := leases.ScanState(conditions.LeaseID(inbox), plan.Scope); !state.LastScan.IsZero() && !obsolete {
-		status.Renewal = conditions.RenewalStatus(spec, plan.Policy, state, spec.Retention.ApplicationPeriod.Duration(), nil, leases.Now)
+		status.Renewal = conditions.RenewalStatus(spec, plan.Policy, state, nil, leases.Now)
 	}
 }
 

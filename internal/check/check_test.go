@@ -20,7 +20,7 @@ func TestManifests_ReportsOnlyFeaturesInUse(t *testing.T) {
 		return types
 	}
 	must.EqualList(t, checks(),
-		[]string{"RetentionSafe", "DatabaseReachable", "SchemaReady", "PruningHealthy", "CoverageComplete"})
+		[]string{"RetentionSafe", "DatabaseReachable", "SchemaReady", "RecordsProtected", "PruningHealthy", "CoverageComplete"})
 
 	inbox.Spec.Database.HandlerSecretRefs = []v1alpha1.SecretKeyReference{{Name: "handler"}}
 	inbox.Spec.BusinessKeys = []v1alpha1.BusinessKey{{Table: "payments"}}

@@ -144,13 +144,3 @@ func (r *Resource) foreignPurge(history *tablestats.History) *v1alpha1.Warning {
 		tableName(&r.Spec), redelivery.Human(history.EarlyPurge.Age.Truncate(time.Minute)), redelivery.WithDays(effective), risk)
 	return warning
 }
-
-// ApplicationRetention returns the age at which other clients delete records: the declared
-// applicationPeriod, or the observed age if that is less. history may be nil.
-func ApplicationRetention(spec *v1alpha1.MessagingInboxSpec, history *tablestats.History) time.Duration {
-	declared := spec.Retention.ApplicationPeriod.Duration()
-	if history == nil || history.EarlyPurge == nil {
-		return declared
-	}
-	return min(declared, history.EarlyPurge.Age)
-}

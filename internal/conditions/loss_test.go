@@ -140,5 +140,8 @@ func TestForeignPurge_IsCriticalOnlyForRequiredRecords(t *testing.T) {
 	r := evaluated(t, 100, 336)
 	must.Equal(t, warningsOf(r, facts), "ForeignPurge")
 	must.Contain(t, r.Status.Warnings[0].Message, "at most 168h5m old", "336h", "spec.retention.applicationPeriod")
-	must.Equal(t, ApplicationRetention(&r.Spec, facts.History), age)
+
+	spec := declared(t, "retention: {period: 720h, applicationPeriod: Never}\n  "+doctrineOnly)
+	must.Equal(t, PlanRenewal(spec, Observations{}, facts.History).Policy.ApplicationPeriod, age,
+		"the deadline follows the observed age")
 }

@@ -147,7 +147,7 @@ func LeaseID(inbox *v1alpha1.MessagingInbox) string {
 // LeaseClaim returns the contents of the resource's lease. A suspended resource has a lease too,
 // because its messages can still be redelivered.
 func (r *Resource) LeaseClaim(observations Observations) lease.Claim {
-	renewal := PlanRenewal(&r.Spec, observations)
+	renewal := PlanRenewal(&r.Spec, observations, nil)
 	claim := lease.Claim{
 		ID:         LeaseID(r.MessagingInbox),
 		Transports: CoveredTransports(&r.Spec),

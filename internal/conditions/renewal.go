@@ -12,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/inbox/tablestats"
 	"github.com/messaginginbox/operator/internal/job/schedule"
 	"github.com/messaginginbox/operator/internal/pruner"
 	"github.com/messaginginbox/operator/internal/redelivery"
@@ -150,8 +151,9 @@ type RenewalPlan struct {
 	MaxAge time.Duration            `json:"maxAge"`
 }
 
-// PlanRenewal derives the renewal settings from the spec and the observed broker settings.
-func PlanRenewal(spec *v1alpha1.MessagingInboxSpec, observations Observations) RenewalPlan {
+// PlanRenewal derives the renewal settings from the spec, the observed broker settings and the age at
+// which records were seen to be deleted. history may be nil.
+func PlanRenewal(spec *v1alpha1.MessagingInboxSpec, observations Observations, history *tablestats.History) RenewalPlan {
 	scanned := ScannedTransports(spec)
 	if len(scanned) == 0 {
 		return RenewalPlan{}
@@ -162,7 +164,11 @@ func PlanRenewal(spec *v1alpha1.MessagingInboxSpec, observations Observations) R
 	if declared := redelivery.Require(transports); redelivery.Protects(EffectiveRetention(spec), declared, margin) {
 		plan.Policy.Declared, _ = declared.WithMargin(margin)
 	}
-	if application := spec.Retention.ApplicationPeriod.Duration(); hasDeadline(plan.Policy, application) {
+	application := spec.Retention.ApplicationPeriod.Duration()
+	if history != nil && history.EarlyPurge != nil {
+		application = min(application, history.EarlyPurge.Age)
+	}
+	if hasDeadline(plan.Policy, application) {
 		plan.Policy.ApplicationPeriod = application
 	}
 	scope := CoveredTransports(spec)
@@ -177,11 +183,10 @@ func PlanRenewal(spec *v1alpha1.MessagingInboxSpec, observations Observations) R
 	return plan
 }
 
-// RenewalStatus describes the scan state. application is the age at which the application deletes
-// records, or the Duration of ApplicationNeverDeletes. previous is the last status, or nil.
+// RenewalStatus describes the scan state. previous is the last status, or nil.
 func RenewalStatus(
 	spec *v1alpha1.MessagingInboxSpec, policy redelivery.RenewalPolicy, state redelivery.ScanState,
-	application time.Duration, previous *v1alpha1.RenewalStatus, now time.Time,
+	previous *v1alpha1.RenewalStatus, now time.Time,
 ) *v1alpha1.RenewalStatus {
 	status := &v1alpha1.RenewalStatus{LastScan: timeOrNil(state.LastScan), SafeCutoff: timeOrNil(state.SafeCutoff)}
 	if state.SafeCutoff.Before(state.LastScan.Add(-spec.Retention.Period.Duration.Duration)) {
@@ -189,24 +194,21 @@ func RenewalStatus(
 	}
 	previous = cmp.Or(previous, &v1alpha1.RenewalStatus{})
 	switch late := timeOrNil(state.LastLate); {
-	case previous.Deadline.Before(status.LastScan): // It can be earlier than the deadline that the run knew.
+	case previous.Deadline.Before(status.LastScan): // A run does not know the deadline of the first scan.
 		status.LastLateScan = status.LastScan
 	case late != nil && (previous.LastScan == nil || previous.LastScan.Before(late)):
 		status.LastLateScan = late
 	default: // The lease keeps a late scan after its warning has ended.
 		status.LastLateScan = previous.LastLateScan
 	}
-	if status.LastLateScan != nil && status.LastLateScan.After(state.LastLate) {
-		state.LastLate = status.LastLateScan.Time
-	}
 	switch {
-	case !hasDeadline(policy, application):
+	case policy.ApplicationPeriod == 0:
 	case !state.LastScan.IsZero():
-		status.Deadline = timeOrNil(policy.Deadline(state, application))
+		status.Deadline = timeOrNil(policy.Deadline(state, policy.ApplicationPeriod))
 	case previous.Deadline != nil:
 		status.Deadline = previous.Deadline
 	default: // The first scan gets as much time as any other.
-		status.Deadline = timeOrNil(policy.Deadline(redelivery.ScanState{LastScan: now}, application))
+		status.Deadline = timeOrNil(policy.Deadline(redelivery.ScanState{LastScan: now}, policy.ApplicationPeriod))
 	}
 	return status
 }

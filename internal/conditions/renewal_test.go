@@ -88,17 +88,17 @@ func TestRetentionSafe_RefusesOnlySchedulesThatSymfonyOvertakes(t *testing.T) {
 
 func TestRenewalStatus_ReportsLateScanOfTheLease(t *testing.T) {
 	spec := declared(t, withFailureQueue("type: doctrine"))
-	policy, late := PlanRenewal(spec, Observations{}).Policy, start.AddDate(0, 0, 7)
+	policy, late := PlanRenewal(spec, Observations{}, nil).Policy, start.AddDate(0, 0, 7)
 	var state redelivery.ScanState
 	for _, at := range []time.Time{start, late, late.Add(time.Minute)} {
 		state = policy.Advance(state, redelivery.Scan{Start: at, End: at})
 	}
-	status := RenewalStatus(spec, policy, state, 168*time.Hour, nil, late)
+	status := RenewalStatus(spec, policy, state, nil, late)
 	must.Equal(t, status.LastLateScan.Equal(timeOrNil(late)), true, status.LastLateScan)
 	must.Equal(t, status.Deadline.After(late.AddDate(0, 0, 6)), true, status.Deadline)
 
 	status.LastLateScan = nil // acknowledged
-	must.Equal(t, RenewalStatus(spec, policy, state, 168*time.Hour, status, late).LastLateScan, nil)
+	must.Equal(t, RenewalStatus(spec, policy, state, status, late).LastLateScan, nil)
 }
 
 func TestRequirement_HasOneSnapshotOnlyForOneTable(t *testing.T) {
@@ -117,28 +117,28 @@ func TestRequirement_HasOneSnapshotOnlyForOneTable(t *testing.T) {
 func TestPlanRenewal_ReliesOnMaxAgeOnlyIfRetentionCoversIt(t *testing.T) {
 	for maxAge, want := range map[string]bool{"48h": true, "720h": false} {
 		spec := declared(t, withFailureQueue("type: doctrine, redelivery: {maxAge: "+maxAge+"}"))
-		must.Equal(t, PlanRenewal(spec, Observations{}).Policy.Declared > 0, want, maxAge)
+		must.Equal(t, PlanRenewal(spec, Observations{}, nil).Policy.Declared > 0, want, maxAge)
 	}
 }
 
 func TestRenewalStatus_KeepsDeadlineUntilFirstScan(t *testing.T) {
 	spec := declared(t, withFailureQueue("type: doctrine"))
-	policy, created := PlanRenewal(spec, Observations{}).Policy, time.Date(2026, 3, 2, 12, 0, 0, 0, time.UTC)
-	status := RenewalStatus(spec, policy, redelivery.ScanState{}, 168*time.Hour, nil, created)
+	policy, created := PlanRenewal(spec, Observations{}, nil).Policy, time.Date(2026, 3, 2, 12, 0, 0, 0, time.UTC)
+	status := RenewalStatus(spec, policy, redelivery.ScanState{}, nil, created)
 	must.Equal(t, RecordsRenewed(spec, status, nil, created).Reason, v1alpha1.ReasonPending)
 
 	weekLater := created.Add(168 * time.Hour)
-	status = RenewalStatus(spec, policy, redelivery.ScanState{}, 168*time.Hour, status, weekLater)
+	status = RenewalStatus(spec, policy, redelivery.ScanState{}, status, weekLater)
 	must.Equal(t, RecordsRenewed(spec, status, nil, weekLater).Reason, v1alpha1.ReasonRenewalOverdue)
 
-	never := v1alpha1.ApplicationNeverDeletes.Duration()
-	must.Equal(t, RenewalStatus(spec, policy, redelivery.ScanState{}, never, status, weekLater).Deadline, nil)
+	spec.Retention.ApplicationPeriod = v1alpha1.ApplicationNeverDeletes
+	must.Equal(t, RenewalStatus(spec, PlanRenewal(spec, Observations{}, nil).Policy, redelivery.ScanState{}, status, weekLater).Deadline, nil)
 }
 
 func TestRecordsRenewed_ReportsLateAndFailedScans(t *testing.T) {
 	spec := declared(t, withFailureQueue("type: doctrine"))
-	policy, scanned := PlanRenewal(spec, Observations{}).Policy, time.Date(2026, 3, 2, 12, 0, 0, 0, time.UTC)
-	status := RenewalStatus(spec, policy, redelivery.ScanState{LastScan: scanned}, 168*time.Hour, nil, scanned)
+	policy, scanned := PlanRenewal(spec, Observations{}, nil).Policy, time.Date(2026, 3, 2, 12, 0, 0, 0, time.UTC)
+	status := RenewalStatus(spec, policy, redelivery.ScanState{LastScan: scanned}, nil, scanned)
 	killed := PruningFacts{LastRun: &v1alpha1.PruningRun{Result: v1alpha1.RunFailed}}.LastScan()
 	must.Equal(t, RecordsRenewed(spec, status, killed, scanned).Reason, v1alpha1.ReasonRenewalIncomplete)
 
@@ -148,7 +148,7 @@ func TestRecordsRenewed_ReportsLateAndFailedScans(t *testing.T) {
 	must.Equal(t, RecordsRenewed(spec, status, unreadable, scanned).Reason, v1alpha1.ReasonSucceeded)
 
 	for _, at := range []time.Time{late, late.Add(time.Hour)} {
-		status = RenewalStatus(spec, policy, redelivery.ScanState{LastScan: at}, 168*time.Hour, status, at)
+		status = RenewalStatus(spec, policy, redelivery.ScanState{LastScan: at}, status, at)
 		must.Equal(t, status.LastLateScan.Time, late)
 	}
 }
@@ -156,8 +156,8 @@ func TestRecordsRenewed_ReportsLateAndFailedScans(t *testing.T) {
 // While deletion is suspended or blocked, PruningHealthy does not report these problems.
 func TestRecordsRenewed_ReportsJobThatCannotStart(t *testing.T) {
 	spec := declared(t, withFailureQueue("type: doctrine")+"pruning: {suspend: true}")
-	policy := PlanRenewal(spec, Observations{}).Policy
-	status := RenewalStatus(spec, policy, redelivery.ScanState{LastScan: start}, 168*time.Hour, nil, start)
+	policy := PlanRenewal(spec, Observations{}, nil).Policy
+	status := RenewalStatus(spec, policy, redelivery.ScanState{LastScan: start}, nil, start)
 	for cause, facts := range map[string]PruningFacts{
 		"no node":   {NotStarted: "no node"},
 		"quota":     {JobRejected: "quota"},

@@ -124,8 +124,8 @@ func TestAdvance_DetectsEarlyPurgeOnRealTable(t *testing.T) {
 	}
 	w.session(func(run func(string, ...any)) { run("TRUNCATE messenger_inbox") })
 	history = w.sample()
-	if history.EarlyPurge == nil || history.EarlyPurge.Age > 3*day+time.Hour {
-		t.Errorf("after TRUNCATE vanished = %+v, want records of at most three days", history.EarlyPurge)
+	if history.EarlyPurge == nil || history.EarlyPurge.Age < 7*day-2*time.Hour {
+		t.Errorf("after TRUNCATE vanished = %+v, want the earlier finding", history.EarlyPurge)
 	}
 }
 

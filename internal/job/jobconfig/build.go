@@ -26,7 +26,7 @@ func ForPrune(inbox *v1alpha1.MessagingInbox, now time.Time) Config {
 		Transports:  conditions.CoveredTransports(spec),
 		Retention:   metav1.Duration{Duration: resource.PruningPeriod()},
 		Lease:       conditions.LeaseID(inbox),
-		Renewal:     conditions.PlanRenewal(spec, conditions.LastSeen(resource, now)),
+		Renewal:     conditions.PlanRenewal(spec, conditions.LastSeen(resource, now), resource.State.History),
 		Queues:      scannedQueues(spec),
 		DryRun:      pruning.DryRun,
 		MaxDuration: pruning.MaxDuration.Duration,
