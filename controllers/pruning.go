@@ -36,8 +36,8 @@ func (r *Reconciler) reconcilePruning(ctx context.Context, s *scope) error {
 	}
 	s.advanceHistory()
 	r.endHarmlessLoss(ctx, s)
-	s.pruning.Blocker = cmp.Or(conditions.Blocker(s.status().Conditions, s.inbox.Generation),
-		conditions.DeletionHold(s.resource.Warnings(s.warningFacts())))
+	s.hold = conditions.DeletionHold(s.resource.Warnings(s.warningFacts()))
+	s.pruning.Blocker = cmp.Or(conditions.Blocker(s.status().Conditions, s.inbox.Generation), s.hold)
 	if active != nil {
 		err = r.supervisePruning(ctx, s, active)
 	}
@@ -108,7 +108,7 @@ func (s *scope) mustStop(run *jobs.Run) bool {
 	}
 	margin, _ := s.resource.ZoneMargin()
 	marginGrew := run.Prune.ZoneMargin != nil && run.Prune.ZoneMargin.Duration < margin // nil is the widest margin
-	return marginGrew || s.pruning.BlockedByPeers() || conditions.DeletionHold(s.resource.Warnings(s.warningFacts())) != nil ||
+	return marginGrew || s.pruning.BlockedByPeers() || s.hold != nil ||
 		!meta.IsStatusConditionTrue(s.status().Conditions, v1alpha1.ConditionRetentionSafe)
 }
 

@@ -71,15 +71,13 @@ func (s *scope) markStopped(run *jobs.Run, sequence *conditions.JobSequence) {
 	}
 }
 
-// fallbackSchedule replaces an invalid schedule, so that a typo does not stop renewal.
-const fallbackSchedule = "H/15 * * * *"
-
-// parseSchedule parses the pruning schedule. With an error, it returns fallbackSchedule.
+// parseSchedule parses the pruning schedule. With an error, it returns the default schedule, so that a
+// typo does not stop renewal.
 func (s *scope) parseSchedule() (*schedule.Schedule, error) {
 	pruning := &s.inbox.Spec.Pruning
 	ticks, err := schedule.Parse(string(pruning.Schedule), pruning.TimeZone, staggerMinute(s.inbox))
 	if err != nil {
-		ticks, _ = schedule.Parse(fallbackSchedule, "UTC", staggerMinute(s.inbox)) // The constant is valid.
+		ticks, _ = schedule.Parse(conditions.DefaultSchedule, "UTC", staggerMinute(s.inbox)) // The constant is valid.
 	}
 	return ticks, err
 }

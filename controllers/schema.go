@@ -75,7 +75,7 @@ func (r *Reconciler) recordMissingTable(ctx context.Context, s *scope) string {
 		s.memory.history = s.memory.history.AfterDrop(s.clock, s.resource.ProtectedAge())
 	}
 	r.endHarmlessLoss(ctx, s)
-	return s.resource.RefuseNewTable(s.memory.history, s.earliestNow)
+	return s.resource.RefuseNewTable(s.warningFacts())
 }
 
 // apply runs the schema plan. All steps use one session, which holds the migration's advisory lock.

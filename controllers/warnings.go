@@ -2,7 +2,6 @@ package controllers
 
 import (
 	"context"
-	"errors"
 
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/log"
@@ -10,7 +9,6 @@ import (
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/broker/queuescan"
 	"github.com/messaginginbox/operator/internal/conditions"
-	"github.com/messaginginbox/operator/internal/postgres"
 )
 
 func (s *scope) warningFacts() conditions.WarningFacts {
@@ -47,10 +45,8 @@ func (r *Reconciler) endHarmlessLoss(ctx context.Context, s *scope) {
 	if err == nil {
 		empty, err = queuescan.TableIsEmpty(ctx, target)
 	}
-	// A table that was scanned before and is missing now was dropped too. Otherwise its name may be wrong.
-	dropped := errors.Is(err, postgres.ErrNotFound) && s.status().Renewal != nil && s.status().Renewal.LastScan != nil
 	switch {
-	case empty || dropped:
+	case empty:
 		r.Events.Eventf(s.inbox, nil, corev1.EventTypeNormal, v1alpha1.ReasonRecordsLost, "EndWarning",
 			"Records were lost (%s), but the queues are empty, so no message is affected.", s.memory.history.Lost.Cause)
 		s.memory.history = s.resource.EndLoss(s.memory.history)

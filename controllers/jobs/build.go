@@ -266,7 +266,7 @@ func secretsVolume(config jobconfig.Config) corev1.Volume {
 
 // jobResources merges the layers key by key into the built-in values. A ResourceQuota rejects a pod
 // that lacks a value it counts, so there is a request and a limit for both CPU and memory. An
-// inherited value gives way if it would put a request above its limit.
+// inherited value is adjusted if it would put a request above its limit.
 func jobResources(layers ...*v1alpha1.ContainerResources) corev1.ResourceRequirements {
 	requests := corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("10m"), corev1.ResourceMemory: resource.MustParse("32Mi")}
 	limits := corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("1"), corev1.ResourceMemory: resource.MustParse("128Mi")}

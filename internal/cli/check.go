@@ -88,7 +88,7 @@ type checkReport struct {
 	// DatabaseInspected is false if only the manifest was checked.
 	DatabaseInspected bool               `json:"databaseInspected"`
 	Conditions        []metav1.Condition `json:"conditions"`
-	// Warnings are those that need no history.
+	// Warnings omits the warnings that require table history.
 	Warnings []v1alpha1.Warning `json:"warnings,omitempty"`
 	// OtherLeases are the retention leases of other resources in the table.
 	OtherLeases []v1alpha1.Lease `json:"otherLeases,omitempty"`

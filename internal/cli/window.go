@@ -111,8 +111,8 @@ func printWindow(out io.Writer, format string, inbox *v1alpha1.MessagingInbox) e
 }
 
 // retentionSafe returns the RetentionSafe condition from the status if it is up to date, and
-// otherwise computes it from the spec. The status is preferred, because the operator also observes
-// the failure transports and whether anything else deletes records.
+// otherwise computes it from the spec. The status is preferred, because it includes the brokers'
+// observed settings.
 func retentionSafe(inbox *v1alpha1.MessagingInbox, requirement redelivery.Requirement) metav1.Condition {
 	condition := meta.FindStatusCondition(inbox.Status.Conditions, v1alpha1.ConditionRetentionSafe)
 	if condition != nil && condition.ObservedGeneration == inbox.Generation {

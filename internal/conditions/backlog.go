@@ -63,7 +63,7 @@ func backloggedTransports(spec *v1alpha1.MessagingInboxSpec, observations Observ
 		if !found || w.renewed {
 			continue
 		}
-		counted := redelivery.Setting{Value: (w.wait + time.Hour - 1).Truncate(time.Hour), Origin: redelivery.OriginObserved}
+		counted := redelivery.Setting{Value: wholeHours(w.wait), Origin: redelivery.OriginObserved}
 		if !t.Window.IsSet() {
 			t.LongestWait = counted
 		} else if counted.Value > t.Window.Value {
@@ -72,6 +72,9 @@ func backloggedTransports(spec *v1alpha1.MessagingInboxSpec, observations Observ
 	}
 	return transports
 }
+
+// wholeHours rounds up.
+func wholeHours(d time.Duration) time.Duration { return (d + time.Hour - 1).Truncate(time.Hour) }
 
 // backlogRetention returns the retention that a backlog requires, or 0 if no backlog raises the
 // required retention.
@@ -92,7 +95,8 @@ func (r *Resource) backlog(observations Observations) *v1alpha1.Warning {
 	waits := overdueWaits(&r.Spec, observations)
 	for i := range r.Spec.Transports {
 		w, found := waits[string(r.Spec.Transports[i].Name)]
-		if found && (worst.transport == nil || worst.renewed && !w.renewed || worst.renewed == w.renewed && w.wait > worst.wait) {
+		worse := worst.renewed && !w.renewed || worst.renewed == w.renewed && w.wait > worst.wait
+		if found && (worst.transport == nil || worse) {
 			worst = w
 		}
 	}
@@ -104,18 +108,20 @@ func (r *Resource) backlog(observations Observations) *v1alpha1.Warning {
 	if seen := observations.Results[name].Seen; seen != nil && seen.OldestRow != "" {
 		warning.Subject = displayText("row " + seen.OldestRow + " of " + warning.Subject)
 	}
-	risk := "The retention still covers it."
+	var risk string
 	switch {
 	case worst.renewed:
-		risk = "Its record is renewed."
+		risk = "Each scan renews its record."
 	case r.State.Backlog > r.Spec.Retention.ApplicationPeriod.Duration():
 		warning.Critical, warning.HoldsDeletion = true, true
 		risk = "Symfony may delete its record, and nothing is pruned until it is handled."
 	case r.State.Backlog > r.PruningPeriod():
 		warning.HoldsDeletion, risk = true, "Nothing is pruned until it is handled."
+	case r.State.Required != nil:
+		risk = "The retention still covers it."
 	}
-	warning.Message = fmt.Sprintf("The oldest message, in %s, has waited since %s%s, longer than the %s of %s. %s Check the workers.",
-		warning.Subject, instantText(observations.Oldest[name]), observations.unconfirmedNote(name),
-		worst.field, redelivery.Human(worst.limit), risk)
+	fact := fmt.Sprintf("The oldest message, in %s, has waited since %s%s, longer than the %s of %s.", warning.Subject,
+		instantText(observations.Oldest[name]), observations.unconfirmedNote(name), worst.field, redelivery.Human(worst.limit))
+	warning.Message = joinSentences(fact, risk, "Check the workers.")
 	return warning
 }

@@ -22,27 +22,24 @@ func (r *Resource) failedMessagesMayPredate(instant time.Time, scan *v1alpha1.Sc
 		return false
 	}
 	last := cmp.Or(r.Status.Renewal, &v1alpha1.RenewalStatus{}).LastScan
-	incomplete := scan == nil || scan.Problem != "" && scan.Unreadable == 0
+	// An active run may have stored its scan in the lease, while scan is still the one before.
+	incomplete := r.State.PruneJobs.Active() || scan == nil || scan.Problem != "" && scan.Unreadable == 0
 	return last == nil || last.Time.Before(instant) || incomplete || failedMessagesWait(&r.Spec, scan)
 }
 
-// failedMessagesWait reports whether the scan found a message outside the declared work queues.
+// failedMessagesWait reports whether the scan found a message outside the work queues that the spec
+// names.
 func failedMessagesWait(spec *v1alpha1.MessagingInboxSpec, scan *v1alpha1.ScanResult) bool {
 	failureTransports := slices.Concat(slices.Collect(maps.Values(FailureTransports(spec)))...)
 	isWorkQueue := map[string]bool{}
 	for i := range spec.Transports {
 		t := &spec.Transports[i]
-		if t.Type != v1alpha1.TransportDoctrine || !isInScannedTable(spec, t) ||
-			slices.Contains(failureTransports, string(t.Name)) {
-			continue
-		}
-		if t.Observe != nil && t.Observe.Queue != "" {
+		named := t.Type == v1alpha1.TransportDoctrine && t.Observe != nil && t.Observe.Queue != ""
+		if named && isInScannedTable(spec, t) && !slices.Contains(failureTransports, string(t.Name)) {
 			isWorkQueue[t.Observe.Queue] = true
-		} else {
-			isWorkQueue[string(t.Name)], isWorkQueue["default"] = true, true // Symfony's default queue_name
 		}
 	}
-	return scan != nil && slices.ContainsFunc(scan.Queues,
+	return slices.ContainsFunc(scan.Queues,
 		func(q v1alpha1.ScannedQueue) bool { return q.Messages > 0 && !isWorkQueue[q.Queue] })
 }
 
@@ -66,16 +63,21 @@ func (r *Resource) renewalOverdue(f WarningFacts) *v1alpha1.Warning {
 				"a scan completes. See the condition RecordsRenewed.", instantText(status.Deadline.Time)),
 		}
 	case status.LastLateScan != nil:
+		id := eventID("late", status.LastLateScan.Time)
 		return &v1alpha1.Warning{
-			Reason: v1alpha1.ReasonRenewalOverdue, ID: eventID("late", status.LastLateScan.Time),
-			Message: fmt.Sprintf("Renewal resumed late, at %s, so failed messages may have lost their records. %s %s",
-				instantText(status.LastLateScan.Time), endsWhenDrained, checkBeforeRetry),
+			Reason: v1alpha1.ReasonRenewalOverdue, ID: id,
+			Message: fmt.Sprintf("Renewal resumed late, at %s, so failed messages may have lost their records. %s",
+				instantText(status.LastLateScan.Time), r.untilDrained(id)),
 		}
 	}
 	return nil
 }
 
-const endsWhenDrained = "The warning ends when the failure queues are empty."
+// untilDrained ends the message of a warning that lasts while failed messages wait.
+func (r *Resource) untilDrained(id string) string {
+	return fmt.Sprintf("The warning ends when the failure queues are empty, or with %s. %s",
+		r.acknowledgeCommand(id), checkBeforeRetry)
+}
 
 // unreadableMessages warns about messages whose records cannot be renewed. The safe cutoff protects
 // these records from pruning, but not from Symfony.

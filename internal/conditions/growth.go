@@ -54,7 +54,7 @@ func (r *Resource) requiresRecordsBefore(cutoff *metav1.Time, now time.Time) boo
 }
 
 // RecordUnusedTransports notes the covered transports that never had a record, after a sample has
-// looked for one. However long the window of such a transport is, none of its records was deleted.
+// queried for them. However long the window of such a transport is, none of its records was deleted.
 func (r *Resource) RecordUnusedTransports(now time.Time) {
 	cutoff, unused := r.State.PrunedBefore, map[string]int64{}
 	if cutoff == nil {

@@ -25,13 +25,18 @@ func (r *Resource) ProtectedAge() time.Duration {
 	}
 }
 
-// lossUntil returns when the last message of a loss can be redelivered without a manual retry. It
-// returns nil if the window is unbounded.
-func (r *Resource) lossUntil(loss *tablestats.Loss) *metav1.Time {
+// lossUntil returns when the last message of a loss can be redelivered without a manual retry. A
+// backlog postpones that, as when the workers fail for lack of the table. It returns nil if the window
+// is unbounded.
+func (r *Resource) lossUntil(f WarningFacts) *metav1.Time {
 	if r.State.Required == nil {
 		return nil
 	}
-	return wholeSeconds(loss.Until(*r.State.Required).Add(time.Second - 1))
+	var overdue time.Duration
+	for _, w := range overdueWaits(&r.Spec, f.Observations) {
+		overdue = max(overdue, wholeHours(w.wait-w.limit))
+	}
+	return wholeSeconds(f.History.Lost.Until(r.atLeastPrevious(*r.State.Required)).Add(overdue + time.Second - 1))
 }
 
 // recordsLost warns about missing records. Pruning goes on, because it deletes only older records.
@@ -40,7 +45,7 @@ func (r *Resource) recordsLost(f WarningFacts) *v1alpha1.Warning {
 		return nil
 	}
 	loss := f.History.Lost
-	warning := &v1alpha1.Warning{Reason: v1alpha1.ReasonRecordsLost, ID: loss.ID, Critical: true, Until: r.lossUntil(loss)}
+	warning := &v1alpha1.Warning{Reason: v1alpha1.ReasonRecordsLost, ID: loss.ID, Critical: true, Until: r.lossUntil(f)}
 	const restore = "Unless this was intended, pause the workers and restore the records."
 	var risk string
 	switch until := warning.Until; {
@@ -48,9 +53,9 @@ func (r *Resource) recordsLost(f WarningFacts) *v1alpha1.Warning {
 		risk = "Messages can be handled twice. " + restore
 	case f.Now.Before(until.Time):
 		risk = fmt.Sprintf("Messages can be handled twice until %s. %s", instantText(until.Time), restore)
-	case failedMessagesWait(&r.Spec, f.Scan):
+	case r.failedMessagesMayPredate(until.Time, f.Scan):
 		warning.Critical, warning.Until = false, nil
-		risk = "Failed messages may be that old. " + endsWhenDrained + " " + checkBeforeRetry
+		risk = "Failed messages may be that old. " + r.untilDrained(loss.ID)
 	default:
 		return nil
 	}
@@ -69,7 +74,7 @@ func (r *Resource) EndPastEvents(f WarningFacts) *tablestats.History {
 	if f.History == nil || f.History.Lost == nil {
 		return f.History
 	}
-	until := r.lossUntil(f.History.Lost)
+	until := r.lossUntil(f)
 	if until == nil || f.Now.Before(until.Time) || r.failedMessagesMayPredate(until.Time, f.Scan) {
 		return f.History
 	}
@@ -88,7 +93,7 @@ func (r *Resource) EndLoss(history *tablestats.History) *tablestats.History {
 func (r *Resource) SoleQueueTable() *v1alpha1.Transport {
 	shared := len(cmp.Or(r.Status.Retention, &v1alpha1.RetentionStatus{}).OtherLeases) > 0 ||
 		len(cmp.Or(r.Status.Table, &v1alpha1.TableStatus{}).UncoveredTransports) > 0
-	if shared || r.State.Previous != nil || r.State.Reset != nil || !Requirement(&r.Spec).Scans.OneSnapshot {
+	if shared || r.State.Required == nil || r.State.Previous != nil || r.State.Reset != nil || !Requirement(&r.Spec).Scans.OneSnapshot {
 		return nil
 	}
 	return ScannedTransports(&r.Spec)[0]
@@ -108,7 +113,8 @@ func (r *Resource) HeldRecords(history *tablestats.History, now time.Time) bool 
 
 // RefuseNewTable explains why a missing table must not be recreated, or returns "". Without the table
 // consumers fail safely, but with an empty one they handle redeliveries twice.
-func (r *Resource) RefuseNewTable(history *tablestats.History, now time.Time) string {
+func (r *Resource) RefuseNewTable(f WarningFacts) string {
+	history := f.History
 	if reset := r.State.Reset; reset != nil {
 		return fmt.Sprintf("%s is missing and may have held records, but the stored status was unreadable. "+
 			"If no message can be redelivered, run %s.", tableName(&r.Spec), r.acknowledgeCommand(reset.ID))
@@ -116,14 +122,14 @@ func (r *Resource) RefuseNewTable(history *tablestats.History, now time.Time) st
 	if history == nil || history.Lost == nil || history.Lost.Cause != tablestats.CauseDropped {
 		return ""
 	}
-	until, end := r.lossUntil(history.Lost), ""
+	until, end := r.lossUntil(f), ""
 	if until != nil {
-		if end = " until " + instantText(until.Time); !now.Before(until.Time) {
-			return ""
+		if end = " until " + instantText(until.Time); !f.Now.Before(until.Time) {
+			return "" // Failed messages are redelivered only by a manual retry.
 		}
 	}
 	return fmt.Sprintf("%s was dropped with required records. It is not recreated%s, because messages could be handled twice. "+
-		"Restore it from a backup, or run %s.", tableName(&r.Spec), end, r.acknowledgeCommand(history.Lost.ID))
+		"Restore it from a backup (id of the loss: %s).", tableName(&r.Spec), end, history.Lost.ID)
 }
 
 // foreignPurge warns if another client deletes records that are younger than the effective retention,
@@ -134,12 +140,12 @@ func (r *Resource) foreignPurge(history *tablestats.History) *v1alpha1.Warning {
 		return nil
 	}
 	warning := &v1alpha1.Warning{Reason: v1alpha1.ReasonForeignPurge, Critical: history.EarlyPurge.Age < r.ProtectedAge()}
-	risk := "They are no longer required by then."
+	risk := "Records of that age are no longer required."
 	if warning.Critical {
-		risk = "They are still required by then."
+		risk = "Records of that age are still required."
 	}
 	warning.Message = fmt.Sprintf("Another client deletes records of %s that are at most %s old, but the effective retention is %s. "+
-		"%s The warning ends when records outlive that age. Check that Symfony's inbox.retention matches "+
+		"%s The warning ends when records last a quarter longer. Check that Symfony's inbox.retention matches "+
 		"spec.retention.applicationPeriod.",
 		tableName(&r.Spec), redelivery.Human(history.EarlyPurge.Age.Truncate(time.Minute)), redelivery.WithDays(effective), risk)
 	return warning

@@ -47,7 +47,7 @@ func TestRecordsLost_LastsWhileFailedMessagesWait(t *testing.T) {
 		queue, want  string
 	}{
 		{1, 1, "default", "RecordsLost critical"},
-		{1, 100, "default", ""}, // An affected message may have failed since that scan.
+		{1, 100, "default", "RecordsLost"}, // An affected message may have failed since that scan.
 		{100, 100, "failed", "RecordsLost"},
 		{900, 900, "failed", "RecordsLost"},
 		{901, 901, "default", ""},
@@ -59,6 +59,20 @@ func TestRecordsLost_LastsWhileFailedMessagesWait(t *testing.T) {
 		must.Equal(t, warningsOf(r, facts), step.want, step)
 		history = r.EndPastEvents(facts)
 	}
+}
+
+// Workers fail while the table is missing, so the affected messages are still queued when the window ends.
+func TestRecordsLost_LastsWhileOlderMessagesWait(t *testing.T) {
+	r, now := observed(declared(t, doctrineOnly), Observations{}), start.Add(300*time.Hour)
+	facts := WarningFacts{
+		History: (&tablestats.History{}).AfterDrop(start, time.Hour), Scan: scanned(r, now), Now: now,
+		Observations: Observations{Oldest: map[string]time.Time{"a": start}, Now: now},
+	}
+	must.Equal(t, warningsOf(r, facts), "RecordsLost critical, Backlog")
+	must.Contain(t, r.RefuseNewTable(facts), "not recreated")
+
+	facts.Observations, r.State.Previous = Observations{}, &PreviousRetention{Required: 301 * time.Hour}
+	must.Equal(t, warningsOf(r, facts), "RecordsLost critical, PreviousRetention")
 }
 
 func TestAcknowledge_EndsOnlyTheNamedLoss(t *testing.T) {
@@ -79,9 +93,10 @@ func TestSoleQueueTable_OnlyIfNoMessageCanBeElsewhere(t *testing.T) {
 		"replay": func(r *Resource) {
 			r.Spec.Transports[0].Redelivery = &v1alpha1.TransportRedelivery{ReplayWindow: &r.Spec.Retention.Period}
 		},
-		"earlier spec":   func(r *Resource) { r.State.Previous = &PreviousRetention{} },
-		"lost state":     func(r *Resource) { r.State.Reset = &Reset{} },
-		"other resource": func(r *Resource) { r.Status.Retention.OtherLeases = []v1alpha1.Lease{{}} },
+		"unbounded window": func(r *Resource) { r.State.Required = nil },
+		"earlier spec":     func(r *Resource) { r.State.Previous = &PreviousRetention{} },
+		"lost state":       func(r *Resource) { r.State.Reset = &Reset{} },
+		"other resource":   func(r *Resource) { r.Status.Retention.OtherLeases = []v1alpha1.Lease{{}} },
 		"undeclared transport": func(r *Resource) {
 			r.Status.Table = &v1alpha1.TableStatus{UncoveredTransports: []v1alpha1.UncoveredTransport{{}}}
 		},
@@ -113,12 +128,12 @@ func TestHeldRecords_CountsOnlyRequiredRecords(t *testing.T) {
 
 func TestRefuseNewTable_UntilTheLossEnds(t *testing.T) {
 	r, dropped := evaluated(t, 100, 168), (&tablestats.History{}).AfterDrop(start, 100*time.Hour)
-	must.Contain(t, r.RefuseNewTable(dropped, start), "until 2026-05-08T16:00:00Z",
-		"kubectl inbox acknowledge -n shop orders lost-20260504-120000")
-	must.Equal(t, r.RefuseNewTable(dropped, start.Add(100*time.Hour)), "")
-	must.Contain(t, evaluated(t, 0, 168).RefuseNewTable(dropped, start.Add(9999*time.Hour)), "not recreated")
+	must.Contain(t, r.RefuseNewTable(WarningFacts{History: dropped, Now: start}), "until 2026-05-08T16:00:00Z",
+		"lost-20260504-120000")
+	must.Equal(t, r.RefuseNewTable(WarningFacts{History: dropped, Now: start.Add(100 * time.Hour)}), "")
+	must.Contain(t, evaluated(t, 0, 168).RefuseNewTable(WarningFacts{History: dropped, Now: start.Add(9999 * time.Hour)}), "not recreated")
 	r.State.Reset = &Reset{ID: "reset-1"}
-	must.Contain(t, r.RefuseNewTable(nil, start), "may have held records")
+	must.Contain(t, r.RefuseNewTable(WarningFacts{History: nil, Now: start}), "may have held records")
 }
 
 func TestProtectedAge_IsShorterOfRequiredAndEffective(t *testing.T) {

@@ -19,14 +19,14 @@ type PreviousRetention struct {
 	Required time.Duration `json:"required"`
 	// Until is the last time at which a message from before the change can be redelivered.
 	Until time.Time `json:"until"`
-	// Kept and KeptFor are set if applicationPeriod was lowered below Required. They are Kept.Age at that
+	// Kept and InForceFor are set if applicationPeriod was lowered below Required. They are Kept.Age at that
 	// time, and how long it had exceeded the new period.
-	Kept    time.Duration `json:"kept,omitempty"`
-	KeptFor time.Duration `json:"keptFor,omitempty"`
+	Kept       time.Duration `json:"kept,omitempty"`
+	InForceFor time.Duration `json:"inForceFor,omitempty"`
 }
 
-// Kept tracks the age up to which records are both required and left alone by the application. It
-// tells a commit that is reverted after a minute from a setting that messages have relied on for weeks.
+// Kept tracks the age up to which records are both required and not deleted by Symfony. It distinguishes
+// a commit that is reverted after a minute from a setting that messages have relied on for weeks.
 type Kept struct {
 	Age time.Duration `json:"age"`
 	// RaisedAt is when Age last grew, and RaisedFrom is its value before. They are zero if it never has.
@@ -34,8 +34,8 @@ type Kept struct {
 	RaisedFrom time.Duration `json:"raisedFrom,omitempty"`
 }
 
-// briefChange is how long a setting may be in force and still count as a slip. Raises that follow each
-// other within this time count as one.
+// briefChange is how long a setting may be in force before its reversal is critical. Raises that follow
+// each other within this time count as one.
 const briefChange = time.Hour
 
 // exceededFor returns an upper bound on how long Age has exceeded period.
@@ -79,7 +79,7 @@ func (r *Resource) trackKept(now time.Time) {
 		return // RetentionSafe is False, so this spec is not rolled out.
 	}
 	if p := r.State.Previous; p != nil && application < min(kept.Age, p.Required) {
-		p.Kept, p.KeptFor = max(p.Kept, kept.Age), max(p.KeptFor, kept.exceededFor(application, now))
+		p.Kept, p.InForceFor = max(p.Kept, kept.Age), max(p.InForceFor, kept.exceededFor(application, now))
 	}
 	age := min(r.atLeastPrevious(redelivery.RoundUp(*r.State.Required)), application)
 	if age > kept.Age && kept.Age > 0 && now.Sub(kept.RaisedAt) > briefChange {
@@ -125,10 +125,11 @@ func (r *Resource) atLeastPrevious(d time.Duration) time.Duration {
 }
 
 // checkApplicationPeriod returns a False RetentionSafe if rolling out a lowered applicationPeriod would
-// delete required records at once. This is the only past event that makes Ready False.
+// delete required records at once.
 func (r *Resource) checkApplicationPeriod() *metav1.Condition {
 	p, application := r.State.Previous, r.Spec.Retention.ApplicationPeriod.Duration()
-	if p == nil || application >= min(p.Kept, p.KeptFor) {
+	// A record that was written under the previous spec is at most InForceFor old, and at most Kept.
+	if p == nil || application >= min(p.Kept, p.InForceFor) {
 		return nil
 	}
 	return new(isFalse(v1alpha1.ConditionRetentionSafe, v1alpha1.ReasonTooShort,
@@ -151,8 +152,9 @@ func (r *Resource) previousRetention() *v1alpha1.Warning {
 	}
 	return &v1alpha1.Warning{
 		Reason: v1alpha1.ReasonPreviousRetention, Until: wholeSeconds(p.Until), ID: id,
-		Critical: application < p.Kept && p.KeptFor > briefChange,
-		Message: fmt.Sprintf("Until %s, messages from before the spec changed require %s. %s If none of them can be redelivered, run %s.",
+		Critical: application < p.Kept && p.InForceFor > briefChange,
+		Message: fmt.Sprintf("Until %s, messages from before the spec changed require %s. %s "+
+			"If none of them can be redelivered, run %s.",
 			instantText(p.Until), redelivery.WithDays(p.Required), risk, r.acknowledgeCommand(id)),
 	}
 }

@@ -94,7 +94,8 @@ func require(spec *v1alpha1.MessagingInboxSpec, transports []redelivery.Transpor
 	return redelivery.RequireWithRenewal(transports, redelivery.NewScans(spec.Redelivery.MaxDowntime.Duration.Duration, oneSnapshot))
 }
 
-const defaultSchedule = "H/15 * * * *"
+// DefaultSchedule is the default of spec.pruning.schedule.
+const DefaultSchedule = "H/15 * * * *"
 
 // scheduleTooRare reports whether a scheduled run would miss its renewal deadline. It is false for an
 // invalid schedule, which PruningHealthy reports.
@@ -113,10 +114,11 @@ func scheduleTooRare(spec *v1alpha1.MessagingInboxSpec, requirement redelivery.R
 	switch {
 	case longest > tolerated:
 		return true
-	case longest <= max(policy.Interval, (tolerated-policy.Hold)/3):
+	case longest <= max(policy.Interval, (tolerated-policy.Hold)/3): // The deadline counts at most three pauses.
 		return false
 	}
-	// The deadline depends on how the pauses follow each other, so play a few hundred runs.
+	// The deadline depends on how the pauses follow each other, so play the schedule for several application
+	// periods. Frequent ticks are thinned, but never to more than a quarter of the longest pause.
 	const runs, runsPerPeriod = 800, 168
 	var state redelivery.ScanState
 	policy.ApplicationPeriod = application
@@ -130,11 +132,11 @@ func scheduleTooRare(spec *v1alpha1.MessagingInboxSpec, requirement redelivery.R
 // scheduleAdvice says how to fix a schedule that is too rare.
 func scheduleAdvice(spec *v1alpha1.MessagingInboxSpec, requirement redelivery.Requirement) string {
 	frequent := *spec
-	frequent.Pruning.Schedule = defaultSchedule
+	frequent.Pruning.Schedule = DefaultSchedule
 	if scheduleTooRare(&frequent, requirement) {
 		return "Raise Symfony's inbox.retention, then spec.retention.applicationPeriod."
 	}
-	return fmt.Sprintf("Set spec.pruning.schedule to %q.", defaultSchedule)
+	return fmt.Sprintf("Set spec.pruning.schedule to %q.", DefaultSchedule)
 }
 
 // hasDeadline reports whether scans have a deadline. They have none if Symfony never deletes records,

@@ -44,7 +44,7 @@ func TestRetentionSafe_NeedsMaxAgeOnlyWithoutScan(t *testing.T) {
 		"redis with URL":        {withFailureQueue("type: redis, observe: {secretRef: {name: redis}}"), safe, ""},
 		"redis without URL":     {withFailureQueue("type: redis"), unbounded, "maxAge"},
 		"amqp":                  {withFailureQueue("type: amqp, redelivery: {maxAge: 48h}"), safe, "declared but not verified"},
-		"rare schedule":         {withFailureQueue("type: doctrine") + "pruning: {schedule: '@weekly'}", tooShort, defaultSchedule},
+		"rare schedule":         {withFailureQueue("type: doctrine") + "pruning: {schedule: '@weekly'}", tooShort, DefaultSchedule},
 		"long runs":             {longRuns, tooShort, "Raise Symfony's"},
 		"redispatch by maxAge":  {redispatch + "amqp}", tooShort, "mail"},
 		"redispatch by renewal": {redispatch + "doctrine}", safe, ""},
@@ -73,7 +73,7 @@ func TestRetentionSafe_RefusesOnlySchedulesThatSymfonyOvertakes(t *testing.T) {
 		{"@weekly", "168h", false, false},
 		{"@weekly", "8760h", true, true},
 		{"@yearly", "Never", true, true},
-		{defaultSchedule, "57h", true, true}, // the advised retention
+		{DefaultSchedule, "57h", true, true}, // the advised retention
 	} {
 		for workQueue, want := range map[string]bool{"doctrine": test.doctrine, "amqp": test.amqp} {
 			transports := strings.Replace(withFailureQueue("type: doctrine"), "doctrine", workQueue, 1)

@@ -48,7 +48,7 @@ func RetentionSafe(spec *v1alpha1.MessagingInboxSpec, requirement redelivery.Req
 			spec.Pruning.Schedule, redelivery.WithDays(spec.Retention.ApplicationPeriod.Duration()), scheduleAdvice(spec, requirement))
 	case redelivery.Protects(effective, requirement, margin):
 		return isTrue(conditionType, v1alpha1.ReasonSucceeded, "%s and covers the %s that transport %s requires.%s%s",
-			period, redelivery.WithDays(required), requirement.Deciding, unverifiedMaxAges(requirement), shortWindowWarning(requirement))
+			period, redelivery.WithDays(required), requirement.Deciding, unverifiedMaxAges(requirement), shortWindowNote(requirement))
 	default:
 		return isFalse(conditionType, v1alpha1.ReasonTooShort, "%s, but transport %s requires %s. %s",
 			period, requirement.Deciding, redelivery.WithDays(required), raiseAdvice(spec.Retention, requirement))
@@ -107,9 +107,9 @@ func raiseAdvice(retention v1alpha1.RetentionSpec, requirement redelivery.Requir
 		int64(required/time.Second), fields, redelivery.Human(required))
 }
 
-// shortWindowWarning describes the first declared window that is shorter than the transport's
+// shortWindowNote describes the first declared window that is shorter than the transport's
 // default settings require, or returns "".
-func shortWindowWarning(requirement redelivery.Requirement) string {
+func shortWindowNote(requirement redelivery.Requirement) string {
 	for _, window := range requirement.Windows {
 		if window.ShorterThan != nil {
 			return fmt.Sprintf(" Check the declared window of %s: its broker and retries alone can take %s.",

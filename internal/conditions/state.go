@@ -40,7 +40,8 @@ type State struct {
 	Previous *PreviousRetention `json:"previous,omitempty"`
 	// PrunedBefore is the latest cutoff before which any client is known or assumed to have deleted records.
 	PrunedBefore *metav1.Time `json:"prunedBefore,omitempty"`
-	// NoRecordsBefore maps a transport to a Unix time after PrunedBefore at which it never had a record.
+	// NoRecordsBefore maps a transport to the Unix time until which it had no record. An entry is
+	// dropped when PrunedBefore passes it.
 	NoRecordsBefore map[string]int64 `json:"noRecordsBefore,omitempty"`
 	// AcknowledgedGrowth is the id of the last WindowGrew warning that was acknowledged.
 	AcknowledgedGrowth string `json:"acknowledgedGrowth,omitempty"`

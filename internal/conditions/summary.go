@@ -22,9 +22,9 @@ var (
 		v1alpha1.ConditionTransactionShared,
 		v1alpha1.ConditionBusinessKeysEnforced,
 	}
-	// warningTypes leave Ready True unless they have one of the blockingReasons. The inbox still
+	// advisoryTypes leave Ready True unless they have one of the blockingReasons. The inbox still
 	// deduplicates when they fail, so they must not hold up the application's rollout.
-	warningTypes = []string{
+	advisoryTypes = []string{
 		v1alpha1.ConditionRecordsProtected,
 		v1alpha1.ConditionPruningHealthy,
 		v1alpha1.ConditionRecordsRenewed,
@@ -58,7 +58,7 @@ var (
 )
 
 // Checks returns the condition types that do not summarize others, in display order.
-func Checks() []string { return slices.Concat(requiredTypes, warningTypes) }
+func Checks() []string { return slices.Concat(requiredTypes, advisoryTypes) }
 
 // EventTypes returns the condition types whose transitions emit events.
 func EventTypes() []string { return append([]string{v1alpha1.ConditionReady}, Checks()...) }

@@ -85,7 +85,7 @@ func DeletionHold(warnings []v1alpha1.Warning) *metav1.Condition {
 }
 
 // Acknowledge ends the warning that the annotation names, and returns the history to use from now
-// on. Only a warning in the status can be acknowledged, because only that one can have been read. The
+// on. Only a warning in the status can be acknowledged, because the user has seen no other. The
 // state may already hold a later event, so its id must match too.
 func (r *Resource) Acknowledge(history *tablestats.History) *tablestats.History {
 	id, state := r.Annotations[v1alpha1.AcknowledgeAnnotation], &r.State

@@ -60,7 +60,8 @@ func scanned(r *Resource, at time.Time, queues ...string) *v1alpha1.ScanResult {
 	return scan
 }
 
-const doctrineOnly = "transports: [{name: a, type: doctrine, failureTransport: failed}, {name: failed, type: doctrine, inbox: false}]"
+const doctrineOnly = "transports: [{name: a, type: doctrine, failureTransport: failed, observe: {queue: default}}, " +
+	"{name: failed, type: doctrine, inbox: false}]"
 
 func TestRecordsProtected_ShowsCriticalWarningFirstAndLeavesReadyAlone(t *testing.T) {
 	r := evaluated(t, 100, 336)
@@ -86,6 +87,9 @@ func TestRenewalOverdue_LastsWhileFailedMessagesWait(t *testing.T) {
 	month := start.Add(720 * time.Hour)
 	must.Equal(t, warningsOf(r, WarningFacts{Scan: scanned(r, month, "failed"), Now: month}), "RenewalOverdue")
 	must.Equal(t, warningsOf(r, WarningFacts{Scan: &v1alpha1.ScanResult{Problem: "denied"}, Now: month}), "RenewalOverdue")
+	r.State.PruneJobs.Created++
+	must.Equal(t, warningsOf(r, WarningFacts{Scan: scanned(r, month), Now: month}), "RenewalOverdue", "the report is of the run before")
+	r.State.PruneJobs.Recorded++
 	must.Equal(t, warningsOf(r, WarningFacts{Scan: scanned(r, month, "default"), Now: month}), "")
 	must.Equal(t, warningsOf(r, WarningFacts{Scan: scanned(r, month, "failed"), Now: month}), "", "a later failure")
 
@@ -97,16 +101,14 @@ func TestRenewalOverdue_LastsWhileFailedMessagesWait(t *testing.T) {
 }
 
 func TestFailedMessagesWait_IgnoresOnlyDeclaredWorkQueues(t *testing.T) {
-	const ownTable = "transports: [{name: a, type: doctrine, failureTransport: failed}, " +
-		"{name: failed, type: doctrine, inbox: false, observe: {table: failed_messages}}]"
 	for spec, ignored := range map[string][]string{
-		doctrineOnly: {"a", "default"},
-		ownTable:     nil,
-		strings.Replace(doctrineOnly, "a, type: doctrine", "a, observe: {queue: high}, type: doctrine", 1): {"high"},
-		strings.Replace(doctrineOnly, "a, type: doctrine", "a, type: amqp", 1):                             nil,
+		doctrineOnly: {"default"},
+		strings.Replace(doctrineOnly, "inbox: false", "inbox: false, observe: {table: own}", 1):    nil,
+		strings.Replace(doctrineOnly, "inbox: false", "inbox: false, observe: {queue: failed}", 1): {"default"},
+		strings.Replace(doctrineOnly, ", observe: {queue: default}", "", 1):                        nil,
 	} {
 		r := observed(declared(t, spec), Observations{})
-		for _, queue := range []string{"a", "default", "high", "failed", "other"} {
+		for _, queue := range []string{"a", "default", "failed"} {
 			must.Equal(t, failedMessagesWait(&r.Spec, scanned(r, start, queue)), !slices.Contains(ignored, queue), spec, queue)
 		}
 	}

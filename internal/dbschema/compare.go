@@ -97,7 +97,7 @@ func Compare(c Contract, o Observed) Verdict {
 	}
 	var findings []Finding
 	if column, found := messageStoreColumn(c, o); found {
-		findings = []Finding{blockingDeletion(ReasonForeignTable,
+		findings = []Finding{blocksOnlyDeletion(ReasonForeignTable,
 			"%s looks like a message store because of its column %s, so pruning could delete unprocessed messages. "+
 				checkTableName, c.qualifiedTable(), quote(column))}
 		if !isExtendedInbox(c, o) {
@@ -139,8 +139,8 @@ func blocking(reason, format string, arguments ...any) Finding {
 	return Finding{Reason: reason, Message: fmt.Sprintf(format, arguments...), Blocking: true}
 }
 
-// blockingDeletion returns a blocking finding that does not prevent renewal.
-func blockingDeletion(reason, format string, arguments ...any) Finding {
+// blocksOnlyDeletion returns a blocking finding that does not prevent renewal.
+func blocksOnlyDeletion(reason, format string, arguments ...any) Finding {
 	return Finding{Reason: reason, Message: fmt.Sprintf(format, arguments...), Blocking: true, allowsRenewal: true}
 }
 
@@ -173,7 +173,7 @@ func compareTable(c Contract, o Observed) []Finding {
 				"If consumers use that table, set spec.database.schema to its schema.", c.qualifiedTable(), o.ResolvedTable))
 	}
 	if o.Persistence != Permanent {
-		findings = append(findings, blockingDeletion(ReasonUnloggedTable, "%s is %s, so a server crash would delete every record. "+
+		findings = append(findings, blocksOnlyDeletion(ReasonUnloggedTable, "%s is %s, so a server crash would delete every record. "+
 			"Run ALTER TABLE %s SET LOGGED.", c.qualifiedTable(), o.Persistence, c.qualifiedTable()))
 	}
 	if o.RowSecurity.Active {
@@ -183,7 +183,7 @@ func compareTable(c Contract, o Observed) []Finding {
 				postgres.RowSecurityAdvice(quote(o.RowSecurity.Role), c.qualifiedTable(), o.RowSecurity.Owner)))
 	}
 	if len(o.ReferencedBy) > 0 {
-		findings = append(findings, blockingDeletion(ReasonReferencedTable,
+		findings = append(findings, blocksOnlyDeletion(ReasonReferencedTable,
 			"The foreign key %s references %s, so pruning would fail or change other tables. "+checkTableName,
 			o.ReferencedBy[0], c.qualifiedTable()))
 	}
@@ -207,7 +207,7 @@ func compareRules(c Contract, o Observed) []Finding {
 	for _, rule := range o.ReplacingRules {
 		newFinding, reason, consequence := blocking, ReasonInsertSwallowed, "consumers handle messages without recording them"
 		if rule.Statement == "DELETE" {
-			newFinding, reason, consequence = blockingDeletion, ReasonDeleteSwallowed, "deletions cannot be verified and nothing is pruned"
+			newFinding, reason, consequence = blocksOnlyDeletion, ReasonDeleteSwallowed, "deletions cannot be verified and nothing is pruned"
 		}
 		findings = append(findings, newFinding(reason, "The rule %s of %s replaces %s, so %s. "+checkTableName,
 			quote(rule.Name), c.qualifiedTable(), rule.Statement, consequence))
@@ -223,7 +223,7 @@ func compareCollation(c Contract, o Observed) []Finding {
 	}
 	const changed = "The collation of %s changed after it was indexed, and its unique key %s. Run REINDEX TABLE CONCURRENTLY %[1]s"
 	if o.KeySearch.Missed > 0 {
-		return []Finding{blockingDeletion(ReasonCollationChanged, changed+".", c.qualifiedTable(), "misses existing records")}
+		return []Finding{blocksOnlyDeletion(ReasonCollationChanged, changed+".", c.qualifiedTable(), "misses existing records")}
 	}
 	return []Finding{advisory(ReasonCollationChanged, changed+". Once all tables are reindexed, refresh the collation version.",
 		c.qualifiedTable(), "may miss records")}

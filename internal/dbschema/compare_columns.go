@@ -107,7 +107,7 @@ func compareNullability(c Contract, o Observed, transport, messageID, handledAt 
 	key, found := o.UniqueKey(c)
 	for _, col := range []Column{transport, messageID} {
 		if col.Nullable && (!found || !key.NullsNotDistinct) {
-			findings = append(findings, blockingDeletion(ReasonColumnNullable,
+			findings = append(findings, blocksOnlyDeletion(ReasonColumnNullable,
 				"Column %s of %s accepts NULL, but a unique key treats two NULLs as different. "+checkTableName,
 				quote(col.Name), c.qualifiedTable()))
 		}

@@ -152,7 +152,7 @@ func compareNarrowKeys(c Contract, o Observed) []Finding {
 			what = "Exclusion constraint"
 		}
 		findings = append(findings,
-			blockingDeletion(ReasonUniqueKeyTooNarrow, "%s %s on (%s) of %s treats two different messages as one. "+checkTableName,
+			blocksOnlyDeletion(ReasonUniqueKeyTooNarrow, "%s %s on (%s) of %s treats two different messages as one. "+checkTableName,
 				what, quote(index.Name), quoteAll(index.Columns), c.qualifiedTable()))
 	}
 	return findings

@@ -104,14 +104,14 @@ type renewer struct {
 	// Records before staleBefore are moved to renewTo. Both are values of the time column.
 	staleBefore, renewTo time.Time
 
-	pending       []string // ids of the next batch
-	queues        queuescan.Summary
-	lastBatchDue  bool  // the previous batch renewed records
-	exceedsMaxAge bool  // a message is older than Renewal.MaxAge
-	stale         int64 // records that could not be renewed
-	unreadable    int64 // messages without a readable id that maxAge does not cover
-	firstUnread   string
-	renewErr      error // from the inbox table, as opposed to a queue
+	pending         []string // ids of the next batch
+	queues          queuescan.Summary
+	lastBatchDue    bool  // the previous batch renewed records
+	exceedsMaxAge   bool  // a message is older than Renewal.MaxAge
+	stale           int64 // records that could not be renewed
+	unreadable      int64 // messages without a readable id that maxAge does not cover
+	firstUnreadable string
+	renewErr        error // from the inbox table, as opposed to a queue
 }
 
 // renew scans the queues, renews the records of their messages and, if every readable message was
@@ -137,7 +137,7 @@ func (r *run) renew(ctx context.Context) error {
 	}
 	report.Queues, report.Problem = n.queues.Queues(sources), n.problem(err)
 	if err == nil && n.renewErr == nil && n.stale == 0 && n.unreadable > 0 {
-		report.Unreadable, report.FirstUnreadable = n.unreadable, n.firstUnread
+		report.Unreadable, report.FirstUnreadable = n.unreadable, n.firstUnreadable
 	}
 	if err = errors.Join(n.renewErr, ctx.Err()); err != nil {
 		return err
@@ -188,7 +188,7 @@ func (n *renewer) visit(ctx context.Context, m queuescan.Message) error {
 	// covers the declared maxAge, and the message is within it.
 	if m.Unreadable && (renewal.Policy.Declared == 0 || exceedsMaxAge) {
 		if n.unreadable++; n.unreadable == 1 {
-			n.firstUnread = fmt.Sprintf("row %.40s of queue %.60q in %.200s", m.Row, m.Queue, m.Source)
+			n.firstUnreadable = fmt.Sprintf("row %.40s of queue %.60q in %.200s", m.Row, m.Queue, m.Source)
 		}
 	}
 	for _, id := range m.IDs {
@@ -275,7 +275,7 @@ func (n *renewer) problem(scanErr error) string {
 	case n.unreadable > 0:
 		return fmt.Sprintf("it found %s with no readable id, starting at %s. "+
 			"Check whether each was handled, then retry or remove it",
-			plural.Count(n.unreadable, "message"), n.firstUnread)
+			plural.Count(n.unreadable, "message"), n.firstUnreadable)
 	}
 	return ""
 }

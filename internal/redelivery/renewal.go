@@ -202,10 +202,10 @@ func (p RenewalPolicy) Advance(state ScanState, scan Scan) ScanState {
 		if !state.LastUnreadable.IsZero() { // The message can fail again, which restarts its maxAge.
 			state.HoldUntil = scan.End.Add(max(p.Hold, p.Declared))
 		}
-	} else if !scan.Start.Add(-p.unseenStay(state)).Before(state.HoldUntil) {
+	} else if !scan.Start.Add(-p.longestUnscannedWait(state)).Before(state.HoldUntil) {
 		state.HoldUntil = time.Time{}
 	}
-	left := p.leftQueue(state)
+	left := p.earliestDeparture(state)
 	state.Gaps = limitGaps(slices.DeleteFunc(state.Gaps, func(g Gap) bool { return !g.End.After(left) }))
 	state.SafeCutoff = p.safeCutoff(state, scan)
 	return state
@@ -217,7 +217,7 @@ func (p RenewalPolicy) safeCutoff(state ScanState, scan Scan) time.Time {
 	limit := scan.Start.Add(-max(p.Lag, p.Declared))
 	switch {
 	case state.HoldUntil.IsZero():
-		return earlier(limit, p.oldestNeeded(state))
+		return earlier(limit, p.oldestRequired(state))
 	case p.Declared > 0 && !scan.ExceedsMaxAge && state.LastUnreadable.IsZero():
 		return limit
 	default:
@@ -225,9 +225,9 @@ func (p RenewalPolicy) safeCutoff(state ScanState, scan Scan) time.Time {
 	}
 }
 
-// unseenStay returns how long a message that the last scan missed can have waited in a queue between
+// longestUnscannedWait returns how long a message that the last scan missed can have waited in a queue between
 // two scans, in addition to Hold. Only one such stay is assumed to be longer than the interval.
-func (p RenewalPolicy) unseenStay(state ScanState) (longest time.Duration) {
+func (p RenewalPolicy) longestUnscannedWait(state ScanState) (longest time.Duration) {
 	if p.OneSnapshot { // Only the last scan can have missed the message.
 		return 0
 	}
@@ -239,16 +239,16 @@ func (p RenewalPolicy) unseenStay(state ScanState) (longest time.Duration) {
 	return longest
 }
 
-// leftQueue returns the earliest time at which a message that can still be redelivered left the queue
+// earliestDeparture returns the earliest time at which a message that can still be redelivered left the queue
 // in which a scan last saw it.
-func (p RenewalPolicy) leftQueue(state ScanState) time.Time {
-	return state.LastScan.Add(-p.Hold).Add(-p.unseenStay(state))
+func (p RenewalPolicy) earliestDeparture(state ScanState) time.Time {
+	return state.LastScan.Add(-p.Hold).Add(-p.longestUnscannedWait(state))
 }
 
-// oldestNeeded returns the earliest timestamp of a needed record: the start of the last scan that
-// ended before leftQueue, minus the threshold.
-func (p RenewalPolicy) oldestNeeded(state ScanState) time.Time {
-	left := p.leftQueue(state)
+// oldestRequired returns the earliest timestamp of a needed record: the start of the last scan that
+// ended before earliestDeparture, minus the threshold.
+func (p RenewalPolicy) oldestRequired(state ScanState) time.Time {
+	left := p.earliestDeparture(state)
 	seen := left.Add(-p.Interval)
 	for _, g := range state.Gaps {
 		if g.End.After(left) {
@@ -280,9 +280,9 @@ func limitGaps(gaps []Gap) []Gap {
 // garbage collection cannot delete a needed record. It does not cover messages that left their
 // queue before the first scan or before a late one. state.LastScan must be set.
 func (p RenewalPolicy) Deadline(state ScanState, applicationPeriod time.Duration) time.Time {
-	collected := later(p.oldestNeeded(state), state.LastLate.Add(-p.Threshold)).Add(applicationPeriod)
+	collected := later(p.oldestRequired(state), state.LastLate.Add(-p.Threshold)).Add(applicationPeriod)
 
-	// A scan that ends a gap does not move oldestNeeded past that gap until Hold has passed. Until
+	// A scan that ends a gap does not move oldestRequired past that gap until Hold has passed. Until
 	// then, and for one more scan, a record can be as old as both that gap and an earlier one.
 	earlierGap := p.Interval
 	for _, g := range state.Gaps {

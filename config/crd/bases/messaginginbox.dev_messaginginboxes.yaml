@@ -1597,8 +1597,9 @@ spec:
                         the application is deleting records that are still needed.
                       type: boolean
                     holdsDeletion:
-                      description: holdsDeletion is true if runs only renew records
-                        while the warning lasts.
+                      description: |-
+                        holdsDeletion is true if runs only renew records while the warning lasts. The safe cutoff can
+                        keep records without it, as for unreadable messages.
                       type: boolean
                     id:
                       description: |-

@@ -101,8 +101,8 @@ func lockTable(ctx context.Context, tx pgx.Tx, target probe.Target) (string, err
 }
 
 // TableIsEmpty reports whether the table of a Doctrine transport has no message in any queue. A
-// message that a worker is handling still has its row. If the table does not exist, the error is
-// postgres.ErrNotFound.
+// message that a worker is handling still has its row. A missing table is an error, because it
+// may be in the middle of a restore.
 func TableIsEmpty(ctx context.Context, target probe.Target) (empty bool, err error) {
 	pool, err := target.Open(ctx)
 	if err != nil {
