@@ -52,6 +52,9 @@ func (r *Reconciler) reconcileLease(ctx context.Context, s *scope) {
 		s.resource.InheritLease(*s.leases, s.observations)
 		s.resource.SetPruneAfter(s.earliestNow)
 	}
+	if s.emptied = s.tableWasEmptied(ctx); s.emptied {
+		return
+	}
 	r.releaseAcknowledgedLease(ctx, s)
 	claim := s.resource.LeaseClaim(s.observations)
 	if !s.leases.Outdated(claim) {
@@ -74,6 +77,20 @@ func (s *scope) readLeases(ctx context.Context) {
 		return
 	}
 	s.leases = &leases
+	if leases.Retention(s.leaseID) > 0 {
+		s.resource.State.LeaseWritten = true
+	}
+}
+
+// tableWasEmptied reports whether a table that had the resource's lease has no row at all. A restore may
+// be about to load it. A dump includes the lease rows, so writing them again would make its COPY fail on
+// a duplicate key and lose every record.
+func (s *scope) tableWasEmptied(ctx context.Context) bool {
+	if !s.resource.State.LeaseWritten || len(s.leases.RowIDs) > 0 {
+		return false
+	}
+	empty, err := s.leaseTable().IsEmpty(ctx, s.pool)
+	return empty && err == nil
 }
 
 func (s *scope) leaseTable() lease.Table {
@@ -89,6 +106,9 @@ func (s *scope) evaluateRenewal() {
 	} else if s.leases != nil {
 		state := s.leases.ScanState(s.leaseID, plan.Scope)
 		status.Renewal = conditions.RenewalStatus(spec, plan.Policy, state, status.Renewal, s.clock)
+		if s.emptied {
+			status.Renewal.Deadline = nil // There is no record to renew.
+		}
 	}
 	s.pruning.LastRun = s.pruningStatus().LastRun // reconcilePruning may have returned early.
 	renewed := conditions.RecordsRenewed(spec, status.Renewal, s.pruning.LastScan(), s.clock)

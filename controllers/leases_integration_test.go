@@ -188,6 +188,7 @@ func TestLease_WrittenOnlyOnChange(t *testing.T) {
 	must.Equal(t, s.inbox.ResourceVersion, before, "the status was written although nothing changed")
 	s.flushStatistics(t) // PostgreSQL ignores a deletion that is counted before its insertion.
 	pgtest.ExecuteAt(t, target, "DELETE FROM messenger_inbox")
+	s.addRecord(t) // Symfony collects garbage while it handles a message.
 	expect(2, "after the application purged them")
 	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) {
 		spec.Transports[0].Redelivery.Window.Duration.Duration = 310 * time.Hour

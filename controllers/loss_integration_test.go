@@ -276,3 +276,35 @@ func TestLoss_ReportsNoDetectionWithoutIndex(t *testing.T) {
 	s.step(t)
 	mustMention(t, s.inbox, v1alpha1.ConditionRetentionSafe, "The operator cannot detect lost records", "btree index")
 }
+
+// A dump includes the lease rows, and COPY loads no row if one of them exists again.
+func TestLoss_LeavesEmptiedTableToRestore(t *testing.T) {
+	t.Parallel()
+	l := newTimeline(t, doctrineOnly)
+	l.enqueue("failed", "orders", "declined")
+	l.pass(time.Hour)
+	l.sql("CREATE TEMPORARY TABLE backup AS TABLE messenger_inbox", "TRUNCATE messenger_inbox")
+	runs := l.state().PruneJobs.Created
+	l.setClock(l.now.Add(time.Hour))
+	l.reconcile()
+	must.Equal(t, l.state().PruneJobs.Created, runs, "runs on the empty table")
+	must.Equal(t, l.inbox.Status.Renewal.Deadline, nil)
+
+	l.sql("INSERT INTO messenger_inbox TABLE backup")
+	l.operate()
+	must.Equal(t, l.state().PruneJobs.Created, runs+1, "runs after the restore")
+}
+
+func TestLoss_ReportedAfterPauseLongerThanWindow(t *testing.T) {
+	t.Parallel()
+	for statement, ready := range map[string]string{
+		"TRUNCATE messenger_inbox": v1alpha1.ReasonSucceeded, "DROP TABLE messenger_inbox": v1alpha1.ReasonRecordsLost,
+	} {
+		l := newTimeline(t, rabbitMQWithDoctrine)
+		l.work(62 * time.Hour)
+		l.destroy(statement)
+		l.ready = ready
+		l.reconcile()
+		l.mustWarn(critical(v1alpha1.ReasonRecordsLost))
+	}
+}

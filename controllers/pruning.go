@@ -156,7 +156,8 @@ func (r *Reconciler) pruneWhenDue(ctx context.Context, s *scope) (err error) {
 	// Symfony may delete the record of a waiting message at any moment, so the first renewal does not
 	// wait for a tick.
 	firstRenewal := mayRenew && sequence.LastStart == 0
-	if !requested && !firstRenewal && !s.tickDue(ticks, sequence) {
+	due := (firstRenewal || s.tickDue(ticks, sequence)) && !s.emptied
+	if !requested && !due {
 		return nil
 	}
 	s.resource.Save() // ForPrune reads the state from the status.

@@ -42,6 +42,8 @@ type scope struct {
 	releaseSlot func()
 	// sample is this reconcile's table sample, or nil if sampling failed.
 	sample *tablestats.Sample
+	// emptied is true while nothing may be written to the table; see tableWasEmptied.
+	emptied bool
 	// hold describes the warning that forbids deletion, or is nil.
 	hold *metav1.Condition
 	// notes are appended to a True RetentionSafe.

@@ -114,9 +114,8 @@ func TestYear_NeedsNoManualStep(t *testing.T) {
 			l.deploy(withNewsletter)
 			l.pass(time.Minute)
 			l.deploy(rabbitMQ)
-			l.stride = 2 * day
-			l.passStatedEnd(v1alpha1.ReasonPreviousRetention, 403*time.Hour)
-			l.mustPruneWithin(l.stride)
+			l.passStatedEnd(v1alpha1.ReasonPreviousRetention, 47*time.Hour)
+			l.mustPruneWithin(3 * day)
 		}},
 		"a message crashes its worker for 135 hours": {observedDoctrine, func(l *timeline) {
 			l.enqueue("orders", "orders", "poison")

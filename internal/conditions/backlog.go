@@ -111,7 +111,7 @@ func (r *Resource) backlog(observations Observations) *v1alpha1.Warning {
 	var risk string
 	switch {
 	case worst.renewed:
-		risk = "Each scan renews its record."
+		risk = "Each scan renews its record, if its id is readable."
 	case r.State.Backlog > r.Spec.Retention.ApplicationPeriod.Duration():
 		warning.Critical, warning.HoldsDeletion = true, true
 		risk = "Symfony may delete its record, and nothing is pruned until it is handled."

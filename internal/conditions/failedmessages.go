@@ -23,13 +23,16 @@ func (r *Resource) failedMessagesMayPredate(instant time.Time, scan *v1alpha1.Sc
 	}
 	last := cmp.Or(r.Status.Renewal, &v1alpha1.RenewalStatus{}).LastScan
 	// An active run may have stored its scan in the lease, while scan is still the one before.
-	incomplete := r.State.PruneJobs.Active() || scan == nil || scan.Problem != "" && scan.Unreadable == 0
-	return last == nil || last.Time.Before(instant) || incomplete || failedMessagesWait(&r.Spec, scan)
+	stale := last == nil || last.Time.Before(instant) || r.State.PruneJobs.Active()
+	return stale || failedMessagesMayWait(&r.Spec, scan)
 }
 
-// failedMessagesWait reports whether the scan found a message outside the work queues that the spec
-// names.
-func failedMessagesWait(spec *v1alpha1.MessagingInboxSpec, scan *v1alpha1.ScanResult) bool {
+// failedMessagesMayWait reports whether the scan is incomplete, or found a message that can have a record
+// outside the work queues that the spec names.
+func failedMessagesMayWait(spec *v1alpha1.MessagingInboxSpec, scan *v1alpha1.ScanResult) bool {
+	if scan == nil || scan.Problem != "" && scan.Unreadable == 0 {
+		return true
+	}
 	failureTransports := slices.Concat(slices.Collect(maps.Values(FailureTransports(spec)))...)
 	isWorkQueue := map[string]bool{}
 	for i := range spec.Transports {
@@ -40,7 +43,7 @@ func failedMessagesWait(spec *v1alpha1.MessagingInboxSpec, scan *v1alpha1.ScanRe
 		}
 	}
 	return slices.ContainsFunc(scan.Queues,
-		func(q v1alpha1.ScannedQueue) bool { return q.Messages > 0 && !isWorkQueue[q.Queue] })
+		func(q v1alpha1.ScannedQueue) bool { return q.Messages > q.WithoutID && !isWorkQueue[q.Queue] })
 }
 
 // isInScannedTable reports whether runs renew the records of the transport's waiting messages. A scan

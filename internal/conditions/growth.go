@@ -9,7 +9,6 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/inbox/tablestats"
-	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
 // windowGrew warns if the window of a transport has grown to include records that were already
@@ -29,8 +28,7 @@ func (r *Resource) windowGrew(now time.Time) *v1alpha1.Warning {
 			name, window = t.Name, t.Window.Duration
 		}
 	}
-	required, _ := redelivery.Requirement{Bounded: true, Required: window}.WithMargin(int64(r.Spec.Retention.MarginPercent))
-	until := cutoff.Add(required).Add(time.Second - 1)
+	until := cutoff.Add(r.withMargin(window)).Add(time.Second - 1)
 	id := eventID("grown", until)
 	if until.Sub(now) <= cutoffTolerance || id == r.State.AcknowledgedGrowth {
 		return nil
@@ -86,7 +84,8 @@ func (r *Resource) RecordCutoff(run *v1alpha1.PruningRun) {
 func (r *Resource) RecordApplicationCutoff(ages tablestats.Ages, now time.Time) {
 	unused := ages.Known && ages.Oldest == nil && r.State.PrunedBefore == nil
 	if period := r.Spec.Retention.ApplicationPeriod; !unused && period != v1alpha1.ApplicationNeverDeletes {
-		r.advancePrunedBefore(wholeSeconds(now.Add(-period.Duration())))
+		// A period that was lowered below the required retention is refused, and so not rolled out.
+		r.advancePrunedBefore(wholeSeconds(now.Add(-max(period.Duration(), r.State.Kept.Age))))
 	}
 }
 

@@ -116,3 +116,12 @@ func TestRecordPeerCutoffs_CountsOnlyRequiredRecords(t *testing.T) {
 		must.Equal(t, *r.State.PrunedBefore, *test.want, name)
 	}
 }
+
+func TestRecordApplicationCutoff_IgnoresRefusedPeriod(t *testing.T) {
+	r := evaluated(t, 100, 168)
+	spec := specWithWindow(t, 100, 168)
+	spec.Retention.ApplicationPeriod = "24h"
+	applySpec(r, spec, start)
+	r.RecordApplicationCutoff(tablestats.Ages{}, start)
+	must.Equal(t, *r.State.PrunedBefore, *hoursAgo(100))
+}

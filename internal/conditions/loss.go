@@ -53,7 +53,7 @@ func (r *Resource) recordsLost(f WarningFacts) *v1alpha1.Warning {
 		risk = "Messages can be handled twice. " + restore
 	case f.Now.Before(until.Time):
 		risk = fmt.Sprintf("Messages can be handled twice until %s. %s", instantText(until.Time), restore)
-	case r.failedMessagesMayPredate(until.Time, f.Scan):
+	case Renews(&r.Spec) && failedMessagesMayWait(&r.Spec, f.Scan):
 		warning.Critical, warning.Until = false, nil
 		risk = "Failed messages may be that old. " + r.untilDrained(loss.ID)
 	default:
@@ -99,13 +99,15 @@ func (r *Resource) SoleQueueTable() *v1alpha1.Transport {
 	return ScannedTransports(&r.Spec)[0]
 }
 
-// HeldRecords reports whether the table, when last sampled, held records that are still protected.
+// HeldRecords reports whether the table, when last sampled, held protected records that have not
+// expired since. After a pause, they stand for the newer records that no sample has seen.
 func (r *Resource) HeldRecords(history *tablestats.History, now time.Time) bool {
 	switch protected := r.ProtectedAge(); {
 	case history == nil || protected <= 0:
 		return false
 	case r.State.NewestRecord != nil:
-		return now.Sub(r.State.NewestRecord.Time) < protected
+		newest := r.State.NewestRecord.Time
+		return history.Last.Clock.Sub(newest) < protected && now.Sub(newest) < EffectiveRetention(&r.Spec)
 	default:
 		return history.Last.Live > history.Last.Leases && now.Sub(history.Last.Clock) < protected
 	}

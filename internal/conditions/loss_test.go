@@ -47,7 +47,7 @@ func TestRecordsLost_LastsWhileFailedMessagesWait(t *testing.T) {
 		queue, want  string
 	}{
 		{1, 1, "default", "RecordsLost critical"},
-		{1, 100, "default", "RecordsLost"}, // An affected message may have failed since that scan.
+		{1, 100, "default", ""}, // An affected message may have failed since that scan.
 		{100, 100, "failed", "RecordsLost"},
 		{900, 900, "failed", "RecordsLost"},
 		{901, 901, "default", ""},
@@ -115,6 +115,8 @@ func TestHeldRecords_CountsOnlyRequiredRecords(t *testing.T) {
 	}{
 		"protected record":         {hoursAgo(99), hoursAgo(1), 5, true},
 		"only old records":         {hoursAgo(101), hoursAgo(1), 5, false},
+		"after a pause":            {hoursAgo(150), hoursAgo(149), 5, true},
+		"expired in the pause":     {hoursAgo(168), hoursAgo(167), 5, false},
 		"unknown ages":             {nil, hoursAgo(1), 5, true},
 		"unknown ages, old sample": {nil, hoursAgo(101), 5, false},
 		"only a lease":             {nil, hoursAgo(1), 1, false},

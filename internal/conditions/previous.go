@@ -19,6 +19,8 @@ type PreviousRetention struct {
 	Required time.Duration `json:"required"`
 	// Until is the last time at which a message from before the change can be redelivered.
 	Until time.Time `json:"until"`
+	// Unused is true if the transports that required it had no record.
+	Unused bool `json:"unused,omitempty"`
 	// Kept and InForceFor are set if applicationPeriod was lowered below Required. They are Kept.Age at that
 	// time, and how long it had exceeded the new period.
 	Kept       time.Duration `json:"kept,omitempty"`
@@ -55,12 +57,18 @@ func (r *Resource) SetRequirement(requirement redelivery.Requirement, now time.T
 	// configured retention was shorter: pruning was blocked then, so the older records may still
 	// exist.
 	if r.Status.ObservedGeneration != r.Generation && before != nil && (after == nil || *after < *before) {
-		r.extendPrevious(*before, now)
+		if after != nil && r.State.Previous == nil && !r.recordedWindowExceeds(*after) {
+			// No record depends on the longer window, as when a new transport is reverted. Keep the warning,
+			// but only for one remaining window.
+			r.State.Previous = &PreviousRetention{Required: redelivery.RoundUp(*before), Until: endOf(*after, now), Unused: true}
+		} else {
+			r.extendPrevious(*before, now)
+		}
 	}
 	if r.State.Required = after; after != nil {
 		r.trackKept(now)
 		if reset := r.State.Reset; reset != nil && reset.Until.IsZero() {
-			reset.Until = now.Add(*after + time.Second).Truncate(time.Second)
+			reset.Until = endOf(*after, now)
 		}
 	}
 
@@ -72,13 +80,38 @@ func (r *Resource) SetRequirement(requirement redelivery.Requirement, now time.T
 	}
 }
 
+// endOf returns the first whole second after a retention that starts now.
+func endOf(retention time.Duration, now time.Time) time.Time {
+	return now.Add(retention).Add(time.Second).Truncate(time.Second)
+}
+
+// recordedWindowExceeds reports whether a record may depend on a window in the status that requires
+// more than the retention. It is false only if all such transports are known to have had no record.
+func (r *Resource) recordedWindowExceeds(retention time.Duration) bool {
+	found := false
+	for _, t := range r.Status.Transports {
+		if !t.Covered || t.Window == nil || r.withMargin(t.Window.Duration) <= retention {
+			continue
+		}
+		if found = true; t.LastRecord != nil || r.State.NoRecordsBefore[t.Name] == 0 {
+			return true
+		}
+	}
+	return !found // The margin was lowered.
+}
+
+func (r *Resource) withMargin(window time.Duration) time.Duration {
+	required, _ := redelivery.Requirement{Bounded: true, Required: window}.WithMargin(int64(r.Spec.Retention.MarginPercent))
+	return required
+}
+
 // trackKept updates State.Kept, and notes in the previous retention if applicationPeriod was lowered.
 func (r *Resource) trackKept(now time.Time) {
 	kept, application := &r.State.Kept, r.Spec.Retention.ApplicationPeriod.Duration()
 	if application < *r.State.Required {
 		return // RetentionSafe is False, so this spec is not rolled out.
 	}
-	if p := r.State.Previous; p != nil && application < min(kept.Age, p.Required) {
+	if p := r.State.Previous; p != nil && !p.Unused && application < min(kept.Age, p.Required) {
 		p.Kept, p.InForceFor = max(p.Kept, kept.Age), max(p.InForceFor, kept.exceededFor(application, now))
 	}
 	age := min(r.atLeastPrevious(redelivery.RoundUp(*r.State.Required)), application)
@@ -105,8 +138,8 @@ func (r *Resource) extendPrevious(required time.Duration, now time.Time) {
 	// pruning.
 	required = redelivery.RoundUp(required)
 	p := cmp.Or(r.State.Previous, &PreviousRetention{})
-	p.Required = max(p.Required, required)
-	if until := now.Add(required).Add(time.Second).Truncate(time.Second); until.After(p.Until) {
+	p.Required, p.Unused = max(p.Required, required), false
+	if until := endOf(required, now); until.After(p.Until) {
 		p.Until = until
 	}
 	r.State.Previous = p

@@ -120,3 +120,21 @@ func TestSetRequirement_RoundsOnlyTheStatus(t *testing.T) {
 	changeSpec(t, r, 0, 200, start)
 	must.Equal(t, r.Status.Retention.Required, nil, "unbounded")
 }
+
+func TestPreviousRetention_IsBriefIfNoRecordDependsOnIt(t *testing.T) {
+	later := start.Add(200 * time.Hour)
+	for recorded, want := range map[bool]string{false: "PreviousRetention", true: "PreviousRetention critical"} {
+		r := evaluated(t, 400, 400)
+		r.SetTransports(Requirement(&r.Spec), Observations{})
+		r.State.PrunedBefore = hoursAgo(168)
+		if r.RecordUnusedTransports(start); recorded {
+			r.Status.Transports[0].LastRecord = wholeSeconds(later)
+		}
+		spec := specWithWindow(t, 50, 168)
+		spec.Retention.ApplicationPeriod = "168h"
+		applySpec(r, spec, later)
+		must.Equal(t, warningsOf(r, WarningFacts{Now: later}), want)
+		must.Equal(t, r.RetentionSafe(Observations{}, later).Status == metav1.ConditionFalse, recorded, "blocks the rollout")
+		must.Equal(t, r.State.Previous.Until.Sub(later) > 51*time.Hour, recorded, "lasts the previous window")
+	}
+}

@@ -226,7 +226,7 @@ func ScanResult(report *pruner.ScanReport) *v1alpha1.ScanResult {
 	}
 	for _, q := range report.Queues {
 		result.Queues = append(result.Queues, v1alpha1.ScannedQueue{
-			Source: q.Source, Queue: q.Name, Messages: q.Messages, OldestMessage: timeOrNil(q.Oldest),
+			Source: q.Source, Queue: q.Name, Messages: q.Messages, WithoutID: q.WithoutID, OldestMessage: timeOrNil(q.Oldest),
 		})
 	}
 	return result

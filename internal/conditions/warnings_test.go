@@ -90,7 +90,9 @@ func TestRenewalOverdue_LastsWhileFailedMessagesWait(t *testing.T) {
 	r.State.PruneJobs.Created++
 	must.Equal(t, warningsOf(r, WarningFacts{Scan: scanned(r, month), Now: month}), "RenewalOverdue", "the report is of the run before")
 	r.State.PruneJobs.Recorded++
-	must.Equal(t, warningsOf(r, WarningFacts{Scan: scanned(r, month, "default"), Now: month}), "")
+	old := scanned(r, month, "default", "failed")
+	old.Queues[1].WithoutID = 1 // so it never had a record
+	must.Equal(t, warningsOf(r, WarningFacts{Scan: old, Now: month}), "")
 	must.Equal(t, warningsOf(r, WarningFacts{Scan: scanned(r, month, "failed"), Now: month}), "", "a later failure")
 
 	r.Status.Renewal.LastLateScan = wholeSeconds(month)
@@ -100,7 +102,7 @@ func TestRenewalOverdue_LastsWhileFailedMessagesWait(t *testing.T) {
 	must.Equal(t, warningsOf(r, facts), "", "acknowledged")
 }
 
-func TestFailedMessagesWait_IgnoresOnlyDeclaredWorkQueues(t *testing.T) {
+func TestFailedMessagesMayWait_IgnoresOnlyDeclaredWorkQueues(t *testing.T) {
 	for spec, ignored := range map[string][]string{
 		doctrineOnly: {"default"},
 		strings.Replace(doctrineOnly, "inbox: false", "inbox: false, observe: {table: own}", 1):    nil,
@@ -109,7 +111,7 @@ func TestFailedMessagesWait_IgnoresOnlyDeclaredWorkQueues(t *testing.T) {
 	} {
 		r := observed(declared(t, spec), Observations{})
 		for _, queue := range []string{"a", "default", "failed"} {
-			must.Equal(t, failedMessagesWait(&r.Spec, scanned(r, start, queue)), !slices.Contains(ignored, queue), spec, queue)
+			must.Equal(t, failedMessagesMayWait(&r.Spec, scanned(r, start, queue)), !slices.Contains(ignored, queue), spec, queue)
 		}
 	}
 }

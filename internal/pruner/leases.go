@@ -70,7 +70,7 @@ func (r *run) readLeases(ctx context.Context) (safe safeCutoff, err error) {
 
 // keptUntil says for how long the safe cutoff of a complete scan keeps records.
 func keptUntil(state redelivery.ScanState) string {
-	if state.HoldUntil.IsZero() {
+	if !state.HoldUntil.After(state.LastScan) { // A gap between scans can prolong a hold.
 		return "until later scans show that no message needs them"
 	}
 	return "until a run after " + state.HoldUntil.Format(time.RFC3339)

@@ -32,7 +32,8 @@ const (
 func newApplication(t testing.TB) (*inbox, Options) {
 	t.Helper()
 	i := newInbox(t)
-	return i, i.seedApplication()
+	options := i.seedApplication()
+	return i, options
 }
 
 func (i *inbox) seedApplication() Options {

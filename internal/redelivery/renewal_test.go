@@ -29,8 +29,8 @@ func stockTransports(workQueue Type) []Transport {
 
 // withGaps adds gaps, given as pairs of start and end.
 func (s ScanState) withGaps(hours ...time.Duration) ScanState {
-	for i := 0; i < len(hours); i += 2 {
-		s.Gaps = append(s.Gaps, Gap{Start: atHour(hours[i]), End: atHour(hours[i+1]), Length: (hours[i+1] - hours[i]) * hour})
+	for ; len(hours) >= 2; hours = hours[2:] {
+		s.Gaps = append(s.Gaps, Gap{Start: atHour(hours[0]), End: atHour(hours[1]), Length: (hours[1] - hours[0]) * hour})
 	}
 	return s
 }

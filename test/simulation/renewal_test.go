@@ -106,118 +106,117 @@ func TestRenewal_CoversDowntimeBeforeRedispatch(t *testing.T) {
 	}
 }
 
+// missingRules each remove one rule of the renewal. want is the violation that the simulator must find.
+var missingRules = map[string]struct {
+	want   string
+	mutate func(*deployment)
+}{
+	"no renewal":             {pruned, func(d *deployment) { d.skipRenewal = true }},
+	"no renewal, no pruning": {collected, func(d *deployment) { d.skipRenewal, d.retention = true, never }},
+	"no gap rule": {pruned, func(d *deployment) {
+		d.advance = func(p redelivery.RenewalPolicy, s redelivery.ScanState, scan redelivery.Scan) redelivery.ScanState {
+			if !s.LastScan.IsZero() {
+				s.LastScan = scan.Start
+			}
+			return p.Advance(s, scan)
+		}
+	}},
+	"no unseen stay": {pruned, func(d *deployment) { d.policy.OneSnapshot = true }},
+	"only the last gap counts": {pruned, func(d *deployment) {
+		d.advance = func(p redelivery.RenewalPolicy, s redelivery.ScanState, scan redelivery.Scan) redelivery.ScanState {
+			if scan.End.Sub(s.LastScan) > p.Interval {
+				s.Gaps = nil
+			}
+			return p.Advance(s, scan)
+		}
+	}},
+	"every gap restarts the hold": {stalled, func(d *deployment) {
+		d.advance = func(p redelivery.RenewalPolicy, s redelivery.ScanState, scan redelivery.Scan) redelivery.ScanState {
+			if scan.End.Sub(s.LastScan) > p.Interval {
+				s.HoldUntil = scan.End.Add(p.Hold)
+			}
+			return p.Advance(s, scan)
+		}
+	}},
+	"no hold for an unreadable message": {pruned, func(d *deployment) {
+		d.unreadable = true
+		d.advance = func(p redelivery.RenewalPolicy, s redelivery.ScanState, scan redelivery.Scan) redelivery.ScanState {
+			scan.Unreadable = false
+			return p.Advance(s, scan)
+		}
+	}},
+	"hold starts before the unreadable message has left": {pruned, func(d *deployment) {
+		d.unreadable = true
+		d.advance = func(p redelivery.RenewalPolicy, s redelivery.ScanState, scan redelivery.Scan) redelivery.ScanState {
+			s.LastUnreadable = time.Time{}
+			return p.Advance(s, scan)
+		}
+	}},
+	"maxAge is trusted again once the unreadable message has left": {pruned, func(d *deployment) {
+		if !d.honorsMaxAge {
+			d.exceedMaxAge()
+		}
+		d.advance = func(p redelivery.RenewalPolicy, s redelivery.ScanState, scan redelivery.Scan) redelivery.ScanState {
+			if s = p.Advance(s, scan); p.Declared > 0 && !scan.ExceedsMaxAge {
+				s.SafeCutoff = scan.Start.Add(-max(p.Lag, p.Declared))
+			}
+			return s
+		}
+	}},
+	"no hold for a new resource": {pruned, func(d *deployment) {
+		d.advance = func(p redelivery.RenewalPolicy, s redelivery.ScanState, scan redelivery.Scan) redelivery.ScanState {
+			if s.LastScan.IsZero() {
+				s.LastScan = scan.Start
+			}
+			return p.Advance(s, scan)
+		}
+	}},
+	"no hold with one snapshot": {pruned, func(d *deployment) {
+		if d.scans.OneSnapshot {
+			d.policy.Hold = 0
+		}
+	}},
+	"cutoff one interval later": {pruned, func(d *deployment) {
+		d.retention = 0
+		d.advance = func(p redelivery.RenewalPolicy, s redelivery.ScanState, scan redelivery.Scan) redelivery.ScanState {
+			if s = p.Advance(s, scan); s.HoldUntil.IsZero() && p.Declared == 0 {
+				s.SafeCutoff = s.SafeCutoff.Add(p.Interval)
+			}
+			return s
+		}
+	}},
+	"cutoff passes the maxAge of an unreadable message": {pruned, func(d *deployment) {
+		d.unreadable, d.retention = d.honorsMaxAge, 0
+		d.advance = func(p redelivery.RenewalPolicy, s redelivery.ScanState, scan redelivery.Scan) redelivery.ScanState {
+			if s = p.Advance(s, scan); s.HoldUntil.IsZero() {
+				s.SafeCutoff = scan.Start.Add(-p.Lag)
+			}
+			return s
+		}
+	}},
+	"uncovered transports ignored": {pruned, func(d *deployment) {
+		d.configure(slices.DeleteFunc(slices.Clone(d.transports), func(tr redelivery.Transport) bool {
+			return tr.Name == "mails" && !tr.Inbox
+		}))
+	}},
+	"deadline ignores gaps": {collected, func(d *deployment) {
+		d.deadline = func(p redelivery.RenewalPolicy, s redelivery.ScanState, period time.Duration) time.Time {
+			return s.LastScan.Add(period - p.Lag)
+		}
+	}},
+	"deadline leaves no time to recover from a gap": {unreachable, func(d *deployment) {
+		d.deadline = func(p redelivery.RenewalPolicy, s redelivery.ScanState, period time.Duration) time.Time {
+			if len(s.Gaps) == 0 {
+				return s.LastScan.Add(period - p.Threshold - p.Hold - p.Interval)
+			}
+			return p.Deadline(s, period)
+		}
+	}},
+}
+
 func TestRenewal_DetectsMissingRules(t *testing.T) {
-	type (
-		policy = redelivery.RenewalPolicy
-		state  = redelivery.ScanState
-	)
 	deployments := rapid.Custom(drawDeployment)
-	for name, test := range map[string]struct {
-		want   string
-		mutate func(*deployment)
-	}{
-		"no renewal":             {pruned, func(d *deployment) { d.skipRenewal = true }},
-		"no renewal, no pruning": {collected, func(d *deployment) { d.skipRenewal, d.retention = true, never }},
-		"no gap rule": {pruned, func(d *deployment) {
-			d.advance = func(p policy, s state, scan redelivery.Scan) state {
-				if !s.LastScan.IsZero() {
-					s.LastScan = scan.Start
-				}
-				return p.Advance(s, scan)
-			}
-		}},
-		"no unseen stay": {pruned, func(d *deployment) { d.policy.OneSnapshot = true }},
-		"only the last gap counts": {pruned, func(d *deployment) {
-			d.advance = func(p policy, s state, scan redelivery.Scan) state {
-				if scan.End.Sub(s.LastScan) > p.Interval {
-					s.Gaps = nil
-				}
-				return p.Advance(s, scan)
-			}
-		}},
-		"every gap restarts the hold": {stalled, func(d *deployment) {
-			d.advance = func(p policy, s state, scan redelivery.Scan) state {
-				if scan.End.Sub(s.LastScan) > p.Interval {
-					s.HoldUntil = scan.End.Add(p.Hold)
-				}
-				return p.Advance(s, scan)
-			}
-		}},
-		"no hold for an unreadable message": {pruned, func(d *deployment) {
-			d.unreadable = true
-			d.advance = func(p policy, s state, scan redelivery.Scan) state {
-				scan.Unreadable = false
-				return p.Advance(s, scan)
-			}
-		}},
-		"hold starts before the unreadable message has left": {pruned, func(d *deployment) {
-			d.unreadable = true
-			d.advance = func(p policy, s state, scan redelivery.Scan) state {
-				s.LastUnreadable = time.Time{}
-				return p.Advance(s, scan)
-			}
-		}},
-		"maxAge is trusted again once the unreadable message has left": {pruned, func(d *deployment) {
-			if !d.honorsMaxAge {
-				d.exceedMaxAge()
-			}
-			d.advance = func(p policy, s state, scan redelivery.Scan) state {
-				if s = p.Advance(s, scan); p.Declared > 0 && !scan.ExceedsMaxAge {
-					s.SafeCutoff = scan.Start.Add(-max(p.Lag, p.Declared))
-				}
-				return s
-			}
-		}},
-		"no hold for a new resource": {pruned, func(d *deployment) {
-			d.advance = func(p policy, s state, scan redelivery.Scan) state {
-				if s.LastScan.IsZero() {
-					s.LastScan = scan.Start
-				}
-				return p.Advance(s, scan)
-			}
-		}},
-		"no hold with one snapshot": {pruned, func(d *deployment) {
-			if d.scans.OneSnapshot {
-				d.policy.Hold = 0
-			}
-		}},
-		"cutoff one interval later": {pruned, func(d *deployment) {
-			d.retention = 0
-			d.advance = func(p policy, s state, scan redelivery.Scan) state {
-				if s = p.Advance(s, scan); s.HoldUntil.IsZero() && p.Declared == 0 {
-					s.SafeCutoff = s.SafeCutoff.Add(p.Interval)
-				}
-				return s
-			}
-		}},
-		"cutoff passes the maxAge of an unreadable message": {pruned, func(d *deployment) {
-			d.unreadable, d.retention = d.honorsMaxAge, 0
-			d.advance = func(p policy, s state, scan redelivery.Scan) state {
-				if s = p.Advance(s, scan); s.HoldUntil.IsZero() {
-					s.SafeCutoff = scan.Start.Add(-p.Lag)
-				}
-				return s
-			}
-		}},
-		"uncovered transports ignored": {pruned, func(d *deployment) {
-			d.configure(slices.DeleteFunc(slices.Clone(d.transports), func(tr redelivery.Transport) bool {
-				return tr.Name == "mails" && !tr.Inbox
-			}))
-		}},
-		"deadline ignores gaps": {collected, func(d *deployment) {
-			d.deadline = func(p policy, s state, period time.Duration) time.Time {
-				return s.LastScan.Add(period - p.Lag)
-			}
-		}},
-		"deadline leaves no time to recover from a gap": {unreachable, func(d *deployment) {
-			d.deadline = func(p policy, s state, period time.Duration) time.Time {
-				if len(s.Gaps) == 0 {
-					return s.LastScan.Add(period - p.Threshold - p.Hold - p.Interval)
-				}
-				return p.Deadline(s, period)
-			}
-		}},
-	} {
+	for name, test := range missingRules {
 		t.Run(name, func(t *testing.T) {
 			for example := range 5000 {
 				d := deployments.Example(example)

@@ -1323,6 +1323,11 @@ spec:
                                   description: source is the table or stream that
                                     was scanned.
                                   type: string
+                                withoutID:
+                                  description: withoutID is the number of those messages
+                                    that are known to have no id, and so no record.
+                                  format: int64
+                                  type: integer
                               required:
                               - messages
                               - source

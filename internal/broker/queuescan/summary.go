@@ -18,6 +18,8 @@ type Queue struct {
 	Name   string `json:"queue,omitempty"`
 	// Messages is the number of messages.
 	Messages int64 `json:"messages"`
+	// WithoutID is the number of those messages that are known to have no id.
+	WithoutID int64 `json:"withoutID,omitempty"`
 	// Oldest is the earliest Message.Created, or zero if none is known.
 	Oldest time.Time `json:"oldestMessage,omitzero"`
 }
@@ -40,6 +42,9 @@ func (s *Summary) Add(m Message) {
 	}
 	q.Source, q.Name = key[0], key[1]
 	q.Messages++
+	if len(m.IDs) == 0 && !m.Unreadable {
+		q.WithoutID++
+	}
 	// Ignore the zero time, and years that time.Time may fail to encode as JSON.
 	if year := m.Created.Year(); year > 1 && year < 9999 && (q.Oldest.IsZero() || m.Created.Before(q.Oldest)) {
 		q.Oldest = m.Created.UTC().Truncate(time.Second)

@@ -124,6 +124,14 @@ func (t Table) read(ctx context.Context, tx pgx.Tx) (Set, error) {
 	return set, err
 }
 
+// IsEmpty reports whether the inbox table has neither a record nor a lease. It needs SELECT.
+func (t Table) IsEmpty(ctx context.Context, db postgres.Beginner) (empty bool, err error) {
+	err = limits.Read(ctx, db, func(tx pgx.Tx) error {
+		return tx.QueryRow(ctx, t.sql(`SELECT NOT EXISTS (SELECT FROM {table})`)).Scan(&empty)
+	})
+	return empty, err
+}
+
 // Publish stores a claim. It needs SELECT, INSERT and UPDATE, and may return ErrSwallowed.
 func (t Table) Publish(ctx context.Context, db postgres.Beginner, c Claim) error {
 	return t.write(ctx, db, c.ID, func(s Set) []row { return s.rowsFor(c) })

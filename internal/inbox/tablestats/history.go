@@ -89,8 +89,9 @@ func Advance(history *History, sample Sample) *History {
 	next.Last, next.Oldest, next.OldestKey = sample.Counters, sample.Oldest, sample.OldestKey
 	next.Retention, next.Protected = sample.Retention, sample.Protected
 	next.DuplicatesAndRollbacks += abortedInserts(history.Last, sample.Counters)
-	// Do not report the records of a new loss as an early purge too.
-	if next.Lost = lost; lost == nil || lost.FoundAt.Before(history.Last.Clock.Truncate(time.Second)) {
+	// Do not report the records of a new loss as an early purge too, unless rows are deleted repeatedly.
+	repeated := lost != nil && history.Lost != nil && history.Lost.Cause == CauseDeleted && lost.ID != history.Lost.ID
+	if next.Lost = lost; lost == nil || repeated || lost.FoundAt.Before(history.Last.Clock.Truncate(time.Second)) {
 		next.EarlyPurge = detectEarlyPurge(history, sample)
 	}
 	if sample.Check.Known {

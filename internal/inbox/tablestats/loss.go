@@ -11,11 +11,11 @@ type Cause string
 
 // Causes of a loss.
 const (
-	CauseDropped  Cause = "TableDropped"  // the table is gone
-	CauseReplaced Cause = "TableReplaced" // the table was recreated or swapped
-	CauseEmptied  Cause = "FilesReplaced" // the table has new files, as after TRUNCATE
-	CauseDeleted  Cause = "RowsDeleted"   // another client deleted rows
-	CauseUnknown  Cause = "Unknown"       // the server restarted, as after a failover or a restore
+	CauseDropped  Cause = "TableDropped"   // the table is gone
+	CauseReplaced Cause = "TableReplaced"  // the table was recreated or swapped
+	CauseEmptied  Cause = "TableTruncated" // the table has new files
+	CauseDeleted  Cause = "RowsDeleted"    // another client deleted rows
+	CauseUnknown  Cause = "Unknown"        // the server restarted, as after a failover or a restore
 )
 
 // Loss describes records that are missing although their messages can still be redelivered.
@@ -122,7 +122,12 @@ func isContiguousLoss(due, span []Checked) bool {
 // mustBePresent reports whether the record's absence would be a loss, that is, not explained by
 // expiry, pruning or a failover.
 func mustBePresent(history *History, sample Sample, record Checked) bool {
-	if sample.Clock.Sub(record.Handled)+clockSlack >= min(sample.Protected, history.Protected) {
+	limit := min(sample.Protected, history.Protected)
+	if history.Last.Table != sample.Table || history.Last.Files != sample.Files {
+		// After a long pause, all canaries have left the protected period, but still show an emptied table.
+		limit = max(limit, min(sample.Retention, history.Retention))
+	}
+	if sample.Clock.Sub(record.Handled)+clockSlack >= limit {
 		return false
 	}
 	if pruned(sample.Cutoffs, record.Handled, record.Transport) {

@@ -163,6 +163,13 @@ func TestAdvance_DoesNotReportLossAsPurge(t *testing.T) {
 	}
 }
 
+// A retention that is far too short loses canaries at every sample.
+func TestAdvance_ReportsRepeatedLossAsPurge(t *testing.T) {
+	history := follow(protectedSample(0, nil, oldest(day)), protectedSample(time.Hour, records(-day), oldest(day)),
+		protectedSample(2*time.Hour, records(-day), oldest(day)))
+	must.Equal(t, history.EarlyPurge.Age, day+time.Hour)
+}
+
 func TestAdvance_DoesNotReportResetAsPurge(t *testing.T) {
 	for name, test := range map[string]struct {
 		edit  func(*Sample)
