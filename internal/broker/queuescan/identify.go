@@ -2,6 +2,7 @@ package queuescan
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/base64"
 	"encoding/json"
 	"regexp"
@@ -13,64 +14,169 @@ import (
 const (
 	// stampHeader prefixes the class of a stamp in the headers of Symfony's JSON serializer.
 	stampHeader = "X-Message-Stamp-"
-	// stampClass is the suffix of the class name of the stamp that carries the message id. The leading
-	// backslash keeps it from matching TransportMessageIdStamp.
-	stampClass = `\MessageIdStamp`
-	// envelopeStart begins an envelope that PHP serialized.
+	// claimTypeHeader names the class of a message that a claim check stores elsewhere.
+	claimTypeHeader = "X-Symfony-Messenger-Claim-Check-Type"
+
+	idStamp      = `Symfony\Component\Messenger\Stamp\MessageIdStamp`
+	failureStamp = `Symfony\Component\Messenger\Stamp\SentToFailureTransportStamp`
+	// idStampSuffix also matches an application's own id stamp. The leading backslash keeps it from
+	// matching TransportMessageIdStamp.
+	idStampSuffix = `\MessageIdStamp`
+	// wrapperSuffix ends the class of the message in which Symfony wraps one that it cannot decode.
+	wrapperSuffix = `\MessageDecodingFailedException`
+	// envelopeStart begins an envelope that PHP serialized, and base64Start is its start in base64.
 	envelopeStart = `O:36:"Symfony\Component\Messenger\Envelope":`
+	base64Start   = "TzozNj"
 
 	// maxIDBytes is the size limit of a PostgreSQL btree index entry. Longer strings are not
 	// considered as ids, because the inbox table indexes its ids.
 	maxIDBytes = 2704
-	// maxIDs limits the number of candidate ids that Identify returns for one message.
+	// maxIDs limits the number of candidate ids of one message.
 	maxIDs = 64
+	// maxWrappers limits how many nested wrappers are opened.
+	maxWrappers = 8
 )
 
-// wrapper matches an envelope that wraps or refers to the real message, so that the real id may not
-// be visible. Symfony uses such envelopes for messages that it could not decode, and for large
-// messages that are stored elsewhere (claim checks).
-var wrapper = regexp.MustCompile(`MessageDecodingFailedException|[Cc]laim[-_]?[Cc]heck`)
+// claimCheck matches the name of a header or class that refers to an envelope stored elsewhere.
+var claimCheck = regexp.MustCompile(`[Cc]laim[-_]?[Cc]heck`)
 
-// Identify returns the candidates for the id of a message, given its headers and body as the
-// transport stores them. It knows Symfony's PHP, JSON and interop serializers. A wrong candidate is
-// harmless: at worst, an unrelated inbox record is renewed and so kept longer.
-//
-// unreadable is true if the message may have an id that is not in ids. A message without candidates
-// is therefore unreadable unless its stamps were fully parsed and include no id stamp.
-func Identify(headers, body []byte) (ids []string, unreadable bool) {
-	ids, headersLackID := fromHeaders(headers)
-	inBody, bodyLacksID := fromBody(body)
-	ids = append(ids, inBody...)
-	if len(ids) > maxIDs {
-		return ids[:maxIDs], true
-	}
-	if len(ids) > 0 {
-		return ids, false
-	}
-	return nil, !headersLackID && !bodyLacksID || wrapper.Match(headers) || wrapper.Match(body)
+// reading holds the facts that were read from a stored message, which may be truncated. It follows the
+// structure of the envelope, so text in a payload or in a nested envelope is never taken for a stamp.
+type reading struct {
+	// ids are the candidates. A wrong one only keeps an unrelated inbox record longer.
+	ids []string
+	// id is the value of the latest of Symfony's id stamps, and hasIDStamp reports that the whole list
+	// of these stamps was read.
+	id         string
+	hasIDStamp bool
+	// allStamps reports that every stamp was seen.
+	allStamps bool
+	// hidden reports that an id may exist despite allStamps: in a stamp that yields no candidate,
+	// behind a claim check or in a wrapped message.
+	hidden bool
+
+	class           string
+	failedIn        string
+	hasFailureStamp bool
 }
 
-// fromHeaders reads a JSON object of headers. lacksID reports that the headers carry the
-// envelope's stamps, and that the id stamp is not among them.
-func fromHeaders(headers []byte) (ids []string, lacksID bool) {
-	var all map[string]json.RawMessage
-	if !bytes.HasPrefix(headers, []byte("{")) || json.Unmarshal(headers, &all) != nil {
-		return nil, false
+// read reads a message as Symfony's PHP, JSON or interop serializer stores it.
+func read(headers, body []byte) *reading {
+	r := &reading{}
+	r.readHeaders(headers)
+	r.readBody(body, 0)
+	return r
+}
+
+// unreadable reports whether the message may have an id that is not among the candidates.
+func (r *reading) unreadable() bool {
+	return len(r.ids) > maxIDs || len(r.ids) == 0 && (r.hidden || !r.allStamps)
+}
+
+// conclusive reports whether the rest of a truncated message is irrelevant to renewal.
+func (r *reading) conclusive() bool {
+	return r.hasIDStamp || r.allStamps && !r.hidden
+}
+
+// fill copies the result to m.
+func (r *reading) fill(m *Message, details bool) {
+	m.IDs, m.Unreadable = r.ids[:min(len(r.ids), maxIDs)], r.unreadable()
+	if !details {
+		return
 	}
-	var hasStamps, hasID bool
-	for name, raw := range all {
-		class, isStamp := strings.CutPrefix(name, stampHeader)
-		hasStamps = hasStamps || isStamp
-		switch {
-		case isStamp && strings.HasSuffix(`\`+class, stampClass):
-			var stamps string
-			_ = json.Unmarshal(raw, &stamps) // a value of another type yields no id
-			ids, hasID = appendJSON(ids, []byte(stamps)), true
-		case name == "message_id":
-			ids, hasID = appendJSON(ids, raw), true
+	m.ID, m.Class, m.FailedIn = r.id, r.class, r.failedIn
+	if !r.hasIDStamp {
+		m.ID = only(r.ids)
+	}
+}
+
+// only returns the single element of ids, or "".
+func only(ids []string) string {
+	if len(ids) != 1 {
+		return ""
+	}
+	return ids[0]
+}
+
+func (r *reading) addIDs(ids []string) {
+	r.hidden = r.hidden || len(ids) == 0
+	for _, id := range ids {
+		r.ids = appendID(r.ids, id)
+	}
+}
+
+// addIDStamps adds the candidates of each id stamp of one class, oldest stamp first.
+func (r *reading) addIDStamps(class string, stamps [][]string) {
+	r.addIDs(slices.Concat(stamps...))
+	if class == idStamp && len(stamps) > 0 {
+		r.id, r.hasIDStamp = only(stamps[len(stamps)-1]), true
+	}
+}
+
+// checkName records whether the name of a header or class indicates a claim check.
+func (r *reading) checkName(name string) {
+	// The substring search is much faster than the regular expression.
+	r.hidden = r.hidden || strings.Contains(name, "laim") && claimCheck.MatchString(name)
+}
+
+// readHeaders reads a JSON object of headers, as far as it is well-formed.
+func (r *reading) readHeaders(headers []byte) {
+	if !bytes.HasPrefix(headers, []byte("{")) {
+		return
+	}
+	decoder := json.NewDecoder(bytes.NewReader(headers))
+	_, _ = decoder.Token() // the opening brace
+	for {
+		token, err := decoder.Token()
+		if token == json.Delim('}') {
+			return
 		}
+		var raw json.RawMessage
+		if err != nil || decoder.Decode(&raw) != nil {
+			r.hidden = true
+			return
+		}
+		var value string
+		if json.Unmarshal(raw, &value) != nil && string(raw) != "null" {
+			value = string(raw)
+		}
+		name, _ := token.(string)
+		r.readHeader(name, value)
 	}
-	return ids, hasStamps && !hasID
+}
+
+func (r *reading) readHeader(name, value string) {
+	r.checkName(name)
+	class, isStamp := strings.CutPrefix(name, stampHeader)
+	r.allStamps = r.allStamps || isStamp // A serializer that writes one stamp as a header writes all.
+	switch {
+	case name == "message_id":
+		r.addIDs(appendID(nil, value))
+	case name == "type", name == claimTypeHeader:
+		r.class = value
+		r.checkName(value)
+		r.hidden = r.hidden || strings.HasSuffix(value, wrapperSuffix)
+	case isStamp && strings.HasSuffix(`\`+class, idStampSuffix):
+		var stamps [][]string
+		for _, stamp := range jsonList(value) {
+			stamps = append(stamps, appendJSON(nil, stamp))
+		}
+		r.addIDStamps(class, stamps)
+	case isStamp && class == failureStamp:
+		var latest struct{ OriginalReceiverName string }
+		if stamps := jsonList(value); len(stamps) > 0 {
+			_ = json.Unmarshal(stamps[len(stamps)-1], &latest) // another format yields no name
+		}
+		r.failedIn, r.hasFailureStamp = latest.OriginalReceiverName, true
+	}
+}
+
+// jsonList returns the elements of a JSON array, or nil if the text is not an array or is too long.
+func jsonList(text string) (list []json.RawMessage) {
+	if len(text) > maxIDs*maxIDBytes || json.Unmarshal([]byte(text), &list) != nil {
+		return nil
+	}
+	return list
 }
 
 // appendJSON appends all strings and numbers of a JSON value, because the stamp's property can
@@ -79,7 +185,7 @@ func appendJSON(ids []string, encoded []byte) []string {
 	decoder := json.NewDecoder(bytes.NewReader(encoded))
 	decoder.UseNumber()
 	var value any
-	if len(encoded) > maxIDs*maxIDBytes || decoder.Decode(&value) != nil {
+	if decoder.Decode(&value) != nil {
 		return ids
 	}
 	return appendScalars(ids, value)
@@ -103,51 +209,133 @@ func appendScalars(ids []string, value any) []string {
 	return ids
 }
 
-// fromBody reads the body of Symfony's PhpSerializer, which adds slashes to the serialized envelope
-// and applies base64 if the result is not UTF-8. lacksID is true if the body is a complete,
-// well-formed envelope that has no id stamp.
-func fromBody(body []byte) (ids []string, lacksID bool) {
+// readBody reads the body of Symfony's PhpSerializer, which adds slashes to the serialized envelope
+// and applies base64 if the result is not UTF-8. depth is the number of enclosing wrappers.
+func (r *reading) readBody(body []byte, depth int) {
+	if bytes.HasPrefix(body, []byte(base64Start)) {
+		body, _ = base64.StdEncoding.AppendDecode(nil, body) // a truncated body yields its start
+	}
 	if !bytes.HasPrefix(body, []byte("O:")) {
-		if decoded, err := base64.StdEncoding.AppendDecode(nil, body); err == nil {
-			body = decoded
-		}
+		return
 	}
 	if !bytes.HasPrefix(body, []byte(envelopeStart)) {
 		body = stripSlashes(body)
 	}
-	if !bytes.Contains(body, []byte(stampClass)) {
-		p := phpParser{rest: body}
-		return nil, p.skip(envelopeStart) && p.members(0, ignore) && len(p.rest) == 0
+	p := &phpParser{rest: body}
+	if !p.skip(envelopeStart) {
+		return
 	}
-	ids = appendStamps(nil, body)
-	// A message that Symfony could not decode waits as a string inside another envelope
-	// (Messenger/Middleware/DecodeFailedMessageMiddleware.php).
-	if bytes.Contains(body, []byte(stampClass+`\"`)) {
-		ids = appendStamps(ids, stripSlashes(body))
-	}
-	return ids, false
+	r.allStamps = false
+	var hasStamps, hasClass bool
+	p.each(func(key []byte) bool {
+		switch propertyName(key) {
+		case "stamps":
+			hasStamps = p.skip("a:") && p.each(func(class []byte) bool { return r.readStamps(p, string(class)) })
+			return hasStamps
+		case "message":
+			hasClass = r.readMessage(p, depth)
+			return false // Symfony serializes the stamps first.
+		}
+		return p.value(0, ignore)
+	})
+	r.allStamps = hasStamps && hasClass
 }
 
-// appendStamps appends the ids of every id stamp in serialized text: a stamp object, or a header
-// of the JSON serializer inside a PHP array.
-func appendStamps(ids []string, text []byte) []string {
-	for {
-		_, after, found := bytes.Cut(text, []byte(stampClass+`"`))
-		if !found {
-			return ids
+// readStamps consumes the list of the stamps of one class.
+func (r *reading) readStamps(p *phpParser, class string) bool {
+	r.checkName(class)
+	switch {
+	case strings.HasSuffix(class, idStampSuffix):
+		var stamps [][]string
+		ok := p.skip("a:") && p.each(func([]byte) bool {
+			var ids []string
+			ok := p.value(0, func(id []byte) { ids = appendID(ids, string(id)) })
+			stamps = append(stamps, ids)
+			return ok && len(stamps) <= maxIDs
+		})
+		if ok {
+			r.addIDStamps(class, stamps)
 		}
-		p, candidates := phpParser{rest: after}, ids
-		switch {
-		case p.skip(":"):
-			if p.members(0, func(id []byte) { candidates = appendID(candidates, string(id)) }) {
-				ids = candidates
-			}
-		case p.skip(";"):
-			if stamps, ok := p.str(); ok {
-				ids = appendJSON(ids, stamps)
-			}
+		return ok
+	case class == failureStamp:
+		var latest string
+		ok := p.skip("a:") && p.each(func([]byte) bool {
+			latest = p.stringProperty("originalReceiverName")
+			return p.value(0, ignore)
+		})
+		if r.failedIn, r.hasFailureStamp = "", true; ok {
+			r.failedIn = latest
 		}
-		text = p.rest
+		return ok
+	}
+	return p.value(0, ignore)
+}
+
+// readMessage reads the class of the envelope's message, and the original if the message is a wrapper.
+// It reports whether the class was found.
+func (r *reading) readMessage(p *phpParser, depth int) bool {
+	class, ok := p.class()
+	if !ok {
+		return false
+	}
+	r.class = class
+	r.checkName(class)
+	if !strings.HasSuffix(class, "Exception") { // A subclass of the wrapper can have another name.
+		return true
+	}
+	wraps := false
+	complete := p.each(func(key []byte) bool {
+		wraps = propertyName(key) == "encodedEnvelope"
+		return !wraps && p.value(0, ignore)
+	})
+	if wraps && depth < maxWrappers {
+		r.merge(readOriginal(p, depth+1))
+	} else if !complete || strings.HasSuffix(class, wrapperSuffix) {
+		r.hidden = true
+	}
+	return true
+}
+
+// readOriginal reads the array of body and headers that a wrapper keeps of the original message.
+func readOriginal(p *phpParser, depth int) *reading {
+	r := &reading{}
+	var body []byte
+	if !p.skip("a:") {
+		return r
+	}
+	p.each(func(key []byte) (ok bool) {
+		switch string(key) {
+		case "body":
+			body, ok = p.strOrStart()
+			return ok
+		case "headers":
+			ok = p.skip("a:") && p.each(func(name []byte) bool {
+				var value []byte
+				ok := p.value(0, func(scalar []byte) { value = scalar })
+				if ok {
+					r.readHeader(string(name), string(value))
+				}
+				return ok
+			})
+			r.hidden = r.hidden || !ok
+			return ok
+		}
+		return p.value(0, ignore)
+	})
+	r.readBody(body, depth)
+	return r
+}
+
+// merge adds the reading of the original to that of its wrapper, whose stamps are newer.
+func (r *reading) merge(original *reading) {
+	for _, id := range original.ids {
+		r.ids = appendID(r.ids, id)
+	}
+	r.id, r.hasIDStamp = cmp.Or(original.id, r.id), r.hasIDStamp || original.hasIDStamp
+	r.hidden = r.hidden || original.hidden || !original.allStamps
+	r.class = original.class
+	if !r.hasFailureStamp {
+		r.failedIn, r.hasFailureStamp = original.failedIn, original.hasFailureStamp
 	}
 }
 

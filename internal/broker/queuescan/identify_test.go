@@ -2,6 +2,8 @@ package queuescan
 
 import (
 	"encoding/base64"
+	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -14,6 +16,82 @@ const id = "0f9a3b5c7d1e2f4a6b8c0d1e2f3a4b5c"
 
 // envelope is a message in the format of PHP's serialize().
 var envelope = symfony.Envelope(id)
+
+func identify(headers, body string) (ids []string, unreadable bool) {
+	var m Message
+	read([]byte(headers), []byte(body)).fill(&m, false)
+	return m.IDs, m.Unreadable
+}
+
+// wrapped wraps a body as often as it failed to decode.
+func wrapped(body string, times int) string {
+	for range times {
+		body = base64.StdEncoding.EncodeToString([]byte(symfony.Undecoded(body)))
+	}
+	decoded, _ := base64.StdEncoding.DecodeString(body)
+	return string(decoded)
+}
+
+// wantMessage returns the correct reading of a reference row.
+func wantMessage(row symfony.Row) Message {
+	m := Message{Class: `App\Ship`, FailedIn: "async", Unreadable: row.Want == symfony.WantUnreadable}
+	if row.Want == symfony.WantID {
+		m.ID, m.IDs = row.ID, []string{row.ID}
+	}
+	switch {
+	case strings.Contains(row.Name, "mail"):
+		m.Class = `Symfony\Component\Mailer\Messenger\SendEmailMessage`
+	case strings.HasPrefix(row.Name, "claim"), row.Name == "outbox-row":
+		m.FailedIn = ""
+	case row.Name == "undecodable-custom-gzip":
+		m.Class = ""
+	}
+	return m
+}
+
+func TestIdentify_ReadsReferenceRows(t *testing.T) {
+	large := symfony.LargeMail()
+	large.Body = large.Body[:maxTextLength]
+	for _, row := range append(symfony.Rows(), large) {
+		var fromTable, fromStream Message
+		read([]byte(row.Headers), []byte(row.Body)).fill(&fromTable, true)
+		readEntry(symfony.Entry(row.Headers, row.Body)).fill(&fromStream, true)
+		want := fmt.Sprintf("%+v", wantMessage(row))
+		must.Equal(t, fmt.Sprintf("%+v", fromTable), want, row.Name)
+		must.Equal(t, fmt.Sprintf("%+v", fromStream), want, row.Name)
+	}
+}
+
+func TestIdentify_ConclusivePrefixAgreesWithWholeRow(t *testing.T) {
+	for _, row := range symfony.Rows() {
+		want := wantMessage(row)
+		for n := 0; n < max(len(row.Headers), len(row.Body)); n += 7 {
+			r := read([]byte(row.Headers[:min(n, len(row.Headers))]), []byte(row.Body[:min(n, len(row.Body))]))
+			if r.conclusive() && (!slices.Equal(r.ids, want.IDs) || r.unreadable() != want.Unreadable) {
+				t.Fatalf("%s: the first %d bytes yield %+v, want %+v", row.Name, n, r, want)
+			}
+		}
+	}
+}
+
+func TestIdentify_UsesLatestFailureStamp(t *testing.T) {
+	php := func(second string) string {
+		first := `O:1:"S":1:{s:20:"originalReceiverName";s:1:"a";}`
+		return envelopeStart + `2:{s:6:"stamps";a:1:{s:61:"` + failureStamp + `";a:2:{i:0;` + first + `i:1;` + second
+	}
+	headers := func(second string) string {
+		return fmt.Sprintf(`{%q:%q}`, stampHeader+failureStamp, `[{"originalReceiverName":"a"},`+second+`]`)
+	}
+	for name, test := range map[string]struct{ headers, body, want string }{
+		"PHP":             {"[]", php(`O:1:"S":1:{s:20:"originalReceiverName";s:1:"b";}}`), "b"},
+		"PHP reference":   {"[]", php(`r:4;}`), ""},
+		"PHP truncated":   {"[]", strings.TrimSuffix(php(""), "i:1;"), ""},
+		"JSON":            {headers(`{"originalReceiverName":"b"}`), "{}", "b"},
+		"JSON unreadable": {headers(`{}`), "{}", ""},
+	} {
+		must.Equal(t, read([]byte(test.headers), []byte(test.body)).failedIn, test.want, name)
+	}
+}
 
 func TestIdentify_FindsID(t *testing.T) {
 	headers, body := symfony.JSON(id)
@@ -28,9 +106,11 @@ func TestIdentify_FindsID(t *testing.T) {
 		"PHP in base64":             {"[]", base64.StdEncoding.EncodeToString([]byte(binary))},
 		"PHP stamp with an object":  {"[]", symfony.AddSlashes(uid)},
 		"undecodable PHP message":   {"[]", symfony.Undecoded(symfony.AddSlashes(envelope))},
+		"undecodable twice":         {"[]", wrapped(envelope, 2)},
+		"truncated original":        {"[]", strings.Split(wrapped(envelope, 1), "Order")[0]},
 		"undecodable JSON message":  {"[]", symfony.UndecodedJSON(id)},
 	} {
-		ids, unreadable := Identify([]byte(message[0]), []byte(message[1]))
+		ids, unreadable := identify(message[0], message[1])
 		must.EqualList(t, ids, []string{id}, name)
 		must.Equal(t, unreadable, false, name)
 	}
@@ -47,7 +127,12 @@ func TestIdentify_DistinguishesAbsentFromUnreadableID(t *testing.T) {
 		"PHP envelope from before Symfony 8.2": {"[]", symfony.AddSlashes(withoutID), false},
 		"all PHP types":                        {"[]", symfony.AddSlashes(allTypes), false},
 		"JSON with a similar stamp":            {`{"X-Message-Stamp-A\\TransportMessageIdStamp":"[{\"id\":7}]"}`, "{}", false},
-		"truncated envelope":                   {"[]", withoutID[:len(withoutID)-1], true},
+		"truncated message":                    {"[]", withoutID[:len(withoutID)-1], false},
+		"truncated stamps":                     {"[]", withoutID[:strings.Index(withoutID, id)], true},
+		"truncated class":                      {"[]", withoutID[:strings.Index(withoutID, "Order")], true},
+		"truncated headers":                    {`{"X-Message-Stamp-A\\DelayStamp":"[]","X-Mess`, "{}", true},
+		"wrapper named in the payload":         {"[]", strings.Replace(withoutID, `3:"a'b`, `31:"`+wrapperSuffix, 1), false},
+		"too many wrappers":                    {"[]", wrapped(envelope, maxWrappers+1), true},
 		"truncated id":                         {"[]", envelope[:strings.Index(envelope, id)+9], true},
 		"wrong length":                         {"[]", strings.Replace(envelope, "s:32:", "s:99999:", 1), true},
 		"stamp in XML":                         {`{"X-Message-Stamp-A\\MessageIdStamp":"<id>a</id>"}`, "", true},
@@ -57,7 +142,7 @@ func TestIdentify_DistinguishesAbsentFromUnreadableID(t *testing.T) {
 		"undecodable opaque message":           {"[]", symfony.Undecoded("opaque"), true},
 		"id with a NUL":                        {`{"message_id":"a\u0000b"}`, "{}", true},
 	} {
-		ids, unreadable := Identify([]byte(test.headers), []byte(test.body))
+		ids, unreadable := identify(test.headers, test.body)
 		must.EqualList(t, ids, nil, name)
 		must.Equal(t, unreadable, test.unreadable, name)
 	}
@@ -66,15 +151,14 @@ func TestIdentify_DistinguishesAbsentFromUnreadableID(t *testing.T) {
 func TestIdentifyEntry_UnwrapsRedisEntry(t *testing.T) {
 	entry := symfony.Entry(symfony.PHP(id))
 	for _, value := range []string{entry, "s:" + strconv.Itoa(len(entry)) + `:"` + entry + `";`} {
-		ids, _ := identifyEntry(value)
-		must.EqualList(t, ids, []string{id})
+		must.EqualList(t, readEntry(value).ids, []string{id})
 	}
 }
 
 func FuzzIdentify(f *testing.F) {
 	f.Add([]byte(`{"message_id":"a"}`), []byte(envelope))
 	f.Fuzz(func(t *testing.T, headers, body []byte) {
-		ids, _ := Identify(headers, body)
+		ids, _ := identify(string(headers), string(body))
 		for _, found := range ids {
 			if found == "" || len(found) > maxIDBytes {
 				t.Errorf("id %q", found)

@@ -31,6 +31,17 @@ type Message struct {
 	IDs []string
 	// Unreadable reports that the message may have an id that is not in IDs.
 	Unreadable bool
+
+	// Only ScanDetails sets the following fields.
+
+	// ID is the envelope's own id. It is empty if there is none, or if several of IDs could be the id.
+	ID string
+	// Class is the class of the message, or of the original if Symfony wrapped it. It is empty if
+	// unknown. Like the other fields, it can contain any bytes.
+	Class string
+	// FailedIn is the transport that the latest failure stamp names. It is empty if that stamp is
+	// absent or unreadable.
+	FailedIn string
 }
 
 // Scan calls visit for every message of the targets, including delayed and delivered ones, and
@@ -45,6 +56,16 @@ type Message struct {
 // still scanned and the first such error is returned. A table or stream that may lack messages, such
 // as a replica, is read and then counts as failed.
 func Scan(ctx context.Context, targets []probe.Target, visit func(Message) error) ([]string, error) {
+	return scanAll(ctx, targets, false, visit)
+}
+
+// ScanDetails is like Scan, but also sets the ID, Class and FailedIn of each message. It costs more,
+// because it reads whole messages.
+func ScanDetails(ctx context.Context, targets []probe.Target, visit func(Message) error) ([]string, error) {
+	return scanAll(ctx, targets, true, visit)
+}
+
+func scanAll(ctx context.Context, targets []probe.Target, details bool, visit func(Message) error) ([]string, error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	var sources []string
@@ -55,7 +76,7 @@ func Scan(ctx context.Context, targets []probe.Target, visit func(Message) error
 			scan = scanTable
 		}
 		var visitErr error
-		source, err := scan(ctx, target, func(m Message) error {
+		source, err := scan(ctx, target, details, func(m Message) error {
 			visitErr = visit(m)
 			return visitErr
 		})

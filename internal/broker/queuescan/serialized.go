@@ -10,7 +10,7 @@ const maxDepth = 4096
 
 // phpParser reads the format of PHP's serialize(). Each method consumes one element and reports
 // whether it was well-formed. Existing libraries do not fit, because they build the whole value in
-// memory and cannot start in the middle of a truncated text.
+// memory and cannot read a truncated text.
 type phpParser struct {
 	rest []byte
 }
@@ -62,6 +62,64 @@ func (p *phpParser) members(depth int, scalar func([]byte)) bool {
 }
 
 func ignore([]byte) {}
+
+// each is like members, but calls member to consume each value. The key is nil if it is an integer.
+func (p *phpParser) each(member func(key []byte) bool) bool {
+	count, ok := p.length()
+	if !ok || !p.skip("{") {
+		return false
+	}
+	for range count {
+		key, ok := p.str()
+		if !ok && !p.value(0, ignore) || !member(key) {
+			return false
+		}
+	}
+	return p.skip("}")
+}
+
+// class consumes the start of an object or enum case, and returns its class.
+func (p *phpParser) class() (string, bool) {
+	if !p.skip("O:") && !p.skip("C:") && !p.skip("E:") {
+		return "", false
+	}
+	name, ok := p.counted(`"`, `"`)
+	name, _, _ = bytes.Cut(name, []byte(":")) // An enum case is CLASS:CASE.
+	p.skip(":")
+	return string(name), ok
+}
+
+// stringProperty returns a string property of the next object, or "". It consumes nothing.
+func (p *phpParser) stringProperty(name string) string {
+	object := *p
+	var text []byte
+	if _, ok := object.class(); ok {
+		object.each(func(key []byte) bool {
+			if propertyName(key) != name {
+				return object.value(0, ignore)
+			}
+			text, _ = object.str()
+			return false
+		})
+	}
+	return string(text)
+}
+
+// propertyName removes the prefix that marks a private or protected property.
+func propertyName(key []byte) string {
+	return string(key[bytes.LastIndexByte(key, 0)+1:])
+}
+
+// strOrStart is like str, but also returns the start of a truncated string.
+func (p *phpParser) strOrStart() (text []byte, complete bool) {
+	if text, complete = p.str(); complete || !p.skip("s:") {
+		return text, complete
+	}
+	if length, ok := p.length(); ok && p.skip(`"`) {
+		text = p.rest[:min(length, len(p.rest))]
+	}
+	return text, false
+}
 
 // str consumes s:LENGTH:"TEXT"; and consumes nothing if that is malformed.
 func (p *phpParser) str() (text []byte, ok bool) {

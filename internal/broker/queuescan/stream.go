@@ -19,7 +19,7 @@ import (
 // scanStream reads a stream and its delayed messages. Symfony writes the next copy of a retried
 // message before it removes the old one, so a message that moves is seen at least once. The end of
 // the stream is read again for delayed messages that became due during the scan.
-func scanStream(ctx context.Context, target probe.Target, visit func(Message) error) (source string, err error) {
+func scanStream(ctx context.Context, target probe.Target, details bool, visit func(Message) error) (string, error) {
 	client, err := probe.NewRedis(target)
 	if err != nil {
 		return "", err
@@ -31,10 +31,10 @@ func scanStream(ctx context.Context, target probe.Target, visit func(Message) er
 	}
 
 	stream, delayed, _ := target.StreamKeys()
-	source = "stream " + stream + " at " + target.Broker()
+	source := "stream " + stream + " at " + target.Broker()
 	visitEntry := func(row, entry string) error {
 		m := Message{Source: source, Queue: target.Transport, Row: row, Created: probe.EntryTime(row)}
-		m.IDs, m.Unreadable = identifyEntry(entry)
+		readEntry(entry).fill(&m, details)
 		return visit(m)
 	}
 	next, err := scanEntries(ctx, client, stream, "-", visitEntry)
@@ -150,9 +150,9 @@ func scanDelayed(ctx context.Context, client redis.UniversalClient, key string, 
 	}
 }
 
-// identifyEntry is Identify for Symfony's field "message": headers and body as JSON, which PHP's
+// readEntry is read for Symfony's field "message": headers and body as JSON, which PHP's
 // Redis extension may have serialized again.
-func identifyEntry(entry string) (ids []string, unreadable bool) {
+func readEntry(entry string) *reading {
 	raw := []byte(entry)
 	if text, ok := (&phpParser{rest: raw}).str(); ok {
 		raw = text
@@ -162,9 +162,9 @@ func identifyEntry(entry string) (ids []string, unreadable bool) {
 		Headers json.RawMessage `json:"headers"`
 	}
 	if json.Unmarshal(raw, &message) != nil {
-		return nil, true
+		return &reading{}
 	}
-	return Identify(message.Headers, []byte(message.Body))
+	return read(message.Headers, []byte(message.Body))
 }
 
 const (

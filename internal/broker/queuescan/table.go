@@ -34,7 +34,7 @@ SELECT EXISTS (SELECT FROM pg_catalog.pg_subscription_rel WHERE srrelid = $1::te
 
 // scanTable reads all queues of a Doctrine table with one query. The query sees a single snapshot, so
 // it cannot miss a message that moves from one queue to another during the scan.
-func scanTable(ctx context.Context, target probe.Target, visit func(Message) error) (string, error) {
+func scanTable(ctx context.Context, target probe.Target, details bool, visit func(Message) error) (string, error) {
 	pool, err := target.Open(ctx)
 	if err != nil {
 		return "", err
@@ -66,7 +66,7 @@ func scanTable(ctx context.Context, target probe.Target, visit func(Message) err
 		m := Message{Source: source}
 		var headers, body pgtype.DriverBytes
 		_, err = pgx.ForEachRow(rows, []any{&m.Row, &m.Queue, &m.Created, &headers, &body}, func() error {
-			m.IDs, m.Unreadable = Identify(headers, body)
+			read(headers, body).fill(&m, details)
 			return visit(m)
 		})
 		return err
