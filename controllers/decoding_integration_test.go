@@ -33,7 +33,7 @@ func TestCRD_RejectsUndecodableSpecs(t *testing.T) {
 		func(spec any) any { return spec }, func(path string, specWith func(any) any) {
 			for _, value := range []any{
 				"", "1e1.5", ".", "1h1", "9999999999h", "2026-01-01t00:00:00z", true, 1.5, int64(-1), int64(1) << 31,
-				1e19, 1e300,
+				1e19, 1e300, "1.5d", "1h1d", "106752d", "99999d999999h",
 			} {
 				inbox := &unstructured.Unstructured{Object: map[string]any{"spec": specWith(value)}}
 				inbox.SetGroupVersionKind(v1alpha1.GroupVersion.WithKind(v1alpha1.Kind))
@@ -51,6 +51,19 @@ func TestCRD_RejectsUndecodableSpecs(t *testing.T) {
 	if refused < 500 {
 		t.Errorf("only %d values were tried", refused)
 	}
+}
+
+func TestCRD_AcceptsDaysAndKeepsThem(t *testing.T) {
+	t.Parallel()
+	s := newHarness(t, "")
+	must.Succeed(t, kube.Patch(t.Context(), s.inbox, client.RawPatch(types.MergePatchType, []byte(`{"spec": {
+		"retention": {"period": "30d", "applicationPeriod": "30d12h"},
+		"pruning": {"maxDuration": "1d", "maxReplicaLag": "1d12h"}}}`))))
+	s.step(t)
+	stored := &unstructured.Unstructured{}
+	stored.SetGroupVersionKind(v1alpha1.GroupVersion.WithKind(v1alpha1.Kind))
+	must.Succeed(t, kube.Get(t.Context(), client.ObjectKeyFromObject(s.inbox), stored))
+	must.Contain(t, string(must.Get(stored.MarshalJSON()).Or(t)), `"period":"30d"`, `"effective":"30d"`)
 }
 
 // undecodableStatus has a timestamp that the API server accepts and Go rejects.

@@ -36,7 +36,8 @@ func snapshotOf(
 		Transports: transportSnapshots(inbox, observations, now),
 	}
 	if evaluated := status.Retention; evaluated != nil {
-		snapshot.Required, snapshot.PruneAfter = duration(evaluated.Required), duration(evaluated.PruneAfter)
+		snapshot.Required = duration((*metav1.Duration)(evaluated.Required))
+		snapshot.PruneAfter = duration(evaluated.PruneAfter)
 	}
 	for i := range status.Conditions {
 		snapshot.Conditions[status.Conditions[i].Type] = statusNumber(status.Conditions[i].Status)

@@ -1,27 +1,94 @@
 package v1alpha1
 
 import (
+	"encoding/json"
+	"fmt"
 	"math"
+	"strconv"
+	"strings"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// Duration is a non-negative duration of at most 292 years, such as 90s, 15m or 168h. Valid units
-// are ns, us, ms, s, m and h. The CRD rejects values that Go cannot parse, because one undecodable
-// resource would prevent the operator from listing all others.
+const day = 24 * time.Hour
+
+// The CRD rejects values that Go cannot parse, because one undecodable resource would prevent the
+// operator from listing all others. CEL's duration() has no days, so the pattern with days limits
+// its digits to rule out an overflow.
+
+// Duration is a non-negative duration of at most 292 years, such as 90s, 15m, 36h, 30d or 1d12h.
+// Valid units are ns, us, ms, s, m, h and d. Days are whole, come first and have 24 hours.
 //
 // +kubebuilder:validation:Type=string
 // +kubebuilder:validation:MaxLength=40
-// +kubebuilder:validation:XValidation:rule="self.matches('^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$') ? duration(self) >= duration('0s') : false",message="must be a duration such as 90s, 15m or 168h"
+// +kubebuilder:validation:XValidation:rule="self.matches('^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}[hms]){0,3})$') || (self.matches('^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$') ? duration(self) >= duration('0s') : false)",message="must be a duration such as 90s, 15m, 36h, 30d or 1d12h"
 type Duration struct {
 	metav1.Duration `json:",inline"`
 }
 
-// ApplicationPeriod is a duration such as 168h, or Never.
+// UnmarshalJSON implements json.Unmarshaler.
+func (d *Duration) UnmarshalJSON(content []byte) error {
+	return (*CompactDuration)(&d.Duration).UnmarshalJSON(content)
+}
+
+// CompactDuration is a duration that is written for display, such as 47h, 7d or 16d18h.
+//
+// +kubebuilder:validation:Type=string
+type CompactDuration metav1.Duration
+
+// String omits trailing zero units, and uses days from two days on.
+func (d CompactDuration) String() string {
+	days, rest := "", d.Duration
+	if rest >= 2*day {
+		days, rest = fmt.Sprintf("%dd", rest/day), rest%day
+		if rest == 0 {
+			return days
+		}
+	}
+	text := rest.String()
+	if strings.HasSuffix(text, "m0s") {
+		text = strings.TrimSuffix(text, "0s")
+	}
+	if strings.HasSuffix(text, "h0m") {
+		text = strings.TrimSuffix(text, "0m")
+	}
+	return days + text
+}
+
+// MarshalJSON implements json.Marshaler.
+func (d CompactDuration) MarshalJSON() ([]byte, error) { return json.Marshal(d.String()) }
+
+// UnmarshalJSON implements json.Unmarshaler.
+func (d *CompactDuration) UnmarshalJSON(content []byte) error {
+	var text string
+	err := json.Unmarshal(content, &text)
+	if err == nil {
+		d.Duration, err = ParseDuration(text)
+	}
+	return err
+}
+
+// ParseDuration is like time.ParseDuration, but also accepts whole days at the start: 30d, 1d12h.
+func ParseDuration(text string) (time.Duration, error) {
+	hours := text
+	if count, rest, found := strings.Cut(text, "d"); found {
+		// Malformed days stay in the text, where time.ParseDuration rejects them.
+		if days, err := strconv.ParseUint(count, 10, 32); err == nil {
+			hours = fmt.Sprintf("%dh%s", 24*days, rest)
+		}
+	}
+	d, err := time.ParseDuration(hours)
+	if err != nil {
+		return 0, fmt.Errorf("%q is not a duration such as 90s, 15m, 36h, 30d or 1d12h", text)
+	}
+	return d, nil
+}
+
+// ApplicationPeriod is a duration such as 168h or 30d, or Never.
 //
 // +kubebuilder:validation:MaxLength=40
-// +kubebuilder:validation:XValidation:rule="self.matches('^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$') ? duration(self) >= duration('0s') : self == 'Never'",message="must be Never or a duration such as 168h"
+// +kubebuilder:validation:XValidation:rule="self.matches('^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}[hms]){0,3})$') || (self.matches('^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$') ? duration(self) >= duration('0s') : self == 'Never')",message="must be Never or a duration such as 168h or 30d"
 type ApplicationPeriod string
 
 // ApplicationNeverDeletes declares that the application deletes no records.
@@ -36,6 +103,6 @@ func (p ApplicationPeriod) Duration() time.Duration {
 	case "":
 		return 168 * time.Hour
 	}
-	d, _ := time.ParseDuration(string(p))
+	d, _ := ParseDuration(string(p))
 	return d
 }

@@ -38,12 +38,12 @@ type PruningSpec struct {
 	// maxDuration is the time limit of one run. The next run deletes any remaining records.
 	// +optional
 	// +default="10m"
-	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('1s') && duration(self) <= duration('24h')",message="maxDuration must be from 1s to 24h"
+	// +kubebuilder:validation:XValidation:rule="self.contains('d') ? self == '1d' : duration(self) >= duration('1s') && duration(self) <= duration('24h')",message="maxDuration must be from 1s to 24h"
 	MaxDuration Duration `json:"maxDuration"`
 	// maxReplicaLag pauses a run while a streaming replica lags by more than this duration. By
 	// default, replica lag is not checked.
 	// +optional
-	// +kubebuilder:validation:XValidation:rule="duration(self) > duration('0s')",message="maxReplicaLag must be more than 0s: omit it to ignore replication lag"
+	// +kubebuilder:validation:XValidation:rule="self.contains('d') ? self != '0d' : duration(self) > duration('0s')",message="maxReplicaLag must be more than 0s: omit it to ignore replication lag"
 	MaxReplicaLag *Duration `json:"maxReplicaLag,omitempty"`
 	// job configures the pods of the operator's Jobs. The operator's --job-defaults flag sets
 	// defaults for all resources.

@@ -77,10 +77,10 @@ type RetentionStatus struct {
 	// required is the longest redelivery window plus marginPercent, rounded up. It is omitted if a
 	// window is unbounded.
 	// +optional
-	Required *metav1.Duration `json:"required,omitempty"`
+	Required *CompactDuration `json:"required,omitempty"`
 	// effective is the shorter of period and applicationPeriod. It must be at least required.
 	// +optional
-	Effective *metav1.Duration `json:"effective,omitempty"`
+	Effective *CompactDuration `json:"effective,omitempty"`
 	// pruneAfter is how long the operator keeps records. It exceeds period while the time zone is
 	// unverified, and while a retention from before a spec change still applies.
 	// +optional

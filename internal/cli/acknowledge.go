@@ -65,7 +65,7 @@ Exit code 0: the warnings were listed, or the warning has ended. 3: --timeout ex
 		RunE:              a.run,
 	}
 	a.addFlags(command)
-	command.Flags().DurationVar(&a.timeout, "timeout", 30*time.Second, "maximum time to wait; the annotation stays in effect")
+	addDurationFlag(command, &a.timeout, "timeout", 30*time.Second, "maximum time to wait; the annotation stays in effect")
 	return command
 }
 
@@ -74,7 +74,7 @@ func (a *acknowledgeCommand) run(command *cobra.Command, arguments []string) err
 	if err != nil {
 		return err
 	}
-	ctx, out, name := command.Context(), command.OutOrStdout(), arguments[0]
+	ctx, out, name := command.Context(), command.OutOrStdout(), inboxName(arguments[0])
 	inbox, err := connected.inbox(ctx, name)
 	if err != nil {
 		return err

@@ -45,7 +45,7 @@ func TestAcknowledge_ChangesNothingWithoutCurrentID(t *testing.T) {
 func TestAcknowledge_ExplainsAnnotatesAndWaits(t *testing.T) {
 	t.Parallel()
 	inbox := createInboxWithWarnings(t)
-	arguments := []string{"acknowledge", "-n", inbox.Namespace, "orders", testLoss}
+	arguments := []string{"acknowledge", "-n", inbox.Namespace, "inbox/orders", testLoss}
 	finish(t, plugin(t, arguments...), func(*os.Process) {
 		wait.Until(t, "the annotation is set", func() bool {
 			inbox = reread(t, inbox)

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 	corev1 "k8s.io/api/core/v1"
@@ -137,4 +139,17 @@ func setKind(inbox *v1alpha1.MessagingInbox) {
 // resourceName formats a resource name as kubectl does.
 func resourceName(name string) string {
 	return fmt.Sprintf("messaginginbox.%s/%s", v1alpha1.GroupVersion.Group, name)
+}
+
+// inboxName returns the NAME of an argument such as inbox/NAME, for each form of the resource type
+// that kubectl accepts. It returns other arguments unchanged.
+func inboxName(argument string) string {
+	resource, name, _ := strings.Cut(argument, "/")
+	resource, group, _ := strings.Cut(strings.ToLower(resource), ".")
+	api := v1alpha1.GroupVersion
+	if name != "" && slices.Contains([]string{"inbox", "messaginginbox", "messaginginboxes"}, resource) &&
+		slices.Contains([]string{"", api.Group, api.Version + "." + api.Group}, group) {
+		return name
+	}
+	return argument
 }

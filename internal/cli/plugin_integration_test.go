@@ -30,7 +30,7 @@ func TestSuspendAndResume_PatchOneField(t *testing.T) {
 	}
 	runPlugin(t, "suspend", "orders", "-n", namespace).must(t, exitDone, "orders was already suspended")
 	must.Equal(t, reread(t, inbox).ResourceVersion, suspended.ResourceVersion, "resource version after the second suspend")
-	out := runPlugin(t, "resume", "orders", "-n", namespace).must(t, exitDone, "orders resumed\n")
+	out := runPlugin(t, "resume", "inbox/orders", "-n", namespace).must(t, exitDone, "orders resumed\n")
 	if strings.Contains(out.stderr, "Warning") {
 		t.Errorf("unexpected warning: %s", out.stderr)
 	}
@@ -153,7 +153,7 @@ func TestPlugin_NeedsOnlyNamespacedPermissions(t *testing.T) {
 	runPlugin(t, member("status")...).must(t, exitDone, "  Ready\n")
 	runPlugin(t, "status", "-A", "--as", namespace).must(t, exitFailure, "listing the resources of all namespaces", "forbidden")
 	runPlugin(t, member("prune", "orders", "--now", "--timeout", "100ms")...).must(t, exitTimeLimit, "prune requested")
-	runPlugin(t, member("drill", "orders", "--wait=false", "-o", "name")...).must(t, exitDone, resourceName("orders"))
+	runPlugin(t, member("drill", "inbox/orders", "--wait=false", "-o", "name")...).must(t, exitDone, resourceName("orders"))
 	runPlugin(t, member("suspend", "orders")...).must(t, exitDone, "orders suspended")
 }
 
@@ -192,7 +192,7 @@ func TestStatus_OneAndAllNamespaces(t *testing.T) {
 		len(list.Items) != 1 || list.Items[0].Kind != v1alpha1.Kind {
 		t.Errorf("%v: %s", err, out.stdout)
 	}
-	runPlugin(t, "status", "orders", "-n", here, "-o", "yaml").must(t, exitDone, "\nkind: MessagingInbox\n",
+	runPlugin(t, "status", "inbox/orders", "-n", here, "-o", "yaml").must(t, exitDone, "\nkind: MessagingInbox\n",
 		"\n  name: orders\n")
 	runPlugin(t, "status", "-n", newNamespace(t)).must(t, exitDone, "No MessagingInbox found in namespace ")
 	runPlugin(t, "status", "--context", "elsewhere").must(t, exitFailure, `context "elsewhere" does not exist`)
@@ -203,7 +203,7 @@ func TestWindowAndCompletion_ReadCluster(t *testing.T) {
 	namespace := newNamespace(t)
 	createInbox(t, namespace, "orders")
 	createInbox(t, namespace, "newsletter")
-	runPlugin(t, "window", "orders", "-n", namespace).must(t, exitDone, namespace+"/orders\n",
+	runPlugin(t, "window", "inbox/orders", "-n", namespace).must(t, exitDone, namespace+"/orders\n",
 		"RetentionSafe: True (Succeeded)")
 	observed := createInbox(t, namespace, "observed")
 	observed.Spec.Transports = []v1alpha1.Transport{{

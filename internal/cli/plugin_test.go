@@ -39,3 +39,15 @@ func TestCommands_HaveHelp(t *testing.T) {
 	visit(NewCommand([]string{"inbox"}))
 	visit(NewCommand([]string{pluginBinary}))
 }
+
+func TestInboxName_AcceptsResourceTypes(t *testing.T) {
+	for _, argument := range []string{
+		"orders", "inbox/orders", "MessagingInbox/orders", "messaginginboxes/orders", resourceName("orders"),
+		"messaginginboxes.v1alpha1.messaginginbox.dev/orders",
+	} {
+		must.Equal(t, inboxName(argument), "orders", argument)
+	}
+	for _, argument := range []string{"inbox", "inbox/", "deployment/orders", "inbox.example.com/orders"} {
+		must.Equal(t, inboxName(argument), argument)
+	}
+}

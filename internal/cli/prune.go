@@ -66,7 +66,7 @@ or a missed renewal deadline.`,
 	addSingleManifestFlags(command, &p.files, &p.output)
 	addLeaseFlag(command, &p.leaseID)
 	command.Flags().BoolVar(&p.dryRun, "dry-run", false, "count the expired records and change nothing")
-	command.Flags().DurationVar(&p.zoneMargin, "zone-margin", writerclock.WidestDifference,
+	addDurationFlag(command, &p.zoneMargin, "zone-margin", writerclock.WidestDifference,
 		"extra retention, in case the records' time zone is wrong")
 	return command
 }

@@ -41,7 +41,7 @@ func newRunRequest(command *cobra.Command) *runRequest {
 	r.addFlags(command)
 	r.output.addFlags(command)
 	command.Flags().BoolVar(&r.wait, "wait", true, "wait for the run to finish and print its result")
-	command.Flags().DurationVar(&r.timeout, "timeout", 15*time.Minute, "maximum time to wait; the request stays in effect")
+	addDurationFlag(command, &r.timeout, "timeout", 15*time.Minute, "maximum time to wait; the request stays in effect")
 	return r
 }
 
@@ -70,7 +70,7 @@ Exit code 0: the run completed. 3: the run reached its time limit, or --timeout 
 			return fmt.Errorf("choose a mode: %[1]s --now deletes expired records, %[1]s --dry-run counts them",
 				command.CommandPath()+" "+arguments[0])
 		}
-		return request.run(command, arguments[0], kind, map[string]int{
+		return request.run(command, inboxName(arguments[0]), kind, map[string]int{
 			string(v1alpha1.RunDone):      exitDone,
 			string(v1alpha1.RunTimeLimit): exitTimeLimit,
 			string(v1alpha1.RunRefused):   exitRefused,
@@ -94,7 +94,7 @@ finish, or --timeout expired. 1: an error.`,
 	}
 	request := newRunRequest(command)
 	command.RunE = func(_ *cobra.Command, arguments []string) error {
-		return request.run(command, arguments[0], v1alpha1.RequestDrill, map[string]int{
+		return request.run(command, inboxName(arguments[0]), v1alpha1.RequestDrill, map[string]int{
 			drill.ResultProven:          exitDone,
 			drill.ResultBroken:          exitBroken,
 			drill.ResultNotTried:        exitNotTried,

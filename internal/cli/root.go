@@ -3,7 +3,6 @@ package cli
 
 import (
 	"fmt"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -48,8 +47,5 @@ that window, migrates the table, renews the records of waiting messages and prun
 
 // flagError adds a next step to a flag parsing error.
 func flagError(command *cobra.Command, err error) error {
-	if strings.Contains(err.Error(), `unknown unit "d"`) {
-		return fmt.Errorf("%w: write days as hours, such as 168h", err)
-	}
 	return fmt.Errorf(`%w; see "%s --help"`, err, command.CommandPath())
 }

@@ -55,7 +55,7 @@ func (s *statusCommand) run(command *cobra.Command, arguments []string) error {
 		return err
 	}
 	if len(arguments) == 1 {
-		return s.show(command, connected, arguments[0])
+		return s.show(command, connected, inboxName(arguments[0]))
 	}
 	list, err := connected.inboxes(command.Context(), s.allNamespaces)
 	if err != nil {

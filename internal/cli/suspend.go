@@ -59,7 +59,9 @@ func withSuspendAction(suspend bool, command *cobra.Command) *cobra.Command {
 	s := &suspendCommand{cluster: newCluster(), output: newOutput(), suspend: suspend}
 	command.Args = exactlyOneName
 	command.ValidArgsFunction = s.completeName
-	command.RunE = func(command *cobra.Command, arguments []string) error { return s.run(command, arguments[0]) }
+	command.RunE = func(command *cobra.Command, arguments []string) error {
+		return s.run(command, inboxName(arguments[0]))
+	}
 	s.addFlags(command)
 	s.output.addFlags(command)
 	return command

@@ -70,7 +70,7 @@ func (w *windowCommand) read(command *cobra.Command, arguments []string) ([]*v1a
 		return nil, errors.New("name one MessagingInbox, or manifests with -f FILE")
 	case len(arguments) == 1 && w.allNamespaces:
 		return nil, errNamedAcrossNamespaces
-	case len(arguments) == 1 && isFile(arguments[0]):
+	case len(arguments) == 1 && isFile(inboxName(arguments[0])):
 		return nil, fmt.Errorf("%[1]s is a file: to read it, use -f %[1]s", arguments[0])
 	}
 	connected, err := w.connect()
@@ -78,7 +78,7 @@ func (w *windowCommand) read(command *cobra.Command, arguments []string) ([]*v1a
 		return nil, err
 	}
 	if len(arguments) == 1 {
-		return connected.onlyInbox(command.Context(), arguments[0])
+		return connected.onlyInbox(command.Context(), inboxName(arguments[0]))
 	}
 	list, err := connected.inboxes(command.Context(), w.allNamespaces)
 	if err != nil {

@@ -73,10 +73,10 @@ func (r *Resource) SetRequirement(requirement redelivery.Requirement, now time.T
 	}
 
 	effective := EffectiveRetention(&r.Spec)
-	status.Effective, status.DecidingTransport = &metav1.Duration{Duration: effective}, requirement.Deciding
+	status.Effective, status.DecidingTransport = &v1alpha1.CompactDuration{Duration: effective}, requirement.Deciding
 	status.Required = nil
 	if rounded, bounded := requirement.Recommended(int64(r.Spec.Retention.MarginPercent), effective); bounded {
-		status.Required = &metav1.Duration{Duration: rounded}
+		status.Required = &v1alpha1.CompactDuration{Duration: rounded}
 	}
 }
 

@@ -72,6 +72,8 @@ func TestParse_AcceptsValidManifests(t *testing.T) {
 		"failure transport cycle": "  transports: [{name: a, type: amqp, " +
 			"failureTransport: f}, {name: f, type: amqp, failureTransport: a}]",
 		"schedule that never fires": oneTransport + "  pruning: {schedule: '0 0 30 2 *', timeZone: Mars/Olympus}",
+		"days": oneTransport +
+			"  retention: {period: 99999d9999h9999h9999h, applicationPeriod: 30d}\n  pruning: {maxDuration: 1d}",
 		"pod settings": oneTransport +
 			"  pruning: {maxReplicaLag: 1s, job: {serviceAccountName: pruner.of-1}}",
 		"empty pod settings": oneTransport +
@@ -185,14 +187,20 @@ func TestParse_RejectsInvalidManifests(t *testing.T) {
 		"schema in the table name": {
 			oneTransport + "  table: {name: shop.messenger_inbox}", "set spec.database.schema instead",
 		},
-		"duration in days": {
-			oneTransport + "  retention: {period: 7d}", "must be a duration such as",
+		"fractional days": {
+			oneTransport + "  retention: {period: 1.5d}", "must be a duration such as",
 		},
 		"duration in words": {
 			oneTransport + "  retention: {period: 7 days}", "must be a duration such as",
 		},
 		"duration that overflows": {
 			oneTransport + "  retention: {period: 9999999999h}", "spec.retention.period",
+		},
+		"maxDuration of two days": {
+			oneTransport + "  pruning: {maxDuration: 2d}", "maxDuration must be from 1s to 24h",
+		},
+		"maxReplicaLag of zero days": {
+			oneTransport + "  pruning: {maxReplicaLag: 0d}", "maxReplicaLag must be more than 0s",
 		},
 		"zero maxDuration": {
 			oneTransport + "  pruning: {maxDuration: 0s}", "maxDuration must be from 1s to 24h",

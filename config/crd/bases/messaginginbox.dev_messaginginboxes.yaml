@@ -459,11 +459,12 @@ spec:
                     type: string
                     x-kubernetes-validations:
                     - message: maxDuration must be from 1s to 24h
-                      rule: duration(self) >= duration('1s') && duration(self) <=
-                        duration('24h')
-                    - message: must be a duration such as 90s, 15m or 168h
-                      rule: 'self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
-                        ? duration(self) >= duration(''0s'') : false'
+                      rule: 'self.contains(''d'') ? self == ''1d'' : duration(self)
+                        >= duration(''1s'') && duration(self) <= duration(''24h'')'
+                    - message: must be a duration such as 90s, 15m, 36h, 30d or 1d12h
+                      rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}[hms]){0,3})$'')
+                        || (self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
+                        ? duration(self) >= duration(''0s'') : false)'
                   maxReplicaLag:
                     description: |-
                       maxReplicaLag pauses a run while a streaming replica lags by more than this duration. By
@@ -473,10 +474,12 @@ spec:
                     x-kubernetes-validations:
                     - message: 'maxReplicaLag must be more than 0s: omit it to ignore
                         replication lag'
-                      rule: duration(self) > duration('0s')
-                    - message: must be a duration such as 90s, 15m or 168h
-                      rule: 'self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
-                        ? duration(self) >= duration(''0s'') : false'
+                      rule: 'self.contains(''d'') ? self != ''0d'' : duration(self)
+                        > duration(''0s'')'
+                    - message: must be a duration such as 90s, 15m, 36h, 30d or 1d12h
+                      rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}[hms]){0,3})$'')
+                        || (self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
+                        ? duration(self) >= duration(''0s'') : false)'
                   schedule:
                     default: H/15 * * * *
                     description: |-
@@ -525,9 +528,10 @@ spec:
                     maxLength: 40
                     type: string
                     x-kubernetes-validations:
-                    - message: must be a duration such as 90s, 15m or 168h
-                      rule: 'self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
-                        ? duration(self) >= duration(''0s'') : false'
+                    - message: must be a duration such as 90s, 15m, 36h, 30d or 1d12h
+                      rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}[hms]){0,3})$'')
+                        || (self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
+                        ? duration(self) >= duration(''0s'') : false)'
                   maxHandlerTime:
                     default: 60s
                     description: |-
@@ -536,9 +540,10 @@ spec:
                     maxLength: 40
                     type: string
                     x-kubernetes-validations:
-                    - message: must be a duration such as 90s, 15m or 168h
-                      rule: 'self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
-                        ? duration(self) >= duration(''0s'') : false'
+                    - message: must be a duration such as 90s, 15m, 36h, 30d or 1d12h
+                      rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}[hms]){0,3})$'')
+                        || (self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
+                        ? duration(self) >= duration(''0s'') : false)'
                   maxWorkerHang:
                     default: 2h
                     description: maxWorkerHang is the longest time until a hung or
@@ -546,9 +551,10 @@ spec:
                     maxLength: 40
                     type: string
                     x-kubernetes-validations:
-                    - message: must be a duration such as 90s, 15m or 168h
-                      rule: 'self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
-                        ? duration(self) >= duration(''0s'') : false'
+                    - message: must be a duration such as 90s, 15m, 36h, 30d or 1d12h
+                      rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}[hms]){0,3})$'')
+                        || (self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
+                        ? duration(self) >= duration(''0s'') : false)'
                 type: object
               retention:
                 default: {}
@@ -562,9 +568,10 @@ spec:
                     maxLength: 40
                     type: string
                     x-kubernetes-validations:
-                    - message: must be Never or a duration such as 168h
-                      rule: 'self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
-                        ? duration(self) >= duration(''0s'') : self == ''Never'''
+                    - message: must be Never or a duration such as 168h or 30d
+                      rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}[hms]){0,3})$'')
+                        || (self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
+                        ? duration(self) >= duration(''0s'') : self == ''Never'')'
                   marginPercent:
                     default: 10
                     description: marginPercent is added to the required window before
@@ -579,9 +586,10 @@ spec:
                     maxLength: 40
                     type: string
                     x-kubernetes-validations:
-                    - message: must be a duration such as 90s, 15m or 168h
-                      rule: 'self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
-                        ? duration(self) >= duration(''0s'') : false'
+                    - message: must be a duration such as 90s, 15m, 36h, 30d or 1d12h
+                      rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}[hms]){0,3})$'')
+                        || (self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
+                        ? duration(self) >= duration(''0s'') : false)'
                 type: object
               schema:
                 default: {}
@@ -857,36 +865,44 @@ spec:
                           maxLength: 40
                           type: string
                           x-kubernetes-validations:
-                          - message: must be a duration such as 90s, 15m or 168h
-                            rule: 'self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
-                              ? duration(self) >= duration(''0s'') : false'
+                          - message: must be a duration such as 90s, 15m, 36h, 30d
+                              or 1d12h
+                            rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}[hms]){0,3})$'')
+                              || (self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
+                              ? duration(self) >= duration(''0s'') : false)'
                         claimInterval:
                           description: 'claimInterval is the option claim_interval
                             of a redis transport. Default: 60s.'
                           maxLength: 40
                           type: string
                           x-kubernetes-validations:
-                          - message: must be a duration such as 90s, 15m or 168h
-                            rule: 'self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
-                              ? duration(self) >= duration(''0s'') : false'
+                          - message: must be a duration such as 90s, 15m, 36h, 30d
+                              or 1d12h
+                            rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}[hms]){0,3})$'')
+                              || (self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
+                              ? duration(self) >= duration(''0s'') : false)'
                         consumerTimeout:
                           description: 'consumerTimeout is RabbitMQ''s consumer_timeout.
                             Default: 30m.'
                           maxLength: 40
                           type: string
                           x-kubernetes-validations:
-                          - message: must be a duration such as 90s, 15m or 168h
-                            rule: 'self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
-                              ? duration(self) >= duration(''0s'') : false'
+                          - message: must be a duration such as 90s, 15m, 36h, 30d
+                              or 1d12h
+                            rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}[hms]){0,3})$'')
+                              || (self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
+                              ? duration(self) >= duration(''0s'') : false)'
                         heartbeat:
                           description: 'heartbeat is the option heartbeat of an amqp
                             transport; 0s means none. Default: 0s.'
                           maxLength: 40
                           type: string
                           x-kubernetes-validations:
-                          - message: must be a duration such as 90s, 15m or 168h
-                            rule: 'self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
-                              ? duration(self) >= duration(''0s'') : false'
+                          - message: must be a duration such as 90s, 15m, 36h, 30d
+                              or 1d12h
+                            rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}[hms]){0,3})$'')
+                              || (self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
+                              ? duration(self) >= duration(''0s'') : false)'
                         maxAge:
                           description: |-
                             maxAge is the longest time from a message's first entry into this failure transport until it
@@ -895,9 +911,11 @@ spec:
                           maxLength: 40
                           type: string
                           x-kubernetes-validations:
-                          - message: must be a duration such as 90s, 15m or 168h
-                            rule: 'self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
-                              ? duration(self) >= duration(''0s'') : false'
+                          - message: must be a duration such as 90s, 15m, 36h, 30d
+                              or 1d12h
+                            rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}[hms]){0,3})$'')
+                              || (self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
+                              ? duration(self) >= duration(''0s'') : false)'
                         maxHandlerTime:
                           description: |-
                             maxHandlerTime overrides spec.redelivery.maxHandlerTime. A failure transport uses the longest
@@ -905,9 +923,11 @@ spec:
                           maxLength: 40
                           type: string
                           x-kubernetes-validations:
-                          - message: must be a duration such as 90s, 15m or 168h
-                            rule: 'self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
-                              ? duration(self) >= duration(''0s'') : false'
+                          - message: must be a duration such as 90s, 15m, 36h, 30d
+                              or 1d12h
+                            rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}[hms]){0,3})$'')
+                              || (self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
+                              ? duration(self) >= duration(''0s'') : false)'
                         maxPending:
                           description: |-
                             maxPending is the maximum number of pending entries of a redis consumer group. It affects the
@@ -922,9 +942,11 @@ spec:
                           maxLength: 40
                           type: string
                           x-kubernetes-validations:
-                          - message: must be a duration such as 90s, 15m or 168h
-                            rule: 'self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
-                              ? duration(self) >= duration(''0s'') : false'
+                          - message: must be a duration such as 90s, 15m, 36h, 30d
+                              or 1d12h
+                            rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}[hms]){0,3})$'')
+                              || (self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
+                              ? duration(self) >= duration(''0s'') : false)'
                         replayWindow:
                           description: |-
                             replayWindow is how long after its first delivery an administrator may replay a message. It is
@@ -932,9 +954,11 @@ spec:
                           maxLength: 40
                           type: string
                           x-kubernetes-validations:
-                          - message: must be a duration such as 90s, 15m or 168h
-                            rule: 'self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
-                              ? duration(self) >= duration(''0s'') : false'
+                          - message: must be a duration such as 90s, 15m, 36h, 30d
+                              or 1d12h
+                            rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}[hms]){0,3})$'')
+                              || (self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
+                              ? duration(self) >= duration(''0s'') : false)'
                         retryStrategy:
                           description: |-
                             retryStrategy of the transport. Default: Symfony's default strategy, or no retries for a sync
@@ -945,9 +969,11 @@ spec:
                               maxLength: 40
                               type: string
                               x-kubernetes-validations:
-                              - message: must be a duration such as 90s, 15m or 168h
-                                rule: 'self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
-                                  ? duration(self) >= duration(''0s'') : false'
+                              - message: must be a duration such as 90s, 15m, 36h,
+                                  30d or 1d12h
+                                rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}[hms]){0,3})$'')
+                                  || (self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
+                                  ? duration(self) >= duration(''0s'') : false)'
                             jitter:
                               anyOf:
                               - type: integer
@@ -964,9 +990,11 @@ spec:
                               maxLength: 40
                               type: string
                               x-kubernetes-validations:
-                              - message: must be a duration such as 90s, 15m or 168h
-                                rule: 'self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
-                                  ? duration(self) >= duration(''0s'') : false'
+                              - message: must be a duration such as 90s, 15m, 36h,
+                                  30d or 1d12h
+                                rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}[hms]){0,3})$'')
+                                  || (self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
+                                  ? duration(self) >= duration(''0s'') : false)'
                             maxRetries:
                               description: |-
                                 maxRetries is the number of retries after the first delivery. With service it is
@@ -981,9 +1009,11 @@ spec:
                               maxLength: 40
                               type: string
                               x-kubernetes-validations:
-                              - message: must be a duration such as 90s, 15m or 168h
-                                rule: 'self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
-                                  ? duration(self) >= duration(''0s'') : false'
+                              - message: must be a duration such as 90s, 15m, 36h,
+                                  30d or 1d12h
+                                rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}[hms]){0,3})$'')
+                                  || (self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
+                                  ? duration(self) >= duration(''0s'') : false)'
                             multiplier:
                               anyOf:
                               - type: integer
@@ -1015,9 +1045,11 @@ spec:
                           maxLength: 40
                           type: string
                           x-kubernetes-validations:
-                          - message: must be a duration such as 90s, 15m or 168h
-                            rule: 'self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
-                              ? duration(self) >= duration(''0s'') : false'
+                          - message: must be a duration such as 90s, 15m, 36h, 30d
+                              or 1d12h
+                            rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}[hms]){0,3})$'')
+                              || (self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
+                              ? duration(self) >= duration(''0s'') : false)'
                         visibilityTimeout:
                           description: |-
                             visibilityTimeout is the visibility timeout of an SQS queue. Default: 12h, the
@@ -1025,9 +1057,11 @@ spec:
                           maxLength: 40
                           type: string
                           x-kubernetes-validations:
-                          - message: must be a duration such as 90s, 15m or 168h
-                            rule: 'self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
-                              ? duration(self) >= duration(''0s'') : false'
+                          - message: must be a duration such as 90s, 15m, 36h, 30d
+                              or 1d12h
+                            rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}[hms]){0,3})$'')
+                              || (self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
+                              ? duration(self) >= duration(''0s'') : false)'
                         window:
                           description: |-
                             window declares how long after handling this transport can redeliver a message, including the
@@ -1037,9 +1071,11 @@ spec:
                           maxLength: 40
                           type: string
                           x-kubernetes-validations:
-                          - message: must be a duration such as 90s, 15m or 168h
-                            rule: 'self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
-                              ? duration(self) >= duration(''0s'') : false'
+                          - message: must be a duration such as 90s, 15m, 36h, 30d
+                              or 1d12h
+                            rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}[hms]){0,3})$'')
+                              || (self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
+                              ? duration(self) >= duration(''0s'') : false)'
                       type: object
                     scan:
                       description: |-

@@ -111,7 +111,8 @@ func (v *view) retention(status *v1alpha1.RetentionStatus) {
 	if status == nil {
 		return
 	}
-	text := "effective " + length(status.Effective) + ", required " + length(status.Required)
+	text := "effective " + length((*metav1.Duration)(status.Effective)) +
+		", required " + length((*metav1.Duration)(status.Required))
 	if status.PruneAfter != nil {
 		text += ", prune after " + length(status.PruneAfter)
 	}
