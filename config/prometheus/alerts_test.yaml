@@ -143,7 +143,7 @@ tests:
         summary: A waiting message of inbox shop/orders has no readable id.
         description: >-
           The record of the message in row 3 of queue failed cannot be renewed, so Symfony will delete it.
-          Check whether the message was handled, then retry or remove it.
+          Find it with inbox audit --list, check the application's data, then retry or remove it.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxmessageunreadable
 
 - name: a warning that holds deletion fires one alert
@@ -190,8 +190,8 @@ tests:
       exp_annotations:
         summary: A failed message of inbox shop/orders is near or past its maxAge.
         description: >-
-          The oldest message of failure transport failed is 19h 23m 20s old; maxAge is 1d 0h 0m 0s. Check whether it was
-          handled, then retry or remove it.
+          The oldest message of failure transport failed is 19h 23m 20s old; maxAge is 1d 0h 0m 0s. Check it with
+          inbox audit --list, then retry or remove it.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxfailedmessageold
 
 - name: stopped, slow and healthy outbox relays
@@ -696,7 +696,7 @@ tests:
         summary: A failed message of inbox shop/orders is near or past its maxAge.
         description: >-
           The oldest message of failure transport failed is 1d 0h 30m 0s old; maxAge is 1d 0h 0m 0s.
-          Check whether it was handled, then retry or remove it.
+          Check it with inbox audit --list, then retry or remove it.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxfailedmessageold
 
 - name: stock setup with Symfony's garbage collection, the initial hold and a 40-day-old failed message

@@ -5,6 +5,8 @@ import (
 	_ "embed"
 	"fmt"
 	"io"
+	"os"
+	"os/exec"
 	"strings"
 	"time"
 
@@ -28,6 +30,9 @@ const (
 // and adds 999 other expired records.
 const backdateSQL = `
 	UPDATE messenger_messages SET queue_name = 'failed', delivered_at = NULL,
+		headers = headers::jsonb || jsonb_build_object('type', 'App\Message\Order',
+			'X-Message-Stamp-Symfony\Component\Messenger\Stamp\SentToFailureTransportStamp',
+			'[{"originalReceiverName":"async"}]'),
 		created_at = created_at - interval '40 days', available_at = available_at - interval '40 days';
 	UPDATE messenger_inbox SET handled_at = handled_at - interval '40 days';
 	INSERT INTO messenger_inbox
@@ -68,6 +73,9 @@ func (d *demo) play(ctx context.Context, server *pgtest.Server, operator driver)
 		{"The first run finds the failed message and renews its record.", func() error {
 			d.indent(manifest)
 			return operator.start(ctx, manifest)
+		}, 1, 1000},
+		{"Two more messages fail. The audit says which of the three is safe to retry.", func() error {
+			return d.audit(ctx, server)
 		}, 1, 1000},
 		{"The next run deletes the other 999 expired records.", func() error {
 			time.Sleep(initialHold)
@@ -110,6 +118,31 @@ func (d *demo) failOrder(ctx context.Context, server *pgtest.Server) error {
 		return err
 	}
 	return server.Exec(ctx, database, backdateSQL)
+}
+
+// audit lists the shipped order with two messages that have no record, and then removes those two.
+func (d *demo) audit(ctx context.Context, server *pgtest.Server) error {
+	for _, age := range []time.Duration{2 * time.Hour, 90 * 24 * time.Hour} {
+		headers, body := symfony.FailedJSON(symfony.UUIDv7(time.Now().Add(-age)), "async")
+		err := server.Exec(ctx, database, fmt.Sprintf(`INSERT INTO messenger_messages (headers, body, queue_name)
+			VALUES ('%s', '%s', 'failed')`, headers, body))
+		if err != nil {
+			return err
+		}
+	}
+	cmd := exec.CommandContext(ctx, d.binary, "audit", "--list")
+	cmd.Env = append(os.Environ(), "INBOX_DATABASE_URL="+d.shop.DatabaseURL)
+	output, err := cmd.CombinedOutput()
+	d.indent("$ inbox audit --list\n" + string(output))
+	if err != nil {
+		return err
+	}
+	for _, verdict := range []string{"a retry is skipped", "not-handled", "unknown"} {
+		if !strings.Contains(string(output), verdict) {
+			return fmt.Errorf("the list lacks the verdict %q", verdict)
+		}
+	}
+	return server.Exec(ctx, database, "DELETE FROM messenger_messages WHERE id > 1")
 }
 
 func (d *demo) retry(ctx context.Context, server *pgtest.Server) error {

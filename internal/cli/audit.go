@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"text/tabwriter"
 	"time"
@@ -12,57 +13,108 @@ import (
 	"github.com/spf13/cobra"
 	"k8s.io/apimachinery/pkg/util/duration"
 
+	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/broker/probe"
+	"github.com/messaginginbox/operator/internal/conditions"
 	"github.com/messaginginbox/operator/internal/egress"
 	"github.com/messaginginbox/operator/internal/job/jobconfig"
+	"github.com/messaginginbox/operator/internal/job/jobrun"
+	"github.com/messaginginbox/operator/internal/plural"
+	"github.com/messaginginbox/operator/internal/postgres"
+	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/internal/verify/audit"
 )
 
-func newAuditCommand() *cobra.Command {
-	var options audit.Options
-	var format string
-	command := &cobra.Command{
-		Use:   "audit",
-		Short: "Find waiting messages whose retry could repeat work",
-		Long: `Compares the inbox table with the Doctrine queues in the same database. It counts the waiting
-messages whose records Symfony's garbage collection will delete, or may have deleted.
+// auditFlags are the flags of inbox audit.
+type auditFlags struct {
+	files                                []string
+	output, table                        string
+	queueTables, failureQueues, verdicts []string
+	list                                 bool
+}
 
-It needs only SELECT on the tables, and the connection URL in ` + databaseURLVariable + `.
-It assumes Symfony's default retention of 7 days and no operator; with an operator, use inbox check.
+const auditHelp = `Compares the inbox table with the Doctrine queues in the same database. It counts the waiting
+messages whose records Symfony's garbage collection will delete, or may have deleted.
 A record of the last minute is ignored if its message has waited less than an hour, because the
 message may be about to be acknowledged.
 
-Exit code 0: nothing is at risk. 1: a message is at risk, or something could not be read.`,
+It needs only SELECT on the tables, and the connection URL in ` + databaseURLVariable + `.
+It assumes Symfony's default retention of 7 days. With -f, it uses the manifest's table and
+retention, and also reads its failure queues and outboxes in Redis or other databases.
+
+--list prints each failed message instead, with the row id that messenger:failed:retry takes, the
+time since it entered the queue, and a verdict for the transport in which it last failed:
+
+  handled      It has a record. A retry is skipped until the time shown, or longer with renewal.
+  not-handled  It has no record, although one would still exist: its UUIDv7 id is younger than
+               the retention, and an older record of the transport survives.
+  unknown      Its record may be gone, or its failure stamp cannot be read.
+  no-id        It has no id, so the inbox cannot protect it.
+  unreadable   Its id cannot be read, as with a claim check or a custom serializer.
+
+For the last three, only the application's data can tell whether the work was done. No verdict
+covers batch handlers, effects outside the transaction, deliveries before the message got its id or
+while the inbox was off, or the other transports that a retry with --redispatch reaches.
+
+A message without a readable failure stamp is listed if the manifest or --failure-queue names its
+queue, or if the name of its queue or table contains fail, dead, dlq or error.
+
+` + environmentHelp + `
+
+Exit code 0: nothing is at risk, or the list is complete. 1: a message is at risk (not with --list),
+or a table or queue could not be read.`
+
+func newAuditCommand() *cobra.Command {
+	a := &auditFlags{}
+	command := &cobra.Command{
+		Use:   "audit",
+		Short: "Find waiting messages whose retry could repeat work",
+		Long:  auditHelp,
 		Example: `  inbox audit
+  inbox audit --list
+  inbox audit --list --verdict not-handled -f inbox.yaml -o json
   inbox audit --table shop.inbox --queue-table messenger_messages,failed_messages -o json`,
 		Args: cobra.NoArgs,
-		RunE: func(command *cobra.Command, _ []string) error { return runAudit(command, options, format) },
+		RunE: func(command *cobra.Command, _ []string) error { return a.run(command) },
 	}
+	addSingleManifestFlags(command, &a.files, &a.output)
 	flags := command.Flags()
-	flags.StringVar(&options.Table, "table", "messenger_inbox", "the inbox table, as NAME or SCHEMA.NAME")
-	flags.StringSliceVar(&options.QueueTables, "queue-table", []string{"messenger_messages"},
-		"the tables of the Doctrine transports")
-	flags.StringVarP(&format, "output", "o", outputText, "output format: text or json")
+	flags.StringVar(&a.table, "table", "messenger_inbox", "the inbox table, as NAME or SCHEMA.NAME")
+	flags.StringSliceVar(&a.queueTables, "queue-table", nil,
+		"the tables of the Doctrine transports (default: all, except in schemas with another inbox table)")
+	flags.BoolVar(&a.list, "list", false, "print a verdict for each failed message")
+	flags.StringSliceVar(&a.verdicts, "verdict", nil, "with --list, print only these verdicts")
+	flags.StringSliceVar(&a.failureQueues, "failure-queue", nil, "with --list, also print all messages of these queues")
+	command.MarkFlagsMutuallyExclusive("table", "filename")
 	return command
 }
 
-func runAudit(command *cobra.Command, options audit.Options, format string) error {
-	if format != outputText && format != outputJSON {
-		return fmt.Errorf("--output is %q; it can be %s or %s", format, outputText, outputJSON)
+func (a *auditFlags) run(command *cobra.Command) error {
+	env := jobconfig.ProcessEnv()
+	options, err := a.options(env)
+	if err != nil {
+		return err
 	}
-	config, err := jobconfig.ProcessEnv().Database()
+	config, err := env.Database()
 	if err != nil {
 		return err
 	}
 	ctx, stop := untilSignal(command.Context())
 	defer stop()
-	result, err := audit.Run(ctx, config, options)
-	if err != nil {
-		return err
+	printer := newListPrinter(command.OutOrStdout(), a.output, a.verdicts)
+	if a.list {
+		options.List = printer.print
 	}
-	if format == outputJSON {
+	result, err := audit.Run(ctx, config, options)
+	switch {
+	case err != nil:
+		return err
+	case a.list:
+		return errors.Join(printer.finish(), reportOmissions(command, result))
+	case a.output == outputJSON:
 		err = printJSON(command.OutOrStdout(), result)
-	} else {
-		err = printAudit(command.OutOrStdout(), result)
+	default:
+		err = printAudit(command.OutOrStdout(), result, options.Retention)
 	}
 	if err == nil && result.AtRisk {
 		return errors.New("a retry may repeat work")
@@ -70,7 +122,66 @@ func runAudit(command *cobra.Command, options audit.Options, format string) erro
 	return err
 }
 
-func printAudit(out io.Writer, r audit.Report) error {
+func (a *auditFlags) options(env jobconfig.Env) (audit.Options, error) {
+	options := audit.Options{
+		Table: audit.SymfonyTable(a.table), Retention: redelivery.DefaultInboxRetention,
+		QueueTables: a.queueTables, FailureQueues: a.failureQueues,
+	}
+	if !a.list && len(a.verdicts)+len(a.failureQueues) > 0 {
+		return options, errors.New("--verdict and --failure-queue apply to the list; add --list")
+	}
+	for _, verdict := range a.verdicts {
+		if !slices.Contains(audit.Verdicts, audit.Verdict(verdict)) {
+			return options, fmt.Errorf("--verdict is %q; it can be any of %s", verdict, audit.Verdicts)
+		}
+	}
+	if len(a.files) == 0 {
+		return options, nil
+	}
+	inbox, err := readManifest(a.files)
+	if err != nil {
+		return options, err
+	}
+	config := jobconfig.ForPrune(inbox, time.Now())
+	options.Table, options.Retention = config.Table, conditions.EffectiveRetention(&inbox.Spec)
+	if len(config.Prune.Queues) > 0 {
+		options.Targets = func(pools *postgres.Pools) ([]probe.Target, error) { return jobrun.ScanTargets(config, env, pools) }
+	}
+	options.FailureQueues = append(options.FailureQueues, failureQueues(&inbox.Spec)...)
+	for i := range inbox.Spec.Transports {
+		if transport := &inbox.Spec.Transports[i]; !transport.Inbox {
+			options.WithoutInbox = append(options.WithoutInbox, string(transport.Name))
+		}
+	}
+	return options, nil
+}
+
+// failureQueues returns the names under which a scan can report the spec's failure transports.
+func failureQueues(spec *v1alpha1.MessagingInboxSpec) (names []string) {
+	for _, chain := range conditions.FailureTransports(spec) {
+		names = append(names, chain...)
+	}
+	for i := range spec.Transports {
+		if t := &spec.Transports[i]; t.Observe != nil && slices.Contains(names, string(t.Name)) {
+			names = append(names, string(t.Observe.Queue))
+		}
+	}
+	return names
+}
+
+// reportOmissions prints which messages the list leaves out, and fails if a queue was not read.
+func reportOmissions(command *cobra.Command, r audit.Report) error {
+	for _, queue := range r.Unlisted {
+		command.PrintErrf("Not listed: %s without a failure stamp in queue %q of %s. Use --failure-queue to list a queue.\n",
+			plural.Count(queue.Messages, "message"), queue.Name, egress.OneLine(queue.Source))
+	}
+	if len(r.Problems) > 0 {
+		return fmt.Errorf("the list is incomplete: %s", egress.OneLine(strings.Join(r.Problems, "; ")))
+	}
+	return nil
+}
+
+func printAudit(out io.Writer, r audit.Report, retention time.Duration) error {
 	age := func(at time.Time) string {
 		if at.IsZero() {
 			return "-"
@@ -92,11 +203,11 @@ func printAudit(out io.Writer, r audit.Report) error {
 		_, _ = fmt.Fprintf(table, "%s\t%s\t%d\t%s\n",
 			cmp.Or(egress.OneLine(queue.Name), "-"), egress.OneLine(queue.Source), queue.Messages, age(queue.Oldest))
 	}
-	_, _ = fmt.Fprintf(table, "\n%s\n", strings.Join(auditFindings(r), "\n"))
+	_, _ = fmt.Fprintf(table, "\n%s\n", strings.Join(auditFindings(r, retention), "\n"))
 	return table.Flush()
 }
 
-func auditFindings(r audit.Report) []string {
+func auditFindings(r audit.Report, retention time.Duration) []string {
 	if !r.AtRisk {
 		return []string{"No message in these queues is at risk. Other tables and brokers were not read."}
 	}
@@ -112,16 +223,16 @@ func auditFindings(r audit.Report) []string {
 			when = "in " + duration.HumanDuration(left)
 		}
 		lines = append(lines, fmt.Sprintf("Waiting messages that have a record: %d", r.WithRecord),
-			"  Symfony can delete the first record "+when+" (estimate, for its default retention of 7 days).",
+			"  The first record can be deleted "+when+", with a retention of "+redelivery.WithDays(retention)+".",
 			advice)
 	}
 	if r.WithoutID > 0 {
 		lines = append(lines, fmt.Sprintf("Waiting messages without an id: %d", r.WithoutID),
-			"  They have no MessageIdStamp, so the inbox cannot protect them. Check them before you retry them.")
+			"  They have no MessageIdStamp, so the inbox cannot protect them. Find them with inbox audit --list.")
 	}
 	if r.OlderThanRecords > 0 {
 		lines = append(lines, fmt.Sprintf("Waiting messages older than the oldest record: at least %d", r.OlderThanRecords),
-			"  Their records may be gone. Check whether they were handled before you retry them.")
+			"  Their records may be gone. Check them with inbox audit --list before you retry them.")
 	}
 	for _, problem := range r.Problems {
 		lines = append(lines, "Incomplete: "+egress.OneLine(problem))

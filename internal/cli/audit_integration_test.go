@@ -24,8 +24,9 @@ func TestAudit_ReportsRisksWithReadOnlyRole(t *testing.T) {
 	}
 	enqueue := func(id string, days, copies int) {
 		headers, body := symfony.PHP(id)
-		must.Get(conn.Exec(t.Context(), `INSERT INTO messenger_messages (headers, body, queue_name, created_at)
-			SELECT $1::text, $2::text, 'failed', now() - $3::int * interval '1 day' FROM generate_series(1, $4::int)`,
+		must.Get(conn.Exec(t.Context(), `INSERT INTO messenger_messages (headers, body, queue_name, created_at, available_at)
+			SELECT $1::text, $2::text, 'failed', at, at
+			FROM generate_series(1, $4::int), (SELECT now() - $3::int * interval '1 day' AS at) AS sent`,
 			headers, body, days, copies)).Or(t)
 	}
 	run().must(t, exitDone, "No message in these queues is at risk")
@@ -80,6 +81,33 @@ func TestAudit_IgnoresMessageAboutToBeAcknowledged(t *testing.T) {
 
 	pgtest.ExecuteAt(t, url, "UPDATE messenger_inbox SET handled_at = handled_at - interval '2 minutes'")
 	finish(t, command(url, "audit"), nil).must(t, exitFailure, "have a record: 1")
+}
+
+func TestAudit_CountsDelayedMessageFromEndOfDelay(t *testing.T) {
+	t.Parallel()
+	url := newDatabase(t, symfony.InboxTable, symfony.InboxIndex, symfony.MessagesTable,
+		`INSERT INTO messenger_inbox VALUES ('orders', 'other', now() - interval '6 days')`,
+		`INSERT INTO messenger_messages (headers, body, queue_name, created_at, available_at)
+		VALUES ('{"message_id":"1"}', '{}', 'orders', now() - interval '8 days', now() + interval '22 days')`)
+	finish(t, command(url, "audit"), nil).must(t, exitDone)
+
+	pgtest.ExecuteAt(t, url, "UPDATE messenger_messages SET available_at = created_at")
+	finish(t, command(url, "audit"), nil).must(t, exitFailure, "may be gone", "inbox audit --list")
+}
+
+func TestAudit_FindsQueueTablesInCatalog(t *testing.T) {
+	t.Parallel()
+	url := newApplication(t)
+	pgtest.ExecuteAt(t, url, "CREATE SCHEMA queues", "ALTER TABLE messenger_messages RENAME TO parked",
+		"ALTER TABLE parked SET SCHEMA queues", symfony.MessagesTable)
+	finish(t, command(url, "audit"), nil).must(t, exitFailure, "have a record: 1", "queues.parked")
+
+	// A schema with its own inbox table is another tenant's.
+	pgtest.ExecuteAt(t, url, "CREATE TABLE queues.messenger_inbox (LIKE messenger_inbox)")
+	finish(t, command(url, "audit", "--table", "public.messenger_inbox"), nil).must(t, exitDone)
+
+	pgtest.ExecuteAt(t, url, "DROP TABLE messenger_messages", "DROP SCHEMA queues CASCADE")
+	finish(t, command(url, "audit"), nil).must(t, exitFailure, "no table of a Doctrine transport")
 }
 
 func TestAudit_CountsRenewedRecord(t *testing.T) {

@@ -67,5 +67,5 @@ func TestCommands_FollowSearchPath(t *testing.T) {
 
 	// Tenant t1's queue must not be used to audit another tenant's records.
 	pgtest.ExecuteAt(t, database, "CREATE SCHEMA t2", "SET search_path = t2", symfony.InboxTable, symfony.InboxIndex)
-	run(exitFailure, "also have a table", "audit", "--table", "t2.messenger_inbox")
+	run(exitFailure, "also have a table", "audit", "--table", "t2.messenger_inbox", "--queue-table", "messenger_messages")
 }

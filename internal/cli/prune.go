@@ -154,6 +154,6 @@ func lateError(scan *pruner.ScanReport) error {
 	}
 	return &jobrun.ExitError{Code: exitFailure, Err: fmt.Errorf(
 		"renewal was due at %s, so Symfony may have deleted records of waiting messages. "+
-			"Check whether a failed message was handled before you retry it, and run this command more often",
+			"Check failed messages with inbox audit --list before you retry them, and run this command more often",
 		scan.MissedDeadline.UTC().Format(time.RFC3339))}
 }

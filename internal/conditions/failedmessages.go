@@ -12,7 +12,7 @@ import (
 )
 
 // checkBeforeRetry is the next step for a failed message that may have no record.
-const checkBeforeRetry = "Check whether a failed message was handled before you retry it."
+const checkBeforeRetry = "Check failed messages with inbox audit --list before a retry."
 
 // failedMessagesMayPredate reports whether a scanned failure queue may still hold a message that was
 // there at the given time. Only an empty queue rules that out, because created_at restarts at each

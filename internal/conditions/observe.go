@@ -156,7 +156,7 @@ func (r *Resource) maxAgeExceeded(observations Observations) *v1alpha1.Warning {
 		return &v1alpha1.Warning{
 			Reason: v1alpha1.ReasonMaxAgeExceeded, Critical: true, HoldsDeletion: true, Subject: "transport " + name,
 			Message: fmt.Sprintf("spec.transports[%s].redelivery.%s is %s, but its oldest message has waited since %s%s. "+
-				"Nothing is pruned while it waits. Check whether such messages were handled, then retry or remove them.",
+				"Nothing is pruned while it waits. Check such messages with inbox audit --list, then retry or remove them.",
 				name, field, redelivery.WithDays(longest.Duration.Duration), instantText(observations.Oldest[name]),
 				observations.unconfirmedNote(name)),
 		}

@@ -84,7 +84,7 @@ spec:
           `messaginginbox_warning{cluster=%q,namespace=%q,exported_namespace=%q,name=%q,reason=%q,subject!=""}`
           $labels.cluster $labels.namespace $labels.exported_namespace $labels.name $labels.reason | query
           }} in {{ . | first | label "subject" }}{{ end }} cannot be renewed, so Symfony will delete it.
-          Check whether the message was handled, then retry or remove it.
+          Find it with inbox audit --list, check the application's data, then retry or remove it.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxmessageunreadable
     - alert: InboxFailedMessageOld
       # The records of a scanned queue are renewed, so it needs no early warning. Once an unscanned
@@ -108,7 +108,7 @@ spec:
           `messaginginbox_failure_max_age_seconds{cluster=%q,namespace=%q,exported_namespace=%q,name=%q,transport=%q}`
           $labels.cluster $labels.namespace $labels.exported_namespace $labels.name $labels.transport | query
           }}{{ . | first | value | humanizeDuration }}{{ end }}.
-          Check whether it was handled, then retry or remove it.
+          Check it with inbox audit --list, then retry or remove it.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxfailedmessageold
     - alert: InboxOutboxStuck
       expr: >-

@@ -42,6 +42,8 @@ type Message struct {
 	// FailedIn is the transport that the latest failure stamp names. It is empty if that stamp is
 	// absent or unreadable.
 	FailedIn string
+	// Available is when the delay of a Doctrine message ends. It is zero for a Redis message.
+	Available time.Time
 }
 
 // Scan calls visit for every message of the targets, including delayed and delivered ones, and
@@ -59,7 +61,7 @@ func Scan(ctx context.Context, targets []probe.Target, visit func(Message) error
 	return scanAll(ctx, targets, false, visit)
 }
 
-// ScanDetails is like Scan, but also sets the ID, Class and FailedIn of each message. It costs more,
+// ScanDetails is like Scan, but also sets the ID, Class, FailedIn and Available of each message. It costs more,
 // because it reads whole messages.
 func ScanDetails(ctx context.Context, targets []probe.Target, visit func(Message) error) ([]string, error) {
 	return scanAll(ctx, targets, true, visit)

@@ -22,7 +22,7 @@ const maxTextLength = 1 << 20
 // selectMessages returns headers and bodies as bytes, because a SQL_ASCII database can hold text
 // that is not valid UTF-8.
 const selectMessages = `
-SELECT id::text, left(queue_name, 190), created_at,
+SELECT id::text, left(queue_name, 190), created_at, %s,
        convert_to(CASE WHEN octet_length(headers) > $1 THEN substr(headers, 1, $1) ELSE headers END, encoding),
        convert_to(CASE WHEN octet_length(body) > $1 THEN substr(body, 1, $1) ELSE body END, encoding)
 FROM %s, (
@@ -59,13 +59,17 @@ func scanTable(ctx context.Context, target probe.Target, details bool, visit fun
 		if !target.InInboxDatabase() {
 			source += " at " + target.Broker()
 		}
-		rows, err := tx.Query(ctx, fmt.Sprintf(selectMessages, table), int32(maxTextLength)) //nolint:rowserrcheck // ForEachRow checks it
+		available := `'0001-01-01'::timestamp` // the zero time, so that renewal needs no privilege on the column
+		if details {
+			available = "available_at"
+		}
+		rows, err := tx.Query(ctx, fmt.Sprintf(selectMessages, available, table), int32(maxTextLength)) //nolint:rowserrcheck // ForEachRow checks it
 		if err != nil {
 			return err
 		}
 		m := Message{Source: source}
 		var headers, body pgtype.DriverBytes
-		_, err = pgx.ForEachRow(rows, []any{&m.Row, &m.Queue, &m.Created, &headers, &body}, func() error {
+		_, err = pgx.ForEachRow(rows, []any{&m.Row, &m.Queue, &m.Created, &m.Available, &headers, &body}, func() error {
 			read(headers, body).fill(&m, details)
 			return visit(m)
 		})

@@ -70,7 +70,7 @@ func prunerOptions(config jobconfig.Config, env jobconfig.Connections, pools *po
 		options.Renewal = &pruner.Renewal{
 			Policy: prune.Renewal.Policy, Scope: prune.Renewal.Scope, MaxAge: prune.Renewal.MaxAge,
 			Scan: func(ctx context.Context, visit func(queuescan.Message) error) ([]string, error) {
-				targets, unresolved := scanTargets(config, env, pools)
+				targets, unresolved := ScanTargets(config, env, pools)
 				sources, err := queuescan.Scan(ctx, targets, visit)
 				return sources, cmp.Or(unresolved, err)
 			},
@@ -82,9 +82,9 @@ func prunerOptions(config jobconfig.Config, env jobconfig.Connections, pools *po
 	return options
 }
 
-// scanTargets resolves the queues and keeps their order. It omits the queues that it cannot resolve,
+// ScanTargets resolves the queues and keeps their order. It omits the queues that it cannot resolve,
 // and returns the first such error.
-func scanTargets(
+func ScanTargets(
 	config jobconfig.Config, env jobconfig.Connections, pools *postgres.Pools,
 ) (targets []probe.Target, firstErr error) {
 	for _, queue := range config.Prune.Queues {

@@ -1,5 +1,6 @@
 // Package audit finds waiting messages whose inbox records Symfony's garbage collection will delete
-// or may have deleted. It only reads, and needs neither a manifest nor a cluster.
+// or may have deleted, and says of each failed message whether it was handled. It only reads, and
+// needs neither a manifest nor a cluster.
 package audit
 
 import (
@@ -11,6 +12,7 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgtype"
 
 	"github.com/messaginginbox/operator/internal/broker/probe"
 	"github.com/messaginginbox/operator/internal/broker/queuescan"
@@ -18,7 +20,6 @@ import (
 	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/internal/inbox/tablestats"
 	"github.com/messaginginbox/operator/internal/postgres"
-	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/internal/verify/drill"
 )
 
@@ -38,30 +39,39 @@ const (
 	CountLimit = 100_000
 )
 
-const countRecordsSQL = `SELECT count(*) FROM (SELECT FROM %s WHERE consumer <> ALL ($1::text[]) LIMIT $2) AS records`
+const countRecordsSQL = `
+SELECT count(*) FROM (SELECT FROM {table} WHERE {transport} <> ALL ($1::text[]) LIMIT $2) AS records`
 
 const selectOldestSQL = `
-SELECT name, handled_at FROM unnest($1::text[]) AS name,
-LATERAL (SELECT handled_at FROM %s WHERE consumer = name ORDER BY handled_at LIMIT 1) AS oldest
-ORDER BY handled_at, name`
+SELECT wanted.name, oldest.handled AT TIME ZONE $2::text FROM unnest($1::text[]) AS wanted (name),
+LATERAL (SELECT {time} AS handled FROM {table} WHERE {transport} = wanted.name ORDER BY {time} LIMIT 1) AS oldest
+ORDER BY 2, 1`
 
 const selectRecordsSQL = `
-SELECT message_id, min(handled_at) FROM %s
-WHERE consumer = ANY ($1::text[]) AND message_id = ANY ($2::text[]) GROUP BY message_id`
+SELECT {id}::text, {transport}::text, {time} AT TIME ZONE $3::text FROM {table}
+WHERE {transport} = ANY ($1::text[]) AND {id} = ANY ($2::text[]::{idType}[])`
 
 var limits = postgres.Limits{ApplicationName: "messaging-inbox audit"}
 
-// manifestHints removes advice about manifest fields from scan errors, because an audit has no
-// manifest.
-var manifestHints = strings.NewReplacer(
-	": check observe.table", "", ": run the application's migrations, or check observe.table", "", " (see observe.table)", "")
-
-// Options names the tables, each as NAME or SCHEMA.NAME.
+// Options configures an audit.
 type Options struct {
-	// Table is the inbox table, with Symfony's columns. By default, the search_path finds it.
-	Table string
-	// QueueTables are the tables of the Doctrine transports.
+	// Table is the inbox table. If its schema is empty, the search_path finds it.
+	Table dbschema.Contract
+	// Retention is the age from which Symfony or the operator may delete a record.
+	Retention time.Duration
+	// QueueTables are the tables of the Doctrine transports, each as NAME or SCHEMA.NAME. If empty,
+	// they are found in the catalog.
 	QueueTables []string
+	// Targets resolves further queues, and may return some along with an error. It can be nil.
+	Targets func(*postgres.Pools) ([]probe.Target, error)
+
+	// List is called for each failed message, with the database's clock. If it is set, the counts of
+	// endangered messages in the Report are not computed.
+	List func(entry Entry, now time.Time) error
+	// FailureQueues are queues whose messages are listed even without a readable failure stamp.
+	FailureQueues []string
+	// WithoutInbox are the transports that are known to have no inbox.
+	WithoutInbox []string
 }
 
 // Report is the result of an audit.
@@ -78,7 +88,7 @@ type Report struct {
 	Queues     []queuescan.Queue `json:"queues,omitempty"`
 	// WithRecord counts the waiting messages that have a record.
 	WithRecord int64 `json:"withRecord"`
-	// EstimatedFirstDeletion is when the first of these records expires under Symfony's default retention.
+	// EstimatedFirstDeletion is when the first of these records expires.
 	EstimatedFirstDeletion time.Time `json:"estimatedFirstDeletion,omitzero"`
 	// OlderThanRecords counts the messages that have no record and are older than the remaining
 	// records, so their record may already have been deleted. It is a lower bound, because the age of a
@@ -92,6 +102,8 @@ type Report struct {
 	Unreadable int64 `json:"unreadable"`
 	// Problems say why the audit is incomplete.
 	Problems []string `json:"problems,omitempty"`
+	// Unlisted counts the messages that were not passed to Options.List.
+	Unlisted []queuescan.Queue `json:"-"`
 }
 
 // Transport describes the records of one transport.
@@ -100,36 +112,42 @@ type Transport struct {
 	OldestRecord time.Time `json:"oldestRecord"`
 }
 
+// records holds the times of records, by message id and transport.
+type records map[string]map[string]time.Time
+
 type auditor struct {
+	options    Options
 	conn       *pgx.Conn
+	started    time.Time // the local clock, no later than report.Time was read
 	schema     string
-	table      string // quoted
+	names      *strings.Replacer // fills in the placeholders of a statement
+	idType     string
+	timeZone   string
 	transports []string
 	report     Report
 
-	queues     queuescan.Summary
-	pending    []queuescan.Message
-	pendingIDs []string
+	sources          []string
+	queues, unlisted queuescan.Summary
+	pending          []queuescan.Message
+	pendingIDs       []string
+	err              error // ends the audit, unlike an error from a queue
 }
 
 // Run audits a database. An unreadable inbox table is an error; an unreadable queue table is a
 // problem in the report. Memory use does not depend on the number of records or messages.
 func Run(ctx context.Context, config *postgres.Config, options Options) (Report, error) {
-	if len(options.QueueTables) == 0 {
-		return Report{}, errors.New("no queue table given")
-	}
 	conn, err := config.Connect(ctx, limits)
 	if err != nil {
 		return Report{}, err
 	}
 	defer func() { _ = conn.Close(context.WithoutCancel(ctx)) }() // Nothing was written.
-	a := &auditor{conn: conn}
-	if err = a.readTable(ctx, symfonyContract(options.Table)); errors.Is(err, postgres.ErrNotFound) {
-		return Report{}, fmt.Errorf("%w; name the inbox table with --table", err)
+	a := &auditor{options: options, conn: conn, started: time.Now()}
+	if err = a.readTable(ctx, options.Table); errors.Is(err, postgres.ErrNotFound) {
+		return Report{}, fmt.Errorf("%w; name the inbox table with --table or in the manifest", err)
 	} else if err != nil {
-		return Report{}, fmt.Errorf("read %s: %s", options.Table, postgres.Classify(err).Message)
+		return Report{}, fmt.Errorf("read %s: %s", options.Table.Table, postgres.Classify(err).Message)
 	}
-	if err = a.scanQueues(ctx, config, options.QueueTables); err != nil {
+	if err = a.scanQueues(ctx, config); err != nil {
 		return Report{}, err
 	}
 	report := a.report
@@ -138,7 +156,8 @@ func Run(ctx context.Context, config *postgres.Config, options Options) (Report,
 	return report, nil
 }
 
-func symfonyContract(name string) dbschema.Contract {
+// SymfonyTable describes the inbox table NAME or SCHEMA.NAME, with Symfony's columns.
+func SymfonyTable(name string) dbschema.Contract {
 	schema, table, qualified := strings.Cut(name, ".")
 	if !qualified {
 		schema, table = "", name
@@ -157,17 +176,26 @@ func (a *auditor) readTable(ctx context.Context, contract dbschema.Contract) (er
 	}
 	a.schema = contract.Schema
 	reserved := []string{lease.TransportName, drill.TransportName}
-	var records int64
-	err = limits.Read(ctx, a.conn, func(tx pgx.Tx) (err error) {
-		if a.table, err = postgres.HoldTable(ctx, tx, pgx.Identifier{contract.Schema, contract.Table}, ""); err != nil {
-			return err
-		}
-		return tx.QueryRow(ctx, fmt.Sprintf(countRecordsSQL, a.table), reserved, CountLimit).Scan(&records)
-	})
+	observed, err := dbschema.Inspect(ctx, a.conn, contract)
 	if err != nil {
 		return err
 	}
-	observed, err := dbschema.Inspect(ctx, a.conn, contract)
+	a.idType, a.timeZone = observed.ParameterType(contract.MessageID), "UTC"
+	if column, _ := observed.Column(contract.HandledAt); column.WithoutTimeZone() {
+		a.timeZone = cmp.Or(contract.TimeZone, "UTC")
+	}
+	table := pgx.Identifier{contract.Schema, contract.Table}
+	a.names = strings.NewReplacer(
+		"{table}", table.Sanitize(), "{transport}", pgx.Identifier{contract.Transport}.Sanitize(),
+		"{id}", pgx.Identifier{contract.MessageID}.Sanitize(), "{time}", pgx.Identifier{contract.HandledAt}.Sanitize(),
+		"{idType}", a.idType)
+	var count int64
+	err = limits.Read(ctx, a.conn, func(tx pgx.Tx) error {
+		if _, holdErr := postgres.HoldTable(ctx, tx, table, ""); holdErr != nil {
+			return holdErr
+		}
+		return tx.QueryRow(ctx, a.names.Replace(countRecordsSQL), reserved, CountLimit).Scan(&count)
+	})
 	if err != nil {
 		return err
 	}
@@ -175,12 +203,12 @@ func (a *auditor) readTable(ctx context.Context, contract dbschema.Contract) (er
 	if err != nil {
 		return err
 	}
-	if records == CountLimit {
-		records = max(records, counters.Rows)
+	if count == CountLimit {
+		count = max(count, counters.Rows)
 	}
 	a.report = Report{
 		Time: counters.Clock, Table: contract.Schema + "." + contract.Table,
-		Bytes: counters.Bytes, EstimatedRecords: records,
+		Bytes: counters.Bytes, EstimatedRecords: count,
 	}
 	leases, err := lease.NewTable(contract, observed).Read(ctx, a.conn)
 	if err != nil {
@@ -205,83 +233,100 @@ func (a *auditor) readTransports(
 			a.report.Table, maxTransports)
 	}
 	return limits.Read(ctx, a.conn, func(tx pgx.Tx) error {
-		rows, err := tx.Query(ctx, fmt.Sprintf(selectOldestSQL, a.table), a.transports)
-		if err != nil {
-			return err
-		}
-		a.report.Transports, err = pgx.CollectRows(rows, pgx.RowToStructByPos[Transport])
+		a.report.Transports, err = a.readOldest(ctx, tx)
 		return err
 	})
 }
 
-func (a *auditor) scanQueues(ctx context.Context, config *postgres.Config, tables []string) error {
-	pools := postgres.NewPools(postgres.PoolOptions{MaxConns: 1})
-	defer pools.Close()
-	var sources []string
-	for _, table := range tables {
-		target, err := probe.NewDoctrineTarget(table, "doctrine://default", probe.Place{Table: table}, config, pools, "audit")
-		if err != nil {
-			return err
-		}
-		target.InboxSchema = a.schema
-		read, err := queuescan.Scan(ctx, []probe.Target{target}, func(m queuescan.Message) error { return a.visit(ctx, m) })
-		if err != nil {
-			cause := cmp.Or(errors.Unwrap(err), err) // The outer error names a transport, but an audit knows only tables.
-			a.problem("%s (use --queue-table to read another table)", manifestHints.Replace(cause.Error()))
-		}
-		sources = append(sources, read...)
+func (a *auditor) readOldest(ctx context.Context, tx pgx.Tx) ([]Transport, error) {
+	rows, err := tx.Query(ctx, a.names.Replace(selectOldestSQL), a.transports, a.timeZone)
+	if err != nil {
+		return nil, err
 	}
-	a.report.Queues = a.queues.Queues(sources)
-	return a.flush(ctx)
+	return pgx.CollectRows(rows, pgx.RowToStructByPos[Transport])
 }
 
 func (a *auditor) visit(ctx context.Context, m queuescan.Message) error {
 	a.queues.Add(m)
-	if m.Unreadable {
+	switch listing := a.options.List != nil; {
+	case listing && !a.isFailed(m):
+		a.unlisted.Add(m)
+		return nil
+	case !listing && m.Unreadable:
 		if a.report.Unreadable++; a.report.Unreadable == 1 {
 			a.problem("some messages have no readable id, starting at row %.40s of queue %.60q in %s", m.Row, m.Queue, m.Source)
 		}
 	}
-	if len(m.IDs) == 0 {
-		a.count(m, time.Time{})
-		return nil
+	a.pending = append(a.pending, m)
+	for _, id := range m.IDs {
+		if id = a.storedID(id); id != "" {
+			a.pendingIDs = append(a.pendingIDs, id)
+		}
 	}
-	a.pending, a.pendingIDs = append(a.pending, m), append(a.pendingIDs, m.IDs...)
-	if len(a.pendingIDs) < batchSize {
+	if max(len(a.pending), len(a.pendingIDs)) < batchSize {
 		return nil
 	}
 	return a.flush(ctx)
 }
 
-// flush looks up the records of the pending messages and counts the messages.
+// storedID returns an id as the inbox table prints it, or "" if the table cannot store it.
+func (a *auditor) storedID(id string) string {
+	if a.idType != "uuid" {
+		return id
+	}
+	var uuid pgtype.UUID
+	if uuid.Scan(strings.ReplaceAll(strings.Trim(id, "{}"), "-", "")) != nil {
+		return ""
+	}
+	return uuid.String()
+}
+
+// flush looks up the records of the pending messages, and lists or counts the messages.
 func (a *auditor) flush(ctx context.Context) error {
-	records := map[string]time.Time{}
-	err := limits.Read(ctx, a.conn, func(tx pgx.Tx) error {
-		query := fmt.Sprintf(selectRecordsSQL, a.table)
-		rows, err := tx.Query(ctx, query, a.transports, a.pendingIDs) //nolint:rowserrcheck // ForEachRow checks it
-		if err != nil {
-			return err
+	defer func() { a.pending, a.pendingIDs = a.pending[:0], a.pendingIDs[:0] }()
+	var found records
+	var oldest []Transport
+	err := limits.Read(ctx, a.conn, func(tx pgx.Tx) (err error) {
+		if found, err = a.readRecords(ctx, tx); err == nil && a.options.List != nil {
+			oldest, err = a.readOldest(ctx, tx)
 		}
-		var id string
-		var handled time.Time
-		_, err = pgx.ForEachRow(rows, []any{&id, &handled}, func() error {
-			records[id] = handled
-			return nil
-		})
 		return err
 	})
 	if err != nil {
 		return fmt.Errorf("read %s: %s", a.report.Table, postgres.Classify(err).Message)
 	}
-	for _, m := range a.pending {
-		var oldest time.Time
-		for _, id := range m.IDs {
-			oldest = earliest(oldest, records[id])
-		}
-		a.count(m, oldest)
+	if a.options.List != nil {
+		return a.list(found, oldest)
 	}
-	a.pending, a.pendingIDs = a.pending[:0], a.pendingIDs[:0]
+	for _, m := range a.pending {
+		var first time.Time
+		for _, id := range m.IDs {
+			for _, handled := range found[a.storedID(id)] {
+				first = earliest(first, handled)
+			}
+		}
+		a.count(m, first)
+	}
 	return nil
+}
+
+func (a *auditor) readRecords(ctx context.Context, tx pgx.Tx) (records, error) {
+	query := a.names.Replace(selectRecordsSQL)
+	rows, err := tx.Query(ctx, query, a.transports, a.pendingIDs, a.timeZone) //nolint:rowserrcheck // ForEachRow checks it
+	if err != nil {
+		return nil, err
+	}
+	found := records{}
+	var id, transport string
+	var handled time.Time
+	_, err = pgx.ForEachRow(rows, []any{&id, &transport, &handled}, func() error {
+		if found[id] == nil {
+			found[id] = map[string]time.Time{}
+		}
+		found[id][transport] = handled
+		return nil
+	})
+	return found, err
 }
 
 // count classifies a message by the time of its oldest record, which is zero if it has none.
@@ -291,28 +336,29 @@ func (a *auditor) count(m queuescan.Message, handled time.Time) {
 	case len(m.IDs) == 0 && !m.Unreadable:
 		r.WithoutID++
 	case handled.IsZero():
-		if r.predatesRecords(m.Created) {
+		// A delayed message cannot have been handled before it became available.
+		if since := cmp.Or(m.Available, m.Created); !since.IsZero() && r.predatesRecords(since, a.options.Retention) {
 			r.OlderThanRecords++
 		}
 	case r.Time.Sub(handled) > ackDelay || r.Time.Sub(m.Created) > backlogAge:
 		r.WithRecord++
-		r.EstimatedFirstDeletion = earliest(r.EstimatedFirstDeletion, handled.Add(redelivery.DefaultInboxRetention))
+		r.EstimatedFirstDeletion = earliest(r.EstimatedFirstDeletion, handled.Add(a.options.Retention))
 	}
 }
 
-// predatesRecords reports whether a message created at this time is older than the remaining records,
-// so that its record may have been deleted. If the message is older than Symfony's default retention,
+// predatesRecords reports whether a message available since this time predates the remaining records,
+// so that its record may have been deleted. If the message is older than the retention,
 // it need only predate the records of one transport: Symfony deletes expired records per transport,
 // so an idle transport can keep old records long after the others have lost theirs.
-func (r *Report) predatesRecords(created time.Time) bool {
-	expired := r.Time.Sub(created) > redelivery.DefaultInboxRetention
+func (r *Report) predatesRecords(available time.Time, retention time.Duration) bool {
+	expired := r.Time.Sub(available) > retention
 	if len(r.Transports) == 0 {
 		return expired
 	}
 	if expired {
-		return created.Before(r.Transports[len(r.Transports)-1].OldestRecord)
+		return available.Before(r.Transports[len(r.Transports)-1].OldestRecord)
 	}
-	return created.Before(r.Transports[0].OldestRecord)
+	return available.Before(r.Transports[0].OldestRecord)
 }
 
 func (a *auditor) problem(format string, args ...any) {

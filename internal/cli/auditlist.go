@@ -1,0 +1,98 @@
+package cli
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"text/tabwriter"
+	"time"
+
+	"k8s.io/apimachinery/pkg/util/duration"
+
+	"github.com/messaginginbox/operator/internal/verify/audit"
+)
+
+// alignedLines is the number of lines that are buffered to align their columns.
+const alignedLines = 1000
+
+// listPrinter streams failed messages as a table or a JSON array.
+type listPrinter struct {
+	table    *tabwriter.Writer
+	out      io.Writer
+	asJSON   bool
+	verdicts []string // if empty, all verdicts are printed
+	printed  int
+}
+
+func newListPrinter(out io.Writer, format string, verdicts []string) *listPrinter {
+	return &listPrinter{
+		table: tabwriter.NewWriter(out, 0, 0, 2, ' ', 0), out: out, asJSON: format == outputJSON, verdicts: verdicts,
+	}
+}
+
+func (p *listPrinter) print(e audit.Entry, now time.Time) error {
+	if len(p.verdicts) > 0 && !slices.Contains(p.verdicts, string(e.Verdict)) {
+		return nil
+	}
+	p.printed++
+	if p.asJSON {
+		return p.printElement(e)
+	}
+	if p.printed == 1 {
+		_, _ = fmt.Fprintln(p.table, "ROW\tQUEUE\tCLASS\tAGE\tMESSAGE ID\tVERDICT") // Flush reports write errors.
+	}
+	queue, age := e.Queue, "-"
+	if !strings.HasSuffix(e.Source, ".messenger_messages") { // Row ids are unique only within a source.
+		queue += " (" + e.Source + ")"
+	}
+	if !e.Queued.IsZero() {
+		age = duration.HumanDuration(max(now.Sub(e.Queued), 0))
+	}
+	_, _ = fmt.Fprintf(p.table, "%s\t%s\t%s\t%s\t%s\t%s\n",
+		e.Row, queue, cmp.Or(e.Class, "-"), age, cmp.Or(e.MessageID, "-"), verdictText(e.Finding, now))
+	if p.printed%alignedLines == 0 {
+		return p.table.Flush()
+	}
+	return nil
+}
+
+func (p *listPrinter) printElement(e audit.Entry) error {
+	encoded, err := json.Marshal(e)
+	if err != nil {
+		return err
+	}
+	separator := ","
+	if p.printed == 1 {
+		separator = "["
+	}
+	_, err = fmt.Fprintf(p.out, "%s\n%s", separator, encoded)
+	return err
+}
+
+// finish ends the output.
+func (p *listPrinter) finish() error {
+	switch {
+	case p.asJSON && p.printed == 0:
+		return printLine(p.out, "[]")
+	case p.asJSON:
+		return printLine(p.out, "\n]")
+	case p.printed == 0:
+		return printLine(p.out, "No messages to list.")
+	}
+	return p.table.Flush()
+}
+
+func verdictText(f audit.Finding, now time.Time) string {
+	switch {
+	case f.Verdict == audit.Handled && f.SkippedUntil.After(now):
+		return "handled: a retry is skipped until " + f.SkippedUntil.Format("2006-01-02T15:04Z")
+	case f.Verdict == audit.Handled:
+		return "handled: do not retry, the record can be deleted at any moment"
+	case f.Reason != "":
+		return string(f.Verdict) + ": " + f.Reason
+	}
+	return string(f.Verdict)
+}

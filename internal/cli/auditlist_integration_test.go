@@ -1,0 +1,162 @@
+//go:build integration
+
+package cli
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"github.com/messaginginbox/operator/internal/redelivery"
+	"github.com/messaginginbox/operator/internal/verify/audit"
+	"github.com/messaginginbox/operator/test/support/brokers"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
+	"github.com/messaginginbox/operator/test/symfony"
+)
+
+func auditList(t *testing.T, url string, flags ...string) []audit.Entry {
+	t.Helper()
+	arguments := append([]string{"audit", "--list", "-o", "json"}, flags...)
+	return decode[[]audit.Entry](t, finish(t, command(url, arguments...), nil).must(t, exitDone).stdout)
+}
+
+func mustHaveVerdicts(t *testing.T, entries []audit.Entry, want ...audit.Verdict) {
+	t.Helper()
+	var got []audit.Verdict
+	for i := range entries {
+		got = append(got, entries[i].Verdict)
+	}
+	must.EqualList(t, got, want)
+}
+
+func TestAuditList_YearsOldFailureQueue(t *testing.T) {
+	t.Parallel()
+	url := newDatabase(t, symfony.InboxTable, symfony.InboxIndex, symfony.MessagesTable,
+		`INSERT INTO messenger_inbox SELECT 'async', n::text, now() - interval '40 days' FROM generate_series(1, 1000) n`)
+	conn := pgtest.Connect(t, url)
+	rows := append(symfony.Rows(), symfony.LargeMail())
+	var ids []string
+	for _, row := range rows {
+		must.Get(conn.Exec(t.Context(), `INSERT INTO messenger_messages (headers, body, queue_name, created_at, available_at)
+			VALUES ($1, $2, 'failed', now() - interval '3 years', now() - interval '3 years')`, row.Headers, row.Body)).Or(t)
+		if row.Want == symfony.WantID {
+			ids = append(ids, row.ID)
+		}
+	}
+	plain := symfony.RowNamed("php-plain")
+	must.Get(conn.Exec(t.Context(), `INSERT INTO messenger_messages (headers, body, queue_name) VALUES ($1, $2, 'failed')`,
+		plain.Headers, strings.ReplaceAll(plain.Body, plain.ID, symfony.UUIDv7(time.Now().Add(-time.Hour))))).Or(t)
+
+	// All messages failed in async, so a record in another transport says nothing.
+	for _, step := range []struct {
+		transport string
+		withID    audit.Verdict
+	}{{"other", audit.Unknown}, {"async", audit.Handled}} {
+		must.Get(conn.Exec(t.Context(), `INSERT INTO messenger_inbox SELECT $1, unnest($2::text[]), now() - interval '3 years'`,
+			step.transport, ids)).Or(t)
+		entries := auditList(t, url)
+		must.Equal(t, len(entries), len(rows)+1, "entries")
+		for i := range entries {
+			got, want, name := &entries[i], audit.NotHandled, "recent"
+			if n := must.Get(strconv.Atoi(got.Row)).Or(t) - 1; n < len(rows) {
+				name = rows[n].Name
+				want = map[string]audit.Verdict{
+					symfony.WantID: step.withID, symfony.WantNoID: audit.NoID, symfony.WantUnreadable: audit.Unreadable,
+				}[rows[n].Want]
+				must.Equal(t, got.MessageID == rows[n].ID && got.MessageID != "", rows[n].Want == symfony.WantID, name)
+			}
+			if name == "outbox-row" { // It has no failure stamp.
+				want = audit.Unknown
+			}
+			must.Equal(t, got.Verdict, want, name)
+		}
+	}
+	finish(t, command(url, "audit", "--list"), nil).must(t, exitDone, "3y", plain.ID, "deleted at any moment")
+
+	for _, entry := range auditList(t, url, "--verdict", "unreadable") {
+		must.Get(conn.Exec(t.Context(), `DELETE FROM messenger_messages WHERE id::text = $1`, entry.Row)).Or(t)
+	}
+	readme := must.Get(os.ReadFile("../../README.md")).Or(t)
+	file := filepath.Join(t.TempDir(), "inbox.yaml")
+	must.Succeed(t, os.WriteFile(file, regexp.MustCompile("(?s)```yaml\n(.*?)```").FindSubmatch(readme)[1], 0o600))
+	prune := command(url, "prune", "-f", file, "-o", "json")
+	first := finish(t, prune, nil).must(t, exitDone).report(t)
+	must.Equal(t, first.Scan.RecordsRenewed, int64(2*len(ids)), "renewed records")
+
+	const sameQueues = `transports: [{name: async, type: doctrine, failureTransport: failed},
+		{name: failed, type: doctrine, inbox: false}]`
+	editScanState(t, url, sameQueues, first, func(s *redelivery.ScanState) { s.HoldUntil = s.LastScan })
+	second := finish(t, command(url, prune.Args[1:]...), nil).must(t, exitDone).report(t)
+	must.Equal(t, second.RowsDeleted, 1000, "deleted records")
+
+	handled := auditList(t, url, "-f", file, "--verdict", "handled")
+	must.Equal(t, len(handled), len(ids)-1, "handled messages")
+	must.Equal(t, time.Until(handled[0].SkippedUntil) > 6*24*time.Hour, true, "a retry is skipped for days")
+}
+
+func TestAuditList_UsesLatestStampAndSelectsFailedMessages(t *testing.T) {
+	t.Parallel()
+	url := newDatabase(t, symfony.InboxTable, symfony.InboxIndex, symfony.MessagesTable,
+		`INSERT INTO messenger_inbox VALUES ('a', '1', now())`)
+	conn := pgtest.Connect(t, url)
+	enqueue := func(queue, id string, copies int, failedIn ...string) {
+		headers, body := symfony.FailedJSON(id, failedIn...)
+		must.Get(conn.Exec(t.Context(), `INSERT INTO messenger_messages (headers, body, queue_name)
+			SELECT $1::text, $2::text, $3::text FROM generate_series(1, $4::int)`, headers, body, queue, copies)).Or(t)
+	}
+	mustHaveVerdicts(t, auditList(t, url))
+	enqueue("parked", "1", 1, "b", "a")
+	enqueue("parked", "1", 1, "a", "b")
+	enqueue("parked", "1", 1)
+	mustHaveVerdicts(t, auditList(t, url), audit.Handled, audit.Unknown)
+	mustHaveVerdicts(t, auditList(t, url, "--failure-queue", "parked"), audit.Handled, audit.Unknown, audit.Unknown)
+
+	enqueue("evil\x1b[2J\n", "\x1b[2J\t\n", 2500, "a")
+	o := finish(t, command(url, "audit", "--list"), nil).must(t, exitDone,
+		`App\Message\Order`, "a retry is skipped until", `Not listed: 1 message without a failure stamp in queue "parked"`)
+	must.Equal(t, strings.Count(o.stdout, "\n"), 1+2+2500, "lines")
+	must.Equal(t, strings.ContainsAny(o.stdout, "\x1b{"), false, "an escape or a payload is printed")
+
+	finish(t, command(url, "audit", "--list", "--queue-table", "missing"), nil).must(t, exitFailure, "list is incomplete")
+	finish(t, command(url, "audit", "--list", "--verdict", "safe"), nil).must(t, exitFailure, "not-handled")
+}
+
+func TestAuditList_UsesManifest(t *testing.T) {
+	t.Parallel()
+	recent, older := symfony.UUIDv7(time.Now().AddDate(0, 0, -1)), symfony.UUIDv7(time.Now().AddDate(0, 0, -20))
+	handled := symfony.UUIDv7(time.Now().AddDate(0, 0, -50))
+	url := newDatabase(t, symfony.MessagesTable,
+		`CREATE TABLE seen (name text, id uuid, at timestamp, PRIMARY KEY (name, id))`,
+		`INSERT INTO seen VALUES ('orders', '`+handled+`', '2020-01-01 09:00')`)
+	broker := brokers.RunRedis(t)
+	client := broker.Client()
+	for _, id := range []string{recent, older, handled, "no-uuid"} {
+		entry := symfony.Entry(symfony.FailedJSON(id, "orders"))
+		must.Succeed(t, client.XAdd(t.Context(), &redis.XAddArgs{Stream: "failed", Values: []any{"message", entry}}).Err())
+	}
+	must.Succeed(t, client.Close())
+	list := func(retention, queueURL string) outcome {
+		c := command(url, "audit", "--list", "-o", "json", "-f", writeManifest(t, withFailureQueue(inRedis)+
+			"table: {name: seen, timeZone: Asia/Tokyo, columns: {transport: name, messageID: id, handledAt: at}}, "+
+			"retention: {"+retention+"}"))
+		c.Env = append(c.Env, "INBOX_QUEUE_FAILED_URL="+queueURL)
+		return finish(t, c, nil)
+	}
+	for retention, want := range map[string]audit.Verdict{
+		"period: 720h, applicationPeriod: Never": audit.NotHandled,
+		"period: 720h, applicationPeriod: 168h":  audit.Unknown,
+		"period: 168h, applicationPeriod: Never": audit.Unknown,
+	} {
+		entries := decode[[]audit.Entry](t, list(retention, broker.URL()).must(t, exitDone).stdout)
+		mustHaveVerdicts(t, entries, audit.NotHandled, want, audit.Handled, audit.Unknown)
+		must.Equal(t, entries[2].SkippedUntil.Hour(), 0, "hour in UTC")
+	}
+	list("", "").must(t, exitFailure, "list is incomplete", "INBOX_QUEUE_FAILED_URL")
+}

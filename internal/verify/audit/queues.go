@@ -1,0 +1,111 @@
+package audit
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/messaginginbox/operator/internal/broker/probe"
+	"github.com/messaginginbox/operator/internal/broker/queuescan"
+	"github.com/messaginginbox/operator/internal/postgres"
+)
+
+// selectQueueTablesSQL finds the tables that have the columns of a Doctrine transport. The inbox
+// table is $2 in schema $1. A schema with its own inbox table belongs to another tenant.
+const selectQueueTablesSQL = `
+SELECT n.nspname || '.' || c.relname
+FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
+WHERE c.relkind IN ('r', 'p') AND NOT c.relispartition AND c.relpersistence <> 't'
+	AND ARRAY(SELECT attname::text FROM pg_catalog.pg_attribute WHERE attrelid = c.oid)
+		@> '{id,body,headers,queue_name,created_at,available_at,delivered_at}'
+	AND (n.nspname = $1 OR NOT EXISTS (SELECT FROM pg_catalog.pg_class WHERE relnamespace = n.oid AND relname = $2))
+ORDER BY 1`
+
+// manifestHints removes advice about manifest fields from errors about tables that no manifest names.
+var manifestHints = strings.NewReplacer(
+	": check observe.table", "", ": run the application's migrations, or check observe.table", "", " (see observe.table)", "")
+
+// scanQueues reads the declared queues, and then the tables that were not among them.
+func (a *auditor) scanQueues(ctx context.Context, config *postgres.Config) error {
+	tables, err := a.queueTables(ctx)
+	if err != nil {
+		return fmt.Errorf("find the queue tables: %s", postgres.Classify(err).Message)
+	}
+	pools := postgres.NewPools(postgres.PoolOptions{MaxConns: 1})
+	defer pools.Close()
+	if a.options.Targets != nil {
+		a.scanDeclared(ctx, pools)
+	} else if len(tables) == 0 {
+		a.problem("the database has no table of a Doctrine transport (use -f to read queues elsewhere)")
+	}
+	for _, table := range tables {
+		if slices.Contains(a.sources, table) {
+			continue
+		}
+		target, err := probe.NewDoctrineTarget(table, "doctrine://default", probe.Place{Table: table}, config, pools, "audit")
+		if err != nil {
+			return err
+		}
+		if err = a.scan(ctx, target); err != nil {
+			cause := cmp.Or(errors.Unwrap(err), err) // The outer error names a transport, but this is a table.
+			a.problem("%s (use --queue-table to read another table)", manifestHints.Replace(cause.Error()))
+		}
+	}
+	a.report.Queues, a.report.Unlisted = a.queues.Queues(a.sources), a.unlisted.Queues(nil)
+	if a.err != nil {
+		return a.err
+	}
+	return a.flush(ctx)
+}
+
+func (a *auditor) queueTables(ctx context.Context) (tables []string, err error) {
+	if len(a.options.QueueTables) > 0 {
+		return a.options.QueueTables, nil
+	}
+	err = limits.Read(ctx, a.conn, func(tx pgx.Tx) error {
+		rows, queryErr := tx.Query(ctx, selectQueueTablesSQL, a.schema, a.options.Table.Table)
+		if queryErr == nil {
+			tables, queryErr = pgx.CollectRows(rows, pgx.RowTo[string])
+		}
+		return queryErr
+	})
+	return tables, err
+}
+
+func (a *auditor) scanDeclared(ctx context.Context, pools *postgres.Pools) {
+	targets, err := a.options.Targets(pools)
+	if err != nil {
+		a.problem("%s", err)
+	}
+	for i, target := range targets {
+		if slices.ContainsFunc(targets[:i], target.SameTable) {
+			continue
+		}
+		if err = a.scan(ctx, target); err != nil {
+			a.problem("%s", err)
+		}
+	}
+}
+
+// scan reads one table or stream. An error that ends the whole audit is also stored in a.err.
+func (a *auditor) scan(ctx context.Context, target probe.Target) error {
+	if a.err != nil {
+		return a.err
+	}
+	target.InboxSchema = a.schema
+	var visited []string // A scan that fails does not return its source.
+	read, err := queuescan.ScanDetails(ctx, []probe.Target{target}, func(m queuescan.Message) error {
+		if visited == nil {
+			visited = []string{m.Source}
+		}
+		a.err = a.visit(ctx, m)
+		return a.err
+	})
+	a.sources = slices.Concat(a.sources, read, visited)
+	return err
+}

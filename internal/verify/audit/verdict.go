@@ -1,0 +1,96 @@
+package audit
+
+import (
+	"encoding/binary"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgtype"
+
+	"github.com/messaginginbox/operator/internal/broker/queuescan"
+)
+
+// clockSkew is the tolerated difference between the clocks of senders, workers and the database.
+const clockSkew = 5 * time.Minute
+
+// Verdict says whether a failed message was handled in the transport in which it last failed.
+type Verdict string
+
+// The verdicts.
+const (
+	// Handled means that the message has a record, so a retry is skipped.
+	Handled Verdict = "handled"
+	// NotHandled means that the message has no record, although a record would still exist.
+	NotHandled Verdict = "not-handled"
+	// Unknown means that there is no evidence for either Handled or NotHandled.
+	Unknown Verdict = "unknown"
+	// NoID means that the message has no id, so it cannot have a record.
+	NoID Verdict = "no-id"
+	// Unreadable means that the id of the message could not be read.
+	Unreadable Verdict = "unreadable"
+)
+
+// Verdicts lists all verdicts.
+var Verdicts = []Verdict{Handled, NotHandled, Unknown, NoID, Unreadable}
+
+// Finding is a verdict with its details.
+type Finding struct {
+	Verdict Verdict `json:"verdict"`
+	// SkippedUntil is set for Handled. It is when the record expires unless it is renewed, and can be
+	// in the past.
+	SkippedUntil time.Time `json:"skippedUntil,omitzero"`
+	// Reason is set for Unknown. It names the missing evidence.
+	Reason string `json:"reason,omitempty"`
+}
+
+// evidence describes the inbox of the transport in which a message last failed.
+type evidence struct {
+	now       time.Time
+	retention time.Duration
+	// disabled is true if the transport is declared to have no inbox.
+	disabled bool
+	// record is the time of the message's record, and oldest that of the transport's oldest record.
+	// Each is zero if there is no such record.
+	record, oldest time.Time
+}
+
+// evaluate returns the verdict for a failed message. NotHandled invites a retry, so it requires
+// evidence that a record would still exist.
+func evaluate(m queuescan.Message, e evidence) Finding {
+	unknown := func(reason string) Finding { return Finding{Verdict: Unknown, Reason: reason} }
+	sent := idTime(m.ID)
+	switch {
+	case m.Unreadable:
+		return Finding{Verdict: Unreadable}
+	case len(m.IDs) == 0:
+		return Finding{Verdict: NoID}
+	case m.ID == "":
+		return unknown("the id is ambiguous")
+	case m.FailedIn == "":
+		return unknown("no readable failure stamp")
+	case e.disabled:
+		return unknown("the transport has no inbox")
+	case !e.record.IsZero():
+		return Finding{Verdict: Handled, SkippedUntil: e.record.Add(e.retention).UTC()}
+	// Created restarts at each retry, so only the id can say when the message was first sent. An id
+	// that is younger than its row does not.
+	case sent.IsZero(), sent.Sub(earliest(e.now, m.Created)) > clockSkew:
+		return unknown("the record may be gone (first send time unknown)")
+	case e.now.Sub(sent) >= e.retention-clockSkew:
+		return unknown("the record may be gone (older than the retention)")
+	// An older record shows that the inbox was in use when the message was sent, and has not been
+	// emptied or purged that far since. Renewal cannot fake this, because it makes records younger.
+	case e.oldest.IsZero(), sent.Sub(e.oldest) < clockSkew:
+		return unknown("the record may be gone (older than the transport's records)")
+	}
+	return Finding{Verdict: NotHandled}
+}
+
+// idTime returns the time in a UUIDv7, or the zero time for any other id. It requires the hyphens,
+// because one in 64 of Symfony's random ids of 32 hexadecimal digits has the same version bits.
+func idTime(id string) time.Time {
+	var uuid pgtype.UUID
+	if uuid.Scan(id) != nil || uuid.String() != id || uuid.Bytes[6]>>4 != 7 || uuid.Bytes[8]>>6 != 2 {
+		return time.Time{}
+	}
+	return time.UnixMilli(int64(binary.BigEndian.Uint64(uuid.Bytes[:8]) >> 16)) // #nosec G115 -- 48 bits
+}

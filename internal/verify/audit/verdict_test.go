@@ -1,0 +1,63 @@
+package audit
+
+import (
+	"math"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/messaginginbox/operator/internal/broker/queuescan"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/symfony"
+)
+
+func TestEvaluate_RequiresEvidence(t *testing.T) {
+	t.Parallel()
+	const day = 24 * time.Hour
+	now := time.Date(2030, 1, 10, 0, 0, 0, 0, time.UTC)
+	sent := now.Add(-2 * day)
+	id := symfony.UUIDv7(sent)
+	type input struct {
+		queuescan.Message
+		evidence
+	}
+	for name, test := range map[string]struct {
+		change func(*input)
+		want   Verdict
+		reason string
+	}{
+		"all evidence":         {func(*input) {}, NotHandled, ""},
+		"no row time":          {func(i *input) { i.Created = time.Time{} }, NotHandled, ""},
+		"unlimited retention":  {func(i *input) { i.retention = math.MaxInt64 }, NotHandled, ""},
+		"record":               {func(i *input) { i.record = sent }, Handled, ""},
+		"record, random id":    {func(i *input) { i.record, i.ID = sent, "42" }, Handled, ""},
+		"record, no stamp":     {func(i *input) { i.record, i.FailedIn = sent, "" }, Unknown, "failure stamp"},
+		"record, no inbox":     {func(i *input) { i.record, i.disabled = sent, true }, Unknown, "no inbox"},
+		"unreadable":           {func(i *input) { i.Unreadable = true }, Unreadable, ""},
+		"no id":                {func(i *input) { i.ID, i.IDs = "", nil }, NoID, ""},
+		"only candidates":      {func(i *input) { i.ID = "" }, Unknown, "ambiguous"},
+		"random id like a v7":  {func(i *input) { i.ID = strings.ReplaceAll(id, "-", "") }, Unknown, "send time"},
+		"UUIDv4":               {func(i *input) { i.ID = id[:14] + "4" + id[15:] }, Unknown, "send time"},
+		"other UUID variant":   {func(i *input) { i.ID = id[:19] + "c" + id[20:] }, Unknown, "send time"},
+		"id younger than row":  {func(i *input) { i.Created = sent.Add(-time.Hour) }, Unknown, "send time"},
+		"id from the future":   {func(i *input) { i.now = sent.Add(-time.Hour) }, Unknown, "send time"},
+		"old, retried today":   {func(i *input) { i.ID = symfony.UUIDv7(now.Add(-8 * day)) }, Unknown, "retention"},
+		"about to expire":      {func(i *input) { i.retention = 2*day + time.Minute }, Unknown, "retention"},
+		"transport unrecorded": {func(i *input) { i.oldest = time.Time{} }, Unknown, "transport's records"},
+		"emptied since":        {func(i *input) { i.oldest = sent.Add(time.Hour) }, Unknown, "transport's records"},
+		"oldest within skew":   {func(i *input) { i.oldest = sent.Add(-time.Minute) }, Unknown, "transport's records"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			in := input{
+				queuescan.Message{ID: id, IDs: []string{id}, FailedIn: "async", Created: now},
+				evidence{now: now, retention: 7 * day, oldest: now.Add(-30 * day)},
+			}
+			test.change(&in)
+			got := evaluate(in.Message, in.evidence)
+			must.Equal(t, got.Verdict, test.want)
+			must.Contain(t, got.Reason, test.reason)
+			must.Equal(t, got.SkippedUntil.Equal(sent.Add(7*day)), test.want == Handled, "has the record's expiry")
+		})
+	}
+}
