@@ -74,7 +74,7 @@ func (d *demo) play(ctx context.Context, server *pgtest.Server, operator driver)
 			d.indent(manifest)
 			return operator.start(ctx, manifest)
 		}, 1, 1000},
-		{"Two more messages fail. The audit says which of the three is safe to retry.", func() error {
+		{"The audit says whether this message and two other failed ones were handled.", func() error {
 			return d.audit(ctx, server)
 		}, 1, 1000},
 		{"The next run deletes the other 999 expired records.", func() error {
@@ -122,10 +122,10 @@ func (d *demo) failOrder(ctx context.Context, server *pgtest.Server) error {
 
 // audit lists the shipped order with two messages that have no record, and then removes those two.
 func (d *demo) audit(ctx context.Context, server *pgtest.Server) error {
-	for _, age := range []time.Duration{2 * time.Hour, 90 * 24 * time.Hour} {
+	for _, age := range []time.Duration{48 * time.Hour, 90 * 24 * time.Hour} {
 		headers, body := symfony.FailedJSON(symfony.UUIDv7(time.Now().Add(-age)), "async")
-		err := server.Exec(ctx, database, fmt.Sprintf(`INSERT INTO messenger_messages (headers, body, queue_name)
-			VALUES ('%s', '%s', 'failed')`, headers, body))
+		err := server.Exec(ctx, database, fmt.Sprintf(`INSERT INTO messenger_messages (headers, body, queue_name, created_at)
+			VALUES ('%s', '%s', 'failed', now() AT TIME ZONE 'utc' - interval '%f hours')`, headers, body, age.Hours()))
 		if err != nil {
 			return err
 		}
