@@ -143,7 +143,7 @@ tests:
         summary: A waiting message of inbox shop/orders has no readable id.
         description: >-
           The record of the message in row 3 of queue failed cannot be renewed, so Symfony will delete it.
-          Find it with inbox audit --list, check the application's data, then retry or remove it.
+          If that is a work queue, set observe.queue on each failure transport and outbox; otherwise run inbox audit --list.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxmessageunreadable
 
 - name: a warning that holds deletion fires one alert

@@ -9,6 +9,7 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/plural"
+	"github.com/messaginginbox/operator/internal/pruner"
 )
 
 // checkBeforeRetry is the next step for a failed message that may have no record.
@@ -91,8 +92,7 @@ func unreadableMessages(scan *v1alpha1.ScanResult) *v1alpha1.Warning {
 	return &v1alpha1.Warning{
 		Reason: v1alpha1.ReasonUnreadableMessages, Subject: displayText(scan.FirstUnreadable),
 		Message: fmt.Sprintf("The scan found %s with no readable id, starting at %s. Symfony will delete the record of "+
-			"such a message, and the operator prunes no newer record while it waits. "+
-			"Check whether it was handled, then retry or remove it.",
-			plural.Count(scan.Unreadable, "message"), scan.FirstUnreadable),
+			"such a message, and the operator prunes no newer record while it waits. %s.",
+			plural.Count(scan.Unreadable, "message"), scan.FirstUnreadable, pruner.UnreadableAdvice),
 	}
 }

@@ -121,7 +121,8 @@ func TestUnreadableMessages_NamesRow(t *testing.T) {
 	scan := &v1alpha1.ScanResult{Problem: "unreadable", Unreadable: 2, FirstUnreadable: "row 7\x1b"}
 	must.Equal(t, warningsOf(r, WarningFacts{Scan: scan}), "UnreadableMessages")
 	must.Equal(t, strings.TrimSpace(r.Status.Warnings[0].Subject), "row 7")
-	must.Contain(t, r.Status.Warnings[0].Message, "2 messages", "row 7", "Symfony will delete")
+	must.Contain(t, r.Status.Warnings[0].Message, "2 messages", "row 7", "Symfony will delete", "observe.queue")
+	must.Equal(t, strings.Contains(r.Status.Warnings[0].Message, "remove"), false, "advises removal")
 }
 
 func TestBacklog_HoldsDeletionOnlyIfItCouldTakeTheRecord(t *testing.T) {

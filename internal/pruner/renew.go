@@ -49,6 +49,11 @@ type ScanReport struct {
 	Queues []queuescan.Queue `json:"queues,omitempty"`
 }
 
+// UnreadableAdvice is the next step for a message without a readable id. It does not suggest removal,
+// because the message may be a healthy one in an outbox or in a work queue.
+const UnreadableAdvice = "If that is a work queue, set observe.queue on each failure transport and outbox; " +
+	"otherwise run inbox audit --list"
+
 // staleSQL matches the records that are due for renewal: those of the ids $1 that are older than $2.
 // Adding a zero interval prevents the planner from using an index on the time, so that it uses the
 // unique key. The operands are a transport condition and the type of an id.
@@ -108,6 +113,7 @@ type renewer struct {
 	queues          queuescan.Summary
 	lastBatchDue    bool  // the previous batch renewed records
 	exceedsMaxAge   bool  // a message is older than Renewal.MaxAge
+	ignored         bool  // a work queue has a message without a readable id
 	stale           int64 // records that could not be renewed
 	unreadable      int64 // messages without a readable id that maxAge does not cover
 	firstUnreadable string
@@ -184,9 +190,11 @@ func (n *renewer) visit(ctx context.Context, m queuescan.Message) error {
 	renewal := n.options.Renewal
 	exceedsMaxAge := !m.Created.IsZero() && n.start.Sub(m.Created) > renewal.MaxAge
 	n.exceedsMaxAge = n.exceedsMaxAge || exceedsMaxAge
-	// The record of an unreadable message cannot be renewed. That is safe only while the retention
-	// covers the declared maxAge, and the message is within it.
-	if m.Unreadable && (renewal.Policy.Declared == 0 || exceedsMaxAge) {
+	// The record of an unreadable message cannot be renewed. That is safe in a work queue, where the
+	// window bounds its stay, or while the message is within a maxAge that the retention covers.
+	if m.Unreadable && m.InWorkQueue {
+		n.ignored = true
+	} else if m.Unreadable && (renewal.Policy.Declared == 0 || exceedsMaxAge) {
 		if n.unreadable++; n.unreadable == 1 {
 			n.firstUnreadable = fmt.Sprintf("row %.40s of queue %.60q in %.200s", m.Row, m.Queue, m.Source)
 		}
@@ -273,9 +281,8 @@ func (n *renewer) problem(scanErr error) string {
 		return fmt.Sprintf("%s of %s may be locked, or a trigger discards the UPDATE. "+
 			"Check the table's triggers if this persists", plural.Count(n.stale, "record"), n.table.name)
 	case n.unreadable > 0:
-		return fmt.Sprintf("it found %s with no readable id, starting at %s. "+
-			"Check whether each was handled, then retry or remove it",
-			plural.Count(n.unreadable, "message"), n.firstUnreadable)
+		return fmt.Sprintf("it found %s with no readable id, starting at %s. %s",
+			plural.Count(n.unreadable, "message"), n.firstUnreadable, UnreadableAdvice)
 	}
 	return ""
 }
@@ -288,7 +295,7 @@ func (n *renewer) advanceLease(ctx context.Context, sources []string) error {
 	advance := func(state redelivery.ScanState, now time.Time) redelivery.ScanState {
 		policy := renewal.Policy
 		next := policy.Advance(state, redelivery.Scan{
-			Start: n.start, End: now, ExceedsMaxAge: n.exceedsMaxAge, Unreadable: n.unreadable > 0,
+			Start: n.start, End: now, ExceedsMaxAge: n.exceedsMaxAge, Unreadable: n.unreadable > 0, Ignored: n.ignored,
 		})
 		if next.LastLate.After(state.LastLate) {
 			n.report.Scan.MissedDeadline = policy.Deadline(state, policy.ApplicationPeriod).Truncate(time.Second)

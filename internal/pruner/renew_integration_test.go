@@ -46,11 +46,13 @@ func (i *inbox) seedApplication() Options {
 	return i.renewalOptions()
 }
 
-func (i *inbox) renewalOptions() Options {
+func (i *inbox) renewalOptions() Options { return i.renewalOptionsFor("doctrine://default") }
+
+func (i *inbox) renewalOptionsFor(dsn string) Options {
 	pools := postgres.NewPools(postgres.PoolOptions{MaxConns: 1})
 	i.t.Cleanup(pools.Close)
 	config := connect.Config(i.t, i.url)
-	target := must.Get(probe.NewDoctrineTarget("failed", "doctrine://default", probe.Place{}, config, pools, "test")).Or(i.t)
+	target := must.Get(probe.NewDoctrineTarget("failed", dsn, probe.Place{}, config, pools, "test")).Or(i.t)
 	o := i.options()
 	o.Lease, o.Transports = blue, []string{"orders", "billing"}
 	o.Renewal = &Renewal{
@@ -213,6 +215,32 @@ func TestPrune_UnreadableMessageMeetsDeadlineButHoldsCutoff(t *testing.T) {
 	// The messages are redispatched to a broker, so that nothing contradicts maxAge any more.
 	i.exec("DELETE FROM messenger_messages")
 	i.expect(i.prune(o), ResultDone, ReasonHeld, 0)
+}
+
+func TestPrune_IgnoresUnreadableMessageInWorkQueue(t *testing.T) {
+	t.Parallel()
+	for name, test := range map[string]struct {
+		dsn        string
+		unreadable int64
+	}{
+		"failure queue is named":   {"doctrine://default?queue_name=failed", 0},
+		"failure queue is unnamed": {"doctrine://default", 1},
+		"row is in a named queue":  {"doctrine://default?queue_name=export", 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			i, _ := newApplication(t)
+			o := i.renewalOptionsFor(test.dsn)
+			o.Renewal.Policy.OneSnapshot, o.Renewal.Policy.UnseenLag = true, 3*day
+			i.exec(`INSERT INTO messenger_messages (headers, body, queue_name) VALUES ('[]', '{"order":1}', 'export')`)
+			i.scannedAgo(blue, time.Minute)
+			report := i.prune(o)
+			must.Equal(t, report.Scan.Unreadable, test.unreadable)
+			must.Equal(t, i.scanState().HoldUntil.IsZero(), test.unreadable == 0, "the cutoff is not on hold")
+			must.Equal(t, i.scanState().LastIgnored.IsZero(), test.unreadable > 0, "the lease has no ignored scan")
+			must.Equal(t, strings.Contains(report.Scan.Problem, "remove"), false, "advises removal")
+		})
+	}
 }
 
 func TestPrune_FallsBackToDeclaredMaxAge(t *testing.T) {

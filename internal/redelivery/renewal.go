@@ -54,6 +54,10 @@ func RequireWithRenewal(transports []Transport, scans Scans) Requirement {
 	}
 	r := requirementOf(windows)
 	r.Scans, r.inMemory = scans, inMemory
+	if scans.OneSnapshot {
+		scans.OneSnapshot = false
+		r.withoutSnapshot = RequireWithRenewal(transports, scans).Required
+	}
 	return r
 }
 
@@ -112,6 +116,8 @@ type RenewalPolicy struct {
 	Lag time.Duration `json:"lag,omitempty"`
 	// Hold is how long a message that a scan missed can remain outside the scanned queues.
 	Hold time.Duration `json:"hold,omitempty"`
+	// UnseenLag is what Lag would be without OneSnapshot. It is set only with OneSnapshot.
+	UnseenLag time.Duration `json:"unseenLag,omitempty"`
 	// Declared is the retention required without renewal, based on the declared maxAge. It is 0 if
 	// that retention is unbounded or exceeds the effective retention.
 	Declared time.Duration `json:"declared,omitempty"`
@@ -132,7 +138,16 @@ func (r Requirement) RenewalPolicy(marginPercent int64) RenewalPolicy {
 	if r.Scans.OneSnapshot { // a scan can miss only a copy in a worker's memory
 		inMemory, _ := Requirement{Bounded: true, Required: r.inMemory}.WithMargin(marginPercent)
 		p.Hold = min(p.Hold, inMemory)
+		unseen, _ := Requirement{Bounded: true, Required: r.withoutSnapshot}.WithMargin(marginPercent)
+		p.UnseenLag = unseen - p.Interval
 	}
+	return p
+}
+
+// withoutSnapshot returns the policy that would apply if scans did not read the work queues.
+func (p RenewalPolicy) withoutSnapshot() RenewalPolicy {
+	p.OneSnapshot, p.Lag = false, max(p.Lag, p.UnseenLag)
+	p.Hold = max(p.Hold, p.Lag-p.Threshold-p.Interval)
 	return p
 }
 
@@ -142,8 +157,12 @@ type Scan struct {
 	Start, End time.Time
 	// ExceedsMaxAge reports that the scan saw a message older than a declared maxAge.
 	ExceedsMaxAge bool
-	// Unreadable reports that the scan saw a message without a readable id that no maxAge covers.
+	// Unreadable reports that the scan saw a message without a readable id that no maxAge covers, in
+	// a queue that may be a failure queue or an outbox.
 	Unreadable bool
+	// Ignored reports that the scan saw a message without a readable id in a work queue. The window
+	// covers such a message like one in a queue that is not scanned.
+	Ignored bool
 }
 
 // Gap runs from the start of one scan to the end of the next, if that is longer than the interval.
@@ -167,6 +186,9 @@ type ScanState struct {
 	HoldUntil time.Time
 	// LastUnreadable is the start of the last scan with Scan.Unreadable.
 	LastUnreadable time.Time
+	// LastIgnored is the start of the last scan with Scan.Ignored, while that scan keeps the cutoff
+	// from relying on OneSnapshot.
+	LastIgnored time.Time
 	// LastLate is the start of the last scan that missed its deadline.
 	LastLate time.Time
 	// Gaps are the gaps that still affect the cutoff, oldest first.
@@ -178,6 +200,28 @@ func (p RenewalPolicy) Advance(state ScanState, scan Scan) ScanState {
 	if p.Lag == 0 {
 		return ScanState{}
 	}
+	if !p.OneSnapshot || !scan.Ignored && state.LastIgnored.IsZero() {
+		state.LastIgnored = time.Time{}
+		return p.advance(state, scan, p)
+	}
+	// The short hold of OneSnapshot relies on renewal in work queues. An ignored message is not renewed,
+	// and may have left a failure queue before the first scan, during a gap or between two scans.
+	unseen := p.withoutSnapshot()
+	if state.LastIgnored.IsZero() && !state.HoldUntil.IsZero() {
+		state.HoldUntil = later(state.HoldUntil, scan.End.Add(unseen.Hold))
+	}
+	if scan.Ignored || state.LastIgnored.After(scan.Start) { // The clock may have been set back.
+		state.LastIgnored = scan.Start
+	}
+	state = unseen.advance(state, scan, p)
+	if state.HoldUntil.IsZero() && state.LastIgnored.Before(unseen.earliestDeparture(state)) {
+		state.LastIgnored = time.Time{}
+	}
+	return state
+}
+
+// advance applies the rules of p. published is the policy whose deadline the scan had to meet.
+func (p RenewalPolicy) advance(state ScanState, scan Scan, published RenewalPolicy) ScanState {
 	// An unreadable message may have stayed in its queue until just before the next scan.
 	hold := state.LastScan.IsZero() || scan.Unreadable || !state.LastUnreadable.Before(state.LastScan)
 	state.Gaps = slices.Clone(state.Gaps)
@@ -188,7 +232,7 @@ func (p RenewalPolicy) Advance(state ScanState, scan Scan) ScanState {
 		state.Gaps = slices.DeleteFunc(state.Gaps, func(g Gap) bool { return g.End.After(scan.End) })
 		state.LastUnreadable, state.LastLate = earlier(state.LastUnreadable, scan.Start), earlier(state.LastLate, scan.Start)
 	case scan.End.Sub(state.LastScan) > p.Interval:
-		if p.ApplicationPeriod > 0 && scan.End.After(p.Deadline(state, p.ApplicationPeriod)) {
+		if p.ApplicationPeriod > 0 && scan.End.After(published.Deadline(state, p.ApplicationPeriod)) {
 			state.LastLate = scan.Start
 		}
 		state.Gaps = append(state.Gaps, Gap{Start: state.LastScan, End: scan.End, Length: scan.End.Sub(state.LastScan)})
@@ -286,7 +330,8 @@ func (p RenewalPolicy) Deadline(state ScanState, applicationPeriod time.Duration
 	// then, and for one more scan, a record can be as old as both that gap and an earlier one.
 	earlierGap := p.Interval
 	for _, g := range state.Gaps {
-		if !g.Start.Before(state.LastLate) {
+		onlyForIgnored := p.OneSnapshot && !g.End.After(p.earliestDeparture(state))
+		if !g.Start.Before(state.LastLate) && !onlyForIgnored {
 			earlierGap = max(earlierGap, g.Length)
 		}
 	}

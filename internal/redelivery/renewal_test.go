@@ -40,6 +40,11 @@ func (s ScanState) unreadableAt(hours time.Duration) ScanState {
 	return s
 }
 
+func (s ScanState) ignoredAt(hours time.Duration) ScanState {
+	s.LastIgnored = atHour(hours)
+	return s
+}
+
 func (s ScanState) lateAt(hours time.Duration) ScanState {
 	s.LastLate = atHour(hours)
 	return s
@@ -115,15 +120,16 @@ func TestRequire_CountsFailureQueueOfUncoveredTransport(t *testing.T) {
 func TestRenewalPolicy_Durations(t *testing.T) {
 	for name, test := range map[string]struct {
 		bounded, oneSnapshot bool
-		lag, hold            time.Duration
+		lag, hold, unseenLag time.Duration
 	}{
-		"unbounded":       {false, false, 0, 0},
-		"separate queues": {true, false, 108 * hour, 94 * hour},
-		"one snapshot":    {true, true, 108 * hour, 66 * time.Minute},
+		"unbounded":       {false, false, 0, 0, 0},
+		"separate queues": {true, false, 108 * hour, 94 * hour, 0},
+		"one snapshot":    {true, true, 108 * hour, 66 * time.Minute, 130 * hour},
 	} {
 		scans := Scans{Interval: 2 * hour, Threshold: 12 * hour, OneSnapshot: test.oneSnapshot}
-		r := Requirement{Bounded: test.bounded, Required: 100 * hour, Scans: scans, inMemory: hour}
+		r := Requirement{Bounded: test.bounded, Required: 100 * hour, Scans: scans, inMemory: hour, withoutSnapshot: 120 * hour}
 		want := RenewalPolicy{Interval: 2 * hour, Threshold: 12 * hour, OneSnapshot: test.oneSnapshot, Lag: test.lag, Hold: test.hold}
+		want.UnseenLag = test.unseenLag
 		must.Equal(t, r.RenewalPolicy(10), want, name)
 	}
 }
@@ -174,6 +180,29 @@ func TestAdvance(t *testing.T) {
 		must.Equal(t, fmt.Sprint(p.Advance(test.before, scan)), fmt.Sprint(test.want), name)
 		must.Equal(t, fmt.Sprint(RenewalPolicy{}.Advance(test.before, scan)), fmt.Sprint(ScanState{}), name+", unbounded")
 	}
+}
+
+// Every scan runs from hour 200 to hour 201. Without the snapshot, the lag is 60 and the hold 40 hours.
+func TestAdvance_IgnoredMessageSuspendsOneSnapshot(t *testing.T) {
+	p := testPolicy()
+	p.OneSnapshot, p.Hold, p.UnseenLag = true, hour, 60*hour
+	for name, test := range map[string]struct {
+		ignored      bool
+		before, want ScanState
+	}{
+		"regular scan":        {true, scanState(199, 149, 0), scanState(200, 140, 0).ignoredAt(200)},
+		"first scan":          {true, ScanState{}, scanState(200, 0, 241).ignoredAt(200)},
+		"during a short hold": {true, scanState(199, 0, 200), scanState(200, 0, 241).ignoredAt(200)},
+		"during a long hold":  {true, scanState(199, 0, 210).ignoredAt(199), scanState(200, 0, 210).ignoredAt(200)},
+		"gap":                 {true, scanState(191, 141, 0), scanState(200, 130, 0).withGaps(191, 201).ignoredAt(200)},
+		"recently ignored":    {false, scanState(199, 139, 0).ignoredAt(160), scanState(200, 140, 0).ignoredAt(160)},
+		"ignored long ago":    {false, scanState(199, 139, 0).ignoredAt(159), scanState(200, 140, 0)},
+	} {
+		got := p.Advance(test.before, Scan{Start: atHour(200), End: atHour(201), Ignored: test.ignored})
+		must.Equal(t, fmt.Sprint(got), fmt.Sprint(test.want), name)
+	}
+	regular := scanState(200, 140, 0).ignoredAt(200)
+	must.Equal(t, p.Deadline(regular.withGaps(130, 180), 168*hour), p.Deadline(regular, 168*hour), "deadline after a gap")
 }
 
 func TestAdvance_JoinsShortestGaps(t *testing.T) {

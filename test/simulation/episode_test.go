@@ -36,6 +36,11 @@ type deployment struct {
 	honorsMaxAge bool
 	// unreadable hides the message's id from scans, so that its record is never renewed.
 	unreadable bool
+	// namesQueues lets scans tell work queues from the others, and so ignore an unreadable message in a
+	// work queue. The message must then obey the declared limits there, as in an unscanned queue.
+	namesQueues bool
+	// ignoredOdds adds other messages: a scan ignores one with probability 1/ignoredOdds. If 0, none exist.
+	ignoredOdds int
 	// resumes returns the first time from the given one at which scans are scheduled. If nil, scans
 	// are always scheduled and outages are random.
 	resumes func(time.Duration) time.Duration
@@ -74,6 +79,7 @@ type episode struct {
 
 	transport    string
 	visibleSince time.Duration // never while the copy is outside the scanned queues
+	inTableSince time.Duration // like visibleSince, but includes the work queues of one snapshot
 	seen         bool          // a scan saw the copy since visibleSince
 	used         allowances
 }
@@ -91,7 +97,7 @@ type allowances struct {
 var unused = allowances{maxAgeEnd: never, lastDelivery: never}
 
 func runEpisode(d deployment, seed uint64) *episode {
-	e := &episode{deployment: d, Random: NewRandom(seed), visibleSince: never, used: unused}
+	e := &episode{deployment: d, Random: NewRandom(seed), visibleSince: never, inTableSince: never, used: unused}
 	if e.oneIn(2) {
 		e.maxDelayRate = 1
 	}
@@ -146,13 +152,16 @@ func (e *episode) travel(route Route) bool {
 func (e *episode) visit(s *hop) {
 	e.transport = s.name
 	e.logEvent("arrives")
+	if e.scans.OneSnapshot {
+		e.inTableSince = min(e.inTableSince, e.now)
+	}
 	switch {
-	case !e.scanned[s.name]:
+	case !e.scanned[s.name], e.ignored() && !s.failure && !s.relays:
 		e.visibleSince, e.seen = never, false
-	case !e.scans.OneSnapshot || e.visibleSince == never:
+	case !e.alwaysSeen() || e.visibleSince == never:
 		e.visibleSince, e.seen = e.now, false
 	}
-	if e.scanned[s.name] && !e.honorsMaxAge && (s.failure || e.scans.OneSnapshot) {
+	if e.scanned[s.name] && !e.honorsMaxAge && (s.failure || e.alwaysSeen()) {
 		e.stayUnbounded()
 		e.countUnseenStay()
 		return
@@ -175,6 +184,12 @@ func (e *episode) visit(s *hop) {
 	e.used.downtime += downtime
 	e.wait(downtime)
 }
+
+// ignored reports whether scans ignore the copy while it is in a work queue.
+func (e *episode) ignored() bool { return e.unreadable && e.namesQueues }
+
+// alwaysSeen reports whether scans account for the copy in every queue.
+func (e *episode) alwaysSeen() bool { return e.scans.OneSnapshot && !e.ignored() }
 
 func (e *episode) failDeliveries(s *hop) {
 	for range s.lostAcks {
@@ -207,7 +222,7 @@ func (e *episode) stayUnbounded() {
 // countUnseenStay applies the assumption that only one stay that no scan saw is longer than the
 // interval. A second one must end in the last delivery.
 func (e *episode) countUnseenStay() {
-	if e.seen || e.scans.OneSnapshot || e.now-e.visibleSince <= e.scans.Interval {
+	if e.seen || e.alwaysSeen() || e.now-e.visibleSince <= e.scans.Interval {
 		return
 	}
 	if e.used.longUnseenStay {
@@ -219,7 +234,7 @@ func (e *episode) countUnseenStay() {
 // holdInMemory leaves the only copy with a worker, after another worker acknowledged the message.
 func (e *episode) holdInMemory(route Route) {
 	e.logEvent("is only in a worker's memory")
-	e.visibleSince, e.seen, e.used.inMemory = never, false, true
+	e.visibleSince, e.inTableSince, e.seen, e.used.inMemory = never, never, false, true
 	if s := route.handlers; s.brokered && !s.opaque {
 		e.wait(e.upTo(2 * s.handlerTime))
 	}
@@ -227,7 +242,7 @@ func (e *episode) holdInMemory(route Route) {
 
 // redispatch reports whether the documented limits allow a redispatch, and if so performs it.
 func (e *episode) redispatch() bool {
-	if e.used.maxAgeEnd == never && !e.seen && !e.scans.OneSnapshot {
+	if e.used.maxAgeEnd == never && !e.seen && !e.alwaysSeen() {
 		if e.used.unseenRedispatch {
 			return false
 		}
@@ -278,6 +293,8 @@ func (e *episode) deleteExpired() {
 func (e *episode) completeScan() {
 	scan := redelivery.Scan{Start: epoch.Add(e.scanStart), End: epoch.Add(e.scanEnd)}
 	stale := e.scanStart - e.scans.Threshold
+	scan.Ignored = e.ignored() && e.inTableSince <= e.scanStart && e.visibleSince > e.scanStart ||
+		e.ignoredOdds > 0 && e.oneIn(e.ignoredOdds)
 	if e.visibleSince <= e.scanStart && e.now <= e.used.lastDelivery {
 		e.seen = true
 		if !e.honorsMaxAge {
@@ -302,9 +319,13 @@ func (e *episode) completeScan() {
 // checkProgress requires the cutoff to trail by at most the window after regular scans. Otherwise it
 // may also trail by two gaps.
 func (e *episode) checkProgress() {
-	trail, since := e.required, e.regularSince
-	if e.scanStart-since < e.required {
-		trail, since = e.required+2*e.longestGap, e.firstScan
+	window := e.required
+	if e.namesQueues {
+		window = max(window, e.policy.UnseenLag+e.policy.Interval)
+	}
+	trail, since := window, e.regularSince
+	if e.scanStart-since < window {
+		trail, since = window+2*e.longestGap, e.firstScan
 	}
 	if !e.state.LastUnreadable.IsZero() {
 		since = max(since, e.state.LastUnreadable.Sub(epoch)+2*e.longestGap)

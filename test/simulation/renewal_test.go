@@ -82,6 +82,22 @@ func TestRenewal_KeepsNeededRecords(t *testing.T) {
 	})
 }
 
+// Scans ignore unreadable messages in work queues: the simulated one, others, or both. Every episode
+// also checks that the safe cutoff keeps advancing.
+func TestRenewal_IgnoresUnreadableMessagesInWorkQueues(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		d, seed := drawDeployment(t), rapid.Uint64().Draw(t, "seed")
+		d.retention, d.namesQueues = 0, true
+		d.unreadable = rapid.IntRange(0, 3).Draw(t, "unreadable") < 3
+		d.ignoredOdds = rapid.SampledFrom([]int{0, 1, 10}).Draw(t, "ignoredOdds")
+		for i := range uint64(episodesPerDeployment) {
+			if e := runEpisode(d, seed+i); e.violation != "" {
+				t.Fatal(e)
+			}
+		}
+	})
+}
+
 // Random topologies rarely combine a long downtime on one route with long retries on another.
 func TestRenewal_CoversDowntimeBeforeRedispatch(t *testing.T) {
 	d := deployment{
@@ -161,6 +177,31 @@ var missingRules = map[string]struct {
 				s.SafeCutoff = scan.Start.Add(-max(p.Lag, p.Declared))
 			}
 			return s
+		}
+	}},
+	"one snapshot is trusted despite an ignored message": {pruned, func(d *deployment) {
+		d.unreadable, d.namesQueues = true, true
+		d.advance = func(p redelivery.RenewalPolicy, s redelivery.ScanState, scan redelivery.Scan) redelivery.ScanState {
+			// Only withhold the cutoff for a window after an unreadable message in a failure queue.
+			recent := scan.Start.Sub(s.LastUnreadable) < p.Lag
+			scan.Unreadable, scan.Ignored = scan.Unreadable || scan.Ignored && recent, false
+			return p.Advance(s, scan)
+		}
+	}},
+	"a message is ignored as soon as it leaves the failure queue": {pruned, func(d *deployment) {
+		d.unreadable, d.namesQueues = true, true
+		d.advance = func(p redelivery.RenewalPolicy, s redelivery.ScanState, scan redelivery.Scan) redelivery.ScanState {
+			if scan.Ignored && !s.LastUnreadable.IsZero() {
+				s.LastUnreadable, s.HoldUntil = time.Time{}, time.Time{}
+			}
+			return p.Advance(s, scan)
+		}
+	}},
+	"an ignored message stops the cutoff": {stalled, func(d *deployment) {
+		d.namesQueues, d.ignoredOdds = true, 1
+		d.advance = func(p redelivery.RenewalPolicy, s redelivery.ScanState, scan redelivery.Scan) redelivery.ScanState {
+			s.LastIgnored = time.Time{}
+			return p.Advance(s, scan)
 		}
 	}},
 	"no hold for a new resource": {pruned, func(d *deployment) {

@@ -84,7 +84,7 @@ spec:
           `messaginginbox_warning{cluster=%q,namespace=%q,exported_namespace=%q,name=%q,reason=%q,subject!=""}`
           $labels.cluster $labels.namespace $labels.exported_namespace $labels.name $labels.reason | query
           }} in {{ . | first | label "subject" }}{{ end }} cannot be renewed, so Symfony will delete it.
-          Find it with inbox audit --list, check the application's data, then retry or remove it.
+          If that is a work queue, set observe.queue on each failure transport and outbox; otherwise run inbox audit --list.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxmessageunreadable
     - alert: InboxFailedMessageOld
       # The records of a scanned queue are renewed, so it needs no early warning. Once an unscanned

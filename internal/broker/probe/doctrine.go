@@ -55,6 +55,9 @@ func (t Target) DoctrineTable() (table pgx.Identifier, queueName string) {
 	return strings.SplitN(name, ".", 2), cmp.Or(t.Place.Queue, t.option("queue_name", "default"))
 }
 
+// NamesQueue reports whether the spec or the DSN states the queue name of a Doctrine transport.
+func (t Target) NamesQueue() bool { return t.Place.Queue != "" || t.option("queue_name", "") != "" }
+
 // SameTable reports whether two targets are known to use the same Doctrine table. It compares all
 // connection settings, because a URL's options can select another schema or server.
 func (t Target) SameTable(other Target) bool {

@@ -31,6 +31,9 @@ type Message struct {
 	IDs []string
 	// Unreadable reports that the message may have an id that is not in IDs.
 	Unreadable bool
+	// InWorkQueue reports that Queue is known not to be the queue of a target, because every target
+	// in the message's table names another queue.
+	InWorkQueue bool
 
 	// Only ScanDetails sets the following fields.
 
@@ -78,7 +81,9 @@ func scanAll(ctx context.Context, targets []probe.Target, details bool, visit fu
 			scan = scanTable
 		}
 		var visitErr error
+		names := queueNames(targets, target)
 		source, err := scan(ctx, target, details, func(m Message) error {
+			m.InWorkQueue = names != nil && !slices.Contains(names, m.Queue)
 			visitErr = visit(m)
 			return visitErr
 		})
@@ -92,4 +97,20 @@ func scanAll(ctx context.Context, targets []probe.Target, details bool, visit fu
 		sources = append(sources, source)
 	}
 	return sources, firstErr
+}
+
+// queueNames returns the queues of the targets that share a Doctrine table with table. It returns nil
+// if one of them does not name its queue, because Symfony's default would be a guess.
+func queueNames(targets []probe.Target, table probe.Target) (names []string) {
+	for _, target := range targets {
+		if !target.SameTable(table) {
+			continue
+		}
+		if !target.NamesQueue() {
+			return nil
+		}
+		_, name := target.DoctrineTable()
+		names = append(names, name)
+	}
+	return names
 }

@@ -46,7 +46,7 @@ func newTable(t *testing.T, messages ...[2]string) (probe.Target, *pgx.Conn) {
 }
 
 // doctrineTarget returns the queue "failed" of a database.
-func doctrineTarget(t *testing.T, url string) probe.Target {
+func doctrineTarget(t testing.TB, url string) probe.Target {
 	t.Helper()
 	pools := postgres.NewPools(postgres.PoolOptions{MaxConns: 1})
 	t.Cleanup(pools.Close)

@@ -128,6 +128,7 @@ func (s Set) scanState(id, scope string) redelivery.ScanState {
 		HoldUntil:      at(fieldHoldUntil, 0),
 		LastUnreadable: at(fieldLastUnreadable, 0),
 		LastLate:       at(fieldLastLate, 0),
+		LastIgnored:    at(fieldLastIgnored, 0),
 	}
 	for i := 0; !at(fieldGapEnd, i).IsZero(); i++ {
 		state.Gaps = append(state.Gaps, redelivery.Gap{

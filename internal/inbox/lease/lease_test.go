@@ -54,7 +54,9 @@ func TestRow_RoundsTowardsKeepingRecords(t *testing.T) {
 	fraction := noon.Add(time.Second / 2)
 	for _, test := range []struct{ at, down, up time.Time }{{}, {noon, noon, noon}, {fraction, noon, noon.Add(time.Second)}} {
 		state := func(start, end time.Time, length time.Duration) redelivery.ScanState {
-			s := redelivery.ScanState{LastScan: start, SafeCutoff: start, HoldUntil: end, LastUnreadable: start, LastLate: start}
+			s := redelivery.ScanState{
+				LastScan: start, SafeCutoff: start, HoldUntil: end, LastUnreadable: start, LastLate: start, LastIgnored: start,
+			}
 			if !start.IsZero() {
 				s.Gaps = []redelivery.Gap{{Start: start.Add(-day), End: end, Length: day}, {Start: start, End: end, Length: length}}
 			}

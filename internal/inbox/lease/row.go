@@ -21,7 +21,7 @@ import (
 // was last written, always in UTC.
 const (
 	prefix     = "1b0"
-	rowPattern = "^" + prefix + "([1-9a])([0-9a-f]{12})([0-9a-f]{6})([0-9a-f]{10})$"
+	rowPattern = "^" + prefix + "([1-9ab])([0-9a-f]{12})([0-9a-f]{6})([0-9a-f]{10})$"
 
 	fieldRetention  = "1" // seconds (8) and scope (4); one row per transport
 	fieldScanned    = "2" // digest of the scanned sources (8) and scope (4)
@@ -34,6 +34,7 @@ const (
 	fieldGapStart       = "8" // three rows per gap, with the gap's index as the transport digest
 	fieldGapEnd         = "9"
 	fieldGapLength      = "a" // seconds
+	fieldLastIgnored    = "b" // Unix time
 
 	noTransport      = "000000"
 	noScope          = "0000"
@@ -120,6 +121,7 @@ func scanRows(id, scope string, sources []string, state redelivery.ScanState) []
 		field(fieldHoldUntil, 0, state.HoldUntil.Add(up)),
 		field(fieldLastUnreadable, 0, state.LastUnreadable),
 		field(fieldLastLate, 0, state.LastLate),
+		field(fieldLastIgnored, 0, state.LastIgnored),
 	}
 	for i, gap := range state.Gaps {
 		rows = append(rows, field(fieldGapStart, i, gap.Start), field(fieldGapEnd, i, gap.End.Add(up)),
