@@ -137,8 +137,10 @@ func (r *reading) readHeaders(headers []byte) {
 			return
 		}
 		var value string
-		if json.Unmarshal(raw, &value) != nil && string(raw) != "null" {
-			value = string(raw)
+		if json.Unmarshal(raw, &value) != nil {
+			var number json.Number
+			_ = json.Unmarshal(raw, &number) // a value of another type stays empty
+			value = number.String()
 		}
 		name, _ := token.(string)
 		r.readHeader(name, value)

@@ -140,6 +140,7 @@ func TestIdentify_DistinguishesAbsentFromUnreadableID(t *testing.T) {
 		"opaque reference":                     {"[]", "order-5", true},
 		"claim check":                          {`{"X-Message-Stamp-A\\ClaimCheckStamp":"[{}]"}`, "{}", true},
 		"undecodable opaque message":           {"[]", symfony.Undecoded("opaque"), true},
+		"id header with an object":             {`{"message_id":{"a":"b"}}`, "{}", true},
 		"id with a NUL":                        {`{"message_id":"a\u0000b"}`, "{}", true},
 	} {
 		ids, unreadable := identify(test.headers, test.body)
