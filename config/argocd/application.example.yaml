@@ -1,5 +1,6 @@
-# Deploys an application with Argo CD. To start the workers after the inbox is Ready, annotate the
-# MessagingInbox with argocd.argoproj.io/sync-wave: "-1", and its Secret with "-2".
+# Deploys an application with Argo CD. To start the workers after the inbox is Ready, set the
+# annotation argocd.argoproj.io/sync-wave to "-3" on the Secret, "-2" on the migration's Job (a Sync
+# hook) and "-1" on the MessagingInbox.
 apiVersion: argoproj.io/v1alpha1
 kind: Application
 metadata:

@@ -1,5 +1,22 @@
-# Deploys an application's workers only after its MessagingInbox is Ready. Copy this file for each
-# application and change the names and paths.
+# Deploys an application in order: its migrations, its MessagingInbox, and its workers once the inbox
+# is Ready. Copy this file for each application and change the names and paths.
+#
+# The namespace, the Secret and the migration's Job. They must not depend on the inbox, which waits
+# for the table that the migration creates.
+apiVersion: kustomize.toolkit.fluxcd.io/v1
+kind: Kustomization
+metadata:
+  name: shop-database
+  namespace: flux-system
+spec:
+  sourceRef: {kind: GitRepository, name: flux-system}
+  path: ./apps/shop/database
+  interval: 10m
+  retryInterval: 1m
+  timeout: 5m
+  prune: true
+  wait: true
+---
 apiVersion: kustomize.toolkit.fluxcd.io/v1
 kind: Kustomization
 metadata:
@@ -8,6 +25,7 @@ metadata:
 spec:
   dependsOn:
   - name: messaging-inbox-operator
+  - name: shop-database
   sourceRef: {kind: GitRepository, name: flux-system}
   path: ./apps/shop/inbox
   interval: 10m

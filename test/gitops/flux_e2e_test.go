@@ -3,6 +3,7 @@
 package gitops
 
 import (
+	"crypto/rand"
 	"fmt"
 	"os"
 	"strings"
@@ -20,6 +21,7 @@ import (
 // Objects, as kubectl arguments.
 const (
 	operatorSync = "-n flux-system kustomization/messaging-inbox-operator"
+	databaseSync = "-n flux-system kustomization/shop-database"
 	inboxSync    = "-n flux-system kustomization/shop-inbox"
 	workersSync  = "-n flux-system kustomization/shop-workers"
 	manager      = "-n " + environment.Namespace + " deployment/messaging-inbox-manager"
@@ -35,10 +37,28 @@ metadata: {name: shop, namespace: shop}
 spec:
   database:
     secretRef: {name: database}
+  schema: {policy: Observe}
   transports:
   - {name: async, type: doctrine, failureTransport: failed}
   - {name: failed, type: doctrine, inbox: false}
   %s
+`
+
+// The node has no PHP image, so the test runs the migration's SQL while this Job waits for a node
+// label. The Job then runs a command of the operator's image that exits with 0.
+const migrationManifest = `apiVersion: batch/v1
+kind: Job
+metadata:
+  name: migration
+  namespace: shop
+  annotations: {kustomize.toolkit.fluxcd.io/force: enabled}
+spec:
+  template:
+    spec:
+      restartPolicy: Never
+      nodeSelector: {migration: %q}
+      containers:
+      - {name: migration, image: %q, imagePullPolicy: IfNotPresent, args: [version]}
 `
 
 // Only the rollout matters here, so the workers run the local node's pause image.
@@ -70,6 +90,7 @@ func TestFlux_Rollout(t *testing.T) {
 		}
 	}
 	step("installs the operator", c.testInstall)
+	step("inbox waits for the migration", c.testMigration)
 	step("workers wait for the inbox", c.testOrder)
 	step("no drift", c.testNoDrift)
 	step("unsafe commit stops the rollout", c.testUnsafeCommit)
@@ -88,18 +109,36 @@ func (c *cluster) testInstall(t *testing.T) {
 	must.Equal(t, c.get(t, manager, "{.status.readyReplicas}"), "1")
 }
 
-// testOrder stops the operator, because Flux must also wait for an inbox that has no status yet.
-func (c *cluster) testOrder(t *testing.T) {
+// testMigration stops the operator, so that the migration has to finish without a Ready inbox.
+func (c *cluster) testMigration(t *testing.T) {
+	label, image := rand.Text(), c.get(t, manager, "{.spec.template.spec.containers[0].image}")
+	c.write(t, "apps/shop/database/migration.yaml", fmt.Sprintf(migrationManifest, label, image))
+	c.git(t, "add", ".")
+	c.git(t, "commit", "-m", "migration")
+	c.awaitSynced(t, operatorSync) // A later sync would restart the operator.
 	c.kubectl(t, "scale --replicas=0 "+manager)
 	c.await(t, "-n "+environment.Namespace+" pods", "{.items}", "[]")
 	c.kubectl(t, "apply -f ../../config/flux/application.yaml")
+	c.await(t, databaseSync, conditionField("Healthy", "status"), "Unknown")
+	c.await(t, inboxSync, conditionField("Ready", "reason"), "DependencyNotReady")
+	must.Equal(t, c.kubectl(t, "get --ignore-not-found "+shopInbox), "")
+
+	// Like a Doctrine migration, these statements fail if the table exists.
+	must.Succeed(t, c.Postgres.Exec(t.Context(), "shop", symfony.InboxTable))
+	must.Succeed(t, c.Postgres.Exec(t.Context(), "shop", symfony.InboxIndex))
+	c.kubectl(t, "label nodes --all --overwrite migration="+label)
+	c.awaitSynced(t, databaseSync)
+}
+
+// testOrder starts with the operator stopped, because Flux must also wait for an inbox that has no
+// status yet.
+func (c *cluster) testOrder(t *testing.T) {
 	c.await(t, inboxSync, conditionField("Healthy", "status"), "Unknown")
 	c.requireWorkersBlocked(t)
 	must.Equal(t, c.kubectl(t, "get --ignore-not-found "+shopWorkers), "")
 
 	c.kubectl(t, "scale --replicas=1 "+manager)
 	c.awaitRollout(t, "v1")
-	must.Equal(t, pgtest.ValueAt[bool](t, c.Postgres.URL("shop"), "SELECT to_regclass('messenger_inbox') IS NOT NULL"), true)
 }
 
 func (c *cluster) testNoDrift(t *testing.T) {
