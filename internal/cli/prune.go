@@ -85,6 +85,7 @@ func (p *pruneFlags) run(command *cobra.Command) error {
 	// The scan's errors come first, so that they decide the exit code.
 	err = errors.Join(scanError(scan), lateError(report.Scan), jobrun.PruneError(report, err))
 	if p.output == outputJSON {
+		report = withScanOutcome(report)
 		return errors.Join(jobrun.Publish(command.OutOrStdout(), "", report), err)
 	}
 	outcome := fmt.Sprintf("%s (%s)", report.Result, report.Reason) // report.Message is printed as part of err.
@@ -92,6 +93,8 @@ func (p *pruneFlags) run(command *cobra.Command) error {
 		outcome = "Done: "
 		if scanError(scan) != nil {
 			outcome = "Incomplete: "
+		} else if lateError(report.Scan) != nil {
+			outcome = "Overdue: "
 		}
 		outcome += strings.TrimSuffix(report.Message, ".")
 	}
@@ -112,6 +115,20 @@ func (p *pruneFlags) prune(command *cobra.Command, inbox *v1alpha1.MessagingInbo
 	progress := jobrun.NewProgressPrinter(command.ErrOrStderr())
 	defer progress.Finish()
 	return plan.Execute(ctx, env, progress.Show)
+}
+
+// withScanOutcome turns a Done report into a Failed one if its scan makes the command fail. A Job's
+// report stays Done in that case, because the operator evaluates the scan separately.
+func withScanOutcome(report pruner.Report) pruner.Report {
+	reason, err := v1alpha1.ReasonRenewalIncomplete, scanError(conditions.ScanResult(report.Scan))
+	if err == nil {
+		reason, err = v1alpha1.ReasonRenewalOverdue, lateError(report.Scan)
+	}
+	if err != nil && report.Result == pruner.ResultDone {
+		report.Result, report.Reason = pruner.ResultFailed, reason
+		report.Message = fmt.Sprintf("The run failed: %s. %s", strings.TrimSuffix(err.Error(), "."), report.Message)
+	}
+	return report
 }
 
 // scanText formats a scan as whole lines. It returns "" for nil.

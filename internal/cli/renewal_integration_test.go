@@ -154,6 +154,7 @@ func TestPrune_DeletesFromCronAndFailsAfterMissedDeadline(t *testing.T) {
 		report := pruneWith(t, url, spec).must(t, want.code, want.text...).report(t)
 		must.Equal(t, report.Scan.RecordsRenewed, 1, days)
 		must.Equal(t, report.RowsDeleted, 999, days)
+		must.Equal(t, report.Result == pruner.ResultDone, want.code == exitDone, days, report.Result)
 	}
 }
 
@@ -215,7 +216,8 @@ func TestPrune_FailsOnIncompleteScan(t *testing.T) {
 	t.Parallel()
 	url := seedInbox(t, pgtest.Shared(t).NewDatabase(t))
 	local, remote := withFailureQueue(inInboxDatabase), withFailureQueue(inRedis)
-	pruneWith(t, url, local).must(t, exitFailure, "incomplete", "messenger_messages")
+	pruneWith(t, url, local).must(t, exitFailure, "incomplete", "messenger_messages",
+		`"result":"Failed","reason":"RenewalIncomplete"`)
 	text := finish(t, command(url, "prune", "-f", writeManifest(t, local)), nil).must(t, exitFailure, "\nIncomplete: ")
 	must.Equal(t, strings.Count(text.stdout+text.stderr, "has no table"), 1, "mentions of the problem")
 	pruneWith(t, url, remote).must(t, exitFailure, "INBOX_QUEUE_FAILED_URL is empty")
