@@ -17,7 +17,7 @@ const (
 	TransportMongoDB    TransportType = "mongodb"
 	TransportAmpSQL     TransportType = "ampSQL" // amp-postgres, amp-mysql and amp-sqlite
 	TransportSync       TransportType = "sync"
-	TransportInMemory   TransportType = "inMemory"
+	TransportInMemory   TransportType = "inMemory" // in-memory and schedule
 	TransportCustom     TransportType = "custom"
 )
 

@@ -59,7 +59,11 @@ func newImportCommand() *cobra.Command {
 		Use:   "import [FILE...] [--project DIR]",
 		Short: "Generate a manifest from Symfony's configuration",
 		Long: `Prints a MessagingInbox manifest for a Symfony application. The manifest contains no credentials.
-Facts that only you know become TODO comments, and are also listed on standard error.` + symfonyInputHelp,
+Facts that only you know become TODO comments, and are also listed on standard error.
+
+The errors of inbox lint also go to standard error. They concern the application and not the
+manifest, so the exit code stays 0; use inbox lint to fail a pipeline. Exit code 1 means that there
+is no manifest to apply.` + symfonyInputHelp,
 		Example: `  inbox import --project . --console --secret shop-env > inbox.yaml
   bin/console debug:config messenger --env=prod | inbox import - --project . > inbox.yaml`,
 		RunE: func(command *cobra.Command, files []string) error {
@@ -77,9 +81,10 @@ Facts that only you know become TODO comments, and are also listed on standard e
 			}
 			if result.Unsupported == nil {
 				command.PrintErr(result.Messages())
+				err = printImportFindings(command, config)
 			}
-			_, err = command.OutOrStdout().Write(content)
-			return errors.Join(err, result.Unsupported)
+			_, writeErr := command.OutOrStdout().Write(content)
+			return errors.Join(err, writeErr, result.Unsupported)
 		},
 	}
 	flags.add(command)
@@ -89,6 +94,16 @@ Facts that only you know become TODO comments, and are also listed on standard e
 	command.Flags().StringVar(&options.SecretKey, "secret-key", "", "key of the URL in that Secret (default: detected)")
 	command.Flags().StringVar(&options.Transport, "transport", "", "import this transport's inbox table, if there are several")
 	return command
+}
+
+// printImportFindings prints the findings of lint that a user must see before deploying the manifest.
+func printImportFindings(command *cobra.Command, config *messenger.Configuration) error {
+	report, err := lint.Run(config, nil, nil)
+	if report = report.ForImport(); len(report.Findings) > 0 {
+		command.PrintErrf("\n%sThe manifest was written. Fix the application before you deploy it, and check it with inbox lint.\n",
+			report.Details())
+	}
+	return err
 }
 
 func newLintCommand() *cobra.Command {

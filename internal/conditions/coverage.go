@@ -1,6 +1,7 @@
 package conditions
 
 import (
+	"regexp"
 	"slices"
 	"time"
 
@@ -72,12 +73,13 @@ func CoverageComplete(spec *v1alpha1.MessagingInboxSpec, facts CoverageFacts) me
 
 // unprotectedTransports describes the transports whose messages can be handled twice, or returns "".
 func unprotectedTransports(spec *v1alpha1.MessagingInboxSpec) string {
-	auxiliary := auxiliaryTransports(spec)
+	auxiliary, unused := auxiliaryTransports(spec), UnusedFailureTransports(spec)
 	var without, batch, chained []string
 	for i, window := range Requirement(spec).Windows {
 		switch transport := &spec.Transports[i]; {
 		case transport.BatchHandlers:
 			batch = append(batch, window.Transport)
+		case slices.Contains(unused, window.Transport):
 		case !transport.Inbox && !auxiliary[transport.Name] && canRedeliver(transport):
 			without = append(without, window.Transport)
 		}
@@ -92,10 +94,33 @@ func unprotectedTransports(spec *v1alpha1.MessagingInboxSpec) string {
 		}
 		return "Messages from " + joinNames(names) + " can be handled twice, because " + problem
 	}
-	return joinSentences(
+	var advice string
+	if len(unused) > 0 {
+		advice = "No transport sends its failed messages to " + joinNames(unused) +
+			". Set failure_transport in the application, and failureTransport here."
+	}
+	return joinSentences(advice,
 		describe(without, "inbox is false. Enable it in the application and here."),
 		describe(batch, "Symfony does not record batch handlers. Make them idempotent."),
 		describe(slices.Compact(chained), "Symfony finds no record from a second failure transport. Use only one."))
+}
+
+// failureName matches the usual names of a failure transport, such as failed and failed_high.
+var failureName = regexp.MustCompile(`(?i)^fail(ed|ures?)([._-]|$)|[._-]fail(ed|ures?)$`)
+
+// UnusedFailureTransports returns the transports that look like failure transports, but to which no
+// transport sends its failed messages.
+func UnusedFailureTransports(spec *v1alpha1.MessagingInboxSpec) []string {
+	auxiliary := auxiliaryTransports(spec)
+	var names []string
+	for i := range spec.Transports {
+		t := &spec.Transports[i]
+		isolated := !auxiliary[t.Name] && t.FailureTransport == "" && t.Outbox == ""
+		if isolated && !t.Inbox && canRedeliver(t) && failureName.MatchString(string(t.Name)) {
+			names = append(names, string(t.Name))
+		}
+	}
+	return names
 }
 
 // canRedeliver reports whether a transport's messages can be redelivered. Without a broker, this

@@ -1,6 +1,7 @@
 package redelivery
 
-// InMemory is Symfony's in-process transport for tests. It never redelivers.
+// InMemory covers Symfony's in-process transports, for tests and for the Scheduler. They never
+// redeliver.
 const InMemory Type = "inMemory"
 
 func init() { register(InMemory, kind{retryDelays: noDelay}) }

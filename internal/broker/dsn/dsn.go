@@ -29,7 +29,7 @@ var prefixes = redelivery.Registry[[]string]{
 	redelivery.Beanstalkd: {"beanstalkd://"},
 	redelivery.Custom:     nil, // any other DSN
 	redelivery.Doctrine:   {"doctrine://"},
-	redelivery.InMemory:   {"in-memory://"},
+	redelivery.InMemory:   {"in-memory://", "schedule://"},
 	redelivery.MongoDB:    {"mongodb://", "mongodb+srv://"},
 	redelivery.Redis:      {"redis:", "rediss:", "valkey:", "valkeys:"},
 	redelivery.SQS:        {"sqs://"}, // and sqsURL

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -141,7 +140,7 @@ func sameTable(configured, declared string) bool { return strings.HasSuffix(decl
 
 // number parses a duration or a decimal. For other text it returns NaN, which fails every comparison.
 func number(text string) float64 {
-	if duration, err := time.ParseDuration(text); err == nil {
+	if duration, err := v1alpha1.ParseDuration(text); err == nil {
 		return duration.Seconds()
 	}
 	if value, err := strconv.ParseFloat(text, 64); err == nil {

@@ -122,6 +122,7 @@ func Import(config *messenger.Configuration, options Options) (*Result, error) {
 	r := &Result{config: config, options: options, inbox: inbox}
 	r.importDatabase()
 	r.importInbox()
+	r.importSchemaPolicy()
 	for _, t := range config.Transports {
 		r.transports = append(r.transports, r.importTransport(t))
 	}
@@ -234,6 +235,20 @@ func (r *Result) importInbox() {
 	}
 }
 
+// importSchemaPolicy leaves the table to Doctrine migrations. If the operator created it first, the
+// application's next migration would fail on its CREATE TABLE.
+func (r *Result) importSchemaPolicy() {
+	switch migrations := r.config.Doctrine.Migrations; {
+	case migrations == nil:
+		r.note("The operator will create the inbox table. If the application uses Doctrine migrations, " +
+			"pass --project or set spec.schema.policy to Observe.")
+	case *migrations:
+		r.shared.set("schema.policy", string(v1alpha1.SchemaPolicyObserve), "", nil)
+		r.note("The application uses Doctrine migrations, so spec.schema.policy is Observe. " +
+			"Create the inbox table in a migration, and run it before you wait for the inbox to be Ready.")
+	}
+}
+
 // WithoutFailureTransport checks t and its outbox, and returns the ones that have no failure
 // transport and so would discard a failed message.
 func WithoutFailureTransport(config *messenger.Configuration, t *messenger.Transport) []*messenger.Transport {
@@ -271,6 +286,9 @@ func (r *Result) choosePeriod() {
 }
 
 func (r *Result) noteAssumptions() {
+	for _, name := range conditions.UnusedFailureTransports(r.Spec) {
+		r.note("The input shows no transport that sends its failed messages to %[1]q. Set failure_transport: %[1]s.", name)
+	}
 	if len(r.config.Assumed) > 0 {
 		r.note("Taken from .env files or defaults: %s. Pass --set-env if production differs.",
 			messenger.MaskValue(strings.Join(r.config.Assumed, ", ")))

@@ -50,7 +50,7 @@ func Rules() []*Rule {
 		inboxOnAnotherConnection, workInTwoDatabases, connectionUnknown,
 		failureTransportAbsent, failureTransportCycle, failureTransportChained, amqpWithoutRetries,
 		transportsShareQueue, redisConsumerShared, redeliverTimeoutTooShort,
-		windowUnbounded, retentionTooShort, failureQueueNotRenewed, handledMessagesKept,
+		windowUnbounded, retentionTooShort, failureQueueNotRenewed, messageIDsHidden, handledMessagesKept,
 	}
 }
 
@@ -92,6 +92,14 @@ func Run(config *messenger.Configuration, resources []*v1alpha1.MessagingInbox, 
 	return report, nil
 }
 
+// ForImport returns the findings that inbox import prints: the errors, and the warning about hidden
+// ids, which would stop the imported resource from deleting records.
+func (r Report) ForImport() Report {
+	return Report{Findings: slices.DeleteFunc(slices.Clone(r.Findings), func(f Finding) bool {
+		return f.Severity != Error && f.Rule != messageIDsHidden
+	})}
+}
+
 // Count returns the number of findings with a severity.
 func (r Report) Count(severity Severity) int {
 	count := 0
@@ -105,6 +113,11 @@ func (r Report) Count(severity Severity) int {
 
 // String renders the report. It shows no source lines, which may contain credentials.
 func (r Report) String() string {
+	return fmt.Sprintf("%serrors: %d, warnings: %d, notes: %d\n", r.Details(), r.Count(Error), r.Count(Warning), r.Count(Note))
+}
+
+// Details renders the findings without the totals.
+func (r Report) Details() string {
 	var out strings.Builder
 	for _, finding := range r.Findings {
 		fmt.Fprintf(&out, "%s[%s]: %s\n", finding.Severity, finding.ID, finding.Summary)
@@ -113,7 +126,6 @@ func (r Report) String() string {
 		}
 		fmt.Fprintf(&out, "  fix: %s\n\n", finding.Fix)
 	}
-	fmt.Fprintf(&out, "errors: %d, warnings: %d, notes: %d\n", r.Count(Error), r.Count(Warning), r.Count(Note))
 	return out.String()
 }
 

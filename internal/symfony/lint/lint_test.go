@@ -60,6 +60,10 @@ func TestRun_ReportsEachMistakeOnce(t *testing.T) {
 		"": {
 			"", middleware("doctrine_dbal_transaction"), middleware("{id: messenger.middleware.doctrine_transaction}"),
 			onlyMiddleware("flow_context, doctrine_transaction, send_message, inbox, handle_message"),
+			orders("serializer: app.gzip, claim_check: {cache_pool: claims}"), // not scanned
+			transports("failed: {serializer: messenger.transport.interop_serializer, claim_check: false}"),
+			"messenger: {serializer: {default_serializer: a}, transports: {failed: {serializer: messenger.transport.symfony_serializer}}}",
+			transports("nightly: 'schedule://nightly'"),
 			"messenger: {buses: {main: {default_middleware: allow_no_handlers}}}",
 			"messenger: {buses: {query: {default_middleware: false, middleware: [handle_message]}}}",
 			"messenger: {reject_redelivered_messages: false, transports: {orders: {retry_strategy: {max_retries: 0}}}}",
@@ -98,7 +102,12 @@ func TestRun_ReportsEachMistakeOnce(t *testing.T) {
 		"redeliver-timeout-too-short": {orders("dsn: 'doctrine://default?redeliver_timeout=60'")},
 		"window-unbounded":            {transports("failed: 'amqp://h'"), orders("retry_strategy: app.retry")},
 		"inbox-retention-too-short":   {orders("inbox: {retention: 3600}")},
-		"handled-messages-kept":       {orders("dsn: 'beanstalkd://h?bury_on_reject=1'")},
+		"message-ids-hidden": {
+			transports("failed: {serializer: app.gzip}"), transports("failed: {claim_check: {cache_pool: claims}}"),
+			"messenger: {serializer: {default_serializer: app.gzip}}",
+			orders("outbox: out") + "\nframework: {messenger: {transports: {out: {dsn: 'doctrine://default', serializer: a}}}}",
+		},
+		"handled-messages-kept": {orders("dsn: 'beanstalkd://h?bury_on_reject=1'")},
 	}
 	for want, overrides := range cases {
 		for _, override := range overrides {

@@ -95,6 +95,31 @@ var failureQueueNotRenewed = &Rule{
 	},
 }
 
+var messageIDsHidden = &Rule{
+	ID:       "message-ids-hidden",
+	Severity: Warning,
+	Summary:  "A scanned queue may hide message ids. The record of such a message is not renewed, and deletion stops.",
+	Fix:      "Give this transport one of Symfony's serializers and no claim_check.",
+	check: func(s *subject, report reporter) {
+		for _, spec := range s.specs {
+			for _, scanned := range conditions.ScannedTransports(spec.MessagingInboxSpec) {
+				if t := s.Transport(string(scanned.Name)); t != nil {
+					s.checkIDsVisible(t, report)
+				}
+			}
+		}
+	},
+}
+
+func (s *subject) checkIDsVisible(t *messenger.Transport, report reporter) {
+	if serializer := s.CustomSerializer(t); serializer.IsSet() {
+		report(serializer.At, "%q uses a custom serializer", t.Name)
+	}
+	if t.UsesClaimCheck() {
+		report(t.Get("claim_check").At, "%q has claim_check, which stores the ids of large messages outside the queue", t.Name)
+	}
+}
+
 // redeliveryOf returns the settings that the spec declares for a transport.
 func (s inboxSpec) redeliveryOf(t *messenger.Transport) v1alpha1.TransportRedelivery {
 	for _, declared := range s.Transports {

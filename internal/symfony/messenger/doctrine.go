@@ -10,6 +10,8 @@ import (
 type Doctrine struct {
 	// Declared is true if any file has a doctrine section.
 	Declared bool
+	// Migrations is true if the application uses Doctrine migrations, and nil if the input cannot tell.
+	Migrations *bool
 
 	connections, managers registry
 	// defaultURL is the value of DATABASE_URL. It is assumed to be the URL of the default connection

@@ -25,6 +25,9 @@ type Options struct {
 	Project []Source
 	// Unread names the project files that the caller could not read.
 	Unread []string
+	// Migrations reports whether the application's directory shows Doctrine migrations. It is nil
+	// without a directory.
+	Migrations *bool
 	// Import returns the files that a resource in the named file refers to, and false if it cannot
 	// read all of them. If nil, no import is read.
 	Import func(from, resource string, optional bool) ([]Source, bool)
@@ -32,13 +35,14 @@ type Options struct {
 
 var (
 	messengerSection = regexp.MustCompile(`\bmessenger['"]?\s*:`)
-	otherSection     = regexp.MustCompile(`\b(?:imports|parameters|doctrine)['"]?\s*:`)
+	otherSection     = regexp.MustCompile(`\b(?:imports|parameters|doctrine|doctrine_migrations)['"]?\s*:`)
 )
 
 // Load merges the sources in order. If one is a dump, the other files contribute only parameters
 // and Doctrine settings.
 func Load(sources []Source, options Options) (*Configuration, error) {
 	config := &Configuration{Environment: cmp.Or(options.Environment, "prod"), Unread: slices.Clone(options.Unread)}
+	config.Doctrine.Migrations = options.Migrations
 	l := &loader{config: config, options: options, resolver: resolver{
 		parameters: map[string]Value{"kernel.environment": textValue(config.Environment)},
 		given:      options.Variables, dotenv: options.Dotenv, assumed: map[string]bool{},
@@ -148,6 +152,9 @@ func (l *loader) collect(root Value, withWhen bool) {
 	}
 	if root.has("doctrine") {
 		l.doctrine = append(l.doctrine, root.Get("doctrine"))
+	}
+	if root.has("doctrine_migrations") {
+		l.config.Doctrine.Migrations = new(true)
 	}
 	if root.has("messenger") {
 		l.messenger = append(l.messenger, root.Get("messenger"))

@@ -2,6 +2,7 @@ package messenger
 
 import (
 	"cmp"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -90,7 +91,8 @@ func (c *Configuration) isDevelopmentDSN(address Value) bool {
 		return false
 	}
 	parsed := dsn.Parse(address.text)
-	return parsed.Scheme == "" || !parsed.Type.HasBroker() && slices.Contains(c.Assumed, address.variable)
+	replacesBroker := !parsed.Type.HasBroker() && parsed.Scheme != "schedule"
+	return parsed.Scheme == "" || replacesBroker && slices.Contains(c.Assumed, address.variable)
 }
 
 func (t *Transport) readOptions() {
@@ -154,6 +156,29 @@ func (t *Transport) Connection() string { return cmp.Or(t.parsed.Host, "default"
 // UsesIAMRole reports whether the transport uses SQS without access keys.
 func (t *Transport) UsesIAMRole() bool {
 	return t.Type == redelivery.SQS && len(t.parsed.RawLogins) == 0 && !t.Option("access_key").IsSet()
+}
+
+// symfonySerializers matches the services and classes of the serializers that Symfony ships.
+var symfonySerializers = regexp.MustCompile(
+	`^messenger\.transport\.(native_php|symfony|interop)_serializer$|^Symfony\\Component\\Messenger\\`)
+
+// CustomSerializer returns the setting that gives t a serializer that is not Symfony's. The result is
+// null if there is no such setting.
+func (c *Configuration) CustomSerializer(t *Transport) Value {
+	serializer := t.Get("serializer")
+	if serializer.text == "" || serializer.text == "messenger.default_serializer" {
+		serializer = c.Get("serializer", "default_serializer")
+	}
+	if serializer.text == "" || symfonySerializers.MatchString(serializer.text) {
+		return Value{}
+	}
+	return serializer
+}
+
+// UsesClaimCheck reports whether the transport stores large envelopes outside its queue.
+func (t *Transport) UsesClaimCheck() bool {
+	claim := t.Get("claim_check")
+	return (claim.Get("cache_pool").IsSet() || claim.text != "") && !claim.IsFalse() && !claim.Get("enabled").IsFalse()
 }
 
 // KeepsHandled returns an option that makes, or may make, the broker keep handled messages. The

@@ -1,6 +1,7 @@
 package project
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -50,8 +51,16 @@ func (d *directory) addTo(options *messenger.Options) error {
 	if kernel, err := d.read("src/Kernel.php"); err == nil && customKernel.Match(kernel.Content) {
 		options.Unread = append(options.Unread, kernel.Name)
 	}
-	options.Import = d.readImport
+	options.Import, options.Migrations = d.readImport, new(d.usesMigrations())
 	return d.addDotenv(options)
+}
+
+// usesMigrations reports whether DoctrineMigrationsBundle is installed or a migration exists. The
+// bundle alone counts, because make:migration adds the inbox table to the first migration.
+func (d *directory) usesMigrations() bool {
+	bundles, err := d.read("config/bundles.php")
+	return err == nil && bytes.Contains(bundles.Content, []byte("DoctrineMigrationsBundle")) ||
+		len(d.glob("config/packages/doctrine_migrations.*")) > 0 || len(d.glob("migrations/Version*.php")) > 0
 }
 
 // addDotenv reads the committed .env files. It skips the .local files, which describe a developer's

@@ -79,3 +79,16 @@ func TestLoad_BoundsImports(t *testing.T) {
 	writeFiles(t, files)
 	must.Contain(t, load(t, ".").UnreadWarning(), "*.yaml")
 }
+
+func TestLoad_DetectsMigrations(t *testing.T) {
+	for name, content := range map[string]string{
+		"config/bundles.php":                      `<?php return [DoctrineMigrationsBundle::class => ['all' => true]];`,
+		"config/packages/doctrine_migrations.php": "<?php",
+		"config/packages/database.yaml":           "doctrine_migrations: {transactional: true}",
+		"migrations/Version20260101000000.php":    "<?php",
+		"migrations/.gitignore":                   "",
+	} {
+		writeFiles(t, map[string]string{"config/services.yaml": withDSN("sync://"), name: content})
+		must.Equal(t, *load(t, ".").Doctrine.Migrations, content != "", name)
+	}
+}
