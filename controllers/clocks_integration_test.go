@@ -38,7 +38,7 @@ func TestClockAhead_KeepsPreviousRetention(t *testing.T) {
 	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) {
 		spec.Transports = spec.Transports[:1]
 		spec.Transports[0].FailureTransport = ""
-		spec.Retention.Period = v1alpha1.Duration{Duration: metav1.Duration{Duration: 48 * time.Hour}}
+		spec.Retention.Period = periodOf(48 * time.Hour)
 	})
 	s.step(t)
 	s.finishJobs(t)

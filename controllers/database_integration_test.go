@@ -48,8 +48,8 @@ func TestDatabase_CreatesTableAndBecomesReady(t *testing.T) {
 		t.Errorf("observedGeneration = %d, generation = %d", ready.Status.ObservedGeneration, ready.Generation)
 	}
 	must.Equal(t, ready.Status.Retention.Required.Duration > 24*time.Hour, true, "required covers maxDowntime")
-	if next := ready.Status.Pruning.NextRun; next == nil || time.Until(next.Time) > 15*time.Minute {
-		t.Errorf("nextRun = %v, want within 15 minutes", next)
+	if next := ready.Status.Pruning.NextRun; next == nil || time.Until(next.Time) > time.Hour {
+		t.Errorf("nextRun = %v, want within an hour", next)
 	}
 	must.Equal(t, ready.Status.Schema.TableID != "", true, "the table exists")
 }

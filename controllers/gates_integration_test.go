@@ -212,7 +212,7 @@ func TestWindowGrowth_WarnsUntilAcknowledged(t *testing.T) {
 	s.mustBe(t, v1alpha1.ConditionRetentionSafe, metav1.ConditionTrue, v1alpha1.ReasonSucceeded)
 
 	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) {
-		spec.Retention.Period = v1alpha1.Duration{Duration: metav1.Duration{Duration: 1000 * time.Hour}}
+		spec.Retention.Period = periodOf(1000 * time.Hour)
 		spec.Retention.ApplicationPeriod = v1alpha1.ApplicationNeverDeletes
 		spec.Redelivery.MaxDowntime = v1alpha1.Duration{Duration: metav1.Duration{Duration: 700 * time.Hour}}
 	})
@@ -252,7 +252,7 @@ func TestWindowGrowth_WarnsDuringRun(t *testing.T) {
 	job.Status.StartTime, job.Status.Active, job.Status.Ready = &job.CreationTimestamp, 1, new(int32(1))
 	must.Succeed(t, kube.Status().Update(t.Context(), &job))
 	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) {
-		spec.Retention.Period = v1alpha1.Duration{Duration: metav1.Duration{Duration: 1000 * time.Hour}}
+		spec.Retention.Period = periodOf(1000 * time.Hour)
 		spec.Retention.ApplicationPeriod = v1alpha1.ApplicationNeverDeletes
 		spec.Redelivery.MaxDowntime = v1alpha1.Duration{Duration: metav1.Duration{Duration: 700 * time.Hour}}
 	})

@@ -97,7 +97,7 @@ func TestTableIdentity_PruningCopyDoesNotAffectOriginal(t *testing.T) {
 	putSecretValues(t, s.inbox.Namespace, "staging", map[string]string{"url": newLookalike(t, s.target(t))})
 	staging := s.addPeer(t, s.inbox.Namespace, "staging", func(spec *v1alpha1.MessagingInboxSpec) {
 		spec.Database.SecretRef.Name = "staging"
-		spec.Retention.Period.Duration.Duration = 48 * time.Hour
+		spec.Retention.Period = periodOf(48 * time.Hour)
 		spec.Transports[0].Redelivery = nil
 	})
 	must.Equal(t, staging.inbox.Status.Schema.TableID, s.inbox.Status.Schema.TableID, "tableID")

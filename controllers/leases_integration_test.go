@@ -117,7 +117,7 @@ func TestLease_ProtectsRemovedTransport(t *testing.T) {
 	before := newCluster(t, target, both)
 	before.step(t)
 	mail := func(spec *v1alpha1.MessagingInboxSpec) {
-		spec.Transports, spec.Retention.Period.Duration.Duration = spec.Transports[:1], 48*time.Hour
+		spec.Transports, spec.Retention.Period = spec.Transports[:1], periodOf(48*time.Hour)
 		spec.Transports[0].Redelivery = nil
 		spec.Pruning.Schedule = "* * * * *"
 	}

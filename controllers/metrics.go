@@ -38,6 +38,9 @@ func snapshotOf(
 	if evaluated := status.Retention; evaluated != nil {
 		snapshot.Required = duration((*metav1.Duration)(evaluated.Required))
 		snapshot.PruneAfter = duration(evaluated.PruneAfter)
+		if evaluated.Effective != nil { // An unset period follows the observed settings.
+			snapshot.Effective = evaluated.Effective.Duration
+		}
 	}
 	for i := range status.Conditions {
 		snapshot.Conditions[status.Conditions[i].Type] = statusNumber(status.Conditions[i].Status)

@@ -48,7 +48,7 @@ func TestSharedTable_PeerRunsAreNotEarlyPurges(t *testing.T) {
 			}
 			pgtest.ExecuteAt(t, target, hourlyRecords)
 			short := long.addPeer(t, namespace, "short", func(spec *v1alpha1.MessagingInboxSpec) {
-				spec.Retention.Period.Duration.Duration = 168 * time.Hour
+				spec.Retention.Period = periodOf(168 * time.Hour)
 				spec.Pruning.Schedule = "@monthly"
 			})
 			long.stepUntil(t, func() bool { return long.inbox.Status.Table.Rows == 331 })
@@ -84,7 +84,7 @@ func TestSharedTable_WindowGrowthPastPeerCutoffWarns(t *testing.T) {
 	long := newHarness(t, "retention: {period: 720h, applicationPeriod: 720h}\n  pruning: {schedule: '0 0 29 2 *'}")
 	long.step(t)
 	short := long.addPeer(t, newNamespace(t), "short", func(spec *v1alpha1.MessagingInboxSpec) {
-		spec.Retention.Period.Duration.Duration = 168 * time.Hour
+		spec.Retention.Period = periodOf(168 * time.Hour)
 		spec.Pruning.Schedule = "* * * * *"
 	})
 	long.addRecord(t)
@@ -110,7 +110,7 @@ func TestSharedTable_AllowsDisjointTransports(t *testing.T) {
 	orders.now = orders.inbox.CreationTimestamp.Time // no tick is due yet
 	orders.step(t)
 	mail := orders.addPeer(t, orders.inbox.Namespace, "mail", func(spec *v1alpha1.MessagingInboxSpec) {
-		spec.Retention.Period.Duration.Duration = 48 * time.Hour
+		spec.Retention.Period = periodOf(48 * time.Hour)
 		spec.Transports = []v1alpha1.Transport{{Name: "mail", Type: v1alpha1.TransportAMQP, Inbox: true}}
 	})
 	pgtest.ExecuteAt(t, orders.target(t),
@@ -148,7 +148,7 @@ func TestSharedTable_DetectsLossDespitePeerPruning(t *testing.T) {
 	orders.now = orders.inbox.CreationTimestamp.Time
 	orders.step(t)
 	mail := orders.addPeer(t, orders.inbox.Namespace, "mail", func(spec *v1alpha1.MessagingInboxSpec) {
-		spec.Retention.Period.Duration.Duration = 48 * time.Hour
+		spec.Retention.Period = periodOf(48 * time.Hour)
 		spec.Pruning.Schedule = "* * * * *"
 		spec.Transports = []v1alpha1.Transport{{Name: "mail", Type: v1alpha1.TransportAMQP, Inbox: true}}
 	})

@@ -6,8 +6,6 @@ import (
 	"testing"
 	"time"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/test/support/must"
@@ -26,7 +24,7 @@ func TestRetention_ShorteningWaitsForOlderMessages(t *testing.T) {
 	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) {
 		spec.Transports = spec.Transports[:1]
 		spec.Transports[0].FailureTransport = ""
-		spec.Retention.Period = v1alpha1.Duration{Duration: metav1.Duration{Duration: 48 * time.Hour}}
+		spec.Retention.Period = periodOf(48 * time.Hour)
 	})
 	mustPruneWith := func(want time.Duration) {
 		t.Helper()

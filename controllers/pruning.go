@@ -108,7 +108,10 @@ func (s *scope) mustStop(run *jobs.Run) bool {
 	}
 	margin, _ := s.resource.ZoneMargin()
 	marginGrew := run.Prune.ZoneMargin != nil && run.Prune.ZoneMargin.Duration < margin // nil is the widest margin
-	return marginGrew || s.pruning.BlockedByPeers() || s.hold != nil ||
+	// Without a period, a longer requirement blocks nothing, but the run may not know of it.
+	required, period := s.resource.RunRetention(), run.Prune.DefaultPeriod.Duration
+	requirementGrew := period > 0 && required > run.Prune.Retention.Duration && required+margin > period
+	return marginGrew || requirementGrew || s.pruning.BlockedByPeers() || s.hold != nil ||
 		!meta.IsStatusConditionTrue(s.status().Conditions, v1alpha1.ConditionRetentionSafe)
 }
 

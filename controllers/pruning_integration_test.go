@@ -42,7 +42,8 @@ func TestPruning_CreatesAndReportsOneJobPerTick(t *testing.T) {
 	arguments := job.Spec.Template.Spec.Containers[0].Args
 	config := configOf(t, &job)
 	must.Equal(t, config.Table.Table, "messenger_inbox")
-	must.Equal(t, config.Prune.Retention.Duration, 168*time.Hour)
+	must.Equal(t, config.Prune.DefaultPeriod.Duration, 162*time.Hour)
+	must.Equal(t, config.Prune.Retention.Duration >= config.Prune.Required.Duration, true, "the retention covers the window")
 	must.Equal(t, config.Prune.Required.Duration, *s.state().Required)
 	must.Equal(t, config.Prune.MaxDuration.Duration, 2*time.Minute)
 	must.Equal(t, config.Prune.MaxReplicaLag.Duration, 30*time.Second)
@@ -85,7 +86,7 @@ func TestPruning_RestartsOnSpecChange(t *testing.T) {
 	s.advance(t, time.Minute)
 	before := s.jobs(t)[0]
 
-	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) { spec.Retention.Period.Duration.Duration = 1000 * time.Hour })
+	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) { spec.Retention.Period = periodOf(1000 * time.Hour) })
 	s.step(t)
 	list := s.jobs(t)
 	if len(list) != 1 || list[0].UID == before.UID || configOf(t, &list[0]).Prune.Retention.Duration != 1000*time.Hour {
@@ -99,7 +100,7 @@ func TestPruning_StopsWhenSuspendedOrUnsafe(t *testing.T) {
 		"suspended":         func(spec *v1alpha1.MessagingInboxSpec) { spec.Suspend = true },
 		"pruning suspended": func(spec *v1alpha1.MessagingInboxSpec) { spec.Pruning.Suspend = true },
 		"unsafe": func(spec *v1alpha1.MessagingInboxSpec) {
-			spec.Retention.Period.Duration.Duration = time.Hour
+			spec.Retention.Period = periodOf(time.Hour)
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -127,7 +128,7 @@ func TestPruning_KeepsOtherResourcesRecords(t *testing.T) {
 	long.step(t)
 	long.mustHaveJobs(t, 1)
 	change(t, short.inbox, func(spec *v1alpha1.MessagingInboxSpec) {
-		spec.Retention.Period.Duration.Duration = 330 * time.Hour
+		spec.Retention.Period = periodOf(330 * time.Hour)
 	})
 	short.step(t)
 	short.mustHaveJobs(t, 1)
@@ -240,7 +241,7 @@ func TestPruning_RequiresSafeRetention(t *testing.T) {
 			// Once the retention is fixed, the missed tick runs.
 			change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) {
 				spec.Retention = v1alpha1.RetentionSpec{
-					Period: v1alpha1.Duration{Duration: metav1.Duration{Duration: 168 * time.Hour}}, MarginPercent: 10,
+					Period: periodOf(168 * time.Hour), MarginPercent: 10,
 				}
 				spec.Transports = []v1alpha1.Transport{{Name: "orders", Type: v1alpha1.TransportAMQP, Inbox: true}}
 			})
@@ -384,4 +385,10 @@ func (s *harness) awaitRejection(t *testing.T) {
 			t.Fatalf("PruningHealthy = %s (%s) %s", healthy.Status, healthy.Reason, healthy.Message)
 		}
 	}
+}
+
+func periodOf(d time.Duration) *v1alpha1.Duration {
+	period := &v1alpha1.Duration{}
+	period.Duration.Duration = d
+	return period
 }

@@ -23,7 +23,7 @@ const noTickSpec = "pruning: {schedule: '0 0 1 1 *'}"
 
 // extendWindow extends the resource's redelivery window.
 func extendWindow(spec *v1alpha1.MessagingInboxSpec) {
-	spec.Retention.Period.Duration.Duration = 500 * time.Hour
+	spec.Retention.Period = periodOf(500 * time.Hour)
 	spec.Retention.ApplicationPeriod = v1alpha1.ApplicationNeverDeletes
 	spec.Transports[0].Redelivery = &v1alpha1.TransportRedelivery{
 		Window: &v1alpha1.Duration{Duration: metav1.Duration{Duration: 300 * time.Hour}},

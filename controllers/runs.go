@@ -83,7 +83,7 @@ func (s *scope) parseSchedule() (*schedule.Schedule, error) {
 }
 
 // staggerMinute hashes the resource's name to a minute of the day. It determines the placeholder H
-// in schedules such as "H/15 * * * *", so that resources do not all start their Jobs at once.
+// in schedules such as "H * * * *", so that resources do not all start their Jobs at once.
 func staggerMinute(inbox *v1alpha1.MessagingInbox) int {
 	digest := sha256.Sum256([]byte(inbox.Namespace + "/" + inbox.Name))
 	return int(binary.BigEndian.Uint32(digest[:]) % (24 * 60))

@@ -129,7 +129,7 @@ func TestRuns_StopsUncachedUnsafeRun(t *testing.T) {
 	s.Client = staleJobCache{Client: kube}
 	s.advance(t, time.Minute)
 	s.mustHaveJobs(t, 1)
-	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) { spec.Retention.Period.Duration.Duration = time.Hour })
+	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) { spec.Retention.Period = periodOf(time.Hour) })
 	s.step(t)
 	s.mustHaveJobs(t, 0)
 }
@@ -137,7 +137,7 @@ func TestRuns_StopsUncachedUnsafeRun(t *testing.T) {
 func TestRuns_IgnoresStoppedJobInCache(t *testing.T) {
 	t.Parallel()
 	s, stopped := newWithFirstJob(t, "pruning: {schedule: '* * * * *'}")
-	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) { spec.Retention.Period.Duration.Duration = 1000 * time.Hour })
+	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) { spec.Retention.Period = periodOf(1000 * time.Hour) })
 	s.step(t)
 	successor := s.mustHaveJobs(t, 1)[0]
 	s.Client = staleJobCache{Client: kube, jobs: []batchv1.Job{*stopped}}

@@ -119,7 +119,7 @@ func (r *Reconciler) verifyWriterClock(ctx context.Context, s *scope) {
 		return
 	}
 	spec, observed, state, m := &s.inbox.Spec, s.database.Schema.Observed, s.resource.State.WriterClock, s.memory
-	contract, retention := conditions.Contract(spec), conditions.EffectiveRetention(spec)
+	contract, retention := conditions.Contract(spec), s.resource.EffectiveRetention()
 	subject := writerclock.Subject{Table: s.status().Schema.TableID, Zone: writerclock.Zone(contract, observed)}
 	if state == nil || state.Subject != subject {
 		if state != nil && state.Table == subject.Table {

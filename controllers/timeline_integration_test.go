@@ -47,6 +47,8 @@ type timeline struct {
 	required map[string]time.Time
 	// deleted is the number of records that the operator deleted in the last step.
 	deleted int64
+	// collected is the number of records that Symfony has deleted.
+	collected int64
 }
 
 // newTimeline creates a resource for an application that has run for three days, and plays one more
@@ -114,7 +116,8 @@ func (l *timeline) work(d time.Duration) {
 		l.handle("orders", at.Format(time.RFC3339), at, window)
 	}
 	l.setClock(end)
-	must.Get(l.conn.Exec(l.t.Context(), "DELETE FROM messenger_inbox WHERE handled_at < $1", end.Add(-l.symfonyRetention))).Or(l.t)
+	const gc = "DELETE FROM messenger_inbox WHERE handled_at < $1"
+	l.collected += must.Get(l.conn.Exec(l.t.Context(), gc, end.Add(-l.symfonyRetention))).Or(l.t).RowsAffected()
 	l.mustHaveRequiredRecords("Symfony's garbage collection")
 }
 

@@ -45,7 +45,7 @@ func (r *Reconciler) sampleTransports(ctx context.Context, s *scope) {
 	if s.leases != nil { // without the leases, transports of other clusters would appear uncovered
 		table := s.tableStatus()
 		table.UncoveredTransports = conditions.UncoveredTransports(table.UncoveredTransports, found, known,
-			s.leases.Evaluate(lease.Deletion{ID: s.leaseID}), conditions.EffectiveRetention(spec), s.now)
+			s.leases.Evaluate(lease.Deletion{ID: s.leaseID}), s.resource.EffectiveRetention(), s.now)
 	}
 	s.set(s.coverageComplete())
 }

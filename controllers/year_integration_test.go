@@ -3,6 +3,7 @@
 package controllers
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -14,8 +15,8 @@ import (
 	"github.com/messaginginbox/operator/test/symfony"
 )
 
-// The applications of TestYear_NeedsNoManualStep. The period is shorter than Symfony's 168h, so that the
-// operator finds records to delete.
+// The applications of TestYear_NeedsNoManualStep. A period of three days lets the operator find
+// records to delete although a timeline runs it only once a day.
 const (
 	threeDays = "\n  retention: {period: 72h}"
 	rabbitMQ  = "transports: [{name: orders, type: amqp}]" + threeDays
@@ -23,7 +24,8 @@ const (
 	failureQueue         = "{name: failed, type: doctrine, inbox: false}"
 	mixedTransports      = "{name: orders, type: amqp, failureTransport: failed}, " + failureQueue
 	rabbitMQWithDoctrine = "transports: [" + mixedTransports + "]" + threeDays
-	doctrineOnly         = "transports: [{name: orders, type: doctrine, failureTransport: failed}, " + failureQueue + "]" + threeDays
+	allDefaults          = "transports: [{name: orders, type: doctrine, failureTransport: failed}, " + failureQueue + "]"
+	doctrineOnly         = allDefaults + threeDays
 	observedDoctrine     = "transports: [{name: orders, type: doctrine, failureTransport: failed, observe: {queue: orders}}, " +
 		failureQueue + "]" + threeDays
 
@@ -54,6 +56,23 @@ func TestYear_NeedsNoManualStep(t *testing.T) {
 		spec string
 		play func(*timeline)
 	}{
+		"with all defaults, Symfony's garbage collection never finds a record": {allDefaults, func(l *timeline) {
+			l.enqueue("failed", "orders", "declined")
+			l.pass(3*day - 2*time.Hour) // The oldest record is about to be 166h old.
+			l.stride = time.Hour
+			must.Equal(l.t, l.pass(6*time.Hour), 6, "records pruned by hourly runs")
+			l.work(4 * time.Hour) // Four runs are missed.
+			must.Equal(l.t, l.pass(time.Hour), 5, "records pruned by the late run")
+			must.Equal(l.t, l.collected, 0, "records that Symfony deleted")
+			must.Equal(l.t, l.inbox.Status.Retention.PruneAfter.Duration, 162*time.Hour)
+		}},
+		"a long window postpones the default period": {allDefaults, func(l *timeline) {
+			l.symfonyRetention, l.stride = 720*time.Hour, 3*day
+			l.deploy(strings.Replace(withNewsletter, "period: 402h, applicationPeriod: 402h", "applicationPeriod: 720h", 1))
+			l.handle("newsletter", "january", l.now, 336*time.Hour)
+			must.Equal(l.t, l.pass(12*day), 0, "records pruned within the window")
+			l.mustPruneWithin(6 * day)
+		}},
 		"staging is truncated": {rabbitMQ, func(l *timeline) {
 			l.destroy("TRUNCATE messenger_inbox")
 			l.operate()

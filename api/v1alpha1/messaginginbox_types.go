@@ -113,10 +113,10 @@ type MessagingInboxSpec struct {
 
 // RetentionSpec configures how long records are kept.
 type RetentionSpec struct {
-	// period for which a record is kept, counted from handledAt.
+	// period for which a record is kept, counted from handledAt. If unset, records are pruned 6h before
+	// applicationPeriod or after 168h, whichever is sooner, but never while they are required.
 	// +optional
-	// +default="168h"
-	Period Duration `json:"period"`
+	Period *Duration `json:"period,omitempty"`
 	// marginPercent is added to the required window before the period is compared with it.
 	// +optional
 	// +default=10

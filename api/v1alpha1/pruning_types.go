@@ -19,7 +19,7 @@ type PruningSpec struct {
 	// in the minute or hour field is replaced with a number derived from the resource's name, which
 	// staggers the Jobs of different resources. For example, H/15 * * * * runs every 15 minutes.
 	// +optional
-	// +default="H/15 * * * *"
+	// +default="H * * * *"
 	Schedule Schedule `json:"schedule"`
 	// timeZone of the schedule: an IANA name.
 	// +optional

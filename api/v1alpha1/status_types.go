@@ -78,11 +78,13 @@ type RetentionStatus struct {
 	// window is unbounded.
 	// +optional
 	Required *CompactDuration `json:"required,omitempty"`
-	// effective is the shorter of period and applicationPeriod. It must be at least required.
+	// effective is the shorter of period and applicationPeriod. It must be at least required. An
+	// unset period counts as 168h, or as required if that is longer.
 	// +optional
 	Effective *CompactDuration `json:"effective,omitempty"`
 	// pruneAfter is how long the operator keeps records. It exceeds period while the time zone is
-	// unverified, and while a retention from before a spec change still applies.
+	// unverified, and while a retention from before a spec change still applies. If period is unset, it
+	// is normally less than effective, so that pruning precedes Symfony's garbage collection.
 	// +optional
 	PruneAfter *metav1.Duration `json:"pruneAfter,omitempty"`
 	// decidingTransport is the transport whose window determines required.

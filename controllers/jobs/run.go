@@ -44,7 +44,7 @@ func newRun(job *batchv1.Job, pods []corev1.Pod) *Run {
 		}
 	}
 	if !run.Prune.DryRun && !run.Prune.RenewOnly {
-		run.retention = run.Prune.Retention.Duration
+		run.retention = max(run.Prune.Retention.Duration, run.Prune.DefaultPeriod.Duration)
 	}
 	return run
 }

@@ -370,7 +370,7 @@ func TestPrune_AddsZoneMarginByDefault(t *testing.T) {
 	t.Parallel()
 	const rows = `INSERT INTO messenger_inbox SELECT 'orders', 'young-' || n, (now() AT TIME ZONE 'UTC') - interval '8 days' ` +
 		`FROM generate_series(1, 50) n`
-	prune := pruneArgs(t, "")
+	prune := pruneArgs(t, "retention: {period: 168h}")
 	target := newExpiredInbox(t, 100)
 	pgtest.ExecuteAt(t, target, rows)
 	o := finish(t, command(target, prune...), nil)

@@ -19,9 +19,9 @@ func (r *Resource) ProtectedAge() time.Duration {
 	case len(CoveredTransports(&r.Spec)) == 0:
 		return 0
 	case r.State.Required == nil:
-		return EffectiveRetention(&r.Spec)
+		return r.EffectiveRetention()
 	default:
-		return min(*r.State.Required, EffectiveRetention(&r.Spec))
+		return min(*r.State.Required, r.EffectiveRetention())
 	}
 }
 
@@ -107,7 +107,7 @@ func (r *Resource) HeldRecords(history *tablestats.History, now time.Time) bool 
 		return false
 	case r.State.NewestRecord != nil:
 		newest := r.State.NewestRecord.Time
-		return history.Last.Clock.Sub(newest) < protected && now.Sub(newest) < EffectiveRetention(&r.Spec)
+		return history.Last.Clock.Sub(newest) < protected && now.Sub(newest) < min(r.EffectiveRetention(), r.lifetime())
 	default:
 		return history.Last.Live > history.Last.Leases && now.Sub(history.Last.Clock) < protected
 	}
@@ -137,7 +137,7 @@ func (r *Resource) RefuseNewTable(f WarningFacts) string {
 // foreignPurge warns if another client deletes records that are younger than the effective retention,
 // as workers do that still run with an earlier inbox.retention.
 func (r *Resource) foreignPurge(history *tablestats.History) *v1alpha1.Warning {
-	effective := EffectiveRetention(&r.Spec)
+	effective := r.EffectiveRetention()
 	if history == nil || history.EarlyPurge == nil || history.EarlyPurge.Age >= effective {
 		return nil
 	}

@@ -91,7 +91,7 @@ func TestSoleQueueTable_OnlyIfNoMessageCanBeElsewhere(t *testing.T) {
 		"broker":       func(r *Resource) { r.Spec.Transports[0].Type = v1alpha1.TransportAMQP },
 		"second table": func(r *Resource) { r.Spec.Transports[0].Observe = &v1alpha1.ObserveSpec{Table: "other"} },
 		"replay": func(r *Resource) {
-			r.Spec.Transports[0].Redelivery = &v1alpha1.TransportRedelivery{ReplayWindow: &r.Spec.Retention.Period}
+			r.Spec.Transports[0].Redelivery = &v1alpha1.TransportRedelivery{ReplayWindow: &r.Spec.Redelivery.MaxDowntime}
 		},
 		"unbounded window": func(r *Resource) { r.State.Required = nil },
 		"earlier spec":     func(r *Resource) { r.State.Previous = &PreviousRetention{} },

@@ -54,11 +54,24 @@ func (r *Resource) sharesTransport(peer *Resource) bool {
 
 // TooShortFor reports whether r would prune records that peer requires.
 func (r *Resource) TooShortFor(peer *Resource) bool {
+	return r.prunesRecordsOf(peer) && peer.requiredOfPeers() > r.longestHonored()
+}
+
+// longestHonored returns the longest retention that another resource can require without blocking r.
+func (r *Resource) longestHonored() time.Duration {
+	if r.Spec.Retention.Period == nil {
+		return lease.MaxFollowed
+	}
+	return r.PruningPeriod()
+}
+
+// prunesRecordsOf reports whether both resources cover a transport of the same table.
+func (r *Resource) prunesRecordsOf(peer *Resource) bool {
 	// A disconnected resource may have a stale system identifier: pg_upgrade changes it but keeps OIDs.
 	stale := !meta.IsStatusConditionTrue(r.Status.Conditions, v1alpha1.ConditionDatabaseReachable) ||
 		!meta.IsStatusConditionTrue(peer.Status.Conditions, v1alpha1.ConditionDatabaseReachable)
 	sameTable := r.SharesTable(peer) || stale && r.sharesTableID(peer)
-	return sameTable && r.sharesTransport(peer) && peer.requiredOfPeers() > r.PruningPeriod()
+	return sameTable && r.sharesTransport(peer)
 }
 
 // requiredOfPeers returns how long peers must keep records, or lease.Unbounded. It also considers an
@@ -74,14 +87,18 @@ func (r *Resource) requiredOfPeers() time.Duration {
 	return r.atLeastPrevious(max(*r.State.Required, *declared, r.State.Backlog))
 }
 
-// ShortestRetention returns the shortest effective retention of r and the peers that may prune.
+// ShortestRetention returns the youngest age at which Symfony, r or a peer may delete a record.
 func (r *Resource) ShortestRetention(peers []*Resource) time.Duration {
-	shortest := EffectiveRetention(&r.Spec)
+	shortest := min(r.EffectiveRetention(), r.lifetime())
+	if status := r.Status.Retention; status != nil && len(status.OtherLeases) > 0 {
+		// A resource in another cluster may prune ahead of Symfony, but honors the lease.
+		shortest = min(shortest, max(aheadOfSymfony(&r.Spec), r.ProtectedAge()))
+	}
 	for _, peer := range peers {
 		spec := &peer.Spec
 		paused := spec.Suspend || spec.Pruning.Suspend || spec.Pruning.DryRun
 		if !paused && len(CoveredTransports(spec)) > 0 && !peer.TooShortFor(r) {
-			shortest = min(shortest, EffectiveRetention(spec))
+			shortest = min(shortest, peer.lifetime())
 		}
 	}
 	return shortest
@@ -92,17 +109,19 @@ func (r *Resource) ShortestRetention(peers []*Resource) time.Duration {
 // and the leases, which include other clusters. If leases is nil, the last ones read still apply.
 func (r *Resource) ProtectPeers(facts *PruningFacts, peers []*Resource, leases *lease.Set) {
 	deletion := r.deletion()
+	deletion.Retention = r.ownRetention()
 	if leases != nil {
 		verdict := leases.Evaluate(deletion)
 		r.State.BlockingLease, r.State.LeasesUnreadable = verdict.Blocking, verdict.Unreadable
 		r.Status.Retention.OtherLeases = otherLeases(verdict)
-		if verdict.SafeCutoff.Before(leases.Now.Add(-deletion.Retention)) {
+		if verdict.SafeCutoff.Before(leases.Now.Add(-r.PruningPeriod())) {
 			facts.HeldBy = verdict.HeldBy
 		}
 	}
 	facts.LeaseUnreadable = lease.Verdict{Unreadable: r.State.LeasesUnreadable}.Refusal(deletion)
+	r.followOthers(peers)
 
-	holder, required := "", deletion.Retention
+	holder, required := "", r.longestHonored()
 	for _, peer := range peers {
 		if r.TooShortFor(peer) && peer.requiredOfPeers() > required {
 			holder, required = "A MessagingInbox in another namespace", peer.requiredOfPeers()
@@ -116,6 +135,29 @@ func (r *Resource) ProtectPeers(facts *PruningFacts, peers []*Resource, leases *
 	}
 	if holder != "" {
 		facts.TooShortForOthers = lease.Conflict(holder, required)
+	}
+}
+
+// followOthers postpones pruning for the peers and leases that require it, if the period is unset.
+func (r *Resource) followOthers(peers []*Resource) {
+	if r.State.RequiredByOthers = 0; r.Spec.Retention.Period != nil {
+		return
+	}
+	follow := func(required time.Duration) {
+		if required <= lease.MaxFollowed {
+			r.State.RequiredByOthers = max(r.State.RequiredByOthers, required)
+		}
+	}
+	for _, peer := range peers {
+		if r.prunesRecordsOf(peer) {
+			follow(peer.requiredOfPeers())
+		}
+	}
+	if l := r.State.BlockingLease; l != nil {
+		follow(l.Retention)
+	}
+	if r.Status.Retention != nil && r.Status.Retention.PruneAfter != nil {
+		r.updatePruneAfter()
 	}
 }
 

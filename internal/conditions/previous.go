@@ -72,7 +72,7 @@ func (r *Resource) SetRequirement(requirement redelivery.Requirement, now time.T
 		}
 	}
 
-	effective := EffectiveRetention(&r.Spec)
+	effective := r.EffectiveRetention()
 	status.Effective, status.DecidingTransport = &v1alpha1.CompactDuration{Duration: effective}, requirement.Deciding
 	status.Required = nil
 	if rounded, bounded := requirement.Recommended(int64(r.Spec.Retention.MarginPercent), effective); bounded {
@@ -145,11 +145,6 @@ func (r *Resource) extendPrevious(required time.Duration, now time.Time) {
 	r.State.Previous = p
 }
 
-// PruningPeriod returns the longer of spec.retention.period and the previous retention.
-func (r *Resource) PruningPeriod() time.Duration {
-	return r.atLeastPrevious(r.Spec.Retention.Period.Duration.Duration)
-}
-
 func (r *Resource) atLeastPrevious(d time.Duration) time.Duration {
 	if r.State.Previous == nil {
 		return d
@@ -175,7 +170,7 @@ func (r *Resource) checkApplicationPeriod() *metav1.Condition {
 // retention. The operator keeps their records, but Symfony may not.
 func (r *Resource) previousRetention() *v1alpha1.Warning {
 	p, application := r.State.Previous, r.Spec.Retention.ApplicationPeriod.Duration()
-	if p == nil || p.Required <= EffectiveRetention(&r.Spec) {
+	if p == nil || p.Required <= r.EffectiveRetention() {
 		return nil
 	}
 	id := eventID("previous", p.Until)

@@ -95,7 +95,7 @@ func require(spec *v1alpha1.MessagingInboxSpec, transports []redelivery.Transpor
 }
 
 // DefaultSchedule is the default of spec.pruning.schedule.
-const DefaultSchedule = "H/15 * * * *"
+const DefaultSchedule = "H * * * *"
 
 // scheduleTooRare reports whether a scheduled run would miss its renewal deadline. It is false for an
 // invalid schedule, which PruningHealthy reports.
@@ -162,8 +162,10 @@ func PlanRenewal(spec *v1alpha1.MessagingInboxSpec, observations Observations, h
 	}
 	transports := backloggedTransports(spec, observations)
 	margin := int64(spec.Retention.MarginPercent)
-	plan := RenewalPlan{Policy: require(spec, transports).RenewalPolicy(margin), MaxAge: math.MaxInt64}
-	if declared := redelivery.Require(transports); redelivery.Protects(EffectiveRetention(spec), declared, margin) {
+	requirement := require(spec, transports)
+	plan := RenewalPlan{Policy: requirement.RenewalPolicy(margin), MaxAge: math.MaxInt64}
+	effective := effectiveRetention(spec, requiredRetention(spec, requirement))
+	if declared := redelivery.Require(transports); redelivery.Protects(effective, declared, margin) {
 		plan.Policy.Declared, _ = declared.WithMargin(margin)
 	}
 	application := spec.Retention.ApplicationPeriod.Duration()
@@ -191,7 +193,7 @@ func RenewalStatus(
 	previous *v1alpha1.RenewalStatus, now time.Time,
 ) *v1alpha1.RenewalStatus {
 	status := &v1alpha1.RenewalStatus{LastScan: timeOrNil(state.LastScan), SafeCutoff: timeOrNil(state.SafeCutoff)}
-	if state.SafeCutoff.Before(state.LastScan.Add(-spec.Retention.Period.Duration.Duration)) {
+	if state.SafeCutoff.Before(state.LastScan.Add(-Period(spec))) {
 		status.HoldUntil = timeOrNil(state.HoldUntil)
 	}
 	previous = cmp.Or(previous, &v1alpha1.RenewalStatus{})

@@ -12,24 +12,23 @@ import (
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
-// EffectiveRetention returns the shorter of period and applicationPeriod.
-func EffectiveRetention(spec *v1alpha1.MessagingInboxSpec) time.Duration {
-	return min(spec.Retention.Period.Duration.Duration, spec.Retention.ApplicationPeriod.Duration())
-}
-
-// effectiveField returns the path of the field that determines the effective period.
-func effectiveField(retention v1alpha1.RetentionSpec) string {
-	if retention.ApplicationPeriod.Duration() < retention.Period.Duration.Duration {
+// effectiveField names the field that determines the effective retention.
+func effectiveField(spec *v1alpha1.MessagingInboxSpec, effective time.Duration) string {
+	switch {
+	case spec.Retention.Period != nil && Period(spec) == effective:
+		return "spec.retention.period"
+	case spec.Retention.ApplicationPeriod.Duration() == effective:
 		return "spec.retention.applicationPeriod"
+	default:
+		return "The retention"
 	}
-	return "spec.retention.period"
 }
 
 // RetentionSafe reports whether the retention covers the redelivery window and its margin.
 func RetentionSafe(spec *v1alpha1.MessagingInboxSpec, requirement redelivery.Requirement) metav1.Condition {
 	const conditionType = v1alpha1.ConditionRetentionSafe
-	effective, margin := EffectiveRetention(spec), int64(spec.Retention.MarginPercent)
-	period := effectiveField(spec.Retention) + " is " + redelivery.WithDays(effective)
+	effective, margin := effectiveRetention(spec, requiredRetention(spec, requirement)), int64(spec.Retention.MarginPercent)
+	period := effectiveField(spec, effective) + " is " + redelivery.WithDays(effective)
 	required, bounded := requirement.Recommended(margin, effective)
 	switch {
 	case effective <= 0:
@@ -66,7 +65,7 @@ func (r *Resource) RetentionSafe(observations Observations, now time.Time) metav
 	if len(overrides) > 0 {
 		safe = condition(safe.Type, safe.Status, safe.Reason, "%s Observed: %s.", safe.Message, joinNames(overrides))
 	}
-	return WithNotes(safe, clockMarginNote(r.State.WriterClock, now))
+	return WithNotes(safe, r.clockMarginNote(now))
 }
 
 // redisScanHint offers a scan in place of the undeclared maxAge of a redis failure transport.
@@ -100,7 +99,7 @@ func raiseAdvice(retention v1alpha1.RetentionSpec, requirement redelivery.Requir
 		return fmt.Sprintf("Set spec.retention.period to %s or more.", redelivery.Human(required))
 	}
 	fields := "spec.retention.applicationPeriod"
-	if !redelivery.Protects(retention.Period.Duration.Duration, requirement, margin) {
+	if retention.Period != nil && !redelivery.Protects(retention.Period.Duration.Duration, requirement, margin) {
 		fields += " and spec.retention.period"
 	}
 	return fmt.Sprintf("Raise Symfony's inbox.retention to %d seconds, then set %s to %s.",

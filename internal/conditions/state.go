@@ -52,6 +52,10 @@ type State struct {
 	History *tablestats.History `json:"history,omitempty"`
 	// WriterClock is the progress of the clock verification, or nil before the first sample.
 	WriterClock *writerclock.State `json:"writerClock,omitempty"`
+	// ZoneMargin is the margin of WriterClock when status.retention.pruneAfter was set.
+	ZoneMargin time.Duration `json:"zoneMargin,omitempty"`
+	// RequiredByOthers is the longest retention of a peer or lease that an unset period follows.
+	RequiredByOthers time.Duration `json:"requiredByOthers,omitempty"`
 	// Brokers holds the last observed settings of each transport.
 	Brokers map[string]*ObservedSettings `json:"brokers,omitempty"`
 	// LeaseWritten is true once the resource's lease has been seen in a table.

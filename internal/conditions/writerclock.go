@@ -65,26 +65,45 @@ func offsetText(offset time.Duration) string {
 }
 
 // clockMarginNote explains why timestamps are not trusted yet, or returns "".
-func clockMarginNote(state *writerclock.State, now time.Time) string {
-	if state == nil || state.Margin(now) == 0 {
+func (r *Resource) clockMarginNote(now time.Time) string {
+	state := r.State.WriterClock
+	if state == nil {
+		return ""
+	}
+	extra := r.pruneAfter(state.Margin(now)) - r.pruneAfter(0)
+	if extra == 0 {
 		return ""
 	}
 	until := "the time zone is verified"
 	if state.Verdict == writerclock.Verified {
 		until = instantText(state.HoldUntil) + ", because older timestamps may be wrong"
 	}
-	return fmt.Sprintf("Pruning keeps records %s longer until %s.", redelivery.Human(state.Margin(now)), until)
+	return fmt.Sprintf("Pruning keeps records %s longer until %s.", redelivery.Human(extra), until)
 }
 
 // SetPruneAfter sets status.retention.pruneAfter. It is unknown before the table is sampled.
 func (r *Resource) SetPruneAfter(now time.Time) {
 	r.Status.Retention.PruneAfter = nil
 	if state := r.State.WriterClock; state != nil {
-		r.Status.Retention.PruneAfter = &metav1.Duration{Duration: r.PruningPeriod() + state.Margin(now)}
+		r.State.ZoneMargin = state.Margin(now)
+		r.updatePruneAfter()
 	}
 }
 
-// ZoneMargin returns how much longer than PruningPeriod a run keeps records, in case their
+func (r *Resource) updatePruneAfter() {
+	r.Status.Retention.PruneAfter = &metav1.Duration{Duration: r.pruneAfter(r.State.ZoneMargin)}
+}
+
+// pruneAfter returns the age at which a run with this time zone margin deletes records.
+func (r *Resource) pruneAfter(margin time.Duration) time.Duration {
+	period := Period(&r.Spec)
+	if r.Spec.Retention.Period != nil || !Contract(&r.Spec).IsSymfony(r.ZoneMarginType()) {
+		period += margin
+	}
+	return max(period, r.RunRetention()+margin)
+}
+
+// ZoneMargin returns how much longer than RunRetention a run keeps records, in case their
 // timestamps were written in the wrong time zone. It returns false if the margin is unknown, in
 // which case the run determines it.
 func (r *Resource) ZoneMargin() (time.Duration, bool) {
@@ -92,7 +111,7 @@ func (r *Resource) ZoneMargin() (time.Duration, bool) {
 	if retention == nil || retention.PruneAfter == nil {
 		return 0, false
 	}
-	return max(0, retention.PruneAfter.Duration-r.PruningPeriod()), true
+	return r.State.ZoneMargin, true
 }
 
 // ZoneMarginType returns the column type for which ZoneMargin was computed.

@@ -136,3 +136,10 @@ func (c Contract) sql(statement string) string {
 		"{unique_index}", quote(c.UniqueIndexName()), "{timestamp_index}", quote(c.TimestampIndexName()),
 	).Replace(statement)
 }
+
+// IsSymfony reports whether the table has the columns of Symfony's inbox, which writes UTC whatever PHP's
+// time zone is. timeType is TimeWithZone or TimeWithoutZone.
+func (c Contract) IsSymfony(timeType string) bool {
+	return c.Transport == "consumer" && c.MessageID == "message_id" && c.HandledAt == "handled_at" &&
+		c.TimeZone == "UTC" && timeType == TimeWithoutZone
+}

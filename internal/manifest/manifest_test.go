@@ -32,7 +32,7 @@ func TestParse_AppliesDefaults(t *testing.T) {
 		}) || spec.Table.TimeZone != "UTC" {
 		t.Errorf("table = %+v", spec.Table)
 	}
-	if spec.Retention.Period != hours(168) || spec.Retention.MarginPercent != 10 || spec.Retention.ApplicationPeriod != "168h" {
+	if spec.Retention.Period != nil || spec.Retention.MarginPercent != 10 || spec.Retention.ApplicationPeriod != "168h" {
 		t.Errorf("retention = %+v", spec.Retention)
 	}
 	if spec.Schema.Policy != v1alpha1.SchemaPolicyApply || spec.Suspend {
@@ -46,7 +46,7 @@ func TestParse_AppliesDefaults(t *testing.T) {
 	if !spec.Transports[0].Inbox || spec.Transports[0].BatchHandlers {
 		t.Errorf("transport = %+v", spec.Transports[0])
 	}
-	if spec.Pruning.Schedule != "H/15 * * * *" || spec.Pruning.MaxDuration != minutes(10) {
+	if spec.Pruning.Schedule != "H * * * *" || spec.Pruning.MaxDuration != minutes(10) {
 		t.Errorf("pruning = %+v", spec.Pruning)
 	}
 }

@@ -110,3 +110,12 @@ func (o Options) zoneMargin(t table) (margin time.Duration, why string) {
 		return writerclock.WidestDifference, "because their time zone has not been verified"
 	}
 }
+
+// keptFor returns the age at which records expire if they are required for retention.
+func (o Options) keptFor(t table, retention time.Duration) time.Duration {
+	margin, _ := o.zoneMargin(t)
+	if o.Contract.IsSymfony(t.timeKind()) {
+		return max(retention+margin, o.DefaultPeriod)
+	}
+	return max(retention, o.DefaultPeriod) + margin
+}

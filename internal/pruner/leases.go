@@ -41,6 +41,10 @@ func (r *run) readLeases(ctx context.Context) (safe safeCutoff, err error) {
 	}
 	deletion := lease.Deletion{ID: r.options.Lease, Transports: r.table.covered, Retention: r.options.Retention}
 	verdict := set.Evaluate(deletion)
+	if l := verdict.Blocking; l != nil && r.options.DefaultPeriod > 0 && l.Retention <= lease.MaxFollowed {
+		safe = safeCutoff{set.Now.Add(-l.Retention), "because lease " + l.ID + " requires them", true}
+		verdict.Blocking = nil
+	}
 	if why := verdict.Refusal(deletion); why != "" {
 		reason := ReasonTooShortForOthers
 		if verdict.Unreadable {
@@ -52,7 +56,7 @@ func (r *run) readLeases(ctx context.Context) (safe safeCutoff, err error) {
 	}
 	r.deleter.knownLeases, r.expiredLeases = set.Versions, verdict.Expired
 
-	if verdict.HeldBy != "" {
+	if verdict.HeldBy != "" && (!safe.set || verdict.SafeCutoff.Before(safe.at)) {
 		safe = safeCutoff{verdict.SafeCutoff, "until the MessagingInbox with lease " + verdict.HeldBy + " catches up on its scans", true}
 	}
 	// A dry run ignores the safe cutoff of its own lease. It never advances that cutoff, and so might

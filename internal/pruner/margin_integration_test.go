@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/messaginginbox/operator/internal/dbschema"
+	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
@@ -127,4 +128,40 @@ func TestPrune_AppliesZoneMargin(t *testing.T) {
 		report := must.Get(Prune(context.Background(), i.connect(i.url), o, nil)).Or(t)
 		i.expect(report, ResultRefused, ReasonInvalidOptions, 0)
 	})
+}
+
+func TestPrune_OmitsZoneMarginOnlyFromDefaultPeriodOfSymfonysTable(t *testing.T) {
+	t.Parallel()
+	const hour = time.Hour
+	for name, test := range map[string]struct {
+		columnType, zone       string
+		required, leased, want time.Duration
+	}{
+		"Symfony's table":    {"timestamp(0)", "UTC", 47 * hour, 0, 162 * hour},
+		"nothing required":   {"timestamp(0)", "UTC", 0, 0, 162 * hour},
+		"long window":        {"timestamp(0)", "UTC", 150 * hour, 0, 176 * hour},
+		"lease":              {"timestamp(0)", "UTC", 47 * hour, 150 * hour, 176 * hour},
+		"lease beyond it":    {"timestamp(0)", "UTC", 47 * hour, 200 * hour, 226 * hour},
+		"another time zone":  {"timestamp(0)", "Etc/GMT-2", 47 * hour, 0, 188 * hour},
+		"column with a zone": {"timestamptz", "UTC", 47 * hour, 0, 188 * hour},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			i := inZone(t, test.columnType, "Etc/GMT+12", test.zone) // Records appear older than they are.
+			if test.leased > 0 {
+				i.publish(green, test.leased, "orders")
+			}
+			o := i.options()
+			o.Retention, o.Required, o.DefaultPeriod, o.ZoneMargin = test.required, test.required, 162*hour, nil
+			report := i.prune(o)
+			must.Equal(t, report.Result, ResultDone, report.Message)
+			must.Equal(t, time.Since(*report.Cutoff).Round(hour), test.want)
+			needed := int64(max(test.required, test.leased) / hour)
+			must.Equal(t, i.number(`SELECT count(*) FROM messenger_inbox
+				WHERE CASE WHEN consumer = 'orders' THEN message_id::int < $1 END`, needed), needed, "required records")
+
+			i.publish(green, lease.Unbounded, "orders")
+			i.expect(i.prune(o), ResultRefused, ReasonTooShortForOthers, 0)
+		})
+	}
 }

@@ -20,6 +20,9 @@ type Options struct {
 	Contract dbschema.Contract
 	// Retention is how long a record is kept, counted from its handled-at time.
 	Retention time.Duration
+	// DefaultPeriod, if set, keeps records for at least this long, and lets a longer lease postpone
+	// deletion instead of refusing the run. On Symfony's own table, ZoneMargin is not added to it.
+	DefaultPeriod time.Duration
 	// ZoneMargin is added to Retention, because timestamps may be written in another zone than the
 	// contract's. If nil, the zone is unverified and the margin is 26 hours.
 	ZoneMargin *time.Duration
@@ -75,7 +78,7 @@ func (o Options) check() *refusal {
 		return refuse(ReasonInvalidOptions, "renewal needs a lease id and a scope")
 	case o.RenewOnly:
 		return nil
-	case o.Retention <= 0:
+	case max(o.Retention, o.DefaultPeriod) <= 0:
 		return refuse(ReasonRetentionZero,
 			"a retention of %s would delete every record. Set a retention that covers the redelivery window", o.Retention)
 	case o.Required < 0:

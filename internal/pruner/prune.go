@@ -116,6 +116,7 @@ func (r *run) prune(ctx context.Context) (err error) {
 
 // setCutoff sets the time before which records are deleted: now minus the retention, or the leases'
 // safe cutoff if that is earlier. The time zone margin is subtracted from either.
+// Options.DefaultPeriod can only make the cutoff earlier.
 func (r *run) setCutoff(ctx context.Context) error {
 	now, err := readClock(ctx, r.session)
 	if err != nil {
@@ -126,16 +127,17 @@ func (r *run) setCutoff(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	age := r.options.Retention
-	if safe.set && now.Sub(safe.at) > age {
+	age := r.options.keptFor(r.table, r.options.Retention)
+	if safe.set {
 		if safe.at.IsZero() {
 			return fmt.Errorf("%w %s", errHeld, safe.why)
 		}
-		age = now.Sub(safe.at)
-		r.report.note("records from %s on are kept %s", safe.at.Format(time.RFC3339), safe.why)
+		if held := r.options.keptFor(r.table, now.Sub(safe.at)); held > age {
+			age = held
+			r.report.note("records from %s on are kept %s", safe.at.Format(time.RFC3339), safe.why)
+		}
 	}
-	margin, _ := r.options.zoneMargin(r.table)
-	r.cutoff, err = newCutoff(ctx, r.session, r.table, now, age+margin)
+	r.cutoff, err = newCutoff(ctx, r.session, r.table, now, age)
 	return err
 }
 

@@ -77,8 +77,9 @@ func (r *run) summarize(ctx context.Context) error {
 	if r.options.DryRun && r.report.Scan != nil {
 		r.report.note("this count is an upper bound, because a dry run ignores renewal and holds")
 	}
-	if margin, why := r.options.zoneMargin(r.table); margin > 0 {
-		r.report.note("records are kept an extra %s %s", redelivery.Human(margin), why)
+	if extra := r.options.keptFor(r.table, r.options.Retention) - max(r.options.Retention, r.options.DefaultPeriod); extra > 0 {
+		_, why := r.options.zoneMargin(r.table)
+		r.report.note("records are kept an extra %s %s", redelivery.Human(extra), why)
 	}
 
 	from, err := r.noteUncovered(ctx)

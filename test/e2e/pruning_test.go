@@ -21,13 +21,12 @@ import (
 const (
 	everyMinute = "pruning: {schedule: '* * * * *'}\n"
 	safe        = "transports: [{name: orders, type: amqp}]\n"
-	// keptFor is the default retention of 168h, plus 26h because the writers' time zone is
-	// unverified.
-	keptFor = 194 * time.Hour
+	// keptFor is the default period, which precedes Symfony's 168h.
+	keptFor = 162 * time.Hour
 	// 1000 expired records, 10 that expire in an hour, and 100 new ones.
-	records = `INSERT INTO messenger_inbox SELECT 'orders', 'old-' || n, (now() AT TIME ZONE 'utc') - interval '195 hours'
+	records = `INSERT INTO messenger_inbox SELECT 'orders', 'old-' || n, (now() AT TIME ZONE 'utc') - interval '163 hours'
 			FROM generate_series(1, 1000) n;
-		INSERT INTO messenger_inbox SELECT 'orders', 'edge-' || n, (now() AT TIME ZONE 'utc') - interval '193 hours'
+		INSERT INTO messenger_inbox SELECT 'orders', 'edge-' || n, (now() AT TIME ZONE 'utc') - interval '161 hours'
 			FROM generate_series(1, 10) n;
 		INSERT INTO messenger_inbox SELECT 'orders', 'new-' || n, (now() AT TIME ZONE 'utc') FROM generate_series(1, 100) n`
 )

@@ -481,7 +481,7 @@ spec:
                         || (self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
                         ? duration(self) >= duration(''0s'') : false)'
                   schedule:
-                    default: H/15 * * * *
+                    default: H * * * *
                     description: |-
                       schedule of the pruning Jobs: a five-field cron expression or a descriptor such as @hourly. H
                       in the minute or hour field is replaced with a number derived from the resource's name, which
@@ -581,8 +581,9 @@ spec:
                     minimum: 0
                     type: integer
                   period:
-                    default: 168h
-                    description: period for which a record is kept, counted from handledAt.
+                    description: |-
+                      period for which a record is kept, counted from handledAt. If unset, records are pruned 6h before
+                      applicationPeriod or after 168h, whichever is sooner, but never while they are required.
                     maxLength: 40
                     type: string
                     x-kubernetes-validations:
@@ -1445,8 +1446,9 @@ spec:
                       required.
                     type: string
                   effective:
-                    description: effective is the shorter of period and applicationPeriod.
-                      It must be at least required.
+                    description: |-
+                      effective is the shorter of period and applicationPeriod. It must be at least required. An
+                      unset period counts as 168h, or as required if that is longer.
                     type: string
                   lease:
                     description: lease is the id of this resource's retention lease
@@ -1481,7 +1483,8 @@ spec:
                   pruneAfter:
                     description: |-
                       pruneAfter is how long the operator keeps records. It exceeds period while the time zone is
-                      unverified, and while a retention from before a spec change still applies.
+                      unverified, and while a retention from before a spec change still applies. If period is unset, it
+                      is normally less than effective, so that pruning precedes Symfony's garbage collection.
                     type: string
                   required:
                     description: |-

@@ -23,13 +23,14 @@ func ForPrune(inbox *v1alpha1.MessagingInbox, now time.Time) Config {
 	spec, pruning := &inbox.Spec, &inbox.Spec.Pruning
 	resource := conditions.Load(inbox)
 	prune := &Prune{
-		Transports:  conditions.CoveredTransports(spec),
-		Retention:   metav1.Duration{Duration: resource.PruningPeriod()},
-		Lease:       conditions.LeaseID(inbox),
-		Renewal:     conditions.PlanRenewal(spec, conditions.LastSeen(resource, now), resource.State.History),
-		Queues:      scannedQueues(spec),
-		DryRun:      pruning.DryRun,
-		MaxDuration: pruning.MaxDuration.Duration,
+		Transports:    conditions.CoveredTransports(spec),
+		Retention:     metav1.Duration{Duration: resource.RunRetention()},
+		DefaultPeriod: metav1.Duration{Duration: resource.DefaultPeriod()},
+		Lease:         conditions.LeaseID(inbox),
+		Renewal:       conditions.PlanRenewal(spec, conditions.LastSeen(resource, now), resource.State.History),
+		Queues:        scannedQueues(spec),
+		DryRun:        pruning.DryRun,
+		MaxDuration:   pruning.MaxDuration.Duration,
 	}
 	if state := resource.State; state.Required != nil && state.Reset == nil {
 		prune.Required = &metav1.Duration{Duration: *state.Required}

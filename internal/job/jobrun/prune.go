@@ -56,6 +56,7 @@ func prunerOptions(config jobconfig.Config, env jobconfig.Connections, pools *po
 		Contract:       config.Table,
 		Transports:     prune.Transports,
 		Retention:      prune.Retention.Duration,
+		DefaultPeriod:  prune.DefaultPeriod.Duration,
 		ZoneMarginType: prune.ZoneMarginType,
 		Lease:          prune.Lease,
 		RenewOnly:      prune.RenewOnly,

@@ -275,13 +275,14 @@ func (r *Result) importDiscards() {
 	}
 }
 
-// choosePeriod raises the retention if the operator would refuse its default.
+// choosePeriod writes a period that exceeds the default into the manifest, so that reviewers see it.
 func (r *Result) choosePeriod() {
-	period := &r.Spec.Retention.Period.Duration.Duration
-	needed, bounded := conditions.Requirement(r.Spec).Recommended(int64(r.Spec.Retention.MarginPercent), *period)
-	if bounded && needed > *period {
+	const period = redelivery.DefaultInboxRetention
+	needed, bounded := conditions.Requirement(r.Spec).Recommended(int64(r.Spec.Retention.MarginPercent), period)
+	if bounded && needed > period {
 		r.shared.set("retention.period", needed, nil, nil)
-		*period = needed
+		r.Spec.Retention.Period = &v1alpha1.Duration{}
+		r.Spec.Retention.Period.Duration.Duration = needed
 	}
 }
 
