@@ -181,6 +181,7 @@ soak: ## Run the randomized tests for longer (SOAK_TOPOLOGIES, SOAK_EPISODES).
 .PHONY: bench
 bench: ## Run the benchmarks of docs/reference/benchmarks.md.
 	go run ./test/deletion -parts gc -records 2000000
+	go run ./test/deletion -parts burst
 	go run ./test/deletion -parts alone,load -rounds 5
 	go test -tags integration -run '^$$' -bench Renewal -benchtime 4x ./internal/pruner
 	go test -tags integration -run '^$$' -bench Scan -benchtime 7x ./internal/broker/queuescan

@@ -65,16 +65,25 @@ func (b *benchmark) againstGC(ctx context.Context) error {
 
 // deliver runs Symfony's statements for one message with an empty handler.
 func (s setup) deliver(ctx context.Context, conn *pgx.Conn, id string, collect bool) error {
-	return pgx.BeginFunc(ctx, conn, func(tx pgx.Tx) error {
+	_, err := s.deliverAt(ctx, conn, id, ago(0), collect)
+	return err
+}
+
+// deliverAt is like deliver for a worker whose clock shows now. It returns the number of records that
+// the GC deleted.
+func (s setup) deliverAt(ctx context.Context, conn *pgx.Conn, id string, now time.Time, collect bool) (int64, error) {
+	var collected pgconn.CommandTag
+	err := pgx.BeginFunc(ctx, conn, func(tx pgx.Tx) error {
 		err := pgx.BeginFunc(ctx, tx, func(savepoint pgx.Tx) error {
-			_, err := savepoint.Exec(ctx, insertSQL, id, ago(0))
+			_, err := savepoint.Exec(ctx, insertSQL, id, now)
 			return err
 		})
 		if err == nil && collect {
-			_, err = tx.Exec(ctx, gcSQL, ago(s.gcRetention))
+			collected, err = tx.Exec(ctx, gcSQL, now.Add(-s.gcRetention))
 		}
 		return err
 	})
+	return collected.RowsAffected(), err
 }
 
 func (b *benchmark) backlog(ctx context.Context, s setup, timeout time.Duration) error {

@@ -1,6 +1,6 @@
 // Command deletion benchmarks pruning on Symfony's inbox table and prints the results as Markdown.
 //
-//	go run ./test/deletion [-parts alone,load,gc] [-records N] [-rounds N]
+//	go run ./test/deletion [-parts alone,load,gc,burst] [-records N] [-rounds N]
 //
 // It starts its own PostgreSQL server (15 or later), and needs Linux and an otherwise idle machine.
 package main
@@ -33,11 +33,11 @@ type benchmark struct {
 
 func main() {
 	b := &benchmark{templates: map[int]string{}}
-	parts := flag.String("parts", "alone,load,gc", "comma-separated parts to run")
-	flag.IntVar(&b.records, "records", 1_000_000, "number of records, half of them expired")
+	parts := flag.String("parts", "alone,load,gc,burst", "comma-separated parts to run")
+	flag.IntVar(&b.records, "records", 1_000_000, "number of records: half of them expired, or the size of the burst")
 	flag.IntVar(&b.rounds, "rounds", 3, "repetitions of the parts alone and load")
 	flag.DurationVar(&b.duration, "duration", 5*time.Second, "length of each latency measurement")
-	flag.DurationVar(&b.statementTimeout, "statement-timeout", 100*time.Millisecond, "the handlers' timeout in the part gc")
+	flag.DurationVar(&b.statementTimeout, "statement-timeout", 100*time.Millisecond, "the handlers' timeout in the parts gc and burst")
 	flag.Parse()
 
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
@@ -53,7 +53,7 @@ func (b *benchmark) run(ctx context.Context, names []string) (err error) {
 	if b.records < 1000 || b.rounds < 1 || b.duration <= 0 {
 		return errors.New("-records must be at least 1000, and -rounds and -duration positive")
 	}
-	parts := map[string]func(context.Context) error{"alone": b.alone, "load": b.underLoad, "gc": b.againstGC}
+	parts := map[string]func(context.Context) error{"alone": b.alone, "load": b.underLoad, "gc": b.againstGC, "burst": b.burst}
 	if i := slices.IndexFunc(names, func(name string) bool { return parts[name] == nil }); i >= 0 {
 		return fmt.Errorf("unknown part %q", names[i])
 	}
@@ -71,7 +71,7 @@ func (b *benchmark) run(ctx context.Context, names []string) (err error) {
 		return err
 	}
 	defer disconnect(ctx, conn)
-	fmt.Printf("%d CPUs, PostgreSQL %s, %d records, half of them expired. Ranges follow the median of %d rounds.\n",
+	fmt.Printf("%d CPUs, PostgreSQL %s, %d records. Ranges follow the median of %d rounds.\n",
 		runtime.NumCPU(), conn.PgConn().ParameterStatus("server_version"), b.records, b.rounds)
 	for _, name := range names {
 		if err = parts[name](ctx); err != nil {
