@@ -61,7 +61,7 @@ func TestRenewal_ProtectsOrdinaryApplication(t *testing.T) {
 		"public.messenger_messages", "on hold until")
 
 	time.Sleep(time.Until(s.inbox.Status.Renewal.HoldUntil.Time)) // the hold runs on the database's clock
-	s.advance(t, 15*time.Minute)
+	s.advance(t, time.Hour)
 	must.Equal(t, s.runJob(t).RowsDeleted, 999)
 	s.mustBe(t, v1alpha1.ConditionReady, metav1.ConditionTrue, v1alpha1.ReasonSucceeded)
 	must.Equal(t, s.inbox.Status.Renewal.HoldUntil, nil)
@@ -157,7 +157,7 @@ func TestRenewal_ContinuesWhileTableOrRoleForbidsDeletion(t *testing.T) {
 			mustMention(t, s.inbox, v1alpha1.ConditionPruningHealthy, test.cause)
 			must.Equal(t, s.inbox.Status.Retention.Lease != "", true, "the lease is published")
 
-			s.advance(t, 15*time.Minute)
+			s.advance(t, time.Hour)
 			must.Equal(t, configOf(t, activeJob(t, s.jobs(t))).Prune.RenewOnly, true, "the next run")
 		})
 	}

@@ -145,13 +145,13 @@ spec:
         0 unless on (cluster, namespace, exported_namespace, name) messaginginbox_schema_inspected == 0)
         unless on (cluster, namespace, exported_namespace, name)
         (messaginginbox_warning{holds_deletion="true"} or messaginginbox_warning{reason="AbandonedLease"})
-      for: 1h
+      for: 90m # one failed hourly run does not alert
       labels:
         severity: warning
       annotations:
         summary: Inbox {{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.name }} is not pruned.
         description: >-
-          PruningHealthy has been False for an hour; the table is
+          PruningHealthy has been False for 90 minutes; the table is
           {{ with printf `messaginginbox_table_size_bytes{cluster=%q,namespace=%q,exported_namespace=%q,name=%q}`
           $labels.cluster $labels.namespace $labels.exported_namespace $labels.name | query
           }}{{ . | first | value | humanize1024 }}B{{ end }} and growing. kubectl -n
@@ -159,10 +159,11 @@ spec:
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxpruningfails
     - alert: InboxPruningBehind
       # Uses the last run's cutoff, so that a hold or a shortened retention does not fire the alert.
+      # With the default period, it fires before Symfony's garbage collection takes over after six hours.
       # A complete run leaves only records of transports that the resource does not prune.
       expr: >-
         messaginginbox_prune_last_cutoff_timestamp_seconds - on (cluster, namespace, exported_namespace, name)
-        messaginginbox_table_oldest_record_timestamp_seconds > 21600
+        messaginginbox_table_oldest_record_timestamp_seconds > 10800
         and on (cluster, namespace, exported_namespace, name) messaginginbox_prune_next_run_timestamp_seconds
         unless on (cluster, namespace, exported_namespace, name) messaginginbox_prune_last_complete == 1
       for: 1h
@@ -214,13 +215,13 @@ spec:
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxoperatordown
     - alert: InboxRenewalFails
       expr: messaginginbox_condition_status{condition="RecordsRenewed"} == 0
-      for: 1h
+      for: 90m # one failed hourly scan does not alert
       labels:
         severity: warning
       annotations:
         summary: Renewal of inbox {{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.name }} is failing.
         description: >-
-          RecordsRenewed has been False for an hour.
+          RecordsRenewed has been False for 90 minutes.
           kubectl -n {{ or $labels.exported_namespace $labels.namespace }} describe inbox {{ $labels.name }} shows the cause
           and the deadline.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxrenewalfails

@@ -272,23 +272,23 @@ tests:
     values: 1073741824x90
   alert_rule_test:
   - alertname: InboxPruningFails
-    eval_time: 59m
+    eval_time: 89m
     exp_alerts: []
   - alertname: InboxPruningFails
-    eval_time: 1h
+    eval_time: 90m
     exp_alerts:
     - exp_labels: {severity: warning, namespace: shop, name: orders, condition: PruningHealthy}
       exp_annotations:
         summary: Inbox shop/orders is not pruned.
         description: >-
-          PruningHealthy has been False for an hour; the table is 3GiB and growing. kubectl -n shop
+          PruningHealthy has been False for 90 minutes; the table is 3GiB and growing. kubectl -n shop
           describe inbox orders shows the cause.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxpruningfails
     - exp_labels: {severity: warning, namespace: shop, name: unseen, condition: PruningHealthy}
       exp_annotations:
         summary: Inbox shop/unseen is not pruned.
         description: >-
-          PruningHealthy has been False for an hour; the table is 1GiB and growing. kubectl -n shop
+          PruningHealthy has been False for 90 minutes; the table is 1GiB and growing. kubectl -n shop
           describe inbox unseen shows the cause.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxpruningfails
 
@@ -549,7 +549,7 @@ tests:
       exp_annotations:
         summary: Inbox shop/orders is not pruned.
         description: >-
-          PruningHealthy has been False for an hour; the table is 1MiB and growing.
+          PruningHealthy has been False for 90 minutes; the table is 1MiB and growing.
           kubectl -n shop describe inbox orders shows the cause.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxpruningfails
 
@@ -661,19 +661,19 @@ tests:
   interval: 1m
   input_series:
   - series: messaginginbox_condition_status{namespace="shop",name="orders",condition="RecordsRenewed"}
-    values: 0x60
+    values: 0x90
   - series: messaginginbox_condition_status{namespace="shop",name="temporary",condition="RecordsRenewed"}
-    values: 0x30 1x30
+    values: 0x62 1x30
   alert_rule_test:
-  - {alertname: InboxRenewalFails, eval_time: 59m, exp_alerts: []}
+  - {alertname: InboxRenewalFails, eval_time: 89m, exp_alerts: []}
   - alertname: InboxRenewalFails
-    eval_time: 1h
+    eval_time: 90m
     exp_alerts:
     - exp_labels: {severity: warning, namespace: shop, name: orders, condition: RecordsRenewed}
       exp_annotations:
         summary: Renewal of inbox shop/orders is failing.
         description: >-
-          RecordsRenewed has been False for an hour.
+          RecordsRenewed has been False for 90 minutes.
           kubectl -n shop describe inbox orders shows the cause and the deadline.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxrenewalfails
 

@@ -14,7 +14,6 @@ spec:
     secretRef:
       name: order-service-database
   retention:
-    period: 168h
     applicationPeriod: 168h # Symfony's default inbox.retention
   redelivery:
     maxDowntime: 24h # the longest expected worker outage
