@@ -143,7 +143,8 @@ func (a *auditFlags) options(env jobconfig.Env) (audit.Options, error) {
 		return options, err
 	}
 	config := jobconfig.ForPrune(inbox, time.Now())
-	options.Table, options.Retention = config.Table, conditions.EffectiveRetention(&inbox.Spec)
+	options.Table = config.Table
+	options.Retention = min(conditions.Period(&inbox.Spec), inbox.Spec.Retention.ApplicationPeriod.Duration())
 	if len(config.Prune.Queues) > 0 {
 		options.Targets = func(pools *postgres.Pools) ([]probe.Target, error) { return jobrun.ScanTargets(config, env, pools) }
 	}
