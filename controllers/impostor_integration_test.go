@@ -58,7 +58,7 @@ func TestTableIdentity_ImpostorCannotHideLoss(t *testing.T) {
 // The cluster also has a resource for a restored copy, with a longer window than the original.
 func TestTableIdentity_CopyDoesNotBlockPruning(t *testing.T) {
 	t.Parallel()
-	s := newHarness(t, "pruning: {schedule: '* * * * *'}")
+	s := newHarness(t, fixedPeriod+"pruning: {schedule: '* * * * *'}")
 	// Advance the OID counter past that of a new server.
 	pgtest.ExecuteAt(t, s.target(t), "SELECT count(lo_creat(-1)) FROM generate_series(1, 100)")
 	s.now = s.inbox.CreationTimestamp.Time // no tick is due yet

@@ -313,7 +313,7 @@ func TestLease_IsInheritedBySuccessor(t *testing.T) {
 			must.Equal(t, len(s.readLeases(t).RowIDs) > 0, true, "the predecessor has a lease")
 			must.Succeed(t, kube.Delete(t.Context(), s.inbox))
 
-			s.inbox = newInbox(t, s.inbox.Namespace, "pruning: {schedule: '* * * * *'}")
+			s.inbox = newInbox(t, s.inbox.Namespace, "retention: {period: 168h}\n  pruning: {schedule: '* * * * *'}")
 			apply(t, s.inbox)
 			s.advance(t, 10*time.Minute)
 			pgtest.ExecuteAt(t, s.target(t), "INSERT INTO messenger_inbox VALUES ('orders', 'old', now() - interval '30 days')")

@@ -19,6 +19,10 @@ import (
 	"github.com/messaginginbox/operator/test/support/pgtest"
 )
 
+// fixedPeriod begins the spec of a resource that a peer with a longer window blocks. An unset period
+// would follow that peer.
+const fixedPeriod = "retention: {period: 168h}\n  "
+
 // addPeer creates another resource for the same table, reconciled by the same manager.
 func (s *harness) addPeer(t *testing.T, namespace, name string, edit func(*v1alpha1.MessagingInboxSpec)) *harness {
 	t.Helper()
@@ -221,7 +225,7 @@ func TestSharedTable_ConflictHidesOtherNamespace(t *testing.T) {
 // A failed catalog query does not mean that a resource has stopped using its table.
 func TestSharedTable_ProtectsUninspectedResource(t *testing.T) {
 	t.Parallel()
-	short := newHarness(t, "pruning: {schedule: '* * * * *'}")
+	short := newHarness(t, fixedPeriod+"pruning: {schedule: '* * * * *'}")
 	short.now = short.inbox.CreationTimestamp.Time // no tick is due yet
 	short.step(t)
 	long := short.addPeer(t, short.inbox.Namespace, "reports", extendWindow)

@@ -117,7 +117,7 @@ func TestPruning_StopsWhenSuspendedOrUnsafe(t *testing.T) {
 
 func TestPruning_KeepsOtherResourcesRecords(t *testing.T) {
 	t.Parallel()
-	short := newHarness(t, "pruning: {schedule: '* * * * *'}")
+	short := newHarness(t, fixedPeriod+"pruning: {schedule: '* * * * *'}")
 	short.now = short.inbox.CreationTimestamp.Time // no tick is due yet
 	short.step(t)
 	long := short.addPeer(t, short.inbox.Namespace, "reports", extendWindow)
@@ -132,6 +132,21 @@ func TestPruning_KeepsOtherResourcesRecords(t *testing.T) {
 	})
 	short.step(t)
 	short.mustHaveJobs(t, 1)
+}
+
+func TestPruning_RestartsRunWithoutPeriodForPeer(t *testing.T) {
+	t.Parallel()
+	s := newHarness(t, "pruning: {schedule: '* * * * *'}")
+	s.step(t)
+	first := s.mustHaveJobs(t, 1)[0].UID
+	s.addPeer(t, s.inbox.Namespace, "reports", extendWindow)
+
+	s.advance(t, 2*time.Minute)
+	s.advance(t, 2*time.Minute)
+	job := activeJob(t, s.jobs(t))
+	must.Equal(t, job.UID != first, true, "the first Job was replaced")
+	must.Equal(t, configOf(t, job).Prune.Retention.Duration, 330*time.Hour)
+	s.mustBe(t, v1alpha1.ConditionReady, metav1.ConditionTrue, v1alpha1.ReasonSucceeded)
 }
 
 func TestPruning_KeepsThreeFinishedJobs(t *testing.T) {

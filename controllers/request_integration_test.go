@@ -132,7 +132,7 @@ func TestRequest_AppliesSafetyChecks(t *testing.T) {
 
 func TestRequest_KeepsOtherResourcesRecords(t *testing.T) {
 	t.Parallel()
-	s := newReconciled(t, noTickSpec)
+	s := newReconciled(t, fixedPeriod+noTickSpec)
 	s.request(t, v1alpha1.RequestPrune)
 	s.addPeer(t, s.inbox.Namespace, "reports", extendWindow)
 	s.step(t)

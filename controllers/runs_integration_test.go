@@ -77,7 +77,7 @@ func TestRuns_RecordsJobDeletedDuringDowntime(t *testing.T) {
 	s.step(t)
 	run := s.inbox.Status.Pruning.LastRun
 	if run.Job != job.Name || run.Result != v1alpha1.RunStopped || !run.Uncounted ||
-		run.Cutoff.Sub(s.now.Add(-168*time.Hour)).Abs() > 2*time.Second {
+		run.Cutoff.Sub(s.now.Add(-162*time.Hour)).Abs() > 2*time.Second {
 		t.Errorf("lastRun = %+v", run)
 	}
 	s.mustWarn(t, v1alpha1.ReasonWindowGrew)
@@ -107,7 +107,7 @@ func TestRuns_KilledRunHasCutoff(t *testing.T) {
 		t.Errorf("prunedBefore = %v, want the cutoff of the killed run, %v", before, run.Cutoff)
 	}
 	if run.Result != v1alpha1.RunFailed || !run.Uncounted || run.Cutoff == nil ||
-		time.Since(run.Cutoff.Time.Add(168*time.Hour)).Abs() > time.Minute {
+		time.Since(run.Cutoff.Time.Add(162*time.Hour)).Abs() > time.Minute {
 		t.Errorf("lastRun = %+v", run)
 	}
 }

@@ -25,7 +25,7 @@ func newServerURL(t *testing.T) string {
 func TestServerIdentity_SeparatesResources(t *testing.T) {
 	t.Parallel()
 	first, second := newServerURL(t), newServerURL(t)
-	s := newHarness(t, "pruning: {schedule: '* * * * *'}")
+	s := newHarness(t, fixedPeriod+"pruning: {schedule: '* * * * *'}")
 	putSecret(t, s.inbox.Namespace, "url", first)
 	s.now = s.inbox.CreationTimestamp.Time // no tick is due yet
 	s.step(t)
@@ -46,7 +46,7 @@ func TestServerIdentity_SeparatesResources(t *testing.T) {
 // A status without a system identifier still refers to the same table.
 func TestServerIdentity_BackfilledOnce(t *testing.T) {
 	t.Parallel()
-	short := newHarness(t, "pruning: {schedule: '* * * * *'}")
+	short := newHarness(t, fixedPeriod+"pruning: {schedule: '* * * * *'}")
 	short.now = short.inbox.CreationTimestamp.Time // no tick is due yet
 	short.step(t)
 	long := short.addPeer(t, short.inbox.Namespace, "reports", extendWindow)
@@ -70,7 +70,7 @@ func TestServerIdentity_BackfilledOnce(t *testing.T) {
 // connect still has the old identifier, and its lease has expired.
 func TestServerIdentity_UpgradeProtectsDisconnectedResource(t *testing.T) {
 	t.Parallel()
-	short := newHarness(t, "pruning: {schedule: '* * * * *'}")
+	short := newHarness(t, fixedPeriod+"pruning: {schedule: '* * * * *'}")
 	short.now = short.inbox.CreationTimestamp.Time // no tick is due yet
 	short.step(t)
 	target, namespace := short.target(t), newNamespace(t)

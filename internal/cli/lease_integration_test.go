@@ -34,7 +34,7 @@ func newLeasedInbox(t *testing.T) string {
 
 func TestLease_BlocksOthersUntilReleased(t *testing.T) {
 	t.Parallel()
-	url, file := newLeasedInbox(t), writeManifest(t, "")
+	url, file := newLeasedInbox(t), writeManifest(t, "retention: {period: 168h}")
 	run := func(arguments ...string) outcome {
 		return finish(t, command(url, append(arguments, "-f", file)...), nil)
 	}
@@ -46,6 +46,14 @@ func TestLease_BlocksOthersUntilReleased(t *testing.T) {
 	run("prune").must(t, exitRefused, "TooShortForOthers", "300h")
 	run("release-lease", testLease).must(t, exitDone, "Released")
 	run("prune").must(t, exitDone, "Deleted 10 records")
+}
+
+func TestLease_PostponesDefaultPeriod(t *testing.T) {
+	t.Parallel()
+	url := newLeasedInbox(t)
+	pgtest.ExecuteAt(t, url, `INSERT INTO messenger_inbox VALUES ('orders', 'old', now() - interval '400 hours')`)
+	o := finish(t, command(url, pruneArgs(t, "")...), nil).must(t, exitDone)
+	must.Equal(t, o.report(t).RowsDeleted, 1)
 }
 
 func TestLease_OwnLeaseExtendsRetention(t *testing.T) {

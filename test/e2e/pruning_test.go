@@ -98,7 +98,7 @@ func TestPrune_WaitsForSafeRetention(t *testing.T) {
 	app := newTeam(t)
 	unsafe := "transports: [{name: orders, type: amqp, failureTransport: failed}, " +
 		"{name: failed, type: doctrine, inbox: false, scan: false, redelivery: {maxAge: 336h}}]\n"
-	app.apply(t, unsafe+everyMinute+"retention: {applicationPeriod: 1000h}")
+	app.apply(t, unsafe+everyMinute+"retention: {period: 168h, applicationPeriod: 1000h}")
 	app.awaitCondition(t, v1alpha1.ConditionRetentionSafe, metav1.ConditionFalse, v1alpha1.ReasonTooShort)
 	app.awaitCondition(t, v1alpha1.ConditionSchemaReady, metav1.ConditionTrue, v1alpha1.ReasonSucceeded)
 	app.execute(t, records)
