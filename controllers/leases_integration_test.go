@@ -190,6 +190,7 @@ func TestLease_WrittenOnlyOnChange(t *testing.T) {
 	pgtest.ExecuteAt(t, target, "DELETE FROM messenger_inbox")
 	s.addRecord(t) // Symfony collects garbage while it handles a message.
 	expect(2, "after the application purged them")
+	pgtest.ExecuteAt(t, target, "DELETE FROM messenger_inbox WHERE message_id = 'new'")
 	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) {
 		spec.Transports[0].Redelivery.Window.Duration.Duration = 310 * time.Hour
 	})

@@ -70,7 +70,7 @@ func TestDoctrine_CountsMessagesByState(t *testing.T) {
 				t.Errorf("the oldest message is %s old, want 48h", age)
 			}
 			seen.Oldest = nil
-			mustObserve(t, seen, probe.Observation{Pending: 2, InFlight: test.inFlight, Stuck: test.stuck})
+			mustObserve(t, seen, probe.Observation{OldestRow: "5", Pending: 2, InFlight: test.inFlight, Stuck: test.stuck})
 		})
 	}
 	t.Run("empty queue", func(t *testing.T) {
@@ -123,7 +123,7 @@ func TestDoctrine_CountsOldestOfLongQueue(t *testing.T) {
 		SELECT '', '[]', 'default', '2024-01-01', timestamp '2024-01-01' + n * interval '1 s'
 		FROM generate_series(120000, 0, -1) n`)
 	mustObserve(t, probeWithinLimits(t, doctrineTarget(t, "", database, probe.Place{})), probe.Observation{
-		Pending: 100_000, Oldest: new(time.Date(2024, 1, 1, 0, 0, 0, 0, time.UTC)),
+		Pending: 100_000, OldestRow: "120001", Oldest: new(time.Date(2024, 1, 1, 0, 0, 0, 0, time.UTC)),
 		Gaps: []string{"only the oldest 100000 messages were counted"},
 	})
 }
