@@ -113,8 +113,9 @@ type MessagingInboxSpec struct {
 
 // RetentionSpec configures how long records are kept.
 type RetentionSpec struct {
-	// period for which a record is kept, counted from handledAt. If unset, records are pruned 6h before
-	// applicationPeriod or after 168h, whichever is sooner, but never while they are required.
+	// period for which a record is kept, counted from handledAt. If unset, records are pruned 6h (at
+	// most a quarter) before applicationPeriod or after 168h, whichever is sooner, but never while they
+	// are required.
 	// +optional
 	Period *Duration `json:"period,omitempty"`
 	// marginPercent is added to the required window before the period is compared with it.

@@ -39,8 +39,9 @@ A record of the last minute is ignored if its message has waited less than an ho
 message may be about to be acknowledged.
 
 It needs only SELECT on the tables, and the connection URL in ` + databaseURLVariable + `.
-It assumes Symfony's default retention of 7 days. With -f, it uses the manifest's table and
-retention, and also reads its failure queues and outboxes in Redis or other databases.
+It assumes Symfony's default retention of 7 days, and for --list the operator's of 162h. With -f,
+it uses the manifest's table and retention, and also reads its failure queues and outboxes in
+Redis or other databases.
 
 --list prints each failed message instead, with the row id that messenger:failed:retry takes, the
 time since it entered the queue, and a verdict for the transport in which it last failed:
@@ -136,6 +137,9 @@ func (a *auditFlags) options(env jobconfig.Env) (audit.Options, error) {
 		}
 	}
 	if len(a.files) == 0 {
+		if a.list { // The operator may be pruning ahead of Symfony.
+			options.Retention = conditions.Period(&v1alpha1.MessagingInboxSpec{Retention: v1alpha1.RetentionSpec{ApplicationPeriod: "168h"}})
+		}
 		return options, nil
 	}
 	inbox, err := readManifest(a.files)
@@ -163,7 +167,7 @@ func failureQueues(spec *v1alpha1.MessagingInboxSpec) (names []string) {
 		names = append(names, chain...)
 	}
 	for i := range spec.Transports {
-		if t := &spec.Transports[i]; t.Observe != nil && slices.Contains(names, string(t.Name)) {
+		if t := &spec.Transports[i]; t.Observe != nil && t.Observe.Queue != "" && slices.Contains(names, string(t.Name)) {
 			names = append(names, string(t.Observe.Queue))
 		}
 	}

@@ -160,3 +160,9 @@ func TestAuditList_UsesManifest(t *testing.T) {
 	}
 	list("", "").must(t, exitFailure, "list is incomplete", "INBOX_QUEUE_FAILED_URL")
 }
+
+func TestAuditList_RefusesStandby(t *testing.T) {
+	t.Parallel()
+	standby := pgtest.Run(t, pgtest.Options{}).RunReplica(t, pgtest.Options{})
+	finish(t, command(standby.URL("postgres"), "audit", "--list"), nil).must(t, exitFailure, "point the URL at the primary")
+}

@@ -100,7 +100,7 @@ is no manifest to apply.` + symfonyInputHelp,
 func printImportFindings(command *cobra.Command, config *messenger.Configuration) error {
 	report, err := lint.Run(config, nil, nil)
 	if report = report.ForImport(); len(report.Findings) > 0 {
-		command.PrintErrf("\n%sThe manifest was written. Fix the application before you deploy it, and check it with inbox lint.\n",
+		command.PrintErrf("\n%sFix the application before you deploy it, and check it with inbox lint.\n",
 			report.Details())
 	}
 	return err

@@ -107,7 +107,7 @@ func (r *Resource) HeldRecords(history *tablestats.History, now time.Time) bool 
 		return false
 	case r.State.NewestRecord != nil:
 		newest := r.State.NewestRecord.Time
-		return history.Last.Clock.Sub(newest) < protected && now.Sub(newest) < min(r.EffectiveRetention(), r.lifetime())
+		return history.Last.Clock.Sub(newest) < protected && now.Sub(newest) < r.lifetime()
 	default:
 		return history.Last.Live > history.Last.Leases && now.Sub(history.Last.Clock) < protected
 	}

@@ -60,7 +60,7 @@ func (r *Resource) TooShortFor(peer *Resource) bool {
 // longestHonored returns the longest retention that another resource can require without blocking r.
 func (r *Resource) longestHonored() time.Duration {
 	if r.Spec.Retention.Period == nil {
-		return lease.MaxFollowed
+		return lease.MaxHonored
 	}
 	return r.PruningPeriod()
 }
@@ -89,7 +89,7 @@ func (r *Resource) requiredOfPeers() time.Duration {
 
 // ShortestRetention returns the youngest age at which Symfony, r or a peer may delete a record.
 func (r *Resource) ShortestRetention(peers []*Resource) time.Duration {
-	shortest := min(r.EffectiveRetention(), r.lifetime())
+	shortest := r.lifetime()
 	if status := r.Status.Retention; status != nil && len(status.OtherLeases) > 0 {
 		// A resource in another cluster may prune ahead of Symfony, but honors the lease.
 		shortest = min(shortest, max(aheadOfSymfony(&r.Spec), r.ProtectedAge()))
@@ -119,7 +119,7 @@ func (r *Resource) ProtectPeers(facts *PruningFacts, peers []*Resource, leases *
 		}
 	}
 	facts.LeaseUnreadable = lease.Verdict{Unreadable: r.State.LeasesUnreadable}.Refusal(deletion)
-	r.followOthers(peers)
+	r.honorOthers(peers)
 
 	holder, required := "", r.longestHonored()
 	for _, peer := range peers {
@@ -138,13 +138,14 @@ func (r *Resource) ProtectPeers(facts *PruningFacts, peers []*Resource, leases *
 	}
 }
 
-// followOthers postpones pruning for the peers and leases that require it, if the period is unset.
-func (r *Resource) followOthers(peers []*Resource) {
-	if r.State.RequiredByOthers = 0; r.Spec.Retention.Period != nil {
+// honorOthers postpones pruning for the peers and leases that require it, if the period is unset.
+func (r *Resource) honorOthers(peers []*Resource) {
+	r.State.RequiredByOthers = 0
+	if r.Spec.Retention.Period != nil {
 		return
 	}
 	follow := func(required time.Duration) {
-		if required <= lease.MaxFollowed {
+		if required <= lease.MaxHonored {
 			r.State.RequiredByOthers = max(r.State.RequiredByOthers, required)
 		}
 	}

@@ -8,6 +8,10 @@ import (
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
+// A run deletes a record that is older than both Period and RunRetention, and than the safe cutoff.
+// Period is the user's choice, and RunRetention is what messages require; an explicit period counts as
+// required. EffectiveRetention is the limit that RetentionSafe compares with the window.
+
 // pruningLead is how long before Symfony's garbage collection records are pruned by default. It allows
 // for several hourly runs that are missed or reach their time limit.
 const pruningLead = 6 * time.Hour
@@ -59,7 +63,7 @@ func (r *Resource) ownRetention() time.Duration {
 	if r.State.Required != nil {
 		required = max(required, *r.State.Required)
 	}
-	return min(r.atLeastPrevious(required), lease.MaxFollowed)
+	return min(r.atLeastPrevious(required), lease.MaxHonored)
 }
 
 // PruningPeriod returns the age at which the resource prunes, apart from the time zone margin and
@@ -87,5 +91,5 @@ func (r *Resource) lifetime() time.Duration {
 	if r.Spec.Retention.Period != nil {
 		return r.EffectiveRetention()
 	}
-	return min(max(Period(&r.Spec), r.RunRetention()), r.Spec.Retention.ApplicationPeriod.Duration())
+	return min(max(Period(&r.Spec), r.RunRetention()), r.EffectiveRetention())
 }

@@ -41,7 +41,7 @@ func (r *run) readLeases(ctx context.Context) (safe safeCutoff, err error) {
 	}
 	deletion := lease.Deletion{ID: r.options.Lease, Transports: r.table.covered, Retention: r.options.Retention}
 	verdict := set.Evaluate(deletion)
-	if l := verdict.Blocking; l != nil && r.options.DefaultPeriod > 0 && l.Retention <= lease.MaxFollowed {
+	if l := verdict.Blocking; l != nil && r.options.DefaultPeriod > 0 && l.Retention <= lease.MaxHonored {
 		safe = safeCutoff{set.Now.Add(-l.Retention), "because lease " + l.ID + " requires them", true}
 		verdict.Blocking = nil
 	}

@@ -231,7 +231,7 @@ func TestPrune_IgnoresUnreadableMessageInWorkQueue(t *testing.T) {
 			t.Parallel()
 			i, _ := newApplication(t)
 			o := i.renewalOptionsFor(test.dsn)
-			o.Renewal.Policy.OneSnapshot, o.Renewal.Policy.UnseenLag = true, 3*day
+			o.Renewal.Policy.OneSnapshot, o.Renewal.Policy.LagWithoutSnapshot = true, 3*day
 			i.exec(`INSERT INTO messenger_messages (headers, body, queue_name) VALUES ('[]', '{"order":1}', 'export')`)
 			i.scannedAgo(blue, time.Minute)
 			report := i.prune(o)

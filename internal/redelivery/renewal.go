@@ -56,7 +56,7 @@ func RequireWithRenewal(transports []Transport, scans Scans) Requirement {
 	r.Scans, r.inMemory = scans, inMemory
 	if scans.OneSnapshot {
 		scans.OneSnapshot = false
-		r.withoutSnapshot = RequireWithRenewal(transports, scans).Required
+		r.requiredWithoutSnapshot = RequireWithRenewal(transports, scans).Required
 	}
 	return r
 }
@@ -116,8 +116,8 @@ type RenewalPolicy struct {
 	Lag time.Duration `json:"lag,omitempty"`
 	// Hold is how long a message that a scan missed can remain outside the scanned queues.
 	Hold time.Duration `json:"hold,omitempty"`
-	// UnseenLag is what Lag would be without OneSnapshot. It is set only with OneSnapshot.
-	UnseenLag time.Duration `json:"unseenLag,omitempty"`
+	// LagWithoutSnapshot is what Lag would be without OneSnapshot. It is set only with OneSnapshot.
+	LagWithoutSnapshot time.Duration `json:"lagWithoutSnapshot,omitempty"`
 	// Declared is the retention required without renewal, based on the declared maxAge. It is 0 if
 	// that retention is unbounded or exceeds the effective retention.
 	Declared time.Duration `json:"declared,omitempty"`
@@ -138,15 +138,15 @@ func (r Requirement) RenewalPolicy(marginPercent int64) RenewalPolicy {
 	if r.Scans.OneSnapshot { // a scan can miss only a copy in a worker's memory
 		inMemory, _ := Requirement{Bounded: true, Required: r.inMemory}.WithMargin(marginPercent)
 		p.Hold = min(p.Hold, inMemory)
-		unseen, _ := Requirement{Bounded: true, Required: r.withoutSnapshot}.WithMargin(marginPercent)
-		p.UnseenLag = unseen - p.Interval
+		unseen, _ := Requirement{Bounded: true, Required: r.requiredWithoutSnapshot}.WithMargin(marginPercent)
+		p.LagWithoutSnapshot = unseen - p.Interval
 	}
 	return p
 }
 
 // withoutSnapshot returns the policy that would apply if scans did not read the work queues.
 func (p RenewalPolicy) withoutSnapshot() RenewalPolicy {
-	p.OneSnapshot, p.Lag = false, max(p.Lag, p.UnseenLag)
+	p.OneSnapshot, p.Lag = false, max(p.Lag, p.LagWithoutSnapshot)
 	p.Hold = max(p.Hold, p.Lag-p.Threshold-p.Interval)
 	return p
 }

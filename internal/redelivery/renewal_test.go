@@ -119,17 +119,17 @@ func TestRequire_CountsFailureQueueOfUncoveredTransport(t *testing.T) {
 
 func TestRenewalPolicy_Durations(t *testing.T) {
 	for name, test := range map[string]struct {
-		bounded, oneSnapshot bool
-		lag, hold, unseenLag time.Duration
+		bounded, oneSnapshot          bool
+		lag, hold, lagWithoutSnapshot time.Duration
 	}{
 		"unbounded":       {false, false, 0, 0, 0},
 		"separate queues": {true, false, 108 * hour, 94 * hour, 0},
 		"one snapshot":    {true, true, 108 * hour, 66 * time.Minute, 130 * hour},
 	} {
 		scans := Scans{Interval: 2 * hour, Threshold: 12 * hour, OneSnapshot: test.oneSnapshot}
-		r := Requirement{Bounded: test.bounded, Required: 100 * hour, Scans: scans, inMemory: hour, withoutSnapshot: 120 * hour}
+		r := Requirement{Bounded: test.bounded, Required: 100 * hour, Scans: scans, inMemory: hour, requiredWithoutSnapshot: 120 * hour}
 		want := RenewalPolicy{Interval: 2 * hour, Threshold: 12 * hour, OneSnapshot: test.oneSnapshot, Lag: test.lag, Hold: test.hold}
-		want.UnseenLag = test.unseenLag
+		want.LagWithoutSnapshot = test.lagWithoutSnapshot
 		must.Equal(t, r.RenewalPolicy(10), want, name)
 	}
 }
@@ -185,7 +185,7 @@ func TestAdvance(t *testing.T) {
 // Every scan runs from hour 200 to hour 201. Without the snapshot, the lag is 60 and the hold 40 hours.
 func TestAdvance_IgnoredMessageSuspendsOneSnapshot(t *testing.T) {
 	p := testPolicy()
-	p.OneSnapshot, p.Hold, p.UnseenLag = true, hour, 60*hour
+	p.OneSnapshot, p.Hold, p.LagWithoutSnapshot = true, hour, 60*hour
 	for name, test := range map[string]struct {
 		ignored      bool
 		before, want ScanState

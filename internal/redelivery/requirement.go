@@ -24,8 +24,8 @@ type Requirement struct {
 
 	// inMemory is the longest time that a worker holds a message.
 	inMemory time.Duration
-	// withoutSnapshot is what Required would be without Scans.OneSnapshot. It is set only with it.
-	withoutSnapshot time.Duration
+	// requiredWithoutSnapshot is what Required would be without Scans.OneSnapshot. It is set only with it.
+	requiredWithoutSnapshot time.Duration
 }
 
 // Require computes the window of each transport, and the retention that they require together.

@@ -321,7 +321,7 @@ func (e *episode) completeScan() {
 func (e *episode) checkProgress() {
 	window := e.required
 	if e.namesQueues {
-		window = max(window, e.policy.UnseenLag+e.policy.Interval)
+		window = max(window, e.policy.LagWithoutSnapshot+e.policy.Interval)
 	}
 	trail, since := window, e.regularSince
 	if e.scanStart-since < window {

@@ -582,8 +582,9 @@ spec:
                     type: integer
                   period:
                     description: |-
-                      period for which a record is kept, counted from handledAt. If unset, records are pruned 6h before
-                      applicationPeriod or after 168h, whichever is sooner, but never while they are required.
+                      period for which a record is kept, counted from handledAt. If unset, records are pruned 6h (at
+                      most a quarter) before applicationPeriod or after 168h, whichever is sooner, but never while they
+                      are required.
                     maxLength: 40
                     type: string
                     x-kubernetes-validations:

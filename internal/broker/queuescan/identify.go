@@ -265,7 +265,8 @@ func (r *reading) readStamps(p *phpParser, class string) bool {
 			latest = p.stringProperty("originalReceiverName")
 			return p.value(0, ignore)
 		})
-		if r.failedIn, r.hasFailureStamp = "", true; ok {
+		r.failedIn, r.hasFailureStamp = "", true
+		if ok {
 			r.failedIn = latest
 		}
 		return ok

@@ -65,7 +65,7 @@ func Scan(ctx context.Context, targets []probe.Target, visit func(Message) error
 }
 
 // ScanDetails is like Scan, but also sets the ID, Class, FailedIn and Available of each message. It costs more,
-// because it reads whole messages.
+// because it reads up to 1 MiB of each message.
 func ScanDetails(ctx context.Context, targets []probe.Target, visit func(Message) error) ([]string, error) {
 	return scanAll(ctx, targets, true, visit)
 }

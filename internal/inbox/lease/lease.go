@@ -24,9 +24,9 @@ const TransportName = "messaginginbox.lease"
 // Unbounded is the required retention of a resource whose redelivery window has no bound.
 const Unbounded = time.Duration(math.MaxInt64)
 
-// MaxFollowed is the longest lease that postpones a run without a fixed period instead of blocking it.
+// MaxHonored is the longest lease that postpones a run without a fixed period instead of blocking it.
 // Adding a time zone margin to it cannot overflow.
-const MaxFollowed = 200 * 365 * day
+const MaxHonored = 200 * 365 * day
 
 const (
 	day = 24 * time.Hour

@@ -141,6 +141,15 @@ func Run(ctx context.Context, config *postgres.Config, options Options) (Report,
 		return Report{}, err
 	}
 	defer func() { _ = conn.Close(context.WithoutCancel(ctx)) }() // Nothing was written.
+	if options.List != nil {                                      // On a standby, a record that has not arrived yet would give NotHandled.
+		facts, readErr := postgres.ReadFacts(ctx, conn)
+		if readErr == nil && facts.InRecovery {
+			readErr = facts.Check()
+		}
+		if readErr != nil {
+			return Report{}, errors.New(postgres.Classify(readErr).Message)
+		}
+	}
 	a := &auditor{options: options, conn: conn, started: time.Now()}
 	if err = a.readTable(ctx, options.Table); errors.Is(err, postgres.ErrNotFound) {
 		return Report{}, fmt.Errorf("%w; name the inbox table with --table or in the manifest", err)

@@ -3,6 +3,7 @@ package audit
 import (
 	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/messaginginbox/operator/internal/broker/queuescan"
@@ -10,7 +11,7 @@ import (
 )
 
 // failureName matches the usual names of failure queues and their tables.
-var failureName = regexp.MustCompile(`(?i)fail|dead|dlq|error`)
+var failureName = regexp.MustCompile(`(?i)fail|dead([^l]|letter|$)|dlq|error`)
 
 // Entry describes one failed message. It has no payload, and all its text is printable.
 type Entry struct {
@@ -30,8 +31,10 @@ type Entry struct {
 // isFailed reports whether a message belongs in the list. A message without a readable failure stamp
 // can be recognized only by its queue.
 func (a *auditor) isFailed(m queuescan.Message) bool {
+	table, _, _ := strings.Cut(m.Source, " at ") // SCHEMA.TABLE at HOST
+	table = table[strings.IndexByte(table, '.')+1:]
 	return m.FailedIn != "" || slices.Contains(a.options.FailureQueues, m.Queue) ||
-		failureName.MatchString(m.Queue) || failureName.MatchString(m.Source)
+		failureName.MatchString(m.Queue) || failureName.MatchString(table)
 }
 
 // list reports the pending messages that have failed. oldest must have been read after found, so
