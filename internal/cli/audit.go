@@ -55,7 +55,8 @@ time since it entered the queue, and a verdict for the transport in which it las
 
 For the last three, only the application's data can tell whether the work was done. No verdict
 covers batch handlers, effects outside the transaction, deliveries before the message got its id or
-while the inbox was off, or the other transports that a retry with --redispatch reaches.
+while the inbox was off, or the other transports that a retry with --redispatch reaches. If some
+records were lost, as in a partial restore, not-handled is invalid for messages sent before that.
 
 A message without a readable failure stamp is listed if the manifest or --failure-queue names its
 queue, or if the name of its queue or table contains fail, dead, dlq or error.
@@ -168,7 +169,7 @@ func failureQueues(spec *v1alpha1.MessagingInboxSpec) (names []string) {
 	}
 	for i := range spec.Transports {
 		if t := &spec.Transports[i]; t.Observe != nil && t.Observe.Queue != "" && slices.Contains(names, string(t.Name)) {
-			names = append(names, string(t.Observe.Queue))
+			names = append(names, t.Observe.Queue)
 		}
 	}
 	return names
@@ -221,7 +222,7 @@ func auditFindings(r audit.Report, retention time.Duration) []string {
 		advice := "  A later retry repeats the work. Run the operator to renew these records."
 		if !r.LastRenewal.IsZero() {
 			advice = "  Renewal postpones this, and last ran " + duration.HumanDuration(max(r.Time.Sub(r.LastRenewal), 0)) +
-				" ago. Use inbox check to verify that it covers these queues."
+				" ago. Add -f MANIFEST to verify that it covers these queues."
 		}
 		when := "at any moment"
 		if left := r.EstimatedFirstDeletion.Sub(r.Time); left > 0 {

@@ -5,6 +5,7 @@ package cli
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/messaginginbox/operator/internal/verify/audit"
 	"github.com/messaginginbox/operator/test/support/must"
@@ -115,4 +116,26 @@ func TestAudit_CountsRenewedRecord(t *testing.T) {
 	url := newApplication(t)
 	pruneWith(t, url, withFailureQueue(inInboxDatabase)).must(t, exitDone)
 	finish(t, command(url, "audit"), nil).must(t, exitFailure, "have a record: 1", "Renewal postpones this")
+}
+
+func TestAudit_DatesFailedMessageByID(t *testing.T) {
+	t.Parallel()
+	url := newDatabase(t, symfony.InboxTable, symfony.InboxIndex, symfony.MessagesTable,
+		`INSERT INTO messenger_inbox VALUES ('orders', 'other', now() - interval '6 days')`)
+	headers, body := symfony.FailedJSON(symfony.UUIDv7(time.Now().AddDate(0, 0, -37)), "orders")
+	must.Get(pgtest.Connect(t, url).Exec(t.Context(),
+		"INSERT INTO messenger_messages (headers, body, queue_name) VALUES ($1, $2, 'failed')", headers, body)).Or(t)
+	finish(t, command(url, "audit"), nil).must(t, exitFailure, "may be gone")
+}
+
+func TestAudit_NamesFailureTableThatManifestOmits(t *testing.T) {
+	t.Parallel()
+	url := newDatabase(t, symfony.InboxTable, symfony.InboxIndex, symfony.MessagesTable,
+		"CREATE TABLE parked (LIKE messenger_messages INCLUDING ALL)")
+	manifest := writeManifest(t, withFailureQueue(inInboxDatabase))
+	finish(t, command(url, "audit", "-f", manifest), nil).must(t, exitDone)
+	headers, body := symfony.FailedJSON("1", "orders")
+	must.Get(pgtest.Connect(t, url).Exec(t.Context(),
+		"INSERT INTO parked (headers, body, queue_name) VALUES ($1, $2, 'failed')", headers, body)).Or(t)
+	finish(t, command(url, "audit", "-f", manifest), nil).must(t, exitFailure, "public.parked has failed messages", "observe.table")
 }

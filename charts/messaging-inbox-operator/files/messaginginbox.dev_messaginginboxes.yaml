@@ -1361,8 +1361,8 @@ spec:
                                   description: source is the table or stream that
                                     was scanned.
                                   type: string
-                                withoutID:
-                                  description: withoutID is the number of those messages
+                                withoutId:
+                                  description: withoutId is the number of those messages
                                     that are known to have no id, and so no record.
                                   format: int64
                                   type: integer

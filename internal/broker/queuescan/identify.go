@@ -314,11 +314,11 @@ func readOriginal(p *phpParser, depth int) *reading {
 		case "headers":
 			ok = p.skip("a:") && p.each(func(name []byte) bool {
 				var value []byte
-				ok := p.value(0, func(scalar []byte) { value = scalar })
-				if ok {
+				valid := p.value(0, func(scalar []byte) { value = scalar })
+				if valid {
 					r.readHeader(string(name), string(value))
 				}
-				return ok
+				return valid
 			})
 			r.hidden = r.hidden || !ok
 			return ok
@@ -334,7 +334,12 @@ func (r *reading) merge(original *reading) {
 	for _, id := range original.ids {
 		r.ids = appendID(r.ids, id)
 	}
-	r.id, r.hasIDStamp = cmp.Or(original.id, r.id), r.hasIDStamp || original.hasIDStamp
+	if r.id != "" && original.id != "" && r.id != original.id {
+		r.id = "" // ambiguous
+	} else {
+		r.id = cmp.Or(original.id, r.id)
+	}
+	r.hasIDStamp = r.hasIDStamp || original.hasIDStamp
 	r.hidden = r.hidden || original.hidden || !original.allStamps
 	r.class = original.class
 	if !r.hasFailureStamp {

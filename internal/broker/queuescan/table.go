@@ -181,7 +181,7 @@ func (t tableReader) each(
 	result := conn.PgConn().ExecParams(ctx, query, arguments, nil, nil, formats)
 	m := Message{Source: t.source}
 	var headers, body pgtype.DriverBytes
-	_, err := pgx.ForEachRow(pgx.RowsFromResultReader(conn.TypeMap(), result),
+	_, err := pgx.ForEachRow(pgx.RowsFromResultReader(conn.TypeMap(), result), //nolint:rowserrcheck // ForEachRow checks it
 		[]any{&m.Row, &m.Queue, &m.Created, &m.Available, &headers, &body},
 		func() error { return visit(m, headers, body) })
 	return err

@@ -128,6 +128,7 @@ type auditor struct {
 
 	sources          []string
 	queues, unlisted queuescan.Summary
+	failed           int64 // messages with a failure stamp
 	pending          []queuescan.Message
 	pendingIDs       []string
 	err              error // ends the audit, unlike an error from a queue
@@ -257,6 +258,9 @@ func (a *auditor) readOldest(ctx context.Context, tx pgx.Tx) ([]Transport, error
 
 func (a *auditor) visit(ctx context.Context, m queuescan.Message) error {
 	a.queues.Add(m)
+	if m.FailedIn != "" {
+		a.failed++
+	}
 	switch listing := a.options.List != nil; {
 	case listing && !a.isFailed(m):
 		a.unlisted.Add(m)
@@ -346,7 +350,11 @@ func (a *auditor) count(m queuescan.Message, handled time.Time) {
 		r.WithoutID++
 	case handled.IsZero():
 		// A delayed message cannot have been handled before it became available.
-		if since := cmp.Or(m.Available, m.Created); !since.IsZero() && r.predatesRecords(since, a.options.Retention) {
+		since := cmp.Or(m.Available, m.Created)
+		if m.FailedIn != "" { // These times restart at each retry.
+			since = earliest(since, idTime(m.ID))
+		}
+		if !since.IsZero() && r.predatesRecords(since, a.options.Retention) {
 			r.OlderThanRecords++
 		}
 	case r.Time.Sub(handled) > ackDelay || r.Time.Sub(m.Created) > backlogAge:

@@ -51,7 +51,13 @@ func (a *auditor) scanQueues(ctx context.Context, config *postgres.Config) error
 		if err != nil {
 			return err
 		}
-		if err = a.scan(ctx, target); err != nil {
+		failedBefore := a.failed
+		err = a.scan(ctx, target)
+		if a.options.Targets != nil && a.options.List == nil && a.failed > failedBefore {
+			a.problem("%s has failed messages, but the manifest does not renew their records: "+
+				"set observe.table on its failure transport", table)
+		}
+		if err != nil {
 			cause := cmp.Or(errors.Unwrap(err), err) // The outer error names a transport, but this is a table.
 			a.problem("%s (use --queue-table to read another table)", manifestHints.Replace(cause.Error()))
 		}
