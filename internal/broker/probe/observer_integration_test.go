@@ -128,14 +128,15 @@ func TestObserver_NotifiesOnlyOnChange(t *testing.T) {
 	redisDo(t, client, "XADD orders * message x")
 	wantNotifications(2, "notifications after a new message")
 	wait.Until(t, "the message is seen", func() bool { return observer.Results("one", targets)[0].Seen.Pending == 1 })
-	redisDo(t, client, "DEL orders")
-	wait.Until(t, "the probe fails on the deleted stream", func() bool {
+	// After a DEL, a probe in progress could succeed and see an empty stream.
+	redisDo(t, client, "SET orders x")
+	wait.Until(t, "the probe fails on the replaced stream", func() bool {
 		result := observer.Results("one", targets)[0]
 		return result.Failure != nil && result.Failure.Reason == probe.ReasonQueueNotFound
 	})
 	if result := observer.Results("one", targets)[0]; result.Seen == nil ||
 		result.Seen.Pending != 1 {
-		t.Errorf("after deleting the stream: seen %v; want the last observation kept",
+		t.Errorf("after replacing the stream: seen %v; want the last observation kept",
 			result.Seen)
 	}
 	moved := []probe.Target{newTarget(t, redelivery.Redis, server.URL()+"/elsewhere", probe.Place{})}
