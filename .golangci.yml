@@ -30,7 +30,7 @@ linters:
     - wastedassign
   settings:
     depguard:
-      # Imports run downwards only: internal/cli, internal/operator, controllers, internal/conditions,
+      # Imports run downwards only: internal/cli, internal/operator, controllers, internal/policy,
       # then the domain packages, then internal/postgres.
       rules:
         no-kubernetes:
@@ -39,7 +39,7 @@ linters:
             - "**/internal/broker/**"
             - "**/internal/egress/**"
             - "**/internal/inbox/**"
-            - "**/internal/job/schedule/**"
+            - "**/internal/schedule/**"
             - "**/internal/postgres/**"
             - "**/internal/pruner/**"
             - "**/internal/redelivery/**"
@@ -78,7 +78,7 @@ linters:
             - "**/internal/broker/**"
             - "**/internal/egress/**"
             - "**/internal/inbox/**"
-            - "**/internal/job/schedule/**"
+            - "**/internal/schedule/**"
             - "**/internal/postgres/**"
             - "**/internal/pruner/**"
             - "**/internal/redelivery/**"
@@ -90,13 +90,13 @@ linters:
             - "**/internal/symfony/project/**"
             - "**/internal/manifest/**"
           deny:
-            - {pkg: github.com/messaginginbox/operator/internal/conditions, desc: imports run downwards only}
+            - {pkg: github.com/messaginginbox/operator/internal/policy, desc: imports run downwards only}
             - {pkg: github.com/messaginginbox/operator/internal/cli, desc: imports run downwards only}
             - {pkg: github.com/messaginginbox/operator/controllers, desc: imports run downwards only}
         conditions:
           list-mode: lax
-          files: ["**/internal/conditions/**", "**/internal/symfony/**",
-                  "**/internal/check/**", "**/internal/job/jobconfig/**", "**/internal/job/jobrun/**"]
+          files: ["**/internal/policy/**", "**/internal/symfony/**",
+                  "**/internal/standalone/**", "**/internal/run/runconfig/**", "**/internal/run/runner/**"]
           deny:
             - {pkg: github.com/messaginginbox/operator/internal/cli, desc: imports run downwards only}
             - {pkg: github.com/messaginginbox/operator/controllers, desc: imports run downwards only}

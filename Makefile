@@ -109,7 +109,7 @@ test-integration: ## Run the tests of make test without installing packages.
 
 # The packages that share memory between goroutines. The pruner does so only to cancel a statement.
 RACE = ./controllers ./internal/broker/probe ./internal/dbschema ./internal/egress ./internal/postgres \
-	./internal/telemetry/metrics ./internal/verify/drill
+	./internal/telemetry/metrics ./internal/inbox/drill
 PRUNER_RACE = TestPrune_FinishesBatchWhenInterrupted TestPrune_CancelsSlowBatchWhenInterrupted \
 	TestPrune_AbandonsFrozenBackendWhenInterrupted TestPrune_TimesOutOnUnresponsiveServer
 

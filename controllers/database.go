@@ -14,11 +14,12 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/conditions"
 	"github.com/messaginginbox/operator/internal/credentials"
 	"github.com/messaginginbox/operator/internal/dbschema"
 	"github.com/messaginginbox/operator/internal/egress"
-	"github.com/messaginginbox/operator/internal/inspection"
+	"github.com/messaginginbox/operator/internal/errclass"
+	"github.com/messaginginbox/operator/internal/observe"
+	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/internal/postgres"
 )
 
@@ -34,7 +35,7 @@ func (r *Reconciler) connect(ctx context.Context, s *scope) error {
 	if s.database.Connection, err = r.openPool(ctx, s); err != nil {
 		return err
 	}
-	s.set(conditions.DatabaseReachable(s.database))
+	s.set(policy.DatabaseReachable(s.database))
 	return nil
 }
 
@@ -45,7 +46,7 @@ func (s *scope) releaseDatabase() {
 	}
 }
 
-func (r *Reconciler) openPool(ctx context.Context, s *scope) (*postgres.Failure, error) {
+func (r *Reconciler) openPool(ctx context.Context, s *scope) (*errclass.Failure, error) {
 	config, failure := r.databaseConfig(ctx, s.inbox, nil)
 	if failure != nil {
 		return failure, nil
@@ -62,10 +63,10 @@ func (r *Reconciler) openPool(ctx context.Context, s *scope) (*postgres.Failure,
 	case err != nil:
 		return classified(err), nil
 	}
-	if s.database.Server, failure = inspection.Server(ctx, pool, config); failure != nil {
+	if s.database.Server, failure = observe.Server(ctx, pool, config); failure != nil {
 		return failure, nil
 	}
-	if failure = inspection.ResolveSchema(ctx, pool, &s.inbox.Spec); failure != nil {
+	if failure = observe.ResolveSchema(ctx, pool, &s.inbox.Spec); failure != nil {
 		return failure, nil
 	}
 	if failure = s.refuseMovedSchema(); failure != nil {
@@ -78,7 +79,7 @@ func (r *Reconciler) openPool(ctx context.Context, s *scope) (*postgres.Failure,
 
 // refuseMovedSchema fails if the search_path no longer leads to the managed table. After a DROP or a
 // REVOKE, it can fall through to another application's inbox, which must not be pruned.
-func (s *scope) refuseMovedSchema() *postgres.Failure {
+func (s *scope) refuseMovedSchema() *errclass.Failure {
 	managed, spec := s.status().Schema, &s.inbox.Spec
 	if s.before.Spec.Database.Schema != "" || managed == nil || managed.TableID == "" {
 		return nil
@@ -87,7 +88,7 @@ func (s *scope) refuseMovedSchema() *postgres.Failure {
 	if !sameName || previous == string(spec.Database.Schema) {
 		return nil
 	}
-	return &postgres.Failure{Class: postgres.WaitingOnUser, Reason: v1alpha1.ReasonAmbiguousTable, Message: fmt.Sprintf(
+	return &errclass.Failure{Class: errclass.WaitingOnUser, Reason: v1alpha1.ReasonAmbiguousTable, Message: fmt.Sprintf(
 		"The inbox was %s, but the search_path now leads to schema %s. Set spec.database.schema to the workers' schema.",
 		managed.Table, spec.Database.Schema)}
 }
@@ -103,7 +104,7 @@ func (r *Reconciler) resolver(ctx context.Context, inbox *v1alpha1.MessagingInbo
 // databaseConfig returns the connection of a role. If role is nil, spec.database.secretRef applies.
 func (r *Reconciler) databaseConfig(
 	ctx context.Context, inbox *v1alpha1.MessagingInbox, role *v1alpha1.SecretKeyReference,
-) (*postgres.Config, *postgres.Failure) {
+) (*postgres.Config, *errclass.Failure) {
 	config, err := r.resolver(ctx, inbox).Database(role)
 	if err != nil {
 		return nil, classified(err)
@@ -116,17 +117,17 @@ func (r *Reconciler) readSecret(ctx context.Context, namespace, name string) (ma
 	err := r.Live.Get(ctx, client.ObjectKey{Namespace: namespace, Name: name}, secret)
 	switch {
 	case apierrors.IsNotFound(err):
-		return nil, &postgres.Failure{Class: postgres.WaitingOnUser, Reason: v1alpha1.ReasonSecretNotFound,
+		return nil, &errclass.Failure{Class: errclass.WaitingOnUser, Reason: v1alpha1.ReasonSecretNotFound,
 			Message: fmt.Sprintf("Secret %s does not exist in namespace %s. Create it; the operator notices it %s.",
 				name, namespace, r.secretRecheckHint())}
 	case apierrors.IsForbidden(err):
-		return nil, &postgres.Failure{Class: postgres.WaitingOnUser, Reason: v1alpha1.ReasonSecretForbidden,
+		return nil, &errclass.Failure{Class: errclass.WaitingOnUser, Reason: v1alpha1.ReasonSecretForbidden,
 			Message: fmt.Sprintf(
 				"The manager may not read Secret %s. Ask an administrator of namespace %s to run: %s",
 				name, namespace, secretBindingCommand(namespace, err),
 			)}
 	case err != nil:
-		return nil, &postgres.Failure{Class: postgres.Transient, Reason: v1alpha1.ReasonUnexpectedError,
+		return nil, &errclass.Failure{Class: errclass.Transient, Reason: v1alpha1.ReasonUnexpectedError,
 			Message: fmt.Sprintf("Secret %s could not be read: %v", name, err)}
 	}
 	return secret.Data, nil
@@ -158,7 +159,7 @@ func secretBindingCommand(namespace string, refusal error) string {
 	)
 }
 
-func classified(err error) *postgres.Failure {
+func classified(err error) *errclass.Failure {
 	failure := dbschema.Classify(err)
 	return &failure
 }

@@ -6,7 +6,7 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/controllers/jobs"
-	"github.com/messaginginbox/operator/internal/conditions"
+	"github.com/messaginginbox/operator/internal/policy"
 )
 
 // reconcileDrill starts a requested drill and reports its outcome in status.lastRequest.
@@ -48,7 +48,7 @@ func (r *Reconciler) startRequestedDrill(ctx context.Context, s *scope) (rejecti
 	if s.pendingRequest() != v1alpha1.RequestDrill {
 		return "", nil
 	}
-	if blocker := conditions.DrillBlocker(s.status().Conditions, s.inbox.Generation); blocker != nil {
+	if blocker := policy.DrillBlocker(s.status().Conditions, s.inbox.Generation); blocker != nil {
 		s.refuseRequestFor(blocker)
 		return "", nil
 	}

@@ -12,8 +12,8 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/controllers/jobs"
+	"github.com/messaginginbox/operator/internal/inbox/drill"
 	"github.com/messaginginbox/operator/internal/postgres"
-	"github.com/messaginginbox/operator/internal/verify/drill"
 	"github.com/messaginginbox/operator/test/support/apiserver"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"

@@ -19,9 +19,9 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/controllers/jobs"
-	"github.com/messaginginbox/operator/internal/job/jobconfig"
 	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/pruner"
+	"github.com/messaginginbox/operator/internal/run/runconfig"
 	"github.com/messaginginbox/operator/test/support/apiserver"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
@@ -111,9 +111,9 @@ func (s *harness) target(t *testing.T) string {
 	return string(must.Get(s.readSecret(t.Context(), s.inbox.Namespace, s.inbox.Spec.Database.SecretRef.Name)).Or(t)["url"])
 }
 
-func configOf(t *testing.T, job *batchv1.Job) jobconfig.Config {
+func configOf(t *testing.T, job *batchv1.Job) runconfig.Config {
 	t.Helper()
-	return must.Get(jobconfig.FromArgs(job.Spec.Template.Spec.Containers[0].Args)).Or(t)
+	return must.Get(runconfig.FromArgs(job.Spec.Template.Spec.Containers[0].Args)).Or(t)
 }
 
 func listJobs(t *testing.T, inbox *v1alpha1.MessagingInbox, purpose jobs.Purpose) []batchv1.Job {

@@ -10,7 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/inbox/tablestats"
+	"github.com/messaginginbox/operator/internal/inbox/lossdetect"
 	"github.com/messaginginbox/operator/internal/pruner"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
@@ -52,7 +52,7 @@ func TestTableIdentity_ImpostorCannotHideLoss(t *testing.T) {
 	pgtest.ExecuteAt(t, target, "DELETE FROM messenger_inbox WHERE handled_at < now() AT TIME ZONE 'utc' - interval '50 hours'")
 	s.flushStatistics(t)
 	s.advance(t, 5*time.Minute)
-	s.mustHaveLost(t, tablestats.CauseDeleted)
+	s.mustHaveLost(t, lossdetect.CauseDeleted)
 }
 
 // The cluster also has a resource for a restored copy, with a longer window than the original.

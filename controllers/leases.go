@@ -5,15 +5,18 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/messaginginbox/operator/internal/inbox/leasetable"
+
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/log"
 
-	"github.com/messaginginbox/operator/internal/conditions"
+	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/internal/inbox/lease"
-	"github.com/messaginginbox/operator/internal/inspection"
+	"github.com/messaginginbox/operator/internal/observe"
+	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/internal/postgres"
 )
 
@@ -62,7 +65,7 @@ func (r *Reconciler) reconcileLease(ctx context.Context, s *scope) {
 	}
 	if failure := r.publishLease(ctx, s, claim); failure != nil {
 		log.FromContext(ctx).Info("cannot write the lease", "reason", failure.Message)
-		if failure.Class != postgres.Transient {
+		if failure.Class != errclass.Transient {
 			s.notes = append(s.notes, leaseUnwritable+failure.Message)
 		}
 		return
@@ -93,31 +96,31 @@ func (s *scope) tableWasEmptied(ctx context.Context) bool {
 	return empty && err == nil
 }
 
-func (s *scope) leaseTable() lease.Table {
-	return lease.NewTable(conditions.Contract(&s.inbox.Spec), s.database.Schema.Observed)
+func (s *scope) leaseTable() leasetable.Table {
+	return leasetable.New(policy.Contract(&s.inbox.Spec), s.database.Schema.Observed)
 }
 
 // evaluateRenewal sets status.renewal and RecordsRenewed. The last known state stays while the leases
 // cannot be read.
 func (s *scope) evaluateRenewal() {
 	spec, status := &s.inbox.Spec, s.status()
-	if plan := conditions.PlanRenewal(spec, s.observations, s.memory.history); plan.Scope == "" {
+	if plan := policy.PlanRenewal(spec, s.observations, s.memory.history); plan.Scope == "" {
 		status.Renewal = nil
 	} else if s.leases != nil {
 		state := s.leases.ScanState(s.leaseID, plan.Scope)
-		status.Renewal = conditions.RenewalStatus(spec, plan.Policy, state, status.Renewal, s.clock)
+		status.Renewal = policy.RenewalStatus(spec, plan.Policy, state, status.Renewal, s.clock)
 		if s.emptied {
 			status.Renewal.Deadline = nil // There is no record to renew.
 		}
 	}
 	s.pruning.LastRun = s.pruningStatus().LastRun // reconcilePruning may have returned early.
-	renewed := conditions.RecordsRenewed(spec, status.Renewal, s.pruning.LastScan(), s.clock)
-	s.set(conditions.UnlessRenewalBlocked(renewed, s.database))
+	renewed := policy.RecordsRenewed(spec, status.Renewal, s.pruning.LastScan(), s.clock)
+	s.set(policy.UnlessRenewalBlocked(renewed, s.database))
 }
 
-func (r *Reconciler) publishLease(ctx context.Context, s *scope, claim lease.Claim) *postgres.Failure {
-	return r.asPruningRole(ctx, s, func(writer leaseWriter) *postgres.Failure {
-		if missing := inspection.MayWriteLease(ctx, writer, &s.inbox.Spec); missing != nil {
+func (r *Reconciler) publishLease(ctx context.Context, s *scope, claim lease.Claim) *errclass.Failure {
+	return r.asPruningRole(ctx, s, func(writer leaseWriter) *errclass.Failure {
+		if missing := observe.MayWriteLease(ctx, writer, &s.inbox.Spec); missing != nil {
 			return missing
 		}
 		return explainLeaseError(s.leaseTable().Publish(ctx, writer, claim), s)
@@ -130,7 +133,7 @@ func (r *Reconciler) releaseAcknowledgedLease(ctx context.Context, s *scope) {
 	if abandoned == nil {
 		return
 	}
-	failure := r.asPruningRole(ctx, s, func(writer leaseWriter) *postgres.Failure {
+	failure := r.asPruningRole(ctx, s, func(writer leaseWriter) *errclass.Failure {
 		switch err := s.leaseTable().Release(ctx, writer, abandoned.ID, abandoned.Refreshed); {
 		case err == nil:
 			r.Events.Eventf(s.inbox, nil, corev1.EventTypeNormal, "LeaseReleased", "Acknowledge", "Released lease %s.", abandoned.ID)
@@ -147,13 +150,13 @@ func (r *Reconciler) releaseAcknowledgedLease(ctx context.Context, s *scope) {
 
 // asPruningRole changes leases as the pruning role, which already modifies the table. This lets the
 // observing role remain read-only.
-func (r *Reconciler) asPruningRole(ctx context.Context, s *scope, write func(leaseWriter) *postgres.Failure) *postgres.Failure {
+func (r *Reconciler) asPruningRole(ctx context.Context, s *scope, write func(leaseWriter) *errclass.Failure) *errclass.Failure {
 	spec := &s.inbox.Spec
 	var writer leaseWriter = s.pool
 	if spec.Database.PruningSecretRef != nil {
 		if s.pruning.WrongDatabase != "" {
-			return &postgres.Failure{
-				Class: postgres.WaitingOnUser, Message: "spec.database.pruningSecretRef: " + s.pruning.WrongDatabase,
+			return &errclass.Failure{
+				Class: errclass.WaitingOnUser, Message: "spec.database.pruningSecretRef: " + s.pruning.WrongDatabase,
 			}
 		}
 		config, failure := r.databaseConfig(ctx, s.inbox, spec.Database.PruningSecretRef)
@@ -181,17 +184,17 @@ const checkViolation = "23514"
 
 // explainLeaseError converts a lease write error to an actionable failure. It returns nil if err is
 // nil.
-func explainLeaseError(err error, s *scope) *postgres.Failure {
+func explainLeaseError(err error, s *scope) *errclass.Failure {
 	var pgErr *pgconn.PgError
 	table := pgx.Identifier{string(s.inbox.Spec.Database.Schema), string(s.inbox.Spec.Table.Name)}.Sanitize()
 	switch {
 	case err == nil:
 		return nil
-	case errors.Is(err, lease.ErrSwallowed):
-		return &postgres.Failure{Class: postgres.WaitingOnUser, Message: fmt.Sprintf("In %s, %v.", table, err)}
+	case errors.Is(err, leasetable.ErrSwallowed):
+		return &errclass.Failure{Class: errclass.WaitingOnUser, Message: fmt.Sprintf("In %s, %v.", table, err)}
 	case errors.As(err, &pgErr) && pgErr.Code == checkViolation && pgErr.ConstraintName == "":
-		return &postgres.Failure{
-			Class: postgres.WaitingOnUser,
+		return &errclass.Failure{
+			Class: errclass.WaitingOnUser,
 			Message: fmt.Sprintf(
 				"%s has no partition for the transport %s. Create a partition FOR VALUES IN ('%[2]s').",
 				table, lease.TransportName,

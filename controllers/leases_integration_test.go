@@ -10,6 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/messaginginbox/operator/internal/inbox/leasetable"
+
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -294,7 +296,7 @@ func (s *harness) readLeases(t *testing.T) lease.Set {
 	t.Helper()
 	conn, contract := connect.Open(t, s.target(t)), contractOf(s.inbox)
 	observed := must.Get(dbschema.Inspect(t.Context(), conn, contract)).Or(t)
-	return must.Get(lease.NewTable(contract, observed).Read(t.Context(), conn)).Or(t)
+	return must.Get(leasetable.New(contract, observed).Read(t.Context(), conn)).Or(t)
 }
 
 func TestLease_IsInheritedBySuccessor(t *testing.T) {

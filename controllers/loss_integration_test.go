@@ -11,7 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/inbox/tablestats"
+	"github.com/messaginginbox/operator/internal/inbox/lossdetect"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
 	"github.com/messaginginbox/operator/test/symfony"
@@ -59,7 +59,7 @@ func (s *harness) mustBeSafe(t *testing.T) {
 }
 
 // mustHaveLost asserts that a loss with the given cause is reported, and returns it.
-func (s *harness) mustHaveLost(t *testing.T, cause tablestats.Cause) v1alpha1.Warning {
+func (s *harness) mustHaveLost(t *testing.T, cause lossdetect.Cause) v1alpha1.Warning {
 	t.Helper()
 	warning := s.mustWarn(t, v1alpha1.ReasonRecordsLost, string(cause))
 	must.Equal(t, warning.Critical, true, "critical")
@@ -73,26 +73,26 @@ func TestLoss_ReportedAfterRestart(t *testing.T) {
 		`CREATE INDEX ON messenger_inbox (handled_at)`
 	for name, loss := range map[string]struct {
 		statements string
-		cause      tablestats.Cause
+		cause      lossdetect.Cause
 		// oldest and newest are the expected ages of the loss's bounds, within two hours.
 		oldest, newest time.Duration
 	}{
-		"TRUNCATE":      {"TRUNCATE messenger_inbox", tablestats.CauseEmptied, 28 * time.Hour, 0},
-		"DELETE of all": {"DELETE FROM messenger_inbox", tablestats.CauseDeleted, 28 * time.Hour, 0},
+		"TRUNCATE":      {"TRUNCATE messenger_inbox", lossdetect.CauseEmptied, 28 * time.Hour, 0},
+		"DELETE of all": {"DELETE FROM messenger_inbox", lossdetect.CauseDeleted, 28 * time.Hour, 0},
 		"DELETE of the newest 24 hours": {
 			"DELETE FROM messenger_inbox WHERE handled_at > now() AT TIME ZONE 'utc' - interval '24 hours'",
-			tablestats.CauseDeleted,
+			lossdetect.CauseDeleted,
 			25 * time.Hour,
 			0,
 		},
 		"DELETE of all older than 1 hour": {
 			"DELETE FROM messenger_inbox WHERE handled_at < now() AT TIME ZONE 'utc' - interval '1 hour'",
-			tablestats.CauseDeleted,
+			lossdetect.CauseDeleted,
 			28 * time.Hour,
 			time.Hour,
 		},
 		"dropped and recreated": {
-			"DROP TABLE messenger_inbox; " + create, tablestats.CauseReplaced, 28 * time.Hour, 0,
+			"DROP TABLE messenger_inbox; " + create, lossdetect.CauseReplaced, 28 * time.Hour, 0,
 		},
 	} {
 		for owner, policy := range tableOwners {
@@ -197,7 +197,7 @@ func TestLoss_BlocksTableRecreation(t *testing.T) {
 			s.restart(t)
 			s.step(t)
 			s.step(t)
-			lost := s.mustHaveLost(t, tablestats.CauseDropped)
+			lost := s.mustHaveLost(t, lossdetect.CauseDropped)
 			s.mustBe(t, v1alpha1.ConditionSchemaReady, metav1.ConditionFalse, v1alpha1.ReasonRecordsLost,
 				"Restore it", lost.ID)
 			if pgtest.ValueAt[int64](t, s.target(t), "SELECT count(*) FROM pg_class WHERE relname = 'messenger_inbox'") != 0 {
@@ -219,7 +219,7 @@ func TestLoss_ClearedByRestoredTable(t *testing.T) {
 	s := newSteadyState(t, steadySpec)
 	pgtest.ExecuteAt(t, s.target(t), "ALTER TABLE messenger_inbox RENAME TO moved")
 	s.step(t)
-	s.mustHaveLost(t, tablestats.CauseDropped)
+	s.mustHaveLost(t, lossdetect.CauseDropped)
 	pgtest.ExecuteAt(t, s.target(t), "ALTER TABLE moved RENAME TO messenger_inbox")
 	s.restart(t)
 	s.step(t)

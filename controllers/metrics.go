@@ -7,10 +7,10 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/broker/probe"
-	"github.com/messaginginbox/operator/internal/conditions"
-	"github.com/messaginginbox/operator/internal/inbox/tablestats"
-	"github.com/messaginginbox/operator/internal/job/schedule"
+	"github.com/messaginginbox/operator/internal/broker/queuestate"
+	"github.com/messaginginbox/operator/internal/inbox/lossdetect"
+	"github.com/messaginginbox/operator/internal/policy"
+	"github.com/messaginginbox/operator/internal/schedule"
 	"github.com/messaginginbox/operator/internal/telemetry/metrics"
 )
 
@@ -25,11 +25,11 @@ func (r *Reconciler) publish(s *scope) {
 
 // snapshotOf builds the metric values from the status, the table history and the probes.
 func snapshotOf(
-	inbox *v1alpha1.MessagingInbox, history *tablestats.History, observations conditions.Observations, now time.Time,
+	inbox *v1alpha1.MessagingInbox, history *lossdetect.History, observations policy.Observations, now time.Time,
 ) *metrics.Snapshot {
 	status := &inbox.Status
 	snapshot := &metrics.Snapshot{
-		Effective:  conditions.EffectiveRetention(&inbox.Spec),
+		Effective:  policy.EffectiveRetention(&inbox.Spec),
 		Table:      tableSnapshot(status.Table, history),
 		Renewal:    renewalSnapshot(inbox, observations),
 		Conditions: map[string]float64{},
@@ -61,7 +61,7 @@ func snapshotOf(
 	return snapshot
 }
 
-func renewalSnapshot(inbox *v1alpha1.MessagingInbox, observations conditions.Observations) metrics.Renewal {
+func renewalSnapshot(inbox *v1alpha1.MessagingInbox, observations policy.Observations) metrics.Renewal {
 	status := inbox.Status.Renewal
 	if status == nil {
 		return metrics.Renewal{}
@@ -69,7 +69,7 @@ func renewalSnapshot(inbox *v1alpha1.MessagingInbox, observations conditions.Obs
 	renewal := metrics.Renewal{
 		LastScan: instant(status.LastScan),
 		Deadline: instant(status.Deadline),
-		Interval: new(conditions.PlanRenewal(&inbox.Spec, observations, nil).Policy.Interval),
+		Interval: new(policy.PlanRenewal(&inbox.Spec, observations, nil).Policy.Interval),
 	}
 	// A scheduled pause is expected if it ends before the deadline. Looking ahead by half an interval
 	// tolerates the failure of the last runs before the pause.
@@ -93,7 +93,7 @@ func lastScanResult(status *v1alpha1.MessagingInboxStatus) *v1alpha1.ScanResult 
 	return status.Pruning.LastRun.Scan
 }
 
-func tableSnapshot(table *v1alpha1.TableStatus, history *tablestats.History) *metrics.Table {
+func tableSnapshot(table *v1alpha1.TableStatus, history *lossdetect.History) *metrics.Table {
 	if table == nil {
 		return nil
 	}
@@ -106,14 +106,14 @@ func tableSnapshot(table *v1alpha1.TableStatus, history *tablestats.History) *me
 }
 
 func transportSnapshots(
-	inbox *v1alpha1.MessagingInbox, observations conditions.Observations, now time.Time,
+	inbox *v1alpha1.MessagingInbox, observations policy.Observations, now time.Time,
 ) []metrics.Transport {
 	outboxes, failures := map[v1alpha1.TransportName]bool{}, map[v1alpha1.TransportName]bool{}
 	maxAges := map[v1alpha1.TransportName]*time.Duration{}
 	for i := range inbox.Spec.Transports {
 		declared := &inbox.Spec.Transports[i]
 		outboxes[declared.Outbox], failures[declared.FailureTransport] = true, true
-		if _, longest := conditions.DeclaredMaxAge(declared); longest != nil {
+		if _, longest := policy.DeclaredMaxAge(declared); longest != nil {
 			maxAges[declared.Name] = &longest.Duration.Duration
 		}
 	}
@@ -159,7 +159,7 @@ func oldestScannedMessages(
 		}
 	}
 	oldest := map[v1alpha1.TransportName]*metav1.Time{}
-	for _, t := range conditions.ScannedTransports(spec) {
+	for _, t := range policy.ScannedTransports(spec) {
 		oldest[t.Name] = byQueue[scannedQueueName(t)]
 		if t.Type == v1alpha1.TransportDoctrine {
 			oldest[t.Name] = cmp.Or(oldest[t.Name], unowned)
@@ -178,7 +178,7 @@ func scannedQueueName(t *v1alpha1.Transport) string {
 
 // addProbe adds the latest probe result. After a failed probe, earlier counts are omitted because
 // they may be stale.
-func addProbe(snapshot *metrics.Transport, result probe.Result, now time.Time) {
+func addProbe(snapshot *metrics.Transport, result queuestate.Result, now time.Time) {
 	if result.Failure == nil && result.At.IsZero() {
 		return // not probed yet
 	}

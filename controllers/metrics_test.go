@@ -8,9 +8,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/broker/probe"
-	"github.com/messaginginbox/operator/internal/conditions"
+	"github.com/messaginginbox/operator/internal/broker/queuestate"
 	"github.com/messaginginbox/operator/internal/manifest"
+	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/internal/telemetry/metrics"
 	"github.com/messaginginbox/operator/test/support/must"
@@ -19,19 +19,19 @@ import (
 func TestAddProbe_UsesOnlyLatestResult(t *testing.T) {
 	now := time.Now()
 	entered := now.Add(-90 * time.Second)
-	seen := &probe.Observation{Pending: 3, Stuck: 1, Oldest: &entered}
+	seen := &queuestate.Observation{Pending: 3, Stuck: 1, Oldest: &entered}
 	for name, test := range map[string]struct {
-		result   probe.Result
+		result   queuestate.Result
 		observed string
 		pending  int64 // -1: no series
 		oldest   time.Duration
 	}{
-		"not probed yet":        {probe.Result{}, "unknown", -1, -1},
-		"successful probe":      {probe.Result{At: now, Seen: seen}, "yes", 3, 90 * time.Second},
-		"empty transport":       {probe.Result{At: now, Seen: &probe.Observation{}}, "yes", 0, 0},
-		"failed probe":          {probe.Result{At: now, Failure: &probe.Failure{}}, "no", -1, -1},
-		"failure after success": {probe.Result{At: now, Seen: seen, Failure: &probe.Failure{}}, "no", -1, -1},
-		"missing Secret":        {probe.Result{Failure: &probe.Failure{}}, "no", -1, -1},
+		"not probed yet":        {queuestate.Result{}, "unknown", -1, -1},
+		"successful probe":      {queuestate.Result{At: now, Seen: seen}, "yes", 3, 90 * time.Second},
+		"empty transport":       {queuestate.Result{At: now, Seen: &queuestate.Observation{}}, "yes", 0, 0},
+		"failed probe":          {queuestate.Result{At: now, Failure: &queuestate.Failure{}}, "no", -1, -1},
+		"failure after success": {queuestate.Result{At: now, Seen: seen, Failure: &queuestate.Failure{}}, "no", -1, -1},
+		"missing Secret":        {queuestate.Result{Failure: &queuestate.Failure{}}, "no", -1, -1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var snapshot metrics.Transport
@@ -64,14 +64,14 @@ func TestSnapshot_UsesCutoffOfLastRun(t *testing.T) {
 			LastRun: &v1alpha1.PruningRun{CompletedAt: metav1.Time{Time: now}, Cutoff: &metav1.Time{Time: cutoff}},
 		},
 	}}
-	must.Equal(t, snapshotOf(inbox, nil, conditions.Observations{}, now).Pruning.LastCutoff, cutoff, "the cutoff")
+	must.Equal(t, snapshotOf(inbox, nil, policy.Observations{}, now).Pruning.LastCutoff, cutoff, "the cutoff")
 }
 
 func TestSnapshot_ReportsWhetherLastRunWasComplete(t *testing.T) {
 	for result, want := range map[v1alpha1.RunResult]bool{v1alpha1.RunDone: true, v1alpha1.RunTimeLimit: false} {
 		inbox := &v1alpha1.MessagingInbox{}
 		inbox.Status.Pruning = &v1alpha1.PruningStatus{LastRun: &v1alpha1.PruningRun{Result: result, Cutoff: new(metav1.Now())}}
-		must.Equal(t, *snapshotOf(inbox, nil, conditions.Observations{}, time.Now()).Pruning.LastComplete, want, result)
+		must.Equal(t, *snapshotOf(inbox, nil, policy.Observations{}, time.Now()).Pruning.LastComplete, want, result)
 	}
 }
 
@@ -111,7 +111,7 @@ spec:
 				Pruning:    &v1alpha1.PruningStatus{LastRun: &v1alpha1.PruningRun{Scan: scan}},
 				Transports: []v1alpha1.TransportStatus{{Name: "failed"}},
 			}
-			snapshot := snapshotOf(inbox, nil, conditions.Observations{}, now)
+			snapshot := snapshotOf(inbox, nil, policy.Observations{}, now)
 
 			failed, renewal := snapshot.Transports[0], snapshot.Renewal
 			must.Equal(t, *cmp.Or(failed.OldestAge, new(time.Duration(-1))), test.want)
@@ -138,7 +138,7 @@ func TestRenewalSnapshot_ExpectsScheduledPauseThatEndsBeforeDeadline(t *testing.
 		inbox.Status.Renewal = &v1alpha1.RenewalStatus{
 			LastScan: &metav1.Time{Time: friday}, Deadline: &metav1.Time{Time: friday.Add(deadline)},
 		}
-		must.Equal(t, renewalSnapshot(inbox, conditions.Observations{}).Interval.Truncate(time.Hour), want, deadline)
+		must.Equal(t, renewalSnapshot(inbox, policy.Observations{}).Interval.Truncate(time.Hour), want, deadline)
 	}
 }
 

@@ -7,10 +7,10 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/controllers/jobs"
-	"github.com/messaginginbox/operator/internal/conditions"
 	"github.com/messaginginbox/operator/internal/dbschema"
-	"github.com/messaginginbox/operator/internal/postgres"
-	"github.com/messaginginbox/operator/internal/redelivery"
+	"github.com/messaginginbox/operator/internal/display"
+	"github.com/messaginginbox/operator/internal/errclass"
+	"github.com/messaginginbox/operator/internal/policy"
 )
 
 // stopOutdatedMigrations deletes active migration Jobs whose plan must no longer be applied,
@@ -25,7 +25,7 @@ func (r *Reconciler) stopOutdatedMigrations(ctx context.Context, s *scope, verdi
 		}
 		// An empty plan means that the migration is complete, so let its Job exit normally.
 		keep := verdict.Plan.Empty() && !s.inbox.Spec.Suspend ||
-			conditions.MayApply(&s.inbox.Spec, verdict) && job.Name == r.JobTemplate.Migrate(s.inbox, verdict.Plan).Name
+			policy.MayApply(&s.inbox.Spec, verdict) && job.Name == r.JobTemplate.Migrate(s.inbox, verdict.Plan).Name
 		if end := run.End(); end != nil { // Enforce the TTL here, because Kubernetes does not while a sidecar runs.
 			keep = s.now.Sub(end.Time.Time) < jobs.MigrationTTL
 		}
@@ -38,7 +38,7 @@ func (r *Reconciler) stopOutdatedMigrations(ctx context.Context, s *scope, verdi
 
 // migrateInJob creates the migration Job if necessary and describes its progress. A failed Job is
 // recreated after jobs.MigrationTTL.
-func (r *Reconciler) migrateInJob(ctx context.Context, s *scope, plan dbschema.Plan) (string, *postgres.Failure) {
+func (r *Reconciler) migrateInJob(ctx context.Context, s *scope, plan dbschema.Plan) (string, *errclass.Failure) {
 	tracker, job := r.tracker(s), r.JobTemplate.Migrate(s.inbox, plan)
 	building := fmt.Sprintf("Job %s is building the indexes", job.Name)
 	s.pollPods = true
@@ -52,13 +52,13 @@ func (r *Reconciler) migrateInJob(ctx context.Context, s *scope, plan dbschema.P
 		return "", jobFailure(err)
 	}
 	if end := run.End(); end != nil && end.Failure != "" {
-		return "", &postgres.Failure{Class: postgres.WaitingOnUser, Reason: v1alpha1.ReasonRunFailed,
+		return "", &errclass.Failure{Class: errclass.WaitingOnUser, Reason: v1alpha1.ReasonRunFailed,
 			Message: fmt.Sprintf("Job %[1]s failed and is retried after %[2]s. %[3]s Run kubectl -n %[4]s logs job/%[1]s.",
-				job.Name, redelivery.Human(jobs.MigrationTTL), end.Failure, job.Namespace)}
+				job.Name, display.Duration(jobs.MigrationTTL), end.Failure, job.Namespace)}
 	}
 	if notStarted := run.NotStarted(s.now); notStarted != "" {
 		if !r.JobTemplate.Outdated(s.inbox, run.Job) {
-			return "", &postgres.Failure{Class: postgres.WaitingOnUser, Reason: v1alpha1.ReasonRunNotStarted, Message: notStarted}
+			return "", &errclass.Failure{Class: errclass.WaitingOnUser, Reason: v1alpha1.ReasonRunNotStarted, Message: notStarted}
 		}
 		if err = tracker.Delete(ctx, run.Job); err != nil {
 			return "", jobFailure(err)
@@ -69,11 +69,11 @@ func (r *Reconciler) migrateInJob(ctx context.Context, s *scope, plan dbschema.P
 }
 
 // jobFailure classifies an error from the API server.
-func jobFailure(err error) *postgres.Failure {
+func jobFailure(err error) *errclass.Failure {
 	if rejection := jobs.Rejection(err); rejection != "" {
-		return &postgres.Failure{
-			Class: postgres.Transient, Reason: v1alpha1.ReasonRunNotStarted, Message: "The migration Job was rejected: " + rejection,
+		return &errclass.Failure{
+			Class: errclass.Transient, Reason: v1alpha1.ReasonRunNotStarted, Message: "The migration Job was rejected: " + rejection,
 		}
 	}
-	return &postgres.Failure{Class: postgres.Transient, Reason: v1alpha1.ReasonUnexpectedError, Message: err.Error()}
+	return &errclass.Failure{Class: errclass.Transient, Reason: v1alpha1.ReasonUnexpectedError, Message: err.Error()}
 }

@@ -13,8 +13,9 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/broker/probe"
-	"github.com/messaginginbox/operator/internal/conditions"
+	"github.com/messaginginbox/operator/internal/broker/queuestate"
 	"github.com/messaginginbox/operator/internal/credentials"
+	"github.com/messaginginbox/operator/internal/policy"
 )
 
 // observeInterval is the time between probes of a transport.
@@ -24,7 +25,7 @@ const observeInterval = time.Minute
 func (r *Reconciler) observeTransports(ctx context.Context, s *scope) {
 	var (
 		targets []probe.Target
-		results []probe.Result
+		results []queuestate.Result
 	)
 	for i := range s.inbox.Spec.Transports {
 		transport := &s.inbox.Spec.Transports[i]
@@ -32,9 +33,9 @@ func (r *Reconciler) observeTransports(ctx context.Context, s *scope) {
 			continue
 		}
 		target, err := r.probeTarget(ctx, s, transport)
-		var failure *probe.Failure
+		var failure *queuestate.Failure
 		if errors.As(err, &failure) {
-			results = append(results, probe.Result{Transport: string(transport.Name), Failure: failure})
+			results = append(results, queuestate.Result{Transport: string(transport.Name), Failure: failure})
 			continue
 		}
 		targets = append(targets, target)
@@ -42,7 +43,7 @@ func (r *Reconciler) observeTransports(ctx context.Context, s *scope) {
 	if r.observer != nil { // nil without a manager
 		results = append(results, r.observer.Results(owner(client.ObjectKeyFromObject(s.inbox)), targets)...)
 	}
-	s.observations = conditions.Observe(results, s.status().Transports, s.resource.State.Brokers, s.now)
+	s.observations = policy.Observe(results, s.status().Transports, s.resource.State.Brokers, s.now)
 }
 
 // probeTarget builds a transport's probe target from its Secrets. Any error is a *probe.Failure.
@@ -52,7 +53,7 @@ func (r *Reconciler) probeTarget(ctx context.Context, s *scope, transport *v1alp
 	target, err := resolver.Target(credentials.QueueOf(transport), r.Pools, transportOwner(s.inbox, transport.Name))
 	if err != nil {
 		failure := classified(err)
-		return probe.Target{}, &probe.Failure{Reason: failure.Reason, Message: failure.Message}
+		return probe.Target{}, &queuestate.Failure{Reason: failure.Reason, Message: failure.Message}
 	}
 	target.InboxSchema = string(s.inbox.Spec.Database.Schema)
 	if declared := transport.Redelivery; declared != nil && declared.RedeliverTimeout != nil {

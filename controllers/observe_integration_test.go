@@ -14,7 +14,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/conditions"
+	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/test/support/brokers"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
@@ -75,7 +75,7 @@ func TestObserve_ReportsTransports(t *testing.T) {
 	mustReportPending(t, inbox, "orders", 50)
 	mustReportPending(t, inbox, "failed", 1)
 	must.Equal(t, time.Since(seen.Status.Transports[1].OldestMessage.Time).Truncate(time.Hour), 50*time.Hour)
-	observed := conditions.Load(seen).State.Brokers["orders"]
+	observed := policy.Load(seen).State.Brokers["orders"]
 	must.Equal(t, *observed.PendingEntries, 250)
 	must.Equal(t, observed.RedeliverTimeout.Duration, 2*time.Hour, "from the DSN")
 	mustMention(t, seen, v1alpha1.ConditionRetentionSafe, "orders has a maxPending of 250, not 100")
@@ -139,7 +139,7 @@ func disconnectBroker(t *testing.T, inbox *v1alpha1.MessagingInbox, brokerURL st
 	if strings.Contains(describe(down), "hunter2") {
 		t.Error("a password is in the status")
 	}
-	if kept := conditions.Load(down).State.Brokers["orders"]; kept == nil || kept.PendingEntries == nil {
+	if kept := policy.Load(down).State.Brokers["orders"]; kept == nil || kept.PendingEntries == nil {
 		t.Errorf("the earlier observation was dropped: %+v", kept)
 	}
 	putSecretValues(t, inbox.Namespace, "redis", map[string]string{"url": brokerURL + "/orders/workers"})

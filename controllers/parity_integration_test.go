@@ -17,10 +17,10 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/controllers/jobs"
-	"github.com/messaginginbox/operator/internal/check"
-	"github.com/messaginginbox/operator/internal/conditions"
-	"github.com/messaginginbox/operator/internal/job/jobconfig"
-	"github.com/messaginginbox/operator/internal/job/jobrun"
+	"github.com/messaginginbox/operator/internal/policy"
+	"github.com/messaginginbox/operator/internal/run/runconfig"
+	"github.com/messaginginbox/operator/internal/run/runner"
+	"github.com/messaginginbox/operator/internal/standalone"
 	"github.com/messaginginbox/operator/test/support/apiserver"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
@@ -71,7 +71,7 @@ func verdictOf(inbox *v1alpha1.MessagingInbox, further ...string) string {
 // runCheck evaluates the resource as inbox check does, with its Secrets as environment variables.
 func runCheck(t *testing.T, inbox *v1alpha1.MessagingInbox) *v1alpha1.MessagingInbox {
 	t.Helper()
-	spec, env := &inbox.Spec, jobconfig.Env{}
+	spec, env := &inbox.Spec, runconfig.Env{}
 	export := func(variable, name, key string) {
 		secret := &corev1.Secret{}
 		err := kube.Get(t.Context(), client.ObjectKey{Namespace: inbox.Namespace, Name: name}, secret)
@@ -80,23 +80,23 @@ func runCheck(t *testing.T, inbox *v1alpha1.MessagingInbox) *v1alpha1.MessagingI
 	}
 	exportAll := func(prefix string, url, ca *v1alpha1.SecretKeyReference, certificate *v1alpha1.ClientCertificateReference) {
 		if url != nil {
-			export(prefix+jobconfig.URLSuffix, url.Name, cmp.Or(url.Key, "url"))
-			export(prefix+jobconfig.SentinelPasswordSuffix, url.Name, "sentinel-password")
+			export(prefix+runconfig.URLSuffix, url.Name, cmp.Or(url.Key, "url"))
+			export(prefix+runconfig.SentinelPasswordSuffix, url.Name, "sentinel-password")
 		}
 		if ca != nil {
-			export(prefix+jobconfig.CASuffix, ca.Name, cmp.Or(ca.Key, "ca.crt"))
+			export(prefix+runconfig.CASuffix, ca.Name, cmp.Or(ca.Key, "ca.crt"))
 		}
 		if certificate != nil {
-			export(prefix+jobconfig.CertificateSuffix, certificate.Name, "tls.crt")
-			export(prefix+jobconfig.KeySuffix, certificate.Name, "tls.key")
+			export(prefix+runconfig.CertificateSuffix, certificate.Name, "tls.crt")
+			export(prefix+runconfig.KeySuffix, certificate.Name, "tls.key")
 		}
 	}
 	database := spec.Database
-	exportAll(jobconfig.DatabasePrefix, &database.SecretRef, database.CASecretRef, database.ClientCertificateSecretRef)
-	for _, q := range jobconfig.Queues(spec) {
+	exportAll(runconfig.DatabasePrefix, &database.SecretRef, database.CASecretRef, database.ClientCertificateSecretRef)
+	for _, q := range runconfig.Queues(spec) {
 		exportAll(q.EnvPrefix, q.Observe.SecretRef, q.Observe.CASecretRef, q.Observe.ClientCertificateSecretRef)
 	}
-	return check.Manifests(t.Context(), []*v1alpha1.MessagingInbox{inbox}, env)[0].Inbox
+	return standalone.Manifests(t.Context(), []*v1alpha1.MessagingInbox{inbox}, env)[0].Inbox
 }
 
 func TestParity_Declarations(t *testing.T) {
@@ -150,14 +150,14 @@ func TestParity_Renewal(t *testing.T) {
 			predicted := runCheck(t, inbox)
 			want := verdictOf(predicted, v1alpha1.ConditionRecordsRenewed)
 			must.Contain(t, want, test.want...)
-			if conditions.Renews(&inbox.Spec) && meta.IsStatusConditionTrue(predicted.Status.Conditions, v1alpha1.ConditionSchemaReady) {
+			if policy.Renews(&inbox.Spec) && meta.IsStatusConditionTrue(predicted.Status.Conditions, v1alpha1.ConditionSchemaReady) {
 				var list []batchv1.Job
 				wait.Until(t, "a Job is created", func() bool {
 					list = listJobs(t, inbox, jobs.Prune)
 					return len(list) > 0
 				})
-				env := jobconfig.Env{jobconfig.DatabasePrefix + jobconfig.URLSuffix: role.URL}
-				report := must.Get(jobrun.Prune(t.Context(), configOf(t, &list[0]), env, nil)).Or(t)
+				env := runconfig.Env{runconfig.DatabasePrefix + runconfig.URLSuffix: role.URL}
+				report := must.Get(runner.Prune(t.Context(), configOf(t, &list[0]), env, nil)).Or(t)
 				apiserver.FinishJob(t, kube, &list[0], 0, string(must.Get(report.JSON()).Or(t)))
 			}
 			if !wait.Within(time.Minute, 50*time.Millisecond, func() bool {
@@ -170,8 +170,8 @@ func TestParity_Renewal(t *testing.T) {
 			must.Equal(t, verdictOf(checked, v1alpha1.ConditionRecordsRenewed), want)
 			must.Equal(t, verdictOf(inbox, v1alpha1.ConditionCoverageComplete),
 				verdictOf(checked, v1alpha1.ConditionCoverageComplete))
-			if required := conditions.Load(inbox).State.Required; required != nil {
-				must.Equal(t, *conditions.Load(checked).State.Required, *required)
+			if required := policy.Load(inbox).State.Required; required != nil {
+				must.Equal(t, *policy.Load(checked).State.Required, *required)
 			}
 		})
 	}

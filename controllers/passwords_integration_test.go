@@ -22,10 +22,10 @@ import (
 
 	"github.com/messaginginbox/operator/controllers/jobs"
 	"github.com/messaginginbox/operator/internal/broker/probe"
-	"github.com/messaginginbox/operator/internal/conditions"
+	"github.com/messaginginbox/operator/internal/inbox/drill"
+	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/pruner"
-	"github.com/messaginginbox/operator/internal/verify/drill"
 	"github.com/messaginginbox/operator/test/support/apiserver"
 	"github.com/messaginginbox/operator/test/support/brokers"
 	"github.com/messaginginbox/operator/test/support/must"
@@ -196,7 +196,7 @@ func (w *transcript) sample(t *testing.T) {
 
 // overloaded reports whether a broker returned a status such as 500, as RabbitMQ does on a busy
 // machine.
-func overloaded(observations conditions.Observations) bool {
+func overloaded(observations policy.Observations) bool {
 	for _, result := range observations.Results {
 		if result.Failure != nil && result.Failure.Reason == probe.ReasonUnexpectedError {
 			return true

@@ -13,7 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/inbox/tablestats"
+	"github.com/messaginginbox/operator/internal/inbox/lossdetect"
 	"github.com/messaginginbox/operator/internal/pruner"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
@@ -169,7 +169,7 @@ func TestSharedTable_DetectsLossDespitePeerPruning(t *testing.T) {
 	pgtest.ExecuteAt(t, orders.target(t),
 		"DELETE FROM messenger_inbox WHERE handled_at < now() AT TIME ZONE 'utc' - interval '50 hours'")
 	orders.advance(t, 5*time.Minute)
-	orders.mustHaveLost(t, tablestats.CauseDeleted)
+	orders.mustHaveLost(t, lossdetect.CauseDeleted)
 }
 
 // awaitEvent waits for an event with the given reason on the resource and returns its note.

@@ -13,9 +13,9 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/controllers/jobs"
-	"github.com/messaginginbox/operator/internal/conditions"
-	"github.com/messaginginbox/operator/internal/job/jobconfig"
-	"github.com/messaginginbox/operator/internal/redelivery"
+	"github.com/messaginginbox/operator/internal/display"
+	"github.com/messaginginbox/operator/internal/policy"
+	"github.com/messaginginbox/operator/internal/run/runconfig"
 )
 
 // overdueSlack is how long a run may exceed its time limit before it is reported as overdue.
@@ -36,15 +36,15 @@ func (r *Reconciler) reconcilePruning(ctx context.Context, s *scope) error {
 	}
 	s.advanceHistory()
 	r.endHarmlessLoss(ctx, s)
-	s.hold = conditions.DeletionHold(s.resource.Warnings(s.warningFacts()))
-	s.pruning.Blocker = cmp.Or(conditions.Blocker(s.status().Conditions, s.inbox.Generation), s.hold)
+	s.hold = policy.DeletionHold(s.resource.Warnings(s.warningFacts()))
+	s.pruning.Blocker = cmp.Or(policy.Blocker(s.status().Conditions, s.inbox.Generation), s.hold)
 	if active != nil {
 		err = r.supervisePruning(ctx, s, active)
 	}
 	err = errors.Join(err, r.pruneWhenDue(ctx, s))
 
 	s.pruning.LastRun = s.pruningStatus().LastRun
-	healthy := conditions.PruningHealthy(&s.inbox.Spec, s.pruning)
+	healthy := policy.PruningHealthy(&s.inbox.Spec, s.pruning)
 	s.set(healthy)
 	if s.pruningRequested() && (!s.mayDelete() || s.pruning.JobRejected != "") {
 		s.refuseRequestFor(cmp.Or(s.pruning.Blocker, &healthy))
@@ -93,7 +93,7 @@ func (r *Reconciler) supervisePruning(ctx context.Context, s *scope, run *jobs.R
 	if limit := run.Prune.MaxDuration.Duration + overdueSlack; s.now.Sub(run.Job.CreationTimestamp.Time) >= limit {
 		s.pruning.Overdue = fmt.Sprintf(
 			"Job %[1]s has exceeded spec.pruning.maxDuration by more than %[2]s. Run kubectl -n %[3]s logs job/%[1]s.",
-			run.Job.Name, redelivery.Human(overdueSlack), run.Job.Namespace)
+			run.Job.Name, display.Duration(overdueSlack), run.Job.Namespace)
 	}
 	return nil
 }
@@ -146,7 +146,7 @@ func (r *Reconciler) pruneWhenDue(ctx context.Context, s *scope) (err error) {
 	status, sequence := s.pruningStatus(), &s.resource.State.PruneJobs
 	ticks, invalid := s.parseSchedule()
 	status.NextRun, s.pruning.ScheduleError = nil, invalid
-	mayDelete, mayRenew := s.mayDelete(), conditions.MayRenew(&s.inbox.Spec, s.database) && !s.pruning.RenewalDenied()
+	mayDelete, mayRenew := s.mayDelete(), policy.MayRenew(&s.inbox.Spec, s.database) && !s.pruning.RenewalDenied()
 	if !mayDelete && !mayRenew {
 		return nil
 	}
@@ -164,7 +164,7 @@ func (r *Reconciler) pruneWhenDue(ctx context.Context, s *scope) (err error) {
 		return nil
 	}
 	s.resource.Save() // ForPrune reads the state from the status.
-	config := jobconfig.ForPrune(s.inbox, s.now)
+	config := runconfig.ForPrune(s.inbox, s.now)
 	config.Prune.Lease, config.Prune.RenewOnly = s.leaseID, !mayDelete
 	if requested && s.pendingRequest() == v1alpha1.RequestDryRun {
 		config.Prune.DryRun = true
@@ -184,6 +184,6 @@ func (s *scope) mayDelete() bool {
 		return false
 	}
 	spec := &s.inbox.Spec
-	return !spec.Suspend && !spec.Pruning.Suspend && len(conditions.CoveredTransports(spec)) > 0 &&
+	return !spec.Suspend && !spec.Pruning.Suspend && len(policy.CoveredTransports(spec)) > 0 &&
 		s.pruning.Blocker == nil && !s.pruning.BlockedByPeers()
 }

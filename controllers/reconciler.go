@@ -1,5 +1,5 @@
 // Package controllers reconciles MessagingInbox resources. A reconcile observes the database,
-// evaluates the result with internal/conditions, applies the schema plan, creates pruning Jobs
+// evaluates the result with internal/policy, applies the schema plan, creates pruning Jobs
 // when pruning is safe, and patches the status once.
 package controllers
 
@@ -21,7 +21,8 @@ import (
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/controllers/jobs"
 	"github.com/messaginginbox/operator/internal/broker/probe"
-	"github.com/messaginginbox/operator/internal/conditions"
+	"github.com/messaginginbox/operator/internal/errclass"
+	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/telemetry/metrics"
 	"github.com/messaginginbox/operator/internal/telemetry/tracing"
@@ -165,7 +166,7 @@ func (r *Reconciler) runPhases(ctx context.Context, s *scope) {
 		phase.run(traced, s)
 		end(nil)
 	}
-	s.set(conditions.WithNotes(s.resource.RetentionSafe(s.observations, s.earliestNow), s.notes...))
+	s.set(policy.WithNotes(s.resource.RetentionSafe(s.observations, s.earliestNow), s.notes...))
 }
 
 // Work queue priorities. Changed resources come first, then scheduled reconciles, then the
@@ -206,11 +207,11 @@ func (r *Reconciler) evaluateSpec(_ context.Context, s *scope) {
 	if s.pool != nil { // requires the database's clock
 		s.resource.ExpireHolds(s.earliestNow)
 	}
-	requirement, _ := conditions.ObservedRequirement(spec, s.observations)
+	requirement, _ := policy.ObservedRequirement(spec, s.observations)
 	s.resource.SetRequirement(requirement, s.clock)
 	s.resource.SetPruneAfter(s.earliestNow)
 	s.resource.SetTransports(requirement, s.observations)
-	s.set(s.coverageComplete(), conditions.TransportsObserved(spec, s.observations))
+	s.set(s.coverageComplete(), policy.TransportsObserved(spec, s.observations))
 }
 
 // nextReconcile requeues at the earliest of the next tick, recheck, server retry and pod start check.
@@ -239,7 +240,7 @@ func (r *Reconciler) transientError(s *scope) error {
 		return nil
 	}
 	for _, failure := range s.failures() {
-		if failure != nil && failure.Class == postgres.Transient {
+		if failure != nil && failure.Class == errclass.Transient {
 			return errors.New(failure.Message)
 		}
 	}

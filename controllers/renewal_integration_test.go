@@ -9,8 +9,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/job/jobconfig"
-	"github.com/messaginginbox/operator/internal/job/jobrun"
+	"github.com/messaginginbox/operator/internal/run/runconfig"
+	"github.com/messaginginbox/operator/internal/run/runner"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
 	"github.com/messaginginbox/operator/test/symfony"
@@ -42,8 +42,8 @@ func newApplication(t *testing.T, spec string) *harness {
 func (s *harness) runJob(t *testing.T) *v1alpha1.PruningRun {
 	t.Helper()
 	job := activeJob(t, s.jobs(t))
-	env := jobconfig.Env{jobconfig.DatabasePrefix + jobconfig.URLSuffix: s.target(t)}
-	report := must.Get(jobrun.Prune(t.Context(), configOf(t, job), env, nil)).Or(t)
+	env := runconfig.Env{runconfig.DatabasePrefix + runconfig.URLSuffix: s.target(t)}
+	report := must.Get(runner.Prune(t.Context(), configOf(t, job), env, nil)).Or(t)
 	s.finishJob(t, job, 0, &report)
 	s.step(t)
 	return s.inbox.Status.Pruning.LastRun
@@ -126,8 +126,8 @@ func TestRenewal_ManagerRecordsRenewOnlyRun(t *testing.T) {
 	startManager(t, s.inbox.Namespace)
 	awaitReady(t, s.inbox)
 	job := &s.mustHaveJobs(t, 1)[0]
-	env := jobconfig.Env{jobconfig.DatabasePrefix + jobconfig.URLSuffix: s.target(t)}
-	s.finishJob(t, job, 0, new(must.Get(jobrun.Prune(t.Context(), configOf(t, job), env, nil)).Or(t)))
+	env := runconfig.Env{runconfig.DatabasePrefix + runconfig.URLSuffix: s.target(t)}
+	s.finishJob(t, job, 0, new(must.Get(runner.Prune(t.Context(), configOf(t, job), env, nil)).Or(t)))
 	inbox := await(t, s.inbox, v1alpha1.ConditionRecordsRenewed, metav1.ConditionTrue, v1alpha1.ReasonSucceeded,
 		"public.messenger_messages")
 	must.Equal(t, inbox.Status.Pruning.LastRun.RenewOnly, true)

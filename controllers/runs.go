@@ -13,8 +13,8 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/controllers/jobs"
-	"github.com/messaginginbox/operator/internal/conditions"
-	"github.com/messaginginbox/operator/internal/job/schedule"
+	"github.com/messaginginbox/operator/internal/policy"
+	"github.com/messaginginbox/operator/internal/schedule"
 )
 
 // podRecheck is the polling interval for a Job without a ready pod. Pods are not watched.
@@ -27,7 +27,7 @@ func (r *Reconciler) tracker(s *scope) jobs.Tracker {
 // recordRuns passes each run that has ended to record, exactly once. It returns the active run, or
 // nil.
 func (r *Reconciler) recordRuns(
-	ctx context.Context, s *scope, purpose jobs.Purpose, sequence *conditions.JobSequence, record func(*jobs.Run),
+	ctx context.Context, s *scope, purpose jobs.Purpose, sequence *policy.JobSequence, record func(*jobs.Run),
 ) (*jobs.Run, error) {
 	runs, err := r.tracker(s).Unrecorded(ctx, purpose, sequence)
 	for i, run := range runs {
@@ -44,7 +44,7 @@ func (r *Reconciler) recordRuns(
 // startRun creates the next Job of a sequence. If the API server rejects the Job, it returns the
 // message instead of an error. requested is true if the Job answers the pending request.
 func (r *Reconciler) startRun(
-	ctx context.Context, s *scope, job *batchv1.Job, sequence *conditions.JobSequence, requested bool,
+	ctx context.Context, s *scope, job *batchv1.Job, sequence *policy.JobSequence, requested bool,
 ) (rejection string, err error) {
 	err = r.tracker(s).Start(ctx, job, sequence)
 	if rejection = jobs.Rejection(err); rejection != "" {
@@ -64,7 +64,7 @@ func (r *Reconciler) startRun(
 }
 
 // markStopped records that the operator deleted the active Job. A scheduled run becomes due again.
-func (s *scope) markStopped(run *jobs.Run, sequence *conditions.JobSequence) {
+func (s *scope) markStopped(run *jobs.Run, sequence *policy.JobSequence) {
 	sequence.Recorded = sequence.Created
 	if last := s.status().LastRequest; last == nil || last.Job != run.Job.Name {
 		sequence.LastStart = 0
@@ -77,7 +77,7 @@ func (s *scope) parseSchedule() (*schedule.Schedule, error) {
 	pruning := &s.inbox.Spec.Pruning
 	ticks, err := schedule.Parse(string(pruning.Schedule), pruning.TimeZone, staggerMinute(s.inbox))
 	if err != nil {
-		ticks, _ = schedule.Parse(conditions.DefaultSchedule, "UTC", staggerMinute(s.inbox)) // The constant is valid.
+		ticks, _ = schedule.Parse(policy.DefaultSchedule, "UTC", staggerMinute(s.inbox)) // The constant is valid.
 	}
 	return ticks, err
 }
@@ -91,7 +91,7 @@ func staggerMinute(inbox *v1alpha1.MessagingInbox) int {
 
 // tickDue reports whether a tick has passed since the last run started, so missed ticks result in
 // one run. A start in the future, caused by a wrong clock, is ignored.
-func (s *scope) tickDue(ticks *schedule.Schedule, sequence *conditions.JobSequence) bool {
+func (s *scope) tickDue(ticks *schedule.Schedule, sequence *policy.JobSequence) bool {
 	last := time.Unix(sequence.LastStart, 0)
 	if sequence.LastStart == 0 || last.After(s.now) {
 		last = s.inbox.CreationTimestamp.Time

@@ -7,9 +7,10 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/conditions"
 	"github.com/messaginginbox/operator/internal/dbschema"
-	"github.com/messaginginbox/operator/internal/inspection"
+	"github.com/messaginginbox/operator/internal/errclass"
+	"github.com/messaginginbox/operator/internal/observe"
+	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/internal/postgres"
 )
 
@@ -29,18 +30,18 @@ func (r *Reconciler) reconcileSchema(ctx context.Context, s *scope) {
 		// If inspection fails, keep the last status, because other resources of the same table find this
 		// resource by its table ID.
 		if s.database.Schema.Failure == nil || s.status().Schema == nil {
-			s.status().Schema = conditions.SchemaStatus(s.database.Schema)
-			s.status().Schema.TableID = conditions.TableID(s.pool.Config().ConnConfig.Database,
-				conditions.Contract(&s.inbox.Spec), s.database.Schema.Observed)
+			s.status().Schema = policy.SchemaStatus(s.database.Schema)
+			s.status().Schema.TableID = policy.TableID(s.pool.Config().ConnConfig.Database,
+				policy.Contract(&s.inbox.Spec), s.database.Schema.Observed)
 			s.status().Schema.Table = string(s.inbox.Spec.Database.Schema + "." + s.inbox.Spec.Table.Name)
 			s.status().Schema.SystemIdentifier = s.database.Server.SystemIdentifier
 		}
 	}
-	s.set(conditions.SchemaReady(&s.inbox.Spec, s.database))
+	s.set(policy.SchemaReady(&s.inbox.Spec, s.database))
 }
 
-func (r *Reconciler) observeAndApply(ctx context.Context, s *scope) conditions.SchemaFacts {
-	facts := inspection.Schema(ctx, s.pool, &s.inbox.Spec)
+func (r *Reconciler) observeAndApply(ctx context.Context, s *scope) policy.SchemaFacts {
+	facts := observe.Schema(ctx, s.pool, &s.inbox.Spec)
 	if err := r.stopOutdatedMigrations(ctx, s, facts.Verdict); err != nil {
 		facts.ApplyFailure = jobFailure(err)
 		return facts
@@ -48,7 +49,7 @@ func (r *Reconciler) observeAndApply(ctx context.Context, s *scope) conditions.S
 	if facts.Failure == nil && !facts.Observed.Exists {
 		facts.RecreateRefusal = r.recordMissingTable(ctx, s)
 	}
-	if facts.Failure != nil || facts.RecreateRefusal != "" || !conditions.MayApply(&s.inbox.Spec, facts.Verdict) {
+	if facts.Failure != nil || facts.RecreateRefusal != "" || !policy.MayApply(&s.inbox.Spec, facts.Verdict) {
 		return facts
 	}
 	if facts.Observed.Bytes > inlineBuildLimit {
@@ -61,9 +62,9 @@ func (r *Reconciler) observeAndApply(ctx context.Context, s *scope) conditions.S
 		facts.ApplyFailure = failure
 		return facts
 	case hasMigrationRole(&s.inbox.Spec): // the migration role may see more than the inbox role
-		return inspection.Schema(ctx, s.pool, &s.inbox.Spec)
+		return observe.Schema(ctx, s.pool, &s.inbox.Spec)
 	default:
-		return inspection.SchemaOf(ctx, s.pool, &s.inbox.Spec, after)
+		return observe.SchemaOf(ctx, s.pool, &s.inbox.Spec, after)
 	}
 }
 
@@ -79,13 +80,13 @@ func (r *Reconciler) recordMissingTable(ctx context.Context, s *scope) string {
 }
 
 // apply runs the schema plan. All steps use one session, which holds the migration's advisory lock.
-func (r *Reconciler) apply(ctx context.Context, s *scope, facts conditions.SchemaFacts) (dbschema.Observed, *postgres.Failure) {
+func (r *Reconciler) apply(ctx context.Context, s *scope, facts policy.SchemaFacts) (dbschema.Observed, *errclass.Failure) {
 	connection, release, failure := r.migrationSession(ctx, s, facts.Observed.Exists)
 	if failure != nil {
 		return dbschema.Observed{}, failure
 	}
 	defer release()
-	after, err := dbschema.Apply(ctx, connection, conditions.Contract(&s.inbox.Spec), facts.Verdict.Plan.Digest(),
+	after, err := dbschema.Apply(ctx, connection, policy.Contract(&s.inbox.Spec), facts.Verdict.Plan.Digest(),
 		dbschema.ApplyOptions{BuildTimeout: inlineBuildTimeout})
 	if err != nil {
 		return dbschema.Observed{}, classified(err)
@@ -101,7 +102,7 @@ func hasMigrationRole(spec *v1alpha1.MessagingInboxSpec) bool {
 // whose catalog cache is warm. A change to an existing table can outlast the pool's response
 // timeout, so it gets a dedicated connection without that timeout. So does a separate migration
 // role.
-func (r *Reconciler) migrationSession(ctx context.Context, s *scope, tableExists bool) (*pgx.Conn, func(), *postgres.Failure) {
+func (r *Reconciler) migrationSession(ctx context.Context, s *scope, tableExists bool) (*pgx.Conn, func(), *errclass.Failure) {
 	if !tableExists && !hasMigrationRole(&s.inbox.Spec) {
 		pooled, err := s.pool.Acquire(ctx)
 		if err != nil {
@@ -114,7 +115,7 @@ func (r *Reconciler) migrationSession(ctx context.Context, s *scope, tableExists
 		return nil, nil, failure
 	}
 	if s.inbox.Spec.Database.MigrationSecretRef != nil {
-		if failure = databaseMismatch(inspection.SameDatabase(ctx, s.pool, config, &s.inbox.Spec)); failure != nil {
+		if failure = databaseMismatch(observe.SameDatabase(ctx, s.pool, config, &s.inbox.Spec)); failure != nil {
 			failure.Message = "spec.database.migrationSecretRef: " + failure.Message
 			return nil, nil, failure
 		}

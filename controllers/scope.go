@@ -4,6 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/messaginginbox/operator/internal/inbox/clocksample"
+
 	"github.com/jackc/pgx/v5/pgxpool"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -11,10 +13,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/conditions"
+	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/internal/inbox/lease"
-	"github.com/messaginginbox/operator/internal/inbox/tablestats"
-	"github.com/messaginginbox/operator/internal/inbox/writerclock"
+	"github.com/messaginginbox/operator/internal/inbox/lossdetect"
+	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/internal/postgres"
 )
 
@@ -23,7 +25,7 @@ type scope struct {
 	before *v1alpha1.MessagingInbox
 	inbox  *v1alpha1.MessagingInbox
 	// resource adds the decoded status.internal to inbox.
-	resource *conditions.Resource
+	resource *policy.Resource
 	memory   *memory
 	// now is the manager's clock.
 	now time.Time
@@ -33,15 +35,15 @@ type scope struct {
 	// end a retention early.
 	earliestNow time.Time
 
-	database conditions.DatabaseFacts
-	handlers []conditions.HandlerFacts
-	pruning  conditions.PruningFacts
+	database policy.DatabaseFacts
+	handlers []policy.HandlerFacts
+	pruning  policy.PruningFacts
 	config   *postgres.Config
 	pool     *pgxpool.Pool
 	// releaseSlot releases the database slot. It is nil if no slot is held.
 	releaseSlot func()
 	// sample is this reconcile's table sample, or nil if sampling failed.
-	sample *tablestats.Sample
+	sample *lossdetect.Sample
 	// emptied is true while nothing may be written to the table; see tableWasEmptied.
 	emptied bool
 	// hold describes the warning that forbids deletion, or is nil.
@@ -49,14 +51,14 @@ type scope struct {
 	// notes are appended to a True RetentionSafe.
 	notes []string
 	// peers are the other resources of the same table.
-	peers   []*conditions.Resource
+	peers   []*policy.Resource
 	leaseID string
 	// leases are the leases in the table, or nil if they were not read.
 	leases *lease.Set
 	// releaseFailure explains why an acknowledged lease could not be released.
 	releaseFailure string
 
-	observations conditions.Observations
+	observations policy.Observations
 
 	// pollPods is true if a pod may start or exit without causing a Job event.
 	pollPods bool
@@ -67,15 +69,15 @@ type scope struct {
 type memory struct {
 	uid types.UID
 	// history accumulates the table samples. It is nil before the first sample.
-	history *tablestats.History
+	history *lossdetect.History
 	// clockSample is the last sample of new records, taken at clockSampledAt by the manager's clock.
-	clockSample    writerclock.Sample
+	clockSample    clocksample.Sample
 	clockSampledAt time.Time
 }
 
 func (r *Reconciler) newScope(inbox *v1alpha1.MessagingInbox) *scope {
 	now, key := r.Clock(), client.ObjectKeyFromObject(inbox)
-	s := &scope{before: inbox.DeepCopy(), inbox: inbox, resource: conditions.Load(inbox), now: now, clock: now, earliestNow: now}
+	s := &scope{before: inbox.DeepCopy(), inbox: inbox, resource: policy.Load(inbox), now: now, clock: now, earliestNow: now}
 	if s.memory = r.memoryOf(key); s.memory == nil || s.memory.uid != inbox.UID {
 		s.memory = &memory{uid: inbox.UID, history: s.resource.State.History}
 		r.memories.Store(key, s.memory)
@@ -109,7 +111,7 @@ func (s *scope) status() *v1alpha1.MessagingInboxStatus { return &s.inbox.Status
 // when its status changes.
 func (s *scope) set(updates ...metav1.Condition) {
 	for _, condition := range updates {
-		if conditions.IsOmitted(condition) {
+		if policy.IsOmitted(condition) {
 			meta.RemoveStatusCondition(&s.status().Conditions, condition.Type)
 			continue
 		}
@@ -123,18 +125,18 @@ func (s *scope) set(updates ...metav1.Condition) {
 // as kstatus expects.
 func (s *scope) summarize() {
 	s.status().ObservedGeneration = s.inbox.Generation
-	summary := conditions.Summarize(s.status().Conditions, s.failures()...)
+	summary := policy.Summarize(s.status().Conditions, s.failures()...)
 	for _, conditionType := range []string{v1alpha1.ConditionStalled, v1alpha1.ConditionReconciling} {
 		if meta.FindStatusCondition(summary, conditionType) == nil {
 			meta.RemoveStatusCondition(&s.status().Conditions, conditionType)
 		}
 	}
 	s.set(summary...)
-	conditions.Sort(s.status().Conditions)
+	policy.Sort(s.status().Conditions)
 }
 
-func (s *scope) failures() []*postgres.Failure {
-	return []*postgres.Failure{s.database.Connection, s.database.Schema.Failure, s.database.Schema.ApplyFailure}
+func (s *scope) failures() []*errclass.Failure {
+	return []*errclass.Failure{s.database.Connection, s.database.Schema.Failure, s.database.Schema.ApplyFailure}
 }
 
 // priority returns the queue priority of the next scheduled reconcile. Resources with an
@@ -149,5 +151,5 @@ func (s *scope) priority() *int {
 func (s *scope) needsManualFix() bool {
 	return !meta.IsStatusConditionTrue(s.status().Conditions, v1alpha1.ConditionReady) ||
 		meta.IsStatusConditionFalse(s.status().Conditions, v1alpha1.ConditionPruningHealthy) ||
-		slices.ContainsFunc(s.handlers, func(handler conditions.HandlerFacts) bool { return handler.Failure != nil })
+		slices.ContainsFunc(s.handlers, func(handler policy.HandlerFacts) bool { return handler.Failure != nil })
 }

@@ -17,7 +17,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/log"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/conditions"
+	"github.com/messaginginbox/operator/internal/policy"
 )
 
 // patchStatus writes the status if it changed and emits events for condition transitions.
@@ -89,7 +89,7 @@ const maxNote = 1024
 // recordTransitions emits an event and a log line for each notable condition change and each new
 // warning.
 func (r *Reconciler) recordTransitions(ctx context.Context, s *scope) {
-	for _, conditionType := range conditions.EventTypes() {
+	for _, conditionType := range policy.EventTypes() {
 		before := meta.FindStatusCondition(s.before.Status.Conditions, conditionType)
 		after := meta.FindStatusCondition(s.inbox.Status.Conditions, conditionType)
 		if !shouldReport(before, after) {
@@ -108,7 +108,7 @@ func (r *Reconciler) recordTransitions(ctx context.Context, s *scope) {
 			return old.Reason == w.Reason && old.ID == w.ID && old.Critical == w.Critical
 		}
 		if !slices.ContainsFunc(s.before.Status.Warnings, same) {
-			r.emitEvent(s.inbox, corev1.EventTypeWarning, new(conditions.RecordsProtected([]v1alpha1.Warning{w})))
+			r.emitEvent(s.inbox, corev1.EventTypeWarning, new(policy.RecordsProtected([]v1alpha1.Warning{w})))
 			log.FromContext(ctx).Info("new warning", "reason", w.Reason, "critical", w.Critical, "message", w.Message)
 		}
 	}

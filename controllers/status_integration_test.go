@@ -16,8 +16,8 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/conditions"
-	"github.com/messaginginbox/operator/internal/inbox/tablestats"
+	"github.com/messaginginbox/operator/internal/inbox/lossdetect"
+	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/internal/pruner"
 	"github.com/messaginginbox/operator/internal/telemetry/metrics"
 	"github.com/messaginginbox/operator/test/support/must"
@@ -130,10 +130,10 @@ func scrape(t *testing.T, collector *metrics.Collector) map[string]float64 {
 }
 
 // state returns the saved state.
-func (s *harness) state() conditions.State { return conditions.Load(s.inbox).State }
+func (s *harness) state() policy.State { return policy.Load(s.inbox).State }
 
 // history returns the table history in the manager's memory.
-func (s *harness) history() *tablestats.History {
+func (s *harness) history() *lossdetect.History {
 	return s.memoryOf(client.ObjectKeyFromObject(s.inbox)).history
 }
 

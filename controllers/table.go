@@ -5,12 +5,15 @@ import (
 	"context"
 	"time"
 
+	"github.com/messaginginbox/operator/internal/inbox/clocksample"
+
 	"sigs.k8s.io/controller-runtime/pkg/log"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/conditions"
+	"github.com/messaginginbox/operator/internal/inbox/lossdetect"
 	"github.com/messaginginbox/operator/internal/inbox/tablestats"
 	"github.com/messaginginbox/operator/internal/inbox/writerclock"
+	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
@@ -36,7 +39,7 @@ func (s *scope) tableUsable() bool {
 
 // readSample sets s.sample, even if only the canary check fails.
 func (s *scope) readSample(ctx context.Context) error {
-	contract, observed := conditions.Contract(&s.inbox.Spec), s.database.Schema.Observed
+	contract, observed := policy.Contract(&s.inbox.Spec), s.database.Schema.Observed
 	ages, err := tablestats.ReadAges(ctx, s.pool, contract, observed)
 	if err != nil {
 		return err
@@ -45,7 +48,7 @@ func (s *scope) readSample(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	history := cmp.Or(s.memory.history, &tablestats.History{})
+	history := cmp.Or(s.memory.history, &lossdetect.History{})
 	counters.Leases = history.Last.Leases
 	if s.leases != nil {
 		counters.Leases = int64(len(s.leases.RowIDs))
@@ -54,13 +57,13 @@ func (s *scope) readSample(ctx context.Context) error {
 	table.Rows, table.Bytes = max(counters.Rows-counters.Leases, 0), counters.Bytes
 	table.OldestRecord, s.resource.State.NewestRecord = timestamp(ages.Oldest), timestamp(ages.Newest)
 
-	s.sample = &tablestats.Sample{Counters: counters, Ages: ages, Protected: s.resource.ProtectedAge()}
+	s.sample = &lossdetect.Sample{Counters: counters, Ages: ages, Protected: s.resource.ProtectedAge()}
 	s.sample.Check, err = tablestats.CheckCanaries(ctx, s.pool, contract, observed, tablestats.CanaryQuery{
 		Earlier:    history.Canaries,
 		Oldest:     history.OldestKey,
 		Now:        counters.Clock,
 		Protected:  s.sample.Protected,
-		Transports: conditions.CoveredTransports(&s.inbox.Spec),
+		Transports: policy.CoveredTransports(&s.inbox.Spec),
 	})
 	return err
 }
@@ -78,9 +81,9 @@ func (s *scope) advanceHistory() {
 	state := &s.resource.State
 	if s.sample != nil {
 		peers := s.trustedPeers()
-		s.addPruningRuns(append([]*conditions.Resource{s.resource}, peers...))
+		s.addPruningRuns(append([]*policy.Resource{s.resource}, peers...))
 		s.sample.Retention = s.resource.ShortestRetention(peers)
-		s.memory.history = tablestats.Advance(s.memory.history, *s.sample)
+		s.memory.history = lossdetect.Advance(s.memory.history, *s.sample)
 	}
 	if history := s.memory.history; history != nil && history.NeedsSaving(state.History) {
 		state.History = history
@@ -91,7 +94,7 @@ func (s *scope) advanceHistory() {
 }
 
 // addPruningRuns adds the cutoffs of the resources' pruning runs to the sample.
-func (s *scope) addPruningRuns(resources []*conditions.Resource) {
+func (s *scope) addPruningRuns(resources []*policy.Resource) {
 	s.sample.PruningIdle = true
 	for _, resource := range resources {
 		run := cmp.Or(resource.Status.Pruning, &v1alpha1.PruningStatus{}).LastRun
@@ -100,7 +103,7 @@ func (s *scope) addPruningRuns(resources []*conditions.Resource) {
 			s.sample.PruningIdle = false
 		}
 		if run != nil && !run.DryRun && run.Cutoff != nil {
-			cutoff := tablestats.Cutoff{Before: run.Cutoff.Time, Transports: conditions.CoveredTransports(&resource.Spec)}
+			cutoff := lossdetect.Cutoff{Before: run.Cutoff.Time, Transports: policy.CoveredTransports(&resource.Spec)}
 			s.sample.Cutoffs = append(s.sample.Cutoffs, cutoff)
 		}
 	}
@@ -119,21 +122,21 @@ func (r *Reconciler) verifyWriterClock(ctx context.Context, s *scope) {
 		return
 	}
 	spec, observed, state, m := &s.inbox.Spec, s.database.Schema.Observed, s.resource.State.WriterClock, s.memory
-	contract, retention := conditions.Contract(spec), s.resource.EffectiveRetention()
-	subject := writerclock.Subject{Table: s.status().Schema.TableID, Zone: writerclock.Zone(contract, observed)}
+	contract, retention := policy.Contract(spec), s.resource.EffectiveRetention()
+	subject := writerclock.Subject{Table: s.status().Schema.TableID, Zone: clocksample.Zone(contract, observed)}
 	if state == nil || state.Subject != subject {
 		if state != nil && state.Table == subject.Table {
 			m.history = m.history.AfterZoneChange()
 		}
 		state = writerclock.Begin(state, subject, s.clock, retention)
-		m.clockSample, m.clockSampledAt = writerclock.Sample{}, time.Time{}
+		m.clockSample, m.clockSampledAt = clocksample.Sample{}, time.Time{}
 	}
 	if s.now.Sub(m.clockSampledAt) >= clockSampleInterval {
-		sample, err := writerclock.TakeInserted(ctx, s.pool, contract, observed, conditions.CoveredTransports(spec), m.clockSample)
+		sample, err := clocksample.TakeInserted(ctx, s.pool, contract, observed, policy.CoveredTransports(spec), m.clockSample)
 		if err != nil {
 			log.FromContext(ctx).Info("cannot read the newest records", "reason", classified(err).Message)
 		} else {
-			state = state.Advance(m.clockSample, sample, redelivery.UntilCommit(conditions.MaxHandlerTime(spec)), retention)
+			state = state.Advance(m.clockSample.Sample, sample.Sample, redelivery.UntilCommit(policy.MaxHandlerTime(spec)), retention)
 			m.clockSampledAt = s.now
 		}
 		// The next sample needs only the record keys of this one. After an error the old keys are

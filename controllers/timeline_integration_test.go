@@ -18,8 +18,8 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/broker/probe"
-	"github.com/messaginginbox/operator/internal/job/jobconfig"
-	"github.com/messaginginbox/operator/internal/job/jobrun"
+	"github.com/messaginginbox/operator/internal/run/runconfig"
+	"github.com/messaginginbox/operator/internal/run/runner"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
 	"github.com/messaginginbox/operator/test/symfony"
@@ -187,8 +187,8 @@ func (l *timeline) operate() {
 		return
 	}
 	job := activeJob(l.t, l.jobs(l.t))
-	env := jobconfig.Env{jobconfig.DatabasePrefix + jobconfig.URLSuffix: l.target(l.t)}
-	report := must.Get(jobrun.Prune(l.t.Context(), configOf(l.t, job), env, nil)).Or(l.t)
+	env := runconfig.Env{runconfig.DatabasePrefix + runconfig.URLSuffix: l.target(l.t)}
+	report := must.Get(runner.Prune(l.t.Context(), configOf(l.t, job), env, nil)).Or(l.t)
 	l.deleted = report.RowsDeleted
 	l.mustHaveRequiredRecords("the pruning run")
 	l.finishJob(l.t, job, 0, &report)

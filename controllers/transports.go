@@ -8,9 +8,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/log"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/conditions"
 	"github.com/messaginginbox/operator/internal/inbox/lease"
-	"github.com/messaginginbox/operator/internal/inspection"
+	"github.com/messaginginbox/operator/internal/observe"
+	"github.com/messaginginbox/operator/internal/policy"
 )
 
 // sampleTransports checks which covered transports have records, and finds records of transports
@@ -25,26 +25,26 @@ func (r *Reconciler) sampleTransports(ctx context.Context, s *scope) {
 	for _, other := range s.peers {
 		others = append(others, &other.Spec)
 	}
-	known := conditions.KnownTransports(spec, others...)
+	known := policy.KnownTransports(spec, others...)
 	statuses := s.status().Transports
 	if s.changedTable() {
 		for i := range statuses {
 			statuses[i].LastRecord = nil
 		}
 	}
-	found, failure := inspection.Transports(ctx, s.pool, spec, s.database.Schema,
-		conditions.TransportsToSample(spec, known, conditions.LastRecords(statuses)))
+	found, failure := observe.Transports(ctx, s.pool, spec, s.database.Schema,
+		policy.TransportsToSample(spec, known, policy.LastRecords(statuses)))
 	if failure != nil {
 		log.FromContext(ctx).Info("cannot list the table's transports", "reason", failure.Message)
 		return
 	}
-	conditions.SaveLastRecords(spec, statuses, found.LastRecords, s.observations)
+	policy.SaveLastRecords(spec, statuses, found.LastRecords, s.observations)
 	if s.tableUsable() {
 		s.resource.RecordUnusedTransports(s.clock)
 	}
 	if s.leases != nil { // without the leases, transports of other clusters would appear uncovered
 		table := s.tableStatus()
-		table.UncoveredTransports = conditions.UncoveredTransports(table.UncoveredTransports, found, known,
+		table.UncoveredTransports = policy.UncoveredTransports(table.UncoveredTransports, found, known,
 			s.leases.Evaluate(lease.Deletion{ID: s.leaseID}), s.resource.EffectiveRetention(), s.now)
 	}
 	s.set(s.coverageComplete())
@@ -52,7 +52,7 @@ func (r *Reconciler) sampleTransports(ctx context.Context, s *scope) {
 
 // coverageComplete evaluates CoverageComplete from the spec and the table samples.
 func (s *scope) coverageComplete() metav1.Condition {
-	facts := conditions.CoverageFacts{LastRecords: conditions.LastRecords(s.status().Transports)}
+	facts := policy.CoverageFacts{LastRecords: policy.LastRecords(s.status().Transports)}
 	if table := s.status().Table; table != nil {
 		facts.Uncovered = table.UncoveredTransports
 	}
@@ -60,7 +60,7 @@ func (s *scope) coverageComplete() metav1.Condition {
 	if s.status().Table == nil || unusable && len(facts.LastRecords) == 0 {
 		facts.LastRecords = nil // the table has not been sampled yet
 	}
-	return conditions.CoverageComplete(&s.inbox.Spec, facts)
+	return policy.CoverageComplete(&s.inbox.Spec, facts)
 }
 
 // changedTable reports whether the table ID changed in this reconcile.

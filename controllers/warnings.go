@@ -8,11 +8,11 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/broker/queuescan"
-	"github.com/messaginginbox/operator/internal/conditions"
+	"github.com/messaginginbox/operator/internal/policy"
 )
 
-func (s *scope) warningFacts() conditions.WarningFacts {
-	facts := conditions.WarningFacts{
+func (s *scope) warningFacts() policy.WarningFacts {
+	facts := policy.WarningFacts{
 		History: s.memory.history, Observations: s.observations, Now: s.earliestNow,
 		Leases: s.leases, ReleaseFailure: s.releaseFailure,
 	}
@@ -28,7 +28,7 @@ func (s *scope) evaluateWarnings() {
 		s.memory.history = s.resource.EndPastEvents(s.warningFacts())
 	}
 	s.status().Warnings = s.resource.Warnings(s.warningFacts())
-	s.set(conditions.RecordsProtected(s.status().Warnings))
+	s.set(policy.RecordsProtected(s.status().Warnings))
 }
 
 // endHarmlessLoss ends a loss if no message exists that it could affect, as after a staging reset.

@@ -24,9 +24,9 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/dbschema"
-	"github.com/messaginginbox/operator/internal/job/jobconfig"
-	"github.com/messaginginbox/operator/internal/job/jobrun"
-	"github.com/messaginginbox/operator/internal/verify/drill"
+	"github.com/messaginginbox/operator/internal/inbox/drill"
+	"github.com/messaginginbox/operator/internal/run/runconfig"
+	"github.com/messaginginbox/operator/internal/run/runner"
 )
 
 // Purpose is the kind of a Job.
@@ -73,7 +73,7 @@ type Template struct {
 	Image      string
 	PullPolicy corev1.PullPolicy
 	// Network is the manager's egress policy and trace collector.
-	Network jobconfig.Network
+	Network runconfig.Network
 	// Defaults applies to the fields that spec.pruning.job does not set.
 	Defaults v1alpha1.JobSpec
 	// PriorityClassName is not in spec.pruning.job, because a tenant could use it to evict other pods.
@@ -84,18 +84,18 @@ type Template struct {
 }
 
 // Prune builds a pruning Job. Tracker.Start names it.
-func (t Template) Prune(inbox *v1alpha1.MessagingInbox, config jobconfig.Config) *batchv1.Job {
+func (t Template) Prune(inbox *v1alpha1.MessagingInbox, config runconfig.Config) *batchv1.Job {
 	return t.newJob(inbox, Prune, config, config.Prune.MaxDuration.Duration*(backoffLimit+1)+deadlineSlack)
 }
 
 // Drill builds a Job that drills the inbox and handler connections. Tracker.Start names it.
 func (t Template) Drill(inbox *v1alpha1.MessagingInbox) *batchv1.Job {
-	return t.newJob(inbox, Drill, jobconfig.ForDrill(&inbox.Spec), drill.MaxDuration*(backoffLimit+1)+deadlineSlack)
+	return t.newJob(inbox, Drill, runconfig.ForDrill(&inbox.Spec), drill.MaxDuration*(backoffLimit+1)+deadlineSlack)
 }
 
 // Migrate builds the Job that applies a plan. Its name derives from the plan's digest.
 func (t Template) Migrate(inbox *v1alpha1.MessagingInbox, plan dbschema.Plan) *batchv1.Job {
-	config := jobconfig.ForMigrate(&inbox.Spec, plan)
+	config := runconfig.ForMigrate(&inbox.Spec, plan)
 	job := t.newJob(inbox, Migrate, config, config.Migrate.BuildTimeout.Duration)
 	job.Name = jobName(inbox, Migrate, strings.TrimPrefix(plan.Digest(), "sha256:")[:10])
 	job.Spec.TTLSecondsAfterFinished = new(int32(MigrationTTL / time.Second))
@@ -118,7 +118,7 @@ func (t Template) digest() string {
 }
 
 func (t Template) newJob(
-	inbox *v1alpha1.MessagingInbox, purpose Purpose, config jobconfig.Config, deadline time.Duration,
+	inbox *v1alpha1.MessagingInbox, purpose Purpose, config runconfig.Config, deadline time.Duration,
 ) *batchv1.Job {
 	owner := metav1.NewControllerRef(inbox, v1alpha1.GroupVersion.WithKind(v1alpha1.Kind))
 	owner.BlockOwnerDeletion = nil // would require permission on the resource's finalizers
@@ -197,7 +197,7 @@ func (t Template) withDefaults(declared v1alpha1.JobSpec) v1alpha1.JobSpec {
 	return settings
 }
 
-// podFailurePolicy fails the Job without a retry if a pod exits with jobrun.ExitRefused, because a
+// podFailurePolicy fails the Job without a retry if a pod exits with runner.ExitRefused, because a
 // retry would have the same result. Evictions deliberately count as failures: the Job's status then
 // shows that an earlier pod may have deleted records, even after that pod is gone.
 func podFailurePolicy() *batchv1.PodFailurePolicy {
@@ -207,14 +207,14 @@ func podFailurePolicy() *batchv1.PodFailurePolicy {
 			OnExitCodes: &batchv1.PodFailurePolicyOnExitCodesRequirement{
 				ContainerName: new(ContainerName),
 				Operator:      batchv1.PodFailurePolicyOnExitCodesOpIn,
-				Values:        []int32{jobrun.ExitRefused},
+				Values:        []int32{runner.ExitRefused},
 			},
 		},
 	}}
 }
 
 // podSpec builds a pod spec that always satisfies the restricted Pod Security Standard.
-func (t Template) podSpec(spec v1alpha1.JobSpec, config jobconfig.Config) corev1.PodSpec {
+func (t Template) podSpec(spec v1alpha1.JobSpec, config runconfig.Config) corev1.PodSpec {
 	resources := jobResources(t.Defaults.Resources, spec.Resources)
 	return corev1.PodSpec{
 		RestartPolicy:                corev1.RestartPolicyNever,
@@ -237,7 +237,7 @@ func (t Template) podSpec(spec v1alpha1.JobSpec, config jobconfig.Config) corev1
 			Args:            config.Args(),
 			Resources:       resources,
 			Env:             memoryEnv(resources),
-			VolumeMounts:    []corev1.VolumeMount{{Name: secretsVolumeName, MountPath: jobconfig.SecretsDir, ReadOnly: true}},
+			VolumeMounts:    []corev1.VolumeMount{{Name: secretsVolumeName, MountPath: runconfig.SecretsDir, ReadOnly: true}},
 			SecurityContext: &corev1.SecurityContext{
 				AllowPrivilegeEscalation: new(false),
 				ReadOnlyRootFilesystem:   new(true),
@@ -252,7 +252,7 @@ const secretsVolumeName = "secrets"
 // secretsVolume mounts the Secret keys that the run may read. They are files because a CA bundle can
 // exceed the size limit of an environment variable. They are optional because the list covers every
 // supported Secret format, and a given Secret has only some of the keys.
-func secretsVolume(config jobconfig.Config) corev1.Volume {
+func secretsVolume(config runconfig.Config) corev1.Volume {
 	keys, projected := config.SecretKeys(), &corev1.ProjectedVolumeSource{}
 	for _, name := range slices.Sorted(maps.Keys(keys)) {
 		secret := &corev1.SecretProjection{LocalObjectReference: corev1.LocalObjectReference{Name: name}, Optional: new(true)}

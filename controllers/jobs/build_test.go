@@ -16,15 +16,15 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/dbschema"
-	"github.com/messaginginbox/operator/internal/job/jobconfig"
-	"github.com/messaginginbox/operator/internal/postgres"
+	"github.com/messaginginbox/operator/internal/run/runconfig"
+	"github.com/messaginginbox/operator/internal/tlscert"
 	"github.com/messaginginbox/operator/test/support/certificates"
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
 // mountSecrets writes a Job's volume to a directory, as the kubelet does. It returns the Job's
 // connections and the paths of the files.
-func mountSecrets(t *testing.T, job *batchv1.Job, secrets map[string]string) (jobconfig.Connections, string) {
+func mountSecrets(t *testing.T, job *batchv1.Job, secrets map[string]string) (runconfig.Connections, string) {
 	t.Helper()
 	dir, pod := t.TempDir(), job.Spec.Template.Spec
 	var paths []string
@@ -38,7 +38,7 @@ func mountSecrets(t *testing.T, job *batchv1.Job, secrets map[string]string) (jo
 			}
 		}
 	}
-	return must.Get(jobconfig.FromArgs(pod.Containers[0].Args)).Or(t).Connections(dir), strings.Join(paths, " ")
+	return must.Get(runconfig.FromArgs(pod.Containers[0].Args)).Or(t).Connections(dir), strings.Join(paths, " ")
 }
 
 func TestTemplate_MountsOnlySecretsOfRole(t *testing.T) {
@@ -54,13 +54,13 @@ func TestTemplate_MountsOnlySecretsOfRole(t *testing.T) {
 		"pruner/user": "pruner", "owner/user": "owner", "redis/url": "rediss://redis",
 		"ca/ca.crt": strings.Repeat(ca, 165<<10/len(ca)+1), "ca/ca.key": "x",
 	}
-	queues := jobconfig.Queues(&inbox.Spec)
-	config := jobconfig.Config{Version: jobconfig.Version, Prune: &jobconfig.Prune{Queues: queues}}
+	queues := runconfig.Queues(&inbox.Spec)
+	config := runconfig.Config{Version: runconfig.Version, Prune: &runconfig.Prune{Queues: queues}}
 	prune, files := mountSecrets(t, Template{}.Prune(inbox, config), secrets)
 	must.Equal(t, files, "app/DATABASE_URL ca/ca.crt pruner/user redis/url")
 	must.Equal(t, must.Get(prune.Database()).Or(t).String(), "pg:5432/shop as pruner")
 	must.Equal(t, must.Get(prune.Target(queues[0], nil)).Or(t).Broker(), "pg:5432/shop as app")
-	must.Equal(t, must.Get(prune.Target(queues[1], nil)).Or(t).CA.Pool().Equal(postgres.ParseCABundle([]byte(ca)).Pool()), true)
+	must.Equal(t, must.Get(prune.Target(queues[1], nil)).Or(t).CA.Pool().Equal(tlscert.ParseCABundle([]byte(ca)).Pool()), true)
 
 	migrate, files := mountSecrets(t, Template{}.Migrate(inbox, dbschema.Plan{}), secrets)
 	must.Equal(t, files, "ca/ca.crt owner/user")
@@ -91,15 +91,15 @@ const everySetting = `{resources: {limits: {memory: 256Mi}}, nodeSelector: {pool
 
 func TestTemplate_AppliesToAllJobs(t *testing.T) {
 	inbox := testInbox()
-	template := Template{Network: jobconfig.Network{AllowedHosts: []string{"*.svc"}}, Defaults: parseJobSpec(t, everySetting)}
+	template := Template{Network: runconfig.Network{AllowedHosts: []string{"*.svc"}}, Defaults: parseJobSpec(t, everySetting)}
 	template.PriorityClassName = "low"
 	for _, job := range []*batchv1.Job{
-		template.Prune(inbox, jobconfig.Config{Version: jobconfig.Version, Prune: &jobconfig.Prune{}}),
+		template.Prune(inbox, runconfig.Config{Version: runconfig.Version, Prune: &runconfig.Prune{}}),
 		template.Migrate(inbox, dbschema.Plan{}),
 		template.Drill(inbox),
 	} {
 		pod := job.Spec.Template
-		config := must.Get(jobconfig.FromArgs(pod.Spec.Containers[0].Args)).Or(t)
+		config := must.Get(runconfig.FromArgs(pod.Spec.Containers[0].Args)).Or(t)
 		must.EqualList(t, config.Network.AllowedHosts, template.Network.AllowedHosts)
 		must.Equal(t, config.ConnectWait.Duration, connectWait)
 		must.Equal(t, pod.Spec.Tolerations[0].Key, "batch")

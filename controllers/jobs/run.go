@@ -11,8 +11,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/messaginginbox/operator/internal/egress"
-	"github.com/messaginginbox/operator/internal/job/jobconfig"
+	"github.com/messaginginbox/operator/internal/display"
+	"github.com/messaginginbox/operator/internal/run/runconfig"
 )
 
 const (
@@ -29,7 +29,7 @@ type Run struct {
 	// Deleted is true if the Job does not exist. Only its name is set then.
 	Deleted bool
 	// Prune is the configuration of a pruning Job, and zero for other Jobs.
-	Prune jobconfig.Prune
+	Prune runconfig.Prune
 
 	pods      []corev1.Pod  // newest first
 	retention time.Duration // 0 if the Job deletes no records
@@ -39,7 +39,7 @@ func newRun(job *batchv1.Job, pods []corev1.Pod) *Run {
 	slices.SortFunc(pods, func(a, b corev1.Pod) int { return b.CreationTimestamp.Compare(a.CreationTimestamp.Time) })
 	run := &Run{Job: job, pods: pods}
 	for _, container := range job.Spec.Template.Spec.Containers {
-		if config, err := jobconfig.FromArgs(container.Args); err == nil && config.Prune != nil {
+		if config, err := runconfig.FromArgs(container.Args); err == nil && config.Prune != nil {
 			run.Prune = *config.Prune
 		}
 	}
@@ -168,7 +168,7 @@ var (
 // sanitize converts a message from Kubernetes to one line of at most 500 characters without
 // credentials.
 func sanitize(message string) string {
-	message = urlUserInfo.ReplaceAllString(message, "://"+egress.Redacted+"@")
-	message = urlQuery.ReplaceAllString(message, "$1?"+egress.Redacted)
-	return fmt.Sprintf("%.500s", egress.OneLine(message))
+	message = urlUserInfo.ReplaceAllString(message, "://"+display.Redacted+"@")
+	message = urlQuery.ReplaceAllString(message, "$1?"+display.Redacted)
+	return fmt.Sprintf("%.500s", display.OneLine(message))
 }

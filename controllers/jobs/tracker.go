@@ -22,7 +22,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/predicate"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/conditions"
+	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/internal/telemetry/tracing"
 )
 
@@ -77,7 +77,7 @@ func (t Tracker) Get(ctx context.Context, name string) (*Run, error) {
 
 // Unrecorded returns the runs whose outcome is not in the status, oldest first. It adds Jobs to the
 // sequence that are missing from it because a status write failed.
-func (t Tracker) Unrecorded(ctx context.Context, purpose Purpose, sequence *conditions.JobSequence) ([]*Run, error) {
+func (t Tracker) Unrecorded(ctx context.Context, purpose Purpose, sequence *policy.JobSequence) ([]*Run, error) {
 	cached, err := t.List(ctx, purpose)
 	if err != nil {
 		return nil, err
@@ -109,7 +109,7 @@ func (t Tracker) Unrecorded(ctx context.Context, purpose Purpose, sequence *cond
 }
 
 // Start names the Job with the next sequence number, creates it and advances the sequence.
-func (t Tracker) Start(ctx context.Context, job *batchv1.Job, sequence *conditions.JobSequence) error {
+func (t Tracker) Start(ctx context.Context, job *batchv1.Job, sequence *policy.JobSequence) error {
 	job.Name = jobName(t.Inbox, Purpose(job.Labels[labelPurpose]), sequence.Created+1)
 	err := t.Create(ctx, job)
 	if client.IgnoreAlreadyExists(err) == nil { // The next reconcile reads an existing Job.
@@ -118,7 +118,7 @@ func (t Tracker) Start(ctx context.Context, job *batchv1.Job, sequence *conditio
 	return err
 }
 
-func advance(sequence *conditions.JobSequence, run *Run) {
+func advance(sequence *policy.JobSequence, run *Run) {
 	sequence.Created, sequence.RetentionSeconds = Number(run.Job), int64(run.retention/time.Second)
 }
 

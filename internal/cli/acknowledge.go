@@ -14,8 +14,8 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/cli/statusview"
-	"github.com/messaginginbox/operator/internal/egress"
-	"github.com/messaginginbox/operator/internal/job/jobrun"
+	"github.com/messaginginbox/operator/internal/display"
+	"github.com/messaginginbox/operator/internal/run/runner"
 )
 
 // acknowledgeEffects completes the sentence "Acknowledging ..." for each reason that has an id.
@@ -130,7 +130,7 @@ func listAcknowledgeable(out io.Writer, inbox *v1alpha1.MessagingInbox, invocati
 	var entries []string
 	for i := range inbox.Status.Warnings {
 		if w := &inbox.Status.Warnings[i]; w.ID != "" {
-			entries = append(entries, describeAcknowledgement(w)+"\n  "+invocation+" "+egress.OneLine(w.ID))
+			entries = append(entries, describeAcknowledgement(w)+"\n  "+invocation+" "+display.OneLine(w.ID))
 		}
 	}
 	if len(entries) == 0 {
@@ -167,7 +167,7 @@ func (a *acknowledgeCommand) await(ctx context.Context, connected *connection, n
 		case time.Now().After(deadline):
 			err = fmt.Errorf("the warning has not ended after %s; run kubectl inbox status %s -n %s",
 				a.timeout, name, connected.namespace)
-			return &jobrun.ExitError{Code: exitTimeLimit, Err: err}
+			return &runner.ExitError{Code: exitTimeLimit, Err: err}
 		}
 	}
 }

@@ -15,14 +15,13 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/broker/probe"
-	"github.com/messaginginbox/operator/internal/conditions"
-	"github.com/messaginginbox/operator/internal/egress"
-	"github.com/messaginginbox/operator/internal/job/jobconfig"
-	"github.com/messaginginbox/operator/internal/job/jobrun"
-	"github.com/messaginginbox/operator/internal/plural"
+	"github.com/messaginginbox/operator/internal/display"
+	"github.com/messaginginbox/operator/internal/inbox/audit"
+	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/redelivery"
-	"github.com/messaginginbox/operator/internal/verify/audit"
+	"github.com/messaginginbox/operator/internal/run/runconfig"
+	"github.com/messaginginbox/operator/internal/run/runner"
 )
 
 // auditFlags are the flags of inbox audit.
@@ -92,7 +91,7 @@ func newAuditCommand() *cobra.Command {
 }
 
 func (a *auditFlags) run(command *cobra.Command) error {
-	env := jobconfig.ProcessEnv()
+	env := runconfig.ProcessEnv()
 	options, err := a.options(env)
 	if err != nil {
 		return err
@@ -124,7 +123,7 @@ func (a *auditFlags) run(command *cobra.Command) error {
 	return err
 }
 
-func (a *auditFlags) options(env jobconfig.Env) (audit.Options, error) {
+func (a *auditFlags) options(env runconfig.Env) (audit.Options, error) {
 	options := audit.Options{
 		Table: audit.SymfonyTable(a.table), Retention: redelivery.DefaultInboxRetention,
 		QueueTables: a.queueTables, FailureQueues: a.failureQueues,
@@ -139,7 +138,7 @@ func (a *auditFlags) options(env jobconfig.Env) (audit.Options, error) {
 	}
 	if len(a.files) == 0 {
 		if a.list { // The operator may be pruning ahead of Symfony.
-			options.Retention = conditions.Period(&v1alpha1.MessagingInboxSpec{Retention: v1alpha1.RetentionSpec{ApplicationPeriod: "168h"}})
+			options.Retention = policy.Period(&v1alpha1.MessagingInboxSpec{Retention: v1alpha1.RetentionSpec{ApplicationPeriod: "168h"}})
 		}
 		return options, nil
 	}
@@ -147,11 +146,11 @@ func (a *auditFlags) options(env jobconfig.Env) (audit.Options, error) {
 	if err != nil {
 		return options, err
 	}
-	config := jobconfig.ForPrune(inbox, time.Now())
+	config := runconfig.ForPrune(inbox, time.Now())
 	options.Table = config.Table
-	options.Retention = min(conditions.Period(&inbox.Spec), inbox.Spec.Retention.ApplicationPeriod.Duration())
+	options.Retention = min(policy.Period(&inbox.Spec), inbox.Spec.Retention.ApplicationPeriod.Duration())
 	if len(config.Prune.Queues) > 0 {
-		options.Targets = func(pools *postgres.Pools) ([]probe.Target, error) { return jobrun.ScanTargets(config, env, pools) }
+		options.Targets = func(pools *postgres.Pools) ([]probe.Target, error) { return runner.ScanTargets(config, env, pools) }
 	}
 	options.FailureQueues = append(options.FailureQueues, failureQueues(&inbox.Spec)...)
 	for i := range inbox.Spec.Transports {
@@ -164,7 +163,7 @@ func (a *auditFlags) options(env jobconfig.Env) (audit.Options, error) {
 
 // failureQueues returns the names under which a scan can report the spec's failure transports.
 func failureQueues(spec *v1alpha1.MessagingInboxSpec) (names []string) {
-	for _, chain := range conditions.FailureTransports(spec) {
+	for _, chain := range policy.FailureTransports(spec) {
 		names = append(names, chain...)
 	}
 	for i := range spec.Transports {
@@ -179,10 +178,10 @@ func failureQueues(spec *v1alpha1.MessagingInboxSpec) (names []string) {
 func reportOmissions(command *cobra.Command, r audit.Report) error {
 	for _, queue := range r.Unlisted {
 		command.PrintErrf("Not listed: %s without a failure stamp in queue %q of %s. Use --failure-queue to list a queue.\n",
-			plural.Count(queue.Messages, "message"), queue.Name, egress.OneLine(queue.Source))
+			display.Count(queue.Messages, "message"), queue.Name, display.OneLine(queue.Source))
 	}
 	if len(r.Problems) > 0 {
-		return fmt.Errorf("the list is incomplete: %s", egress.OneLine(strings.Join(r.Problems, "; ")))
+		return fmt.Errorf("the list is incomplete: %s", display.OneLine(strings.Join(r.Problems, "; ")))
 	}
 	return nil
 }
@@ -202,12 +201,12 @@ func printAudit(out io.Writer, r audit.Report, retention time.Duration) error {
 	_, _ = fmt.Fprintf(table, "Table %s: %.1f MiB, %d records%s\n\nTRANSPORT\tOLDEST RECORD\n",
 		r.Table, float64(r.Bytes)/(1<<20), r.EstimatedRecords, estimate)
 	for _, transport := range r.Transports {
-		_, _ = fmt.Fprintf(table, "%s\t%s\n", egress.OneLine(transport.Name), age(transport.OldestRecord))
+		_, _ = fmt.Fprintf(table, "%s\t%s\n", display.OneLine(transport.Name), age(transport.OldestRecord))
 	}
 	_, _ = fmt.Fprintln(table, "\nQUEUE\tTABLE\tMESSAGES\tOLDEST MESSAGE")
 	for _, queue := range r.Queues {
 		_, _ = fmt.Fprintf(table, "%s\t%s\t%d\t%s\n",
-			cmp.Or(egress.OneLine(queue.Name), "-"), egress.OneLine(queue.Source), queue.Messages, age(queue.Oldest))
+			cmp.Or(display.OneLine(queue.Name), "-"), display.OneLine(queue.Source), queue.Messages, age(queue.Oldest))
 	}
 	_, _ = fmt.Fprintf(table, "\n%s\n", strings.Join(auditFindings(r, retention), "\n"))
 	return table.Flush()
@@ -229,7 +228,7 @@ func auditFindings(r audit.Report, retention time.Duration) []string {
 			when = "in " + duration.HumanDuration(left)
 		}
 		lines = append(lines, fmt.Sprintf("Waiting messages that have a record: %d", r.WithRecord),
-			"  The first record can be deleted "+when+", with a retention of "+redelivery.WithDays(retention)+".",
+			"  The first record can be deleted "+when+", with a retention of "+display.WithDays(retention)+".",
 			advice)
 	}
 	if r.WithoutID > 0 {
@@ -241,7 +240,7 @@ func auditFindings(r audit.Report, retention time.Duration) []string {
 			"  Their records may be gone. Check them with inbox audit --list before you retry them.")
 	}
 	for _, problem := range r.Problems {
-		lines = append(lines, "Incomplete: "+egress.OneLine(problem))
+		lines = append(lines, "Incomplete: "+display.OneLine(problem))
 	}
 	return lines
 }

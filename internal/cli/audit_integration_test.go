@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/messaginginbox/operator/internal/verify/audit"
+	"github.com/messaginginbox/operator/internal/inbox/audit"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
 	"github.com/messaginginbox/operator/test/symfony"

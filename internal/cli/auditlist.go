@@ -12,7 +12,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/util/duration"
 
-	"github.com/messaginginbox/operator/internal/verify/audit"
+	"github.com/messaginginbox/operator/internal/inbox/audit"
 )
 
 // alignedLines is the number of lines that are buffered to align their columns.

@@ -13,8 +13,8 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/messaginginbox/operator/internal/inbox/audit"
 	"github.com/messaginginbox/operator/internal/redelivery"
-	"github.com/messaginginbox/operator/internal/verify/audit"
 	"github.com/messaginginbox/operator/test/support/brokers"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"

@@ -15,12 +15,11 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/check"
 	"github.com/messaginginbox/operator/internal/cli/statusview"
-	"github.com/messaginginbox/operator/internal/egress"
-	"github.com/messaginginbox/operator/internal/job/jobconfig"
+	"github.com/messaginginbox/operator/internal/display"
 	"github.com/messaginginbox/operator/internal/manifest"
-	"github.com/messaginginbox/operator/internal/redelivery"
+	"github.com/messaginginbox/operator/internal/run/runconfig"
+	"github.com/messaginginbox/operator/internal/standalone"
 )
 
 func newCheckCommand() *cobra.Command {
@@ -103,13 +102,13 @@ type checkReport struct {
 }
 
 func checkAll(ctx context.Context, inboxes []*v1alpha1.MessagingInbox, databaseURL string) []checkReport {
-	var env jobconfig.Env
+	var env runconfig.Env
 	if databaseURL != "" {
-		env = jobconfig.ProcessEnv()
+		env = runconfig.ProcessEnv()
 		env[databaseURLVariable] = databaseURL
 	}
 	reports := make([]checkReport, 0, len(inboxes))
-	for _, result := range check.Manifests(ctx, inboxes, env) {
+	for _, result := range standalone.Manifests(ctx, inboxes, env) {
 		inbox := result.Inbox
 		reports = append(reports, checkReport{
 			Namespace:         inbox.Namespace,
@@ -177,7 +176,7 @@ func printCheckTable(out io.Writer, checks []checkReport) error {
 			_, _ = fmt.Fprintln(out, "If a lease above is this resource's own lease, pass its id as --lease.")
 		}
 		for _, unread := range report.Unread {
-			_, _ = fmt.Fprintln(out, egress.OneLine(unread))
+			_, _ = fmt.Fprintln(out, display.OneLine(unread))
 		}
 	}
 	return nil
@@ -191,7 +190,7 @@ func printConditions(out io.Writer, report *checkReport) error {
 		if c.Type == v1alpha1.ConditionRecordsProtected && len(report.Warnings) > 0 {
 			c.Message = "See the warnings below."
 		}
-		_, _ = fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", c.Type, c.Status, c.Reason, egress.OneLine(c.Message))
+		_, _ = fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", c.Type, c.Status, c.Reason, display.OneLine(c.Message))
 	}
 	for i := range report.Warnings {
 		_, _ = fmt.Fprintln(table, statusview.Warning(&report.Warnings[i], time.Now()))
@@ -203,7 +202,7 @@ func printConditions(out io.Writer, report *checkReport) error {
 func otherLeaseLine(other v1alpha1.Lease) string {
 	needs := "indefinitely"
 	if other.Retention != nil {
-		needs = "for " + redelivery.WithDays(other.Retention.Duration)
+		needs = "for " + display.WithDays(other.Retention.Duration)
 	}
 	return fmt.Sprintf("Lease %s needs records of this table %s (expires at %s).",
 		other.ID, needs, other.Expires.UTC().Format(time.RFC3339))

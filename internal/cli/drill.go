@@ -8,12 +8,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/messaginginbox/operator/internal/conditions"
 	"github.com/messaginginbox/operator/internal/dbschema"
-	"github.com/messaginginbox/operator/internal/egress"
-	"github.com/messaginginbox/operator/internal/job/jobconfig"
-	"github.com/messaginginbox/operator/internal/job/jobrun"
-	"github.com/messaginginbox/operator/internal/verify/drill"
+	"github.com/messaginginbox/operator/internal/display"
+	"github.com/messaginginbox/operator/internal/inbox/drill"
+	"github.com/messaginginbox/operator/internal/policy"
+	"github.com/messaginginbox/operator/internal/run/runconfig"
+	"github.com/messaginginbox/operator/internal/run/runner"
 )
 
 // symfonyTable is the inbox table with Symfony's default names.
@@ -43,8 +43,8 @@ using the database's clock, and deletes them immediately. It also deletes record
 interrupted drill. Without -f, it uses Symfony's default table, messenger_inbox.
 
 Set ` + databaseURLVariable + ` to the connection URL and, if needed, INBOX_DATABASE_CA to PEM CA
-certificates. To test the handlers' connections too, set ` + jobconfig.HandlerURLPrefix + `0,
-` + jobconfig.HandlerURLPrefix + `1 and so on. Every role needs SELECT, INSERT and DELETE on the table.
+certificates. To test the handlers' connections too, set ` + runconfig.HandlerURLPrefix + `0,
+` + runconfig.HandlerURLPrefix + `1 and so on. Every role needs SELECT, INSERT and DELETE on the table.
 A connection pooler must allow three server connections.
 
 Exit code 0: the drill passed. 4: a guarantee is broken. 3: the drill could not run because of a
@@ -65,18 +65,18 @@ func (d *drillFlags) run(command *cobra.Command) error {
 		if err != nil {
 			return err
 		}
-		table = conditions.Contract(&inbox.Spec)
+		table = policy.Contract(&inbox.Spec)
 	}
 	ctx, stop := untilSignal(command.Context())
 	defer stop()
-	report := jobrun.Drill(ctx, table, jobconfig.ProcessEnv())
+	report := runner.Drill(ctx, table, runconfig.ProcessEnv())
 	if d.output == outputJSON {
-		return errors.Join(jobrun.Publish(command.OutOrStdout(), "", report), jobrun.DrillError(report))
+		return errors.Join(runner.Publish(command.OutOrStdout(), "", report), runner.DrillError(report))
 	}
-	err := jobrun.DrillError(report)
+	err := runner.DrillError(report)
 	if err != nil { // The table already shows the message.
-		err = &jobrun.ExitError{
-			Code: jobrun.ExitCode(err), Err: fmt.Errorf("the drill ended: %s (%s)", report.Result, report.Reason),
+		err = &runner.ExitError{
+			Code: runner.ExitCode(err), Err: fmt.Errorf("the drill ended: %s (%s)", report.Result, report.Reason),
 		}
 	}
 	return errors.Join(printDrill(command.OutOrStdout(), report), err)
@@ -93,7 +93,7 @@ func printDrill(out io.Writer, report drill.Report) error {
 			result = check.Reason
 		}
 		_, _ = fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\n",
-			check.Connection, check.Name, result, check.Expected, egress.OneLine(check.Happened))
+			check.Connection, check.Name, result, check.Expected, display.OneLine(check.Happened))
 	}
 	if len(report.Checks) > 0 {
 		_, _ = fmt.Fprintln(table)
@@ -102,7 +102,7 @@ func printDrill(out io.Writer, report drill.Report) error {
 	if report.Result != drill.ResultProven && report.Reason != "" {
 		verdict += " (" + report.Reason + ")"
 	}
-	_, _ = fmt.Fprintf(table, "%s. %s\n", verdict, egress.OneLine(report.Message))
+	_, _ = fmt.Fprintf(table, "%s. %s\n", verdict, display.OneLine(report.Message))
 	if err := table.Flush(); err != nil {
 		return fmt.Errorf("printing the drill: %w", err)
 	}

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/messaginginbox/operator/internal/job/jobconfig"
-	"github.com/messaginginbox/operator/internal/verify/drill"
+	"github.com/messaginginbox/operator/internal/inbox/drill"
+	"github.com/messaginginbox/operator/internal/run/runconfig"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
 	"github.com/messaginginbox/operator/test/support/wait"
@@ -33,7 +33,7 @@ func drillReport(t *testing.T, text string) drill.Report {
 
 func withHandlers(c *exec.Cmd, urls ...string) *exec.Cmd {
 	for i, url := range urls {
-		c.Env = append(c.Env, jobconfig.HandlerURLPrefix+string(rune('0'+i))+"="+url)
+		c.Env = append(c.Env, runconfig.HandlerURLPrefix+string(rune('0'+i))+"="+url)
 	}
 	return c
 }
@@ -64,8 +64,8 @@ func TestDrill_ExitCodesAndReports(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			log := filepath.Join(t.TempDir(), "termination-log")
-			config := jobconfig.Config{
-				Version: jobconfig.Version, Table: publicTable(), ReportFile: log, Drill: &jobconfig.Drill{},
+			config := runconfig.Config{
+				Version: runconfig.Version, Table: publicTable(), ReportFile: log, Drill: &runconfig.Drill{},
 			}
 			out := finish(t, withHandlers(command(test.url, config.Args()...), test.handlers...), nil)
 			report := drillReport(t, out.stdout)

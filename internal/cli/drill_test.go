@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/messaginginbox/operator/internal/verify/drill"
+	"github.com/messaginginbox/operator/internal/inbox/drill"
 	"github.com/messaginginbox/operator/test/support/must"
 )
 

@@ -9,19 +9,19 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/messaginginbox/operator/internal/job/jobrun"
 	"github.com/messaginginbox/operator/internal/postgres"
+	"github.com/messaginginbox/operator/internal/run/runner"
 	"github.com/messaginginbox/operator/internal/symfony/messenger"
 )
 
 // Exit codes of the commands.
 const (
-	exitDone      = jobrun.ExitDone
-	exitFailure   = jobrun.ExitFailure
-	exitTimeLimit = jobrun.ExitTimeLimit
-	exitRefused   = jobrun.ExitRefused
-	exitNotTried  = jobrun.ExitNotTried
-	exitBroken    = jobrun.ExitBroken
+	exitDone      = runner.ExitDone
+	exitFailure   = runner.ExitFailure
+	exitTimeLimit = runner.ExitTimeLimit
+	exitRefused   = runner.ExitRefused
+	exitNotTried  = runner.ExitNotTried
+	exitBroken    = runner.ExitBroken
 )
 
 // Main runs the command line, prints any error and returns the exit code. arguments[0] is the
@@ -32,7 +32,7 @@ func Main(arguments []string) int {
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "inbox:", withoutCredentials(err.Error(), arguments))
 	}
-	return jobrun.ExitCode(err)
+	return runner.ExitCode(err)
 }
 
 // withoutCredentials redacts the credentials of URLs and libpq settings found anywhere in the

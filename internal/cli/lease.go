@@ -6,10 +6,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/conditions"
 	"github.com/messaginginbox/operator/internal/inbox/lease"
-	"github.com/messaginginbox/operator/internal/job/jobconfig"
-	"github.com/messaginginbox/operator/internal/job/jobrun"
+	"github.com/messaginginbox/operator/internal/policy"
+	"github.com/messaginginbox/operator/internal/run/runconfig"
+	"github.com/messaginginbox/operator/internal/run/runner"
 )
 
 func newReleaseLeaseCommand() *cobra.Command {
@@ -37,7 +37,7 @@ Exit code 0: the lease was removed. 1: there is no such lease, it is still being
 			if err != nil {
 				return err
 			}
-			err = jobrun.ReleaseLease(command.Context(), conditions.Contract(&inbox.Spec), jobconfig.ProcessEnv(), id)
+			err = runner.ReleaseLease(command.Context(), policy.Contract(&inbox.Spec), runconfig.ProcessEnv(), id)
 			if err != nil {
 				return err
 			}

@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/messaginginbox/operator/internal/inbox/leasetable"
+
 	"github.com/messaginginbox/operator/internal/dbschema"
 	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/test/support/must"
@@ -26,7 +28,7 @@ func newLeasedInbox(t *testing.T) string {
 	t.Helper()
 	url := newExpiredInbox(t, 10)
 	conn := pgtest.Connect(t, url)
-	table := lease.NewTable(publicTable(), must.Get(dbschema.Inspect(t.Context(), conn, publicTable())).Or(t))
+	table := leasetable.New(publicTable(), must.Get(dbschema.Inspect(t.Context(), conn, publicTable())).Or(t))
 	claim := lease.Claim{ID: testLease, Transports: []string{"orders"}, Retention: 300 * time.Hour}
 	must.Succeed(t, table.Publish(t.Context(), conn, claim))
 	return url

@@ -6,8 +6,8 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"github.com/messaginginbox/operator/internal/job/jobconfig"
 	"github.com/messaginginbox/operator/internal/operator"
+	"github.com/messaginginbox/operator/internal/run/runconfig"
 )
 
 // runAsCommand is the environment variable that makes the test binary act as the inbox command, so
@@ -25,7 +25,7 @@ var wrapTests = func(m *testing.M) testRun { return m.Run }
 func TestMain(m *testing.M) {
 	if os.Getenv(runAsCommand) != "" {
 		// Jobs share their implementation and their test fixtures with the CLI.
-		if len(os.Args) > 1 && os.Args[1] == jobconfig.Command {
+		if len(os.Args) > 1 && os.Args[1] == runconfig.Command {
 			os.Exit(operator.Main(os.Args[1:]))
 		}
 		os.Exit(Main(os.Args))

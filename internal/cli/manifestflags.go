@@ -9,12 +9,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/job/jobconfig"
+	"github.com/messaginginbox/operator/internal/run/runconfig"
 )
 
 const (
 	// databaseURLVariable holds the connection URL, which must not be passed as an argument.
-	databaseURLVariable = jobconfig.DatabasePrefix + jobconfig.URLSuffix
+	databaseURLVariable = runconfig.DatabasePrefix + runconfig.URLSuffix
 
 	outputText = "text"
 	outputJSON = "json"

@@ -11,10 +11,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/conditions"
 	"github.com/messaginginbox/operator/internal/dbschema"
-	"github.com/messaginginbox/operator/internal/job/jobconfig"
-	"github.com/messaginginbox/operator/internal/job/jobrun"
+	"github.com/messaginginbox/operator/internal/policy"
+	"github.com/messaginginbox/operator/internal/run/runconfig"
+	"github.com/messaginginbox/operator/internal/run/runner"
 )
 
 // migrateFlags are the flags of inbox migrate.
@@ -56,35 +56,35 @@ func (m *migrateFlags) run(command *cobra.Command) error {
 	ctx, stop := untilSignal(command.Context())
 	defer stop()
 	spec := &inbox.Spec
-	table, err := jobrun.ResolveSchema(ctx, conditions.Contract(spec), jobconfig.ProcessEnv())
+	table, err := runner.ResolveSchema(ctx, policy.Contract(spec), runconfig.ProcessEnv())
 	if err != nil {
 		return err
 	}
 	spec.Database.Schema = v1alpha1.Identifier(table.Schema)
-	verdict, err := jobrun.Plan(ctx, table, jobconfig.ProcessEnv())
+	verdict, err := runner.Plan(ctx, table, runconfig.ProcessEnv())
 	if err != nil {
 		return err
 	}
-	if !m.dryRun && conditions.MayApply(spec, verdict) {
-		return runMigration(ctx, command, jobconfig.ForMigrate(spec, verdict.Plan), m.output)
+	if !m.dryRun && policy.MayApply(spec, verdict) {
+		return runMigration(ctx, command, runconfig.ForMigrate(spec, verdict.Plan), m.output)
 	}
 	if err := printSchema(command.OutOrStdout(), m.output, verdict, ""); err != nil || m.dryRun || verdict.Plan.Empty() {
 		return err
 	}
-	facts := conditions.DatabaseFacts{Inspected: true, Schema: conditions.SchemaFacts{Verdict: verdict}}
-	return &jobrun.ExitError{Code: exitRefused, Err: fmt.Errorf("refused: %s", conditions.SchemaReady(spec, facts).Message)}
+	facts := policy.DatabaseFacts{Inspected: true, Schema: policy.SchemaFacts{Verdict: verdict}}
+	return &runner.ExitError{Code: exitRefused, Err: fmt.Errorf("refused: %s", policy.SchemaReady(spec, facts).Message)}
 }
 
 // runMigration applies the migration that config describes and prints the result.
-func runMigration(ctx context.Context, command *cobra.Command, config jobconfig.Config, format string) error {
-	verdict, err := jobrun.Migrate(ctx, config, jobconfig.ProcessEnv())
+func runMigration(ctx context.Context, command *cobra.Command, config runconfig.Config, format string) error {
+	verdict, err := runner.Migrate(ctx, config, runconfig.ProcessEnv())
 	if err != nil {
 		return err
 	}
 	return printSchema(command.OutOrStdout(), format, verdict, config.Migrate.ApprovedPlan)
 }
 
-func schemaText(r jobrun.SchemaReport) string {
+func schemaText(r runner.SchemaReport) string {
 	lines := slices.Concat(r.Findings, r.PendingSQL)
 	if r.AppliedPlan != "" {
 		lines = append(lines, "Applied plan "+r.AppliedPlan)
@@ -99,7 +99,7 @@ func schemaText(r jobrun.SchemaReport) string {
 
 // printSchema prints the state of the table. It returns a refusal if no plan can fix the table.
 func printSchema(out io.Writer, format string, verdict dbschema.Verdict, appliedPlan string) (err error) {
-	report := jobrun.NewSchemaReport(verdict, appliedPlan)
+	report := runner.NewSchemaReport(verdict, appliedPlan)
 	if format == outputJSON {
 		err = printJSON(out, report)
 	} else {

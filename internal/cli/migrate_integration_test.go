@@ -5,11 +5,11 @@ package cli
 import (
 	"testing"
 
-	"github.com/messaginginbox/operator/internal/conditions"
 	"github.com/messaginginbox/operator/internal/dbschema"
-	"github.com/messaginginbox/operator/internal/job/jobconfig"
-	"github.com/messaginginbox/operator/internal/job/jobrun"
 	"github.com/messaginginbox/operator/internal/manifest"
+	"github.com/messaginginbox/operator/internal/policy"
+	"github.com/messaginginbox/operator/internal/run/runconfig"
+	"github.com/messaginginbox/operator/internal/run/runner"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
 	"github.com/messaginginbox/operator/test/symfony"
@@ -21,7 +21,7 @@ func TestMigrate_FollowsSchemaPolicy(t *testing.T) {
 	migrate := func(spec string, flags ...string) outcome {
 		return finish(t, command(url, append([]string{"migrate", "-f", writeManifest(t, spec)}, flags...)...), nil)
 	}
-	plan := decode[jobrun.SchemaReport](t,
+	plan := decode[runner.SchemaReport](t,
 		migrate("", "--dry-run", "-o", "json").must(t, exitDone, "CREATE TABLE").stdout).PendingPlan
 	migrate("suspend: true").must(t, exitRefused, "spec.suspend")
 	migrate("schema: {policy: Plan}").must(t, exitRefused, "CREATE TABLE", "spec.schema.approvedPlan", plan)
@@ -40,10 +40,10 @@ func TestJob_AppliesOnlyApprovedPlan(t *testing.T) {
 	url := pgtest.Shared(t).NewDatabase(t)
 	spec := &must.Get(manifest.Read(writeManifest(t, ""))).Or(t)[0].Spec
 	spec.Database.Schema = "public"
-	finish(t, command(url, jobconfig.ForMigrate(spec, dbschema.Plan{}).Args()...), nil).must(t, exitFailure)
-	verdict := must.Get(jobrun.Plan(t.Context(), conditions.Contract(spec), jobconfig.Env{databaseURLVariable: url})).Or(t)
+	finish(t, command(url, runconfig.ForMigrate(spec, dbschema.Plan{}).Args()...), nil).must(t, exitFailure)
+	verdict := must.Get(runner.Plan(t.Context(), policy.Contract(spec), runconfig.Env{databaseURLVariable: url})).Or(t)
 	must.Equal(t, verdict.Met(), false, "table exists")
-	finish(t, command(url, jobconfig.ForMigrate(spec, verdict.Plan).Args()...), nil).must(t, exitDone, `"ready":true`)
+	finish(t, command(url, runconfig.ForMigrate(spec, verdict.Plan).Args()...), nil).must(t, exitDone, `"ready":true`)
 }
 
 func TestCommands_FollowSearchPath(t *testing.T) {

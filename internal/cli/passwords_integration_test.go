@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/messaginginbox/operator/internal/job/jobconfig"
+	"github.com/messaginginbox/operator/internal/run/runconfig"
 	"github.com/messaginginbox/operator/test/support/brokers"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
@@ -24,12 +24,12 @@ var volatile = regexp.MustCompile(`[0-9]+(\.[0-9]+)?(ms|µs)\b|[0-9]+\.[0-9]+ ?s
 func captureOutput(t *testing.T, database, broker string, arguments ...string) string {
 	t.Helper()
 	termination := filepath.Join(t.TempDir(), "termination-log")
-	if config, err := jobconfig.FromArgs(arguments); err == nil {
+	if config, err := runconfig.FromArgs(arguments); err == nil {
 		config.ReportFile = termination
 		arguments = config.Args()
 	}
 	c := command(database, arguments...)
-	c.Env = append(c.Env, "INBOX_QUEUE_FAILED_URL="+broker, jobconfig.HandlerURLPrefix+"0="+database)
+	c.Env = append(c.Env, "INBOX_QUEUE_FAILED_URL="+broker, runconfig.HandlerURLPrefix+"0="+database)
 	o := finish(t, c, nil)
 	report, err := os.ReadFile(termination)
 	if err != nil && !os.IsNotExist(err) {
@@ -62,7 +62,7 @@ func TestOutput_IsIndependentOfPassword(t *testing.T) {
 	commands := map[string][]string{
 		"prune":                 pruneConfig(t, withRedis).Args(),
 		"prune without dry run": pruneArgs(t, ""),
-		"drill":                 jobconfig.Config{Version: jobconfig.Version, Table: publicTable(), Drill: &jobconfig.Drill{}}.Args(),
+		"drill":                 runconfig.Config{Version: runconfig.Version, Table: publicTable(), Drill: &runconfig.Drill{}}.Args(),
 		"migrate":               {"migrate", "-f", manifest},
 		"check":                 {"check", "-f", writeManifest(t, withRedis)},
 	}

@@ -10,13 +10,13 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/check"
-	"github.com/messaginginbox/operator/internal/conditions"
-	"github.com/messaginginbox/operator/internal/egress"
+	"github.com/messaginginbox/operator/internal/display"
 	"github.com/messaginginbox/operator/internal/inbox/writerclock"
-	"github.com/messaginginbox/operator/internal/job/jobconfig"
-	"github.com/messaginginbox/operator/internal/job/jobrun"
+	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/internal/pruner"
+	"github.com/messaginginbox/operator/internal/run/runconfig"
+	"github.com/messaginginbox/operator/internal/run/runner"
+	"github.com/messaginginbox/operator/internal/standalone"
 )
 
 // pruneFlags are the flags of inbox prune.
@@ -82,12 +82,12 @@ func (p *pruneFlags) run(command *cobra.Command) error {
 	}
 	inbox.Spec.Pruning.DryRun = inbox.Spec.Pruning.DryRun || p.dryRun
 	report, err := p.prune(command, inbox)
-	scan := conditions.ScanResult(report.Scan)
+	scan := policy.ScanResult(report.Scan)
 	// The scan's errors come first, so that they decide the exit code.
-	err = errors.Join(scanError(scan), lateError(report.Scan), jobrun.PruneError(report, err))
+	err = errors.Join(scanError(scan), lateError(report.Scan), runner.PruneError(report, err))
 	if p.output == outputJSON {
 		report = withScanOutcome(report)
-		return errors.Join(jobrun.Publish(command.OutOrStdout(), "", report), err)
+		return errors.Join(runner.Publish(command.OutOrStdout(), "", report), err)
 	}
 	outcome := fmt.Sprintf("%s (%s)", report.Result, report.Reason) // report.Message is printed as part of err.
 	if report.Result == pruner.ResultDone {
@@ -103,8 +103,8 @@ func (p *pruneFlags) run(command *cobra.Command) error {
 }
 
 func (p *pruneFlags) prune(command *cobra.Command, inbox *v1alpha1.MessagingInbox) (pruner.Report, error) {
-	env := jobconfig.ProcessEnv()
-	plan := check.PlanPruning(command.Context(), inbox, env)
+	env := runconfig.ProcessEnv()
+	plan := standalone.PlanPruning(command.Context(), inbox, env)
 	if plan.Warning != "" {
 		command.PrintErrln("Warning:", plan.Warning)
 	}
@@ -113,7 +113,7 @@ func (p *pruneFlags) prune(command *cobra.Command, inbox *v1alpha1.MessagingInbo
 	}
 	ctx, stop := untilSignal(command.Context())
 	defer stop()
-	progress := jobrun.NewProgressPrinter(command.ErrOrStderr())
+	progress := runner.NewProgressPrinter(command.ErrOrStderr())
 	defer progress.Finish()
 	return plan.Execute(ctx, env, progress.Show)
 }
@@ -121,7 +121,7 @@ func (p *pruneFlags) prune(command *cobra.Command, inbox *v1alpha1.MessagingInbo
 // withScanOutcome turns a Done report into a Failed one if its scan makes the command fail. A Job's
 // report stays Done in that case, because the operator evaluates the scan separately.
 func withScanOutcome(report pruner.Report) pruner.Report {
-	reason, err := v1alpha1.ReasonRenewalIncomplete, scanError(conditions.ScanResult(report.Scan))
+	reason, err := v1alpha1.ReasonRenewalIncomplete, scanError(policy.ScanResult(report.Scan))
 	if err == nil {
 		reason, err = v1alpha1.ReasonRenewalOverdue, lateError(report.Scan)
 	}
@@ -139,7 +139,7 @@ func scanText(scan *v1alpha1.ScanResult, dryRun bool) string {
 	}
 	var text strings.Builder
 	for _, queue := range scan.Queues {
-		fmt.Fprintf(&text, "Messages in %s", egress.OneLine(queue.Source))
+		fmt.Fprintf(&text, "Messages in %s", display.OneLine(queue.Source))
 		if queue.Queue != "" {
 			fmt.Fprintf(&text, ", queue %q", queue.Queue)
 		}
@@ -162,7 +162,7 @@ func scanError(scan *v1alpha1.ScanResult) error {
 	if scan == nil || scan.Problem == "" {
 		return nil
 	}
-	return &jobrun.ExitError{Code: exitFailure, Err: fmt.Errorf("the scan is incomplete: %s", egress.OneLine(scan.Problem))}
+	return &runner.ExitError{Code: exitFailure, Err: fmt.Errorf("the scan is incomplete: %s", display.OneLine(scan.Problem))}
 }
 
 // lateError returns an error if the scan missed its deadline.
@@ -170,7 +170,7 @@ func lateError(scan *pruner.ScanReport) error {
 	if scan == nil || scan.MissedDeadline.IsZero() {
 		return nil
 	}
-	return &jobrun.ExitError{Code: exitFailure, Err: fmt.Errorf(
+	return &runner.ExitError{Code: exitFailure, Err: fmt.Errorf(
 		"renewal was due at %s, so Symfony may have deleted records of waiting messages. "+
 			"Check failed messages with inbox audit --list before you retry them, and run this command more often",
 		scan.MissedDeadline.UTC().Format(time.RFC3339))}

@@ -17,10 +17,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/messaginginbox/operator/internal/check"
-	"github.com/messaginginbox/operator/internal/job/jobconfig"
 	"github.com/messaginginbox/operator/internal/manifest"
 	"github.com/messaginginbox/operator/internal/pruner"
+	"github.com/messaginginbox/operator/internal/run/runconfig"
+	"github.com/messaginginbox/operator/internal/standalone"
 	"github.com/messaginginbox/operator/internal/telemetry/tracing"
 	"github.com/messaginginbox/operator/test/support/collector"
 	"github.com/messaginginbox/operator/test/support/must"
@@ -130,11 +130,11 @@ func pruneArgs(t *testing.T, spec string, flags ...string) []string {
 }
 
 // pruneConfig returns the configuration of a manifest's pruning Job.
-func pruneConfig(t *testing.T, spec string) jobconfig.Config {
+func pruneConfig(t *testing.T, spec string) runconfig.Config {
 	t.Helper()
 	inboxes := must.Get(manifest.Read(writeManifest(t, spec))).Or(t)
 	inboxes[0].Spec.Database.Schema = "public"
-	return jobconfig.ForPrune(check.Manifests(t.Context(), inboxes, nil)[0].Inbox, time.Now())
+	return runconfig.ForPrune(standalone.Manifests(t.Context(), inboxes, nil)[0].Inbox, time.Now())
 }
 
 func TestPrune_ExitCodesAndReports(t *testing.T) {
@@ -181,14 +181,14 @@ func TestJob_DeletesNothingWithUnsafeConfiguration(t *testing.T) {
 	t.Parallel()
 	url := newExpiredInbox(t, 30)
 	for wantText, test := range map[string]struct {
-		edit func(*jobconfig.Config)
+		edit func(*runconfig.Config)
 		code int
 	}{
-		"has version 2":         {func(c *jobconfig.Config) { c.Version = 2 }, exitRefused},
-		"no transport":          {func(c *jobconfig.Config) { c.Prune.Transports = nil }, exitRefused},
-		"no required retention": {func(c *jobconfig.Config) { c.Prune.Required = nil }, exitRefused},
-		"TooShort":              {func(c *jobconfig.Config) { c.Prune.Retention.Duration = time.Hour }, exitRefused},
-		"--denied-cidrs":        {func(c *jobconfig.Config) { c.Network.DeniedCIDRs = []string{"127.0.0.0/8"} }, exitFailure},
+		"has version 2":         {func(c *runconfig.Config) { c.Version = 2 }, exitRefused},
+		"no transport":          {func(c *runconfig.Config) { c.Prune.Transports = nil }, exitRefused},
+		"no required retention": {func(c *runconfig.Config) { c.Prune.Required = nil }, exitRefused},
+		"TooShort":              {func(c *runconfig.Config) { c.Prune.Retention.Duration = time.Hour }, exitRefused},
+		"--denied-cidrs":        {func(c *runconfig.Config) { c.Network.DeniedCIDRs = []string{"127.0.0.0/8"} }, exitFailure},
 	} {
 		config := pruneConfig(t, "")
 		test.edit(&config)

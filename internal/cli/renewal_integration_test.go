@@ -11,15 +11,17 @@ import (
 	"testing/fstest"
 	"time"
 
+	"github.com/messaginginbox/operator/internal/inbox/leasetable"
+
 	"github.com/redis/go-redis/v9"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/dbschema"
 	"github.com/messaginginbox/operator/internal/inbox/lease"
-	"github.com/messaginginbox/operator/internal/job/jobconfig"
-	"github.com/messaginginbox/operator/internal/job/jobrun"
 	"github.com/messaginginbox/operator/internal/pruner"
 	"github.com/messaginginbox/operator/internal/redelivery"
+	"github.com/messaginginbox/operator/internal/run/runconfig"
+	"github.com/messaginginbox/operator/internal/run/runner"
 	"github.com/messaginginbox/operator/test/support/brokers"
 	"github.com/messaginginbox/operator/test/support/certificates"
 	"github.com/messaginginbox/operator/test/support/must"
@@ -95,7 +97,7 @@ func mustHaveRecords(t *testing.T, url string, all, renewed int64) {
 func editScanState(t *testing.T, url, spec string, report pruner.Report, edit func(*redelivery.ScanState)) {
 	t.Helper()
 	conn, config := pgtest.Connect(t, url), pruneConfig(t, spec).Prune
-	table := lease.NewTable(publicTable(), must.Get(dbschema.Inspect(t.Context(), conn, publicTable())).Or(t))
+	table := leasetable.New(publicTable(), must.Get(dbschema.Inspect(t.Context(), conn, publicTable())).Or(t))
 	must.Succeed(t,
 		table.AdvanceScan(t.Context(), conn, config.Lease, config.Renewal.Scope, []string{report.Scan.Queues[0].Source},
 			func(state redelivery.ScanState, _ time.Time) redelivery.ScanState {
@@ -366,12 +368,12 @@ func TestPrune_UsesClientCertificateOfEachRole(t *testing.T) {
 }
 
 // pruneWithSecrets runs a Job in this process, because the binary reads Secrets from a fixed path.
-func pruneWithSecrets(t *testing.T, config jobconfig.Config, secrets fstest.MapFS) outcome {
+func pruneWithSecrets(t *testing.T, config runconfig.Config, secrets fstest.MapFS) outcome {
 	t.Helper()
 	dir := t.TempDir()
 	must.Succeed(t, os.CopyFS(dir, secrets))
-	report, err := jobrun.Prune(t.Context(), config, config.Connections(dir), func(pruner.Progress) {})
-	if err = jobrun.PruneError(report, err); err != nil {
+	report, err := runner.Prune(t.Context(), config, config.Connections(dir), func(pruner.Progress) {})
+	if err = runner.PruneError(report, err); err != nil {
 		return outcome{code: exitFailure, stdout: report.Message, stderr: err.Error()}
 	}
 	if report.Scan.Problem != "" { // The manager, like the CLI, reports this as a failure.
@@ -433,7 +435,7 @@ func TestCheck_ReportsOverdueRenewal(t *testing.T) {
 
 	// An operator takes over from the manual runs.
 	conn := pgtest.Connect(t, url)
-	table := lease.NewTable(publicTable(), must.Get(dbschema.Inspect(t.Context(), conn, publicTable())).Or(t))
+	table := leasetable.New(publicTable(), must.Get(dbschema.Inspect(t.Context(), conn, publicTable())).Or(t))
 	claim := lease.Claim{ID: testLease, Transports: []string{"orders"}, Retention: time.Hour, Scope: "failed"}
 	must.Succeed(t, table.Publish(t.Context(), conn, claim))
 	run().must(t, exitDone)

@@ -12,9 +12,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/egress"
-	"github.com/messaginginbox/operator/internal/job/jobrun"
-	"github.com/messaginginbox/operator/internal/verify/drill"
+	"github.com/messaginginbox/operator/internal/display"
+	"github.com/messaginginbox/operator/internal/inbox/drill"
+	"github.com/messaginginbox/operator/internal/run/runner"
 )
 
 const (
@@ -133,12 +133,12 @@ func (r *runRequest) run(command *cobra.Command, name, kind string, exitCodes ma
 	if err != nil {
 		return err
 	}
-	summary := outcome.Result + ": " + egress.OneLine(outcome.Message)
+	summary := outcome.Result + ": " + display.OneLine(outcome.Message)
 	switch code, known := exitCodes[outcome.Result]; {
 	case !known:
 		err = errors.New(summary)
 	case code != exitDone:
-		err = &jobrun.ExitError{Code: code, Err: errors.New(summary)}
+		err = &runner.ExitError{Code: code, Err: errors.New(summary)}
 	case r.output.humanReadable():
 		err = printLine(out, "%s", summary)
 	}
@@ -173,12 +173,12 @@ func (r *runRequest) await(ctx context.Context, connected *connection, name, id 
 		case last.ID == id:
 			progress = "Job " + last.Job + " has not finished"
 			if last.Message != "" {
-				progress += " (" + egress.OneLine(last.Message) + ")"
+				progress += " (" + display.OneLine(last.Message) + ")"
 			}
 		case inbox.Annotations[v1alpha1.RequestAnnotation] != id:
 			return nil, errors.New("another client replaced or removed the request; run the command again")
 		}
 	}
 	err := fmt.Errorf("%s after %s; run kubectl inbox status %s -n %s", progress, r.timeout, name, connected.namespace)
-	return nil, &jobrun.ExitError{Code: exitTimeLimit, Err: err}
+	return nil, &runner.ExitError{Code: exitTimeLimit, Err: err}
 }

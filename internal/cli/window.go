@@ -14,7 +14,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/conditions"
+	"github.com/messaginginbox/operator/internal/display"
+	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
@@ -102,7 +103,7 @@ func isFile(argument string) bool {
 }
 
 func printWindow(out io.Writer, format string, inbox *v1alpha1.MessagingInbox) error {
-	requirement, _ := conditions.ObservedRequirement(&inbox.Spec, conditions.LastSeen(conditions.Load(inbox), time.Now()))
+	requirement, _ := policy.ObservedRequirement(&inbox.Spec, policy.LastSeen(policy.Load(inbox), time.Now()))
 	safe := retentionSafe(inbox, requirement)
 	if format == outputJSON {
 		return printJSON(out, windowDocument(inbox, requirement, safe.Status == metav1.ConditionTrue))
@@ -118,7 +119,7 @@ func retentionSafe(inbox *v1alpha1.MessagingInbox, requirement redelivery.Requir
 	if condition != nil && condition.ObservedGeneration == inbox.Generation {
 		return *condition
 	}
-	return conditions.RetentionSafe(&inbox.Spec, requirement)
+	return policy.RetentionSafe(&inbox.Spec, requirement)
 }
 
 // windowJSON is the documented shape of "inbox window -o json". A duration that is
@@ -201,7 +202,7 @@ func printWindowTable(
 			name += " (redispatch)"
 		}
 		for _, term := range window.Terms {
-			_, _ = fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", name, term, redelivery.Human(term.Value), term.Origin)
+			_, _ = fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", name, term, display.Duration(term.Value), term.Origin)
 			name = ""
 		}
 		for _, field := range window.Undeclared {
@@ -224,5 +225,5 @@ func windowText(d time.Duration, bounded bool) string {
 	if !bounded {
 		return "unbounded"
 	}
-	return redelivery.WithDays(d)
+	return display.WithDays(d)
 }

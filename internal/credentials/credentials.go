@@ -16,8 +16,10 @@ import (
 	"github.com/messaginginbox/operator/internal/broker/dsn"
 	"github.com/messaginginbox/operator/internal/broker/probe"
 	"github.com/messaginginbox/operator/internal/egress"
+	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/redelivery"
+	"github.com/messaginginbox/operator/internal/tlscert"
 )
 
 // Well-known Secret keys.
@@ -45,7 +47,7 @@ const (
 	maxCABundle = 256 << 10
 )
 
-// Resolver builds the connections of one resource. Its errors are of type *postgres.Failure, and
+// Resolver builds the connections of one resource. Its errors are of type *errclass.Failure, and
 // name Secrets and keys but never their values.
 type Resolver struct {
 	Spec v1alpha1.DatabaseSpec
@@ -215,7 +217,7 @@ func (r Resolver) access(ca *v1alpha1.SecretKeyReference, client *v1alpha1.Clien
 			return access, err
 		}
 		key := cmp.Or(ca.Key, KeyCA)
-		if access.CA = postgres.ParseCABundle([]byte(values[key])); access.CA == nil {
+		if access.CA = tlscert.ParseCABundle([]byte(values[key])); access.CA == nil {
 			return access, r.wrap(ca.Name, invalid("%s contains no PEM certificate: store the CA bundle there", key))
 		}
 	}
@@ -223,7 +225,7 @@ func (r Resolver) access(ca *v1alpha1.SecretKeyReference, client *v1alpha1.Clien
 	if err != nil || client == nil {
 		return access, err
 	}
-	access.Client, err = postgres.ParseClientCertificate([]byte(values[KeyCertificate]), []byte(values[KeyPrivateKey]), r.Now)
+	access.Client, err = tlscert.ParseClientCertificate([]byte(values[KeyCertificate]), []byte(values[KeyPrivateKey]), r.Now)
 	return access, r.wrap(client.Name, err)
 }
 
@@ -251,8 +253,8 @@ func (r Resolver) read(s selection) (map[string]string, error) {
 }
 
 func invalid(format string, args ...any) error {
-	return &postgres.Failure{
-		Class: postgres.WaitingOnUser, Reason: v1alpha1.ReasonInvalidSecret, Message: fmt.Sprintf(format, args...),
+	return &errclass.Failure{
+		Class: errclass.WaitingOnUser, Reason: v1alpha1.ReasonInvalidSecret, Message: fmt.Sprintf(format, args...),
 	}
 }
 
@@ -261,8 +263,8 @@ func (r Resolver) wrap(secret string, err error) error {
 	if err == nil {
 		return nil
 	}
-	failure := postgres.Failure{Class: postgres.WaitingOnUser, Reason: postgres.ReasonInvalidURL}
-	if known, ok := errors.AsType[*postgres.Failure](err); ok {
+	failure := errclass.Failure{Class: errclass.WaitingOnUser, Reason: errclass.ReasonInvalidURL}
+	if known, ok := errors.AsType[*errclass.Failure](err); ok {
 		failure = *known
 	}
 	failure.Message = fmt.Sprintf("%s %s: %v", cmp.Or(r.Source, "Secret"), secret, err)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/internal/postgres"
 )
 
@@ -91,7 +92,7 @@ func Apply(ctx context.Context, conn *pgx.Conn, c Contract, digest string, optio
 		return before, nil
 	}
 	if current := plan.Digest(); current != digest {
-		return before, failf(postgres.Transient, reasonProgressing,
+		return before, failf(errclass.Transient, reasonProgressing,
 			"%s has changed and now needs plan %s. Review that plan.", c.qualifiedTable(), current)
 	}
 	if err := requireSchemaAccess(ctx, conn, c); err != nil {
@@ -99,7 +100,7 @@ func Apply(ctx context.Context, conn *pgx.Conn, c Contract, digest string, optio
 	}
 	if err := applyPlan(ctx, conn, c, plan, options); err != nil {
 		if hasCode(err, duplicateTable, duplicateObject) || (hasCode(err, uniqueViolation) && !before.Exists) {
-			err = failf(postgres.Transient, reasonProgressing,
+			err = failf(errclass.Transient, reasonProgressing,
 				"The name of table %s or of its index is in use: %v. If this persists, rename the other object.", c.qualifiedTable(), err)
 		}
 		return before, err
@@ -122,7 +123,7 @@ func applyPlan(ctx context.Context, conn *pgx.Conn, c Contract, plan Plan, optio
 		for _, step := range plan.Steps {
 			_, err := tx.Exec(ctx, step.SQL)
 			if step.Kind == SetOwner && hasCode(err, insufficientPrivilege, undefinedObject) {
-				return failf(postgres.WaitingOnUser, postgres.ReasonPermissionDenied, "The table cannot be assigned to %s. "+
+				return failf(errclass.WaitingOnUser, errclass.ReasonPermissionDenied, "The table cannot be assigned to %s. "+
 					"Set spec.table.owner to a role that has CREATE on the schema and of which the migration role is a member.",
 					quote(c.Owner))
 			}
@@ -143,7 +144,7 @@ func refusePooler(ctx context.Context, conn *pgx.Conn) error {
 	case err != nil:
 		return fmt.Errorf("detect a connection pooler: %w", err)
 	case !direct:
-		return failf(postgres.WaitingOnUser, postgres.ReasonInvalidURL,
+		return failf(errclass.WaitingOnUser, errclass.ReasonInvalidURL,
 			"Schema changes cannot go through a pooler such as PgBouncer. Point spec.database.migrationSecretRef at PostgreSQL itself.")
 	default:
 		return nil

@@ -14,7 +14,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgproto3"
 
-	"github.com/messaginginbox/operator/internal/postgres"
+	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
 	"github.com/messaginginbox/operator/test/symfony"
@@ -155,7 +155,7 @@ func TestApply_RejectsUnapprovedPlan(t *testing.T) {
 	approved := db.compare(defaultContract).Plan.Digest()
 	db.run(symfony.InboxTable)
 	_, err := Apply(t.Context(), db.Conn, defaultContract, approved, ApplyOptions{})
-	assertFailure(t, err, postgres.Transient, reasonProgressing, db.compare(defaultContract).Plan.Digest())
+	assertFailure(t, err, errclass.Transient, reasonProgressing, db.compare(defaultContract).Plan.Digest())
 	assertReasons(t, db.compare(defaultContract), ReasonTimestampIndexMissing)
 }
 
@@ -169,7 +169,7 @@ func TestApply_DetectsConcurrentlyCreatedTable(t *testing.T) {
 	applied := db.startBlockedApply(digest)
 	must.Succeed(t, transaction.Commit(t.Context()))
 	err := <-applied
-	assertFailure(t, err, postgres.Transient, reasonProgressing, "is in use")
+	assertFailure(t, err, errclass.Transient, reasonProgressing, "is in use")
 	db.mustApply(defaultContract)
 }
 
@@ -180,7 +180,7 @@ func TestApply_ReportsAdvisoryLockHolder(t *testing.T) {
 	pgtest.Execute(t, other, "SET application_name = 'busy operator'")
 	release := must.Get(acquireLock(t.Context(), other, defaultContract, time.Second)).Or(t)
 	_, err := db.apply(defaultContract, ApplyOptions{AdvisoryLockTimeout: 50 * time.Millisecond})
-	assertFailure(t, err, postgres.Transient, postgres.ReasonLockTimeout,
+	assertFailure(t, err, errclass.Transient, errclass.ReasonLockTimeout,
 		fmt.Sprintf("pid %d (role postgres, application busy operator)", other.PgConn().PID()))
 	another := defaultContract
 	another.Table = "another"
@@ -198,7 +198,7 @@ func TestApply_LockTimeoutLeavesNoIndex(t *testing.T) {
 	other := pgtest.Connect(t, db.url)
 	pgtest.Execute(t, other, "BEGIN; LOCK TABLE messenger_inbox IN SHARE UPDATE EXCLUSIVE MODE")
 	_, err := Apply(t.Context(), db.Conn, defaultContract, digest, ApplyOptions{LockTimeout: 200 * time.Millisecond})
-	assertFailure(t, err, postgres.Transient, postgres.ReasonLockTimeout, fmt.Sprintf("pid %d ", other.PgConn().PID()))
+	assertFailure(t, err, errclass.Transient, errclass.ReasonLockTimeout, fmt.Sprintf("pid %d ", other.PgConn().PID()))
 	if indexes := db.inspect(defaultContract).Indexes; len(indexes) != 1 {
 		t.Errorf("indexes are %+v", indexes)
 	}
@@ -248,7 +248,7 @@ func TestApply_RejectsPooler(t *testing.T) {
 	conn := must.Get(pgx.ConnectConfig(t.Context(), config)).Or(t)
 	defer func() { _ = conn.Close(t.Context()) }()
 	_, err := Apply(t.Context(), conn, defaultContract, db.compare(defaultContract).Plan.Digest(), ApplyOptions{})
-	assertFailure(t, err, postgres.WaitingOnUser, postgres.ReasonInvalidURL, "pooler")
+	assertFailure(t, err, errclass.WaitingOnUser, errclass.ReasonInvalidURL, "pooler")
 	assertReasons(t, db.compare(defaultContract), ReasonTableMissing)
 }
 
@@ -267,5 +267,5 @@ func TestApply_NamesConflictingIndex(t *testing.T) {
 	t.Parallel()
 	db := newDatabase(t, symfony.InboxTable, symfony.InboxIndex, "ALTER TABLE messenger_inbox RENAME TO old_inbox")
 	_, err := db.apply(defaultContract, ApplyOptions{})
-	assertFailure(t, err, postgres.Transient, reasonProgressing, defaultContract.TimestampIndexName(), "rename")
+	assertFailure(t, err, errclass.Transient, reasonProgressing, defaultContract.TimestampIndexName(), "rename")
 }

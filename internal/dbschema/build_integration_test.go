@@ -11,7 +11,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/messaginginbox/operator/internal/postgres"
+	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/test/support/async"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
@@ -95,7 +95,7 @@ func TestIndexBuild_RecoversFromTerminatedSession(t *testing.T) {
 func TestIndexBuild_RecoversFromTimeout(t *testing.T) {
 	t.Parallel()
 	b := startBuild(t, newDatabase(t, symfony.InboxTable), ApplyOptions{BuildTimeout: 3 * time.Second})
-	assertFailure(t, <-b.done, postgres.Transient, postgres.ReasonStatementTimeout, "timed out after 3s")
+	assertFailure(t, <-b.done, errclass.Transient, errclass.ReasonStatementTimeout, "timed out after 3s")
 	b.recovers()
 }
 
@@ -142,7 +142,7 @@ func TestIndexBuild_YieldsToMigration(t *testing.T) {
 	b := startBuild(t, newDatabase(t, symfony.InboxTable), ApplyOptions{})
 	migrated := b.waitingFor("ALTER TABLE messenger_inbox ADD note text")
 	err := <-b.done
-	if failure := Classify(err); failure.Class != postgres.Transient || failure.Reason != postgres.ReasonLockTimeout {
+	if failure := Classify(err); failure.Class != errclass.Transient || failure.Reason != errclass.ReasonLockTimeout {
 		t.Errorf("%+v", failure)
 	}
 	must.Contain(t, fmt.Sprint(err), `index "idx_45cfa50d705b37276f4b26c"`, "yielded to another session")
@@ -210,7 +210,7 @@ func TestIndexBuild_DropsIndexAfterConcurrentDuplicate(t *testing.T) {
 	db := newDatabase(t, keylessTable, oneRecord)
 	b := startBuild(t, db, ApplyOptions{})
 	b.releaseWriter()
-	assertFailure(t, <-b.done, postgres.WaitingOnUser, postgres.ReasonSchemaMismatch, "recorded twice")
+	assertFailure(t, <-b.done, errclass.WaitingOnUser, errclass.ReasonSchemaMismatch, "recorded twice")
 	verdict := db.compare(defaultContract)
 	assertReasons(t, verdict, ReasonDuplicateRecords, ReasonTimestampIndexMissing)
 	assertSteps(t, verdict)
@@ -256,7 +256,7 @@ func TestApply_DetectsConcurrentlyCreatedIndex(t *testing.T) {
 	pgtest.Execute(t, other, "BEGIN; "+symfony.InboxIndex)
 	applied := db.startBlockedApply(digest)
 	pgtest.Execute(t, other, "COMMIT")
-	assertFailure(t, <-applied, postgres.Transient, reasonProgressing, "is in use")
+	assertFailure(t, <-applied, errclass.Transient, reasonProgressing, "is in use")
 	assertReasons(t, db.compare(defaultContract))
 }
 

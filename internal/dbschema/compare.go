@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/internal/postgres"
 )
 
@@ -23,9 +24,9 @@ const (
 	ReasonDuplicateRecords   = "DuplicateRecords"
 	ReasonUnloggedTable      = "UnloggedTable"
 	ReasonReferencedTable    = "ReferencedTable"
-	ReasonRowLevelSecurity   = postgres.ReasonRowLevelSecurity
+	ReasonRowLevelSecurity   = errclass.ReasonRowLevelSecurity
 	// ReasonAmbiguousTable is blocking only while the table does not exist.
-	ReasonAmbiguousTable         = postgres.ReasonAmbiguousTable
+	ReasonAmbiguousTable         = errclass.ReasonAmbiguousTable
 	ReasonColumnsWithoutDefault  = "ColumnsWithoutDefault"
 	ReasonColumnGenerated        = "ColumnGenerated"
 	ReasonReplicaIdentityMissing = "ReplicaIdentityMissing"

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/internal/postgres"
 )
 
@@ -11,14 +12,14 @@ import (
 const reasonProgressing = "Progressing"
 
 // failf returns an error that is already classified and worded for the user.
-func failf(class postgres.Class, reason, format string, arguments ...any) error {
-	return &postgres.Failure{Class: class, Reason: reason, Message: fmt.Sprintf(format, arguments...)}
+func failf(class errclass.Class, reason, format string, arguments ...any) error {
+	return &errclass.Failure{Class: class, Reason: reason, Message: fmt.Sprintf(format, arguments...)}
 }
 
 // Classify is like postgres.Classify, but treats ErrInvalidContract as a terminal failure.
-func Classify(err error) postgres.Failure {
+func Classify(err error) errclass.Failure {
 	if errors.Is(err, ErrInvalidContract) {
-		return postgres.Failure{Class: postgres.Terminal, Reason: postgres.ReasonUnexpectedError, Message: err.Error()}
+		return errclass.Failure{Class: errclass.Terminal, Reason: errclass.ReasonUnexpectedError, Message: err.Error()}
 	}
 	return postgres.Classify(err)
 }

@@ -6,7 +6,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"github.com/messaginginbox/operator/internal/postgres"
+	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
@@ -15,14 +15,14 @@ func TestClassify_MapsErrorsToFailures(t *testing.T) {
 	for _, test := range []struct {
 		name   string
 		err    error
-		class  postgres.Class
+		class  errclass.Class
 		reason string
 	}{
-		{"wrapped failure", fmt.Errorf("apply: %w", failf(postgres.Terminal, "Reason", "text")), postgres.Terminal, "Reason"},
-		{"lock on the table", server(lockNotAvailable), postgres.Transient, postgres.ReasonLockTimeout},
-		{"name", Contract{}.Validate(), postgres.Terminal, postgres.ReasonUnexpectedError},
-		{"denied by the server", server("42501"), postgres.WaitingOnUser, postgres.ReasonPermissionDenied},
-		{"timeout", server(queryCanceled), postgres.Transient, postgres.ReasonStatementTimeout},
+		{"wrapped failure", fmt.Errorf("apply: %w", failf(errclass.Terminal, "Reason", "text")), errclass.Terminal, "Reason"},
+		{"lock on the table", server(lockNotAvailable), errclass.Transient, errclass.ReasonLockTimeout},
+		{"name", Contract{}.Validate(), errclass.Terminal, errclass.ReasonUnexpectedError},
+		{"denied by the server", server("42501"), errclass.WaitingOnUser, errclass.ReasonPermissionDenied},
+		{"timeout", server(queryCanceled), errclass.Transient, errclass.ReasonStatementTimeout},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			failure := Classify(test.err)
@@ -31,5 +31,5 @@ func TestClassify_MapsErrorsToFailures(t *testing.T) {
 			}
 		})
 	}
-	must.Equal(t, Classify(nil), postgres.Failure{}, "no error")
+	must.Equal(t, Classify(nil), errclass.Failure{}, "no error")
 }

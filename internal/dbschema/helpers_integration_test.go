@@ -12,7 +12,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"github.com/messaginginbox/operator/internal/postgres"
+	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/test/support/async"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
@@ -126,7 +126,7 @@ func assertCode(t testing.TB, err error, code string) {
 	}
 }
 
-func assertFailure(t testing.TB, err error, class postgres.Class, reason string, says ...string) {
+func assertFailure(t testing.TB, err error, class errclass.Class, reason string, says ...string) {
 	t.Helper()
 	failure := Classify(err)
 	if failure.Class != class || failure.Reason != reason {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/internal/postgres"
 )
 
@@ -13,7 +14,7 @@ import (
 func applyConcurrently(ctx context.Context, conn *pgx.Conn, c Contract, step Step, options ApplyOptions) error {
 	skip, err := probeLock(ctx, conn, c, step)
 	if hasCode(err, lockNotAvailable) {
-		return failf(postgres.Transient, postgres.ReasonLockTimeout, "%s is locked by %s. Wait for that transaction to end.",
+		return failf(errclass.Transient, errclass.ReasonLockTimeout, "%s is locked by %s. Wait for that transaction to end.",
 			c.qualifiedTable(), describeSession(ctx, conn, tableLockHolderSQL, c.qualifiedTable()))
 	}
 	if err != nil || skip {
@@ -31,10 +32,10 @@ func applyConcurrently(ctx context.Context, conn *pgx.Conn, c Contract, step Ste
 		if err = executeConcurrently(ctx, conn, c, dropInvalidIndex(c, step.index)); err != nil {
 			return err
 		}
-		return failf(postgres.WaitingOnUser, postgres.ReasonSchemaMismatch,
+		return failf(errclass.WaitingOnUser, errclass.ReasonSchemaMismatch,
 			"A message was recorded twice in %s while its unique key was being built. "+checkTableName, c.qualifiedTable())
 	case hasCode(err, queryCanceled, lockNotAvailable) && ctx.Err() == nil:
-		return failf(postgres.Transient, postgres.ReasonStatementTimeout,
+		return failf(errclass.Transient, errclass.ReasonStatementTimeout,
 			"Building index %s on %s timed out after %s. It waits for all older transactions: check pg_stat_activity for a long one.",
 			quote(step.index), c.qualifiedTable(), options.BuildTimeout)
 	case err != nil:
@@ -84,7 +85,7 @@ func executeConcurrently(ctx context.Context, conn *pgx.Conn, c Contract, step S
 	_, err := conn.Exec(ctx, step.SQL)
 	end()
 	if <-yielded && hasCode(err, queryCanceled) {
-		return failf(postgres.Transient, postgres.ReasonLockTimeout,
+		return failf(errclass.Transient, errclass.ReasonLockTimeout,
 			"Building index %s on %s yielded to another session, whose lock request blocked the workers. The build will be retried.",
 			quote(step.index), c.qualifiedTable())
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/messaginginbox/operator/internal/egress"
+	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/postgres/collation"
 )
@@ -48,7 +49,7 @@ func ResolveSchema(ctx context.Context, q Querier, table string) (schema string,
 		return "", fmt.Errorf("resolve the schema of table %s: %w", quote(table), err)
 	}
 	if identifierProblem(schema) != "" {
-		return "", failf(postgres.WaitingOnUser, postgres.ReasonPermissionDenied,
+		return "", failf(errclass.WaitingOnUser, errclass.ReasonPermissionDenied,
 			"The role's search_path has no existing schema on which it has USAGE. Set spec.database.schema.")
 	}
 	return schema, nil

@@ -9,6 +9,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/internal/postgres"
 )
 
@@ -35,7 +36,7 @@ func acquireLock(ctx context.Context, conn *pgx.Conn, c Contract, timeout time.D
 			return func() { releaseLock(ctx, conn, key) }, nil
 		}
 		if time.Since(start) >= timeout {
-			return nil, failf(postgres.Transient, postgres.ReasonLockTimeout,
+			return nil, failf(errclass.Transient, errclass.ReasonLockTimeout,
 				"Another migration of %s is running in %s. Wait for it to finish.",
 				c.qualifiedTable(), describeSession(ctx, conn, advisoryLockHolderSQL, key))
 		}

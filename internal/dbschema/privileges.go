@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/internal/postgres"
 )
 
@@ -27,11 +28,11 @@ func requireSchemaAccess(ctx context.Context, q Querier, c Contract) error {
 	case err != nil:
 		return fmt.Errorf("read the privileges on schema %s: %w", quote(c.Schema), err)
 	case otherOwner != "":
-		return failf(postgres.WaitingOnUser, postgres.ReasonPermissionDenied,
+		return failf(errclass.WaitingOnUser, errclass.ReasonPermissionDenied,
 			"Only its owner %s can add an index to %s. Point spec.database.migrationSecretRef at that role.",
 			quote(otherOwner), c.qualifiedTable())
 	case !mayCreate:
-		return failf(postgres.WaitingOnUser, postgres.ReasonPermissionDenied,
+		return failf(errclass.WaitingOnUser, errclass.ReasonPermissionDenied,
 			"The role %s cannot create objects in schema %s. Run: GRANT USAGE, CREATE ON SCHEMA %[2]s TO %[1]s;",
 			quote(role), quote(c.Schema))
 	}
@@ -63,6 +64,6 @@ func RequirePrivileges(ctx context.Context, q postgres.Querier, c Contract, want
 	if len(onTable) > 0 {
 		statements += fmt.Sprintf(" GRANT %s ON %s TO %s;", strings.Join(onTable, ", "), c.qualifiedTable(), quote(role))
 	}
-	return failf(postgres.WaitingOnUser, postgres.ReasonPermissionDenied,
+	return failf(errclass.WaitingOnUser, errclass.ReasonPermissionDenied,
 		"The role lacks %s on %s.%s. Run:%s", strings.Join(missing, ", "), c.Schema, c.Table, statements)
 }

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/messaginginbox/operator/internal/postgres"
+	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
 	"github.com/messaginginbox/operator/test/symfony"
@@ -21,7 +21,7 @@ func connectAs(t *testing.T, role pgtest.Role) *testDatabase {
 // followAdvice runs the statements that a permission error suggests.
 func (db *testDatabase) followAdvice(err error) {
 	db.t.Helper()
-	assertFailure(db.t, err, postgres.WaitingOnUser, postgres.ReasonPermissionDenied, "Run: GRANT")
+	assertFailure(db.t, err, errclass.WaitingOnUser, errclass.ReasonPermissionDenied, "Run: GRANT")
 	_, statements, _ := strings.Cut(Classify(err).Message, "Run: ")
 	db.run(statements)
 }
@@ -39,7 +39,7 @@ func TestApply_NamesOwnerOfTable(t *testing.T) {
 	t.Parallel()
 	role := pgtest.NewRole(t, newDatabase(t, symfony.InboxTable).url, "GRANT CREATE ON SCHEMA public TO {role}")
 	_, err := connectAs(t, role).apply(defaultContract, ApplyOptions{})
-	assertFailure(t, err, postgres.WaitingOnUser, postgres.ReasonPermissionDenied, `owner "postgres"`, "migrationSecretRef")
+	assertFailure(t, err, errclass.WaitingOnUser, errclass.ReasonPermissionDenied, `owner "postgres"`, "migrationSecretRef")
 }
 
 // Vault creates a login role per lease, and drops it when the lease ends.
@@ -50,7 +50,7 @@ func TestApply_TableOutlivesLeasedRole(t *testing.T) {
 	c.Owner = pgtest.NewRole(t, superuser.url).Name
 	leased := pgtest.NewRole(t, superuser.url)
 	_, err := connectAs(t, leased).apply(c, ApplyOptions{})
-	assertFailure(t, err, postgres.WaitingOnUser, postgres.ReasonPermissionDenied, "spec.table.owner")
+	assertFailure(t, err, errclass.WaitingOnUser, errclass.ReasonPermissionDenied, "spec.table.owner")
 	assertReasons(t, superuser.compare(c), ReasonTableMissing)
 
 	superuser.run("GRANT " + c.Owner + " TO " + leased.Name)

@@ -6,8 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"strings"
-	"unicode"
 )
 
 // ResponseError means that a server's response was too large, too slow or malformed. It quotes
@@ -71,30 +69,4 @@ func CheckJSON(document []byte, maxTokens int) error {
 				"check that the URL names the right server"}
 		}
 	}
-}
-
-// maxRunes limits the length of text from another program.
-const maxRunes = 300
-
-// Redacted is shown instead of a secret.
-const Redacted = "(redacted)"
-
-// Printable reduces untrusted text to one printable line of limited length, for a condition, event
-// or log. It does not remove secrets.
-func Printable(text string) string {
-	text = OneLine(text)
-	if runes := []rune(text); len(runes) > maxRunes {
-		return string(runes[:maxRunes]) + "..."
-	}
-	return text
-}
-
-// OneLine replaces unprintable characters, such as newlines and terminal escapes, with spaces.
-func OneLine(text string) string {
-	return strings.Map(func(r rune) rune {
-		if unicode.IsPrint(r) {
-			return r
-		}
-		return ' '
-	}, text)
 }

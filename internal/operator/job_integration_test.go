@@ -16,7 +16,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/internal/dbschema"
-	"github.com/messaginginbox/operator/internal/job/jobconfig"
+	"github.com/messaginginbox/operator/internal/run/runconfig"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
 	"github.com/messaginginbox/operator/test/support/process"
@@ -25,8 +25,8 @@ import (
 
 func drillJob(t *testing.T, databaseURL string, connectWait time.Duration) *exec.Cmd {
 	t.Helper()
-	config := jobconfig.Config{
-		Version: jobconfig.Version, Drill: &jobconfig.Drill{}, ConnectWait: metav1.Duration{Duration: connectWait},
+	config := runconfig.Config{
+		Version: runconfig.Version, Drill: &runconfig.Drill{}, ConnectWait: metav1.Duration{Duration: connectWait},
 		Table: dbschema.Contract{
 			Schema: "public", Table: "messenger_inbox", Transport: "consumer", MessageID: "message_id", HandledAt: "handled_at",
 		},

@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/messaginginbox/operator/internal/egress"
-	"github.com/messaginginbox/operator/internal/job/jobconfig"
+	"github.com/messaginginbox/operator/internal/run/runconfig"
 	"github.com/messaginginbox/operator/internal/telemetry/tracing"
 	"github.com/messaginginbox/operator/internal/version"
 )
@@ -26,7 +26,7 @@ const (
 
 // networkFlags configure the egress policy and tracing. Jobs inherit them from the manager.
 type networkFlags struct {
-	jobconfig.Network
+	runconfig.Network
 }
 
 func (n *networkFlags) add(flags *pflag.FlagSet) {

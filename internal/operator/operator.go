@@ -13,8 +13,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/messaginginbox/operator/internal/egress"
-	"github.com/messaginginbox/operator/internal/job/jobrun"
+	"github.com/messaginginbox/operator/internal/display"
+	"github.com/messaginginbox/operator/internal/run/runner"
 	"github.com/messaginginbox/operator/internal/telemetry/tracing"
 	"github.com/messaginginbox/operator/internal/version"
 )
@@ -32,7 +32,7 @@ func Main(arguments []string) int {
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "inbox:", redact(err.Error(), arguments))
 	}
-	return jobrun.ExitCode(err)
+	return runner.ExitCode(err)
 }
 
 // NewCommand returns the root command.
@@ -65,7 +65,7 @@ func redact(message string, arguments []string) string {
 	for _, argument := range arguments {
 		for _, secret := range credentials.FindAllString(argument, -1) {
 			quoted := strconv.Quote(secret)
-			message = strings.NewReplacer(secret, egress.Redacted, quoted[1:len(quoted)-1], egress.Redacted).Replace(message)
+			message = strings.NewReplacer(secret, display.Redacted, quoted[1:len(quoted)-1], display.Redacted).Replace(message)
 		}
 	}
 	return message

@@ -13,57 +13,11 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/puddle/v2"
 
+	"github.com/messaginginbox/operator/internal/display"
 	"github.com/messaginginbox/operator/internal/egress"
+	"github.com/messaginginbox/operator/internal/errclass"
+	"github.com/messaginginbox/operator/internal/tlscert"
 )
-
-// Failure reasons. They duplicate the API's condition reasons, which this package must not import.
-const (
-	ReasonInvalidURL           = "InvalidURL"
-	ReasonUnsupportedDatabase  = "UnsupportedDatabase"
-	ReasonUnreachable          = "Unreachable"
-	ReasonTLSFailed            = "TLSFailed"
-	ReasonAuthenticationFailed = "AuthenticationFailed"
-	ReasonDatabaseNotFound     = "DatabaseNotFound"
-	ReasonReadOnly             = "ReadOnly"
-	ReasonTooManyConnections   = "TooManyConnections"
-	ReasonStatementTimeout     = "StatementTimeout"
-	ReasonLockTimeout          = "LockTimeout"
-	ReasonPermissionDenied     = "PermissionDenied"
-	ReasonRowLevelSecurity     = "RowLevelSecurity"
-	ReasonSchemaMismatch       = "SchemaMismatch"
-	ReasonAmbiguousTable       = "AmbiguousTable"
-	ReasonUnexpectedError      = "UnexpectedError"
-	ReasonProtocolViolation    = "ProtocolViolation"
-	ReasonAddressNotAllowed    = "AddressNotAllowed"
-	ReasonUnsafeSearchPath     = "UnsafeSearchPath"
-)
-
-// Class says who must act on a failure.
-type Class int
-
-const (
-	// Transient failures resolve on their own: retry with backoff.
-	Transient Class = iota
-	// WaitingOnUser failures need a changed Secret, a GRANT or another target: retry slowly.
-	WaitingOnUser
-	// Terminal failures need another server or another version of the operator: report the
-	// resource as stalled, and retry slowly.
-	Terminal
-)
-
-// String is the name of the class.
-func (c Class) String() string {
-	return [...]string{"Transient", "WaitingOnUser", "Terminal"}[c]
-}
-
-// Failure is a classified error. Classify returns a wrapped *Failure unchanged.
-type Failure struct {
-	Class   Class
-	Reason  string // one of the Reason constants
-	Message string // what failed, on which target (without the password), and what to do next
-}
-
-func (f *Failure) Error() string { return f.Message }
 
 // queryError is a query error together with its target.
 type queryError struct {
@@ -90,9 +44,9 @@ func At(c *Config, err error) error {
 
 // Classify converts a connection or query error into a Failure, and nil into the zero Failure. The
 // message names the target if the error carries one, and quotes the server only after login.
-func Classify(err error) Failure {
+func Classify(err error) errclass.Failure {
 	if err == nil {
-		return Failure{}
+		return errclass.Failure{}
 	}
 	var (
 		connectErr *ConnectError
@@ -101,27 +55,39 @@ func Classify(err error) Failure {
 	)
 	switch {
 	case errors.As(err, &connectErr):
-		return classifyLogin(connectErr.cause).withTarget(connectErr.config.String())
+		return withTarget(classifyLogin(connectErr.cause), connectErr.config.String())
 	case errors.As(err, &driver):
-		return classifyLogin(err).withTarget(targetOf(driver.Config))
+		return withTarget(classifyLogin(err), targetOf(driver.Config))
 	case errors.As(err, &query):
-		return classify(query.cause).withTarget(query.config.String())
+		return withTarget(classify(query.cause), query.config.String())
 	default:
 		return classify(err)
 	}
 }
 
-func (f Failure) withTarget(target string) Failure {
+func withTarget(f errclass.Failure, target string) errclass.Failure {
 	f.Message = target + ": " + f.Message
 	return f
+}
+
+func transient(reason, message string) errclass.Failure {
+	return errclass.Failure{Class: errclass.Transient, Reason: reason, Message: message}
+}
+
+func waitingOnUser(reason, message string) errclass.Failure {
+	return errclass.Failure{Class: errclass.WaitingOnUser, Reason: reason, Message: message}
+}
+
+func terminal(reason, message string) errclass.Failure {
+	return errclass.Failure{Class: errclass.Terminal, Reason: reason, Message: message}
 }
 
 // unexpected is the message prefix for unrecognized errors.
 const unexpected = "unexpected error: "
 
-func classify(err error) Failure {
+func classify(err error) errclass.Failure {
 	var (
-		known  *Failure
+		known  *errclass.Failure
 		server *pgconn.PgError
 	)
 	if failure, found := classifyRejection(err); found {
@@ -133,11 +99,11 @@ func classify(err error) Failure {
 	case errors.As(err, &server):
 		return classifyState(server)
 	case strings.Contains(err.Error(), "require_auth check failed"):
-		return Failure{WaitingOnUser, ReasonAuthenticationFailed, "the server's authentication method is not allowed " +
-			"with spec.database.host or by require_auth: use scram-sha-256 in pg_hba.conf"}
+		return waitingOnUser(errclass.ReasonAuthenticationFailed, "the server's authentication method is not allowed "+
+			"with spec.database.host or by require_auth: use scram-sha-256 in pg_hba.conf")
 	case strings.Contains(err.Error(), "ValidateConnect failed"):
-		return Failure{WaitingOnUser, ReasonReadOnly, "no host in the URL satisfies target_session_attrs: " +
-			"check the hosts, or wait for the failover to end"}
+		return waitingOnUser(errclass.ReasonReadOnly, "no host in the URL satisfies target_session_attrs: "+
+			"check the hosts, or wait for the failover to end")
 	}
 	if failure, found := classifyTLS(err); found {
 		return failure
@@ -145,38 +111,38 @@ func classify(err error) Failure {
 	return classifyNetwork(err)
 }
 
-func classifyTLS(err error) (Failure, bool) {
-	message, found := DescribeCertificate(err, "")
+func classifyTLS(err error) (errclass.Failure, bool) {
+	message, found := tlscert.DescribeError(err, "")
 	var header tls.RecordHeaderError
 	switch {
 	case found:
 	case strings.Contains(err.Error(), "server refused TLS connection"):
 		message = "the server does not offer TLS, which the URL's sslmode requires: enable ssl on the server"
 	case errors.As(err, &header), strings.Contains(err.Error(), "tls: "):
-		message = "the TLS handshake failed (" + egress.Printable(rootCause(err)) +
+		message = "the TLS handshake failed (" + display.Printable(rootCause(err)) +
 			"): check the TLS settings of the URL and the server"
 	default:
-		return Failure{}, false
+		return errclass.Failure{}, false
 	}
-	return Failure{WaitingOnUser, ReasonTLSFailed, message}, true
+	return waitingOnUser(errclass.ReasonTLSFailed, message), true
 }
 
-func classifyNetwork(err error) Failure {
+func classifyNetwork(err error) errclass.Failure {
 	var (
 		name    *net.DNSError
 		network net.Error
 	)
-	unreachable := func(message string) Failure { return Failure{Transient, ReasonUnreachable, message} }
+	unreachable := func(message string) errclass.Failure { return transient(errclass.ReasonUnreachable, message) }
 	switch {
 	case errors.As(err, &name) && name.IsNotFound:
 		return unreachable(fmt.Sprintf("the host name %q does not resolve: check the URL and the cluster's DNS",
-			egress.Printable(name.Name)))
+			display.Printable(name.Name)))
 	case errors.Is(err, context.Canceled):
-		return Failure{Transient, ReasonUnexpectedError, "the operation was canceled and can be retried"}
+		return transient(errclass.ReasonUnexpectedError, "the operation was canceled and can be retried")
 	case timedOut(err):
 		return unreachable("no answer in time: check the host, port, network policies, server load and any pooler")
 	case errors.As(err, &network):
-		return unreachable("cannot reach the server (" + egress.Printable(rootCause(err)) +
+		return unreachable("cannot reach the server (" + display.Printable(rootCause(err)) +
 			"): check the host, port and network policies, and that the server is running")
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, net.ErrClosed),
 		errors.Is(err, pgconn.ErrConnClosed):
@@ -186,7 +152,7 @@ func classifyNetwork(err error) Failure {
 	case errors.Is(err, errClosed), errors.Is(err, puddle.ErrClosedPool):
 		return unreachable("the connection pool was closed or replaced; the operation can be retried")
 	default:
-		return Failure{Transient, ReasonUnexpectedError, unexpected + egress.Printable(err.Error())}
+		return transient(errclass.ReasonUnexpectedError, unexpected+display.Printable(err.Error()))
 	}
 }
 
@@ -229,7 +195,7 @@ func targetOf(config *pgconn.Config) string {
 }
 
 // classifyRejection classifies errors with which the operator rejected a server or its response.
-func classifyRejection(err error) (Failure, bool) {
+func classifyRejection(err error) (errclass.Failure, bool) {
 	var (
 		response *egress.ResponseError
 		refused  *egress.RefusedError
@@ -237,20 +203,20 @@ func classifyRejection(err error) (Failure, bool) {
 	)
 	switch {
 	case errors.As(err, &refused):
-		return Failure{WaitingOnUser, ReasonAddressNotAllowed, refused.Error()}, true
+		return waitingOnUser(errclass.ReasonAddressNotAllowed, refused.Error()), true
 	case errors.As(err, &response) && response.Slow:
-		return Failure{Transient, ReasonUnreachable, response.Problem}, true
+		return transient(errclass.ReasonUnreachable, response.Problem), true
 	case errors.As(err, &response):
-		return Failure{WaitingOnUser, ReasonProtocolViolation, response.Problem}, true
+		return waitingOnUser(errclass.ReasonProtocolViolation, response.Problem), true
 	case errors.As(err, &scan):
 		// Do not quote the driver's error, which contains the column's value.
-		return Failure{WaitingOnUser, ReasonProtocolViolation,
+		return waitingOnUser(errclass.ReasonProtocolViolation,
 			fmt.Sprintf("column %d of the response has an unexpected type: check that the URL names the right server",
-				scan.ColumnIndex+1)}, true
+				scan.ColumnIndex+1)), true
 	case errors.Is(err, pgx.ErrNoRows),
 		strings.Contains(err.Error(), "number of field descriptions must equal"): // pgx has no sentinel
-		return Failure{WaitingOnUser, ReasonProtocolViolation,
-			"the response has unexpected rows or columns: check that the URL names the right server"}, true
+		return waitingOnUser(errclass.ReasonProtocolViolation,
+			"the response has unexpected rows or columns: check that the URL names the right server"), true
 	}
-	return Failure{}, false
+	return errclass.Failure{}, false
 }

@@ -17,7 +17,9 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/messaginginbox/operator/internal/display"
 	"github.com/messaginginbox/operator/internal/egress"
+	"github.com/messaginginbox/operator/internal/tlscert"
 )
 
 // Options are the parts of a connection that do not come from its URL. All are optional.
@@ -27,9 +29,9 @@ type Options struct {
 	// MinSSLMode replaces a weaker sslmode.
 	MinSSLMode string
 	// CA replaces sslrootcert, and implies at least sslmode=verify-ca.
-	CA *CABundle
+	CA *tlscert.CABundle
 	// Client replaces sslcert and sslkey, and implies at least sslmode=require.
-	Client *ClientCertificate
+	Client *tlscert.ClientCertificate
 }
 
 // Config is a parsed connection target. It contains the password but never shows it: String and
@@ -52,7 +54,7 @@ func (c Config) String() string {
 		addresses[i] = host + ":" + ports[min(i, len(ports)-1)]
 	}
 	target := fmt.Sprintf("%s/%s as %s", strings.Join(addresses, ","), c.Database(), c.User())
-	return egress.OneLine(target)
+	return display.OneLine(target)
 }
 
 // GoString is String, so that %#v is redacted too.

@@ -14,7 +14,9 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 
+	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/internal/postgres"
+	"github.com/messaginginbox/operator/internal/tlscert"
 	"github.com/messaginginbox/operator/test/support/connect"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgbouncer"
@@ -43,51 +45,51 @@ func TestConnect_ClassifiesFailures(t *testing.T) {
 	address := strings.TrimPrefix(closedPort(t), "127.0.0.1:")
 	tests := []struct {
 		name, url string
-		class     postgres.Class
+		class     errclass.Class
 		reason    string
 		wantText  []string
 	}{
-		{"wrong password", s.URLFor("postgres", "hunter22", "postgres"), postgres.WaitingOnUser,
-			postgres.ReasonAuthenticationFailed,
+		{"wrong password", s.URLFor("postgres", "hunter22", "postgres"), errclass.WaitingOnUser,
+			errclass.ReasonAuthenticationFailed,
 			[]string{s.Host(), "postgres as postgres: wrong password", "28P01"}},
-		{"unknown user", s.URLFor("nobody", "hunter22", "postgres"), postgres.WaitingOnUser,
-			postgres.ReasonAuthenticationFailed, []string{"as nobody"}},
-		{"unknown database", s.URL("no_such"), postgres.WaitingOnUser, postgres.ReasonDatabaseNotFound,
+		{"unknown user", s.URLFor("nobody", "hunter22", "postgres"), errclass.WaitingOnUser,
+			errclass.ReasonAuthenticationFailed, []string{"as nobody"}},
+		{"unknown database", s.URL("no_such"), errclass.WaitingOnUser, errclass.ReasonDatabaseNotFound,
 			[]string{"create it", `no_such`}},
-		{"database without CONNECT", s.URLFor("barred", "p", "private"), postgres.WaitingOnUser,
-			postgres.ReasonPermissionDenied, []string{"GRANT CONNECT ON DATABASE"}},
-		{"expired password", s.URLFor("expired", "hunter22", "postgres"), postgres.WaitingOnUser,
-			postgres.ReasonAuthenticationFailed,
+		{"database without CONNECT", s.URLFor("barred", "p", "private"), errclass.WaitingOnUser,
+			errclass.ReasonPermissionDenied, []string{"GRANT CONNECT ON DATABASE"}},
+		{"expired password", s.URLFor("expired", "hunter22", "postgres"), errclass.WaitingOnUser,
+			errclass.ReasonAuthenticationFailed,
 			[]string{"wrong password", "expired password (VALID UNTIL)", "server's log"}},
-		{"NOLOGIN role", s.URLFor("nologin", "p", "postgres"), postgres.WaitingOnUser,
-			postgres.ReasonAuthenticationFailed, []string{"ALTER ROLE ... LOGIN"}},
-		{"ALLOW_CONNECTIONS false", s.URL("closed"), postgres.WaitingOnUser,
-			postgres.ReasonUnreachable, []string{"ALLOW_CONNECTIONS true"}},
-		{"database connection limit", s.URLFor("plain", "p", "full_up"), postgres.Transient,
-			postgres.ReasonTooManyConnections, []string{"ALTER DATABASE ... CONNECTION LIMIT"}},
-		{"role connection limit", s.URLFor("limited", "p", "postgres"), postgres.Transient,
-			postgres.ReasonTooManyConnections, []string{"ALTER ROLE ... CONNECTION LIMIT"}},
-		{"server without TLS", withOption(t, s.URL("postgres"), "sslmode", "require"), postgres.WaitingOnUser,
-			postgres.ReasonTLSFailed,
+		{"NOLOGIN role", s.URLFor("nologin", "p", "postgres"), errclass.WaitingOnUser,
+			errclass.ReasonAuthenticationFailed, []string{"ALTER ROLE ... LOGIN"}},
+		{"ALLOW_CONNECTIONS false", s.URL("closed"), errclass.WaitingOnUser,
+			errclass.ReasonUnreachable, []string{"ALLOW_CONNECTIONS true"}},
+		{"database connection limit", s.URLFor("plain", "p", "full_up"), errclass.Transient,
+			errclass.ReasonTooManyConnections, []string{"ALTER DATABASE ... CONNECTION LIMIT"}},
+		{"role connection limit", s.URLFor("limited", "p", "postgres"), errclass.Transient,
+			errclass.ReasonTooManyConnections, []string{"ALTER ROLE ... CONNECTION LIMIT"}},
+		{"server without TLS", withOption(t, s.URL("postgres"), "sslmode", "require"), errclass.WaitingOnUser,
+			errclass.ReasonTLSFailed,
 			[]string{"does not offer TLS"}},
-		{"closed port", "postgresql://u:hunter22@127.0.0.1:" + address + "/d", postgres.Transient,
-			postgres.ReasonUnreachable,
+		{"closed port", "postgresql://u:hunter22@127.0.0.1:" + address + "/d", errclass.Transient,
+			errclass.ReasonUnreachable,
 			[]string{"127.0.0.1:" + address + "/d as u: cannot reach the server (connection refused)"}},
-		{"unresponsive host", "postgresql://u:hunter22@" + unresponsiveHost(t) + "/d?connect_timeout=1", postgres.Transient,
-			postgres.ReasonUnreachable,
+		{"unresponsive host", "postgresql://u:hunter22@" + unresponsiveHost(t) + "/d?connect_timeout=1", errclass.Transient,
+			errclass.ReasonUnreachable,
 			[]string{"no answer in time"}},
-		{"unknown host", "postgresql://u:hunter22@no-such-host.invalid/d", postgres.Transient,
-			postgres.ReasonUnreachable,
+		{"unknown host", "postgresql://u:hunter22@no-such-host.invalid/d", errclass.Transient,
+			errclass.ReasonUnreachable,
 			[]string{"no-such-host.invalid:5432/d as u: "}},
 		{"unmet target_session_attrs", withOption(t, s.URL("postgres"), "target_session_attrs", "standby"),
-			postgres.WaitingOnUser, postgres.ReasonReadOnly,
+			errclass.WaitingOnUser, errclass.ReasonReadOnly,
 			[]string{"target_session_attrs"}},
 		{"unknown server option", withOption(t, s.URL("postgres"), "options", "-c no_such=1"),
-			postgres.WaitingOnUser,
-			postgres.ReasonInvalidURL, []string{"correct the `options`", "42704"}},
+			errclass.WaitingOnUser,
+			errclass.ReasonInvalidURL, []string{"correct the `options`", "42704"}},
 		{"invalid option value", withOption(t, s.URL("postgres"), "options", "-c work_mem=hunter22"),
-			postgres.WaitingOnUser,
-			postgres.ReasonInvalidURL, []string{"correct the `options`", "22023"}},
+			errclass.WaitingOnUser,
+			errclass.ReasonInvalidURL, []string{"correct the `options`", "22023"}},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
@@ -151,7 +153,7 @@ func TestConnect_EnforcesSSLMode(t *testing.T) {
 	for _, test := range refused {
 		t.Run(test.name, func(t *testing.T) {
 			f := connectFailure(t, tlsConfig(t, test.url, test.ca, nil))
-			if f.Class != postgres.WaitingOnUser || f.Reason != postgres.ReasonTLSFailed ||
+			if f.Class != errclass.WaitingOnUser || f.Reason != errclass.ReasonTLSFailed ||
 				!strings.Contains(f.Message, test.wantText) {
 				t.Errorf("got %s, %s: %s", f.Class, f.Reason, f.Message)
 			}
@@ -159,10 +161,10 @@ func TestConnect_EnforcesSSLMode(t *testing.T) {
 	}
 }
 
-func tlsConfig(t *testing.T, rawURL string, ca []byte, client *postgres.ClientCertificate) *postgres.Config {
+func tlsConfig(t *testing.T, rawURL string, ca []byte, client *tlscert.ClientCertificate) *postgres.Config {
 	t.Helper()
 	settings := must.Get(postgres.ParseURL(rawURL)).Or(t)
-	return must.Get(postgres.NewConfig(settings, postgres.Options{CA: postgres.ParseCABundle(ca), Client: client})).Or(t)
+	return must.Get(postgres.NewConfig(settings, postgres.Options{CA: tlscert.ParseCABundle(ca), Client: client})).Or(t)
 }
 
 func TestClassify_QueryErrors(t *testing.T) {
@@ -179,15 +181,15 @@ func TestClassify_QueryErrors(t *testing.T) {
 	tests := []struct {
 		name, sql string
 		conn      postgres.Querier
-		class     postgres.Class
+		class     errclass.Class
 		reason    string
 	}{
-		{"statement timeout", "SELECT pg_sleep(30)", limited, postgres.Transient,
-			postgres.ReasonStatementTimeout},
-		{"lock timeout", "DELETE FROM inbox", limited, postgres.Transient, postgres.ReasonLockTimeout},
-		{"missing privilege", "SELECT * FROM private", reader, postgres.WaitingOnUser, postgres.ReasonPermissionDenied},
-		{"read-only session", "CREATE TABLE other (id int)", readOnly, postgres.WaitingOnUser, postgres.ReasonReadOnly},
-		{"missing table", "SELECT * FROM no_such", limited, postgres.Terminal, postgres.ReasonUnexpectedError},
+		{"statement timeout", "SELECT pg_sleep(30)", limited, errclass.Transient,
+			errclass.ReasonStatementTimeout},
+		{"lock timeout", "DELETE FROM inbox", limited, errclass.Transient, errclass.ReasonLockTimeout},
+		{"missing privilege", "SELECT * FROM private", reader, errclass.WaitingOnUser, errclass.ReasonPermissionDenied},
+		{"read-only session", "CREATE TABLE other (id int)", readOnly, errclass.WaitingOnUser, errclass.ReasonReadOnly},
+		{"missing table", "SELECT * FROM no_such", limited, errclass.Terminal, errclass.ReasonUnexpectedError},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/messaginginbox/operator/internal/egress"
+	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
@@ -15,7 +16,7 @@ func TestConnect_RefusesCloudMetadata(t *testing.T) {
 		c := must.Get(Parse("postgresql://inbox:Xk29-fqLm-77@" + host + "/shop?sslmode=disable")).Or(t)
 		_, err := c.Connect(t.Context(), Limits{})
 		f := Classify(err)
-		if f.Reason != ReasonAddressNotAllowed || f.Class != WaitingOnUser ||
+		if f.Reason != errclass.ReasonAddressNotAllowed || f.Class != errclass.WaitingOnUser ||
 			!strings.Contains(f.Message, "--allow-link-local") || !strings.HasPrefix(f.Message, c.String()+": ") {
 			t.Errorf("%s: %s, %s", host, f.Reason, f.Message)
 		}
@@ -39,7 +40,7 @@ func TestParse_RejectsLocalFiles(t *testing.T) {
 	} {
 		egress.Use(egress.Policy{})
 		_, err := Parse(rawURL)
-		var refused *Failure
+		var refused *errclass.Failure
 		if !errors.As(err, &refused) || !strings.Contains(err.Error(), wantText) {
 			t.Errorf("%s: %v", rawURL, err)
 		}

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"github.com/messaginginbox/operator/internal/errclass"
 )
 
 // MinimumMajor is the oldest major version of PostgreSQL that is supported.
@@ -45,14 +47,14 @@ func ReadFacts(ctx context.Context, q Querier) (Facts, error) {
 func (f Facts) Check() error {
 	switch {
 	case f.VersionNum < MinimumMajor*10000:
-		return &Failure{Terminal, ReasonUnsupportedDatabase,
-			fmt.Sprintf("the server is PostgreSQL %d, %d or later is needed: upgrade it", f.VersionNum/10000, MinimumMajor)}
+		return new(terminal(errclass.ReasonUnsupportedDatabase,
+			fmt.Sprintf("the server is PostgreSQL %d, %d or later is needed: upgrade it", f.VersionNum/10000, MinimumMajor)))
 	case f.InRecovery:
-		return &Failure{WaitingOnUser, ReasonReadOnly,
-			"the server is a read-only replica (in recovery): point the URL at the primary"}
+		return new(waitingOnUser(errclass.ReasonReadOnly,
+			"the server is a read-only replica (in recovery): point the URL at the primary"))
 	case f.ReadOnly:
-		return &Failure{WaitingOnUser, ReasonReadOnly,
-			"transactions are read-only (default_transaction_read_only is on): turn it off for this role and database"}
+		return new(waitingOnUser(errclass.ReasonReadOnly,
+			"transactions are read-only (default_transaction_read_only is on): turn it off for this role and database"))
 	}
 	return nil
 }
@@ -73,7 +75,7 @@ func CheckSearchPath(ctx context.Context, q Querier) error {
 			break
 		}
 	}
-	return &Failure{WaitingOnUser, ReasonUnsafeSearchPath,
-		"search_path lists a schema before pg_catalog, where it could shadow built-in functions: " +
-			"remove pg_catalog from the search_path of the URL or the role"}
+	return new(waitingOnUser(errclass.ReasonUnsafeSearchPath,
+		"search_path lists a schema before pg_catalog, where it could shadow built-in functions: "+
+			"remove pg_catalog from the search_path of the URL or the role"))
 }

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/test/support/connect"
 	"github.com/messaginginbox/operator/test/support/must"
@@ -34,11 +35,11 @@ func TestReadFacts_PrimaryAndReplica(t *testing.T) {
 		facts.SystemIdentifier != primary.SystemIdentifier {
 		t.Errorf("the replica's facts are %+v, the primary's %+v", facts, primary)
 	}
-	if f := postgres.Classify(facts.Check()); f.Reason != postgres.ReasonReadOnly || f.Class != postgres.WaitingOnUser {
+	if f := postgres.Classify(facts.Check()); f.Reason != errclass.ReasonReadOnly || f.Class != errclass.WaitingOnUser {
 		t.Errorf("got %+v", f)
 	}
 	_, err := standby.Exec(t.Context(), "CREATE TABLE t (id int)")
-	if f := postgres.Classify(err); f.Reason != postgres.ReasonReadOnly {
+	if f := postgres.Classify(err); f.Reason != errclass.ReasonReadOnly {
 		t.Errorf("got %+v", f)
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/test/support/connect"
 	"github.com/messaginginbox/operator/test/support/hostile"
@@ -117,7 +118,7 @@ func mustFailCleanly(t *testing.T, p *postgres.Pools, name, address string, c *p
 	if strings.Contains(f.Message, "banner") || len(f.Message) > 600 {
 		t.Errorf("%s: the message quotes the response: %s", name, f.Message)
 	}
-	if f.Reason == postgres.ReasonUnexpectedError {
+	if f.Reason == errclass.ReasonUnexpectedError {
 		t.Errorf("%s: %s", name, f.Message)
 	}
 }
@@ -173,7 +174,7 @@ func TestGet_RejectsUnsafeSearchPath(t *testing.T) {
 		"public": false, "pg_catalog,public": false, "shop,public": false, "public,pg_catalog": true,
 	} {
 		err := readFacts(t.Context(), p, path, connect.Config(t, withOption(t, url, "options", "-csearch_path="+path)))
-		if f := postgres.Classify(err); (f.Reason == postgres.ReasonUnsafeSearchPath) != refused {
+		if f := postgres.Classify(err); (f.Reason == errclass.ReasonUnsafeSearchPath) != refused {
 			t.Errorf("search_path %s: %s %s", path, f.Reason, f.Message)
 		}
 	}

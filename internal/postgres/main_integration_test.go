@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
@@ -30,7 +31,7 @@ func withOption(t *testing.T, raw, key, value string) string {
 }
 
 // connectFailure expects Connect to fail, and classifies the error.
-func connectFailure(t *testing.T, c *postgres.Config) postgres.Failure {
+func connectFailure(t *testing.T, c *postgres.Config) errclass.Failure {
 	t.Helper()
 	conn, err := c.Connect(t.Context(), postgres.Limits{ConnectTimeout: 3 * time.Second})
 	if err == nil {

@@ -7,12 +7,14 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/messaginginbox/operator/internal/errclass"
 )
 
 // Settings are connection parameters by libpq keyword. They include the password: never print them.
 type Settings map[string]string
 
-func invalid(message string) error { return &Failure{WaitingOnUser, ReasonInvalidURL, message} }
+func invalid(message string) error { return new(waitingOnUser(errclass.ReasonInvalidURL, message)) }
 
 const example = "postgresql://user:password@host:5432/database" // #nosec G101 -- an example
 
@@ -53,8 +55,8 @@ func ParseURL(raw string) (Settings, error) {
 	case strings.ContainsAny(scheme, `"'`): // kubectl's --from-env-file keeps the quotes of a .env file
 		return nil, invalid("the URL is enclosed in quotes: remove them")
 	case !slices.Contains([]string{"postgresql", "postgres", "pgsql", "pdo-pgsql", "pdo_pgsql"}, scheme):
-		return nil, &Failure{Terminal, ReasonUnsupportedDatabase, cmp.Or(otherDatabase.FindString(scheme), "the URL's scheme") +
-			" is not supported: the operator needs PostgreSQL; inbox lint and inbox window still apply"}
+		return nil, new(terminal(errclass.ReasonUnsupportedDatabase, cmp.Or(otherDatabase.FindString(scheme), "the URL's scheme")+
+			" is not supported: the operator needs PostgreSQL; inbox lint and inbox window still apply"))
 	case strings.Contains(rest, "%env("):
 		return nil, invalid("the URL contains %env(...)%, which only Symfony can resolve: reference the resolved URL")
 	}

@@ -4,12 +4,11 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
-	"slices"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/messaginginbox/operator/test/support/certificates"
+	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
@@ -58,51 +57,51 @@ func TestParse_RejectsInvalidInput(t *testing.T) {
 	tests := []struct {
 		name, raw, reason, wantText string
 	}{
-		{"blank input", " \n", ReasonInvalidURL, "not a URL"},
-		{"MySQL", "mysql://u:hunter22@h/d", ReasonUnsupportedDatabase, "mysql is not supported: the operator needs PostgreSQL"},
-		{"pdo-mysql", "pdo-mysql://u:hunter22@h/d", ReasonUnsupportedDatabase, "mysql"},
-		{"mysqli", "mysqli://u:hunter22@h/d", ReasonUnsupportedDatabase, "mysql"},
-		{"MariaDB", "mariadb://u:hunter22@h/d", ReasonUnsupportedDatabase, "mariadb"},
-		{"SQLite", "sqlite:///%kernel.project_dir%/var/data.db", ReasonUnsupportedDatabase, "sqlite"},
-		{"SQL Server", "sqlsrv://u:hunter22@h/d", ReasonUnsupportedDatabase, "sqlsrv"},
-		{"Oracle", "oci8://u:hunter22@h/d", ReasonUnsupportedDatabase, "oci"},
-		{"unknown scheme", "hunter22://u:hunter22@h/d", ReasonUnsupportedDatabase,
+		{"blank input", " \n", errclass.ReasonInvalidURL, "not a URL"},
+		{"MySQL", "mysql://u:hunter22@h/d", errclass.ReasonUnsupportedDatabase, "mysql is not supported: the operator needs PostgreSQL"},
+		{"pdo-mysql", "pdo-mysql://u:hunter22@h/d", errclass.ReasonUnsupportedDatabase, "mysql"},
+		{"mysqli", "mysqli://u:hunter22@h/d", errclass.ReasonUnsupportedDatabase, "mysql"},
+		{"MariaDB", "mariadb://u:hunter22@h/d", errclass.ReasonUnsupportedDatabase, "mariadb"},
+		{"SQLite", "sqlite:///%kernel.project_dir%/var/data.db", errclass.ReasonUnsupportedDatabase, "sqlite"},
+		{"SQL Server", "sqlsrv://u:hunter22@h/d", errclass.ReasonUnsupportedDatabase, "sqlsrv"},
+		{"Oracle", "oci8://u:hunter22@h/d", errclass.ReasonUnsupportedDatabase, "oci"},
+		{"unknown scheme", "hunter22://u:hunter22@h/d", errclass.ReasonUnsupportedDatabase,
 			"scheme is not supported"},
-		{"quoted URL", `"postgresql://u:hunter22@h/d"`, ReasonInvalidURL, "quotes"},
-		{"bare word", "hunter22", ReasonInvalidURL, "not a URL"},
-		{"no scheme", "u:hunter22@h/d", ReasonInvalidURL, "not a URL"},
-		{"/ in the password", "postgresql://u:hunter22/x@h/d", ReasonInvalidURL, "%2F"},
-		{"? in the password", "postgresql://u:hunter22?x=y@h/d", ReasonInvalidURL, "%3F"},
-		{"@, / and ? in the password", "postgresql://u:a@hunter22/b?c@h/d", ReasonInvalidURL, "ambiguous"},
-		{"# in the password", "postgresql://u:hunter22#x@h/d", ReasonInvalidURL, "%23"},
-		{"password as port", "postgresql://u:hunter22/d", ReasonInvalidURL, "names no user"},
-		{"password as port with user option", "postgresql://u:hunter22/d?user=u", ReasonInvalidURL,
+		{"quoted URL", `"postgresql://u:hunter22@h/d"`, errclass.ReasonInvalidURL, "quotes"},
+		{"bare word", "hunter22", errclass.ReasonInvalidURL, "not a URL"},
+		{"no scheme", "u:hunter22@h/d", errclass.ReasonInvalidURL, "not a URL"},
+		{"/ in the password", "postgresql://u:hunter22/x@h/d", errclass.ReasonInvalidURL, "%2F"},
+		{"? in the password", "postgresql://u:hunter22?x=y@h/d", errclass.ReasonInvalidURL, "%3F"},
+		{"@, / and ? in the password", "postgresql://u:a@hunter22/b?c@h/d", errclass.ReasonInvalidURL, "ambiguous"},
+		{"# in the password", "postgresql://u:hunter22#x@h/d", errclass.ReasonInvalidURL, "%23"},
+		{"password as port", "postgresql://u:hunter22/d", errclass.ReasonInvalidURL, "names no user"},
+		{"password as port with user option", "postgresql://u:hunter22/d?user=u", errclass.ReasonInvalidURL,
 			"port is not a number"},
-		{"port out of range", "postgresql://u:hunter22@h:65536/d", ReasonInvalidURL, "1 to 65535"},
-		{"port 0", "postgresql://u:hunter22@h:0/d", ReasonInvalidURL, "1 to 65535"},
-		{"more ports than hosts", "postgresql://u@h?port=1,2", ReasonInvalidURL, "1 hosts but 2 ports"},
-		{"no host", "postgresql:///d?user=u", ReasonInvalidURL, "names no host"},
-		{"empty host in a list", "postgresql://u:hunter22@a,,b/d", ReasonInvalidURL, "names no host"},
-		{"no user", "postgresql://:hunter22@h/d", ReasonInvalidURL, "names no user"},
-		{"malformed IPv6 address", "postgresql://u:hunter22@[::1/d", ReasonInvalidURL, "IPv6"},
-		{"text after an IPv6 address", "postgresql://u:hunter22@[::1]x/d", ReasonInvalidURL, "IPv6"},
-		{"NUL", "postgresql://u:hunter22%00@h/d", ReasonInvalidURL, "NUL"},
-		{"misspelled option", "postgresql://u:p@h/d?ssl_mode=hunter22", ReasonInvalidURL, "option ssl_mode"},
-		{"password that spills into the query", "postgresql://u@h/d?password=a&secret=b", ReasonInvalidURL, "an unknown option"},
-		{"unresolved variable", "postgresql://u:%env(PASSWORD)%@h/d", ReasonInvalidURL, "only Symfony can resolve"},
-		{"invalid sslmode", "postgresql://u:p@h/d?sslmode=hunter22", ReasonInvalidURL,
+		{"port out of range", "postgresql://u:hunter22@h:65536/d", errclass.ReasonInvalidURL, "1 to 65535"},
+		{"port 0", "postgresql://u:hunter22@h:0/d", errclass.ReasonInvalidURL, "1 to 65535"},
+		{"more ports than hosts", "postgresql://u@h?port=1,2", errclass.ReasonInvalidURL, "1 hosts but 2 ports"},
+		{"no host", "postgresql:///d?user=u", errclass.ReasonInvalidURL, "names no host"},
+		{"empty host in a list", "postgresql://u:hunter22@a,,b/d", errclass.ReasonInvalidURL, "names no host"},
+		{"no user", "postgresql://:hunter22@h/d", errclass.ReasonInvalidURL, "names no user"},
+		{"malformed IPv6 address", "postgresql://u:hunter22@[::1/d", errclass.ReasonInvalidURL, "IPv6"},
+		{"text after an IPv6 address", "postgresql://u:hunter22@[::1]x/d", errclass.ReasonInvalidURL, "IPv6"},
+		{"NUL", "postgresql://u:hunter22%00@h/d", errclass.ReasonInvalidURL, "NUL"},
+		{"misspelled option", "postgresql://u:p@h/d?ssl_mode=hunter22", errclass.ReasonInvalidURL, "option ssl_mode"},
+		{"password that spills into the query", "postgresql://u@h/d?password=a&secret=b", errclass.ReasonInvalidURL, "an unknown option"},
+		{"unresolved variable", "postgresql://u:%env(PASSWORD)%@h/d", errclass.ReasonInvalidURL, "only Symfony can resolve"},
+		{"invalid sslmode", "postgresql://u:p@h/d?sslmode=hunter22", errclass.ReasonInvalidURL,
 			"sslmode must be one of disable, allow"},
-		{"invalid connect_timeout", "postgresql://u:p@h/d?connect_timeout=hunter22", ReasonInvalidURL, "connect_timeout"},
-		{"missing CA file", "postgresql://u:p@h/d?sslmode=verify-full&sslrootcert=/hunter22", ReasonInvalidURL,
+		{"invalid connect_timeout", "postgresql://u:p@h/d?connect_timeout=hunter22", errclass.ReasonInvalidURL, "connect_timeout"},
+		{"missing CA file", "postgresql://u:p@h/d?sslmode=verify-full&sslrootcert=/hunter22", errclass.ReasonInvalidURL,
 			"sslrootcert"},
-		{"passfile", "postgresql://u@h/d?passfile=/hunter22", ReasonInvalidURL, "passfile is not supported"},
-		{"service file", "postgresql://u@h?service=hunter22", ReasonInvalidURL, "service is not supported"},
-		{"revocation list", "postgresql://u@h/d?sslcrl=/hunter22", ReasonInvalidURL, "sslcrl is not supported"},
+		{"passfile", "postgresql://u@h/d?passfile=/hunter22", errclass.ReasonInvalidURL, "passfile is not supported"},
+		{"service file", "postgresql://u@h?service=hunter22", errclass.ReasonInvalidURL, "service is not supported"},
+		{"revocation list", "postgresql://u@h/d?sslcrl=/hunter22", errclass.ReasonInvalidURL, "sslcrl is not supported"},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			c, err := Parse(test.raw)
-			var refused *Failure
+			var refused *errclass.Failure
 			if !errors.As(err, &refused) {
 				t.Fatalf("got %v, %v", c, err)
 			}
@@ -173,14 +172,6 @@ func TestFingerprint_CoversAllSettings(t *testing.T) {
 	}
 	same := must.Get(Parse("pgsql://u:p@h:5432/d?charset=utf8")).Or(t)
 	must.Equal(t, seen[same.Fingerprint()], "postgresql://u:p@h/d", "an equivalent URL")
-}
-
-func TestParseCABundle_SharesEqualBundles(t *testing.T) {
-	pem := certificates.New(t).PEM
-	first := ParseCABundle(pem)
-	if second := ParseCABundle(slices.Clone(pem)); first == nil || first != second {
-		t.Errorf("%p and %p", first, second)
-	}
 }
 
 // FuzzParse checks that Parse never panics, never reveals the password, and decodes a correctly

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/test/support/connect"
 	"github.com/messaginginbox/operator/test/support/must"
@@ -61,13 +62,13 @@ func TestConnect_ThroughPgBouncer(t *testing.T) {
 		c      *postgres.Config
 		reason string
 	}{
-		"wrong password":   {through("wrong", direct.Database()), postgres.ReasonAuthenticationFailed},
-		"unknown database": {through(s.Password(), "no_such"), postgres.ReasonDatabaseNotFound},
+		"wrong password":   {through("wrong", direct.Database()), errclass.ReasonAuthenticationFailed},
+		"unknown database": {through(s.Password(), "no_such"), errclass.ReasonDatabaseNotFound},
 		"rejected option": {connect.Config(t,
 			fmt.Sprintf("postgresql://postgres:%s@%s/postgres?options=-cgeqo%%3Doff&sslmode=disable", s.Password(),
-				address)), postgres.ReasonInvalidURL},
+				address)), errclass.ReasonInvalidURL},
 		"unsupported TLS": {connect.Config(t, fmt.Sprintf("postgresql://postgres:%s@%s/postgres?sslmode=require",
-			s.Password(), address)), postgres.ReasonTLSFailed},
+			s.Password(), address)), errclass.ReasonTLSFailed},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if f := connectFailure(t, test.c); f.Reason != test.reason {

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/test/support/async"
 	"github.com/messaginginbox/operator/test/support/connect"
@@ -57,7 +58,7 @@ func countingHost(t *testing.T) (string, *atomic.Int64) {
 func assertTimeout(t *testing.T, err error, address string) {
 	t.Helper()
 	f := postgres.Classify(err)
-	if f.Class != postgres.Transient || f.Reason != postgres.ReasonUnreachable ||
+	if f.Class != errclass.Transient || f.Reason != errclass.ReasonUnreachable ||
 		!strings.HasPrefix(f.Message, address) || !strings.Contains(f.Message, ": no answer in time: ") {
 		t.Errorf("got %s, %s: %s", f.Class, f.Reason, f.Message)
 	}
@@ -115,7 +116,7 @@ func TestGet_DoesNotCacheFastFailure(t *testing.T) {
 	role := pgtest.NewRole(t, url)
 	p := newPools(t, postgres.PoolOptions{Clock: new(manualClock).now})
 	c := connect.Config(t, pgtest.As(t, url, role.Name, "p"))
-	if _, err := p.Get(t.Context(), "a", c); postgres.Classify(err).Reason != postgres.ReasonAuthenticationFailed {
+	if _, err := p.Get(t.Context(), "a", c); postgres.Classify(err).Reason != errclass.ReasonAuthenticationFailed {
 		t.Errorf("got %v", err)
 	}
 	pgtest.ExecuteAt(t, url, role.In("ALTER ROLE {role} PASSWORD 'p'"))
@@ -230,7 +231,7 @@ func TestGet_RecoversAfterBackoff(t *testing.T) {
 	must.Succeed(t, s.Pause())
 	t.Cleanup(func() { _ = s.Resume() })
 	_, err := p.Get(t.Context(), "a", c)
-	if postgres.Classify(err).Reason != postgres.ReasonUnreachable {
+	if postgres.Classify(err).Reason != errclass.ReasonUnreachable {
 		t.Fatalf("got %v", err)
 	}
 	notified := startWatch(t, p)
@@ -296,14 +297,14 @@ func TestGet_CachesSlowFailure(t *testing.T) {
 	}
 	must.Equal(t, <-notified, "a", "notified")
 	for range 2 {
-		if _, err := p.Get(t.Context(), "a", config); postgres.Classify(err).Reason != postgres.ReasonAuthenticationFailed {
+		if _, err := p.Get(t.Context(), "a", config); postgres.Classify(err).Reason != errclass.ReasonAuthenticationFailed {
 			t.Errorf("after the attempt: %v", err)
 		}
 	}
 	must.Equal(t, p.RetryAfter(config), 15*time.Second, "RetryAfter after the dial")
 	must.Equal(t, logins.Load(), 1, "logins")
 	clock.advance(15 * time.Second)
-	if _, err := p.Get(t.Context(), "a", config); postgres.Classify(err).Reason != postgres.ReasonAuthenticationFailed {
+	if _, err := p.Get(t.Context(), "a", config); postgres.Classify(err).Reason != errclass.ReasonAuthenticationFailed {
 		t.Errorf("during the second attempt: %v", err)
 	}
 	wait.Until(t, "the end of the second attempt", func() bool { return p.RetryAfter(config) == 30*time.Second })

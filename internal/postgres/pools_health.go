@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5/pgxpool"
+
+	"github.com/messaginginbox/operator/internal/errclass"
 )
 
 // Watch pings every idle pool once per interval until ctx ends. If a server or database has more
@@ -77,7 +79,7 @@ func (p *Pools) checkHealth(ctx context.Context, t *target, pool *pgxpool.Pool, 
 		t.addActive(-1)
 		p.wakeQueueLocked(t.server)
 	}
-	if t.pool == nil || ctx.Err() != nil || Classify(err).Reason == ReasonTooManyConnections {
+	if t.pool == nil || ctx.Err() != nil || Classify(err).Reason == errclass.ReasonTooManyConnections {
 		return // already reported, or inconclusive
 	}
 	if unhealthy := err != nil; unhealthy != t.unhealthy {

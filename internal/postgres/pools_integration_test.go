@@ -12,6 +12,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgxpool"
 
+	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/test/support/connect"
 	"github.com/messaginginbox/operator/test/support/must"
@@ -70,7 +71,7 @@ func TestGet_ReplacesPoolOnceNewPasswordWorks(t *testing.T) {
 	// The Secret has the new password, the database does not yet.
 	rotated := connect.Config(t, pgtest.As(t, url, role.Name, "new"))
 	pool, err := p.Get(t.Context(), "a", rotated)
-	if f := postgres.Classify(err); pool != nil || f.Reason != postgres.ReasonAuthenticationFailed {
+	if f := postgres.Classify(err); pool != nil || f.Reason != errclass.ReasonAuthenticationFailed {
 		t.Fatalf("got %v, %+v", pool, f)
 	}
 	if p.Len() != 1 || isClosed(t, before) {
@@ -96,7 +97,7 @@ func TestPools_DetectChangedPassword(t *testing.T) {
 	pool := mustGet(t, newPools(t, postgres.PoolOptions{IdleTimeout: 100 * time.Millisecond}), "a", connect.Config(t, role.URL))
 	pgtest.ExecuteAt(t, url, role.In("ALTER ROLE {role} PASSWORD 'new'"))
 	wait.Until(t, "the pool reports an authentication failure", func() bool {
-		return postgres.Classify(pool.Ping(t.Context())).Reason == postgres.ReasonAuthenticationFailed
+		return postgres.Classify(pool.Ping(t.Context())).Reason == errclass.ReasonAuthenticationFailed
 	})
 }
 
@@ -121,7 +122,7 @@ func TestClassify_TerminatedSession(t *testing.T) {
 	}
 	for range 2 { // first the server's FATAL error, then the closed connection
 		_, err := conn.Exec(t.Context(), "SELECT 1")
-		if f := postgres.Classify(err); f.Class != postgres.Transient || f.Reason != postgres.ReasonUnreachable {
+		if f := postgres.Classify(err); f.Class != errclass.Transient || f.Reason != errclass.ReasonUnreachable {
 			t.Errorf("got %+v", f)
 		}
 	}
@@ -164,7 +165,7 @@ func TestGet_IsolatesUnresponsiveHost(t *testing.T) {
 	start := time.Now()
 	mustGet(t, p, "fast", connect.Config(t, pgtest.Shared(t).NewDatabase(t)))
 	cancel()
-	if f := postgres.Classify(<-ended); f.Class != postgres.Transient {
+	if f := postgres.Classify(<-ended); f.Class != errclass.Transient {
 		t.Errorf("got %+v", f)
 	}
 	if took := time.Since(start); took > timeout/2 {
@@ -191,7 +192,7 @@ func TestGet_ConcurrentOwners(t *testing.T) {
 				// Another goroutine may switch this owner's target and close the pool, which is a
 				// transient error.
 				if _, err := postgres.ReadFacts(t.Context(), pool); err != nil &&
-					postgres.Classify(err).Class != postgres.Transient {
+					postgres.Classify(err).Class != errclass.Transient {
 					t.Error(err)
 				}
 				p.CloseIdle()

@@ -6,6 +6,8 @@ import (
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
+
+	"github.com/messaginginbox/operator/internal/errclass"
 )
 
 // maxConnLifetime bounds how long an open session can hide a change that new sessions already see,
@@ -127,5 +129,5 @@ func (poolHooks) TraceQueryEnd(context.Context, *pgx.Conn, pgx.TraceQueryEndData
 
 // isUnresponsive reports whether err is a timeout, and no other host of the URL gave a specific error.
 func isUnresponsive(err error) bool {
-	return timedOut(err) && classify(err).Reason == ReasonUnreachable
+	return timedOut(err) && classify(err).Reason == errclass.ReasonUnreachable
 }

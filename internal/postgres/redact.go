@@ -9,7 +9,9 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgproto3"
 
+	"github.com/messaginginbox/operator/internal/display"
 	"github.com/messaginginbox/operator/internal/egress"
+	"github.com/messaginginbox/operator/internal/errclass"
 )
 
 // maxIdentifier is the maximum length of a PostgreSQL identifier, in bytes.
@@ -58,7 +60,7 @@ func redactErrorResponse(body []byte, loggedIn bool) ([]byte, error) {
 func redactError(e *pgconn.PgError, loggedIn bool) *pgconn.PgError {
 	clean := &pgconn.PgError{Message: knownPhrases(e)}
 	if loggedIn && showsMessage(e.Code) {
-		clean.Message = egress.Printable(e.Message)
+		clean.Message = display.Printable(e.Message)
 	}
 	if isState(e.Code) {
 		clean.Code = e.Code
@@ -69,7 +71,7 @@ func redactError(e *pgconn.PgError, loggedIn bool) *pgconn.PgError {
 		}
 	}
 	if loggedIn && len(e.ConstraintName) <= maxIdentifier {
-		clean.ConstraintName = egress.Printable(e.ConstraintName) // catalog names are not secret
+		clean.ConstraintName = display.Printable(e.ConstraintName) // catalog names are not secret
 	}
 	if e.Routine == rlsRoutine {
 		clean.Routine = rlsRoutine
@@ -107,7 +109,7 @@ func isState(code string) bool {
 
 // classifyLogin classifies a connection error. It omits the server's message, which could echo the
 // credentials.
-func classifyLogin(err error) Failure {
+func classifyLogin(err error) errclass.Failure {
 	var server *pgconn.PgError
 	failure := classify(err)
 	switch {

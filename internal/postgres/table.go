@@ -9,6 +9,8 @@ import (
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/messaginginbox/operator/internal/errclass"
 )
 
 // relation is the catalog entry that a name resolves to.
@@ -83,24 +85,24 @@ func resolve(ctx context.Context, tx pgx.Tx, name pgx.Identifier) (r relation, e
 func (r relation) validate(qualified string, mustBeUnique bool) error {
 	switch {
 	case r.kind != "r" && r.kind != "p":
-		return &Failure{WaitingOnUser, ReasonSchemaMismatch,
+		return new(waitingOnUser(errclass.ReasonSchemaMismatch,
 			fmt.Sprintf("%s is %s, which may not show all rows: name the table behind it, with its schema", qualified,
-				cmp.Or(otherKinds[r.kind], "not a table"))}
+				cmp.Or(otherKinds[r.kind], "not a table"))))
 	case r.partition:
-		return &Failure{WaitingOnUser, ReasonSchemaMismatch,
-			qualified + " is one partition, which does not have all rows: name the partitioned table, with its schema"}
+		return new(waitingOnUser(errclass.ReasonSchemaMismatch,
+			qualified+" is one partition, which does not have all rows: name the partitioned table, with its schema"))
 	case r.temporary:
-		return &Failure{WaitingOnUser, ReasonSchemaMismatch,
-			qualified + " is a temporary table of this session: name the real one, with its schema"}
+		return new(waitingOnUser(errclass.ReasonSchemaMismatch,
+			qualified+" is a temporary table of this session: name the real one, with its schema"))
 	case mustBeUnique && len(r.others) > 0:
-		return &Failure{WaitingOnUser, ReasonAmbiguousTable,
+		return new(waitingOnUser(errclass.ReasonAmbiguousTable,
 			fmt.Sprintf("the name resolves to %s here, but the schemas %s also have a table with this name, "+
 				"and the application may use one of those: name the table with its schema",
-				qualified, strings.Join(r.others, ", "))}
+				qualified, strings.Join(r.others, ", "))))
 	case r.hidden:
-		return &Failure{WaitingOnUser, ReasonRowLevelSecurity,
+		return new(waitingOnUser(errclass.ReasonRowLevelSecurity,
 			fmt.Sprintf("row-level security of %s applies to the role %s, so the role may not see every row: %s",
-				qualified, r.role, RowSecurityAdvice(r.role, qualified, r.owner))}
+				qualified, r.role, RowSecurityAdvice(r.role, qualified, r.owner))))
 	}
 	return nil
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/test/support/connect"
 	"github.com/messaginginbox/operator/test/support/must"
@@ -44,26 +45,26 @@ func TestHoldTable_AcceptsOnlyCompleteTables(t *testing.T) {
 			table: []string{"queue"}, held: `"public"."queue"`},
 		"one partition": {setUp: []string{`CREATE TABLE all_of_it (id bigint) PARTITION BY LIST (id)`,
 			`CREATE TABLE queue PARTITION OF all_of_it DEFAULT`},
-			table: []string{"queue"}, reason: postgres.ReasonSchemaMismatch,
+			table: []string{"queue"}, reason: errclass.ReasonSchemaMismatch,
 			wantText: []string{"one partition", "name the partitioned table"}},
 		"view": {setUp: []string{`CREATE TABLE behind (id bigint)`,
 			`CREATE VIEW queue AS SELECT * FROM behind WHERE id < 100`}, table: []string{"queue"},
-			reason:   postgres.ReasonSchemaMismatch,
+			reason:   errclass.ReasonSchemaMismatch,
 			wantText: []string{`"public"."queue" is a view`, "name the table behind it"}},
 		"materialized view": {setUp: []string{`CREATE MATERIALIZED VIEW queue AS SELECT 1 AS id`},
-			table: []string{"queue"}, reason: postgres.ReasonSchemaMismatch, wantText: []string{"a materialized view"}},
+			table: []string{"queue"}, reason: errclass.ReasonSchemaMismatch, wantText: []string{"a materialized view"}},
 		"foreign table": {setUp: []string{`CREATE FOREIGN DATA WRAPPER nowhere`,
 			`CREATE SERVER elsewhere FOREIGN DATA WRAPPER nowhere`,
 			`CREATE FOREIGN TABLE queue (id bigint) SERVER elsewhere`}, table: []string{"queue"},
-			reason: postgres.ReasonSchemaMismatch, wantText: []string{"a foreign table"}},
+			reason: errclass.ReasonSchemaMismatch, wantText: []string{"a foreign table"}},
 		"duplicate name": {setUp: []string{plain, `CREATE SCHEMA shop`,
-			`CREATE TABLE shop.queue (id bigint)`}, table: []string{"queue"}, reason: postgres.ReasonAmbiguousTable,
+			`CREATE TABLE shop.queue (id bigint)`}, table: []string{"queue"}, reason: errclass.ReasonAmbiguousTable,
 			wantText: []string{`the name resolves to "public"."queue"`, "schemas shop", "name the table with its schema"}},
 		"qualified duplicate name": {setUp: []string{plain, `CREATE SCHEMA shop`,
 			`CREATE TABLE shop.queue (id bigint)`}, table: []string{"shop", "queue"}, held: `"shop"."queue"`},
 		"view shadows table": {setUp: []string{`CREATE SCHEMA shop`, `CREATE TABLE shop.queue (id bigint)`,
 			`CREATE VIEW queue AS SELECT * FROM shop.queue WHERE id < 100`}, table: []string{"queue"},
-			reason: postgres.ReasonSchemaMismatch, wantText: []string{"a view"}},
+			reason: errclass.ReasonSchemaMismatch, wantText: []string{"a view"}},
 		"name that needs quoting": {setUp: []string{`CREATE TABLE "my ""queue.""" (id bigint)`},
 			table: []string{`my "queue."`}, held: `"public"."my ""queue."""`},
 	} {
@@ -91,7 +92,7 @@ func TestHoldTable_AcceptsOnlyCompleteTables(t *testing.T) {
 		t.Parallel()
 		conn := connect.Open(t, pgtest.Shared(t).NewDatabase(t))
 		pgtest.Execute(t, conn, plain, `CREATE TEMPORARY TABLE queue (id bigint)`)
-		if _, err := holdTable(t, conn, "queue"); postgres.Classify(err).Reason != postgres.ReasonSchemaMismatch {
+		if _, err := holdTable(t, conn, "queue"); postgres.Classify(err).Reason != errclass.ReasonSchemaMismatch {
 			t.Errorf("error %v, want a refusal of the temporary table", err)
 		}
 	})
@@ -108,7 +109,7 @@ func TestHoldTable_BlocksRename(t *testing.T) {
 			return err
 		}
 		_, err := other.Exec(t.Context(), `ALTER TABLE queue RENAME TO former`)
-		must.Equal(t, postgres.Classify(err).Reason, postgres.ReasonLockTimeout, "renaming the held table:", err)
+		must.Equal(t, postgres.Classify(err).Reason, errclass.ReasonLockTimeout, "renaming the held table:", err)
 		return nil
 	})
 	if err != nil {
@@ -159,11 +160,11 @@ func TestHoldTable_RejectsRowLevelSecurity(t *testing.T) {
 // assertRowSecurityErrors checks that both HoldTable and a plain query failed because of row-level security.
 func assertRowSecurityErrors(t *testing.T, refused error, advice string, queryErr error) {
 	t.Helper()
-	if failure := postgres.Classify(refused); failure.Reason != postgres.ReasonRowLevelSecurity ||
+	if failure := postgres.Classify(refused); failure.Reason != errclass.ReasonRowLevelSecurity ||
 		!strings.Contains(failure.Message, advice) {
-		t.Errorf("%+v, want the reason %s and %q", failure, postgres.ReasonRowLevelSecurity, advice)
+		t.Errorf("%+v, want the reason %s and %q", failure, errclass.ReasonRowLevelSecurity, advice)
 	}
-	if !postgres.HidesRows(queryErr) || postgres.Classify(queryErr).Reason != postgres.ReasonRowLevelSecurity {
+	if !postgres.HidesRows(queryErr) || postgres.Classify(queryErr).Reason != errclass.ReasonRowLevelSecurity {
 		t.Errorf("a plain query returned %v, want a row-level security error", queryErr)
 	}
 }

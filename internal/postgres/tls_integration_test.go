@@ -7,7 +7,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/internal/postgres"
+	"github.com/messaginginbox/operator/internal/tlscert"
 	"github.com/messaginginbox/operator/test/support/certificates"
 	"github.com/messaginginbox/operator/test/support/connect"
 	"github.com/messaginginbox/operator/test/support/must"
@@ -24,7 +26,7 @@ func TestConnect_ClientCertificate(t *testing.T) {
 	bare := "postgresql://app@" + address
 	withCertificate := func(t *testing.T, rawURL string, ca []byte, issued certificates.Certificate) *postgres.Config {
 		t.Helper()
-		certificate := must.Get(postgres.ParseClientCertificate(issued.Certificate, issued.Key, time.Now())).Or(t)
+		certificate := must.Get(tlscert.ParseClientCertificate(issued.Certificate, issued.Key, time.Now())).Or(t)
 		return tlsConfig(t, rawURL, ca, certificate)
 	}
 	own := must.Get(clients.IssueClient("app")).Or(t)
@@ -47,22 +49,22 @@ func TestConnect_ClientCertificate(t *testing.T) {
 		wantText string
 	}{
 		"no certificate": {connect.Config(t, bare+"?sslmode=require"),
-			postgres.ReasonAuthenticationFailed, "clientCertificateSecretRef"},
+			errclass.ReasonAuthenticationFailed, "clientCertificateSecretRef"},
 		"certificate from another CA": {withCertificate(t, bare, nil, must.Get(otherCA.IssueClient("app")).Or(t)),
-			postgres.ReasonTLSFailed, "refuses the client certificate"},
+			errclass.ReasonTLSFailed, "refuses the client certificate"},
 		"certificate for another role": {withCertificate(t, bare, nil, must.Get(clients.IssueClient("other")).Or(t)),
-			postgres.ReasonAuthenticationFailed, "certificate"},
-		"untrusted server": {withCertificate(t, bare, otherCA.PEM, own), postgres.ReasonTLSFailed,
+			errclass.ReasonAuthenticationFailed, "certificate"},
+		"untrusted server": {withCertificate(t, bare, otherCA.PEM, own), errclass.ReasonTLSFailed,
 			"an untrusted CA"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			var f postgres.Failure
+			var f errclass.Failure
 			// Retry, because the connection reset can overtake the server's TLS alert.
 			wait.Until(t, "the server's answer arrives", func() bool {
 				f = connectFailure(t, test.config)
-				return f.Reason != postgres.ReasonUnreachable
+				return f.Reason != errclass.ReasonUnreachable
 			})
-			if f.Class != postgres.WaitingOnUser || f.Reason != test.reason ||
+			if f.Class != errclass.WaitingOnUser || f.Reason != test.reason ||
 				!strings.Contains(f.Message, test.wantText) {
 				t.Errorf("got %s, %s: %s", f.Class, f.Reason, f.Message)
 			}

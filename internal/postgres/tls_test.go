@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/messaginginbox/operator/internal/tlscert"
 	"github.com/messaginginbox/operator/test/support/certificates"
 	"github.com/messaginginbox/operator/test/support/must"
 )
@@ -21,18 +22,18 @@ func TestParseClientCertificate_RejectsInvalidInput(t *testing.T) {
 		"missing key":         {own.Certificate, nil},
 		"swapped":             {own.Key, own.Certificate},
 	} {
-		_, err := ParseClientCertificate(pair[0], pair[1], time.Now())
+		_, err := tlscert.ParseClientCertificate(pair[0], pair[1], time.Now())
 		must.Fail(t, err, "cannot be loaded")
 		must.Equal(t, strings.Contains(err.Error(), "hunter2"), false, name, "quotes its input")
 	}
-	must.Get(ParseClientCertificate(own.Certificate, own.Key, time.Now().AddDate(20, 0, 0))).Fails(t, "has expired")
+	must.Get(tlscert.ParseClientCertificate(own.Certificate, own.Key, time.Now().AddDate(20, 0, 0))).Fails(t, "has expired")
 }
 
 func TestNewConfig_CertificatesRequireTLS(t *testing.T) {
 	issued := must.Get(certificates.New(t).IssueClient("app")).Or(t)
-	client := must.Get(ParseClientCertificate(issued.Certificate, issued.Key, time.Now())).Or(t)
+	client := must.Get(tlscert.ParseClientCertificate(issued.Certificate, issued.Key, time.Now())).Or(t)
 	must.Equal(t, fmt.Sprintf("%+v", client), "a client certificate")
-	for _, options := range []Options{{Client: client}, {CA: ParseCABundle(issued.CA)}} {
+	for _, options := range []Options{{Client: client}, {CA: tlscert.ParseCABundle(issued.CA)}} {
 		for _, mode := range []string{"", "allow", "prefer", "require", "verify-full"} {
 			settings := must.Get(ParseURL("postgresql://app@db/shop?sslmode=" + mode)).Or(t)
 			config := must.Get(NewConfig(settings, options)).Or(t)

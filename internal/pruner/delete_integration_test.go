@@ -12,7 +12,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/messaginginbox/operator/internal/dbschema"
-	"github.com/messaginginbox/operator/internal/postgres"
+	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/test/support/async"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
@@ -123,7 +123,7 @@ func TestPrune_FailsWhenRowLevelSecurityIsEnabled(t *testing.T) {
 			i.exec(`ALTER TABLE messenger_inbox ENABLE ROW LEVEL SECURITY`)
 		}
 	})
-	if err == nil || report.Result != ResultFailed || report.Reason != postgres.ReasonRowLevelSecurity {
+	if err == nil || report.Result != ResultFailed || report.Reason != errclass.ReasonRowLevelSecurity {
 		t.Errorf("%s/%s: %s (%v), want a failure for row-level security", report.Result, report.Reason, report.Message, err)
 	}
 	if left := i.count(); left != 3000-report.RowsDeleted || report.RowsDeleted < 200 {

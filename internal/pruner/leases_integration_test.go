@@ -9,6 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/messaginginbox/operator/internal/inbox/leasetable"
+
 	"github.com/jackc/pgx/v5"
 
 	"github.com/messaginginbox/operator/internal/dbschema"
@@ -19,9 +21,9 @@ import (
 // Lease ids of two resources.
 const blue, green = "3f2a91bc07", "a1b2c3d4e5"
 
-func (i *inbox) leases() lease.Table {
+func (i *inbox) leases() leasetable.Table {
 	i.t.Helper()
-	return lease.NewTable(i.contract, must.Get(dbschema.Inspect(i.t.Context(), i.conn, i.contract)).Or(i.t))
+	return leasetable.New(i.contract, must.Get(dbschema.Inspect(i.t.Context(), i.conn, i.contract)).Or(i.t))
 }
 
 // publish writes a lease without scanned queues, as a manager does.

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/messaginginbox/operator/internal/postgres"
+	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
 )
@@ -52,7 +52,7 @@ func TestPrune_WaitsForLaggingReplica(t *testing.T) {
 
 	i.url = i.as("GRANT SELECT, DELETE ON messenger_inbox TO {role}").URL
 	r = i.prune(o)
-	i.expect(r, ResultRefused, postgres.ReasonPermissionDenied, 0)
+	i.expect(r, ResultRefused, errclass.ReasonPermissionDenied, 0)
 	must.Contain(t, r.Message, "pg_monitor")
 }
 

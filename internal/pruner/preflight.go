@@ -8,6 +8,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/messaginginbox/operator/internal/dbschema"
+	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/internal/postgres"
 )
 
@@ -62,7 +63,7 @@ func checkDatabase(ctx context.Context, conn pgx.Tx, o Options) (table, error) {
 		return t, requirePrivileges(ctx, conn, o, "SELECT")
 	}
 	if err = requirePrivileges(ctx, conn, o, dbschema.RenewalPrivileges()...); err != nil {
-		if refused.reason == postgres.ReasonPermissionDenied {
+		if refused.reason == errclass.ReasonPermissionDenied {
 			err = refused // It lists all missing privileges, so that one GRANT fixes them.
 		}
 		return t, err
@@ -96,7 +97,7 @@ func requirePrivileges(ctx context.Context, conn pgx.Tx, o Options, privileges .
 	if err == nil {
 		return nil
 	}
-	if failure := dbschema.Classify(err); failure.Reason == postgres.ReasonPermissionDenied {
+	if failure := dbschema.Classify(err); failure.Reason == errclass.ReasonPermissionDenied {
 		return &refusal{reason: failure.Reason, message: failure.Message}
 	}
 	return err
@@ -110,7 +111,7 @@ func checkReplicasVisible(ctx context.Context, conn postgres.Querier, user strin
 		return fmt.Errorf("list the replicas: %w", err)
 	}
 	if hidden > 0 {
-		return refuse(postgres.ReasonPermissionDenied,
+		return refuse(errclass.ReasonPermissionDenied,
 			"the role %s cannot see the lag of %d replicas, which maxReplicaLag requires. Grant it pg_monitor",
 			user, hidden)
 	}

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/messaginginbox/operator/internal/dbschema"
-	"github.com/messaginginbox/operator/internal/postgres"
+	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
 )
@@ -106,7 +106,7 @@ func TestPrune_NamesMissingPrivilege(t *testing.T) {
 	i := newInbox(t)
 	i.url = i.as("GRANT SELECT ON messenger_inbox TO {role}").URL
 	r := i.prune(i.options())
-	i.expect(r, ResultRefused, postgres.ReasonPermissionDenied, 0)
+	i.expect(r, ResultRefused, errclass.ReasonPermissionDenied, 0)
 	if !strings.Contains(r.Message, "lacks DELETE on") ||
 		!strings.Contains(r.Message, `GRANT DELETE ON "public"."messenger_inbox" TO "r_`) {
 		t.Errorf("message: %s", r.Message)
@@ -120,12 +120,12 @@ func TestPrune_RefusesReadOnlyServer(t *testing.T) {
 		replica := pgtest.Shared(t).RunReplica(t, pgtest.Options{})
 		conn := i.connect(replica.URL(i.conn.Config().Database))
 		r := must.Get(Prune(context.Background(), conn, i.options(), nil)).Or(t)
-		i.expect(r, ResultRefused, postgres.ReasonReadOnly, 0)
+		i.expect(r, ResultRefused, errclass.ReasonReadOnly, 0)
 		must.Contain(t, r.Message, "replica")
 	})
 	t.Run("a role that is read-only by default", func(*testing.T) {
 		i.url = i.as("GRANT SELECT, DELETE ON messenger_inbox TO {role}", "ALTER ROLE {role} SET default_transaction_read_only = on").URL
-		i.expect(i.prune(i.options()), ResultRefused, postgres.ReasonReadOnly, 0)
+		i.expect(i.prune(i.options()), ResultRefused, errclass.ReasonReadOnly, 0)
 	})
 }
 
@@ -154,7 +154,7 @@ func TestPrune_RefusesRowLevelSecurity(t *testing.T) {
 				i.expect(report, ResultDone, ReasonCompleted, 3000)
 				return
 			}
-			i.expect(report, ResultRefused, postgres.ReasonRowLevelSecurity, 0)
+			i.expect(report, ResultRefused, errclass.ReasonRowLevelSecurity, 0)
 			must.Contain(t, report.Message, test.advice)
 			if left := i.count(); left != 3000 {
 				t.Errorf("%d records are left, want all 3000", left)

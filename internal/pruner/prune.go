@@ -8,7 +8,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/messaginginbox/operator/internal/plural"
+	"github.com/messaginginbox/operator/internal/display"
 	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/telemetry/tracing"
 )
@@ -197,7 +197,7 @@ func (r *run) complete(ctx context.Context, err error) (Report, error) {
 		report.Reason = failure.Reason
 		report.note("%s", failure.Message)
 	}
-	report.note("deleted %s before the failure", plural.Count(report.RowsDeleted, "record"))
+	report.note("deleted %s before the failure", display.Count(report.RowsDeleted, "record"))
 	if report.OutcomeUnknown {
 		report.note("it is not known whether the last batch was committed; it contained only expired records")
 	}

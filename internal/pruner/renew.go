@@ -7,11 +7,12 @@ import (
 	"strings"
 	"time"
 
+	"github.com/messaginginbox/operator/internal/inbox/leasetable"
+
 	"github.com/jackc/pgx/v5/pgtype"
 
 	"github.com/messaginginbox/operator/internal/broker/queuescan"
-	"github.com/messaginginbox/operator/internal/inbox/lease"
-	"github.com/messaginginbox/operator/internal/plural"
+	"github.com/messaginginbox/operator/internal/display"
 	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
@@ -59,17 +60,17 @@ const UnreadableAdvice = "If that is a work queue, set observe.queue on each fai
 // unique key. The operands are a transport condition and the type of an id.
 const staleSQL = `%s AND {id} = ANY ($1::text[]::%s[]) AND {time} + interval '0' < $2`
 
-// everyTransportSQL is equivalent to lease.IsRecord, but lets PostgreSQL search a unique key that
+// everyTransportSQL is equivalent to leasetable.IsRecord, but lets PostgreSQL search a unique key that
 // starts with the transport.
 const everyTransportSQL = `{transport} = ANY (ARRAY(` + withTransportsSQL + `
-	SELECT {transport} FROM transports WHERE ` + lease.IsRecord + `))`
+	SELECT {transport} FROM transports WHERE ` + leasetable.IsRecord + `))`
 
 // renewalSQL completes a statement that contains staleSQL. It matches the records of all transports,
 // because Symfony's garbage collection also deletes those that the spec does not declare.
 func (t table) renewalSQL(statement string) string {
 	transports := everyTransportSQL
 	if t.keyStartsWithID {
-		transports = lease.IsRecord
+		transports = leasetable.IsRecord
 	}
 	return t.sql(fmt.Sprintf(statement, transports, t.idType))
 }
@@ -150,16 +151,16 @@ func (r *run) renew(ctx context.Context) error {
 	}
 
 	if (report.Problem == "" || report.Unreadable > 0) && !r.options.DryRun {
-		if err = n.advanceLease(ctx, sources); errors.Is(err, lease.ErrSwallowed) {
+		if err = n.advanceLease(ctx, sources); errors.Is(err, leasetable.ErrSwallowed) {
 			report.Problem, report.Unreadable, report.FirstUnreadable = err.Error(), 0, ""
 		} else if err != nil {
 			return fmt.Errorf("store the safe cutoff in %s: %w", r.table.name, err)
 		}
 	}
 	if r.options.DryRun {
-		r.report.note("would renew %s", plural.Count(report.RecordsRenewed, "record"))
+		r.report.note("would renew %s", display.Count(report.RecordsRenewed, "record"))
 	} else {
-		r.report.note("renewed %s", plural.Count(report.RecordsRenewed, "record"))
+		r.report.note("renewed %s", display.Count(report.RecordsRenewed, "record"))
 	}
 	return nil
 }
@@ -279,10 +280,10 @@ func (n *renewer) problem(scanErr error) string {
 		return scanErr.Error()
 	case n.stale > 0:
 		return fmt.Sprintf("%s of %s may be locked, or a trigger discards the UPDATE. "+
-			"Check the table's triggers if this persists", plural.Count(n.stale, "record"), n.table.name)
+			"Check the table's triggers if this persists", display.Count(n.stale, "record"), n.table.name)
 	case n.unreadable > 0:
 		return fmt.Sprintf("it found %s with no readable id, starting at %s. %s",
-			plural.Count(n.unreadable, "message"), n.firstUnreadable, UnreadableAdvice)
+			display.Count(n.unreadable, "message"), n.firstUnreadable, UnreadableAdvice)
 	}
 	return ""
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/messaginginbox/operator/internal/broker/probe"
 	"github.com/messaginginbox/operator/internal/broker/queuescan"
+	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/redelivery"
@@ -276,7 +277,7 @@ func TestPrune_PrintsGrantForRoleWithoutUpdate(t *testing.T) {
 	role := i.as()
 	i.exec("GRANT SELECT, INSERT, DELETE ON messenger_inbox TO PUBLIC")
 	report := must.Get(Prune(t.Context(), i.connect(role.URL), o, nil)).Or(t)
-	i.expect(report, ResultRefused, postgres.ReasonPermissionDenied, 0)
+	i.expect(report, ResultRefused, errclass.ReasonPermissionDenied, 0)
 	_, grants, _ := strings.Cut(report.Message, "Run: ")
 	for grant := range strings.SplitSeq(grants, ";") {
 		i.exec(grant)
@@ -291,7 +292,7 @@ func TestPrune_RenewsWithoutDeletePrivilege(t *testing.T) {
 	role := i.as()
 	i.exec("GRANT SELECT, INSERT, UPDATE ON messenger_inbox TO PUBLIC")
 	report := must.Get(Prune(t.Context(), i.connect(role.URL), o, nil)).Or(t)
-	i.expect(report, ResultRefused, postgres.ReasonPermissionDenied, 0)
+	i.expect(report, ResultRefused, errclass.ReasonPermissionDenied, 0)
 	must.Contain(t, report.Message, "GRANT DELETE")
 	must.Equal(t, i.ageInHours("orders"), 0)
 }
@@ -332,7 +333,7 @@ func TestPrune_RenewsWhileReplicaLagIsHidden(t *testing.T) {
 	wait.Until(t, "the replica streams", func() bool { return i.number("SELECT count(*) FROM pg_stat_replication") > 0 })
 	i.url, o.MaxReplicaLag = i.as("GRANT ALL ON messenger_inbox TO {role}").URL, time.Minute
 	report := i.prune(o)
-	i.expect(report, ResultRefused, postgres.ReasonPermissionDenied, 0)
+	i.expect(report, ResultRefused, errclass.ReasonPermissionDenied, 0)
 	must.Contain(t, report.Message, "pg_monitor")
 	must.Equal(t, i.ageInHours("orders"), 0)
 }

@@ -9,7 +9,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/messaginginbox/operator/internal/dbschema"
-	"github.com/messaginginbox/operator/internal/postgres"
+	"github.com/messaginginbox/operator/internal/errclass"
 )
 
 // Results of a run. They are the values of PruningRun.Result in the API.
@@ -28,7 +28,7 @@ const (
 	ReasonTimeLimit         = "TimeLimit"                    // MaxDuration has passed
 	ReasonInterrupted       = "Interrupted"                  // the caller asked the run to stop
 	ReasonRecordsLocked     = "RecordsLocked"                // other sessions held locks on expired records
-	ReasonLockTimeout       = postgres.ReasonLockTimeout     // a lock blocked the run until the time limit
+	ReasonLockTimeout       = errclass.ReasonLockTimeout     // a lock blocked the run until the time limit
 	ReasonReplicaLag        = "ReplicaLag"                   // a replica was behind until the time limit
 	ReasonAlreadyRunning    = "AlreadyRunning"               // another run is pruning the table
 	ReasonDeleteSwallowed   = dbschema.ReasonDeleteSwallowed // a trigger or rule discards the DELETE

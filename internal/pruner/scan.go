@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/messaginginbox/operator/internal/display"
 	"github.com/messaginginbox/operator/internal/postgres"
-	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
 // span is a half-open range of times.
@@ -120,7 +120,7 @@ func (r *run) stopReason(ctx context.Context) string {
 func (r *run) stop(ctx context.Context, reason string) {
 	r.report.Result, r.report.Reason = ResultTimeLimit, reason
 	r.report.note("%s; the next run continues", map[string]string{
-		ReasonTimeLimit:     "the time limit of " + redelivery.Human(r.options.MaxDuration) + " was reached",
+		ReasonTimeLimit:     "the time limit of " + display.Duration(r.options.MaxDuration) + " was reached",
 		ReasonInterrupted:   "the run was interrupted",
 		ReasonRecordsLocked: "some expired records were locked by other sessions",
 		ReasonLockTimeout:   "the run timed out waiting for a lock on the table or its records",

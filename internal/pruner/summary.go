@@ -6,11 +6,11 @@ import (
 	"strings"
 	"time"
 
+	"github.com/messaginginbox/operator/internal/inbox/leasetable"
+
 	"github.com/jackc/pgx/v5"
 
-	"github.com/messaginginbox/operator/internal/inbox/lease"
-	"github.com/messaginginbox/operator/internal/plural"
-	"github.com/messaginginbox/operator/internal/redelivery"
+	"github.com/messaginginbox/operator/internal/display"
 )
 
 // Limits of the report on uncovered transports.
@@ -73,13 +73,13 @@ func (r *run) summarize(ctx context.Context) error {
 		verb = "would delete"
 	}
 	r.report.note("%s %s older than %s from %s",
-		verb, plural.Count(r.report.RowsDeleted, "record"), r.cutoff.instant.Format(time.RFC3339), r.table.name)
+		verb, display.Count(r.report.RowsDeleted, "record"), r.cutoff.instant.Format(time.RFC3339), r.table.name)
 	if r.options.DryRun && r.report.Scan != nil {
 		r.report.note("this count is an upper bound, because a dry run ignores renewal and holds")
 	}
 	if extra := r.options.keptFor(r.table, r.options.Retention) - max(r.options.Retention, r.options.DefaultPeriod); extra > 0 {
 		_, why := r.options.zoneMargin(r.table)
-		r.report.note("records are kept an extra %s %s", redelivery.Human(extra), why)
+		r.report.note("records are kept an extra %s %s", display.Duration(extra), why)
 	}
 
 	from, err := r.noteUncovered(ctx)
@@ -98,7 +98,7 @@ func (r *run) summarize(ctx context.Context) error {
 // oldestTime returns the instant of the oldest record at or after a value of
 // the time column, or nil if there is none. The lower bound avoids reading past deleted records.
 func (r *run) oldestTime(ctx context.Context, from time.Time) (*time.Time, error) {
-	sql := r.table.sql(r.table.firstRecords(lease.IsRecord, `{time} >= $1 AND {time} < 'infinity'`, 1))
+	sql := r.table.sql(r.table.firstRecords(leasetable.IsRecord, `{time} >= $1 AND {time} < 'infinity'`, 1))
 	var at *time.Time
 	err := r.session.read(ctx, &at, `SELECT min(at) FROM (`+sql+`) AS found`, r.table.value(from))
 	if err != nil || at == nil {
@@ -125,7 +125,7 @@ const countUncoveredSQL = `WITH sample AS (%s)
 // the time column's value for the oldest of them, or the cutoff if there is none.
 func (r *run) noteUncovered(ctx context.Context) (oldest time.Time, err error) {
 	oldest = r.cutoff.position
-	transports := lease.IsRecord
+	transports := leasetable.IsRecord
 	if r.table.byTransport { // with this index, the covered transports' records need not be read
 		transports += ` AND {transport}::text <> ALL ($2::text[])`
 	}
@@ -167,5 +167,5 @@ func expiredRecords(count int64, lowerBound bool) string {
 	if lowerBound {
 		return fmt.Sprintf("%d or more expired records", count)
 	}
-	return plural.Count(count, "expired record")
+	return display.Count(count, "expired record")
 }

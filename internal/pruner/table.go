@@ -7,11 +7,12 @@ import (
 	"strings"
 	"time"
 
+	"github.com/messaginginbox/operator/internal/inbox/leasetable"
+
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgtype"
 
 	"github.com/messaginginbox/operator/internal/dbschema"
-	"github.com/messaginginbox/operator/internal/inbox/lease"
 )
 
 // table describes the inbox table as the preflight found it.
@@ -21,7 +22,7 @@ type table struct {
 	transport string   // quoted transport column
 	messageID string   // quoted message id column
 	covered   []string // transports whose records may be deleted
-	leases    lease.Table
+	leases    leasetable.Table
 	idType    string // SQL type of a message id parameter
 	oid       uint32
 	timeName  string // unquoted time column
@@ -47,7 +48,7 @@ func newTable(c dbschema.Contract, o dbschema.Observed, covered []string) table 
 		transport: pgx.Identifier{c.Transport}.Sanitize(),
 		messageID: pgx.Identifier{c.MessageID}.Sanitize(),
 		covered:   covered,
-		leases:    lease.NewTable(c, o),
+		leases:    leasetable.New(c, o),
 		idType:    o.ParameterType(c.MessageID),
 		oid:       o.OID,
 		timeName:  c.HandledAt,

@@ -9,11 +9,11 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/messaginginbox/operator/internal/check"
-	"github.com/messaginginbox/operator/internal/job/jobconfig"
-	"github.com/messaginginbox/operator/internal/job/jobrun"
 	"github.com/messaginginbox/operator/internal/manifest"
 	"github.com/messaginginbox/operator/internal/pruner"
+	"github.com/messaginginbox/operator/internal/run/runconfig"
+	"github.com/messaginginbox/operator/internal/run/runner"
+	"github.com/messaginginbox/operator/internal/standalone"
 	"github.com/messaginginbox/operator/test/symfony"
 )
 
@@ -93,8 +93,8 @@ func (b *benchmark) play(ctx context.Context, t *trial) error {
 	if err != nil {
 		return err
 	}
-	env := jobconfig.Env{jobconfig.DatabasePrefix + jobconfig.URLSuffix: b.server.URL(measured)}
-	plan := check.PlanPruning(ctx, inboxes[0], env)
+	env := runconfig.Env{runconfig.DatabasePrefix + runconfig.URLSuffix: b.server.URL(measured)}
+	plan := standalone.PlanPruning(ctx, inboxes[0], env)
 	if plan.Refusal != nil {
 		return fmt.Errorf("pruning was refused: %s", plan.Refusal.Message)
 	}
@@ -157,12 +157,12 @@ func (b *benchmark) burstTable(ctx context.Context, t *trial) (*pgx.Conn, error)
 }
 
 // passHour advances the clock and executes a run. Then it stands in for autovacuum, whose timer is real.
-func (t *trial) passHour(ctx context.Context, conn *pgx.Conn, config jobconfig.Config, env jobconfig.Env) error {
+func (t *trial) passHour(ctx context.Context, conn *pgx.Conn, config runconfig.Config, env runconfig.Env) error {
 	t.behind.Add(-int64(time.Hour))
 	if _, err := conn.Exec(ctx, t.clockSQL()); err != nil {
 		return err
 	}
-	report, err := jobrun.Prune(ctx, config, env, nil)
+	report, err := runner.Prune(ctx, config, env, nil)
 	if err != nil {
 		return err
 	}

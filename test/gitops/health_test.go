@@ -15,8 +15,8 @@ import (
 
 	api "github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/config/crd"
-	"github.com/messaginginbox/operator/internal/conditions"
-	"github.com/messaginginbox/operator/internal/postgres"
+	"github.com/messaginginbox/operator/internal/errclass"
+	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
@@ -43,9 +43,9 @@ func healthOf(t *testing.T, inbox *api.MessagingInbox) health {
 }
 
 // reconciled returns an inbox with the given condition, whose other checks have all passed.
-func reconciled(conditionType string, value metav1.ConditionStatus, reason string, failures ...*postgres.Failure) *api.MessagingInbox {
+func reconciled(conditionType string, value metav1.ConditionStatus, reason string, failures ...*errclass.Failure) *api.MessagingInbox {
 	var checks []metav1.Condition
-	for _, check := range conditions.Checks() {
+	for _, check := range policy.Checks() {
 		checks = append(checks, metav1.Condition{Type: check, Status: "True", Reason: api.ReasonSucceeded, Message: "Passed."})
 	}
 	meta.SetStatusCondition(&checks, metav1.Condition{Type: conditionType, Status: value, Reason: reason, Message: reason + "."})
@@ -53,13 +53,13 @@ func reconciled(conditionType string, value metav1.ConditionStatus, reason strin
 		ObjectMeta: metav1.ObjectMeta{Generation: 1},
 		Status: api.MessagingInboxStatus{
 			ObservedGeneration: 1,
-			Conditions:         append(conditions.Summarize(checks, failures...), checks...),
+			Conditions:         append(policy.Summarize(checks, failures...), checks...),
 		},
 	}
 }
 
 func TestHealth_FollowsConditions(t *testing.T) {
-	transient, terminal := &postgres.Failure{Class: postgres.Transient}, &postgres.Failure{Class: postgres.Terminal}
+	transient, terminal := &errclass.Failure{Class: errclass.Transient}, &errclass.Failure{Class: errclass.Terminal}
 	for name, test := range map[string]struct {
 		inbox *api.MessagingInbox
 		want  health
@@ -96,7 +96,7 @@ func TestHealth_FollowsConditions(t *testing.T) {
 
 func TestHealth_PassesExactlyWhenReady(t *testing.T) {
 	reasons := []string{api.ReasonPending, api.ReasonProgressing, api.ReasonRunFailed, api.ReasonApprovalRequired, api.ReasonInvalidSpec}
-	for _, check := range conditions.Checks() {
+	for _, check := range policy.Checks() {
 		for _, value := range []metav1.ConditionStatus{"False", "Unknown"} {
 			for _, reason := range reasons {
 				inbox := reconciled(check, value, reason)

@@ -10,6 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/messaginginbox/operator/internal/inbox/leasetable"
+
 	"github.com/jackc/pgx/v5"
 
 	"github.com/messaginginbox/operator/internal/broker/probe"
@@ -106,7 +108,7 @@ type renewalModel struct {
 	t                *testing.T
 	random           random
 	conn, prunerConn *pgx.Conn
-	leases           lease.Table
+	leases           leasetable.Table
 	options          pruner.Options
 	renewal          pruner.Renewal // unaffected by mutations of options
 	overrun          time.Duration  // by how much an outage may exceed the deadline
@@ -131,7 +133,7 @@ func newRenewalModel(t *testing.T, server *pgtest.Server, d deployment, seed uin
 	contract := dbschema.Contract{
 		Schema: "public", Table: "messenger_inbox", Transport: "consumer", MessageID: "message_id", HandledAt: "handled_at",
 	}
-	m.leases = lease.NewTable(contract, must.Get(dbschema.Inspect(t.Context(), m.conn, contract)).Or(t))
+	m.leases = leasetable.New(contract, must.Get(dbschema.Inspect(t.Context(), m.conn, contract)).Or(t))
 
 	pools := postgres.NewPools(postgres.PoolOptions{MaxConns: 1})
 	t.Cleanup(pools.Close)

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/messaginginbox/operator/internal/broker/queuestate"
 	"github.com/messaginginbox/operator/internal/egress"
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
@@ -23,7 +24,7 @@ type amqpProbe struct {
 	http                  *singleConnection
 	endpoint, virtualHost string
 	queues                []string
-	seen                  Observation
+	seen                  queuestate.Observation
 }
 
 func (t Target) isManagementURL() bool {
@@ -51,7 +52,7 @@ func newAMQPProbe(t Target) *amqpProbe {
 }
 
 // probeAMQP reads the transport's queues from RabbitMQ's management API.
-func probeAMQP(ctx context.Context, target Target) (Observation, error) {
+func probeAMQP(ctx context.Context, target Target) (queuestate.Observation, error) {
 	p := newAMQPProbe(target)
 	p.http = newSingleConnection(target)
 	defer p.http.close()
@@ -78,17 +79,17 @@ func (p *amqpProbe) readQueue(ctx context.Context, name string) error {
 	if err := p.get(ctx, name, &queue); err != nil {
 		return err
 	}
-	p.seen.Settings.readArguments(queue.Arguments, queue.Policy)
+	readArguments(&p.seen.Settings, queue.Arguments, queue.Policy)
 	switch {
 	case queue.Ready == nil: // unknown, which is not the same as empty
 		return failed(ReasonUnexpectedError,
 			"%s reports no message count for the queue %s: if this persists, turn off management.disable_stats "+
 				"and management_agent.disable_metrics_collector", p.target.Broker(), name)
 	case queue.HeadTimestamp != nil:
-		p.seen.updateOldest(time.Unix(*queue.HeadTimestamp, 0))
+		p.seen.UpdateOldest(time.Unix(*queue.HeadTimestamp, 0))
 	case *queue.Ready > 0:
 		p.seen.AgeUnknown = true
-		p.seen.addGap("the age of the oldest message is not known: only classic queues with timestamps report it")
+		p.seen.AddGap("the age of the oldest message is not known: only classic queues with timestamps report it")
 	}
 	p.seen.Pending += *queue.Ready
 	p.seen.InFlight += queue.Unacknowledged
@@ -97,7 +98,7 @@ func (p *amqpProbe) readQueue(ctx context.Context, name string) error {
 
 // readArguments merges one queue's settings into s. As in RabbitMQ, the stricter of argument and
 // policy applies. Across queues, the value that allows the latest redelivery wins.
-func (s *Settings) readArguments(arguments, policy map[string]any) {
+func readArguments(s *queuestate.Settings, arguments, policy map[string]any) {
 	var timeouts []time.Duration
 	for _, value := range []any{arguments["x-consumer-timeout"], policy["consumer-timeout"]} {
 		if milliseconds, ok := value.(float64); ok && milliseconds >= 0 {

@@ -17,6 +17,7 @@ import (
 	amqp "github.com/rabbitmq/amqp091-go"
 
 	"github.com/messaginginbox/operator/internal/broker/probe"
+	"github.com/messaginginbox/operator/internal/broker/queuestate"
 	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/test/support/brokers"
 	"github.com/messaginginbox/operator/test/support/must"
@@ -82,8 +83,8 @@ func testAMQPCounts(t *testing.T, server *brokers.RabbitMQ) {
 	if _, ok, err := channel.Get("orders", false); err != nil || !ok {
 		t.Fatal(ok, err)
 	}
-	want := probe.Observation{
-		Pending: 4, InFlight: 3, Oldest: new(first), Settings: probe.Settings{ConsumerTimeout: new(2 * time.Hour)},
+	want := queuestate.Observation{
+		Pending: 4, InFlight: 3, Oldest: new(first), Settings: queuestate.Settings{ConsumerTimeout: new(2 * time.Hour)},
 	}
 	awaitObservation(t, newTarget(t, redelivery.AMQP, server.ManagementURL(), probe.Place{Queue: "orders"}), want)
 }
@@ -94,11 +95,11 @@ func testAMQPQueueTypes(t *testing.T, server *brokers.RabbitMQ) {
 	first := time.Unix(1700000000, 0).UTC()
 	for kind, test := range map[string]struct {
 		consumer amqp.Table // consumer arguments
-		want     probe.Observation
+		want     queuestate.Observation
 	}{
-		"classic": {nil, probe.Observation{Pending: 1, InFlight: 1, Oldest: new(first)}},
-		"quorum":  {nil, probe.Observation{Pending: 1, InFlight: 1, AgeUnknown: true, Gaps: []string{ageUnknown}}},
-		"stream":  {amqp.Table{"x-stream-offset": "first"}, probe.Observation{Pending: 3, AgeUnknown: true, Gaps: []string{ageUnknown}}},
+		"classic": {nil, queuestate.Observation{Pending: 1, InFlight: 1, Oldest: new(first)}},
+		"quorum":  {nil, queuestate.Observation{Pending: 1, InFlight: 1, AgeUnknown: true, Gaps: []string{ageUnknown}}},
+		"stream":  {amqp.Table{"x-stream-offset": "first"}, queuestate.Observation{Pending: 3, AgeUnknown: true, Gaps: []string{ageUnknown}}},
 	} {
 		t.Run(kind, func(t *testing.T) {
 			t.Parallel()
@@ -121,7 +122,7 @@ func testAMQPReadOnly(t *testing.T, server *brokers.RabbitMQ) {
 	channel := openChannel(t, server.URL())
 	publish(t, channel, "untouched", nil, amqp.Publishing{Body: []byte("x")})
 	target := newTarget(t, redelivery.AMQP, server.ManagementURL(), probe.Place{Queue: "untouched"})
-	awaitObservation(t, target, probe.Observation{Pending: 1, AgeUnknown: true, Gaps: []string{ageUnknown}})
+	awaitObservation(t, target, queuestate.Observation{Pending: 1, AgeUnknown: true, Gaps: []string{ageUnknown}})
 	delivery, ok, err := channel.Get("untouched", true)
 	if err != nil || !ok || delivery.Redelivered {
 		t.Errorf("got ok=%v, redelivered=%v, %v; want a first delivery", ok, delivery.Redelivered, err)
@@ -206,7 +207,7 @@ func fillQueue(t testing.TB, server *brokers.RabbitMQ, queue string, messages in
 			amqp.Publishing{Body: []byte("x"), Timestamp: entered}))
 	}
 	target := newTarget(t, redelivery.AMQP, server.ManagementURL(), probe.Place{Queue: queue})
-	awaitObservation(t, target, probe.Observation{Pending: int64(messages), Oldest: &entered})
+	awaitObservation(t, target, queuestate.Observation{Pending: int64(messages), Oldest: &entered})
 	return target
 }
 
@@ -226,8 +227,8 @@ func testAMQPDeadLetters(t *testing.T, server *brokers.RabbitMQ) {
 		"dead by the default exchange": {"x-dead-letter-exchange": "", "x-dead-letter-routing-key": "dead"},
 	} {
 		publish(t, channel, queue, arguments)
-		awaitObservation(t, newTarget(t, redelivery.AMQP, server.ManagementURL(), probe.Place{Queue: queue}), probe.Observation{
-			Settings: probe.Settings{KeepsHandled: true},
+		awaitObservation(t, newTarget(t, redelivery.AMQP, server.ManagementURL(), probe.Place{Queue: queue}), queuestate.Observation{
+			Settings: queuestate.Settings{KeepsHandled: true},
 		})
 	}
 }
@@ -245,7 +246,7 @@ func testAMQPMissingCounts(t *testing.T, server *brokers.RabbitMQ) {
 	mustFail(t, target, probe.ReasonUnexpectedError, "the queue no-stats", "management.disable_stats")
 	wait.Until(t, "the probe reports the setting", func() bool {
 		seen, _ := probe.Probe(t.Context(), target)
-		settingsOnly := probe.Observation{Settings: probe.Settings{ConsumerTimeout: new(12 * time.Hour)}}
+		settingsOnly := queuestate.Observation{Settings: queuestate.Settings{ConsumerTimeout: new(12 * time.Hour)}}
 		return formatObservation(seen) == formatObservation(settingsOnly)
 	})
 }
@@ -263,7 +264,7 @@ func testAMQPDSN(t *testing.T, server *brokers.RabbitMQ) {
 	publish(t, channel, "other", nil, amqp.Publishing{})
 	host := serveOnDefaultPort(t, server.ManagementURL())
 	dsn := fmt.Sprintf("amqp://guest:guest@%s:5672/shop%%2Feu/orders?queues[high][binding_keys][]=a&queues[low]", host)
-	awaitObservation(t, newTarget(t, redelivery.AMQP, dsn, probe.Place{}), probe.Observation{
+	awaitObservation(t, newTarget(t, redelivery.AMQP, dsn, probe.Place{}), queuestate.Observation{
 		Pending: 3, Oldest: new(first),
 	})
 	mustFail(t, newTarget(t, redelivery.AMQP, fmt.Sprintf("amqp://guest:hunter2@%s/shop%%2Feu/orders?queues[high]", host),

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/messaginginbox/operator/internal/broker/queuestate"
 	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/test/support/must"
 )
@@ -37,12 +38,12 @@ func TestAMQP_DerivesManagementURLFromDSN(t *testing.T) {
 
 // Policies support consumer-timeout since RabbitMQ 3.12. All values are JSON numbers.
 func TestReadArguments_UsesMinPerQueueAndMaxAcrossQueues(t *testing.T) {
-	var settings Settings
-	settings.readArguments(map[string]any{"x-message-ttl": 7_200_000.0, "x-consumer-timeout": 3_600_000.0},
+	var settings queuestate.Settings
+	readArguments(&settings, map[string]any{"x-message-ttl": 7_200_000.0, "x-consumer-timeout": 3_600_000.0},
 		map[string]any{"message-ttl": 3_600_000.0, "consumer-timeout": 1_800_000.0})
-	settings.readArguments(map[string]any{"x-expires": "soon", "x-delivery-limit": -1.0},
+	readArguments(&settings, map[string]any{"x-expires": "soon", "x-delivery-limit": -1.0},
 		map[string]any{"message-ttl": 1_800_000.0, "consumer-timeout": 5_400_000.0, "delivery-limit": 5.0})
-	want := Settings{ConsumerTimeout: new(90 * time.Minute)}
+	want := queuestate.Settings{ConsumerTimeout: new(90 * time.Minute)}
 	if !reflect.DeepEqual(settings, want) {
 		t.Errorf("settings %+v, want %+v", settings, want)
 	}

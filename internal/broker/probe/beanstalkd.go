@@ -10,13 +10,15 @@ import (
 	"time"
 
 	"github.com/beanstalkd/go-beanstalk"
+
+	"github.com/messaginginbox/operator/internal/broker/queuestate"
 )
 
 // probeBeanstalkd reads the statistics of the tube and of its next jobs, without reserving them.
-func probeBeanstalkd(ctx context.Context, target Target) (Observation, error) {
+func probeBeanstalkd(ctx context.Context, target Target) (queuestate.Observation, error) {
 	connection, err := target.Dialer.Dial(ctx, "tcp", withPort(target.dsn.Host, "11300"))
 	if err != nil {
-		return Observation{}, err
+		return queuestate.Observation{}, err
 	}
 	client := beanstalk.NewConn(newBeanstalkdConn(connection))
 	defer func() { _ = client.Close() }()
@@ -24,20 +26,20 @@ func probeBeanstalkd(ctx context.Context, target Target) (Observation, error) {
 	name := cmp.Or(target.Place.Queue, target.option("tube_name", "default"))
 	tube := beanstalk.NewTube(client, name)
 	statistics, err := tube.Stats()
-	var observation Observation
+	var observation queuestate.Observation
 	if errors.Is(err, beanstalk.ErrNotFound) {
-		observation.addGap(fmt.Sprintf("there is no tube %s: it is either empty and unused, or its name is wrong", name))
+		observation.AddGap(fmt.Sprintf("there is no tube %s: it is either empty and unused, or its name is wrong", name))
 		return observation, nil
 	}
 	if err != nil {
-		return Observation{}, err
+		return queuestate.Observation{}, err
 	}
 	for key, count := range map[string]*int64{
 		"current-jobs-ready":    &observation.Pending,
 		"current-jobs-reserved": &observation.InFlight, "current-jobs-buried": &observation.Stuck,
 	} {
 		if *count, err = strconv.ParseInt(statistics[key], 10, 64); err != nil {
-			return Observation{}, failed(ReasonUnexpectedError, "%s: the statistics of the tube %s have no numeric value for %s",
+			return queuestate.Observation{}, failed(ReasonUnexpectedError, "%s: the statistics of the tube %s have no numeric value for %s",
 				target.Broker(), name, key)
 		}
 	}
@@ -50,10 +52,10 @@ func probeBeanstalkd(ctx context.Context, target Target) (Observation, error) {
 // readAges reads the age and time to run (TTR) of the next ready job, the next buried job, and the
 // previous probe's oldest job. A worker may have reserved that job since, and a reserved job can be
 // found only by its ID.
-func readAges(client *beanstalk.Conn, tube *beanstalk.Tube, previous *Observation, observation *Observation) error {
+func readAges(client *beanstalk.Conn, tube *beanstalk.Tube, previous *queuestate.Observation, observation *queuestate.Observation) error {
 	var jobs []uint64
-	if previous != nil && previous.oldestJob != 0 {
-		jobs = append(jobs, previous.oldestJob)
+	if previous != nil && previous.OldestJob != 0 {
+		jobs = append(jobs, previous.OldestJob)
 	}
 	for _, peek := range []func() (uint64, []byte, error){tube.PeekReady, tube.PeekBuried} {
 		id, _, err := peek()
@@ -74,7 +76,7 @@ func readAges(client *beanstalk.Conn, tube *beanstalk.Tube, previous *Observatio
 	return nil
 }
 
-func readAge(client *beanstalk.Conn, tube *beanstalk.Tube, id uint64, observation *Observation) error {
+func readAge(client *beanstalk.Conn, tube *beanstalk.Tube, id uint64, observation *queuestate.Observation) error {
 	job, err := client.StatsJob(id)
 	if errors.Is(err, beanstalk.ErrNotFound) {
 		return nil // a worker has finished it
@@ -89,9 +91,9 @@ func readAge(client *beanstalk.Conn, tube *beanstalk.Tube, id uint64, observatio
 		// The age is in whole seconds. Truncate so that the result is stable between probes.
 		entered := time.Now().Add(-time.Duration(age) * time.Second).Truncate(time.Minute)
 		if observation.Oldest == nil || entered.Before(*observation.Oldest) {
-			observation.oldestJob = id
+			observation.OldestJob = id
 		}
-		observation.updateOldest(entered)
+		observation.UpdateOldest(entered)
 	}
 	if ttr, err := strconv.ParseInt(job["ttr"], 10, 32); err == nil {
 		keepMax(&observation.Settings.TTR, time.Duration(ttr)*time.Second)

@@ -12,6 +12,7 @@ import (
 	"github.com/beanstalkd/go-beanstalk"
 
 	"github.com/messaginginbox/operator/internal/broker/probe"
+	"github.com/messaginginbox/operator/internal/broker/queuestate"
 	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/test/support/brokers"
 	"github.com/messaginginbox/operator/test/support/must"
@@ -54,8 +55,8 @@ func TestBeanstalkd_CountsJobsByState(t *testing.T) {
 				t.Errorf("Oldest = %v, want the minute of %s", seen.Oldest, started)
 			}
 			seen.Oldest = nil
-			mustObserve(t, seen, probe.Observation{Pending: 6, InFlight: 2, Stuck: 1,
-				Settings: probe.Settings{TTR: new(10 * time.Minute), KeepsHandled: true}})
+			mustObserve(t, seen, queuestate.Observation{Pending: 6, InFlight: 2, Stuck: 1,
+				Settings: queuestate.Settings{TTR: new(10 * time.Minute), KeepsHandled: true}})
 		})
 	}
 	t.Run("missing tube", func(t *testing.T) {
@@ -81,7 +82,7 @@ func TestBeanstalkd_TracksAgeOfReservedJob(t *testing.T) {
 	observer := probe.NewObserver(100*time.Millisecond, time.Now, func(string) {})
 	defer observer.Close()
 	targets := []probe.Target{newTarget(t, redelivery.Beanstalkd, "beanstalkd://"+server.Address(), probe.Place{})}
-	await := func(what string, matches func(probe.Observation) bool) (seen probe.Observation) {
+	await := func(what string, matches func(queuestate.Observation) bool) (seen queuestate.Observation) {
 		t.Helper()
 		wait.Until(t, what, func() bool {
 			result := observer.Results("one", targets)[0]
@@ -92,17 +93,17 @@ func TestBeanstalkd_TracksAgeOfReservedJob(t *testing.T) {
 		})
 		return seen
 	}
-	waiting := await("a job waits", func(seen probe.Observation) bool { return seen.Pending == 1 })
+	waiting := await("a job waits", func(seen queuestate.Observation) bool { return seen.Pending == 1 })
 	id, _, err := connection.Reserve(time.Second)
 	must.Succeed(t, err)
 	if reserved := await("the job is reserved",
-		func(seen probe.Observation) bool { return seen.InFlight == 1 }); reserved.Oldest == nil ||
+		func(seen queuestate.Observation) bool { return seen.InFlight == 1 }); reserved.Oldest == nil ||
 		reserved.Oldest.Sub(*waiting.Oldest).Abs() > time.Minute {
 		t.Errorf("Oldest = %v, want %s as before", reserved.Oldest, waiting.Oldest)
 	}
 	must.Succeed(t, connection.Delete(id))
 	if handled := await("the job is no longer reserved",
-		func(seen probe.Observation) bool { return seen.InFlight == 0 }); handled.Oldest != nil || handled.AgeUnknown {
+		func(seen queuestate.Observation) bool { return seen.InFlight == 0 }); handled.Oldest != nil || handled.AgeUnknown {
 		t.Errorf("got %s, want an empty tube", formatObservation(handled))
 	}
 }

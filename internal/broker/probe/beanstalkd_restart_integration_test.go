@@ -8,6 +8,7 @@ import (
 
 	"github.com/beanstalkd/go-beanstalk"
 
+	"github.com/messaginginbox/operator/internal/broker/queuestate"
 	"github.com/messaginginbox/operator/test/support/brokers"
 	"github.com/messaginginbox/operator/test/support/must"
 )
@@ -21,10 +22,10 @@ func TestBeanstalkd_IgnoresReusedJobID(t *testing.T) {
 	t.Cleanup(func() { _ = connection.Close() })
 	job := must.Get(beanstalk.NewTube(connection, "mail").Put([]byte("old"), 1, 0, time.Hour)).Or(t)
 
-	var seen Observation
-	must.Succeed(t, readAges(connection, beanstalk.NewTube(connection, "orders"), &Observation{oldestJob: job}, &seen))
-	if seen.Oldest != nil || seen.oldestJob != 0 {
-		t.Errorf("got oldest job %d from %v, want none", seen.oldestJob, seen.Oldest)
+	var seen queuestate.Observation
+	must.Succeed(t, readAges(connection, beanstalk.NewTube(connection, "orders"), &queuestate.Observation{OldestJob: job}, &seen))
+	if seen.Oldest != nil || seen.OldestJob != 0 {
+		t.Errorf("got oldest job %d from %v, want none", seen.OldestJob, seen.Oldest)
 	}
 	for _, name := range []string{"orders", `"orders"`} { // newer servers quote the name
 		must.Equal(t, inTube(&beanstalk.Tube{Name: "orders"}, map[string]string{"tube": name}), true, name)

@@ -15,6 +15,7 @@ import (
 	sqstypes "github.com/aws/aws-sdk-go-v2/service/sqs/types"
 
 	"github.com/messaginginbox/operator/internal/broker/probe"
+	"github.com/messaginginbox/operator/internal/broker/queuestate"
 	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/test/support/brokers"
 	"github.com/messaginginbox/operator/test/support/must"
@@ -29,7 +30,7 @@ func BenchmarkProbeMillion(b *testing.B) {
 	for _, test := range []struct {
 		name  string
 		seed  func(b *testing.B) probe.Target
-		count func(probe.Observation) int64
+		count func(queuestate.Observation) int64
 	}{
 		{"doctrine, index of Symfony 8", seedTable(symfony8Index, "VACUUM ANALYZE messenger_messages"), pending},
 		{"doctrine, index of Symfony 8, never vacuumed", seedTable(symfony8Index, ""), pending},
@@ -64,8 +65,8 @@ func BenchmarkProbeMillion(b *testing.B) {
 	}
 }
 
-func pending(seen probe.Observation) int64  { return seen.Pending }
-func inFlight(seen probe.Observation) int64 { return seen.InFlight }
+func pending(seen queuestate.Observation) int64  { return seen.Pending }
+func inFlight(seen queuestate.Observation) int64 { return seen.InFlight }
 
 const (
 	tableWithoutIndexes = `CREATE TABLE messenger_messages (id bigserial PRIMARY KEY, body text NOT NULL, headers text NOT NULL,

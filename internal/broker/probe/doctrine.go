@@ -14,6 +14,8 @@ import (
 	"github.com/jackc/pgx/v5/pgtype"
 	"github.com/jackc/pgx/v5/pgxpool"
 
+	"github.com/messaginginbox/operator/internal/broker/queuestate"
+	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
@@ -103,7 +105,7 @@ const countMessagesSQL = `
 	FROM now, oldest`
 
 // probeDoctrine counts the rows of one queue in the messages table.
-func probeDoctrine(ctx context.Context, target Target) (seen Observation, err error) {
+func probeDoctrine(ctx context.Context, target Target) (seen queuestate.Observation, err error) {
 	pool, err := target.Open(ctx)
 	if err != nil {
 		return seen, err
@@ -129,19 +131,19 @@ func probeDoctrine(ctx context.Context, target Target) (seen Observation, err er
 			Scan(&seen.Pending, &seen.InFlight, &seen.Stuck, &oldest, &seen.OldestRow, &replica)
 	})
 	if oldest != nil {
-		seen.updateOldest(*oldest)
+		seen.UpdateOldest(*oldest)
 	}
 	if seen.Pending+seen.InFlight+seen.Stuck >= maxCountedRows {
-		seen.addGap(fmt.Sprintf("only the oldest %d messages were counted", maxCountedRows))
+		seen.AddGap(fmt.Sprintf("only the oldest %d messages were counted", maxCountedRows))
 	}
 	if replica {
-		seen.addGap("the server is a read-only replica and may lack messages: point the URL at the primary")
+		seen.AddGap("the server is a read-only replica and may lack messages: point the URL at the primary")
 	}
 	return seen, err
 }
 
 // explainDoctrine converts a database error into a Failure that names the table where possible.
-func explainDoctrine(target Target, err error) *Failure {
+func explainDoctrine(target Target, err error) *queuestate.Failure {
 	name, _ := target.DoctrineTable()
 	table := name.Sanitize()
 	var response *pgconn.PgError
@@ -162,8 +164,8 @@ func explainDoctrine(target Target, err error) *Failure {
 			"%s has no table %s: run the application's migrations, or check observe.table", target.Broker(), table)
 	case errors.Is(err, context.DeadlineExceeded):
 		return failed(ReasonNoAnswer, "%s did not answer within %s", target.Broker(), target.Timeout)
-	case failure.Reason == postgres.ReasonSchemaMismatch, failure.Reason == postgres.ReasonAmbiguousTable:
+	case failure.Reason == errclass.ReasonSchemaMismatch, failure.Reason == errclass.ReasonAmbiguousTable:
 		failure.Message += " (see observe.table)"
 	}
-	return &Failure{Reason: failure.Reason, Message: failure.Message}
+	return &queuestate.Failure{Reason: failure.Reason, Message: failure.Message}
 }

@@ -9,6 +9,8 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/messaginginbox/operator/internal/broker/probe"
+	"github.com/messaginginbox/operator/internal/broker/queuestate"
+	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/test/support/connect"
 	"github.com/messaginginbox/operator/test/support/must"
@@ -70,12 +72,12 @@ func TestDoctrine_CountsMessagesByState(t *testing.T) {
 				t.Errorf("the oldest message is %s old, want 48h", age)
 			}
 			seen.Oldest = nil
-			mustObserve(t, seen, probe.Observation{OldestRow: "5", Pending: 2, InFlight: test.inFlight, Stuck: test.stuck})
+			mustObserve(t, seen, queuestate.Observation{OldestRow: "5", Pending: 2, InFlight: test.inFlight, Stuck: test.stuck})
 		})
 	}
 	t.Run("empty queue", func(t *testing.T) {
 		mustObserve(t, mustProbe(t, doctrineTarget(t, "doctrine://default?queue_name=nothing", target, probe.Place{})),
-			probe.Observation{})
+			queuestate.Observation{})
 	})
 }
 
@@ -122,7 +124,7 @@ func TestDoctrine_CountsOldestOfLongQueue(t *testing.T) {
 		INSERT INTO messenger_messages (body, headers, queue_name, created_at, available_at)
 		SELECT '', '[]', 'default', '2024-01-01', timestamp '2024-01-01' + n * interval '1 s'
 		FROM generate_series(120000, 0, -1) n`)
-	mustObserve(t, probeWithinLimits(t, doctrineTarget(t, "", database, probe.Place{})), probe.Observation{
+	mustObserve(t, probeWithinLimits(t, doctrineTarget(t, "", database, probe.Place{})), queuestate.Observation{
 		Pending: 100_000, OldestRow: "120001", Oldest: new(time.Date(2024, 1, 1, 0, 0, 0, 0, time.UTC)),
 		Gaps: []string{"only the oldest 100000 messages were counted"},
 	})
@@ -141,11 +143,11 @@ func TestDoctrine_RefusesPartlyVisibleQueue(t *testing.T) {
 		`GRANT SELECT ON messenger_messages TO {role}; ALTER TABLE messenger_messages ENABLE ROW LEVEL SECURITY;
 			CREATE POLICY tenant ON messenger_messages USING (id > 500)`)
 	failed := probe.Place{Queue: "failed"}
-	mustFail(t, doctrineTarget(t, "", role.URL, failed), postgres.ReasonRowLevelSecurity,
+	mustFail(t, doctrineTarget(t, "", role.URL, failed), errclass.ReasonRowLevelSecurity,
 		role.In("ALTER ROLE {role} BYPASSRLS"))
-	mustFail(t, doctrineTarget(t, "", adminURL, probe.Place{Table: "shown"}), postgres.ReasonSchemaMismatch, "is a view",
+	mustFail(t, doctrineTarget(t, "", adminURL, probe.Place{Table: "shown"}), errclass.ReasonSchemaMismatch, "is a view",
 		"observe.table")
-	mustFail(t, doctrineTarget(t, "", adminURL, probe.Place{Table: "messages"}), postgres.ReasonAmbiguousTable, "other")
+	mustFail(t, doctrineTarget(t, "", adminURL, probe.Place{Table: "messages"}), errclass.ReasonAmbiguousTable, "other")
 	mustProbe(t, doctrineTarget(t, "", adminURL, probe.Place{Table: "other.messages"}))
 
 	pgtest.ExecuteAt(t, adminURL, role.In(`ALTER ROLE {role} BYPASSRLS`))

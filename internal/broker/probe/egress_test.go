@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/messaginginbox/operator/internal/broker/queuestate"
 	"github.com/messaginginbox/operator/internal/egress"
 	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/test/support/dnstest"
@@ -28,7 +29,7 @@ func TestProbe_RefusesCloudMetadataAddress(t *testing.T) {
 	} {
 		target := must.Get(NewTarget("orders", kind, rawURL, Place{Queue: "orders"})).Or(t)
 		_, err := Probe(t.Context(), target)
-		var failure *Failure
+		var failure *queuestate.Failure
 		if !errors.As(err, &failure) || failure.Reason != ReasonAddressNotAllowed ||
 			!strings.Contains(failure.Message, "--allow-link-local") {
 			t.Errorf("%s: %v", rawURL, err)

@@ -14,45 +14,37 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/messaginginbox/operator/internal/broker/queuestate"
+	"github.com/messaginginbox/operator/internal/display"
 	"github.com/messaginginbox/operator/internal/egress"
-	"github.com/messaginginbox/operator/internal/postgres"
+	"github.com/messaginginbox/operator/internal/errclass"
+	"github.com/messaginginbox/operator/internal/tlscert"
 )
 
-// Reasons of a Failure. Doctrine transports can also fail with any reason of package postgres.
+// Reasons of a Failure. Doctrine transports can also fail with any reason of package errclass.
 const (
-	ReasonUnreachable          = postgres.ReasonUnreachable
-	ReasonAuthenticationFailed = postgres.ReasonAuthenticationFailed
-	ReasonPermissionDenied     = postgres.ReasonPermissionDenied
-	ReasonTLSFailed            = postgres.ReasonTLSFailed
-	ReasonInvalidURL           = postgres.ReasonInvalidURL
-	ReasonUnexpectedError      = postgres.ReasonUnexpectedError
-	ReasonProtocolViolation    = postgres.ReasonProtocolViolation
-	ReasonAddressNotAllowed    = postgres.ReasonAddressNotAllowed
+	ReasonUnreachable          = errclass.ReasonUnreachable
+	ReasonAuthenticationFailed = errclass.ReasonAuthenticationFailed
+	ReasonPermissionDenied     = errclass.ReasonPermissionDenied
+	ReasonTLSFailed            = errclass.ReasonTLSFailed
+	ReasonInvalidURL           = errclass.ReasonInvalidURL
+	ReasonUnexpectedError      = errclass.ReasonUnexpectedError
+	ReasonProtocolViolation    = errclass.ReasonProtocolViolation
+	ReasonAddressNotAllowed    = errclass.ReasonAddressNotAllowed
 	ReasonQueueNotFound        = "QueueNotFound" // no such table, stream, group, queue or virtual host
 	ReasonNoAnswer             = "NoAnswer"      // the probe timed out
 	ReasonNotObservable        = "NotObservable" // the transport type cannot be probed
 )
 
-// Failure describes why a probe failed. It never contains credentials.
-type Failure struct {
-	// Reason is one of the Reason constants.
-	Reason string
-	// Message says what failed, where, and what to do.
-	Message string
-}
-
-// Error returns the message.
-func (f *Failure) Error() string { return f.Message }
-
-func failed(reason, format string, args ...any) *Failure {
-	return &Failure{Reason: reason, Message: fmt.Sprintf(format, args...)}
+func failed(reason, format string, args ...any) *queuestate.Failure {
+	return &queuestate.Failure{Reason: reason, Message: fmt.Sprintf(format, args...)}
 }
 
 // Explain converts an error from reading the target into a *Failure. The message is stable between
 // probes, so a repeated failure causes no status update.
 func Explain(target Target, err error) error {
 	var (
-		failure *Failure
+		failure *queuestate.Failure
 		reply   redis.Error
 	)
 	switch {
@@ -67,7 +59,7 @@ func Explain(target Target, err error) error {
 	}
 }
 
-func explainNetwork(target Target, err error) *Failure {
+func explainNetwork(target Target, err error) *queuestate.Failure {
 	var (
 		node       *nodeError
 		operation  *net.OpError
@@ -121,7 +113,7 @@ func timedOut(err error) bool {
 
 // describeTLSError returns a message for a TLS error, or "" for any other error.
 func describeTLSError(err error) string {
-	problem, found := postgres.DescribeCertificate(err, "observe.")
+	problem, found := tlscert.DescribeError(err, "observe.")
 	var plain tls.RecordHeaderError
 	switch text := err.Error(); {
 	case found:
@@ -131,7 +123,7 @@ func describeTLSError(err error) string {
 	case strings.Contains(text, `malformed HTTP response "\x15`): // a TLS alert record
 		return "the port requires TLS: the URL's scheme must be https"
 	case strings.Contains(text, "tls: "):
-		detail := egress.Printable(text[strings.LastIndex(text, "tls: "):])
+		detail := display.Printable(text[strings.LastIndex(text, "tls: "):])
 		return "the TLS handshake failed (" + detail + "): " +
 			"check the server's TLS versions, ciphers and client certificate settings"
 	}

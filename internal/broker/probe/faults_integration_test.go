@@ -9,6 +9,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/messaginginbox/operator/internal/broker/probe"
+	"github.com/messaginginbox/operator/internal/broker/queuestate"
 	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/test/support/brokers"
 	"github.com/messaginginbox/operator/test/support/hostile"
@@ -23,17 +24,17 @@ func TestProbe_QueueDeletedAndRecreated(t *testing.T) {
 		database := newDatabase(t)
 		pgtest.ExecuteAt(t, database, messagesTable)
 		target := doctrineTarget(t, "", database, probe.Place{})
-		mustObserve(t, mustProbe(t, target), probe.Observation{})
+		mustObserve(t, mustProbe(t, target), queuestate.Observation{})
 		pgtest.ExecuteAt(t, database, "DROP TABLE messenger_messages")
 		mustFail(t, target, probe.ReasonQueueNotFound, "messenger_messages")
 		pgtest.ExecuteAt(t, database, messagesTable)
-		mustObserve(t, mustProbe(t, target), probe.Observation{})
+		mustObserve(t, mustProbe(t, target), queuestate.Observation{})
 	})
 	t.Run("Redis consumer group", func(t *testing.T) {
 		server := brokers.RunRedis(t)
 		client := brokers.Dial(t, server.URL())
 		target := newTarget(t, redelivery.Redis, server.URL()+"/orders", probe.Place{})
-		empty := probe.Observation{Settings: probe.Settings{PendingEntries: new(int64(0))}}
+		empty := queuestate.Observation{Settings: queuestate.Settings{PendingEntries: new(int64(0))}}
 		redisDo(t, client, "XGROUP CREATE orders symfony 0 MKSTREAM")
 		mustObserve(t, mustProbe(t, target), empty)
 		redisDo(t, client, "XGROUP DESTROY orders symfony")
@@ -54,7 +55,7 @@ func TestProbe_QueueDeletedAndRecreated(t *testing.T) {
 			}
 		}
 		send("use orders", "USING orders")
-		mustObserve(t, mustProbe(t, target), probe.Observation{})
+		mustObserve(t, mustProbe(t, target), queuestate.Observation{})
 		send("use default", "USING default")
 		// beanstalkd keeps the tube until it notices that the last probe disconnected.
 		wait.Until(t, "the probe reports the missing tube",

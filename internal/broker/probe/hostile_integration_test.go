@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/messaginginbox/operator/internal/broker/probe"
+	"github.com/messaginginbox/operator/internal/broker/queuestate"
 	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/test/support/brokers"
 	"github.com/messaginginbox/operator/test/support/hostile"
@@ -132,7 +133,7 @@ func mustFailSafely(t *testing.T, name string, target probe.Target) {
 	if took := time.Since(started); took > retryTimeout { // generous, to allow for a busy machine
 		t.Errorf("%s: the probe took %s", name, took)
 	}
-	var failure *probe.Failure
+	var failure *queuestate.Failure
 	if !errors.As(err, &failure) {
 		t.Errorf("%s: got %v, want a Failure", name, err)
 		return

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/messaginginbox/operator/internal/broker/queuestate"
 )
 
 // Limits of concurrent probes. One tenant's unresponsive brokers must not delay other tenants.
@@ -15,22 +17,6 @@ const (
 	maxProbes             = 16
 	maxProbesPerNamespace = maxProbes / 4
 )
-
-// Result is the latest known state of one target.
-type Result struct {
-	Transport string
-	// Seen is the latest successful observation, or nil if no probe has succeeded. It is stale if
-	// Failure is set.
-	Seen *Observation
-	// Declared holds the settings from the DSN.
-	Declared Declared
-	// Settings holds the broker settings from the latest probe, even if it failed.
-	Settings Settings
-	// Failure is the latest probe's error, or nil if it succeeded.
-	Failure *Failure
-	// At is when the latest probe ended. It is zero until the first probe ends.
-	At time.Time
-}
 
 // Observer probes targets in the background, once per interval, so that callers never wait for a
 // broker. Targets are grouped by owner, a resource's "namespace/name". Probes of the same broker run
@@ -52,7 +38,7 @@ type Observer struct {
 type watch struct {
 	identity []string
 	targets  []Target
-	results  []Result
+	results  []queuestate.Result
 	busy     bool
 	due      time.Time
 }
@@ -64,7 +50,7 @@ type limiter struct {
 	// timeouts counts a broker's consecutive timeouts. A broker's limiter has a single slot, and only
 	// the holder of that slot may access this field and the fields below.
 	timeouts      int
-	lastTimeout   *Failure
+	lastTimeout   *queuestate.Failure
 	lastTimeoutAt time.Time
 }
 
@@ -82,15 +68,15 @@ func NewObserver(interval time.Duration, clock func() time.Time, changed func(ow
 
 // Results sets the owner's targets and returns their latest results without blocking. If any target
 // or its credentials changed, the owner's earlier results are discarded.
-func (o *Observer) Results(owner string, targets []Target) []Result {
+func (o *Observer) Results(owner string, targets []Target) []queuestate.Result {
 	o.mutex.Lock()
 	defer o.mutex.Unlock()
 	w := o.owners[owner]
 	identity := identityOf(targets)
 	if w == nil || !slices.Equal(w.identity, identity) {
-		w = &watch{identity: identity, results: make([]Result, len(targets))}
+		w = &watch{identity: identity, results: make([]queuestate.Result, len(targets))}
 		for i, target := range targets {
-			w.results[i] = Result{Transport: target.Transport, Declared: target.Declared()}
+			w.results[i] = queuestate.Result{Transport: target.Transport, Declared: target.Declared()}
 		}
 		o.owners[owner] = w
 		w.targets = targets
@@ -151,7 +137,7 @@ func (o *Observer) Close() {
 
 // probeAll probes an owner's targets concurrently and stores the results.
 func (o *Observer) probeAll(owner string, w *watch, targets []Target) {
-	fresh := make([]Result, len(targets))
+	fresh := make([]queuestate.Result, len(targets))
 	var probes sync.WaitGroup
 	for i := range targets {
 		probes.Go(func() { fresh[i] = o.probeOne(owner, targets[i]) })
@@ -176,8 +162,8 @@ func (o *Observer) probeAll(owner string, w *watch, targets []Target) {
 	}
 }
 
-func (o *Observer) probeOne(owner string, target Target) Result {
-	result := Result{Transport: target.Transport, Declared: target.Declared()}
+func (o *Observer) probeOne(owner string, target Target) queuestate.Result {
+	result := queuestate.Result{Transport: target.Transport, Declared: target.Declared()}
 	queuedAt := o.clock()
 	// Acquire the global slot last, so that probes queued behind a dead broker or a busy namespace
 	// do not block other probes. Waiting does not count toward the probe timeout.
@@ -206,12 +192,12 @@ const unresponsiveAfter = 2
 
 // probeIfResponsive probes the target, unless the broker was found unresponsive while this probe was
 // queued. Otherwise every queued probe would wait for its own timeout in turn.
-func (o *Observer) probeIfResponsive(target Target, b *limiter, queuedAt time.Time) (Observation, error) {
+func (o *Observer) probeIfResponsive(target Target, b *limiter, queuedAt time.Time) (queuestate.Observation, error) {
 	if b.timeouts >= unresponsiveAfter && b.lastTimeoutAt.After(queuedAt) {
-		return Observation{}, b.lastTimeout
+		return queuestate.Observation{}, b.lastTimeout
 	}
 	seen, err := Probe(o.ctx, target)
-	var failure *Failure
+	var failure *queuestate.Failure
 	if errors.As(err, &failure) && failure.Reason == ReasonNoAnswer && !target.timesOutAlone() {
 		b.timeouts, b.lastTimeout, b.lastTimeoutAt = b.timeouts+1, failure, o.clock()
 	} else {

@@ -16,6 +16,7 @@ import (
 	rabbitmq "github.com/rabbitmq/amqp091-go"
 
 	"github.com/messaginginbox/operator/internal/broker/probe"
+	"github.com/messaginginbox/operator/internal/broker/queuestate"
 	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/test/support/brokers"
 	"github.com/messaginginbox/operator/test/support/certificates"
@@ -26,7 +27,7 @@ import (
 )
 
 // resultTimedOut reports whether the probe timed out, which can happen on a busy machine.
-func resultTimedOut(result probe.Result) bool {
+func resultTimedOut(result queuestate.Result) bool {
 	return result.Failure != nil && isTimeout(result.Failure)
 }
 
@@ -261,7 +262,7 @@ func startServers(t testing.TB) *servers {
 		"sqs": newTarget(t, redelivery.SQS,
 			strings.Replace(s.aws, "http://", "sqs://key:hunter2@", 1)+"/orders?sslmode=disable", probe.Place{}),
 	}
-	awaitObservation(t, s.targets["amqp"], probe.Observation{Pending: 1, Oldest: new(published)})
+	awaitObservation(t, s.targets["amqp"], queuestate.Observation{Pending: 1, Oldest: new(published)})
 	return s
 }
 

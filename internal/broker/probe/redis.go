@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/redis/go-redis/v9"
+
+	"github.com/messaginginbox/operator/internal/broker/queuestate"
 )
 
 // maxPendingEntries is how many unacknowledged entries a probe classifies as in flight or stuck.
@@ -24,14 +26,14 @@ type redisProbe struct {
 	stream, delayed, group string
 
 	state redis.XInfoGroup
-	seen  Observation
+	seen  queuestate.Observation
 }
 
 // probeRedis reads the stream, its consumer group and the set of delayed messages.
-func probeRedis(ctx context.Context, target Target) (Observation, error) {
+func probeRedis(ctx context.Context, target Target) (queuestate.Observation, error) {
 	client, err := NewRedis(target)
 	if err != nil {
-		return Observation{}, err
+		return queuestate.Observation{}, err
 	}
 	defer func() { _ = client.Close() }()
 	p := &redisProbe{client: client, target: target}
@@ -43,7 +45,7 @@ func probeRedis(ctx context.Context, target Target) (Observation, error) {
 	}
 	replica, err := IsReplica(ctx, client)
 	if replica {
-		p.seen.addGap("the server is a replica and may lack messages: point the URL at the master")
+		p.seen.AddGap("the server is a replica and may lack messages: point the URL at the master")
 	}
 	return p.seen, err
 }
@@ -72,11 +74,11 @@ func (p *redisProbe) readPending(ctx context.Context) error {
 		if entry.Idle >= p.target.RedeliverTimeout {
 			p.seen.Stuck++
 		}
-		p.seen.updateOldest(EntryTime(entry.ID))
+		p.seen.UpdateOldest(EntryTime(entry.ID))
 	}
 	p.seen.InFlight = max(p.state.Pending-p.seen.Stuck, 0)
 	if p.state.Pending > maxPendingEntries {
-		p.seen.addGap(fmt.Sprintf("stuck entries were counted among the oldest %d only", maxPendingEntries))
+		p.seen.AddGap(fmt.Sprintf("stuck entries were counted among the oldest %d only", maxPendingEntries))
 	}
 	return err
 }
@@ -87,7 +89,7 @@ func (p *redisProbe) readWaiting(ctx context.Context) error {
 	if err != nil || len(first) == 0 {
 		return err
 	}
-	p.seen.updateOldest(EntryTime(first[0].ID))
+	p.seen.UpdateOldest(EntryTime(first[0].ID))
 	if p.seen.Pending = p.state.Lag; p.state.Lag > 0 {
 		return nil
 	}
@@ -110,7 +112,7 @@ func (p *redisProbe) readDelayed(ctx context.Context) error {
 	// the Redis user needs no additional ACL permission.
 	oldest, err := p.client.ZRevRangeWithScores(ctx, p.delayed, -1, -1).Result()
 	if len(oldest) > 0 {
-		p.seen.updateOldest(time.UnixMilli(int64(max(oldest[0].Score, 0))))
+		p.seen.UpdateOldest(time.UnixMilli(int64(max(oldest[0].Score, 0))))
 	}
 	return err
 }
@@ -150,7 +152,7 @@ var (
 )
 
 // explainRedis converts the text of an error reply into a Failure.
-func explainRedis(target Target, reply string) *Failure {
+func explainRedis(target Target, reply string) *queuestate.Failure {
 	broker := target.Broker()
 	stream, delayed, _ := target.StreamKeys()
 	code, _, _ := strings.Cut(reply, " ")

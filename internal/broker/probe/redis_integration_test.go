@@ -13,6 +13,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/messaginginbox/operator/internal/broker/probe"
+	"github.com/messaginginbox/operator/internal/broker/queuestate"
 	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/test/support/brokers"
 	"github.com/messaginginbox/operator/test/support/must"
@@ -48,11 +49,11 @@ func seedOrders(t testing.TB, client redis.UniversalClient) {
 }
 
 // seededObservation returns the expected observation after seedOrders, given the number of stuck messages.
-func seededObservation(stuck int64) probe.Observation {
-	return probe.Observation{
+func seededObservation(stuck int64) queuestate.Observation {
+	return queuestate.Observation{
 		Pending: 6 + 1, InFlight: 3 - stuck, Stuck: stuck,
 		Oldest:   new(time.UnixMilli(1700000000002).UTC()),
-		Settings: probe.Settings{PendingEntries: new(int64(3))},
+		Settings: queuestate.Settings{PendingEntries: new(int64(3))},
 	}
 }
 
@@ -131,8 +132,8 @@ func TestRedis_ReportsAgeOfOverdueRetry(t *testing.T) {
 	redisDo(t, client, fmt.Sprintf("ZADD orders__queue %d first %d second %d later",
 		due.UnixMilli(), due.Add(time.Hour).UnixMilli(), time.Now().Add(time.Hour).UnixMilli()))
 	target := newTarget(t, redelivery.Redis, server.URL()+"/orders", probe.Place{})
-	mustObserve(t, mustProbe(t, target), probe.Observation{
-		Pending: 2, Oldest: &due, Settings: probe.Settings{PendingEntries: new(int64(0))},
+	mustObserve(t, mustProbe(t, target), queuestate.Observation{
+		Pending: 2, Oldest: &due, Settings: queuestate.Settings{PendingEntries: new(int64(0))},
 	})
 	redisDo(t, client, "ZREM orders__queue first second")
 	if seen := mustProbe(t, target); seen.Oldest != nil || seen.Pending != 0 {
@@ -215,16 +216,16 @@ func TestRedis_CountsLongStream(t *testing.T) {
 	oldest := oldestEntryTime(t, client)
 	orders := newTarget(t, redelivery.Redis, server.URL()+"/orders", probe.Place{})
 	t.Run("all undelivered", func(t *testing.T) {
-		mustObserve(t, probeWithinLimits(t, orders), probe.Observation{
-			Pending: total, Oldest: oldest, Settings: probe.Settings{PendingEntries: new(int64(0))},
+		mustObserve(t, probeWithinLimits(t, orders), queuestate.Observation{
+			Pending: total, Oldest: oldest, Settings: queuestate.Settings{PendingEntries: new(int64(0))},
 		})
 	})
 	t.Run("unknown lag", func(t *testing.T) {
 		deliver(t, client, "symfony", 100, false)
 		waiting := must.Get(client.XRevRangeN(t.Context(), "orders", "+", "-", 10).Result()).Or(t)
 		redisDo(t, client, "XDEL orders "+waiting[9].ID)
-		mustObserve(t, probeWithinLimits(t, orders), probe.Observation{
-			Pending: total - 101, InFlight: 100, Oldest: oldest, Settings: probe.Settings{PendingEntries: new(int64(100))},
+		mustObserve(t, probeWithinLimits(t, orders), queuestate.Observation{
+			Pending: total - 101, InFlight: 100, Oldest: oldest, Settings: queuestate.Settings{PendingEntries: new(int64(100))},
 		})
 	})
 	t.Run("unknown lag and many delivered entries", func(t *testing.T) {
@@ -239,8 +240,8 @@ func TestRedis_CountsLongStream(t *testing.T) {
 		redisDo(t, client, "XGROUP CREATE orders archive 0")
 		deliver(t, client, "archive", total, false)
 		mustObserve(t, probeWithinLimits(t, newTarget(t, redelivery.Redis, server.URL()+"/orders/archive", probe.Place{})),
-			probe.Observation{
-				InFlight: total - 1, Oldest: oldest, Settings: probe.Settings{PendingEntries: new(int64(total - 1))},
+			queuestate.Observation{
+				InFlight: total - 1, Oldest: oldest, Settings: queuestate.Settings{PendingEntries: new(int64(total - 1))},
 				Gaps: []string{"stuck entries were counted among the oldest 500 only"},
 			})
 	})

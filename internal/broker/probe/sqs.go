@@ -18,15 +18,17 @@ import (
 	sqstypes "github.com/aws/aws-sdk-go-v2/service/sqs/types"
 	"github.com/aws/smithy-go"
 	smithyhttp "github.com/aws/smithy-go/transport/http"
+
+	"github.com/messaginginbox/operator/internal/broker/queuestate"
 )
 
 // probeSQS reads the queue's attributes from SQS and the age of its oldest message from CloudWatch.
 // It uses only the DSN's credentials. Otherwise, everyone who can create a resource could act with
 // the operator's own AWS permissions.
-func probeSQS(ctx context.Context, target Target) (Observation, error) {
+func probeSQS(ctx context.Context, target Target) (queuestate.Observation, error) {
 	q, err := parseSQS(target)
 	if err != nil {
-		return Observation{}, err
+		return queuestate.Observation{}, err
 	}
 	connection := newSingleConnection(target)
 	defer connection.close()
@@ -37,17 +39,17 @@ func probeSQS(ctx context.Context, target Target) (Observation, error) {
 	})
 	queueURL, err := q.queueURL(ctx, client)
 	if err != nil {
-		return Observation{}, q.explain(target, err)
+		return queuestate.Observation{}, q.explain(target, err)
 	}
 	response, err := client.GetQueueAttributes(ctx, &sqs.GetQueueAttributesInput{
 		QueueUrl: queueURL, AttributeNames: []sqstypes.QueueAttributeName{sqstypes.QueueAttributeNameAll},
 	})
 	if err != nil {
-		return Observation{}, q.explain(target, err)
+		return queuestate.Observation{}, q.explain(target, err)
 	}
 	observation, err := readAttributes(response.Attributes)
 	if err != nil {
-		return Observation{}, failed(ReasonUnexpectedError, "%s: the attributes of the queue %s: %s",
+		return queuestate.Observation{}, failed(ReasonUnexpectedError, "%s: the attributes of the queue %s: %s",
 			target.Broker(), q.queue, err)
 	}
 	if observation.Pending+observation.InFlight > 0 {
@@ -121,15 +123,15 @@ func (q sqsQueue) queueURL(ctx context.Context, client *sqs.Client) (*string, er
 	return response.QueueUrl, nil
 }
 
-func readAttributes(attributes map[string]string) (Observation, error) {
-	var observation Observation
+func readAttributes(attributes map[string]string) (queuestate.Observation, error) {
+	var observation queuestate.Observation
 	for name, count := range map[sqstypes.QueueAttributeName]*int64{
 		sqstypes.QueueAttributeNameApproximateNumberOfMessages:           &observation.Pending,
 		sqstypes.QueueAttributeNameApproximateNumberOfMessagesNotVisible: &observation.InFlight,
 	} {
 		var err error
 		if *count, err = strconv.ParseInt(attributes[string(name)], 10, 64); err != nil {
-			return Observation{}, fmt.Errorf("%s is not a number", name)
+			return queuestate.Observation{}, fmt.Errorf("%s is not a number", name)
 		}
 	}
 	timeout := attributes[string(sqstypes.QueueAttributeNameVisibilityTimeout)]

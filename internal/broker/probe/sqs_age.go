@@ -13,6 +13,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/cloudwatch"
 	cloudwatchtypes "github.com/aws/aws-sdk-go-v2/service/cloudwatch/types"
 	"github.com/aws/smithy-go"
+
+	"github.com/messaginginbox/operator/internal/broker/queuestate"
 )
 
 const (
@@ -29,7 +31,7 @@ const (
 
 // readAge reads the age of the oldest message from CloudWatch. An error does not fail the probe, and
 // is described in observation.Gaps instead.
-func (q sqsQueue) readAge(ctx context.Context, observation *Observation) {
+func (q sqsQueue) readAge(ctx context.Context, observation *queuestate.Observation) {
 	ctx, cancel := context.WithTimeout(ctx, ageTimeout)
 	defer cancel()
 	client := cloudwatch.New(cloudwatch.Options{
@@ -52,7 +54,7 @@ func (q sqsQueue) readAge(ctx context.Context, observation *Observation) {
 	}
 	if missing != "" {
 		observation.AgeUnknown = true
-		observation.addGap("the age of the oldest message is not known: " + missing)
+		observation.AddGap("the age of the oldest message is not known: " + missing)
 	}
 }
 
@@ -73,7 +75,7 @@ func (q sqsQueue) cloudWatch() *string {
 
 // readDatapoints records the latest valid age and reports whether there was one. The time is
 // truncated to the metric's resolution of one minute, which keeps it stable between probes.
-func readDatapoints(datapoints []cloudwatchtypes.Datapoint, observation *Observation) bool {
+func readDatapoints(datapoints []cloudwatchtypes.Datapoint, observation *queuestate.Observation) bool {
 	var newest *cloudwatchtypes.Datapoint
 	for i := range datapoints {
 		point := &datapoints[i]
@@ -89,7 +91,7 @@ func readDatapoints(datapoints []cloudwatchtypes.Datapoint, observation *Observa
 		return false
 	}
 	age := time.Duration(*newest.Maximum) * time.Second
-	observation.updateOldest(newest.Timestamp.Add(-age).Truncate(time.Minute))
+	observation.UpdateOldest(newest.Timestamp.Add(-age).Truncate(time.Minute))
 	return true
 }
 

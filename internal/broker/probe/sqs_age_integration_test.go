@@ -19,6 +19,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sqs"
 
 	"github.com/messaginginbox/operator/internal/broker/probe"
+	"github.com/messaginginbox/operator/internal/broker/queuestate"
 	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/test/support/brokers"
 	"github.com/messaginginbox/operator/test/support/certificates"
@@ -120,9 +121,9 @@ func TestSQS_ReadsAgeFromCloudWatch(t *testing.T) {
 			cloudWatch.SecretKey = cmp.Or(cloudWatch.SecretKey, "hunter2")
 			endpoint := httptest.NewServer(cloudWatch.WithSQS(server))
 			t.Cleanup(endpoint.Close)
-			want := probe.Observation{
+			want := queuestate.Observation{
 				InFlight: test.inFlight, Oldest: test.oldest,
-				Settings: probe.Settings{VisibilityTimeout: new(10 * time.Minute)},
+				Settings: queuestate.Settings{VisibilityTimeout: new(10 * time.Minute)},
 			}
 			if test.gap != "" {
 				want.AgeUnknown, want.Gaps = true, []string{test.gap}

@@ -12,6 +12,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sqs"
 
 	"github.com/messaginginbox/operator/internal/broker/probe"
+	"github.com/messaginginbox/operator/internal/broker/queuestate"
 	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/test/support/brokers"
 	"github.com/messaginginbox/operator/test/support/must"
@@ -54,9 +55,9 @@ func TestSQS_CountsMessagesByState(t *testing.T) {
 		"spec field": {"sqs://key:hunter2" + at + "?sslmode=disable", probe.Place{Queue: "orders"}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			mustObserve(t, mustProbe(t, newTarget(t, redelivery.SQS, test.dsn, test.place)), probe.Observation{
+			mustObserve(t, mustProbe(t, newTarget(t, redelivery.SQS, test.dsn, test.place)), queuestate.Observation{
 				Pending: 4, InFlight: 2,
-				Settings:   probe.Settings{VisibilityTimeout: new(90 * time.Minute), KeepsHandled: true},
+				Settings:   queuestate.Settings{VisibilityTimeout: new(90 * time.Minute), KeepsHandled: true},
 				AgeUnknown: true,
 				Gaps: []string{"the age of the oldest message is not known: " +
 					"CloudWatch cannot be reached or sent an invalid response: " +

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/messaginginbox/operator/internal/broker/queuestate"
 	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/test/support/must"
 )
@@ -43,7 +44,7 @@ func TestSQS_ExplainsAPIErrors(t *testing.T) {
 			target := must.Get(NewTarget("orders", redelivery.SQS, "sqs://key:hunter2@"+strings.TrimPrefix(service.URL,
 				"http://")+"/orders?sslmode=disable&region=eu-central-1", Place{Queue: "orders"})).Or(t)
 			_, err := Probe(t.Context(), target)
-			var failure *Failure
+			var failure *queuestate.Failure
 			if !errors.As(err, &failure) || failure.Reason != test.reason ||
 				!strings.Contains(failure.Message, test.wantText) || strings.Contains(failure.Message, "hunter2") {
 				t.Errorf("got %v (%+v), want %s containing %q", err, failure, test.reason, test.wantText)
@@ -113,7 +114,7 @@ func TestSQS_SelectsCloudWatchEndpoint(t *testing.T) {
 			queue := must.Get(parseSQS(target)).Or(t)
 			transport := &recorder{}
 			queue.http = &http.Client{Transport: transport}
-			queue.readAge(t.Context(), &Observation{})
+			queue.readAge(t.Context(), &queuestate.Observation{})
 			if transport.sent == nil {
 				t.Fatal("no request was sent")
 			}

@@ -13,8 +13,9 @@ import (
 	"time"
 
 	"github.com/messaginginbox/operator/internal/broker/probe"
-	"github.com/messaginginbox/operator/internal/postgres"
+	"github.com/messaginginbox/operator/internal/broker/queuestate"
 	"github.com/messaginginbox/operator/internal/redelivery"
+	"github.com/messaginginbox/operator/internal/tlscert"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
 	"github.com/messaginginbox/operator/test/support/wait"
@@ -32,19 +33,19 @@ const retryTimeout = time.Minute
 
 // isTimeout reports whether a probe timed out, which a healthy server can cause on a busy machine.
 func isTimeout(err error) bool {
-	var failure *probe.Failure
+	var failure *queuestate.Failure
 	return errors.As(err, &failure) && (failure.Reason == probe.ReasonNoAnswer ||
 		strings.Contains(failure.Message, "no answer in time"))
 }
 
 // mustProbe probes target and retries after timeouts. expected lists timeout gaps to accept.
-func mustProbe(t testing.TB, target probe.Target, expected ...string) probe.Observation {
+func mustProbe(t testing.TB, target probe.Target, expected ...string) queuestate.Observation {
 	t.Helper()
 	return mustProbeAfter(t, func() {}, target, expected...)
 }
 
 // mustProbeAfter is like mustProbe, but calls prepare before each attempt.
-func mustProbeAfter(t testing.TB, prepare func(), target probe.Target, expected ...string) (seen probe.Observation) {
+func mustProbeAfter(t testing.TB, prepare func(), target probe.Target, expected ...string) (seen queuestate.Observation) {
 	t.Helper()
 	var err error
 	wait.Within(retryTimeout, 100*time.Millisecond, func() bool {
@@ -63,9 +64,9 @@ func mustProbeAfter(t testing.TB, prepare func(), target probe.Target, expected 
 func mustFail(t testing.TB, target probe.Target, reason string, words ...string) {
 	t.Helper()
 	var (
-		seen    probe.Observation
+		seen    queuestate.Observation
 		err     error
-		failure *probe.Failure
+		failure *queuestate.Failure
 	)
 	if reason == probe.ReasonNoAnswer {
 		target = withShortTimeout(target)
@@ -94,12 +95,12 @@ func mustFail(t testing.TB, target probe.Target, reason string, words ...string)
 }
 
 // mustObserve requires the observations to be equal.
-func mustObserve(t testing.TB, seen, want probe.Observation) {
+func mustObserve(t testing.TB, seen, want queuestate.Observation) {
 	t.Helper()
 	must.Equal(t, formatObservation(seen), formatObservation(want), "observation")
 }
 
-func formatObservation(seen probe.Observation) string {
+func formatObservation(seen queuestate.Observation) string {
 	text, err := json.MarshalIndent(seen, "", " ")
 	if err != nil {
 		return err.Error()
@@ -109,12 +110,12 @@ func formatObservation(seen probe.Observation) string {
 
 // probeWithinLimits probes target and requires it to take under a second and allocate under 20 MB. It
 // repeats a slow probe: a busy machine delays some attempts, but an expensive probe is always slow.
-func probeWithinLimits(t testing.TB, target probe.Target) probe.Observation {
+func probeWithinLimits(t testing.TB, target probe.Target) queuestate.Observation {
 	t.Helper()
 	var (
 		before, after runtime.MemStats
 		took          time.Duration
-		seen          probe.Observation
+		seen          queuestate.Observation
 		err           error
 	)
 	wait.Within(retryTimeout, 100*time.Millisecond, func() bool {
@@ -133,9 +134,9 @@ func probeWithinLimits(t testing.TB, target probe.Target) probe.Observation {
 }
 
 // awaitObservation probes until the counts match. Broker statistics lag, and a new queue has none at first.
-func awaitObservation(t testing.TB, target probe.Target, want probe.Observation) {
+func awaitObservation(t testing.TB, target probe.Target, want queuestate.Observation) {
 	t.Helper()
-	var seen probe.Observation
+	var seen queuestate.Observation
 	var err error
 	wait.Within(retryTimeout, 100*time.Millisecond, func() bool {
 		seen, err = probe.Probe(t.Context(), target)
@@ -152,7 +153,7 @@ func newDatabase(t testing.TB) string {
 
 // withCA returns a copy of target that trusts the CA, which may be nil.
 func withCA(target probe.Target, ca []byte) probe.Target {
-	target.CA = postgres.ParseCABundle(ca)
+	target.CA = tlscert.ParseCABundle(ca)
 	return target
 }
 

@@ -13,9 +13,10 @@ import (
 	"time"
 
 	"github.com/messaginginbox/operator/internal/broker/dsn"
+	"github.com/messaginginbox/operator/internal/broker/queuestate"
 	"github.com/messaginginbox/operator/internal/egress"
-	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/redelivery"
+	"github.com/messaginginbox/operator/internal/tlscert"
 )
 
 // Place locates a transport's messages on its broker. Empty fields are taken from the URL, then from
@@ -47,15 +48,15 @@ type Target struct {
 
 	rawURL   string
 	dsn      *dsn.DSN
-	database *pooled      // set for Doctrine transports
-	previous *Observation // last successful observation, if any
+	database *pooled                 // set for Doctrine transports
+	previous *queuestate.Observation // last successful observation, if any
 }
 
 // Access holds the parts of a broker connection that do not come from its URL. All are optional.
 type Access struct {
 	Dialer egress.Dialer
-	CA     *postgres.CABundle
-	Client *postgres.ClientCertificate
+	CA     *tlscert.CABundle
+	Client *tlscert.ClientCertificate
 	// The Sentinel login is never sent to data nodes, and the URL's login never to sentinels.
 	SentinelUsername, SentinelPassword string
 }
@@ -142,13 +143,10 @@ func (t Target) subOptions(name string) map[string]string {
 	return values
 }
 
-// Declared are the settings of the transport that its DSN declares.
-type Declared map[*redelivery.Definition]time.Duration
-
 // Declared returns the DSN options that affect the redelivery window. For most transport types,
 // Symfony prefers them to the options in its configuration.
-func (t Target) Declared() Declared {
-	declared := Declared{}
+func (t Target) Declared() queuestate.Declared {
+	declared := queuestate.Declared{}
 	for _, setting := range t.Type.Settings() {
 		if setting.Option == "" {
 			continue

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/messaginginbox/operator/internal/broker/queuestate"
 	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/test/support/must"
 )
@@ -46,7 +47,7 @@ func TestTarget_RedeliverTimeout(t *testing.T) {
 
 // A Doctrine worker waits for a NOTIFY, which a redelivery never sends.
 func TestTarget_DeclaredDoctrineWait(t *testing.T) {
-	for query, want := range map[string]Declared{
+	for query, want := range map[string]queuestate.Declared{
 		"":                             {},
 		"?check_delayed_interval=5000": {redelivery.CheckDelayedInterval: time.Minute},
 		"?get_notify_timeout=300000":   {redelivery.CheckDelayedInterval: 6 * time.Minute},

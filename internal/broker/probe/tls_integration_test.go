@@ -12,8 +12,9 @@ import (
 	amqp "github.com/rabbitmq/amqp091-go"
 
 	"github.com/messaginginbox/operator/internal/broker/probe"
-	"github.com/messaginginbox/operator/internal/postgres"
+	"github.com/messaginginbox/operator/internal/broker/queuestate"
 	"github.com/messaginginbox/operator/internal/redelivery"
+	"github.com/messaginginbox/operator/internal/tlscert"
 	"github.com/messaginginbox/operator/test/support/brokers"
 	"github.com/messaginginbox/operator/test/support/certificates"
 	"github.com/messaginginbox/operator/test/support/must"
@@ -150,7 +151,7 @@ func TestAMQP_TLS(t *testing.T) {
 	publish(t, openChannel(t, server.URL()), "orders", nil, amqp.Publishing{Timestamp: first},
 		amqp.Publishing{Timestamp: first.Add(time.Minute)})
 	host := server.ManagementHost()
-	want := probe.Observation{Pending: 2, Oldest: new(first)}
+	want := queuestate.Observation{Pending: 2, Oldest: new(first)}
 	place := probe.Place{Queue: "orders"}
 	for name, test := range map[string]struct {
 		url string
@@ -191,7 +192,7 @@ func TestAMQP_TLS(t *testing.T) {
 // withClientCert returns a copy of target that presents the certificate.
 func withClientCert(t testing.TB, target probe.Target, issued certificates.Certificate) probe.Target {
 	t.Helper()
-	target.Client = must.Get(postgres.ParseClientCertificate(issued.Certificate, issued.Key, time.Now())).Or(t)
+	target.Client = must.Get(tlscert.ParseClientCertificate(issued.Certificate, issued.Key, time.Now())).Or(t)
 	return target
 }
 
@@ -221,7 +222,7 @@ func TestAMQP_ClientCertificate(t *testing.T) {
 	first := time.Unix(1700000000, 0).UTC()
 	publish(t, openChannel(t, server.URL()), "orders", nil, amqp.Publishing{Timestamp: first})
 	place, own := probe.Place{Queue: "orders"}, must.Get(ca.IssueClient("prober")).Or(t)
-	want := probe.Observation{Pending: 1, Oldest: new(first)}
+	want := queuestate.Observation{Pending: 1, Oldest: new(first)}
 	address := server.ManagementTLSURL()
 	if !strings.HasSuffix(address, "/behind/rabbit") {
 		t.Fatalf("the API is not behind a prefix: %s", server.ManagementHost())

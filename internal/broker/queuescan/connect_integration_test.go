@@ -14,8 +14,11 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/messaginginbox/operator/internal/broker/probe"
+	"github.com/messaginginbox/operator/internal/broker/queuestate"
+	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/redelivery"
+	"github.com/messaginginbox/operator/internal/tlscert"
 	"github.com/messaginginbox/operator/test/support/brokers"
 	"github.com/messaginginbox/operator/test/support/certificates"
 	"github.com/messaginginbox/operator/test/support/connect"
@@ -69,7 +72,7 @@ func redisTarget(t *testing.T, dsn string, certificate *certificates.Certificate
 	t.Helper()
 	target, err := probe.NewTarget("failed", redelivery.Redis, dsn, probe.Place{Queue: "failed"})
 	if err == nil && certificate != nil {
-		target.CA = postgres.ParseCABundle(certificate.CA)
+		target.CA = tlscert.ParseCABundle(certificate.CA)
 	}
 	must.Succeed(t, err)
 	return target
@@ -79,7 +82,7 @@ func redisTarget(t *testing.T, dsn string, certificate *certificates.Certificate
 func expectFailure(t *testing.T, target probe.Target, reason string, words ...string) {
 	t.Helper()
 	err := scanError(t, target)
-	var failure *probe.Failure
+	var failure *queuestate.Failure
 	if !errors.As(err, &failure) || failure.Reason != reason {
 		t.Fatalf("error %v, want reason %s", err, reason)
 	}
@@ -199,11 +202,11 @@ func TestScan_RefusesPostgresReplica(t *testing.T) {
 
 	target := doctrineTarget(t, replica)
 	err := scanError(t, target)
-	var failure *probe.Failure
-	if !errors.As(err, &failure) || failure.Reason != postgres.ReasonReadOnly {
-		t.Errorf("%v, want the reason %s", err, postgres.ReasonReadOnly)
+	var failure *queuestate.Failure
+	if !errors.As(err, &failure) || failure.Reason != errclass.ReasonReadOnly {
+		t.Errorf("%v, want the reason %s", err, errclass.ReasonReadOnly)
 	}
-	var seen probe.Observation
+	var seen queuestate.Observation
 	must.Succeed(t, retryTimeouts(func() (err error) {
 		seen, err = probe.Probe(t.Context(), target)
 		return err
@@ -218,10 +221,10 @@ func TestScan_RefusesRedisReplica(t *testing.T) {
 	must.Succeed(t, err)
 	must.Succeed(t, brokers.Dial(t, master.URL()).XGroupCreateMkStream(t.Context(), "failed", "symfony", "0").Err())
 	must.Succeed(t, brokers.Dial(t, replica.URL()).Do(t.Context(), "REPLICAOF", host, port).Err())
-	for server, want := range map[*brokers.Redis]string{master: "", replica: postgres.ReasonReadOnly} {
+	for server, want := range map[*brokers.Redis]string{master: "", replica: errclass.ReasonReadOnly} {
 		target := must.Get(probe.NewTarget("failed", redelivery.Redis, server.URL()+"/failed", probe.Place{})).Or(t)
 		err := scanError(t, target)
-		var failure *probe.Failure
+		var failure *queuestate.Failure
 		if errors.As(err, &failure) != (want != "") || failure != nil && failure.Reason != want {
 			t.Errorf("%v, want the reason %q", err, want)
 		}

@@ -15,6 +15,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/messaginginbox/operator/internal/broker/probe"
+	"github.com/messaginginbox/operator/internal/broker/queuestate"
 	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/test/support/brokers"
@@ -72,7 +73,7 @@ type scanResult struct {
 func retryTimeouts(read func() error) (err error) {
 	wait.Within(2*time.Minute, 100*time.Millisecond, func() bool {
 		err = read()
-		var failure *probe.Failure
+		var failure *queuestate.Failure
 		return !errors.As(err, &failure) ||
 			failure.Reason != probe.ReasonNoAnswer && !strings.Contains(failure.Message, "no answer in time")
 	})

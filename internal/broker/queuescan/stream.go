@@ -12,8 +12,9 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/messaginginbox/operator/internal/broker/probe"
+	"github.com/messaginginbox/operator/internal/broker/queuestate"
 	"github.com/messaginginbox/operator/internal/egress"
-	"github.com/messaginginbox/operator/internal/postgres"
+	"github.com/messaginginbox/operator/internal/errclass"
 )
 
 // scanStream reads a stream and its delayed messages. Symfony writes the next copy of a retried
@@ -45,8 +46,8 @@ func scanStream(ctx context.Context, target probe.Target, details bool, visit fu
 		_, err = scanEntries(ctx, client, stream, next, visitEntry)
 	}
 	if replica {
-		return source, &probe.Failure{
-			Reason:  postgres.ReasonReadOnly,
+		return source, &queuestate.Failure{
+			Reason:  errclass.ReasonReadOnly,
 			Message: target.Broker() + " is a replica and may lack messages: point the URL at its master",
 		}
 	}

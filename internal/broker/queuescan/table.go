@@ -15,6 +15,7 @@ import (
 	"github.com/jackc/pgx/v5/pgtype"
 
 	"github.com/messaginginbox/operator/internal/broker/probe"
+	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/internal/postgres"
 )
 
@@ -66,7 +67,7 @@ func scanTable(ctx context.Context, target probe.Target, details bool, visit fun
 			}
 		}
 		table, err := lockTable(ctx, tx, target)
-		if refused := (*postgres.Failure)(nil); errors.As(err, &refused) {
+		if refused := (*errclass.Failure)(nil); errors.As(err, &refused) {
 			// The table may lack messages, but the records of the visible ones must still be renewed.
 			name, _ := target.DoctrineTable()
 			table, partial = name.Sanitize(), err
@@ -188,7 +189,7 @@ func (t tableReader) each(
 }
 
 // lockTable keeps the table from being replaced and returns its quoted name. The error is a
-// *postgres.Failure if a query might miss messages. That includes a table on a standby or one that
+// *errclass.Failure if a query might miss messages. That includes a table on a standby or one that
 // logical replication fills, because such a copy can lag by days.
 func lockTable(ctx context.Context, tx pgx.Tx, target probe.Target) (string, error) {
 	facts, err := postgres.ReadFacts(ctx, tx)
@@ -204,9 +205,9 @@ func lockTable(ctx context.Context, tx pgx.Tx, target probe.Target) (string, err
 	}
 	var subscribed bool
 	if err = tx.QueryRow(ctx, selectIsSubscribed, table).Scan(&subscribed); err == nil && subscribed {
-		err = &postgres.Failure{
-			Class:   postgres.WaitingOnUser,
-			Reason:  postgres.ReasonSchemaMismatch,
+		err = &errclass.Failure{
+			Class:   errclass.WaitingOnUser,
+			Reason:  errclass.ReasonSchemaMismatch,
 			Message: table + " is filled by a subscription and may lack messages: point the URL at the publisher",
 		}
 	}

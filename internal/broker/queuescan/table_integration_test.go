@@ -11,7 +11,8 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/messaginginbox/operator/internal/broker/probe"
-	"github.com/messaginginbox/operator/internal/postgres"
+	"github.com/messaginginbox/operator/internal/broker/queuestate"
+	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
 	"github.com/messaginginbox/operator/test/symfony"
@@ -41,44 +42,44 @@ func TestScan_ReadsAndReportsPartlyVisibleTable(t *testing.T) {
 		reason   string // "" when all messages are read
 		wantText string
 	}{
-		"row-level security": {rowSecurity, postgres.ReasonRowLevelSecurity, "BYPASSRLS"},
+		"row-level security": {rowSecurity, errclass.ReasonRowLevelSecurity, "BYPASSRLS"},
 		"BYPASSRLS":          {rowSecurity + `; ALTER ROLE {role} BYPASSRLS`, "", ""},
 		"table owner":        {rowSecurity + `; ALTER TABLE messenger_messages OWNER TO {role}`, "", ""},
 		"forced row-level security": {
 			rowSecurity + `; ALTER TABLE messenger_messages OWNER TO {role};
 			ALTER TABLE messenger_messages FORCE ROW LEVEL SECURITY`,
-			postgres.ReasonRowLevelSecurity, "NO FORCE ROW LEVEL SECURITY",
+			errclass.ReasonRowLevelSecurity, "NO FORCE ROW LEVEL SECURITY",
 		},
 		"view": {
 			renamed + `CREATE VIEW messenger_messages AS SELECT * FROM all_messages WHERE id <= 100;
 			GRANT SELECT ON messenger_messages TO {role}`,
-			postgres.ReasonSchemaMismatch, "is a view",
+			errclass.ReasonSchemaMismatch, "is a view",
 		},
 		"another table in the search_path": {
 			`CREATE SCHEMA {role} AUTHORIZATION {role};
 			CREATE TABLE {role}.messenger_messages (LIKE messenger_messages);
 			GRANT SELECT ON messenger_messages, {role}.messenger_messages TO {role}`,
-			postgres.ReasonAmbiguousTable, "observe.table",
+			errclass.ReasonAmbiguousTable, "observe.table",
 		},
 		"one partition": {
 			renamed + `CREATE TABLE parts (LIKE all_messages) PARTITION BY LIST (queue_name);
 			CREATE TABLE messenger_messages PARTITION OF parts DEFAULT;
 			GRANT SELECT ON messenger_messages TO {role}`,
-			postgres.ReasonSchemaMismatch, "one partition",
+			errclass.ReasonSchemaMismatch, "one partition",
 		},
 		"subscription": {
 			`GRANT SELECT ON messenger_messages TO {role};
 			INSERT INTO pg_subscription_rel VALUES (1, 'messenger_messages'::regclass, 'r', NULL)`,
-			postgres.ReasonSchemaMismatch, "is filled by a subscription",
+			errclass.ReasonSchemaMismatch, "is filled by a subscription",
 		},
 		"column privileges": {
 			`GRANT SELECT (id, headers, body, queue_name, created_at) ON messenger_messages TO {role}`, "", "",
 		},
 		"too few column privileges": {
 			`GRANT SELECT (headers) ON messenger_messages TO {role}`,
-			postgres.ReasonPermissionDenied, "GRANT SELECT",
+			errclass.ReasonPermissionDenied, "GRANT SELECT",
 		},
-		"no privileges": {``, postgres.ReasonPermissionDenied, "GRANT SELECT"},
+		"no privileges": {``, errclass.ReasonPermissionDenied, "GRANT SELECT"},
 		"inheritance parent": {
 			`GRANT SELECT ON messenger_messages TO {role};
 			CREATE TABLE more () INHERITS (messenger_messages)`, "", "",
@@ -98,7 +99,7 @@ func TestScan_ReadsAndReportsPartlyVisibleTable(t *testing.T) {
 				}
 				return
 			}
-			var failure *probe.Failure
+			var failure *queuestate.Failure
 			if !errors.As(err, &failure) || failure.Reason != test.reason ||
 				!strings.Contains(failure.Message, test.wantText) || visited != visible[name] {
 				t.Errorf("got %d messages and %v, want %d and reason %s containing %q",
@@ -123,7 +124,7 @@ func TestScan_ToleratesInvalidUTF8(t *testing.T) {
 			pgx.QueryExecModeExec, message[0], message[1])).Or(t)
 	}
 	target := doctrineTarget(t, url)
-	var seen probe.Observation
+	var seen queuestate.Observation
 	if err := retryTimeouts(func() (err error) {
 		seen, err = probe.Probe(t.Context(), target)
 		return err

@@ -15,9 +15,8 @@ import (
 	"k8s.io/apimachinery/pkg/util/duration"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/conditions"
-	"github.com/messaginginbox/operator/internal/egress"
-	"github.com/messaginginbox/operator/internal/redelivery"
+	"github.com/messaginginbox/operator/internal/display"
+	"github.com/messaginginbox/operator/internal/policy"
 )
 
 // Options control the output.
@@ -36,7 +35,7 @@ type view struct {
 
 func (v *view) row(cells ...string) {
 	for i := range cells {
-		cells[i] = egress.OneLine(cells[i]) // text from a server must not control the terminal
+		cells[i] = display.OneLine(cells[i]) // text from a server must not control the terminal
 	}
 	v.text.WriteString(strings.TrimRight(strings.Join(cells, "\t"), "\t") + "\n")
 }
@@ -84,7 +83,7 @@ func Show(out io.Writer, inbox *v1alpha1.MessagingInbox, options Options) error 
 func (v *view) readiness(inbox *v1alpha1.MessagingInbox) string {
 	ready := meta.FindStatusCondition(inbox.Status.Conditions, v1alpha1.ConditionReady)
 	due, missed := missedReconcile(inbox, v.Now)
-	concerns := conditions.Concerns(inbox.Status.Conditions)
+	concerns := policy.Concerns(inbox.Status.Conditions)
 	switch {
 	case ready == nil:
 		return "Not reconciled. Check that an operator watches this namespace."
@@ -159,7 +158,7 @@ func (v *view) conditions(all []metav1.Condition, warnings []v1alpha1.Warning) {
 		v.row(c.Type, string(c.Status), c.Reason)
 	}
 	if !v.Wide {
-		all = conditions.Concerns(all)
+		all = policy.Concerns(all)
 	}
 	for _, c := range all {
 		if c.Type != v1alpha1.ConditionRecordsProtected || len(warnings) == 0 { // It repeats the first warning.
@@ -185,7 +184,7 @@ func Warning(w *v1alpha1.Warning, now time.Time) string {
 	if w.Until != nil {
 		traits += fmt.Sprintf(", ends %s at %s", (&view{Options: Options{Now: now}}).when(w.Until), w.Until.UTC().Format(time.RFC3339))
 	}
-	return egress.OneLine(fmt.Sprintf("Warning %s (%s): %s", w.Reason, traits, w.Message))
+	return display.OneLine(fmt.Sprintf("Warning %s (%s): %s", w.Reason, traits, w.Message))
 }
 
 // runOutcome summarizes a pruning run.
@@ -228,7 +227,7 @@ func length(d *metav1.Duration) string {
 	if d == nil {
 		return "unbounded"
 	}
-	return redelivery.Human(d.Round(time.Second))
+	return display.Duration(d.Round(time.Second))
 }
 
 // reconcileSlack is how long a scheduled run may be overdue before the status is shown as out of

@@ -13,7 +13,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/conditions"
+	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
@@ -62,7 +62,7 @@ func TestShow_PrintsEachWarningOnce(t *testing.T) {
 		},
 		{Reason: v1alpha1.ReasonBacklog, Message: "A message waits.", HoldsDeletion: true},
 	}
-	inbox.Status.Conditions = append(inbox.Status.Conditions, conditions.RecordsProtected(inbox.Status.Warnings))
+	inbox.Status.Conditions = append(inbox.Status.Conditions, policy.RecordsProtected(inbox.Status.Warnings))
 	compare(t, "warnings", show(t, inbox, Options{Now: now}))
 }
 

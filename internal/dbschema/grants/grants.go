@@ -11,8 +11,8 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/conditions"
 	"github.com/messaginginbox/operator/internal/dbschema"
+	"github.com/messaginginbox/operator/internal/policy"
 )
 
 // Roles names the database roles of the resource's connection URLs. The caller supplies them,
@@ -110,7 +110,7 @@ func minimal(spec *v1alpha1.MessagingInboxSpec, roles Roles) []section {
 // queueGrants returns the grants for reading the tables of the Doctrine transports that are probed or
 // scanned through the inbox's connection.
 func queueGrants(spec *v1alpha1.MessagingInboxSpec, role string) (grants []grant) {
-	scanned := conditions.ScannedTransports(spec)
+	scanned := policy.ScannedTransports(spec)
 	for i := range spec.Transports {
 		transport := &spec.Transports[i]
 		observe := cmp.Or(transport.Observe, &v1alpha1.ObserveSpec{})

@@ -11,19 +11,21 @@ import (
 	"testing"
 	"time"
 
+	"github.com/messaginginbox/operator/internal/inbox/leasetable"
+
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/broker/probe"
 	"github.com/messaginginbox/operator/internal/broker/queuescan"
-	"github.com/messaginginbox/operator/internal/conditions"
 	"github.com/messaginginbox/operator/internal/dbschema"
+	"github.com/messaginginbox/operator/internal/inbox/drill"
 	"github.com/messaginginbox/operator/internal/inbox/lease"
-	"github.com/messaginginbox/operator/internal/inspection"
+	"github.com/messaginginbox/operator/internal/observe"
+	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/pruner"
-	"github.com/messaginginbox/operator/internal/verify/drill"
 	"github.com/messaginginbox/operator/test/support/connect"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
@@ -88,7 +90,7 @@ func (f *fixture) migrate(t *testing.T) string {
 		return dbschema.Classify(err).Message
 	}
 	defer func() { _ = connection.Close(context.Background()) }()
-	contract := conditions.Contract(&f.inbox.Spec)
+	contract := policy.Contract(&f.inbox.Spec)
 	observed, err := dbschema.Inspect(t.Context(), connection, contract)
 	if err != nil {
 		return dbschema.Classify(err).Message
@@ -107,17 +109,17 @@ func (f *fixture) observe(t *testing.T) string {
 		return dbschema.Classify(err).Message
 	}
 	defer func() { _ = connection.Close(context.Background()) }()
-	if _, failure := inspection.Server(t.Context(), connection, config); failure != nil {
+	if _, failure := observe.Server(t.Context(), connection, config); failure != nil {
 		return failure.Message
 	}
-	facts := inspection.Schema(t.Context(), connection, &f.inbox.Spec)
+	facts := observe.Schema(t.Context(), connection, &f.inbox.Spec)
 	if facts.Failure != nil {
 		return facts.Failure.Message
 	}
 	if !facts.Verdict.Met() {
 		return fmt.Sprintf("the table violates the contract: %+v", facts.Verdict)
 	}
-	if _, failure := inspection.Leases(t.Context(), connection, &f.inbox.Spec, facts); failure != nil {
+	if _, failure := observe.Leases(t.Context(), connection, &f.inbox.Spec, facts); failure != nil {
 		return failure.Message
 	}
 	return f.probe(t, config)
@@ -140,7 +142,7 @@ func (f *fixture) probe(t *testing.T, config *postgres.Config) string {
 
 func (f *fixture) drill(t *testing.T) string {
 	report := drill.Run(t.Context(), drill.Options{
-		Contract: conditions.Contract(&f.inbox.Spec), Inbox: f.config(t, f.role(roles.Prune)),
+		Contract: policy.Contract(&f.inbox.Spec), Inbox: f.config(t, f.role(roles.Prune)),
 		Handlers: []*postgres.Config{f.config(t, roles.Handlers)},
 	})
 	if report.Result == drill.ResultProven {
@@ -161,7 +163,7 @@ func (f *fixture) prune(t *testing.T) string {
 		return dbschema.Classify(err).Message
 	}
 	defer func() { _ = connection.Close(context.Background()) }()
-	o := pruner.Options{Contract: conditions.Contract(&f.inbox.Spec), Retention: 48 * time.Hour, Required: time.Hour,
+	o := pruner.Options{Contract: policy.Contract(&f.inbox.Spec), Retention: 48 * time.Hour, Required: time.Hour,
 		Transports: []string{"orders"}, BatchSize: 100, MaxDuration: time.Minute}
 	if lag := f.inbox.Spec.Pruning.MaxReplicaLag; lag != nil {
 		o.MaxReplicaLag = lag.Duration.Duration
@@ -183,16 +185,16 @@ func (f *fixture) publishLease(t *testing.T) string {
 		return dbschema.Classify(err).Message
 	}
 	defer func() { _ = connection.Close(context.Background()) }()
-	if missing := inspection.MayWriteLease(t.Context(), connection, &f.inbox.Spec); missing != nil {
+	if missing := observe.MayWriteLease(t.Context(), connection, &f.inbox.Spec); missing != nil {
 		return missing.Message
 	}
-	contract := conditions.Contract(&f.inbox.Spec)
+	contract := policy.Contract(&f.inbox.Spec)
 	observed, err := dbschema.Inspect(t.Context(), connection, contract)
 	if err != nil {
 		return dbschema.Classify(err).Message
 	}
 	claim := lease.Claim{ID: "3f2a91bc07", Transports: []string{"orders"}, Retention: time.Hour}
-	err = lease.NewTable(contract, observed).Publish(t.Context(), connection, claim)
+	err = leasetable.New(contract, observed).Publish(t.Context(), connection, claim)
 	if err != nil {
 		return dbschema.Classify(err).Message
 	}
@@ -268,7 +270,7 @@ func TestSQL_GrantsOnlyNecessaryPrivileges(t *testing.T) {
 	toRevoke := strings.NewReplacer("GRANT ", "REVOKE ", " TO ", " FROM ")
 	for statement, g := range byStatement {
 		t.Run(fmt.Sprint(g), func(t *testing.T) {
-			f.exec(t, "DROP INDEX IF EXISTS "+conditions.Contract(&f.inbox.Spec).TimestampIndexName(), toRevoke.Replace(statement))
+			f.exec(t, "DROP INDEX IF EXISTS "+policy.Contract(&f.inbox.Spec).TimestampIndexName(), toRevoke.Replace(statement))
 			name := strings.Trim(g.object[strings.LastIndex(g.object, ".")+1:], `"`)
 			must.Contain(t, f.failures(t), g.privileges[0], name)
 			f.exec(t, statement)

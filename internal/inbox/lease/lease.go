@@ -5,6 +5,8 @@
 // A lease has two parts. The manager publishes the required retention of each transport. Pruning runs
 // store the state of their queue scans, which includes the safe cutoff: the time before which no
 // record is needed any more. A lease that is no longer refreshed expires.
+//
+// The package does no I/O; see package leasetable.
 package lease
 
 import (
@@ -15,6 +17,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/messaginginbox/operator/internal/display"
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
@@ -77,10 +80,21 @@ type Set struct {
 	// RowIDs are the message ids of the rows, including unreadable ones.
 	RowIDs []string
 	// Versions has one string per row, which changes when the row is rewritten. It is the parameter of
-	// the condition that Table.Changed returns.
+	// the condition that leasetable.Table.Changed returns.
 	Versions []string
 
 	rows []row
+}
+
+// MaxRows is the most lease rows that a table may have. A Set with more is unreadable.
+const MaxRows = 10_000
+
+// Add adds a row that was read from the table.
+func (s *Set) Add(id, version string, written time.Time) {
+	s.RowIDs, s.Versions = append(s.RowIDs, id), append(s.Versions, version)
+	if r, ok := parseRow(id, written); ok {
+		s.rows = append(s.rows, r)
+	}
 }
 
 // Retention returns the longest bounded retention of the lease, or 0 if it has none.
@@ -230,7 +244,7 @@ type Verdict struct {
 
 // Evaluate compares a deletion with all leases.
 func (s Set) Evaluate(d Deletion) Verdict {
-	v := Verdict{Unreadable: len(s.RowIDs) > min(len(s.rows), maxRows)}
+	v := Verdict{Unreadable: len(s.RowIDs) > min(len(s.rows), MaxRows)}
 	shared := map[string]bool{}
 	for _, name := range d.Transports {
 		shared[TransportDigest(name)] = true
@@ -282,7 +296,7 @@ func (v Verdict) Refusal(d Deletion) string {
 		return ""
 	case l.ID == d.ID:
 		return fmt.Sprintf("The resource's own lease %s requires more than the retention of %s. "+
-			"Check the RetentionSafe condition if the next run is refused too.", l.ID, redelivery.Human(d.Retention))
+			"Check the RetentionSafe condition if the next run is refused too.", l.ID, display.Duration(d.Retention))
 	default:
 		return Conflict(l.Holder(), l.Retention)
 	}
@@ -294,5 +308,5 @@ func Conflict(holder string, required time.Duration) string {
 		return holder + " has an unbounded window for a shared transport. Fix RetentionSafe of that resource."
 	}
 	return fmt.Sprintf("%s requires a retention of %s for a shared transport. Set spec.retention.period to %[2]s or more.",
-		holder, redelivery.Human(redelivery.RoundUp(required)))
+		holder, display.Duration(redelivery.RoundUp(required)))
 }

@@ -92,7 +92,7 @@ func TestEvaluate_RefusesShorterRetention(t *testing.T) {
 		"longest of two":   {[]row{onOrders(other, 3*week), onOrders(third, 2*week)}, orders, "period to 504h"},
 		"own lease grew":   {[]row{onOrders(own, 2*week)}, orders, "own lease " + own},
 		"unknown encoding": {[]row{{field: "f"}}, orders, "cannot read"},
-		"too many rows":    {slices.Repeat([]row{onOrders(own, day)}, maxRows+1), orders, "cannot read"},
+		"too many rows":    {slices.Repeat([]row{onOrders(own, day)}, MaxRows+1), orders, "cannot read"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			d := Deletion{ID: own, Transports: test.transports, Retention: week}

@@ -1,15 +1,9 @@
 package lease
 
 import (
-	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"time"
-
-	"github.com/jackc/pgx/v5"
-
-	"github.com/messaginginbox/operator/internal/postgres"
 )
 
 // abandonedAfter is the age at which a row has missed its refresh.
@@ -99,22 +93,15 @@ func (s Set) Abandoned(d Deletion) *Abandoned {
 	}
 }
 
-// Release deletes the rows of a lease that are no longer refreshed. If refreshed is not zero, no
-// such row may be newer. It needs SELECT and DELETE, and may return ErrNoLease or ErrRefreshed.
-func (t Table) Release(ctx context.Context, db postgres.Beginner, id string, refreshed time.Time) error {
-	return locked(ctx, db, id, func(tx pgx.Tx) error {
-		set, err := t.read(ctx, tx)
-		if err != nil {
-			return err
-		}
-		if set.countRows(id) == 0 {
-			return ErrNoLease
-		}
-		a := set.abandoned(id)
-		if a == nil || !refreshed.IsZero() && a.Refreshed.After(refreshed) {
-			return ErrRefreshed
-		}
-		_, err = tx.Exec(ctx, t.sql(`DELETE FROM {table} WHERE `+fmt.Sprintf(t.OneOf(), 1)), a.rowIDs)
-		return err
-	})
+// Release returns the message ids of the lease's rows that are no longer refreshed. If refreshed is not
+// zero, no such row may be newer. It may return ErrNoLease or ErrRefreshed.
+func (s Set) Release(id string, refreshed time.Time) (rowIDs []string, err error) {
+	if s.countRows(id) == 0 {
+		return nil, ErrNoLease
+	}
+	a := s.abandoned(id)
+	if a == nil || !refreshed.IsZero() && a.Refreshed.After(refreshed) {
+		return nil, ErrRefreshed
+	}
+	return a.rowIDs, nil
 }

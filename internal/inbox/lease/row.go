@@ -42,6 +42,12 @@ const (
 	unboundedSeconds = 1<<32 - 1
 )
 
+// The message ids of all lease rows are at least FirstRowID and less than EndRowID.
+const (
+	FirstRowID = prefix + "00000000000000000000000000000"
+	EndRowID   = "1b100000000000000000000000000000"
+)
+
 var rowFormat = regexp.MustCompile(rowPattern)
 
 // row is one field of a lease.

@@ -11,19 +11,9 @@ import (
 
 	"github.com/messaginginbox/operator/internal/dbschema"
 	"github.com/messaginginbox/operator/internal/inbox/lease"
+	"github.com/messaginginbox/operator/internal/inbox/lossdetect"
 	"github.com/messaginginbox/operator/internal/postgres"
 )
-
-// Ages are the times of the earliest and the latest record.
-type Ages struct {
-	// Known is false if the oldest record cannot be found cheaply or has an infinite timestamp.
-	Known bool
-	// Oldest and Newest are nil if the table is empty or the times are unknown.
-	Oldest, Newest *time.Time
-	// OldestKey is the key of the oldest record. It is zero if the key is too long for the resource's
-	// status or is not valid UTF-8.
-	OldestKey Key
-}
 
 // endsOfAll and endsOfEach return the key and time of the oldest record, and the time of the newest.
 // endsOfAll uses a timestamp index and excludes the transport $1. endsOfEach uses Symfony's index and
@@ -49,12 +39,12 @@ const (
 // zone is interpreted in the contract's zone.
 func ReadAges(
 	ctx context.Context, on postgres.Beginner, contract dbschema.Contract, observed dbschema.Observed,
-) (Ages, error) {
+) (lossdetect.Ages, error) {
 	reader := newOrderedReader(contract, observed)
 	if !reader.possible() {
-		return Ages{}, nil
+		return lossdetect.Ages{}, nil
 	}
-	var ages Ages
+	var ages lossdetect.Ages
 	err := withIndexScans(ctx, on, postgres.Limits{}, func(tx pgx.Tx) error {
 		ends, args := endsOfAll, arguments{lease.TransportName}
 		if !reader.hasTimeIndex {
@@ -66,24 +56,24 @@ func ReadAges(
 			args[0] = slices.DeleteFunc(transports, func(name string) bool { return name == lease.TransportName })
 		}
 		query := fmt.Sprintf(finiteEnds, reader.inZone(&args, "low"), reader.inZone(&args, "high"), ends)
-		var key Key
+		var key lossdetect.Key
 		err := tx.QueryRow(ctx, reader.fill(query), args...).Scan(&ages.Known, &ages.Oldest, &ages.Newest,
 			&key.Transport, &key.ID)
 		if errors.Is(err, pgx.ErrNoRows) {
 			ages.Known = true
 			return nil
 		}
-		if key.storable() {
+		if storable(key) {
 			ages.OldestKey = key
 		}
 		return err
 	})
 	if err != nil {
-		return Ages{}, fmt.Errorf("reading the ages of %s.%s: %w", contract.Schema, contract.Table, err)
+		return lossdetect.Ages{}, fmt.Errorf("reading the ages of %s.%s: %w", contract.Schema, contract.Table, err)
 	}
 	for _, t := range []*time.Time{ages.Oldest, ages.Newest} {
 		if t != nil && (t.Year() < 1 || t.Year() >= 9999) {
-			return Ages{}, nil // The status cannot hold such a time.
+			return lossdetect.Ages{}, nil // The status cannot hold such a time.
 		}
 	}
 	return ages, nil

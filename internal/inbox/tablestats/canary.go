@@ -14,6 +14,7 @@ import (
 	"github.com/jackc/pgx/v5/pgtype"
 
 	"github.com/messaginginbox/operator/internal/dbschema"
+	"github.com/messaginginbox/operator/internal/inbox/lossdetect"
 	"github.com/messaginginbox/operator/internal/postgres"
 )
 
@@ -23,30 +24,9 @@ const (
 	maxCanaries = 24
 	// minCanaryAge is the minimum age of a canary.
 	minCanaryAge = time.Minute
-	// youngCanary is the replication lag that is tolerated in a failover. A younger canary may not have
-	// reached the promoted replica, so its absence is not reported as a loss.
-	youngCanary = 10 * time.Minute
 	// maxKeyBytes limits the size of a key in the status.
 	maxKeyBytes = 512
 )
-
-// Key identifies a record. The zero value means no record.
-type Key struct {
-	Transport string `json:"t"`
-	ID        string `json:"id"`
-}
-
-// storable reports whether the status can hold the key unchanged.
-func (k Key) storable() bool {
-	return k.ID != "" && len(k.Transport)+len(k.ID) <= maxKeyBytes && utf8.ValidString(k.Transport+" "+k.ID)
-}
-
-// Canary is a record that must still exist at the next check.
-type Canary struct {
-	Key
-	// Handled is the time that the record had when it was chosen.
-	Handled time.Time `json:"at"`
-}
 
 // targetAges returns the ages at which canaries are chosen, youngest first. protected is how long
 // records must be kept. Half of the ages are evenly spaced, so that losing any twelfth of that period
@@ -71,17 +51,17 @@ func targetAges(protected time.Duration) []time.Duration {
 // candidate is a record that may become a canary. slot is the index of its target age in the result
 // of targetAges.
 type candidate struct {
-	Canary
+	lossdetect.Canary
 	slot int
 }
 
 // choose picks one candidate per target age. It prefers the transport with the fewest canaries, so
 // that low-traffic transports are covered too.
-func choose(candidates []candidate, now time.Time, protected time.Duration) []Canary {
-	taken, perTransport := map[Key]Canary{}, map[string]int{}
+func choose(candidates []candidate, now time.Time, protected time.Duration) []lossdetect.Canary {
+	taken, perTransport := map[lossdetect.Key]lossdetect.Canary{}, map[string]int{}
 	bySlot := map[int][]candidate{}
 	for _, found := range candidates {
-		if age := now.Sub(found.Handled); age >= minCanaryAge && age <= protected && found.storable() {
+		if age := now.Sub(found.Handled); age >= minCanaryAge && age <= protected && storable(found.Key) {
 			bySlot[found.slot] = append(bySlot[found.slot], found)
 		}
 	}
@@ -95,37 +75,17 @@ func choose(candidates []candidate, now time.Time, protected time.Duration) []Ca
 		taken[best.Key] = best.Canary
 		perTransport[best.Transport]++
 	}
-	return slices.SortedFunc(maps.Values(taken), func(a, b Canary) int {
+	return slices.SortedFunc(maps.Values(taken), func(a, b lossdetect.Canary) int {
 		return cmp.Or(a.Handled.Compare(b.Handled), cmp.Compare(a.Transport, b.Transport), cmp.Compare(a.ID, b.ID))
 	})
-}
-
-// CanaryCheck reports which canaries still exist, and lists the next canaries.
-type CanaryCheck struct {
-	// Known is false if nothing was checked, because no index returns records in time order.
-	Known bool
-	// Checked are the previous canaries, in time order.
-	Checked []Checked
-	// OldestGone reports that the record CanaryQuery.Oldest no longer exists.
-	OldestGone bool
-	// Next are the canaries for the next check.
-	Next []Canary
-}
-
-// Checked is the result for one canary.
-type Checked struct {
-	// Handled is the record's current time, or its last known time if it is missing.
-	Handled   time.Time
-	Present   bool
-	Transport string
 }
 
 // CanaryQuery is the input of a canary check.
 type CanaryQuery struct {
 	// Earlier are the canaries that the previous check chose.
-	Earlier []Canary
+	Earlier []lossdetect.Canary
 	// Oldest is the oldest record of the previous sample, if any.
-	Oldest Key
+	Oldest lossdetect.Key
 	// Now is the database's time.
 	Now time.Time
 	// Protected is how long a record must be kept. If 0, no canaries are chosen.
@@ -142,24 +102,24 @@ const neighbors = 128
 // chooses the next ones. It fails with SQLSTATE 42501 if row-level security could hide records.
 func CheckCanaries(ctx context.Context, on postgres.Beginner, contract dbschema.Contract, observed dbschema.Observed,
 	query CanaryQuery,
-) (CanaryCheck, error) {
+) (lossdetect.CanaryCheck, error) {
 	o := newOrderedReader(contract, observed)
 	if !o.possible() {
-		return CanaryCheck{}, nil
+		return lossdetect.CanaryCheck{}, nil
 	}
-	check := CanaryCheck{Known: true}
+	check := lossdetect.CanaryCheck{Known: true}
 	err := withIndexScans(ctx, on, postgres.Limits{}, func(tx pgx.Tx) error {
-		checked, err := o.lookUp(ctx, tx, append([]Canary{{Key: query.Oldest}}, query.Earlier...))
+		checked, err := o.lookUp(ctx, tx, append([]lossdetect.Canary{{Key: query.Oldest}}, query.Earlier...))
 		if err != nil {
 			return err
 		}
-		check.OldestGone, check.Checked = query.Oldest != Key{} && !checked[0].Present, checked[1:]
-		slices.SortStableFunc(check.Checked, func(a, b Checked) int { return a.Handled.Compare(b.Handled) })
+		check.OldestGone, check.Checked = query.Oldest != lossdetect.Key{} && !checked[0].Present, checked[1:]
+		slices.SortStableFunc(check.Checked, func(a, b lossdetect.Checked) int { return a.Handled.Compare(b.Handled) })
 		check.Next, err = o.nextCanaries(ctx, tx, query)
 		return err
 	})
 	if err != nil {
-		return CanaryCheck{}, fmt.Errorf("checking the canary records of %s.%s: %w", contract.Schema, contract.Table, err)
+		return lossdetect.CanaryCheck{}, fmt.Errorf("checking the canary records of %s.%s: %w", contract.Schema, contract.Table, err)
 	}
 	return check, nil
 }
@@ -171,7 +131,7 @@ const recordsByKey = `SELECT wanted.transport, wanted.id, CASE WHEN isfinite(fou
 		WHERE {transport} = wanted.transport::{type} AND {id} = wanted.id::{idType} LIMIT 1) AS found`
 
 // lookUp returns one result per canary, in the same order.
-func (o orderedReader) lookUp(ctx context.Context, tx pgx.Tx, canaries []Canary) ([]Checked, error) {
+func (o orderedReader) lookUp(ctx context.Context, tx pgx.Tx, canaries []lossdetect.Canary) ([]lossdetect.Checked, error) {
 	var transports, ids []string
 	for _, canary := range canaries {
 		// Skip ids that would fail the cast to uuid. The column's type may have changed to uuid since the
@@ -187,21 +147,21 @@ func (o orderedReader) lookUp(ctx context.Context, tx pgx.Tx, canaries []Canary)
 		return nil, err
 	}
 	var (
-		key   Key
+		key   lossdetect.Key
 		at    pgtype.Timestamptz
-		found = map[Key]time.Time{}
+		found = map[lossdetect.Key]time.Time{}
 	)
 	_, err = pgx.ForEachRow(rows, []any{&key.Transport, &key.ID, &at}, func() error {
 		found[key] = at.Time
 		return nil
 	})
-	checked := make([]Checked, 0, len(canaries))
+	checked := make([]lossdetect.Checked, 0, len(canaries))
 	for _, canary := range canaries {
 		handled, present := found[canary.Key]
 		if handled.IsZero() {
 			handled = canary.Handled
 		}
-		checked = append(checked, Checked{Handled: handled, Present: present, Transport: canary.Transport})
+		checked = append(checked, lossdetect.Checked{Handled: handled, Present: present, Transport: canary.Transport})
 	}
 	return checked, err
 }
@@ -215,7 +175,7 @@ const canaryCandidates = `SELECT DISTINCT ON (slot, transport) slot::int - 1, tr
 	WHERE transport = ANY ($2::text[]) AND isfinite(near.at) AND id IS NOT NULL
 	ORDER BY slot, transport, near.at DESC, id`
 
-func (o orderedReader) nextCanaries(ctx context.Context, tx pgx.Tx, query CanaryQuery) ([]Canary, error) {
+func (o orderedReader) nextCanaries(ctx context.Context, tx pgx.Tx, query CanaryQuery) ([]lossdetect.Canary, error) {
 	ages := targetAges(query.Protected)
 	if len(ages) == 0 || len(query.Transports) == 0 {
 		return nil, nil
@@ -236,4 +196,9 @@ func (o orderedReader) nextCanaries(ctx context.Context, tx pgx.Tx, query Canary
 		return c, err
 	})
 	return choose(candidates, query.Now, query.Protected), err
+}
+
+// storable reports whether the status can hold the key unchanged.
+func storable(k lossdetect.Key) bool {
+	return k.ID != "" && len(k.Transport)+len(k.ID) <= maxKeyBytes && utf8.ValidString(k.Transport+" "+k.ID)
 }

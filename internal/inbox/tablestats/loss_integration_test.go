@@ -12,6 +12,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/messaginginbox/operator/internal/dbschema"
+	"github.com/messaginginbox/operator/internal/inbox/lossdetect"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
 )
@@ -26,14 +27,14 @@ type steadyTable struct {
 	now      time.Time
 	window   time.Duration
 	period   time.Duration
-	cutoffs  []Cutoff
+	cutoffs  []lossdetect.Cutoff
 	number   int
 	// transports are the declared ones.
 	transports []string
 
-	history *History
+	history *lossdetect.History
 	// saved is the history as stored in the status.
-	saved *History
+	saved *lossdetect.History
 }
 
 const (
@@ -93,7 +94,7 @@ func (g *steadyTable) observed() dbschema.Observed {
 }
 
 // sample samples the table as the reconciler does.
-func (g *steadyTable) sample() *History {
+func (g *steadyTable) sample() *lossdetect.History {
 	g.t.Helper()
 	observed := g.observed()
 	if !observed.Exists {
@@ -107,7 +108,7 @@ func (g *steadyTable) sample() *History {
 		query.Earlier, query.Oldest = g.history.Canaries, g.history.OldestKey
 	}
 	check := must.Get(CheckCanaries(g.t.Context(), g.conn, g.contract, observed, query)).Or(g.t)
-	g.history = Advance(g.history, Sample{
+	g.history = lossdetect.Advance(g.history, lossdetect.Sample{
 		Counters: counters, Ages: ages, Check: check, PruningIdle: true, Cutoffs: g.cutoffs,
 		Retention: g.period, Protected: g.window,
 	})
@@ -120,7 +121,7 @@ func (g *steadyTable) sample() *History {
 // save round-trips the history through its status encoding.
 func (g *steadyTable) save() {
 	g.t.Helper()
-	var saved History
+	var saved lossdetect.History
 	must.Succeed(g.t, json.Unmarshal(must.Get(json.Marshal(g.history)).Or(g.t), &saved))
 	g.saved = &saved
 }
@@ -163,25 +164,25 @@ func TestAdvance_DetectsLossAtNextSample(t *testing.T) {
 	now := func(g *steadyTable, ago time.Duration) string { return g.literal(g.now.Add(-ago)) }
 	const hour = time.Hour
 	openLoss := map[string]lossCase{
-		"TRUNCATE":      {func(*steadyTable) string { return "TRUNCATE messenger_inbox" }, 120 * hour, 0, hour, CauseEmptied},
-		"DELETE of all": {func(*steadyTable) string { return "DELETE FROM messenger_inbox" }, 120 * hour, 0, hour, CauseDeleted},
+		"TRUNCATE":      {func(*steadyTable) string { return "TRUNCATE messenger_inbox" }, 120 * hour, 0, hour, lossdetect.CauseEmptied},
+		"DELETE of all": {func(*steadyTable) string { return "DELETE FROM messenger_inbox" }, 120 * hour, 0, hour, lossdetect.CauseDeleted},
 		"DELETE of the youngest 24 hours": {func(g *steadyTable) string {
 			return "DELETE FROM messenger_inbox WHERE handled_at > " + now(g, 24*hour)
-		}, 24 * hour, 0, 11 * hour, CauseDeleted},
+		}, 24 * hour, 0, 11 * hour, lossdetect.CauseDeleted},
 		"DELETE of all older than 1 hour": {
 			func(g *steadyTable) string { return "DELETE FROM messenger_inbox WHERE handled_at < " + now(g, hour) },
-			120 * hour, hour, hour, CauseDeleted,
+			120 * hour, hour, hour, lossdetect.CauseDeleted,
 		},
 		"a gap of a day in the middle": {func(g *steadyTable) string {
 			return fmt.Sprintf("DELETE FROM messenger_inbox WHERE handled_at BETWEEN %s AND %s", now(g, 80*hour), now(g, 56*hour))
-		}, 80 * hour, 56 * hour, 11 * hour, CauseDeleted},
+		}, 80 * hour, 56 * hour, 11 * hour, lossdetect.CauseDeleted},
 		"one transport with a tenth of the traffic": {
 			func(*steadyTable) string { return "DELETE FROM messenger_inbox WHERE consumer = 'payments'" }, 120 * hour,
-			0, hour, CauseDeleted,
+			0, hour, lossdetect.CauseDeleted,
 		},
 		"dropped and recreated": {func(g *steadyTable) string {
 			return "DROP TABLE messenger_inbox; " + fmt.Sprintf(g.shape, "messenger_inbox")
-		}, 120 * hour, 0, hour, CauseReplaced},
+		}, 120 * hour, 0, hour, lossdetect.CauseReplaced},
 	}
 	for indexName, columns := range indexes {
 		for tableName, table := range tables {
@@ -236,7 +237,7 @@ type lossCase struct {
 	lose func(*steadyTable) string
 	// from and to are the expected bounds, as ages. The reported range may be wider by slack.
 	from, to, slack time.Duration
-	cause           Cause
+	cause           lossdetect.Cause
 }
 
 func (l lossCase) mustBeFound(t *testing.T, g *steadyTable) {

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/messaginginbox/operator/internal/inbox/lossdetect"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
 	"github.com/messaginginbox/operator/test/support/wait"
@@ -141,7 +142,7 @@ func (m *month) traffic() {
 func (m *month) prune() {
 	cutoff := m.now.Add(-steadyPeriod)
 	m.run("DELETE FROM messenger_inbox WHERE handled_at < " + m.literal(cutoff))
-	m.cutoffs = []Cutoff{{Before: cutoff, Transports: declared}}
+	m.cutoffs = []lossdetect.Cutoff{{Before: cutoff, Transports: declared}}
 }
 
 // renew sets some records of all ages to the current time, like ON CONFLICT DO UPDATE in a

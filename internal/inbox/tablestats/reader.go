@@ -1,3 +1,5 @@
+// Package tablestats reads from the inbox table: record ages, PostgreSQL's cumulative statistics,
+// transport names and canary records. Package lossdetect evaluates them.
 package tablestats
 
 import (

@@ -10,6 +10,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/messaginginbox/operator/internal/inbox/lease"
+	"github.com/messaginginbox/operator/internal/inbox/lossdetect"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
 	"github.com/messaginginbox/operator/test/symfony"
@@ -136,7 +137,7 @@ func TestReadAges_IgnoresLeases(t *testing.T) {
 		g.run(fmt.Sprintf("INSERT INTO messenger_inbox VALUES ('%[1]s', 'a', '-infinity'), ('%[1]s', 'b', '2100-01-01')",
 			lease.TransportName))
 		ages := must.Get(ReadAges(t.Context(), g.conn, g.contract, g.observed())).Or(t)
-		must.Equal(t, ages.OldestKey, Key{"orders", "1"}, "oldest record")
+		must.Equal(t, ages.OldestKey, lossdetect.Key{"orders", "1"}, "oldest record")
 		must.Equal(t, g.now.Sub(*ages.Oldest), steadyPeriod, "age of the oldest record")
 		must.Equal(t, g.now.Sub(*ages.Newest), 10*time.Minute, "age of the newest record")
 	})

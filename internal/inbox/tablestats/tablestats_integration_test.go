@@ -12,6 +12,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/messaginginbox/operator/internal/dbschema"
+	"github.com/messaginginbox/operator/internal/inbox/lossdetect"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
 	"github.com/messaginginbox/operator/test/support/wait"
@@ -34,7 +35,7 @@ type watched struct {
 	t        *testing.T
 	url      string
 	operator *pgx.Conn
-	history  *History
+	history  *lossdetect.History
 }
 
 func watch(t *testing.T, statements string) *watched {
@@ -72,7 +73,7 @@ func (w *watched) gone(pid uint32) {
 	pgtest.AwaitStatistics(w.t)
 }
 
-func (w *watched) counters() Counters {
+func (w *watched) counters() lossdetect.Counters {
 	w.t.Helper()
 	return must.Get(ReadCounters(w.t.Context(), w.operator, contract, w.observed())).Or(w.t)
 }
@@ -83,7 +84,7 @@ func (w *watched) observed() dbschema.Observed {
 }
 
 // sample adds a sample to the history.
-func (w *watched) sample() *History {
+func (w *watched) sample() *lossdetect.History {
 	w.t.Helper()
 	ages := must.Get(ReadAges(w.t.Context(), w.operator, contract, w.observed())).Or(w.t)
 	var query CanaryQuery
@@ -91,7 +92,7 @@ func (w *watched) sample() *History {
 		query.Oldest = w.history.OldestKey
 	}
 	check := must.Get(CheckCanaries(w.t.Context(), w.operator, contract, w.observed(), query)).Or(w.t)
-	w.history = Advance(w.history, Sample{
+	w.history = lossdetect.Advance(w.history, lossdetect.Sample{
 		Counters: w.counters(), Ages: ages, Check: check, PruningIdle: true, Retention: 14 * day,
 	})
 	return w.history

@@ -22,10 +22,6 @@ type Sample struct {
 	// NearTransition is true within 26 hours of a change in the zone's UTC offset. Timestamps may
 	// then be ambiguous, so the sample is ignored.
 	NearTransition bool
-
-	// ranges holds the sampled keys of each transport, so that the next sample can tell which keys are
-	// new.
-	ranges map[string]keyRange
 }
 
 // Range is an interval of deviations. A deviation is a record's timestamp minus the true time, so a

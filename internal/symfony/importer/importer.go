@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/conditions"
 	"github.com/messaginginbox/operator/internal/manifest"
+	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/internal/symfony/messenger"
 )
@@ -278,7 +278,7 @@ func (r *Result) importDiscards() {
 // choosePeriod writes a period that exceeds the default into the manifest, so that reviewers see it.
 func (r *Result) choosePeriod() {
 	const period = redelivery.DefaultInboxRetention
-	needed, bounded := conditions.Requirement(r.Spec).Recommended(int64(r.Spec.Retention.MarginPercent), period)
+	needed, bounded := policy.Requirement(r.Spec).Recommended(int64(r.Spec.Retention.MarginPercent), period)
 	if bounded && needed > period {
 		r.shared.set("retention.period", needed, nil, nil)
 		r.Spec.Retention.Period = &v1alpha1.Duration{}
@@ -287,7 +287,7 @@ func (r *Result) choosePeriod() {
 }
 
 func (r *Result) noteAssumptions() {
-	for _, name := range conditions.UnusedFailureTransports(r.Spec) {
+	for _, name := range policy.UnusedFailureTransports(r.Spec) {
 		r.note("The input shows no transport that sends its failed messages to %[1]q. Set failure_transport: %[1]s.", name)
 	}
 	if len(r.config.Assumed) > 0 {

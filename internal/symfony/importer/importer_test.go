@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/messaginginbox/operator/internal/conditions"
 	"github.com/messaginginbox/operator/internal/manifest"
+	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/internal/symfony/messenger"
 	"github.com/messaginginbox/operator/test/support/must"
 )
@@ -55,7 +55,7 @@ func TestImport_AssertsAbsenceOnlyIfComplete(t *testing.T) {
 			config.Complete = complete
 			result, text := render(t, config, Options{})
 			must.Equal(t, result.Spec.DiscardsFailedMessages, complete, text)
-			must.Equal(t, conditions.Requirement(result.Spec).Bounded, complete, text)
+			must.Equal(t, policy.Requirement(result.Spec).Bounded, complete, text)
 			must.Equal(t, strings.Contains(text, "TODO"), !complete, text)
 		}
 	}
@@ -74,7 +74,7 @@ func TestImport_BlocksPruningUntilTodoIsDone(t *testing.T) {
 		result, text := render(t, config, Options{})
 		must.Contain(t, text, "Set redelivery."+field)
 		must.Equal(t, strings.Count(text, "TODO"), 1, text)
-		must.Equal(t, conditions.Requirement(result.Spec).Bounded, false, text)
+		must.Equal(t, policy.Requirement(result.Spec).Bounded, false, text)
 	}
 }
 

@@ -11,7 +11,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/redelivery"
+	"github.com/messaginginbox/operator/internal/display"
 )
 
 // Manifest returns the resource as YAML. It omits defaults, and comments only on what is left to do.
@@ -67,7 +67,7 @@ func (s *section) encode(node *yaml.Node) error {
 
 func readable(value any) any {
 	if duration, ok := value.(time.Duration); ok {
-		return redelivery.Human(duration)
+		return display.Duration(duration)
 	}
 	return value
 }

@@ -10,7 +10,7 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/broker/dsn"
-	"github.com/messaginginbox/operator/internal/conditions"
+	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/internal/symfony/messenger"
 )
@@ -195,7 +195,7 @@ func brokerURL(t *messenger.Transport) string {
 // Relevant returns the names of the transports that affect the required retention.
 func Relevant(spec *v1alpha1.MessagingInboxSpec) []string {
 	var names []string
-	for i, window := range conditions.Requirement(spec).Windows {
+	for i, window := range policy.Requirement(spec).Windows {
 		if window.Counts() {
 			names = append(names, window.Transport, string(spec.Transports[i].Outbox))
 			names = append(names, window.FailureTransports...)
@@ -212,7 +212,7 @@ func (r *Result) addTodos() {
 		r.shared.set("pruning.suspend", true, false, nil)
 		r.Spec.Pruning.Suspend = true
 	}
-	relevant, scanned := Relevant(r.Spec), conditions.ScannedTransports(r.Spec)
+	relevant, scanned := Relevant(r.Spec), policy.ScannedTransports(r.Spec)
 	for i, t := range r.config.Transports {
 		if !slices.Contains(relevant, t.Name) {
 			continue

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/egress"
+	"github.com/messaginginbox/operator/internal/display"
 	"github.com/messaginginbox/operator/internal/symfony/importer"
 	"github.com/messaginginbox/operator/internal/symfony/messenger"
 )
@@ -122,7 +122,7 @@ func (r Report) Details() string {
 	for _, finding := range r.Findings {
 		fmt.Fprintf(&out, "%s[%s]: %s\n", finding.Severity, finding.ID, finding.Summary)
 		for _, location := range finding.Locations {
-			fmt.Fprintf(&out, "  %s: %s\n", egress.OneLine(location.String()), location.Message)
+			fmt.Fprintf(&out, "  %s: %s\n", display.OneLine(location.String()), location.Message)
 		}
 		fmt.Fprintf(&out, "  fix: %s\n\n", finding.Fix)
 	}
@@ -186,7 +186,7 @@ func (s *subject) apply(rule *Rule) []Location {
 	var locations []Location
 	seen := map[Location]bool{}
 	rule.check(s, func(at messenger.Position, format string, args ...any) {
-		location := Location{at, egress.OneLine(fmt.Sprintf(format, args...))}
+		location := Location{at, display.OneLine(fmt.Sprintf(format, args...))}
 		if !seen[location] {
 			seen[location] = true
 			locations = append(locations, location)

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/conditions"
+	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/internal/symfony/importer"
 	"github.com/messaginginbox/operator/internal/symfony/messenger"
@@ -156,8 +156,8 @@ func TestRun_RecommendsRetentionThatOperatorAccepts(t *testing.T) {
 		must.Equal(t, must.Get(Run(config, nil, nil)).Or(t).Count(Error), 0, override)
 
 		spec := must.Get(importer.Import(config, importer.Options{})).Or(t).Spec
-		effective := min(conditions.EffectiveRetention(spec), must.Get(time.ParseDuration(match[1]+"s")).Or(t))
-		must.Equal(t, redelivery.Protects(effective, conditions.Requirement(spec), int64(spec.Retention.MarginPercent)), true, override)
+		effective := min(policy.EffectiveRetention(spec), must.Get(time.ParseDuration(match[1]+"s")).Or(t))
+		must.Equal(t, redelivery.Protects(effective, policy.Requirement(spec), int64(spec.Retention.MarginPercent)), true, override)
 	}
 }
 

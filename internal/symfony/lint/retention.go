@@ -4,7 +4,8 @@ import (
 	"time"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/conditions"
+	"github.com/messaginginbox/operator/internal/display"
+	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/internal/symfony/messenger"
 )
@@ -17,7 +18,7 @@ var windowUnbounded = &Rule{
 	Causes:   []*Rule{failureTransportCycle},
 	check: func(s *subject, report reporter) {
 		for _, spec := range s.specs {
-			requirement := conditions.Requirement(spec.MessagingInboxSpec)
+			requirement := policy.Requirement(spec.MessagingInboxSpec)
 			for _, field := range requirement.Undeclared {
 				report(s.at(requirement.Deciding), "the window needs %s", field)
 			}
@@ -33,7 +34,7 @@ var retentionTooShort = &Rule{
 	Causes:   []*Rule{failureTransportCycle},
 	check: func(s *subject, report reporter) {
 		for _, spec := range s.specs {
-			requirement := conditions.Requirement(spec.MessagingInboxSpec)
+			requirement := policy.Requirement(spec.MessagingInboxSpec)
 			for _, t := range s.covered {
 				if t.Inbox == spec.inbox {
 					checkRetention(t, requirement, int64(spec.Retention.MarginPercent), report)
@@ -57,10 +58,10 @@ func checkRetention(t *messenger.Transport, requirement redelivery.Requirement, 
 	switch needed, bounded := requirement.Recommended(margin, retention); {
 	case bounded && needed > retention:
 		report(value.At, "%q keeps records for %s, but needs retention: %d (%s) or more",
-			t.Name, redelivery.Human(retention), needed/time.Second, redelivery.Human(needed))
+			t.Name, display.Duration(retention), needed/time.Second, display.Duration(needed))
 	case !bounded && knownPart(requirement) > retention:
 		report(value.At, "%q keeps records for %s, which is less than even the known part of the window",
-			t.Name, redelivery.Human(retention))
+			t.Name, display.Duration(retention))
 	}
 }
 
@@ -86,7 +87,7 @@ var failureQueueNotRenewed = &Rule{
 	Fix:      "Run the operator, which renews these records, and pass its manifest with -f.",
 	check: func(s *subject, report reporter) {
 		for _, spec := range s.specs {
-			for _, scanned := range conditions.ScannedTransports(spec.MessagingInboxSpec) {
+			for _, scanned := range policy.ScannedTransports(spec.MessagingInboxSpec) {
 				if t := s.Transport(string(scanned.Name)); spec.imported && s.IsFailureTransport(t) {
 					report(t.At, "messages in %q can outlive their records", t.Name)
 				}
@@ -102,7 +103,7 @@ var messageIDsHidden = &Rule{
 	Fix:      "Give this transport one of Symfony's serializers and no claim_check.",
 	check: func(s *subject, report reporter) {
 		for _, spec := range s.specs {
-			for _, scanned := range conditions.ScannedTransports(spec.MessagingInboxSpec) {
+			for _, scanned := range policy.ScannedTransports(spec.MessagingInboxSpec) {
 				if t := s.Transport(string(scanned.Name)); t != nil {
 					s.checkIDsVisible(t, report)
 				}

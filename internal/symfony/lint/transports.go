@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/messaginginbox/operator/internal/display"
 	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/internal/symfony/importer"
 	"github.com/messaginginbox/operator/internal/symfony/messenger"
@@ -129,7 +130,7 @@ var redeliverTimeoutTooShort = &Rule{
 			}
 			if handlerTime := s.handlerTime(t); known && timeout <= handlerTime {
 				report(option.At, "%s of %q is %s, but a handler may take %s",
-					setting.Option, t.Name, redelivery.Human(timeout), redelivery.Human(handlerTime))
+					setting.Option, t.Name, display.Duration(timeout), display.Duration(handlerTime))
 			}
 		}
 	},

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/messaginginbox/operator/internal/egress"
+	"github.com/messaginginbox/operator/internal/display"
 )
 
 // Configuration is the merged Messenger configuration.
@@ -53,7 +53,7 @@ func (c *Configuration) UnreadWarning() string {
 	if len(c.Unread) == 0 {
 		return ""
 	}
-	return egress.OneLine("Not read: " + strings.Join(c.Unread, ", ") + ". " + c.DumpAdvice())
+	return display.OneLine("Not read: " + strings.Join(c.Unread, ", ") + ". " + c.DumpAdvice())
 }
 
 // Transport returns the named transport, or nil.

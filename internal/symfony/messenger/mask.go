@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/messaginginbox/operator/internal/broker/dsn"
-	"github.com/messaginginbox/operator/internal/egress"
+	"github.com/messaginginbox/operator/internal/display"
 )
 
 // Masked replaces a credential in output.
@@ -23,7 +23,7 @@ var (
 // whole value if it resembles a login or contains unprintable characters.
 func MaskValue(text string) string {
 	switch {
-	case egress.OneLine(text) != text:
+	case display.OneLine(text) != text:
 		return Masked
 	case strings.Contains(text, "://") || dsnStart.MatchString(text):
 		return maskDSN(text)

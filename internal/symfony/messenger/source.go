@@ -8,7 +8,7 @@ import (
 	"os"
 	"unicode/utf8"
 
-	"github.com/messaginginbox/operator/internal/egress"
+	"github.com/messaginginbox/operator/internal/display"
 )
 
 // Limits per source, about ten times the size of large real configuration files. Parsing can take
@@ -108,5 +108,5 @@ func (p Position) String() string {
 }
 
 func errorAt(at Position, format string, args ...any) error {
-	return errors.New(egress.OneLine(at.String() + ": " + fmt.Sprintf(format, args...)))
+	return errors.New(display.OneLine(at.String() + ": " + fmt.Sprintf(format, args...)))
 }

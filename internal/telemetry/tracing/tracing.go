@@ -18,7 +18,7 @@ import (
 	sdktrace "go.opentelemetry.io/otel/sdk/trace"
 	"go.opentelemetry.io/otel/trace"
 
-	"github.com/messaginginbox/operator/internal/egress"
+	"github.com/messaginginbox/operator/internal/display"
 )
 
 const scope = "github.com/messaginginbox/operator"
@@ -86,7 +86,7 @@ func Begin(ctx context.Context, name string, attributes ...attribute.KeyValue) (
 	return ctx, func(err error, outcome ...attribute.KeyValue) {
 		span.SetAttributes(outcome...)
 		if err != nil {
-			span.SetStatus(codes.Error, egress.Printable(err.Error()))
+			span.SetStatus(codes.Error, display.Printable(err.Error()))
 		}
 		span.End()
 	}

@@ -1,3 +1,0 @@
-// Package conditions derives conditions and status from a MessagingInbox and observations. It does
-// no I/O. The controller and the CLI share it, so "inbox check" and the status agree.
-package conditions

@@ -1,0 +1,42 @@
+// Package display formats durations, counts and untrusted text for messages.
+package display
+
+import (
+	"fmt"
+	"strings"
+	"unicode"
+)
+
+// maxRunes limits the length of text from another program.
+const maxRunes = 300
+
+// Redacted is shown instead of a secret.
+const Redacted = "(redacted)"
+
+// Printable reduces untrusted text to one printable line of limited length, for a condition, event
+// or log. It does not remove secrets.
+func Printable(text string) string {
+	text = OneLine(text)
+	if runes := []rune(text); len(runes) > maxRunes {
+		return string(runes[:maxRunes]) + "..."
+	}
+	return text
+}
+
+// OneLine replaces unprintable characters, such as newlines and terminal escapes, with spaces.
+func OneLine(text string) string {
+	return strings.Map(func(r rune) rune {
+		if unicode.IsPrint(r) {
+			return r
+		}
+		return ' '
+	}, text)
+}
+
+// Count returns n and a regular noun: "1 record", "2 records".
+func Count[N int | int64](n N, noun string) string {
+	if n == 1 {
+		return "1 " + noun
+	}
+	return fmt.Sprintf("%d %ss", n, noun)
+}

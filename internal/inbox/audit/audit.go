@@ -1,0 +1,393 @@
+// Package audit finds waiting messages whose inbox records Symfony's garbage collection will delete
+// or may have deleted, and says of each failed message whether it was handled. It only reads, and
+// needs neither a manifest nor a cluster.
+package audit
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/messaginginbox/operator/internal/inbox/leasetable"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgtype"
+
+	"github.com/messaginginbox/operator/internal/broker/probe"
+	"github.com/messaginginbox/operator/internal/broker/queuescan"
+	"github.com/messaginginbox/operator/internal/dbschema"
+	"github.com/messaginginbox/operator/internal/inbox/drill"
+	"github.com/messaginginbox/operator/internal/inbox/lease"
+	"github.com/messaginginbox/operator/internal/inbox/tablestats"
+	"github.com/messaginginbox/operator/internal/postgres"
+)
+
+const (
+	// batchSize is the number of message ids per lookup.
+	batchSize = 1000
+	// ackDelay is how old a record must be before its queued message is reported. With a younger
+	// record, the worker has probably just handled the message and is about to acknowledge it.
+	ackDelay = time.Minute
+	// backlogAge is the age above which a message is reported even if its record is younger than
+	// ackDelay. Such a record was more likely just renewed by the operator than written by a worker.
+	backlogAge = time.Hour
+	// recentScan is how recent the operator's last queue scan must be to appear in Report.LastRenewal.
+	recentScan = 24 * time.Hour
+	// CountLimit is the number of records at which counting stops. For a larger table, the report uses
+	// PostgreSQL's estimate.
+	CountLimit = 100_000
+)
+
+const countRecordsSQL = `
+SELECT count(*) FROM (SELECT FROM {table} WHERE {transport} <> ALL ($1::text[]) LIMIT $2) AS records`
+
+const selectOldestSQL = `
+SELECT wanted.name, oldest.handled AT TIME ZONE $2::text FROM unnest($1::text[]) AS wanted (name),
+LATERAL (SELECT {time} AS handled FROM {table} WHERE {transport} = wanted.name ORDER BY {time} LIMIT 1) AS oldest
+ORDER BY 2, 1`
+
+const selectRecordsSQL = `
+SELECT {id}::text, {transport}::text, {time} AT TIME ZONE $3::text FROM {table}
+WHERE {transport} = ANY ($1::text[]) AND {id} = ANY ($2::text[]::{idType}[])`
+
+var limits = postgres.Limits{ApplicationName: "messaging-inbox audit"}
+
+// Options configures an audit.
+type Options struct {
+	// Table is the inbox table. If its schema is empty, the search_path finds it.
+	Table dbschema.Contract
+	// Retention is the age from which Symfony or the operator may delete a record.
+	Retention time.Duration
+	// QueueTables are the tables of the Doctrine transports, each as NAME or SCHEMA.NAME. If empty,
+	// they are found in the catalog.
+	QueueTables []string
+	// Targets resolves further queues, and may return some along with an error. It can be nil.
+	Targets func(*postgres.Pools) ([]probe.Target, error)
+
+	// List is called for each failed message, with the database's clock. If it is set, the counts of
+	// endangered messages in the Report are not computed.
+	List func(entry Entry, now time.Time) error
+	// FailureQueues are queues whose messages are listed even without a readable failure stamp.
+	FailureQueues []string
+	// WithoutInbox are the transports that are known to have no inbox.
+	WithoutInbox []string
+}
+
+// Report is the result of an audit.
+type Report struct {
+	// AtRisk is true if a retry may repeat work, now or later, or if the audit is incomplete.
+	AtRisk bool `json:"atRisk"`
+	// Time is the database's clock at the start.
+	Time             time.Time `json:"time"`
+	Table            string    `json:"table"`
+	Bytes            int64     `json:"bytes"`
+	EstimatedRecords int64     `json:"estimatedRecords"`
+	// Transports and Queues are sorted by age, oldest first.
+	Transports []Transport       `json:"transports,omitempty"`
+	Queues     []queuescan.Queue `json:"queues,omitempty"`
+	// WithRecord counts the waiting messages that have a record.
+	WithRecord int64 `json:"withRecord"`
+	// EstimatedFirstDeletion is when the first of these records expires.
+	EstimatedFirstDeletion time.Time `json:"estimatedFirstDeletion,omitzero"`
+	// OlderThanRecords counts the messages that have no record and are older than the remaining
+	// records, so their record may already have been deleted. It is a lower bound, because the age of a
+	// message restarts at each retry.
+	OlderThanRecords int64 `json:"olderThanRecords"`
+	// WithoutID counts the messages that have no MessageIdStamp.
+	WithoutID int64 `json:"withoutId"`
+	// LastRenewal is the latest complete scan of any lease. It is zero if that is over a day ago.
+	LastRenewal time.Time `json:"lastRenewal,omitzero"`
+	// Unreadable counts the messages whose id could not be read.
+	Unreadable int64 `json:"unreadable"`
+	// Problems say why the audit is incomplete.
+	Problems []string `json:"problems,omitempty"`
+	// Unlisted counts the messages that were not passed to Options.List.
+	Unlisted []queuescan.Queue `json:"-"`
+}
+
+// Transport describes the records of one transport.
+type Transport struct {
+	Name         string    `json:"name"`
+	OldestRecord time.Time `json:"oldestRecord"`
+}
+
+// records holds the times of records, by message id and transport.
+type records map[string]map[string]time.Time
+
+type auditor struct {
+	options    Options
+	conn       *pgx.Conn
+	started    time.Time // the local clock, no later than report.Time was read
+	schema     string
+	names      *strings.Replacer // fills in the placeholders of a statement
+	idType     string
+	timeZone   string
+	transports []string
+	report     Report
+
+	sources          []string
+	queues, unlisted queuescan.Summary
+	failed           int64 // messages with a failure stamp
+	pending          []queuescan.Message
+	pendingIDs       []string
+	err              error // ends the audit, unlike an error from a queue
+}
+
+// Run audits a database. An unreadable inbox table is an error; an unreadable queue table is a
+// problem in the report. Memory use does not depend on the number of records or messages.
+func Run(ctx context.Context, config *postgres.Config, options Options) (Report, error) {
+	conn, err := config.Connect(ctx, limits)
+	if err != nil {
+		return Report{}, err
+	}
+	defer func() { _ = conn.Close(context.WithoutCancel(ctx)) }() // Nothing was written.
+	if options.List != nil {                                      // On a standby, a record that has not arrived yet would give NotHandled.
+		facts, readErr := postgres.ReadFacts(ctx, conn)
+		if readErr == nil && facts.InRecovery {
+			readErr = facts.Check()
+		}
+		if readErr != nil {
+			return Report{}, errors.New(postgres.Classify(readErr).Message)
+		}
+	}
+	a := &auditor{options: options, conn: conn, started: time.Now()}
+	if err = a.readTable(ctx, options.Table); errors.Is(err, postgres.ErrNotFound) {
+		return Report{}, fmt.Errorf("%w; name the inbox table with --table or in the manifest", err)
+	} else if err != nil {
+		return Report{}, fmt.Errorf("read %s: %s", options.Table.Table, postgres.Classify(err).Message)
+	}
+	if err = a.scanQueues(ctx, config); err != nil {
+		return Report{}, err
+	}
+	report := a.report
+	report.AtRisk = report.WithRecord > 0 || report.OlderThanRecords > 0 || report.WithoutID > 0 ||
+		len(report.Problems) > 0
+	return report, nil
+}
+
+// SymfonyTable describes the inbox table NAME or SCHEMA.NAME, with Symfony's columns.
+func SymfonyTable(name string) dbschema.Contract {
+	schema, table, qualified := strings.Cut(name, ".")
+	if !qualified {
+		schema, table = "", name
+	}
+	return dbschema.Contract{
+		Schema: schema, Table: table,
+		Transport: "consumer", MessageID: "message_id", HandledAt: "handled_at", TimeZone: "UTC",
+	}
+}
+
+func (a *auditor) readTable(ctx context.Context, contract dbschema.Contract) (err error) {
+	if contract.Schema == "" {
+		if contract.Schema, err = dbschema.ResolveSchema(ctx, a.conn, contract.Table); err != nil {
+			return err
+		}
+	}
+	a.schema = contract.Schema
+	reserved := []string{lease.TransportName, drill.TransportName}
+	observed, err := dbschema.Inspect(ctx, a.conn, contract)
+	if err != nil {
+		return err
+	}
+	a.idType, a.timeZone = observed.ParameterType(contract.MessageID), "UTC"
+	if column, _ := observed.Column(contract.HandledAt); column.WithoutTimeZone() {
+		a.timeZone = cmp.Or(contract.TimeZone, "UTC")
+	}
+	table := pgx.Identifier{contract.Schema, contract.Table}
+	a.names = strings.NewReplacer(
+		"{table}", table.Sanitize(), "{transport}", pgx.Identifier{contract.Transport}.Sanitize(),
+		"{id}", pgx.Identifier{contract.MessageID}.Sanitize(), "{time}", pgx.Identifier{contract.HandledAt}.Sanitize(),
+		"{idType}", a.idType)
+	var count int64
+	err = limits.Read(ctx, a.conn, func(tx pgx.Tx) error {
+		if _, holdErr := postgres.HoldTable(ctx, tx, table, ""); holdErr != nil {
+			return holdErr
+		}
+		return tx.QueryRow(ctx, a.names.Replace(countRecordsSQL), reserved, CountLimit).Scan(&count)
+	})
+	if err != nil {
+		return err
+	}
+	counters, err := tablestats.ReadCounters(ctx, a.conn, contract, observed)
+	if err != nil {
+		return err
+	}
+	if count == CountLimit {
+		count = max(count, counters.Rows)
+	}
+	a.report = Report{
+		Time: counters.Clock, Table: contract.Schema + "." + contract.Table,
+		Bytes: counters.Bytes, EstimatedRecords: count,
+	}
+	leases, err := leasetable.New(contract, observed).Read(ctx, a.conn)
+	if err != nil {
+		return err
+	}
+	if last := leases.LastScan(); leases.Now.Sub(last) < recentScan {
+		a.report.LastRenewal = last
+	}
+	return a.readTransports(ctx, contract, observed, reserved)
+}
+
+func (a *auditor) readTransports(
+	ctx context.Context, contract dbschema.Contract, observed dbschema.Observed, reserved []string,
+) error {
+	found, err := tablestats.ReadTransports(ctx, a.conn, contract, observed, tablestats.Names{Known: reserved})
+	if err != nil {
+		return err
+	}
+	const maxTransports = 100 // ReadTransports returns no more
+	if a.transports = found.Others; !found.All || len(found.Others) >= maxTransports {
+		a.problem("some transports may be missing: %s lacks Symfony's indexes, or has %d transports or more",
+			a.report.Table, maxTransports)
+	}
+	return limits.Read(ctx, a.conn, func(tx pgx.Tx) error {
+		a.report.Transports, err = a.readOldest(ctx, tx)
+		return err
+	})
+}
+
+func (a *auditor) readOldest(ctx context.Context, tx pgx.Tx) ([]Transport, error) {
+	rows, err := tx.Query(ctx, a.names.Replace(selectOldestSQL), a.transports, a.timeZone)
+	if err != nil {
+		return nil, err
+	}
+	return pgx.CollectRows(rows, pgx.RowToStructByPos[Transport])
+}
+
+func (a *auditor) visit(ctx context.Context, m queuescan.Message) error {
+	a.queues.Add(m)
+	if m.FailedIn != "" {
+		a.failed++
+	}
+	switch listing := a.options.List != nil; {
+	case listing && !a.isFailed(m):
+		a.unlisted.Add(m)
+		return nil
+	case !listing && m.Unreadable:
+		if a.report.Unreadable++; a.report.Unreadable == 1 {
+			a.problem("some messages have no readable id, starting at row %.40s of queue %.60q in %s", m.Row, m.Queue, m.Source)
+		}
+	}
+	a.pending = append(a.pending, m)
+	for _, id := range m.IDs {
+		if id = a.storedID(id); id != "" {
+			a.pendingIDs = append(a.pendingIDs, id)
+		}
+	}
+	if max(len(a.pending), len(a.pendingIDs)) < batchSize {
+		return nil
+	}
+	return a.flush(ctx)
+}
+
+// storedID returns an id as the inbox table prints it, or "" if the table cannot store it.
+func (a *auditor) storedID(id string) string {
+	if a.idType != "uuid" {
+		return id
+	}
+	var uuid pgtype.UUID
+	if uuid.Scan(strings.ReplaceAll(strings.Trim(id, "{}"), "-", "")) != nil {
+		return ""
+	}
+	return uuid.String()
+}
+
+// flush looks up the records of the pending messages, and lists or counts the messages.
+func (a *auditor) flush(ctx context.Context) error {
+	defer func() { a.pending, a.pendingIDs = a.pending[:0], a.pendingIDs[:0] }()
+	var found records
+	var oldest []Transport
+	err := limits.Read(ctx, a.conn, func(tx pgx.Tx) (err error) {
+		if found, err = a.readRecords(ctx, tx); err == nil && a.options.List != nil {
+			oldest, err = a.readOldest(ctx, tx)
+		}
+		return err
+	})
+	if err != nil {
+		return fmt.Errorf("read %s: %s", a.report.Table, postgres.Classify(err).Message)
+	}
+	if a.options.List != nil {
+		return a.list(found, oldest)
+	}
+	for _, m := range a.pending {
+		var first time.Time
+		for _, id := range m.IDs {
+			for _, handled := range found[a.storedID(id)] {
+				first = earliest(first, handled)
+			}
+		}
+		a.count(m, first)
+	}
+	return nil
+}
+
+func (a *auditor) readRecords(ctx context.Context, tx pgx.Tx) (records, error) {
+	query := a.names.Replace(selectRecordsSQL)
+	rows, err := tx.Query(ctx, query, a.transports, a.pendingIDs, a.timeZone) //nolint:rowserrcheck // ForEachRow checks it
+	if err != nil {
+		return nil, err
+	}
+	found := records{}
+	var id, transport string
+	var handled time.Time
+	_, err = pgx.ForEachRow(rows, []any{&id, &transport, &handled}, func() error {
+		if found[id] == nil {
+			found[id] = map[string]time.Time{}
+		}
+		found[id][transport] = handled
+		return nil
+	})
+	return found, err
+}
+
+// count classifies a message by the time of its oldest record, which is zero if it has none.
+func (a *auditor) count(m queuescan.Message, handled time.Time) {
+	r := &a.report
+	switch {
+	case len(m.IDs) == 0 && !m.Unreadable:
+		r.WithoutID++
+	case handled.IsZero():
+		// A delayed message cannot have been handled before it became available.
+		since := cmp.Or(m.Available, m.Created)
+		if m.FailedIn != "" { // These times restart at each retry.
+			since = earliest(since, idTime(m.ID))
+		}
+		if !since.IsZero() && r.predatesRecords(since, a.options.Retention) {
+			r.OlderThanRecords++
+		}
+	case r.Time.Sub(handled) > ackDelay || r.Time.Sub(m.Created) > backlogAge:
+		r.WithRecord++
+		r.EstimatedFirstDeletion = earliest(r.EstimatedFirstDeletion, handled.Add(a.options.Retention))
+	}
+}
+
+// predatesRecords reports whether a message available since this time predates the remaining records,
+// so that its record may have been deleted. If the message is older than the retention,
+// it need only predate the records of one transport: Symfony deletes expired records per transport,
+// so an idle transport can keep old records long after the others have lost theirs.
+func (r *Report) predatesRecords(available time.Time, retention time.Duration) bool {
+	expired := r.Time.Sub(available) > retention
+	if len(r.Transports) == 0 {
+		return expired
+	}
+	if expired {
+		return available.Before(r.Transports[len(r.Transports)-1].OldestRecord)
+	}
+	return available.Before(r.Transports[0].OldestRecord)
+}
+
+func (a *auditor) problem(format string, args ...any) {
+	a.report.Problems = append(a.report.Problems, fmt.Sprintf(format, args...))
+}
+
+// earliest returns the earlier of two times, ignoring a zero time.
+func earliest(a, b time.Time) time.Time {
+	if a.IsZero() || !b.IsZero() && b.Before(a) {
+		return b
+	}
+	return a
+}

@@ -1,0 +1,65 @@
+package audit
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/messaginginbox/operator/internal/broker/queuescan"
+	"github.com/messaginginbox/operator/internal/display"
+)
+
+// failureName matches the usual names of failure queues and their tables.
+var failureName = regexp.MustCompile(`(?i)fail|dead([^l]|letter|$)|dlq|error`)
+
+// Entry describes one failed message. It has no payload, and all its text is printable.
+type Entry struct {
+	// Row is the id that messenger:failed:retry takes.
+	Row    string `json:"row"`
+	Source string `json:"source"`
+	Queue  string `json:"queue"`
+	Class  string `json:"class,omitempty"`
+	// Queued is when the message last entered the queue, or zero if that is unknown.
+	Queued    time.Time `json:"queued,omitzero"`
+	MessageID string    `json:"messageId,omitempty"`
+	// FailedIn is the transport of the latest failure stamp.
+	FailedIn string `json:"failedIn,omitempty"`
+	Finding
+}
+
+// isFailed reports whether a message belongs in the list. A message without a readable failure stamp
+// can be recognized only by its queue.
+func (a *auditor) isFailed(m queuescan.Message) bool {
+	table, _, _ := strings.Cut(m.Source, " at ") // SCHEMA.TABLE at HOST
+	table = table[strings.IndexByte(table, '.')+1:]
+	return m.FailedIn != "" || slices.Contains(a.options.FailureQueues, m.Queue) ||
+		failureName.MatchString(m.Queue) || failureName.MatchString(table)
+}
+
+// list reports the pending messages that have failed. oldest must have been read after found, so
+// that a deletion between the two queries cannot lead to the verdict NotHandled.
+func (a *auditor) list(found records, oldest []Transport) error {
+	now := a.report.Time.Add(time.Since(a.started))
+	for _, m := range a.pending {
+		e := evidence{
+			now: now, retention: a.options.Retention, record: found[a.storedID(m.ID)][m.FailedIn],
+			disabled: slices.Contains(a.options.WithoutInbox, m.FailedIn),
+		}
+		if i := slices.IndexFunc(oldest, func(t Transport) bool { return t.Name == m.FailedIn }); i >= 0 {
+			e.oldest = oldest[i].OldestRecord
+		}
+		entry := Entry{
+			Row: display.Printable(m.Row), Source: display.Printable(m.Source), Queue: display.Printable(m.Queue),
+			Class: display.Printable(m.Class), MessageID: display.Printable(m.ID), FailedIn: display.Printable(m.FailedIn),
+			Finding: evaluate(m, e),
+		}
+		if year := m.Created.Year(); year > 1 && year < 9999 { // JSON cannot encode every year.
+			entry.Queued = m.Created.UTC()
+		}
+		if err := a.options.List(entry, now); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,205 @@
+// Package leasetable reads and writes the retention leases in an inbox table. Package lease defines
+// their format and meaning.
+package leasetable
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/messaginginbox/operator/internal/inbox/lease"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/messaginginbox/operator/internal/dbschema"
+	"github.com/messaginginbox/operator/internal/postgres"
+	"github.com/messaginginbox/operator/internal/redelivery"
+)
+
+var limits = postgres.Limits{StatementTimeout: 5 * time.Second, LockTimeout: 500 * time.Millisecond}
+
+// IsRecord is an SQL condition that excludes lease rows. The caller fills in {transport}.
+const IsRecord = `{transport} IS DISTINCT FROM '` + lease.TransportName + `'`
+
+// rowID is a row's message id as lease.Set.Add expects it.
+const rowID = `replace(left(coalesce({id}::text, ''), 64), '-', '')`
+
+// rowVersion is an SQL expression that changes when a lease row is rewritten. It includes the row's
+// time, because refreshing an expired lease changes nothing else.
+const rowVersion = `concat({id}::varchar(64), '@', extract(epoch FROM {time}))`
+
+const (
+	selectClock = `SELECT clock_timestamp() FROM set_config('enable_seqscan', 'off', true)`
+	selectRows  = `SELECT ` + rowID + `, ` + rowVersion + `, {time} FROM {table} WHERE {isLease} LIMIT $1`
+	lockLease   = `SELECT pg_advisory_xact_lock(hashtextextended('` + lease.TransportName + `' || $1::text, 0))`
+	insertRow   = `
+INSERT INTO {table} ({transport}, {id}, {time})
+VALUES ('` + lease.TransportName + `', $1::text::{idType}, {now})`
+	// Rows are updated in place, so that they do not count as inserted or deleted records.
+	updateRow = `
+UPDATE {table} SET {id} = $1::text::{idType}, {time} = {now}
+WHERE {isLease} AND {id} = $2::text::{idType}`
+)
+
+// ErrSwallowed reports that a lease was written without an error, but is not in the table.
+var ErrSwallowed = errors.New("a trigger or rule discards the INSERT or UPDATE of rows with the transport name " +
+	lease.TransportName + ": exempt these rows from it")
+
+// Table reads and writes the leases of an inbox table.
+type Table struct {
+	name    string
+	isLease string
+	names   *strings.Replacer
+}
+
+// New returns a Table for the observed inbox table, which must meet the contract.
+func New(c dbschema.Contract, o dbschema.Observed) Table {
+	t := Table{name: pgx.Identifier{c.Schema, c.Table}.Sanitize(), isLease: `{transport} = '` + lease.TransportName + `'`}
+	if key, _ := o.UniqueKey(c); len(key.Columns) > 0 && key.Columns[0] == c.MessageID {
+		// A key that starts with the message id cannot be searched by transport alone, so also restrict
+		// the id to the range that starts with the lease prefix.
+		t.isLease += ` AND {id} >= '` + lease.FirstRowID + `' AND {id} < '` + lease.EndRowID + `'`
+	}
+	now := `date_trunc('second', statement_timestamp())`
+	if column, _ := o.Column(c.HandledAt); column.WithoutTimeZone() {
+		now += ` AT TIME ZONE 'UTC'`
+	}
+	t.names = strings.NewReplacer(
+		"{table}", t.name,
+		"{transport}", pgx.Identifier{c.Transport}.Sanitize(),
+		"{id}", pgx.Identifier{c.MessageID}.Sanitize(),
+		"{time}", pgx.Identifier{c.HandledAt}.Sanitize(),
+		"{idType}", o.ParameterType(c.MessageID),
+		"{now}", now,
+	)
+	return t
+}
+
+func (t Table) sql(statement string) string {
+	return t.names.Replace(strings.ReplaceAll(statement, "{isLease}", t.isLease))
+}
+
+// Changed returns an SQL condition that is true if a lease has changed since it was read. Its
+// parameter, whose number replaces %d, is lease.Set.Versions. The caller fills in {table}, {transport},
+// {id} and {time}. PostgreSQL evaluates it once per statement.
+func (t Table) Changed() string {
+	return `EXISTS (SELECT FROM {table} AS lease WHERE ` + t.isLease + ` AND ` + rowVersion + ` <> ALL ($%d::text[]))`
+}
+
+// OneOf returns an SQL condition that selects lease rows by message id. Its parameter, whose number
+// replaces %d, is the list of ids. The caller fills in {transport} and {id}.
+func (t Table) OneOf() string { return t.isLease + ` AND ` + rowID + ` = ANY ($%d::text[])` }
+
+// Read returns all leases. It needs SELECT.
+func (t Table) Read(ctx context.Context, db postgres.Beginner) (set lease.Set, err error) {
+	err = limits.Read(ctx, db, func(tx pgx.Tx) error {
+		set, err = t.read(ctx, tx)
+		return err
+	})
+	if err != nil {
+		return lease.Set{}, fmt.Errorf("read the leases in %s: %w", t.name, err)
+	}
+	return set, nil
+}
+
+func (t Table) read(ctx context.Context, tx pgx.Tx) (lease.Set, error) {
+	set := lease.Set{Versions: []string{}}
+	if err := tx.QueryRow(ctx, selectClock).Scan(&set.Now); err != nil {
+		return lease.Set{}, err
+	}
+	rows, err := tx.Query(ctx, t.sql(selectRows), int64(lease.MaxRows+1)) //nolint:rowserrcheck // ForEachRow checks it
+	if err != nil {
+		return lease.Set{}, err
+	}
+	var id, version string
+	var written time.Time
+	_, err = pgx.ForEachRow(rows, []any{&id, &version, &written}, func() error {
+		set.Add(id, version, written)
+		return nil
+	})
+	return set, err
+}
+
+// IsEmpty reports whether the inbox table has neither a record nor a lease. It needs SELECT.
+func (t Table) IsEmpty(ctx context.Context, db postgres.Beginner) (empty bool, err error) {
+	err = limits.Read(ctx, db, func(tx pgx.Tx) error {
+		return tx.QueryRow(ctx, t.sql(`SELECT NOT EXISTS (SELECT FROM {table})`)).Scan(&empty)
+	})
+	return empty, err
+}
+
+// Publish stores a claim. It needs SELECT, INSERT and UPDATE, and may return ErrSwallowed.
+func (t Table) Publish(ctx context.Context, db postgres.Beginner, c lease.Claim) error {
+	return t.write(ctx, db, c.ID, func(s lease.Set) []lease.Write { return s.Publish(c) })
+}
+
+// AdvanceScan atomically replaces the lease's scan state with the result of advance, which also
+// receives the database's clock. The state starts from zero if the scope or the scanned sources have
+// changed. It needs the same privileges as Publish.
+func (t Table) AdvanceScan(ctx context.Context, db postgres.Beginner, id, scope string, sources []string,
+	advance func(state redelivery.ScanState, now time.Time) redelivery.ScanState,
+) error {
+	return t.write(ctx, db, id, func(s lease.Set) []lease.Write { return s.AdvanceScan(id, scope, sources, advance) })
+}
+
+// Release deletes the rows that lease.Set.Release names, or returns its error. It needs SELECT and DELETE.
+func (t Table) Release(ctx context.Context, db postgres.Beginner, id string, refreshed time.Time) error {
+	return locked(ctx, db, id, func(tx pgx.Tx) error {
+		set, err := t.read(ctx, tx)
+		if err != nil {
+			return err
+		}
+		rowIDs, err := set.Release(id, refreshed)
+		if err == nil {
+			_, err = tx.Exec(ctx, t.sql(`DELETE FROM {table} WHERE `+fmt.Sprintf(t.OneOf(), 1)), rowIDs)
+		}
+		return err
+	})
+}
+
+// write reads the current leases, passes them to change, and stores the rows that change returns. It
+// then reads the rows back, to detect a trigger or rule that discarded the write.
+func (t Table) write(ctx context.Context, db postgres.Beginner, id string, change func(lease.Set) []lease.Write) error {
+	return locked(ctx, db, id, func(tx pgx.Tx) error {
+		set, err := t.read(ctx, tx)
+		if err != nil {
+			return err
+		}
+		writes, batch := change(set), &pgx.Batch{}
+		for _, w := range writes {
+			if w.Replaces != "" {
+				batch.Queue(t.sql(updateRow), w.ID, w.Replaces)
+			} else {
+				batch.Queue(t.sql(insertRow), w.ID)
+			}
+		}
+		if err = tx.SendBatch(ctx, batch).Close(); err != nil {
+			return err
+		}
+		if set, err = t.read(ctx, tx); err != nil {
+			return err
+		}
+		for _, w := range writes {
+			if !set.Stored(w) {
+				return ErrSwallowed
+			}
+		}
+		return nil
+	})
+}
+
+// locked runs a transaction that excludes other writers of the lease.
+func locked(ctx context.Context, db postgres.Beginner, id string, run func(pgx.Tx) error) error {
+	options := pgx.TxOptions{IsoLevel: pgx.ReadCommitted, AccessMode: pgx.ReadWrite}
+	return pgx.BeginTxFunc(ctx, db, options, func(tx pgx.Tx) error {
+		if err := limits.ApplyLocal(ctx, tx); err != nil {
+			return err
+		}
+		if _, err := tx.Exec(ctx, lockLease, id); err != nil {
+			return err
+		}
+		return run(tx)
+	})
+}

@@ -1,0 +1,216 @@
+package lossdetect
+
+import (
+	"time"
+)
+
+// Thresholds for comparing samples.
+const (
+	// minPurgeAge is the age below which a missing record is ignored, because drills delete
+	// their records within seconds.
+	minPurgeAge = 10 * time.Minute
+	// clockSlack is how much an application's clock may differ from the database's.
+	clockSlack = 5 * time.Minute
+	// youngCanary is the replication lag that is tolerated in a failover. A younger canary may not have
+	// reached the promoted replica, so its absence is not reported as a loss.
+	youngCanary = 10 * time.Minute
+	// forgetAfter is how long an EarlyPurge is reported after it was last observed. It is longer than a
+	// week, because some applications prune weekly.
+	forgetAfter = 8 * 24 * time.Hour
+)
+
+// Sample is one measurement of the table.
+type Sample struct {
+	Counters
+	Ages
+	// PruningIdle is true if no pruning Job is active on the table, so that Cutoffs covers all of the
+	// operator's deletions.
+	PruningIdle bool
+	// Cutoffs are the pruning cutoffs of all resources that share the table.
+	Cutoffs []Cutoff
+	// Retention is the expected lifetime of a record: the shortest retention of this resource, the
+	// application and any other resource that may prune the table.
+	Retention time.Duration
+	// Check reports which canaries of the last sample still exist.
+	Check CanaryCheck
+	// Protected is the age below which no record may be deleted: the required window plus its
+	// margin, or the retention if that is shorter.
+	Protected time.Duration
+}
+
+// History holds the last sample and the accumulated results. It is sufficient to resume after a
+// manager restart.
+type History struct {
+	// Last holds the counters of the last sample.
+	Last Counters `json:"last,omitzero"`
+	// Oldest is the time of the oldest record in the last sample, or nil if there is no known
+	// record.
+	Oldest *time.Time `json:"oldest,omitzero"`
+	// OldestKey is the key of that record.
+	OldestKey Key `json:"oldestKey,omitzero"`
+	// Retention and Protected are copied from the last sample.
+	Retention time.Duration `json:"retention,omitzero"`
+	Protected time.Duration `json:"protected,omitzero"`
+	// DuplicatesAndRollbacks counts inserts that the unique key refused or that were rolled back. It is
+	// a metric and is not saved.
+	DuplicatesAndRollbacks int64 `json:"-"`
+	// EarlyPurge is set if records were deleted before their retention ended.
+	EarlyPurge *EarlyPurge `json:"earlyPurge,omitzero"`
+	// Canaries are the records that the next sample must find.
+	Canaries []Canary `json:"canaries,omitzero"`
+	// Lost is set if records went missing while their messages could be redelivered. It stays until
+	// the caller removes it with WithoutLoss.
+	Lost *Loss `json:"lost,omitzero"`
+}
+
+// EarlyPurge describes records that were deleted before the retention.
+type EarlyPurge struct {
+	// Age is the smallest known upper bound of a vanished record's age: the observed retention
+	// is at most this.
+	Age time.Duration `json:"age,omitzero"`
+	// SeenAt is when it was last observed, by the database's clock.
+	SeenAt time.Time `json:"seenAt,omitzero"`
+}
+
+// Advance returns the history with the sample added. A sample that was taken while a Job was active
+// (see Sample.PruningIdle) is used only for loss detection, and cannot start a new history.
+func Advance(history *History, sample Sample) *History {
+	if history == nil {
+		if !sample.PruningIdle {
+			return nil
+		}
+		return &History{
+			Last: sample.Counters, Oldest: sample.Oldest, OldestKey: sample.OldestKey,
+			Retention: sample.Retention, Protected: sample.Protected, Canaries: sample.Check.Next,
+		}
+	}
+	lost := openLoss(history, sample)
+	if !sample.PruningIdle {
+		return history.withLoss(lost, sample)
+	}
+	next := *history
+	next.Last, next.Oldest, next.OldestKey = sample.Counters, sample.Oldest, sample.OldestKey
+	next.Retention, next.Protected = sample.Retention, sample.Protected
+	next.DuplicatesAndRollbacks += abortedInserts(history.Last, sample.Counters)
+	// Do not report the records of a new loss as an early purge too, unless rows are deleted repeatedly.
+	repeated := lost != nil && history.Lost != nil && history.Lost.Cause == CauseDeleted && lost.ID != history.Lost.ID
+	if next.Lost = lost; lost == nil || repeated || lost.FoundAt.Before(history.Last.Clock.Truncate(time.Second)) {
+		next.EarlyPurge = detectEarlyPurge(history, sample)
+	}
+	if sample.Check.Known {
+		next.Canaries = sample.Check.Next
+	}
+	return &next
+}
+
+// withLoss handles a sample that was taken while a Job was active: it updates the loss but not the
+// counters. It replaces the canaries after a loss, so that each loss is detected only once. It also
+// replaces them if Jobs have been active for over an hour, because the canaries would otherwise all
+// expire.
+func (h *History) withLoss(lost *Loss, sample Sample) *History {
+	if sameLoss(h.Lost, lost) && sample.Clock.Sub(h.Last.Clock) <= time.Hour {
+		return h
+	}
+	next := *h
+	next.Lost = lost
+	if sample.Check.Known {
+		next.Canaries = sample.Check.Next
+	}
+	return &next
+}
+
+// saveInterval is the age at which a saved history is replaced while the table changes.
+const saveInterval = time.Hour
+
+// NeedsSaving reports whether h should replace the saved history: a finding changed, or the
+// table changed and the saved history is an hour old.
+func (h *History) NeedsSaving(saved *History) bool {
+	switch {
+	case saved == nil || saved.Last.Table != h.Last.Table:
+		return true
+	case !sameEarlyPurge(saved.EarlyPurge, h.EarlyPurge), !sameLoss(saved.Lost, h.Lost):
+		return true
+	case len(saved.Canaries) == 0 && len(h.Canaries) > 0:
+		return true
+	}
+	unchanged := saved.Last.Inserted == h.Last.Inserted && saved.Last.Deleted == h.Last.Deleted &&
+		saved.Retention == h.Retention && saved.Protected == h.Protected &&
+		sameInstant(saved.Oldest, h.Oldest)
+	return !unchanged && h.Last.Clock.Sub(saved.Last.Clock) >= saveInterval
+}
+
+func sameInstant(a, b *time.Time) bool {
+	if a == nil || b == nil {
+		return a == b
+	}
+	return a.Equal(*b)
+}
+
+func sameLoss(a, b *Loss) bool {
+	if a == nil || b == nil {
+		return a == b
+	}
+	return a.ID == b.ID && a.Cause == b.Cause
+}
+
+// sameEarlyPurge does not compare SeenAt: the hourly save keeps it recent enough.
+func sameEarlyPurge(a, b *EarlyPurge) bool {
+	if a == nil || b == nil {
+		return a == b
+	}
+	return a.Age == b.Age
+}
+
+// abortedInserts counts the inserts between two readings that the unique key refused or that were
+// rolled back with their handler; the counters cannot tell the two apart. An UPDATE changes none of
+// the counters used here, so renewals do not count. It returns 0 if the readings are not comparable.
+func abortedInserts(before, after Counters) int64 {
+	inserted, deleted := after.Inserted-before.Inserted, after.Deleted-before.Deleted
+	reset := before.Table != after.Table || inserted < 0 || deleted < 0 ||
+		!sameInstant(before.StatsReset, after.StatsReset) || !sameInstant(before.ServerStart, after.ServerStart)
+	// VACUUM, ANALYZE and TRUNCATE overwrite the live count.
+	if reset || before.Recounts != after.Recounts || before.Files != after.Files {
+		return 0
+	}
+	return min(max(inserted-deleted-(after.Live-before.Live), 0), inserted)
+}
+
+// AfterZoneChange returns the history to use after the declared time zone has changed. It clears the oldest
+// time, which shifts with the zone and would suggest a deletion.
+func (h *History) AfterZoneChange() *History {
+	if h == nil || h.Oldest == nil {
+		return h
+	}
+	next := *h
+	next.Oldest = nil
+	return &next
+}
+
+// AfterDrop records that the table was dropped. It keeps the canaries, so that the loss is cleared
+// if the table is restored with them.
+func (h *History) AfterDrop(now time.Time, protected time.Duration) *History {
+	if h.Lost != nil && h.Lost.Cause == CauseDropped {
+		return h
+	}
+	next := *h
+	from := now.Add(-protected)
+	if h.Oldest != nil {
+		from = later(from, *h.Oldest)
+	}
+	if h.Lost != nil {
+		from = earlier(from, h.Lost.From)
+	}
+	next.Lost = newLoss(now, from, now, CauseDropped)
+	return &next
+}
+
+// WithoutLoss returns the history after its loss has ended. It returns nil if the table is still
+// missing, because the canaries would otherwise report the same loss in the next table.
+func (h *History) WithoutLoss() *History {
+	if h.Lost.Cause == CauseDropped {
+		return nil
+	}
+	next := *h
+	next.Lost = nil
+	return &next
+}

@@ -1,0 +1,148 @@
+package lossdetect
+
+import (
+	"testing"
+	"time"
+
+	"github.com/messaginginbox/operator/test/support/must"
+)
+
+const day = 24 * time.Hour
+
+var start = time.Date(2026, 5, 4, 12, 0, 0, 0, time.UTC)
+
+// at returns a quiet sample taken at start + elapsed, with a retention of 14 days.
+func at(elapsed time.Duration, edit func(*Sample)) Sample {
+	sample := Sample{
+		Counters:    Counters{Clock: start.Add(elapsed), Table: 1},
+		Check:       CanaryCheck{OldestGone: true},
+		Ages:        Ages{Known: true},
+		PruningIdle: true,
+		Retention:   14 * day,
+	}
+	if edit != nil {
+		edit(&sample)
+	}
+	return sample
+}
+
+// oldest sets the age that the oldest record has at the sample.
+func oldest(age time.Duration) func(*Sample) {
+	return func(sample *Sample) {
+		instant := sample.Clock.Add(-age)
+		sample.Oldest = &instant
+	}
+}
+
+func follow(samples ...Sample) *History {
+	var history *History
+	for _, sample := range samples {
+		history = Advance(history, sample)
+	}
+	return history
+}
+
+func TestAdvance_DetectsEarlyPurge(t *testing.T) {
+	const week = 7 * day
+	for name, test := range map[string]struct {
+		samples []Sample
+		want    time.Duration // 0: nothing was found
+	}{
+		"one sample finds nothing":         {[]Sample{at(0, oldest(week))}, 0},
+		"the oldest record is still there": {[]Sample{at(0, oldest(week)), at(time.Hour, oldest(week+time.Hour))}, 0},
+		"a purge after a week under a retention of a fortnight": {
+			[]Sample{at(0, oldest(week)), at(5*time.Minute, oldest(week))}, week + 5*time.Minute},
+		"the smallest age wins": {
+			[]Sample{at(0, oldest(9*day)), at(time.Hour, oldest(week)), at(2*time.Hour, oldest(week))}, week + time.Hour},
+		"an expired record is deleted": {[]Sample{at(0, oldest(14*day)), at(time.Hour, oldest(13*day))}, 0},
+		"within the clock skew":        {[]Sample{at(0, oldest(14*day-5*time.Minute)), at(time.Minute, oldest(13*day))}, 0},
+		"the operator's own deletion, before its period was raised": {
+			[]Sample{at(0, oldest(week)), at(time.Hour, func(sample *Sample) {
+				oldest(6 * day)(sample)
+				sample.Cutoffs = []Cutoff{{Before: sample.Clock.Add(-week), Transports: []string{"orders"}}}
+			})}, 0},
+		"a period that was shorter at the last sample": {
+			[]Sample{at(0, func(sample *Sample) { oldest(week)(sample); sample.Retention = week }), at(time.Hour, oldest(6*day))}, 0},
+		"a short-lived drill record": {[]Sample{at(0, oldest(0)), at(5*time.Minute, nil)}, 0},
+		"without a timestamp index nothing is known": {
+			[]Sample{at(0, oldest(week)), at(time.Hour, func(sample *Sample) { sample.Known = false })}, 0},
+		"another table of the same name": {
+			[]Sample{at(0, oldest(week)), at(time.Hour, func(sample *Sample) { sample.Table = 9 })}, 0},
+		"a renewal": {
+			[]Sample{at(0, oldest(week)),
+				at(time.Hour, func(sample *Sample) { oldest(day)(sample); sample.Check.OldestGone = false })}, 0},
+		"a reset of the statistics hides nothing": {
+			[]Sample{at(0, func(sample *Sample) { oldest(week)(sample); sample.Inserted = 100 }),
+				at(time.Hour, oldest(day))}, week + time.Hour},
+		"a sample while a Job is active is not compared": {
+			[]Sample{at(0, oldest(week)), at(time.Hour, func(sample *Sample) { oldest(day)(sample); sample.PruningIdle = false })}, 0},
+		"records outlive the purge age": {
+			[]Sample{at(0, oldest(day)), at(time.Hour, oldest(day/2)), at(day, oldest(day*3/2))}, 0},
+		"not yet a quarter older": {
+			[]Sample{at(0, oldest(day)), at(time.Hour, oldest(day/2)), at(17*time.Hour, oldest(day/2+16*time.Hour))}, day + time.Hour},
+		"unconfirmed for eight days": {
+			[]Sample{at(0, oldest(week)), at(time.Hour, nil), at(8*day+2*time.Hour, nil)}, 0},
+		"the spec now declares what was observed": {
+			[]Sample{at(0, oldest(week)), at(time.Hour, nil), at(2*time.Hour, func(sample *Sample) { sample.Retention = week })}, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			vanished := follow(test.samples...).EarlyPurge
+			switch {
+			case vanished == nil && test.want != 0:
+				t.Errorf("nothing was found, want records of at most %s", test.want)
+			case vanished != nil && vanished.Age != test.want:
+				t.Errorf("records of at most %s vanished, want %s", vanished.Age, test.want)
+			}
+		})
+	}
+}
+
+func TestNeedsSaving_HourlyOrOnFindings(t *testing.T) {
+	saved := follow(at(0, oldest(day)))
+	skipped := func(sample *Sample) { oldest(day + time.Minute)(sample); sample.Inserted = 1 }
+	deleted := func(sample *Sample) { oldest(day + time.Minute)(sample); sample.Deleted = 1 }
+	for name, test := range map[string]struct {
+		next Sample
+		want bool
+	}{
+		"nothing changed for a week": {at(7*day, oldest(8*day)), false},
+		"inserts within the hour": {
+			at(59*time.Minute,
+				func(sample *Sample) { oldest(day + 59*time.Minute)(sample); sample.Inserted, sample.Live = 1, 1 }), false,
+		},
+		"inserts after an hour": {
+			at(time.Hour, func(sample *Sample) { oldest(day + time.Hour)(sample); sample.Inserted, sample.Live = 1, 1 }), true,
+		},
+		"records vanished a minute ago": {at(time.Minute, oldest(time.Hour)), true},
+		"another table":                 {at(time.Minute, func(sample *Sample) { sample.Table = 9 }), true},
+		"a redelivery was skipped":      {at(time.Minute, skipped), false},
+		"a delete within the hour":      {at(time.Minute, deleted), false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			next := Advance(saved, test.next)
+			must.Equal(t, next.NeedsSaving(saved), test.want, "needs saving")
+		})
+	}
+	if !saved.NeedsSaving(nil) {
+		t.Error("the first history is not saved")
+	}
+	if Advance(nil, at(0, func(sample *Sample) { sample.PruningIdle = false })) != nil {
+		t.Error("a history began while a Job was active")
+	}
+}
+
+func TestAbortedInserts_NeedsComparableCounters(t *testing.T) {
+	for name, test := range map[string]struct {
+		after Counters
+		want  int64
+	}{
+		"records and duplicates": {Counters{Inserted: 30, Live: 120}, 10},
+		"duplicates and GC":      {Counters{Inserted: 10, Deleted: 50, Live: 50}, 10},
+		"only records":           {Counters{Inserted: 53, Live: 153}, 0},
+		"recount":                {Counters{Inserted: 10, Live: 90, Recounts: 1}, 0},
+		"truncate":               {Counters{Inserted: 10, Files: 1}, 0},
+		"statistics reset":       {Counters{Inserted: 10, StatsReset: &start}, 0},
+	} {
+		must.Equal(t, abortedInserts(Counters{Live: 100}, test.after), test.want, name)
+	}
+}

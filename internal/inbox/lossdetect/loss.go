@@ -1,0 +1,241 @@
+package lossdetect
+
+import (
+	"slices"
+	"time"
+)
+
+// Cause is the likely cause of a loss, inferred from the catalog. It plays no part
+// in detecting the loss.
+type Cause string
+
+// Causes of a loss.
+const (
+	CauseDropped  Cause = "TableDropped"   // the table is gone
+	CauseReplaced Cause = "TableReplaced"  // the table was recreated or swapped
+	CauseEmptied  Cause = "TableTruncated" // the table has new files
+	CauseDeleted  Cause = "RowsDeleted"    // another client deleted rows
+	CauseUnknown  Cause = "Unknown"        // the server restarted, as after a failover or a restore
+)
+
+// Loss describes records that are missing although their messages can still be redelivered.
+type Loss struct {
+	// ID identifies this loss.
+	ID string `json:"id,omitzero"`
+	// FoundAt is when it was found, by the database's clock.
+	FoundAt time.Time `json:"foundAt,omitzero"`
+	// From and To bound the handling times of the lost records. Some records in this range may
+	// still exist.
+	From time.Time `json:"from,omitzero"`
+	To   time.Time `json:"to,omitzero"`
+	// Cause is the likely cause.
+	Cause Cause `json:"cause,omitzero"`
+}
+
+// Until returns the latest time at which an affected message can be redelivered, given the
+// redelivery window.
+func (l *Loss) Until(window time.Duration) time.Time { return l.To.Add(window) }
+
+// newLoss rounds times to whole seconds, the precision of the status.
+func newLoss(foundAt, from, to time.Time, cause Cause) *Loss {
+	return &Loss{
+		ID: lossID(foundAt), FoundAt: foundAt.Truncate(time.Second),
+		From: from.Truncate(time.Second), To: to.Add(time.Second - 1).Truncate(time.Second), Cause: cause,
+	}
+}
+
+// lossID includes the detection time, so that a loss cannot be acknowledged in advance.
+func lossID(foundAt time.Time) string { return foundAt.UTC().Format("lost-20060102-150405") }
+
+// openLoss returns the loss to report after this sample, or nil. An earlier loss is merged into a
+// new one.
+func openLoss(history *History, sample Sample) *Loss {
+	open := history.Lost
+	found, complete := detectLoss(history, sample)
+	switch {
+	case open != nil && open.Cause == CauseDropped && found == nil && complete:
+		return nil // the table is back with its records
+	case open != nil && open.Cause == CauseDropped:
+		known := *open
+		known.Cause = CauseReplaced
+		return &known // already reported when the table was dropped
+	case found == nil:
+		return open
+	case open != nil:
+		// Limit From, which would otherwise never advance for a table that is emptied every night.
+		found.From = earlier(later(open.From, sample.Clock.Add(-sample.Protected).Truncate(time.Second)), found.From)
+		found.To = later(open.To, found.To)
+	}
+	return found
+}
+
+// detectLoss derives a loss from the missing canaries. complete reports whether at least one canary
+// was required to exist.
+func detectLoss(history *History, sample Sample) (found *Loss, complete bool) {
+	var due []Checked
+	for _, record := range sample.Check.Checked {
+		if mustBePresent(history, sample, record) {
+			due = append(due, record)
+		}
+	}
+	isGone := func(record Checked) bool { return !record.Present }
+	first := slices.IndexFunc(due, isGone)
+	if first < 0 {
+		return nil, len(due) > 0
+	}
+	last := first
+	for i := range due {
+		if isGone(due[i]) {
+			last = i
+		}
+	}
+	from, to := oldestProtected(history, sample), sample.Clock
+	if isContiguousLoss(due, due[first:last+1]) {
+		if first > 0 {
+			from = due[first-1].Handled
+		}
+		if last+1 < len(due) {
+			to = due[last+1].Handled
+		}
+	}
+	return newLoss(sample.Clock, from, to, causeOf(history, sample)), true
+}
+
+// isContiguousLoss reports whether all records in a time range appear to be missing, regardless of
+// transport. due lists the canaries that must exist, and span is the part from the first missing
+// canary to the last. If the loss is contiguous, the surviving canaries on either side bound it.
+// Otherwise records of any age may be affected.
+func isContiguousLoss(due, span []Checked) bool {
+	transports, lost := map[string]bool{}, map[string]bool{}
+	for _, record := range due {
+		transports[record.Transport] = true
+	}
+	for _, record := range span {
+		if record.Present {
+			return false
+		}
+		lost[record.Transport] = true
+	}
+	return len(transports) == 1 || len(lost) > 1
+}
+
+// mustBePresent reports whether the record's absence would be a loss, that is, not explained by
+// expiry, pruning or a failover.
+func mustBePresent(history *History, sample Sample, record Checked) bool {
+	limit := min(sample.Protected, history.Protected)
+	if history.Last.Table != sample.Table || history.Last.Files != sample.Files {
+		// After a long pause, all canaries have left the protected period, but still show an emptied table.
+		limit = max(limit, min(sample.Retention, history.Retention))
+	}
+	if sample.Clock.Sub(record.Handled)+clockSlack >= limit {
+		return false
+	}
+	if pruned(sample.Cutoffs, record.Handled, record.Transport) {
+		return false
+	}
+	// A promoted replica may lack the newest records. It also lacks their handlers' changes, so
+	// handling those messages again is correct.
+	otherServer := !sameInstant(history.Last.ServerStart, sample.ServerStart)
+	return !otherServer || history.Last.Clock.Sub(record.Handled) >= youngCanary
+}
+
+// oldestProtected returns the earliest timestamp that a protected record can have.
+func oldestProtected(history *History, sample Sample) time.Time {
+	first := sample.Clock.Add(-sample.Protected)
+	if history.Oldest != nil {
+		return later(first, *history.Oldest)
+	}
+	return first
+}
+
+func causeOf(history *History, sample Sample) Cause {
+	switch {
+	case history.Last.Table != sample.Table:
+		return CauseReplaced
+	case !sameInstant(history.Last.ServerStart, sample.ServerStart):
+		return CauseUnknown
+	case history.Last.Files != sample.Files:
+		return CauseEmptied
+	default:
+		return CauseDeleted
+	}
+}
+
+func earlier(a, b time.Time) time.Time {
+	if a.Before(b) {
+		return a
+	}
+	return b
+}
+
+func later(a, b time.Time) time.Time {
+	if a.After(b) {
+		return a
+	}
+	return b
+}
+
+// Cutoff describes the records that a pruning run may have deleted: those of Transports with a
+// timestamp earlier than Before.
+type Cutoff struct {
+	Before     time.Time
+	Transports []string
+}
+
+// pruned reports whether a run may have deleted a record of this time and transport.
+func pruned(runs []Cutoff, handled time.Time, transport string) bool {
+	return slices.ContainsFunc(runs, func(run Cutoff) bool {
+		return handled.Before(run.Before) && slices.Contains(run.Transports, transport)
+	})
+}
+
+// detectEarlyPurge detects early purges by tracking the oldest record. If that record disappears
+// before its retention ends, another client deleted it. The finding lasts until records outlive the
+// observed age, or for eight days after it was last confirmed.
+func detectEarlyPurge(history *History, sample Sample) *EarlyPurge {
+	found := history.EarlyPurge
+	if found != nil &&
+		(found.Age >= sample.Retention || outlived(found, sample) || sample.Clock.Sub(found.SeenAt) > forgetAfter) {
+		found = nil
+	}
+	age, early := oldestDeletedEarly(history, sample)
+	if !early {
+		return found
+	}
+	if found != nil {
+		age = min(age, found.Age)
+	}
+	return &EarlyPurge{Age: age, SeenAt: sample.Clock}
+}
+
+// outlived reports whether the early purges appear to have stopped: the oldest record is 25 % older
+// than the age at which records were purged, or has reached the retention.
+func outlived(found *EarlyPurge, sample Sample) bool {
+	return sample.Oldest != nil && sample.Clock.Sub(*sample.Oldest) >= min(found.Age+found.Age/4, sample.Retention)
+}
+
+// oldestDeletedEarly reports whether the last sample's oldest record was deleted before its retention
+// ended, and returns an upper bound on the age that it reached.
+func oldestDeletedEarly(history *History, sample Sample) (time.Duration, bool) {
+	watermark := history.Oldest
+	if watermark == nil || !sample.Known || history.Last.Table != sample.Table {
+		return 0, false
+	}
+	// A renewal also moves the oldest time forward, but keeps the record.
+	if !sample.Check.OldestGone || sample.Oldest != nil && !sample.Oldest.After(*watermark) {
+		return 0, false
+	}
+	// A table that was emptied, as in a staging reset, says nothing about the application's retention.
+	if sample.Oldest == nil || sample.Oldest.After(history.Last.Clock) || history.Last.Files != sample.Files {
+		return 0, false
+	}
+	age := sample.Clock.Sub(*watermark)
+	if age < minPurgeAge || age+clockSlack >= min(history.Retention, sample.Retention) {
+		return 0, false
+	}
+	// A pruning run may have deleted the record.
+	if slices.ContainsFunc(sample.Cutoffs, func(run Cutoff) bool { return watermark.Before(run.Before) }) {
+		return 0, false
+	}
+	return age, true
+}

@@ -1,0 +1,81 @@
+package lossdetect
+
+import (
+	_ "embed"
+	"time"
+)
+
+// Ages are the times of the earliest and the latest record.
+type Ages struct {
+	// Known is false if the oldest record cannot be found cheaply or has an infinite timestamp.
+	Known bool
+	// Oldest and Newest are nil if the table is empty or the times are unknown.
+	Oldest, Newest *time.Time
+	// OldestKey is the key of the oldest record. It is zero if the key is too long for the resource's
+	// status or is not valid UTF-8.
+	OldestKey Key
+}
+
+// Key identifies a record. The zero value means no record.
+type Key struct {
+	Transport string `json:"t"`
+	ID        string `json:"id"`
+}
+
+// Canary is a record that must still exist at the next check.
+type Canary struct {
+	Key
+	// Handled is the time that the record had when it was chosen.
+	Handled time.Time `json:"at"`
+}
+
+// CanaryCheck reports which canaries still exist, and lists the next canaries.
+type CanaryCheck struct {
+	// Known is false if nothing was checked, because no index returns records in time order.
+	Known bool
+	// Checked are the previous canaries, in time order.
+	Checked []Checked
+	// OldestGone reports that the record History.OldestKey no longer exists.
+	OldestGone bool
+	// Next are the canaries for the next check.
+	Next []Canary
+}
+
+// Checked is the result for one canary.
+type Checked struct {
+	// Handled is the record's current time, or its last known time if it is missing.
+	Handled   time.Time
+	Present   bool
+	Transport string
+}
+
+// Counters is a snapshot of PostgreSQL's cumulative statistics for the table, summed over its
+// partitions. Sessions flush their statistics with a delay of about a second, or when they end.
+type Counters struct {
+	// Clock is the database's time.
+	Clock time.Time `json:"clock"`
+	// Table is the oid of the table. The counters of another table start from zero.
+	Table uint32 `json:"table"`
+	// Files is the sum of the filenodes of the table and its partitions. TRUNCATE changes it, but
+	// so does a lossless rewrite.
+	Files int64 `json:"files"`
+	// ServerStart is when the server started. It changes after a restart or failover.
+	ServerStart *time.Time `json:"serverStart"`
+	// StatsReset is when the database's statistics were last reset, or nil.
+	StatsReset *time.Time `json:"statsReset"`
+	// Inserted and Deleted rows, including those of transactions that were rolled back.
+	Inserted int64 `json:"inserted"`
+	Deleted  int64 `json:"deleted"`
+	// Live and Dead count the live and dead rows. PostgreSQL adjusts them exactly for each write, but
+	// VACUUM and ANALYZE replace them with estimates.
+	Live int64 `json:"live"`
+	Dead int64 `json:"dead"`
+	// Rows is Live or, if a crash has reset that counter, the last vacuum's estimate.
+	Rows int64 `json:"rows"`
+	// Bytes is the total size of the table, including indexes and TOAST data.
+	Bytes int64 `json:"bytes"`
+	// Recounts is the number of VACUUM and ANALYZE runs, each of which re-estimates Live.
+	Recounts int64 `json:"recounts"`
+	// Leases is how many of the live rows are retention leases. The caller sets it.
+	Leases int64 `json:"leases"`
+}

@@ -1,0 +1,130 @@
+package policy
+
+import (
+	"regexp"
+	"slices"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/messaginginbox/operator/api/v1alpha1"
+)
+
+// CoveredTransports returns the names of the transports that are declared with inbox: true.
+func CoveredTransports(spec *v1alpha1.MessagingInboxSpec) []string {
+	var names []string
+	for i := range spec.Transports {
+		if spec.Transports[i].Inbox {
+			names = append(names, string(spec.Transports[i].Name))
+		}
+	}
+	return names
+}
+
+// FailureTransports maps each covered transport to the failure transports that can hold and
+// redeliver its messages. The failure transports of its outbox come first, followed by its own.
+func FailureTransports(spec *v1alpha1.MessagingInboxSpec) map[string][]string {
+	chains := map[string][]string{}
+	for _, window := range Requirement(spec).Windows {
+		if window.Counts() {
+			chains[window.Transport] = window.FailureTransports
+		}
+	}
+	return chains
+}
+
+// CoverageFacts describes the transports found in the table so far.
+type CoverageFacts struct {
+	// Uncovered lists the transports that have records but are not declared with an inbox.
+	Uncovered []v1alpha1.UncoveredTransport
+	// LastRecords maps each transport to the time of its newest record. It is nil if the table was
+	// not queried.
+	LastRecords map[string]time.Time
+}
+
+// CoverageComplete reports declared transports that the inbox does not protect, and transports that
+// have records but are not declared with an inbox. It is True only after a record of each transport
+// was found.
+func CoverageComplete(spec *v1alpha1.MessagingInboxSpec, facts CoverageFacts) metav1.Condition {
+	const conditionType = v1alpha1.ConditionCoverageComplete
+	uncovered, unprotected, unrecorded := neverPruned(spec, facts.Uncovered), unprotectedTransports(spec), ""
+	if facts.LastRecords != nil {
+		unrecorded = neverRecorded(spec, facts.LastRecords)
+	}
+	// List every problem, so that one that the user tolerates cannot hide a new one.
+	gaps := joinSentences(uncovered, unprotected, unrecorded)
+	switch {
+	case len(CoveredTransports(spec)) == 0:
+		return isFalse(conditionType, v1alpha1.ReasonNothingProtected,
+			"No transport has an inbox. Set inbox: true on a transport, in the application and here.")
+	case uncovered != "":
+		return isFalse(conditionType, v1alpha1.ReasonUncoveredRecords, "%s", gaps)
+	case unprotected != "":
+		return isFalse(conditionType, v1alpha1.ReasonUnprotectedTransports, "%s", gaps)
+	case unrecorded != "":
+		return isUnknown(conditionType, v1alpha1.ReasonNoRecords, "%s", gaps)
+	case facts.LastRecords == nil:
+		return isUnknown(conditionType, v1alpha1.ReasonNotInspected, "The table was not checked for records.")
+	default:
+		return isTrue(conditionType, v1alpha1.ReasonSucceeded,
+			"The inbox records every declared transport that can redeliver messages.")
+	}
+}
+
+// unprotectedTransports describes the transports whose messages can be handled twice, or returns "".
+func unprotectedTransports(spec *v1alpha1.MessagingInboxSpec) string {
+	auxiliary, unused := auxiliaryTransports(spec), UnusedFailureTransports(spec)
+	var without, batch, chained []string
+	for i, window := range Requirement(spec).Windows {
+		switch transport := &spec.Transports[i]; {
+		case transport.BatchHandlers:
+			batch = append(batch, window.Transport)
+		case slices.Contains(unused, window.Transport):
+		case !transport.Inbox && !auxiliary[transport.Name] && canRedeliver(transport):
+			without = append(without, window.Transport)
+		}
+		if window.Covered {
+			chained = append(chained, window.UnprotectedRetries()...)
+		}
+	}
+	slices.Sort(chained)
+	describe := func(names []string, problem string) string {
+		if len(names) == 0 {
+			return ""
+		}
+		return "Messages from " + joinNames(names) + " can be handled twice, because " + problem
+	}
+	var advice string
+	if len(unused) > 0 {
+		advice = "No transport sends its failed messages to " + joinNames(unused) +
+			". Set failure_transport in the application, and failureTransport here."
+	}
+	return joinSentences(advice,
+		describe(without, "inbox is false. Enable it in the application and here."),
+		describe(batch, "Symfony does not record batch handlers. Make them idempotent."),
+		describe(slices.Compact(chained), "Symfony finds no record from a second failure transport. Use only one."))
+}
+
+// failureName matches the usual names of a failure transport, such as failed and failed_high.
+var failureName = regexp.MustCompile(`(?i)^fail(ed|ures?)([._-]|$)|[._-]fail(ed|ures?)$`)
+
+// UnusedFailureTransports returns the transports that look like failure transports, but to which no
+// transport sends its failed messages.
+func UnusedFailureTransports(spec *v1alpha1.MessagingInboxSpec) []string {
+	auxiliary := auxiliaryTransports(spec)
+	var names []string
+	for i := range spec.Transports {
+		t := &spec.Transports[i]
+		isolated := !auxiliary[t.Name] && t.FailureTransport == "" && t.Outbox == ""
+		if isolated && !t.Inbox && canRedeliver(t) && failureName.MatchString(string(t.Name)) {
+			names = append(names, string(t.Name))
+		}
+	}
+	return names
+}
+
+// canRedeliver reports whether a transport's messages can be redelivered. Without a broker, this
+// requires an outbox, or a sync transport with retries or a failure transport.
+func canRedeliver(transport *v1alpha1.Transport) bool {
+	return transport.Outbox != "" || declaredTransport(transport, v1alpha1.RedeliverySpec{}).Redelivers()
+}

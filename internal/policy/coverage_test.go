@@ -1,0 +1,64 @@
+package policy
+
+import (
+	"strings"
+	"testing"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+)
+
+func TestCoverage_NamesUnprotectedTransports(t *testing.T) {
+	for name, test := range map[string]struct {
+		transports string
+		status     metav1.ConditionStatus
+		says       string
+	}{
+		"all recorded": {"[{name: a, type: amqp}]", metav1.ConditionTrue, ""},
+		"batch handlers": {
+			"[{name: a, type: amqp, batchHandlers: true}]", metav1.ConditionFalse,
+			"from a can be handled twice, because Symfony does not record batch handlers",
+		},
+		"inbox off on sync that retries": {
+			"[{name: a, type: sync, inbox: false, redelivery: {retryStrategy: {}}}]", metav1.ConditionFalse,
+			"because inbox is false",
+		},
+		"inbox off": {"[{name: a, type: amqp, inbox: false}]", metav1.ConditionFalse, "because inbox is false"},
+		"inbox off without a broker": {
+			"[{name: covered, type: amqp}, {name: a, type: sync, inbox: false}]", metav1.ConditionTrue, "",
+		},
+		"inbox off behind an outbox": {
+			"[{name: a, type: sync, inbox: false, outbox: o}, {name: o, type: doctrine, inbox: false}]",
+			metav1.ConditionFalse, "because inbox is false",
+		},
+		"an outbox and a failure transport": {
+			"[{name: a, type: amqp, outbox: o, failureTransport: f}, {name: o, type: doctrine, inbox: false}, {name: " +
+				"f, type: doctrine, inbox: false, redelivery: {maxAge: 1h}}]",
+			metav1.ConditionTrue, "",
+		},
+		"a second failure transport": {
+			"[{name: a, type: amqp, failureTransport: f}, {name: f, type: amqp, inbox: false, failureTransport: g}, " +
+				"{name: g, type: amqp, inbox: false}]",
+			metav1.ConditionFalse, "from g can be handled twice",
+		},
+		"a second one behind an outbox": {
+			"[{name: a, type: amqp, outbox: o}, {name: o, type: amqp, inbox: false, failureTransport: f}, {name: f, " +
+				"type: amqp, inbox: false, failureTransport: g}, {name: g, type: amqp, inbox: false}]",
+			metav1.ConditionTrue, "",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			condition := coverageOf(declared(t, "transports: [{name: orders, type: amqp}, "+test.transports[1:]), nil)
+			if condition.Status != test.status || !strings.Contains(condition.Message, test.says) {
+				t.Errorf("CoverageComplete = %s: %s", condition.Status, condition.Message)
+			}
+		})
+	}
+}
+
+func TestCoverage_AdvisesToUseUnusedFailureTransport(t *testing.T) {
+	const transports = "transports: [{name: async, type: doctrine}, {name: failed, type: doctrine, inbox: false}]"
+	const want = "No transport sends its failed messages to failed. Set failure_transport in the application, and failureTransport here."
+	if got := coverageOf(declared(t, transports), nil).Message; got != want {
+		t.Errorf("CoverageComplete: %s", got)
+	}
+}

@@ -1,0 +1,98 @@
+package policy
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/display"
+	"github.com/messaginginbox/operator/internal/pruner"
+)
+
+// checkBeforeRetry is the next step for a failed message that may have no record.
+const checkBeforeRetry = "Check failed messages with inbox audit --list before a retry."
+
+// failedMessagesMayPredate reports whether a scanned failure queue may still hold a message that was
+// there at the given time. Only an empty queue rules that out, because created_at restarts at each
+// retry.
+func (r *Resource) failedMessagesMayPredate(instant time.Time, scan *v1alpha1.ScanResult) bool {
+	if !Renews(&r.Spec) {
+		return false
+	}
+	last := cmp.Or(r.Status.Renewal, &v1alpha1.RenewalStatus{}).LastScan
+	// An active run may have stored its scan in the lease, while scan is still the one before.
+	stale := last == nil || last.Time.Before(instant) || r.State.PruneJobs.Active()
+	return stale || failedMessagesMayWait(&r.Spec, scan)
+}
+
+// failedMessagesMayWait reports whether the scan is incomplete, or found a message that can have a record
+// outside the work queues that the spec names.
+func failedMessagesMayWait(spec *v1alpha1.MessagingInboxSpec, scan *v1alpha1.ScanResult) bool {
+	if scan == nil || scan.Problem != "" && scan.Unreadable == 0 {
+		return true
+	}
+	failureTransports := slices.Concat(slices.Collect(maps.Values(FailureTransports(spec)))...)
+	isWorkQueue := map[string]bool{}
+	for i := range spec.Transports {
+		t := &spec.Transports[i]
+		named := t.Type == v1alpha1.TransportDoctrine && t.Observe != nil && t.Observe.Queue != ""
+		if named && isInScannedTable(spec, t) && !slices.Contains(failureTransports, string(t.Name)) {
+			isWorkQueue[t.Observe.Queue] = true
+		}
+	}
+	return slices.ContainsFunc(scan.Queues,
+		func(q v1alpha1.ScannedQueue) bool { return q.Messages > q.WithoutID && !isWorkQueue[q.Queue] })
+}
+
+// isInScannedTable reports whether runs renew the records of the transport's waiting messages. A scan
+// reads every queue of a Doctrine table.
+func isInScannedTable(spec *v1alpha1.MessagingInboxSpec, t *v1alpha1.Transport) bool {
+	return canScan(t) && slices.ContainsFunc(ScannedTransports(spec),
+		func(scanned *v1alpha1.Transport) bool { return queueLocation(scanned) == queueLocation(t) })
+}
+
+// renewalOverdue warns while the deadline is missed, and afterwards while messages wait whose records
+// Symfony may have deleted meanwhile.
+func (r *Resource) renewalOverdue(f WarningFacts) *v1alpha1.Warning {
+	switch status := r.Status.Renewal; {
+	case status == nil:
+		return nil
+	case status.Deadline != nil && f.Now.After(status.Deadline.Time):
+		return &v1alpha1.Warning{
+			Reason: v1alpha1.ReasonRenewalOverdue, Critical: true,
+			Message: fmt.Sprintf("Renewal was due at %s, so Symfony may be deleting records of waiting messages until "+
+				"a scan completes. See the condition RecordsRenewed.", instantText(status.Deadline.Time)),
+		}
+	case status.LastLateScan != nil:
+		id := eventID("late", status.LastLateScan.Time)
+		return &v1alpha1.Warning{
+			Reason: v1alpha1.ReasonRenewalOverdue, ID: id,
+			Message: fmt.Sprintf("Renewal resumed late, at %s, so failed messages may have lost their records. %s",
+				instantText(status.LastLateScan.Time), r.untilDrained(id)),
+		}
+	}
+	return nil
+}
+
+// untilDrained ends the message of a warning that lasts while failed messages wait.
+func (r *Resource) untilDrained(id string) string {
+	return fmt.Sprintf("The warning ends when the failure queues are empty, or with %s. %s",
+		r.acknowledgeCommand(id), checkBeforeRetry)
+}
+
+// unreadableMessages warns about messages whose records cannot be renewed. The safe cutoff protects
+// these records from pruning, but not from Symfony.
+func unreadableMessages(scan *v1alpha1.ScanResult) *v1alpha1.Warning {
+	if scan == nil || scan.Unreadable == 0 {
+		return nil
+	}
+	return &v1alpha1.Warning{
+		Reason: v1alpha1.ReasonUnreadableMessages, Subject: displayText(scan.FirstUnreadable),
+		Message: fmt.Sprintf("The scan found %s with no readable id, starting at %s. Symfony will delete the record of "+
+			"such a message, and the operator prunes no newer record while it waits. %s.",
+			display.Count(scan.Unreadable, "message"), scan.FirstUnreadable, pruner.UnreadableAdvice),
+	}
+}

@@ -1,0 +1,109 @@
+package policy
+
+import (
+	"fmt"
+	"maps"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/inbox/lossdetect"
+)
+
+// windowGrew warns if the window of a transport has grown to include records that were already
+// deleted. Deleting records that are older than the new window adds no risk, so pruning goes on.
+func (r *Resource) windowGrew(now time.Time) *v1alpha1.Warning {
+	cutoff := r.State.PrunedBefore
+	if !r.requiresRecordsBefore(cutoff, now) || *r.State.Required > r.EffectiveRetention() {
+		return nil // RetentionSafe reports a retention that is too short.
+	}
+	var (
+		name   string
+		window time.Duration
+	)
+	for _, t := range r.Status.Transports {
+		hadRecords := t.LastRecord != nil && r.State.NoRecordsBefore[t.Name] < cutoff.Unix()
+		if t.Covered && hadRecords && t.Window != nil && t.Window.Duration > window {
+			name, window = t.Name, t.Window.Duration
+		}
+	}
+	until := cutoff.Add(r.withMargin(window)).Add(time.Second - 1)
+	id := eventID("grown", until)
+	if until.Sub(now) <= cutoffTolerance || id == r.State.AcknowledgedGrowth {
+		return nil
+	}
+	return &v1alpha1.Warning{
+		Reason: v1alpha1.ReasonWindowGrew, Critical: true, Subject: "transport " + name, Until: wholeSeconds(until), ID: id,
+		Message: fmt.Sprintf("The window of transport %s grew, and its records from before %s may be deleted. "+
+			"Older messages can be handled twice until %s. %s", name, instantText(cutoff.Time), instantText(until), checkBeforeRetry),
+	}
+}
+
+// cutoffTolerance covers rounding and clock skew.
+const cutoffTolerance = time.Minute
+
+// requiresRecordsBefore reports whether records older than cutoff are still required.
+func (r *Resource) requiresRecordsBefore(cutoff *metav1.Time, now time.Time) bool {
+	if cutoff == nil || r.State.Required == nil || len(CoveredTransports(&r.Spec)) == 0 {
+		return false
+	}
+	return cutoff.Add(*r.State.Required).Sub(now) > cutoffTolerance
+}
+
+// RecordUnusedTransports notes the covered transports that never had a record, after a sample has
+// queried for them. However long the window of such a transport is, none of its records was deleted.
+func (r *Resource) RecordUnusedTransports(now time.Time) {
+	cutoff, unused := r.State.PrunedBefore, map[string]int64{}
+	if cutoff == nil {
+		return
+	}
+	for _, t := range r.Status.Transports {
+		if since := r.State.NoRecordsBefore[t.Name]; since >= cutoff.Unix() {
+			unused[t.Name] = since
+		} else if t.Covered && t.LastRecord == nil {
+			unused[t.Name] = now.Unix()
+		}
+	}
+	if !maps.Equal(unused, r.State.NoRecordsBefore) {
+		r.State.NoRecordsBefore = unused
+	}
+}
+
+// RecordCutoff advances State.PrunedBefore to the run's cutoff, unless the run is known to have
+// deleted nothing. A killed pod may have committed deletions without reporting them.
+func (r *Resource) RecordCutoff(run *v1alpha1.PruningRun) {
+	if !run.DryRun && run.Cutoff != nil && (run.RowsDeleted > 0 || run.Uncounted) {
+		r.advancePrunedBefore(run.Cutoff)
+	}
+}
+
+// RecordApplicationCutoff advances State.PrunedBefore to the cutoff of Symfony's garbage collection,
+// which is assumed to have deleted every older record. A table that has only been seen empty is
+// exempt, so that the window can still be corrected before the first message.
+func (r *Resource) RecordApplicationCutoff(ages lossdetect.Ages, now time.Time) {
+	unused := ages.Known && ages.Oldest == nil && r.State.PrunedBefore == nil
+	if period := r.Spec.Retention.ApplicationPeriod; !unused && period != v1alpha1.ApplicationNeverDeletes {
+		// A period that was lowered below the required retention is refused, and so not rolled out.
+		r.advancePrunedBefore(wholeSeconds(now.Add(-max(period.Duration(), r.State.Kept.Age))))
+	}
+}
+
+// RecordPeerCutoffs advances State.PrunedBefore if peers have pruned records that r requires.
+func (r *Resource) RecordPeerCutoffs(peers []*Resource, now time.Time) {
+	var latest *metav1.Time
+	for _, peer := range peers {
+		if cutoff := peer.State.PrunedBefore; r.sharesTransport(peer) && (latest == nil || latest.Before(cutoff)) {
+			latest = cutoff
+		}
+	}
+	if r.requiresRecordsBefore(latest, now) {
+		r.advancePrunedBefore(latest)
+	}
+}
+
+func (r *Resource) advancePrunedBefore(cutoff *metav1.Time) {
+	if r.State.PrunedBefore == nil || r.State.PrunedBefore.Before(cutoff) {
+		r.State.PrunedBefore = cutoff
+	}
+}

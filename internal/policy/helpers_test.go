@@ -1,0 +1,44 @@
+package policy
+
+import (
+	"testing"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/manifest"
+	"github.com/messaginginbox/operator/test/support/must"
+)
+
+// start is the reference time of the tests.
+var start = time.Date(2026, 5, 4, 12, 0, 0, 0, time.UTC)
+
+// declared parses a spec and applies the CRD's defaults.
+func declared(t *testing.T, spec string) *v1alpha1.MessagingInboxSpec {
+	t.Helper()
+	inboxes := must.Get(
+		manifest.Parse("test",
+			[]byte(
+				"apiVersion: messaginginbox.dev/v1alpha1\nkind: MessagingInbox\nmetadata: {name: "+
+					"orders}\nspec:\n  database: {secretRef: {name: database}}\n  discardsFailedMessages: true\n  "+
+					spec))).Or(t)
+	return &inboxes[0].Spec
+}
+
+func mustBe(t *testing.T, condition metav1.Condition, status metav1.ConditionStatus, reason string, says ...string) {
+	t.Helper()
+	if condition.Status != status || condition.Reason != reason {
+		t.Errorf("%s = %s (%s), want %s (%s): %s", condition.Type, condition.Status, condition.Reason, status, reason,
+			condition.Message)
+	}
+	must.Contain(t, condition.Message, says...)
+}
+
+// mustBeBrief asserts the usual length limit of a message.
+func mustBeBrief(t *testing.T, condition metav1.Condition) {
+	t.Helper()
+	if length := len(condition.Message); length > 250 {
+		t.Errorf("the message has %d characters: %s", length, condition.Message)
+	}
+}

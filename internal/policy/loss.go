@@ -1,0 +1,154 @@
+package policy
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/display"
+	"github.com/messaginginbox/operator/internal/inbox/lossdetect"
+)
+
+// ProtectedAge returns the age below which no client may delete a record: the shorter of the required
+// and the effective retention. It returns 0 if no transport is covered.
+func (r *Resource) ProtectedAge() time.Duration {
+	switch {
+	case len(CoveredTransports(&r.Spec)) == 0:
+		return 0
+	case r.State.Required == nil:
+		return r.EffectiveRetention()
+	default:
+		return min(*r.State.Required, r.EffectiveRetention())
+	}
+}
+
+// lossUntil returns when the last message of a loss can be redelivered without a manual retry. A
+// backlog postpones that, as when the workers fail for lack of the table. It returns nil if the window
+// is unbounded.
+func (r *Resource) lossUntil(f WarningFacts) *metav1.Time {
+	if r.State.Required == nil {
+		return nil
+	}
+	var overdue time.Duration
+	for _, w := range overdueWaits(&r.Spec, f.Observations) {
+		overdue = max(overdue, wholeHours(w.wait-w.limit))
+	}
+	return wholeSeconds(f.History.Lost.Until(r.atLeastPrevious(*r.State.Required)).Add(overdue + time.Second - 1))
+}
+
+// recordsLost warns about missing records. Pruning goes on, because it deletes only older records.
+func (r *Resource) recordsLost(f WarningFacts) *v1alpha1.Warning {
+	if f.History == nil || f.History.Lost == nil {
+		return nil
+	}
+	loss := f.History.Lost
+	warning := &v1alpha1.Warning{Reason: v1alpha1.ReasonRecordsLost, ID: loss.ID, Critical: true, Until: r.lossUntil(f)}
+	const restore = "Unless this was intended, pause the workers and restore the records."
+	var risk string
+	switch until := warning.Until; {
+	case until == nil:
+		risk = "Messages can be handled twice. " + restore
+	case f.Now.Before(until.Time):
+		risk = fmt.Sprintf("Messages can be handled twice until %s. %s", instantText(until.Time), restore)
+	case Renews(&r.Spec) && failedMessagesMayWait(&r.Spec, f.Scan):
+		warning.Critical, warning.Until = false, nil
+		risk = "Failed messages may be that old. " + r.untilDrained(loss.ID)
+	default:
+		return nil
+	}
+	warning.Message = fmt.Sprintf("%s lost records from %s to %s (%s). %s",
+		tableName(&r.Spec), instantText(loss.From), instantText(loss.To), loss.Cause, risk)
+	return warning
+}
+
+// EndPastEvents forgets a loss or a late scan that can no longer affect a message, and returns the
+// history to use from now on.
+func (r *Resource) EndPastEvents(f WarningFacts) *lossdetect.History {
+	if renewal := r.Status.Renewal; renewal != nil && renewal.LastLateScan != nil &&
+		!r.failedMessagesMayPredate(renewal.LastLateScan.Time, f.Scan) {
+		renewal.LastLateScan = nil
+	}
+	if f.History == nil || f.History.Lost == nil {
+		return f.History
+	}
+	until := r.lossUntil(f)
+	if until == nil || f.Now.Before(until.Time) || r.failedMessagesMayPredate(until.Time, f.Scan) {
+		return f.History
+	}
+	return r.EndLoss(f.History)
+}
+
+// EndLoss forgets the history's loss and returns the history to use from now on.
+func (r *Resource) EndLoss(history *lossdetect.History) *lossdetect.History {
+	r.State.History = history.WithoutLoss()
+	return r.State.History
+}
+
+// SoleQueueTable returns a transport of the Doctrine table that holds every message that can be
+// redelivered, or nil if a message can be elsewhere. While that table is empty, a loss affects no
+// message.
+func (r *Resource) SoleQueueTable() *v1alpha1.Transport {
+	shared := len(cmp.Or(r.Status.Retention, &v1alpha1.RetentionStatus{}).OtherLeases) > 0 ||
+		len(cmp.Or(r.Status.Table, &v1alpha1.TableStatus{}).UncoveredTransports) > 0
+	if shared || r.State.Required == nil || r.State.Previous != nil || r.State.Reset != nil || !Requirement(&r.Spec).Scans.OneSnapshot {
+		return nil
+	}
+	return ScannedTransports(&r.Spec)[0]
+}
+
+// HeldRecords reports whether the table, when last sampled, held protected records that have not
+// expired since. After a pause, they stand for the newer records that no sample has seen.
+func (r *Resource) HeldRecords(history *lossdetect.History, now time.Time) bool {
+	switch protected := r.ProtectedAge(); {
+	case history == nil || protected <= 0:
+		return false
+	case r.State.NewestRecord != nil:
+		newest := r.State.NewestRecord.Time
+		return history.Last.Clock.Sub(newest) < protected && now.Sub(newest) < r.lifetime()
+	default:
+		return history.Last.Live > history.Last.Leases && now.Sub(history.Last.Clock) < protected
+	}
+}
+
+// RefuseNewTable explains why a missing table must not be recreated, or returns "". Without the table
+// consumers fail safely, but with an empty one they handle redeliveries twice.
+func (r *Resource) RefuseNewTable(f WarningFacts) string {
+	history := f.History
+	if reset := r.State.Reset; reset != nil {
+		return fmt.Sprintf("%s is missing and may have held records, but the stored status was unreadable. "+
+			"If no message can be redelivered, run %s.", tableName(&r.Spec), r.acknowledgeCommand(reset.ID))
+	}
+	if history == nil || history.Lost == nil || history.Lost.Cause != lossdetect.CauseDropped {
+		return ""
+	}
+	until, end := r.lossUntil(f), ""
+	if until != nil {
+		if end = " until " + instantText(until.Time); !f.Now.Before(until.Time) {
+			return "" // Failed messages are redelivered only by a manual retry.
+		}
+	}
+	return fmt.Sprintf("%s was dropped with required records. It is not recreated%s, because messages could be handled twice. "+
+		"Restore it from a backup (id of the loss: %s).", tableName(&r.Spec), end, history.Lost.ID)
+}
+
+// foreignPurge warns if another client deletes records that are younger than the effective retention,
+// as workers do that still run with an earlier inbox.retention.
+func (r *Resource) foreignPurge(history *lossdetect.History) *v1alpha1.Warning {
+	effective := r.EffectiveRetention()
+	if history == nil || history.EarlyPurge == nil || history.EarlyPurge.Age >= effective {
+		return nil
+	}
+	warning := &v1alpha1.Warning{Reason: v1alpha1.ReasonForeignPurge, Critical: history.EarlyPurge.Age < r.ProtectedAge()}
+	risk := "Records of that age are no longer required."
+	if warning.Critical {
+		risk = "Records of that age are still required."
+	}
+	warning.Message = fmt.Sprintf("Another client deletes records of %s that are at most %s old, but the effective retention is %s. "+
+		"%s The warning ends when records last a quarter longer. Check that Symfony's inbox.retention matches "+
+		"spec.retention.applicationPeriod.",
+		tableName(&r.Spec), display.Duration(history.EarlyPurge.Age.Truncate(time.Minute)), display.WithDays(effective), risk)
+	return warning
+}

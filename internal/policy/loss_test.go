@@ -1,0 +1,164 @@
+package policy
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/inbox/lossdetect"
+	"github.com/messaginginbox/operator/test/support/must"
+)
+
+var someLoss = lossdetect.Loss{
+	ID: "lost-20260504-120000", FoundAt: start, From: start.Add(-50 * time.Hour), To: start.Add(-2 * time.Hour),
+	Cause: lossdetect.CauseEmptied,
+}
+
+func TestRecordsLost_EndsWithTheWindow(t *testing.T) {
+	history := &lossdetect.History{Lost: &someLoss}
+	for name, test := range map[string]struct {
+		window, elapsed time.Duration
+		want            string
+	}{
+		"last second":      {100, 98*time.Hour - time.Second, "RecordsLost critical"},
+		"expired":          {100, 98 * time.Hour, ""},
+		"unbounded window": {0, 9999 * time.Hour, "RecordsLost critical"},
+	} {
+		r, facts := evaluated(t, test.window, 168), WarningFacts{History: history, Now: start.Add(test.elapsed)}
+		must.Equal(t, warningsOf(r, facts), test.want, name)
+		must.Equal(t, r.EndPastEvents(facts).Lost == nil, test.want == "", name)
+	}
+	r := evaluated(t, 100, 168)
+	*r.State.Required += time.Millisecond
+	warning := r.Warnings(WarningFacts{History: history, Now: start})[0]
+	must.Equal(t, warning.Until.Sub(start), 98*time.Hour+time.Second, "rounded up")
+	must.Equal(t, strings.HasPrefix(warning.Message,
+		"messenger_inbox lost records from 2026-05-02T10:00:00Z to 2026-05-04T10:00:00Z"), true, warning.Message)
+}
+
+// created_at restarts at each retry, so only an empty queue shows that no message predates the loss.
+func TestRecordsLost_LastsWhileFailedMessagesWait(t *testing.T) {
+	r, history := observed(declared(t, doctrineOnly), Observations{}), &lossdetect.History{Lost: &someLoss}
+	for _, step := range []struct {
+		scanned, now time.Duration
+		queue, want  string
+	}{
+		{1, 1, "default", "RecordsLost critical"},
+		{1, 100, "default", ""}, // An affected message may have failed since that scan.
+		{100, 100, "failed", "RecordsLost"},
+		{900, 900, "failed", "RecordsLost"},
+		{901, 901, "default", ""},
+		{902, 902, "failed", ""},
+	} {
+		facts := WarningFacts{
+			History: history, Scan: scanned(r, start.Add(step.scanned*time.Hour), step.queue), Now: start.Add(step.now * time.Hour),
+		}
+		must.Equal(t, warningsOf(r, facts), step.want, step)
+		history = r.EndPastEvents(facts)
+	}
+}
+
+// Workers fail while the table is missing, so the affected messages are still queued when the window ends.
+func TestRecordsLost_LastsWhileOlderMessagesWait(t *testing.T) {
+	r, now := observed(declared(t, doctrineOnly), Observations{}), start.Add(300*time.Hour)
+	facts := WarningFacts{
+		History: (&lossdetect.History{}).AfterDrop(start, time.Hour), Scan: scanned(r, now), Now: now,
+		Observations: Observations{Oldest: map[string]time.Time{"a": start}, Now: now},
+	}
+	must.Equal(t, warningsOf(r, facts), "RecordsLost critical, Backlog")
+	must.Contain(t, r.RefuseNewTable(facts), "not recreated")
+
+	facts.Observations, r.State.Previous = Observations{}, &PreviousRetention{Required: 301 * time.Hour}
+	must.Equal(t, warningsOf(r, facts), "RecordsLost critical, PreviousRetention")
+}
+
+func TestAcknowledge_EndsOnlyTheNamedLoss(t *testing.T) {
+	r, history := evaluated(t, 100, 168), &lossdetect.History{Lost: &someLoss}
+	must.Equal(t, acknowledge(r, someLoss.ID, history), history, "not shown yet")
+	warningsOf(r, WarningFacts{History: history, Now: start})
+	must.Equal(t, acknowledge(r, "lost-20260503-120000", history), history, "other id")
+	later := &lossdetect.History{Lost: &lossdetect.Loss{ID: "lost-20260504-120001"}}
+	must.Equal(t, acknowledge(r, someLoss.ID, later), later, "a later loss")
+	must.Equal(t, acknowledge(r, someLoss.ID, history).Lost, nil)
+}
+
+func TestSoleQueueTable_OnlyIfNoMessageCanBeElsewhere(t *testing.T) {
+	must.Equal(t, observed(declared(t, doctrineOnly), Observations{}).SoleQueueTable().Name, "failed")
+	for name, change := range map[string]func(*Resource){
+		"broker":       func(r *Resource) { r.Spec.Transports[0].Type = v1alpha1.TransportAMQP },
+		"second table": func(r *Resource) { r.Spec.Transports[0].Observe = &v1alpha1.ObserveSpec{Table: "other"} },
+		"replay": func(r *Resource) {
+			r.Spec.Transports[0].Redelivery = &v1alpha1.TransportRedelivery{ReplayWindow: &r.Spec.Redelivery.MaxDowntime}
+		},
+		"unbounded window": func(r *Resource) { r.State.Required = nil },
+		"earlier spec":     func(r *Resource) { r.State.Previous = &PreviousRetention{} },
+		"lost state":       func(r *Resource) { r.State.Reset = &Reset{} },
+		"other resource":   func(r *Resource) { r.Status.Retention.OtherLeases = []v1alpha1.Lease{{}} },
+		"undeclared transport": func(r *Resource) {
+			r.Status.Table = &v1alpha1.TableStatus{UncoveredTransports: []v1alpha1.UncoveredTransport{{}}}
+		},
+	} {
+		r := observed(declared(t, doctrineOnly), Observations{})
+		change(r)
+		must.Equal(t, r.SoleQueueTable(), nil, name)
+	}
+}
+
+func TestHeldRecords_CountsOnlyRequiredRecords(t *testing.T) {
+	for name, test := range map[string]struct {
+		newest, sampled *metav1.Time
+		rows            int64
+		held            bool
+	}{
+		"protected record":         {hoursAgo(99), hoursAgo(1), 5, true},
+		"only old records":         {hoursAgo(101), hoursAgo(1), 5, false},
+		"after a pause":            {hoursAgo(150), hoursAgo(149), 5, true},
+		"expired in the pause":     {hoursAgo(168), hoursAgo(167), 5, false},
+		"unknown ages":             {nil, hoursAgo(1), 5, true},
+		"unknown ages, old sample": {nil, hoursAgo(101), 5, false},
+		"only a lease":             {nil, hoursAgo(1), 1, false},
+	} {
+		r := evaluated(t, 100, 168)
+		r.State.NewestRecord = test.newest
+		last := lossdetect.Counters{Clock: test.sampled.Time, Live: test.rows, Leases: 1}
+		must.Equal(t, r.HeldRecords(&lossdetect.History{Last: last}, start), test.held, name)
+	}
+}
+
+func TestRefuseNewTable_UntilTheLossEnds(t *testing.T) {
+	r, dropped := evaluated(t, 100, 168), (&lossdetect.History{}).AfterDrop(start, 100*time.Hour)
+	must.Contain(t, r.RefuseNewTable(WarningFacts{History: dropped, Now: start}), "until 2026-05-08T16:00:00Z",
+		"lost-20260504-120000")
+	must.Equal(t, r.RefuseNewTable(WarningFacts{History: dropped, Now: start.Add(100 * time.Hour)}), "")
+	must.Contain(t, evaluated(t, 0, 168).RefuseNewTable(WarningFacts{History: dropped, Now: start.Add(9999 * time.Hour)}), "not recreated")
+	r.State.Reset = &Reset{ID: "reset-1"}
+	must.Contain(t, r.RefuseNewTable(WarningFacts{History: nil, Now: start}), "may have held records")
+}
+
+func TestProtectedAge_IsShorterOfRequiredAndEffective(t *testing.T) {
+	r := evaluated(t, 100, 168)
+	must.Equal(t, r.ProtectedAge(), 100*time.Hour)
+	must.Equal(t, evaluated(t, 100, 48).ProtectedAge(), 48*time.Hour)
+	must.Equal(t, evaluated(t, 0, 168).ProtectedAge(), 168*time.Hour)
+	r.Spec.Retention.ApplicationPeriod = "60h"
+	must.Equal(t, r.ProtectedAge(), 60*time.Hour)
+	r.Spec.Transports[0].Inbox = false
+	must.Equal(t, r.ProtectedAge(), 0)
+}
+
+func TestForeignPurge_IsCriticalOnlyForRequiredRecords(t *testing.T) {
+	const age = 168*time.Hour + 307*time.Second
+	facts := WarningFacts{History: &lossdetect.History{EarlyPurge: &lossdetect.EarlyPurge{Age: age}}, Now: start}
+	must.Equal(t, warningsOf(evaluated(t, 100, 168), facts), "")
+	must.Equal(t, warningsOf(evaluated(t, 200, 336), facts), "ForeignPurge critical")
+	r := evaluated(t, 100, 336)
+	must.Equal(t, warningsOf(r, facts), "ForeignPurge")
+	must.Contain(t, r.Status.Warnings[0].Message, "at most 168h5m old", "336h", "spec.retention.applicationPeriod")
+
+	spec := declared(t, "retention: {period: 720h, applicationPeriod: Never}\n  "+doctrineOnly)
+	must.Equal(t, PlanRenewal(spec, Observations{}, facts.History).Policy.ApplicationPeriod, age,
+		"the deadline follows the observed age")
+}

@@ -1,0 +1,92 @@
+package policy
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/inbox/writerclock"
+	"github.com/messaginginbox/operator/internal/redelivery"
+	"github.com/messaginginbox/operator/test/support/must"
+)
+
+// withoutPeriod returns a resource on a shared table whose time zone is not verified yet.
+func withoutPeriod(t *testing.T, windowHours int, applicationPeriod string) *Resource {
+	t.Helper()
+	r := observed(declared(t, fmt.Sprintf("retention: {applicationPeriod: %s, marginPercent: 0}\n  "+
+		"transports: [{name: orders, type: amqp, redelivery: {window: %dh}}]", applicationPeriod, windowHours)), Observations{})
+	r.Status.Schema = &v1alpha1.SchemaStatus{TableID: "shared"}
+	r.State.WriterClock = &writerclock.State{Subject: writerclock.Subject{Zone: "UTC"}, Verdict: writerclock.Unverified}
+	return r
+}
+
+func TestPeriod_PrecedesSymfonyUnlessRecordsAreRequired(t *testing.T) {
+	const hour = time.Hour
+	for name, test := range map[string]struct {
+		window      int
+		application string
+		change      func(*Resource)
+		pruneAfter  time.Duration
+	}{
+		"defaults":                  {47, "168h", func(*Resource) {}, 162},
+		"long applicationPeriod":    {47, "Never", func(*Resource) {}, 168},
+		"short applicationPeriod":   {1, "8h", func(r *Resource) { r.State.WriterClock.Verdict = writerclock.Verified }, 6},
+		"window just within 168h":   {168, "168h", func(*Resource) {}, 168 + 26},
+		"window beyond 168h":        {400, "720h", func(*Resource) {}, 400 + 26},
+		"previous retention":        {47, "168h", func(r *Resource) { r.extendPrevious(150*hour, start) }, 150 + 26},
+		"backlog":                   {47, "720h", func(r *Resource) { r.State.Backlog = 200 * hour }, 200 + 26},
+		"columns of another writer": {47, "168h", func(r *Resource) { r.Spec.Table.Columns.HandledAt = "seen_at" }, 162 + 26},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := withoutPeriod(t, test.window, test.application)
+			test.change(r)
+			r.SetPruneAfter(start)
+			must.Equal(t, r.Status.Retention.PruneAfter.Duration, test.pruneAfter*hour)
+			must.Equal(t, r.RetentionSafe(Observations{}, start).Reason, v1alpha1.ReasonSucceeded)
+		})
+	}
+}
+
+func TestPeriod_FollowsBoundedPeers(t *testing.T) {
+	r, peer := withoutPeriod(t, 47, "720h"), withoutPeriod(t, 400, "720h")
+	r.SetPruneAfter(start)
+	var facts PruningFacts
+	r.ProtectPeers(&facts, []*Resource{peer}, nil)
+	must.Equal(t, facts.TooShortForOthers, "")
+	must.Equal(t, r.RunRetention(), 400*time.Hour)
+	must.Equal(t, r.Status.Retention.PruneAfter.Duration, 426*time.Hour)
+
+	peer.State.Required = nil
+	r.ProtectPeers(&facts, []*Resource{peer}, nil)
+	must.Contain(t, facts.TooShortForOthers, "unbounded")
+}
+
+func TestShortestRetention_ExpectsPruningAheadOfSymfony(t *testing.T) {
+	ahead, fixed := withoutPeriod(t, 47, "168h"), withoutPeriod(t, 47, "168h")
+	fixed.Spec.Retention.Period = declared(t, "retention: {period: 168h}\n  "+doctrineOnly).Retention.Period
+	must.Equal(t, ahead.ShortestRetention(nil), 162*time.Hour)
+	must.Equal(t, fixed.ShortestRetention(nil), 168*time.Hour)
+	must.Equal(t, fixed.ShortestRetention([]*Resource{ahead}), 162*time.Hour, "a peer")
+	fixed.Status.Retention.OtherLeases = []v1alpha1.Lease{{ID: "3f2a91bc07"}}
+	must.Equal(t, fixed.ShortestRetention(nil), 162*time.Hour, "another cluster")
+}
+
+func TestDefaultSchedule_ToleratesOutageOverWeekend(t *testing.T) {
+	const weekend = 64 * time.Hour // Friday 17:00 to Monday 9:00
+	for _, workQueue := range []string{"doctrine", "amqp"} {
+		spec := declared(t, strings.Replace(withFailureQueue("type: doctrine"), "doctrine", workQueue, 1))
+		must.Equal(t, string(spec.Pruning.Schedule), DefaultSchedule)
+		policy, now := PlanRenewal(spec, Observations{}, nil).Policy, start
+		var state redelivery.ScanState
+		for range 168 {
+			now = now.Add(time.Hour)
+			state = policy.Advance(state, redelivery.Scan{Start: now, End: now.Add(spec.Pruning.MaxDuration.Duration.Duration)})
+		}
+		// The outage begins just before a run, and the first run after it takes until the next tick.
+		tolerated := policy.Deadline(state, policy.ApplicationPeriod).Sub(now) - 2*time.Hour
+		must.Equal(t, tolerated >= weekend, true, workQueue, tolerated)
+		must.Equal(t, len(state.Gaps), 0, "gaps between hourly runs")
+	}
+}

@@ -1,0 +1,140 @@
+package policy
+
+import (
+	"cmp"
+	"testing"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/test/support/must"
+)
+
+func TestSetRequirement_KeepsPreviousRetention(t *testing.T) {
+	type hours = time.Duration
+	for name, test := range map[string]struct {
+		windows         []hours // 0 is unbounded
+		interval        hours   // between spec changes
+		required, until hours   // until counts from the first change
+	}{
+		"new resource":            {[]hours{50}, 0, 0, 0},
+		"shorter window":          {[]hours{150, 50}, 0, 150, 150},
+		"same window":             {[]hours{150, 150}, 0, 0, 0},
+		"longer window":           {[]hours{50, 150}, 0, 0, 0},
+		"retention was too short": {[]hours{300, 50}, 0, 300, 300},
+		"was unbounded":           {[]hours{0, 50}, 0, 0, 0},
+		"becomes unbounded":       {[]hours{150, 0}, 0, 150, 150},
+		"unrelated second change": {[]hours{150, 50, 50}, 150, 150, 150},
+		"shortened again early":   {[]hours{150, 50, 30}, 10, 150, 150},
+		"shortened again late":    {[]hours{150, 50, 30}, 130, 150, 180},
+		"expired":                 {[]hours{150, 50, 50}, 151, 0, 0},
+		"shortened after expiry":  {[]hours{150, 50, 30}, 151, 50, 201},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := evaluated(t, test.windows[0], 168)
+			for i, window := range test.windows[1:] {
+				changeSpec(t, r, window, 72, start.Add(hours(i)*test.interval*time.Hour))
+			}
+			previous := cmp.Or(r.State.Previous, &PreviousRetention{Until: start})
+			must.Equal(t, previous.Required, test.required*time.Hour)
+			must.Equal(t, previous.Until.Sub(start).Truncate(time.Minute), test.until*time.Hour)
+		})
+	}
+}
+
+func TestSetRequirement_DoesNotKeepObservedWindow(t *testing.T) {
+	r := evaluated(t, 50, 168)
+	r.State.Required = new(150 * time.Hour)
+	r.SetRequirement(Requirement(&r.Spec), start)
+	must.Equal(t, r.State.Previous, nil)
+}
+
+func TestPreviousRetention_LimitsPruningUntilReleased(t *testing.T) {
+	r := evaluated(t, 150, 168)
+	changeSpec(t, r, 50, 72, start)
+	must.Equal(t, warningsOf(r, WarningFacts{Now: start}), "PreviousRetention")
+	must.Contain(t, r.Status.Warnings[0].Message, "require 150h", "acknowledge -n shop orders previous-20260510-180001")
+	acknowledge(r, "previous-20260101-000000", nil)
+	must.Equal(t, r.PruningPeriod(), 150*time.Hour)
+	must.Equal(t, r.LeaseClaim(Observations{}).Retention, 150*time.Hour)
+	must.Equal(t, evaluated(t, 50, 100).TooShortFor(r), true, "a peer with a shorter period")
+	must.Equal(t, r.TooShortFor(r), false, "a peer that changed in the same way")
+
+	acknowledge(r, "previous-20260510-180001", nil)
+	must.Equal(t, r.PruningPeriod(), 72*time.Hour)
+}
+
+// The operator cannot stop the application from deleting records that are still required.
+func TestRetentionSafe_RefusesApplicationPeriodThatDeletesRequiredRecordsAtOnce(t *testing.T) {
+	// A commit sets the window and applicationPeriod, in hours, at a time after start.
+	type commit struct{ window, application, at time.Duration }
+	const hour, critical = time.Hour, "PreviousRetention critical"
+	created := commit{50, 168, 0}
+	for name, test := range map[string]struct {
+		commits []commit
+		safe    bool
+		warning string
+	}{
+		"reverted after a minute": {[]commit{created, {400, 400, hour}, {50, 168, hour + time.Minute}}, true, "PreviousRetention"},
+		"reverted twice": {
+			[]commit{created, {400, 400, hour}, {50, 168, hour}, {400, 400, 300 * hour}, {50, 168, 300 * hour}}, true, "PreviousRetention",
+		},
+		"raised in two steps":           {[]commit{created, {300, 300, hour}, {400, 400, hour}, {50, 168, hour}}, true, "PreviousRetention"},
+		"reverted after a day":          {[]commit{created, {400, 400, hour}, {50, 168, 25 * hour}}, true, critical},
+		"still rolled out a week later": {[]commit{created, {400, 400, hour}, {50, 168, 25 * hour}, {50, 168, 300 * hour}}, true, critical},
+		"reverted after the new period": {[]commit{created, {400, 400, hour}, {50, 168, 170 * hour}}, false, critical},
+		"in force since creation":       {[]commit{{400, 400, 0}, {50, 168, time.Minute}}, false, critical},
+		"raised from a longer window":   {[]commit{{300, 300, 0}, {400, 400, hour}, {50, 168, hour}}, false, critical},
+		"lowered in a later commit":     {[]commit{{400, 400, 0}, {50, 400, hour}, {50, 168, 2 * hour}}, false, critical},
+		"lowered before the window":     {[]commit{{400, 400, 0}, {400, 168, hour}, {50, 168, 2 * hour}}, false, critical},
+		"restored":                      {[]commit{{400, 400, 0}, {50, 168, hour}, {50, 400, 2 * hour}}, true, ""},
+		"restored and lowered again":    {[]commit{{400, 400, 0}, {50, 168, hour}, {50, 400, 2 * hour}, {50, 168, 2 * hour}}, false, critical},
+		"was never longer":              {[]commit{{400, 168, 0}, {50, 168, 999 * hour}}, true, "PreviousRetention"},
+		"previous retention expired":    {[]commit{{400, 400, 0}, {50, 400, hour}, {50, 168, 402 * hour}}, true, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := Load(&v1alpha1.MessagingInbox{})
+			for _, c := range test.commits {
+				spec := specWithWindow(t, c.window, 400)
+				spec.Retention.ApplicationPeriod = v1alpha1.ApplicationPeriod((c.application * hour).String())
+				applySpec(r, spec, start.Add(c.at))
+			}
+			must.Equal(t, r.RetentionSafe(Observations{}, start).Status == metav1.ConditionTrue, test.safe)
+			must.Equal(t, warningsOf(r, WarningFacts{Now: start}), test.warning)
+			if !test.safe {
+				acknowledge(r, r.Status.Warnings[0].ID, nil)
+				must.Equal(t, r.RetentionSafe(Observations{}, start).Status, metav1.ConditionTrue, "acknowledged")
+			}
+		})
+	}
+}
+
+func TestSetRequirement_RoundsOnlyTheStatus(t *testing.T) {
+	r := evaluated(t, 91, 200)
+	r.Spec.Retention.MarginPercent, r.Spec.Retention.ApplicationPeriod = 10, "168h"
+	r.SetRequirement(Requirement(&r.Spec), start)
+	must.Equal(t, *r.State.Required, 100*time.Hour+6*time.Minute)
+	must.Equal(t, r.Status.Retention.Required.Duration, 101*time.Hour)
+	must.Equal(t, r.Status.Retention.Effective.Duration, 168*time.Hour)
+	changeSpec(t, r, 0, 200, start)
+	must.Equal(t, r.Status.Retention.Required, nil, "unbounded")
+}
+
+func TestPreviousRetention_IsBriefIfNoRecordDependsOnIt(t *testing.T) {
+	later := start.Add(200 * time.Hour)
+	for recorded, want := range map[bool]string{false: "PreviousRetention", true: "PreviousRetention critical"} {
+		r := evaluated(t, 400, 400)
+		r.SetTransports(Requirement(&r.Spec), Observations{})
+		r.State.PrunedBefore = hoursAgo(168)
+		if r.RecordUnusedTransports(start); recorded {
+			r.Status.Transports[0].LastRecord = wholeSeconds(later)
+		}
+		spec := specWithWindow(t, 50, 168)
+		spec.Retention.ApplicationPeriod = "168h"
+		applySpec(r, spec, later)
+		must.Equal(t, warningsOf(r, WarningFacts{Now: later}), want)
+		must.Equal(t, r.RetentionSafe(Observations{}, later).Status == metav1.ConditionFalse, recorded, "blocks the rollout")
+		must.Equal(t, r.State.Previous.Until.Sub(later) > 51*time.Hour, recorded, "lasts the previous window")
+	}
+}

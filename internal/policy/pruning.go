@@ -1,0 +1,167 @@
+package policy
+
+import (
+	"fmt"
+	"time"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/display"
+	"github.com/messaginginbox/operator/internal/errclass"
+)
+
+// Blocker returns the first condition that forbids pruning, or nil if all pruningGates are True for
+// this generation.
+func Blocker(conditions []metav1.Condition, generation int64) *metav1.Condition {
+	return failingGate(pruningGates, conditions, generation)
+}
+
+// DrillBlocker returns the first condition that forbids a drill, or nil.
+func DrillBlocker(conditions []metav1.Condition, generation int64) *metav1.Condition {
+	return failingGate(drillGates, conditions, generation)
+}
+
+func failingGate(gates []string, conditions []metav1.Condition, generation int64) *metav1.Condition {
+	for _, gate := range gates {
+		found := meta.FindStatusCondition(conditions, gate)
+		if found == nil {
+			return &metav1.Condition{
+				Type: gate, Status: metav1.ConditionUnknown, Reason: v1alpha1.ReasonNotInspected,
+				Message: "The condition has not been evaluated.",
+			}
+		}
+		if found.Status != metav1.ConditionTrue || found.ObservedGeneration != generation {
+			return found
+		}
+	}
+	return nil
+}
+
+// PruningFacts describes the state of pruning. Each field that describes a problem is zero if the
+// problem does not apply.
+type PruningFacts struct {
+	// ScheduleError is set if the schedule is invalid.
+	ScheduleError error
+	// Blocker is the condition that forbids pruning.
+	Blocker *metav1.Condition
+	// TooShortForOthers describes another resource that requires a longer retention.
+	TooShortForOthers string
+	// LeaseUnreadable explains why the leases of other resources cannot be evaluated.
+	LeaseUnreadable string
+	// HeldBy is the lease id of another resource that delays the deletion of expired records, because
+	// its queue scans have not yet shown that they are unneeded.
+	HeldBy string
+	// WrongDatabase explains why the pruning connection may not reach the inbox table. It implies Denied.
+	WrongDatabase string
+	// Denied is a failure of the pruning role, such as a missing privilege.
+	Denied *errclass.Failure
+	// DeniedOnlyDeletion is true if the pruning role can renew records despite Denied.
+	DeniedOnlyDeletion bool
+	// NotStarted explains why a run's pod has not started.
+	NotStarted string
+	// NotStopped describes a run that must stop but that the operator is not allowed to stop.
+	NotStopped string
+	// Overdue describes a run that is well past its time limit.
+	Overdue string
+	// JobRejected explains why the API server rejected the latest Job.
+	JobRejected string
+	// LastRun is the last finished run, or nil.
+	LastRun *v1alpha1.PruningRun
+	// NextRun is the time of the next scheduled run.
+	NextRun time.Time
+}
+
+// RenewalDenied reports whether a failure of the pruning role prevents even a run that only renews.
+func (f PruningFacts) RenewalDenied() bool { return f.Denied != nil && !f.DeniedOnlyDeletion }
+
+// BlockedByPeers reports whether pruning is refused to protect other resources that share the table.
+func (f PruningFacts) BlockedByPeers() bool {
+	return f.TooShortForOthers != "" || f.LeaseUnreadable != ""
+}
+
+// PruningHealthy reports whether expired records are being deleted.
+func PruningHealthy(spec *v1alpha1.MessagingInboxSpec, facts PruningFacts) metav1.Condition {
+	const conditionType = v1alpha1.ConditionPruningHealthy
+	switch {
+	case facts.NotStopped != "":
+		return isFalse(conditionType, v1alpha1.ReasonRunFailed, "%s", facts.NotStopped)
+	case facts.ScheduleError != nil:
+		return isFalse(conditionType, v1alpha1.ReasonInvalidSpec, "spec.pruning: %s.", facts.ScheduleError)
+	case spec.Suspend:
+		return isUnknown(conditionType, v1alpha1.ReasonSuspended,
+			"spec.suspend is true, so nothing is pruned. Set it to false to resume.")
+	case spec.Pruning.Suspend:
+		return isUnknown(conditionType, v1alpha1.ReasonSuspended,
+			"spec.pruning.suspend is true, so nothing is pruned. Set it to false to resume.")
+	case facts.Blocker != nil:
+		return blocked(facts.Blocker)
+	case len(CoveredTransports(spec)) == 0:
+		return isUnknown(conditionType, v1alpha1.ReasonBlocked,
+			"No transport has an inbox, so nothing is pruned.")
+	case facts.Denied != nil:
+		return isFalse(conditionType, facts.Denied.Reason, "spec.database.pruningSecretRef: %s", facts.Denied.Message)
+	case facts.NotStarted != "":
+		return isFalse(conditionType, v1alpha1.ReasonRunNotStarted, "%s", facts.NotStarted)
+	case facts.Overdue != "":
+		return isFalse(conditionType, v1alpha1.ReasonRunFailed, "%s", facts.Overdue)
+	case facts.TooShortForOthers != "":
+		return isFalse(conditionType, v1alpha1.ReasonTooShortForOthers, "Nothing is deleted: %s", facts.TooShortForOthers)
+	case facts.LeaseUnreadable != "":
+		return isFalse(conditionType, v1alpha1.ReasonLeaseUnreadable, "Nothing is deleted: %s", facts.LeaseUnreadable)
+	case facts.JobRejected != "":
+		return isFalse(conditionType, v1alpha1.ReasonRunNotStarted, "The pruning Job was rejected: %s", facts.JobRejected)
+	case facts.LastRun == nil || facts.LastRun.RenewOnly && facts.LastRun.Result == v1alpha1.RunDone:
+		return isUnknown(conditionType, v1alpha1.ReasonPending,
+			"Waiting for a pruning run to finish. The schedule is %s (%s).", spec.Pruning.Schedule, spec.Pruning.TimeZone)
+	case facts.LastRun.DryRun && !spec.Pruning.DryRun:
+		return isUnknown(conditionType, v1alpha1.ReasonPending,
+			"Job %s was a dry run. The next run deletes expired records.", facts.LastRun.Job)
+	case facts.HeldBy != "":
+		return WithNotes(afterRun(*facts.LastRun),
+			"Deletion is on hold for lease "+facts.HeldBy+" of another MessagingInbox, whose queue scans are behind. "+
+				"If that resource is gone, wait for the warning AbandonedLease, which says how to release the lease.")
+	default:
+		return afterRun(*facts.LastRun)
+	}
+}
+
+// blocked returns PruningHealthy for a failing gate. The status is Unknown if the gate is Unknown
+// or the database is unreachable, because pruning cannot be evaluated then.
+func blocked(blocker *metav1.Condition) metav1.Condition {
+	status := metav1.ConditionFalse
+	if blocker.Status == metav1.ConditionUnknown || blocker.Type == v1alpha1.ConditionDatabaseReachable {
+		status = metav1.ConditionUnknown
+	}
+	return condition(v1alpha1.ConditionPruningHealthy, status, v1alpha1.ReasonBlocked,
+		"Nothing is deleted while %s is %s (%s).", blocker.Type, blocker.Status, blocker.Reason)
+}
+
+func afterRun(run v1alpha1.PruningRun) metav1.Condition {
+	const conditionType = v1alpha1.ConditionPruningHealthy
+	deleted := "deleted " + display.Count(run.RowsDeleted, "expired record")
+	if run.Uncounted {
+		deleted = fmt.Sprintf("deleted %d or more expired records", run.RowsDeleted)
+	}
+	if run.DryRun {
+		deleted = "was a dry run and counted " + display.Count(run.RowsDeleted, "expired record")
+	}
+	switch run.Result {
+	case v1alpha1.RunDone:
+		return isTrue(conditionType, v1alpha1.ReasonSucceeded, "Job %s %s.", run.Job, deleted)
+	case v1alpha1.RunTimeLimit:
+		// The run's message names the cause, which can also be a lock or a lagging replica.
+		if run.RowsDeleted == 0 {
+			return isFalse(conditionType, v1alpha1.ReasonRunIncomplete, "Job %s made no progress: %s", run.Job, run.Message)
+		}
+		return isTrue(conditionType, v1alpha1.ReasonRunIncomplete, "Job %s %s and did not finish. %s", run.Job, deleted, run.Message)
+	case v1alpha1.RunStopped:
+		return isTrue(conditionType, v1alpha1.ReasonRunIncomplete,
+			"Job %s %s before it was stopped; the next run continues. %s", run.Job, deleted, run.Message)
+	case v1alpha1.RunRefused:
+		return isFalse(conditionType, v1alpha1.ReasonRunFailed, "Job %s refused to prune: %s", run.Job, run.Message)
+	default:
+		return isFalse(conditionType, v1alpha1.ReasonRunFailed, "Job %s failed: %s", run.Job, run.Message)
+	}
+}

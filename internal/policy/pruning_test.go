@@ -1,0 +1,66 @@
+package policy
+
+import (
+	"testing"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/messaginginbox/operator/api/v1alpha1"
+)
+
+func TestPruningHealthy_ReportsLastRun(t *testing.T) {
+	spec := declared(t,
+		"transports: [{name: orders, type: amqp}, {name: bulk, type: amqp, batchHandlers: true}, {name: mail, type: "+
+			"amqp, inbox: false}]")
+	for name, test := range map[string]struct {
+		run    v1alpha1.PruningRun
+		status metav1.ConditionStatus
+		reason string
+		says   string
+	}{
+		"done": {
+			v1alpha1.PruningRun{Result: v1alpha1.RunDone, RowsDeleted: 5}, metav1.ConditionTrue,
+			v1alpha1.ReasonSucceeded, "Job a deleted 5 expired records.",
+		},
+		"a dry run": {
+			v1alpha1.PruningRun{Result: v1alpha1.RunDone, RowsDeleted: 5, DryRun: true}, metav1.ConditionTrue,
+			v1alpha1.ReasonSucceeded, "dry run and counted 5 expired records",
+		},
+		"with work left": {
+			v1alpha1.PruningRun{Result: v1alpha1.RunTimeLimit, RowsDeleted: 5, Message: "a replica lagged"}, metav1.ConditionTrue,
+			v1alpha1.ReasonRunIncomplete, "did not finish. a replica lagged",
+		},
+		"refused": {
+			v1alpha1.PruningRun{Result: v1alpha1.RunRefused, Message: "too many wait"}, metav1.ConditionFalse,
+			v1alpha1.ReasonRunFailed, "Job a refused to prune: too many wait",
+		},
+		"failed": {
+			v1alpha1.PruningRun{Result: v1alpha1.RunFailed, Message: "redis is down"}, metav1.ConditionFalse,
+			v1alpha1.ReasonRunFailed, "Job a failed: redis is down",
+		},
+		"unknown result": {
+			v1alpha1.PruningRun{Message: "from a newer version"}, metav1.ConditionFalse, v1alpha1.ReasonRunFailed, "from a newer version",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			test.run.Job = "a"
+			own := spec.DeepCopy()
+			own.Pruning.DryRun = test.run.DryRun
+			mustBe(t, PruningHealthy(own, PruningFacts{LastRun: &test.run}), test.status, test.reason, test.says)
+		})
+	}
+}
+
+func TestPruningHealthy_IgnoresStaleDryRun(t *testing.T) {
+	spec := declared(t, "transports: [{name: orders, type: amqp}]")
+	run := v1alpha1.PruningRun{Job: "a", Result: v1alpha1.RunDone, RowsDeleted: 5, DryRun: true}
+	mustBe(t, PruningHealthy(spec, PruningFacts{LastRun: &run}), metav1.ConditionUnknown, v1alpha1.ReasonPending,
+		"Job a was a dry run. The next run deletes")
+}
+
+func TestPruningHealthy_NamesLeaseThatHoldsDeletion(t *testing.T) {
+	spec := declared(t, "transports: [{name: orders, type: amqp}]")
+	facts := PruningFacts{LastRun: &v1alpha1.PruningRun{Result: v1alpha1.RunDone}, HeldBy: "0123456789"}
+	mustBe(t, PruningHealthy(spec, facts), metav1.ConditionTrue, v1alpha1.ReasonSucceeded,
+		"lease 0123456789", v1alpha1.ReasonAbandonedLease)
+}

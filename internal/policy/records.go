@@ -1,0 +1,179 @@
+package policy
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/broker/queuestate"
+	"github.com/messaginginbox/operator/internal/inbox/lease"
+	"github.com/messaginginbox/operator/internal/inbox/tablestats"
+	"github.com/messaginginbox/operator/internal/redelivery"
+)
+
+// lastRecordInterval is how far lastRecord may lag before it is updated. Without it, every message
+// would change the status.
+const lastRecordInterval = time.Hour
+
+// LastRecords returns the lastRecord of each transport that has one.
+func LastRecords(statuses []v1alpha1.TransportStatus) map[string]time.Time {
+	last := map[string]time.Time{}
+	for i := range statuses {
+		if at := statuses[i].LastRecord; at != nil {
+			last[statuses[i].Name] = at.Time
+		}
+	}
+	return last
+}
+
+// SaveLastRecords stores the times of the newest records in the statuses. waitForWorkers measures a
+// worker outage from that time, so the old time is kept until the outage's backlog is drained.
+// Otherwise the first record of a restarted worker would hide how long the other messages have
+// waited.
+func SaveLastRecords(
+	spec *v1alpha1.MessagingInboxSpec, statuses []v1alpha1.TransportStatus, found map[string]time.Time,
+	observations Observations,
+) {
+	fresh := map[string]time.Time{}
+	for i := range spec.Transports {
+		name, kind := string(spec.Transports[i].Name), redelivery.Type(spec.Transports[i].Type)
+		waits := queuestate.AgesFromPublish(kind) && observations.waitForWorkers(name, kind) > 0
+		if at, seen := found[name]; seen && !waits {
+			fresh[name] = at
+		}
+	}
+	due := false
+	for i := range statuses {
+		at, seen := fresh[statuses[i].Name]
+		due = due || seen && (statuses[i].LastRecord == nil || at.Sub(statuses[i].LastRecord.Time) >= lastRecordInterval)
+	}
+	for i := range statuses {
+		if at, seen := fresh[statuses[i].Name]; due && seen {
+			statuses[i].LastRecord = &metav1.Time{Time: at.Truncate(time.Second)}
+		}
+	}
+}
+
+// stallThreshold is how long a transport must have no new record before its workers count as
+// stalled. It allows for lastRecord lagging by lastRecordInterval.
+const stallThreshold = 2 * lastRecordInterval
+
+// waitForWorkers returns how long the oldest due message has waited for a worker. If the broker
+// measures age from the first publish, the age may include an intended delay, so only the time
+// since the transport's last record counts.
+func (o Observations) waitForWorkers(name string, kind redelivery.Type) time.Duration {
+	wait := o.wait(name)
+	if !queuestate.AgesFromPublish(kind) {
+		return wait
+	}
+	last, recorded := o.LastRecords[name]
+	if wait = min(wait, o.Now.Sub(last)); !recorded || wait < stallThreshold {
+		return 0
+	}
+	return wait
+}
+
+// TransportsToSample returns the transport names for tablestats.ReadTransports. known is the result of
+// KnownTransports, and last holds the records found by earlier samples.
+func TransportsToSample(spec *v1alpha1.MessagingInboxSpec, known []string, last map[string]time.Time) tablestats.Names {
+	names := tablestats.Names{Known: known, Covered: CoveredTransports(spec)}
+	for _, name := range names.Covered {
+		if _, seen := last[name]; !seen {
+			names.Unseen = append(names.Unseen, name)
+		}
+	}
+	return names
+}
+
+// neverRecorded describes the transports that should have records but never had any, or returns "".
+// Their inbox may be declared in the spec but disabled in the application.
+func neverRecorded(spec *v1alpha1.MessagingInboxSpec, last map[string]time.Time) string {
+	auxiliary := auxiliaryTransports(spec)
+	var missing []v1alpha1.TransportName
+	for i := range spec.Transports {
+		transport := &spec.Transports[i]
+		_, seen := last[string(transport.Name)]
+		if !seen && transport.Inbox && !transport.BatchHandlers && !auxiliary[transport.Name] &&
+			redelivery.Type(transport.Type).HasBroker() {
+			missing = append(missing, transport.Name)
+		}
+	}
+	if len(missing) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("No record of %s was found yet. If messages were handled, run inbox lint on the application.",
+		joinNames(missing))
+}
+
+// Limits of status.table.uncoveredTransports.
+const (
+	maxUncovered = 10
+	// lastSeenInterval is the minimum time between updates of lastSeen.
+	lastSeenInterval = 24 * time.Hour
+)
+
+// KnownTransports returns the transport names expected in the table: the resource's covered
+// transports, the reserved names, and all transports of the other resources. Those resources report
+// their own uncovered transports.
+func KnownTransports(spec *v1alpha1.MessagingInboxSpec, others ...*v1alpha1.MessagingInboxSpec) []string {
+	names := append(CoveredTransports(spec), v1alpha1.ReservedTransportNames()...)
+	for _, other := range others {
+		for i := range other.Transports {
+			names = append(names, string(other.Transports[i].Name))
+		}
+	}
+	return names
+}
+
+// UncoveredTransports updates the list of transports that have records but that no resource covers.
+// known is the result of KnownTransports, and leases are those of other resources. A sample may miss
+// records, so a name stays listed until a complete sample lacks it or it has not been seen for
+// longer than the retention.
+func UncoveredTransports(
+	before []v1alpha1.UncoveredTransport, found tablestats.Transports, known []string, leases lease.Verdict,
+	retention time.Duration, now time.Time,
+) []v1alpha1.UncoveredTransport {
+	hasWindow := func(name string) bool { return slices.Contains(known, name) || leases.Covers(name) }
+	var uncovered []v1alpha1.UncoveredTransport
+	for _, old := range before {
+		seen := slices.Contains(found.Others, old.Name)
+		if hasWindow(old.Name) || !seen && (found.All || now.Sub(old.LastSeen.Time) > retention+lastSeenInterval) {
+			continue
+		}
+		if seen && now.Sub(old.LastSeen.Time) >= lastSeenInterval {
+			old.LastSeen = *wholeSeconds(now)
+		}
+		uncovered = append(uncovered, old)
+	}
+	if leases.Unreadable {
+		return uncovered // a new name may belong to another resource
+	}
+	for _, name := range found.Others {
+		isOld := slices.ContainsFunc(uncovered, func(old v1alpha1.UncoveredTransport) bool { return old.Name == name })
+		if !isOld && !hasWindow(name) && len(uncovered) < maxUncovered {
+			uncovered = append(uncovered, v1alpha1.UncoveredTransport{Name: name, LastSeen: *wholeSeconds(now)})
+		}
+	}
+	slices.SortFunc(uncovered, func(a, b v1alpha1.UncoveredTransport) int { return cmp.Compare(a.Name, b.Name) })
+	return uncovered
+}
+
+// neverPruned describes the uncovered transports that the spec still does not cover, or returns "".
+func neverPruned(spec *v1alpha1.MessagingInboxSpec, uncovered []v1alpha1.UncoveredTransport) string {
+	var names []string
+	for _, transport := range uncovered {
+		if !slices.Contains(CoveredTransports(spec), transport.Name) {
+			names = append(names, strconv.Quote(transport.Name))
+		}
+	}
+	if len(names) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("Records of %s are never pruned. Declare each transport in spec.transports with inbox: true.",
+		joinNames(names))
+}

@@ -1,0 +1,197 @@
+package policy
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/broker/queuestate"
+	"github.com/messaginginbox/operator/internal/inbox/lease"
+	"github.com/messaginginbox/operator/internal/inbox/tablestats"
+	"github.com/messaginginbox/operator/test/support/must"
+)
+
+// coverageOf returns CoverageComplete as if every transport had a record.
+func coverageOf(spec *v1alpha1.MessagingInboxSpec, uncovered []v1alpha1.UncoveredTransport) metav1.Condition {
+	last := map[string]time.Time{}
+	for i := range spec.Transports {
+		last[string(spec.Transports[i].Name)] = noon
+	}
+	return CoverageComplete(spec, CoverageFacts{Uncovered: uncovered, LastRecords: last})
+}
+
+// The resource may declare an inbox that messenger.yaml does not enable.
+func TestCoverage_RequiresRecord(t *testing.T) {
+	const (
+		two       = "transports: [{name: orders, type: amqp}, {name: mail, type: amqp}]"
+		auxiliary = "transports: [{name: orders, type: amqp, outbox: relayed, failureTransport: failed}, {name: " +
+			"relayed, type: doctrine}, {name: failed, type: doctrine, redelivery: {maxAge: 1h}}, {name: here, type: " +
+			"sync, redelivery: {retryStrategy: {}}}]"
+		batch = "transports: [{name: orders, type: amqp}, {name: mail, type: amqp, batchHandlers: true}]"
+	)
+	orders := map[string]time.Time{"orders": noon}
+	for name, test := range map[string]struct {
+		spec   string
+		last   map[string]time.Time
+		status metav1.ConditionStatus
+		reason string
+		says   string
+		ready  metav1.ConditionStatus
+	}{
+		"all have records": {
+			two, map[string]time.Time{"orders": noon, "mail": noon}, metav1.ConditionTrue,
+			v1alpha1.ReasonSucceeded, "records every declared transport", metav1.ConditionTrue,
+		},
+		"one has no record": {
+			two, orders, metav1.ConditionUnknown, v1alpha1.ReasonNoRecords,
+			"No record of mail was found yet",
+			metav1.ConditionTrue,
+		},
+		"a new table": {
+			two, map[string]time.Time{}, metav1.ConditionUnknown, v1alpha1.ReasonNoRecords,
+			"of orders, mail was", metav1.ConditionTrue,
+		},
+		"not inspected": {
+			two, nil, metav1.ConditionUnknown, v1alpha1.ReasonNotInspected,
+			"The table was not checked", metav1.ConditionTrue,
+		},
+		"auxiliary transports need no record": {
+			auxiliary, orders, metav1.ConditionTrue, v1alpha1.ReasonSucceeded, "", metav1.ConditionTrue,
+		},
+		"batch handlers": {
+			batch, orders, metav1.ConditionFalse, v1alpha1.ReasonUnprotectedTransports,
+			"from mail can be handled twice", metav1.ConditionTrue,
+		},
+		"batch handlers and no record": {
+			batch, map[string]time.Time{}, metav1.ConditionFalse, v1alpha1.ReasonUnprotectedTransports,
+			"No record of orders was", metav1.ConditionTrue,
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			coverage := CoverageComplete(declared(t, test.spec), CoverageFacts{LastRecords: test.last})
+			mustBe(t, coverage, test.status, test.reason, test.says)
+			summary := Summarize([]metav1.Condition{coverage})
+			must.Equal(t, summary[0].Status, test.ready, "Ready")
+			must.Equal(t, len(summary), 1, "not Stalled")
+		})
+	}
+}
+
+// Updating the status for every message would overload the API server.
+func TestLastRecords_UpdateHourly(t *testing.T) {
+	spec := declared(t, "transports: [{name: orders, type: amqp}, {name: mail, type: amqp}, {name: reports, type: amqp}]")
+	statuses := []v1alpha1.TransportStatus{{Name: "orders"}, {Name: "mail"}, {Name: "reports"}}
+	at := func(minutes time.Duration) time.Time { return noon.Add(minutes * time.Minute) }
+	step := func(orders, mail time.Time) []time.Time {
+		SaveLastRecords(spec, statuses, map[string]time.Time{"orders": orders, "mail": mail}, Observations{})
+		must.Equal(t, statuses[2].LastRecord == nil, true, "reports has no record")
+		return []time.Time{statuses[0].LastRecord.Time, statuses[1].LastRecord.Time}
+	}
+	must.EqualList(t, step(at(0), at(10)), []time.Time{at(0), at(10)}, "at first")
+	must.EqualList(t, step(at(59), at(59)), []time.Time{at(0), at(10)}, "within the hour")
+	must.EqualList(t, step(at(60), at(59)), []time.Time{at(60), at(59)}, "after an hour, both at once")
+}
+
+// RabbitMQ measures age from the first publish, so worker activity is inferred from the inbox
+// table.
+func TestObservation_StalledRabbitMQWorkersRaiseWindow(t *testing.T) {
+	const day = 24 * time.Hour
+	spec := declared(t, "transports: [{name: a, type: amqp, observe: {secretRef: {name: s, key: k}}}]")
+	var statuses []v1alpha1.TransportStatus
+	for _, step := range []struct {
+		what           string
+		after          time.Duration // time since the first probe
+		oldest, record time.Duration // ages of the oldest message and the last record
+		downtime       time.Duration
+	}{
+		{"active", 0, time.Second, time.Second, day},
+		{"a message that waited ten days for its delay", time.Hour, 10 * day, time.Second, day},
+		{"stalled for a night", 12 * time.Hour, 11 * time.Hour, 11 * time.Hour, day},
+		{
+			"stalled for three days, and a message with a delay is the oldest", 3*day + 30*time.Minute, 13 * day,
+			71*time.Hour + 30*time.Minute, 3 * day,
+		},
+		{"active again, with a backlog", 3*day + 2*time.Hour, 3*day + time.Hour, time.Second, 3*day + time.Hour},
+		{"an hour later", 3*day + 3*time.Hour, 2 * day, time.Second, 2 * day},
+		{"backlog drained", 3*day + 4*time.Hour, time.Minute, time.Second, day},
+		{"and again a message with a delay", 3*day + 5*time.Hour, 10 * day, time.Second, day},
+	} {
+		now := noon.Add(step.after)
+		observations := Observe(
+			[]queuestate.Result{seen("a", queuestate.Observation{Pending: 1, Oldest: of(now.Add(-step.oldest))})}, statuses, nil, now)
+		requirement := require(spec, backloggedTransports(spec, observations))
+		terms := requirement.Windows[0].Terms
+		must.Equal(t, terms[len(terms)-1].Value, step.downtime, step.what)
+		statuses = transportStatuses(requirement)
+		addObservations(statuses, observations)
+		SaveLastRecords(spec, statuses, map[string]time.Time{"a": now.Add(-step.record)}, observations)
+	}
+}
+
+func TestCoverage_FindsTransportsWithoutWindow(t *testing.T) {
+	const retention = 168 * time.Hour
+	now := time.Date(2026, 3, 2, 12, 0, 0, 0, time.UTC)
+	ago := func(d time.Duration) []v1alpha1.UncoveredTransport {
+		return []v1alpha1.UncoveredTransport{{Name: "audit", LastSeen: metav1.NewTime(now.Add(-d))}}
+	}
+	spec := declared(t, "transports: [{name: orders, type: amqp}, {name: failed, type: doctrine, inbox: false}]")
+	shop := declared(t, "transports: [{name: shop, type: amqp}]")
+	leases := lease.Verdict{Others: []lease.Lease{{Transport: lease.TransportDigest("mail")}}}
+	for name, test := range map[string]struct {
+		before []v1alpha1.UncoveredTransport
+		found  tablestats.Transports
+		leases lease.Verdict
+		want   string
+	}{
+		"nothing was found":         {nil, tablestats.Transports{}, leases, ""},
+		"undeclared":                {nil, tablestats.Transports{Others: []string{"audit"}}, leases, "audit 0s"},
+		"declared without an inbox": {nil, tablestats.Transports{Others: []string{"failed"}}, leases, "failed 0s"},
+		"declared by peers": {
+			nil,
+			tablestats.Transports{Others: []string{"mail", "orders", "shop", "messaginginbox.drill", "messaginginbox.lease"}},
+			leases, "",
+		},
+		"unreadable leases": {
+			ago(time.Hour), tablestats.Transports{Others: []string{"mail"}}, lease.Verdict{Unreadable: true},
+			"audit 1h0m0s",
+		},
+		"missed by this sample": {
+			ago(170 * time.Hour), tablestats.Transports{Others: []string{"zoo"}}, leases, "audit 170h0m0s, zoo 0s",
+		},
+		"last record expired": {ago(193 * time.Hour), tablestats.Transports{}, leases, ""},
+		"records deleted":     {ago(time.Hour), tablestats.Transports{All: true}, leases, ""},
+		"seen again": {
+			ago(23 * time.Hour), tablestats.Transports{Others: []string{"audit"}}, leases, "audit 23h0m0s",
+		},
+		"seen again a day later": {
+			ago(24 * time.Hour), tablestats.Transports{Others: []string{"audit"}}, leases, "audit 0s",
+		},
+		"more than the limit": {
+			ago(time.Hour), tablestats.Transports{Others: strings.Split("a b c d e f g h i j k l", " ")}, leases,
+			"a 0s, audit 1h0m0s, b 0s, c 0s, d 0s, e 0s, f 0s, g 0s, h 0s, i 0s",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			var uncovered []string
+			for _, transport := range UncoveredTransports(test.before, test.found, KnownTransports(spec, shop),
+				test.leases, retention, now) {
+				uncovered = append(uncovered, fmt.Sprintf("%s %s", transport.Name, now.Sub(transport.LastSeen.Time)))
+			}
+			must.Equal(t, strings.Join(uncovered, ", "), test.want)
+		})
+	}
+}
+
+func TestCoverage_NamesUndeclaredTransports(t *testing.T) {
+	const transports = "transports: [{name: orders, type: amqp}, {name: failed, type: doctrine, inbox: false}"
+	forgotten := []v1alpha1.UncoveredTransport{{Name: "audit\n"}, {Name: "failed"}, {Name: "orders"}}
+	mustBe(t, coverageOf(declared(t, transports+"]"), forgotten), metav1.ConditionFalse, v1alpha1.ReasonUncoveredRecords,
+		`Records of "audit\n", "failed" are never pruned`)
+	mustBe(t, coverageOf(declared(t, transports+"]"), forgotten[2:]), metav1.ConditionFalse, v1alpha1.ReasonUnprotectedTransports)
+	mustBe(t, coverageOf(declared(t, "transports: [{name: orders, type: amqp}]"), forgotten[2:]), metav1.ConditionTrue,
+		v1alpha1.ReasonSucceeded)
+}

@@ -1,0 +1,346 @@
+package policy
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/inbox/lossdetect"
+	"github.com/messaginginbox/operator/internal/pruner"
+	"github.com/messaginginbox/operator/internal/redelivery"
+	"github.com/messaginginbox/operator/internal/schedule"
+)
+
+// ScannedTransports returns the failure transports and outboxes that pruning runs scan. They are
+// sorted in the direction in which messages move, so that a scan cannot miss a moving message.
+func ScannedTransports(spec *v1alpha1.MessagingInboxSpec) []*v1alpha1.Transport {
+	byName := map[string]*v1alpha1.Transport{}
+	for i := range spec.Transports {
+		byName[string(spec.Transports[i].Name)] = &spec.Transports[i]
+	}
+	// A queue's position is its greatest distance from the start of any route.
+	position := map[*v1alpha1.Transport]int{}
+	for _, window := range redelivery.Require(declaredTransports(spec)).Windows {
+		if !window.Counts() {
+			continue
+		}
+		route := append([]string{string(byName[window.Transport].Outbox)}, window.FailureTransports...)
+		for i, name := range route {
+			if transport := byName[name]; transport != nil && canScan(transport) {
+				position[transport] = max(position[transport], i)
+			}
+		}
+	}
+	var scanned []*v1alpha1.Transport
+	for transport := range position {
+		scanned = append(scanned, transport)
+	}
+	slices.SortFunc(scanned, func(a, b *v1alpha1.Transport) int {
+		return cmp.Or(position[a]-position[b], cmp.Compare(queueLocation(a), queueLocation(b)), cmp.Compare(a.Name, b.Name))
+	})
+	return scanned
+}
+
+// Renews reports whether the resource has queues to scan.
+func Renews(spec *v1alpha1.MessagingInboxSpec) bool { return len(ScannedTransports(spec)) > 0 }
+
+// MayRenew reports whether a run may renew records. It does not depend on the conditions that
+// permit deletion, because renewal only keeps records longer.
+func MayRenew(spec *v1alpha1.MessagingInboxSpec, facts DatabaseFacts) bool {
+	return !spec.Suspend && !spec.Pruning.DryRun && Renews(spec) && facts.Schema.Renewable
+}
+
+func canScan(t *v1alpha1.Transport) bool {
+	if t.Scan != nil && !*t.Scan {
+		return false
+	}
+	hasURL := t.Observe != nil && t.Observe.SecretRef != nil
+	return t.Type == v1alpha1.TransportDoctrine || t.Type == v1alpha1.TransportRedis && hasURL
+}
+
+// queueLocation returns a key that is equal for transports that the spec places in the same table or
+// stream.
+func queueLocation(t *v1alpha1.Transport) string {
+	observe := cmp.Or(t.Observe, &v1alpha1.ObserveSpec{})
+	url := cmp.Or(observe.SecretRef, &v1alpha1.SecretKeyReference{})
+	table := cmp.Or(string(observe.Table), "messenger_messages")
+	if t.Type == v1alpha1.TransportRedis {
+		table = observe.Queue
+	}
+	return fmt.Sprintf("%q", []string{string(t.Type), url.Name, cmp.Or(url.Key, "url"), table})
+}
+
+// require computes the requirement of the transports, which are in the order of the spec.
+func require(spec *v1alpha1.MessagingInboxSpec, transports []redelivery.Transport) redelivery.Requirement {
+	scanned := ScannedTransports(spec)
+	if len(scanned) == 0 {
+		return redelivery.Require(transports)
+	}
+	oneSnapshot := true
+	for i, t := range transports {
+		declared := &spec.Transports[i]
+		inTable := t.Type == redelivery.Doctrine && canScan(declared) && queueLocation(declared) == queueLocation(scanned[0])
+		if t.Redelivers() && !inTable || t.Window.IsSet() || t.ReplayWindow.Value > 0 {
+			oneSnapshot = false
+		}
+	}
+	return redelivery.RequireWithRenewal(transports, redelivery.NewScans(spec.Redelivery.MaxDowntime.Duration.Duration, oneSnapshot))
+}
+
+// DefaultSchedule is the default of spec.pruning.schedule.
+const DefaultSchedule = "H * * * *"
+
+// scheduleTooRare reports whether a scheduled run would miss its renewal deadline. It is false for an
+// invalid schedule, which PruningHealthy reports.
+func scheduleTooRare(spec *v1alpha1.MessagingInboxSpec, requirement redelivery.Requirement) bool {
+	policy := requirement.RenewalPolicy(int64(spec.Retention.MarginPercent))
+	application := spec.Retention.ApplicationPeriod.Duration()
+	ticks, err := schedule.Parse(string(spec.Pruning.Schedule), spec.Pruning.TimeZone, 0)
+	if err != nil || policy.Interval == 0 || !hasDeadline(policy, application) {
+		return false
+	}
+	// Runs do not overlap, so a long run delays the next scan.
+	runTime := spec.Pruning.MaxDuration.Duration.Duration
+	longest := max(ticks.LongestInterval(), runTime)
+	now := time.Date(2026, time.January, 1, 0, 0, 0, 0, time.UTC) // fixed, so that the result never changes
+	tolerated := policy.Deadline(redelivery.ScanState{LastScan: now}, application).Sub(now)
+	switch {
+	case longest > tolerated:
+		return true
+	case longest <= max(policy.Interval, (tolerated-policy.Hold)/3): // The deadline counts at most three pauses.
+		return false
+	}
+	// The deadline depends on how the pauses follow each other, so play the schedule for several application
+	// periods. Frequent ticks are thinned, but never to more than a quarter of the longest pause.
+	const runs, runsPerPeriod = 800, 168
+	var state redelivery.ScanState
+	policy.ApplicationPeriod = application
+	for i := 0; i < runs && state.LastLate.IsZero(); i++ {
+		now = ticks.Next(now.Add(max(runTime, min(application/runsPerPeriod, longest/4)) - 1))
+		state = policy.Advance(state, redelivery.Scan{Start: now, End: now})
+	}
+	return !state.LastLate.IsZero()
+}
+
+// scheduleAdvice says how to fix a schedule that is too rare.
+func scheduleAdvice(spec *v1alpha1.MessagingInboxSpec, requirement redelivery.Requirement) string {
+	frequent := *spec
+	frequent.Pruning.Schedule = DefaultSchedule
+	if scheduleTooRare(&frequent, requirement) {
+		return "Raise Symfony's inbox.retention, then spec.retention.applicationPeriod."
+	}
+	return fmt.Sprintf("Set spec.pruning.schedule to %q.", DefaultSchedule)
+}
+
+// hasDeadline reports whether scans have a deadline. They have none if Symfony never deletes records,
+// or if no scan could renew them in time, which RetentionSafe reports.
+func hasDeadline(policy redelivery.RenewalPolicy, applicationPeriod time.Duration) bool {
+	return policy.Lag > 0 && applicationPeriod > policy.Lag &&
+		applicationPeriod < v1alpha1.ApplicationNeverDeletes.Duration()
+}
+
+// RenewalPlan holds the settings of pruner.Renewal. It is zero if no queue is scanned.
+type RenewalPlan struct {
+	Policy redelivery.RenewalPolicy `json:"policy"`
+	Scope  string                   `json:"scope"`
+	MaxAge time.Duration            `json:"maxAge"`
+}
+
+// PlanRenewal derives the renewal settings from the spec, the observed broker settings and the age at
+// which records were seen to be deleted. history may be nil.
+func PlanRenewal(spec *v1alpha1.MessagingInboxSpec, observations Observations, history *lossdetect.History) RenewalPlan {
+	scanned := ScannedTransports(spec)
+	if len(scanned) == 0 {
+		return RenewalPlan{}
+	}
+	transports := backloggedTransports(spec, observations)
+	margin := int64(spec.Retention.MarginPercent)
+	requirement := require(spec, transports)
+	plan := RenewalPlan{Policy: requirement.RenewalPolicy(margin), MaxAge: math.MaxInt64}
+	effective := effectiveRetention(spec, requiredRetention(spec, requirement))
+	if declared := redelivery.Require(transports); redelivery.Protects(effective, declared, margin) {
+		plan.Policy.Declared, _ = declared.WithMargin(margin)
+	}
+	application := spec.Retention.ApplicationPeriod.Duration()
+	if history != nil && history.EarlyPurge != nil {
+		application = min(application, history.EarlyPurge.Age)
+	}
+	if hasDeadline(plan.Policy, application) {
+		plan.Policy.ApplicationPeriod = application
+	}
+	scope := CoveredTransports(spec)
+	for _, transport := range scanned {
+		scope = append(scope, queueLocation(transport))
+		if _, maxAge := DeclaredMaxAge(transport); maxAge != nil {
+			plan.MaxAge = min(plan.MaxAge, maxAge.Duration.Duration)
+		}
+	}
+	slices.Sort(scope)
+	plan.Scope = fmt.Sprintf("%.8x", sha256.Sum256(fmt.Appendf(nil, "%q", slices.Compact(scope))))
+	return plan
+}
+
+// RenewalStatus describes the scan state. previous is the last status, or nil.
+func RenewalStatus(
+	spec *v1alpha1.MessagingInboxSpec, policy redelivery.RenewalPolicy, state redelivery.ScanState,
+	previous *v1alpha1.RenewalStatus, now time.Time,
+) *v1alpha1.RenewalStatus {
+	status := &v1alpha1.RenewalStatus{LastScan: timeOrNil(state.LastScan), SafeCutoff: timeOrNil(state.SafeCutoff)}
+	if state.SafeCutoff.Before(state.LastScan.Add(-Period(spec))) {
+		status.HoldUntil = timeOrNil(state.HoldUntil)
+	}
+	previous = cmp.Or(previous, &v1alpha1.RenewalStatus{})
+	switch late := timeOrNil(state.LastLate); {
+	case previous.Deadline.Before(status.LastScan): // A run does not know the deadline of the first scan.
+		status.LastLateScan = status.LastScan
+	case late != nil && (previous.LastScan == nil || previous.LastScan.Before(late)):
+		status.LastLateScan = late
+	default: // The lease keeps a late scan after its warning has ended.
+		status.LastLateScan = previous.LastLateScan
+	}
+	switch {
+	case policy.ApplicationPeriod == 0:
+	case !state.LastScan.IsZero():
+		status.Deadline = timeOrNil(policy.Deadline(state, policy.ApplicationPeriod))
+	case previous.Deadline != nil:
+		status.Deadline = previous.Deadline
+	default: // The first scan gets as much time as any other.
+		status.Deadline = timeOrNil(policy.Deadline(redelivery.ScanState{LastScan: now}, policy.ApplicationPeriod))
+	}
+	return status
+}
+
+// ScanResult converts the scan report of a run, which may be nil.
+func ScanResult(report *pruner.ScanReport) *v1alpha1.ScanResult {
+	if report == nil {
+		return nil
+	}
+	result := &v1alpha1.ScanResult{
+		RecordsRenewed: report.RecordsRenewed, Problem: report.Problem, Unreadable: report.Unreadable,
+		FirstUnreadable: report.FirstUnreadable,
+	}
+	for _, q := range report.Queues {
+		result.Queues = append(result.Queues, v1alpha1.ScannedQueue{
+			Source: q.Source, Queue: q.Name, Messages: q.Messages, WithoutID: q.WithoutID, OldestMessage: timeOrNil(q.Oldest),
+		})
+	}
+	return result
+}
+
+// LastScan returns the scan of the last run, or nil. A run that cannot start, or that ended in an
+// error before it scanned, counts as an incomplete scan.
+func (f PruningFacts) LastScan() *v1alpha1.ScanResult {
+	obstacle := cmp.Or(f.NotStarted, f.JobRejected)
+	if f.RenewalDenied() && !Inconclusive(f.Denied) {
+		obstacle = "spec.database.pruningSecretRef: " + f.Denied.Message
+	}
+	switch run := f.LastRun; {
+	case obstacle != "":
+		return &v1alpha1.ScanResult{Problem: "the run could not start. " + obstacle}
+	case run == nil || run.DryRun:
+		return nil
+	case run.Scan == nil && (run.Result == v1alpha1.RunFailed || run.Result == v1alpha1.RunRefused):
+		return &v1alpha1.ScanResult{Problem: fmt.Sprintf("Job %s: %s", run.Job, run.Message)}
+	default:
+		return run.Scan
+	}
+}
+
+func timeOrNil(t time.Time) *metav1.Time {
+	if t.IsZero() {
+		return nil
+	}
+	return wholeSeconds(t)
+}
+
+// RecordsRenewed reports whether the records of waiting messages are being renewed. status is nil if
+// the lease has not been read, and scan is nil if the last run did not scan.
+func RecordsRenewed(
+	spec *v1alpha1.MessagingInboxSpec, status *v1alpha1.RenewalStatus, scan *v1alpha1.ScanResult, now time.Time,
+) metav1.Condition {
+	const conditionType = v1alpha1.ConditionRecordsRenewed
+	status, scan = cmp.Or(status, &v1alpha1.RenewalStatus{}), cmp.Or(scan, &v1alpha1.ScanResult{})
+	var problem string
+	if scan.Problem != "" && scan.Unreadable == 0 { // Unreadable messages have their own warning.
+		problem = "The last scan is incomplete: " + strings.TrimSuffix(scan.Problem, ".") + "."
+	}
+	paused := spec.Suspend || spec.Pruning.DryRun
+	resume := "Set spec.pruning.dryRun to false to resume."
+	if spec.Suspend {
+		resume = "Set spec.suspend to false to resume."
+	}
+	switch {
+	case !Renews(spec):
+		return omitted(conditionType)
+	case status.Deadline != nil && now.After(status.Deadline.Time):
+		next := cmp.Or(problem, checkBeforeRetry)
+		if paused {
+			next = resume
+		}
+		return isFalse(conditionType, v1alpha1.ReasonRenewalOverdue,
+			"Renewal was due at %s, so Symfony may have deleted records of waiting messages. %s",
+			instantText(status.Deadline.Time), next)
+	case paused:
+		return isUnknown(conditionType, v1alpha1.ReasonSuspended, "Renewal is suspended. %s", resume)
+	case problem != "":
+		return isFalse(conditionType, v1alpha1.ReasonRenewalIncomplete, "%s", problem)
+	case status.LastScan == nil && len(scan.Queues) == 0:
+		return isUnknown(conditionType, v1alpha1.ReasonPending, "No scan of the queues has completed yet.")
+	}
+	var sources []string
+	for _, queue := range scan.Queues {
+		sources = append(sources, queue.Source)
+	}
+	slices.Sort(sources)
+	verb := "are"
+	if status.LastScan == nil { // as after the read-only scan of inbox check
+		verb = "can be"
+	}
+	messages := "messages"
+	if scan.Unreadable > 0 {
+		messages = "readable messages"
+	}
+	message := fmt.Sprintf("The records of the %s in %s %s renewed.", messages,
+		cmp.Or(joinNames(slices.Compact(sources)), "the scanned queues"), verb)
+	if status.HoldUntil != nil {
+		message += fmt.Sprintf(" Deletion is on hold until %s, in case a message left a queue before it was scanned.",
+			instantText(status.HoldUntil.Time))
+	}
+	return isTrue(conditionType, v1alpha1.ReasonSucceeded, "%s", message)
+}
+
+// UnlessRenewalBlocked replaces a True RecordsRenewed, which describes the last run, while a problem
+// with the database or the table prevents further runs.
+func UnlessRenewalBlocked(renewed metav1.Condition, facts DatabaseFacts) metav1.Condition {
+	if renewed.Status != metav1.ConditionTrue || !facts.Inspected || facts.Schema.Renewable {
+		return renewed
+	}
+	gate := v1alpha1.ConditionSchemaReady
+	if facts.Connection != nil {
+		gate = v1alpha1.ConditionDatabaseReachable
+	}
+	return isUnknown(renewed.Type, v1alpha1.ReasonBlocked, "Nothing is renewed while %s is False.", gate)
+}
+
+// unverifiedMaxAges returns a caveat that lists the unscanned failure transports, or "".
+func unverifiedMaxAges(requirement redelivery.Requirement) string {
+	var names []string
+	for _, window := range requirement.Windows {
+		for _, term := range window.Terms {
+			if window.Counts() && term.Name == redelivery.TermFailureStay && !slices.Contains(names, term.Transport) {
+				names = append(names, term.Transport)
+			}
+		}
+	}
+	if len(names) == 0 {
+		return ""
+	}
+	return fmt.Sprintf(" The maxAge of %s is declared but not verified by a scan.", joinNames(names))
+}

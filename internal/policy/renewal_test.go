@@ -1,0 +1,183 @@
+package policy
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/errclass"
+	"github.com/messaginginbox/operator/internal/redelivery"
+	"github.com/messaginginbox/operator/test/support/must"
+)
+
+// withFailureQueue declares a Doctrine transport whose failure transport has the given fields.
+func withFailureQueue(fields string) string {
+	return "transports: [{name: orders, type: doctrine, failureTransport: failed}, {name: failed, inbox: false, " +
+		fields + "}]\n  "
+}
+
+func TestRetentionSafe_SuggestsScanOfRedisFailureTransport(t *testing.T) {
+	const unbounded = "The redelivery window is unbounded. Declare spec.transports[failed].redelivery.maxAge."
+	for fields, want := range map[string]string{
+		"type: redis":              unbounded + " Transport failed needs no maxAge if observe.secretRef names its DSN.",
+		"type: redis, scan: false": unbounded,
+		"type: amqp":               unbounded,
+	} {
+		spec := declared(t, withFailureQueue(fields))
+		must.Equal(t, RetentionSafe(spec, Requirement(spec)).Message, want, fields)
+	}
+}
+
+func TestRetentionSafe_NeedsMaxAgeOnlyWithoutScan(t *testing.T) {
+	const redispatch = `transports:
+  - {name: billing, type: amqp, failureTransport: billing_failed}
+  - {name: billing_failed, type: amqp, inbox: false, redelivery: {maxAge: 48h}}
+  - {name: mail, type: amqp, inbox: false, failureTransport: mail_failed}
+  - {name: mail_failed, inbox: false, redelivery: {maxAge: 720h}, type: `
+	longRuns := withFailureQueue("type: doctrine") + "pruning: {maxDuration: 24h}\n  retention: {applicationPeriod: 48h}"
+	const safe, unbounded, tooShort = v1alpha1.ReasonSucceeded, v1alpha1.ReasonUnbounded, v1alpha1.ReasonTooShort
+	for name, test := range map[string]struct{ spec, reason, message string }{
+		"doctrine":              {withFailureQueue("type: doctrine"), safe, ""},
+		"renewal off":           {withFailureQueue("type: doctrine, scan: false"), unbounded, "maxAge"},
+		"redis with URL":        {withFailureQueue("type: redis, observe: {secretRef: {name: redis}}"), safe, ""},
+		"redis without URL":     {withFailureQueue("type: redis"), unbounded, "maxAge"},
+		"amqp":                  {withFailureQueue("type: amqp, redelivery: {maxAge: 48h}"), safe, "declared but not verified"},
+		"rare schedule":         {withFailureQueue("type: doctrine") + "pruning: {schedule: '@weekly'}", tooShort, DefaultSchedule},
+		"long runs":             {longRuns, tooShort, "Raise Symfony's"},
+		"redispatch by maxAge":  {redispatch + "amqp}", tooShort, "mail"},
+		"redispatch by renewal": {redispatch + "doctrine}", safe, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			spec := declared(t, test.spec)
+			condition := RetentionSafe(spec, Requirement(spec))
+			must.Equal(t, condition.Reason, test.reason, condition.Message)
+			must.Contain(t, condition.Message, test.message)
+		})
+	}
+}
+
+func TestRetentionSafe_RefusesOnlySchedulesThatSymfonyOvertakes(t *testing.T) {
+	for _, test := range []struct {
+		schedule, applicationPeriod string
+		doctrine, amqp              bool
+	}{
+		{"H/15 7-19 * * 1-5", "168h", true, true},
+		{"H/15 4-23 * * *", "168h", true, true},
+		{"@daily", "168h", true, true},
+		{"0 0 * * 1,4", "168h", false, false}, // each pause alone would be tolerated
+		{"0 0 * * 1,3,5", "168h", true, false},
+		{"H/15 * * * 1-2", "168h", true, false},
+		{"H/15 * * 1-11 *", "168h", false, false},
+		{"@weekly", "168h", false, false},
+		{"@weekly", "8760h", true, true},
+		{"@yearly", "Never", true, true},
+		{DefaultSchedule, "57h", true, true}, // the advised retention
+	} {
+		for workQueue, want := range map[string]bool{"doctrine": test.doctrine, "amqp": test.amqp} {
+			transports := strings.Replace(withFailureQueue("type: doctrine"), "doctrine", workQueue, 1)
+			spec := declared(t, fmt.Sprintf("%spruning: {schedule: %q}\n  retention: {applicationPeriod: %s}",
+				transports, test.schedule, test.applicationPeriod))
+			safe := RetentionSafe(spec, Requirement(spec))
+			must.Equal(t, safe.Reason == v1alpha1.ReasonSucceeded, want, workQueue, test, safe.Message)
+			must.Equal(t, Requirement(spec).Required, Requirement(declared(t, transports)).Required, "window", test)
+		}
+	}
+}
+
+func TestRenewalStatus_ReportsLateScanOfTheLease(t *testing.T) {
+	spec := declared(t, withFailureQueue("type: doctrine"))
+	policy, late := PlanRenewal(spec, Observations{}, nil).Policy, start.AddDate(0, 0, 7)
+	var state redelivery.ScanState
+	for _, at := range []time.Time{start, late, late.Add(time.Minute)} {
+		state = policy.Advance(state, redelivery.Scan{Start: at, End: at})
+	}
+	status := RenewalStatus(spec, policy, state, nil, late)
+	must.Equal(t, status.LastLateScan.Equal(timeOrNil(late)), true, status.LastLateScan)
+	must.Equal(t, status.Deadline.After(late.AddDate(0, 0, 6)), true, status.Deadline)
+
+	status.LastLateScan = nil // acknowledged
+	must.Equal(t, RenewalStatus(spec, policy, state, status, late).LastLateScan, nil)
+}
+
+func TestRequirement_HasOneSnapshotOnlyForOneTable(t *testing.T) {
+	for spec, want := range map[string]bool{
+		withFailureQueue("type: doctrine"):                                         true,
+		withFailureQueue("type: doctrine, observe: {queue: failed}"):               true,
+		withFailureQueue("type: doctrine, observe: {table: failed_messages}"):      false,
+		withFailureQueue("type: doctrine, observe: {secretRef: {name: db}}"):       false,
+		withFailureQueue("type: doctrine, redelivery: {replayWindow: 1h}"):         false,
+		withFailureQueue("type: doctrine}, {name: mail, type: amqp, inbox: false"): false,
+	} {
+		must.Equal(t, Requirement(declared(t, spec)).Scans.OneSnapshot, want, spec)
+	}
+}
+
+func TestPlanRenewal_ReliesOnMaxAgeOnlyIfRetentionCoversIt(t *testing.T) {
+	for maxAge, want := range map[string]bool{"48h": true, "720h": false} {
+		spec := declared(t, withFailureQueue("type: doctrine, redelivery: {maxAge: "+maxAge+"}"))
+		must.Equal(t, PlanRenewal(spec, Observations{}, nil).Policy.Declared > 0, want, maxAge)
+	}
+}
+
+func TestRenewalStatus_KeepsDeadlineUntilFirstScan(t *testing.T) {
+	spec := declared(t, withFailureQueue("type: doctrine"))
+	policy, created := PlanRenewal(spec, Observations{}, nil).Policy, time.Date(2026, 3, 2, 12, 0, 0, 0, time.UTC)
+	status := RenewalStatus(spec, policy, redelivery.ScanState{}, nil, created)
+	must.Equal(t, RecordsRenewed(spec, status, nil, created).Reason, v1alpha1.ReasonPending)
+
+	weekLater := created.Add(168 * time.Hour)
+	status = RenewalStatus(spec, policy, redelivery.ScanState{}, status, weekLater)
+	must.Equal(t, RecordsRenewed(spec, status, nil, weekLater).Reason, v1alpha1.ReasonRenewalOverdue)
+
+	spec.Retention.ApplicationPeriod = v1alpha1.ApplicationNeverDeletes
+	must.Equal(t, RenewalStatus(spec, PlanRenewal(spec, Observations{}, nil).Policy, redelivery.ScanState{}, status, weekLater).Deadline, nil)
+}
+
+func TestRecordsRenewed_ReportsLateAndFailedScans(t *testing.T) {
+	spec := declared(t, withFailureQueue("type: doctrine"))
+	policy, scanned := PlanRenewal(spec, Observations{}, nil).Policy, time.Date(2026, 3, 2, 12, 0, 0, 0, time.UTC)
+	status := RenewalStatus(spec, policy, redelivery.ScanState{LastScan: scanned}, nil, scanned)
+	killed := PruningFacts{LastRun: &v1alpha1.PruningRun{Result: v1alpha1.RunFailed}}.LastScan()
+	must.Equal(t, RecordsRenewed(spec, status, killed, scanned).Reason, v1alpha1.ReasonRenewalIncomplete)
+
+	late := status.Deadline.Add(time.Hour)
+	must.Equal(t, RecordsRenewed(spec, status, killed, late).Reason, v1alpha1.ReasonRenewalOverdue)
+	unreadable := &v1alpha1.ScanResult{Problem: "row 1", Unreadable: 1}
+	must.Equal(t, RecordsRenewed(spec, status, unreadable, scanned).Reason, v1alpha1.ReasonSucceeded)
+
+	for _, at := range []time.Time{late, late.Add(time.Hour)} {
+		status = RenewalStatus(spec, policy, redelivery.ScanState{LastScan: at}, status, at)
+		must.Equal(t, status.LastLateScan.Time, late)
+	}
+}
+
+// While deletion is suspended or blocked, PruningHealthy does not report these problems.
+func TestRecordsRenewed_ReportsJobThatCannotStart(t *testing.T) {
+	spec := declared(t, withFailureQueue("type: doctrine")+"pruning: {suspend: true}")
+	policy := PlanRenewal(spec, Observations{}, nil).Policy
+	status := RenewalStatus(spec, policy, redelivery.ScanState{LastScan: start}, nil, start)
+	for cause, facts := range map[string]PruningFacts{
+		"no node":   {NotStarted: "no node"},
+		"quota":     {JobRejected: "quota"},
+		"no UPDATE": {Denied: &errclass.Failure{Class: errclass.WaitingOnUser, Message: "no UPDATE"}},
+	} {
+		renewed := RecordsRenewed(spec, status, facts.LastScan(), start)
+		must.Equal(t, renewed.Reason, v1alpha1.ReasonRenewalIncomplete, cause)
+		must.Contain(t, renewed.Message, cause)
+
+		// Unreadable messages excuse a missed deadline only while the other records are renewed.
+		facts.LastRun = &v1alpha1.PruningRun{Scan: &v1alpha1.ScanResult{Problem: "row 1", Unreadable: 1}}
+		renewed = RecordsRenewed(spec, status, facts.LastScan(), status.Deadline.Add(time.Hour))
+		must.Equal(t, renewed.Reason, v1alpha1.ReasonRenewalOverdue, cause)
+	}
+	must.Equal(t, PruningFacts{Denied: &errclass.Failure{Class: errclass.Transient}}.LastScan(), nil, "transient failure")
+}
+
+func TestRecordsRenewed_NamesFieldThatSuspendsRenewal(t *testing.T) {
+	for setting, field := range map[string]string{"suspend: true": "spec.suspend", "pruning: {dryRun: true}": "spec.pruning.dryRun"} {
+		spec := declared(t, withFailureQueue("type: doctrine")+setting)
+		must.Contain(t, RecordsRenewed(spec, nil, nil, time.Time{}).Message, "Set "+field+" to false")
+	}
+}

@@ -1,0 +1,120 @@
+package policy
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/display"
+	"github.com/messaginginbox/operator/internal/redelivery"
+)
+
+// effectiveField names the field that determines the effective retention.
+func effectiveField(spec *v1alpha1.MessagingInboxSpec, effective time.Duration) string {
+	switch {
+	case spec.Retention.Period != nil && Period(spec) == effective:
+		return "spec.retention.period"
+	case spec.Retention.ApplicationPeriod.Duration() == effective:
+		return "spec.retention.applicationPeriod"
+	default:
+		return "The retention"
+	}
+}
+
+// RetentionSafe reports whether the retention covers the redelivery window and its margin.
+func RetentionSafe(spec *v1alpha1.MessagingInboxSpec, requirement redelivery.Requirement) metav1.Condition {
+	const conditionType = v1alpha1.ConditionRetentionSafe
+	effective, margin := effectiveRetention(spec, requiredRetention(spec, requirement)), int64(spec.Retention.MarginPercent)
+	period := effectiveField(spec, effective) + " is " + display.WithDays(effective)
+	required, bounded := requirement.Recommended(margin, effective)
+	switch {
+	case effective <= 0:
+		return isFalse(conditionType, v1alpha1.ReasonTooShort, "%s, so records expire immediately. Set a longer period.", period)
+	case len(requirement.Undeclared) > 0:
+		return isFalse(conditionType, v1alpha1.ReasonUnbounded, "The redelivery window is unbounded. Declare %s.%s%s",
+			joinNames(requirement.Undeclared), redisScanHint(spec, requirement), replayWindowHint(requirement))
+	case !bounded:
+		return isFalse(conditionType, v1alpha1.ReasonUnbounded,
+			"The window of transport %s exceeds 292 years. Correct its redelivery settings.", requirement.Deciding)
+	case requirement.Deciding == "":
+		return isTrue(conditionType, v1alpha1.ReasonSucceeded, "No transport requires inbox records.")
+	case redelivery.Protects(effective, requirement, margin) && scheduleTooRare(spec, requirement):
+		return isFalse(conditionType, v1alpha1.ReasonTooShort,
+			"The schedule %q is too rare to renew records before Symfony deletes them after %s. %s",
+			spec.Pruning.Schedule, display.WithDays(spec.Retention.ApplicationPeriod.Duration()), scheduleAdvice(spec, requirement))
+	case redelivery.Protects(effective, requirement, margin):
+		return isTrue(conditionType, v1alpha1.ReasonSucceeded, "%s and covers the %s that transport %s requires.%s%s",
+			period, display.WithDays(required), requirement.Deciding, unverifiedMaxAges(requirement), shortWindowNote(requirement))
+	default:
+		return isFalse(conditionType, v1alpha1.ReasonTooShort, "%s, but transport %s requires %s. %s",
+			period, requirement.Deciding, display.WithDays(required), raiseAdvice(spec.Retention, requirement))
+	}
+}
+
+// RetentionSafe extends the function RetentionSafe with the brokers' observed settings and a lowered
+// applicationPeriod. SetRequirement must be called first.
+func (r *Resource) RetentionSafe(observations Observations, now time.Time) metav1.Condition {
+	requirement, overrides := ObservedRequirement(&r.Spec, observations)
+	safe := RetentionSafe(&r.Spec, requirement)
+	if lowered := r.checkApplicationPeriod(); lowered != nil && safe.Status == metav1.ConditionTrue {
+		return *lowered
+	}
+	if len(overrides) > 0 {
+		safe = condition(safe.Type, safe.Status, safe.Reason, "%s Observed: %s.", safe.Message, joinNames(overrides))
+	}
+	return WithNotes(safe, r.clockMarginNote(now))
+}
+
+// redisScanHint offers a scan in place of the undeclared maxAge of a redis failure transport.
+func redisScanHint(spec *v1alpha1.MessagingInboxSpec, requirement redelivery.Requirement) string {
+	for i := range spec.Transports {
+		t := &spec.Transports[i]
+		maxAge := fmt.Sprintf("spec.transports[%s].redelivery.maxAge", t.Name)
+		if t.Type == v1alpha1.TransportRedis && (t.Scan == nil || *t.Scan) && slices.Contains(requirement.Undeclared, maxAge) {
+			return fmt.Sprintf(" Transport %s needs no maxAge if observe.secretRef names its DSN.", t.Name)
+		}
+	}
+	return ""
+}
+
+// replayWindowHint explains why replayWindow is required, if it is among the undeclared fields.
+func replayWindowHint(requirement redelivery.Requirement) string {
+	for _, field := range requirement.Undeclared {
+		if strings.HasSuffix(field, redelivery.ReplayWindowField) {
+			return " The broker keeps messages that may have been handled; use 0s if they are never replayed."
+		}
+	}
+	return ""
+}
+
+// raiseAdvice names the periods to raise. The application's configuration must change before
+// applicationPeriod, because that field only describes it.
+func raiseAdvice(retention v1alpha1.RetentionSpec, requirement redelivery.Requirement) string {
+	margin := int64(retention.MarginPercent)
+	required, _ := requirement.Recommended(margin, 0)
+	if redelivery.Protects(retention.ApplicationPeriod.Duration(), requirement, margin) {
+		return fmt.Sprintf("Set spec.retention.period to %s or more.", display.Duration(required))
+	}
+	fields := "spec.retention.applicationPeriod"
+	if retention.Period != nil && !redelivery.Protects(retention.Period.Duration.Duration, requirement, margin) {
+		fields += " and spec.retention.period"
+	}
+	return fmt.Sprintf("Raise Symfony's inbox.retention to %d seconds, then set %s to %s.",
+		int64(required/time.Second), fields, display.Duration(required))
+}
+
+// shortWindowNote describes the first declared window that is shorter than the transport's
+// default settings require, or returns "".
+func shortWindowNote(requirement redelivery.Requirement) string {
+	for _, window := range requirement.Windows {
+		if window.ShorterThan != nil {
+			return fmt.Sprintf(" Check the declared window of %s: its broker and retries alone can take %s.",
+				window.Transport, display.WithDays(redelivery.RoundUp(*window.ShorterThan)))
+		}
+	}
+	return ""
+}

@@ -1,0 +1,174 @@
+package policy
+
+import (
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"reflect"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/inbox/lease"
+	"github.com/messaginginbox/operator/internal/inbox/lossdetect"
+	"github.com/messaginginbox/operator/internal/inbox/writerclock"
+	"github.com/messaginginbox/operator/internal/redelivery"
+)
+
+const (
+	// stateVersion must increase whenever an older operator would misread State, or ignore a field
+	// that prevents deletion.
+	stateVersion = 2
+	// maxStateBytes is the CRD's limit on status.internal.
+	maxStateBytes = 256 << 10
+)
+
+// State is what the operator must remember about a resource across restarts. It is stored as JSON in
+// status.internal, so that it changes atomically with the conditions.
+type State struct {
+	Version int `json:"version"`
+	// Reset is set if an earlier state was lost, and stops deletion.
+	Reset *Reset `json:"reset,omitempty"`
+	// Required is the required retention before rounding, or nil if it is unbounded.
+	Required *time.Duration `json:"required,omitempty"`
+	// Backlog is the retention that a backlog requires, or 0 if that is no more than Required.
+	Backlog time.Duration `json:"backlog,omitempty"`
+	// Kept tracks how long required records survive the application's garbage collection.
+	Kept Kept `json:"kept,omitzero"`
+	// Previous is the retention that was required before a spec change, if it still applies.
+	Previous *PreviousRetention `json:"previous,omitempty"`
+	// PrunedBefore is the latest cutoff before which any client is known or assumed to have deleted records.
+	PrunedBefore *metav1.Time `json:"prunedBefore,omitempty"`
+	// NoRecordsBefore maps a transport to the Unix time until which it had no record. An entry is
+	// dropped when PrunedBefore passes it.
+	NoRecordsBefore map[string]int64 `json:"noRecordsBefore,omitempty"`
+	// AcknowledgedGrowth is the id of the last WindowGrew warning that was acknowledged.
+	AcknowledgedGrowth string `json:"acknowledgedGrowth,omitempty"`
+	// NewestRecord is the time of the newest record at the last sample.
+	NewestRecord *metav1.Time `json:"newestRecord,omitempty"`
+	// History summarizes earlier table samples, against which lost records are detected. This stored
+	// copy may be up to an hour older than the one in the manager's memory.
+	History *lossdetect.History `json:"history,omitempty"`
+	// WriterClock is the progress of the clock verification, or nil before the first sample.
+	WriterClock *writerclock.State `json:"writerClock,omitempty"`
+	// ZoneMargin is the margin of WriterClock when status.retention.pruneAfter was set.
+	ZoneMargin time.Duration `json:"zoneMargin,omitempty"`
+	// RequiredByOthers is the longest retention of a peer or lease that an unset period follows.
+	RequiredByOthers time.Duration `json:"requiredByOthers,omitempty"`
+	// Brokers holds the last observed settings of each transport.
+	Brokers map[string]*ObservedSettings `json:"brokers,omitempty"`
+	// LeaseWritten is true once the resource's lease has been seen in a table.
+	LeaseWritten bool `json:"leaseWritten,omitempty"`
+	// BlockingLease and LeasesUnreadable are the result of the last successful read of the leases.
+	BlockingLease    *lease.Lease `json:"blockingLease,omitempty"`
+	LeasesUnreadable bool         `json:"leasesUnreadable,omitempty"`
+	// PruneJobs and DrillJobs track the resource's Jobs.
+	PruneJobs JobSequence `json:"pruneJobs,omitzero"`
+	DrillJobs JobSequence `json:"drillJobs,omitzero"`
+}
+
+// Reset describes the loss of an earlier state, which may have held deletion back.
+type Reset struct {
+	ID string `json:"id"`
+	// Until is when no message from before the reset can be redelivered any more. It is zero until a
+	// bounded window is known.
+	Until time.Time `json:"until,omitzero"`
+}
+
+// JobSequence tracks consecutively numbered Jobs, of which only the newest can be active.
+type JobSequence struct {
+	// Created is the number of the newest Job.
+	Created int64 `json:"created"`
+	// Recorded is the number of the newest Job whose outcome is in the status.
+	Recorded int64 `json:"recorded"`
+	// LastStart is the Unix time at which the last run started; the next run is due at the first
+	// scheduled time after it. It is 0 before the first run, and when a stopped run must be repeated.
+	LastStart int64 `json:"lastStart,omitempty"`
+	// RetentionSeconds is the retention of the newest Job, or 0 if it deletes no records.
+	RetentionSeconds int64 `json:"retentionSeconds,omitempty"`
+}
+
+// Active reports whether the outcome of the newest Job is not recorded yet.
+func (s JobSequence) Active() bool { return s.Created > s.Recorded }
+
+// Resource is a MessagingInbox with its decoded state.
+type Resource struct {
+	*v1alpha1.MessagingInbox
+	State State
+}
+
+// Load decodes the state of inbox. It sets State.Reset if the status is undecodable, or if the
+// state is invalid, has an unknown version or was removed.
+func Load(inbox *v1alpha1.MessagingInbox) *Resource {
+	r, status := &Resource{MessagingInbox: inbox}, &inbox.Status
+	isNew := status.Internal == "" && status.ObservedGeneration <= 0
+	valid := isNew || json.Unmarshal([]byte(status.Internal), &r.State) == nil && r.State.Version == stateVersion
+	if !valid {
+		r.State = State{}
+	}
+	if !valid || status.Undecodable {
+		// The resource version keeps an old acknowledgement from covering a new reset.
+		r.State.Reset = &Reset{ID: fmt.Sprintf("reset-%.6x", sha256.Sum256([]byte(string(inbox.UID)+inbox.ResourceVersion)))}
+		if status.Retention != nil {
+			status.Retention.Lease = "" // so that InheritLease recovers a previous retention
+		}
+	}
+	return r
+}
+
+// Save encodes the state into the status. A state that cannot be stored is replaced by one that Load
+// rejects, so that pruning stops and the rest of the status can still be written.
+func (r *Resource) Save() {
+	if r.Status.ObservedGeneration <= 0 && reflect.ValueOf(r.State).IsZero() {
+		return // A new resource that has not been evaluated needs no status write.
+	}
+	r.State.Version = stateVersion
+	encoded, err := json.Marshal(r.State)
+	if err != nil || len(encoded) > maxStateBytes {
+		encoded = []byte("{}")
+	}
+	r.Status.Internal, r.Status.Undecodable = string(encoded), false
+}
+
+// SetTransports records the windows and the probe results of the transports. SetRequirement must be
+// called first.
+func (r *Resource) SetTransports(requirement redelivery.Requirement, observations Observations) {
+	r.Status.Transports, r.State.Brokers = transportStatuses(requirement), observations.Settings
+	addObservations(r.Status.Transports, observations)
+	r.State.Backlog = r.backlogRetention(observations)
+}
+
+// ExpireHolds drops an expired previous retention or reset. It is also applied to peers, whose own
+// manager may not be running.
+func (r *Resource) ExpireHolds(now time.Time) {
+	if p := r.State.Previous; p != nil && !now.Before(p.Until) {
+		r.State.Previous = nil
+	}
+	if reset := r.State.Reset; reset != nil && !reset.Until.IsZero() && !now.Before(reset.Until) {
+		r.State.Reset = nil
+	}
+}
+
+func (r *Resource) statusUnreadable() *v1alpha1.Warning {
+	reset := r.State.Reset
+	if reset == nil {
+		return nil
+	}
+	end := "the window is bounded"
+	if !reset.Until.IsZero() {
+		end = instantText(reset.Until)
+	}
+	return &v1alpha1.Warning{
+		Reason: v1alpha1.ReasonStatusUnreadable, HoldsDeletion: true, Until: timeOrNil(reset.Until), ID: reset.ID,
+		Message: "The stored status was unreadable, so holds on deletion may be lost. Nothing is pruned until " + end +
+			". Find out what changed status.internal.",
+	}
+}
+
+// wholeSeconds truncates a time to the API's precision, so that it survives a round trip unchanged.
+func wholeSeconds(instant time.Time) *metav1.Time {
+	return &metav1.Time{Time: instant.Truncate(time.Second)}
+}
+
+func instantText(instant time.Time) string { return instant.UTC().Format(time.RFC3339) }

@@ -1,0 +1,151 @@
+package policy
+
+import (
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/errclass"
+)
+
+var (
+	// summaryTypes summarize the other conditions.
+	summaryTypes = []string{v1alpha1.ConditionReady, v1alpha1.ConditionStalled, v1alpha1.ConditionReconciling}
+	// requiredTypes make Ready False while they are False. Ready reports the first failure.
+	requiredTypes = []string{
+		v1alpha1.ConditionRetentionSafe,
+		v1alpha1.ConditionDatabaseReachable,
+		v1alpha1.ConditionSchemaReady,
+		v1alpha1.ConditionTransactionShared,
+		v1alpha1.ConditionBusinessKeysEnforced,
+	}
+	// advisoryTypes leave Ready True unless they have one of the blockingReasons. The inbox still
+	// deduplicates when they fail, so they must not hold up the application's rollout.
+	advisoryTypes = []string{
+		v1alpha1.ConditionRecordsProtected,
+		v1alpha1.ConditionPruningHealthy,
+		v1alpha1.ConditionRecordsRenewed,
+		v1alpha1.ConditionCoverageComplete,
+		v1alpha1.ConditionTransportsObserved,
+	}
+
+	// pruningGates must all be True before a record is deleted.
+	pruningGates = []string{
+		v1alpha1.ConditionDatabaseReachable, v1alpha1.ConditionSchemaReady, v1alpha1.ConditionRetentionSafe,
+	}
+	// drillGates must all be True before a drill writes to the table.
+	drillGates = []string{v1alpha1.ConditionDatabaseReachable, v1alpha1.ConditionSchemaReady}
+)
+
+var (
+	// blockingReasons make Ready False, whichever condition has them.
+	blockingReasons = []string{v1alpha1.ReasonInvalidSpec, v1alpha1.ReasonNothingProtected}
+	// benignReasons mark Unknown conditions that need no attention: the state is temporary, intended,
+	// or caused by another condition.
+	benignReasons = []string{
+		v1alpha1.ReasonPending, v1alpha1.ReasonNotInspected, v1alpha1.ReasonSuspended, v1alpha1.ReasonBlocked,
+	}
+	// stalledReasons persist until the user changes the spec or the database.
+	stalledReasons = []string{
+		v1alpha1.ReasonInvalidSpec, v1alpha1.ReasonNothingProtected,
+		v1alpha1.ReasonSchemaMismatch, v1alpha1.ReasonRowLevelSecurity, v1alpha1.ReasonCollationChanged,
+		v1alpha1.ReasonTooShort, v1alpha1.ReasonUnbounded, v1alpha1.ReasonRecordsLost,
+		v1alpha1.ReasonDatabaseMismatch, v1alpha1.ReasonBusinessKeyMissing,
+	}
+)
+
+// Checks returns the condition types that do not summarize others, in display order.
+func Checks() []string { return slices.Concat(requiredTypes, advisoryTypes) }
+
+// EventTypes returns the condition types whose transitions emit events.
+func EventTypes() []string { return append([]string{v1alpha1.ConditionReady}, Checks()...) }
+
+// Sort puts the conditions in display order.
+func Sort(conditions []metav1.Condition) {
+	order := slices.Concat(summaryTypes, Checks())
+	slices.SortStableFunc(conditions, func(a, b metav1.Condition) int {
+		return slices.Index(order, a.Type) - slices.Index(order, b.Type)
+	})
+}
+
+// Summarize returns Ready and, following kstatus, Reconciling or Stalled. Reconciling means that a
+// transient failure is being retried or a migration is running. Stalled means that the user must
+// change the spec or the database, and takes precedence.
+func Summarize(conditions []metav1.Condition, failures ...*errclass.Failure) []metav1.Condition {
+	cause, status := notReadyCause(conditions)
+	if status == metav1.ConditionTrue {
+		return []metav1.Condition{isTrue(v1alpha1.ConditionReady, v1alpha1.ReasonSucceeded, "%s", readyMessage(conditions))}
+	}
+	summary := []metav1.Condition{condition(v1alpha1.ConditionReady, status, cause.Reason, "%s", cause.Message)}
+	switch {
+	case slices.Contains(stalledReasons, cause.Reason) || hasClass(failures, errclass.Terminal):
+		return append(summary, isTrue(v1alpha1.ConditionStalled, cause.Reason, "%s", cause.Message))
+	case cause.Reason == v1alpha1.ReasonProgressing || hasClass(failures, errclass.Transient):
+		return append(summary, isTrue(v1alpha1.ConditionReconciling, v1alpha1.ReasonProgressing, "%s", cause.Message))
+	default:
+		return summary
+	}
+}
+
+// notReadyCause returns the condition that prevents Ready, if any, and the status of Ready.
+func notReadyCause(conditions []metav1.Condition) (metav1.Condition, metav1.ConditionStatus) {
+	concerns := Concerns(conditions)
+	for _, c := range concerns {
+		failed := c.Status == metav1.ConditionFalse && slices.Contains(requiredTypes, c.Type)
+		if failed || slices.Contains(blockingReasons, c.Reason) {
+			return c, metav1.ConditionFalse
+		}
+	}
+	for _, c := range concerns {
+		if slices.Contains(pruningGates, c.Type) {
+			return c, metav1.ConditionUnknown
+		}
+	}
+	return metav1.Condition{}, metav1.ConditionTrue
+}
+
+func hasClass(failures []*errclass.Failure, class errclass.Class) bool {
+	return slices.ContainsFunc(failures, func(f *errclass.Failure) bool { return f != nil && f.Class == class })
+}
+
+func readyMessage(conditions []metav1.Condition) string {
+	text := "The table is ready and the retention covers the redelivery window"
+	if schema := meta.FindStatusCondition(conditions, v1alpha1.ConditionSchemaReady); schema != nil {
+		switch schema.Reason { // Only inbox check is Ready with these reasons.
+		case v1alpha1.ReasonNotInspected:
+			text = "The retention covers the redelivery window, but the database was not inspected"
+		case v1alpha1.ReasonPending:
+			text = "The retention covers the redelivery window, and the operator will migrate the table"
+		}
+	}
+	var warnings []string
+	for _, c := range Concerns(conditions) {
+		if c.Status == metav1.ConditionFalse {
+			warnings = append(warnings, c.Type)
+		}
+	}
+	if len(warnings) > 0 {
+		text += "; see the warning in " + strings.Join(warnings, " and ")
+	}
+	return text + "."
+}
+
+// Concerns returns the conditions that need attention, False before Unknown, each in display order.
+// It includes warnings that leave Ready True and omits conditions that only repeat their cause.
+func Concerns(conditions []metav1.Condition) []metav1.Condition {
+	var failed, unknown []metav1.Condition
+	for _, conditionType := range Checks() {
+		c := meta.FindStatusCondition(conditions, conditionType)
+		switch {
+		case c == nil:
+		case c.Status == metav1.ConditionFalse && c.Reason != v1alpha1.ReasonBlocked:
+			failed = append(failed, *c)
+		case c.Status == metav1.ConditionUnknown && !slices.Contains(benignReasons, c.Reason):
+			unknown = append(unknown, *c)
+		}
+	}
+	return append(failed, unknown...)
+}

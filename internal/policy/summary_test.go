@@ -1,0 +1,166 @@
+package policy
+
+import (
+	"strings"
+	"testing"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/errclass"
+	"github.com/messaginginbox/operator/test/support/must"
+)
+
+// allGood returns the conditions of a healthy resource after a pruning run.
+func allGood() []metav1.Condition {
+	return []metav1.Condition{
+		isTrue(v1alpha1.ConditionRetentionSafe, v1alpha1.ReasonSucceeded, "covers."),
+		isTrue(v1alpha1.ConditionDatabaseReachable, v1alpha1.ReasonSucceeded, "connected."),
+		isTrue(v1alpha1.ConditionSchemaReady, v1alpha1.ReasonSucceeded, "met."),
+		isTrue(v1alpha1.ConditionPruningHealthy, v1alpha1.ReasonSucceeded, "pruned."),
+		isTrue(v1alpha1.ConditionCoverageComplete, v1alpha1.ReasonSucceeded, "covered."),
+	}
+}
+
+func TestSummarize_FollowsKstatus(t *testing.T) {
+	classes := map[string]errclass.Class{
+		"DatabaseReachable False Unreachable":         errclass.Transient,
+		"DatabaseReachable False SecretNotFound":      errclass.WaitingOnUser,
+		"DatabaseReachable False UnsupportedDatabase": errclass.Terminal,
+	}
+	const ready = "True Succeeded"
+	for changes, want := range map[string]string{
+		"SchemaReady True Succeeded":                  ready,
+		"DatabaseReachable False Unreachable":         "False Unreachable Reconciling",
+		"DatabaseReachable False SecretNotFound":      "False SecretNotFound",
+		"DatabaseReachable False UnsupportedDatabase": "False UnsupportedDatabase Stalled",
+		"RetentionSafe False TooShort":                "False TooShort Stalled",
+		"SchemaReady False SchemaMismatch":            "False SchemaMismatch Stalled",
+		"SchemaReady False ApprovalRequired":          "False ApprovalRequired",
+		"SchemaReady False Progressing":               "False Progressing Reconciling",
+		"SchemaReady False RunNotStarted":             "False RunNotStarted",
+		"SchemaReady Unknown UnexpectedError":         "Unknown UnexpectedError",
+
+		"PruningHealthy False RunFailed":         ready,
+		"PruningHealthy False RunNotStarted":     ready,
+		"PruningHealthy False DatabaseMismatch":  ready,
+		"PruningHealthy False TooShortForOthers": ready,
+		"PruningHealthy Unknown Suspended":       ready,
+		"PruningHealthy Unknown Pending":         ready,
+		"PruningHealthy False InvalidSpec":       "False InvalidSpec Stalled",
+		"RecordsRenewed Unknown Suspended":       ready,
+		"RecordsRenewed False RenewalIncomplete": ready,
+
+		"CoverageComplete False UnprotectedTransports":  ready,
+		"CoverageComplete False NothingProtected":       "False NothingProtected Stalled",
+		"TransactionShared False DatabaseMismatch":      "False DatabaseMismatch Stalled",
+		"TransactionShared False SecretNotFound":        "False SecretNotFound",
+		"TransactionShared Unknown Unreachable":         ready,
+		"BusinessKeysEnforced False BusinessKeyMissing": "False BusinessKeyMissing Stalled",
+
+		"PruningHealthy False RunFailed, RecordsRenewed False RenewalOverdue":   ready,
+		"DatabaseReachable False Unreachable, RetentionSafe False Unbounded":    "False Unbounded Stalled",
+		"SchemaReady Unknown UnexpectedError, TransactionShared False ReadOnly": "False ReadOnly",
+	} {
+		t.Run(changes, func(t *testing.T) {
+			conditions := allGood()
+			var failure *errclass.Failure
+			for change := range strings.SplitSeq(changes, ", ") {
+				fields := strings.Fields(change)
+				meta.SetStatusCondition(&conditions, condition(fields[0], metav1.ConditionStatus(fields[1]), fields[2], ""))
+				if class, found := classes[change]; found {
+					failure = &errclass.Failure{Class: class}
+				}
+			}
+			summary := Summarize(conditions, failure)
+			got := string(summary[0].Status) + " " + summary[0].Reason
+			for _, extra := range summary[1:] {
+				got += " " + extra.Type
+			}
+			must.Equal(t, got, want)
+		})
+	}
+}
+
+// GitOps tools show only the summary, so it must include the next step.
+func TestReady_RepeatsMessageOfCause(t *testing.T) {
+	conditions := allGood()
+	meta.SetStatusCondition(&conditions,
+		isFalse(v1alpha1.ConditionRetentionSafe, v1alpha1.ReasonTooShort, "The period is 1.5 days. Set it to 48h."))
+	for _, summary := range Summarize(conditions) {
+		must.Equal(t, summary.Message, "The period is 1.5 days. Set it to 48h.", summary.Type)
+	}
+}
+
+func TestReady_WarnsOfUnprotectedTransports(t *testing.T) {
+	conditions := allGood()
+	meta.SetStatusCondition(&conditions,
+		isFalse(v1alpha1.ConditionCoverageComplete, v1alpha1.ReasonUnprotectedTransports, "Not protected by the inbox: reports."))
+	if ready := Summarize(conditions)[0]; !strings.Contains(ready.Message, "warning in CoverageComplete.") {
+		t.Errorf("Ready says %q", ready.Message)
+	}
+}
+
+func TestGates_EachBlocksPruning(t *testing.T) {
+	const generation = 7
+	open := allGood()
+	for i := range open {
+		open[i].ObservedGeneration = generation
+	}
+	if blocker := Blocker(open, generation); blocker != nil {
+		t.Errorf("blocked by %s although all gates are open", blocker.Type)
+	}
+	for _, gate := range []string{
+		v1alpha1.ConditionDatabaseReachable, v1alpha1.ConditionSchemaReady, v1alpha1.ConditionRetentionSafe,
+	} {
+		for name, shut := range map[string]func(*metav1.Condition){
+			"False":                    func(c *metav1.Condition) { c.Status = metav1.ConditionFalse },
+			"Unknown":                  func(c *metav1.Condition) { c.Status = metav1.ConditionUnknown },
+			"of an earlier generation": func(c *metav1.Condition) { c.ObservedGeneration = generation - 1 },
+		} {
+			conditions := append([]metav1.Condition{}, open...)
+			shut(meta.FindStatusCondition(conditions, gate))
+			if blocker := Blocker(conditions, generation); blocker == nil || blocker.Type != gate {
+				t.Errorf("%s %s: blocked by %v", gate, name, blocker)
+			}
+		}
+		conditions := append([]metav1.Condition{}, open...)
+		meta.RemoveStatusCondition(&conditions, gate)
+		if blocker := Blocker(conditions, generation); blocker == nil || blocker.Type != gate {
+			t.Errorf("%s missing: blocked by %v", gate, blocker)
+		}
+	}
+}
+
+func TestConcerns_ListsActionableConditions(t *testing.T) {
+	conditions := append(allGood(),
+		isUnknown(v1alpha1.ConditionTransportsObserved, v1alpha1.ReasonPending, "later."),
+		isUnknown(v1alpha1.ConditionTransactionShared, v1alpha1.ReasonUnreachable, "no answer."))
+	for _, changed := range []metav1.Condition{
+		isFalse(v1alpha1.ConditionReady, v1alpha1.ReasonTooShort, "too short."),
+		isFalse(v1alpha1.ConditionRetentionSafe, v1alpha1.ReasonTooShort, "too short."),
+		isFalse(v1alpha1.ConditionPruningHealthy, v1alpha1.ReasonBlocked, "not safe."),
+		isFalse(v1alpha1.ConditionCoverageComplete, v1alpha1.ReasonUnprotectedTransports, "a gap."),
+	} {
+		meta.SetStatusCondition(&conditions, changed)
+	}
+	var concerns []string
+	for _, concern := range Concerns(conditions) {
+		concerns = append(concerns, concern.Type)
+	}
+	want := "RetentionSafe CoverageComplete TransactionShared"
+	must.Equal(t, strings.Join(concerns, " "), want, "the concerns")
+	if concerns := Concerns(allGood()); len(concerns) != 0 {
+		t.Errorf("nothing is wrong, yet the concerns are %v", concerns)
+	}
+}
+
+// inbox check reports Ready for a missing table, because the operator will create it.
+func TestReady_MentionsPendingPlan(t *testing.T) {
+	conditions := allGood()
+	meta.SetStatusCondition(&conditions,
+		isUnknown(v1alpha1.ConditionSchemaReady, v1alpha1.ReasonPending, "The table does not exist."))
+	mustBe(t, Summarize(conditions)[0], metav1.ConditionTrue, v1alpha1.ReasonSucceeded,
+		"will migrate the table")
+}

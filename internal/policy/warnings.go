@@ -1,0 +1,117 @@
+package policy
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/inbox/lease"
+	"github.com/messaginginbox/operator/internal/inbox/lossdetect"
+)
+
+// WarningFacts is the evidence for warnings, in addition to the resource's status and state.
+type WarningFacts struct {
+	// History summarizes the table samples. It is nil before the first sample.
+	History *lossdetect.History
+	// Observations are the results of the transport probes.
+	Observations Observations
+	// Scan is the scan of the last run, or nil.
+	Scan *v1alpha1.ScanResult
+	// Leases are the leases in the table, or nil if they were not read.
+	Leases *lease.Set
+	// ReleaseFailure explains why an acknowledged lease could not be released.
+	ReleaseFailure string
+	// Now is the time of the evaluation.
+	Now time.Time
+}
+
+// Warnings returns the events and the evidence that put records at risk, critical ones first. There
+// is at most one warning per reason.
+func (r *Resource) Warnings(f WarningFacts) []v1alpha1.Warning {
+	var critical, others []v1alpha1.Warning
+	for _, w := range []*v1alpha1.Warning{
+		r.recordsLost(f),
+		r.foreignPurge(f.History),
+		r.renewalOverdue(f),
+		r.windowGrew(f.Now),
+		r.clockMismatch(),
+		r.maxAgeExceeded(f.Observations),
+		r.backlog(f.Observations),
+		r.statusUnreadable(),
+		r.previousRetention(),
+		unreadableMessages(f.Scan),
+		r.abandonedLease(f),
+	} {
+		if w == nil {
+			continue
+		}
+		if w.Message = displayText(w.Message); w.Critical {
+			critical = append(critical, *w)
+		} else {
+			others = append(others, *w)
+		}
+	}
+	return append(critical, others...)
+}
+
+// RecordsProtected summarizes the warnings. It never affects Ready.
+func RecordsProtected(warnings []v1alpha1.Warning) metav1.Condition {
+	const conditionType = v1alpha1.ConditionRecordsProtected
+	if len(warnings) == 0 {
+		return isTrue(conditionType, v1alpha1.ReasonSucceeded, "No record is known to be at risk.")
+	}
+	var reasons []string
+	for _, w := range warnings[1:] {
+		reasons = append(reasons, w.Reason)
+	}
+	message := warnings[0].Message
+	if len(reasons) > 0 {
+		message += fmt.Sprintf(" status.warnings also has %s.", joinNames(reasons))
+	}
+	return isFalse(conditionType, warnings[0].Reason, "%s", message)
+}
+
+// DeletionHold returns RecordsProtected for the first warning that forbids deletion, or nil.
+func DeletionHold(warnings []v1alpha1.Warning) *metav1.Condition {
+	i := slices.IndexFunc(warnings, func(w v1alpha1.Warning) bool { return w.HoldsDeletion })
+	if i < 0 {
+		return nil
+	}
+	return new(RecordsProtected(warnings[i : i+1]))
+}
+
+// Acknowledge ends the warning that the annotation names, and returns the history to use from now
+// on. Only a warning in the status can be acknowledged, because the user has seen no other. The
+// state may already hold a later event, so its id must match too.
+func (r *Resource) Acknowledge(history *lossdetect.History) *lossdetect.History {
+	id, state := r.Annotations[v1alpha1.AcknowledgeAnnotation], &r.State
+	i := slices.IndexFunc(r.Status.Warnings, func(w v1alpha1.Warning) bool { return w.ID == id })
+	if id == "" || i < 0 {
+		return history
+	}
+	switch renewal := cmp.Or(r.Status.Renewal, &v1alpha1.RenewalStatus{}); {
+	case history != nil && history.Lost != nil && id == history.Lost.ID:
+		return r.EndLoss(history)
+	case renewal.LastLateScan != nil && id == eventID("late", renewal.LastLateScan.Time):
+		renewal.LastLateScan = nil
+	case state.Reset != nil && id == state.Reset.ID:
+		state.Reset = nil
+	case state.Previous != nil && id == eventID("previous", state.Previous.Until):
+		state.Previous = nil
+	case r.Status.Warnings[i].Reason == v1alpha1.ReasonWindowGrew:
+		state.AcknowledgedGrowth = id
+	}
+	return history
+}
+
+// eventID returns the id of a warning about an event of the given kind.
+func eventID(kind string, at time.Time) string { return kind + at.UTC().Format("-20060102-150405") }
+
+// acknowledgeCommand returns the command that ends a warning early.
+func (r *Resource) acknowledgeCommand(id string) string {
+	return fmt.Sprintf("kubectl inbox acknowledge -n %s %s %s", r.Namespace, r.Name, id)
+}

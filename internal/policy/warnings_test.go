@@ -1,0 +1,155 @@
+package policy
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/broker/queuestate"
+	"github.com/messaginginbox/operator/internal/inbox/lossdetect"
+	"github.com/messaginginbox/operator/test/support/must"
+)
+
+// warningsOf evaluates the warnings as a reconcile does, and summarizes them as in
+// "Backlog critical holds, WindowGrew critical".
+func warningsOf(r *Resource, facts WarningFacts) string {
+	facts.History = r.EndPastEvents(facts)
+	r.Status.Warnings = r.Warnings(facts)
+	var all []string
+	for _, w := range r.Status.Warnings {
+		text := w.Reason
+		if w.Critical {
+			text += " critical"
+		}
+		if w.HoldsDeletion {
+			text += " holds"
+		}
+		all = append(all, text)
+	}
+	return strings.Join(all, ", ")
+}
+
+func acknowledge(r *Resource, id string, history *lossdetect.History) *lossdetect.History {
+	r.Annotations = map[string]string{v1alpha1.AcknowledgeAnnotation: id}
+	return r.Acknowledge(history)
+}
+
+// observed returns a resource that was reconciled with the spec and the observations.
+func observed(spec *v1alpha1.MessagingInboxSpec, observations Observations) *Resource {
+	r := Load(&v1alpha1.MessagingInbox{Spec: *spec})
+	requirement, _ := ObservedRequirement(spec, observations)
+	r.SetRequirement(requirement, observations.Now)
+	r.SetTransports(requirement, observations)
+	return r
+}
+
+// scanned records a complete scan of the queues, each with one new message, and returns its result.
+func scanned(r *Resource, at time.Time, queues ...string) *v1alpha1.ScanResult {
+	if r.Status.Renewal == nil {
+		r.Status.Renewal = &v1alpha1.RenewalStatus{}
+	}
+	r.Status.Renewal.LastScan = wholeSeconds(at)
+	scan := &v1alpha1.ScanResult{}
+	for _, queue := range queues {
+		scan.Queues = append(scan.Queues, v1alpha1.ScannedQueue{Queue: queue, Messages: 1, OldestMessage: wholeSeconds(at)})
+	}
+	return scan
+}
+
+const doctrineOnly = "transports: [{name: a, type: doctrine, failureTransport: failed, observe: {queue: default}}, " +
+	"{name: failed, type: doctrine, inbox: false}]"
+
+func TestRecordsProtected_ShowsCriticalWarningFirstAndLeavesReadyAlone(t *testing.T) {
+	r := evaluated(t, 100, 336)
+	r.State.Reset = &Reset{ID: "reset-1"}
+	r.Status.Renewal = &v1alpha1.RenewalStatus{Deadline: hoursAgo(1)}
+	purge := &lossdetect.History{EarlyPurge: &lossdetect.EarlyPurge{Age: 168 * time.Hour}}
+	must.Equal(t, warningsOf(r, WarningFacts{History: purge, Now: start}),
+		"RenewalOverdue critical, ForeignPurge, StatusUnreadable holds")
+
+	protected := RecordsProtected(r.Status.Warnings)
+	mustBe(t, protected, metav1.ConditionFalse, v1alpha1.ReasonRenewalOverdue, "also has ForeignPurge, StatusUnreadable")
+	must.Equal(t, DeletionHold(r.Status.Warnings).Reason, v1alpha1.ReasonStatusUnreadable)
+	must.Equal(t, DeletionHold(r.Status.Warnings[:2]), nil)
+	for _, w := range r.Status.Warnings {
+		summary := Summarize(append(allGood(), RecordsProtected([]v1alpha1.Warning{w})))
+		must.Equal(t, summary[0].Status, metav1.ConditionTrue, w.Reason)
+	}
+}
+
+func TestRenewalOverdue_LastsWhileFailedMessagesWait(t *testing.T) {
+	r := observed(declared(t, doctrineOnly), Observations{})
+	r.Status.Renewal = &v1alpha1.RenewalStatus{LastLateScan: wholeSeconds(start)}
+	month := start.Add(720 * time.Hour)
+	must.Equal(t, warningsOf(r, WarningFacts{Scan: scanned(r, month, "failed"), Now: month}), "RenewalOverdue")
+	must.Equal(t, warningsOf(r, WarningFacts{Scan: &v1alpha1.ScanResult{Problem: "denied"}, Now: month}), "RenewalOverdue")
+	r.State.PruneJobs.Created++
+	must.Equal(t, warningsOf(r, WarningFacts{Scan: scanned(r, month), Now: month}), "RenewalOverdue", "the report is of the run before")
+	r.State.PruneJobs.Recorded++
+	old := scanned(r, month, "default", "failed")
+	old.Queues[1].WithoutID = 1 // so it never had a record
+	must.Equal(t, warningsOf(r, WarningFacts{Scan: old, Now: month}), "")
+	must.Equal(t, warningsOf(r, WarningFacts{Scan: scanned(r, month, "failed"), Now: month}), "", "a later failure")
+
+	r.Status.Renewal.LastLateScan = wholeSeconds(month)
+	facts := WarningFacts{Scan: scanned(r, month, "failed"), Now: month}
+	warningsOf(r, facts)
+	acknowledge(r, "late-20260603-120000", nil)
+	must.Equal(t, warningsOf(r, facts), "", "acknowledged")
+}
+
+func TestFailedMessagesMayWait_IgnoresOnlyDeclaredWorkQueues(t *testing.T) {
+	for spec, ignored := range map[string][]string{
+		doctrineOnly: {"default"},
+		strings.Replace(doctrineOnly, "inbox: false", "inbox: false, observe: {table: own}", 1):    nil,
+		strings.Replace(doctrineOnly, "inbox: false", "inbox: false, observe: {queue: failed}", 1): {"default"},
+		strings.Replace(doctrineOnly, ", observe: {queue: default}", "", 1):                        nil,
+	} {
+		r := observed(declared(t, spec), Observations{})
+		for _, queue := range []string{"a", "default", "failed"} {
+			must.Equal(t, failedMessagesMayWait(&r.Spec, scanned(r, start, queue)), !slices.Contains(ignored, queue), spec, queue)
+		}
+	}
+}
+
+func TestUnreadableMessages_NamesRow(t *testing.T) {
+	r := observed(declared(t, doctrineOnly), Observations{})
+	scan := &v1alpha1.ScanResult{Problem: "unreadable", Unreadable: 2, FirstUnreadable: "row 7\x1b"}
+	must.Equal(t, warningsOf(r, WarningFacts{Scan: scan}), "UnreadableMessages")
+	must.Equal(t, strings.TrimSpace(r.Status.Warnings[0].Subject), "row 7")
+	must.Contain(t, r.Status.Warnings[0].Message, "2 messages", "row 7", "Symfony will delete", "observe.queue")
+	must.Equal(t, strings.Contains(r.Status.Warnings[0].Message, "remove"), false, "advises removal")
+}
+
+func TestBacklog_HoldsDeletionOnlyIfItCouldTakeTheRecord(t *testing.T) {
+	const redis = "transports: [{name: a, type: redis}]"
+	const fixed = "retention: {period: 168h, applicationPeriod: Never}\n  "
+	for name, test := range map[string]struct {
+		spec       string
+		wait       time.Duration
+		want, says string
+		raises     bool
+	}{
+		"within maxDowntime":         {redis, 24, "", "", false},
+		"within the retention":       {redis, 48, "Backlog", "still covers", true},
+		"beyond the period":          {fixed + redis, 200, "Backlog holds", "Nothing is pruned", true},
+		"beyond the default period":  {"retention: {applicationPeriod: Never}\n  " + redis, 200, "Backlog", "still covers", true},
+		"beyond Symfony's retention": {redis, 200, "Backlog critical holds", "Symfony may delete", true},
+		"record is renewed":          {doctrineOnly, 200, "Backlog", "row 17 of transport a, has waited since 2026-06-23T04:00:00Z", false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			spec, oldest := declared(t, test.spec), noon.Add(-test.wait*time.Hour)
+			observations := Observe([]queuestate.Result{seen("a", queuestate.Observation{Oldest: &oldest, OldestRow: "17"})}, nil, nil, noon)
+			r, calm := observed(spec, observations), observed(spec, Observations{})
+			must.Equal(t, warningsOf(r, WarningFacts{Observations: observations, Now: noon}), test.want)
+			must.Contain(t, RecordsProtected(r.Status.Warnings).Message, test.says)
+			must.Equal(t, r.RetentionSafe(observations, noon), calm.RetentionSafe(Observations{}, noon))
+			must.Equal(t, r.LeaseClaim(observations).Retention > calm.LeaseClaim(Observations{}).Retention, test.raises, "lease")
+			must.Equal(t, r.requiredOfPeers() > calm.requiredOfPeers(), test.raises, "peers")
+		})
+	}
+}

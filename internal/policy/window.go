@@ -1,0 +1,138 @@
+package policy
+
+import (
+	"fmt"
+
+	"k8s.io/apimachinery/pkg/api/resource"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/intstr"
+
+	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/redelivery"
+)
+
+// Requirement computes the redelivery windows that the spec declares.
+func Requirement(spec *v1alpha1.MessagingInboxSpec) redelivery.Requirement {
+	return require(spec, declaredTransports(spec))
+}
+
+func declaredTransports(spec *v1alpha1.MessagingInboxSpec) []redelivery.Transport {
+	transports, senders := make([]redelivery.Transport, 0, len(spec.Transports)), map[v1alpha1.TransportName]bool{}
+	for i := range spec.Transports {
+		if transport := &spec.Transports[i]; transport.Inbox {
+			// An outbox needs a failure transport too, for messages that the relay cannot publish.
+			senders[transport.Name], senders[transport.Outbox] = true, true
+		}
+	}
+	for i := range spec.Transports {
+		transport := declaredTransport(&spec.Transports[i], spec.Redelivery)
+		transport.FailureTransportUndeclared = senders[spec.Transports[i].Name] && transport.FailureTransport == "" &&
+			!spec.DiscardsFailedMessages
+		transports = append(transports, transport)
+	}
+	return transports
+}
+
+// auxiliaryTransports returns the transports used as an outbox or a failure transport.
+func auxiliaryTransports(spec *v1alpha1.MessagingInboxSpec) map[v1alpha1.TransportName]bool {
+	auxiliary := map[v1alpha1.TransportName]bool{}
+	for i := range spec.Transports {
+		auxiliary[spec.Transports[i].Outbox] = true
+		auxiliary[spec.Transports[i].FailureTransport] = true
+	}
+	return auxiliary
+}
+
+func declaredTransport(transport *v1alpha1.Transport, common v1alpha1.RedeliverySpec) redelivery.Transport {
+	own := transport.Redelivery
+	if own == nil {
+		own = &v1alpha1.TransportRedelivery{}
+	}
+	declared := redelivery.Transport{
+		Name:                 string(transport.Name),
+		Type:                 redelivery.Type(transport.Type),
+		Path:                 fmt.Sprintf("spec.transports[%s]", transport.Name),
+		Inbox:                transport.Inbox,
+		Outbox:               string(transport.Outbox),
+		FailureTransport:     string(transport.FailureTransport),
+		Window:               setting(own.Window),
+		MaxPending:           count(own.MaxPending),
+		SyncRetry:            own.RetryStrategy != nil,
+		SyncFailureTransport: transport.FailureTransport != "",
+		Retry:                retryStrategy(own.RetryStrategy),
+		MaxAge:               setting(own.MaxAge),
+		Scanned:              canScan(transport),
+		LostAcks:             defaulted(int64(common.LostAcks), redelivery.DefaultLostAcks),
+		MaxDowntime:          defaulted(common.MaxDowntime.Duration.Duration, redelivery.DefaultMaxDowntime),
+		ReplayWindow:         setting(own.ReplayWindow),
+		MaxHandlerTime:       defaulted(common.MaxHandlerTime.Duration.Duration, redelivery.DefaultMaxHandlerTime),
+		MaxWorkerHang:        defaulted(common.MaxWorkerHang.Duration.Duration, redelivery.DefaultMaxWorkerHang),
+	}
+	if own.MaxHandlerTime != nil {
+		declared.MaxHandlerTime = setting(own.MaxHandlerTime)
+	}
+	for _, known := range apiSettings {
+		*known.In(&declared) = setting(known.declared(own))
+	}
+	return declared
+}
+
+func retryStrategy(declared *v1alpha1.RetryStrategy) redelivery.RetryStrategy {
+	if declared == nil {
+		return redelivery.RetryStrategy{}
+	}
+	return redelivery.RetryStrategy{
+		Service:    declared.Service,
+		MaxTotal:   setting(declared.MaxTotal),
+		MaxRetries: count(declared.MaxRetries),
+		Delay:      setting(declared.Delay),
+		MaxDelay:   setting(declared.MaxDelay),
+		Multiplier: ratio(declared.Multiplier),
+		Jitter:     ratio(declared.Jitter),
+	}
+}
+
+func setting(declared *v1alpha1.Duration) redelivery.Setting {
+	if declared == nil {
+		return redelivery.Setting{}
+	}
+	return redelivery.Declared(declared.Duration.Duration)
+}
+
+// defaulted converts a field that the API server fills in. A value equal to the default gets
+// OriginDefault.
+func defaulted[T ~int64](value, byDefault T) redelivery.Sourced[T] {
+	if value == byDefault {
+		return redelivery.Sourced[T]{Value: value, Origin: redelivery.OriginDefault}
+	}
+	return redelivery.Sourced[T]{Value: value, Origin: redelivery.OriginDeclared}
+}
+
+func count(declared *int32) redelivery.Count {
+	if declared == nil {
+		return redelivery.Count{}
+	}
+	return redelivery.DeclaredCount(int64(*declared))
+}
+
+// transportStatuses returns each transport's window in status form.
+func transportStatuses(requirement redelivery.Requirement) []v1alpha1.TransportStatus {
+	statuses := make([]v1alpha1.TransportStatus, 0, len(requirement.Windows))
+	for _, window := range requirement.Windows {
+		status := v1alpha1.TransportStatus{Name: window.Transport, Covered: window.Covered}
+		if window.Bounded {
+			status.Window = &metav1.Duration{Duration: window.Duration}
+		}
+		statuses = append(statuses, status)
+	}
+	return statuses
+}
+
+// ratio converts a decimal number, rounding up to nine places.
+func ratio(declared *intstr.IntOrString) *redelivery.Ratio {
+	if declared == nil {
+		return nil
+	}
+	decimal, _ := resource.ParseQuantity(declared.String()) // The CRD validates the syntax.
+	return new(redelivery.Ratio(decimal.ScaledValue(resource.Nano)))
+}

@@ -1,0 +1,130 @@
+package runconfig
+
+import (
+	"fmt"
+	"maps"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/broker/probe"
+	"github.com/messaginginbox/operator/internal/credentials"
+	"github.com/messaginginbox/operator/internal/errclass"
+	"github.com/messaginginbox/operator/internal/postgres"
+)
+
+// The name of an environment variable is the prefix of a connection followed by a suffix. Each
+// Queue has its own prefix.
+const (
+	// DatabasePrefix names the connection to the inbox's database.
+	DatabasePrefix = "INBOX_DATABASE"
+
+	URLSuffix              = "_URL"
+	CASuffix               = "_CA"          // CA bundle, in PEM
+	CertificateSuffix      = "_CERTIFICATE" // client certificate, in PEM
+	KeySuffix              = "_KEY"         // private key of the client certificate, in PEM
+	SentinelUsernameSuffix = "_SENTINEL_USERNAME"
+	SentinelPasswordSuffix = "_SENTINEL_PASSWORD" // #nosec G101 -- part of a variable name
+)
+
+// HandlerURLPrefix is followed by 0, 1 and so on to name the URLs of the handlers' connections.
+const HandlerURLPrefix = "INBOX_HANDLER_URL_"
+
+// Env provides Connections from environment variables. Its errors name variables, never their values.
+type Env map[string]string
+
+// ProcessEnv returns the environment of this process.
+func ProcessEnv() Env {
+	env := Env{}
+	for _, entry := range os.Environ() {
+		name, value, _ := strings.Cut(entry, "=")
+		env[name] = value
+	}
+	return env
+}
+
+// Database returns the connection settings of the inbox's database.
+func (e Env) Database() (*postgres.Config, error) {
+	return e.resolver().Database(nil)
+}
+
+// Handlers returns the connection settings of the handlers. A gap in the numbering is an error,
+// because a drill would otherwise skip a connection silently.
+func (e Env) Handlers() ([]*postgres.Config, error) {
+	unused := maps.Clone(e)
+	var handlers []*postgres.Config
+	for {
+		variable := HandlerURLPrefix + strconv.Itoa(len(handlers))
+		if _, set := e[variable]; !set {
+			break
+		}
+		handler, err := e.resolver().Database(&v1alpha1.SecretKeyReference{Name: variable})
+		if err != nil {
+			return nil, err
+		}
+		handlers = append(handlers, handler)
+		delete(unused, variable)
+	}
+	for _, variable := range slices.Sorted(maps.Keys(unused)) {
+		if strings.HasPrefix(variable, strings.TrimSuffix(HandlerURLPrefix, "_")) {
+			return nil, invalidURL("the environment variable %s would be ignored; number the handlers from %s0 without a gap",
+				variable, HandlerURLPrefix)
+		}
+	}
+	return handlers, nil
+}
+
+// Target resolves a queue and its credentials. A Doctrine queue takes its connections from pools.
+func (e Env) Target(queue Queue, pools *postgres.Pools) (probe.Target, error) {
+	observe := &queue.Observe
+	if observe.SecretRef != nil {
+		observe.SecretRef = &v1alpha1.SecretKeyReference{Name: queue.EnvPrefix + URLSuffix}
+	}
+	observe.CASecretRef, observe.ClientCertificateSecretRef = e.certificates(queue.EnvPrefix)
+	return e.resolver().Target(queue.Queue, pools, queue.Name)
+}
+
+// resolver treats each variable as a Secret of the same name.
+func (e Env) resolver() credentials.Resolver {
+	spec := v1alpha1.DatabaseSpec{SecretRef: v1alpha1.SecretKeyReference{Name: DatabasePrefix + URLSuffix}}
+	spec.CASecretRef, spec.ClientCertificateSecretRef = e.certificates(DatabasePrefix)
+	return credentials.Resolver{Spec: spec, Read: e.read, Source: "environment variable", Now: time.Now()}
+}
+
+func (e Env) certificates(prefix string) (ca *v1alpha1.SecretKeyReference, client *v1alpha1.ClientCertificateReference) {
+	if e[prefix+CASuffix] != "" {
+		ca = &v1alpha1.SecretKeyReference{Name: prefix + CASuffix}
+	}
+	if e[prefix+CertificateSuffix]+e[prefix+KeySuffix] != "" {
+		// Errors quote this name, and either variable may be the wrong one.
+		client = &v1alpha1.ClientCertificateReference{Name: prefix + CertificateSuffix + " or " + prefix + KeySuffix}
+	}
+	return ca, client
+}
+
+func (e Env) read(variable string) (map[string][]byte, error) {
+	if certificateName, keyName, found := strings.Cut(variable, " or "); found {
+		certificate, key := e[certificateName], e[keyName]
+		if certificate == "" || key == "" {
+			return nil, invalidURL("only one of the environment variables %s and %s is set; set both", certificateName, keyName)
+		}
+		return map[string][]byte{credentials.KeyCertificate: []byte(certificate), credentials.KeyPrivateKey: []byte(key)}, nil
+	}
+	value, prefix := []byte(e[variable]), strings.TrimSuffix(variable, URLSuffix)
+	if len(value) == 0 {
+		return nil, invalidURL("the environment variable %s is empty; set it to the connection URL", variable)
+	}
+	return map[string][]byte{
+		credentials.KeyURL:              value,
+		credentials.KeyCA:               value,
+		credentials.KeySentinelUsername: []byte(e[prefix+SentinelUsernameSuffix]),
+		credentials.KeySentinelPassword: []byte(e[prefix+SentinelPasswordSuffix]),
+	}, nil
+}
+
+func invalidURL(format string, args ...any) error {
+	return &errclass.Failure{Class: errclass.WaitingOnUser, Reason: errclass.ReasonInvalidURL, Message: fmt.Sprintf(format, args...)}
+}

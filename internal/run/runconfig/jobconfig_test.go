@@ -1,0 +1,115 @@
+package runconfig
+
+import (
+	"reflect"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/dbschema"
+	"github.com/messaginginbox/operator/internal/manifest"
+	"github.com/messaginginbox/operator/test/support/must"
+)
+
+func parse(t *testing.T, spec string) *v1alpha1.MessagingInbox {
+	t.Helper()
+	return must.Get(manifest.Parse("test", []byte(`{apiVersion: messaginginbox.dev/v1alpha1, kind: MessagingInbox,
+		metadata: {name: orders}, spec: {database: {secretRef: {name: d}}, `+spec+"}}"))).Or(t)[0]
+}
+
+func TestArgs_RoundTripWithoutDollarSigns(t *testing.T) {
+	inbox := parse(t, `pruning: {maxReplicaLag: 30s}, transports: [
+		{name: '\$(INBOX_DATABASE_URL)', type: amqp, failureTransport: f}, {name: f, type: doctrine, observe: {queue: $$}}]`)
+	for _, config := range []Config{ForPrune(inbox, time.Now()), ForMigrate(&inbox.Spec, dbschema.Plan{}), ForDrill(&inbox.Spec)} {
+		args := config.Args()
+		if strings.Contains(args[1], "$") {
+			t.Errorf("the kubelet would expand %s", args[1])
+		}
+		if got := must.Get(FromArgs(args)).Or(t); !reflect.DeepEqual(got, config) {
+			t.Errorf("%s was decoded as %s", args, got.Args())
+		}
+	}
+}
+
+func TestDecode_RejectsInvalidInput(t *testing.T) {
+	for text, want := range map[string]string{
+		`{"version":2,"new":{}}`:              "has version 2",
+		`{"drill":{}}`:                        "has version 0",
+		`{"version":1,"prune":{"new":1}}`:     `unknown field "new"`,
+		`{"version":1}`:                       "exactly one",
+		`{"version":1,"drill":{},"prune":{}}`: "exactly one",
+		`{"version":1,"drill":{}} {}`:         "invalid Job configuration",
+	} {
+		if _, err := Decode(text); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("Decode(%s) returned %v, want %q", text, err, want)
+		}
+	}
+}
+
+func TestQueues_HaveDistinctVariables(t *testing.T) {
+	inbox := parse(t, `transports: [{name: a-b, type: doctrine}, {name: a_b_2, type: doctrine}, {name: a.b, type: redis}]`)
+	for i, want := range []string{"INBOX_QUEUE_A_B", "INBOX_QUEUE_A_B_2", "INBOX_QUEUE_A_B_3"} {
+		must.Equal(t, Queues(&inbox.Spec)[i].EnvPrefix, want)
+	}
+}
+
+func TestForPrune_OrdersScannedQueues(t *testing.T) {
+	const observed = "inbox: false, observe: {secretRef: {name: s}}"
+	for name, test := range map[string]struct{ transports, want string }{
+		"outbox before failure transport": {`
+			{name: a, type: amqp, failureTransport: f, outbox: o},
+			{name: f, type: redis, ` + observed + `},
+			{name: o, type: doctrine, ` + observed + `}`, "o f"},
+		"failure transport of an outbox": {`
+			{name: a, type: sync, outbox: o},
+			{name: o, type: doctrine, failureTransport: f, inbox: false},
+			{name: f, type: doctrine, ` + observed + `}`, "o f"},
+		"chain of failure transports": {`
+			{name: p, type: doctrine, ` + observed + `},
+			{name: a, type: amqp, failureTransport: f},
+			{name: f, type: doctrine, failureTransport: p, ` + observed + `}`, "f p"},
+		"chain behind an outbox": {`
+			{name: p, type: redis, ` + observed + `},
+			{name: q, type: redis, failureTransport: p, ` + observed + `},
+			{name: a, type: amqp, outbox: o},
+			{name: o, type: doctrine, failureTransport: q, ` + observed + `}`, "o q p"},
+		"outbox that is also a failure transport": {`
+			{name: a, type: amqp, outbox: o},
+			{name: b, type: amqp, failureTransport: f},
+			{name: o, type: doctrine, ` + observed + `},
+			{name: f, type: doctrine, failureTransport: o, ` + observed + `}`, "f o"},
+		"batch handlers": {`
+			{name: b, type: amqp, batchHandlers: true, failureTransport: f},
+			{name: f, type: doctrine, ` + observed + `}`, "f"},
+		"sync with and without a failure transport": {`
+			{name: a, type: sync},
+			{name: b, type: sync, failureTransport: g},
+			{name: f, type: redis, ` + observed + `},
+			{name: g, type: redis, ` + observed + `}`, "g"},
+		"shared failure transport": {`
+			{name: a, type: amqp, failureTransport: f},
+			{name: b, type: amqp, failureTransport: f},
+			{name: f, type: doctrine, ` + observed + `}`, "f"},
+		"doctrine without observe": {`
+			{name: a, type: amqp, failureTransport: f},
+			{name: f, type: doctrine, inbox: false}`, "f"},
+		"unscannable broker": {`
+			{name: a, type: amqp, failureTransport: f},
+			{name: f, type: amqp, ` + observed + `}`, ""},
+		"transports without an inbox": {`
+			{name: a, type: amqp, inbox: false, failureTransport: f},
+			{name: b, type: amqp, inbox: false, outbox: f},
+			{name: f, type: doctrine, ` + observed + `}`, ""},
+		"work queue": {`
+			{name: a, type: redis, observe: {secretRef: {name: s}}}`, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			var names []string
+			for _, queue := range ForPrune(parse(t, "transports: ["+test.transports+"]"), time.Now()).Prune.Queues {
+				names = append(names, queue.Name)
+			}
+			must.Equal(t, strings.Join(names, " "), test.want, "scanned queues")
+		})
+	}
+}

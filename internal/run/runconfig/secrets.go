@@ -1,0 +1,101 @@
+package runconfig
+
+import (
+	"cmp"
+	"errors"
+	"io/fs"
+	"os"
+	"time"
+
+	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/broker/probe"
+	"github.com/messaginginbox/operator/internal/credentials"
+	"github.com/messaginginbox/operator/internal/postgres"
+)
+
+// SecretsDir is where a Job's pod mounts Secret values, as <name>/<key>. The job-admission policy
+// allows no other path.
+const SecretsDir = "/etc/inbox/secrets" // #nosec G101 -- a path
+
+// Connections provides the connections of a run.
+type Connections interface {
+	// Database returns the connection of the run's role to the inbox's database.
+	Database() (*postgres.Config, error)
+	// Handlers returns the connections of the message handlers.
+	Handlers() ([]*postgres.Config, error)
+	// Target returns the connection to a queue. A Doctrine queue takes its connections from pools.
+	Target(queue Queue, pools *postgres.Pools) (probe.Target, error)
+}
+
+// Connections reads the Secrets that are mounted in dir, or the environment if c references none.
+func (c Config) Connections(dir string) Connections {
+	if c.Database == nil {
+		return ProcessEnv()
+	}
+	keys := c.SecretKeys()
+	read := func(secret string) (map[string][]byte, error) {
+		data := map[string][]byte{}
+		for _, key := range keys[secret] {
+			value, err := fs.ReadFile(os.DirFS(dir), secret+"/"+key)
+			if err != nil && !errors.Is(err, fs.ErrNotExist) {
+				return nil, err
+			}
+			data[key] = value
+		}
+		return data, nil
+	}
+	return mounted{config: c, resolver: credentials.Resolver{Spec: *c.Database, Read: read, Now: time.Now()}}
+}
+
+// SecretKeys returns the keys that the run may read, by Secret name. c.Database must be set.
+func (c Config) SecretKeys() map[string][]string {
+	var queues []credentials.Queue
+	for _, queue := range cmp.Or(c.Prune, &Prune{}).Queues {
+		queues = append(queues, queue.Queue)
+	}
+	return credentials.Resolver{Spec: *c.Database}.Keys(c.roles(), queues)
+}
+
+// roles returns the Secret reference of the run's database role and, for a drill, those of the
+// handlers. A nil entry stands for spec.database.secretRef.
+func (c Config) roles() []*v1alpha1.SecretKeyReference {
+	switch {
+	case c.Prune != nil:
+		return []*v1alpha1.SecretKeyReference{c.Database.PruningSecretRef}
+	case c.Migrate != nil:
+		return []*v1alpha1.SecretKeyReference{c.Database.MigrationSecretRef}
+	}
+	roles := []*v1alpha1.SecretKeyReference{c.Database.PruningSecretRef} // This role may write records.
+	for i := range c.Database.HandlerSecretRefs {
+		roles = append(roles, &c.Database.HandlerSecretRefs[i])
+	}
+	return roles
+}
+
+// mounted provides Connections from mounted Secrets.
+type mounted struct {
+	config   Config
+	resolver credentials.Resolver
+}
+
+func (m mounted) Database() (*postgres.Config, error) {
+	return m.resolver.Database(m.config.roles()[0])
+}
+
+func (m mounted) Handlers() ([]*postgres.Config, error) {
+	var handlers []*postgres.Config
+	for _, role := range m.config.roles()[1:] {
+		handler, err := m.resolver.Database(role)
+		if err != nil {
+			return nil, err
+		}
+		handlers = append(handlers, handler)
+	}
+	return handlers, nil
+}
+
+// Target connects to a queue in the inbox's database with spec.database.secretRef, because the
+// pruning role might lack the privilege to read messages.
+func (m mounted) Target(queue Queue, pools *postgres.Pools) (probe.Target, error) {
+	return m.resolver.Target(queue.Queue, pools, queue.Name)
+}

@@ -1,0 +1,106 @@
+package runner
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+
+	"go.opentelemetry.io/otel/attribute"
+
+	"github.com/messaginginbox/operator/internal/broker/probe"
+	"github.com/messaginginbox/operator/internal/broker/queuescan"
+	"github.com/messaginginbox/operator/internal/postgres"
+	"github.com/messaginginbox/operator/internal/pruner"
+	"github.com/messaginginbox/operator/internal/run/runconfig"
+	"github.com/messaginginbox/operator/internal/telemetry/tracing"
+)
+
+// maxRedisMessage is the size in bytes of the largest Redis message that a scan reads.
+const maxRedisMessage = 16 << 20
+
+// Prune executes a pruning run. The report is valid even if the error is not nil.
+func Prune(
+	ctx context.Context, config runconfig.Config, env runconfig.Connections, progress func(pruner.Progress),
+) (report pruner.Report, err error) {
+	ctx, end := tracing.Begin(ctx, "prune")
+	defer func() {
+		report.DryRun = config.Prune.DryRun
+		end(err, attribute.String("result", report.Result), attribute.String("reason", report.Reason),
+			attribute.Int64("rows.deleted", report.RowsDeleted))
+	}()
+	if config.Prune.Required == nil && !config.Prune.RenewOnly {
+		return pruner.Report{
+			Result: pruner.ResultRefused, Reason: pruner.ReasonInvalidOptions,
+			Message: "the configuration has no required retention; run inbox check on the manifest",
+		}, nil
+	}
+
+	limits := postgres.Limits{ApplicationName: "messaging-inbox prune"}
+	pools := postgres.NewPools(postgres.PoolOptions{MaxConns: 1, Limits: limits})
+	defer func() {
+		if ctx.Err() == nil { // After a signal, do not wait for an unresponsive server.
+			pools.Close()
+		}
+	}()
+	conn, err := connect(ctx, env, limits)
+	if err != nil {
+		return failed(err), err
+	}
+	defer func() { _ = conn.Close(context.WithoutCancel(ctx)) }() // No transaction is open.
+	return pruner.Prune(ctx, conn, prunerOptions(config, env, pools), progress)
+}
+
+func prunerOptions(config runconfig.Config, env runconfig.Connections, pools *postgres.Pools) pruner.Options {
+	prune := config.Prune
+	options := pruner.Options{
+		Contract:       config.Table,
+		Transports:     prune.Transports,
+		Retention:      prune.Retention.Duration,
+		DefaultPeriod:  prune.DefaultPeriod.Duration,
+		ZoneMarginType: prune.ZoneMarginType,
+		Lease:          prune.Lease,
+		RenewOnly:      prune.RenewOnly,
+		DryRun:         prune.DryRun,
+		MaxDuration:    prune.MaxDuration.Duration,
+		MaxReplicaLag:  prune.MaxReplicaLag.Duration,
+	}
+	if prune.Required != nil {
+		options.Required = prune.Required.Duration
+	}
+	if len(prune.Queues) > 0 {
+		options.Renewal = &pruner.Renewal{
+			Policy: prune.Renewal.Policy, Scope: prune.Renewal.Scope, MaxAge: prune.Renewal.MaxAge,
+			Scan: func(ctx context.Context, visit func(queuescan.Message) error) ([]string, error) {
+				targets, unresolved := ScanTargets(config, env, pools)
+				sources, err := queuescan.Scan(ctx, targets, visit)
+				return sources, cmp.Or(unresolved, err)
+			},
+		}
+	}
+	if prune.ZoneMargin != nil {
+		options.ZoneMargin = &prune.ZoneMargin.Duration
+	}
+	return options
+}
+
+// ScanTargets resolves the queues and keeps their order. It omits the queues that it cannot resolve,
+// and returns the first such error.
+func ScanTargets(
+	config runconfig.Config, env runconfig.Connections, pools *postgres.Pools,
+) (targets []probe.Target, firstErr error) {
+	for _, queue := range config.Prune.Queues {
+		target, err := env.Target(queue, pools)
+		if err != nil {
+			firstErr = cmp.Or(firstErr, fmt.Errorf("scan transport %q: %s", queue.Name, postgres.Classify(err).Message))
+			continue
+		}
+		target.LargestReply, target.InboxSchema = maxRedisMessage, config.Table.Schema
+		targets = append(targets, target)
+	}
+	return targets, firstErr
+}
+
+func failed(err error) pruner.Report {
+	failure := postgres.Classify(err)
+	return pruner.Report{Result: pruner.ResultFailed, Reason: failure.Reason, Message: failure.Message}
+}

@@ -1,0 +1,131 @@
+// Package runner executes a runconfig.Config, in a Job or from the command line.
+package runner
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/messaginginbox/operator/internal/inbox/leasetable"
+
+	"github.com/jackc/pgx/v5"
+	"go.opentelemetry.io/otel/attribute"
+
+	"github.com/messaginginbox/operator/internal/dbschema"
+	"github.com/messaginginbox/operator/internal/inbox/drill"
+	"github.com/messaginginbox/operator/internal/inbox/lease"
+	"github.com/messaginginbox/operator/internal/postgres"
+	"github.com/messaginginbox/operator/internal/run/runconfig"
+	"github.com/messaginginbox/operator/internal/telemetry/tracing"
+)
+
+// Migrate applies the approved plan and returns the resulting state of the table.
+func Migrate(ctx context.Context, config runconfig.Config, env runconfig.Connections) (dbschema.Verdict, error) {
+	return withTable(ctx, config.Table, env, func(conn *pgx.Conn) (dbschema.Observed, error) {
+		options := dbschema.ApplyOptions{BuildTimeout: config.Migrate.BuildTimeout.Duration}
+		return dbschema.Apply(ctx, conn, config.Table, config.Migrate.ApprovedPlan, options)
+	})
+}
+
+// ResolveSchema fills in a missing schema from the connection's search_path. Only the CLI needs it: a
+// Job gets the schema that the controller resolved.
+func ResolveSchema(ctx context.Context, table dbschema.Contract, env runconfig.Connections) (dbschema.Contract, error) {
+	if table.Schema != "" {
+		return table, nil
+	}
+	conn, err := connect(ctx, env, postgres.Limits{})
+	if err != nil {
+		return table, err
+	}
+	defer func() { _ = conn.Close(context.WithoutCancel(ctx)) }() // No transaction is open.
+	table.Schema, err = dbschema.ResolveSchema(ctx, conn, table.Table)
+	return table, err
+}
+
+// Plan returns the state of the table and the steps that a migration would apply. It only reads.
+func Plan(ctx context.Context, table dbschema.Contract, env runconfig.Connections) (dbschema.Verdict, error) {
+	return withTable(ctx, table, env, func(conn *pgx.Conn) (dbschema.Observed, error) {
+		return dbschema.Inspect(ctx, conn, table)
+	})
+}
+
+// withTable calls observe on a new connection and compares its result with the contract.
+func withTable(
+	ctx context.Context, table dbschema.Contract, env runconfig.Connections, observe func(*pgx.Conn) (dbschema.Observed, error),
+) (dbschema.Verdict, error) {
+	conn, err := connect(ctx, env, postgres.Limits{ApplicationName: "messaging-inbox migrate"})
+	if err != nil {
+		return dbschema.Verdict{}, err
+	}
+	defer func() { _ = conn.Close(context.WithoutCancel(ctx)) }() // No transaction is open.
+	observed, err := observe(conn)
+	if err != nil {
+		return dbschema.Verdict{}, errors.New(dbschema.Classify(err).Message)
+	}
+	return dbschema.Compare(table, observed), nil
+}
+
+// Drill tests the inbox's contract on the table, through the inbox and handler connections.
+func Drill(ctx context.Context, table dbschema.Contract, env runconfig.Connections) (report drill.Report) {
+	ctx, end := tracing.Begin(ctx, "drill")
+	defer func() { end(nil, attribute.String("result", report.Result), attribute.String("reason", report.Reason)) }()
+
+	var options drill.Options
+	var err error
+	if options.Inbox, err = env.Database(); err == nil {
+		options.Handlers, err = env.Handlers()
+	}
+	if err == nil {
+		options.Contract, err = ResolveSchema(ctx, table, env)
+	}
+	if err != nil {
+		failure := dbschema.Classify(err)
+		return drill.Report{
+			Result: drill.ResultNotTried, Reason: failure.Reason, Message: "The drill could not finish: " + failure.Message,
+		}
+	}
+	return drill.Run(ctx, options)
+}
+
+// ReleaseLease removes an abandoned retention lease from the table. A missing lease is an error.
+func ReleaseLease(ctx context.Context, table dbschema.Contract, env runconfig.Connections, id string) error {
+	table, err := ResolveSchema(ctx, table, env)
+	if err != nil {
+		return err
+	}
+	conn, err := connect(ctx, env, postgres.Limits{ApplicationName: "messaging-inbox release-lease"})
+	if err != nil {
+		return err
+	}
+	defer func() { _ = conn.Close(context.WithoutCancel(ctx)) }() // No transaction is open.
+	observed, err := dbschema.Inspect(ctx, conn, table)
+	if err == nil {
+		err = leasetable.New(table, observed).Release(ctx, conn, id, time.Time{})
+	}
+	switch {
+	case errors.Is(err, lease.ErrNoLease):
+		return fmt.Errorf("%s.%s has no lease %s; run inbox check to list the leases", table.Schema, table.Table, id)
+	case errors.Is(err, lease.ErrRefreshed):
+		return fmt.Errorf("lease %s is still being refreshed; delete its MessagingInbox and try again after 25 hours", id)
+	case err != nil:
+		return errors.New(dbschema.Classify(err).Message)
+	default:
+		return nil
+	}
+}
+
+func connect(ctx context.Context, env runconfig.Connections, limits postgres.Limits) (*pgx.Conn, error) {
+	config, err := env.Database()
+	if err != nil {
+		return nil, err
+	}
+	conn, err := config.Connect(ctx, limits)
+	if err != nil {
+		return nil, err
+	}
+	if err := postgres.CheckSearchPath(ctx, conn); err != nil {
+		return nil, errors.Join(err, conn.Close(context.WithoutCancel(ctx)))
+	}
+	return conn, nil
+}
