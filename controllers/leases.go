@@ -7,7 +7,6 @@ import (
 
 	"github.com/messaginginbox/operator/internal/inbox/leasetable"
 
-	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -186,7 +185,7 @@ const checkViolation = "23514"
 // nil.
 func explainLeaseError(err error, s *scope) *errclass.Failure {
 	var pgErr *pgconn.PgError
-	table := pgx.Identifier{string(s.inbox.Spec.Database.Schema), string(s.inbox.Spec.Table.Name)}.Sanitize()
+	table := policy.Contract(&s.inbox.Spec).QualifiedTable()
 	switch {
 	case err == nil:
 		return nil

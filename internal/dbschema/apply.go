@@ -93,7 +93,7 @@ func Apply(ctx context.Context, conn *pgx.Conn, c Contract, digest string, optio
 	}
 	if current := plan.Digest(); current != digest {
 		return before, failf(errclass.Transient, reasonProgressing,
-			"%s has changed and now needs plan %s. Review that plan.", c.qualifiedTable(), current)
+			"%s has changed and now needs plan %s. Review that plan.", c.QualifiedTable(), current)
 	}
 	if err := requireSchemaAccess(ctx, conn, c); err != nil {
 		return before, err
@@ -101,7 +101,7 @@ func Apply(ctx context.Context, conn *pgx.Conn, c Contract, digest string, optio
 	if err := applyPlan(ctx, conn, c, plan, options); err != nil {
 		if hasCode(err, duplicateTable, duplicateObject) || (hasCode(err, uniqueViolation) && !before.Exists) {
 			err = failf(errclass.Transient, reasonProgressing,
-				"The name of table %s or of its index is in use: %v. If this persists, rename the other object.", c.qualifiedTable(), err)
+				"The name of table %s or of its index is in use: %v. If this persists, rename the other object.", c.QualifiedTable(), err)
 		}
 		return before, err
 	}

@@ -109,7 +109,7 @@ func TestApply_QuotesIdentifiers(t *testing.T) {
 		"new": {schema},
 		"adopted": {
 			schema, fmt.Sprintf("CREATE TABLE %s (%s text NOT NULL, %s text NOT NULL, %s timestamp NOT NULL)",
-				c.qualifiedTable(), quote(c.Transport), quote(c.MessageID), quote(c.HandledAt)),
+				c.QualifiedTable(), quote(c.Transport), quote(c.MessageID), quote(c.HandledAt)),
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -94,20 +94,20 @@ func Compare(c Contract, o Observed) Verdict {
 	case !o.Exists:
 		return compareMissingTable(c, o)
 	case o.Kind != KindTable && o.Kind != KindPartitioned:
-		return refuse(ReasonNotATable, "%s is not a standalone table (found: %s). "+checkTableName, c.qualifiedTable(), o.Kind)
+		return refuse(ReasonNotATable, "%s is not a standalone table (found: %s). "+checkTableName, c.QualifiedTable(), o.Kind)
 	}
 	var findings []Finding
 	if column, found := messageStoreColumn(c, o); found {
 		findings = []Finding{blocksOnlyDeletion(ReasonForeignTable,
 			"%s looks like a message store because of its column %s, so pruning could delete unprocessed messages. "+
-				checkTableName, c.qualifiedTable(), quote(column))}
+				checkTableName, c.QualifiedTable(), quote(column))}
 		if !isExtendedInbox(c, o) {
 			findings[0].allowsRenewal = false
 			return Verdict{Findings: findings}
 		}
 	}
 	if missing := missingColumns(c, o); len(missing) > 0 {
-		return refuse(ReasonColumnMissing, "%s has no column %s. "+checkTableName, c.qualifiedTable(), quoteAll(missing))
+		return refuse(ReasonColumnMissing, "%s has no column %s. "+checkTableName, c.QualifiedTable(), quoteAll(missing))
 	}
 
 	findings = slices.Concat(findings, compareColumns(c, o), compareTable(c, o), compareRules(c, o),
@@ -155,9 +155,9 @@ func compareMissingTable(c Contract, o Observed) Verdict {
 		return refuse(ReasonAmbiguousTable,
 			"Table %s does not exist, but %s does, and a new table could hide its records from the workers. "+
 				"If spec.database.schema is right, create the table in an application migration.",
-			c.qualifiedTable(), o.ResolvedTable)
+			c.QualifiedTable(), o.ResolvedTable)
 	}
-	missing := blocking(ReasonTableMissing, "Table %s does not exist.", c.qualifiedTable())
+	missing := blocking(ReasonTableMissing, "Table %s does not exist.", c.QualifiedTable())
 	if !o.TimeZoneValid {
 		// Without a valid time zone, timestamps in the new table could not be interpreted.
 		return Verdict{Findings: []Finding{invalidTimeZone(c), missing}}
@@ -171,22 +171,22 @@ func compareTable(c Contract, o Observed) []Finding {
 	if o.ResolvedTable != "" {
 		findings = append(findings,
 			advisory(ReasonAmbiguousTable, "With this connection's search_path, unqualified queries do not use %s but %s. "+
-				"If consumers use that table, set spec.database.schema to its schema.", c.qualifiedTable(), o.ResolvedTable))
+				"If consumers use that table, set spec.database.schema to its schema.", c.QualifiedTable(), o.ResolvedTable))
 	}
 	if o.Persistence != Permanent {
 		findings = append(findings, blocksOnlyDeletion(ReasonUnloggedTable, "%s is %s, so a server crash would delete every record. "+
-			"Run ALTER TABLE %s SET LOGGED.", c.qualifiedTable(), o.Persistence, c.qualifiedTable()))
+			"Run ALTER TABLE %s SET LOGGED.", c.QualifiedTable(), o.Persistence, c.QualifiedTable()))
 	}
 	if o.RowSecurity.Active {
 		findings = append(findings,
 			blocking(ReasonRowLevelSecurity,
-				"Row-level security may hide records of %s from the role %s: %s.", c.qualifiedTable(), quote(o.RowSecurity.Role),
-				postgres.RowSecurityAdvice(quote(o.RowSecurity.Role), c.qualifiedTable(), o.RowSecurity.Owner)))
+				"Row-level security may hide records of %s from the role %s: %s.", c.QualifiedTable(), quote(o.RowSecurity.Role),
+				postgres.RowSecurityAdvice(quote(o.RowSecurity.Role), c.QualifiedTable(), o.RowSecurity.Owner)))
 	}
 	if len(o.ReferencedBy) > 0 {
 		findings = append(findings, blocksOnlyDeletion(ReasonReferencedTable,
 			"The foreign key %s references %s, so pruning would fail or change other tables. "+checkTableName,
-			o.ReferencedBy[0], c.qualifiedTable()))
+			o.ReferencedBy[0], c.QualifiedTable()))
 	}
 	if o.NoReplicaIdentity != "" {
 		findings = append(findings, blocking(ReasonReplicaIdentityMissing,
@@ -196,7 +196,7 @@ func compareTable(c Contract, o Observed) []Finding {
 	if names := slices.Concat(o.Triggers, o.Rules); len(names) > 0 {
 		findings = append(findings, advisory(ReasonTriggersOrRules,
 			"%s has triggers or rules, which also run for each inserted or pruned record: %s.",
-			c.qualifiedTable(), strings.Join(names, ", ")))
+			c.QualifiedTable(), strings.Join(names, ", ")))
 	}
 	return findings
 }
@@ -211,7 +211,7 @@ func compareRules(c Contract, o Observed) []Finding {
 			newFinding, reason, consequence = blocksOnlyDeletion, ReasonDeleteSwallowed, "deletions cannot be verified and nothing is pruned"
 		}
 		findings = append(findings, newFinding(reason, "The rule %s of %s replaces %s, so %s. "+checkTableName,
-			quote(rule.Name), c.qualifiedTable(), rule.Statement, consequence))
+			quote(rule.Name), c.QualifiedTable(), rule.Statement, consequence))
 	}
 	return findings
 }
@@ -224,8 +224,8 @@ func compareCollation(c Contract, o Observed) []Finding {
 	}
 	const changed = "The collation of %s changed after it was indexed, and its unique key %s. Run REINDEX TABLE CONCURRENTLY %[1]s"
 	if o.KeySearch.Missed > 0 {
-		return []Finding{blocksOnlyDeletion(ReasonCollationChanged, changed+".", c.qualifiedTable(), "misses existing records")}
+		return []Finding{blocksOnlyDeletion(ReasonCollationChanged, changed+".", c.QualifiedTable(), "misses existing records")}
 	}
 	return []Finding{advisory(ReasonCollationChanged, changed+". Once all tables are reindexed, refresh the collation version.",
-		c.qualifiedTable(), "may miss records")}
+		c.QualifiedTable(), "may miss records")}
 }

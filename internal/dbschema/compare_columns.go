@@ -99,7 +99,7 @@ func compareText(c Contract, col Column, allowUUID bool) []Finding {
 func typeMismatch(c Contract, col Column, wanted string) Finding {
 	return blocking(ReasonColumnTypeMismatch,
 		"Column %s of %s is %s, but must be %s. "+checkTableName,
-		quote(col.Name), c.qualifiedTable(), col.Type, wanted)
+		quote(col.Name), c.QualifiedTable(), col.Type, wanted)
 }
 
 func compareNullability(c Contract, o Observed, transport, messageID, handledAt Column) []Finding {
@@ -109,13 +109,13 @@ func compareNullability(c Contract, o Observed, transport, messageID, handledAt 
 		if col.Nullable && (!found || !key.NullsNotDistinct) {
 			findings = append(findings, blocksOnlyDeletion(ReasonColumnNullable,
 				"Column %s of %s accepts NULL, but a unique key treats two NULLs as different. "+checkTableName,
-				quote(col.Name), c.qualifiedTable()))
+				quote(col.Name), c.QualifiedTable()))
 		}
 	}
 	if handledAt.Nullable {
 		findings = append(findings,
 			advisory(ReasonColumnNullable, "Column %s of %s accepts NULL: a record without a time is never pruned.",
-				quote(handledAt.Name), c.qualifiedTable()))
+				quote(handledAt.Name), c.QualifiedTable()))
 	}
 	return findings
 }
@@ -134,14 +134,14 @@ func compareInsert(c Contract, o Observed) []Finding {
 		switch {
 		case c.maps(col.Name) && col.Generated:
 			findings = append(findings, blocking(ReasonColumnGenerated,
-				"Column %s of %s is GENERATED ALWAYS, so workers cannot write it. "+checkTableName, quote(col.Name), c.qualifiedTable()))
+				"Column %s of %s is GENERATED ALWAYS, so workers cannot write it. "+checkTableName, quote(col.Name), c.QualifiedTable()))
 		case !c.maps(col.Name) && !col.HasDefault && !col.Nullable:
 			unfilled = append(unfilled, col.Name)
 		}
 	}
 	if len(unfilled) > 0 {
 		findings = append(findings, blocking(ReasonColumnsWithoutDefault,
-			"%s requires a value for %s, which Symfony's INSERT does not set. "+checkTableName, c.qualifiedTable(), quoteAll(unfilled)))
+			"%s requires a value for %s, which Symfony's INSERT does not set. "+checkTableName, c.QualifiedTable(), quoteAll(unfilled)))
 	}
 	return findings
 }

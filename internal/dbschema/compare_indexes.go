@@ -153,7 +153,7 @@ func compareNarrowKeys(c Contract, o Observed) []Finding {
 		}
 		findings = append(findings,
 			blocksOnlyDeletion(ReasonUniqueKeyTooNarrow, "%s %s on (%s) of %s treats two different messages as one. "+checkTableName,
-				what, quote(index.Name), quoteAll(index.Columns), c.qualifiedTable()))
+				what, quote(index.Name), quoteAll(index.Columns), c.QualifiedTable()))
 	}
 	return findings
 }

@@ -107,7 +107,8 @@ func (c Contract) maps(column string) bool {
 	return column == c.Transport || column == c.MessageID || column == c.HandledAt
 }
 
-func (c Contract) qualifiedTable() string {
+// QualifiedTable returns the quoted, schema-qualified name of the table.
+func (c Contract) QualifiedTable() string {
 	return pgx.Identifier{c.Schema, c.Table}.Sanitize()
 }
 
@@ -128,14 +129,21 @@ func quoteAll(columns []string) string {
 	return strings.Join(quoted, ", ")
 }
 
-// sql replaces the placeholders in a statement with quoted identifiers.
-func (c Contract) sql(statement string) string {
+// Names returns the replacer that renders every statement on the inbox table. It replaces {schema},
+// {table} (schema-qualified), {transport}, {id}, {time}, {owner}, {unique_index} and {timestamp_index}
+// with quoted identifiers, and {transportType} and {idType} with the result of Observed.ParameterType.
+// It must be applied last, because an identifier may contain braces or a percent sign.
+func (c Contract) Names(o Observed) *strings.Replacer {
 	return strings.NewReplacer(
-		"{schema}", quote(c.Schema), "{table}", c.qualifiedTable(), "{owner}", quote(c.Owner),
+		"{schema}", quote(c.Schema), "{table}", c.QualifiedTable(), "{owner}", quote(c.Owner),
 		"{transport}", quote(c.Transport), "{id}", quote(c.MessageID), "{time}", quote(c.HandledAt),
 		"{unique_index}", quote(c.UniqueIndexName()), "{timestamp_index}", quote(c.TimestampIndexName()),
-	).Replace(statement)
+		"{transportType}", o.ParameterType(c.Transport), "{idType}", o.ParameterType(c.MessageID),
+	)
 }
+
+// sql renders a statement that has no parameters for the key columns.
+func (c Contract) sql(statement string) string { return c.Names(Observed{}).Replace(statement) }
 
 // IsSymfony reports whether the table has the columns of Symfony's inbox, which writes UTC whatever PHP's
 // time zone is. timeType is TimeWithZone or TimeWithoutZone.

@@ -15,7 +15,7 @@ func applyConcurrently(ctx context.Context, conn *pgx.Conn, c Contract, step Ste
 	skip, err := probeLock(ctx, conn, c, step)
 	if hasCode(err, lockNotAvailable) {
 		return failf(errclass.Transient, errclass.ReasonLockTimeout, "%s is locked by %s. Wait for that transaction to end.",
-			c.qualifiedTable(), describeSession(ctx, conn, tableLockHolderSQL, c.qualifiedTable()))
+			c.QualifiedTable(), describeSession(ctx, conn, tableLockHolderSQL, c.QualifiedTable()))
 	}
 	if err != nil || skip {
 		return err
@@ -33,11 +33,11 @@ func applyConcurrently(ctx context.Context, conn *pgx.Conn, c Contract, step Ste
 			return err
 		}
 		return failf(errclass.WaitingOnUser, errclass.ReasonSchemaMismatch,
-			"A message was recorded twice in %s while its unique key was being built. "+checkTableName, c.qualifiedTable())
+			"A message was recorded twice in %s while its unique key was being built. "+checkTableName, c.QualifiedTable())
 	case hasCode(err, queryCanceled, lockNotAvailable) && ctx.Err() == nil:
 		return failf(errclass.Transient, errclass.ReasonStatementTimeout,
 			"Building index %s on %s timed out after %s. It waits for all older transactions: check pg_stat_activity for a long one.",
-			quote(step.index), c.qualifiedTable(), options.BuildTimeout)
+			quote(step.index), c.QualifiedTable(), options.BuildTimeout)
 	case err != nil:
 		return err
 	}
@@ -53,7 +53,7 @@ const indexNotInvalidSQL = `SELECT NOT EXISTS (SELECT FROM pg_catalog.pg_index
 // skip is true if the index no longer exists or has become valid because its build has just finished.
 func probeLock(ctx context.Context, conn *pgx.Conn, c Contract, step Step) (skip bool, err error) {
 	err = pgx.BeginFunc(ctx, conn, func(tx pgx.Tx) error {
-		_, lockErr := tx.Exec(ctx, fmt.Sprintf("LOCK TABLE %s IN SHARE UPDATE EXCLUSIVE MODE", c.qualifiedTable()))
+		_, lockErr := tx.Exec(ctx, fmt.Sprintf("LOCK TABLE %s IN SHARE UPDATE EXCLUSIVE MODE", c.QualifiedTable()))
 		if lockErr != nil {
 			return lockErr
 		}
@@ -87,7 +87,7 @@ func executeConcurrently(ctx context.Context, conn *pgx.Conn, c Contract, step S
 	if <-yielded && hasCode(err, queryCanceled) {
 		return failf(errclass.Transient, errclass.ReasonLockTimeout,
 			"Building index %s on %s yielded to another session, whose lock request blocked the workers. The build will be retried.",
-			quote(step.index), c.qualifiedTable())
+			quote(step.index), c.QualifiedTable())
 	}
 	return err
 }

@@ -72,7 +72,7 @@ func inspect(ctx context.Context, q Querier, c Contract, countLimit time.Duratio
 	var document []byte
 	err := q.QueryRow(ctx, inspectSQL, postgres.Planned{}, c.Schema, c.Table, c.timeZone()).Scan(&document)
 	if err != nil {
-		return Observed{}, fmt.Errorf("inspect table %s: %w", c.qualifiedTable(), err)
+		return Observed{}, fmt.Errorf("inspect table %s: %w", c.QualifiedTable(), err)
 	}
 	if err = egress.CheckJSON(document, maxTokens); err != nil {
 		return Observed{}, err
@@ -82,10 +82,10 @@ func inspect(ctx context.Context, q Querier, c Contract, countLimit time.Duratio
 		err = o.check()
 	}
 	if err != nil {
-		return Observed{}, fmt.Errorf("read the description of table %s: %w", c.qualifiedTable(), err)
+		return Observed{}, fmt.Errorf("read the description of table %s: %w", c.QualifiedTable(), err)
 	}
 	if key, found := o.UniqueKey(c); found && key.CollationChanged {
-		o.KeySearch = collation.Try(ctx, q, c.qualifiedTable(), c.Transport, c.MessageID)
+		o.KeySearch = collation.Try(ctx, q, c.QualifiedTable(), c.Transport, c.MessageID)
 	}
 	if !mayAddUniqueKey(c, o) {
 		return o, nil
@@ -116,7 +116,7 @@ func countDuplicates(ctx context.Context, q Querier, c Contract, limit time.Dura
 		return &DuplicateCount{TimedOut: true}, nil
 	}
 	if err != nil {
-		return nil, fmt.Errorf("count the duplicates in table %s: %w", c.qualifiedTable(), err)
+		return nil, fmt.Errorf("count the duplicates in table %s: %w", c.QualifiedTable(), err)
 	}
 	return count, nil
 }

@@ -30,7 +30,7 @@ func acquireLock(ctx context.Context, conn *pgx.Conn, c Contract, timeout time.D
 	for {
 		var granted bool
 		if err := conn.QueryRow(ctx, "SELECT pg_try_advisory_lock($1)", key).Scan(&granted); err != nil {
-			return nil, fmt.Errorf("take the advisory lock of table %s: %w", c.qualifiedTable(), err)
+			return nil, fmt.Errorf("take the advisory lock of table %s: %w", c.QualifiedTable(), err)
 		}
 		if granted {
 			return func() { releaseLock(ctx, conn, key) }, nil
@@ -38,11 +38,11 @@ func acquireLock(ctx context.Context, conn *pgx.Conn, c Contract, timeout time.D
 		if time.Since(start) >= timeout {
 			return nil, failf(errclass.Transient, errclass.ReasonLockTimeout,
 				"Another migration of %s is running in %s. Wait for it to finish.",
-				c.qualifiedTable(), describeSession(ctx, conn, advisoryLockHolderSQL, key))
+				c.QualifiedTable(), describeSession(ctx, conn, advisoryLockHolderSQL, key))
 		}
 		select {
 		case <-ctx.Done():
-			return nil, fmt.Errorf("wait for the advisory lock of table %s: %w", c.qualifiedTable(), ctx.Err())
+			return nil, fmt.Errorf("wait for the advisory lock of table %s: %w", c.QualifiedTable(), ctx.Err())
 		case <-time.After(min(lockPollInterval, timeout)):
 		}
 	}

@@ -73,7 +73,7 @@ const (
 // planTable returns the steps that create the table.
 func planTable(c Contract) []Step {
 	steps := []Step{
-		{Kind: CreateTable, Description: "create table " + c.qualifiedTable(), SQL: c.sql(createTableSQL)},
+		{Kind: CreateTable, Description: "create table " + c.QualifiedTable(), SQL: c.sql(createTableSQL)},
 		{Kind: CreateTimestampIndex, Description: "create its index for pruning", SQL: c.sql(createTimestampIndexSQL)},
 	}
 	if c.Owner != "" {

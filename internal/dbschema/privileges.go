@@ -30,7 +30,7 @@ func requireSchemaAccess(ctx context.Context, q Querier, c Contract) error {
 	case otherOwner != "":
 		return failf(errclass.WaitingOnUser, errclass.ReasonPermissionDenied,
 			"Only its owner %s can add an index to %s. Point spec.database.migrationSecretRef at that role.",
-			quote(otherOwner), c.qualifiedTable())
+			quote(otherOwner), c.QualifiedTable())
 	case !mayCreate:
 		return failf(errclass.WaitingOnUser, errclass.ReasonPermissionDenied,
 			"The role %s cannot create objects in schema %s. Run: GRANT USAGE, CREATE ON SCHEMA %[2]s TO %[1]s;",
@@ -62,7 +62,7 @@ func RequirePrivileges(ctx context.Context, q postgres.Querier, c Contract, want
 		statements, onTable = fmt.Sprintf(" GRANT USAGE ON SCHEMA %s TO %s;", quote(c.Schema), quote(role)), missing[1:]
 	}
 	if len(onTable) > 0 {
-		statements += fmt.Sprintf(" GRANT %s ON %s TO %s;", strings.Join(onTable, ", "), c.qualifiedTable(), quote(role))
+		statements += fmt.Sprintf(" GRANT %s ON %s TO %s;", strings.Join(onTable, ", "), c.QualifiedTable(), quote(role))
 	}
 	return failf(errclass.WaitingOnUser, errclass.ReasonPermissionDenied,
 		"The role lacks %s on %s.%s. Run:%s", strings.Join(missing, ", "), c.Schema, c.Table, statements)

@@ -57,8 +57,8 @@ const UnreadableAdvice = "If that is a work queue, set observe.queue on each fai
 
 // staleSQL matches the records that are due for renewal: those of the ids $1 that are older than $2.
 // Adding a zero interval prevents the planner from using an index on the time, so that it uses the
-// unique key. The operands are a transport condition and the type of an id.
-const staleSQL = `%s AND {id} = ANY ($1::text[]::%s[]) AND {time} + interval '0' < $2`
+// unique key. The operand is a transport condition.
+const staleSQL = `%s AND {id} = ANY ($1::text[]::{idType}[]) AND {time} + interval '0' < $2`
 
 // everyTransportSQL is equivalent to leasetable.IsRecord, but lets PostgreSQL search a unique key that
 // starts with the transport.
@@ -72,7 +72,7 @@ func (t table) renewalSQL(statement string) string {
 	if t.keyStartsWithID {
 		transports = leasetable.IsRecord
 	}
-	return t.sql(fmt.Sprintf(statement, transports, t.idType))
+	return t.sql(fmt.Sprintf(statement, transports))
 }
 
 // renewSQL sets the time of the records that are due for renewal to $3. It skips locked records

@@ -205,6 +205,11 @@ func (s *scanner) listTies(ctx context.Context, size int) error {
 	return err
 }
 
+// atLocations selects listed ties, if they still have the given time.
+func (s *scanner) atLocations(partition uint32, tids []pgtype.TID, at time.Time) predicate {
+	return s.table.onlyCovered(predicate{condition: tiesAtLocations, arguments: []any{int64(partition), tids, s.table.value(at)}})
+}
+
 // stepTies deletes up to size of the ties at the current position.
 func (s *scanner) stepTies(ctx context.Context, size int) (rows int64, err error) {
 	if len(s.ties.listed) == 0 {
@@ -214,10 +219,7 @@ func (s *scanner) stepTies(ctx context.Context, size int) (rows int64, err error
 	}
 	tids := s.ties.nextBatch(size)
 	if len(tids) > 0 {
-		rows, err = s.deleteBatch(ctx, s.table.onlyCovered(predicate{
-			condition: tiesAtLocations,
-			arguments: []any{int64(s.ties.listed[0].partition), tids, s.table.value(s.pending[0].from)},
-		}))
+		rows, err = s.deleteBatch(ctx, s.atLocations(s.ties.listed[0].partition, tids, s.pending[0].from))
 		if err != nil {
 			return 0, err
 		}

@@ -9,7 +9,6 @@ import (
 
 	"github.com/messaginginbox/operator/internal/inbox/leasetable"
 
-	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgtype"
 
 	"github.com/messaginginbox/operator/internal/dbschema"
@@ -17,18 +16,16 @@ import (
 
 // table describes the inbox table as the preflight found it.
 type table struct {
-	name      string   // quoted and schema-qualified
-	column    string   // quoted time column
-	transport string   // quoted transport column
-	messageID string   // quoted message id column
-	covered   []string // transports whose records may be deleted
-	leases    leasetable.Table
-	idType    string // SQL type of a message id parameter
-	oid       uint32
-	timeName  string // unquoted time column
-	timeType  uint32 // OID of the time column's type
-	zoneless  bool   // the time column has no time zone
-	timeZone  string // zone in which a zoneless column is written
+	name     string // quoted and schema-qualified
+	names    *strings.Replacer
+	covered  []string // transports whose records may be deleted
+	leases   leasetable.Table
+	idType   string // SQL type of a message id parameter
+	oid      uint32
+	timeName string // unquoted time column
+	timeType uint32 // OID of the time column's type
+	zoneless bool   // the time column has no time zone
+	timeZone string // zone in which a zoneless column is written
 	// byTransport is true if the index is on the transport and time columns, as in Symfony's table,
 	// and false if it is on the time column.
 	byTransport bool
@@ -43,16 +40,14 @@ type table struct {
 func newTable(c dbschema.Contract, o dbschema.Observed, covered []string) table {
 	_, byTime := o.TimestampIndex(c)
 	t := table{
-		name:      pgx.Identifier{c.Schema, c.Table}.Sanitize(),
-		column:    pgx.Identifier{c.HandledAt}.Sanitize(),
-		transport: pgx.Identifier{c.Transport}.Sanitize(),
-		messageID: pgx.Identifier{c.MessageID}.Sanitize(),
-		covered:   covered,
-		leases:    leasetable.New(c, o),
-		idType:    o.ParameterType(c.MessageID),
-		oid:       o.OID,
-		timeName:  c.HandledAt,
-		timeZone:  cmp.Or(c.TimeZone, "UTC"),
+		name:     c.QualifiedTable(),
+		names:    c.Names(o),
+		covered:  covered,
+		leases:   leasetable.New(c, o),
+		idType:   o.ParameterType(c.MessageID),
+		oid:      o.OID,
+		timeName: c.HandledAt,
+		timeZone: cmp.Or(c.TimeZone, "UTC"),
 
 		byTransport: !byTime,
 	}
@@ -68,12 +63,8 @@ func newTable(c dbschema.Contract, o dbschema.Observed, covered []string) table 
 	return t
 }
 
-// sql replaces the table and column placeholders in a statement with quoted identifiers.
-func (t table) sql(statement string) string {
-	return strings.NewReplacer(
-		"{table}", t.name, "{time}", t.column, "{transport}", t.transport, "{id}", t.messageID,
-	).Replace(statement)
-}
+// sql renders a statement; see dbschema.Contract.Names.
+func (t table) sql(statement string) string { return t.names.Replace(statement) }
 
 // value converts a time to a parameter of exactly the column's type. PostgreSQL would convert any
 // other type using the session's time zone.

@@ -197,10 +197,7 @@ func (a *auditor) readTable(ctx context.Context, contract dbschema.Contract) (er
 		a.timeZone = cmp.Or(contract.TimeZone, "UTC")
 	}
 	table := pgx.Identifier{contract.Schema, contract.Table}
-	a.names = strings.NewReplacer(
-		"{table}", table.Sanitize(), "{transport}", pgx.Identifier{contract.Transport}.Sanitize(),
-		"{id}", pgx.Identifier{contract.MessageID}.Sanitize(), "{time}", pgx.Identifier{contract.HandledAt}.Sanitize(),
-		"{idType}", a.idType)
+	a.names = contract.Names(observed)
 	var count int64
 	err = limits.Read(ctx, a.conn, func(tx pgx.Tx) error {
 		if _, holdErr := postgres.HoldTable(ctx, tx, table, ""); holdErr != nil {

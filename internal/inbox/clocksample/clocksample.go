@@ -6,7 +6,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/messaginginbox/operator/internal/inbox/writerclock"
@@ -41,12 +40,14 @@ type keyRange struct {
 }
 
 // highestKeys reads the $2 highest keys of transport $3, or of all transports if $3 is empty. It
-// returns the time only for records of the transports $4 that are above the previous floor $5.
+// returns the time only for records of the transports $4 that are above the previous floor $5. $1 is
+// the result of Zone.
 const highestKeys = `SELECT {id}::text, hashtextextended(concat({transport}, ' ', {id}), 0),
 		CASE WHEN {transport}::text = ANY ($4::text[]) AND isfinite({time})
-			AND ($5::text IS NULL OR {id} > $5::text::{idType}) THEN {instant} END
+			AND ($5::text IS NULL OR {id} > $5::text::{idType})
+			THEN CASE WHEN $1::text = '' THEN {time}::timestamptz ELSE {time} AT TIME ZONE $1 END END
 	FROM {table} AS inbox
-	WHERE ($3::text = '' OR {transport} = $3::text::{type}) AND {id} IS NOT NULL
+	WHERE ($3::text = '' OR {transport} = $3::text::{transportType}) AND {id} IS NOT NULL
 	ORDER BY inbox.{id} DESC LIMIT $2::bigint`
 
 // TakeInserted samples the highest keys of the transports and returns the times of those inserted
@@ -59,7 +60,7 @@ func TakeInserted(ctx context.Context, on postgres.Beginner, contract dbschema.C
 	if key, found := observed.UniqueKey(contract); found && key.Columns[0] == contract.MessageID {
 		names = []string{allTransports}
 	}
-	statement, zone := fill(highestKeys, contract, observed), Zone(contract, observed)
+	statement, zone := contract.Names(observed).Replace(highestKeys), Zone(contract, observed)
 	return timedSample(ctx, on, contract, observed, func(tx pgx.Tx, sample *Sample) error {
 		// With stale statistics, the planner would sort all records of a transport.
 		if _, err := tx.Exec(ctx, `SET LOCAL enable_sort = off`); err != nil {
@@ -139,19 +140,6 @@ func timedSample(ctx context.Context, on postgres.Beginner, contract dbschema.Co
 		return Sample{}, fmt.Errorf("reading the newest records of %s.%s: %w", contract.Schema, contract.Table, err)
 	}
 	return sample, nil
-}
-
-// fill substitutes names and types into a statement whose $1 is the result of Zone.
-func fill(statement string, contract dbschema.Contract, observed dbschema.Observed) string {
-	quote := func(name string) string { return pgx.Identifier{name}.Sanitize() }
-	instant := fmt.Sprintf("CASE WHEN $1::text = '' THEN %[1]s::timestamptz ELSE %[1]s AT TIME ZONE $1 END",
-		quote(contract.HandledAt))
-	return strings.NewReplacer(
-		"{table}", pgx.Identifier{contract.Schema, contract.Table}.Sanitize(),
-		"{time}", quote(contract.HandledAt), "{instant}", instant,
-		"{transport}", quote(contract.Transport), "{type}", observed.ParameterType(contract.Transport),
-		"{id}", quote(contract.MessageID), "{idType}", observed.ParameterType(contract.MessageID),
-	).Replace(statement)
 }
 
 // endSQL returns the time and whether the UTC offset of zone $1 changes within $2 of it.

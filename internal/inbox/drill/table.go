@@ -41,7 +41,7 @@ type table struct {
 }
 
 func newTable(c dbschema.Contract, o dbschema.Observed) table {
-	t := table{oid: o.OID, name: pgx.Identifier{c.Schema, c.Table}.Sanitize()}
+	t := table{oid: o.OID, name: c.QualifiedTable()}
 	clock, began := "clock_timestamp()", "transaction_timestamp()"
 	if column, found := o.Column(c.HandledAt); found && column.WithoutTimeZone() {
 		clock, began = clock+" AT TIME ZONE $3::text", began+" AT TIME ZONE $3::text"
@@ -50,18 +50,15 @@ func newTable(c dbschema.Contract, o dbschema.Observed) table {
 			t.zone = []any{"UTC"}
 		}
 	}
-	fill := strings.NewReplacer(
-		"{table}", t.name, "{clock}", clock, "{began}", began, "{tolerance}", timeTolerance,
-		"{transport}", quote(c.Transport), "{id}", quote(c.MessageID), "{time}", quote(c.HandledAt),
-		"{transportType}", o.ParameterType(c.Transport), "{idType}", o.ParameterType(c.MessageID),
-	)
-	t.insert = fill.Replace(`INSERT INTO {table} ({transport}, {id}, {time}) VALUES ($1::{transportType}, $2::{idType}, {clock})`)
-	t.gc = fill.Replace(`DELETE FROM {table}
+	clocks, names := strings.NewReplacer("{clock}", clock, "{began}", began, "{tolerance}", timeTolerance), c.Names(o)
+	fill := func(statement string) string { return names.Replace(clocks.Replace(statement)) }
+	t.insert = fill(`INSERT INTO {table} ({transport}, {id}, {time}) VALUES ($1::{transportType}, $2::{idType}, {clock})`)
+	t.gc = fill(`DELETE FROM {table}
 		WHERE {transport} = $1::{transportType} AND {id} = $2::{idType} AND {time} < {clock} - interval '7 days'`)
-	condition := fill.Replace(` FROM {table} WHERE {transport} = $1::{transportType} AND {id} = ANY ($2::{idType}[])`)
+	condition := fill(` FROM {table} WHERE {transport} = $1::{transportType} AND {id} = ANY ($2::{idType}[])`)
 	// Compare in the column's type: a time without a zone is ambiguous when daylight saving time
 	// ends.
-	t.time = fill.Replace(`SELECT coalesce(record.{time} BETWEEN least(clocks.began, clocks.now) - {tolerance}
+	t.time = fill(`SELECT coalesce(record.{time} BETWEEN least(clocks.began, clocks.now) - {tolerance}
 				AND greatest(clocks.began, clocks.now) + {tolerance}, false),
 			coalesce(record.{time}::text, 'NULL'), clocks.now::text
 		FROM {table} AS record, (SELECT {began} AS began, {clock} AS now) AS clocks

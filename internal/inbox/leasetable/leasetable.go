@@ -50,35 +50,30 @@ var ErrSwallowed = errors.New("a trigger or rule discards the INSERT or UPDATE o
 // Table reads and writes the leases of an inbox table.
 type Table struct {
 	name    string
-	isLease string
+	isLease string // condition that selects the lease rows
+	now     string // expression for the time of a written row
 	names   *strings.Replacer
 }
 
 // New returns a Table for the observed inbox table, which must meet the contract.
 func New(c dbschema.Contract, o dbschema.Observed) Table {
-	t := Table{name: pgx.Identifier{c.Schema, c.Table}.Sanitize(), isLease: `{transport} = '` + lease.TransportName + `'`}
+	t := Table{
+		name: c.QualifiedTable(), names: c.Names(o),
+		isLease: `{transport} = '` + lease.TransportName + `'`, now: `date_trunc('second', statement_timestamp())`,
+	}
 	if key, _ := o.UniqueKey(c); len(key.Columns) > 0 && key.Columns[0] == c.MessageID {
 		// A key that starts with the message id cannot be searched by transport alone, so also restrict
 		// the id to the range that starts with the lease prefix.
 		t.isLease += ` AND {id} >= '` + lease.FirstRowID + `' AND {id} < '` + lease.EndRowID + `'`
 	}
-	now := `date_trunc('second', statement_timestamp())`
 	if column, _ := o.Column(c.HandledAt); column.WithoutTimeZone() {
-		now += ` AT TIME ZONE 'UTC'`
+		t.now += ` AT TIME ZONE 'UTC'`
 	}
-	t.names = strings.NewReplacer(
-		"{table}", t.name,
-		"{transport}", pgx.Identifier{c.Transport}.Sanitize(),
-		"{id}", pgx.Identifier{c.MessageID}.Sanitize(),
-		"{time}", pgx.Identifier{c.HandledAt}.Sanitize(),
-		"{idType}", o.ParameterType(c.MessageID),
-		"{now}", now,
-	)
 	return t
 }
 
 func (t Table) sql(statement string) string {
-	return t.names.Replace(strings.ReplaceAll(statement, "{isLease}", t.isLease))
+	return t.names.Replace(strings.ReplaceAll(strings.ReplaceAll(statement, "{isLease}", t.isLease), "{now}", t.now))
 }
 
 // Changed returns an SQL condition that is true if a lease has changed since it was read. Its

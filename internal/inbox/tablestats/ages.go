@@ -23,7 +23,7 @@ const (
 	endsOfAll = `SELECT {transport}::text, {id}::text, {time},
 			(SELECT max({time}) FROM {table} WHERE {transport} IS DISTINCT FROM $1::text)
 		FROM {table} WHERE {transport} IS DISTINCT FROM $1::text AND {time} IS NOT NULL ORDER BY {time} LIMIT 1`
-	endsOfEach = `SELECT name::text, oldest.id, oldest.at, max(newest.at) OVER () FROM unnest($1::{type}[]) AS name,
+	endsOfEach = `SELECT name::text, oldest.id, oldest.at, max(newest.at) OVER () FROM unnest($1::{transportType}[]) AS name,
 		LATERAL (SELECT {id}::text AS id, {time} AS at FROM {table}
 			WHERE {transport} = name AND {time} IS NOT NULL ORDER BY {time} LIMIT 1) AS oldest,
 		LATERAL (SELECT {time} AS at FROM {table}
@@ -57,7 +57,7 @@ func ReadAges(
 		}
 		query := fmt.Sprintf(finiteEnds, reader.inZone(&args, "low"), reader.inZone(&args, "high"), ends)
 		var key lossdetect.Key
-		err := tx.QueryRow(ctx, reader.fill(query), args...).Scan(&ages.Known, &ages.Oldest, &ages.Newest,
+		err := tx.QueryRow(ctx, reader.names.Replace(query), args...).Scan(&ages.Known, &ages.Oldest, &ages.Newest,
 			&key.Transport, &key.ID)
 		if errors.Is(err, pgx.ErrNoRows) {
 			ages.Known = true

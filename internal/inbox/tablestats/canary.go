@@ -128,7 +128,7 @@ func CheckCanaries(ctx context.Context, on postgres.Beginner, contract dbschema.
 const recordsByKey = `SELECT wanted.transport, wanted.id, CASE WHEN isfinite(found.at) THEN %s END
 	FROM unnest($1::text[], $2::text[]) AS wanted (transport, id), LATERAL (
 		SELECT {time} AS at FROM {table}
-		WHERE {transport} = wanted.transport::{type} AND {id} = wanted.id::{idType} LIMIT 1) AS found`
+		WHERE {transport} = wanted.transport::{transportType} AND {id} = wanted.id::{idType} LIMIT 1) AS found`
 
 // lookUp returns one result per canary, in the same order.
 func (o orderedReader) lookUp(ctx context.Context, tx pgx.Tx, canaries []lossdetect.Canary) ([]lossdetect.Checked, error) {
@@ -142,7 +142,7 @@ func (o orderedReader) lookUp(ctx context.Context, tx pgx.Tx, canaries []lossdet
 	}
 	args := arguments{transports, ids}
 	statement := fmt.Sprintf(recordsByKey, o.inZone(&args, "found.at"))
-	rows, err := tx.Query(ctx, o.fill(statement), args...) //nolint:rowserrcheck // ForEachRow checks it
+	rows, err := tx.Query(ctx, o.names.Replace(statement), args...) //nolint:rowserrcheck // ForEachRow checks it
 	if err != nil {
 		return nil, err
 	}
@@ -187,7 +187,7 @@ func (o orderedReader) nextCanaries(ctx context.Context, tx pgx.Tx, query Canary
 	args := arguments{instants, query.Transports, neighbors}
 	statement := fmt.Sprintf(canaryCandidates,
 		o.inZone(&args, "near.at"), o.records(&args, query.Transports), o.inZone(&args, "to_timestamp(wanted.instant)"))
-	rows, err := tx.Query(ctx, o.fill(statement), args...)
+	rows, err := tx.Query(ctx, o.names.Replace(statement), args...)
 	if err != nil {
 		return nil, err
 	}

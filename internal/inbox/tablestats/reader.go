@@ -22,6 +22,7 @@ const maxSteps = 1000
 type orderedReader struct {
 	contract dbschema.Contract
 	observed dbschema.Observed
+	names    *strings.Replacer
 	// hasTimeIndex is true if an index sorts all records by time. hasTransportIndex is true if an
 	// index sorts them by time within each transport, as Symfony's does.
 	hasTimeIndex, hasTransportIndex bool
@@ -30,8 +31,8 @@ type orderedReader struct {
 func newOrderedReader(contract dbschema.Contract, observed dbschema.Observed) orderedReader {
 	_, hasTimeIndex := observed.TimestampIndex(contract)
 	_, hasTransportIndex := observed.TransportIndex(contract)
-	return orderedReader{contract: contract, observed: observed, hasTimeIndex: hasTimeIndex,
-		hasTransportIndex: hasTransportIndex}
+	return orderedReader{contract: contract, observed: observed, names: contract.Names(observed),
+		hasTimeIndex: hasTimeIndex, hasTransportIndex: hasTransportIndex}
 }
 
 func (o orderedReader) possible() bool { return o.hasTimeIndex || o.hasTransportIndex }
@@ -49,16 +50,6 @@ func withIndexScans(ctx context.Context, on postgres.Beginner, limits postgres.L
 		}
 		return read(tx)
 	})
-}
-
-// fill writes the names of the table and its columns into a statement.
-func (o orderedReader) fill(statement string) string {
-	quote := func(name string) string { return pgx.Identifier{name}.Sanitize() }
-	return strings.NewReplacer("{table}", pgx.Identifier{o.contract.Schema, o.contract.Table}.Sanitize(), "{time}",
-		quote(o.contract.HandledAt),
-		"{transport}", quote(o.contract.Transport), "{id}", quote(o.contract.MessageID), "{type}",
-		o.observed.ParameterType(o.contract.Transport),
-		"{idType}", o.observed.ParameterType(o.contract.MessageID)).Replace(statement)
 }
 
 // distinctTransportsSQL returns a CTE that lists the distinct transports with a loose index scan.
@@ -79,7 +70,7 @@ func (o orderedReader) distinctTransportsSQL() string {
 
 // transports returns the transport names in the table. all is false if there are too many.
 func (o orderedReader) transports(ctx context.Context, tx pgx.Tx) (names []string, all bool, err error) {
-	rows, err := tx.Query(ctx, o.fill(o.distinctTransportsSQL()+` SELECT name::text FROM found ORDER BY step`))
+	rows, err := tx.Query(ctx, o.names.Replace(o.distinctTransportsSQL()+` SELECT name::text FROM found ORDER BY step`))
 	if err != nil {
 		return nil, false, err
 	}
@@ -94,7 +85,7 @@ func (o orderedReader) transports(ctx context.Context, tx pgx.Tx) (names []strin
 }
 
 // records returns a FROM item that can be read newest first: the table, or a union of per-transport
-// index scans. The result contains placeholders for fill.
+// index scans. The result contains placeholders for names.
 func (o orderedReader) records(args *arguments, transports []string) string {
 	if o.hasTimeIndex {
 		return "{table}"
@@ -103,7 +94,7 @@ func (o orderedReader) records(args *arguments, transports []string) string {
 	scans := make([]string, len(transports))
 	for n := range scans {
 		scans[n] = fmt.Sprintf("(SELECT {transport}, {id}, {time} FROM {table} WHERE {transport} = "+
-			"(%s::{type}[])[%d] ORDER BY {time} DESC)", names, n+1)
+			"(%s::{transportType}[])[%d] ORDER BY {time} DESC)", names, n+1)
 	}
 	return "(" + strings.Join(scans, " UNION ALL ") + ")"
 }

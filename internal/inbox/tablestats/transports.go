@@ -84,7 +84,7 @@ func ReadTransports(
 	default:
 		return Transports{}, nil
 	}
-	statement = reader.fill(statement) + fmt.Sprintf(otherNames, maxNameLength, maxNames)
+	statement = reader.names.Replace(statement) + fmt.Sprintf(otherNames, maxNameLength, maxNames)
 	var found Transports
 	limits := postgres.Limits{StatementTimeout: transportsTimeout, LockTimeout: transportsTimeout / 2}
 	err := withIndexScans(ctx, on, limits, func(tx pgx.Tx) error {
@@ -121,7 +121,7 @@ func ReadTransports(
 // records that one run renews get the same timestamp, so each step of newestOfEach skips all of them.
 // If newestOfEach finds only renewed records, it returns the earliest time that it saw.
 const (
-	newestOfEach = `SELECT name::text, at FROM unnest($1::text[]::{type}[]) AS name, LATERAL (
+	newestOfEach = `SELECT name::text, at FROM unnest($1::text[]::{transportType}[]) AS name, LATERAL (
 		WITH RECURSIVE steps (at, renewed, step) AS (
 			(SELECT {time}, NOT xmax = 0, 1 FROM {table}
 				WHERE {transport} >= name AND {transport} <= name AND {time} > '-infinity' AND {time} < 'infinity'
@@ -140,7 +140,7 @@ const (
 
 // anyOfEach finds an arbitrary record of a transport by the unique key, which only shows that the
 // transport has records. A condition on the time would let PostgreSQL scan the time index instead.
-const anyOfEach = `SELECT name::text, at FROM unnest($1::text[]::{type}[]) AS name, LATERAL (SELECT {time} AS at FROM {table}
+const anyOfEach = `SELECT name::text, at FROM unnest($1::text[]::{transportType}[]) AS name, LATERAL (SELECT {time} AS at FROM {table}
 	WHERE {transport} = name LIMIT 1) AS one`
 
 // lastRecords returns the newest record time per transport, as far as the indexes allow.
@@ -181,7 +181,7 @@ func (o orderedReader) readTimes(
 	args := arguments{names}
 	at := o.inZone(&args, "at")
 	rows, err := tx.Query(ctx,
-		o.fill(fmt.Sprintf("SELECT name, %s FROM (%s) AS found WHERE isfinite(at)", at, statement)), args...)
+		o.names.Replace(fmt.Sprintf("SELECT name, %s FROM (%s) AS found WHERE isfinite(at)", at, statement)), args...)
 	if err != nil {
 		return err
 	}
