@@ -47,13 +47,6 @@ func failedMessagesMayWait(spec *v1alpha1.MessagingInboxSpec, scan *v1alpha1.Sca
 		func(q v1alpha1.ScannedQueue) bool { return q.Messages > q.WithoutID && !isWorkQueue[q.Queue] })
 }
 
-// isInScannedTable reports whether runs renew the records of the transport's waiting messages. A scan
-// reads every queue of a Doctrine table.
-func isInScannedTable(spec *v1alpha1.MessagingInboxSpec, t *v1alpha1.Transport) bool {
-	return canScan(t) && slices.ContainsFunc(ScannedTransports(spec),
-		func(scanned *v1alpha1.Transport) bool { return queueLocation(scanned) == queueLocation(t) })
-}
-
 // renewalOverdue warns while the deadline is missed, and afterwards while messages wait whose records
 // Symfony may have deleted meanwhile.
 func (r *Resource) renewalOverdue(f WarningFacts) *v1alpha1.Warning {

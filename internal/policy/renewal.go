@@ -18,63 +18,10 @@ import (
 	"github.com/messaginginbox/operator/internal/schedule"
 )
 
-// ScannedTransports returns the failure transports and outboxes that pruning runs scan. They are
-// sorted in the direction in which messages move, so that a scan cannot miss a moving message.
-func ScannedTransports(spec *v1alpha1.MessagingInboxSpec) []*v1alpha1.Transport {
-	byName := map[string]*v1alpha1.Transport{}
-	for i := range spec.Transports {
-		byName[string(spec.Transports[i].Name)] = &spec.Transports[i]
-	}
-	// A queue's position is its greatest distance from the start of any route.
-	position := map[*v1alpha1.Transport]int{}
-	for _, window := range redelivery.Require(declaredTransports(spec)).Windows {
-		if !window.Counts() {
-			continue
-		}
-		route := append([]string{string(byName[window.Transport].Outbox)}, window.FailureTransports...)
-		for i, name := range route {
-			if transport := byName[name]; transport != nil && canScan(transport) {
-				position[transport] = max(position[transport], i)
-			}
-		}
-	}
-	var scanned []*v1alpha1.Transport
-	for transport := range position {
-		scanned = append(scanned, transport)
-	}
-	slices.SortFunc(scanned, func(a, b *v1alpha1.Transport) int {
-		return cmp.Or(position[a]-position[b], cmp.Compare(queueLocation(a), queueLocation(b)), cmp.Compare(a.Name, b.Name))
-	})
-	return scanned
-}
-
-// Renews reports whether the resource has queues to scan.
-func Renews(spec *v1alpha1.MessagingInboxSpec) bool { return len(ScannedTransports(spec)) > 0 }
-
 // MayRenew reports whether a run may renew records. It does not depend on the conditions that
 // permit deletion, because renewal only keeps records longer.
 func MayRenew(spec *v1alpha1.MessagingInboxSpec, facts DatabaseFacts) bool {
 	return !spec.Suspend && !spec.Pruning.DryRun && Renews(spec) && facts.Schema.Renewable
-}
-
-func canScan(t *v1alpha1.Transport) bool {
-	if t.Scan != nil && !*t.Scan {
-		return false
-	}
-	hasURL := t.Observe != nil && t.Observe.SecretRef != nil
-	return t.Type == v1alpha1.TransportDoctrine || t.Type == v1alpha1.TransportRedis && hasURL
-}
-
-// queueLocation returns a key that is equal for transports that the spec places in the same table or
-// stream.
-func queueLocation(t *v1alpha1.Transport) string {
-	observe := cmp.Or(t.Observe, &v1alpha1.ObserveSpec{})
-	url := cmp.Or(observe.SecretRef, &v1alpha1.SecretKeyReference{})
-	table := cmp.Or(string(observe.Table), "messenger_messages")
-	if t.Type == v1alpha1.TransportRedis {
-		table = observe.Queue
-	}
-	return fmt.Sprintf("%q", []string{string(t.Type), url.Name, cmp.Or(url.Key, "url"), table})
 }
 
 // require computes the requirement of the transports, which are in the order of the spec.

@@ -36,7 +36,7 @@ func RetentionSafe(spec *v1alpha1.MessagingInboxSpec, requirement redelivery.Req
 		return isFalse(conditionType, v1alpha1.ReasonTooShort, "%s, so records expire immediately. Set a longer period.", period)
 	case len(requirement.Undeclared) > 0:
 		return isFalse(conditionType, v1alpha1.ReasonUnbounded, "The redelivery window is unbounded. Declare %s.%s%s",
-			joinNames(requirement.Undeclared), redisScanHint(spec, requirement), replayWindowHint(requirement))
+			joinNames(requirement.Undeclared), scanHint(spec, requirement), replayWindowHint(requirement))
 	case !bounded:
 		return isFalse(conditionType, v1alpha1.ReasonUnbounded,
 			"The window of transport %s exceeds 292 years. Correct its redelivery settings.", requirement.Deciding)
@@ -69,12 +69,12 @@ func (r *Resource) RetentionSafe(observations Observations, now time.Time) metav
 	return WithNotes(safe, r.clockMarginNote(now))
 }
 
-// redisScanHint offers a scan in place of the undeclared maxAge of a redis failure transport.
-func redisScanHint(spec *v1alpha1.MessagingInboxSpec, requirement redelivery.Requirement) string {
+// scanHint offers a scan in place of the undeclared maxAge of a failure transport that lacks only a URL.
+func scanHint(spec *v1alpha1.MessagingInboxSpec, requirement redelivery.Requirement) string {
 	for i := range spec.Transports {
 		t := &spec.Transports[i]
 		maxAge := fmt.Sprintf("spec.transports[%s].redelivery.maxAge", t.Name)
-		if t.Type == v1alpha1.TransportRedis && (t.Scan == nil || *t.Scan) && slices.Contains(requirement.Undeclared, maxAge) {
+		if kind, found := scannedKindOf(t); found && kind.needsURL && slices.Contains(requirement.Undeclared, maxAge) {
 			return fmt.Sprintf(" Transport %s needs no maxAge if observe.secretRef names its DSN.", t.Name)
 		}
 	}

@@ -9,6 +9,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/messaginginbox/operator/internal/broker/queuescan"
+	"github.com/messaginginbox/operator/internal/policy"
+
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	"sigs.k8s.io/yaml"
 
@@ -43,6 +46,10 @@ func TestRegistries_ContainEachType(t *testing.T) {
 			}
 		}
 	}
+}
+
+func TestScannedTypes_EachHaveAScanner(t *testing.T) {
+	must.EqualList(t, queuescan.Types(), policy.ScannedTypes())
 }
 
 // The CRD's validation rules and package redelivery must agree on which settings each type has.

@@ -49,6 +49,14 @@ type Message struct {
 	Available time.Time
 }
 
+// scanFunc visits every message of one table or stream, and returns its name without credentials.
+type scanFunc func(ctx context.Context, target probe.Target, details bool, visit func(Message) error) (source string, err error)
+
+var scanners = redelivery.Registry[scanFunc]{redelivery.Doctrine: scanTable, redelivery.Redis: scanStream}
+
+// Types returns the transport types that can be scanned, in alphabetical order.
+func Types() []redelivery.Type { return scanners.Types() }
+
 // Scan calls visit for every message of the targets, including delayed and delivered ones, and
 // returns the names of the tables and streams that it read. Memory use does not depend on the
 // number of messages. A message can be visited twice.
@@ -76,9 +84,10 @@ func scanAll(ctx context.Context, targets []probe.Target, details bool, visit fu
 	var sources []string
 	var firstErr error
 	for _, target := range slices.CompactFunc(slices.Clone(targets), probe.Target.SameTable) {
-		scan := scanStream
-		if target.Type == redelivery.Doctrine {
-			scan = scanTable
+		scan, found := scanners[target.Type]
+		if !found {
+			firstErr = cmp.Or(firstErr, fmt.Errorf("scan transport %q: a queue of type %s cannot be scanned", target.Transport, target.Type))
+			continue
 		}
 		var visitErr error
 		names := queueNames(targets, target)

@@ -1,0 +1,87 @@
+package policy
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/redelivery"
+)
+
+// scannedKind describes a transport type whose waiting messages a run can list.
+type scannedKind struct {
+	// needsURL is true if the queue cannot be reached through the inbox's connection.
+	needsURL bool
+	// source names what one scan reads, such as a table with all its queues.
+	source func(*v1alpha1.ObserveSpec) string
+}
+
+// scannedKinds must have the same types as package queuescan.
+var scannedKinds = redelivery.Registry[scannedKind]{
+	redelivery.Doctrine: {source: func(o *v1alpha1.ObserveSpec) string { return cmp.Or(string(o.Table), "messenger_messages") }},
+	redelivery.Redis:    {needsURL: true, source: func(o *v1alpha1.ObserveSpec) string { return o.Queue }},
+}
+
+// ScannedTypes returns the transport types that can be scanned, in alphabetical order.
+func ScannedTypes() []redelivery.Type { return scannedKinds.Types() }
+
+// scannedKindOf returns false if the transport's type cannot be scanned, or the spec disables its scan.
+func scannedKindOf(t *v1alpha1.Transport) (scannedKind, bool) {
+	kind, found := scannedKinds[redelivery.Type(t.Type)]
+	return kind, found && (t.Scan == nil || *t.Scan)
+}
+
+func canScan(t *v1alpha1.Transport) bool {
+	kind, found := scannedKindOf(t)
+	return found && (!kind.needsURL || t.Observe != nil && t.Observe.SecretRef != nil)
+}
+
+// queueLocation returns a key that is equal for transports that the spec places in the same table or
+// stream. canScan must be true for the transport.
+func queueLocation(t *v1alpha1.Transport) string {
+	observe := cmp.Or(t.Observe, &v1alpha1.ObserveSpec{})
+	url := cmp.Or(observe.SecretRef, &v1alpha1.SecretKeyReference{})
+	source := scannedKinds[redelivery.Type(t.Type)].source(observe)
+	return fmt.Sprintf("%q", []string{string(t.Type), url.Name, cmp.Or(url.Key, "url"), source})
+}
+
+// ScannedTransports returns the failure transports and outboxes that pruning runs scan. They are
+// sorted in the direction in which messages move, so that a scan cannot miss a moving message.
+func ScannedTransports(spec *v1alpha1.MessagingInboxSpec) []*v1alpha1.Transport {
+	byName := map[string]*v1alpha1.Transport{}
+	for i := range spec.Transports {
+		byName[string(spec.Transports[i].Name)] = &spec.Transports[i]
+	}
+	// A queue's position is its greatest distance from the start of any route.
+	position := map[*v1alpha1.Transport]int{}
+	for _, window := range redelivery.Require(declaredTransports(spec)).Windows {
+		if !window.Counts() {
+			continue
+		}
+		route := append([]string{string(byName[window.Transport].Outbox)}, window.FailureTransports...)
+		for i, name := range route {
+			if transport := byName[name]; transport != nil && canScan(transport) {
+				position[transport] = max(position[transport], i)
+			}
+		}
+	}
+	var scanned []*v1alpha1.Transport
+	for transport := range position {
+		scanned = append(scanned, transport)
+	}
+	slices.SortFunc(scanned, func(a, b *v1alpha1.Transport) int {
+		return cmp.Or(position[a]-position[b], cmp.Compare(queueLocation(a), queueLocation(b)), cmp.Compare(a.Name, b.Name))
+	})
+	return scanned
+}
+
+// Renews reports whether the resource has queues to scan.
+func Renews(spec *v1alpha1.MessagingInboxSpec) bool { return len(ScannedTransports(spec)) > 0 }
+
+// isInScannedTable reports whether runs renew the records of the transport's waiting messages. A scan
+// reads every queue of a Doctrine table.
+func isInScannedTable(spec *v1alpha1.MessagingInboxSpec, t *v1alpha1.Transport) bool {
+	return canScan(t) && slices.ContainsFunc(ScannedTransports(spec),
+		func(scanned *v1alpha1.Transport) bool { return queueLocation(scanned) == queueLocation(t) })
+}
