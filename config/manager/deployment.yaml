@@ -11,6 +11,9 @@ spec:
     matchLabels:
       app.kubernetes.io/name: messaging-inbox-operator
       app.kubernetes.io/component: manager
+    # A selector cannot be changed later, so it excludes the pods of shards even if there are none.
+    matchExpressions:
+    - {key: messaginginbox.dev/shard, operator: DoesNotExist}
   template:
     metadata:
       labels:

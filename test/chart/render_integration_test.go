@@ -11,6 +11,9 @@ import (
 	"testing"
 
 	gocmp "github.com/google/go-cmp/cmp"
+	appsv1 "k8s.io/api/apps/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
 	"sigs.k8s.io/yaml"
 
 	"github.com/messaginginbox/operator/test/support/must"
@@ -139,6 +142,20 @@ func TestChart_MatchesKustomize(t *testing.T) {
 				t.Errorf("objects differ (-kustomize +chart):\n%s", diff)
 			}
 		})
+	}
+}
+
+func TestShards_SelectOnlyTheirOwnPods(t *testing.T) {
+	found := objects(t, must.Get(helmTemplate(t, namespace, "{shards: [a, b]}")).Or(t))
+	deployments := make([]appsv1.Deployment, 3)
+	for i, suffix := range []string{"", "-a", "-b"} {
+		must.Succeed(t, yaml.Unmarshal([]byte(found["Deployment messaging-inbox-manager"+suffix]), &deployments[i]))
+	}
+	for _, owner := range deployments {
+		selector := must.Get(metav1.LabelSelectorAsSelector(owner.Spec.Selector)).Or(t)
+		for _, other := range deployments {
+			must.Equal(t, selector.Matches(labels.Set(other.Spec.Template.Labels)), owner.Name == other.Name, owner.Name, other.Name)
+		}
 	}
 }
 

@@ -17,6 +17,10 @@ spec:
       {{- with $shard }}
       messaginginbox.dev/shard: {{ quote . }}
       {{- end }}
+    {{- if not $shard }}
+    matchExpressions:
+    - {key: messaginginbox.dev/shard, operator: DoesNotExist}
+    {{- end }}
   template:
     metadata:
       labels:

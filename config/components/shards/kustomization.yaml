@@ -11,6 +11,7 @@ patches:
 - target: {kind: Deployment, name: messaging-inbox-manager-a}
   patch: |-
     - {op: add, path: /spec/template/spec/containers/0/args/-, value: "--watch-label-selector=messaginginbox.dev/shard=a"}
+    - {op: remove, path: /spec/selector/matchExpressions}
     - {op: add, path: /spec/selector/matchLabels/messaginginbox.dev~1shard, value: a}
     - {op: add, path: /spec/template/metadata/labels/messaginginbox.dev~1shard, value: a}
 # Each selector has its own Lease, whose name ends in a hash.
