@@ -18,6 +18,7 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/dbschema"
+	"github.com/messaginginbox/operator/internal/run/runconfig"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/wait"
 )
@@ -118,7 +119,7 @@ func (s *harness) installJobWebhook(t *testing.T, respond func(http.ResponseWrit
 	must.Succeed(t, kube.Create(t.Context(), webhook))
 	t.Cleanup(func() { _ = kube.Delete(context.WithoutCancel(t.Context()), webhook) }) // affects only this test's namespace
 	if !wait.Within(waitTimeout, 50*time.Millisecond, func() bool {
-		return kube.Create(t.Context(), s.JobTemplate.Migrate(s.inbox, dbschema.Plan{}), client.DryRunAll) != nil
+		return kube.Create(t.Context(), s.JobTemplate.Migrate(s.inbox, runconfig.Contract(&s.inbox.Spec), dbschema.Plan{}), client.DryRunAll) != nil
 	}) {
 		t.Fatal("the API server does not call the webhook")
 	}

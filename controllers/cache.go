@@ -11,6 +11,7 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/controllers/jobs"
+	"github.com/messaginginbox/operator/internal/policy"
 )
 
 // CacheOptions limits the cache to Jobs with the operator's label and to the fields that the
@@ -54,22 +55,20 @@ func trimForCache(object any) (any, error) {
 }
 
 // keepIndexed reduces a cached resource to the fields that the indexes and the watch use: its table
-// ID, Secret names and two annotations. The Secret names are all stored under spec.database,
-// where secretsOf finds them. Decisions use the full resource from the API server.
+// ID, Secret references and two annotations. Decisions use the full resource from the API server.
 func keepIndexed(inbox *v1alpha1.MessagingInbox) {
 	inbox.Labels, inbox.OwnerReferences, inbox.Finalizers = nil, nil, nil
 	inbox.Annotations = map[string]string{ // A change triggers a reconcile.
-		v1alpha1.RequestAnnotation:     requestID(inbox),
+		v1alpha1.RequestAnnotation:     policy.RequestID(inbox),
 		v1alpha1.AcknowledgeAnnotation: fmt.Sprintf("%.100s", inbox.Annotations[v1alpha1.AcknowledgeAnnotation]),
 	}
-	secrets := secretsOf(inbox)
-	inbox.Spec = v1alpha1.MessagingInboxSpec{
-		Database: v1alpha1.DatabaseSpec{SecretRef: v1alpha1.SecretKeyReference{Name: secrets[0]}},
+	var observed []v1alpha1.Transport
+	for i := range inbox.Spec.Transports {
+		if t := &inbox.Spec.Transports[i]; t.Observe != nil {
+			observed = append(observed, v1alpha1.Transport{Name: t.Name, Type: t.Type, Observe: t.Observe})
+		}
 	}
-	for _, name := range secrets[1:] {
-		inbox.Spec.Database.HandlerSecretRefs = append(inbox.Spec.Database.HandlerSecretRefs,
-			v1alpha1.SecretKeyReference{Name: name})
-	}
+	inbox.Spec = v1alpha1.MessagingInboxSpec{Database: inbox.Spec.Database, Transports: observed}
 	inbox.Status = v1alpha1.MessagingInboxStatus{Schema: inbox.Status.Schema}
 	if schema := inbox.Status.Schema; schema != nil {
 		inbox.Status.Schema = &v1alpha1.SchemaStatus{TableID: schema.TableID}

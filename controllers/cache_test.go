@@ -40,7 +40,7 @@ func TestCache_KeepsIndexedFields(t *testing.T) {
 		len(table) != 1 {
 		t.Errorf("index keys changed from %q and %q to %q and %q", secrets, table, secretsOf(inbox), tableOf(inbox))
 	}
-	if inbox.Generation != 3 || inbox.UID != "1" || inbox.Spec.Transports != nil || inbox.Status.Conditions != nil {
+	if inbox.Generation != 3 || inbox.UID != "1" || len(inbox.Spec.Transports) != 1 || inbox.Status.Conditions != nil {
 		t.Errorf("unexpected cached resource: %+v", inbox)
 	}
 }

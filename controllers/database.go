@@ -5,37 +5,44 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
-	"strings"
-	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/credentials"
-	"github.com/messaginginbox/operator/internal/dbschema"
 	"github.com/messaginginbox/operator/internal/egress"
 	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/internal/observe"
-	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/internal/postgres"
 )
 
 // errNoSlot means that the limit on concurrent reconciles for this database has been reached.
 var errNoSlot = errors.New("other resources use the database")
 
-// connect stores a verified pool or a connection failure in the scope. It returns an error only if
-// the reconcile must wait, either for a connection attempt (postgres.ErrConnecting) or for other
-// reconciles of the database (errNoSlot). The resource is enqueued again when the wait is over.
+// connect gives the observer a pool or a connection failure. It returns an error only if the reconcile
+// must wait, either for a connection attempt (postgres.ErrConnecting) or for other reconciles of the
+// database (errNoSlot). The resource is enqueued again when the wait is over.
 func (r *Reconciler) connect(ctx context.Context, s *scope) error {
-	s.database.Inspected = true
-	var err error
-	if s.database.Connection, err = r.openPool(ctx, s); err != nil {
-		return err
+	config, err := r.resolver(ctx, s.Inbox).Database(nil)
+	if err != nil {
+		s.ConnectionFailed(err)
+		return nil
 	}
-	s.set(policy.DatabaseReachable(s.database))
+	s.config = config
+	key := owner(client.ObjectKeyFromObject(s.Inbox))
+	if s.releaseSlot = r.Pools.TryAcquire(key, config); s.releaseSlot == nil {
+		return errNoSlot
+	}
+	switch s.pool, err = r.Pools.Get(ctx, key, config); {
+	case errors.Is(err, postgres.ErrConnecting):
+		return err
+	case err != nil:
+		s.ConnectionFailed(err)
+	default:
+		s.Connected(ctx, s.pool, config, r.wallTime)
+	}
 	return nil
 }
 
@@ -44,53 +51,6 @@ func (s *scope) releaseDatabase() {
 	if s.releaseSlot != nil {
 		s.releaseSlot()
 	}
-}
-
-func (r *Reconciler) openPool(ctx context.Context, s *scope) (*errclass.Failure, error) {
-	config, failure := r.databaseConfig(ctx, s.inbox, nil)
-	if failure != nil {
-		return failure, nil
-	}
-	s.config = config
-	s.database.Target = config.String()
-	if s.releaseSlot = r.Pools.TryAcquire(owner(client.ObjectKeyFromObject(s.inbox)), config); s.releaseSlot == nil {
-		return nil, errNoSlot
-	}
-	pool, err := r.Pools.Get(ctx, owner(client.ObjectKeyFromObject(s.inbox)), config)
-	switch {
-	case errors.Is(err, postgres.ErrConnecting):
-		return nil, err
-	case err != nil:
-		return classified(err), nil
-	}
-	if s.database.Server, failure = observe.Server(ctx, pool, config); failure != nil {
-		return failure, nil
-	}
-	if failure = observe.ResolveSchema(ctx, pool, &s.inbox.Spec); failure != nil {
-		return failure, nil
-	}
-	if failure = s.refuseMovedSchema(); failure != nil {
-		return failure, nil
-	}
-	s.pool = pool
-	s.compareClocks(s.database.Server.Now.Sub(r.wallTime()))
-	return nil, nil
-}
-
-// refuseMovedSchema fails if the search_path no longer leads to the managed table. After a DROP or a
-// REVOKE, it can fall through to another application's inbox, which must not be pruned.
-func (s *scope) refuseMovedSchema() *errclass.Failure {
-	managed, spec := s.status().Schema, &s.inbox.Spec
-	if s.before.Spec.Database.Schema != "" || managed == nil || managed.TableID == "" {
-		return nil
-	}
-	previous, sameName := strings.CutSuffix(managed.Table, "."+string(spec.Table.Name))
-	if !sameName || previous == string(spec.Database.Schema) {
-		return nil
-	}
-	return &errclass.Failure{Class: errclass.WaitingOnUser, Reason: v1alpha1.ReasonAmbiguousTable, Message: fmt.Sprintf(
-		"The inbox was %s, but the search_path now leads to schema %s. Set spec.database.schema to the workers' schema.",
-		managed.Table, spec.Database.Schema)}
 }
 
 // resolver builds a resource's connections from the Secrets in its namespace.
@@ -106,10 +66,7 @@ func (r *Reconciler) databaseConfig(
 	ctx context.Context, inbox *v1alpha1.MessagingInbox, role *v1alpha1.SecretKeyReference,
 ) (*postgres.Config, *errclass.Failure) {
 	config, err := r.resolver(ctx, inbox).Database(role)
-	if err != nil {
-		return nil, classified(err)
-	}
-	return config, nil
+	return config, observe.Failure(err)
 }
 
 func (r *Reconciler) readSecret(ctx context.Context, namespace, name string) (map[string][]byte, error) {
@@ -157,18 +114,4 @@ func secretBindingCommand(namespace string, refusal error) string {
 			"--serviceaccount=%s",
 		namespace, account,
 	)
-}
-
-func classified(err error) *errclass.Failure {
-	failure := dbschema.Classify(err)
-	return &failure
-}
-
-// timestamp truncates a time to whole seconds, as the API does, so that it compares equal after a
-// round trip.
-func timestamp(instant *time.Time) *metav1.Time {
-	if instant == nil {
-		return nil
-	}
-	return &metav1.Time{Time: instant.Truncate(time.Second)}
 }

@@ -2,63 +2,42 @@ package controllers
 
 import (
 	"context"
-	"errors"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/controllers/jobs"
 	"github.com/messaginginbox/operator/internal/policy"
 )
 
-// reconcileDrill starts a requested drill and reports its outcome in status.lastRequest.
-func (r *Reconciler) reconcileDrill(ctx context.Context, s *scope) error {
-	sequence := &s.resource.State.DrillJobs
-	saved := sequence.Recorded
-	active, err := r.recordRuns(ctx, s, jobs.Drill, sequence, func(run *jobs.Run) {
+// observeDrills describes the drills that follow the stored sequence, and returns the active one or nil.
+func (r *Reconciler) observeDrills(ctx context.Context, s *scope, stored policy.JobSequence) (policy.DrillJobs, *jobs.Run, error) {
+	facts := policy.DrillJobs{Sequence: stored}
+	ended, active, err := r.readRuns(ctx, s, jobs.Drill, &facts.Sequence)
+	for _, run := range ended {
 		result, message := run.DrillResult()
-		s.finishRequest(run.Job.Name, result, message)
-	})
-	if err != nil {
-		return err
+		facts.Ended = append(facts.Ended, v1alpha1.RequestStatus{Job: run.Job.Name, Result: result, Message: message})
 	}
 	if active != nil {
-		err = r.superviseDrill(ctx, s, active)
+		facts.Active = &policy.ActiveRun{
+			Job: active.Job.Name, NotStarted: active.NotStarted(s.now), Outdated: r.JobTemplate.Outdated(s.Inbox, active.Job),
+		}
 	}
-	rejection, startErr := r.startRequestedDrill(ctx, s)
-	return errors.Join(err, startErr, r.tracker(s).CleanUp(ctx, jobs.Drill, saved, rejection))
+	return facts, active, err
 }
 
-// superviseDrill reports a drill whose pod cannot start. If the spec or the Job template has changed
-// since, it deletes the Job instead, so that the next request need not wait for the Job's deadline.
-func (r *Reconciler) superviseDrill(ctx context.Context, s *scope, run *jobs.Run) error {
-	notStarted := run.NotStarted(s.now)
-	if notStarted == "" || !r.JobTemplate.Outdated(s.inbox, run.Job) {
-		s.finishRequest(run.Job.Name, "", notStarted)
-		return nil
-	}
+func (r *Reconciler) stopDrill(ctx context.Context, s *scope, run *jobs.Run) error {
 	if err := r.tracker(s).Delete(ctx, run.Job); err != nil {
 		return err
 	}
-	s.finishRequest(run.Job.Name, string(v1alpha1.RunStopped), "The Job's settings changed before its pod started.")
-	s.markStopped(run, &s.resource.State.DrillJobs)
+	facts := &s.Facts.Cluster.Drill
+	facts.Ended = append(facts.Ended, v1alpha1.RequestStatus{
+		Job: run.Job.Name, Result: string(v1alpha1.RunStopped), Message: "The Job's settings changed before its pod started.",
+	})
+	facts.Active, facts.Sequence.Recorded = nil, facts.Sequence.Created
 	return nil
 }
 
-// startRequestedDrill returns the API server's message if it rejects the Job.
-func (r *Reconciler) startRequestedDrill(ctx context.Context, s *scope) (rejection string, err error) {
-	if s.pendingRequest() != v1alpha1.RequestDrill {
-		return "", nil
-	}
-	if blocker := policy.DrillBlocker(s.status().Conditions, s.inbox.Generation); blocker != nil {
-		s.refuseRequestFor(blocker)
-		return "", nil
-	}
-	sequence := &s.resource.State.DrillJobs
-	if sequence.Active() {
-		return "", nil
-	}
-	rejection, err = r.startRun(ctx, s, r.JobTemplate.Drill(s.inbox), sequence, true)
-	if rejection != "" {
-		s.refuseRequest("The Job was rejected: " + rejection)
-	}
-	return rejection, err
+func (r *Reconciler) startDrill(ctx context.Context, s *scope) (err error) {
+	facts := &s.Facts.Cluster.Drill
+	facts.StartRejection, err = r.startJob(ctx, s, r.JobTemplate.Drill(s.Inbox, s.Contract), &facts.Sequence, true)
+	return err
 }

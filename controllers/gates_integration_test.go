@@ -15,6 +15,7 @@ import (
 	"github.com/messaginginbox/operator/internal/dbschema"
 	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/pruner"
+	"github.com/messaginginbox/operator/internal/run/runconfig"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
 	"github.com/messaginginbox/operator/test/symfony"
@@ -176,7 +177,7 @@ func TestMigration_StopsOnSuspend(t *testing.T) {
 	t.Parallel()
 	s := newHarness(t, "")
 	s.step(t)
-	job := s.JobTemplate.Migrate(s.inbox, dbschema.Plan{})
+	job := s.JobTemplate.Migrate(s.inbox, runconfig.Contract(&s.inbox.Spec), dbschema.Plan{})
 	must.Succeed(t, kube.Create(t.Context(), job))
 	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) { spec.Suspend = true })
 	s.step(t)

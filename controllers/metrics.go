@@ -10,37 +10,31 @@ import (
 	"github.com/messaginginbox/operator/internal/broker/queuestate"
 	"github.com/messaginginbox/operator/internal/inbox/lossdetect"
 	"github.com/messaginginbox/operator/internal/policy"
-	"github.com/messaginginbox/operator/internal/schedule"
 	"github.com/messaginginbox/operator/internal/telemetry/metrics"
 )
 
-// publish passes the results of this reconcile to the metrics collector.
-func (r *Reconciler) publish(s *scope) {
-	snapshot := snapshotOf(s.inbox, s.memory.history, s.observations, s.now)
-	if s.pool != nil {
-		snapshot.SchemaInspected = new(s.database.Schema.Failure == nil)
+// publishMetrics passes the results of this reconcile to the metrics collector.
+func (r *Reconciler) publishMetrics(s *scope, d *policy.Decision) {
+	snapshot := snapshotOf(d, s.now)
+	if s.DB != nil {
+		snapshot.SchemaInspected = new(s.Facts.Database.Schema.Failure == nil)
 	}
-	r.Metrics.Set(s.inbox.Namespace, s.inbox.Name, snapshot)
+	r.Metrics.Set(d.Namespace, d.Name, snapshot)
 }
 
 // snapshotOf builds the metric values from the status, the table history and the probes.
-func snapshotOf(
-	inbox *v1alpha1.MessagingInbox, history *lossdetect.History, observations policy.Observations, now time.Time,
-) *metrics.Snapshot {
-	status := &inbox.Status
+func snapshotOf(d *policy.Decision, now time.Time) *metrics.Snapshot {
+	inbox, status := d.MessagingInbox, &d.Status
 	snapshot := &metrics.Snapshot{
-		Effective:  policy.EffectiveRetention(&inbox.Spec),
-		Table:      tableSnapshot(status.Table, history),
-		Renewal:    renewalSnapshot(inbox, observations),
+		Effective:  d.EffectiveRetention(),
+		Table:      tableSnapshot(status.Table, d.History),
+		Renewal:    renewalSnapshot(inbox, d.Renewal.Policy.Interval),
 		Conditions: map[string]float64{},
-		Transports: transportSnapshots(inbox, observations, now),
+		Transports: transportSnapshots(inbox, d.Observations, now),
 	}
 	if evaluated := status.Retention; evaluated != nil {
 		snapshot.Required = duration((*metav1.Duration)(evaluated.Required))
 		snapshot.PruneAfter = duration(evaluated.PruneAfter)
-		if evaluated.Effective != nil { // An unset period follows the observed settings.
-			snapshot.Effective = evaluated.Effective.Duration
-		}
 	}
 	for i := range status.Conditions {
 		snapshot.Conditions[status.Conditions[i].Type] = statusNumber(status.Conditions[i].Status)
@@ -61,7 +55,7 @@ func snapshotOf(
 	return snapshot
 }
 
-func renewalSnapshot(inbox *v1alpha1.MessagingInbox, observations policy.Observations) metrics.Renewal {
+func renewalSnapshot(inbox *v1alpha1.MessagingInbox, interval time.Duration) metrics.Renewal {
 	status := inbox.Status.Renewal
 	if status == nil {
 		return metrics.Renewal{}
@@ -69,13 +63,12 @@ func renewalSnapshot(inbox *v1alpha1.MessagingInbox, observations policy.Observa
 	renewal := metrics.Renewal{
 		LastScan: instant(status.LastScan),
 		Deadline: instant(status.Deadline),
-		Interval: new(policy.PlanRenewal(&inbox.Spec, observations, nil).Policy.Interval),
+		Interval: &interval,
 	}
 	// A scheduled pause is expected if it ends before the deadline. Looking ahead by half an interval
 	// tolerates the failure of the last runs before the pause.
-	pruning, half := &inbox.Spec.Pruning, *renewal.Interval/2
-	ticks, err := schedule.Parse(string(pruning.Schedule), pruning.TimeZone, staggerMinute(inbox))
-	if err == nil && status.LastScan != nil {
+	if half := interval / 2; status.LastScan != nil {
+		ticks := policy.Schedule(inbox)
 		if due := ticks.Next(renewal.LastScan.Add(half)).Add(half); status.Deadline == nil || due.Before(renewal.Deadline) {
 			renewal.Interval = new(due.Sub(renewal.LastScan))
 		}

@@ -64,14 +64,14 @@ func TestSnapshot_UsesCutoffOfLastRun(t *testing.T) {
 			LastRun: &v1alpha1.PruningRun{CompletedAt: metav1.Time{Time: now}, Cutoff: &metav1.Time{Time: cutoff}},
 		},
 	}}
-	must.Equal(t, snapshotOf(inbox, nil, policy.Observations{}, now).Pruning.LastCutoff, cutoff, "the cutoff")
+	must.Equal(t, snapshotOf(&policy.Decision{Resource: policy.Load(inbox)}, now).Pruning.LastCutoff, cutoff, "the cutoff")
 }
 
 func TestSnapshot_ReportsWhetherLastRunWasComplete(t *testing.T) {
 	for result, want := range map[v1alpha1.RunResult]bool{v1alpha1.RunDone: true, v1alpha1.RunTimeLimit: false} {
 		inbox := &v1alpha1.MessagingInbox{}
 		inbox.Status.Pruning = &v1alpha1.PruningStatus{LastRun: &v1alpha1.PruningRun{Result: result, Cutoff: new(metav1.Now())}}
-		must.Equal(t, *snapshotOf(inbox, nil, policy.Observations{}, time.Now()).Pruning.LastComplete, want, result)
+		must.Equal(t, *snapshotOf(&policy.Decision{Resource: policy.Load(inbox)}, time.Now()).Pruning.LastComplete, want, result)
 	}
 }
 
@@ -111,7 +111,7 @@ spec:
 				Pruning:    &v1alpha1.PruningStatus{LastRun: &v1alpha1.PruningRun{Scan: scan}},
 				Transports: []v1alpha1.TransportStatus{{Name: "failed"}},
 			}
-			snapshot := snapshotOf(inbox, nil, policy.Observations{}, now)
+			snapshot := snapshotOf(&policy.Decision{Resource: policy.Load(inbox)}, now)
 
 			failed, renewal := snapshot.Transports[0], snapshot.Renewal
 			must.Equal(t, *cmp.Or(failed.OldestAge, new(time.Duration(-1))), test.want)
@@ -138,7 +138,7 @@ func TestRenewalSnapshot_ExpectsScheduledPauseThatEndsBeforeDeadline(t *testing.
 		inbox.Status.Renewal = &v1alpha1.RenewalStatus{
 			LastScan: &metav1.Time{Time: friday}, Deadline: &metav1.Time{Time: friday.Add(deadline)},
 		}
-		must.Equal(t, renewalSnapshot(inbox, policy.Observations{}).Interval.Truncate(time.Hour), want, deadline)
+		must.Equal(t, renewalSnapshot(inbox, policy.Evaluate(inbox, &policy.Facts{}, time.Now()).Renewal.Policy.Interval).Interval.Truncate(time.Hour), want, deadline)
 	}
 }
 

@@ -15,8 +15,8 @@ import (
 
 // stopOutdatedMigrations deletes active migration Jobs whose plan must no longer be applied,
 // because the resource is suspended or the policy or plan has changed.
-func (r *Reconciler) stopOutdatedMigrations(ctx context.Context, s *scope, verdict dbschema.Verdict) error {
-	tracker := r.tracker(s)
+func (r *Reconciler) stopOutdatedMigrations(ctx context.Context, s *scope) error {
+	tracker, plan := r.tracker(s), s.Facts.Database.Schema.Plan
 	cached, err := tracker.List(ctx, jobs.Migrate)
 	for _, job := range cached {
 		run, getErr := tracker.Get(ctx, job.Name)
@@ -24,8 +24,8 @@ func (r *Reconciler) stopOutdatedMigrations(ctx context.Context, s *scope, verdi
 			return getErr
 		}
 		// An empty plan means that the migration is complete, so let its Job exit normally.
-		keep := verdict.Plan.Empty() && !s.inbox.Spec.Suspend ||
-			policy.MayApply(&s.inbox.Spec, verdict) && job.Name == r.JobTemplate.Migrate(s.inbox, verdict.Plan).Name
+		keep := plan == nil && !s.Inbox.Spec.Suspend ||
+			policy.PermitsPlan(&s.Inbox.Spec, plan) && job.Name == r.JobTemplate.Migrate(s.Inbox, s.Contract, s.Verdict.Plan).Name
 		if end := run.End(); end != nil { // Enforce the TTL here, because Kubernetes does not while a sidecar runs.
 			keep = s.now.Sub(end.Time.Time) < jobs.MigrationTTL
 		}
@@ -39,7 +39,7 @@ func (r *Reconciler) stopOutdatedMigrations(ctx context.Context, s *scope, verdi
 // migrateInJob creates the migration Job if necessary and describes its progress. A failed Job is
 // recreated after jobs.MigrationTTL.
 func (r *Reconciler) migrateInJob(ctx context.Context, s *scope, plan dbschema.Plan) (string, *errclass.Failure) {
-	tracker, job := r.tracker(s), r.JobTemplate.Migrate(s.inbox, plan)
+	tracker, job := r.tracker(s), r.JobTemplate.Migrate(s.Inbox, s.Contract, plan)
 	building := fmt.Sprintf("Job %s is building the indexes", job.Name)
 	s.pollPods = true
 	run, err := tracker.Get(ctx, job.Name)
@@ -57,7 +57,7 @@ func (r *Reconciler) migrateInJob(ctx context.Context, s *scope, plan dbschema.P
 				job.Name, display.Duration(jobs.MigrationTTL), end.Failure, job.Namespace)}
 	}
 	if notStarted := run.NotStarted(s.now); notStarted != "" {
-		if !r.JobTemplate.Outdated(s.inbox, run.Job) {
+		if !r.JobTemplate.Outdated(s.Inbox, run.Job) {
 			return "", &errclass.Failure{Class: errclass.WaitingOnUser, Reason: v1alpha1.ReasonRunNotStarted, Message: notStarted}
 		}
 		if err = tracker.Delete(ctx, run.Job); err != nil {

@@ -96,7 +96,7 @@ func runCheck(t *testing.T, inbox *v1alpha1.MessagingInbox) *v1alpha1.MessagingI
 	for _, q := range runconfig.Queues(spec) {
 		exportAll(q.EnvPrefix, q.Observe.SecretRef, q.Observe.CASecretRef, q.Observe.ClientCertificateSecretRef)
 	}
-	return standalone.Manifests(t.Context(), []*v1alpha1.MessagingInbox{inbox}, env)[0].Inbox
+	return standalone.Manifests(t.Context(), []*v1alpha1.MessagingInbox{inbox}, env)[0].MessagingInbox
 }
 
 func TestParity_Declarations(t *testing.T) {

@@ -168,12 +168,12 @@ func (w *transcript) sample(t *testing.T) {
 	w.reconcileOnce(t)
 	deadline := time.Now().Add(waitTimeout)
 	for key := owner(client.ObjectKeyFromObject(w.inbox)); ; time.Sleep(20 * time.Millisecond) {
-		sample := w.newScope(w.inbox.DeepCopy())
+		sample := w.newScope(t.Context(), w.inbox)
 		must.Succeed(t, w.connect(t.Context(), sample))
 		w.observeTransports(t.Context(), sample)
 		sample.releaseDatabase()
-		if sample.observations.Complete() {
-			if !overloaded(sample.observations) {
+		if observations := sample.evaluate().Observations; observations.Complete() {
+			if !overloaded(observations) {
 				break
 			}
 			w.observer.Close()

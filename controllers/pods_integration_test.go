@@ -175,7 +175,7 @@ func TestPodStart_RecreatesMigrationOnSpecChange(t *testing.T) {
 	plan := dbschema.Plan{Steps: []dbschema.Step{{Description: "build an index", SQL: "CREATE INDEX CONCURRENTLY a"}}}
 	migrate := func() (string, string) {
 		t.Helper()
-		current := s.newScope(s.inbox)
+		current := s.newScope(t.Context(), s.inbox)
 		defer current.releaseDatabase()
 		must.Succeed(t, s.connect(t.Context(), current))
 		building, failure := s.migrateInJob(testLogContext(t), current, plan)

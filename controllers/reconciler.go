@@ -1,6 +1,5 @@
-// Package controllers reconciles MessagingInbox resources. A reconcile observes the database,
-// evaluates the result with internal/policy, applies the schema plan, creates pruning Jobs
-// when pruning is safe, and patches the status once.
+// Package controllers reconciles MessagingInbox resources. A reconcile gathers facts, passes them to
+// policy.Evaluate, carries out the decision, and patches the status once.
 package controllers
 
 import (
@@ -8,10 +7,12 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"sync"
 	"time"
 
 	"go.opentelemetry.io/otel/attribute"
+	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/tools/events"
@@ -91,8 +92,7 @@ const connectRecheck = 30 * time.Second
 // timeLimit is the timeout of one reconcile. Applying a plan, the slowest step, has its own timeouts.
 const timeLimit = 2 * time.Minute
 
-// Reconcile runs the phases in order. If a phase fails, later phases use its partial results. For
-// example, the retention is still evaluated while the database is down.
+// Reconcile reconciles a resource, or forgets it if this manager is no longer responsible for it.
 func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (_ ctrl.Result, err error) {
 	r.active.Store(request, r.Clock())
 	defer r.active.Delete(request)
@@ -120,53 +120,56 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (_ ctr
 	}
 	inbox.ManagedFields = nil // large, and would slow down computing the patch
 
-	s := r.newScope(inbox)
-	defer func() { err = errors.Join(err, r.patchStatus(ctx, s)) }()
-	bounded, cancel := context.WithTimeout(ctx, timeLimit)
-	defer cancel()
-
-	defer s.releaseDatabase()
-	if r.connect(bounded, s) != nil {
-		// Write no conditions, so that the status does not flap at each start. The database watch
-		// triggers the next reconcile.
-		return ctrl.Result{RequeueAfter: connectRecheck}, r.stopRunOfOldSpec(bounded, s)
-	}
-	if err = r.findLeaseID(bounded, s); err != nil {
-		return ctrl.Result{}, err
-	}
-	r.runPhases(bounded, s)
-	s.refuseInvalidRequest()
-	jobsErr := errors.Join(r.reconcilePruning(bounded, s), r.reconcileDrill(bounded, s))
-	s.evaluateRenewal()
-	s.evaluateWarnings()
-	s.summarize()
-	r.publish(s)
-	if err = errors.Join(jobsErr, r.transientError(s)); err != nil {
-		return ctrl.Result{Priority: s.priority()}, err
-	}
-	return r.nextReconcile(s), nil
+	return r.reconcile(ctx, inbox)
 }
 
-// runPhases runs the phases that observe state and set conditions, each in its own trace span.
-func (r *Reconciler) runPhases(ctx context.Context, s *scope) {
-	for _, phase := range []struct {
-		name string
-		run  func(context.Context, *scope)
-	}{
-		{"observe transports", r.observeTransports},
-		{"evaluate spec", r.evaluateSpec},
-		{"reconcile schema", r.reconcileSchema},
-		{"check pruning role", r.checkPruningRole},
-		{"reconcile lease", r.reconcileLease},
-		{"measure table", r.sampleTable},
-		{"verify writer clock", r.verifyWriterClock},
-		{"check preconditions", r.checkPreconditions},
-	} {
-		traced, end := tracing.Begin(ctx, phase.name)
-		phase.run(traced, s)
-		end(nil)
+// reconcile observes, evaluates and acts. A failed observation is a fact too. For example, the retention
+// is still evaluated while the database is down.
+func (r *Reconciler) reconcile(statusCtx context.Context, inbox *v1alpha1.MessagingInbox) (ctrl.Result, error) {
+	ctx, cancel := context.WithTimeout(statusCtx, timeLimit) // The status is written even after the limit.
+	defer cancel()
+	s := r.newScope(ctx, inbox)
+	defer s.releaseDatabase()
+	if r.connect(ctx, s) != nil {
+		// Write no conditions, so that the status does not flap at each start. The database watch
+		// triggers the next reconcile.
+		return ctrl.Result{RequeueAfter: connectRecheck}, r.stopRunOfOldSpec(ctx, s)
 	}
-	s.set(policy.WithNotes(s.resource.RetentionSafe(s.observations, s.earliestNow), s.notes...))
+	if err := r.findLeaseID(ctx, s); err != nil {
+		return ctrl.Result{}, err
+	}
+
+	// The table and the lease are prerequisites of the other observations, so they are acted on first.
+	r.observeTransports(ctx, s)
+	r.reconcileSchema(ctx, s)
+	draft := r.reconcileLease(ctx, s)
+	s.InspectRecords(ctx, draft, s.now)
+	runs, err := r.observeCluster(ctx, s, draft)
+
+	decision := r.decide(ctx, s)
+	if runs != nil {
+		var jobsErr error
+		decision, jobsErr = r.reconcileJobs(ctx, s, decision, runs)
+		err = errors.Join(err, jobsErr, r.cleanUpJobs(ctx, s, draft.State))
+	}
+
+	s.Memory.History = decision.History
+	r.publishMetrics(s, decision)
+	result := r.nextReconcile(s, &decision.Status)
+	if err = errors.Join(err, r.transientError(s), r.patchStatus(statusCtx, inbox, decision)); err != nil {
+		return ctrl.Result{Priority: result.Priority}, err
+	}
+	return result, nil
+}
+
+// decide evaluates the facts. If a loss may be harmless, it checks the queues and evaluates again.
+func (r *Reconciler) decide(ctx context.Context, s *scope) *policy.Decision {
+	decision := s.evaluate()
+	if decision.CheckQueue == nil || !r.queuesEmpty(ctx, s, decision.CheckQueue) {
+		return decision
+	}
+	s.Facts.Records.QueuesEmpty = true
+	return s.evaluate()
 }
 
 // Work queue priorities. Changed resources come first, then scheduled reconciles, then the
@@ -200,36 +203,32 @@ func (r *Reconciler) forget(name types.NamespacedName) {
 	r.Metrics.Forget(name.Namespace, name.Name)
 }
 
-// evaluateSpec evaluates the spec and the observed transports.
-func (r *Reconciler) evaluateSpec(_ context.Context, s *scope) {
-	spec := &s.inbox.Spec
-	s.memory.history = s.resource.Acknowledge(s.memory.history)
-	if s.pool != nil { // requires the database's clock
-		s.resource.ExpireHolds(s.earliestNow)
-	}
-	requirement, _ := policy.ObservedRequirement(spec, s.observations)
-	s.resource.SetRequirement(requirement, s.clock)
-	s.resource.SetPruneAfter(s.earliestNow)
-	s.resource.SetTransports(requirement, s.observations)
-	s.set(s.coverageComplete(), policy.TransportsObserved(spec, s.observations))
-}
-
 // nextReconcile requeues at the earliest of the next tick, recheck, server retry and pod start check.
-func (r *Reconciler) nextReconcile(s *scope) ctrl.Result {
-	wait := r.Recheck
+// Resources with an unreachable server retry often, so they get the lowest priority.
+func (r *Reconciler) nextReconcile(s *scope, status *v1alpha1.MessagingInboxStatus) ctrl.Result {
+	wait, priority := r.Recheck, priorityDue
 	if backoff := r.serverBackoff(s); backoff > 0 {
 		wait = min(wait, backoff+time.Second)
 	}
-	if s.needsManualFix() {
+	if needsManualFix(status, s.Facts.Handlers) {
 		wait = min(wait, r.SlowRecheck)
 	}
 	if s.pollPods {
 		wait = min(wait, podRecheck)
 	}
-	if next := s.pruning.NextRun; !next.IsZero() {
+	if next := status.Pruning.NextRun; next != nil {
 		wait = min(wait, max(next.Sub(s.now), time.Second))
 	}
-	return ctrl.Result{RequeueAfter: wait, Priority: s.priority()}
+	if s.DB == nil {
+		priority = priorityLast
+	}
+	return ctrl.Result{RequeueAfter: wait, Priority: &priority}
+}
+
+func needsManualFix(status *v1alpha1.MessagingInboxStatus, handlers []policy.HandlerFacts) bool {
+	return !meta.IsStatusConditionTrue(status.Conditions, v1alpha1.ConditionReady) ||
+		meta.IsStatusConditionFalse(status.Conditions, v1alpha1.ConditionPruningHealthy) ||
+		slices.ContainsFunc(handlers, func(handler policy.HandlerFacts) bool { return handler.Failure != nil })
 }
 
 // transientError returns an error if the work queue should retry with backoff. Failures that need
@@ -239,7 +238,7 @@ func (r *Reconciler) transientError(s *scope) error {
 	if r.serverBackoff(s) > 0 {
 		return nil
 	}
-	for _, failure := range s.failures() {
+	for _, failure := range s.Facts.Database.Failures() {
 		if failure != nil && failure.Class == errclass.Transient {
 			return errors.New(failure.Message)
 		}
@@ -249,7 +248,7 @@ func (r *Reconciler) transientError(s *scope) error {
 
 // serverBackoff returns the time until an unresponsive server is retried, or 0.
 func (r *Reconciler) serverBackoff(s *scope) time.Duration {
-	if s.config == nil || s.database.Connection == nil {
+	if s.config == nil || s.DB != nil {
 		return 0
 	}
 	return r.Pools.RetryAfter(s.config)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/controllers/jobs"
+	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/internal/pruner"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
@@ -44,7 +45,7 @@ func (s *harness) request(t *testing.T, kind string) *batchv1.Job {
 	annotateRequest(t, s.inbox, kind)
 	s.step(t)
 	last := s.inbox.Status.LastRequest
-	if last == nil || last.ID != requestID(s.inbox) || last.Job == "" {
+	if last == nil || last.ID != policy.RequestID(s.inbox) || last.Job == "" {
 		t.Fatalf("lastRequest = %+v, want a new Job", last)
 	}
 	job := &batchv1.Job{}
@@ -71,7 +72,7 @@ func (s *harness) mustRefuse(t *testing.T, kind string, parts ...string) {
 func (s *harness) mustHaveOutcome(t *testing.T, result string, parts ...string) {
 	t.Helper()
 	last := s.inbox.Status.LastRequest
-	if last == nil || last.ID != requestID(s.inbox) || last.Result != result {
+	if last == nil || last.ID != policy.RequestID(s.inbox) || last.Result != result {
 		t.Fatalf("lastRequest = %+v, want the result %q", last, result)
 	}
 	must.Contain(t, last.Message, parts...)

@@ -20,16 +20,19 @@ import (
 	"github.com/messaginginbox/operator/internal/policy"
 )
 
-// patchStatus writes the status if it changed and emits events for condition transitions.
-func (r *Reconciler) patchStatus(ctx context.Context, s *scope) error {
-	s.resource.Save()
-	if equality.Semantic.DeepEqual(s.before.Status, s.inbox.Status) {
+// patchStatus emits the decision's events. If the status differs from the stored one, it writes the status
+// and emits events for condition transitions.
+func (r *Reconciler) patchStatus(ctx context.Context, stored *v1alpha1.MessagingInbox, d *policy.Decision) error {
+	for _, event := range d.Events {
+		r.Events.Eventf(stored, nil, corev1.EventTypeNormal, event.Reason, event.Action, "%s", event.Message)
+	}
+	if equality.Semantic.DeepEqual(stored.Status, d.Status) {
 		return nil
 	}
-	if err := r.writeStatus(ctx, s); err != nil {
-		return fmt.Errorf("writing the status of %s: %w", client.ObjectKeyFromObject(s.inbox), err)
+	if err := r.writeStatus(ctx, stored, &d.Status); err != nil {
+		return fmt.Errorf("writing the status of %s: %w", client.ObjectKeyFromObject(stored), err)
 	}
-	r.recordTransitions(ctx, s)
+	r.recordTransitions(ctx, stored, &d.Status)
 	return nil
 }
 
@@ -39,14 +42,15 @@ const maxStatusAttempts = 5
 // writeStatus patches the status with an optimistic lock. Without the lock, a merge patch would
 // keep fields that another writer added and so mix two statuses. It retries if only the spec or
 // metadata changed, because the status remains valid for its observed generation.
-func (r *Reconciler) writeStatus(ctx context.Context, s *scope) error {
-	s.inbox.Spec.Database.Schema = s.before.Spec.Database.Schema // A resolved schema is not part of the patch.
+func (r *Reconciler) writeStatus(ctx context.Context, stored *v1alpha1.MessagingInbox, status *v1alpha1.MessagingInboxStatus) error {
 	for range maxStatusAttempts {
-		patch, err := statusPatch(s)
+		next := stored.DeepCopy()
+		status.DeepCopyInto(&next.Status)
+		patch, err := statusPatch(stored, status)
 		if err != nil {
 			return err
 		}
-		err = r.Client.Status().Patch(ctx, s.inbox, patch)
+		err = r.Client.Status().Patch(ctx, next, patch)
 		if err == nil {
 			return nil
 		}
@@ -54,31 +58,29 @@ func (r *Reconciler) writeStatus(ctx context.Context, s *scope) error {
 			return client.IgnoreNotFound(err)
 		}
 		live := &v1alpha1.MessagingInbox{}
-		if err = r.Live.Get(ctx, client.ObjectKeyFromObject(s.inbox), live); err != nil {
+		if err = r.Live.Get(ctx, client.ObjectKeyFromObject(stored), live); err != nil {
 			return client.IgnoreNotFound(err)
 		}
-		if live.UID != s.inbox.UID {
+		if live.UID != stored.UID {
 			return nil // the resource was recreated and is reconciled separately
 		}
-		if !equality.Semantic.DeepEqual(live.Status, s.before.Status) {
-			return fmt.Errorf("the status changed since version %s was read", s.before.ResourceVersion)
+		if !equality.Semantic.DeepEqual(live.Status, stored.Status) {
+			return fmt.Errorf("the status changed since version %s was read", stored.ResourceVersion)
 		}
-		status := s.inbox.Status
-		s.before, s.inbox = live, live.DeepCopy()
-		s.inbox.Status = status
+		stored = live
 	}
 	return fmt.Errorf("the resource changed %d times while its status was written", maxStatusAttempts)
 }
 
 // statusPatch returns a merge patch, or replaces the whole status if the stored one is
 // undecodable: merging would leave the invalid value in place.
-func statusPatch(s *scope) (client.Patch, error) {
-	if !s.before.Status.Undecodable {
-		return client.MergeFromWithOptions(s.before, client.MergeFromWithOptimisticLock{}), nil
+func statusPatch(stored *v1alpha1.MessagingInbox, status *v1alpha1.MessagingInboxStatus) (client.Patch, error) {
+	if !stored.Status.Undecodable {
+		return client.MergeFromWithOptions(stored, client.MergeFromWithOptimisticLock{}), nil
 	}
 	content, err := json.Marshal([]map[string]any{
-		{"op": "replace", "path": "/metadata/resourceVersion", "value": s.before.ResourceVersion}, // optimistic lock
-		{"op": "add", "path": "/status", "value": s.inbox.Status},
+		{"op": "replace", "path": "/metadata/resourceVersion", "value": stored.ResourceVersion}, // optimistic lock
+		{"op": "add", "path": "/status", "value": status},
 	})
 	return client.RawPatch(types.JSONPatchType, content), err
 }
@@ -88,10 +90,10 @@ const maxNote = 1024
 
 // recordTransitions emits an event and a log line for each notable condition change and each new
 // warning.
-func (r *Reconciler) recordTransitions(ctx context.Context, s *scope) {
+func (r *Reconciler) recordTransitions(ctx context.Context, stored *v1alpha1.MessagingInbox, status *v1alpha1.MessagingInboxStatus) {
 	for _, conditionType := range policy.EventTypes() {
-		before := meta.FindStatusCondition(s.before.Status.Conditions, conditionType)
-		after := meta.FindStatusCondition(s.inbox.Status.Conditions, conditionType)
+		before := meta.FindStatusCondition(stored.Status.Conditions, conditionType)
+		after := meta.FindStatusCondition(status.Conditions, conditionType)
 		if !shouldReport(before, after) {
 			continue
 		}
@@ -99,16 +101,16 @@ func (r *Reconciler) recordTransitions(ctx context.Context, s *scope) {
 		if after.Status == metav1.ConditionFalse {
 			severity = corev1.EventTypeWarning
 		}
-		r.emitEvent(s.inbox, severity, after)
+		r.emitEvent(stored, severity, after)
 		log.FromContext(ctx).Info("condition changed",
 			"condition", after.Type, "status", after.Status, "reason", after.Reason, "message", after.Message)
 	}
-	for _, w := range s.inbox.Status.Warnings {
+	for _, w := range status.Warnings {
 		same := func(old v1alpha1.Warning) bool {
 			return old.Reason == w.Reason && old.ID == w.ID && old.Critical == w.Critical
 		}
-		if !slices.ContainsFunc(s.before.Status.Warnings, same) {
-			r.emitEvent(s.inbox, corev1.EventTypeWarning, new(policy.RecordsProtected([]v1alpha1.Warning{w})))
+		if !slices.ContainsFunc(stored.Status.Warnings, same) {
+			r.emitEvent(stored, corev1.EventTypeWarning, new(policy.RecordsProtected([]v1alpha1.Warning{w})))
 			log.FromContext(ctx).Info("new warning", "reason", w.Reason, "critical", w.Critical, "message", w.Message)
 		}
 	}

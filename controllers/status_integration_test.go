@@ -134,7 +134,7 @@ func (s *harness) state() policy.State { return policy.Load(s.inbox).State }
 
 // history returns the table history in the manager's memory.
 func (s *harness) history() *lossdetect.History {
-	return s.memoryOf(client.ObjectKeyFromObject(s.inbox)).history
+	return s.memoryOf(s.inbox).History
 }
 
 // managerMetrics is shared by the managers of all tests, which use different namespaces.

@@ -11,7 +11,7 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/dbschema"
-	"github.com/messaginginbox/operator/internal/policy"
+	"github.com/messaginginbox/operator/internal/run/runconfig"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
 	"github.com/messaginginbox/operator/test/symfony"
@@ -24,7 +24,7 @@ const (
 
 // contractOf returns the contract of a resource whose connection has the default search_path.
 func contractOf(inbox *v1alpha1.MessagingInbox) dbschema.Contract {
-	contract := policy.Contract(&inbox.Spec)
+	contract := runconfig.Contract(&inbox.Spec)
 	contract.Schema = cmp.Or(contract.Schema, "public")
 	return contract
 }

@@ -89,13 +89,13 @@ func (t Template) Prune(inbox *v1alpha1.MessagingInbox, config runconfig.Config)
 }
 
 // Drill builds a Job that drills the inbox and handler connections. Tracker.Start names it.
-func (t Template) Drill(inbox *v1alpha1.MessagingInbox) *batchv1.Job {
-	return t.newJob(inbox, Drill, runconfig.ForDrill(&inbox.Spec), drill.MaxDuration*(backoffLimit+1)+deadlineSlack)
+func (t Template) Drill(inbox *v1alpha1.MessagingInbox, table dbschema.Contract) *batchv1.Job {
+	return t.newJob(inbox, Drill, runconfig.ForDrill(table), drill.MaxDuration*(backoffLimit+1)+deadlineSlack)
 }
 
 // Migrate builds the Job that applies a plan. Its name derives from the plan's digest.
-func (t Template) Migrate(inbox *v1alpha1.MessagingInbox, plan dbschema.Plan) *batchv1.Job {
-	config := runconfig.ForMigrate(&inbox.Spec, plan)
+func (t Template) Migrate(inbox *v1alpha1.MessagingInbox, table dbschema.Contract, plan dbschema.Plan) *batchv1.Job {
+	config := runconfig.ForMigrate(table, plan)
 	job := t.newJob(inbox, Migrate, config, config.Migrate.BuildTimeout.Duration)
 	job.Name = jobName(inbox, Migrate, strings.TrimPrefix(plan.Digest(), "sha256:")[:10])
 	job.Spec.TTLSecondsAfterFinished = new(int32(MigrationTTL / time.Second))

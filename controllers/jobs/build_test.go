@@ -59,19 +59,19 @@ func TestTemplate_MountsOnlySecretsOfRole(t *testing.T) {
 	prune, files := mountSecrets(t, Template{}.Prune(inbox, config), secrets)
 	must.Equal(t, files, "app/DATABASE_URL ca/ca.crt pruner/user redis/url")
 	must.Equal(t, must.Get(prune.Database()).Or(t).String(), "pg:5432/shop as pruner")
-	must.Equal(t, must.Get(prune.Target(queues[0], nil)).Or(t).Broker(), "pg:5432/shop as app")
-	must.Equal(t, must.Get(prune.Target(queues[1], nil)).Or(t).CA.Pool().Equal(tlscert.ParseCABundle([]byte(ca)).Pool()), true)
+	must.Equal(t, must.Get(prune.Target(queues[0], "", nil)).Or(t).Broker(), "pg:5432/shop as app")
+	must.Equal(t, must.Get(prune.Target(queues[1], "", nil)).Or(t).CA.Pool().Equal(tlscert.ParseCABundle([]byte(ca)).Pool()), true)
 
-	migrate, files := mountSecrets(t, Template{}.Migrate(inbox, dbschema.Plan{}), secrets)
+	migrate, files := mountSecrets(t, Template{}.Migrate(inbox, runconfig.Contract(&inbox.Spec), dbschema.Plan{}), secrets)
 	must.Equal(t, files, "ca/ca.crt owner/user")
 	must.Equal(t, must.Get(migrate.Database()).Or(t).User(), "owner")
 
-	drills, files := mountSecrets(t, Template{}.Drill(inbox), secrets)
+	drills, files := mountSecrets(t, Template{}.Drill(inbox, dbschema.Contract{}), secrets)
 	must.Equal(t, files, "app/handler ca/ca.crt pruner/user")
 	must.Equal(t, must.Get(drills.Handlers()).Or(t)[0].User(), "handler")
 
 	empty, _ := mountSecrets(t, Template{}.Prune(inbox, config), nil)
-	must.Get(empty.Target(queues[1], nil)).Fails(t, `Secret redis: the key "url" has no value`)
+	must.Get(empty.Target(queues[1], "", nil)).Fails(t, `Secret redis: the key "url" has no value`)
 }
 
 func testInbox() *v1alpha1.MessagingInbox {
@@ -95,8 +95,8 @@ func TestTemplate_AppliesToAllJobs(t *testing.T) {
 	template.PriorityClassName = "low"
 	for _, job := range []*batchv1.Job{
 		template.Prune(inbox, runconfig.Config{Version: runconfig.Version, Prune: &runconfig.Prune{}}),
-		template.Migrate(inbox, dbschema.Plan{}),
-		template.Drill(inbox),
+		template.Migrate(inbox, runconfig.Contract(&inbox.Spec), dbschema.Plan{}),
+		template.Drill(inbox, dbschema.Contract{}),
 	} {
 		pod := job.Spec.Template
 		config := must.Get(runconfig.FromArgs(pod.Spec.Containers[0].Args)).Or(t)
@@ -135,7 +135,7 @@ func TestTemplate_LockedIgnoresPrivilegedSettings(t *testing.T) {
 func TestTemplate_SpecCannotDisableAppArmor(t *testing.T) {
 	inbox := testInbox()
 	inbox.Spec.Pruning.Job = parseJobSpec(t, "{podAnnotations: {container.apparmor.security.beta.kubernetes.io/inbox: unconfined}}")
-	must.Equal(t, len(Template{}.Drill(inbox).Spec.Template.Annotations), 0)
+	must.Equal(t, len(Template{}.Drill(inbox, dbschema.Contract{}).Spec.Template.Annotations), 0)
 }
 
 func TestTemplate_MergesResourcesByKey(t *testing.T) {
@@ -148,7 +148,7 @@ func TestTemplate_MergesResourcesByKey(t *testing.T) {
 	} {
 		inbox := testInbox()
 		inbox.Spec.Pruning.Job = parseJobSpec(t, declared)
-		got := template.Drill(inbox).Spec.Template.Spec.Containers[0].Resources
+		got := template.Drill(inbox, dbschema.Contract{}).Spec.Template.Spec.Containers[0].Resources
 		must.Equal(t, fmt.Sprintf("cpu %s to %s, memory %s to %s",
 			got.Requests.Cpu(), got.Limits.Cpu(), got.Requests.Memory(), got.Limits.Memory()), want, declared)
 	}
@@ -156,7 +156,7 @@ func TestTemplate_MergesResourcesByKey(t *testing.T) {
 
 func TestTemplate_Outdated(t *testing.T) {
 	inbox, template := testInbox(), Template{Image: "inbox:1"}
-	job := template.Drill(inbox)
+	job := template.Drill(inbox, dbschema.Contract{})
 	job.Spec.Template.Spec.Containers[0].Image = "mirror.example/inbox:1"
 	must.Equal(t, template.Outdated(inbox, job), false, "image rewritten by a webhook")
 	must.Equal(t, Template{Image: "inbox:2"}.Outdated(inbox, job), true, "new image")
@@ -170,7 +170,7 @@ func TestTemplate_SetsGoMemoryLimit(t *testing.T) {
 		"{}":                                   "107374180",
 		"{resources: {limits: {memory: 1Gi}}}": "858993456",
 	} {
-		job, got := Template{Defaults: parseJobSpec(t, settings)}.Drill(testInbox()), ""
+		job, got := Template{Defaults: parseJobSpec(t, settings)}.Drill(testInbox(), dbschema.Contract{}), ""
 		for _, variable := range job.Spec.Template.Spec.Containers[0].Env {
 			if variable.Name == "GOMEMLIMIT" {
 				got = variable.Value
@@ -189,7 +189,7 @@ func TestJobName_IsValidLabel(t *testing.T) {
 
 func TestTrim_BoundsForeignJobs(t *testing.T) {
 	long := strings.Repeat("a", 200_000)
-	job := Template{Image: long}.Drill(testInbox())
+	job := Template{Image: long}.Drill(testInbox(), dbschema.Contract{})
 	job.Annotations["note"] = long
 	job.OwnerReferences[0].Name, job.Finalizers = long, []string{long}
 	job.Status.Conditions = []batchv1.JobCondition{{Type: batchv1.JobFailed, Status: corev1.ConditionTrue, Message: long}}

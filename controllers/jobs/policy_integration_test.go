@@ -14,6 +14,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/messaginginbox/operator/internal/dbschema"
+	"github.com/messaginginbox/operator/internal/run/runconfig"
 	"github.com/messaginginbox/operator/test/support/apiserver"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/wait"
@@ -36,7 +37,7 @@ func TestAdmissionPolicy_AllowsOnlySecretsVolume(t *testing.T) {
 	inbox := testInbox()
 	inbox.Namespace, inbox.Spec.Database.SecretRef.Name = "default", "database"
 	create := func(change func(*corev1.PodSpec)) error {
-		job := Template{Image: "messaging-inbox-operator:dev"}.Migrate(inbox, dbschema.Plan{})
+		job := Template{Image: "messaging-inbox-operator:dev"}.Migrate(inbox, runconfig.Contract(&inbox.Spec), dbschema.Plan{})
 		change(&job.Spec.Template.Spec)
 		return kube.Create(t.Context(), job, client.DryRunAll)
 	}

@@ -12,8 +12,8 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/inbox/drill"
-	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/internal/pruner"
+	"github.com/messaginginbox/operator/internal/run/runner"
 )
 
 // stoppedMessage is the message of a run whose Job was deleted before it finished.
@@ -65,7 +65,7 @@ func copyReport(run *v1alpha1.PruningRun, report pruner.Report) {
 	run.Message = cmp.Or(report.Message, run.Message)
 	run.RowsDeleted = report.RowsDeleted
 	run.Duration = &metav1.Duration{Duration: time.Duration(report.DurationSeconds*1000) * time.Millisecond}
-	run.Scan = policy.ScanResult(report.Scan)
+	run.Scan = runner.ScanResult(report.Scan)
 	if report.Cutoff != nil {
 		run.Cutoff = new(metav1.Unix(report.Cutoff.Unix(), 0))
 	} else if report.Reason == pruner.ReasonHeld {

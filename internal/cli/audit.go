@@ -146,7 +146,7 @@ func (a *auditFlags) options(env runconfig.Env) (audit.Options, error) {
 	if err != nil {
 		return options, err
 	}
-	config := runconfig.ForPrune(inbox, time.Now())
+	config := runconfig.ForScan(&inbox.Spec)
 	options.Table = config.Table
 	options.Retention = min(policy.Period(&inbox.Spec), inbox.Spec.Retention.ApplicationPeriod.Duration())
 	if len(config.Prune.Queues) > 0 {

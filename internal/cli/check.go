@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -108,8 +109,8 @@ func checkAll(ctx context.Context, inboxes []*v1alpha1.MessagingInbox, databaseU
 		env[databaseURLVariable] = databaseURL
 	}
 	reports := make([]checkReport, 0, len(inboxes))
-	for _, result := range standalone.Manifests(ctx, inboxes, env) {
-		inbox := result.Inbox
+	for i, result := range standalone.Manifests(ctx, inboxes, env) {
+		inbox := result.MessagingInbox
 		reports = append(reports, checkReport{
 			Namespace:         inbox.Namespace,
 			Name:              inbox.Name,
@@ -118,7 +119,7 @@ func checkAll(ctx context.Context, inboxes []*v1alpha1.MessagingInbox, databaseU
 			Conditions:        inbox.Status.Conditions,
 			OtherLeases:       inbox.Status.Retention.OtherLeases,
 			Unread:            result.Unread,
-			leaseUnknown:      inbox.Status.Retention.Lease == "",
+			leaseUnknown:      cmp.Or(inboxes[i].Status.Retention, &v1alpha1.RetentionStatus{}).Lease == "",
 			Warnings:          inbox.Status.Warnings,
 			Scan:              result.Scan,
 			Renewal:           inbox.Status.Renewal,

@@ -11,7 +11,6 @@ import (
 	"github.com/messaginginbox/operator/internal/dbschema"
 	"github.com/messaginginbox/operator/internal/display"
 	"github.com/messaginginbox/operator/internal/inbox/drill"
-	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/internal/run/runconfig"
 	"github.com/messaginginbox/operator/internal/run/runner"
 )
@@ -65,7 +64,7 @@ func (d *drillFlags) run(command *cobra.Command) error {
 		if err != nil {
 			return err
 		}
-		table = policy.Contract(&inbox.Spec)
+		table = runconfig.Contract(&inbox.Spec)
 	}
 	ctx, stop := untilSignal(command.Context())
 	defer stop()

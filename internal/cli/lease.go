@@ -7,7 +7,6 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/inbox/lease"
-	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/internal/run/runconfig"
 	"github.com/messaginginbox/operator/internal/run/runner"
 )
@@ -37,7 +36,7 @@ Exit code 0: the lease was removed. 1: there is no such lease, it is still being
 			if err != nil {
 				return err
 			}
-			err = runner.ReleaseLease(command.Context(), policy.Contract(&inbox.Spec), runconfig.ProcessEnv(), id)
+			err = runner.ReleaseLease(command.Context(), runconfig.Contract(&inbox.Spec), runconfig.ProcessEnv(), id)
 			if err != nil {
 				return err
 			}

@@ -7,11 +7,14 @@ import (
 	"io"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
+	"k8s.io/apimachinery/pkg/api/meta"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/dbschema"
+	"github.com/messaginginbox/operator/internal/observe"
 	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/internal/run/runconfig"
 	"github.com/messaginginbox/operator/internal/run/runner"
@@ -55,24 +58,25 @@ func (m *migrateFlags) run(command *cobra.Command) error {
 	}
 	ctx, stop := untilSignal(command.Context())
 	defer stop()
-	spec := &inbox.Spec
-	table, err := runner.ResolveSchema(ctx, policy.Contract(spec), runconfig.ProcessEnv())
+	table, err := runner.ResolveSchema(ctx, runconfig.Contract(&inbox.Spec), runconfig.ProcessEnv())
 	if err != nil {
 		return err
 	}
-	spec.Database.Schema = v1alpha1.Identifier(table.Schema)
 	verdict, err := runner.Plan(ctx, table, runconfig.ProcessEnv())
 	if err != nil {
 		return err
 	}
-	if !m.dryRun && policy.MayApply(spec, verdict) {
-		return runMigration(ctx, command, runconfig.ForMigrate(spec, verdict.Plan), m.output)
+	database := policy.DatabaseFacts{Inspected: true, SchemaName: table.Schema, Schema: observe.SchemaFacts(verdict)}
+	database.Schema.Exists = verdict.Met()
+	decision := policy.Evaluate(inbox, &policy.Facts{Database: database}, time.Now())
+	if !m.dryRun && decision.MayMigrate {
+		return runMigration(ctx, command, runconfig.ForMigrate(table, verdict.Plan), m.output)
 	}
 	if err := printSchema(command.OutOrStdout(), m.output, verdict, ""); err != nil || m.dryRun || verdict.Plan.Empty() {
 		return err
 	}
-	facts := policy.DatabaseFacts{Inspected: true, Schema: policy.SchemaFacts{Verdict: verdict}}
-	return &runner.ExitError{Code: exitRefused, Err: fmt.Errorf("refused: %s", policy.SchemaReady(spec, facts).Message)}
+	schema := meta.FindStatusCondition(decision.Status.Conditions, v1alpha1.ConditionSchemaReady)
+	return &runner.ExitError{Code: exitRefused, Err: fmt.Errorf("refused: %s", schema.Message)}
 }
 
 // runMigration applies the migration that config describes and prints the result.

@@ -7,7 +7,6 @@ import (
 
 	"github.com/messaginginbox/operator/internal/dbschema"
 	"github.com/messaginginbox/operator/internal/manifest"
-	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/internal/run/runconfig"
 	"github.com/messaginginbox/operator/internal/run/runner"
 	"github.com/messaginginbox/operator/test/support/must"
@@ -40,10 +39,10 @@ func TestJob_AppliesOnlyApprovedPlan(t *testing.T) {
 	url := pgtest.Shared(t).NewDatabase(t)
 	spec := &must.Get(manifest.Read(writeManifest(t, ""))).Or(t)[0].Spec
 	spec.Database.Schema = "public"
-	finish(t, command(url, runconfig.ForMigrate(spec, dbschema.Plan{}).Args()...), nil).must(t, exitFailure)
-	verdict := must.Get(runner.Plan(t.Context(), policy.Contract(spec), runconfig.Env{databaseURLVariable: url})).Or(t)
+	finish(t, command(url, runconfig.ForMigrate(runconfig.Contract(spec), dbschema.Plan{}).Args()...), nil).must(t, exitFailure)
+	verdict := must.Get(runner.Plan(t.Context(), runconfig.Contract(spec), runconfig.Env{databaseURLVariable: url})).Or(t)
 	must.Equal(t, verdict.Met(), false, "table exists")
-	finish(t, command(url, runconfig.ForMigrate(spec, verdict.Plan).Args()...), nil).must(t, exitDone, `"ready":true`)
+	finish(t, command(url, runconfig.ForMigrate(runconfig.Contract(spec), verdict.Plan).Args()...), nil).must(t, exitDone, `"ready":true`)
 }
 
 func TestCommands_FollowSearchPath(t *testing.T) {

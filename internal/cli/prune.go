@@ -12,7 +12,6 @@ import (
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/display"
 	"github.com/messaginginbox/operator/internal/inbox/writerclock"
-	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/internal/pruner"
 	"github.com/messaginginbox/operator/internal/run/runconfig"
 	"github.com/messaginginbox/operator/internal/run/runner"
@@ -82,7 +81,7 @@ func (p *pruneFlags) run(command *cobra.Command) error {
 	}
 	inbox.Spec.Pruning.DryRun = inbox.Spec.Pruning.DryRun || p.dryRun
 	report, err := p.prune(command, inbox)
-	scan := policy.ScanResult(report.Scan)
+	scan := runner.ScanResult(report.Scan)
 	// The scan's errors come first, so that they decide the exit code.
 	err = errors.Join(scanError(scan), lateError(report.Scan), runner.PruneError(report, err))
 	if p.output == outputJSON {
@@ -121,7 +120,7 @@ func (p *pruneFlags) prune(command *cobra.Command, inbox *v1alpha1.MessagingInbo
 // withScanOutcome turns a Done report into a Failed one if its scan makes the command fail. A Job's
 // report stays Done in that case, because the operator evaluates the scan separately.
 func withScanOutcome(report pruner.Report) pruner.Report {
-	reason, err := v1alpha1.ReasonRenewalIncomplete, scanError(policy.ScanResult(report.Scan))
+	reason, err := v1alpha1.ReasonRenewalIncomplete, scanError(runner.ScanResult(report.Scan))
 	if err == nil {
 		reason, err = v1alpha1.ReasonRenewalOverdue, lateError(report.Scan)
 	}

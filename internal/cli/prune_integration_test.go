@@ -134,7 +134,9 @@ func pruneConfig(t *testing.T, spec string) runconfig.Config {
 	t.Helper()
 	inboxes := must.Get(manifest.Read(writeManifest(t, spec))).Or(t)
 	inboxes[0].Spec.Database.Schema = "public"
-	return runconfig.ForPrune(standalone.Manifests(t.Context(), inboxes, nil)[0].Inbox, time.Now())
+	config := runconfig.ForPrune(standalone.Manifests(t.Context(), inboxes, nil)[0].Decision)
+	config.Prune.RenewOnly = false // The tests check what the Job itself refuses.
+	return config
 }
 
 func TestPrune_ExitCodesAndReports(t *testing.T) {

@@ -147,15 +147,33 @@ type Queue struct {
 	Name    string               `json:"name"`
 	Type    redelivery.Type      `json:"type"`
 	Observe v1alpha1.ObserveSpec `json:"observe,omitzero"`
+	// RedeliverTimeout is the declared value, or nil. Only probes use it.
+	RedeliverTimeout *time.Duration `json:"-"`
 }
 
 // QueueOf returns the queue of a transport.
 func QueueOf(t *v1alpha1.Transport) Queue {
-	return Queue{Name: string(t.Name), Type: redelivery.Type(t.Type), Observe: *cmp.Or(t.Observe, &v1alpha1.ObserveSpec{})}
+	queue := Queue{Name: string(t.Name), Type: redelivery.Type(t.Type), Observe: *cmp.Or(t.Observe, &v1alpha1.ObserveSpec{})}
+	if declared := t.Redelivery; declared != nil && declared.RedeliverTimeout != nil {
+		queue.RedeliverTimeout = &declared.RedeliverTimeout.Duration.Duration
+	}
+	return queue
 }
 
 // Target returns the connection to a queue. A Doctrine queue uses pools on behalf of owner.
-func (r Resolver) Target(queue Queue, pools *postgres.Pools, owner string) (probe.Target, error) {
+// inboxSchema is the schema of the inbox table, or "" if that is unknown.
+func (r Resolver) Target(queue Queue, inboxSchema string, pools *postgres.Pools, owner string) (probe.Target, error) {
+	target, err := r.connectQueue(queue, pools, owner)
+	if err != nil {
+		return probe.Target{}, err
+	}
+	if target.InboxSchema = inboxSchema; queue.RedeliverTimeout != nil {
+		target.DeclareRedeliverTimeout(*queue.RedeliverTimeout)
+	}
+	return target, nil
+}
+
+func (r Resolver) connectQueue(queue Queue, pools *postgres.Pools, owner string) (probe.Target, error) {
 	observe := queue.Observe
 	place := probe.Place{Queue: observe.Queue, Group: observe.Group, Table: string(observe.Table)}
 	secret := brokerKeys(observe.SecretRef)

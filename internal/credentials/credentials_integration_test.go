@@ -135,7 +135,7 @@ func TestTarget_InheritsCAForOtherDatabase(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			r := secrets{"queue": {"url": test.url}, "ca": bundles}.resolver(v1alpha1.DatabaseSpec{CASecretRef: test.inbox})
 			observe := v1alpha1.ObserveSpec{SecretRef: &reference{Name: "queue"}, CASecretRef: test.own}
-			_, err := must.Get(r.Target(Queue{Type: redelivery.Doctrine, Observe: observe}, pools, name)).Or(t).Open(t.Context())
+			_, err := must.Get(r.Target(Queue{Type: redelivery.Doctrine, Observe: observe}, "", pools, name)).Or(t).Open(t.Context())
 			must.Contain(t, fmt.Sprint(err), test.want)
 		})
 	}
@@ -169,6 +169,6 @@ func TestResolver_SeparatesNamespaces(t *testing.T) {
 
 	secret := &reference{Name: "redis"}
 	queue := Queue{Type: redelivery.Redis, Observe: v1alpha1.ObserveSpec{SecretRef: secret, CASecretRef: secret}}
-	must.Get(probe.Probe(t.Context(), must.Get(shop.Target(queue, nil, "")).Or(t))).Fails(t, "has no stream")
-	must.Get(probe.Probe(t.Context(), must.Get(other.Target(queue, nil, "")).Or(t))).Fails(t, "cannot be resolved")
+	must.Get(probe.Probe(t.Context(), must.Get(shop.Target(queue, "", nil, "")).Or(t))).Fails(t, "has no stream")
+	must.Get(probe.Probe(t.Context(), must.Get(other.Target(queue, "", nil, "")).Or(t))).Fails(t, "cannot be resolved")
 }

@@ -144,10 +144,3 @@ func (c Contract) Names(o Observed) *strings.Replacer {
 
 // sql renders a statement that has no parameters for the key columns.
 func (c Contract) sql(statement string) string { return c.Names(Observed{}).Replace(statement) }
-
-// IsSymfony reports whether the table has the columns of Symfony's inbox, which writes UTC whatever PHP's
-// time zone is. timeType is TimeWithZone or TimeWithoutZone.
-func (c Contract) IsSymfony(timeType string) bool {
-	return c.Transport == "consumer" && c.MessageID == "message_id" && c.HandledAt == "handled_at" &&
-		c.TimeZone == "UTC" && timeType == TimeWithoutZone
-}

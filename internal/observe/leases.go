@@ -1,37 +1,36 @@
 package observe
 
 import (
+	"cmp"
 	"context"
 
-	"github.com/messaginginbox/operator/internal/inbox/leasetable"
-
-	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/errclass"
-	"github.com/messaginginbox/operator/internal/inbox/lease"
-	"github.com/messaginginbox/operator/internal/policy"
+	"github.com/messaginginbox/operator/internal/inbox/leasetable"
 	"github.com/messaginginbox/operator/internal/postgres"
 )
 
-// Leases reads the leases. The set is empty if the table is not a usable inbox.
-func Leases(
-	ctx context.Context, db postgres.Beginner, spec *v1alpha1.MessagingInboxSpec, schema policy.SchemaFacts,
-) (lease.Set, *errclass.Failure) {
-	if !schema.Renewable {
-		return lease.Set{}, nil
+// ReadLeases reads the leases, unless the table is not an inbox. The caller repeats it after it has
+// changed a lease.
+func (o *Observer) ReadLeases(ctx context.Context) {
+	if !o.Table.Exists || o.Verdict.RenewalBlocker() != nil {
+		return
 	}
-	set, err := leasetable.New(policy.Contract(spec), schema.Observed).Read(ctx, db)
-	return set, failureOf(err)
+	facts, table := &o.Facts.Leases, o.LeaseTable()
+	leases, err := table.Read(ctx, o.DB)
+	if facts.ReadFailure = logFailure(ctx, "cannot read the leases", err); err != nil {
+		return
+	}
+	if facts.Found == nil && len(leases.RowIDs) == 0 {
+		empty, err := table.IsEmpty(ctx, o.DB)
+		facts.TableEmpty = empty && err == nil
+	}
+	facts.Found, facts.Current = cmp.Or(facts.Found, &leases), &leases
 }
+
+// LeaseTable returns the leases of the inspected table.
+func (o *Observer) LeaseTable() leasetable.Table { return leasetable.New(o.Contract, o.Table) }
 
 // MayWriteLease returns a failure with the missing GRANT if the role cannot write a lease.
-func MayWriteLease(ctx context.Context, q postgres.Querier, spec *v1alpha1.MessagingInboxSpec) *errclass.Failure {
-	return missingPrivileges(ctx, q, spec, "INSERT", "UPDATE")
-}
-
-// pruningPrivileges returns the table privileges that a pruning run requires.
-func pruningPrivileges(spec *v1alpha1.MessagingInboxSpec) []string {
-	if policy.Renews(spec) {
-		return []string{"SELECT", "INSERT", "UPDATE", "DELETE"}
-	}
-	return []string{"SELECT", "DELETE"}
+func (o *Observer) MayWriteLease(ctx context.Context, q postgres.Querier) *errclass.Failure {
+	return o.missingPrivileges(ctx, q, "INSERT", "UPDATE")
 }

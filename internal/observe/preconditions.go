@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/jackc/pgx/v5"
 
@@ -17,105 +18,150 @@ import (
 	"github.com/messaginginbox/operator/internal/postgres/samedatabase"
 )
 
+// ComparisonTimeLimit bounds each check of the handlers, the pruning role or the peers, so that an
+// unresponsive server leaves time for the other checks.
+const ComparisonTimeLimit = 30 * time.Second
+
 // SameDatabase opens a temporary connection and compares it with the inbox's connection.
-func SameDatabase(
-	ctx context.Context, inbox samedatabase.Beginner, other *postgres.Config, spec *v1alpha1.MessagingInboxSpec,
+func (o *Observer) SameDatabase(ctx context.Context, other *postgres.Config) (samedatabase.Verdict, *errclass.Failure) {
+	return o.compare(ctx, other, func(*pgx.Conn, samedatabase.Verdict) *errclass.Failure { return nil })
+}
+
+// compare is SameDatabase with a further check of the open connection.
+func (o *Observer) compare(
+	ctx context.Context, other *postgres.Config, check func(*pgx.Conn, samedatabase.Verdict) *errclass.Failure,
 ) (samedatabase.Verdict, *errclass.Failure) {
-	connection, closeConn, failure := open(ctx, other)
-	if failure != nil {
-		return samedatabase.Verdict{}, failure
-	}
-	defer closeConn()
-	return compare(ctx, inbox, connection, spec)
-}
-
-// Handler is like SameDatabase, and also checks that workers can use the table through the
-// connection. Unless the manifest declares the schema, they must find it through their search_path.
-func Handler(
-	ctx context.Context, inbox samedatabase.Beginner, handler *postgres.Config, spec *v1alpha1.MessagingInboxSpec, schemaDeclared bool,
-) (samedatabase.Verdict, *errclass.Failure) {
-	connection, closeConn, failure := open(ctx, handler)
-	if failure != nil {
-		return samedatabase.Verdict{}, failure
-	}
-	defer closeConn()
-	verdict, failure := compare(ctx, inbox, connection, spec)
-	if failure != nil || !verdict.Shared {
-		return verdict, failure
-	}
-	// Privileges come first, because the search_path skips schemas on which the role lacks USAGE.
-	failure = missingPrivileges(ctx, connection, spec, dbschema.WorkerPrivileges()...)
-	if failure == nil && verdict.OutsideSearchPath && !schemaDeclared {
-		failure = &errclass.Failure{Class: errclass.WaitingOnUser, Reason: v1alpha1.ReasonAmbiguousTable, Message: fmt.Sprintf(
-			"The connection's search_path does not find %s.%s. Set spec.database.schema to the workers' schema.",
-			spec.Database.Schema, spec.Table.Name)}
-	}
-	return verdict, failure
-}
-
-// PruningRole describes the pruning connection.
-type PruningRole struct {
-	// Verdict compares the connection with the inbox's. The other fields are set only if ReachesInbox.
-	Verdict samedatabase.Verdict
-	// Denied is set if the role lacks a privilege or is subject to row-level security.
-	Denied *errclass.Failure
-	// DeniedOnlyDeletion is true if the role can renew records despite Denied.
-	DeniedOnlyDeletion bool
-}
-
-// Pruner compares the pruning connection with the inbox's, like SameDatabase. If both reach the same
-// database, it also checks the pruning role.
-func Pruner(
-	ctx context.Context, inbox samedatabase.Beginner, pruner *postgres.Config, spec *v1alpha1.MessagingInboxSpec,
-) (role PruningRole, failure *errclass.Failure) {
-	connection, closeConn, failure := open(ctx, pruner)
-	if failure != nil {
-		return role, failure
-	}
-	defer closeConn()
-	if role.Verdict, failure = compare(ctx, inbox, connection, spec); failure != nil || !ReachesInbox(role.Verdict) {
-		return role, failure
-	}
-	hidden := hiddenRecords(ctx, connection, spec)
-	denied := cmp.Or(missingPrivileges(ctx, connection, spec, pruningPrivileges(spec)...), hidden)
-	if denied != nil && denied.Class == errclass.Transient {
-		return role, denied // the check itself failed
-	}
-	role.Denied, role.DeniedOnlyDeletion = denied, denied != nil && hidden == nil && mayRenew(ctx, connection, spec)
-	return role, nil
-}
-
-// ReachesInbox reports whether a connection reaches the inbox's database. It ignores search_path,
-// because the operator's Jobs use schema-qualified names.
-func ReachesInbox(verdict samedatabase.Verdict) bool {
-	return verdict.Shared || verdict.Reason == samedatabase.ReasonTableMissing ||
-		verdict.Reason == samedatabase.ReasonAmbiguousTable
-}
-
-func open(ctx context.Context, target *postgres.Config) (connection *pgx.Conn, closeConn func(), failure *errclass.Failure) {
-	connection, err := target.Connect(ctx, postgres.Short())
+	connection, err := other.Connect(ctx, postgres.Short())
 	if err != nil {
-		return nil, nil, failureOf(err)
+		return samedatabase.Verdict{}, Failure(err)
 	}
-	return connection, func() { _ = connection.Close(context.WithoutCancel(ctx)) }, nil // nothing was written
-}
-
-func compare(
-	ctx context.Context, inbox samedatabase.Beginner, connection *pgx.Conn, spec *v1alpha1.MessagingInboxSpec,
-) (samedatabase.Verdict, *errclass.Failure) {
-	verdict, err := samedatabase.Compare(ctx, inbox, connection, string(spec.Database.Schema), string(spec.Table.Name))
-	if errors.Is(err, samedatabase.ErrNoAnswer) {
+	defer func() { _ = connection.Close(context.WithoutCancel(ctx)) }() // nothing was written
+	verdict, err := samedatabase.Compare(ctx, o.DB, connection, o.Contract.Schema, o.Contract.Table)
+	switch {
+	case errors.Is(err, samedatabase.ErrNoAnswer):
 		return samedatabase.Verdict{}, &errclass.Failure{Class: errclass.Transient, Reason: v1alpha1.ReasonUnreachable,
 			Message: "the connection opens but then does not answer; " +
 				"a pooler that also serves the inbox needs two server connections in its pool"}
+	case err != nil:
+		return verdict, Failure(err)
 	}
-	return verdict, failureOf(err)
+	return verdict, check(connection, verdict)
 }
 
-// BusinessKeys checks that a unique index enforces each declared business key.
-func BusinessKeys(
-	ctx context.Context, q businesskeys.Querier, spec *v1alpha1.MessagingInboxSpec,
-) policy.BusinessKeyFacts {
-	findings, err := businesskeys.Check(ctx, q, policy.BusinessKeys(spec))
-	return policy.BusinessKeyFacts{Inspected: true, Failure: failureOf(err), Findings: findings}
+// DatabaseMismatch returns a failure unless a comparison showed that a connection reaches the inbox's
+// database. The operator must not modify any other. It ignores search_path, because the operator's Jobs use
+// schema-qualified names.
+func DatabaseMismatch(verdict samedatabase.Verdict, failure *errclass.Failure) *errclass.Failure {
+	if failure != nil || verdict.Shared || verdict.Reason == samedatabase.ReasonTableMissing ||
+		verdict.Reason == samedatabase.ReasonAmbiguousTable {
+		return failure
+	}
+	return &errclass.Failure{Class: errclass.WaitingOnUser, Reason: verdict.Reason, Message: verdict.Message}
+}
+
+// CheckPruningRole checks that the role of spec.database.pruningSecretRef connects to the inbox's database
+// and may prune the table. It requires Role.
+func (o *Observer) CheckPruningRole(ctx context.Context) {
+	secret := o.Inbox.Spec.Database.PruningSecretRef
+	if o.DB == nil || secret == nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, ComparisonTimeLimit)
+	defer cancel()
+	config, failure := o.Role(secret)
+	if failure == nil {
+		_, failure = o.compare(ctx, config, func(connection *pgx.Conn, verdict samedatabase.Verdict) *errclass.Failure {
+			mismatch := DatabaseMismatch(verdict, nil)
+			if mismatch == nil {
+				o.Facts.PruningRole = o.pruningPrivileges(ctx, connection)
+			}
+			return mismatch
+		})
+	}
+	if failure != nil {
+		// An active run passed this check when it started, so an inconclusive one blocks only new runs.
+		o.Facts.PruningRole = policy.RoleFacts{Denied: failure, WrongDatabase: !policy.Inconclusive(failure)}
+	}
+}
+
+// pruningPrivileges checks the table privileges that a run requires, and that no row is hidden.
+func (o *Observer) pruningPrivileges(ctx context.Context, connection *pgx.Conn) policy.RoleFacts {
+	wanted := []string{"SELECT", "DELETE"}
+	if policy.Renews(&o.Inbox.Spec) {
+		wanted = []string{"SELECT", "INSERT", "UPDATE", "DELETE"}
+	}
+	hidden := o.hiddenRecords(ctx, connection)
+	denied := cmp.Or(o.missingPrivileges(ctx, connection, wanted...), hidden)
+	onlyPrivilege := denied != nil && denied.Class != errclass.Transient && hidden == nil
+	return policy.RoleFacts{Denied: denied, MayRenew: onlyPrivilege && o.mayRenew(ctx, connection)}
+}
+
+// hiddenRecords returns a failure if row-level security may hide records from the connection's role.
+func (o *Observer) hiddenRecords(ctx context.Context, connection *pgx.Conn) *errclass.Failure {
+	observed, err := dbschema.Inspect(ctx, connection, o.Contract)
+	if err != nil {
+		return Failure(err)
+	}
+	for _, finding := range dbschema.Compare(o.Contract, observed).Findings {
+		if finding.Reason == dbschema.ReasonRowLevelSecurity {
+			return &errclass.Failure{Class: errclass.WaitingOnUser, Reason: finding.Reason, Message: finding.Message}
+		}
+	}
+	return nil
+}
+
+// checkHandlers checks that each declared handler connection reaches the inbox table.
+func (o *Observer) checkHandlers(ctx context.Context) {
+	if o.Role == nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, ComparisonTimeLimit)
+	defer cancel()
+	for _, secret := range o.Inbox.Spec.Database.HandlerSecretRefs {
+		var verdict samedatabase.Verdict
+		config, failure := o.Role(&secret)
+		if failure == nil {
+			verdict, failure = o.compare(ctx, config, func(connection *pgx.Conn, v samedatabase.Verdict) *errclass.Failure {
+				return o.workerAccess(ctx, connection, v)
+			})
+		}
+		o.Facts.Handlers = append(o.Facts.Handlers,
+			policy.HandlerFacts{Secret: secret, Failure: failure, Verdict: policy.ConnectionVerdict(verdict)})
+	}
+}
+
+// workerAccess returns a failure if workers cannot use the table through a connection to its database.
+// Unless the manifest declares the schema, they must find the table through their search_path.
+func (o *Observer) workerAccess(ctx context.Context, connection *pgx.Conn, verdict samedatabase.Verdict) *errclass.Failure {
+	if !verdict.Shared {
+		return nil
+	}
+	// Privileges come first, because the search_path skips schemas on which the role lacks USAGE.
+	failure := o.missingPrivileges(ctx, connection, dbschema.WorkerPrivileges()...)
+	if failure == nil && verdict.OutsideSearchPath && o.Inbox.Spec.Database.Schema == "" {
+		failure = &errclass.Failure{Class: errclass.WaitingOnUser, Reason: v1alpha1.ReasonAmbiguousTable, Message: fmt.Sprintf(
+			"The connection's search_path does not find %s.%s. Set spec.database.schema to the workers' schema.",
+			o.Contract.Schema, o.Contract.Table)}
+	}
+	return failure
+}
+
+// checkBusinessKeys checks that a unique index enforces each declared business key.
+func (o *Observer) checkBusinessKeys(ctx context.Context) {
+	var keys []businesskeys.Key
+	for _, declared := range o.Inbox.Spec.BusinessKeys {
+		key := businesskeys.Key{Schema: o.Contract.Schema, Table: string(declared.Table)}
+		for _, column := range declared.Columns {
+			key.Columns = append(key.Columns, string(column))
+		}
+		keys = append(keys, key)
+	}
+	findings, err := businesskeys.Check(ctx, o.DB, keys)
+	facts := policy.BusinessKeyFacts{Inspected: true, Failure: Failure(err)}
+	for _, f := range findings {
+		facts.Findings = append(facts.Findings, policy.KeyFinding{
+			Enforced: f.Enforced, CollationChanged: f.CollationChanged, Index: f.Index, Missing: f.Missing, SQL: f.SQL,
+		})
+	}
+	o.Facts.BusinessKeys = facts
 }

@@ -14,11 +14,11 @@ import (
 // long to read, and a message about 300 transports would reach it.
 const maxMessage = 2048
 
-// omitted returns a placeholder for the condition of a feature that is not in use. See IsOmitted.
+// omitted returns a placeholder for the condition of a feature that is not in use. See isOmitted.
 func omitted(conditionType string) metav1.Condition { return metav1.Condition{Type: conditionType} }
 
-// IsOmitted reports whether c must be left out of the status because its feature is not in use.
-func IsOmitted(c metav1.Condition) bool { return c.Status == "" }
+// isOmitted reports whether c must be left out of the status because its feature is not in use.
+func isOmitted(c metav1.Condition) bool { return c.Status == "" }
 
 func isTrue(conditionType, reason, format string, args ...any) metav1.Condition {
 	return condition(conditionType, metav1.ConditionTrue, reason, format, args...)
@@ -78,8 +78,8 @@ func firstOf(problems []string) string {
 	return fmt.Sprintf("%s (1 of %d problems)", first, len(problems))
 }
 
-// WithNotes appends the non-empty notes to the message of a True condition.
-func WithNotes(c metav1.Condition, notes ...string) metav1.Condition {
+// withNotes appends the non-empty notes to the message of a True condition.
+func withNotes(c metav1.Condition, notes ...string) metav1.Condition {
 	if c.Status != metav1.ConditionTrue {
 		return c
 	}

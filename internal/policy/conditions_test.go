@@ -53,7 +53,7 @@ func TestConditions_MatchAPI(t *testing.T) {
 func TestReasons_IncludeFailureReasons(t *testing.T) {
 	known := constantsIn(t, apiFile, "reason")
 	for _, file := range []string{
-		"../postgres/classify.go", "../verify/samedatabase/verdict.go", "../dbschema/errors.go",
+		"../errclass/errclass.go", "../postgres/samedatabase/verdict.go", "../dbschema/errors.go",
 	} {
 		for reason, name := range constantsIn(t, file, "reason") {
 			if _, exists := known[reason]; !exists {
@@ -65,7 +65,7 @@ func TestReasons_IncludeFailureReasons(t *testing.T) {
 
 // Every gate must affect Ready. Otherwise, pruning could be blocked on a Ready resource.
 func TestGates_DetermineReady(t *testing.T) {
-	for _, gate := range slices.Concat(pruningGates, drillGates) {
+	for _, gate := range slices.Concat(deletionGates, drillGates) {
 		if !slices.Contains(requiredTypes, gate) {
 			t.Errorf("%s is a gate and does not decide Ready", gate)
 		}

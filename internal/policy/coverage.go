@@ -33,8 +33,8 @@ func FailureTransports(spec *v1alpha1.MessagingInboxSpec) map[string][]string {
 	return chains
 }
 
-// CoverageFacts describes the transports found in the table so far.
-type CoverageFacts struct {
+// coverageEvidence describes the transports found in the table so far.
+type coverageEvidence struct {
 	// Uncovered lists the transports that have records but are not declared with an inbox.
 	Uncovered []v1alpha1.UncoveredTransport
 	// LastRecords maps each transport to the time of its newest record. It is nil if the table was
@@ -42,10 +42,23 @@ type CoverageFacts struct {
 	LastRecords map[string]time.Time
 }
 
-// CoverageComplete reports declared transports that the inbox does not protect, and transports that
+// coverage returns what the samples have shown about the transports so far.
+func (e *evaluation) coverage() coverageEvidence {
+	table := e.Status.Table
+	if table == nil {
+		return coverageEvidence{}
+	}
+	facts := coverageEvidence{Uncovered: table.UncoveredTransports, LastRecords: LastRecords(e.Status.Transports)}
+	if e.connected && !e.facts.Database.Schema.Usable() && len(facts.LastRecords) == 0 {
+		facts.LastRecords = nil
+	}
+	return facts
+}
+
+// coverageComplete reports declared transports that the inbox does not protect, and transports that
 // have records but are not declared with an inbox. It is True only after a record of each transport
 // was found.
-func CoverageComplete(spec *v1alpha1.MessagingInboxSpec, facts CoverageFacts) metav1.Condition {
+func coverageComplete(spec *v1alpha1.MessagingInboxSpec, facts coverageEvidence) metav1.Condition {
 	const conditionType = v1alpha1.ConditionCoverageComplete
 	uncovered, unprotected, unrecorded := neverPruned(spec, facts.Uncovered), unprotectedTransports(spec), ""
 	if facts.LastRecords != nil {

@@ -6,28 +6,29 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/dbschema"
 	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
 func TestDatabaseReachable_ReportsConnection(t *testing.T) {
-	mustBe(t, DatabaseReachable(DatabaseFacts{}), metav1.ConditionUnknown, v1alpha1.ReasonNotInspected)
+	mustBe(t, databaseReachable(DatabaseFacts{}), metav1.ConditionUnknown, v1alpha1.ReasonNotInspected)
 	facts := DatabaseFacts{Inspected: true, Target: "db"}
-	mustBe(t, DatabaseReachable(facts), metav1.ConditionTrue, v1alpha1.ReasonSucceeded, "Connected to db.")
+	mustBe(t, databaseReachable(facts), metav1.ConditionTrue, v1alpha1.ReasonSucceeded, "Connected to db.")
 	facts.Connection = &errclass.Failure{Reason: v1alpha1.ReasonUnreachable, Message: "no answer"}
-	mustBe(t, DatabaseReachable(facts), metav1.ConditionFalse, v1alpha1.ReasonUnreachable, "no answer")
+	mustBe(t, databaseReachable(facts), metav1.ConditionFalse, v1alpha1.ReasonUnreachable, "no answer")
 }
 
 func TestSchemaReady_ReportsFindingAndPlan(t *testing.T) {
-	met := SchemaFacts{}
-	missing := dbschema.Verdict{
-		Findings: []dbschema.Finding{{Reason: v1alpha1.ReasonTableMissing, Message: "the table is missing.", Blocking: true}},
-		Plan:     dbschema.Plan{Steps: []dbschema.Step{{Description: "create it", SQL: "CREATE"}}},
+	met := SchemaFacts{Exists: true}
+	missing := SchemaFacts{Reason: v1alpha1.ReasonTableMissing, Violations: []string{"the table is missing."}, Plan: &v1alpha1.PlanStatus{}}
+	unindexed := SchemaFacts{Exists: true, Advisories: []string{"the index is missing."}, Plan: &v1alpha1.PlanStatus{}}
+	with := func(facts SchemaFacts, failure *errclass.Failure, building string) SchemaFacts {
+		facts.ApplyFailure, facts.Building = failure, building
+		return facts
 	}
-	unindexed := dbschema.Verdict{
-		Findings: []dbschema.Finding{{Reason: "TimestampIndexMissing", Message: "the index is missing."}},
-		Plan:     dbschema.Plan{Steps: []dbschema.Step{{Description: "index it", SQL: "CREATE INDEX"}}},
+	schemaReady := func(spec string, facts Facts) metav1.Condition {
+		inbox := &v1alpha1.MessagingInbox{Spec: *declared(t, spec+"transports: [{name: a, type: amqp}]")}
+		return conditionOf(Evaluate(inbox, &facts, start), v1alpha1.ConditionSchemaReady)
 	}
 	locked := &errclass.Failure{Reason: v1alpha1.ReasonLockTimeout, Message: "locked."}
 	for name, test := range map[string]struct {
@@ -50,32 +51,28 @@ func TestSchemaReady_ReportsFindingAndPlan(t *testing.T) {
 			v1alpha1.ReasonLockTimeout, "locked.",
 		},
 		"creation failed": {
-			DatabaseFacts{Inspected: true, Schema: SchemaFacts{Verdict: missing, ApplyFailure: locked}},
+			DatabaseFacts{Inspected: true, Schema: with(missing, locked, "")},
 			metav1.ConditionFalse, v1alpha1.ReasonLockTimeout, "locked.",
 		},
 		"optional index failed": {
-			DatabaseFacts{Inspected: true, Schema: SchemaFacts{Verdict: unindexed, ApplyFailure: locked}},
+			DatabaseFacts{Inspected: true, Schema: with(unindexed, locked, "")},
 			metav1.ConditionTrue, v1alpha1.ReasonSucceeded,
 			"the index is missing. The migration failed: locked.",
 		},
 		"migration running": {
-			DatabaseFacts{Inspected: true, Schema: SchemaFacts{Verdict: missing, Building: "Job x builds."}},
+			DatabaseFacts{Inspected: true, Schema: with(missing, nil, "Job x builds.")},
 			metav1.ConditionFalse, v1alpha1.ReasonProgressing, "Job x builds.",
 		},
 		"pending plan": {
-			DatabaseFacts{Inspected: true, Schema: SchemaFacts{Verdict: missing}}, metav1.ConditionFalse,
+			DatabaseFacts{Inspected: true, Schema: missing}, metav1.ConditionFalse,
 			v1alpha1.ReasonTableMissing, "the table is missing. The operator will migrate the table.",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			mustBe(t, SchemaReady(declared(t, "transports: [{name: a, type: amqp}]"), test.facts), test.status,
-				test.reason, test.says)
+			mustBe(t, schemaReady("", Facts{Database: test.facts}), test.status, test.reason, test.says)
 		})
 	}
-	facts := DatabaseFacts{Inspected: true, Schema: SchemaFacts{Verdict: missing}}
-	must.Equal(t, SchemaBeforeApply(declared(t, "transports: [{name: a, type: amqp}]"), facts).Reason,
-		v1alpha1.ReasonPending, "a check of a plan that will be applied")
-	must.Equal(t,
-		SchemaBeforeApply(declared(t, "schema: {policy: Observe}\n  transports: [{name: a, type: amqp}]"), facts).Reason,
-		v1alpha1.ReasonTableMissing, "a check of a plan under policy Observe")
+	check := Facts{Standalone: true, Database: DatabaseFacts{Inspected: true, Schema: missing}}
+	must.Equal(t, schemaReady("", check).Reason, v1alpha1.ReasonPending, "a check of a plan that will be applied")
+	must.Equal(t, schemaReady("schema: {policy: Observe}\n  ", check).Reason, v1alpha1.ReasonTableMissing, "a check under policy Observe")
 }

@@ -1,3 +1,12 @@
-// Package policy derives conditions and status from a MessagingInbox and observations. It does
-// no I/O. The controller and the CLI share it, so "inbox check" and the status agree.
+// Package policy makes every decision about a MessagingInbox. [Evaluate] turns the spec, the stored
+// status, the observed [Facts] and the time into a [Decision]. The controller and the CLI both act on
+// it, so "inbox check" and the status agree.
+//
+// The package does no I/O and depends on no database, broker or cloud client. Start with these files:
+//
+//   - evaluate.go: the steps of an evaluation, in order
+//   - permissions.go: when a run may renew or delete, and when the table may be migrated
+//   - ready.go: when the resource is Ready
+//   - warnings.go: the events that put records at risk
+//   - durations.go: how long records are kept
 package policy

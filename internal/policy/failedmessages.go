@@ -9,7 +9,7 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/display"
-	"github.com/messaginginbox/operator/internal/pruner"
+	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
 // checkBeforeRetry is the next step for a failed message that may have no record.
@@ -49,7 +49,7 @@ func failedMessagesMayWait(spec *v1alpha1.MessagingInboxSpec, scan *v1alpha1.Sca
 
 // renewalOverdue warns while the deadline is missed, and afterwards while messages wait whose records
 // Symfony may have deleted meanwhile.
-func (r *Resource) renewalOverdue(f WarningFacts) *v1alpha1.Warning {
+func (r *Resource) renewalOverdue(f warningEvidence) *v1alpha1.Warning {
 	switch status := r.Status.Renewal; {
 	case status == nil:
 		return nil
@@ -86,6 +86,6 @@ func unreadableMessages(scan *v1alpha1.ScanResult) *v1alpha1.Warning {
 		Reason: v1alpha1.ReasonUnreadableMessages, Subject: displayText(scan.FirstUnreadable),
 		Message: fmt.Sprintf("The scan found %s with no readable id, starting at %s. Symfony will delete the record of "+
 			"such a message, and the operator prunes no newer record while it waits. %s.",
-			display.Count(scan.Unreadable, "message"), scan.FirstUnreadable, pruner.UnreadableAdvice),
+			display.Count(scan.Unreadable, "message"), scan.FirstUnreadable, redelivery.UnreadableAdvice),
 	}
 }

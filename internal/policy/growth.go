@@ -51,9 +51,9 @@ func (r *Resource) requiresRecordsBefore(cutoff *metav1.Time, now time.Time) boo
 	return cutoff.Add(*r.State.Required).Sub(now) > cutoffTolerance
 }
 
-// RecordUnusedTransports notes the covered transports that never had a record, after a sample has
+// recordUnusedTransports notes the covered transports that never had a record, after a sample has
 // queried for them. However long the window of such a transport is, none of its records was deleted.
-func (r *Resource) RecordUnusedTransports(now time.Time) {
+func (r *Resource) recordUnusedTransports(now time.Time) {
 	cutoff, unused := r.State.PrunedBefore, map[string]int64{}
 	if cutoff == nil {
 		return
@@ -70,18 +70,18 @@ func (r *Resource) RecordUnusedTransports(now time.Time) {
 	}
 }
 
-// RecordCutoff advances State.PrunedBefore to the run's cutoff, unless the run is known to have
+// recordCutoff advances State.PrunedBefore to the run's cutoff, unless the run is known to have
 // deleted nothing. A killed pod may have committed deletions without reporting them.
-func (r *Resource) RecordCutoff(run *v1alpha1.PruningRun) {
+func (r *Resource) recordCutoff(run *v1alpha1.PruningRun) {
 	if !run.DryRun && run.Cutoff != nil && (run.RowsDeleted > 0 || run.Uncounted) {
 		r.advancePrunedBefore(run.Cutoff)
 	}
 }
 
-// RecordApplicationCutoff advances State.PrunedBefore to the cutoff of Symfony's garbage collection,
+// recordApplicationCutoff advances State.PrunedBefore to the cutoff of Symfony's garbage collection,
 // which is assumed to have deleted every older record. A table that has only been seen empty is
 // exempt, so that the window can still be corrected before the first message.
-func (r *Resource) RecordApplicationCutoff(ages lossdetect.Ages, now time.Time) {
+func (r *Resource) recordApplicationCutoff(ages lossdetect.Ages, now time.Time) {
 	unused := ages.Known && ages.Oldest == nil && r.State.PrunedBefore == nil
 	if period := r.Spec.Retention.ApplicationPeriod; !unused && period != v1alpha1.ApplicationNeverDeletes {
 		// A period that was lowered below the required retention is refused, and so not rolled out.
@@ -89,8 +89,8 @@ func (r *Resource) RecordApplicationCutoff(ages lossdetect.Ages, now time.Time) 
 	}
 }
 
-// RecordPeerCutoffs advances State.PrunedBefore if peers have pruned records that r requires.
-func (r *Resource) RecordPeerCutoffs(peers []*Resource, now time.Time) {
+// recordPeerCutoffs advances State.PrunedBefore if peers have pruned records that r requires.
+func (r *Resource) recordPeerCutoffs(peers []*Resource, now time.Time) {
 	var latest *metav1.Time
 	for _, peer := range peers {
 		if cutoff := peer.State.PrunedBefore; r.sharesTransport(peer) && (latest == nil || latest.Before(cutoff)) {

@@ -15,7 +15,7 @@ import (
 func grown(t *testing.T, age time.Duration) *Resource {
 	t.Helper()
 	r := evaluated(t, 300, 400)
-	r.SetTransports(Requirement(&r.Spec), Observations{LastRecords: map[string]time.Time{"orders": start}})
+	r.setTransports(Requirement(&r.Spec), Observations{LastRecords: map[string]time.Time{"orders": start}})
 	r.State.PrunedBefore = wholeSeconds(start.Add(-age))
 	return r
 }
@@ -26,34 +26,34 @@ func TestWindowGrew_LastsUntilDeletedRecordsAreNoLongerRequired(t *testing.T) {
 		300*time.Hour - time.Minute:   "", // within the clock skew
 		300*time.Hour - 2*time.Minute: "WindowGrew critical",
 	} {
-		must.Equal(t, warningsOf(grown(t, age), WarningFacts{Now: start}), want, age)
+		must.Equal(t, warningsOf(grown(t, age), warningEvidence{Now: start}), want, age)
 	}
-	must.Equal(t, grown(t, 168*time.Hour).Warnings(WarningFacts{Now: start})[0].Until.Sub(start), 132*time.Hour)
+	must.Equal(t, grown(t, 168*time.Hour).warnings(warningEvidence{Now: start})[0].Until.Sub(start), 132*time.Hour)
 }
 
 func TestWindowGrew_IgnoresTransportThatHadNoRecord(t *testing.T) {
 	r := grown(t, 168*time.Hour)
 	r.Status.Transports[0].LastRecord = nil
-	r.RecordUnusedTransports(start)
-	must.Equal(t, warningsOf(r, WarningFacts{Now: start}), "")
+	r.recordUnusedTransports(start)
+	must.Equal(t, warningsOf(r, warningEvidence{Now: start}), "")
 
 	r.Status.Transports[0].LastRecord = wholeSeconds(start)
-	r.RecordUnusedTransports(start.Add(time.Hour))
-	must.Equal(t, warningsOf(r, WarningFacts{Now: start.Add(time.Hour)}), "", "after its first record")
+	r.recordUnusedTransports(start.Add(time.Hour))
+	must.Equal(t, warningsOf(r, warningEvidence{Now: start.Add(time.Hour)}), "", "after its first record")
 
 	r.State.PrunedBefore = wholeSeconds(start.Add(time.Hour))
-	must.Equal(t, warningsOf(r, WarningFacts{Now: start.Add(200 * time.Hour)}), "WindowGrew critical", "after it was pruned")
+	must.Equal(t, warningsOf(r, warningEvidence{Now: start.Add(200 * time.Hour)}), "WindowGrew critical", "after it was pruned")
 }
 
 func TestAcknowledge_CoversNoLaterGrowth(t *testing.T) {
-	r, facts := grown(t, 168*time.Hour), WarningFacts{Now: start}
+	r, facts := grown(t, 168*time.Hour), warningEvidence{Now: start}
 	warningsOf(r, facts)
 	acknowledge(r, r.Status.Warnings[0].ID, nil)
 	acknowledge(r, "another", nil)
 	must.Equal(t, warningsOf(r, facts), "")
 
 	changeSpec(t, r, 350, 400, start)
-	r.SetTransports(Requirement(&r.Spec), Observations{LastRecords: LastRecords(r.Status.Transports)})
+	r.setTransports(Requirement(&r.Spec), Observations{LastRecords: LastRecords(r.Status.Transports)})
 	must.Equal(t, warningsOf(r, facts), "WindowGrew critical")
 }
 
@@ -72,7 +72,7 @@ func TestRecordCutoff_AdvancesOnPossibleDeletion(t *testing.T) {
 		"no cutoff":       {early, early, v1alpha1.PruningRun{Uncounted: true}},
 	} {
 		r := Resource{State: State{PrunedBefore: test.before}}
-		r.RecordCutoff(&test.run)
+		r.recordCutoff(&test.run)
 		must.Equal(t, r.State.PrunedBefore, test.want, name)
 	}
 }
@@ -94,7 +94,7 @@ func TestRecordApplicationCutoff_AssumesGarbageCollection(t *testing.T) {
 		if r.State.PrunedBefore = test.before; !test.never {
 			r.Spec.Retention.ApplicationPeriod = "200h"
 		}
-		r.RecordApplicationCutoff(test.ages, start)
+		r.recordApplicationCutoff(test.ages, start)
 		must.Equal(t, r.State.PrunedBefore.Equal(test.want), true, name, r.State.PrunedBefore)
 	}
 }
@@ -112,7 +112,7 @@ func TestRecordPeerCutoffs_CountsOnlyRequiredRecords(t *testing.T) {
 		r, peer := evaluated(t, 300, 400), evaluated(t, 100, 168)
 		r.State.PrunedBefore = hoursAgo(400)
 		peer.State.PrunedBefore, peer.Spec.Transports[0].Name = test.pruned, test.transport
-		r.RecordPeerCutoffs([]*Resource{peer}, start)
+		r.recordPeerCutoffs([]*Resource{peer}, start)
 		must.Equal(t, *r.State.PrunedBefore, *test.want, name)
 	}
 }
@@ -122,6 +122,6 @@ func TestRecordApplicationCutoff_IgnoresRefusedPeriod(t *testing.T) {
 	spec := specWithWindow(t, 100, 168)
 	spec.Retention.ApplicationPeriod = "24h"
 	applySpec(r, spec, start)
-	r.RecordApplicationCutoff(lossdetect.Ages{}, start)
+	r.recordApplicationCutoff(lossdetect.Ages{}, start)
 	must.Equal(t, *r.State.PrunedBefore, *hoursAgo(100))
 }

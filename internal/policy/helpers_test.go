@@ -1,12 +1,15 @@
 package policy
 
 import (
+	"cmp"
 	"testing"
 	"time"
 
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/internal/manifest"
 	"github.com/messaginginbox/operator/test/support/must"
 )
@@ -41,4 +44,20 @@ func mustBeBrief(t *testing.T, condition metav1.Condition) {
 	if length := len(condition.Message); length > 250 {
 		t.Errorf("the message has %d characters: %s", length, condition.Message)
 	}
+}
+
+func conditionOf(d *Decision, conditionType string) metav1.Condition {
+	return *cmp.Or(meta.FindStatusCondition(d.Status.Conditions, conditionType), &metav1.Condition{Type: conditionType})
+}
+
+// retentionOf sets the pruneAfter of a resource whose state a test has prepared, and returns its RetentionSafe.
+func retentionOf(r *Resource, observations Observations, now time.Time) metav1.Condition {
+	e := &evaluation{Decision: Decision{Resource: r, Observations: observations, earliest: now}, facts: &Facts{}}
+	e.updateWriterClock()
+	e.updatePruneAfter()
+	return e.retentionSafe()
+}
+
+func claimOf(r *Resource, observations Observations) lease.Claim {
+	return r.leaseClaim(planRenewal(&r.Spec, observations, nil), observations)
 }

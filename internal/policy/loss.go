@@ -28,7 +28,7 @@ func (r *Resource) ProtectedAge() time.Duration {
 // lossUntil returns when the last message of a loss can be redelivered without a manual retry. A
 // backlog postpones that, as when the workers fail for lack of the table. It returns nil if the window
 // is unbounded.
-func (r *Resource) lossUntil(f WarningFacts) *metav1.Time {
+func (r *Resource) lossUntil(f warningEvidence) *metav1.Time {
 	if r.State.Required == nil {
 		return nil
 	}
@@ -40,7 +40,7 @@ func (r *Resource) lossUntil(f WarningFacts) *metav1.Time {
 }
 
 // recordsLost warns about missing records. Pruning goes on, because it deletes only older records.
-func (r *Resource) recordsLost(f WarningFacts) *v1alpha1.Warning {
+func (r *Resource) recordsLost(f warningEvidence) *v1alpha1.Warning {
 	if f.History == nil || f.History.Lost == nil {
 		return nil
 	}
@@ -60,13 +60,13 @@ func (r *Resource) recordsLost(f WarningFacts) *v1alpha1.Warning {
 		return nil
 	}
 	warning.Message = fmt.Sprintf("%s lost records from %s to %s (%s). %s",
-		tableName(&r.Spec), instantText(loss.From), instantText(loss.To), loss.Cause, risk)
+		r.tableName(), instantText(loss.From), instantText(loss.To), loss.Cause, risk)
 	return warning
 }
 
-// EndPastEvents forgets a loss or a late scan that can no longer affect a message, and returns the
+// endPastEvents forgets a loss or a late scan that can no longer affect a message, and returns the
 // history to use from now on.
-func (r *Resource) EndPastEvents(f WarningFacts) *lossdetect.History {
+func (r *Resource) endPastEvents(f warningEvidence) *lossdetect.History {
 	if renewal := r.Status.Renewal; renewal != nil && renewal.LastLateScan != nil &&
 		!r.failedMessagesMayPredate(renewal.LastLateScan.Time, f.Scan) {
 		renewal.LastLateScan = nil
@@ -78,19 +78,19 @@ func (r *Resource) EndPastEvents(f WarningFacts) *lossdetect.History {
 	if until == nil || f.Now.Before(until.Time) || r.failedMessagesMayPredate(until.Time, f.Scan) {
 		return f.History
 	}
-	return r.EndLoss(f.History)
+	return r.endLoss(f.History)
 }
 
-// EndLoss forgets the history's loss and returns the history to use from now on.
-func (r *Resource) EndLoss(history *lossdetect.History) *lossdetect.History {
+// endLoss forgets the history's loss and returns the history to use from now on.
+func (r *Resource) endLoss(history *lossdetect.History) *lossdetect.History {
 	r.State.History = history.WithoutLoss()
 	return r.State.History
 }
 
-// SoleQueueTable returns a transport of the Doctrine table that holds every message that can be
+// soleQueueTable returns a transport of the Doctrine table that holds every message that can be
 // redelivered, or nil if a message can be elsewhere. While that table is empty, a loss affects no
 // message.
-func (r *Resource) SoleQueueTable() *v1alpha1.Transport {
+func (r *Resource) soleQueueTable() *v1alpha1.Transport {
 	shared := len(cmp.Or(r.Status.Retention, &v1alpha1.RetentionStatus{}).OtherLeases) > 0 ||
 		len(cmp.Or(r.Status.Table, &v1alpha1.TableStatus{}).UncoveredTransports) > 0
 	if shared || r.State.Required == nil || r.State.Previous != nil || r.State.Reset != nil || !Requirement(&r.Spec).Scans.OneSnapshot {
@@ -99,9 +99,9 @@ func (r *Resource) SoleQueueTable() *v1alpha1.Transport {
 	return ScannedTransports(&r.Spec)[0]
 }
 
-// HeldRecords reports whether the table, when last sampled, held protected records that have not
+// heldRecords reports whether the table, when last sampled, held protected records that have not
 // expired since. After a pause, they stand for the newer records that no sample has seen.
-func (r *Resource) HeldRecords(history *lossdetect.History, now time.Time) bool {
+func (r *Resource) heldRecords(history *lossdetect.History, now time.Time) bool {
 	switch protected := r.ProtectedAge(); {
 	case history == nil || protected <= 0:
 		return false
@@ -113,13 +113,13 @@ func (r *Resource) HeldRecords(history *lossdetect.History, now time.Time) bool 
 	}
 }
 
-// RefuseNewTable explains why a missing table must not be recreated, or returns "". Without the table
+// refuseNewTable explains why a missing table must not be recreated, or returns "". Without the table
 // consumers fail safely, but with an empty one they handle redeliveries twice.
-func (r *Resource) RefuseNewTable(f WarningFacts) string {
+func (r *Resource) refuseNewTable(f warningEvidence) string {
 	history := f.History
 	if reset := r.State.Reset; reset != nil {
 		return fmt.Sprintf("%s is missing and may have held records, but the stored status was unreadable. "+
-			"If no message can be redelivered, run %s.", tableName(&r.Spec), r.acknowledgeCommand(reset.ID))
+			"If no message can be redelivered, run %s.", r.tableName(), r.acknowledgeCommand(reset.ID))
 	}
 	if history == nil || history.Lost == nil || history.Lost.Cause != lossdetect.CauseDropped {
 		return ""
@@ -131,7 +131,7 @@ func (r *Resource) RefuseNewTable(f WarningFacts) string {
 		}
 	}
 	return fmt.Sprintf("%s was dropped with required records. It is not recreated%s, because messages could be handled twice. "+
-		"Restore it from a backup (id of the loss: %s).", tableName(&r.Spec), end, history.Lost.ID)
+		"Restore it from a backup (id of the loss: %s).", r.tableName(), end, history.Lost.ID)
 }
 
 // foreignPurge warns if another client deletes records that are younger than the effective retention,
@@ -149,6 +149,6 @@ func (r *Resource) foreignPurge(history *lossdetect.History) *v1alpha1.Warning {
 	warning.Message = fmt.Sprintf("Another client deletes records of %s that are at most %s old, but the effective retention is %s. "+
 		"%s The warning ends when records last a quarter longer. Check that Symfony's inbox.retention matches "+
 		"spec.retention.applicationPeriod.",
-		tableName(&r.Spec), display.Duration(history.EarlyPurge.Age.Truncate(time.Minute)), display.WithDays(effective), risk)
+		r.tableName(), display.Duration(history.EarlyPurge.Age.Truncate(time.Minute)), display.WithDays(effective), risk)
 	return warning
 }

@@ -27,13 +27,13 @@ func TestRecordsLost_EndsWithTheWindow(t *testing.T) {
 		"expired":          {100, 98 * time.Hour, ""},
 		"unbounded window": {0, 9999 * time.Hour, "RecordsLost critical"},
 	} {
-		r, facts := evaluated(t, test.window, 168), WarningFacts{History: history, Now: start.Add(test.elapsed)}
+		r, facts := evaluated(t, test.window, 168), warningEvidence{History: history, Now: start.Add(test.elapsed)}
 		must.Equal(t, warningsOf(r, facts), test.want, name)
-		must.Equal(t, r.EndPastEvents(facts).Lost == nil, test.want == "", name)
+		must.Equal(t, r.endPastEvents(facts).Lost == nil, test.want == "", name)
 	}
 	r := evaluated(t, 100, 168)
 	*r.State.Required += time.Millisecond
-	warning := r.Warnings(WarningFacts{History: history, Now: start})[0]
+	warning := r.warnings(warningEvidence{History: history, Now: start})[0]
 	must.Equal(t, warning.Until.Sub(start), 98*time.Hour+time.Second, "rounded up")
 	must.Equal(t, strings.HasPrefix(warning.Message,
 		"messenger_inbox lost records from 2026-05-02T10:00:00Z to 2026-05-04T10:00:00Z"), true, warning.Message)
@@ -53,23 +53,23 @@ func TestRecordsLost_LastsWhileFailedMessagesWait(t *testing.T) {
 		{901, 901, "default", ""},
 		{902, 902, "failed", ""},
 	} {
-		facts := WarningFacts{
+		facts := warningEvidence{
 			History: history, Scan: scanned(r, start.Add(step.scanned*time.Hour), step.queue), Now: start.Add(step.now * time.Hour),
 		}
 		must.Equal(t, warningsOf(r, facts), step.want, step)
-		history = r.EndPastEvents(facts)
+		history = r.endPastEvents(facts)
 	}
 }
 
 // Workers fail while the table is missing, so the affected messages are still queued when the window ends.
 func TestRecordsLost_LastsWhileOlderMessagesWait(t *testing.T) {
 	r, now := observed(declared(t, doctrineOnly), Observations{}), start.Add(300*time.Hour)
-	facts := WarningFacts{
+	facts := warningEvidence{
 		History: (&lossdetect.History{}).AfterDrop(start, time.Hour), Scan: scanned(r, now), Now: now,
 		Observations: Observations{Oldest: map[string]time.Time{"a": start}, Now: now},
 	}
 	must.Equal(t, warningsOf(r, facts), "RecordsLost critical, Backlog")
-	must.Contain(t, r.RefuseNewTable(facts), "not recreated")
+	must.Contain(t, r.refuseNewTable(facts), "not recreated")
 
 	facts.Observations, r.State.Previous = Observations{}, &PreviousRetention{Required: 301 * time.Hour}
 	must.Equal(t, warningsOf(r, facts), "RecordsLost critical, PreviousRetention")
@@ -78,7 +78,7 @@ func TestRecordsLost_LastsWhileOlderMessagesWait(t *testing.T) {
 func TestAcknowledge_EndsOnlyTheNamedLoss(t *testing.T) {
 	r, history := evaluated(t, 100, 168), &lossdetect.History{Lost: &someLoss}
 	must.Equal(t, acknowledge(r, someLoss.ID, history), history, "not shown yet")
-	warningsOf(r, WarningFacts{History: history, Now: start})
+	warningsOf(r, warningEvidence{History: history, Now: start})
 	must.Equal(t, acknowledge(r, "lost-20260503-120000", history), history, "other id")
 	later := &lossdetect.History{Lost: &lossdetect.Loss{ID: "lost-20260504-120001"}}
 	must.Equal(t, acknowledge(r, someLoss.ID, later), later, "a later loss")
@@ -86,7 +86,7 @@ func TestAcknowledge_EndsOnlyTheNamedLoss(t *testing.T) {
 }
 
 func TestSoleQueueTable_OnlyIfNoMessageCanBeElsewhere(t *testing.T) {
-	must.Equal(t, observed(declared(t, doctrineOnly), Observations{}).SoleQueueTable().Name, "failed")
+	must.Equal(t, observed(declared(t, doctrineOnly), Observations{}).soleQueueTable().Name, "failed")
 	for name, change := range map[string]func(*Resource){
 		"broker":       func(r *Resource) { r.Spec.Transports[0].Type = v1alpha1.TransportAMQP },
 		"second table": func(r *Resource) { r.Spec.Transports[0].Observe = &v1alpha1.ObserveSpec{Table: "other"} },
@@ -103,7 +103,7 @@ func TestSoleQueueTable_OnlyIfNoMessageCanBeElsewhere(t *testing.T) {
 	} {
 		r := observed(declared(t, doctrineOnly), Observations{})
 		change(r)
-		must.Equal(t, r.SoleQueueTable(), nil, name)
+		must.Equal(t, r.soleQueueTable(), nil, name)
 	}
 }
 
@@ -124,18 +124,18 @@ func TestHeldRecords_CountsOnlyRequiredRecords(t *testing.T) {
 		r := evaluated(t, 100, 168)
 		r.State.NewestRecord = test.newest
 		last := lossdetect.Counters{Clock: test.sampled.Time, Live: test.rows, Leases: 1}
-		must.Equal(t, r.HeldRecords(&lossdetect.History{Last: last}, start), test.held, name)
+		must.Equal(t, r.heldRecords(&lossdetect.History{Last: last}, start), test.held, name)
 	}
 }
 
 func TestRefuseNewTable_UntilTheLossEnds(t *testing.T) {
 	r, dropped := evaluated(t, 100, 168), (&lossdetect.History{}).AfterDrop(start, 100*time.Hour)
-	must.Contain(t, r.RefuseNewTable(WarningFacts{History: dropped, Now: start}), "until 2026-05-08T16:00:00Z",
+	must.Contain(t, r.refuseNewTable(warningEvidence{History: dropped, Now: start}), "until 2026-05-08T16:00:00Z",
 		"lost-20260504-120000")
-	must.Equal(t, r.RefuseNewTable(WarningFacts{History: dropped, Now: start.Add(100 * time.Hour)}), "")
-	must.Contain(t, evaluated(t, 0, 168).RefuseNewTable(WarningFacts{History: dropped, Now: start.Add(9999 * time.Hour)}), "not recreated")
+	must.Equal(t, r.refuseNewTable(warningEvidence{History: dropped, Now: start.Add(100 * time.Hour)}), "")
+	must.Contain(t, evaluated(t, 0, 168).refuseNewTable(warningEvidence{History: dropped, Now: start.Add(9999 * time.Hour)}), "not recreated")
 	r.State.Reset = &Reset{ID: "reset-1"}
-	must.Contain(t, r.RefuseNewTable(WarningFacts{History: nil, Now: start}), "may have held records")
+	must.Contain(t, r.refuseNewTable(warningEvidence{History: nil, Now: start}), "may have held records")
 }
 
 func TestProtectedAge_IsShorterOfRequiredAndEffective(t *testing.T) {
@@ -151,7 +151,7 @@ func TestProtectedAge_IsShorterOfRequiredAndEffective(t *testing.T) {
 
 func TestForeignPurge_IsCriticalOnlyForRequiredRecords(t *testing.T) {
 	const age = 168*time.Hour + 307*time.Second
-	facts := WarningFacts{History: &lossdetect.History{EarlyPurge: &lossdetect.EarlyPurge{Age: age}}, Now: start}
+	facts := warningEvidence{History: &lossdetect.History{EarlyPurge: &lossdetect.EarlyPurge{Age: age}}, Now: start}
 	must.Equal(t, warningsOf(evaluated(t, 100, 168), facts), "")
 	must.Equal(t, warningsOf(evaluated(t, 200, 336), facts), "ForeignPurge critical")
 	r := evaluated(t, 100, 336)
@@ -159,6 +159,6 @@ func TestForeignPurge_IsCriticalOnlyForRequiredRecords(t *testing.T) {
 	must.Contain(t, r.Status.Warnings[0].Message, "at most 168h5m old", "336h", "spec.retention.applicationPeriod")
 
 	spec := declared(t, "retention: {period: 720h, applicationPeriod: Never}\n  "+doctrineOnly)
-	must.Equal(t, PlanRenewal(spec, Observations{}, facts.History).Policy.ApplicationPeriod, age,
+	must.Equal(t, planRenewal(spec, Observations{}, facts.History).Policy.ApplicationPeriod, age,
 		"the deadline follows the observed age")
 }

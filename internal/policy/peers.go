@@ -1,40 +1,67 @@
 package policy
 
 import (
-	"crypto/sha256"
-	"encoding/hex"
-	"fmt"
+	"cmp"
 	"slices"
 	"time"
 
-	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/dbschema"
 	"github.com/messaginginbox/operator/internal/inbox/lease"
-	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
-// TableID identifies a table within its server. It uses only object names and the table's OID, so
-// it is independent of the connection's host name and role.
-func TableID(database string, contract dbschema.Contract, observed dbschema.Observed) string {
-	if observed.OID == 0 {
-		return ""
+// LoadPeer decodes another resource with the same table ID. It drops the peer's expired holds, because
+// the peer's own manager may not be running.
+func (d *Decision) LoadPeer(inbox *v1alpha1.MessagingInbox) *Resource {
+	peer := Load(inbox)
+	peer.expireHolds(d.earliest)
+	return peer
+}
+
+// DeclaredPeer returns a peer for a manifest that is assumed to use the same table. Only its spec counts.
+func DeclaredPeer(namespace, name string, spec *v1alpha1.MessagingInboxSpec) *Resource {
+	return &Resource{
+		MessagingInbox: &v1alpha1.MessagingInbox{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name}, Spec: *spec},
+		State:          State{Required: requiredRetention(spec, Requirement(spec))},
+		declared:       true,
 	}
-	digest := sha256.Sum256(fmt.Appendf(nil, "%q %q %q %d", database, contract.Schema, contract.Table, observed.OID))
-	return hex.EncodeToString(digest[:8])
 }
 
-// SharesTable reports whether both resources use the same table. Fresh servers can have equal names
+// updatePeers determines what the other resources of the table require, and what they have deleted.
+func (e *evaluation) updatePeers() {
+	cluster := e.facts.Cluster
+	if cluster == nil || len(cluster.Peers) == 0 && cmp.Or(e.Status.Schema, &v1alpha1.SchemaStatus{}).TableID == "" {
+		return
+	}
+	e.protectPeers(&e.pruning, cluster.Peers, e.facts.Leases.Current)
+	e.peers = slices.DeleteFunc(slices.Clone(cluster.Peers), func(peer *Resource) bool { return !e.sharesTable(peer) })
+	if e.connected { // Without a connection, peers that use a copy of the database were not filtered out.
+		e.recordPeerCutoffs(e.trustedPeers(), e.earliest)
+	}
+}
+
+// trustedPeers returns the peers whose runs can explain missing records. A resource in another
+// namespace could forge its table ID to hide a loss, so it needs the same system identifier or a lease
+// in this table. All are trusted while the leases are unknown, to avoid reporting a false loss.
+func (e *evaluation) trustedPeers() []*Resource {
+	leases := e.facts.Leases.Current
+	return slices.DeleteFunc(slices.Clone(e.peers), func(peer *Resource) bool {
+		return peer.Namespace != e.Namespace && !e.sharesServer(peer) &&
+			leases != nil && leases.Retention(leaseID(peer.MessagingInbox)) == 0
+	})
+}
+
+// sharesTable reports whether both resources use the same table. Fresh servers can have equal names
 // and OIDs, so system identifiers are compared too. An unreadable identifier matches any server.
-func (r *Resource) SharesTable(peer *Resource) bool {
+func (r *Resource) sharesTable(peer *Resource) bool {
 	own, other := r.Status.Schema, peer.Status.Schema
-	return r.sharesTableID(peer) && (own.SystemIdentifier == "" || other.SystemIdentifier == "" || r.SharesServer(peer))
+	return peer.declared ||
+		r.sharesTableID(peer) && (own.SystemIdentifier == "" || other.SystemIdentifier == "" || r.sharesServer(peer))
 }
 
-// SharesServer reports whether both resources are known to use the same server or copies of it.
-func (r *Resource) SharesServer(peer *Resource) bool {
+// sharesServer reports whether both resources are known to use the same server or copies of it.
+func (r *Resource) sharesServer(peer *Resource) bool {
 	own, other := r.Status.Schema, peer.Status.Schema
 	return own != nil && other != nil && own.SystemIdentifier != "" && own.SystemIdentifier == other.SystemIdentifier
 }
@@ -62,15 +89,14 @@ func (r *Resource) longestHonored() time.Duration {
 	if r.Spec.Retention.Period == nil {
 		return lease.MaxHonored
 	}
-	return r.PruningPeriod()
+	return r.ownPeriod()
 }
 
 // prunesRecordsOf reports whether both resources cover a transport of the same table.
 func (r *Resource) prunesRecordsOf(peer *Resource) bool {
 	// A disconnected resource may have a stale system identifier: pg_upgrade changes it but keeps OIDs.
-	stale := !meta.IsStatusConditionTrue(r.Status.Conditions, v1alpha1.ConditionDatabaseReachable) ||
-		!meta.IsStatusConditionTrue(peer.Status.Conditions, v1alpha1.ConditionDatabaseReachable)
-	sameTable := r.SharesTable(peer) || stale && r.sharesTableID(peer)
+	stale := !r.connected || !peer.connected
+	sameTable := r.sharesTable(peer) || stale && r.sharesTableID(peer)
 	return sameTable && r.sharesTransport(peer)
 }
 
@@ -87,8 +113,8 @@ func (r *Resource) requiredOfPeers() time.Duration {
 	return r.atLeastPrevious(max(*r.State.Required, *declared, r.State.Backlog))
 }
 
-// ShortestRetention returns the youngest age at which Symfony, r or a peer may delete a record.
-func (r *Resource) ShortestRetention(peers []*Resource) time.Duration {
+// shortestRetention returns the youngest age at which Symfony, r or a peer may delete a record.
+func (r *Resource) shortestRetention(peers []*Resource) time.Duration {
 	shortest := r.lifetime()
 	if status := r.Status.Retention; status != nil && len(status.OtherLeases) > 0 {
 		// A resource in another cluster may prune ahead of Symfony, but honors the lease.
@@ -104,17 +130,17 @@ func (r *Resource) ShortestRetention(peers []*Resource) time.Duration {
 	return shortest
 }
 
-// ProtectPeers decides whether other resources require records that r would prune, and adds the
+// protectPeers decides whether other resources require records that r would prune, and adds the
 // result to facts. It has two inputs: the peers in this cluster, which may be unable to write a lease,
 // and the leases, which include other clusters. If leases is nil, the last ones read still apply.
-func (r *Resource) ProtectPeers(facts *PruningFacts, peers []*Resource, leases *lease.Set) {
+func (r *Resource) protectPeers(facts *pruningState, peers []*Resource, leases *lease.Set) {
 	deletion := r.deletion()
 	deletion.Retention = r.ownRetention()
 	if leases != nil {
 		verdict := leases.Evaluate(deletion)
 		r.State.BlockingLease, r.State.LeasesUnreadable = verdict.Blocking, verdict.Unreadable
 		r.Status.Retention.OtherLeases = otherLeases(verdict)
-		if verdict.SafeCutoff.Before(leases.Now.Add(-r.PruningPeriod())) {
+		if verdict.SafeCutoff.Before(leases.Now.Add(-r.ownPeriod())) {
 			facts.HeldBy = verdict.HeldBy
 		}
 	}
@@ -157,9 +183,6 @@ func (r *Resource) honorOthers(peers []*Resource) {
 	if l := r.State.BlockingLease; l != nil {
 		follow(l.Retention)
 	}
-	if r.Status.Retention != nil && r.Status.Retention.PruneAfter != nil {
-		r.updatePruneAfter()
-	}
 }
 
 // otherLeases lists the leases of other resources, each with its longest retention.
@@ -176,44 +199,4 @@ func otherLeases(verdict lease.Verdict) []v1alpha1.Lease {
 		shown = append(shown, other)
 	}
 	return shown
-}
-
-// LeaseID returns the lease id from the status. A manifest that no operator has reconciled gets an
-// id of its own, which no operator uses.
-func LeaseID(inbox *v1alpha1.MessagingInbox) string {
-	if status := inbox.Status.Retention; status != nil && status.Lease != "" {
-		return status.Lease
-	}
-	return lease.ID(inbox.Namespace, inbox.Name)
-}
-
-// LeaseClaim returns the contents of the resource's lease. A suspended resource has a lease too,
-// because its messages can still be redelivered.
-func (r *Resource) LeaseClaim(observations Observations) lease.Claim {
-	renewal := PlanRenewal(&r.Spec, observations, nil)
-	claim := lease.Claim{
-		ID:         LeaseID(r.MessagingInbox),
-		Transports: CoveredTransports(&r.Spec),
-		Retention:  lease.Unbounded,
-		Scope:      renewal.Scope,
-		// A provisional claim does not shorten the stored lease. After status.internal was lost
-		// (Reset), that lease may be the only record of a longer retention.
-		Provisional: !observations.Complete() || r.State.Reset != nil,
-	}
-	if r.State.Required != nil {
-		// A scan cannot renew the record of a message whose id it cannot read. Such a record relies on
-		// Policy.Declared, the retention derived from maxAge, so the lease must cover that too.
-		claim.Retention = r.atLeastPrevious(max(*r.State.Required, r.State.Backlog, renewal.Policy.Declared))
-	}
-	return claim
-}
-
-// InheritLease treats the lease of a deleted resource with the same name like an earlier version of
-// the spec: a longer retention stays in force for a while, and an unbounded one is dropped.
-func (r *Resource) InheritLease(leases lease.Set, observations Observations) {
-	claim := r.LeaseClaim(observations)
-	inherited := leases.Retention(claim.ID)
-	if inherited > 0 && (claim.Retention == lease.Unbounded || inherited > redelivery.RoundUp(claim.Retention)) {
-		r.extendPrevious(inherited, leases.Now)
-	}
 }

@@ -38,18 +38,18 @@ func TestProtectPeers_RefusesShorterRetention(t *testing.T) {
 		"peer and its lease": {300, leased(300), byPeer},
 		"lease now covered":  {100, leased(200), ""},
 		"peer missed an upgrade": {300, func(_, p *Resource) {
-			p.Status.Schema.SystemIdentifier, p.Status.Conditions = "7002", nil
+			p.Status.Schema.SystemIdentifier, p.connected = "7002", false
 		}, byPeer},
 		"resource missed an upgrade": {300, func(r, _ *Resource) {
-			r.Status.Schema.SystemIdentifier, r.Status.Conditions = "7002", nil
+			r.Status.Schema.SystemIdentifier, r.connected = "7002", false
 		}, byPeer},
 		"unreconciled longer window":  {100, func(_, p *Resource) { p.Spec, p.Generation = specWithWindow(t, 300, 400), 2 }, byPeer},
 		"unreconciled shorter window": {300, func(_, p *Resource) { p.Spec, p.Generation = specWithWindow(t, 50, 400), 2 }, byPeer},
 	} {
 		r, peer := evaluated(t, 100, 200), evaluated(t, test.window, 400)
 		test.edit(r, peer)
-		var facts PruningFacts
-		r.ProtectPeers(&facts, []*Resource{peer}, nil)
+		var facts pruningState
+		r.protectPeers(&facts, []*Resource{peer}, nil)
 		got := facts.TooShortForOthers
 		if (got == "") != (test.refusal == "") || !strings.Contains(got, test.refusal) || strings.Contains(got, "secret") {
 			t.Errorf("%s: got %q, want %q", name, got, test.refusal)
@@ -59,10 +59,10 @@ func TestProtectPeers_RefusesShorterRetention(t *testing.T) {
 
 func TestShortestRetention_CountsOnlyPeersThatPrune(t *testing.T) {
 	r, peer := evaluated(t, 100, 200), evaluated(t, 50, 90)
-	must.Equal(t, r.ShortestRetention([]*Resource{evaluated(t, 100, 168)}), 168*time.Hour)
-	must.Equal(t, r.ShortestRetention([]*Resource{peer}), 200*time.Hour, "a refused peer")
+	must.Equal(t, r.shortestRetention([]*Resource{evaluated(t, 100, 168)}), 168*time.Hour)
+	must.Equal(t, r.shortestRetention([]*Resource{peer}), 200*time.Hour, "a refused peer")
 	peer.Spec.Transports[0].Name = "mail"
-	must.Equal(t, r.ShortestRetention([]*Resource{peer}), 90*time.Hour, "a peer with another transport")
+	must.Equal(t, r.shortestRetention([]*Resource{peer}), 90*time.Hour, "a peer with another transport")
 	peer.Spec.Suspend = true
-	must.Equal(t, r.ShortestRetention([]*Resource{peer}), 200*time.Hour, "a suspended peer")
+	must.Equal(t, r.shortestRetention([]*Resource{peer}), 200*time.Hour, "a suspended peer")
 }

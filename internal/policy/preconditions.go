@@ -7,9 +7,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/dbschema/businesskeys"
 	"github.com/messaginginbox/operator/internal/errclass"
-	"github.com/messaginginbox/operator/internal/postgres/samedatabase"
 )
 
 // HandlerFacts is the result of checking one connection in spec.database.handlerSecretRefs.
@@ -19,7 +17,14 @@ type HandlerFacts struct {
 	// Failure is the error that prevented a verdict, or nil.
 	Failure *errclass.Failure
 	// Verdict is the result of comparing this connection with the inbox's.
-	Verdict samedatabase.Verdict
+	Verdict ConnectionVerdict
+}
+
+// ConnectionVerdict has the fields of samedatabase.Verdict.
+type ConnectionVerdict struct {
+	Shared            bool
+	Reason, Message   string
+	OutsideSearchPath bool
 }
 
 // Inconclusive reports whether a failure makes a check inconclusive rather than failed. This
@@ -29,10 +34,10 @@ func Inconclusive(failure *errclass.Failure) bool {
 	return failure != nil && (failure.Class == errclass.Transient || failure.Reason == v1alpha1.ReasonSecretForbidden)
 }
 
-// TransactionShared reports whether every handler connection reaches the inbox table, so that
+// transactionShared reports whether every handler connection reaches the inbox table, so that
 // records can be written in the handlers' transactions. facts is empty if the connections were not
 // checked.
-func TransactionShared(spec *v1alpha1.MessagingInboxSpec, facts []HandlerFacts) metav1.Condition {
+func transactionShared(spec *v1alpha1.MessagingInboxSpec, facts []HandlerFacts) metav1.Condition {
 	const conditionType = v1alpha1.ConditionTransactionShared
 	switch {
 	case len(spec.Database.HandlerSecretRefs) == 0:
@@ -65,7 +70,7 @@ func (f HandlerFacts) outcome() (status metav1.ConditionStatus, reason, message 
 		return metav1.ConditionFalse, f.Failure.Reason, f.Failure.Message
 	case f.Verdict.Shared:
 		return metav1.ConditionTrue, v1alpha1.ReasonSucceeded, f.Verdict.Message
-	case f.Verdict.Reason == samedatabase.ReasonTableMissing:
+	case f.Verdict.Reason == v1alpha1.ReasonTableMissing:
 		return metav1.ConditionUnknown, v1alpha1.ReasonNotInspected, f.Verdict.Message
 	default:
 		return metav1.ConditionFalse, f.Verdict.Reason, f.Verdict.Message
@@ -79,11 +84,17 @@ type BusinessKeyFacts struct {
 	// Failure is the error from inspecting the tables, or nil.
 	Failure *errclass.Failure
 	// Findings has one entry per declared key.
-	Findings []businesskeys.Finding
+	Findings []KeyFinding
 }
 
-// BusinessKeysEnforced reports whether a unique index enforces each business key.
-func BusinessKeysEnforced(spec *v1alpha1.MessagingInboxSpec, facts BusinessKeyFacts) metav1.Condition {
+// KeyFinding describes one business key; see businesskeys.Finding.
+type KeyFinding struct {
+	Enforced, CollationChanged bool
+	Index, Missing, SQL        string
+}
+
+// businessKeysEnforced reports whether a unique index enforces each business key.
+func businessKeysEnforced(spec *v1alpha1.MessagingInboxSpec, facts BusinessKeyFacts) metav1.Condition {
 	const conditionType = v1alpha1.ConditionBusinessKeysEnforced
 	switch {
 	case len(spec.BusinessKeys) == 0:
@@ -117,17 +128,4 @@ func BusinessKeysEnforced(spec *v1alpha1.MessagingInboxSpec, facts BusinessKeyFa
 	}
 	return isTrue(conditionType, v1alpha1.ReasonSucceeded,
 		"Unique indexes enforce all %d business keys: %s.", len(indexes), joinNames(indexes))
-}
-
-// BusinessKeys returns the keys that the spec declares.
-func BusinessKeys(spec *v1alpha1.MessagingInboxSpec) []businesskeys.Key {
-	keys := make([]businesskeys.Key, 0, len(spec.BusinessKeys))
-	for _, declared := range spec.BusinessKeys {
-		key := businesskeys.Key{Schema: string(spec.Database.Schema), Table: string(declared.Table)}
-		for _, column := range declared.Columns {
-			key.Columns = append(key.Columns, string(column))
-		}
-		keys = append(keys, key)
-	}
-	return keys
 }

@@ -1,27 +1,24 @@
 package policy
 
 import (
-	"slices"
 	"testing"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/dbschema/businesskeys"
 	"github.com/messaginginbox/operator/internal/errclass"
-	"github.com/messaginginbox/operator/internal/postgres/samedatabase"
 )
 
 func TestTransactionShared_ReportsWorstConnection(t *testing.T) {
 	spec := declared(t, "transports: [{name: a, type: amqp}]")
-	mustBe(t, TransactionShared(spec, nil), "", "")
+	mustBe(t, transactionShared(spec, nil), "", "")
 	spec.Database.HandlerSecretRefs = []v1alpha1.SecretKeyReference{{Name: "first", Key: "url"}, {Name: "second", Key: "dsn"}}
 
 	shared := HandlerFacts{
 		Secret:  spec.Database.HandlerSecretRefs[0],
-		Verdict: samedatabase.Verdict{Shared: true, Reason: samedatabase.ReasonShared, Message: "the same"},
+		Verdict: ConnectionVerdict{Shared: true, Reason: v1alpha1.ReasonSucceeded, Message: "the same"},
 	}
-	second := func(failure *errclass.Failure, verdict samedatabase.Verdict) []HandlerFacts {
+	second := func(failure *errclass.Failure, verdict ConnectionVerdict) []HandlerFacts {
 		return []HandlerFacts{shared, {Secret: spec.Database.HandlerSecretRefs[1], Failure: failure, Verdict: verdict}}
 	}
 	for name, test := range map[string]struct {
@@ -35,59 +32,54 @@ func TestTransactionShared_ReportsWorstConnection(t *testing.T) {
 			[]HandlerFacts{shared, shared}, metav1.ConditionTrue, v1alpha1.ReasonSucceeded, []string{"Every handler"},
 		},
 		"search_path warning": {
-			second(nil, samedatabase.Verdict{Shared: true, OutsideSearchPath: true, Message: "not in the search_path"}),
+			second(nil, ConnectionVerdict{Shared: true, OutsideSearchPath: true, Message: "not in the search_path"}),
 			metav1.ConditionTrue,
 			v1alpha1.ReasonSucceeded, []string{"Secret second", "search_path"},
 		},
 		"other database": {
-			second(nil, samedatabase.Verdict{Reason: samedatabase.ReasonDatabaseMismatch, Message: "a copy"}),
+			second(nil, ConnectionVerdict{Reason: v1alpha1.ReasonDatabaseMismatch, Message: "a copy"}),
 			metav1.ConditionFalse, v1alpha1.ReasonDatabaseMismatch,
 			[]string{"handlerSecretRefs[1]", "Secret second", "a copy"},
 		},
 		"unreachable": {
 			second(&errclass.Failure{Class: errclass.Transient, Reason: v1alpha1.ReasonUnreachable, Message: "down"},
-				samedatabase.Verdict{}),
+				ConnectionVerdict{}),
 			metav1.ConditionUnknown, v1alpha1.ReasonUnreachable, []string{"Secret second", "down"},
 		},
 		"missing Secret": {
 			second(
 				&errclass.Failure{Class: errclass.WaitingOnUser, Reason: v1alpha1.ReasonSecretNotFound, Message: "gone"},
-				samedatabase.Verdict{}),
+				ConnectionVerdict{}),
 			metav1.ConditionFalse, v1alpha1.ReasonSecretNotFound, []string{"gone"},
 		},
 		"forbidden Secret": {
 			second(
 				&errclass.Failure{Class: errclass.WaitingOnUser, Reason: v1alpha1.ReasonSecretForbidden, Message: "refused"},
-				samedatabase.Verdict{}),
+				ConnectionVerdict{}),
 			metav1.ConditionUnknown, v1alpha1.ReasonSecretForbidden, []string{"Secret second", "refused"},
 		},
 		"no table yet": {
-			second(nil, samedatabase.Verdict{Reason: samedatabase.ReasonTableMissing}), metav1.ConditionUnknown,
+			second(nil, ConnectionVerdict{Reason: v1alpha1.ReasonTableMissing}), metav1.ConditionUnknown,
 			v1alpha1.ReasonNotInspected, nil,
 		},
 		"failure precedes unknown": {[]HandlerFacts{
 			{Failure: &errclass.Failure{Class: errclass.Transient, Reason: v1alpha1.ReasonUnreachable}},
-			{Verdict: samedatabase.Verdict{Reason: samedatabase.ReasonReadOnly}},
+			{Verdict: ConnectionVerdict{Reason: v1alpha1.ReasonReadOnly}},
 		}, metav1.ConditionFalse, v1alpha1.ReasonReadOnly, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
-			mustBe(t, TransactionShared(spec, test.facts), test.status, test.reason, test.says...)
+			mustBe(t, transactionShared(spec, test.facts), test.status, test.reason, test.says...)
 		})
 	}
 }
 
 func TestBusinessKeysEnforced_ReportsMissingIndexes(t *testing.T) {
-	mustBe(t, BusinessKeysEnforced(declared(t, "transports: [{name: a, type: amqp}]"), BusinessKeyFacts{}),
+	mustBe(t, businessKeysEnforced(declared(t, "transports: [{name: a, type: amqp}]"), BusinessKeyFacts{}),
 		"", "")
 	spec := declared(t,
 		"businessKeys: [{table: payments, columns: [attempt, tenant]}, {table: refunds, columns: "+
 			"[id]}]\n  transports: [{name: a, type: amqp}]")
-	spec.Database.Schema = "public"
-	if keys := BusinessKeys(spec); len(keys) != 2 || keys[0].Schema != "public" || keys[0].Table != "payments" ||
-		!slices.Equal(keys[0].Columns, []string{"attempt", "tenant"}) {
-		t.Errorf("the keys are %+v", keys)
-	}
-	enforced := businesskeys.Finding{Enforced: true, Index: "payments_key"}
+	enforced := KeyFinding{Enforced: true, Index: "payments_key"}
 	for name, test := range map[string]struct {
 		facts  BusinessKeyFacts
 		status metav1.ConditionStatus
@@ -100,13 +92,13 @@ func TestBusinessKeysEnforced_ReportsMissingIndexes(t *testing.T) {
 			metav1.ConditionUnknown, v1alpha1.ReasonStatementTimeout, []string{"slow"},
 		},
 		"all enforced": {
-			BusinessKeyFacts{Inspected: true, Findings: []businesskeys.Finding{enforced, enforced}},
+			BusinessKeyFacts{Inspected: true, Findings: []KeyFinding{enforced, enforced}},
 			metav1.ConditionTrue, v1alpha1.ReasonSucceeded, []string{"all 2", "payments_key"},
 		},
 		"collation changed": {
 			BusinessKeyFacts{
 				Inspected: true,
-				Findings: []businesskeys.Finding{
+				Findings: []KeyFinding{
 					enforced,
 					{Enforced: true, Index: "refunds_key", CollationChanged: true, SQL: "REINDEX TABLE CONCURRENTLY refunds"},
 				},
@@ -116,15 +108,15 @@ func TestBusinessKeysEnforced_ReportsMissingIndexes(t *testing.T) {
 		"missing index": {
 			BusinessKeyFacts{
 				Inspected: true,
-				Findings:  []businesskeys.Finding{enforced, {Missing: "no index", SQL: "CREATE UNIQUE INDEX"}},
+				Findings:  []KeyFinding{enforced, {Missing: "no index", SQL: "CREATE UNIQUE INDEX"}},
 			},
 			metav1.ConditionFalse, v1alpha1.ReasonBusinessKeyMissing, []string{"1 of 2", "no index", "Run: CREATE UNIQUE INDEX"}},
 		"no SQL fix": {
-			BusinessKeyFacts{Inspected: true, Findings: []businesskeys.Finding{enforced, {Missing: "a view"}}},
+			BusinessKeyFacts{Inspected: true, Findings: []KeyFinding{enforced, {Missing: "a view"}}},
 			metav1.ConditionFalse, v1alpha1.ReasonBusinessKeyMissing, []string{"a view"}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			mustBe(t, BusinessKeysEnforced(spec, test.facts), test.status, test.reason, test.says...)
+			mustBe(t, businessKeysEnforced(spec, test.facts), test.status, test.reason, test.says...)
 		})
 	}
 }

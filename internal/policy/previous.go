@@ -49,9 +49,24 @@ func (k Kept) exceededFor(period time.Duration, now time.Time) time.Duration {
 	return now.Sub(k.RaisedAt)
 }
 
-// SetRequirement records the required retention in the status and the state. If a spec change has
+// updateRequirement records the windows of the transports and the retention that they require.
+func (e *evaluation) updateRequirement() {
+	requirement, _ := ObservedRequirement(&e.Spec, e.Observations)
+	e.setRequirement(requirement, e.clock)
+	e.setTransports(requirement, e.Observations)
+}
+
+// setTransports records the windows and the probe results of the transports. setRequirement must be
+// called first.
+func (r *Resource) setTransports(requirement redelivery.Requirement, observations Observations) {
+	r.Status.Transports, r.State.Brokers = transportStatuses(requirement), observations.Settings
+	addObservations(r.Status.Transports, observations)
+	r.State.Backlog = r.backlogRetention(observations)
+}
+
+// setRequirement records the required retention in the status and the state. If a spec change has
 // lowered it, the old value becomes the previous retention. now is the database's time.
-func (r *Resource) SetRequirement(requirement redelivery.Requirement, now time.Time) {
+func (r *Resource) setRequirement(requirement redelivery.Requirement, now time.Time) {
 	r.Status.Retention = cmp.Or(r.Status.Retention, &v1alpha1.RetentionStatus{})
 	status, before, after := r.Status.Retention, r.State.Required, requiredRetention(&r.Spec, requirement)
 	// An unbounded window is not carried over. A bounded one is carried over in full, even if the

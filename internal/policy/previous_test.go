@@ -46,23 +46,23 @@ func TestSetRequirement_KeepsPreviousRetention(t *testing.T) {
 func TestSetRequirement_DoesNotKeepObservedWindow(t *testing.T) {
 	r := evaluated(t, 50, 168)
 	r.State.Required = new(150 * time.Hour)
-	r.SetRequirement(Requirement(&r.Spec), start)
+	r.setRequirement(Requirement(&r.Spec), start)
 	must.Equal(t, r.State.Previous, nil)
 }
 
 func TestPreviousRetention_LimitsPruningUntilReleased(t *testing.T) {
 	r := evaluated(t, 150, 168)
 	changeSpec(t, r, 50, 72, start)
-	must.Equal(t, warningsOf(r, WarningFacts{Now: start}), "PreviousRetention")
+	must.Equal(t, warningsOf(r, warningEvidence{Now: start}), "PreviousRetention")
 	must.Contain(t, r.Status.Warnings[0].Message, "require 150h", "acknowledge -n shop orders previous-20260510-180001")
 	acknowledge(r, "previous-20260101-000000", nil)
-	must.Equal(t, r.PruningPeriod(), 150*time.Hour)
-	must.Equal(t, r.LeaseClaim(Observations{}).Retention, 150*time.Hour)
+	must.Equal(t, r.ownPeriod(), 150*time.Hour)
+	must.Equal(t, claimOf(r, Observations{}).Retention, 150*time.Hour)
 	must.Equal(t, evaluated(t, 50, 100).TooShortFor(r), true, "a peer with a shorter period")
 	must.Equal(t, r.TooShortFor(r), false, "a peer that changed in the same way")
 
 	acknowledge(r, "previous-20260510-180001", nil)
-	must.Equal(t, r.PruningPeriod(), 72*time.Hour)
+	must.Equal(t, r.ownPeriod(), 72*time.Hour)
 }
 
 // The operator cannot stop the application from deleting records that are still required.
@@ -100,11 +100,11 @@ func TestRetentionSafe_RefusesApplicationPeriodThatDeletesRequiredRecordsAtOnce(
 				spec.Retention.ApplicationPeriod = v1alpha1.ApplicationPeriod((c.application * hour).String())
 				applySpec(r, spec, start.Add(c.at))
 			}
-			must.Equal(t, r.RetentionSafe(Observations{}, start).Status == metav1.ConditionTrue, test.safe)
-			must.Equal(t, warningsOf(r, WarningFacts{Now: start}), test.warning)
+			must.Equal(t, retentionOf(r, Observations{}, start).Status == metav1.ConditionTrue, test.safe)
+			must.Equal(t, warningsOf(r, warningEvidence{Now: start}), test.warning)
 			if !test.safe {
 				acknowledge(r, r.Status.Warnings[0].ID, nil)
-				must.Equal(t, r.RetentionSafe(Observations{}, start).Status, metav1.ConditionTrue, "acknowledged")
+				must.Equal(t, retentionOf(r, Observations{}, start).Status, metav1.ConditionTrue, "acknowledged")
 			}
 		})
 	}
@@ -113,7 +113,7 @@ func TestRetentionSafe_RefusesApplicationPeriodThatDeletesRequiredRecordsAtOnce(
 func TestSetRequirement_RoundsOnlyTheStatus(t *testing.T) {
 	r := evaluated(t, 91, 200)
 	r.Spec.Retention.MarginPercent, r.Spec.Retention.ApplicationPeriod = 10, "168h"
-	r.SetRequirement(Requirement(&r.Spec), start)
+	r.setRequirement(Requirement(&r.Spec), start)
 	must.Equal(t, *r.State.Required, 100*time.Hour+6*time.Minute)
 	must.Equal(t, r.Status.Retention.Required.Duration, 101*time.Hour)
 	must.Equal(t, r.Status.Retention.Effective.Duration, 168*time.Hour)
@@ -125,16 +125,16 @@ func TestPreviousRetention_IsBriefIfNoRecordDependsOnIt(t *testing.T) {
 	later := start.Add(200 * time.Hour)
 	for recorded, want := range map[bool]string{false: "PreviousRetention", true: "PreviousRetention critical"} {
 		r := evaluated(t, 400, 400)
-		r.SetTransports(Requirement(&r.Spec), Observations{})
+		r.setTransports(Requirement(&r.Spec), Observations{})
 		r.State.PrunedBefore = hoursAgo(168)
-		if r.RecordUnusedTransports(start); recorded {
+		if r.recordUnusedTransports(start); recorded {
 			r.Status.Transports[0].LastRecord = wholeSeconds(later)
 		}
 		spec := specWithWindow(t, 50, 168)
 		spec.Retention.ApplicationPeriod = "168h"
 		applySpec(r, spec, later)
-		must.Equal(t, warningsOf(r, WarningFacts{Now: later}), want)
-		must.Equal(t, r.RetentionSafe(Observations{}, later).Status == metav1.ConditionFalse, recorded, "blocks the rollout")
+		must.Equal(t, warningsOf(r, warningEvidence{Now: later}), want)
+		must.Equal(t, retentionOf(r, Observations{}, later).Status == metav1.ConditionFalse, recorded, "blocks the rollout")
 		must.Equal(t, r.State.Previous.Until.Sub(later) > 51*time.Hour, recorded, "lasts the previous window")
 	}
 }

@@ -2,49 +2,19 @@ package policy
 
 import (
 	"fmt"
-	"time"
 
-	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/display"
-	"github.com/messaginginbox/operator/internal/errclass"
 )
 
-// Blocker returns the first condition that forbids pruning, or nil if all pruningGates are True for
-// this generation.
-func Blocker(conditions []metav1.Condition, generation int64) *metav1.Condition {
-	return failingGate(pruningGates, conditions, generation)
-}
-
-// DrillBlocker returns the first condition that forbids a drill, or nil.
-func DrillBlocker(conditions []metav1.Condition, generation int64) *metav1.Condition {
-	return failingGate(drillGates, conditions, generation)
-}
-
-func failingGate(gates []string, conditions []metav1.Condition, generation int64) *metav1.Condition {
-	for _, gate := range gates {
-		found := meta.FindStatusCondition(conditions, gate)
-		if found == nil {
-			return &metav1.Condition{
-				Type: gate, Status: metav1.ConditionUnknown, Reason: v1alpha1.ReasonNotInspected,
-				Message: "The condition has not been evaluated.",
-			}
-		}
-		if found.Status != metav1.ConditionTrue || found.ObservedGeneration != generation {
-			return found
-		}
-	}
-	return nil
-}
-
-// PruningFacts describes the state of pruning. Each field that describes a problem is zero if the
+// pruningState describes the state of pruning. Each field that describes a problem is zero if the
 // problem does not apply.
-type PruningFacts struct {
+type pruningState struct {
 	// ScheduleError is set if the schedule is invalid.
 	ScheduleError error
-	// Blocker is the condition that forbids pruning.
+	// Blocker is the False gate or the warning that forbids deletion.
 	Blocker *metav1.Condition
 	// TooShortForOthers describes another resource that requires a longer retention.
 	TooShortForOthers string
@@ -53,12 +23,8 @@ type PruningFacts struct {
 	// HeldBy is the lease id of another resource that delays the deletion of expired records, because
 	// its queue scans have not yet shown that they are unneeded.
 	HeldBy string
-	// WrongDatabase explains why the pruning connection may not reach the inbox table. It implies Denied.
-	WrongDatabase string
-	// Denied is a failure of the pruning role, such as a missing privilege.
-	Denied *errclass.Failure
-	// DeniedOnlyDeletion is true if the pruning role can renew records despite Denied.
-	DeniedOnlyDeletion bool
+	// Role describes the pruning role.
+	Role RoleFacts
 	// NotStarted explains why a run's pod has not started.
 	NotStarted string
 	// NotStopped describes a run that must stop but that the operator is not allowed to stop.
@@ -69,20 +35,18 @@ type PruningFacts struct {
 	JobRejected string
 	// LastRun is the last finished run, or nil.
 	LastRun *v1alpha1.PruningRun
-	// NextRun is the time of the next scheduled run.
-	NextRun time.Time
 }
 
-// RenewalDenied reports whether a failure of the pruning role prevents even a run that only renews.
-func (f PruningFacts) RenewalDenied() bool { return f.Denied != nil && !f.DeniedOnlyDeletion }
+// deniesRenewal reports whether a failure of the pruning role prevents even a run that only renews.
+func (f RoleFacts) deniesRenewal() bool { return f.Denied != nil && !f.MayRenew }
 
-// BlockedByPeers reports whether pruning is refused to protect other resources that share the table.
-func (f PruningFacts) BlockedByPeers() bool {
+// blockedByPeers reports whether pruning is refused to protect other resources that share the table.
+func (f pruningState) blockedByPeers() bool {
 	return f.TooShortForOthers != "" || f.LeaseUnreadable != ""
 }
 
-// PruningHealthy reports whether expired records are being deleted.
-func PruningHealthy(spec *v1alpha1.MessagingInboxSpec, facts PruningFacts) metav1.Condition {
+// pruningHealthy reports whether expired records are being deleted.
+func pruningHealthy(spec *v1alpha1.MessagingInboxSpec, facts pruningState) metav1.Condition {
 	const conditionType = v1alpha1.ConditionPruningHealthy
 	switch {
 	case facts.NotStopped != "":
@@ -100,8 +64,8 @@ func PruningHealthy(spec *v1alpha1.MessagingInboxSpec, facts PruningFacts) metav
 	case len(CoveredTransports(spec)) == 0:
 		return isUnknown(conditionType, v1alpha1.ReasonBlocked,
 			"No transport has an inbox, so nothing is pruned.")
-	case facts.Denied != nil:
-		return isFalse(conditionType, facts.Denied.Reason, "spec.database.pruningSecretRef: %s", facts.Denied.Message)
+	case facts.Role.Denied != nil:
+		return isFalse(conditionType, facts.Role.Denied.Reason, "spec.database.pruningSecretRef: %s", facts.Role.Denied.Message)
 	case facts.NotStarted != "":
 		return isFalse(conditionType, v1alpha1.ReasonRunNotStarted, "%s", facts.NotStarted)
 	case facts.Overdue != "":
@@ -119,7 +83,7 @@ func PruningHealthy(spec *v1alpha1.MessagingInboxSpec, facts PruningFacts) metav
 		return isUnknown(conditionType, v1alpha1.ReasonPending,
 			"Job %s was a dry run. The next run deletes expired records.", facts.LastRun.Job)
 	case facts.HeldBy != "":
-		return WithNotes(afterRun(*facts.LastRun),
+		return withNotes(afterRun(*facts.LastRun),
 			"Deletion is on hold for lease "+facts.HeldBy+" of another MessagingInbox, whose queue scans are behind. "+
 				"If that resource is gone, wait for the warning AbandonedLease, which says how to release the lease.")
 	default:
@@ -127,11 +91,11 @@ func PruningHealthy(spec *v1alpha1.MessagingInboxSpec, facts PruningFacts) metav
 	}
 }
 
-// blocked returns PruningHealthy for a failing gate. The status is Unknown if the gate is Unknown
-// or the database is unreachable, because pruning cannot be evaluated then.
+// blocked returns PruningHealthy for a failing gate. The status is Unknown if the database is
+// unreachable, because pruning cannot be evaluated then.
 func blocked(blocker *metav1.Condition) metav1.Condition {
 	status := metav1.ConditionFalse
-	if blocker.Status == metav1.ConditionUnknown || blocker.Type == v1alpha1.ConditionDatabaseReachable {
+	if blocker.Type == v1alpha1.ConditionDatabaseReachable {
 		status = metav1.ConditionUnknown
 	}
 	return condition(v1alpha1.ConditionPruningHealthy, status, v1alpha1.ReasonBlocked,

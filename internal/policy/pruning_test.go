@@ -46,7 +46,7 @@ func TestPruningHealthy_ReportsLastRun(t *testing.T) {
 			test.run.Job = "a"
 			own := spec.DeepCopy()
 			own.Pruning.DryRun = test.run.DryRun
-			mustBe(t, PruningHealthy(own, PruningFacts{LastRun: &test.run}), test.status, test.reason, test.says)
+			mustBe(t, pruningHealthy(own, pruningState{LastRun: &test.run}), test.status, test.reason, test.says)
 		})
 	}
 }
@@ -54,13 +54,13 @@ func TestPruningHealthy_ReportsLastRun(t *testing.T) {
 func TestPruningHealthy_IgnoresStaleDryRun(t *testing.T) {
 	spec := declared(t, "transports: [{name: orders, type: amqp}]")
 	run := v1alpha1.PruningRun{Job: "a", Result: v1alpha1.RunDone, RowsDeleted: 5, DryRun: true}
-	mustBe(t, PruningHealthy(spec, PruningFacts{LastRun: &run}), metav1.ConditionUnknown, v1alpha1.ReasonPending,
+	mustBe(t, pruningHealthy(spec, pruningState{LastRun: &run}), metav1.ConditionUnknown, v1alpha1.ReasonPending,
 		"Job a was a dry run. The next run deletes")
 }
 
 func TestPruningHealthy_NamesLeaseThatHoldsDeletion(t *testing.T) {
 	spec := declared(t, "transports: [{name: orders, type: amqp}]")
-	facts := PruningFacts{LastRun: &v1alpha1.PruningRun{Result: v1alpha1.RunDone}, HeldBy: "0123456789"}
-	mustBe(t, PruningHealthy(spec, facts), metav1.ConditionTrue, v1alpha1.ReasonSucceeded,
+	facts := pruningState{LastRun: &v1alpha1.PruningRun{Result: v1alpha1.RunDone}, HeldBy: "0123456789"}
+	mustBe(t, pruningHealthy(spec, facts), metav1.ConditionTrue, v1alpha1.ReasonSucceeded,
 		"lease 0123456789", v1alpha1.ReasonAbandonedLease)
 }

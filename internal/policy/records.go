@@ -12,13 +12,30 @@ import (
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/broker/queuestate"
 	"github.com/messaginginbox/operator/internal/inbox/lease"
-	"github.com/messaginginbox/operator/internal/inbox/tablestats"
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
 // lastRecordInterval is how far lastRecord may lag before it is updated. Without it, every message
 // would change the status.
 const lastRecordInterval = time.Hour
+
+// updateTransports records which covered transports have records, and which transports have records
+// although no resource declares them with an inbox. Such records are never pruned.
+func (e *evaluation) updateTransports() {
+	found := e.facts.Records.Transports
+	if found == nil {
+		return
+	}
+	saveLastRecords(&e.Spec, e.Status.Transports, found.LastRecords, e.Observations)
+	if e.facts.Database.Schema.Usable() {
+		e.recordUnusedTransports(e.clock)
+	}
+	if leases := e.facts.Leases.Current; leases != nil { // Otherwise transports of other clusters would appear uncovered.
+		table := e.tableStatus()
+		table.UncoveredTransports = uncoveredTransports(table.UncoveredTransports, *found, e.KnownTransports(e.peers),
+			leases.Evaluate(lease.Deletion{ID: e.Lease}), e.EffectiveRetention(), e.now)
+	}
+}
 
 // LastRecords returns the lastRecord of each transport that has one.
 func LastRecords(statuses []v1alpha1.TransportStatus) map[string]time.Time {
@@ -31,11 +48,11 @@ func LastRecords(statuses []v1alpha1.TransportStatus) map[string]time.Time {
 	return last
 }
 
-// SaveLastRecords stores the times of the newest records in the statuses. waitForWorkers measures a
+// saveLastRecords stores the times of the newest records in the statuses. waitForWorkers measures a
 // worker outage from that time, so the old time is kept until the outage's backlog is drained.
 // Otherwise the first record of a restarted worker would hide how long the other messages have
 // waited.
-func SaveLastRecords(
+func saveLastRecords(
 	spec *v1alpha1.MessagingInboxSpec, statuses []v1alpha1.TransportStatus, found map[string]time.Time,
 	observations Observations,
 ) {
@@ -78,18 +95,6 @@ func (o Observations) waitForWorkers(name string, kind redelivery.Type) time.Dur
 	return wait
 }
 
-// TransportsToSample returns the transport names for tablestats.ReadTransports. known is the result of
-// KnownTransports, and last holds the records found by earlier samples.
-func TransportsToSample(spec *v1alpha1.MessagingInboxSpec, known []string, last map[string]time.Time) tablestats.Names {
-	names := tablestats.Names{Known: known, Covered: CoveredTransports(spec)}
-	for _, name := range names.Covered {
-		if _, seen := last[name]; !seen {
-			names.Unseen = append(names.Unseen, name)
-		}
-	}
-	return names
-}
-
 // neverRecorded describes the transports that should have records but never had any, or returns "".
 // Their inbox may be declared in the spec but disabled in the application.
 func neverRecorded(spec *v1alpha1.MessagingInboxSpec, last map[string]time.Time) string {
@@ -118,24 +123,27 @@ const (
 )
 
 // KnownTransports returns the transport names expected in the table: the resource's covered
-// transports, the reserved names, and all transports of the other resources. Those resources report
-// their own uncovered transports.
-func KnownTransports(spec *v1alpha1.MessagingInboxSpec, others ...*v1alpha1.MessagingInboxSpec) []string {
-	names := append(CoveredTransports(spec), v1alpha1.ReservedTransportNames()...)
-	for _, other := range others {
-		for i := range other.Transports {
-			names = append(names, string(other.Transports[i].Name))
+// transports, the reserved names, and all transports of the peers that share the table. Those peers
+// report their own uncovered transports.
+func (r *Resource) KnownTransports(peers []*Resource) []string {
+	names := append(CoveredTransports(&r.Spec), v1alpha1.ReservedTransportNames()...)
+	for _, peer := range peers {
+		if !r.sharesTable(peer) {
+			continue
+		}
+		for i := range peer.Spec.Transports {
+			names = append(names, string(peer.Spec.Transports[i].Name))
 		}
 	}
 	return names
 }
 
-// UncoveredTransports updates the list of transports that have records but that no resource covers.
+// uncoveredTransports updates the list of transports that have records but that no resource covers.
 // known is the result of KnownTransports, and leases are those of other resources. A sample may miss
 // records, so a name stays listed until a complete sample lacks it or it has not been seen for
 // longer than the retention.
-func UncoveredTransports(
-	before []v1alpha1.UncoveredTransport, found tablestats.Transports, known []string, leases lease.Verdict,
+func uncoveredTransports(
+	before []v1alpha1.UncoveredTransport, found TransportSample, known []string, leases lease.Verdict,
 	retention time.Duration, now time.Time,
 ) []v1alpha1.UncoveredTransport {
 	hasWindow := func(name string) bool { return slices.Contains(known, name) || leases.Covers(name) }

@@ -11,7 +11,6 @@ import (
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/broker/queuestate"
 	"github.com/messaginginbox/operator/internal/inbox/lease"
-	"github.com/messaginginbox/operator/internal/inbox/tablestats"
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
@@ -21,7 +20,7 @@ func coverageOf(spec *v1alpha1.MessagingInboxSpec, uncovered []v1alpha1.Uncovere
 	for i := range spec.Transports {
 		last[string(spec.Transports[i].Name)] = noon
 	}
-	return CoverageComplete(spec, CoverageFacts{Uncovered: uncovered, LastRecords: last})
+	return coverageComplete(spec, coverageEvidence{Uncovered: uncovered, LastRecords: last})
 }
 
 // The resource may declare an inbox that messenger.yaml does not enable.
@@ -72,7 +71,7 @@ func TestCoverage_RequiresRecord(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			coverage := CoverageComplete(declared(t, test.spec), CoverageFacts{LastRecords: test.last})
+			coverage := coverageComplete(declared(t, test.spec), coverageEvidence{LastRecords: test.last})
 			mustBe(t, coverage, test.status, test.reason, test.says)
 			summary := Summarize([]metav1.Condition{coverage})
 			must.Equal(t, summary[0].Status, test.ready, "Ready")
@@ -87,7 +86,7 @@ func TestLastRecords_UpdateHourly(t *testing.T) {
 	statuses := []v1alpha1.TransportStatus{{Name: "orders"}, {Name: "mail"}, {Name: "reports"}}
 	at := func(minutes time.Duration) time.Time { return noon.Add(minutes * time.Minute) }
 	step := func(orders, mail time.Time) []time.Time {
-		SaveLastRecords(spec, statuses, map[string]time.Time{"orders": orders, "mail": mail}, Observations{})
+		saveLastRecords(spec, statuses, map[string]time.Time{"orders": orders, "mail": mail}, Observations{})
 		must.Equal(t, statuses[2].LastRecord == nil, true, "reports has no record")
 		return []time.Time{statuses[0].LastRecord.Time, statuses[1].LastRecord.Time}
 	}
@@ -121,14 +120,14 @@ func TestObservation_StalledRabbitMQWorkersRaiseWindow(t *testing.T) {
 		{"and again a message with a delay", 3*day + 5*time.Hour, 10 * day, time.Second, day},
 	} {
 		now := noon.Add(step.after)
-		observations := Observe(
+		observations := observe(
 			[]queuestate.Result{seen("a", queuestate.Observation{Pending: 1, Oldest: of(now.Add(-step.oldest))})}, statuses, nil, now)
 		requirement := require(spec, backloggedTransports(spec, observations))
 		terms := requirement.Windows[0].Terms
 		must.Equal(t, terms[len(terms)-1].Value, step.downtime, step.what)
 		statuses = transportStatuses(requirement)
 		addObservations(statuses, observations)
-		SaveLastRecords(spec, statuses, map[string]time.Time{"a": now.Add(-step.record)}, observations)
+		saveLastRecords(spec, statuses, map[string]time.Time{"a": now.Add(-step.record)}, observations)
 	}
 }
 
@@ -143,41 +142,41 @@ func TestCoverage_FindsTransportsWithoutWindow(t *testing.T) {
 	leases := lease.Verdict{Others: []lease.Lease{{Transport: lease.TransportDigest("mail")}}}
 	for name, test := range map[string]struct {
 		before []v1alpha1.UncoveredTransport
-		found  tablestats.Transports
+		found  TransportSample
 		leases lease.Verdict
 		want   string
 	}{
-		"nothing was found":         {nil, tablestats.Transports{}, leases, ""},
-		"undeclared":                {nil, tablestats.Transports{Others: []string{"audit"}}, leases, "audit 0s"},
-		"declared without an inbox": {nil, tablestats.Transports{Others: []string{"failed"}}, leases, "failed 0s"},
+		"nothing was found":         {nil, TransportSample{}, leases, ""},
+		"undeclared":                {nil, TransportSample{Others: []string{"audit"}}, leases, "audit 0s"},
+		"declared without an inbox": {nil, TransportSample{Others: []string{"failed"}}, leases, "failed 0s"},
 		"declared by peers": {
 			nil,
-			tablestats.Transports{Others: []string{"mail", "orders", "shop", "messaginginbox.drill", "messaginginbox.lease"}},
+			TransportSample{Others: []string{"mail", "orders", "shop", "messaginginbox.drill", "messaginginbox.lease"}},
 			leases, "",
 		},
 		"unreadable leases": {
-			ago(time.Hour), tablestats.Transports{Others: []string{"mail"}}, lease.Verdict{Unreadable: true},
+			ago(time.Hour), TransportSample{Others: []string{"mail"}}, lease.Verdict{Unreadable: true},
 			"audit 1h0m0s",
 		},
 		"missed by this sample": {
-			ago(170 * time.Hour), tablestats.Transports{Others: []string{"zoo"}}, leases, "audit 170h0m0s, zoo 0s",
+			ago(170 * time.Hour), TransportSample{Others: []string{"zoo"}}, leases, "audit 170h0m0s, zoo 0s",
 		},
-		"last record expired": {ago(193 * time.Hour), tablestats.Transports{}, leases, ""},
-		"records deleted":     {ago(time.Hour), tablestats.Transports{All: true}, leases, ""},
+		"last record expired": {ago(193 * time.Hour), TransportSample{}, leases, ""},
+		"records deleted":     {ago(time.Hour), TransportSample{All: true}, leases, ""},
 		"seen again": {
-			ago(23 * time.Hour), tablestats.Transports{Others: []string{"audit"}}, leases, "audit 23h0m0s",
+			ago(23 * time.Hour), TransportSample{Others: []string{"audit"}}, leases, "audit 23h0m0s",
 		},
 		"seen again a day later": {
-			ago(24 * time.Hour), tablestats.Transports{Others: []string{"audit"}}, leases, "audit 0s",
+			ago(24 * time.Hour), TransportSample{Others: []string{"audit"}}, leases, "audit 0s",
 		},
 		"more than the limit": {
-			ago(time.Hour), tablestats.Transports{Others: strings.Split("a b c d e f g h i j k l", " ")}, leases,
+			ago(time.Hour), TransportSample{Others: strings.Split("a b c d e f g h i j k l", " ")}, leases,
 			"a 0s, audit 1h0m0s, b 0s, c 0s, d 0s, e 0s, f 0s, g 0s, h 0s, i 0s",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var uncovered []string
-			for _, transport := range UncoveredTransports(test.before, test.found, KnownTransports(spec, shop),
+			for _, transport := range uncoveredTransports(test.before, test.found, Load(&v1alpha1.MessagingInbox{Spec: *spec}).KnownTransports([]*Resource{DeclaredPeer("", "shop", shop)}),
 				test.leases, retention, now) {
 				uncovered = append(uncovered, fmt.Sprintf("%s %s", transport.Name, now.Sub(transport.LastSeen.Time)))
 			}

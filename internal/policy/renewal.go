@@ -13,16 +13,8 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/inbox/lossdetect"
-	"github.com/messaginginbox/operator/internal/pruner"
 	"github.com/messaginginbox/operator/internal/redelivery"
-	"github.com/messaginginbox/operator/internal/schedule"
 )
-
-// MayRenew reports whether a run may renew records. It does not depend on the conditions that
-// permit deletion, because renewal only keeps records longer.
-func MayRenew(spec *v1alpha1.MessagingInboxSpec, facts DatabaseFacts) bool {
-	return !spec.Suspend && !spec.Pruning.DryRun && Renews(spec) && facts.Schema.Renewable
-}
 
 // require computes the requirement of the transports, which are in the order of the spec.
 func require(spec *v1alpha1.MessagingInboxSpec, transports []redelivery.Transport) redelivery.Requirement {
@@ -41,51 +33,6 @@ func require(spec *v1alpha1.MessagingInboxSpec, transports []redelivery.Transpor
 	return redelivery.RequireWithRenewal(transports, redelivery.NewScans(spec.Redelivery.MaxDowntime.Duration.Duration, oneSnapshot))
 }
 
-// DefaultSchedule is the default of spec.pruning.schedule.
-const DefaultSchedule = "H * * * *"
-
-// scheduleTooRare reports whether a scheduled run would miss its renewal deadline. It is false for an
-// invalid schedule, which PruningHealthy reports.
-func scheduleTooRare(spec *v1alpha1.MessagingInboxSpec, requirement redelivery.Requirement) bool {
-	policy := requirement.RenewalPolicy(int64(spec.Retention.MarginPercent))
-	application := spec.Retention.ApplicationPeriod.Duration()
-	ticks, err := schedule.Parse(string(spec.Pruning.Schedule), spec.Pruning.TimeZone, 0)
-	if err != nil || policy.Interval == 0 || !hasDeadline(policy, application) {
-		return false
-	}
-	// Runs do not overlap, so a long run delays the next scan.
-	runTime := spec.Pruning.MaxDuration.Duration.Duration
-	longest := max(ticks.LongestInterval(), runTime)
-	now := time.Date(2026, time.January, 1, 0, 0, 0, 0, time.UTC) // fixed, so that the result never changes
-	tolerated := policy.Deadline(redelivery.ScanState{LastScan: now}, application).Sub(now)
-	switch {
-	case longest > tolerated:
-		return true
-	case longest <= max(policy.Interval, (tolerated-policy.Hold)/3): // The deadline counts at most three pauses.
-		return false
-	}
-	// The deadline depends on how the pauses follow each other, so play the schedule for several application
-	// periods. Frequent ticks are thinned, but never to more than a quarter of the longest pause.
-	const runs, runsPerPeriod = 800, 168
-	var state redelivery.ScanState
-	policy.ApplicationPeriod = application
-	for i := 0; i < runs && state.LastLate.IsZero(); i++ {
-		now = ticks.Next(now.Add(max(runTime, min(application/runsPerPeriod, longest/4)) - 1))
-		state = policy.Advance(state, redelivery.Scan{Start: now, End: now})
-	}
-	return !state.LastLate.IsZero()
-}
-
-// scheduleAdvice says how to fix a schedule that is too rare.
-func scheduleAdvice(spec *v1alpha1.MessagingInboxSpec, requirement redelivery.Requirement) string {
-	frequent := *spec
-	frequent.Pruning.Schedule = DefaultSchedule
-	if scheduleTooRare(&frequent, requirement) {
-		return "Raise Symfony's inbox.retention, then spec.retention.applicationPeriod."
-	}
-	return fmt.Sprintf("Set spec.pruning.schedule to %q.", DefaultSchedule)
-}
-
 // hasDeadline reports whether scans have a deadline. They have none if Symfony never deletes records,
 // or if no scan could renew them in time, which RetentionSafe reports.
 func hasDeadline(policy redelivery.RenewalPolicy, applicationPeriod time.Duration) bool {
@@ -100,9 +47,9 @@ type RenewalPlan struct {
 	MaxAge time.Duration            `json:"maxAge"`
 }
 
-// PlanRenewal derives the renewal settings from the spec, the observed broker settings and the age at
+// planRenewal derives the renewal settings from the spec, the observed broker settings and the age at
 // which records were seen to be deleted. history may be nil.
-func PlanRenewal(spec *v1alpha1.MessagingInboxSpec, observations Observations, history *lossdetect.History) RenewalPlan {
+func planRenewal(spec *v1alpha1.MessagingInboxSpec, observations Observations, history *lossdetect.History) RenewalPlan {
 	scanned := ScannedTransports(spec)
 	if len(scanned) == 0 {
 		return RenewalPlan{}
@@ -134,8 +81,31 @@ func PlanRenewal(spec *v1alpha1.MessagingInboxSpec, observations Observations, h
 	return plan
 }
 
-// RenewalStatus describes the scan state. previous is the last status, or nil.
-func RenewalStatus(
+// updateRenewal plans the renewal and copies the scan state from the lease. The last known state stays
+// while the leases cannot be read.
+func (e *evaluation) updateRenewal() {
+	e.Renewal = planRenewal(&e.Spec, e.Observations, e.History)
+	leases := e.facts.Leases.Current
+	if e.Renewal.Scope == "" {
+		e.Status.Renewal = nil
+	}
+	if e.Renewal.Scope == "" || leases == nil {
+		return
+	}
+	state := leases.ScanState(e.Lease, e.Renewal.Scope)
+	// A manifest has no deadline for its first scan. Without a lease id, it has only the scan state that CLI
+	// runs wrote, which is obsolete once an operator scans the queues under its own lease.
+	if e.facts.Standalone && (state.LastScan.IsZero() || e.facts.Leases.ID == "" && leases.Evaluate(e.deletion()).HeldBy != "") {
+		return
+	}
+	e.Status.Renewal = renewalStatus(&e.Spec, e.Renewal.Policy, state, e.Status.Renewal, e.clock)
+	if e.emptied {
+		e.Status.Renewal.Deadline = nil // There is no record to renew.
+	}
+}
+
+// renewalStatus describes the scan state. previous is the last status, or nil.
+func renewalStatus(
 	spec *v1alpha1.MessagingInboxSpec, policy redelivery.RenewalPolicy, state redelivery.ScanState,
 	previous *v1alpha1.RenewalStatus, now time.Time,
 ) *v1alpha1.RenewalStatus {
@@ -164,29 +134,12 @@ func RenewalStatus(
 	return status
 }
 
-// ScanResult converts the scan report of a run, which may be nil.
-func ScanResult(report *pruner.ScanReport) *v1alpha1.ScanResult {
-	if report == nil {
-		return nil
-	}
-	result := &v1alpha1.ScanResult{
-		RecordsRenewed: report.RecordsRenewed, Problem: report.Problem, Unreadable: report.Unreadable,
-		FirstUnreadable: report.FirstUnreadable,
-	}
-	for _, q := range report.Queues {
-		result.Queues = append(result.Queues, v1alpha1.ScannedQueue{
-			Source: q.Source, Queue: q.Name, Messages: q.Messages, WithoutID: q.WithoutID, OldestMessage: timeOrNil(q.Oldest),
-		})
-	}
-	return result
-}
-
-// LastScan returns the scan of the last run, or nil. A run that cannot start, or that ended in an
+// lastScan returns the scan of the last run, or nil. A run that cannot start, or that ended in an
 // error before it scanned, counts as an incomplete scan.
-func (f PruningFacts) LastScan() *v1alpha1.ScanResult {
+func (f pruningState) lastScan() *v1alpha1.ScanResult {
 	obstacle := cmp.Or(f.NotStarted, f.JobRejected)
-	if f.RenewalDenied() && !Inconclusive(f.Denied) {
-		obstacle = "spec.database.pruningSecretRef: " + f.Denied.Message
+	if f.Role.deniesRenewal() && !Inconclusive(f.Role.Denied) {
+		obstacle = "spec.database.pruningSecretRef: " + f.Role.Denied.Message
 	}
 	switch run := f.LastRun; {
 	case obstacle != "":
@@ -207,9 +160,24 @@ func timeOrNil(t time.Time) *metav1.Time {
 	return wholeSeconds(t)
 }
 
-// RecordsRenewed reports whether the records of waiting messages are being renewed. status is nil if
+// recordsRenewed is renewalCondition, which describes the last run, unless a problem with the database or the
+// table prevents further runs.
+func (e *evaluation) recordsRenewed() metav1.Condition {
+	database := &e.facts.Database
+	renewed := renewalCondition(&e.Spec, e.Status.Renewal, cmp.Or(e.facts.Scan, e.pruning.lastScan()), e.clock)
+	if renewed.Status != metav1.ConditionTrue || !database.Inspected || database.Schema.Renewable {
+		return renewed
+	}
+	gate := v1alpha1.ConditionSchemaReady
+	if database.Connection != nil {
+		gate = v1alpha1.ConditionDatabaseReachable
+	}
+	return isUnknown(renewed.Type, v1alpha1.ReasonBlocked, "Nothing is renewed while %s is False.", gate)
+}
+
+// renewalCondition reports whether the records of waiting messages are being renewed. status is nil if
 // the lease has not been read, and scan is nil if the last run did not scan.
-func RecordsRenewed(
+func renewalCondition(
 	spec *v1alpha1.MessagingInboxSpec, status *v1alpha1.RenewalStatus, scan *v1alpha1.ScanResult, now time.Time,
 ) metav1.Condition {
 	const conditionType = v1alpha1.ConditionRecordsRenewed
@@ -261,19 +229,6 @@ func RecordsRenewed(
 			instantText(status.HoldUntil.Time))
 	}
 	return isTrue(conditionType, v1alpha1.ReasonSucceeded, "%s", message)
-}
-
-// UnlessRenewalBlocked replaces a True RecordsRenewed, which describes the last run, while a problem
-// with the database or the table prevents further runs.
-func UnlessRenewalBlocked(renewed metav1.Condition, facts DatabaseFacts) metav1.Condition {
-	if renewed.Status != metav1.ConditionTrue || !facts.Inspected || facts.Schema.Renewable {
-		return renewed
-	}
-	gate := v1alpha1.ConditionSchemaReady
-	if facts.Connection != nil {
-		gate = v1alpha1.ConditionDatabaseReachable
-	}
-	return isUnknown(renewed.Type, v1alpha1.ReasonBlocked, "Nothing is renewed while %s is False.", gate)
 }
 
 // unverifiedMaxAges returns a caveat that lists the unscanned failure transports, or "".

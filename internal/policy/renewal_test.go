@@ -88,17 +88,17 @@ func TestRetentionSafe_RefusesOnlySchedulesThatSymfonyOvertakes(t *testing.T) {
 
 func TestRenewalStatus_ReportsLateScanOfTheLease(t *testing.T) {
 	spec := declared(t, withFailureQueue("type: doctrine"))
-	policy, late := PlanRenewal(spec, Observations{}, nil).Policy, start.AddDate(0, 0, 7)
+	policy, late := planRenewal(spec, Observations{}, nil).Policy, start.AddDate(0, 0, 7)
 	var state redelivery.ScanState
 	for _, at := range []time.Time{start, late, late.Add(time.Minute)} {
 		state = policy.Advance(state, redelivery.Scan{Start: at, End: at})
 	}
-	status := RenewalStatus(spec, policy, state, nil, late)
+	status := renewalStatus(spec, policy, state, nil, late)
 	must.Equal(t, status.LastLateScan.Equal(timeOrNil(late)), true, status.LastLateScan)
 	must.Equal(t, status.Deadline.After(late.AddDate(0, 0, 6)), true, status.Deadline)
 
 	status.LastLateScan = nil // acknowledged
-	must.Equal(t, RenewalStatus(spec, policy, state, status, late).LastLateScan, nil)
+	must.Equal(t, renewalStatus(spec, policy, state, status, late).LastLateScan, nil)
 }
 
 func TestRequirement_HasOneSnapshotOnlyForOneTable(t *testing.T) {
@@ -117,38 +117,38 @@ func TestRequirement_HasOneSnapshotOnlyForOneTable(t *testing.T) {
 func TestPlanRenewal_ReliesOnMaxAgeOnlyIfRetentionCoversIt(t *testing.T) {
 	for maxAge, want := range map[string]bool{"48h": true, "720h": false} {
 		spec := declared(t, withFailureQueue("type: doctrine, redelivery: {maxAge: "+maxAge+"}"))
-		must.Equal(t, PlanRenewal(spec, Observations{}, nil).Policy.Declared > 0, want, maxAge)
+		must.Equal(t, planRenewal(spec, Observations{}, nil).Policy.Declared > 0, want, maxAge)
 	}
 }
 
 func TestRenewalStatus_KeepsDeadlineUntilFirstScan(t *testing.T) {
 	spec := declared(t, withFailureQueue("type: doctrine"))
-	policy, created := PlanRenewal(spec, Observations{}, nil).Policy, time.Date(2026, 3, 2, 12, 0, 0, 0, time.UTC)
-	status := RenewalStatus(spec, policy, redelivery.ScanState{}, nil, created)
-	must.Equal(t, RecordsRenewed(spec, status, nil, created).Reason, v1alpha1.ReasonPending)
+	policy, created := planRenewal(spec, Observations{}, nil).Policy, time.Date(2026, 3, 2, 12, 0, 0, 0, time.UTC)
+	status := renewalStatus(spec, policy, redelivery.ScanState{}, nil, created)
+	must.Equal(t, renewalCondition(spec, status, nil, created).Reason, v1alpha1.ReasonPending)
 
 	weekLater := created.Add(168 * time.Hour)
-	status = RenewalStatus(spec, policy, redelivery.ScanState{}, status, weekLater)
-	must.Equal(t, RecordsRenewed(spec, status, nil, weekLater).Reason, v1alpha1.ReasonRenewalOverdue)
+	status = renewalStatus(spec, policy, redelivery.ScanState{}, status, weekLater)
+	must.Equal(t, renewalCondition(spec, status, nil, weekLater).Reason, v1alpha1.ReasonRenewalOverdue)
 
 	spec.Retention.ApplicationPeriod = v1alpha1.ApplicationNeverDeletes
-	must.Equal(t, RenewalStatus(spec, PlanRenewal(spec, Observations{}, nil).Policy, redelivery.ScanState{}, status, weekLater).Deadline, nil)
+	must.Equal(t, renewalStatus(spec, planRenewal(spec, Observations{}, nil).Policy, redelivery.ScanState{}, status, weekLater).Deadline, nil)
 }
 
 func TestRecordsRenewed_ReportsLateAndFailedScans(t *testing.T) {
 	spec := declared(t, withFailureQueue("type: doctrine"))
-	policy, scanned := PlanRenewal(spec, Observations{}, nil).Policy, time.Date(2026, 3, 2, 12, 0, 0, 0, time.UTC)
-	status := RenewalStatus(spec, policy, redelivery.ScanState{LastScan: scanned}, nil, scanned)
-	killed := PruningFacts{LastRun: &v1alpha1.PruningRun{Result: v1alpha1.RunFailed}}.LastScan()
-	must.Equal(t, RecordsRenewed(spec, status, killed, scanned).Reason, v1alpha1.ReasonRenewalIncomplete)
+	policy, scanned := planRenewal(spec, Observations{}, nil).Policy, time.Date(2026, 3, 2, 12, 0, 0, 0, time.UTC)
+	status := renewalStatus(spec, policy, redelivery.ScanState{LastScan: scanned}, nil, scanned)
+	killed := pruningState{LastRun: &v1alpha1.PruningRun{Result: v1alpha1.RunFailed}}.lastScan()
+	must.Equal(t, renewalCondition(spec, status, killed, scanned).Reason, v1alpha1.ReasonRenewalIncomplete)
 
 	late := status.Deadline.Add(time.Hour)
-	must.Equal(t, RecordsRenewed(spec, status, killed, late).Reason, v1alpha1.ReasonRenewalOverdue)
+	must.Equal(t, renewalCondition(spec, status, killed, late).Reason, v1alpha1.ReasonRenewalOverdue)
 	unreadable := &v1alpha1.ScanResult{Problem: "row 1", Unreadable: 1}
-	must.Equal(t, RecordsRenewed(spec, status, unreadable, scanned).Reason, v1alpha1.ReasonSucceeded)
+	must.Equal(t, renewalCondition(spec, status, unreadable, scanned).Reason, v1alpha1.ReasonSucceeded)
 
 	for _, at := range []time.Time{late, late.Add(time.Hour)} {
-		status = RenewalStatus(spec, policy, redelivery.ScanState{LastScan: at}, status, at)
+		status = renewalStatus(spec, policy, redelivery.ScanState{LastScan: at}, status, at)
 		must.Equal(t, status.LastLateScan.Time, late)
 	}
 }
@@ -156,28 +156,28 @@ func TestRecordsRenewed_ReportsLateAndFailedScans(t *testing.T) {
 // While deletion is suspended or blocked, PruningHealthy does not report these problems.
 func TestRecordsRenewed_ReportsJobThatCannotStart(t *testing.T) {
 	spec := declared(t, withFailureQueue("type: doctrine")+"pruning: {suspend: true}")
-	policy := PlanRenewal(spec, Observations{}, nil).Policy
-	status := RenewalStatus(spec, policy, redelivery.ScanState{LastScan: start}, nil, start)
-	for cause, facts := range map[string]PruningFacts{
+	policy := planRenewal(spec, Observations{}, nil).Policy
+	status := renewalStatus(spec, policy, redelivery.ScanState{LastScan: start}, nil, start)
+	for cause, facts := range map[string]pruningState{
 		"no node":   {NotStarted: "no node"},
 		"quota":     {JobRejected: "quota"},
-		"no UPDATE": {Denied: &errclass.Failure{Class: errclass.WaitingOnUser, Message: "no UPDATE"}},
+		"no UPDATE": {Role: RoleFacts{Denied: &errclass.Failure{Class: errclass.WaitingOnUser, Message: "no UPDATE"}}},
 	} {
-		renewed := RecordsRenewed(spec, status, facts.LastScan(), start)
+		renewed := renewalCondition(spec, status, facts.lastScan(), start)
 		must.Equal(t, renewed.Reason, v1alpha1.ReasonRenewalIncomplete, cause)
 		must.Contain(t, renewed.Message, cause)
 
 		// Unreadable messages excuse a missed deadline only while the other records are renewed.
 		facts.LastRun = &v1alpha1.PruningRun{Scan: &v1alpha1.ScanResult{Problem: "row 1", Unreadable: 1}}
-		renewed = RecordsRenewed(spec, status, facts.LastScan(), status.Deadline.Add(time.Hour))
+		renewed = renewalCondition(spec, status, facts.lastScan(), status.Deadline.Add(time.Hour))
 		must.Equal(t, renewed.Reason, v1alpha1.ReasonRenewalOverdue, cause)
 	}
-	must.Equal(t, PruningFacts{Denied: &errclass.Failure{Class: errclass.Transient}}.LastScan(), nil, "transient failure")
+	must.Equal(t, pruningState{Role: RoleFacts{Denied: &errclass.Failure{Class: errclass.Transient}}}.lastScan(), nil, "transient failure")
 }
 
 func TestRecordsRenewed_NamesFieldThatSuspendsRenewal(t *testing.T) {
 	for setting, field := range map[string]string{"suspend: true": "spec.suspend", "pruning: {dryRun: true}": "spec.pruning.dryRun"} {
 		spec := declared(t, withFailureQueue("type: doctrine")+setting)
-		must.Contain(t, RecordsRenewed(spec, nil, nil, time.Time{}).Message, "Set "+field+" to false")
+		must.Contain(t, renewalCondition(spec, nil, nil, time.Time{}).Message, "Set "+field+" to false")
 	}
 }

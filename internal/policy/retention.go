@@ -55,18 +55,17 @@ func RetentionSafe(spec *v1alpha1.MessagingInboxSpec, requirement redelivery.Req
 	}
 }
 
-// RetentionSafe extends the function RetentionSafe with the brokers' observed settings and a lowered
-// applicationPeriod. SetRequirement must be called first.
-func (r *Resource) RetentionSafe(observations Observations, now time.Time) metav1.Condition {
-	requirement, overrides := ObservedRequirement(&r.Spec, observations)
-	safe := RetentionSafe(&r.Spec, requirement)
-	if lowered := r.checkApplicationPeriod(); lowered != nil && safe.Status == metav1.ConditionTrue {
+// retentionSafe extends RetentionSafe with the brokers' observed settings and a lowered applicationPeriod.
+func (e *evaluation) retentionSafe() metav1.Condition {
+	requirement, overrides := ObservedRequirement(&e.Spec, e.Observations)
+	safe := RetentionSafe(&e.Spec, requirement)
+	if lowered := e.checkApplicationPeriod(); lowered != nil && safe.Status == metav1.ConditionTrue {
 		return *lowered
 	}
 	if len(overrides) > 0 {
 		safe = condition(safe.Type, safe.Status, safe.Reason, "%s Observed: %s.", safe.Message, joinNames(overrides))
 	}
-	return WithNotes(safe, r.clockMarginNote(now))
+	return withNotes(safe, e.zoneMarginNote(), e.facts.Leases.writeNote(), e.facts.Records.lossDetectionNote())
 }
 
 // scanHint offers a scan in place of the undeclared maxAge of a failure transport that lacks only a URL.

@@ -203,5 +203,5 @@ func TestMaxAge_AppliesThroughoutFailureChain(t *testing.T) {
 			"doctrine, scan: false, inbox: false, failureTransport: p, redelivery: {maxAge: 48h}}, {name: p, type: "+
 			"doctrine, scan: false, inbox: false, redelivery: {maxAge: 72h}}]")
 	observations := Observations{Oldest: map[string]time.Time{"p": noon.Add(-73 * time.Hour)}, Now: noon}
-	must.Equal(t, warningsOf(observed(spec, observations), WarningFacts{Observations: observations}), "MaxAgeExceeded critical holds")
+	must.Equal(t, warningsOf(observed(spec, observations), warningEvidence{Observations: observations}), "MaxAgeExceeded critical holds")
 }

@@ -4,16 +4,15 @@ import (
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
-	"reflect"
 	"time"
 
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/internal/inbox/lossdetect"
 	"github.com/messaginginbox/operator/internal/inbox/writerclock"
-	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
 const (
@@ -52,8 +51,6 @@ type State struct {
 	History *lossdetect.History `json:"history,omitempty"`
 	// WriterClock is the progress of the clock verification, or nil before the first sample.
 	WriterClock *writerclock.State `json:"writerClock,omitempty"`
-	// ZoneMargin is the margin of WriterClock when status.retention.pruneAfter was set.
-	ZoneMargin time.Duration `json:"zoneMargin,omitempty"`
 	// RequiredByOthers is the longest retention of a peer or lease that an unset period follows.
 	RequiredByOthers time.Duration `json:"requiredByOthers,omitempty"`
 	// Brokers holds the last observed settings of each transport.
@@ -96,12 +93,25 @@ func (s JobSequence) Active() bool { return s.Created > s.Recorded }
 type Resource struct {
 	*v1alpha1.MessagingInbox
 	State State
+	// SchemaName is the schema of the table, or "" while it is unresolved.
+	SchemaName string
+
+	// connected is true if the resource's database is reachable.
+	connected bool
+	// declared marks a result of DeclaredPeer.
+	declared bool
 }
 
-// Load decodes the state of inbox. It sets State.Reset if the status is undecodable, or if the
-// state is invalid, has an unknown version or was removed.
+// Load copies the status of inbox and decodes its state. It sets State.Reset if the status is undecodable,
+// or if the state is invalid, has an unknown version or was removed.
 func Load(inbox *v1alpha1.MessagingInbox) *Resource {
-	r, status := &Resource{MessagingInbox: inbox}, &inbox.Status
+	copied := *inbox // The spec and the metadata are shared, because they are only read.
+	copied.Status = *inbox.Status.DeepCopy()
+	status := &copied.Status
+	r := &Resource{
+		MessagingInbox: &copied, SchemaName: string(inbox.Spec.Database.Schema),
+		connected: meta.IsStatusConditionTrue(status.Conditions, v1alpha1.ConditionDatabaseReachable),
+	}
 	isNew := status.Internal == "" && status.ObservedGeneration <= 0
 	valid := isNew || json.Unmarshal([]byte(status.Internal), &r.State) == nil && r.State.Version == stateVersion
 	if !valid {
@@ -111,18 +121,15 @@ func Load(inbox *v1alpha1.MessagingInbox) *Resource {
 		// The resource version keeps an old acknowledgement from covering a new reset.
 		r.State.Reset = &Reset{ID: fmt.Sprintf("reset-%.6x", sha256.Sum256([]byte(string(inbox.UID)+inbox.ResourceVersion)))}
 		if status.Retention != nil {
-			status.Retention.Lease = "" // so that InheritLease recovers a previous retention
+			status.Retention.Lease = "" // so that inheritLease recovers a previous retention
 		}
 	}
 	return r
 }
 
-// Save encodes the state into the status. A state that cannot be stored is replaced by one that Load
+// save encodes the state into the status. A state that cannot be stored is replaced by one that Load
 // rejects, so that pruning stops and the rest of the status can still be written.
-func (r *Resource) Save() {
-	if r.Status.ObservedGeneration <= 0 && reflect.ValueOf(r.State).IsZero() {
-		return // A new resource that has not been evaluated needs no status write.
-	}
+func (r *Resource) save() {
 	r.State.Version = stateVersion
 	encoded, err := json.Marshal(r.State)
 	if err != nil || len(encoded) > maxStateBytes {
@@ -131,17 +138,8 @@ func (r *Resource) Save() {
 	r.Status.Internal, r.Status.Undecodable = string(encoded), false
 }
 
-// SetTransports records the windows and the probe results of the transports. SetRequirement must be
-// called first.
-func (r *Resource) SetTransports(requirement redelivery.Requirement, observations Observations) {
-	r.Status.Transports, r.State.Brokers = transportStatuses(requirement), observations.Settings
-	addObservations(r.Status.Transports, observations)
-	r.State.Backlog = r.backlogRetention(observations)
-}
-
-// ExpireHolds drops an expired previous retention or reset. It is also applied to peers, whose own
-// manager may not be running.
-func (r *Resource) ExpireHolds(now time.Time) {
+// expireHolds drops an expired previous retention or reset.
+func (r *Resource) expireHolds(now time.Time) {
 	if p := r.State.Previous; p != nil && !now.Before(p.Until) {
 		r.State.Previous = nil
 	}

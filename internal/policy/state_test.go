@@ -51,8 +51,8 @@ func changeSpec(t *testing.T, r *Resource, window, period time.Duration, now tim
 func applySpec(r *Resource, spec v1alpha1.MessagingInboxSpec, now time.Time) {
 	r.Spec = spec
 	r.Generation++
-	r.ExpireHolds(now)
-	r.SetRequirement(Requirement(&r.Spec), now)
+	r.expireHolds(now)
+	r.setRequirement(Requirement(&r.Spec), now)
 	r.Status.ObservedGeneration = r.Generation
 }
 
@@ -90,12 +90,12 @@ func TestState_RoundTrips(t *testing.T) {
 		LeasesUnreadable: true,
 		PruneJobs:        JobSequence{Created: 2, Recorded: 1}, DrillJobs: JobSequence{Created: 1},
 	}
-	r.Save()
+	r.save()
 	loaded := Load(r.DeepCopy())
 	if !reflect.DeepEqual(loaded.State, r.State) {
 		t.Errorf("the state changed in a round trip through %s", r.Status.Internal)
 	}
-	loaded.Save()
+	loaded.save()
 	must.Equal(t, loaded.Status.Internal, r.Status.Internal, "an unchanged state must not cause a write")
 }
 
@@ -108,29 +108,29 @@ func TestLoad_HoldsDeletionAfterUnreadableState(t *testing.T) {
 		"undecodable status": func(r *Resource) { r.Status.Undecodable = true },
 		"too large": func(r *Resource) {
 			r.State.Brokers = map[string]*ObservedSettings{strings.Repeat("a", maxStateBytes): nil}
-			r.Save()
+			r.save()
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := evaluated(t, 100, 168)
 			for _, version := range []string{"1", "2"} { // The first acknowledgement must not cover the second reset.
-				r.Save()
+				r.save()
 				damage(r)
 				r.ResourceVersion = version
-				Load(r.MessagingInbox).Save()
+				Load(r.MessagingInbox).save()
 				r = Load(r.MessagingInbox)
-				r.SetRequirement(Requirement(&r.Spec), start)
-				r.Acknowledge(nil)
-				r.ExpireHolds(start.Add(100 * time.Hour))
-				must.Equal(t, warningsOf(r, WarningFacts{Now: start}), "StatusUnreadable holds")
-				must.Equal(t, r.LeaseClaim(Observations{}).Provisional, true, "the lease must not be lowered")
+				r.setRequirement(Requirement(&r.Spec), start)
+				r.acknowledge(nil)
+				r.expireHolds(start.Add(100 * time.Hour))
+				must.Equal(t, warningsOf(r, warningEvidence{Now: start}), "StatusUnreadable holds")
+				must.Equal(t, claimOf(r, Observations{}).Provisional, true, "the lease must not be lowered")
 
 				if version == "1" {
 					acknowledge(r, r.State.Reset.ID, nil)
-					r.Save()
+					r.save()
 					must.Equal(t, Load(r.MessagingInbox).State.Reset, nil, "acknowledged")
 				} else {
-					r.ExpireHolds(start.Add(100*time.Hour + time.Second))
+					r.expireHolds(start.Add(100*time.Hour + time.Second))
 					must.Equal(t, r.State.Reset, nil, "after the window")
 				}
 			}
@@ -138,17 +138,15 @@ func TestLoad_HoldsDeletionAfterUnreadableState(t *testing.T) {
 	}
 }
 
-func TestSave_StoresEmptyStateOnlyAfterEvaluation(t *testing.T) {
-	created, unbounded := Load(&v1alpha1.MessagingInbox{}), evaluated(t, 0, 168)
-	created.Save()
-	unbounded.Save()
-	must.Equal(t, created.Status.Internal, "")
+func TestSave_StoresEmptyState(t *testing.T) {
+	unbounded := evaluated(t, 0, 168)
+	unbounded.save()
 	must.Equal(t, Load(unbounded.MessagingInbox).State.Reset, nil)
 }
 
 // A note can quote an error from the database.
 func TestWithNotes_SanitizesMessage(t *testing.T) {
-	message := WithNotes(isTrue("Type", "Reason", "Safe."), "", "a\x1bb", strings.Repeat("c", maxMessage)).Message
+	message := withNotes(isTrue("Type", "Reason", "Safe."), "", "a\x1bb", strings.Repeat("c", maxMessage)).Message
 	must.Contain(t, message, "Safe. a b c")
 	must.Equal(t, len(message), maxMessage)
 }

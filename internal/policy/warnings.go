@@ -13,8 +13,8 @@ import (
 	"github.com/messaginginbox/operator/internal/inbox/lossdetect"
 )
 
-// WarningFacts is the evidence for warnings, in addition to the resource's status and state.
-type WarningFacts struct {
+// warningEvidence is the evidence for warnings, in addition to the resource's status and state.
+type warningEvidence struct {
 	// History summarizes the table samples. It is nil before the first sample.
 	History *lossdetect.History
 	// Observations are the results of the transport probes.
@@ -29,9 +29,28 @@ type WarningFacts struct {
 	Now time.Time
 }
 
-// Warnings returns the events and the evidence that put records at risk, critical ones first. There
+func (e *evaluation) evidence() warningEvidence {
+	facts := warningEvidence{History: e.History, Observations: e.Observations, Scan: e.facts.Scan, Now: e.earliest}
+	if pruning := e.Status.Pruning; facts.Scan == nil && pruning != nil && pruning.LastRun != nil {
+		facts.Scan = pruning.LastRun.Scan
+	}
+	if !e.facts.Standalone { // The warning about a lease asks for an annotation, which a manifest cannot get.
+		facts.Leases, facts.ReleaseFailure = e.facts.Leases.Current, e.facts.Leases.ReleaseFailure
+	}
+	return facts
+}
+
+// updateWarnings sets status.warnings.
+func (e *evaluation) updateWarnings() {
+	if e.connected { // requires the database's clock
+		e.History = e.endPastEvents(e.evidence())
+	}
+	e.Status.Warnings = e.warnings(e.evidence())
+}
+
+// warnings returns the events and the evidence that put records at risk, critical ones first. There
 // is at most one warning per reason.
-func (r *Resource) Warnings(f WarningFacts) []v1alpha1.Warning {
+func (r *Resource) warnings(f warningEvidence) []v1alpha1.Warning {
 	var critical, others []v1alpha1.Warning
 	for _, w := range []*v1alpha1.Warning{
 		r.recordsLost(f),
@@ -75,8 +94,8 @@ func RecordsProtected(warnings []v1alpha1.Warning) metav1.Condition {
 	return isFalse(conditionType, warnings[0].Reason, "%s", message)
 }
 
-// DeletionHold returns RecordsProtected for the first warning that forbids deletion, or nil.
-func DeletionHold(warnings []v1alpha1.Warning) *metav1.Condition {
+// deletionHold returns RecordsProtected for the first warning that forbids deletion, or nil.
+func deletionHold(warnings []v1alpha1.Warning) *metav1.Condition {
 	i := slices.IndexFunc(warnings, func(w v1alpha1.Warning) bool { return w.HoldsDeletion })
 	if i < 0 {
 		return nil
@@ -84,10 +103,10 @@ func DeletionHold(warnings []v1alpha1.Warning) *metav1.Condition {
 	return new(RecordsProtected(warnings[i : i+1]))
 }
 
-// Acknowledge ends the warning that the annotation names, and returns the history to use from now
+// acknowledge ends the warning that the annotation names, and returns the history to use from now
 // on. Only a warning in the status can be acknowledged, because the user has seen no other. The
 // state may already hold a later event, so its id must match too.
-func (r *Resource) Acknowledge(history *lossdetect.History) *lossdetect.History {
+func (r *Resource) acknowledge(history *lossdetect.History) *lossdetect.History {
 	id, state := r.Annotations[v1alpha1.AcknowledgeAnnotation], &r.State
 	i := slices.IndexFunc(r.Status.Warnings, func(w v1alpha1.Warning) bool { return w.ID == id })
 	if id == "" || i < 0 {
@@ -95,7 +114,7 @@ func (r *Resource) Acknowledge(history *lossdetect.History) *lossdetect.History 
 	}
 	switch renewal := cmp.Or(r.Status.Renewal, &v1alpha1.RenewalStatus{}); {
 	case history != nil && history.Lost != nil && id == history.Lost.ID:
-		return r.EndLoss(history)
+		return r.endLoss(history)
 	case renewal.LastLateScan != nil && id == eventID("late", renewal.LastLateScan.Time):
 		renewal.LastLateScan = nil
 	case state.Reset != nil && id == state.Reset.ID:

@@ -16,9 +16,9 @@ import (
 
 // warningsOf evaluates the warnings as a reconcile does, and summarizes them as in
 // "Backlog critical holds, WindowGrew critical".
-func warningsOf(r *Resource, facts WarningFacts) string {
-	facts.History = r.EndPastEvents(facts)
-	r.Status.Warnings = r.Warnings(facts)
+func warningsOf(r *Resource, facts warningEvidence) string {
+	facts.History = r.endPastEvents(facts)
+	r.Status.Warnings = r.warnings(facts)
 	var all []string
 	for _, w := range r.Status.Warnings {
 		text := w.Reason
@@ -35,15 +35,15 @@ func warningsOf(r *Resource, facts WarningFacts) string {
 
 func acknowledge(r *Resource, id string, history *lossdetect.History) *lossdetect.History {
 	r.Annotations = map[string]string{v1alpha1.AcknowledgeAnnotation: id}
-	return r.Acknowledge(history)
+	return r.acknowledge(history)
 }
 
 // observed returns a resource that was reconciled with the spec and the observations.
 func observed(spec *v1alpha1.MessagingInboxSpec, observations Observations) *Resource {
 	r := Load(&v1alpha1.MessagingInbox{Spec: *spec})
 	requirement, _ := ObservedRequirement(spec, observations)
-	r.SetRequirement(requirement, observations.Now)
-	r.SetTransports(requirement, observations)
+	r.setRequirement(requirement, observations.Now)
+	r.setTransports(requirement, observations)
 	return r
 }
 
@@ -68,13 +68,13 @@ func TestRecordsProtected_ShowsCriticalWarningFirstAndLeavesReadyAlone(t *testin
 	r.State.Reset = &Reset{ID: "reset-1"}
 	r.Status.Renewal = &v1alpha1.RenewalStatus{Deadline: hoursAgo(1)}
 	purge := &lossdetect.History{EarlyPurge: &lossdetect.EarlyPurge{Age: 168 * time.Hour}}
-	must.Equal(t, warningsOf(r, WarningFacts{History: purge, Now: start}),
+	must.Equal(t, warningsOf(r, warningEvidence{History: purge, Now: start}),
 		"RenewalOverdue critical, ForeignPurge, StatusUnreadable holds")
 
 	protected := RecordsProtected(r.Status.Warnings)
 	mustBe(t, protected, metav1.ConditionFalse, v1alpha1.ReasonRenewalOverdue, "also has ForeignPurge, StatusUnreadable")
-	must.Equal(t, DeletionHold(r.Status.Warnings).Reason, v1alpha1.ReasonStatusUnreadable)
-	must.Equal(t, DeletionHold(r.Status.Warnings[:2]), nil)
+	must.Equal(t, deletionHold(r.Status.Warnings).Reason, v1alpha1.ReasonStatusUnreadable)
+	must.Equal(t, deletionHold(r.Status.Warnings[:2]), nil)
 	for _, w := range r.Status.Warnings {
 		summary := Summarize(append(allGood(), RecordsProtected([]v1alpha1.Warning{w})))
 		must.Equal(t, summary[0].Status, metav1.ConditionTrue, w.Reason)
@@ -85,18 +85,18 @@ func TestRenewalOverdue_LastsWhileFailedMessagesWait(t *testing.T) {
 	r := observed(declared(t, doctrineOnly), Observations{})
 	r.Status.Renewal = &v1alpha1.RenewalStatus{LastLateScan: wholeSeconds(start)}
 	month := start.Add(720 * time.Hour)
-	must.Equal(t, warningsOf(r, WarningFacts{Scan: scanned(r, month, "failed"), Now: month}), "RenewalOverdue")
-	must.Equal(t, warningsOf(r, WarningFacts{Scan: &v1alpha1.ScanResult{Problem: "denied"}, Now: month}), "RenewalOverdue")
+	must.Equal(t, warningsOf(r, warningEvidence{Scan: scanned(r, month, "failed"), Now: month}), "RenewalOverdue")
+	must.Equal(t, warningsOf(r, warningEvidence{Scan: &v1alpha1.ScanResult{Problem: "denied"}, Now: month}), "RenewalOverdue")
 	r.State.PruneJobs.Created++
-	must.Equal(t, warningsOf(r, WarningFacts{Scan: scanned(r, month), Now: month}), "RenewalOverdue", "the report is of the run before")
+	must.Equal(t, warningsOf(r, warningEvidence{Scan: scanned(r, month), Now: month}), "RenewalOverdue", "the report is of the run before")
 	r.State.PruneJobs.Recorded++
 	old := scanned(r, month, "default", "failed")
 	old.Queues[1].WithoutID = 1 // so it never had a record
-	must.Equal(t, warningsOf(r, WarningFacts{Scan: old, Now: month}), "")
-	must.Equal(t, warningsOf(r, WarningFacts{Scan: scanned(r, month, "failed"), Now: month}), "", "a later failure")
+	must.Equal(t, warningsOf(r, warningEvidence{Scan: old, Now: month}), "")
+	must.Equal(t, warningsOf(r, warningEvidence{Scan: scanned(r, month, "failed"), Now: month}), "", "a later failure")
 
 	r.Status.Renewal.LastLateScan = wholeSeconds(month)
-	facts := WarningFacts{Scan: scanned(r, month, "failed"), Now: month}
+	facts := warningEvidence{Scan: scanned(r, month, "failed"), Now: month}
 	warningsOf(r, facts)
 	acknowledge(r, "late-20260603-120000", nil)
 	must.Equal(t, warningsOf(r, facts), "", "acknowledged")
@@ -119,7 +119,7 @@ func TestFailedMessagesMayWait_IgnoresOnlyDeclaredWorkQueues(t *testing.T) {
 func TestUnreadableMessages_NamesRow(t *testing.T) {
 	r := observed(declared(t, doctrineOnly), Observations{})
 	scan := &v1alpha1.ScanResult{Problem: "unreadable", Unreadable: 2, FirstUnreadable: "row 7\x1b"}
-	must.Equal(t, warningsOf(r, WarningFacts{Scan: scan}), "UnreadableMessages")
+	must.Equal(t, warningsOf(r, warningEvidence{Scan: scan}), "UnreadableMessages")
 	must.Equal(t, strings.TrimSpace(r.Status.Warnings[0].Subject), "row 7")
 	must.Contain(t, r.Status.Warnings[0].Message, "2 messages", "row 7", "Symfony will delete", "observe.queue")
 	must.Equal(t, strings.Contains(r.Status.Warnings[0].Message, "remove"), false, "advises removal")
@@ -143,12 +143,12 @@ func TestBacklog_HoldsDeletionOnlyIfItCouldTakeTheRecord(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			spec, oldest := declared(t, test.spec), noon.Add(-test.wait*time.Hour)
-			observations := Observe([]queuestate.Result{seen("a", queuestate.Observation{Oldest: &oldest, OldestRow: "17"})}, nil, nil, noon)
+			observations := observe([]queuestate.Result{seen("a", queuestate.Observation{Oldest: &oldest, OldestRow: "17"})}, nil, nil, noon)
 			r, calm := observed(spec, observations), observed(spec, Observations{})
-			must.Equal(t, warningsOf(r, WarningFacts{Observations: observations, Now: noon}), test.want)
+			must.Equal(t, warningsOf(r, warningEvidence{Observations: observations, Now: noon}), test.want)
 			must.Contain(t, RecordsProtected(r.Status.Warnings).Message, test.says)
-			must.Equal(t, r.RetentionSafe(observations, noon), calm.RetentionSafe(Observations{}, noon))
-			must.Equal(t, r.LeaseClaim(observations).Retention > calm.LeaseClaim(Observations{}).Retention, test.raises, "lease")
+			must.Equal(t, retentionOf(r, observations, noon), retentionOf(calm, Observations{}, noon))
+			must.Equal(t, claimOf(r, observations).Retention > claimOf(calm, Observations{}).Retention, test.raises, "lease")
 			must.Equal(t, r.requiredOfPeers() > calm.requiredOfPeers(), test.raises, "peers")
 		})
 	}

@@ -27,8 +27,7 @@ func TestWriterClock_ExtendsRetentionUntilTrusted(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			r := evaluated(t, 100, 168)
 			r.State.WriterClock = &test.state
-			r.SetPruneAfter(start)
-			mustBe(t, r.RetentionSafe(Observations{}, start), metav1.ConditionTrue, v1alpha1.ReasonSucceeded, test.note)
+			mustBe(t, retentionOf(r, Observations{}, start), metav1.ConditionTrue, v1alpha1.ReasonSucceeded, test.note)
 			must.Equal(t, r.Status.Retention.PruneAfter.Duration, (168+test.margin)*time.Hour)
 		})
 	}
@@ -51,7 +50,7 @@ func TestWriterClock_MismatchHoldsDeletion(t *testing.T) {
 				Subject: writerclock.Subject{Zone: test.zone}, Verdict: writerclock.Contradicted,
 				Deviation: twoHours, Scattered: test.scattered, LastDeviation: start,
 			}
-			must.Equal(t, warningsOf(r, WarningFacts{}), "ClockMismatch critical holds")
+			must.Equal(t, warningsOf(r, warningEvidence{}), "ClockMismatch critical holds")
 			must.Contain(t, r.Status.Warnings[0].Message, test.says...)
 		})
 	}

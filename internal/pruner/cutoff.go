@@ -111,11 +111,12 @@ func (o Options) zoneMargin(t table) (margin time.Duration, why string) {
 	}
 }
 
-// keptFor returns the age at which records expire if they are required for retention.
-func (o Options) keptFor(t table, retention time.Duration) time.Duration {
-	margin, _ := o.zoneMargin(t)
-	if o.Contract.IsSymfony(t.timeKind()) {
-		return max(retention+margin, o.DefaultPeriod)
+// pruneAfter returns the age at which records expire if they are required for retention.
+func (o Options) pruneAfter(t table, retention time.Duration) time.Duration {
+	columns := writerclock.Columns{Transport: o.Contract.Transport, MessageID: o.Contract.MessageID, HandledAt: o.Contract.HandledAt}
+	if t.zoneless {
+		columns.Zone = o.Contract.TimeZone
 	}
-	return max(retention, o.DefaultPeriod) + margin
+	zoneMargin, _ := o.zoneMargin(t)
+	return columns.PruneAfter(retention, o.DefaultPeriod, zoneMargin)
 }

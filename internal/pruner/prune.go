@@ -127,12 +127,12 @@ func (r *run) setCutoff(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	age := r.options.keptFor(r.table, r.options.Retention)
+	age := r.options.pruneAfter(r.table, r.options.Retention)
 	if safe.set {
 		if safe.at.IsZero() {
 			return fmt.Errorf("%w %s", errHeld, safe.why)
 		}
-		if held := r.options.keptFor(r.table, now.Sub(safe.at)); held > age {
+		if held := r.options.pruneAfter(r.table, now.Sub(safe.at)); held > age {
 			age = held
 			r.report.note("records from %s on are kept %s", safe.at.Format(time.RFC3339), safe.why)
 		}

@@ -7,12 +7,11 @@ import (
 	"strings"
 	"time"
 
-	"github.com/messaginginbox/operator/internal/inbox/leasetable"
-
 	"github.com/jackc/pgx/v5/pgtype"
 
 	"github.com/messaginginbox/operator/internal/broker/queuescan"
 	"github.com/messaginginbox/operator/internal/display"
+	"github.com/messaginginbox/operator/internal/inbox/leasetable"
 	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
@@ -49,11 +48,6 @@ type ScanReport struct {
 	// Queues are the scanned queues, oldest message first.
 	Queues []queuescan.Queue `json:"queues,omitempty"`
 }
-
-// UnreadableAdvice is the next step for a message without a readable id. It does not suggest removal,
-// because the message may be a healthy one in an outbox or in a work queue.
-const UnreadableAdvice = "If that is a work queue, set observe.queue on each failure transport and outbox; " +
-	"otherwise run inbox audit --list"
 
 // staleSQL matches the records that are due for renewal: those of the ids $1 that are older than $2.
 // Adding a zero interval prevents the planner from using an index on the time, so that it uses the
@@ -283,7 +277,7 @@ func (n *renewer) problem(scanErr error) string {
 			"Check the table's triggers if this persists", display.Count(n.stale, "record"), n.table.name)
 	case n.unreadable > 0:
 		return fmt.Sprintf("it found %s with no readable id, starting at %s. %s",
-			display.Count(n.unreadable, "message"), n.firstUnreadable, UnreadableAdvice)
+			display.Count(n.unreadable, "message"), n.firstUnreadable, redelivery.UnreadableAdvice)
 	}
 	return ""
 }

@@ -6,11 +6,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/messaginginbox/operator/internal/inbox/leasetable"
-
 	"github.com/jackc/pgx/v5"
 
 	"github.com/messaginginbox/operator/internal/display"
+	"github.com/messaginginbox/operator/internal/inbox/leasetable"
 )
 
 // Limits of the report on uncovered transports.
@@ -77,7 +76,7 @@ func (r *run) summarize(ctx context.Context) error {
 	if r.options.DryRun && r.report.Scan != nil {
 		r.report.note("this count is an upper bound, because a dry run ignores renewal and holds")
 	}
-	if extra := r.options.keptFor(r.table, r.options.Retention) - max(r.options.Retention, r.options.DefaultPeriod); extra > 0 {
+	if extra := r.options.pruneAfter(r.table, r.options.Retention) - max(r.options.Retention, r.options.DefaultPeriod); extra > 0 {
 		_, why := r.options.zoneMargin(r.table)
 		r.report.note("records are kept an extra %s %s", display.Duration(extra), why)
 	}

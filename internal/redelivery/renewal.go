@@ -352,3 +352,8 @@ func later(a, b time.Time) time.Time {
 	}
 	return b
 }
+
+// UnreadableAdvice is the next step for a message without a readable id. It does not suggest removal,
+// because the message may be a healthy one in an outbox or in a work queue.
+const UnreadableAdvice = "If that is a work queue, set observe.queue on each failure transport and outbox; " +
+	"otherwise run inbox audit --list"

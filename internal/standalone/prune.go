@@ -1,15 +1,12 @@
 package standalone
 
 import (
-	"cmp"
 	"context"
-	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/internal/pruner"
 	"github.com/messaginginbox/operator/internal/run/runconfig"
 	"github.com/messaginginbox/operator/internal/run/runner"
@@ -28,34 +25,28 @@ type Pruning struct {
 
 // PlanPruning evaluates a manifest like Manifests, but leaves the scan of the queues to the run.
 func PlanPruning(ctx context.Context, inbox *v1alpha1.MessagingInbox, env runconfig.Env) Pruning {
-	all := asClusterResources([]*v1alpha1.MessagingInbox{inbox})
-	result := checker{env: env}.evaluate(ctx, all[0].DeepCopy(), all)
-	inbox = result.Inbox
-	plan := Pruning{Refusal: refusal(inbox)}
-	if plan.Refusal == nil || policy.MayRenew(&inbox.Spec, result.database) {
-		plan.Run = new(runconfig.ForPrune(inbox, time.Now()))
-		plan.Run.Prune.RenewOnly = plan.Refusal != nil
+	decision := evaluate(gather(ctx, inbox, nil, env))
+	var plan Pruning
+	if decision.MayDelete || decision.MayRenew {
+		plan.Run = new(runconfig.ForPrune(decision))
 	}
-	coverage := meta.FindStatusCondition(inbox.Status.Conditions, v1alpha1.ConditionCoverageComplete)
+	if !decision.MayDelete {
+		plan.Refusal = refusal(decision.Refusal, inbox.Spec.Pruning.DryRun)
+	}
+	coverage := meta.FindStatusCondition(decision.Status.Conditions, v1alpha1.ConditionCoverageComplete)
 	if coverage.Status == metav1.ConditionFalse {
 		plan.Warning = coverage.Message
 	}
 	return plan
 }
 
-func refusal(inbox *v1alpha1.MessagingInbox) *pruner.Report {
-	results := inbox.Status.Conditions
-	cause := cmp.Or(policy.Blocker(results, inbox.Generation), policy.DeletionHold(inbox.Status.Warnings),
-		meta.FindStatusCondition(results, v1alpha1.ConditionPruningHealthy))
-	report := &pruner.Report{
-		Result: pruner.ResultRefused, Reason: cause.Reason, Message: cause.Message, DryRun: inbox.Spec.Pruning.DryRun,
-	}
+// refusal describes the condition that forbids deletion.
+func refusal(cause *metav1.Condition, dryRun bool) *pruner.Report {
+	report := &pruner.Report{Result: pruner.ResultRefused, Reason: cause.Reason, Message: cause.Message, DryRun: dryRun}
 	switch {
-	case cause.Type == v1alpha1.ConditionPruningHealthy && cause.Reason == v1alpha1.ReasonPending:
-		return nil
 	case cause.Type == v1alpha1.ConditionDatabaseReachable:
 		report.Result = pruner.ResultFailed
-	case cause.Reason == v1alpha1.ReasonPending:
+	case cause.Type == v1alpha1.ConditionSchemaReady && cause.Reason == v1alpha1.ReasonPending:
 		report.Message = "The inbox table is missing or incomplete. Run inbox migrate with this manifest."
 	}
 	return report

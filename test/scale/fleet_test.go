@@ -18,6 +18,7 @@ import (
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/controllers/jobs"
 	"github.com/messaginginbox/operator/internal/manifest"
+	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/internal/run/runconfig"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
@@ -99,7 +100,7 @@ func createFinishedRun(
 	ctx context.Context, kube client.Client, inbox *v1alpha1.MessagingInbox, number int,
 ) (*batchv1.Job, *corev1.Pod, error) {
 	now := metav1.Now()
-	job := jobs.Template{Image: jobImage}.Prune(inbox, runconfig.ForPrune(inbox, now.Time))
+	job := jobs.Template{Image: jobImage}.Prune(inbox, runconfig.ForPrune(policy.Evaluate(inbox, &policy.Facts{}, now.Time)))
 	job.Name = fmt.Sprintf("%s-prune-%.6s-%d", inbox.Name, inbox.UID, number)
 	if err := kube.Create(ctx, job); err != nil {
 		return nil, nil, err

@@ -163,7 +163,6 @@ func (o *Observer) probeAll(owner string, w *watch, targets []Target) {
 }
 
 func (o *Observer) probeOne(owner string, target Target) queuestate.Result {
-	result := queuestate.Result{Transport: target.Transport, Declared: target.Declared()}
 	queuedAt := o.clock()
 	// Acquire the global slot last, so that probes queued behind a dead broker or a busy namespace
 	// do not block other probes. Waiting does not count toward the probe timeout.
@@ -175,15 +174,10 @@ func (o *Observer) probeOne(owner string, target Target) queuestate.Result {
 	_, releaseGlobal := o.acquire("global", maxProbes)
 	defer releaseGlobal()
 	if o.ctx.Err() != nil {
-		return result
+		return queuestate.Result{Transport: target.Transport, Declared: target.Declared()}
 	}
 	seen, err := o.probeIfResponsive(target, broker, queuedAt)
-	if !errors.As(err, &result.Failure) {
-		result.Seen = &seen
-	}
-	result.Settings = seen.Settings
-	result.At = o.clock()
-	return result
+	return NewResult(target, seen, err, o.clock())
 }
 
 // unresponsiveAfter is the number of consecutive timeouts after which a broker counts as

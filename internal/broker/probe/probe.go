@@ -5,6 +5,7 @@ package probe
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"github.com/messaginginbox/operator/internal/broker/queuestate"
@@ -26,6 +27,15 @@ func Probe(ctx context.Context, target Target) (queuestate.Observation, error) {
 		return queuestate.Observation{Settings: seen.Settings}, Explain(target, err)
 	}
 	return seen, nil
+}
+
+// NewResult combines the return values of a probe that ended at the given time.
+func NewResult(target Target, seen queuestate.Observation, err error, at time.Time) queuestate.Result {
+	result := queuestate.Result{Transport: target.Transport, Declared: target.Declared(), Settings: seen.Settings, At: at}
+	if !errors.As(err, &result.Failure) {
+		result.Seen = &seen
+	}
+	return result
 }
 
 // run recovers from panics, because a malformed response can crash a client library.

@@ -3,6 +3,7 @@
 package grants
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -10,8 +11,6 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/messaginginbox/operator/internal/inbox/leasetable"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
@@ -22,10 +21,11 @@ import (
 	"github.com/messaginginbox/operator/internal/dbschema"
 	"github.com/messaginginbox/operator/internal/inbox/drill"
 	"github.com/messaginginbox/operator/internal/inbox/lease"
+	"github.com/messaginginbox/operator/internal/inbox/leasetable"
 	"github.com/messaginginbox/operator/internal/observe"
-	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/pruner"
+	"github.com/messaginginbox/operator/internal/run/runconfig"
 	"github.com/messaginginbox/operator/test/support/connect"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
@@ -90,7 +90,7 @@ func (f *fixture) migrate(t *testing.T) string {
 		return dbschema.Classify(err).Message
 	}
 	defer func() { _ = connection.Close(context.Background()) }()
-	contract := policy.Contract(&f.inbox.Spec)
+	contract := runconfig.Contract(&f.inbox.Spec)
 	observed, err := dbschema.Inspect(t.Context(), connection, contract)
 	if err != nil {
 		return dbschema.Classify(err).Message
@@ -109,18 +109,15 @@ func (f *fixture) observe(t *testing.T) string {
 		return dbschema.Classify(err).Message
 	}
 	defer func() { _ = connection.Close(context.Background()) }()
-	if _, failure := observe.Server(t.Context(), connection, config); failure != nil {
+	o := observe.New(f.inbox)
+	o.Connected(t.Context(), connection, config, time.Now)
+	o.InspectTable(t.Context())
+	o.ReadLeases(t.Context())
+	if failure := cmp.Or(o.Facts.Database.Connection, o.Facts.Database.Schema.Failure, o.Facts.Leases.ReadFailure); failure != nil {
 		return failure.Message
 	}
-	facts := observe.Schema(t.Context(), connection, &f.inbox.Spec)
-	if facts.Failure != nil {
-		return facts.Failure.Message
-	}
-	if !facts.Verdict.Met() {
-		return fmt.Sprintf("the table violates the contract: %+v", facts.Verdict)
-	}
-	if _, failure := observe.Leases(t.Context(), connection, &f.inbox.Spec, facts); failure != nil {
-		return failure.Message
+	if !o.Verdict.Met() {
+		return fmt.Sprintf("the table violates the contract: %+v", o.Verdict)
 	}
 	return f.probe(t, config)
 }
@@ -142,7 +139,7 @@ func (f *fixture) probe(t *testing.T, config *postgres.Config) string {
 
 func (f *fixture) drill(t *testing.T) string {
 	report := drill.Run(t.Context(), drill.Options{
-		Contract: policy.Contract(&f.inbox.Spec), Inbox: f.config(t, f.role(roles.Prune)),
+		Contract: runconfig.Contract(&f.inbox.Spec), Inbox: f.config(t, f.role(roles.Prune)),
 		Handlers: []*postgres.Config{f.config(t, roles.Handlers)},
 	})
 	if report.Result == drill.ResultProven {
@@ -163,7 +160,7 @@ func (f *fixture) prune(t *testing.T) string {
 		return dbschema.Classify(err).Message
 	}
 	defer func() { _ = connection.Close(context.Background()) }()
-	o := pruner.Options{Contract: policy.Contract(&f.inbox.Spec), Retention: 48 * time.Hour, Required: time.Hour,
+	o := pruner.Options{Contract: runconfig.Contract(&f.inbox.Spec), Retention: 48 * time.Hour, Required: time.Hour,
 		Transports: []string{"orders"}, BatchSize: 100, MaxDuration: time.Minute}
 	if lag := f.inbox.Spec.Pruning.MaxReplicaLag; lag != nil {
 		o.MaxReplicaLag = lag.Duration.Duration
@@ -185,10 +182,10 @@ func (f *fixture) publishLease(t *testing.T) string {
 		return dbschema.Classify(err).Message
 	}
 	defer func() { _ = connection.Close(context.Background()) }()
-	if missing := observe.MayWriteLease(t.Context(), connection, &f.inbox.Spec); missing != nil {
+	if missing := observe.New(f.inbox).MayWriteLease(t.Context(), connection); missing != nil {
 		return missing.Message
 	}
-	contract := policy.Contract(&f.inbox.Spec)
+	contract := runconfig.Contract(&f.inbox.Spec)
 	observed, err := dbschema.Inspect(t.Context(), connection, contract)
 	if err != nil {
 		return dbschema.Classify(err).Message
@@ -270,7 +267,7 @@ func TestSQL_GrantsOnlyNecessaryPrivileges(t *testing.T) {
 	toRevoke := strings.NewReplacer("GRANT ", "REVOKE ", " TO ", " FROM ")
 	for statement, g := range byStatement {
 		t.Run(fmt.Sprint(g), func(t *testing.T) {
-			f.exec(t, "DROP INDEX IF EXISTS "+policy.Contract(&f.inbox.Spec).TimestampIndexName(), toRevoke.Replace(statement))
+			f.exec(t, "DROP INDEX IF EXISTS "+runconfig.Contract(&f.inbox.Spec).TimestampIndexName(), toRevoke.Replace(statement))
 			name := strings.Trim(g.object[strings.LastIndex(g.object, ".")+1:], `"`)
 			must.Contain(t, f.failures(t), g.privileges[0], name)
 			f.exec(t, statement)

@@ -135,7 +135,7 @@ func (s *State) recordMatch(retention time.Duration) {
 	s.Deviation, s.Scattered, s.LastDeviation = Range{}, false, time.Time{}
 }
 
-// hold makes Margin return at least misdated, the amount by which existing timestamps may be too
+// hold makes ZoneMargin return at least misdated, the amount by which existing timestamps may be too
 // early. expired is when the last affected record reaches its retention. The margin postpones that
 // record's deletion, so HoldUntil is later than expired by the margin.
 func (s *State) hold(expired time.Time, misdated time.Duration) {
@@ -145,10 +145,10 @@ func (s *State) hold(expired time.Time, misdated time.Duration) {
 	}
 }
 
-// Margin returns the extra retention that compensates for possibly early timestamps. It also
+// ZoneMargin returns the extra retention that compensates for possibly early timestamps. It also
 // applies to timestamptz columns, because Doctrine's datetime type writes no offset and PostgreSQL
 // then assumes the session's time zone.
-func (s State) Margin(now time.Time) time.Duration {
+func (s State) ZoneMargin(now time.Time) time.Duration {
 	var margin time.Duration
 	if s.Verdict != Verified {
 		margin = WidestDifference

@@ -159,7 +159,7 @@ func TestAdvance_VerifiesWriterClock(t *testing.T) {
 			if offset, _ := w.state.Deviation.Offset(); test.want == Contradicted && offset != test.offset {
 				t.Errorf("the deviation is %s, from %+v, want %s", offset, w.state.Deviation, test.offset)
 			}
-			if margin := w.state.Margin(w.now); margin != test.margin {
+			if margin := w.state.ZoneMargin(w.now); margin != test.margin {
 				t.Errorf("records are kept %s longer, want %s (%+v)", margin, test.margin, *w.state)
 			}
 		})
@@ -224,7 +224,7 @@ func TestBegin_ResetsEvidenceAndKeepsMargin(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			next := Begin(w.state, test.subject, w.now, kept)
-			if next.Verdict != Unverified || next.Matching != 0 || next.Margin(w.now) != test.margin ||
+			if next.Verdict != Unverified || next.Matching != 0 || next.ZoneMargin(w.now) != test.margin ||
 				next.HoldUntil.IsZero() == test.held {
 				t.Errorf("%+v", *next)
 			}
@@ -234,7 +234,7 @@ func TestBegin_ResetsEvidenceAndKeepsMargin(t *testing.T) {
 		w := newSimulation(zoned)
 		w.traffic(5*minute, 0)
 		w.state = Begin(w.state, Subject{Table: zoned.Table, Zone: "Asia/Tokyo"}, w.now, kept)
-		if w.traffic(hour, 0); w.state.Verdict != Verified || w.state.Margin(w.now) != 26*hour {
+		if w.traffic(hour, 0); w.state.Verdict != Verified || w.state.ZoneMargin(w.now) != 26*hour {
 			t.Errorf("%+v", *w.state)
 		}
 	})
@@ -244,15 +244,15 @@ func TestBegin_ResetsEvidenceAndKeepsMargin(t *testing.T) {
 		w.traffic(2*hour, 0) // the application was corrected
 		moved := *w
 		moved.state = Begin(w.state, Subject{Table: "moved", Zone: zoned.Zone}, w.now, kept)
-		if moved.traffic(2*hour, 0); moved.state.Verdict != Verified || moved.state.Margin(moved.now) != 26*hour {
-			t.Errorf("the records that came with it are kept %s longer, want 26h: %+v", moved.state.Margin(moved.now), *moved.state)
+		if moved.traffic(2*hour, 0); moved.state.Verdict != Verified || moved.state.ZoneMargin(moved.now) != 26*hour {
+			t.Errorf("the records that came with it are kept %s longer, want 26h: %+v", moved.state.ZoneMargin(moved.now), *moved.state)
 		}
 	})
 	t.Run("timestamptz also needs verification", func(t *testing.T) {
 		w := newSimulation(Subject{Table: "t"})
-		before := w.state.Margin(w.now)
-		if w.traffic(hour, 0); before != 26*hour || w.state.Margin(w.now) != 0 {
-			t.Errorf("records are kept %s longer at first and %s once verified, want 26h and 0s", before, w.state.Margin(w.now))
+		before := w.state.ZoneMargin(w.now)
+		if w.traffic(hour, 0); before != 26*hour || w.state.ZoneMargin(w.now) != 0 {
+			t.Errorf("records are kept %s longer at first and %s once verified, want 26h and 0s", before, w.state.ZoneMargin(w.now))
 		}
 	})
 	t.Run("a contradicted mapping that is corrected leaves nothing misdated", func(t *testing.T) {
@@ -266,7 +266,7 @@ func TestBegin_ResetsEvidenceAndKeepsMargin(t *testing.T) {
 }
 
 // The application changes its zone and the spec follows. Older records now appear nine hours early.
-func TestMargin_CoversRecordsBeforeZoneChange(t *testing.T) {
+func TestZoneMargin_CoversRecordsBeforeZoneChange(t *testing.T) {
 	w := newSimulation(zoned)
 	w.traffic(hour, 0)
 	w.traffic(hour, 9*hour)
@@ -274,8 +274,8 @@ func TestMargin_CoversRecordsBeforeZoneChange(t *testing.T) {
 	w.state = Begin(w.state, Subject{Table: zoned.Table, Zone: "Asia/Tokyo"}, w.now, kept)
 	w.last = w.sample()
 	w.traffic(hour, 0)
-	if w.state.Verdict != Verified || w.state.Margin(changed.Add(kept+9*hour)) != 26*hour ||
-		w.state.Margin(changed.Add(kept+27*hour)) != 0 {
+	if w.state.Verdict != Verified || w.state.ZoneMargin(changed.Add(kept+9*hour)) != 26*hour ||
+		w.state.ZoneMargin(changed.Add(kept+27*hour)) != 0 {
 		t.Errorf("%+v", *w.state)
 	}
 }

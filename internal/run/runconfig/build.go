@@ -18,41 +18,57 @@ import (
 // buildTimeout limits each index build of a migration.
 const buildTimeout = 24 * time.Hour
 
-// ForPrune builds the configuration of a pruning run from the spec and the current status.
-func ForPrune(inbox *v1alpha1.MessagingInbox, now time.Time) Config {
-	spec, pruning := &inbox.Spec, &inbox.Spec.Pruning
-	resource := policy.Load(inbox)
-	prune := &Prune{
-		Transports:    policy.CoveredTransports(spec),
-		Retention:     metav1.Duration{Duration: resource.RunRetention()},
-		DefaultPeriod: metav1.Duration{Duration: resource.DefaultPeriod()},
-		Lease:         policy.LeaseID(inbox),
-		Renewal:       policy.PlanRenewal(spec, policy.LastSeen(resource, now), resource.State.History),
-		Queues:        scannedQueues(spec),
-		DryRun:        pruning.DryRun,
-		MaxDuration:   pruning.MaxDuration.Duration,
+// Contract returns the table contract that the spec declares. Its schema may be unresolved.
+func Contract(spec *v1alpha1.MessagingInboxSpec) dbschema.Contract {
+	return dbschema.Contract{
+		Schema:    string(spec.Database.Schema),
+		Table:     string(spec.Table.Name),
+		Transport: string(spec.Table.Columns.Transport),
+		MessageID: string(spec.Table.Columns.MessageID),
+		HandledAt: string(spec.Table.Columns.HandledAt),
+		TimeZone:  spec.Table.TimeZone,
+		Owner:     string(spec.Table.Owner),
 	}
-	if state := resource.State; state.Required != nil && state.Reset == nil {
-		prune.Required = &metav1.Duration{Duration: *state.Required}
+}
+
+// ForScan builds the part of a pruning run's configuration that locates the records and the queues.
+func ForScan(spec *v1alpha1.MessagingInboxSpec) Config {
+	prune := &Prune{Transports: policy.CoveredTransports(spec), Queues: scannedQueues(spec)}
+	return Config{Version: Version, Table: Contract(spec), Prune: prune}
+}
+
+// ForPrune builds the configuration of a pruning run. The run only renews unless d permits deletion.
+func ForPrune(d *policy.Decision) Config {
+	config, pruning := ForScan(&d.Spec), &d.Spec.Pruning
+	config.Table.Schema = d.SchemaName
+	prune := config.Prune
+	prune.RenewOnly, prune.DryRun = !d.MayDelete, pruning.DryRun
+	prune.Retention.Duration, prune.DefaultPeriod.Duration = d.RunRetention(), d.DefaultPeriod()
+	prune.Lease, prune.Renewal, prune.MaxDuration = d.Lease, d.Renewal, pruning.MaxDuration.Duration
+	if d.State.Required != nil && d.State.Reset == nil {
+		prune.Required = &metav1.Duration{Duration: *d.State.Required}
 	}
-	if margin, known := resource.ZoneMargin(); known {
-		prune.ZoneMargin, prune.ZoneMarginType = &metav1.Duration{Duration: margin}, resource.ZoneMarginType()
+	if d.ZoneMargin != nil {
+		prune.ZoneMargin, prune.ZoneMarginType = &metav1.Duration{Duration: *d.ZoneMargin}, dbschema.TimeWithZone
+		if d.State.WriterClock.Zone != "" {
+			prune.ZoneMarginType = dbschema.TimeWithoutZone
+		}
 	}
 	if pruning.MaxReplicaLag != nil {
 		prune.MaxReplicaLag = pruning.MaxReplicaLag.Duration
 	}
-	return Config{Version: Version, Table: policy.Contract(spec), Prune: prune}
+	return config
 }
 
 // ForMigrate builds the configuration that applies the plan.
-func ForMigrate(spec *v1alpha1.MessagingInboxSpec, plan dbschema.Plan) Config {
+func ForMigrate(table dbschema.Contract, plan dbschema.Plan) Config {
 	migrate := &Migrate{ApprovedPlan: plan.Digest(), BuildTimeout: metav1.Duration{Duration: buildTimeout}}
-	return Config{Version: Version, Table: policy.Contract(spec), Migrate: migrate}
+	return Config{Version: Version, Table: table, Migrate: migrate}
 }
 
 // ForDrill builds the configuration of a drill.
-func ForDrill(spec *v1alpha1.MessagingInboxSpec) Config {
-	return Config{Version: Version, Table: policy.Contract(spec), Drill: &Drill{}}
+func ForDrill(table dbschema.Contract) Config {
+	return Config{Version: Version, Table: table, Drill: &Drill{}}
 }
 
 // notInVariable matches the characters that shells do not accept in a variable name.

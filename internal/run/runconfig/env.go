@@ -78,13 +78,13 @@ func (e Env) Handlers() ([]*postgres.Config, error) {
 }
 
 // Target resolves a queue and its credentials. A Doctrine queue takes its connections from pools.
-func (e Env) Target(queue Queue, pools *postgres.Pools) (probe.Target, error) {
+func (e Env) Target(queue Queue, inboxSchema string, pools *postgres.Pools) (probe.Target, error) {
 	observe := &queue.Observe
 	if observe.SecretRef != nil {
 		observe.SecretRef = &v1alpha1.SecretKeyReference{Name: queue.EnvPrefix + URLSuffix}
 	}
 	observe.CASecretRef, observe.ClientCertificateSecretRef = e.certificates(queue.EnvPrefix)
-	return e.resolver().Target(queue.Queue, pools, queue.Name)
+	return e.resolver().Target(queue.Queue, inboxSchema, pools, queue.Name)
 }
 
 // resolver treats each variable as a Secret of the same name.

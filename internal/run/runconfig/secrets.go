@@ -24,7 +24,7 @@ type Connections interface {
 	// Handlers returns the connections of the message handlers.
 	Handlers() ([]*postgres.Config, error)
 	// Target returns the connection to a queue. A Doctrine queue takes its connections from pools.
-	Target(queue Queue, pools *postgres.Pools) (probe.Target, error)
+	Target(queue Queue, inboxSchema string, pools *postgres.Pools) (probe.Target, error)
 }
 
 // Connections reads the Secrets that are mounted in dir, or the environment if c references none.
@@ -96,6 +96,6 @@ func (m mounted) Handlers() ([]*postgres.Config, error) {
 
 // Target connects to a queue in the inbox's database with spec.database.secretRef, because the
 // pruning role might lack the privilege to read messages.
-func (m mounted) Target(queue Queue, pools *postgres.Pools) (probe.Target, error) {
-	return m.resolver.Target(queue.Queue, pools, queue.Name)
+func (m mounted) Target(queue Queue, inboxSchema string, pools *postgres.Pools) (probe.Target, error) {
+	return m.resolver.Target(queue.Queue, inboxSchema, pools, queue.Name)
 }

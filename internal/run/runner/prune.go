@@ -89,12 +89,12 @@ func ScanTargets(
 	config runconfig.Config, env runconfig.Connections, pools *postgres.Pools,
 ) (targets []probe.Target, firstErr error) {
 	for _, queue := range config.Prune.Queues {
-		target, err := env.Target(queue, pools)
+		target, err := env.Target(queue, config.Table.Schema, pools)
 		if err != nil {
 			firstErr = cmp.Or(firstErr, fmt.Errorf("scan transport %q: %s", queue.Name, postgres.Classify(err).Message))
 			continue
 		}
-		target.LargestReply, target.InboxSchema = maxRedisMessage, config.Table.Schema
+		target.LargestReply = maxRedisMessage
 		targets = append(targets, target)
 	}
 	return targets, firstErr

@@ -6,7 +6,11 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/dbschema"
 	"github.com/messaginginbox/operator/internal/inbox/drill"
 	"github.com/messaginginbox/operator/internal/pruner"
@@ -129,4 +133,23 @@ func Publish(out io.Writer, file string, report interface{ JSON() ([]byte, error
 		return fmt.Errorf("write the termination log: %w", err)
 	}
 	return nil
+}
+
+// ScanResult converts the scan report of a run, which may be nil.
+func ScanResult(report *pruner.ScanReport) *v1alpha1.ScanResult {
+	if report == nil {
+		return nil
+	}
+	result := &v1alpha1.ScanResult{
+		RecordsRenewed: report.RecordsRenewed, Problem: report.Problem, Unreadable: report.Unreadable,
+		FirstUnreadable: report.FirstUnreadable,
+	}
+	for _, q := range report.Queues {
+		queue := v1alpha1.ScannedQueue{Source: q.Source, Queue: q.Name, Messages: q.Messages, WithoutID: q.WithoutID}
+		if !q.Oldest.IsZero() {
+			queue.OldestMessage = &metav1.Time{Time: q.Oldest.Truncate(time.Second)}
+		}
+		result.Queues = append(result.Queues, queue)
+	}
+	return result
 }

@@ -12,7 +12,7 @@ import (
 func TestManifests_ReportsOnlyFeaturesInUse(t *testing.T) {
 	inbox := &v1alpha1.MessagingInbox{}
 	checks := func() (types []string) {
-		for _, condition := range Manifests(t.Context(), []*v1alpha1.MessagingInbox{inbox}, nil)[0].Inbox.Status.Conditions {
+		for _, condition := range Manifests(t.Context(), []*v1alpha1.MessagingInbox{inbox}, nil)[0].Status.Conditions {
 			if slices.Contains(policy.Checks(), condition.Type) {
 				types = append(types, condition.Type)
 			}

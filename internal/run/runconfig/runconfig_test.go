@@ -9,6 +9,7 @@ import (
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/dbschema"
 	"github.com/messaginginbox/operator/internal/manifest"
+	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
@@ -21,7 +22,8 @@ func parse(t *testing.T, spec string) *v1alpha1.MessagingInbox {
 func TestArgs_RoundTripWithoutDollarSigns(t *testing.T) {
 	inbox := parse(t, `pruning: {maxReplicaLag: 30s}, transports: [
 		{name: '\$(INBOX_DATABASE_URL)', type: amqp, failureTransport: f}, {name: f, type: doctrine, observe: {queue: $$}}]`)
-	for _, config := range []Config{ForPrune(inbox, time.Now()), ForMigrate(&inbox.Spec, dbschema.Plan{}), ForDrill(&inbox.Spec)} {
+	prune, table := ForPrune(policy.Evaluate(inbox, &policy.Facts{}, time.Now())), Contract(&inbox.Spec)
+	for _, config := range []Config{prune, ForMigrate(table, dbschema.Plan{}), ForDrill(table)} {
 		args := config.Args()
 		if strings.Contains(args[1], "$") {
 			t.Errorf("the kubelet would expand %s", args[1])
@@ -54,7 +56,7 @@ func TestQueues_HaveDistinctVariables(t *testing.T) {
 	}
 }
 
-func TestForPrune_OrdersScannedQueues(t *testing.T) {
+func TestForScan_OrdersScannedQueues(t *testing.T) {
 	const observed = "inbox: false, observe: {secretRef: {name: s}}"
 	for name, test := range map[string]struct{ transports, want string }{
 		"outbox before failure transport": {`
@@ -106,7 +108,7 @@ func TestForPrune_OrdersScannedQueues(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			var names []string
-			for _, queue := range ForPrune(parse(t, "transports: ["+test.transports+"]"), time.Now()).Prune.Queues {
+			for _, queue := range ForScan(&parse(t, "transports: ["+test.transports+"]").Spec).Prune.Queues {
 				names = append(names, queue.Name)
 			}
 			must.Equal(t, strings.Join(names, " "), test.want, "scanned queues")

@@ -42,35 +42,33 @@ func TestPeriod_PrecedesSymfonyUnlessRecordsAreRequired(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			r := withoutPeriod(t, test.window, test.application)
 			test.change(r)
-			r.SetPruneAfter(start)
+			must.Equal(t, retentionOf(r, Observations{}, start).Reason, v1alpha1.ReasonSucceeded)
 			must.Equal(t, r.Status.Retention.PruneAfter.Duration, test.pruneAfter*hour)
-			must.Equal(t, r.RetentionSafe(Observations{}, start).Reason, v1alpha1.ReasonSucceeded)
 		})
 	}
 }
 
 func TestPeriod_FollowsBoundedPeers(t *testing.T) {
 	r, peer := withoutPeriod(t, 47, "720h"), withoutPeriod(t, 400, "720h")
-	r.SetPruneAfter(start)
-	var facts PruningFacts
-	r.ProtectPeers(&facts, []*Resource{peer}, nil)
+	var facts pruningState
+	r.protectPeers(&facts, []*Resource{peer}, nil)
 	must.Equal(t, facts.TooShortForOthers, "")
 	must.Equal(t, r.RunRetention(), 400*time.Hour)
-	must.Equal(t, r.Status.Retention.PruneAfter.Duration, 426*time.Hour)
+	must.Equal(t, r.pruneAfter(26*time.Hour), 426*time.Hour)
 
 	peer.State.Required = nil
-	r.ProtectPeers(&facts, []*Resource{peer}, nil)
+	r.protectPeers(&facts, []*Resource{peer}, nil)
 	must.Contain(t, facts.TooShortForOthers, "unbounded")
 }
 
 func TestShortestRetention_ExpectsPruningAheadOfSymfony(t *testing.T) {
 	ahead, fixed := withoutPeriod(t, 47, "168h"), withoutPeriod(t, 47, "168h")
 	fixed.Spec.Retention.Period = declared(t, "retention: {period: 168h}\n  "+doctrineOnly).Retention.Period
-	must.Equal(t, ahead.ShortestRetention(nil), 162*time.Hour)
-	must.Equal(t, fixed.ShortestRetention(nil), 168*time.Hour)
-	must.Equal(t, fixed.ShortestRetention([]*Resource{ahead}), 162*time.Hour, "a peer")
+	must.Equal(t, ahead.shortestRetention(nil), 162*time.Hour)
+	must.Equal(t, fixed.shortestRetention(nil), 168*time.Hour)
+	must.Equal(t, fixed.shortestRetention([]*Resource{ahead}), 162*time.Hour, "a peer")
 	fixed.Status.Retention.OtherLeases = []v1alpha1.Lease{{ID: "3f2a91bc07"}}
-	must.Equal(t, fixed.ShortestRetention(nil), 162*time.Hour, "another cluster")
+	must.Equal(t, fixed.shortestRetention(nil), 162*time.Hour, "another cluster")
 }
 
 func TestDefaultSchedule_ToleratesOutageOverWeekend(t *testing.T) {
@@ -78,7 +76,7 @@ func TestDefaultSchedule_ToleratesOutageOverWeekend(t *testing.T) {
 	for _, workQueue := range []string{"doctrine", "amqp"} {
 		spec := declared(t, strings.Replace(withFailureQueue("type: doctrine"), "doctrine", workQueue, 1))
 		must.Equal(t, string(spec.Pruning.Schedule), DefaultSchedule)
-		policy, now := PlanRenewal(spec, Observations{}, nil).Policy, start
+		policy, now := planRenewal(spec, Observations{}, nil).Policy, start
 		var state redelivery.ScanState
 		for range 168 {
 			now = now.Add(time.Hour)

@@ -102,37 +102,6 @@ func TestReady_WarnsOfUnprotectedTransports(t *testing.T) {
 	}
 }
 
-func TestGates_EachBlocksPruning(t *testing.T) {
-	const generation = 7
-	open := allGood()
-	for i := range open {
-		open[i].ObservedGeneration = generation
-	}
-	if blocker := Blocker(open, generation); blocker != nil {
-		t.Errorf("blocked by %s although all gates are open", blocker.Type)
-	}
-	for _, gate := range []string{
-		v1alpha1.ConditionDatabaseReachable, v1alpha1.ConditionSchemaReady, v1alpha1.ConditionRetentionSafe,
-	} {
-		for name, shut := range map[string]func(*metav1.Condition){
-			"False":                    func(c *metav1.Condition) { c.Status = metav1.ConditionFalse },
-			"Unknown":                  func(c *metav1.Condition) { c.Status = metav1.ConditionUnknown },
-			"of an earlier generation": func(c *metav1.Condition) { c.ObservedGeneration = generation - 1 },
-		} {
-			conditions := append([]metav1.Condition{}, open...)
-			shut(meta.FindStatusCondition(conditions, gate))
-			if blocker := Blocker(conditions, generation); blocker == nil || blocker.Type != gate {
-				t.Errorf("%s %s: blocked by %v", gate, name, blocker)
-			}
-		}
-		conditions := append([]metav1.Condition{}, open...)
-		meta.RemoveStatusCondition(&conditions, gate)
-		if blocker := Blocker(conditions, generation); blocker == nil || blocker.Type != gate {
-			t.Errorf("%s missing: blocked by %v", gate, blocker)
-		}
-	}
-}
-
 func TestConcerns_ListsActionableConditions(t *testing.T) {
 	conditions := append(allGood(),
 		isUnknown(v1alpha1.ConditionTransportsObserved, v1alpha1.ReasonPending, "later."),

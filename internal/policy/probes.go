@@ -32,9 +32,9 @@ type Observations struct {
 	Now time.Time
 }
 
-// Observe merges the latest probe results with the earlier status. Broker settings and the time of
+// observe merges the latest probe results with the earlier status. Broker settings and the time of
 // the oldest message remain in effect until a later probe replaces them.
-func Observe(
+func observe(
 	results []queuestate.Result, earlier []v1alpha1.TransportStatus, settings map[string]*ObservedSettings, now time.Time,
 ) Observations {
 	observations := Observations{
@@ -102,7 +102,7 @@ func LastSeen(inbox *Resource, now time.Time) Observations {
 			unseen = append(unseen, queuestate.Result{Transport: string(transport.Name)})
 		}
 	}
-	return Observe(unseen, inbox.Status.Transports, inbox.State.Brokers, now)
+	return observe(unseen, inbox.Status.Transports, inbox.State.Brokers, now)
 }
 
 // Complete reports whether every observed transport has been probed, successfully or not, since the
@@ -195,8 +195,8 @@ func addObservations(statuses []v1alpha1.TransportStatus, observations Observati
 	}
 }
 
-// TransportsObserved reports whether the probes succeeded and which values they could not read.
-func TransportsObserved(spec *v1alpha1.MessagingInboxSpec, observations Observations) metav1.Condition {
+// transportsObserved reports whether the probes succeeded and which values they could not read.
+func transportsObserved(spec *v1alpha1.MessagingInboxSpec, observations Observations) metav1.Condition {
 	const conditionType = v1alpha1.ConditionTransportsObserved
 	var observed, failed, pending, gaps []string
 	for i := range spec.Transports {

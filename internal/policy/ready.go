@@ -11,6 +11,10 @@ import (
 	"github.com/messaginginbox/operator/internal/errclass"
 )
 
+// A resource is Ready unless one of requiredTypes is False, or a condition has one of blockingReasons.
+// Ready gates rollouts, including the one with the fix, so it describes only what is wrong now and can be
+// corrected at once. Events, such as a loss, are warnings.
+
 var (
 	// summaryTypes summarize the other conditions.
 	summaryTypes = []string{v1alpha1.ConditionReady, v1alpha1.ConditionStalled, v1alpha1.ConditionReconciling}
@@ -31,13 +35,6 @@ var (
 		v1alpha1.ConditionCoverageComplete,
 		v1alpha1.ConditionTransportsObserved,
 	}
-
-	// pruningGates must all be True before a record is deleted.
-	pruningGates = []string{
-		v1alpha1.ConditionDatabaseReachable, v1alpha1.ConditionSchemaReady, v1alpha1.ConditionRetentionSafe,
-	}
-	// drillGates must all be True before a drill writes to the table.
-	drillGates = []string{v1alpha1.ConditionDatabaseReachable, v1alpha1.ConditionSchemaReady}
 )
 
 var (
@@ -63,12 +60,28 @@ func Checks() []string { return slices.Concat(requiredTypes, advisoryTypes) }
 // EventTypes returns the condition types whose transitions emit events.
 func EventTypes() []string { return append([]string{v1alpha1.ConditionReady}, Checks()...) }
 
-// Sort puts the conditions in display order.
-func Sort(conditions []metav1.Condition) {
+// sortConditions puts the conditions in display order.
+func sortConditions(conditions []metav1.Condition) {
 	order := slices.Concat(summaryTypes, Checks())
 	slices.SortStableFunc(conditions, func(a, b metav1.Condition) int {
 		return slices.Index(order, a.Type) - slices.Index(order, b.Type)
 	})
+}
+
+// summary returns Ready, Stalled and Reconciling. The last two are omitted unless they are True, as
+// kstatus expects.
+func (e *evaluation) summary() []metav1.Condition {
+	summary := Summarize(e.Status.Conditions, e.facts.Database.Failures()...)
+	// The controller retries a failed query. A single check cannot, and must not pass without its result.
+	if unread := e.facts.Unread(); e.facts.Standalone && len(unread) > 0 && summary[0].Status == metav1.ConditionTrue {
+		summary[0] = isUnknown(v1alpha1.ConditionReady, unread[0].Reason, "%s", unread[0].Message)
+	}
+	for _, conditionType := range summaryTypes {
+		if meta.FindStatusCondition(summary, conditionType) == nil {
+			summary = append(summary, omitted(conditionType))
+		}
+	}
+	return summary
 }
 
 // Summarize returns Ready and, following kstatus, Reconciling or Stalled. Reconciling means that a
@@ -100,7 +113,7 @@ func notReadyCause(conditions []metav1.Condition) (metav1.Condition, metav1.Cond
 		}
 	}
 	for _, c := range concerns {
-		if slices.Contains(pruningGates, c.Type) {
+		if slices.Contains(deletionGates, c.Type) {
 			return c, metav1.ConditionUnknown
 		}
 	}

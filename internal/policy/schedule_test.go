@@ -1,4 +1,4 @@
-package controllers
+package policy
 
 import (
 	"fmt"

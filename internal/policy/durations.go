@@ -3,14 +3,21 @@ package policy
 import (
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/inbox/lease"
+	"github.com/messaginginbox/operator/internal/inbox/writerclock"
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
-// A run deletes a record that is older than both Period and RunRetention, and than the safe cutoff.
-// Period is the user's choice, and RunRetention is what messages require; an explicit period counts as
-// required. EffectiveRetention is the limit that RetentionSafe compares with the window.
+// docs/reference/glossary.md defines the durations. From the shortest to the longest, they are usually:
+//
+//	ProtectedAge        a record that disappears earlier is a loss
+//	RunRetention        what the messages of the resource and its peers require
+//	Period              the user's choice; an explicit period counts as required
+//	pruneAfter          the longer of both, with the zone margin: the age at which a run deletes
+//	EffectiveRetention  the limit that RetentionSafe compares with the required retention
 
 // pruningLead is how long before Symfony's garbage collection records are pruned by default. It allows
 // for several hourly runs that are missed or reach their time limit.
@@ -43,13 +50,8 @@ func effectiveRetention(spec *v1alpha1.MessagingInboxSpec, required *time.Durati
 	return min(period, spec.Retention.ApplicationPeriod.Duration())
 }
 
-// EffectiveRetention returns status.retention.effective for the declared transports. If the period is
-// unset, records that are not required are deleted earlier; see Period.
-func EffectiveRetention(spec *v1alpha1.MessagingInboxSpec) time.Duration {
-	return effectiveRetention(spec, requiredRetention(spec, Requirement(spec)))
-}
-
-// EffectiveRetention is like the function EffectiveRetention, but includes observed settings.
+// EffectiveRetention returns status.retention.effective. If the period is unset, records that are not
+// required are deleted earlier; see Period.
 func (r *Resource) EffectiveRetention() time.Duration {
 	return effectiveRetention(&r.Spec, r.State.Required)
 }
@@ -66,11 +68,7 @@ func (r *Resource) ownRetention() time.Duration {
 	return min(r.atLeastPrevious(required), lease.MaxHonored)
 }
 
-// PruningPeriod returns the age at which the resource prunes, apart from the time zone margin and
-// other resources.
-func (r *Resource) PruningPeriod() time.Duration { return max(Period(&r.Spec), r.ownRetention()) }
-
-// RunRetention returns pruner.Options.Retention, to which a run always adds the time zone margin.
+// RunRetention returns pruner.Options.Retention, to which a run always adds the zone margin.
 func (r *Resource) RunRetention() time.Duration {
 	if r.Spec.Retention.Period != nil {
 		return r.ownRetention()
@@ -85,6 +83,26 @@ func (r *Resource) DefaultPeriod() time.Duration {
 	}
 	return Period(&r.Spec)
 }
+
+// updatePruneAfter sets status.retention.pruneAfter. It is unknown before the table is sampled.
+func (d *Decision) updatePruneAfter() {
+	if d.Status.Retention.PruneAfter = nil; d.ZoneMargin != nil {
+		d.Status.Retention.PruneAfter = &metav1.Duration{Duration: d.pruneAfter(*d.ZoneMargin)}
+	}
+}
+
+// pruneAfter returns the age at which a run with this zone margin deletes records. State.WriterClock must
+// be set.
+func (r *Resource) pruneAfter(zoneMargin time.Duration) time.Duration {
+	columns := r.Spec.Table.Columns
+	return writerclock.Columns{
+		Transport: string(columns.Transport), MessageID: string(columns.MessageID), HandledAt: string(columns.HandledAt),
+		Zone: r.State.WriterClock.Zone,
+	}.PruneAfter(r.RunRetention(), r.DefaultPeriod(), zoneMargin)
+}
+
+// ownPeriod returns the age at which the resource would prune without peers and without a zone margin.
+func (r *Resource) ownPeriod() time.Duration { return max(Period(&r.Spec), r.ownRetention()) }
 
 // lifetime returns the age below which neither the resource's runs nor Symfony delete a record.
 func (r *Resource) lifetime() time.Duration {

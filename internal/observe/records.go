@@ -1,0 +1,111 @@
+package observe
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"github.com/messaginginbox/operator/internal/inbox/clocksample"
+	"github.com/messaginginbox/operator/internal/inbox/lossdetect"
+	"github.com/messaginginbox/operator/internal/inbox/tablestats"
+	"github.com/messaginginbox/operator/internal/inbox/writerclock"
+	"github.com/messaginginbox/operator/internal/policy"
+	"github.com/messaginginbox/operator/internal/telemetry/tracing"
+)
+
+// Memory holds what the next reconcile needs to sample a table. It changes too often to be stored in the
+// status.
+type Memory struct {
+	// History is the Decision.History of the last reconcile.
+	History *lossdetect.History
+
+	// clock is the last sample of new records. It was taken of clockSubject, at clockSampledAt.
+	clock          clocksample.Sample
+	clockSubject   writerclock.Subject
+	clockSampledAt time.Time
+}
+
+// InspectRecords samples the records, and checks the handlers' connections and the business keys that the
+// spec declares.
+func (o *Observer) InspectRecords(ctx context.Context, draft *policy.Decision, now time.Time) {
+	if o.DB == nil {
+		return
+	}
+	if o.Memory != nil && o.Table.Exists && o.Verdict.Met() {
+		o.Facts.Records.SampleFailure = logFailure(ctx, "cannot sample the table", o.sampleTable(ctx, draft.ProtectedAge()))
+		o.sampleClock(ctx, now)
+	}
+	ctx, end := tracing.Begin(ctx, "check preconditions")
+	defer end(nil)
+	o.checkHandlers(ctx)
+	o.checkBusinessKeys(ctx)
+}
+
+// sampleTable reads the table's statistics and checks that the canaries, a few records remembered from
+// earlier samples, still exist.
+func (o *Observer) sampleTable(ctx context.Context, protected time.Duration) (err error) {
+	ctx, end := tracing.Begin(ctx, "measure table")
+	defer end(nil)
+	sample, history := &lossdetect.Sample{}, cmp.Or(o.Memory.History, &lossdetect.History{})
+	if sample.Ages, err = tablestats.ReadAges(ctx, o.DB, o.Contract, o.Table); err != nil {
+		return err
+	}
+	if sample.Counters, err = tablestats.ReadCounters(ctx, o.DB, o.Contract, o.Table); err != nil {
+		return err
+	}
+	o.Facts.Records.Sample = sample
+	sample.Check, err = tablestats.CheckCanaries(ctx, o.DB, o.Contract, o.Table, tablestats.CanaryQuery{
+		Earlier:    history.Canaries,
+		Oldest:     history.OldestKey,
+		Now:        sample.Clock,
+		Protected:  protected,
+		Transports: policy.CoveredTransports(&o.Inbox.Spec),
+	})
+	return err
+}
+
+// clockSampleInterval is the minimum time between samples of new records.
+const clockSampleInterval = 30 * time.Second
+
+// sampleClock reads the timestamps of the records that were inserted since the last sample.
+func (o *Observer) sampleClock(ctx context.Context, now time.Time) {
+	ctx, end := tracing.Begin(ctx, "verify writer clock")
+	defer end(nil)
+	m, facts := o.Memory, &policy.ClockFacts{Zone: clocksample.Zone(o.Contract, o.Table)}
+	o.Facts.Records.Clock = facts
+	if subject := (writerclock.Subject{Table: o.tableID(), Zone: facts.Zone}); subject != m.clockSubject {
+		m.clock, m.clockSubject, m.clockSampledAt = clocksample.Sample{}, subject, time.Time{}
+	}
+	if now.Sub(m.clockSampledAt) < clockSampleInterval {
+		return
+	}
+	sample, err := clocksample.TakeInserted(ctx, o.DB, o.Contract, o.Table, policy.CoveredTransports(&o.Inbox.Spec), m.clock)
+	if logFailure(ctx, "cannot read the newest records", err) == nil {
+		facts.Before, facts.After, m.clockSampledAt = new(m.clock.Sample), new(sample.Sample), now
+	}
+	// The next sample needs only the record keys of this one. After an error the old keys are
+	// discarded too, because they may be invalid for a column whose type has changed.
+	sample.Times = nil
+	m.clock = sample
+}
+
+// SampleTransports finds unknown transport names in the table, and the newest record of each covered
+// transport. The sample is empty if the table is not usable.
+func (o *Observer) SampleTransports(ctx context.Context, draft *policy.Decision, peers []*policy.Resource) {
+	if o.DB == nil {
+		return
+	}
+	var found tablestats.Transports
+	if o.Facts.Database.Schema.Usable() {
+		names := tablestats.Names{Known: draft.KnownTransports(peers), Covered: policy.CoveredTransports(&o.Inbox.Spec)}
+		last := policy.LastRecords(draft.Status.Transports)
+		names.Unseen = slices.DeleteFunc(slices.Clone(names.Covered), func(name string) bool { return !last[name].IsZero() })
+		var err error
+		if found, err = tablestats.ReadTransports(ctx, o.DB, o.Contract, o.Table, names); err != nil {
+			o.Facts.Records.TransportsFailure = logFailure(ctx, "cannot list the table's transports", err)
+			return
+		}
+	}
+	o.Facts.Records.Transports = new(policy.TransportSample(found))
+}

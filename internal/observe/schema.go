@@ -1,0 +1,116 @@
+package observe
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+
+	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/dbschema"
+	"github.com/messaginginbox/operator/internal/errclass"
+	"github.com/messaginginbox/operator/internal/policy"
+	"github.com/messaginginbox/operator/internal/postgres"
+)
+
+// InspectTable compares the table with the contract.
+func (o *Observer) InspectTable(ctx context.Context) {
+	if o.DB == nil {
+		return
+	}
+	table, err := dbschema.Inspect(ctx, o.DB, o.Contract)
+	if err != nil {
+		o.Table, o.Verdict = dbschema.Observed{}, dbschema.Verdict{}
+		o.Facts.Database.Schema = policy.SchemaFacts{Failure: Failure(err), WasMissing: o.Facts.Database.Schema.WasMissing}
+		return
+	}
+	o.SetTable(ctx, table)
+}
+
+// SetTable is InspectTable for a table that the same role has just inspected.
+func (o *Observer) SetTable(ctx context.Context, table dbschema.Observed) {
+	o.Table, o.Verdict = table, dbschema.Compare(o.Contract, table)
+	facts := SchemaFacts(o.Verdict)
+	facts.Exists, facts.WasMissing = table.Exists, !table.Exists || o.Facts.Database.Schema.WasMissing
+	facts.TableID = o.tableID()
+	if o.Verdict.Met() {
+		facts.Failure = o.missingPrivileges(ctx, o.DB, mainPrivileges(&o.Inbox.Spec)...)
+	}
+	facts.Renewable = facts.Usable() ||
+		o.Verdict.RenewalBlocker() == nil && (o.Inbox.Spec.Database.PruningSecretRef != nil || o.mayRenew(ctx, o.DB))
+	o.Facts.Database.Schema = facts
+}
+
+// SchemaFacts returns the findings and the plan of a verdict.
+func SchemaFacts(verdict dbschema.Verdict) policy.SchemaFacts {
+	var facts policy.SchemaFacts
+	for _, finding := range verdict.Findings {
+		if finding.Blocking {
+			facts.Violations = append(facts.Violations, finding.Message)
+			facts.Reason = cmp.Or(facts.Reason, conditionReason(finding))
+		} else {
+			facts.Advisories = append(facts.Advisories, finding.Message)
+		}
+	}
+	if plan := verdict.Plan; !plan.Empty() {
+		facts.Plan = &v1alpha1.PlanStatus{Digest: plan.Digest()}
+		for _, step := range plan.Steps {
+			facts.Plan.Steps = append(facts.Plan.Steps, v1alpha1.PlanStep{Description: step.Description, SQL: step.SQL})
+		}
+	}
+	return facts
+}
+
+func conditionReason(finding dbschema.Finding) string {
+	switch finding.Reason {
+	case dbschema.ReasonTableMissing, dbschema.ReasonSchemaNotFound:
+		return v1alpha1.ReasonTableMissing
+	case dbschema.ReasonInvalidTimeZone:
+		return v1alpha1.ReasonInvalidSpec
+	case v1alpha1.ReasonPermissionDenied, v1alpha1.ReasonRowLevelSecurity, v1alpha1.ReasonAmbiguousTable,
+		v1alpha1.ReasonCollationChanged:
+		return finding.Reason
+	default:
+		return v1alpha1.ReasonSchemaMismatch
+	}
+}
+
+// tableID identifies the table within its server. It uses only object names and the table's OID, so it is
+// independent of the connection's host name and role.
+func (o *Observer) tableID() string {
+	if o.Table.OID == 0 {
+		return ""
+	}
+	digest := sha256.Sum256(fmt.Appendf(nil, "%q %q %q %d", o.database, o.Contract.Schema, o.Contract.Table, o.Table.OID))
+	return hex.EncodeToString(digest[:8])
+}
+
+// mayRenew reports whether the connection's role has the privileges to renew records.
+func (o *Observer) mayRenew(ctx context.Context, q postgres.Querier) bool {
+	return o.missingPrivileges(ctx, q, dbschema.RenewalPrivileges()...) == nil
+}
+
+// missingPrivileges returns a failure if the connection's role lacks any of the wanted table
+// privileges.
+func (o *Observer) missingPrivileges(ctx context.Context, q postgres.Querier, wanted ...string) *errclass.Failure {
+	err := dbschema.RequirePrivileges(ctx, q, o.Contract, wanted...)
+	if errors.Is(err, postgres.ErrNotFound) {
+		return nil // the table was just dropped; the next inspection reports it
+	}
+	return Failure(err)
+}
+
+// mainPrivileges returns the privileges that the role of spec.database.secretRef needs. That role is
+// normally the workers' own. It may be read-only if another role prunes.
+func mainPrivileges(spec *v1alpha1.MessagingInboxSpec) []string {
+	switch {
+	case spec.Database.PruningSecretRef != nil:
+		return []string{"SELECT"}
+	case policy.Renews(spec):
+		return append(dbschema.WorkerPrivileges(), "UPDATE")
+	default:
+		return dbschema.WorkerPrivileges()
+	}
+}

@@ -1,0 +1,155 @@
+package policy
+
+import (
+	"cmp"
+	"time"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/inbox/lease"
+	"github.com/messaginginbox/operator/internal/inbox/lossdetect"
+)
+
+// Decision is the result of Evaluate.
+type Decision struct {
+	// Resource is a copy of the resource with its next status, conditions and state.
+	*Resource
+
+	// MayRenew, MayDelete and MayMigrate are the permissions; see permissions.go.
+	MayRenew, MayDelete, MayMigrate bool
+	// Refusal is the condition that explains why MayDelete is false. It is nil if Facts.Cluster is nil.
+	Refusal *metav1.Condition
+
+	// StopRun is true if the active pruning Job must be deleted.
+	StopRun bool
+	// StartRun is the pruning run to start now, or nil. It only renews unless MayDelete is true.
+	StartRun *Run
+	// StopDrill and StartDrill are true if the active drill must be deleted, or the requested one started.
+	StopDrill, StartDrill bool
+	// PublishLease is the claim to write to the table, or nil.
+	PublishLease *lease.Claim
+	// ReleaseLease is the acknowledged lease to delete from the table, or nil.
+	ReleaseLease *lease.Abandoned
+	// CheckQueue is a transport whose table should be checked for Facts.Records.QueuesEmpty, or nil.
+	CheckQueue *v1alpha1.Transport
+	// Events are for the caller to emit. Changes of conditions and warnings are not among them.
+	Events []Event
+
+	// Observations are the probe results, completed from the earlier status.
+	Observations Observations
+	// Lease is the id of the resource's lease.
+	Lease string
+	// Renewal configures the renewal step of a run.
+	Renewal RenewalPlan
+	// ZoneMargin is the zone margin of a run, or nil if the table has not been sampled.
+	ZoneMargin *time.Duration
+	// History is the Facts.Records.History of the next reconcile. It may be nil.
+	History *lossdetect.History
+
+	// clock is the database's time, or the caller's if the database is unreachable. earliest is the earlier
+	// of both. Expiry checks use it, so that one fast clock cannot end a retention early.
+	clock, earliest time.Time
+}
+
+// Event describes a Kubernetes event of type Normal.
+type Event struct{ Reason, Action, Message string }
+
+// evaluation holds the inputs and the intermediate results of Evaluate.
+type evaluation struct {
+	Decision
+	facts *Facts
+	now   time.Time
+
+	// peers are the peers that use the same table.
+	peers []*Resource
+	// recreateRefusal explains why a missing table must not be recreated, or is empty.
+	recreateRefusal string
+	// emptied is true while nothing may be written to the table; see updateLease.
+	emptied bool
+	pruning pruningState
+}
+
+// Evaluate decides what may be done for a resource, and computes its next status. It changes neither
+// argument, and starts from the stored status each time. A caller can therefore evaluate the facts that
+// it has, act, add the outcome to the facts, and evaluate again. Only the last status is stored.
+func Evaluate(inbox *v1alpha1.MessagingInbox, facts *Facts, now time.Time) *Decision {
+	e := newEvaluation(inbox, facts, now)
+
+	// Apply the facts to the status and the state. A step uses the results of the steps above it.
+	e.updateRequirement() // what the spec and the brokers require
+	e.updateSchema()      // which table it is, and whether it was dropped
+	e.updateLease()       // what an earlier resource of this name required
+	e.updateTable()       // the table's size, and the writers' clock
+	e.updatePeers()       // what other resources require
+	e.updatePruneAfter()  // at which age a run deletes
+	e.updateTransports()  // which transports have records
+	e.recordRuns()        // what the operator has deleted
+	e.updateHistory()     // what other clients have deleted
+	e.updateRenewal()     // whether the scans are in time
+	e.updateWarnings()    // which records are at risk
+
+	e.set(
+		e.retentionSafe(),
+		databaseReachable(facts.Database),
+		e.schemaReady(),
+		transactionShared(&e.Spec, facts.Handlers),
+		businessKeysEnforced(&e.Spec, facts.BusinessKeys),
+		RecordsProtected(e.Status.Warnings),
+		coverageComplete(&e.Spec, e.coverage()),
+		transportsObserved(&e.Spec, e.Observations),
+	)
+	e.MayRenew, e.MayDelete, e.MayMigrate = e.mayRenew(), e.mayDelete(), e.mayMigrate()
+	e.planLease()
+	e.planRuns()
+
+	// These conditions describe the outcome of the permissions and the plans.
+	if facts.Cluster != nil {
+		e.set(pruningHealthy(&e.Spec, e.pruning))
+	}
+	e.set(e.recordsRenewed())
+	e.set(e.summary()...)
+	sortConditions(e.Status.Conditions)
+	e.explainRefusals()
+
+	e.Status.ObservedGeneration = e.Generation
+	e.save()
+	return &e.Decision
+}
+
+// clockTolerance is the apparent clock difference that query latency can explain.
+const clockTolerance = time.Minute
+
+func newEvaluation(inbox *v1alpha1.MessagingInbox, facts *Facts, now time.Time) *evaluation {
+	e := &evaluation{facts: facts, now: now}
+	e.Resource, e.clock, e.earliest = Load(inbox), now, now
+	e.SchemaName, e.connected = cmp.Or(facts.Database.SchemaName, e.SchemaName), facts.Database.Connected()
+	if ahead := facts.Database.ClockAhead; ahead.Abs() >= clockTolerance {
+		e.clock, e.earliest = now.Add(ahead), now.Add(min(ahead, 0))
+	}
+	e.Observations = observe(facts.Probes, e.Status.Transports, e.State.Brokers, now)
+	e.History = e.acknowledge(facts.Records.History)
+	if e.connected { // requires the database's clock
+		e.expireHolds(e.earliest)
+	}
+	return e
+}
+
+// set records conditions for the current generation. A condition's transition time changes only when
+// its status changes.
+func (e *evaluation) set(conditions ...metav1.Condition) {
+	for _, c := range conditions {
+		if isOmitted(c) {
+			meta.RemoveStatusCondition(&e.Status.Conditions, c.Type)
+			continue
+		}
+		c.ObservedGeneration, c.LastTransitionTime = e.Generation, metav1.NewTime(e.now)
+		meta.SetStatusCondition(&e.Status.Conditions, c)
+	}
+}
+
+// condition returns a condition that has been set.
+func (e *evaluation) condition(conditionType string) *metav1.Condition {
+	return new(*meta.FindStatusCondition(e.Status.Conditions, conditionType))
+}

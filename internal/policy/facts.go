@@ -1,0 +1,219 @@
+package policy
+
+import (
+	"time"
+
+	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/broker/queuestate"
+	"github.com/messaginginbox/operator/internal/errclass"
+	"github.com/messaginginbox/operator/internal/inbox/lease"
+	"github.com/messaginginbox/operator/internal/inbox/lossdetect"
+	"github.com/messaginginbox/operator/internal/inbox/writerclock"
+)
+
+// Facts are the observations of one reconcile or command. A zero field was not observed, and Evaluate
+// keeps what the status says about it. The zero Facts permit nothing.
+type Facts struct {
+	// Standalone is true for a manifest that the CLI evaluates without a cluster. The conditions then
+	// predict those of the controller.
+	Standalone bool
+	Database   DatabaseFacts
+	// Probes has one result per observed transport.
+	Probes  []queuestate.Result
+	Leases  LeaseFacts
+	Records RecordFacts
+	// PruningRole, Handlers and BusinessKeys are the checks of the spec's optional declarations.
+	PruningRole  RoleFacts
+	Handlers     []HandlerFacts
+	BusinessKeys BusinessKeyFacts
+	// Cluster is nil if the peers or the Jobs were not read. Nothing may be deleted then.
+	Cluster *ClusterFacts
+	// Scan is a read-only scan of the queues. It takes the place of the last run's scan.
+	Scan *v1alpha1.ScanResult
+}
+
+// Unread returns the failed queries of the table's leases and transport names.
+func (f *Facts) Unread() []errclass.Failure {
+	var unread []errclass.Failure
+	add := func(what string, failure *errclass.Failure) {
+		if failure != nil {
+			unread = append(unread, errclass.Failure{
+				Class: failure.Class, Reason: failure.Reason, Message: "Cannot read the table's " + what + ": " + failure.Message,
+			})
+		}
+	}
+	add("leases", f.Leases.ReadFailure)
+	add("transport names", f.Records.TransportsFailure)
+	return unread
+}
+
+// DatabaseFacts describes the connection and the table.
+type DatabaseFacts struct {
+	// Inspected is false if no connection was attempted, as in "inbox check" without a database.
+	Inspected bool
+	// Target is the server, database and role, without credentials.
+	Target string
+	// Connection is the connection failure, or nil.
+	Connection *errclass.Failure
+	// SchemaName is spec.database.schema or, if that is unset, the schema that the search_path finds.
+	SchemaName string
+	// SystemIdentifier identifies the server and its copies. It is empty if the role may not read it.
+	SystemIdentifier string
+	// ClockAhead is how far the database's clock is ahead of the caller's.
+	ClockAhead time.Duration
+	// Schema is zero unless the database is Connected.
+	Schema SchemaFacts
+}
+
+// Connected reports whether there is a usable connection.
+func (f DatabaseFacts) Connected() bool { return f.Inspected && f.Connection == nil }
+
+// Failures returns the failures of the connection, the inspection and the migration. Each may be nil.
+func (f DatabaseFacts) Failures() []*errclass.Failure {
+	return []*errclass.Failure{f.Connection, f.Schema.Failure, f.Schema.ApplyFailure}
+}
+
+// SchemaFacts describes the table, after a migration if one was applied.
+type SchemaFacts struct {
+	// Failure is the error from inspecting the table, or a missing privilege.
+	Failure *errclass.Failure
+	Exists  bool
+	// WasMissing is true if the first inspection found no table, even if a migration has created it since.
+	WasMissing bool
+	// TableID identifies the table within its server. It is empty if there is no table.
+	TableID string
+	// Violations describe how the table breaks the contract, and Reason is the condition reason of the
+	// first. Advisories describe harmless differences.
+	Violations, Advisories []string
+	Reason                 string
+	// Renewable is true if the table is an inbox that can be written, even if it has violations.
+	Renewable bool
+	// Plan is the pending migration, or nil.
+	Plan *v1alpha1.PlanStatus
+	// Building describes the Job that is applying the plan, or is empty.
+	Building string
+	// ApplyFailure is the error from applying the plan, or nil.
+	ApplyFailure *errclass.Failure
+}
+
+// Usable reports whether the table was inspected, exists and meets the contract.
+func (f SchemaFacts) Usable() bool { return f.Failure == nil && f.Exists && len(f.Violations) == 0 }
+
+// LeaseFacts describes the retention leases in the table.
+type LeaseFacts struct {
+	// ID is the resource's lease id. It is empty for a manifest whose lease the user did not name.
+	ID string
+	// Found are the leases before the caller changed any, and Current are those it read last. Both are
+	// nil if the leases were not read.
+	Found, Current *lease.Set
+	// TableEmpty is true if the table had neither a lease nor a record.
+	TableEmpty bool
+	// ReadFailure is the error from reading the leases, or nil.
+	ReadFailure *errclass.Failure
+	// WriteFailure explains why the resource's lease cannot be written, and ReleaseFailure why an
+	// acknowledged lease could not be released.
+	WriteFailure, ReleaseFailure string
+}
+
+// RecordFacts describes the records in the table.
+type RecordFacts struct {
+	// History is the Decision.History of the last reconcile, or State.History after a restart.
+	History *lossdetect.History
+	// Sample has the table's statistics and the canary check. Evaluate fills in its other fields.
+	Sample *lossdetect.Sample
+	// SampleFailure is the error from sampling. Sample is still set if only the canary check failed.
+	SampleFailure *errclass.Failure
+	// Clock is nil if the table does not meet the contract.
+	Clock *ClockFacts
+	// Transports is nil if the database is unreachable, or the query ended in TransportsFailure.
+	Transports        *TransportSample
+	TransportsFailure *errclass.Failure
+	// QueuesEmpty is true if the table of Decision.CheckQueue holds no message.
+	QueuesEmpty bool
+}
+
+// ClockFacts is the evidence about the writers' clock and time zone.
+type ClockFacts struct {
+	// Zone is the time zone in which the time column is read; "" for a column with time zone.
+	Zone string
+	// Before and After are consecutive samples of new records. After is nil if no sample was taken.
+	Before, After *writerclock.Sample
+}
+
+// TransportSample describes the transport names in the table.
+type TransportSample struct {
+	// Others are names that are not among Resource.KnownTransports.
+	Others []string
+	// All reports whether the query saw every name in the table.
+	All bool
+	// LastRecords maps covered transports to the time of their newest record.
+	LastRecords map[string]time.Time
+}
+
+// RoleFacts describes the role of spec.database.pruningSecretRef.
+type RoleFacts struct {
+	// Denied is set if the role cannot prune, or could not be checked.
+	Denied *errclass.Failure
+	// MayRenew is true if the role can renew records despite Denied.
+	MayRenew bool
+	// WrongDatabase is true if Denied means that the connection does not reach the inbox table.
+	WrongDatabase bool
+}
+
+// ClusterFacts describes the other resources of the table, and the resource's Jobs.
+type ClusterFacts struct {
+	// Peers are the results of Decision.LoadPeer or DeclaredPeer, in a stable order.
+	Peers   []*Resource
+	Pruning PruningJobs
+	Drill   DrillJobs
+	// RequestedJob names the Job that the caller has just created for the pending request.
+	RequestedJob string
+}
+
+// PruningJobs describes the pruning Jobs.
+type PruningJobs struct {
+	// Sequence is State.PruneJobs with the Ended runs recorded.
+	Sequence JobSequence
+	// Ended are the runs whose outcome is not in the status yet, oldest first.
+	Ended []EndedRun
+	// Active is the unfinished run, or nil.
+	Active *ActiveRun
+	// Started is the sequence after the caller has started Decision.StartRun.
+	Started *JobSequence
+	// StartRejection and StopRejection are the API server's messages if it refused to create or delete a Job.
+	StartRejection, StopRejection string
+}
+
+// EndedRun is a pruning run that has finished, or whose Job was deleted.
+type EndedRun struct {
+	Result *v1alpha1.PruningRun
+	// MayHaveStarted is false if no pod has reached a node.
+	MayHaveStarted bool
+}
+
+// ActiveRun is an unfinished pruning run or drill.
+type ActiveRun struct {
+	Job     string
+	Created time.Time
+	// SpecChanged is true if the Job was built from an earlier spec. Outdated also covers the manager's
+	// Job template.
+	SpecChanged, Outdated bool
+	// NotStarted explains why the Job's pod has not started, or is empty.
+	NotStarted string
+	// The other fields are from the run's configuration; see pruner.Options.
+	RenewOnly                             bool
+	Retention, DefaultPeriod, MaxDuration time.Duration
+	ZoneMargin                            *time.Duration
+}
+
+// DrillJobs describes the drills.
+type DrillJobs struct {
+	// Sequence is the current value of State.DrillJobs.
+	Sequence JobSequence
+	// Ended has the Job, Result and Message of each drill whose outcome is not in the status yet.
+	Ended []v1alpha1.RequestStatus
+	// Active has the Job, NotStarted and Outdated of the unfinished drill, or is nil.
+	Active *ActiveRun
+	// StartRejection is the API server's message if it refused to create the Job.
+	StartRejection string
+}

@@ -1,0 +1,137 @@
+package policy
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/inbox/lease"
+	"github.com/messaginginbox/operator/internal/redelivery"
+)
+
+// updateLease adopts the resource's lease id, and notes whether the table was emptied.
+func (e *evaluation) updateLease() {
+	leases, retention := &e.facts.Leases, e.Status.Retention
+	e.Lease = cmp.Or(leases.ID, leaseID(e.MessagingInbox))
+	if leases.Found == nil {
+		return
+	}
+	if retention.Lease != e.Lease {
+		retention.Lease = leases.ID
+		e.inheritLease(*leases.Found, e.Observations)
+	}
+	// A restore may be about to load an emptied table. A dump includes the lease rows, so writing them again
+	// would make its COPY fail on a duplicate key and lose every record.
+	e.emptied = e.State.LeaseWritten && leases.TableEmpty
+	e.State.LeaseWritten = e.State.LeaseWritten || leases.Found.Retention(e.Lease) > 0 || leases.Current.Retention(e.Lease) > 0
+	if !e.emptied {
+		e.ReleaseLease = e.acknowledgedLease(*leases.Current)
+	}
+}
+
+// planLease decides whether the lease must be written. A failure to write it does not stop pruning,
+// because that would protect no record.
+func (e *evaluation) planLease() {
+	claim := e.leaseClaim(e.Renewal, e.Observations)
+	if leases := e.facts.Leases.Current; leases != nil && !e.emptied && leases.Outdated(claim) {
+		e.PublishLease = &claim
+	}
+}
+
+// writeNote explains why the lease cannot be written, or returns "".
+func (f LeaseFacts) writeNote() string {
+	if f.WriteFailure == "" {
+		return ""
+	}
+	return "The lease cannot be written, so other clusters may delete required records. " + f.WriteFailure
+}
+
+// leaseID returns the lease id from the status. A manifest that no operator has reconciled gets an
+// id of its own, which no operator uses.
+func leaseID(inbox *v1alpha1.MessagingInbox) string {
+	if status := inbox.Status.Retention; status != nil && status.Lease != "" {
+		return status.Lease
+	}
+	return lease.ID(inbox.Namespace, inbox.Name)
+}
+
+// leaseClaim returns the contents of the resource's lease. A suspended resource has a lease too,
+// because its messages can still be redelivered.
+func (r *Resource) leaseClaim(renewal RenewalPlan, observations Observations) lease.Claim {
+	claim := lease.Claim{
+		ID:         leaseID(r.MessagingInbox),
+		Transports: CoveredTransports(&r.Spec),
+		Retention:  lease.Unbounded,
+		Scope:      renewal.Scope,
+		// A provisional claim does not shorten the stored lease. After status.internal was lost
+		// (Reset), that lease may be the only record of a longer retention.
+		Provisional: !observations.Complete() || r.State.Reset != nil,
+	}
+	if r.State.Required != nil {
+		// A scan cannot renew the record of a message whose id it cannot read. Such a record relies on
+		// Policy.Declared, the retention derived from maxAge, so the lease must cover that too.
+		claim.Retention = r.atLeastPrevious(max(*r.State.Required, r.State.Backlog, renewal.Policy.Declared))
+	}
+	return claim
+}
+
+// inheritLease treats the lease of a deleted resource with the same name like an earlier version of
+// the spec: a longer retention stays in force for a while, and an unbounded one is dropped.
+func (r *Resource) inheritLease(leases lease.Set, observations Observations) {
+	claim := r.leaseClaim(planRenewal(&r.Spec, observations, nil), observations)
+	inherited := leases.Retention(claim.ID)
+	if inherited > 0 && (claim.Retention == lease.Unbounded || inherited > redelivery.RoundUp(claim.Retention)) {
+		r.extendPrevious(inherited, leases.Now)
+	}
+}
+
+// deletion describes the records that the resource's runs delete.
+func (r *Resource) deletion() lease.Deletion {
+	return lease.Deletion{ID: leaseID(r.MessagingInbox), Transports: CoveredTransports(&r.Spec), Retention: r.ownPeriod()}
+}
+
+// abandonedID includes the refresh time, so that it does not cover a lease that is abandoned again.
+func abandonedID(a *lease.Abandoned) string { return eventID("lease-"+a.ID, a.Refreshed) }
+
+// abandonedLease warns about a lease that delays deletion although it is no longer refreshed. The last
+// warning stays until its end while the leases cannot be read.
+func (r *Resource) abandonedLease(f warningEvidence) *v1alpha1.Warning {
+	if f.Leases == nil {
+		i := slices.IndexFunc(r.Status.Warnings, func(w v1alpha1.Warning) bool { return w.Reason == v1alpha1.ReasonAbandonedLease })
+		if i < 0 || r.Status.Warnings[i].Until.Before(wholeSeconds(f.Now)) {
+			return nil
+		}
+		return new(r.Status.Warnings[i])
+	}
+	a := f.Leases.Abandoned(r.deletion())
+	if a == nil {
+		return nil
+	}
+	fact, condition := "has not been refreshed", "that resource is gone and none of its messages"
+	if a.Partial {
+		fact, condition = "has not covered a shared transport", "none of that resource's messages on the transport"
+	}
+	next := fmt.Sprintf("If %s can be redelivered, run %s.", condition, r.acknowledgeCommand(abandonedID(a)))
+	if f.ReleaseFailure != "" {
+		next = "It cannot be released: " + f.ReleaseFailure
+	}
+	return &v1alpha1.Warning{
+		Reason: v1alpha1.ReasonAbandonedLease, Subject: "lease " + a.ID, Until: wholeSeconds(a.Expires), ID: abandonedID(a),
+		Message: fmt.Sprintf("Lease %s of another MessagingInbox delays deletion, but %s since %s. %s",
+			a.ID, fact, instantText(a.Refreshed), next),
+	}
+}
+
+// acknowledgedLease returns the abandoned lease that the annotation permits to release, or nil. As in
+// acknowledge, the status must show the warning.
+func (r *Resource) acknowledgedLease(leases lease.Set) *lease.Abandoned {
+	id := r.Annotations[v1alpha1.AcknowledgeAnnotation]
+	if !slices.ContainsFunc(r.Status.Warnings, func(w v1alpha1.Warning) bool { return w.ID == id }) {
+		return nil
+	}
+	if a := leases.Abandoned(r.deletion()); a != nil && abandonedID(a) == id {
+		return a
+	}
+	return nil
+}

@@ -1,0 +1,104 @@
+package policy
+
+import (
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/messaginginbox/operator/api/v1alpha1"
+)
+
+var (
+	// deletionGates must all be True before a record is deleted.
+	deletionGates = []string{
+		v1alpha1.ConditionDatabaseReachable, v1alpha1.ConditionSchemaReady, v1alpha1.ConditionRetentionSafe,
+	}
+	// drillGates must all be True before a drill writes to the table.
+	drillGates = []string{v1alpha1.ConditionDatabaseReachable, v1alpha1.ConditionSchemaReady}
+)
+
+// mayDelete reports whether a new run may delete records. A deleted record cannot be restored, so any
+// doubt about a needed record forbids it.
+//
+// A permitted run deletes only records that are older than both the retention (see durations.go) and the
+// safe cutoff of the queue scans. It checks the table, the clock and the leases again.
+func (e *evaluation) mayDelete() bool {
+	switch {
+	case e.facts.Cluster == nil: // Another resource might require the records.
+	case e.Spec.Suspend || e.Spec.Pruning.Suspend:
+	case len(CoveredTransports(&e.Spec)) == 0:
+	case e.pruning.ScheduleError != nil:
+	case e.failingGate(deletionGates) != nil:
+	case deletionHold(e.Status.Warnings) != nil: // See Warning.HoldsDeletion.
+	case e.pruning.blockedByPeers():
+	case e.facts.PruningRole.Denied != nil:
+	default:
+		return true
+	}
+	return false
+}
+
+// mustStop reports whether an active run is no longer known to be safe. It is narrower than mayDelete: a
+// run passed the checks of the database and the role when it started, and repeats them itself.
+func (e *evaluation) mustStop(run *ActiveRun) bool {
+	if run.SpecChanged || e.facts.PruningRole.WrongDatabase {
+		return true
+	}
+	if run.RenewOnly {
+		return false
+	}
+	return e.condition(v1alpha1.ConditionRetentionSafe).Status != metav1.ConditionTrue ||
+		deletionHold(e.Status.Warnings) != nil || e.pruning.blockedByPeers() || e.deletesTooEarly(run)
+}
+
+// deletesTooEarly reports whether records must now be kept longer than the run was configured for.
+func (e *evaluation) deletesTooEarly(run *ActiveRun) bool {
+	required := e.RunRetention()
+	withZoneMargin := required
+	if e.ZoneMargin != nil {
+		if run.ZoneMargin != nil && *run.ZoneMargin < *e.ZoneMargin { // Without one, a run uses the widest.
+			return true
+		}
+		withZoneMargin += *e.ZoneMargin
+	}
+	// If the spec has a period, a longer requirement makes RetentionSafe False or blocks through a peer.
+	return run.DefaultPeriod > 0 && required > run.Retention && withZoneMargin > run.DefaultPeriod
+}
+
+// mayRenew reports whether a run may renew records. It depends on nothing that protects records from
+// deletion, because renewal only keeps them longer, and Symfony's garbage collection does not wait.
+func (e *evaluation) mayRenew() bool {
+	switch {
+	case e.Spec.Suspend || e.Spec.Pruning.DryRun:
+	case !Renews(&e.Spec):
+	case !e.facts.Database.Schema.Renewable:
+	case e.facts.PruningRole.deniesRenewal():
+	default:
+		return true
+	}
+	return false
+}
+
+// mayMigrate reports whether the pending plan may be applied now.
+func (e *evaluation) mayMigrate() bool {
+	schema := e.facts.Database.Schema
+	return schema.Failure == nil && e.recreateRefusal == "" && PermitsPlan(&e.Spec, schema.Plan)
+}
+
+// PermitsPlan reports whether the spec permits a plan, which may be nil. A migration that has started
+// continues as long as it does.
+func PermitsPlan(spec *v1alpha1.MessagingInboxSpec, plan *v1alpha1.PlanStatus) bool {
+	if spec.Suspend || plan == nil {
+		return false
+	}
+	return spec.Schema.Policy == v1alpha1.SchemaPolicyApply ||
+		spec.Schema.Policy == v1alpha1.SchemaPolicyPlan && spec.Schema.ApprovedPlan == plan.Digest
+}
+
+// failingGate returns the first of the conditions that is not True, or nil.
+func (e *evaluation) failingGate(gates []string) *metav1.Condition {
+	for _, gate := range gates {
+		if c := e.condition(gate); c.Status != metav1.ConditionTrue {
+			return c
+		}
+	}
+	return nil
+}

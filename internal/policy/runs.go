@@ -1,0 +1,166 @@
+package policy
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/display"
+)
+
+// Run describes a pruning run to start.
+type Run struct {
+	// Requested is true if the run answers the pending request.
+	Requested bool
+	// DryRun is true if that request is for a dry run. A scheduled run stays due after it.
+	DryRun bool
+}
+
+// RecordRuns adds ended pruning runs to a copy of the resource's status, and evaluates nothing else. It
+// is for a Job that was stopped while the database could not be inspected yet.
+func RecordRuns(inbox *v1alpha1.MessagingInbox, jobs PruningJobs) *Decision {
+	d := &Decision{Resource: Load(inbox)}
+	d.recordPruningRuns(jobs)
+	d.save()
+	return d
+}
+
+// recordRuns adds the outcomes of the Jobs to the status.
+func (e *evaluation) recordRuns() {
+	e.refuseInvalidRequest()
+	if cluster := e.facts.Cluster; cluster != nil {
+		if cluster.RequestedJob != "" {
+			e.Status.LastRequest = &v1alpha1.RequestStatus{ID: RequestID(e.MessagingInbox), Job: cluster.RequestedJob}
+		}
+		e.recordPruningRuns(cluster.Pruning)
+		e.State.DrillJobs = cluster.Drill.Sequence
+		for _, drill := range cluster.Drill.Ended {
+			e.finishRequest(drill.Job, drill.Result, drill.Message)
+		}
+	}
+	e.Status.Pruning = cmp.Or(e.Status.Pruning, &v1alpha1.PruningStatus{})
+	e.pruning.LastRun, e.pruning.Role = e.Status.Pruning.LastRun, e.facts.PruningRole
+	e.pruning.ScheduleError = scheduleError(&e.Spec)
+}
+
+func (d *Decision) recordPruningRuns(jobs PruningJobs) {
+	d.State.PruneJobs = jobs.Sequence
+	for _, run := range jobs.Ended {
+		result := run.Result
+		if scan := result.Scan; scan != nil && scan.Problem != "" {
+			d.finishRequest(result.Job, string(v1alpha1.RunFailed), "The scan is incomplete: "+scan.Problem)
+		} else {
+			d.finishRequest(result.Job, string(result.Result), result.Message)
+		}
+		if result.DryRun && !d.Spec.Pruning.DryRun {
+			continue // A requested dry run must not hide the last real result.
+		}
+		d.Status.Pruning = cmp.Or(d.Status.Pruning, &v1alpha1.PruningStatus{})
+		if d.Status.Pruning.LastRun = result; !result.DryRun {
+			d.Status.Pruning.RowsDeleted += result.RowsDeleted
+		}
+		if result.Result != v1alpha1.RunStopped || run.MayHaveStarted {
+			d.recordCutoff(result)
+		}
+		if result.Result == v1alpha1.RunStopped {
+			d.Events = append(d.Events, Event{"RunStopped", "Prune", fmt.Sprintf("Job %s was stopped.", result.Job)})
+		}
+	}
+}
+
+// planRuns decides which Jobs to stop and to start.
+func (e *evaluation) planRuns() {
+	cluster := e.facts.Cluster
+	if cluster == nil {
+		return
+	}
+	jobs := &cluster.Pruning
+	e.pruning.Blocker, e.pruning.JobRejected = cmp.Or(e.falseGate(), deletionHold(e.Status.Warnings)), jobs.StartRejection
+	if jobs.Active != nil {
+		e.superviseRun(jobs.Active, jobs.StopRejection)
+	}
+	if jobs.Started != nil {
+		e.State.PruneJobs = *jobs.Started
+	}
+	if e.Status.Pruning.NextRun = nil; e.MayDelete || e.MayRenew {
+		ticks := Schedule(e.MessagingInbox)
+		e.Status.Pruning.NextRun = &metav1.Time{Time: ticks.Next(e.now)}
+		e.StartRun = e.dueRun(ticks.Next(e.lastStart()))
+	}
+	e.planDrill(cluster.Drill.Active)
+}
+
+// planDrill reports a drill whose pod cannot start. If the spec or the Job template has changed since, it
+// stops the drill instead, so that the next request need not wait for the Job's deadline.
+func (e *evaluation) planDrill(active *ActiveRun) {
+	if active != nil {
+		if e.StopDrill = active.NotStarted != "" && active.Outdated; !e.StopDrill {
+			e.finishRequest(active.Job, "", active.NotStarted)
+		}
+	}
+	e.StartDrill = e.pendingRequest() == v1alpha1.RequestDrill && e.failingGate(drillGates) == nil && !e.State.DrillJobs.Active()
+}
+
+// falseGate returns the first deletion gate that is False, or nil. A gate is Unknown only after an earlier
+// one is False, or if the CLI has no database or has yet to migrate the table.
+func (e *evaluation) falseGate() *metav1.Condition {
+	for _, gate := range deletionGates {
+		if c := e.condition(gate); c.Status == metav1.ConditionFalse {
+			return c
+		}
+	}
+	return nil
+}
+
+// overdueSlack is how long a run may exceed its time limit before it is reported as overdue.
+const overdueSlack = 5 * time.Minute
+
+// superviseRun stops the active run if it is unsafe, or if it cannot start and newer settings may fix
+// that. Otherwise it reports any delay.
+func (e *evaluation) superviseRun(run *ActiveRun, stopRejection string) {
+	if e.StopRun = e.mustStop(run) || run.NotStarted != "" && run.Outdated; e.StopRun {
+		if stopRejection != "" {
+			e.pruning.NotStopped = fmt.Sprintf(
+				"Job %[1]s must stop, but its deletion was denied (%[2]s). Run kubectl -n %[3]s delete job %[1]s.",
+				run.Job, stopRejection, e.Namespace)
+		}
+		return
+	}
+	e.pruning.NotStarted = run.NotStarted
+	if e.now.Sub(run.Created) >= run.MaxDuration+overdueSlack {
+		e.pruning.Overdue = fmt.Sprintf(
+			"Job %[1]s has exceeded spec.pruning.maxDuration by more than %[2]s. Run kubectl -n %[3]s logs job/%[1]s.",
+			run.Job, display.Duration(overdueSlack), e.Namespace)
+	}
+}
+
+// dueRun returns the requested or scheduled run to start now, or nil. tick is the first scheduled time
+// after the last run, so missed ticks result in one run.
+func (e *evaluation) dueRun(tick time.Time) *Run {
+	sequence := e.State.PruneJobs
+	// Symfony may delete the record of a waiting message at any moment, so the first renewal does not
+	// wait for a tick.
+	firstRenewal := e.MayRenew && sequence.LastStart == 0
+	switch {
+	case sequence.Active() || !e.Observations.Complete():
+		return nil // The Job and the first probes trigger a reconcile when they finish.
+	case e.MayDelete && e.pruningRequested():
+		return &Run{Requested: true, DryRun: e.pendingRequest() == v1alpha1.RequestDryRun}
+	case (firstRenewal || !tick.After(e.now)) && !e.emptied:
+		return &Run{}
+	default:
+		return nil
+	}
+}
+
+// lastStart returns when the last run started, or else when the resource was created. A start in the
+// future, caused by a wrong clock, is ignored.
+func (e *evaluation) lastStart() time.Time {
+	if last := e.State.PruneJobs.LastStart; last != 0 && !time.Unix(last, 0).After(e.now) {
+		return time.Unix(last, 0)
+	}
+	return e.CreationTimestamp.Time
+}

@@ -1,0 +1,80 @@
+package policy
+
+import (
+	"crypto/sha256"
+	"encoding/binary"
+	"fmt"
+	"time"
+
+	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/redelivery"
+	"github.com/messaginginbox/operator/internal/schedule"
+)
+
+// Schedule returns the times of the resource's runs. If spec.pruning is invalid, it returns the default
+// schedule, so that a typo does not stop renewal.
+func Schedule(inbox *v1alpha1.MessagingInbox) *schedule.Schedule {
+	pruning := &inbox.Spec.Pruning
+	ticks, err := schedule.Parse(string(pruning.Schedule), pruning.TimeZone, staggerMinute(inbox))
+	if err != nil {
+		ticks, _ = schedule.Parse(DefaultSchedule, "UTC", staggerMinute(inbox)) // The constant is valid.
+	}
+	return ticks
+}
+
+func scheduleError(spec *v1alpha1.MessagingInboxSpec) error {
+	_, err := schedule.Parse(string(spec.Pruning.Schedule), spec.Pruning.TimeZone, 0)
+	return err
+}
+
+// staggerMinute hashes the resource's name to a minute of the day. It determines the placeholder H
+// in schedules such as "H * * * *", so that resources do not all start their Jobs at once.
+func staggerMinute(inbox *v1alpha1.MessagingInbox) int {
+	digest := sha256.Sum256([]byte(inbox.Namespace + "/" + inbox.Name))
+	return int(binary.BigEndian.Uint32(digest[:]) % (24 * 60))
+}
+
+// DefaultSchedule is the default of spec.pruning.schedule.
+const DefaultSchedule = "H * * * *"
+
+// scheduleTooRare reports whether a scheduled run would miss its renewal deadline. It is false for an
+// invalid schedule, which PruningHealthy reports.
+func scheduleTooRare(spec *v1alpha1.MessagingInboxSpec, requirement redelivery.Requirement) bool {
+	policy := requirement.RenewalPolicy(int64(spec.Retention.MarginPercent))
+	application := spec.Retention.ApplicationPeriod.Duration()
+	ticks, err := schedule.Parse(string(spec.Pruning.Schedule), spec.Pruning.TimeZone, 0)
+	if err != nil || policy.Interval == 0 || !hasDeadline(policy, application) {
+		return false
+	}
+	// Runs do not overlap, so a long run delays the next scan.
+	runTime := spec.Pruning.MaxDuration.Duration.Duration
+	longest := max(ticks.LongestInterval(), runTime)
+	now := time.Date(2026, time.January, 1, 0, 0, 0, 0, time.UTC) // fixed, so that the result never changes
+	tolerated := policy.Deadline(redelivery.ScanState{LastScan: now}, application).Sub(now)
+	switch {
+	case longest > tolerated:
+		return true
+	case longest <= max(policy.Interval, (tolerated-policy.Hold)/3): // The deadline counts at most three pauses.
+		return false
+	}
+	// The deadline depends on how the pauses follow each other, so play the schedule for several application
+	// periods. Frequent ticks are thinned, but never to more than a quarter of the longest pause.
+	const runs, runsPerPeriod = 800, 168
+	var state redelivery.ScanState
+	policy.ApplicationPeriod = application
+	for i := 0; i < runs && state.LastLate.IsZero(); i++ {
+		now = ticks.Next(now.Add(max(runTime, min(application/runsPerPeriod, longest/4)) - 1))
+		state = policy.Advance(state, redelivery.Scan{Start: now, End: now})
+	}
+	return !state.LastLate.IsZero()
+}
+
+// scheduleAdvice says how to fix a schedule that is too rare.
+func scheduleAdvice(spec *v1alpha1.MessagingInboxSpec, requirement redelivery.Requirement) string {
+	frequent := *spec
+	frequent.Pruning.Schedule = DefaultSchedule
+	if scheduleTooRare(&frequent, requirement) {
+		return "Raise Symfony's inbox.retention, then spec.retention.applicationPeriod."
+	}
+	return fmt.Sprintf("Set spec.pruning.schedule to %q.", DefaultSchedule)
+}

@@ -1,0 +1,108 @@
+package policy
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/inbox/lossdetect"
+)
+
+// updateTable records the table's statistics and the evidence about the writers' clock.
+func (e *evaluation) updateTable() {
+	if sample := e.facts.Records.Sample; sample != nil {
+		table := e.tableStatus()
+		table.Rows, table.Bytes = max(sample.Rows-e.leaseRows(), 0), sample.Bytes
+		table.OldestRecord, e.State.NewestRecord = timestamp(sample.Oldest), timestamp(sample.Newest)
+	}
+	e.updateWriterClock()
+}
+
+func (r *Resource) tableStatus() *v1alpha1.TableStatus {
+	r.Status.Table = cmp.Or(r.Status.Table, &v1alpha1.TableStatus{})
+	return r.Status.Table
+}
+
+// leaseRows returns the last known number of lease rows.
+func (e *evaluation) leaseRows() int64 {
+	if leases := e.facts.Leases.Current; leases != nil {
+		return int64(len(leases.RowIDs))
+	}
+	return cmp.Or(e.History, &lossdetect.History{}).Last.Leases
+}
+
+func timestamp(instant *time.Time) *metav1.Time {
+	if instant == nil {
+		return nil
+	}
+	return wholeSeconds(*instant)
+}
+
+// lossDetectionNote explains why lost records cannot be detected, or returns "".
+func (f RecordFacts) lossDetectionNote() string {
+	const undetected = "The operator cannot detect lost records: "
+	switch {
+	case f.SampleFailure != nil:
+		return undetected + f.SampleFailure.Message
+	case f.Sample != nil && !f.Sample.Check.Known:
+		return undetected + "the table needs a btree index on its transport and timestamp columns."
+	default:
+		return ""
+	}
+}
+
+// updateHistory adds the sample to the table's history, which detects lost records. It needs the runs of
+// the resource and its peers, to tell their deletions from a loss.
+func (e *evaluation) updateHistory() {
+	if e.facts.Cluster == nil {
+		return
+	}
+	if e.facts.Records.Sample != nil {
+		sample, peers := *e.facts.Records.Sample, e.trustedPeers()
+		sample.Leases, sample.Protected, sample.Retention = e.leaseRows(), e.ProtectedAge(), e.shortestRetention(peers)
+		sample.Cutoffs, sample.PruningIdle = pruningCutoffs(append(peers, e.Resource), e.now)
+		e.History = lossdetect.Advance(e.History, sample)
+	}
+	if e.History != nil && e.History.NeedsSaving(e.State.History) {
+		e.State.History = e.History
+		if sample := e.facts.Records.Sample; sample != nil {
+			e.recordApplicationCutoff(sample.Ages, e.clock)
+		}
+	}
+	e.endHarmlessLoss()
+}
+
+// terminationDelay is how long the pod of a deleted Job may keep running.
+const terminationDelay = time.Minute
+
+// pruningCutoffs returns the cutoffs of the resources' last runs. idle is false while a run may be deleting.
+func pruningCutoffs(resources []*Resource, now time.Time) (cutoffs []lossdetect.Cutoff, idle bool) {
+	idle = true
+	for _, r := range resources {
+		run := cmp.Or(r.Status.Pruning, &v1alpha1.PruningStatus{}).LastRun
+		terminating := run != nil && run.Result == v1alpha1.RunStopped && now.Sub(run.CompletedAt.Time) < terminationDelay
+		if terminating || r.State.PruneJobs.Active() {
+			idle = false
+		}
+		if run != nil && !run.DryRun && run.Cutoff != nil {
+			cutoffs = append(cutoffs, lossdetect.Cutoff{Before: run.Cutoff.Time, Transports: CoveredTransports(&r.Spec)})
+		}
+	}
+	return cutoffs, idle
+}
+
+// endHarmlessLoss ends a loss if no message exists that it could affect, as after a staging reset. Until
+// that is known, it asks the caller to check the queues.
+func (e *evaluation) endHarmlessLoss() {
+	if !e.connected || e.History == nil || e.History.Lost == nil {
+		return
+	}
+	if e.CheckQueue = e.soleQueueTable(); e.CheckQueue != nil && e.facts.Records.QueuesEmpty {
+		e.Events = append(e.Events, Event{v1alpha1.ReasonRecordsLost, "EndWarning",
+			fmt.Sprintf("Records were lost (%s), but the queues are empty, so no message is affected.", e.History.Lost.Cause)})
+		e.History, e.CheckQueue = e.endLoss(e.History), nil
+	}
+}

@@ -1,0 +1,128 @@
+// Package standalone evaluates and prunes manifests without a cluster. It gathers the facts that the
+// controller would gather for a new resource, and passes them to the same policy.Evaluate. Only
+// Pruning.Execute writes to a database.
+package standalone
+
+import (
+	"context"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/broker/probe"
+	"github.com/messaginginbox/operator/internal/broker/queuestate"
+	"github.com/messaginginbox/operator/internal/observe"
+	"github.com/messaginginbox/operator/internal/policy"
+	"github.com/messaginginbox/operator/internal/postgres"
+	"github.com/messaginginbox/operator/internal/pruner"
+	"github.com/messaginginbox/operator/internal/run/runconfig"
+	"github.com/messaginginbox/operator/internal/run/runner"
+)
+
+// Result is the verdict on one manifest.
+type Result struct {
+	// Decision has the status that the controller would set.
+	*policy.Decision
+	// Scan is the result of a read-only scan of the queues, or nil if they were not scanned.
+	Scan *v1alpha1.ScanResult
+	// Unread lists the queries that failed. If there are any, Ready is not True.
+	Unread []string
+}
+
+// Ready reports whether the Ready condition is True.
+func (r Result) Ready() bool {
+	return meta.IsStatusConditionTrue(r.Status.Conditions, v1alpha1.ConditionReady)
+}
+
+// Manifests evaluates the manifests as resources of one cluster. It inspects the database and the
+// queues that env names. If env is nil, it opens no connection. It ignores a manifest's status,
+// except for the lease id.
+func Manifests(ctx context.Context, inboxes []*v1alpha1.MessagingInbox, env runconfig.Env) []Result {
+	results := make([]Result, 0, len(inboxes))
+	for i, inbox := range inboxes {
+		o := gather(ctx, inbox, peersOf(i, inboxes, env != nil), env)
+		decision := evaluate(o)
+		if decision.MayRenew {
+			o.Facts.Scan = scanQueues(ctx, decision, env)
+			decision = evaluate(o)
+		}
+		result := Result{Decision: decision, Scan: o.Facts.Scan}
+		for _, failure := range o.Facts.Unread() {
+			result.Unread = append(result.Unread, failure.Message)
+		}
+		results = append(results, result)
+	}
+	return results
+}
+
+func evaluate(o *observe.Observer) *policy.Decision {
+	decision := policy.Evaluate(o.Inbox, &o.Facts, time.Now())
+	for i := range decision.Status.Conditions { // A manifest has no transitions.
+		decision.Status.Conditions[i].LastTransitionTime = metav1.Time{}
+	}
+	return decision
+}
+
+// gather returns an observer with the facts of a manifest. It reports an invalid URL as the controller
+// would for a Secret.
+func gather(ctx context.Context, manifest *v1alpha1.MessagingInbox, peers []*policy.Resource, env runconfig.Env) *observe.Observer {
+	o := observe.New(&v1alpha1.MessagingInbox{
+		ObjectMeta: metav1.ObjectMeta{Namespace: manifest.Namespace, Name: manifest.Name}, Spec: manifest.Spec,
+	})
+	o.Facts.Standalone, o.Facts.Cluster = true, &policy.ClusterFacts{Peers: peers}
+	if retention := manifest.Status.Retention; retention != nil {
+		o.Facts.Leases.ID = retention.Lease
+	}
+	if env == nil {
+		return o
+	}
+	var connection *pgx.Conn
+	config, err := env.Database()
+	if err == nil {
+		connection, err = config.Connect(ctx, postgres.Limits{})
+	}
+	if err != nil {
+		o.ConnectionFailed(err)
+		return o
+	}
+	defer func() { _ = connection.Close(context.WithoutCancel(ctx)) }() // nothing was written
+	if o.Connected(ctx, connection, config, time.Now); o.DB == nil {
+		return o
+	}
+	o.InspectTable(ctx)
+	o.ReadLeases(ctx)
+	draft := evaluate(o)
+	o.InspectRecords(ctx, draft, time.Now())
+	if o.Facts.Leases.ReadFailure == nil { // Without the leases, the sample would not be evaluated.
+		o.SampleTransports(ctx, draft, peers)
+	}
+	o.Facts.Probes = probeTransports(ctx, o, env)
+	return o
+}
+
+// probeTransports probes each observed transport once.
+func probeTransports(ctx context.Context, o *observe.Observer, env runconfig.Env) []queuestate.Result {
+	pools := postgres.NewPools(postgres.PoolOptions{MaxConns: 1})
+	defer pools.Close()
+	targets, results := observe.ProbeTargets(&o.Inbox.Spec,
+		func(queue runconfig.Queue) (probe.Target, error) { return env.Target(queue, o.Contract.Schema, pools) })
+	for _, target := range targets {
+		seen, err := probe.Probe(ctx, target)
+		results = append(results, probe.NewResult(target, seen, err, time.Now()))
+	}
+	return results
+}
+
+// scanQueues executes the renewal step of the resource's Job as a dry run.
+func scanQueues(ctx context.Context, decision *policy.Decision, env runconfig.Env) *v1alpha1.ScanResult {
+	config := runconfig.ForPrune(decision)
+	config.Prune.RenewOnly, config.Prune.DryRun = true, true
+	report, _ := runner.Prune(ctx, config, env, nil) // The report describes the error.
+	if report.Result != pruner.ResultDone {
+		return &v1alpha1.ScanResult{Problem: report.Message}
+	}
+	return runner.ScanResult(report.Scan)
+}
