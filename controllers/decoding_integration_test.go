@@ -88,7 +88,7 @@ func TestUnreadableStatus_KeepsListsAndValidState(t *testing.T) {
 	var all v1alpha1.MessagingInboxList
 	must.Succeed(t, kube.List(t.Context(), &all, client.InNamespace(s.inbox.Namespace)))
 	must.Equal(t, all.Items[0].Status.Undecodable, true)
-	must.Equal(t, all.Items[0].Status.Internal, s.inbox.Status.Internal)
+	must.Equal(t, all.Items[0].Status.WorkingState, s.inbox.Status.WorkingState)
 	must.Equal(t, all.Items[0].Status.Schema.TableID, s.inbox.Status.Schema.TableID, "peers must still find it")
 }
 
@@ -96,7 +96,7 @@ func TestUnreadableStatus_StopsDeletionUntilAcknowledged(t *testing.T) {
 	t.Parallel()
 	s := newHarness(t, "pruning: {schedule: '* * * * *'}")
 	s.step(t)
-	for _, patch := range []string{undecodableStatus, undecodableStatus, `{"internal": "{\"version\":99}"}`, `{"internal": null}`} {
+	for _, patch := range []string{undecodableStatus, undecodableStatus, `{"workingState": "{\"version\":99}"}`, `{"workingState": null}`} {
 		s.advance(t, 2*time.Minute)
 		s.mustHaveJobs(t, 1)
 		s.editStatus(t, patch)
@@ -115,7 +115,7 @@ func TestUnreadableStatus_StopsDeletionUntilAcknowledged(t *testing.T) {
 func TestUnreadableStatus_DoesNotRecreateTable(t *testing.T) {
 	t.Parallel()
 	s := newHarness(t, "pruning: {suspend: true}")
-	s.editStatus(t, `{"internal": "invalid"}`)
+	s.editStatus(t, `{"workingState": "invalid"}`)
 	s.step(t)
 	s.mustBe(t, v1alpha1.ConditionSchemaReady, metav1.ConditionFalse, v1alpha1.ReasonRecordsLost)
 	s.acknowledgeReset(t)

@@ -175,4 +175,5 @@ func TestStatus_OfOrdinaryApplicationIsShort(t *testing.T) {
 	lines := strings.Count(text, "\n")
 	t.Logf("%d lines:\n%s", lines, text)
 	must.Equal(t, lines <= 160, true, "the output of kubectl get -o yaml is short")
+	must.Equal(t, strings.HasSuffix(text, "}'\n"), true, "the private state comes last")
 }

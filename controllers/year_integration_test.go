@@ -160,7 +160,7 @@ func TestYear_NeedsNoManualStep(t *testing.T) {
 		"the status becomes unreadable": {rabbitMQWithDoctrine, func(l *timeline) {
 			l.enqueue("failed", "orders", "declined")
 			l.mustPruneWithin(4 * day)
-			patch := client.RawPatch(types.MergePatchType, []byte(`{"status": {"internal": "damaged"}}`))
+			patch := client.RawPatch(types.MergePatchType, []byte(`{"status": {"workingState": "damaged"}}`))
 			must.Succeed(l.t, kube.Status().Patch(l.t.Context(), l.inbox, patch))
 			l.operate()
 			must.Equal(l.t, l.passStatedEnd(v1alpha1.ReasonStatusUnreadable, 57*time.Hour), 0, "records deleted during the hold")

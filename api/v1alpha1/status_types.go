@@ -46,11 +46,14 @@ type MessagingInboxStatus struct {
 	// lastRequest describes the last run that was requested, for example by kubectl inbox prune.
 	// +optional
 	LastRequest *RequestStatus `json:"lastRequest,omitempty"`
-	// internal is the operator's private state. Its format is not part of the API. Do not edit it:
-	// pruning stops if the operator cannot read it.
+
+	// kubectl prints fields in alphabetical order. The next name sorts last, after everything that users read.
+
+	// workingState is the operator's private state. Its format is not part of the API. Do not edit
+	// it: pruning stops if the operator cannot read it.
 	// +optional
 	// +kubebuilder:validation:MaxLength=262144
-	Internal string `json:"internal,omitempty"`
+	WorkingState string `json:"workingState,omitempty"`
 
 	// Undecodable is set by UnmarshalJSON if the stored status is invalid. It is never stored.
 	Undecodable bool `json:"-"`
@@ -64,11 +67,11 @@ func (s *MessagingInboxStatus) UnmarshalJSON(content []byte) error {
 		return nil
 	}
 	var intact struct { // These fields contain only strings.
-		Schema   *SchemaStatus `json:"schema"`
-		Internal string        `json:"internal"`
+		Schema       *SchemaStatus `json:"schema"`
+		WorkingState string        `json:"workingState"`
 	}
 	_ = json.Unmarshal(content, &intact) // Undecodable stops pruning either way.
-	*s = MessagingInboxStatus{Schema: intact.Schema, Internal: intact.Internal, Undecodable: true}
+	*s = MessagingInboxStatus{Schema: intact.Schema, WorkingState: intact.WorkingState, Undecodable: true}
 	return nil
 }
 

@@ -211,7 +211,7 @@ func TestWindowAndCompletion_ReadCluster(t *testing.T) {
 		Observe: &v1alpha1.ObserveSpec{SecretRef: &v1alpha1.SecretKeyReference{Name: "broker", Key: "url"}},
 	}}
 	must.Succeed(t, kubeClient(t).Update(t.Context(), observed))
-	observed.Status.Internal = `{"version":2,"brokers":{"orders":{"visibilityTimeout":"90s"}}}`
+	observed.Status.WorkingState = `{"version":2,"brokers":{"orders":{"visibilityTimeout":"90s"}}}`
 	setStatus(t, observed,
 		metav1.Condition{
 			Type: v1alpha1.ConditionRetentionSafe, Status: metav1.ConditionFalse, Reason: v1alpha1.ReasonTooShort,

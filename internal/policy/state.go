@@ -19,12 +19,12 @@ const (
 	// stateVersion must increase whenever an older operator would misread State, or ignore a field
 	// that prevents deletion.
 	stateVersion = 2
-	// maxStateBytes is the CRD's limit on status.internal.
+	// maxStateBytes is the CRD's limit on status.workingState.
 	maxStateBytes = 256 << 10
 )
 
 // State is what the operator must remember about a resource across restarts. It is stored as JSON in
-// status.internal, so that it changes atomically with the conditions.
+// status.workingState, so that it changes atomically with the conditions.
 type State struct {
 	Version int `json:"version"`
 	// Reset is set if an earlier state was lost, and stops deletion.
@@ -112,8 +112,8 @@ func Load(inbox *v1alpha1.MessagingInbox) *Resource {
 		MessagingInbox: &copied, SchemaName: string(inbox.Spec.Database.Schema),
 		connected: meta.IsStatusConditionTrue(status.Conditions, v1alpha1.ConditionDatabaseReachable),
 	}
-	isNew := status.Internal == "" && status.ObservedGeneration <= 0
-	valid := isNew || json.Unmarshal([]byte(status.Internal), &r.State) == nil && r.State.Version == stateVersion
+	isNew := status.WorkingState == "" && status.ObservedGeneration <= 0
+	valid := isNew || json.Unmarshal([]byte(status.WorkingState), &r.State) == nil && r.State.Version == stateVersion
 	if !valid {
 		r.State = State{}
 	}
@@ -135,7 +135,7 @@ func (r *Resource) save() {
 	if err != nil || len(encoded) > maxStateBytes {
 		encoded = []byte("{}")
 	}
-	r.Status.Internal, r.Status.Undecodable = string(encoded), false
+	r.Status.WorkingState, r.Status.Undecodable = string(encoded), false
 }
 
 // expireHolds drops an expired previous retention or reset.
@@ -160,7 +160,7 @@ func (r *Resource) statusUnreadable() *v1alpha1.Warning {
 	return &v1alpha1.Warning{
 		Reason: v1alpha1.ReasonStatusUnreadable, HoldsDeletion: true, Until: timeOrNil(reset.Until), ID: reset.ID,
 		Message: "The stored status was unreadable, so holds on deletion may be lost. Nothing is pruned until " + end +
-			". Find out what changed status.internal.",
+			". Find out what changed status.workingState.",
 	}
 }
 

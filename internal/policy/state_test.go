@@ -93,18 +93,18 @@ func TestState_RoundTrips(t *testing.T) {
 	r.save()
 	loaded := Load(r.DeepCopy())
 	if !reflect.DeepEqual(loaded.State, r.State) {
-		t.Errorf("the state changed in a round trip through %s", r.Status.Internal)
+		t.Errorf("the state changed in a round trip through %s", r.Status.WorkingState)
 	}
 	loaded.save()
-	must.Equal(t, loaded.Status.Internal, r.Status.Internal, "an unchanged state must not cause a write")
+	must.Equal(t, loaded.Status.WorkingState, r.Status.WorkingState, "an unchanged state must not cause a write")
 }
 
 func TestLoad_HoldsDeletionAfterUnreadableState(t *testing.T) {
 	for name, damage := range map[string]func(*Resource){
-		"truncated":          func(r *Resource) { r.Status.Internal = r.Status.Internal[:15] },
-		"wrong type":         func(r *Resource) { r.Status.Internal = `{"version":2,"previous":7}` },
-		"unknown version":    func(r *Resource) { r.Status.Internal = `{"version":99}` },
-		"removed":            func(r *Resource) { r.Status.Internal = "" },
+		"truncated":          func(r *Resource) { r.Status.WorkingState = r.Status.WorkingState[:15] },
+		"wrong type":         func(r *Resource) { r.Status.WorkingState = `{"version":2,"previous":7}` },
+		"unknown version":    func(r *Resource) { r.Status.WorkingState = `{"version":99}` },
+		"removed":            func(r *Resource) { r.Status.WorkingState = "" },
 		"undecodable status": func(r *Resource) { r.Status.Undecodable = true },
 		"too large": func(r *Resource) {
 			r.State.Brokers = map[string]*ObservedSettings{strings.Repeat("a", maxStateBytes): nil}
