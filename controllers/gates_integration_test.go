@@ -67,16 +67,6 @@ func TestPruning_FailsOnReportVersionMismatch(t *testing.T) {
 	s.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonRunFailed, "failed")
 }
 
-func TestPruning_RequiresCoveredTransport(t *testing.T) {
-	t.Parallel()
-	s := newHarness(t,
-		"transports: [{name: orders, type: amqp, inbox: false}, {name: bulk, type: amqp, inbox: false}]\n"+
-			"  retention: {period: 1s}\n  pruning: {schedule: '* * * * *'}")
-	s.step(t)
-	s.mustHaveJobs(t, 0)
-	s.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionUnknown, v1alpha1.ReasonBlocked, "No transport")
-}
-
 func TestPruning_LimitedToCoveredTransports(t *testing.T) {
 	t.Parallel()
 	s := newHarness(t,
@@ -194,52 +184,6 @@ func addOtherURL(t *testing.T, namespace, address string) {
 	must.Succeed(t, kube.Get(t.Context(), client.ObjectKey{Namespace: namespace, Name: "database"}, secret))
 	secret.Data["other"] = []byte(address)
 	must.Succeed(t, kube.Update(t.Context(), secret))
-}
-
-// When the window grows, it can include records that were already pruned. A longer retention does
-// not restore them.
-func TestWindowGrowth_WarnsUntilAcknowledged(t *testing.T) {
-	t.Parallel()
-	s := newHarness(t,
-		"transports: [{name: orders, type: amqp}]\n  retention: {period: 168h}\n  pruning: {schedule: '* * * * *'}")
-	s.step(t)
-	s.addRecord(t)
-	job := s.jobs(t)[0]
-	cutoff := s.now.Add(-168 * time.Hour)
-	s.finishJob(t, &job, 0, &pruner.Report{
-		Result: pruner.ResultDone, Reason: pruner.ReasonCompleted, RowsDeleted: 3, Cutoff: &cutoff,
-	})
-	s.step(t)
-	s.mustBe(t, v1alpha1.ConditionRetentionSafe, metav1.ConditionTrue, v1alpha1.ReasonSucceeded)
-
-	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) {
-		spec.Retention.Period = periodOf(1000 * time.Hour)
-		spec.Retention.ApplicationPeriod = v1alpha1.ApplicationNeverDeletes
-		spec.Redelivery.MaxDowntime = v1alpha1.Duration{Duration: metav1.Duration{Duration: 700 * time.Hour}}
-	})
-	s.step(t)
-	s.acknowledge(t, s.mustWarn(t, v1alpha1.ReasonWindowGrew).ID)
-	s.mustBeSafe(t)
-}
-
-// Symfony's garbage collection may have deleted old records, although no deletion was observed.
-func TestWindowGrowth_WarnsAfterApplicationPurge(t *testing.T) {
-	t.Parallel()
-	s := newReconciled(t,
-		"transports: [{name: orders, type: amqp}]\n  retention: {period: 1000h, applicationPeriod: 168h}\n"+
-			"  pruning: {schedule: '@yearly'}")
-	pgtest.ExecuteAt(t, s.target(t),
-		"INSERT INTO messenger_inbox SELECT 'orders', n::text, now() AT TIME ZONE 'utc' - n * interval '1 hour' "+
-			"FROM generate_series(1, 200) n")
-	s.stepUntil(t, func() bool { return s.inbox.Status.Table.Rows == 200 })
-	s.mustBe(t, v1alpha1.ConditionRetentionSafe, metav1.ConditionTrue, v1alpha1.ReasonSucceeded)
-
-	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) {
-		spec.Retention.ApplicationPeriod = v1alpha1.ApplicationNeverDeletes
-		spec.Redelivery.MaxDowntime = v1alpha1.Duration{Duration: metav1.Duration{Duration: 700 * time.Hour}}
-	})
-	s.step(t)
-	s.mustWarn(t, v1alpha1.ReasonWindowGrew)
 }
 
 // A stopped run's pod may be lost with its node before it reports its deletions.

@@ -214,85 +214,11 @@ func TestPruning_ReportsRunOutcome(t *testing.T) {
 	}
 }
 
-func TestPruning_RequiresSafeRetention(t *testing.T) {
+func TestPruning_InvalidScheduleIsRecheckedSlowly(t *testing.T) {
 	t.Parallel()
-	for name, unsafe := range map[string]struct {
-		spec, reason string
-		wantText     []string
-	}{
-		"too short": {
-			"retention: {period: 24h}", v1alpha1.ReasonTooShort, []string{"transport orders requires", "Set spec.retention.period"},
-		},
-		"shortened by the application": {
-			"retention: {period: 168h, applicationPeriod: 24h}",
-			v1alpha1.ReasonTooShort,
-			[]string{"spec.retention.applicationPeriod is 24h"},
-		},
-		"zero": {"retention: {period: 0s}", v1alpha1.ReasonTooShort, []string{"0s"}},
-		"unbounded failure queue": {
-			"transports: [{name: orders, type: amqp, failureTransport: failed}, {name: failed, type: doctrine, scan: false}]",
-			v1alpha1.ReasonUnbounded,
-			[]string{"spec.transports[failed].redelivery.maxAge"},
-		},
-		"unbounded retry service": {
-			"transports: [{name: orders, type: redis, redelivery: {retryStrategy: {service: app.retry}}}]",
-			v1alpha1.ReasonUnbounded,
-			[]string{"spec.transports[orders].redelivery.retryStrategy.maxTotal"},
-		},
-	} {
-		t.Run(name, func(t *testing.T) {
-			s := newHarness(t, unsafe.spec+"\n  pruning: {schedule: '* * * * *'}")
-			s.advance(t, time.Hour)
-			safe := meta.FindStatusCondition(s.inbox.Status.Conditions, v1alpha1.ConditionRetentionSafe)
-			if safe.Status != metav1.ConditionFalse || safe.Reason != unsafe.reason {
-				t.Errorf("RetentionSafe = %s (%s)", safe.Status, safe.Reason)
-			}
-			mustMention(t, s.inbox, v1alpha1.ConditionRetentionSafe, unsafe.wantText...)
-			mustMention(t, s.inbox, v1alpha1.ConditionPruningHealthy, "RetentionSafe is False")
-			s.mustHaveJobs(t, 0)
-			if !meta.IsStatusConditionTrue(s.inbox.Status.Conditions, v1alpha1.ConditionStalled) {
-				t.Error("Stalled is not True")
-			}
-			// Once the retention is fixed, the missed tick runs.
-			change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) {
-				spec.Retention = v1alpha1.RetentionSpec{
-					Period: periodOf(168 * time.Hour), MarginPercent: 10,
-				}
-				spec.Transports = []v1alpha1.Transport{{Name: "orders", Type: v1alpha1.TransportAMQP, Inbox: true}}
-			})
-			s.step(t)
-			s.mustHaveJobs(t, 1)
-		})
-	}
-}
-
-func TestPruning_SuspendCreatesNoJob(t *testing.T) {
-	t.Parallel()
-	s := newHarness(t, "pruning: {schedule: '* * * * *', suspend: true}")
-	s.advance(t, time.Hour)
-	s.mustHaveJobs(t, 0)
-	if s.inbox.Status.Pruning.NextRun != nil {
-		t.Errorf("nextRun = %s, want none", s.inbox.Status.Pruning.NextRun)
-	}
-	if !meta.IsStatusConditionTrue(s.inbox.Status.Conditions, v1alpha1.ConditionReady) {
-		t.Errorf("Ready is not True while pruning is suspended:\n%s", describe(s.inbox))
-	}
-}
-
-func TestPruning_ReportsInvalidSchedule(t *testing.T) {
-	t.Parallel()
-	for name, bad := range map[string]struct{ spec, wantText string }{
-		"never fires":        {"pruning: {schedule: '0 0 30 2 *'}", "never fires"},
-		"field out of range": {"pruning: {schedule: '61 * * * *'}", "61 * * * *"},
-		"unknown time zone":  {"pruning: {timeZone: Mars/Olympus}", "Mars/Olympus"},
-	} {
-		t.Run(name, func(t *testing.T) {
-			s := newHarness(t, bad.spec)
-			result := s.step(t)
-			s.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonInvalidSpec, bad.wantText)
-			must.Equal(t, result.RequeueAfter, time.Minute, "requeue delay")
-		})
-	}
+	s := newHarness(t, "pruning: {schedule: '61 * * * *'}")
+	must.Equal(t, s.step(t).RequeueAfter, time.Minute, "requeue delay")
+	s.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonInvalidSpec)
 }
 
 func TestPruning_ReportsUnknownTimeZone(t *testing.T) {

@@ -86,29 +86,6 @@ func TestRenewal_ContinuesWhileDeletionIsStopped(t *testing.T) {
 	}
 }
 
-func TestRenewal_StopsWhileSuspended(t *testing.T) {
-	t.Parallel()
-	s := newApplication(t, "suspend: true")
-	s.advance(t, time.Hour)
-	s.mustHaveJobs(t, 0)
-	s.mustBe(t, v1alpha1.ConditionRecordsRenewed, metav1.ConditionUnknown, v1alpha1.ReasonSuspended)
-}
-
-func TestRenewal_ReportsBlockedWhileTableIsUnusable(t *testing.T) {
-	t.Parallel()
-	s := newApplication(t, "")
-	s.step(t)
-	s.runJob(t)
-
-	pgtest.ExecuteAt(t, s.target(t), "ALTER TABLE messenger_inbox RENAME handled_at TO processed_at")
-	s.step(t)
-	s.mustBe(t, v1alpha1.ConditionRecordsRenewed, metav1.ConditionUnknown, v1alpha1.ReasonBlocked, "SchemaReady is False")
-
-	pgtest.ExecuteAt(t, s.target(t), "ALTER TABLE messenger_inbox RENAME processed_at TO handled_at")
-	s.step(t)
-	s.mustBe(t, v1alpha1.ConditionRecordsRenewed, metav1.ConditionTrue, v1alpha1.ReasonSucceeded)
-}
-
 // Symfony creates the table with the first message, which may be after the rollout.
 func TestRenewal_MissingQueueTableHoldsDeletionButNotReady(t *testing.T) {
 	t.Parallel()

@@ -112,25 +112,6 @@ func TestRequest_DryRunReplacesNeitherResultNorTick(t *testing.T) {
 	must.Equal(t, configOf(t, &s.mustHaveJobs(t, 3)[2]).Prune.DryRun, false)
 }
 
-func TestRequest_AppliesSafetyChecks(t *testing.T) {
-	t.Parallel()
-	for _, test := range []struct{ spec, kind, want string }{
-		{"suspend: true", v1alpha1.RequestDrill, "spec.suspend"},
-		{"pruning: {suspend: true}", v1alpha1.RequestDryRun, "spec.pruning.suspend"},
-		{"pruning: {dryRun: true}", v1alpha1.RequestPrune, "spec.pruning.dryRun"},
-		{"retention: {period: 1h}", v1alpha1.RequestPrune, "RetentionSafe is False (TooShort)"},
-		{"schema: {policy: Observe}", v1alpha1.RequestDrill, "SchemaReady is False"},
-		{noTickSpec, "truncate", "must start with prune@"},
-	} {
-		t.Run(test.spec, func(t *testing.T) {
-			s := newHarness(t, test.spec)
-			s.now = s.inbox.CreationTimestamp.Time // no tick is due yet
-			s.mustRefuse(t, test.kind, test.want)
-			must.Equal(t, len(s.jobs(t))+len(s.drills(t)), 0, "Jobs")
-		})
-	}
-}
-
 func TestRequest_KeepsOtherResourcesRecords(t *testing.T) {
 	t.Parallel()
 	s := newReconciled(t, fixedPeriod+noTickSpec)

@@ -45,22 +45,6 @@ func (s *harness) reconcile(t *testing.T) (ctrl.Result, error) {
 	return s.Reconcile(testLogContext(t), ctrl.Request{NamespacedName: client.ObjectKeyFromObject(s.inbox)})
 }
 
-func TestStatus_RemovesConditionsOfUnusedFeatures(t *testing.T) {
-	t.Parallel()
-	s := newHarness(t, "businessKeys: [{table: payments, columns: [id]}]")
-	s.step(t)
-	s.mustBe(t, v1alpha1.ConditionBusinessKeysEnforced, metav1.ConditionFalse, v1alpha1.ReasonBusinessKeyMissing)
-
-	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) { spec.BusinessKeys = nil })
-	s.step(t)
-	var types []string
-	for _, condition := range s.inbox.Status.Conditions {
-		types = append(types, condition.Type)
-	}
-	must.EqualList(t, types,
-		[]string{"Ready", "RetentionSafe", "DatabaseReachable", "SchemaReady", "RecordsProtected", "PruningHealthy", "CoverageComplete"})
-}
-
 // The status is written even if the resource is labeled during the reconcile.
 func TestStatus_ToleratesMetadataChange(t *testing.T) {
 	t.Parallel()

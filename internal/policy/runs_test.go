@@ -1,0 +1,86 @@
+package policy
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/broker/queuestate"
+	"github.com/messaginginbox/operator/test/support/must"
+)
+
+func TestEvaluate_CoalescesMissedTicksWithoutOverlap(t *testing.T) {
+	w := newWorld(t, everyMinute).advance(3 * time.Hour)
+	w.startRun()
+	must.Equal(t, w.advance(5*time.Minute).StartRun, nil, "while a run is active")
+	w.endRun(v1alpha1.PruningRun{Result: v1alpha1.RunDone}).startRun() // One more run covers the five ticks.
+	must.Equal(t, w.endRun(v1alpha1.PruningRun{Result: v1alpha1.RunDone}).StartRun, nil)
+	must.Equal(t, w.Status.Pruning.NextRun.Sub(w.now), time.Minute)
+}
+
+func TestEvaluate_StartsFirstRenewalAfterProbesAndBeforeTick(t *testing.T) {
+	w := newWorld(t, ordinary+"pruning: {schedule: '0 0 * * *'}")
+	w.facts.Probes = []queuestate.Result{{Transport: "orders"}}
+	must.Equal(t, w.step().StartRun, nil, "before the first probe")
+	w.facts.Probes[0].At = start
+	w.step().startRun()
+	must.Equal(t, w.endRun(v1alpha1.PruningRun{Result: v1alpha1.RunDone}).StartRun, nil, "after the first run")
+}
+
+// The sample precedes the Job, so the Job cannot have affected it.
+func TestEvaluate_UsesSampleFromBeforeStartedRun(t *testing.T) {
+	w := newWorld(t, everyMinute)
+	w.facts.Cluster.Pruning.Started = &JobSequence{Created: 1}
+	must.Equal(t, w.sample(time.Hour, true).State.History != nil, true)
+	must.Equal(t, w.State.PruneJobs.Active() && w.StartRun == nil, true)
+}
+
+func TestEvaluate_ReportsOverdueRun(t *testing.T) {
+	w := newWorld(t, everyMinute).step()
+	w.advance(w.startRun().MaxDuration).mustBe(v1alpha1.ConditionPruningHealthy, metav1.ConditionUnknown, v1alpha1.ReasonPending)
+	w.advance(overdueSlack).mustBe(v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonRunFailed, "maxDuration")
+	before := conditionOf(w.Decision, v1alpha1.ConditionPruningHealthy)
+	must.Equal(t, conditionOf(w.advance(time.Hour).Decision, v1alpha1.ConditionPruningHealthy), before, "an hour later")
+}
+
+func TestEvaluate_ReportsWhyNothingIsScheduled(t *testing.T) {
+	const orders = "transports: [{name: orders, type: amqp}]\n  "
+	for _, test := range []struct {
+		spec         string
+		status       metav1.ConditionStatus
+		reason, says string
+	}{
+		{orders + "pruning: {suspend: true}", "Unknown", "Suspended", "spec.pruning.suspend"},
+		{orders + "pruning: {schedule: '0 0 30 2 *'}", "False", "InvalidSpec", "never fires"},
+		{orders + "pruning: {schedule: '61 * * * *'}", "False", "InvalidSpec", "61 * * * *"},
+		{orders + "pruning: {timeZone: Mars/Olympus}", "False", "InvalidSpec", "Mars/Olympus"},
+		{"transports: [{name: orders, type: amqp, inbox: false}]\n  retention: {period: 1s}", "Unknown", "Blocked", "No transport"},
+	} {
+		w := newWorld(t, test.spec).step()
+		w.mustBe(v1alpha1.ConditionPruningHealthy, test.status, test.reason, test.says)
+		must.Equal(t, w.StartRun == nil && w.Status.Pruning.NextRun == nil, true, test.spec)
+	}
+}
+
+func TestEvaluate_RefusesUnsafeRequest(t *testing.T) {
+	for _, test := range []struct{ spec, kind, want string }{
+		{"suspend: true", v1alpha1.RequestDrill, "spec.suspend"},
+		{"pruning: {suspend: true}", v1alpha1.RequestDryRun, "spec.pruning.suspend"},
+		{"pruning: {dryRun: true}", v1alpha1.RequestPrune, "spec.pruning.dryRun"},
+		{"retention: {period: 1h}", v1alpha1.RequestPrune, "RetentionSafe is False (TooShort)"},
+		{"schema: {policy: Observe}", v1alpha1.RequestDrill, "SchemaReady is False"},
+		{"", "truncate", "must start with prune@"},
+	} {
+		w := newWorld(t, ordinary+test.spec)
+		if strings.HasPrefix(test.spec, "schema") {
+			w.facts.Database.Schema = missingTable()
+		}
+		request := w.annotate(v1alpha1.RequestAnnotation, test.kind+"@1").Status.LastRequest
+		must.Equal(t, request.Result, string(v1alpha1.RunRefused), test.spec)
+		must.Contain(t, request.Message, test.want)
+		must.Equal(t, w.StartDrill || w.StartRun != nil && w.StartRun.Requested, false, test.spec)
+	}
+}
