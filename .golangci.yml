@@ -30,9 +30,41 @@ linters:
     - wastedassign
   settings:
     depguard:
-      # Imports run downwards only: internal/cli, internal/operator, controllers, internal/policy,
-      # then the domain packages, then internal/postgres.
+      # Imports run downwards only: internal/cli, internal/operator, controllers, internal/observe,
+      # internal/policy, then the domain packages, then internal/postgres.
       rules:
+        # The policy and every internal package that it imports. The list is closed, so that no database,
+        # broker or cloud client can come in indirectly.
+        pure:
+          list-mode: strict
+          files:
+            - "**/internal/policy/*.go"
+            - "**/internal/redelivery/*.go"
+            - "**/internal/schedule/*.go"
+            - "**/internal/display/*.go"
+            - "**/internal/errclass/*.go"
+            - "**/internal/broker/queuestate/*.go"
+            - "**/internal/inbox/lease/*.go"
+            - "**/internal/inbox/lossdetect/*.go"
+            - "**/internal/inbox/writerclock/*.go"
+            - "!$test"
+          allow:
+            - $gostd
+            - k8s.io/apimachinery/pkg
+            - github.com/robfig/cron/v3
+            - github.com/messaginginbox/operator/api/v1alpha1
+            - github.com/messaginginbox/operator/internal/redelivery$
+            - github.com/messaginginbox/operator/internal/schedule$
+            - github.com/messaginginbox/operator/internal/display$
+            - github.com/messaginginbox/operator/internal/errclass$
+            - github.com/messaginginbox/operator/internal/broker/queuestate$
+            - github.com/messaginginbox/operator/internal/inbox/lease$
+            - github.com/messaginginbox/operator/internal/inbox/lossdetect$
+            - github.com/messaginginbox/operator/internal/inbox/writerclock$
+          deny:
+            - {pkg: net, desc: this package must not do I/O}
+            - {pkg: os, desc: this package must not do I/O}
+            - {pkg: database/sql, desc: this package must not do I/O}
         no-kubernetes:
           list-mode: lax
           files:
@@ -44,8 +76,9 @@ linters:
             - "**/internal/pruner/**"
             - "**/internal/redelivery/**"
             - "**/internal/telemetry/**"
-            - "**/internal/verify/**"
             - "**/internal/dbschema/*.go"
+            - "**/internal/dbschema/businesskeys/**"
+            - "**/internal/{display,errclass,tlscert}/**"
             - "**/test/simulation/**"
             - "**/internal/symfony/messenger/**"
             - "**/internal/symfony/project/**"
@@ -61,8 +94,11 @@ linters:
             - {pkg: github.com/messaginginbox/operator/internal, desc: imports run downwards only}
             - {pkg: github.com/messaginginbox/operator/controllers, desc: imports run downwards only}
           allow:
+            - github.com/messaginginbox/operator/internal/display
             - github.com/messaginginbox/operator/internal/egress
+            - github.com/messaginginbox/operator/internal/errclass
             - github.com/messaginginbox/operator/internal/postgres
+            - github.com/messaginginbox/operator/internal/tlscert
         egress:
           list-mode: lax
           files:
@@ -71,8 +107,9 @@ linters:
             - {pkg: github.com/messaginginbox/operator/internal, desc: imports run downwards only}
             - {pkg: github.com/messaginginbox/operator/controllers, desc: imports run downwards only}
           allow:
+            - github.com/messaginginbox/operator/internal/display
             - github.com/messaginginbox/operator/internal/egress
-        below-conditions:
+        below-policy:
           list-mode: lax
           files:
             - "**/internal/broker/**"
@@ -83,8 +120,9 @@ linters:
             - "**/internal/pruner/**"
             - "**/internal/redelivery/**"
             - "**/internal/telemetry/**"
-            - "**/internal/verify/**"
             - "**/internal/dbschema/*.go"
+            - "**/internal/dbschema/businesskeys/**"
+            - "**/internal/{display,errclass,tlscert}/**"
             - "**/test/simulation/**"
             - "**/internal/symfony/messenger/**"
             - "**/internal/symfony/project/**"
@@ -93,10 +131,10 @@ linters:
             - {pkg: github.com/messaginginbox/operator/internal/policy, desc: imports run downwards only}
             - {pkg: github.com/messaginginbox/operator/internal/cli, desc: imports run downwards only}
             - {pkg: github.com/messaginginbox/operator/controllers, desc: imports run downwards only}
-        conditions:
+        below-controllers:
           list-mode: lax
-          files: ["**/internal/policy/**", "**/internal/symfony/**",
-                  "**/internal/standalone/**", "**/internal/run/runconfig/**", "**/internal/run/runner/**"]
+          files: ["**/internal/policy/**", "**/internal/observe/**", "**/internal/symfony/**",
+                  "**/internal/standalone/**", "**/internal/run/**"]
           deny:
             - {pkg: github.com/messaginginbox/operator/internal/cli, desc: imports run downwards only}
             - {pkg: github.com/messaginginbox/operator/controllers, desc: imports run downwards only}

@@ -42,7 +42,7 @@ collection still renews and deletes, but fails.
 
 Records are kept 26h longer than the retention, because a single run cannot verify the time
 zone of their timestamps. Use --zone-margin=0s if you know that spec.table.timeZone is right.
-On Symfony's own table, the margin is not added to the default period.
+On Symfony's own table, the zone margin is not added to the default period.
 
 This command does not read the status of a resource. For a table that the operator manages,
 use "kubectl inbox prune NAME --now".

@@ -24,10 +24,10 @@ type Options struct {
 	// deletion instead of refusing the run. On Symfony's own table, ZoneMargin is not added to it.
 	DefaultPeriod time.Duration
 	// ZoneMargin is added to Retention, because timestamps may be written in another zone than the
-	// contract's. If nil, the zone is unverified and the margin is 26 hours.
+	// contract's. If nil, the zone is unverified and the zone margin is 26 hours.
 	ZoneMargin *time.Duration
 	// ZoneMarginType is the column type for which ZoneMargin was verified: dbschema.TimeWithZone or
-	// dbschema.TimeWithoutZone. If the column now has the other type, the margin is 26 hours. If
+	// dbschema.TimeWithoutZone. If the column now has the other type, the zone margin is 26 hours. If
 	// empty, ZoneMargin applies to both.
 	ZoneMarginType string
 	// Required is the redelivery window with its margin. A run refuses to start when

@@ -115,7 +115,7 @@ func (r *run) prune(ctx context.Context) (err error) {
 }
 
 // setCutoff sets the time before which records are deleted: now minus the retention, or the leases'
-// safe cutoff if that is earlier. The time zone margin is subtracted from either.
+// safe cutoff if that is earlier. The zone margin is subtracted from either.
 // Options.DefaultPeriod can only make the cutoff earlier.
 func (r *run) setCutoff(ctx context.Context) error {
 	now, err := readClock(ctx, r.session)

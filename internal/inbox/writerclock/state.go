@@ -54,8 +54,8 @@ type State struct {
 }
 
 // Begin returns the initial state for a subject. If the declared zone changed without having been
-// contradicted, existing records may now be read in the wrong zone, so the state keeps a margin
-// until they expire. The margin carries over to a different table, because the records may have
+// contradicted, existing records may now be read in the wrong zone, so the state keeps a zone margin
+// until they expire. The zone margin carries over to a different table, because the records may have
 // been copied.
 func Begin(previous *State, subject Subject, now time.Time, retention time.Duration) *State {
 	next := &State{Subject: subject, Verdict: Unverified}
@@ -112,7 +112,7 @@ func (s *State) recordDeviation(found evidence, now time.Time, retention time.Du
 	}
 	if s.Verdict == Verified {
 		// The application appears to have changed its zone. Once the user declares the new zone, the
-		// older records will be read in the wrong one, so keep a margin until they expire.
+		// older records will be read in the wrong one, so keep a zone margin until they expire.
 		s.hold(now.Add(retention), WidestDifference)
 	}
 	s.Verdict = Contradicted
@@ -136,8 +136,8 @@ func (s *State) recordMatch(retention time.Duration) {
 }
 
 // hold makes ZoneMargin return at least misdated, the amount by which existing timestamps may be too
-// early. expired is when the last affected record reaches its retention. The margin postpones that
-// record's deletion, so HoldUntil is later than expired by the margin.
+// early. expired is when the last affected record reaches its retention. The zone margin postpones that
+// record's deletion, so HoldUntil is later than expired by the zone margin.
 func (s *State) hold(expired time.Time, misdated time.Duration) {
 	s.Misdated = max(s.Misdated, misdated)
 	if until := expired.Add(s.Misdated); until.After(s.HoldUntil) {
