@@ -1244,12 +1244,6 @@ spec:
                 x-kubernetes-list-map-keys:
                 - type
                 x-kubernetes-list-type: map
-              internal:
-                description: |-
-                  internal is the operator's private state. Its format is not part of the API. Do not edit it:
-                  pruning stops if the operator cannot read it.
-                maxLength: 262144
-                type: string
               lastRequest:
                 description: lastRequest describes the last run that was requested,
                   for example by kubectl inbox prune.
@@ -1674,6 +1668,12 @@ spec:
                 maxItems: 16
                 type: array
                 x-kubernetes-list-type: atomic
+              workingState:
+                description: |-
+                  workingState is the operator's private state. Its format is not part of the API. Do not edit
+                  it: pruning stops if the operator cannot read it.
+                maxLength: 262144
+                type: string
             type: object
         required:
         - spec
