@@ -3,12 +3,17 @@
 package controllers
 
 import (
+	"context"
+	"errors"
+	"strings"
 	"testing"
 	"time"
 
 	batchv1 "k8s.io/api/batch/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/controllers/jobs"
@@ -55,6 +60,26 @@ func TestDrill_RunsOnlyOnRequest(t *testing.T) {
 	s.runDrill(t, s.request(t, v1alpha1.RequestDrill))
 	s.step(t)
 	s.mustHaveOutcome(t, drill.ResultBroken, `trigger "swallow"`)
+}
+
+// drillHidingReader fails to read the Jobs of drills.
+type drillHidingReader struct{ client.Reader }
+
+func (r drillHidingReader) Get(ctx context.Context, key client.ObjectKey, object client.Object, options ...client.GetOption) error {
+	if strings.Contains(key.Name, "-drill-") {
+		return errors.New("unavailable")
+	}
+	return r.Reader.Get(ctx, key, object, options...)
+}
+
+func TestDrill_ReadFailureDoesNotKeepUnsafeRun(t *testing.T) {
+	t.Parallel()
+	s, _ := newWithFirstJob(t, "")
+	s.request(t, v1alpha1.RequestDrill)
+	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) { spec.Suspend = true })
+	s.Live = drillHidingReader{kube}
+	must.Get(s.Reconcile(testLogContext(t), ctrl.Request{NamespacedName: client.ObjectKeyFromObject(s.inbox)})).Fails(t, "unavailable")
+	s.mustHaveJobs(t, 0)
 }
 
 func TestDrill_FailsWithoutValidReport(t *testing.T) {

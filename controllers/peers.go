@@ -40,21 +40,18 @@ func (r *Reconciler) findPeers(ctx context.Context, s *scope, draft *policy.Deci
 	}
 	slices.SortFunc(peers, func(a, b *policy.Resource) int { return cmp.Compare(a.UID, b.UID) })
 	if s.DB != nil {
-		peers = r.withoutCopies(ctx, s, draft, peers)
+		r.compareDatabases(ctx, s, draft, peers)
 	}
 	return peers, nil
 }
 
-// withoutCopies drops peers that use a copy of the database, such as a restored backup. A copy has
-// the original's table ID and system identifier, so only connecting to it shows the difference. Only
-// peers whose retention conflicts with this resource's are checked.
-func (r *Reconciler) withoutCopies(ctx context.Context, s *scope, draft *policy.Decision, peers []*policy.Resource) []*policy.Resource {
+// compareDatabases connects to the database of each peer whose retention conflicts with the resource's.
+func (r *Reconciler) compareDatabases(ctx context.Context, s *scope, draft *policy.Decision, peers []*policy.Resource) {
 	ctx, cancel := context.WithTimeout(ctx, observe.ComparisonTimeLimit)
 	defer cancel()
-	return slices.DeleteFunc(peers, func(peer *policy.Resource) bool {
-		blocks := draft.TooShortFor(peer)
-		if !blocks && !peer.TooShortFor(draft.Resource) {
-			return false
+	for _, peer := range peers {
+		if !draft.ConflictsWith(peer) {
+			continue
 		}
 		var verdict samedatabase.Verdict
 		config, failure := r.databaseConfig(ctx, peer.MessagingInbox, nil)
@@ -62,10 +59,9 @@ func (r *Reconciler) withoutCopies(ctx context.Context, s *scope, draft *policy.
 			verdict, failure = s.SameDatabase(ctx, config)
 		}
 		if failure != nil {
-			// The peer may or may not use this table. Keep it if it blocks pruning, to protect its
-			// records. Otherwise drop it, so that missing records are not attributed to its runs.
-			return !blocks
+			peer.Comparison = policy.ComparisonFailed
+		} else if verdict.OtherDatabase() {
+			peer.Comparison = policy.OtherDatabase
 		}
-		return verdict.OtherDatabase()
-	})
+	}
 }

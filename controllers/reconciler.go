@@ -150,7 +150,7 @@ func (r *Reconciler) reconcile(statusCtx context.Context, inbox *v1alpha1.Messag
 	if runs != nil {
 		var jobsErr error
 		decision, jobsErr = r.reconcileJobs(ctx, s, decision, runs)
-		err = errors.Join(err, jobsErr, r.cleanUpJobs(ctx, s, draft.State))
+		err = errors.Join(err, jobsErr, r.cleanUpJobs(ctx, s, draft))
 	}
 
 	s.Memory.History = decision.History

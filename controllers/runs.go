@@ -23,7 +23,8 @@ func (r *Reconciler) tracker(s *scope) jobs.Tracker {
 type activeRuns struct{ pruning, drill *jobs.Run }
 
 // observeCluster reads the peers and the Jobs. It must follow the sample of the table, so that the runs
-// explain every deletion that the sample shows. On an error, it leaves Facts.Cluster nil.
+// explain every deletion that the sample shows. It returns nil runs if it cannot set Facts.Cluster.
+// An error that concerns only drills does not stop the supervision of pruning.
 func (r *Reconciler) observeCluster(ctx context.Context, s *scope, draft *policy.Decision) (*activeRuns, error) {
 	peers, err := r.findPeers(ctx, s, draft)
 	if err != nil {
@@ -34,11 +35,9 @@ func (r *Reconciler) observeCluster(ctx context.Context, s *scope, draft *policy
 	if facts.Pruning, active.pruning, err = r.observePruning(ctx, s, draft.State.PruneJobs); err != nil {
 		return nil, err
 	}
-	if facts.Drill, active.drill, err = r.observeDrills(ctx, s, draft.State.DrillJobs); err != nil {
-		return nil, err
-	}
 	s.Facts.Cluster = facts
-	return active, nil
+	facts.Drill, active.drill, err = r.observeDrills(ctx, s, draft.State.DrillJobs)
+	return active, err
 }
 
 // readRuns returns the runs that have ended since the status was stored, and the active run or nil. It
@@ -89,16 +88,20 @@ func (r *Reconciler) startJob(
 	if err != nil {
 		return "", err
 	}
-	if s.pollPods = true; requested {
+	s.pollPods = true
+	if requested {
 		s.Facts.Cluster.RequestedJob = job.Name
 	}
 	return "", nil
 }
 
-// cleanUpJobs deletes old Jobs. stored is the state in the stored status.
-func (r *Reconciler) cleanUpJobs(ctx context.Context, s *scope, stored policy.State) error {
+// cleanUpJobs deletes old Jobs. The draft was evaluated before the Jobs were read, so its state tells which
+// results are in the stored status.
+func (r *Reconciler) cleanUpJobs(ctx context.Context, s *scope, draft *policy.Decision) error {
 	tracker, facts := r.tracker(s), s.Facts.Cluster
-	return errors.Join(
-		tracker.CleanUp(ctx, jobs.Prune, stored.PruneJobs.Recorded, facts.Pruning.StartRejection),
-		tracker.CleanUp(ctx, jobs.Drill, stored.DrillJobs.Recorded, facts.Drill.StartRejection))
+	err := tracker.CleanUp(ctx, jobs.Prune, draft.State.PruneJobs.Recorded, facts.Pruning.StartRejection)
+	if facts.Drill == nil {
+		return err
+	}
+	return errors.Join(err, tracker.CleanUp(ctx, jobs.Drill, draft.State.DrillJobs.Recorded, facts.Drill.StartRejection))
 }

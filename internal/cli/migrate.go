@@ -67,7 +67,6 @@ func (m *migrateFlags) run(command *cobra.Command) error {
 		return err
 	}
 	database := policy.DatabaseFacts{Inspected: true, SchemaName: table.Schema, Schema: observe.SchemaFacts(verdict)}
-	database.Schema.Exists = verdict.Met()
 	decision := policy.Evaluate(inbox, &policy.Facts{Database: database}, time.Now())
 	if !m.dryRun && decision.MayMigrate {
 		return runMigration(ctx, command, runconfig.ForMigrate(table, verdict.Plan), m.output)

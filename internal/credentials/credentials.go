@@ -167,7 +167,8 @@ func (r Resolver) Target(queue Queue, inboxSchema string, pools *postgres.Pools,
 	if err != nil {
 		return probe.Target{}, err
 	}
-	if target.InboxSchema = inboxSchema; queue.RedeliverTimeout != nil {
+	target.InboxSchema = inboxSchema
+	if queue.RedeliverTimeout != nil {
 		target.DeclareRedeliverTimeout(*queue.RedeliverTimeout)
 	}
 	return target, nil

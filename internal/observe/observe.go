@@ -3,7 +3,8 @@
 //
 //	Connected or ConnectionFailed, InspectTable, ReadLeases, InspectRecords, SampleTransports
 //
-// The last two take a preliminary decision, which tells them what to look for.
+// The last two take a preliminary decision, which tells them what to look for. The controller also
+// calls CheckPruningRole, before it writes a lease.
 package observe
 
 import (

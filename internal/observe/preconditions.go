@@ -16,6 +16,7 @@ import (
 	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/postgres/samedatabase"
+	"github.com/messaginginbox/operator/internal/telemetry/tracing"
 )
 
 // ComparisonTimeLimit bounds each check of the handlers, the pruning role or the peers, so that an
@@ -60,12 +61,14 @@ func DatabaseMismatch(verdict samedatabase.Verdict, failure *errclass.Failure) *
 }
 
 // CheckPruningRole checks that the role of spec.database.pruningSecretRef connects to the inbox's database
-// and may prune the table. It requires Role.
+// and may prune the table.
 func (o *Observer) CheckPruningRole(ctx context.Context) {
 	secret := o.Inbox.Spec.Database.PruningSecretRef
-	if o.DB == nil || secret == nil {
+	if o.DB == nil || o.Role == nil || secret == nil {
 		return
 	}
+	ctx, end := tracing.Begin(ctx, "check pruning role")
+	defer end(nil)
 	ctx, cancel := context.WithTimeout(ctx, ComparisonTimeLimit)
 	defer cancel()
 	config, failure := o.Role(secret)

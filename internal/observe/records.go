@@ -32,7 +32,7 @@ func (o *Observer) InspectRecords(ctx context.Context, draft *policy.Decision, n
 	if o.DB == nil {
 		return
 	}
-	if o.Memory != nil && o.Table.Exists && o.Verdict.Met() {
+	if o.Memory != nil && o.Facts.Database.Schema.Met {
 		o.Facts.Records.SampleFailure = logFailure(ctx, "cannot sample the table", o.sampleTable(ctx, draft.ProtectedAge()))
 		o.sampleClock(ctx, now)
 	}

@@ -33,9 +33,9 @@ func (o *Observer) InspectTable(ctx context.Context) {
 func (o *Observer) SetTable(ctx context.Context, table dbschema.Observed) {
 	o.Table, o.Verdict = table, dbschema.Compare(o.Contract, table)
 	facts := SchemaFacts(o.Verdict)
-	facts.Exists, facts.WasMissing = table.Exists, !table.Exists || o.Facts.Database.Schema.WasMissing
+	facts.WasMissing = !table.Exists || o.Facts.Database.Schema.WasMissing
 	facts.TableID = o.tableID()
-	if o.Verdict.Met() {
+	if facts.Met {
 		facts.Failure = o.missingPrivileges(ctx, o.DB, mainPrivileges(&o.Inbox.Spec)...)
 	}
 	facts.Renewable = facts.Usable() ||
@@ -45,7 +45,7 @@ func (o *Observer) SetTable(ctx context.Context, table dbschema.Observed) {
 
 // SchemaFacts returns the findings and the plan of a verdict.
 func SchemaFacts(verdict dbschema.Verdict) policy.SchemaFacts {
-	var facts policy.SchemaFacts
+	facts := policy.SchemaFacts{Met: verdict.Met()}
 	for _, finding := range verdict.Findings {
 		if finding.Blocking {
 			facts.Violations = append(facts.Violations, finding.Message)

@@ -48,21 +48,21 @@ func (e *evaluation) coverage() coverageEvidence {
 	if table == nil {
 		return coverageEvidence{}
 	}
-	facts := coverageEvidence{Uncovered: table.UncoveredTransports, LastRecords: LastRecords(e.Status.Transports)}
-	if e.connected && !e.facts.Database.Schema.Usable() && len(facts.LastRecords) == 0 {
-		facts.LastRecords = nil
+	seen := coverageEvidence{Uncovered: table.UncoveredTransports, LastRecords: LastRecords(e.Status.Transports)}
+	if e.connected && !e.facts.Database.Schema.Usable() && len(seen.LastRecords) == 0 {
+		seen.LastRecords = nil
 	}
-	return facts
+	return seen
 }
 
 // coverageComplete reports declared transports that the inbox does not protect, and transports that
 // have records but are not declared with an inbox. It is True only after a record of each transport
 // was found.
-func coverageComplete(spec *v1alpha1.MessagingInboxSpec, facts coverageEvidence) metav1.Condition {
+func coverageComplete(spec *v1alpha1.MessagingInboxSpec, seen coverageEvidence) metav1.Condition {
 	const conditionType = v1alpha1.ConditionCoverageComplete
-	uncovered, unprotected, unrecorded := neverPruned(spec, facts.Uncovered), unprotectedTransports(spec), ""
-	if facts.LastRecords != nil {
-		unrecorded = neverRecorded(spec, facts.LastRecords)
+	uncovered, unprotected, unrecorded := neverPruned(spec, seen.Uncovered), unprotectedTransports(spec), ""
+	if seen.LastRecords != nil {
+		unrecorded = neverRecorded(spec, seen.LastRecords)
 	}
 	// List every problem, so that one that the user tolerates cannot hide a new one.
 	gaps := joinSentences(uncovered, unprotected, unrecorded)
@@ -76,7 +76,7 @@ func coverageComplete(spec *v1alpha1.MessagingInboxSpec, facts coverageEvidence)
 		return isFalse(conditionType, v1alpha1.ReasonUnprotectedTransports, "%s", gaps)
 	case unrecorded != "":
 		return isUnknown(conditionType, v1alpha1.ReasonNoRecords, "%s", gaps)
-	case facts.LastRecords == nil:
+	case seen.LastRecords == nil:
 		return isUnknown(conditionType, v1alpha1.ReasonNotInspected, "The table was not checked for records.")
 	default:
 		return isTrue(conditionType, v1alpha1.ReasonSucceeded,

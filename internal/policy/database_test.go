@@ -19,9 +19,9 @@ func TestDatabaseReachable_ReportsConnection(t *testing.T) {
 }
 
 func TestSchemaReady_ReportsFindingAndPlan(t *testing.T) {
-	met := SchemaFacts{Exists: true}
+	met := SchemaFacts{Met: true}
 	missing := SchemaFacts{Reason: v1alpha1.ReasonTableMissing, Violations: []string{"the table is missing."}, Plan: &v1alpha1.PlanStatus{}}
-	unindexed := SchemaFacts{Exists: true, Advisories: []string{"the index is missing."}, Plan: &v1alpha1.PlanStatus{}}
+	unindexed := SchemaFacts{Met: true, Advisories: []string{"the index is missing."}, Plan: &v1alpha1.PlanStatus{}}
 	with := func(facts SchemaFacts, failure *errclass.Failure, building string) SchemaFacts {
 		facts.ApplyFailure, facts.Building = failure, building
 		return facts

@@ -11,13 +11,16 @@ import (
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
-// docs/reference/glossary.md defines the durations. From the shortest to the longest, they are usually:
+// docs/reference/glossary.md defines the terms that users see. The code derives these ages from them:
 //
-//	ProtectedAge        a record that disappears earlier is a loss
-//	RunRetention        what the messages of the resource and its peers require
-//	Period              the user's choice; an explicit period counts as required
-//	pruneAfter          the longer of both, with the zone margin: the age at which a run deletes
+//	Period              the spec's period, or its default
+//	DefaultPeriod       Period if that is the default, or else 0
+//	ownRetention        what the resource's own messages require; an explicit period counts as required
+//	RunRetention        ownRetention or, with the default period, what a peer requires if that is longer
+//	pruneAfter          the longer of RunRetention and DefaultPeriod, with the zone margin: what a run deletes
 //	EffectiveRetention  the limit that RetentionSafe compares with the required retention
+//	ProtectedAge        a record that disappears before this age is a loss
+//	lifetime            a record that disappears before this age was deleted by another client
 
 // pruningLead is how long before Symfony's garbage collection records are pruned by default. It allows
 // for several hourly runs that are missed or reach their time limit.
@@ -86,7 +89,8 @@ func (r *Resource) DefaultPeriod() time.Duration {
 
 // updatePruneAfter sets status.retention.pruneAfter. It is unknown before the table is sampled.
 func (d *Decision) updatePruneAfter() {
-	if d.Status.Retention.PruneAfter = nil; d.ZoneMargin != nil {
+	d.Status.Retention.PruneAfter = nil
+	if d.ZoneMargin != nil {
 		d.Status.Retention.PruneAfter = &metav1.Duration{Duration: d.pruneAfter(*d.ZoneMargin)}
 	}
 }

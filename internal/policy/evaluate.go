@@ -128,7 +128,7 @@ func newEvaluation(inbox *v1alpha1.MessagingInbox, facts *Facts, now time.Time) 
 	if ahead := facts.Database.ClockAhead; ahead.Abs() >= clockTolerance {
 		e.clock, e.earliest = now.Add(ahead), now.Add(min(ahead, 0))
 	}
-	e.Observations = observe(facts.Probes, e.Status.Transports, e.State.Brokers, now)
+	e.Observations = mergeProbes(facts.Probes, e.Status.Transports, e.State.Brokers, now)
 	e.History = e.acknowledge(facts.Records.History)
 	if e.connected { // requires the database's clock
 		e.expireHolds(e.earliest)

@@ -38,9 +38,9 @@ func newWorld(t *testing.T, spec string) *world {
 	inbox.CreationTimestamp.Time = start.Add(-time.Hour)
 	leases := &lease.Set{Now: start}
 	return &world{t: t, inbox: inbox, now: start, facts: Facts{
-		Database: DatabaseFacts{Inspected: true, SchemaName: "public", Schema: SchemaFacts{Exists: true, TableID: "a", Renewable: true}},
+		Database: DatabaseFacts{Inspected: true, SchemaName: "public", Schema: SchemaFacts{Met: true, TableID: "a", Renewable: true}},
 		Leases:   LeaseFacts{ID: "0123456789", Found: leases, Current: leases},
-		Cluster:  &ClusterFacts{},
+		Cluster:  &ClusterFacts{Drill: &DrillJobs{}},
 	}}
 }
 
@@ -272,7 +272,7 @@ func TestEvaluate_ReportsRenewalThatCannotRun(t *testing.T) {
 	w.endRun(v1alpha1.PruningRun{Result: v1alpha1.RunDone, Scan: scan})
 	w.mustBe(v1alpha1.ConditionRecordsRenewed, metav1.ConditionTrue, v1alpha1.ReasonSucceeded)
 
-	w.facts.Database.Schema = SchemaFacts{Exists: true, Reason: v1alpha1.ReasonSchemaMismatch, Violations: []string{"no column"}}
+	w.facts.Database.Schema = SchemaFacts{Reason: v1alpha1.ReasonSchemaMismatch, Violations: []string{"no column"}}
 	w.step().mustBe(v1alpha1.ConditionRecordsRenewed, metav1.ConditionUnknown, v1alpha1.ReasonBlocked, "SchemaReady is False")
 	w.change(ordinary+"suspend: true").mustBe(v1alpha1.ConditionRecordsRenewed, metav1.ConditionUnknown, v1alpha1.ReasonSuspended)
 }

@@ -11,14 +11,14 @@ import (
 	"github.com/messaginginbox/operator/internal/inbox/writerclock"
 )
 
-// Facts are the observations of one reconcile or command. A zero field was not observed, and Evaluate
-// keeps what the status says about it. The zero Facts permit nothing.
+// Facts are the observations of one reconcile or command. The zero Facts permit nothing.
 type Facts struct {
 	// Standalone is true for a manifest that the CLI evaluates without a cluster. The conditions then
 	// predict those of the controller.
 	Standalone bool
 	Database   DatabaseFacts
-	// Probes has one result per observed transport.
+	// Probes must have one result per observed transport, even before its first probe. The stored settings
+	// of any other broker are dropped.
 	Probes  []queuestate.Result
 	Leases  LeaseFacts
 	Records RecordFacts
@@ -55,7 +55,7 @@ type DatabaseFacts struct {
 	Target string
 	// Connection is the connection failure, or nil.
 	Connection *errclass.Failure
-	// SchemaName is spec.database.schema or, if that is unset, the schema that the search_path finds.
+	// SchemaName is the schema that the search_path finds, if spec.database.schema is unset.
 	SchemaName string
 	// SystemIdentifier identifies the server and its copies. It is empty if the role may not read it.
 	SystemIdentifier string
@@ -77,7 +77,8 @@ func (f DatabaseFacts) Failures() []*errclass.Failure {
 type SchemaFacts struct {
 	// Failure is the error from inspecting the table, or a missing privilege.
 	Failure *errclass.Failure
-	Exists  bool
+	// Met is true if the table exists and meets the contract.
+	Met bool
 	// WasMissing is true if the first inspection found no table, even if a migration has created it since.
 	WasMissing bool
 	// TableID identifies the table within its server. It is empty if there is no table.
@@ -96,8 +97,8 @@ type SchemaFacts struct {
 	ApplyFailure *errclass.Failure
 }
 
-// Usable reports whether the table was inspected, exists and meets the contract.
-func (f SchemaFacts) Usable() bool { return f.Failure == nil && f.Exists && len(f.Violations) == 0 }
+// Usable reports whether the table meets the contract, and the role may use it.
+func (f SchemaFacts) Usable() bool { return f.Failure == nil && f.Met }
 
 // LeaseFacts describes the retention leases in the table.
 type LeaseFacts struct {
@@ -165,7 +166,8 @@ type ClusterFacts struct {
 	// Peers are the results of Decision.LoadPeer or DeclaredPeer, in a stable order.
 	Peers   []*Resource
 	Pruning PruningJobs
-	Drill   DrillJobs
+	// Drill is nil if the drills were not read.
+	Drill *DrillJobs
 	// RequestedJob names the Job that the caller has just created for the pending request.
 	RequestedJob string
 }
@@ -178,7 +180,8 @@ type PruningJobs struct {
 	Ended []EndedRun
 	// Active is the unfinished run, or nil.
 	Active *ActiveRun
-	// Started is the sequence after the caller has started Decision.StartRun.
+	// Started is the sequence after the caller has started Decision.StartRun. It is separate, because
+	// the sample of the table was taken while no run was active.
 	Started *JobSequence
 	// StartRejection and StopRejection are the API server's messages if it refused to create or delete a Job.
 	StartRejection, StopRejection string
@@ -208,7 +211,7 @@ type ActiveRun struct {
 
 // DrillJobs describes the drills.
 type DrillJobs struct {
-	// Sequence is the current value of State.DrillJobs.
+	// Sequence is State.DrillJobs with the Ended drills recorded, and any that the caller has started.
 	Sequence JobSequence
 	// Ended has the Job, Result and Message of each drill whose outcome is not in the status yet.
 	Ended []v1alpha1.RequestStatus

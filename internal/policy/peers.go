@@ -28,14 +28,40 @@ func DeclaredPeer(namespace, name string, spec *v1alpha1.MessagingInboxSpec) *Re
 	}
 }
 
+// Comparison is the result of comparing a peer's connection with the resource's. A copy of the database, such
+// as a restored backup, has the original's table ID and system identifier, so only that shows the difference.
+type Comparison int
+
+// Results of a comparison. A peer that was not compared counts as SameDatabase.
+const (
+	SameDatabase Comparison = iota
+	OtherDatabase
+	ComparisonFailed
+)
+
+// ConflictsWith reports whether either resource would prune records that the other requires. Only such a
+// peer needs a Comparison.
+func (r *Resource) ConflictsWith(peer *Resource) bool {
+	return r.tooShortFor(peer) || peer.tooShortFor(r)
+}
+
+// withoutCopies drops the peers that use another database. If that is unknown, it keeps a peer that blocks
+// pruning, to protect its records. It drops any other, so that missing records are not attributed to its runs.
+func (r *Resource) withoutCopies(peers []*Resource) []*Resource {
+	return slices.DeleteFunc(slices.Clone(peers), func(peer *Resource) bool {
+		return peer.Comparison == OtherDatabase || peer.Comparison == ComparisonFailed && !r.tooShortFor(peer)
+	})
+}
+
 // updatePeers determines what the other resources of the table require, and what they have deleted.
 func (e *evaluation) updatePeers() {
 	cluster := e.facts.Cluster
 	if cluster == nil || len(cluster.Peers) == 0 && cmp.Or(e.Status.Schema, &v1alpha1.SchemaStatus{}).TableID == "" {
 		return
 	}
-	e.protectPeers(&e.pruning, cluster.Peers, e.facts.Leases.Current)
-	e.peers = slices.DeleteFunc(slices.Clone(cluster.Peers), func(peer *Resource) bool { return !e.sharesTable(peer) })
+	peers := e.withoutCopies(cluster.Peers)
+	e.protectPeers(&e.pruning, peers, e.facts.Leases.Current)
+	e.peers = slices.DeleteFunc(peers, func(peer *Resource) bool { return !e.sharesTable(peer) })
 	if e.connected { // Without a connection, peers that use a copy of the database were not filtered out.
 		e.recordPeerCutoffs(e.trustedPeers(), e.earliest)
 	}
@@ -79,8 +105,8 @@ func (r *Resource) sharesTransport(peer *Resource) bool {
 		slices.ContainsFunc(own, func(name string) bool { return slices.Contains(other, name) })
 }
 
-// TooShortFor reports whether r would prune records that peer requires.
-func (r *Resource) TooShortFor(peer *Resource) bool {
+// tooShortFor reports whether r would prune records that peer requires.
+func (r *Resource) tooShortFor(peer *Resource) bool {
 	return r.prunesRecordsOf(peer) && peer.requiredOfPeers() > r.longestHonored()
 }
 
@@ -123,7 +149,7 @@ func (r *Resource) shortestRetention(peers []*Resource) time.Duration {
 	for _, peer := range peers {
 		spec := &peer.Spec
 		paused := spec.Suspend || spec.Pruning.Suspend || spec.Pruning.DryRun
-		if !paused && len(CoveredTransports(spec)) > 0 && !peer.TooShortFor(r) {
+		if !paused && len(CoveredTransports(spec)) > 0 && !peer.tooShortFor(r) {
 			shortest = min(shortest, peer.lifetime())
 		}
 	}
@@ -131,9 +157,9 @@ func (r *Resource) shortestRetention(peers []*Resource) time.Duration {
 }
 
 // protectPeers decides whether other resources require records that r would prune, and adds the
-// result to facts. It has two inputs: the peers in this cluster, which may be unable to write a lease,
+// result to pruning. It has two inputs: the peers in this cluster, which may be unable to write a lease,
 // and the leases, which include other clusters. If leases is nil, the last ones read still apply.
-func (r *Resource) protectPeers(facts *pruningState, peers []*Resource, leases *lease.Set) {
+func (r *Resource) protectPeers(pruning *pruningState, peers []*Resource, leases *lease.Set) {
 	deletion := r.deletion()
 	deletion.Retention = r.ownRetention()
 	if leases != nil {
@@ -141,15 +167,15 @@ func (r *Resource) protectPeers(facts *pruningState, peers []*Resource, leases *
 		r.State.BlockingLease, r.State.LeasesUnreadable = verdict.Blocking, verdict.Unreadable
 		r.Status.Retention.OtherLeases = otherLeases(verdict)
 		if verdict.SafeCutoff.Before(leases.Now.Add(-r.ownPeriod())) {
-			facts.HeldBy = verdict.HeldBy
+			pruning.HeldBy = verdict.HeldBy
 		}
 	}
-	facts.LeaseUnreadable = lease.Verdict{Unreadable: r.State.LeasesUnreadable}.Refusal(deletion)
+	pruning.LeaseUnreadable = lease.Verdict{Unreadable: r.State.LeasesUnreadable}.Refusal(deletion)
 	r.honorOthers(peers)
 
 	holder, required := "", r.longestHonored()
 	for _, peer := range peers {
-		if r.TooShortFor(peer) && peer.requiredOfPeers() > required {
+		if r.tooShortFor(peer) && peer.requiredOfPeers() > required {
 			holder, required = "A MessagingInbox in another namespace", peer.requiredOfPeers()
 			if peer.Namespace == r.Namespace {
 				holder = "MessagingInbox " + peer.Name
@@ -160,7 +186,7 @@ func (r *Resource) protectPeers(facts *pruningState, peers []*Resource, leases *
 		holder, required = l.Holder(), l.Retention
 	}
 	if holder != "" {
-		facts.TooShortForOthers = lease.Conflict(holder, required)
+		pruning.TooShortForOthers = lease.Conflict(holder, required)
 	}
 }
 

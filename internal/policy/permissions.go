@@ -23,12 +23,12 @@ var (
 func (e *evaluation) mayDelete() bool {
 	switch {
 	case e.facts.Cluster == nil: // Another resource might require the records.
-	case e.Spec.Suspend || e.Spec.Pruning.Suspend:
+	case e.Spec.Suspend || e.Spec.Pruning.Suspend: // With spec.pruning.dryRun, a permitted run only counts.
 	case len(CoveredTransports(&e.Spec)) == 0:
 	case e.pruning.ScheduleError != nil:
 	case e.failingGate(deletionGates) != nil:
-	case deletionHold(e.Status.Warnings) != nil: // See Warning.HoldsDeletion.
-	case e.pruning.blockedByPeers():
+	case deletionHold(e.Status.Warnings) != nil: // ClockMismatch, MaxAgeExceeded, StatusUnreadable or a long Backlog
+	case e.pruning.blockedByPeers(): // A peer or a lease requires more than the period, or a lease is unreadable.
 	case e.facts.PruningRole.Denied != nil:
 	default:
 		return true
@@ -36,8 +36,12 @@ func (e *evaluation) mayDelete() bool {
 	return false
 }
 
-// mustStop reports whether an active run is no longer known to be safe. It is narrower than mayDelete: a
-// run passed the checks of the database and the role when it started, and repeats them itself.
+// mustWait reports whether a permitted run cannot start yet. Runs never overlap, and after a restart the
+// first probes may still raise the required retention. Both trigger a reconcile when they finish.
+func (e *evaluation) mustWait() bool { return e.State.PruneJobs.Active() || !e.Observations.Complete() }
+
+// mustStop reports whether an active run is no longer known to be safe, or its configuration is out of date.
+// Trouble with the connection, the table or a privilege is no reason: the run checks those itself.
 func (e *evaluation) mustStop(run *ActiveRun) bool {
 	if run.SpecChanged || e.facts.PruningRole.WrongDatabase {
 		return true

@@ -39,6 +39,13 @@ func addPeer(spec string) func(*world) {
 	return func(w *world) { w.facts.Cluster.Peers = []*Resource{DeclaredPeer("shop", "peer", declared(w.t, spec))} }
 }
 
+func comparedPeer(result Comparison) func(*world) {
+	return func(w *world) {
+		addPeer(unboundedPeer)(w)
+		w.facts.Cluster.Peers[0].Comparison = result
+	}
+}
+
 func withRole(role RoleFacts) func(*world) {
 	role.Denied = cmp.Or(role.Denied, &errclass.Failure{Class: errclass.WaitingOnUser, Reason: v1alpha1.ReasonPermissionDenied})
 	return func(w *world) { w.facts.PruningRole = role }
@@ -70,12 +77,15 @@ func TestEvaluate_DoubtStopsOnlyWhatItMakesUnsafe(t *testing.T) {
 			w.facts.Standalone, w.facts.Database.Schema = true, missingTable()
 		}, "ready", "Pending"},
 		"referenced table": {"", func(w *world) {
-			w.facts.Database.Schema.Reason, w.facts.Database.Schema.Violations = "SchemaMismatch", []string{"a foreign key"}
+			w.facts.Database.Schema = SchemaFacts{Renewable: true, Reason: "SchemaMismatch", Violations: []string{"a foreign key"}}
 		}, "renew", "SchemaMismatch"},
 		"peers not read":      {"", func(w *world) { w.facts.Cluster = nil }, "renew ready", ""},
 		"unbounded peer":      {"", addPeer(unboundedPeer), "renew ready", "TooShortForOthers"},
 		"slow peer":           {"", addPeer(slowPeer), "renew delete ready", ""}, // An unset period follows it.
 		"slow peer, period":   {"retention: {period: 168h}", addPeer(slowPeer), "renew ready", "TooShortForOthers"},
+		"peer on a copy":      {"", comparedPeer(OtherDatabase), "renew delete ready", ""},
+		"peer unreachable":    {"", comparedPeer(ComparisonFailed), "renew ready", "TooShortForOthers"},
+		"drills not read":     {"", func(w *world) { w.facts.Cluster.Drill = nil }, "renew delete ready", ""},
 		"unreadable lease":    {"", func(w *world) { w.facts.Leases.Current.Add("newer format", "", start) }, "renew ready", "LeaseUnreadable"},
 		"unwritable lease":    {"", func(w *world) { w.facts.Leases.WriteFailure = "denied" }, "renew delete ready", ""},
 		"unreadable status":   {"", loseState, "renew ready", "StatusUnreadable"},

@@ -32,9 +32,9 @@ type Observations struct {
 	Now time.Time
 }
 
-// observe merges the latest probe results with the earlier status. Broker settings and the time of
+// mergeProbes merges the latest probe results with the earlier status. Broker settings and the time of
 // the oldest message remain in effect until a later probe replaces them.
-func observe(
+func mergeProbes(
 	results []queuestate.Result, earlier []v1alpha1.TransportStatus, settings map[string]*ObservedSettings, now time.Time,
 ) Observations {
 	observations := Observations{
@@ -102,7 +102,7 @@ func LastSeen(inbox *Resource, now time.Time) Observations {
 			unseen = append(unseen, queuestate.Result{Transport: string(transport.Name)})
 		}
 	}
-	return observe(unseen, inbox.Status.Transports, inbox.State.Brokers, now)
+	return mergeProbes(unseen, inbox.Status.Transports, inbox.State.Brokers, now)
 }
 
 // Complete reports whether every observed transport has been probed, successfully or not, since the

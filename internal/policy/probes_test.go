@@ -82,7 +82,7 @@ func TestObservation_UsesLargerValue(t *testing.T) {
 			result := seen("a", queuestate.Observation{Settings: test.broker})
 			result.Declared = test.dsn
 			requirement, overrides := ObservedRequirement(withSettings(t, test.kind, test.declared),
-				observe([]queuestate.Result{result}, nil, nil, noon))
+				mergeProbes([]queuestate.Result{result}, nil, nil, noon))
 			must.Equal(t, requirement.Required, Requirement(withSettings(t, test.kind, test.sameAs)).Required)
 			if text := strings.Join(overrides, "; "); !strings.Contains(text, test.says) || (test.says == "") != (text == "") {
 				t.Errorf("overrides %q, want %q", text, test.says)
@@ -93,7 +93,7 @@ func TestObservation_UsesLargerValue(t *testing.T) {
 
 func TestObservation_RaisesShortDeclaredWindow(t *testing.T) {
 	result := seen("a", queuestate.Observation{Settings: queuestate.Settings{VisibilityTimeout: new(2 * time.Hour)}})
-	requirement, overrides := ObservedRequirement(withSettings(t, "sqs", "window: 1h"), observe([]queuestate.Result{result}, nil, nil, noon))
+	requirement, overrides := ObservedRequirement(withSettings(t, "sqs", "window: 1h"), mergeProbes([]queuestate.Result{result}, nil, nil, noon))
 	computed := withSettings(t, "sqs", "visibilityTimeout: 2h")
 	computed.Redelivery.MaxDowntime = v1alpha1.Duration{}
 	must.Equal(t, requirement.Required, Requirement(computed).Required)
@@ -108,7 +108,7 @@ func TestObservation_DeadLettersRequireReplayWindow(t *testing.T) {
 	evaluate := func(options string, results []queuestate.Result,
 		earlier map[string]*ObservedSettings) (metav1.Condition, map[string]*ObservedSettings) {
 		spec := declared(t, "transports: [{name: a, type: amqp, redelivery: {"+options+"}}]")
-		observations := observe(results, nil, earlier, noon)
+		observations := mergeProbes(results, nil, earlier, noon)
 		return retentionOf(observed(spec, observations), observations, noon), observations.Settings
 	}
 	const asks = "Declare spec.transports[a].redelivery.replayWindow. The broker keeps messages that may have been handled"
@@ -155,12 +155,12 @@ func TestObservation_UsesDSNOfUnreachableBroker(t *testing.T) {
 				Transport: "a", Declared: test.dsn, Failure: &queuestate.Failure{Reason: probe.ReasonUnreachable}, At: noon,
 			}
 			requirement, _ := ObservedRequirement(withSettings(t, test.kind, test.declared),
-				observe([]queuestate.Result{down}, nil, map[string]*ObservedSettings{"a": test.last}, noon))
+				mergeProbes([]queuestate.Result{down}, nil, map[string]*ObservedSettings{"a": test.last}, noon))
 			must.Equal(t, requirement.Required, Requirement(withSettings(t, test.kind, test.sameAs)).Required)
 		})
 	}
 	down := []queuestate.Result{{Transport: "a", Settings: queuestate.Settings{KeepsHandled: true}, Failure: &queuestate.Failure{}, At: noon}}
-	if settings := observe(down, nil, nil, noon).Settings["a"]; settings == nil || !settings.KeepsHandled {
+	if settings := mergeProbes(down, nil, nil, noon).Settings["a"]; settings == nil || !settings.KeepsHandled {
 		t.Errorf("messages that the broker keeps are forgotten: %+v", settings)
 	}
 }
@@ -172,11 +172,11 @@ func TestObservation_PersistsWhileBrokerIsUnreachable(t *testing.T) {
 		"a": {VisibilityTimeout: &metav1.Duration{Duration: time.Hour}},
 	}
 	down := queuestate.Result{Transport: "a", Failure: &queuestate.Failure{Reason: probe.ReasonUnreachable, Message: "down"}, At: noon}
-	observations := observe([]queuestate.Result{down}, nil, earlier, noon)
+	observations := mergeProbes([]queuestate.Result{down}, nil, earlier, noon)
 	if requirement, _ := ObservedRequirement(spec, observations); requirement.Windows[0].Terms[1].Origin != redelivery.OriginObserved {
 		t.Errorf("terms %+v", requirement.Windows[0].Terms)
 	}
-	if found := observe(nil, nil, earlier, noon); len(found.Settings) != 0 {
+	if found := mergeProbes(nil, nil, earlier, noon); len(found.Settings) != 0 {
 		t.Errorf("a transport that is no longer observed still counts: %+v", found.Settings)
 	}
 }
@@ -185,7 +185,7 @@ func TestObservation_MarksResultOfEarlierProbe(t *testing.T) {
 	spec := declared(t, "transports: [{name: a, type: redis}]")
 	result := seen("a", queuestate.Observation{Pending: 1, Oldest: of(noon.Add(-100 * time.Hour))})
 	for _, result.Failure = range []*queuestate.Failure{nil, {}} {
-		observations := observe([]queuestate.Result{result}, nil, nil, noon)
+		observations := mergeProbes([]queuestate.Result{result}, nil, nil, noon)
 		text := observed(spec, observations).backlog(observations).Message
 		must.Equal(t, strings.Contains(text, "as of an earlier probe"), result.Failure != nil, text)
 	}
@@ -240,7 +240,7 @@ func TestObservation_BacklogRaisesWindow(t *testing.T) {
 			blind, down := seen("a", queuestate.Observation{Pending: 1, AgeUnknown: true}),
 				queuestate.Result{Transport: "a", Failure: &queuestate.Failure{}, At: noon}
 			for _, results := range [][]queuestate.Result{waits, {blind}, {down}, {{Transport: "a"}}} {
-				observations := observe(results, earlier, nil, noon)
+				observations := mergeProbes(results, earlier, nil, noon)
 				requirement := require(spec, backloggedTransports(spec, observations))
 				terms := requirement.Windows[0].Terms
 				if last := terms[len(terms)-1]; last.Value != test.want || last.Origin != test.origin {
@@ -253,7 +253,7 @@ func TestObservation_BacklogRaisesWindow(t *testing.T) {
 				earlier = transportStatuses(requirement)
 				addObservations(earlier, observations)
 			}
-			emptied := observe([]queuestate.Result{seen("a", queuestate.Observation{})}, earlier, nil, noon)
+			emptied := mergeProbes([]queuestate.Result{seen("a", queuestate.Observation{})}, earlier, nil, noon)
 			must.Equal(t, observed(spec, emptied).backlog(emptied), nil, "an empty transport")
 		})
 	}
@@ -262,7 +262,7 @@ func TestObservation_BacklogRaisesWindow(t *testing.T) {
 // A client must be able to recompute the operator's windows from the resource alone.
 func TestObservation_StatusReproducesWindows(t *testing.T) {
 	spec := declared(t, "transports: [{name: a, type: sqs, observe: {secretRef: {name: s, key: k}}}, {name: b, type: sqs}]")
-	observations := observe(
+	observations := mergeProbes(
 		[]queuestate.Result{
 			seen("a",
 				queuestate.Observation{
@@ -296,7 +296,7 @@ func TestMaxAge_WarnsWhenExceeded(t *testing.T) {
   - {name: unused, type: doctrine, scan: false, inbox: false, redelivery: {maxAge: 1h}}`
 	spec := declared(t, transports)
 	evaluate := func(transport string, age time.Duration) metav1.Condition {
-		observations := observe([]queuestate.Result{seen(transport, queuestate.Observation{Pending: 1, Oldest: of(noon.Add(-age))})}, nil, nil, noon)
+		observations := mergeProbes([]queuestate.Result{seen(transport, queuestate.Observation{Pending: 1, Oldest: of(noon.Add(-age))})}, nil, nil, noon)
 		return RecordsProtected(observed(spec, observations).warnings(warningEvidence{Observations: observations}))
 	}
 	if condition := evaluate("failed", 336*time.Hour); condition.Status != metav1.ConditionTrue {
@@ -337,7 +337,7 @@ func TestObservation_ContradictionPersistsUntilRefuted(t *testing.T) {
 		{"nothing yet, since the operator restarted", queuestate.Result{Transport: "failed"}, metav1.ConditionFalse},
 		{"a young message", seen("failed", queuestate.Observation{Pending: 1, Oldest: of(noon.Add(-time.Hour))}), metav1.ConditionTrue},
 	} {
-		observations := observe([]queuestate.Result{step.result}, statuses, nil, noon)
+		observations := mergeProbes([]queuestate.Result{step.result}, statuses, nil, noon)
 		r := observed(spec, observations)
 		found := RecordsProtected(r.warnings(warningEvidence{Observations: observations}))
 		if found.Status != step.want {
@@ -352,13 +352,13 @@ func TestObservation_ContradictionPersistsUntilRefuted(t *testing.T) {
 // A window raised by a broker setting must not be mistaken for an observed wait.
 func TestObservation_RaisedWindowPersistsWithoutProbe(t *testing.T) {
 	spec := declared(t, "transports: [{name: a, type: sqs, redelivery: {window: 1h}, observe: {secretRef: {name: s}}}]")
-	observations := observe(
+	observations := mergeProbes(
 		[]queuestate.Result{seen("a", queuestate.Observation{Settings: queuestate.Settings{VisibilityTimeout: of(3*time.Hour + time.Second)}})},
 		nil, nil, noon)
 	first, why := ObservedRequirement(spec, observations)
 	statuses := transportStatuses(first)
 	addObservations(statuses, observations)
-	again, whyAgain := ObservedRequirement(spec, observe([]queuestate.Result{{Transport: "a"}}, statuses, observations.Settings, noon))
+	again, whyAgain := ObservedRequirement(spec, mergeProbes([]queuestate.Result{{Transport: "a"}}, statuses, observations.Settings, noon))
 	if again.Windows[0].Duration != first.Windows[0].Duration || !slices.Equal(why, whyAgain) {
 		t.Errorf("%s, %q became %s, %q", first.Windows[0].Duration, why, again.Windows[0].Duration, whyAgain)
 	}
@@ -402,14 +402,14 @@ func TestTransportsObserved_ReportsProbeResults(t *testing.T) {
 			"a (NoAnswer): timed out. (1 of 2 problems)"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			mustBe(t, transportsObserved(declared(t, test.spec), observe(test.results, nil, nil, noon)), test.status,
+			mustBe(t, transportsObserved(declared(t, test.spec), mergeProbes(test.results, nil, nil, noon)), test.status,
 				test.reason, test.says)
 		})
 	}
 }
 
 func TestObservation_ComparesBacklogWithDeclaredDowntime(t *testing.T) {
-	backlog := observe([]queuestate.Result{seen("a", queuestate.Observation{Pending: 1, Oldest: new(noon.Add(-48 * time.Hour))})}, nil, nil, noon)
+	backlog := mergeProbes([]queuestate.Result{seen("a", queuestate.Observation{Pending: 1, Oldest: new(noon.Add(-48 * time.Hour))})}, nil, nil, noon)
 	for downtime, raised := range map[string]bool{"1h": true, "72h": false} {
 		spec := declared(t, "redelivery: {maxDowntime: "+downtime+"}\n  transports: [{name: a, type: redis}]")
 		must.Equal(t, observed(spec, backlog).State.Backlog > 0, raised, downtime)

@@ -46,48 +46,48 @@ func (f pruningState) blockedByPeers() bool {
 }
 
 // pruningHealthy reports whether expired records are being deleted.
-func pruningHealthy(spec *v1alpha1.MessagingInboxSpec, facts pruningState) metav1.Condition {
+func pruningHealthy(spec *v1alpha1.MessagingInboxSpec, state pruningState) metav1.Condition {
 	const conditionType = v1alpha1.ConditionPruningHealthy
 	switch {
-	case facts.NotStopped != "":
-		return isFalse(conditionType, v1alpha1.ReasonRunFailed, "%s", facts.NotStopped)
-	case facts.ScheduleError != nil:
-		return isFalse(conditionType, v1alpha1.ReasonInvalidSpec, "spec.pruning: %s.", facts.ScheduleError)
+	case state.NotStopped != "":
+		return isFalse(conditionType, v1alpha1.ReasonRunFailed, "%s", state.NotStopped)
+	case state.ScheduleError != nil:
+		return isFalse(conditionType, v1alpha1.ReasonInvalidSpec, "spec.pruning: %s.", state.ScheduleError)
 	case spec.Suspend:
 		return isUnknown(conditionType, v1alpha1.ReasonSuspended,
 			"spec.suspend is true, so nothing is pruned. Set it to false to resume.")
 	case spec.Pruning.Suspend:
 		return isUnknown(conditionType, v1alpha1.ReasonSuspended,
 			"spec.pruning.suspend is true, so nothing is pruned. Set it to false to resume.")
-	case facts.Blocker != nil:
-		return blocked(facts.Blocker)
+	case state.Blocker != nil:
+		return blocked(state.Blocker)
 	case len(CoveredTransports(spec)) == 0:
 		return isUnknown(conditionType, v1alpha1.ReasonBlocked,
 			"No transport has an inbox, so nothing is pruned.")
-	case facts.Role.Denied != nil:
-		return isFalse(conditionType, facts.Role.Denied.Reason, "spec.database.pruningSecretRef: %s", facts.Role.Denied.Message)
-	case facts.NotStarted != "":
-		return isFalse(conditionType, v1alpha1.ReasonRunNotStarted, "%s", facts.NotStarted)
-	case facts.Overdue != "":
-		return isFalse(conditionType, v1alpha1.ReasonRunFailed, "%s", facts.Overdue)
-	case facts.TooShortForOthers != "":
-		return isFalse(conditionType, v1alpha1.ReasonTooShortForOthers, "Nothing is deleted: %s", facts.TooShortForOthers)
-	case facts.LeaseUnreadable != "":
-		return isFalse(conditionType, v1alpha1.ReasonLeaseUnreadable, "Nothing is deleted: %s", facts.LeaseUnreadable)
-	case facts.JobRejected != "":
-		return isFalse(conditionType, v1alpha1.ReasonRunNotStarted, "The pruning Job was rejected: %s", facts.JobRejected)
-	case facts.LastRun == nil || facts.LastRun.RenewOnly && facts.LastRun.Result == v1alpha1.RunDone:
+	case state.Role.Denied != nil:
+		return isFalse(conditionType, state.Role.Denied.Reason, "spec.database.pruningSecretRef: %s", state.Role.Denied.Message)
+	case state.NotStarted != "":
+		return isFalse(conditionType, v1alpha1.ReasonRunNotStarted, "%s", state.NotStarted)
+	case state.Overdue != "":
+		return isFalse(conditionType, v1alpha1.ReasonRunFailed, "%s", state.Overdue)
+	case state.TooShortForOthers != "":
+		return isFalse(conditionType, v1alpha1.ReasonTooShortForOthers, "Nothing is deleted: %s", state.TooShortForOthers)
+	case state.LeaseUnreadable != "":
+		return isFalse(conditionType, v1alpha1.ReasonLeaseUnreadable, "Nothing is deleted: %s", state.LeaseUnreadable)
+	case state.JobRejected != "":
+		return isFalse(conditionType, v1alpha1.ReasonRunNotStarted, "The pruning Job was rejected: %s", state.JobRejected)
+	case state.LastRun == nil || state.LastRun.RenewOnly && state.LastRun.Result == v1alpha1.RunDone:
 		return isUnknown(conditionType, v1alpha1.ReasonPending,
 			"Waiting for a pruning run to finish. The schedule is %s (%s).", spec.Pruning.Schedule, spec.Pruning.TimeZone)
-	case facts.LastRun.DryRun && !spec.Pruning.DryRun:
+	case state.LastRun.DryRun && !spec.Pruning.DryRun:
 		return isUnknown(conditionType, v1alpha1.ReasonPending,
-			"Job %s was a dry run. The next run deletes expired records.", facts.LastRun.Job)
-	case facts.HeldBy != "":
-		return withNotes(afterRun(*facts.LastRun),
-			"Deletion is on hold for lease "+facts.HeldBy+" of another MessagingInbox, whose queue scans are behind. "+
+			"Job %s was a dry run. The next run deletes expired records.", state.LastRun.Job)
+	case state.HeldBy != "":
+		return withNotes(afterRun(*state.LastRun),
+			"Deletion is on hold for lease "+state.HeldBy+" of another MessagingInbox, whose queue scans are behind. "+
 				"If that resource is gone, wait for the warning AbandonedLease, which says how to release the lease.")
 	default:
-		return afterRun(*facts.LastRun)
+		return afterRun(*state.LastRun)
 	}
 }
 

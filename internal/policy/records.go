@@ -127,7 +127,7 @@ const (
 // report their own uncovered transports.
 func (r *Resource) KnownTransports(peers []*Resource) []string {
 	names := append(CoveredTransports(&r.Spec), v1alpha1.ReservedTransportNames()...)
-	for _, peer := range peers {
+	for _, peer := range r.withoutCopies(peers) {
 		if !r.sharesTable(peer) {
 			continue
 		}

@@ -160,8 +160,8 @@ func timeOrNil(t time.Time) *metav1.Time {
 	return wholeSeconds(t)
 }
 
-// recordsRenewed is renewalCondition, which describes the last run, unless a problem with the database or the
-// table prevents further runs.
+// recordsRenewed reports the last run's renewal, unless a problem with the database or the table prevents
+// further runs.
 func (e *evaluation) recordsRenewed() metav1.Condition {
 	database := &e.facts.Database
 	renewed := renewalCondition(&e.Spec, e.Status.Renewal, cmp.Or(e.facts.Scan, e.pruning.lastScan()), e.clock)

@@ -54,7 +54,7 @@ func (e *evaluation) explainRefusals() {
 	if !e.MayDelete {
 		e.Refusal = cause
 	}
-	drill := e.pendingRequest() == v1alpha1.RequestDrill
+	drill := cluster.Drill != nil && e.pendingRequest() == v1alpha1.RequestDrill
 	switch gate := e.failingGate(drillGates); {
 	case e.pruningRequested() && (!e.MayDelete || cluster.Pruning.StartRejection != ""):
 		e.refuseRequestFor(cause)

@@ -36,10 +36,6 @@ func (e *evaluation) recordRuns() {
 			e.Status.LastRequest = &v1alpha1.RequestStatus{ID: RequestID(e.MessagingInbox), Job: cluster.RequestedJob}
 		}
 		e.recordPruningRuns(cluster.Pruning)
-		e.State.DrillJobs = cluster.Drill.Sequence
-		for _, drill := range cluster.Drill.Ended {
-			e.finishRequest(drill.Job, drill.Result, drill.Message)
-		}
 	}
 	e.Status.Pruning = cmp.Or(e.Status.Pruning, &v1alpha1.PruningStatus{})
 	e.pruning.LastRun, e.pruning.Role = e.Status.Pruning.LastRun, e.facts.PruningRole
@@ -59,7 +55,8 @@ func (d *Decision) recordPruningRuns(jobs PruningJobs) {
 			continue // A requested dry run must not hide the last real result.
 		}
 		d.Status.Pruning = cmp.Or(d.Status.Pruning, &v1alpha1.PruningStatus{})
-		if d.Status.Pruning.LastRun = result; !result.DryRun {
+		d.Status.Pruning.LastRun = result
+		if !result.DryRun {
 			d.Status.Pruning.RowsDeleted += result.RowsDeleted
 		}
 		if result.Result != v1alpha1.RunStopped || run.MayHaveStarted {
@@ -85,23 +82,29 @@ func (e *evaluation) planRuns() {
 	if jobs.Started != nil {
 		e.State.PruneJobs = *jobs.Started
 	}
-	if e.Status.Pruning.NextRun = nil; e.MayDelete || e.MayRenew {
+	e.Status.Pruning.NextRun = nil
+	if e.MayDelete || e.MayRenew {
 		ticks := Schedule(e.MessagingInbox)
 		e.Status.Pruning.NextRun = &metav1.Time{Time: ticks.Next(e.now)}
 		e.StartRun = e.dueRun(ticks.Next(e.lastStart()))
 	}
-	e.planDrill(cluster.Drill.Active)
+	if cluster.Drill != nil {
+		e.planDrill(cluster.Drill)
+	}
 }
 
-// planDrill reports a drill whose pod cannot start. If the spec or the Job template has changed since, it
-// stops the drill instead, so that the next request need not wait for the Job's deadline.
-func (e *evaluation) planDrill(active *ActiveRun) {
-	if active != nil {
-		if e.StopDrill = active.NotStarted != "" && active.Outdated; !e.StopDrill {
-			e.finishRequest(active.Job, "", active.NotStarted)
-		}
+// planDrill records the ended drills, and reports one whose pod cannot start. If the spec or the Job template
+// has changed since, it stops that drill instead, so that the next request need not wait for the Job's deadline.
+func (e *evaluation) planDrill(jobs *DrillJobs) {
+	e.State.DrillJobs = jobs.Sequence
+	for _, drill := range jobs.Ended {
+		e.finishRequest(drill.Job, drill.Result, drill.Message)
 	}
-	e.StartDrill = e.pendingRequest() == v1alpha1.RequestDrill && e.failingGate(drillGates) == nil && !e.State.DrillJobs.Active()
+	if active := jobs.Active; active != nil {
+		e.StopDrill = active.NotStarted != "" && active.Outdated
+		e.finishRequest(active.Job, "", active.NotStarted)
+	}
+	e.StartDrill = e.pendingRequest() == v1alpha1.RequestDrill && e.failingGate(drillGates) == nil && !jobs.Sequence.Active()
 }
 
 // falseGate returns the first deletion gate that is False, or nil. A gate is Unknown only after an earlier
@@ -121,7 +124,8 @@ const overdueSlack = 5 * time.Minute
 // superviseRun stops the active run if it is unsafe, or if it cannot start and newer settings may fix
 // that. Otherwise it reports any delay.
 func (e *evaluation) superviseRun(run *ActiveRun, stopRejection string) {
-	if e.StopRun = e.mustStop(run) || run.NotStarted != "" && run.Outdated; e.StopRun {
+	e.StopRun = e.mustStop(run) || run.NotStarted != "" && run.Outdated
+	if e.StopRun {
 		if stopRejection != "" {
 			e.pruning.NotStopped = fmt.Sprintf(
 				"Job %[1]s must stop, but its deletion was denied (%[2]s). Run kubectl -n %[3]s delete job %[1]s.",
@@ -140,13 +144,12 @@ func (e *evaluation) superviseRun(run *ActiveRun, stopRejection string) {
 // dueRun returns the requested or scheduled run to start now, or nil. tick is the first scheduled time
 // after the last run, so missed ticks result in one run.
 func (e *evaluation) dueRun(tick time.Time) *Run {
-	sequence := e.State.PruneJobs
 	// Symfony may delete the record of a waiting message at any moment, so the first renewal does not
 	// wait for a tick.
-	firstRenewal := e.MayRenew && sequence.LastStart == 0
+	firstRenewal := e.MayRenew && e.State.PruneJobs.LastStart == 0
 	switch {
-	case sequence.Active() || !e.Observations.Complete():
-		return nil // The Job and the first probes trigger a reconcile when they finish.
+	case e.mustWait():
+		return nil
 	case e.MayDelete && e.pruningRequested():
 		return &Run{Requested: true, DryRun: e.pendingRequest() == v1alpha1.RequestDryRun}
 	case (firstRenewal || !tick.After(e.now)) && !e.emptied:

@@ -95,6 +95,8 @@ type Resource struct {
 	State State
 	// SchemaName is the schema of the table, or "" while it is unresolved.
 	SchemaName string
+	// Comparison applies to a peer. The caller sets it.
+	Comparison Comparison
 
 	// connected is true if the resource's database is reachable.
 	connected bool

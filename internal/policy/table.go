@@ -100,7 +100,8 @@ func (e *evaluation) endHarmlessLoss() {
 	if !e.connected || e.History == nil || e.History.Lost == nil {
 		return
 	}
-	if e.CheckQueue = e.soleQueueTable(); e.CheckQueue != nil && e.facts.Records.QueuesEmpty {
+	e.CheckQueue = e.soleQueueTable()
+	if e.CheckQueue != nil && e.facts.Records.QueuesEmpty {
 		e.Events = append(e.Events, Event{v1alpha1.ReasonRecordsLost, "EndWarning",
 			fmt.Sprintf("Records were lost (%s), but the queues are empty, so no message is affected.", e.History.Lost.Cause)})
 		e.History, e.CheckQueue = e.endLoss(e.History), nil

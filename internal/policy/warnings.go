@@ -30,14 +30,14 @@ type warningEvidence struct {
 }
 
 func (e *evaluation) evidence() warningEvidence {
-	facts := warningEvidence{History: e.History, Observations: e.Observations, Scan: e.facts.Scan, Now: e.earliest}
-	if pruning := e.Status.Pruning; facts.Scan == nil && pruning != nil && pruning.LastRun != nil {
-		facts.Scan = pruning.LastRun.Scan
+	f := warningEvidence{History: e.History, Observations: e.Observations, Scan: e.facts.Scan, Now: e.earliest}
+	if pruning := e.Status.Pruning; f.Scan == nil && pruning != nil && pruning.LastRun != nil {
+		f.Scan = pruning.LastRun.Scan
 	}
 	if !e.facts.Standalone { // The warning about a lease asks for an annotation, which a manifest cannot get.
-		facts.Leases, facts.ReleaseFailure = e.facts.Leases.Current, e.facts.Leases.ReleaseFailure
+		f.Leases, f.ReleaseFailure = e.facts.Leases.Current, e.facts.Leases.ReleaseFailure
 	}
-	return facts
+	return f
 }
 
 // updateWarnings sets status.warnings.

@@ -143,7 +143,7 @@ func TestBacklog_HoldsDeletionOnlyIfItCouldTakeTheRecord(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			spec, oldest := declared(t, test.spec), noon.Add(-test.wait*time.Hour)
-			observations := observe([]queuestate.Result{seen("a", queuestate.Observation{Oldest: &oldest, OldestRow: "17"})}, nil, nil, noon)
+			observations := mergeProbes([]queuestate.Result{seen("a", queuestate.Observation{Oldest: &oldest, OldestRow: "17"})}, nil, nil, noon)
 			r, calm := observed(spec, observations), observed(spec, Observations{})
 			must.Equal(t, warningsOf(r, warningEvidence{Observations: observations, Now: noon}), test.want)
 			must.Contain(t, RecordsProtected(r.Status.Warnings).Message, test.says)
