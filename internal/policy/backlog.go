@@ -23,6 +23,9 @@ type overdueWait struct {
 // overdueWaits returns the backlogs by transport name. The size of a backlog is irrelevant, because
 // any waiting message may duplicate a handled one.
 func overdueWaits(spec *v1alpha1.MessagingInboxSpec, observations Observations) map[string]overdueWait {
+	if len(observations.Oldest) == 0 {
+		return nil
+	}
 	waits, delivering := map[string]overdueWait{}, delivering(spec)
 	for i := range spec.Transports {
 		t := &spec.Transports[i]

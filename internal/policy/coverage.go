@@ -25,7 +25,7 @@ func CoveredTransports(spec *v1alpha1.MessagingInboxSpec) []string {
 // redeliver its messages. The failure transports of its outbox come first, followed by its own.
 func FailureTransports(spec *v1alpha1.MessagingInboxSpec) map[string][]string {
 	chains := map[string][]string{}
-	for _, window := range Requirement(spec).Windows {
+	for _, window := range routes(spec) {
 		if window.Counts() {
 			chains[window.Transport] = window.FailureTransports
 		}
@@ -88,7 +88,7 @@ func coverageComplete(spec *v1alpha1.MessagingInboxSpec, seen coverageEvidence) 
 func unprotectedTransports(spec *v1alpha1.MessagingInboxSpec) string {
 	auxiliary, unused := auxiliaryTransports(spec), UnusedFailureTransports(spec)
 	var without, batch, chained []string
-	for i, window := range Requirement(spec).Windows {
+	for i, window := range routes(spec) {
 		switch transport := &spec.Transports[i]; {
 		case transport.BatchHandlers:
 			batch = append(batch, window.Transport)

@@ -24,14 +24,14 @@ const (
 // world plays the controller: it evaluates a resource with facts that a test edits, and stores the result.
 type world struct {
 	*Decision // the last one
-	t         *testing.T
+	t         testing.TB
 	inbox     *v1alpha1.MessagingInbox
 	facts     Facts
 	now       time.Time
 }
 
 // newWorld returns a resource that was created an hour ago, and whose table is healthy.
-func newWorld(t *testing.T, spec string) *world {
+func newWorld(t testing.TB, spec string) *world {
 	t.Helper()
 	inbox := &v1alpha1.MessagingInbox{Spec: *declared(t, spec)}
 	inbox.Namespace, inbox.Name, inbox.Generation = "shop", "orders", 1
@@ -275,4 +275,13 @@ func TestEvaluate_ReportsRenewalThatCannotRun(t *testing.T) {
 	w.facts.Database.Schema = SchemaFacts{Reason: v1alpha1.ReasonSchemaMismatch, Violations: []string{"no column"}}
 	w.step().mustBe(v1alpha1.ConditionRecordsRenewed, metav1.ConditionUnknown, v1alpha1.ReasonBlocked, "SchemaReady is False")
 	w.change(ordinary+"suspend: true").mustBe(v1alpha1.ConditionRecordsRenewed, metav1.ConditionUnknown, v1alpha1.ReasonSuspended)
+}
+
+func BenchmarkEvaluate(b *testing.B) {
+	w := newWorld(b, "transports: [{name: orders, type: amqp, failureTransport: failed}, "+
+		"{name: mails, type: redis, failureTransport: failed}, {name: failed, type: doctrine, inbox: false}]").sample(time.Hour, true)
+	b.ReportAllocs()
+	for b.Loop() {
+		Evaluate(w.inbox, &w.facts, w.now)
+	}
 }

@@ -18,7 +18,7 @@ import (
 var start = time.Date(2026, 5, 4, 12, 0, 0, 0, time.UTC)
 
 // declared parses a spec and applies the CRD's defaults.
-func declared(t *testing.T, spec string) *v1alpha1.MessagingInboxSpec {
+func declared(t testing.TB, spec string) *v1alpha1.MessagingInboxSpec {
 	t.Helper()
 	inboxes := must.Get(
 		manifest.Parse("test",
@@ -29,7 +29,7 @@ func declared(t *testing.T, spec string) *v1alpha1.MessagingInboxSpec {
 	return &inboxes[0].Spec
 }
 
-func mustBe(t *testing.T, condition metav1.Condition, status metav1.ConditionStatus, reason string, says ...string) {
+func mustBe(t testing.TB, condition metav1.Condition, status metav1.ConditionStatus, reason string, says ...string) {
 	t.Helper()
 	if condition.Status != status || condition.Reason != reason {
 		t.Errorf("%s = %s (%s), want %s (%s): %s", condition.Type, condition.Status, condition.Reason, status, reason,

@@ -55,7 +55,7 @@ func ScannedTransports(spec *v1alpha1.MessagingInboxSpec) []*v1alpha1.Transport 
 	}
 	// A queue's position is its greatest distance from the start of any route.
 	position := map[*v1alpha1.Transport]int{}
-	for _, window := range redelivery.Require(declaredTransports(spec)).Windows {
+	for _, window := range routes(spec) {
 		if !window.Counts() {
 			continue
 		}

@@ -16,6 +16,11 @@ func Requirement(spec *v1alpha1.MessagingInboxSpec) redelivery.Requirement {
 	return require(spec, declaredTransports(spec))
 }
 
+// routes is Requirement(spec).Windows without the durations.
+func routes(spec *v1alpha1.MessagingInboxSpec) []redelivery.Window {
+	return redelivery.Routes(declaredTransports(spec))
+}
+
 func declaredTransports(spec *v1alpha1.MessagingInboxSpec) []redelivery.Transport {
 	transports, senders := make([]redelivery.Transport, 0, len(spec.Transports)), map[v1alpha1.TransportName]bool{}
 	for i := range spec.Transports {

@@ -8,14 +8,14 @@ import (
 // chain is the sequence of failure transports that a failing message passes through. Only the last
 // transport discards the message.
 type chain struct {
-	links []Transport
+	links []*Transport
 	// broken names the field to fix if the chain has a cycle or an undeclared link. It is empty for a
 	// valid chain.
 	broken string
 }
 
 // failureChain returns the chain that begins at the failure transport of start.
-func failureChain(start Transport, transports map[string]Transport) chain {
+func failureChain(start *Transport, transports map[string]*Transport) chain {
 	var c chain
 	if start.FailureTransportUndeclared && start.Type.HasBroker() {
 		c.broken = undeclaredFailureTransport(start, transports)
@@ -43,7 +43,7 @@ func failureChain(start Transport, transports map[string]Transport) chain {
 	return c
 }
 
-func undeclaredFailureTransport(t Transport, transports map[string]Transport) string {
+func undeclaredFailureTransport(t *Transport, transports map[string]*Transport) string {
 	for _, other := range transports {
 		if other.FailureTransport == t.Name {
 			return t.Path + ".inbox: false (if it only holds failed messages)"
@@ -63,21 +63,20 @@ func closesCycle(field string, members []string) string {
 // withLongestHandlers indexes the transports by name and raises each MaxHandlerTime to cover all
 // handlers that the transport's workers run. A failure transport runs the handlers of every
 // transport that fails into it. An outbox relay runs the handlers of a target without a broker.
-func withLongestHandlers(transports []Transport) map[string]Transport {
-	raised := byName(transports)
+func withLongestHandlers(transports []Transport) map[string]*Transport {
+	raised := byName(slices.Clone(transports))
 	raise := func(name string, handlers Setting) {
 		hop := raised[name]
 		if own := hop.MaxHandlerTime.or(DefaultMaxHandlerTime); own.Value < handlers.Value {
 			hop.MaxHandlerTime = handlers
-			raised[name] = hop
 		}
 	}
 	declared := byName(transports)
-	for _, t := range transports {
+	for i, t := range transports {
 		handlers := t.MaxHandlerTime.or(DefaultMaxHandlerTime)
-		hops := failureChain(t, declared).links
+		hops := failureChain(&transports[i], declared).links
 		if outbox, exists := declared[t.Outbox]; exists && !t.Type.HasBroker() {
-			hops = slices.Concat(hops, []Transport{outbox}, failureChain(outbox, declared).links)
+			hops = slices.Concat(hops, []*Transport{outbox}, failureChain(outbox, declared).links)
 		}
 		for _, hop := range hops {
 			raise(hop.Name, handlers)
@@ -86,7 +85,7 @@ func withLongestHandlers(transports []Transport) map[string]Transport {
 	return raised
 }
 
-func names(transports []Transport) []string {
+func names(transports []*Transport) []string {
 	var names []string
 	for _, t := range transports {
 		names = append(names, t.Name)
@@ -94,10 +93,10 @@ func names(transports []Transport) []string {
 	return names
 }
 
-func byName(transports []Transport) map[string]Transport {
-	named := make(map[string]Transport, len(transports))
-	for _, t := range transports {
-		named[t.Name] = t
+func byName(transports []Transport) map[string]*Transport {
+	named := make(map[string]*Transport, len(transports))
+	for i := range transports {
+		named[transports[i].Name] = &transports[i]
 	}
 	return named
 }

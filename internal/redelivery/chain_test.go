@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/messaginginbox/operator/test/support/must"
 )
 
 // The expected values are calculated manually:
@@ -296,5 +298,21 @@ func TestRequire_FlagsInboxOnFailureTransport(t *testing.T) {
 		return strings.HasPrefix(field, "spec.transports[failed].inbox: false")
 	}) {
 		t.Errorf("undeclared are %q", window.Undeclared)
+	}
+}
+
+func TestRoutes_MatchTheWindows(t *testing.T) {
+	transports := []Transport{
+		{Name: "orders", Type: AMQP, Inbox: true, Outbox: "outbox", FailureTransport: "failed"},
+		{Name: "mails", Type: Redis, FailureTransport: "failed"},
+		{Name: "outbox", Type: Doctrine, FailureTransport: "parked"},
+		{Name: "failed", Type: Doctrine, FailureTransport: "parked"},
+		{Name: "parked", Type: Doctrine},
+	}
+	routes := Routes(transports)
+	must.EqualList(t, routes[0].FailureTransports, []string{"parked", "failed", "parked"})
+	for i, window := range Require(transports).Windows {
+		must.EqualList(t, routes[i].FailureTransports, window.FailureTransports)
+		must.Equal(t, routes[i].Counts(), window.Counts(), window.Transport)
 	}
 }

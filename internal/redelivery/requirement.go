@@ -33,12 +33,21 @@ func Require(transports []Transport) Requirement {
 	return requirementOf(windowsOf(transports))
 }
 
+// Routes returns each transport's window without its terms, so that none is Bounded. It is much cheaper
+// than Require, for callers that need only the failure transports and Window.Counts.
+func Routes(transports []Transport) []Window {
+	return eachRoute(transports, byName(transports), newWindow)
+}
+
 func windowsOf(transports []Transport) []Window {
-	named := withLongestHandlers(transports)
-	var windows []Window
+	return eachRoute(transports, withLongestHandlers(transports), windowOf)
+}
+
+func eachRoute(transports []Transport, named map[string]*Transport, window func(route) Window) []Window {
+	windows := make([]Window, 0, len(transports))
 	auxiliary := map[string]bool{} // outboxes and failure transports are part of other windows
 	for _, t := range transports {
-		windows = append(windows, windowOf(named[t.Name], named))
+		windows = append(windows, window(routeOf(named[t.Name], named)))
 		auxiliary[t.Outbox], auxiliary[t.FailureTransport] = true, true
 	}
 	// The spec does not describe Symfony's message routing, so assume that a redispatch from any

@@ -12,14 +12,14 @@ const ReplayWindowField = "redelivery.replayWindow"
 // route lists the transports through which a message can be redelivered. The outbox is nil if it is
 // absent or never redelivers.
 type route struct {
-	transport   Transport
+	transport   *Transport
 	outbox      *Transport
 	noOutbox    string // field to fix if the named outbox is not declared
 	outboxChain chain
 	chain       chain
 }
 
-func routeOf(t Transport, transports map[string]Transport) route {
+func routeOf(t *Transport, transports map[string]*Transport) route {
 	found := route{transport: t, chain: failureChain(t, transports)}
 	if t.Outbox == "" {
 		return found
@@ -29,7 +29,7 @@ func routeOf(t Transport, transports map[string]Transport) route {
 	case !exists:
 		found.noOutbox = noSuchTransport(t.Path+".outbox", t.Outbox)
 	case outbox.Window.IsSet() || outbox.Redelivers():
-		found.outbox, found.outboxChain = &outbox, failureChain(outbox, transports)
+		found.outbox, found.outboxChain = outbox, failureChain(outbox, transports)
 	}
 	return found
 }
@@ -41,13 +41,13 @@ func (p route) redelivers() bool {
 
 // hops returns the transports whose replay window and downtime count. The route's own transport
 // comes first. It is omitted if it has a declared window, which already includes both terms.
-func (p route) hops() []Transport {
+func (p route) hops() []*Transport {
 	hops := slices.Concat(p.outboxChain.links, p.chain.links)
 	if !p.transport.Window.IsSet() {
 		hops = slices.Insert(hops, 0, p.transport)
 	}
 	if p.outbox != nil {
-		hops = append(hops, *p.outbox)
+		hops = append(hops, p.outbox)
 	}
 	return hops
 }

@@ -86,13 +86,18 @@ type Window struct {
 // Counts reports whether the retention must cover the window.
 func (w Window) Counts() bool { return w.Covered || w.Redispatches }
 
-func windowOf(t Transport, transports map[string]Transport) Window {
-	w := Window{Transport: t.Name, Covered: t.Inbox, Bounded: true}
-	r := routeOf(t, transports)
-	w.OwnFailureTransports = names(r.chain.links)
+// newWindow returns the window of a route without its terms.
+func newWindow(r route) Window {
+	w := Window{Transport: r.transport.Name, Covered: r.transport.Inbox, OwnFailureTransports: names(r.chain.links)}
 	w.FailureTransports = slices.Concat(names(r.outboxChain.links), w.OwnFailureTransports)
-	if t.Window.IsSet() {
-		w.ShorterThan = shorterThan(t)
+	return w
+}
+
+func windowOf(r route) Window {
+	w := newWindow(r)
+	w.Bounded = true
+	if r.transport.Window.IsSet() {
+		w.ShorterThan = shorterThan(*r.transport)
 	}
 	if r.redelivers() {
 		w.addRoute(r)
@@ -106,7 +111,7 @@ func windowOf(t Transport, transports map[string]Transport) Window {
 // failure transports. A route has at most one outbox, because senders write to it in their own
 // transaction.
 func (w *Window) addRoute(r route) {
-	t := r.transport
+	t := *r.transport
 	if len(r.hops()) > 0 { // Without other hops, a declared window includes the handler time.
 		handlers := t.MaxHandlerTime.or(DefaultMaxHandlerTime)
 		handlers.Value = UntilCommit(handlers.Value)
@@ -183,7 +188,7 @@ func declaredWindow(t, hop Transport, own, waits bool) part {
 // per transport, because it runs from the message's first arrival and so spans all retries there.
 func (w *Window) addChain(t Transport, c chain) {
 	for _, link := range c.links {
-		w.addHop(t, link, failureHop)
+		w.addHop(t, *link, failureHop)
 	}
 	if c.broken != "" {
 		w.markUnbounded(c.broken)
