@@ -15,6 +15,7 @@ require (
 	github.com/jackc/pgx/v5 v5.13.0 // PostgreSQL
 	github.com/jackc/puddle/v2 v2.2.3 // pgxpool's errors
 	github.com/prometheus/client_golang v1.24.0 // metrics
+	github.com/prometheus/client_model v0.6.2 // metrics: series that share their labels
 	github.com/rabbitmq/amqp091-go v1.16.0 // tests: RabbitMQ client
 	github.com/redis/go-redis/v9 v9.23.0 // Redis probes and scans
 	github.com/robfig/cron/v3 v3.0.1 // cron schedules
@@ -83,7 +84,6 @@ require (
 	github.com/modern-go/reflect2 v1.0.3-0.20250322232337-35a7c28c31ee // indirect
 	github.com/munnerz/goautoneg v0.0.0-20191010083416-a7dc8b61c822 // indirect
 	github.com/pmezard/go-difflib v1.0.1-0.20181226105442-5d4384ee4fb2 // indirect
-	github.com/prometheus/client_model v0.6.2 // indirect
 	github.com/prometheus/common v0.70.0 // indirect
 	github.com/prometheus/procfs v0.21.1 // indirect
 	github.com/x448/float16 v0.8.4 // indirect

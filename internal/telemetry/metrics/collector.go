@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"github.com/prometheus/client_golang/prometheus"
+	dto "github.com/prometheus/client_model/go"
 )
 
 // Collector is a prometheus.Collector that holds one snapshot per resource. The zero value is ready
@@ -111,11 +112,33 @@ func (c *Collector) Collect(out chan<- prometheus.Metric) {
 	}
 }
 
-// collect sends one series for each metric whose value is known.
+// collect sends one series for each metric whose value is known. The series share their label pairs, which
+// would otherwise take about half of a scrape's memory.
 func collect[T any](out chan<- prometheus.Metric, metrics []metric[T], subject *T, labels ...string) {
+	pairs := prometheus.MakeLabelPairs(descriptors[prefix+metrics[0].name], labels)
 	for _, m := range metrics {
 		if value := m.value(subject); value != nil {
-			out <- prometheus.MustNewConstMetric(descriptors[prefix+m.name], m.kind(), *value, labels...)
+			out <- sample{descriptors[prefix+m.name], pairs, m.kind(), *value}
 		}
 	}
+}
+
+// sample is one value of a scrape. It implements prometheus.Metric.
+type sample struct {
+	descriptor *prometheus.Desc
+	labels     []*dto.LabelPair
+	kind       prometheus.ValueType
+	value      float64
+}
+
+func (s sample) Desc() *prometheus.Desc { return s.descriptor }
+
+func (s sample) Write(out *dto.Metric) error {
+	out.Label = s.labels
+	if s.kind == prometheus.CounterValue {
+		out.Counter = &dto.Counter{Value: new(s.value)}
+	} else {
+		out.Gauge = &dto.Gauge{Value: new(s.value)}
+	}
+	return nil
 }
