@@ -93,7 +93,9 @@ func gather(ctx context.Context, manifest *v1alpha1.MessagingInbox, peers []*pol
 		return o
 	}
 	o.InspectTable(ctx)
-	o.ReadLeases(ctx)
+	if o.Facts.Database.Schema.Renewable { // Otherwise SchemaReady already says what is wrong.
+		o.ReadLeases(ctx)
+	}
 	draft := evaluate(o)
 	o.InspectRecords(ctx, draft, time.Now())
 	if o.Facts.Leases.ReadFailure == nil { // Without the leases, the sample would not be evaluated.
