@@ -145,6 +145,15 @@ func TestEvaluate_ChangesNoArgumentAndRepeats(t *testing.T) {
 	must.Equal(t, second.Status.Schema.Table, "public.messenger_inbox")
 }
 
+func TestEvaluate_AdoptsStateUnderItsFormerName(t *testing.T) {
+	w := newWorld(t, ordinary).sample(time.Hour, true).sample(time.Hour, false)
+	status := &w.inbox.Status
+	status.Internal, status.WorkingState = status.WorkingState, ""
+	must.Equal(t, Load(w.inbox).State.History.Lost != nil, true, "the loss")
+	must.EqualList(t, w.sample(time.Hour, true).warnings(), []string{v1alpha1.ReasonRecordsLost})
+	must.Equal(t, w.Status.Internal, "")
+}
+
 func TestEvaluate_KeepsStatusWhileNothingChanges(t *testing.T) {
 	w := newWorld(t, "pruning: {schedule: '@yearly'}\n  transports: [{name: orders, type: amqp}]").sample(time.Hour, true)
 	before := w.inbox.Status

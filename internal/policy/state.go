@@ -1,6 +1,7 @@
 package policy
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
@@ -114,6 +115,8 @@ func Load(inbox *v1alpha1.MessagingInbox) *Resource {
 		MessagingInbox: &copied, SchemaName: string(inbox.Spec.Database.Schema),
 		connected: meta.IsStatusConditionTrue(status.Conditions, v1alpha1.ConditionDatabaseReachable),
 	}
+	// Only an older operator writes status.internal, so it is the newer value if both are set.
+	status.WorkingState, status.Internal = cmp.Or(status.Internal, status.WorkingState), ""
 	isNew := status.WorkingState == "" && status.ObservedGeneration <= 0
 	valid := isNew || json.Unmarshal([]byte(status.WorkingState), &r.State) == nil && r.State.Version == stateVersion
 	if !valid {

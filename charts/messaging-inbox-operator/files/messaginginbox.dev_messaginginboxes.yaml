@@ -1244,6 +1244,11 @@ spec:
                 x-kubernetes-list-map-keys:
                 - type
                 x-kubernetes-list-type: map
+              internal:
+                description: internal is the former name of workingState. The operator
+                  moves its content there.
+                maxLength: 262144
+                type: string
               lastRequest:
                 description: lastRequest describes the last run that was requested,
                   for example by kubectl inbox prune.
