@@ -47,7 +47,7 @@ func newWorld(t testing.TB, spec string) *world {
 // step evaluates the resource, and stores its status.
 func (w *world) step() *world {
 	w.Decision = Evaluate(w.inbox, &w.facts, w.now)
-	w.inbox, w.facts.Records.History = w.MessagingInbox.DeepCopy(), w.History
+	w.inbox, w.facts.Records.History = w.DeepCopy(), w.History
 	if cluster := w.facts.Cluster; cluster != nil {
 		cluster.Pruning.Ended, cluster.RequestedJob = nil, ""
 	}
@@ -114,9 +114,9 @@ func (w *world) conditionTypes() (types []string) {
 	return types
 }
 
-// sample adds a sample in which a canary of the given age is present or missing.
-func (w *world) sample(age time.Duration, present bool) *world {
-	oldest := w.now.Add(-age)
+// sample adds a sample in which a canary that is an hour old is present or missing.
+func (w *world) sample(present bool) *world {
+	oldest := w.now.Add(-time.Hour)
 	w.facts.Records.Sample = &lossdetect.Sample{
 		Counters: lossdetect.Counters{Clock: w.now, Table: 1, Rows: 10, Live: 10},
 		Ages:     lossdetect.Ages{Known: true, Oldest: &oldest, Newest: &oldest},
@@ -131,7 +131,7 @@ func (w *world) sample(age time.Duration, present bool) *world {
 func TestEvaluate_ChangesNoArgumentAndRepeats(t *testing.T) {
 	w := newWorld(t, ordinary)
 	w.facts.Records.Clock = &ClockFacts{Zone: "UTC"}
-	w.sample(time.Hour, true).sample(time.Hour, false)
+	w.sample(true).sample(false)
 	encode := func(values ...any) string { return string(must.Get(json.Marshal(values)).Or(t)) }
 	w.inbox.Annotations = map[string]string{v1alpha1.AcknowledgeAnnotation: w.Status.Warnings[0].ID}
 	w.facts.Cluster.Pruning.Ended = []EndedRun{{Result: &v1alpha1.PruningRun{Result: v1alpha1.RunDone, RowsDeleted: 3}}}
@@ -146,16 +146,16 @@ func TestEvaluate_ChangesNoArgumentAndRepeats(t *testing.T) {
 }
 
 func TestEvaluate_AdoptsStateUnderItsFormerName(t *testing.T) {
-	w := newWorld(t, ordinary).sample(time.Hour, true).sample(time.Hour, false)
+	w := newWorld(t, ordinary).sample(true).sample(false)
 	status := &w.inbox.Status
 	status.Internal, status.WorkingState = status.WorkingState, ""
 	must.Equal(t, Load(w.inbox).State.History.Lost != nil, true, "the loss")
-	must.EqualList(t, w.sample(time.Hour, true).warnings(), []string{v1alpha1.ReasonRecordsLost})
+	must.EqualList(t, w.sample(true).warnings(), []string{v1alpha1.ReasonRecordsLost})
 	must.Equal(t, w.Status.Internal, "")
 }
 
 func TestEvaluate_KeepsStatusWhileNothingChanges(t *testing.T) {
-	w := newWorld(t, "pruning: {schedule: '@yearly'}\n  transports: [{name: orders, type: amqp}]").sample(time.Hour, true)
+	w := newWorld(t, "pruning: {schedule: '@yearly'}\n  transports: [{name: orders, type: amqp}]").sample(true)
 	before := w.inbox.Status
 	must.Equal(t, reflect.DeepEqual(w.advance(time.Minute).Status, before), true)
 }
@@ -169,31 +169,31 @@ func TestEvaluate_RemovesConditionsThatNoLongerApply(t *testing.T) {
 }
 
 func TestEvaluate_KeepsRunsAndHistoryWhileClusterIsUnread(t *testing.T) {
-	w := newWorld(t, everyMinute).sample(time.Hour, true)
+	w := newWorld(t, everyMinute).sample(true)
 	w.startRun()
 	w.endRun(v1alpha1.PruningRun{Result: v1alpha1.RunFailed})
 	w.facts.Cluster = nil
-	w.sample(time.Hour, false).mustBe(v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonRunFailed)
+	w.sample(false).mustBe(v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonRunFailed)
 	must.Equal(t, w.State.PruneJobs.Created, 1)
 	must.EqualList(t, w.warnings(), nil) // An unknown run may have deleted the record.
 }
 
 func TestEvaluate_EndsLossOnlyIfQueuesAreEmpty(t *testing.T) {
-	w := newWorld(t, ordinary).sample(time.Hour, true).sample(time.Hour, false)
+	w := newWorld(t, ordinary).sample(true).sample(false)
 	must.EqualList(t, w.warnings(), []string{v1alpha1.ReasonRecordsLost})
 	must.Equal(t, w.CheckQueue.Name, "failed")
 
 	w.facts.Records.QueuesEmpty = true
-	must.EqualList(t, w.sample(time.Hour, true).warnings(), nil)
+	must.EqualList(t, w.sample(true).warnings(), nil)
 	must.Contain(t, w.Events[0].Message, "the queues are empty")
 
 	broker := newWorld(t, everyMinute)
 	broker.facts.Records.QueuesEmpty = true
-	must.EqualList(t, broker.sample(time.Hour, true).sample(time.Hour, false).warnings(), []string{v1alpha1.ReasonRecordsLost})
+	must.EqualList(t, broker.sample(true).sample(false).warnings(), []string{v1alpha1.ReasonRecordsLost})
 }
 
 func TestEvaluate_RecreatesDroppedTableOnlyAfterTheWindow(t *testing.T) {
-	w := newWorld(t, everyMinute).sample(time.Hour, true)
+	w := newWorld(t, everyMinute).sample(true)
 	w.facts.Database.Schema, w.facts.Records.Sample = missingTable(), nil
 	w.step().mustBe(v1alpha1.ConditionSchemaReady, metav1.ConditionFalse, v1alpha1.ReasonRecordsLost, "not recreated until")
 	must.Equal(t, w.advance(w.Status.Warnings[0].Until.Sub(w.now)-time.Second).MayMigrate, false)
@@ -238,7 +238,7 @@ func TestEvaluate_InheritsLeaseThatItOverwrites(t *testing.T) {
 
 func TestEvaluate_KeepsPreviousRetentionUntilBothClocksAgree(t *testing.T) {
 	const short = everyMinute + "retention: {period: 48h}"
-	w := newWorld(t, everyMinute+"redelivery: {maxDowntime: 100h}").sample(time.Hour, true)
+	w := newWorld(t, everyMinute+"redelivery: {maxDowntime: 100h}").sample(true)
 	required := redelivery.RoundUp(*w.State.Required)
 	must.Equal(t, w.change(short).RunRetention(), required)
 	must.EqualList(t, w.warnings(), []string{v1alpha1.ReasonPreviousRetention})
@@ -263,7 +263,7 @@ func TestEvaluate_WarnsIfWindowGrowsPastDeletedRecords(t *testing.T) {
 		"by nobody":  {"Never", 0, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t, everyMinute+"retention: {period: 168h, applicationPeriod: "+test.application+"}").sample(time.Hour, true)
+			w := newWorld(t, everyMinute+"retention: {period: 168h, applicationPeriod: "+test.application+"}").sample(true)
 			w.startRun()
 			w.endRun(v1alpha1.PruningRun{Result: v1alpha1.RunDone, RowsDeleted: test.deleted, Cutoff: hoursAgo(168)})
 			must.EqualList(t, w.change(grown).warnings(), test.want)
@@ -288,7 +288,7 @@ func TestEvaluate_ReportsRenewalThatCannotRun(t *testing.T) {
 
 func BenchmarkEvaluate(b *testing.B) {
 	w := newWorld(b, "transports: [{name: orders, type: amqp, failureTransport: failed}, "+
-		"{name: mails, type: redis, failureTransport: failed}, {name: failed, type: doctrine, inbox: false}]").sample(time.Hour, true)
+		"{name: mails, type: redis, failureTransport: failed}, {name: failed, type: doctrine, inbox: false}]").sample(true)
 	b.ReportAllocs()
 	for b.Loop() {
 		Evaluate(w.inbox, &w.facts, w.now)

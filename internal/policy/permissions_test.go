@@ -89,7 +89,7 @@ func TestEvaluate_DoubtStopsOnlyWhatItMakesUnsafe(t *testing.T) {
 		"unreadable lease":    {"", func(w *world) { w.facts.Leases.Current.Add("newer format", "", start) }, "renew ready", "LeaseUnreadable"},
 		"unwritable lease":    {"", func(w *world) { w.facts.Leases.WriteFailure = "denied" }, "renew delete ready", ""},
 		"unreadable status":   {"", loseState, "renew ready", "StatusUnreadable"},
-		"lost records":        {"", func(w *world) { w.sample(time.Hour, true).sample(time.Hour, false) }, "renew delete ready", ""},
+		"lost records":        {"", func(w *world) { w.sample(true).sample(false) }, "renew delete ready", ""},
 		"role without DELETE": {"", withRole(RoleFacts{MayRenew: true}), "renew ready", "PermissionDenied"},
 		"role without UPDATE": {"", withRole(RoleFacts{}), "ready", "PermissionDenied"},
 		"handler elsewhere": {"", func(w *world) {

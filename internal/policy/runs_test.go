@@ -34,7 +34,7 @@ func TestEvaluate_StartsFirstRenewalAfterProbesAndBeforeTick(t *testing.T) {
 func TestEvaluate_UsesSampleFromBeforeStartedRun(t *testing.T) {
 	w := newWorld(t, everyMinute)
 	w.facts.Cluster.Pruning.Started = &JobSequence{Created: 1}
-	must.Equal(t, w.sample(time.Hour, true).State.History != nil, true)
+	must.Equal(t, w.sample(true).State.History != nil, true)
 	must.Equal(t, w.State.PruneJobs.Active() && w.StartRun == nil, true)
 }
 

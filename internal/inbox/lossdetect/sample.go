@@ -1,7 +1,6 @@
 package lossdetect
 
 import (
-	_ "embed"
 	"time"
 )
 
