@@ -14,6 +14,10 @@ const day = 24 * time.Hour
 
 var start = time.Date(2026, 5, 4, 12, 0, 0, 0, time.UTC)
 
+func canary(transport, id string, handled time.Time) lossdetect.Canary {
+	return lossdetect.Canary{Key: lossdetect.Key{Transport: transport, ID: id}, Handled: handled}
+}
+
 func TestTargetAges_CoverProtectedPeriod(t *testing.T) {
 	ages := targetAges(120 * time.Hour)
 	if len(ages) != maxCanaries || ages[0] != minCanaryAge {
@@ -39,15 +43,15 @@ func TestTargetAges_CoverProtectedPeriod(t *testing.T) {
 
 func TestChoose_BalancesTransportsAndSkipsUnsuitableRecords(t *testing.T) {
 	candidates := []candidate{
-		{Canary: lossdetect.Canary{lossdetect.Key{"young", "1"}, start.Add(-time.Second)}},
-		{Canary: lossdetect.Canary{lossdetect.Key{"old", "1"}, start.Add(-31 * day)}},
-		{Canary: lossdetect.Canary{lossdetect.Key{"binary", "\xff"}, start.Add(-day)}},
-		{Canary: lossdetect.Canary{lossdetect.Key{"long", strings.Repeat("a", maxKeyBytes)}, start.Add(-day)}},
+		{Canary: canary("young", "1", start.Add(-time.Second))},
+		{Canary: canary("old", "1", start.Add(-31*day))},
+		{Canary: canary("binary", "\xff", start.Add(-day))},
+		{Canary: canary("long", strings.Repeat("a", maxKeyBytes), start.Add(-day))},
 	}
 	for slot := range maxCanaries {
 		for _, name := range []string{"busy", "quiet"} {
 			handled := start.Add(-time.Duration(slot+2) * time.Hour)
-			candidates = append(candidates, candidate{lossdetect.Canary{lossdetect.Key{name, handled.String()}, handled}, slot})
+			candidates = append(candidates, candidate{canary(name, handled.String(), handled), slot})
 		}
 	}
 	perTransport := map[string]int{}
@@ -57,6 +61,6 @@ func TestChoose_BalancesTransportsAndSkipsUnsuitableRecords(t *testing.T) {
 	if !reflect.DeepEqual(perTransport, map[string]int{"busy": maxCanaries / 2, "quiet": maxCanaries / 2}) {
 		t.Errorf("canaries by transport: %v", perTransport)
 	}
-	same := lossdetect.Canary{lossdetect.Key{"orders", "1"}, start.Add(-day)}
+	same := canary("orders", "1", start.Add(-day))
 	must.Equal(t, len(choose([]candidate{{same, 1}, {same, 2}}, start, 30*day)), 1, "canaries of one record")
 }

@@ -137,7 +137,7 @@ func TestReadAges_IgnoresLeases(t *testing.T) {
 		g.run(fmt.Sprintf("INSERT INTO messenger_inbox VALUES ('%[1]s', 'a', '-infinity'), ('%[1]s', 'b', '2100-01-01')",
 			lease.TransportName))
 		ages := must.Get(ReadAges(t.Context(), g.conn, g.contract, g.observed())).Or(t)
-		must.Equal(t, ages.OldestKey, lossdetect.Key{"orders", "1"}, "oldest record")
+		must.Equal(t, ages.OldestKey, lossdetect.Key{Transport: "orders", ID: "1"}, "oldest record")
 		must.Equal(t, g.now.Sub(*ages.Oldest), steadyPeriod, "age of the oldest record")
 		must.Equal(t, g.now.Sub(*ages.Newest), 10*time.Minute, "age of the newest record")
 	})
