@@ -1,11 +1,16 @@
 package controllers
 
 import (
+	"context"
 	"fmt"
+	"time"
 
 	batchv1 "k8s.io/api/batch/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/runtime"
+	toolscache "k8s.io/client-go/tools/cache"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -20,6 +25,7 @@ import (
 func CacheOptions(selector labels.Selector, namespaces ...string) cache.Options {
 	options := cache.Options{
 		DefaultTransform: trimForCache,
+		NewInformer:      newInformer,
 		ByObject: map[client.Object]cache.ByObject{
 			&v1alpha1.MessagingInbox{}: {Label: selector},
 			&batchv1.Job{}:             {Label: labels.SelectorFromSet(labels.Set{jobs.LabelManagedBy: jobs.ManagedBy})},
@@ -34,20 +40,47 @@ func CacheOptions(selector labels.Selector, namespaces ...string) cache.Options 
 	return options
 }
 
+// newInformer returns an informer that reads its first list in pages, and trims each page. Unless the API
+// server streams lists, an informer would otherwise hold every object in full at once.
+func newInformer(
+	source toolscache.ListerWatcher, example runtime.Object, resync time.Duration, indexers toolscache.Indexers,
+) toolscache.SharedIndexInformer {
+	return toolscache.NewSharedIndexInformer(paged(toolscache.ToListerWatcherWithContext(source)), example, resync, indexers)
+}
+
+func paged(source toolscache.ListerWatcherWithContext) *toolscache.ListWatch {
+	return &toolscache.ListWatch{
+		WatchFuncWithContext: source.WatchWithContext,
+		ListWithContextFunc: func(ctx context.Context, options metav1.ListOptions) (runtime.Object, error) {
+			if options.ResourceVersion == "0" { // With this version, the API server ignores the limit.
+				options.ResourceVersion = ""
+			}
+			page, err := source.ListWithContext(ctx, options)
+			if err != nil {
+				return nil, err
+			}
+			return page, meta.EachListItem(page, func(item runtime.Object) error {
+				_, trimErr := trimForCache(item)
+				return trimErr
+			})
+		},
+	}
+}
+
 // trimForCache drops the fields that the reconciler never reads. Code that needs another field from
 // the cache must first make this function keep it. Secret annotations are dropped because kubectl's
 // last-applied annotation contains the values.
 func trimForCache(object any) (any, error) {
-	meta, isObject := object.(metav1.Object)
+	metadata, isObject := object.(metav1.Object)
 	if !isObject {
 		return object, nil // a tombstone of a deleted object
 	}
-	meta.SetManagedFields(nil)
+	metadata.SetManagedFields(nil)
 	switch object := object.(type) {
 	case *metav1.PartialObjectMetadata:
 		object.Labels, object.Annotations = nil, nil
 	case *batchv1.Job:
-		return jobs.Trim(object), nil
+		*object = *jobs.Trim(object)
 	case *v1alpha1.MessagingInbox:
 		keepIndexed(object)
 	}

@@ -1,11 +1,15 @@
 package controllers
 
 import (
+	"context"
 	"slices"
 	"testing"
 
+	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	toolscache "k8s.io/client-go/tools/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
@@ -43,6 +47,20 @@ func TestCache_KeepsIndexedFields(t *testing.T) {
 	if inbox.Generation != 3 || inbox.UID != "1" || len(inbox.Spec.Transports) != 1 || inbox.Status.Conditions != nil {
 		t.Errorf("unexpected cached resource: %+v", inbox)
 	}
+}
+
+func TestPaged_RequestsAndTrimsOnePage(t *testing.T) {
+	var requested metav1.ListOptions
+	source := paged(&toolscache.ListWatch{ListWithContextFunc: func(_ context.Context, o metav1.ListOptions) (runtime.Object, error) {
+		requested = o
+		job := batchv1.Job{ObjectMeta: metav1.ObjectMeta{Name: "prune"}, Spec: batchv1.JobSpec{BackoffLimit: new(int32(2))}}
+		return &batchv1.JobList{ListMeta: metav1.ListMeta{Continue: "next"}, Items: []batchv1.Job{job}}, nil
+	}})
+	page, _ := must.Get(source.ListWithContext(t.Context(), metav1.ListOptions{ResourceVersion: "0", Limit: 500})).Or(t).(*batchv1.JobList)
+	must.Equal(t, requested, metav1.ListOptions{Limit: 500})
+	must.Equal(t, page.Continue, "next")
+	must.Equal(t, page.Items[0].Name, "prune")
+	must.Equal(t, page.Items[0].Spec.BackoffLimit, nil)
 }
 
 func trim[T client.Object](t *testing.T, object T) T {
