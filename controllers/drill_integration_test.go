@@ -74,7 +74,7 @@ func (r drillHidingReader) Get(ctx context.Context, key client.ObjectKey, object
 
 func TestDrill_ReadFailureDoesNotKeepUnsafeRun(t *testing.T) {
 	t.Parallel()
-	s, _ := newWithFirstJob(t, "")
+	s, _ := newWithFirstJob(t, "pruning: {schedule: '@hourly'}")
 	s.request(t, v1alpha1.RequestDrill)
 	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) { spec.Suspend = true })
 	s.Live = drillHidingReader{kube}

@@ -164,6 +164,19 @@ func TestRuns_AdoptsJobMissingFromStatus(t *testing.T) {
 	}
 }
 
+func TestRuns_AdoptsEachJobWithItsOwnReport(t *testing.T) {
+	t.Parallel()
+	s, job := newWithFirstJob(t, "pruning: {schedule: '@hourly'}")
+	s.finishJob(t, job, 0, &pruner.Report{Result: pruner.ResultDone, RowsDeleted: 40})
+	s.advance(t, time.Hour)
+	s.finishJob(t, activeJob(t, s.jobs(t)), 0, &pruner.Report{Result: pruner.ResultDone, RowsDeleted: 2})
+	s.inbox.Status = v1alpha1.MessagingInboxStatus{}
+	must.Succeed(t, kube.Status().Update(t.Context(), s.inbox))
+	s.step(t)
+	must.Equal(t, s.inbox.Status.Pruning.RowsDeleted, 42)
+	must.Equal(t, s.inbox.Status.Pruning.LastRun.RowsDeleted, 2)
+}
+
 func TestRuns_NotInheritedByRecreatedResource(t *testing.T) {
 	t.Parallel()
 	s, job := newWithFirstJob(t, "pruning: {schedule: '* * * * *'}")

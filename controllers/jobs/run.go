@@ -35,9 +35,8 @@ type Run struct {
 	retention time.Duration // 0 if the Job deletes no records
 }
 
-func newRun(job *batchv1.Job, pods []corev1.Pod) *Run {
-	slices.SortFunc(pods, func(a, b corev1.Pod) int { return b.CreationTimestamp.Compare(a.CreationTimestamp.Time) })
-	run := &Run{Job: job, pods: pods}
+func newRun(job *batchv1.Job) *Run {
+	run := &Run{Job: job}
 	for _, container := range job.Spec.Template.Spec.Containers {
 		if config, err := runconfig.FromArgs(container.Args); err == nil && config.Prune != nil {
 			run.Prune = *config.Prune
@@ -47,6 +46,11 @@ func newRun(job *batchv1.Job, pods []corev1.Pod) *Run {
 		run.retention = max(run.Prune.Retention.Duration, run.Prune.DefaultPeriod.Duration)
 	}
 	return run
+}
+
+func (r *Run) addPod(pod *corev1.Pod) {
+	r.pods = append(r.pods, *pod)
+	slices.SortFunc(r.pods, func(a, b corev1.Pod) int { return b.CreationTimestamp.Compare(a.CreationTimestamp.Time) })
 }
 
 // Finished reports whether Kubernetes considers the Job complete or failed.

@@ -32,7 +32,11 @@ func podWith(main, sidecar corev1.ContainerState) corev1.Pod {
 }
 
 func runWith(pods ...corev1.Pod) *Run {
-	return newRun(&batchv1.Job{ObjectMeta: metav1.ObjectMeta{CreationTimestamp: created}}, pods)
+	run := newRun(&batchv1.Job{ObjectMeta: metav1.ObjectMeta{CreationTimestamp: created}})
+	for i := range pods {
+		run.addPod(&pods[i])
+	}
+	return run
 }
 
 func TestNotStarted_ReportsCauseAfterGracePeriod(t *testing.T) {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"slices"
 	"strconv"
@@ -15,6 +16,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/selection"
 	"k8s.io/apimachinery/pkg/util/sets"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/event"
@@ -59,20 +62,46 @@ func Number(job *batchv1.Job) int64 {
 
 // Get reads a Job and its pods from the API server. A missing Job is not an error; see Run.Deleted.
 func (t Tracker) Get(ctx context.Context, name string) (*Run, error) {
-	job := &batchv1.Job{}
-	switch err := t.Live.Get(ctx, client.ObjectKey{Namespace: t.Inbox.Namespace, Name: name}, job); {
-	case apierrors.IsNotFound(err):
-		job.Name = name
-		return &Run{Job: job, Deleted: true}, nil
-	case err != nil:
-		return nil, fmt.Errorf("reading Job %s: %w", name, err)
+	runs, err := t.getAll(ctx, []string{name})
+	if err != nil {
+		return nil, err
+	}
+	return runs[0], nil
+}
+
+// getAll is Get for several Jobs. It lists their pods at once, because the API server may read every pod of
+// the namespace for each list.
+func (t Tracker) getAll(ctx context.Context, names []string) ([]*Run, error) {
+	runs, byUID := make([]*Run, len(names)), map[string]*Run{}
+	for i, name := range names {
+		job := &batchv1.Job{}
+		switch err := t.Live.Get(ctx, client.ObjectKey{Namespace: t.Inbox.Namespace, Name: name}, job); {
+		case apierrors.IsNotFound(err):
+			job.Name = name
+			runs[i] = &Run{Job: job, Deleted: true}
+		case err != nil:
+			return nil, fmt.Errorf("reading Job %s: %w", name, err)
+		default:
+			runs[i] = newRun(job)
+			byUID[string(job.UID)] = runs[i]
+		}
+	}
+	if len(byUID) == 0 {
+		return runs, nil
 	}
 	var pods corev1.PodList
-	selector := client.MatchingLabels{batchv1.ControllerUidLabel: string(job.UID)}
-	if err := t.Live.List(ctx, &pods, client.InNamespace(job.Namespace), selector); err != nil {
-		return nil, fmt.Errorf("listing the pods of Job %s: %w", name, err)
+	ofJobs, err := labels.NewRequirement(batchv1.ControllerUidLabel, selection.In, slices.Collect(maps.Keys(byUID)))
+	if err == nil {
+		selector := client.MatchingLabelsSelector{Selector: labels.NewSelector().Add(*ofJobs)}
+		err = t.Live.List(ctx, &pods, client.InNamespace(t.Inbox.Namespace), selector)
 	}
-	return newRun(job, pods.Items), nil
+	if err != nil {
+		return nil, fmt.Errorf("listing the pods of Job %s: %w", strings.Join(names, ", "), err)
+	}
+	for i := range pods.Items {
+		byUID[pods.Items[i].Labels[batchv1.ControllerUidLabel]].addPod(&pods.Items[i])
+	}
+	return runs, nil
 }
 
 // Unrecorded returns the runs whose outcome is not in the status, oldest first. It adds Jobs to the
@@ -86,15 +115,19 @@ func (t Tracker) Unrecorded(ctx context.Context, purpose Purpose, sequence *poli
 	for i := range cached {
 		numbers.Insert(Number(&cached[i]))
 	}
-	var runs []*Run
+	var names []string
 	for _, number := range sets.List(numbers) {
-		if number <= sequence.Recorded {
-			continue
+		if number > sequence.Recorded {
+			names = append(names, jobName(t.Inbox, purpose, number))
 		}
-		run, getErr := t.Get(ctx, jobName(t.Inbox, purpose, number))
-		switch {
-		case getErr != nil:
-			return nil, getErr
+	}
+	found, err := t.getAll(ctx, names)
+	if err != nil {
+		return nil, err
+	}
+	var runs []*Run
+	for _, run := range found {
+		switch number := Number(run.Job); {
 		case run.Deleted && number > sequence.Created:
 			continue // a stale cache entry, or a copy under another name
 		case run.Deleted:
@@ -113,7 +146,7 @@ func (t Tracker) Start(ctx context.Context, job *batchv1.Job, sequence *policy.J
 	job.Name = jobName(t.Inbox, Purpose(job.Labels[labelPurpose]), sequence.Created+1)
 	err := t.Create(ctx, job)
 	if client.IgnoreAlreadyExists(err) == nil { // The next reconcile reads an existing Job.
-		advance(sequence, newRun(job, nil))
+		advance(sequence, newRun(job))
 	}
 	return err
 }
