@@ -74,6 +74,7 @@ type episode struct {
 	scanStart, scanEnd time.Duration // the next complete scan
 	regularSince       time.Duration
 	firstScan          time.Duration
+	holdRestart        time.Duration // when the first ignored message replaced a short hold with a long one
 	longestGap         time.Duration
 	outageOdds         int // an outage follows a scan with probability 1/outageOdds
 
@@ -105,7 +106,7 @@ func runEpisode(d deployment, seed uint64) *episode {
 	// The resource is created before or after the record.
 	e.scanStart = time.Duration(e.rng.Int64N(int64(4*d.required))) - 2*d.required
 	e.scanEnd = e.scanStart + e.upTo(d.scans.Interval/2)
-	e.regularSince, e.firstScan = e.scanEnd, e.scanEnd
+	e.regularSince, e.firstScan, e.holdRestart = e.scanEnd, e.scanEnd, e.scanEnd
 	e.excused = d.policy.Declared > 0 && !d.honorsMaxAge
 
 	route := e.anyRoute()
@@ -312,6 +313,9 @@ func (e *episode) completeScan() {
 	} else {
 		e.longestGap = max(e.longestGap, scan.End.Sub(e.state.LastScan))
 	}
+	if e.scans.OneSnapshot && scan.Ignored && e.state.LastIgnored.IsZero() && !e.state.HoldUntil.IsZero() {
+		e.holdRestart = e.scanEnd
+	}
 	e.state = e.advance(e.policy, e.state, scan)
 	e.checkProgress()
 }
@@ -327,6 +331,7 @@ func (e *episode) checkProgress() {
 	if e.scanStart-since < window {
 		trail, since = window+2*e.longestGap, e.firstScan
 	}
+	since = max(since, e.holdRestart)
 	if !e.state.LastUnreadable.IsZero() {
 		since = max(since, e.state.LastUnreadable.Sub(epoch)+2*e.longestGap)
 	}
