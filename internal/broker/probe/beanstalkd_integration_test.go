@@ -55,7 +55,7 @@ func TestBeanstalkd_CountsJobsByState(t *testing.T) {
 				t.Errorf("Oldest = %v, want the minute of %s", seen.Oldest, started)
 			}
 			seen.Oldest = nil
-			mustObserve(t, seen, queuestate.Observation{Pending: 6, InFlight: 2, Stuck: 1,
+			mustObserve(t, seen, queuestate.Observation{Pending: 6, InFlight: 2, Stuck: 1, OldestJob: 4,
 				Settings: queuestate.Settings{TTR: new(10 * time.Minute), KeepsHandled: true}})
 		})
 	}
