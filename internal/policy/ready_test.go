@@ -40,6 +40,7 @@ func TestSummarize_FollowsKstatus(t *testing.T) {
 		"SchemaReady False ApprovalRequired":          "False ApprovalRequired",
 		"SchemaReady False Progressing":               "False Progressing Reconciling",
 		"SchemaReady False RunNotStarted":             "False RunNotStarted",
+		"SchemaReady Unknown UnexpectedError":         "Unknown UnexpectedError",
 
 		"PruningHealthy False RunFailed":         ready,
 		"PruningHealthy False RunNotStarted":     ready,
@@ -58,9 +59,9 @@ func TestSummarize_FollowsKstatus(t *testing.T) {
 		"TransactionShared Unknown Unreachable":         ready,
 		"BusinessKeysEnforced False BusinessKeyMissing": "False BusinessKeyMissing Stalled",
 
-		"PruningHealthy False RunFailed, RecordsRenewed False RenewalOverdue": ready,
-		"DatabaseReachable False Unreachable, RetentionSafe False Unbounded":  "False Unbounded Stalled",
-		"SchemaReady Unknown NotInspected, TransactionShared False ReadOnly":  "False ReadOnly",
+		"PruningHealthy False RunFailed, RecordsRenewed False RenewalOverdue":   ready,
+		"DatabaseReachable False Unreachable, RetentionSafe False Unbounded":    "False Unbounded Stalled",
+		"SchemaReady Unknown UnexpectedError, TransactionShared False ReadOnly": "False ReadOnly",
 	} {
 		t.Run(changes, func(t *testing.T) {
 			conditions := allGood()
