@@ -46,7 +46,6 @@ linters:
             - "**/internal/broker/queuestate/*.go"
             - "**/internal/inbox/lease/*.go"
             - "**/internal/inbox/lossdetect/*.go"
-            - "**/internal/inbox/writerclock/*.go"
             - "!$test"
           allow:
             - $gostd
@@ -60,7 +59,6 @@ linters:
             - github.com/messaginginbox/operator/internal/broker/queuestate$
             - github.com/messaginginbox/operator/internal/inbox/lease$
             - github.com/messaginginbox/operator/internal/inbox/lossdetect$
-            - github.com/messaginginbox/operator/internal/inbox/writerclock$
           deny:
             - {pkg: net, desc: this package must not do I/O}
             - {pkg: os, desc: this package must not do I/O}

@@ -10,7 +10,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/controllers/jobs"
 	"github.com/messaginginbox/operator/internal/inbox/lossdetect"
+	"github.com/messaginginbox/operator/internal/pruner"
 	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/test/support/pgtest"
 )
@@ -41,7 +43,11 @@ func TestClockAhead_KeepsPreviousRetention(t *testing.T) {
 		spec.Retention.Period = periodOf(48 * time.Hour)
 	})
 	s.step(t)
-	s.finishJobs(t)
+	for _, job := range s.jobs(t) {
+		if !jobs.Finished(&job) {
+			s.finishJob(t, &job, 0, &pruner.Report{Result: pruner.ResultDone})
+		}
+	}
 	s.skewManagerClock(t, largeSkew)
 	s.step(t)
 	if job := activeJob(t, s.jobs(t)); configOf(t, job).Prune.Retention.Duration != needed {

@@ -51,7 +51,7 @@ func pruneManually(t *testing.T, s *harness, target string) pruner.Report {
 	t.Helper()
 	return must.Get(pruner.Prune(t.Context(), connect.Open(t, target), pruner.Options{
 		Contract: contractOf(s.inbox), Transports: []string{"orders"},
-		Retention: 48 * time.Hour, ZoneMargin: new(time.Duration), BatchSize: 1000, MaxDuration: time.Minute,
+		Retention: 48 * time.Hour, BatchSize: 1000, MaxDuration: time.Minute,
 	}, nil)).Or(t)
 }
 

@@ -272,7 +272,7 @@ func TestLoss_ReportsNoDetectionWithoutIndex(t *testing.T) {
 	s := newHarness(t, "schema: {policy: Observe}\n  retention: {period: 30h}\n  pruning: {schedule: '@yearly'}")
 	pgtest.ExecuteAt(t, s.target(t),
 		"CREATE TABLE messenger_inbox (consumer varchar(190), message_id varchar(190), "+
-			"handled_at timestamptz NOT NULL, PRIMARY KEY (consumer, message_id))")
+			"handled_at timestamp NOT NULL, PRIMARY KEY (consumer, message_id))")
 	s.step(t)
 	mustMention(t, s.inbox, v1alpha1.ConditionRetentionSafe, "The operator cannot detect lost records", "btree index")
 }

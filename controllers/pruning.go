@@ -23,7 +23,7 @@ func (r *Reconciler) observePruning(ctx context.Context, s *scope, stored policy
 		Job: job.Name, Created: job.CreationTimestamp.Time, NotStarted: active.NotStarted(s.now),
 		SpecChanged: jobs.SpecChanged(s.Inbox, job), Outdated: r.JobTemplate.Outdated(s.Inbox, job),
 		RenewOnly: config.RenewOnly, Retention: config.Retention.Duration, DefaultPeriod: config.DefaultPeriod.Duration,
-		MaxDuration: config.MaxDuration.Duration, ZoneMargin: duration(config.ZoneMargin),
+		MaxDuration: config.MaxDuration.Duration,
 	}
 	return facts, active, nil
 }

@@ -221,13 +221,6 @@ func TestPruning_InvalidScheduleIsRecheckedSlowly(t *testing.T) {
 	s.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonInvalidSpec)
 }
 
-func TestPruning_ReportsUnknownTimeZone(t *testing.T) {
-	t.Parallel()
-	s := newHarness(t, "table: {timeZone: Mars/Olympus}")
-	s.step(t)
-	s.mustBe(t, v1alpha1.ConditionSchemaReady, metav1.ConditionFalse, v1alpha1.ReasonInvalidSpec, "Mars/Olympus")
-}
-
 func TestPruning_Supports300Transports(t *testing.T) {
 	t.Parallel()
 	list := "transports:"

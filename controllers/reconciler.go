@@ -143,7 +143,7 @@ func (r *Reconciler) reconcile(statusCtx context.Context, inbox *v1alpha1.Messag
 	r.observeTransports(ctx, s)
 	r.reconcileSchema(ctx, s)
 	draft := r.reconcileLease(ctx, s)
-	s.InspectRecords(ctx, draft, s.now)
+	s.InspectRecords(ctx, draft)
 	runs, err := r.observeCluster(ctx, s, draft)
 
 	decision := r.decide(ctx, s)

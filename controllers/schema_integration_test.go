@@ -56,7 +56,7 @@ func TestSchema_AdoptsExistingTable(t *testing.T) {
 	namespace, target := newManagedNamespace(t), pgtest.Shared(t).NewDatabase(t)
 	pgtest.ExecuteAt(t, target,
 		`CREATE SCHEMA app; CREATE TABLE app."In""box" ("von" text NOT NULL, "Nr" uuid NOT NULL, `+
-			`wann timestamptz NOT NULL, PRIMARY KEY ("Nr", "von"))`)
+			`wann timestamp NOT NULL, PRIMARY KEY ("Nr", "von"))`)
 	putSecret(t, namespace, "url", target)
 	inbox := newInbox(t, namespace, `table: {name: 'In"box', columns: {transport: von, messageID: Nr, handledAt: wann}}
   database: {schema: app, secretRef: {name: database}}`)

@@ -119,7 +119,7 @@ func mustCauseNoWrites(t *testing.T, columns string) {
 		"schema: {policy: Observe}\n  pruning: {suspend: true}\n  retention: {period: 336h}\n"+
 			"  transports: [{name: orders, type: amqp}, {name: quiet, type: amqp}]")
 	pgtest.ExecuteAt(t, s.target(t), "CREATE TABLE messenger_inbox (consumer varchar(190), message_id varchar(190), "+
-		"handled_at timestamptz NOT NULL, PRIMARY KEY (consumer, message_id))",
+		"handled_at timestamp NOT NULL, PRIMARY KEY (consumer, message_id))",
 		"CREATE INDEX ON messenger_inbox ("+columns+")")
 	pgtest.ExecuteAt(t, s.target(t), hourlyRecords,
 		"INSERT INTO messenger_inbox VALUES ('orders', 'x', clock_timestamp() - interval '333 hours')")

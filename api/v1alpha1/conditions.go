@@ -75,8 +75,7 @@ const (
 	ReasonRecordsLost        = "RecordsLost"
 	ReasonForeignPurge       = "ForeignPurge" // another client deletes unexpired records
 	ReasonRenewalOverdue     = "RenewalOverdue"
-	ReasonWindowGrew         = "WindowGrew"    // the window now requires records that were already pruned
-	ReasonClockMismatch      = "ClockMismatch" // new records contradict the time zone or the database clock
+	ReasonWindowGrew         = "WindowGrew" // the window now requires records that were already pruned
 	ReasonMaxAgeExceeded     = "MaxAgeExceeded"
 	ReasonBacklog            = "Backlog" // a message has waited longer than declared
 	ReasonStatusUnreadable   = "StatusUnreadable"

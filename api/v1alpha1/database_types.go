@@ -107,14 +107,6 @@ type TableSpec struct {
 	// +default={}
 	Columns ColumnsSpec `json:"columns"`
 
-	// timeZone is the IANA time zone in which the application writes handledAt. It only applies
-	// to a column of type timestamp without time zone.
-	// +optional
-	// +default="UTC"
-	// +kubebuilder:validation:MinLength=1
-	// +kubebuilder:validation:MaxLength=64
-	TimeZone string `json:"timeZone"`
-
 	// owner is the role to which the operator assigns the table when it creates it. Set it if the
 	// login roles are temporary, as with Vault. They must be members of this role.
 	// +optional

@@ -89,9 +89,9 @@ type RetentionStatus struct {
 	// unset period counts as 168h, or as required if that is longer.
 	// +optional
 	Effective *CompactDuration `json:"effective,omitempty"`
-	// pruneAfter is how long the operator keeps records. It exceeds period while the time zone is
-	// unverified, and while a retention from before a spec change still applies. If period is unset, it
-	// is normally less than effective, so that pruning precedes Symfony's garbage collection.
+	// pruneAfter is how long the operator keeps records. It exceeds period while a retention from
+	// before a spec change still applies. If period is unset, it is normally less than effective, so
+	// that pruning precedes Symfony's garbage collection.
 	// +optional
 	PruneAfter *metav1.Duration `json:"pruneAfter,omitempty"`
 	// decidingTransport is the transport whose window determines required.
@@ -189,11 +189,6 @@ type TableStatus struct {
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=10
 	UncoveredTransports []UncoveredTransport `json:"uncoveredTransports,omitempty"`
-	// writerClock reports whether the application's timestamps match the declared time zone and the
-	// database clock.
-	// +optional
-	// +kubebuilder:validation:Enum=Unverified;Verified;Contradicted
-	WriterClock string `json:"writerClock,omitempty"`
 }
 
 // UncoveredTransport is a transport whose records are never pruned.

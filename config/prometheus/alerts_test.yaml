@@ -329,14 +329,14 @@ tests:
     values: 900x1500
   - series: messaginginbox_prune_last_complete{namespace="shop",name="removed"}
     values: 1x1500
-  # The last run kept its records for 26 hours more; an hour later the time zone is verified.
-  - series: messaginginbox_table_oldest_record_timestamp_seconds{namespace="shop",name="verified"}
+  # The last run kept its records for 26 hours more; an hour later a previous retention ends.
+  - series: messaginginbox_table_oldest_record_timestamp_seconds{namespace="shop",name="shortened"}
     values: -698400x1500
-  - series: messaginginbox_prune_last_cutoff_timestamp_seconds{namespace="shop",name="verified"}
+  - series: messaginginbox_prune_last_cutoff_timestamp_seconds{namespace="shop",name="shortened"}
     values: -698400x1500
-  - series: messaginginbox_prune_last_end_timestamp_seconds{namespace="shop",name="verified"}
+  - series: messaginginbox_prune_last_end_timestamp_seconds{namespace="shop",name="shortened"}
     values: 0x1500
-  - series: messaginginbox_prune_next_run_timestamp_seconds{namespace="shop",name="verified"}
+  - series: messaginginbox_prune_next_run_timestamp_seconds{namespace="shop",name="shortened"}
     values: 86400x1500
   alert_rule_test:
   - alertname: InboxPruningBehind

@@ -144,7 +144,7 @@ func TestAuditList_UsesManifest(t *testing.T) {
 	must.Succeed(t, client.Close())
 	list := func(retention, queueURL string) outcome {
 		c := command(url, "audit", "--list", "-o", "json", "-f", writeManifest(t, withFailureQueue(inRedis)+
-			"table: {name: seen, timeZone: Asia/Tokyo, columns: {transport: name, messageID: id, handledAt: at}}, "+
+			"table: {name: seen, columns: {transport: name, messageID: id, handledAt: at}}, "+
 			"retention: {"+retention+"}"))
 		c.Env = append(c.Env, "INBOX_QUEUE_FAILED_URL="+queueURL)
 		return finish(t, c, nil)
@@ -156,7 +156,7 @@ func TestAuditList_UsesManifest(t *testing.T) {
 	} {
 		entries := decode[[]audit.Entry](t, list(retention, broker.URL()).must(t, exitDone).stdout)
 		mustHaveVerdicts(t, entries, audit.NotHandled, want, audit.Handled, audit.Unknown)
-		must.Equal(t, entries[2].SkippedUntil.Hour(), 0, "hour in UTC")
+		must.Equal(t, entries[2].SkippedUntil.Hour(), 9, "hour in UTC")
 	}
 	list("", "").must(t, exitFailure, "list is incomplete", "INBOX_QUEUE_FAILED_URL")
 }

@@ -65,7 +65,7 @@ func TestCheck_ReportsUndeclaredTransports(t *testing.T) {
 	t.Parallel()
 	target := pgtest.Shared(t).NewDatabase(t)
 	pgtest.ExecuteAt(t, target,
-		`CREATE TABLE messenger_inbox (consumer varchar(190), message_id varchar(190), handled_at timestamptz NOT NULL, `+
+		`CREATE TABLE messenger_inbox (consumer varchar(190), message_id varchar(190), handled_at timestamp NOT NULL, `+
 			`PRIMARY KEY (consumer, message_id))`,
 		`CREATE INDEX ON messenger_inbox (handled_at)`,
 		`INSERT INTO messenger_inbox VALUES ('orders', '1', now()), ('audit', '1', now()), ('mail', '1', now())`)
@@ -95,7 +95,7 @@ func TestCheck_ReportsFailedQueries(t *testing.T) {
 			t.Parallel()
 			target := pgtest.Shared(t).NewDatabase(t)
 			pgtest.ExecuteAt(t, target,
-				`CREATE TABLE messenger_inbox (consumer varchar(190), message_id varchar(190), handled_at timestamptz NOT NULL, `+
+				`CREATE TABLE messenger_inbox (consumer varchar(190), message_id varchar(190), handled_at timestamp NOT NULL, `+
 					`PRIMARY KEY (consumer, message_id)) PARTITION BY LIST (consumer)`,
 				`CREATE TABLE of_orders PARTITION OF messenger_inbox FOR VALUES IN ('orders')`,
 				`CREATE TABLE others PARTITION OF messenger_inbox DEFAULT`, test.extraSQL)

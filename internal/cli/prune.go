@@ -7,11 +7,9 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/display"
-	"github.com/messaginginbox/operator/internal/inbox/writerclock"
 	"github.com/messaginginbox/operator/internal/pruner"
 	"github.com/messaginginbox/operator/internal/run/runconfig"
 	"github.com/messaginginbox/operator/internal/run/runner"
@@ -20,11 +18,10 @@ import (
 
 // pruneFlags are the flags of inbox prune.
 type pruneFlags struct {
-	files      []string
-	output     string
-	dryRun     bool
-	leaseID    string
-	zoneMargin time.Duration
+	files   []string
+	output  string
+	dryRun  bool
+	leaseID string
 }
 
 func newPruneCommand() *cobra.Command {
@@ -39,10 +36,6 @@ the transports and the limits come from the manifest.
 If queues are scanned, run the command at least daily. The first run can put deletion on hold;
 the output says until when. A run that comes too late to stay ahead of Symfony's garbage
 collection still renews and deletes, but fails.
-
-Records are kept 26h longer than the retention, because a single run cannot verify the time
-zone of their timestamps. Use --zone-margin=0s if you know that spec.table.timeZone is right.
-On Symfony's own table, the zone margin is not added to the default period.
 
 This command does not read the status of a resource. For a table that the operator manages,
 use "kubectl inbox prune NAME --now".
@@ -66,8 +59,6 @@ or a missed renewal deadline.`,
 	addSingleManifestFlags(command, &p.files, &p.output)
 	addLeaseFlag(command, &p.leaseID)
 	command.Flags().BoolVar(&p.dryRun, "dry-run", false, "count the expired records and change nothing")
-	addDurationFlag(command, &p.zoneMargin, "zone-margin", writerclock.WidestDifference,
-		"extra retention, in case the records' time zone is wrong")
 	return command
 }
 
@@ -106,9 +97,6 @@ func (p *pruneFlags) prune(command *cobra.Command, inbox *v1alpha1.MessagingInbo
 	plan := standalone.PlanPruning(command.Context(), inbox, env)
 	if plan.Warning != "" {
 		command.PrintErrln("Warning:", plan.Warning)
-	}
-	if plan.Run != nil && command.Flags().Changed("zone-margin") {
-		plan.Run.Prune.ZoneMargin = &metav1.Duration{Duration: p.zoneMargin}
 	}
 	ctx, stop := untilSignal(command.Context())
 	defer stop()

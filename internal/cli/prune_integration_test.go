@@ -353,7 +353,7 @@ func TestPrune_VerifiesServerWithCA(t *testing.T) {
 	t.Parallel()
 	server := pgtest.Run(t, pgtest.Options{TLS: true})
 	pgtest.ExecuteAt(t, server.URL("postgres"),
-		`CREATE TABLE messenger_inbox (consumer varchar(190), message_id varchar(190), handled_at timestamptz NOT NULL, `+
+		`CREATE TABLE messenger_inbox (consumer varchar(190), message_id varchar(190), handled_at timestamp NOT NULL, `+
 			`PRIMARY KEY (consumer, message_id))`, `CREATE INDEX ON messenger_inbox (consumer, handled_at)`)
 	// Remove sslrootcert, so that the CA comes only from the environment.
 	url := strings.Split(server.URL("postgres"), "?")[0] + "?sslmode=verify-full"
@@ -366,24 +366,4 @@ func TestPrune_VerifiesServerWithCA(t *testing.T) {
 	if o := finish(t, withCA, nil); o.code != 0 {
 		t.Errorf("with the CA: exit code %d, %s%s", o.code, o.stdout, o.stderr)
 	}
-}
-
-func TestPrune_AddsZoneMarginByDefault(t *testing.T) {
-	t.Parallel()
-	const rows = `INSERT INTO messenger_inbox SELECT 'orders', 'young-' || n, (now() AT TIME ZONE 'UTC') - interval '8 days' ` +
-		`FROM generate_series(1, 50) n`
-	prune := pruneArgs(t, "retention: {period: 168h}")
-	target := newExpiredInbox(t, 100)
-	pgtest.ExecuteAt(t, target, rows)
-	o := finish(t, command(target, prune...), nil)
-	if r := o.report(t); o.code != 0 || r.RowsDeleted != 100 || !strings.Contains(r.Message, "an extra 26h") ||
-		!strings.Contains(r.Message, "not been verified") {
-		t.Errorf("exit code %d, report %s%s", o.code, o.stdout, o.stderr)
-	}
-	o = finish(t, command(target, append(prune, "--zone-margin=0s")...), nil)
-	if r := o.report(t); o.code != 0 || r.RowsDeleted != 50 || strings.Contains(r.Message, "an extra") {
-		t.Errorf("with --zone-margin=0s: exit code %d, report %s%s", o.code, o.stdout, o.stderr)
-	}
-	o = finish(t, command(target, append(prune, "--zone-margin=-1h")...), nil)
-	must.Equal(t, o.code, exitRefused, "exit code with a negative margin:", o.stdout, o.stderr)
 }

@@ -102,7 +102,7 @@ func TestApply_QuotesIdentifiers(t *testing.T) {
 	t.Parallel()
 	c := Contract{
 		Schema: `Sch"ema; DROP`, Table: strings.Repeat("ü", 20) + ` "T'able" %s --$1;/*`, Transport: `Trans"port`, MessageID: "message id",
-		HandledAt: "ORDER", TimeZone: "Europe/Paris",
+		HandledAt: "ORDER",
 	}
 	schema := "CREATE SCHEMA " + quote(c.Schema)
 	for name, statements := range map[string][]string{

@@ -18,7 +18,6 @@ const (
 	ReasonColumnMissing      = "ColumnMissing"
 	ReasonColumnTypeMismatch = "ColumnTypeMismatch"
 	ReasonColumnNullable     = "ColumnNullable"
-	ReasonInvalidTimeZone    = "InvalidTimeZone"
 	ReasonUniqueKeyMissing   = "UniqueKeyMissing"
 	ReasonUniqueKeyTooNarrow = "UniqueKeyTooNarrow"
 	ReasonDuplicateRecords   = "DuplicateRecords"
@@ -158,10 +157,6 @@ func compareMissingTable(c Contract, o Observed) Verdict {
 			c.QualifiedTable(), o.ResolvedTable)
 	}
 	missing := blocking(ReasonTableMissing, "Table %s does not exist.", c.QualifiedTable())
-	if !o.TimeZoneValid {
-		// Without a valid time zone, timestamps in the new table could not be interpreted.
-		return Verdict{Findings: []Finding{invalidTimeZone(c), missing}}
-	}
 	return Verdict{Findings: []Finding{missing}, Plan: Plan{Steps: planTable(c)}}
 }
 

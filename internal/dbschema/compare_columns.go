@@ -63,13 +63,12 @@ func compareColumns(c Contract, o Observed) []Finding {
 	findings = append(findings, compareText(c, transport, false)...)
 	findings = append(findings, compareText(c, messageID, true)...)
 	if !handledAt.isTimestamp() {
-		findings = append(findings, typeMismatch(c, handledAt, "timestamp with or without time zone"))
+		findings = append(findings, typeMismatch(c, handledAt, "timestamp without time zone"))
+	} else if !handledAt.WithoutTimeZone() {
+		findings = append(findings, zonedTime(c, handledAt))
 	}
 	findings = append(findings, compareNullability(c, o, transport, messageID, handledAt)...)
 	findings = append(findings, compareInsert(c, o)...)
-	if handledAt.WithoutTimeZone() && !o.TimeZoneValid {
-		findings = append(findings, invalidTimeZone(c))
-	}
 	return findings
 }
 
@@ -120,9 +119,14 @@ func compareNullability(c Contract, o Observed, transport, messageID, handledAt 
 	return findings
 }
 
-func invalidTimeZone(c Contract) Finding {
-	return blocking(ReasonInvalidTimeZone,
-		"PostgreSQL does not know the time zone %q. Set spec.table.timeZone to a name such as UTC or Europe/Paris.", c.timeZone())
+// zonedTime reports a timestamptz column. Symfony writes UTC without an offset, which PostgreSQL reads in the
+// session's time zone, so a record can look hours older than it is. Renewal writes true instants. The
+// ALTER takes the later of both readings, so that no record expires early.
+func zonedTime(c Contract, col Column) Finding {
+	return blocksOnlyDeletion(ReasonColumnTypeMismatch,
+		"Column %s of %s has a time zone, which can shift Symfony's timestamps, so nothing is pruned. "+
+			"Run ALTER TABLE %[2]s ALTER %[1]s TYPE timestamp(0) USING greatest(%[1]s::timestamp, %[1]s AT TIME ZONE 'UTC').",
+		quote(col.Name), c.QualifiedTable())
 }
 
 // compareInsert reports columns that would fail a consumer's INSERT, which sets only the three

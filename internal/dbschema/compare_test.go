@@ -21,7 +21,7 @@ func timestampIndex() Index {
 // complete returns a table without findings.
 func complete() Observed {
 	return Observed{
-		SchemaExists: true, Exists: true, OID: 1, Kind: KindTable, Persistence: Permanent, TimeZoneValid: true,
+		SchemaExists: true, Exists: true, OID: 1, Kind: KindTable, Persistence: Permanent,
 		Columns: []Column{
 			{Name: "consumer", Type: "character varying(190)", TypeOID: pgtype.VarcharOID, MaxLength: 190},
 			{Name: "message_id", Type: "character varying(255)", TypeOID: pgtype.VarcharOID, MaxLength: 255},
@@ -71,12 +71,10 @@ func TestCompare_ReportsFindingsAndSteps(t *testing.T) {
 		{name: "integer time", change: func(o *Observed) { o.Columns[2].TypeOID = pgtype.Int8OID },
 			reasons: []string{ReasonColumnTypeMismatch}},
 		{name: "date", change: func(o *Observed) { o.Columns[2].TypeOID = pgtype.DateOID }, reasons: []string{ReasonColumnTypeMismatch}},
-		{name: "time with zone in an unknown zone",
-			change: func(o *Observed) { o.Columns[2].TypeOID, o.TimeZoneValid = pgtype.TimestamptzOID, false }, met: true},
-		{name: "time without zone in an unknown zone", change: func(o *Observed) { o.TimeZoneValid = false },
-			reasons: []string{ReasonInvalidTimeZone}},
+		{name: "time with zone", change: func(o *Observed) { o.Columns[2].TypeOID = pgtype.TimestamptzOID },
+			reasons: []string{ReasonColumnTypeMismatch}},
 		{name: "no schema", change: func(o *Observed) { *o = Observed{} }, reasons: []string{ReasonSchemaNotFound}},
-		{name: "no table", change: func(o *Observed) { *o = Observed{SchemaExists: true, TimeZoneValid: true} },
+		{name: "no table", change: func(o *Observed) { *o = Observed{SchemaExists: true} },
 			reasons: []string{ReasonTableMissing}, steps: []StepKind{CreateTable, CreateTimestampIndex}},
 		{name: "temporary", change: func(o *Observed) { o.Persistence = Temporary }, reasons: []string{ReasonUnloggedTable}},
 		{name: "a blocked table is not touched",
@@ -182,7 +180,7 @@ func TestCompare_BRINDoesNotServePruning(t *testing.T) {
 }
 
 func TestCompare_PlansNewTable(t *testing.T) {
-	plan := Compare(contract(), Observed{SchemaExists: true, TimeZoneValid: true}).Plan
+	plan := Compare(contract(), Observed{SchemaExists: true}).Plan
 	want := []string{
 		`CREATE TABLE "app"."inbox" ("consumer" varchar(190) NOT NULL, "message_id" varchar(190) NOT NULL, ` +
 			`"handled_at" timestamp(0) without time zone NOT NULL, PRIMARY KEY ("consumer", "message_id")) ` +
@@ -212,7 +210,7 @@ func TestCompare_BuildsIndexesConcurrentlyOnExistingTable(t *testing.T) {
 }
 
 func TestDigest_IdentifiesPlan(t *testing.T) {
-	o := Observed{SchemaExists: true, TimeZoneValid: true}
+	o := Observed{SchemaExists: true}
 	created := Compare(contract(), o).Plan.Digest()
 	must.Equal(t, created, "sha256:0e2b13e48c5b51117cda3dca1922fa158fd716eb0710557895a555fd6b6137e2",
 		"digest (a change invalidates existing approvals)")

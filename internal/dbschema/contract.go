@@ -9,7 +9,6 @@
 package dbschema
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"hash/crc32"
@@ -19,8 +18,7 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-// ErrInvalidContract is wrapped by every error about names or a time zone that PostgreSQL could not
-// store.
+// ErrInvalidContract is wrapped by every error about names that PostgreSQL could not store.
 var ErrInvalidContract = errors.New("invalid table contract")
 
 // maxIdentifierBytes is PostgreSQL's NAMEDATALEN - 1.
@@ -38,9 +36,6 @@ type Contract struct {
 	MessageID string `json:"messageID,omitempty"`
 	// HandledAt is the column with the time at which the message was handled.
 	HandledAt string `json:"handledAt,omitempty"`
-	// TimeZone in which a HandledAt column without time zone is written, as in
-	// pg_timezone_names. Empty: UTC.
-	TimeZone string `json:"timeZone,omitempty"`
 	// Owner is the role that a new table is assigned to. If empty, its creator owns it.
 	Owner string `json:"owner,omitempty"`
 }
@@ -80,9 +75,6 @@ func (c Contract) Validate() error {
 		return fmt.Errorf("%w: transport (%q), message id (%q) and handled-at (%q) must be three different columns",
 			ErrInvalidContract, c.Transport, c.MessageID, c.HandledAt)
 	}
-	if strings.ContainsRune(c.TimeZone, 0) || !utf8.ValidString(c.TimeZone) {
-		return fmt.Errorf("%w: the time zone %q is not valid text", ErrInvalidContract, c.TimeZone)
-	}
 	return nil
 }
 
@@ -99,8 +91,6 @@ func identifierProblem(name string) string {
 	}
 	return ""
 }
-
-func (c Contract) timeZone() string { return cmp.Or(c.TimeZone, "UTC") }
 
 // maps reports whether column is the contract's transport, message id or handled-at column.
 func (c Contract) maps(column string) bool {

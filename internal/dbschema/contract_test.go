@@ -19,7 +19,7 @@ var (
 
 func contract() Contract {
 	return Contract{Schema: "app", Table: "inbox", Transport: "consumer", MessageID: "message_id",
-		HandledAt: "handled_at", TimeZone: "UTC"}
+		HandledAt: "handled_at"}
 }
 
 func TestContract_IndexNamesFitIdentifierLimit(t *testing.T) {
@@ -41,7 +41,6 @@ func TestValidate_RejectsInvalidNames(t *testing.T) {
 		{"NUL", func(c *Contract) { c.MessageID = "a\x00" }, "NUL"},
 		{"not UTF-8", func(c *Contract) { c.HandledAt = "\xff" }, "UTF-8"},
 		{"one column twice", func(c *Contract) { c.MessageID = c.Transport }, "three different columns"},
-		{"NUL in the time zone", func(c *Contract) { c.TimeZone = "UTC\x00" }, "time zone"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			c := contract()

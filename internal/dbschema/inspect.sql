@@ -1,6 +1,6 @@
 -- Describes one table as a single JSON value, read in one snapshot.
 --
--- $1 schema, $2 table, $3 time zone.
+-- $1 schema, $2 table.
 WITH RECURSIVE namespace AS (
 	SELECT oid FROM pg_catalog.pg_namespace WHERE nspname = $1::name
 ), relation AS (
@@ -148,7 +148,5 @@ SELECT json_build_object(
 	'referencedBy', coalesce((
 		SELECT json_agg(format('%I of %s', k.conname, k.conrelid::regclass) ORDER BY k.conname)
 			FROM pg_catalog.pg_constraint k JOIN relation r ON k.confrelid = r.oid
-		WHERE k.contype = 'f' AND k.conparentid = 0), '[]'),
-	'timeZoneValid', $3::text = 'UTC'
-		OR EXISTS (SELECT FROM pg_catalog.pg_timezone_names WHERE lower(name) = lower($3::text))
+		WHERE k.contype = 'f' AND k.conparentid = 0), '[]')
 )

@@ -82,7 +82,7 @@ func TestCompare_ReportsFindingsOnRealTables(t *testing.T) {
 		"queue_name varchar(190) NOT NULL, " +
 		"created_at timestamp(0) NOT NULL, available_at timestamp(0) NOT NULL, delivered_at timestamp(0))"
 	keyless := "CREATE TABLE messenger_inbox (consumer varchar(190) NOT NULL, message_id varchar(190) NOT NULL, " +
-		"handled_at timestamptz NOT NULL)"
+		"handled_at timestamp NOT NULL)"
 	timestampIndex := "CREATE INDEX ON messenger_inbox (handled_at)"
 	for _, test := range []struct {
 		name       string
@@ -93,8 +93,6 @@ func TestCompare_ReportsFindingsOnRealTables(t *testing.T) {
 		steps      []StepKind
 		message    string // substring of the first finding
 	}{
-		{name: "no time zone named", contract: func(c *Contract) { c.TimeZone = "" },
-			reasons: []string{ReasonTableMissing}, steps: []StepKind{CreateTable, CreateTimestampIndex}},
 		{name: "no table", reasons: []string{ReasonTableMissing}, steps: []StepKind{CreateTable, CreateTimestampIndex}},
 		{name: "no schema", contract: func(c *Contract) { c.Schema = "absent" },
 			reasons: []string{ReasonSchemaNotFound}, message: `Schema "absent"`},
@@ -116,7 +114,7 @@ func TestCompare_ReportsFindingsOnRealTables(t *testing.T) {
 			met: true, reasons: []string{ReasonTimestampIndexMissing}, steps: []StepKind{CreateTimestampIndex}},
 		{name: "mapped columns",
 			statements: []string{"CREATE TABLE messenger_inbox (id bigserial PRIMARY KEY, receiver text NOT NULL, " +
-				"uid uuid NOT NULL, at timestamptz(3) NOT NULL, UNIQUE (uid, receiver))",
+				"uid uuid NOT NULL, at timestamp(3) NOT NULL, UNIQUE (uid, receiver))",
 				"CREATE INDEX ON messenger_inbox (at)"},
 			contract: func(c *Contract) { c.Transport, c.MessageID, c.HandledAt = "receiver", "uid", "at" }, met: true},
 		{name: "freyr/message-broker", statements: []string{queue}, reasons: []string{ReasonForeignTable}, message: `column "body"`},
@@ -164,7 +162,7 @@ func TestCompare_ReportsFindingsOnRealTables(t *testing.T) {
 		{name: "a collation that ignores case",
 			statements: []string{"CREATE COLLATION ci (provider = icu, locale = 'und-u-ks-level2', deterministic = false)",
 				"CREATE TABLE messenger_inbox (consumer text NOT NULL, message_id text COLLATE ci NOT NULL, " +
-					"handled_at timestamptz NOT NULL, PRIMARY KEY (consumer, message_id))", timestampIndex},
+					"handled_at timestamp NOT NULL, PRIMARY KEY (consumer, message_id))", timestampIndex},
 			reasons: []string{ReasonColumnTypeMismatch, ReasonUniqueKeyTooNarrow, ReasonUniqueKeyMissing},
 			message: "deterministic collation"},
 		{name: "nullable key",
@@ -204,18 +202,6 @@ func TestCompare_ReportsFindingsOnRealTables(t *testing.T) {
 			statements: []string{symfony.InboxTable,
 				"CREATE INDEX p ON messenger_inbox (handled_at) WHERE consumer = 'x'"},
 			met: true, reasons: []string{ReasonTimestampIndexMissing}, steps: []StepKind{CreateTimestampIndex}},
-		{name: "unknown zone of a naive column", statements: []string{symfony.InboxTable, timestampIndex},
-			contract: func(c *Contract) { c.TimeZone = "Europe/Pariss" },
-			reasons:  []string{ReasonInvalidTimeZone}, message: "Europe/Pariss"},
-		{name: "unknown zone of a column with zone",
-			statements: []string{keyless, "ALTER TABLE messenger_inbox ADD PRIMARY KEY (consumer, message_id)",
-				timestampIndex}, contract: func(c *Contract) { c.TimeZone = "Europe/Pariss" }, met: true},
-		{name: "POSIX-style zone", statements: []string{symfony.InboxTable, timestampIndex},
-			contract: func(c *Contract) { c.TimeZone = "Paris+2" }, reasons: []string{ReasonInvalidTimeZone}},
-		{name: "unknown zone, no table", contract: func(c *Contract) { c.TimeZone = "Europe/Pariss" },
-			reasons: []string{ReasonInvalidTimeZone, ReasonTableMissing}},
-		{name: "a known zone", statements: []string{symfony.InboxTable, timestampIndex},
-			contract: func(c *Contract) { c.TimeZone = "Europe/Paris" }, met: true},
 		{name: "foreign key",
 			statements: []string{symfony.InboxTable, timestampIndex,
 				"CREATE TABLE payments (t varchar, m varchar, CONSTRAINT inbox_fk FOREIGN KEY (t, " +

@@ -67,8 +67,6 @@ type Observed struct {
 	// KeySearch is the result of looking up sample records through the unique key. It is set only when
 	// a collation of that key has changed.
 	KeySearch collation.Search `json:"-"`
-	// TimeZoneValid reports whether the server knows the contract's time zone.
-	TimeZoneValid bool `json:"timeZoneValid"`
 }
 
 // RowSecurity is row-level security as it applies to one role.
@@ -105,12 +103,6 @@ type Column struct {
 	// equal, for example texts in upper and lower case.
 	NondeterministicCollation bool `json:"nondeterministicCollation"`
 }
-
-// Short names of the supported timestamp types.
-const (
-	TimeWithZone    = "timestamptz"
-	TimeWithoutZone = "timestamp"
-)
 
 // WithoutTimeZone reports whether the column's type is timestamp without time zone.
 func (col Column) WithoutTimeZone() bool {

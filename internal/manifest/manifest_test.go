@@ -29,7 +29,7 @@ func TestParse_AppliesDefaults(t *testing.T) {
 	if spec.Table.Name != "messenger_inbox" ||
 		spec.Table.Columns != (v1alpha1.ColumnsSpec{
 			Transport: "consumer", MessageID: "message_id", HandledAt: "handled_at",
-		}) || spec.Table.TimeZone != "UTC" {
+		}) {
 		t.Errorf("table = %+v", spec.Table)
 	}
 	if spec.Retention.Period != nil || spec.Retention.MarginPercent != 10 || spec.Retention.ApplicationPeriod != "168h" {
@@ -233,6 +233,9 @@ func TestParse_RejectsInvalidManifests(t *testing.T) {
 		},
 		"time zone inside the schedule": {
 			oneTransport + "  pruning: {schedule: 'TZ=UTC * * * * *'}", "the time zone has its own field",
+		},
+		"time zone of the table": {
+			oneTransport + "  table: {timeZone: UTC}", `unknown field "spec.table.timeZone"`,
 		},
 		"invalid plan digest": {
 			oneTransport + "  schema: {approvedPlan: latest}", "spec.schema.approvedPlan",

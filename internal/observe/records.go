@@ -6,10 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/messaginginbox/operator/internal/inbox/clocksample"
 	"github.com/messaginginbox/operator/internal/inbox/lossdetect"
 	"github.com/messaginginbox/operator/internal/inbox/tablestats"
-	"github.com/messaginginbox/operator/internal/inbox/writerclock"
 	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/internal/telemetry/tracing"
 )
@@ -19,22 +17,16 @@ import (
 type Memory struct {
 	// History is the Decision.History of the last reconcile.
 	History *lossdetect.History
-
-	// clock is the last sample of new records. It was taken of clockSubject, at clockSampledAt.
-	clock          clocksample.Sample
-	clockSubject   writerclock.Subject
-	clockSampledAt time.Time
 }
 
 // InspectRecords samples the records, and checks the handlers' connections and the business keys that the
 // spec declares.
-func (o *Observer) InspectRecords(ctx context.Context, draft *policy.Decision, now time.Time) {
+func (o *Observer) InspectRecords(ctx context.Context, draft *policy.Decision) {
 	if o.DB == nil {
 		return
 	}
 	if o.Memory != nil && o.Facts.Database.Schema.Met {
 		o.Facts.Records.SampleFailure = logFailure(ctx, "cannot sample the table", o.sampleTable(ctx, draft.ProtectedAge()))
-		o.sampleClock(ctx, now)
 	}
 	ctx, end := tracing.Begin(ctx, "check preconditions")
 	defer end(nil)
@@ -63,31 +55,6 @@ func (o *Observer) sampleTable(ctx context.Context, protected time.Duration) (er
 		Transports: policy.CoveredTransports(&o.Inbox.Spec),
 	})
 	return err
-}
-
-// clockSampleInterval is the minimum time between samples of new records.
-const clockSampleInterval = 30 * time.Second
-
-// sampleClock reads the timestamps of the records that were inserted since the last sample.
-func (o *Observer) sampleClock(ctx context.Context, now time.Time) {
-	ctx, end := tracing.Begin(ctx, "verify writer clock")
-	defer end(nil)
-	m, facts := o.Memory, &policy.ClockFacts{Zone: clocksample.Zone(o.Contract, o.Table)}
-	o.Facts.Records.Clock = facts
-	if subject := (writerclock.Subject{Table: o.tableID(), Zone: facts.Zone}); subject != m.clockSubject {
-		m.clock, m.clockSubject, m.clockSampledAt = clocksample.Sample{}, subject, time.Time{}
-	}
-	if now.Sub(m.clockSampledAt) < clockSampleInterval {
-		return
-	}
-	sample, err := clocksample.TakeInserted(ctx, o.DB, o.Contract, o.Table, policy.CoveredTransports(&o.Inbox.Spec), m.clock)
-	if logFailure(ctx, "cannot read the newest records", err) == nil {
-		facts.Before, facts.After, m.clockSampledAt = new(m.clock.Sample), new(sample.Sample), now
-	}
-	// The next sample needs only the record keys of this one. After an error the old keys are
-	// discarded too, because they may be invalid for a column whose type has changed.
-	sample.Times = nil
-	m.clock = sample
 }
 
 // SampleTransports finds unknown transport names in the table, and the newest record of each covered

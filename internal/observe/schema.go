@@ -67,8 +67,6 @@ func conditionReason(finding dbschema.Finding) string {
 	switch finding.Reason {
 	case dbschema.ReasonTableMissing, dbschema.ReasonSchemaNotFound:
 		return v1alpha1.ReasonTableMissing
-	case dbschema.ReasonInvalidTimeZone:
-		return v1alpha1.ReasonInvalidSpec
 	case v1alpha1.ReasonPermissionDenied, v1alpha1.ReasonRowLevelSecurity, v1alpha1.ReasonAmbiguousTable,
 		v1alpha1.ReasonCollationChanged:
 		return finding.Reason

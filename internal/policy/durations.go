@@ -7,7 +7,6 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/inbox/lease"
-	"github.com/messaginginbox/operator/internal/inbox/writerclock"
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
@@ -17,7 +16,7 @@ import (
 //	DefaultPeriod       Period if that is the default, or else 0
 //	ownRetention        what the resource's own messages require; an explicit period counts as required
 //	RunRetention        ownRetention or, with the default period, what a peer requires if that is longer
-//	pruneAfter          the longer of RunRetention and DefaultPeriod, with the zone margin: what a run deletes
+//	pruneAfter          the longer of RunRetention and DefaultPeriod: what a run deletes
 //	EffectiveRetention  the limit that RetentionSafe compares with the required retention
 //	ProtectedAge        a record that disappears before this age is a loss
 //	lifetime            a record that disappears before this age was deleted by another client
@@ -71,7 +70,7 @@ func (r *Resource) ownRetention() time.Duration {
 	return min(r.atLeastPrevious(required), lease.MaxHonored)
 }
 
-// RunRetention returns pruner.Options.Retention, to which a run always adds the zone margin.
+// RunRetention returns pruner.Options.Retention.
 func (r *Resource) RunRetention() time.Duration {
 	if r.Spec.Retention.Period != nil {
 		return r.ownRetention()
@@ -87,25 +86,15 @@ func (r *Resource) DefaultPeriod() time.Duration {
 	return Period(&r.Spec)
 }
 
-// updatePruneAfter sets status.retention.pruneAfter. It is unknown before the table is sampled.
+// updatePruneAfter sets status.retention.pruneAfter.
 func (d *Decision) updatePruneAfter() {
-	d.Status.Retention.PruneAfter = nil
-	if d.ZoneMargin != nil {
-		d.Status.Retention.PruneAfter = &metav1.Duration{Duration: d.pruneAfter(*d.ZoneMargin)}
-	}
+	d.Status.Retention.PruneAfter = &metav1.Duration{Duration: d.pruneAfter()}
 }
 
-// pruneAfter returns the age at which a run with this zone margin deletes records. State.WriterClock must
-// be set.
-func (r *Resource) pruneAfter(zoneMargin time.Duration) time.Duration {
-	columns := r.Spec.Table.Columns
-	return writerclock.Columns{
-		Transport: string(columns.Transport), MessageID: string(columns.MessageID), HandledAt: string(columns.HandledAt),
-		Zone: r.State.WriterClock.Zone,
-	}.PruneAfter(r.RunRetention(), r.DefaultPeriod(), zoneMargin)
-}
+// pruneAfter returns the age at which a run deletes records.
+func (r *Resource) pruneAfter() time.Duration { return max(r.RunRetention(), r.DefaultPeriod()) }
 
-// ownPeriod returns the age at which the resource would prune without peers and without a zone margin.
+// ownPeriod returns the age at which the resource would prune without peers.
 func (r *Resource) ownPeriod() time.Duration { return max(Period(&r.Spec), r.ownRetention()) }
 
 // lifetime returns the age below which neither the resource's runs nor Symfony delete a record.

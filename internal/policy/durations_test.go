@@ -7,18 +7,16 @@ import (
 	"time"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/inbox/writerclock"
 	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
-// withoutPeriod returns a resource on a shared table whose time zone is not verified yet.
+// withoutPeriod returns a resource on a shared table.
 func withoutPeriod(t *testing.T, windowHours int, applicationPeriod string) *Resource {
 	t.Helper()
 	r := observed(declared(t, fmt.Sprintf("retention: {applicationPeriod: %s, marginPercent: 0}\n  "+
 		"transports: [{name: orders, type: amqp, redelivery: {window: %dh}}]", applicationPeriod, windowHours)), Observations{})
 	r.Status.Schema = &v1alpha1.SchemaStatus{TableID: "shared"}
-	r.State.WriterClock = &writerclock.State{Subject: writerclock.Subject{Zone: "UTC"}, Verdict: writerclock.Unverified}
 	return r
 }
 
@@ -30,14 +28,13 @@ func TestPeriod_PrecedesSymfonyUnlessRecordsAreRequired(t *testing.T) {
 		change      func(*Resource)
 		pruneAfter  time.Duration
 	}{
-		"defaults":                  {47, "168h", func(*Resource) {}, 162},
-		"long applicationPeriod":    {47, "Never", func(*Resource) {}, 168},
-		"short applicationPeriod":   {1, "8h", func(r *Resource) { r.State.WriterClock.Verdict = writerclock.Verified }, 6},
-		"window just within 168h":   {168, "168h", func(*Resource) {}, 168 + 26},
-		"window beyond 168h":        {400, "720h", func(*Resource) {}, 400 + 26},
-		"previous retention":        {47, "168h", func(r *Resource) { r.extendPrevious(150*hour, start) }, 150 + 26},
-		"backlog":                   {47, "720h", func(r *Resource) { r.State.Backlog = 200 * hour }, 200 + 26},
-		"columns of another writer": {47, "168h", func(r *Resource) { r.Spec.Table.Columns.HandledAt = "seen_at" }, 162 + 26},
+		"defaults":                {47, "168h", func(*Resource) {}, 162},
+		"long applicationPeriod":  {47, "Never", func(*Resource) {}, 168},
+		"short applicationPeriod": {1, "8h", func(r *Resource) {}, 6},
+		"window just within 168h": {168, "168h", func(*Resource) {}, 168},
+		"window beyond 168h":      {400, "720h", func(*Resource) {}, 400},
+		"previous retention":      {47, "168h", func(r *Resource) { r.extendPrevious(165*hour, start) }, 165},
+		"backlog":                 {47, "720h", func(r *Resource) { r.State.Backlog = 200 * hour }, 200},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := withoutPeriod(t, test.window, test.application)
@@ -54,7 +51,7 @@ func TestPeriod_FollowsBoundedPeers(t *testing.T) {
 	r.protectPeers(&facts, []*Resource{peer}, nil)
 	must.Equal(t, facts.TooShortForOthers, "")
 	must.Equal(t, r.RunRetention(), 400*time.Hour)
-	must.Equal(t, r.pruneAfter(26*time.Hour), 426*time.Hour)
+	must.Equal(t, r.pruneAfter(), 400*time.Hour)
 
 	peer.State.Required = nil
 	r.protectPeers(&facts, []*Resource{peer}, nil)

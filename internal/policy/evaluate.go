@@ -43,8 +43,6 @@ type Decision struct {
 	Lease string
 	// Renewal configures the renewal step of a run.
 	Renewal RenewalPlan
-	// ZoneMargin is the zone margin of a run, or nil if the table has not been sampled.
-	ZoneMargin *time.Duration
 	// History is the Facts.Records.History of the next reconcile. It may be nil.
 	History *lossdetect.History
 
@@ -81,7 +79,7 @@ func Evaluate(inbox *v1alpha1.MessagingInbox, facts *Facts, now time.Time) *Deci
 	e.updateRequirement() // what the spec and the brokers require
 	e.updateSchema()      // which table it is, and whether it was dropped
 	e.updateLease()       // what an earlier resource of this name required
-	e.updateTable()       // the table's size, and the writers' clock
+	e.updateTable()       // the table's size
 	e.updatePeers()       // what other resources require
 	e.updatePruneAfter()  // at which age a run deletes
 	e.updateTransports()  // which transports have records

@@ -82,7 +82,7 @@ func (w *world) startRun() *ActiveRun {
 	jobs.Sequence.LastStart = w.now.Unix()
 	jobs.Active = &ActiveRun{
 		Job: "prune", Created: w.now, RenewOnly: !w.MayDelete, Retention: w.RunRetention(), DefaultPeriod: w.DefaultPeriod(),
-		MaxDuration: w.Spec.Pruning.MaxDuration.Duration.Duration, ZoneMargin: w.ZoneMargin,
+		MaxDuration: w.Spec.Pruning.MaxDuration.Duration.Duration,
 	}
 	return jobs.Active
 }
@@ -130,7 +130,6 @@ func (w *world) sample(present bool) *world {
 
 func TestEvaluate_ChangesNoArgumentAndRepeats(t *testing.T) {
 	w := newWorld(t, ordinary)
-	w.facts.Records.Clock = &ClockFacts{Zone: "UTC"}
 	w.sample(true).sample(false)
 	encode := func(values ...any) string { return string(must.Get(json.Marshal(values)).Or(t)) }
 	w.inbox.Annotations = map[string]string{v1alpha1.AcknowledgeAnnotation: w.Status.Warnings[0].ID}

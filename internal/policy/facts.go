@@ -8,7 +8,6 @@ import (
 	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/internal/inbox/lossdetect"
-	"github.com/messaginginbox/operator/internal/inbox/writerclock"
 )
 
 // Facts are the observations of one reconcile or command. The zero Facts permit nothing.
@@ -124,21 +123,11 @@ type RecordFacts struct {
 	Sample *lossdetect.Sample
 	// SampleFailure is the error from sampling. Sample is still set if only the canary check failed.
 	SampleFailure *errclass.Failure
-	// Clock is nil if the table does not meet the contract.
-	Clock *ClockFacts
 	// Transports is nil if the database is unreachable, or the query ended in TransportsFailure.
 	Transports        *TransportSample
 	TransportsFailure *errclass.Failure
 	// QueuesEmpty is true if the table of Decision.CheckQueue holds no message.
 	QueuesEmpty bool
-}
-
-// ClockFacts is the evidence about the writers' clock and time zone.
-type ClockFacts struct {
-	// Zone is the time zone in which the time column is read; "" for a column with time zone.
-	Zone string
-	// Before and After are consecutive samples of new records. After is nil if no sample was taken.
-	Before, After *writerclock.Sample
 }
 
 // TransportSample describes the transport names in the table.
@@ -206,7 +195,6 @@ type ActiveRun struct {
 	// The other fields are from the run's configuration; see pruner.Options.
 	RenewOnly                             bool
 	Retention, DefaultPeriod, MaxDuration time.Duration
-	ZoneMargin                            *time.Duration
 }
 
 // DrillJobs describes the drills.

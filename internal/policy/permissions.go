@@ -27,7 +27,7 @@ func (e *evaluation) mayDelete() bool {
 	case len(CoveredTransports(&e.Spec)) == 0:
 	case e.pruning.ScheduleError != nil:
 	case e.failingGate(deletionGates) != nil:
-	case deletionHold(e.Status.Warnings) != nil: // ClockMismatch, MaxAgeExceeded, StatusUnreadable or a long Backlog
+	case deletionHold(e.Status.Warnings) != nil: // MaxAgeExceeded, StatusUnreadable or a long Backlog
 	case e.pruning.blockedByPeers(): // A peer or a lease requires more than the period, or a lease is unreadable.
 	case e.facts.PruningRole.Denied != nil:
 	default:
@@ -55,16 +55,8 @@ func (e *evaluation) mustStop(run *ActiveRun) bool {
 
 // deletesTooEarly reports whether records must now be kept longer than the run was configured for.
 func (e *evaluation) deletesTooEarly(run *ActiveRun) bool {
-	required := e.RunRetention()
-	withZoneMargin := required
-	if e.ZoneMargin != nil {
-		if run.ZoneMargin != nil && *run.ZoneMargin < *e.ZoneMargin { // Without one, a run uses the widest.
-			return true
-		}
-		withZoneMargin += *e.ZoneMargin
-	}
 	// If the spec has a period, a longer requirement makes RetentionSafe False or blocks through a peer.
-	return run.DefaultPeriod > 0 && required > run.Retention && withZoneMargin > run.DefaultPeriod
+	return run.DefaultPeriod > 0 && e.RunRetention() > max(run.Retention, run.DefaultPeriod)
 }
 
 // mayRenew reports whether a run may renew records. It depends on nothing that protects records from

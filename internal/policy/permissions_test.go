@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"strings"
 	"testing"
-	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -162,17 +161,15 @@ func TestEvaluate_StopsOnlyUnsafeRun(t *testing.T) {
 		"unreadable status": {loseState, true, false},
 		"unbounded peer":    {addPeer(unboundedPeer), true, false},
 		"slow peer":         {addPeer(slowPeer), true, false},
-		"wider zone margin": {active(func(run *ActiveRun) { run.ZoneMargin = new(time.Hour) }), true, false},
 		"peer within the default period": {
 			addPeer("transports: [{name: orders, type: amqp, redelivery: {window: 100h}}]"), false, false,
 		},
-		"peer beyond it with the zone margin": {
-			addPeer("transports: [{name: orders, type: amqp, redelivery: {window: 130h}}]"), true, false,
+		"peer beyond the default period": {
+			addPeer("transports: [{name: orders, type: amqp, redelivery: {window: 150h}}]"), true, false,
 		},
 	} {
 		for renewOnly, want := range map[bool]bool{false: test.stopsRun, true: test.stopsRenewal} {
 			w := newWorld(t, ordinary)
-			w.facts.Records.Clock = &ClockFacts{Zone: "UTC"}
 			w.step().startRun().RenewOnly = renewOnly
 			test.edit(w)
 			must.Equal(t, w.step().StopRun, want, name, renewOnly)

@@ -13,7 +13,6 @@ import (
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/internal/inbox/lossdetect"
-	"github.com/messaginginbox/operator/internal/inbox/writerclock"
 )
 
 const (
@@ -50,8 +49,6 @@ type State struct {
 	// History summarizes earlier table samples, against which lost records are detected. This stored
 	// copy may be up to an hour older than the one in the manager's memory.
 	History *lossdetect.History `json:"history,omitempty"`
-	// WriterClock is the progress of the clock verification, or nil before the first sample.
-	WriterClock *writerclock.State `json:"writerClock,omitempty"`
 	// RequiredByOthers is the longest retention of a peer or lease that an unset period follows.
 	RequiredByOthers time.Duration `json:"requiredByOthers,omitempty"`
 	// Brokers holds the last observed settings of each transport.

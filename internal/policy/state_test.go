@@ -13,7 +13,6 @@ import (
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/internal/inbox/lossdetect"
-	"github.com/messaginginbox/operator/internal/inbox/writerclock"
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
@@ -79,11 +78,6 @@ func TestState_RoundTrips(t *testing.T) {
 			OldestKey:  lossdetect.Key{Transport: "mail", ID: `"ü`},
 			Canaries:   []lossdetect.Canary{{Key: lossdetect.Key{Transport: "orders", ID: "12"}, Handled: at}},
 			Lost:       &lossdetect.Loss{ID: "a", FoundAt: at, From: at, To: at, Cause: lossdetect.CauseDeleted},
-		},
-		WriterClock: &writerclock.State{
-			Subject: writerclock.Subject{Table: "t", Zone: "UTC"}, Verdict: writerclock.Contradicted,
-			Matching: 1, Deviating: 2, Deviation: writerclock.Range{Least: -4, Most: -3}, Scattered: true,
-			LastDeviation: at, HoldUntil: at, Misdated: 5,
 		},
 		Brokers:          map[string]*ObservedSettings{"orders": {Heartbeat: &metav1.Duration{}, KeepsHandled: true}},
 		BlockingLease:    &lease.Lease{ID: "b", Retention: lease.Unbounded, Expires: at},

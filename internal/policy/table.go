@@ -11,14 +11,13 @@ import (
 	"github.com/messaginginbox/operator/internal/inbox/lossdetect"
 )
 
-// updateTable records the table's statistics and the evidence about the writers' clock.
+// updateTable records the table's statistics.
 func (e *evaluation) updateTable() {
 	if sample := e.facts.Records.Sample; sample != nil {
 		table := e.tableStatus()
 		table.Rows, table.Bytes = max(sample.Rows-e.leaseRows(), 0), sample.Bytes
 		table.OldestRecord, e.State.NewestRecord = timestamp(sample.Oldest), timestamp(sample.Newest)
 	}
-	e.updateWriterClock()
 }
 
 func (r *Resource) tableStatus() *v1alpha1.TableStatus {

@@ -57,7 +57,6 @@ func (r *Resource) warnings(f warningEvidence) []v1alpha1.Warning {
 		r.foreignPurge(f.History),
 		r.renewalOverdue(f),
 		r.windowGrew(f.Now),
-		r.clockMismatch(),
 		r.maxAgeExceeded(f.Observations),
 		r.backlog(f.Observations),
 		r.statusUnreadable(),

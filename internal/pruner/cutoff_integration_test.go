@@ -5,12 +5,16 @@ package pruner
 import (
 	"context"
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/messaginginbox/operator/internal/dbschema"
+	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
 )
 
 // pruneBefore visits the whole table with a given cutoff, in a session whose own time zone
@@ -24,12 +28,8 @@ func (i *inbox) pruneBefore(cutoff string) {
 	instant := must.Get(time.Parse(time.RFC3339, cutoff)).Or(i.t)
 	r := newRun(conn, i.options(), nil)
 	r.session = &session{conn: conn, pooled: true, lockTimeout: time.Second, statementTimeout: 10 * time.Second}
-	position := instant
-	if tab.zoneless {
-		position = must.Get(earliestWallTime(ctx, r.session, instant, tab.timeZone)).Or(i.t)
-	}
 	r.deleter = &deleter{session: r.session, table: tab}
-	w := must.Get(newScanner(ctx, r.deleter, position)).Or(i.t)
+	w := must.Get(newScanner(ctx, r.deleter, instant)).Or(i.t)
 	if err := r.deleteExpired(ctx, w); err != nil || r.report.Result != ResultDone {
 		i.t.Fatal(err, r.report)
 	}
@@ -39,28 +39,13 @@ func (i *inbox) pruneBefore(cutoff string) {
 func TestPrune_KeepsRecordAtCutoff(t *testing.T) {
 	t.Parallel()
 	cases := []struct {
-		name, columnType, zone, cutoff string
-		expired, kept                  []string
+		name, columnType, cutoff string
+		expired, kept            []string
 	}{
-		{"timestamp with time zone", "timestamptz", "UTC", "2026-07-01T10:00:00Z",
-			[]string{"2026-07-01 09:59:59+00", "2026-07-01 09:59:59.999999+00", "2026-07-01 11:59:59+02"},
-			[]string{"2026-07-01 10:00:00+00", "2026-07-01 10:00:01+00", "2026-07-01 12:00:00+02"}},
-		{"naive UTC", "timestamp(0)", "UTC", "2026-07-01T10:00:00Z",
+		{"microseconds", "timestamp", "2026-07-01T10:00:00Z",
+			[]string{"2026-07-01 09:59:59", "2026-07-01 09:59:59.999999"}, []string{"2026-07-01 10:00:00", "2026-07-01 10:00:01"}},
+		{"seconds", "timestamp(0)", "2026-07-01T10:00:00Z",
 			[]string{"2026-07-01 09:59:59"}, []string{"2026-07-01 10:00:00", "2026-07-01 10:00:01"}},
-		{"naive in Berlin, summer", "timestamp(0)", "Europe/Berlin", "2026-07-01T10:00:00Z",
-			[]string{"2026-07-01 11:59:59"}, []string{"2026-07-01 12:00:00", "2026-07-01 12:00:01"}},
-		{"naive in Berlin, winter", "timestamp(0)", "Europe/Berlin", "2026-01-15T10:00:00Z",
-			[]string{"2026-01-15 10:59:59"}, []string{"2026-01-15 11:00:00", "2026-01-15 11:00:01"}},
-		// On 25 October the clock shows 02:00 to 03:00 twice: from 00:00 and from 01:00 UTC.
-		{"just before the repeated hour", "timestamp(0)", "Europe/Berlin", "2026-10-24T23:59:59Z",
-			[]string{"2026-10-25 01:59:58"}, []string{"2026-10-25 01:59:59", "2026-10-25 02:00:00", "2026-10-25 02:30:00"}},
-		{"in the first pass of the repeated hour", "timestamp(0)", "Europe/Berlin", "2026-10-25T00:30:17Z",
-			[]string{"2026-10-25 01:59:59"}, []string{"2026-10-25 02:00:00", "2026-10-25 02:10:00", "2026-10-25 02:30:16"}},
-		{"in the second pass of the repeated hour", "timestamp(0)", "Europe/Berlin", "2026-10-25T01:30:17Z",
-			[]string{"2026-10-25 01:59:59", "2026-10-25 02:00:00", "2026-10-25 02:30:16"},
-			[]string{"2026-10-25 02:30:17", "2026-10-25 03:00:00"}},
-		{"after the skipped hour", "timestamp(0)", "Europe/Berlin", "2026-03-29T01:00:00Z",
-			[]string{"2026-03-29 01:59:59", "2026-03-29 02:59:59"}, []string{"2026-03-29 03:00:00"}},
 	}
 	for _, c := range cases {
 		for _, layout := range layouts {
@@ -70,7 +55,6 @@ func TestPrune_KeepsRecordAtCutoff(t *testing.T) {
 				for n, at := range append(append([]string{}, c.expired...), c.kept...) {
 					i.exec(`INSERT INTO messenger_inbox VALUES ('orders', $1, '`+at+`')`, fmt.Sprint(n))
 				}
-				i.contract.TimeZone = c.zone
 				i.pruneBefore(c.cutoff)
 				left, kept := i.count(), i.number(`SELECT count(*) FROM messenger_inbox WHERE message_id::int >= $1`, len(c.expired))
 				if left != int64(len(c.kept)) || kept != left {
@@ -81,20 +65,78 @@ func TestPrune_KeepsRecordAtCutoff(t *testing.T) {
 	}
 }
 
-func TestPrune_IgnoresSessionTimeZone(t *testing.T) {
+func TestPrune_IgnoresServerAndSessionTimeZone(t *testing.T) {
 	t.Parallel()
-	i := newInbox(t)
-	i.contract.TimeZone = "Asia/Tokyo"
-	i.exec(`ALTER DATABASE ` + pgx.Identifier{i.conn.Config().Database}.Sanitize() + ` SET TimeZone = 'America/Los_Angeles'`)
-	i.exec(`INSERT INTO messenger_inbox
-		VALUES ('orders', 'expired', (now() - interval '7 days 2 s') AT TIME ZONE 'Asia/Tokyo'),
-		('orders', 'kept', (now() - interval '6 days 23:59:30') AT TIME ZONE 'Asia/Tokyo')`)
-	r := i.prune(i.options())
-	i.expect(r, ResultDone, ReasonCompleted, 1)
-	if i.number(`SELECT count(*) FROM messenger_inbox WHERE message_id = 'kept'`) != 1 {
-		t.Error("the record inside the window is gone")
+	for _, zone := range []string{"Etc/GMT+12", "Etc/GMT-14"} {
+		t.Run(zone, func(t *testing.T) {
+			t.Parallel()
+			i, o := newApplication(t)
+			i.exec(`ALTER DATABASE ` + pgx.Identifier{i.conn.Config().Database}.Sanitize() + ` SET TimeZone = '` + zone + `'`)
+			i.exec(`INSERT INTO messenger_inbox VALUES ('orders', 'expired', now() - interval '7 days 2 s'),
+				('orders', 'kept', now() - interval '6 days 23:55')`)
+			i.scannedAgo(blue, time.Minute)
+			conn := i.connect(i.url)
+			pgtest.Execute(t, conn, "SET TimeZone = '"+zone+"'")
+
+			r := must.Get(Prune(t.Context(), conn, o, nil)).Or(t)
+			i.expect(r, ResultDone, ReasonCompleted, 999+1)
+			must.Equal(t, i.number(`SELECT count(*) FROM messenger_inbox WHERE message_id = 'kept'`), 1, "unexpired records")
+			must.Equal(t, i.ageInHours("orders"), 0, "age of the renewed record")
+			must.Equal(t, time.Since(*r.OldestRemaining).Round(time.Hour), week, "age of the oldest record")
+		})
 	}
-	if age := time.Since(*r.OldestRemaining); age < week-time.Minute || age > week {
-		t.Errorf("oldest remaining record is %s old, want just under a week", age)
+}
+
+func TestPrune_RenewsButKeepsTimestamptzUntilAltered(t *testing.T) {
+	t.Parallel()
+	for _, zone := range []string{"Etc/GMT+12", "Etc/GMT-14"} {
+		t.Run(zone, func(t *testing.T) {
+			t.Parallel()
+			i := newInboxOf(t, defaultContract, "timestamptz")
+			o := i.seedApplication()
+			i.scannedAgo(blue, time.Minute)
+			worker := i.connect(i.url)
+			// Symfony writes UTC without an offset, which PostgreSQL reads in the worker's time zone.
+			pgtest.Execute(t, worker, "SET TimeZone = '"+zone+"'",
+				`INSERT INTO messenger_inbox VALUES ('orders', 'kept', now() AT TIME ZONE 'UTC' - interval '167 hours')`)
+
+			r := i.prune(o)
+			i.expect(r, ResultRefused, dbschema.ReasonColumnTypeMismatch, 0)
+			must.Equal(t, i.ageInHours("orders"), 0, "age of the renewed record")
+
+			_, alter, _ := strings.Cut(r.Message, "Run ")
+			pgtest.Execute(t, worker, strings.TrimSuffix(alter, "."))
+			must.Equal(t, i.ageInHours("orders") <= 0, true, "the ALTER makes no record older")
+			i.expect(i.prune(o), ResultDone, ReasonCompleted, 999)
+			must.Equal(t, i.number(`SELECT count(*) FROM messenger_inbox WHERE message_id = 'kept'`), 1, "unexpired records")
+		})
+	}
+}
+
+func TestPrune_PostponesDefaultPeriodForRequirementOrLease(t *testing.T) {
+	t.Parallel()
+	const hour = time.Hour
+	for name, test := range map[string]struct{ required, leased, want time.Duration }{
+		"short window":     {47 * hour, 0, 162 * hour},
+		"nothing required": {0, 0, 162 * hour},
+		"long window":      {170 * hour, 0, 170 * hour},
+		"short lease":      {47 * hour, 150 * hour, 162 * hour},
+		"long lease":       {47 * hour, 200 * hour, 200 * hour},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			i := newInbox(t)
+			i.exec(`INSERT INTO messenger_inbox SELECT 'orders', n::text, now() - n * interval '1 hour' - interval '1 minute'
+				FROM generate_series(0, 240) AS n`)
+			if test.leased > 0 {
+				i.publish(green, test.leased, "orders")
+			}
+			o := i.options()
+			o.Retention, o.Required, o.DefaultPeriod = test.required, test.required, 162*hour
+			i.expect(i.prune(o), ResultDone, ReasonCompleted, 241-int64(test.want/hour))
+
+			i.publish(green, lease.Unbounded, "orders")
+			i.expect(i.prune(o), ResultRefused, ReasonTooShortForOthers, 0)
+		})
 	}
 }

@@ -31,7 +31,7 @@ func TestPrune_RechecksConcurrentlyUpdatedRecord(t *testing.T) {
 			} {
 				t.Run(layout.name+", "+name+", "+update, func(t *testing.T) {
 					t.Parallel()
-					i := layout.newInbox(t, "timestamptz")
+					i := layout.newInbox(t, "timestamp")
 					i.exec(`INSERT INTO messenger_inbox SELECT 'orders', n::text, ` + times + ` FROM generate_series(1, 300) n`)
 					i.expectKeptAfterUpdate(update, kept, name == "ties")
 				})
@@ -94,7 +94,7 @@ func TestPrune_StopsWhenClockMovesBack(t *testing.T) {
 	for _, layout := range layouts {
 		t.Run(layout.name, func(t *testing.T) {
 			t.Parallel()
-			i := layout.newInbox(t, "timestamptz")
+			i := layout.newInbox(t, "timestamp")
 			i.exec(`INSERT INTO messenger_inbox SELECT 'orders', n::text, '2026-01-01' FROM generate_series(1, 2000) n`)
 			conn := i.connect(i.url)
 			tab := must.Get(preflight(t.Context(), conn, i.options())).Or(t)
@@ -160,16 +160,16 @@ func TestPrune_StopsWhenTimeTypeChanges(t *testing.T) {
 	for _, layout := range layouts {
 		t.Run(layout.name, func(t *testing.T) {
 			t.Parallel()
-			i := layout.newInbox(t, "timestamptz")
+			i := layout.newInbox(t, "timestamp")
 			i.fill(4000, week-100*time.Hour)
 			const inside = "SELECT count(*) FROM messenger_inbox WHERE handled_at > now() - interval '7 days' + interval '1 minute'"
 			kept := i.number(inside)
 			o := i.options()
 			r := i.during(o, func() {
-				i.exec("ALTER TABLE messenger_inbox ALTER handled_at TYPE timestamp USING handled_at AT TIME ZONE 'Etc/GMT+12'")
+				i.exec("ALTER TABLE messenger_inbox ALTER handled_at TYPE timestamptz USING handled_at AT TIME ZONE 'Etc/GMT-12'")
 			})
 			i.expect(r, ResultTimeLimit, ReasonTableChanged, r.RowsDeleted)
-			i.exec("ALTER TABLE messenger_inbox ALTER handled_at TYPE timestamptz USING handled_at AT TIME ZONE 'Etc/GMT+12'")
+			i.exec("ALTER TABLE messenger_inbox ALTER handled_at TYPE timestamp USING handled_at AT TIME ZONE 'Etc/GMT-12'")
 			if left := i.number(inside); left < kept-1 {
 				t.Errorf("of %d records inside the retention %d are left", kept, left)
 			}

@@ -103,7 +103,7 @@ func (i *inbox) count() int64 {
 func (i *inbox) options() Options {
 	return Options{
 		Contract: i.contract, Transports: []string{"orders", "mails"},
-		Retention: week, ZoneMargin: new(time.Duration), Required: week,
+		Retention: week, Required: week,
 		BatchSize: 5000, MaxDuration: 10 * time.Minute, LockTimeout: 50 * time.Millisecond,
 	}
 }

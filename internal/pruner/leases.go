@@ -83,8 +83,7 @@ func keptUntil(state redelivery.ScanState) string {
 // recheckLeases ends the run if the leases no longer permit its cutoff.
 func (r *run) recheckLeases(ctx context.Context) error {
 	safe, err := r.readLeases(ctx)
-	margin, _ := r.options.zoneMargin(r.table)
-	if err == nil && safe.set && safe.at.Before(r.cutoff.instant.Add(margin)) {
+	if err == nil && safe.set && safe.at.Before(r.cutoff) {
 		return fmt.Errorf("%w %s", errHeld, safe.why)
 	}
 	return err
@@ -117,7 +116,7 @@ func (r *run) deleteExpiredLeases(ctx context.Context) error {
 		return nil
 	}
 	var rows int64
-	where := predicate{condition: `{time} < $1`, arguments: []any{r.table.value(r.cutoff.position)}}.
+	where := predicate{condition: `{time} < $1`, arguments: []any{r.table.value(r.cutoff)}}.
 		and(r.table.leases.OneOf(), r.expiredLeases)
 	err := r.retry(ctx, func() error { return r.session.transaction(ctx, r.deleter.delete(where, &rows)) })
 	var early *stopped

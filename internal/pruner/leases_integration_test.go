@@ -41,41 +41,35 @@ func (i *inbox) backdateLeases(days int) {
 
 func TestPrune_HonorsOtherLeasesUntilTheyExpire(t *testing.T) {
 	t.Parallel()
-	for _, columnType := range []string{"timestamp(0)", "timestamptz"} {
-		t.Run(columnType, func(t *testing.T) {
-			t.Parallel()
-			i := symfonyLayout.newInbox(t, columnType)
-			const expired = 1500
-			i.fill(expired, week+time.Hour)
-			i.exec("INSERT INTO messenger_inbox VALUES ('orders', 'young', now())")
-			i.publish(green, 300*time.Hour, "orders", "mail")
-			leased := i.options()
-			leased.Lease = blue
+	i := newInbox(t)
+	const expired = 1500
+	i.fill(expired, week+time.Hour)
+	i.exec("INSERT INTO messenger_inbox VALUES ('orders', 'young', now())")
+	i.publish(green, 300*time.Hour, "orders", "mail")
+	leased := i.options()
+	leased.Lease = blue
 
-			refused := i.prune(leased)
-			i.expect(refused, ResultRefused, ReasonTooShortForOthers, 0)
-			must.Contain(t, refused.Message, "Lease "+green, "requires a retention of 300h")
-			manual := i.options()
-			manual.Transports = []string{"orders"}
-			manual.ZoneMargin = nil
-			refused = i.prune(manual)
-			i.expect(refused, ResultRefused, ReasonTooShortForOthers, 0)
-			if !strings.HasPrefix(refused.Message, "Lease ") {
-				t.Errorf("the report does not begin with the cause: %s", refused.Message)
-			}
-			manual.DryRun = true
-			i.expect(i.prune(manual), ResultRefused, ReasonTooShortForOthers, 0)
+	refused := i.prune(leased)
+	i.expect(refused, ResultRefused, ReasonTooShortForOthers, 0)
+	must.Contain(t, refused.Message, "Lease "+green, "requires a retention of 300h")
+	manual := i.options()
+	manual.Transports = []string{"orders"}
+	refused = i.prune(manual)
+	i.expect(refused, ResultRefused, ReasonTooShortForOthers, 0)
+	if !strings.HasPrefix(refused.Message, "Lease ") {
+		t.Errorf("the report does not begin with the cause: %s", refused.Message)
+	}
+	manual.DryRun = true
+	i.expect(i.prune(manual), ResultRefused, ReasonTooShortForOthers, 0)
 
-			unshared := i.options()
-			unshared.Transports = []string{"reports"}
-			i.expect(i.prune(unshared), ResultDone, ReasonCompleted, 0)
+	unshared := i.options()
+	unshared.Transports = []string{"reports"}
+	i.expect(i.prune(unshared), ResultDone, ReasonCompleted, 0)
 
-			i.backdateLeases(15) // longer than the retention plus the grace period
-			i.expect(i.prune(leased), ResultDone, ReasonCompleted, expired+2)
-			if left := i.number("SELECT count(*) FROM messenger_inbox WHERE consumer = $1", lease.TransportName); left != 0 {
-				t.Errorf("%d expired leases are left", left)
-			}
-		})
+	i.backdateLeases(15) // longer than the retention plus the grace period
+	i.expect(i.prune(leased), ResultDone, ReasonCompleted, expired+2)
+	if left := i.number("SELECT count(*) FROM messenger_inbox WHERE consumer = $1", lease.TransportName); left != 0 {
+		t.Errorf("%d expired leases are left", left)
 	}
 }
 

@@ -16,20 +16,13 @@ import (
 
 // Options configures which records a run deletes, and how much load it causes.
 type Options struct {
-	// Contract names the table, its columns and the time zone of its timestamps.
+	// Contract names the table and its columns.
 	Contract dbschema.Contract
 	// Retention is how long a record is kept, counted from its handled-at time.
 	Retention time.Duration
 	// DefaultPeriod, if set, keeps records for at least this long, and lets a longer lease postpone
-	// deletion instead of refusing the run. On Symfony's own table, ZoneMargin is not added to it.
+	// deletion instead of refusing the run.
 	DefaultPeriod time.Duration
-	// ZoneMargin is added to Retention, because timestamps may be written in another zone than the
-	// contract's. If nil, the zone is unverified and the zone margin is 26 hours.
-	ZoneMargin *time.Duration
-	// ZoneMarginType is the column type for which ZoneMargin was verified: dbschema.TimeWithZone or
-	// dbschema.TimeWithoutZone. If the column now has the other type, the zone margin is 26 hours. If
-	// empty, ZoneMargin applies to both.
-	ZoneMarginType string
 	// Required is the redelivery window with its margin. A run refuses to start when
 	// Retention is shorter.
 	Required time.Duration
@@ -87,8 +80,6 @@ func (o Options) check() *refusal {
 		return refuse(ReasonTooShort,
 			"the retention of %s is shorter than the required window of %s. Raise the retention to %[2]s or more",
 			o.Retention, o.Required)
-	case o.ZoneMargin != nil && *o.ZoneMargin < 0:
-		return refuse(ReasonInvalidOptions, "the zone margin is %s; it must not be negative", *o.ZoneMargin)
 	case slices.Contains(o.Transports, lease.TransportName):
 		return refuse(ReasonInvalidOptions, "the transport name %s is reserved for leases", lease.TransportName)
 	case o.BatchSize < 1:

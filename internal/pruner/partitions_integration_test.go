@@ -59,7 +59,7 @@ var fourByHash = []string{"FOR VALUES WITH (MODULUS 4, REMAINDER 0)", "FOR VALUE
 func (i *inbox) partitioned(by string, layout indexLayout, partitions ...string) {
 	i.t.Helper()
 	i.exec("DROP TABLE messenger_inbox")
-	i.exec(`CREATE TABLE messenger_inbox (consumer varchar(190) NOT NULL, message_id varchar(190) NOT NULL, handled_at timestamptz NOT NULL,
+	i.exec(`CREATE TABLE messenger_inbox (consumer varchar(190) NOT NULL, message_id varchar(190) NOT NULL, handled_at timestamp NOT NULL,
 		PRIMARY KEY (consumer, message_id)) PARTITION BY ` + by)
 	for n, bound := range partitions {
 		i.exec(fmt.Sprintf(`CREATE TABLE part%d PARTITION OF messenger_inbox %s`, n, bound))

@@ -20,8 +20,6 @@ func TestPrune_RefusesInvalidOptionsAndTables(t *testing.T) {
 	i.fill(100, week+time.Hour)
 	i.exec("CREATE VIEW a_view AS SELECT * FROM messenger_inbox")
 	i.exec("CREATE TABLE no_key (LIKE messenger_inbox)")
-	i.exec("CREATE TABLE naive (LIKE messenger_inbox INCLUDING INDEXES)")
-	i.exec("ALTER TABLE naive ALTER handled_at TYPE timestamp")
 	cases := []struct {
 		name   string
 		change func(*Options)
@@ -39,8 +37,6 @@ func TestPrune_RefusesInvalidOptionsAndTables(t *testing.T) {
 		{"a table without the unique key", func(o *Options) { o.Contract.Table = "no_key" }, dbschema.ReasonUniqueKeyMissing, "no_key"},
 		{"no table", func(o *Options) { o.Contract.Table = "nothing" }, dbschema.ReasonTableMissing, "nothing"},
 		{"another column", func(o *Options) { o.Contract.HandledAt = "processed_at" }, dbschema.ReasonColumnMissing, "processed_at"},
-		{"an unknown time zone", func(o *Options) { o.Contract.Table, o.Contract.TimeZone = "naive", "Europe/Bielefeld" },
-			dbschema.ReasonInvalidTimeZone, "Europe/Bielefeld"},
 	}
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {

@@ -51,7 +51,7 @@ type run struct {
 	until         time.Time // the time limit
 	session       *session
 	table         table
-	cutoff        cutoff
+	cutoff        time.Time // records handled before it are expired
 	deleter       *deleter
 	expiredLeases []string // message ids of expired lease rows
 	replicas      replicaMonitor
@@ -115,8 +115,7 @@ func (r *run) prune(ctx context.Context) (err error) {
 }
 
 // setCutoff sets the time before which records are deleted: now minus the retention, or the leases'
-// safe cutoff if that is earlier. The zone margin is subtracted from either.
-// Options.DefaultPeriod can only make the cutoff earlier.
+// safe cutoff if that is earlier. Options.DefaultPeriod can only make the cutoff earlier.
 func (r *run) setCutoff(ctx context.Context) error {
 	now, err := readClock(ctx, r.session)
 	if err != nil {
@@ -127,18 +126,18 @@ func (r *run) setCutoff(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	age := r.options.pruneAfter(r.table, r.options.Retention)
+	age := max(r.options.Retention, r.options.DefaultPeriod)
 	if safe.set {
 		if safe.at.IsZero() {
 			return fmt.Errorf("%w %s", errHeld, safe.why)
 		}
-		if held := r.options.pruneAfter(r.table, now.Sub(safe.at)); held > age {
+		if held := now.Sub(safe.at); held > age {
 			age = held
 			r.report.note("records from %s on are kept %s", safe.at.Format(time.RFC3339), safe.why)
 		}
 	}
-	r.cutoff, err = newCutoff(ctx, r.session, r.table, now, age)
-	return err
+	r.cutoff = expiry(now, age)
+	return nil
 }
 
 // prepare determines the cutoff and where the scan of the table begins.
@@ -147,9 +146,9 @@ func (r *run) prepare(ctx context.Context) (s *scanner, err error) {
 	if err = r.setCutoff(ctx); err != nil {
 		return nil, err
 	}
-	r.report.Cutoff = &r.cutoff.instant
+	r.report.Cutoff = &r.cutoff
 	err = r.retry(ctx, func() (err error) {
-		s, err = newScanner(ctx, r.deleter, r.cutoff.position)
+		s, err = newScanner(ctx, r.deleter, r.cutoff)
 		return err
 	})
 	return s, err

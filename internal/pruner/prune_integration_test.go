@@ -19,7 +19,7 @@ import (
 func TestPrune_DeletesExactlyExpiredRecords(t *testing.T) {
 	t.Parallel()
 	for _, layout := range layouts {
-		for _, columnType := range []string{"timestamptz", "timestamp(0) without time zone", "timestamp(6) without time zone"} {
+		for _, columnType := range []string{"timestamp(0) without time zone", "timestamp(6) without time zone"} {
 			t.Run(layout.name+", "+columnType, func(t *testing.T) {
 				t.Parallel()
 				i := layout.newInbox(t, columnType)
@@ -98,7 +98,7 @@ func TestPrune_StopsAtTimeLimit(t *testing.T) {
 	for _, layout := range layouts {
 		t.Run(layout.name, func(t *testing.T) {
 			t.Parallel()
-			i := layout.newInbox(t, "timestamptz")
+			i := layout.newInbox(t, "timestamp")
 			i.fill(5000, week+time.Hour)
 			o := i.options()
 			o.BatchSize = 100
@@ -185,7 +185,7 @@ func TestPrune_QuotesIdentifiers(t *testing.T) {
 	t.Parallel()
 	c := defaultContract
 	c.Schema, c.Table, c.HandledAt, c.MessageID, c.Transport = `Sch"ema`, `in'box; DROP TABLE {time}`, `{table} "at" ž`, "id $1", "прт"
-	i := newInboxOf(t, c, "timestamptz")
+	i := newInboxOf(t, c, "timestamp")
 	i.fill(300, week+time.Hour)
 	i.expect(i.prune(i.options()), ResultDone, ReasonCompleted, 300)
 }
@@ -220,7 +220,7 @@ func TestPrune_HandlesNulls(t *testing.T) {
 	}
 	i := newInbox(t)
 	i.exec(`DROP TABLE messenger_inbox`)
-	i.exec(`CREATE TABLE messenger_inbox (consumer text, message_id text, handled_at timestamptz,
+	i.exec(`CREATE TABLE messenger_inbox (consumer text, message_id text, handled_at timestamp,
 		UNIQUE NULLS NOT DISTINCT (consumer, message_id))`)
 	i.exec(`CREATE INDEX ON messenger_inbox (handled_at)`)
 	i.exec(`INSERT INTO messenger_inbox VALUES ('orders', 'a', now() - interval '8 days'), ('orders', NULL, now() - interval '8 days'),

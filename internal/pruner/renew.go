@@ -80,11 +80,6 @@ const renewSQL = `
 
 const countStaleSQL = `SELECT count(*) FROM {table} WHERE ` + staleSQL
 
-// renewalWallTimesSQL converts the renewal time $1 and the threshold $2 to the zone $3. least() keeps
-// a record from moving backwards when daylight saving time ends.
-const renewalWallTimesSQL = `SELECT $1::timestamptz AT TIME ZONE $3::text,
-	least($1::timestamptz AT TIME ZONE $3::text, $2::timestamptz AT TIME ZONE $3::text)`
-
 const (
 	// renewBatchSize is the number of ids per transaction.
 	renewBatchSize = 1000
@@ -101,8 +96,8 @@ var uuidPunctuation = strings.NewReplacer("{", "", "}", "", "-", "")
 type renewer struct {
 	*run
 	start time.Time
-	// Records before staleBefore are moved to renewTo. Both are values of the time column.
-	staleBefore, renewTo time.Time
+	// Records before staleBefore are moved to start.
+	staleBefore time.Time
 
 	pending         []string // ids of the next batch
 	queues          queuescan.Summary
@@ -169,15 +164,7 @@ func (r *run) newRenewer(ctx context.Context) (*renewer, error) {
 		return nil, err
 	}
 	start := now.Truncate(time.Second)
-	n := &renewer{run: r, start: start, renewTo: start, staleBefore: start.Add(-r.options.Renewal.Policy.Threshold)}
-	if r.table.zoneless {
-		err = r.session.transaction(ctx, statement{
-			sql:       renewalWallTimesSQL,
-			arguments: []any{n.renewTo, n.staleBefore, r.table.timeZone},
-			row:       []any{&n.renewTo, &n.staleBefore},
-		})
-	}
-	return n, err
+	return &renewer{run: r, start: start, staleBefore: start.Add(-r.options.Renewal.Policy.Threshold)}, nil
 }
 
 func (n *renewer) visit(ctx context.Context, m queuescan.Message) error {
@@ -232,7 +219,7 @@ func (n *renewer) flush(ctx context.Context) error {
 	}
 	update := statement{
 		sql:          t.renewalSQL(renewSQL),
-		arguments:    []any{n.pending, t.value(n.staleBefore), t.value(n.renewTo)},
+		arguments:    []any{n.pending, t.value(n.staleBefore), t.value(n.start)},
 		rowsAffected: &renewed,
 	}
 	// Count first: in most runs no record is due, and no UPDATE is needed. Skip this count if the

@@ -97,7 +97,7 @@ func TestPrune_RenewsAtOnceAndDeletesAfterTheHold(t *testing.T) {
 	t.Parallel()
 	for name, alter := range map[string]string{
 		"Symfony's table": "ALTER consumer SET NOT NULL",
-		"uuid":            "ALTER message_id TYPE uuid USING message_id::uuid, ALTER handled_at TYPE timestamptz",
+		"uuid":            "ALTER message_id TYPE uuid USING message_id::uuid",
 		"char":            "ALTER message_id TYPE char(40), ALTER consumer TYPE char(40)",
 		"id first":        "DROP CONSTRAINT messenger_inbox_pkey, ADD PRIMARY KEY (message_id, consumer)",
 	} {
@@ -124,14 +124,14 @@ func TestPrune_RenewsAtOnceAndDeletesAfterTheHold(t *testing.T) {
 	}
 }
 
-func TestPrune_RenewsEveryTransportInTheColumnsZone(t *testing.T) {
+func TestPrune_RenewsEveryTransport(t *testing.T) {
 	t.Parallel()
 	i, o := newApplication(t)
-	o.Contract.TimeZone, o.Transports = "Asia/Tokyo", append(o.Transports, "future")
+	o.Transports = append(o.Transports, "future")
 	i.exec(`INSERT INTO messenger_inbox VALUES ('billing', $1, now() - interval '100 hours'),
 		('foreign', $1, now() - interval '100 hours'), ('future', $1, now() + interval '100 hours')`, waitingID)
 	i.prune(o)
-	for transport, age := range map[string]int64{"orders": -9, "billing": -9, "foreign": -9, "future": -100} {
+	for transport, age := range map[string]int64{"orders": 0, "billing": 0, "foreign": 0, "future": -100} {
 		must.Equal(t, i.ageInHours(transport), age, transport)
 	}
 }

@@ -21,7 +21,7 @@ func TestPrune_SkipsLockedRecords(t *testing.T) {
 	for _, layout := range layouts {
 		t.Run(layout.name, func(t *testing.T) {
 			t.Parallel()
-			i := layout.newInbox(t, "timestamptz")
+			i := layout.newInbox(t, "timestamp")
 			i.fill(8000, week+time.Hour)
 			worker := i.connect(i.url)
 			pgtest.Execute(t, worker, "BEGIN",
@@ -78,7 +78,7 @@ func TestPrune_WaitsForTableLockAtStart(t *testing.T) {
 		for _, mode := range []string{"ACCESS EXCLUSIVE", "SHARE"} {
 			t.Run(mode+", "+layout.name, func(t *testing.T) {
 				t.Parallel()
-				i := layout.newInbox(t, "timestamptz")
+				i := layout.newInbox(t, "timestamp")
 				expectWaitForTableLock(t, i, mode)
 			})
 		}

@@ -72,13 +72,9 @@ func (r *run) summarize(ctx context.Context) error {
 		verb = "would delete"
 	}
 	r.report.note("%s %s older than %s from %s",
-		verb, display.Count(r.report.RowsDeleted, "record"), r.cutoff.instant.Format(time.RFC3339), r.table.name)
+		verb, display.Count(r.report.RowsDeleted, "record"), r.cutoff.Format(time.RFC3339), r.table.name)
 	if r.options.DryRun && r.report.Scan != nil {
 		r.report.note("this count is an upper bound, because a dry run ignores renewal and holds")
-	}
-	if extra := r.options.pruneAfter(r.table, r.options.Retention) - max(r.options.Retention, r.options.DefaultPeriod); extra > 0 {
-		_, why := r.options.zoneMargin(r.table)
-		r.report.note("records are kept an extra %s %s", display.Duration(extra), why)
 	}
 
 	from, err := r.noteUncovered(ctx)
@@ -94,8 +90,8 @@ func (r *run) summarize(ctx context.Context) error {
 	return nil
 }
 
-// oldestTime returns the instant of the oldest record at or after a value of
-// the time column, or nil if there is none. The lower bound avoids reading past deleted records.
+// oldestTime returns the time of the oldest record at or after from, or nil if there is none.
+// The lower bound avoids reading past deleted records.
 func (r *run) oldestTime(ctx context.Context, from time.Time) (*time.Time, error) {
 	sql := r.table.sql(r.table.firstRecords(leasetable.IsRecord, `{time} >= $1 AND {time} < 'infinity'`, 1))
 	var at *time.Time
@@ -103,11 +99,7 @@ func (r *run) oldestTime(ctx context.Context, from time.Time) (*time.Time, error
 	if err != nil || at == nil {
 		return nil, err
 	}
-	instant, err := instantOf(ctx, r.session, r.table, *at)
-	if err != nil {
-		return nil, err
-	}
-	return &instant, nil
+	return new(at.UTC()), nil
 }
 
 // countUncoveredSQL groups a sample of the expired records by transport, excluding the covered
@@ -123,7 +115,7 @@ const countUncoveredSQL = `WITH sample AS (%s)
 // noteUncovered reports the expired records of transports that the run does not cover. It returns
 // the time column's value for the oldest of them, or the cutoff if there is none.
 func (r *run) noteUncovered(ctx context.Context) (oldest time.Time, err error) {
-	oldest = r.cutoff.position
+	oldest = r.cutoff
 	transports := leasetable.IsRecord
 	if r.table.byTransport { // with this index, the covered transports' records need not be read
 		transports += ` AND {transport}::text <> ALL ($2::text[])`
@@ -133,7 +125,7 @@ func (r *run) noteUncovered(ctx context.Context) (oldest time.Time, err error) {
 	var sampled, names, records int64
 	err = r.session.transaction(ctx, statement{
 		sql:       r.table.sql(fmt.Sprintf(countUncoveredSQL, sample, maxNameLength, maxUncoveredNames)),
-		arguments: []any{r.table.value(r.cutoff.position), r.table.covered},
+		arguments: []any{r.table.value(r.cutoff), r.table.covered},
 		each: func(rows pgx.Rows) error {
 			var u Uncovered
 			scanErr := rows.Scan(&u.Transport, &u.Records, &sampled, &names, &records, &oldest)

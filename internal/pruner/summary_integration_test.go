@@ -29,7 +29,7 @@ func TestPrune_ReportsLargestUncoveredTransports(t *testing.T) {
 	for _, layout := range layouts {
 		t.Run(layout.name, func(t *testing.T) {
 			t.Parallel()
-			i := layout.newInbox(t, "timestamptz")
+			i := layout.newInbox(t, "timestamp")
 			i.exec("ALTER TABLE messenger_inbox ALTER COLUMN consumer TYPE text")
 			i.exec(`INSERT INTO messenger_inbox SELECT 'other ' || n % 7, 'm' || n, '2020-01-01'
 				FROM generate_series(1, 704) n`)
@@ -58,7 +58,7 @@ func TestPrune_LimitsUncoveredCount(t *testing.T) {
 	for _, layout := range layouts {
 		t.Run(layout.name, func(t *testing.T) {
 			t.Parallel()
-			i := layout.newInbox(t, "timestamptz")
+			i := layout.newInbox(t, "timestamp")
 			i.exec(`INSERT INTO messenger_inbox
 				SELECT 'other', 'm' || n, '2020-01-01'::timestamptz + n * interval '1 second'
 				FROM generate_series(1, 100001) n`)
@@ -79,7 +79,7 @@ func TestPrune_OldestIncludesUncoveredRecords(t *testing.T) {
 	for _, layout := range layouts {
 		t.Run(layout.name, func(t *testing.T) {
 			t.Parallel()
-			i := layout.newInbox(t, "timestamptz")
+			i := layout.newInbox(t, "timestamp")
 			i.exec(`INSERT INTO messenger_inbox VALUES ('orders', 'a', now() - interval '8 days'),
 				('mails', 'a', '2026-02-01'), ('orders', 'young', now())`)
 			o := i.options()
@@ -98,7 +98,7 @@ func TestPrune_OldestIncludesRecordsKeptByTrigger(t *testing.T) {
 	for _, layout := range layouts {
 		t.Run(layout.name, func(t *testing.T) {
 			t.Parallel()
-			i := layout.newInbox(t, "timestamptz")
+			i := layout.newInbox(t, "timestamp")
 			i.exec(`INSERT INTO messenger_inbox VALUES ('mails', 'a', '2026-02-01'), ('orders', 'a', '2026-02-02'),
 				('orders', 'young', now())`)
 			i.exec(`CREATE FUNCTION keep() RETURNS trigger LANGUAGE plpgsql
@@ -118,7 +118,7 @@ func TestPrune_OldestIncludesScannedRangeAtTimeLimit(t *testing.T) {
 	for _, layout := range layouts {
 		t.Run(layout.name, func(t *testing.T) {
 			t.Parallel()
-			i := layout.newInbox(t, "timestamptz")
+			i := layout.newInbox(t, "timestamp")
 			i.exec(`INSERT INTO messenger_inbox
 				SELECT 'orders', n::text, timestamptz '2026-01-01 00:00:00+00' + n * interval '1 second'
 				FROM generate_series(0, 999) n`)

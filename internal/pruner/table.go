@@ -1,7 +1,6 @@
 package pruner
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -25,7 +24,6 @@ type table struct {
 	timeName string // unquoted time column
 	timeType uint32 // OID of the time column's type
 	zoneless bool   // the time column has no time zone
-	timeZone string // zone in which a zoneless column is written
 	// byTransport is true if the index is on the transport and time columns, as in Symfony's table,
 	// and false if it is on the time column.
 	byTransport bool
@@ -47,7 +45,6 @@ func newTable(c dbschema.Contract, o dbschema.Observed, covered []string) table 
 		idType:   o.ParameterType(c.MessageID),
 		oid:      o.OID,
 		timeName: c.HandledAt,
-		timeZone: cmp.Or(c.TimeZone, "UTC"),
 
 		byTransport: !byTime,
 	}

@@ -96,7 +96,7 @@ func (r *run) checkLeftovers(ctx context.Context) error {
 func (r *run) countLeftovers(ctx context.Context) (left int64, err error) {
 	var s *scanner
 	err = r.retry(ctx, func() (err error) {
-		s, err = newScanner(ctx, &deleter{session: r.session, table: r.table, dryRun: true}, r.cutoff.position)
+		s, err = newScanner(ctx, &deleter{session: r.session, table: r.table, dryRun: true}, r.cutoff)
 		return err
 	})
 	for size := r.options.BatchSize; err == nil && !s.finished() && left < maxLeft; {

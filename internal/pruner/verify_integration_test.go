@@ -33,7 +33,7 @@ func TestPrune_NamesTriggerThatKeepsRecords(t *testing.T) {
 		} {
 			t.Run(name+", "+layout.name, func(t *testing.T) {
 				t.Parallel()
-				i := layout.newInbox(t, "timestamptz")
+				i := layout.newInbox(t, "timestamp")
 				if c.partitions != nil {
 					i.partitioned("HASH (message_id)", layout, c.partitions...)
 				}
@@ -75,7 +75,7 @@ func TestPrune_ReportsRecordsInsertedBehindScan(t *testing.T) {
 	for _, layout := range layouts {
 		t.Run(layout.name, func(t *testing.T) {
 			t.Parallel()
-			i := layout.newInbox(t, "timestamptz")
+			i := layout.newInbox(t, "timestamp")
 			i.exec(`INSERT INTO messenger_inbox
 				SELECT 'orders', n::text, timestamptz '2026-01-01' + n * interval '1 second'
 				FROM generate_series(1, 1000) n`)

@@ -97,7 +97,7 @@ func gather(ctx context.Context, manifest *v1alpha1.MessagingInbox, peers []*pol
 		o.ReadLeases(ctx)
 	}
 	draft := evaluate(o)
-	o.InspectRecords(ctx, draft, time.Now())
+	o.InspectRecords(ctx, draft)
 	if o.Facts.Leases.ReadFailure == nil { // Without the leases, the sample would not be evaluated.
 		o.SampleTransports(ctx, draft, peers)
 	}

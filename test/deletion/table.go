@@ -96,7 +96,6 @@ func pruneOptions(transportCount int, limit time.Duration) pruner.Options {
 		Contract:    consumer.DefaultInbox,
 		Transports:  transports[:transportCount],
 		Retention:   retention,
-		ZoneMargin:  new(time.Duration),
 		MaxDuration: limit,
 	}
 }

@@ -117,7 +117,7 @@ type pruneReport struct {
 }
 
 func (p *inboxCLI) prune(ctx context.Context, databaseURL, manifest string) (pruneReport, error) {
-	output, code, err := p.run(ctx, databaseURL, "prune", "-f", manifest, "-o", "json", "--zone-margin=0s")
+	output, code, err := p.run(ctx, databaseURL, "prune", "-f", manifest, "-o", "json")
 	if err != nil {
 		return pruneReport{}, err
 	}

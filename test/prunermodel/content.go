@@ -18,55 +18,25 @@ type content struct {
 	keys map[key]bool
 }
 
-// timing holds the clock, retention and time zone of an episode.
+// timing holds the clock and retention of an episode.
 type timing struct {
 	now       time.Time // on the database's clock, before the records are made
 	retention time.Duration
-	zone      *time.Location // nil for a timestamptz column
-	// zoneMargin is passed to the pruner. If nil, the zone is unverified.
-	zoneMargin *time.Duration
 }
 
 // cutoff approximates the cutoff that a run will use.
 func (s timing) cutoff() time.Time {
-	return cutoffAt(s.now, keptFor(s.retention, s.zoneMargin))
+	return cutoffAt(s.now, s.retention)
 }
 
-// zoneOf returns the writers' time zone, or nil for a timestamptz column.
-func (t table) zoneOf() (*time.Location, error) {
-	if t.hasTimeZone() {
-		return nil, nil //nolint:nilnil // a timestamptz column needs no zone
-	}
-	return time.LoadLocation(t.contract.TimeZone)
-}
-
-// randomTiming picks a retention of hours to weeks, often with a cutoff near a DST transition.
-func randomTiming(d random, t table, now time.Time) (timing, error) {
-	zone, err := t.zoneOf()
-	s := timing{now: now, zone: zone, retention: pick(d, time.Hour, 36*time.Hour, 168*time.Hour, 1000*time.Hour)}
-	if d.chance(65) {
-		known := pick(d, 0, 0, time.Hour)
-		s.zoneMargin = &known
-	}
-	if zone == nil || err != nil {
-		return s, err
-	}
-	change, _ := now.Add(-d.within(300 * 24 * time.Hour)).In(zone).ZoneBounds()
-	if !change.IsZero() && now.Sub(change) < 700*24*time.Hour && d.chance(60) {
-		s.retention = now.Sub(change.Add(d.within(4*time.Hour)-2*time.Hour)).Truncate(time.Second) - keptFor(0, s.zoneMargin)
-	}
-	return s, nil
+// randomTiming picks a retention of hours to weeks.
+func randomTiming(d random, now time.Time) timing {
+	return timing{now: now, retention: pick(d, time.Hour, 36*time.Hour, 168*time.Hour, 1000*time.Hour)}
 }
 
 // text is the instant as a value of the column.
 func (s timing) text(instant time.Time) *string {
-	shown := instant.UTC()
-	suffix := "+00"
-	if s.zone != nil {
-		shown, suffix = instant.In(s.zone), ""
-	}
-	text := shown.Format("2006-01-02 15:04:05.000000") + suffix
-	return &text
+	return new(instant.UTC().Format("2006-01-02 15:04:05.000000"))
 }
 
 func randomContent(d random, t table, s timing) *content {

@@ -13,7 +13,6 @@ type episode struct {
 	harness     *harness
 	random      random
 	table       table
-	zone        *time.Location
 	job         job
 	description []string // printed when the episode ends
 }
@@ -27,12 +26,9 @@ func (s *harness) play(ctx context.Context, seed uint64) (description string, vi
 		return "", nil, err
 	}
 	e.table = randomTable(e.random, fmt.Sprintf("episode_%d", seed))
-	at, err := randomTiming(e.random, e.table, now)
-	if err != nil {
-		return "", nil, err
-	}
+	at := randomTiming(e.random, now)
 	c := randomContent(e.random, e.table, at)
-	e.zone, e.job = at.zone, randomJob(e.random, e.table, at, c)
+	e.job = randomJob(e.random, e.table, at, c)
 	e.logf("%s", e.table)
 	e.logf("%s", c)
 	e.logf("%s", e.job)
@@ -101,7 +97,7 @@ func (p *attempt) play(ctx context.Context) (violations []string, err error) {
 	}
 	seen := observation{job: p.job, obstacle: p.obstacle, faultKind: noFault, snapshots: p.harness.snapshots}
 	seen.unindexed, seen.byTransport = !p.table.indexed(), p.table.index == ofSymfony
-	seen.policy = policy{zone: p.zone, covered: p.job.Transports}
+	seen.policy = policy{covered: p.job.Transports}
 	if seen.before, seen.began, err = p.settledSnapshot(ctx); err != nil {
 		return nil, err
 	}

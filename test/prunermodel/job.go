@@ -26,7 +26,6 @@ type job struct {
 	URL              string
 	Contract         dbschema.Contract
 	Retention        time.Duration
-	ZoneMargin       *time.Duration // nil if the zone is unverified
 	Required         time.Duration
 	Transports       []string
 	BatchSize        int
@@ -42,7 +41,6 @@ func randomJob(d random, t table, s timing, c *content) job {
 	j := job{
 		Contract:         t.contract,
 		Retention:        s.retention,
-		ZoneMargin:       s.zoneMargin,
 		Required:         pick(d, 0, s.retention/2, s.retention),
 		Transports:       transports,
 		BatchSize:        max(d.magnitude(1, 2000), len(c.ids)/150),
@@ -65,13 +63,9 @@ func randomJob(d random, t table, s timing, c *content) job {
 }
 
 func (j job) String() string {
-	margin := "not verified"
-	if j.ZoneMargin != nil {
-		margin = "known to within " + j.ZoneMargin.String()
-	}
-	return fmt.Sprintf("retention %s, zone %s, window %s, transports %q, batch %d, at most %s, pause %s, "+
+	return fmt.Sprintf("retention %s, window %s, transports %q, batch %d, at most %s, pause %s, "+
 		"dry run %v, lock timeout %s, statement timeout %s",
-		j.Retention, margin, j.Required, j.Transports, j.BatchSize, j.MaxDuration, j.Pause, j.DryRun, j.LockTimeout,
+		j.Retention, j.Required, j.Transports, j.BatchSize, j.MaxDuration, j.Pause, j.DryRun, j.LockTimeout,
 		j.StatementTimeout)
 }
 
@@ -99,7 +93,7 @@ func (j job) run(ctx context.Context, progress func(pruner.Progress)) (pruner.Re
 
 func (j job) options() pruner.Options {
 	return pruner.Options{
-		Contract: j.Contract, Retention: j.Retention, ZoneMargin: j.ZoneMargin, Required: j.Required, Transports: j.Transports,
+		Contract: j.Contract, Retention: j.Retention, Required: j.Required, Transports: j.Transports,
 		BatchSize: j.BatchSize, MaxDuration: j.MaxDuration,
 		DryRun: j.DryRun, LockTimeout: j.LockTimeout, StatementTimeout: j.StatementTimeout,
 	}

@@ -21,7 +21,7 @@ type key struct {
 // timestamp is the value of a handled-at column.
 type timestamp struct {
 	null, before, after bool // NULL, -infinity, infinity
-	// at is an instant, or the local time labeled as UTC if the column has no time zone.
+	// at is in UTC.
 	at time.Time
 }
 
@@ -32,8 +32,6 @@ type records map[key]timestamp
 type policy struct {
 	// Records that were certainly handled before cutoff are expired.
 	cutoff time.Time
-	// zone is the writers' time zone, or nil for a timestamptz column.
-	zone *time.Location
 	// covered are the transports whose window is known.
 	covered []string
 }
@@ -44,48 +42,13 @@ func cutoffAt(now time.Time, retention time.Duration) time.Time {
 	return now.Add(-retention).UTC().Truncate(time.Second)
 }
 
-// maxZoneDifference is the distance from UTC-12 to UTC+14.
-const maxZoneDifference = 26 * time.Hour
-
-// keptFor returns the retention plus the zone margin, which is nil for an unverified zone.
-func keptFor(retention time.Duration, zoneMargin *time.Duration) time.Duration {
-	if zoneMargin != nil {
-		return retention + *zoneMargin
-	}
-	return retention + maxZoneDifference
-}
-
 // expired reports whether the record was certainly handled before the cutoff. NULL and infinite
 // times never expire.
 func (l policy) expired(m timestamp) bool {
 	if m.null || m.before || m.after {
 		return false
 	}
-	return latest(m.at, l.zone).Before(l.cutoff)
-}
-
-// latest returns the last instant with the given local time. A time that DST skipped maps to the
-// instant before the transition.
-func latest(reading time.Time, zone *time.Location) time.Time {
-	if zone == nil {
-		return reading
-	}
-	var last, afterGap time.Time
-	shown := false
-	for shift := -36; shift <= 36; shift++ {
-		_, offset := reading.Add(time.Duration(shift) * time.Hour).In(zone).Zone()
-		instant := reading.Add(-time.Duration(offset) * time.Second)
-		if _, there := instant.In(zone).Zone(); there == offset && (!shown || instant.After(last)) {
-			last, shown = instant, true
-		}
-		if start, _ := instant.In(zone).ZoneBounds(); start.After(afterGap) && !start.After(instant) {
-			afterGap = start
-		}
-	}
-	if !shown {
-		last = afterGap.Add(-time.Microsecond)
-	}
-	return last.UTC()
+	return m.at.Before(l.cutoff)
 }
 
 func (l policy) covers(k key) bool {

@@ -152,7 +152,7 @@ func newRenewalModel(t *testing.T, server *pgtest.Server, d deployment, seed uin
 	}
 	m.options = pruner.Options{
 		Contract: contract, Transports: []string{"orders", "billing"},
-		Retention: requirement.Required, Required: requirement.Required, ZoneMargin: new(time.Duration),
+		Retention: requirement.Required, Required: requirement.Required,
 		Lease: lease.ID("namespace", "model"), Renewal: new(m.renewal), RenewOnly: d.suspended,
 		BatchSize: 1000, MaxDuration: runTimeout,
 	}

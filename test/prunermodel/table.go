@@ -58,7 +58,7 @@ func randomTable(d random, schema string) table {
 			HandledAt: "handled_at"},
 		transport: pick(d, "varchar(190)", "varchar(190)", "text", "char(190)"),
 		id:        pick(d, "varchar(255)", "varchar(255)", "text", "uuid", "char(255)"),
-		time:      pick(d, "timestamptz", "timestamptz(0)", "timestamp(0)", "timestamp(0)", "timestamp", "timestamp(3)"),
+		time:      pick(d, "timestamp(0)", "timestamp(0)", "timestamp", "timestamp(3)"),
 		nullable:  d.chance(20),
 		key:       pick(d, "PRIMARY KEY (%[1]s, %[2]s)", "PRIMARY KEY (%[2]s, %[1]s)", "UNIQUE (%[1]s, %[2]s)"),
 		index:     pick(d, ofSymfony, ofSymfony, ofSymfony, btree, descending),
@@ -81,18 +81,8 @@ func randomTable(d random, schema string) table {
 	}
 	t.extra = some(d, 25, []string{"host text DEFAULT 'x'", "attempts integer NOT NULL DEFAULT 0",
 		"recorded timestamptz DEFAULT now()", "gone text", "flag boolean GENERATED ALWAYS AS (true) STORED"})
-	if !t.hasTimeZone() {
-		t.contract.TimeZone = pick(d, zones...)
-	}
 	return t
 }
-
-// zones have large offsets, fractional offsets and unusual DST rules.
-var zones = []string{"", "UTC", "Europe/Berlin", "America/New_York", "Asia/Tokyo", "Asia/Kathmandu", "Australia/Lord_Howe",
-	"America/St_Johns", "Africa/Casablanca", "America/Santiago", "Etc/GMT+12", "Pacific/Kiritimati"}
-
-// hasTimeZone reports whether the time column is a timestamptz.
-func (t table) hasTimeZone() bool { return strings.HasPrefix(t.time, "timestamptz") }
 
 // indexed reports whether an index orders the records by time. The pruner refuses other tables.
 func (t table) indexed() bool { return t.index != brin && t.index != noIndex }
@@ -118,12 +108,8 @@ func (t table) String() string {
 	if t.index != noIndex {
 		index = "time by " + fmt.Sprintf(t.index, "time", "transport")
 	}
-	zone := ""
-	if !t.hasTimeZone() {
-		zone = fmt.Sprintf(" in zone %q", t.contract.TimeZone)
-	}
-	return fmt.Sprintf("table %s: transport %s, id %s, time %s%s, NULLs %v, %s, %s, extra columns %q, fillfactor %d, %d deleted before",
-		kind, t.transport, t.id, t.time, zone, t.nullable, fmt.Sprintf(t.key, "transport", "id"), index, t.extra, t.fill, t.garbage)
+	return fmt.Sprintf("table %s: transport %s, id %s, time %s, NULLs %v, %s, %s, extra columns %q, fillfactor %d, %d deleted before",
+		kind, t.transport, t.id, t.time, t.nullable, fmt.Sprintf(t.key, "transport", "id"), index, t.extra, t.fill, t.garbage)
 }
 
 // create returns the statements that make the table.

@@ -75,7 +75,7 @@ func (v *verdict) failf(format string, arguments ...any) {
 
 // checkCutoff adopts the reported cutoff and checks it against the clock and the retention.
 func (v *verdict) checkCutoff() {
-	kept := keptFor(v.job.Retention, v.job.ZoneMargin)
+	kept := v.job.Retention
 	first, last := cutoffAt(v.began, kept), cutoffAt(v.ended, kept)
 	v.policy.cutoff = last
 	if v.result.report == nil || v.result.report.Cutoff == nil {
@@ -238,20 +238,13 @@ func (m timestamp) String() string {
 	return m.at.Format("2006-01-02 15:04:05.000000")
 }
 
-// sameInstant reports whether a reported instant matches a column value. Local times can be
-// ambiguous, and JSON limits years to 1 through 9999.
+// sameInstant reports whether a reported instant matches a column value. JSON limits years to
+// 1 through 9999.
 func (v *verdict) sameInstant(reported, at time.Time) bool {
 	if at.Year() < 1 && reported.Year() == 1 || at.Year() >= 9999 && reported.Year() == 9999 {
 		return true
 	}
-	tolerance := time.Hour
-	switch {
-	case v.policy.zone == nil:
-		tolerance = 0
-	case at.Year() < 1970 || at.Year() > 2037:
-		tolerance = 24 * time.Hour
-	}
-	return reported.Sub(latest(at, v.policy.zone)).Abs() <= tolerance
+	return reported.Equal(at)
 }
 
 var (

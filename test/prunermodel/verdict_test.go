@@ -22,7 +22,7 @@ var (
 func validObservation() observation {
 	expired := int64(2)
 	o := observation{
-		job: job{Retention: time.Hour, ZoneMargin: new(time.Duration), BatchSize: 1, MaxDuration: time.Minute,
+		job: job{Retention: time.Hour, BatchSize: 1, MaxDuration: time.Minute,
 			Transports: []string{"orders"}},
 		policy:    policy{covered: []string{"orders"}},
 		began:     noon,

@@ -45,21 +45,10 @@ func runWorkers(ctx context.Context, url string, t table, before records, d rand
 	return l, err
 }
 
-func (t table) now() string {
-	if t.hasTimeZone() {
-		return "clock_timestamp()"
-	}
-	zone := t.contract.TimeZone
-	if zone == "" {
-		zone = "UTC"
-	}
-	return "clock_timestamp() AT TIME ZONE " + literal(zone)
-}
-
 func (l *workerLog) insert(ctx context.Context, conn *pgx.Conn, t table, d random) error {
 	k := key{transport: pick(d, transports...), id: randomID(d, t)}
 	err := conn.QueryRow(ctx,
-		t.sql("INSERT INTO {table} ({transport}, {id}, {time}) VALUES ($1, $2, "+t.now()+") RETURNING {id}::text"),
+		t.sql("INSERT INTO {table} ({transport}, {id}, {time}) VALUES ($1, $2, clock_timestamp() AT TIME ZONE 'UTC') RETURNING {id}::text"),
 		k.transport, k.id).Scan(&k.id)
 	if err != nil {
 		l.uncertain[k] = true
@@ -75,7 +64,7 @@ func (l *workerLog) renew(ctx context.Context, conn *pgx.Conn, t table, some []k
 	err := pgx.BeginFunc(ctx, conn, func(tx pgx.Tx) error {
 		for _, k := range some {
 			tag, err := tx.Exec(ctx,
-				t.sql("UPDATE {table} SET {time} = "+t.now()+" WHERE {transport} IS NOT DISTINCT "+
+				t.sql("UPDATE {table} SET {time} = clock_timestamp() AT TIME ZONE 'UTC' WHERE {transport} IS NOT DISTINCT "+
 					"FROM $1 AND {id}::text IS NOT DISTINCT FROM $2"),
 				optional(k.transport, k.noTransport), optional(k.id, k.noID))
 			if err != nil {

@@ -701,14 +701,6 @@ spec:
                       rule: size(bytes(self)) <= 63
                     - message: a PostgreSQL identifier cannot contain a NUL character
                       rule: '!self.contains(''\u0000'')'
-                  timeZone:
-                    default: UTC
-                    description: |-
-                      timeZone is the IANA time zone in which the application writes handledAt. It only applies
-                      to a column of type timestamp without time zone.
-                    maxLength: 64
-                    minLength: 1
-                    type: string
                 type: object
               transports:
                 description: |-
@@ -1482,9 +1474,9 @@ spec:
                     x-kubernetes-list-type: atomic
                   pruneAfter:
                     description: |-
-                      pruneAfter is how long the operator keeps records. It exceeds period while the time zone is
-                      unverified, and while a retention from before a spec change still applies. If period is unset, it
-                      is normally less than effective, so that pruning precedes Symfony's garbage collection.
+                      pruneAfter is how long the operator keeps records. It exceeds period while a retention from
+                      before a spec change still applies. If period is unset, it is normally less than effective, so
+                      that pruning precedes Symfony's garbage collection.
                     type: string
                   required:
                     description: |-
@@ -1580,15 +1572,6 @@ spec:
                     maxItems: 10
                     type: array
                     x-kubernetes-list-type: atomic
-                  writerClock:
-                    description: |-
-                      writerClock reports whether the application's timestamps match the declared time zone and the
-                      database clock.
-                    enum:
-                    - Unverified
-                    - Verified
-                    - Contradicted
-                    type: string
                 type: object
               transports:
                 description: transports shows the redelivery window of each transport.

@@ -45,12 +45,12 @@ const countRecordsSQL = `
 SELECT count(*) FROM (SELECT FROM {table} WHERE {transport} <> ALL ($1::text[]) LIMIT $2) AS records`
 
 const selectOldestSQL = `
-SELECT wanted.name, oldest.handled AT TIME ZONE $2::text FROM unnest($1::text[]) AS wanted (name),
+SELECT wanted.name, oldest.handled AT TIME ZONE 'UTC' FROM unnest($1::text[]) AS wanted (name),
 LATERAL (SELECT {time} AS handled FROM {table} WHERE {transport} = wanted.name ORDER BY {time} LIMIT 1) AS oldest
 ORDER BY 2, 1`
 
 const selectRecordsSQL = `
-SELECT {id}::text, {transport}::text, {time} AT TIME ZONE $3::text FROM {table}
+SELECT {id}::text, {transport}::text, {time} AT TIME ZONE 'UTC' FROM {table}
 WHERE {transport} = ANY ($1::text[]) AND {id} = ANY ($2::text[]::{idType}[])`
 
 var limits = postgres.Limits{ApplicationName: "messaging-inbox audit"}
@@ -124,7 +124,6 @@ type auditor struct {
 	schema     string
 	names      *strings.Replacer // fills in the placeholders of a statement
 	idType     string
-	timeZone   string
 	transports []string
 	report     Report
 
@@ -176,7 +175,7 @@ func SymfonyTable(name string) dbschema.Contract {
 	}
 	return dbschema.Contract{
 		Schema: schema, Table: table,
-		Transport: "consumer", MessageID: "message_id", HandledAt: "handled_at", TimeZone: "UTC",
+		Transport: "consumer", MessageID: "message_id", HandledAt: "handled_at",
 	}
 }
 
@@ -192,10 +191,7 @@ func (a *auditor) readTable(ctx context.Context, contract dbschema.Contract) (er
 	if err != nil {
 		return err
 	}
-	a.idType, a.timeZone = observed.ParameterType(contract.MessageID), "UTC"
-	if column, _ := observed.Column(contract.HandledAt); column.WithoutTimeZone() {
-		a.timeZone = cmp.Or(contract.TimeZone, "UTC")
-	}
+	a.idType = observed.ParameterType(contract.MessageID)
 	table := pgx.Identifier{contract.Schema, contract.Table}
 	a.names = contract.Names(observed)
 	var count int64
@@ -248,7 +244,7 @@ func (a *auditor) readTransports(
 }
 
 func (a *auditor) readOldest(ctx context.Context, tx pgx.Tx) ([]Transport, error) {
-	rows, err := tx.Query(ctx, a.names.Replace(selectOldestSQL), a.transports, a.timeZone)
+	rows, err := tx.Query(ctx, a.names.Replace(selectOldestSQL), a.transports)
 	if err != nil {
 		return nil, err
 	}
@@ -324,7 +320,7 @@ func (a *auditor) flush(ctx context.Context) error {
 
 func (a *auditor) readRecords(ctx context.Context, tx pgx.Tx) (records, error) {
 	query := a.names.Replace(selectRecordsSQL)
-	rows, err := tx.Query(ctx, query, a.transports, a.pendingIDs, a.timeZone) //nolint:rowserrcheck // ForEachRow checks it
+	rows, err := tx.Query(ctx, query, a.transports, a.pendingIDs) //nolint:rowserrcheck // ForEachRow checks it
 	if err != nil {
 		return nil, err
 	}

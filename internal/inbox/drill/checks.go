@@ -228,7 +228,7 @@ func (t *target) recordIsKept(ctx context.Context) (string, error) {
 	if err = t.timeIsKept(ctx); err != nil {
 		return "", err
 	}
-	if _, err = t.first.tx.Exec(ctx, t.run.table.gc, t.run.table.arguments(recordID)...); err != nil {
+	if _, err = t.first.tx.Exec(ctx, t.run.table.gc, TransportName, recordID); err != nil {
 		return "", err
 	}
 	tag, err := t.first.tx.Exec(ctx, t.run.table.remove, TransportName, allMessageIDs)
@@ -247,11 +247,11 @@ func (t *target) recordIsKept(ctx context.Context) (string, error) {
 }
 
 // timeIsKept checks that the record's timestamp, which pruning relies on, matches the database clock
-// in the contract's time zone.
+// in UTC.
 func (t *target) timeIsKept(ctx context.Context) error {
 	var inTolerance bool
 	var stored, clock string
-	row := t.first.tx.QueryRow(ctx, t.run.table.time, t.run.table.arguments(recordID)...)
+	row := t.first.tx.QueryRow(ctx, t.run.table.time, TransportName, recordID)
 	if err := row.Scan(&inTolerance, &stored, &clock); err != nil {
 		return err
 	}

@@ -16,7 +16,7 @@ const inboxName = "inbox"
 // fatalFindings are the schema findings that prevent a drill from writing records.
 var fatalFindings = []string{
 	dbschema.ReasonSchemaNotFound, dbschema.ReasonTableMissing, dbschema.ReasonNotATable, dbschema.ReasonForeignTable,
-	dbschema.ReasonColumnMissing, dbschema.ReasonColumnTypeMismatch, dbschema.ReasonInvalidTimeZone,
+	dbschema.ReasonColumnMissing, dbschema.ReasonColumnTypeMismatch,
 	dbschema.ReasonColumnsWithoutDefault, dbschema.ReasonColumnGenerated,
 	dbschema.ReasonInsertSwallowed,
 	dbschema.ReasonReplicaIdentityMissing, dbschema.ReasonDeleteSwallowed, // the drill's own records could not be deleted

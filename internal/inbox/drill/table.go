@@ -27,8 +27,8 @@ func messageID(purpose string) string {
 // columns that round to whole seconds.
 const timeTolerance = "interval '3 seconds'"
 
-// table has the statements for the inbox table. Parameters are $1 the transport, $2 the
-// message id or ids, and, where the time column has no zone, $3 the zone.
+// table has the statements for the inbox table. Parameters are $1 the transport and $2 the
+// message id or ids.
 type table struct {
 	oid    uint32
 	name   string // quoted and qualified
@@ -37,27 +37,17 @@ type table struct {
 	count  string
 	time   string // returns whether the timestamp is within tolerance, the timestamp, and the clock
 	remove string
-	zone   []any
 }
 
 func newTable(c dbschema.Contract, o dbschema.Observed) table {
 	t := table{oid: o.OID, name: c.QualifiedTable()}
-	clock, began := "clock_timestamp()", "transaction_timestamp()"
-	if column, found := o.Column(c.HandledAt); found && column.WithoutTimeZone() {
-		clock, began = clock+" AT TIME ZONE $3::text", began+" AT TIME ZONE $3::text"
-		t.zone = []any{c.TimeZone}
-		if c.TimeZone == "" {
-			t.zone = []any{"UTC"}
-		}
-	}
+	const clock, began = "clock_timestamp() AT TIME ZONE 'UTC'", "transaction_timestamp() AT TIME ZONE 'UTC'"
 	clocks, names := strings.NewReplacer("{clock}", clock, "{began}", began, "{tolerance}", timeTolerance), c.Names(o)
 	fill := func(statement string) string { return names.Replace(clocks.Replace(statement)) }
 	t.insert = fill(`INSERT INTO {table} ({transport}, {id}, {time}) VALUES ($1::{transportType}, $2::{idType}, {clock})`)
 	t.gc = fill(`DELETE FROM {table}
 		WHERE {transport} = $1::{transportType} AND {id} = $2::{idType} AND {time} < {clock} - interval '7 days'`)
 	condition := fill(` FROM {table} WHERE {transport} = $1::{transportType} AND {id} = ANY ($2::{idType}[])`)
-	// Compare in the column's type: a time without a zone is ambiguous when daylight saving time
-	// ends.
 	t.time = fill(`SELECT coalesce(record.{time} BETWEEN least(clocks.began, clocks.now) - {tolerance}
 				AND greatest(clocks.began, clocks.now) + {tolerance}, false),
 			coalesce(record.{time}::text, 'NULL'), clocks.now::text
@@ -65,11 +55,6 @@ func newTable(c dbschema.Contract, o dbschema.Observed) table {
 		WHERE record.{transport} = $1::{transportType} AND record.{id} = $2::{idType}`)
 	t.count, t.remove = "SELECT count(*)"+condition, "DELETE"+condition
 	return t
-}
-
-// arguments returns the parameters of the insert, gc and time statements.
-func (t table) arguments(id string) []any {
-	return append([]any{TransportName, id}, t.zone...)
 }
 
 func quote(name string) string { return pgx.Identifier{name}.Sanitize() }

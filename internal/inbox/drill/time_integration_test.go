@@ -9,30 +9,17 @@ import (
 	"testing"
 
 	"github.com/messaginginbox/operator/internal/inbox/drill"
-	"github.com/messaginginbox/operator/test/support/connect"
 	"github.com/messaginginbox/operator/test/support/pgtest"
 	"github.com/messaginginbox/operator/test/symfony"
 )
 
-func TestRun_UsesContractTimeZone(t *testing.T) {
+func TestRun_IgnoresServerTimeZone(t *testing.T) {
 	t.Parallel()
-	for _, zone := range []string{"", "UTC", "Europe/Paris", "Asia/Kolkata", "America/St_Johns"} {
-		for _, column := range []string{"timestamp(0)", "timestamp", "timestamptz(0)"} {
-			t.Run(zone+" "+column, func(t *testing.T) {
-				t.Parallel()
-				inbox := newInbox(t, strings.Replace(symfony.InboxTable, "timestamp(0)", column, 1))
-				pgtest.ExecuteAt(t, inbox,
-					fmt.Sprintf(`ALTER ROLE postgres IN DATABASE %q SET timezone = 'Asia/Tokyo'`,
-						pgtest.DatabaseOf(t, inbox)),
-					fmt.Sprintf(`ALTER ROLE postgres IN DATABASE %q SET datestyle = 'German'`,
-						pgtest.DatabaseOf(t, inbox)))
-				c := contract
-				c.TimeZone = zone
-				wantResult(t, drill.Run(t.Context(), drill.Options{Contract: c, Inbox: connect.Config(t, inbox)}),
-					drill.ResultProven, drill.ReasonProven)
-			})
-		}
-	}
+	inbox := newInbox(t, symfony.InboxTable)
+	pgtest.ExecuteAt(t, inbox,
+		fmt.Sprintf(`ALTER ROLE postgres IN DATABASE %q SET timezone = 'Asia/Tokyo'`, pgtest.DatabaseOf(t, inbox)),
+		fmt.Sprintf(`ALTER ROLE postgres IN DATABASE %q SET datestyle = 'German'`, pgtest.DatabaseOf(t, inbox)))
+	wantResult(t, run(t, inbox), drill.ResultProven, drill.ReasonProven)
 }
 
 // The remaining checks are skipped, because they would commit records with a wrong timestamp.
@@ -43,10 +30,10 @@ func TestRun_ReportsTriggerThatChangesTime(t *testing.T) {
 		says         string
 	}{
 		"older":            {"timestamp(0)", "NEW.handled_at - interval '30 days'", `trigger "changes"`},
-		"a little younger": {"timestamptz(0)", "NEW.handled_at + interval '1 minute'", `trigger "changes"`},
+		"a little younger": {"timestamp(0)", "NEW.handled_at + interval '1 minute'", `trigger "changes"`},
 		"eternal":          {"timestamp", "'infinity'", "has the time infinity"},
 		"in another zone":  {"timestamp(0)", "clock_timestamp() AT TIME ZONE 'Asia/Kolkata'", `trigger "changes"`},
-		"a fixed one":      {"timestamptz", "'epoch'", "has the time 1970-01-01 00:00:00+00 although"},
+		"a fixed one":      {"timestamp", "'epoch'", "has the time 1970-01-01 00:00:00 although"},
 	} {
 		for _, deferred := range []bool{false, true} {
 			t.Run(fmt.Sprintf("%s, deferred %t", name, deferred), func(t *testing.T) {

@@ -98,7 +98,7 @@ func (w *worker) insert(ctx context.Context, id string) (outcome, error) {
 	if err != nil {
 		return outcome{}, err
 	}
-	tag, err := savepoint.Exec(ctx, w.run.table.insert, w.run.table.arguments(id)...)
+	tag, err := savepoint.Exec(ctx, w.run.table.insert, TransportName, id)
 	result := outcome{rows: tag.RowsAffected(), duplicate: isDuplicate(err)}
 	switch {
 	case result.duplicate:

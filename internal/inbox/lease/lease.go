@@ -28,7 +28,6 @@ const TransportName = "messaginginbox.lease"
 const Unbounded = time.Duration(math.MaxInt64)
 
 // MaxHonored is the longest lease that postpones a run without a fixed period instead of blocking it.
-// Adding a zone margin to it cannot overflow.
 const MaxHonored = 200 * 365 * day
 
 const (

@@ -51,7 +51,7 @@ func newFixture(t *testing.T, ddl string) fixture {
 	conn := pgtest.Connect(t, url)
 	pgtest.Execute(t, conn, ddl, "SET TimeZone = 'America/New_York'")
 	c := dbschema.Contract{
-		Schema: "public", Table: "inbox", Transport: "consumer", MessageID: "id", HandledAt: "at", TimeZone: "Asia/Tokyo",
+		Schema: "public", Table: "inbox", Transport: "consumer", MessageID: "id", HandledAt: "at",
 	}
 	return fixture{t, url, conn, New(c, must.Get(dbschema.Inspect(t.Context(), conn, c)).Or(t))}
 }

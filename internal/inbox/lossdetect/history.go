@@ -175,17 +175,6 @@ func abortedInserts(before, after Counters) int64 {
 	return min(max(inserted-deleted-(after.Live-before.Live), 0), inserted)
 }
 
-// AfterZoneChange returns the history to use after the declared time zone has changed. It clears the oldest
-// time, which shifts with the zone and would suggest a deletion.
-func (h *History) AfterZoneChange() *History {
-	if h == nil || h.Oldest == nil {
-		return h
-	}
-	next := *h
-	next.Oldest = nil
-	return &next
-}
-
 // AfterDrop records that the table was dropped. It keeps the canaries, so that the loss is cleared
 // if the table is restored with them.
 func (h *History) AfterDrop(now time.Time, protected time.Duration) *History {

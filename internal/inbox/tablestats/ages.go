@@ -36,7 +36,7 @@ const (
 // ReadAges returns the oldest and newest record times, ignoring retention leases. It reads the ends
 // of a timestamp index, or of each transport in Symfony's index. Without such an index, or with too
 // many transports, it returns unknown ages instead of scanning the table. A timestamp without time
-// zone is interpreted in the contract's zone.
+// zone is interpreted as UTC.
 func ReadAges(
 	ctx context.Context, on postgres.Beginner, contract dbschema.Contract, observed dbschema.Observed,
 ) (lossdetect.Ages, error) {
@@ -55,7 +55,7 @@ func ReadAges(
 			ends = endsOfEach
 			args[0] = slices.DeleteFunc(transports, func(name string) bool { return name == lease.TransportName })
 		}
-		query := fmt.Sprintf(finiteEnds, reader.inZone(&args, "low"), reader.inZone(&args, "high"), ends)
+		query := fmt.Sprintf(finiteEnds, reader.inZone("low"), reader.inZone("high"), ends)
 		var key lossdetect.Key
 		err := tx.QueryRow(ctx, reader.names.Replace(query), args...).Scan(&ages.Known, &ages.Oldest, &ages.Newest,
 			&key.Transport, &key.ID)

@@ -140,9 +140,8 @@ func (o orderedReader) lookUp(ctx context.Context, tx pgx.Tx, canaries []lossdet
 			transports, ids = append(transports, canary.Transport), append(ids, canary.ID)
 		}
 	}
-	args := arguments{transports, ids}
-	statement := fmt.Sprintf(recordsByKey, o.inZone(&args, "found.at"))
-	rows, err := tx.Query(ctx, o.names.Replace(statement), args...) //nolint:rowserrcheck // ForEachRow checks it
+	statement := fmt.Sprintf(recordsByKey, o.inZone("found.at"))
+	rows, err := tx.Query(ctx, o.names.Replace(statement), transports, ids) //nolint:rowserrcheck // ForEachRow checks it
 	if err != nil {
 		return nil, err
 	}
@@ -186,7 +185,7 @@ func (o orderedReader) nextCanaries(ctx context.Context, tx pgx.Tx, query Canary
 	}
 	args := arguments{instants, query.Transports, neighbors}
 	statement := fmt.Sprintf(canaryCandidates,
-		o.inZone(&args, "near.at"), o.records(&args, query.Transports), o.inZone(&args, "to_timestamp(wanted.instant)"))
+		o.inZone("near.at"), o.records(&args, query.Transports), o.inZone("to_timestamp(wanted.instant)"))
 	rows, err := tx.Query(ctx, o.names.Replace(statement), args...)
 	if err != nil {
 		return nil, err

@@ -46,12 +46,11 @@ const (
 const naiveShape = `CREATE TABLE %s (consumer varchar(190) NOT NULL, message_id varchar(190) NOT NULL, handled_at timestamp(0) NOT NULL,
 	PRIMARY KEY (consumer, message_id)); CREATE INDEX ON %[1]s (handled_at)`
 
-func newSteadyTable(t *testing.T, shape, zone string) *steadyTable {
+func newSteadyTable(t *testing.T, shape string) *steadyTable {
 	t.Helper()
 	conn := pgtest.Connect(t, pgtest.Shared(t).NewDatabase(t))
 	g := &steadyTable{t: t, conn: conn, shape: shape, contract: contract,
 		now: time.Date(2026, 3, 2, 12, 0, 0, 0, time.UTC), window: steadyWindow, period: steadyPeriod, transports: declared}
-	g.contract.TimeZone = zone
 	g.run("SET timezone = 'UTC'")
 	g.run(fmt.Sprintf(shape, "messenger_inbox"))
 	g.fill(g.now.Add(-steadyPeriod))
@@ -83,9 +82,8 @@ func (g *steadyTable) handle(instants ...time.Time) {
 
 // literal is an instant as the table's column holds it.
 func (g *steadyTable) literal(at time.Time) string {
-	location := must.Get(time.LoadLocation(g.contract.TimeZone)).Or(g.t)
 	// A column without time zone ignores the offset.
-	return at.In(location).Format("'2006-01-02 15:04:05.999999-07:00'")
+	return at.UTC().Format("'2006-01-02 15:04:05.999999-07:00'")
 }
 
 func (g *steadyTable) observed() dbschema.Observed {
@@ -148,19 +146,12 @@ func (g *steadyTable) fill(from time.Time) {
 }
 
 func TestAdvance_DetectsLossAtNextSample(t *testing.T) {
-	const awareShape = `CREATE TABLE %s (consumer text NOT NULL, message_id char(36) NOT NULL, handled_at timestamptz NOT NULL,
-		PRIMARY KEY (consumer, message_id)); CREATE INDEX ON %[1]s (handled_at)`
 	const partitionedShape = `CREATE TABLE %s (consumer varchar(190) NOT NULL, message_id varchar(190) NOT NULL,
 		handled_at timestamp NOT NULL,
 		PRIMARY KEY (consumer, message_id)) PARTITION BY HASH (consumer, message_id); CREATE INDEX ON %[1]s (handled_at);
 		CREATE TABLE part_0 PARTITION OF %[1]s FOR VALUES WITH (MODULUS 2, REMAINDER 0);
 			CREATE TABLE part_1 PARTITION OF %[1]s FOR VALUES WITH (MODULUS 2, REMAINDER 1)`
-	tables := map[string]struct{ shape, zone string }{
-		"naive in UTC":   {naiveShape, "UTC"},
-		"naive in Tokyo": {naiveShape, "Asia/Tokyo"},
-		"aware":          {awareShape, "UTC"},
-		"partitioned":    {partitionedShape, "UTC"},
-	}
+	tables := map[string]string{"plain": naiveShape, "partitioned": partitionedShape}
 	now := func(g *steadyTable, ago time.Duration) string { return g.literal(g.now.Add(-ago)) }
 	const hour = time.Hour
 	openLoss := map[string]lossCase{
@@ -189,7 +180,7 @@ func TestAdvance_DetectsLossAtNextSample(t *testing.T) {
 			for lossName, loss := range openLoss {
 				t.Run(indexName+"/"+tableName+"/"+lossName, func(t *testing.T) {
 					t.Parallel()
-					loss.mustBeFound(t, newSteadyTable(t, indexed(table.shape, columns), table.zone))
+					loss.mustBeFound(t, newSteadyTable(t, indexed(table, columns)))
 				})
 			}
 		}
@@ -201,7 +192,7 @@ func TestAdvance_IgnoresRemovedTransport(t *testing.T) {
 	for name, columns := range indexes {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			g := newSteadyTable(t, indexed(naiveShape, columns), "UTC")
+			g := newSteadyTable(t, indexed(naiveShape, columns))
 			g.transports = []string{"orders"}
 			for range 2 {
 				g.pass(time.Hour)
@@ -220,7 +211,7 @@ func TestAdvance_IgnoresRemovedTransport(t *testing.T) {
 // Canaries are kept while the index is missing.
 func TestAdvance_RenewalWithoutIndexIsNoLoss(t *testing.T) {
 	t.Parallel()
-	g := newSteadyTable(t, naiveShape, "UTC")
+	g := newSteadyTable(t, naiveShape)
 	g.run("DROP INDEX messenger_inbox_handled_at_idx")
 	g.run("UPDATE messenger_inbox SET handled_at = " + g.literal(g.now.Add(time.Minute)) + " WHERE consumer = 'mail'")
 	g.pass(time.Hour)

@@ -101,9 +101,9 @@ func (o orderedReader) records(args *arguments, transports []string) string {
 
 // inZone returns an SQL expression that converts value from a timestamptz to the time column's type,
 // or back. AT TIME ZONE does both, depending on the type of value.
-func (o orderedReader) inZone(args *arguments, value string) string {
+func (o orderedReader) inZone(value string) string {
 	if column, _ := o.observed.Column(o.contract.HandledAt); column.WithoutTimeZone() {
-		return value + " AT TIME ZONE " + args.add(o.contract.TimeZone)
+		return value + " AT TIME ZONE 'UTC'"
 	}
 	return value
 }

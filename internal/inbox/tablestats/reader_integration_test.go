@@ -57,7 +57,6 @@ func TestSample_BothIndexesAgree(t *testing.T) {
 			b := &twin{T: t, conn: pgtest.Connect(t, pgtest.Shared(t).NewDatabase(t)), mapping: contract,
 				query: CanaryQuery{Now: now, Protected: steadyWindow, Transports: []string{"a", "b", "c", "d", "e", "f",
 					"messaginginbox.lease"}}}
-			b.mapping.TimeZone = "Asia/Tokyo"
 			pgtest.Execute(t, b.conn,
 				fmt.Sprintf(`CREATE TABLE messenger_inbox (consumer %s NOT NULL, message_id varchar(190) NOT NULL,
 					handled_at %s NOT NULL, PRIMARY KEY (consumer, message_id));

@@ -85,11 +85,11 @@ func (g *steadyTable) mustFindNothing() {
 	}
 }
 
-// forEachIndex runs a test on a table in its steady state, in a zone other than UTC.
+// forEachIndex runs a test on a table in its steady state.
 func forEachIndex(t *testing.T, test func(*testing.T, *steadyTable)) {
 	t.Helper()
 	for name, columns := range indexes {
-		t.Run(name, func(t *testing.T) { test(t, newSteadyTable(t, indexed(naiveShape, columns), "Asia/Tokyo")) })
+		t.Run(name, func(t *testing.T) { test(t, newSteadyTable(t, indexed(naiveShape, columns))) })
 	}
 }
 
@@ -159,7 +159,7 @@ func TestReadTransports_RenewalIsNoWorkerActivity(t *testing.T) {
 }
 
 func TestCheckCanaries_SurvivesChangeToUUID(t *testing.T) {
-	g := newSteadyTable(t, naiveShape, "UTC")
+	g := newSteadyTable(t, naiveShape)
 	g.run("ALTER TABLE messenger_inbox ALTER message_id TYPE uuid USING md5(message_id)::uuid")
 	must.Equal(t, g.sample().Lost != nil, true, "the old ids are lost")
 	g.history.Lost = nil

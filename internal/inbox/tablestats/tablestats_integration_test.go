@@ -22,7 +22,7 @@ func TestMain(m *testing.M) { os.Exit(pgtest.Main(m, pgtest.Options{})) }
 
 var contract = dbschema.Contract{
 	Schema: "public", Table: "messenger_inbox",
-	Transport: "consumer", MessageID: "message_id", HandledAt: "handled_at", TimeZone: "UTC",
+	Transport: "consumer", MessageID: "message_id", HandledAt: "handled_at",
 }
 
 // Autovacuum is off so that the tests control when rows are re-estimated.

@@ -178,10 +178,9 @@ func (o orderedReader) readTimes(
 	if len(names) == 0 {
 		return nil
 	}
-	args := arguments{names}
-	at := o.inZone(&args, "at")
+	at := o.inZone("at")
 	rows, err := tx.Query(ctx,
-		o.names.Replace(fmt.Sprintf("SELECT name, %s FROM (%s) AS found WHERE isfinite(at)", at, statement)), args...)
+		o.names.Replace(fmt.Sprintf("SELECT name, %s FROM (%s) AS found WHERE isfinite(at)", at, statement)), names)
 	if err != nil {
 		return err
 	}

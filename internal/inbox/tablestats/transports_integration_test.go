@@ -109,10 +109,9 @@ func TestReadTransports_FindsNewestRecords(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			conn := pgtest.Connect(t, pgtest.Shared(t).NewDatabase(t))
 			pgtest.Execute(t, conn, test.table)
-			inBerlin := contract
-			inBerlin.TimeZone = "Europe/Berlin"
-			observed := must.Get(dbschema.Inspect(t.Context(), conn, inBerlin)).Or(t)
-			found := must.Get(ReadTransports(t.Context(), conn, inBerlin, observed,
+			pgtest.Execute(t, conn, "SET timezone = 'Europe/Berlin'") // must not affect the result
+			observed := must.Get(dbschema.Inspect(t.Context(), conn, contract)).Or(t)
+			found := must.Get(ReadTransports(t.Context(), conn, contract, observed,
 				Names{Covered: []string{"orders", "mail", "rare", "reports"}, Unseen: test.unseen})).Or(t)
 			var last []string
 			for transport, at := range found.LastRecords {

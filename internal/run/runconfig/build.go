@@ -26,7 +26,6 @@ func Contract(spec *v1alpha1.MessagingInboxSpec) dbschema.Contract {
 		Transport: string(spec.Table.Columns.Transport),
 		MessageID: string(spec.Table.Columns.MessageID),
 		HandledAt: string(spec.Table.Columns.HandledAt),
-		TimeZone:  spec.Table.TimeZone,
 		Owner:     string(spec.Table.Owner),
 	}
 }
@@ -47,12 +46,6 @@ func ForPrune(d *policy.Decision) Config {
 	prune.Lease, prune.Renewal, prune.MaxDuration = d.Lease, d.Renewal, pruning.MaxDuration.Duration
 	if d.State.Required != nil && d.State.Reset == nil {
 		prune.Required = &metav1.Duration{Duration: *d.State.Required}
-	}
-	if d.ZoneMargin != nil {
-		prune.ZoneMargin, prune.ZoneMarginType = &metav1.Duration{Duration: *d.ZoneMargin}, dbschema.TimeWithZone
-		if d.State.WriterClock.Zone != "" {
-			prune.ZoneMarginType = dbschema.TimeWithoutZone
-		}
 	}
 	if pruning.MaxReplicaLag != nil {
 		prune.MaxReplicaLag = pruning.MaxReplicaLag.Duration

@@ -64,11 +64,9 @@ type Prune struct {
 	DefaultPeriod metav1.Duration `json:"defaultPeriod,omitzero"`
 	// Required is the required retention, including the margin. If nil, the window is unbounded and
 	// the run is refused.
-	Required       *metav1.Duration `json:"required,omitempty"`
-	ZoneMargin     *metav1.Duration `json:"zoneMargin,omitempty"`
-	ZoneMarginType string           `json:"zoneMarginType,omitempty"`
-	Lease          string           `json:"lease,omitempty"`
-	RenewOnly      bool             `json:"renewOnly,omitempty"`
+	Required  *metav1.Duration `json:"required,omitempty"`
+	Lease     string           `json:"lease,omitempty"`
+	RenewOnly bool             `json:"renewOnly,omitempty"`
 
 	// Queues are scanned for waiting messages, in this order.
 	Queues  []Queue            `json:"queues,omitempty"`

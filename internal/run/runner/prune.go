@@ -53,16 +53,15 @@ func Prune(
 func prunerOptions(config runconfig.Config, env runconfig.Connections, pools *postgres.Pools) pruner.Options {
 	prune := config.Prune
 	options := pruner.Options{
-		Contract:       config.Table,
-		Transports:     prune.Transports,
-		Retention:      prune.Retention.Duration,
-		DefaultPeriod:  prune.DefaultPeriod.Duration,
-		ZoneMarginType: prune.ZoneMarginType,
-		Lease:          prune.Lease,
-		RenewOnly:      prune.RenewOnly,
-		DryRun:         prune.DryRun,
-		MaxDuration:    prune.MaxDuration.Duration,
-		MaxReplicaLag:  prune.MaxReplicaLag.Duration,
+		Contract:      config.Table,
+		Transports:    prune.Transports,
+		Retention:     prune.Retention.Duration,
+		DefaultPeriod: prune.DefaultPeriod.Duration,
+		Lease:         prune.Lease,
+		RenewOnly:     prune.RenewOnly,
+		DryRun:        prune.DryRun,
+		MaxDuration:   prune.MaxDuration.Duration,
+		MaxReplicaLag: prune.MaxReplicaLag.Duration,
 	}
 	if prune.Required != nil {
 		options.Required = prune.Required.Duration
@@ -76,9 +75,6 @@ func prunerOptions(config runconfig.Config, env runconfig.Connections, pools *po
 				return sources, cmp.Or(unresolved, err)
 			},
 		}
-	}
-	if prune.ZoneMargin != nil {
-		options.ZoneMargin = &prune.ZoneMargin.Duration
 	}
 	return options
 }

@@ -47,7 +47,7 @@ var resourceMetrics = []metric[Snapshot]{
 		"Whether the last schema inspection succeeded. Absent while the database is unreachable."},
 
 	{"retention_prune_after_seconds", func(s *Snapshot) *float64 { return seconds(s.PruneAfter) },
-		"Age at which the operator prunes: the period, extended for an unverified time zone or a previous retention."},
+		"Age at which the operator prunes: the period, extended for a previous retention."},
 	{"retention_effective_seconds", func(s *Snapshot) *float64 { return seconds(&s.Effective) },
 		"The shorter of spec.retention.period and applicationPeriod."},
 	{"retention_required_seconds", func(s *Snapshot) *float64 { return secondsOrInf(s.Required) },
