@@ -21,7 +21,7 @@ import (
 )
 
 const keylessTable = `CREATE TABLE messenger_inbox (consumer varchar(190) NOT NULL, message_id varchar(190) NOT NULL,
-	handled_at timestamptz NOT NULL)`
+	handled_at timestamp NOT NULL)`
 
 func TestApply_CreatesTable(t *testing.T) {
 	t.Parallel()

@@ -235,7 +235,7 @@ func TestParse_RejectsInvalidManifests(t *testing.T) {
 			oneTransport + "  pruning: {schedule: 'TZ=UTC * * * * *'}", "the time zone has its own field",
 		},
 		"time zone of the table": {
-			oneTransport + "  table: {timeZone: UTC}", `unknown field "spec.table.timeZone"`,
+			oneTransport + "  table: {timeZone: UTC}", "spec.table.timeZone: Forbidden: unknown field",
 		},
 		"invalid plan digest": {
 			oneTransport + "  schema: {approvedPlan: latest}", "spec.schema.approvedPlan",

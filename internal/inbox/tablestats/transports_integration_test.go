@@ -89,7 +89,7 @@ func TestReadTransports_FindsNewestRecords(t *testing.T) {
 			INSERT INTO messenger_inbox VALUES ('mail', 'a', '2026-07-01 11:00'), ('mail', 'b', 'infinity'),
 				('rare', 'a', '2026-06-25 12:00'), ('rare', 'b', '2026-06-25 12:00'); ANALYZE messenger_inbox`
 	)
-	orders, mail, rare := "orders 2026-07-01 10:00", "mail 2026-07-01 09:00", "rare 2026-06-25 10:00" // the table has Berlin's time
+	orders, mail, rare := "orders 2026-07-01 12:00", "mail 2026-07-01 11:00", "rare 2026-06-25 12:00"
 	for name, test := range map[string]struct {
 		table  string
 		unseen []string
