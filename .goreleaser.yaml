@@ -31,7 +31,7 @@ krews:
 - homepage: https://github.com/messaginginbox/operator
   url_template: "https://github.com/messaginginbox/operator/releases/download/v{{ .Version }}/{{ .ArtifactName }}"
   short_description: Manage Symfony Messenger inboxes
-  description: Shows the status of MessagingInbox resources, and prunes, drills, suspends or resumes them.
+  description: Shows the status of MessagingInbox resources, and prunes, suspends or resumes them.
   skip_upload: true
 
 # The release workflow publishes dist/release.

@@ -48,7 +48,6 @@ func TestJob_ReportsWebhookRejection(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			s := newReconciled(t, "pruning: {schedule: '* * * * *'}")
-			s.request(t, v1alpha1.RequestDrill) // Jobs are admitted without a policy
 			s.installJobWebhook(t, test.respond)
 			s.advance(t, time.Minute)
 			s.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonRunNotStarted, test.wantText)
@@ -129,7 +128,6 @@ func TestJob_ReportsInvalidPodSettings(t *testing.T) {
 	t.Parallel()
 	s := newHarness(t, "pruning: {schedule: '* * * * *', job: {podLabels: {team: 'a b'}}}")
 	s.mustRefuse(t, v1alpha1.RequestPrune, `Invalid value: "a b"`)
-	s.mustRefuse(t, v1alpha1.RequestDrill, `Invalid value: "a b"`)
 	s.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonRunNotStarted, "was rejected")
 
 	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) { spec.Pruning.Job.PodLabels = nil })

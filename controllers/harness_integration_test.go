@@ -126,11 +126,6 @@ func (s *harness) jobs(t *testing.T) []batchv1.Job {
 	return listJobs(t, s.inbox, jobs.Prune)
 }
 
-func (s *harness) drills(t *testing.T) []batchv1.Job {
-	t.Helper()
-	return listJobs(t, s.inbox, jobs.Drill)
-}
-
 // activeJob returns the unfinished Job and fails unless there is exactly one.
 func activeJob(t *testing.T, all []batchv1.Job) *batchv1.Job {
 	t.Helper()

@@ -22,7 +22,6 @@ import (
 
 	"github.com/messaginginbox/operator/controllers/jobs"
 	"github.com/messaginginbox/operator/internal/broker/probe"
-	"github.com/messaginginbox/operator/internal/inbox/drill"
 	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/pruner"
@@ -145,7 +144,7 @@ var volatile = []struct {
 }{
 	{regexp.MustCompile(`\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(\.\d+)?Z?`), "TIME"},
 	{regexp.MustCompile(`[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}`), "UID"},
-	{regexp.MustCompile(`orders-(drill|prune|migrate)-[a-z0-9-]+`), "JOB"},
+	{regexp.MustCompile(`orders-(prune|migrate)-[a-z0-9-]+`), "JOB"},
 	{regexp.MustCompile(`("[a-zA-Z]*[sS]econds":)[0-9.e-]+`), "${1}NUMBER"},
 	{regexp.MustCompile(`"subject":"[0-9a-f@]+"`), "SUBJECT"}, // includes the OID of the recreated table
 	{regexp.MustCompile(`[0-9]+(\.[0-9]+)?(ms|µs)\b|[0-9]+\.[0-9]+ ?s\b`), "DURATION"},
@@ -226,11 +225,6 @@ func (w *transcript) reconcileOnce(t *testing.T) {
 func (w *transcript) runJobs(t *testing.T) {
 	t.Helper()
 	config := must.Get(postgres.Parse(w.target(t))).Or(t)
-	drilled := drill.Run(t.Context(), drill.Options{
-		Contract: contractOf(w.inbox), Inbox: config, Handlers: []*postgres.Config{config},
-	})
-	drilled.DurationSeconds = 0
-	w.record("termination message", string(must.Get(drilled.JSON()).Or(t)))
 	pruned := w.prune(t, config)
 	pruned.DurationSeconds = 0
 	w.report(t, pruned.JSON, pruned.Result == pruner.ResultDone)

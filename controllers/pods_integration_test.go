@@ -142,33 +142,6 @@ func TestPodStart_ExplainsMissingPod(t *testing.T) {
 	s.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonRunNotStarted, "describe job "+job.Name)
 }
 
-func TestPodStart_StopsPendingDrillOnSpecChange(t *testing.T) {
-	t.Parallel()
-	s := newReconciled(t, "pruning: {suspend: true}")
-	s.setPodStatus(t, s.request(t, v1alpha1.RequestDrill), unschedulableStatus())
-	s.skipGracePeriod()
-	s.step(t)
-	s.mustHaveOutcome(t, "", "Unschedulable")
-
-	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) {
-		spec.Pruning.Job.NodeSelector = map[string]string{"disk": "any"}
-	})
-	s.step(t)
-	s.mustHaveOutcome(t, string(v1alpha1.RunStopped))
-	must.Equal(t, s.request(t, v1alpha1.RequestDrill).Spec.Template.Spec.NodeSelector["disk"], "any")
-}
-
-func TestPodStart_KeepsRunningDrillOnSpecChange(t *testing.T) {
-	t.Parallel()
-	s := newReconciled(t, noTickSpec)
-	job := s.request(t, v1alpha1.RequestDrill)
-	s.setPodStatus(t, job, corev1.PodStatus{Phase: corev1.PodRunning, ContainerStatuses: running()})
-	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) { spec.Pruning.Suspend = true })
-	s.skipGracePeriod()
-	s.step(t)
-	must.Equal(t, activeJob(t, s.drills(t)).UID, job.UID)
-}
-
 func TestPodStart_RecreatesMigrationOnSpecChange(t *testing.T) {
 	t.Parallel()
 	s := newReconciled(t, "")
@@ -262,15 +235,4 @@ func TestSidecar_RunFailureIsReported(t *testing.T) {
 	s.finishWithSidecar(t, job, 2, "")
 	s.advance(t, 5*time.Minute)
 	s.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonRunFailed, "exit code 2")
-}
-
-func TestSidecar_DrillCompletes(t *testing.T) {
-	t.Parallel()
-	s := newReconciled(t, noTickSpec)
-	s.finishWithSidecar(t, s.request(t, v1alpha1.RequestDrill), 0, `{"result":"Proven"}`)
-	s.advance(t, 5*time.Minute)
-	s.mustHaveOutcome(t, "Proven")
-	s.advance(t, 5*time.Minute)
-	must.Equal(t, len(s.drills(t)), 0, "remaining drill Jobs")
-	s.mustHaveOutcome(t, "Proven")
 }

@@ -11,7 +11,7 @@ import (
 // observePruning describes the pruning Jobs that follow the stored sequence, and returns the active run or nil.
 func (r *Reconciler) observePruning(ctx context.Context, s *scope, stored policy.JobSequence) (policy.PruningJobs, *jobs.Run, error) {
 	facts := policy.PruningJobs{Sequence: stored}
-	ended, active, err := r.readRuns(ctx, s, jobs.Prune, &facts.Sequence)
+	ended, active, err := r.readRuns(ctx, s, &facts.Sequence)
 	for _, run := range ended {
 		facts.Ended = append(facts.Ended, s.endedRun(run))
 	}

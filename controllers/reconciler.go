@@ -144,13 +144,12 @@ func (r *Reconciler) reconcile(statusCtx context.Context, inbox *v1alpha1.Messag
 	r.reconcileSchema(ctx, s)
 	draft := r.reconcileLease(ctx, s)
 	s.InspectRecords(ctx, draft)
-	runs, err := r.observeCluster(ctx, s, draft)
+	active, err := r.observeCluster(ctx, s, draft)
 
 	decision := r.decide(ctx, s)
-	if runs != nil {
-		var jobsErr error
-		decision, jobsErr = r.reconcileJobs(ctx, s, decision, runs)
-		err = errors.Join(err, jobsErr, r.cleanUpJobs(ctx, s, draft))
+	if err == nil {
+		decision, err = r.reconcileJobs(ctx, s, decision, active)
+		err = errors.Join(err, r.cleanUpJobs(ctx, s, draft))
 	}
 
 	s.Memory.History = decision.History

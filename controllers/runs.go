@@ -19,33 +19,26 @@ func (r *Reconciler) tracker(s *scope) jobs.Tracker {
 	return jobs.Tracker{Client: r.Client, Live: r.Live, Inbox: s.Inbox}
 }
 
-// activeRuns are the unfinished Jobs. Each may be nil.
-type activeRuns struct{ pruning, drill *jobs.Run }
-
 // observeCluster reads the peers and the Jobs. It must follow the sample of the table, so that the runs
-// explain every deletion that the sample shows. It returns nil runs if it cannot set Facts.Cluster.
-// An error that concerns only drills does not stop the supervision of pruning.
-func (r *Reconciler) observeCluster(ctx context.Context, s *scope, draft *policy.Decision) (*activeRuns, error) {
+// explain every deletion that the sample shows. It sets Facts.Cluster, and returns the active run or nil.
+func (r *Reconciler) observeCluster(ctx context.Context, s *scope, draft *policy.Decision) (*jobs.Run, error) {
 	peers, err := r.findPeers(ctx, s, draft)
 	if err != nil {
 		return nil, fmt.Errorf("reading the resources of the same table: %w", err)
 	}
 	s.SampleTransports(ctx, draft, peers)
-	facts, active := &policy.ClusterFacts{Peers: peers}, &activeRuns{}
-	if facts.Pruning, active.pruning, err = r.observePruning(ctx, s, draft.State.PruneJobs); err != nil {
+	pruning, active, err := r.observePruning(ctx, s, draft.State.PruneJobs)
+	if err != nil {
 		return nil, err
 	}
-	s.Facts.Cluster = facts
-	facts.Drill, active.drill, err = r.observeDrills(ctx, s, draft.State.DrillJobs)
-	return active, err
+	s.Facts.Cluster = &policy.ClusterFacts{Peers: peers, Pruning: pruning}
+	return active, nil
 }
 
 // readRuns returns the runs that have ended since the status was stored, and the active run or nil. It
 // marks the ended runs as recorded in sequence.
-func (r *Reconciler) readRuns(
-	ctx context.Context, s *scope, purpose jobs.Purpose, sequence *policy.JobSequence,
-) (ended []*jobs.Run, active *jobs.Run, err error) {
-	runs, err := r.tracker(s).Unrecorded(ctx, purpose, sequence)
+func (r *Reconciler) readRuns(ctx context.Context, s *scope, sequence *policy.JobSequence) (ended []*jobs.Run, active *jobs.Run, err error) {
+	runs, err := r.tracker(s).Unrecorded(ctx, sequence)
 	for i, run := range runs {
 		s.pollPods = s.pollPods || !jobs.Finished(run.Job) && !jobs.Ready(run.Job)
 		if i == len(runs)-1 && !run.Deleted && run.End() == nil {
@@ -58,20 +51,14 @@ func (r *Reconciler) readRuns(
 
 // reconcileJobs stops and starts Jobs as decided. Each outcome is a new fact, so it evaluates again after
 // each step, and returns the last decision.
-func (r *Reconciler) reconcileJobs(ctx context.Context, s *scope, d *policy.Decision, active *activeRuns) (*policy.Decision, error) {
+func (r *Reconciler) reconcileJobs(ctx context.Context, s *scope, d *policy.Decision, active *jobs.Run) (*policy.Decision, error) {
 	var errs []error
 	step := func(err error) { errs, d = append(errs, err), s.evaluate() }
 	if d.StopRun {
-		step(r.stopPruning(ctx, s, active.pruning, &s.Facts.Cluster.Pruning))
+		step(r.stopPruning(ctx, s, active, &s.Facts.Cluster.Pruning))
 	}
 	if d.StartRun != nil {
 		step(r.startPruning(ctx, s, d))
-	}
-	if d.StopDrill {
-		step(r.stopDrill(ctx, s, active.drill))
-	}
-	if d.StartDrill {
-		step(r.startDrill(ctx, s))
 	}
 	return d, errors.Join(errs...)
 }
@@ -98,10 +85,5 @@ func (r *Reconciler) startJob(
 // cleanUpJobs deletes old Jobs. The draft was evaluated before the Jobs were read, so its state tells which
 // results are in the stored status.
 func (r *Reconciler) cleanUpJobs(ctx context.Context, s *scope, draft *policy.Decision) error {
-	tracker, facts := r.tracker(s), s.Facts.Cluster
-	err := tracker.CleanUp(ctx, jobs.Prune, draft.State.PruneJobs.Recorded, facts.Pruning.StartRejection)
-	if facts.Drill == nil {
-		return err
-	}
-	return errors.Join(err, tracker.CleanUp(ctx, jobs.Drill, draft.State.DrillJobs.Recorded, facts.Drill.StartRejection))
+	return r.tracker(s).CleanUp(ctx, draft.State.PruneJobs.Recorded, s.Facts.Cluster.Pruning.StartRejection)
 }

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
@@ -118,4 +119,8 @@ func TestReady_RequiresTableInHandlerSearchPath(t *testing.T) {
 	s.step(t)
 	must.Equal(t, s.ready(), metav1.ConditionTrue, describe(s.inbox))
 	pgtest.ExecuteAt(t, app, workerInsert)
+}
+
+func (s *harness) ready() metav1.ConditionStatus {
+	return meta.FindStatusCondition(s.inbox.Status.Conditions, v1alpha1.ConditionReady).Status
 }

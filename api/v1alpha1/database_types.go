@@ -56,7 +56,7 @@ type DatabaseSpec struct {
 	MigrationSecretRef *SecretKeyReference `json:"migrationSecretRef,omitempty"`
 
 	// pruningSecretRef names the credentials of the role that prunes and renews records, writes the
-	// retention lease and runs drills. It needs SELECT, INSERT, UPDATE and DELETE on the inbox table.
+	// retention lease. It needs SELECT, INSERT, UPDATE and DELETE on the inbox table.
 	// Default: secretRef.
 	// +optional
 	PruningSecretRef *SecretKeyReference `json:"pruningSecretRef,omitempty"`

@@ -9,7 +9,6 @@ const RequestAnnotation = "messaginginbox.dev/requested-run"
 const (
 	RequestPrune  = "prune"
 	RequestDryRun = "dry-run"
-	RequestDrill  = "drill"
 )
 
 // RequestStatus describes a run that was requested with the annotation
@@ -20,11 +19,10 @@ type RequestStatus struct {
 	// job is the name of the run's Job. It is omitted if the request was refused.
 	// +optional
 	Job string `json:"job,omitempty"`
-	// result is Refused, Stopped, or the result of the pruning run or drill. It is omitted while the
-	// Job is active.
+	// result is Refused, Stopped, or the result of the pruning run. It is omitted while the Job is active.
 	// +optional
 	Result string `json:"result,omitempty"`
-	// message describes the result, or why the pod of a drill has not started.
+	// message describes the result.
 	// +optional
 	Message string `json:"message,omitempty"`
 }

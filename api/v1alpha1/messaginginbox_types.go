@@ -50,7 +50,7 @@ type MessagingInboxList struct {
 // +kubebuilder:validation:XValidation:rule="self.transports.all(t, !has(t.failureTransport) || (t.failureTransport != t.name && self.transports.exists(f, f.name == t.failureTransport)))",message="failureTransport must name another transport in spec.transports",messageExpression="self.transports.map(t, has(t.failureTransport) && (t.failureTransport == t.name || !self.transports.exists(o, o.name == t.failureTransport)), 'transport ' + t.name + ': failureTransport must name another transport in spec.transports, not ' + t.failureTransport)[0]"
 // +kubebuilder:validation:XValidation:rule="self.transports.all(t, !has(t.dispatchesAfterCurrentBus) || sets.contains(self.transports.filter(o, has(o.outbox)).map(o, o.name), t.dispatchesAfterCurrentBus))",message="each transport in dispatchesAfterCurrentBus must be declared in spec.transports and have an outbox"
 type MessagingInboxSpec struct {
-	// suspend stops migrations, drills, deletion and renewal, so Symfony may delete the records of
+	// suspend stops migrations, deletion and renewal, so Symfony may delete the records of
 	// waiting messages. The operator still reads the table and the brokers, and writes its retention
 	// lease to the table. To stop only deletion, use pruning.suspend.
 	// +optional

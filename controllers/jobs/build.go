@@ -1,6 +1,6 @@
-// Package jobs builds and tracks the pruning, drill and migration Jobs of a MessagingInbox.
+// Package jobs builds and tracks the pruning and migration Jobs of a MessagingInbox.
 //
-// Pruning Jobs and drills are numbered consecutively, and the status stores the last number that
+// Pruning Jobs are numbered consecutively, and the status stores the last number that
 // was created and the last that was recorded. A Job's name contains its number, so the API server
 // prevents overlapping runs, and each result is recorded once without comparing clocks.
 package jobs
@@ -24,7 +24,6 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/dbschema"
-	"github.com/messaginginbox/operator/internal/inbox/drill"
 	"github.com/messaginginbox/operator/internal/run/runconfig"
 	"github.com/messaginginbox/operator/internal/run/runner"
 )
@@ -35,7 +34,6 @@ type Purpose string
 // The purposes appear in the names and labels of Jobs.
 const (
 	Prune   Purpose = "prune"
-	Drill   Purpose = "drill"
 	Migrate Purpose = "migrate"
 )
 
@@ -86,11 +84,6 @@ type Template struct {
 // Prune builds a pruning Job. Tracker.Start names it.
 func (t Template) Prune(inbox *v1alpha1.MessagingInbox, config runconfig.Config) *batchv1.Job {
 	return t.newJob(inbox, Prune, config, config.Prune.MaxDuration.Duration*(backoffLimit+1)+deadlineSlack)
-}
-
-// Drill builds a Job that drills the inbox and handler connections. Tracker.Start names it.
-func (t Template) Drill(inbox *v1alpha1.MessagingInbox, table dbschema.Contract) *batchv1.Job {
-	return t.newJob(inbox, Drill, runconfig.ForDrill(table), drill.MaxDuration*(backoffLimit+1)+deadlineSlack)
 }
 
 // Migrate builds the Job that applies a plan. Its name derives from the plan's digest.

@@ -66,13 +66,11 @@ func TestTemplate_MountsOnlySecretsOfRole(t *testing.T) {
 	must.Equal(t, files, "ca/ca.crt owner/user")
 	must.Equal(t, must.Get(migrate.Database()).Or(t).User(), "owner")
 
-	drills, files := mountSecrets(t, Template{}.Drill(inbox, dbschema.Contract{}), secrets)
-	must.Equal(t, files, "app/handler ca/ca.crt pruner/user")
-	must.Equal(t, must.Get(drills.Handlers()).Or(t)[0].User(), "handler")
-
 	empty, _ := mountSecrets(t, Template{}.Prune(inbox, config), nil)
 	must.Get(empty.Target(queues[1], "", nil)).Fails(t, `Secret redis: the key "url" has no value`)
 }
+
+var emptyRun = runconfig.Config{Version: runconfig.Version, Prune: &runconfig.Prune{}}
 
 func testInbox() *v1alpha1.MessagingInbox {
 	return &v1alpha1.MessagingInbox{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "orders", UID: "0a1b2c3d-4e5f"}}
@@ -94,9 +92,8 @@ func TestTemplate_AppliesToAllJobs(t *testing.T) {
 	template := Template{Network: runconfig.Network{AllowedHosts: []string{"*.svc"}}, Defaults: parseJobSpec(t, everySetting)}
 	template.PriorityClassName = "low"
 	for _, job := range []*batchv1.Job{
-		template.Prune(inbox, runconfig.Config{Version: runconfig.Version, Prune: &runconfig.Prune{}}),
+		template.Prune(inbox, emptyRun),
 		template.Migrate(inbox, runconfig.Contract(&inbox.Spec), dbschema.Plan{}),
-		template.Drill(inbox, dbschema.Contract{}),
 	} {
 		pod := job.Spec.Template
 		config := must.Get(runconfig.FromArgs(pod.Spec.Containers[0].Args)).Or(t)
@@ -135,7 +132,7 @@ func TestTemplate_LockedIgnoresPrivilegedSettings(t *testing.T) {
 func TestTemplate_SpecCannotDisableAppArmor(t *testing.T) {
 	inbox := testInbox()
 	inbox.Spec.Pruning.Job = parseJobSpec(t, "{podAnnotations: {container.apparmor.security.beta.kubernetes.io/inbox: unconfined}}")
-	must.Equal(t, len(Template{}.Drill(inbox, dbschema.Contract{}).Spec.Template.Annotations), 0)
+	must.Equal(t, len(Template{}.Prune(inbox, emptyRun).Spec.Template.Annotations), 0)
 }
 
 func TestTemplate_MergesResourcesByKey(t *testing.T) {
@@ -148,7 +145,7 @@ func TestTemplate_MergesResourcesByKey(t *testing.T) {
 	} {
 		inbox := testInbox()
 		inbox.Spec.Pruning.Job = parseJobSpec(t, declared)
-		got := template.Drill(inbox, dbschema.Contract{}).Spec.Template.Spec.Containers[0].Resources
+		got := template.Prune(inbox, emptyRun).Spec.Template.Spec.Containers[0].Resources
 		must.Equal(t, fmt.Sprintf("cpu %s to %s, memory %s to %s",
 			got.Requests.Cpu(), got.Limits.Cpu(), got.Requests.Memory(), got.Limits.Memory()), want, declared)
 	}
@@ -156,7 +153,7 @@ func TestTemplate_MergesResourcesByKey(t *testing.T) {
 
 func TestTemplate_Outdated(t *testing.T) {
 	inbox, template := testInbox(), Template{Image: "inbox:1"}
-	job := template.Drill(inbox, dbschema.Contract{})
+	job := template.Prune(inbox, emptyRun)
 	job.Spec.Template.Spec.Containers[0].Image = "mirror.example/inbox:1"
 	must.Equal(t, template.Outdated(inbox, job), false, "image rewritten by a webhook")
 	must.Equal(t, Template{Image: "inbox:2"}.Outdated(inbox, job), true, "new image")
@@ -170,7 +167,7 @@ func TestTemplate_SetsGoMemoryLimit(t *testing.T) {
 		"{}":                                   "107374180",
 		"{resources: {limits: {memory: 1Gi}}}": "858993456",
 	} {
-		job, got := Template{Defaults: parseJobSpec(t, settings)}.Drill(testInbox(), dbschema.Contract{}), ""
+		job, got := Template{Defaults: parseJobSpec(t, settings)}.Prune(testInbox(), emptyRun), ""
 		for _, variable := range job.Spec.Template.Spec.Containers[0].Env {
 			if variable.Name == "GOMEMLIMIT" {
 				got = variable.Value
@@ -189,7 +186,7 @@ func TestJobName_IsValidLabel(t *testing.T) {
 
 func TestTrim_BoundsForeignJobs(t *testing.T) {
 	long := strings.Repeat("a", 200_000)
-	job := Template{Image: long}.Drill(testInbox(), dbschema.Contract{})
+	job := Template{Image: long}.Prune(testInbox(), emptyRun)
 	job.Annotations["note"] = long
 	job.OwnerReferences[0].Name, job.Finalizers = long, []string{long}
 	job.Status.Conditions = []batchv1.JobCondition{{Type: batchv1.JobFailed, Status: corev1.ConditionTrue, Message: long}}

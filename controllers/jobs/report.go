@@ -4,14 +4,12 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/inbox/drill"
 	"github.com/messaginginbox/operator/internal/pruner"
 	"github.com/messaginginbox/operator/internal/run/runner"
 )
@@ -46,7 +44,7 @@ func (r *Run) PruningResult(now time.Time) *v1alpha1.PruningRun {
 		result.Result = v1alpha1.RunFailed
 	}
 	var report pruner.Report
-	if problem := r.decodeReport(&report, &report.Result); problem != "" {
+	if problem := r.decodeReport(&report); problem != "" {
 		result.Message = strings.TrimSpace(end.Failure + " " + problem)
 		return result
 	}
@@ -60,7 +58,12 @@ func (r *Run) PruningResult(now time.Time) *v1alpha1.PruningRun {
 // for example just before the Job's deadline.
 func copyReport(run *v1alpha1.PruningRun, report pruner.Report) {
 	if run.Result != v1alpha1.RunFailed || report.Result == pruner.ResultRefused {
-		run.Result = resultOf(report.Result, v1alpha1.RunFailed, v1alpha1.RunDone, v1alpha1.RunTimeLimit, v1alpha1.RunRefused)
+		switch result := v1alpha1.RunResult(report.Result); result {
+		case v1alpha1.RunDone, v1alpha1.RunTimeLimit, v1alpha1.RunRefused:
+			run.Result = result
+		default: // Clients act only on the known results.
+			run.Result = v1alpha1.RunFailed
+		}
 	}
 	run.Message = cmp.Or(report.Message, run.Message)
 	run.RowsDeleted = report.RowsDeleted
@@ -73,35 +76,17 @@ func copyReport(run *v1alpha1.PruningRun, report pruner.Report) {
 	}
 }
 
-// DrillResult returns the result and the message of a drill. An unfinished drill counts as failed.
-func (r *Run) DrillResult() (result, message string) {
-	var report drill.Report
-	if problem := r.decodeReport(&report, &report.Result); problem != "" {
-		return drill.ResultFailed, strings.TrimSpace(cmp.Or(r.End(), &End{Failure: stoppedMessage}).Failure + " " + problem)
-	}
-	return resultOf(report.Result, drill.ResultFailed, drill.ResultProven, drill.ResultBroken, drill.ResultNotTried), report.Message
-}
-
-// decodeReport decodes the newest termination message, or explains why it cannot. result points to
-// the report's result field, which is set in every valid report.
-func (r *Run) decodeReport(report any, result *string) (problem string) {
+// decodeReport decodes the newest termination message, or explains why it cannot.
+func (r *Run) decodeReport(report *pruner.Report) (problem string) {
 	for i := range r.pods {
 		exit := mainState(&r.pods[i]).Terminated
 		if exit == nil {
 			continue
 		}
-		if err := json.Unmarshal([]byte(exit.Message), report); err != nil || *result == "" {
+		if err := json.Unmarshal([]byte(exit.Message), report); err != nil || report.Result == "" {
 			return fmt.Sprintf("The pod ended with exit code %d (%s) and left no report.", exit.ExitCode, exit.Reason)
 		}
 		return ""
 	}
 	return "No pod left a report."
-}
-
-// resultOf maps unknown results to a failure, because clients act on the known ones only.
-func resultOf[Result ~string](reported string, failed Result, known ...Result) Result {
-	if result := Result(reported); slices.Contains(known, result) {
-		return result
-	}
-	return failed
 }

@@ -29,8 +29,7 @@ import (
 	"github.com/messaginginbox/operator/internal/telemetry/tracing"
 )
 
-// FinishedKept is how many finished pruning Jobs, and how many finished drills, are kept so that
-// their logs can be read.
+// FinishedKept is how many finished pruning Jobs are kept so that their logs can be read.
 const FinishedKept = 3
 
 // Tracker creates, reads and deletes the Jobs of one resource. It keeps no state in memory.
@@ -104,10 +103,10 @@ func (t Tracker) getAll(ctx context.Context, names []string) ([]*Run, error) {
 	return runs, nil
 }
 
-// Unrecorded returns the runs whose outcome is not in the status, oldest first. It adds Jobs to the
+// Unrecorded returns the pruning runs whose outcome is not in the status, oldest first. It adds Jobs to the
 // sequence that are missing from it because a status write failed.
-func (t Tracker) Unrecorded(ctx context.Context, purpose Purpose, sequence *policy.JobSequence) ([]*Run, error) {
-	cached, err := t.List(ctx, purpose)
+func (t Tracker) Unrecorded(ctx context.Context, sequence *policy.JobSequence) ([]*Run, error) {
+	cached, err := t.List(ctx, Prune)
 	if err != nil {
 		return nil, err
 	}
@@ -118,7 +117,7 @@ func (t Tracker) Unrecorded(ctx context.Context, purpose Purpose, sequence *poli
 	var names []string
 	for _, number := range sets.List(numbers) {
 		if number > sequence.Recorded {
-			names = append(names, jobName(t.Inbox, purpose, number))
+			names = append(names, jobName(t.Inbox, Prune, number))
 		}
 	}
 	found, err := t.getAll(ctx, names)
@@ -141,9 +140,9 @@ func (t Tracker) Unrecorded(ctx context.Context, purpose Purpose, sequence *poli
 	return runs, nil
 }
 
-// Start names the Job with the next sequence number, creates it and advances the sequence.
+// Start names a pruning Job with the next sequence number, creates it and advances the sequence.
 func (t Tracker) Start(ctx context.Context, job *batchv1.Job, sequence *policy.JobSequence) error {
-	job.Name = jobName(t.Inbox, Purpose(job.Labels[labelPurpose]), sequence.Created+1)
+	job.Name = jobName(t.Inbox, Prune, sequence.Created+1)
 	err := t.Create(ctx, job)
 	if client.IgnoreAlreadyExists(err) == nil { // The next reconcile reads an existing Job.
 		advance(sequence, newRun(job))
@@ -176,11 +175,11 @@ func (t Tracker) Delete(ctx context.Context, job *batchv1.Job) error {
 	return nil
 }
 
-// CleanUp deletes all but the newest FinishedKept finished Jobs. Jobs with numbers up to recorded
+// CleanUp deletes all but the newest FinishedKept finished pruning Jobs. Jobs with numbers up to recorded
 // have their results in the stored status. They are also deleted if a sidecar keeps them running, or
 // if rejection, the API server's response to the next Job, reports an exceeded quota.
-func (t Tracker) CleanUp(ctx context.Context, purpose Purpose, recorded int64, rejection string) error {
-	cached, err := t.List(ctx, purpose)
+func (t Tracker) CleanUp(ctx context.Context, recorded int64, rejection string) error {
+	cached, err := t.List(ctx, Prune)
 	if err != nil {
 		return err
 	}

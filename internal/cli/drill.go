@@ -50,7 +50,7 @@ Exit code 0: the drill passed. 4: a guarantee is broken. 3: the drill could not 
 lock, another drill, a missing privilege or an unreachable database. 1: an error.`,
 		Example: `  inbox drill
   INBOX_HANDLER_URL_0=postgresql://... inbox drill -f inbox.yaml -o json`,
-		Args: noResource("drill %s"),
+		Args: noResource(""),
 		RunE: func(command *cobra.Command, _ []string) error { return d.run(command) },
 	}
 	addSingleManifestFlags(command, &d.files, &d.output)

@@ -3,7 +3,6 @@
 package cli
 
 import (
-	"bytes"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -63,11 +62,7 @@ func TestDrill_ExitCodesAndReports(t *testing.T) {
 		"MySQL URL":                   {"mysql://app:hunter2@db/app", nil, 3, "UnsupportedDatabase"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			log := filepath.Join(t.TempDir(), "termination-log")
-			config := runconfig.Config{
-				Version: runconfig.Version, Table: publicTable(), ReportFile: log, Drill: &runconfig.Drill{},
-			}
-			out := finish(t, withHandlers(command(test.url, config.Args()...), test.handlers...), nil)
+			out := finish(t, withHandlers(command(test.url, "drill", "-o", "json"), test.handlers...), nil)
 			report := drillReport(t, out.stdout)
 			if out.code != test.code || report.Reason != test.reason {
 				t.Errorf("exit code %d, reason %s, want %d, %s: %s%s",
@@ -75,10 +70,6 @@ func TestDrill_ExitCodesAndReports(t *testing.T) {
 			}
 			if wanted := 7 + 7*len(test.handlers); test.code == 0 && len(report.Checks) != wanted {
 				t.Errorf("%d checks, want %d", len(report.Checks), wanted)
-			}
-			written, err := os.ReadFile(log)
-			if err != nil || !bytes.Equal(written, must.Get(report.Summary().JSON()).Or(t)) || len(written) >= 4096 {
-				t.Errorf("the termination log has %d bytes, %v: %s", len(written), err, written)
 			}
 			if strings.Contains(out.stdout+out.stderr, "hunter2") {
 				t.Errorf("the password is shown: %s%s", out.stdout, out.stderr)

@@ -20,8 +20,6 @@ const (
 	exitFailure   = runner.ExitFailure
 	exitTimeLimit = runner.ExitTimeLimit
 	exitRefused   = runner.ExitRefused
-	exitNotTried  = runner.ExitNotTried
-	exitBroken    = runner.ExitBroken
 )
 
 // Main runs the command line, prints any error and returns the exit code. arguments[0] is the

@@ -70,7 +70,7 @@ func readManifest(files []string) (*v1alpha1.MessagingInbox, error) {
 	return inboxes[0], nil
 }
 
-// noResource rejects a resource name and points to clusterCommand, the plugin's equivalent command.
+// noResource rejects a resource name and points to clusterCommand, the plugin's equivalent, if there is one.
 func noResource(clusterCommand string) cobra.PositionalArgs {
 	return func(command *cobra.Command, arguments []string) error {
 		if len(arguments) == 0 {
@@ -80,7 +80,7 @@ func noResource(clusterCommand string) cobra.PositionalArgs {
 			return fmt.Errorf("%s takes no URL as an argument: set the environment variable %s to it",
 				command.CommandPath(), databaseURLVariable)
 		}
-		if extension := filepath.Ext(arguments[0]); extension == ".yaml" || extension == ".yml" {
+		if extension := filepath.Ext(arguments[0]); clusterCommand == "" || extension == ".yaml" || extension == ".yml" {
 			return fmt.Errorf("%s takes no arguments; name the manifest with -f", command.CommandPath())
 		}
 		return usePluginError(command, fmt.Sprintf(clusterCommand, arguments[0]))

@@ -62,7 +62,7 @@ func TestOutput_IsIndependentOfPassword(t *testing.T) {
 	commands := map[string][]string{
 		"prune":                 pruneConfig(t, withRedis).Args(),
 		"prune without dry run": pruneArgs(t, ""),
-		"drill":                 runconfig.Config{Version: runconfig.Version, Table: publicTable(), Drill: &runconfig.Drill{}}.Args(),
+		"drill":                 {"drill", "-o", "json"},
 		"migrate":               {"migrate", "-f", manifest},
 		"check":                 {"check", "-f", writeManifest(t, withRedis)},
 	}

@@ -57,7 +57,7 @@ func newPluginCommand() *cobra.Command {
 }
 
 // newKubectlCommand returns "inbox kubectl". The plugin's commands need their own parent, because
-// "inbox prune" and "inbox drill" connect directly to a database.
+// "inbox prune" connects directly to a database.
 func newKubectlCommand() *cobra.Command {
 	return newClusterCommands(&cobra.Command{Use: "kubectl"})
 }
@@ -69,12 +69,11 @@ Run these commands as "inbox kubectl", or put the binary on the PATH as kubectl-
 "kubectl inbox".
 
 The status, window, suspend and resume commands are also available directly under "inbox".
-"inbox prune" and "inbox drill" are different commands that connect directly to a database.`
+"inbox prune" is a different command that connects directly to a database.`
 	parent.AddCommand(
 		newStatusCommand(),
 		newWindowCommand(),
 		newPruneNowCommand(),
-		newDrillNowCommand(),
 		newAcknowledgeCommand(),
 		newSuspendCommand(),
 		newResumeCommand(),

@@ -103,9 +103,6 @@ func TestRunRequest_ReportsOutcome(t *testing.T) {
 		{"prune --now", "prune", "TimeLimit", exitTimeLimit, "TimeLimit: details"},
 		{"prune --now", "prune", "Refused", exitRefused, "Refused: details"},
 		{"prune --now", "prune", "Stopped", exitFailure, "Stopped: details"},
-		{"drill", "drill", "Proven", exitDone, "Proven: details"},
-		{"drill", "drill", "Broken", exitBroken, "Broken: details"},
-		{"drill", "drill", "Refused", exitNotTried, "Refused: details"},
 	} {
 		t.Run(test.kind+" "+test.result, func(t *testing.T) {
 			t.Parallel()
@@ -126,8 +123,8 @@ func TestRunRequest_StopsWaiting(t *testing.T) {
 	inbox := createInbox(t, newNamespace(t), "orders")
 	inbox.Status.LastRequest = &v1alpha1.RequestStatus{ID: "prune@earlier", Result: "Done"}
 	must.Succeed(t, kubeClient(t).Status().Update(t.Context(), inbox))
-	finish(t, plugin(t, "drill", "orders", "-n", inbox.Namespace), func(*os.Process) {
-		awaitRequest(t, inbox, "drill")
+	finish(t, plugin(t, "prune", "orders", "--dry-run", "-n", inbox.Namespace), func(*os.Process) {
+		awaitRequest(t, inbox, "dry-run")
 		runPlugin(t, "prune", "orders", "--now", "--timeout", "100ms", "-n", inbox.Namespace).
 			must(t, exitTimeLimit, "has not started the run after 100ms")
 	}).must(t, exitFailure, "another client replaced")
@@ -153,7 +150,7 @@ func TestPlugin_NeedsOnlyNamespacedPermissions(t *testing.T) {
 	runPlugin(t, member("status")...).must(t, exitDone, "  Ready\n")
 	runPlugin(t, "status", "-A", "--as", namespace).must(t, exitFailure, "listing the resources of all namespaces", "forbidden")
 	runPlugin(t, member("prune", "orders", "--now", "--timeout", "100ms")...).must(t, exitTimeLimit, "prune requested")
-	runPlugin(t, member("drill", "inbox/orders", "--wait=false", "-o", "name")...).must(t, exitDone, resourceName("orders"))
+	runPlugin(t, member("prune", "inbox/orders", "--dry-run", "--wait=false", "-o", "name")...).must(t, exitDone, resourceName("orders"))
 	runPlugin(t, member("suspend", "orders")...).must(t, exitDone, "orders suspended")
 }
 

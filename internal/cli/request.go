@@ -13,7 +13,6 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/display"
-	"github.com/messaginginbox/operator/internal/inbox/drill"
 	"github.com/messaginginbox/operator/internal/run/runner"
 )
 
@@ -27,7 +26,7 @@ const (
 const requestHelp = `The command sets the annotation ` + v1alpha1.RequestAnnotation + ` and waits for
 status.lastRequest, which -o json and -o yaml print. An active run finishes first.`
 
-// runRequest holds the options of the commands that ask the operator for a run.
+// runRequest holds the options of kubectl inbox prune.
 type runRequest struct {
 	*cluster
 	output  *output
@@ -70,42 +69,13 @@ Exit code 0: the run completed. 3: the run reached its time limit, or --timeout 
 			return fmt.Errorf("choose a mode: %[1]s --now deletes expired records, %[1]s --dry-run counts them",
 				command.CommandPath()+" "+arguments[0])
 		}
-		return request.run(command, inboxName(arguments[0]), kind, map[string]int{
-			string(v1alpha1.RunDone):      exitDone,
-			string(v1alpha1.RunTimeLimit): exitTimeLimit,
-			string(v1alpha1.RunRefused):   exitRefused,
-		})
+		return request.run(command, inboxName(arguments[0]), kind)
 	}
 	return command
 }
 
-func newDrillNowCommand() *cobra.Command {
-	command := &cobra.Command{
-		Use:   "drill NAME",
-		Short: "Run a Job that verifies a resource's inbox table",
-		Long: `Asks the operator for a drill and prints its result. The drill writes a few records
-under the transport name ` + drill.TransportName + ` and deletes them immediately.
-
-` + requestHelp + `
-
-Exit code 0: the drill passed. 4: a guarantee is broken. 3: the drill was refused or could not
-finish, or --timeout expired. 1: an error.`,
-		Example: "  kubectl inbox drill orders -n shop",
-	}
-	request := newRunRequest(command)
-	command.RunE = func(_ *cobra.Command, arguments []string) error {
-		return request.run(command, inboxName(arguments[0]), v1alpha1.RequestDrill, map[string]int{
-			drill.ResultProven:          exitDone,
-			drill.ResultBroken:          exitBroken,
-			drill.ResultNotTried:        exitNotTried,
-			string(v1alpha1.RunRefused): exitNotTried,
-		})
-	}
-	return command
-}
-
-// run requests a run and prints its outcome. A result that is not in exitCodes is a failure.
-func (r *runRequest) run(command *cobra.Command, name, kind string, exitCodes map[string]int) error {
+// run requests a run and prints its outcome.
+func (r *runRequest) run(command *cobra.Command, name, kind string) error {
 	if err := r.output.check(); err != nil {
 		return err
 	}
@@ -134,6 +104,9 @@ func (r *runRequest) run(command *cobra.Command, name, kind string, exitCodes ma
 		return err
 	}
 	summary := outcome.Result + ": " + display.OneLine(outcome.Message)
+	exitCodes := map[string]int{
+		string(v1alpha1.RunDone): exitDone, string(v1alpha1.RunTimeLimit): exitTimeLimit, string(v1alpha1.RunRefused): exitRefused,
+	}
 	switch code, known := exitCodes[outcome.Result]; {
 	case !known:
 		err = errors.New(summary)
@@ -172,9 +145,6 @@ func (r *runRequest) await(ctx context.Context, connected *connection, name, id 
 			return last, nil
 		case last.ID == id:
 			progress = "Job " + last.Job + " has not finished"
-			if last.Message != "" {
-				progress += " (" + display.OneLine(last.Message) + ")"
-			}
 		case inbox.Annotations[v1alpha1.RequestAnnotation] != id:
 			return nil, errors.New("another client replaced or removed the request; run the command again")
 		}

@@ -26,7 +26,7 @@ type suspendCommand struct {
 func newSuspendCommand() *cobra.Command {
 	return withSuspendAction(true, &cobra.Command{
 		Use:   "suspend NAME",
-		Short: "Suspend schema changes, pruning, renewal and drills",
+		Short: "Suspend schema changes, pruning and renewal",
 		Long: `Sets spec.suspend. The operator keeps updating the status, but changes no schema, creates no Jobs
 and stops any active pruning Job. Pruning continues after you resume the resource.
 

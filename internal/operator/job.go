@@ -2,7 +2,6 @@ package operator
 
 import (
 	"errors"
-	"io"
 	"os"
 
 	"github.com/spf13/cobra"
@@ -41,26 +40,17 @@ func runJob(command *cobra.Command, config runconfig.Config) error {
 	}
 	env := config.Connections(runconfig.SecretsDir)
 	runner.AwaitDatabase(ctx, env, config.ConnectWait.Duration, command.ErrOrStderr())
-	switch {
-	case config.Migrate != nil:
+	if config.Migrate != nil {
 		verdict, err := runner.Migrate(ctx, config, env)
 		if err != nil {
 			return err
 		}
 		report := runner.NewSchemaReport(verdict, config.Migrate.ApprovedPlan)
 		return errors.Join(runner.Publish(command.OutOrStdout(), "", report), report.Err())
-	case config.Drill != nil:
-		report := runner.Drill(ctx, config.Table, env)
-		return errors.Join(
-			runner.Publish(command.OutOrStdout(), "", report),
-			runner.Publish(io.Discard, config.ReportFile, report.Summary()),
-			runner.DrillError(report),
-		)
-	default:
-		report, err := runner.Prune(ctx, config, env, runner.NewProgressPrinter(command.ErrOrStderr()).Show)
-		if report.Result != pruner.ResultTimeLimit { // Work left for the next run does not fail a Job.
-			err = runner.PruneError(report, err)
-		}
-		return errors.Join(runner.Publish(command.OutOrStdout(), config.ReportFile, report), err)
 	}
+	report, err := runner.Prune(ctx, config, env, runner.NewProgressPrinter(command.ErrOrStderr()).Show)
+	if report.Result != pruner.ResultTimeLimit { // Work left for the next run does not fail a Job.
+		err = runner.PruneError(report, err)
+	}
+	return errors.Join(runner.Publish(command.OutOrStdout(), config.ReportFile, report), err)
 }

@@ -23,10 +23,14 @@ import (
 	"github.com/messaginginbox/operator/test/symfony"
 )
 
-func drillJob(t *testing.T, databaseURL string, connectWait time.Duration) *exec.Cmd {
+func pruningJob(t *testing.T, databaseURL string, connectWait time.Duration) *exec.Cmd {
 	t.Helper()
 	config := runconfig.Config{
-		Version: runconfig.Version, Drill: &runconfig.Drill{}, ConnectWait: metav1.Duration{Duration: connectWait},
+		Version: runconfig.Version, ConnectWait: metav1.Duration{Duration: connectWait},
+		Prune: &runconfig.Prune{
+			Transports: []string{"orders"}, Retention: metav1.Duration{Duration: time.Hour}, Required: &metav1.Duration{Duration: time.Hour},
+			MaxDuration: metav1.Duration{Duration: time.Minute},
+		},
 		Table: dbschema.Contract{
 			Schema: "public", Table: "messenger_inbox", Transport: "consumer", MessageID: "message_id", HandledAt: "handled_at",
 		},
@@ -38,25 +42,25 @@ func drillJob(t *testing.T, databaseURL string, connectWait time.Duration) *exec
 
 func TestJob_RetriesFirstConnection(t *testing.T) {
 	server := pgtest.Run(t, pgtest.Options{})
-	pgtest.ExecuteAt(t, server.URL("postgres"), symfony.InboxTable)
+	pgtest.ExecuteAt(t, server.URL("postgres"), symfony.InboxTable, symfony.InboxIndex)
 	port := must.Get(process.FreePorts(t.Context(), "127.0.0.1", 1)).Or(t)[0]
 	proxied := must.Get(url.Parse(server.URL("postgres"))).Or(t)
 	upstream := proxied.Host
 	proxied.Host = fmt.Sprintf("127.0.0.1:%d", port)
 
 	t.Run("wrong password", func(t *testing.T) {
-		output, err := drillJob(t, server.URLFor(pgtest.Superuser, "wrong", "postgres"), time.Minute).CombinedOutput()
+		output, err := pruningJob(t, server.URLFor(pgtest.Superuser, "wrong", "postgres"), time.Minute).CombinedOutput()
 		must.Fail(t, err)
 		must.Contain(t, string(output), "AuthenticationFailed")
 		must.Equal(t, strings.Contains(string(output), "Retrying"), false, "retried")
 	})
 	t.Run("proxy never starts", func(t *testing.T) {
-		output, err := drillJob(t, proxied.String(), 100*time.Millisecond).CombinedOutput()
+		output, err := pruningJob(t, proxied.String(), 100*time.Millisecond).CombinedOutput()
 		must.Fail(t, err)
 		must.Contain(t, string(output), "Retrying for up to 100ms", `"reason":"Unreachable"`)
 	})
 	t.Run("proxy starts late", func(t *testing.T) {
-		job := drillJob(t, proxied.String(), time.Minute)
+		job := pruningJob(t, proxied.String(), time.Minute)
 		stderr := bufio.NewReader(must.Get(job.StderrPipe()).Or(t))
 		must.Succeed(t, job.Start())
 		must.Contain(t, must.Get(stderr.ReadString('\n')).Or(t), "Retrying", "connection refused")

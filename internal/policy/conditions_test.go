@@ -65,7 +65,7 @@ func TestReasons_IncludeFailureReasons(t *testing.T) {
 
 // Every gate must affect Ready. Otherwise, pruning could be blocked on a Ready resource.
 func TestGates_DetermineReady(t *testing.T) {
-	for _, gate := range slices.Concat(deletionGates, drillGates) {
+	for _, gate := range deletionGates {
 		if !slices.Contains(requiredTypes, gate) {
 			t.Errorf("%s is a gate and does not decide Ready", gate)
 		}

@@ -26,8 +26,6 @@ type Decision struct {
 	StopRun bool
 	// StartRun is the pruning run to start now, or nil. It only renews unless MayDelete is true.
 	StartRun *Run
-	// StopDrill and StartDrill are true if the active drill must be deleted, or the requested one started.
-	StopDrill, StartDrill bool
 	// PublishLease is the claim to write to the table, or nil.
 	PublishLease *lease.Claim
 	// ReleaseLease is the acknowledged lease to delete from the table, or nil.

@@ -40,7 +40,7 @@ func newWorld(t testing.TB, spec string) *world {
 	return &world{t: t, inbox: inbox, now: start, facts: Facts{
 		Database: DatabaseFacts{Inspected: true, SchemaName: "public", Schema: SchemaFacts{Met: true, TableID: "a", Renewable: true}},
 		Leases:   LeaseFacts{ID: "0123456789", Found: leases, Current: leases},
-		Cluster:  &ClusterFacts{Drill: &DrillJobs{}},
+		Cluster:  &ClusterFacts{},
 	}}
 }
 

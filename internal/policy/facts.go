@@ -155,8 +155,6 @@ type ClusterFacts struct {
 	// Peers are the results of Decision.LoadPeer or DeclaredPeer, in a stable order.
 	Peers   []*Resource
 	Pruning PruningJobs
-	// Drill is nil if the drills were not read.
-	Drill *DrillJobs
 	// RequestedJob names the Job that the caller has just created for the pending request.
 	RequestedJob string
 }
@@ -183,7 +181,7 @@ type EndedRun struct {
 	MayHaveStarted bool
 }
 
-// ActiveRun is an unfinished pruning run or drill.
+// ActiveRun is an unfinished pruning run.
 type ActiveRun struct {
 	Job     string
 	Created time.Time
@@ -195,16 +193,4 @@ type ActiveRun struct {
 	// The other fields are from the run's configuration; see pruner.Options.
 	RenewOnly                             bool
 	Retention, DefaultPeriod, MaxDuration time.Duration
-}
-
-// DrillJobs describes the drills.
-type DrillJobs struct {
-	// Sequence is State.DrillJobs with the Ended drills recorded, and any that the caller has started.
-	Sequence JobSequence
-	// Ended has the Job, Result and Message of each drill whose outcome is not in the status yet.
-	Ended []v1alpha1.RequestStatus
-	// Active has the Job, NotStarted and Outdated of the unfinished drill, or is nil.
-	Active *ActiveRun
-	// StartRejection is the API server's message if it refused to create the Job.
-	StartRejection string
 }

@@ -6,14 +6,10 @@ import (
 	"github.com/messaginginbox/operator/api/v1alpha1"
 )
 
-var (
-	// deletionGates must all be True before a record is deleted.
-	deletionGates = []string{
-		v1alpha1.ConditionDatabaseReachable, v1alpha1.ConditionSchemaReady, v1alpha1.ConditionRetentionSafe,
-	}
-	// drillGates must all be True before a drill writes to the table.
-	drillGates = []string{v1alpha1.ConditionDatabaseReachable, v1alpha1.ConditionSchemaReady}
-)
+// deletionGates must all be True before a record is deleted.
+var deletionGates = []string{
+	v1alpha1.ConditionDatabaseReachable, v1alpha1.ConditionSchemaReady, v1alpha1.ConditionRetentionSafe,
+}
 
 // mayDelete reports whether a new run may delete records. A deleted record cannot be restored, so any
 // doubt about a needed record forbids it.
@@ -26,7 +22,7 @@ func (e *evaluation) mayDelete() bool {
 	case e.Spec.Suspend || e.Spec.Pruning.Suspend: // With spec.pruning.dryRun, a permitted run only counts.
 	case len(CoveredTransports(&e.Spec)) == 0:
 	case e.pruning.ScheduleError != nil:
-	case e.failingGate(deletionGates) != nil:
+	case e.failingGate() != nil:
 	case deletionHold(e.Status.Warnings) != nil: // MaxAgeExceeded, StatusUnreadable or a long Backlog
 	case e.pruning.blockedByPeers(): // A peer or a lease requires more than the period, or a lease is unreadable.
 	case e.facts.PruningRole.Denied != nil:
@@ -89,9 +85,9 @@ func PermitsPlan(spec *v1alpha1.MessagingInboxSpec, plan *v1alpha1.PlanStatus) b
 		spec.Schema.Policy == v1alpha1.SchemaPolicyPlan && spec.Schema.ApprovedPlan == plan.Digest
 }
 
-// failingGate returns the first of the conditions that is not True, or nil.
-func (e *evaluation) failingGate(gates []string) *metav1.Condition {
-	for _, gate := range gates {
+// failingGate returns the first deletion gate that is not True, or nil.
+func (e *evaluation) failingGate() *metav1.Condition {
+	for _, gate := range deletionGates {
 		if c := e.condition(gate); c.Status != metav1.ConditionTrue {
 			return c
 		}

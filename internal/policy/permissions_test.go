@@ -84,7 +84,6 @@ func TestEvaluate_DoubtStopsOnlyWhatItMakesUnsafe(t *testing.T) {
 		"slow peer, period":   {"retention: {period: 168h}", addPeer(slowPeer), "renew ready", "TooShortForOthers"},
 		"peer on a copy":      {"", comparedPeer(OtherDatabase), "renew delete ready", ""},
 		"peer unreachable":    {"", comparedPeer(ComparisonFailed), "renew ready", "TooShortForOthers"},
-		"drills not read":     {"", func(w *world) { w.facts.Cluster.Drill = nil }, "renew delete ready", ""},
 		"unreadable lease":    {"", func(w *world) { w.facts.Leases.Current.Add("newer format", "", start) }, "renew ready", "LeaseUnreadable"},
 		"unwritable lease":    {"", func(w *world) { w.facts.Leases.WriteFailure = "denied" }, "renew delete ready", ""},
 		"unreadable status":   {"", loseState, "renew ready", "StatusUnreadable"},

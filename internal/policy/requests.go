@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"strings"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
 	"github.com/messaginginbox/operator/api/v1alpha1"
 )
 
@@ -34,8 +32,8 @@ func (r *Resource) pruningRequested() bool {
 func (r *Resource) refuseInvalidRequest() {
 	switch kind := r.pendingRequest(); {
 	case kind == "":
-	case kind != v1alpha1.RequestPrune && kind != v1alpha1.RequestDryRun && kind != v1alpha1.RequestDrill:
-		r.refuseRequest("The annotation " + v1alpha1.RequestAnnotation + " must start with prune@, dry-run@ or drill@.")
+	case kind != v1alpha1.RequestPrune && kind != v1alpha1.RequestDryRun:
+		r.refuseRequest("The annotation " + v1alpha1.RequestAnnotation + " must start with prune@ or dry-run@.")
 	case r.Spec.Suspend:
 		r.refuseRequest("spec.suspend is true. Resume the resource first.")
 	case kind == v1alpha1.RequestPrune && r.Spec.Pruning.DryRun:
@@ -50,18 +48,12 @@ func (e *evaluation) explainRefusals() {
 	if cluster == nil {
 		return
 	}
-	cause := cmp.Or(e.failingGate(deletionGates), deletionHold(e.Status.Warnings), e.condition(v1alpha1.ConditionPruningHealthy))
+	cause := cmp.Or(e.failingGate(), deletionHold(e.Status.Warnings), e.condition(v1alpha1.ConditionPruningHealthy))
 	if !e.MayDelete {
 		e.Refusal = cause
 	}
-	drill := cluster.Drill != nil && e.pendingRequest() == v1alpha1.RequestDrill
-	switch gate := e.failingGate(drillGates); {
-	case e.pruningRequested() && (!e.MayDelete || cluster.Pruning.StartRejection != ""):
-		e.refuseRequestFor(cause)
-	case drill && gate != nil:
-		e.refuseRequestFor(gate)
-	case drill && cluster.Drill.StartRejection != "":
-		e.refuseRequest("The Job was rejected: " + cluster.Drill.StartRejection)
+	if e.pruningRequested() && (!e.MayDelete || cluster.Pruning.StartRejection != "") {
+		e.refuseRequest(fmt.Sprintf("%s is %s (%s). %s", cause.Type, cause.Status, cause.Reason, cause.Message))
 	}
 }
 
@@ -69,10 +61,6 @@ func (r *Resource) refuseRequest(message string) {
 	r.Status.LastRequest = &v1alpha1.RequestStatus{
 		ID: RequestID(r.MessagingInbox), Result: string(v1alpha1.RunRefused), Message: message,
 	}
-}
-
-func (r *Resource) refuseRequestFor(cause *metav1.Condition) {
-	r.refuseRequest(fmt.Sprintf("%s is %s (%s). %s", cause.Type, cause.Status, cause.Reason, cause.Message))
 }
 
 // finishRequest records the outcome of a Job if the last request started it.

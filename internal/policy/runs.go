@@ -88,23 +88,6 @@ func (e *evaluation) planRuns() {
 		e.Status.Pruning.NextRun = &metav1.Time{Time: ticks.Next(e.now)}
 		e.StartRun = e.dueRun(ticks.Next(e.lastStart()))
 	}
-	if cluster.Drill != nil {
-		e.planDrill(cluster.Drill)
-	}
-}
-
-// planDrill records the ended drills, and reports one whose pod cannot start. If the spec or the Job template
-// has changed since, it stops that drill instead, so that the next request need not wait for the Job's deadline.
-func (e *evaluation) planDrill(jobs *DrillJobs) {
-	e.State.DrillJobs = jobs.Sequence
-	for _, drill := range jobs.Ended {
-		e.finishRequest(drill.Job, drill.Result, drill.Message)
-	}
-	if active := jobs.Active; active != nil {
-		e.StopDrill = active.NotStarted != "" && active.Outdated
-		e.finishRequest(active.Job, "", active.NotStarted)
-	}
-	e.StartDrill = e.pendingRequest() == v1alpha1.RequestDrill && e.failingGate(drillGates) == nil && !jobs.Sequence.Active()
 }
 
 // falseGate returns the first deletion gate that is False, or nil. A gate is Unknown only after an earlier

@@ -67,12 +67,12 @@ func TestEvaluate_ReportsWhyNothingIsScheduled(t *testing.T) {
 
 func TestEvaluate_RefusesUnsafeRequest(t *testing.T) {
 	for _, test := range []struct{ spec, kind, want string }{
-		{"suspend: true", v1alpha1.RequestDrill, "spec.suspend"},
+		{"suspend: true", v1alpha1.RequestPrune, "spec.suspend"},
 		{"pruning: {suspend: true}", v1alpha1.RequestDryRun, "spec.pruning.suspend"},
 		{"pruning: {dryRun: true}", v1alpha1.RequestPrune, "spec.pruning.dryRun"},
 		{"retention: {period: 1h}", v1alpha1.RequestPrune, "RetentionSafe is False (TooShort)"},
-		{"schema: {policy: Observe}", v1alpha1.RequestDrill, "SchemaReady is False"},
-		{"", "truncate", "must start with prune@"},
+		{"schema: {policy: Observe}", v1alpha1.RequestDryRun, "SchemaReady is False"},
+		{"", "drill", "must start with prune@ or dry-run@"},
 	} {
 		w := newWorld(t, ordinary+test.spec)
 		if strings.HasPrefix(test.spec, "schema") {
@@ -81,6 +81,6 @@ func TestEvaluate_RefusesUnsafeRequest(t *testing.T) {
 		request := w.annotate(v1alpha1.RequestAnnotation, test.kind+"@1").Status.LastRequest
 		must.Equal(t, request.Result, string(v1alpha1.RunRefused), test.spec)
 		must.Contain(t, request.Message, test.want)
-		must.Equal(t, w.StartDrill || w.StartRun != nil && w.StartRun.Requested, false, test.spec)
+		must.Equal(t, w.StartRun != nil && w.StartRun.Requested, false, test.spec)
 	}
 }

@@ -58,9 +58,8 @@ type State struct {
 	// BlockingLease and LeasesUnreadable are the result of the last successful read of the leases.
 	BlockingLease    *lease.Lease `json:"blockingLease,omitempty"`
 	LeasesUnreadable bool         `json:"leasesUnreadable,omitempty"`
-	// PruneJobs and DrillJobs track the resource's Jobs.
+	// PruneJobs tracks the resource's pruning Jobs.
 	PruneJobs JobSequence `json:"pruneJobs,omitzero"`
-	DrillJobs JobSequence `json:"drillJobs,omitzero"`
 }
 
 // Reset describes the loss of an earlier state, which may have held deletion back.

@@ -28,7 +28,7 @@ var coveredBy = map[string]string{
 	"make image":            "TestImage_ArchivesAndPushesEveryArchitecture",
 	"helm install":          "TestHelm_AdoptsUpgradesAndUninstalls",
 	"kubectl get inbox":     "TestTutorial_RunsAsDocumented",
-	"kubectl inbox prune":   "TestPlugin_PrunesDrillsAndSuspends",
+	"kubectl inbox prune":   "TestPlugin_PrunesAndSuspends",
 
 	"kubectl apply --server-side -f dist/install.yaml":   "TestTutorial_RunsAsDocumented",
 	"kubectl apply --server-side -k dist/shop":           "TestInstall_Namespaced",

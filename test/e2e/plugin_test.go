@@ -50,7 +50,7 @@ func (p plugin) must(t *testing.T, code int, want string, arguments ...string) s
 	return output
 }
 
-func TestPlugin_PrunesDrillsAndSuspends(t *testing.T) {
+func TestPlugin_PrunesAndSuspends(t *testing.T) {
 	t.Parallel()
 	p := newPlugin(t)
 	app := newTeam(t)
@@ -69,12 +69,6 @@ func TestPlugin_PrunesDrillsAndSuspends(t *testing.T) {
 	app.await(t, "the manual run in the status", func(inbox *v1alpha1.MessagingInbox) bool {
 		return inbox.Status.Pruning != nil && inbox.Status.Pruning.RowsDeleted == 1000
 	})
-	p.must(t, 0, "Proven: All 7 checks passed.", inbox("drill", "orders")...)
-	// Schema inspection does not detect that this trigger discards rows.
-	app.execute(t, "CREATE FUNCTION swallow() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END'")
-	app.execute(t, "CREATE TRIGGER swallow BEFORE INSERT ON messenger_inbox FOR EACH ROW EXECUTE FUNCTION swallow()")
-	p.must(t, 4, `trigger "swallow"`, inbox("drill", "orders")...)
-	app.execute(t, "DROP TRIGGER swallow ON messenger_inbox")
 	t.Log("\n" + p.must(t, 0, "  Ready\n", inbox("status", "orders")...))
 
 	p.must(t, 0, "orders suspended", inbox("suspend", "orders")...)

@@ -12,7 +12,7 @@ import (
 	"github.com/messaginginbox/operator/internal/postgres"
 )
 
-// Results of a drill. They are the values of DrillResult in the API.
+// Results of a drill.
 const (
 	ResultProven   = "Proven"   // every check passed
 	ResultBroken   = "Broken"   // at least one check failed
@@ -75,13 +75,6 @@ type Check struct {
 
 // JSON encodes the report on one line.
 func (r Report) JSON() ([]byte, error) { return json.Marshal(r) }
-
-// Summary returns the report without its checks, so that it fits in the 4096 bytes of a termination
-// message. It cuts the message to 600 characters, because JSON needs up to six bytes for each.
-func (r Report) Summary() Report {
-	r.Checks, r.Message = nil, fmt.Sprintf("%.600s", r.Message)
-	return r
-}
 
 // add adds one failed check for each violation. If there are none, it adds the check as passed.
 func (r *Report) add(check Check, violations ...violation) {

@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-
-	"github.com/messaginginbox/operator/test/support/must"
 )
 
 func checks(passed, failed int, text string) []Check {
@@ -16,17 +14,6 @@ func checks(passed, failed int, text string) []Check {
 			Passed: i >= failed, Expected: text, Happened: text})
 	}
 	return list
-}
-
-func TestSummary_FitsInTerminationMessage(t *testing.T) {
-	for _, character := range []string{"x", "\x01", "é"} {
-		long := strings.Repeat(character, 5000)
-		report := Report{Checks: checks(30, 200, long)}
-		report.conclude(nil)
-		encoded := must.Get(report.Summary().JSON()).Or(t)
-		must.Equal(t, len(encoded) < 4096, true, len(encoded), "bytes")
-		must.Contain(t, string(encoded), ResultBroken, "200 of 230 checks failed")
-	}
 }
 
 func TestReport_Conclude(t *testing.T) {

@@ -59,11 +59,6 @@ func ForMigrate(table dbschema.Contract, plan dbschema.Plan) Config {
 	return Config{Version: Version, Table: table, Migrate: migrate}
 }
 
-// ForDrill builds the configuration of a drill.
-func ForDrill(table dbschema.Contract) Config {
-	return Config{Version: Version, Table: table, Drill: &Drill{}}
-}
-
 // notInVariable matches the characters that shells do not accept in a variable name.
 var notInVariable = regexp.MustCompile(`[^A-Z0-9]`)
 

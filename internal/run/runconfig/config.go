@@ -1,4 +1,4 @@
-// Package runconfig defines the input of a pruning, migration or drill run: a versioned
+// Package runconfig defines the input of a pruning or migration run: a versioned
 // configuration that is built from a MessagingInbox, and the sources of the
 // credentials. The controller and the CLI build it with the same functions; package runner
 // executes it.
@@ -24,7 +24,7 @@ const Version = 1
 // Command is the subcommand that executes a Config. Its only argument is the encoded Config.
 const Command = "job"
 
-// Config describes one run. Exactly one of Prune, Migrate and Drill is set. A Config is visible to
+// Config describes one run. Exactly one of Prune and Migrate is set. A Config is visible to
 // everyone who can read the Job, so it must not contain credentials.
 type Config struct {
 	Version int `json:"version"`
@@ -41,7 +41,6 @@ type Config struct {
 
 	Prune   *Prune   `json:"prune,omitempty"`
 	Migrate *Migrate `json:"migrate,omitempty"`
-	Drill   *Drill   `json:"drill,omitempty"`
 }
 
 // Network is the egress policy and the trace collector of the manager and its Jobs.
@@ -92,9 +91,6 @@ type Migrate struct {
 	BuildTimeout metav1.Duration `json:"buildTimeout"`
 }
 
-// Drill selects a drill. It tests the connections of the inbox and its handlers.
-type Drill struct{}
-
 // Args returns the container arguments that execute the configuration.
 func (c Config) Args() []string {
 	encoded, _ := json.Marshal(c) // Config has no field that can fail to encode.
@@ -130,14 +126,8 @@ func Decode(text string) (Config, error) {
 	if err := decoder.Decode(&config); err != nil {
 		return Config{}, fmt.Errorf("invalid Job configuration: %w; %s", err, nextStep)
 	}
-	tasks := 0
-	for _, set := range []bool{config.Prune != nil, config.Migrate != nil, config.Drill != nil} {
-		if set {
-			tasks++
-		}
-	}
-	if tasks != 1 {
-		return Config{}, errors.New("invalid Job configuration: set exactly one of prune, migrate and drill")
+	if (config.Prune == nil) == (config.Migrate == nil) {
+		return Config{}, errors.New("invalid Job configuration: set exactly one of prune and migrate")
 	}
 	return config, nil
 }

@@ -23,7 +23,7 @@ func TestArgs_RoundTripWithoutDollarSigns(t *testing.T) {
 	inbox := parse(t, `pruning: {maxReplicaLag: 30s}, transports: [
 		{name: '\$(INBOX_DATABASE_URL)', type: amqp, failureTransport: f}, {name: f, type: doctrine, observe: {queue: $$}}]`)
 	prune, table := ForPrune(policy.Evaluate(inbox, &policy.Facts{}, time.Now())), Contract(&inbox.Spec)
-	for _, config := range []Config{prune, ForMigrate(table, dbschema.Plan{}), ForDrill(table)} {
+	for _, config := range []Config{prune, ForMigrate(table, dbschema.Plan{})} {
 		args := config.Args()
 		if strings.Contains(args[1], "$") {
 			t.Errorf("the kubelet would expand %s", args[1])
@@ -36,12 +36,12 @@ func TestArgs_RoundTripWithoutDollarSigns(t *testing.T) {
 
 func TestDecode_RejectsInvalidInput(t *testing.T) {
 	for text, want := range map[string]string{
-		`{"version":2,"new":{}}`:              "has version 2",
-		`{"drill":{}}`:                        "has version 0",
-		`{"version":1,"prune":{"new":1}}`:     `unknown field "new"`,
-		`{"version":1}`:                       "exactly one",
-		`{"version":1,"drill":{},"prune":{}}`: "exactly one",
-		`{"version":1,"drill":{}} {}`:         "invalid Job configuration",
+		`{"version":2,"new":{}}`:                "has version 2",
+		`{"migrate":{}}`:                        "has version 0",
+		`{"version":1,"prune":{"new":1}}`:       `unknown field "new"`,
+		`{"version":1}`:                         "exactly one",
+		`{"version":1,"migrate":{},"prune":{}}`: "exactly one",
+		`{"version":1,"migrate":{}} {}`:         "invalid Job configuration",
 	} {
 		if _, err := Decode(text); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("Decode(%s) returned %v, want %q", text, err, want)

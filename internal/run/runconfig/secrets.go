@@ -21,8 +21,6 @@ const SecretsDir = "/etc/inbox/secrets" // #nosec G101 -- a path
 type Connections interface {
 	// Database returns the connection of the run's role to the inbox's database.
 	Database() (*postgres.Config, error)
-	// Handlers returns the connections of the message handlers.
-	Handlers() ([]*postgres.Config, error)
 	// Target returns the connection to a queue. A Doctrine queue takes its connections from pools.
 	Target(queue Queue, inboxSchema string, pools *postgres.Pools) (probe.Target, error)
 }
@@ -53,23 +51,15 @@ func (c Config) SecretKeys() map[string][]string {
 	for _, queue := range cmp.Or(c.Prune, &Prune{}).Queues {
 		queues = append(queues, queue.Queue)
 	}
-	return credentials.Resolver{Spec: *c.Database}.Keys(c.roles(), queues)
+	return credentials.Resolver{Spec: *c.Database}.Keys([]*v1alpha1.SecretKeyReference{c.role()}, queues)
 }
 
-// roles returns the Secret reference of the run's database role and, for a drill, those of the
-// handlers. A nil entry stands for spec.database.secretRef.
-func (c Config) roles() []*v1alpha1.SecretKeyReference {
-	switch {
-	case c.Prune != nil:
-		return []*v1alpha1.SecretKeyReference{c.Database.PruningSecretRef}
-	case c.Migrate != nil:
-		return []*v1alpha1.SecretKeyReference{c.Database.MigrationSecretRef}
+// role returns the Secret reference of the run's database role, or nil for spec.database.secretRef.
+func (c Config) role() *v1alpha1.SecretKeyReference {
+	if c.Migrate != nil {
+		return c.Database.MigrationSecretRef
 	}
-	roles := []*v1alpha1.SecretKeyReference{c.Database.PruningSecretRef} // This role may write records.
-	for i := range c.Database.HandlerSecretRefs {
-		roles = append(roles, &c.Database.HandlerSecretRefs[i])
-	}
-	return roles
+	return c.Database.PruningSecretRef
 }
 
 // mounted provides Connections from mounted Secrets.
@@ -79,19 +69,7 @@ type mounted struct {
 }
 
 func (m mounted) Database() (*postgres.Config, error) {
-	return m.resolver.Database(m.config.roles()[0])
-}
-
-func (m mounted) Handlers() ([]*postgres.Config, error) {
-	var handlers []*postgres.Config
-	for _, role := range m.config.roles()[1:] {
-		handler, err := m.resolver.Database(role)
-		if err != nil {
-			return nil, err
-		}
-		handlers = append(handlers, handler)
-	}
-	return handlers, nil
+	return m.resolver.Database(m.config.role())
 }
 
 // Target connects to a queue in the inbox's database with spec.database.secretRef, because the

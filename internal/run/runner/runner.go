@@ -67,7 +67,7 @@ func withTable(
 }
 
 // Drill tests the inbox's contract on the table, through the inbox and handler connections.
-func Drill(ctx context.Context, table dbschema.Contract, env runconfig.Connections) (report drill.Report) {
+func Drill(ctx context.Context, table dbschema.Contract, env runconfig.Env) (report drill.Report) {
 	ctx, end := tracing.Begin(ctx, "drill")
 	defer func() { end(nil, attribute.String("result", report.Result), attribute.String("reason", report.Reason)) }()
 
