@@ -65,7 +65,6 @@ const (
 	ReasonAmbiguousTable   = "AmbiguousTable"
 	ReasonSchemaMismatch   = "SchemaMismatch"
 	ReasonApprovalRequired = "ApprovalRequired"
-	ReasonCollationChanged = "CollationChanged"
 
 	// Retention.
 	ReasonTooShort  = "TooShort"

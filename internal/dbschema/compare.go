@@ -31,8 +31,6 @@ const (
 	ReasonReplicaIdentityMissing = "ReplicaIdentityMissing"
 	ReasonInsertSwallowed        = "InsertSwallowed"
 	ReasonDeleteSwallowed        = "DeleteSwallowed"
-	// ReasonCollationChanged is blocking if the unique key misses existing records.
-	ReasonCollationChanged = "CollationChanged"
 	// The following are never blocking.
 	ReasonTimestampIndexMissing = "TimestampIndexMissing"
 	ReasonTriggersOrRules       = "TriggersOrRules"
@@ -109,8 +107,7 @@ func Compare(c Contract, o Observed) Verdict {
 		return refuse(ReasonColumnMissing, "%s has no column %s. "+checkTableName, c.QualifiedTable(), quoteAll(missing))
 	}
 
-	findings = slices.Concat(findings, compareColumns(c, o), compareTable(c, o), compareRules(c, o),
-		compareCollation(c, o), compareNarrowKeys(c, o))
+	findings = slices.Concat(findings, compareColumns(c, o), compareTable(c, o), compareRules(c, o), compareNarrowKeys(c, o))
 	key, index := compareUniqueKey(c, o), compareTimestampIndex(c, o)
 	verdict := Verdict{Findings: slices.Concat(findings, key.Findings, index.Findings)}
 	slices.SortStableFunc(verdict.Findings, blockingFirst)
@@ -209,18 +206,4 @@ func compareRules(c Contract, o Observed) []Finding {
 			quote(rule.Name), c.QualifiedTable(), rule.Statement, consequence))
 	}
 	return findings
-}
-
-// compareCollation reports a unique key that was built under a different collation version. Such an
-// index can miss existing records, so a redelivered message would be handled again.
-func compareCollation(c Contract, o Observed) []Finding {
-	if key, found := o.UniqueKey(c); !found || !key.CollationChanged {
-		return nil
-	}
-	const changed = "The collation of %s changed after it was indexed, and its unique key %s. Run REINDEX TABLE CONCURRENTLY %[1]s"
-	if o.KeySearch.Missed > 0 {
-		return []Finding{blocksOnlyDeletion(ReasonCollationChanged, changed+".", c.QualifiedTable(), "misses existing records")}
-	}
-	return []Finding{advisory(ReasonCollationChanged, changed+". Once all tables are reindexed, refresh the collation version.",
-		c.QualifiedTable(), "may miss records")}
 }

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -16,7 +15,6 @@ import (
 	"github.com/messaginginbox/operator/internal/egress"
 	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/internal/postgres"
-	"github.com/messaginginbox/operator/internal/postgres/collation"
 )
 
 // Querier is implemented by *pgx.Conn, *pgxpool.Pool and pgx.Tx.
@@ -26,9 +24,7 @@ type Querier interface {
 }
 
 //go:embed inspect.sql
-var inspectTemplate string
-
-var inspectSQL = strings.Replace(inspectTemplate, "{collationChanged}", collation.Changed, 1)
+var inspectSQL string
 
 // duplicateCountLimit is the timeout for counting duplicates, which scans the table.
 const duplicateCountLimit = 5 * time.Second
@@ -58,9 +54,7 @@ func ResolveSchema(ctx context.Context, q Querier, table string) (schema string,
 // Inspect reads the table's definition from the catalog. That query is read-only, does not block
 // writers, and needs no privilege on the table.
 //
-// Inspect reads the table itself in two cases. If the unique key is missing, it counts duplicates
-// for up to five seconds. If the key's collation version has changed, it looks up sample records
-// through the key.
+// Inspect reads the table itself only if the unique key is missing, to count duplicates for up to five seconds.
 func Inspect(ctx context.Context, q Querier, c Contract) (Observed, error) {
 	return inspect(ctx, q, c, duplicateCountLimit)
 }
@@ -83,9 +77,6 @@ func inspect(ctx context.Context, q Querier, c Contract, countLimit time.Duratio
 	}
 	if err != nil {
 		return Observed{}, fmt.Errorf("read the description of table %s: %w", c.QualifiedTable(), err)
-	}
-	if key, found := o.UniqueKey(c); found && key.CollationChanged {
-		o.KeySearch = collation.Try(ctx, q, c.QualifiedTable(), c.Transport, c.MessageID)
 	}
 	if !mayAddUniqueKey(c, o) {
 		return o, nil

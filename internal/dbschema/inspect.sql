@@ -125,7 +125,6 @@ SELECT json_build_object(
 			'nullsNotDistinct', coalesce((to_jsonb(i) ->> 'indnullsnotdistinct')::boolean, false),
 			'nondeterministicCollation', EXISTS (SELECT FROM pg_catalog.pg_collation
 				WHERE oid = ANY (i.indcollation::oid[]) AND NOT collisdeterministic),
-			'collationChanged', {collationChanged},
 			-- During a REINDEX, indexes other than the current one are temporarily invalid too.
 			'beingBuilt', NOT i.indisvalid AND EXISTS (SELECT FROM builders b
 				WHERE coalesce(nullif(b.index_relid, 0), i.indexrelid) = i.indexrelid OR b.command LIKE 'REINDEX%')

@@ -4,8 +4,6 @@ import (
 	"slices"
 
 	"github.com/jackc/pgx/v5/pgtype"
-
-	"github.com/messaginginbox/operator/internal/postgres/collation"
 )
 
 // Kind is the kind of object that has the table's name.
@@ -64,9 +62,6 @@ type Observed struct {
 	Bytes int64 `json:"bytes"`
 	// Duplicates is set only when a table with the three columns lacks the unique key.
 	Duplicates *DuplicateCount `json:"-"`
-	// KeySearch is the result of looking up sample records through the unique key. It is set only when
-	// a collation of that key has changed.
-	KeySearch collation.Search `json:"-"`
 }
 
 // RowSecurity is row-level security as it applies to one role.
@@ -148,9 +143,6 @@ type Index struct {
 	NullsNotDistinct bool `json:"nullsNotDistinct"`
 	// NondeterministicCollation as in Column, for the collations of the key.
 	NondeterministicCollation bool `json:"nondeterministicCollation"`
-	// CollationChanged reports whether a key collation's version differs from the recorded version,
-	// in which case the index may be out of order.
-	CollationChanged bool `json:"collationChanged"`
 	// BeingBuilt reports that a session is building this index now.
 	BeingBuilt bool `json:"beingBuilt"`
 }

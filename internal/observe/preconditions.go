@@ -163,7 +163,7 @@ func (o *Observer) checkBusinessKeys(ctx context.Context) {
 	facts := policy.BusinessKeyFacts{Inspected: true, Failure: Failure(err)}
 	for _, f := range findings {
 		facts.Findings = append(facts.Findings, policy.KeyFinding{
-			Enforced: f.Enforced, CollationChanged: f.CollationChanged, Index: f.Index, Missing: f.Missing, SQL: f.SQL,
+			Enforced: f.Enforced, Index: f.Index, Missing: f.Missing, SQL: f.SQL,
 		})
 	}
 	o.Facts.BusinessKeys = facts

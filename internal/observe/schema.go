@@ -67,8 +67,7 @@ func conditionReason(finding dbschema.Finding) string {
 	switch finding.Reason {
 	case dbschema.ReasonTableMissing, dbschema.ReasonSchemaNotFound:
 		return v1alpha1.ReasonTableMissing
-	case v1alpha1.ReasonPermissionDenied, v1alpha1.ReasonRowLevelSecurity, v1alpha1.ReasonAmbiguousTable,
-		v1alpha1.ReasonCollationChanged:
+	case v1alpha1.ReasonPermissionDenied, v1alpha1.ReasonRowLevelSecurity, v1alpha1.ReasonAmbiguousTable:
 		return finding.Reason
 	default:
 		return v1alpha1.ReasonSchemaMismatch

@@ -89,8 +89,8 @@ type BusinessKeyFacts struct {
 
 // KeyFinding describes one business key; see businesskeys.Finding.
 type KeyFinding struct {
-	Enforced, CollationChanged bool
-	Index, Missing, SQL        string
+	Enforced            bool
+	Index, Missing, SQL string
 }
 
 // businessKeysEnforced reports whether a unique index enforces each business key.
@@ -104,11 +104,9 @@ func businessKeysEnforced(spec *v1alpha1.MessagingInboxSpec, facts BusinessKeyFa
 	case facts.Failure != nil:
 		return isUnknown(conditionType, facts.Failure.Reason, "%s", facts.Failure.Message)
 	}
-	var missing, doubtful, indexes []string
+	var missing, indexes []string
 	for _, finding := range facts.Findings {
 		switch {
-		case finding.CollationChanged:
-			doubtful = append(doubtful, finding.SQL)
 		case finding.Enforced:
 			indexes = append(indexes, finding.Index)
 		case finding.SQL == "":
@@ -120,11 +118,6 @@ func businessKeysEnforced(spec *v1alpha1.MessagingInboxSpec, facts BusinessKeyFa
 	if len(missing) > 0 {
 		return isFalse(conditionType, v1alpha1.ReasonBusinessKeyMissing, "%d of %d business keys are not enforced: %s",
 			len(missing), len(facts.Findings), missing[0])
-	}
-	if len(doubtful) > 0 {
-		return isUnknown(conditionType, v1alpha1.ReasonCollationChanged,
-			"The collation version has changed, so the index of a business key may accept duplicates. "+
-				"Rebuild it before you refresh the collation version: %s", firstOf(doubtful))
 	}
 	return isTrue(conditionType, v1alpha1.ReasonSucceeded,
 		"Unique indexes enforce all %d business keys: %s.", len(indexes), joinNames(indexes))

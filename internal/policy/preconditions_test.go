@@ -95,16 +95,6 @@ func TestBusinessKeysEnforced_ReportsMissingIndexes(t *testing.T) {
 			BusinessKeyFacts{Inspected: true, Findings: []KeyFinding{enforced, enforced}},
 			metav1.ConditionTrue, v1alpha1.ReasonSucceeded, []string{"all 2", "payments_key"},
 		},
-		"collation changed": {
-			BusinessKeyFacts{
-				Inspected: true,
-				Findings: []KeyFinding{
-					enforced,
-					{Enforced: true, Index: "refunds_key", CollationChanged: true, SQL: "REINDEX TABLE CONCURRENTLY refunds"},
-				},
-			},
-			metav1.ConditionUnknown, v1alpha1.ReasonCollationChanged,
-			[]string{"REINDEX TABLE CONCURRENTLY refunds"}},
 		"missing index": {
 			BusinessKeyFacts{
 				Inspected: true,

@@ -49,7 +49,7 @@ var (
 	// stalledReasons persist until the user changes the spec or the database.
 	stalledReasons = []string{
 		v1alpha1.ReasonInvalidSpec, v1alpha1.ReasonNothingProtected,
-		v1alpha1.ReasonSchemaMismatch, v1alpha1.ReasonRowLevelSecurity, v1alpha1.ReasonCollationChanged,
+		v1alpha1.ReasonSchemaMismatch, v1alpha1.ReasonRowLevelSecurity,
 		v1alpha1.ReasonTooShort, v1alpha1.ReasonUnbounded, v1alpha1.ReasonRecordsLost,
 		v1alpha1.ReasonDatabaseMismatch, v1alpha1.ReasonBusinessKeyMissing,
 	}

@@ -56,9 +56,6 @@ func checkDatabase(ctx context.Context, conn pgx.Tx, o Options) (table, error) {
 		return t, err
 	}
 	t.deletionRefusal = refused
-	if observed.KeySearch.Missed > 0 {
-		t.scanProblem = "the unique key of " + t.name + " misses existing records. Run REINDEX TABLE CONCURRENTLY on it"
-	}
 	if o.DryRun {
 		return t, requirePrivileges(ctx, conn, o, "SELECT")
 	}

@@ -11,14 +11,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/messaginginbox/operator/internal/postgres"
-	"github.com/messaginginbox/operator/internal/postgres/collation"
 )
-
-// Querier is a connection or a pool.
-type Querier interface {
-	postgres.Querier
-	collation.Beginner
-}
 
 // Key is a declared business key.
 type Key struct {
@@ -60,8 +53,6 @@ type Index struct {
 	Partial bool `json:"partial"`
 	// NullsNotDistinct indexes refuse a second NULL.
 	NullsNotDistinct bool `json:"nullsNotDistinct"`
-	// CollationChanged is true if a collation version changed, so the index order may be wrong.
-	CollationChanged bool `json:"collationChanged"`
 }
 
 // inspectSQL reads one table; $1 is its schema and $2 its name.
@@ -87,16 +78,14 @@ SELECT json_build_object(
 			'ready', i.indisready AND i.indislive,
 			'immediate', i.indimmediate,
 			'partial', i.indpred IS NOT NULL,
-			'nullsNotDistinct', coalesce((to_jsonb(i) ->> 'indnullsnotdistinct')::boolean, false),
-			'collationChanged', ` + collation.Changed + `
+			'nullsNotDistinct', coalesce((to_jsonb(i) ->> 'indnullsnotdistinct')::boolean, false)
 		) ORDER BY c.relname)
 		FROM pg_catalog.pg_index i JOIN relation r ON i.indrelid = r.oid JOIN pg_catalog.pg_class c ON c.oid = i.indexrelid
 		WHERE i.indisunique), '[]')
 )`
 
-// Check evaluates each key against the catalog, which needs no table privileges. If an index's
-// collation changed and the role can read the table, Check also tests the index on a sample of rows.
-func Check(ctx context.Context, q Querier, keys []Key) ([]Finding, error) {
+// Check evaluates each key against the catalog, which needs no table privileges.
+func Check(ctx context.Context, q postgres.Querier, keys []Key) ([]Finding, error) {
 	findings := make([]Finding, 0, len(keys))
 	for _, key := range keys {
 		var document []byte
@@ -107,11 +96,7 @@ func Check(ctx context.Context, q Querier, keys []Key) ([]Finding, error) {
 		if err := json.Unmarshal(document, &table); err != nil {
 			return nil, fmt.Errorf("read the description of table %s: %w", key.table(), err)
 		}
-		finding := Evaluate(key, table)
-		if finding.CollationChanged && collation.Try(ctx, q, key.table(), key.Columns...).Missed > 0 {
-			finding = missesRows(finding)
-		}
-		findings = append(findings, finding)
+		findings = append(findings, Evaluate(key, table))
 	}
 	return findings, nil
 }

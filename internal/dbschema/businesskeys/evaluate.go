@@ -16,11 +16,9 @@ type Finding struct {
 	Enforced bool
 	// Index that enforces the key.
 	Index string
-	// CollationChanged is true if the index may miss rows, and so accept duplicates.
-	CollationChanged bool
 	// Missing says why the key is not enforced.
 	Missing string
-	// SQL is the statement that enforces the key or rebuilds its index. It is empty if no fix is
+	// SQL is the statement that enforces the key. It is empty if no fix is
 	// needed or if the fix requires a human decision.
 	SQL string
 }
@@ -57,7 +55,7 @@ func Evaluate(key Key, table Table) Finding {
 			return acceptsNulls(key, table, index, nullable)
 		}
 		if flaw == "" {
-			return enforcedBy(index, key)
+			return Finding{Key: key, Enforced: true, Index: index.Name}
 		}
 		flawed = append(flawed, fmt.Sprintf("%s %s", quote(index.Name), flaw))
 	}
@@ -90,23 +88,6 @@ func tableProblem(key Key, table Table) string {
 	default:
 		return ""
 	}
-}
-
-// enforcedBy returns the finding for a suitable index. After a collation change it suggests REINDEX.
-func enforcedBy(index Index, key Key) Finding {
-	found := Finding{Key: key, Enforced: true, Index: index.Name, CollationChanged: index.CollationChanged}
-	if index.CollationChanged {
-		found.SQL = "REINDEX TABLE CONCURRENTLY " + key.table() // the other indexes are affected too
-	}
-	return found
-}
-
-// missesRows returns the finding for an index that failed to find an existing row.
-func missesRows(found Finding) Finding {
-	missing := fmt.Sprintf("unique index %s of %s does not find existing rows, "+
-		"because the operating system or ICU collation changed after the index was built",
-		quote(found.Index), found.Key.table())
-	return Finding{Key: found.Key, SQL: found.SQL, Missing: missing}
 }
 
 func acceptsNulls(key Key, table Table, index Index, nullable []string) Finding {
