@@ -46,10 +46,6 @@ type MessagingInboxStatus struct {
 	// lastRequest describes the last run that was requested, for example by kubectl inbox prune.
 	// +optional
 	LastRequest *RequestStatus `json:"lastRequest,omitempty"`
-	// internal is the former name of workingState. The operator moves its content there.
-	// +optional
-	// +kubebuilder:validation:MaxLength=262144
-	Internal string `json:"internal,omitempty"`
 
 	// kubectl prints fields in alphabetical order. The next name sorts last, after everything that users read.
 

@@ -144,15 +144,6 @@ func TestEvaluate_ChangesNoArgumentAndRepeats(t *testing.T) {
 	must.Equal(t, second.Status.Schema.Table, "public.messenger_inbox")
 }
 
-func TestEvaluate_AdoptsStateUnderItsFormerName(t *testing.T) {
-	w := newWorld(t, ordinary).sample(true).sample(false)
-	status := &w.inbox.Status
-	status.Internal, status.WorkingState = status.WorkingState, ""
-	must.Equal(t, Load(w.inbox).State.History.Lost != nil, true, "the loss")
-	must.EqualList(t, w.sample(true).warnings(), []string{v1alpha1.ReasonRecordsLost})
-	must.Equal(t, w.Status.Internal, "")
-}
-
 func TestEvaluate_KeepsStatusWhileNothingChanges(t *testing.T) {
 	w := newWorld(t, "pruning: {schedule: '@yearly'}\n  transports: [{name: orders, type: amqp}]").sample(true)
 	before := w.inbox.Status

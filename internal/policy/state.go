@@ -1,7 +1,6 @@
 package policy
 
 import (
-	"cmp"
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
@@ -111,8 +110,6 @@ func Load(inbox *v1alpha1.MessagingInbox) *Resource {
 		MessagingInbox: &copied, SchemaName: string(inbox.Spec.Database.Schema),
 		connected: meta.IsStatusConditionTrue(status.Conditions, v1alpha1.ConditionDatabaseReachable),
 	}
-	// Only an older operator writes status.internal, so it is the newer value if both are set.
-	status.WorkingState, status.Internal = cmp.Or(status.Internal, status.WorkingState), ""
 	isNew := status.WorkingState == "" && status.ObservedGeneration <= 0
 	valid := isNew || json.Unmarshal([]byte(status.WorkingState), &r.State) == nil && r.State.Version == stateVersion
 	if !valid {
