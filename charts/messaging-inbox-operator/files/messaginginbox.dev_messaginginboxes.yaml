@@ -232,7 +232,7 @@ spec:
                   pruningSecretRef:
                     description: |-
                       pruningSecretRef names the credentials of the role that prunes and renews records, writes the
-                      retention lease and runs drills. It needs SELECT, INSERT, UPDATE and DELETE on the inbox table.
+                      retention lease. It needs SELECT, INSERT, UPDATE and DELETE on the inbox table.
                       Default: secretRef.
                     properties:
                       key:
@@ -617,7 +617,7 @@ spec:
               suspend:
                 default: false
                 description: |-
-                  suspend stops migrations, drills, deletion and renewal, so Symfony may delete the records of
+                  suspend stops migrations, deletion and renewal, so Symfony may delete the records of
                   waiting messages. The operator still reads the table and the brokers, and writes its retention
                   lease to the table. To stop only deletion, use pruning.suspend.
                 type: boolean
@@ -1236,11 +1236,6 @@ spec:
                 x-kubernetes-list-map-keys:
                 - type
                 x-kubernetes-list-type: map
-              internal:
-                description: internal is the former name of workingState. The operator
-                  moves its content there.
-                maxLength: 262144
-                type: string
               lastRequest:
                 description: lastRequest describes the last run that was requested,
                   for example by kubectl inbox prune.
@@ -1253,13 +1248,11 @@ spec:
                       the request was refused.
                     type: string
                   message:
-                    description: message describes the result, or why the pod of a
-                      drill has not started.
+                    description: message describes the result.
                     type: string
                   result:
-                    description: |-
-                      result is Refused, Stopped, or the result of the pruning run or drill. It is omitted while the
-                      Job is active.
+                    description: result is Refused, Stopped, or the result of the
+                      pruning run. It is omitted while the Job is active.
                     type: string
                 required:
                 - id
