@@ -289,7 +289,7 @@ func TestInspect_BoundsDuplicateCount(t *testing.T) {
 	t.Parallel()
 	db := newDatabase(t,
 		"CREATE TABLE messenger_inbox AS SELECT 'orders' AS consumer, n::text AS message_id, "+
-			"now() AS handled_at FROM generate_series(1, 500000) n",
+			"localtimestamp AS handled_at FROM generate_series(1, 500000) n",
 		"ALTER TABLE messenger_inbox ALTER consumer SET NOT NULL, ALTER message_id SET NOT NULL")
 	o := must.Get(inspect(t.Context(), db, defaultContract, 20*time.Millisecond)).Or(t)
 	verdict := Compare(defaultContract, o)
