@@ -232,7 +232,7 @@ func TestDatabase_ReportsLockTimeout(t *testing.T) {
 	awaitReady(t, inbox)
 }
 
-const doctrineTable = symfony.InboxTable + "; CREATE INDEX idx_processed ON messenger_inbox (handled_at)"
+const doctrineTable = symfony.InboxTable + "; " + symfony.InboxIndex
 
 func parseURL(raw string) *url.URL {
 	parsed, err := url.Parse(raw)

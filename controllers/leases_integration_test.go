@@ -210,7 +210,7 @@ func TestLease_WrittenOnlyOnChange(t *testing.T) {
 }
 
 const observedTable = `CREATE TABLE messenger_inbox (consumer varchar(190) NOT NULL, message_id varchar(190) NOT NULL,
-	handled_at timestamp(0) NOT NULL, PRIMARY KEY (consumer, message_id)); CREATE INDEX idx_inbox_time ON messenger_inbox (handled_at)`
+	handled_at timestamp(0) NOT NULL, PRIMARY KEY (consumer, message_id)); CREATE INDEX ON messenger_inbox (consumer, handled_at)`
 
 // A resource that cannot write its lease reports the failure and continues pruning.
 func TestLease_ReportsWriteFailure(t *testing.T) {
@@ -268,15 +268,15 @@ func TestLease_ReportsWriteFailure(t *testing.T) {
 	}
 }
 
-// The spec names columns that the table lacks, so the lease cannot be written.
+// A migration renames a column, so the lease cannot be written.
 func TestLease_ReportsWrongColumns(t *testing.T) {
 	t.Parallel()
 	s := newHarness(t, "retention: {period: 400h}")
 	s.step(t)
 	s.mustBeSafe(t)
-	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) { spec.Table.Columns.HandledAt = "processed_at" })
+	pgtest.ExecuteAt(t, s.target(t), "ALTER TABLE messenger_inbox RENAME handled_at TO processed_at")
 	s.step(t)
-	s.mustBe(t, v1alpha1.ConditionSchemaReady, metav1.ConditionFalse, v1alpha1.ReasonSchemaMismatch, `no column "processed_at"`)
+	s.mustBe(t, v1alpha1.ConditionSchemaReady, metav1.ConditionFalse, v1alpha1.ReasonSchemaMismatch, `no column "handled_at"`)
 	s.mustBeSafe(t)
 	mustMention(t, s.inbox, v1alpha1.ConditionRetentionSafe, "lease cannot be written")
 }

@@ -70,7 +70,7 @@ func TestLoss_ReportedAfterRestart(t *testing.T) {
 	t.Parallel()
 	const create = `CREATE TABLE messenger_inbox (consumer varchar(190) NOT NULL, message_id varchar(190) NOT NULL, ` +
 		`handled_at timestamp(0) NOT NULL, PRIMARY KEY (consumer, message_id)); ` +
-		`CREATE INDEX ON messenger_inbox (handled_at)`
+		`CREATE INDEX ON messenger_inbox (consumer, handled_at)`
 	for name, loss := range map[string]struct {
 		statements string
 		cause      lossdetect.Cause
@@ -274,7 +274,7 @@ func TestLoss_ReportsNoDetectionWithoutIndex(t *testing.T) {
 		"CREATE TABLE messenger_inbox (consumer varchar(190), message_id varchar(190), "+
 			"handled_at timestamp NOT NULL, PRIMARY KEY (consumer, message_id))")
 	s.step(t)
-	mustMention(t, s.inbox, v1alpha1.ConditionRetentionSafe, "The operator cannot detect lost records", "btree index")
+	mustMention(t, s.inbox, v1alpha1.ConditionRetentionSafe, "The operator cannot detect lost records", "(consumer, handled_at)")
 }
 
 // A dump includes the lease rows, and COPY loads no row if one of them exists again.

@@ -115,7 +115,6 @@ func TestRenewal_ContinuesWhileTableOrRoleForbidsDeletion(t *testing.T) {
 	t.Parallel()
 	const pruningRole = "database: {secretRef: {name: database}, pruningSecretRef: {name: database, key: other}}"
 	for name, test := range map[string]struct{ spec, sql, cause string }{
-		"metadata column": {"", "ALTER TABLE messenger_inbox ADD metadata jsonb", "SchemaReady is False"},
 		"foreign key": {
 			"", "CREATE TABLE audit (c text, id text, FOREIGN KEY (c, id) REFERENCES messenger_inbox)", "SchemaReady is False",
 		},
@@ -140,11 +139,15 @@ func TestRenewal_ContinuesWhileTableOrRoleForbidsDeletion(t *testing.T) {
 	}
 }
 
-func TestRenewal_NeverWritesToMessageStore(t *testing.T) {
+// Workers still deduplicate, so an extra column must not hold up their rollout.
+func TestRenewal_ContinuesWithExtraColumn(t *testing.T) {
 	t.Parallel()
 	s := newApplication(t, "")
-	pgtest.ExecuteAt(t, s.target(t), "ALTER TABLE messenger_inbox ADD metadata jsonb, ADD payload text")
-	s.advance(t, time.Hour)
-	s.mustHaveJobs(t, 0)
-	must.Equal(t, pgtest.ValueAt[int](t, s.target(t), "SELECT count(*) FROM messenger_inbox"), 1000, "rows, including leases")
+	pgtest.ExecuteAt(t, s.target(t), "ALTER TABLE messenger_inbox ADD payload text")
+	s.step(t)
+	run := s.runJob(t)
+	must.Equal(t, run.Scan.RecordsRenewed, 1)
+	s.mustBe(t, v1alpha1.ConditionReady, metav1.ConditionTrue, v1alpha1.ReasonSucceeded)
+	s.mustBe(t, v1alpha1.ConditionRecordsRenewed, metav1.ConditionTrue, v1alpha1.ReasonSucceeded)
+	s.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonRunFailed, `extra column "payload"`)
 }

@@ -55,17 +55,17 @@ func TestSchema_AdoptsExistingTable(t *testing.T) {
 	t.Parallel()
 	namespace, target := newManagedNamespace(t), pgtest.Shared(t).NewDatabase(t)
 	pgtest.ExecuteAt(t, target,
-		`CREATE SCHEMA app; CREATE TABLE app."In""box" ("von" text NOT NULL, "Nr" uuid NOT NULL, `+
-			`wann timestamp NOT NULL, PRIMARY KEY ("Nr", "von"))`)
+		`CREATE SCHEMA app; CREATE TABLE app."In""box" (consumer text NOT NULL, message_id text NOT NULL, `+
+			`handled_at timestamp NOT NULL, PRIMARY KEY (consumer, message_id))`)
 	putSecret(t, namespace, "url", target)
-	inbox := newInbox(t, namespace, `table: {name: 'In"box', columns: {transport: von, messageID: Nr, handledAt: wann}}
+	inbox := newInbox(t, namespace, `table: {name: 'In"box'}
   database: {schema: app, secretRef: {name: database}}`)
 	apply(t, inbox)
 
 	awaitReadyParity(t, inbox)
 	indexes := pgtest.Values[string](t, pgtest.Connect(t, target), "SELECT indexdef FROM pg_indexes WHERE schemaname = 'app'")
-	if len(indexes) != 2 || !strings.Contains(strings.Join(indexes, "\n"), "(von, wann)") {
-		t.Errorf("indexes = %q, want the primary key and one on wann", indexes)
+	if len(indexes) != 2 || !strings.Contains(strings.Join(indexes, "\n"), "(consumer, handled_at)") {
+		t.Errorf("indexes = %q, want the primary key and one on the time", indexes)
 	}
 }
 
@@ -77,10 +77,10 @@ func TestSchema_RejectsUnrelatedTable(t *testing.T) {
 	}{
 		"another package's table": {"CREATE TABLE messenger_inbox (id uuid PRIMARY KEY, body text, headers text, " +
 			"queue_name text, created_at timestamp, available_at timestamp, delivered_at timestamp)",
-			v1alpha1.ReasonSchemaMismatch, []string{"message store"}},
+			v1alpha1.ReasonSchemaMismatch, []string{`no column "consumer"`}},
 		"a view": {"CREATE VIEW messenger_inbox AS SELECT 'a'::text AS consumer, 'b'::text AS message_id, now() AS handled_at",
 			v1alpha1.ReasonSchemaMismatch, []string{"view"}},
-		"duplicates": {"CREATE TABLE messenger_inbox AS SELECT 'a'::varchar(190) AS consumer, (n % 5)::varchar(255) " +
+		"duplicates": {"CREATE TABLE messenger_inbox AS SELECT 'a'::varchar(190) AS consumer, (n % 5)::varchar(190) " +
 			"AS message_id, now()::timestamp(0) AS handled_at FROM generate_series(1, 12) n; " +
 			"ALTER TABLE messenger_inbox ALTER consumer SET NOT NULL, ALTER message_id SET NOT NULL, " +
 			"ALTER handled_at SET NOT NULL",

@@ -105,22 +105,12 @@ func (c *countedWrites) Status() client.SubResourceWriter {
 
 func TestTable_IdleCausesNoWrites(t *testing.T) {
 	t.Parallel()
-	for _, columns := range []string{"handled_at", "consumer, handled_at"} {
-		t.Run("with an index on "+columns, func(t *testing.T) {
-			t.Parallel()
-			mustCauseNoWrites(t, columns)
-		})
-	}
-}
-
-func mustCauseNoWrites(t *testing.T, columns string) {
-	t.Helper()
 	s := newHarness(t,
 		"schema: {policy: Observe}\n  pruning: {suspend: true}\n  retention: {period: 336h}\n"+
 			"  transports: [{name: orders, type: amqp}, {name: quiet, type: amqp}]")
 	pgtest.ExecuteAt(t, s.target(t), "CREATE TABLE messenger_inbox (consumer varchar(190), message_id varchar(190), "+
 		"handled_at timestamp NOT NULL, PRIMARY KEY (consumer, message_id))",
-		"CREATE INDEX ON messenger_inbox ("+columns+")")
+		"CREATE INDEX ON messenger_inbox (consumer, handled_at)")
 	pgtest.ExecuteAt(t, s.target(t), hourlyRecords,
 		"INSERT INTO messenger_inbox VALUES ('orders', 'x', clock_timestamp() - interval '333 hours')")
 	s.stepUntil(t, func() bool { return s.inbox.Status.Table != nil && s.inbox.Status.Table.Rows == 332 })

@@ -197,10 +197,8 @@ func TestYear_NeedsNoManualStep(t *testing.T) {
 		"a migration adds the column metadata": {doctrineOnly, func(l *timeline) {
 			l.enqueue("failed", "orders", "declined")
 			l.sql("ALTER TABLE messenger_inbox ADD metadata jsonb")
-			l.ready = v1alpha1.ReasonSchemaMismatch
 			must.Equal(l.t, l.pass(8*day), 0, "records deleted from a table that may hold other data")
 			l.sql("ALTER TABLE messenger_inbox DROP metadata")
-			l.ready = v1alpha1.ReasonSucceeded
 			l.mustPruneWithin(l.stride)
 		}},
 		"an unreadable message outlasts the deadline": {doctrineOnly, func(l *timeline) {

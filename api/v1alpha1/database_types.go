@@ -94,7 +94,7 @@ type DatabaseSpec struct {
 // +kubebuilder:validation:XValidation:rule="!self.contains('\\u0000')",message="a PostgreSQL identifier cannot contain a NUL character"
 type Identifier string
 
-// TableSpec names the inbox table and its columns.
+// TableSpec names the inbox table, which must have the columns and keys that Symfony creates.
 type TableSpec struct {
 	// name of the table, without its schema. To select a schema, set spec.database.schema.
 	// +optional
@@ -102,34 +102,10 @@ type TableSpec struct {
 	// +kubebuilder:validation:XValidation:rule="!self.contains('.')",message="must not include a schema; set spec.database.schema instead"
 	Name Identifier `json:"name"`
 
-	// columns names the columns for the transport, the message id and the handling time.
-	// +optional
-	// +default={}
-	Columns ColumnsSpec `json:"columns"`
-
 	// owner is the role to which the operator assigns the table when it creates it. Set it if the
 	// login roles are temporary, as with Vault. They must be members of this role.
 	// +optional
 	Owner Identifier `json:"owner,omitempty"`
-}
-
-// ColumnsSpec names the three columns of the inbox.
-//
-// +kubebuilder:validation:XValidation:rule="!has(self.transport) || !has(self.messageID) || !has(self.handledAt) || (self.transport != self.messageID && self.messageID != self.handledAt && self.transport != self.handledAt)",message="transport, messageID and handledAt must be three different columns"
-type ColumnsSpec struct {
-	// transport is the column with the transport's name. Default: consumer.
-	// +optional
-	// +default="consumer"
-	Transport Identifier `json:"transport"`
-	// messageID is the column with the message's id. Default: message_id.
-	// +optional
-	// +default="message_id"
-	MessageID Identifier `json:"messageID"`
-	// handledAt is the column with the time at which the message was handled.
-	// Default: handled_at.
-	// +optional
-	// +default="handled_at"
-	HandledAt Identifier `json:"handledAt"`
 }
 
 // SchemaPolicy controls whether and when the operator migrates the table.

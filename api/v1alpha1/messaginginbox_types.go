@@ -62,7 +62,7 @@ type MessagingInboxSpec struct {
 	// +required
 	Database DatabaseSpec `json:"database"`
 
-	// table names the inbox table and its columns.
+	// table names the inbox table.
 	// +optional
 	// +default={}
 	Table TableSpec `json:"table"`
@@ -113,7 +113,7 @@ type MessagingInboxSpec struct {
 
 // RetentionSpec configures how long records are kept.
 type RetentionSpec struct {
-	// period for which a record is kept, counted from handledAt. If unset, records are pruned 6h (at
+	// period for which a record is kept, counted from handled_at. If unset, records are pruned 6h (at
 	// most a quarter) before applicationPeriod or after 168h, whichever is sooner, but never while they
 	// are required.
 	// +optional

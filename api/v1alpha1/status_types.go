@@ -176,7 +176,7 @@ type TableStatus struct {
 	// bytes is the size of the table, including its indexes.
 	// +optional
 	Bytes int64 `json:"bytes"`
-	// oldestRecord is the earliest handledAt.
+	// oldestRecord is the earliest handled_at.
 	// +optional
 	OldestRecord *metav1.Time `json:"oldestRecord,omitempty"`
 	// uncoveredTransports lists transport names found in the table for which no resource declares a

@@ -133,7 +133,7 @@ func TestAuditList_UsesManifest(t *testing.T) {
 	recent, older := symfony.UUIDv7(time.Now().AddDate(0, 0, -1)), symfony.UUIDv7(time.Now().AddDate(0, 0, -20))
 	handled := symfony.UUIDv7(time.Now().AddDate(0, 0, -50))
 	url := newDatabase(t, symfony.MessagesTable,
-		`CREATE TABLE seen (name text, id uuid, at timestamp, PRIMARY KEY (name, id))`,
+		`CREATE TABLE seen (consumer text, message_id text, handled_at timestamp, PRIMARY KEY (consumer, message_id))`,
 		`INSERT INTO seen VALUES ('orders', '`+handled+`', '2020-01-01 09:00')`)
 	broker := brokers.RunRedis(t)
 	client := broker.Client()
@@ -144,7 +144,7 @@ func TestAuditList_UsesManifest(t *testing.T) {
 	must.Succeed(t, client.Close())
 	list := func(retention, queueURL string) outcome {
 		c := command(url, "audit", "--list", "-o", "json", "-f", writeManifest(t, withFailureQueue(inRedis)+
-			"table: {name: seen, columns: {transport: name, messageID: id, handledAt: at}}, "+
+			"table: {name: seen}, "+
 			"retention: {"+retention+"}"))
 		c.Env = append(c.Env, "INBOX_QUEUE_FAILED_URL="+queueURL)
 		return finish(t, c, nil)
@@ -159,6 +159,12 @@ func TestAuditList_UsesManifest(t *testing.T) {
 		must.Equal(t, entries[2].SkippedUntil.Hour(), 9, "hour in UTC")
 	}
 	list("", "").must(t, exitFailure, "list is incomplete", "INBOX_QUEUE_FAILED_URL")
+}
+
+func TestAuditList_RefusesOtherIDType(t *testing.T) {
+	t.Parallel()
+	url := newDatabase(t, symfony.InboxTable, "ALTER TABLE messenger_inbox ALTER message_id TYPE uuid USING NULL")
+	finish(t, command(url, "audit", "--list"), nil).must(t, exitFailure, "is uuid, but must be varchar(190) or text")
 }
 
 func TestAuditList_RefusesStandby(t *testing.T) {

@@ -67,7 +67,7 @@ func TestCheck_ReportsUndeclaredTransports(t *testing.T) {
 	pgtest.ExecuteAt(t, target,
 		`CREATE TABLE messenger_inbox (consumer varchar(190), message_id varchar(190), handled_at timestamp NOT NULL, `+
 			`PRIMARY KEY (consumer, message_id))`,
-		`CREATE INDEX ON messenger_inbox (handled_at)`,
+		`CREATE INDEX ON messenger_inbox (consumer, handled_at)`,
 		`INSERT INTO messenger_inbox VALUES ('orders', '1', now()), ('audit', '1', now()), ('mail', '1', now())`)
 	manifests := t.TempDir()
 	orders, mail := filepath.Join(manifests, "orders.yaml"), filepath.Join(manifests, "mail.yaml")
@@ -85,7 +85,7 @@ func TestCheck_ReportsFailedQueries(t *testing.T) {
 		extraSQL, locked string
 		unknown          []string
 	}{
-		"a locked table": {`CREATE INDEX ON messenger_inbox (handled_at)`, "messenger_inbox",
+		"a locked table": {`CREATE INDEX ON messenger_inbox (consumer, handled_at)`, "messenger_inbox",
 			[]string{"leases: "}},
 		// Leases are read from another partition. Without a timestamp index, the newest records are not
 		// queried.

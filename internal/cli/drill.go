@@ -17,7 +17,7 @@ import (
 
 // symfonyTable is the inbox table with Symfony's default names.
 var symfonyTable = dbschema.Contract{
-	Table: "messenger_inbox", Transport: "consumer", MessageID: "message_id", HandledAt: "handled_at",
+	Table: "messenger_inbox",
 }
 
 // drillFlags are the flags of inbox drill.

@@ -93,7 +93,7 @@ func seedExpiredInbox(t *testing.T, url string, records int) {
 	pgtest.ExecuteAt(t, url,
 		`CREATE TABLE messenger_inbox (consumer varchar(190), message_id varchar(190), handled_at timestamp(0) NOT NULL, `+
 			`PRIMARY KEY (consumer, message_id))`,
-		`CREATE INDEX messenger_inbox_handled_at_idx ON messenger_inbox (handled_at)`,
+		`CREATE INDEX ON messenger_inbox (consumer, handled_at)`,
 		fmt.Sprintf(`INSERT INTO messenger_inbox SELECT 'orders', n::text, now() - interval '10 days' - n * interval '1 second' `+
 			`FROM generate_series(1, %d) n`, records),
 		`INSERT INTO messenger_inbox SELECT 'mails', n::text, now() FROM generate_series(1, 10) n`)

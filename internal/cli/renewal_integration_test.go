@@ -188,8 +188,10 @@ func TestPrune_RenewsWhileDatabaseForbidsDeletion(t *testing.T) {
 		renewed  int64
 		wantText string
 	}{
-		"ALTER TABLE messenger_inbox ADD metadata jsonb":                  {exitRefused, 1, `column "metadata"`},
-		"ALTER TABLE messenger_inbox ADD payload jsonb":                   {exitRefused, 0, `column "payload"`},
+		"ALTER TABLE messenger_inbox ADD payload jsonb": {exitRefused, 1, `column "payload"`},
+		"ALTER TABLE messenger_inbox ADD tenant serial; ALTER TABLE messenger_inbox ALTER tenant DROP DEFAULT": {
+			exitFailure, 1, "tenant",
+		},
 		"REVOKE DELETE ON messenger_inbox FROM {role}":                    {exitRefused, 1, "GRANT DELETE"},
 		"REVOKE INSERT ON messenger_inbox FROM {role}":                    {exitFailure, 1, "GRANT INSERT"},
 		"CREATE SCHEMA backup; CREATE TABLE backup.messenger_messages ()": {exitFailure, 1, "schemas backup"},
@@ -236,25 +238,19 @@ func TestPrune_FailsOnIncompleteScan(t *testing.T) {
 	mustHaveRecords(t, url, 1000, 1)
 }
 
-// Symfony inserts the id as the message carries it, and a uuid column normalizes it.
+// Symfony inserts the id as the message carries it.
 func TestPrune_RenewsEveryFormOfAnID(t *testing.T) {
 	t.Parallel()
-	uuids := []string{
+	ids := []string{
 		"01563e3a-b5d3-d676-4c61-efb99302bd51", "{01563E3A-B5D3-D676-4C61-EFB99302BD52}",
-		"01563e3ab5d3d6764c61efb99302bd53", "0156-3e3a-b5d3-d676-4c61-efb9-9302-bd54",
+		"01563e3ab5d3d6764c61efb99302bd53", "01ARZ3NDEKTSV4RRFFQ69G5FAV", "1AaLyDYFxmKZxXbNo18znE",
 	}
-	for column, ids := range map[string][]string{
-		"uuid": uuids,
-		"text": append([]string{"01ARZ3NDEKTSV4RRFFQ69G5FAV", "1AaLyDYFxmKZxXbNo18znE"}, uuids...),
-	} {
-		from := ` FROM unnest(ARRAY['` + strings.Join(ids, "','") + `']) id`
-		url := newDatabase(t, symfony.InboxTable, symfony.InboxIndex, symfony.MessagesTable,
-			`ALTER TABLE messenger_inbox ALTER message_id TYPE `+column+` USING message_id::`+column,
-			`INSERT INTO messenger_messages (headers, body, queue_name) SELECT json_build_object('message_id', id), '{}', 'failed'`+from,
-			`INSERT INTO messenger_inbox SELECT 'orders', id::`+column+`, now() - interval '40 days'`+from)
-		pruneWith(t, url, withFailureQueue(inInboxDatabase)).must(t, exitDone)
-		mustHaveRecords(t, url, int64(len(ids)), int64(len(ids)))
-	}
+	from := ` FROM unnest(ARRAY['` + strings.Join(ids, "','") + `']) id`
+	url := newDatabase(t, symfony.InboxTable, symfony.InboxIndex, symfony.MessagesTable,
+		`INSERT INTO messenger_messages (headers, body, queue_name) SELECT json_build_object('message_id', id), '{}', 'failed'`+from,
+		`INSERT INTO messenger_inbox SELECT 'orders', id, now() - interval '40 days'`+from)
+	pruneWith(t, url, withFailureQueue(inInboxDatabase)).must(t, exitDone)
+	mustHaveRecords(t, url, int64(len(ids)), int64(len(ids)))
 }
 
 func TestPrune_UsesCredentialsOfEachQueue(t *testing.T) {

@@ -31,7 +31,7 @@ func TestApply_CreatesTable(t *testing.T) {
 	verdict := Compare(defaultContract, o)
 	assertReasons(t, verdict)
 	assertSteps(t, verdict)
-	if index, found := o.TransportIndex(defaultContract); !found || index.Name != "idx_45cfa50d705b37276f4b26c" {
+	if index, found := o.TransportIndex(); !found || index.Name != "idx_45cfa50d705b37276f4b26c" {
 		t.Errorf("timestamp index is %+v", index)
 	}
 	var types []string
@@ -80,7 +80,7 @@ func TestApply_AdoptsDoctrineTable(t *testing.T) {
 	if verdict := Compare(c, o); len(verdict.Findings) > 0 {
 		t.Errorf("findings %+v", verdict.Findings)
 	}
-	if index, _ := o.TransportIndex(c); index.Name != c.TimestampIndexName() {
+	if index, _ := o.TransportIndex(); index.Name != c.TimestampIndexName() {
 		t.Errorf("timestamp index is %+v", index)
 	}
 	if db.count("SELECT count(*) FROM messenger_inbox") != 1 ||
@@ -101,15 +101,14 @@ func TestApply_AddsMissingUniqueKey(t *testing.T) {
 func TestApply_QuotesIdentifiers(t *testing.T) {
 	t.Parallel()
 	c := Contract{
-		Schema: `Sch"ema; DROP`, Table: strings.Repeat("ü", 20) + ` "T'able" %s --$1;/*`, Transport: `Trans"port`, MessageID: "message id",
-		HandledAt: "ORDER",
+		Schema: `Sch"ema; DROP`, Table: strings.Repeat("ü", 20) + ` "T'able" %s --$1;/*`,
 	}
 	schema := "CREATE SCHEMA " + quote(c.Schema)
 	for name, statements := range map[string][]string{
 		"new": {schema},
 		"adopted": {
-			schema, fmt.Sprintf("CREATE TABLE %s (%s text NOT NULL, %s text NOT NULL, %s timestamp NOT NULL)",
-				c.QualifiedTable(), quote(c.Transport), quote(c.MessageID), quote(c.HandledAt)),
+			schema, fmt.Sprintf("CREATE TABLE %s (consumer text NOT NULL, message_id text NOT NULL, handled_at timestamp NOT NULL)",
+				c.QualifiedTable()),
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

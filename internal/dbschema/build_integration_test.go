@@ -140,7 +140,7 @@ func (b *build) waitingFor(statement string) <-chan error {
 func TestIndexBuild_YieldsToMigration(t *testing.T) {
 	t.Parallel()
 	b := startBuild(t, newDatabase(t, symfony.InboxTable), ApplyOptions{})
-	migrated := b.waitingFor("ALTER TABLE messenger_inbox ADD note text")
+	migrated := b.waitingFor("ALTER TABLE messenger_inbox ALTER consumer SET NOT NULL")
 	err := <-b.done
 	if failure := Classify(err); failure.Class != errclass.Transient || failure.Reason != errclass.ReasonLockTimeout {
 		t.Errorf("%+v", failure)

@@ -14,7 +14,6 @@ const (
 	ReasonSchemaNotFound     = "SchemaNotFound"
 	ReasonTableMissing       = "TableMissing"
 	ReasonNotATable          = "NotATable"
-	ReasonForeignTable       = "ForeignTable"
 	ReasonColumnMissing      = "ColumnMissing"
 	ReasonColumnTypeMismatch = "ColumnTypeMismatch"
 	ReasonColumnNullable     = "ColumnNullable"
@@ -33,6 +32,7 @@ const (
 	ReasonDeleteSwallowed        = "DeleteSwallowed"
 	// The following are never blocking.
 	ReasonTimestampIndexMissing = "TimestampIndexMissing"
+	ReasonExtraColumn           = "ExtraColumn"
 	ReasonTriggersOrRules       = "TriggersOrRules"
 )
 
@@ -93,21 +93,11 @@ func Compare(c Contract, o Observed) Verdict {
 	case o.Kind != KindTable && o.Kind != KindPartitioned:
 		return refuse(ReasonNotATable, "%s is not a standalone table (found: %s). "+checkTableName, c.QualifiedTable(), o.Kind)
 	}
-	var findings []Finding
-	if column, found := messageStoreColumn(c, o); found {
-		findings = []Finding{blocksOnlyDeletion(ReasonForeignTable,
-			"%s looks like a message store because of its column %s, so pruning could delete unprocessed messages. "+
-				checkTableName, c.QualifiedTable(), quote(column))}
-		if !isExtendedInbox(c, o) {
-			findings[0].allowsRenewal = false
-			return Verdict{Findings: findings}
-		}
-	}
-	if missing := missingColumns(c, o); len(missing) > 0 {
+	if missing := missingColumns(o); len(missing) > 0 {
 		return refuse(ReasonColumnMissing, "%s has no column %s. "+checkTableName, c.QualifiedTable(), quoteAll(missing))
 	}
 
-	findings = slices.Concat(findings, compareColumns(c, o), compareTable(c, o), compareRules(c, o), compareNarrowKeys(c, o))
+	findings := slices.Concat(compareColumns(c, o), compareTable(c, o), compareRules(c, o), compareNarrowKeys(c, o))
 	key, index := compareUniqueKey(c, o), compareTimestampIndex(c, o)
 	verdict := Verdict{Findings: slices.Concat(findings, key.Findings, index.Findings)}
 	slices.SortStableFunc(verdict.Findings, blockingFirst)

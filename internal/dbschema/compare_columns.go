@@ -2,51 +2,16 @@ package dbschema
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
-	"strings"
 
 	"github.com/jackc/pgx/v5/pgtype"
 )
 
-// minTextLength is the minimum n of a varchar(n) or char(n) key column, because Symfony's default
-// message id has 32 characters. A custom id that does not fit cannot be mistaken for another id:
-// PostgreSQL rejects the insert instead of truncating it.
-const minTextLength = 32
+// keyLength is the n of the varchar(n) key columns in Symfony's table.
+const keyLength = 190
 
-// messageStoreNames matches the names that queues and transactional inboxes use for a message's
-// content or processing state.
-var messageStoreNames = regexp.MustCompile(
-	`(?i)^(message|event)$|body|payload|content|data|envelope|headers|status|state|processed|consumed|delivered|completed|done`)
-
-// messageStoreColumn looks for an additional column, such as a payload or a status, which suggests
-// that the table stores messages waiting to be processed. Pruning such a table would lose messages.
-// In Symfony's inbox, a row only records that a message has been handled.
-func messageStoreColumn(c Contract, o Observed) (name string, found bool) {
-	documentTypes := []uint32{pgtype.JSONOID, pgtype.JSONBOID, pgtype.XMLOID, pgtype.ByteaOID}
-	for _, col := range o.Columns {
-		setLater := col.isTimestamp() && col.Nullable && !col.HasDefault
-		if !c.maps(col.Name) && (setLater || slices.Contains(documentTypes, col.TypeOID) || messageStoreNames.MatchString(col.Name)) {
-			return col.Name, true
-		}
-	}
-	return "", false
-}
-
-// isExtendedInbox reports whether a table that messageStoreColumn suspects is more likely an inbox
-// with additional columns: it has Symfony's column names, and no name suggests a payload or a status.
-// That is enough to renew its records, but not to delete them.
-func isExtendedInbox(c Contract, o Observed) bool {
-	if c.Transport != "consumer" || c.MessageID != "message_id" || c.HandledAt != "handled_at" {
-		return false
-	}
-	return len(missingColumns(c, o)) == 0 && !slices.ContainsFunc(o.Columns, func(col Column) bool {
-		return messageStoreNames.MatchString(strings.ReplaceAll(strings.ToLower(col.Name), "metadata", ""))
-	})
-}
-
-func missingColumns(c Contract, o Observed) []string {
-	return slices.DeleteFunc([]string{c.Transport, c.MessageID, c.HandledAt}, func(name string) bool {
+func missingColumns(o Observed) []string {
+	return slices.DeleteFunc([]string{ColumnTransport, ColumnMessageID, ColumnHandledAt}, func(name string) bool {
 		_, found := o.Column(name)
 		return found
 	})
@@ -55,13 +20,13 @@ func missingColumns(c Contract, o Observed) []string {
 // compareColumns checks that the transport and message id columns can identify a message, and that
 // the handled-at column can order records by time.
 func compareColumns(c Contract, o Observed) []Finding {
-	transport, _ := o.Column(c.Transport)
-	messageID, _ := o.Column(c.MessageID)
-	handledAt, _ := o.Column(c.HandledAt)
+	transport, _ := o.Column(ColumnTransport)
+	messageID, _ := o.Column(ColumnMessageID)
+	handledAt, _ := o.Column(ColumnHandledAt)
 
 	var findings []Finding
-	findings = append(findings, compareText(c, transport, false)...)
-	findings = append(findings, compareText(c, messageID, true)...)
+	findings = append(findings, compareText(c, transport)...)
+	findings = append(findings, compareText(c, messageID)...)
 	if !handledAt.isTimestamp() {
 		findings = append(findings, typeMismatch(c, handledAt, "timestamp without time zone"))
 	} else if !handledAt.WithoutTimeZone() {
@@ -69,26 +34,34 @@ func compareColumns(c Contract, o Observed) []Finding {
 	}
 	findings = append(findings, compareNullability(c, o, transport, messageID, handledAt)...)
 	findings = append(findings, compareInsert(c, o)...)
+	if message := ExtraColumns(c, o); message != "" {
+		findings = append(findings, advisory(ReasonExtraColumn, "%s", message))
+	}
 	return findings
 }
 
-// compareText accepts types that keep distinct strings distinct: text, varchar and char. An id may
-// also be a uuid, which stores Symfony's 32 hex digits and raises an error for other ids.
-//
-// It rejects citext and nondeterministic collations (ids that differ in case would collide), name
-// (truncates silently), and domains and bytea (consumers bind text).
-func compareText(c Contract, col Column, allowUUID bool) []Finding {
-	wanted := fmt.Sprintf("text, varchar(n) or char(n) with n >= %d", minTextLength)
-	if allowUUID {
-		wanted += ", or uuid"
+// ExtraColumns describes the columns that Symfony's table lacks, or returns "". They forbid deletion,
+// because a row may be more than a record. Workers still deduplicate, so the contract is met.
+func ExtraColumns(c Contract, o Observed) string {
+	var extra []string
+	for _, col := range o.Columns {
+		if !isInboxColumn(col.Name) {
+			extra = append(extra, col.Name)
+		}
 	}
+	if len(extra) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("%s differs from Symfony's table by the extra column %s, so no record is pruned. "+checkTableName,
+		c.QualifiedTable(), quoteAll(extra))
+}
+
+// compareText accepts Symfony's type and text. It rejects a nondeterministic collation, with which ids
+// that differ in case would collide.
+func compareText(c Contract, col Column) []Finding {
 	switch {
-	case allowUUID && col.TypeOID == pgtype.UUIDOID:
-		return nil
-	case col.TypeOID != pgtype.TextOID && col.TypeOID != pgtype.VarcharOID && col.TypeOID != pgtype.BPCharOID:
-		return []Finding{typeMismatch(c, col, wanted)}
-	case col.MaxLength > 0 && col.MaxLength < minTextLength:
-		return []Finding{typeMismatch(c, col, wanted)}
+	case col.TypeOID != pgtype.TextOID && (col.TypeOID != pgtype.VarcharOID || col.MaxLength != keyLength):
+		return []Finding{typeMismatch(c, col, fmt.Sprintf("varchar(%d) or text", keyLength))}
 	case col.NondeterministicCollation:
 		return []Finding{typeMismatch(c, col, "of a deterministic collation")}
 	}
@@ -103,7 +76,7 @@ func typeMismatch(c Contract, col Column, wanted string) Finding {
 
 func compareNullability(c Contract, o Observed, transport, messageID, handledAt Column) []Finding {
 	var findings []Finding
-	key, found := o.UniqueKey(c)
+	key, found := o.UniqueKey()
 	for _, col := range []Column{transport, messageID} {
 		if col.Nullable && (!found || !key.NullsNotDistinct) {
 			findings = append(findings, blocksOnlyDeletion(ReasonColumnNullable,
@@ -129,22 +102,22 @@ func zonedTime(c Contract, col Column) Finding {
 		quote(col.Name), c.QualifiedTable())
 }
 
-// compareInsert reports columns that would fail a consumer's INSERT, which sets only the three
-// mapped columns.
+// compareInsert reports columns that would fail a consumer's INSERT, which sets only Symfony's
+// three columns.
 func compareInsert(c Contract, o Observed) []Finding {
 	var findings []Finding
 	var unfilled []string
 	for _, col := range o.Columns {
 		switch {
-		case c.maps(col.Name) && col.Generated:
+		case isInboxColumn(col.Name) && col.Generated:
 			findings = append(findings, blocking(ReasonColumnGenerated,
 				"Column %s of %s is GENERATED ALWAYS, so workers cannot write it. "+checkTableName, quote(col.Name), c.QualifiedTable()))
-		case !c.maps(col.Name) && !col.HasDefault && !col.Nullable:
+		case !isInboxColumn(col.Name) && !col.HasDefault && !col.Nullable:
 			unfilled = append(unfilled, col.Name)
 		}
 	}
 	if len(unfilled) > 0 {
-		findings = append(findings, blocking(ReasonColumnsWithoutDefault,
+		findings = append(findings, blocksOnlyDeletion(ReasonColumnsWithoutDefault,
 			"%s requires a value for %s, which Symfony's INSERT does not set. "+checkTableName, c.QualifiedTable(), quoteAll(unfilled)))
 	}
 	return findings

@@ -11,12 +11,12 @@ const methodBtree = "btree"
 // compareUniqueKey checks the key on the transport and the message id, and plans a missing one if
 // that is safe.
 func compareUniqueKey(c Contract, o Observed) Verdict {
-	if _, found := o.UniqueKey(c); found {
+	if _, found := o.UniqueKey(); found {
 		return Verdict{}
 	}
-	missing := c.sql("{table} has no valid unique key on exactly ({transport}, {id})") + nearMisses(c, o)
+	missing := c.sql("{table} has no valid unique key on exactly ({transport}, {id})") + nearMisses(o)
 	switch duplicates := o.Duplicates; {
-	case isBeingBuilt(c, o, isUniqueKey):
+	case isBeingBuilt(o, isUniqueKey):
 		return refuse(ReasonUniqueKeyMissing, "%s. It is currently being built.", missing)
 	case duplicates == nil || !mayAddUniqueKey(c, o):
 		return refuse(ReasonUniqueKeyMissing, "%s. "+checkTableName, missing)
@@ -35,29 +35,29 @@ func compareUniqueKey(c Contract, o Observed) Verdict {
 // that there are no duplicate records. The table must have only the contract's three columns. With
 // another column, such as a tenant id, rows might legitimately share a transport and message id.
 func mayAddUniqueKey(c Contract, o Observed) bool {
-	if _, found := o.UniqueKey(c); found || isBeingBuilt(c, o, isUniqueKey) {
+	if _, found := o.UniqueKey(); found || isBeingBuilt(o, isUniqueKey) {
 		return false
 	}
-	onlyMappedColumns := len(o.Columns) == 3 && len(missingColumns(c, o)) == 0
+	onlyMappedColumns := len(o.Columns) == 3 && len(missingColumns(o)) == 0
 	return o.Kind == KindTable && !o.RowSecurity.Active && onlyMappedColumns &&
 		!anyBlocking(compareColumns(c, o)) && !anyBlocking(compareNarrowKeys(c, o))
 }
 
 // isBeingBuilt reports whether a session is building an index for which the function serves will
 // return true once the build is complete.
-func isBeingBuilt(c Contract, o Observed, serves func(Contract, Index) bool) bool {
+func isBeingBuilt(o Observed, serves func(Index) bool) bool {
 	return slices.ContainsFunc(o.Indexes, func(index Index) bool {
 		index.Valid, index.Ready = true, true
-		return index.BeingBuilt && serves(c, index)
+		return index.BeingBuilt && serves(index)
 	})
 }
 
 // nearMisses explains why each unique index that covers both columns does not qualify as the key.
-func nearMisses(c Contract, o Observed) string {
+func nearMisses(o Observed) string {
 	var reasons []string
 	for _, index := range o.Indexes {
-		if index.BeingBuilt || !index.Unique || !slices.Contains(index.Columns, c.Transport) ||
-			!slices.Contains(index.Columns, c.MessageID) {
+		if index.BeingBuilt || !index.Unique || !slices.Contains(index.Columns, ColumnTransport) ||
+			!slices.Contains(index.Columns, ColumnMessageID) {
 			continue
 		}
 		reasons = append(reasons, fmt.Sprintf("%s %s", quote(index.Name), whyNotTheKey(index)))
@@ -78,6 +78,8 @@ func whyNotTheKey(index Index) string {
 		return "is deferrable"
 	case index.NondeterministicCollation:
 		return "has a nondeterministic collation"
+	case len(index.Columns) == 2:
+		return "has the columns in the opposite order"
 	default:
 		return "has more columns"
 	}
@@ -86,12 +88,12 @@ func whyNotTheKey(index Index) string {
 // compareTimestampIndex checks for an index of any name that serves pruning, and plans a missing
 // one. Its finding never blocks.
 func compareTimestampIndex(c Contract, o Observed) (verdict Verdict) {
-	if slices.ContainsFunc(o.Indexes, func(index Index) bool { return servesPruning(c, index) }) {
+	if _, found := o.TransportIndex(); found {
 		return verdict
 	}
 	message := c.sql("{table} has no index on ({transport}, {time}), so no record is pruned.")
 	switch {
-	case isBeingBuilt(c, o, servesPruning):
+	case isBeingBuilt(o, servesPruning):
 		message += " The index is currently being built."
 	case o.Kind == KindPartitioned: // PostgreSQL cannot index a partitioned table concurrently.
 		message += " Add the index in a migration: " + c.sql(createTimestampIndexSQL) + ";"
@@ -119,20 +121,15 @@ func MissingTimestampIndex(c Contract, o Observed) string {
 	return message
 }
 
-// servesPruning reports whether the index finds expired records without a table scan.
-func servesPruning(c Contract, index Index) bool {
-	return index.sortsBy(c.Transport, c.HandledAt) || index.sortsBy(c.HandledAt)
+// servesPruning reports whether the index finds expired records without a table scan: it is a valid,
+// non-partial btree that starts like Symfony's.
+func servesPruning(index Index) bool {
+	usable := index.Method == methodBtree && index.Valid && index.Ready && !index.Partial && !index.Opposed
+	return usable && len(index.Columns) >= 2 && index.Columns[0] == ColumnTransport && index.Columns[1] == ColumnHandledAt
 }
 
-// sortsBy reports whether the index is a valid, non-partial btree that starts with the columns.
-func (index Index) sortsBy(columns ...string) bool {
-	usable := index.Method == methodBtree && index.Valid && index.Ready && !index.Partial
-	return usable && len(index.Columns) >= len(columns) && slices.Equal(index.Columns[:len(columns)], columns)
-}
-
-func isUniqueKey(c Contract, index Index) bool {
-	pair := len(index.Columns) == 2 && slices.Contains(index.Columns, c.Transport) &&
-		slices.Contains(index.Columns, c.MessageID)
+func isUniqueKey(index Index) bool {
+	pair := slices.Equal(index.Columns, []string{ColumnTransport, ColumnMessageID})
 	usable := index.Valid && index.Ready && index.Immediate && !index.Partial && !index.NondeterministicCollation
 	return index.Unique && pair && usable
 }
@@ -144,7 +141,7 @@ func compareNarrowKeys(c Contract, o Observed) []Finding {
 	var findings []Finding
 	for _, index := range o.Indexes {
 		excludes := len(index.ExclusionOperators) > 0
-		if !index.Unique && !excludes || distinguishesMessages(c, index) || mayDiffer(c, o, index) {
+		if !index.Unique && !excludes || distinguishesMessages(index) || mayDiffer(index) {
 			continue
 		}
 		what := "Unique index"
@@ -160,25 +157,17 @@ func compareNarrowKeys(c Contract, o Observed) []Finding {
 
 // distinguishesMessages reports whether two records conflict only if both transport and message id
 // are equal.
-func distinguishesMessages(c Contract, index Index) bool {
+func distinguishesMessages(index Index) bool {
 	compares := func(column string) bool {
 		position := slices.Index(index.Columns, column)
 		equal := position >= 0 && position < len(index.ExclusionOperators) && index.ExclusionOperators[position] == "="
 		return position >= 0 && (index.Unique || equal)
 	}
-	return compares(c.Transport) && compares(c.MessageID) && !index.NondeterministicCollation
+	return compares(ColumnTransport) && compares(ColumnMessageID) && !index.NondeterministicCollation
 }
 
-// mayDiffer reports whether the index includes something besides the contract's three columns that
-// can keep two records from conflicting: an expression, a column with varying values, or a column
-// that is NULL (by default, NULLs never conflict).
-func mayDiffer(c Contract, o Observed, index Index) bool {
-	return slices.ContainsFunc(index.Columns, func(name string) bool {
-		if c.maps(name) {
-			return false
-		}
-		col, _ := o.Column(name)
-		alwaysNull := col.Nullable && !col.HasDefault && index.NullsNotDistinct
-		return index.Partial || !col.ConstantDefault && !alwaysNull
-	})
+// mayDiffer reports whether the index includes an expression or an extra column, which may keep two
+// records from conflicting.
+func mayDiffer(index Index) bool {
+	return slices.ContainsFunc(index.Columns, func(name string) bool { return !isInboxColumn(name) })
 }

@@ -24,7 +24,7 @@ func complete() Observed {
 		SchemaExists: true, Exists: true, OID: 1, Kind: KindTable, Persistence: Permanent,
 		Columns: []Column{
 			{Name: "consumer", Type: "character varying(190)", TypeOID: pgtype.VarcharOID, MaxLength: 190},
-			{Name: "message_id", Type: "character varying(255)", TypeOID: pgtype.VarcharOID, MaxLength: 255},
+			{Name: "message_id", Type: "character varying(190)", TypeOID: pgtype.VarcharOID, MaxLength: 190},
 			{Name: "handled_at", Type: "timestamp(0) without time zone", TypeOID: pgtype.TimestampOID},
 		},
 		Indexes: []Index{key(), timestampIndex()},
@@ -56,15 +56,17 @@ func TestCompare_ReportsFindingsAndSteps(t *testing.T) {
 		{name: "complete", change: func(*Observed) {}, met: true},
 		{name: "id before transport", change: func(o *Observed) {
 			o.Indexes[0].Columns = []string{"message_id", "consumer"}
-		}, met: true},
-		{name: "uuid id", change: func(o *Observed) { o.Columns[1] = Column{Name: "message_id", TypeOID: pgtype.UUIDOID} }, met: true},
+		}, reasons: []string{ReasonUniqueKeyMissing}},
+		{name: "uuid id", change: func(o *Observed) { o.Columns[1] = Column{Name: "message_id", TypeOID: pgtype.UUIDOID} },
+			reasons: []string{ReasonColumnTypeMismatch}},
 		{name: "uuid transport",
 			change:  func(o *Observed) { o.Columns[0] = Column{Name: "consumer", TypeOID: pgtype.UUIDOID} },
 			reasons: []string{ReasonColumnTypeMismatch}},
-		{name: "id of just Symfony's length", change: func(o *Observed) { o.Columns[1].MaxLength = 32 }, met: true},
-		{name: "id shorter than Symfony's", change: func(o *Observed) { o.Columns[1].MaxLength = 31 },
+		{name: "text id", change: func(o *Observed) { o.Columns[1].TypeOID, o.Columns[1].MaxLength = pgtype.TextOID, 0 }, met: true},
+		{name: "id shorter than Symfony's", change: func(o *Observed) { o.Columns[1].MaxLength = 189 },
 			reasons: []string{ReasonColumnTypeMismatch}},
-		{name: "char(32) id", change: func(o *Observed) { o.Columns[1].TypeOID, o.Columns[1].MaxLength = pgtype.BPCharOID, 32 }, met: true},
+		{name: "char(190) id", change: func(o *Observed) { o.Columns[1].TypeOID = pgtype.BPCharOID },
+			reasons: []string{ReasonColumnTypeMismatch}},
 		{name: "integer id",
 			change:  func(o *Observed) { o.Columns[1] = Column{Name: "message_id", TypeOID: pgtype.Int8OID} },
 			reasons: []string{ReasonColumnTypeMismatch}},
@@ -130,7 +132,10 @@ func TestCompare_ReportsFindingsAndSteps(t *testing.T) {
 		}, met: true},
 		{name: "no timestamp index", change: func(o *Observed) { o.Indexes = o.Indexes[:1] },
 			met: true, reasons: []string{ReasonTimestampIndexMissing}, steps: []StepKind{CreateTimestampIndex}},
-		{name: "index on the time alone", change: func(o *Observed) { o.Indexes[1].Columns = []string{"handled_at"} }, met: true},
+		{name: "index on the time alone", change: func(o *Observed) { o.Indexes[1].Columns = []string{"handled_at"} },
+			met: true, reasons: []string{ReasonTimestampIndexMissing}, steps: []StepKind{CreateTimestampIndex}},
+		{name: "index with the newest first", change: func(o *Observed) { o.Indexes[1].Opposed = true },
+			met: true, reasons: []string{ReasonTimestampIndexMissing}, steps: []StepKind{CreateTimestampIndex}},
 		{name: "hash index on the time", change: func(o *Observed) {
 			o.Indexes[1].Name, o.Indexes[1].Method = "x",
 				"hash"
@@ -173,7 +178,7 @@ func TestCompare_ReportsFindingsAndSteps(t *testing.T) {
 
 func TestCompare_BRINDoesNotServePruning(t *testing.T) {
 	o := complete()
-	o.Indexes[1].Name, o.Indexes[1].Method, o.Indexes[1].Columns = "x", "brin", []string{"handled_at"}
+	o.Indexes[1].Name, o.Indexes[1].Method = "x", "brin"
 	if steps := Compare(contract(), o).Plan.Steps; len(steps) != 1 || steps[0].Kind != CreateTimestampIndex {
 		t.Errorf("steps = %+v, want a new index", steps)
 	}

@@ -24,30 +24,31 @@ var ErrInvalidContract = errors.New("invalid table contract")
 // maxIdentifierBytes is PostgreSQL's NAMEDATALEN - 1.
 const maxIdentifierBytes = 63
 
-// Contract names the inbox table and maps its columns.
+// The columns of Symfony's inbox table.
+const (
+	ColumnTransport = "consumer"
+	ColumnMessageID = "message_id"
+	ColumnHandledAt = "handled_at"
+)
+
+// Contract names the inbox table.
 type Contract struct {
 	// Schema of the table. It must exist; it is never created.
 	Schema string `json:"schema,omitempty"`
 	// Table name.
 	Table string `json:"table,omitempty"`
-	// Transport is the column with the name of the transport.
-	Transport string `json:"transport,omitempty"`
-	// MessageID is the column with the id of the message.
-	MessageID string `json:"messageID,omitempty"`
-	// HandledAt is the column with the time at which the message was handled.
-	HandledAt string `json:"handledAt,omitempty"`
 	// Owner is the role that a new table is assigned to. If empty, its creator owns it.
 	Owner string `json:"owner,omitempty"`
 }
 
-// TimestampIndexName returns the name that Doctrine gives Symfony's index on Transport and HandledAt.
+// TimestampIndexName returns the name that Doctrine gives Symfony's index on the transport and the time.
 func (c Contract) TimestampIndexName() string {
-	return generatedName("idx_", c.Table, c.Transport, c.HandledAt)
+	return generatedName("idx_", c.Table, ColumnTransport, ColumnHandledAt)
 }
 
 // UniqueIndexName returns the name for a unique key that is added to an existing table.
 func (c Contract) UniqueIndexName() string {
-	return generatedName("uniq_", c.Table, c.Transport, c.MessageID)
+	return generatedName("uniq_", c.Table, ColumnTransport, ColumnMessageID)
 }
 
 // generatedName joins the unpadded CRC-32 sums of the table and column names, as Doctrine does.
@@ -56,24 +57,16 @@ func generatedName(prefix, table, first, second string) string {
 	return fmt.Sprintf("%s%x%x%x", prefix, sum(table), sum(first), sum(second))
 }
 
-// Validate rejects names that PostgreSQL would truncate or reject, and columns that are mapped
-// twice. The error wraps ErrInvalidContract.
+// Validate rejects names that PostgreSQL would truncate or reject. The error wraps ErrInvalidContract.
 func (c Contract) Validate() error {
 	names := []struct{ role, name string }{
 		{"schema", c.Schema},
 		{"table", c.Table},
-		{"transport column", c.Transport},
-		{"message id column", c.MessageID},
-		{"handled-at column", c.HandledAt},
 	}
 	for _, n := range names {
 		if problem := identifierProblem(n.name); problem != "" {
 			return fmt.Errorf("%w: the name of the %s, %q, %s", ErrInvalidContract, n.role, n.name, problem)
 		}
-	}
-	if c.Transport == c.MessageID || c.MessageID == c.HandledAt || c.Transport == c.HandledAt {
-		return fmt.Errorf("%w: transport (%q), message id (%q) and handled-at (%q) must be three different columns",
-			ErrInvalidContract, c.Transport, c.MessageID, c.HandledAt)
 	}
 	return nil
 }
@@ -92,9 +85,9 @@ func identifierProblem(name string) string {
 	return ""
 }
 
-// maps reports whether column is the contract's transport, message id or handled-at column.
-func (c Contract) maps(column string) bool {
-	return column == c.Transport || column == c.MessageID || column == c.HandledAt
+// isInboxColumn reports whether Symfony's table has the column.
+func isInboxColumn(column string) bool {
+	return column == ColumnTransport || column == ColumnMessageID || column == ColumnHandledAt
 }
 
 // QualifiedTable returns the quoted, schema-qualified name of the table.
@@ -121,16 +114,15 @@ func quoteAll(columns []string) string {
 
 // Names returns the replacer that renders every statement on the inbox table. It replaces {schema},
 // {table} (schema-qualified), {transport}, {id}, {time}, {owner}, {unique_index} and {timestamp_index}
-// with quoted identifiers, and {transportType} and {idType} with the result of Observed.ParameterType.
-// It must be applied last, because an identifier may contain braces or a percent sign.
-func (c Contract) Names(o Observed) *strings.Replacer {
+// with quoted identifiers. It must be applied last, because an identifier may contain braces or a
+// percent sign.
+func (c Contract) Names() *strings.Replacer {
 	return strings.NewReplacer(
 		"{schema}", quote(c.Schema), "{table}", c.QualifiedTable(), "{owner}", quote(c.Owner),
-		"{transport}", quote(c.Transport), "{id}", quote(c.MessageID), "{time}", quote(c.HandledAt),
+		"{transport}", quote(ColumnTransport), "{id}", quote(ColumnMessageID), "{time}", quote(ColumnHandledAt),
 		"{unique_index}", quote(c.UniqueIndexName()), "{timestamp_index}", quote(c.TimestampIndexName()),
-		"{transportType}", o.ParameterType(c.Transport), "{idType}", o.ParameterType(c.MessageID),
 	)
 }
 
-// sql renders a statement that has no parameters for the key columns.
-func (c Contract) sql(statement string) string { return c.Names(Observed{}).Replace(statement) }
+// sql renders a statement; see Names.
+func (c Contract) sql(statement string) string { return c.Names().Replace(statement) }

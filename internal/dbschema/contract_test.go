@@ -18,8 +18,7 @@ var (
 )
 
 func contract() Contract {
-	return Contract{Schema: "app", Table: "inbox", Transport: "consumer", MessageID: "message_id",
-		HandledAt: "handled_at"}
+	return Contract{Schema: "app", Table: "inbox"}
 }
 
 func TestContract_IndexNamesFitIdentifierLimit(t *testing.T) {
@@ -38,9 +37,8 @@ func TestValidate_RejectsInvalidNames(t *testing.T) {
 	}{
 		{"empty schema", func(c *Contract) { c.Schema = "" }, `the name of the schema, "", is empty`},
 		{"64 bytes", func(c *Contract) { c.Table = strings.Repeat("a", 64) }, "has 64 bytes"},
-		{"NUL", func(c *Contract) { c.MessageID = "a\x00" }, "NUL"},
-		{"not UTF-8", func(c *Contract) { c.HandledAt = "\xff" }, "UTF-8"},
-		{"one column twice", func(c *Contract) { c.MessageID = c.Transport }, "three different columns"},
+		{"NUL", func(c *Contract) { c.Table = "a\x00" }, "NUL"},
+		{"not UTF-8", func(c *Contract) { c.Schema = "\xff" }, "UTF-8"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			c := contract()

@@ -19,12 +19,6 @@ func TestCompare_NeverChangesTableOfOtherFramework(t *testing.T) {
 	t.Parallel()
 	advisesChange := regexp.MustCompile(`(?i)\b(alter|drop|delete the|change its|add)\b`)
 	for name, test := range map[string]struct{ columns, reason string }{
-		"status and body":    {inboxColumns + "status text DEFAULT 'new', body text, " + primaryKey, ReasonForeignTable},
-		"status only":        {inboxColumns + `"StatusName" text, ` + primaryKey, ReasonForeignTable},
-		"JSON document":      {inboxColumns + "nachricht jsonb, " + primaryKey, ReasonForeignTable},
-		"binary document":    {inboxColumns + "raw bytea, " + primaryKey, ReasonForeignTable},
-		"completion time":    {inboxColumns + "erledigt timestamptz, " + primaryKey, ReasonForeignTable},
-		"completion flag":    {inboxColumns + "is_processed boolean DEFAULT false, " + primaryKey, ReasonForeignTable},
 		"bigint time":        {keyColumns + "handled_at bigint, " + primaryKey, ReasonColumnTypeMismatch},
 		"key on the id":      {inboxColumns + "PRIMARY KEY (message_id)", ReasonUniqueKeyTooNarrow},
 		"required column":    {inboxColumns + "lock_id uuid NOT NULL, " + primaryKey, ReasonColumnsWithoutDefault},

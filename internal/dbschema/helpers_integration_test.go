@@ -23,7 +23,6 @@ func TestMain(m *testing.M) { os.Exit(pgtest.Main(m, pgtest.Options{})) }
 
 var defaultContract = Contract{
 	Schema: "public", Table: "messenger_inbox",
-	Transport: "consumer", MessageID: "message_id", HandledAt: "handled_at",
 }
 
 // testDatabase is an empty database with one session of its superuser.

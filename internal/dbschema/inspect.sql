@@ -86,12 +86,10 @@ SELECT json_build_object(
 			'name', a.attname,
 			'type', pg_catalog.format_type(a.atttypid, a.atttypmod),
 			'typeOID', a.atttypid::bigint,
-			'maxLength', CASE WHEN a.atttypid IN ('varchar'::regtype, 'bpchar'::regtype) AND a.atttypmod > 4
+			'maxLength', CASE WHEN a.atttypid = 'varchar'::regtype AND a.atttypmod > 4
 				THEN a.atttypmod - 4 ELSE 0 END,
 			'hasDefault', a.atthasdef OR a.attidentity <> ''
 				OR EXISTS (SELECT FROM pg_catalog.pg_type t WHERE t.oid = a.atttypid AND t.typdefault IS NOT NULL),
-			'constantDefault', EXISTS (SELECT FROM pg_catalog.pg_attrdef d WHERE d.adrelid = a.attrelid AND d.adnum = a.attnum
-				AND a.attgenerated = '' AND d.adbin::text LIKE '{CONST %'),
 			'nullable', NOT a.attnotnull AND NOT (WITH RECURSIVE domains AS (
 				SELECT t.typbasetype, t.typnotnull FROM pg_catalog.pg_type t WHERE t.oid = a.atttypid AND t.typtype = 'd'
 				UNION ALL SELECT t.typbasetype, t.typnotnull FROM domains d

@@ -14,7 +14,6 @@ import (
 // timestamps.
 func TestCompare_ReportsNarrowKeys(t *testing.T) {
 	t.Parallel()
-	const constant = "ADD tenant text NOT NULL DEFAULT 'a'"
 	for _, test := range []struct {
 		name    string
 		alter   string
@@ -24,13 +23,6 @@ func TestCompare_ReportsNarrowKeys(t *testing.T) {
 		{"an exclusion of equal times", "ADD CONSTRAINT apart EXCLUDE (handled_at WITH =)", `Exclusion constraint "apart"`},
 		{"an exclusion of other transports", "ADD CONSTRAINT alike EXCLUDE USING gist (consumer WITH <>)", `Exclusion constraint "alike"`},
 		{"an exclusion of the same message", "ADD EXCLUDE (consumer WITH =, message_id WITH =)", ""},
-		{"a column that is always the same", constant + ", ADD UNIQUE (tenant)", `"messenger_inbox_tenant_key"`},
-		{"a column that is always the same, and the time", constant + ", ADD UNIQUE (tenant, handled_at)", `"tenant", "handled_at"`},
-		{"a column that is always the same, and the message", constant + ", ADD UNIQUE (tenant, consumer, message_id)", ""},
-		{"a column that differs", "ADD id uuid NOT NULL DEFAULT gen_random_uuid(), ADD UNIQUE (id)", ""},
-		{"a column that is always NULL", "ADD tenant text, ADD UNIQUE (tenant)", ""},
-		{"a column that is always NULL, equal to NULL", "ADD tenant text, ADD UNIQUE NULLS NOT DISTINCT (tenant)",
-			`"messenger_inbox_tenant_key"`},
 	} {
 		if !pgtest.Supports(t, test.alter) {
 			continue
@@ -38,7 +30,7 @@ func TestCompare_ReportsNarrowKeys(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			t.Parallel()
 			db := newDatabase(t, "CREATE EXTENSION btree_gist",
-				symfony.InboxTable, "CREATE INDEX ON messenger_inbox (handled_at)", "ALTER TABLE messenger_inbox "+test.alter)
+				symfony.InboxTable, symfony.InboxIndex, "ALTER TABLE messenger_inbox "+test.alter)
 			verdict := db.compare(defaultContract)
 			_, err := db.Exec(t.Context(),
 				"INSERT INTO messenger_inbox (consumer, message_id, handled_at) VALUES ('orders', '1', "+

@@ -83,14 +83,12 @@ type Column struct {
 	Type string `json:"type"`
 	// TypeOID is the type's oid, without its modifier.
 	TypeOID uint32 `json:"typeOID"`
-	// MaxLength in characters of a varchar(n) or char(n); 0 when it has none.
+	// MaxLength in characters of a varchar(n); 0 when it has none.
 	MaxLength int `json:"maxLength"`
 	// Nullable columns accept NULL.
 	Nullable bool `json:"nullable"`
 	// HasDefault is true for a column or domain default, an identity, or a generated column.
 	HasDefault bool `json:"hasDefault"`
-	// ConstantDefault reports that the column's own default is the same for every record.
-	ConstantDefault bool `json:"constantDefault"`
 	// Generated columns take no value from an INSERT: GENERATED ALWAYS, as an expression
 	// or as an identity.
 	Generated bool `json:"generated"`
@@ -167,36 +165,15 @@ func (o Observed) Column(name string) (Column, bool) {
 	return Column{}, false
 }
 
-// ParameterType returns the type for a parameter that is compared with the named key column. It
-// matches the column so that the index is usable, and has no length, which would truncate silently.
-func (o Observed) ParameterType(name string) string {
-	column, _ := o.Column(name)
-	switch column.TypeOID {
-	case pgtype.UUIDOID:
-		return "uuid"
-	case pgtype.BPCharOID:
-		return "bpchar"
-	default:
-		return "text"
-	}
-}
-
 // UniqueKey returns the index that prevents duplicate records: unique, valid, not partial, not
-// deferrable, and on exactly the transport and message id in either order.
-func (o Observed) UniqueKey(c Contract) (Index, bool) {
-	return o.findIndex(func(index Index) bool { return isUniqueKey(c, index) })
+// deferrable, and on exactly the transport and message id in that order.
+func (o Observed) UniqueKey() (Index, bool) {
+	return o.findIndex(isUniqueKey)
 }
 
-// TimestampIndex returns a valid, non-partial btree whose first column is HandledAt.
-func (o Observed) TimestampIndex(c Contract) (Index, bool) {
-	return o.findIndex(func(index Index) bool { return index.sortsBy(c.HandledAt) })
-}
-
-// TransportIndex returns a valid, non-partial btree that starts with Transport and HandledAt,
+// TransportIndex returns a valid, non-partial btree that starts with the transport and the time,
 // like the index that Symfony creates.
-func (o Observed) TransportIndex(c Contract) (Index, bool) {
-	return o.findIndex(func(index Index) bool { return index.sortsBy(c.Transport, c.HandledAt) })
-}
+func (o Observed) TransportIndex() (Index, bool) { return o.findIndex(servesPruning) }
 
 func (o Observed) findIndex(match func(Index) bool) (Index, bool) {
 	if i := slices.IndexFunc(o.Indexes, match); i >= 0 {

@@ -53,7 +53,7 @@ func TestCompare_ReportsMissingReplicaIdentity(t *testing.T) {
 		}
 		t.Run(test.name, func(t *testing.T) {
 			t.Parallel()
-			db := newDatabase(t, append(test.statements, "CREATE INDEX ON messenger_inbox (handled_at)",
+			db := newDatabase(t, append(test.statements, "CREATE INDEX ON messenger_inbox (consumer, handled_at)",
 				"INSERT INTO messenger_inbox VALUES ('orders', '1', now())")...)
 			verdict := db.compare(defaultContract)
 			_, err := db.Exec(t.Context(), "DELETE FROM messenger_inbox")

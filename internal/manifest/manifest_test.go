@@ -26,10 +26,7 @@ const oneTransport = "  transports: [{name: orders, type: amqp}]\n"
 func TestParse_AppliesDefaults(t *testing.T) {
 	inboxes := must.Get(Parse("shop.yaml", fmt.Appendf(nil, minimalManifest, oneTransport))).Or(t)
 	spec := inboxes[0].Spec
-	if spec.Table.Name != "messenger_inbox" ||
-		spec.Table.Columns != (v1alpha1.ColumnsSpec{
-			Transport: "consumer", MessageID: "message_id", HandledAt: "handled_at",
-		}) {
+	if spec.Table.Name != "messenger_inbox" {
 		t.Errorf("table = %+v", spec.Table)
 	}
 	if spec.Retention.Period != nil || spec.Retention.MarginPercent != 10 || spec.Retention.ApplicationPeriod != "168h" {
@@ -222,11 +219,8 @@ func TestParse_RejectsInvalidManifests(t *testing.T) {
 		"NUL in a table name": {
 			oneTransport + `  table: {name: "in\0box"}`, "cannot contain a NUL",
 		},
-		"empty column name": {
-			oneTransport + "  table: {columns: {transport: ''}}", "spec.table.columns.transport",
-		},
-		"duplicate column": {
-			oneTransport + "  table: {columns: {transport: message_id}}", "must be three different columns",
+		"column names": {
+			oneTransport + "  table: {columns: {transport: receiver}}", "spec.table.columns: Forbidden: unknown field",
 		},
 		"schedule of six fields": {
 			oneTransport + "  pruning: {schedule: '0 */15 * * * *'}", "cron expression of five fields",

@@ -32,7 +32,7 @@ func pruningJob(t *testing.T, databaseURL string, connectWait time.Duration) *ex
 			MaxDuration: metav1.Duration{Duration: time.Minute},
 		},
 		Table: dbschema.Contract{
-			Schema: "public", Table: "messenger_inbox", Transport: "consumer", MessageID: "message_id", HandledAt: "handled_at",
+			Schema: "public", Table: "messenger_inbox",
 		},
 	}
 	command := operatorCommand(t.Context(), config.Args()...)

@@ -47,7 +47,7 @@ func (f RecordFacts) lossDetectionNote() string {
 	case f.SampleFailure != nil:
 		return undetected + f.SampleFailure.Message
 	case f.Sample != nil && !f.Sample.Check.Known:
-		return undetected + "the table needs a btree index on its transport and timestamp columns."
+		return undetected + "the table needs Symfony's index on (consumer, handled_at)."
 	default:
 		return ""
 	}

@@ -48,20 +48,18 @@ func TestPrune_KeepsRecordAtCutoff(t *testing.T) {
 			[]string{"2026-07-01 09:59:59"}, []string{"2026-07-01 10:00:00", "2026-07-01 10:00:01"}},
 	}
 	for _, c := range cases {
-		for _, layout := range layouts {
-			t.Run(c.name+" "+layout.name, func(t *testing.T) {
-				t.Parallel()
-				i := layout.newInbox(t, c.columnType)
-				for n, at := range append(append([]string{}, c.expired...), c.kept...) {
-					i.exec(`INSERT INTO messenger_inbox VALUES ('orders', $1, '`+at+`')`, fmt.Sprint(n))
-				}
-				i.pruneBefore(c.cutoff)
-				left, kept := i.count(), i.number(`SELECT count(*) FROM messenger_inbox WHERE message_id::int >= $1`, len(c.expired))
-				if left != int64(len(c.kept)) || kept != left {
-					t.Errorf("%d records are left, %d of those that must stay; want %d", left, kept, len(c.kept))
-				}
-			})
-		}
+		t.Run(c.name, func(t *testing.T) {
+			t.Parallel()
+			i := newInboxOf(t, defaultContract, c.columnType)
+			for n, at := range append(append([]string{}, c.expired...), c.kept...) {
+				i.exec(`INSERT INTO messenger_inbox VALUES ('orders', $1, '`+at+`')`, fmt.Sprint(n))
+			}
+			i.pruneBefore(c.cutoff)
+			left, kept := i.count(), i.number(`SELECT count(*) FROM messenger_inbox WHERE message_id::int >= $1`, len(c.expired))
+			if left != int64(len(c.kept)) || kept != left {
+				t.Errorf("%d records are left, %d of those that must stay; want %d", left, kept, len(c.kept))
+			}
+		})
 	}
 }
 

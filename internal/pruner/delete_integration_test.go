@@ -21,21 +21,19 @@ import (
 // The DELETE waits for the lock on an expired record, and must then evaluate the new row version.
 func TestPrune_RechecksConcurrentlyUpdatedRecord(t *testing.T) {
 	t.Parallel()
-	for _, layout := range layouts {
-		for name, times := range map[string]string{
-			"ties":           "'2026-01-01'",
-			"distinct times": "timestamptz '2026-01-01' + n * interval '1 second'",
+	for name, times := range map[string]string{
+		"ties":           "'2026-01-01'",
+		"distinct times": "timestamptz '2026-01-01' + n * interval '1 second'",
+	} {
+		for update, kept := range map[string]int64{
+			"handled_at = now()": 1, "consumer = 'newsletter'": 1, "message_id = message_id": 0,
 		} {
-			for update, kept := range map[string]int64{
-				"handled_at = now()": 1, "consumer = 'newsletter'": 1, "message_id = message_id": 0,
-			} {
-				t.Run(layout.name+", "+name+", "+update, func(t *testing.T) {
-					t.Parallel()
-					i := layout.newInbox(t, "timestamp")
-					i.exec(`INSERT INTO messenger_inbox SELECT 'orders', n::text, ` + times + ` FROM generate_series(1, 300) n`)
-					i.expectKeptAfterUpdate(update, kept, name == "ties")
-				})
-			}
+			t.Run(name+", "+update, func(t *testing.T) {
+				t.Parallel()
+				i := newInboxOf(t, defaultContract, "timestamp")
+				i.exec(`INSERT INTO messenger_inbox SELECT 'orders', n::text, ` + times + ` FROM generate_series(1, 300) n`)
+				i.expectKeptAfterUpdate(update, kept, name == "ties")
+			})
 		}
 	}
 }
@@ -91,23 +89,18 @@ func commitOnceBlocking(ctx context.Context, watcher, worker *pgx.Conn) error {
 // The server's clock cannot be set, so the test pretends that the run has seen a later time.
 func TestPrune_StopsWhenClockMovesBack(t *testing.T) {
 	t.Parallel()
-	for _, layout := range layouts {
-		t.Run(layout.name, func(t *testing.T) {
-			t.Parallel()
-			i := layout.newInbox(t, "timestamp")
-			i.exec(`INSERT INTO messenger_inbox SELECT 'orders', n::text, '2026-01-01' FROM generate_series(1, 2000) n`)
-			conn := i.connect(i.url)
-			tab := must.Get(preflight(t.Context(), conn, i.options())).Or(t)
-			r := newRun(conn, i.options(), nil)
-			r.session = &session{conn: conn, lockTimeout: time.Second, statementTimeout: 10 * time.Second}
-			r.deleter = &deleter{session: r.session, table: tab}
-			w := must.Get(newScanner(t.Context(), r.deleter, time.Now())).Or(t)
-			r.session.earliest = time.Now().Add(time.Minute)
-			report, err := r.complete(t.Context(), r.deleteExpired(t.Context(), w))
-			if err != nil || report.Result != ResultRefused || report.Reason != ReasonClockMovedBack || i.count() != 2000 {
-				t.Errorf("%d of 2000 records are left, %v, %+v", i.count(), err, report)
-			}
-		})
+	i := newInboxOf(t, defaultContract, "timestamp")
+	i.exec(`INSERT INTO messenger_inbox SELECT 'orders', n::text, '2026-01-01' FROM generate_series(1, 2000) n`)
+	conn := i.connect(i.url)
+	tab := must.Get(preflight(t.Context(), conn, i.options())).Or(t)
+	r := newRun(conn, i.options(), nil)
+	r.session = &session{conn: conn, lockTimeout: time.Second, statementTimeout: 10 * time.Second}
+	r.deleter = &deleter{session: r.session, table: tab}
+	w := must.Get(newScanner(t.Context(), r.deleter, time.Now())).Or(t)
+	r.session.earliest = time.Now().Add(time.Minute)
+	report, err := r.complete(t.Context(), r.deleteExpired(t.Context(), w))
+	if err != nil || report.Result != ResultRefused || report.Reason != ReasonClockMovedBack || i.count() != 2000 {
+		t.Errorf("%d of 2000 records are left, %v, %+v", i.count(), err, report)
 	}
 }
 
@@ -157,45 +150,35 @@ func TestPrune_FailsWhenPublicationForbidsDeletes(t *testing.T) {
 // After the change, PostgreSQL would compare in the session's time zone: twelve hours off here.
 func TestPrune_StopsWhenTimeTypeChanges(t *testing.T) {
 	t.Parallel()
-	for _, layout := range layouts {
-		t.Run(layout.name, func(t *testing.T) {
-			t.Parallel()
-			i := layout.newInbox(t, "timestamp")
-			i.fill(4000, week-100*time.Hour)
-			const inside = "SELECT count(*) FROM messenger_inbox WHERE handled_at > now() - interval '7 days' + interval '1 minute'"
-			kept := i.number(inside)
-			o := i.options()
-			r := i.during(o, func() {
-				i.exec("ALTER TABLE messenger_inbox ALTER handled_at TYPE timestamptz USING handled_at AT TIME ZONE 'Etc/GMT-12'")
-			})
-			i.expect(r, ResultTimeLimit, ReasonTableChanged, r.RowsDeleted)
-			i.exec("ALTER TABLE messenger_inbox ALTER handled_at TYPE timestamp USING handled_at AT TIME ZONE 'Etc/GMT-12'")
-			if left := i.number(inside); left < kept-1 {
-				t.Errorf("of %d records inside the retention %d are left", kept, left)
-			}
-		})
+	i := newInboxOf(t, defaultContract, "timestamp")
+	i.fill(4000, week-100*time.Hour)
+	const inside = "SELECT count(*) FROM messenger_inbox WHERE handled_at > now() - interval '7 days' + interval '1 minute'"
+	kept := i.number(inside)
+	o := i.options()
+	r := i.during(o, func() {
+		i.exec("ALTER TABLE messenger_inbox ALTER handled_at TYPE timestamptz USING handled_at AT TIME ZONE 'Etc/GMT-12'")
+	})
+	i.expect(r, ResultTimeLimit, ReasonTableChanged, r.RowsDeleted)
+	i.exec("ALTER TABLE messenger_inbox ALTER handled_at TYPE timestamp USING handled_at AT TIME ZONE 'Etc/GMT-12'")
+	if left := i.number(inside); left < kept-1 {
+		t.Errorf("of %d records inside the retention %d are left", kept, left)
 	}
 }
 
 func TestPrune_StopsWhenTableIsReplaced(t *testing.T) {
 	t.Parallel()
-	for _, layout := range layouts {
-		t.Run(layout.name, func(t *testing.T) {
-			t.Parallel()
-			i := newInbox(t)
-			i.partitioned("HASH (message_id)", layout, fourByHash...)
-			i.fill(4000, week+time.Hour)
-			archived := int64(0)
-			r := i.during(i.options(), func() {
-				i.exec("ALTER TABLE messenger_inbox RENAME TO archive")
-				i.exec("CREATE TABLE messenger_inbox (LIKE archive INCLUDING ALL)")
-				archived = i.number("SELECT count(*) FROM archive")
-			})
-			i.expect(r, ResultTimeLimit, ReasonTableChanged, r.RowsDeleted)
-			if left := i.number("SELECT count(*) FROM archive"); left != archived || left == 0 {
-				t.Errorf("%d of %d records are left in the archive", left, archived)
-			}
-		})
+	i := newInbox(t)
+	i.partitioned("HASH (message_id)", fourByHash...)
+	i.fill(4000, week+time.Hour)
+	archived := int64(0)
+	r := i.during(i.options(), func() {
+		i.exec("ALTER TABLE messenger_inbox RENAME TO archive")
+		i.exec("CREATE TABLE messenger_inbox (LIKE archive INCLUDING ALL)")
+		archived = i.number("SELECT count(*) FROM archive")
+	})
+	i.expect(r, ResultTimeLimit, ReasonTableChanged, r.RowsDeleted)
+	if left := i.number("SELECT count(*) FROM archive"); left != archived || left == 0 {
+		t.Errorf("%d of %d records are left in the archive", left, archived)
 	}
 }
 

@@ -32,8 +32,7 @@ type inbox struct {
 	table    string // quoted
 }
 
-var defaultContract = dbschema.Contract{Schema: "public", Table: "messenger_inbox", Transport: "consumer",
-	MessageID: "message_id", HandledAt: "handled_at"}
+var defaultContract = dbschema.Contract{Schema: "public", Table: "messenger_inbox"}
 
 // symfonyTime is the type of the time column in Symfony's table.
 const symfonyTime = "timestamp(0)"
@@ -59,9 +58,9 @@ func newInboxAt(t testing.TB, url string, c dbschema.Contract, columnType string
 	if c.Schema != "public" {
 		i.exec("CREATE SCHEMA " + quote(c.Schema))
 	}
-	i.exec(fmt.Sprintf("CREATE TABLE %s (%s varchar(190) NOT NULL, %s varchar(190) NOT NULL, %s %s NOT NULL, PRIMARY KEY (%s, %s))",
-		i.table, quote(c.Transport), quote(c.MessageID), quote(c.HandledAt), columnType, quote(c.Transport), quote(c.MessageID)))
-	i.exec(fmt.Sprintf("CREATE INDEX ON %s (%s, %s)", i.table, quote(c.Transport), quote(c.HandledAt)))
+	i.exec(fmt.Sprintf("CREATE TABLE %s (consumer varchar(190) NOT NULL, message_id varchar(190) NOT NULL, "+
+		"handled_at %s NOT NULL, PRIMARY KEY (consumer, message_id))", i.table, columnType))
+	i.exec(fmt.Sprintf("CREATE INDEX ON %s (consumer, handled_at)", i.table))
 	return i
 }
 
@@ -126,32 +125,6 @@ func (i *inbox) expect(r Report, result, reason string, rows int64) {
 	if r.Result != result || r.Reason != reason || r.RowsDeleted != rows {
 		i.t.Errorf("%s/%s with %d rows (%s), want %s/%s with %d", r.Result, r.Reason, r.RowsDeleted, r.Message, result, reason, rows)
 	}
-}
-
-// indexLayout is the index that a test table has besides its primary key.
-type indexLayout struct {
-	name    string
-	columns string
-}
-
-var (
-	symfonyLayout = indexLayout{"Symfony's index", "consumer, handled_at"}
-	timeLayout    = indexLayout{"time index", "handled_at"}
-	layouts       = []indexLayout{symfonyLayout, timeLayout}
-)
-
-// newInbox creates an inbox table with this layout.
-func (l indexLayout) newInbox(t testing.TB, columnType string) *inbox {
-	t.Helper()
-	i := newInboxOf(t, defaultContract, columnType)
-	i.exec("DROP INDEX messenger_inbox_consumer_handled_at_idx")
-	l.createIndex(i)
-	return i
-}
-
-func (l indexLayout) createIndex(i *inbox) {
-	i.t.Helper()
-	i.exec("CREATE INDEX ON messenger_inbox (" + l.columns + ")")
 }
 
 // as creates a role in the inbox's database.

@@ -119,21 +119,14 @@ func TestPrune_RefusesUnreadableLeases(t *testing.T) {
 
 func TestPrune_HonorsLeaseWrittenDuringRun(t *testing.T) {
 	t.Parallel()
-	const (
-		byTime  = "CREATE INDEX ON messenger_inbox (handled_at)"
-		ties    = "UPDATE messenger_inbox SET handled_at = '2020-01-01'"
-		idFirst = "ALTER TABLE messenger_inbox DROP CONSTRAINT messenger_inbox_pkey, ADD PRIMARY KEY (message_id, consumer)"
-	)
+	const ties = "UPDATE messenger_inbox SET handled_at = '2020-01-01'"
 	for name, test := range map[string]struct {
 		prepare   string // after the table was filled
 		retention time.Duration
 		transport string
 		stops     bool
 	}{
-		"time index":          {byTime, 300 * time.Hour, "orders", true},
-		"ties, time index":    {byTime + ";" + ties, 300 * time.Hour, "orders", true},
 		"Symfony's index":     {"", 300 * time.Hour, "orders", true},
-		"id first":            {idFirst, 300 * time.Hour, "orders", true},
 		"timestamp ties":      {ties, 300 * time.Hour, "orders", true},
 		"shorter lease":       {"", 100 * time.Hour, "orders", false},
 		"other transport":     {"", 300 * time.Hour, "mail", false},

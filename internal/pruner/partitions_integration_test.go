@@ -13,21 +13,16 @@ import (
 
 func TestPrune_KeepsRecordsOfDetachedPartition(t *testing.T) {
 	t.Parallel()
-	for _, layout := range layouts {
-		t.Run(layout.name, func(t *testing.T) {
-			t.Parallel()
-			i := newInbox(t)
-			i.partitioned("HASH (message_id)", layout, fourByHash...)
-			i.fill(4000, week+time.Hour)
-			var detached int64
-			i.during(i.options(), func() {
-				i.exec("ALTER TABLE messenger_inbox DETACH PARTITION part1")
-				detached = i.number("SELECT count(*) FROM part1")
-			})
-			if left := i.number("SELECT count(*) FROM part1"); left != detached || left == 0 {
-				t.Errorf("%d of %d records remain in the detached partition", left, detached)
-			}
-		})
+	i := newInbox(t)
+	i.partitioned("HASH (message_id)", fourByHash...)
+	i.fill(4000, week+time.Hour)
+	var detached int64
+	i.during(i.options(), func() {
+		i.exec("ALTER TABLE messenger_inbox DETACH PARTITION part1")
+		detached = i.number("SELECT count(*) FROM part1")
+	})
+	if left := i.number("SELECT count(*) FROM part1"); left != detached || left == 0 {
+		t.Errorf("%d of %d records remain in the detached partition", left, detached)
 	}
 }
 
@@ -37,7 +32,7 @@ func TestPrune_ReportsLockedPartition(t *testing.T) {
 		t.Run(mode, func(t *testing.T) {
 			t.Parallel()
 			i := newInbox(t)
-			i.partitioned("HASH (message_id)", symfonyLayout, fourByHash...)
+			i.partitioned("HASH (message_id)", fourByHash...)
 			i.fill(200, week+time.Hour)
 			other := i.connect(i.url)
 			pgtest.Execute(t, other, "BEGIN", "LOCK TABLE part1 IN "+mode+" MODE")
@@ -56,7 +51,7 @@ var fourByHash = []string{"FOR VALUES WITH (MODULUS 4, REMAINDER 0)", "FOR VALUE
 	"FOR VALUES WITH (MODULUS 4, REMAINDER 2)", "FOR VALUES WITH (MODULUS 4, REMAINDER 3)"}
 
 // partitioned replaces the inbox table with a partitioned table.
-func (i *inbox) partitioned(by string, layout indexLayout, partitions ...string) {
+func (i *inbox) partitioned(by string, partitions ...string) {
 	i.t.Helper()
 	i.exec("DROP TABLE messenger_inbox")
 	i.exec(`CREATE TABLE messenger_inbox (consumer varchar(190) NOT NULL, message_id varchar(190) NOT NULL, handled_at timestamp NOT NULL,
@@ -64,24 +59,19 @@ func (i *inbox) partitioned(by string, layout indexLayout, partitions ...string)
 	for n, bound := range partitions {
 		i.exec(fmt.Sprintf(`CREATE TABLE part%d PARTITION OF messenger_inbox %s`, n, bound))
 	}
-	layout.createIndex(i)
+	i.exec("CREATE INDEX ON messenger_inbox (consumer, handled_at)")
 }
 
 func TestPrune_DeletesFromAllPartitions(t *testing.T) {
 	t.Parallel()
-	for _, layout := range layouts {
-		t.Run(layout.name, func(t *testing.T) {
-			t.Parallel()
-			i := newInbox(t)
-			i.partitioned("HASH (message_id)", layout, fourByHash...)
-			i.fill(9000, week+time.Hour)
-			i.exec(`INSERT INTO messenger_inbox SELECT 'mails', n::text, now() - interval '6 days'
-				FROM generate_series(1, 500) n`)
-			i.expect(i.prune(i.options()), ResultDone, ReasonCompleted, 9000)
-			if left := i.count(); left != 500 {
-				t.Errorf("%d records are left, want 500", left)
-			}
-		})
+	i := newInbox(t)
+	i.partitioned("HASH (message_id)", fourByHash...)
+	i.fill(9000, week+time.Hour)
+	i.exec(`INSERT INTO messenger_inbox SELECT 'mails', n::text, now() - interval '6 days'
+		FROM generate_series(1, 500) n`)
+	i.expect(i.prune(i.options()), ResultDone, ReasonCompleted, 9000)
+	if left := i.count(); left != 500 {
+		t.Errorf("%d records are left, want 500", left)
 	}
 }
 
@@ -92,7 +82,7 @@ func TestPrune_PartitionsAddFewPageAccesses(t *testing.T) {
 	pages := func(partitions ...string) float64 {
 		i := newInbox(t)
 		if len(partitions) > 0 {
-			i.partitioned(partitions[0], symfonyLayout, partitions[1:]...)
+			i.partitioned(partitions[0], partitions[1:]...)
 		}
 		i.fill(records, 0)
 		i.exec("VACUUM ANALYZE " + i.table)
@@ -116,7 +106,7 @@ func TestPrune_PartitionsAddFewPageAccesses(t *testing.T) {
 func TestPrune_NeedsNoPrivilegesOnPartitions(t *testing.T) {
 	t.Parallel()
 	i := newInbox(t)
-	i.partitioned("HASH (message_id)", symfonyLayout, fourByHash...)
+	i.partitioned("HASH (message_id)", fourByHash...)
 	i.fill(3000, week+time.Hour)
 	role := i.as("GRANT SELECT, DELETE ON messenger_inbox TO {role}")
 	i.expect(must.Get(Prune(t.Context(), i.connect(role.URL), i.options(), nil)).Or(t), ResultDone, ReasonCompleted, 3000)
@@ -125,7 +115,7 @@ func TestPrune_NeedsNoPrivilegesOnPartitions(t *testing.T) {
 func TestPrune_FiresStatementTriggersOfParent(t *testing.T) {
 	t.Parallel()
 	i := newInbox(t)
-	i.partitioned("HASH (message_id)", symfonyLayout, fourByHash...)
+	i.partitioned("HASH (message_id)", fourByHash...)
 	i.fill(3000, week+time.Hour)
 	i.exec(`CREATE TABLE audit (records bigint)`)
 	i.exec(`CREATE FUNCTION audit() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN INSERT INTO audit SELECT count(*)
@@ -145,7 +135,7 @@ func TestPrune_KeepsRecordsOfPartitionPendingDetach(t *testing.T) {
 		t.Skip("this version detaches in one transaction")
 	}
 	i := newInbox(t)
-	i.partitioned("HASH (message_id)", symfonyLayout, fourByHash...)
+	i.partitioned("HASH (message_id)", fourByHash...)
 	i.fill(3000, week+time.Hour)
 	reader, other := i.connect(i.url), i.connect(i.url)
 	pgtest.Execute(t, reader, "BEGIN", "SELECT FROM messenger_inbox")
@@ -161,7 +151,7 @@ func TestPrune_KeepsRecordsOfPartitionPendingDetach(t *testing.T) {
 func TestPrune_ReportsRecordsOfAttachedPartition(t *testing.T) {
 	t.Parallel()
 	i := newInbox(t)
-	i.partitioned("LIST (consumer)", symfonyLayout, "FOR VALUES IN ('orders')")
+	i.partitioned("LIST (consumer)", "FOR VALUES IN ('orders')")
 	i.fill(1000, week+time.Hour)
 	i.exec("CREATE TABLE more (LIKE messenger_inbox)")
 	i.exec("INSERT INTO more SELECT 'mails', message_id, handled_at FROM messenger_inbox")
@@ -176,19 +166,14 @@ func TestPrune_ReportsRecordsOfAttachedPartition(t *testing.T) {
 // Records in different partitions have the same ctid.
 func TestPrune_DistinguishesTiesByPartition(t *testing.T) {
 	t.Parallel()
-	for _, layout := range layouts {
-		t.Run(layout.name, func(t *testing.T) {
-			t.Parallel()
-			i := newInbox(t)
-			i.partitioned("LIST (consumer)", layout, "FOR VALUES IN ('orders')", "FOR VALUES IN ('newsletter')", "DEFAULT")
-			i.exec(`INSERT INTO messenger_inbox SELECT transport, n::text, '2026-01-01 10:00:00.123456+00'
-				FROM generate_series(1, 3000) n, unnest(ARRAY['orders', 'newsletter']) transport`)
-			o := i.options()
-			o.BatchSize, o.Transports = 100, []string{"orders"}
-			i.expect(i.prune(o), ResultDone, ReasonCompleted, 3000)
-			if kept := i.number("SELECT count(*) FROM messenger_inbox WHERE consumer = 'newsletter'"); kept != 3000 || i.count() != 3000 {
-				t.Errorf("%d records of the transport that is not pruned are left, want 3000 of %d", kept, i.count())
-			}
-		})
+	i := newInbox(t)
+	i.partitioned("LIST (consumer)", "FOR VALUES IN ('orders')", "FOR VALUES IN ('newsletter')", "DEFAULT")
+	i.exec(`INSERT INTO messenger_inbox SELECT transport, n::text, '2026-01-01 10:00:00.123456+00'
+		FROM generate_series(1, 3000) n, unnest(ARRAY['orders', 'newsletter']) transport`)
+	o := i.options()
+	o.BatchSize, o.Transports = 100, []string{"orders"}
+	i.expect(i.prune(o), ResultDone, ReasonCompleted, 3000)
+	if kept := i.number("SELECT count(*) FROM messenger_inbox WHERE consumer = 'newsletter'"); kept != 3000 || i.count() != 3000 {
+		t.Errorf("%d records of the transport that is not pruned are left, want 3000 of %d", kept, i.count())
 	}
 }

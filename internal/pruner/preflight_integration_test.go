@@ -36,7 +36,6 @@ func TestPrune_RefusesInvalidOptionsAndTables(t *testing.T) {
 		{"a view", func(o *Options) { o.Contract.Table = "a_view" }, dbschema.ReasonNotATable, "view"},
 		{"a table without the unique key", func(o *Options) { o.Contract.Table = "no_key" }, dbschema.ReasonUniqueKeyMissing, "no_key"},
 		{"no table", func(o *Options) { o.Contract.Table = "nothing" }, dbschema.ReasonTableMissing, "nothing"},
-		{"another column", func(o *Options) { o.Contract.HandledAt = "processed_at" }, dbschema.ReasonColumnMissing, "processed_at"},
 	}
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
@@ -57,10 +56,10 @@ func TestPrune_RenewsButRefusesToDeleteWithoutIndex(t *testing.T) {
 	const drop = "DROP INDEX messenger_inbox_consumer_handled_at_idx"
 	for name, prepare := range map[string]func(*inbox){
 		"no index":   func(i *inbox) { i.exec(drop) },
-		"BRIN index": func(i *inbox) { i.exec(drop + "; CREATE INDEX ON messenger_inbox USING brin (handled_at)") },
+		"time alone": func(i *inbox) { i.exec(drop + "; CREATE INDEX ON messenger_inbox (handled_at)") },
 		"partitions": func(i *inbox) {
 			i.exec("CREATE TABLE saved AS TABLE messenger_inbox")
-			i.partitioned("HASH (message_id)", symfonyLayout, fourByHash...)
+			i.partitioned("HASH (message_id)", fourByHash...)
 			i.exec(drop + "; INSERT INTO messenger_inbox TABLE saved")
 		},
 	} {
@@ -86,15 +85,10 @@ func TestPrune_RenewsButRefusesToDeleteWithoutIndex(t *testing.T) {
 
 func TestPrune_NeedsOnlySelectAndDelete(t *testing.T) {
 	t.Parallel()
-	for _, layout := range layouts {
-		t.Run(layout.name, func(t *testing.T) {
-			t.Parallel()
-			i := layout.newInbox(t, "timestamp(0) without time zone")
-			i.fill(1000, week+time.Hour)
-			i.url = i.as("GRANT SELECT, DELETE ON messenger_inbox TO {role}").URL
-			i.expect(i.prune(i.options()), ResultDone, ReasonCompleted, 1000)
-		})
-	}
+	i := newInbox(t)
+	i.fill(1000, week+time.Hour)
+	i.url = i.as("GRANT SELECT, DELETE ON messenger_inbox TO {role}").URL
+	i.expect(i.prune(i.options()), ResultDone, ReasonCompleted, 1000)
 }
 
 func TestPrune_NamesMissingPrivilege(t *testing.T) {
@@ -222,11 +216,11 @@ func TestPrune_RefusesConcurrentRun(t *testing.T) {
 	i.expect(i.prune(o), ResultDone, ReasonCompleted, 0) // the lock was released
 }
 
-func TestPrune_RefusesMessageStore(t *testing.T) {
+func TestPrune_RefusesTableWithExtraColumn(t *testing.T) {
 	t.Parallel()
 	i := newInbox(t)
 	i.fill(100, week+time.Hour)
-	i.exec("ALTER TABLE messenger_inbox ADD status text DEFAULT 'new', ADD body text")
-	i.expect(i.prune(i.options()), ResultRefused, dbschema.ReasonForeignTable, 0)
-	must.Equal(t, i.count(), 100, "remaining messages")
+	i.exec("ALTER TABLE messenger_inbox ADD note text")
+	i.expect(i.prune(i.options()), ResultRefused, dbschema.ReasonExtraColumn, 0)
+	must.Equal(t, i.count(), 100, "remaining records")
 }

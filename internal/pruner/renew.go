@@ -4,10 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"time"
-
-	"github.com/jackc/pgx/v5/pgtype"
 
 	"github.com/messaginginbox/operator/internal/broker/queuescan"
 	"github.com/messaginginbox/operator/internal/display"
@@ -52,21 +49,17 @@ type ScanReport struct {
 // staleSQL matches the records that are due for renewal: those of the ids $1 that are older than $2.
 // Adding a zero interval prevents the planner from using an index on the time, so that it uses the
 // unique key. The operand is a transport condition.
-const staleSQL = `%s AND {id} = ANY ($1::text[]::{idType}[]) AND {time} + interval '0' < $2`
+const staleSQL = `%s AND {id} = ANY ($1::text[]) AND {time} + interval '0' < $2`
 
-// everyTransportSQL is equivalent to leasetable.IsRecord, but lets PostgreSQL search a unique key that
-// starts with the transport.
+// everyTransportSQL is equivalent to leasetable.IsRecord, but lets PostgreSQL search the unique key,
+// which starts with the transport.
 const everyTransportSQL = `{transport} = ANY (ARRAY(` + withTransportsSQL + `
 	SELECT {transport} FROM transports WHERE ` + leasetable.IsRecord + `))`
 
 // renewalSQL completes a statement that contains staleSQL. It matches the records of all transports,
 // because Symfony's garbage collection also deletes those that the spec does not declare.
 func (t table) renewalSQL(statement string) string {
-	transports := everyTransportSQL
-	if t.keyStartsWithID {
-		transports = leasetable.IsRecord
-	}
-	return t.sql(fmt.Sprintf(statement, transports))
+	return t.sql(fmt.Sprintf(statement, everyTransportSQL))
 }
 
 // renewSQL sets the time of the records that are due for renewal to $3. It skips locked records
@@ -88,9 +81,6 @@ const (
 	// scanLockWait is how long a batch may wait for locks while the scan is still reading a queue.
 	scanLockWait = 2 * time.Second
 )
-
-// uuidPunctuation removes the braces and hyphens that PostgreSQL accepts in a uuid, but pgx does not.
-var uuidPunctuation = strings.NewReplacer("{", "", "}", "", "-", "")
 
 // renewer renews the records of the messages of one scan.
 type renewer struct {
@@ -181,13 +171,7 @@ func (n *renewer) visit(ctx context.Context, m queuescan.Message) error {
 			n.firstUnreadable = fmt.Sprintf("row %.40s of queue %.60q in %.200s", m.Row, m.Queue, m.Source)
 		}
 	}
-	for _, id := range m.IDs {
-		if n.table.idType != "uuid" {
-			n.pending = append(n.pending, id)
-		} else if uuid := (pgtype.UUID{}); uuid.Scan(uuidPunctuation.Replace(id)) == nil {
-			n.pending = append(n.pending, uuid.String())
-		}
-	}
+	n.pending = append(n.pending, m.IDs...)
 	if len(n.pending) >= renewBatchSize {
 		n.renewErr = n.flushDuringScan(ctx)
 	}

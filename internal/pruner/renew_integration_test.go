@@ -97,9 +97,7 @@ func TestPrune_RenewsAtOnceAndDeletesAfterTheHold(t *testing.T) {
 	t.Parallel()
 	for name, alter := range map[string]string{
 		"Symfony's table": "ALTER consumer SET NOT NULL",
-		"uuid":            "ALTER message_id TYPE uuid USING message_id::uuid",
-		"char":            "ALTER message_id TYPE char(40), ALTER consumer TYPE char(40)",
-		"id first":        "DROP CONSTRAINT messenger_inbox_pkey, ADD PRIMARY KEY (message_id, consumer)",
+		"text":            "ALTER message_id TYPE text, ALTER consumer TYPE text",
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -138,16 +136,13 @@ func TestPrune_RenewsEveryTransport(t *testing.T) {
 
 func TestPrune_RenewsUndeclaredTransportButNoLease(t *testing.T) {
 	t.Parallel()
-	for _, key := range []string{"consumer, message_id", "message_id, consumer"} {
-		i, o := newApplication(t)
-		i.exec("ALTER TABLE messenger_inbox DROP CONSTRAINT messenger_inbox_pkey, ADD PRIMARY KEY (" + key + ")")
-		i.exec(`INSERT INTO messenger_inbox VALUES ('undeclared', $1, now() - interval '100 hours'),
-			($2, $1, now() - interval '100 hours')`, waitingID, lease.TransportName)
-		o.RenewOnly = true
-		must.Equal(t, i.prune(o).Scan.RecordsRenewed, 2, key)
-		must.Equal(t, i.ageInHours("undeclared"), 0, key)
-		must.Equal(t, i.ageInHours(lease.TransportName), 100, key)
-	}
+	i, o := newApplication(t)
+	i.exec(`INSERT INTO messenger_inbox VALUES ('undeclared', $1, now() - interval '100 hours'),
+		($2, $1, now() - interval '100 hours')`, waitingID, lease.TransportName)
+	o.RenewOnly = true
+	must.Equal(t, i.prune(o).Scan.RecordsRenewed, 2)
+	must.Equal(t, i.ageInHours("undeclared"), 0)
+	must.Equal(t, i.ageInHours(lease.TransportName), 100)
 }
 
 func TestPrune_KeepsRecordOfMessageThatLeftDuringGap(t *testing.T) {

@@ -18,25 +18,20 @@ import (
 
 func TestPrune_SkipsLockedRecords(t *testing.T) {
 	t.Parallel()
-	for _, layout := range layouts {
-		t.Run(layout.name, func(t *testing.T) {
-			t.Parallel()
-			i := layout.newInbox(t, "timestamp")
-			i.fill(8000, week+time.Hour)
-			worker := i.connect(i.url)
-			pgtest.Execute(t, worker, "BEGIN",
-				"SELECT 1 FROM (SELECT * FROM messenger_inbox ORDER BY handled_at LIMIT 3 OFFSET 4000) old, messenger_inbox i "+
-					"WHERE i.message_id = old.message_id FOR UPDATE OF i")
-			o := i.options()
-			r := i.prune(o)
-			left := i.count()
-			if r.Result != ResultTimeLimit || r.Reason != ReasonRecordsLocked || left < 3 || left > 600 || r.RowsDeleted != 8000-left {
-				t.Errorf("with three locked records %d are left: %+v", left, r)
-			}
-			pgtest.Execute(t, worker, "COMMIT")
-			i.expect(i.prune(o), ResultDone, ReasonCompleted, left)
-		})
+	i := newInboxOf(t, defaultContract, "timestamp")
+	i.fill(8000, week+time.Hour)
+	worker := i.connect(i.url)
+	pgtest.Execute(t, worker, "BEGIN",
+		"SELECT 1 FROM (SELECT * FROM messenger_inbox ORDER BY handled_at LIMIT 3 OFFSET 4000) old, messenger_inbox i "+
+			"WHERE i.message_id = old.message_id FOR UPDATE OF i")
+	o := i.options()
+	r := i.prune(o)
+	left := i.count()
+	if r.Result != ResultTimeLimit || r.Reason != ReasonRecordsLocked || left < 3 || left > 600 || r.RowsDeleted != 8000-left {
+		t.Errorf("with three locked records %d are left: %+v", left, r)
 	}
+	pgtest.Execute(t, worker, "COMMIT")
+	i.expect(i.prune(o), ResultDone, ReasonCompleted, left)
 }
 
 func TestPrune_RetriesSkippedRecords(t *testing.T) {
@@ -74,14 +69,12 @@ func TestPrune_WaitsForTableLockDuringRun(t *testing.T) {
 
 func TestPrune_WaitsForTableLockAtStart(t *testing.T) {
 	t.Parallel()
-	for _, layout := range layouts {
-		for _, mode := range []string{"ACCESS EXCLUSIVE", "SHARE"} {
-			t.Run(mode+", "+layout.name, func(t *testing.T) {
-				t.Parallel()
-				i := layout.newInbox(t, "timestamp")
-				expectWaitForTableLock(t, i, mode)
-			})
-		}
+	for _, mode := range []string{"ACCESS EXCLUSIVE", "SHARE"} {
+		t.Run(mode, func(t *testing.T) {
+			t.Parallel()
+			i := newInboxOf(t, defaultContract, "timestamp")
+			expectWaitForTableLock(t, i, mode)
+		})
 	}
 }
 

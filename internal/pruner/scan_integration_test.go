@@ -69,21 +69,17 @@ func TestPrune_DeletesInterleavedTransportsTogether(t *testing.T) {
 
 func TestPrune_SplitsTiesIntoBatches(t *testing.T) {
 	// Not parallel: a run uses full batches only while no other session writes to the server.
-	for _, layout := range layouts {
-		t.Run(layout.name, func(t *testing.T) {
-			i := layout.newInbox(t, "timestamp(0) without time zone")
-			i.exec(`INSERT INTO messenger_inbox SELECT 'orders', n::text, '2026-01-01' FROM generate_series(1, 60000) n`)
-			i.exec(`INSERT INTO messenger_inbox
-				SELECT 'mails', n::text, timestamp '2026-01-01' + (n - 50) * interval '1 second'
-				FROM generate_series(1, 100) n`)
-			o := i.options()
-			o.BatchSize = 1000
-			r := i.prune(o)
-			i.expect(r, ResultDone, ReasonCompleted, 60100)
-			if r.Batches < 60 {
-				t.Errorf("%d batches for 60100 records in batches of 1000", r.Batches)
-			}
-		})
+	i := newInbox(t)
+	i.exec(`INSERT INTO messenger_inbox SELECT 'orders', n::text, '2026-01-01' FROM generate_series(1, 60000) n`)
+	i.exec(`INSERT INTO messenger_inbox
+		SELECT 'mails', n::text, timestamp '2026-01-01' + (n - 50) * interval '1 second'
+		FROM generate_series(1, 100) n`)
+	o := i.options()
+	o.BatchSize = 1000
+	r := i.prune(o)
+	i.expect(r, ResultDone, ReasonCompleted, 60100)
+	if r.Batches < 60 {
+		t.Errorf("%d batches for 60100 records in batches of 1000", r.Batches)
 	}
 }
 
@@ -130,17 +126,12 @@ func TestPrune_GetsPastTiesThatATriggerKeeps(t *testing.T) {
 
 func TestPrune_SupportsBatchSizeOne(t *testing.T) {
 	t.Parallel()
-	for _, layout := range layouts {
-		t.Run(layout.name, func(t *testing.T) {
-			t.Parallel()
-			i := layout.newInbox(t, "timestamp")
-			i.fill(50, week+time.Hour)
-			i.exec(`INSERT INTO messenger_inbox SELECT 'mails', n::text, '2026-01-01' FROM generate_series(1, 20) n`)
-			o := i.options()
-			o.BatchSize = 1
-			i.expect(i.prune(o), ResultDone, ReasonCompleted, 70)
-		})
-	}
+	i := newInboxOf(t, defaultContract, "timestamp")
+	i.fill(50, week+time.Hour)
+	i.exec(`INSERT INTO messenger_inbox SELECT 'mails', n::text, '2026-01-01' FROM generate_series(1, 20) n`)
+	o := i.options()
+	o.BatchSize = 1
+	i.expect(i.prune(o), ResultDone, ReasonCompleted, 70)
 }
 
 // accessed flushes the statistics of conn and of the test's session, and returns the database's

@@ -60,22 +60,15 @@ func (s *scanner) between(from, to time.Time) predicate {
 
 // deletable restricts a predicate to the transports whose records this scanner deletes.
 func (s *scanner) deletable(where predicate) predicate {
-	if s.table.byTransport {
-		return where.and(`{transport} = ANY ($%d)`, s.table.covered)
-	}
-	return s.table.onlyCovered(where)
+	return where.and(`{transport} = ANY ($%d)`, s.table.covered)
 }
 
 // nthTime builds nthTimeSQL. It filters on indexed columns only, to allow an index-only scan.
 func (s *scanner) nthTime(where predicate, offset int, result **time.Time) statement {
 	var branches []string
-	if s.table.byTransport { // Symfony's index is in time order only within a transport.
-		for _, transport := range s.table.covered {
-			condition := where.condition + where.bind(` AND {transport} = $%d`, transport)
-			branches = append(branches, fmt.Sprintf(orderedTimesSQL, condition))
-		}
-	} else {
-		branches = []string{fmt.Sprintf(orderedTimesSQL, where.condition)}
+	for _, transport := range s.table.covered { // Symfony's index is in time order only within a transport.
+		condition := where.condition + where.bind(` AND {transport} = $%d`, transport)
+		branches = append(branches, fmt.Sprintf(orderedTimesSQL, condition))
 	}
 	sql := fmt.Sprintf(nthTimeSQL, strings.Join(branches, " UNION ALL "), where.bind("$%d", int64(offset)))
 	return statement{sql: s.table.sql(sql), arguments: where.arguments, row: []any{result}}

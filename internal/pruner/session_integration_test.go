@@ -54,19 +54,13 @@ func TestPrune_WorksBehindTransactionPooler(t *testing.T) {
 	}
 	pooler := pgbouncer.Run(t, pgtest.Shared(t), pgbouncer.Options{Mode: pgbouncer.Transaction})
 	i.url = pooler.URL(database)
-	for _, layout := range layouts {
-		t.Run(layout.name, func(*testing.T) {
-			i.exec("DROP INDEX IF EXISTS messenger_inbox_handled_at_idx, messenger_inbox_consumer_handled_at_idx")
-			layout.createIndex(i)
-			i.exec(`INSERT INTO messenger_inbox
-				SELECT 'orders', n::text, timestamptz '2026-01-01' + n / 4000 * interval '1 day'
-				FROM generate_series(1, 6000) n`)
-			o := i.options()
-			o.BatchSize = 1000
-			for _, o.DryRun = range []bool{true, false} {
-				i.expect(i.prune(o), ResultDone, ReasonCompleted, 6000)
-			}
-		})
+	i.exec(`INSERT INTO messenger_inbox
+		SELECT 'orders', n::text, timestamptz '2026-01-01' + n / 4000 * interval '1 day'
+		FROM generate_series(1, 6000) n`)
+	o := i.options()
+	o.BatchSize = 1000
+	for _, o.DryRun = range []bool{true, false} {
+		i.expect(i.prune(o), ResultDone, ReasonCompleted, 6000)
 	}
 	if !endsIdleSessions {
 		return

@@ -33,7 +33,7 @@ const statementsTemplate = `-- The statements with which a run changes records o
 
 func TestStatements_MatchGoldenFile(t *testing.T) {
 	contract := dbschema.Contract{
-		Schema: "public", Table: "messenger_inbox", Transport: "consumer", MessageID: "message_id", HandledAt: "handled_at",
+		Schema: "public", Table: "messenger_inbox",
 	}
 	observed := dbschema.Observed{
 		Columns: []dbschema.Column{{Name: "handled_at", TypeOID: pgtype.TimestampOID}},

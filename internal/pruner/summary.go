@@ -36,34 +36,21 @@ type Uncovered struct {
 // withTransportsSQL defines the CTE "transports": the distinct transport names followed by a NULL,
 // found with one index lookup per name. It reads the index backward to land on each transport's
 // newest record, which avoids the dead entries that pruning leaves at the old end. Records
-// without a transport are never deleted, and are not reported with this index.
+// without a transport are never deleted, and are not reported.
 const withTransportsSQL = `WITH RECURSIVE transports AS (
 		(SELECT {transport} FROM {table} WHERE {transport} IS NOT NULL ORDER BY {transport} DESC LIMIT 1)
 		UNION ALL
 		SELECT (SELECT r.{transport} FROM {table} r WHERE r.{transport} < t.{transport} ORDER BY 1 DESC LIMIT 1)
 		FROM transports t WHERE t.{transport} IS NOT NULL)`
 
-// These queries return the transport ("name") and the time ("at") of the first records in time order.
-// Their operands are a transport condition, a time condition and the limit.
-const (
-	firstByTimeIndexSQL = `SELECT {transport} AS name, {time} AS at FROM {table}
-		WHERE %[1]s AND %[2]s ORDER BY 2 LIMIT %[3]d`
-
-	firstByTransportIndexSQL = withTransportsSQL + `
-		SELECT t.name, head.at
-		FROM (SELECT {transport} AS name FROM transports WHERE %[1]s) t, LATERAL (
-			SELECT {time} AS at FROM {table} r
-			WHERE r.{transport} = t.name AND %[2]s ORDER BY 1 LIMIT %[3]d) head
-		ORDER BY 2 LIMIT %[3]d`
-)
-
-// firstRecords returns the query for the first records in time order that suits the table's index.
-func (t table) firstRecords(transports, times string, limit int) string {
-	if t.byTransport {
-		return fmt.Sprintf(firstByTransportIndexSQL, transports, times, limit)
-	}
-	return fmt.Sprintf(firstByTimeIndexSQL, transports, times, limit)
-}
+// firstRecordsSQL returns the transport ("name") and the time ("at") of the first records in time order.
+// Its operands are a transport condition, a time condition and the limit.
+const firstRecordsSQL = withTransportsSQL + `
+	SELECT t.name, head.at
+	FROM (SELECT {transport} AS name FROM transports WHERE %[1]s) t, LATERAL (
+		SELECT {time} AS at FROM {table} r
+		WHERE r.{transport} = t.name AND %[2]s ORDER BY 1 LIMIT %[3]d) head
+	ORDER BY 2 LIMIT %[3]d`
 
 // summarize adds to the report what was deleted and what remains.
 func (r *run) summarize(ctx context.Context) error {
@@ -93,7 +80,7 @@ func (r *run) summarize(ctx context.Context) error {
 // oldestTime returns the time of the oldest record at or after from, or nil if there is none.
 // The lower bound avoids reading past deleted records.
 func (r *run) oldestTime(ctx context.Context, from time.Time) (*time.Time, error) {
-	sql := r.table.sql(r.table.firstRecords(leasetable.IsRecord, `{time} >= $1 AND {time} < 'infinity'`, 1))
+	sql := r.table.sql(fmt.Sprintf(firstRecordsSQL, leasetable.IsRecord, `{time} >= $1 AND {time} < 'infinity'`, 1))
 	var at *time.Time
 	err := r.session.read(ctx, &at, `SELECT min(at) FROM (`+sql+`) AS found`, r.table.value(from))
 	if err != nil || at == nil {
@@ -102,13 +89,12 @@ func (r *run) oldestTime(ctx context.Context, from time.Time) (*time.Time, error
 	return new(at.UTC()), nil
 }
 
-// countUncoveredSQL groups a sample of the expired records by transport, excluding the covered
-// transports $2. Every row repeats the totals: sample size, transports, records and oldest time.
+// countUncoveredSQL groups a sample of the expired records by transport. Every row repeats the totals:
+// transports, records and oldest time.
 const countUncoveredSQL = `WITH sample AS (%s)
-	SELECT left(coalesce(name::text, ''), %d), count(*),
-		(SELECT count(*) FROM sample), count(*) OVER (), (sum(count(*)) OVER ())::bigint, min(min(at)) OVER ()
+	SELECT left(name::text, %d), count(*),
+		count(*) OVER (), (sum(count(*)) OVER ())::bigint, min(min(at)) OVER ()
 	FROM sample
-	WHERE (name::text = ANY ($2::text[])) IS NOT TRUE
 	GROUP BY name
 	ORDER BY 2 DESC, 1 LIMIT %d`
 
@@ -116,20 +102,17 @@ const countUncoveredSQL = `WITH sample AS (%s)
 // the time column's value for the oldest of them, or the cutoff if there is none.
 func (r *run) noteUncovered(ctx context.Context) (oldest time.Time, err error) {
 	oldest = r.cutoff
-	transports := leasetable.IsRecord
-	if r.table.byTransport { // with this index, the covered transports' records need not be read
-		transports += ` AND {transport}::text <> ALL ($2::text[])`
-	}
-	sample := r.table.firstRecords(transports, `{time} < $1 AND {time} > '-infinity'`, maxSampled)
+	transports := leasetable.IsRecord + ` AND {transport}::text <> ALL ($2::text[])`
+	sample := fmt.Sprintf(firstRecordsSQL, transports, `{time} < $1 AND {time} > '-infinity'`, maxSampled)
 	var largest []Uncovered
-	var sampled, names, records int64
+	var names, records int64
 	err = r.session.transaction(ctx, statement{
 		sql:       r.table.sql(fmt.Sprintf(countUncoveredSQL, sample, maxNameLength, maxUncoveredNames)),
 		arguments: []any{r.table.value(r.cutoff), r.table.covered},
 		each: func(rows pgx.Rows) error {
 			var u Uncovered
-			scanErr := rows.Scan(&u.Transport, &u.Records, &sampled, &names, &records, &oldest)
-			u.AtLeast = sampled == maxSampled
+			scanErr := rows.Scan(&u.Transport, &u.Records, &names, &records, &oldest)
+			u.AtLeast = records == maxSampled
 			largest = append(largest, u)
 			return scanErr
 		},
@@ -150,7 +133,7 @@ func (r *run) noteUncovered(ctx context.Context) (oldest time.Time, err error) {
 	r.report.Uncovered = largest
 	r.report.note("kept %s of transports without a window: %s. "+
 		"To prune them, declare each with inbox: true",
-		expiredRecords(records, sampled == maxSampled), strings.Join(list, ", "))
+		expiredRecords(records, records == maxSampled), strings.Join(list, ", "))
 	return oldest, nil
 }
 

@@ -26,114 +26,89 @@ func TestPrune_ReportEncodesAsJSON(t *testing.T) {
 
 func TestPrune_ReportsLargestUncoveredTransports(t *testing.T) {
 	t.Parallel()
-	for _, layout := range layouts {
-		t.Run(layout.name, func(t *testing.T) {
-			t.Parallel()
-			i := layout.newInbox(t, "timestamp")
-			i.exec("ALTER TABLE messenger_inbox ALTER COLUMN consumer TYPE text")
-			i.exec(`INSERT INTO messenger_inbox SELECT 'other ' || n % 7, 'm' || n, '2020-01-01'
-				FROM generate_series(1, 704) n`)
-			i.exec(`INSERT INTO messenger_inbox SELECT repeat('é', 250), 'm' || n, '2020-01-02'
-				FROM generate_series(1, 103) n`)
-			i.exec(`INSERT INTO messenger_inbox SELECT 'other 1', 'young' || n, now() FROM generate_series(1, 10) n`)
-			i.exec(`INSERT INTO messenger_inbox SELECT 'orders', 'm' || n, '2020-01-01' FROM generate_series(1, 20) n`)
-			o := i.options()
-			o.Transports = []string{"orders"}
-			report := i.prune(o)
-			i.expect(report, ResultDone, ReasonCompleted, 20)
-			want := []Uncovered{{strings.Repeat("é", 190), 103, false}, {"other 1", 101, false}, {"other 2", 101, false},
-				{"other 3", 101, false}, {"other 4", 101, false}}
-			if !slices.Equal(report.Uncovered, want) {
-				t.Errorf("the report counts %+v, want %+v", report.Uncovered, want)
-			}
-			if !strings.Contains(report.Message, "Kept 807 expired records") || !strings.Contains(report.Message, "and 3 more") {
-				t.Errorf("the report says %q", report.Message)
-			}
-		})
+	i := newInboxOf(t, defaultContract, "timestamp")
+	i.exec("ALTER TABLE messenger_inbox ALTER COLUMN consumer TYPE text")
+	i.exec(`INSERT INTO messenger_inbox SELECT 'other ' || n % 7, 'm' || n, '2020-01-01'
+		FROM generate_series(1, 704) n`)
+	i.exec(`INSERT INTO messenger_inbox SELECT repeat('é', 250), 'm' || n, '2020-01-02'
+		FROM generate_series(1, 103) n`)
+	i.exec(`INSERT INTO messenger_inbox SELECT 'other 1', 'young' || n, now() FROM generate_series(1, 10) n`)
+	i.exec(`INSERT INTO messenger_inbox SELECT 'orders', 'm' || n, '2020-01-01' FROM generate_series(1, 20) n`)
+	o := i.options()
+	o.Transports = []string{"orders"}
+	report := i.prune(o)
+	i.expect(report, ResultDone, ReasonCompleted, 20)
+	want := []Uncovered{{strings.Repeat("é", 190), 103, false}, {"other 1", 101, false}, {"other 2", 101, false},
+		{"other 3", 101, false}, {"other 4", 101, false}}
+	if !slices.Equal(report.Uncovered, want) {
+		t.Errorf("the report counts %+v, want %+v", report.Uncovered, want)
+	}
+	if !strings.Contains(report.Message, "Kept 807 expired records") || !strings.Contains(report.Message, "and 3 more") {
+		t.Errorf("the report says %q", report.Message)
 	}
 }
 
 func TestPrune_LimitsUncoveredCount(t *testing.T) {
 	t.Parallel()
-	for _, layout := range layouts {
-		t.Run(layout.name, func(t *testing.T) {
-			t.Parallel()
-			i := layout.newInbox(t, "timestamp")
-			i.exec(`INSERT INTO messenger_inbox
-				SELECT 'other', 'm' || n, '2020-01-01'::timestamptz + n * interval '1 second'
-				FROM generate_series(1, 100001) n`)
-			o := i.options()
-			o.Transports = []string{"orders"}
-			report := i.prune(o)
-			i.expect(report, ResultDone, ReasonCompleted, 0)
-			if want := []Uncovered{{"other", 100_000, true}}; !slices.Equal(report.Uncovered, want) ||
-				!strings.Contains(report.Message, "Kept 100000 or more expired records") {
-				t.Errorf("the report counts %+v and says %q", report.Uncovered, report.Message)
-			}
-		})
+	i := newInboxOf(t, defaultContract, "timestamp")
+	i.exec(`INSERT INTO messenger_inbox
+		SELECT 'other', 'm' || n, '2020-01-01'::timestamptz + n * interval '1 second'
+		FROM generate_series(1, 100001) n`)
+	o := i.options()
+	o.Transports = []string{"orders"}
+	report := i.prune(o)
+	i.expect(report, ResultDone, ReasonCompleted, 0)
+	if want := []Uncovered{{"other", 100_000, true}}; !slices.Equal(report.Uncovered, want) ||
+		!strings.Contains(report.Message, "Kept 100000 or more expired records") {
+		t.Errorf("the report counts %+v and says %q", report.Uncovered, report.Message)
 	}
 }
 
 func TestPrune_OldestIncludesUncoveredRecords(t *testing.T) {
 	t.Parallel()
-	for _, layout := range layouts {
-		t.Run(layout.name, func(t *testing.T) {
-			t.Parallel()
-			i := layout.newInbox(t, "timestamp")
-			i.exec(`INSERT INTO messenger_inbox VALUES ('orders', 'a', now() - interval '8 days'),
-				('mails', 'a', '2026-02-01'), ('orders', 'young', now())`)
-			o := i.options()
-			o.Transports = []string{"orders"}
-			report := i.prune(o)
-			i.expect(report, ResultDone, ReasonCompleted, 1)
-			if want := time.Date(2026, 2, 1, 0, 0, 0, 0, time.UTC); report.OldestRemaining == nil || !report.OldestRemaining.Equal(want) {
-				t.Errorf("oldest remaining %v, want %v", report.OldestRemaining, want)
-			}
-		})
+	i := newInboxOf(t, defaultContract, "timestamp")
+	i.exec(`INSERT INTO messenger_inbox VALUES ('orders', 'a', now() - interval '8 days'),
+		('mails', 'a', '2026-02-01'), ('orders', 'young', now())`)
+	o := i.options()
+	o.Transports = []string{"orders"}
+	report := i.prune(o)
+	i.expect(report, ResultDone, ReasonCompleted, 1)
+	if want := time.Date(2026, 2, 1, 0, 0, 0, 0, time.UTC); report.OldestRemaining == nil || !report.OldestRemaining.Equal(want) {
+		t.Errorf("oldest remaining %v, want %v", report.OldestRemaining, want)
 	}
 }
 
 func TestPrune_OldestIncludesRecordsKeptByTrigger(t *testing.T) {
 	t.Parallel()
-	for _, layout := range layouts {
-		t.Run(layout.name, func(t *testing.T) {
-			t.Parallel()
-			i := layout.newInbox(t, "timestamp")
-			i.exec(`INSERT INTO messenger_inbox VALUES ('mails', 'a', '2026-02-01'), ('orders', 'a', '2026-02-02'),
-				('orders', 'young', now())`)
-			i.exec(`CREATE FUNCTION keep() RETURNS trigger LANGUAGE plpgsql
-				AS 'BEGIN RETURN CASE WHEN OLD.consumer = ''orders'' THEN OLD END; END'`)
-			i.exec(`CREATE TRIGGER keep BEFORE DELETE ON messenger_inbox FOR EACH ROW EXECUTE FUNCTION keep()`)
-			report := i.prune(i.options())
-			i.expect(report, ResultRefused, ReasonDeleteSwallowed, 1)
-			if want := time.Date(2026, 2, 1, 0, 0, 0, 0, time.UTC); report.OldestRemaining == nil || !report.OldestRemaining.Equal(want) {
-				t.Errorf("oldest remaining %v, want %v", report.OldestRemaining, want)
-			}
-		})
+	i := newInboxOf(t, defaultContract, "timestamp")
+	i.exec(`INSERT INTO messenger_inbox VALUES ('mails', 'a', '2026-02-01'), ('orders', 'a', '2026-02-02'),
+		('orders', 'young', now())`)
+	i.exec(`CREATE FUNCTION keep() RETURNS trigger LANGUAGE plpgsql
+		AS 'BEGIN RETURN CASE WHEN OLD.consumer = ''orders'' THEN OLD END; END'`)
+	i.exec(`CREATE TRIGGER keep BEFORE DELETE ON messenger_inbox FOR EACH ROW EXECUTE FUNCTION keep()`)
+	report := i.prune(i.options())
+	i.expect(report, ResultRefused, ReasonDeleteSwallowed, 1)
+	if want := time.Date(2026, 2, 1, 0, 0, 0, 0, time.UTC); report.OldestRemaining == nil || !report.OldestRemaining.Equal(want) {
+		t.Errorf("oldest remaining %v, want %v", report.OldestRemaining, want)
 	}
 }
 
 func TestPrune_OldestIncludesScannedRangeAtTimeLimit(t *testing.T) {
 	t.Parallel()
-	for _, layout := range layouts {
-		t.Run(layout.name, func(t *testing.T) {
-			t.Parallel()
-			i := layout.newInbox(t, "timestamp")
-			i.exec(`INSERT INTO messenger_inbox
-				SELECT 'orders', n::text, timestamptz '2026-01-01 00:00:00+00' + n * interval '1 second'
-				FROM generate_series(0, 999) n`)
-			i.exec(`CREATE FUNCTION keep() RETURNS trigger LANGUAGE plpgsql
-				AS 'BEGIN RETURN CASE WHEN OLD.message_id <> ''0'' THEN OLD END; END'`)
-			i.exec(`CREATE TRIGGER keep BEFORE DELETE ON messenger_inbox FOR EACH ROW EXECUTE FUNCTION keep()`)
-			o := i.options()
-			o.BatchSize, o.MaxDuration = 100, time.Second
-			r, err := Prune(t.Context(), i.connect(i.url), o, func(Progress) { time.Sleep(o.MaxDuration) })
-			must.Succeed(t, err)
-			if first := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC); r.Result != ResultTimeLimit || r.OldestRemaining == nil ||
-				!r.OldestRemaining.Equal(first) {
-				t.Errorf("%s, the oldest is of %v, want %s: %s", r.Result, r.OldestRemaining, first, r.Message)
-			}
-		})
+	i := newInboxOf(t, defaultContract, "timestamp")
+	i.exec(`INSERT INTO messenger_inbox
+		SELECT 'orders', n::text, timestamptz '2026-01-01 00:00:00+00' + n * interval '1 second'
+		FROM generate_series(0, 999) n`)
+	i.exec(`CREATE FUNCTION keep() RETURNS trigger LANGUAGE plpgsql
+		AS 'BEGIN RETURN CASE WHEN OLD.message_id <> ''0'' THEN OLD END; END'`)
+	i.exec(`CREATE TRIGGER keep BEFORE DELETE ON messenger_inbox FOR EACH ROW EXECUTE FUNCTION keep()`)
+	o := i.options()
+	o.BatchSize, o.MaxDuration = 100, time.Second
+	r, err := Prune(t.Context(), i.connect(i.url), o, func(Progress) { time.Sleep(o.MaxDuration) })
+	must.Succeed(t, err)
+	if first := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC); r.Result != ResultTimeLimit || r.OldestRemaining == nil ||
+		!r.OldestRemaining.Equal(first) {
+		t.Errorf("%s, the oldest is of %v, want %s: %s", r.Result, r.OldestRemaining, first, r.Message)
 	}
 }
 

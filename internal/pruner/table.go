@@ -19,16 +19,9 @@ type table struct {
 	names    *strings.Replacer
 	covered  []string // transports whose records may be deleted
 	leases   leasetable.Table
-	idType   string // SQL type of a message id parameter
 	oid      uint32
-	timeName string // unquoted time column
 	timeType uint32 // OID of the time column's type
 	zoneless bool   // the time column has no time zone
-	// byTransport is true if the index is on the transport and time columns, as in Symfony's table,
-	// and false if it is on the time column.
-	byTransport bool
-	// keyStartsWithID is true if the unique key can be searched without a transport.
-	keyStartsWithID bool
 	// deletionRefusal is nil if records may be deleted. It does not prevent renewal.
 	deletionRefusal error
 	// scanProblem says why no scan of this run can be complete, or is empty. Records are still renewed.
@@ -36,25 +29,20 @@ type table struct {
 }
 
 func newTable(c dbschema.Contract, o dbschema.Observed, covered []string) table {
-	_, byTime := o.TimestampIndex(c)
 	t := table{
-		name:     c.QualifiedTable(),
-		names:    c.Names(o),
-		covered:  covered,
-		leases:   leasetable.New(c, o),
-		idType:   o.ParameterType(c.MessageID),
-		oid:      o.OID,
-		timeName: c.HandledAt,
-
-		byTransport: !byTime,
+		name:    c.QualifiedTable(),
+		names:   c.Names(),
+		covered: covered,
+		leases:  leasetable.New(c, o),
+		oid:     o.OID,
 	}
 	if missing := dbschema.MissingTimestampIndex(c, o); missing != "" {
 		t.deletionRefusal = refuse(dbschema.ReasonTimestampIndexMissing, "%s", missing)
 	}
-	if key, found := o.UniqueKey(c); found {
-		t.keyStartsWithID = key.Columns[0] == c.MessageID
+	if extra := dbschema.ExtraColumns(c, o); extra != "" {
+		t.deletionRefusal = refuse(dbschema.ReasonExtraColumn, "%s", extra)
 	}
-	if column, found := o.Column(c.HandledAt); found {
+	if column, found := o.Column(dbschema.ColumnHandledAt); found {
 		t.zoneless, t.timeType = column.WithoutTimeZone(), column.TypeOID
 	}
 	return t
@@ -94,7 +82,7 @@ const tableUnchangedSQL = `EXISTS (
 
 // identity returns the parameter of tableUnchangedSQL.
 func (t table) identity() []string {
-	return []string{t.name, fmt.Sprint(t.oid), t.timeName, fmt.Sprint(t.timeType)}
+	return []string{t.name, fmt.Sprint(t.oid), dbschema.ColumnHandledAt, fmt.Sprint(t.timeType)}
 }
 
 // checkUnchanged returns errTableChanged if the table has changed since the preflight.

@@ -118,9 +118,6 @@ func (c *content) shuffle(d random) {
 func randomID(d random, t table) string {
 	hex := fmt.Sprintf("%016x%016x", d.Uint64(), d.Uint64())
 	dashed := strings.Join([]string{hex[:8], hex[8:12], hex[12:16], hex[16:20], hex[20:]}, "-")
-	if t.id == "uuid" {
-		return dashed
-	}
 	switch d.IntN(8) {
 	case 0:
 		return dashed

@@ -96,7 +96,7 @@ func (p *attempt) play(ctx context.Context) (violations []string, err error) {
 		return nil, err
 	}
 	seen := observation{job: p.job, obstacle: p.obstacle, faultKind: noFault, snapshots: p.harness.snapshots}
-	seen.unindexed, seen.byTransport = !p.table.indexed(), p.table.index == ofSymfony
+	seen.unindexed = !p.table.indexed()
 	seen.policy = policy{covered: p.job.Transports}
 	if seen.before, seen.began, err = p.settledSnapshot(ctx); err != nil {
 		return nil, err

@@ -127,11 +127,11 @@ func newRenewalModel(t *testing.T, server *pgtest.Server, d deployment, seed uin
 	m := &renewalModel{deployment: d, t: t, random: newRandom(seed), conn: pgtest.Connect(t, url)}
 	m.prunerConn = connect.Limited(t, config, postgres.Limits{StatementTimeout: runTimeout})
 	pgtest.Execute(t, m.conn, "SET TimeZone = 'UTC'", symfony.MessagesTable,
-		`CREATE TABLE messenger_inbox (consumer varchar(190), message_id varchar(255),
+		`CREATE TABLE messenger_inbox (consumer varchar(190), message_id varchar(190),
 			handled_at timestamp(0) NOT NULL, PRIMARY KEY (consumer, message_id))`,
 		"CREATE INDEX ON messenger_inbox (consumer, handled_at)")
 	contract := dbschema.Contract{
-		Schema: "public", Table: "messenger_inbox", Transport: "consumer", MessageID: "message_id", HandledAt: "handled_at",
+		Schema: "public", Table: "messenger_inbox",
 	}
 	m.leases = leasetable.New(contract, must.Get(dbschema.Inspect(t.Context(), m.conn, contract)).Or(t))
 

@@ -15,9 +15,8 @@ type table struct {
 	transport string // types of the columns
 	id        string
 	time      string
-	nullable  bool // all three columns accept NULL, and the key takes NULLs for equal
-	extra     []string
-	key       string // kind of the unique key and the order of its columns
+	nullable  bool   // all three columns accept NULL, and the key takes NULLs for equal
+	key       string // kind of the unique key
 	index     string // on the time; empty: none
 	parts     partitions
 	fill      int // percent of a page
@@ -43,25 +42,23 @@ const (
 )
 
 const (
-	btree      = "btree (%[1]s)"
-	descending = "btree (%[1]s DESC)"
-	brin       = "brin (%[1]s) WITH (pages_per_range = 2)"
-	ofSymfony  = "btree (%[2]s, %[1]s)"
-	noIndex    = ""
+	btree     = "btree (%[1]s)"
+	brin      = "brin (%[1]s) WITH (pages_per_range = 2)"
+	ofSymfony = "btree (%[2]s, %[1]s)"
+	noIndex   = ""
 )
 
 func quoted(name string) string { return pgx.Identifier{name}.Sanitize() }
 
 func randomTable(d random, schema string) table {
 	t := table{
-		contract: dbschema.Contract{Schema: schema, Table: "messenger_inbox", Transport: "consumer", MessageID: "message_id",
-			HandledAt: "handled_at"},
-		transport: pick(d, "varchar(190)", "varchar(190)", "text", "char(190)"),
-		id:        pick(d, "varchar(255)", "varchar(255)", "text", "uuid", "char(255)"),
+		contract:  dbschema.Contract{Schema: schema, Table: "messenger_inbox"},
+		transport: pick(d, "varchar(190)", "varchar(190)", "text"),
+		id:        pick(d, "varchar(190)", "varchar(190)", "text"),
 		time:      pick(d, "timestamp(0)", "timestamp(0)", "timestamp", "timestamp(3)"),
 		nullable:  d.chance(20),
-		key:       pick(d, "PRIMARY KEY (%[1]s, %[2]s)", "PRIMARY KEY (%[2]s, %[1]s)", "UNIQUE (%[1]s, %[2]s)"),
-		index:     pick(d, ofSymfony, ofSymfony, ofSymfony, btree, descending),
+		key:       pick(d, "PRIMARY KEY (%[1]s, %[2]s)", "UNIQUE (%[1]s, %[2]s)"),
+		index:     ofSymfony,
 		parts:     partitions{kind: unpartitioned, count: d.between(2, 5), shuffled: d.chance(40)},
 		fill:      pick(d, 100, 100, 50, 10),
 		garbage:   pick(d, 0, 0, 300),
@@ -70,29 +67,26 @@ func randomTable(d random, schema string) table {
 		t.parts.kind = pick(d, byTransport, byTransport, byTransportHash, byID, byIDHash, byIDHash, byBothHash)
 	}
 	if d.chance(6) {
-		t.index = pick(d, brin, noIndex)
+		t.index = pick(d, btree, brin, noIndex)
 	}
 	if t.nullable {
 		t.key = "UNIQUE NULLS NOT DISTINCT (%[1]s, %[2]s)"
 	}
 	if d.chance(20) {
-		t.contract.Table, t.contract.Transport, t.contract.MessageID, t.contract.HandledAt = `in"box; {table}`, "прт", "id $1",
-			`{time} "at"`
+		t.contract.Table = `in"box; {table} $1`
 	}
-	t.extra = some(d, 25, []string{"host text DEFAULT 'x'", "attempts integer NOT NULL DEFAULT 0",
-		"recorded timestamptz DEFAULT now()", "gone text", "flag boolean GENERATED ALWAYS AS (true) STORED"})
 	return t
 }
 
-// indexed reports whether an index orders the records by time. The pruner refuses other tables.
-func (t table) indexed() bool { return t.index != brin && t.index != noIndex }
+// indexed reports whether the table has Symfony's index. The pruner refuses other tables.
+func (t table) indexed() bool { return t.index == ofSymfony }
 
 func (t table) name() string { return pgx.Identifier{t.contract.Schema, t.contract.Table}.Sanitize() }
 
 // sql fills in the names.
 func (t table) sql(statement string) string {
-	return strings.NewReplacer("{table}", t.name(), "{transport}", quoted(t.contract.Transport), "{id}",
-		quoted(t.contract.MessageID), "{time}", quoted(t.contract.HandledAt),
+	return strings.NewReplacer("{table}", t.name(), "{transport}", quoted(dbschema.ColumnTransport), "{id}",
+		quoted(dbschema.ColumnMessageID), "{time}", quoted(dbschema.ColumnHandledAt),
 		"{schema}", quoted(t.contract.Schema)).Replace(statement)
 }
 
@@ -108,8 +102,8 @@ func (t table) String() string {
 	if t.index != noIndex {
 		index = "time by " + fmt.Sprintf(t.index, "time", "transport")
 	}
-	return fmt.Sprintf("table %s: transport %s, id %s, time %s, NULLs %v, %s, %s, extra columns %q, fillfactor %d, %d deleted before",
-		kind, t.transport, t.id, t.time, t.nullable, fmt.Sprintf(t.key, "transport", "id"), index, t.extra, t.fill, t.garbage)
+	return fmt.Sprintf("table %s: transport %s, id %s, time %s, NULLs %v, %s, %s, fillfactor %d, %d deleted before",
+		kind, t.transport, t.id, t.time, t.nullable, fmt.Sprintf(t.key, "transport", "id"), index, t.fill, t.garbage)
 }
 
 // create returns the statements that make the table.
@@ -119,7 +113,7 @@ func (t table) create() []string {
 		null = " NOT NULL"
 	}
 	columns := []string{t.sql("{transport} " + t.transport + null), t.sql("{id} " + t.id + null), t.sql("{time} " + t.time + null)}
-	columns = append(append(append([]string{}, t.extra...), columns...), "dropped integer")
+	columns = append(columns, "dropped integer")
 	statements := []string{t.sql("CREATE SCHEMA {schema}")}
 	body := " (" + strings.Join(columns, ", ") + ")"
 	if t.parts.kind == unpartitioned {
@@ -130,10 +124,10 @@ func (t table) create() []string {
 	}
 	statements = append(statements,
 		"ALTER TABLE "+t.name()+" DROP COLUMN dropped",
-		"ALTER TABLE "+t.name()+" ADD "+fmt.Sprintf(t.key, quoted(t.contract.Transport), quoted(t.contract.MessageID)))
+		"ALTER TABLE "+t.name()+" ADD "+fmt.Sprintf(t.key, quoted(dbschema.ColumnTransport), quoted(dbschema.ColumnMessageID)))
 	if t.index != noIndex {
 		statements = append(statements, "CREATE INDEX ON "+t.name()+" USING "+fmt.Sprintf(t.index,
-			quoted(t.contract.HandledAt), quoted(t.contract.Transport)))
+			quoted(dbschema.ColumnHandledAt), quoted(dbschema.ColumnTransport)))
 	}
 	return statements
 }

@@ -18,10 +18,8 @@ type observation struct {
 	// began and ended are the database's clock before and after the run.
 	began, ended  time.Time
 	before, after records
-	// unindexed is true if no index orders the records by time, so that nothing may be deleted.
+	// unindexed is true if the table lacks Symfony's index, so that nothing may be deleted.
 	unindexed bool
-	// byTransport is true for Symfony's index, with which the summary omits records without a transport.
-	byTransport bool
 	// snapshots is true if the pruner's isolation level is above READ COMMITTED.
 	snapshots bool
 	// atLateLease are the records when a lease was published during the run.
@@ -262,10 +260,10 @@ func numberIn(message string, pattern *regexp.Regexp) (number int64, found bool)
 	return number, err == nil
 }
 
-// summarized returns the records that the summary can find with the table's index.
+// summarized returns the records that the summary can find: those with a transport.
 func (v *verdict) summarized(all records) records {
 	found := maps.Clone(all)
-	maps.DeleteFunc(found, func(k key, _ timestamp) bool { return v.byTransport && k.noTransport })
+	maps.DeleteFunc(found, func(k key, _ timestamp) bool { return k.noTransport })
 	return found
 }
 

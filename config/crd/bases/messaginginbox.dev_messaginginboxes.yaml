@@ -582,7 +582,7 @@ spec:
                     type: integer
                   period:
                     description: |-
-                      period for which a record is kept, counted from handledAt. If unset, records are pruned 6h (at
+                      period for which a record is kept, counted from handled_at. If unset, records are pruned 6h (at
                       most a quarter) before applicationPeriod or after 168h, whichever is sooner, but never while they
                       are required.
                     maxLength: 40
@@ -623,57 +623,8 @@ spec:
                 type: boolean
               table:
                 default: {}
-                description: table names the inbox table and its columns.
+                description: table names the inbox table.
                 properties:
-                  columns:
-                    default: {}
-                    description: columns names the columns for the transport, the
-                      message id and the handling time.
-                    properties:
-                      handledAt:
-                        default: handled_at
-                        description: |-
-                          handledAt is the column with the time at which the message was handled.
-                          Default: handled_at.
-                        maxLength: 63
-                        minLength: 1
-                        type: string
-                        x-kubernetes-validations:
-                        - message: a PostgreSQL identifier has at most 63 bytes
-                          rule: size(bytes(self)) <= 63
-                        - message: a PostgreSQL identifier cannot contain a NUL character
-                          rule: '!self.contains(''\u0000'')'
-                      messageID:
-                        default: message_id
-                        description: 'messageID is the column with the message''s
-                          id. Default: message_id.'
-                        maxLength: 63
-                        minLength: 1
-                        type: string
-                        x-kubernetes-validations:
-                        - message: a PostgreSQL identifier has at most 63 bytes
-                          rule: size(bytes(self)) <= 63
-                        - message: a PostgreSQL identifier cannot contain a NUL character
-                          rule: '!self.contains(''\u0000'')'
-                      transport:
-                        default: consumer
-                        description: 'transport is the column with the transport''s
-                          name. Default: consumer.'
-                        maxLength: 63
-                        minLength: 1
-                        type: string
-                        x-kubernetes-validations:
-                        - message: a PostgreSQL identifier has at most 63 bytes
-                          rule: size(bytes(self)) <= 63
-                        - message: a PostgreSQL identifier cannot contain a NUL character
-                          rule: '!self.contains(''\u0000'')'
-                    type: object
-                    x-kubernetes-validations:
-                    - message: transport, messageID and handledAt must be three different
-                        columns
-                      rule: '!has(self.transport) || !has(self.messageID) || !has(self.handledAt)
-                        || (self.transport != self.messageID && self.messageID !=
-                        self.handledAt && self.transport != self.handledAt)'
                   name:
                     default: messenger_inbox
                     description: name of the table, without its schema. To select
@@ -1531,7 +1482,7 @@ spec:
                     format: int64
                     type: integer
                   oldestRecord:
-                    description: oldestRecord is the earliest handledAt.
+                    description: oldestRecord is the earliest handled_at.
                     format: date-time
                     type: string
                   rows:

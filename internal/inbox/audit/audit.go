@@ -14,7 +14,6 @@ import (
 	"github.com/messaginginbox/operator/internal/inbox/leasetable"
 
 	"github.com/jackc/pgx/v5"
-	"github.com/jackc/pgx/v5/pgtype"
 
 	"github.com/messaginginbox/operator/internal/broker/probe"
 	"github.com/messaginginbox/operator/internal/broker/queuescan"
@@ -51,7 +50,7 @@ ORDER BY 2, 1`
 
 const selectRecordsSQL = `
 SELECT {id}::text, {transport}::text, {time} AT TIME ZONE 'UTC' FROM {table}
-WHERE {transport} = ANY ($1::text[]) AND {id} = ANY ($2::text[]::{idType}[])`
+WHERE {transport} = ANY ($1::text[]) AND {id} = ANY ($2::text[])`
 
 var limits = postgres.Limits{ApplicationName: "messaging-inbox audit"}
 
@@ -123,7 +122,6 @@ type auditor struct {
 	started    time.Time // the local clock, no later than report.Time was read
 	schema     string
 	names      *strings.Replacer // fills in the placeholders of a statement
-	idType     string
 	transports []string
 	report     Report
 
@@ -167,7 +165,7 @@ func Run(ctx context.Context, config *postgres.Config, options Options) (Report,
 	return report, nil
 }
 
-// SymfonyTable describes the inbox table NAME or SCHEMA.NAME, with Symfony's columns.
+// SymfonyTable describes the inbox table NAME or SCHEMA.NAME.
 func SymfonyTable(name string) dbschema.Contract {
 	schema, table, qualified := strings.Cut(name, ".")
 	if !qualified {
@@ -175,7 +173,6 @@ func SymfonyTable(name string) dbschema.Contract {
 	}
 	return dbschema.Contract{
 		Schema: schema, Table: table,
-		Transport: "consumer", MessageID: "message_id", HandledAt: "handled_at",
 	}
 }
 
@@ -191,9 +188,12 @@ func (a *auditor) readTable(ctx context.Context, contract dbschema.Contract) (er
 	if err != nil {
 		return err
 	}
-	a.idType = observed.ParameterType(contract.MessageID)
+	if finding := dbschema.Compare(contract, observed).RenewalBlocker(); finding != nil &&
+		(finding.Reason == dbschema.ReasonColumnMissing || finding.Reason == dbschema.ReasonColumnTypeMismatch) {
+		return errors.New(finding.Message)
+	}
 	table := pgx.Identifier{contract.Schema, contract.Table}
-	a.names = contract.Names(observed)
+	a.names = contract.Names()
 	var count int64
 	err = limits.Read(ctx, a.conn, func(tx pgx.Tx) error {
 		if _, holdErr := postgres.HoldTable(ctx, tx, table, ""); holdErr != nil {
@@ -266,27 +266,11 @@ func (a *auditor) visit(ctx context.Context, m queuescan.Message) error {
 		}
 	}
 	a.pending = append(a.pending, m)
-	for _, id := range m.IDs {
-		if id = a.storedID(id); id != "" {
-			a.pendingIDs = append(a.pendingIDs, id)
-		}
-	}
+	a.pendingIDs = append(a.pendingIDs, m.IDs...)
 	if max(len(a.pending), len(a.pendingIDs)) < batchSize {
 		return nil
 	}
 	return a.flush(ctx)
-}
-
-// storedID returns an id as the inbox table prints it, or "" if the table cannot store it.
-func (a *auditor) storedID(id string) string {
-	if a.idType != "uuid" {
-		return id
-	}
-	var uuid pgtype.UUID
-	if uuid.Scan(strings.ReplaceAll(strings.Trim(id, "{}"), "-", "")) != nil {
-		return ""
-	}
-	return uuid.String()
 }
 
 // flush looks up the records of the pending messages, and lists or counts the messages.
@@ -309,7 +293,7 @@ func (a *auditor) flush(ctx context.Context) error {
 	for _, m := range a.pending {
 		var first time.Time
 		for _, id := range m.IDs {
-			for _, handled := range found[a.storedID(id)] {
+			for _, handled := range found[id] {
 				first = earliest(first, handled)
 			}
 		}

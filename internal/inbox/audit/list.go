@@ -43,7 +43,7 @@ func (a *auditor) list(found records, oldest []Transport) error {
 	now := a.report.Time.Add(time.Since(a.started))
 	for _, m := range a.pending {
 		e := evidence{
-			now: now, retention: a.options.Retention, record: found[a.storedID(m.ID)][m.FailedIn],
+			now: now, retention: a.options.Retention, record: found[m.ID][m.FailedIn],
 			disabled: slices.Contains(a.options.WithoutInbox, m.FailedIn),
 		}
 		if i := slices.IndexFunc(oldest, func(t Transport) bool { return t.Name == m.FailedIn }); i >= 0 {

@@ -21,10 +21,6 @@ func TestRun_PassesOnConformingTables(t *testing.T) {
 	t.Parallel()
 	for name, statements := range map[string][]string{
 		"created by Doctrine": {symfony.InboxTable},
-		"with uuid and char": {
-			`CREATE TABLE messenger_inbox (consumer char(190) NOT NULL, message_id uuid NOT NULL,
-				handled_at timestamp NOT NULL, PRIMARY KEY (consumer, message_id))`,
-		},
 		"with more columns": {`CREATE TABLE messenger_inbox (id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY,
 			consumer text NOT NULL, message_id text NOT NULL,
 			handled_at timestamp NOT NULL, host text, tries int NOT NULL DEFAULT 1, UNIQUE (consumer, message_id))`},

@@ -25,7 +25,6 @@ func TestMain(m *testing.M) {
 
 var contract = dbschema.Contract{
 	Schema: "public", Table: "messenger_inbox",
-	Transport: "consumer", MessageID: "message_id", HandledAt: "handled_at",
 }
 
 // newInbox creates a database, runs the statements in it and returns its URL.

@@ -15,7 +15,7 @@ const inboxName = "inbox"
 
 // fatalFindings are the schema findings that prevent a drill from writing records.
 var fatalFindings = []string{
-	dbschema.ReasonSchemaNotFound, dbschema.ReasonTableMissing, dbschema.ReasonNotATable, dbschema.ReasonForeignTable,
+	dbschema.ReasonSchemaNotFound, dbschema.ReasonTableMissing, dbschema.ReasonNotATable,
 	dbschema.ReasonColumnMissing, dbschema.ReasonColumnTypeMismatch,
 	dbschema.ReasonColumnsWithoutDefault, dbschema.ReasonColumnGenerated,
 	dbschema.ReasonInsertSwallowed,

@@ -42,17 +42,17 @@ type table struct {
 func newTable(c dbschema.Contract, o dbschema.Observed) table {
 	t := table{oid: o.OID, name: c.QualifiedTable()}
 	const clock, began = "clock_timestamp() AT TIME ZONE 'UTC'", "transaction_timestamp() AT TIME ZONE 'UTC'"
-	clocks, names := strings.NewReplacer("{clock}", clock, "{began}", began, "{tolerance}", timeTolerance), c.Names(o)
+	clocks, names := strings.NewReplacer("{clock}", clock, "{began}", began, "{tolerance}", timeTolerance), c.Names()
 	fill := func(statement string) string { return names.Replace(clocks.Replace(statement)) }
-	t.insert = fill(`INSERT INTO {table} ({transport}, {id}, {time}) VALUES ($1::{transportType}, $2::{idType}, {clock})`)
+	t.insert = fill(`INSERT INTO {table} ({transport}, {id}, {time}) VALUES ($1::text, $2::text, {clock})`)
 	t.gc = fill(`DELETE FROM {table}
-		WHERE {transport} = $1::{transportType} AND {id} = $2::{idType} AND {time} < {clock} - interval '7 days'`)
-	condition := fill(` FROM {table} WHERE {transport} = $1::{transportType} AND {id} = ANY ($2::{idType}[])`)
+		WHERE {transport} = $1::text AND {id} = $2::text AND {time} < {clock} - interval '7 days'`)
+	condition := fill(` FROM {table} WHERE {transport} = $1::text AND {id} = ANY ($2::text[])`)
 	t.time = fill(`SELECT coalesce(record.{time} BETWEEN least(clocks.began, clocks.now) - {tolerance}
 				AND greatest(clocks.began, clocks.now) + {tolerance}, false),
 			coalesce(record.{time}::text, 'NULL'), clocks.now::text
 		FROM {table} AS record, (SELECT {began} AS began, {clock} AS now) AS clocks
-		WHERE record.{transport} = $1::{transportType} AND record.{id} = $2::{idType}`)
+		WHERE record.{transport} = $1::text AND record.{id} = $2::text`)
 	t.count, t.remove = "SELECT count(*)"+condition, "DELETE"+condition
 	return t
 }

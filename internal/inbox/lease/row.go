@@ -12,8 +12,7 @@ import (
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
-// A lease is stored as one row per field. The row's message id has 32 hexadecimal digits, so that
-// it fits every id type that the contract allows, including uuid:
+// A lease is stored as one row per field. The row's message id has 32 hexadecimal digits:
 //
 //	prefix (3), field (1), value (12), transport digest (6), lease id (10)
 //
@@ -40,12 +39,6 @@ const (
 	noScope          = "0000"
 	noTime           = "000000000000"
 	unboundedSeconds = 1<<32 - 1
-)
-
-// The message ids of all lease rows are at least FirstRowID and less than EndRowID.
-const (
-	FirstRowID = prefix + "00000000000000000000000000000"
-	EndRowID   = "1b100000000000000000000000000000"
 )
 
 var rowFormat = regexp.MustCompile(rowPattern)

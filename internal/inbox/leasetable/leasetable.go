@@ -23,6 +23,9 @@ var limits = postgres.Limits{StatementTimeout: 5 * time.Second, LockTimeout: 500
 // IsRecord is an SQL condition that excludes lease rows. The caller fills in {transport}.
 const IsRecord = `{transport} IS DISTINCT FROM '` + lease.TransportName + `'`
 
+// isLease is an SQL condition that selects lease rows.
+const isLease = `{transport} = '` + lease.TransportName + `'`
+
 // rowID is a row's message id as lease.Set.Add expects it.
 const rowID = `replace(left(coalesce({id}::text, ''), 64), '-', '')`
 
@@ -32,15 +35,15 @@ const rowVersion = `concat({id}::varchar(64), '@', extract(epoch FROM {time}))`
 
 const (
 	selectClock = `SELECT clock_timestamp() FROM set_config('enable_seqscan', 'off', true)`
-	selectRows  = `SELECT ` + rowID + `, ` + rowVersion + `, {time} FROM {table} WHERE {isLease} LIMIT $1`
+	selectRows  = `SELECT ` + rowID + `, ` + rowVersion + `, {time} FROM {table} WHERE ` + isLease + ` LIMIT $1`
 	lockLease   = `SELECT pg_advisory_xact_lock(hashtextextended('` + lease.TransportName + `' || $1::text, 0))`
 	insertRow   = `
 INSERT INTO {table} ({transport}, {id}, {time})
-VALUES ('` + lease.TransportName + `', $1::text::{idType}, {now})`
+VALUES ('` + lease.TransportName + `', $1::text, {now})`
 	// Rows are updated in place, so that they do not count as inserted or deleted records.
 	updateRow = `
-UPDATE {table} SET {id} = $1::text::{idType}, {time} = {now}
-WHERE {isLease} AND {id} = $2::text::{idType}`
+UPDATE {table} SET {id} = $1::text, {time} = {now}
+WHERE ` + isLease + ` AND {id} = $2::text`
 )
 
 // ErrSwallowed reports that a lease was written without an error, but is not in the table.
@@ -49,43 +52,37 @@ var ErrSwallowed = errors.New("a trigger or rule discards the INSERT or UPDATE o
 
 // Table reads and writes the leases of an inbox table.
 type Table struct {
-	name    string
-	isLease string // condition that selects the lease rows
-	now     string // expression for the time of a written row
-	names   *strings.Replacer
+	name  string
+	now   string // expression for the time of a written row
+	names *strings.Replacer
 }
 
 // New returns a Table for the observed inbox table, which must meet the contract.
 func New(c dbschema.Contract, o dbschema.Observed) Table {
 	t := Table{
-		name: c.QualifiedTable(), names: c.Names(o),
-		isLease: `{transport} = '` + lease.TransportName + `'`, now: `date_trunc('second', statement_timestamp())`,
+		name: c.QualifiedTable(), names: c.Names(),
+		now: `date_trunc('second', statement_timestamp())`,
 	}
-	if key, _ := o.UniqueKey(c); len(key.Columns) > 0 && key.Columns[0] == c.MessageID {
-		// A key that starts with the message id cannot be searched by transport alone, so also restrict
-		// the id to the range that starts with the lease prefix.
-		t.isLease += ` AND {id} >= '` + lease.FirstRowID + `' AND {id} < '` + lease.EndRowID + `'`
-	}
-	if column, _ := o.Column(c.HandledAt); column.WithoutTimeZone() {
+	if column, _ := o.Column(dbschema.ColumnHandledAt); column.WithoutTimeZone() {
 		t.now += ` AT TIME ZONE 'UTC'`
 	}
 	return t
 }
 
 func (t Table) sql(statement string) string {
-	return t.names.Replace(strings.ReplaceAll(strings.ReplaceAll(statement, "{isLease}", t.isLease), "{now}", t.now))
+	return t.names.Replace(strings.ReplaceAll(statement, "{now}", t.now))
 }
 
 // Changed returns an SQL condition that is true if a lease has changed since it was read. Its
 // parameter, whose number replaces %d, is lease.Set.Versions. The caller fills in {table}, {transport},
 // {id} and {time}. PostgreSQL evaluates it once per statement.
 func (t Table) Changed() string {
-	return `EXISTS (SELECT FROM {table} AS lease WHERE ` + t.isLease + ` AND ` + rowVersion + ` <> ALL ($%d::text[]))`
+	return `EXISTS (SELECT FROM {table} AS lease WHERE ` + isLease + ` AND ` + rowVersion + ` <> ALL ($%d::text[]))`
 }
 
 // OneOf returns an SQL condition that selects lease rows by message id. Its parameter, whose number
 // replaces %d, is the list of ids. The caller fills in {transport} and {id}.
-func (t Table) OneOf() string { return t.isLease + ` AND ` + rowID + ` = ANY ($%d::text[])` }
+func (t Table) OneOf() string { return isLease + ` AND ` + rowID + ` = ANY ($%d::text[])` }
 
 // Read returns all leases. It needs SELECT.
 func (t Table) Read(ctx context.Context, db postgres.Beginner) (set lease.Set, err error) {

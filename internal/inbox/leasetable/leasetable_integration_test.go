@@ -25,8 +25,8 @@ import (
 func TestMain(m *testing.M) { os.Exit(pgtest.Main(m, pgtest.Options{})) }
 
 const (
-	plainTable = `CREATE TABLE inbox (consumer varchar(190), id varchar(255), at timestamp(0) NOT NULL,
-		PRIMARY KEY (consumer, id))`
+	plainTable = `CREATE TABLE inbox (consumer varchar(190), message_id varchar(190), handled_at timestamp(0) NOT NULL,
+		PRIMARY KEY (consumer, message_id))`
 	listPartitions = plainTable + ` PARTITION BY LIST (consumer);
 		CREATE TABLE orders PARTITION OF inbox FOR VALUES IN ('orders');`
 )
@@ -51,7 +51,7 @@ func newFixture(t *testing.T, ddl string) fixture {
 	conn := pgtest.Connect(t, url)
 	pgtest.Execute(t, conn, ddl, "SET TimeZone = 'America/New_York'")
 	c := dbschema.Contract{
-		Schema: "public", Table: "inbox", Transport: "consumer", MessageID: "id", HandledAt: "at",
+		Schema: "public", Table: "inbox",
 	}
 	return fixture{t, url, conn, New(c, must.Get(dbschema.Inspect(t.Context(), conn, c)).Or(t))}
 }
@@ -78,11 +78,8 @@ func TestTable_PublishesAndReleasesInEveryTableKind(t *testing.T) {
 	for name, ddl := range map[string]string{
 		"Symfony's table": plainTable,
 		"timestamptz":     variant("timestamp(0)", "timestamptz"),
-		"char":            variant("varchar", "char"),
-		"id first":        variant("consumer, id", "id, consumer"),
-		"uuid first":      variant("consumer, id", "id, consumer", "varchar(255)", "uuid"),
 		"list partitions": listPartitions + "CREATE TABLE rest PARTITION OF inbox DEFAULT",
-		"hash partitions": plainTable + ` PARTITION BY HASH (id);
+		"hash partitions": plainTable + ` PARTITION BY HASH (message_id);
 			CREATE TABLE even PARTITION OF inbox FOR VALUES WITH (MODULUS 2, REMAINDER 0);
 			CREATE TABLE odd PARTITION OF inbox FOR VALUES WITH (MODULUS 2, REMAINDER 1)`,
 	} {
@@ -101,7 +98,7 @@ func TestTable_PublishesAndReleasesInEveryTableKind(t *testing.T) {
 
 			release := func(refreshed time.Time) error { return f.table.Release(t.Context(), f.conn, own, refreshed) }
 			must.Equal(t, errors.Is(release(time.Time{}), lease.ErrRefreshed), true, "a fresh lease")
-			pgtest.Execute(t, f.conn, "UPDATE inbox SET at = at - interval '2 days'")
+			pgtest.Execute(t, f.conn, "UPDATE inbox SET handled_at = handled_at - interval '2 days'")
 			must.Equal(t, errors.Is(release(set.Now.Add(-3*day)), lease.ErrRefreshed), true, "a lease that was abandoned again")
 			must.Succeed(t, release(set.Now.Add(-2*day)))
 			must.Equal(t, errors.Is(release(time.Time{}), lease.ErrNoLease), true, "a released lease")
@@ -120,7 +117,7 @@ func TestPublish_DetectsSwallowedWrites(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t, plainTable)
 	must.Succeed(t, f.publish(own, week))
-	pgtest.Execute(t, f.conn, "UPDATE inbox SET at = at - interval '1 day'",
+	pgtest.Execute(t, f.conn, "UPDATE inbox SET handled_at = handled_at - interval '1 day'",
 		"CREATE FUNCTION veto() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN OLD; END'",
 		"CREATE TRIGGER veto BEFORE INSERT OR UPDATE ON inbox FOR EACH ROW EXECUTE FUNCTION veto()")
 	for name, err := range map[string]error{

@@ -15,15 +15,10 @@ import (
 	"github.com/messaginginbox/operator/internal/postgres"
 )
 
-// endsOfAll and endsOfEach return the key and time of the oldest record, and the time of the newest.
-// endsOfAll uses a timestamp index and excludes the transport $1. endsOfEach uses Symfony's index and
-// reads the transports listed in $1. finiteEnds wraps either query and turns infinite times into
-// NULL.
+// endsOfEach returns the key and time of the oldest record, and the time of the newest, among the
+// transports listed in $1. finiteEnds wraps it and turns infinite times into NULL.
 const (
-	endsOfAll = `SELECT {transport}::text, {id}::text, {time},
-			(SELECT max({time}) FROM {table} WHERE {transport} IS DISTINCT FROM $1::text)
-		FROM {table} WHERE {transport} IS DISTINCT FROM $1::text AND {time} IS NOT NULL ORDER BY {time} LIMIT 1`
-	endsOfEach = `SELECT name::text, oldest.id, oldest.at, max(newest.at) OVER () FROM unnest($1::{transportType}[]) AS name,
+	endsOfEach = `SELECT name::text, oldest.id, oldest.at, max(newest.at) OVER () FROM unnest($1::text[]) AS name,
 		LATERAL (SELECT {id}::text AS id, {time} AS at FROM {table}
 			WHERE {transport} = name AND {time} IS NOT NULL ORDER BY {time} LIMIT 1) AS oldest,
 		LATERAL (SELECT {time} AS at FROM {table}
@@ -34,30 +29,26 @@ const (
 )
 
 // ReadAges returns the oldest and newest record times, ignoring retention leases. It reads the ends
-// of a timestamp index, or of each transport in Symfony's index. Without such an index, or with too
+// of each transport in Symfony's index. Without that index, or with too
 // many transports, it returns unknown ages instead of scanning the table. A timestamp without time
 // zone is interpreted as UTC.
 func ReadAges(
 	ctx context.Context, on postgres.Beginner, contract dbschema.Contract, observed dbschema.Observed,
 ) (lossdetect.Ages, error) {
 	reader := newOrderedReader(contract, observed)
-	if !reader.possible() {
+	if !reader.hasTransportIndex {
 		return lossdetect.Ages{}, nil
 	}
 	var ages lossdetect.Ages
 	err := withIndexScans(ctx, on, postgres.Limits{}, func(tx pgx.Tx) error {
-		ends, args := endsOfAll, arguments{lease.TransportName}
-		if !reader.hasTimeIndex {
-			transports, all, err := reader.transports(ctx, tx)
-			if err != nil || !all {
-				return err
-			}
-			ends = endsOfEach
-			args[0] = slices.DeleteFunc(transports, func(name string) bool { return name == lease.TransportName })
+		transports, all, err := reader.transports(ctx, tx)
+		if err != nil || !all {
+			return err
 		}
-		query := fmt.Sprintf(finiteEnds, reader.inZone("low"), reader.inZone("high"), ends)
+		args := arguments{slices.DeleteFunc(transports, func(name string) bool { return name == lease.TransportName })}
+		query := fmt.Sprintf(finiteEnds, reader.inZone("low"), reader.inZone("high"), endsOfEach)
 		var key lossdetect.Key
-		err := tx.QueryRow(ctx, reader.names.Replace(query), args...).Scan(&ages.Known, &ages.Oldest, &ages.Newest,
+		err = tx.QueryRow(ctx, reader.names.Replace(query), args...).Scan(&ages.Known, &ages.Oldest, &ages.Newest,
 			&key.Transport, &key.ID)
 		if errors.Is(err, pgx.ErrNoRows) {
 			ages.Known = true

@@ -104,7 +104,7 @@ func CheckCanaries(ctx context.Context, on postgres.Beginner, contract dbschema.
 	query CanaryQuery,
 ) (lossdetect.CanaryCheck, error) {
 	o := newOrderedReader(contract, observed)
-	if !o.possible() {
+	if !o.hasTransportIndex {
 		return lossdetect.CanaryCheck{}, nil
 	}
 	check := lossdetect.CanaryCheck{Known: true}
@@ -128,17 +128,13 @@ func CheckCanaries(ctx context.Context, on postgres.Beginner, contract dbschema.
 const recordsByKey = `SELECT wanted.transport, wanted.id, CASE WHEN isfinite(found.at) THEN %s END
 	FROM unnest($1::text[], $2::text[]) AS wanted (transport, id), LATERAL (
 		SELECT {time} AS at FROM {table}
-		WHERE {transport} = wanted.transport::{transportType} AND {id} = wanted.id::{idType} LIMIT 1) AS found`
+		WHERE {transport} = wanted.transport AND {id} = wanted.id LIMIT 1) AS found`
 
 // lookUp returns one result per canary, in the same order.
 func (o orderedReader) lookUp(ctx context.Context, tx pgx.Tx, canaries []lossdetect.Canary) ([]lossdetect.Checked, error) {
 	var transports, ids []string
 	for _, canary := range canaries {
-		// Skip ids that would fail the cast to uuid. The column's type may have changed to uuid since the
-		// canary was chosen.
-		if o.observed.ParameterType(o.contract.MessageID) != "uuid" || new(pgtype.UUID).Scan(canary.ID) == nil {
-			transports, ids = append(transports, canary.Transport), append(ids, canary.ID)
-		}
+		transports, ids = append(transports, canary.Transport), append(ids, canary.ID)
 	}
 	statement := fmt.Sprintf(recordsByKey, o.inZone("found.at"))
 	rows, err := tx.Query(ctx, o.names.Replace(statement), transports, ids) //nolint:rowserrcheck // ForEachRow checks it

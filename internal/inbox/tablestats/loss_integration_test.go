@@ -44,7 +44,7 @@ const (
 
 // naiveShape defines a table named %s with a timestamp without time zone.
 const naiveShape = `CREATE TABLE %s (consumer varchar(190) NOT NULL, message_id varchar(190) NOT NULL, handled_at timestamp(0) NOT NULL,
-	PRIMARY KEY (consumer, message_id)); CREATE INDEX ON %[1]s (handled_at)`
+	PRIMARY KEY (consumer, message_id)); CREATE INDEX ON %[1]s (consumer, handled_at)`
 
 func newSteadyTable(t *testing.T, shape string) *steadyTable {
 	t.Helper()
@@ -148,7 +148,8 @@ func (g *steadyTable) fill(from time.Time) {
 func TestAdvance_DetectsLossAtNextSample(t *testing.T) {
 	const partitionedShape = `CREATE TABLE %s (consumer varchar(190) NOT NULL, message_id varchar(190) NOT NULL,
 		handled_at timestamp NOT NULL,
-		PRIMARY KEY (consumer, message_id)) PARTITION BY HASH (consumer, message_id); CREATE INDEX ON %[1]s (handled_at);
+		PRIMARY KEY (consumer, message_id)) PARTITION BY HASH (consumer, message_id);
+		CREATE INDEX ON %[1]s (consumer, handled_at);
 		CREATE TABLE part_0 PARTITION OF %[1]s FOR VALUES WITH (MODULUS 2, REMAINDER 0);
 			CREATE TABLE part_1 PARTITION OF %[1]s FOR VALUES WITH (MODULUS 2, REMAINDER 1)`
 	tables := map[string]string{"plain": naiveShape, "partitioned": partitionedShape}
@@ -175,36 +176,30 @@ func TestAdvance_DetectsLossAtNextSample(t *testing.T) {
 			return "DROP TABLE messenger_inbox; " + fmt.Sprintf(g.shape, "messenger_inbox")
 		}, 120 * hour, 0, hour, lossdetect.CauseReplaced},
 	}
-	for indexName, columns := range indexes {
-		for tableName, table := range tables {
-			for lossName, loss := range openLoss {
-				t.Run(indexName+"/"+tableName+"/"+lossName, func(t *testing.T) {
-					t.Parallel()
-					loss.mustBeFound(t, newSteadyTable(t, indexed(table, columns)))
-				})
-			}
+	for tableName, table := range tables {
+		for lossName, loss := range openLoss {
+			t.Run(tableName+"/"+lossName, func(t *testing.T) {
+				t.Parallel()
+				loss.mustBeFound(t, newSteadyTable(t, table))
+			})
 		}
 	}
 }
 
 // The next sample still checks the canaries of a transport that was removed from the spec.
 func TestAdvance_IgnoresRemovedTransport(t *testing.T) {
-	for name, columns := range indexes {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			g := newSteadyTable(t, indexed(naiveShape, columns))
-			g.transports = []string{"orders"}
-			for range 2 {
-				g.pass(time.Hour)
-				if lost := g.sample().Lost; lost != nil {
-					t.Fatalf("lost = %+v", lost)
-				}
-			}
-			g.run("DELETE FROM messenger_inbox WHERE consumer = 'mail'")
-			if lost := g.sample().Lost; lost != nil {
-				t.Errorf("loss reported for an undeclared transport: %+v", lost)
-			}
-		})
+	t.Parallel()
+	g := newSteadyTable(t, naiveShape)
+	g.transports = []string{"orders"}
+	for range 2 {
+		g.pass(time.Hour)
+		if lost := g.sample().Lost; lost != nil {
+			t.Fatalf("lost = %+v", lost)
+		}
+	}
+	g.run("DELETE FROM messenger_inbox WHERE consumer = 'mail'")
+	if lost := g.sample().Lost; lost != nil {
+		t.Errorf("loss reported for an undeclared transport: %+v", lost)
 	}
 }
 
@@ -212,11 +207,11 @@ func TestAdvance_IgnoresRemovedTransport(t *testing.T) {
 func TestAdvance_RenewalWithoutIndexIsNoLoss(t *testing.T) {
 	t.Parallel()
 	g := newSteadyTable(t, naiveShape)
-	g.run("DROP INDEX messenger_inbox_handled_at_idx")
+	g.run("DROP INDEX messenger_inbox_consumer_handled_at_idx")
 	g.run("UPDATE messenger_inbox SET handled_at = " + g.literal(g.now.Add(time.Minute)) + " WHERE consumer = 'mail'")
 	g.pass(time.Hour)
 	g.sample()
-	g.run("CREATE INDEX ON messenger_inbox (handled_at)")
+	g.run("CREATE INDEX ON messenger_inbox (consumer, handled_at)")
 	g.pass(time.Hour)
 	if lost := g.sample().Lost; lost != nil {
 		t.Errorf("lost = %+v", lost)

@@ -31,12 +31,8 @@ const (
 )
 
 func TestAdvance_NoFalseAlarmInSimulatedMonth(t *testing.T) {
-	for name, columns := range indexes {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			newMonth(t, 20_260_302, indexed(naiveShape, columns)).mustLoseNothing()
-		})
-	}
+	t.Parallel()
+	newMonth(t, 20_260_302, naiveShape).mustLoseNothing()
 }
 
 func (m *month) mustLoseNothing() {

@@ -23,19 +23,14 @@ type orderedReader struct {
 	contract dbschema.Contract
 	observed dbschema.Observed
 	names    *strings.Replacer
-	// hasTimeIndex is true if an index sorts all records by time. hasTransportIndex is true if an
-	// index sorts them by time within each transport, as Symfony's does.
-	hasTimeIndex, hasTransportIndex bool
+	// hasTransportIndex is true if the table has Symfony's index, which sorts each transport by time.
+	hasTransportIndex bool
 }
 
 func newOrderedReader(contract dbschema.Contract, observed dbschema.Observed) orderedReader {
-	_, hasTimeIndex := observed.TimestampIndex(contract)
-	_, hasTransportIndex := observed.TransportIndex(contract)
-	return orderedReader{contract: contract, observed: observed, names: contract.Names(observed),
-		hasTimeIndex: hasTimeIndex, hasTransportIndex: hasTransportIndex}
+	_, hasTransportIndex := observed.TransportIndex()
+	return orderedReader{contract: contract, observed: observed, names: contract.Names(), hasTransportIndex: hasTransportIndex}
 }
-
-func (o orderedReader) possible() bool { return o.hasTimeIndex || o.hasTransportIndex }
 
 // withIndexScans calls read in a transaction that disables sequential scans and sorts, which forces
 // the planner to use an ordered index. Row-level security causes an error instead of hiding
@@ -57,9 +52,7 @@ func withIndexScans(ctx context.Context, on postgres.Beginner, limits postgres.L
 // newest records, because pruning leaves dead index entries at the old end until the next vacuum.
 func (o orderedReader) distinctTransportsSQL() string {
 	by := "{transport} DESC"
-	if index, _ := o.observed.TransportIndex(o.contract); o.hasTransportIndex && index.Opposed {
-		by += ", {time}"
-	} else if o.hasTransportIndex {
+	if o.hasTransportIndex {
 		by += ", {time} DESC"
 	}
 	return fmt.Sprintf(`WITH RECURSIVE found (name, step) AS (
@@ -84,17 +77,14 @@ func (o orderedReader) transports(ctx context.Context, tx pgx.Tx) (names []strin
 	return nil, false, err
 }
 
-// records returns a FROM item that can be read newest first: the table, or a union of per-transport
-// index scans. The result contains placeholders for names.
+// records returns a FROM item that can be read newest first: a union of per-transport index scans.
+// The result contains placeholders for names.
 func (o orderedReader) records(args *arguments, transports []string) string {
-	if o.hasTimeIndex {
-		return "{table}"
-	}
 	names := args.add(transports)
 	scans := make([]string, len(transports))
 	for n := range scans {
 		scans[n] = fmt.Sprintf("(SELECT {transport}, {id}, {time} FROM {table} WHERE {transport} = "+
-			"(%s::{transportType}[])[%d] ORDER BY {time} DESC)", names, n+1)
+			"(%s::text[])[%d] ORDER BY {time} DESC)", names, n+1)
 	}
 	return "(" + strings.Join(scans, " UNION ALL ") + ")"
 }
@@ -102,7 +92,7 @@ func (o orderedReader) records(args *arguments, transports []string) string {
 // inZone returns an SQL expression that converts value from a timestamptz to the time column's type,
 // or back. AT TIME ZONE does both, depending on the type of value.
 func (o orderedReader) inZone(value string) string {
-	if column, _ := o.observed.Column(o.contract.HandledAt); column.WithoutTimeZone() {
+	if column, _ := o.observed.Column(dbschema.ColumnHandledAt); column.WithoutTimeZone() {
 		return value + " AT TIME ZONE 'UTC'"
 	}
 	return value

@@ -85,83 +85,62 @@ func (g *steadyTable) mustFindNothing() {
 	}
 }
 
-// forEachIndex runs a test on a table in its steady state.
-func forEachIndex(t *testing.T, test func(*testing.T, *steadyTable)) {
-	t.Helper()
-	for name, columns := range indexes {
-		t.Run(name, func(t *testing.T) { test(t, newSteadyTable(t, indexed(naiveShape, columns))) })
-	}
-}
-
 func TestAdvance_RenewalIsNoLossOrPurge(t *testing.T) {
-	forEachIndex(t, func(t *testing.T, g *steadyTable) {
-		for range 3 {
-			g.renewWhere("true")
-			// A forget raises the delete counter in the same interval.
-			g.run("INSERT INTO messenger_inbox VALUES ('mail', 'x', now()); DELETE FROM messenger_inbox WHERE message_id = 'x'")
-			g.restart()
-			g.mustFindNothing()
-			g.pass(12 * time.Hour)
-			g.mustFindNothing()
-		}
-		g.run("DELETE FROM messenger_inbox")
-		must.Equal(t, g.sample().Lost != nil, true, "a real loss is found")
-	})
+	g := newSteadyTable(t, naiveShape)
+	for range 3 {
+		g.renewWhere("true")
+		// A forget raises the delete counter in the same interval.
+		g.run("INSERT INTO messenger_inbox VALUES ('mail', 'x', now()); DELETE FROM messenger_inbox WHERE message_id = 'x'")
+		g.restart()
+		g.mustFindNothing()
+		g.pass(12 * time.Hour)
+		g.mustFindNothing()
+	}
+	g.run("DELETE FROM messenger_inbox")
+	must.Equal(t, g.sample().Lost != nil, true, "a real loss is found")
 }
 
 func TestAdvance_RenewedCanaryDoesNotNarrowALoss(t *testing.T) {
-	forEachIndex(t, func(t *testing.T, g *steadyTable) {
-		g.renewWhere("message_id = '" + g.history.Canaries[0].ID + "'")
-		g.run("DELETE FROM messenger_inbox WHERE handled_at < " + g.literal(g.now.Add(-day)))
-		if lost := g.sample().Lost; lost == nil || g.now.Sub(lost.From) != steadyWindow {
-			t.Errorf("lost = %+v, want a loss from the start of the window", lost)
-		}
-	})
+	g := newSteadyTable(t, naiveShape)
+	g.renewWhere("message_id = '" + g.history.Canaries[0].ID + "'")
+	g.run("DELETE FROM messenger_inbox WHERE handled_at < " + g.literal(g.now.Add(-day)))
+	if lost := g.sample().Lost; lost == nil || g.now.Sub(lost.From) != steadyWindow {
+		t.Errorf("lost = %+v, want a loss from the start of the window", lost)
+	}
 }
 
 func TestAdvance_SymfonyGCIsNoLossOrPurge(t *testing.T) {
-	forEachIndex(t, func(_ *testing.T, g *steadyTable) {
-		g.window = g.period // canaries reach the age at which the GC deletes
-		for run := range 12 {
-			g.pass(9 * time.Hour)
-			g.renewWhere("message_id LIKE '%7'")
-			g.run(fmt.Sprintf("DELETE FROM messenger_inbox WHERE consumer = '%s' AND handled_at < %s",
-				declared[run%len(declared)], g.literal(g.now.Add(-g.period))))
-			g.mustFindNothing()
-		}
-	})
+	g := newSteadyTable(t, naiveShape)
+	g.window = g.period // canaries reach the age at which the GC deletes
+	for run := range 12 {
+		g.pass(9 * time.Hour)
+		g.renewWhere("message_id LIKE '%7'")
+		g.run(fmt.Sprintf("DELETE FROM messenger_inbox WHERE consumer = '%s' AND handled_at < %s",
+			declared[run%len(declared)], g.literal(g.now.Add(-g.period))))
+		g.mustFindNothing()
+	}
 }
 
 func TestReadAges_IgnoresLeases(t *testing.T) {
-	forEachIndex(t, func(t *testing.T, g *steadyTable) {
-		g.run(fmt.Sprintf("INSERT INTO messenger_inbox VALUES ('%[1]s', 'a', '-infinity'), ('%[1]s', 'b', '2100-01-01')",
-			lease.TransportName))
-		ages := must.Get(ReadAges(t.Context(), g.conn, g.contract, g.observed())).Or(t)
-		must.Equal(t, ages.OldestKey, lossdetect.Key{Transport: "orders", ID: "1"}, "oldest record")
-		must.Equal(t, g.now.Sub(*ages.Oldest), steadyPeriod, "age of the oldest record")
-		must.Equal(t, g.now.Sub(*ages.Newest), 10*time.Minute, "age of the newest record")
-	})
+	g := newSteadyTable(t, naiveShape)
+	g.run(fmt.Sprintf("INSERT INTO messenger_inbox VALUES ('%[1]s', 'a', '-infinity'), ('%[1]s', 'b', '2100-01-01')",
+		lease.TransportName))
+	ages := must.Get(ReadAges(t.Context(), g.conn, g.contract, g.observed())).Or(t)
+	must.Equal(t, ages.OldestKey, lossdetect.Key{Transport: "orders", ID: "1"}, "oldest record")
+	must.Equal(t, g.now.Sub(*ages.Oldest), steadyPeriod, "age of the oldest record")
+	must.Equal(t, g.now.Sub(*ages.Newest), 10*time.Minute, "age of the newest record")
 }
 
 func TestReadTransports_RenewalIsNoWorkerActivity(t *testing.T) {
-	forEachIndex(t, func(t *testing.T, g *steadyTable) {
-		last := func() time.Time {
-			found := must.Get(ReadTransports(t.Context(), g.conn, g.contract, g.observed(), Names{Covered: declared})).Or(t)
-			return found.LastRecords["orders"]
-		}
-		before := last()
-		for digit := range 3 {
-			g.now = g.now.Add(time.Hour)
-			g.renewWhere(fmt.Sprintf("message_id LIKE '%%%d'", digit))
-		}
-		must.Equal(t, last(), before, "last record")
-	})
-}
-
-func TestCheckCanaries_SurvivesChangeToUUID(t *testing.T) {
 	g := newSteadyTable(t, naiveShape)
-	g.run("ALTER TABLE messenger_inbox ALTER message_id TYPE uuid USING md5(message_id)::uuid")
-	must.Equal(t, g.sample().Lost != nil, true, "the old ids are lost")
-	g.history.Lost = nil
-	g.mustFindNothing()
+	last := func() time.Time {
+		found := must.Get(ReadTransports(t.Context(), g.conn, g.contract, g.observed(), Names{Covered: declared})).Or(t)
+		return found.LastRecords["orders"]
+	}
+	before := last()
+	for digit := range 3 {
+		g.now = g.now.Add(time.Hour)
+		g.renewWhere(fmt.Sprintf("message_id LIKE '%%%d'", digit))
+	}
+	must.Equal(t, last(), before, "last record")
 }

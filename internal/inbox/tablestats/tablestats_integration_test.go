@@ -22,13 +22,12 @@ func TestMain(m *testing.M) { os.Exit(pgtest.Main(m, pgtest.Options{})) }
 
 var contract = dbschema.Contract{
 	Schema: "public", Table: "messenger_inbox",
-	Transport: "consumer", MessageID: "message_id", HandledAt: "handled_at",
 }
 
 // Autovacuum is off so that the tests control when rows are re-estimated.
 const table = `CREATE TABLE messenger_inbox (consumer varchar(190) NOT NULL, message_id varchar(190) NOT NULL,
 	handled_at timestamp(0) NOT NULL, PRIMARY KEY (consumer, message_id)) WITH (autovacuum_enabled = off);
-	CREATE INDEX ON messenger_inbox (handled_at)`
+	CREATE INDEX ON messenger_inbox (consumer, handled_at)`
 
 // watched is a table with its sample history.
 type watched struct {
@@ -155,7 +154,7 @@ func TestCounters_SumPartitions(t *testing.T) {
 	w := watch(t,
 		`CREATE TABLE messenger_inbox (consumer varchar(190) NOT NULL, message_id varchar(190) NOT NULL, handled_at timestamp(0) NOT NULL,
 		PRIMARY KEY (consumer, message_id)) PARTITION BY HASH (consumer, message_id);
-		CREATE INDEX ON messenger_inbox (handled_at);
+		CREATE INDEX ON messenger_inbox (consumer, handled_at);
 		CREATE TABLE part_0 PARTITION OF messenger_inbox FOR VALUES WITH (MODULUS 2, REMAINDER 0) WITH (autovacuum_enabled = off);
 		CREATE TABLE part_1 PARTITION OF messenger_inbox FOR VALUES WITH (MODULUS 2, REMAINDER 1) WITH (autovacuum_enabled = off)`)
 	w.session(func(run func(string, ...any)) {
@@ -183,12 +182,10 @@ func TestReadAges_RequiresUsableIndex(t *testing.T) {
 		statements    string
 		known, checks bool
 	}{
-		"no index":             {keyed + one, false, false},
-		"a BRIN index":         {keyed + one + `CREATE INDEX ON messenger_inbox USING brin (handled_at)`, false, false},
-		"an index on the time": {keyed + one + byTime, true, true},
-		"Symfony's index":      {keyed + one + ofEach, true, true},
-		"an index on the time, a record at -infinity": {keyed + one + byTime + never, false, true},
-		"Symfony's index, a record at -infinity":      {keyed + one + ofEach + never, false, true},
+		"no index":                               {keyed + one, false, false},
+		"an index on the time":                   {keyed + one + byTime, false, false},
+		"Symfony's index":                        {keyed + one + ofEach, true, true},
+		"Symfony's index, a record at -infinity": {keyed + one + ofEach + never, false, true},
 		"a record after the year 9999": {
 			keyed + one + ofEach + `INSERT INTO messenger_inbox VALUES ('mail', '1', '20000-01-01')`, false, true,
 		},
@@ -196,8 +193,7 @@ func TestReadAges_RequiresUsableIndex(t *testing.T) {
 			strings.NewReplacer(" NOT NULL", "", "PRIMARY KEY", "UNIQUE").Replace(keyed) + one + ofEach +
 				`INSERT INTO messenger_inbox VALUES (NULL, '1', now())`, true, true,
 		},
-		"an index on the time, a thousand transports": {keyed + one + byTime + many, true, true},
-		"Symfony's index, a thousand transports":      {keyed + one + ofEach + many, false, true},
+		"Symfony's index, a thousand transports": {keyed + one + ofEach + many, false, true},
 		"Symfony's index, nearly as many transports": {
 			keyed + ofEach + many + `DELETE FROM messenger_inbox WHERE consumer = 't1'`, true, true,
 		},

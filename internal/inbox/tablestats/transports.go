@@ -16,8 +16,6 @@ import (
 
 // Limits of ReadTransports.
 const (
-	// endRecords is how many records are read at each end of the index on the time.
-	endRecords = 500
 	// maxNames limits the number of unknown names returned. maxNameLength limits each name to the
 	// number of characters that the spec allows.
 	maxNames      = 100
@@ -34,7 +32,7 @@ type Transports struct {
 	// All reports whether the query saw every transport name in the table.
 	All bool
 	// LastRecords maps each covered transport to the time of its newest record. Without Symfony's
-	// index, a low-traffic transport may have an older time or no entry.
+	// index, it has the time of an arbitrary record of each unseen transport.
 	LastRecords map[string]time.Time
 }
 
@@ -44,21 +42,13 @@ type Names struct {
 	Known []string
 	// Covered are the transports whose newest records are searched for.
 	Covered []string
-	// Unseen are the covered transports for which no record has been found yet. They get an
-	// additional lookup through the unique key.
+	// Unseen are the covered transports for which no record has been found yet. Without Symfony's
+	// index, they are looked up through the unique key.
 	Unseen []string
 }
 
-// byTime begins the query of ReadTransports if no index starts with the transport. It collects names
-// from both ends of the timestamp index: active transports have the newest records, and unpruned
-// transports the oldest. Its result column is true if it has read the whole table.
-const byTime = `WITH newest AS MATERIALIZED (SELECT {transport}::text AS name FROM {table} ORDER BY {time} DESC LIMIT %[1]d),
-	oldest AS MATERIALIZED (SELECT {transport}::text AS name FROM {table} ORDER BY {time} LIMIT %[1]d),
-	found (name) AS (SELECT name FROM newest UNION SELECT name FROM oldest)
-	SELECT (SELECT count(*) < %[1]d FROM newest), `
-
 // byName follows distinctTransportsSQL in the query of ReadTransports. Its result column is true if
-// all transport names were listed. Like byTime, it is completed by otherNames.
+// all transport names were listed. It is completed by otherNames.
 const byName = `
 	SELECT (SELECT count(*) < %d FROM found), `
 
@@ -67,24 +57,17 @@ const otherNames = `(SELECT coalesce(array_agg(name ORDER BY name), '{}')
 		WHERE name IS NOT NULL AND name::text <> ALL ($1::text[]) ORDER BY name LIMIT %d) AS others)`
 
 // ReadTransports finds unknown transport names and the newest record of each covered transport,
-// without scanning the table. It uses Symfony's index, a unique key that starts with the transport,
-// or a btree on the timestamp, and returns an empty result if there is no such index. It needs
-// SELECT on the table.
+// without scanning the table. It uses Symfony's index or the unique key, and returns an empty result
+// if the table has neither. It needs SELECT on the table.
 func ReadTransports(
 	ctx context.Context, on postgres.Beginner, contract dbschema.Contract, observed dbschema.Observed, names Names,
 ) (Transports, error) {
 	reader := newOrderedReader(contract, observed)
-	key, _ := observed.UniqueKey(contract)
-	var statement string
-	switch {
-	case reader.hasTransportIndex, len(key.Columns) > 0 && key.Columns[0] == contract.Transport:
-		statement = reader.distinctTransportsSQL() + fmt.Sprintf(byName, maxSteps)
-	case reader.hasTimeIndex:
-		statement = fmt.Sprintf(byTime, endRecords)
-	default:
+	if _, hasKey := observed.UniqueKey(); !hasKey && !reader.hasTransportIndex {
 		return Transports{}, nil
 	}
-	statement = reader.names.Replace(statement) + fmt.Sprintf(otherNames, maxNameLength, maxNames)
+	statement := reader.names.Replace(reader.distinctTransportsSQL()) + fmt.Sprintf(byName, maxSteps) +
+		fmt.Sprintf(otherNames, maxNameLength, maxNames)
 	var found Transports
 	limits := postgres.Limits{StatementTimeout: transportsTimeout, LockTimeout: transportsTimeout / 2}
 	err := withIndexScans(ctx, on, limits, func(tx pgx.Tx) error {
@@ -110,65 +93,39 @@ func ReadTransports(
 	return found, nil
 }
 
-// These queries return the newest record time for each transport in $1. newestOfEach uses Symfony's
-// index, and newestOfAll reads the end of a timestamp index. newestOfEach matches the transport
-// with two bounds instead of an equality. Otherwise the planner could pick a timestamp index and
-// scan all of it for a transport without records.
+// newestOfEach returns the newest record time for each transport in $1, through Symfony's index. It
+// matches the transport with two bounds instead of an equality. Otherwise the planner could pick an
+// additional index on the time and scan all of it for a transport without records.
 //
-// Both queries skip renewed records, because their time was written by the operator and says nothing
+// It skips renewed records, because their time was written by the operator and says nothing
 // about worker activity. They recognize these records by a nonzero xmax: renewal locks each row
 // before the UPDATE, which leaves xmax set in the new row version until VACUUM freezes it. All
 // records that one run renews get the same timestamp, so each step of newestOfEach skips all of them.
 // If newestOfEach finds only renewed records, it returns the earliest time that it saw.
-const (
-	newestOfEach = `SELECT name::text, at FROM unnest($1::text[]::{transportType}[]) AS name, LATERAL (
+const newestOfEach = `SELECT name::text, at FROM unnest($1::text[]) AS name, LATERAL (
 		WITH RECURSIVE steps (at, renewed, step) AS (
 			(SELECT {time}, NOT xmax = 0, 1 FROM {table}
 				WHERE {transport} >= name AND {transport} <= name AND {time} > '-infinity' AND {time} < 'infinity'
-				ORDER BY {transport} %[1]s, {time} DESC LIMIT 1)
+				ORDER BY {transport} DESC, {time} DESC LIMIT 1)
 			UNION ALL
 			SELECT older.*, step + 1 FROM steps, LATERAL (SELECT {time}, NOT xmax = 0 FROM {table}
 				WHERE {transport} = name AND {time} > '-infinity' AND {time} < steps.at
 				ORDER BY {time} DESC LIMIT 1) AS older
-			WHERE renewed AND step < %[2]d)
+			WHERE renewed AND step < %d)
 		SELECT min(at) AS at FROM steps) AS newest`
-	newestOfAll = `SELECT name, max(at) AS at FROM (
-			SELECT {transport}::text AS name, {time} AS at, NOT xmax = 0 AS renewed FROM {table}
-			WHERE {time} > '-infinity' AND {time} < 'infinity' ORDER BY {time} DESC LIMIT %d) AS newest
-		WHERE name = ANY ($1::text[]) AND NOT renewed GROUP BY name`
-)
 
 // anyOfEach finds an arbitrary record of a transport by the unique key, which only shows that the
 // transport has records. A condition on the time would let PostgreSQL scan the time index instead.
-const anyOfEach = `SELECT name::text, at FROM unnest($1::text[]::{transportType}[]) AS name, LATERAL (SELECT {time} AS at FROM {table}
+const anyOfEach = `SELECT name::text, at FROM unnest($1::text[]) AS name, LATERAL (SELECT {time} AS at FROM {table}
 	WHERE {transport} = name LIMIT 1) AS one`
 
 // lastRecords returns the newest record time per transport, as far as the indexes allow.
 func (o orderedReader) lastRecords(ctx context.Context, tx pgx.Tx, names Names) (map[string]time.Time, error) {
 	last := map[string]time.Time{}
 	if o.hasTransportIndex {
-		direction := "DESC"
-		if index, _ := o.observed.TransportIndex(o.contract); index.Opposed {
-			direction = "ASC"
-		}
-		return last, o.readTimes(ctx, tx, last, fmt.Sprintf(newestOfEach, direction, maxSteps), names.Covered)
+		return last, o.readTimes(ctx, tx, last, fmt.Sprintf(newestOfEach, maxSteps), names.Covered)
 	}
-	if o.hasTimeIndex {
-		if err := o.readTimes(ctx, tx, last, fmt.Sprintf(newestOfAll, endRecords), names.Covered); err != nil {
-			return nil, err
-		}
-	}
-	key, _ := o.observed.UniqueKey(o.contract)
-	if len(key.Columns) == 0 || key.Columns[0] != o.contract.Transport {
-		return last, nil
-	}
-	var missing []string
-	for _, name := range names.Unseen {
-		if _, found := last[name]; !found {
-			missing = append(missing, name)
-		}
-	}
-	return last, o.readTimes(ctx, tx, last, anyOfEach, missing)
+	return last, o.readTimes(ctx, tx, last, anyOfEach, names.Unseen)
 }
 
 // readTimes runs statement for the named transports and stores the resulting times in into.

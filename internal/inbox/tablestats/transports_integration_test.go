@@ -17,19 +17,13 @@ func TestReadTransports_FindsUnknownNames(t *testing.T) {
 	const (
 		keyFirst = `CREATE TABLE messenger_inbox (consumer varchar(190) NOT NULL, message_id varchar(190) NOT NULL,
 			handled_at timestamptz NOT NULL, PRIMARY KEY (consumer, message_id)); `
-		idFirst = `CREATE TABLE messenger_inbox (consumer varchar(190) NOT NULL, message_id varchar(190) NOT NULL,
-			handled_at timestamptz NOT NULL, PRIMARY KEY (message_id, consumer)); `
 		byHash = `CREATE TABLE messenger_inbox (consumer text NOT NULL, message_id text NOT NULL,
 			handled_at timestamptz NOT NULL, PRIMARY KEY (consumer, message_id)) PARTITION BY HASH (consumer, message_id);
 			CREATE TABLE one PARTITION OF messenger_inbox FOR VALUES WITH (MODULUS 2, REMAINDER 0);
 				CREATE TABLE two PARTITION OF messenger_inbox FOR VALUES WITH (MODULUS 2, REMAINDER 1); `
-		ofChar = `CREATE TABLE messenger_inbox (consumer char(20) NOT NULL, message_id char(36) NOT NULL,
-			handled_at timestamptz NOT NULL, PRIMARY KEY (consumer, message_id)); `
 		nameless = `CREATE TABLE messenger_inbox (consumer text, message_id text NOT NULL,
 			handled_at timestamptz NOT NULL, UNIQUE (consumer, message_id)); `
-		time   = `CREATE INDEX ON messenger_inbox (handled_at); `
 		ofEach = `CREATE INDEX ON messenger_inbox (consumer, handled_at); `
-		brin   = `CREATE INDEX ON messenger_inbox USING brin (handled_at); `
 		// Orders are a minute apart. Other transports have the oldest, the newest and a middle
 		// record.
 		many = `INSERT INTO messenger_inbox SELECT 'orders', n::text, now() - n * interval '1 minute' FROM generate_series(1, 20000) n;
@@ -42,18 +36,15 @@ func TestReadTransports_FindsUnknownNames(t *testing.T) {
 		want  []string
 		all   bool
 	}{
-		"the ends by time":          {idFirst + time + many, []string{"new", "old"}, false},
-		"of partitions":             {byHash + time + many, []string{"hidden", "new", "old"}, true},
-		"a small table":             {idFirst + time + few, []string{"mail", "old"}, true},
-		"an empty table":            {keyFirst + time, []string{}, true},
-		"by the unique key":         {keyFirst + brin + many, []string{"hidden", "new", "old"}, true},
-		"by Symfony's index":        {idFirst + time + ofEach + many, []string{"hidden", "new", "old"}, true},
+		"of partitions":             {byHash + ofEach + many, []string{"hidden", "new", "old"}, true},
+		"an empty table":            {keyFirst + ofEach, []string{}, true},
+		"by the unique key":         {keyFirst + many, []string{"hidden", "new", "old"}, true},
+		"by Symfony's index":        {keyFirst + ofEach + many, []string{"hidden", "new", "old"}, true},
 		"of partitions, by the key": {byHash + many, []string{"hidden", "new", "old"}, true},
-		"of a char(20)":             {ofChar + few, []string{"mail", "old"}, true},
 		"NULL transport":            {nameless + ofEach + few + `, (NULL, 'a', now())`, []string{"mail", "old"}, true},
-		"no usable index":           {idFirst + brin + few, nil, false},
+		"no usable index":           {strings.Replace(keyFirst, ", PRIMARY KEY (consumer, message_id)", "", 1) + few, nil, false},
 		"a long name is cut": {
-			byHash + time + `INSERT INTO messenger_inbox VALUES (repeat('ö', 1000), 'a', now())`,
+			byHash + ofEach + `INSERT INTO messenger_inbox VALUES (repeat('ö', 1000), 'a', now())`,
 			[]string{strings.Repeat("ö", 190)}, true,
 		},
 		"there are too many": {
@@ -81,10 +72,7 @@ func TestReadTransports_FindsNewestRecords(t *testing.T) {
 		columns = `CREATE TABLE messenger_inbox (consumer varchar(190) NOT NULL, message_id varchar(190) NOT NULL,
 			handled_at timestamp NOT NULL, `
 		keyed = columns + `PRIMARY KEY (consumer, message_id)); `
-		byID  = columns + `PRIMARY KEY (message_id, consumer)); `
-		time  = `CREATE INDEX ON messenger_inbox (handled_at); `
-		// rare is older than the newest 500 records, and reports has none.
-		many = `INSERT INTO messenger_inbox SELECT 'orders', n::text,
+		many  = `INSERT INTO messenger_inbox SELECT 'orders', n::text,
 			timestamp '2026-07-01 12:00' - n * interval '1 minute' FROM generate_series(0, 20000) n;
 			INSERT INTO messenger_inbox VALUES ('mail', 'a', '2026-07-01 11:00'), ('mail', 'b', 'infinity'),
 				('rare', 'a', '2026-06-25 12:00'), ('rare', 'b', '2026-06-25 12:00'); ANALYZE messenger_inbox`
@@ -98,13 +86,10 @@ func TestReadTransports_FindsNewestRecords(t *testing.T) {
 		"by Symfony's index": {
 			keyed + `CREATE INDEX ON messenger_inbox (consumer, handled_at); ` + many, nil, []string{mail, orders, rare},
 		},
-		"among the newest":                  {keyed + time + many, nil, []string{mail, orders}},
-		"unseen transport":                  {keyed + time + many, []string{"orders", "rare", "reports"}, []string{mail, orders, rare}},
-		"unseen transport without an index": {byID + time + many, []string{"rare"}, []string{mail, orders}},
 		"by a key alone, which has no time": {
 			keyed + strings.ReplaceAll(many, "('mail', 'b', 'infinity'), ", ""), []string{"mail", "rare"}, []string{mail, rare},
 		},
-		"of an empty table": {keyed + time, []string{"orders"}, nil},
+		"of an empty table": {keyed, []string{"orders"}, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
 			conn := pgtest.Connect(t, pgtest.Shared(t).NewDatabase(t))
@@ -123,26 +108,22 @@ func TestReadTransports_FindsNewestRecords(t *testing.T) {
 	}
 }
 
-// If all records share one transport, the planner expects an early match and could scan the whole
-// timestamp index for a new transport.
+// If all records share one transport, the planner expects an early match and could scan an additional
+// index on the time for a new transport.
 func TestReadTransports_DoesNotScanForEmptyTransport(t *testing.T) {
-	for name, second := range map[string]string{"Symfony's index": "handled_at", "the newest first": "handled_at DESC"} {
-		t.Run(name, func(t *testing.T) {
-			w := watch(t, table+"; CREATE INDEX ON messenger_inbox (consumer, "+second+")")
-			w.session(func(run func(string, ...any)) {
-				run("INSERT INTO messenger_inbox SELECT 'orders', n::text, now() - n * interval '1 second' FROM " +
-					"generate_series(1, 50000) n; ANALYZE messenger_inbox")
-			})
-			pgtest.FlushStatistics(t, w.operator)
-			before := pgtest.Value[int64](t, w.operator, pagesRead)
-			found := must.Get(ReadTransports(t.Context(), w.operator, contract, w.observed(),
-				Names{Covered: []string{"mail", "orders"}})).Or(t)
-			pgtest.FlushStatistics(t, w.operator)
-			must.Equal(t, len(found.LastRecords), 1, "transports with records")
-			if pages := pgtest.Value[int64](t, w.operator, pagesRead) - before; pages == 0 || pages > 100 {
-				t.Errorf("%d pages were read", pages)
-			}
-		})
+	w := watch(t, table+"; CREATE INDEX ON messenger_inbox (handled_at)")
+	w.session(func(run func(string, ...any)) {
+		run("INSERT INTO messenger_inbox SELECT 'orders', n::text, now() - n * interval '1 second' FROM " +
+			"generate_series(1, 50000) n; ANALYZE messenger_inbox")
+	})
+	pgtest.FlushStatistics(t, w.operator)
+	before := pgtest.Value[int64](t, w.operator, pagesRead)
+	found := must.Get(ReadTransports(t.Context(), w.operator, contract, w.observed(),
+		Names{Covered: []string{"mail", "orders"}})).Or(t)
+	pgtest.FlushStatistics(t, w.operator)
+	must.Equal(t, len(found.LastRecords), 1, "transports with records")
+	if pages := pgtest.Value[int64](t, w.operator, pagesRead) - before; pages == 0 || pages > 100 {
+		t.Errorf("%d pages were read", pages)
 	}
 }
 
@@ -152,7 +133,7 @@ func TestReadTransports_ReplacesInvalidUTF8(t *testing.T) {
 	pgtest.Execute(t, conn,
 		`CREATE TABLE messenger_inbox (consumer varchar(190) PRIMARY KEY, message_id varchar(190) NOT NULL,
 			handled_at timestamptz NOT NULL);
-		CREATE INDEX ON messenger_inbox (handled_at);
+		CREATE INDEX ON messenger_inbox (consumer, handled_at);
 			INSERT INTO messenger_inbox VALUES (E'caf\xe9', 'a', now()), (E'caf\xe8', 'a', now())`)
 	observed := must.Get(dbschema.Inspect(t.Context(), conn, contract)).Or(t)
 	found := must.Get(ReadTransports(t.Context(), conn, contract, observed, Names{})).Or(t)

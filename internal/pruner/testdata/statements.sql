@@ -36,7 +36,7 @@ DELETE FROM "public"."messenger_inbox"
 		UNION ALL
 		SELECT (SELECT r."consumer" FROM "public"."messenger_inbox" r WHERE r."consumer" < t."consumer" ORDER BY 1 DESC LIMIT 1)
 		FROM transports t WHERE t."consumer" IS NOT NULL)
-	SELECT "consumer" FROM transports WHERE "consumer" IS DISTINCT FROM 'messaginginbox.lease')) AND "message_id" = ANY ($1::text[]::text[]) AND "handled_at" + interval '0' < $2 FOR NO KEY UPDATE SKIP LOCKED
+	SELECT "consumer" FROM transports WHERE "consumer" IS DISTINCT FROM 'messaginginbox.lease')) AND "message_id" = ANY ($1::text[]) AND "handled_at" + interval '0' < $2 FOR NO KEY UPDATE SKIP LOCKED
 	)
 	UPDATE "public"."messenger_inbox" AS record SET "handled_at" = $3
 	FROM stale WHERE record.ctid = stale.ctid AND record.tableoid = stale.tableoid;

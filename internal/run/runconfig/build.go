@@ -21,12 +21,9 @@ const buildTimeout = 24 * time.Hour
 // Contract returns the table contract that the spec declares. Its schema may be unresolved.
 func Contract(spec *v1alpha1.MessagingInboxSpec) dbschema.Contract {
 	return dbschema.Contract{
-		Schema:    string(spec.Database.Schema),
-		Table:     string(spec.Table.Name),
-		Transport: string(spec.Table.Columns.Transport),
-		MessageID: string(spec.Table.Columns.MessageID),
-		HandledAt: string(spec.Table.Columns.HandledAt),
-		Owner:     string(spec.Table.Owner),
+		Schema: string(spec.Database.Schema),
+		Table:  string(spec.Table.Name),
+		Owner:  string(spec.Table.Owner),
 	}
 }
 

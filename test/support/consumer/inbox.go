@@ -14,7 +14,7 @@ import (
 
 // DefaultInbox describes the inbox table that the operator creates by default.
 var DefaultInbox = dbschema.Contract{
-	Schema: "public", Table: "messenger_inbox", Transport: "consumer", MessageID: "message_id", HandledAt: "handled_at",
+	Schema: "public", Table: "messenger_inbox",
 }
 
 const (
