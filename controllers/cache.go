@@ -87,8 +87,8 @@ func trimForCache(object any) (any, error) {
 	return object, nil
 }
 
-// keepIndexed reduces a cached resource to the fields that the indexes and the watch use: its table
-// ID, Secret references and two annotations. Decisions use the full resource from the API server.
+// keepIndexed reduces a cached resource to the fields that the index and the watch use: its
+// Secret references and two annotations. Decisions use the full resource from the API server.
 func keepIndexed(inbox *v1alpha1.MessagingInbox) {
 	inbox.Labels, inbox.OwnerReferences, inbox.Finalizers = nil, nil, nil
 	inbox.Annotations = map[string]string{ // A change triggers a reconcile.
@@ -102,8 +102,5 @@ func keepIndexed(inbox *v1alpha1.MessagingInbox) {
 		}
 	}
 	inbox.Spec = v1alpha1.MessagingInboxSpec{Database: inbox.Spec.Database, Transports: observed}
-	inbox.Status = v1alpha1.MessagingInboxStatus{Schema: inbox.Status.Schema}
-	if schema := inbox.Status.Schema; schema != nil {
-		inbox.Status.Schema = &v1alpha1.SchemaStatus{TableID: schema.TableID}
-	}
+	inbox.Status = v1alpha1.MessagingInboxStatus{}
 }

@@ -28,7 +28,7 @@ func TestCache_DropsSecretData(t *testing.T) {
 	}
 }
 
-// The indexes find a resource by its table and by each of its Secrets.
+// The index finds a resource by each of its Secrets.
 func TestCache_KeepsIndexedFields(t *testing.T) {
 	inbox := &v1alpha1.MessagingInbox{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "orders", UID: "1", Generation: 3}}
 	inbox.Spec.Database.SecretRef.Name = "database"
@@ -36,13 +36,11 @@ func TestCache_KeepsIndexedFields(t *testing.T) {
 		{Name: "mails"},
 		{Name: "orders", Observe: &v1alpha1.ObserveSpec{SecretRef: &v1alpha1.SecretKeyReference{Name: "broker"}}},
 	}
-	inbox.Status.Schema = &v1alpha1.SchemaStatus{TableID: "shop/16384"}
 	inbox.Status.Conditions = []metav1.Condition{{Type: v1alpha1.ConditionReady}}
-	secrets, table := secretsOf(inbox), tableOf(inbox)
+	secrets := secretsOf(inbox)
 	trim(t, inbox)
-	if !slices.Equal(secretsOf(inbox), secrets) || len(secrets) != 2 || !slices.Equal(tableOf(inbox), table) ||
-		len(table) != 1 {
-		t.Errorf("index keys changed from %q and %q to %q and %q", secrets, table, secretsOf(inbox), tableOf(inbox))
+	if !slices.Equal(secretsOf(inbox), secrets) || len(secrets) != 2 {
+		t.Errorf("index keys changed from %q to %q", secrets, secretsOf(inbox))
 	}
 	if inbox.Generation != 3 || inbox.UID != "1" || len(inbox.Spec.Transports) != 1 || inbox.Status.Conditions != nil {
 		t.Errorf("unexpected cached resource: %+v", inbox)

@@ -89,7 +89,7 @@ func TestUnreadableStatus_KeepsListsAndValidState(t *testing.T) {
 	must.Succeed(t, kube.List(t.Context(), &all, client.InNamespace(s.inbox.Namespace)))
 	must.Equal(t, all.Items[0].Status.Undecodable, true)
 	must.Equal(t, all.Items[0].Status.WorkingState, s.inbox.Status.WorkingState)
-	must.Equal(t, all.Items[0].Status.Schema.TableID, s.inbox.Status.Schema.TableID, "peers must still find it")
+	must.Equal(t, all.Items[0].Status.Schema.TableID, s.inbox.Status.Schema.TableID, "tableID")
 }
 
 func TestUnreadableStatus_StopsDeletionUntilAcknowledged(t *testing.T) {

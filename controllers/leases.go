@@ -36,7 +36,7 @@ func (r *Reconciler) findLeaseID(ctx context.Context, s *scope) error {
 }
 
 // reconcileLease reads the retention leases, and writes those that a preliminary decision asks for. It
-// returns that decision. A lease is stored in the inbox table and tells resources in other clusters how
+// returns that decision. A lease is stored in the inbox table and tells other resources how
 // long to keep records. No error fails the reconcile, because each run reads the leases again.
 func (r *Reconciler) reconcileLease(ctx context.Context, s *scope) *policy.Decision {
 	ctx, end := tracing.Begin(ctx, "reconcile lease")

@@ -3,7 +3,6 @@
 package controllers
 
 import (
-	"context"
 	"fmt"
 	"net/url"
 	"strings"
@@ -12,9 +11,7 @@ import (
 
 	"github.com/messaginginbox/operator/internal/inbox/leasetable"
 
-	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/dbschema"
@@ -25,22 +22,11 @@ import (
 	"github.com/messaginginbox/operator/test/support/pgtest"
 )
 
-// cluster simulates a separate cluster by exposing only one namespace.
-type cluster struct {
-	client.Client
-	namespace string
-}
-
-func (c cluster) List(ctx context.Context, list client.ObjectList, options ...client.ListOption) error {
-	return c.Client.List(ctx, list, append(options, client.InNamespace(c.namespace))...)
-}
-
-// newCluster creates a simulated cluster with one resource for the target database.
+// newCluster creates a resource with its own manager for the target database.
 func newCluster(t *testing.T, target, spec string) *harness {
 	t.Helper()
 	s := newHarness(t, spec)
 	putSecret(t, s.inbox.Namespace, "url", target)
-	s.Client = cluster{Client: s.Client, namespace: s.inbox.Namespace}
 	return s
 }
 
@@ -249,18 +235,11 @@ func TestLease_ReportsWriteFailure(t *testing.T) {
 				u.User = url.UserPassword("cleaner", "cleaner")
 			})})
 			s.advance(t, 2*time.Minute)
-			s.mustBeSafe(t)
-			for _, part := range test.want {
-				mustMention(t, s.inbox, v1alpha1.ConditionRetentionSafe, part)
-			}
+			s.mustBe(t, v1alpha1.ConditionRecordsProtected, metav1.ConditionFalse, v1alpha1.ReasonLeaseUnwritable, test.want...)
 			s.mustHaveJobs(t, 1)
 			pgtest.ExecuteAt(t, target, test.fix)
 			s.step(t)
-			if text := meta.FindStatusCondition(
-				s.inbox.Status.Conditions, v1alpha1.ConditionRetentionSafe,
-			).Message; strings.Contains(text, "lease cannot be written") {
-				t.Errorf("the warning remains after %s: %s", test.fix, text)
-			}
+			s.mustBeSafe(t)
 			if rows := pgtest.ValueAt[int64](t, target, countLeaseRows); rows == 0 {
 				t.Error("no lease was written after the fix")
 			}
@@ -277,8 +256,7 @@ func TestLease_ReportsWrongColumns(t *testing.T) {
 	pgtest.ExecuteAt(t, s.target(t), "ALTER TABLE messenger_inbox RENAME handled_at TO processed_at")
 	s.step(t)
 	s.mustBe(t, v1alpha1.ConditionSchemaReady, metav1.ConditionFalse, v1alpha1.ReasonSchemaMismatch, `no column "handled_at"`)
-	s.mustBeSafe(t)
-	mustMention(t, s.inbox, v1alpha1.ConditionRetentionSafe, "lease cannot be written")
+	s.mustBe(t, v1alpha1.ConditionRecordsProtected, metav1.ConditionFalse, v1alpha1.ReasonLeaseUnwritable, "See SchemaReady")
 }
 
 func TestLease_UnreadableLeaseBlocksPruning(t *testing.T) {

@@ -207,7 +207,7 @@ func TestSharedTable_ConflictHidesOtherNamespace(t *testing.T) {
 	short.Name = "webshop"
 	apply(t, short)
 	refused := await(t, short, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse,
-		v1alpha1.ReasonTooShortForOthers, "A MessagingInbox in another namespace", "330h")
+		v1alpha1.ReasonTooShortForOthers, "of another MessagingInbox", "330h")
 
 	event := awaitEvent(t, short, v1alpha1.ReasonTooShortForOthers)
 	for _, secret := range []string{longNamespace, "payroll"} {
@@ -220,25 +220,4 @@ func TestSharedTable_ConflictHidesOtherNamespace(t *testing.T) {
 			t.Errorf("the status reveals the other team: %s", describe(get(t, long)))
 		}
 	}
-}
-
-// A failed catalog query does not mean that a resource has stopped using its table.
-func TestSharedTable_ProtectsUninspectedResource(t *testing.T) {
-	t.Parallel()
-	short := newHarness(t, fixedPeriod+"pruning: {schedule: '* * * * *'}")
-	short.now = short.inbox.CreationTimestamp.Time // no tick is due yet
-	short.step(t)
-	long := short.addPeer(t, short.inbox.Namespace, "reports", extendWindow)
-
-	holder := pgtest.Connect(t, short.target(t))
-	pgtest.Execute(t, holder, "BEGIN; LOCK TABLE pg_catalog.pg_publication")
-	long.reconcileAgain(t)
-	long.mustBe(t, v1alpha1.ConditionSchemaReady, metav1.ConditionFalse, v1alpha1.ReasonLockTimeout)
-	pgtest.Execute(t, holder, "ROLLBACK")
-	pgtest.ExecuteAt(t, short.target(t), "DELETE FROM messenger_inbox") // also deletes the other resource's lease
-
-	short.advance(t, 2*time.Minute)
-	short.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonTooShortForOthers,
-		"MessagingInbox reports")
-	short.mustHaveJobs(t, 0)
 }

@@ -124,7 +124,7 @@ func TestPruning_KeepsOtherResourcesRecords(t *testing.T) {
 
 	short.advance(t, 2*time.Minute)
 	short.mustHaveJobs(t, 0)
-	mustMention(t, short.inbox, v1alpha1.ConditionPruningHealthy, "MessagingInbox reports", "spec.retention.period")
+	mustMention(t, short.inbox, v1alpha1.ConditionPruningHealthy, "Lease "+long.inbox.Status.Retention.Lease, "spec.retention.period")
 	long.step(t)
 	long.mustHaveJobs(t, 1)
 	change(t, short.inbox, func(spec *v1alpha1.MessagingInboxSpec) {

@@ -144,6 +144,7 @@ func (r *Reconciler) reconcile(statusCtx context.Context, inbox *v1alpha1.Messag
 	r.reconcileSchema(ctx, s)
 	draft := r.reconcileLease(ctx, s)
 	s.InspectRecords(ctx, draft)
+	s.SampleTransports(ctx, draft)
 	active, err := r.observeCluster(ctx, s, draft)
 
 	decision := r.decide(ctx, s)

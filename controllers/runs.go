@@ -3,7 +3,6 @@ package controllers
 import (
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	batchv1 "k8s.io/api/batch/v1"
@@ -19,19 +18,14 @@ func (r *Reconciler) tracker(s *scope) jobs.Tracker {
 	return jobs.Tracker{Client: r.Client, Live: r.Live, Inbox: s.Inbox}
 }
 
-// observeCluster reads the peers and the Jobs. It must follow the sample of the table, so that the runs
+// observeCluster reads the Jobs. It must follow the sample of the table, so that the runs
 // explain every deletion that the sample shows. It sets Facts.Cluster, and returns the active run or nil.
 func (r *Reconciler) observeCluster(ctx context.Context, s *scope, draft *policy.Decision) (*jobs.Run, error) {
-	peers, err := r.findPeers(ctx, s, draft)
-	if err != nil {
-		return nil, fmt.Errorf("reading the resources of the same table: %w", err)
-	}
-	s.SampleTransports(ctx, draft, peers)
 	pruning, active, err := r.observePruning(ctx, s, draft.State.PruneJobs)
 	if err != nil {
 		return nil, err
 	}
-	s.Facts.Cluster = &policy.ClusterFacts{Peers: peers, Pruning: pruning}
+	s.Facts.Cluster = &policy.ClusterFacts{Pruning: pruning}
 	return active, nil
 }
 

@@ -26,9 +26,6 @@ import (
 // secretIndex indexes resources by the names of the Secrets that they reference.
 const secretIndex = "spec.secrets"
 
-// tableIndex indexes resources by table ID.
-const tableIndex = "status.schema.tableID"
-
 // Minimum and maximum backoff after transient failures.
 const (
 	minRetryDelay = time.Second
@@ -70,26 +67,17 @@ func (r *Reconciler) SetupWithManager(ctx context.Context, manager ctrl.Manager,
 }
 
 func addIndexes(ctx context.Context, manager ctrl.Manager) error {
-	for name, values := range map[string]func(*v1alpha1.MessagingInbox) []string{secretIndex: secretsOf, tableIndex: tableOf} {
-		err := manager.GetFieldIndexer().IndexField(ctx, &v1alpha1.MessagingInbox{}, name, func(object client.Object) []string {
-			inbox, ok := object.(*v1alpha1.MessagingInbox)
-			if !ok {
-				return nil
-			}
-			return values(inbox)
-		})
-		if err != nil {
-			return fmt.Errorf("indexing the resources by %s: %w", name, err)
+	err := manager.GetFieldIndexer().IndexField(ctx, &v1alpha1.MessagingInbox{}, secretIndex, func(object client.Object) []string {
+		inbox, ok := object.(*v1alpha1.MessagingInbox)
+		if !ok {
+			return nil
 		}
+		return secretsOf(inbox)
+	})
+	if err != nil {
+		return fmt.Errorf("indexing the resources by %s: %w", secretIndex, err)
 	}
 	return nil
-}
-
-func tableOf(inbox *v1alpha1.MessagingInbox) []string {
-	if inbox.Status.Schema == nil || inbox.Status.Schema.TableID == "" {
-		return nil
-	}
-	return []string{inbox.Status.Schema.TableID}
 }
 
 // secretsOf returns the sorted names of the Secrets that the resource's connections use.

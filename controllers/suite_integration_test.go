@@ -130,10 +130,6 @@ func newNamespace(t *testing.T) string {
 		Labels: map[string]string{"pod-security.kubernetes.io/enforce": "restricted"},
 	}}
 	must.Succeed(t, kube.Create(t.Context(), namespace))
-	// A harness has no cache, so the API server decodes every remaining resource when it lists peers.
-	must.Cleanup(t, func() error {
-		return kube.DeleteAllOf(context.Background(), &v1alpha1.MessagingInbox{}, client.InNamespace(namespace.Name))
-	})
 	return namespace.Name
 }
 

@@ -81,6 +81,7 @@ const (
 	ReasonPreviousRetention  = "PreviousRetention"
 	ReasonUnreadableMessages = "UnreadableMessages"
 	ReasonAbandonedLease     = "AbandonedLease"
+	ReasonLeaseUnwritable    = "LeaseUnwritable"
 
 	// Jobs.
 	ReasonRunNotStarted     = "RunNotStarted" // the Job was rejected or its pod cannot start

@@ -138,14 +138,9 @@ type SchemaStatus struct {
 	// table is the schema-qualified name of the inbox table.
 	// +optional
 	Table string `json:"table,omitempty"`
-	// tableID identifies the table. Resources that share a table have the same ID, even if they use
-	// different hosts and roles.
+	// tableID identifies the table within its server. It changes when the table is recreated.
 	// +optional
 	TableID string `json:"tableID,omitempty"`
-	// systemIdentifier of the PostgreSQL server. It distinguishes servers with identical object
-	// names. It is omitted if the role may not execute pg_control_system().
-	// +optional
-	SystemIdentifier string `json:"systemIdentifier,omitempty"`
 	// plan lists the pending migration steps. It is omitted if there are none.
 	// +optional
 	Plan *PlanStatus `json:"plan,omitempty"`

@@ -39,10 +39,6 @@ The command is read-only.
 
 ` + environmentHelp + `
 
-Manifests that share a table are checked against each other: a resource may not prune if its
-retention is too short for another resource. Without a database URL, manifests are assumed to
-share a database only if they refer to the same Secret.
-
 For a manifest that is already deployed, pass its status.retention.lease as --lease. The check
 then reports an overdue renewal, and does not mistake that lease for another resource's.
 

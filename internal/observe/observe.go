@@ -73,7 +73,7 @@ func (o *Observer) Connected(ctx context.Context, db DB, config *postgres.Config
 	}
 	if facts.Connection == nil {
 		o.DB, o.database = db, config.Database()
-		facts.SystemIdentifier, facts.ClockAhead = server.SystemIdentifier, server.Now.Sub(clock())
+		facts.ClockAhead = server.Now.Sub(clock())
 	}
 }
 

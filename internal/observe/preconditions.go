@@ -19,9 +19,9 @@ import (
 	"github.com/messaginginbox/operator/internal/telemetry/tracing"
 )
 
-// ComparisonTimeLimit bounds each check of the handlers, the pruning role or the peers, so that an
+// comparisonTimeLimit bounds each check of the handlers or the pruning role, so that an
 // unresponsive server leaves time for the other checks.
-const ComparisonTimeLimit = 30 * time.Second
+const comparisonTimeLimit = 30 * time.Second
 
 // SameDatabase opens a temporary connection and compares it with the inbox's connection.
 func (o *Observer) SameDatabase(ctx context.Context, other *postgres.Config) (samedatabase.Verdict, *errclass.Failure) {
@@ -69,7 +69,7 @@ func (o *Observer) CheckPruningRole(ctx context.Context) {
 	}
 	ctx, end := tracing.Begin(ctx, "check pruning role")
 	defer end(nil)
-	ctx, cancel := context.WithTimeout(ctx, ComparisonTimeLimit)
+	ctx, cancel := context.WithTimeout(ctx, comparisonTimeLimit)
 	defer cancel()
 	config, failure := o.Role(secret)
 	if failure == nil {
@@ -118,7 +118,7 @@ func (o *Observer) checkHandlers(ctx context.Context) {
 	if o.Role == nil {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, ComparisonTimeLimit)
+	ctx, cancel := context.WithTimeout(ctx, comparisonTimeLimit)
 	defer cancel()
 	for _, secret := range o.Inbox.Spec.Database.HandlerSecretRefs {
 		var verdict samedatabase.Verdict

@@ -59,13 +59,13 @@ func (o *Observer) sampleTable(ctx context.Context, protected time.Duration) (er
 
 // SampleTransports finds unknown transport names in the table, and the newest record of each covered
 // transport. The sample is empty if the table is not usable.
-func (o *Observer) SampleTransports(ctx context.Context, draft *policy.Decision, peers []*policy.Resource) {
+func (o *Observer) SampleTransports(ctx context.Context, draft *policy.Decision) {
 	if o.DB == nil {
 		return
 	}
 	var found tablestats.Transports
 	if o.Facts.Database.Schema.Usable() {
-		names := tablestats.Names{Known: draft.KnownTransports(peers), Covered: policy.CoveredTransports(&o.Inbox.Spec)}
+		names := tablestats.Names{Known: draft.KnownTransports(), Covered: policy.CoveredTransports(&o.Inbox.Spec)}
 		last := policy.LastRecords(draft.Status.Transports)
 		names.Unseen = slices.DeleteFunc(slices.Clone(names.Covered), func(name string) bool { return !last[name].IsZero() })
 		var err error

@@ -42,7 +42,7 @@ func CheckResolvedSchema(inbox *v1alpha1.MessagingInbox, resolved string) *errcl
 
 // updateSchema records the table's identity and plan. A missing table that held records is a loss.
 func (e *evaluation) updateSchema() {
-	database, schema := &e.facts.Database, &e.facts.Database.Schema
+	schema := &e.facts.Database.Schema
 	if schema.WasMissing {
 		if e.heldRecords(e.History, e.earliest) {
 			e.History = e.History.AfterDrop(e.clock, e.ProtectedAge())
@@ -50,13 +50,13 @@ func (e *evaluation) updateSchema() {
 		e.endHarmlessLoss()
 		e.recreateRefusal = e.refuseNewTable(e.evidence())
 	}
-	// If inspection fails, keep the last status, because peers find this resource by its table ID.
+	// If inspection fails, keep the last status, because CheckResolvedSchema depends on it.
 	before := e.Status.Schema
 	if !e.connected || schema.Failure != nil && before != nil {
 		return
 	}
 	e.Status.Schema = &v1alpha1.SchemaStatus{
-		Table: e.tableName(), TableID: schema.TableID, SystemIdentifier: database.SystemIdentifier, Plan: schema.Plan,
+		Table: e.tableName(), TableID: schema.TableID, Plan: schema.Plan,
 	}
 	if before != nil && before.TableID != schema.TableID {
 		for i := range e.Status.Transports {

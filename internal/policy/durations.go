@@ -15,7 +15,7 @@ import (
 //	Period              the spec's period, or its default
 //	DefaultPeriod       Period if that is the default, or else 0
 //	ownRetention        what the resource's own messages require; an explicit period counts as required
-//	RunRetention        ownRetention or, with the default period, what a peer requires if that is longer
+//	RunRetention        ownRetention or, with the default period, what a lease requires if that is longer
 //	pruneAfter          the longer of RunRetention and DefaultPeriod: what a run deletes
 //	EffectiveRetention  the limit that RetentionSafe compares with the required retention
 //	ProtectedAge        a record that disappears before this age is a loss
@@ -94,7 +94,7 @@ func (d *Decision) updatePruneAfter() {
 // pruneAfter returns the age at which a run deletes records.
 func (r *Resource) pruneAfter() time.Duration { return max(r.RunRetention(), r.DefaultPeriod()) }
 
-// ownPeriod returns the age at which the resource would prune without peers.
+// ownPeriod returns the age at which the resource would prune without leases.
 func (r *Resource) ownPeriod() time.Duration { return max(Period(&r.Spec), r.ownRetention()) }
 
 // lifetime returns the age below which neither the resource's runs nor Symfony delete a record.

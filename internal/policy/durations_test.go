@@ -11,12 +11,11 @@ import (
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
-// withoutPeriod returns a resource on a shared table.
+// withoutPeriod returns a resource with the default period.
 func withoutPeriod(t *testing.T, windowHours int, applicationPeriod string) *Resource {
 	t.Helper()
 	r := observed(declared(t, fmt.Sprintf("retention: {applicationPeriod: %s, marginPercent: 0}\n  "+
 		"transports: [{name: orders, type: amqp, redelivery: {window: %dh}}]", applicationPeriod, windowHours)), Observations{})
-	r.Status.Schema = &v1alpha1.SchemaStatus{TableID: "shared"}
 	return r
 }
 
@@ -43,29 +42,6 @@ func TestPeriod_PrecedesSymfonyUnlessRecordsAreRequired(t *testing.T) {
 			must.Equal(t, r.Status.Retention.PruneAfter.Duration, test.pruneAfter*hour)
 		})
 	}
-}
-
-func TestPeriod_FollowsBoundedPeers(t *testing.T) {
-	r, peer := withoutPeriod(t, 47, "720h"), withoutPeriod(t, 400, "720h")
-	var facts pruningState
-	r.protectPeers(&facts, []*Resource{peer}, nil)
-	must.Equal(t, facts.TooShortForOthers, "")
-	must.Equal(t, r.RunRetention(), 400*time.Hour)
-	must.Equal(t, r.pruneAfter(), 400*time.Hour)
-
-	peer.State.Required = nil
-	r.protectPeers(&facts, []*Resource{peer}, nil)
-	must.Contain(t, facts.TooShortForOthers, "unbounded")
-}
-
-func TestShortestRetention_ExpectsPruningAheadOfSymfony(t *testing.T) {
-	ahead, fixed := withoutPeriod(t, 47, "168h"), withoutPeriod(t, 47, "168h")
-	fixed.Spec.Retention.Period = declared(t, "retention: {period: 168h}\n  "+doctrineOnly).Retention.Period
-	must.Equal(t, ahead.shortestRetention(nil), 162*time.Hour)
-	must.Equal(t, fixed.shortestRetention(nil), 168*time.Hour)
-	must.Equal(t, fixed.shortestRetention([]*Resource{ahead}), 162*time.Hour, "a peer")
-	fixed.Status.Retention.OtherLeases = []v1alpha1.Lease{{ID: "3f2a91bc07"}}
-	must.Equal(t, fixed.shortestRetention(nil), 162*time.Hour, "another cluster")
 }
 
 func TestDefaultSchedule_ToleratesOutageOverWeekend(t *testing.T) {

@@ -58,8 +58,8 @@ type evaluation struct {
 	facts *Facts
 	now   time.Time
 
-	// peers are the peers that use the same table.
-	peers []*Resource
+	// connected is true if the database is reachable.
+	connected bool
 	// recreateRefusal explains why a missing table must not be recreated, or is empty.
 	recreateRefusal string
 	// emptied is true while nothing may be written to the table; see updateLease.
@@ -78,7 +78,7 @@ func Evaluate(inbox *v1alpha1.MessagingInbox, facts *Facts, now time.Time) *Deci
 	e.updateSchema()      // which table it is, and whether it was dropped
 	e.updateLease()       // what an earlier resource of this name required
 	e.updateTable()       // the table's size
-	e.updatePeers()       // what other resources require
+	e.updateOtherLeases() // what other resources require
 	e.updatePruneAfter()  // at which age a run deletes
 	e.updateTransports()  // which transports have records
 	e.recordRuns()        // what the operator has deleted

@@ -25,7 +25,7 @@ type Facts struct {
 	PruningRole  RoleFacts
 	Handlers     []HandlerFacts
 	BusinessKeys BusinessKeyFacts
-	// Cluster is nil if the peers or the Jobs were not read. Nothing may be deleted then.
+	// Cluster is nil if the Jobs were not read. Nothing may be deleted then.
 	Cluster *ClusterFacts
 	// Scan is a read-only scan of the queues. It takes the place of the last run's scan.
 	Scan *v1alpha1.ScanResult
@@ -56,8 +56,6 @@ type DatabaseFacts struct {
 	Connection *errclass.Failure
 	// SchemaName is the schema that the search_path finds, if spec.database.schema is unset.
 	SchemaName string
-	// SystemIdentifier identifies the server and its copies. It is empty if the role may not read it.
-	SystemIdentifier string
 	// ClockAhead is how far the database's clock is ahead of the caller's.
 	ClockAhead time.Duration
 	// Schema is zero unless the database is Connected.
@@ -150,10 +148,8 @@ type RoleFacts struct {
 	WrongDatabase bool
 }
 
-// ClusterFacts describes the other resources of the table, and the resource's Jobs.
+// ClusterFacts describes the resource's Jobs.
 type ClusterFacts struct {
-	// Peers are the results of Decision.LoadPeer or DeclaredPeer, in a stable order.
-	Peers   []*Resource
 	Pruning PruningJobs
 	// RequestedJob names the Job that the caller has just created for the pending request.
 	RequestedJob string

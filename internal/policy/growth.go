@@ -89,16 +89,12 @@ func (r *Resource) recordApplicationCutoff(ages lossdetect.Ages, now time.Time) 
 	}
 }
 
-// recordPeerCutoffs advances State.PrunedBefore if peers have pruned records that r requires.
-func (r *Resource) recordPeerCutoffs(peers []*Resource, now time.Time) {
-	var latest *metav1.Time
-	for _, peer := range peers {
-		if cutoff := peer.State.PrunedBefore; r.sharesTransport(peer) && (latest == nil || latest.Before(cutoff)) {
-			latest = cutoff
-		}
-	}
-	if r.requiresRecordsBefore(latest, now) {
-		r.advancePrunedBefore(latest)
+// recordSharedCutoff advances State.PrunedBefore if the table is shared. The runs of other resources are
+// unknown, so they are assumed to have deleted every record that the lease did not require. It is called
+// before the required retention grows and when the sharing ends, so that a steady state causes no write.
+func (r *Resource) recordSharedCutoff(now time.Time) {
+	if r.sharesTable() && r.State.Required != nil {
+		r.advancePrunedBefore(wholeSeconds(now.Add(-r.atLeastPrevious(*r.State.Required))))
 	}
 }
 

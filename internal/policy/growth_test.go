@@ -99,22 +99,29 @@ func TestRecordApplicationCutoff_AssumesGarbageCollection(t *testing.T) {
 	}
 }
 
-func TestRecordPeerCutoffs_CountsOnlyRequiredRecords(t *testing.T) {
-	for name, test := range map[string]struct {
-		transport    v1alpha1.TransportName
-		pruned, want *metav1.Time
-	}{
-		"outside the window": {"orders", hoursAgo(300), hoursAgo(400)},
-		"inside the window":  {"orders", hoursAgo(168), hoursAgo(168)},
-		"other transport":    {"mail", hoursAgo(168), hoursAgo(400)},
-		"never pruned":       {"orders", nil, hoursAgo(400)},
-	} {
-		r, peer := evaluated(t, 300, 400), evaluated(t, 100, 168)
-		r.State.PrunedBefore = hoursAgo(400)
-		peer.State.PrunedBefore, peer.Spec.Transports[0].Name = test.pruned, test.transport
-		r.recordPeerCutoffs([]*Resource{peer}, start)
-		must.Equal(t, *r.State.PrunedBefore, *test.want, name)
+func TestWindowGrew_AssumesThatOtherResourcesPrune(t *testing.T) {
+	spec := func(downtime string) string {
+		return everyMinute + "retention: {period: 1000h, applicationPeriod: Never}\n  redelivery: {maxDowntime: " + downtime + "}"
 	}
+	shared := func() *world {
+		w := newWorld(t, spec("100h"))
+		otherLease(time.Hour)(w)
+		return w.sample(true)
+	}
+	grew := []string{v1alpha1.ReasonWindowGrew}
+	must.EqualList(t, newWorld(t, spec("100h")).sample(true).change(spec("200h")).warnings(), nil)
+
+	w := shared()
+	must.Equal(t, w.advance(time.Hour).State.PrunedBefore, nil, "while nothing changes")
+	must.EqualList(t, w.change(spec("200h")).warnings(), grew)
+	must.Equal(t, w.Status.Warnings[0].Until.Sub(w.now).Round(time.Minute), 110*time.Hour)
+
+	// The lease still claimed the previous retention.
+	must.EqualList(t, shared().change(spec("50h")).change(spec("100h")).warnings(), nil)
+
+	w = shared()
+	w.facts.Leases.Current = w.facts.Leases.Found // The other lease was released.
+	must.EqualList(t, w.step().change(spec("200h")).warnings(), grew)
 }
 
 func TestRecordApplicationCutoff_IgnoresRefusedPeriod(t *testing.T) {

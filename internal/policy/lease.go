@@ -4,6 +4,9 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/inbox/lease"
@@ -39,12 +42,15 @@ func (e *evaluation) planLease() {
 	}
 }
 
-// writeNote explains why the lease cannot be written, or returns "".
-func (f LeaseFacts) writeNote() string {
-	if f.WriteFailure == "" {
-		return ""
+// leaseUnwritable warns that other resources cannot honor this one. failure is empty if they can.
+func leaseUnwritable(failure string) *v1alpha1.Warning {
+	if failure == "" {
+		return nil
 	}
-	return "The lease cannot be written, so other clusters may delete required records. " + f.WriteFailure
+	return &v1alpha1.Warning{
+		Reason:  v1alpha1.ReasonLeaseUnwritable,
+		Message: "The lease cannot be written, so another MessagingInbox of the table may delete required records. " + failure,
+	}
 }
 
 // leaseID returns the lease id from the status. A manifest that no operator has reconciled gets an
@@ -134,4 +140,52 @@ func (r *Resource) acknowledgedLease(leases lease.Set) *lease.Abandoned {
 		return a
 	}
 	return nil
+}
+
+// updateOtherLeases determines what the other resources of the table require. If the leases were not read,
+// the last ones still apply.
+func (e *evaluation) updateOtherLeases() {
+	deletion := e.deletion()
+	deletion.Retention = e.ownRetention()
+	if leases := e.facts.Leases.Current; leases != nil {
+		verdict := leases.Evaluate(deletion)
+		if len(verdict.Others) == 0 { // The last other lease may have just ended.
+			e.recordSharedCutoff(e.earliest)
+		}
+		e.State.BlockingLease, e.State.LeasesUnreadable = verdict.Blocking, verdict.Unreadable
+		e.Status.Retention.OtherLeases = otherLeases(verdict)
+		if verdict.SafeCutoff.Before(leases.Now.Add(-e.ownPeriod())) {
+			e.pruning.HeldBy = verdict.HeldBy
+		}
+	}
+	e.pruning.LeaseUnreadable = lease.Verdict{Unreadable: e.State.LeasesUnreadable}.Refusal(deletion)
+	e.State.RequiredByOthers = 0
+	switch l := e.State.BlockingLease; {
+	case l == nil:
+	case e.Spec.Retention.Period == nil && l.Retention <= lease.MaxHonored:
+		e.State.RequiredByOthers = l.Retention
+	case l.ID != deletion.ID && l.Exceeds(e.ownPeriod()):
+		e.pruning.TooShortForOthers = lease.Conflict(l.Holder(), l.Retention)
+	}
+}
+
+// sharesTable reports whether the table had a lease of another resource when the leases were last read.
+func (r *Resource) sharesTable() bool {
+	return r.Status.Retention != nil && len(r.Status.Retention.OtherLeases) > 0
+}
+
+// otherLeases lists the leases of other resources, each with its longest retention.
+func otherLeases(verdict lease.Verdict) []v1alpha1.Lease {
+	var shown []v1alpha1.Lease
+	for _, l := range verdict.Others {
+		if len(shown) == maxNamed || slices.ContainsFunc(shown, func(s v1alpha1.Lease) bool { return s.ID == l.ID }) {
+			continue
+		}
+		other := v1alpha1.Lease{ID: l.ID, Expires: metav1.NewTime(l.Expires.Truncate(time.Second))}
+		if l.Retention != lease.Unbounded {
+			other.Retention = &metav1.Duration{Duration: l.Retention}
+		}
+		shown = append(shown, other)
+	}
+	return shown
 }

@@ -91,8 +91,7 @@ func (r *Resource) endLoss(history *lossdetect.History) *lossdetect.History {
 // redelivered, or nil if a message can be elsewhere. While that table is empty, a loss affects no
 // message.
 func (r *Resource) soleQueueTable() *v1alpha1.Transport {
-	shared := len(cmp.Or(r.Status.Retention, &v1alpha1.RetentionStatus{}).OtherLeases) > 0 ||
-		len(cmp.Or(r.Status.Table, &v1alpha1.TableStatus{}).UncoveredTransports) > 0
+	shared := r.sharesTable() || len(cmp.Or(r.Status.Table, &v1alpha1.TableStatus{}).UncoveredTransports) > 0
 	if shared || r.State.Required == nil || r.State.Previous != nil || r.State.Reset != nil || !Requirement(&r.Spec).Scans.OneSnapshot {
 		return nil
 	}

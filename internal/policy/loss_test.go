@@ -162,3 +162,33 @@ func TestForeignPurge_IsCriticalOnlyForRequiredRecords(t *testing.T) {
 	must.Equal(t, planRenewal(spec, Observations{}, facts.History).Policy.ApplicationPeriod, age,
 		"the deadline follows the observed age")
 }
+
+func TestForeignPurge_ExcusesWhatAnotherResourceMayPrune(t *testing.T) {
+	for name, test := range map[string]struct {
+		shared    bool
+		transport string
+		age       time.Duration
+		want      []string
+	}{
+		"no other lease":  {false, "orders", 100 * time.Hour, []string{v1alpha1.ReasonForeignPurge}},
+		"not required":    {true, "orders", 100 * time.Hour, nil},
+		"required":        {true, "orders", 10 * time.Hour, []string{v1alpha1.ReasonForeignPurge}},
+		"other transport": {true, "mail", 10 * time.Hour, nil},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(t, everyMinute)
+			if test.shared {
+				otherLease(time.Hour)(w)
+			}
+			for _, age := range []time.Duration{test.age, time.Hour} {
+				w.facts.Records.Sample = &lossdetect.Sample{
+					Counters: lossdetect.Counters{Clock: w.now, Table: 1},
+					Ages:     lossdetect.Ages{Known: true, Oldest: new(w.now.Add(-age)), OldestKey: lossdetect.Key{Transport: test.transport}},
+					Check:    lossdetect.CanaryCheck{Known: true, OldestGone: true},
+				}
+				w.step()
+			}
+			must.EqualList(t, w.warnings(), test.want)
+		})
+	}
+}

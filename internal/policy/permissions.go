@@ -18,13 +18,13 @@ var deletionGates = []string{
 // safe cutoff of the queue scans. It checks the table, the clock and the leases again.
 func (e *evaluation) mayDelete() bool {
 	switch {
-	case e.facts.Cluster == nil: // Another resource might require the records.
+	case e.facts.Cluster == nil: // A run might be active.
 	case e.Spec.Suspend || e.Spec.Pruning.Suspend: // With spec.pruning.dryRun, a permitted run only counts.
 	case len(CoveredTransports(&e.Spec)) == 0:
 	case e.pruning.ScheduleError != nil:
 	case e.failingGate() != nil:
 	case deletionHold(e.Status.Warnings) != nil: // MaxAgeExceeded, StatusUnreadable or a long Backlog
-	case e.pruning.blockedByPeers(): // A peer or a lease requires more than the period, or a lease is unreadable.
+	case e.pruning.blockedByLeases(): // A lease requires more than the period, or a lease is unreadable.
 	case e.facts.PruningRole.Denied != nil:
 	default:
 		return true
@@ -46,12 +46,12 @@ func (e *evaluation) mustStop(run *ActiveRun) bool {
 		return false
 	}
 	return e.condition(v1alpha1.ConditionRetentionSafe).Status != metav1.ConditionTrue ||
-		deletionHold(e.Status.Warnings) != nil || e.pruning.blockedByPeers() || e.deletesTooEarly(run)
+		deletionHold(e.Status.Warnings) != nil || e.pruning.blockedByLeases() || e.deletesTooEarly(run)
 }
 
 // deletesTooEarly reports whether records must now be kept longer than the run was configured for.
 func (e *evaluation) deletesTooEarly(run *ActiveRun) bool {
-	// If the spec has a period, a longer requirement makes RetentionSafe False or blocks through a peer.
+	// If the spec has a period, a longer requirement makes RetentionSafe False or blocks through a lease.
 	return run.DefaultPeriod > 0 && e.RunRetention() > max(run.Retention, run.DefaultPeriod)
 }
 

@@ -4,11 +4,13 @@ import (
 	"cmp"
 	"strings"
 	"testing"
+	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/errclass"
+	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
@@ -34,14 +36,10 @@ func unreachable(w *world) {
 
 func loseState(w *world) { w.step().inbox.Status.WorkingState = "damaged" }
 
-func addPeer(spec string) func(*world) {
-	return func(w *world) { w.facts.Cluster.Peers = []*Resource{DeclaredPeer("shop", "peer", declared(w.t, spec))} }
-}
-
-func comparedPeer(result Comparison) func(*world) {
+// otherLease adds the lease of another resource on the transport orders.
+func otherLease(retention time.Duration) func(*world) {
 	return func(w *world) {
-		addPeer(unboundedPeer)(w)
-		w.facts.Cluster.Peers[0].Comparison = result
+		w.facts.Leases.Current = leasesWith(lease.Claim{ID: "abcdef0123", Transports: []string{"orders"}, Retention: retention}, w.now)
 	}
 }
 
@@ -49,11 +47,6 @@ func withRole(role RoleFacts) func(*world) {
 	role.Denied = cmp.Or(role.Denied, &errclass.Failure{Class: errclass.WaitingOnUser, Reason: v1alpha1.ReasonPermissionDenied})
 	return func(w *world) { w.facts.PruningRole = role }
 }
-
-const (
-	unboundedPeer = "transports: [{name: orders, type: custom}]"
-	slowPeer      = "transports: [{name: orders, type: amqp, redelivery: {window: 400h}}]"
-)
 
 func TestEvaluate_DoubtStopsOnlyWhatItMakesUnsafe(t *testing.T) {
 	for name, test := range map[string]struct {
@@ -78,18 +71,16 @@ func TestEvaluate_DoubtStopsOnlyWhatItMakesUnsafe(t *testing.T) {
 		"referenced table": {"", func(w *world) {
 			w.facts.Database.Schema = SchemaFacts{Renewable: true, Reason: "SchemaMismatch", Violations: []string{"a foreign key"}}
 		}, "renew", "SchemaMismatch"},
-		"peers not read":      {"", func(w *world) { w.facts.Cluster = nil }, "renew ready", ""},
-		"unbounded peer":      {"", addPeer(unboundedPeer), "renew ready", "TooShortForOthers"},
-		"slow peer":           {"", addPeer(slowPeer), "renew delete ready", ""}, // An unset period follows it.
-		"slow peer, period":   {"retention: {period: 168h}", addPeer(slowPeer), "renew ready", "TooShortForOthers"},
-		"peer on a copy":      {"", comparedPeer(OtherDatabase), "renew delete ready", ""},
-		"peer unreachable":    {"", comparedPeer(ComparisonFailed), "renew ready", "TooShortForOthers"},
-		"unreadable lease":    {"", func(w *world) { w.facts.Leases.Current.Add("newer format", "", start) }, "renew ready", "LeaseUnreadable"},
-		"unwritable lease":    {"", func(w *world) { w.facts.Leases.WriteFailure = "denied" }, "renew delete ready", ""},
-		"unreadable status":   {"", loseState, "renew ready", "StatusUnreadable"},
-		"lost records":        {"", func(w *world) { w.sample(true).sample(false) }, "renew delete ready", ""},
-		"role without DELETE": {"", withRole(RoleFacts{MayRenew: true}), "renew ready", "PermissionDenied"},
-		"role without UPDATE": {"", withRole(RoleFacts{}), "ready", "PermissionDenied"},
+		"Jobs not read":        {"", func(w *world) { w.facts.Cluster = nil }, "renew ready", ""},
+		"unbounded lease":      {"", otherLease(lease.Unbounded), "renew ready", "TooShortForOthers"},
+		"longer lease":         {"", otherLease(440 * time.Hour), "renew delete ready", ""}, // An unset period follows it.
+		"longer lease, period": {"retention: {period: 168h}", otherLease(440 * time.Hour), "renew ready", "TooShortForOthers"},
+		"unreadable lease":     {"", func(w *world) { w.facts.Leases.Current.Add("newer format", "", start) }, "renew ready", "LeaseUnreadable"},
+		"unwritable lease":     {"", func(w *world) { w.facts.Leases.WriteFailure = "denied" }, "renew delete ready", ""},
+		"unreadable status":    {"", loseState, "renew ready", "StatusUnreadable"},
+		"lost records":         {"", func(w *world) { w.sample(true).sample(false) }, "renew delete ready", ""},
+		"role without DELETE":  {"", withRole(RoleFacts{MayRenew: true}), "renew ready", "PermissionDenied"},
+		"role without UPDATE":  {"", withRole(RoleFacts{}), "ready", "PermissionDenied"},
 		"handler elsewhere": {"", func(w *world) {
 			w.inbox.Spec.Database.HandlerSecretRefs = []v1alpha1.SecretKeyReference{{Name: "handler"}}
 			w.facts.Handlers = []HandlerFacts{{Verdict: ConnectionVerdict{Reason: v1alpha1.ReasonDatabaseMismatch}}}
@@ -156,16 +147,11 @@ func TestEvaluate_StopsOnlyUnsafeRun(t *testing.T) {
 		"new image for pending pod": {active(func(run *ActiveRun) { run.Outdated, run.NotStarted = true, "no image" }), true, true},
 		"wrong database":            {withRole(RoleFacts{WrongDatabase: true}), true, true},
 
-		"unsafe retention":  {func(w *world) { w.inbox.Spec.Retention.ApplicationPeriod = "1h" }, true, false},
-		"unreadable status": {loseState, true, false},
-		"unbounded peer":    {addPeer(unboundedPeer), true, false},
-		"slow peer":         {addPeer(slowPeer), true, false},
-		"peer within the default period": {
-			addPeer("transports: [{name: orders, type: amqp, redelivery: {window: 100h}}]"), false, false,
-		},
-		"peer beyond the default period": {
-			addPeer("transports: [{name: orders, type: amqp, redelivery: {window: 150h}}]"), true, false,
-		},
+		"unsafe retention":                {func(w *world) { w.inbox.Spec.Retention.ApplicationPeriod = "1h" }, true, false},
+		"unreadable status":               {loseState, true, false},
+		"unbounded lease":                 {otherLease(lease.Unbounded), true, false},
+		"lease within the default period": {otherLease(162 * time.Hour), false, false},
+		"lease beyond the default period": {otherLease(163 * time.Hour), true, false},
 	} {
 		for renewOnly, want := range map[bool]bool{false: test.stopsRun, true: test.stopsRenewal} {
 			w := newWorld(t, ordinary)

@@ -69,6 +69,9 @@ func (r *Resource) setTransports(requirement redelivery.Requirement, observation
 func (r *Resource) setRequirement(requirement redelivery.Requirement, now time.Time) {
 	r.Status.Retention = cmp.Or(r.Status.Retention, &v1alpha1.RetentionStatus{})
 	status, before, after := r.Status.Retention, r.State.Required, requiredRetention(&r.Spec, requirement)
+	if before != nil && (after == nil || *after > *before) {
+		r.recordSharedCutoff(now)
+	}
 	// An unbounded window is not carried over. A bounded one is carried over in full, even if the
 	// configured retention was shorter: pruning was blocked then, so the older records may still
 	// exist.

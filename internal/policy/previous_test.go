@@ -58,8 +58,6 @@ func TestPreviousRetention_LimitsPruningUntilReleased(t *testing.T) {
 	acknowledge(r, "previous-20260101-000000", nil)
 	must.Equal(t, r.ownPeriod(), 150*time.Hour)
 	must.Equal(t, claimOf(r, Observations{}).Retention, 150*time.Hour)
-	must.Equal(t, evaluated(t, 50, 100).tooShortFor(r), true, "a peer with a shorter period")
-	must.Equal(t, r.tooShortFor(r), false, "a peer that changed in the same way")
 
 	acknowledge(r, "previous-20260510-180001", nil)
 	must.Equal(t, r.ownPeriod(), 72*time.Hour)

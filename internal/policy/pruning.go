@@ -40,8 +40,8 @@ type pruningState struct {
 // deniesRenewal reports whether a failure of the pruning role prevents even a run that only renews.
 func (f RoleFacts) deniesRenewal() bool { return f.Denied != nil && !f.MayRenew }
 
-// blockedByPeers reports whether pruning is refused to protect other resources that share the table.
-func (f pruningState) blockedByPeers() bool {
+// blockedByLeases reports whether pruning is refused to protect other resources that share the table.
+func (f pruningState) blockedByLeases() bool {
 	return f.TooShortForOthers != "" || f.LeaseUnreadable != ""
 }
 

@@ -30,9 +30,9 @@ func (e *evaluation) updateTransports() {
 	if e.facts.Database.Schema.Usable() {
 		e.recordUnusedTransports(e.clock)
 	}
-	if leases := e.facts.Leases.Current; leases != nil { // Otherwise transports of other clusters would appear uncovered.
+	if leases := e.facts.Leases.Current; leases != nil { // Otherwise transports of other resources would appear uncovered.
 		table := e.tableStatus()
-		table.UncoveredTransports = uncoveredTransports(table.UncoveredTransports, *found, e.KnownTransports(e.peers),
+		table.UncoveredTransports = uncoveredTransports(table.UncoveredTransports, *found, e.KnownTransports(),
 			leases.Evaluate(lease.Deletion{ID: e.Lease}), e.EffectiveRetention(), e.now)
 	}
 }
@@ -122,20 +122,9 @@ const (
 	lastSeenInterval = 24 * time.Hour
 )
 
-// KnownTransports returns the transport names expected in the table: the resource's covered
-// transports, the reserved names, and all transports of the peers that share the table. Those peers
-// report their own uncovered transports.
-func (r *Resource) KnownTransports(peers []*Resource) []string {
-	names := append(CoveredTransports(&r.Spec), v1alpha1.ReservedTransportNames()...)
-	for _, peer := range r.withoutCopies(peers) {
-		if !r.sharesTable(peer) {
-			continue
-		}
-		for i := range peer.Spec.Transports {
-			names = append(names, string(peer.Spec.Transports[i].Name))
-		}
-	}
-	return names
+// KnownTransports returns the resource's covered transports and the reserved names.
+func (r *Resource) KnownTransports() []string {
+	return append(CoveredTransports(&r.Spec), v1alpha1.ReservedTransportNames()...)
 }
 
 // uncoveredTransports updates the list of transports that have records but that no resource covers.

@@ -138,7 +138,6 @@ func TestCoverage_FindsTransportsWithoutWindow(t *testing.T) {
 		return []v1alpha1.UncoveredTransport{{Name: "audit", LastSeen: metav1.NewTime(now.Add(-d))}}
 	}
 	spec := declared(t, "transports: [{name: orders, type: amqp}, {name: failed, type: doctrine, inbox: false}]")
-	shop := declared(t, "transports: [{name: shop, type: amqp}]")
 	leases := lease.Verdict{Others: []lease.Lease{{Transport: lease.TransportDigest("mail")}}}
 	for name, test := range map[string]struct {
 		before []v1alpha1.UncoveredTransport
@@ -149,9 +148,9 @@ func TestCoverage_FindsTransportsWithoutWindow(t *testing.T) {
 		"nothing was found":         {nil, TransportSample{}, leases, ""},
 		"undeclared":                {nil, TransportSample{Others: []string{"audit"}}, leases, "audit 0s"},
 		"declared without an inbox": {nil, TransportSample{Others: []string{"failed"}}, leases, "failed 0s"},
-		"declared by peers": {
+		"covered or leased": {
 			nil,
-			TransportSample{Others: []string{"mail", "orders", "shop", "messaginginbox.drill", "messaginginbox.lease"}},
+			TransportSample{Others: []string{"mail", "orders", "messaginginbox.drill", "messaginginbox.lease"}},
 			leases, "",
 		},
 		"unreadable leases": {
@@ -176,7 +175,7 @@ func TestCoverage_FindsTransportsWithoutWindow(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			var uncovered []string
-			for _, transport := range uncoveredTransports(test.before, test.found, Load(&v1alpha1.MessagingInbox{Spec: *spec}).KnownTransports([]*Resource{DeclaredPeer("", "shop", shop)}),
+			for _, transport := range uncoveredTransports(test.before, test.found, Load(&v1alpha1.MessagingInbox{Spec: *spec}).KnownTransports(),
 				test.leases, retention, now) {
 				uncovered = append(uncovered, fmt.Sprintf("%s %s", transport.Name, now.Sub(transport.LastSeen.Time)))
 			}

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"time"
 
-	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
@@ -48,7 +47,7 @@ type State struct {
 	// History summarizes earlier table samples, against which lost records are detected. This stored
 	// copy may be up to an hour older than the one in the manager's memory.
 	History *lossdetect.History `json:"history,omitempty"`
-	// RequiredByOthers is the longest retention of a peer or lease that an unset period follows.
+	// RequiredByOthers is the longest retention of a lease that an unset period follows.
 	RequiredByOthers time.Duration `json:"requiredByOthers,omitempty"`
 	// Brokers holds the last observed settings of each transport.
 	Brokers map[string]*ObservedSettings `json:"brokers,omitempty"`
@@ -91,13 +90,6 @@ type Resource struct {
 	State State
 	// SchemaName is the schema of the table, or "" while it is unresolved.
 	SchemaName string
-	// Comparison applies to a peer. The caller sets it.
-	Comparison Comparison
-
-	// connected is true if the resource's database is reachable.
-	connected bool
-	// declared marks a result of DeclaredPeer.
-	declared bool
 }
 
 // Load copies the status of inbox and decodes its state. It sets State.Reset if the status is undecodable,
@@ -108,7 +100,6 @@ func Load(inbox *v1alpha1.MessagingInbox) *Resource {
 	status := &copied.Status
 	r := &Resource{
 		MessagingInbox: &copied, SchemaName: string(inbox.Spec.Database.Schema),
-		connected: meta.IsStatusConditionTrue(status.Conditions, v1alpha1.ConditionDatabaseReachable),
 	}
 	isNew := status.WorkingState == "" && status.ObservedGeneration <= 0
 	valid := isNew || json.Unmarshal([]byte(status.WorkingState), &r.State) == nil && r.State.Version == stateVersion

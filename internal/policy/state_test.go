@@ -23,8 +23,7 @@ func evaluated(t *testing.T, window, period time.Duration) *Resource {
 	r := Load(&v1alpha1.MessagingInbox{
 		ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "orders"},
 		Status: v1alpha1.MessagingInboxStatus{
-			Conditions: []metav1.Condition{{Type: v1alpha1.ConditionDatabaseReachable, Status: metav1.ConditionTrue}},
-			Schema:     &v1alpha1.SchemaStatus{TableID: "a", SystemIdentifier: "7001"},
+			Schema: &v1alpha1.SchemaStatus{TableID: "a"},
 		},
 	})
 	changeSpec(t, r, window, period, start)

@@ -3,6 +3,7 @@ package policy
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -53,16 +54,24 @@ func (f RecordFacts) lossDetectionNote() string {
 	}
 }
 
-// updateHistory adds the sample to the table's history, which detects lost records. It needs the runs of
-// the resource and its peers, to tell their deletions from a loss.
+// updateHistory adds the sample to the table's history, which detects lost records. It needs the
+// resource's runs, to tell their deletions from a loss.
 func (e *evaluation) updateHistory() {
 	if e.facts.Cluster == nil {
 		return
 	}
 	if e.facts.Records.Sample != nil {
-		sample, peers := *e.facts.Records.Sample, e.trustedPeers()
-		sample.Leases, sample.Protected, sample.Retention = e.leaseRows(), e.ProtectedAge(), e.shortestRetention(peers)
-		sample.Cutoffs, sample.PruningIdle = pruningCutoffs(append(peers, e.Resource), e.now)
+		sample := *e.facts.Records.Sample
+		sample.Leases, sample.Protected, sample.Retention = e.leaseRows(), e.ProtectedAge(), e.lifetime()
+		sample.Cutoffs, sample.PruningIdle = e.pruningCutoffs(e.now)
+		if e.sharesTable() {
+			// Another resource may prune any record that the lease does not require, which includes all
+			// records of other transports.
+			sample.Retention = sample.Protected
+			if e.History != nil && !slices.Contains(CoveredTransports(&e.Spec), e.History.OldestKey.Transport) {
+				sample.Check.OldestGone = false
+			}
+		}
 		e.History = lossdetect.Advance(e.History, sample)
 	}
 	if e.History != nil && e.History.NeedsSaving(e.State.History) {
@@ -77,20 +86,14 @@ func (e *evaluation) updateHistory() {
 // terminationDelay is how long the pod of a deleted Job may keep running.
 const terminationDelay = time.Minute
 
-// pruningCutoffs returns the cutoffs of the resources' last runs. idle is false while a run may be deleting.
-func pruningCutoffs(resources []*Resource, now time.Time) (cutoffs []lossdetect.Cutoff, idle bool) {
-	idle = true
-	for _, r := range resources {
-		run := cmp.Or(r.Status.Pruning, &v1alpha1.PruningStatus{}).LastRun
-		terminating := run != nil && run.Result == v1alpha1.RunStopped && now.Sub(run.CompletedAt.Time) < terminationDelay
-		if terminating || r.State.PruneJobs.Active() {
-			idle = false
-		}
-		if run != nil && !run.DryRun && run.Cutoff != nil {
-			cutoffs = append(cutoffs, lossdetect.Cutoff{Before: run.Cutoff.Time, Transports: CoveredTransports(&r.Spec)})
-		}
+// pruningCutoffs returns the cutoff of the last run, if it has one. idle is false while a run may be deleting.
+func (r *Resource) pruningCutoffs(now time.Time) (cutoffs []lossdetect.Cutoff, idle bool) {
+	run := cmp.Or(r.Status.Pruning, &v1alpha1.PruningStatus{}).LastRun
+	if run != nil && !run.DryRun && run.Cutoff != nil {
+		cutoffs = []lossdetect.Cutoff{{Before: run.Cutoff.Time, Transports: CoveredTransports(&r.Spec)}}
 	}
-	return cutoffs, idle
+	terminating := run != nil && run.Result == v1alpha1.RunStopped && now.Sub(run.CompletedAt.Time) < terminationDelay
+	return cutoffs, !terminating && !r.State.PruneJobs.Active()
 }
 
 // endHarmlessLoss ends a loss if no message exists that it could affect, as after a staging reset. Until

@@ -23,8 +23,8 @@ type warningEvidence struct {
 	Scan *v1alpha1.ScanResult
 	// Leases are the leases in the table, or nil if they were not read.
 	Leases *lease.Set
-	// ReleaseFailure explains why an acknowledged lease could not be released.
-	ReleaseFailure string
+	// WriteFailure and ReleaseFailure are those of LeaseFacts.
+	WriteFailure, ReleaseFailure string
 	// Now is the time of the evaluation.
 	Now time.Time
 }
@@ -35,7 +35,8 @@ func (e *evaluation) evidence() warningEvidence {
 		f.Scan = pruning.LastRun.Scan
 	}
 	if !e.facts.Standalone { // The warning about a lease asks for an annotation, which a manifest cannot get.
-		f.Leases, f.ReleaseFailure = e.facts.Leases.Current, e.facts.Leases.ReleaseFailure
+		leases := &e.facts.Leases
+		f.Leases, f.WriteFailure, f.ReleaseFailure = leases.Current, leases.WriteFailure, leases.ReleaseFailure
 	}
 	return f
 }
@@ -63,6 +64,7 @@ func (r *Resource) warnings(f warningEvidence) []v1alpha1.Warning {
 		r.previousRetention(),
 		unreadableMessages(f.Scan),
 		r.abandonedLease(f),
+		leaseUnwritable(f.WriteFailure),
 	} {
 		if w == nil {
 			continue

@@ -149,7 +149,6 @@ func TestBacklog_HoldsDeletionOnlyIfItCouldTakeTheRecord(t *testing.T) {
 			must.Contain(t, RecordsProtected(r.Status.Warnings).Message, test.says)
 			must.Equal(t, retentionOf(r, observations, noon), retentionOf(calm, Observations{}, noon))
 			must.Equal(t, claimOf(r, observations).Retention > claimOf(calm, Observations{}).Retention, test.raises, "lease")
-			must.Equal(t, r.requiredOfPeers() > calm.requiredOfPeers(), test.raises, "peers")
 		})
 	}
 }

@@ -25,7 +25,7 @@ type Pruning struct {
 
 // PlanPruning evaluates a manifest like Manifests, but leaves the scan of the queues to the run.
 func PlanPruning(ctx context.Context, inbox *v1alpha1.MessagingInbox, env runconfig.Env) Pruning {
-	decision := evaluate(gather(ctx, inbox, nil, env))
+	decision := evaluate(gather(ctx, inbox, env))
 	var plan Pruning
 	if decision.MayDelete || decision.MayRenew {
 		plan.Run = new(runconfig.ForPrune(decision))

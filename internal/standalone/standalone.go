@@ -37,13 +37,13 @@ func (r Result) Ready() bool {
 	return meta.IsStatusConditionTrue(r.Status.Conditions, v1alpha1.ConditionReady)
 }
 
-// Manifests evaluates the manifests as resources of one cluster. It inspects the database and the
+// Manifests evaluates each manifest on its own. It inspects the database and the
 // queues that env names. If env is nil, it opens no connection. It ignores a manifest's status,
 // except for the lease id.
 func Manifests(ctx context.Context, inboxes []*v1alpha1.MessagingInbox, env runconfig.Env) []Result {
 	results := make([]Result, 0, len(inboxes))
-	for i, inbox := range inboxes {
-		o := gather(ctx, inbox, peersOf(i, inboxes, env != nil), env)
+	for _, inbox := range inboxes {
+		o := gather(ctx, inbox, env)
 		decision := evaluate(o)
 		if decision.MayRenew {
 			o.Facts.Scan = scanQueues(ctx, decision, env)
@@ -68,11 +68,11 @@ func evaluate(o *observe.Observer) *policy.Decision {
 
 // gather returns an observer with the facts of a manifest. It reports an invalid URL as the controller
 // would for a Secret.
-func gather(ctx context.Context, manifest *v1alpha1.MessagingInbox, peers []*policy.Resource, env runconfig.Env) *observe.Observer {
+func gather(ctx context.Context, manifest *v1alpha1.MessagingInbox, env runconfig.Env) *observe.Observer {
 	o := observe.New(&v1alpha1.MessagingInbox{
 		ObjectMeta: metav1.ObjectMeta{Namespace: manifest.Namespace, Name: manifest.Name}, Spec: manifest.Spec,
 	})
-	o.Facts.Standalone, o.Facts.Cluster = true, &policy.ClusterFacts{Peers: peers}
+	o.Facts.Standalone, o.Facts.Cluster = true, &policy.ClusterFacts{}
 	if retention := manifest.Status.Retention; retention != nil {
 		o.Facts.Leases.ID = retention.Lease
 	}
@@ -99,7 +99,7 @@ func gather(ctx context.Context, manifest *v1alpha1.MessagingInbox, peers []*pol
 	draft := evaluate(o)
 	o.InspectRecords(ctx, draft)
 	if o.Facts.Leases.ReadFailure == nil { // Without the leases, the sample would not be evaluated.
-		o.SampleTransports(ctx, draft, peers)
+		o.SampleTransports(ctx, draft)
 	}
 	o.Facts.Probes = probeTransports(ctx, o, env)
 	return o

@@ -23,10 +23,10 @@ const (
 type Sample struct {
 	Counters
 	Ages
-	// PruningIdle is true if no pruning Job is active on the table, so that Cutoffs covers all of the
-	// operator's deletions.
+	// PruningIdle is true if the resource has no active pruning Job, so that Cutoffs covers all of
+	// its deletions.
 	PruningIdle bool
-	// Cutoffs are the pruning cutoffs of all resources that share the table.
+	// Cutoffs are the cutoffs of the resource's pruning runs.
 	Cutoffs []Cutoff
 	// Retention is the expected lifetime of a record: the shortest retention of this resource, the
 	// application and any other resource that may prune the table.

@@ -23,11 +23,6 @@ type Verdict struct {
 	OutsideSearchPath bool
 }
 
-// OtherDatabase reports whether the handlers use a different database that is not a replica.
-func (v Verdict) OtherDatabase() bool {
-	return v.Reason == ReasonDatabaseMismatch
-}
-
 // Evaluate derives a verdict from o. Only o.LockRefused decides whether both connections reach the
 // same database. System identifiers and names only refine the message.
 func Evaluate(o Observation) Verdict {

@@ -156,7 +156,7 @@ func TestRun_RecommendsRetentionThatOperatorAccepts(t *testing.T) {
 		must.Equal(t, must.Get(Run(config, nil, nil)).Or(t).Count(Error), 0, override)
 
 		spec := must.Get(importer.Import(config, importer.Options{})).Or(t).Spec
-		effective := min(policy.DeclaredPeer("", "", spec).EffectiveRetention(), must.Get(time.ParseDuration(match[1]+"s")).Or(t))
+		effective := min(policy.Evaluate(&v1alpha1.MessagingInbox{Spec: *spec}, &policy.Facts{}, time.Now()).EffectiveRetention(), must.Get(time.ParseDuration(match[1]+"s")).Or(t))
 		must.Equal(t, redelivery.Protects(effective, policy.Requirement(spec), int64(spec.Retention.MarginPercent)), true, override)
 	}
 }
