@@ -58,13 +58,10 @@ func TestLease_TwoClustersShareDatabase(t *testing.T) {
 	green.advance(t, 2*time.Minute)
 
 	uid := blue.inbox.Status.Retention.Lease
-	green.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonTooShortForOthers,
-		"Lease "+uid, "a retention of 330h")
+	green.mustPruneAfter(t, 330*time.Hour)
 	green.mustListOtherLease(t, uid, 330*time.Hour)
-	green.mustHaveJobs(t, 0)
-	green.mustRefuse(t, v1alpha1.RequestPrune, "330h")
-	if report := pruneManually(t, green, target); report.Result != pruner.ResultRefused ||
-		report.Reason != pruner.ReasonTooShortForOthers {
+	must.Equal(t, configOf(t, &green.mustHaveJobs(t, 1)[0]).Prune.Retention.Duration, 330*time.Hour)
+	if report := pruneManually(t, green, target); report.Result != pruner.ResultDone || time.Since(*report.Cutoff) < 330*time.Hour {
 		t.Errorf("manual run: %+v", report)
 	}
 	blue.step(t)
@@ -81,12 +78,11 @@ func TestLease_TwoClustersShareDatabase(t *testing.T) {
 	}
 	backdate(15)
 	green.step(t)
-	green.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonTooShortForOthers)
+	green.mustPruneAfter(t, 330*time.Hour)
 	backdate(1)
 	green.step(t)
-	if jobs := green.jobs(t); len(jobs) != 1 || configOf(t, &jobs[0]).Prune.Lease != green.inbox.Status.Retention.Lease {
-		t.Errorf("green created %d Jobs after blue was gone for longer than its window:\n%s", len(jobs), describe(green.inbox))
-	}
+	green.mustPruneAfter(t, 48*time.Hour)
+	must.Equal(t, configOf(t, &green.jobs(t)[0]).Prune.Lease, green.inbox.Status.Retention.Lease)
 	if leases := green.inbox.Status.Retention.OtherLeases; len(leases) != 0 {
 		t.Errorf("green's status still lists %+v", leases)
 	}
@@ -118,14 +114,12 @@ func TestLease_ProtectsRemovedTransport(t *testing.T) {
 	for _, other := range []*harness{green, peer} {
 		other.now = time.Now().Add(2 * time.Minute)
 		other.step(t)
-		other.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonTooShortForOthers,
-			"a retention of 330h")
-		other.mustHaveJobs(t, 0)
+		other.mustPruneAfter(t, 330*time.Hour)
 	}
 }
 
 // Another cluster's required retention still applies while a table lock makes the leases unreadable.
-func TestLease_TableLockKeepsPruningBlocked(t *testing.T) {
+func TestLease_TableLockKeepsPruningPostponed(t *testing.T) {
 	t.Parallel()
 	target := pgtest.Shared(t).NewDatabase(t)
 	newCluster(t, target,
@@ -133,16 +127,19 @@ func TestLease_TableLockKeepsPruningBlocked(t *testing.T) {
 			"  transports: [{name: orders, type: amqp, redelivery: {window: 300h}}]").step(t)
 	green := newCluster(t, target, "retention: {period: 48h}\n  pruning: {schedule: '* * * * *'}")
 	green.step(t)
-	green.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonTooShortForOthers)
+	green.mustPruneAfter(t, 330*time.Hour)
 	holder := pgtest.Connect(t, target)
 	pgtest.Execute(t, holder, "BEGIN; LOCK TABLE messenger_inbox")
 	for range 2 {
 		green.now = green.now.Add(time.Minute)
 		green.reconcileAgain(t)
-		green.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonTooShortForOthers,
-			"a retention of 330h")
-		green.mustHaveJobs(t, 0)
+		green.mustPruneAfter(t, 330*time.Hour)
 	}
+}
+
+func (s *harness) mustPruneAfter(t *testing.T, age time.Duration) {
+	t.Helper()
+	must.Equal(t, s.inbox.Status.Retention.PruneAfter.Duration, age, "pruneAfter")
 }
 
 // mustListOtherLease asserts that the status lists exactly one other lease, with the given ID and
@@ -337,9 +334,9 @@ func TestLease_AbandonedIsReleasedWhenAcknowledged(t *testing.T) {
 	// The annotation does not cover the next outage.
 	second := abandon("26 hours")
 	green.step(t)
-	green.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonTooShortForOthers)
+	green.mustPruneAfter(t, 330*time.Hour)
 
 	acknowledge(second)
 	must.Equal(t, green.readLeases(t).Retention(id), 0)
-	green.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionUnknown, v1alpha1.ReasonPending)
+	green.mustPruneAfter(t, 48*time.Hour)
 }

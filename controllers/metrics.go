@@ -26,15 +26,17 @@ func (r *Reconciler) publishMetrics(s *scope, d *policy.Decision) {
 func snapshotOf(d *policy.Decision, now time.Time) *metrics.Snapshot {
 	inbox, status := d.MessagingInbox, &d.Status
 	snapshot := &metrics.Snapshot{
-		Effective:  d.EffectiveRetention(),
 		Table:      tableSnapshot(status.Table, d.History),
 		Renewal:    renewalSnapshot(inbox, d.Renewal.Policy.Interval),
 		Conditions: map[string]float64{},
 		Transports: transportSnapshots(inbox, d.Observations, now),
 	}
+	if period := inbox.Spec.Retention.ApplicationPeriod; period != v1alpha1.ApplicationNeverDeletes {
+		snapshot.ApplicationPeriod = new(period.Duration())
+	}
 	if evaluated := status.Retention; evaluated != nil {
 		snapshot.Required = duration((*metav1.Duration)(evaluated.Required))
-		snapshot.PruneAfter = duration(evaluated.PruneAfter)
+		snapshot.PruneAfter = duration((*metav1.Duration)(evaluated.PruneAfter))
 	}
 	for i := range status.Conditions {
 		snapshot.Conditions[status.Conditions[i].Type] = statusNumber(status.Conditions[i].Status)

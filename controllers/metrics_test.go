@@ -59,7 +59,7 @@ func TestSnapshot_UsesCutoffOfLastRun(t *testing.T) {
 	now := time.Now()
 	cutoff := now.Add(-194 * time.Hour)
 	inbox := &v1alpha1.MessagingInbox{Status: v1alpha1.MessagingInboxStatus{
-		Retention: &v1alpha1.RetentionStatus{PruneAfter: &metav1.Duration{Duration: 168 * time.Hour}},
+		Retention: &v1alpha1.RetentionStatus{PruneAfter: &v1alpha1.CompactDuration{Duration: 168 * time.Hour}},
 		Pruning: &v1alpha1.PruningStatus{
 			LastRun: &v1alpha1.PruningRun{CompletedAt: metav1.Time{Time: now}, Cutoff: &metav1.Time{Time: cutoff}},
 		},

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	eventsv1 "k8s.io/api/events/v1"
-	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -19,8 +18,7 @@ import (
 	"github.com/messaginginbox/operator/test/support/pgtest"
 )
 
-// fixedPeriod begins the spec of a resource that a peer with a longer window blocks. An unset period
-// would follow that peer.
+// fixedPeriod begins the spec of a resource with an explicit period.
 const fixedPeriod = "retention: {period: 168h}\n  "
 
 // addPeer creates another resource for the same table, reconciled by the same manager.
@@ -137,10 +135,7 @@ func TestSharedTable_AllowsDisjointTransports(t *testing.T) {
 		spec.Transports = append(spec.Transports, v1alpha1.Transport{Name: "orders", Type: v1alpha1.TransportAMQP, Inbox: true})
 	})
 	mail.step(t)
-	refusal := meta.FindStatusCondition(mail.inbox.Status.Conditions, v1alpha1.ConditionPruningHealthy)
-	if refusal.Status != metav1.ConditionFalse || refusal.Reason != v1alpha1.ReasonTooShortForOthers {
-		t.Errorf("with a common transport: PruningHealthy = %s (%s)", refusal.Status, refusal.Reason)
-	}
+	mail.mustPruneAfter(t, 330*time.Hour)
 }
 
 // Runs for mail never delete records of orders, so their cutoff cannot explain the loss.
@@ -197,17 +192,15 @@ func TestSharedTable_ConflictHidesOtherNamespace(t *testing.T) {
 	target := pgtest.Shared(t).NewDatabase(t)
 	putSecret(t, shortNamespace, "url", target)
 	putSecret(t, longNamespace, "url", target)
-	long := newInbox(t, longNamespace,
-		"retention: {period: 400h, applicationPeriod: 400h}\n"+
-			"  transports: [{name: orders, type: amqp, redelivery: {window: 300h}}]")
+	long := newInbox(t, longNamespace, "transports: [{name: orders, type: custom}]") // unbounded
 	long.Name = "payroll"
 	apply(t, long)
-	awaitReady(t, long)
+	await(t, long, v1alpha1.ConditionSchemaReady, metav1.ConditionTrue, v1alpha1.ReasonSucceeded)
 	short := newInbox(t, shortNamespace, "retention: {period: 48h}")
 	short.Name = "webshop"
 	apply(t, short)
 	refused := await(t, short, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse,
-		v1alpha1.ReasonTooShortForOthers, "of another MessagingInbox", "330h")
+		v1alpha1.ReasonTooShortForOthers, "of another MessagingInbox", "unbounded")
 
 	event := awaitEvent(t, short, v1alpha1.ReasonTooShortForOthers)
 	for _, secret := range []string{longNamespace, "payroll"} {

@@ -22,7 +22,7 @@ func (r *Reconciler) observePruning(ctx context.Context, s *scope, stored policy
 	facts.Active = &policy.ActiveRun{
 		Job: job.Name, Created: job.CreationTimestamp.Time, NotStarted: active.NotStarted(s.now),
 		SpecChanged: jobs.SpecChanged(s.Inbox, job), Outdated: r.JobTemplate.Outdated(s.Inbox, job),
-		RenewOnly: config.RenewOnly, Retention: config.Retention.Duration, DefaultPeriod: config.DefaultPeriod.Duration,
+		RenewOnly: config.RenewOnly, Retention: config.Retention.Duration,
 		MaxDuration: config.MaxDuration.Duration,
 	}
 	return facts, active, nil

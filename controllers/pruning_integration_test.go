@@ -42,8 +42,7 @@ func TestPruning_CreatesAndReportsOneJobPerTick(t *testing.T) {
 	arguments := job.Spec.Template.Spec.Containers[0].Args
 	config := configOf(t, &job)
 	must.Equal(t, config.Table.Table, "messenger_inbox")
-	must.Equal(t, config.Prune.DefaultPeriod.Duration, 162*time.Hour)
-	must.Equal(t, config.Prune.Retention.Duration >= config.Prune.Required.Duration, true, "the retention covers the window")
+	must.Equal(t, config.Prune.Retention.Duration, 162*time.Hour)
 	must.Equal(t, config.Prune.Required.Duration, *s.state().Required)
 	must.Equal(t, config.Prune.MaxDuration.Duration, 2*time.Minute)
 	must.Equal(t, config.Prune.MaxReplicaLag.Duration, 30*time.Second)
@@ -120,21 +119,13 @@ func TestPruning_KeepsOtherResourcesRecords(t *testing.T) {
 	short := newHarness(t, fixedPeriod+"pruning: {schedule: '* * * * *'}")
 	short.now = short.inbox.CreationTimestamp.Time // no tick is due yet
 	short.step(t)
-	long := short.addPeer(t, short.inbox.Namespace, "reports", extendWindow)
+	short.addPeer(t, short.inbox.Namespace, "reports", extendWindow)
 
 	short.advance(t, 2*time.Minute)
-	short.mustHaveJobs(t, 0)
-	mustMention(t, short.inbox, v1alpha1.ConditionPruningHealthy, "Lease "+long.inbox.Status.Retention.Lease, "spec.retention.period")
-	long.step(t)
-	long.mustHaveJobs(t, 1)
-	change(t, short.inbox, func(spec *v1alpha1.MessagingInboxSpec) {
-		spec.Retention.Period = periodOf(330 * time.Hour)
-	})
-	short.step(t)
-	short.mustHaveJobs(t, 1)
+	must.Equal(t, configOf(t, &short.mustHaveJobs(t, 1)[0]).Prune.Retention.Duration, 330*time.Hour)
 }
 
-func TestPruning_RestartsRunWithoutPeriodForPeer(t *testing.T) {
+func TestPruning_RestartsRunForLongerLease(t *testing.T) {
 	t.Parallel()
 	s := newHarness(t, "pruning: {schedule: '* * * * *'}")
 	s.step(t)

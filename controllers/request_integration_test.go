@@ -116,7 +116,9 @@ func TestRequest_KeepsOtherResourcesRecords(t *testing.T) {
 	t.Parallel()
 	s := newReconciled(t, fixedPeriod+noTickSpec)
 	s.request(t, v1alpha1.RequestPrune)
-	s.addPeer(t, s.inbox.Namespace, "reports", extendWindow)
+	s.addPeer(t, s.inbox.Namespace, "reports", func(spec *v1alpha1.MessagingInboxSpec) {
+		spec.DiscardsFailedMessages = false // The window is unbounded.
+	})
 	s.step(t)
 	s.mustHaveOutcome(t, "Stopped")
 	s.mustRefuse(t, v1alpha1.RequestPrune, v1alpha1.ReasonTooShortForOthers)

@@ -5,7 +5,6 @@ package controllers
 import (
 	"testing"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/types"
 	ctrl "sigs.k8s.io/controller-runtime"
@@ -44,7 +43,9 @@ func TestShards_ProtectSharedTable(t *testing.T) {
 
 	// Shard b does not see the resource of shard a, only its retention lease.
 	short, _ := start("b", "retention: {period: 48h}")
-	short = await(t, short, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonTooShortForOthers)
+	awaitReady(t, short)
+	short = get(t, short)
+	must.Equal(t, short.Status.Retention.PruneAfter.String(), "330h")
 	must.Equal(t, len(short.Status.Retention.OtherLeases), 1, "leases of other shards")
 
 	// Changing the label is enough to move a resource.

@@ -11,8 +11,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-const day = 24 * time.Hour
-
 // The CRD rejects values that Go cannot parse, because one undecodable resource would prevent the
 // operator from listing all others. CEL's duration() has no days, so the pattern with days limits
 // its digits to rule out an overflow.
@@ -32,28 +30,21 @@ func (d *Duration) UnmarshalJSON(content []byte) error {
 	return (*CompactDuration)(&d.Duration).UnmarshalJSON(content)
 }
 
-// CompactDuration is a duration that is written for display, such as 47h, 7d or 16d18h.
+// CompactDuration is a duration that is written for display, such as 168h or 42h40m.
 //
 // +kubebuilder:validation:Type=string
 type CompactDuration metav1.Duration
 
-// String omits trailing zero units, and uses days from two days on.
+// String omits trailing zero units.
 func (d CompactDuration) String() string {
-	days, rest := "", d.Duration
-	if rest >= 2*day {
-		days, rest = fmt.Sprintf("%dd", rest/day), rest%day
-		if rest == 0 {
-			return days
-		}
-	}
-	text := rest.String()
+	text := d.Duration.String()
 	if strings.HasSuffix(text, "m0s") {
 		text = strings.TrimSuffix(text, "0s")
 	}
 	if strings.HasSuffix(text, "h0m") {
 		text = strings.TrimSuffix(text, "0m")
 	}
-	return days + text
+	return text
 }
 
 // MarshalJSON implements json.Marshaler.
@@ -105,4 +96,12 @@ func (p ApplicationPeriod) Duration() time.Duration {
 	}
 	d, _ := ParseDuration(string(p))
 	return d
+}
+
+// Compact returns Never, or the period in the format of CompactDuration.
+func (p ApplicationPeriod) Compact() string {
+	if p == ApplicationNeverDeletes {
+		return string(p)
+	}
+	return CompactDuration{Duration: p.Duration()}.String()
 }

@@ -11,8 +11,8 @@ import (
 
 func TestCompactDuration_RoundTrips(t *testing.T) {
 	for text, d := range map[string]time.Duration{
-		"0s": 0, "1m30s": 90 * time.Second, "47h": 47 * time.Hour, "2d": 2 * day, "7d": 7 * day,
-		"16d18h": 402 * time.Hour, "2d10m": 2*day + 10*time.Minute, "106751d23h47m16.854775807s": 1<<63 - 1,
+		"0s": 0, "1m30s": 90 * time.Second, "47h": 47 * time.Hour, "168h": 168 * time.Hour,
+		"48h10m": 48*time.Hour + 10*time.Minute, "2562047h47m16.854775807s": 1<<63 - 1,
 	} {
 		content := must.Get(json.Marshal(CompactDuration{Duration: d})).Or(t)
 		must.Equal(t, string(content), strconv.Quote(text))
@@ -20,6 +20,12 @@ func TestCompactDuration_RoundTrips(t *testing.T) {
 		must.Succeed(t, json.Unmarshal(content, &decoded))
 		must.Equal(t, decoded.Duration.Duration, d)
 		must.Equal(t, ApplicationPeriod(text).Duration(), d)
+	}
+}
+
+func TestApplicationPeriod_PrintsDaysAsHours(t *testing.T) {
+	for period, want := range map[ApplicationPeriod]string{"7d": "168h", "16d18h": "402h", "2d10m": "48h10m", "Never": "Never"} {
+		must.Equal(t, period.Compact(), want)
 	}
 }
 

@@ -12,8 +12,9 @@ import (
 // +kubebuilder:resource:shortName=inbox,categories=messaging
 // +kubebuilder:printcolumn:name="Ready",type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].status`
 // +kubebuilder:printcolumn:name="Reason",type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].reason`
-// +kubebuilder:printcolumn:name="Effective",type=string,JSONPath=`.status.retention.effective`
 // +kubebuilder:printcolumn:name="Required",type=string,JSONPath=`.status.retention.required`
+// +kubebuilder:printcolumn:name="App-Period",type=string,JSONPath=`.status.retention.applicationPeriod`
+// +kubebuilder:printcolumn:name="Prune-After",type=string,JSONPath=`.status.retention.pruneAfter`
 // +kubebuilder:printcolumn:name="Pruning",type=string,JSONPath=`.status.conditions[?(@.type=="PruningHealthy")].reason`
 // +kubebuilder:printcolumn:name="Warning",type=string,JSONPath=`.status.warnings[0].reason`
 // +kubebuilder:printcolumn:name="Rows",type=integer,JSONPath=`.status.table.rows`

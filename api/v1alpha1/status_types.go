@@ -23,7 +23,7 @@ type MessagingInboxStatus struct {
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=16
 	Warnings []Warning `json:"warnings,omitempty"`
-	// retention compares the effective with the required retention.
+	// retention shows how long records are required and kept.
 	// +optional
 	Retention *RetentionStatus `json:"retention,omitempty"`
 	// transports shows the redelivery window of each transport. "inbox window" explains it.
@@ -75,21 +75,19 @@ func (s *MessagingInboxStatus) UnmarshalJSON(content []byte) error {
 	return nil
 }
 
-// RetentionStatus compares the effective with the required retention.
+// RetentionStatus shows how long records are required and kept.
 type RetentionStatus struct {
 	// required is the longest redelivery window plus marginPercent, rounded up. It is omitted if a
 	// window is unbounded.
 	// +optional
 	Required *CompactDuration `json:"required,omitempty"`
-	// effective is the shorter of period and applicationPeriod. It must be at least required. An
-	// unset period counts as 168h, or as required if that is longer.
+	// applicationPeriod is the age at which Symfony deletes records, or Never. It must be at least required.
 	// +optional
-	Effective *CompactDuration `json:"effective,omitempty"`
-	// pruneAfter is how long the operator keeps records. It exceeds period while a retention from
-	// before a spec change still applies. If period is unset, it is normally less than effective, so
-	// that pruning precedes Symfony's garbage collection.
+	ApplicationPeriod string `json:"applicationPeriod,omitempty"`
+	// pruneAfter is the age at which the operator deletes records: the longest of period, the required
+	// and previous retention, a backlog and the leases.
 	// +optional
-	PruneAfter *metav1.Duration `json:"pruneAfter,omitempty"`
+	PruneAfter *CompactDuration `json:"pruneAfter,omitempty"`
 	// decidingTransport is the transport whose window determines required.
 	// +optional
 	DecidingTransport string `json:"decidingTransport,omitempty"`
@@ -109,7 +107,7 @@ type Lease struct {
 	ID string `json:"id"`
 	// retention is the required retention. If unset, it is unbounded.
 	// +optional
-	Retention *metav1.Duration `json:"retention,omitempty"`
+	Retention *CompactDuration `json:"retention,omitempty"`
 	// expires is when the lease ends unless it is refreshed.
 	Expires metav1.Time `json:"expires"`
 }

@@ -205,7 +205,7 @@ func (in *Lease) DeepCopyInto(out *Lease) {
 	*out = *in
 	if in.Retention != nil {
 		in, out := &in.Retention, &out.Retention
-		*out = new(metav1.Duration)
+		*out = new(CompactDuration)
 		**out = **in
 	}
 	in.Expires.DeepCopyInto(&out.Expires)
@@ -634,14 +634,9 @@ func (in *RetentionStatus) DeepCopyInto(out *RetentionStatus) {
 		*out = new(CompactDuration)
 		**out = **in
 	}
-	if in.Effective != nil {
-		in, out := &in.Effective, &out.Effective
-		*out = new(CompactDuration)
-		**out = **in
-	}
 	if in.PruneAfter != nil {
 		in, out := &in.PruneAfter, &out.PruneAfter
-		*out = new(metav1.Duration)
+		*out = new(CompactDuration)
 		**out = **in
 	}
 	if in.OtherLeases != nil {

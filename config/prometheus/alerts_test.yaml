@@ -720,7 +720,7 @@ tests:
     values: 1x240
   - series: messaginginbox_failure_oldest_message_age_seconds{namespace="shop",name="orders",transport="failed"}
     values: 3456000+60x240
-  - series: messaginginbox_retention_effective_seconds{namespace="shop",name="orders"}
+  - series: messaginginbox_retention_application_period_seconds{namespace="shop",name="orders"}
     values: 604800x240
   - series: messaginginbox_prune_next_run_timestamp_seconds{namespace="shop",name="orders"}
     values: 900+60x240

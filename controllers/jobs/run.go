@@ -43,7 +43,7 @@ func newRun(job *batchv1.Job) *Run {
 		}
 	}
 	if !run.Prune.DryRun && !run.Prune.RenewOnly {
-		run.retention = max(run.Prune.Retention.Duration, run.Prune.DefaultPeriod.Duration)
+		run.retention = run.Prune.Retention.Duration
 	}
 	return run
 }

@@ -34,18 +34,18 @@ func newLeasedInbox(t *testing.T) string {
 	return url
 }
 
-func TestLease_BlocksOthersUntilReleased(t *testing.T) {
+func TestLease_PostponesOthersUntilReleased(t *testing.T) {
 	t.Parallel()
 	url, file := newLeasedInbox(t), writeManifest(t, "retention: {period: 168h}")
 	run := func(arguments ...string) outcome {
 		return finish(t, command(url, append(arguments, "-f", file)...), nil)
 	}
-	run("check").must(t, exitFailure, "TooShortForOthers", "Lease "+testLease, "--lease")
+	run("check").must(t, exitDone, testLease, "300h", "--lease")
 	run("release-lease", "orders").must(t, exitFailure, "not a lease id")
 	run("release-lease", "0123456789").must(t, exitFailure, "has no lease 0123456789")
 	run("release-lease", testLease).must(t, exitFailure, "still being refreshed")
 	pgtest.ExecuteAt(t, url, "UPDATE messenger_inbox SET handled_at = handled_at - interval '26 hours'")
-	run("prune").must(t, exitRefused, "TooShortForOthers", "300h")
+	run("prune").must(t, exitDone, "Deleted 0 records")
 	run("release-lease", testLease).must(t, exitDone, "Released")
 	run("prune").must(t, exitDone, "Deleted 10 records")
 }

@@ -24,7 +24,7 @@ func newStatusCommand() *cobra.Command {
 	command := &cobra.Command{
 		Use:   "status [NAME]",
 		Short: "Show the status of a resource and the next steps",
-		Long: `Shows a resource's readiness, its effective and required retention, the table, the last and next
+		Long: `Shows a resource's readiness, its retention, the table, the last and next
 runs, the transports, the checks and the next steps. With -A, or without a name in a namespace
 that has several resources, it prints one line per resource. -o wide shows all messages.
 

@@ -119,8 +119,6 @@ func (r *Resource) backlog(observations Observations) *v1alpha1.Warning {
 	case r.State.Backlog > r.Spec.Retention.ApplicationPeriod.Duration():
 		warning.Critical, warning.HoldsDeletion = true, true
 		risk = "Symfony may delete its record, and nothing is pruned until it is handled."
-	case r.State.Backlog > r.ownPeriod():
-		warning.HoldsDeletion, risk = true, "Nothing is pruned until it is handled."
 	case r.State.Required != nil:
 		risk = "The retention still covers it."
 	}

@@ -3,44 +3,28 @@ package policy
 import (
 	"time"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
-// docs/reference/glossary.md defines the terms that users see. The code derives these ages from them:
-//
-//	Period              the spec's period, or its default
-//	DefaultPeriod       Period if that is the default, or else 0
-//	ownRetention        what the resource's own messages require; an explicit period counts as required
-//	RunRetention        ownRetention or, with the default period, what a lease requires if that is longer
-//	pruneAfter          the longer of RunRetention and DefaultPeriod: what a run deletes
-//	EffectiveRetention  the limit that RetentionSafe compares with the required retention
-//	ProtectedAge        a record that disappears before this age is a loss
-//	lifetime            a record that disappears before this age was deleted by another client
+// docs/reference/glossary.md defines the ages that users see: required, application period and prune after.
 
 // pruningLead is how long before Symfony's garbage collection records are pruned by default. It allows
 // for several hourly runs that are missed or reach their time limit.
 const pruningLead = 6 * time.Hour
-
-// aheadOfSymfony returns the age at which a run must delete a record to precede Symfony.
-func aheadOfSymfony(spec *v1alpha1.MessagingInboxSpec) time.Duration {
-	application := spec.Retention.ApplicationPeriod.Duration()
-	return application - min(pruningLead, application/4)
-}
 
 // Period returns spec.retention.period or its default. Runs delete no younger record.
 func Period(spec *v1alpha1.MessagingInboxSpec) time.Duration {
 	if period := spec.Retention.Period; period != nil {
 		return period.Duration.Duration
 	}
-	return min(redelivery.DefaultInboxRetention, aheadOfSymfony(spec))
+	application := spec.Retention.ApplicationPeriod.Duration()
+	return min(redelivery.DefaultInboxRetention, application-min(pruningLead, application/4))
 }
 
-// effectiveRetention returns the retention that must cover required, which is nil if unbounded. An unset
-// period grows with required, so only applicationPeriod can be too short.
+// effectiveRetention returns the limit that must cover required, which is nil if unbounded. An unset
+// period grows with required, so only applicationPeriod can be too short. Users do not see this value.
 func effectiveRetention(spec *v1alpha1.MessagingInboxSpec, required *time.Duration) time.Duration {
 	period := redelivery.DefaultInboxRetention
 	switch {
@@ -52,55 +36,29 @@ func effectiveRetention(spec *v1alpha1.MessagingInboxSpec, required *time.Durati
 	return min(period, spec.Retention.ApplicationPeriod.Duration())
 }
 
-// EffectiveRetention returns status.retention.effective. If the period is unset, records that are not
-// required are deleted earlier; see Period.
-func (r *Resource) EffectiveRetention() time.Duration {
-	return effectiveRetention(&r.Spec, r.State.Required)
-}
-
-// ownRetention returns the retention that a run must honor for the resource's own messages.
-func (r *Resource) ownRetention() time.Duration {
-	if r.Spec.Retention.Period != nil {
-		return r.atLeastPrevious(Period(&r.Spec))
+// PruneAfter returns the age at which a run deletes records: the longest of the period, the required and
+// previous retention, a backlog and the leases. An unbounded window or lease forbids deletion instead.
+func (r *Resource) PruneAfter() time.Duration {
+	age := r.deletion().Retention
+	if l := r.State.BlockingLease; l != nil && l.Retention != lease.Unbounded {
+		return max(age, l.Retention)
 	}
-	required := r.State.Backlog
-	if r.State.Required != nil {
-		required = max(required, *r.State.Required)
+	return age
+}
+
+// deletion describes the records that the resource's runs would delete if the table had no lease.
+func (r *Resource) deletion() lease.Deletion {
+	age := r.atLeastPrevious(max(Period(&r.Spec), r.State.Backlog))
+	if required := r.State.Required; required != nil {
+		age = max(age, *required)
 	}
-	return min(r.atLeastPrevious(required), lease.MaxHonored)
-}
-
-// RunRetention returns pruner.Options.Retention.
-func (r *Resource) RunRetention() time.Duration {
-	if r.Spec.Retention.Period != nil {
-		return r.ownRetention()
+	if status := r.Status.Retention; status != nil && status.Required != nil {
+		age = max(age, status.Required.Duration) // rounded up, so that the age never appears too short
 	}
-	return max(r.ownRetention(), r.State.RequiredByOthers)
+	return lease.Deletion{ID: leaseID(r.MessagingInbox), Transports: CoveredTransports(&r.Spec), Retention: age}
 }
-
-// DefaultPeriod returns pruner.Options.DefaultPeriod, which is 0 if the spec has a period.
-func (r *Resource) DefaultPeriod() time.Duration {
-	if r.Spec.Retention.Period != nil {
-		return 0
-	}
-	return Period(&r.Spec)
-}
-
-// updatePruneAfter sets status.retention.pruneAfter.
-func (d *Decision) updatePruneAfter() {
-	d.Status.Retention.PruneAfter = &metav1.Duration{Duration: d.pruneAfter()}
-}
-
-// pruneAfter returns the age at which a run deletes records.
-func (r *Resource) pruneAfter() time.Duration { return max(r.RunRetention(), r.DefaultPeriod()) }
-
-// ownPeriod returns the age at which the resource would prune without leases.
-func (r *Resource) ownPeriod() time.Duration { return max(Period(&r.Spec), r.ownRetention()) }
 
 // lifetime returns the age below which neither the resource's runs nor Symfony delete a record.
 func (r *Resource) lifetime() time.Duration {
-	if r.Spec.Retention.Period != nil {
-		return r.EffectiveRetention()
-	}
-	return min(max(Period(&r.Spec), r.RunRetention()), r.EffectiveRetention())
+	return min(r.PruneAfter(), effectiveRetention(&r.Spec, r.State.Required))
 }

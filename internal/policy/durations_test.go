@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/broker/queuestate"
 	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/test/support/must"
 )
@@ -41,6 +42,33 @@ func TestPeriod_PrecedesSymfonyUnlessRecordsAreRequired(t *testing.T) {
 			must.Equal(t, retentionOf(r, Observations{}, start).Reason, v1alpha1.ReasonSucceeded)
 			must.Equal(t, r.Status.Retention.PruneAfter.Duration, test.pruneAfter*hour)
 		})
+	}
+}
+
+func TestPruneAfter_IsLongestAgeWithOrWithoutPeriod(t *testing.T) {
+	const hour = time.Hour
+	for name, test := range map[string]struct {
+		edit func(*world)
+		want time.Duration
+	}{
+		"nothing longer": {func(*world) {}, 168},
+		"shorter lease":  {otherLease(100 * hour), 168},
+		"longer lease":   {otherLease(400 * hour), 400},
+		"leases unread": {func(w *world) {
+			otherLease(400 * hour)(w)
+			w.step().facts.Leases = LeaseFacts{ID: w.facts.Leases.ID}
+		}, 400},
+		"backlog": {func(w *world) {
+			w.facts.Probes = []queuestate.Result{seen("orders", queuestate.Observation{Oldest: new(start.Add(-200 * hour))})}
+		}, 200},
+	} {
+		for _, period := range []string{"", "period: 168h, "} {
+			w := newWorld(t, "retention: {"+period+"applicationPeriod: Never, marginPercent: 0}\n  "+
+				"transports: [{name: orders, type: redis, redelivery: {window: 1h}}]")
+			test.edit(w)
+			must.Equal(t, w.step().Status.Retention.PruneAfter.Duration, test.want*hour, name, period)
+			must.Equal(t, w.MayDelete, true, name, period)
+		}
 	}
 }
 

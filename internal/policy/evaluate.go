@@ -78,8 +78,7 @@ func Evaluate(inbox *v1alpha1.MessagingInbox, facts *Facts, now time.Time) *Deci
 	e.updateSchema()      // which table it is, and whether it was dropped
 	e.updateLease()       // what an earlier resource of this name required
 	e.updateTable()       // the table's size
-	e.updateOtherLeases() // what other resources require
-	e.updatePruneAfter()  // at which age a run deletes
+	e.updateOtherLeases() // what other resources require, and at which age a run deletes
 	e.updateTransports()  // which transports have records
 	e.recordRuns()        // what the operator has deleted
 	e.updateHistory()     // what other clients have deleted

@@ -81,7 +81,7 @@ func (w *world) startRun() *ActiveRun {
 	jobs.Sequence.Created++
 	jobs.Sequence.LastStart = w.now.Unix()
 	jobs.Active = &ActiveRun{
-		Job: "prune", Created: w.now, RenewOnly: !w.MayDelete, Retention: w.RunRetention(), DefaultPeriod: w.DefaultPeriod(),
+		Job: "prune", Created: w.now, RenewOnly: !w.MayDelete, Retention: w.PruneAfter(),
 		MaxDuration: w.Spec.Pruning.MaxDuration.Duration.Duration,
 	}
 	return jobs.Active
@@ -230,15 +230,15 @@ func TestEvaluate_KeepsPreviousRetentionUntilBothClocksAgree(t *testing.T) {
 	const short = everyMinute + "retention: {period: 48h}"
 	w := newWorld(t, everyMinute+"redelivery: {maxDowntime: 100h}").sample(true)
 	required := redelivery.RoundUp(*w.State.Required)
-	must.Equal(t, w.change(short).RunRetention(), required)
+	must.Equal(t, w.change(short).PruneAfter(), required)
 	must.EqualList(t, w.warnings(), []string{v1alpha1.ReasonPreviousRetention})
-	must.Equal(t, w.advance(required).RunRetention(), required)
+	must.Equal(t, w.advance(required).PruneAfter(), required)
 
 	w.facts.Database.ClockAhead = 1000 * time.Hour
-	must.Equal(t, w.step().RunRetention(), required, "the database's clock is ahead")
+	must.Equal(t, w.step().PruneAfter(), required, "the database's clock is ahead")
 	w.facts.Database.ClockAhead = -time.Hour
-	must.Equal(t, w.advance(time.Hour).RunRetention(), required, "the manager's clock is ahead")
-	must.Equal(t, w.advance(time.Second).RunRetention(), 48*time.Hour)
+	must.Equal(t, w.advance(time.Hour).PruneAfter(), required, "the manager's clock is ahead")
+	must.Equal(t, w.advance(time.Second).PruneAfter(), 48*time.Hour)
 }
 
 func TestEvaluate_WarnsIfWindowGrowsPastDeletedRecords(t *testing.T) {

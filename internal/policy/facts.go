@@ -187,6 +187,6 @@ type ActiveRun struct {
 	// NotStarted explains why the Job's pod has not started, or is empty.
 	NotStarted string
 	// The other fields are from the run's configuration; see pruner.Options.
-	RenewOnly                             bool
-	Retention, DefaultPeriod, MaxDuration time.Duration
+	RenewOnly              bool
+	Retention, MaxDuration time.Duration
 }

@@ -15,7 +15,7 @@ import (
 // deleted. Deleting records that are older than the new window adds no risk, so pruning goes on.
 func (r *Resource) windowGrew(now time.Time) *v1alpha1.Warning {
 	cutoff := r.State.PrunedBefore
-	if !r.requiresRecordsBefore(cutoff, now) || *r.State.Required > r.EffectiveRetention() {
+	if !r.requiresRecordsBefore(cutoff, now) || *r.State.Required > effectiveRetention(&r.Spec, r.State.Required) {
 		return nil // RetentionSafe reports a retention that is too short.
 	}
 	var (

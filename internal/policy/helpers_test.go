@@ -53,7 +53,7 @@ func conditionOf(d *Decision, conditionType string) metav1.Condition {
 // retentionOf sets the pruneAfter of a resource whose state a test has prepared, and returns its RetentionSafe.
 func retentionOf(r *Resource, observations Observations, now time.Time) metav1.Condition {
 	e := &evaluation{Decision: Decision{Resource: r, Observations: observations, earliest: now}, facts: &Facts{}}
-	e.updatePruneAfter()
+	e.updateOtherLeases()
 	return e.retentionSafe()
 }
 

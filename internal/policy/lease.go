@@ -92,11 +92,6 @@ func (r *Resource) inheritLease(leases lease.Set, observations Observations) {
 	}
 }
 
-// deletion describes the records that the resource's runs delete.
-func (r *Resource) deletion() lease.Deletion {
-	return lease.Deletion{ID: leaseID(r.MessagingInbox), Transports: CoveredTransports(&r.Spec), Retention: r.ownPeriod()}
-}
-
 // abandonedID includes the refresh time, so that it does not cover a lease that is abandoned again.
 func abandonedID(a *lease.Abandoned) string { return eventID("lease-"+a.ID, a.Refreshed) }
 
@@ -142,11 +137,10 @@ func (r *Resource) acknowledgedLease(leases lease.Set) *lease.Abandoned {
 	return nil
 }
 
-// updateOtherLeases determines what the other resources of the table require. If the leases were not read,
-// the last ones still apply.
+// updateOtherLeases determines what the other resources of the table require, and with that the age at
+// which a run deletes. If the leases were not read, the last ones still apply.
 func (e *evaluation) updateOtherLeases() {
 	deletion := e.deletion()
-	deletion.Retention = e.ownRetention()
 	if leases := e.facts.Leases.Current; leases != nil {
 		verdict := leases.Evaluate(deletion)
 		if len(verdict.Others) == 0 { // The last other lease may have just ended.
@@ -154,19 +148,15 @@ func (e *evaluation) updateOtherLeases() {
 		}
 		e.State.BlockingLease, e.State.LeasesUnreadable = verdict.Blocking, verdict.Unreadable
 		e.Status.Retention.OtherLeases = otherLeases(verdict)
-		if verdict.SafeCutoff.Before(leases.Now.Add(-e.ownPeriod())) {
+		if verdict.SafeCutoff.Before(leases.Now.Add(-deletion.Retention)) {
 			e.pruning.HeldBy = verdict.HeldBy
 		}
 	}
 	e.pruning.LeaseUnreadable = lease.Verdict{Unreadable: e.State.LeasesUnreadable}.Refusal(deletion)
-	e.State.RequiredByOthers = 0
-	switch l := e.State.BlockingLease; {
-	case l == nil:
-	case e.Spec.Retention.Period == nil && l.Retention <= lease.MaxHonored:
-		e.State.RequiredByOthers = l.Retention
-	case l.ID != deletion.ID && l.Exceeds(e.ownPeriod()):
-		e.pruning.TooShortForOthers = lease.Conflict(l.Holder(), l.Retention)
+	if l := e.State.BlockingLease; l != nil && l.ID != deletion.ID {
+		e.pruning.TooShortForOthers = lease.Verdict{Blocking: l}.Refusal(deletion)
 	}
+	e.Status.Retention.PruneAfter = &v1alpha1.CompactDuration{Duration: e.PruneAfter()}
 }
 
 // sharesTable reports whether the table had a lease of another resource when the leases were last read.
@@ -183,7 +173,7 @@ func otherLeases(verdict lease.Verdict) []v1alpha1.Lease {
 		}
 		other := v1alpha1.Lease{ID: l.ID, Expires: metav1.NewTime(l.Expires.Truncate(time.Second))}
 		if l.Retention != lease.Unbounded {
-			other.Retention = &metav1.Duration{Duration: l.Retention}
+			other.Retention = &v1alpha1.CompactDuration{Duration: l.Retention}
 		}
 		shown = append(shown, other)
 	}

@@ -19,9 +19,9 @@ func (r *Resource) ProtectedAge() time.Duration {
 	case len(CoveredTransports(&r.Spec)) == 0:
 		return 0
 	case r.State.Required == nil:
-		return r.EffectiveRetention()
+		return effectiveRetention(&r.Spec, r.State.Required)
 	default:
-		return min(*r.State.Required, r.EffectiveRetention())
+		return min(*r.State.Required, effectiveRetention(&r.Spec, r.State.Required))
 	}
 }
 
@@ -136,7 +136,7 @@ func (r *Resource) refuseNewTable(f warningEvidence) string {
 // foreignPurge warns if another client deletes records that are younger than the effective retention,
 // as workers do that still run with an earlier inbox.retention.
 func (r *Resource) foreignPurge(history *lossdetect.History) *v1alpha1.Warning {
-	effective := r.EffectiveRetention()
+	effective := effectiveRetention(&r.Spec, r.State.Required)
 	if history == nil || history.EarlyPurge == nil || history.EarlyPurge.Age >= effective {
 		return nil
 	}
@@ -145,9 +145,9 @@ func (r *Resource) foreignPurge(history *lossdetect.History) *v1alpha1.Warning {
 	if warning.Critical {
 		risk = "Records of that age are still required."
 	}
-	warning.Message = fmt.Sprintf("Another client deletes records of %s that are at most %s old, but the effective retention is %s. "+
+	warning.Message = fmt.Sprintf("Another client deletes records of %s that are at most %s old, but they should last %s. "+
 		"%s The warning ends when records last a quarter longer. Check that Symfony's inbox.retention matches "+
 		"spec.retention.applicationPeriod.",
-		r.tableName(), display.Duration(history.EarlyPurge.Age.Truncate(time.Minute)), display.WithDays(effective), risk)
+		r.tableName(), display.Duration(history.EarlyPurge.Age.Truncate(time.Minute)), display.WithDays(r.lifetime()), risk)
 	return warning
 }

@@ -14,7 +14,7 @@ var deletionGates = []string{
 // mayDelete reports whether a new run may delete records. A deleted record cannot be restored, so any
 // doubt about a needed record forbids it.
 //
-// A permitted run deletes only records that are older than both the retention (see durations.go) and the
+// A permitted run deletes only records that are older than both Resource.PruneAfter and the
 // safe cutoff of the queue scans. It checks the table, the clock and the leases again.
 func (e *evaluation) mayDelete() bool {
 	switch {
@@ -24,7 +24,7 @@ func (e *evaluation) mayDelete() bool {
 	case e.pruning.ScheduleError != nil:
 	case e.failingGate() != nil:
 	case deletionHold(e.Status.Warnings) != nil: // MaxAgeExceeded, StatusUnreadable or a long Backlog
-	case e.pruning.blockedByLeases(): // A lease requires more than the period, or a lease is unreadable.
+	case e.pruning.blockedByLeases(): // A lease is unbounded or unreadable.
 	case e.facts.PruningRole.Denied != nil:
 	default:
 		return true
@@ -46,13 +46,7 @@ func (e *evaluation) mustStop(run *ActiveRun) bool {
 		return false
 	}
 	return e.condition(v1alpha1.ConditionRetentionSafe).Status != metav1.ConditionTrue ||
-		deletionHold(e.Status.Warnings) != nil || e.pruning.blockedByLeases() || e.deletesTooEarly(run)
-}
-
-// deletesTooEarly reports whether records must now be kept longer than the run was configured for.
-func (e *evaluation) deletesTooEarly(run *ActiveRun) bool {
-	// If the spec has a period, a longer requirement makes RetentionSafe False or blocks through a lease.
-	return run.DefaultPeriod > 0 && e.RunRetention() > max(run.Retention, run.DefaultPeriod)
+		deletionHold(e.Status.Warnings) != nil || e.pruning.blockedByLeases() || e.PruneAfter() > run.Retention
 }
 
 // mayRenew reports whether a run may renew records. It depends on nothing that protects records from

@@ -73,8 +73,8 @@ func TestEvaluate_DoubtStopsOnlyWhatItMakesUnsafe(t *testing.T) {
 		}, "renew", "SchemaMismatch"},
 		"Jobs not read":        {"", func(w *world) { w.facts.Cluster = nil }, "renew ready", ""},
 		"unbounded lease":      {"", otherLease(lease.Unbounded), "renew ready", "TooShortForOthers"},
-		"longer lease":         {"", otherLease(440 * time.Hour), "renew delete ready", ""}, // An unset period follows it.
-		"longer lease, period": {"retention: {period: 168h}", otherLease(440 * time.Hour), "renew ready", "TooShortForOthers"},
+		"longer lease":         {"", otherLease(440 * time.Hour), "renew delete ready", ""},
+		"longer lease, period": {"retention: {period: 168h}", otherLease(440 * time.Hour), "renew delete ready", ""},
 		"unreadable lease":     {"", func(w *world) { w.facts.Leases.Current.Add("newer format", "", start) }, "renew ready", "LeaseUnreadable"},
 		"unwritable lease":     {"", func(w *world) { w.facts.Leases.WriteFailure = "denied" }, "renew delete ready", ""},
 		"unreadable status":    {"", loseState, "renew ready", "StatusUnreadable"},

@@ -91,8 +91,8 @@ func (r *Resource) setRequirement(requirement redelivery.Requirement, now time.T
 		}
 	}
 
-	effective := r.EffectiveRetention()
-	status.Effective, status.DecidingTransport = &v1alpha1.CompactDuration{Duration: effective}, requirement.Deciding
+	effective := effectiveRetention(&r.Spec, r.State.Required)
+	status.ApplicationPeriod, status.DecidingTransport = r.Spec.Retention.ApplicationPeriod.Compact(), requirement.Deciding
 	status.Required = nil
 	if rounded, bounded := requirement.Recommended(int64(r.Spec.Retention.MarginPercent), effective); bounded {
 		status.Required = &v1alpha1.CompactDuration{Duration: rounded}
@@ -189,7 +189,7 @@ func (r *Resource) checkApplicationPeriod() *metav1.Condition {
 // retention. The operator keeps their records, but Symfony may not.
 func (r *Resource) previousRetention() *v1alpha1.Warning {
 	p, application := r.State.Previous, r.Spec.Retention.ApplicationPeriod.Duration()
-	if p == nil || p.Required <= r.EffectiveRetention() {
+	if p == nil || p.Required <= effectiveRetention(&r.Spec, r.State.Required) {
 		return nil
 	}
 	id := eventID("previous", p.Until)

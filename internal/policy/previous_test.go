@@ -56,11 +56,11 @@ func TestPreviousRetention_LimitsPruningUntilReleased(t *testing.T) {
 	must.Equal(t, warningsOf(r, warningEvidence{Now: start}), "PreviousRetention")
 	must.Contain(t, r.Status.Warnings[0].Message, "require 150h", "acknowledge -n shop orders previous-20260510-180001")
 	acknowledge(r, "previous-20260101-000000", nil)
-	must.Equal(t, r.ownPeriod(), 150*time.Hour)
+	must.Equal(t, r.PruneAfter(), 150*time.Hour)
 	must.Equal(t, claimOf(r, Observations{}).Retention, 150*time.Hour)
 
 	acknowledge(r, "previous-20260510-180001", nil)
-	must.Equal(t, r.ownPeriod(), 72*time.Hour)
+	must.Equal(t, r.PruneAfter(), 72*time.Hour)
 }
 
 // The operator cannot stop the application from deleting records that are still required.
@@ -114,7 +114,7 @@ func TestSetRequirement_RoundsOnlyTheStatus(t *testing.T) {
 	r.setRequirement(Requirement(&r.Spec), start)
 	must.Equal(t, *r.State.Required, 100*time.Hour+6*time.Minute)
 	must.Equal(t, r.Status.Retention.Required.Duration, 101*time.Hour)
-	must.Equal(t, r.Status.Retention.Effective.Duration, 168*time.Hour)
+	must.Equal(t, r.Status.Retention.ApplicationPeriod, "168h")
 	changeSpec(t, r, 0, 200, start)
 	must.Equal(t, r.Status.Retention.Required, nil, "unbounded")
 }

@@ -16,7 +16,7 @@ type pruningState struct {
 	ScheduleError error
 	// Blocker is the False gate or the warning that forbids deletion.
 	Blocker *metav1.Condition
-	// TooShortForOthers describes another resource that requires a longer retention.
+	// TooShortForOthers describes another resource whose lease is unbounded.
 	TooShortForOthers string
 	// LeaseUnreadable explains why the leases of other resources cannot be evaluated.
 	LeaseUnreadable string

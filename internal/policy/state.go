@@ -47,8 +47,6 @@ type State struct {
 	// History summarizes earlier table samples, against which lost records are detected. This stored
 	// copy may be up to an hour older than the one in the manager's memory.
 	History *lossdetect.History `json:"history,omitempty"`
-	// RequiredByOthers is the longest retention of a lease that an unset period follows.
-	RequiredByOthers time.Duration `json:"requiredByOthers,omitempty"`
 	// Brokers holds the last observed settings of each transport.
 	Brokers map[string]*ObservedSettings `json:"brokers,omitempty"`
 	// LeaseWritten is true once the resource's lease has been seen in a table.

@@ -111,15 +111,13 @@ func TestPrune_RenewsButKeepsTimestamptzUntilAltered(t *testing.T) {
 	}
 }
 
-func TestPrune_PostponesDefaultPeriodForRequirementOrLease(t *testing.T) {
+func TestPrune_KeepsRecordsForLongerLease(t *testing.T) {
 	t.Parallel()
 	const hour = time.Hour
-	for name, test := range map[string]struct{ required, leased, want time.Duration }{
-		"short window":     {47 * hour, 0, 162 * hour},
-		"nothing required": {0, 0, 162 * hour},
-		"long window":      {170 * hour, 0, 170 * hour},
-		"short lease":      {47 * hour, 150 * hour, 162 * hour},
-		"long lease":       {47 * hour, 200 * hour, 200 * hour},
+	for name, test := range map[string]struct{ leased, want time.Duration }{
+		"no lease":    {0, 162 * hour},
+		"short lease": {150 * hour, 162 * hour},
+		"long lease":  {200 * hour, 200 * hour},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -130,7 +128,7 @@ func TestPrune_PostponesDefaultPeriodForRequirementOrLease(t *testing.T) {
 				i.publish(green, test.leased, "orders")
 			}
 			o := i.options()
-			o.Retention, o.Required, o.DefaultPeriod = test.required, test.required, 162*hour
+			o.Retention, o.Required = 162*hour, 47*hour
 			i.expect(i.prune(o), ResultDone, ReasonCompleted, 241-int64(test.want/hour))
 
 			i.publish(green, lease.Unbounded, "orders")

@@ -17,8 +17,8 @@ var errLeasesChanged = errors.New("a lease changed during the run")
 // errHeld ends a run, successfully, because a safe cutoff permits no further deletion.
 var errHeld = errors.New("deletion is on hold")
 
-// safeCutoff is the time before which no lease needs any record, according to the queue scans. why
-// completes the sentence "records are kept ..." in the report.
+// safeCutoff is the time before which no lease needs any record, by its retention or its scans.
+// why completes the sentence "records are kept ..." in the report.
 type safeCutoff struct {
 	at  time.Time // zero if any record may be needed
 	why string
@@ -27,7 +27,7 @@ type safeCutoff struct {
 
 // readLeases evaluates the retention leases and returns their earliest safe cutoff. It passes the
 // versions of the lease rows to the deleter, whose DELETE removes nothing once a lease is added or
-// changed. The error is a *refusal if a lease requires a longer retention or cannot be parsed.
+// changed. The error is a *refusal if a lease is unbounded or cannot be parsed.
 func (r *run) readLeases(ctx context.Context) (safe safeCutoff, err error) {
 	var set lease.Set
 	err = r.retry(ctx, func() (err error) {
@@ -41,9 +41,8 @@ func (r *run) readLeases(ctx context.Context) (safe safeCutoff, err error) {
 	}
 	deletion := lease.Deletion{ID: r.options.Lease, Transports: r.table.covered, Retention: r.options.Retention}
 	verdict := set.Evaluate(deletion)
-	if l := verdict.Blocking; l != nil && r.options.DefaultPeriod > 0 && l.Retention <= lease.MaxHonored {
+	if l := verdict.Blocking; l != nil && l.Retention != lease.Unbounded {
 		safe = safeCutoff{set.Now.Add(-l.Retention), "because lease " + l.ID + " requires them", true}
-		verdict.Blocking = nil
 	}
 	if why := verdict.Refusal(deletion); why != "" {
 		reason := ReasonTooShortForOthers

@@ -44,23 +44,20 @@ func TestPrune_HonorsOtherLeasesUntilTheyExpire(t *testing.T) {
 	i := newInbox(t)
 	const expired = 1500
 	i.fill(expired, week+time.Hour)
+	i.exec("UPDATE messenger_inbox SET handled_at = now() - interval '250 hours'") // Only the lease requires them.
 	i.exec("INSERT INTO messenger_inbox VALUES ('orders', 'young', now())")
 	i.publish(green, 300*time.Hour, "orders", "mail")
 	leased := i.options()
 	leased.Lease = blue
 
-	refused := i.prune(leased)
-	i.expect(refused, ResultRefused, ReasonTooShortForOthers, 0)
-	must.Contain(t, refused.Message, "Lease "+green, "requires a retention of 300h")
+	postponed := i.prune(leased)
+	i.expect(postponed, ResultDone, ReasonCompleted, 0)
+	must.Contain(t, postponed.Message, "because lease "+green+" requires them")
 	manual := i.options()
 	manual.Transports = []string{"orders"}
-	refused = i.prune(manual)
-	i.expect(refused, ResultRefused, ReasonTooShortForOthers, 0)
-	if !strings.HasPrefix(refused.Message, "Lease ") {
-		t.Errorf("the report does not begin with the cause: %s", refused.Message)
-	}
+	i.expect(i.prune(manual), ResultDone, ReasonCompleted, 0)
 	manual.DryRun = true
-	i.expect(i.prune(manual), ResultRefused, ReasonTooShortForOthers, 0)
+	i.expect(i.prune(manual), ResultDone, ReasonCompleted, 0)
 
 	unshared := i.options()
 	unshared.Transports = []string{"reports"}
@@ -144,7 +141,7 @@ func TestPrune_HonorsLeaseWrittenDuringRun(t *testing.T) {
 				i.expect(report, ResultDone, ReasonCompleted, 2000)
 				return
 			}
-			i.expect(report, ResultRefused, ReasonTooShortForOthers, 2000-remaining)
+			i.expect(report, ResultDone, ReasonHeld, 2000-remaining)
 			if left := i.number("SELECT count(*) FROM messenger_inbox WHERE consumer = 'orders'"); remaining == 0 || left != remaining {
 				t.Errorf("%d records existed when the lease appeared, %d are left", remaining, left)
 			}
@@ -161,7 +158,7 @@ func TestPrune_StopsWhenExpiredLeaseIsRefreshed(t *testing.T) {
 	o := i.options()
 	o.BatchSize = 100
 	report, remaining := i.pruneWhile(o, func() { i.publish(green, 300*time.Hour, "orders") })
-	i.expect(report, ResultRefused, ReasonTooShortForOthers, 2000-remaining)
+	i.expect(report, ResultDone, ReasonHeld, 2000-remaining)
 }
 
 // A Job on a node that cannot reach the API server keeps running after the retention is raised.
@@ -173,8 +170,8 @@ func TestPrune_StopsWhenOwnLeaseGrows(t *testing.T) {
 	o := i.options()
 	o.BatchSize, o.Transports, o.Lease = 100, []string{"orders"}, blue
 	report, remaining := i.pruneWhile(o, func() { i.publish(blue, 4*week, "orders") })
-	i.expect(report, ResultRefused, ReasonTooShort, 2000-remaining)
-	must.Contain(t, report.Message, "own lease "+blue, "168h")
+	i.expect(report, ResultDone, ReasonHeld, 2000-remaining)
+	must.Contain(t, report.Message, "because lease "+blue)
 	if left := i.number("SELECT count(*) FROM messenger_inbox WHERE consumer = 'orders'"); remaining == 0 || left != remaining {
 		t.Errorf("%d records existed when the lease grew, %d are left", remaining, left)
 	}

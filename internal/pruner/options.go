@@ -18,11 +18,9 @@ import (
 type Options struct {
 	// Contract names the table and its columns.
 	Contract dbschema.Contract
-	// Retention is how long a record is kept, counted from its handled-at time.
+	// Retention is how long a record is kept, counted from its handled-at time. A longer lease
+	// postpones deletion.
 	Retention time.Duration
-	// DefaultPeriod, if set, keeps records for at least this long, and lets a longer lease postpone
-	// deletion instead of refusing the run.
-	DefaultPeriod time.Duration
 	// Required is the redelivery window with its margin. A run refuses to start when
 	// Retention is shorter.
 	Required time.Duration
@@ -71,7 +69,7 @@ func (o Options) check() *refusal {
 		return refuse(ReasonInvalidOptions, "renewal needs a lease id and a scope")
 	case o.RenewOnly:
 		return nil
-	case max(o.Retention, o.DefaultPeriod) <= 0:
+	case o.Retention <= 0:
 		return refuse(ReasonRetentionZero,
 			"a retention of %s would delete every record. Set a retention that covers the redelivery window", o.Retention)
 	case o.Required < 0:

@@ -115,7 +115,7 @@ func (r *run) prune(ctx context.Context) (err error) {
 }
 
 // setCutoff sets the time before which records are deleted: now minus the retention, or the leases'
-// safe cutoff if that is earlier. Options.DefaultPeriod can only make the cutoff earlier.
+// safe cutoff if that is earlier.
 func (r *run) setCutoff(ctx context.Context) error {
 	now, err := readClock(ctx, r.session)
 	if err != nil {
@@ -126,7 +126,7 @@ func (r *run) setCutoff(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	age := max(r.options.Retention, r.options.DefaultPeriod)
+	age := r.options.Retention
 	if safe.set {
 		if safe.at.IsZero() {
 			return fmt.Errorf("%w %s", errHeld, safe.why)

@@ -37,7 +37,7 @@ const (
 	ReasonClockMovedBack    = "ClockMovedBack"               // the database's clock was set back
 	ReasonClockSkew         = "ClockSkew"                    // the database's clock is far ahead of the pod's
 	ReasonTooShort          = "TooShort"                     // the retention does not cover the required window
-	ReasonTooShortForOthers = "TooShortForOthers"            // another resource's lease exceeds the retention
+	ReasonTooShortForOthers = "TooShortForOthers"            // another resource's lease is unbounded
 	ReasonLeaseUnreadable   = "LeaseUnreadable"              // a lease row cannot be parsed
 	ReasonRetentionZero     = "RetentionZero"                // the retention is zero or negative
 	ReasonInvalidOptions    = "InvalidOptions"               // another option is out of its range

@@ -54,8 +54,8 @@ func (l leaseRow) expired(now time.Time) bool {
 	return !now.Before(l.written.Add(min(l.retention(), 363*day) + 2*day))
 }
 
-// blocks reports whether the lease forbids the job to delete. Leases count in whole seconds.
-func (l leaseRow) blocks(j job, now time.Time) bool {
+// binds reports whether the lease requires more of the job than its retention. Leases count in whole seconds.
+func (l leaseRow) binds(j job, now time.Time) bool {
 	shared := slices.ContainsFunc(j.Transports, func(name string) bool { return lease.TransportDigest(name) == l.transport })
 	return shared && !l.expired(now) && (l.seconds == unboundedSeconds || l.retention()-j.Retention >= time.Second)
 }
@@ -72,10 +72,21 @@ func (r records) withoutLeases() records {
 	return rest
 }
 
-// forbidden reports whether a lease blocks the job or is unreadable.
+// kept returns how long the job must keep records: for its retention, or for the longest bounded lease.
+func (r records) kept(j job, now time.Time) time.Duration {
+	kept := j.Retention
+	for k, m := range r {
+		if l, ok := parseLeaseRow(k, m); k.isLease() && ok && l.seconds != unboundedSeconds && l.binds(j, now) {
+			kept = max(kept, l.retention())
+		}
+	}
+	return kept
+}
+
+// forbidden reports whether an unbounded lease binds the job, or a lease is unreadable.
 func (r records) forbidden(j job, now time.Time) bool {
 	for k, m := range r {
-		if l, ok := parseLeaseRow(k, m); k.isLease() && (!ok || l.blocks(j, now)) {
+		if l, ok := parseLeaseRow(k, m); k.isLease() && (!ok || l.seconds == unboundedSeconds && l.binds(j, now)) {
 			return true
 		}
 	}

@@ -73,7 +73,7 @@ func (v *verdict) failf(format string, arguments ...any) {
 
 // checkCutoff adopts the reported cutoff and checks it against the clock and the retention.
 func (v *verdict) checkCutoff() {
-	kept := v.job.Retention
+	kept := v.before.kept(v.job, v.began)
 	first, last := cutoffAt(v.began, kept), cutoffAt(v.ended, kept)
 	v.policy.cutoff = last
 	if v.result.report == nil || v.result.report.Cutoff == nil {

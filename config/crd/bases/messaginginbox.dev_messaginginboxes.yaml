@@ -25,11 +25,14 @@ spec:
     - jsonPath: .status.conditions[?(@.type=="Ready")].reason
       name: Reason
       type: string
-    - jsonPath: .status.retention.effective
-      name: Effective
-      type: string
     - jsonPath: .status.retention.required
       name: Required
+      type: string
+    - jsonPath: .status.retention.applicationPeriod
+      name: App-Period
+      type: string
+    - jsonPath: .status.retention.pruneAfter
+      name: Prune-After
       type: string
     - jsonPath: .status.conditions[?(@.type=="PruningHealthy")].reason
       name: Pruning
@@ -1375,16 +1378,15 @@ spec:
                     type: string
                 type: object
               retention:
-                description: retention compares the effective with the required retention.
+                description: retention shows how long records are required and kept.
                 properties:
+                  applicationPeriod:
+                    description: applicationPeriod is the age at which Symfony deletes
+                      records, or Never. It must be at least required.
+                    type: string
                   decidingTransport:
                     description: decidingTransport is the transport whose window determines
                       required.
-                    type: string
-                  effective:
-                    description: |-
-                      effective is the shorter of period and applicationPeriod. It must be at least required. An
-                      unset period counts as 168h, or as required if that is longer.
                     type: string
                   lease:
                     description: lease is the id of this resource's retention lease
@@ -1418,9 +1420,8 @@ spec:
                     x-kubernetes-list-type: atomic
                   pruneAfter:
                     description: |-
-                      pruneAfter is how long the operator keeps records. It exceeds period while a retention from
-                      before a spec change still applies. If period is unset, it is normally less than effective, so
-                      that pruning precedes Symfony's garbage collection.
+                      pruneAfter is the age at which the operator deletes records: the longest of period, the required
+                      and previous retention, a backlog and the leases.
                     type: string
                   required:
                     description: |-
@@ -1460,18 +1461,12 @@ spec:
                     - digest
                     - steps
                     type: object
-                  systemIdentifier:
-                    description: |-
-                      systemIdentifier of the PostgreSQL server. It distinguishes servers with identical object
-                      names. It is omitted if the role may not execute pg_control_system().
-                    type: string
                   table:
                     description: table is the schema-qualified name of the inbox table.
                     type: string
                   tableID:
-                    description: |-
-                      tableID identifies the table. Resources that share a table have the same ID, even if they use
-                      different hosts and roles.
+                    description: tableID identifies the table within its server. It
+                      changes when the table is recreated.
                     type: string
                 type: object
               table:
@@ -1610,8 +1605,6 @@ spec:
         required:
         - spec
         type: object
-    selectableFields:
-    - jsonPath: .status.schema.tableID
     served: true
     storage: true
     subresources:

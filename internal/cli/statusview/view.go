@@ -110,8 +110,7 @@ func (v *view) retention(status *v1alpha1.RetentionStatus) {
 	if status == nil {
 		return
 	}
-	text := "effective " + length((*metav1.Duration)(status.Effective)) +
-		", required " + length((*metav1.Duration)(status.Required))
+	text := "required " + length(status.Required) + ", application period " + status.ApplicationPeriod
 	if status.PruneAfter != nil {
 		text += ", prune after " + length(status.PruneAfter)
 	}
@@ -146,7 +145,7 @@ func (v *view) transports(transports []v1alpha1.TransportStatus) {
 	v.row()
 	v.row("TRANSPORT", "COVERED", "WINDOW", "LAST RECORD", "OLDEST MESSAGE")
 	for _, t := range transports {
-		v.row(t.Name, strconv.FormatBool(t.Covered), length(t.Window), v.when(t.LastRecord), v.when(t.OldestMessage))
+		v.row(t.Name, strconv.FormatBool(t.Covered), length((*v1alpha1.CompactDuration)(t.Window)), v.when(t.LastRecord), v.when(t.OldestMessage))
 	}
 }
 
@@ -223,7 +222,7 @@ func (v *view) when(t *metav1.Time) string {
 	}
 }
 
-func length(d *metav1.Duration) string {
+func length(d *v1alpha1.CompactDuration) string {
 	if d == nil {
 		return "unbounded"
 	}

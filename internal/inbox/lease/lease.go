@@ -17,7 +17,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/messaginginbox/operator/internal/display"
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
@@ -26,9 +25,6 @@ const TransportName = "messaginginbox.lease"
 
 // Unbounded is the required retention of a resource whose redelivery window has no bound.
 const Unbounded = time.Duration(math.MaxInt64)
-
-// MaxHonored is the longest lease that postpones a run without a fixed period instead of blocking it.
-const MaxHonored = 200 * 365 * day
 
 const (
 	day = 24 * time.Hour
@@ -66,11 +62,6 @@ type Lease struct {
 // Exceeds reports whether the lease requires more than retention. It ignores a difference of less
 // than a second, because a lease's retention is rounded up to whole seconds when it is stored.
 func (l Lease) Exceeds(retention time.Duration) bool { return l.Retention-time.Second >= retention }
-
-// Holder describes the lease and its resource, as the subject of the sentence that Conflict returns.
-func (l Lease) Holder() string {
-	return fmt.Sprintf("Lease %s of another MessagingInbox, which expires at %s,", l.ID, l.Expires.UTC().Format(time.RFC3339))
-}
 
 // Set is the content of all lease rows of a table.
 type Set struct {
@@ -284,28 +275,21 @@ func (v Verdict) Covers(transport string) bool {
 	return slices.ContainsFunc(v.Others, func(l Lease) bool { return l.Transport == TransportDigest(transport) })
 }
 
-// Refusal explains why the deletion is not allowed, or returns "" if it is.
+// Refusal explains why the deletion is not allowed, or returns "" if it is. A bounded Blocking
+// lease is no reason: the caller must keep records for its retention instead.
 func (v Verdict) Refusal(d Deletion) string {
 	l := v.Blocking
 	switch {
 	case v.Unreadable:
 		return fmt.Sprintf("The table has rows under the transport name %s that this version cannot read. "+
 			"Upgrade to the newest operator version that uses this table.", TransportName)
-	case l == nil:
+	case l == nil || l.Retention != Unbounded:
 		return ""
 	case l.ID == d.ID:
-		return fmt.Sprintf("The resource's own lease %s requires more than the retention of %s. "+
-			"Check the RetentionSafe condition if the next run is refused too.", l.ID, display.Duration(d.Retention))
+		return fmt.Sprintf("The resource's own lease %s has an unbounded window. "+
+			"Check the RetentionSafe condition if the next run is refused too.", l.ID)
 	default:
-		return Conflict(l.Holder(), l.Retention)
+		return fmt.Sprintf("Lease %s of another MessagingInbox, which expires at %s, has an unbounded window for a shared "+
+			"transport. Fix RetentionSafe of that resource.", l.ID, l.Expires.UTC().Format(time.RFC3339))
 	}
-}
-
-// Conflict explains that another resource, described by holder, requires a longer retention.
-func Conflict(holder string, required time.Duration) string {
-	if required == Unbounded {
-		return holder + " has an unbounded window for a shared transport. Fix RetentionSafe of that resource."
-	}
-	return fmt.Sprintf("%s requires a retention of %s for a shared transport. Set spec.retention.period to %[2]s or more.",
-		holder, display.Duration(redelivery.RoundUp(required)))
 }

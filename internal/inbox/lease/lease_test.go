@@ -76,7 +76,7 @@ func TestClearUnused_RemovesGapsThatHavePassed(t *testing.T) {
 	must.EqualList(t, setOf(0, written...).ScanState(own, "queues").Gaps, nil)
 }
 
-func TestEvaluate_RefusesShorterRetention(t *testing.T) {
+func TestEvaluate_RefusesUnboundedOrUnreadableLease(t *testing.T) {
 	orders := []string{"orders"}
 	for name, test := range map[string]struct {
 		rows       []row
@@ -85,12 +85,12 @@ func TestEvaluate_RefusesShorterRetention(t *testing.T) {
 	}{
 		"no lease":         {nil, orders, ""},
 		"equal retention":  {[]row{onOrders(other, week)}, orders, ""},
-		"one second more":  {[]row{onOrders(other, week+time.Second)}, orders, "Lease " + other},
+		"one second more":  {[]row{onOrders(other, week+time.Second)}, orders, ""},
 		"other transport":  {[]row{onOrders(other, Unbounded)}, []string{"mail"}, ""},
 		"no transport":     {[]row{onOrders(other, Unbounded)}, []string{}, ""},
 		"all transports":   {[]row{onOrders(other, Unbounded)}, nil, "unbounded window"},
-		"longest of two":   {[]row{onOrders(other, 3*week), onOrders(third, 2*week)}, orders, "period to 504h"},
-		"own lease grew":   {[]row{onOrders(own, 2*week)}, orders, "own lease " + own},
+		"longest of two":   {[]row{onOrders(other, Unbounded), onOrders(third, 2*week)}, orders, "Lease " + other},
+		"own lease grew":   {[]row{onOrders(own, Unbounded)}, orders, "own lease " + own},
 		"unknown encoding": {[]row{{field: "f"}}, orders, "cannot read"},
 		"too many rows":    {slices.Repeat([]row{onOrders(own, day)}, MaxRows+1), orders, "cannot read"},
 	} {
@@ -101,6 +101,12 @@ func TestEvaluate_RefusesShorterRetention(t *testing.T) {
 			must.Contain(t, refusal, test.refusal)
 		})
 	}
+}
+
+func TestEvaluate_FindsLongestLeaseBeyondRetention(t *testing.T) {
+	d := Deletion{ID: own, Retention: week}
+	must.Equal(t, setOf(0, onOrders(other, week+time.Second)).Evaluate(d).Blocking.ID, other)
+	must.Equal(t, setOf(0, onOrders(other, 3*week), onOrders(third, 2*week)).Evaluate(d).Blocking.Retention, 3*week)
 }
 
 func TestEvaluate_AcceptsRetentionThatWasRoundedUp(t *testing.T) {

@@ -39,7 +39,7 @@ func ForPrune(d *policy.Decision) Config {
 	config.Table.Schema = d.SchemaName
 	prune := config.Prune
 	prune.RenewOnly, prune.DryRun = !d.MayDelete, pruning.DryRun
-	prune.Retention.Duration, prune.DefaultPeriod.Duration = d.RunRetention(), d.DefaultPeriod()
+	prune.Retention.Duration = d.PruneAfter()
 	prune.Lease, prune.Renewal, prune.MaxDuration = d.Lease, d.Renewal, pruning.MaxDuration.Duration
 	if d.State.Required != nil && d.State.Reset == nil {
 		prune.Required = &metav1.Duration{Duration: *d.State.Required}

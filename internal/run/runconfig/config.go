@@ -58,9 +58,8 @@ type Network struct {
 // Prune configures a pruning run. Fields without a comment are documented in pruner.Options.
 type Prune struct {
 	// Transports are the transports whose records may be deleted. If empty, the run is refused.
-	Transports    []string        `json:"transports,omitempty"`
-	Retention     metav1.Duration `json:"retention"`
-	DefaultPeriod metav1.Duration `json:"defaultPeriod,omitzero"`
+	Transports []string        `json:"transports,omitempty"`
+	Retention  metav1.Duration `json:"retention"`
 	// Required is the required retention, including the margin. If nil, the window is unbounded and
 	// the run is refused.
 	Required  *metav1.Duration `json:"required,omitempty"`

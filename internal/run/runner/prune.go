@@ -56,7 +56,6 @@ func prunerOptions(config runconfig.Config, env runconfig.Connections, pools *po
 		Contract:      config.Table,
 		Transports:    prune.Transports,
 		Retention:     prune.Retention.Duration,
-		DefaultPeriod: prune.DefaultPeriod.Duration,
 		Lease:         prune.Lease,
 		RenewOnly:     prune.RenewOnly,
 		DryRun:        prune.DryRun,

@@ -8,7 +8,6 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/policy"
-	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/internal/symfony/importer"
 	"github.com/messaginginbox/operator/internal/symfony/messenger"
 	"github.com/messaginginbox/operator/test/support/must"
@@ -156,8 +155,8 @@ func TestRun_RecommendsRetentionThatOperatorAccepts(t *testing.T) {
 		must.Equal(t, must.Get(Run(config, nil, nil)).Or(t).Count(Error), 0, override)
 
 		spec := must.Get(importer.Import(config, importer.Options{})).Or(t).Spec
-		effective := min(policy.Evaluate(&v1alpha1.MessagingInbox{Spec: *spec}, &policy.Facts{}, time.Now()).EffectiveRetention(), must.Get(time.ParseDuration(match[1]+"s")).Or(t))
-		must.Equal(t, redelivery.Protects(effective, policy.Requirement(spec), int64(spec.Retention.MarginPercent)), true, override)
+		spec.Retention.ApplicationPeriod = v1alpha1.ApplicationPeriod(match[1] + "s")
+		must.Equal(t, policy.RetentionSafe(spec, policy.Requirement(spec)).Reason, v1alpha1.ReasonSucceeded, override)
 	}
 }
 

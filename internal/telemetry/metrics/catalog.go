@@ -47,9 +47,9 @@ var resourceMetrics = []metric[Snapshot]{
 		"Whether the last schema inspection succeeded. Absent while the database is unreachable."},
 
 	{"retention_prune_after_seconds", func(s *Snapshot) *float64 { return seconds(s.PruneAfter) },
-		"Age at which the operator prunes: the period, extended for a previous retention."},
-	{"retention_effective_seconds", func(s *Snapshot) *float64 { return seconds(&s.Effective) },
-		"The shorter of spec.retention.period and applicationPeriod."},
+		"Age at which the operator prunes: the longest of the period, the required and previous retention, a backlog and the leases."},
+	{"retention_application_period_seconds", func(s *Snapshot) *float64 { return secondsOrInf(s.ApplicationPeriod) },
+		"Age at which Symfony deletes records, or +Inf if it never does."},
 	{"retention_required_seconds", func(s *Snapshot) *float64 { return secondsOrInf(s.Required) },
 		"Longest redelivery window plus the margin, rounded up, or +Inf if it is unbounded."},
 

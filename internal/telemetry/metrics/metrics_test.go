@@ -26,7 +26,7 @@ func fullSnapshot() *Snapshot {
 			DuplicatesAndRollbacks: new(int64(9)),
 		},
 		SchemaInspected: new(true),
-		PruneAfter:      new(194 * time.Hour), Effective: 160 * time.Hour,
+		PruneAfter:      new(194 * time.Hour), ApplicationPeriod: new(160 * time.Hour),
 		Required: new(30 * time.Hour),
 		Renewal: Renewal{
 			LastScan: at, Deadline: at.Add(121 * time.Hour), Interval: new(135 * time.Minute), Records: new(int64(6)),
@@ -82,10 +82,10 @@ func TestCollect_MatchesGoldenScrape(t *testing.T) {
 
 func TestCollect_OmitsUnknownValues(t *testing.T) {
 	collector := &Collector{}
-	collector.Set("shop", "orders", &Snapshot{Effective: time.Hour, Transports: []Transport{{Name: "ä"}}})
+	collector.Set("shop", "orders", &Snapshot{ApplicationPeriod: new(time.Hour), Transports: []Transport{{Name: "ä"}}})
 	want := []string{
 		`messaginginbox_pruned_rows_total{name="orders",namespace="shop"} 0`,
-		`messaginginbox_retention_effective_seconds{name="orders",namespace="shop"} 3600`,
+		`messaginginbox_retention_application_period_seconds{name="orders",namespace="shop"} 3600`,
 		`messaginginbox_retention_required_seconds{name="orders",namespace="shop"} +Inf`,
 		`messaginginbox_transport_window_seconds{name="orders",namespace="shop",transport="ä"} +Inf`,
 	}

@@ -10,11 +10,10 @@ type Snapshot struct {
 	// SchemaInspected reports whether the last inspection succeeded. It is nil while the database is
 	// unreachable.
 	SchemaInspected *bool
-	// Effective, Required and PruneAfter are those of status.retention. A nil Required is unbounded.
-	Effective            time.Duration
-	Required, PruneAfter *time.Duration
-	Renewal              Renewal
-	Pruning              Pruning
+	// These ages are those of status.retention. A nil Required or ApplicationPeriod is unbounded.
+	Required, ApplicationPeriod, PruneAfter *time.Duration
+	Renewal                                 Renewal
+	Pruning                                 Pruning
 	// Conditions maps condition types to 1 (True), 0 (False) or -1 (Unknown).
 	Conditions map[string]float64
 	Warnings   []Warning

@@ -5,7 +5,7 @@ status:
   observedGeneration: 3
   retention:
     required: 109h
-    effective: 168h
+    applicationPeriod: 168h
     pruneAfter: 194h
     otherLeases: [{id: 3f2a91bc07, retention: 30h, expires: "2026-12-30T12:00:00Z"}]
   table: {rows: 1234567, bytes: 187695104, oldestRecord: "2026-11-23T08:00:00Z"}
