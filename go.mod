@@ -22,16 +22,10 @@ require (
 	github.com/rogpeppe/go-internal v1.16.0 // tests: CLI scripts
 	github.com/spf13/cobra v1.10.2 // CLI commands
 	github.com/spf13/pflag v1.0.10 // CLI flags
-	go.opentelemetry.io/otel v1.44.0 // tracing
-	go.opentelemetry.io/otel/exporters/otlp/otlptrace/otlptracehttp v1.44.0 // exports traces
-	go.opentelemetry.io/otel/sdk v1.44.0 // trace batching
-	go.opentelemetry.io/otel/trace v1.44.0 // span API
-	go.opentelemetry.io/proto/otlp v1.10.0 // tests: the trace collector
 	go.yaml.in/yaml/v3 v3.0.5 // Symfony's configuration and imported manifests
 	golang.org/x/net v0.57.0 // tests: a DNS server
 	golang.org/x/term v0.45.0 // detects a terminal
 	golang.org/x/tools v0.48.0 // tests: the txtar corpus
-	google.golang.org/protobuf v1.36.12-0.20260120151049-f2248ac996af // tests: decodes traces
 	k8s.io/api v0.37.2 // Jobs, Pods, Secrets
 	k8s.io/apiextensions-apiserver v0.37.2 // offline manifest validation
 	k8s.io/apimachinery v0.37.2 // API types
@@ -89,9 +83,13 @@ require (
 	github.com/x448/float16 v0.8.4 // indirect
 	go.opentelemetry.io/auto/sdk v1.2.1 // indirect
 	go.opentelemetry.io/contrib/instrumentation/net/http/otelhttp v0.69.0 // indirect
+	go.opentelemetry.io/otel v1.44.0 // indirect
 	go.opentelemetry.io/otel/exporters/otlp/otlptrace v1.44.0 // indirect
 	go.opentelemetry.io/otel/exporters/otlp/otlptrace/otlptracegrpc v1.44.0 // indirect
 	go.opentelemetry.io/otel/metric v1.44.0 // indirect
+	go.opentelemetry.io/otel/sdk v1.44.0 // indirect
+	go.opentelemetry.io/otel/trace v1.44.0 // indirect
+	go.opentelemetry.io/proto/otlp v1.10.0 // indirect
 	go.uber.org/atomic v1.12.0 // indirect
 	go.yaml.in/yaml/v2 v2.4.4 // indirect
 	golang.org/x/exp v0.0.0-20260410095643-746e56fc9e2f // indirect
@@ -104,6 +102,7 @@ require (
 	google.golang.org/genproto/googleapis/api v0.0.0-20260526163538-3dc84a4a5aaa // indirect
 	google.golang.org/genproto/googleapis/rpc v0.0.0-20260526163538-3dc84a4a5aaa // indirect
 	google.golang.org/grpc v1.82.1 // indirect
+	google.golang.org/protobuf v1.36.12-0.20260120151049-f2248ac996af // indirect
 	gopkg.in/evanphx/json-patch.v4 v4.13.0 // indirect
 	gopkg.in/inf.v0 v0.9.1 // indirect
 	k8s.io/component-base v0.37.2 // indirect

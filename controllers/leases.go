@@ -16,7 +16,6 @@ import (
 	"github.com/messaginginbox/operator/internal/observe"
 	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/internal/postgres"
-	"github.com/messaginginbox/operator/internal/telemetry/tracing"
 )
 
 // findLeaseID derives the id of the retention lease from the namespace's UID and the resource's
@@ -39,8 +38,6 @@ func (r *Reconciler) findLeaseID(ctx context.Context, s *scope) error {
 // returns that decision. A lease is stored in the inbox table and tells other resources how
 // long to keep records. No error fails the reconcile, because each run reads the leases again.
 func (r *Reconciler) reconcileLease(ctx context.Context, s *scope) *policy.Decision {
-	ctx, end := tracing.Begin(ctx, "reconcile lease")
-	defer end(nil)
 	if s.Table.Exists && s.Verdict.RenewalBlocker() != nil {
 		s.Facts.Leases.WriteFailure = "See SchemaReady."
 	}

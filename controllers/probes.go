@@ -17,7 +17,6 @@ import (
 	"github.com/messaginginbox/operator/internal/credentials"
 	"github.com/messaginginbox/operator/internal/observe"
 	"github.com/messaginginbox/operator/internal/run/runconfig"
-	"github.com/messaginginbox/operator/internal/telemetry/tracing"
 )
 
 // observeInterval is the time between probes of a transport.
@@ -25,8 +24,6 @@ const observeInterval = time.Minute
 
 // observeTransports adds the latest probe results to the facts, without waiting for a broker.
 func (r *Reconciler) observeTransports(ctx context.Context, s *scope) {
-	ctx, end := tracing.Begin(ctx, "observe transports")
-	defer end(nil)
 	targets, results := observe.ProbeTargets(&s.Inbox.Spec,
 		func(queue runconfig.Queue) (probe.Target, error) { return r.target(ctx, s, queue.Queue) })
 	if r.observer != nil { // nil without a manager

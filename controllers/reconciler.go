@@ -11,7 +11,6 @@ import (
 	"sync"
 	"time"
 
-	"go.opentelemetry.io/otel/attribute"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/types"
@@ -26,7 +25,6 @@ import (
 	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/telemetry/metrics"
-	"github.com/messaginginbox/operator/internal/telemetry/tracing"
 )
 
 // config/rbac/role.yaml is generated from the following markers.
@@ -93,14 +91,11 @@ const connectRecheck = 30 * time.Second
 const timeLimit = 2 * time.Minute
 
 // Reconcile reconciles a resource, or forgets it if this manager is no longer responsible for it.
-func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (_ ctrl.Result, err error) {
+func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.Result, error) {
 	r.active.Store(request, r.Clock())
 	defer r.active.Delete(request)
-	ctx, end := tracing.Begin(ctx, "reconcile", attribute.String("k8s.namespace.name", request.Namespace),
-		attribute.String("messaginginbox.name", request.Name))
-	defer func() { end(err) }()
 	inbox := &v1alpha1.MessagingInbox{}
-	if err = r.Live.Get(ctx, request.NamespacedName, inbox); err != nil {
+	if err := r.Live.Get(ctx, request.NamespacedName, inbox); err != nil {
 		if client.IgnoreNotFound(err) == nil {
 			r.forget(request.NamespacedName)
 			return ctrl.Result{}, nil

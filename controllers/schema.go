@@ -11,7 +11,6 @@ import (
 	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/internal/observe"
 	"github.com/messaginginbox/operator/internal/postgres"
-	"github.com/messaginginbox/operator/internal/telemetry/tracing"
 )
 
 // inlineBuildLimit is the size in bytes of the largest table that is indexed during a reconcile.
@@ -27,8 +26,6 @@ func (r *Reconciler) reconcileSchema(ctx context.Context, s *scope) {
 	if s.DB == nil {
 		return
 	}
-	ctx, end := tracing.Begin(ctx, "reconcile schema")
-	defer end(nil)
 	s.InspectTable(ctx)
 	facts := &s.Facts.Database.Schema
 	switch err := r.stopOutdatedMigrations(ctx, s); {

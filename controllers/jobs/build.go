@@ -70,7 +70,7 @@ const (
 type Template struct {
 	Image      string
 	PullPolicy corev1.PullPolicy
-	// Network is the manager's egress policy and trace collector.
+	// Network is the manager's egress policy.
 	Network runconfig.Network
 	// Defaults applies to the fields that spec.pruning.job does not set.
 	Defaults v1alpha1.JobSpec
@@ -155,11 +155,6 @@ func jobName(inbox *v1alpha1.MessagingInbox, purpose Purpose, suffix any) string
 	tail := fmt.Sprintf("-%s-%.6s-%v", purpose, inbox.UID, suffix)
 	name := strings.ReplaceAll(inbox.Name, ".", "-")
 	return name[:min(len(name), limit-len(tail))] + tail
-}
-
-func addEnv(job *batchv1.Job, variables ...corev1.EnvVar) {
-	container := &job.Spec.Template.Spec.Containers[0]
-	container.Env = append(container.Env, variables...)
 }
 
 // appArmorAnnotation can turn AppArmor off, which the restricted Pod Security Standard forbids.

@@ -26,7 +26,6 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/policy"
-	"github.com/messaginginbox/operator/internal/telemetry/tracing"
 )
 
 // FinishedKept is how many finished pruning Jobs are kept so that their logs can be read.
@@ -154,11 +153,8 @@ func advance(sequence *policy.JobSequence, run *Run) {
 	sequence.Created, sequence.RetentionSeconds = Number(run.Job), int64(run.retention/time.Second)
 }
 
-// Create creates a Job that continues the trace in ctx, if any.
+// Create creates a Job.
 func (t Tracker) Create(ctx context.Context, job *batchv1.Job) error {
-	if parent := tracing.Parent(ctx); parent != "" {
-		addEnv(job, corev1.EnvVar{Name: tracing.ParentVariable, Value: parent})
-	}
 	if err := t.Client.Create(ctx, job); err != nil {
 		return fmt.Errorf("creating Job %s: %w", job.Name, err)
 	}

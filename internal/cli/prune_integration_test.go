@@ -4,11 +4,9 @@ package cli
 
 import (
 	"bytes"
-	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -21,8 +19,6 @@ import (
 	"github.com/messaginginbox/operator/internal/pruner"
 	"github.com/messaginginbox/operator/internal/run/runconfig"
 	"github.com/messaginginbox/operator/internal/standalone"
-	"github.com/messaginginbox/operator/internal/telemetry/tracing"
-	"github.com/messaginginbox/operator/test/support/collector"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
 	"github.com/messaginginbox/operator/test/support/wait"
@@ -293,21 +289,6 @@ func TestPrune_WritesTerminationLog(t *testing.T) {
 	if err != nil || string(written)+"\n" != o.stdout {
 		t.Errorf("%v: %s, standard output %s", err, written, o.stdout)
 	}
-}
-
-func TestJob_JoinsReconcileTrace(t *testing.T) {
-	t.Parallel()
-	traces := collector.Start(t, http.StatusOK)
-	config := pruneConfig(t, "")
-	config.Network.OTLPEndpoint = traces.URL
-	c := command(newExpiredInbox(t, 30), config.Args()...)
-	c.Env = append(c.Env, tracing.ParentVariable+"=00-0123456789abcdef0123456789abcdef-0123456789abcdef-01")
-	must.Equal(t, finish(t, c, nil).code, exitDone)
-	run := traces.Spans(t, "prune")[0]
-	must.Equal(t, hex.EncodeToString(run.TraceId), "0123456789abcdef0123456789abcdef")
-	must.Equal(t, hex.EncodeToString(run.ParentSpanId), "0123456789abcdef")
-	must.Equal(t, run.Attributes[len(run.Attributes)-1].Value.GetIntValue(), 30, "deleted records")
-	must.Equal(t, string(traces.Spans(t, "delete")[0].ParentSpanId), string(run.SpanId))
 }
 
 func TestPrune_RedactsPassword(t *testing.T) {

@@ -16,7 +16,6 @@ import (
 	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/postgres/samedatabase"
-	"github.com/messaginginbox/operator/internal/telemetry/tracing"
 )
 
 // comparisonTimeLimit bounds each check of the handlers or the pruning role, so that an
@@ -67,8 +66,6 @@ func (o *Observer) CheckPruningRole(ctx context.Context) {
 	if o.DB == nil || o.Role == nil || secret == nil {
 		return
 	}
-	ctx, end := tracing.Begin(ctx, "check pruning role")
-	defer end(nil)
 	ctx, cancel := context.WithTimeout(ctx, comparisonTimeLimit)
 	defer cancel()
 	config, failure := o.Role(secret)

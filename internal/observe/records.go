@@ -9,7 +9,6 @@ import (
 	"github.com/messaginginbox/operator/internal/inbox/lossdetect"
 	"github.com/messaginginbox/operator/internal/inbox/tablestats"
 	"github.com/messaginginbox/operator/internal/policy"
-	"github.com/messaginginbox/operator/internal/telemetry/tracing"
 )
 
 // Memory holds what the next reconcile needs to sample a table. It changes too often to be stored in the
@@ -28,8 +27,6 @@ func (o *Observer) InspectRecords(ctx context.Context, draft *policy.Decision) {
 	if o.Memory != nil && o.Facts.Database.Schema.Met {
 		o.Facts.Records.SampleFailure = logFailure(ctx, "cannot sample the table", o.sampleTable(ctx, draft.ProtectedAge()))
 	}
-	ctx, end := tracing.Begin(ctx, "check preconditions")
-	defer end(nil)
 	o.checkHandlers(ctx)
 	o.checkBusinessKeys(ctx)
 }
@@ -37,8 +34,6 @@ func (o *Observer) InspectRecords(ctx context.Context, draft *policy.Decision) {
 // sampleTable reads the table's statistics and checks that the canaries, a few records remembered from
 // earlier samples, still exist.
 func (o *Observer) sampleTable(ctx context.Context, protected time.Duration) (err error) {
-	ctx, end := tracing.Begin(ctx, "measure table")
-	defer end(nil)
 	sample, history := &lossdetect.Sample{}, cmp.Or(o.Memory.History, &lossdetect.History{})
 	if sample.Ages, err = tablestats.ReadAges(ctx, o.DB, o.Contract, o.Table); err != nil {
 		return err

@@ -2,14 +2,12 @@ package operator
 
 import (
 	"errors"
-	"os"
 
 	"github.com/spf13/cobra"
 
 	"github.com/messaginginbox/operator/internal/pruner"
 	"github.com/messaginginbox/operator/internal/run/runconfig"
 	"github.com/messaginginbox/operator/internal/run/runner"
-	"github.com/messaginginbox/operator/internal/telemetry/tracing"
 )
 
 // newJobCommand is the entry point of the operator's Jobs.
@@ -30,12 +28,9 @@ func newJobCommand() *cobra.Command {
 }
 
 func runJob(command *cobra.Command, config runconfig.Config) error {
-	ctx := tracing.WithParent(command.Context(), os.Getenv(tracing.ParentVariable))
+	ctx := command.Context()
 	network := networkFlags{config.Network}
 	if err := network.applyPolicy(); err != nil {
-		return err
-	}
-	if err := network.startTracing(ctx, nil); err != nil {
 		return err
 	}
 	env := config.Connections(runconfig.SecretsDir)

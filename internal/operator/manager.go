@@ -119,10 +119,6 @@ func runManager(ctx context.Context, o managerOptions) error {
 	log := newLogger(o.verbose)
 	ctrl.SetLogger(log)
 	klog.SetLogger(log)
-	logExportError := func(err error) { log.V(1).Info("traces were lost", "error", err.Error()) }
-	if err := o.jobs.network.startTracing(ctx, logExportError); err != nil {
-		return err
-	}
 	selector, err := labels.Parse(o.labelSelector)
 	if err != nil {
 		return fmt.Errorf("--watch-label-selector: %w", err)

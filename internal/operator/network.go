@@ -1,7 +1,6 @@
 package operator
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -13,18 +12,15 @@ import (
 
 	"github.com/messaginginbox/operator/internal/egress"
 	"github.com/messaginginbox/operator/internal/run/runconfig"
-	"github.com/messaginginbox/operator/internal/telemetry/tracing"
-	"github.com/messaginginbox/operator/internal/version"
 )
 
 // Flag names that appear in error messages.
 const (
 	allowedHostsFlag = "allowed-hosts"
 	deniedCIDRsFlag  = "denied-cidrs"
-	collectorFlag    = "otlp-endpoint"
 )
 
-// networkFlags configure the egress policy and tracing. Jobs inherit them from the manager.
+// networkFlags configure the egress policy. Jobs inherit them from the manager.
 type networkFlags struct {
 	runconfig.Network
 }
@@ -36,16 +32,6 @@ func (n *networkFlags) add(flags *pflag.FlagSet) {
 		"hosts that URLs may name: full names, wildcards such as *.shop.svc, addresses and networks (default: any)")
 	flags.StringSliceVar(&n.DeniedCIDRs, deniedCIDRsFlag, nil,
 		"networks to deny after name resolution, such as 10.0.0.0/8")
-	flags.StringVar(&n.OTLPEndpoint, collectorFlag, "",
-		"OTLP/HTTP endpoint for traces, such as http://collector.observability.svc:4318 (default: no traces)")
-}
-
-// startTracing exports traces if an endpoint is set. onError receives export errors and may be nil.
-func (n *networkFlags) startTracing(ctx context.Context, onError func(error)) error {
-	if err := tracing.Start(ctx, n.OTLPEndpoint, version.Of().Version, onError); err != nil {
-		return fmt.Errorf("--%s: %w", collectorFlag, err)
-	}
-	return nil
 }
 
 // applyPolicy sets the egress policy for every connection of the process.

@@ -15,13 +15,11 @@ import (
 
 	"github.com/messaginginbox/operator/internal/display"
 	"github.com/messaginginbox/operator/internal/run/runner"
-	"github.com/messaginginbox/operator/internal/telemetry/tracing"
 	"github.com/messaginginbox/operator/internal/version"
 )
 
 // Main runs a command and returns its exit code. The arguments exclude the name of the binary.
 func Main(arguments []string) int {
-	defer tracing.Stop()
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
 	defer stop()
 	context.AfterFunc(ctx, stop) // A second signal ends the process.

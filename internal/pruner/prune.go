@@ -10,7 +10,6 @@ import (
 
 	"github.com/messaginginbox/operator/internal/display"
 	"github.com/messaginginbox/operator/internal/postgres"
-	"github.com/messaginginbox/operator/internal/telemetry/tracing"
 )
 
 // Prune renews the records of waiting messages if o.Renewal is set, and then deletes the expired
@@ -81,7 +80,7 @@ func (r *run) prune(ctx context.Context) (err error) {
 	if r.options.Renewal != nil {
 		// Renew before taking the advisory lock, so that another resource's run on the same table cannot
 		// prevent the renewal.
-		if err = tracing.Do(ctx, "renew", r.renew); err != nil {
+		if err = r.renew(ctx); err != nil {
 			return err
 		}
 	}
@@ -101,17 +100,14 @@ func (r *run) prune(ctx context.Context) (err error) {
 			err = unlockErr
 		}
 	}()
-	var s *scanner
-	if err = tracing.Do(ctx, "prepare", func(ctx context.Context) (err error) {
-		s, err = r.prepare(ctx)
-		return err
-	}); err != nil {
+	s, err := r.prepare(ctx)
+	if err != nil {
 		return err
 	}
-	if err = tracing.Do(ctx, "delete", func(ctx context.Context) error { return r.deleteExpired(ctx, s) }); err != nil {
+	if err = r.deleteExpired(ctx, s); err != nil {
 		return err
 	}
-	return tracing.Do(ctx, "conclude", r.conclude)
+	return r.conclude(ctx)
 }
 
 // setCutoff sets the time before which records are deleted: now minus the retention, or the leases'

@@ -43,7 +43,7 @@ type Config struct {
 	Migrate *Migrate `json:"migrate,omitempty"`
 }
 
-// Network is the egress policy and the trace collector of the manager and its Jobs.
+// Network is the egress policy of the manager and its Jobs.
 type Network struct {
 	// AllowLinkLocal permits link-local and cloud metadata addresses.
 	AllowLinkLocal bool `json:"allowLinkLocal,omitempty"`
@@ -51,8 +51,6 @@ type Network struct {
 	AllowedHosts []string `json:"allowedHosts,omitempty"`
 	// DeniedCIDRs are networks that are refused even for an allowed host.
 	DeniedCIDRs []string `json:"deniedCIDRs,omitempty"`
-	// OTLPEndpoint receives traces. If empty, tracing is disabled.
-	OTLPEndpoint string `json:"otlpEndpoint,omitempty"`
 }
 
 // Prune configures a pruning run. Fields without a comment are documented in pruner.Options.

@@ -5,14 +5,11 @@ import (
 	"context"
 	"fmt"
 
-	"go.opentelemetry.io/otel/attribute"
-
 	"github.com/messaginginbox/operator/internal/broker/probe"
 	"github.com/messaginginbox/operator/internal/broker/queuescan"
 	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/pruner"
 	"github.com/messaginginbox/operator/internal/run/runconfig"
-	"github.com/messaginginbox/operator/internal/telemetry/tracing"
 )
 
 // maxRedisMessage is the size in bytes of the largest Redis message that a scan reads.
@@ -22,12 +19,7 @@ const maxRedisMessage = 16 << 20
 func Prune(
 	ctx context.Context, config runconfig.Config, env runconfig.Connections, progress func(pruner.Progress),
 ) (report pruner.Report, err error) {
-	ctx, end := tracing.Begin(ctx, "prune")
-	defer func() {
-		report.DryRun = config.Prune.DryRun
-		end(err, attribute.String("result", report.Result), attribute.String("reason", report.Reason),
-			attribute.Int64("rows.deleted", report.RowsDeleted))
-	}()
+	defer func() { report.DryRun = config.Prune.DryRun }()
 	if config.Prune.Required == nil && !config.Prune.RenewOnly {
 		return pruner.Report{
 			Result: pruner.ResultRefused, Reason: pruner.ReasonInvalidOptions,

@@ -10,14 +10,12 @@ import (
 	"github.com/messaginginbox/operator/internal/inbox/leasetable"
 
 	"github.com/jackc/pgx/v5"
-	"go.opentelemetry.io/otel/attribute"
 
 	"github.com/messaginginbox/operator/internal/dbschema"
 	"github.com/messaginginbox/operator/internal/inbox/drill"
 	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/run/runconfig"
-	"github.com/messaginginbox/operator/internal/telemetry/tracing"
 )
 
 // Migrate applies the approved plan and returns the resulting state of the table.
@@ -67,10 +65,7 @@ func withTable(
 }
 
 // Drill tests the inbox's contract on the table, through the inbox and handler connections.
-func Drill(ctx context.Context, table dbschema.Contract, env runconfig.Env) (report drill.Report) {
-	ctx, end := tracing.Begin(ctx, "drill")
-	defer func() { end(nil, attribute.String("result", report.Result), attribute.String("reason", report.Reason)) }()
-
+func Drill(ctx context.Context, table dbschema.Contract, env runconfig.Env) drill.Report {
 	var options drill.Options
 	var err error
 	if options.Inbox, err = env.Database(); err == nil {
