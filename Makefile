@@ -33,7 +33,7 @@ SOURCE_DATE_EPOCH ?= $(shell git log -1 --format=%ct 2>/dev/null || echo 0)
 release = go -C hack/release run . $(1) -version $(VERSION) -revision $(REVISION) -created $(SOURCE_DATE_EPOCH) -image $(IMG)
 
 # The modules that are linted and tested. The others only pin third-party binaries.
-MODULES = . hack/cluster hack/promtool hack/release hack/sqs test/gitops
+MODULES = . hack/cluster hack/promtool hack/release test/gitops
 in_each_module = @set -e; for module in $(MODULES); do (cd $$module && set -x && $(1)); done
 
 # The chart has copies of these files, because packaged charts and Flux do not support symlinks.

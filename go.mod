@@ -3,13 +3,6 @@ module github.com/messaginginbox/operator
 go 1.26.0
 
 require (
-	github.com/aws/aws-sdk-go-v2 v1.48.0 // SQS probes
-	github.com/aws/aws-sdk-go-v2/credentials v1.21.0 // static credentials from the DSN
-	github.com/aws/aws-sdk-go-v2/service/cloudwatch v1.76.0 // age of the oldest SQS message
-	github.com/aws/aws-sdk-go-v2/service/sqs v1.53.0 // SQS queue attributes
-	github.com/aws/smithy-go v1.28.9 // AWS error types
-	github.com/beanstalkd/go-beanstalk v0.2.0 // Beanstalkd probes
-	github.com/fxamacker/cbor/v2 v2.9.1 // tests: CloudWatch server
 	github.com/go-logr/logr v1.4.4 // logging
 	github.com/google/go-cmp v0.7.0 // tests: compares manifests
 	github.com/jackc/pgx/v5 v5.13.0 // PostgreSQL
@@ -40,8 +33,6 @@ require (
 require (
 	cel.dev/expr v0.25.1 // indirect
 	github.com/antlr4-go/antlr/v4 v4.13.1 // indirect
-	github.com/aws/aws-sdk-go-v2/internal/configsources v1.5.12 // indirect
-	github.com/aws/aws-sdk-go-v2/internal/endpoints/v2 v2.8.12 // indirect
 	github.com/beorn7/perks v1.0.1 // indirect
 	github.com/blang/semver/v4 v4.0.0 // indirect
 	github.com/cenkalti/backoff/v5 v5.0.3 // indirect
@@ -51,6 +42,7 @@ require (
 	github.com/evanphx/json-patch/v5 v5.9.11 // indirect
 	github.com/felixge/httpsnoop v1.0.4 // indirect
 	github.com/fsnotify/fsnotify v1.9.0 // indirect
+	github.com/fxamacker/cbor/v2 v2.9.1 // indirect
 	github.com/go-logr/stdr v1.2.2 // indirect
 	github.com/go-openapi/jsonpointer v1.0.0 // indirect
 	github.com/go-openapi/jsonreference v1.0.0 // indirect

@@ -16,9 +16,8 @@ type ObserveSpec struct {
 	// no effect on a broker URL without TLS, or on a queue that uses the inbox's connection.
 	// +optional
 	ClientCertificateSecretRef *ClientCertificateReference `json:"clientCertificateSecretRef,omitempty"`
-	// queue is the queue_name of a doctrine transport, the stream of a redis transport, the tube of a
-	// beanstalkd transport, or the queue of an amqp or sqs transport. Default: the value in the URL,
-	// or Symfony's default.
+	// queue is the queue_name of a doctrine transport, the stream of a redis transport, or the queue
+	// of an amqp transport. Default: the value in the URL, or Symfony's default.
 	// +optional
 	// +kubebuilder:validation:MaxLength=255
 	Queue string `json:"queue,omitempty"`

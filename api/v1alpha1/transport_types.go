@@ -77,7 +77,8 @@ type RedeliverySpec struct {
 // +kubebuilder:validation:XValidation:rule="!has(self.redelivery) || !has(self.redelivery.heartbeat) || self.type == 'amqp'",fieldPath=".redelivery.heartbeat",message="requires type amqp"
 // +kubebuilder:validation:XValidation:rule="!has(self.redelivery) || !has(self.redelivery.visibilityTimeout) || self.type == 'sqs'",fieldPath=".redelivery.visibilityTimeout",message="requires type sqs"
 // +kubebuilder:validation:XValidation:rule="!has(self.redelivery) || !has(self.redelivery.ttr) || self.type == 'beanstalkd'",fieldPath=".redelivery.ttr",message="requires type beanstalkd"
-// +kubebuilder:validation:XValidation:rule="!has(self.observe) || has(self.observe.secretRef) || self.type == 'doctrine'",fieldPath=".observe.secretRef",message="is required unless type is doctrine"
+// +kubebuilder:validation:XValidation:rule="!has(self.observe) || self.type in ['doctrine', 'redis', 'amqp']",fieldPath=".observe",message="only doctrine, redis and amqp transports can be probed: remove observe"
+// +kubebuilder:validation:XValidation:rule="!has(self.observe) || has(self.observe.secretRef) || !(self.type in ['redis', 'amqp'])",fieldPath=".observe.secretRef",message="is required unless type is doctrine"
 type Transport struct {
 	// name of the transport, as in the application's configuration.
 	// +required
@@ -127,7 +128,7 @@ type Transport struct {
 	// +optional
 	Scan *bool `json:"scan,omitempty"`
 
-	// observe configures how the operator probes the transport.
+	// observe configures how the operator probes a doctrine, redis or amqp transport.
 	// +optional
 	Observe *ObserveSpec `json:"observe,omitempty"`
 }

@@ -204,18 +204,18 @@ func TestWindowAndCompletion_ReadCluster(t *testing.T) {
 		"RetentionSafe: True (Succeeded)")
 	observed := createInbox(t, namespace, "observed")
 	observed.Spec.Transports = []v1alpha1.Transport{{
-		Name: "orders", Type: v1alpha1.TransportSQS, Inbox: true,
+		Name: "orders", Type: v1alpha1.TransportAMQP, Inbox: true,
 		Observe: &v1alpha1.ObserveSpec{SecretRef: &v1alpha1.SecretKeyReference{Name: "broker", Key: "url"}},
 	}}
 	must.Succeed(t, kubeClient(t).Update(t.Context(), observed))
-	observed.Status.WorkingState = `{"version":2,"brokers":{"orders":{"visibilityTimeout":"90s"}}}`
+	observed.Status.WorkingState = `{"version":2,"brokers":{"orders":{"consumerTimeout":"4h"}}}`
 	setStatus(t, observed,
 		metav1.Condition{
 			Type: v1alpha1.ConditionRetentionSafe, Status: metav1.ConditionFalse, Reason: v1alpha1.ReasonTooShort,
 			Message: "Message from the status.",
 		})
 	runPlugin(t, "window", "observed", "-n", namespace).must(t, exitDone,
-		"           redelivery after lost acknowledgements  10m30s     observed\n",
+		"           redelivery after lost acknowledgements  4h1m1s     observed\n",
 		"RetentionSafe: False (TooShort). Message from the status.")
 	runPlugin(t, "window", "-n", namespace).must(t, exitDone, "\n\n"+namespace+"/observed\n", "\n\n"+namespace+"/orders\n")
 	must.Succeed(t, kubeClient(t).Delete(t.Context(), observed))

@@ -130,6 +130,13 @@ func TestParse_RejectsInvalidManifests(t *testing.T) {
 			"  transports: [{name: a, type: beanstalkd, redelivery: {redeliverTimeout: 1h}}]",
 			"requires type doctrine, redis",
 		},
+		"observe on sqs": {
+			"  transports: [{name: a, type: sqs, observe: {secretRef: {name: sqs}}}]",
+			"spec.transports[0].observe: Invalid value: only doctrine, redis and amqp transports can be probed: remove observe",
+		},
+		"observe on beanstalkd": {
+			"  transports: [{name: a, type: beanstalkd, observe: {queue: a}}]", "can be probed: remove observe",
+		},
 		"option of another type": {
 			"  transports: [{name: a, type: amqp, redelivery: {ttr: 90s}}]",
 			"spec.transports[0].redelivery.ttr: Invalid value: requires type beanstalkd",

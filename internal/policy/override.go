@@ -40,7 +40,7 @@ type overrider struct {
 }
 
 func (r *overrider) apply(settings *ObservedSettings) {
-	for _, known := range apiSettings {
+	for _, known := range probedSettings {
 		r.raise(known, *known.observed(settings))
 	}
 	t := r.transport

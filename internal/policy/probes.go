@@ -119,7 +119,7 @@ func (o Observations) Complete() bool {
 func settingsOf(result queuestate.Result) *ObservedSettings {
 	seen := result.Seen.Settings
 	settings := &ObservedSettings{KeepsHandled: seen.KeepsHandled}
-	for _, known := range apiSettings {
+	for _, known := range probedSettings {
 		*known.observed(settings) = known.found(&seen, result.Declared)
 	}
 	// Smaller counts are omitted because they change constantly and the default already covers

@@ -32,7 +32,7 @@ func withSettings(t *testing.T, transportType, settings string) *v1alpha1.Messag
 }
 
 func TestObservation_UsesLargerValue(t *testing.T) {
-	hour := new(time.Hour)
+	timeout := new(4 * time.Hour) // longer than the default maxWorkerHang
 	for name, test := range map[string]struct {
 		kind, declared string
 		broker         queuestate.Settings
@@ -40,21 +40,13 @@ func TestObservation_UsesLargerValue(t *testing.T) {
 		// sameAs is a declaration that gives the expected window.
 		sameAs, says string
 	}{
-		"unknown SQS timeout": {kind: "sqs", broker: queuestate.Settings{VisibilityTimeout: hour}, sameAs: "visibilityTimeout: 1h"},
-		"longer SQS timeout": {
-			kind: "sqs", declared: "visibilityTimeout: 30s", broker: queuestate.Settings{VisibilityTimeout: hour},
-			sameAs: "visibilityTimeout: 1h", says: "a has a visibilityTimeout of 1h, not 30s",
+		"undeclared consumer timeout": {
+			kind: "amqp", broker: queuestate.Settings{ConsumerTimeout: timeout}, sameAs: "consumerTimeout: 4h",
 		},
-		"shorter SQS timeout": {
-			kind: "sqs", declared: "visibilityTimeout: 2h", broker: queuestate.Settings{VisibilityTimeout: hour},
-			sameAs: "visibilityTimeout: 2h",
+		"shorter consumer timeout": {
+			kind: "amqp", declared: "consumerTimeout: 5h", broker: queuestate.Settings{ConsumerTimeout: timeout},
+			sameAs: "consumerTimeout: 5h",
 		},
-		"DSN overrides the SQS queue": {
-			kind: "sqs", broker: queuestate.Settings{VisibilityTimeout: hour},
-			dsn: queuestate.Declared{redelivery.VisibilityTimeout: 2 * time.Hour}, sameAs: "visibilityTimeout: 2h",
-		},
-		"ttr of the DSN":    {kind: "beanstalkd", dsn: queuestate.Declared{redelivery.TTR: time.Hour}, sameAs: "ttr: 1h"},
-		"ttr of the broker": {kind: "beanstalkd", broker: queuestate.Settings{TTR: hour}, sameAs: "ttr: 1h"},
 		"more pending entries": {
 			kind: "redis", broker: queuestate.Settings{PendingEntries: new(int64(500))},
 			sameAs: "maxPending: 500", says: "a has a maxPending of 500, not 100",
@@ -69,7 +61,7 @@ func TestObservation_UsesLargerValue(t *testing.T) {
 			sameAs: "redeliverTimeout: 2h", says: "redeliverTimeout of 2h, not 10m",
 		},
 		"sufficient declared window": {
-			kind: "sqs", declared: "window: 3h", broker: queuestate.Settings{VisibilityTimeout: hour}, sameAs: "window: 3h",
+			kind: "amqp", declared: "window: 30h", broker: queuestate.Settings{ConsumerTimeout: timeout}, sameAs: "window: 30h",
 		},
 		"declared window overrides defaults": {
 			kind: "redis", declared: "window: 1m", broker: queuestate.Settings{PendingEntries: new(int64(7))}, sameAs: "window: 1m",
@@ -92,9 +84,9 @@ func TestObservation_UsesLargerValue(t *testing.T) {
 }
 
 func TestObservation_RaisesShortDeclaredWindow(t *testing.T) {
-	result := seen("a", queuestate.Observation{Settings: queuestate.Settings{VisibilityTimeout: new(2 * time.Hour)}})
-	requirement, overrides := ObservedRequirement(withSettings(t, "sqs", "window: 1h"), mergeProbes([]queuestate.Result{result}, nil, nil, noon))
-	computed := withSettings(t, "sqs", "visibilityTimeout: 2h")
+	result := seen("a", queuestate.Observation{Settings: queuestate.Settings{ConsumerTimeout: new(4 * time.Hour)}})
+	requirement, overrides := ObservedRequirement(withSettings(t, "amqp", "window: 1h"), mergeProbes([]queuestate.Result{result}, nil, nil, noon))
+	computed := withSettings(t, "amqp", "consumerTimeout: 4h")
 	computed.Redelivery.MaxDowntime = v1alpha1.Duration{}
 	must.Equal(t, requirement.Required, Requirement(computed).Required)
 	must.Contain(t, strings.Join(overrides, "; "), "a has a window of", "not 1h")
@@ -134,20 +126,13 @@ func TestObservation_UsesDSNOfUnreachableBroker(t *testing.T) {
 			"doctrine", "", queuestate.Declared{redelivery.RedeliverTimeout: 10 * time.Hour}, nil,
 			"redeliverTimeout: 10h",
 		},
-		"ttr": {
-			"beanstalkd", "", queuestate.Declared{redelivery.TTR: 10 * time.Hour}, nil, "ttr: 10h",
-		},
 		"no heartbeat, other than declared": {
 			"amqp", "heartbeat: 10s", queuestate.Declared{redelivery.Heartbeat: 0}, nil,
 			"heartbeat: 0s",
 		},
-		"a longer ttr than was seen": {
-			"beanstalkd", "", queuestate.Declared{redelivery.TTR: 10 * time.Hour},
-			&ObservedSettings{TTR: &metav1.Duration{Duration: time.Hour}}, "ttr: 10h",
-		},
-		"not a shorter one": {
-			"beanstalkd", "", queuestate.Declared{redelivery.TTR: time.Minute},
-			&ObservedSettings{TTR: &metav1.Duration{Duration: time.Hour}}, "ttr: 1h",
+		"a longer timeout than was seen": {
+			"redis", "", queuestate.Declared{redelivery.RedeliverTimeout: 10 * time.Hour},
+			&ObservedSettings{RedeliverTimeout: &metav1.Duration{Duration: time.Hour}}, "redeliverTimeout: 10h",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -167,9 +152,9 @@ func TestObservation_UsesDSNOfUnreachableBroker(t *testing.T) {
 
 func TestObservation_PersistsWhileBrokerIsUnreachable(t *testing.T) {
 	spec := declared(t,
-		"transports: [{name: a, type: sqs, redelivery: {visibilityTimeout: 30s}, observe: {secretRef: {name: sqs}}}]")
+		"transports: [{name: a, type: amqp, redelivery: {consumerTimeout: 30s}, observe: {secretRef: {name: amqp}}}]")
 	earlier := map[string]*ObservedSettings{
-		"a": {VisibilityTimeout: &metav1.Duration{Duration: time.Hour}},
+		"a": {ConsumerTimeout: &metav1.Duration{Duration: 4 * time.Hour}},
 	}
 	down := queuestate.Result{Transport: "a", Failure: &queuestate.Failure{Reason: probe.ReasonUnreachable, Message: "down"}, At: noon}
 	observations := mergeProbes([]queuestate.Result{down}, nil, earlier, noon)
@@ -261,12 +246,12 @@ func TestObservation_BacklogRaisesWindow(t *testing.T) {
 
 // A client must be able to recompute the operator's windows from the resource alone.
 func TestObservation_StatusReproducesWindows(t *testing.T) {
-	spec := declared(t, "transports: [{name: a, type: sqs, observe: {secretRef: {name: s, key: k}}}, {name: b, type: sqs}]")
+	spec := declared(t, "transports: [{name: a, type: amqp, observe: {secretRef: {name: s, key: k}}}, {name: b, type: amqp}]")
 	observations := mergeProbes(
 		[]queuestate.Result{
 			seen("a",
 				queuestate.Observation{
-					Settings: queuestate.Settings{VisibilityTimeout: of(90 * time.Second)},
+					Settings: queuestate.Settings{ConsumerTimeout: of(4 * time.Hour)},
 					Oldest:   of(noon.Add(-30 * time.Hour)),
 				}),
 		},
@@ -275,7 +260,7 @@ func TestObservation_StatusReproducesWindows(t *testing.T) {
 	inbox := Load(&v1alpha1.MessagingInbox{Spec: *spec})
 	inbox.setTransports(requirement, observations)
 	// Left over from an earlier spec.
-	inbox.State.Brokers[inbox.Status.Transports[1].Name] = &ObservedSettings{VisibilityTimeout: &metav1.Duration{Duration: time.Second}}
+	inbox.State.Brokers[inbox.Status.Transports[1].Name] = &ObservedSettings{ConsumerTimeout: &metav1.Duration{Duration: 9 * time.Hour}}
 
 	again, _ := ObservedRequirement(spec, LastSeen(inbox, noon))
 	for i, window := range again.Windows {
@@ -316,8 +301,8 @@ func TestMaxAge_WarnsWhenExceeded(t *testing.T) {
 func TestObservation_ContradictionPersistsUntilRefuted(t *testing.T) {
 	spec := declared(t, `retention: {period: 1000h, applicationPeriod: 1000h}
   transports:
-  - {name: a, type: sqs, failureTransport: failed}
-  - {name: failed, type: sqs, inbox: false, redelivery: {maxAge: 336h}, observe: {secretRef: {name: failed}}}`)
+  - {name: a, type: amqp, failureTransport: failed}
+  - {name: failed, type: amqp, inbox: false, redelivery: {maxAge: 336h}, observe: {secretRef: {name: failed}}}`)
 	var statuses []v1alpha1.TransportStatus
 	const unconfirmed = "(as of an earlier probe)"
 	for _, step := range []struct {
@@ -351,9 +336,9 @@ func TestObservation_ContradictionPersistsUntilRefuted(t *testing.T) {
 
 // A window raised by a broker setting must not be mistaken for an observed wait.
 func TestObservation_RaisedWindowPersistsWithoutProbe(t *testing.T) {
-	spec := declared(t, "transports: [{name: a, type: sqs, redelivery: {window: 1h}, observe: {secretRef: {name: s}}}]")
+	spec := declared(t, "transports: [{name: a, type: amqp, redelivery: {window: 1h}, observe: {secretRef: {name: s}}}]")
 	observations := mergeProbes(
-		[]queuestate.Result{seen("a", queuestate.Observation{Settings: queuestate.Settings{VisibilityTimeout: of(3*time.Hour + time.Second)}})},
+		[]queuestate.Result{seen("a", queuestate.Observation{Settings: queuestate.Settings{ConsumerTimeout: of(3*time.Hour + time.Second)}})},
 		nil, nil, noon)
 	first, why := ObservedRequirement(spec, observations)
 	statuses := transportStatuses(first)

@@ -1,6 +1,7 @@
 package policy
 
 import (
+	"slices"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -16,9 +17,7 @@ type ObservedSettings struct {
 	CheckDelayedInterval *metav1.Duration `json:"checkDelayedInterval,omitempty"`
 	ClaimInterval        *metav1.Duration `json:"claimInterval,omitempty"`
 	Heartbeat            *metav1.Duration `json:"heartbeat,omitempty"`
-	VisibilityTimeout    *metav1.Duration `json:"visibilityTimeout,omitempty"`
 	ConsumerTimeout      *metav1.Duration `json:"consumerTimeout,omitempty"`
-	TTR                  *metav1.Duration `json:"ttr,omitempty"`
 	// PendingEntries is the size of a Redis group's pending list, if it exceeds the default maxPending.
 	PendingEntries *int64 `json:"pendingEntries,omitempty"`
 	// KeepsHandled is true if the broker keeps messages that may have been handled, such as dead letters.
@@ -30,7 +29,7 @@ type apiSetting struct {
 	*redelivery.Definition
 	// declared returns the spec field.
 	declared func(*v1alpha1.TransportRedelivery) *v1alpha1.Duration
-	// observed returns a pointer to the ObservedSettings field.
+	// observed returns a pointer to the ObservedSettings field. It is nil if the type has no probe.
 	observed func(*ObservedSettings) **metav1.Duration
 	// seen returns the broker's value. It is nil for settings that only exist in the DSN.
 	seen func(*queuestate.Settings) *time.Duration
@@ -60,8 +59,6 @@ var apiSettings = []apiSetting{
 	{
 		Definition: redelivery.VisibilityTimeout,
 		declared:   func(spec *v1alpha1.TransportRedelivery) *v1alpha1.Duration { return spec.VisibilityTimeout },
-		observed:   func(status *ObservedSettings) **metav1.Duration { return &status.VisibilityTimeout },
-		seen:       func(seen *queuestate.Settings) *time.Duration { return seen.VisibilityTimeout },
 	},
 	{
 		Definition: redelivery.ConsumerTimeout,
@@ -72,23 +69,21 @@ var apiSettings = []apiSetting{
 	{
 		Definition: redelivery.TTR,
 		declared:   func(spec *v1alpha1.TransportRedelivery) *v1alpha1.Duration { return spec.TTR },
-		observed:   func(status *ObservedSettings) **metav1.Duration { return &status.TTR },
-		seen:       func(seen *queuestate.Settings) *time.Duration { return seen.TTR },
 	},
 }
 
-// found returns the longer of the broker's and the DSN's value, or nil if neither is set. The DSN
-// options visibility_timeout and ttr override the broker's value per request (see receiveMessage
-// and put in Transport/Connection.php of Symfony's SQS and Beanstalkd bridges).
+// probedSettings are the apiSettings that a probe can find.
+var probedSettings = slices.DeleteFunc(slices.Clone(apiSettings), func(s apiSetting) bool { return s.observed == nil })
+
+// found returns the broker's or the DSN's value, or nil if it is not set.
 func (s apiSetting) found(seen *queuestate.Settings, dsn queuestate.Declared) *metav1.Duration {
-	var longest *time.Duration
 	if s.seen != nil {
-		longest = s.seen(seen)
+		return durationOrNil(s.seen(seen))
 	}
-	if declared, found := dsn[s.Definition]; found && (longest == nil || declared > *longest) {
-		longest = &declared
+	if declared, found := dsn[s.Definition]; found {
+		return durationOrNil(&declared)
 	}
-	return durationOrNil(longest)
+	return nil
 }
 
 // withFailed merges the partial result of a failed probe, such as the DSN options, into a copy of
@@ -99,7 +94,7 @@ func withFailed(last *ObservedSettings, result queuestate.Result) *ObservedSetti
 		*settings = *last
 	}
 	settings.KeepsHandled = settings.KeepsHandled || result.Settings.KeepsHandled
-	for _, known := range apiSettings {
+	for _, known := range probedSettings {
 		value, field := known.found(&result.Settings, result.Declared), known.observed(settings)
 		if value != nil && (*field == nil || known.seen == nil || value.Duration > (*field).Duration) {
 			*field = value
@@ -112,10 +107,9 @@ func withFailed(last *ObservedSettings, result queuestate.Result) *ObservedSetti
 }
 
 // least returns the smallest observed value that overrides an undeclared setting, normally the
-// default. It returns 0 if the default is only the service's upper limit or the value comes from
-// the DSN.
+// default. It returns 0 if the value comes from the DSN.
 func (s apiSetting) least() time.Duration {
-	if s.DefaultIsLimit || s.Observed == redelivery.OriginDSN {
+	if s.Observed == redelivery.OriginDSN {
 		return 0
 	}
 	return s.Default

@@ -30,6 +30,10 @@ func TestSettings_HaveAPIFields(t *testing.T) {
 		if declared := setting.declared(&spec); declared == nil || declared.Duration.Duration != 5*time.Second {
 			t.Errorf("%s is read from another field of the spec", setting.Field)
 		}
+		must.Equal(t, setting.observed == nil, setting.Observed == "", setting.Field, "has no probe")
+	}
+	for _, setting := range probedSettings {
+		written := fmt.Sprintf(`{%q:"5s"}`, setting.Field)
 		var status ObservedSettings
 		*setting.observed(&status) = &metav1.Duration{Duration: 5 * time.Second}
 		if shown, err := json.Marshal(status); err != nil || string(shown) != written {

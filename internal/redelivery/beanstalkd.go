@@ -8,9 +8,8 @@ const Beanstalkd Type = "beanstalkd"
 // TTR is beanstalkd's time to run: how long a worker may reserve a job.
 var TTR = &Definition{
 	Field: "ttr", Option: "ttr", Unit: time.Second,
-	Default:  90 * time.Second,
-	Observed: OriginObserved,
-	In:       func(t *Transport) *Setting { return &t.TTR },
+	Default: 90 * time.Second,
+	In:      func(t *Transport) *Setting { return &t.TTR },
 }
 
 func init() {

@@ -13,11 +13,11 @@ type Definition struct {
 	Unit time.Duration
 	// Default is Symfony's or the broker's default value.
 	Default time.Duration
-	// DefaultIsLimit marks Default as an upper bound for an unknown broker value. An observed value
-	// replaces it even if smaller.
+	// DefaultIsLimit marks Default as an upper bound for an unknown broker value.
 	DefaultIsLimit bool
 	// Observed says where a probe finds the actual value: OriginObserved for the broker, OriginDSN for
-	// an option in the DSN. That value overrides a smaller declared value.
+	// an option in the DSN. That value overrides a smaller declared value. It is empty if the
+	// type has no probe.
 	Observed Origin
 	// ZeroIsLongest means that 0 disables the setting and gives the longest window.
 	ZeroIsLongest bool

@@ -10,7 +10,6 @@ var VisibilityTimeout = &Definition{
 	Field: "visibilityTimeout", Option: "visibility_timeout", Unit: time.Second,
 	Default:        12 * time.Hour, // the SQS maximum
 	DefaultIsLimit: true,
-	Observed:       OriginObserved,
 	In:             func(t *Transport) *Setting { return &t.VisibilityTimeout },
 }
 

@@ -104,10 +104,8 @@ func (app team) applyHostileBrokers(t *testing.T) {
 		servers map[string]hostile.Behavior
 		url     string
 	}{
-		"redis":      {hostile.Redis(), "redis://:Xk29-fqLm-77@%s/orders"},
-		"beanstalkd": {hostile.Beanstalkd(), "beanstalkd://%s"},
-		"amqp":       {hostile.HTTP("127.0.0.1:1"), "http://shop:Xk29-fqLm-77@%s"},
-		"sqs":        {hostile.HTTP("127.0.0.1:1"), "sqs://key:Xk29-fqLm-77@%s/orders?sslmode=disable"},
+		"redis": {hostile.Redis(), "redis://:Xk29-fqLm-77@%s/orders"},
+		"amqp":  {hostile.HTTP("127.0.0.1:1"), "http://shop:Xk29-fqLm-77@%s"},
 	} {
 		for description, address := range app.serve(t, brokers.servers) {
 			name := kind + "-" + description

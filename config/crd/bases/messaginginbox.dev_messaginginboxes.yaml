@@ -704,8 +704,8 @@ spec:
                       pattern: ^[^\x00-\x1f\x7f-\x9f]+$
                       type: string
                     observe:
-                      description: observe configures how the operator probes the
-                        transport.
+                      description: observe configures how the operator probes a doctrine,
+                        redis or amqp transport.
                       properties:
                         caSecretRef:
                           description: |-
@@ -751,9 +751,8 @@ spec:
                           type: string
                         queue:
                           description: |-
-                            queue is the queue_name of a doctrine transport, the stream of a redis transport, the tube of a
-                            beanstalkd transport, or the queue of an amqp or sqs transport. Default: the value in the URL,
-                            or Symfony's default.
+                            queue is the queue_name of a doctrine transport, the stream of a redis transport, or the queue
+                            of an amqp transport. Default: the value in the URL, or Symfony's default.
                           maxLength: 255
                           type: string
                         secretRef:
@@ -1088,10 +1087,15 @@ spec:
                     message: requires type beanstalkd
                     rule: '!has(self.redelivery) || !has(self.redelivery.ttr) || self.type
                       == ''beanstalkd'''
+                  - fieldPath: .observe
+                    message: 'only doctrine, redis and amqp transports can be probed:
+                      remove observe'
+                    rule: '!has(self.observe) || self.type in [''doctrine'', ''redis'',
+                      ''amqp'']'
                   - fieldPath: .observe.secretRef
                     message: is required unless type is doctrine
-                    rule: '!has(self.observe) || has(self.observe.secretRef) || self.type
-                      == ''doctrine'''
+                    rule: '!has(self.observe) || has(self.observe.secretRef) || !(self.type
+                      in [''redis'', ''amqp''])'
                 maxItems: 320
                 minItems: 1
                 type: array

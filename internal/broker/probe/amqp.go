@@ -140,8 +140,6 @@ func (p *amqpProbe) get(ctx context.Context, queue string, into any) error {
 	if response.StatusCode != http.StatusOK {
 		return p.explain(response.StatusCode, body, queue)
 	}
-	// RoundTrip runs this check only if the Content-Type says JSON, but the body is decoded either
-	// way.
 	if err = egress.CheckJSON(body, maxJSONTokens); err != nil {
 		return err
 	}

@@ -3,16 +3,8 @@
 package probe_test
 
 import (
-	"context"
-	"fmt"
-	"strings"
-	"sync"
 	"testing"
 	"time"
-
-	"github.com/aws/aws-sdk-go-v2/aws"
-	"github.com/aws/aws-sdk-go-v2/service/sqs"
-	sqstypes "github.com/aws/aws-sdk-go-v2/service/sqs/types"
 
 	"github.com/messaginginbox/operator/internal/broker/probe"
 	"github.com/messaginginbox/operator/internal/broker/queuestate"
@@ -41,8 +33,6 @@ func BenchmarkProbeMillion(b *testing.B) {
 		{"redis, unknown lag", seedStreamWithoutLag, pending},
 		{"redis, pending", func(b *testing.B) probe.Target { return seedStream(b, million) }, inFlight},
 		{"amqp", seedAMQPQueue, pending},
-		{"beanstalkd", seedTube, pending},
-		{"sqs", seedSQSQueue, pending},
 	} {
 		b.Run(test.name, func(b *testing.B) {
 			target := test.seed(b)
@@ -111,45 +101,4 @@ func seedStreamWithoutLag(b *testing.B) probe.Target {
 
 func seedAMQPQueue(b *testing.B) probe.Target {
 	return fillQueue(b, brokers.Run(b, brokers.StartRabbitMQ), "orders", million)
-}
-
-func seedTube(b *testing.B) probe.Target {
-	server := brokers.Run(b, brokers.StartBeanstalkd)
-	fillBeanstalkd(b, dialBeanstalkd(b, server), "put 1 0 90 1\r\nx\r\n", million)
-	return newTarget(b, redelivery.Beanstalkd, "beanstalkd://"+server.Address(), probe.Place{})
-}
-
-func seedSQSQueue(b *testing.B) probe.Target {
-	const concurrency, batch = 8, 10 // 10 is the maximum SQS batch size
-	server := brokers.Run(b, brokers.StartSQS)
-	client, queue := sqsClient(server), createQueue(b, server, "orders", nil)
-	var entries []sqstypes.SendMessageBatchRequestEntry
-	for n := range batch {
-		entries = append(entries,
-			sqstypes.SendMessageBatchRequestEntry{Id: aws.String(fmt.Sprint(n)), MessageBody: aws.String("x")})
-	}
-	failures := make(chan error, concurrency)
-	var senders sync.WaitGroup
-	for range concurrency {
-		senders.Go(func() {
-			for range million / batch / concurrency {
-				reply, err := client.SendMessageBatch(context.Background(),
-					&sqs.SendMessageBatchInput{QueueUrl: queue, Entries: entries})
-				if err == nil && len(reply.Failed) > 0 {
-					err = fmt.Errorf("not sent: %s", aws.ToString(reply.Failed[0].Message))
-				}
-				if err != nil {
-					failures <- err
-					return
-				}
-			}
-		})
-	}
-	senders.Wait()
-	close(failures)
-	for err := range failures {
-		b.Fatal(err)
-	}
-	return newTarget(b, redelivery.SQS,
-		"sqs://key:hunter2@"+strings.TrimPrefix(server.Address(), "http://")+"/orders?sslmode=disable", probe.Place{})
 }

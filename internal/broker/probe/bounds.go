@@ -8,34 +8,28 @@ import (
 	"github.com/messaginginbox/operator/internal/egress"
 )
 
-// protocol validates a line-based protocol in which a line may announce a body.
-type protocol interface {
-	// checkPrefix validates a line that may still be incomplete.
-	checkPrefix(line []byte) error
-	// parseLine parses a complete line. It returns the length of the body that follows, including the
-	// line ending, or 0 if there is no body.
-	parseLine(line []byte) (body int64, err error)
-	// endValue is called after each body.
-	endValue()
-}
-
-// inspectedConn validates responses as they are read, before the client library allocates memory for
-// the lengths that they announce.
-type inspectedConn struct {
+// respConn enforces response limits on a Redis (RESP2) connection. It validates responses as they are
+// read, before the client library allocates memory for the lengths that they announce.
+type respConn struct {
 	net.Conn
-	protocol
-	slot *egress.Slot
-	line []byte
-	body int64 // unread bytes of the current body
-	err  error // first violation, returned by every later Read
+	slot   *egress.Slot
+	line   []byte
+	body   int64   // unread bytes of the current body
+	err    error   // first violation, returned by every later Read
+	limit  int64   // maximum weight of a reply
+	weight int64   // estimated memory use of the current reply, in bytes
+	open   []int64 // remaining elements of each unfinished array
 }
 
-func newInspectedConn(connection net.Conn) inspectedConn {
-	return inspectedConn{Conn: connection, slot: largeReplies.NewSlot()}
+func newRESPConn(connection net.Conn, limit int64) *respConn {
+	if limit == 0 {
+		limit = maxReplyBytes
+	}
+	return &respConn{Conn: connection, slot: largeReplies.NewSlot(), limit: limit}
 }
 
 // Read implements net.Conn. It returns no more data once a response violates a limit.
-func (c *inspectedConn) Read(p []byte) (int, error) {
+func (c *respConn) Read(p []byte) (int, error) {
 	if c.err != nil {
 		return 0, c.err
 	}
@@ -47,7 +41,7 @@ func (c *inspectedConn) Read(p []byte) (int, error) {
 }
 
 // inspect returns an error if the bytes violate the protocol or a limit.
-func (c *inspectedConn) inspect(arrived []byte) (err error) {
+func (c *respConn) inspect(arrived []byte) (err error) {
 	for len(arrived) > 0 {
 		if c.body > 0 {
 			part := min(c.body, int64(len(arrived)))
@@ -76,13 +70,13 @@ func (c *inspectedConn) inspect(arrived []byte) (err error) {
 }
 
 // Close implements net.Conn.
-func (c *inspectedConn) Close() error {
+func (c *respConn) Close() error {
 	c.slot.Close()
 	return c.Conn.Close()
 }
 
 const (
-	// maxReplyBytes limits a Redis or beanstalkd reply.
+	// maxReplyBytes limits a Redis reply.
 	maxReplyBytes = 4 << 20
 	// maxRESPLineBytes limits a RESP line: an error, status, integer or length.
 	maxRESPLineBytes = 8 << 10
@@ -94,23 +88,7 @@ const (
 
 var largeReplies = egress.NewResponseLimiter(4)
 
-// respConn enforces response limits on a Redis (RESP2) connection.
-type respConn struct {
-	inspectedConn
-	limit  int64   // maximum weight of a reply
-	weight int64   // estimated memory use of the current reply, in bytes
-	open   []int64 // remaining elements of each unfinished array
-}
-
-func newRESPConn(connection net.Conn, limit int64) *respConn {
-	if limit == 0 {
-		limit = maxReplyBytes
-	}
-	c := &respConn{inspectedConn: newInspectedConn(connection), limit: limit}
-	c.protocol = c
-	return c
-}
-
+// checkPrefix validates a line that may still be incomplete.
 func (c *respConn) checkPrefix(line []byte) error {
 	switch {
 	case bytes.IndexByte([]byte("+-:$*"), line[0]) < 0:
@@ -121,7 +99,8 @@ func (c *respConn) checkPrefix(line []byte) error {
 	return nil
 }
 
-// parseLine reserves memory for the value that the line contains or announces.
+// parseLine reserves memory for the value that the line contains or announces. It returns the
+// length of the body that follows, including the line ending, or 0 if there is no body.
 func (c *respConn) parseLine(line []byte) (body int64, err error) {
 	kind, text := line[0], string(bytes.TrimRight(line[1:], "\r\n"))
 	if kind != '$' && kind != '*' {
@@ -168,48 +147,3 @@ func (c *respConn) endValue() {
 	c.weight = 0
 	c.slot.Release()
 }
-
-// maxBeanstalkdLineBytes limits a response line, excluding the body.
-const maxBeanstalkdLineBytes = 512
-
-// beanstalkdPrefixes are the valid starts of a response to a probe's commands.
-var beanstalkdPrefixes = [][]byte{
-	[]byte("OK "), []byte("FOUND "), []byte("USING "), []byte("NOT_FOUND"),
-	[]byte("OUT_OF_MEMORY"), []byte("INTERNAL_ERROR"), []byte("BAD_FORMAT"), []byte("UNKNOWN_COMMAND"), []byte("DRAINING"),
-}
-
-// beanstalkdConn enforces response limits on a beanstalkd connection.
-type beanstalkdConn struct{ inspectedConn }
-
-func newBeanstalkdConn(connection net.Conn) *beanstalkdConn {
-	c := &beanstalkdConn{newInspectedConn(connection)}
-	c.protocol = c
-	return c
-}
-
-func (c *beanstalkdConn) checkPrefix(line []byte) error {
-	for _, word := range beanstalkdPrefixes {
-		length := min(len(word), len(line))
-		if bytes.Equal(line[:length], word[:length]) && len(line) <= maxBeanstalkdLineBytes {
-			return nil
-		}
-	}
-	return egress.WrongProtocol("beanstalkd")
-}
-
-func (c *beanstalkdConn) parseLine(line []byte) (body int64, err error) {
-	words := bytes.Fields(line)
-	if first := string(words[0]); first != "OK" && first != "FOUND" {
-		return 0, nil
-	}
-	size, err := strconv.ParseInt(string(words[len(words)-1]), 10, 64)
-	switch {
-	case err != nil || size < 0:
-		return 0, egress.WrongProtocol("beanstalkd")
-	case size > maxReplyBytes:
-		return 0, egress.TooLarge(maxReplyBytes)
-	}
-	return size + 2, c.slot.Reserve(size)
-}
-
-func (c *beanstalkdConn) endValue() { c.slot.Release() }

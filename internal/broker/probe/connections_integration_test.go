@@ -8,17 +8,14 @@ import (
 	"maps"
 	"net/url"
 	"strconv"
-	"strings"
 	"sync"
 	"testing"
 	"time"
 
-	"github.com/beanstalkd/go-beanstalk"
 	"github.com/jackc/pgx/v5"
 
 	"github.com/messaginginbox/operator/internal/broker/probe"
 	"github.com/messaginginbox/operator/test/support/connect"
-	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
 	"github.com/messaginginbox/operator/test/support/wait"
 )
@@ -37,7 +34,7 @@ func TestObserver_HundredResourcesShareConnections(t *testing.T) {
 		for n := range owners {
 			owner := fmt.Sprintf("shop/inbox-%d", n)
 			observer.Forget(owner)
-			observer.Results(owner, server.transportsOf(n))
+			observer.Results(owner, server.transports())
 		}
 		for left := owners; left > 0; {
 			if checkObserved(t, observer, <-ended, server) {
@@ -47,7 +44,7 @@ func TestObserver_HundredResourcesShareConnections(t *testing.T) {
 	}
 	highest := sampler.stop()
 	t.Logf("peak connections: %v", highest)
-	for name, allowed := range map[string]int{"doctrine": 2, "redis": 1, "amqp": 1, "beanstalkd": 1, "sqs": 1} {
+	for name, allowed := range map[string]int{"doctrine": 2, "redis": 1, "amqp": 1} {
 		if highest[name] < 1 || highest[name] > allowed {
 			t.Errorf("peak of %d connections to %s, want 1 to %d", highest[name], name, allowed)
 		}
@@ -62,7 +59,7 @@ func TestObserver_HundredResourcesShareConnections(t *testing.T) {
 // restarts the probes and returns false.
 func checkObserved(t testing.TB, observer *probe.Observer, owner string, server *servers) bool {
 	t.Helper()
-	targets := server.transportsOf(atoi(t, strings.TrimPrefix(owner, "shop/inbox-")))
+	targets := server.transports()
 	for _, result := range observer.Results(owner, targets) {
 		if resultTimedOut(result) {
 			restartProbes(observer, owner, targets)
@@ -79,8 +76,6 @@ func checkObserved(t testing.TB, observer *probe.Observer, owner string, server 
 func (s *servers) connections(t testing.TB) map[string]func() int {
 	t.Helper()
 	database := pgtest.Connect(t, s.database)
-	tubes := must.Get(beanstalk.Dial("tcp", s.beanstalkd.Address())).Or(t)
-	t.Cleanup(func() { _ = tubes.Close() })
 	return map[string]func() int{
 		"doctrine": func() (count int) {
 			rows, _ := database.Query(context.Background(), `SELECT client_port FROM pg_stat_activity
@@ -95,16 +90,8 @@ func (s *servers) connections(t testing.TB) map[string]func() int {
 			}
 			return count
 		},
-		"beanstalkd": func() int {
-			statistics, err := tubes.Stats()
-			if err != nil {
-				t.Error(err)
-			}
-			return atoi(t, statistics["current-connections"]) - 1
-		},
 		"redis": func() int { return connect.Count(t, portOf(t, s.redis.URL())) },
 		"amqp":  func() int { return connect.Count(t, portOf(t, s.rabbitmq.ManagementURL())) },
-		"sqs":   func() int { return connect.Count(t, portOf(t, s.aws)) },
 	}
 }
 

@@ -17,15 +17,12 @@ import (
 
 func TestProbe_RefusesCloudMetadataAddress(t *testing.T) {
 	for rawURL, kind := range map[string]redelivery.Type{
-		"redis://169.254.169.254:80/orders":                        redelivery.Redis,
-		"rediss://169.254.169.254:80/orders":                       redelivery.Redis,
-		"redis://[::ffff:169.254.169.254]:80/orders":               redelivery.Redis,
-		"beanstalkd://169.254.169.254:80":                          redelivery.Beanstalkd,
-		"http://u:p@169.254.169.254":                               redelivery.AMQP,
-		"http://u:p@[fd00:ec2::254]":                               redelivery.AMQP,
-		"amqp://u:p@169.254.169.254/%2f":                           redelivery.AMQP,
-		"sqs://k:s@169.254.169.254/orders?sslmode=disable":         redelivery.SQS,
-		"sqs://k:s@default/orders?endpoint=http://169.254.169.254": redelivery.SQS,
+		"redis://169.254.169.254:80/orders":          redelivery.Redis,
+		"rediss://169.254.169.254:80/orders":         redelivery.Redis,
+		"redis://[::ffff:169.254.169.254]:80/orders": redelivery.Redis,
+		"http://u:p@169.254.169.254":                 redelivery.AMQP,
+		"http://u:p@[fd00:ec2::254]":                 redelivery.AMQP,
+		"amqp://u:p@169.254.169.254/%2f":             redelivery.AMQP,
 	} {
 		target := must.Get(NewTarget("orders", kind, rawURL, Place{Queue: "orders"})).Or(t)
 		_, err := Probe(t.Context(), target)

@@ -33,7 +33,6 @@ const (
 	ReasonAddressNotAllowed    = errclass.ReasonAddressNotAllowed
 	ReasonQueueNotFound        = "QueueNotFound" // no such table, stream, group, queue or virtual host
 	ReasonNoAnswer             = "NoAnswer"      // the probe timed out
-	ReasonNotObservable        = "NotObservable" // the transport type cannot be probed
 )
 
 func failed(reason, format string, args ...any) *queuestate.Failure {

@@ -15,7 +15,6 @@ import (
 	"github.com/messaginginbox/operator/test/support/hostile"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
-	"github.com/messaginginbox/operator/test/support/wait"
 )
 
 func TestProbe_QueueDeletedAndRecreated(t *testing.T) {
@@ -42,36 +41,15 @@ func TestProbe_QueueDeletedAndRecreated(t *testing.T) {
 		redisDo(t, client, "XGROUP CREATE orders symfony 0")
 		mustObserve(t, mustProbe(t, target), empty)
 	})
-	t.Run("beanstalkd tube", func(t *testing.T) {
-		server := brokers.Run(t, brokers.StartBeanstalkd)
-		connection := dialBeanstalkd(t, server)
-		target := newTarget(t, redelivery.Beanstalkd, "beanstalkd://"+server.Address()+"?tube_name=orders", probe.Place{})
-		send := func(command, reply string) {
-			t.Helper()
-			must.Get(connection.Write([]byte(command + "\r\n"))).Or(t)
-			got := make([]byte, len(reply)+2)
-			if _, err := connection.Read(got); err != nil || string(got) != reply+"\r\n" {
-				t.Fatalf("%s: %q, %v", command, got, err)
-			}
-		}
-		send("use orders", "USING orders")
-		mustObserve(t, mustProbe(t, target), queuestate.Observation{})
-		send("use default", "USING default")
-		// beanstalkd keeps the tube until it notices that the last probe disconnected.
-		wait.Until(t, "the probe reports the missing tube",
-			func() bool { return len(mustProbe(t, target).Gaps) == 1 })
-	})
 }
 
 // Each broker accepts the connection and never responds.
 func TestProbe_TimesOutOnUnresponsiveBroker(t *testing.T) {
 	address := hostile.Run(t, map[string]hostile.Behavior{"slow": hostile.Unresponsive})["slow"]
 	for name, slow := range map[string]probe.Target{
-		"redis":      newTarget(t, redelivery.Redis, "redis://"+address, probe.Place{}),
-		"amqp":       newTarget(t, redelivery.AMQP, "http://"+address, probe.Place{Queue: "orders"}),
-		"beanstalkd": newTarget(t, redelivery.Beanstalkd, "beanstalkd://"+address, probe.Place{}),
-		"sqs":        newTarget(t, redelivery.SQS, "sqs://key:secret@"+address+"/orders?sslmode=disable", probe.Place{}),
-		"doctrine":   doctrineTarget(t, "", "postgresql://app:secret@"+address+"/shop", probe.Place{}),
+		"redis":    newTarget(t, redelivery.Redis, "redis://"+address, probe.Place{}),
+		"amqp":     newTarget(t, redelivery.AMQP, "http://"+address, probe.Place{Queue: "orders"}),
+		"doctrine": doctrineTarget(t, "", "postgresql://app:secret@"+address+"/shop", probe.Place{}),
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -50,13 +50,10 @@ func hostileTargets(t *testing.T, redirectTarget string) map[string]probe.Target
 	}
 	add(redelivery.Redis, hostile.StalledTLS(hostile.NoPreamble),
 		func(a string) string { return "rediss://" + a + "/orders" }, probe.Place{})
-	add(redelivery.Beanstalkd, hostile.Beanstalkd(), func(a string) string { return "beanstalkd://" + a }, probe.Place{})
 	add(redelivery.AMQP, hostile.HTTP(redirectTarget), func(a string) string { return "http://shop:Xk29-fqLm-77@" + a },
 		probe.Place{Queue: "orders"})
 	add(redelivery.AMQP, hostile.StalledTLS(hostile.NoPreamble),
 		func(a string) string { return "https://shop:Xk29-fqLm-77@" + a }, probe.Place{Queue: "orders"})
-	add(redelivery.SQS, hostile.HTTP(redirectTarget),
-		func(a string) string { return "sqs://key:Xk29-fqLm-77@" + a + "/orders?sslmode=disable" }, probe.Place{})
 	return targets
 }
 
@@ -109,13 +106,13 @@ func TestProbe_SurvivesHostileServers(t *testing.T) {
 func TestProbe_LimitsConcurrentLargeResponses(t *testing.T) {
 	servers := map[string]hostile.Behavior{}
 	for i := range concurrentProbes {
-		servers[fmt.Sprint(i)] = hostile.Beanstalkd()["unfinished 2 MB body"]
+		servers[fmt.Sprint(i)] = hostile.Redis()["unfinished 2 MB string"]
 	}
 	addresses := hostile.Run(t, servers)
 	retained := hostile.PeakLiveHeap(func() {
 		var probes sync.WaitGroup
 		for name, address := range addresses {
-			target := newTarget(t, redelivery.Beanstalkd, "beanstalkd://"+address, probe.Place{})
+			target := newTarget(t, redelivery.Redis, "redis://"+address, probe.Place{})
 			probes.Go(func() { mustFailSafely(t, name, target) })
 		}
 		probes.Wait()

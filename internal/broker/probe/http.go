@@ -9,7 +9,6 @@ import (
 	"net"
 	"net/http"
 	"net/url"
-	"strings"
 	"sync"
 	"sync/atomic"
 
@@ -99,11 +98,6 @@ func (c *singleConnection) RoundTrip(request *http.Request) (*http.Response, err
 	}
 	if len(body) > maxBodyBytes {
 		return nil, egress.TooLarge(maxBodyBytes)
-	}
-	if strings.Contains(response.Header.Get("Content-Type"), "json") {
-		if err := egress.CheckJSON(body, maxJSONTokens); err != nil {
-			return nil, err
-		}
 	}
 	response.Body = io.NopCloser(bytes.NewReader(body))
 	return response, nil

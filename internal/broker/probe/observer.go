@@ -114,9 +114,6 @@ func (o *Observer) start(owner string, w *watch) {
 	}
 	w.busy, w.due = true, o.clock().Add(o.interval)
 	targets := slices.Clone(w.targets)
-	for i := range targets {
-		targets[i].previous = w.results[i].Seen
-	}
 	o.running.Go(func() { o.probeAll(owner, w, targets) })
 }
 

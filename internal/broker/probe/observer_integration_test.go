@@ -6,8 +6,6 @@ import (
 	"context"
 	"fmt"
 	"net"
-	"net/http/httptest"
-	"strings"
 	"sync/atomic"
 	"syscall"
 	"testing"
@@ -53,16 +51,17 @@ func unresponsiveBroker(t testing.TB) (address string, peak *atomic.Int64) {
 }
 
 func TestObserver_DeadBrokerDoesNotDelayOthers(t *testing.T) {
-	server := brokers.Run(t, brokers.StartBeanstalkd)
+	server := brokers.RunRedis(t)
+	redisDo(t, brokers.Dial(t, server.URL()), "XGROUP CREATE messages symfony 0 MKSTREAM")
 	dead, peak := unresponsiveBroker(t)
 	changes := make(chan string, 100)
 	observer := probe.NewObserver(time.Hour, time.Now, func(owner string) { changes <- owner })
 	t.Cleanup(observer.Close)
 	for n := range 20 {
 		observer.Results(fmt.Sprintf("dead %d", n),
-			[]probe.Target{newTarget(t, redelivery.Beanstalkd, "beanstalkd://"+dead, probe.Place{})})
+			[]probe.Target{newTarget(t, redelivery.Redis, "redis://"+dead, probe.Place{})})
 	}
-	alive := []probe.Target{newTarget(t, redelivery.Beanstalkd, "beanstalkd://"+server.Address(), probe.Place{})}
+	alive := []probe.Target{newTarget(t, redelivery.Redis, server.URL(), probe.Place{})}
 	if results := observer.Results("alive", alive); results[0].Seen != nil || !results[0].At.IsZero() {
 		t.Errorf("got results before the first probe: %+v", results)
 	}
@@ -78,15 +77,16 @@ func TestObserver_DeadBrokerDoesNotDelayOthers(t *testing.T) {
 
 // Each resource has one transport on a shared unresponsive broker and one on a healthy broker.
 func TestObserver_SharesTimeoutOfUnresponsiveBroker(t *testing.T) {
-	server := brokers.Run(t, brokers.StartBeanstalkd)
+	server := brokers.RunRedis(t)
+	redisDo(t, brokers.Dial(t, server.URL()), "XGROUP CREATE messages symfony 0 MKSTREAM")
 	dead, _ := unresponsiveBroker(t)
 	const resources = 50
 	changes := make(chan string, resources)
 	observer := probe.NewObserver(time.Hour, time.Now, func(owner string) { changes <- owner })
 	t.Cleanup(observer.Close)
 	targets := []probe.Target{
-		withShortTimeout(newTarget(t, redelivery.Beanstalkd, "beanstalkd://"+dead, probe.Place{})),
-		newTarget(t, redelivery.Beanstalkd, "beanstalkd://"+server.Address(), probe.Place{}),
+		withShortTimeout(newTarget(t, redelivery.Redis, "redis://"+dead, probe.Place{})),
+		newTarget(t, redelivery.Redis, server.URL(), probe.Place{}),
 	}
 	started := time.Now()
 	for n := range resources {
@@ -180,22 +180,16 @@ func TestObserver_DiscardsResultsWhenCAChanges(t *testing.T) {
 // CPU time, including background work of the clients, but not the brokers.
 func BenchmarkProbe(b *testing.B) {
 	server := startServers(b)
-	// Omit the fake CloudWatch, which runs in this process and would distort the CPU time.
-	server.targets["sqs"] = newTarget(b, redelivery.SQS,
-		"sqs://key:hunter2@"+server.queues.Address()+"/orders?sslmode=disable", probe.Place{})
-	same := func(target probe.Target) func(int) []probe.Target {
-		return func(int) []probe.Target { return []probe.Target{target, target, target} }
-	}
-	kinds := map[string]func(int) []probe.Target{"mixed": server.transportsOf}
+	kinds := map[string][]probe.Target{"mixed": server.transports()}
 	for name, target := range server.targets {
-		kinds[name] = same(target)
+		kinds[name] = []probe.Target{target, target, target}
 	}
 	for name, transports := range kinds {
 		b.Run(name, func(b *testing.B) {
 			ended := make(chan string, 100)
 			observer := probe.NewObserver(time.Hour, time.Now, func(owner string) { ended <- owner })
 			defer observer.Close()
-			for _, target := range transports(0) {
+			for _, target := range transports {
 				mustProbe(b, target)
 			}
 			before := cpuTime(b)
@@ -203,7 +197,7 @@ func BenchmarkProbe(b *testing.B) {
 				for n := range 100 {
 					owner := fmt.Sprintf("shop/inbox-%d", n)
 					observer.Forget(owner)
-					observer.Results(owner, transports(n))
+					observer.Results(owner, transports)
 				}
 				for range 100 {
 					<-ended
@@ -218,25 +212,20 @@ func BenchmarkProbe(b *testing.B) {
 
 // servers holds one seeded server of each type.
 type servers struct {
-	database   string
-	redis      *brokers.Redis
-	beanstalkd *brokers.Beanstalkd
-	rabbitmq   *brokers.RabbitMQ
-	queues     *brokers.SQS
-	aws        string // endpoint of SQS and CloudWatch
-	targets    map[string]probe.Target
+	database string
+	redis    *brokers.Redis
+	rabbitmq *brokers.RabbitMQ
+	targets  map[string]probe.Target
 }
 
-// transportsOf returns the targets of resource n: Doctrine, Redis, and one other type in rotation.
-func (s *servers) transportsOf(n int) []probe.Target {
-	other := []string{"amqp", "beanstalkd", "sqs"}[n%3]
-	return []probe.Target{s.targets["doctrine"], s.targets["redis"], s.targets[other]}
+// transports returns the targets of one resource.
+func (s *servers) transports() []probe.Target {
+	return []probe.Target{s.targets["doctrine"], s.targets["redis"], s.targets["amqp"]}
 }
 
 func startServers(t testing.TB) *servers {
 	t.Helper()
-	s := &servers{database: newDatabase(t), redis: brokers.RunRedis(t),
-		beanstalkd: brokers.Run(t, brokers.StartBeanstalkd), rabbitmq: brokers.Run(t, brokers.StartRabbitMQ)}
+	s := &servers{database: newDatabase(t), redis: brokers.RunRedis(t), rabbitmq: brokers.Run(t, brokers.StartRabbitMQ)}
 	pgtest.ExecuteAt(t, s.database, messagesTable)
 	pgtest.ExecuteAt(t, s.database, `INSERT INTO messenger_messages (body, headers, queue_name, created_at, available_at)
 		SELECT 'x', '{}', 'default', '2024-01-01', '2024-01-01' FROM generate_series(1, 1000)`)
@@ -247,20 +236,10 @@ func startServers(t testing.TB) *servers {
 	channel := openChannel(t, s.rabbitmq.URL())
 	published := time.Now().UTC().Truncate(time.Second)
 	publish(t, channel, "orders", nil, rabbitmq.Publishing{Timestamp: published})
-	s.queues = brokers.Run(t, brokers.StartSQS)
-	sendToQueue(t, s.queues, "orders", 1)
-	metrics := &brokers.CloudWatch{Region: "eu-west-1", AccessKey: "key", SecretKey: "hunter2",
-		Metrics: []brokers.MetricValue{sqsAge("orders", time.Now().Add(-time.Minute), 60)}}
-	endpoint := httptest.NewServer(metrics.WithSQS(s.queues))
-	t.Cleanup(endpoint.Close)
-	s.aws = endpoint.URL
 	s.targets = map[string]probe.Target{
-		"redis":      newTarget(t, redelivery.Redis, s.redis.URL()+"/orders", probe.Place{}),
-		"beanstalkd": newTarget(t, redelivery.Beanstalkd, "beanstalkd://"+s.beanstalkd.Address(), probe.Place{}),
-		"doctrine":   doctrineTarget(t, "doctrine://default", s.database, probe.Place{}),
-		"amqp":       newTarget(t, redelivery.AMQP, s.rabbitmq.ManagementURL(), probe.Place{Queue: "orders"}),
-		"sqs": newTarget(t, redelivery.SQS,
-			strings.Replace(s.aws, "http://", "sqs://key:hunter2@", 1)+"/orders?sslmode=disable", probe.Place{}),
+		"redis":    newTarget(t, redelivery.Redis, s.redis.URL()+"/orders", probe.Place{}),
+		"doctrine": doctrineTarget(t, "doctrine://default", s.database, probe.Place{}),
+		"amqp":     newTarget(t, redelivery.AMQP, s.rabbitmq.ManagementURL(), probe.Place{Queue: "orders"}),
 	}
 	awaitObservation(t, s.targets["amqp"], queuestate.Observation{Pending: 1, Oldest: new(published)})
 	return s

@@ -48,15 +48,11 @@ func run(ctx context.Context, target Target) (seen queuestate.Observation, err e
 	switch target.Type {
 	case redelivery.AMQP:
 		return probeAMQP(ctx, target)
-	case redelivery.Beanstalkd:
-		return probeBeanstalkd(ctx, target)
 	case redelivery.Doctrine:
 		return probeDoctrine(ctx, target)
 	case redelivery.Redis:
 		return probeRedis(ctx, target)
-	case redelivery.SQS:
-		return probeSQS(ctx, target)
-	default:
-		return queuestate.Observation{}, failed(ReasonNotObservable, "a transport of type %s cannot be probed: remove observe", target.Type)
+	default: // The API refuses observe for other types.
+		return queuestate.Observation{}, failed(ReasonUnexpectedError, "a transport of type %s cannot be probed: remove observe", target.Type)
 	}
 }

@@ -22,7 +22,7 @@ import (
 // Place locates a transport's messages on its broker. Empty fields are taken from the URL, then from
 // Symfony's defaults.
 type Place struct {
-	Queue string `json:"queue,omitempty"` // queue, Redis stream or beanstalkd tube
+	Queue string `json:"queue,omitempty"` // queue or Redis stream
 	Group string `json:"group,omitempty"` // Redis
 	Table string `json:"table,omitempty"` // Doctrine: "table" or "schema.table"
 }
@@ -48,8 +48,7 @@ type Target struct {
 
 	rawURL   string
 	dsn      *dsn.DSN
-	database *pooled                 // set for Doctrine transports
-	previous *queuestate.Observation // last successful observation, if any
+	database *pooled // set for Doctrine transports
 }
 
 // Access holds the parts of a broker connection that do not come from its URL. All are optional.
@@ -110,9 +109,7 @@ func (t Target) brokerKey() string {
 	if t.database != nil {
 		return t.database.config.Fingerprint()
 	}
-	return fmt.Sprintf("%q %t", []string{
-		t.Dialer.Scope(t.hosts()), t.Broker(), t.masterName(), t.dsn.Option("region"), t.dsn.Option("endpoint"),
-	}, t.usesRedisTLS())
+	return fmt.Sprintf("%q %t", []string{t.Dialer.Scope(t.hosts()), t.Broker(), t.masterName()}, t.usesRedisTLS())
 }
 
 // timesOutAlone reports whether t can time out while other targets on its broker respond, because

@@ -61,7 +61,6 @@ func TestTarget_DeclaredDoctrineWait(t *testing.T) {
 
 // A timeout may be shared only between transports on the same broker.
 func TestTarget_BrokerKey(t *testing.T) {
-	const queue = "https://sqs.eu-west-1.amazonaws.com/123/orders?access_key=a&secret_key=b"
 	for name, test := range map[string]struct {
 		transportType redelivery.Type
 		one, another  string
@@ -75,15 +74,6 @@ func TestTarget_BrokerKey(t *testing.T) {
 		},
 		"two masters behind the same sentinel": {
 			redelivery.Redis, "redis://host:26379/a?sentinel=one", "redis://host:26379/a?sentinel=two", false,
-		},
-		"two queues in one region": {redelivery.SQS, queue, queue + "&queue_name=b", true},
-		"two regions": {
-			redelivery.SQS, "sqs://default?access_key=a&secret_key=b&region=eu-west-1",
-			"sqs://default?access_key=a&secret_key=b&region=eu-west-3", false,
-		},
-		"default and custom endpoint": {
-			redelivery.SQS, "sqs://default?access_key=a&secret_key=b",
-			"sqs://default?access_key=a&secret_key=b&endpoint=https://localhost:4566", false,
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -104,8 +94,6 @@ func TestNewTarget_RejectsAmbiguousURL(t *testing.T) {
 			"amqps://app:hunter?2@rabbit"},
 		redelivery.Redis: {"redis://app:hunter,2@redis:6379/s", "rediss://hunter/2@redis",
 			"redis://redis?auth=a,hunter2", "redis://a:6379,redis://app:hunter#2@b:6379"},
-		redelivery.Beanstalkd: {"beanstalkd://app:1234/hunter2@bean"},
-		redelivery.SQS:        {"sqs://key:hunter/2@default/orders"},
 	} {
 		for _, url := range urls {
 			_, err := NewTarget("orders", transportType, url, Place{})

@@ -41,7 +41,7 @@ type Observation struct {
 	Pending int64
 	// InFlight messages are delivered and neither acknowledged nor stuck.
 	InFlight int64
-	// Stuck messages have exceeded their redelivery timeout, or are buried in beanstalkd.
+	// Stuck messages have exceeded their redelivery timeout.
 	Stuck int64
 	// Oldest is when the oldest message that is due entered the transport.
 	Oldest *time.Time
@@ -53,19 +53,13 @@ type Observation struct {
 	Settings Settings
 	// Gaps describes the data that the probe could not read, one sentence per item.
 	Gaps []string
-	// OldestJob is the id of the oldest beanstalkd job, for the next probe. It is 0 if unknown.
-	OldestJob uint64
 }
 
 // Settings are values read from the broker. A nil field is unknown or does not apply.
 type Settings struct {
-	// VisibilityTimeout of an SQS queue.
-	VisibilityTimeout *time.Duration
 	// ConsumerTimeout of a RabbitMQ queue, from its arguments or policy. The management API does not
 	// expose the node-wide setting.
 	ConsumerTimeout *time.Duration
-	// TTR is the time to run of the job at the head of a beanstalkd tube.
-	TTR *time.Duration
 	// PendingEntries of a redis consumer group.
 	PendingEntries *int64
 	// KeepsHandled is true if the broker retains messages that may have been handled, in a

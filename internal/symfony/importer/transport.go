@@ -144,13 +144,10 @@ func (r *Result) importObserve(s *section, t *messenger.Transport) {
 	case r.Unsupported != nil || isDoctrine && r.config.Doctrine.OtherDatabase(t.Connection()) != "":
 		s.set("scan", !isDoctrine, true, equal)
 		return
-	case len(queues) == 0:
+	case len(queues) == 0 || t.Type == redelivery.SQS || t.Type == redelivery.Beanstalkd: // no probe
 		return
 	case len(queues) > 1:
 		r.note("Transport %q is not observed, because it consumes more than one queue.", t.Name)
-		return
-	case t.UsesIAMRole():
-		r.note("Transport %q is not observed, because the operator cannot assume the workers' IAM role.", t.Name)
 		return
 	case t.Type == redelivery.Redis && t.BrokerInOptions():
 		r.note("Transport %q is not observed, because its options select the server. Move them into the DSN.", t.Name)

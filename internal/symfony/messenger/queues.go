@@ -14,7 +14,7 @@ import (
 // Queue locates a queue on its broker. Only Doctrine sets Table, and only Redis sets Group.
 type Queue struct{ Name, Table, Group Value }
 
-// Queues returns the queues that the transport consumes, or nil if the operator cannot probe its type.
+// Queues returns the queues that the transport consumes, or nil if they are unknown for its type.
 func (t *Transport) Queues() []Queue {
 	switch t.Type {
 	case redelivery.Doctrine:

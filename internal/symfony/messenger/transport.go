@@ -153,11 +153,6 @@ func (t *Transport) DSNKnown() bool {
 // Connection returns the connection of a Doctrine transport.
 func (t *Transport) Connection() string { return cmp.Or(t.parsed.Host, "default") }
 
-// UsesIAMRole reports whether the transport uses SQS without access keys.
-func (t *Transport) UsesIAMRole() bool {
-	return t.Type == redelivery.SQS && len(t.parsed.RawLogins) == 0 && !t.Option("access_key").IsSet()
-}
-
 // symfonySerializers matches the services and classes of the serializers that Symfony ships.
 var symfonySerializers = regexp.MustCompile(
 	`^messenger\.transport\.(native_php|symfony|interop)_serializer$|^Symfony\\Component\\Messenger\\`)

@@ -1,5 +1,5 @@
-// Package brokers runs private instances of RabbitMQ, Redis, beanstalkd and an SQS emulator on free
-// loopback ports. They exit with the process that started them.
+// Package brokers runs private instances of RabbitMQ and Redis on free loopback ports. They exit
+// with the process that started them.
 package brokers
 
 import (

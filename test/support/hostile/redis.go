@@ -50,6 +50,11 @@ func Redis() map[string]Behavior {
 			send(c, []byte("*1\r\n*2\r\n$4\r\nname\r\n$419430400\r\n"))
 			sendSlowly(ctx, c, []byte(Banner))
 		}),
+		"unfinished 2 MB string": redisServer(func(_ context.Context, c net.Conn) {
+			send(c, []byte("$2000000\r\n"))
+			sendFiller(c, 2000000)
+			discardInput(c)
+		}),
 		"deeply nested arrays": redisServer(func(_ context.Context, c net.Conn) { sendForever(c, []byte("*1\r\n")) }),
 		"huge map": redisServer(func(_ context.Context, c net.Conn) {
 			send(c, []byte("%100000000\r\n"))
@@ -105,52 +110,4 @@ func Sentinels() map[string]Behavior {
 		"invalid master port":   master("127.0.0.1", Banner),
 		"socket path as master": master("/run/"+Banner, "6379"),
 	}
-}
-
-// Beanstalkd returns hostile beanstalkd servers by name.
-func Beanstalkd() map[string]Behavior {
-	const hugeSize = 900000000
-	statistics := "---\nname: default\ncurrent-jobs-ready: 1\ncurrent-jobs-delayed: 0\ncurrent-jobs-reserved: 0\ncurrent-jobs-buried: 0\n"
-	servers := map[string]Behavior{
-		"huge declared body": func(ctx context.Context, c net.Conn) {
-			receive(c)
-			send(c, []byte("OK 900000000\r\n"))
-			sendSlowly(ctx, c, []byte(Banner))
-		},
-		"900 MB body": func(_ context.Context, c net.Conn) {
-			receive(c)
-			send(c, []byte("OK 900000000\r\n"))
-			sendFiller(c, hugeSize)
-		},
-		"900 MB job": func(_ context.Context, c net.Conn) {
-			receive(c)
-			send(c, append([]byte("OK 112\r\n"), (statistics+"\r\n")...))
-			receive(c)
-			send(c, []byte("FOUND 1 900000000\r\n"))
-			sendFiller(c, hugeSize)
-		},
-		"unfinished 2 MB body": func(_ context.Context, c net.Conn) {
-			receive(c)
-			send(c, []byte("OK 2000000\r\n"))
-			sendFiller(c, 2000000)
-			discardInput(c)
-		},
-		"negative length":       func(_ context.Context, c net.Conn) { receive(c); send(c, []byte("OK -5\r\n")); discardInput(c) },
-		"endless line":          func(_ context.Context, c net.Conn) { receive(c); send(c, []byte("OK ")); sendFiller(c, hugeSize) },
-		"endless tubes":         func(_ context.Context, c net.Conn) { receive(c); sendForever(c, []byte("USING "+Banner+"\r\n")) },
-		"unsolicited responses": func(_ context.Context, c net.Conn) { sendForever(c, []byte("OK 5\r\n---\na\r\n")) },
-		"slow body": func(ctx context.Context, c net.Conn) {
-			receive(c)
-			send(c, []byte("OK 100\r\n"))
-			sendSlowly(ctx, c, []byte(Banner))
-		},
-		"truncated body": func(_ context.Context, c net.Conn) { receive(c); send(c, []byte("OK 100\r\n---")) },
-		"malformed statistics": func(_ context.Context, c net.Conn) {
-			receive(c)
-			send(c, []byte("OK 37\r\n---\n"+Banner+"\r\n"))
-			discardInput(c)
-		},
-	}
-	maps.Copy(servers, wrongProtocol())
-	return servers
 }
