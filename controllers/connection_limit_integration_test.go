@@ -3,15 +3,10 @@
 package controllers
 
 import (
-	"context"
 	"fmt"
 	"testing"
-	"time"
-
-	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/test/support/async"
 	"github.com/messaginginbox/operator/test/support/connect"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgbouncer"
@@ -26,16 +21,17 @@ func TestConnections_AreBoundedPerDatabase(t *testing.T) {
 	const resources, limit = 30, 8 // see docs/guides/scaling.md
 	for _, name := range []string{"direct", "through PgBouncer"} {
 		t.Run(name, func(t *testing.T) {
-			server := pgtest.Run(t, pgtest.Options{}) // not shared: all its clients are counted
+			server := pgtest.Run(t, pgtest.Options{}) // not shared: the resources create their tables in its default database
 			url := server.URL("postgres")
 			if name != "direct" {
 				url = pgbouncer.Run(t, server, pgbouncer.Options{Mode: pgbouncer.Transaction}).URL("postgres")
 			}
+			counter := connect.NewCounter(t, url)
 			namespace := newNamespace(t)
 			var inboxes []*v1alpha1.MessagingInbox
 			for n := range resources {
 				secret := fmt.Sprintf("team-%d", n)
-				putSecretValues(t, namespace, secret, map[string]string{"url": url + "&application_name=" + secret})
+				putSecretValues(t, namespace, secret, map[string]string{"url": counter.URL + "&application_name=" + secret})
 				inbox := newInbox(t, namespace, fmt.Sprintf(
 					"database: {secretRef: {name: %s}, handlerSecretRefs: [{name: %[1]s}]}\n"+
 						"  table: {name: inbox_%d}", secret, n))
@@ -43,12 +39,11 @@ func TestConnections_AreBoundedPerDatabase(t *testing.T) {
 				apply(t, inbox)
 				inboxes = append(inboxes, inbox)
 			}
-			peak := sampleConnections(t, url)
 			startManager(t, namespace)
 			for _, inbox := range inboxes {
 				await(t, inbox, v1alpha1.ConditionDatabaseReachable, "True", v1alpha1.ReasonSucceeded)
 			}
-			got := peak()
+			got := counter.Peak()
 			t.Logf("%d connections at once", got)
 			if got == 0 || got > limit {
 				t.Errorf("%d connections at once for %d resources, want at most %d", got, resources, limit)
@@ -82,22 +77,4 @@ func TestConnections_ServeMoreDatabasesThanMaxConnections(t *testing.T) {
 		return pgtest.Value[int](t, observer,
 			`SELECT count(*) FROM pg_stat_activity WHERE backend_type = 'client backend'`) <= connections/4
 	})
-}
-
-// sampleConnections counts the connections to the URL's port until peak is called.
-func sampleConnections(t *testing.T, url string) (peak func() int) {
-	t.Helper()
-	port := int(must.Get(pgconn.ParseConfig(url)).Or(t).Port)
-	ctx, stop := context.WithCancel(t.Context())
-	result := async.Run(t, func(context.Context) (seen int) {
-		for ctx.Err() == nil {
-			seen = max(seen, connect.Count(t, port))
-			time.Sleep(2 * time.Millisecond)
-		}
-		return seen
-	})
-	return func() int {
-		stop()
-		return <-result
-	}
 }

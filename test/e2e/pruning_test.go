@@ -61,8 +61,10 @@ func TestPrune_DeletesAndReportsExpiredRecords(t *testing.T) {
 	if logs := kubectl(t, "-n", app.namespace, "logs", "job/"+run.Job); !strings.Contains(logs, `"rowsDeleted":1000`) {
 		t.Errorf("the pod's log is %q", logs)
 	}
-	if table := kubectl(t, "-n", app.namespace, "get", "inbox", "orders"); !strings.Contains(table, "Succeeded") {
-		t.Errorf("kubectl get = %q", table)
+	// The column REASON also says Succeeded, so find the value by its header's offset.
+	header, row, _ := strings.Cut(kubectl(t, "-n", app.namespace, "get", "inbox", "orders"), "\n")
+	if column := strings.Index(header, "PRUNING"); column < 0 || !strings.HasPrefix(row[column:], "Succeeded") {
+		t.Errorf("kubectl get prints no Succeeded under PRUNING:\n%s\n%s", header, row)
 	}
 }
 

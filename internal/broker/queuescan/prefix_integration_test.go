@@ -87,7 +87,7 @@ func TestScan_SeesTableThatWasRewrittenWhileItWaited(t *testing.T) {
 		_, err := Scan(t.Context(), []probe.Target{target}, func(m Message) error { ids = m.IDs; return nil })
 		done <- err
 	}()
-	wait.Within(time.Minute, 5*time.Millisecond, func() bool {
+	wait.Until(t, "the scan waits for the table", func() bool {
 		return pgtest.Value[bool](t, observer,
 			"SELECT EXISTS (SELECT FROM pg_locks WHERE relation = 'messenger_messages'::regclass AND NOT granted)")
 	})

@@ -138,6 +138,11 @@ func TestRun_NotTriedAfterLosingLock(t *testing.T) {
 	for range 5 {
 		reports := begin(t, inbox)
 		wait.Until(t, "the drill's lock is taken, and its session ended", func() bool {
+			select {
+			case <-reports: // The drill ended between two queries.
+				reports = begin(t, inbox)
+			default:
+			}
 			tag, err := admin.Exec(t.Context(),
 				`WITH holder AS MATERIALIZED (SELECT pid FROM pg_locks WHERE locktype = 'advisory' AND classid = x'6472696c'::int
 				AND granted AND database = (SELECT oid FROM pg_database WHERE datname = current_database()))
