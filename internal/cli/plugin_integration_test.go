@@ -215,7 +215,7 @@ func TestWindowAndCompletion_ReadCluster(t *testing.T) {
 			Message: "Message from the status.",
 		})
 	runPlugin(t, "window", "observed", "-n", namespace).must(t, exitDone,
-		"           redelivery after lost acknowledgements  4h1m1s     observed\n",
+		"           redelivery after lost acknowledgements  4h1m1.1s   observed\n",
 		"RetentionSafe: False (TooShort). Message from the status.")
 	runPlugin(t, "window", "-n", namespace).must(t, exitDone, "\n\n"+namespace+"/observed\n", "\n\n"+namespace+"/orders\n")
 	must.Succeed(t, kubeClient(t).Delete(t.Context(), observed))

@@ -51,7 +51,7 @@ func Redis() map[string]Behavior {
 			sendSlowly(ctx, c, []byte(Banner))
 		}),
 		"unfinished 2 MB string": redisServer(func(_ context.Context, c net.Conn) {
-			send(c, []byte("$2000000\r\n"))
+			send(c, []byte("*1\r\n*2\r\n$4\r\nname\r\n$2000000\r\n"))
 			sendFiller(c, 2000000)
 			discardInput(c)
 		}),
