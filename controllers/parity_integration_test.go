@@ -62,6 +62,9 @@ func verdictOf(inbox *v1alpha1.MessagingInbox, further ...string) string {
 		v1alpha1.ConditionRecordsProtected,
 	}, further...) {
 		if found := meta.FindStatusCondition(inbox.Status.Conditions, conditionType); found != nil {
+			if found.Reason == v1alpha1.ReasonLeaseUnwritable { // inbox check writes no lease, so it has no such warning.
+				found = new(policy.RecordsProtected(nil))
+			}
 			fmt.Fprintf(&verdict, "%s=%s/%s ", found.Type, found.Status, found.Reason)
 		}
 	}
