@@ -32,14 +32,14 @@ func compareUniqueKey(c Contract, o Observed) Verdict {
 }
 
 // mayAddUniqueKey reports whether the unique key is missing and the operator may add it, provided
-// that there are no duplicate records. The table must have only the contract's three columns. With
+// that there are no duplicate records. The table must have only Symfony's three columns. With
 // another column, such as a tenant id, rows might legitimately share a transport and message id.
 func mayAddUniqueKey(c Contract, o Observed) bool {
 	if _, found := o.UniqueKey(); found || isBeingBuilt(o, isUniqueKey) {
 		return false
 	}
-	onlyMappedColumns := len(o.Columns) == 3 && len(missingColumns(o)) == 0
-	return o.Kind == KindTable && !o.RowSecurity.Active && onlyMappedColumns &&
+	onlyInboxColumns := len(o.Columns) == 3 && len(missingColumns(o)) == 0
+	return o.Kind == KindTable && !o.RowSecurity.Active && onlyInboxColumns &&
 		!anyBlocking(compareColumns(c, o)) && !anyBlocking(compareNarrowKeys(c, o))
 }
 

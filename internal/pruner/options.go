@@ -16,7 +16,7 @@ import (
 
 // Options configures which records a run deletes, and how much load it causes.
 type Options struct {
-	// Contract names the table and its columns.
+	// Contract names the table.
 	Contract dbschema.Contract
 	// Retention is how long a record is kept, counted from its handled-at time. A longer lease
 	// postpones deletion.
