@@ -1,6 +1,6 @@
 // Package lease implements retention leases: rows in the inbox table that state which records a
-// MessagingInbox still needs. Because the leases are in the table, Jobs, the CLI and operators in
-// other clusters can all honor them.
+// MessagingInbox still needs. Because the leases are in the table, Jobs, the CLI and other
+// resources, in any cluster, can all honor them.
 //
 // A lease has two parts. The manager publishes the required retention of each transport. Pruning runs
 // store the state of their queue scans, which includes the safe cutoff: the time before which no
@@ -219,8 +219,9 @@ type Deletion struct {
 type Verdict struct {
 	// Unreadable reports rows that this version cannot parse, or more rows than it reads.
 	Unreadable bool
-	// Blocking is the longest lease that requires more than the retention, or nil. It is the
-	// caller's own lease if the resource's window has grown since the run was configured.
+	// Blocking is the longest lease that requires more than the retention, or nil. It postpones
+	// deletion, or forbids it if it is Unbounded. It may be the caller's own lease, as when the
+	// resource's window has grown since the run was configured.
 	Blocking *Lease
 	// SafeCutoff is the earliest safe cutoff of the other leases that share a transport, and HeldBy
 	// is the id of that lease. If HeldBy is empty, no such lease has a cutoff.
