@@ -63,7 +63,7 @@ func (e *evaluation) updateHistory() {
 	if e.facts.Records.Sample != nil {
 		sample := *e.facts.Records.Sample
 		sample.Leases, sample.Protected, sample.Retention = e.leaseRows(), e.ProtectedAge(), e.lifetime()
-		sample.Cutoffs, sample.PruningIdle = e.pruningCutoffs(e.now)
+		sample.Cutoff, sample.PruningIdle = e.pruningCutoff(e.now)
 		if e.sharesTable() {
 			// Another resource may prune any record that the lease does not require, which includes all
 			// records of other transports.
@@ -86,14 +86,14 @@ func (e *evaluation) updateHistory() {
 // terminationDelay is how long the pod of a deleted Job may keep running.
 const terminationDelay = time.Minute
 
-// pruningCutoffs returns the cutoff of the last run, if it has one. idle is false while a run may be deleting.
-func (r *Resource) pruningCutoffs(now time.Time) (cutoffs []lossdetect.Cutoff, idle bool) {
+// pruningCutoff returns the cutoff of the last run, if it has one. idle is false while a run may be deleting.
+func (r *Resource) pruningCutoff(now time.Time) (cutoff lossdetect.Cutoff, idle bool) {
 	run := cmp.Or(r.Status.Pruning, &v1alpha1.PruningStatus{}).LastRun
 	if run != nil && !run.DryRun && run.Cutoff != nil {
-		cutoffs = []lossdetect.Cutoff{{Before: run.Cutoff.Time, Transports: CoveredTransports(&r.Spec)}}
+		cutoff = lossdetect.Cutoff{Before: run.Cutoff.Time, Transports: CoveredTransports(&r.Spec)}
 	}
 	terminating := run != nil && run.Result == v1alpha1.RunStopped && now.Sub(run.CompletedAt.Time) < terminationDelay
-	return cutoffs, !terminating && !r.State.PruneJobs.Active()
+	return cutoff, !terminating && !r.State.PruneJobs.Active()
 }
 
 // endHarmlessLoss ends a loss if no message exists that it could affect, as after a staging reset. Until

@@ -23,13 +23,13 @@ const (
 type Sample struct {
 	Counters
 	Ages
-	// PruningIdle is true if the resource has no active pruning Job, so that Cutoffs covers all of
+	// PruningIdle is true if the resource has no active pruning Job, so that Cutoff covers all of
 	// its deletions.
 	PruningIdle bool
-	// Cutoffs are the cutoffs of the resource's pruning runs.
-	Cutoffs []Cutoff
-	// Retention is the expected lifetime of a record: the shortest retention of this resource, the
-	// application and any other resource that may prune the table.
+	// Cutoff is that of the resource's last pruning run, or zero.
+	Cutoff Cutoff
+	// Retention is the expected lifetime of a record: the age below which neither the resource nor the
+	// application deletes it, or Protected if another resource shares the table.
 	Retention time.Duration
 	// Check reports which canaries of the last sample still exist.
 	Check CanaryCheck

@@ -59,7 +59,7 @@ func TestAdvance_DetectsEarlyPurge(t *testing.T) {
 		"the operator's own deletion, before its period was raised": {
 			[]Sample{at(0, oldest(week)), at(time.Hour, func(sample *Sample) {
 				oldest(6 * day)(sample)
-				sample.Cutoffs = []Cutoff{{Before: sample.Clock.Add(-week), Transports: []string{"orders"}}}
+				sample.Cutoff = Cutoff{Before: sample.Clock.Add(-week), Transports: []string{"orders"}}
 			})}, 0},
 		"a period that was shorter at the last sample": {
 			[]Sample{at(0, func(sample *Sample) { oldest(week)(sample); sample.Retention = week }), at(time.Hour, oldest(6*day))}, 0},

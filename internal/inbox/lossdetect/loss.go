@@ -130,7 +130,8 @@ func mustBePresent(history *History, sample Sample, record Checked) bool {
 	if sample.Clock.Sub(record.Handled)+clockSlack >= limit {
 		return false
 	}
-	if pruned(sample.Cutoffs, record.Handled, record.Transport) {
+	// A pruning run may have deleted the record.
+	if record.Handled.Before(sample.Cutoff.Before) && slices.Contains(sample.Cutoff.Transports, record.Transport) {
 		return false
 	}
 	// A promoted replica may lack the newest records. It also lacks their handlers' changes, so
@@ -182,13 +183,6 @@ type Cutoff struct {
 	Transports []string
 }
 
-// pruned reports whether a run may have deleted a record of this time and transport.
-func pruned(runs []Cutoff, handled time.Time, transport string) bool {
-	return slices.ContainsFunc(runs, func(run Cutoff) bool {
-		return handled.Before(run.Before) && slices.Contains(run.Transports, transport)
-	})
-}
-
 // detectEarlyPurge detects early purges by tracking the oldest record. If that record disappears
 // before its retention ends, another client deleted it. The finding lasts until records outlive the
 // observed age, or for eight days after it was last confirmed.
@@ -234,7 +228,7 @@ func oldestDeletedEarly(history *History, sample Sample) (time.Duration, bool) {
 		return 0, false
 	}
 	// A pruning run may have deleted the record.
-	if slices.ContainsFunc(sample.Cutoffs, func(run Cutoff) bool { return watermark.Before(run.Before) }) {
+	if watermark.Before(sample.Cutoff.Before) {
 		return 0, false
 	}
 	return age, true

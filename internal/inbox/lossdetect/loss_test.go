@@ -62,10 +62,10 @@ func TestAdvance_BoundsLoss(t *testing.T) {
 		"leaves the window before the sample": {records(-(10*day - 30*time.Minute), 5*day), nil, 0, 0},
 		"within the clock skew":               {records(-(10*day - hour - 4*time.Minute), 5*day), nil, 0, 0},
 		"before the cutoff of a run of its transport": {ofTransports(records(-9*day, 5*day), "orders", "orders"), func(sample *Sample) {
-			sample.Cutoffs = []Cutoff{{Before: start.Add(-8 * day), Transports: []string{"mail", "orders"}}}
+			sample.Cutoff = Cutoff{Before: start.Add(-8 * day), Transports: []string{"mail", "orders"}}
 		}, 0, 0},
 		"before the cutoff of a run of other transports": {ofTransports(records(-9*day, 5*day), "orders", "orders"), func(sample *Sample) {
-			sample.Cutoffs = []Cutoff{{Before: start.Add(-8 * day), Transports: []string{"mail"}}}
+			sample.Cutoff = Cutoff{Before: start.Add(-8 * day), Transports: []string{"mail"}}
 		}, 10*day - hour, 5 * day},
 		"another resource's retention does not count": {
 			records(9*day, -5*day, day), func(sample *Sample) { sample.Retention = 2 * day }, 9 * day, day,

@@ -27,7 +27,7 @@ type steadyTable struct {
 	now      time.Time
 	window   time.Duration
 	period   time.Duration
-	cutoffs  []lossdetect.Cutoff
+	cutoff   lossdetect.Cutoff
 	number   int
 	// transports are the declared ones.
 	transports []string
@@ -107,7 +107,7 @@ func (g *steadyTable) sample() *lossdetect.History {
 	}
 	check := must.Get(CheckCanaries(g.t.Context(), g.conn, g.contract, observed, query)).Or(g.t)
 	g.history = lossdetect.Advance(g.history, lossdetect.Sample{
-		Counters: counters, Ages: ages, Check: check, PruningIdle: true, Cutoffs: g.cutoffs,
+		Counters: counters, Ages: ages, Check: check, PruningIdle: true, Cutoff: g.cutoff,
 		Retention: g.period, Protected: g.window,
 	})
 	if g.history.NeedsSaving(g.saved) {

@@ -138,7 +138,7 @@ func (m *month) traffic() {
 func (m *month) prune() {
 	cutoff := m.now.Add(-steadyPeriod)
 	m.run("DELETE FROM messenger_inbox WHERE handled_at < " + m.literal(cutoff))
-	m.cutoffs = []lossdetect.Cutoff{{Before: cutoff, Transports: declared}}
+	m.cutoff = lossdetect.Cutoff{Before: cutoff, Transports: declared}
 }
 
 // renew sets some records of all ages to the current time, like ON CONFLICT DO UPDATE in a
