@@ -100,7 +100,7 @@ func TestUnreadableStatus_StopsDeletionUntilAcknowledged(t *testing.T) {
 		s.advance(t, 2*time.Minute)
 		s.mustHaveJobs(t, 1)
 		s.editStatus(t, patch)
-		s.mustRefuse(t, v1alpha1.RequestPrune)
+		s.mustRefuse(t)
 		id := s.state().Reset.ID
 		s.restart(t)
 		s.advance(t, 2*time.Minute)

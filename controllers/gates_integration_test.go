@@ -135,7 +135,7 @@ func TestRoles_ReportsMissingPrivilegesBeforeJob(t *testing.T) {
 				mustMention(t, s.inbox, v1alpha1.ConditionPruningHealthy, role.In(part))
 			}
 			s.mustHaveJobs(t, 0)
-			s.mustRefuse(t, v1alpha1.RequestPrune, role.In(test.wantText[0]))
+			s.mustRefuse(t, role.In(test.wantText[0]))
 
 			pgtest.ExecuteAt(t, s.target(t), role.In(test.fix))
 			s.step(t)

@@ -35,8 +35,6 @@ type harness struct {
 	inbox  *v1alpha1.MessagingInbox
 	events *events.FakeRecorder
 	now    time.Time
-	// written counts the record batches that sampleWrites inserted.
-	written int
 }
 
 // newHarness creates a database, its Secret and a resource. spec holds additional fields as YAML.

@@ -62,9 +62,9 @@ func awaitRequestedJob(t *testing.T, inbox *v1alpha1.MessagingInbox) *batchv1.Jo
 }
 
 // mustRefuse requests a run and asserts that it is refused with the given substrings.
-func (s *harness) mustRefuse(t *testing.T, kind string, parts ...string) {
+func (s *harness) mustRefuse(t *testing.T, parts ...string) {
 	t.Helper()
-	annotateRequest(t, s.inbox, kind)
+	annotateRequest(t, s.inbox, v1alpha1.RequestPrune)
 	s.step(t)
 	s.mustHaveOutcome(t, "Refused", parts...)
 }
@@ -121,7 +121,7 @@ func TestRequest_KeepsOtherResourcesRecords(t *testing.T) {
 	})
 	s.step(t)
 	s.mustHaveOutcome(t, "Stopped")
-	s.mustRefuse(t, v1alpha1.RequestPrune, v1alpha1.ReasonTooShortForOthers)
+	s.mustRefuse(t, v1alpha1.ReasonTooShortForOthers)
 	s.mustHaveJobs(t, 0)
 }
 

@@ -30,7 +30,7 @@ func TestPeriod_PrecedesSymfonyUnlessRecordsAreRequired(t *testing.T) {
 	}{
 		"defaults":                {47, "168h", func(*Resource) {}, 162},
 		"long applicationPeriod":  {47, "Never", func(*Resource) {}, 168},
-		"short applicationPeriod": {1, "8h", func(r *Resource) {}, 6},
+		"short applicationPeriod": {1, "8h", func(*Resource) {}, 6},
 		"window just within 168h": {168, "168h", func(*Resource) {}, 168},
 		"window beyond 168h":      {400, "720h", func(*Resource) {}, 400},
 		"previous retention":      {47, "168h", func(r *Resource) { r.extendPrevious(165*hour, start) }, 165},

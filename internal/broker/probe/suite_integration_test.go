@@ -38,22 +38,20 @@ func isTimeout(err error) bool {
 		strings.Contains(failure.Message, "no answer in time"))
 }
 
-// mustProbe probes target and retries after timeouts. expected lists timeout gaps to accept.
-func mustProbe(t testing.TB, target probe.Target, expected ...string) queuestate.Observation {
+// mustProbe probes target and retries after timeouts.
+func mustProbe(t testing.TB, target probe.Target) queuestate.Observation {
 	t.Helper()
-	return mustProbeAfter(t, func() {}, target, expected...)
+	return mustProbeAfter(t, func() {}, target)
 }
 
 // mustProbeAfter is like mustProbe, but calls prepare before each attempt.
-func mustProbeAfter(t testing.TB, prepare func(), target probe.Target, expected ...string) (seen queuestate.Observation) {
+func mustProbeAfter(t testing.TB, prepare func(), target probe.Target) (seen queuestate.Observation) {
 	t.Helper()
 	var err error
 	wait.Within(retryTimeout, 100*time.Millisecond, func() bool {
 		prepare()
 		seen, err = probe.Probe(t.Context(), target)
-		return !isTimeout(err) && !slices.ContainsFunc(seen.Gaps, func(gap string) bool {
-			return strings.Contains(gap, "within 1s") && !slices.Contains(expected, gap)
-		})
+		return !isTimeout(err) && !slices.ContainsFunc(seen.Gaps, func(gap string) bool { return strings.Contains(gap, "within 1s") })
 	})
 	must.Succeed(t, err)
 	return seen

@@ -2,21 +2,13 @@ package drill
 
 import (
 	"errors"
-	"fmt"
+	"slices"
 	"strings"
 	"testing"
 )
 
-func checks(passed, failed int, text string) []Check {
-	var list []Check
-	for i := range passed + failed {
-		list = append(list, Check{Name: "two workers, first rolls back", Connection: fmt.Sprintf("handler %d", i),
-			Passed: i >= failed, Expected: text, Happened: text})
-	}
-	return list
-}
-
 func TestReport_Conclude(t *testing.T) {
+	passed := slices.Repeat([]Check{{Passed: true}}, 7)
 	busy := abortf(ReasonAlreadyRunning, "another drill is under way")
 	for name, test := range map[string]struct {
 		report         Report
@@ -25,10 +17,10 @@ func TestReport_Conclude(t *testing.T) {
 		says           string
 	}{
 		"all passed": {
-			Report{Checks: checks(7, 0, "")}, nil, ResultProven, ReasonProven, "All 7 checks passed.",
+			Report{Checks: passed}, nil, ResultProven, ReasonProven, "All 7 checks passed.",
 		},
 		"leftovers are reported": {
-			Report{Checks: checks(7, 0, ""), LeftoversRemoved: 2}, nil, ResultProven, ReasonProven, "2 records",
+			Report{Checks: passed, LeftoversRemoved: 2}, nil, ResultProven, ReasonProven, "2 records",
 		},
 		"aborted": {
 			Report{}, busy, ResultNotTried, ReasonAlreadyRunning, "another drill is under way.",
@@ -38,10 +30,10 @@ func TestReport_Conclude(t *testing.T) {
 				Happened: "b"}}}, busy, ResultBroken, ReasonKeyDeferrable, "ended early",
 		},
 		"unexpected error": {
-			Report{Checks: checks(7, 0, "")}, errors.New("odd"), ResultFailed, "UnexpectedError", "odd",
+			Report{Checks: passed}, errors.New("odd"), ResultFailed, "UnexpectedError", "odd",
 		},
 		"notes of the run": {
-			Report{Checks: checks(7, 0, ""), Message: "A note."}, nil, ResultProven, ReasonProven, "A note.",
+			Report{Checks: passed, Message: "A note."}, nil, ResultProven, ReasonProven, "A note.",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
