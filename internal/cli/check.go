@@ -86,15 +86,15 @@ type checkReport struct {
 	Conditions        []metav1.Condition `json:"conditions"`
 	// Warnings omits the warnings that require table history.
 	Warnings []v1alpha1.Warning `json:"warnings,omitempty"`
-	// OtherLeases are the retention leases of other resources in the table.
-	OtherLeases []v1alpha1.Lease `json:"otherLeases,omitempty"`
+	// Retention has the ages and the leases of other resources in the table.
+	Retention *v1alpha1.RetentionStatus `json:"retention"`
 	// Unread lists the failed queries. If there are any, Ready is not True.
 	Unread []string `json:"unread,omitempty"`
 	// Scan is the result of a read-only scan of the queues.
 	Scan *v1alpha1.ScanResult `json:"scan,omitempty"`
 	// Renewal is the scan state in the resource's lease.
 	Renewal *v1alpha1.RenewalStatus `json:"renewal,omitempty"`
-	// leaseUnknown means that one of OtherLeases may be the resource's own.
+	// leaseUnknown means that one of the other leases may be the resource's own.
 	leaseUnknown bool
 }
 
@@ -113,7 +113,7 @@ func checkAll(ctx context.Context, inboxes []*v1alpha1.MessagingInbox, databaseU
 			Ready:             result.Ready(),
 			DatabaseInspected: env != nil,
 			Conditions:        inbox.Status.Conditions,
-			OtherLeases:       inbox.Status.Retention.OtherLeases,
+			Retention:         inbox.Status.Retention,
 			Unread:            result.Unread,
 			leaseUnknown:      cmp.Or(inboxes[i].Status.Retention, &v1alpha1.RetentionStatus{}).Lease == "",
 			Warnings:          inbox.Status.Warnings,
@@ -165,11 +165,12 @@ func printCheckTable(out io.Writer, checks []checkReport) error {
 		if err := printConditions(out, &report); err != nil {
 			return fmt.Errorf("printing the conditions: %w", err)
 		}
+		_, _ = fmt.Fprintln(out, "Retention:", statusview.Ages(report.Retention))
 		_, _ = fmt.Fprint(out, scanText(report.Scan, true))
-		for _, other := range report.OtherLeases {
+		for _, other := range report.Retention.OtherLeases {
 			_, _ = fmt.Fprintln(out, otherLeaseLine(other))
 		}
-		if report.leaseUnknown && len(report.OtherLeases) > 0 {
+		if report.leaseUnknown && len(report.Retention.OtherLeases) > 0 {
 			_, _ = fmt.Fprintln(out, "If a lease above is this resource's own lease, pass its id as --lease.")
 		}
 		for _, unread := range report.Unread {

@@ -13,15 +13,15 @@ import (
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
-// effectiveField names the field that determines the effective retention.
-func effectiveField(spec *v1alpha1.MessagingInboxSpec, effective time.Duration) string {
-	switch {
-	case spec.Retention.Period != nil && Period(spec) == effective:
-		return "spec.retention.period"
-	case spec.Retention.ApplicationPeriod.Duration() == effective:
-		return "spec.retention.applicationPeriod"
+// describeLimit names the field that limits the retention, and gives its value.
+func describeLimit(spec *v1alpha1.MessagingInboxSpec) string {
+	switch application := spec.Retention.ApplicationPeriod; {
+	case spec.Retention.Period != nil && Period(spec) <= application.Duration():
+		return "spec.retention.period is " + display.WithDays(Period(spec))
+	case application == v1alpha1.ApplicationNeverDeletes:
+		return "spec.retention.applicationPeriod is Never"
 	default:
-		return "The retention"
+		return "spec.retention.applicationPeriod is " + display.WithDays(application.Duration())
 	}
 }
 
@@ -29,7 +29,7 @@ func effectiveField(spec *v1alpha1.MessagingInboxSpec, effective time.Duration) 
 func RetentionSafe(spec *v1alpha1.MessagingInboxSpec, requirement redelivery.Requirement) metav1.Condition {
 	const conditionType = v1alpha1.ConditionRetentionSafe
 	effective, margin := effectiveRetention(spec, requiredRetention(spec, requirement)), int64(spec.Retention.MarginPercent)
-	period := effectiveField(spec, effective) + " is " + display.WithDays(effective)
+	period := describeLimit(spec)
 	required, bounded := requirement.Recommended(margin, effective)
 	switch {
 	case effective <= 0:

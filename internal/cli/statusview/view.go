@@ -106,15 +106,20 @@ func (v *view) readiness(inbox *v1alpha1.MessagingInbox) string {
 	}
 }
 
-func (v *view) retention(status *v1alpha1.RetentionStatus) {
-	if status == nil {
-		return
-	}
+// Ages formats the required retention, the application period and the age at which runs prune.
+func Ages(status *v1alpha1.RetentionStatus) string {
 	text := "required " + length(status.Required) + ", application period " + status.ApplicationPeriod
 	if status.PruneAfter != nil {
 		text += ", prune after " + length(status.PruneAfter)
 	}
-	v.row("Retention:", text)
+	return text
+}
+
+func (v *view) retention(status *v1alpha1.RetentionStatus) {
+	if status == nil {
+		return
+	}
+	v.row("Retention:", Ages(status))
 	for _, other := range status.OtherLeases {
 		v.row("Other lease:", other.ID+", required "+length(other.Retention)+v.clause("expires", &other.Expires))
 	}
