@@ -65,7 +65,8 @@ func (s *scope) publishLease(ctx context.Context, claim lease.Claim) {
 		return
 	}
 	log.FromContext(ctx).Info("cannot write the lease", "reason", failure.Message)
-	if failure.Class != errclass.Transient {
+	// A brief failure is harmless while an earlier claim stands.
+	if failure.Class != errclass.Transient || s.Facts.Leases.Current.Retention(claim.ID) == 0 {
 		s.Facts.Leases.WriteFailure = failure.Message
 	}
 }

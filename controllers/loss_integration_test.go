@@ -263,7 +263,8 @@ func TestLoss_IgnoresHiddenRecords(t *testing.T) {
 			"CREATE POLICY recent ON messenger_inbox USING (handled_at > now() AT TIME ZONE 'utc' - interval '1 hour')")
 	putSecret(t, s.inbox.Namespace, "url", role.URL)
 	s.step(t)
-	s.mustBeSafe(t)
+	s.mustBe(t, v1alpha1.ConditionRecordsProtected, metav1.ConditionFalse, v1alpha1.ReasonLeaseUnwritable)
+	must.Equal(t, len(s.inbox.Status.Warnings), 1, "warnings")
 	s.mustBe(t, v1alpha1.ConditionSchemaReady, metav1.ConditionFalse, v1alpha1.ReasonRowLevelSecurity)
 }
 

@@ -361,8 +361,8 @@ func mustCoverStates(t *testing.T, lines []string) {
 	all := strings.Join(lines, "\n")
 	for _, part := range []string{
 		"connected: condition: DatabaseReachable=True", "connected: condition: TransportsObserved=True",
-		`connected: termination message: {"result":"Proven"`,
-		`a trigger refuses: termination message: {"result":"NotTried"`, "LockTimeout",
+		`connected: termination message: {"result":"Done"`,
+		`a trigger refuses: termination message: {"result":"Failed"`, "LockTimeout",
 		"without privileges: condition: SchemaReady=False (PermissionDenied)",
 		"the password changes: condition: DatabaseReachable=False (AuthenticationFailed)",
 		"the password changes: condition: TransportsObserved=False (ProbeFailed)",
