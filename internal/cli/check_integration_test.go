@@ -69,12 +69,14 @@ func TestCheck_ReportsUndeclaredTransports(t *testing.T) {
 			`PRIMARY KEY (consumer, message_id))`,
 		`CREATE INDEX ON messenger_inbox (consumer, handled_at)`,
 		`INSERT INTO messenger_inbox VALUES ('orders', '1', now()), ('audit', '1', now()), ('mail', '1', now())`)
-	manifests := t.TempDir()
-	orders, mail := filepath.Join(manifests, "orders.yaml"), filepath.Join(manifests, "mail.yaml")
-	must.Succeed(t, os.WriteFile(orders, []byte(checkedManifest), 0o600))
-	must.Succeed(t, os.WriteFile(mail, []byte(strings.ReplaceAll(checkedManifest, "orders", "mail")), 0o600))
-	finish(t, command(target, "check", "-f", orders), nil).must(t, exitDone, `Records of "audit", "mail" are never pruned`)
-	finish(t, command(target, "check", "-f", orders, "-f", mail), nil).must(t, exitDone, `Records of "audit" are never pruned`)
+	runCheck(t, target).must(t, exitDone, `Records of "audit", "mail" are never pruned`)
+}
+
+func TestCheck_FailsForExtraColumn(t *testing.T) {
+	t.Parallel()
+	target := newExpiredInbox(t, 10)
+	pgtest.ExecuteAt(t, target, `ALTER TABLE messenger_inbox ADD note text`)
+	runCheck(t, target).must(t, exitFailure, `extra column "note"`, "would not be pruned")
 }
 
 // A failed query on the records is not a schema problem. The check continues, but does not report

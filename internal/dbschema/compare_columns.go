@@ -52,7 +52,8 @@ func ExtraColumns(c Contract, o Observed) string {
 	if len(extra) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("%s differs from Symfony's table by the extra column %s, so no record is pruned. "+checkTableName,
+	return fmt.Sprintf("%s differs from Symfony's table by the extra column %s, so no record is pruned. "+
+		"If the column is needed, set spec.pruning.suspend to leave deletion to Symfony.",
 		c.QualifiedTable(), quoteAll(extra))
 }
 
@@ -98,7 +99,8 @@ func compareNullability(c Contract, o Observed, transport, messageID, handledAt 
 func zonedTime(c Contract, col Column) Finding {
 	return blocksOnlyDeletion(ReasonColumnTypeMismatch,
 		"Column %s of %s has a time zone, which can shift Symfony's timestamps, so nothing is pruned. "+
-			"Run ALTER TABLE %[2]s ALTER %[1]s TYPE timestamp(0) USING greatest(%[1]s::timestamp, %[1]s AT TIME ZONE 'UTC').",
+			"In the time zone of the workers' sessions, run "+
+			"ALTER TABLE %[2]s ALTER %[1]s TYPE timestamp(0) USING greatest(%[1]s::timestamp, %[1]s AT TIME ZONE 'UTC').",
 		quote(col.Name), c.QualifiedTable())
 }
 

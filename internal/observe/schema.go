@@ -47,10 +47,13 @@ func (o *Observer) SetTable(ctx context.Context, table dbschema.Observed) {
 func SchemaFacts(verdict dbschema.Verdict) policy.SchemaFacts {
 	facts := policy.SchemaFacts{Met: verdict.Met()}
 	for _, finding := range verdict.Findings {
-		if finding.Blocking {
+		switch {
+		case finding.Blocking:
 			facts.Violations = append(facts.Violations, finding.Message)
 			facts.Reason = cmp.Or(facts.Reason, conditionReason(finding))
-		} else {
+		case finding.Reason == dbschema.ReasonExtraColumn:
+			facts.ExtraColumns = finding.Message
+		default:
 			facts.Advisories = append(facts.Advisories, finding.Message)
 		}
 	}

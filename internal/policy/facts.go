@@ -84,6 +84,8 @@ type SchemaFacts struct {
 	// first. Advisories describe harmless differences.
 	Violations, Advisories []string
 	Reason                 string
+	// ExtraColumns describes the columns that Symfony's table lacks, or is empty. They forbid only deletion.
+	ExtraColumns string
 	// Renewable is true if the table is an inbox that can be written, even if it has violations.
 	Renewable bool
 	// Plan is the pending migration, or nil.

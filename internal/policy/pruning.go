@@ -16,6 +16,8 @@ type pruningState struct {
 	ScheduleError error
 	// Blocker is the False gate or the warning that forbids deletion.
 	Blocker *metav1.Condition
+	// ExtraColumns is SchemaFacts.ExtraColumns.
+	ExtraColumns string
 	// TooShortForOthers describes another resource whose lease is unbounded.
 	TooShortForOthers string
 	// LeaseUnreadable explains why the leases of other resources cannot be evaluated.
@@ -64,6 +66,8 @@ func pruningHealthy(spec *v1alpha1.MessagingInboxSpec, state pruningState) metav
 	case len(CoveredTransports(spec)) == 0:
 		return isUnknown(conditionType, v1alpha1.ReasonBlocked,
 			"No transport has an inbox, so nothing is pruned.")
+	case state.ExtraColumns != "":
+		return isFalse(conditionType, v1alpha1.ReasonBlocked, "%s", state.ExtraColumns)
 	case state.Role.Denied != nil:
 		return isFalse(conditionType, state.Role.Denied.Reason, "spec.database.pruningSecretRef: %s", state.Role.Denied.Message)
 	case state.NotStarted != "":

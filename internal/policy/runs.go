@@ -39,7 +39,7 @@ func (e *evaluation) recordRuns() {
 	}
 	e.Status.Pruning = cmp.Or(e.Status.Pruning, &v1alpha1.PruningStatus{})
 	e.pruning.LastRun, e.pruning.Role = e.Status.Pruning.LastRun, e.facts.PruningRole
-	e.pruning.ScheduleError = scheduleError(&e.Spec)
+	e.pruning.ScheduleError, e.pruning.ExtraColumns = scheduleError(&e.Spec), e.facts.Database.Schema.ExtraColumns
 }
 
 func (d *Decision) recordPruningRuns(jobs PruningJobs) {

@@ -18,6 +18,7 @@ import (
 	"github.com/messaginginbox/operator/internal/broker/probe"
 	"github.com/messaginginbox/operator/internal/broker/queuescan"
 	"github.com/messaginginbox/operator/internal/dbschema"
+	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/internal/inbox/drill"
 	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/internal/inbox/tablestats"
@@ -190,7 +191,7 @@ func (a *auditor) readTable(ctx context.Context, contract dbschema.Contract) (er
 	}
 	if finding := dbschema.Compare(contract, observed).RenewalBlocker(); finding != nil &&
 		(finding.Reason == dbschema.ReasonColumnMissing || finding.Reason == dbschema.ReasonColumnTypeMismatch) {
-		return errors.New(finding.Message)
+		return &errclass.Failure{Class: errclass.WaitingOnUser, Reason: errclass.ReasonSchemaMismatch, Message: finding.Message}
 	}
 	table := pgx.Identifier{contract.Schema, contract.Table}
 	a.names = contract.Names()
