@@ -59,6 +59,7 @@ records were lost, as in a partial restore, not-handled is invalid for messages 
 
 A message without a readable failure stamp is listed if the manifest or --failure-queue names its
 queue, or if the name of its queue or table contains fail, dead, dlq or error.
+The list is printed after the scan, and needs about 1 KiB of memory per listed message.
 
 ` + environmentHelp + `
 
@@ -101,17 +102,17 @@ func (a *auditFlags) run(command *cobra.Command) error {
 		return err
 	}
 	ctx, stop := untilSignal(command.Context())
-	defer stop()
-	printer := newListPrinter(command.OutOrStdout(), a.output, a.verdicts)
+	printer := newListPrinter(a.output, a.verdicts)
 	if a.list {
 		options.List = printer.print
 	}
 	result, err := audit.Run(ctx, config, options)
+	stop() // A signal must end a write that waits for a pager.
 	switch {
 	case err != nil:
 		return err
 	case a.list:
-		return errors.Join(printer.finish(), reportOmissions(command, result))
+		return errors.Join(printer.finish(command.OutOrStdout()), reportOmissions(command, result))
 	case a.output == outputJSON:
 		err = printJSON(command.OutOrStdout(), result)
 	default:

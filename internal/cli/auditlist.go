@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/json"
 	"fmt"
@@ -18,16 +19,18 @@ import (
 // alignedLines is the number of lines that are buffered to align their columns.
 const alignedLines = 1000
 
-// listPrinter streams failed messages as a table or a JSON array.
+// listPrinter formats failed messages as a table or a JSON array. It keeps the text in memory until
+// the scan has ended, because a slow reader such as a pager would keep the queue table locked.
 type listPrinter struct {
 	table    *tabwriter.Writer
-	out      io.Writer
+	out      *bytes.Buffer
 	asJSON   bool
 	verdicts []string // if empty, all verdicts are printed
 	printed  int
 }
 
-func newListPrinter(out io.Writer, format string, verdicts []string) *listPrinter {
+func newListPrinter(format string, verdicts []string) *listPrinter {
+	out := &bytes.Buffer{}
 	return &listPrinter{
 		table: tabwriter.NewWriter(out, 0, 0, 2, ' ', 0), out: out, asJSON: format == outputJSON, verdicts: verdicts,
 	}
@@ -72,17 +75,19 @@ func (p *listPrinter) printElement(e audit.Entry) error {
 	return err
 }
 
-// finish ends the output.
-func (p *listPrinter) finish() error {
+// finish writes the list to out.
+func (p *listPrinter) finish(out io.Writer) error {
 	switch {
 	case p.asJSON && p.printed == 0:
-		return printLine(p.out, "[]")
+		return printLine(out, "[]")
 	case p.asJSON:
-		return printLine(p.out, "\n]")
+		p.out.WriteString("\n]\n")
 	case p.printed == 0:
-		return printLine(p.out, "No messages to list.")
+		return printLine(out, "No messages to list.")
 	}
-	return p.table.Flush()
+	_ = p.table.Flush() // A write to a buffer cannot fail.
+	_, err := p.out.WriteTo(out)
+	return err
 }
 
 func verdictText(f audit.Finding, now time.Time) string {

@@ -3,6 +3,7 @@
 package cli
 
 import (
+	"io"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -126,6 +127,23 @@ func TestAuditList_UsesLatestStampAndSelectsFailedMessages(t *testing.T) {
 
 	finish(t, command(url, "audit", "--list", "--queue-table", "missing"), nil).must(t, exitFailure, "list is incomplete")
 	finish(t, command(url, "audit", "--list", "--verdict", "safe"), nil).must(t, exitFailure, "not-handled")
+}
+
+func TestAuditList_HoldsNoLockWhileReaderWaits(t *testing.T) {
+	t.Parallel()
+	url := newDatabase(t, symfony.InboxTable, symfony.InboxIndex, symfony.MessagesTable,
+		`INSERT INTO messenger_messages (headers, body, queue_name)
+		SELECT '{"message_id":"' || n || '"}', '{}', 'failed' FROM generate_series(1, 5000) n`) // more than a pipe holds
+	list := command(url, "audit", "--list")
+	pager := must.Get(list.StdoutPipe()).Or(t)
+	must.Succeed(t, list.Start())
+	t.Cleanup(func() { _ = list.Process.Kill() }) // Needed only if the test ends early.
+	must.Get(pager.Read(make([]byte, 1))).Or(t)
+
+	pgtest.ExecuteAt(t, url, "SET lock_timeout = '1s'", "ALTER TABLE messenger_messages ADD priority int")
+
+	must.Equal(t, strings.Count(string(must.Get(io.ReadAll(pager)).Or(t)), "\n"), 1+5000, "lines")
+	must.Succeed(t, list.Wait())
 }
 
 func TestAuditList_UsesManifest(t *testing.T) {
