@@ -10,6 +10,7 @@ import (
 
 // referenceRows were written by development commits of Symfony 8.2 (the inbox and the JSON, interop,
 // signing and claim-check serializers), with PhpSerializer of 8.1 and the Doctrine transport of 7.2.
+// The last two are from 7.4, with a stand-in for the inbox.
 //
 //go:embed testdata/envelopes.jsonl
 var referenceRows string

@@ -58,6 +58,7 @@ type reading struct {
 	class           string
 	failedIn        string
 	hasFailureStamp bool
+	failedElsewhere bool
 }
 
 // read reads a message as Symfony's PHP, JSON or interop serializer stores it.
@@ -84,7 +85,7 @@ func (r *reading) fill(m *Message, details bool) {
 	if !details {
 		return
 	}
-	m.ID, m.Class, m.FailedIn = r.id, r.class, r.failedIn
+	m.ID, m.Class, m.FailedIn, m.FailedElsewhere = r.id, r.class, r.failedIn, r.failedElsewhere
 	if !r.hasIDStamp {
 		m.ID = only(r.ids)
 	}
@@ -111,6 +112,12 @@ func (r *reading) addIDStamps(class string, stamps [][]string) {
 	if class == idStamp && len(stamps) > 0 {
 		r.id, r.hasIDStamp = only(stamps[len(stamps)-1]), true
 	}
+}
+
+// addFailure adds the transport of the next failure stamp, which is "" if the stamp is unreadable.
+func (r *reading) addFailure(transport string) {
+	r.failedElsewhere = r.failedElsewhere || r.hasFailureStamp && transport != r.failedIn
+	r.failedIn, r.hasFailureStamp = transport, true
 }
 
 // checkName records whether the name of a header or class indicates a claim check.
@@ -165,12 +172,28 @@ func (r *reading) readHeader(name, value string) {
 		}
 		r.addIDStamps(class, stamps)
 	case isStamp && class == failureStamp:
-		var latest struct{ OriginalReceiverName string }
-		if stamps := jsonList(value); len(stamps) > 0 {
-			_ = json.Unmarshal(stamps[len(stamps)-1], &latest) // another format yields no name
+		stamps := jsonList(value)
+		for _, stamp := range stamps {
+			r.addFailure(onlyString(stamp))
 		}
-		r.failedIn, r.hasFailureStamp = latest.OriginalReceiverName, true
+		if len(stamps) == 0 {
+			r.addFailure("")
+		}
 	}
+}
+
+// onlyString returns the single string property of a JSON object, or "". It ignores the key, which
+// depends on the serializer's name converter.
+func onlyString(object []byte) string {
+	var properties map[string]any
+	_ = json.Unmarshal(object, &properties) // another format yields no property
+	var texts []string
+	for _, value := range properties {
+		if text, ok := value.(string); ok {
+			texts = append(texts, text)
+		}
+	}
+	return only(texts)
 }
 
 // jsonList returns the elements of a JSON array, or nil if the text is not an array or is too long.
@@ -260,14 +283,12 @@ func (r *reading) readStamps(p *phpParser, class string) bool {
 		}
 		return ok
 	case class == failureStamp:
-		var latest string
 		ok := p.skip("a:") && p.each(func([]byte) bool {
-			latest = p.stringProperty("originalReceiverName")
+			r.addFailure(p.stringProperty("originalReceiverName"))
 			return p.value(0, ignore)
 		})
-		r.failedIn, r.hasFailureStamp = "", true
-		if ok {
-			r.failedIn = latest
+		if !ok {
+			r.addFailure("")
 		}
 		return ok
 	}
@@ -342,9 +363,11 @@ func (r *reading) merge(original *reading) {
 	r.hasIDStamp = r.hasIDStamp || original.hasIDStamp
 	r.hidden = r.hidden || original.hidden || !original.allStamps
 	r.class = original.class
-	if !r.hasFailureStamp {
-		r.failedIn, r.hasFailureStamp = original.failedIn, original.hasFailureStamp
+	if r.hasFailureStamp {
+		original.addFailure(r.failedIn)
 	}
+	r.failedIn, r.hasFailureStamp = original.failedIn, original.hasFailureStamp
+	r.failedElsewhere = r.failedElsewhere || original.failedElsewhere
 }
 
 // appendID ignores duplicates and text that no record can have as its id.

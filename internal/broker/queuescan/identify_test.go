@@ -45,6 +45,8 @@ func wantMessage(row symfony.Row) Message {
 		m.FailedIn = ""
 	case row.Name == "undecodable-custom-gzip":
 		m.Class = ""
+	case row.Name == "php-second-failure-transport":
+		m.FailedIn, m.FailedElsewhere = "slow", true
 	}
 	return m
 }
@@ -88,8 +90,38 @@ func TestIdentify_UsesLatestFailureStamp(t *testing.T) {
 		"PHP truncated":   {"[]", strings.TrimSuffix(php(""), "i:1;"), ""},
 		"JSON":            {headers(`{"originalReceiverName":"b"}`), "{}", "b"},
 		"JSON unreadable": {headers(`{}`), "{}", ""},
+		"PHP same":        {"[]", php(`O:1:"S":1:{s:20:"originalReceiverName";s:1:"a";}}`), "a"},
+		"JSON other key":  {headers(`{"receiver":"a","count":1}`), "{}", "a"},
+		"JSON ambiguous":  {headers(`{"receiver":"a","host":"b"}`), "{}", ""},
 	} {
-		must.Equal(t, read([]byte(test.headers), []byte(test.body)).failedIn, test.want, name)
+		r := read([]byte(test.headers), []byte(test.body))
+		must.Equal(t, r.failedIn, test.want, name)
+		must.Equal(t, r.failedElsewhere, test.want != "a", name)
+	}
+}
+
+func TestIdentify_ComparesFailureStampsOfWrapperAndOriginal(t *testing.T) {
+	failed := func(transports ...string) *reading {
+		r := &reading{}
+		for _, transport := range transports {
+			r.addFailure(transport)
+		}
+		return r
+	}
+	for name, test := range map[string]struct {
+		wrapper, original *reading
+		elsewhere         bool
+	}{
+		"same":            {failed("b"), failed("b"), false},
+		"only wrapper":    {failed("b"), failed(), false},
+		"only original":   {failed(), failed("b"), false},
+		"different":       {failed("b"), failed("a"), true},
+		"two in wrapper":  {failed("a", "b"), failed(), true},
+		"two in original": {failed(), failed("a", "b"), true},
+	} {
+		test.wrapper.merge(test.original)
+		must.Equal(t, test.wrapper.failedIn, "b", name)
+		must.Equal(t, test.wrapper.failedElsewhere, test.elsewhere, name)
 	}
 }
 

@@ -53,7 +53,7 @@ func TestScan_ReadsReferenceRows(t *testing.T) {
 		for i, row := range rows {
 			m := wantMessage(row)
 			if m.Row = fmt.Sprint(i + 1); !details {
-				m.ID, m.Class, m.FailedIn = "", "", ""
+				m.ID, m.Class, m.FailedIn, m.FailedElsewhere = "", "", "", false
 			}
 			want = append(want, fmt.Sprintf("%+v", m))
 		}

@@ -45,6 +45,8 @@ type Message struct {
 	// FailedIn is the transport that the latest failure stamp names. It is empty if that stamp is
 	// absent or unreadable.
 	FailedIn string
+	// FailedElsewhere reports that an earlier failure stamp does not name FailedIn.
+	FailedElsewhere bool
 	// Available is when the delay of a Doctrine message ends. It is zero for a Redis message.
 	Available time.Time
 }
