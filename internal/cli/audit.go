@@ -45,10 +45,10 @@ Redis or other databases.
 --list prints each failed message instead, with the row id that messenger:failed:retry takes, the
 time since it entered the queue, and a verdict for the transport in which it last failed:
 
-  handled      It has a record. A retry is skipped until the time shown, or longer with renewal.
+  handled      It has a record. Do not retry it.
   not-handled  It has no record, although one would still exist: its UUIDv7 id is younger than
                the retention, and an older record of the transport survives.
-  unknown      Its record may be gone, or its failure stamp cannot be read.
+  unknown      Its record may be gone, or its failure stamps do not name exactly one transport.
   no-id        It has no id, so the inbox cannot protect it.
   unreadable   Its id cannot be read, as with a claim check or a custom serializer.
 
@@ -157,6 +157,8 @@ func (a *auditFlags) options(env runconfig.Env) (audit.Options, error) {
 	for i := range inbox.Spec.Transports {
 		if transport := &inbox.Spec.Transports[i]; !transport.Inbox {
 			options.WithoutInbox = append(options.WithoutInbox, string(transport.Name))
+		} else if transport.BatchHandlers {
+			options.Batched = append(options.Batched, string(transport.Name))
 		}
 	}
 	return options, nil

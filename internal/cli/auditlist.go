@@ -55,7 +55,7 @@ func (p *listPrinter) print(e audit.Entry, now time.Time) error {
 		age = duration.HumanDuration(max(now.Sub(e.Queued), 0))
 	}
 	_, _ = fmt.Fprintf(p.table, "%s\t%s\t%s\t%s\t%s\t%s\n",
-		e.Row, queue, cmp.Or(e.Class, "-"), age, cmp.Or(e.MessageID, "-"), verdictText(e.Finding, now))
+		e.Row, queue, cmp.Or(e.Class, "-"), age, cmp.Or(e.MessageID, "-"), verdictText(e.Finding))
 	if p.printed%alignedLines == 0 {
 		return p.table.Flush()
 	}
@@ -90,12 +90,10 @@ func (p *listPrinter) finish(out io.Writer) error {
 	return err
 }
 
-func verdictText(f audit.Finding, now time.Time) string {
+func verdictText(f audit.Finding) string {
 	switch {
-	case f.Verdict == audit.Handled && f.SkippedUntil.After(now):
-		return "handled: a retry is skipped until " + f.SkippedUntil.Format("2006-01-02T15:04Z")
 	case f.Verdict == audit.Handled:
-		return "handled: do not retry, the record can be deleted at any moment"
+		return "handled: do not retry"
 	case f.Reason != "":
 		return string(f.Verdict) + ": " + f.Reason
 	}

@@ -73,13 +73,13 @@ func TestAuditList_YearsOldFailureQueue(t *testing.T) {
 				}[rows[n].Want]
 				must.Equal(t, got.MessageID == rows[n].ID && got.MessageID != "", rows[n].Want == symfony.WantID, name)
 			}
-			if name == "outbox-row" { // It has no failure stamp.
+			if name == "outbox-row" || name == "php-second-failure-transport" { // Neither last failed in async.
 				want = audit.Unknown
 			}
 			must.Equal(t, got.Verdict, want, name)
 		}
 	}
-	finish(t, command(url, "audit", "--list"), nil).must(t, exitDone, "3y", plain.ID, "deleted at any moment")
+	finish(t, command(url, "audit", "--list"), nil).must(t, exitDone, "3y", plain.ID, "handled: do not retry")
 
 	for _, entry := range auditList(t, url, "--verdict", "unreadable") {
 		must.Get(conn.Exec(t.Context(), `DELETE FROM messenger_messages WHERE id::text = $1`, entry.Row)).Or(t)
@@ -98,8 +98,8 @@ func TestAuditList_YearsOldFailureQueue(t *testing.T) {
 	must.Equal(t, second.RowsDeleted, 1000, "deleted records")
 
 	handled := auditList(t, url, "-f", file, "--verdict", "handled")
-	must.Equal(t, len(handled), len(ids)-1, "handled messages")
-	must.Equal(t, time.Until(handled[0].SkippedUntil) > 6*24*time.Hour, true, "a retry is skipped for days")
+	must.Equal(t, len(handled), len(ids)-2, "handled messages")
+	must.Equal(t, time.Until(handled[0].RecordExpires) > 6*24*time.Hour, true, "the record lasts for days")
 }
 
 func TestAuditList_UsesLatestStampAndSelectsFailedMessages(t *testing.T) {
@@ -121,7 +121,7 @@ func TestAuditList_UsesLatestStampAndSelectsFailedMessages(t *testing.T) {
 
 	enqueue("evil\x1b[2J\n", "\x1b[2J\t\n", 2500, "a")
 	o := finish(t, command(url, "audit", "--list"), nil).must(t, exitDone,
-		`App\Message\Order`, "a retry is skipped until", `Not listed: 1 message without a failure stamp in queue "parked"`)
+		`App\Message\Order`, "handled: do not retry", `Not listed: 1 message without a failure stamp in queue "parked"`)
 	must.Equal(t, strings.Count(o.stdout, "\n"), 1+2+2500, "lines")
 	must.Equal(t, strings.ContainsAny(o.stdout, "\x1b{"), false, "an escape or a payload is printed")
 
@@ -174,7 +174,7 @@ func TestAuditList_UsesManifest(t *testing.T) {
 	} {
 		entries := decode[[]audit.Entry](t, list(retention, broker.URL()).must(t, exitDone).stdout)
 		mustHaveVerdicts(t, entries, audit.NotHandled, want, audit.Handled, audit.Unknown)
-		must.Equal(t, entries[2].SkippedUntil.Hour(), 9, "hour in UTC")
+		must.Equal(t, entries[2].RecordExpires.Hour(), 9, "hour in UTC")
 	}
 	list("", "").must(t, exitFailure, "list is incomplete", "INBOX_QUEUE_FAILED_URL")
 }

@@ -74,6 +74,8 @@ type Options struct {
 	FailureQueues []string
 	// WithoutInbox are the transports that are known to have no inbox.
 	WithoutInbox []string
+	// Batched are the transports that are known to have batch handlers.
+	Batched []string
 }
 
 // Report is the result of an audit.

@@ -45,6 +45,7 @@ func (a *auditor) list(found records, oldest []Transport) error {
 		e := evidence{
 			now: now, retention: a.options.Retention, record: found[m.ID][m.FailedIn],
 			disabled: slices.Contains(a.options.WithoutInbox, m.FailedIn),
+			batched:  slices.Contains(a.options.Batched, m.FailedIn),
 		}
 		if i := slices.IndexFunc(oldest, func(t Transport) bool { return t.Name == m.FailedIn }); i >= 0 {
 			e.oldest = oldest[i].OldestRecord

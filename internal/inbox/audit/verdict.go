@@ -17,7 +17,7 @@ type Verdict string
 
 // The verdicts.
 const (
-	// Handled means that the message has a record, so a retry is skipped.
+	// Handled means that the message has a record, so it must not be retried.
 	Handled Verdict = "handled"
 	// NotHandled means that the message has no record, although a record would still exist.
 	NotHandled Verdict = "not-handled"
@@ -35,9 +35,9 @@ var Verdicts = []Verdict{Handled, NotHandled, Unknown, NoID, Unreadable}
 // Finding is a verdict with its details.
 type Finding struct {
 	Verdict Verdict `json:"verdict"`
-	// SkippedUntil is set for Handled. It is when the record expires unless it is renewed, and can be
+	// RecordExpires is set for Handled. It is when the record expires unless it is renewed, and can be
 	// in the past.
-	SkippedUntil time.Time `json:"skippedUntil,omitzero"`
+	RecordExpires time.Time `json:"recordExpires,omitzero"`
 	// Reason is set for Unknown. It names the missing evidence.
 	Reason string `json:"reason,omitempty"`
 }
@@ -48,6 +48,8 @@ type evidence struct {
 	retention time.Duration
 	// disabled is true if the transport is declared to have no inbox.
 	disabled bool
+	// batched is true if the transport is declared to have batch handlers.
+	batched bool
 	// record is the time of the message's record, and oldest that of the transport's oldest record.
 	// Each is zero if there is no such record.
 	record, oldest time.Time
@@ -70,7 +72,11 @@ func evaluate(m queuescan.Message, e evidence) Finding {
 	case e.disabled:
 		return unknown("the transport has no inbox")
 	case !e.record.IsZero():
-		return Finding{Verdict: Handled, SkippedUntil: e.record.Add(e.retention).UTC()}
+		return Finding{Verdict: Handled, RecordExpires: e.record.Add(e.retention).UTC()}
+	case m.FailedElsewhere:
+		return unknown("it also failed in another transport")
+	case e.batched:
+		return unknown("batch handlers leave no record")
 	// Created restarts at each retry, so only the id can say when the message was first sent. An id
 	// that is younger than its row does not.
 	case sent.IsZero(), sent.Sub(earliest(e.now, m.Created)) > clockSkew:

@@ -33,6 +33,9 @@ func TestEvaluate_RequiresEvidence(t *testing.T) {
 		"record, random id":    {func(i *input) { i.record, i.ID = sent, "42" }, Handled, ""},
 		"record, no stamp":     {func(i *input) { i.record, i.FailedIn = sent, "" }, Unknown, "failure stamp"},
 		"record, no inbox":     {func(i *input) { i.record, i.disabled = sent, true }, Unknown, "no inbox"},
+		"two transports":       {func(i *input) { i.FailedElsewhere = true }, Unknown, "another transport"},
+		"record, two stamps":   {func(i *input) { i.record, i.FailedElsewhere = sent, true }, Handled, ""},
+		"batch handlers":       {func(i *input) { i.batched = true }, Unknown, "batch handlers"},
 		"unreadable":           {func(i *input) { i.Unreadable = true }, Unreadable, ""},
 		"no id":                {func(i *input) { i.ID, i.IDs = "", nil }, NoID, ""},
 		"only candidates":      {func(i *input) { i.ID = "" }, Unknown, "ambiguous"},
@@ -57,7 +60,7 @@ func TestEvaluate_RequiresEvidence(t *testing.T) {
 			got := evaluate(in.Message, in.evidence)
 			must.Equal(t, got.Verdict, test.want)
 			must.Contain(t, got.Reason, test.reason)
-			must.Equal(t, got.SkippedUntil.Equal(sent.Add(7*day)), test.want == Handled, "has the record's expiry")
+			must.Equal(t, got.RecordExpires.Equal(sent.Add(7*day)), test.want == Handled, "has the record's expiry")
 		})
 	}
 }
