@@ -107,7 +107,7 @@ func TestDashboard_UsesKnownMetrics(t *testing.T) {
 func TestDashboard_EveryPanelHasData(t *testing.T) {
 	for label, honored := range map[string]bool{"namespace": true, "exported_namespace": false} {
 		t.Run(label, func(t *testing.T) {
-			prometheus := hourOfScrapes(t, time.Now().Truncate(time.Second), honored)
+			prometheus := hourOfScrapes(t, time.Now().Truncate(time.Second), honored, "a")
 			board := inboxDashboard(t)
 			if got := board.namespaceLabel(t, prometheus); got != label {
 				t.Fatalf("the dashboard takes the inbox's namespace from %q", got)
@@ -120,6 +120,22 @@ func TestDashboard_EveryPanelHasData(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+// Two pods report a resource while a manager is replaced, or while the resource moves to another shard.
+func TestDashboard_IgnoresWhichPodsReport(t *testing.T) {
+	now := time.Now().Truncate(time.Second)
+	before, after := hourOfScrapes(t, now, true, "a"), hourOfScrapes(t, now, true, "b", "c")
+	lines := func(p prometheus, query string) []string {
+		return slices.Sorted(strings.SplitSeq(p.query(t, query).String(), "\n"))
+	}
+	for title, list := range inboxDashboard(t).queries("namespace") {
+		for _, query := range list {
+			if got, want := lines(after, query), lines(before, query); !slices.Equal(got, want) {
+				t.Errorf("%s: %s returned %q, want %q", title, query, got, want)
+			}
+		}
 	}
 }
 
@@ -170,10 +186,16 @@ func (p prometheus) query(t *testing.T, text string) promql.Vector {
 	return slices.Clone(vector)
 }
 
-// hourOfScrapes stores a scrape every 30 seconds, with increasing counters.
-func hourOfScrapes(t *testing.T, end time.Time, honorLabels bool) prometheus {
+// hourOfScrapes stores a scrape of each pod every 30 seconds, with increasing counters.
+func hourOfScrapes(t *testing.T, end time.Time, honorLabels bool, pods ...string) prometheus {
 	t.Helper()
-	storage, scrape := teststorage.New(t), exposition(t)
+	storage := teststorage.New(t)
+	var scrape []sample
+	for _, s := range exposition(t) {
+		for _, pod := range pods {
+			scrape = append(scrape, sample{labels.NewBuilder(s.labels).Set("pod", pod).Set("instance", pod+":8443").Labels(), s.value})
+		}
+	}
 	for i := range scrape {
 		if own := scrape[i].labels; !honorLabels && own.Has("namespace") {
 			scrape[i].labels = labels.NewBuilder(own).
