@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"time"
 
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
@@ -30,6 +31,12 @@ func snapshotOf(d *policy.Decision, now time.Time) *metrics.Snapshot {
 		Renewal:    renewalSnapshot(inbox, d.Renewal.Policy.Interval),
 		Conditions: map[string]float64{},
 		Transports: transportSnapshots(inbox, d.Observations, now),
+	}
+	// The condition also exists if the lease could never be read. It is True without a last scan after a
+	// reset of the database, and its transition time is then older than that reset.
+	renewed := meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionRecordsRenewed)
+	if snapshot.Renewal.LastScan.IsZero() && renewed != nil && renewed.Status != metav1.ConditionTrue {
+		snapshot.Renewal.PendingSince = renewed.LastTransitionTime.Time
 	}
 	if period := inbox.Spec.Retention.ApplicationPeriod; period != v1alpha1.ApplicationNeverDeletes {
 		snapshot.ApplicationPeriod = new(period.Duration())

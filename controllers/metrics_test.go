@@ -142,6 +142,27 @@ func TestRenewalSnapshot_ExpectsScheduledPauseThatEndsBeforeDeadline(t *testing.
 	}
 }
 
+func TestSnapshot_ReportsSinceWhenFirstScanIsPending(t *testing.T) {
+	since := metav1.NewTime(time.Unix(1_750_000_000, 0))
+	renewed := func(status metav1.ConditionStatus) []metav1.Condition {
+		return []metav1.Condition{{Type: v1alpha1.ConditionRecordsRenewed, Status: status, LastTransitionTime: since}}
+	}
+	for name, test := range map[string]struct {
+		conditions []metav1.Condition
+		renewal    *v1alpha1.RenewalStatus
+		want       time.Time
+	}{
+		"nothing to scan":        {},
+		"database never reached": {renewed(metav1.ConditionUnknown), nil, since.Time},
+		"every scan failed":      {renewed(metav1.ConditionFalse), &v1alpha1.RenewalStatus{}, since.Time},
+		"database was reset":     {renewed(metav1.ConditionTrue), &v1alpha1.RenewalStatus{}, time.Time{}},
+		"a scan has completed":   {renewed(metav1.ConditionFalse), &v1alpha1.RenewalStatus{LastScan: &since}, time.Time{}},
+	} {
+		inbox := &v1alpha1.MessagingInbox{Status: v1alpha1.MessagingInboxStatus{Conditions: test.conditions, Renewal: test.renewal}}
+		must.Equal(t, snapshotOf(&policy.Decision{Resource: policy.Load(inbox)}, time.Now()).Renewal.PendingSince, test.want, name)
+	}
+}
+
 func TestScannedQueueName_UsesTransportNameForRedis(t *testing.T) {
 	failed := &v1alpha1.Transport{Name: "failed", Type: v1alpha1.TransportRedis, Observe: &v1alpha1.ObserveSpec{Queue: "stream"}}
 	must.Equal(t, scannedQueueName(failed), "failed")

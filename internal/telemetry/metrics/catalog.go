@@ -57,6 +57,8 @@ var resourceMetrics = []metric[Snapshot]{
 		"Time by which the next scan must complete. Absent if applicationPeriod is Never."},
 	{"renewal_last_scan_timestamp_seconds", func(s *Snapshot) *float64 { return unix(s.Renewal.LastScan) },
 		"Start of the last complete scan of the queues."},
+	{"renewal_pending_since_timestamp_seconds", func(s *Snapshot) *float64 { return unix(s.Renewal.PendingSince) },
+		"Time since which the first complete scan is pending. Absent after that scan, and if no queue is scanned."},
 	{"renewal_interval_seconds", func(s *Snapshot) *float64 { return seconds(s.Renewal.Interval) },
 		"Time from the last scan until the next is overdue. Includes a scheduled pause that ends before the deadline."},
 	{"renewal_last_run_records", func(s *Snapshot) *float64 { return count(s.Renewal.Records) },

@@ -30,6 +30,7 @@ func fullSnapshot() *Snapshot {
 		Required: new(30 * time.Hour),
 		Renewal: Renewal{
 			LastScan: at, Deadline: at.Add(121 * time.Hour), Interval: new(135 * time.Minute), Records: new(int64(6)),
+			PendingSince: at.Add(-time.Hour),
 		},
 		Warnings: []Warning{
 			{Reason: "RecordsLost", Critical: true},

@@ -73,6 +73,8 @@ type Table struct {
 // Renewal describes the scans of the queues. It is zero if no queue is scanned.
 type Renewal struct {
 	LastScan, Deadline time.Time
+	// PendingSince is when the wait for a first complete scan began. It is zero if LastScan is set.
+	PendingSince time.Time
 	// Interval is the time from LastScan until the next scan is overdue.
 	Interval *time.Duration
 	// Records is the number of records that the last run renewed.
