@@ -1,6 +1,8 @@
 # docs/guides/runbook.md has a section for each alert. The tests are in alerts_test.yaml (make test-alerts).
 # Without honor_labels, namespace is the manager's namespace and exported_namespace is the inbox's.
 # The cluster label distinguishes inboxes if one Prometheus evaluates the rules for several clusters.
+# To survive a restart of the manager, the alerts of a resource drop the pod's labels, and keep firing
+# while no pod reports the resource.
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
@@ -10,8 +12,12 @@ spec:
   - name: messaginginbox
     rules:
     - alert: InboxRetentionUnsafe
-      expr: messaginginbox_condition_status{condition="RetentionSafe"} == 0
+      expr: |-
+        max by (cluster, namespace, exported_namespace, name, condition) (
+          messaginginbox_condition_status{condition="RetentionSafe"} == 0
+        )
       for: 5m
+      keep_firing_for: 10m
       labels:
         severity: critical
       annotations:
@@ -24,11 +30,14 @@ spec:
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxretentionunsafe
     - alert: InboxUnprotected
       # SchemaReady is also False if the table cannot be inspected, which does not mean that it is broken.
-      expr: >-
-        messaginginbox_condition_status{condition="TransactionShared"} == 0
-        or (messaginginbox_condition_status{condition="SchemaReady"} == 0
-        unless on (cluster, namespace, exported_namespace, name) messaginginbox_schema_inspected == 0)
+      expr: |-
+        max by (cluster, namespace, exported_namespace, name, condition) (
+          messaginginbox_condition_status{condition="TransactionShared"} == 0
+          or (messaginginbox_condition_status{condition="SchemaReady"} == 0
+            unless on (cluster, namespace, exported_namespace, name) messaginginbox_schema_inspected == 0)
+        )
       for: 5m
+      keep_firing_for: 10m
       labels:
         severity: critical
       annotations:
@@ -41,10 +50,14 @@ spec:
     # restart whenever another row becomes the oldest.
     - alert: InboxRecordsAtRisk
       # InboxRenewalDue covers RenewalOverdue, and InboxRetentionUnsafe a refused applicationPeriod.
-      expr: >-
-        max without (subject, holds_deletion) (messaginginbox_warning{severity="critical",reason!="RenewalOverdue"})
-        unless (max without (subject, holds_deletion) (messaginginbox_warning{reason="PreviousRetention"})
-        and on (cluster, namespace, exported_namespace, name) messaginginbox_condition_status{condition="RetentionSafe"} == 0)
+      expr: |-
+        max by (cluster, namespace, exported_namespace, name, reason) (
+          messaginginbox_warning{severity="critical",reason!="RenewalOverdue"}
+          unless (messaginginbox_warning{reason="PreviousRetention"}
+            and on (cluster, namespace, exported_namespace, name) messaginginbox_condition_status{condition="RetentionSafe"} == 0)
+        )
+      for: 15m # a database that is reset and migrated again does not alert
+      keep_firing_for: 10m
       labels:
         severity: critical
       annotations:
@@ -59,8 +72,12 @@ spec:
           kubectl inbox status -n {{ or $labels.exported_namespace $labels.namespace }} {{ $labels.name }} shows its end and the next step.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxrecordsatrisk
     - alert: InboxWarning
-      expr: max without (subject, holds_deletion) (messaginginbox_warning{severity="warning",reason!="UnreadableMessages"})
+      expr: |-
+        max by (cluster, namespace, exported_namespace, name, reason) (
+          messaginginbox_warning{severity="warning",reason!="UnreadableMessages"}
+        )
       for: 15m
+      keep_firing_for: 10m
       labels:
         severity: warning
       annotations:
@@ -73,8 +90,10 @@ spec:
           kubectl inbox status -n {{ or $labels.exported_namespace $labels.namespace }} {{ $labels.name }} shows its end and the next step.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxwarning
     - alert: InboxMessageUnreadable
-      expr: max without (subject, holds_deletion) (messaginginbox_warning{reason="UnreadableMessages"})
+      expr: |-
+        max by (cluster, namespace, exported_namespace, name, reason) (messaginginbox_warning{reason="UnreadableMessages"})
       for: 15m
+      keep_firing_for: 10m
       labels:
         severity: warning
       annotations:
@@ -89,13 +108,16 @@ spec:
     - alert: InboxFailedMessageOld
       # The records of a scanned queue are renewed, so it needs no early warning. Once an unscanned
       # queue exceeds maxAge, InboxRecordsAtRisk takes over.
-      expr: >-
-        (messaginginbox_failure_oldest_message_age_seconds > messaginginbox_failure_max_age_seconds
-        or (messaginginbox_failure_oldest_message_age_seconds > 0.8 * messaginginbox_failure_max_age_seconds
-        unless messaginginbox_failure_scanned == 1))
+      expr: |-
+        max by (cluster, namespace, exported_namespace, name, transport) (
+          messaginginbox_failure_oldest_message_age_seconds > messaginginbox_failure_max_age_seconds
+          or (messaginginbox_failure_oldest_message_age_seconds > 0.8 * messaginginbox_failure_max_age_seconds
+            unless messaginginbox_failure_scanned == 1)
+        )
         unless on (cluster, namespace, exported_namespace, name, transport)
-        label_replace(messaginginbox_warning{reason="MaxAgeExceeded"}, "transport", "$1", "subject", "transport (.+)")
+          label_replace(messaginginbox_warning{reason="MaxAgeExceeded"}, "transport", "$1", "subject", "transport (.+)")
       for: 10m
+      keep_firing_for: 10m
       labels:
         severity: warning
       annotations:
@@ -111,10 +133,12 @@ spec:
           Check it with inbox audit --list, then retry or remove it.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxfailedmessageold
     - alert: InboxOutboxStuck
-      expr: >-
-        messaginginbox_outbox_oldest_message_age_seconds > 1800
-        or messaginginbox_outbox_stuck_messages > 0
+      expr: |-
+        max by (cluster, namespace, exported_namespace, name, transport) (
+          messaginginbox_outbox_oldest_message_age_seconds > 1800 or messaginginbox_outbox_stuck_messages > 0
+        )
       for: 15m
+      keep_firing_for: 10m
       labels:
         severity: warning
       annotations:
@@ -138,14 +162,19 @@ spec:
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxoutboxstuck
     - alert: InboxPruningFails
       # Excludes the causes that have their own alert.
-      expr: >-
-        messaginginbox_condition_status{condition="PruningHealthy"} == 0
-        unless on (cluster, namespace, exported_namespace, name) messaginginbox_condition_status{condition="RetentionSafe"} == 0
-        unless on (cluster, namespace, exported_namespace, name) (messaginginbox_condition_status{condition="SchemaReady"} ==
-        0 unless on (cluster, namespace, exported_namespace, name) messaginginbox_schema_inspected == 0)
-        unless on (cluster, namespace, exported_namespace, name)
-        (messaginginbox_warning{holds_deletion="true"} or messaginginbox_warning{reason="AbandonedLease"})
+      expr: |-
+        max by (cluster, namespace, exported_namespace, name, condition) (
+          messaginginbox_condition_status{condition="PruningHealthy"} == 0
+        )
+        unless on (cluster, namespace, exported_namespace, name) (
+          messaginginbox_condition_status{condition="RetentionSafe"} == 0
+          or (messaginginbox_condition_status{condition="SchemaReady"} == 0
+            unless on (cluster, namespace, exported_namespace, name) messaginginbox_schema_inspected == 0)
+          or messaginginbox_warning{holds_deletion="true"}
+          or messaginginbox_warning{reason="AbandonedLease"}
+        )
       for: 90m # one failed hourly run does not alert
+      keep_firing_for: 10m
       labels:
         severity: warning
       annotations:
@@ -161,12 +190,14 @@ spec:
       # Uses the last run's cutoff, so that a hold or a shortened retention does not fire the alert.
       # With the default period, it fires before Symfony's garbage collection takes over after six hours.
       # A complete run leaves only records of transports that the resource does not prune.
-      expr: >-
-        messaginginbox_prune_last_cutoff_timestamp_seconds - on (cluster, namespace, exported_namespace, name)
-        messaginginbox_table_oldest_record_timestamp_seconds > 10800
-        and on (cluster, namespace, exported_namespace, name) messaginginbox_prune_next_run_timestamp_seconds
-        unless on (cluster, namespace, exported_namespace, name) messaginginbox_prune_last_complete == 1
+      expr: |-
+        max by (cluster, namespace, exported_namespace, name) (
+          messaginginbox_prune_last_cutoff_timestamp_seconds - messaginginbox_table_oldest_record_timestamp_seconds > 10800
+          and messaginginbox_prune_next_run_timestamp_seconds
+          unless messaginginbox_prune_last_complete == 1
+        )
       for: 1h
+      keep_firing_for: 10m
       labels:
         severity: warning
       annotations:
@@ -176,8 +207,10 @@ spec:
           The condition PruningHealthy shows the cause.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxpruningbehind
     - alert: InboxProbeFails
-      expr: messaginginbox_transport_observed == 0
+      expr: |-
+        max by (cluster, namespace, exported_namespace, name, transport) (messaginginbox_transport_observed == 0)
       for: 30m
+      keep_firing_for: 10m
       labels:
         severity: warning
       annotations:
@@ -189,8 +222,12 @@ spec:
           The condition TransportsObserved shows the cause.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxprobefails
     - alert: InboxDatabaseUnreachable
-      expr: messaginginbox_condition_status{condition="DatabaseReachable"} == 0
+      expr: |-
+        max by (cluster, namespace, exported_namespace, name, condition) (
+          messaginginbox_condition_status{condition="DatabaseReachable"} == 0
+        )
       for: 15m
+      keep_firing_for: 10m
       labels:
         severity: warning
       annotations:
@@ -199,23 +236,13 @@ spec:
           DatabaseReachable has been False for 15 minutes: nothing is renewed, pruned or monitored.
           kubectl -n {{ or $labels.exported_namespace $labels.namespace }} describe inbox {{ $labels.name }} shows the cause.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxdatabaseunreachable
-    - alert: InboxOperatorDown
-      # The second clause detects a crash loop, in which the manager leads briefly after each restart.
-      expr: >-
-        absent(leader_election_master_status{name=~"manager.messaginginbox.dev.*"} == 1)
-        or sum_over_time((max(leader_election_master_status{name=~"manager.messaginginbox.dev.*"}) == bool 1)[10m:1m]) < 5
-      for: 10m
-      labels:
-        severity: warning
-      annotations:
-        summary: No messaging inbox operator is running, or Prometheus cannot scrape it.
-        description: >-
-          There has been no stable leader for 10 minutes, so nothing is renewed, pruned or monitored.
-          Check the Deployment messaging-inbox-manager and its Prometheus target.
-        runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxoperatordown
     - alert: InboxRenewalFails
-      expr: messaginginbox_condition_status{condition="RecordsRenewed"} == 0
+      expr: |-
+        max by (cluster, namespace, exported_namespace, name, condition) (
+          messaginginbox_condition_status{condition="RecordsRenewed"} == 0
+        )
       for: 90m # one failed hourly scan does not alert
+      keep_firing_for: 10m
       labels:
         severity: warning
       annotations:
@@ -225,36 +252,65 @@ spec:
           kubectl -n {{ or $labels.exported_namespace $labels.namespace }} describe inbox {{ $labels.name }} shows the cause
           and the deadline.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxrenewalfails
-  - name: messaginginbox-deadline
-    interval: 3m # the rule reads a week of samples
-    rules:
     - alert: InboxRenewalDue
-      # The series disappear with the operator, so the rule falls back to the deadlines that existed
-      # when a stable leader was last seen. That excludes deleted resources. The deadline can
-      # be close although scans keep to their schedule, so the alert waits until a scan is overdue.
+      # The deadline can be close although scans keep to their schedule, so the first clause waits
+      # until a scan is overdue. The deadline is only as true as applicationPeriod, so the second
+      # clause trusts no declaration. It excludes a broken table, for which InboxUnprotected pages.
       expr: |-
-        (
-          max by (cluster, namespace, exported_namespace, name) (messaginginbox_renewal_deadline_timestamp_seconds)
-          or max by (cluster, namespace, exported_namespace, name) (
-            last_over_time(messaginginbox_renewal_deadline_timestamp_seconds[7d:10m])
-            and max_over_time(timestamp(messaginginbox_renewal_deadline_timestamp_seconds > 0)[7d:10m])
-              >= on (cluster) group_left () max by (cluster) (max_over_time(timestamp(
-                leader_election_master_status{name=~"manager.messaginginbox.dev.*"} == 1
-                and leader_election_master_status{name=~"manager.messaginginbox.dev.*"} offset 5m == 1
-              )[7d:10m]))
+        max by (cluster, namespace, exported_namespace, name) (
+          (
+            messaginginbox_renewal_deadline_timestamp_seconds < time() + 48 * 3600
+            unless time() - messaginginbox_renewal_last_scan_timestamp_seconds <= messaginginbox_renewal_interval_seconds
+          ) or (
+            (messaginginbox_renewal_last_scan_timestamp_seconds or messaginginbox_renewal_pending_since_timestamp_seconds)
+              < time() - 72 * 3600
+            unless ignoring (condition) (messaginginbox_condition_status{condition="SchemaReady"} == 0
+              and ignoring (condition) messaginginbox_schema_inspected == 1)
           )
-        ) < time() + 48 * 3600
-        unless on (cluster, namespace, exported_namespace, name)
-          time() - last_over_time(messaginginbox_renewal_last_scan_timestamp_seconds[7d:10m])
-            <= last_over_time(messaginginbox_renewal_interval_seconds[7d:10m])
-        unless on (cluster, namespace, exported_namespace, name)
-          time() - messaginginbox_renewal_last_scan_timestamp_seconds <= messaginginbox_renewal_interval_seconds
+        )
       for: 15m
+      keep_firing_for: 10m
       labels:
         severity: critical
       annotations:
         summary: The records of inbox {{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.name }} are not being renewed.
         description: >-
-          Unless a scan completes by {{ $value | humanizeTimestamp }}, Symfony can delete the records of waiting messages.
-          Check that the operator is running, then read the condition RecordsRenewed.
+          No scan has completed for 72 hours, or the deadline is less than 48 hours away. Without scans, Symfony deletes
+          the records of waiting messages.
+          kubectl -n {{ or $labels.exported_namespace $labels.namespace }} describe inbox {{ $labels.name }} shows the cause
+          in the condition RecordsRenewed.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxrenewaldue
+    # The next two alerts count the leaders, and expect 1. Raise that number for each further shard or
+    # cluster; the Helm chart does so for its shards. In a crash loop, a manager leads briefly after each
+    # restart, so a leader counts only after five minutes.
+    - alert: InboxOperatorDown
+      expr: |-
+        (count(
+          max by (cluster, name) (leader_election_master_status{name=~"manager.messaginginbox.dev.*"}) == 1
+          and sum_over_time(max by (cluster, name) (leader_election_master_status{name=~"manager.messaginginbox.dev.*"})[10m:1m]) >= 5
+        ) or vector(0)) < 1
+      for: 10m
+      labels:
+        severity: warning
+      annotations:
+        summary: A messaging inbox operator is not running, or Prometheus cannot scrape it.
+        description: >-
+          There has been no stable leader for 10 minutes, so nothing is renewed, pruned or monitored.
+          Check the Deployment messaging-inbox-manager and its Prometheus target.
+        runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxoperatordown
+    - alert: InboxOperatorGone
+      # The deadlines disappear with the manager. This alert needs no earlier sample, so it never expires.
+      expr: |-
+        (count(
+          max by (cluster, name) (leader_election_master_status{name=~"manager.messaginginbox.dev.*"}) == 1
+          and sum_over_time(max by (cluster, name) (leader_election_master_status{name=~"manager.messaginginbox.dev.*"})[10m:1m]) >= 5
+        ) or vector(0)) < 1
+      for: 24h
+      labels:
+        severity: critical
+      annotations:
+        summary: A messaging inbox operator has been down for 24 hours, or Prometheus cannot scrape it.
+        description: >-
+          Nothing is renewed, so Symfony will delete the records of waiting messages.
+          Check the Deployment messaging-inbox-manager and its Prometheus target.
+        runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxoperatorgone

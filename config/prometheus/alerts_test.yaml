@@ -75,25 +75,27 @@ tests:
           kubectl -n shop describe inbox billing shows the cause.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxunprotected
 
-- name: critical warnings alert at once, unless another critical alert covers them
+- name: critical warnings alert unless they end soon or another critical alert covers them
   interval: 1m
   input_series:
   - series: messaginginbox_warning{namespace="shop",name="orders",reason="RecordsLost",severity="critical",subject="",holds_deletion="false"}
-    values: _x5 1x5 stale
+    values: _x5 1x20 stale
   - series: messaginginbox_warning{namespace="shop",name="orders",reason="RenewalOverdue",severity="critical",subject="",holds_deletion="false"}
     values: 1x20
   - series: messaginginbox_warning{namespace="shop",name="orders",reason="ForeignPurge",severity="warning",subject="",holds_deletion="false"}
     values: 1x20
   - series: messaginginbox_warning{namespace="shop",name="lowered",reason="PreviousRetention",severity="critical",subject="",holds_deletion="false"}
-    values: _x5 1x5 stale
+    values: _x5 1x20 stale
   - series: messaginginbox_warning{namespace="shop",name="refused",reason="PreviousRetention",severity="critical",subject="",holds_deletion="false"}
     values: 1x20
   - series: messaginginbox_condition_status{namespace="shop",name="refused",condition="RetentionSafe"}
     values: 0x20
+  - series: messaginginbox_warning{namespace="staging",name="reset",reason="RecordsLost",severity="critical",subject="",holds_deletion="false"}
+    values: _x18 1x5 stale
   alert_rule_test:
-  - {alertname: InboxRecordsAtRisk, eval_time: 4m, exp_alerts: []}
+  - {alertname: InboxRecordsAtRisk, eval_time: 19m, exp_alerts: []}
   - alertname: InboxRecordsAtRisk
-    eval_time: 5m
+    eval_time: 20m
     exp_alerts:
     - exp_labels: {severity: critical, namespace: shop, name: orders, reason: RecordsLost}
       exp_annotations:
@@ -109,7 +111,7 @@ tests:
           The inbox has the critical warning PreviousRetention.
           kubectl inbox status -n shop lowered shows its end and the next step.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxrecordsatrisk
-  - {alertname: InboxRecordsAtRisk, eval_time: 15m, exp_alerts: []}
+  - {alertname: InboxRecordsAtRisk, eval_time: 36m, exp_alerts: []}
 
 - name: other warnings name the current row
   interval: 1m
@@ -430,7 +432,7 @@ tests:
     exp_alerts:
     - exp_labels: {severity: warning}
       exp_annotations:
-        summary: No messaging inbox operator is running, or Prometheus cannot scrape it.
+        summary: A messaging inbox operator is not running, or Prometheus cannot scrape it.
         description: >-
           There has been no stable leader for 10 minutes, so nothing is renewed, pruned or monitored.
           Check the Deployment messaging-inbox-manager and its Prometheus target.
@@ -450,7 +452,7 @@ tests:
     exp_alerts:
     - exp_labels: {severity: warning}
       exp_annotations:
-        summary: No messaging inbox operator is running, or Prometheus cannot scrape it.
+        summary: A messaging inbox operator is not running, or Prometheus cannot scrape it.
         description: >-
           There has been no stable leader for 10 minutes, so nothing is renewed, pruned or monitored.
           Check the Deployment messaging-inbox-manager and its Prometheus target.
@@ -505,7 +507,7 @@ tests:
           kubectl -n shop describe inbox orders shows the cause.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxunprotected
   - alertname: InboxRecordsAtRisk
-    eval_time: 6m
+    eval_time: 15m
     exp_alerts:
     - exp_labels: {severity: critical, namespace: messaging-inbox-system, exported_namespace: shop, name: orders, reason: Backlog}
       exp_annotations:
@@ -533,7 +535,7 @@ tests:
     values: 0x120
   alert_rule_test:
   - alertname: InboxRecordsAtRisk
-    eval_time: 6m
+    eval_time: 15m
     exp_alerts:
     - exp_labels: {severity: critical, cluster: production, namespace: shop, name: orders, reason: WindowGrew}
       exp_annotations:
@@ -561,7 +563,7 @@ tests:
   - series: messaginginbox_renewal_deadline_timestamp_seconds{namespace="shop",name="orders"}
     values: 176400x120
   - series: messaginginbox_renewal_last_scan_timestamp_seconds{namespace="shop",name="orders"}
-    values: -259200x120
+    values: -36000x120
   - series: messaginginbox_renewal_interval_seconds{namespace="shop",name="orders"}
     values: 8100x120
   - series: messaginginbox_renewal_deadline_timestamp_seconds{namespace="shop",name="never-scanned"}
@@ -575,9 +577,15 @@ tests:
   - series: messaginginbox_renewal_deadline_timestamp_seconds{namespace="shop",name="deleted"}
     values: 176400x65 stale
   - series: messaginginbox_renewal_last_scan_timestamp_seconds{namespace="shop",name="deleted"}
-    values: -259200x65 stale
+    values: -36000x65 stale
   - series: messaginginbox_renewal_interval_seconds{namespace="shop",name="deleted"}
     values: 8100x65 stale
+  - series: messaginginbox_renewal_deadline_timestamp_seconds{namespace="shop",name="scheduled-pause"}
+    values: 176400x120
+  - series: messaginginbox_renewal_last_scan_timestamp_seconds{namespace="shop",name="scheduled-pause"}
+    values: -36000x120
+  - series: messaginginbox_renewal_interval_seconds{namespace="shop",name="scheduled-pause"}
+    values: 200000x120
   alert_rule_test:
   - {alertname: InboxRenewalDue, eval_time: 1h, exp_alerts: []}
   - alertname: InboxRenewalDue
@@ -587,75 +595,153 @@ tests:
       exp_annotations:
         summary: The records of inbox shop/orders are not being renewed.
         description: >-
-          Unless a scan completes by 1970-01-03 01:00:00 +0000 UTC, Symfony can delete the records of waiting messages.
-          Check that the operator is running, then read the condition RecordsRenewed.
+          No scan has completed for 72 hours, or the deadline is less than 48 hours away. Without scans, Symfony deletes
+          the records of waiting messages. kubectl -n shop describe inbox orders shows the cause in the condition RecordsRenewed.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxrenewaldue
     - exp_labels: {severity: critical, namespace: shop, name: never-scanned}
       exp_annotations:
         summary: The records of inbox shop/never-scanned are not being renewed.
         description: >-
-          Unless a scan completes by 1970-01-03 01:00:00 +0000 UTC, Symfony can delete the records of waiting messages.
-          Check that the operator is running, then read the condition RecordsRenewed.
+          No scan has completed for 72 hours, or the deadline is less than 48 hours away. Without scans, Symfony deletes
+          the records of waiting messages. kubectl -n shop describe inbox never-scanned shows the cause in the condition RecordsRenewed.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxrenewaldue
 
-- name: renewal deadline approaches during an operator outage with one failed restart
-  interval: 1m
-  input_series:
-  - series: leader_election_master_status{name="manager.messaginginbox.dev",pod="a"}
-    values: 1x45 stale _x52 1 1 1 stale
-  - series: leader_election_master_status{name="manager.messaginginbox.dev",pod="b"}
-    values: _x200 1x40
-  - series: messaginginbox_renewal_deadline_timestamp_seconds{namespace="shop",name="orders"}
-    values: 86400x45 stale
-  - series: messaginginbox_renewal_last_scan_timestamp_seconds{namespace="shop",name="orders"}
-    values: 0x45 stale
-  - series: messaginginbox_renewal_interval_seconds{namespace="shop",name="orders"}
-    values: 8100x45 stale
-  - series: messaginginbox_renewal_deadline_timestamp_seconds{namespace="shop",name="deleted"}
-    values: 86400x25 stale
-  - series: messaginginbox_renewal_last_scan_timestamp_seconds{namespace="shop",name="deleted"}
-    values: 0x25 stale
-  - series: messaginginbox_renewal_interval_seconds{namespace="shop",name="deleted"}
-    values: 8100x25 stale
-  - series: messaginginbox_renewal_deadline_timestamp_seconds{namespace="shop",name="orders",pod="b"}
-    values: _x200 447600x40
-  alert_rule_test:
-  - {alertname: InboxRenewalDue, eval_time: 135m, exp_alerts: []}
-  - alertname: InboxRenewalDue
-    eval_time: 3h
-    exp_alerts:
-    - exp_labels: {severity: critical, namespace: shop, name: orders}
-      exp_annotations:
-        summary: The records of inbox shop/orders are not being renewed.
-        description: >-
-          Unless a scan completes by 1970-01-02 00:00:00 +0000 UTC, Symfony can delete the records of waiting messages.
-          Check that the operator is running, then read the condition RecordsRenewed.
-        runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxrenewaldue
-  - {alertname: InboxRenewalDue, eval_time: 205m, exp_alerts: []}
-
-- name: the operator sleeps through a scheduled pause of 61 hours and does not wake up
+# Scans stop at time 0. The deadline of orders is in 151 hours, and that of year in 364 days.
+- name: 72 hours without a scan page once, whatever is declared
   interval: 5m
   input_series:
   - series: leader_election_master_status{name="manager.messaginginbox.dev",pod="a"}
-    values: 1x9 stale
-  - series: messaginginbox_renewal_deadline_timestamp_seconds{namespace="shop",name="orders"}
-    values: 259200x9 stale
+    values: 1x1260
   - series: messaginginbox_renewal_last_scan_timestamp_seconds{namespace="shop",name="orders"}
-    values: 0x9 stale
+    values: 0x1260
+  - series: messaginginbox_renewal_deadline_timestamp_seconds{namespace="shop",name="orders"}
+    values: 543600x1260
   - series: messaginginbox_renewal_interval_seconds{namespace="shop",name="orders"}
-    values: 219600x9 stale
+    values: 8100x1260
+  - series: messaginginbox_renewal_last_scan_timestamp_seconds{namespace="shop",name="year"}
+    values: 0x1260
+  - series: messaginginbox_renewal_deadline_timestamp_seconds{namespace="shop",name="year"}
+    values: 31449600x1260
+  - series: messaginginbox_renewal_interval_seconds{namespace="shop",name="year"}
+    values: 612000x1260
+  - series: messaginginbox_renewal_pending_since_timestamp_seconds{namespace="shop",name="never-scanned"}
+    values: 0x1260
+  - series: messaginginbox_renewal_last_scan_timestamp_seconds{namespace="shop",name="fixed"}
+    values: 0x900 270000+300x360
+  - series: messaginginbox_renewal_last_scan_timestamp_seconds{namespace="shop",name="deleted"}
+    values: 0x900 stale
+  - series: messaginginbox_renewal_last_scan_timestamp_seconds{namespace="shop",name="weekend"}
+    values: 0x732 219600+300x528
+  - series: messaginginbox_condition_status{namespace="shop",name="scans-nothing",condition="SchemaReady"}
+    values: 1x1260
+  - series: messaginginbox_renewal_last_scan_timestamp_seconds{namespace="shop",name="dropped"}
+    values: 0x1260
+  - series: messaginginbox_condition_status{namespace="shop",name="dropped",condition="SchemaReady"}
+    values: 0x1260
+  - series: messaginginbox_schema_inspected{namespace="shop",name="dropped"}
+    values: 1x1260
+  promql_expr_test:
+  - expr: count by (alertname, name) (ALERTS{severity="critical",alertstate="firing"})
+    eval_time: 72h
+    exp_samples:
+    - {labels: '{alertname="InboxUnprotected",name="dropped"}', value: 1}
+  - expr: count by (alertname, name) (ALERTS{severity="critical",alertstate="firing"})
+    eval_time: 73h
+    exp_samples:
+    - {labels: '{alertname="InboxUnprotected",name="dropped"}', value: 1}
+    - {labels: '{alertname="InboxRenewalDue",name="orders"}', value: 1}
+    - {labels: '{alertname="InboxRenewalDue",name="year"}', value: 1}
+    - {labels: '{alertname="InboxRenewalDue",name="never-scanned"}', value: 1}
+    - {labels: '{alertname="InboxRenewalDue",name="fixed"}', value: 1}
+    - {labels: '{alertname="InboxRenewalDue",name="deleted"}', value: 1}
+  - expr: count by (alertname, name) (ALERTS{severity="critical",alertstate="firing"})
+    eval_time: 105h
+    exp_samples:
+    - {labels: '{alertname="InboxUnprotected",name="dropped"}', value: 1}
+    - {labels: '{alertname="InboxRenewalDue",name="orders"}', value: 1}
+    - {labels: '{alertname="InboxRenewalDue",name="year"}', value: 1}
+    - {labels: '{alertname="InboxRenewalDue",name="never-scanned"}', value: 1}
+
+- name: the operator is gone for eight days, with one failed restart
+  interval: 1m
+  input_series:
+  - series: leader_election_master_status{name="manager.messaginginbox.dev",pod="a"}
+    values: 1x45 stale _x600 1 1 1 stale
+  - series: leader_election_master_status{name="manager.messaginginbox.dev",pod="b"}
+    values: _x11530 1x40
+  - series: messaginginbox_renewal_deadline_timestamp_seconds{namespace="shop",name="orders"}
+    values: 543600x45 stale
+  - series: messaginginbox_renewal_last_scan_timestamp_seconds{namespace="shop",name="orders"}
+    values: 0x45 stale
   alert_rule_test:
-  - {alertname: InboxRenewalDue, eval_time: 60h, exp_alerts: []}
-  - alertname: InboxRenewalDue
-    eval_time: 62h
+  - {alertname: InboxOperatorGone, eval_time: 24h45m, exp_alerts: []}
+  - alertname: InboxOperatorGone
+    eval_time: 24h46m
     exp_alerts:
-    - exp_labels: {severity: critical, namespace: shop, name: orders}
+    - exp_labels: {severity: critical}
       exp_annotations:
-        summary: The records of inbox shop/orders are not being renewed.
+        summary: A messaging inbox operator has been down for 24 hours, or Prometheus cannot scrape it.
         description: >-
-          Unless a scan completes by 1970-01-04 00:00:00 +0000 UTC, Symfony can delete the records of waiting messages.
-          Check that the operator is running, then read the condition RecordsRenewed.
-        runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxrenewaldue
+          Nothing is renewed, so Symfony will delete the records of waiting messages.
+          Check the Deployment messaging-inbox-manager and its Prometheus target.
+        runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxoperatorgone
+  promql_expr_test:
+  - expr: count by (alertname, name) (ALERTS{severity="critical",alertstate="firing"})
+    eval_time: 8d
+    exp_samples:
+    - {labels: '{alertname="InboxOperatorGone"}', value: 1}
+  - expr: count by (alertname, name) (ALERTS{severity="critical",alertstate="firing"})
+    eval_time: 8d20m
+    exp_samples: []
+
+# Pod a leads until minute 100, and its replacement c from minute 103. Pod b is a standby. At minute
+# 110 the resource moves to a shard, and both pods report it for a while.
+- name: alerts keep firing through a restart and a move to another shard
+  interval: 1m
+  input_series:
+  - series: leader_election_master_status{name="manager.messaginginbox.dev",pod="a"}
+    values: 1x100 stale
+  - series: leader_election_master_status{name="manager.messaginginbox.dev",pod="b"}
+    values: 0x120
+  - series: leader_election_master_status{name="manager.messaginginbox.dev",pod="c"}
+    values: _x103 1x17
+  - series: messaginginbox_condition_status{namespace="shop",name="orders",condition="RetentionSafe",pod="a",instance="a:8443"}
+    values: 0x100 stale
+  - series: messaginginbox_renewal_last_scan_timestamp_seconds{namespace="shop",name="orders",pod="a",instance="a:8443"}
+    values: -300000x100 stale
+  - series: messaginginbox_prune_last_cutoff_timestamp_seconds{namespace="shop",name="orders",pod="a",instance="a:8443"}
+    values: 20000x100 stale
+  - series: messaginginbox_table_oldest_record_timestamp_seconds{namespace="shop",name="orders",pod="a",instance="a:8443"}
+    values: 0x100 stale
+  - series: messaginginbox_prune_next_run_timestamp_seconds{namespace="shop",name="orders",pod="a",instance="a:8443"}
+    values: 9000x100 stale
+  - series: messaginginbox_condition_status{namespace="shop",name="orders",condition="RetentionSafe",pod="c",instance="c:8443"}
+    values: _x104 0x10 stale
+  - series: messaginginbox_renewal_last_scan_timestamp_seconds{namespace="shop",name="orders",pod="c",instance="c:8443"}
+    values: _x104 -300000x10 stale
+  - series: messaginginbox_prune_last_cutoff_timestamp_seconds{namespace="shop",name="orders",pod="c",instance="c:8443"}
+    values: _x104 20000x10 stale
+  - series: messaginginbox_table_oldest_record_timestamp_seconds{namespace="shop",name="orders",pod="c",instance="c:8443"}
+    values: _x104 0x10 stale
+  - series: messaginginbox_prune_next_run_timestamp_seconds{namespace="shop",name="orders",pod="c",instance="c:8443"}
+    values: _x104 9000x10 stale
+  - series: messaginginbox_condition_status{namespace="shop",name="orders",condition="RetentionSafe",pod="shard",instance="shard:8443"}
+    values: _x110 0x10
+  - series: messaginginbox_renewal_last_scan_timestamp_seconds{namespace="shop",name="orders",pod="shard",instance="shard:8443"}
+    values: _x110 -300000x10
+  - series: messaginginbox_prune_last_cutoff_timestamp_seconds{namespace="shop",name="orders",pod="shard",instance="shard:8443"}
+    values: _x110 20000x10
+  - series: messaginginbox_table_oldest_record_timestamp_seconds{namespace="shop",name="orders",pod="shard",instance="shard:8443"}
+    values: _x110 0x10
+  - series: messaginginbox_prune_next_run_timestamp_seconds{namespace="shop",name="orders",pod="shard",instance="shard:8443"}
+    values: _x110 9000x10
+  promql_expr_test:
+  - expr: count_over_time(ALERTS{alertstate="firing"}[29m30s])
+    eval_time: 2h
+    exp_samples:
+    - {labels: '{alertname="InboxRetentionUnsafe",alertstate="firing",namespace="shop",name="orders",severity="critical",condition="RetentionSafe"}', value: 30}
+    - {labels: '{alertname="InboxRenewalDue",alertstate="firing",namespace="shop",name="orders",severity="critical"}', value: 30}
+    - {labels: '{alertname="InboxPruningBehind",alertstate="firing",namespace="shop",name="orders",severity="warning"}', value: 30}
 
 - name: persistent and temporary renewal failures
   interval: 1m

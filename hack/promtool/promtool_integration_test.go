@@ -48,6 +48,7 @@ type rule struct {
 	Alert       string            `json:"alert"`
 	Expr        string            `json:"expr"`
 	For         string            `json:"for,omitempty"`
+	KeepFiring  string            `json:"keep_firing_for,omitempty"`
 	Labels      map[string]string `json:"labels"`
 	Annotations map[string]string `json:"annotations"`
 }
@@ -134,6 +135,17 @@ func TestAlerts_HaveFiringAndNonFiringTests(t *testing.T) {
 		for _, rule := range group.Rules {
 			if !fires[rule.Alert] || !silent[rule.Alert] {
 				t.Errorf("%s: has a firing test: %t, has a non-firing test: %t", rule.Alert, fires[rule.Alert], silent[rule.Alert])
+			}
+		}
+	}
+}
+
+func TestAlerts_SurviveManagerRestart(t *testing.T) {
+	for _, group := range alerts(t).Groups {
+		for _, rule := range group.Rules {
+			aggregated := strings.HasPrefix(rule.Expr, "max by (cluster, namespace, exported_namespace, name")
+			if strings.Contains(rule.Expr, "messaginginbox_") && (!aggregated || rule.KeepFiring == "") {
+				t.Errorf("%s: drops the pod's labels: %t, keep_firing_for: %q", rule.Alert, aggregated, rule.KeepFiring)
 			}
 		}
 	}

@@ -250,6 +250,13 @@ func TestAlerts_SelectOwnLeaderWhenNamespaced(t *testing.T) {
 	}
 }
 
+func TestAlerts_ExpectLeaderOfEachShard(t *testing.T) {
+	for shards, want := range map[string]string{"[]": "vector(0)) < 1", "[a, b]": "vector(0)) < 3"} {
+		found := objects(t, must.Get(helmTemplate(t, namespace, "{metrics: {alerts: {enabled: true}}, shards: "+shards+"}")).Or(t))
+		must.Equal(t, strings.Count(found["PrometheusRule messaging-inbox-alerts"], want), 2, shards)
+	}
+}
+
 func TestValues_TreatsNullAsUnset(t *testing.T) {
 	const monitored = "{enabled: true, labels: }"
 	const nulls = "{podAnnotations: , podLabels: , tolerations: , extraArgs: , " +

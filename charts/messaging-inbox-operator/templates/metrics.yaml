@@ -95,6 +95,8 @@ spec:
 {{- end }}
 {{- if .Values.metrics.alerts.enabled }}
 {{- $alerts := .Files.Get "files/alerts.yaml" }}
+{{- /* Each shard has its own leader. */ -}}
+{{- $alerts = replace "vector(0)) < 1" (printf "vector(0)) < %d" (add1 (len (.Values.shards | default list)))) $alerts }}
 {{- if .Values.namespaced }}
 {{- /* A leader in another namespace must not hide an outage of this operator. */ -}}
 {{- $leader := "name=~\"manager.messaginginbox.dev.*\"" }}
