@@ -3,6 +3,7 @@ package importer
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/messaginginbox/operator/internal/manifest"
 	"github.com/messaginginbox/operator/internal/policy"
@@ -66,14 +67,47 @@ func TestImport_BlocksPruningUntilTodoIsDone(t *testing.T) {
 		"'kafka://h'":      "window",
 		"'amqp://h'":       "maxAge",
 		"'doctrine://old'": "maxAge",
-		"{dsn: 'redis://h', options: {dbindex: 2}}":     "maxAge",
-		"{dsn: 'redis://h', retry_strategy: app.retry}": "retryStrategy.maxTotal",
+		"{dsn: 'redis://h', options: {dbindex: 2}}": "maxAge",
 	} {
 		config := load(t, "a: {dsn: 'doctrine://default', inbox: true, failure_transport: f}, unrelated: 'kafka://x', f: "+failed,
 			"doctrine: {dbal: {connections: {default: ~, old: {url: 'mysql://db'}}}}")
 		result, text := render(t, config, Options{})
 		must.Contain(t, text, "Set redelivery."+field)
 		must.Equal(t, strings.Count(text, "TODO"), 1, text)
+		must.Equal(t, policy.Requirement(result.Spec).Bounded, false, text)
+	}
+}
+
+func TestImport_AcceptsAnyRetriesOfScannedFailureTransport(t *testing.T) {
+	for strategy, want := range map[string]string{
+		"{max_retries: 20}":                      "maxRetries: 20\n",
+		"{max_retries: 9999}":                    "maxRetries: 9999\n",
+		"{max_retries: 9999999}":                 "maxRetries: 1000000\n",
+		"{max_retries: 9223372036854775807}":     "maxRetries: 1000000\n",
+		"{max_retries: !php/const PHP_INT_MAX }": "maxRetries: 1000000\n",
+		"app.retry":                              "service: app.retry\n",
+	} {
+		config := load(t, "a: {dsn: 'doctrine://default', inbox: true, failure_transport: f}, "+
+			"f: {dsn: 'doctrine://default?queue_name=failed', retry_strategy: "+strategy+"}")
+		result, text := render(t, config, Options{})
+		must.Contain(t, text, want)
+		must.Equal(t, strings.Contains(text, "TODO") || strings.Contains(result.Messages(), "max_retries"), false, text)
+		required, _ := policy.Requirement(result.Spec).Recommended(10, 0)
+		must.Equal(t, required, 47*time.Hour, strategy)
+		inbox := must.Get(manifest.Parse("m", []byte(text))).Or(t)[0]
+		must.EqualList(t, must.Get(Compare(config, inbox)).Or(t), nil, strategy)
+	}
+}
+
+func TestImport_ReportsUnstatedRetriesOfWorkQueue(t *testing.T) {
+	for strategy, want := range map[string]string{
+		"{max_retries: 9999999}": "only 1000000 retries",
+		"app.retry":              "Set redelivery.retryStrategy.maxTotal",
+	} {
+		config := load(t, "a: {dsn: 'doctrine://default', inbox: true, failure_transport: f, retry_strategy: "+strategy+"}, "+
+			"f: 'doctrine://default?queue_name=failed'")
+		result, text := render(t, config, Options{})
+		must.Contain(t, result.Messages(), want)
 		must.Equal(t, policy.Requirement(result.Spec).Bounded, false, text)
 	}
 }

@@ -99,6 +99,9 @@ func (r *Result) importSetting(s *section, t *messenger.Transport, setting *rede
 	s.set("redelivery."+setting.Field, value, setting.Default, match)
 }
 
+// retryLimit is the largest maxRetries that the CRD accepts.
+const retryLimit = 1_000_000
+
 func (r *Result) importRetries(s *section, t *messenger.Transport) {
 	const prefix = "redelivery.retryStrategy."
 	retry := t.Get("retry_strategy")
@@ -106,25 +109,25 @@ func (r *Result) importRetries(s *section, t *messenger.Transport) {
 	if retry.Get("service").Text() != "" {
 		return
 	}
-	number := func(path, key string, fallback float64) {
+	number := func(path, key string, fallback, limit float64) {
 		value, ok := dsn.ParseNumber(retry.Get(key).Text())
 		if !retry.Get(key).IsSet() {
 			value = fallback
 		} else if !ok || value < 0 {
 			r.reject(retry.Get(key), notNumber)
 		}
-		s.set(prefix+path, intOrString(value), intOrString(fallback), atLeast)
+		s.set(prefix+path, intOrString(min(value, limit)), intOrString(fallback), atLeast)
 	}
-	number("maxRetries", "max_retries", float64(redelivery.DefaultMaxRetries))
+	number("maxRetries", "max_retries", float64(redelivery.DefaultMaxRetries), retryLimit)
 	// The operator assumes that a sync transport does not retry unless the manifest declares a
 	// strategy, so write maxRetries even if it has Symfony's default value.
 	if t.Type == redelivery.Sync {
 		s.fields[len(s.fields)-1].fallback = 0
 	}
 	s.set(prefix+"delay", r.duration(retry.Get("delay"), time.Millisecond, redelivery.DefaultDelay), redelivery.DefaultDelay, atLeast)
-	number("multiplier", "multiplier", float64(redelivery.DefaultMultiplier)/float64(redelivery.One))
+	number("multiplier", "multiplier", float64(redelivery.DefaultMultiplier)/float64(redelivery.One), math.MaxFloat64)
 	s.set(prefix+"maxDelay", r.duration(retry.Get("max_delay"), time.Millisecond, 0), time.Duration(0), looserLimit)
-	number("jitter", "jitter", float64(redelivery.DefaultJitter)/float64(redelivery.One))
+	number("jitter", "jitter", float64(redelivery.DefaultJitter)/float64(redelivery.One), math.MaxFloat64)
 }
 
 // intOrString formats a number for the API, which has no floats.
@@ -214,15 +217,15 @@ func (r *Result) addTodos() {
 		if !slices.Contains(relevant, t.Name) {
 			continue
 		}
-		s := r.transports[i]
+		s, isScanned := r.transports[i], slices.Contains(scanned, &r.Spec.Transports[i])
 		switch {
 		case t.Type == redelivery.Custom:
 			s.todos = append(s.todos, "Set redelivery.window to the longest time until this broker redelivers a handled message.")
-		case t.Type.HasBroker() && r.config.IsFailureTransport(t) && !slices.Contains(scanned, &r.Spec.Transports[i]):
+		case t.Type.HasBroker() && r.config.IsFailureTransport(t) && !isScanned:
 			s.todos = append(s.todos, "This queue cannot be scanned. Set redelivery.maxAge to the longest time that a message stays in it.")
 		}
-		if t.Get("retry_strategy", "service").Text() != "" && t.Type != redelivery.Custom {
-			s.todos = append(s.todos, "Set redelivery.retryStrategy.maxTotal to the service's longest total delay for one message.")
+		if renewed := isScanned && r.config.IsFailureTransport(t); !renewed && t.Type != redelivery.Custom {
+			r.noteRetries(s, t)
 		}
 		// Make replayWindow mandatory. If the option that keeps handled messages is not in the DSN, the
 		// operator may not detect it, and would compute too short a window.
@@ -231,6 +234,15 @@ func (r *Result) addTodos() {
 			s.todos = append(s.todos, "The broker keeps handled messages. Set redelivery.replayWindow to how late you replay them, or 0s.")
 		}
 		r.noteDelays(t)
+	}
+}
+
+// noteRetries points out a retry strategy whose total delay the manifest does not state.
+func (r *Result) noteRetries(s *section, t *messenger.Transport) {
+	if t.Get("retry_strategy", "service").Text() != "" {
+		s.todos = append(s.todos, "Set redelivery.retryStrategy.maxTotal to the service's longest total delay for one message.")
+	} else if retries, _ := dsn.ParseNumber(t.Get("retry_strategy", "max_retries").Text()); retries > retryLimit {
+		r.note("The window allows for only %d retries of transport %q. Lower its max_retries.", retryLimit, t.Name)
 	}
 }
 

@@ -76,6 +76,8 @@ func (c *converter) convert(node *yaml.Node, depth int) (Value, error) {
 		return value, errorAt(value.At, "the file is too large or too deeply nested with its aliases expanded")
 	case node.Kind == yaml.AliasNode:
 		return c.convert(node.Alias, depth+1)
+	case node.Tag == "!php/const" && strings.TrimPrefix(node.Value, `\`) == "PHP_INT_MAX":
+		return value.withText(phpIntMax), nil
 	case node.Style&yaml.TaggedStyle != 0:
 		return value.withText(unknown(node.Value)), nil
 	case node.Kind == yaml.ScalarNode:
@@ -96,6 +98,9 @@ func (c *converter) convert(node *yaml.Node, depth int) (Value, error) {
 	return value, nil
 }
 
+// phpIntMax is PHP_INT_MAX, a usual value of max_retries.
+const phpIntMax = "9223372036854775807"
+
 func scalar(node *yaml.Node) (kind, string) {
 	switch lower := strings.ToLower(node.Value); {
 	case node.Style&(yaml.LiteralStyle|yaml.FoldedStyle) != 0 && (lower == "" || strings.Contains(lower, "\n")):
@@ -105,7 +110,7 @@ func scalar(node *yaml.Node) (kind, string) {
 		return nullKind, ""
 	case lower == "true" || lower == "false":
 		return boolKind, lower
-	case decimal.MatchString(lower):
+	case decimal.MatchString(lower) || lower == phpIntMax:
 		return textKind, strings.ReplaceAll(lower, "_", "")
 	case strings.ContainsAny(lower[:1], "+-.0123456789") && otherNumber.MatchString(lower):
 		return textKind, unknown(lower)
