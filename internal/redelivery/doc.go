@@ -42,7 +42,7 @@
 // message by updating its timestamp. RequireWithRenewal therefore measures a window from the last
 // renewal. With I the scan interval and G the age at which a record is renewed:
 //
-//	W' = W, with I instead of F for each scanned failure transport
+//	W' = W, with I instead of F + D for each scanned failure transport
 //	   + the longest route through a scanned failure transport    one unseen redispatch
 //	   + G + 2 * I
 //

@@ -32,11 +32,15 @@ func NewScans(maxDowntime time.Duration, oneSnapshot bool) Scans {
 }
 
 // RequireWithRenewal is like Require but accounts for scanned transports. Windows start at a
-// record's last renewal, and a scanned failure transport needs no MaxAge.
+// record's last renewal, and a scanned failure transport needs no MaxAge and no limit on its retries.
 func RequireWithRenewal(transports []Transport, scans Scans) Requirement {
 	transports = slices.Clone(transports)
-	for i := range transports {
-		transports[i].scanInterval = scans.Interval
+	for _, w := range Routes(transports) {
+		for i := range transports {
+			if t := &transports[i]; t.Scanned && w.Counts() && slices.Contains(w.FailureTransports, t.Name) {
+				t.scanInterval = scans.Interval
+			}
+		}
 	}
 	windows := windowsOf(transports)
 

@@ -93,6 +93,36 @@ func TestRequireWithRenewal_Terms(t *testing.T) {
 	}
 }
 
+func TestRequireWithRenewal_OmitsRetriesOfScannedFailureTransport(t *testing.T) {
+	const week = 168 * hour
+	twenty, million := RetryStrategy{MaxRetries: DeclaredCount(20)}, RetryStrategy{MaxRetries: DeclaredCount(1_000_000)}
+	for name, test := range map[string]struct {
+		failed                Transport
+		withRenewal, byMaxAge time.Duration // 0 if unbounded
+	}{
+		"default retries":  {Transport{Scanned: true}, 47 * hour, 214 * hour},
+		"20 retries":       {Transport{Scanned: true, Retry: twenty}, 47 * hour, 567 * hour},
+		"a million":        {Transport{Scanned: true, Retry: million}, 47 * hour, 0},
+		"retry service":    {Transport{Scanned: true, Retry: RetryStrategy{Service: "app.retry"}}, 47 * hour, 0},
+		"its own inbox":    {Transport{Scanned: true, Retry: million, Inbox: true}, 47 * hour, 0},
+		"declared window":  {Transport{Scanned: true, Retry: million, Window: Declared(10 * hour)}, 57 * hour, 0},
+		"scan is disabled": {Transport{Retry: twenty}, 585 * hour, 567 * hour},
+	} {
+		transports := stockTransports(Doctrine)
+		transports[1] = test.failed
+		transports[1].Name, transports[1].Type, transports[1].MaxAge = "failed", Doctrine, Declared(week)
+		got, _ := RequireWithRenewal(transports, NewScans(DefaultMaxDowntime, true)).Recommended(10, 0)
+		must.Equal(t, got, test.withRenewal, name, "with renewal")
+		got, _ = Require(transports).Recommended(10, 0)
+		must.Equal(t, got, test.byMaxAge, name, "by maxAge")
+	}
+
+	// Scans ignore an unreadable message in a work queue, so the window must cover its retries.
+	transports := stockTransports(Doctrine)
+	transports[0].Scanned, transports[0].Retry = true, million
+	must.Equal(t, RequireWithRenewal(transports, NewScans(DefaultMaxDowntime, true)).Bounded, false, "work queue")
+}
+
 func TestRequire_CountsFailureQueueOfUncoveredTransport(t *testing.T) {
 	transports := []Transport{
 		{Name: "billing", Type: Doctrine, Inbox: true, FailureTransport: "billing_failed"},

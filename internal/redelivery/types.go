@@ -155,7 +155,7 @@ type Transport struct {
 	// Scanned reports that scans renew the records of messages waiting in this transport. Only
 	// RequireWithRenewal honors it.
 	Scanned bool
-	// scanInterval is Scans.Interval, or 0 without renewal.
+	// scanInterval is Scans.Interval for a scanned failure transport, and otherwise 0.
 	scanInterval time.Duration
 
 	// LostAcks is the number of consecutive acknowledgements that may be lost (k in the package

@@ -19,7 +19,7 @@ const (
 	TermDeclaredWindow = "declared window"                        // replaces the three terms above
 
 	// Terms of renewal.
-	TermScanInterval = "scan interval" // replaces F in a scanned failure transport
+	TermScanInterval = "scan interval" // replaces F and D in a scanned failure transport
 	TermRedispatch   = "redispatch between two scans"
 	TermRenewal      = "renewal threshold and next scan"
 )
@@ -137,12 +137,13 @@ func (w *Window) addHop(t, hop Transport, role hopRole) {
 		name = hop.Name
 	}
 	waits := role == failureHop // In a failure transport, a message waits for a manual retry.
-	if waits && hop.Scanned && hop.scanInterval > 0 {
+	retries := retryDelays(hop)
+	if hop.scanInterval > 0 { // Scans also see a message that waits for a delayed retry.
 		w.add(hop, Term{Name: TermScanInterval, Transport: name}, known(byDefault(hop.scanInterval)))
-		waits = false
+		waits, retries = false, noDelay(hop)
 	}
 	if hop.Window.IsSet() {
-		w.add(hop, Term{Name: TermDeclaredWindow, Transport: name}, declaredWindow(t, hop, role == ownHop, waits))
+		w.add(hop, Term{Name: TermDeclaredWindow, Transport: name}, declaredWindow(t, hop, retries, role == ownHop, waits))
 		return
 	}
 	if hop.Type.HasBroker() {
@@ -151,13 +152,13 @@ func (w *Window) addHop(t, hop Transport, role hopRole) {
 		}
 		w.add(hop, Term{Name: TermRedelivery, Transport: name}, redelivery(hop).times(lostAcks(t, hop)))
 	}
-	w.add(hop, Term{Name: TermRetries, Transport: name}, retryDelays(hop))
+	w.add(hop, Term{Name: TermRetries, Transport: name}, retries)
 }
 
 // declaredWindow returns the hop's declared window or, if longer, the sum of the terms that the
 // window replaces. The window overrides only terms that are unknown or consist of defaults.
-func declaredWindow(t, hop Transport, own, waits bool) part {
-	replaced := []part{retryDelays(hop)}
+func declaredWindow(t, hop Transport, retries part, own, waits bool) part {
+	replaced := []part{retries}
 	if hop.Type.HasBroker() {
 		replaced = append(replaced, redelivery(hop).times(lostAcks(t, hop)))
 	}

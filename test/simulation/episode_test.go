@@ -52,6 +52,7 @@ type deployment struct {
 	applicationPeriod time.Duration
 
 	skipRenewal bool
+	skipDelayed bool // scans read only the stream of a Redis transport
 	advance     func(redelivery.RenewalPolicy, redelivery.ScanState, redelivery.Scan) redelivery.ScanState
 	deadline    func(redelivery.RenewalPolicy, redelivery.ScanState, time.Duration) time.Time
 }
@@ -163,6 +164,9 @@ func (e *episode) visit(s *hop) {
 		e.visibleSince, e.seen = e.now, false
 	}
 	if e.scanned[s.name] && !e.honorsMaxAge && (s.failure || e.alwaysSeen()) {
+		if s.failure && e.oneIn(2) {
+			e.retryInQueue(s)
+		}
 		e.stayUnbounded()
 		e.countUnseenStay()
 		return
@@ -201,6 +205,24 @@ func (e *episode) failDeliveries(s *hop) {
 		delay := s.delayOf(retry, delays, e)
 		delays += delay
 		e.wait(s.effectiveDelay(delay) + s.wakeUp(e))
+	}
+}
+
+// retryInQueue fails every retry in a scanned queue. During a delay, the copy is a row of the same
+// Doctrine table, but Redis moves it from the stream to a sorted set.
+func (e *episode) retryInQueue(s *hop) {
+	if s.opaque {
+		return
+	}
+	_, outsideStream := s.broker.(redis)
+	hidden := outsideStream && e.skipDelayed
+	if hidden {
+		e.visibleSince = never
+	}
+	e.logEvent("is retried with delays")
+	e.failDeliveries(s)
+	if hidden {
+		e.visibleSince, e.seen = e.now, false
 	}
 }
 

@@ -122,6 +122,25 @@ func TestRenewal_CoversDowntimeBeforeRedispatch(t *testing.T) {
 	}
 }
 
+// Twenty retries take two weeks, which is far longer than the window and Symfony's retention.
+func TestRenewal_CoversRetriesInScannedFailureQueue(t *testing.T) {
+	for _, kind := range []redelivery.Type{redelivery.Doctrine, redelivery.Redis} {
+		d := stockDeployment(t, redelivery.Doctrine)
+		d.transports[1].Type, d.transports[1].Retry = kind, withRetries(20)
+		d.scans.OneSnapshot = kind == redelivery.Doctrine
+		d.routes = []Route{must.Get(RouteOf("orders", d.transports)).Or(t)}
+		d.configure(d.transports)
+		must.Equal(t, d.required < 72*time.Hour, true, kind, d.required)
+		for seed := range uint64(500) {
+			if e := runEpisode(d, seed); e.violation != "" {
+				t.Fatal(e)
+			}
+		}
+		d.skipDelayed = true
+		must.Equal(t, violates(d, 0, pruned), kind == redelivery.Redis, kind, "loses a record if delayed messages are skipped")
+	}
+}
+
 // missingRules each remove one rule of the renewal. want is the violation that the simulator must find.
 var missingRules = map[string]struct {
 	want   string
