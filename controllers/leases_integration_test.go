@@ -73,7 +73,7 @@ func TestLease_TwoClustersShareDatabase(t *testing.T) {
 	must.Succeed(t, kube.Delete(t.Context(), blue.inbox))
 	backdate := func(days int) {
 		pgtest.ExecuteAt(t, target, fmt.Sprintf("UPDATE messenger_inbox SET handled_at = handled_at - %d * interval "+
-			"'1 day' WHERE consumer = '%s' AND message_id LIKE '%%%s'",
+			"'1 day' WHERE consumer = '%s' AND message_id LIKE '%s %%'",
 			days, lease.TransportName, uid))
 	}
 	backdate(15)
@@ -312,7 +312,7 @@ func TestLease_AbandonedIsReleasedWhenAcknowledged(t *testing.T) {
 	abandon := func(age string) string {
 		t.Helper()
 		pgtest.ExecuteAt(t, target,
-			"UPDATE messenger_inbox SET handled_at = handled_at - interval '"+age+"' WHERE message_id LIKE '%"+id+"'")
+			"UPDATE messenger_inbox SET handled_at = handled_at - interval '"+age+"' WHERE message_id LIKE '"+id+" %'")
 		green.step(t)
 		green.mustBe(t, v1alpha1.ConditionRecordsProtected, metav1.ConditionFalse, v1alpha1.ReasonAbandonedLease, id)
 		return green.inbox.Status.Warnings[0].ID

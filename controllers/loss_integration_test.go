@@ -278,24 +278,6 @@ func TestLoss_ReportsNoDetectionWithoutIndex(t *testing.T) {
 	mustMention(t, s.inbox, v1alpha1.ConditionRetentionSafe, "The operator cannot detect lost records", "(consumer, handled_at)")
 }
 
-// A dump includes the lease rows, and COPY loads no row if one of them exists again.
-func TestLoss_LeavesEmptiedTableToRestore(t *testing.T) {
-	t.Parallel()
-	l := newTimeline(t, doctrineOnly)
-	l.enqueue("failed", "orders", "declined")
-	l.pass(time.Hour)
-	l.sql("CREATE TEMPORARY TABLE backup AS TABLE messenger_inbox", "TRUNCATE messenger_inbox")
-	runs := l.state().PruneJobs.Created
-	l.setClock(l.now.Add(time.Hour))
-	l.reconcile()
-	must.Equal(t, l.state().PruneJobs.Created, runs, "runs on the empty table")
-	must.Equal(t, l.inbox.Status.Renewal.Deadline, nil)
-
-	l.sql("INSERT INTO messenger_inbox TABLE backup")
-	l.operate()
-	must.Equal(t, l.state().PruneJobs.Created, runs+1, "runs after the restore")
-}
-
 func TestLoss_ReportedAfterPauseLongerThanWindow(t *testing.T) {
 	t.Parallel()
 	for statement, ready := range map[string]string{

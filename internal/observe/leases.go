@@ -15,14 +15,10 @@ func (o *Observer) ReadLeases(ctx context.Context) {
 	if !o.Table.Exists || o.Verdict.RenewalBlocker() != nil {
 		return
 	}
-	facts, table := &o.Facts.Leases, o.LeaseTable()
-	leases, err := table.Read(ctx, o.DB)
+	facts := &o.Facts.Leases
+	leases, err := o.LeaseTable().Read(ctx, o.DB)
 	if facts.ReadFailure = logFailure(ctx, "cannot read the leases", err); err != nil {
 		return
-	}
-	if facts.Found == nil && len(leases.RowIDs) == 0 {
-		empty, err := table.IsEmpty(ctx, o.DB)
-		facts.TableEmpty = empty && err == nil
 	}
 	facts.Found, facts.Current = cmp.Or(facts.Found, &leases), &leases
 }

@@ -62,9 +62,7 @@ type evaluation struct {
 	connected bool
 	// recreateRefusal explains why a missing table must not be recreated, or is empty.
 	recreateRefusal string
-	// emptied is true while nothing may be written to the table; see updateLease.
-	emptied bool
-	pruning pruningState
+	pruning         pruningState
 }
 
 // Evaluate decides what may be done for a resource, and computes its next status. It changes neither

@@ -200,22 +200,9 @@ func missingTable() SchemaFacts {
 func leasesWith(claim lease.Claim, now time.Time) *lease.Set {
 	leases := &lease.Set{Now: now}
 	for _, write := range leases.Publish(claim) {
-		leases.Add(write.ID, "", now)
+		leases.Add(write.ID, now)
 	}
 	return leases
-}
-
-func TestEvaluate_WritesNothingToEmptiedTable(t *testing.T) {
-	w := newWorld(t, ordinary)
-	w.facts.Leases.TableEmpty = true
-	w.facts.Leases.Current = leasesWith(*w.step().PublishLease, start)
-	must.Equal(t, w.step().PublishLease, nil, "after it was published")
-
-	w.facts.Leases.Current = w.facts.Leases.Found
-	must.Equal(t, w.step().PublishLease, nil, "the lease of an emptied table")
-	must.Equal(t, w.StartRun, nil, "the run of an emptied table")
-	w.facts.Leases.TableEmpty = false
-	must.Equal(t, w.step().PublishLease != nil && w.StartRun != nil, true, "after the restore")
 }
 
 func TestEvaluate_InheritsLeaseThatItOverwrites(t *testing.T) {

@@ -106,8 +106,6 @@ type LeaseFacts struct {
 	// Found are the leases before the caller changed any, and Current are those it read last. Both are
 	// nil if the leases were not read.
 	Found, Current *lease.Set
-	// TableEmpty is true if the table had neither a lease nor a record.
-	TableEmpty bool
 	// ReadFailure is the error from reading the leases, or nil.
 	ReadFailure *errclass.Failure
 	// WriteFailure explains why the resource's lease cannot be written, and ReleaseFailure why an

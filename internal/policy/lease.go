@@ -13,7 +13,7 @@ import (
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
-// updateLease adopts the resource's lease id, and notes whether the table was emptied.
+// updateLease adopts the resource's lease id.
 func (e *evaluation) updateLease() {
 	leases, retention := &e.facts.Leases, e.Status.Retention
 	e.Lease = cmp.Or(leases.ID, leaseID(e.MessagingInbox))
@@ -24,20 +24,14 @@ func (e *evaluation) updateLease() {
 		retention.Lease = leases.ID
 		e.inheritLease(*leases.Found, e.Observations)
 	}
-	// A restore may be about to load an emptied table. A dump includes the lease rows, so writing them again
-	// would make its COPY fail on a duplicate key and lose every record.
-	e.emptied = e.State.LeaseWritten && leases.TableEmpty
-	e.State.LeaseWritten = e.State.LeaseWritten || leases.Found.Retention(e.Lease) > 0 || leases.Current.Retention(e.Lease) > 0
-	if !e.emptied {
-		e.ReleaseLease = e.acknowledgedLease(*leases.Current)
-	}
+	e.ReleaseLease = e.acknowledgedLease(*leases.Current)
 }
 
 // planLease decides whether the lease must be written. A failure to write it does not stop pruning,
 // because that would protect no record.
 func (e *evaluation) planLease() {
 	claim := e.leaseClaim(e.Renewal, e.Observations)
-	if leases := e.facts.Leases.Current; leases != nil && !e.emptied && leases.Outdated(claim) {
+	if leases := e.facts.Leases.Current; leases != nil && leases.Outdated(claim) {
 		e.PublishLease = &claim
 	}
 }

@@ -75,7 +75,7 @@ func TestEvaluate_DoubtStopsOnlyWhatItMakesUnsafe(t *testing.T) {
 		"unbounded lease":      {"", otherLease(lease.Unbounded), "renew ready", "TooShortForOthers"},
 		"longer lease":         {"", otherLease(440 * time.Hour), "renew delete ready", ""},
 		"longer lease, period": {"retention: {period: 168h}", otherLease(440 * time.Hour), "renew delete ready", ""},
-		"unreadable lease":     {"", func(w *world) { w.facts.Leases.Current.Add("newer format", "", start) }, "renew ready", "LeaseUnreadable"},
+		"unreadable lease":     {"", func(w *world) { w.facts.Leases.Current.Add("newer format", start) }, "renew ready", "LeaseUnreadable"},
 		"unwritable lease":     {"", func(w *world) { w.facts.Leases.WriteFailure = "denied" }, "renew delete ready", ""},
 		"unreadable status":    {"", loseState, "renew ready", "StatusUnreadable"},
 		"lost records":         {"", func(w *world) { w.sample(true).sample(false) }, "renew delete ready", ""},

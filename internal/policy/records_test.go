@@ -138,7 +138,7 @@ func TestCoverage_FindsTransportsWithoutWindow(t *testing.T) {
 		return []v1alpha1.UncoveredTransport{{Name: "audit", LastSeen: metav1.NewTime(now.Add(-d))}}
 	}
 	spec := declared(t, "transports: [{name: orders, type: amqp}, {name: failed, type: doctrine, inbox: false}]")
-	leases := lease.Verdict{Others: []lease.Lease{{Transport: lease.TransportDigest("mail")}}}
+	leases := lease.Verdict{Others: []lease.Lease{{Transport: lease.RowName("mail")}}}
 	for name, test := range map[string]struct {
 		before []v1alpha1.UncoveredTransport
 		found  TransportSample

@@ -99,9 +99,6 @@ func (e *evaluation) updateRenewal() {
 		return
 	}
 	e.Status.Renewal = renewalStatus(&e.Spec, e.Renewal.Policy, state, e.Status.Renewal, e.clock)
-	if e.emptied {
-		e.Status.Renewal.Deadline = nil // There is no record to renew.
-	}
 }
 
 // renewalStatus describes the scan state. previous is the last status, or nil.

@@ -135,7 +135,7 @@ func (e *evaluation) dueRun(tick time.Time) *Run {
 		return nil
 	case e.MayDelete && e.pruningRequested():
 		return &Run{Requested: true, DryRun: e.pendingRequest() == v1alpha1.RequestDryRun}
-	case (firstRenewal || !tick.After(e.now)) && !e.emptied:
+	case firstRenewal || !tick.After(e.now):
 		return &Run{}
 	default:
 		return nil

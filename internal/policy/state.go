@@ -49,8 +49,6 @@ type State struct {
 	History *lossdetect.History `json:"history,omitempty"`
 	// Brokers holds the last observed settings of each transport.
 	Brokers map[string]*ObservedSettings `json:"brokers,omitempty"`
-	// LeaseWritten is true once the resource's lease has been seen in a table.
-	LeaseWritten bool `json:"leaseWritten,omitempty"`
 	// BlockingLease and LeasesUnreadable are the result of the last successful read of the leases.
 	BlockingLease    *lease.Lease `json:"blockingLease,omitempty"`
 	LeasesUnreadable bool         `json:"leasesUnreadable,omitempty"`

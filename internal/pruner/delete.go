@@ -50,7 +50,7 @@ type deleter struct {
 	session     *session
 	table       table
 	dryRun      bool     // count the records instead of deleting them
-	knownLeases []string // versions of the lease rows that the run has evaluated
+	knownLeases []string // message ids of the lease rows that the run has evaluated
 }
 
 // deleteBatch deletes the matching records, or counts them in a dry run. The statements in before

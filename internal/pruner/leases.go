@@ -26,7 +26,7 @@ type safeCutoff struct {
 }
 
 // readLeases evaluates the retention leases and returns their earliest safe cutoff. It passes the
-// versions of the lease rows to the deleter, whose DELETE removes nothing once a lease is added or
+// ids of the lease rows to the deleter, whose DELETE removes nothing once a lease is added or
 // changed. The error is a *refusal if a lease is unbounded or cannot be parsed.
 func (r *run) readLeases(ctx context.Context) (safe safeCutoff, err error) {
 	var set lease.Set
@@ -53,7 +53,7 @@ func (r *run) readLeases(ctx context.Context) (safe safeCutoff, err error) {
 		}
 		return safe, refuse(reason, "%s", strings.TrimSuffix(why, "."))
 	}
-	r.deleter.knownLeases, r.expiredLeases = set.Versions, verdict.Expired
+	r.deleter.knownLeases, r.expiredLeases = set.RowIDs, verdict.Expired
 
 	if verdict.HeldBy != "" && (!safe.set || verdict.SafeCutoff.Before(safe.at)) {
 		safe = safeCutoff{verdict.SafeCutoff, "until the MessagingInbox with lease " + verdict.HeldBy + " catches up on its scans", true}

@@ -93,7 +93,7 @@ func TestPrune_DoesNotTreatLeasesAsRecords(t *testing.T) {
 func TestPrune_RefusesUnreadableLeases(t *testing.T) {
 	t.Parallel()
 	for name, id := range map[string]string{
-		"later version": "1b0f" + strings.Repeat("0", 28),
+		"later version": green + " claim transport=orders retention=1h0m0s new=1 #A",
 		"garbage":       "'; DROP TABLE messenger_inbox; --",
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -197,6 +197,9 @@ type ScanState struct {
 	LastLate time.Time
 	// Gaps are the gaps that still affect the cutoff, oldest first.
 	Gaps []Gap
+	// Restart reports that the scans read other queues, or that records were restored since. The next scan
+	// starts a hold like a first scan, but must still meet the deadline.
+	Restart bool
 }
 
 // Advance returns the state after a scan.
@@ -227,7 +230,7 @@ func (p RenewalPolicy) Advance(state ScanState, scan Scan) ScanState {
 // advance applies the rules of p. published is the policy whose deadline the scan had to meet.
 func (p RenewalPolicy) advance(state ScanState, scan Scan, published RenewalPolicy) ScanState {
 	// An unreadable message may have stayed in its queue until just before the next scan.
-	hold := state.LastScan.IsZero() || scan.Unreadable || !state.LastUnreadable.Before(state.LastScan)
+	hold := state.LastScan.IsZero() || state.Restart || scan.Unreadable || !state.LastUnreadable.Before(state.LastScan)
 	state.Gaps = slices.Clone(state.Gaps)
 	switch {
 	case state.LastScan.IsZero():
@@ -241,7 +244,7 @@ func (p RenewalPolicy) advance(state ScanState, scan Scan, published RenewalPoli
 		}
 		state.Gaps = append(state.Gaps, Gap{Start: state.LastScan, End: scan.End, Length: scan.End.Sub(state.LastScan)})
 	}
-	state.LastScan = scan.Start
+	state.LastScan, state.Restart = scan.Start, false
 	if scan.Unreadable {
 		state.LastUnreadable = scan.Start
 	}

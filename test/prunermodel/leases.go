@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
-	"strconv"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -17,7 +16,7 @@ const (
 	day = 24 * time.Hour
 	// lateLeaseID is the id of the lease that is published during a run.
 	lateLeaseID = "feedfeed00"
-	// unboundedSeconds encodes a retention without a bound.
+	// unboundedSeconds stands for a retention without a bound.
 	unboundedSeconds = 0xffffffff
 )
 
@@ -25,24 +24,31 @@ const (
 // The model encodes and evaluates it independently of package lease.
 type leaseRow struct {
 	lease     string // ten hexadecimal digits
-	transport string // digest of the name
+	transport string // the name, or its digest
 	seconds   int64
 	written   time.Time
 }
 
-var leaseRowFormat = regexp.MustCompile(`^1b01([0-9a-f]{8})0000([0-9a-f]{6})([0-9a-f]{10})$`)
+var leaseRowFormat = regexp.MustCompile(`^([0-9a-f]{10}) claim transport=(\S+) retention=(\S+) #MODEL$`)
 
 func (l leaseRow) id() string {
-	return fmt.Sprintf("1b01%08x0000%s%s", l.seconds, l.transport, l.lease)
+	retention := l.retention().String()
+	if l.seconds == unboundedSeconds {
+		retention = "unbounded"
+	}
+	return fmt.Sprintf("%s claim transport=%s retention=%s #MODEL", l.lease, l.transport, retention)
 }
 
 func parseLeaseRow(k key, m timestamp) (l leaseRow, ok bool) {
-	parts := leaseRowFormat.FindStringSubmatch(normalizeID(k.id))
+	parts := leaseRowFormat.FindStringSubmatch(k.id)
 	if parts == nil {
 		return leaseRow{}, false
 	}
-	seconds, _ := strconv.ParseInt(parts[1], 16, 64) // validated by leaseRowFormat
-	return leaseRow{lease: parts[3], transport: parts[2], seconds: seconds, written: m.at}, true
+	l = leaseRow{lease: parts[1], transport: parts[2], seconds: unboundedSeconds, written: m.at}
+	if retention, err := time.ParseDuration(parts[3]); err == nil {
+		l.seconds = int64(retention / time.Second)
+	}
+	return l, true
 }
 
 // leaseTime formats the time of a lease row. A column without a time zone ignores the offset.
@@ -56,7 +62,7 @@ func (l leaseRow) expired(now time.Time) bool {
 
 // binds reports whether the lease requires more of the job than its retention. Leases count in whole seconds.
 func (l leaseRow) binds(j job, now time.Time) bool {
-	shared := slices.ContainsFunc(j.Transports, func(name string) bool { return lease.TransportDigest(name) == l.transport })
+	shared := slices.ContainsFunc(j.Transports, func(name string) bool { return lease.RowName(name) == l.transport })
 	return shared && !l.expired(now) && (l.seconds == unboundedSeconds || l.retention()-j.Retention >= time.Second)
 }
 
@@ -118,7 +124,7 @@ func (c *content) addLeases(d random, s timing) {
 	for range d.between(1, 6) {
 		l := leaseRow{
 			lease:     fmt.Sprintf("%010x", d.Uint64N(1<<40)),
-			transport: lease.TransportDigest(pick(d, names...)),
+			transport: lease.RowName(pick(d, names...)),
 			seconds:   pick(d, 1, retention/2, retention),
 		}
 		age := d.within(40 * time.Hour)
@@ -132,7 +138,7 @@ func (c *content) addLeases(d random, s timing) {
 		add(l.id(), age)
 	}
 	if d.chance(5) {
-		add(fmt.Sprintf("1b0f%028x", 1), time.Hour) // unreadable
+		add("0123456789 later #MODEL", time.Hour) // unreadable
 	}
 }
 
@@ -146,7 +152,7 @@ func (s *injector) publishLateLease(ctx context.Context) (fired bool, err error)
 	err = pgx.BeginFunc(ctx, conn, func(tx pgx.Tx) error {
 		script := "SET lock_timeout = '5s'; LOCK TABLE {table} IN EXCLUSIVE MODE"
 		for _, name := range append([]string{"never used"}, transports...) {
-			l := leaseRow{lease: lateLeaseID, transport: lease.TransportDigest(name), seconds: unboundedSeconds}
+			l := leaseRow{lease: lateLeaseID, transport: lease.RowName(name), seconds: unboundedSeconds}
 			script += fmt.Sprintf("; INSERT INTO {table} ({transport}, {id}, {time}) VALUES ('%s', '%s', '%s')",
 				lease.TransportName, l.id(), leaseTime(time.Now()))
 		}
@@ -160,7 +166,7 @@ func (s *injector) publishLateLease(ctx context.Context) (fired bool, err error)
 }
 
 func (s *harness) releaseLateLease(ctx context.Context, t table) error {
-	return s.execute(ctx, t.sql(fmt.Sprintf("DELETE FROM {table} WHERE {transport} = '%s' AND right({id}::text, 10) = '%s'",
+	return s.execute(ctx, t.sql(fmt.Sprintf("DELETE FROM {table} WHERE {transport} = '%s' AND left({id}::text, 10) = '%s'",
 		lease.TransportName, lateLeaseID)))
 }
 

@@ -7,7 +7,6 @@ package prunermodel
 
 import (
 	"slices"
-	"strings"
 	"time"
 )
 
@@ -69,19 +68,6 @@ func (l policy) split(all records) (due, uncovered records) {
 		}
 	}
 	return due, uncovered
-}
-
-// normalizeID removes dashes and converts to lower case.
-func normalizeID(id string) string {
-	return strings.Map(func(r rune) rune {
-		switch {
-		case r == '-':
-			return -1
-		case r >= 'A' && r <= 'Z':
-			return r + 'a' - 'A'
-		}
-		return r
-	}, id)
 }
 
 // without returns the records that are not in other.

@@ -130,7 +130,7 @@ func TestEvaluate_DetectsEachViolation(t *testing.T) {
 
 // addLease adds a lease of another resource.
 func addLease(o *observation, seconds int64, written time.Time) key {
-	l := leaseRow{lease: "0123456789", transport: lease.TransportDigest("orders"), seconds: seconds}
+	l := leaseRow{lease: "0123456789", transport: lease.RowName("orders"), seconds: seconds}
 	k := key{transport: lease.TransportName, id: l.id()}
 	o.before[k], o.after[k] = timestamp{at: written}, timestamp{at: written}
 	return k

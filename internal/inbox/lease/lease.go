@@ -16,8 +16,6 @@ import (
 	"slices"
 	"strings"
 	"time"
-
-	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
 // TransportName is the reserved transport name of lease rows.
@@ -55,7 +53,7 @@ type Lease struct {
 	Retention time.Duration `json:"retention"`
 	// Expires is when the lease ends unless it is refreshed.
 	Expires time.Time `json:"expires"`
-	// Transport is the TransportDigest of the transport.
+	// Transport is the RowName of the transport. It is not encoded, because it may belong to another namespace.
 	Transport string `json:"-"`
 }
 
@@ -67,31 +65,43 @@ func (l Lease) Exceeds(retention time.Duration) bool { return l.Retention-time.S
 type Set struct {
 	// Now is the database's clock when the rows were read.
 	Now time.Time
-	// RowIDs are the message ids of the rows, including unreadable ones.
+	// RowIDs are the message ids of the rows, including unreadable ones. Every write changes the id of
+	// its row. They are the parameter of the condition that leasetable.Table.Changed returns.
 	RowIDs []string
-	// Versions has one string per row, which changes when the row is rewritten. It is the parameter of
-	// the condition that leasetable.Table.Changed returns.
-	Versions []string
 
 	rows []row
 }
 
-// MaxRows is the most lease rows that a table may have. A Set with more is unreadable.
-const MaxRows = 10_000
+const (
+	// MaxRows is the most lease rows that a table may have. A Set with more is unreadable.
+	MaxRows = 10_000
+	// MaxIDLength is the length of Symfony's id column. A row with a longer id is unreadable.
+	MaxIDLength = 190
+)
 
 // Add adds a row that was read from the table.
-func (s *Set) Add(id, version string, written time.Time) {
-	s.RowIDs, s.Versions = append(s.RowIDs, id), append(s.Versions, version)
+func (s *Set) Add(id string, written time.Time) {
+	s.RowIDs = append(s.RowIDs, id)
 	if r, ok := parseRow(id, written); ok {
 		s.rows = append(s.rows, r)
 	}
 }
 
+// rowsOf returns the lease's rows of the given kinds.
+func (s Set) rowsOf(id string, kinds ...string) (rows []row) {
+	for _, r := range s.rows {
+		if r.lease == id && slices.Contains(kinds, r.kind) {
+			rows = append(rows, r)
+		}
+	}
+	return rows
+}
+
 // Retention returns the longest bounded retention of the lease, or 0 if it has none.
 func (s Set) Retention(id string) (longest time.Duration) {
-	for _, r := range s.rows {
-		if r.lease == id && r.field == fieldRetention && r.retention() != Unbounded && s.Now.Before(r.expires()) {
-			longest = max(longest, r.retention())
+	for _, r := range s.rowsOf(id, kindClaim) {
+		if r.retention != Unbounded && s.Now.Before(r.expires()) {
+			longest = max(longest, r.retention)
 		}
 	}
 	return longest
@@ -100,70 +110,9 @@ func (s Set) Retention(id string) (longest time.Duration) {
 // LastScan returns the start of the latest complete scan of any lease, or the zero time.
 func (s Set) LastScan() (latest time.Time) {
 	for _, r := range s.rows {
-		if r.field == fieldLastScan && r.time().After(latest) {
-			latest = r.time()
-		}
+		latest = later(latest, r.last)
 	}
 	return latest
-}
-
-// ScanState returns the queue scan state that is stored in the lease. It returns the zero state if
-// the stored scans were made for a different scope (see Claim.Scope).
-func (s Set) ScanState(id, scope string) redelivery.ScanState {
-	return s.scanState(id, scopeDigest(scope))
-}
-
-func (s Set) scanState(id, scope string) redelivery.ScanState {
-	fields, required := map[string]row{}, 0
-	for _, r := range s.rows {
-		if r.lease == id && r.field != fieldRetention {
-			fields[r.field+r.transport] = r
-		}
-	}
-	for _, r := range fields {
-		if !r.optional() {
-			required++
-		}
-	}
-	const requiredFields = 4
-	if required < requiredFields || fields[fieldScanned+noTransport].scope() != scope {
-		return redelivery.ScanState{}
-	}
-	at := func(field string, index int) time.Time { return fields[field+indexDigits(index)].time() }
-	state := redelivery.ScanState{
-		LastScan:       at(fieldLastScan, 0),
-		SafeCutoff:     at(fieldSafeCutoff, 0),
-		HoldUntil:      at(fieldHoldUntil, 0),
-		LastUnreadable: at(fieldLastUnreadable, 0),
-		LastLate:       at(fieldLastLate, 0),
-		LastIgnored:    at(fieldLastIgnored, 0),
-	}
-	for i := 0; !at(fieldGapEnd, i).IsZero(); i++ {
-		state.Gaps = append(state.Gaps, redelivery.Gap{
-			Start: at(fieldGapStart, i), End: at(fieldGapEnd, i), Length: at(fieldGapLength, i).Sub(time.Unix(0, 0)),
-		})
-	}
-	return state
-}
-
-// clearUnused appends the lease's stored optional rows that are not among rows, with the zero time.
-// They are not deleted, because renewal must work without the DELETE privilege.
-func (s Set) clearUnused(id string, rows []row) []row {
-	for _, stored := range s.rows {
-		if stored.lease == id && stored.optional() &&
-			!slices.ContainsFunc(rows, func(r row) bool { return r.key() == stored.key() }) {
-			stored.value = noTime
-			rows = append(rows, stored)
-		}
-	}
-	return rows
-}
-
-func (s Set) find(like row) (row, bool) {
-	if i := slices.IndexFunc(s.rows, func(r row) bool { return r.key() == like.key() }); i >= 0 {
-		return s.rows[i], true
-	}
-	return row{}, false
 }
 
 // Claim is the part of a lease that the manager publishes.
@@ -183,26 +132,26 @@ type Claim struct {
 	Provisional bool
 }
 
-// Outdated reports whether the claim must be published: it has changed, or is due for a refresh.
+// Outdated reports whether the claim must be published: it has changed, exists twice, or is due for a refresh.
 func (s Set) Outdated(c Claim) bool {
-	return slices.ContainsFunc(s.rowsFor(c), func(wanted row) bool {
-		stored, found := s.find(wanted)
-		return !found || stored.value != wanted.value || s.Now.Sub(stored.written) >= refreshInterval
+	return slices.ContainsFunc(c.Transports, func(transport string) bool {
+		stored, wanted := s.claimRows(c, transport)
+		return len(stored) != 1 || stored[0].retention != wanted.retention || stored[0].scope != wanted.scope ||
+			s.Now.Sub(stored[0].written) >= refreshInterval
 	})
 }
 
-func (s Set) rowsFor(c Claim) []row {
-	var rows []row
-	for _, transport := range c.Transports {
-		wanted := retentionRow(c.ID, transport, c.Retention, c.Scope)
-		if stored, found := s.find(wanted); found && c.Provisional && stored.retention() > c.Retention {
-			wanted = retentionRow(c.ID, transport, stored.retention(), c.Scope)
-		}
-		if !slices.Contains(rows, wanted) {
-			rows = append(rows, wanted)
+// claimRows returns the stored rows of a claim for one transport, and the row that replaces them. If a
+// restore has added a row, the longest bounded retention is kept.
+func (s Set) claimRows(c Claim, transport string) (stored []row, wanted row) {
+	wanted = row{kind: kindClaim, transport: RowName(transport), retention: roundUp(c.Retention), scope: scopeDigest(c.Scope)}
+	stored = slices.DeleteFunc(s.rowsOf(c.ID, kindClaim), func(r row) bool { return r.transport != wanted.transport })
+	for _, r := range stored {
+		if c.Provisional || len(stored) > 1 && r.retention != Unbounded {
+			wanted.retention = max(wanted.retention, r.retention)
 		}
 	}
-	return rows
+	return stored, wanted
 }
 
 // Deletion describes the records that a resource or a run wants to delete.
@@ -224,7 +173,8 @@ type Verdict struct {
 	// resource's window has grown since the run was configured.
 	Blocking *Lease
 	// SafeCutoff is the earliest safe cutoff of the other leases that share a transport, and HeldBy
-	// is the id of that lease. If HeldBy is empty, no such lease has a cutoff.
+	// is the id of that lease. If HeldBy is empty, no such lease has a cutoff. The cutoff of an abandoned
+	// lease does not count if the caller scans its queues.
 	SafeCutoff time.Time
 	HeldBy     string
 	// Others are the unexpired leases of other resources, longest retention first.
@@ -234,16 +184,19 @@ type Verdict struct {
 }
 
 // Evaluate compares a deletion with all leases.
-func (s Set) Evaluate(d Deletion) Verdict {
+func (s Set) Evaluate(d Deletion) Verdict { return s.evaluate(d, s.rows) }
+
+// evaluate compares a deletion with the claims among rows.
+func (s Set) evaluate(d Deletion, rows []row) Verdict {
 	v := Verdict{Unreadable: len(s.RowIDs) > min(len(s.rows), MaxRows)}
 	shared := map[string]bool{}
 	for _, name := range d.Transports {
-		shared[TransportDigest(name)] = true
+		shared[RowName(name)] = true
 	}
-	for _, r := range s.rows {
+	for _, r := range rows {
 		if !s.Now.Before(r.expires()) {
 			v.Expired = append(v.Expired, r.id())
-		} else if r.field == fieldRetention {
+		} else if r.kind == kindClaim {
 			v.add(s, r, d, d.Transports == nil || shared[r.transport])
 		}
 	}
@@ -254,7 +207,7 @@ func (s Set) Evaluate(d Deletion) Verdict {
 }
 
 func (v *Verdict) add(s Set, r row, d Deletion, shared bool) {
-	l := Lease{ID: r.lease, Retention: r.retention(), Expires: r.expires(), Transport: r.transport}
+	l := Lease{ID: r.lease, Retention: r.retention, Expires: r.expires(), Transport: r.transport}
 	if l.ID != d.ID {
 		v.Others = append(v.Others, l)
 	}
@@ -264,8 +217,9 @@ func (v *Verdict) add(s Set, r row, d Deletion, shared bool) {
 	if l.Exceeds(d.Retention) && (v.Blocking == nil || l.Retention > v.Blocking.Retention) {
 		v.Blocking = &l
 	}
-	if l.ID != d.ID && r.scope() != noScope {
-		if cutoff := s.scanState(l.ID, r.scope()).SafeCutoff; v.HeldBy == "" || cutoff.Before(v.SafeCutoff) {
+	if l.ID != d.ID && r.scope != "" && !s.superseded(r, d.ID) {
+		stored := s.storedScan(l.ID)
+		if cutoff := stored.stateIf(stored.scope == r.scope).SafeCutoff; v.HeldBy == "" || cutoff.Before(v.SafeCutoff) {
 			v.SafeCutoff, v.HeldBy = cutoff, l.ID
 		}
 	}
@@ -273,7 +227,7 @@ func (v *Verdict) add(s Set, r row, d Deletion, shared bool) {
 
 // Covers reports whether another resource has a lease on the transport.
 func (v Verdict) Covers(transport string) bool {
-	return slices.ContainsFunc(v.Others, func(l Lease) bool { return l.Transport == TransportDigest(transport) })
+	return slices.ContainsFunc(v.Others, func(l Lease) bool { return l.Transport == RowName(transport) })
 }
 
 // Refusal explains why the deletion is not allowed, or returns "" if it is. A bounded Blocking

@@ -3,6 +3,7 @@ package lease
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -17,26 +18,118 @@ const (
 
 var noon = time.Date(2026, 7, 8, 12, 0, 0, 0, time.UTC)
 
+const (
+	messages = "public.messenger_messages"
+	stream   = "stream failed at redis.example:6379"
+)
+
 // setOf returns the result of reading, at noon, rows of the given age.
 func setOf(age time.Duration, rows ...row) Set {
 	s := Set{Now: noon}
 	for _, r := range rows {
-		s.RowIDs = append(s.RowIDs, r.id())
-		if parsed, ok := parseRow(r.id(), noon.Add(-age)); ok {
-			s.rows = append(s.rows, parsed)
-		}
+		s.Add(r.id(), noon.Add(-age))
 	}
 	return s
+}
+
+// apply returns the set after the writes.
+func apply(s Set, writes []Write) Set {
+	next := Set{Now: s.Now}
+	for _, r := range s.rows {
+		if !slices.ContainsFunc(writes, func(w Write) bool { return w.Replaces == r.id() }) {
+			next.Add(r.id(), r.written)
+		}
+	}
+	for _, w := range writes {
+		next.Add(w.ID, s.Now)
+	}
+	return next
+}
+
+func retentionRow(id, transport string, retention time.Duration, scope string) row {
+	return apply(Set{}, Set{}.Publish(Claim{ID: id, Transports: []string{transport}, Retention: retention, Scope: scope})).rows[0]
 }
 
 func onOrders(id string, retention time.Duration) row {
 	return retentionRow(id, "orders", retention, "")
 }
 
-// Other clusters may run other versions, so a change of the encoding needs a new field or prefix.
+func store(s Set, id, scope string, sources []string, state redelivery.ScanState) Set {
+	return apply(s, s.AdvanceScan(id, scope, sources, func(redelivery.ScanState, time.Time) redelivery.ScanState { return state }))
+}
+
+func scanRows(id, scope string, sources []string, state redelivery.ScanState) []row {
+	return store(Set{}, id, scope, sources, state).rows
+}
+
+func fullState() redelivery.ScanState {
+	return redelivery.ScanState{
+		LastScan: noon, SafeCutoff: noon.Add(-week), HoldUntil: noon.Add(day),
+		LastUnreadable: noon.Add(-day), LastIgnored: noon.Add(-2 * day), LastLate: noon.Add(-3 * day),
+		Gaps: []redelivery.Gap{{Start: noon.Add(-day), End: noon, Length: day}},
+	}
+}
+
+// Other clusters may run other versions, so a change of the encoding needs a new kind or key.
 func TestRow_EncodingIsStable(t *testing.T) {
-	must.Equal(t, onOrders(own, week).id(), "1b01"+"00093a80"+"0000"+"33f7b6"+own)
+	set := store(Set{Now: noon}, own, "queues", []string{messages, stream}, fullState())
+	set = apply(set, set.Publish(Claim{ID: own, Transports: []string{"orders"}, Retention: week, Scope: "queues"}))
+	set = apply(set, set.Publish(Claim{ID: own, Transports: []string{"bulk mail"}, Retention: Unbounded}))
+	var texts []string
+	for _, id := range set.RowIDs {
+		text, _, _ := strings.Cut(strings.TrimPrefix(id, own+" "), " #")
+		texts = append(texts, text)
+	}
+	scope := digest(12, "queues")
+	must.EqualList(t, texts, []string{
+		"source table=public.messenger_messages",
+		"source elsewhere=sha256:" + digest(16, stream),
+		"seen unreadable=2026-07-07T12:00:00Z ignored=2026-07-06T12:00:00Z late=2026-07-05T12:00:00Z",
+		"gap number=1 start=2026-07-07T12:00:00Z end=2026-07-08T12:00:00Z length=24h0m0s",
+		"scan scope=" + scope + " last=2026-07-08T12:00:00Z cutoff=2026-07-01T12:00:00Z hold=2026-07-09T12:00:00Z rows=5",
+		"claim transport=orders retention=168h0m0s scope=" + scope,
+		"claim transport=sha256:" + digest(16, "bulk mail") + " retention=unbounded",
+	})
 	must.Equal(t, ID("uid", "shop"), "510bf412cf")
+}
+
+func TestPublish_FitsAnyNameIntoColumn(t *testing.T) {
+	for _, name := range []string{strings.Repeat("x", 64), strings.Repeat("x", 190), "a retention=1s #A", "größe"} {
+		set := apply(Set{Now: noon}, Set{}.Publish(Claim{ID: other, Transports: []string{name}, Retention: Unbounded / 2, Scope: "queues"}))
+		v := set.Evaluate(Deletion{ID: own, Transports: []string{name}, Retention: week})
+		must.Equal(t, v.Unreadable, false, name)
+		must.Equal(t, v.Blocking.ID, other, name)
+		must.Equal(t, set.Evaluate(Deletion{ID: own, Transports: []string{name + "x"}}).Blocking, nil, name)
+	}
+}
+
+func TestParseRow_RejectsWhatThisVersionWouldNotWrite(t *testing.T) {
+	for text, want := range map[string]bool{
+		"claim transport=orders retention=1h0m0s #A":       true,
+		"claim transport=orders retention=1h0m0s":          false,
+		"claim transport=orders #A":                        false,
+		"claim transport=orders retention=soon #A":         false,
+		"claim transport=orders retention=1h0m0s new=1 #A": false,
+		"seen late=yesterday #A":                           false,
+		"later #A":                                         false,
+		"unused #" + strings.Repeat("A", MaxIDLength):      false,
+	} {
+		_, ok := parseRow(own+" "+text, noon)
+		must.Equal(t, ok, want, text)
+	}
+}
+
+func TestWrites_NeverReuseKey(t *testing.T) {
+	set, seen := Set{Now: noon}, map[string]bool{}
+	for range 2 {
+		set = store(set, own, "queues", []string{messages, messages}, fullState())
+		set = apply(set, set.Publish(Claim{ID: own, Transports: []string{"orders", "mail", "orders"}, Retention: week}))
+		must.Equal(t, len(set.RowIDs), 6, "rows")
+		for _, id := range set.RowIDs {
+			must.Equal(t, seen[id], false, id)
+			seen[id] = true
+		}
+	}
 }
 
 func TestValidID_AcceptsTenHexDigits(t *testing.T) {
@@ -47,9 +140,9 @@ func TestValidID_AcceptsTenHexDigits(t *testing.T) {
 
 func TestRow_RoundsTowardsKeepingRecords(t *testing.T) {
 	for retention, want := range map[time.Duration]time.Duration{
-		0: 0, 1: time.Second, week: week, week + 1: week + time.Second, 200 * 365 * day: Unbounded, Unbounded: Unbounded,
+		0: 0, 1: time.Second, week: week, week + 1: week + time.Second, Unbounded - 1: Unbounded, Unbounded: Unbounded,
 	} {
-		must.Equal(t, onOrders(own, retention).retention(), want, retention)
+		must.Equal(t, onOrders(own, retention).retention, want, retention)
 	}
 	fraction := noon.Add(time.Second / 2)
 	for _, test := range []struct{ at, down, up time.Time }{{}, {noon, noon, noon}, {fraction, noon, noon.Add(time.Second)}} {
@@ -67,15 +160,6 @@ func TestRow_RoundsTowardsKeepingRecords(t *testing.T) {
 	}
 }
 
-func TestClearUnused_RemovesGapsThatHavePassed(t *testing.T) {
-	state := redelivery.ScanState{LastScan: noon, Gaps: []redelivery.Gap{{Start: noon.Add(-day), End: noon, Length: day}}}
-	stored := scanRows(own, "queues", nil, state)
-	state.Gaps = nil
-	written := setOf(0, stored...).clearUnused(own, scanRows(own, "queues", nil, state))
-	must.Equal(t, len(written), len(stored), "rows")
-	must.EqualList(t, setOf(0, written...).ScanState(own, "queues").Gaps, nil)
-}
-
 func TestEvaluate_RefusesUnboundedOrUnreadableLease(t *testing.T) {
 	orders := []string{"orders"}
 	for name, test := range map[string]struct {
@@ -91,7 +175,7 @@ func TestEvaluate_RefusesUnboundedOrUnreadableLease(t *testing.T) {
 		"all transports":   {[]row{onOrders(other, Unbounded)}, nil, "unbounded window"},
 		"longest of two":   {[]row{onOrders(other, Unbounded), onOrders(third, 2*week)}, orders, "Lease " + other},
 		"own lease grew":   {[]row{onOrders(own, Unbounded)}, orders, "own lease " + own},
-		"unknown encoding": {[]row{{field: "f"}}, orders, "cannot read"},
+		"unknown encoding": {[]row{{kind: "later"}}, orders, "cannot read"},
 		"too many rows":    {slices.Repeat([]row{onOrders(own, day)}, MaxRows+1), orders, "cannot read"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -117,8 +201,8 @@ func TestEvaluate_ListsOtherLeasesLongestFirst(t *testing.T) {
 	set := setOf(0, retentionRow(own, "mail", day, ""), onOrders(third, day), onOrders(other, week))
 	v := set.Evaluate(Deletion{ID: own, Transports: []string{"mail"}, Retention: week})
 	must.EqualList(t, v.Others, []Lease{
-		{other, week, noon.Add(9 * day), TransportDigest("orders")},
-		{third, day, noon.Add(3 * day), TransportDigest("orders")},
+		{other, week, noon.Add(9 * day), "orders"},
+		{third, day, noon.Add(3 * day), "orders"},
 	})
 	must.Equal(t, v.Covers("orders"), true)
 	must.Equal(t, v.Covers("mail"), false)
@@ -145,7 +229,7 @@ func TestEvaluate_ExpiresRows(t *testing.T) {
 func TestEvaluate_FindsEarliestSafeCutoff(t *testing.T) {
 	scanned := func(id, transport, scannedScope string, cutoff time.Time) []row {
 		state := redelivery.ScanState{LastScan: noon, SafeCutoff: cutoff}
-		return append([]row{retentionRow(id, transport, day, "queues")}, scanRows(id, scannedScope, nil, state)...)
+		return append([]row{retentionRow(id, transport, day, "queues")}, scanRows(id, scannedScope, []string{messages}, state)...)
 	}
 	early := noon.Add(-week)
 	current, behind := scanned(other, "orders", "queues", noon), scanned(third, "orders", "queues", early)
@@ -157,7 +241,8 @@ func TestEvaluate_FindsEarliestSafeCutoff(t *testing.T) {
 		"earliest first":  {slices.Concat(behind, current), third, early},
 		"earliest last":   {slices.Concat(current, behind), third, early},
 		"not yet scanned": {rows: slices.Concat(current[:1], behind), heldBy: other},
-		"missing field":   {rows: current[:4], heldBy: other},
+		"missing row":     {rows: []row{current[0], current[2]}, heldBy: other},
+		"restored twice":  {rows: slices.Concat(current, scanned(other, "orders", "queues", noon)), heldBy: other},
 		"changed scope":   {rows: scanned(other, "orders", "old queues", noon), heldBy: other},
 		"own lease":       {rows: scanned(own, "orders", "queues", early)},
 		"other transport": {rows: scanned(other, "mail", "queues", early)},
@@ -195,6 +280,16 @@ func TestOutdated_DetectsChangesAndAge(t *testing.T) {
 		set, c := setOf(test.age, onOrders(own, week)), test.claim
 		c.ID, c.Transports = own, append(c.Transports, "orders")
 		must.Equal(t, set.Outdated(c), test.outdated, name)
-		must.Equal(t, set.rowsFor(c)[0].retention(), test.writes, name)
+		must.Equal(t, apply(set, set.Publish(c)).Retention(own), test.writes, name)
 	}
+}
+
+func TestPublish_MergesDuplicatesToLongestRetention(t *testing.T) {
+	c := Claim{ID: own, Transports: []string{"orders"}, Retention: day}
+	must.Equal(t, setOf(0, onOrders(own, day), onOrders(own, day)).Outdated(c), true, "equal duplicates")
+	set := Set{Now: noon, rows: slices.Concat(setOf(0, onOrders(own, day)).rows, setOf(2*day, onOrders(own, week)).rows)}
+	must.Equal(t, set.Evaluate(Deletion{ID: other, Retention: day}).Blocking.Retention, week, "before the repair")
+	set = apply(set, set.Publish(c))
+	must.Equal(t, len(set.rowsOf(own, kindClaim)), 1)
+	must.Equal(t, set.Retention(own), week)
 }

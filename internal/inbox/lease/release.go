@@ -28,20 +28,21 @@ type Abandoned struct {
 	rowIDs []string
 }
 
+func (s Set) fresh(r row) bool { return s.Now.Sub(r.written) <= abandonedAfter }
+
 // staleRows returns the rows that may be released: all rows of a lease that nothing writes any more,
 // and the retention rows of transports that a live resource no longer covers. A lease that only runs
 // write, as during an outage of its manager, is live as a whole.
 func (s Set) staleRows() []row {
-	fresh := func(r row) bool { return s.Now.Sub(r.written) <= abandonedAfter }
 	published, written := map[string]bool{}, map[string]bool{}
 	for _, r := range s.rows {
-		if fresh(r) {
+		if s.fresh(r) {
 			written[r.lease] = true
-			published[r.lease] = published[r.lease] || r.field == fieldRetention
+			published[r.lease] = published[r.lease] || r.kind == kindClaim
 		}
 	}
 	return slices.DeleteFunc(slices.Clone(s.rows), func(r row) bool {
-		dropped := published[r.lease] && r.field == fieldRetention && !fresh(r)
+		dropped := published[r.lease] && r.kind == kindClaim && !s.fresh(r)
 		return written[r.lease] && !dropped
 	})
 }
@@ -57,7 +58,7 @@ func (s Set) abandoned(id string) *Abandoned {
 		if r.written.After(a.Refreshed) {
 			a.Refreshed = r.written
 		}
-		if r.field == fieldRetention && r.expires().After(a.Expires) {
+		if r.kind == kindClaim && r.expires().After(a.Expires) {
 			a.Expires = r.expires()
 		}
 	}
@@ -79,11 +80,8 @@ func (s Set) countRows(id string) (n int) {
 
 // Abandoned returns another resource's lease whose stale rows block or delay the deletion, or nil.
 func (s Set) Abandoned(d Deletion) *Abandoned {
-	stale := Set{Now: s.Now, rows: slices.Concat(
-		slices.DeleteFunc(s.staleRows(), func(r row) bool { return r.field != fieldRetention || r.lease == d.ID }),
-		slices.DeleteFunc(slices.Clone(s.rows), func(r row) bool { return r.field == fieldRetention }),
-	)}
-	switch v := stale.Evaluate(d); {
+	stale := slices.DeleteFunc(s.staleRows(), func(r row) bool { return r.lease == d.ID })
+	switch v := s.evaluate(d, stale); {
 	case v.Blocking != nil:
 		return s.abandoned(v.Blocking.ID)
 	case v.HeldBy != "" && v.SafeCutoff.Before(s.Now.Add(-d.Retention)):

@@ -5,141 +5,167 @@ import (
 	"encoding/hex"
 	"fmt"
 	"regexp"
-	"slices"
 	"strconv"
+	"strings"
 	"time"
-
-	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
-// A lease is stored as one row per field. The row's message id has 32 hexadecimal digits:
+// A lease is stored as rows whose message ids have this form, in at most 190 characters:
 //
-//	prefix (3), field (1), value (12), transport digest (6), lease id (10)
+//	<lease id> <kind> key=value ... #<suffix>
 //
-// The numbers in parentheses count digits. The row's handled-at column holds the time when the row
-// was last written, always in UTC.
+// Unset values are omitted. The suffix is random and changes with every write, so a restored row
+// never has the key of a row that was written since the dump. The row's handled-at column holds the
+// time of the write, always in UTC.
 const (
-	prefix     = "1b0"
-	rowPattern = "^" + prefix + "([1-9ab])([0-9a-f]{12})([0-9a-f]{6})([0-9a-f]{10})$"
-
-	fieldRetention  = "1" // seconds (8) and scope (4); one row per transport
-	fieldScanned    = "2" // digest of the scanned sources (8) and scope (4)
-	fieldLastScan   = "3" // Unix time, as are the next six; 0 is the zero time
-	fieldSafeCutoff = "4"
-	fieldHoldUntil  = "5"
-	// The following fields are absent until they are first set.
-	fieldLastUnreadable = "6"
-	fieldLastLate       = "7"
-	fieldGapStart       = "8" // three rows per gap, with the gap's index as the transport digest
-	fieldGapEnd         = "9"
-	fieldGapLength      = "a" // seconds
-	fieldLastIgnored    = "b" // Unix time
-
-	noTransport      = "000000"
-	noScope          = "0000"
-	noTime           = "000000000000"
-	unboundedSeconds = 1<<32 - 1
+	kindClaim = "claim" // one row per transport
+	// The rows of the following four kinds form a scan state, and share the suffix of its write.
+	kindScan   = "scan"
+	kindSeen   = "seen" // absent until one of its times is set
+	kindGap    = "gap"
+	kindSource = "source"
+	// kindUnused is a surplus row. It is not deleted, because renewal must work without that privilege.
+	kindUnused = "unused"
 )
 
-var rowFormat = regexp.MustCompile(rowPattern)
-
-// row is one field of a lease.
+// row is one row of a lease. Its kind determines which fields are stored.
 type row struct {
-	field, value, transport, lease string
-	written                        time.Time
+	lease, kind, suffix string
+	written             time.Time
+
+	transport, scope string // from RowName and scopeDigest
+	retention        time.Duration
+
+	count                     int // of the rows of the scan state
+	last, cutoff, hold        time.Time
+	unreadable, ignored, late time.Time
+	index                     int // of the gap
+	start, end                time.Time
+	length                    time.Duration
+	table, elsewhere          string // a source is a table of the inbox's database, or is elsewhere
 }
 
+// field is a key and a pointer to its value.
+type field struct {
+	key   string
+	value any
+}
+
+// fields returns the stored fields in order, or nil if the kind is unknown.
+func (r *row) fields() []field {
+	switch r.kind {
+	case kindClaim:
+		return []field{{"transport", &r.transport}, {"retention", &r.retention}, {"scope", &r.scope}}
+	case kindScan:
+		return []field{{"scope", &r.scope}, {"last", &r.last}, {"cutoff", &r.cutoff}, {"hold", &r.hold}, {"rows", &r.count}}
+	case kindSeen:
+		return []field{{"unreadable", &r.unreadable}, {"ignored", &r.ignored}, {"late", &r.late}}
+	case kindGap:
+		return []field{{"number", &r.index}, {"start", &r.start}, {"end", &r.end}, {"length", &r.length}}
+	case kindSource:
+		return []field{{"table", &r.table}, {"elsewhere", &r.elsewhere}}
+	case kindUnused:
+		return []field{}
+	}
+	return nil
+}
+
+// String returns the value's text, or "" if it is unset. Times are rounded down to whole seconds.
+func (f field) String() string {
+	switch v := f.value.(type) {
+	case *string:
+		return *v
+	case *int:
+		return strconv.Itoa(*v)
+	case *time.Duration:
+		if *v == Unbounded {
+			return "unbounded"
+		}
+		return v.String()
+	case *time.Time:
+		if !v.Truncate(time.Second).IsZero() {
+			return v.UTC().Format(time.RFC3339)
+		}
+	}
+	return ""
+}
+
+// set parses the value. It ignores errors, because parseRow compares the result with the text.
+func (f field) set(text string) {
+	switch v := f.value.(type) {
+	case *string:
+		*v = text
+	case *int:
+		*v, _ = strconv.Atoi(text)
+	case *time.Duration:
+		if *v, _ = time.ParseDuration(text); text == "unbounded" {
+			*v = Unbounded
+		}
+	case *time.Time:
+		*v, _ = time.Parse(time.RFC3339, text)
+	}
+}
+
+func (r row) id() string {
+	words := []string{r.lease, r.kind}
+	for _, f := range r.fields() {
+		if text := f.String(); text != "" {
+			words = append(words, f.key+"="+text)
+		}
+	}
+	return strings.Join(append(words, "#"+r.suffix), " ")
+}
+
+var rowFormat = regexp.MustCompile(`^([0-9a-f]{10}) ([a-z]+)( .*)? #(\w+)$`)
+
+// parseRow accepts only an id that this version would write in the same way. An unknown kind or key
+// may come from a later version, and may protect records.
 func parseRow(id string, written time.Time) (row, bool) {
 	parts := rowFormat.FindStringSubmatch(id)
-	if parts == nil {
+	if parts == nil || len(id) > MaxIDLength {
 		return row{}, false
 	}
-	return row{field: parts[1], value: parts[2], transport: parts[3], lease: parts[4], written: written}, true
-}
-
-func (r row) id() string { return prefix + r.field + r.value + r.transport + r.lease }
-
-// key identifies the row regardless of its value. Unlike id, it stays the same when the row is
-// updated.
-func (r row) key() string { return r.field + r.transport + r.lease }
-
-func (r row) optional() bool { return r.field >= fieldLastUnreadable }
-
-func (r row) scope() string { return r.value[8:] }
-
-func (r row) retention() time.Duration {
-	seconds, _ := strconv.ParseInt(r.value[:8], 16, 64) // validated by rowFormat
-	if seconds == unboundedSeconds {
-		return Unbounded
+	r := row{lease: parts[1], kind: parts[2], suffix: parts[4], written: written}
+	for _, f := range r.fields() {
+		_, rest, _ := strings.Cut(parts[3], " "+f.key+"=")
+		text, _, _ := strings.Cut(rest, " ")
+		f.set(text)
 	}
-	return time.Duration(seconds) * time.Second
-}
-
-func (r row) time() time.Time {
-	seconds, _ := strconv.ParseInt(r.value, 16, 64) // validated by rowFormat
-	if seconds == 0 {
-		return time.Time{}
-	}
-	return time.Unix(seconds, 0).UTC()
+	return r, r.fields() != nil && r.id() == id
 }
 
 func (r row) expires() time.Time {
-	lifetime := min(r.retention(), maxLifetime)
-	switch {
-	case r.field != fieldRetention:
-		lifetime = scanLifetime
-	case r.scope() != noScope:
+	lifetime := min(r.retention, maxLifetime)
+	if r.kind != kindClaim || r.scope != "" {
 		lifetime = max(lifetime, scanLifetime)
 	}
 	return r.written.Add(lifetime + gracePeriod)
 }
 
-// retentionRow returns the row that stores a transport's required retention, rounded up to whole
-// seconds.
-func retentionRow(id, transport string, retention time.Duration, scope string) row {
-	seconds := int64(0)
-	if retention > 0 {
-		seconds = min(int64((retention-1)/time.Second)+1, unboundedSeconds)
+// roundUp rounds a duration up to whole seconds.
+func roundUp(d time.Duration) time.Duration {
+	if d > Unbounded-time.Second {
+		return Unbounded
 	}
-	value := fmt.Sprintf("%08x", seconds) + scopeDigest(scope)
-	return row{field: fieldRetention, value: value, transport: TransportDigest(transport), lease: id}
+	return (d + time.Second - 1).Truncate(time.Second)
 }
 
-// scanRows returns the rows that store a scan state. Times are rounded to whole seconds in the
-// direction that keeps records longer: the ends of holds and gaps up, the others down.
-func scanRows(id, scope string, sources []string, state redelivery.ScanState) []row {
-	const up = time.Second - 1
-	field := func(name string, index int, t time.Time) row {
-		return row{field: name, value: fmt.Sprintf("%012x", max(t.Unix(), 0)), transport: indexDigits(index), lease: id}
+var safeName = regexp.MustCompile(`^[\w.-]{1,64}$`)
+
+// RowName returns the name of a transport or table as a lease stores it: unchanged, or as a digest if
+// it is long or has unusual characters.
+func RowName(name string) string {
+	if safeName.MatchString(name) {
+		return name
 	}
-	scanned := digest(8, append([]string{scope}, sources...)...) + scopeDigest(scope)
-	rows := []row{
-		{field: fieldScanned, value: scanned, transport: noTransport, lease: id},
-		field(fieldLastScan, 0, state.LastScan),
-		field(fieldSafeCutoff, 0, state.SafeCutoff),
-		field(fieldHoldUntil, 0, state.HoldUntil.Add(up)),
-		field(fieldLastUnreadable, 0, state.LastUnreadable),
-		field(fieldLastLate, 0, state.LastLate),
-		field(fieldLastIgnored, 0, state.LastIgnored),
-	}
-	for i, gap := range state.Gaps {
-		rows = append(rows, field(fieldGapStart, i, gap.Start), field(fieldGapEnd, i, gap.End.Add(up)),
-			field(fieldGapLength, i, time.Unix(0, 0).Add(gap.Length+up)))
-	}
-	return slices.DeleteFunc(rows, func(r row) bool { return r.optional() && r.value == noTime })
+	return "sha256:" + digest(16, name)
 }
-
-func indexDigits(index int) string { return fmt.Sprintf("%06x", index) }
-
-// TransportDigest returns the short hash that identifies a transport in a lease. If two names
-// collide, a lease on either applies to both.
-func TransportDigest(name string) string { return digest(len(noTransport), name) }
 
 func scopeDigest(scope string) string {
 	if scope == "" {
-		return noScope
+		return ""
 	}
-	return max(digest(len(noScope), scope), "0001")
+	return digest(12, scope)
 }
 
 func digest(digits int, parts ...string) string {

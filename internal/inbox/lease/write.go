@@ -1,10 +1,8 @@
 package lease
 
 import (
+	"crypto/rand"
 	"slices"
-	"time"
-
-	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
 // Write stores one lease row.
@@ -16,31 +14,36 @@ type Write struct {
 }
 
 // Publish returns the writes that store a claim.
-func (s Set) Publish(c Claim) []Write { return s.writes(s.rowsFor(c)) }
-
-// AdvanceScan returns the writes that replace the lease's scan state with the result of advance. The
-// state starts from zero if the scope or the scanned sources have changed.
-func (s Set) AdvanceScan(
-	id, scope string, sources []string, advance func(state redelivery.ScanState, now time.Time) redelivery.ScanState,
-) []Write {
-	var state redelivery.ScanState
-	scanned := scanRows(id, scope, sources, state)[0]
-	if stored, _ := s.find(scanned); stored.value == scanned.value {
-		state = s.ScanState(id, scope)
+func (s Set) Publish(c Claim) []Write {
+	var stored, wanted []row
+	for _, transport := range slices.Compact(slices.Sorted(slices.Values(c.Transports))) {
+		rows, next := s.claimRows(c, transport)
+		stored, wanted = append(stored, rows...), append(wanted, next)
 	}
-	return s.writes(s.clearUnused(id, scanRows(id, scope, sources, advance(state, s.Now))))
+	return s.writes(c.ID, stored, wanted)
 }
 
-func (s Set) writes(rows []row) []Write {
-	writes := make([]Write, len(rows))
-	for i, r := range rows {
+// writes replaces stored rows of a lease with the wanted ones, which share a new suffix. It inserts a
+// row only if the lease has no unused one, and marks the remaining stored rows as unused.
+func (s Set) writes(id string, stored, wanted []row) []Write {
+	reusable, suffix := slices.Concat(stored, s.rowsOf(id, kindUnused)), newSuffix()
+	writes := make([]Write, max(len(stored), len(wanted)))
+	for i := range writes {
+		r := row{kind: kindUnused, suffix: newSuffix()}
+		if i < len(wanted) {
+			r = wanted[i]
+			r.suffix = suffix
+		}
+		r.lease = id
 		writes[i].ID = r.id()
-		if stored, found := s.find(r); found {
-			writes[i].Replaces = stored.id()
+		if i < len(reusable) {
+			writes[i].Replaces = reusable[i].id()
 		}
 	}
 	return writes
 }
+
+func newSuffix() string { return rand.Text()[:12] }
 
 // Stored reports whether the set has the row of a write, with a recent time.
 func (s Set) Stored(w Write) bool {

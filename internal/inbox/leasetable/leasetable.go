@@ -27,15 +27,11 @@ const IsRecord = `{transport} IS DISTINCT FROM '` + lease.TransportName + `'`
 const isLease = `{transport} = '` + lease.TransportName + `'`
 
 // rowID is a row's message id as lease.Set.Add expects it.
-const rowID = `replace(left(coalesce({id}::text, ''), 64), '-', '')`
-
-// rowVersion is an SQL expression that changes when a lease row is rewritten. It includes the row's
-// time, because refreshing an expired lease changes nothing else.
-const rowVersion = `concat({id}::varchar(64), '@', extract(epoch FROM {time}))`
+const rowID = `coalesce({id}::text, '')`
 
 const (
 	selectClock = `SELECT clock_timestamp() FROM set_config('enable_seqscan', 'off', true)`
-	selectRows  = `SELECT ` + rowID + `, ` + rowVersion + `, {time} FROM {table} WHERE ` + isLease + ` LIMIT $1`
+	selectRows  = `SELECT left(` + rowID + `, $2), {time} FROM {table} WHERE ` + isLease + ` LIMIT $1`
 	lockLease   = `SELECT pg_advisory_xact_lock(hashtextextended('` + lease.TransportName + `' || $1::text, 0))`
 	insertRow   = `
 INSERT INTO {table} ({transport}, {id}, {time})
@@ -74,10 +70,10 @@ func (t Table) sql(statement string) string {
 }
 
 // Changed returns an SQL condition that is true if a lease has changed since it was read. Its
-// parameter, whose number replaces %d, is lease.Set.Versions. The caller fills in {table}, {transport},
+// parameter, whose number replaces %d, is lease.Set.RowIDs. The caller fills in {table}, {transport},
 // {id} and {time}. PostgreSQL evaluates it once per statement.
 func (t Table) Changed() string {
-	return `EXISTS (SELECT FROM {table} AS lease WHERE ` + isLease + ` AND ` + rowVersion + ` <> ALL ($%d::text[]))`
+	return `EXISTS (SELECT FROM {table} AS lease WHERE ` + isLease + ` AND ` + rowID + ` <> ALL ($%d::text[]))`
 }
 
 // OneOf returns an SQL condition that selects lease rows by message id. Its parameter, whose number
@@ -97,29 +93,22 @@ func (t Table) Read(ctx context.Context, db postgres.Beginner) (set lease.Set, e
 }
 
 func (t Table) read(ctx context.Context, tx pgx.Tx) (lease.Set, error) {
-	set := lease.Set{Versions: []string{}}
+	set := lease.Set{RowIDs: []string{}}
 	if err := tx.QueryRow(ctx, selectClock).Scan(&set.Now); err != nil {
 		return lease.Set{}, err
 	}
-	rows, err := tx.Query(ctx, t.sql(selectRows), int64(lease.MaxRows+1)) //nolint:rowserrcheck // ForEachRow checks it
+	// Exceed both limits by one, so that the set can tell that a limit was exceeded.
+	rows, err := tx.Query(ctx, t.sql(selectRows), int64(lease.MaxRows+1), lease.MaxIDLength+1) //nolint:rowserrcheck // ForEachRow checks it
 	if err != nil {
 		return lease.Set{}, err
 	}
-	var id, version string
+	var id string
 	var written time.Time
-	_, err = pgx.ForEachRow(rows, []any{&id, &version, &written}, func() error {
-		set.Add(id, version, written)
+	_, err = pgx.ForEachRow(rows, []any{&id, &written}, func() error {
+		set.Add(id, written)
 		return nil
 	})
 	return set, err
-}
-
-// IsEmpty reports whether the inbox table has neither a record nor a lease. It needs SELECT.
-func (t Table) IsEmpty(ctx context.Context, db postgres.Beginner) (empty bool, err error) {
-	err = limits.Read(ctx, db, func(tx pgx.Tx) error {
-		return tx.QueryRow(ctx, t.sql(`SELECT NOT EXISTS (SELECT FROM {table})`)).Scan(&empty)
-	})
-	return empty, err
 }
 
 // Publish stores a claim. It needs SELECT, INSERT and UPDATE, and may return ErrSwallowed.
@@ -128,8 +117,7 @@ func (t Table) Publish(ctx context.Context, db postgres.Beginner, c lease.Claim)
 }
 
 // AdvanceScan atomically replaces the lease's scan state with the result of advance, which also
-// receives the database's clock. The state starts from zero if the scope or the scanned sources have
-// changed. It needs the same privileges as Publish.
+// receives the database's clock. See lease.Set.AdvanceScan. It needs the same privileges as Publish.
 func (t Table) AdvanceScan(ctx context.Context, db postgres.Beginner, id, scope string, sources []string,
 	advance func(state redelivery.ScanState, now time.Time) redelivery.ScanState,
 ) error {

@@ -63,14 +63,14 @@ func (f fixture) publish(id string, retention time.Duration) error {
 }
 
 // countScan counts scans as the seconds of LastScan.
-func (f fixture) countScan(scope string, sources ...string) error {
-	return f.table.AdvanceScan(f.t.Context(), f.conn, own, scope, sources,
+func (f fixture) countScan() error {
+	return f.table.AdvanceScan(f.t.Context(), f.conn, own, "queues", nil,
 		func(state redelivery.ScanState, _ time.Time) redelivery.ScanState {
 			return redelivery.ScanState{LastScan: time.Unix(max(state.LastScan.Unix(), 0)+1, 0)}
 		})
 }
 
-func (f fixture) scans(scope string) int64 { return f.read().ScanState(own, scope).LastScan.Unix() }
+func (f fixture) scans() int64 { return f.read().ScanState(own, "queues").LastScan.Unix() }
 
 func TestTable_PublishesAndReleasesInEveryTableKind(t *testing.T) {
 	t.Parallel()
@@ -88,13 +88,13 @@ func TestTable_PublishesAndReleasesInEveryTableKind(t *testing.T) {
 			lookalike := lease.Set{}.Publish(lease.Claim{ID: own, Transports: []string{"orders"}, Retention: day})[0].ID
 			pgtest.Execute(t, f.conn, "INSERT INTO inbox VALUES ('orders', '"+lookalike+"', now())")
 			must.Succeed(t, errors.Join(f.publish(own, day), f.publish(other, day), f.publish(own, week),
-				f.countScan("queues"), f.countScan("queues")))
+				f.countScan(), f.countScan()))
 			set := f.read()
-			must.Equal(t, len(set.RowIDs), 8)
+			must.Equal(t, len(set.RowIDs), 5)
 			must.Equal(t, set.Retention(own), week)
 			expires := set.Evaluate(lease.Deletion{ID: other}).Others[0].Expires
 			must.Equal(t, expires.Sub(set.Now).Round(time.Hour), week+2*day, "lifetime of a new row")
-			must.Equal(t, f.scans("queues"), 2)
+			must.Equal(t, f.scans(), 2)
 
 			release := func(refreshed time.Time) error { return f.table.Release(t.Context(), f.conn, own, refreshed) }
 			must.Equal(t, errors.Is(release(time.Time{}), lease.ErrRefreshed), true, "a fresh lease")
@@ -127,18 +127,6 @@ func TestPublish_DetectsSwallowedWrites(t *testing.T) {
 	}
 }
 
-func TestAdvanceScan_RestartsWhenScopeOrSourcesChange(t *testing.T) {
-	t.Parallel()
-	f := newFixture(t, plainTable)
-	for i, scan := range []struct {
-		scope, source string
-		count         int64
-	}{{"a", "x", 1}, {"a", "x", 2}, {"a", "y", 1}, {"a", "y", 2}, {"b", "y", 1}, {"a", "y", 1}} {
-		must.Succeed(t, f.countScan(scan.scope, scan.source))
-		must.Equal(t, f.scans(scan.scope), scan.count, i)
-	}
-}
-
 func TestAdvanceScan_SerializesWriters(t *testing.T) {
 	t.Parallel()
 	const writers, scansEach = 4, 10
@@ -150,7 +138,7 @@ func TestAdvanceScan_SerializesWriters(t *testing.T) {
 		pgtest.Execute(t, writer.conn, "SET default_transaction_isolation = 'repeatable read'")
 		group.Go(func() {
 			for done := 0; done < scansEach; {
-				if err := writer.countScan("queues"); err == nil {
+				if err := writer.countScan(); err == nil {
 					done++
 				} else if postgres.Classify(err).Reason != errclass.ReasonLockTimeout {
 					t.Error(err)
@@ -160,6 +148,6 @@ func TestAdvanceScan_SerializesWriters(t *testing.T) {
 		})
 	}
 	group.Wait()
-	must.Equal(t, f.scans("queues"), writers*scansEach)
-	must.Equal(t, len(f.read().RowIDs), 4)
+	must.Equal(t, f.scans(), writers*scansEach)
+	must.Equal(t, len(f.read().RowIDs), 1)
 }

@@ -8,7 +8,7 @@
 DELETE FROM "public"."messenger_inbox"
 	WHERE "handled_at" >= $1 AND "handled_at" < $2 AND "consumer" = ANY ($3)
 		AND now() >= $4::timestamptz
-		AND NOT EXISTS (SELECT FROM "public"."messenger_inbox" AS lease WHERE "consumer" = 'messaginginbox.lease' AND concat("message_id"::varchar(64), '@', extract(epoch FROM "handled_at")) <> ALL ($5::text[]))
+		AND NOT EXISTS (SELECT FROM "public"."messenger_inbox" AS lease WHERE "consumer" = 'messaginginbox.lease' AND coalesce("message_id"::text, '') <> ALL ($5::text[]))
 		AND EXISTS (
 	SELECT FROM pg_attribute, (
 		SELECT v[1] AS name, v[2]::oid AS root, v[3] AS time_name, v[4]::oid AS time_type
@@ -21,7 +21,7 @@ DELETE FROM "public"."messenger_inbox"
 DELETE FROM "public"."messenger_inbox"
 	WHERE tableoid = $1::bigint::oid AND ctid = ANY ($2::tid[]) AND NOT ("handled_at" IS DISTINCT FROM $3) AND ("consumer" || '') = ANY ($4::text[])
 		AND now() >= $5::timestamptz
-		AND NOT EXISTS (SELECT FROM "public"."messenger_inbox" AS lease WHERE "consumer" = 'messaginginbox.lease' AND concat("message_id"::varchar(64), '@', extract(epoch FROM "handled_at")) <> ALL ($6::text[]))
+		AND NOT EXISTS (SELECT FROM "public"."messenger_inbox" AS lease WHERE "consumer" = 'messaginginbox.lease' AND coalesce("message_id"::text, '') <> ALL ($6::text[]))
 		AND EXISTS (
 	SELECT FROM pg_attribute, (
 		SELECT v[1] AS name, v[2]::oid AS root, v[3] AS time_name, v[4]::oid AS time_type

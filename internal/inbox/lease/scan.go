@@ -1,0 +1,142 @@
+package lease
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/messaginginbox/operator/internal/redelivery"
+)
+
+// storedScan is the scan state of a lease.
+type storedScan struct {
+	rows    []row
+	state   redelivery.ScanState
+	scope   string
+	sources []string // sorted results of row.source
+	// intact is true if the rows are exactly those of one write. After a restore, they may be those of several.
+	intact bool
+}
+
+// storedScan merges the scan states of a lease. No write is trusted over another for being newer. The
+// result has the deadline of the earliest scan, because restored records were last renewed by it.
+func (s Set) storedScan(id string) storedScan {
+	stored := storedScan{rows: s.rowsOf(id, kindScan, kindSeen, kindGap, kindSource)}
+	slices.SortFunc(stored.rows, func(a, b row) int { return cmp.Compare(a.index, b.index) })
+	var first row
+	for _, r := range stored.rows {
+		if r.kind == kindScan && !r.last.IsZero() && (first.last.IsZero() || r.last.Before(first.last)) {
+			first = r
+		}
+	}
+	state := &stored.state
+	state.LastScan, state.SafeCutoff, state.HoldUntil = first.last, first.cutoff, first.hold
+	stored.scope, stored.intact = first.scope, first.count > 0 && first.count == len(stored.rows)
+	for _, r := range stored.rows {
+		state.LastUnreadable, state.LastIgnored = later(state.LastUnreadable, r.unreadable), later(state.LastIgnored, r.ignored)
+		if r.kind == kindSource {
+			stored.sources = append(stored.sources, r.source())
+		}
+		switch {
+		case r.suffix != first.suffix:
+			stored.intact = false
+		case r.kind == kindSeen:
+			state.LastLate = r.late
+		case r.kind == kindGap:
+			state.Gaps = append(state.Gaps, redelivery.Gap{Start: r.start, End: r.end, Length: r.length})
+		}
+	}
+	slices.Sort(stored.sources)
+	return stored
+}
+
+// stateIf returns the scan state. Unless that is intact and current, it has no safe cutoff, and the next
+// scan starts a hold.
+func (stored storedScan) stateIf(current bool) redelivery.ScanState {
+	state := stored.state
+	if !stored.intact || !current {
+		state.SafeCutoff, state.HoldUntil, state.Restart = time.Time{}, time.Time{}, !state.LastScan.IsZero()
+	}
+	return state
+}
+
+// ScanState returns the queue scan state that is stored in the lease. If the scans were made for another
+// scope (see Claim.Scope), or the state exists twice, the result has Restart set and no safe cutoff.
+func (s Set) ScanState(id, scope string) redelivery.ScanState {
+	stored := s.storedScan(id)
+	return stored.stateIf(stored.scope == scopeDigest(scope))
+}
+
+// Scanned reports whether the last scan of the lease read a source, as package queuescan names it. It
+// is false while the scan state exists twice.
+func (s Set) Scanned(id, source string) bool {
+	stored := s.storedScan(id)
+	return stored.intact && slices.Contains(stored.sources, sourceRow(source).source())
+}
+
+// AdvanceScan returns the writes that replace the lease's scan state with the result of advance. If the
+// scope or the scanned sources have changed, advance receives a state with Restart set.
+func (s Set) AdvanceScan(
+	id, scope string, sources []string, advance func(state redelivery.ScanState, now time.Time) redelivery.ScanState,
+) []Write {
+	var rows []row
+	var names []string
+	for _, source := range slices.Compact(slices.Sorted(slices.Values(sources))) {
+		rows, names = append(rows, sourceRow(source)), append(names, sourceRow(source).source())
+	}
+	slices.Sort(names)
+	stored := s.storedScan(id)
+	state := advance(stored.stateIf(stored.scope == scopeDigest(scope) && slices.Equal(stored.sources, names)), s.Now)
+
+	// Round in the direction that keeps records longer: the ends of holds and gaps up, the others down.
+	const up = time.Second - 1
+	seen := row{kind: kindSeen, unreadable: state.LastUnreadable, ignored: state.LastIgnored, late: state.LastLate}
+	if seen != (row{kind: kindSeen}) {
+		rows = append(rows, seen)
+	}
+	for i, gap := range state.Gaps {
+		rows = append(rows, row{kind: kindGap, index: i + 1, start: gap.Start, end: gap.End.Add(up), length: roundUp(gap.Length)})
+	}
+	return s.writes(id, stored.rows, append(rows, row{
+		kind: kindScan, scope: scopeDigest(scope), count: len(rows) + 1,
+		last: state.LastScan, cutoff: state.SafeCutoff, hold: state.HoldUntil.Add(up),
+	}))
+}
+
+// sourceRow returns the row of a source. Package queuescan names a source outside the inbox's database
+// "... at HOST", which RowName turns into a digest.
+func sourceRow(source string) row {
+	if strings.Contains(source, " at ") {
+		return row{kind: kindSource, elsewhere: RowName(source)}
+	}
+	return row{kind: kindSource, table: RowName(source)}
+}
+
+func (r row) source() string { return r.table + r.elsewhere }
+
+// superseded reports whether the scans of the lease own replace those of another lease's claim, as after
+// a resource was renamed. That lease must be abandoned, and must have scanned only tables of the inbox's
+// database that own scans too. A source elsewhere does not count, because a host name can mean another
+// server in another cluster.
+func (s Set) superseded(claim row, own string) bool {
+	if slices.ContainsFunc(s.rows, func(r row) bool { return r.lease == claim.lease && s.fresh(r) }) ||
+		!slices.ContainsFunc(s.rowsOf(own, kindClaim), func(r row) bool { return r.scope != "" && s.fresh(r) }) {
+		return false
+	}
+	theirs, ours := s.storedScan(claim.lease), s.storedScan(own)
+	// A scan that could not read one of its queues does not list that queue as a source.
+	if !theirs.state.LastUnreadable.Before(theirs.state.LastScan) && theirs.scope != ours.scope {
+		return false
+	}
+	return len(theirs.sources) > 0 &&
+		slices.ContainsFunc(theirs.rows, func(r row) bool { return r.scope == claim.scope }) &&
+		!slices.ContainsFunc(theirs.rows, func(r row) bool { return r.kind == kindSource && !slices.Contains(ours.sources, r.table) })
+}
+
+func later(a, b time.Time) time.Time {
+	if a.After(b) {
+		return a
+	}
+	return b
+}

@@ -1,0 +1,112 @@
+package lease
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/messaginginbox/operator/internal/redelivery"
+	"github.com/messaginginbox/operator/test/support/must"
+)
+
+// scanAtNoon stores a scan, and returns the resulting state.
+func scanAtNoon(s Set, scope string, sources ...string) redelivery.ScanState {
+	p := redelivery.RenewalPolicy{Interval: time.Hour, Threshold: day / 2, Lag: 2 * day, Hold: day, ApplicationPeriod: week}
+	return apply(s, s.AdvanceScan(own, scope, sources, func(state redelivery.ScanState, now time.Time) redelivery.ScanState {
+		return p.Advance(state, redelivery.Scan{Start: now, End: now})
+	})).ScanState(own, scope)
+}
+
+func scannedAgo(id string, age time.Duration, sources ...string) []row {
+	return scanRows(id, "queues", sources, redelivery.ScanState{LastScan: noon.Add(-age), SafeCutoff: noon.Add(-age - 2*day)})
+}
+
+func TestAdvanceScan_RestartsHoldButKeepsDeadline(t *testing.T) {
+	recent, overdue := scannedAgo(own, time.Hour, messages, stream), scannedAgo(own, 8*day, messages, stream)
+	same := []string{stream, messages}
+	for name, test := range map[string]struct {
+		rows       []row
+		scope      string
+		sources    []string
+		held, late bool
+	}{
+		"unchanged":                 {recent, "queues", same, false, false},
+		"new scope":                 {recent, "more queues", same, true, false},
+		"new source":                {recent, "queues", []string{messages, stream, "public.failed"}, true, false},
+		"dropped source":            {recent, "queues", []string{messages}, true, false},
+		"missing row":               {recent[1:], "queues", []string{stream}, true, false},
+		"new scope after an outage": {overdue, "more queues", same, true, true},
+		"recent dump":               {slices.Concat(recent, scannedAgo(own, day, same...)), "queues", same, true, false},
+		"dump from a later clock":   {slices.Concat(scannedAgo(own, -day, same...), recent), "queues", same, true, false},
+		"old dump, read first":      {slices.Concat(overdue, recent), "queues", same, true, true},
+		"old dump, read last":       {slices.Concat(recent, overdue), "queues", same, true, true},
+	} {
+		state := scanAtNoon(setOf(0, test.rows...), test.scope, test.sources...)
+		must.Equal(t, state.SafeCutoff.IsZero(), test.held, name)
+		must.Equal(t, state.HoldUntil.Equal(noon.Add(day)), test.held, name)
+		must.Equal(t, state.LastLate.Equal(noon), test.late, name)
+		must.Equal(t, state.Restart, false, name)
+	}
+}
+
+func TestScanState_MergesDuplicates(t *testing.T) {
+	newer := fullState()
+	set := setOf(0, slices.Concat(scanRows(own, "queues", []string{messages}, newer), scannedAgo(own, 5*day, messages))...)
+	must.Equal(t, fmt.Sprint(set.ScanState(own, "queues")), fmt.Sprint(redelivery.ScanState{
+		LastScan: noon.Add(-5 * day), LastUnreadable: newer.LastUnreadable, LastIgnored: newer.LastIgnored, Restart: true,
+	}))
+	must.Equal(t, set.Scanned(own, messages), false, "before the repair")
+	set = store(set, own, "queues", []string{messages, stream}, newer)
+	must.Equal(t, set.Scanned(own, messages) && set.Scanned(own, stream), true, "after the repair")
+	must.Equal(t, set.Scanned(own, "public.failed") || set.Scanned(other, messages), false)
+}
+
+func TestAdvanceScan_ReusesSurplusRows(t *testing.T) {
+	set := store(Set{Now: noon}, own, "queues", nil, fullState())
+	for _, state := range []redelivery.ScanState{{LastScan: noon}, fullState()} {
+		set = store(set, own, "queues", nil, state)
+		must.Equal(t, len(slices.Compact(slices.Sorted(slices.Values(set.RowIDs)))), 3, "rows")
+		must.Equal(t, fmt.Sprint(set.ScanState(own, "queues")), fmt.Sprint(state))
+	}
+}
+
+func TestEvaluate_IgnoresOnlyCutoffOfSupersededLease(t *testing.T) {
+	const stale = 25*time.Hour + time.Second
+	retentions := map[string]time.Duration{own: day, other: week}
+	claim := func(id, scope string) []row { return []row{retentionRow(id, "orders", retentions[id], scope)} }
+	lease := func(id string, sources ...string) []row {
+		return slices.Concat(claim(id, "queues"), scannedAgo(id, week, sources...))
+	}
+	ours := lease(own, messages, "public.failed", stream)
+	unreadable := func(scope string) []row {
+		state := redelivery.ScanState{LastScan: noon.Add(-week), LastUnreadable: noon.Add(-week)}
+		return slices.Concat(claim(other, scope), scanRows(other, scope, []string{messages}, state))
+	}
+	for name, test := range map[string]struct {
+		theirs, ours []row
+		ignored      bool
+	}{
+		"same table":              {lease(other, messages), ours, true},
+		"restored twice":          {slices.Concat(lease(other, messages), lease(other, "public.failed")), ours, true},
+		"unreadable, same queues": {unreadable("queues"), ours, true},
+		"unreadable, more queues": {unreadable("more queues"), ours, false},
+		"another table":           {lease(other, messages, "public.outbox"), ours, false},
+		"another table in a dump": {slices.Concat(lease(other, messages), lease(other, "public.outbox")), ours, false},
+		"same stream":             {lease(other, messages, stream), ours, false},
+		"never scanned":           {claim(other, "queues"), ours, false},
+		"no source":               {lease(other), ours, false},
+		"changed since its scan":  {slices.Concat(claim(other, "more queues"), scannedAgo(other, week, messages)), ours, false},
+		"we have not scanned":     {lease(other, messages), ours[:1], false},
+		"we no longer scan":       {lease(other, messages), slices.Concat(claim(own, ""), ours[1:]), false},
+	} {
+		for _, age := range []time.Duration{stale, stale - time.Second} {
+			set := Set{Now: noon, rows: slices.Concat(setOf(age, test.theirs...).rows, setOf(0, test.ours...).rows)}
+			d := Deletion{ID: own, Transports: []string{"orders"}, Retention: week}
+			must.Equal(t, set.Evaluate(d).HeldBy == "", test.ignored && age == stale, name, age)
+			must.Equal(t, set.Abandoned(d) != nil, !test.ignored && age == stale, name, age)
+			d.Retention = day
+			must.Equal(t, set.Evaluate(d).Blocking.ID, other, name)
+		}
+	}
+}
