@@ -18,6 +18,7 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/broker/probe"
+	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/internal/run/runconfig"
 	"github.com/messaginginbox/operator/internal/run/runner"
 	"github.com/messaginginbox/operator/test/support/must"
@@ -62,7 +63,10 @@ func newTimeline(t *testing.T, spec string) *timeline {
 	l.conn, l.symfonyRetention = pgtest.Connect(t, l.target(t)), l.inbox.Spec.Retention.ApplicationPeriod.Duration()
 	l.Live, l.wallClock = backdatedReader{kube}, l.Clock
 	l.events.Events = nil // discards events
-	l.sql("SET allow_system_table_mods = on", symfony.InboxTable, symfony.InboxIndex, symfony.MessagesTable)
+	l.sql("SET allow_system_table_mods = on", symfony.InboxTable, symfony.InboxIndex)
+	if policy.Renews(&l.inbox.Spec) { // Runs would scan even an undeclared table.
+		l.sql(symfony.MessagesTable)
+	}
 	l.setClock(timelineStart.Add(-3 * day))
 	for _, builtIn := range []string{"now", "statement_timestamp", "clock_timestamp"} {
 		l.defineClock(builtIn, "simulated_time()")

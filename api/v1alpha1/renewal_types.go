@@ -33,10 +33,10 @@ type ScanResult struct {
 	// problem explains why the scan is incomplete.
 	// +optional
 	Problem string `json:"problem,omitempty"`
-	// unreadable is the number of messages with unreadable ids, if they are the only problem.
+	// unreadable is the number of unreadable messages, undeclared tables and missing streams, if they are the only problem.
 	// +optional
 	Unreadable int64 `json:"unreadable,omitempty"`
-	// firstUnreadable names the row and the queue of the first such message.
+	// firstUnreadable names the first such table or stream, or else the row and the queue of the first such message.
 	// +optional
 	FirstUnreadable string `json:"firstUnreadable,omitempty"`
 	// queues are the scanned queues with the oldest messages.

@@ -124,7 +124,7 @@ type Transport struct {
 	// transport then needs redelivery.maxAge. By default, pruning runs scan a doctrine transport, and a
 	// redis transport with observe.secretRef, and renew the records of the waiting messages. A
 	// doctrine transport is expected in the table messenger_messages of the inbox's database. If it
-	// is elsewhere, set observe or set scan to false.
+	// is elsewhere, set observe. Runs also scan each other queue table of the inbox's schema, unless scan is false for it.
 	// +optional
 	Scan *bool `json:"scan,omitempty"`
 

@@ -131,11 +131,11 @@ func TestAudit_DatesFailedMessageByID(t *testing.T) {
 func TestAudit_NamesFailureTableThatManifestOmits(t *testing.T) {
 	t.Parallel()
 	url := newDatabase(t, symfony.InboxTable, symfony.InboxIndex, symfony.MessagesTable,
-		"CREATE TABLE parked (LIKE messenger_messages INCLUDING ALL)")
+		"CREATE SCHEMA queues", "CREATE TABLE queues.parked (LIKE messenger_messages INCLUDING ALL)")
 	manifest := writeManifest(t, withFailureQueue(inInboxDatabase))
 	finish(t, command(url, "audit", "-f", manifest), nil).must(t, exitDone)
 	headers, body := symfony.FailedJSON("1", "orders")
 	must.Get(pgtest.Connect(t, url).Exec(t.Context(),
-		"INSERT INTO parked (headers, body, queue_name) VALUES ($1, $2, 'failed')", headers, body)).Or(t)
-	finish(t, command(url, "audit", "-f", manifest), nil).must(t, exitFailure, "public.parked has failed messages", "observe.table")
+		"INSERT INTO queues.parked (headers, body, queue_name) VALUES ($1, $2, 'failed')", headers, body)).Or(t)
+	finish(t, command(url, "audit", "-f", manifest), nil).must(t, exitFailure, "queues.parked has failed messages", "observe.table")
 }

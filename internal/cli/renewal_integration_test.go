@@ -18,10 +18,12 @@ import (
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/dbschema"
 	"github.com/messaginginbox/operator/internal/inbox/lease"
+	"github.com/messaginginbox/operator/internal/manifest"
 	"github.com/messaginginbox/operator/internal/pruner"
 	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/internal/run/runconfig"
 	"github.com/messaginginbox/operator/internal/run/runner"
+	"github.com/messaginginbox/operator/internal/standalone"
 	"github.com/messaginginbox/operator/test/support/brokers"
 	"github.com/messaginginbox/operator/test/support/certificates"
 	"github.com/messaginginbox/operator/test/support/must"
@@ -204,6 +206,50 @@ func TestPrune_RenewsWhileDatabaseForbidsDeletion(t *testing.T) {
 			mustHaveRecords(t, url, 1000, want.renewed)
 		})
 	}
+}
+
+func TestPrune_FindsTableWithoutDeclaredQueue(t *testing.T) {
+	t.Parallel()
+	const (
+		orders   = "discardsFailedMessages: true, transports: [{name: orders, type: amqp}"
+		excluded = ", {name: backup, type: doctrine, inbox: false, scan: false, observe: {table: backup}}"
+	)
+	url := newApplication(t)
+	role := pgtest.NewRole(t, url, "GRANT ALL ON messenger_inbox, messenger_messages TO {role}",
+		"CREATE TABLE backup AS TABLE messenger_messages", "CREATE SCHEMA other", "CREATE TABLE other.queue AS TABLE backup")
+	check := func(spec string) outcome {
+		return finish(t, command(role.URL, "check", "-f", writeManifest(t, spec)), nil)
+	}
+	check(orders+"]").must(t, exitFailure, "UnreadableMessages", `GRANT SELECT ON "public"."backup"`, "scan: false")
+	check(orders+excluded+"]").must(t, exitDone, "Records to renew: 1")
+	pruneWith(t, role.URL, orders+excluded+"], ").must(t, exitDone, pruner.ReasonHeld)
+	mustHaveRecords(t, url, 1000, 1)
+}
+
+func TestPrune_JobFindsTableWithObservingRole(t *testing.T) {
+	t.Parallel()
+	url := newApplication(t)
+	writer := pgtest.NewRole(t, url, "GRANT ALL ON messenger_inbox TO {role}")
+	reader := pgtest.NewRole(t, url, "GRANT SELECT ON messenger_inbox, messenger_messages TO {role}")
+	inbox := must.Get(manifest.Read(writeManifest(t, ""))).Or(t)[0]
+	config := *standalone.PlanPruning(t.Context(), inbox, runconfig.Env{"INBOX_DATABASE_URL": url}).Run
+	config.Database = &v1alpha1.DatabaseSpec{
+		SecretRef: v1alpha1.SecretKeyReference{Name: "reader"}, PruningSecretRef: &v1alpha1.SecretKeyReference{Name: "writer"},
+	}
+	secrets := fstest.MapFS{"reader/url": {Data: []byte(reader.URL)}, "writer/url": {Data: []byte(writer.URL)}}
+	mustRenewUnless(t, pruneWithSecrets(t, config, secrets), url, "")
+}
+
+func TestPrune_MeetsDeadlineWithoutStream(t *testing.T) {
+	t.Parallel()
+	url, env := seedInbox(t, pgtest.Shared(t).NewDatabase(t)), "INBOX_QUEUE_FAILED_URL="+brokers.RunRedis(t).URL()
+	spec := withFailureQueue(inRedis + ", redelivery: {maxAge: 1h}")
+	report := pruneWith(t, url, spec, env).must(t, exitFailure, "messenger:setup-transports").report(t)
+	must.Equal(t, report.Scan.Unreadable, 1)
+	mustHaveRecords(t, url, 1000, 0)
+	conn := pgtest.Connect(t, url)
+	table := leasetable.New(publicTable(), must.Get(dbschema.Inspect(t.Context(), conn, publicTable())).Or(t))
+	must.Equal(t, must.Get(table.Read(t.Context(), conn)).Or(t).LastScan().IsZero(), false, "the scan is not stored")
 }
 
 func TestPrune_ScansOtherQueuesIfOneHasNoURL(t *testing.T) {

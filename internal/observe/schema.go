@@ -9,6 +9,7 @@ import (
 	"fmt"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/broker/queuescan"
 	"github.com/messaginginbox/operator/internal/dbschema"
 	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/internal/policy"
@@ -40,6 +41,13 @@ func (o *Observer) SetTable(ctx context.Context, table dbschema.Observed) {
 	}
 	facts.Renewable = facts.Usable() ||
 		o.Verdict.RenewalBlocker() == nil && (o.Inbox.Spec.Database.PruningSecretRef != nil || o.mayRenew(ctx, o.DB))
+	if table.Exists {
+		// A failure is no empty result: it makes the table unusable, which stops deletion.
+		tables, err := queuescan.FindTables(ctx, o.DB, o.Contract.Schema, "")
+		if facts.Failure = cmp.Or(facts.Failure, Failure(err)); err == nil {
+			facts.QueueTables = &tables
+		}
+	}
 	o.Facts.Database.Schema = facts
 }
 

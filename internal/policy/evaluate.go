@@ -72,6 +72,7 @@ func Evaluate(inbox *v1alpha1.MessagingInbox, facts *Facts, now time.Time) *Deci
 	e := newEvaluation(inbox, facts, now)
 
 	// Apply the facts to the status and the state. A step uses the results of the steps above it.
+	e.updateQueueTables() // which queue tables the schema has
 	e.updateRequirement() // what the spec and the brokers require
 	e.updateSchema()      // which table it is, and whether it was dropped
 	e.updateLease()       // what an earlier resource of this name required

@@ -88,6 +88,9 @@ type SchemaFacts struct {
 	ExtraColumns string
 	// Renewable is true if the table is an inbox that can be written, even if it has violations.
 	Renewable bool
+	// QueueTables are the tables of the inbox's schema that have the columns of a Doctrine transport, as
+	// SCHEMA.NAME. It is nil if the catalog was not read.
+	QueueTables *[]string
 	// Plan is the pending migration, or nil.
 	Plan *v1alpha1.PlanStatus
 	// Building describes the Job that is applying the plan, or is empty.

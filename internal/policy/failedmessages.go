@@ -5,11 +5,10 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
-	"github.com/messaginginbox/operator/internal/display"
-	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
 // checkBeforeRetry is the next step for a failed message that may have no record.
@@ -19,7 +18,7 @@ const checkBeforeRetry = "Check failed messages with inbox audit --list before a
 // there at the given time. Only an empty queue rules that out, because created_at restarts at each
 // retry.
 func (r *Resource) failedMessagesMayPredate(instant time.Time, scan *v1alpha1.ScanResult) bool {
-	if !Renews(&r.Spec) {
+	if !renews(&r.Spec, r.State.QueueTables) {
 		return false
 	}
 	last := cmp.Or(r.Status.Renewal, &v1alpha1.RenewalStatus{}).LastScan
@@ -31,20 +30,23 @@ func (r *Resource) failedMessagesMayPredate(instant time.Time, scan *v1alpha1.Sc
 // failedMessagesMayWait reports whether the scan is incomplete, or found a message that can have a record
 // outside the work queues that the spec names.
 func failedMessagesMayWait(spec *v1alpha1.MessagingInboxSpec, scan *v1alpha1.ScanResult) bool {
-	if scan == nil || scan.Problem != "" && scan.Unreadable == 0 {
+	if scan == nil || scan.Problem != "" {
 		return true
 	}
 	failureTransports := slices.Concat(slices.Collect(maps.Values(FailureTransports(spec)))...)
-	isWorkQueue := map[string]bool{}
+	workTables := map[string]string{} // by queue name, which another table can use too
 	for i := range spec.Transports {
 		t := &spec.Transports[i]
 		named := t.Type == v1alpha1.TransportDoctrine && t.Observe != nil && t.Observe.Queue != ""
 		if named && isInScannedTable(spec, t) && !slices.Contains(failureTransports, string(t.Name)) {
-			isWorkQueue[t.Observe.Queue] = true
+			workTables[t.Observe.Queue] = doctrineTable(t)
 		}
 	}
-	return slices.ContainsFunc(scan.Queues,
-		func(q v1alpha1.ScannedQueue) bool { return q.Messages > q.WithoutID && !isWorkQueue[q.Queue] })
+	return slices.ContainsFunc(scan.Queues, func(q v1alpha1.ScannedQueue) bool {
+		table, _, _ := strings.Cut(q.Source, " at ")
+		work, named := workTables[q.Queue]
+		return q.Messages > q.WithoutID && (!named || !strings.HasSuffix("."+table, "."+work))
+	})
 }
 
 // renewalOverdue warns while the deadline is missed, and afterwards while messages wait whose records
@@ -76,7 +78,7 @@ func (r *Resource) untilDrained(id string) string {
 		r.acknowledgeCommand(id), checkBeforeRetry)
 }
 
-// unreadableMessages warns about messages whose records cannot be renewed. The safe cutoff protects
+// unreadableMessages warns about messages, tables or streams whose records cannot be renewed. The safe cutoff protects
 // these records from pruning, but not from Symfony.
 func unreadableMessages(scan *v1alpha1.ScanResult) *v1alpha1.Warning {
 	if scan == nil || scan.Unreadable == 0 {
@@ -84,8 +86,6 @@ func unreadableMessages(scan *v1alpha1.ScanResult) *v1alpha1.Warning {
 	}
 	return &v1alpha1.Warning{
 		Reason: v1alpha1.ReasonUnreadableMessages, Subject: displayText(scan.FirstUnreadable),
-		Message: fmt.Sprintf("The scan found %s with no readable id, starting at %s. Symfony will delete the record of "+
-			"such a message, and the operator prunes no newer record while it waits. %s.",
-			display.Count(scan.Unreadable, "message"), scan.FirstUnreadable, redelivery.UnreadableAdvice),
+		Message: "Pruning is on hold, and Symfony will delete the records that the scan cannot renew: " + scan.Problem + ".",
 	}
 }

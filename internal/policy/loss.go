@@ -53,7 +53,7 @@ func (r *Resource) recordsLost(f warningEvidence) *v1alpha1.Warning {
 		risk = "Messages can be handled twice. " + restore
 	case f.Now.Before(until.Time):
 		risk = fmt.Sprintf("Messages can be handled twice until %s. %s", instantText(until.Time), restore)
-	case Renews(&r.Spec) && failedMessagesMayWait(&r.Spec, f.Scan):
+	case renews(&r.Spec, r.State.QueueTables) && failedMessagesMayWait(&r.Spec, f.Scan):
 		warning.Critical, warning.Until = false, nil
 		risk = "Failed messages may be that old. " + r.untilDrained(loss.ID)
 	default:
@@ -92,7 +92,10 @@ func (r *Resource) endLoss(history *lossdetect.History) *lossdetect.History {
 // message.
 func (r *Resource) soleQueueTable() *v1alpha1.Transport {
 	shared := r.sharesTable() || len(cmp.Or(r.Status.Table, &v1alpha1.TableStatus{}).UncoveredTransports) > 0
-	if shared || r.State.Required == nil || r.State.Previous != nil || r.State.Reset != nil || !Requirement(&r.Spec).Scans.OneSnapshot {
+	if shared || r.State.QueueTables > 1 {
+		return nil
+	}
+	if r.State.Required == nil || r.State.Previous != nil || r.State.Reset != nil || !Requirement(&r.Spec).Scans.OneSnapshot {
 		return nil
 	}
 	return ScannedTransports(&r.Spec)[0]

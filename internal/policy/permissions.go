@@ -55,7 +55,7 @@ func (e *evaluation) mustStop(run *ActiveRun) bool {
 func (e *evaluation) mayRenew() bool {
 	switch {
 	case e.Spec.Suspend || e.Spec.Pruning.DryRun:
-	case !Renews(&e.Spec):
+	case !renews(&e.Spec, e.State.QueueTables):
 	case !e.facts.Database.Schema.Renewable:
 	case e.facts.PruningRole.deniesRenewal():
 	default:

@@ -28,6 +28,8 @@ type Observations struct {
 	// LastRecords is the time of each transport's newest record, including transports that are not
 	// probed.
 	LastRecords map[string]time.Time
+	// QueueTables is State.QueueTables.
+	QueueTables int
 	// Now is the time of the evaluation.
 	Now time.Time
 }
@@ -98,11 +100,19 @@ func (o Observations) wait(name string) time.Duration {
 func LastSeen(inbox *Resource, now time.Time) Observations {
 	var unseen []queuestate.Result
 	for i := range inbox.Spec.Transports {
-		if transport := &inbox.Spec.Transports[i]; transport.Observe != nil {
+		if transport := &inbox.Spec.Transports[i]; IsProbed(&inbox.Spec, transport) {
 			unseen = append(unseen, queuestate.Result{Transport: string(transport.Name)})
 		}
 	}
 	return mergeProbes(unseen, inbox.Status.Transports, inbox.State.Brokers, now)
+}
+
+// IsProbed reports whether the transport has observe, and does not merely exclude a table from scans. The
+// role may be unable to read such a table.
+func IsProbed(spec *v1alpha1.MessagingInboxSpec, t *v1alpha1.Transport) bool {
+	onlyExcludes := t.Type == v1alpha1.TransportDoctrine && !canScan(t) && !t.Inbox && t.FailureTransport == "" &&
+		!auxiliaryTransports(spec)[t.Name]
+	return t.Observe != nil && !onlyExcludes
 }
 
 // Complete reports whether every observed transport has been probed, successfully or not, since the
@@ -200,7 +210,7 @@ func transportsObserved(spec *v1alpha1.MessagingInboxSpec, observations Observat
 	const conditionType = v1alpha1.ConditionTransportsObserved
 	var observed, failed, pending, gaps []string
 	for i := range spec.Transports {
-		if spec.Transports[i].Observe == nil {
+		if !IsProbed(spec, &spec.Transports[i]) {
 			continue
 		}
 		name := string(spec.Transports[i].Name)

@@ -42,22 +42,26 @@ func hasDeadline(policy redelivery.RenewalPolicy, applicationPeriod time.Duratio
 
 // RenewalPlan holds the settings of pruner.Renewal. It is zero if no queue is scanned.
 type RenewalPlan struct {
-	Policy redelivery.RenewalPolicy `json:"policy"`
-	Scope  string                   `json:"scope"`
-	MaxAge time.Duration            `json:"maxAge"`
+	Policy      redelivery.RenewalPolicy `json:"policy"`
+	Scope       string                   `json:"scope"`
+	MaxAge      time.Duration            `json:"maxAge"`
+	MaxDowntime time.Duration            `json:"maxDowntime"`
 }
 
 // planRenewal derives the renewal settings from the spec, the observed broker settings and the age at
 // which records were seen to be deleted. history may be nil.
 func planRenewal(spec *v1alpha1.MessagingInboxSpec, observations Observations, history *lossdetect.History) RenewalPlan {
-	scanned := ScannedTransports(spec)
-	if len(scanned) == 0 {
+	if !renews(spec, observations.QueueTables) {
 		return RenewalPlan{}
 	}
 	transports := backloggedTransports(spec, observations)
 	margin := int64(spec.Retention.MarginPercent)
 	requirement := require(spec, transports)
-	plan := RenewalPlan{Policy: requirement.RenewalPolicy(margin), MaxAge: math.MaxInt64}
+	scanned, maxDowntime := ScannedTransports(spec), spec.Redelivery.MaxDowntime.Duration.Duration
+	plan := RenewalPlan{Policy: requirement.RenewalPolicy(margin), MaxAge: math.MaxInt64, MaxDowntime: maxDowntime}
+	if len(scanned) == 0 { // Undeclared tables affect the safe cutoff, but not the required retention.
+		plan.Policy = redelivery.RequireWithRenewal(transports, redelivery.NewScans(maxDowntime, false)).RenewalPolicy(margin)
+	}
 	effective := effectiveRetention(spec, requiredRetention(spec, requirement))
 	if declared := redelivery.Require(transports); redelivery.Protects(effective, declared, margin) {
 		plan.Policy.Declared, _ = declared.WithMargin(margin)
@@ -65,6 +69,10 @@ func planRenewal(spec *v1alpha1.MessagingInboxSpec, observations Observations, h
 	application := spec.Retention.ApplicationPeriod.Duration()
 	if history != nil && history.EarlyPurge != nil {
 		application = min(application, history.EarlyPurge.Age)
+	}
+	// A second table shortens the deadline. The safe cutoff does not rely on this: a run counts the tables itself.
+	if separate := plan.Policy.WithoutSnapshot(); observations.QueueTables > 1 && hasDeadline(separate, application) {
+		plan.Policy = separate
 	}
 	if hasDeadline(plan.Policy, application) {
 		plan.Policy.ApplicationPeriod = application
@@ -160,6 +168,9 @@ func timeOrNil(t time.Time) *metav1.Time {
 // recordsRenewed reports the last run's renewal, unless a problem with the database or the table prevents
 // further runs.
 func (e *evaluation) recordsRenewed() metav1.Condition {
+	if e.Renewal.Scope == "" {
+		return omitted(v1alpha1.ConditionRecordsRenewed)
+	}
 	database := &e.facts.Database
 	renewed := renewalCondition(&e.Spec, e.Status.Renewal, cmp.Or(e.facts.Scan, e.pruning.lastScan()), e.clock)
 	if renewed.Status != metav1.ConditionTrue || !database.Inspected || database.Schema.Renewable {
@@ -189,8 +200,6 @@ func renewalCondition(
 		resume = "Set spec.suspend to false to resume."
 	}
 	switch {
-	case !Renews(spec):
-		return omitted(conditionType)
 	case status.Deadline != nil && now.After(status.Deadline.Time):
 		next := cmp.Or(problem, checkBeforeRetry)
 		if paused {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/redelivery"
@@ -76,8 +77,49 @@ func ScannedTransports(spec *v1alpha1.MessagingInboxSpec) []*v1alpha1.Transport 
 	return scanned
 }
 
-// Renews reports whether the resource has queues to scan.
+// Renews reports whether the spec declares queues to scan.
 func Renews(spec *v1alpha1.MessagingInboxSpec) bool { return len(ScannedTransports(spec)) > 0 }
+
+// renews reports whether runs scan queues: declared ones, or tables that the catalog has revealed.
+func renews(spec *v1alpha1.MessagingInboxSpec, queueTables int) bool {
+	return Renews(spec) || queueTables > 0 && len(CoveredTransports(spec)) > 0
+}
+
+// doctrineTable returns the table that the spec assigns to a Doctrine transport.
+func doctrineTable(t *v1alpha1.Transport) string {
+	return scannedKinds[redelivery.Doctrine].source(cmp.Or(t.Observe, &v1alpha1.ObserveSpec{}))
+}
+
+// DoctrineTables returns the tables of the Doctrine transports with scan: false, and those of the other
+// Doctrine transports on the inbox's connection, as SCHEMA.NAME. When a run looks for undeclared tables, it
+// skips the former. The latter hold work queues, unless they were scanned before.
+func DoctrineTables(spec *v1alpha1.MessagingInboxSpec, schema string) (excluded, work []string) {
+	for i := range spec.Transports {
+		t := &spec.Transports[i]
+		table := doctrineTable(t)
+		if !strings.Contains(table, ".") {
+			table = schema + "." + table
+		}
+		switch {
+		case t.Type != v1alpha1.TransportDoctrine:
+		case !canScan(t):
+			excluded = append(excluded, table)
+		case (t.Observe == nil || t.Observe.SecretRef == nil) && !slices.Contains(work, table):
+			work = append(work, table)
+		}
+	}
+	return excluded, work
+}
+
+// updateQueueTables counts the tables that runs find in the catalog. The last count stays while the catalog
+// cannot be read, so that an outage ends neither the deadline nor the lease's safe cutoff.
+func (e *evaluation) updateQueueTables() {
+	if found := e.facts.Database.Schema.QueueTables; found != nil {
+		excluded, _ := DoctrineTables(&e.Spec, e.SchemaName)
+		e.State.QueueTables = len(slices.DeleteFunc(slices.Clone(*found), func(t string) bool { return slices.Contains(excluded, t) }))
+	}
+	e.Observations.QueueTables = e.State.QueueTables
+}
 
 // isInScannedTable reports whether runs renew the records of the transport's waiting messages. A scan
 // reads every queue of a Doctrine table.

@@ -52,6 +52,8 @@ type State struct {
 	// BlockingLease and LeasesUnreadable are the result of the last successful read of the leases.
 	BlockingLease    *lease.Lease `json:"blockingLease,omitempty"`
 	LeasesUnreadable bool         `json:"leasesUnreadable,omitempty"`
+	// QueueTables counts the last known SchemaFacts.QueueTables, except those with scan: false.
+	QueueTables int `json:"queueTables,omitempty"`
 	// PruneJobs tracks the resource's pruning Jobs.
 	PruneJobs JobSequence `json:"pruneJobs,omitzero"`
 }

@@ -1,6 +1,7 @@
 package pruner
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -19,6 +20,9 @@ type Renewal struct {
 	// Scan streams the waiting messages and returns the sources that it read, like queuescan.Scan.
 	// It must not use the run's connection.
 	Scan func(ctx context.Context, visit func(queuescan.Message) error) (sources []string, err error)
+	// ScanUndeclared is called after Scan, for the queue tables that are not among the sources that Scan
+	// has read, like queuescan.ScanSchema. It may be nil.
+	ScanUndeclared func(ctx context.Context, read []string, visit func(queuescan.Message) error) (sources []string, err error)
 	// Policy turns complete scans into a safe cutoff.
 	Policy redelivery.RenewalPolicy
 	// Scope identifies the scanned queues and the covered transports. It must equal
@@ -27,6 +31,8 @@ type Renewal struct {
 	// MaxAge is the shortest declared maxAge of the scanned queues. It matters only if
 	// Policy.Declared is set.
 	MaxAge time.Duration
+	// MaxDowntime is the age up to which an unreadable message in a work queue is ignored.
+	MaxDowntime time.Duration
 }
 
 // ScanReport describes the renewal step of a run.
@@ -35,10 +41,10 @@ type ScanReport struct {
 	RecordsRenewed int64 `json:"recordsRenewed"`
 	// Problem says why the scan is incomplete. If empty, the scan is complete.
 	Problem string `json:"problem,omitempty"`
-	// Unreadable is the number of messages whose ids could not be read. It is set only if these
-	// messages are the sole reason why the scan is incomplete.
+	// Unreadable is the number of messages whose ids could not be read, plus the sources of a
+	// queuescan.UnreadError. It is set only if these are the sole reason why the scan is incomplete.
 	Unreadable int64 `json:"unreadable,omitempty"`
-	// FirstUnreadable names the row and the queue of the first such message.
+	// FirstUnreadable names the first such source, or else the row and the queue of the first such message.
 	FirstUnreadable string `json:"firstUnreadable,omitempty"`
 	// MissedDeadline is the deadline by which the scan should have completed, if it was late.
 	MissedDeadline time.Time `json:"missedDeadline,omitzero"`
@@ -93,10 +99,13 @@ type renewer struct {
 	queues          queuescan.Summary
 	lastBatchDue    bool  // the previous batch renewed records
 	exceedsMaxAge   bool  // a message is older than Renewal.MaxAge
-	ignored         bool  // a work queue has a message without a readable id
+	ignored         bool  // a work queue has a young message without a readable id
+	undeclared      bool  // the scan has found a table that the spec does not declare
 	stale           int64 // records that could not be renewed
-	unreadable      int64 // messages without a readable id that maxAge does not cover
+	unreadable      int64 // messages without a readable id that neither maxAge nor maxDowntime covers
 	firstUnreadable string
+	advice          string // the next step for firstUnreadable
+	unread          queuescan.UnreadError
 	renewErr        error // from the inbox table, as opposed to a queue
 }
 
@@ -107,14 +116,13 @@ func (r *run) renew(ctx context.Context) error {
 	// Extend the time limit by the duration of the scan. A scan cannot be continued by the next run, so
 	// it does not count towards MaxDuration.
 	defer func(started time.Time) { r.until = r.until.Add(time.Since(started)) }(time.Now())
-	renewal := r.options.Renewal
 	n, err := r.newRenewer(ctx)
 	if err != nil {
 		return err
 	}
 	report := &ScanReport{}
 	r.report.Scan = report
-	sources, err := renewal.Scan(ctx, func(m queuescan.Message) error { return n.visit(ctx, m) })
+	sources, err := n.scan(ctx)
 	if err == nil && r.table.scanProblem != "" {
 		err = errors.New(r.table.scanProblem)
 	}
@@ -122,8 +130,11 @@ func (r *run) renew(ctx context.Context) error {
 		n.renewErr = n.flush(ctx) // also after a failed scan
 	}
 	report.Queues, report.Problem = n.queues.Queues(sources), n.problem(err)
-	if err == nil && n.renewErr == nil && n.stale == 0 && n.unreadable > 0 {
-		report.Unreadable, report.FirstUnreadable = n.unreadable, n.firstUnreadable
+	if err == nil && n.renewErr == nil && n.stale == 0 {
+		report.Unreadable, report.FirstUnreadable = n.unreadable+int64(len(n.unread.Sources)), n.firstUnreadable
+		if len(n.unread.Sources) > 0 {
+			report.FirstUnreadable = fmt.Sprintf("%.200s", n.unread.Sources[0])
+		}
 	}
 	if err = errors.Join(n.renewErr, ctx.Err()); err != nil {
 		return err
@@ -157,25 +168,67 @@ func (r *run) newRenewer(ctx context.Context) (*renewer, error) {
 	return &renewer{run: r, start: start, staleBefore: start.Add(-r.options.Renewal.Policy.Threshold)}, nil
 }
 
+// scan reads the declared queues and then, even if one has failed, the undeclared tables.
+func (n *renewer) scan(ctx context.Context) ([]string, error) {
+	limited, cancel := context.WithTimeout(ctx, queuescan.Timeout)
+	defer cancel()
+	renewal := n.options.Renewal
+	sources, err := renewal.Scan(limited, func(m queuescan.Message) error { return n.visit(ctx, m) })
+	if err = n.tolerateUnread(err); renewal.ScanUndeclared == nil || n.renewErr != nil {
+		return sources, err
+	}
+	var read []string // unlike sources, it includes a table that was read in part
+	for _, queue := range n.queues.Queues(sources) {
+		read = append(read, queue.Source)
+	}
+	found, foundErr := renewal.ScanUndeclared(limited, read, func(m queuescan.Message) error {
+		n.undeclared = true
+		return n.visit(ctx, m)
+	})
+	n.undeclared = len(found) > 0 || foundErr != nil // also an empty table, which a message may just have left
+	return append(sources, found...), cmp.Or(err, n.tolerateUnread(foundErr))
+}
+
+// tolerateUnread records a *queuescan.UnreadError, and returns any other error. An unread source counts
+// like an unreadable message: it holds the safe cutoff, but the scan meets its deadline.
+func (n *renewer) tolerateUnread(err error) error {
+	unread, ok := errors.AsType[*queuescan.UnreadError](err)
+	if !ok {
+		return err
+	}
+	n.unread.Sources, n.unread.Problem = append(n.unread.Sources, unread.Sources...), cmp.Or(n.unread.Problem, unread.Problem)
+	return nil
+}
+
 func (n *renewer) visit(ctx context.Context, m queuescan.Message) error {
 	n.queues.Add(m)
 	renewal := n.options.Renewal
 	exceedsMaxAge := !m.Created.IsZero() && n.start.Sub(m.Created) > renewal.MaxAge
 	n.exceedsMaxAge = n.exceedsMaxAge || exceedsMaxAge
-	// The record of an unreadable message cannot be renewed. That is safe in a work queue, where the
-	// window bounds its stay, or while the message is within a maxAge that the retention covers.
-	if m.Unreadable && m.InWorkQueue {
+	// The record of an unreadable message cannot be renewed. That is safe in a work queue for as long as the
+	// window allows, or within a maxAge that the retention covers. Only a declared queue has a maxAge.
+	switch {
+	case !m.Unreadable:
+	case m.InWorkQueue && n.start.Sub(m.Created).Abs() < renewal.MaxDowntime: // false if Created is unknown
 		n.ignored = true
-	} else if m.Unreadable && (renewal.Policy.Declared == 0 || exceedsMaxAge) {
-		if n.unreadable++; n.unreadable == 1 {
-			n.firstUnreadable = fmt.Sprintf("row %.40s of queue %.60q in %.200s", m.Row, m.Queue, m.Source)
-		}
+	case m.InWorkQueue:
+		n.countUnreadable(m, "That row is older than maxDowntime: check the workers of its queue, or run inbox audit --list")
+	case n.undeclared:
+		n.countUnreadable(m, "Check it with inbox audit --list. "+queuescan.ExclusionAdvice(m.Source))
+	case renewal.Policy.Declared == 0 || exceedsMaxAge:
+		n.countUnreadable(m, redelivery.UnreadableAdvice)
 	}
 	n.pending = append(n.pending, m.IDs...)
 	if len(n.pending) >= renewBatchSize {
 		n.renewErr = n.flushDuringScan(ctx)
 	}
 	return n.renewErr
+}
+
+func (n *renewer) countUnreadable(m queuescan.Message, advice string) {
+	if n.unreadable++; n.unreadable == 1 {
+		n.firstUnreadable, n.advice = fmt.Sprintf("row %.40s of queue %.60q in %.200s", m.Row, m.Queue, m.Source), advice
+	}
 }
 
 // flushDuringScan is like flush, but waits at most scanLockWait for a lock. The scan holds a lock on
@@ -246,9 +299,11 @@ func (n *renewer) problem(scanErr error) string {
 	case n.stale > 0:
 		return fmt.Sprintf("%s of %s may be locked, or a trigger discards the UPDATE. "+
 			"Check the table's triggers if this persists", display.Count(n.stale, "record"), n.table.name)
+	case n.unread.Problem != "":
+		return n.unread.Problem
 	case n.unreadable > 0:
 		return fmt.Sprintf("it found %s with no readable id, starting at %s. %s",
-			display.Count(n.unreadable, "message"), n.firstUnreadable, redelivery.UnreadableAdvice)
+			display.Count(n.unreadable, "message"), n.firstUnreadable, n.advice)
 	}
 	return ""
 }
@@ -261,7 +316,9 @@ func (n *renewer) advanceLease(ctx context.Context, sources []string) error {
 	advance := func(state redelivery.ScanState, now time.Time) redelivery.ScanState {
 		policy := renewal.Policy
 		next := policy.Advance(state, redelivery.Scan{
-			Start: n.start, End: now, ExceedsMaxAge: n.exceedsMaxAge, Unreadable: n.unreadable > 0, Ignored: n.ignored,
+			Start: n.start, End: now, Unreadable: n.report.Scan.Unreadable > 0,
+			// An undeclared table has no maxAge, and is not part of the declared table's snapshot.
+			ExceedsMaxAge: n.exceedsMaxAge || n.undeclared, Ignored: n.ignored || n.undeclared,
 		})
 		if next.LastLate.After(state.LastLate) {
 			n.report.Scan.MissedDeadline = policy.Deadline(state, policy.ApplicationPeriod).Truncate(time.Second)

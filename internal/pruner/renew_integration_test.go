@@ -54,13 +54,17 @@ func (i *inbox) renewalOptionsFor(dsn string) Options {
 	i.t.Cleanup(pools.Close)
 	config := connect.Config(i.t, i.url)
 	target := must.Get(probe.NewDoctrineTarget("failed", dsn, probe.Place{}, config, pools, "test")).Or(i.t)
+	target.InboxSchema = "public"
 	o := i.options()
 	o.Lease, o.Transports = blue, []string{"orders", "billing"}
 	o.Renewal = &Renewal{
-		Scope:  scope,
+		Scope: scope, MaxDowntime: day,
 		Policy: redelivery.RenewalPolicy{Interval: time.Hour, Threshold: day / 2, Lag: 2 * day, Hold: day},
 		Scan: func(ctx context.Context, visit func(queuescan.Message) error) ([]string, error) {
 			return queuescan.Scan(ctx, []probe.Target{target}, visit)
+		},
+		ScanUndeclared: func(ctx context.Context, read []string, visit func(queuescan.Message) error) ([]string, error) {
+			return queuescan.ScanSchema(ctx, target, read, visit)
 		},
 	}
 	return o
@@ -216,19 +220,22 @@ func TestPrune_UnreadableMessageMeetsDeadlineButHoldsCutoff(t *testing.T) {
 func TestPrune_IgnoresUnreadableMessageInWorkQueue(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {
-		dsn        string
-		unreadable int64
+		dsn, created string
+		unreadable   int64
 	}{
-		"failure queue is named":   {"doctrine://default?queue_name=failed", 0},
-		"failure queue is unnamed": {"doctrine://default", 1},
-		"row is in a named queue":  {"doctrine://default?queue_name=export", 1},
+		"failure queue is named":   {"doctrine://default?queue_name=failed", "now() - interval '23 hours'", 0},
+		"failure queue is unnamed": {"doctrine://default", "now()", 1},
+		"row is in a named queue":  {"doctrine://default?queue_name=export", "now()", 1},
+		"older than maxDowntime":   {"doctrine://default?queue_name=failed", "now() - interval '25 hours'", 1},
+		"age is unknown":           {"doctrine://default?queue_name=failed", "'0001-01-01 00:00Z'::timestamptz", 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			i, _ := newApplication(t)
 			o := i.renewalOptionsFor(test.dsn)
 			o.Renewal.Policy.OneSnapshot, o.Renewal.Policy.LagWithoutSnapshot = true, 3*day
-			i.exec(`INSERT INTO messenger_messages (headers, body, queue_name) VALUES ('[]', '{"order":1}', 'export')`)
+			i.exec(`INSERT INTO messenger_messages (headers, body, queue_name, created_at)
+				VALUES ('[]', '{"order":1}', 'export', (` + test.created + `) AT TIME ZONE 'utc')`)
 			i.scannedAgo(blue, time.Minute)
 			report := i.prune(o)
 			must.Equal(t, report.Scan.Unreadable, test.unreadable)
@@ -237,6 +244,60 @@ func TestPrune_IgnoresUnreadableMessageInWorkQueue(t *testing.T) {
 			must.Equal(t, strings.Contains(report.Scan.Problem, "remove"), false, "advises removal")
 		})
 	}
+}
+
+func TestPrune_RenewsFromUndeclaredTable(t *testing.T) {
+	t.Parallel()
+	i, o := newApplication(t)
+	o.Renewal.Policy = redelivery.RenewalPolicy{
+		Interval: time.Hour, Threshold: day / 2, Lag: 2 * day, Hold: time.Minute, OneSnapshot: true, LagWithoutSnapshot: 3 * day,
+	}
+	i.exec("CREATE TABLE parked AS TABLE messenger_messages; DELETE FROM messenger_messages")
+	i.exec("CREATE SCHEMA other; CREATE TABLE other.parked AS TABLE parked")
+	report := i.prune(o)
+	must.Equal(t, report.Scan.Problem, "")
+	must.Equal(t, len(report.Scan.Queues), 2, "scanned tables")
+	must.Equal(t, i.ageInHours("orders"), 0)
+	state := i.scanState()
+	must.Equal(t, state.HoldUntil.Sub(state.LastScan).Round(time.Hour), 59*time.Hour, "the hold of separate queues")
+}
+
+func TestPrune_AppliesNoMaxAgeToUndeclaredTable(t *testing.T) {
+	t.Parallel()
+	const create = "CREATE TABLE parked (LIKE messenger_messages INCLUDING ALL);"
+	for name, test := range map[string]struct{ sql, problem string }{
+		"empty table": {create, ""},
+		"unreadable row": {
+			create + "INSERT INTO parked (headers, body, queue_name) VALUES ('[]', 'x', 'default')", `queue "default" in public.parked`,
+		},
+		"unreadable table": {create + "ALTER TABLE parked ALTER body TYPE int USING 0", "public.parked looks like a queue table"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			i, o := newApplication(t)
+			o.Renewal.MaxAge, o.Renewal.Policy.Declared = 50*day, week
+			i.exec(test.sql)
+			report := i.prune(o)
+			i.expect(report, ResultDone, ReasonHeld, 0)
+			must.Contain(t, report.Scan.Problem, test.problem)
+			must.Equal(t, strings.Contains(report.Scan.Problem, "scan: false"), test.problem != "", "names the exclusion")
+			must.Equal(t, report.Scan.Unreadable == 1, test.problem != "", "is unreadable")
+			must.Equal(t, i.scanState().LastScan.IsZero(), false, "the scan is not stored")
+		})
+	}
+}
+
+func TestPrune_DoesNotMistakeFailedCatalogQueryForNoTables(t *testing.T) {
+	t.Parallel()
+	i, o := newApplication(t)
+	find := o.Renewal.ScanUndeclared
+	o.Renewal.ScanUndeclared = func(ctx context.Context, read []string, visit func(queuescan.Message) error) ([]string, error) {
+		expired, cancel := context.WithTimeout(ctx, 0)
+		defer cancel()
+		return find(expired, read, visit)
+	}
+	must.Contain(t, i.prune(o).Scan.Problem, "find the queue tables")
+	must.Equal(t, i.scanState().LastScan, time.Time{})
 }
 
 func TestPrune_FallsBackToDeclaredMaxAge(t *testing.T) {

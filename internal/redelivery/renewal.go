@@ -148,8 +148,8 @@ func (r Requirement) RenewalPolicy(marginPercent int64) RenewalPolicy {
 	return p
 }
 
-// withoutSnapshot returns the policy that would apply if scans did not read the work queues.
-func (p RenewalPolicy) withoutSnapshot() RenewalPolicy {
+// WithoutSnapshot returns the policy that would apply if scans did not read the work queues.
+func (p RenewalPolicy) WithoutSnapshot() RenewalPolicy {
 	p.OneSnapshot, p.Lag = false, max(p.Lag, p.LagWithoutSnapshot)
 	p.Hold = max(p.Hold, p.Lag-p.Threshold-p.Interval)
 	return p
@@ -159,13 +159,14 @@ func (p RenewalPolicy) withoutSnapshot() RenewalPolicy {
 type Scan struct {
 	// Start and End are read from the database's clock.
 	Start, End time.Time
-	// ExceedsMaxAge reports that the scan saw a message older than a declared maxAge.
+	// ExceedsMaxAge reports that the scan saw a message older than a declared maxAge, or an undeclared table.
 	ExceedsMaxAge bool
-	// Unreadable reports that the scan saw a message without a readable id that no maxAge covers, in
-	// a queue that may be a failure queue or an outbox.
+	// Unreadable reports that the scan saw a message without a readable id that is neither ignored
+	// nor covered by a maxAge, or that it could not read an undeclared table or find a stream.
 	Unreadable bool
-	// Ignored reports that the scan saw a message without a readable id in a work queue. The window
-	// covers such a message like one in a queue that is not scanned.
+	// Ignored reports that the scan saw a young message without a readable id in a work queue. The window
+	// covers such a message like one in a queue that is not scanned. An undeclared table has the same
+	// effect, because a message can move unseen between two tables.
 	Ignored bool
 }
 
@@ -213,7 +214,7 @@ func (p RenewalPolicy) Advance(state ScanState, scan Scan) ScanState {
 	}
 	// The short hold of OneSnapshot relies on renewal in work queues. An ignored message is not renewed,
 	// and may have left a failure queue before the first scan, during a gap or between two scans.
-	unseen := p.withoutSnapshot()
+	unseen := p.WithoutSnapshot()
 	if state.LastIgnored.IsZero() && !state.HoldUntil.IsZero() {
 		state.HoldUntil = later(state.HoldUntil, scan.End.Add(unseen.Hold))
 	}

@@ -35,7 +35,7 @@ func (l loop) manifest(kind brokers.Kind, period time.Duration) (string, error) 
 		brokers.RabbitMQ: fmt.Sprintf("type: amqp\n    redelivery: {heartbeat: %s", loopHeartbeat),
 		brokers.RedisStreams: fmt.Sprintf("type: redis\n    redelivery: {redeliverTimeout: %s, claimInterval: %s, maxPending: %d",
 			loopRedeliverTimeout, loopClaimInterval, loopOrders),
-		brokers.Doctrine: fmt.Sprintf("type: doctrine\n    redelivery: {redeliverTimeout: %s, checkDelayedInterval: 0s",
+		brokers.Doctrine: fmt.Sprintf("type: doctrine\n    scan: false\n    redelivery: {redeliverTimeout: %s, checkDelayedInterval: 0s",
 			loopRedeliverTimeout),
 	}
 	text := fmt.Sprintf(`apiVersion: messaginginbox.dev/v1alpha1

@@ -1030,7 +1030,7 @@ spec:
                         transport then needs redelivery.maxAge. By default, pruning runs scan a doctrine transport, and a
                         redis transport with observe.secretRef, and renew the records of the waiting messages. A
                         doctrine transport is expected in the table messenger_messages of the inbox's database. If it
-                        is elsewhere, set observe or set scan to false.
+                        is elsewhere, set observe. Runs also scan each other queue table of the inbox's schema, unless scan is false for it.
                       type: boolean
                     type:
                       description: type of the transport. The window of a custom transport
@@ -1272,8 +1272,9 @@ spec:
                           and outboxes.
                         properties:
                           firstUnreadable:
-                            description: firstUnreadable names the row and the queue
-                              of the first such message.
+                            description: firstUnreadable names the first such table
+                              or stream, or else the row and the queue of the first
+                              such message.
                             type: string
                           problem:
                             description: problem explains why the scan is incomplete.
@@ -1320,8 +1321,9 @@ spec:
                             format: int64
                             type: integer
                           unreadable:
-                            description: unreadable is the number of messages with
-                              unreadable ids, if they are the only problem.
+                            description: unreadable is the number of unreadable messages,
+                              undeclared tables and missing streams, if they are the
+                              only problem.
                             format: int64
                             type: integer
                         required:

@@ -76,6 +76,20 @@ func TestIdentify_ConclusivePrefixAgreesWithWholeRow(t *testing.T) {
 	}
 }
 
+func TestReadPrefix_LooksForSymfonysStampAfterAnotherID(t *testing.T) {
+	padding := strings.Repeat("x", prefixLength)
+	for name, row := range map[string][2]string{
+		"JSON": {fmt.Sprintf(`{"message_id":"other","padding":%q,%q:%q}`, padding, stampHeader+idStamp, `[{"id":"`+id+`"}]`), "{}"},
+		"PHP": {"[]", strings.Replace(envelope, "a:1:{", fmt.Sprintf(
+			`a:3:{s:18:"App\MessageIdStamp";a:1:{i:0;s:5:"other";}s:3:"Pad";s:%d:%q;`, len(padding), padding), 1)},
+	} {
+		prefix, suffices := readPrefix([]byte(row[0]), []byte(row[1]))
+		must.EqualList(t, prefix.ids, []string{"other"}, name)
+		must.Equal(t, suffices, false, name)
+		must.EqualList(t, read([]byte(row[0]), []byte(row[1])).ids, []string{"other", id}, name)
+	}
+}
+
 func TestIdentify_UsesLatestFailureStamp(t *testing.T) {
 	php := func(second string) string {
 		first := `O:1:"S":1:{s:20:"originalReceiverName";s:1:"a";}`

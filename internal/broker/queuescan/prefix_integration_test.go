@@ -43,7 +43,7 @@ func TestScan_ReadsReferenceRows(t *testing.T) {
 		var got, want []string
 		must.Succeed(t, retryTimeouts(func() error {
 			got = nil
-			_, err := scanAll(t.Context(), targets, details, func(m Message) error {
+			_, err := scanAll(t.Context(), targets, mode{details: details}, func(m Message) error {
 				m.Source, m.Queue, m.Created, m.Available = "", "", time.Time{}, time.Time{}
 				got = append(got, fmt.Sprintf("%+v", m))
 				return nil

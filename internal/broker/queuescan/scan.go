@@ -5,6 +5,7 @@ package queuescan
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -13,8 +14,23 @@ import (
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
-// timeout limits the scan of all queues.
-const timeout = 10 * time.Minute
+// Timeout limits the scan of all queues.
+const Timeout = 10 * time.Minute
+
+// UnreadError reports that a scan is complete except for sources that may well hold no waiting message:
+// Redis streams that do not exist, or undeclared tables that cannot be read.
+type UnreadError struct {
+	// Sources are the names of these streams and tables. Problem describes the first, with a next step.
+	Sources []string
+	Problem string
+}
+
+// Error returns the problem.
+func (e *UnreadError) Error() string { return e.Problem }
+
+func (e *UnreadError) add(source, format string, args ...any) {
+	e.Sources, e.Problem = append(e.Sources, source), cmp.Or(e.Problem, fmt.Sprintf(format, args...))
+}
 
 // Message describes one waiting message.
 type Message struct {
@@ -69,22 +85,27 @@ func Types() []redelivery.Type { return scanners.Types() }
 //
 // An error from visit ends the scan and is returned unchanged. If a target fails, the others are
 // still scanned and the first such error is returned. A table or stream that may lack messages, such
-// as a replica, is read and then counts as failed.
+// as a replica, is read and then counts as failed. If only streams are missing, the error is an
+// *UnreadError.
 func Scan(ctx context.Context, targets []probe.Target, visit func(Message) error) ([]string, error) {
-	return scanAll(ctx, targets, false, visit)
+	return scanAll(ctx, targets, mode{}, visit)
 }
 
 // ScanDetails is like Scan, but also sets the ID, Class, FailedIn and Available of each message. It costs more,
 // because it reads up to 1 MiB of each message.
 func ScanDetails(ctx context.Context, targets []probe.Target, visit func(Message) error) ([]string, error) {
-	return scanAll(ctx, targets, true, visit)
+	return scanAll(ctx, targets, mode{details: true}, visit)
 }
 
-func scanAll(ctx context.Context, targets []probe.Target, details bool, visit func(Message) error) ([]string, error) {
-	ctx, cancel := context.WithTimeout(ctx, timeout)
+// mode selects the behavior of ScanDetails or ScanSchema.
+type mode struct{ details, undeclared bool }
+
+func scanAll(ctx context.Context, targets []probe.Target, how mode, visit func(Message) error) ([]string, error) {
+	ctx, cancel := context.WithTimeout(ctx, Timeout)
 	defer cancel()
 	var sources []string
 	var firstErr error
+	var unread UnreadError
 	for _, target := range slices.CompactFunc(slices.Clone(targets), probe.Target.SameTable) {
 		scan, found := scanners[target.Type]
 		if !found {
@@ -93,19 +114,28 @@ func scanAll(ctx context.Context, targets []probe.Target, details bool, visit fu
 		}
 		var visitErr error
 		names := queueNames(targets, target)
-		source, err := scan(ctx, target, details, func(m Message) error {
+		source, err := scan(ctx, target, how.details, func(m Message) error {
 			m.InWorkQueue = names != nil && !slices.Contains(names, m.Queue)
 			visitErr = visit(m)
 			return visitErr
 		})
-		if visitErr != nil {
+		switch table := target.Place.Table; {
+		case visitErr != nil:
 			return sources, visitErr
-		}
-		if err != nil {
+		case err == nil:
+			sources = append(sources, source)
+		case how.undeclared:
+			unread.add(table, "%s looks like a queue table but cannot be read: %s. %s",
+				table, probe.Explain(target, err), ExclusionAdvice(table))
+		case errors.Is(err, errNoStream):
+			unread.add(source, "%s does not exist. If the name is wrong, no record of transport %q is renewed: "+
+				"correct observe.queue, or else run messenger:setup-transports", source, target.Transport)
+		default:
 			firstErr = cmp.Or(firstErr, fmt.Errorf("scan transport %q: %w", target.Transport, probe.Explain(target, err)))
-			continue
 		}
-		sources = append(sources, source)
+	}
+	if firstErr == nil && unread.Sources != nil {
+		return sources, &unread
 	}
 	return sources, firstErr
 }

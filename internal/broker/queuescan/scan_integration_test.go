@@ -178,9 +178,15 @@ func TestScan_ReportsMissingStreamAndContinues(t *testing.T) {
 	outbox, client := newStream(t)
 	failed, _ := newTable(t, [2]string{"[]", symfony.AddSlashes(envelope)})
 	var ids []string
-	_, err := Scan(t.Context(), []probe.Target{outbox, failed}, func(m Message) error { ids = m.IDs; return nil })
-	must.Fail(t, err, "stream")
+	sources, err := Scan(t.Context(), []probe.Target{outbox, failed}, func(m Message) error { ids = m.IDs; return nil })
+	must.Fail(t, err, "stream failed", "If the name is wrong", "messenger:setup-transports")
+	must.Equal(t, errors.As(err, new(*UnreadError)), true, "the rest of the scan is complete")
 	must.EqualList(t, ids, []string{id})
+	must.EqualList(t, sources, []string{"public.messenger_messages"})
+
+	must.Succeed(t, client.Set(t.Context(), "failed", "no stream", 0).Err())
+	must.Equal(t, errors.As(scanError(t, outbox), new(*UnreadError)), false, "a key of another type is tolerated")
+	must.Succeed(t, client.Del(t.Context(), "failed").Err())
 
 	must.Succeed(t, client.XGroupCreateMkStream(t.Context(), "failed", "symfony", "0").Err())
 	must.EqualList(t, mustScan(t, outbox).IDs, nil)

@@ -17,6 +17,9 @@ import (
 	"github.com/messaginginbox/operator/internal/errclass"
 )
 
+// errNoStream reports a missing stream. Symfony creates a failure stream only at the first failure.
+var errNoStream = errors.New("the stream does not exist")
+
 // scanStream reads a stream and its delayed messages. Symfony writes the next copy of a retried
 // message before it removes the old one, so a message that moves is seen at least once. The end of
 // the stream is read again for delayed messages that became due during the scan.
@@ -54,7 +57,9 @@ func scanStream(ctx context.Context, target probe.Target, details bool, visit fu
 	if err == nil && next == "-" {
 		// No entry was found, but XRANGE also returns nothing for a misspelled stream name. XINFO
 		// GROUPS tells the two cases apart, because it fails for a missing key.
-		err = client.XInfoGroups(ctx, stream).Err()
+		if err = client.XInfoGroups(ctx, stream).Err(); redis.HasErrorPrefix(err, "no such key") {
+			err = errNoStream
+		}
 	}
 	return source, err
 }

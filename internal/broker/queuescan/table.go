@@ -56,7 +56,7 @@ func scanTable(ctx context.Context, target probe.Target, details bool, visit fun
 	}
 	// Raise the idle timeout too: the server considers the transaction idle while visit handles the
 	// rows that it has already sent.
-	limits := postgres.Limits{StatementTimeout: timeout, IdleInTransactionTimeout: timeout}
+	limits := postgres.Limits{StatementTimeout: Timeout, IdleInTransactionTimeout: Timeout}
 	var source string
 	var partial error
 	err = limits.Read(ctx, pool, func(tx pgx.Tx) (err error) {

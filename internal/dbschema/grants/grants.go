@@ -5,7 +5,6 @@ package grants
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/jackc/pgx/v5"
@@ -110,11 +109,11 @@ func minimal(spec *v1alpha1.MessagingInboxSpec, roles Roles) []section {
 // queueGrants returns the grants for reading the tables of the Doctrine transports that are probed or
 // scanned through the inbox's connection.
 func queueGrants(spec *v1alpha1.MessagingInboxSpec, role string) (grants []grant) {
-	scanned := policy.ScannedTransports(spec)
 	for i := range spec.Transports {
 		transport := &spec.Transports[i]
 		observe := cmp.Or(transport.Observe, &v1alpha1.ObserveSpec{})
-		if isRead := transport.Observe != nil || slices.Contains(scanned, transport); !isRead || observe.SecretRef != nil {
+		scanned := transport.Type == v1alpha1.TransportDoctrine && (transport.Scan == nil || *transport.Scan)
+		if !scanned && !policy.IsProbed(spec, transport) || observe.SecretRef != nil {
 			continue
 		}
 		name := strings.SplitN(cmp.Or(string(observe.Table), "messenger_messages"), ".", 2)

@@ -8,23 +8,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/jackc/pgx/v5"
-
 	"github.com/messaginginbox/operator/internal/broker/probe"
 	"github.com/messaginginbox/operator/internal/broker/queuescan"
 	"github.com/messaginginbox/operator/internal/postgres"
 )
-
-// selectQueueTablesSQL finds the tables that have the columns of a Doctrine transport. The inbox
-// table is $2 in schema $1. A schema with its own inbox table belongs to another tenant.
-const selectQueueTablesSQL = `
-SELECT n.nspname || '.' || c.relname
-FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
-WHERE c.relkind IN ('r', 'p') AND NOT c.relispartition AND c.relpersistence <> 't'
-	AND ARRAY(SELECT attname::text FROM pg_catalog.pg_attribute WHERE attrelid = c.oid)
-		@> '{id,body,headers,queue_name,created_at,available_at,delivered_at}'
-	AND (n.nspname = $1 OR NOT EXISTS (SELECT FROM pg_catalog.pg_class WHERE relnamespace = n.oid AND relname = $2))
-ORDER BY 1`
 
 // manifestHints removes advice about manifest fields from errors about tables that no manifest names.
 var manifestHints = strings.NewReplacer(
@@ -53,7 +40,8 @@ func (a *auditor) scanQueues(ctx context.Context, config *postgres.Config) error
 		}
 		failedBefore := a.failed
 		err = a.scan(ctx, target)
-		if a.options.Targets != nil && a.options.List == nil && a.failed > failedBefore {
+		found := strings.HasPrefix(table, a.schema+".") // Runs find the tables of the inbox's schema too.
+		if a.options.Targets != nil && a.options.List == nil && a.failed > failedBefore && !found {
 			a.problem("%s has failed messages, but the manifest does not renew their records: "+
 				"set observe.table on its failure transport", table)
 		}
@@ -69,18 +57,11 @@ func (a *auditor) scanQueues(ctx context.Context, config *postgres.Config) error
 	return a.flush(ctx)
 }
 
-func (a *auditor) queueTables(ctx context.Context) (tables []string, err error) {
+func (a *auditor) queueTables(ctx context.Context) ([]string, error) {
 	if len(a.options.QueueTables) > 0 {
 		return a.options.QueueTables, nil
 	}
-	err = limits.Read(ctx, a.conn, func(tx pgx.Tx) error {
-		rows, queryErr := tx.Query(ctx, selectQueueTablesSQL, a.schema, a.options.Table.Table)
-		if queryErr == nil {
-			tables, queryErr = pgx.CollectRows(rows, pgx.RowTo[string])
-		}
-		return queryErr
-	})
-	return tables, err
+	return queuescan.FindTables(ctx, a.conn, a.schema, a.options.Table.Table)
 }
 
 func (a *auditor) scanDeclared(ctx context.Context, pools *postgres.Pools) {

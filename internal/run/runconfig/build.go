@@ -41,6 +41,7 @@ func ForPrune(d *policy.Decision) Config {
 	prune.RenewOnly, prune.DryRun = !d.MayDelete, pruning.DryRun
 	prune.Retention.Duration = d.PruneAfter()
 	prune.Lease, prune.Renewal, prune.MaxDuration = d.Lease, d.Renewal, pruning.MaxDuration.Duration
+	prune.ExcludedTables, prune.WorkTables = policy.DoctrineTables(&d.Spec, d.SchemaName)
 	if d.State.Required != nil && d.State.Reset == nil {
 		prune.Required = &metav1.Duration{Duration: *d.State.Required}
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/messaginginbox/operator/internal/credentials"
 	"github.com/messaginginbox/operator/internal/dbschema"
 	"github.com/messaginginbox/operator/internal/policy"
+	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
 // Version identifies the format of Config. Change it when a field changes its meaning.
@@ -67,11 +68,20 @@ type Prune struct {
 	// Queues are scanned for waiting messages, in this order.
 	Queues  []Queue            `json:"queues,omitempty"`
 	Renewal policy.RenewalPlan `json:"renewal,omitzero"`
+	// After Queues, the other queue tables of the inbox's schema are scanned. See policy.DoctrineTables.
+	ExcludedTables []string `json:"excludedTables,omitempty"`
+	WorkTables     []string `json:"workTables,omitempty"`
 
 	DryRun        bool            `json:"dryRun,omitempty"`
 	MaxDuration   metav1.Duration `json:"maxDuration,omitzero"`
 	MaxReplicaLag metav1.Duration `json:"maxReplicaLag,omitzero"`
 }
+
+// Renews reports whether the run scans queues.
+func (p *Prune) Renews() bool { return len(p.Queues) > 0 || p.Renewal.Scope != "" }
+
+// InboxQueue is the connection through which a run finds and reads undeclared queue tables.
+var InboxQueue = Queue{Queue: credentials.Queue{Name: "(undeclared)", Type: redelivery.Doctrine}, EnvPrefix: DatabasePrefix}
 
 // Queue locates the messages of a transport.
 type Queue struct {

@@ -1,7 +1,6 @@
 package runconfig
 
 import (
-	"cmp"
 	"errors"
 	"io/fs"
 	"os"
@@ -48,8 +47,11 @@ func (c Config) Connections(dir string) Connections {
 // SecretKeys returns the keys that the run may read, by Secret name. c.Database must be set.
 func (c Config) SecretKeys() map[string][]string {
 	var queues []credentials.Queue
-	for _, queue := range cmp.Or(c.Prune, &Prune{}).Queues {
-		queues = append(queues, queue.Queue)
+	if c.Prune != nil && c.Prune.Renews() {
+		queues = append(queues, InboxQueue.Queue)
+		for _, queue := range c.Prune.Queues {
+			queues = append(queues, queue.Queue)
+		}
 	}
 	return credentials.Resolver{Spec: *c.Database}.Keys([]*v1alpha1.SecretKeyReference{c.role()}, queues)
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/messaginginbox/operator/internal/broker/probe"
 	"github.com/messaginginbox/operator/internal/broker/queuescan"
@@ -57,13 +58,24 @@ func prunerOptions(config runconfig.Config, env runconfig.Connections, pools *po
 	if prune.Required != nil {
 		options.Required = prune.Required.Duration
 	}
-	if len(prune.Queues) > 0 {
+	if prune.Renews() {
 		options.Renewal = &pruner.Renewal{
 			Policy: prune.Renewal.Policy, Scope: prune.Renewal.Scope, MaxAge: prune.Renewal.MaxAge,
+			MaxDowntime: prune.Renewal.MaxDowntime,
 			Scan: func(ctx context.Context, visit func(queuescan.Message) error) ([]string, error) {
 				targets, unresolved := ScanTargets(config, env, pools)
 				sources, err := queuescan.Scan(ctx, targets, visit)
 				return sources, cmp.Or(unresolved, err)
+			},
+			ScanUndeclared: func(ctx context.Context, read []string, visit func(queuescan.Message) error) ([]string, error) {
+				inbox, err := env.Target(runconfig.InboxQueue, config.Table.Schema, pools)
+				if err != nil {
+					return nil, fmt.Errorf("find the queue tables: %s", postgres.Classify(err).Message)
+				}
+				return queuescan.ScanSchema(ctx, inbox, slices.Concat(read, prune.ExcludedTables), func(m queuescan.Message) error {
+					m.InWorkQueue = slices.Contains(prune.WorkTables, m.Source)
+					return visit(m)
+				})
 			},
 		}
 	}

@@ -1,0 +1,57 @@
+package policy
+
+import (
+	"testing"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/test/support/must"
+)
+
+func (w *world) findTables(tables ...string) *world {
+	w.facts.Database.Schema.QueueTables = &tables
+	return w.step()
+}
+
+func TestEvaluate_RenewsFromFoundTablesWithoutDeclaredQueue(t *testing.T) {
+	w := newWorld(t, "transports: [{name: orders, type: amqp}]").findTables()
+	must.Equal(t, w.answers(), "delete ready")
+	must.Equal(t, w.Status.Renewal, nil)
+	must.Equal(t, w.PublishLease.Scope, "")
+	must.Equal(t, conditionOf(w.Decision, v1alpha1.ConditionRecordsRenewed).Status, "")
+	required := *w.State.Required
+
+	must.Equal(t, w.findTables("public.failed").answers(), "renew delete ready")
+	must.Equal(t, w.PublishLease.Scope != "", true, "other resources honor the safe cutoff")
+	must.Equal(t, w.Renewal.Policy.Hold > required-3*time.Hour, true, "the hold lasts about one window")
+	must.Equal(t, *w.State.Required, required)
+	w.mustBe(v1alpha1.ConditionRecordsRenewed, metav1.ConditionUnknown, v1alpha1.ReasonPending)
+
+	deadline := w.Status.Renewal.Deadline.Time
+	unreachable(w)
+	must.Equal(t, w.step().Status.Renewal.Deadline.Time, deadline, "during an outage")
+}
+
+func TestEvaluate_NeitherScansNorProbesExcludedTable(t *testing.T) {
+	w := newWorld(t, "transports: [{name: orders, type: amqp}, "+
+		"{name: backup, type: doctrine, inbox: false, scan: false, observe: {table: backup}}]").findTables("public.backup")
+	must.Equal(t, w.answers(), "delete ready")
+	must.Equal(t, conditionOf(w.Decision, v1alpha1.ConditionTransportsObserved).Status, "")
+}
+
+func TestEvaluate_SecondTableShortensDeadline(t *testing.T) {
+	outage := func(tables ...string) time.Duration {
+		return newWorld(t, ordinary).findTables(tables...).Status.Renewal.Deadline.Sub(start).Truncate(time.Hour)
+	}
+	must.Equal(t, outage("public.messenger_messages"), 151*time.Hour)
+	must.Equal(t, outage("public.messenger_messages", "public.failed"), 113*time.Hour)
+}
+
+func TestFailedMessagesMayWait_DistinguishesQueuesByTable(t *testing.T) {
+	for source, want := range map[string]bool{"public.messenger_messages": false, "public.failed": true} {
+		scan := &v1alpha1.ScanResult{Queues: []v1alpha1.ScannedQueue{{Source: source, Queue: "default", Messages: 1}}}
+		must.Equal(t, failedMessagesMayWait(declared(t, doctrineOnly), scan), want, source)
+	}
+}
