@@ -35,7 +35,8 @@ type auditFlags struct {
 const auditHelp = `Compares the inbox table with the Doctrine queues in the same database. It counts the waiting
 messages whose records Symfony's garbage collection will delete, or may have deleted.
 A record of the last minute is ignored if its message has waited less than an hour, because the
-message may be about to be acknowledged.
+message may be about to be acknowledged. A record is not at risk if the operator or inbox prune
+has scanned its queue within 72 hours and half the retention.
 
 It needs only SELECT on the tables, and the connection URL in ` + databaseURLVariable + `.
 It assumes Symfony's default retention of 7 days, and for --list the operator's of 162h. With -f,
@@ -216,23 +217,22 @@ func printAudit(out io.Writer, r audit.Report, retention time.Duration) error {
 }
 
 func auditFindings(r audit.Report, retention time.Duration) []string {
-	if !r.AtRisk {
-		return []string{"No message in these queues is at risk. Other tables and brokers were not read."}
-	}
 	var lines []string
+	if r.Renewed > 0 {
+		lines = append(lines, fmt.Sprintf("Waiting messages whose records are renewed on time: %d (last scan %s ago)",
+			r.Renewed, duration.HumanDuration(max(r.Time.Sub(r.LastRenewal), 0))))
+	}
+	if !r.AtRisk {
+		return append(lines, "No message in these queues is at risk. Other tables and brokers were not read.")
+	}
 	if r.WithRecord > 0 {
-		advice := "  A later retry repeats the work. Run the operator to renew these records."
-		if !r.LastRenewal.IsZero() {
-			advice = "  Renewal postpones this, and last ran " + duration.HumanDuration(max(r.Time.Sub(r.LastRenewal), 0)) +
-				" ago. Add -f MANIFEST to verify that it covers these queues."
-		}
 		when := "at any moment"
 		if left := r.EstimatedFirstDeletion.Sub(r.Time); left > 0 {
 			when = "in " + duration.HumanDuration(left)
 		}
 		lines = append(lines, fmt.Sprintf("Waiting messages that have a record: %d", r.WithRecord),
 			"  The first record can be deleted "+when+", with a retention of "+display.WithDays(retention)+".",
-			advice)
+			"  A later retry repeats the work. Run the operator to renew these records, or check its RecordsRenewed condition.")
 	}
 	if r.WithoutID > 0 {
 		lines = append(lines, fmt.Sprintf("Waiting messages without an id: %d", r.WithoutID),

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/messaginginbox/operator/internal/inbox/audit"
+	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
 	"github.com/messaginginbox/operator/test/symfony"
@@ -111,11 +112,28 @@ func TestAudit_FindsQueueTablesInCatalog(t *testing.T) {
 	finish(t, command(url, "audit"), nil).must(t, exitFailure, "no table of a Doctrine transport")
 }
 
-func TestAudit_CountsRenewedRecord(t *testing.T) {
+func TestAudit_AcceptsRecordsThatAreRenewedOnTime(t *testing.T) {
 	t.Parallel()
-	url := newApplication(t)
-	pruneWith(t, url, withFailureQueue(inInboxDatabase)).must(t, exitDone)
-	finish(t, command(url, "audit"), nil).must(t, exitFailure, "have a record: 1", "Renewal postpones this")
+	url, spec := newApplication(t), withFailureQueue(inInboxDatabase)
+	report := pruneWith(t, url, spec).must(t, exitDone).report(t)
+	run := func(flags ...string) outcome {
+		return finish(t, command(url, append([]string{"audit"}, flags...)...), nil)
+	}
+	run("-f", writeManifest(t, spec)).must(t, exitDone, "renewed on time: 1", "No message in these queues is at risk")
+
+	// No run has scanned the copy.
+	pgtest.ExecuteAt(t, url, "CREATE TABLE parked AS TABLE messenger_messages")
+	run().must(t, exitFailure, "renewed on time: 1", "have a record: 1")
+
+	pgtest.ExecuteAt(t, url, "DROP TABLE parked",
+		"UPDATE messenger_inbox SET handled_at = handled_at - interval '8 days' WHERE message_id = '42'")
+	run().must(t, exitFailure, "have a record: 1", "at any moment")
+
+	pgtest.ExecuteAt(t, url, "UPDATE messenger_inbox SET handled_at = handled_at + interval '5 days' WHERE message_id = '42'")
+	editScanState(t, url, spec, report, func(s *redelivery.ScanState) { s.LastScan = s.LastScan.Add(-71 * time.Hour) })
+	run().must(t, exitDone, "renewed on time: 1 (last scan 2d23h ago)")
+	editScanState(t, url, spec, report, func(s *redelivery.ScanState) { s.LastScan = s.LastScan.Add(-2 * time.Hour) })
+	run().must(t, exitFailure, "have a record: 1", "Run the operator")
 }
 
 func TestAudit_DatesFailedMessageByID(t *testing.T) {

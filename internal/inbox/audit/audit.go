@@ -34,8 +34,9 @@ const (
 	// backlogAge is the age above which a message is reported even if its record is younger than
 	// ackDelay. Such a record was more likely just renewed by the operator than written by a worker.
 	backlogAge = time.Hour
-	// recentScan is how recent the operator's last queue scan must be to appear in Report.LastRenewal.
-	recentScan = 24 * time.Hour
+	// recentScan is the longest time since a scan for which renewal counts as on time. It allows a pause
+	// over a weekend, and is when the alert InboxRenewalDue fires.
+	recentScan = 72 * time.Hour
 	// CountLimit is the number of records at which counting stops. For a larger table, the report uses
 	// PostgreSQL's estimate.
 	CountLimit = 100_000
@@ -90,7 +91,11 @@ type Report struct {
 	// Transports and Queues are sorted by age, oldest first.
 	Transports []Transport       `json:"transports,omitempty"`
 	Queues     []queuescan.Queue `json:"queues,omitempty"`
-	// WithRecord counts the waiting messages that have a record.
+	// Renewed counts the waiting messages whose records are renewed on time.
+	Renewed int64 `json:"renewed"`
+	// LastRenewal is the last scan of their queues, or the earliest if these scans differ.
+	LastRenewal time.Time `json:"lastRenewal,omitzero"`
+	// WithRecord counts the other waiting messages that have a record.
 	WithRecord int64 `json:"withRecord"`
 	// EstimatedFirstDeletion is when the first of these records expires.
 	EstimatedFirstDeletion time.Time `json:"estimatedFirstDeletion,omitzero"`
@@ -100,8 +105,6 @@ type Report struct {
 	OlderThanRecords int64 `json:"olderThanRecords"`
 	// WithoutID counts the messages that have no MessageIdStamp.
 	WithoutID int64 `json:"withoutId"`
-	// LastRenewal is the latest complete scan of any lease. It is zero if that is over a day ago.
-	LastRenewal time.Time `json:"lastRenewal,omitzero"`
 	// Unreadable counts the messages whose id could not be read.
 	Unreadable int64 `json:"unreadable"`
 	// Problems say why the audit is incomplete.
@@ -127,6 +130,8 @@ type auditor struct {
 	names      *strings.Replacer // fills in the placeholders of a statement
 	transports []string
 	report     Report
+	leases     lease.Set
+	lastScans  map[string]time.Time // caches leases.LastScan
 
 	sources          []string
 	queues, unlisted queuescan.Summary
@@ -222,9 +227,7 @@ func (a *auditor) readTable(ctx context.Context, contract dbschema.Contract) (er
 	if err != nil {
 		return err
 	}
-	if last := leases.LastScan(); leases.Now.Sub(last) < recentScan {
-		a.report.LastRenewal = last
-	}
+	a.leases, a.lastScans = leases, map[string]time.Time{}
 	return a.readTransports(ctx, contract, observed, reserved)
 }
 
@@ -339,10 +342,21 @@ func (a *auditor) count(m queuescan.Message, handled time.Time) {
 		if !since.IsZero() && r.predatesRecords(since, a.options.Retention) {
 			r.OlderThanRecords++
 		}
+	case a.isRenewed(m.Source) && r.Time.Sub(handled) < a.options.Retention:
+		r.Renewed++
+		r.LastRenewal = earliest(r.LastRenewal, a.lastScans[m.Source])
 	case r.Time.Sub(handled) > ackDelay || r.Time.Sub(m.Created) > backlogAge:
 		r.WithRecord++
 		r.EstimatedFirstDeletion = earliest(r.EstimatedFirstDeletion, handled.Add(a.options.Retention))
 	}
+}
+
+// isRenewed reports whether a lease shows a recent scan of a table or stream.
+func (a *auditor) isRenewed(source string) bool {
+	if _, cached := a.lastScans[source]; !cached {
+		a.lastScans[source] = a.leases.LastScan(source)
+	}
+	return a.report.Time.Sub(a.lastScans[source]) < min(recentScan, a.options.Retention/2)
 }
 
 // predatesRecords reports whether a message available since this time predates the remaining records,

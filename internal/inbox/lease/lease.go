@@ -107,10 +107,12 @@ func (s Set) Retention(id string) (longest time.Duration) {
 	return longest
 }
 
-// LastScan returns the start of the latest complete scan of any lease, or the zero time.
-func (s Set) LastScan() (latest time.Time) {
+// LastScan returns the latest start of a scan that read the source, in any lease, or the zero time.
+func (s Set) LastScan(source string) (latest time.Time) {
 	for _, r := range s.rows {
-		latest = later(latest, r.last)
+		if r.kind == kindScan && s.Scanned(r.lease, source) {
+			latest = later(latest, r.last)
+		}
 	}
 	return latest
 }
