@@ -24,7 +24,11 @@ import (
 // and emits events for condition transitions.
 func (r *Reconciler) patchStatus(ctx context.Context, stored *v1alpha1.MessagingInbox, d *policy.Decision) error {
 	for _, event := range d.Events {
-		r.Events.Eventf(stored, nil, corev1.EventTypeNormal, event.Reason, event.Action, "%s", event.Message)
+		severity := corev1.EventTypeNormal
+		if event.Warning {
+			severity = corev1.EventTypeWarning
+		}
+		r.Events.Eventf(stored, nil, severity, event.Reason, event.Action, "%s", event.Message)
 	}
 	if equality.Semantic.DeepEqual(stored.Status, d.Status) {
 		return nil

@@ -49,8 +49,11 @@ type Decision struct {
 	clock, earliest time.Time
 }
 
-// Event describes a Kubernetes event of type Normal.
-type Event struct{ Reason, Action, Message string }
+// Event describes a Kubernetes event. Its type is Normal unless Warning is set.
+type Event struct {
+	Reason, Action, Message string
+	Warning                 bool
+}
 
 // evaluation holds the inputs and the intermediate results of Evaluate.
 type evaluation struct {

@@ -175,7 +175,7 @@ func TestEvaluate_EndsLossOnlyIfQueuesAreEmpty(t *testing.T) {
 
 	w.facts.Records.QueuesEmpty = true
 	must.EqualList(t, w.sample(true).warnings(), nil)
-	must.Contain(t, w.Events[0].Message, "the queues are empty")
+	must.Contain(t, w.Events[0].Message, "No message waits now")
 
 	broker := newWorld(t, everyMinute)
 	broker.facts.Records.QueuesEmpty = true

@@ -192,3 +192,38 @@ func TestForeignPurge_ExcusesWhatAnotherResourceMayPrune(t *testing.T) {
 		})
 	}
 }
+
+// collect adds a sample in which the records of "orders" that have reached the given age are gone. Symfony
+// collects garbage per transport, so the table's oldest record, of a quiet transport, remains.
+func (w *world) collect(age time.Duration) *world {
+	sample := &lossdetect.Sample{
+		Counters: lossdetect.Counters{Clock: w.now, Table: 1},
+		Ages:     lossdetect.Ages{Known: true, Oldest: &hoursAgo(100).Time, OldestKey: lossdetect.Key{Transport: "mail"}},
+		Check:    lossdetect.CanaryCheck{Known: true},
+	}
+	for _, canary := range []time.Duration{40 * time.Hour, 25 * time.Hour, time.Hour} {
+		sample.Check.Checked = append(sample.Check.Checked,
+			lossdetect.Checked{Handled: w.now.Add(-canary), Present: canary < age, Transport: "orders"})
+	}
+	w.facts.Records.Sample = sample
+	return w.step()
+}
+
+func TestEvaluate_ReportsShortGarbageCollectionWhileQueuesAreEmpty(t *testing.T) {
+	const never = 1000 * time.Hour
+	for _, duringRun := range []bool{false, true} {
+		w := newWorld(t, ordinary).collect(never)
+		if w.facts.Records.QueuesEmpty = true; duringRun {
+			w.startRun()
+		}
+		for range 3 {
+			w.now = w.now.Add(time.Hour)
+			w.collect(24*time.Hour).mustBe(v1alpha1.ConditionRecordsProtected, metav1.ConditionFalse, v1alpha1.ReasonForeignPurge, "at most 25h old")
+			w.mustBe(v1alpha1.ConditionReady, metav1.ConditionTrue, v1alpha1.ReasonSucceeded)
+			must.Equal(t, len(w.Status.Warnings) == 1 && w.Status.Warnings[0].Critical, true, "critical", duringRun)
+			must.Equal(t, w.Events[0].Warning, true, "the event is a Warning")
+			must.Contain(t, w.Events[0].Message, "No message waits now", "may have been handled twice")
+		}
+		must.EqualList(t, w.collect(never).warnings(), nil)
+	}
+}

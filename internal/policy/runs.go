@@ -63,7 +63,7 @@ func (d *Decision) recordPruningRuns(jobs PruningJobs) {
 			d.recordCutoff(result)
 		}
 		if result.Result == v1alpha1.RunStopped {
-			d.Events = append(d.Events, Event{"RunStopped", "Prune", fmt.Sprintf("Job %s was stopped.", result.Job)})
+			d.Events = append(d.Events, Event{Reason: "RunStopped", Action: "Prune", Message: fmt.Sprintf("Job %s was stopped.", result.Job)})
 		}
 	}
 }

@@ -104,8 +104,8 @@ func (e *evaluation) endHarmlessLoss() {
 	}
 	e.CheckQueue = e.soleQueueTable()
 	if e.CheckQueue != nil && e.facts.Records.QueuesEmpty {
-		e.Events = append(e.Events, Event{v1alpha1.ReasonRecordsLost, "EndWarning",
-			fmt.Sprintf("Records were lost (%s), but the queues are empty, so no message is affected.", e.History.Lost.Cause)})
+		e.Events = append(e.Events, Event{Reason: v1alpha1.ReasonRecordsLost, Action: "EndWarning", Warning: true, Message: fmt.Sprintf(
+			"%s lost records (%s). No message waits now, but some may have been handled twice.", e.tableName(), e.History.Lost.Cause)})
 		e.History, e.CheckQueue = e.endLoss(e.History), nil
 	}
 }

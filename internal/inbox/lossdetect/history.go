@@ -68,12 +68,14 @@ type EarlyPurge struct {
 	// Age is the smallest known upper bound of a vanished record's age: the observed retention
 	// is at most this.
 	Age time.Duration `json:"age,omitzero"`
+	// Transport is set if the canaries of that transport showed the purge.
+	Transport string `json:"transport,omitzero"`
 	// SeenAt is when it was last observed, by the database's clock.
 	SeenAt time.Time `json:"seenAt,omitzero"`
 }
 
 // Advance returns the history with the sample added. A sample that was taken while a Job was active
-// (see Sample.PruningIdle) is used only for loss detection, and cannot start a new history.
+// (see Sample.PruningIdle) is used only to check the canaries, and cannot start a new history.
 func Advance(history *History, sample Sample) *History {
 	if history == nil {
 		if !sample.PruningIdle {
@@ -92,18 +94,14 @@ func Advance(history *History, sample Sample) *History {
 	next.Last, next.Oldest, next.OldestKey = sample.Counters, sample.Oldest, sample.OldestKey
 	next.Retention, next.Protected = sample.Retention, sample.Protected
 	next.DuplicatesAndRollbacks += abortedInserts(history.Last, sample.Counters)
-	// Do not report the records of a new loss as an early purge too, unless rows are deleted repeatedly.
-	repeated := lost != nil && history.Lost != nil && history.Lost.Cause == CauseDeleted && lost.ID != history.Lost.ID
-	if next.Lost = lost; lost == nil || repeated || lost.FoundAt.Before(history.Last.Clock.Truncate(time.Second)) {
-		next.EarlyPurge = detectEarlyPurge(history, sample)
-	}
+	next.Lost, next.EarlyPurge = lost, detectEarlyPurge(history, sample)
 	if sample.Check.Known {
 		next.Canaries = sample.Check.Next
 	}
 	return &next
 }
 
-// withLoss handles a sample that was taken while a Job was active: it updates the loss but not the
+// withLoss handles a sample that was taken while a Job was active: it updates the findings but not the
 // counters. It replaces the canaries after a loss, so that each loss is detected only once. It also
 // replaces them if Jobs have been active for over an hour, because the canaries would otherwise all
 // expire.
@@ -112,7 +110,7 @@ func (h *History) withLoss(lost *Loss, sample Sample) *History {
 		return h
 	}
 	next := *h
-	next.Lost = lost
+	next.Lost, next.EarlyPurge = lost, detectEarlyPurge(h, sample)
 	if sample.Check.Known {
 		next.Canaries = sample.Check.Next
 	}

@@ -1,6 +1,7 @@
 package lossdetect
 
 import (
+	"cmp"
 	"slices"
 	"time"
 )
@@ -183,29 +184,51 @@ type Cutoff struct {
 	Transports []string
 }
 
-// detectEarlyPurge detects early purges by tracking the oldest record. If that record disappears
-// before its retention ends, another client deleted it. The finding lasts until records outlive the
-// observed age, or for eight days after it was last confirmed.
+// detectEarlyPurge detects that another client deleted the oldest records of the table, or of one
+// transport, before their retention ended. The finding lasts until records outlive the observed age, or
+// for eight days after it was last confirmed.
 func detectEarlyPurge(history *History, sample Sample) *EarlyPurge {
 	found := history.EarlyPurge
 	if found != nil &&
 		(found.Age >= sample.Retention || outlived(found, sample) || sample.Clock.Sub(found.SeenAt) > forgetAfter) {
 		found = nil
 	}
-	age, early := oldestDeletedEarly(history, sample)
-	if !early {
-		return found
+	confirm := func(age time.Duration, transport string) {
+		if found != nil {
+			age, transport = min(age, found.Age), cmp.Or(transport, found.Transport)
+		}
+		found = &EarlyPurge{Age: age, Transport: transport, SeenAt: sample.Clock}
 	}
-	if found != nil {
-		age = min(age, found.Age)
+	if age, early := oldestDeletedEarly(history, sample); early && sample.PruningIdle {
+		confirm(age, "")
 	}
-	return &EarlyPurge{Age: age, SeenAt: sample.Clock}
+	// Symfony collects garbage per transport, so the table's oldest record can survive it. A purge by age
+	// takes the oldest canaries of a transport, and leaves a younger one.
+	missing, survived := map[string]time.Time{}, map[string]bool{}
+	for _, record := range sample.Check.Checked {
+		switch name := record.Transport; {
+		case survived[name] || !mustBePresent(history, sample, record):
+		case !record.Present:
+			missing[name] = record.Handled
+		default:
+			if survived[name] = true; !missing[name].IsZero() && causeOf(history, sample) == CauseDeleted {
+				confirm(sample.Clock.Sub(missing[name]), name)
+			}
+		}
+	}
+	return found
 }
 
-// outlived reports whether the early purges appear to have stopped: the oldest record is 25 % older
-// than the age at which records were purged, or has reached the retention.
+// outlived reports whether the early purges appear to have stopped: a record is 25 % older than the
+// age at which records were purged, or has reached the retention.
 func outlived(found *EarlyPurge, sample Sample) bool {
-	return sample.Oldest != nil && sample.Clock.Sub(*sample.Oldest) >= min(found.Age+found.Age/4, sample.Retention)
+	limit := sample.Clock.Add(-min(found.Age+found.Age/4, sample.Retention))
+	if found.Transport == "" {
+		return sample.Oldest != nil && !sample.Oldest.After(limit)
+	}
+	// No canary may get that old, so the finding also ends with the protected period.
+	return sample.Clock.Sub(found.SeenAt) > sample.Protected || slices.ContainsFunc(sample.Check.Checked,
+		func(c Checked) bool { return c.Present && c.Transport == found.Transport && !c.Handled.After(limit) })
 }
 
 // oldestDeletedEarly reports whether the last sample's oldest record was deleted before its retention

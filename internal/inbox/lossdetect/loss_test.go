@@ -161,11 +161,27 @@ func TestAdvance_DoesNotReportLossAsPurge(t *testing.T) {
 	}
 }
 
-// A retention that is far too short loses canaries at every sample.
-func TestAdvance_ReportsRepeatedLossAsPurge(t *testing.T) {
-	history := follow(protectedSample(0, nil, oldest(day)), protectedSample(time.Hour, records(-day), oldest(day)),
-		protectedSample(2*time.Hour, records(-day), oldest(day)))
-	must.Equal(t, history.EarlyPurge.Age, day+time.Hour)
+func TestAdvance_ReportsLossOfOldestCanariesAsPurge(t *testing.T) {
+	quiet := func(sample *Sample) { oldest(12 * day)(sample); sample.Check.OldestGone = false }
+	orders := func(ages ...time.Duration) []Checked {
+		return ofTransports(records(ages...), "orders", "orders", "orders")
+	}
+	purged := func(checked []Checked, edit func(*Sample)) *History {
+		return follow(protectedSample(0, nil, quiet), protectedSample(time.Hour, checked, edit))
+	}
+	history := purged(orders(-9*day, -8*day, day), quiet)
+	must.Equal(t, *history.EarlyPurge, EarlyPurge{Age: 8*day + time.Hour, Transport: "orders", SeenAt: start.Add(time.Hour)})
+	must.Equal(t, Advance(history, protectedSample(10*day/2, orders(day), quiet)).EarlyPurge != nil, true, "not outlived")
+	must.Equal(t, Advance(history, protectedSample(3*day, orders(8*day), quiet)).EarlyPurge, nil, "outlived")
+	must.Equal(t, Advance(history, protectedSample(3*day, nil, func(s *Sample) { s.Protected = 2 * day })).EarlyPurge, nil, "expired")
+
+	for name, checked := range map[string][]Checked{
+		"the newest": orders(9*day, -day), "some between": orders(9*day, -2*day, day), "not required": orders(-11*day, day),
+		"a whole transport": ofTransports(records(-9*day, day), "orders", "mail"),
+	} {
+		must.Equal(t, purged(checked, quiet).EarlyPurge, nil, name)
+	}
+	must.Equal(t, purged(orders(-9*day, day), func(s *Sample) { s.Files = 9 }).EarlyPurge, nil, "truncated and reloaded")
 }
 
 func TestAdvance_DoesNotReportResetAsPurge(t *testing.T) {
