@@ -66,6 +66,8 @@ type evaluation struct {
 	// recreateRefusal explains why a missing table must not be recreated, or is empty.
 	recreateRefusal string
 	pruning         pruningState
+	// storedJobs is the number of the newest Job that the stored status knows.
+	storedJobs int64
 }
 
 // Evaluate decides what may be done for a resource, and computes its next status. It changes neither
@@ -121,6 +123,7 @@ const clockTolerance = time.Minute
 func newEvaluation(inbox *v1alpha1.MessagingInbox, facts *Facts, now time.Time) *evaluation {
 	e := &evaluation{facts: facts, now: now}
 	e.Resource, e.clock, e.earliest = Load(inbox), now, now
+	e.storedJobs = e.State.PruneJobs.Created
 	e.SchemaName, e.connected = cmp.Or(facts.Database.SchemaName, e.SchemaName), facts.Database.Connected()
 	if ahead := facts.Database.ClockAhead; ahead.Abs() >= clockTolerance {
 		e.clock, e.earliest = now.Add(ahead), now.Add(min(ahead, 0))

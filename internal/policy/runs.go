@@ -82,6 +82,12 @@ func (e *evaluation) planRuns() {
 	if jobs.Started != nil {
 		e.State.PruneJobs = *jobs.Started
 	}
+	if renewal := e.Status.Renewal; renewal == nil || renewal.Deadline == nil || !e.earliest.After(renewal.Deadline.Time) {
+		e.State.OverdueJob = 0
+	} else if e.MayRenew && e.State.OverdueJob == 0 {
+		// A Job that the stored status lacks counts, because the manager may have stopped after creating it.
+		e.State.OverdueJob = e.storedJobs + 1
+	}
 	e.Status.Pruning.NextRun = nil
 	if e.MayDelete || e.MayRenew {
 		ticks := Schedule(e.MessagingInbox)
@@ -133,6 +139,8 @@ func (e *evaluation) dueRun(tick time.Time) *Run {
 	switch {
 	case e.mustWait():
 		return nil
+	case e.MayRenew && e.State.PruneJobs.Created < e.State.OverdueJob: // before a request, which may be for a dry run
+		return &Run{}
 	case e.MayDelete && e.pruningRequested():
 		return &Run{Requested: true, DryRun: e.pendingRequest() == v1alpha1.RequestDryRun}
 	case firstRenewal || !tick.After(e.now):

@@ -9,6 +9,8 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/broker/queuestate"
+	"github.com/messaginginbox/operator/internal/inbox/lease"
+	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
@@ -82,5 +84,37 @@ func TestEvaluate_RefusesUnsafeRequest(t *testing.T) {
 		must.Equal(t, request.Result, string(v1alpha1.RunRefused), test.spec)
 		must.Contain(t, request.Message, test.want)
 		must.Equal(t, w.StartRun != nil && w.StartRun.Requested, false, test.spec)
+	}
+}
+
+// scannedAt stores a scan in the lease, as a run does.
+func (w *world) scannedAt(at time.Time) {
+	leases := &lease.Set{Now: at}
+	for _, write := range leases.AdvanceScan(w.Lease, w.Renewal.Scope, nil, func(redelivery.ScanState, time.Time) redelivery.ScanState {
+		return redelivery.ScanState{LastScan: at}
+	}) {
+		leases.Add(write.ID, at)
+	}
+	w.facts.Leases.Current = leases
+}
+
+func TestEvaluate_StartsOneRunAfterMissedDeadline(t *testing.T) {
+	failed := v1alpha1.PruningRun{Result: v1alpha1.RunFailed}
+	w := newWorld(t, ordinary+"pruning: {schedule: '0 * * * *'}").step()
+	w.startRun()
+	w.endRun(failed)
+	for range 2 {
+		w.scannedAt(w.now)
+		must.Equal(t, w.advance(time.Minute).StartRun, nil, "before the deadline")
+
+		w.scannedAt(hoursAgo(200).Time) // An old dump is restored.
+		unwritten := w.inbox
+		w.advance(time.Minute).mustBe(v1alpha1.ConditionReady, metav1.ConditionTrue, v1alpha1.ReasonSucceeded)
+		must.Equal(t, w.step().StartRun != nil, true, "until the Job exists")
+		w.startRun()
+		w.inbox = unwritten // The manager restarts before it writes the status.
+		must.Equal(t, w.endRun(failed).StartRun, nil, "after the run")
+		must.Equal(t, w.advance(time.Minute).StartRun, nil, "a minute later")
+		must.EqualList(t, w.warnings(), []string{v1alpha1.ReasonRenewalOverdue})
 	}
 }

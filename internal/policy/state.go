@@ -56,6 +56,8 @@ type State struct {
 	QueueTables int `json:"queueTables,omitempty"`
 	// PruneJobs tracks the resource's pruning Jobs.
 	PruneJobs JobSequence `json:"pruneJobs,omitzero"`
+	// OverdueJob is the number of the Job that answers a missed renewal deadline, or 0 if none is missed.
+	OverdueJob int64 `json:"overdueJob,omitempty"`
 }
 
 // Reset describes the loss of an earlier state, which may have held deletion back.
