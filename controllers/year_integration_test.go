@@ -133,8 +133,10 @@ func TestYear_NeedsNoManualStep(t *testing.T) {
 			l.deploy(withNewsletter)
 			l.pass(time.Minute)
 			l.deploy(rabbitMQ)
-			l.passStatedEnd(v1alpha1.ReasonPreviousRetention, 47*time.Hour)
-			l.mustPruneWithin(3 * day)
+			l.mustWarn()
+			l.stride = 4 * day
+			must.Equal(l.t, l.pass(16*day), 0, "records pruned within the reverted retention")
+			l.mustPruneWithin(l.stride)
 		}},
 		"a message crashes its worker for 135 hours": {observedDoctrine, func(l *timeline) {
 			l.enqueue("orders", "orders", "poison")

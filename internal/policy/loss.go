@@ -36,7 +36,7 @@ func (r *Resource) lossUntil(f warningEvidence) *metav1.Time {
 	for _, w := range overdueWaits(&r.Spec, f.Observations) {
 		overdue = max(overdue, wholeHours(w.wait-w.limit))
 	}
-	return wholeSeconds(f.History.Lost.Until(r.atLeastPrevious(*r.State.Required)).Add(overdue + time.Second - 1))
+	return wholeSeconds(f.History.Lost.Until(r.State.Previous.atLeast(*r.State.Required)).Add(overdue + time.Second - 1))
 }
 
 // recordsLost warns about missing records. Pruning goes on, because it deletes only older records.

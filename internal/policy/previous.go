@@ -20,8 +20,6 @@ type PreviousRetention struct {
 	Required time.Duration `json:"required"`
 	// Until is the last time at which a message from before the change can be redelivered.
 	Until time.Time `json:"until"`
-	// Unused is true if the transports that required it had no record.
-	Unused bool `json:"unused,omitempty"`
 	// Kept and InForceFor are set if applicationPeriod was lowered below Required. They are Kept.Age at that
 	// time, and how long it had exceeded the new period.
 	Kept       time.Duration `json:"kept,omitempty"`
@@ -37,8 +35,14 @@ type Kept struct {
 	RaisedFrom time.Duration `json:"raisedFrom,omitempty"`
 }
 
-// briefChange is how long a setting may be in force before its reversal is critical. Raises that follow
-// each other within this time count as one.
+// Raise describes the last spec change that raised the required retention.
+type Raise struct {
+	At   time.Time     `json:"at"`
+	From time.Duration `json:"from"`
+}
+
+// briefChange is how long a setting may be in force before its reversal causes a warning. Raises that
+// follow each other within this time count as one.
 const briefChange = time.Hour
 
 // exceededFor returns an upper bound on how long Age has exceeded period.
@@ -69,20 +73,21 @@ func (r *Resource) setTransports(requirement redelivery.Requirement, observation
 func (r *Resource) setRequirement(requirement redelivery.Requirement, now time.Time) {
 	r.Status.Retention = cmp.Or(r.Status.Retention, &v1alpha1.RetentionStatus{})
 	status, before, after := r.Status.Retention, r.State.Required, requiredRetention(&r.Spec, requirement)
+	specChanged := r.Status.ObservedGeneration != r.Generation
 	if before != nil && (after == nil || *after > *before) {
 		r.recordSharedCutoff(now)
+		if specChanged && now.Sub(r.State.Raise.At) > briefChange {
+			r.State.Raise = Raise{At: now, From: *before}
+		}
 	}
 	// An unbounded window is not carried over. A bounded one is carried over in full, even if the
 	// configured retention was shorter: pruning was blocked then, so the older records may still
 	// exist.
-	if r.Status.ObservedGeneration != r.Generation && before != nil && (after == nil || *after < *before) {
-		if after != nil && r.State.Previous == nil && !r.recordedWindowExceeds(*after) {
-			// No record depends on the longer window, as when a new transport is reverted. Keep the warning,
-			// but only for one remaining window.
-			r.State.Previous = &PreviousRetention{Required: redelivery.RoundUp(*before), Until: endOf(*after, now), Unused: true}
-		} else {
-			r.extendPrevious(*before, now)
-		}
+	if specChanged && before != nil && (after == nil || *after < *before) {
+		r.carryOver(*before, after, now)
+	}
+	if after != nil && *after <= r.State.Raise.From {
+		r.State.Raise = Raise{}
 	}
 	if r.State.Required = after; after != nil {
 		r.trackKept(now)
@@ -96,6 +101,23 @@ func (r *Resource) setRequirement(requirement redelivery.Requirement, now time.T
 	status.Required = nil
 	if rounded, bounded := requirement.Recommended(int64(r.Spec.Retention.MarginPercent), effective); bounded {
 		status.Required = &v1alpha1.CompactDuration{Duration: rounded}
+	}
+}
+
+// carryOver keeps a retention in force that a spec change has lowered. Only the part that messages have
+// relied on becomes the previous retention, which has a warning.
+func (r *Resource) carryOver(before time.Duration, after *time.Duration, now time.Time) {
+	relied := before
+	if after != nil && !r.recordedWindowExceeds(*after) {
+		relied = 0
+	} else if now.Sub(r.State.Raise.At) <= briefChange {
+		relied = min(before, r.State.Raise.From)
+	}
+	if relied < before {
+		r.State.Reverted = r.State.Reverted.extend(before, now)
+	}
+	if after == nil || relied > *after {
+		r.State.Previous = r.State.Previous.extend(relied, now)
 	}
 }
 
@@ -130,10 +152,10 @@ func (r *Resource) trackKept(now time.Time) {
 	if application < *r.State.Required {
 		return // RetentionSafe is False, so this spec is not rolled out.
 	}
-	if p := r.State.Previous; p != nil && !p.Unused && application < min(kept.Age, p.Required) {
-		p.Kept, p.InForceFor = max(p.Kept, kept.Age), max(p.InForceFor, kept.exceededFor(application, now))
+	if p := r.State.Previous; p != nil && application < min(kept.Age, p.Required) {
+		p.Kept, p.InForceFor = max(p.Kept, min(kept.Age, p.Required)), max(p.InForceFor, kept.exceededFor(application, now))
 	}
-	age := min(r.atLeastPrevious(redelivery.RoundUp(*r.State.Required)), application)
+	age := min(r.State.Previous.atLeast(redelivery.RoundUp(*r.State.Required)), application)
 	if age > kept.Age && kept.Age > 0 && now.Sub(kept.RaisedAt) > briefChange {
 		kept.RaisedAt, kept.RaisedFrom = now.Truncate(time.Second), kept.Age
 	}
@@ -149,26 +171,38 @@ func requiredRetention(spec *v1alpha1.MessagingInboxSpec, requirement redelivery
 	return &required
 }
 
-// extendPrevious keeps the required retention in force for its own length, counted from now. It never
-// shortens an existing previous retention.
-func (r *Resource) extendPrevious(required time.Duration, now time.Time) {
+// extend keeps the required retention in force for its own length, counted from now. It never shortens
+// p, which may be nil.
+func (p *PreviousRetention) extend(required time.Duration, now time.Time) *PreviousRetention {
 	// Round up as leases do. Otherwise, if two resources of one table lowered their retention
 	// together, each would find the other's lease slightly longer than its own retention and stop
 	// pruning.
 	required = redelivery.RoundUp(required)
-	p := cmp.Or(r.State.Previous, &PreviousRetention{})
-	p.Required, p.Unused = max(p.Required, required), false
+	p = cmp.Or(p, &PreviousRetention{})
+	p.Required = max(p.Required, required)
 	if until := endOf(required, now); until.After(p.Until) {
 		p.Until = until
 	}
-	r.State.Previous = p
+	return p
 }
 
+func (p *PreviousRetention) atLeast(d time.Duration) time.Duration {
+	return max(d, cmp.Or(p, &PreviousRetention{}).Required)
+}
+
+// atLeastPrevious raises d to the retentions of earlier specs that still bind deletion and the lease.
 func (r *Resource) atLeastPrevious(d time.Duration) time.Duration {
-	if r.State.Previous == nil {
-		return d
+	return r.State.Reverted.atLeast(r.State.Previous.atLeast(d))
+}
+
+// revertedNote explains why a reverted change postpones pruning, or returns "".
+func (r *Resource) revertedNote() string {
+	p := r.State.Reverted
+	if p == nil || p.Required <= Period(&r.Spec) {
+		return ""
 	}
-	return max(d, r.State.Previous.Required)
+	return fmt.Sprintf("Until %s, the operator keeps records for the %s that an earlier spec required (id: %s).",
+		instantText(p.Until), display.WithDays(p.Required), eventID("reverted", p.Until))
 }
 
 // checkApplicationPeriod returns a False RetentionSafe if rolling out a lowered applicationPeriod would

@@ -2,12 +2,14 @@ package policy
 
 import (
 	"cmp"
+	"strings"
 	"testing"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
@@ -74,11 +76,11 @@ func TestRetentionSafe_RefusesApplicationPeriodThatDeletesRequiredRecordsAtOnce(
 		safe    bool
 		warning string
 	}{
-		"reverted after a minute": {[]commit{created, {400, 400, hour}, {50, 168, hour + time.Minute}}, true, "PreviousRetention"},
+		"reverted after a minute": {[]commit{created, {400, 400, hour}, {50, 168, hour + time.Minute}}, true, ""},
 		"reverted twice": {
-			[]commit{created, {400, 400, hour}, {50, 168, hour}, {400, 400, 300 * hour}, {50, 168, 300 * hour}}, true, "PreviousRetention",
+			[]commit{created, {400, 400, hour}, {50, 168, hour}, {400, 400, 300 * hour}, {50, 168, 300 * hour}}, true, "",
 		},
-		"raised in two steps":           {[]commit{created, {300, 300, hour}, {400, 400, hour}, {50, 168, hour}}, true, "PreviousRetention"},
+		"raised in two steps":           {[]commit{created, {300, 300, hour}, {400, 400, hour}, {50, 168, hour}}, true, ""},
 		"reverted after a day":          {[]commit{created, {400, 400, hour}, {50, 168, 25 * hour}}, true, critical},
 		"still rolled out a week later": {[]commit{created, {400, 400, hour}, {50, 168, 25 * hour}, {50, 168, 300 * hour}}, true, critical},
 		"reverted after the new period": {[]commit{created, {400, 400, hour}, {50, 168, 170 * hour}}, false, critical},
@@ -119,9 +121,9 @@ func TestSetRequirement_RoundsOnlyTheStatus(t *testing.T) {
 	must.Equal(t, r.Status.Retention.Required, nil, "unbounded")
 }
 
-func TestPreviousRetention_IsBriefIfNoRecordDependsOnIt(t *testing.T) {
+func TestPreviousRetention_HasNoWarningIfNoRecordDependsOnIt(t *testing.T) {
 	later := start.Add(200 * time.Hour)
-	for recorded, want := range map[bool]string{false: "PreviousRetention", true: "PreviousRetention critical"} {
+	for recorded, want := range map[bool]string{false: "", true: "PreviousRetention critical"} {
 		r := evaluated(t, 400, 400)
 		r.setTransports(Requirement(&r.Spec), Observations{})
 		r.State.PrunedBefore = hoursAgo(168)
@@ -133,6 +135,57 @@ func TestPreviousRetention_IsBriefIfNoRecordDependsOnIt(t *testing.T) {
 		applySpec(r, spec, later)
 		must.Equal(t, warningsOf(r, warningEvidence{Now: later}), want)
 		must.Equal(t, retentionOf(r, Observations{}, later).Status == metav1.ConditionFalse, recorded, "blocks the rollout")
-		must.Equal(t, r.State.Previous.Until.Sub(later) > 51*time.Hour, recorded, "lasts the previous window")
+		must.Equal(t, r.PruneAfter(), 400*time.Hour)
 	}
+}
+
+func TestEvaluate_LeavesNoWarningAfterRaiseIsRevertedWithinTheHour(t *testing.T) {
+	newsletter := strings.Replace(ordinary, "}]", "}, {name: newsletter, type: amqp, failureTransport: parked}, "+
+		"{name: parked, type: amqp, inbox: false, redelivery: {maxAge: 336h}}]", 1)
+	const typo, year = ordinary + "redelivery: {maxDowntime: 240h}\n  ", "retention: {applicationPeriod: 365d}"
+	for name, test := range map[string]struct{ before, raised string }{
+		"new transport":                {ordinary, newsletter},
+		"new transport with retention": {ordinary, newsletter + year},
+		"typo":                         {ordinary, typo},
+		"typo under a year":            {ordinary + year, typo + year},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(t, test.before).sample(true)
+			usual := w.PruneAfter()
+			var raised time.Duration
+			for _, inForce := range []time.Duration{20 * time.Second, time.Hour} {
+				raised = redelivery.RoundUp(*w.change(test.raised).State.Required)
+				w.advance(inForce).change(test.before)
+				must.EqualList(t, w.warnings(), nil)
+				w.mustBe(v1alpha1.ConditionReady, metav1.ConditionTrue, v1alpha1.ReasonSucceeded)
+			}
+			must.EqualList(t, w.advance(100*time.Hour).warnings(), nil)
+			must.Equal(t, w.PruneAfter(), raised)
+			must.Equal(t, w.PublishLease.Retention, raised)
+
+			w.facts.Records.QueuesEmpty = true
+			must.EqualList(t, w.sample(false).warnings(), nil) // a staging reset
+			must.Equal(t, w.sample(true).advance(raised-100*time.Hour).PruneAfter(), raised)
+			must.Equal(t, w.advance(time.Second).PruneAfter(), usual)
+		})
+	}
+}
+
+func TestEvaluate_WarnsOnlyOfRetentionThatWasInForce(t *testing.T) {
+	spec := func(window string) string {
+		return "retention: {period: 60h, marginPercent: 0, applicationPeriod: Never}\n  " +
+			"transports: [{name: orders, type: custom, redelivery: {window: " + window + "}}]"
+	}
+	w := newWorld(t, spec("50h")).sample(true).change(spec("150h")).advance(time.Hour + time.Second).change(spec("50h"))
+	must.EqualList(t, w.warnings(), []string{v1alpha1.ReasonPreviousRetention})
+	warning := w.Status.Warnings[0]
+	must.Equal(t, w.advance(time.Hour).change(spec("400h")).change(spec("50h")).Status.Warnings[0].Message, warning.Message)
+
+	w = newWorld(t, spec("150h")).sample(true).change(spec("400h")).change(spec("50h"))
+	must.Contain(t, w.Status.Warnings[0].Message, "require 150h")
+	const id = "reverted-20260521-040001"
+	w.annotate(v1alpha1.AcknowledgeAnnotation, w.Status.Warnings[0].ID)
+	must.Equal(t, w.PruneAfter(), 400*time.Hour)
+	w.mustBe(v1alpha1.ConditionRetentionSafe, metav1.ConditionTrue, v1alpha1.ReasonSucceeded, "400h", id)
+	must.Equal(t, w.annotate(v1alpha1.AcknowledgeAnnotation, id).PruneAfter(), 60*time.Hour)
 }

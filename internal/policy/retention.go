@@ -65,7 +65,7 @@ func (e *evaluation) retentionSafe() metav1.Condition {
 	if len(overrides) > 0 {
 		safe = condition(safe.Type, safe.Status, safe.Reason, "%s Observed: %s.", safe.Message, joinNames(overrides))
 	}
-	return withNotes(safe, e.facts.Records.lossDetectionNote())
+	return withNotes(safe, e.revertedNote(), e.facts.Records.lossDetectionNote())
 }
 
 // scanHint offers a scan in place of the undeclared maxAge of a failure transport that lacks only a URL.

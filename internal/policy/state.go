@@ -35,6 +35,10 @@ type State struct {
 	Kept Kept `json:"kept,omitzero"`
 	// Previous is the retention that was required before a spec change, if it still applies.
 	Previous *PreviousRetention `json:"previous,omitempty"`
+	// Reverted is like Previous, but was in force only briefly or for no record. It causes no warning.
+	Reverted *PreviousRetention `json:"reverted,omitempty"`
+	// Raise is zero if the required retention was never raised, or the raise was taken back.
+	Raise Raise `json:"raise,omitzero"`
 	// PrunedBefore is the latest cutoff before which any client is known or assumed to have deleted records.
 	PrunedBefore *metav1.Time `json:"prunedBefore,omitempty"`
 	// NoRecordsBefore maps a transport to the Unix time until which it had no record. An entry is
@@ -131,6 +135,9 @@ func (r *Resource) save() {
 func (r *Resource) expireHolds(now time.Time) {
 	if p := r.State.Previous; p != nil && !now.Before(p.Until) {
 		r.State.Previous = nil
+	}
+	if p := r.State.Reverted; p != nil && !now.Before(p.Until) {
+		r.State.Reverted = nil
 	}
 	if reset := r.State.Reset; reset != nil && !reset.Until.IsZero() && !now.Before(reset.Until) {
 		r.State.Reset = nil

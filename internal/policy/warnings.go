@@ -109,6 +109,9 @@ func deletionHold(warnings []v1alpha1.Warning) *metav1.Condition {
 // state may already hold a later event, so its id must match too.
 func (r *Resource) acknowledge(history *lossdetect.History) *lossdetect.History {
 	id, state := r.Annotations[v1alpha1.AcknowledgeAnnotation], &r.State
+	if p := state.Reverted; p != nil && id == eventID("reverted", p.Until) { // RetentionSafe shows this id.
+		state.Reverted = nil
+	}
 	i := slices.IndexFunc(r.Status.Warnings, func(w v1alpha1.Warning) bool { return w.ID == id })
 	if id == "" || i < 0 {
 		return history

@@ -198,7 +198,7 @@ func (c *cluster) testRevertedTransport(t *testing.T) {
 
 	c.git(t, "revert", "--no-edit", "HEAD")
 	c.awaitRollout(t, "v6")
-	must.Equal(t, c.get(t, shopInbox, warningReasons), v1alpha1.ReasonPreviousRetention)
+	must.Equal(t, c.get(t, shopInbox, warningReasons), "")
 }
 
 // testRaisedRetention rolls out while old workers still delete records after seven days.
