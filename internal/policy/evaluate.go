@@ -95,7 +95,7 @@ func Evaluate(inbox *v1alpha1.MessagingInbox, facts *Facts, now time.Time) *Deci
 		e.schemaReady(),
 		transactionShared(&e.Spec, facts.Handlers),
 		businessKeysEnforced(&e.Spec, facts.BusinessKeys),
-		RecordsProtected(e.Status.Warnings),
+		e.recordsProtected(),
 		coverageComplete(&e.Spec, e.coverage()),
 		transportsObserved(&e.Spec, e.Observations),
 	)

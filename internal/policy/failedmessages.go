@@ -8,7 +8,10 @@ import (
 	"strings"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
 // checkBeforeRetry is the next step for a failed message that may have no record.
@@ -76,6 +79,37 @@ func (r *Resource) renewalOverdue(f warningEvidence) *v1alpha1.Warning {
 func (r *Resource) untilDrained(id string) string {
 	return fmt.Sprintf("The warning ends when the failure queues are empty, delayed retries included, or with %s. %s",
 		r.acknowledgeCommand(id), checkBeforeRetry)
+}
+
+// recordsProtected extends RecordsProtected with messages that may have lost their records before renewal
+// began. Nothing can restore those records, so this is no warning, and only the first scan emits an event.
+func (e *evaluation) recordsProtected() metav1.Condition {
+	protected, scan := RecordsProtected(e.Status.Warnings), e.evidence().Scan
+	first, isNew := e.State.FirstScan, e.State.FirstScan.IsZero()
+	switch renewal, leases := e.Status.Renewal, e.facts.Leases.Current; {
+	case scan == nil || scan.Problem != "" && scan.Unreadable == 0:
+		return protected
+	case e.facts.Standalone && leases != nil && len(leases.RowIDs) == 0: // Nothing has renewed records yet.
+		first = e.clock
+	case isNew && !e.facts.Standalone && renewal != nil && renewal.LastScan != nil:
+		first = renewal.LastScan.UTC()
+		e.State.FirstScan = first
+	}
+	// A longer applicationPeriod is usually set together with the installation.
+	expired := first.Add(-min(e.Spec.Retention.ApplicationPeriod.Duration(), redelivery.DefaultInboxRetention))
+	if !slices.ContainsFunc(scan.Queues, func(q v1alpha1.ScannedQueue) bool {
+		return q.Messages > q.WithoutID && q.OldestMessage != nil && q.OldestMessage.Time.Before(expired)
+	}) {
+		return protected
+	}
+	note := "Symfony may have deleted the records of old waiting messages before renewal began. " + checkBeforeRetry
+	if isNew {
+		e.Events = append(e.Events, Event{Reason: "OldMessages", Action: "Scan", Message: note})
+	}
+	if protected.Status == metav1.ConditionTrue {
+		protected.Message = note
+	}
+	return protected
 }
 
 // unreadableMessages warns about messages, tables or streams whose records cannot be renewed. The safe cutoff protects

@@ -60,6 +60,8 @@ type State struct {
 	QueueTables int `json:"queueTables,omitempty"`
 	// PruneJobs tracks the resource's pruning Jobs.
 	PruneJobs JobSequence `json:"pruneJobs,omitzero"`
+	// FirstScan is the first complete scan whose result the resource has seen.
+	FirstScan time.Time `json:"firstScan,omitzero"`
 	// OverdueJob is the number of the Job that answers a missed renewal deadline, or 0 if none is missed.
 	OverdueJob int64 `json:"overdueJob,omitempty"`
 }

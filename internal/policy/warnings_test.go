@@ -153,3 +153,47 @@ func TestBacklog_HoldsDeletionOnlyIfItCouldTakeTheRecord(t *testing.T) {
 		})
 	}
 }
+
+func TestEvaluate_NotesMessagesFromBeforeRenewalWithoutWarning(t *testing.T) {
+	scanOf := func(age time.Duration, withoutID int64) *v1alpha1.ScanResult {
+		return &v1alpha1.ScanResult{Queues: []v1alpha1.ScannedQueue{
+			{Source: "messenger_messages", Queue: "failed", Messages: 1, WithoutID: withoutID, OldestMessage: hoursAgo(age)},
+		}}
+	}
+	noted := func(w *world) bool {
+		w.mustBe(v1alpha1.ConditionRecordsProtected, metav1.ConditionTrue, v1alpha1.ReasonSucceeded)
+		return strings.Contains(conditionOf(w.Decision, v1alpha1.ConditionRecordsProtected).Message, "inbox audit --list")
+	}
+	for name, test := range map[string]struct {
+		spec string
+		scan *v1alpha1.ScanResult
+		want bool
+	}{
+		"90 days old":           {"", scanOf(90*24, 0), true},
+		"retention just raised": {"retention: {applicationPeriod: 365d}", scanOf(90*24, 0), true},
+		"6 days old":            {"", scanOf(6*24, 0), false},
+		"never had a record":    {"", scanOf(90*24, 1), false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(t, ordinary+test.spec).step()
+			run := func(scan *v1alpha1.ScanResult) *world {
+				w.step().startRun()
+				w.scannedAt(w.now)
+				w.endRun(v1alpha1.PruningRun{Result: v1alpha1.RunDone, Scan: scan})
+				w.now = w.now.Add(72 * time.Hour)
+				return w
+			}
+			must.Equal(t, noted(run(test.scan)), test.want)
+			must.Equal(t, slices.ContainsFunc(w.Events, func(e Event) bool { return !e.Warning }), test.want, "event")
+			must.Equal(t, noted(run(test.scan)), test.want, "three days later")
+			must.Equal(t, len(w.Events), 0, "later events")
+			must.Equal(t, noted(run(&v1alpha1.ScanResult{})), false, "after the queue was emptied")
+
+			check := newWorld(t, ordinary+test.spec)
+			check.facts.Standalone, check.facts.Scan = true, test.scan
+			must.Equal(t, noted(check.step()), test.want, "inbox check before the installation")
+			check.scannedAt(start)
+			must.Equal(t, noted(check.step()), false, "inbox check of an installation")
+		})
+	}
+}
