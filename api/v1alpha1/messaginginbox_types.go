@@ -16,6 +16,8 @@ import (
 // +kubebuilder:printcolumn:name="App-Period",type=string,JSONPath=`.status.retention.applicationPeriod`
 // +kubebuilder:printcolumn:name="Prune-After",type=string,JSONPath=`.status.retention.pruneAfter`
 // +kubebuilder:printcolumn:name="Pruning",type=string,JSONPath=`.status.conditions[?(@.type=="PruningHealthy")].reason`
+// +kubebuilder:printcolumn:name="Renewal",type=string,JSONPath=`.status.conditions[?(@.type=="RecordsRenewed")].reason`
+// +kubebuilder:printcolumn:name="Last-Scan",type=date,JSONPath=`.status.renewal.lastScan`
 // +kubebuilder:printcolumn:name="Warning",type=string,JSONPath=`.status.warnings[0].reason`
 // +kubebuilder:printcolumn:name="Rows",type=integer,JSONPath=`.status.table.rows`
 // +kubebuilder:printcolumn:name="Next-Prune",type=string,JSONPath=`.status.pruning.nextRun`,priority=1

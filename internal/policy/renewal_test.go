@@ -1,10 +1,15 @@
 package policy
 
 import (
+	"encoding/json"
 	"fmt"
+	"os"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
+
+	"k8s.io/client-go/util/jsonpath"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/errclass"
@@ -180,4 +185,23 @@ func TestRecordsRenewed_NamesFieldThatSuspendsRenewal(t *testing.T) {
 		spec := declared(t, withFailureQueue("type: doctrine")+setting)
 		must.Contain(t, renewalCondition(spec, nil, nil, time.Time{}).Message, "Set "+field+" to false")
 	}
+}
+
+func TestPrinterColumns_ShowThatNoScanCompletes(t *testing.T) {
+	w := newWorld(t, ordinary).step()
+	w.scannedAt(start)
+	w.advance(2 * time.Hour).startRun()
+	w.endRun(v1alpha1.PruningRun{Result: v1alpha1.RunDone, Scan: &v1alpha1.ScanResult{Problem: "permission denied"}})
+	w.mustBe(v1alpha1.ConditionReady, "True", v1alpha1.ReasonSucceeded)
+
+	crd := must.Get(os.ReadFile("../../config/crd/bases/messaginginbox.dev_messaginginboxes.yaml")).Or(t)
+	var object any
+	must.Succeed(t, json.Unmarshal(must.Get(json.Marshal(w.inbox)).Or(t), &object))
+	var row strings.Builder
+	for _, column := range regexp.MustCompile(`jsonPath: (.+)\n +name: (.+)\n +type:`).FindAllSubmatch(crd, -1) { // without priority
+		path := jsonpath.New("").AllowMissingKeys(true)
+		must.Succeed(t, path.Parse(fmt.Sprintf("%s={%s} ", column[2], column[1])))
+		must.Succeed(t, path.Execute(&row, object))
+	}
+	must.Contain(t, row.String(), "Renewal=RenewalIncomplete", "Last-Scan=2026-05-04T12:00:00Z")
 }

@@ -37,6 +37,12 @@ spec:
     - jsonPath: .status.conditions[?(@.type=="PruningHealthy")].reason
       name: Pruning
       type: string
+    - jsonPath: .status.conditions[?(@.type=="RecordsRenewed")].reason
+      name: Renewal
+      type: string
+    - jsonPath: .status.renewal.lastScan
+      name: Last-Scan
+      type: date
     - jsonPath: .status.warnings[0].reason
       name: Warning
       type: string
