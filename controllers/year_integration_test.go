@@ -81,7 +81,10 @@ func TestYear_NeedsNoManualStep(t *testing.T) {
 		}},
 		"staging is truncated with its only queue table": {doctrineOnly, func(l *timeline) {
 			l.destroy("TRUNCATE messenger_inbox, messenger_messages")
+			l.events.Events = make(chan string, 100)
 			l.operate()
+			must.Equal(l.t, containsText(drain(l.events), "Warning RecordsLost"), true, "the loss has a Warning event")
+			l.events.Events = nil
 			l.mustWarn()
 			l.mustPruneWithin(5 * day)
 		}},
