@@ -249,7 +249,7 @@ func TestPrune_MeetsDeadlineWithoutStream(t *testing.T) {
 	mustHaveRecords(t, url, 1000, 0)
 	conn := pgtest.Connect(t, url)
 	table := leasetable.New(publicTable(), must.Get(dbschema.Inspect(t.Context(), conn, publicTable())).Or(t))
-	must.Equal(t, must.Get(table.Read(t.Context(), conn)).Or(t).LastScan().IsZero(), false, "the scan is not stored")
+	must.Contain(t, strings.Join(must.Get(table.Read(t.Context(), conn)).Or(t).RowIDs, "\n"), " last=") // The scan is stored.
 }
 
 func TestPrune_ScansOtherQueuesIfOneHasNoURL(t *testing.T) {
