@@ -94,6 +94,8 @@ type renewer struct {
 	start time.Time
 	// Records before staleBefore are moved to start.
 	staleBefore time.Time
+	// ignoredAge is the age of the oldest ignored message.
+	ignoredAge time.Duration
 
 	pending         []string // ids of the next batch
 	queues          queuescan.Summary
@@ -210,7 +212,7 @@ func (n *renewer) visit(ctx context.Context, m queuescan.Message) error {
 	switch {
 	case !m.Unreadable:
 	case m.InWorkQueue && n.start.Sub(m.Created).Abs() < renewal.MaxDowntime: // false if Created is unknown
-		n.ignored = true
+		n.ignored, n.ignoredAge = true, max(n.ignoredAge, n.start.Sub(m.Created))
 	case m.InWorkQueue:
 		n.countUnreadable(m, "That row is older than maxDowntime: check the workers of its queue, or run inbox audit --list")
 	case n.undeclared:
@@ -318,7 +320,7 @@ func (n *renewer) advanceLease(ctx context.Context, sources []string) error {
 		next := policy.Advance(state, redelivery.Scan{
 			Start: n.start, End: now, Unreadable: n.report.Scan.Unreadable > 0,
 			// An undeclared table has no maxAge, and is not part of the declared table's snapshot.
-			ExceedsMaxAge: n.exceedsMaxAge || n.undeclared, Ignored: n.ignored || n.undeclared,
+			ExceedsMaxAge: n.exceedsMaxAge || n.undeclared, Ignored: n.ignored || n.undeclared, IgnoredAge: n.ignoredAge,
 		})
 		if next.LastLate.After(state.LastLate) {
 			n.report.Scan.MissedDeadline = policy.Deadline(state, policy.ApplicationPeriod).Truncate(time.Second)

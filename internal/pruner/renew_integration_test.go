@@ -242,6 +242,9 @@ func TestPrune_IgnoresUnreadableMessageInWorkQueue(t *testing.T) {
 			must.Equal(t, i.scanState().HoldUntil.IsZero(), test.unreadable == 0, "the cutoff is not on hold")
 			must.Equal(t, i.scanState().LastIgnored.IsZero(), test.unreadable > 0, "the lease has no ignored scan")
 			must.Equal(t, strings.Contains(report.Scan.Problem, "remove"), false, "advises removal")
+			if state := i.scanState(); test.unreadable == 0 {
+				must.Equal(t, state.LastScan.Sub(state.SafeCutoff).Round(time.Hour), 3*day+23*time.Hour, "the lag includes the row's age")
+			}
 		})
 	}
 }

@@ -168,6 +168,8 @@ type Scan struct {
 	// covers such a message like one in a queue that is not scanned. An undeclared table has the same
 	// effect, because a message can move unseen between two tables.
 	Ignored bool
+	// IgnoredAge is how long the oldest ignored message has been in its queue.
+	IgnoredAge time.Duration
 }
 
 // Gap runs from the start of one scan to the end of the next, if that is longer than the interval.
@@ -230,6 +232,12 @@ func (p RenewalPolicy) Advance(state ScanState, scan Scan) ScanState {
 
 // advance applies the rules of p. published is the policy whose deadline the scan had to meet.
 func (p RenewalPolicy) advance(state ScanState, scan Scan, published RenewalPolicy) ScanState {
+	// An ignored message may prove to be stuck, or in an undeclared failure queue. It can have used the whole
+	// window to get there, so its record must stay until the message is too old to be ignored.
+	p.Lag, p.Hold = p.Lag+scan.IgnoredAge, p.Hold+scan.IgnoredAge
+	if p.Declared > 0 {
+		p.Declared += scan.IgnoredAge
+	}
 	// An unreadable message may have stayed in its queue until just before the next scan.
 	hold := state.LastScan.IsZero() || state.Restart || scan.Unreadable || !state.LastUnreadable.Before(state.LastScan)
 	state.Gaps = slices.Clone(state.Gaps)
@@ -254,7 +262,7 @@ func (p RenewalPolicy) advance(state ScanState, scan Scan, published RenewalPoli
 		if !state.LastUnreadable.IsZero() { // The message can fail again, which restarts its maxAge.
 			state.HoldUntil = scan.End.Add(max(p.Hold, p.Declared))
 		}
-	} else if !scan.Start.Add(-p.longestUnscannedWait(state)).Before(state.HoldUntil) {
+	} else if !scan.Start.Add(-p.longestUnscannedWait(state) - scan.IgnoredAge).Before(state.HoldUntil) {
 		state.HoldUntil = time.Time{}
 	}
 	left := p.earliestDeparture(state)

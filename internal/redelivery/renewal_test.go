@@ -235,6 +235,24 @@ func TestAdvance_IgnoredMessageSuspendsOneSnapshot(t *testing.T) {
 	must.Equal(t, p.Deadline(regular.withGaps(130, 180), 168*hour), p.Deadline(regular, 168*hour), "deadline after a gap")
 }
 
+// Every scan starts at hour 200, and ignores a message that entered its queue at hour 190.
+func TestAdvance_WaitsForOldestIgnoredMessage(t *testing.T) {
+	for name, test := range map[string]struct {
+		declared     time.Duration
+		before, want ScanState
+	}{
+		"regular scan":            {0, scanState(199, 140, 0), scanState(200, 140, 0)},
+		"declared maxAge":         {80, scanState(199, 110, 0), scanState(200, 110, 0)},
+		"entered during the hold": {0, scanState(199, 100, 191), scanState(200, 100, 191)},
+		"entered after the hold":  {0, scanState(199, 100, 190), scanState(200, 140, 0)},
+	} {
+		p := testPolicy()
+		p.Declared = test.declared * hour
+		got := p.Advance(test.before, Scan{Start: atHour(200), End: atHour(201), Ignored: true, IgnoredAge: 10 * hour})
+		must.Equal(t, fmt.Sprint(got), fmt.Sprint(test.want), name)
+	}
+}
+
 func TestAdvance_JoinsShortestGaps(t *testing.T) {
 	before := scanState(195, 100, 0).withGaps(160, 170, 170, 176, 177, 181, 181, 186, 186, 192, 191, 195)
 	want := ScanState{}.withGaps(160, 170, 170, 176, 177, 186, 186, 192, 191, 195, 195, 201).Gaps
