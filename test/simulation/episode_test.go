@@ -17,6 +17,7 @@ const (
 const (
 	pruned      = "pruning deleted a needed record"
 	collected   = "Symfony's garbage collection deleted a needed record"
+	worse       = "a message has a second effect, which Symfony alone would have prevented"
 	stalled     = "the safe cutoff trails further than the window and the gaps explain"
 	missed      = "a scheduled scan misses its deadline"
 	unreachable = "regular scans cannot meet the deadline although all earlier deadlines were met"
@@ -45,6 +46,14 @@ type deployment struct {
 	// are always scheduled and outages are random.
 	resumes func(time.Duration) time.Duration
 
+	// secondTable makes scans find a table that the manifest does not declare. It holds the undeclared
+	// queue, which is otherwise in the declared table.
+	secondTable bool
+	// maxDowntime is the age up to which scans ignore an unreadable message. If 0, no message exceeds it.
+	maxDowntime time.Duration
+	// inboxRetention is how long Symfony alone keeps the record. If set, only an earlier loss is a violation.
+	inboxRetention time.Duration
+
 	policy              redelivery.RenewalPolicy
 	required, retention time.Duration
 	// applicationPeriod is Symfony's retention. If set, outages end by the published deadline.
@@ -52,7 +61,8 @@ type deployment struct {
 	applicationPeriod time.Duration
 
 	skipRenewal bool
-	skipDelayed bool // scans read only the stream of a Redis transport
+	skipDelayed bool   // scans read only the stream of a Redis transport
+	skipQueue   string // scans do not react to the copy in this transport
 	advance     func(redelivery.RenewalPolicy, redelivery.ScanState, redelivery.Scan) redelivery.ScanState
 	deadline    func(redelivery.RenewalPolicy, redelivery.ScanState, time.Duration) time.Time
 }
@@ -82,6 +92,7 @@ type episode struct {
 	transport    string
 	visibleSince time.Duration // never while the copy is outside the scanned queues
 	inTableSince time.Duration // like visibleSince, but includes the work queues of one snapshot
+	ignoredSince time.Duration // the start of a stay that scans ignore until visibleSince, or never
 	seen         bool          // a scan saw the copy since visibleSince
 	used         allowances
 }
@@ -99,7 +110,7 @@ type allowances struct {
 var unused = allowances{maxAgeEnd: never, lastDelivery: never}
 
 func runEpisode(d deployment, seed uint64) *episode {
-	e := &episode{deployment: d, Random: NewRandom(seed), visibleSince: never, inTableSince: never, used: unused}
+	e := &episode{deployment: d, Random: NewRandom(seed), visibleSince: never, inTableSince: never, ignoredSince: never, used: unused}
 	if e.oneIn(2) {
 		e.maxDelayRate = 1
 	}
@@ -108,7 +119,7 @@ func runEpisode(d deployment, seed uint64) *episode {
 	e.scanStart = time.Duration(e.rng.Int64N(int64(4*d.required))) - 2*d.required
 	e.scanEnd = e.scanStart + e.upTo(d.scans.Interval/2)
 	e.regularSince, e.firstScan, e.holdRestart = e.scanEnd, e.scanEnd, e.scanEnd
-	e.excused = d.policy.Declared > 0 && !d.honorsMaxAge
+	e.excused = d.policy.Declared > 0 && !d.honorsMaxAge && !d.secondTable
 
 	route := e.anyRoute()
 	e.holdInMemory(route)
@@ -163,14 +174,21 @@ func (e *episode) visit(s *hop) {
 	case !e.alwaysSeen() || e.visibleSince == never:
 		e.visibleSince, e.seen = e.now, false
 	}
-	if e.scanned[s.name] && !e.honorsMaxAge && (s.failure || e.alwaysSeen()) {
+	switch {
+	case s.name == undeclaredQueue || e.getsStuck(s):
+		e.overstay(s)
+	case e.scanned[s.name] && !e.honorsMaxAge && (s.failure || e.alwaysSeen()):
 		if s.failure && e.oneIn(2) {
 			e.retryInQueue(s)
 		}
 		e.stayUnbounded()
 		e.countUnseenStay()
-		return
+	default:
+		e.stayWithinLimits(s)
 	}
+}
+
+func (e *episode) stayWithinLimits(s *hop) {
 	maxAge := s.maxAge
 	if s.opaque {
 		maxAge = s.window
@@ -278,8 +296,12 @@ func (e *episode) redispatch() bool {
 }
 
 func (e *episode) needRecord() {
-	if e.deletedBy != "" && !e.excused && e.now <= e.used.lastDelivery {
+	switch {
+	case e.deletedBy == "" || e.excused || e.now > e.used.lastDelivery:
+	case e.inboxRetention == 0:
 		e.violate(e.deletedBy)
+	case e.now <= e.inboxRetention:
+		e.violate(worse)
 	}
 }
 
@@ -315,27 +337,37 @@ func (e *episode) deleteExpired() {
 // completeScan sees the copy only if it was visible from the scan's start to its end.
 func (e *episode) completeScan() {
 	scan := redelivery.Scan{Start: epoch.Add(e.scanStart), End: epoch.Add(e.scanEnd)}
-	stale := e.scanStart - e.scans.Threshold
 	scan.Ignored = e.ignored() && e.inTableSince <= e.scanStart && e.visibleSince > e.scanStart ||
 		e.ignoredOdds > 0 && e.oneIn(e.ignoredOdds)
-	if e.visibleSince <= e.scanStart && e.now <= e.used.lastDelivery {
+	if e.ignoredSince <= e.scanStart && e.scanStart < e.visibleSince {
+		scan.IgnoredAge = e.scanStart - e.ignoredSince
+	}
+	if e.secondTable {
+		scan.Ignored, scan.ExceedsMaxAge = true, true
+	}
+	if e.visibleSince <= e.scanStart && e.now <= e.used.lastDelivery && (e.skipQueue == "" || e.transport != e.skipQueue) {
 		e.seen = true
 		if !e.honorsMaxAge {
 			e.used = unused
 			scan.Unreadable, scan.ExceedsMaxAge = e.unreadable, true
 			e.excused = e.excused && e.deletedBy != ""
 		}
-		if e.handledAt < stale && !e.skipRenewal && !e.unreadable {
+		if e.handledAt < e.scanStart-e.scans.Threshold && !e.skipRenewal && !e.unreadable {
 			e.handledAt = e.scanStart
 		}
 	}
+	e.storeScan(scan)
+}
+
+func (e *episode) storeScan(scan redelivery.Scan) {
+	stale := e.scanStart - e.scans.Threshold
 	if e.state.LastScan.IsZero() {
 		e.logEvent("first scan")
 		e.collects = e.applicationPeriod > 0 && e.handledAt >= stale && (e.honorsMaxAge || !e.unreadable)
 	} else {
 		e.longestGap = max(e.longestGap, scan.End.Sub(e.state.LastScan))
 	}
-	if e.scans.OneSnapshot && scan.Ignored && e.state.LastIgnored.IsZero() && !e.state.HoldUntil.IsZero() {
+	if e.policy.OneSnapshot && scan.Ignored && e.state.LastIgnored.IsZero() && !e.state.HoldUntil.IsZero() {
 		e.holdRestart = e.scanEnd
 	}
 	e.state = e.advance(e.policy, e.state, scan)
@@ -346,8 +378,11 @@ func (e *episode) completeScan() {
 // may also trail by two gaps.
 func (e *episode) checkProgress() {
 	window := e.required
-	if e.namesQueues {
+	if e.namesQueues || e.secondTable {
 		window = max(window, e.policy.LagWithoutSnapshot+e.policy.Interval)
+	}
+	if e.ignored() { // The age of an ignored copy delays the cutoff, and both the start and the end of a hold.
+		window += 2 * e.maxDowntime
 	}
 	trail, since := window, e.regularSince
 	if e.scanStart-since < window {
