@@ -66,6 +66,17 @@ func (s *harness) mustHaveLost(t *testing.T, cause lossdetect.Cause) v1alpha1.Wa
 	return warning
 }
 
+func TestLoss_ReachesLeaseWithTheWarning(t *testing.T) {
+	t.Parallel()
+	s := newSteadyState(t, steadySpec)
+	conn := pgtest.Connect(t, s.target(t))
+	pgtest.Execute(t, conn, `DELETE FROM messenger_inbox WHERE consumer = 'orders'`)
+	s.stepUntil(t, func() bool { return len(s.inbox.Status.Warnings) > 0 })
+	var claims int
+	must.Succeed(t, conn.QueryRow(t.Context(), `SELECT count(*) FROM messenger_inbox WHERE message_id LIKE '% lost=%'`).Scan(&claims))
+	must.Equal(t, claims, 2, "claims that have the loss")
+}
+
 func TestLoss_ReportedAfterRestart(t *testing.T) {
 	t.Parallel()
 	const create = `CREATE TABLE messenger_inbox (consumer varchar(190) NOT NULL, message_id varchar(190) NOT NULL, ` +

@@ -143,6 +143,9 @@ func (r *Reconciler) reconcile(statusCtx context.Context, inbox *v1alpha1.Messag
 	active, err := r.observeCluster(ctx, s, draft)
 
 	decision := r.decide(ctx, s)
+	if claim := decision.PublishLease; claim != nil && claim.Lost.After(draft.State.LastLoss) {
+		s.publishLease(ctx, *claim) // inbox audit must know of a loss before the status shows it.
+	}
 	if err == nil {
 		decision, err = r.reconcileJobs(ctx, s, decision, active)
 		err = errors.Join(err, r.cleanUpJobs(ctx, s, draft))

@@ -48,7 +48,9 @@ time since it entered the queue, and a verdict for the transport in which it las
 
   handled      It has a record. Do not retry it.
   not-handled  It has no record, although one would still exist: its UUIDv7 id is younger than
-               the retention, and an older record of the transport survives.
+               the retention and than a surviving record of the transport, or the operator
+               renews its queue on time. With the operator, the id must also be younger than
+               the start of the complete records, which a loss or a restore moves forward.
   unknown      Its record may be gone, or its failure stamps do not name exactly one transport.
   no-id        It has no id, so the inbox cannot protect it.
   unreadable   Its id cannot be read, as with a claim check or a custom serializer.
@@ -56,7 +58,7 @@ time since it entered the queue, and a verdict for the transport in which it las
 For the last three, only the application's data can tell whether the work was done. No verdict
 covers batch handlers, effects outside the transaction, deliveries before the message got its id or
 while the inbox was off, or the other transports that a retry with --redispatch reaches. If some
-records were lost, as in a partial restore, not-handled is invalid for messages sent before that.
+records were lost and the operator did not notice, not-handled is invalid for earlier messages.
 
 A message without a readable failure stamp is listed if the manifest or --failure-queue names its
 queue, or if the name of its queue or table contains fail, dead, dlq or error.

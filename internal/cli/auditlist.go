@@ -19,6 +19,10 @@ import (
 // alignedLines is the number of lines that are buffered to align their columns.
 const alignedLines = 1000
 
+// notHandledCaveat follows a table that has the verdict not-handled.
+const notHandledCaveat = "not-handled cannot know of a time with the inbox switched off, of undeclared batch handlers, " +
+	"or of lost records that the operator did not notice."
+
 // listPrinter formats failed messages as a table or a JSON array. It keeps the text in memory until
 // the scan has ended, because a slow reader such as a pager would keep the queue table locked.
 type listPrinter struct {
@@ -27,6 +31,7 @@ type listPrinter struct {
 	asJSON   bool
 	verdicts []string // if empty, all verdicts are printed
 	printed  int
+	caveat   bool // whether notHandledCaveat applies
 }
 
 func newListPrinter(format string, verdicts []string) *listPrinter {
@@ -47,6 +52,7 @@ func (p *listPrinter) print(e audit.Entry, now time.Time) error {
 	if p.printed == 1 {
 		_, _ = fmt.Fprintln(p.table, "ROW\tQUEUE\tCLASS\tAGE\tMESSAGE ID\tVERDICT") // Flush reports write errors.
 	}
+	p.caveat = p.caveat || e.Verdict == audit.NotHandled
 	queue, age := e.Queue, "-"
 	if !strings.HasSuffix(e.Source, ".messenger_messages") { // Row ids are unique only within a source.
 		queue += " (" + e.Source + ")"
@@ -86,6 +92,9 @@ func (p *listPrinter) finish(out io.Writer) error {
 		return printLine(out, "No messages to list.")
 	}
 	_ = p.table.Flush() // A write to a buffer cannot fail.
+	if p.caveat {
+		p.out.WriteString("\n" + notHandledCaveat + "\n")
+	}
 	_, err := p.out.WriteTo(out)
 	return err
 }

@@ -179,6 +179,72 @@ func TestAuditList_UsesManifest(t *testing.T) {
 	list("", "").must(t, exitFailure, "list is incomplete", "INBOX_QUEUE_FAILED_URL")
 }
 
+// ageInbox moves all records and all times in the leases one day into the past.
+const ageInbox = `UPDATE messenger_inbox SET handled_at = handled_at - interval '1 day', message_id = (
+	SELECT string_agg(CASE WHEN word ~ '=.*Z$' THEN split_part(word, '=', 1) || '=' ||
+		to_char(split_part(word, '=', 2)::timestamp - interval '1 day', 'YYYY-MM-DD"T"HH24:MI:SS"Z"') ELSE word END, ' ' ORDER BY n)
+	FROM unnest(string_to_array(message_id, ' ')) WITH ORDINALITY AS words (word, n))`
+
+func TestAuditList_TrustsRenewalUntilOutageOrRestore(t *testing.T) {
+	t.Parallel()
+	const unknown, notHandled = audit.Unknown, audit.NotHandled
+	for name, inbox := range map[string][]string{
+		"plain": {symfony.InboxTable},
+		"partitioned": {
+			`CREATE TABLE messenger_inbox (consumer varchar(190) NOT NULL, message_id varchar(190) NOT NULL,
+				handled_at timestamp(0) NOT NULL, PRIMARY KEY (consumer, message_id)) PARTITION BY LIST (consumer)`,
+			`CREATE TABLE rest PARTITION OF messenger_inbox DEFAULT`,
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			url := newDatabase(t, append(inbox, symfony.InboxIndex, symfony.MessagesTable,
+				`INSERT INTO messenger_inbox SELECT unnest('{async,batch}'::text[]), '1', now() - interval '1 day'`)...)
+			conn := pgtest.Connect(t, url)
+			file := writeManifest(t, `retention: {applicationPeriod: 365d}, transports: [{name: async, type: doctrine, failureTransport: failed},
+				{name: batch, type: doctrine, failureTransport: failed, batchHandlers: true}, {name: failed, type: doctrine, inbox: false}]`)
+			wait := func(days int) {
+				for range days {
+					pgtest.Execute(t, conn, ageInbox)
+				}
+			}
+			prune := func() { finish(t, command(url, "prune", "-f", file), nil).must(t, exitDone) }
+			enqueue := func(days int, transport string) {
+				headers, body := symfony.FailedJSON(symfony.UUIDv7(time.Now().AddDate(0, 0, -days)), transport)
+				must.Get(conn.Exec(t.Context(), `INSERT INTO messenger_messages (headers, body, queue_name) VALUES ($1, $2, 'failed')`,
+					headers, body)).Or(t)
+			}
+			prune()
+			for range 5 {
+				wait(2)
+				prune()
+			}
+			enqueue(12, "async") // older than the first record
+			enqueue(10, "async")
+			enqueue(2, "async")
+			enqueue(2, "batch")
+			mustHaveVerdicts(t, auditList(t, url), unknown, notHandled, notHandled, unknown)
+			finish(t, command(url, "audit", "--list"), nil).must(t, exitDone, notHandledCaveat)
+
+			pgtest.Execute(t, conn, `INSERT INTO messenger_inbox VALUES ('async', '2', now() - interval '1 day')`)
+			wait(8) // Symfony may really keep records for 7 days, although a year is declared.
+			mustHaveVerdicts(t, auditList(t, url, "-f", file), unknown, unknown, notHandled, unknown)
+			prune()
+			pgtest.Execute(t, conn, `INSERT INTO messenger_inbox VALUES ('async', '3', now() - interval '20 days')`)
+			wait(1)
+			prune()
+			mustHaveVerdicts(t, auditList(t, url), unknown, unknown, notHandled, unknown)
+
+			pgtest.Execute(t, conn, `CREATE TABLE dump AS TABLE messenger_inbox; TRUNCATE messenger_inbox; INSERT INTO messenger_inbox TABLE dump`)
+			mustHaveVerdicts(t, auditList(t, url), unknown, unknown, unknown, unknown)
+			prune()
+			mustHaveVerdicts(t, auditList(t, url), unknown, unknown, unknown, unknown)
+			wait(3) // Ids do not age, so the third message now dates from after the restore.
+			mustHaveVerdicts(t, auditList(t, url), unknown, unknown, notHandled, unknown)
+		})
+	}
+}
+
 func TestAuditList_RefusesOtherIDType(t *testing.T) {
 	t.Parallel()
 	url := newDatabase(t, symfony.InboxTable, "ALTER TABLE messenger_inbox ALTER message_id TYPE uuid USING NULL")

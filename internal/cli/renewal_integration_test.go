@@ -106,7 +106,7 @@ func editScanState(t *testing.T, url, spec string, report pruner.Report, edit fu
 				must.Equal(t, state.HoldUntil.After(state.LastScan), true, "the run has stored a hold")
 				edit(&state)
 				return state
-			}))
+			}, lease.Completeness{}))
 }
 
 func TestPrune_RenewsWaitingMessageAndDeletesTheRest(t *testing.T) {

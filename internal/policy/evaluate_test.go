@@ -182,6 +182,14 @@ func TestEvaluate_EndsLossOnlyIfQueuesAreEmpty(t *testing.T) {
 	must.EqualList(t, broker.sample(true).sample(false).warnings(), []string{v1alpha1.ReasonRecordsLost})
 }
 
+func TestEvaluate_ClaimsLossAfterItsWarningHasEnded(t *testing.T) {
+	w := newWorld(t, ordinary).sample(true)
+	w.facts.Records.QueuesEmpty = true
+	found := w.sample(false).facts.Records.Sample.Clock
+	must.EqualList(t, w.sample(true).warnings(), nil)
+	must.Equal(t, w.leaseClaim(w.Renewal, w.Observations).Lost.Equal(found.Truncate(time.Second)), true, "the claim has the loss")
+}
+
 func TestEvaluate_RecreatesDroppedTableOnlyAfterTheWindow(t *testing.T) {
 	w := newWorld(t, everyMinute).sample(true)
 	w.facts.Database.Schema, w.facts.Records.Sample = missingTable(), nil

@@ -64,6 +64,7 @@ func (r *Resource) leaseClaim(renewal RenewalPlan, observations Observations) le
 		Transports: CoveredTransports(&r.Spec),
 		Retention:  lease.Unbounded,
 		Scope:      renewal.Scope,
+		Lost:       r.State.LastLoss,
 		// A provisional claim does not shorten the stored lease. After status.workingState was lost
 		// (Reset), that lease may be the only record of a longer retention.
 		Provisional: !observations.Complete() || r.State.Reset != nil,

@@ -46,6 +46,7 @@ type RenewalPlan struct {
 	Scope       string                   `json:"scope"`
 	MaxAge      time.Duration            `json:"maxAge"`
 	MaxDowntime time.Duration            `json:"maxDowntime"`
+	Collected   time.Duration            `json:"collected"`
 }
 
 // planRenewal derives the renewal settings from the spec, the observed broker settings and the age at
@@ -77,6 +78,7 @@ func planRenewal(spec *v1alpha1.MessagingInboxSpec, observations Observations, h
 	if hasDeadline(plan.Policy, application) {
 		plan.Policy.ApplicationPeriod = application
 	}
+	plan.Collected = min(application, redelivery.DefaultInboxRetention) // A verdict must not rely on a declaration.
 	scope := CoveredTransports(spec)
 	for _, transport := range scanned {
 		scope = append(scope, queueLocation(transport))

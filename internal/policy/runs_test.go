@@ -92,7 +92,7 @@ func (w *world) scannedAt(at time.Time) {
 	leases := &lease.Set{Now: at}
 	for _, write := range leases.AdvanceScan(w.Lease, w.Renewal.Scope, nil, func(redelivery.ScanState, time.Time) redelivery.ScanState {
 		return redelivery.ScanState{LastScan: at}
-	}) {
+	}, lease.Completeness{}) {
 		leases.Add(write.ID, at)
 	}
 	w.facts.Leases.Current = leases

@@ -51,6 +51,8 @@ type State struct {
 	// History summarizes earlier table samples, against which lost records are detected. This stored
 	// copy may be up to an hour older than the one in the manager's memory.
 	History *lossdetect.History `json:"history,omitempty"`
+	// LastLoss is when the last loss was found. It outlasts the warning, so that it always reaches the lease.
+	LastLoss time.Time `json:"lastLoss,omitzero"`
 	// Brokers holds the last observed settings of each transport.
 	Brokers map[string]*ObservedSettings `json:"brokers,omitempty"`
 	// BlockingLease and LeasesUnreadable are the result of the last successful read of the leases.

@@ -80,6 +80,9 @@ func (e *evaluation) updateHistory() {
 			e.recordApplicationCutoff(sample.Ages, e.clock)
 		}
 	}
+	if e.History != nil && e.History.Lost != nil {
+		e.State.LastLoss = e.History.Lost.FoundAt.UTC()
+	}
 	e.endHarmlessLoss()
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"github.com/messaginginbox/operator/internal/broker/queuescan"
 	"github.com/messaginginbox/operator/internal/display"
+	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/internal/inbox/leasetable"
 	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/redelivery"
@@ -31,6 +32,10 @@ type Renewal struct {
 	// MaxAge is the shortest declared maxAge of the scanned queues. It matters only if
 	// Policy.Declared is set.
 	MaxAge time.Duration
+	// Recorded are the transports that get a "complete since", and Collected is the age from which Symfony is
+	// assumed to delete their records. See lease.Completeness.
+	Recorded  []string
+	Collected time.Duration
 	// MaxDowntime is the age up to which an unreadable message in a work queue is ignored.
 	MaxDowntime time.Duration
 }
@@ -327,12 +332,15 @@ func (n *renewer) advanceLease(ctx context.Context, sources []string) error {
 		}
 		return next
 	}
+	complete := lease.Completeness{
+		Transports: renewal.Recorded, Policy: renewal.Policy, Collected: renewal.Collected, Pruned: n.options.Retention,
+	}
 	// Reset the write counter, which does not observe the following lease update. The pacer would
 	// otherwise attribute that write to another session, and slow the deletion down.
 	n.session.writes = writeCounter{}
 	return n.retry(ctx, func() error {
 		request, done := n.session.requestContext(ctx, n.session.timeFor(preflightStatements))
 		defer done()
-		return n.table.leases.AdvanceScan(request, n.conn, n.options.Lease, renewal.Scope, sources, advance)
+		return n.table.leases.AdvanceScan(request, n.conn, n.options.Lease, renewal.Scope, sources, advance, complete)
 	})
 }

@@ -82,7 +82,7 @@ func (i *inbox) scannedAgo(id string, ago time.Duration) {
 	must.Succeed(i.t, i.leases().AdvanceScan(i.t.Context(), i.conn, id, scope, []string{"public.messenger_messages"},
 		func(_ redelivery.ScanState, now time.Time) redelivery.ScanState {
 			return redelivery.ScanState{LastScan: now.Add(-ago), SafeCutoff: now.Add(-ago - 2*day)}
-		}))
+		}, lease.Completeness{}))
 }
 
 func (i *inbox) scanState() redelivery.ScanState {

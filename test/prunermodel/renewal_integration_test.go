@@ -275,7 +275,8 @@ func (m *renewalModel) advance() {
 		return state
 	}
 	sources := []string{"public.messenger_messages"}
-	must.Succeed(m.t, m.leases.AdvanceScan(m.t.Context(), m.conn, m.options.Lease, m.renewal.Scope, sources, backdate))
+	must.Succeed(m.t, m.leases.AdvanceScan(m.t.Context(), m.conn, m.options.Lease, m.renewal.Scope, sources, backdate,
+		lease.Completeness{}))
 	m.exec("UPDATE messenger_inbox SET handled_at = handled_at - $1::interval", step)
 	m.exec("UPDATE messenger_messages SET created_at = created_at - $1::interval", step)
 	m.now += step

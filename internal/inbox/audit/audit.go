@@ -128,6 +128,7 @@ type auditor struct {
 	started    time.Time // the local clock, no later than report.Time was read
 	schema     string
 	names      *strings.Replacer // fills in the placeholders of a statement
+	leaseTable leasetable.Table
 	transports []string
 	report     Report
 	leases     lease.Set
@@ -223,7 +224,8 @@ func (a *auditor) readTable(ctx context.Context, contract dbschema.Contract) (er
 		Time: counters.Clock, Table: contract.Schema + "." + contract.Table,
 		Bytes: counters.Bytes, EstimatedRecords: count,
 	}
-	leases, err := leasetable.New(contract, observed).Read(ctx, a.conn)
+	a.leaseTable = leasetable.New(contract, observed)
+	leases, err := a.leaseTable.Read(ctx, a.conn)
 	if err != nil {
 		return err
 	}
@@ -294,7 +296,11 @@ func (a *auditor) flush(ctx context.Context) error {
 		return fmt.Errorf("read %s: %s", a.report.Table, postgres.Classify(err).Message)
 	}
 	if a.options.List != nil {
-		return a.list(found, oldest)
+		leases, err := a.leaseTable.Read(ctx, a.conn)
+		if err != nil {
+			return errors.New(postgres.Classify(err).Message)
+		}
+		return a.list(found, oldest, leases)
 	}
 	for _, m := range a.pending {
 		var first time.Time

@@ -8,6 +8,7 @@ import (
 
 	"github.com/messaginginbox/operator/internal/broker/queuescan"
 	"github.com/messaginginbox/operator/internal/display"
+	"github.com/messaginginbox/operator/internal/inbox/lease"
 )
 
 // failureName matches the usual names of failure queues and their tables.
@@ -37,15 +38,17 @@ func (a *auditor) isFailed(m queuescan.Message) bool {
 		failureName.MatchString(m.Queue) || failureName.MatchString(table)
 }
 
-// list reports the pending messages that have failed. oldest must have been read after found, so
-// that a deletion between the two queries cannot lead to the verdict NotHandled.
-func (a *auditor) list(found records, oldest []Transport) error {
+// list reports the pending messages that have failed. oldest and leases must have been read after
+// found, so that a deletion between the queries cannot lead to the verdict NotHandled.
+func (a *auditor) list(found records, oldest []Transport, leases lease.Set) error {
 	now := a.report.Time.Add(time.Since(a.started))
 	for _, m := range a.pending {
 		e := evidence{
 			now: now, retention: a.options.Retention, record: found[m.ID][m.FailedIn],
 			disabled: slices.Contains(a.options.WithoutInbox, m.FailedIn),
 			batched:  slices.Contains(a.options.Batched, m.FailedIn),
+
+			completeSince: leases.CompleteSince(m.FailedIn), renewed: leases.Renewed(m.FailedIn, m.Source),
 		}
 		if i := slices.IndexFunc(oldest, func(t Transport) bool { return t.Name == m.FailedIn }); i >= 0 {
 			e.oldest = oldest[i].OldestRecord

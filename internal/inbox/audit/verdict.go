@@ -53,6 +53,10 @@ type evidence struct {
 	// record is the time of the message's record, and oldest that of the transport's oldest record.
 	// Each is zero if there is no such record.
 	record, oldest time.Time
+	// completeSince is the time from which no needed record is missing. It is zero if there is no lease.
+	completeSince time.Time
+	// renewed is true if a lease scans the message's queue and has not missed its deadline.
+	renewed bool
 }
 
 // evaluate returns the verdict for a failed message. NotHandled invites a retry, so it requires
@@ -81,12 +85,15 @@ func evaluate(m queuescan.Message, e evidence) Finding {
 	// that is younger than its row does not.
 	case sent.IsZero(), sent.Sub(earliest(e.now, m.Created)) > clockSkew:
 		return unknown("the record may be gone (first send time unknown)")
-	case e.now.Sub(sent) >= e.retention-clockSkew:
+	case !e.renewed && e.now.Sub(sent) >= e.retention-clockSkew:
 		return unknown("the record may be gone (older than the retention)")
 	// An older record shows that the inbox was in use when the message was sent, and has not been
 	// emptied or purged that far since. Renewal cannot fake this, because it makes records younger.
-	case e.oldest.IsZero(), sent.Sub(e.oldest) < clockSkew:
+	case !e.renewed && (e.oldest.IsZero() || sent.Sub(e.oldest) < clockSkew):
 		return unknown("the record may be gone (older than the transport's records)")
+	// Both kinds of evidence need this. After a restore, old records survive although newer ones are gone.
+	case sent.Sub(e.completeSince) <= clockSkew:
+		return unknown("the record may be gone (older than the complete records)")
 	}
 	return Finding{Verdict: NotHandled}
 }

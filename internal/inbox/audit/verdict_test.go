@@ -48,6 +48,12 @@ func TestEvaluate_RequiresEvidence(t *testing.T) {
 		"about to expire":      {func(i *input) { i.retention = 2*day + time.Minute }, Unknown, "retention"},
 		"transport unrecorded": {func(i *input) { i.oldest = time.Time{} }, Unknown, "transport's records"},
 		"emptied since":        {func(i *input) { i.oldest = sent.Add(time.Hour) }, Unknown, "transport's records"},
+		"complete":             {func(i *input) { i.completeSince = sent.Add(-time.Hour) }, NotHandled, ""},
+		"restored since":       {func(i *input) { i.completeSince = sent.Add(time.Hour) }, Unknown, "complete records"},
+		"complete within skew": {func(i *input) { i.completeSince = sent.Add(-time.Minute) }, Unknown, "complete records"},
+		"old, renewed":         {func(i *input) { i.renewed, i.retention, i.oldest = true, day, time.Time{} }, NotHandled, ""},
+		"renewed, restored":    {func(i *input) { i.renewed, i.completeSince = true, now }, Unknown, "complete records"},
+		"renewed, random id":   {func(i *input) { i.renewed, i.ID = true, "42" }, Unknown, "send time"},
 		"oldest within skew":   {func(i *input) { i.oldest = sent.Add(-time.Minute) }, Unknown, "transport's records"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -65,6 +65,8 @@ func (l Lease) Exceeds(retention time.Duration) bool { return l.Retention-time.S
 type Set struct {
 	// Now is the database's clock when the rows were read.
 	Now time.Time
+	// FileNode identifies the files of the table or of its partitions. TRUNCATE and a restore change it.
+	FileNode string
 	// RowIDs are the message ids of the rows, including unreadable ones. Every write changes the id of
 	// its row. They are the parameter of the condition that leasetable.Table.Changed returns.
 	RowIDs []string
@@ -132,6 +134,8 @@ type Claim struct {
 	// Provisional reports that Retention may still be too low, because some transports have not been
 	// probed yet. A provisional claim never lowers the stored retention.
 	Provisional bool
+	// Lost is when a loss of records was last detected, in whole seconds, or zero. It moves "complete since" forward.
+	Lost time.Time
 }
 
 // Outdated reports whether the claim must be published: it has changed, exists twice, or is due for a refresh.
@@ -139,7 +143,7 @@ func (s Set) Outdated(c Claim) bool {
 	return slices.ContainsFunc(c.Transports, func(transport string) bool {
 		stored, wanted := s.claimRows(c, transport)
 		return len(stored) != 1 || stored[0].retention != wanted.retention || stored[0].scope != wanted.scope ||
-			s.Now.Sub(stored[0].written) >= refreshInterval
+			c.Lost.After(stored[0].lost) || s.Now.Sub(stored[0].written) >= refreshInterval
 	})
 }
 
@@ -148,7 +152,9 @@ func (s Set) Outdated(c Claim) bool {
 func (s Set) claimRows(c Claim, transport string) (stored []row, wanted row) {
 	wanted = row{kind: kindClaim, transport: RowName(transport), retention: roundUp(c.Retention), scope: scopeDigest(c.Scope)}
 	stored = slices.DeleteFunc(s.rowsOf(c.ID, kindClaim), func(r row) bool { return r.transport != wanted.transport })
+	wanted.lost = c.Lost
 	for _, r := range stored {
+		wanted.lost = later(wanted.lost, r.lost)
 		if c.Provisional || len(stored) > 1 && r.retention != Unbounded {
 			wanted.retention = max(wanted.retention, r.retention)
 		}

@@ -55,7 +55,8 @@ func onOrders(id string, retention time.Duration) row {
 }
 
 func store(s Set, id, scope string, sources []string, state redelivery.ScanState) Set {
-	return apply(s, s.AdvanceScan(id, scope, sources, func(redelivery.ScanState, time.Time) redelivery.ScanState { return state }))
+	return apply(s, s.AdvanceScan(id, scope, sources, func(redelivery.ScanState, time.Time) redelivery.ScanState { return state },
+		Completeness{}))
 }
 
 func scanRows(id, scope string, sources []string, state redelivery.ScanState) []row {

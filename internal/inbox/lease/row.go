@@ -19,11 +19,12 @@ import (
 // time of the write, always in UTC.
 const (
 	kindClaim = "claim" // one row per transport
-	// The rows of the following four kinds form a scan state, and share the suffix of its write.
-	kindScan   = "scan"
-	kindSeen   = "seen" // absent until one of its times is set
-	kindGap    = "gap"
-	kindSource = "source"
+	// The rows of the following five kinds form a scan state, and share the suffix of its write.
+	kindScan     = "scan"
+	kindSeen     = "seen" // absent until one of its times is set
+	kindGap      = "gap"
+	kindSource   = "source"
+	kindComplete = "complete" // one row per transport; see Completeness
 	// kindUnused is a surplus row. It is not deleted, because renewal must work without that privilege.
 	kindUnused = "unused"
 )
@@ -35,6 +36,7 @@ type row struct {
 
 	transport, scope string // from RowName and scopeDigest
 	retention        time.Duration
+	lost             time.Time
 
 	count                     int // of the rows of the scan state
 	last, cutoff, hold        time.Time
@@ -43,6 +45,8 @@ type row struct {
 	start, end                time.Time
 	length                    time.Duration
 	table, elsewhere          string // a source is a table of the inbox's database, or is elsewhere
+	since, deadline           time.Time
+	node                      string // Set.FileNode at the write
 }
 
 // field is a key and a pointer to its value.
@@ -55,7 +59,7 @@ type field struct {
 func (r *row) fields() []field {
 	switch r.kind {
 	case kindClaim:
-		return []field{{"transport", &r.transport}, {"retention", &r.retention}, {"scope", &r.scope}}
+		return []field{{"transport", &r.transport}, {"retention", &r.retention}, {"scope", &r.scope}, {"lost", &r.lost}}
 	case kindScan:
 		return []field{{"scope", &r.scope}, {"last", &r.last}, {"cutoff", &r.cutoff}, {"hold", &r.hold}, {"rows", &r.count}}
 	case kindSeen:
@@ -64,6 +68,8 @@ func (r *row) fields() []field {
 		return []field{{"number", &r.index}, {"start", &r.start}, {"end", &r.end}, {"length", &r.length}}
 	case kindSource:
 		return []field{{"table", &r.table}, {"elsewhere", &r.elsewhere}}
+	case kindComplete:
+		return []field{{"transport", &r.transport}, {"since", &r.since}, {"deadline", &r.deadline}, {"node", &r.node}}
 	case kindUnused:
 		return []field{}
 	}

@@ -22,7 +22,7 @@ type storedScan struct {
 // storedScan merges the scan states of a lease. No write is trusted over another for being newer. The
 // result has the deadline of the earliest scan, because restored records were last renewed by it.
 func (s Set) storedScan(id string) storedScan {
-	stored := storedScan{rows: s.rowsOf(id, kindScan, kindSeen, kindGap, kindSource)}
+	stored := storedScan{rows: s.rowsOf(id, kindScan, kindSeen, kindGap, kindSource, kindComplete)}
 	slices.SortFunc(stored.rows, func(a, b row) int { return cmp.Compare(a.index, b.index) })
 	var first row
 	for _, r := range stored.rows {
@@ -79,6 +79,7 @@ func (s Set) Scanned(id, source string) bool {
 // scope or the scanned sources have changed, advance receives a state with Restart set.
 func (s Set) AdvanceScan(
 	id, scope string, sources []string, advance func(state redelivery.ScanState, now time.Time) redelivery.ScanState,
+	complete Completeness,
 ) []Write {
 	var rows []row
 	var names []string
@@ -88,6 +89,7 @@ func (s Set) AdvanceScan(
 	slices.Sort(names)
 	stored := s.storedScan(id)
 	state := advance(stored.stateIf(stored.scope == scopeDigest(scope) && slices.Equal(stored.sources, names)), s.Now)
+	rows = append(rows, s.completeRows(id, sources, state, complete)...)
 
 	// Round in the direction that keeps records longer: the ends of holds and gaps up, the others down.
 	const up = time.Second - 1

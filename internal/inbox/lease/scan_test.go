@@ -15,7 +15,7 @@ func scanAtNoon(s Set, scope string, sources ...string) redelivery.ScanState {
 	p := redelivery.RenewalPolicy{Interval: time.Hour, Threshold: day / 2, Lag: 2 * day, Hold: day, ApplicationPeriod: week}
 	return apply(s, s.AdvanceScan(own, scope, sources, func(state redelivery.ScanState, now time.Time) redelivery.ScanState {
 		return p.Advance(state, redelivery.Scan{Start: now, End: now})
-	})).ScanState(own, scope)
+	}, Completeness{})).ScanState(own, scope)
 }
 
 func scannedAgo(id string, age time.Duration, sources ...string) []row {

@@ -30,10 +30,17 @@ const isLease = `{transport} = '` + lease.TransportName + `'`
 const rowID = `coalesce({id}::text, '')`
 
 const (
-	selectClock = `SELECT clock_timestamp() FROM set_config('enable_seqscan', 'off', true)`
-	selectRows  = `SELECT left(` + rowID + `, $2), {time} FROM {table} WHERE ` + isLease + ` LIMIT $1`
-	lockLease   = `SELECT pg_advisory_xact_lock(hashtextextended('` + lease.TransportName + `' || $1::text, 0))`
-	insertRow   = `
+	// selectClock also returns the file node of table $1. A partitioned table has none of its own.
+	selectClock = `
+SELECT clock_timestamp(), coalesce(pg_relation_filenode($1::text::regclass)::bigint,
+	(SELECT sum(pg_relation_filenode(relid)::bigint) FROM pg_partition_tree($1::text::regclass)), 0)::text
+FROM set_config('enable_seqscan', 'off', true)`
+	selectOldest = `
+SELECT wanted.name, oldest.at FROM unnest($1::text[]) AS wanted (name),
+LATERAL (SELECT {time} AS at FROM {table} WHERE {transport} = wanted.name ORDER BY 1 LIMIT 1) AS oldest`
+	selectRows = `SELECT left(` + rowID + `, $2), {time} FROM {table} WHERE ` + isLease + ` LIMIT $1`
+	lockLease  = `SELECT pg_advisory_xact_lock(hashtextextended('` + lease.TransportName + `' || $1::text, 0))`
+	insertRow  = `
 INSERT INTO {table} ({transport}, {id}, {time})
 VALUES ('` + lease.TransportName + `', $1::text, {now})`
 	// Rows are updated in place, so that they do not count as inserted or deleted records.
@@ -94,7 +101,7 @@ func (t Table) Read(ctx context.Context, db postgres.Beginner) (set lease.Set, e
 
 func (t Table) read(ctx context.Context, tx pgx.Tx) (lease.Set, error) {
 	set := lease.Set{RowIDs: []string{}}
-	if err := tx.QueryRow(ctx, selectClock).Scan(&set.Now); err != nil {
+	if err := tx.QueryRow(ctx, selectClock, t.name).Scan(&set.Now, &set.FileNode); err != nil {
 		return lease.Set{}, err
 	}
 	// Exceed both limits by one, so that the set can tell that a limit was exceeded.
@@ -113,15 +120,39 @@ func (t Table) read(ctx context.Context, tx pgx.Tx) (lease.Set, error) {
 
 // Publish stores a claim. It needs SELECT, INSERT and UPDATE, and may return ErrSwallowed.
 func (t Table) Publish(ctx context.Context, db postgres.Beginner, c lease.Claim) error {
-	return t.write(ctx, db, c.ID, func(s lease.Set) []lease.Write { return s.Publish(c) })
+	return t.write(ctx, db, c.ID, func(s lease.Set, _ pgx.Tx) []lease.Write { return s.Publish(c) })
 }
 
 // AdvanceScan atomically replaces the lease's scan state with the result of advance, which also
-// receives the database's clock. See lease.Set.AdvanceScan. It needs the same privileges as Publish.
+// receives the database's clock. See lease.Set.AdvanceScan. It provides complete.Oldest, and needs the
+// same privileges as Publish.
 func (t Table) AdvanceScan(ctx context.Context, db postgres.Beginner, id, scope string, sources []string,
-	advance func(state redelivery.ScanState, now time.Time) redelivery.ScanState,
+	advance func(state redelivery.ScanState, now time.Time) redelivery.ScanState, complete lease.Completeness,
 ) error {
-	return t.write(ctx, db, id, func(s lease.Set) []lease.Write { return s.AdvanceScan(id, scope, sources, advance) })
+	return t.write(ctx, db, id, func(s lease.Set, tx pgx.Tx) []lease.Write {
+		complete.Oldest = func() map[string]time.Time { return t.oldest(ctx, tx, complete.Transports) }
+		return s.AdvanceScan(id, scope, sources, advance, complete)
+	})
+}
+
+// oldest returns the time of each transport's oldest record. It uses a savepoint and ignores errors, such
+// as a timeout for lack of an index: a missing time only makes verdicts more cautious.
+func (t Table) oldest(ctx context.Context, tx pgx.Tx, transports []string) map[string]time.Time {
+	found := map[string]time.Time{}
+	_ = pgx.BeginFunc(ctx, tx, func(savepoint pgx.Tx) error {
+		rows, err := savepoint.Query(ctx, t.sql(selectOldest), transports) //nolint:rowserrcheck // ForEachRow checks it
+		if err != nil {
+			return err
+		}
+		var name string
+		var at time.Time
+		_, err = pgx.ForEachRow(rows, []any{&name, &at}, func() error {
+			found[name] = at
+			return nil
+		})
+		return err
+	})
+	return found
 }
 
 // Release deletes the rows that lease.Set.Release names, or returns its error. It needs SELECT and DELETE.
@@ -141,13 +172,13 @@ func (t Table) Release(ctx context.Context, db postgres.Beginner, id string, ref
 
 // write reads the current leases, passes them to change, and stores the rows that change returns. It
 // then reads the rows back, to detect a trigger or rule that discarded the write.
-func (t Table) write(ctx context.Context, db postgres.Beginner, id string, change func(lease.Set) []lease.Write) error {
+func (t Table) write(ctx context.Context, db postgres.Beginner, id string, change func(lease.Set, pgx.Tx) []lease.Write) error {
 	return locked(ctx, db, id, func(tx pgx.Tx) error {
 		set, err := t.read(ctx, tx)
 		if err != nil {
 			return err
 		}
-		writes, batch := change(set), &pgx.Batch{}
+		writes, batch := change(set, tx), &pgx.Batch{}
 		for _, w := range writes {
 			if w.Replaces != "" {
 				batch.Queue(t.sql(updateRow), w.ID, w.Replaces)

@@ -67,7 +67,7 @@ func (f fixture) countScan() error {
 	return f.table.AdvanceScan(f.t.Context(), f.conn, own, "queues", nil,
 		func(state redelivery.ScanState, _ time.Time) redelivery.ScanState {
 			return redelivery.ScanState{LastScan: time.Unix(max(state.LastScan.Unix(), 0)+1, 0)}
-		})
+		}, lease.Completeness{})
 }
 
 func (f fixture) scans() int64 { return f.read().ScanState(own, "queues").LastScan.Unix() }

@@ -42,6 +42,11 @@ func ForPrune(d *policy.Decision) Config {
 	prune.Retention.Duration = d.PruneAfter()
 	prune.Lease, prune.Renewal, prune.MaxDuration = d.Lease, d.Renewal, pruning.MaxDuration.Duration
 	prune.ExcludedTables, prune.WorkTables = policy.DoctrineTables(&d.Spec, d.SchemaName)
+	for i := range d.Spec.Transports {
+		if t := &d.Spec.Transports[i]; !t.BatchHandlers && slices.Contains(prune.Transports, string(t.Name)) {
+			prune.Recorded = append(prune.Recorded, string(t.Name))
+		}
+	}
 	if d.State.Required != nil && d.State.Reset == nil {
 		prune.Required = &metav1.Duration{Duration: *d.State.Required}
 	}

@@ -68,6 +68,8 @@ type Prune struct {
 	// Queues are scanned for waiting messages, in this order.
 	Queues  []Queue            `json:"queues,omitempty"`
 	Renewal policy.RenewalPlan `json:"renewal,omitzero"`
+	// Recorded are the Transports without batch handlers.
+	Recorded []string `json:"recorded,omitempty"`
 	// After Queues, the other queue tables of the inbox's schema are scanned. See policy.DoctrineTables.
 	ExcludedTables []string `json:"excludedTables,omitempty"`
 	WorkTables     []string `json:"workTables,omitempty"`

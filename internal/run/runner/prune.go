@@ -62,6 +62,7 @@ func prunerOptions(config runconfig.Config, env runconfig.Connections, pools *po
 		options.Renewal = &pruner.Renewal{
 			Policy: prune.Renewal.Policy, Scope: prune.Renewal.Scope, MaxAge: prune.Renewal.MaxAge,
 			MaxDowntime: prune.Renewal.MaxDowntime,
+			Recorded:    prune.Recorded, Collected: prune.Renewal.Collected,
 			Scan: func(ctx context.Context, visit func(queuescan.Message) error) ([]string, error) {
 				targets, unresolved := ScanTargets(config, env, pools)
 				sources, err := queuescan.Scan(ctx, targets, visit)
