@@ -3,6 +3,8 @@
 package cli
 
 import (
+	"regexp"
+	"strings"
 	"testing"
 	"time"
 
@@ -65,4 +67,62 @@ func TestLease_OwnLeaseExtendsRetention(t *testing.T) {
 	pgtest.ExecuteAt(t, url, `INSERT INTO messenger_inbox VALUES ('orders', 'old', now() - interval '400 hours')`)
 	o := finish(t, command(url, pruneArgs(t, "", "--lease", testLease)...), nil).must(t, exitDone)
 	must.Equal(t, o.report(t).RowsDeleted, 1)
+}
+
+// ageLeases lets time pass for the lease rows, and for the times in their ids.
+func ageLeases(t *testing.T, url string, age time.Duration) {
+	t.Helper()
+	conn := pgtest.Connect(t, url)
+	for _, id := range pgtest.Values[string](t, conn, "SELECT message_id FROM messenger_inbox WHERE consumer = $1", lease.TransportName) {
+		aged := regexp.MustCompile(`[\d-]{10}T[\d:]{8}Z`).ReplaceAllStringFunc(id, func(text string) string {
+			return must.Get(time.Parse(time.RFC3339, text)).Or(t).Add(-age).Format(time.RFC3339)
+		})
+		must.Get(conn.Exec(t.Context(),
+			"UPDATE messenger_inbox SET message_id = $2, handled_at = handled_at - $3::interval WHERE message_id = $1", id, aged, age)).Or(t)
+	}
+}
+
+func TestPrune_PublishesClaimAndKeepsPreviousRetention(t *testing.T) {
+	t.Parallel()
+	const long = "discardsFailedMessages: true, retention: {applicationPeriod: 400h}, " +
+		"transports: [{name: orders, type: amqp, redelivery: {window: 300h}}], "
+	const short = "discardsFailedMessages: true, transports: [{name: orders, type: amqp}], "
+	url := newExpiredInbox(t, 10)
+	claims := func() string {
+		return pgtest.ValueAt[string](t, url, "SELECT coalesce(string_agg(message_id, ','), '') FROM messenger_inbox WHERE message_id ~ 'claim'")
+	}
+	finish(t, command(url, pruneArgs(t, long, "--dry-run")...), nil).must(t, exitDone)
+	must.Equal(t, claims(), "", "after a dry run")
+	pruneWith(t, url, long).must(t, exitDone)
+	must.Contain(t, claims(), "claim transport=orders retention=330h0m0s")
+	for _, step := range []struct {
+		wait    time.Duration
+		deleted int64
+	}{{0, 0}, {329 * time.Hour, 0}, {2 * time.Hour, 0}, {0, 10}} { // A run is planned before it lowers the claim.
+		ageLeases(t, url, step.wait)
+		must.Equal(t, pruneWith(t, url, short).must(t, exitDone).report(t).RowsDeleted, step.deleted, step.wait)
+	}
+}
+
+func TestPrune_FailsIfManifestsShareName(t *testing.T) {
+	t.Parallel()
+	url := newApplication(t)
+	first := withFailureQueue(inInboxDatabase)
+	second := strings.Replace(first, "transports: [", "transports: [{name: mails, type: doctrine, failureTransport: failed}, ", 1)
+	pruneWith(t, url, first).must(t, exitDone)
+	pruneWith(t, url, second).must(t, exitDone) // an edit, for all that is known
+	pgtest.ExecuteAt(t, url, "UPDATE messenger_inbox SET handled_at = now() - interval '40 days' WHERE message_id = '42'")
+	pruneWith(t, url, first).must(t, exitFailure, "LeaseContested", "its own metadata.name")
+	mustHaveRecords(t, url, 1000, 1)
+	pruneWith(t, url, first).must(t, exitDone) // The edit was reverted.
+}
+
+func TestPrune_ReportsMissedDeadlineDespiteNewTransport(t *testing.T) {
+	t.Parallel()
+	url, spec := newApplication(t), withFailureQueue(inInboxDatabase)
+	pruneWith(t, url, spec).must(t, exitDone)
+	ageLeases(t, url, 8*24*time.Hour)
+	spec = strings.Replace(spec, "transports: [", "transports: [{name: mails, type: doctrine, failureTransport: failed}, ", 1)
+	pruneWith(t, url, spec).must(t, exitFailure, "renewal was due at")
+	mustHaveRecords(t, url, 1000, 1)
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/display"
+	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/pruner"
 	"github.com/messaginginbox/operator/internal/run/runconfig"
 	"github.com/messaginginbox/operator/internal/run/runner"
@@ -36,6 +37,10 @@ the transports and the limits come from the manifest.
 If queues are scanned, run the command at least daily. The first run can put deletion on hold;
 the output says until when. A run that comes too late to stay ahead of Symfony's garbage
 collection still renews and deletes, but fails.
+
+The command writes a retention lease under the manifest's namespace and name, so each manifest
+of a table needs its own name. If manifests with one name and different queues take turns,
+the runs only renew, and fail.
 
 This command does not read the status of a resource. For a table that the operator manages,
 use "kubectl inbox prune NAME --now".
@@ -97,6 +102,10 @@ func (p *pruneFlags) prune(command *cobra.Command, inbox *v1alpha1.MessagingInbo
 	plan := standalone.PlanPruning(command.Context(), inbox, env)
 	if plan.Warning != "" {
 		command.PrintErrln("Warning:", plan.Warning)
+	}
+	if err := plan.PublishLease(command.Context(), env); err != nil {
+		command.PrintErrln("Warning: The lease cannot be written, so another MessagingInbox of the table may delete required records:",
+			postgres.Classify(err).Message)
 	}
 	ctx, stop := untilSignal(command.Context())
 	defer stop()

@@ -97,7 +97,7 @@ func seedExpiredInbox(t *testing.T, url string, records int) {
 
 func recordsLeft(t *testing.T, url string) int64 {
 	t.Helper()
-	return pgtest.ValueAt[int64](t, url, "SELECT count(*) FROM messenger_inbox")
+	return pgtest.ValueAt[int64](t, url, "SELECT count(*) FROM messenger_inbox WHERE consumer <> 'messaginginbox.lease'")
 }
 
 // awaitDeletion waits until a run has deleted some of the 3000 expired records.

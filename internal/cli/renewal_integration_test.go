@@ -259,7 +259,7 @@ func TestPrune_ScansOtherQueuesIfOneHasNoURL(t *testing.T) {
 		{name: mails, type: doctrine, failureTransport: broken}, {name: failed, type: doctrine, inbox: false},
 		{name: broken, inbox: false, `+inRedis+`}], `).must(t, exitFailure, "INBOX_QUEUE_BROKEN_URL is empty")
 	mustHaveRecords(t, url, 1000, 1)
-	must.Equal(t, pgtest.ValueAt[int](t, url, "SELECT count(*) FROM messenger_inbox"), 1000, "rows, including the scan state")
+	must.Equal(t, pgtest.ValueAt[int](t, url, "SELECT count(*) FROM messenger_inbox WHERE message_id LIKE '% scan %'"), 0, "stored scans")
 }
 
 func TestPrune_FailsOnIncompleteScan(t *testing.T) {

@@ -3,6 +3,7 @@ package policy
 import (
 	"encoding/json"
 	"reflect"
+	"strings"
 	"testing"
 	"time"
 
@@ -278,4 +279,14 @@ func BenchmarkEvaluate(b *testing.B) {
 	for b.Loop() {
 		Evaluate(w.inbox, &w.facts, w.now)
 	}
+}
+
+func TestEvaluate_ShowsNoNameOfOtherLease(t *testing.T) {
+	w := newWorld(t, ordinary)
+	claim := lease.Claim{ID: "abcdef0123", Transports: []string{"orders", "payroll"}, Retention: 500 * time.Hour, Scope: "queues"}
+	w.facts.Leases.Current = leasesWith(claim, start.Add(-48*time.Hour))
+	w.facts.Leases.Current.Now = start
+	status := string(must.Get(json.Marshal(w.step().Status)).Or(t))
+	must.Contain(t, status, "Lease abcdef0123 of another")
+	must.Equal(t, strings.Contains(status, "payroll"), false, status)
 }

@@ -20,17 +20,23 @@ func (e *evaluation) updateLease() {
 	if leases.Found == nil {
 		return
 	}
-	if retention.Lease != e.Lease {
+	if retention.Lease != e.Lease && !e.ownsManifestLease() {
 		retention.Lease = leases.ID
 		e.inheritLease(*leases.Found, e.Observations)
 	}
 	e.ReleaseLease = e.acknowledgedLease(*leases.Current)
 }
 
+// ownsManifestLease reports whether the lease is that of a manifest, which no manager writes.
+func (e *evaluation) ownsManifestLease() bool { return e.facts.Standalone && e.facts.Leases.ID == "" }
+
 // planLease decides whether the lease must be written. A failure to write it does not stop pruning,
 // because that would protect no record.
 func (e *evaluation) planLease() {
 	claim := e.leaseClaim(e.Renewal, e.Observations)
+	claim.Standalone = e.ownsManifestLease()
+	// Only the manager knows when the retention in its lease may be lowered.
+	claim.Provisional = claim.Provisional || e.facts.Standalone && !claim.Standalone
 	if leases := e.facts.Leases.Current; leases != nil && leases.Outdated(claim) {
 		e.PublishLease = &claim
 	}

@@ -200,8 +200,11 @@ func TestDelete_IsBlockedByUnknownLease(t *testing.T) {
 	t.Parallel()
 	i := newInbox(t)
 	i.fill(100, week+time.Hour)
-	i.publish(green, 300*time.Hour, "orders")
-	d, deletion := i.deletion()
+	transport := strings.Repeat("x", 48) // The ids differ only near their end.
+	i.publish(green, time.Hour, transport)
+	known := must.Get(i.leases().Read(t.Context(), i.conn)).Or(t).RowIDs
+	i.publish(green, time.Hour, transport)
+	d, deletion := i.deletion(known...)
 	var rows int64
 	deletion.rowsAffected = &rows
 	if err := d.session.transaction(context.Background(), deletion); err != nil || rows != 0 {
@@ -212,8 +215,8 @@ func TestDelete_IsBlockedByUnknownLease(t *testing.T) {
 	}
 }
 
-// deletion returns a deleter that knows no lease, and its DELETE of all expired records.
-func (i *inbox) deletion() (*deleter, statement) {
+// deletion returns a deleter that knows the given lease rows, and its DELETE of all expired records.
+func (i *inbox) deletion(known ...string) (*deleter, statement) {
 	i.t.Helper()
 	conn := i.connect(i.url)
 	o := i.options().withDefaults()
@@ -225,7 +228,7 @@ func (i *inbox) deletion() (*deleter, statement) {
 	if err != nil {
 		i.t.Fatal(err)
 	}
-	d := &deleter{knownLeases: []string{}, session: db, table: table}
+	d := &deleter{knownLeases: append([]string{}, known...), session: db, table: table}
 	var rows int64
 	where := predicate{condition: `{time} < $1`, arguments: []any{table.value(time.Now().Add(-week))}}
 	deletion := d.delete(table.onlyCovered(where), &rows)

@@ -2,11 +2,15 @@ package standalone
 
 import (
 	"context"
+	"fmt"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/inbox/lease"
+	"github.com/messaginginbox/operator/internal/inbox/leasetable"
+	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/pruner"
 	"github.com/messaginginbox/operator/internal/run/runconfig"
 	"github.com/messaginginbox/operator/internal/run/runner"
@@ -21,17 +25,35 @@ type Pruning struct {
 	Refusal *pruner.Report
 	// Warning describes a gap in the coverage, such as a misspelled transport, or is empty.
 	Warning string
+
+	claim  *lease.Claim // nil if the lease is not to be written
+	leases leasetable.Table
 }
+
+// reasonLeaseContested is the reason of a run whose manifest seems to share its lease with another.
+const reasonLeaseContested = "LeaseContested"
 
 // PlanPruning evaluates a manifest like Manifests, but leaves the scan of the queues to the run.
 func PlanPruning(ctx context.Context, inbox *v1alpha1.MessagingInbox, env runconfig.Env) Pruning {
-	decision := evaluate(gather(ctx, inbox, env))
+	o := gather(ctx, inbox, env)
+	decision := evaluate(o)
 	var plan Pruning
 	if decision.MayDelete || decision.MayRenew {
 		plan.Run = new(runconfig.ForPrune(decision))
 	}
 	if !decision.MayDelete {
 		plan.Refusal = refusal(decision.Refusal, inbox.Spec.Pruning.DryRun)
+	}
+	if claim := decision.PublishLease; claim != nil && !inbox.Spec.Pruning.DryRun {
+		plan.claim, plan.leases = claim, o.LeaseTable()
+		if o.Facts.Leases.Current.Contested(*claim) {
+			plan.Refusal = &pruner.Report{Result: pruner.ResultFailed, Reason: reasonLeaseContested, Message: fmt.Sprintf(
+				"Manifests named %q with different queues take turns with lease %s, so nothing is deleted. "+
+					"Give each its own metadata.name, or run the command again if you have reverted an edit.", inbox.Name, claim.ID)}
+			if plan.Run != nil {
+				plan.Run.Prune.RenewOnly = true
+			}
+		}
 	}
 	coverage := meta.FindStatusCondition(decision.Status.Conditions, v1alpha1.ConditionCoverageComplete)
 	if coverage.Status == metav1.ConditionFalse {
@@ -50,6 +72,24 @@ func refusal(cause *metav1.Condition, dryRun bool) *pruner.Report {
 		report.Message = "The inbox table is missing or incomplete. Run inbox migrate with this manifest."
 	}
 	return report
+}
+
+// PublishLease writes the manifest's claim as the manager does, before Execute. A failure need not stop
+// the run, because that would protect no record.
+func (p Pruning) PublishLease(ctx context.Context, env runconfig.Env) error {
+	if p.claim == nil {
+		return nil
+	}
+	config, err := env.Database()
+	if err != nil {
+		return err
+	}
+	connection, err := config.Connect(ctx, postgres.Short())
+	if err != nil {
+		return err
+	}
+	defer func() { _ = connection.Close(context.WithoutCancel(ctx)) }() // any write is already committed
+	return p.leases.Publish(ctx, connection, *p.claim)
 }
 
 // Execute runs the plan. The report is valid even if the error is not nil.

@@ -1,6 +1,6 @@
 // Package standalone evaluates and prunes manifests without a cluster. It gathers the facts that the
 // controller would gather for a new resource, and passes them to the same policy.Evaluate. Only
-// Pruning.Execute writes to a database.
+// the methods of Pruning write to a database.
 package standalone
 
 import (

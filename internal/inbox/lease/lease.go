@@ -119,7 +119,7 @@ func (s Set) LastScan(source string) (latest time.Time) {
 	return latest
 }
 
-// Claim is the part of a lease that the manager publishes.
+// Claim is the part of a lease that the manager or inbox prune publishes.
 type Claim struct {
 	// ID is the lease id.
 	ID string
@@ -136,11 +136,15 @@ type Claim struct {
 	Provisional bool
 	// Lost is when a loss of records was last detected, in whole seconds, or zero. It moves "complete since" forward.
 	Lost time.Time
+	// Standalone reports that a run publishes the claim of a manifest. A manifest has no status, so its
+	// lease remembers the previous retention and scope.
+	Standalone bool
 }
 
 // Outdated reports whether the claim must be published: it has changed, exists twice, or is due for a refresh.
+// A standalone claim is always due, because the next run may be a day away.
 func (s Set) Outdated(c Claim) bool {
-	return slices.ContainsFunc(c.Transports, func(transport string) bool {
+	return c.Standalone || slices.ContainsFunc(c.Transports, func(transport string) bool {
 		stored, wanted := s.claimRows(c, transport)
 		return len(stored) != 1 || stored[0].retention != wanted.retention || stored[0].scope != wanted.scope ||
 			c.Lost.After(stored[0].lost) || s.Now.Sub(stored[0].written) >= refreshInterval
@@ -155,11 +159,24 @@ func (s Set) claimRows(c Claim, transport string) (stored []row, wanted row) {
 	wanted.lost = c.Lost
 	for _, r := range stored {
 		wanted.lost = later(wanted.lost, r.lost)
-		if c.Provisional || len(stored) > 1 && r.retention != Unbounded {
-			wanted.retention = max(wanted.retention, r.retention)
+		until := cmp.Or(r.until, s.Now.Add(r.retention))
+		switch {
+		case r.retention <= wanted.retention || r.retention == Unbounded && !c.Provisional:
+		case c.Standalone && s.Now.Before(until) && s.Now.Before(r.expires()) && r.retention != Unbounded:
+			wanted.retention, wanted.until = r.retention, until
+		case c.Provisional || len(stored) > 1:
+			wanted.retention, wanted.until = r.retention, time.Time{}
 		}
 	}
 	return stored, wanted
+}
+
+// Contested reports whether a standalone claim brings back a scope that was replaced in the last two
+// days. Manifests that share a lease do that in turn, and an edit does not, unless it is reverted.
+func (s Set) Contested(c Claim) bool {
+	return c.Standalone && slices.ContainsFunc(s.rowsOf(c.ID, kindReplaced), func(r row) bool {
+		return r.scope == scopeDigest(c.Scope) && s.Now.Sub(r.written) < gracePeriod
+	})
 }
 
 // Deletion describes the records that a resource or a run wants to delete.

@@ -95,8 +95,11 @@ func TestRow_EncodingIsStable(t *testing.T) {
 }
 
 func TestPublish_FitsAnyNameIntoColumn(t *testing.T) {
-	for _, name := range []string{strings.Repeat("x", 64), strings.Repeat("x", 190), "a retention=1s #A", "größe"} {
-		set := apply(Set{Now: noon}, Set{}.Publish(Claim{ID: other, Transports: []string{name}, Retention: Unbounded / 2, Scope: "queues"}))
+	for _, name := range []string{strings.Repeat("x", 48), strings.Repeat("x", 60), strings.Repeat("x", 190), "a retention=1s #A", "größe"} {
+		c := Claim{ID: other, Transports: []string{name}, Retention: Unbounded / 2, Scope: "queues", Lost: noon, Standalone: true}
+		set := apply(Set{Now: noon}, Set{}.Publish(c))
+		c.Retention = day // The row also gets the end of the previous retention.
+		set = apply(set, set.Publish(c))
 		v := set.Evaluate(Deletion{ID: own, Transports: []string{name}, Retention: week})
 		must.Equal(t, v.Unreadable, false, name)
 		must.Equal(t, v.Blocking.ID, other, name)
@@ -293,4 +296,22 @@ func TestPublish_MergesDuplicatesToLongestRetention(t *testing.T) {
 	set = apply(set, set.Publish(c))
 	must.Equal(t, len(set.rowsOf(own, kindClaim)), 1)
 	must.Equal(t, set.Retention(own), week)
+}
+
+func TestContested_DetectsScopeThatReturns(t *testing.T) {
+	for runs, want := range map[string]string{ // A letter is a scope, - is no scope, and a space is a day.
+		"aabb": "....", "abab": "..XX", "abaa": "..X.", "abcabc": "...XXX", "a-a-": "..XX", "ab b a": ".. . .", "ab a": ".. X",
+	} {
+		set, got := Set{Now: noon}, ""
+		for _, run := range runs {
+			c := Claim{ID: own, Transports: []string{"orders"}, Scope: strings.Trim(string(run), "-"), Standalone: true}
+			if run == ' ' {
+				set.Now, got = set.Now.Add(day), got+" "
+				continue
+			}
+			got += map[bool]string{false: ".", true: "X"}[set.Contested(c)]
+			set = apply(set, set.Publish(c))
+		}
+		must.Equal(t, got, want, runs)
+	}
 }

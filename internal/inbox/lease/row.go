@@ -19,6 +19,9 @@ import (
 // time of the write, always in UTC.
 const (
 	kindClaim = "claim" // one row per transport
+	// kindManifest has the scope of the last standalone claim, and kindReplaced an earlier one.
+	kindManifest = "manifest"
+	kindReplaced = "replaced"
 	// The rows of the following five kinds form a scan state, and share the suffix of its write.
 	kindScan     = "scan"
 	kindSeen     = "seen" // absent until one of its times is set
@@ -37,6 +40,7 @@ type row struct {
 	transport, scope string // from RowName and scopeDigest
 	retention        time.Duration
 	lost             time.Time
+	until            time.Time // the end of a retention that a standalone claim no longer requires
 
 	count                     int // of the rows of the scan state
 	last, cutoff, hold        time.Time
@@ -59,7 +63,11 @@ type field struct {
 func (r *row) fields() []field {
 	switch r.kind {
 	case kindClaim:
-		return []field{{"transport", &r.transport}, {"retention", &r.retention}, {"scope", &r.scope}, {"lost", &r.lost}}
+		return []field{
+			{"transport", &r.transport}, {"retention", &r.retention}, {"until", &r.until}, {"scope", &r.scope}, {"lost", &r.lost},
+		}
+	case kindManifest, kindReplaced:
+		return []field{{"scope", &r.scope}}
 	case kindScan:
 		return []field{{"scope", &r.scope}, {"last", &r.last}, {"cutoff", &r.cutoff}, {"hold", &r.hold}, {"rows", &r.count}}
 	case kindSeen:
@@ -156,7 +164,8 @@ func roundUp(d time.Duration) time.Duration {
 	return (d + time.Second - 1).Truncate(time.Second)
 }
 
-var safeName = regexp.MustCompile(`^[\w.-]{1,64}$`)
+// safeName leaves room for the longest claim within MaxIDLength.
+var safeName = regexp.MustCompile(`^[\w.-]{1,48}$`)
 
 // RowName returns the name of a transport or table as a lease stores it: unchanged, or as a digest if
 // it is long or has unusual characters.

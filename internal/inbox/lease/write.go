@@ -20,6 +20,19 @@ func (s Set) Publish(c Claim) []Write {
 		rows, next := s.claimRows(c, transport)
 		stored, wanted = append(stored, rows...), append(wanted, next)
 	}
+	if c.Standalone {
+		scope := scopeDigest(c.Scope)
+		wanted = append(wanted, row{kind: kindManifest, scope: scope})
+		for _, r := range s.rowsOf(c.ID, kindManifest, kindReplaced) {
+			if r.kind == kindManifest || r.scope == scope {
+				stored = append(stored, r)
+			}
+			replaced := row{kind: kindReplaced, scope: r.scope}
+			if r.kind == kindManifest && r.scope != scope && !slices.Contains(wanted, replaced) {
+				wanted = append(wanted, replaced)
+			}
+		}
+	}
 	return s.writes(c.ID, stored, wanted)
 }
 

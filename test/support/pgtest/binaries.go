@@ -12,6 +12,9 @@ import (
 // binariesVariable names the environment variable that selects another PostgreSQL installation.
 const binariesVariable = "POSTGRES_BIN"
 
+// Binary returns the path of a program of the server's version, such as pg_dump.
+func (s *Server) Binary(name string) string { return filepath.Join(s.bin, name) }
+
 // findBinaries returns POSTGRES_BIN if set, or else the binary directory of the newest installed version.
 func findBinaries() (string, error) {
 	if directory := os.Getenv(binariesVariable); directory != "" {
