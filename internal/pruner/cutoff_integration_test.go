@@ -102,7 +102,7 @@ func TestPrune_RenewsButKeepsTimestamptzUntilAltered(t *testing.T) {
 			i.expect(r, ResultRefused, dbschema.ReasonColumnTypeMismatch, 0)
 			must.Equal(t, i.ageInHours("orders"), 0, "age of the renewed record")
 
-			_, alter, _ := strings.Cut(r.Message, "Run ")
+			_, alter, _ := strings.Cut(r.Message, ", run ")
 			pgtest.Execute(t, worker, strings.TrimSuffix(alter, "."))
 			must.Equal(t, i.ageInHours("orders") <= 0, true, "the ALTER makes no record older")
 			i.expect(i.prune(o), ResultDone, ReasonCompleted, 999)
