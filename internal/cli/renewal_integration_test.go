@@ -144,6 +144,25 @@ func TestPrune_RenewsWaitingMessageAndDeletesTheRest(t *testing.T) {
 	}
 }
 
+func TestPrune_RenewsDelayedRetryOfFailureTransport(t *testing.T) {
+	t.Parallel()
+	broker := brokers.RunRedis(t)
+	conn := broker.Client()
+	must.Cleanup(t, conn.Close)
+	must.Succeed(t, conn.XGroupCreateMkStream(t.Context(), "failed", "symfony", "0").Err())
+	must.Succeed(t, conn.ZAdd(t.Context(), "failed__queue", redis.Z{Score: 1e15, Member: symfony.Entry(symfony.JSON("42"))}).Err())
+	for _, failed := range []string{inInboxDatabase, inRedis} {
+		url := seedInbox(t, pgtest.Shared(t).NewDatabase(t))
+		if failed == inInboxDatabase { // Without max_delay, Symfony's delays grow that far.
+			pgtest.ExecuteAt(t, seedTable(t, url), `UPDATE messenger_messages SET available_at = '12000-01-01'`)
+			must.Equal(t, len(auditList(t, url)), 1, "listed messages")
+		}
+		spec := withFailureQueue(failed + ", redelivery: {retryStrategy: {maxRetries: 1000000}}")
+		pruneWith(t, url, spec, "INBOX_QUEUE_FAILED_URL="+broker.URL()).must(t, exitDone)
+		mustHaveRecords(t, url, 1000, 1)
+	}
+}
+
 func TestPrune_DeletesFromCronAndFailsAfterMissedDeadline(t *testing.T) {
 	t.Parallel()
 	for days, want := range map[int]struct {
