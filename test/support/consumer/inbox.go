@@ -18,8 +18,8 @@ var DefaultInbox = dbschema.Contract{
 }
 
 const (
-	// retention is the default of Symfony's inbox.retention.
-	retention = 7 * 24 * time.Hour
+	// defaultRetention is the default of Symfony's inbox.retention.
+	defaultRetention = 7 * 24 * time.Hour
 	// uniqueViolation is the SQLSTATE of a duplicate key.
 	uniqueViolation = "23505"
 )
@@ -46,8 +46,8 @@ func record(ctx context.Context, tx pgx.Tx, transport, messageID string) (bool, 
 	return true, nil
 }
 
-// collectGarbage deletes the transport's records that are older than Symfony's default retention.
-func collectGarbage(ctx context.Context, tx pgx.Tx, transport string) error {
+// collectGarbage deletes the transport's records that are older than the retention.
+func collectGarbage(ctx context.Context, tx pgx.Tx, transport string, retention time.Duration) error {
 	_, err := tx.Exec(ctx, `DELETE FROM messenger_inbox WHERE consumer = $1 AND handled_at < $2`,
 		transport, now().Add(-retention))
 	if err != nil {

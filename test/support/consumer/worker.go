@@ -1,6 +1,7 @@
 package consumer
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -53,6 +54,8 @@ type Worker struct {
 	Broker Broker
 	// Database is the connection that the handler and the inbox share.
 	Database *pgx.Conn
+	// Retention is Symfony's inbox.retention. If 0, it is seven days.
+	Retention time.Duration
 	// Handle processes a message. The transaction is committed unless Handle returns an error.
 	Handle func(ctx context.Context, tx pgx.Tx, message Message) error
 	// MaxRetries is the maximum number of times that a failed message is republished.
@@ -83,7 +86,7 @@ func (w *Worker) HandleNext(ctx context.Context) (Outcome, error) {
 		// Symfony counts a RabbitMQ redelivery as a retry, so that a message cannot crash workers forever.
 		return w.retry(ctx, delivery)
 	}
-	outcome, err := w.process(ctx, delivery)
+	outcome, err := w.Process(ctx, delivery)
 	var failed *handlerError
 	switch {
 	case errors.As(err, &failed):
@@ -106,9 +109,9 @@ func (w *Worker) HandleNext(ctx context.Context) (Outcome, error) {
 	return Handled, nil
 }
 
-// process runs Symfony's statement sequence in one transaction and returns Handled, Skipped or
-// Buffered. Symfony collects garbage for one new message in 1000; process does so for every one.
-func (w *Worker) process(ctx context.Context, delivery Delivery) (Outcome, error) {
+// Process runs Symfony's statement sequence in one transaction and returns Handled, Skipped or Buffered. It
+// does not use the broker. Symfony collects garbage for one new message in 1000; Process does so for every one.
+func (w *Worker) Process(ctx context.Context, delivery Delivery) (Outcome, error) {
 	outcome := Handled
 	err := pgx.BeginFunc(ctx, w.Database, func(tx pgx.Tx) error {
 		isNew, err := record(ctx, tx, w.Transport, delivery.ID)
@@ -120,7 +123,7 @@ func (w *Worker) process(ctx context.Context, delivery Delivery) (Outcome, error
 			outcome = Skipped
 			return nil
 		}
-		if err = collectGarbage(ctx, tx, w.Transport); err != nil {
+		if err = collectGarbage(ctx, tx, w.Transport, cmp.Or(w.Retention, defaultRetention)); err != nil {
 			return err
 		}
 		switch err = w.Handle(ctx, tx, delivery.Message); {

@@ -1,0 +1,320 @@
+//go:build integration
+
+package cli
+
+import (
+	"fmt"
+	"maps"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/messaginginbox/operator/internal/inbox/lease"
+	"github.com/messaginginbox/operator/test/support/consumer"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
+	"github.com/messaginginbox/operator/test/symfony"
+)
+
+// Symfony's default inbox.retention, and the one that the documentation recommends.
+const defaultRetention, longRetention = 7 * 24 * time.Hour, 365 * 24 * time.Hour
+
+// The transports of the situations' manifests.
+const (
+	readmeTransports = `transports: [{name: async, type: doctrine, failureTransport: failed},
+		{name: failed, type: doctrine, inbox: false}]`
+	namedFailureQueue = `transports: [{name: async, type: doctrine, failureTransport: failed},
+		{name: failed, type: doctrine, inbox: false, observe: {queue: failed}}]`
+	noFailureQueue = `discardsFailedMessages: true, transports: [{name: async, type: amqp}]`
+)
+
+// situations are ordinary events in which the operator could do harm. In each of them, a message is
+// handled and yet stays in a queue, as after a lost acknowledgement, until it is redelivered.
+var situations = map[string]struct {
+	transports string
+	play       func(*shop)
+}{
+	"restore after TRUNCATE": {readmeTransports, func(s *shop) {
+		m := s.handleAndKeep("php-plain", "messenger_messages", "failed")
+		dump := s.dump()
+		s.execute("TRUNCATE messenger_inbox")
+		s.handleNewOrder()
+		s.mustPrune()
+		s.restore(dump)
+		s.wait(9)
+		s.redeliver(m)
+	}},
+	"restore with ON CONFLICT DO NOTHING": {readmeTransports, func(s *shop) {
+		m := s.handleAndKeep("php-plain", "messenger_messages", "failed")
+		dump := s.dump("--inserts", "--on-conflict-do-nothing")
+		s.execute("DELETE FROM messenger_inbox WHERE consumer = 'async'")
+		s.handleNewOrder()
+		s.mustPrune()
+		s.restore(dump)
+		s.wait(9)
+		s.redeliver(m)
+	}},
+	"renamed resource": {readmeTransports, func(s *shop) {
+		m := s.handleAndKeep("php-plain", "messenger_messages", "failed")
+		s.name = "renamed"
+		s.wait(9)
+		s.redeliver(m)
+	}},
+	"rebuilt cluster": {readmeTransports, func(s *shop) {
+		m := s.handleAndKeep("php-plain", "messenger_messages", "failed")
+		s.flags = []string{"--lease", lease.ID("the new namespace's UID", s.name)}
+		s.wait(9)
+		s.redeliver(m)
+	}},
+	"failure transport in its own table": {readmeTransports, func(s *shop) {
+		s.execute("CREATE TABLE failed_messages (LIKE messenger_messages INCLUDING ALL)")
+		m := s.handleAndKeep("php-plain", "failed_messages", "failed")
+		s.wait(9)
+		s.redeliver(m)
+	}},
+	"no declared failure transport": {noFailureQueue, func(s *shop) {
+		m := s.handleAndKeep("php-plain", "messenger_messages", "failed")
+		s.wait(9)
+		s.redeliver(m)
+	}},
+	"table that the operator may not read": {readmeTransports, func(s *shop) {
+		s.execute("CREATE TABLE failed_messages (LIKE messenger_messages INCLUDING ALL)",
+			"REVOKE ALL ON failed_messages FROM {role}")
+		m := s.handleAndKeep("php-plain", "failed_messages", "failed")
+		s.waitForWarning(9, "GRANT SELECT", "failed_messages", "scan: false")
+		s.redeliver(m)
+		s.execute("GRANT SELECT ON failed_messages TO {role}")
+	}},
+	"unreadable row in an undeclared table": {readmeTransports, func(s *shop) {
+		s.execute("CREATE TABLE failed_messages (LIKE messenger_messages INCLUDING ALL)")
+		m := s.handleAndKeep("undecodable-custom-gzip", "failed_messages", "failed")
+		s.waitForWarning(9, "no readable id", "failed_messages", "scan: false")
+		s.redeliver(m)
+	}},
+	"unreadable row in an undeclared queue": {namedFailureQueue, func(s *shop) {
+		m := s.handleAndKeep("undecodable-custom-gzip", "messenger_messages", "failed_high")
+		s.waitForWarning(9, "no readable id", "failed_high")
+		s.redeliver(m)
+	}},
+	"unreadable row stuck in a work queue": {namedFailureQueue, func(s *shop) {
+		m := s.handleAndKeep("claim-pending", "messenger_messages", "default")
+		s.waitForWarning(9, "no readable id", "maxDowntime")
+		s.redeliver(m)
+	}},
+}
+
+// Each situation is played with Symfony alone and with the operator, under both retentions.
+func TestOperator_IsNeverWorseThanSymfonyAlone(t *testing.T) {
+	t.Parallel()
+	for name, situation := range situations {
+		for label, retention := range map[string]time.Duration{"7 days": defaultRetention, "1 year": longRetention} {
+			t.Run(name+"/"+label, func(t *testing.T) {
+				t.Parallel()
+				alone, managed := newShop(t, retention, ""), newShop(t, retention, situation.transports)
+				for _, s := range []*shop{alone, managed} {
+					s.wait(2) // The first hold ends.
+					situation.play(s)
+				}
+
+				compareShops(t, alone, managed)
+			})
+		}
+	}
+}
+
+func compareShops(t *testing.T, alone, managed *shop) {
+	t.Helper()
+	if managed.restored < alone.restored {
+		t.Errorf("restored %d records with the operator, but %d without", managed.restored, alone.restored)
+	}
+	with, without := managed.effects(), alone.effects()
+	must.Equal(t, len(with), len(without), "messages")
+	for message := range with {
+		if with[message] > without[message] {
+			t.Errorf("%s has %d effects with the operator, but %d without", message, with[message], without[message])
+		}
+	}
+
+	most := func(effects map[string]int) int { return slices.Max(slices.Collect(maps.Values(effects))) }
+	if managed.worker.Retention == defaultRetention {
+		must.Equal(t, most(without), 2, "most effects with Symfony alone")
+		must.Equal(t, most(with) == 1 || managed.warned, true, "the operator prevents the second effect, or has warned of it")
+		return
+	}
+	must.Equal(t, most(with), 1, "most effects with the operator")
+	managed.wait(5) // The cause is gone. Symfony deletes nothing within a year, so only pruning can.
+	managed.mustPrune()
+	must.Equal(t, managed.recordsOlderThan(defaultRetention+time.Hour), 0, "expired records")
+}
+
+// shop is a Symfony application with its database and, optionally, a daily inbox prune.
+type shop struct {
+	t      *testing.T
+	url    string
+	conn   *pgx.Conn
+	worker consumer.Worker
+	orders int
+	// restored is the number of records that pg_restore has loaded.
+	restored int
+
+	// spec is the spec of the manifest. If empty, Symfony runs alone.
+	spec  string
+	name  string
+	flags []string
+	role  pgtest.Role
+	// warned reports that a run has named a risk.
+	warned bool
+}
+
+func newShop(t *testing.T, retention time.Duration, transports string) *shop {
+	t.Helper()
+	s := &shop{t: t, url: pgtest.Shared(t).NewDatabase(t), name: "orders"}
+	s.role = pgtest.NewRole(t, s.url, symfony.InboxTable, symfony.InboxIndex, symfony.MessagesTable,
+		"GRANT SELECT, INSERT, UPDATE, DELETE ON messenger_inbox TO {role}", "GRANT SELECT ON messenger_messages TO {role}",
+		"ALTER DEFAULT PRIVILEGES GRANT SELECT ON TABLES TO {role}")
+	s.conn = pgtest.Connect(t, s.url)
+	must.Succeed(t, consumer.SetupShipments(t.Context(), s.conn))
+	s.worker = consumer.Worker{Transport: "async", Database: s.conn, Retention: retention, Handle: consumer.Ship}
+	if transports != "" {
+		s.spec = fmt.Sprintf("database: {secretRef: {name: database}}, retention: {applicationPeriod: %s}, %s", retention, transports)
+	}
+	return s
+}
+
+func (s *shop) execute(statements ...string) {
+	s.t.Helper()
+	for _, statement := range statements {
+		pgtest.Execute(s.t, s.conn, s.role.In(statement))
+	}
+}
+
+// handle runs Symfony's inbox SQL, its garbage collection and the handler, which ships one order.
+func (s *shop) handle(id string) {
+	s.t.Helper()
+	must.Get(s.worker.Process(s.t.Context(), consumer.Delivery{Message: consumer.Message{ID: id, Body: id}})).Or(s.t)
+}
+
+func (s *shop) handleNewOrder() {
+	s.t.Helper()
+	s.orders++
+	s.handle(fmt.Sprint("order-", s.orders))
+}
+
+// keptMessage is a handled message that still has a row in a queue table.
+type keptMessage struct{ id, table string }
+
+// handleAndKeep handles a message that Symfony has serialized, and leaves its row in a queue.
+func (s *shop) handleAndKeep(rowName, table, queue string) keptMessage {
+	s.t.Helper()
+	row := symfony.RowNamed(rowName)
+	s.handle(row.ID)
+	must.Get(s.conn.Exec(s.t.Context(), "INSERT INTO "+table+" (headers, body, queue_name) VALUES ($1, $2, $3)",
+		row.Headers, row.Body, queue)).Or(s.t)
+	return keptMessage{row.ID, table}
+}
+
+// redeliver hands the message to a worker again, which then acknowledges it.
+func (s *shop) redeliver(m keptMessage) {
+	s.t.Helper()
+	s.handle(m.id)
+	s.execute("DELETE FROM " + m.table)
+}
+
+// effects counts the shipments of each message.
+func (s *shop) effects() map[string]int {
+	s.t.Helper()
+	return pgtest.Value[map[string]int](s.t, s.conn,
+		"SELECT json_object_agg(order_number, n) FROM (SELECT order_number, count(*) AS n FROM shipments GROUP BY 1) orders")
+}
+
+func (s *shop) recordsOlderThan(age time.Duration) int {
+	s.t.Helper()
+	return pgtest.Value[int](s.t, s.conn, `SELECT count(*) FROM messenger_inbox
+		WHERE consumer = 'async' AND handled_at <= now() AT TIME ZONE 'UTC' - $1::interval`, age)
+}
+
+// dump returns the path of a dump of the inbox table.
+func (s *shop) dump(flags ...string) string {
+	s.t.Helper()
+	path := filepath.Join(s.t.TempDir(), "inbox.dump")
+	flags = append(flags, "--format=custom", "--table=messenger_inbox", "--file="+path, s.url)
+	if output, err := exec.Command(pgtest.Shared(s.t).Binary("pg_dump"), flags...).CombinedOutput(); err != nil {
+		s.t.Fatalf("pg_dump: %v: %s", err, output)
+	}
+	return path
+}
+
+func (s *shop) restore(dump string) {
+	s.t.Helper()
+	before := s.recordsOlderThan(0)
+	output, err := exec.Command(pgtest.Shared(s.t).Binary("pg_restore"), "--data-only", "--dbname="+s.url, dump).CombinedOutput()
+	if err != nil {
+		s.t.Errorf("pg_restore: %v: %s", err, output)
+	}
+	s.restored += s.recordsOlderThan(0) - before
+}
+
+// prune runs inbox prune. It requires a manifest.
+func (s *shop) prune() outcome {
+	s.t.Helper()
+	path := filepath.Join(s.t.TempDir(), "inbox.yaml")
+	must.Succeed(s.t, os.WriteFile(path, fmt.Appendf(nil,
+		"{apiVersion: messaginginbox.dev/v1alpha1, kind: MessagingInbox, metadata: {name: %s}, spec: {%s}}", s.name, s.spec), 0o600))
+	return finish(s.t, command(s.role.URL, append([]string{"prune", "-f", path}, s.flags...)...), nil)
+}
+
+// mustPrune runs inbox prune, if the operator is installed, and requires it to succeed.
+func (s *shop) mustPrune() {
+	s.t.Helper()
+	if s.spec != "" {
+		s.prune().must(s.t, exitDone)
+	}
+}
+
+// wait lets days pass. Each begins with a successful run, and ends with a new order.
+func (s *shop) wait(days int) {
+	s.t.Helper()
+	for range days {
+		s.mustPrune()
+		s.passDay()
+	}
+}
+
+// waitForWarning is like wait, but the runs may fail, and the last of them must name the risk.
+func (s *shop) waitForWarning(days int, wantText ...string) {
+	s.t.Helper()
+	for day := 1; day <= days; day++ {
+		if s.spec != "" {
+			if o := s.prune(); day == days {
+				must.Contain(s.t, o.stderr, wantText...)
+				s.warned = true
+			}
+		}
+		s.passDay()
+	}
+}
+
+var leaseTime = regexp.MustCompile(`\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ`)
+
+// passDay moves every time in the database back by a day, including those in the ids of lease rows.
+func (s *shop) passDay() {
+	s.t.Helper()
+	s.execute("UPDATE messenger_inbox SET handled_at = handled_at - interval '1 day'")
+	for _, table := range pgtest.Values[string](s.t, s.conn, "SELECT tablename FROM pg_tables WHERE tablename LIKE '%\\_messages'") {
+		s.execute("UPDATE " + table + " SET created_at = created_at - interval '1 day', available_at = available_at - interval '1 day'")
+	}
+	const ofLease = " WHERE consumer = '" + lease.TransportName + "'"
+	for _, id := range pgtest.Values[string](s.t, s.conn, "SELECT message_id FROM messenger_inbox"+ofLease) {
+		earlier := leaseTime.ReplaceAllStringFunc(id, func(text string) string {
+			return must.Get(time.Parse(time.RFC3339, text)).Or(s.t).AddDate(0, 0, -1).Format(time.RFC3339)
+		})
+		must.Get(s.conn.Exec(s.t.Context(), "UPDATE messenger_inbox SET message_id = $2"+ofLease+" AND message_id = $1", id, earlier)).Or(s.t)
+	}
+	s.handleNewOrder()
+}
