@@ -47,7 +47,7 @@ var situations = map[string]struct {
 		s.handleNewOrder()
 		s.mustPrune()
 		s.restore(dump)
-		s.wait(9)
+		s.wait(8)
 		s.redeliver(m)
 	}},
 	"restore with ON CONFLICT DO NOTHING": {readmeTransports, func(s *shop) {
@@ -57,54 +57,54 @@ var situations = map[string]struct {
 		s.handleNewOrder()
 		s.mustPrune()
 		s.restore(dump)
-		s.wait(9)
+		s.wait(8)
 		s.redeliver(m)
 	}},
 	"renamed resource": {readmeTransports, func(s *shop) {
 		m := s.handleAndKeep("php-plain", "messenger_messages", "failed")
 		s.name = "renamed"
-		s.wait(9)
+		s.wait(8)
 		s.redeliver(m)
 	}},
 	"rebuilt cluster": {readmeTransports, func(s *shop) {
 		m := s.handleAndKeep("php-plain", "messenger_messages", "failed")
 		s.flags = []string{"--lease", lease.ID("the new namespace's UID", s.name)}
-		s.wait(9)
+		s.wait(8)
 		s.redeliver(m)
 	}},
 	"failure transport in its own table": {readmeTransports, func(s *shop) {
 		s.execute("CREATE TABLE failed_messages (LIKE messenger_messages INCLUDING ALL)")
 		m := s.handleAndKeep("php-plain", "failed_messages", "failed")
-		s.wait(9)
+		s.wait(8)
 		s.redeliver(m)
 	}},
 	"no declared failure transport": {noFailureQueue, func(s *shop) {
 		m := s.handleAndKeep("php-plain", "messenger_messages", "failed")
-		s.wait(9)
+		s.wait(8)
 		s.redeliver(m)
 	}},
 	"table that the operator may not read": {readmeTransports, func(s *shop) {
 		s.execute("CREATE TABLE failed_messages (LIKE messenger_messages INCLUDING ALL)",
 			"REVOKE ALL ON failed_messages FROM {role}")
 		m := s.handleAndKeep("php-plain", "failed_messages", "failed")
-		s.waitForWarning(9, "GRANT SELECT", "failed_messages", "scan: false")
+		s.waitForWarning(8, "GRANT SELECT", "failed_messages", "scan: false")
 		s.redeliver(m)
 		s.execute("GRANT SELECT ON failed_messages TO {role}")
 	}},
 	"unreadable row in an undeclared table": {readmeTransports, func(s *shop) {
 		s.execute("CREATE TABLE failed_messages (LIKE messenger_messages INCLUDING ALL)")
 		m := s.handleAndKeep("undecodable-custom-gzip", "failed_messages", "failed")
-		s.waitForWarning(9, "no readable id", "failed_messages", "scan: false")
+		s.waitForWarning(8, "no readable id", "failed_messages", "scan: false")
 		s.redeliver(m)
 	}},
 	"unreadable row in an undeclared queue": {namedFailureQueue, func(s *shop) {
 		m := s.handleAndKeep("undecodable-custom-gzip", "messenger_messages", "failed_high")
-		s.waitForWarning(9, "no readable id", "failed_high")
+		s.waitForWarning(8, "no readable id", "failed_high")
 		s.redeliver(m)
 	}},
 	"unreadable row stuck in a work queue": {namedFailureQueue, func(s *shop) {
 		m := s.handleAndKeep("claim-pending", "messenger_messages", "default")
-		s.waitForWarning(9, "no readable id", "maxDowntime")
+		s.waitForWarning(8, "no readable id", "maxDowntime")
 		s.redeliver(m)
 	}},
 }
@@ -148,7 +148,7 @@ func compareShops(t *testing.T, alone, managed *shop) {
 		return
 	}
 	must.Equal(t, most(with), 1, "most effects with the operator")
-	managed.wait(5) // The cause is gone. Symfony deletes nothing within a year, so only pruning can.
+	managed.wait(4) // The cause is gone. Symfony deletes nothing within a year, so only pruning can.
 	managed.mustPrune()
 	must.Equal(t, managed.recordsOlderThan(defaultRetention+time.Hour), 0, "expired records")
 }
