@@ -279,6 +279,9 @@ func (e *episode) holdInMemory(route Route) {
 	if s := route.handlers; s.brokered && !s.opaque {
 		e.wait(e.upTo(2 * s.handlerTime))
 	}
+	if e.transport == undeclaredQueue { // No window includes this time before a redispatch to another route.
+		e.used.lastDelivery = min(e.used.lastDelivery, e.now)
+	}
 }
 
 // redispatch reports whether the documented limits allow a redispatch, and if so performs it.
