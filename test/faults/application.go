@@ -184,7 +184,7 @@ func (sum totals) String() string {
 func (a *application) totals(ctx context.Context) (totals, error) {
 	sum := totals{orders: len(a.published)}
 	err := a.db.QueryRow(ctx, `SELECT coalesce(sum(n), 0)::bigint, count(*) FILTER (WHERE n > 1), count(*) FILTER (WHERE n = 0),
-			(SELECT count(*) FROM messenger_inbox)
+			(SELECT count(*) FROM messenger_inbox WHERE consumer <> 'messaginginbox.lease')
 		FROM (SELECT count(shipments.id) AS n FROM unnest($1::text[]) published (order_number)
 			LEFT JOIN shipments USING (order_number) GROUP BY order_number) orders`, a.published).
 		Scan(&sum.effects, &sum.duplicated, &sum.lost, &sum.records)
