@@ -142,10 +142,10 @@ tests:
     exp_alerts:
     - exp_labels: {severity: warning, namespace: shop, name: orders, reason: UnreadableMessages}
       exp_annotations:
-        summary: A waiting message of inbox shop/orders has no readable id.
+        summary: Inbox shop/orders cannot read a waiting message or a queue.
         description: >-
-          The record of the message in row 3 of queue failed cannot be renewed, so Symfony will delete it.
-          If that is a work queue, set observe.queue on each failure transport and outbox; otherwise run inbox audit --list.
+          The records of unreadable messages in row 3 of queue failed cannot be renewed, so Symfony will delete them.
+          kubectl inbox status -n shop orders shows the next step.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxmessageunreadable
 
 - name: a warning that holds deletion fires one alert

@@ -97,13 +97,13 @@ spec:
       labels:
         severity: warning
       annotations:
-        summary: A waiting message of inbox {{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.name }} has no readable id.
+        summary: Inbox {{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.name }} cannot read a waiting message or a queue.
         description: >-
-          The record of the message{{ with printf
+          The records of unreadable messages{{ with printf
           `messaginginbox_warning{cluster=%q,namespace=%q,exported_namespace=%q,name=%q,reason=%q,subject!=""}`
           $labels.cluster $labels.namespace $labels.exported_namespace $labels.name $labels.reason | query
-          }} in {{ . | first | label "subject" }}{{ end }} cannot be renewed, so Symfony will delete it.
-          If that is a work queue, set observe.queue on each failure transport and outbox; otherwise run inbox audit --list.
+          }} in {{ . | first | label "subject" }}{{ end }} cannot be renewed, so Symfony will delete them.
+          kubectl inbox status -n {{ or $labels.exported_namespace $labels.namespace }} {{ $labels.name }} shows the next step.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxmessageunreadable
     - alert: InboxFailedMessageOld
       # The records of a scanned queue are renewed, so it needs no early warning. Once an unscanned
