@@ -225,6 +225,7 @@ func TestAuditList_TrustsRenewalUntilOutageOrRestore(t *testing.T) {
 			enqueue(2, "batch")
 			mustHaveVerdicts(t, auditList(t, url), unknown, notHandled, notHandled, unknown)
 			finish(t, command(url, "audit", "--list"), nil).must(t, exitDone, notHandledCaveat)
+			finish(t, command(url, "audit"), nil).must(t, exitFailure, "older than the oldest record: at least 1\n")
 
 			pgtest.Execute(t, conn, `INSERT INTO messenger_inbox VALUES ('async', '2', now() - interval '1 day')`)
 			wait(8) // Symfony may really keep records for 7 days, although a year is declared.

@@ -287,7 +287,7 @@ func (a *auditor) flush(ctx context.Context) error {
 	var found records
 	var oldest []Transport
 	err := limits.Read(ctx, a.conn, func(tx pgx.Tx) (err error) {
-		if found, err = a.readRecords(ctx, tx); err == nil && a.options.List != nil {
+		if found, err = a.readRecords(ctx, tx); err == nil {
 			oldest, err = a.readOldest(ctx, tx)
 		}
 		return err
@@ -295,11 +295,11 @@ func (a *auditor) flush(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("read %s: %s", a.report.Table, postgres.Classify(err).Message)
 	}
+	leases, err := a.leaseTable.Read(ctx, a.conn)
+	if err != nil {
+		return errors.New(postgres.Classify(err).Message)
+	}
 	if a.options.List != nil {
-		leases, err := a.leaseTable.Read(ctx, a.conn)
-		if err != nil {
-			return errors.New(postgres.Classify(err).Message)
-		}
 		return a.list(found, oldest, leases)
 	}
 	for _, m := range a.pending {
@@ -309,7 +309,9 @@ func (a *auditor) flush(ctx context.Context) error {
 				first = earliest(first, handled)
 			}
 		}
-		a.count(m, first)
+		if !first.IsZero() || a.finding(m, found, oldest, leases).Verdict != NotHandled {
+			a.count(m, first)
+		}
 	}
 	return nil
 }

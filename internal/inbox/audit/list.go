@@ -43,20 +43,10 @@ func (a *auditor) isFailed(m queuescan.Message) bool {
 func (a *auditor) list(found records, oldest []Transport, leases lease.Set) error {
 	now := a.report.Time.Add(time.Since(a.started))
 	for _, m := range a.pending {
-		e := evidence{
-			now: now, retention: a.options.Retention, record: found[m.ID][m.FailedIn],
-			disabled: slices.Contains(a.options.WithoutInbox, m.FailedIn),
-			batched:  slices.Contains(a.options.Batched, m.FailedIn),
-
-			completeSince: leases.CompleteSince(m.FailedIn), renewed: leases.Renewed(m.FailedIn, m.Source),
-		}
-		if i := slices.IndexFunc(oldest, func(t Transport) bool { return t.Name == m.FailedIn }); i >= 0 {
-			e.oldest = oldest[i].OldestRecord
-		}
 		entry := Entry{
 			Row: display.Printable(m.Row), Source: display.Printable(m.Source), Queue: display.Printable(m.Queue),
 			Class: display.Printable(m.Class), MessageID: display.Printable(m.ID), FailedIn: display.Printable(m.FailedIn),
-			Finding: evaluate(m, e),
+			Finding: a.finding(m, found, oldest, leases),
 		}
 		if year := m.Created.Year(); year > 1 && year < 9999 { // JSON cannot encode every year.
 			entry.Queued = m.Created.UTC()
@@ -66,4 +56,19 @@ func (a *auditor) list(found records, oldest []Transport, leases lease.Set) erro
 		}
 	}
 	return nil
+}
+
+// finding gathers the evidence for a message and evaluates it.
+func (a *auditor) finding(m queuescan.Message, found records, oldest []Transport, leases lease.Set) Finding {
+	e := evidence{
+		now: a.report.Time.Add(time.Since(a.started)), retention: a.options.Retention, record: found[m.ID][m.FailedIn],
+		disabled: slices.Contains(a.options.WithoutInbox, m.FailedIn),
+		batched:  slices.Contains(a.options.Batched, m.FailedIn),
+
+		completeSince: leases.CompleteSince(m.FailedIn), renewed: leases.Renewed(m.FailedIn, m.Source),
+	}
+	if i := slices.IndexFunc(oldest, func(t Transport) bool { return t.Name == m.FailedIn }); i >= 0 {
+		e.oldest = oldest[i].OldestRecord
+	}
+	return evaluate(m, e)
 }
