@@ -107,7 +107,7 @@ type renewer struct {
 	lastBatchDue    bool  // the previous batch renewed records
 	exceedsMaxAge   bool  // a message is older than Renewal.MaxAge
 	ignored         bool  // a work queue has a young message without a readable id
-	undeclared      bool  // the scan has found a table that the spec does not declare
+	undeclared      bool  // the scan is reading undeclared tables, or has found one
 	stale           int64 // records that could not be renewed
 	unreadable      int64 // messages without a readable id that neither maxAge nor maxDowntime covers
 	firstUnreadable string
@@ -179,8 +179,8 @@ func (r *run) newRenewer(ctx context.Context) (*renewer, error) {
 func (n *renewer) scan(ctx context.Context) ([]string, error) {
 	limited, cancel := context.WithTimeout(ctx, queuescan.Timeout)
 	defer cancel()
-	renewal := n.options.Renewal
-	sources, err := renewal.Scan(limited, func(m queuescan.Message) error { return n.visit(ctx, m) })
+	renewal, visit := n.options.Renewal, func(m queuescan.Message) error { return n.visit(ctx, m) }
+	sources, err := renewal.Scan(limited, visit)
 	if err = n.tolerateUnread(err); renewal.ScanUndeclared == nil || n.renewErr != nil {
 		return sources, err
 	}
@@ -188,10 +188,8 @@ func (n *renewer) scan(ctx context.Context) ([]string, error) {
 	for _, queue := range n.queues.Queues(sources) {
 		read = append(read, queue.Source)
 	}
-	found, foundErr := renewal.ScanUndeclared(limited, read, func(m queuescan.Message) error {
-		n.undeclared = true
-		return n.visit(ctx, m)
-	})
+	n.undeclared = true
+	found, foundErr := renewal.ScanUndeclared(limited, read, visit)
 	n.undeclared = len(found) > 0 || foundErr != nil // also an empty table, which a message may just have left
 	return append(sources, found...), cmp.Or(err, n.tolerateUnread(foundErr))
 }

@@ -83,7 +83,7 @@ func (s Set) CompleteSince(transport string) time.Time {
 	switch {
 	case len(s.RowIDs) == 0:
 		return time.Time{}
-	case len(s.RowIDs) > min(len(s.rows), MaxRows), !s.tracks(transport):
+	case s.unreadable(), !s.tracks(transport):
 		return s.Now
 	}
 	return s.storedSince(transport)

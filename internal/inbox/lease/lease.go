@@ -2,9 +2,9 @@
 // MessagingInbox still needs. Because the leases are in the table, Jobs, the CLI and other
 // resources, in any cluster, can all honor them.
 //
-// A lease has two parts. The manager publishes the required retention of each transport. Pruning runs
-// store the state of their queue scans, which includes the safe cutoff: the time before which no
-// record is needed any more. A lease that is no longer refreshed expires.
+// A lease has two parts. The manager, or inbox prune, publishes the required retention of each
+// transport. Pruning runs store the state of their queue scans, which includes the safe cutoff: the
+// time before which no record is needed any more. A lease that is no longer refreshed expires.
 //
 // The package does no I/O; see package leasetable.
 package lease
@@ -88,6 +88,8 @@ func (s *Set) Add(id string, written time.Time) {
 		s.rows = append(s.rows, r)
 	}
 }
+
+func (s Set) unreadable() bool { return len(s.RowIDs) > min(len(s.rows), MaxRows) }
 
 // rowsOf returns the lease's rows of the given kinds.
 func (s Set) rowsOf(id string, kinds ...string) (rows []row) {
@@ -213,7 +215,7 @@ func (s Set) Evaluate(d Deletion) Verdict { return s.evaluate(d, s.rows) }
 
 // evaluate compares a deletion with the claims among rows.
 func (s Set) evaluate(d Deletion, rows []row) Verdict {
-	v := Verdict{Unreadable: len(s.RowIDs) > min(len(s.rows), MaxRows)}
+	v := Verdict{Unreadable: s.unreadable()}
 	shared := map[string]bool{}
 	for _, name := range d.Transports {
 		shared[RowName(name)] = true
