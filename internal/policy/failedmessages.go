@@ -112,8 +112,8 @@ func (e *evaluation) recordsProtected() metav1.Condition {
 	return protected
 }
 
-// unreadableMessages warns about messages, tables or streams whose records cannot be renewed. The safe cutoff protects
-// these records from pruning, but not from Symfony.
+// unreadableMessages warns about messages, tables or streams whose records cannot be renewed. The
+// safe cutoff protects these records from pruning, but not from Symfony.
 func unreadableMessages(scan *v1alpha1.ScanResult) *v1alpha1.Warning {
 	if scan == nil || scan.Unreadable == 0 {
 		return nil

@@ -90,9 +90,9 @@ func doctrineTable(t *v1alpha1.Transport) string {
 	return scannedKinds[redelivery.Doctrine].source(cmp.Or(t.Observe, &v1alpha1.ObserveSpec{}))
 }
 
-// DoctrineTables returns the tables of the Doctrine transports with scan: false, and those of the other
-// Doctrine transports on the inbox's connection, as SCHEMA.NAME. When a run looks for undeclared tables, it
-// skips the former. The latter hold work queues, unless they were scanned before.
+// DoctrineTables returns tables as SCHEMA.NAME. excluded are those with scan: false, which the search for
+// undeclared tables skips. work are those of the other Doctrine transports on the inbox's connection.
+// They hold work queues, unless the run has already scanned them as declared queues.
 func DoctrineTables(spec *v1alpha1.MessagingInboxSpec, schema string) (excluded, work []string) {
 	for i := range spec.Transports {
 		t := &spec.Transports[i]

@@ -91,8 +91,8 @@ func Scan(ctx context.Context, targets []probe.Target, visit func(Message) error
 	return scanAll(ctx, targets, mode{}, visit)
 }
 
-// ScanDetails is like Scan, but also sets the ID, Class, FailedIn and Available of each message. It costs more,
-// because it reads up to 1 MiB of each message.
+// ScanDetails is like Scan, but sets every field of Message. It costs more, because it reads up to
+// 1 MiB of each message.
 func ScanDetails(ctx context.Context, targets []probe.Target, visit func(Message) error) ([]string, error) {
 	return scanAll(ctx, targets, mode{details: true}, visit)
 }
