@@ -44,8 +44,8 @@ const passwordSpec = `
   transports:
   - {name: orders, type: redis, observe: {secretRef: {name: redis}, queue: orders, group: workers}}
   - {name: late, type: redis, observe: {secretRef: {name: sentinels}}}
-  - {name: mail, type: amqp, observe: {secretRef: {name: rabbitmq}, queue: mail}}
-  - {name: failed, type: doctrine, inbox: false, redelivery: {maxAge: 72h}, observe: {secretRef: {name: database}}}`
+  - {name: mail, type: amqp, failureTransport: failed, observe: {secretRef: {name: rabbitmq}, queue: mail}}
+  - {name: failed, type: doctrine, inbox: false, scan: false, redelivery: {maxAge: 72h}, observe: {secretRef: {name: database}}}`
 
 // servers holds real PostgreSQL, Redis, Redis Sentinel and RabbitMQ servers.
 type servers struct {

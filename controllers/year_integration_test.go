@@ -68,6 +68,7 @@ func TestYear_NeedsNoManualStep(t *testing.T) {
 		}},
 		"a long window postpones the default period": {allDefaults, func(l *timeline) {
 			l.symfonyRetention, l.stride = 720*time.Hour, 3*day
+			l.sql("DROP TABLE messenger_messages") // An undeclared table would add a hold.
 			l.deploy(strings.Replace(withNewsletter, "period: 402h, applicationPeriod: 402h", "applicationPeriod: 720h", 1))
 			l.handle("newsletter", "january", l.now, 336*time.Hour)
 			must.Equal(l.t, l.pass(12*day), 0, "records pruned within the window")
