@@ -49,8 +49,8 @@ func (s Set) completeRows(id string, sources []string, state redelivery.ScanStat
 }
 
 // storedSince returns the latest "complete since" of the transport in any lease, moved past a reported
-// loss, or the present if the table's files have changed since. A transport without a row takes the
-// latest time of the others, which may stem from a restore.
+// loss, or the present if the table's files have changed since, or a restore has duplicated the scan state.
+// A transport without a row takes the latest time of the others, which may stem from a restore.
 func (s Set) storedSince(transport string) time.Time {
 	var latest row
 	var lost time.Time
@@ -61,7 +61,7 @@ func (s Set) storedSince(transport string) time.Time {
 			latest = r
 		}
 	}
-	if latest.kind != "" && latest.node != s.FileNode {
+	if latest.kind != "" && (latest.node != s.FileNode || !s.storedScan(latest.lease).intact) {
 		lost = later(lost, s.Now)
 	}
 	return later(latest.since, lost)

@@ -124,14 +124,21 @@ func TestCompleteSince_MovesForward(t *testing.T) {
 			dump := i.truncate()
 			i.scanAfter(day)
 			i.restore(dump)
-		}, 11 * day, false},
+		}, 11*day + time.Hour, false},
 		"restored between scans": {func(i *completeInbox) {
 			dump, oldest := i.truncate(), newCompleteInbox().oldest
 			i.scanAfter(day)
 			i.restore(dump)
 			i.oldest = oldest
 			i.scanAfter(day)
-		}, 11 * day, true},
+		}, 12 * day, true},
+		"restored after a DELETE": {func(i *completeInbox) {
+			dump := i.RowIDs
+			i.scanAfter(day)
+			i.restore(dump)
+			i.scanAfter(day)
+			i.scanAfter(day)
+		}, 12 * day, true},
 		"transport dropped": {func(i *completeInbox) { i.Transports = []string{"b"}; i.scanAfter(0) }, 10*day + time.Hour, false},
 		"restored, transport dropped and added": {func(i *completeInbox) {
 			i.FileNode, i.Transports, i.oldest["b"] = "2", []string{"b"}, installed
