@@ -158,9 +158,12 @@ func (a *auditFlags) options(env runconfig.Env) (audit.Options, error) {
 	}
 	options.FailureQueues = append(options.FailureQueues, failureQueues(&inbox.Spec)...)
 	for i := range inbox.Spec.Transports {
-		if transport := &inbox.Spec.Transports[i]; !transport.Inbox {
+		switch transport := &inbox.Spec.Transports[i]; {
+		case policy.OnlyExcludesTable(&inbox.Spec, transport) && transport.Observe.SecretRef == nil:
+			options.Excluded = append(options.Excluded, string(transport.Observe.Table))
+		case !transport.Inbox:
 			options.WithoutInbox = append(options.WithoutInbox, string(transport.Name))
-		} else if transport.BatchHandlers {
+		case transport.BatchHandlers:
 			options.Batched = append(options.Batched, string(transport.Name))
 		}
 	}

@@ -103,6 +103,9 @@ func TestAudit_FindsQueueTablesInCatalog(t *testing.T) {
 	pgtest.ExecuteAt(t, url, "CREATE SCHEMA queues", "ALTER TABLE messenger_messages RENAME TO parked",
 		"ALTER TABLE parked SET SCHEMA queues", symfony.MessagesTable)
 	finish(t, command(url, "audit"), nil).must(t, exitFailure, "have a record: 1", "queues.parked")
+	excluding := writeManifest(t, "discardsFailedMessages: true, transports: [{name: orders, type: doctrine}, "+
+		"{name: backup, type: doctrine, inbox: false, scan: false, observe: {table: queues.parked}}]")
+	finish(t, command(url, "audit", "-f", excluding), nil).must(t, exitDone)
 
 	// A schema with its own inbox table is another tenant's.
 	pgtest.ExecuteAt(t, url, "CREATE TABLE queues.messenger_inbox (LIKE messenger_inbox)")

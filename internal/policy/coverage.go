@@ -92,7 +92,7 @@ func unprotectedTransports(spec *v1alpha1.MessagingInboxSpec) string {
 		switch transport := &spec.Transports[i]; {
 		case transport.BatchHandlers:
 			batch = append(batch, window.Transport)
-		case slices.Contains(unused, window.Transport):
+		case slices.Contains(unused, window.Transport), OnlyExcludesTable(spec, transport):
 		case !transport.Inbox && !auxiliary[transport.Name] && canRedeliver(transport):
 			without = append(without, window.Transport)
 		}
@@ -128,7 +128,7 @@ func UnusedFailureTransports(spec *v1alpha1.MessagingInboxSpec) []string {
 	var names []string
 	for i := range spec.Transports {
 		t := &spec.Transports[i]
-		isolated := !auxiliary[t.Name] && t.FailureTransport == "" && t.Outbox == ""
+		isolated := !auxiliary[t.Name] && t.FailureTransport == "" && t.Outbox == "" && !OnlyExcludesTable(spec, t)
 		if isolated && !t.Inbox && canRedeliver(t) && failureName.MatchString(string(t.Name)) {
 			names = append(names, string(t.Name))
 		}

@@ -110,9 +110,7 @@ func LastSeen(inbox *Resource, now time.Time) Observations {
 // IsProbed reports whether the transport has observe, and does not merely exclude a table from scans. The
 // role may be unable to read such a table.
 func IsProbed(spec *v1alpha1.MessagingInboxSpec, t *v1alpha1.Transport) bool {
-	onlyExcludes := t.Type == v1alpha1.TransportDoctrine && !canScan(t) && !t.Inbox && t.FailureTransport == "" &&
-		!auxiliaryTransports(spec)[t.Name]
-	return t.Observe != nil && !onlyExcludes
+	return t.Observe != nil && !OnlyExcludesTable(spec, t)
 }
 
 // Complete reports whether every observed transport has been probed, successfully or not, since the

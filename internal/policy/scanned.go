@@ -90,8 +90,8 @@ func doctrineTable(t *v1alpha1.Transport) string {
 	return scannedKinds[redelivery.Doctrine].source(cmp.Or(t.Observe, &v1alpha1.ObserveSpec{}))
 }
 
-// DoctrineTables returns tables as SCHEMA.NAME. excluded are those with scan: false, which the search for
-// undeclared tables skips. work are those of the other Doctrine transports on the inbox's connection.
+// DoctrineTables returns the tables of the Doctrine transports on the inbox's connection, as SCHEMA.NAME.
+// excluded are those with scan: false, which the search for undeclared tables skips. work are the others.
 // They hold work queues, unless the run has already scanned them as declared queues.
 func DoctrineTables(spec *v1alpha1.MessagingInboxSpec, schema string) (excluded, work []string) {
 	for i := range spec.Transports {
@@ -102,13 +102,21 @@ func DoctrineTables(spec *v1alpha1.MessagingInboxSpec, schema string) (excluded,
 		}
 		switch {
 		case t.Type != v1alpha1.TransportDoctrine:
+		case t.Observe != nil && t.Observe.SecretRef != nil: // A table of that name in the inbox's database is another one.
 		case !canScan(t):
 			excluded = append(excluded, table)
-		case (t.Observe == nil || t.Observe.SecretRef == nil) && !slices.Contains(work, table):
+		case !slices.Contains(work, table):
 			work = append(work, table)
 		}
 	}
 	return excluded, work
+}
+
+// OnlyExcludesTable reports whether a transport is declared only to keep scans away from a table, such as a
+// backup copy.
+func OnlyExcludesTable(spec *v1alpha1.MessagingInboxSpec, t *v1alpha1.Transport) bool {
+	return t.Type == v1alpha1.TransportDoctrine && !canScan(t) && t.Observe != nil && t.Observe.Table != "" &&
+		!t.Inbox && t.FailureTransport == "" && !auxiliaryTransports(spec)[t.Name]
 }
 
 // updateQueueTables counts the tables that runs find in the catalog. The last count stays while the catalog

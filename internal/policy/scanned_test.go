@@ -39,6 +39,13 @@ func TestEvaluate_NeitherScansNorProbesExcludedTable(t *testing.T) {
 		"{name: backup, type: doctrine, inbox: false, scan: false, observe: {table: backup}}]").findTables("public.backup")
 	must.Equal(t, w.answers(), "delete ready")
 	must.Equal(t, conditionOf(w.Decision, v1alpha1.ConditionTransportsObserved).Status, "")
+	must.Equal(t, unprotectedTransports(&w.Spec), "", "a backup copy is no gap in the coverage")
+}
+
+func TestDoctrineTables_IgnoresTransportInAnotherDatabase(t *testing.T) {
+	excluded, _ := DoctrineTables(declared(t, "transports: [{name: orders, type: amqp}, "+
+		"{name: legacy, type: doctrine, scan: false, observe: {secretRef: {name: legacy}}}]"), "public")
+	must.Equal(t, len(excluded), 0, "excluded tables")
 }
 
 func TestEvaluate_SecondTableShortensDeadline(t *testing.T) {

@@ -217,9 +217,9 @@ func (n *renewer) visit(ctx context.Context, m queuescan.Message) error {
 	case m.InWorkQueue && n.start.Sub(m.Created).Abs() < renewal.MaxDowntime: // false if Created is unknown
 		n.ignored, n.ignoredAge = true, max(n.ignoredAge, n.start.Sub(m.Created))
 	case m.InWorkQueue:
-		n.countUnreadable(m, "That row is older than maxDowntime: check the workers of its queue, or run inbox audit --list")
+		n.countUnreadable(m, "That row is older than maxDowntime: unless it is delayed, check the workers of its queue")
 	case n.undeclared:
-		n.countUnreadable(m, "Check it with inbox audit --list. "+queuescan.ExclusionAdvice(m.Source))
+		n.countUnreadable(m, "If it is a work queue, set observe.table on its transport. "+queuescan.ExclusionAdvice(m.Source))
 	case renewal.Policy.Declared == 0 || exceedsMaxAge:
 		n.countUnreadable(m, redelivery.UnreadableAdvice)
 	}

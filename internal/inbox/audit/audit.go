@@ -8,6 +8,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -65,6 +66,8 @@ type Options struct {
 	// QueueTables are the tables of the Doctrine transports, each as NAME or SCHEMA.NAME. If empty,
 	// they are found in the catalog.
 	QueueTables []string
+	// Excluded are the tables of the catalog that are not read, in the same form.
+	Excluded []string
 	// Targets resolves further queues, and may return some along with an error. It can be nil.
 	Targets func(*postgres.Pools) ([]probe.Target, error)
 
@@ -286,8 +289,9 @@ func (a *auditor) flush(ctx context.Context) error {
 	defer func() { a.pending, a.pendingIDs = a.pending[:0], a.pendingIDs[:0] }()
 	var found records
 	var oldest []Transport
+	anyFailed := slices.ContainsFunc(a.pending, func(m queuescan.Message) bool { return m.FailedIn != "" })
 	err := limits.Read(ctx, a.conn, func(tx pgx.Tx) (err error) {
-		if found, err = a.readRecords(ctx, tx); err == nil {
+		if found, err = a.readRecords(ctx, tx); err == nil && anyFailed { // Only their verdicts depend on oldest.
 			oldest, err = a.readOldest(ctx, tx)
 		}
 		return err

@@ -61,7 +61,10 @@ func (a *auditor) queueTables(ctx context.Context) ([]string, error) {
 	if len(a.options.QueueTables) > 0 {
 		return a.options.QueueTables, nil
 	}
-	return queuescan.FindTables(ctx, a.conn, a.schema, a.options.Table.Table)
+	tables, err := queuescan.FindTables(ctx, a.conn, a.schema, a.options.Table.Table)
+	return slices.DeleteFunc(tables, func(table string) bool {
+		return slices.Contains(a.options.Excluded, table) || slices.Contains(a.options.Excluded, strings.TrimPrefix(table, a.schema+"."))
+	}), err
 }
 
 func (a *auditor) scanDeclared(ctx context.Context, pools *postgres.Pools) {
