@@ -26,7 +26,7 @@ spec:
           their messages are redelivered.
         description: >-
           RetentionSafe is False. Pruning has stopped, but Symfony's garbage collection continues.
-          kubectl -n {{ or $labels.exported_namespace $labels.namespace }} describe inbox {{ $labels.name }} names the field to change.
+          kubectl inbox status -n {{ or $labels.exported_namespace $labels.namespace }} {{ $labels.name }} names the field to change.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxretentionunsafe
     - alert: InboxUnprotected
       # SchemaReady is also False if the table cannot be inspected, which does not mean that it is broken.
@@ -44,7 +44,7 @@ spec:
         summary: Inbox {{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.name }} may not detect redelivered messages.
         description: >-
           {{ $labels.condition }} has been False for 5 minutes. Messages may be handled twice right now, or workers may fail.
-          kubectl -n {{ or $labels.exported_namespace $labels.namespace }} describe inbox {{ $labels.name }} shows the cause.
+          kubectl inbox status -n {{ or $labels.exported_namespace $labels.namespace }} {{ $labels.name }} shows the cause.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxunprotected
     # The next three alerts look up the subject instead of keeping its label, so that they do not
     # restart whenever another row becomes the oldest.
@@ -183,8 +183,8 @@ spec:
           PruningHealthy has been False for 90 minutes; the table is
           {{ with printf `messaginginbox_table_size_bytes{cluster=%q,namespace=%q,exported_namespace=%q,name=%q}`
           $labels.cluster $labels.namespace $labels.exported_namespace $labels.name | query
-          }}{{ . | first | value | humanize1024 }}B{{ end }} and growing. kubectl -n
-          {{ or $labels.exported_namespace $labels.namespace }} describe inbox {{ $labels.name }} shows the cause.
+          }}{{ . | first | value | humanize1024 }}B{{ end }} and growing.
+          kubectl inbox status -n {{ or $labels.exported_namespace $labels.namespace }} {{ $labels.name }} -o wide shows the cause.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxpruningfails
     - alert: InboxPruningBehind
       # Uses the last run's cutoff, so that a hold or a shortened retention does not fire the alert.
@@ -204,7 +204,7 @@ spec:
         summary: Pruning of inbox {{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.name }} is behind.
         description: >-
           When the last run began, the oldest record had been expired for {{ $value | humanizeDuration }}, and it still exists.
-          The condition PruningHealthy shows the cause.
+          kubectl inbox status -n {{ or $labels.exported_namespace $labels.namespace }} {{ $labels.name }} -o wide shows the cause.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxpruningbehind
     - alert: InboxProbeFails
       expr: |-
@@ -219,7 +219,7 @@ spec:
           {{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.name }}.
         description: >-
           Probes have failed for 30 minutes, so the declared window is not verified.
-          The condition TransportsObserved shows the cause.
+          kubectl inbox status -n {{ or $labels.exported_namespace $labels.namespace }} {{ $labels.name }} shows the cause.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxprobefails
     - alert: InboxDatabaseUnreachable
       expr: |-
@@ -234,7 +234,7 @@ spec:
         summary: The operator cannot reach the database of inbox {{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.name }}.
         description: >-
           DatabaseReachable has been False for 15 minutes: nothing is renewed, pruned or monitored.
-          kubectl -n {{ or $labels.exported_namespace $labels.namespace }} describe inbox {{ $labels.name }} shows the cause.
+          kubectl inbox status -n {{ or $labels.exported_namespace $labels.namespace }} {{ $labels.name }} shows the cause.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxdatabaseunreachable
     - alert: InboxRenewalFails
       expr: |-
@@ -249,7 +249,7 @@ spec:
         summary: Renewal of inbox {{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.name }} is failing.
         description: >-
           RecordsRenewed has been False for 90 minutes.
-          kubectl -n {{ or $labels.exported_namespace $labels.namespace }} describe inbox {{ $labels.name }} shows the cause
+          kubectl inbox status -n {{ or $labels.exported_namespace $labels.namespace }} {{ $labels.name }} shows the cause
           and the deadline.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxrenewalfails
     - alert: InboxRenewalDue
@@ -277,7 +277,7 @@ spec:
         description: >-
           No scan has completed for 72 hours, or the deadline is less than 48 hours away. Without scans, Symfony deletes
           the records of waiting messages.
-          kubectl -n {{ or $labels.exported_namespace $labels.namespace }} describe inbox {{ $labels.name }} shows the cause
+          kubectl inbox status -n {{ or $labels.exported_namespace $labels.namespace }} {{ $labels.name }} -o wide shows the cause
           in the condition RecordsRenewed.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxrenewaldue
     # The next two alerts count the leaders, and expect 1. Raise that number for each further shard or

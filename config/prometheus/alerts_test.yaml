@@ -26,8 +26,8 @@ tests:
       exp_annotations:
         summary: Records of inbox shop/orders can be deleted before their messages are redelivered.
         description: >-
-          RetentionSafe is False. Pruning has stopped, but Symfony's garbage collection continues. kubectl -n shop describe
-          inbox orders names the field to change.
+          RetentionSafe is False. Pruning has stopped, but Symfony's garbage collection continues.
+          kubectl inbox status -n shop orders names the field to change.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxretentionunsafe
 
 - name: broken, healthy, unknown and briefly broken inboxes
@@ -65,14 +65,14 @@ tests:
         summary: Inbox shop/orders may not detect redelivered messages.
         description: >-
           SchemaReady has been False for 5 minutes. Messages may be handled twice right now, or workers may fail.
-          kubectl -n shop describe inbox orders shows the cause.
+          kubectl inbox status -n shop orders shows the cause.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxunprotected
     - exp_labels: {severity: critical, namespace: shop, name: billing, condition: TransactionShared}
       exp_annotations:
         summary: Inbox shop/billing may not detect redelivered messages.
         description: >-
           TransactionShared has been False for 5 minutes. Messages may be handled twice right now, or workers may fail.
-          kubectl -n shop describe inbox billing shows the cause.
+          kubectl inbox status -n shop billing shows the cause.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxunprotected
 
 - name: critical warnings alert unless they end soon or another critical alert covers them
@@ -283,15 +283,15 @@ tests:
       exp_annotations:
         summary: Inbox shop/orders is not pruned.
         description: >-
-          PruningHealthy has been False for 90 minutes; the table is 3GiB and growing. kubectl -n shop
-          describe inbox orders shows the cause.
+          PruningHealthy has been False for 90 minutes; the table is 3GiB and growing.
+          kubectl inbox status -n shop orders -o wide shows the cause.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxpruningfails
     - exp_labels: {severity: warning, namespace: shop, name: unseen, condition: PruningHealthy}
       exp_annotations:
         summary: Inbox shop/unseen is not pruned.
         description: >-
-          PruningHealthy has been False for 90 minutes; the table is 1GiB and growing. kubectl -n shop
-          describe inbox unseen shows the cause.
+          PruningHealthy has been False for 90 minutes; the table is 1GiB and growing.
+          kubectl inbox status -n shop unseen -o wide shows the cause.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxpruningfails
 
 # promtool's clock starts at 0: a record of -630000 expired 630000 - 604800 = 25200 s (7 h) before it.
@@ -352,7 +352,7 @@ tests:
         summary: Pruning of inbox shop/orders is behind.
         description: >-
           When the last run began, the oldest record had been expired for 7h 0m 0s, and it still exists.
-          The condition PruningHealthy shows the cause.
+          kubectl inbox status -n shop orders -o wide shows the cause.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxpruningbehind
   - alertname: InboxPruningBehind
     eval_time: 23h
@@ -362,7 +362,7 @@ tests:
         summary: Pruning of inbox shop/orders is behind.
         description: >-
           When the last run began, the oldest record had been expired for 7h 0m 0s, and it still exists.
-          The condition PruningHealthy shows the cause.
+          kubectl inbox status -n shop orders -o wide shows the cause.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxpruningbehind
   - alertname: InboxPruningBehind
     eval_time: 24h59m
@@ -372,7 +372,7 @@ tests:
         summary: Pruning of inbox shop/orders is behind.
         description: >-
           When the last run began, the oldest record had been expired for 7h 0m 0s, and it still exists.
-          The condition PruningHealthy shows the cause.
+          kubectl inbox status -n shop orders -o wide shows the cause.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxpruningbehind
 
 - name: unreachable broker and database
@@ -398,7 +398,7 @@ tests:
         summary: The operator cannot probe transport orders of inbox shop/orders.
         description: >-
           Probes have failed for 30 minutes, so the declared window is not verified.
-          The condition TransportsObserved shows the cause.
+          kubectl inbox status -n shop orders shows the cause.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxprobefails
   - alertname: InboxDatabaseUnreachable
     eval_time: 25m
@@ -410,8 +410,8 @@ tests:
       exp_annotations:
         summary: The operator cannot reach the database of inbox shop/orders.
         description: >-
-          DatabaseReachable has been False for 15 minutes: nothing is renewed, pruned or monitored. kubectl -n shop describe
-          inbox orders shows the cause.
+          DatabaseReachable has been False for 15 minutes: nothing is renewed, pruned or monitored.
+          kubectl inbox status -n shop orders shows the cause.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxdatabaseunreachable
 
 - name: leader stops and the standby cannot take over
@@ -504,7 +504,7 @@ tests:
         summary: Inbox shop/orders may not detect redelivered messages.
         description: >-
           SchemaReady has been False for 5 minutes. Messages may be handled twice right now, or workers may fail.
-          kubectl -n shop describe inbox orders shows the cause.
+          kubectl inbox status -n shop orders shows the cause.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxunprotected
   - alertname: InboxRecordsAtRisk
     eval_time: 15m
@@ -552,7 +552,7 @@ tests:
         summary: Inbox shop/orders is not pruned.
         description: >-
           PruningHealthy has been False for 90 minutes; the table is 1MiB and growing.
-          kubectl -n shop describe inbox orders shows the cause.
+          kubectl inbox status -n shop orders -o wide shows the cause.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxpruningfails
 
 - name: renewal deadline approaches while the operator runs
@@ -596,14 +596,16 @@ tests:
         summary: The records of inbox shop/orders are not being renewed.
         description: >-
           No scan has completed for 72 hours, or the deadline is less than 48 hours away. Without scans, Symfony deletes
-          the records of waiting messages. kubectl -n shop describe inbox orders shows the cause in the condition RecordsRenewed.
+          the records of waiting messages.
+          kubectl inbox status -n shop orders -o wide shows the cause in the condition RecordsRenewed.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxrenewaldue
     - exp_labels: {severity: critical, namespace: shop, name: never-scanned}
       exp_annotations:
         summary: The records of inbox shop/never-scanned are not being renewed.
         description: >-
           No scan has completed for 72 hours, or the deadline is less than 48 hours away. Without scans, Symfony deletes
-          the records of waiting messages. kubectl -n shop describe inbox never-scanned shows the cause in the condition RecordsRenewed.
+          the records of waiting messages.
+          kubectl inbox status -n shop never-scanned -o wide shows the cause in the condition RecordsRenewed.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxrenewaldue
 
 # Scans stop at time 0. The deadline of orders is in 151 hours, and that of year in 364 days.
@@ -760,7 +762,7 @@ tests:
         summary: Renewal of inbox shop/orders is failing.
         description: >-
           RecordsRenewed has been False for 90 minutes.
-          kubectl -n shop describe inbox orders shows the cause and the deadline.
+          kubectl inbox status -n shop orders shows the cause and the deadline.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxrenewalfails
 
 - name: scanned queue alerts only beyond maxAge
