@@ -30,10 +30,7 @@ nav:
   - Redelivery window: docs/concepts/window.md
   - Renewal: docs/concepts/renewal.md
   - Inbox contract: docs/concepts/contract.md
-  - Safety case: docs/concepts/safety.md
   - Security model: docs/concepts/security.md
-  - Architecture: docs/concepts/architecture.md
-  - Testing: docs/concepts/testing.md
 - Reference:
   - MessagingInbox API: docs/reference/api.md
   - CLI: docs/reference/inbox.md
@@ -42,3 +39,7 @@ nav:
   - Lint rules: docs/reference/lint.md
   - Glossary of durations: docs/reference/glossary.md
   - Benchmarks: docs/reference/benchmarks.md
+- For contributors:
+  - Architecture: docs/concepts/architecture.md
+  - Safety case: docs/concepts/safety.md
+  - Testing: docs/concepts/testing.md
