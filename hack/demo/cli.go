@@ -6,12 +6,16 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"regexp"
+	"strconv"
 	"strings"
 
 	"github.com/messaginginbox/operator/test/support/pgtest"
 )
 
 const exitRefused = 4
+
+var renewedLine = regexp.MustCompile(`Records renewed: (\d+)`)
 
 func (d *demo) runWithCLI(ctx context.Context) (err error) {
 	d.printf("Using the CLI, which runs the same code as the operator's Jobs.")
@@ -31,15 +35,31 @@ func (d *demo) runWithCLI(ctx context.Context) (err error) {
 
 type cliDriver struct{ *demo }
 
-func (c cliDriver) start(ctx context.Context, manifest string) error { return c.prune(ctx, manifest) }
+func (c cliDriver) start(ctx context.Context, manifest string) (int, error) {
+	output, err := c.run(ctx, manifest)
+	if err != nil {
+		return 0, err
+	}
+	match := renewedLine.FindStringSubmatch(output)
+	if match == nil {
+		return 0, errors.New("the run reported no renewal")
+	}
+	return strconv.Atoi(match[1])
+}
 
 func (c cliDriver) prune(ctx context.Context, manifest string) error {
+	_, err := c.run(ctx, manifest)
+	return err
+}
+
+// run prints and returns the output of inbox prune.
+func (c cliDriver) run(ctx context.Context, manifest string) (string, error) {
 	cmd := exec.CommandContext(ctx, c.binary, "prune", "-f", "-")
 	cmd.Env = append(os.Environ(), "INBOX_DATABASE_URL="+c.shop.DatabaseURL)
 	cmd.Stdin = strings.NewReader(manifest)
 	output, err := cmd.CombinedOutput()
 	c.indent("$ inbox prune -f inbox.yaml\n" + string(output))
-	return err
+	return string(output), err
 }
 
 func (c cliDriver) refuse(ctx context.Context, manifest string) error {

@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"strings"
 
 	"github.com/messaginginbox/operator/test/support/environment"
@@ -43,12 +44,21 @@ type clusterDriver struct {
 	env *environment.Environment
 }
 
-func (c clusterDriver) start(ctx context.Context, manifest string) error {
+func (c clusterDriver) start(ctx context.Context, manifest string) (int, error) {
 	err := c.apply(ctx, manifest, "jsonpath={.status.pruning.lastRun.job}", "condition=RecordsRenewed", "condition=Ready")
 	if err != nil {
-		return err
+		return 0, err
 	}
-	return c.show(ctx, "get", "inbox")
+	if err = c.show(ctx, "get", "inbox"); err != nil {
+		return 0, err
+	}
+	renewed, err := c.env.Kubectl(ctx, "-n", namespace, "get", "inbox/orders",
+		"-o", "jsonpath={.status.pruning.lastRun.scan.recordsRenewed}")
+	if err != nil {
+		return 0, err
+	}
+	c.indent("Records renewed, from status.pruning.lastRun: " + renewed)
+	return strconv.Atoi(strings.TrimSpace(renewed))
 }
 
 func (c clusterDriver) prune(ctx context.Context, _ string) error {

@@ -17,4 +17,5 @@ func TestDemo_RunsWithCLI(t *testing.T) {
 		t.Fatalf("%v: %s", err, output)
 	}
 	must.Succeed(t, d.runWithCLI(t.Context()))
+	must.Equal(t, d.result, result{shipmentsAlone: 2, shipmentsWithOperator: 1, renewed: 1}, "result")
 }

@@ -1,6 +1,6 @@
-// Command demo shows how the operator keeps the inbox record of an old failed message, deletes other
-// expired records, and refuses an unsafe retention. If the host cannot run a Kubernetes node, the
-// demo uses the CLI instead. Run it with "make demo", which also builds bin/inbox.
+// Command demo retries an old failed message twice: Symfony alone ships its order again, and with
+// the operator the message is skipped. If the host cannot run a Kubernetes node, the demo uses the
+// CLI instead. Run it with "make demo", which also builds bin/inbox.
 package main
 
 import (

@@ -3,12 +3,15 @@ package main
 import (
 	"context"
 	_ "embed"
+	"errors"
 	"fmt"
 	"io"
 	"os"
 	"os/exec"
 	"strings"
 	"time"
+
+	"github.com/jackc/pgx/v5"
 
 	"github.com/messaginginbox/operator/test/support/consumer"
 	"github.com/messaginginbox/operator/test/support/pgtest"
@@ -20,28 +23,35 @@ var baseManifest string
 
 const (
 	database        = "orders"
+	aloneDatabase   = "symfony_alone"
 	unsafeRetention = "  retention: {period: 1h}\n"
 	// initialHold covers the manifest's maxHandlerTime plus the margin. A new resource deletes no
 	// records for that long after its first scan.
 	initialHold = 3 * time.Second
 )
 
-// backdateSQL moves the only message to the failure queue, makes it and its record 40 days old,
+// backdateSQL moves the only message to the failure queue, makes it and its record 8 days old,
 // and adds 999 other expired records.
 const backdateSQL = `
 	UPDATE messenger_messages SET queue_name = 'failed', delivered_at = NULL,
 		headers = headers::jsonb || jsonb_build_object('type', 'App\Message\Order',
 			'X-Message-Stamp-Symfony\Component\Messenger\Stamp\SentToFailureTransportStamp',
 			'[{"originalReceiverName":"async"}]'),
-		created_at = created_at - interval '40 days', available_at = available_at - interval '40 days';
-	UPDATE messenger_inbox SET handled_at = handled_at - interval '40 days';
+		created_at = created_at - interval '8 days', available_at = available_at - interval '8 days';
+	UPDATE messenger_inbox SET handled_at = handled_at - interval '8 days';
 	INSERT INTO messenger_inbox
-	SELECT 'async', md5(n::text), (now() AT TIME ZONE 'utc') - interval '30 days' FROM generate_series(1, 999) n`
+	SELECT 'async', md5(n::text), (now() AT TIME ZONE 'utc') - interval '8 days' FROM generate_series(1, 999) n`
+
+// orderRecordSQL describes the inbox record of the waiting message. It returns no row if the queues are empty.
+const orderRecordSQL = `
+	SELECT coalesce(extract(day FROM (now() AT TIME ZONE 'utc') - handled_at) || ' days old', 'deleted')
+	FROM messenger_messages
+	LEFT JOIN messenger_inbox ON consumer = 'async' AND message_id = headers::jsonb ->> 'message_id'`
 
 // driver performs the operator's steps, in a cluster or with the CLI.
 type driver interface {
-	// start applies the manifest and returns after the first run.
-	start(ctx context.Context, manifest string) error
+	// start applies the manifest and returns the number of records that the first run renewed.
+	start(ctx context.Context, manifest string) (int, error)
 	// prune performs another run.
 	prune(ctx context.Context, manifest string) error
 	// refuse applies an unsafe manifest and fails unless it is refused.
@@ -53,58 +63,130 @@ type demo struct {
 	binary string // path of the CLI
 	keep   bool
 	shop   consumer.Shop
+	result result
 }
 
-func (d *demo) play(ctx context.Context, server *pgtest.Server, operator driver) error {
+// result is the outcome of both acts.
+type result struct {
+	shipmentsAlone, shipmentsWithOperator int64
+	renewed                               int
+}
+
+// state is what the database holds after a step.
+type state struct {
+	shipments, records int64
+	orderRecord        string // empty once the message has left the queue
+}
+
+type step struct {
+	title string
+	run   func() error
+	want  state
+}
+
+func (d *demo) play(ctx context.Context, server *pgtest.Server, operator driver) (err error) {
 	// The next scheduled run is 55 minutes away, so it cannot interfere with the steps.
 	minute := time.Now().UTC().Add(-5 * time.Minute).Minute()
 	manifest := baseManifest + fmt.Sprintf("  pruning: {schedule: '%d * * * *'}\n", minute)
-	d.shop = consumer.Shop{DatabaseURL: server.URL(database), Queue: "async", RedeliverTimeout: time.Hour}
+	const (
+		failed  = "An order was shipped 8 days ago, but its message is in the failure queue."
+		cleanup = "Symfony's garbage collection deletes records that are older than 7 days."
+		retry   = "The failed message is retried."
+	)
+	input := state{1, 1000, "8 days old"}
+	collect := func() error { return d.shop.CollectGarbage(ctx) }
 
-	for i, step := range []struct {
-		title              string
-		run                func() error
-		shipments, records int64 // expected afterwards
-	}{
-		{"An order was shipped 40 days ago, but its message is still in the failure queue.", func() error {
-			d.indent("Symfony deletes inbox records after 7 days. A later retry would ship the order again.")
-			return d.failOrder(ctx, server)
-		}, 1, 1000},
-		{"The first run finds the failed message and renews its record.", func() error {
+	d.printf("\nOne order goes through the same events twice, on a real PostgreSQL server.\n" +
+		"No PHP runs: the worker is a Go program that reproduces Symfony's SQL.")
+	d.printf("\n=== Act one: Symfony alone ===")
+	d.result.shipmentsAlone, err = d.act(ctx, server.URL(aloneDatabase), []step{
+		{failed, func() error {
+			d.indent("The worker committed and crashed before its acknowledgement. The demo then\n" +
+				"moves the message, as if its redeliveries had failed during a database outage.\n" +
+				"It backdates the message and its record, and adds 999 other old records.")
+			return d.failOrder(ctx, server, aloneDatabase)
+		}, input},
+		{cleanup, collect, state{1, 0, "deleted"}},
+		{retry, func() error { return d.retry(ctx, server, aloneDatabase) }, state{2, 1, ""}},
+	})
+	if err != nil {
+		return err
+	}
+
+	d.printf("\n=== Act two: with the operator ===")
+	d.result.shipmentsWithOperator, err = d.act(ctx, server.URL(database), []step{
+		{failed, func() error { return d.failOrder(ctx, server, database) }, input},
+		{"The operator's first run finds the message and renews its record.", func() (err error) {
 			d.indent(manifest)
-			return operator.start(ctx, manifest)
-		}, 1, 1000},
+			d.result.renewed, err = operator.start(ctx, manifest)
+			return err
+		}, state{1, 1000, "0 days old"}},
 		{"The audit says whether this message and two other failed ones were handled.", func() error {
 			return d.audit(ctx, server)
-		}, 1, 1000},
-		{"The next run deletes the other 999 expired records.", func() error {
+		}, state{1, 1000, "0 days old"}},
+		{"The next run has nothing left to renew, and deletes the other 999 records.", func() error {
 			time.Sleep(initialHold)
 			return operator.prune(ctx, manifest)
-		}, 1, 1},
-		{"A new order triggers Symfony's garbage collection. Then the failed message is retried.", func() error {
-			return d.retry(ctx, server)
-		}, 2, 2},
-		{"A retention of one hour is unsafe, so pruning is refused.", func() error {
+		}, state{1, 1, "0 days old"}},
+		{"A retention of one hour would be unsafe, so the operator refuses it.", func() error {
 			return operator.refuse(ctx, manifest+unsafeRetention)
-		}, 2, 2},
-	} {
-		d.printf("\n%d. %s", i+1, step.title)
-		if err := step.run(); err != nil {
-			return err
-		}
-		stats, err := d.shop.Stats(ctx)
-		if err != nil {
-			return err
-		}
-		d.printf("   => inbox records: %d, shipments: %d, orders shipped twice: %d", stats.Records, stats.Total, stats.ShippedTwice)
-		if stats.Total != step.shipments || stats.Records != step.records {
-			return fmt.Errorf("expected %d inbox records and %d shipments", step.records, step.shipments)
-		}
+		}, state{1, 1, "0 days old"}},
+		{cleanup, collect, state{1, 1, "0 days old"}},
+		{retry, func() error { return d.retry(ctx, server, database) }, state{1, 1, ""}},
+	})
+	if err != nil {
+		return err
 	}
+
+	d.printf("\n=== Shipments of the one order ===\n\nSymfony alone:     %d\nWith the operator: %d (records renewed: %d)",
+		d.result.shipmentsAlone, d.result.shipmentsWithOperator, d.result.renewed)
 	return nil
 }
 
-func (d *demo) failOrder(ctx context.Context, server *pgtest.Server) error {
+// act runs the steps against the database at url, checks the state after each, and returns the
+// number of shipments.
+func (d *demo) act(ctx context.Context, url string, steps []step) (int64, error) {
+	d.shop = consumer.Shop{DatabaseURL: url, Queue: "async", RedeliverTimeout: time.Hour}
+	var got state
+	for i, step := range steps {
+		d.printf("\n%d. %s", i+1, step.title)
+		err := step.run()
+		if err != nil {
+			return 0, err
+		}
+		if got, err = d.readState(ctx); err != nil {
+			return 0, err
+		}
+		line := fmt.Sprintf("=> shipments: %d, inbox records: %d", got.shipments, got.records)
+		if got.orderRecord != "" {
+			line += ", the order's record: " + got.orderRecord
+		}
+		d.indent(line)
+		if got != step.want {
+			return 0, fmt.Errorf("step %d: got %+v, want %+v", i+1, got, step.want)
+		}
+	}
+	return got.shipments, nil
+}
+
+func (d *demo) readState(ctx context.Context) (state, error) {
+	stats, err := d.shop.Stats(ctx)
+	if err != nil {
+		return state{}, err
+	}
+	conn, err := pgx.Connect(ctx, d.shop.DatabaseURL)
+	if err != nil {
+		return state{}, err
+	}
+	s := state{shipments: stats.Total, records: stats.Records}
+	err = conn.QueryRow(ctx, orderRecordSQL).Scan(&s.orderRecord)
+	if errors.Is(err, pgx.ErrNoRows) {
+		err = nil
+	}
+	return s, errors.Join(err, conn.Close(ctx))
+}
+
+func (d *demo) failOrder(ctx context.Context, server *pgtest.Server, database string) error {
 	if err := server.CreateDatabase(ctx, database); err != nil {
 		return err
 	}
@@ -145,24 +227,19 @@ func (d *demo) audit(ctx context.Context, server *pgtest.Server) error {
 	return server.Exec(ctx, database, "DELETE FROM messenger_messages WHERE id > 1")
 }
 
-func (d *demo) retry(ctx context.Context, server *pgtest.Server) error {
-	if err := d.shop.Publish(ctx, 1); err != nil {
-		return err
-	}
-	if _, err := d.shop.Work(ctx); err != nil {
-		return err
-	}
+func (d *demo) retry(ctx context.Context, server *pgtest.Server, database string) error {
 	if err := server.Exec(ctx, database, "UPDATE messenger_messages SET queue_name = 'async'"); err != nil {
 		return err
 	}
 	outcomes, err := d.shop.Work(ctx)
-	if err != nil {
+	switch {
+	case err != nil:
 		return err
+	case outcomes[consumer.Skipped] > 0:
+		d.indent("The worker finds the renewed record and skips the message.")
+	default:
+		d.indent("The worker finds no record and ships the order again.")
 	}
-	if outcomes[consumer.Skipped] != 1 {
-		return fmt.Errorf("the worker did not skip the retried message: %v", outcomes)
-	}
-	d.indent("The worker found the renewed record and skipped the duplicate.")
 	return nil
 }
 

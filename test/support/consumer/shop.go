@@ -95,6 +95,13 @@ func drain(ctx context.Context, worker *Worker, done map[Outcome]int, crashed *b
 	}
 }
 
+// CollectGarbage runs Symfony's garbage collection without handling a message.
+func (s Shop) CollectGarbage(ctx context.Context) error {
+	return s.withConnection(ctx, func(_ *Doctrine, connection *pgx.Conn) error {
+		return pgx.BeginFunc(ctx, connection, func(tx pgx.Tx) error { return collectGarbage(ctx, tx, s.Queue, defaultRetention) })
+	})
+}
+
 // Stats counts shipments, inbox records and queued orders.
 func (s Shop) Stats(ctx context.Context) (stats Stats, err error) {
 	err = s.withConnection(ctx, func(broker *Doctrine, connection *pgx.Conn) error {
