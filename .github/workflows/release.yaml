@@ -1,7 +1,8 @@
-# Pushes the image and creates a draft release for a version tag.
+# Pushes the image and the chart, and creates a draft release for a version tag.
 #
-# Set the repository variable IMAGE_REPOSITORY to HOST/PATH. A registry other than GitHub's also
-# needs the secrets REGISTRY_USERNAME and REGISTRY_PASSWORD.
+# Set the repository variable IMAGE_REPOSITORY to HOST/OWNER/NAME. The chart is pushed below
+# HOST/OWNER/charts. A registry other than GitHub's also needs the secrets REGISTRY_USERNAME and
+# REGISTRY_PASSWORD.
 name: release
 
 on:
@@ -45,15 +46,25 @@ jobs:
       with:
         subject-checksums: dist/release/SHA256SUMS
     # The build is reproducible, so this pushes the image that was just tested.
-    - name: Push the image
+    - name: Push the image and the chart
+      id: push
       run: |
         docker login "${IMG%%/*}" --username "$REGISTRY_USERNAME" --password-stdin <<<"$REGISTRY_PASSWORD"
         make image
         cmp dist/image.tar dist/release/image.tar
         make image PUSH=1
+        hack/tool helm push dist/release/*.tgz "oci://${IMG%/*}/charts" --registry-config ~/.docker/config.json
+        digest=$(tar -xOf dist/release/image.tar index.json | jq -er '.manifests[0].digest')
+        echo "digest=$digest" >>"$GITHUB_OUTPUT"
       env:
         REGISTRY_USERNAME: ${{ secrets.REGISTRY_USERNAME || github.actor }}
         REGISTRY_PASSWORD: ${{ secrets.REGISTRY_PASSWORD || github.token }}
+    - name: Attest the image
+      uses: actions/attest-build-provenance@v3
+      with:
+        subject-name: ${{ vars.IMAGE_REPOSITORY }}
+        subject-digest: ${{ steps.push.outputs.digest }}
+        push-to-registry: true
     - name: Create the draft release
       run: |
         gh release create "$VERSION" dist/release/* --draft --verify-tag --title "$VERSION" \

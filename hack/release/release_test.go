@@ -10,6 +10,7 @@ import (
 	"maps"
 	"net/http/httptest"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -151,6 +152,27 @@ func TestChart_UsesReleaseVersionAndImage(t *testing.T) {
 	files := untar(t, reader)
 	contains(t, files[chartName+"/Chart.yaml"], "\nversion: 0.2.0\n", "\nappVersion: v0.2.0\n")
 	contains(t, files[chartName+"/values.yaml"], "repository: example.org:5000/inbox\n", `tag: ""`)
+}
+
+// The release workflow pushes the chart with Helm, which has not packaged it.
+func TestChart_RendersFromRegistry(t *testing.T) {
+	server := httptest.NewServer(registry.New(registry.Logger(log.New(io.Discard, "", 0))))
+	defer server.Close()
+	r := newRelease(t)
+	chart, err := r.chart()
+	check(t, err)
+	path := filepath.Join(r.root, "chart.tgz")
+	check(t, os.WriteFile(path, chart, 0o600))
+	helm := func(args ...string) string {
+		command := exec.CommandContext(t.Context(), "../tool", slices.Concat([]string{"helm"}, args, []string{"--plain-http"})...)
+		command.Stderr = t.Output()
+		output, err := command.Output()
+		check(t, err)
+		return string(output)
+	}
+	repository := "oci://" + server.Listener.Addr().String() + "/charts"
+	helm("push", path, repository)
+	contains(t, helm("template", repository+"/"+chartName, "--version", "0.2.0"), r.image)
 }
 
 func TestChart_RejectsOtherImageTag(t *testing.T) {
