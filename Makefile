@@ -249,7 +249,7 @@ licenses: sbom ## Check the licenses of the operator's dependencies and list the
 SOURCE = https://github.com/messaginginbox/operator/blob/main/
 
 .PHONY: site
-site: ## Build the documentation site in dist/site (needs mkdocs).
+site: ## Build the documentation site in dist/site (needs mkdocs-material).
 	rm -rf dist/site-pages && mkdir -p dist/site-pages
 	cp -r README.md docs dist/site-pages/
 	sed -E -i 's,\]\(([^):]+)\),](SOURCE/\1),g; s,SOURCE/(docs/|#),\1,g; s,SOURCE/,$(SOURCE),g' dist/site-pages/README.md

@@ -1,11 +1,25 @@
-# Configuration of "make site". The custom theme needs no scripts or fonts.
+# Configuration of "make site". The site loads nothing from other hosts, so it sets no repo_url: the
+# theme would query GitHub.
 site_name: Messaging inbox operator
 docs_dir: ../../dist/site-pages # README.md and docs, copied by the Makefile
 site_dir: ../../dist/site
-use_directory_urls: false # the files also work without a server
+use_directory_urls: false # the pages also work without a server, except for the search
 strict: true
-theme: {name: null, custom_dir: theme}
-plugins: []
+theme:
+  name: material
+  font: false # do not load Google Fonts
+  features: [navigation.sections, search.highlight]
+  palette:
+  - media: "(prefers-color-scheme: light)"
+    scheme: default
+    toggle: {icon: material/weather-night, name: Switch to dark mode}
+  - media: "(prefers-color-scheme: dark)"
+    scheme: slate
+    toggle: {icon: material/weather-sunny, name: Switch to light mode}
+markdown_extensions:
+- toc: {permalink: true}
+- pymdownx.highlight
+- pymdownx.superfences
 nav:
 - Overview: README.md
 - Contents: docs/README.md
