@@ -1,6 +1,3 @@
-# Deploys an application with Argo CD. To start the workers after the inbox is Ready, set the
-# annotation argocd.argoproj.io/sync-wave to "-3" on the Secret, "-2" on the migration's Job (a Sync
-# hook) and "-1" on the MessagingInbox.
 apiVersion: argoproj.io/v1alpha1
 kind: Application
 metadata:
@@ -19,7 +16,7 @@ spec:
   syncPolicy:
     automated: {prune: true, selfHeal: true}
     syncOptions: [CreateNamespace=true, ServerSideApply=true]
-    # The first sync fails if another controller has not yet created the database Secret.
+    # Another controller may create the database Secret late.
     retry:
       limit: 5
       backoff: {duration: 10s, factor: 2, maxDuration: 1m}

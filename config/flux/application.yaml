@@ -1,8 +1,3 @@
-# Deploys an application in order: its migrations, its MessagingInbox, and its workers once the inbox
-# is Ready. Copy this file for each application and change the names and paths.
-#
-# The namespace, the Secret and the migration's Job. They must not depend on the inbox, which waits
-# for the table that the migration creates.
 apiVersion: kustomize.toolkit.fluxcd.io/v1
 kind: Kustomization
 metadata:

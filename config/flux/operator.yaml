@@ -1,5 +1,3 @@
-# Installs the operator with Flux. Put install.yaml, from a release or "make install-manifest", in
-# the path below.
 apiVersion: kustomize.toolkit.fluxcd.io/v1
 kind: Kustomization
 metadata:

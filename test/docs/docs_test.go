@@ -59,6 +59,19 @@ func TestNavigation_ListsEveryPage(t *testing.T) {
 	}
 }
 
+func TestGitOpsGuide_ShowsConfigFiles(t *testing.T) {
+	t.Parallel()
+	const guide = "docs/guides/gitops.md"
+	paths := []string{"config/flux/operator.yaml", "config/flux/application.yaml", "config/argocd/application.example.yaml"}
+	blocks := search(t, "(?s)```yaml\n(.*?)```", guide)
+	if len(blocks) != len(paths) {
+		t.Fatalf("%s has %d YAML blocks, want %d", guide, len(blocks), len(paths))
+	}
+	for i, path := range paths {
+		must.Equal(t, blocks[i].text, read(t, path), path)
+	}
+}
+
 func TestManifests_CiteExistingFiles(t *testing.T) {
 	t.Parallel()
 	manifests := append(files(t, "config", ".yaml"), files(t, "charts", ".yaml")...)
