@@ -26,14 +26,17 @@ var coveredBy = map[string]string{
 	"make demo":             "TestTutorial_RunsAsDocumented",
 	"make install-manifest": "TestTutorial_RunsAsDocumented",
 	"make image":            "TestImage_ArchivesAndPushesEveryArchitecture",
+	"make release":          "TestRelease_InstallsAndPrunes",
+	"tar -xzf inbox_":       "TestRelease_CLIMatchesChecksumsAndKrew",
 	"helm install":          "TestHelm_AdoptsUpgradesAndUninstalls",
 	"kubectl get inbox":     "TestTutorial_RunsAsDocumented",
 	"kubectl inbox prune":   "TestPlugin_PrunesAndSuspends",
 
 	"{ echo 'CREATE TEMPORARY TABLE restored":            "TestPrune_ResumesAfterRestore",
 	"kubectl apply --server-side -f dist/install.yaml":   "TestTutorial_RunsAsDocumented",
+	"kubectl apply --server-side -f install.yaml":        "TestRelease_InstallsAndPrunes",
 	"kubectl apply --server-side -k dist/shop":           "TestInstall_Namespaced",
-	"kubectl delete -f dist/install.yaml":                "TestTutorial_RunsAsDocumented",
+	"kubectl delete -f install.yaml":                     "TestRelease_InstallsAndPrunes",
 	`INBOX_DATABASE_URL="$DATABASE_URL" bin/inbox audit`: "TestAudit_ReportsRisksWithReadOnlyRole",
 }
 
@@ -41,7 +44,7 @@ var coveredBy = map[string]string{
 var untested = []string{
 	"make test",
 	"docker compose exec -T php bin/console debug:config messenger --env=prod | inbox import - --project .",
-	"sudo install bin/inbox /usr/local/bin/",
+	"sudo install inbox /usr/local/bin/",
 	"sudo ln -s inbox /usr/local/bin/kubectl-inbox",
 }
 
