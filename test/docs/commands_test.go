@@ -32,7 +32,7 @@ var coveredBy = map[string]string{
 	"kubectl get inbox":     "TestTutorial_RunsAsDocumented",
 	"kubectl inbox prune":   "TestPlugin_PrunesAndSuspends",
 
-	"{ echo 'CREATE TEMPORARY TABLE restored":            "TestPrune_ResumesAfterRestore",
+	"pg_restore --data-only":                             "TestPrune_ResumesAfterRestore",
 	"kubectl apply --server-side -f dist/install.yaml":   "TestTutorial_RunsAsDocumented",
 	"kubectl apply --server-side -f install.yaml":        "TestRelease_InstallsAndPrunes",
 	"kubectl apply --server-side -k dist/shop":           "TestInstall_Namespaced",
