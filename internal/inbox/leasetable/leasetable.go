@@ -30,10 +30,12 @@ const isLease = `{transport} = '` + lease.TransportName + `'`
 const rowID = `coalesce({id}::text, '')`
 
 const (
-	// selectClock also returns the file node of table $1. A partitioned table has none of its own.
+	// selectClock also returns the sum of the file nodes of table $1 and its partitions. It avoids
+	// pg_partition_tree, which would wait for a lock on any partition.
 	selectClock = `
-SELECT clock_timestamp(), coalesce(pg_relation_filenode($1::text::regclass)::bigint,
-	(SELECT sum(pg_relation_filenode(relid)::bigint) FROM pg_partition_tree($1::text::regclass)), 0)::text
+WITH RECURSIVE tree (id) AS (
+	SELECT $1::text::regclass::oid UNION SELECT inhrelid FROM pg_catalog.pg_inherits JOIN tree ON inhparent = id)
+SELECT clock_timestamp(), (SELECT coalesce(sum(pg_relation_filenode(id)::bigint), 0)::text FROM tree)
 FROM set_config('enable_seqscan', 'off', true)`
 	selectOldest = `
 SELECT wanted.name, oldest.at FROM unnest($1::text[]) AS wanted (name),
