@@ -201,8 +201,8 @@ func (r *Reconciler) forget(name types.NamespacedName) {
 	r.Metrics.Forget(name.Namespace, name.Name)
 }
 
-// nextReconcile requeues at the earliest of the next tick, recheck, server retry and pod start check.
-// Resources with an unreachable server retry often, so they get the lowest priority.
+// nextReconcile requeues at the earliest of the next tick, recheck, server retry, pod start check and end
+// of a hold. Resources with an unreachable server retry often, so they get the lowest priority.
 func (r *Reconciler) nextReconcile(s *scope, status *v1alpha1.MessagingInboxStatus) ctrl.Result {
 	wait, priority := r.Recheck, priorityDue
 	if backoff := r.serverBackoff(s); backoff > 0 {
@@ -216,6 +216,9 @@ func (r *Reconciler) nextReconcile(s *scope, status *v1alpha1.MessagingInboxStat
 	}
 	if next := status.Pruning.NextRun; next != nil {
 		wait = min(wait, max(next.Sub(s.now), time.Second))
+	}
+	if renewal := status.Renewal; renewal != nil && instant(renewal.HoldUntil).After(s.now) {
+		wait = min(wait, renewal.HoldUntil.Sub(s.now))
 	}
 	if s.DB == nil {
 		priority = priorityLast

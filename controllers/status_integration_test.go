@@ -5,6 +5,9 @@ package controllers
 import (
 	"context"
 	"fmt"
+	"io"
+	"os"
+	"regexp"
 	"strconv"
 	"strings"
 	"testing"
@@ -13,16 +16,18 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/yaml"
+	"sigs.k8s.io/controller-runtime/pkg/envtest"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/inbox/lossdetect"
+	"github.com/messaginginbox/operator/internal/manifest"
 	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/internal/pruner"
 	"github.com/messaginginbox/operator/internal/telemetry/metrics"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
 	"github.com/messaginginbox/operator/test/support/promtest"
+	"github.com/messaginginbox/operator/test/symfony"
 )
 
 // staleReader returns a stale version of one resource once, to simulate a concurrent update.
@@ -148,16 +153,38 @@ func TestStatus_OutageIsWrittenOnce(t *testing.T) {
 	s.mustBe(t, v1alpha1.ConditionDatabaseReachable, metav1.ConditionTrue, v1alpha1.ReasonSucceeded)
 }
 
-func TestStatus_OfOrdinaryApplicationIsShort(t *testing.T) {
+// The header, the spec and the conditions take 90 of the lines.
+func TestStatus_OfHealthyResourceIsShortAndCurrent(t *testing.T) {
 	t.Parallel()
-	s := newApplication(t, "")
+	readme := must.Get(os.ReadFile("../README.md")).Or(t)
+	example := must.Get(manifest.Parse("README.md", regexp.MustCompile("(?s)```yaml\n(.*?)```").FindSubmatch(readme)[1])).Or(t)[0]
+	s := newHarness(t, "")
+	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) {
+		*spec = example.Spec
+		spec.Redelivery.MaxHandlerTime.Duration.Duration = time.Second // shortens the hold
+	})
+	pgtest.ExecuteAt(t, s.target(t), symfony.InboxTable+";"+symfony.InboxIndex+";"+symfony.MessagesTable+`;
+		INSERT INTO messenger_inbox SELECT 'async', n::text, now() - n * interval '1 hour' FROM generate_series(1, 100) n;
+		INSERT INTO messenger_messages (headers, body, queue_name, created_at)
+		VALUES ('{"message_id": "24"}', '{}', 'failed', now() - interval '1 day')`)
+	s.now = time.Now()
 	s.step(t)
 	s.runJob(t)
-	s.inbox.ManagedFields = nil // hidden by kubectl
-	s.inbox.SetGroupVersionKind(v1alpha1.GroupVersion.WithKind(v1alpha1.Kind))
-	text := string(must.Get(yaml.Marshal(s.inbox)).Or(t))
+
+	s.now = s.inbox.Status.Renewal.HoldUntil.Add(-time.Second)
+	must.Equal(t, s.step(t).RequeueAfter, time.Second, "the next reconcile is at the end of the hold")
+	s.advance(t, time.Second)
+
+	user := must.Get(apiServer.AddUser(envtest.User{Name: "reader", Groups: []string{"system:masters"}}, nil)).Or(t)
+	stdout, _, err := must.Get(user.Kubectl()).Or(t).Run("--cache-dir", t.TempDir(), "-n", s.inbox.Namespace, "describe", "inbox")
+	must.Succeed(t, err)
+	text := string(must.Get(io.ReadAll(stdout)).Or(t))
 	lines := strings.Count(text, "\n")
 	t.Logf("%d lines:\n%s", lines, text)
-	must.Equal(t, lines <= 160, true, "the output of kubectl get -o yaml is short")
-	must.Equal(t, strings.HasSuffix(text, "}'\n"), true, "the private state comes last")
+	must.Equal(t, lines <= 130, true, "the output is short")
+	_, status, _ := strings.Cut(text, "\nStatus:\n")
+	status, _, _ = strings.Cut(status, "Working State:") // which comes last
+	must.Contain(t, status, "Last Scan:", "Window:")
+	must.Equal(t, regexp.MustCompile(`(?i)\b(false|unknown|pending|hold|warnings?:).*`).FindString(status), "", "stale or alarming text")
+	must.Equal(t, containsText(drain(s.events), "Warning"), false, "warning events")
 }

@@ -24,6 +24,7 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/config"
+	"sigs.k8s.io/controller-runtime/pkg/envtest"
 	"sigs.k8s.io/controller-runtime/pkg/metrics/server"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
@@ -39,6 +40,7 @@ import (
 // The suite shares one real API server and one real PostgreSQL server. Each test either starts a
 // manager for its namespaces or calls Reconcile directly with its own clock.
 var (
+	apiServer *envtest.Environment
 	apiConfig *rest.Config
 	kube      client.Client
 )
@@ -58,7 +60,7 @@ func runSuite(m *testing.M) int {
 		return 1
 	}
 	defer func() { _ = environment.Stop() }()
-	apiConfig = restConfig
+	apiServer, apiConfig = environment, restConfig
 	if kube, err = apiserver.Client(restConfig, clientgoscheme.AddToScheme, v1alpha1.AddToScheme); err != nil {
 		panic(err)
 	}

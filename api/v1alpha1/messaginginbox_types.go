@@ -56,8 +56,7 @@ type MessagingInboxSpec struct {
 	// waiting messages. The operator still reads the table and the brokers, and writes its retention
 	// lease to the table. To stop only deletion, use pruning.suspend.
 	// +optional
-	// +default=false
-	Suspend bool `json:"suspend"`
+	Suspend bool `json:"suspend,omitempty"`
 
 	// database configures the connections to the database that holds the inbox and the handlers'
 	// data.
@@ -97,8 +96,7 @@ type MessagingInboxSpec struct {
 	// transports that set failureTransport. If neither is set, the redelivery window is unknown and
 	// no retention is safe.
 	// +optional
-	// +default=false
-	DiscardsFailedMessages bool `json:"discardsFailedMessages"`
+	DiscardsFailedMessages bool `json:"discardsFailedMessages,omitempty"`
 
 	// businessKeys are unique keys of the application's tables. They stop two different messages from
 	// doing the same work twice, which the inbox cannot detect.

@@ -29,12 +29,10 @@ type PruningSpec struct {
 	TimeZone string `json:"timeZone"`
 	// suspend stops deletion. Jobs still renew the records of waiting messages.
 	// +optional
-	// +default=false
-	Suspend bool `json:"suspend"`
+	Suspend bool `json:"suspend,omitempty"`
 	// dryRun makes the Jobs count records without deleting or renewing them.
 	// +optional
-	// +default=false
-	DryRun bool `json:"dryRun"`
+	DryRun bool `json:"dryRun,omitempty"`
 	// maxDuration is the time limit of one run. The next run deletes any remaining records.
 	// +optional
 	// +default="10m"

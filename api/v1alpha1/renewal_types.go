@@ -9,9 +9,6 @@ type RenewalStatus struct {
 	// lastScan is the start of the last scan that renewed the records of all readable messages.
 	// +optional
 	LastScan *metav1.Time `json:"lastScan,omitempty"`
-	// safeCutoff is the time before which this resource needs no record. If unset, nothing is deleted.
-	// +optional
-	SafeCutoff *metav1.Time `json:"safeCutoff,omitempty"`
 	// holdUntil is set while expired records are kept after the first scan or an unreadable message.
 	// It is the earliest time at which a run deletes them.
 	// +optional

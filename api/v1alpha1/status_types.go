@@ -88,9 +88,6 @@ type RetentionStatus struct {
 	// and previous retention, a backlog and the leases.
 	// +optional
 	PruneAfter *CompactDuration `json:"pruneAfter,omitempty"`
-	// decidingTransport is the transport whose window determines required.
-	// +optional
-	DecidingTransport string `json:"decidingTransport,omitempty"`
 	// lease is the id of this resource's retention lease in the inbox table.
 	// +optional
 	Lease string `json:"lease,omitempty"`
@@ -117,7 +114,8 @@ type TransportStatus struct {
 	// name of the transport.
 	Name string `json:"name"`
 	// covered is true if the inbox records this transport's messages.
-	Covered bool `json:"covered"`
+	// +optional
+	Covered bool `json:"covered,omitempty"`
 	// window is how long after handling a message can be redelivered. It is omitted if unbounded.
 	// +optional
 	Window *metav1.Duration `json:"window,omitempty"`

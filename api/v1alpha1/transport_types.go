@@ -96,8 +96,7 @@ type Transport struct {
 	// batchHandlers declares that this transport uses batch handlers. Symfony does not record their
 	// messages, so CoverageComplete warns that the inbox cannot protect them.
 	// +optional
-	// +default=false
-	BatchHandlers bool `json:"batchHandlers"`
+	BatchHandlers bool `json:"batchHandlers,omitempty"`
 
 	// outbox is the transport that stores this transport's messages in the sender's transaction
 	// until a relay publishes them.

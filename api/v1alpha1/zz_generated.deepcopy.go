@@ -563,10 +563,6 @@ func (in *RenewalStatus) DeepCopyInto(out *RenewalStatus) {
 		in, out := &in.LastScan, &out.LastScan
 		*out = (*in).DeepCopy()
 	}
-	if in.SafeCutoff != nil {
-		in, out := &in.SafeCutoff, &out.SafeCutoff
-		*out = (*in).DeepCopy()
-	}
 	if in.HoldUntil != nil {
 		in, out := &in.HoldUntil, &out.HoldUntil
 		*out = (*in).DeepCopy()

@@ -97,7 +97,7 @@ func (r *Resource) setRequirement(requirement redelivery.Requirement, now time.T
 	}
 
 	effective := effectiveRetention(&r.Spec, r.State.Required)
-	status.ApplicationPeriod, status.DecidingTransport = r.Spec.Retention.ApplicationPeriod.Compact(), requirement.Deciding
+	status.ApplicationPeriod = r.Spec.Retention.ApplicationPeriod.Compact()
 	status.Required = nil
 	if rounded, bounded := requirement.Recommended(int64(r.Spec.Retention.MarginPercent), effective); bounded {
 		status.Required = &v1alpha1.CompactDuration{Duration: rounded}

@@ -116,8 +116,8 @@ func renewalStatus(
 	spec *v1alpha1.MessagingInboxSpec, policy redelivery.RenewalPolicy, state redelivery.ScanState,
 	previous *v1alpha1.RenewalStatus, now time.Time,
 ) *v1alpha1.RenewalStatus {
-	status := &v1alpha1.RenewalStatus{LastScan: timeOrNil(state.LastScan), SafeCutoff: timeOrNil(state.SafeCutoff)}
-	if state.SafeCutoff.Before(state.LastScan.Add(-Period(spec))) {
+	status := &v1alpha1.RenewalStatus{LastScan: timeOrNil(state.LastScan)}
+	if now.Before(state.HoldUntil) && state.SafeCutoff.Before(state.LastScan.Add(-Period(spec))) {
 		status.HoldUntil = timeOrNil(state.HoldUntil)
 	}
 	previous = cmp.Or(previous, &v1alpha1.RenewalStatus{})

@@ -106,6 +106,15 @@ func TestRenewalStatus_ReportsLateScanOfTheLease(t *testing.T) {
 	must.Equal(t, renewalStatus(spec, policy, state, status, late).LastLateScan, nil)
 }
 
+func TestRenewalStatus_OmitsEndedHold(t *testing.T) {
+	spec := declared(t, withFailureQueue("type: doctrine"))
+	policy := planRenewal(spec, Observations{}, nil).Policy
+	state := policy.Advance(redelivery.ScanState{}, redelivery.Scan{Start: start, End: start})
+	end := start.Add(132 * time.Second) // twice the handler time, plus the margin
+	must.Equal(t, renewalStatus(spec, policy, state, nil, end.Add(-time.Second)).HoldUntil.Equal(timeOrNil(end)), true)
+	must.Equal(t, renewalStatus(spec, policy, state, nil, end).HoldUntil, nil)
+}
+
 func TestRequirement_HasOneSnapshotOnlyForOneTable(t *testing.T) {
 	for spec, want := range map[string]bool{
 		withFailureQueue("type: doctrine"):                                         true,

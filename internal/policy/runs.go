@@ -55,7 +55,10 @@ func (d *Decision) recordPruningRuns(jobs PruningJobs) {
 			continue // A requested dry run must not hide the last real result.
 		}
 		d.Status.Pruning = cmp.Or(d.Status.Pruning, &v1alpha1.PruningStatus{})
-		d.Status.Pruning.LastRun = result
+		d.Status.Pruning.LastRun = new(*result)
+		if result.Result == v1alpha1.RunDone && result.Scan != nil && result.Cutoff == nil {
+			d.Status.Pruning.LastRun.Message = "" // It would outlast the hold, which the conditions report.
+		}
 		if !result.DryRun {
 			d.Status.Pruning.RowsDeleted += result.RowsDeleted
 		}

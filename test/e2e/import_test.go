@@ -7,7 +7,6 @@ import (
 	"os"
 	"strings"
 	"testing"
-	"time"
 
 	"golang.org/x/tools/txtar"
 
@@ -45,7 +44,7 @@ func TestImport_StockProjectIsReadyAndPruned(t *testing.T) {
 	pruned := func(*v1alpha1.MessagingInbox) bool { return !strings.Contains(records(), "expired") }
 	app.await(t, "the end of the hold", func(inbox *v1alpha1.MessagingInbox) bool {
 		renewal := inbox.Status.Renewal
-		return pruned(inbox) || renewal != nil && renewal.HoldUntil != nil && time.Since(renewal.HoldUntil.Time) > time.Second
+		return pruned(inbox) || renewal != nil && renewal.LastScan != nil && renewal.HoldUntil == nil
 	})
 	app.prune(t)
 	must.Equal(t, records(), "failed recent", "remaining records")

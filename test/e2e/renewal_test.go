@@ -67,7 +67,7 @@ transports:
 
 	app.await(t, "the end of the hold", func(inbox *v1alpha1.MessagingInbox) bool {
 		renewal := inbox.Status.Renewal
-		return renewal != nil && renewal.HoldUntil != nil && time.Since(renewal.HoldUntil.Time) > time.Second
+		return renewal != nil && renewal.LastScan != nil && renewal.HoldUntil == nil
 	})
 	wantRun(t, app.prune(t), 0, 998)
 	must.Equal(t, app.recordIDs(t), "1 2", "remaining records")

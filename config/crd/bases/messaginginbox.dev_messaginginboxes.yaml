@@ -308,7 +308,6 @@ spec:
                 - secretRef
                 type: object
               discardsFailedMessages:
-                default: false
                 description: |-
                   discardsFailedMessages declares that messages are discarded after their last retry, except on
                   transports that set failureTransport. If neither is set, the redelivery window is unknown and
@@ -319,7 +318,6 @@ spec:
                 description: pruning configures the deletion of expired records.
                 properties:
                   dryRun:
-                    default: false
                     description: dryRun makes the Jobs count records without deleting
                       or renewing them.
                     type: boolean
@@ -505,7 +503,6 @@ spec:
                       rule: self.matches('^(@(yearly|annually|monthly|weekly|daily|midnight|hourly)|[0-9A-Za-z*/,?-]+(
                         +[0-9A-Za-z*/,?-]+){4})$')
                   suspend:
-                    default: false
                     description: suspend stops deletion. Jobs still renew the records
                       of waiting messages.
                     type: boolean
@@ -624,7 +621,6 @@ spec:
                     type: string
                 type: object
               suspend:
-                default: false
                 description: |-
                   suspend stops migrations, deletion and renewal, so Symfony may delete the records of
                   waiting messages. The operator still reads the table and the brokers, and writes its retention
@@ -670,7 +666,6 @@ spec:
                   description: Transport declares one transport.
                   properties:
                     batchHandlers:
-                      default: false
                       description: |-
                         batchHandlers declares that this transport uses batch handlers. Symfony does not record their
                         messages, so CoverageComplete warns that the inbox cannot protect them.
@@ -1383,11 +1378,6 @@ spec:
                       the records of all readable messages.
                     format: date-time
                     type: string
-                  safeCutoff:
-                    description: safeCutoff is the time before which this resource
-                      needs no record. If unset, nothing is deleted.
-                    format: date-time
-                    type: string
                 type: object
               retention:
                 description: retention shows how long records are required and kept.
@@ -1395,10 +1385,6 @@ spec:
                   applicationPeriod:
                     description: applicationPeriod is the age at which Symfony deletes
                       records, or Never. It must be at least required.
-                    type: string
-                  decidingTransport:
-                    description: decidingTransport is the transport whose window determines
-                      required.
                     type: string
                   lease:
                     description: lease is the id of this resource's retention lease
@@ -1554,7 +1540,6 @@ spec:
                         be redelivered. It is omitted if unbounded.
                       type: string
                   required:
-                  - covered
                   - name
                   type: object
                 type: array

@@ -148,9 +148,13 @@ func (v *view) renewal(status *v1alpha1.MessagingInboxStatus) {
 
 func (v *view) transports(transports []v1alpha1.TransportStatus) {
 	v.row()
-	v.row("TRANSPORT", "COVERED", "WINDOW", "LAST RECORD", "OLDEST MESSAGE")
+	v.row("TRANSPORT", "INBOX", "WINDOW", "LAST RECORD", "OLDEST MESSAGE")
 	for _, t := range transports {
-		v.row(t.Name, strconv.FormatBool(t.Covered), length((*v1alpha1.CompactDuration)(t.Window)), v.when(t.LastRecord), v.when(t.OldestMessage))
+		inbox := "-"
+		if t.Covered {
+			inbox = "yes"
+		}
+		v.row(t.Name, inbox, length((*v1alpha1.CompactDuration)(t.Window)), v.when(t.LastRecord), v.when(t.OldestMessage))
 	}
 }
 
