@@ -33,6 +33,7 @@ nav:
   - Database: docs/guides/database.md
   - Managed PostgreSQL: docs/guides/managed-postgresql.md
   - Observe transports: docs/guides/observe.md
+  - Run from cron: docs/guides/cron.md
   - GitOps: docs/guides/gitops.md
   - Staging, previews and restores: docs/guides/staging.md
   - Monitoring: docs/guides/monitoring.md

@@ -35,6 +35,7 @@ var coveredBy = map[string]string{
 	"pg_restore --data-only":                             "TestPrune_ResumesAfterRestore",
 	"kubectl apply --server-side -f dist/install.yaml":   "TestTutorial_RunsAsDocumented",
 	"kubectl apply --server-side -f install.yaml":        "TestRelease_InstallsAndPrunes",
+	"kubectl create configmap inbox":                     "TestCronJob_RunsAsDocumented",
 	"kubectl apply --server-side -k dist/shop":           "TestInstall_Namespaced",
 	"kubectl delete -f install.yaml":                     "TestRelease_InstallsAndPrunes",
 	`INBOX_DATABASE_URL="$DATABASE_URL" bin/inbox audit`: "TestAudit_ReportsRisksWithReadOnlyRole",
