@@ -30,7 +30,7 @@ linters:
     - wastedassign
   settings:
     depguard:
-      # Imports run downwards only: internal/cli, internal/operator, controllers, internal/observe,
+      # Imports run downwards only: internal/cli or internal/operator, controllers, internal/observe,
       # internal/policy, then the domain packages, then internal/postgres.
       rules:
         # The policy and every internal package that it imports. The list is closed, so that no database,
@@ -138,7 +138,7 @@ linters:
             - {pkg: github.com/messaginginbox/operator/controllers, desc: imports run downwards only}
         controllers:
           list-mode: lax
-          files: ["**/controllers/**"]
+          files: ["**/controllers/**", "**/internal/operator/**"]
           deny:
             - {pkg: github.com/messaginginbox/operator/internal/cli, desc: imports run downwards only}
         api:

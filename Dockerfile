@@ -10,6 +10,7 @@ COPY go.mod go.sum ./
 RUN go mod download
 COPY Makefile main.go ./
 COPY api api
+COPY config/crd config/crd
 COPY controllers controllers
 COPY internal internal
 ARG TARGETARCH

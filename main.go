@@ -1,10 +1,24 @@
-// Command operator runs the manager and its Jobs in a cluster. The CLI is in cmd/inbox.
+// Command operator is the binary in the container image. It runs the manager, its Jobs and every
+// command of the CLI. cmd/inbox is the CLI alone.
 package main
 
 import (
 	"os"
 
+	"github.com/messaginginbox/operator/internal/cli"
 	"github.com/messaginginbox/operator/internal/operator"
 )
 
-func main() { os.Exit(operator.Main(os.Args[1:])) }
+func main() {
+	if isOperatorCommand(os.Args[1:]) {
+		os.Exit(operator.Main(os.Args[1:]))
+	}
+	os.Exit(cli.Main(os.Args, operator.NewCommand().Commands()...))
+}
+
+// isOperatorCommand reports whether the arguments start the manager or a Job. These must not run
+// under cli.Main, whose error messages can contain row data.
+func isOperatorCommand(arguments []string) bool {
+	command, _, err := operator.NewCommand().Find(arguments)
+	return err == nil && command.HasParent()
+}

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"syscall"
 
+	"github.com/spf13/cobra"
+
 	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/run/runner"
 	"github.com/messaginginbox/operator/internal/symfony/messenger"
@@ -23,10 +25,12 @@ const (
 )
 
 // Main runs the command line, prints any error and returns the exit code. arguments[0] is the
-// binary name, as in os.Args.
-func Main(arguments []string) int {
+// binary name, as in os.Args. The help also lists others, the commands that the caller runs itself.
+func Main(arguments []string, others ...*cobra.Command) int {
 	postgres.ShowRowData()
-	err := NewCommand(arguments).Execute()
+	root := NewCommand(arguments)
+	root.AddCommand(others...)
+	err := root.Execute()
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "inbox:", withoutCredentials(err.Error(), arguments))
 	}

@@ -1,4 +1,4 @@
-// Package operator implements the binary in the container image: the manager and its Jobs.
+// Package operator implements the commands that only the container image has: the manager and its Jobs.
 package operator
 
 import (
@@ -15,7 +15,6 @@ import (
 
 	"github.com/messaginginbox/operator/internal/display"
 	"github.com/messaginginbox/operator/internal/run/runner"
-	"github.com/messaginginbox/operator/internal/version"
 )
 
 // Main runs a command and returns its exit code. The arguments exclude the name of the binary.
@@ -37,21 +36,12 @@ func Main(arguments []string) int {
 func NewCommand() *cobra.Command {
 	root := &cobra.Command{
 		Use:               "inbox-operator",
-		Short:             "The messaging inbox operator (/inbox in the container image)",
-		Version:           version.String(),
+		Short:             "The messaging inbox operator (/inbox in the container image, which also has every command of the CLI)",
 		SilenceUsage:      true,
 		SilenceErrors:     true,
 		CompletionOptions: cobra.CompletionOptions{DisableDefaultCmd: true},
 	}
-	root.AddCommand(newManagerCommand(), newJobCommand(), &cobra.Command{
-		Use:   "version",
-		Short: "Print the version",
-		Args:  cobra.NoArgs,
-		RunE: func(command *cobra.Command, _ []string) error {
-			_, err := fmt.Fprintln(command.OutOrStdout(), root.Name(), root.Version)
-			return err
-		},
-	})
+	root.AddCommand(newManagerCommand(), newJobCommand())
 	return root
 }
 

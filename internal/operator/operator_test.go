@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"slices"
 	"strings"
 	"testing"
 
@@ -34,8 +33,6 @@ func TestOperator_ExitCodesAndOutput(t *testing.T) {
 		code      int
 		output    string
 	}{
-		"version":            {[]string{"version"}, 0, "inbox-operator dev"},
-		"CLI command":        {[]string{"lint"}, 1, "unknown command"},
 		"newer Job":          {[]string{"job", `{"version": 99}`}, 4, "has version 99"},
 		"misplaced URL":      {[]string{"manager", `postgresql://app:s3cret"@db/app`}, 1, "db/app"},
 		"misplaced password": {[]string{"manager", "--denied-cidrs=password=s3cret"}, 1, "not a network"},
@@ -47,30 +44,5 @@ func TestOperator_ExitCodesAndOutput(t *testing.T) {
 			must.Contain(t, string(output), test.output)
 			must.Equal(t, strings.Contains(string(output), "s3cret"), false, "the output contains the password")
 		})
-	}
-}
-
-func TestOperator_DoesNotLinkCLIPackages(t *testing.T) {
-	const module = "github.com/messaginginbox/operator"
-	dependencies := func(binary string) []string {
-		output := must.Get(exec.CommandContext(t.Context(), "go", "list", "-deps", binary).Output()).Or(t)
-		return strings.Fields(string(output))
-	}
-	inOperator, inCLI := dependencies(module), dependencies(module+"/cmd/inbox")
-	for _, path := range []string{
-		"github.com/messaginginbox/operator/internal/cli",
-		"github.com/messaginginbox/operator/internal/symfony/importer",
-		"github.com/messaginginbox/operator/internal/symfony/lint",
-		"github.com/messaginginbox/operator/internal/manifest",
-		"github.com/messaginginbox/operator/internal/symfony/messenger",
-		"github.com/messaginginbox/operator/internal/symfony/project",
-		"github.com/messaginginbox/operator/internal/cli/statusview",
-	} {
-		if slices.Contains(inOperator, path) {
-			t.Errorf("the operator depends on %s", path)
-		}
-		if !slices.Contains(inCLI, path) {
-			t.Errorf("the CLI no longer depends on %s; update this list", path)
-		}
 	}
 }

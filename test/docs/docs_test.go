@@ -4,6 +4,7 @@ package docs
 import (
 	"io/fs"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -91,6 +92,19 @@ func TestDockerfile_CopiesNoIgnoredFiles(t *testing.T) {
 			if !slices.Contains(rules, "!"+source) {
 				t.Errorf("the Dockerfile copies %s, which .dockerignore excludes", source)
 			}
+		}
+	}
+}
+
+func TestDockerfile_CopiesEveryPackage(t *testing.T) {
+	t.Parallel()
+	const module = "github.com/messaginginbox/operator"
+	copied := search(t, `(?m)^COPY (\S+) \S+$`, "Dockerfile")
+	packages := must.Get(exec.CommandContext(t.Context(), "go", "list", "-deps", module).Output()).Or(t)
+	for path := range strings.FieldsSeq(string(packages)) {
+		dir, isOwn := strings.CutPrefix(path, module+"/")
+		if isOwn && !slices.ContainsFunc(copied, func(m match) bool { return strings.HasPrefix(dir+"/", m.text+"/") }) {
+			t.Errorf("the Dockerfile does not copy %s", dir)
 		}
 	}
 }
