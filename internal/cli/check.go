@@ -46,7 +46,8 @@ The check has no pruning history. If a window has grown, required records may al
 deleted, and the deployed resource warns about that (WindowGrew).
 
 Exit code 0: every resource would be Ready. 1: a resource would not be Ready or not be pruned,
-a manifest is invalid, or the table or a queue could not be read.`,
+a manifest is invalid, or the table or a queue could not be read. Also 1 if "inbox prune"
+has scanned the queues before, but not in the last 25 hours.`,
 		Example: `  inbox check -f inbox.yaml
   inbox check -f orders.yaml -f shop.yaml -o json
   INBOX_DATABASE_URL=postgresql://... inbox check -f inbox.yaml \
@@ -145,6 +146,10 @@ func printChecks(out io.Writer, format string, checks []checkReport) error {
 		return errors.New("the condition Ready would not be True")
 	}
 	for _, report := range checks {
+		renewed := meta.FindStatusCondition(report.Conditions, v1alpha1.ConditionRecordsRenewed)
+		if renewed != nil && renewed.Reason == v1alpha1.ReasonRenewalOverdue {
+			return fmt.Errorf("a run of %s is overdue", qualified(report.Namespace, report.Name))
+		}
 		// Neither PruningHealthy=False nor an incomplete scan affects Ready. Fail anyway, so that the
 		// cause is corrected before the manifest is deployed.
 		if meta.IsStatusConditionFalse(report.Conditions, v1alpha1.ConditionPruningHealthy) ||

@@ -14,6 +14,7 @@ import (
 	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/run/runner"
 	"github.com/messaginginbox/operator/internal/symfony/messenger"
+	"github.com/messaginginbox/operator/internal/tlscert"
 )
 
 // Exit codes of the commands.
@@ -28,6 +29,7 @@ const (
 // binary name, as in os.Args. The help also lists others, the commands that the caller runs itself.
 func Main(arguments []string, others ...*cobra.Command) int {
 	postgres.ShowRowData()
+	tlscert.NameVariables()
 	root := NewCommand(arguments)
 	root.AddCommand(others...)
 	err := root.Execute()

@@ -21,11 +21,13 @@ const (
 )
 
 // environmentHelp describes the variables that take the place of a manifest's Secrets.
-const environmentHelp = `Environment variables take the place of the manifest's Secrets:
+const environmentHelp = `Environment variables take the place of the manifest's Secrets, which only a
+cluster requires:
 
   INBOX_DATABASE_URL      the inbox's database, including the Doctrine queues in it
-  INBOX_QUEUE_<NAME>_URL  a transport with observe.secretRef; <NAME> is its name in
-                          upper case, with _ for characters other than letters and digits
+  INBOX_QUEUE_<NAME>_URL  a redis or amqp transport with observe, or a doctrine
+                          transport with observe.secretRef; <NAME> is its name
+                          in upper case, with _ for all but letters and digits
 
 For TLS, replace _URL with _CA, _CERTIFICATE and _KEY (all in PEM). For Redis sentinels,
 replace it with _SENTINEL_USERNAME and _SENTINEL_PASSWORD.`

@@ -67,7 +67,7 @@ func (m *migrateFlags) run(command *cobra.Command) error {
 		return err
 	}
 	database := policy.DatabaseFacts{Inspected: true, SchemaName: table.Schema, Schema: observe.SchemaFacts(verdict)}
-	decision := policy.Evaluate(inbox, &policy.Facts{Database: database}, time.Now())
+	decision := policy.Evaluate(inbox, &policy.Facts{Standalone: true, Database: database}, time.Now())
 	if !m.dryRun && decision.MayMigrate {
 		return runMigration(ctx, command, runconfig.ForMigrate(table, verdict.Plan), m.output)
 	}

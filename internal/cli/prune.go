@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"strings"
@@ -22,6 +23,7 @@ type pruneFlags struct {
 	files   []string
 	output  string
 	dryRun  bool
+	quiet   bool
 	leaseID string
 }
 
@@ -53,7 +55,12 @@ or a missed renewal deadline.`,
 		Example: `  inbox prune -f inbox.yaml --dry-run
   INBOX_QUEUE_FAILED_URL=redis://redis/failed inbox prune -f inbox.yaml -o json`,
 		Args: noResource("prune %s --now"),
-		RunE: func(command *cobra.Command, _ []string) error { return p.run(command) },
+		RunE: func(command *cobra.Command, _ []string) error {
+			if p.quiet {
+				return quietly(command, p.run)
+			}
+			return p.run(command)
+		},
 	}
 	command.SetFlagErrorFunc(func(command *cobra.Command, err error) error {
 		if strings.Contains(err.Error(), "--now") { // the plugin's flag
@@ -64,7 +71,22 @@ or a missed renewal deadline.`,
 	addSingleManifestFlags(command, &p.files, &p.output)
 	addLeaseFlag(command, &p.leaseID)
 	command.Flags().BoolVar(&p.dryRun, "dry-run", false, "count the expired records and change nothing")
+	command.Flags().BoolVarP(&p.quiet, "quiet", "q", false, "print nothing unless the run fails")
 	return command
+}
+
+// quietly holds back the output of run, and prints it only if run fails.
+func quietly(command *cobra.Command, run func(*cobra.Command) error) error {
+	stdout, stderr := command.OutOrStdout(), command.ErrOrStderr()
+	var result, notes bytes.Buffer
+	command.SetOut(&result)
+	command.SetErr(&notes)
+	err := run(command)
+	if err != nil { // The exit code reports the failure even if these writes fail.
+		_, _ = notes.WriteTo(stderr)
+		_, _ = result.WriteTo(stdout)
+	}
+	return err
 }
 
 func (p *pruneFlags) run(command *cobra.Command) error {

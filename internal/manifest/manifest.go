@@ -3,6 +3,7 @@ package manifest
 import (
 	"bufio"
 	"bytes"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io"
@@ -30,13 +31,14 @@ var compiled = sync.OnceValues(newValidator)
 
 // Read returns the validated and defaulted MessagingInboxes in a file, or in standard input for
 // "-". Documents of other kinds are ignored. The error lists every problem with its file name and
-// document number.
+// document number. Unlike the API server, Read requires no Secret, because the CLI reads URLs
+// from the environment.
 func Read(path string) ([]*v1alpha1.MessagingInbox, error) {
 	content, err := Content(path)
 	if err != nil {
 		return nil, err
 	}
-	return Parse(path, content)
+	return parse(path, content, true)
 }
 
 // Content reads a file, or standard input for "-". It returns an error if the input exceeds 8 MiB.
@@ -64,8 +66,13 @@ func Content(path string) ([]byte, error) {
 	return content, nil
 }
 
-// Parse is like Read for content in memory. name identifies the content in errors.
+// Parse is like Read for content in memory, but requires the Secrets that the API server requires.
+// name identifies the content in errors.
 func Parse(name string, content []byte) ([]*v1alpha1.MessagingInbox, error) {
+	return parse(name, content, false)
+}
+
+func parse(name string, content []byte, optionalSecrets bool) ([]*v1alpha1.MessagingInbox, error) {
 	var (
 		inboxes []*v1alpha1.MessagingInbox
 		errs    []error
@@ -80,7 +87,7 @@ func Parse(name string, content []byte) ([]*v1alpha1.MessagingInbox, error) {
 		if err != nil {
 			return nil, fmt.Errorf("%s, document %d: %w", name, number, err)
 		}
-		inbox, other, err := parseDocument(document)
+		inbox, other, err := parseDocument(document, optionalSecrets)
 		if other != "" {
 			others = append(others, fmt.Sprintf("document %d is %s", number, other))
 		}
@@ -125,7 +132,7 @@ func describeDocument(object *unstructured.Unstructured) string {
 }
 
 // parseDocument returns the inbox, or nil and a description of a document of another kind.
-func parseDocument(document []byte) (inbox *v1alpha1.MessagingInbox, other string, err error) {
+func parseDocument(document []byte, optionalSecrets bool) (inbox *v1alpha1.MessagingInbox, other string, err error) {
 	content, err := decode(document)
 	if err != nil {
 		return nil, "", fmt.Errorf("not valid YAML: %w", err)
@@ -138,8 +145,31 @@ func parseDocument(document []byte) (inbox *v1alpha1.MessagingInbox, other strin
 	if object.GetKind() != v1alpha1.Kind {
 		return nil, describeDocument(object), rejectHidden(object)
 	}
+	if spec, isObject := content["spec"].(map[string]any); isObject && optionalSecrets {
+		addSecretRefs(spec)
+	}
 	inbox, err = toInbox(object)
 	return inbox, "", err
+}
+
+// addSecretRefs fills in the references that the CRD requires. Malformed fields are left to validation.
+func addSecretRefs(spec map[string]any) {
+	add := func(parent any, name string) {
+		if fields, isObject := parent.(map[string]any); isObject && fields["secretRef"] == nil {
+			fields["secretRef"] = map[string]any{"name": name}
+		}
+	}
+	if spec["database"] == nil {
+		spec["database"] = map[string]any{}
+	}
+	add(spec["database"], "environment")
+	transports, _ := spec["transports"].([]any)
+	for _, item := range transports {
+		if t, _ := item.(map[string]any); t["type"] == "redis" || t["type"] == "amqp" {
+			// Queues with equal references count as one, but each transport has its own variable.
+			add(t["observe"], fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, t["name"]))))
+		}
+	}
 }
 
 // rejectHidden returns an error if ignoring the document could silently skip a MessagingInbox: its

@@ -76,7 +76,7 @@ func (e *evaluation) schemaReady() metav1.Condition {
 		return isFalse(conditionType, schema.Failure.Reason, "%s", schema.Failure.Message)
 	case schema.Usable():
 		return isTrue(conditionType, v1alpha1.ReasonSucceeded, "%s",
-			joinSentences("Table "+e.tableName()+" has the required columns and unique key.", describeSchema(spec, schema)))
+			joinSentences("Table "+e.tableName()+" has the required columns and unique key.", e.describeSchema()))
 	case e.recreateRefusal != "":
 		return isFalse(conditionType, v1alpha1.ReasonRecordsLost, "%s", e.recreateRefusal)
 	case schema.ApplyFailure != nil:
@@ -84,11 +84,11 @@ func (e *evaluation) schemaReady() metav1.Condition {
 	case schema.Building != "":
 		return isFalse(conditionType, v1alpha1.ReasonProgressing, "%s", schema.Building)
 	case e.facts.Standalone && e.mayMigrate(): // The controller would have migrated the table by now.
-		return isUnknown(conditionType, v1alpha1.ReasonPending, "%s", describeSchema(spec, schema))
+		return isUnknown(conditionType, v1alpha1.ReasonPending, "%s", e.describeSchema())
 	case awaitsApproval(spec, schema.Plan):
-		return isFalse(conditionType, v1alpha1.ReasonApprovalRequired, "%s", describeSchema(spec, schema))
+		return isFalse(conditionType, v1alpha1.ReasonApprovalRequired, "%s", e.describeSchema())
 	default:
-		return isFalse(conditionType, schema.Reason, "%s", describeSchema(spec, schema))
+		return isFalse(conditionType, schema.Reason, "%s", e.describeSchema())
 	}
 }
 
@@ -97,25 +97,33 @@ func awaitsApproval(spec *v1alpha1.MessagingInboxSpec, plan *v1alpha1.PlanStatus
 }
 
 // describeSchema returns the first violation, or else every advisory, and the state of the plan.
-func describeSchema(spec *v1alpha1.MessagingInboxSpec, schema SchemaFacts) string {
-	return joinSentences(cmp.Or(firstOf(schema.Violations), strings.Join(schema.Advisories, " ")), planAdvice(spec, schema))
+func (e *evaluation) describeSchema() string {
+	schema := e.facts.Database.Schema
+	return joinSentences(cmp.Or(firstOf(schema.Violations), strings.Join(schema.Advisories, " ")), e.planAdvice())
 }
 
 // planAdvice returns the next step for a pending plan, or "".
-func planAdvice(spec *v1alpha1.MessagingInboxSpec, schema SchemaFacts) string {
+func (e *evaluation) planAdvice() string {
+	spec, schema := &e.Spec, e.facts.Database.Schema
+	sql, printed := "status.schema.plan", "It is in status.schema.plan, and inbox migrate --dry-run prints it."
+	if e.standalone {
+		sql, printed = "the output of inbox migrate --dry-run", "inbox migrate --dry-run prints it."
+	}
 	switch plan := schema.Plan; {
 	case plan == nil:
 		return ""
 	case schema.Building != "":
 		return schema.Building
 	case spec.Schema.Policy == v1alpha1.SchemaPolicyObserve:
-		return "spec.schema.policy is Observe, so add the SQL to your own migration. It is in status.schema.plan, and inbox migrate --dry-run prints it."
+		return "spec.schema.policy is Observe, so add the SQL to your own migration. " + printed
 	case spec.Suspend:
-		return "Set spec.suspend to false to apply status.schema.plan."
+		return "Set spec.suspend to false to apply " + sql + "."
 	case schema.ApplyFailure != nil:
 		return "The migration failed: " + schema.ApplyFailure.Message
 	case awaitsApproval(spec, plan):
-		return "Review status.schema.plan and set spec.schema.approvedPlan: " + plan.Digest
+		return "Review " + sql + " and set spec.schema.approvedPlan: " + plan.Digest
+	case e.standalone:
+		return "Without the operator, run inbox migrate."
 	default:
 		return "The operator will migrate the table."
 	}

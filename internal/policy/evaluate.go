@@ -123,6 +123,7 @@ const clockTolerance = time.Minute
 func newEvaluation(inbox *v1alpha1.MessagingInbox, facts *Facts, now time.Time) *evaluation {
 	e := &evaluation{facts: facts, now: now}
 	e.Resource, e.clock, e.earliest = Load(inbox), now, now
+	e.standalone, e.pruning.Standalone = facts.Standalone, facts.Standalone
 	e.storedJobs = e.State.PruneJobs.Created
 	e.SchemaName, e.connected = cmp.Or(facts.Database.SchemaName, e.SchemaName), facts.Database.Connected()
 	if ahead := facts.Database.ClockAhead; ahead.Abs() >= clockTolerance {

@@ -231,11 +231,13 @@ func (r *Resource) previousRetention() *v1alpha1.Warning {
 	if application < p.Required {
 		risk = fmt.Sprintf("Symfony deletes their records after %s.", display.WithDays(application))
 	}
+	if !r.standalone {
+		risk += fmt.Sprintf(" If none of them can be redelivered, run %s.", r.acknowledgeCommand(id))
+	}
 	return &v1alpha1.Warning{
 		Reason: v1alpha1.ReasonPreviousRetention, Until: wholeSeconds(p.Until), ID: id,
 		Critical: application < p.Kept && p.InForceFor > briefChange,
-		Message: fmt.Sprintf("Until %s, messages from before the spec changed require %s. %s "+
-			"If none of them can be redelivered, run %s.",
-			instantText(p.Until), display.WithDays(p.Required), risk, r.acknowledgeCommand(id)),
+		Message: fmt.Sprintf("Until %s, messages from before the spec changed require %s. %s",
+			instantText(p.Until), display.WithDays(p.Required), risk),
 	}
 }

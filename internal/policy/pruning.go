@@ -37,6 +37,8 @@ type pruningState struct {
 	JobRejected string
 	// LastRun is the last finished run, or nil.
 	LastRun *v1alpha1.PruningRun
+	// Standalone is Facts.Standalone.
+	Standalone bool
 }
 
 // deniesRenewal reports whether a failure of the pruning role prevents even a run that only renews.
@@ -80,6 +82,8 @@ func pruningHealthy(spec *v1alpha1.MessagingInboxSpec, state pruningState) metav
 		return isFalse(conditionType, v1alpha1.ReasonLeaseUnreadable, "Nothing is deleted: %s", state.LeaseUnreadable)
 	case state.JobRejected != "":
 		return isFalse(conditionType, v1alpha1.ReasonRunNotStarted, "The pruning Job was rejected: %s", state.JobRejected)
+	case state.Standalone:
+		return isUnknown(conditionType, v1alpha1.ReasonPending, "A check does not prune, and cannot see the results of runs.")
 	case state.LastRun == nil || state.LastRun.RenewOnly && state.LastRun.Result == v1alpha1.RunDone:
 		return isUnknown(conditionType, v1alpha1.ReasonPending,
 			"Waiting for a pruning run to finish. The schedule is %s (%s).", spec.Pruning.Schedule, spec.Pruning.TimeZone)

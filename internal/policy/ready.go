@@ -132,7 +132,7 @@ func readyMessage(conditions []metav1.Condition) string {
 		case v1alpha1.ReasonNotInspected:
 			text = "The retention covers the redelivery window, but the database was not inspected"
 		case v1alpha1.ReasonPending:
-			text = "The retention covers the redelivery window, and the operator will migrate the table"
+			text = "The retention covers the redelivery window, but a migration of the table is pending"
 		}
 	}
 	var warnings []string

@@ -131,5 +131,5 @@ func TestReady_MentionsPendingPlan(t *testing.T) {
 	meta.SetStatusCondition(&conditions,
 		isUnknown(v1alpha1.ConditionSchemaReady, v1alpha1.ReasonPending, "The table does not exist."))
 	mustBe(t, Summarize(conditions)[0], metav1.ConditionTrue, v1alpha1.ReasonSucceeded,
-		"will migrate the table")
+		"a migration of the table is pending")
 }

@@ -175,6 +175,10 @@ func (e *evaluation) recordsRenewed() metav1.Condition {
 	}
 	database := &e.facts.Database
 	renewed := renewalCondition(&e.Spec, e.Status.Renewal, cmp.Or(e.facts.Scan, e.pruning.lastScan()), e.clock)
+	if status := e.Status.Renewal; e.standalone && renewed.Status == metav1.ConditionTrue &&
+		status != nil && status.LastScan != nil {
+		renewed = e.lastRenewal(status)
+	}
 	if renewed.Status != metav1.ConditionTrue || !database.Inspected || database.Schema.Renewable {
 		return renewed
 	}
@@ -183,6 +187,29 @@ func (e *evaluation) recordsRenewed() metav1.Condition {
 		gate = v1alpha1.ConditionDatabaseReachable
 	}
 	return isUnknown(renewed.Type, v1alpha1.ReasonBlocked, "Nothing is renewed while %s is False.", gate)
+}
+
+// maxCronPause is how long inbox prune may pause: a day, and an hour for the end of summer time.
+const maxCronPause = 25 * time.Hour
+
+// lastRenewal is RecordsRenewed for a check, which cannot know whether runs continue. Runs from cron have
+// no alerts, so they are overdue well before the deadline. status.LastScan must be set.
+func (e *evaluation) lastRenewal(status *v1alpha1.RenewalStatus) metav1.Condition {
+	const conditionType = v1alpha1.ConditionRecordsRenewed
+	last := "Records were last renewed at " + instantText(status.LastScan.Time)
+	if e.ownsManifestLease() && e.clock.Sub(status.LastScan.Time) > maxCronPause {
+		return isFalse(conditionType, v1alpha1.ReasonRenewalOverdue, "%s, over a day ago. Run inbox prune every hour.", last)
+	}
+	return isTrue(conditionType, v1alpha1.ReasonSucceeded, "%s.%s", last, holdNote(status))
+}
+
+// holdNote returns a space and a sentence about the hold, or "".
+func holdNote(status *v1alpha1.RenewalStatus) string {
+	if status.HoldUntil == nil {
+		return ""
+	}
+	return fmt.Sprintf(" Deletion is on hold until %s, in case a message left a queue before it was scanned.",
+		instantText(status.HoldUntil.Time))
 }
 
 // renewalCondition reports whether the records of waiting messages are being renewed. status is nil if
@@ -232,11 +259,7 @@ func renewalCondition(
 	}
 	message := fmt.Sprintf("The records of the %s in %s %s renewed.", messages,
 		cmp.Or(joinNames(slices.Compact(sources)), "the scanned queues"), verb)
-	if status.HoldUntil != nil {
-		message += fmt.Sprintf(" Deletion is on hold until %s, in case a message left a queue before it was scanned.",
-			instantText(status.HoldUntil.Time))
-	}
-	return isTrue(conditionType, v1alpha1.ReasonSucceeded, "%s", message)
+	return isTrue(conditionType, v1alpha1.ReasonSucceeded, "%s%s", message, holdNote(status))
 }
 
 // unverifiedMaxAges returns a caveat that lists the unscanned failure transports, or "".

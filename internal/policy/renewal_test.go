@@ -26,7 +26,7 @@ func withFailureQueue(fields string) string {
 func TestRetentionSafe_SuggestsScanOfRedisFailureTransport(t *testing.T) {
 	const unbounded = "The redelivery window is unbounded. Declare spec.transports[failed].redelivery.maxAge."
 	for fields, want := range map[string]string{
-		"type: redis":              unbounded + " Transport failed needs no maxAge if observe.secretRef names its DSN.",
+		"type: redis":              unbounded + " Transport failed needs no maxAge if you add observe, so that runs scan it.",
 		"type: redis, scan: false": unbounded,
 		"type: amqp":               unbounded,
 	} {

@@ -44,8 +44,8 @@ func RetentionSafe(spec *v1alpha1.MessagingInboxSpec, requirement redelivery.Req
 		return isTrue(conditionType, v1alpha1.ReasonSucceeded, "No transport requires inbox records.")
 	case redelivery.Protects(effective, requirement, margin) && scheduleTooRare(spec, requirement):
 		return isFalse(conditionType, v1alpha1.ReasonTooShort,
-			"The schedule %q is too rare to renew records before Symfony deletes them after %s. %s",
-			spec.Pruning.Schedule, display.WithDays(spec.Retention.ApplicationPeriod.Duration()), scheduleAdvice(spec, requirement))
+			"%s too rare to renew records before Symfony deletes them after %s. %s",
+			runsAre(spec), display.WithDays(spec.Retention.ApplicationPeriod.Duration()), scheduleAdvice(spec, requirement))
 	case redelivery.Protects(effective, requirement, margin):
 		return isTrue(conditionType, v1alpha1.ReasonSucceeded, "%s and covers the %s that transport %s requires.%s%s",
 			period, display.WithDays(required), requirement.Deciding, unverifiedMaxAges(requirement), shortWindowNote(requirement))
@@ -74,7 +74,7 @@ func scanHint(spec *v1alpha1.MessagingInboxSpec, requirement redelivery.Requirem
 		t := &spec.Transports[i]
 		maxAge := fmt.Sprintf("spec.transports[%s].redelivery.maxAge", t.Name)
 		if kind, found := scannedKindOf(t); found && kind.needsURL && slices.Contains(requirement.Undeclared, maxAge) {
-			return fmt.Sprintf(" Transport %s needs no maxAge if observe.secretRef names its DSN.", t.Name)
+			return fmt.Sprintf(" Transport %s needs no maxAge if you add observe, so that runs scan it.", t.Name)
 		}
 	}
 	return ""

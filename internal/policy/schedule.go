@@ -69,6 +69,14 @@ func scheduleTooRare(spec *v1alpha1.MessagingInboxSpec, requirement redelivery.R
 	return !state.LastLate.IsZero()
 }
 
+// runsAre starts a sentence about the runs. It names the schedule only if the manifest sets it.
+func runsAre(spec *v1alpha1.MessagingInboxSpec) string {
+	if spec.Pruning.Schedule == DefaultSchedule {
+		return "Hourly runs are"
+	}
+	return fmt.Sprintf("The schedule %q is", spec.Pruning.Schedule)
+}
+
 // scheduleAdvice says how to fix a schedule that is too rare.
 func scheduleAdvice(spec *v1alpha1.MessagingInboxSpec, requirement redelivery.Requirement) string {
 	frequent := *spec

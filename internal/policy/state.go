@@ -98,6 +98,8 @@ type Resource struct {
 	State State
 	// SchemaName is the schema of the table, or "" while it is unresolved.
 	SchemaName string
+	// standalone is Facts.Standalone. Messages then offer no step that needs a cluster.
+	standalone bool
 }
 
 // Load copies the status of inbox and decodes its state. It sets State.Reset if the status is undecodable,

@@ -135,7 +135,7 @@ func classifyNetwork(err error) errclass.Failure {
 	unreachable := func(message string) errclass.Failure { return transient(errclass.ReasonUnreachable, message) }
 	switch {
 	case errors.As(err, &name) && name.IsNotFound:
-		return unreachable(fmt.Sprintf("the host name %q does not resolve: check the URL and the cluster's DNS",
+		return unreachable(fmt.Sprintf("the host name %q does not resolve: check the URL and DNS",
 			display.Printable(name.Name)))
 	case errors.Is(err, context.Canceled):
 		return transient(errclass.ReasonUnexpectedError, "the operation was canceled and can be retried")

@@ -15,11 +15,11 @@ import (
 var states = map[string]errclass.Failure{
 	"08": transient(errclass.ReasonUnreachable, "the connection failed: if this persists, check the server's log"),
 	"28": waitingOnUser(errclass.ReasonAuthenticationFailed,
-		"the server rejected the login: check pg_hba.conf and the credentials (with clientCertificateSecretRef, "+
-			"the client certificate's common name must match the role)"),
+		"the server rejected the login: check pg_hba.conf and the credentials "+
+			"(a client certificate's common name must match the role)"),
 	"28P01": waitingOnUser(errclass.ReasonAuthenticationFailed,
 		"wrong password, unknown user, or expired password (VALID UNTIL): "+
-			"see the server's log for the cause, then correct the Secret or the role"),
+			"see the server's log for the cause, then correct the credentials or the role"),
 	"3D000": waitingOnUser(errclass.ReasonDatabaseNotFound,
 		"the database does not exist: create it, or correct its name in the URL"),
 	"42501": waitingOnUser(errclass.ReasonPermissionDenied, "a privilege is missing: GRANT it to the role"),

@@ -49,7 +49,7 @@ func TestConnect_ClientCertificate(t *testing.T) {
 		wantText string
 	}{
 		"no certificate": {connect.Config(t, bare+"?sslmode=require"),
-			errclass.ReasonAuthenticationFailed, "clientCertificateSecretRef"},
+			errclass.ReasonAuthenticationFailed, "client certificate"},
 		"certificate from another CA": {withCertificate(t, bare, nil, must.Get(otherCA.IssueClient("app")).Or(t)),
 			errclass.ReasonTLSFailed, "refuses the client certificate"},
 		"certificate for another role": {withCertificate(t, bare, nil, must.Get(clients.IssueClient("other")).Or(t)),

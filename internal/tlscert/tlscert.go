@@ -13,6 +13,7 @@ import (
 	"regexp"
 	"runtime"
 	"sync"
+	"sync/atomic"
 	"time"
 	"weak"
 
@@ -109,15 +110,29 @@ func describeExpiry(certificate *x509.Certificate) string {
 // with the right name but a different key.
 var certificateAlert = regexp.MustCompile(`remote error: tls: ([a-z ]*certificate[a-z ]*|error decrypting message)`)
 
+var nameVariables atomic.Bool
+
+// NameVariables makes this process's errors name the CLI's environment variables instead of spec fields.
+func NameVariables() { nameVariables.Store(true) }
+
+// settingNames returns where the user provides a CA and a client certificate.
+func settingNames(prefix string) (ca, client string) {
+	if nameVariables.Load() {
+		return "the connection's _CA variable", "the connection's _CERTIFICATE and _KEY variables"
+	}
+	return prefix + "caSecretRef", prefix + "clientCertificateSecretRef"
+}
+
 // DescribeError describes an error about the server's or the client's certificate, if err is
 // one. prefix precedes the names of spec fields. Unlike the errors of crypto/x509, the message
 // contains neither the current time nor names that the server chose.
 func DescribeError(err error, prefix string) (message string, found bool) {
 	var rejected x509.CertificateInvalidError
+	ca, client := settingNames(prefix)
 	switch alert := certificateAlert.FindStringSubmatch(err.Error()); {
 	case errors.As(err, new(x509.UnknownAuthorityError)):
 		message = "the server's certificate is signed by an untrusted CA: " +
-			"reference its CA in " + prefix + "caSecretRef"
+			"reference its CA in " + ca
 	case errors.As(err, new(x509.HostnameError)):
 		message = "the server's certificate is for another host name: connect by a name in the certificate"
 	case errors.As(err, &rejected) && rejected.Reason == x509.Expired && rejected.Cert != nil:
@@ -126,10 +141,10 @@ func DescribeError(err error, prefix string) (message string, found bool) {
 		message = fmt.Sprintf("the server's certificate is not valid (x509 reason %d): renew it", rejected.Reason)
 	case alert == nil:
 	case alert[1] == "certificate required":
-		message = "the server requires a client certificate: set " + prefix + "clientCertificateSecretRef"
+		message = "the server requires a client certificate: set " + client
 	default:
 		message = "the server refuses the client certificate (" + alert[1] + "): " +
-			"reference one that it trusts in " + prefix + "clientCertificateSecretRef"
+			"reference one that it trusts in " + client
 	}
 	return message, message != ""
 }

@@ -1,0 +1,79 @@
+package policy
+
+import (
+	"regexp"
+	"testing"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/inbox/lease"
+	"github.com/messaginginbox/operator/test/support/must"
+)
+
+func newCheck(t *testing.T, spec, leaseID string) *world {
+	t.Helper()
+	w := newWorld(t, ordinary+spec)
+	w.facts.Standalone, w.facts.Leases.ID = true, leaseID
+	return w
+}
+
+func TestRecordsRenewed_ReportsOverdueRunFromCron(t *testing.T) {
+	for name, test := range map[string]struct {
+		leaseID string
+		pause   time.Duration
+		status  metav1.ConditionStatus
+		reason  string
+	}{
+		"daily run":         {"", 25 * time.Hour, metav1.ConditionTrue, v1alpha1.ReasonSucceeded},
+		"missed run":        {"", 25*time.Hour + time.Second, metav1.ConditionFalse, v1alpha1.ReasonRenewalOverdue},
+		"deployed resource": {"0123456789", 120 * time.Hour, metav1.ConditionTrue, v1alpha1.ReasonSucceeded},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newCheck(t, "", test.leaseID).step()
+			w.scannedAt(start)
+			mustBe(t, conditionOf(w.advance(test.pause).Decision, v1alpha1.ConditionRecordsRenewed), test.status, test.reason,
+				"last renewed at 2026-05-04T12:00:00Z")
+		})
+	}
+}
+
+func TestEvaluate_OffersNoClusterStepToManifest(t *testing.T) {
+	clusterTerm := regexp.MustCompile(`kubectl|(?i:secret|schedule)|Job|status\.schema`)
+	missing := func(w *world) { w.facts.Database.Schema = missingTable() }
+	for name, test := range map[string]struct {
+		spec string
+		edit func(*world)
+		says string
+	}{
+		"healthy":        {"", func(*world) {}, "A check does not prune"},
+		"missing table":  {"", missing, "run inbox migrate."},
+		"policy Observe": {"schema: {policy: Observe}", missing, "--dry-run"},
+		"policy Plan":    {"schema: {policy: Plan}", missing, "--dry-run and set"},
+		"suspended":      {"suspend: true", missing, "--dry-run"},
+		"longer lease": {"", func(w *world) {
+			leases := leasesWith(lease.Claim{ID: w.facts.Leases.ID, Transports: []string{"orders"}, Retention: 900 * time.Hour}, start)
+			w.facts.Leases.Found, w.facts.Leases.Current = leases, leases
+		}, "from before the spec changed"},
+		"late scan": {"", func(w *world) {
+			w.step().scannedAt(start)
+			w.step().inbox.Status.Renewal.LastLateScan = &metav1.Time{Time: start}
+		}, "Renewal resumed late"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newCheck(t, test.spec, "0123456789")
+			test.edit(w)
+			var printed string
+			for _, c := range w.step().Status.Conditions {
+				printed += c.Message + "\n"
+			}
+			for _, warning := range w.Status.Warnings {
+				printed += warning.Message + "\n"
+			}
+			must.Contain(t, printed, test.says)
+			must.Equal(t, clusterTerm.FindString(printed), "", printed)
+		})
+	}
+	must.Equal(t, runsAre(declared(t, ordinary)), "Hourly runs are")
+}
