@@ -31,7 +31,7 @@ func newPruneCommand() *cobra.Command {
 	p := &pruneFlags{}
 	command := &cobra.Command{
 		Use:   "prune -f FILE",
-		Short: "Prune the inbox table of a manifest, as the operator's Job does",
+		Short: "Renew and prune the records of a manifest, without the operator",
 		Long: `Validates the manifest as "inbox check" does, renews the records of messages that wait in a
 failure queue or an outbox, and deletes expired records in short transactions. The retention,
 the transports and the limits come from the manifest.
