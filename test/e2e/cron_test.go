@@ -47,6 +47,8 @@ func TestCronJob_RunsAsDocumented(t *testing.T) {
 		"-o", "jsonpath={.spec.template.spec.containers[0].image}")
 	cronJob := regexp.MustCompile(`image: \S+`).ReplaceAllLiteralString(block("apiVersion: batch/v1"), "image: "+image)
 	must.Succeed(t, env.Apply(t.Context(), app.namespace, cronJob))
+	// Start a Job now instead of waiting for the schedule.
+	kubectl(t, "-n", app.namespace, "patch", "cronjob/inbox", "-p", `{"spec": {"suspend": true}}`)
 	kubectl(t, "-n", app.namespace, "create", "job", "first", "--from=cronjob/inbox")
 
 	var job batchv1.Job
