@@ -160,3 +160,11 @@ func TestAudit_NamesFailureTableThatManifestOmits(t *testing.T) {
 		"INSERT INTO queues.parked (headers, body, queue_name) VALUES ($1, $2, 'failed')", headers, body)).Or(t)
 	finish(t, command(url, "audit", "-f", manifest), nil).must(t, exitFailure, "queues.parked has failed messages", "observe.table")
 }
+
+func TestAudit_CountsFailedMessagesWithoutInbox(t *testing.T) {
+	t.Parallel()
+	url := newDatabase(t, symfony.MessagesTable, `INSERT INTO messenger_messages (headers, body, queue_name)
+		SELECT '{}', '{}', unnest(ARRAY['failed', 'failed', 'default'])`)
+	finish(t, command(url, "audit"), nil).must(t, exitFailure, "the inbox is not enabled", "without its protection: 2. ")
+	finish(t, command(pgtest.NewRole(t, url).URL, "audit"), nil).must(t, exitFailure, "protection: 0 or more, because")
+}

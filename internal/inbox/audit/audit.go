@@ -19,6 +19,7 @@ import (
 	"github.com/messaginginbox/operator/internal/broker/probe"
 	"github.com/messaginginbox/operator/internal/broker/queuescan"
 	"github.com/messaginginbox/operator/internal/dbschema"
+	"github.com/messaginginbox/operator/internal/display"
 	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/internal/inbox/drill"
 	"github.com/messaginginbox/operator/internal/inbox/lease"
@@ -137,6 +138,9 @@ type auditor struct {
 	leases     lease.Set
 	lastScans  map[string]time.Time // caches leases.LastScan
 
+	tableMissing bool
+	unprotected  int64 // failed messages, if tableMissing
+
 	sources          []string
 	queues, unlisted queuescan.Summary
 	failed           int64 // messages with a failure stamp
@@ -164,7 +168,7 @@ func Run(ctx context.Context, config *postgres.Config, options Options) (Report,
 	}
 	a := &auditor{options: options, conn: conn, started: time.Now()}
 	if err = a.readTable(ctx, options.Table); errors.Is(err, postgres.ErrNotFound) {
-		return Report{}, fmt.Errorf("%w; name the inbox table with --table or in the manifest", err)
+		return Report{}, a.explainMissingTable(ctx, config, err)
 	} else if err != nil {
 		return Report{}, fmt.Errorf("read %s: %s", options.Table.Table, postgres.Classify(err).Message)
 	}
@@ -175,6 +179,20 @@ func Run(ctx context.Context, config *postgres.Config, options Options) (Report,
 	report.AtRisk = report.WithRecord > 0 || report.OlderThanRecords > 0 || report.WithoutID > 0 ||
 		len(report.Problems) > 0
 	return report, nil
+}
+
+// explainMissingTable counts the failed messages of an application that has no inbox yet.
+func (a *auditor) explainMissingTable(ctx context.Context, config *postgres.Config, missing error) error {
+	a.tableMissing = true
+	if err := a.scanQueues(ctx, config); err != nil {
+		return errors.Join(missing, err)
+	}
+	count := fmt.Sprint(a.unprotected)
+	if len(a.report.Problems) > 0 {
+		count += " or more, because " + display.OneLine(strings.Join(a.report.Problems, "; "))
+	}
+	return fmt.Errorf("the inbox is not enabled: %w. Failed messages that wait without its protection: %s. "+
+		"Set inbox: true on your transports (Symfony 8.2), unless the table has another name (--table)", missing, count)
 }
 
 // SymfonyTable describes the inbox table NAME or SCHEMA.NAME.
@@ -263,6 +281,12 @@ func (a *auditor) readOldest(ctx context.Context, tx pgx.Tx) ([]Transport, error
 }
 
 func (a *auditor) visit(ctx context.Context, m queuescan.Message) error {
+	if a.tableMissing {
+		if a.isFailed(m) {
+			a.unprotected++
+		}
+		return nil
+	}
 	a.queues.Add(m)
 	if m.FailedIn != "" {
 		a.failed++

@@ -51,7 +51,7 @@ func (a *auditor) scanQueues(ctx context.Context, config *postgres.Config) error
 		}
 	}
 	a.report.Queues, a.report.Unlisted = a.queues.Queues(a.sources), a.unlisted.Queues(nil)
-	if a.err != nil {
+	if a.err != nil || a.tableMissing {
 		return a.err
 	}
 	return a.flush(ctx)
