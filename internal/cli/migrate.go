@@ -41,13 +41,13 @@ applied. The connection URL comes from the environment variable ` + databaseURLV
 
 Exit code 0: the table is up to date, or --dry-run printed a plan. 4: the manifest does not
 permit the plan, or the table needs a manual change. 1: an error.`,
-		Example: `  inbox migrate -f inbox.yaml --dry-run
+		Example: `  inbox migrate -f inbox.yaml --dry-run > migration.sql
   inbox migrate -f inbox.yaml`,
 		Args: cobra.NoArgs,
 		RunE: func(command *cobra.Command, _ []string) error { return m.run(command) },
 	}
 	addSingleManifestFlags(command, &m.files, &m.output)
-	command.Flags().BoolVar(&m.dryRun, "dry-run", false, "print the plan and change nothing")
+	command.Flags().BoolVar(&m.dryRun, "dry-run", false, "change nothing, and print only the SQL to standard output")
 	return command
 }
 
@@ -71,6 +71,9 @@ func (m *migrateFlags) run(command *cobra.Command) error {
 	if !m.dryRun && decision.MayMigrate {
 		return runMigration(ctx, command, runconfig.ForMigrate(table, verdict.Plan), m.output)
 	}
+	if m.dryRun && m.output == outputText {
+		return printScript(command, runner.NewSchemaReport(verdict, ""))
+	}
 	if err := printSchema(command.OutOrStdout(), m.output, verdict, ""); err != nil || m.dryRun || verdict.Plan.Empty() {
 		return err
 	}
@@ -85,6 +88,17 @@ func runMigration(ctx context.Context, command *cobra.Command, config runconfig.
 		return err
 	}
 	return printSchema(command.OutOrStdout(), format, verdict, config.Migrate.ApprovedPlan)
+}
+
+// printScript keeps everything but SQL out of standard output, which may be piped to psql.
+func printScript(command *cobra.Command, report runner.SchemaReport) error {
+	script := strings.Join(report.PendingSQL, "\n")
+	report.PendingSQL = nil
+	command.PrintErrln(schemaText(report))
+	if script == "" {
+		return report.Err()
+	}
+	return printLine(command.OutOrStdout(), "%s", script)
 }
 
 func schemaText(r runner.SchemaReport) string {

@@ -3,6 +3,10 @@
 package cli
 
 import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/messaginginbox/operator/internal/dbschema"
@@ -32,6 +36,34 @@ func TestMigrate_FollowsSchemaPolicy(t *testing.T) {
 
 	pgtest.ExecuteAt(t, url, "ALTER TABLE messenger_inbox DROP handled_at")
 	migrate("").must(t, exitRefused, "handled_at", "manual change")
+}
+
+// runShell runs a script in a directory that has inbox.yaml. psql stops at the first error.
+func runShell(t *testing.T, url, script string) {
+	t.Helper()
+	const prelude = `psql() { "$PSQL" --no-psqlrc -v ON_ERROR_STOP=1 "$@"; }; `
+	shell := exec.CommandContext(t.Context(), "bash", "-e", "-o", "pipefail", "-c", prelude+script) // #nosec G204 -- a test's script
+	shell.Dir = filepath.Dir(writeManifest(t, ""))
+	shell.Env = append(os.Environ(), databaseURLVariable+"="+url, "ADMIN_URL="+url, "PSQL="+pgtest.Shared(t).Binary("psql"))
+	finish(t, shell, nil).must(t, exitDone)
+}
+
+func TestMigrate_DryRunFeedsPsql(t *testing.T) {
+	t.Parallel()
+	url := newDatabase(t)
+	for range 2 { // The second plan is empty.
+		runShell(t, url, `inbox migrate -f inbox.yaml --dry-run | psql "$ADMIN_URL"`)
+		must.Equal(t, pgtest.ValueAt[int](t, url, "SELECT count(*) FROM pg_indexes WHERE tablename = 'messenger_inbox'"), 2)
+	}
+}
+
+func TestGrants_FirstExampleRuns(t *testing.T) {
+	t.Parallel()
+	url := newDatabase(t, symfony.InboxTable)
+	example, _, _ := strings.Cut(newGrantsCommand().Example, "\n\n")
+	runShell(t, url, example)
+	t.Cleanup(func() { pgtest.ExecuteAt(t, url, "DROP OWNED BY shop_inbox", "DROP ROLE shop_inbox") })
+	must.Equal(t, pgtest.ValueAt[bool](t, url, "SELECT has_table_privilege('shop_inbox', 'messenger_inbox', 'UPDATE')"), true)
 }
 
 func TestJob_AppliesOnlyApprovedPlan(t *testing.T) {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/dbschema"
+	"github.com/messaginginbox/operator/internal/display"
 	"github.com/messaginginbox/operator/internal/inbox/drill"
 	"github.com/messaginginbox/operator/internal/pruner"
 )
@@ -98,7 +99,7 @@ func NewSchemaReport(verdict dbschema.Verdict, appliedPlan string) SchemaReport 
 		report.Findings = append(report.Findings, finding.Reason+": "+finding.Message)
 	}
 	for _, step := range verdict.Plan.Steps {
-		report.PendingSQL = append(report.PendingSQL, fmt.Sprintf("-- %s\n%s;", step.Description, step.SQL))
+		report.PendingSQL = append(report.PendingSQL, fmt.Sprintf("-- %s\n%s;", display.OneLine(step.Description), step.SQL))
 	}
 	if !verdict.Plan.Empty() {
 		report.PendingPlan = verdict.Plan.Digest()
