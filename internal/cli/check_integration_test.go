@@ -3,11 +3,13 @@
 package cli
 
 import (
+	"fmt"
 	"net/url"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
@@ -109,7 +111,7 @@ func TestCheck_ReportsFailedQueries(t *testing.T) {
 				`CREATE TABLE others PARTITION OF messenger_inbox DEFAULT`, test.extraSQL)
 			holder := pgtest.Connect(t, target)
 			pgtest.Execute(t, holder, `BEGIN; LOCK TABLE `+test.locked)
-			out := runCheck(t, target).must(t, exitFailure, "lock timeout",
+			out := runCheck(t, target).must(t, exitFailure, fmt.Sprintf("is locked by pid %d ", holder.PgConn().PID()),
 				"SchemaReady        True     Succeeded", "Ready              Unknown  LockTimeout")
 			var unknown []string
 			for line := range strings.Lines(out.stdout) {
@@ -120,4 +122,28 @@ func TestCheck_ReportsFailedQueries(t *testing.T) {
 			must.EqualList(t, unknown, test.unknown, "failed queries in:", out.stdout)
 		})
 	}
+}
+
+func TestCommands_NameSessionThatLocksTable(t *testing.T) {
+	t.Parallel()
+	target, spec := newApplication(t), withFailureQueue(inInboxDatabase)
+	holder := pgtest.Connect(t, target)
+	pgtest.Execute(t, holder, `BEGIN; LOCK TABLE messenger_inbox`)
+	locked := fmt.Sprintf(`"public"."messenger_inbox" is locked by pid %d `, holder.PgConn().PID())
+
+	started := time.Now()
+	finish(t, command(target, "check", "-f", writeManifest(t, spec)), nil).must(t, exitFailure, locked)
+	must.Equal(t, time.Since(started) < 5*time.Minute, true, "the check ends long before the default maxDuration")
+
+	out := finish(t, command(target, "prune", "-f", writeManifest(t, spec+"pruning: {maxDuration: 1s}")), nil)
+	must.Contain(t, out.stderr, "Warning: "+locked, "The run waits for up to 1s.")
+}
+
+func TestPrune_DryRunNeedsOnlySelect(t *testing.T) {
+	t.Parallel()
+	reader := pgtest.NewRole(t, newApplication(t), "GRANT SELECT ON messenger_inbox, messenger_messages TO {role}")
+	file := writeManifest(t, withFailureQueue(inInboxDatabase))
+	finish(t, command(reader.URL, "prune", "-f", file, "--dry-run"), nil).
+		must(t, exitDone, "Would renew 1 record", "Would delete 1000 records")
+	finish(t, command(reader.URL, "prune", "-f", file), nil).must(t, exitRefused, "GRANT INSERT, DELETE, UPDATE")
 }

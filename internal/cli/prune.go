@@ -125,6 +125,9 @@ func (p *pruneFlags) prune(command *cobra.Command, inbox *v1alpha1.MessagingInbo
 	if plan.Warning != "" {
 		command.PrintErrln("Warning:", plan.Warning)
 	}
+	if plan.Locks != "" && plan.Run != nil {
+		command.PrintErrln("Warning:", plan.Locks, "The run waits for up to", display.Duration(plan.Run.Prune.MaxDuration.Duration)+".")
+	}
 	if err := plan.PublishLease(command.Context(), env); err != nil {
 		command.PrintErrln("Warning: The lease cannot be written, so another MessagingInbox of the table may delete required records:",
 			postgres.Classify(err).Message)

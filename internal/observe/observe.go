@@ -37,6 +37,8 @@ type Observer struct {
 	Role func(*v1alpha1.SecretKeyReference) (*postgres.Config, *errclass.Failure)
 	// Memory enables the samples that are evaluated against earlier ones. If nil, they are not taken.
 	Memory *Memory
+	// ReadOnly accepts a role that has only SELECT, for a dry run of the CLI.
+	ReadOnly bool
 
 	// DB is the connection to the inbox's database. It is nil unless that is usable.
 	DB DB
@@ -45,6 +47,8 @@ type Observer struct {
 	// Table is the table's definition, and Verdict its comparison with Contract.
 	Table   dbschema.Observed
 	Verdict dbschema.Verdict
+	// Locks names the sessions that FindLocks has found, or is empty.
+	Locks string
 
 	database string
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/broker/queuescan"
 	"github.com/messaginginbox/operator/internal/dbschema"
+	"github.com/messaginginbox/operator/internal/display"
 	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/internal/postgres"
@@ -37,7 +38,7 @@ func (o *Observer) SetTable(ctx context.Context, table dbschema.Observed) {
 	facts.WasMissing = !table.Exists || o.Facts.Database.Schema.WasMissing
 	facts.TableID = o.tableID()
 	if facts.Met {
-		facts.Failure = o.missingPrivileges(ctx, o.DB, mainPrivileges(&o.Inbox.Spec)...)
+		facts.Failure = o.missingPrivileges(ctx, o.DB, o.mainPrivileges()...)
 	}
 	facts.Renewable = facts.Usable() ||
 		o.Verdict.RenewalBlocker() == nil && (o.Inbox.Spec.Database.PruningSecretRef != nil || o.mayRenew(ctx, o.DB))
@@ -85,6 +86,21 @@ func conditionReason(finding dbschema.Finding) string {
 	}
 }
 
+// FindLocks looks for sessions that have locked the table, and names them in the queries that have timed
+// out. The controller does not call it, because process ids would keep changing the status.
+func (o *Observer) FindLocks(ctx context.Context) {
+	holders, err := postgres.LockHolders(ctx, o.DB, o.Table.OID)
+	if err != nil || holders == "" { // The failures keep their general advice.
+		return
+	}
+	o.Locks = display.OneLine(fmt.Sprintf("%s is locked by %s.", o.Contract.QualifiedTable(), holders))
+	for _, failure := range []*errclass.Failure{o.Facts.Leases.ReadFailure, o.Facts.Records.TransportsFailure} {
+		if failure != nil && failure.Reason == errclass.ReasonLockTimeout {
+			failure.Message = o.Locks + " Wait for that transaction to end."
+		}
+	}
+}
+
 // tableID identifies the table within its server. It uses only object names and the table's OID, so it is
 // independent of the connection's host name and role.
 func (o *Observer) tableID() string {
@@ -112,9 +128,9 @@ func (o *Observer) missingPrivileges(ctx context.Context, q postgres.Querier, wa
 
 // mainPrivileges returns the privileges that the role of spec.database.secretRef needs. That role is
 // normally the workers' own. It may be read-only if another role prunes.
-func mainPrivileges(spec *v1alpha1.MessagingInboxSpec) []string {
-	switch {
-	case spec.Database.PruningSecretRef != nil:
+func (o *Observer) mainPrivileges() []string {
+	switch spec := &o.Inbox.Spec; {
+	case o.ReadOnly || spec.Database.PruningSecretRef != nil:
 		return []string{"SELECT"}
 	case policy.Renews(spec):
 		return append(dbschema.WorkerPrivileges(), "UPDATE")

@@ -79,7 +79,9 @@ func checkDeletion(ctx context.Context, conn pgx.Tx, o Options, verdict dbschema
 		}
 	}
 	privileges := []string{"SELECT", "DELETE"}
-	if o.Renewal != nil && !o.DryRun {
+	if o.DryRun {
+		privileges = []string{"SELECT"}
+	} else if o.Renewal != nil {
 		privileges = []string{"SELECT", "INSERT", "UPDATE", "DELETE"}
 	}
 	if err := requirePrivileges(ctx, conn, o, privileges...); err != nil || o.MaxReplicaLag == 0 {

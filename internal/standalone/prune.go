@@ -25,6 +25,8 @@ type Pruning struct {
 	Refusal *pruner.Report
 	// Warning describes a gap in the coverage, such as a misspelled transport, or is empty.
 	Warning string
+	// Locks names the sessions that have locked the table, or is empty.
+	Locks string
 
 	claim  *lease.Claim // nil if the lease is not to be written
 	leases leasetable.Table
@@ -35,9 +37,9 @@ const reasonLeaseContested = "LeaseContested"
 
 // PlanPruning evaluates a manifest like Manifests, but leaves the scan of the queues to the run.
 func PlanPruning(ctx context.Context, inbox *v1alpha1.MessagingInbox, env runconfig.Env) Pruning {
-	o := gather(ctx, inbox, env)
+	o := gather(ctx, inbox, env, inbox.Spec.Pruning.DryRun)
 	decision := evaluate(o)
-	var plan Pruning
+	plan := Pruning{Locks: o.Locks}
 	if decision.MayDelete || decision.MayRenew {
 		plan.Run = new(runconfig.ForPrune(decision))
 	}

@@ -43,7 +43,7 @@ func (r Result) Ready() bool {
 func Manifests(ctx context.Context, inboxes []*v1alpha1.MessagingInbox, env runconfig.Env) []Result {
 	results := make([]Result, 0, len(inboxes))
 	for _, inbox := range inboxes {
-		o := gather(ctx, inbox, env)
+		o := gather(ctx, inbox, env, false)
 		decision := evaluate(o)
 		if decision.MayRenew {
 			o.Facts.Scan = scanQueues(ctx, decision, env)
@@ -68,11 +68,12 @@ func evaluate(o *observe.Observer) *policy.Decision {
 
 // gather returns an observer with the facts of a manifest. It reports an invalid URL as the controller
 // would for a Secret.
-func gather(ctx context.Context, manifest *v1alpha1.MessagingInbox, env runconfig.Env) *observe.Observer {
+func gather(ctx context.Context, manifest *v1alpha1.MessagingInbox, env runconfig.Env, readOnly bool) *observe.Observer {
 	o := observe.New(&v1alpha1.MessagingInbox{
 		ObjectMeta: metav1.ObjectMeta{Namespace: manifest.Namespace, Name: manifest.Name}, Spec: manifest.Spec,
 	})
 	o.Facts.Standalone, o.Facts.Cluster = true, &policy.ClusterFacts{}
+	o.ReadOnly = readOnly
 	if retention := manifest.Status.Retention; retention != nil {
 		o.Facts.Leases.ID = retention.Lease
 	}
@@ -101,6 +102,7 @@ func gather(ctx context.Context, manifest *v1alpha1.MessagingInbox, env runconfi
 	if o.Facts.Leases.ReadFailure == nil { // Without the leases, the sample would not be evaluated.
 		o.SampleTransports(ctx, draft)
 	}
+	o.FindLocks(ctx)
 	o.Facts.Probes = probeTransports(ctx, o, env)
 	return o
 }
@@ -122,7 +124,8 @@ func probeTransports(ctx context.Context, o *observe.Observer, env runconfig.Env
 func scanQueues(ctx context.Context, decision *policy.Decision, env runconfig.Env) *v1alpha1.ScanResult {
 	config := runconfig.ForPrune(decision)
 	config.Prune.RenewOnly, config.Prune.DryRun = true, true
-	report, _ := runner.Prune(ctx, config, env, nil) // The report describes the error.
+	config.Prune.MaxDuration.Duration = 2 * time.Second // It limits only the wait for a lock, not the scan.
+	report, _ := runner.Prune(ctx, config, env, nil)    // The report describes the error.
 	if report.Result != pruner.ResultDone {
 		return &v1alpha1.ScanResult{Problem: report.Message}
 	}
