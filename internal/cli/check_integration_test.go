@@ -87,6 +87,18 @@ func TestCheck_FailsForExtraColumn(t *testing.T) {
 	runCheck(t, target).must(t, exitFailure, `extra column "note"`, "would not be pruned")
 }
 
+func TestCheck_FailsWithoutIndexUnlessItWillBeBuilt(t *testing.T) {
+	t.Parallel()
+	target := newApplication(t)
+	pgtest.ExecuteAt(t, target, `DO $$BEGIN EXECUTE 'DROP INDEX ' || (SELECT indexrelid::regclass::text FROM pg_index
+		WHERE indrelid = 'messenger_inbox'::regclass AND NOT indisprimary); END$$`)
+	runCheck(t, target).must(t, exitDone, "will migrate the table")
+	file := writeManifest(t, withFailureQueue(inInboxDatabase)+"schema: {policy: Observe}")
+	finish(t, command(target, "check", "-f", file), nil).must(t, exitFailure, "CREATE INDEX CONCURRENTLY", "would not be pruned")
+	finish(t, command(target, "prune", "-f", file), nil).must(t, exitRefused, "CREATE INDEX CONCURRENTLY")
+	mustHaveRecords(t, target, 1000, 1)
+}
+
 // A failed query on the records is not a schema problem. The check continues, but does not report
 // Ready.
 func TestCheck_ReportsFailedQueries(t *testing.T) {

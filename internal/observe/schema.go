@@ -39,6 +39,7 @@ func (o *Observer) SetTable(ctx context.Context, table dbschema.Observed) {
 	facts.TableID = o.tableID()
 	if facts.Met {
 		facts.Failure = o.missingPrivileges(ctx, o.DB, o.mainPrivileges()...)
+		facts.DeletionBlocker = o.deletionBlocker()
 	}
 	facts.Renewable = facts.Usable() ||
 		o.Verdict.RenewalBlocker() == nil && (o.Inbox.Spec.Database.PruningSecretRef != nil || o.mayRenew(ctx, o.DB))
@@ -52,6 +53,16 @@ func (o *Observer) SetTable(ctx context.Context, table dbschema.Observed) {
 	o.Facts.Database.Schema = facts
 }
 
+func (o *Observer) deletionBlocker() *errclass.Failure {
+	if extra := dbschema.ExtraColumns(o.Contract, o.Table); extra != "" {
+		return &errclass.Failure{Class: errclass.WaitingOnUser, Message: extra}
+	}
+	if missing := dbschema.MissingTimestampIndex(o.Contract, o.Table); missing != "" {
+		return &errclass.Failure{Class: errclass.Transient, Message: missing}
+	}
+	return nil
+}
+
 // SchemaFacts returns the findings and the plan of a verdict.
 func SchemaFacts(verdict dbschema.Verdict) policy.SchemaFacts {
 	facts := policy.SchemaFacts{Met: verdict.Met()}
@@ -60,9 +71,7 @@ func SchemaFacts(verdict dbschema.Verdict) policy.SchemaFacts {
 		case finding.Blocking:
 			facts.Violations = append(facts.Violations, finding.Message)
 			facts.Reason = cmp.Or(facts.Reason, conditionReason(finding))
-		case finding.Reason == dbschema.ReasonExtraColumn:
-			facts.ExtraColumns = finding.Message
-		default:
+		case finding.Reason != dbschema.ReasonExtraColumn: // PruningHealthy reports that.
 			facts.Advisories = append(facts.Advisories, finding.Message)
 		}
 	}

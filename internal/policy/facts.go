@@ -84,8 +84,9 @@ type SchemaFacts struct {
 	// first. Advisories describe harmless differences.
 	Violations, Advisories []string
 	Reason                 string
-	// ExtraColumns describes the columns that Symfony's table lacks, or is empty. They forbid only deletion.
-	ExtraColumns string
+	// DeletionBlocker describes an extra column or a missing index, which forbid only deletion. It is
+	// Transient if a migration can remove it.
+	DeletionBlocker *errclass.Failure
 	// Renewable is true if the table is an inbox that can be written, even if it has violations.
 	Renewable bool
 	// QueueTables are the tables of the inbox's schema that have the columns of a Doctrine transport, as

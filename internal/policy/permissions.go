@@ -23,7 +23,7 @@ func (e *evaluation) mayDelete() bool {
 	case len(CoveredTransports(&e.Spec)) == 0:
 	case e.pruning.ScheduleError != nil:
 	case e.failingGate() != nil:
-	case e.pruning.ExtraColumns != "":
+	case e.pruning.TableBlocker != nil: // An extra column or a missing index.
 	case deletionHold(e.Status.Warnings) != nil: // MaxAgeExceeded, StatusUnreadable or a long Backlog
 	case e.pruning.blockedByLeases(): // A lease is unbounded or unreadable.
 	case e.facts.PruningRole.Denied != nil:

@@ -7,6 +7,7 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/display"
+	"github.com/messaginginbox/operator/internal/errclass"
 )
 
 // pruningState describes the state of pruning. Each field that describes a problem is zero if the
@@ -16,8 +17,10 @@ type pruningState struct {
 	ScheduleError error
 	// Blocker is the False gate or the warning that forbids deletion.
 	Blocker *metav1.Condition
-	// ExtraColumns is SchemaFacts.ExtraColumns.
-	ExtraColumns string
+	// TableBlocker is SchemaFacts.DeletionBlocker.
+	TableBlocker *errclass.Failure
+	// AwaitsMigration is true in the CLI if the controller would have migrated the table by now.
+	AwaitsMigration bool
 	// TooShortForOthers describes another resource whose lease is unbounded.
 	TooShortForOthers string
 	// LeaseUnreadable explains why the leases of other resources cannot be evaluated.
@@ -68,8 +71,10 @@ func pruningHealthy(spec *v1alpha1.MessagingInboxSpec, state pruningState) metav
 	case len(CoveredTransports(spec)) == 0:
 		return isUnknown(conditionType, v1alpha1.ReasonBlocked,
 			"No transport has an inbox, so nothing is pruned.")
-	case state.ExtraColumns != "":
-		return isFalse(conditionType, v1alpha1.ReasonBlocked, "%s", state.ExtraColumns)
+	case state.TableBlocker != nil && state.TableBlocker.Class == errclass.Transient && state.AwaitsMigration:
+		return isUnknown(conditionType, v1alpha1.ReasonPending, "%s", state.TableBlocker.Message)
+	case state.TableBlocker != nil:
+		return isFalse(conditionType, v1alpha1.ReasonBlocked, "%s", state.TableBlocker.Message)
 	case state.Role.Denied != nil:
 		return isFalse(conditionType, state.Role.Denied.Reason, "spec.database.pruningSecretRef: %s", state.Role.Denied.Message)
 	case state.NotStarted != "":
