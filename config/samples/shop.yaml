@@ -15,9 +15,6 @@ spec:
   schema:
     # The operator creates the table. Set Observe if a Doctrine migration creates it (docs/guides/database.md).
     policy: Apply
-  retention:
-    period: 168h
-    applicationPeriod: 168h
   transports:
   - name: async
     type: doctrine
@@ -31,6 +28,3 @@ spec:
   - name: failed
     type: doctrine
     inbox: false
-  pruning:
-    schedule: "*/30 1-5 * * *" # off-peak hours
-    timeZone: Europe/Berlin

@@ -65,7 +65,26 @@ func (e *evaluation) retentionSafe() metav1.Condition {
 	if len(overrides) > 0 {
 		safe = condition(safe.Type, safe.Status, safe.Reason, "%s Observed: %s.", safe.Message, joinNames(overrides))
 	}
-	return withNotes(safe, e.revertedNote(), e.facts.Records.lossDetectionNote())
+	return withNotes(safe, e.revertedNote(), e.facts.Records.lossDetectionNote(), e.symfonyFirstNote())
+}
+
+// symfonyFirstNote says, in the CLI, that records can reach applicationPeriod before a run deletes them.
+// That is safe, but leaves the deletion to a handler's transaction.
+func (e *evaluation) symfonyFirstNote() string {
+	if !e.facts.Standalone {
+		return ""
+	}
+	const note = "Symfony deletes records first, inside a handler. "
+	switch application, age := e.Spec.Retention.ApplicationPeriod.Duration(), e.PruneAfter(); {
+	case age <= application-Schedule(e.MessagingInbox).LongestInterval():
+		return ""
+	case age > Period(&e.Spec):
+		return note + "Raise its inbox.retention, then spec.retention.applicationPeriod."
+	case e.Spec.Retention.Period != nil:
+		return note + "Lower or unset spec.retention.period."
+	default:
+		return note + "Make spec.pruning.schedule more frequent."
+	}
 }
 
 // scanHint offers a scan in place of the undeclared maxAge of a failure transport that lacks only a URL.
