@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"text/tabwriter"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -137,7 +137,7 @@ func printChecks(out io.Writer, format string, checks []checkReport) error {
 			Inboxes []checkReport `json:"inboxes"`
 		}{allReady, checks})
 	} else {
-		err = printCheckTable(out, checks)
+		err = printCheckTable(out, checks, terminalWidth(out))
 	}
 	if err != nil {
 		return err
@@ -161,15 +161,14 @@ func printChecks(out io.Writer, format string, checks []checkReport) error {
 	return nil
 }
 
-func printCheckTable(out io.Writer, checks []checkReport) error {
+func printCheckTable(destination io.Writer, checks []checkReport, width int) error {
+	out := &strings.Builder{}
 	for i, report := range checks {
 		if i > 0 {
-			_, _ = fmt.Fprintln(out) // Flush reports write errors.
+			_, _ = fmt.Fprintln(out)
 		}
 		_, _ = fmt.Fprintln(out, qualified(report.Namespace, report.Name))
-		if err := printConditions(out, &report); err != nil {
-			return fmt.Errorf("printing the conditions: %w", err)
-		}
+		printConditions(out, &report, width)
 		_, _ = fmt.Fprintln(out, "Retention:", statusview.Ages(report.Retention))
 		_, _ = fmt.Fprint(out, scanText(report.Scan, true))
 		for _, other := range report.Retention.OtherLeases {
@@ -182,23 +181,23 @@ func printCheckTable(out io.Writer, checks []checkReport) error {
 			_, _ = fmt.Fprintln(out, display.OneLine(unread))
 		}
 	}
-	return nil
+	_, err := io.WriteString(destination, wrap(out.String(), width, ""))
+	return err
 }
 
 // printConditions prints a table of the conditions, followed by the warnings.
-func printConditions(out io.Writer, report *checkReport) error {
-	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-	_, _ = fmt.Fprintln(table, "CONDITION\tSTATUS\tREASON\tMESSAGE") // Flush reports write errors.
+func printConditions(out *strings.Builder, report *checkReport, width int) {
+	rows := [][]string{{"CONDITION", "STATUS", "REASON", "MESSAGE"}}
 	for _, c := range report.Conditions {
 		if c.Type == v1alpha1.ConditionRecordsProtected && len(report.Warnings) > 0 {
 			c.Message = "See the warnings below."
 		}
-		_, _ = fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", c.Type, c.Status, c.Reason, display.OneLine(c.Message))
+		rows = append(rows, []string{c.Type, string(c.Status), c.Reason, display.OneLine(c.Message)})
 	}
+	out.WriteString(formatTable(rows, width))
 	for i := range report.Warnings {
-		_, _ = fmt.Fprintln(table, statusview.Warning(&report.Warnings[i], time.Now()))
+		_, _ = fmt.Fprintln(out, statusview.Warning(&report.Warnings[i], time.Now()))
 	}
-	return table.Flush()
 }
 
 // otherLeaseLine formats the retention lease of another resource.

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"text/tabwriter"
 
 	"github.com/spf13/cobra"
 
@@ -78,32 +77,24 @@ func (d *drillFlags) run(command *cobra.Command) error {
 			Code: runner.ExitCode(err), Err: fmt.Errorf("the drill ended: %s (%s)", report.Result, report.Reason),
 		}
 	}
-	return errors.Join(printDrill(command.OutOrStdout(), report), err)
+	return errors.Join(printDrill(command.OutOrStdout(), report, terminalWidth(command.OutOrStdout())), err)
 }
 
-func printDrill(out io.Writer, report drill.Report) error {
-	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-	if len(report.Checks) > 0 {
-		_, _ = fmt.Fprintln(table, "CONNECTION\tCHECK\tRESULT\tEXPECTED\tHAPPENED") // Flush reports write errors.
-	}
+func printDrill(out io.Writer, report drill.Report, width int) error {
+	rows := [][]string{{"CONNECTION", "CHECK", "RESULT", "EXPECTED", "HAPPENED"}}
 	for _, check := range report.Checks {
 		result := "passed"
 		if !check.Passed {
 			result = check.Reason
 		}
-		_, _ = fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\n",
-			check.Connection, check.Name, result, check.Expected, display.OneLine(check.Happened))
+		rows = append(rows, []string{check.Connection, check.Name, result, check.Expected, display.OneLine(check.Happened)})
 	}
+	text := report.Result
 	if len(report.Checks) > 0 {
-		_, _ = fmt.Fprintln(table)
+		text = formatTable(rows, width) + "\n" + text
 	}
-	verdict := report.Result
 	if report.Result != drill.ResultProven && report.Reason != "" {
-		verdict += " (" + report.Reason + ")"
+		text += " (" + report.Reason + ")"
 	}
-	_, _ = fmt.Fprintf(table, "%s. %s\n", verdict, display.OneLine(report.Message))
-	if err := table.Flush(); err != nil {
-		return fmt.Errorf("printing the drill: %w", err)
-	}
-	return nil
+	return printLine(out, "%s", wrap(text+". "+display.OneLine(report.Message), width, ""))
 }

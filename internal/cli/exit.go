@@ -34,7 +34,7 @@ func Main(arguments []string, others ...*cobra.Command) int {
 	root.AddCommand(others...)
 	err := root.Execute()
 	if err != nil {
-		fmt.Fprintln(os.Stderr, "inbox:", withoutCredentials(err.Error(), arguments))
+		fmt.Fprintln(os.Stderr, wrap("inbox: "+withoutCredentials(err.Error(), arguments), terminalWidth(os.Stderr), ""))
 	}
 	return runner.ExitCode(err)
 }

@@ -52,6 +52,7 @@ func newPluginCommand() *cobra.Command {
 	// kubectl completes its plugins through completionBinary.
 	plugin.CompletionOptions.DisableDefaultCmd = true
 	plugin.SetFlagErrorFunc(flagError)
+	plugin.SetHelpFunc(printHelp)
 	plugin.AddCommand(newVersionCommand())
 	return plugin
 }

@@ -24,6 +24,7 @@ that window, migrates the table, renews the records of waiting messages and prun
 		SilenceErrors: true,
 	}
 	root.SetFlagErrorFunc(flagError)
+	root.SetHelpFunc(printHelp)
 	root.AddCommand(
 		newPruneCommand(),
 		newMigrateCommand(),
