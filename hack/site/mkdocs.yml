@@ -31,6 +31,7 @@ nav:
   - Import an application: docs/guides/import.md
   - Lint: docs/guides/lint.md
   - Database: docs/guides/database.md
+  - For the database administrator: docs/guides/dba.md
   - Managed PostgreSQL: docs/guides/managed-postgresql.md
   - Observe transports: docs/guides/observe.md
   - Run from cron: docs/guides/cron.md

@@ -18,6 +18,7 @@ const (
 	tutorial    = "docs/getting-started/tutorial.md"
 	importGuide = "docs/guides/import.md"
 	lintGuide   = "docs/guides/lint.md"
+	dbaGuide    = "docs/guides/dba.md"
 )
 
 // coveredBy maps the prefix of a command that needs a server to a test that runs its equivalent.
@@ -60,7 +61,7 @@ func TestCommands_RunAsDocumented(t *testing.T) {
 	manifest := search(t, "(?s)```yaml\n(.*?)```", "README.md")[0].text
 	for _, page := range append(files(t, "docs", ".md"), "README.md") {
 		commands := parseCommands(t, page)
-		if page == tutorial || page == importGuide || page == lintGuide || len(commands) == 0 {
+		if page == tutorial || page == importGuide || page == lintGuide || page == dbaGuide || len(commands) == 0 {
 			continue
 		}
 		t.Run(page, func(t *testing.T) {
