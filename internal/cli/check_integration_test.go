@@ -92,7 +92,7 @@ func TestCheck_FailsWithoutIndexUnlessItWillBeBuilt(t *testing.T) {
 	target := newApplication(t)
 	pgtest.ExecuteAt(t, target, `DO $$BEGIN EXECUTE 'DROP INDEX ' || (SELECT indexrelid::regclass::text FROM pg_index
 		WHERE indrelid = 'messenger_inbox'::regclass AND NOT indisprimary); END$$`)
-	runCheck(t, target).must(t, exitDone, "will migrate the table")
+	runCheck(t, target).must(t, exitDone, "has no index", "run inbox migrate")
 	file := writeManifest(t, withFailureQueue(inInboxDatabase)+"schema: {policy: Observe}")
 	finish(t, command(target, "check", "-f", file), nil).must(t, exitFailure, "CREATE INDEX CONCURRENTLY", "would not be pruned")
 	finish(t, command(target, "prune", "-f", file), nil).must(t, exitRefused, "CREATE INDEX CONCURRENTLY")
