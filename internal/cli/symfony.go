@@ -61,7 +61,7 @@ func newImportCommand() *cobra.Command {
 		Long: `Prints a MessagingInbox manifest for a Symfony application. The manifest contains no credentials.
 Facts that only you know become TODO comments, and are also listed on standard error.
 
-The errors of inbox lint also go to standard error. They concern the application and not the
+The findings of inbox lint also go to standard error. They concern the application and not the
 manifest, so the exit code stays 0; use inbox lint to fail a pipeline. Exit code 1 means that there
 is no manifest to apply.` + symfonyInputHelp,
 		Example: `  inbox import --project . --console --secret shop-env > inbox.yaml
@@ -96,12 +96,11 @@ is no manifest to apply.` + symfonyInputHelp,
 	return command
 }
 
-// printImportFindings prints the findings of lint that a user must see before deploying the manifest.
+// printImportFindings prints lint's findings, so that the user sees them before deploying the manifest.
 func printImportFindings(command *cobra.Command, config *messenger.Configuration) error {
 	report, err := lint.Run(config, nil, nil)
 	if report = report.ForImport(); len(report.Findings) > 0 {
-		command.PrintErrf("\n%sFix the application before you deploy it, and check it with inbox lint.\n",
-			report.Details())
+		command.PrintErrf("\nFindings of inbox lint:\n%s", report)
 	}
 	return err
 }

@@ -5,6 +5,8 @@ package symfony
 import (
 	"maps"
 	"math/rand/v2"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -27,9 +29,9 @@ var dotenvFiles = [][]string{
 	{"A=1 # comment\nB=a#b\nC=\"a # b\"\nD='a' # b\nE=#x\nF= # x\n"},
 	{"MESSENGER_TRANSPORT_DSN=amqp://guest:guest@localhost:5672/%2f/messages\n"},
 	{"A=\"${G:-x}\"\nB=${M:=y}\nC=$M\n"},
-	{"A=one\nB=$A", "A=two\nC=$A", "D=$A$B"},
+	{"A=one\nB=b", "A=${A}two\nC=$A", "D=$A$B"},
 	{"G=file\nA=$G", "B=$G"},
-	{"A= 1"}, {"A =1"}, {"export A"}, {"A"}, {"1A=1"}, {"A=a b"}, {"A=\"a"}, {"A='a"}, {"A=${B"}, {"A=${B:-$C}"}, {"A=${B-x}"},
+	{"A= 1"}, {"A =1"}, {"export A"}, {"A"}, {"1A=1"}, {"A=a b"}, {"A=\"a"}, {"A='a"}, {"A=${B"}, {"A=${B-x}"},
 	{"A='a''b'\"c\"d\n"}, {"A=\"a\\\"b\\nc\\\\d\\$G\"\n"}, {"A=a\\ b\n"}, {"A=\\$G\\\\$G\n"},
 	{"A=\"x\ny\"\r\nB=1\r\n"}, {"_A=1\n__A=2\n"},
 	{"A=$G}\nB=$}\nC=${}\nD=$:-x\nE=$X:-y\n"}, {"\n\n# c\n   A=1\n"}, {"A=1   \nB='x'   \n"}, {"A=a'b c'd # e\n"},
@@ -53,14 +55,18 @@ func TestDotenv_MatchesSymfony(t *testing.T) {
 		for range 1 + random.IntN(9) {
 			text.WriteString(dotenvPieces[random.IntN(len(dotenvPieces))])
 		}
-		inputs = append(inputs, dotenvInput{Given: map[string]string{"G": "given"}, Files: []string{"A=first\nE=$A\n", text.String()}})
+		inputs = append(inputs, dotenvInput{Given: map[string]string{"G": "given"}, Files: []string{"A=first\n", text.String()}})
 	}
+	inputs = slices.DeleteFunc(inputs, refersAhead)
 	var accepted, different int
 	for i, symfony := range runPHP[dotenvResult](t, "dotenv.php", inputs) {
 		input := inputs[i]
 		variables, err := readDotenv(input)
 		if symfony.Refused == nil {
 			accepted++
+		}
+		if symfony.Refused != nil && strings.Contains(*symfony.Refused, "in the default value") {
+			continue // The default is needed only at expansion, which makes the variable unknown.
 		}
 		if (err == nil) == (symfony.Refused == nil) && (err != nil || maps.Equal(variables, symfony.Variables)) {
 			continue
@@ -76,6 +82,18 @@ func TestDotenv_MatchesSymfony(t *testing.T) {
 	if different > 0 || accepted < 1000 {
 		t.Errorf("%d of %d differ; Symfony accepted %d", different, len(inputs), accepted)
 	}
+}
+
+var dotenvReference = regexp.MustCompile(`\$\{?(\w+)`)
+
+// refersAhead reports whether a later line may assign a referenced variable. Symfony 5.4 expands each
+// line at once, so test/corpus compares that case with 7.4.
+func refersAhead(input dotenvInput) bool {
+	text := strings.Join(input.Files, "\n")
+	return slices.ContainsFunc(dotenvReference.FindAllStringSubmatchIndex(text, -1), func(match []int) bool {
+		_, later, _ := strings.Cut(text[match[1]:], "\n")
+		return strings.Contains(later, text[match[2]:match[3]]+"=")
+	})
 }
 
 func readDotenv(input dotenvInput) (map[string]string, error) {

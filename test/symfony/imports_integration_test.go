@@ -13,8 +13,9 @@ import (
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
-// importCases holds the content of main.yaml and of the files that it imports.
-var importCases = map[string]struct{ main, a, b string }{
+// importCases holds the content of main.yaml and of the files that it imports. Symfony 5.4 ignores
+// when@ in a file that a when@ block imports, so test/corpus compares that case with 7.4.
+var importCases = map[string]struct{ main, a string }{
 	"a list":                   {main: "imports: [{ resource: a.yaml }, b.yaml]"},
 	"a map of names":           {main: "imports: { first: { resource: a.yaml }, second: { resource: b.yaml } }"},
 	"a map of names to files":  {main: "imports: { first: b.yaml, second: a.yaml }"},
@@ -22,18 +23,8 @@ var importCases = map[string]struct{ main, a, b string }{
 	"null":                     {main: "imports: ~"},
 	"the importing file wins":  {main: "imports: [a.yaml]\nparameters: { seen: main }"},
 	"when@prod in an import":   {main: "imports: [a.yaml]", a: "when@prod: { parameters: { seen: a in prod } }"},
+	"import in when@prod":      {main: "when@prod: { imports: [a.yaml] }"},
 	"when@dev in an import":    {main: "imports: [a.yaml]", a: "when@dev: { parameters: { seen: a in dev } }"},
-	"nested when@prod":         {main: "when@prod: { imports: [a.yaml] }", a: "when@prod: { parameters: { seen: a in prod } }"},
-	"when@prod in a nested import": {
-		main: "when@prod: { imports: [a.yaml] }",
-		a:    "imports: [b.yaml]",
-		b:    "when@prod: { parameters: { seen: b in prod } }",
-	},
-	"import after a nested when@prod": {
-		main: "when@prod: { imports: [a.yaml, b.yaml] }",
-		a:    "when@prod: { imports: [b.yaml] }",
-		b:    "when@prod: { parameters: { seen: b in prod } }",
-	},
 }
 
 func TestLoad_ImportsMatchSymfony(t *testing.T) {
@@ -46,7 +37,7 @@ func TestLoad_ImportsMatchSymfony(t *testing.T) {
 	var ours []string
 	for _, name := range names {
 		files := map[string]string{"main.yaml": importCases[name].main}
-		for file, more := range map[string]string{"a": importCases[name].a, "b": importCases[name].b} {
+		for file, more := range map[string]string{"a": importCases[name].a, "b": ""} {
 			files[file+".yaml"] = "parameters: { seen: " + file + " }\n" + more
 		}
 		dir := t.TempDir()

@@ -47,6 +47,8 @@ type Result struct {
 	secrets    []secret
 	problems   Problems
 	notes      []string
+	// advice is the comment above spec.
+	advice string
 }
 
 // section holds the fields of the spec or of one transport.
@@ -231,9 +233,16 @@ func (r *Result) importInbox() {
 	r.shared.set("table.name", name[2], messenger.DefaultInboxTable, equal)
 	r.shared.set("retention.applicationPeriod", slices.Min(periods), redelivery.DefaultInboxRetention, equal)
 	if slices.Min(periods) > redelivery.DefaultInboxRetention {
-		r.note("The operator prunes after spec.retention.period (168h by default), even if inbox.retention is longer.")
+		r.note("The operator prunes after spec.retention.period (168h by default), even if inbox.retention is longer. " +
+			"Declare every failure queue outside the inbox's schema.")
+	} else if r.Unsupported == nil {
+		r.advice = retentionAdvice
 	}
 }
+
+const retentionAdvice = `We recommend a long inbox.retention, such as a year, so that an operator outage loses nothing.
+Change Symfony first, then retention.applicationPeriod. The operator still prunes after 7 days
+by default, so declare every failure queue outside the inbox's schema.`
 
 // importSchemaPolicy leaves the table to Doctrine migrations. If the operator created it first, the
 // application's next migration would fail on its CREATE TABLE.
@@ -294,7 +303,11 @@ func (r *Result) noteAssumptions() {
 		r.note("Taken from .env files or defaults: %s. Pass --set-env if production differs.",
 			messenger.MaskValue(strings.Join(r.config.Assumed, ", ")))
 	}
-	if !r.config.Doctrine.Declared {
+	if len(r.config.Unset) > 0 {
+		r.note("The .env files refer to variables that nothing sets: %s. Pass --set-env if production sets them.",
+			strings.Join(r.config.Unset, ", "))
+	}
+	if !r.config.Doctrine.Declared && len(r.config.Doctrine.Unread) == 0 {
 		r.note(`No Doctrine settings were read, so connection %q is assumed to hold the inbox. `+
 			`To verify that, also pass doctrine.yaml or the output of "bin/console debug:config doctrine".`, r.inbox.Connection)
 	}

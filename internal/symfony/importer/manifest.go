@@ -14,7 +14,7 @@ import (
 	"github.com/messaginginbox/operator/internal/display"
 )
 
-// Manifest returns the resource as YAML. It omits defaults, and comments only on what is left to do.
+// Manifest returns the resource as YAML. It omits defaults, and has TODOs and advice as comments.
 func (r *Result) Manifest() ([]byte, error) {
 	head := section{}
 	head.set("apiVersion", v1alpha1.GroupVersion.String(), "", nil)
@@ -26,6 +26,7 @@ func (r *Result) Manifest() ([]byte, error) {
 	err := head.encode(root)
 	spec := section{fields: r.shared.fields}
 	err = errors.Join(err, spec.encode(nodeAt(root, "spec")))
+	root.Content[len(root.Content)-2].HeadComment = r.advice // the key "spec"
 	list := nodeAt(root, "spec.transports")
 	list.Kind = yaml.SequenceNode
 	for _, s := range r.transports {
@@ -37,7 +38,7 @@ func (r *Result) Manifest() ([]byte, error) {
 		nodeAt(root, "spec.suspend").LineComment = "the operator needs PostgreSQL"
 	}
 	if r.Spec != nil && r.Spec.Pruning.Suspend {
-		nodeAt(root, "spec.pruning.suspend").LineComment = "remove if the unread files do not configure Messenger"
+		nodeAt(root, "spec.pruning.suspend").LineComment = "remove if the unread files change nothing in this manifest"
 	}
 	var out bytes.Buffer
 	encoder := yaml.NewEncoder(&out)

@@ -23,6 +23,10 @@ func (r *Result) importTransport(t *messenger.Transport) *section {
 	}
 	s.set("type", string(t.Type), "", equal)
 	s.set("inbox", r.covers(t), true, equal)
+	if enabled := t.Get("inbox", "enabled"); enabled.IsVariable() && !t.HasInbox {
+		s.todos = append(s.todos, fmt.Sprintf("The inbox is off, because %[1]s is false. "+
+			"If it is true when Symfony compiles the container, pass --set-env %[1]s=1.", enabled.Variable()))
+	}
 	r.importReference(s, "outbox", t.Outbox)
 	r.importReference(s, "failureTransport", t.FailureTransport)
 	for _, setting := range t.Type.Settings() {
@@ -206,12 +210,7 @@ func Relevant(spec *v1alpha1.MessagingInboxSpec) []string {
 
 // addTodos asks for the facts on which the window depends but that no configuration contains.
 func (r *Result) addTodos() {
-	if warning := r.config.UnreadWarning(); warning != "" {
-		r.shared.todos = append(r.shared.todos, warning)
-		// An unread file can add a failure queue or lengthen the retries.
-		r.shared.set("pruning.suspend", true, false, nil)
-		r.Spec.Pruning.Suspend = true
-	}
+	r.pauseForUnreadFiles()
 	relevant, scanned := Relevant(r.Spec), policy.ScannedTransports(r.Spec)
 	for i, t := range r.config.Transports {
 		if !slices.Contains(relevant, t.Name) {
@@ -235,6 +234,18 @@ func (r *Result) addTodos() {
 		}
 		r.noteDelays(t)
 	}
+}
+
+// pauseForUnreadFiles suspends pruning, because an unread file can add a failure queue, lengthen the
+// retries or select another database.
+func (r *Result) pauseForUnreadFiles() {
+	for _, warning := range []string{r.config.UnreadWarning(), r.config.UnreadDoctrineWarning()} {
+		if warning != "" {
+			r.shared.todos = append(r.shared.todos, warning)
+			r.Spec.Pruning.Suspend = true
+		}
+	}
+	r.shared.set("pruning.suspend", r.Spec.Pruning.Suspend, false, nil)
 }
 
 // noteRetries points out a retry strategy whose total delay the manifest does not state.

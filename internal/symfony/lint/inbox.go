@@ -140,6 +140,10 @@ var connectionUnknown = &Rule{
 	Fix:      `Also pass the output of "bin/console debug:config doctrine".`,
 	check: func(s *subject, report reporter) {
 		if bus := s.Buses[0]; len(s.covered) > 0 && bus.Index(transactions...) >= 0 && s.transactionConnections() == nil {
+			if unread := s.Doctrine.Unread; len(unread) > 0 {
+				report(bus.At, "not read: %s", strings.Join(unread, ", "))
+				return
+			}
 			report(bus.At, "bus %q uses an entity manager that the input does not configure", bus.Name)
 		}
 	},

@@ -92,11 +92,10 @@ func Run(config *messenger.Configuration, resources []*v1alpha1.MessagingInbox, 
 	return report, nil
 }
 
-// ForImport returns the findings that inbox import prints: the errors, and the warning about hidden
-// ids, which would stop the imported resource from deleting records.
+// ForImport returns the findings that inbox import prints: all but the one that its manifest resolves.
 func (r Report) ForImport() Report {
 	return Report{Findings: slices.DeleteFunc(slices.Clone(r.Findings), func(f Finding) bool {
-		return f.Severity != Error && f.Rule != messageIDsHidden
+		return f.Rule == failureQueueNotRenewed
 	})}
 }
 

@@ -25,6 +25,8 @@ type Configuration struct {
 	Unread []string
 	// Assumed names the variables whose value came from a .env file or a default.
 	Assumed []string
+	// Unset names the references in the variables' values that nothing sets.
+	Unset []string
 }
 
 // DumpCommand returns the command that prints the complete configuration.
@@ -54,6 +56,16 @@ func (c *Configuration) UnreadWarning() string {
 		return ""
 	}
 	return display.OneLine("Not read: " + strings.Join(c.Unread, ", ") + ". " + c.DumpAdvice())
+}
+
+// UnreadDoctrineWarning returns one message about the unread Doctrine files, or "".
+func (c *Configuration) UnreadDoctrineWarning() string {
+	if len(c.Doctrine.Unread) == 0 {
+		return ""
+	}
+	return display.OneLine(fmt.Sprintf(`The inbox's database may be set in %s, which was not read. `+
+		`Pass the output of "bin/console debug:config doctrine --env=%s" as another file.`,
+		strings.Join(c.Doctrine.Unread, ", "), c.Environment))
 }
 
 // Transport returns the named transport, or nil.

@@ -3,6 +3,7 @@ package messenger
 import (
 	"cmp"
 	"regexp"
+	"slices"
 	"strings"
 )
 
@@ -12,6 +13,8 @@ type Doctrine struct {
 	Declared bool
 	// Migrations is true if the application uses Doctrine migrations, and nil if the input cannot tell.
 	Migrations *bool
+	// Unread names the files called doctrine.* that were not read. A dump of Doctrine replaces them.
+	Unread []string
 
 	connections, managers registry
 	// defaultURL is the value of DATABASE_URL. It is assumed to be the URL of the default connection
@@ -26,17 +29,37 @@ type registry struct {
 	blocks []Value
 }
 
+// sectionKeys lists the keys of dbal and orm that do not belong to a connection or an entity manager.
+var sectionKeys = []string{
+	"default_connection", "driver_schemes", "types",
+	"default_entity_manager", "auto_generate_proxy_classes", "controller_resolver", "enable_lazy_ghost_objects",
+	"enable_native_lazy_objects", "proxy_dir", "proxy_namespace", "resolve_target_entities",
+}
+
 // merge adds a dbal or orm section. The entries are under listKey. If that key is absent, the section
 // itself configures the default entry.
 func (r *registry) merge(section Value, defaultKey, listKey string) {
+	section.children = withUnderscores(section)
 	name := section.Get(defaultKey).Text()
 	r.defaultName = cmp.Or(name, r.defaultName)
 	if section.has(listKey) {
-		r.blocks = append(r.blocks, section.Get(listKey).children...)
-	} else if section.has("url") || section.has("driver") || section.has("connection") {
+		r.blocks = append(r.blocks, withUnderscores(section.Get(listKey))...)
+	} else if slices.ContainsFunc(section.children, func(v Value) bool { return !slices.Contains(sectionKeys, v.name) }) {
 		section.name = cmp.Or(name, "default")
 		r.blocks = append(r.blocks, section)
 	}
+}
+
+// withUnderscores returns a map's entries under the names that Symfony gives them. It replaces the
+// dashes of a key that has no underscore.
+func withUnderscores(value Value) []Value {
+	entries := slices.Clone(value.children)
+	for i, entry := range entries {
+		if !strings.Contains(entry.name, "_") {
+			entries[i].name = strings.ReplaceAll(entry.name, "-", "_")
+		}
+	}
+	return entries
 }
 
 // defaultEntry returns the name of the default entry. DoctrineBundle falls back to the first.
@@ -72,6 +95,9 @@ const (
 
 // TransactionConnection returns the connection of a transaction middleware, or "" if it is unknown.
 func (d *Doctrine) TransactionConnection(m Middleware) string {
+	if len(d.Unread) > 0 {
+		return ""
+	}
 	name := m.Argument
 	if m.Name == ORMTransaction {
 		manager := cmp.Or(m.Argument, d.managers.defaultEntry())

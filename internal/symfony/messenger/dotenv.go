@@ -7,42 +7,142 @@ import (
 )
 
 // Dotenv collects variables from .env files in the syntax of Symfony's Dotenv component. Later
-// files override earlier files.
+// files override earlier files. References are expanded after all files are read, as in Symfony.
 type Dotenv struct {
-	given map[string]string
-	read  map[string]string
+	given       map[string]string
+	assignments []*assignment
+	latest      map[string]*assignment
+
+	depth, size int
+}
+
+// assignment is one NAME=VALUE of a file.
+type assignment struct {
+	name string
+	// reader is positioned at the value.
+	reader dotenvReader
+	// earlier is the previous assignment to the name, which a self-reference reads.
+	earlier *assignment
+	// isGiven is true if the value comes only from the user, and not from the project's files.
+	isGiven bool
+
+	isExpanded bool
+	value      string
+	// unset holds the value's direct and indirect references that nothing sets.
+	unset map[string]bool
 }
 
 // NewDotenv returns a Dotenv in which the given variables override all files, as the real
 // environment does in Symfony.
 func NewDotenv(given map[string]string) *Dotenv {
-	return &Dotenv{given: given, read: map[string]string{}}
+	return &Dotenv{given: given, latest: map[string]*assignment{}}
 }
 
-// Variables returns the variables from all files, merged with the given variables.
+// Variables returns the variables from all files, merged with the given variables. A variable that
+// runs a command or cannot be expanded is unknown. No file may be read afterwards.
 func (d *Dotenv) Variables() map[string]string {
-	variables := maps.Clone(d.read)
+	for _, a := range d.assignments {
+		d.expand(a)
+	}
+	variables := map[string]string{}
+	for name, a := range d.latest {
+		variables[name] = a.value
+	}
 	maps.Copy(variables, d.given)
 	return variables
 }
 
-// Read parses a file and adds its variables. A variable that runs a command is unknown.
-func (d *Dotenv) Read(source Source) error {
+// AddTo sets the variables of the options. No file may be read afterwards.
+func (d *Dotenv) AddTo(options *Options) {
+	options.Dotenv, options.Variables, options.unset = d.Variables(), map[string]string{}, map[string]map[string]bool{}
+	for name, value := range options.Dotenv {
+		_, isGiven := d.given[name]
+		if !isGiven {
+			isGiven, options.unset[name] = d.latest[name].isGiven, d.latest[name].unset
+		}
+		if isGiven {
+			options.Variables[name] = value
+		}
+	}
+}
+
+// Read parses a file of the project and adds its variables.
+func (d *Dotenv) Read(source Source) error { return d.read(source, false) }
+
+// ReadGiven is like Read, for a file in which the user gives the values of production.
+func (d *Dotenv) ReadGiven(source Source) error { return d.read(source, true) }
+
+func (d *Dotenv) read(source Source, isGiven bool) error {
 	if err := source.validate(); err != nil {
 		return err
 	}
 	text := strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(string(source.Content))
-	reader := dotenvReader{
+	// This pass only checks the syntax and finds the end of each value.
+	r := dotenvReader{
 		source: Source{Name: source.Name, Content: []byte(text)}, text: text,
-		given: d.given, earlier: d.read, values: map[string]string{},
+		lookup: func(variable) string { return "?" },
 	}
-	for reader.skipBlank() {
-		if err := reader.assignment(); err != nil {
+	for r.skipBlank() {
+		match := assignmentPattern.FindStringSubmatch(r.rest())
+		if match == nil {
+			return r.fail("expected NAME=VALUE, without a space before the equals sign")
+		}
+		r.offset += len(match[0])
+		r.name = match[1]
+		a := &assignment{name: r.name, reader: r, earlier: d.latest[r.name], isGiven: isGiven}
+		if _, err := r.value(); err != nil {
 			return err
 		}
+		d.assignments, d.latest[a.name] = append(d.assignments, a), a
 	}
-	maps.Copy(d.read, reader.values)
 	return nil
+}
+
+// expand sets the assignment's value. Until it returns, the value is unknown, which ends a cycle.
+func (d *Dotenv) expand(a *assignment) {
+	if a.isExpanded {
+		return
+	}
+	a.isExpanded, a.value, a.unset = true, unknownVariable(a.name), map[string]bool{}
+	if d.depth > maxDepth {
+		return
+	}
+	d.depth++
+	a.reader.lookup = func(v variable) string { return d.lookup(a, v) }
+	if value, err := a.reader.value(); err == nil {
+		a.value = value
+	} else {
+		d.size += len(a.reader.text) // The error's position took a pass over the file.
+	}
+	d.depth--
+}
+
+// lookup returns the value of a reference in an assignment, or "" if it is empty or unset.
+func (d *Dotenv) lookup(from *assignment, v variable) string {
+	value, isGiven := d.given[v.name]
+	target := d.latest[v.name]
+	if v.name == from.name {
+		target = from.earlier
+	}
+	switch {
+	case d.size > maxExpansion:
+		return unknownVariable(from.name)
+	case isGiven || v.name == "":
+	case target != nil:
+		d.expand(target)
+		value, from.isGiven = target.value, from.isGiven && target.isGiven
+		maps.Copy(from.unset, target.unset)
+		d.size += valueSize * len(target.unset)
+	case v.opening == "" && (v.inCredentials || credentialName.MatchString(from.name)):
+		from.unset["$"+Masked+" in "+from.name] = true // The name may be the rest of a password.
+	default:
+		from.unset[v.name] = true
+	}
+	if value == "" && v.name != from.name && strings.HasPrefix(v.fallback, ":=") {
+		d.latest[v.name] = &assignment{isExpanded: true, value: v.fallback[2:]}
+	}
+	d.size += len(value)
+	return value
 }
 
 type dotenvReader struct {
@@ -50,8 +150,7 @@ type dotenvReader struct {
 	text   string
 	offset int
 	name   string // the variable being assigned
-
-	given, earlier, values map[string]string
+	lookup func(variable) string
 }
 
 var (
@@ -71,21 +170,6 @@ func (r *dotenvReader) fail(message string) error {
 func (r *dotenvReader) skipBlank() bool {
 	r.offset += len(blankPattern.FindString(r.rest()))
 	return r.offset < len(r.text)
-}
-
-func (r *dotenvReader) assignment() error {
-	match := assignmentPattern.FindStringSubmatch(r.rest())
-	if match == nil {
-		return r.fail("expected NAME=VALUE, without a space before the equals sign")
-	}
-	r.offset += len(match[0])
-	r.name = match[1]
-	value, err := r.value()
-	if err != nil {
-		return err
-	}
-	r.values[match[1]] = value
-	return nil
 }
 
 // value reads quoted and unquoted pieces up to the end of the line.
@@ -199,7 +283,7 @@ func (r *dotenvReader) resolve(text string) (string, error) {
 		return strings.ReplaceAll(text, `\\`, `\`), nil
 	}
 	var result strings.Builder
-	end := 0
+	end, inCredentials := 0, strings.Contains(text, "@") || MaskValue(text) != text
 	for _, match := range variablePattern.FindAllStringSubmatchIndex(text, -1) {
 		result.WriteString(text[end:match[0]])
 		end = match[1]
@@ -216,6 +300,8 @@ func (r *dotenvReader) resolve(text string) (string, error) {
 			fallback:    part(5),
 			closing:     part(6),
 			command:     part(2) == "(",
+
+			inCredentials: inCredentials,
 		})
 		if err != nil {
 			return "", err
@@ -233,6 +319,8 @@ func (r *dotenvReader) resolve(text string) (string, error) {
 type variable struct {
 	backslashes, opening, name, fallback, closing string
 	command                                       bool
+	// inCredentials is true if the surrounding text may contain a password.
+	inCredentials bool
 }
 
 func (r *dotenvReader) variable(written string, v variable) (string, error) {
@@ -248,28 +336,15 @@ func (r *dotenvReader) variable(written string, v variable) (string, error) {
 	case v.opening != "" && v.closing == "":
 		return "", r.fail("unterminated ${: use ${NAME} or ${NAME:-default}")
 	}
-	value := r.lookup(v.name)
+	value := r.lookup(v)
 	if value == "" && v.fallback != "" {
 		if strings.ContainsAny(v.fallback, `'"{$`) {
 			return "", r.fail("a variable's default must not contain quotes, braces or dollar signs")
 		}
 		value = v.fallback[2:]
-		if v.fallback[1] == '=' {
-			r.values[v.name] = value
-		}
 	}
 	if v.opening == "" {
 		value += v.closing
 	}
 	return v.backslashes + value, nil
-}
-
-// lookup searches the given variables, then the current file, then earlier files.
-func (r *dotenvReader) lookup(name string) string {
-	for _, variables := range []map[string]string{r.given, r.values} {
-		if value, ok := variables[name]; ok {
-			return value
-		}
-	}
-	return r.earlier[name]
 }

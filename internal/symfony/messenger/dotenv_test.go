@@ -1,9 +1,12 @@
 package messenger
 
 import (
+	"fmt"
 	"maps"
 	"strings"
 	"testing"
+
+	"github.com/messaginginbox/operator/test/support/must"
 )
 
 func TestDotenv_ParsesAssignments(t *testing.T) {
@@ -45,4 +48,48 @@ func TestDotenv_RejectsInvalidSyntax(t *testing.T) {
 			t.Errorf("%q: %v, want %q", content, err, want)
 		}
 	}
+}
+
+func readDotenv(t *testing.T, files ...string) Options {
+	t.Helper()
+	dotenv := NewDotenv(map[string]string{"GIVEN": "given"})
+	for _, source := range sources(files...) {
+		must.Succeed(t, dotenv.Read(source))
+	}
+	var options Options
+	dotenv.AddTo(&options)
+	return options
+}
+
+func TestDotenv_ExpandsAfterAllFiles(t *testing.T) {
+	for _, test := range []struct{ first, second, want string }{
+		{"A=${B}\nB=line", "", "line"},
+		{"B=old\nA=${B}", "B=new", "new"},
+		{"C=old\nB=$C\nA=$B", "C=new", "new"},
+		{"A=${B:-default}", "B=new", "new"},
+		{"A=$GIVEN", "GIVEN=file", "given"},
+		{"A=$B", "A=${A}_test\nB=new", "new_test"},
+		{"A=${A:-default}", "", "default"},
+		{`A='$B'\$B`, "B=new", "$B$B"},
+		{"A=$B", "B=$A", unknownVariable("A")},
+		{"B=" + strings.Repeat("x", maxText), "A=$B$B", unknownVariable("A")},
+	} {
+		must.Equal(t, readDotenv(t, test.first, test.second).Dotenv["A"], test.want, test.second)
+	}
+}
+
+func TestDotenv_BoundsExpansion(t *testing.T) {
+	var chain strings.Builder
+	for i := range 2 * maxDepth {
+		fmt.Fprintf(&chain, "A%d=$A%d\n", i, i+1)
+	}
+	must.Equal(t, hasPlaceholder(readDotenv(t, chain.String()).Dotenv["A0"]), true, "a deep chain is unknown")
+	copies := "B=" + strings.Repeat("x", maxText) + strings.Repeat("\nA=$B", 2*maxExpansion/maxText)
+	must.Equal(t, hasPlaceholder(readDotenv(t, copies).Dotenv["A"]), true, "the last copy is unknown")
+}
+
+func TestLoad_NamesUnsetReferences(t *testing.T) {
+	options := readDotenv(t, "DSN=amqp://u:pa$S3cr3t@$GIVEN/${VHOST}/${QUEUE}\nQUEUE=$PREFIX\nUNUSED=${OTHER}")
+	config := must.Get(Load(sources(withTransport("'%env(DSN)%'")), options)).Or(t)
+	must.EqualList(t, config.Unset, []string{"$*** in DSN", "PREFIX", "VHOST"})
 }

@@ -34,9 +34,11 @@ func FuzzDotenv(f *testing.F) {
 	f.Add("A=1\nexport B=\"${A:-x} $A \\n\" # c\nC='x'\"y\"z")
 	f.Add("A=$A${A}$(A)\\")
 	f.Fuzz(func(t *testing.T, content string) {
-		err := NewDotenv(map[string]string{"A": content}).Read(Source{Name: ".env", Content: []byte(content)})
+		dotenv := NewDotenv(map[string]string{"A": content})
+		err := dotenv.Read(Source{Name: ".env", Content: []byte(content)})
 		if err != nil && !strings.HasPrefix(err.Error(), ".env:") {
 			t.Errorf("the error %q has no position", err)
 		}
+		dotenv.AddTo(&Options{})
 	})
 }

@@ -31,11 +31,15 @@ type Options struct {
 	// Import returns the files that a resource in the named file refers to, and false if it cannot
 	// read all of them. If nil, no import is read.
 	Import func(from, resource string, optional bool) ([]Source, bool)
+
+	// unset holds, for each variable, its references that nothing sets.
+	unset map[string]map[string]bool
 }
 
 var (
 	messengerSection = regexp.MustCompile(`\bmessenger['"]?\s*:`)
 	otherSection     = regexp.MustCompile(`\b(?:imports|parameters|doctrine|doctrine_migrations)['"]?\s*:`)
+	doctrineFile     = regexp.MustCompile(`(?:^|[/\\])doctrine\.\w+$`)
 )
 
 // Load merges the sources in order. If one is a dump, the other files contribute only parameters
@@ -45,10 +49,10 @@ func Load(sources []Source, options Options) (*Configuration, error) {
 	config.Doctrine.Migrations = options.Migrations
 	l := &loader{config: config, options: options, resolver: resolver{
 		parameters: map[string]Value{"kernel.environment": textValue(config.Environment)},
-		given:      options.Variables, dotenv: options.Dotenv, assumed: map[string]bool{},
+		given:      options.Variables, dotenv: options.Dotenv, assumed: map[string]bool{}, used: map[string]bool{},
 	}}
 	for _, source := range options.Project {
-		l.readProjectFile(source, true)
+		l.readProjectFile(source)
 	}
 	for _, source := range sources {
 		if err := l.readNamedFile(source); err != nil {
@@ -57,12 +61,19 @@ func Load(sources []Source, options Options) (*Configuration, error) {
 	}
 	slices.Sort(config.Unread)
 	config.Unread = slices.Compact(config.Unread)
+	if !l.doctrineDump.IsSet() {
+		config.Doctrine.Unread = slices.DeleteFunc(slices.Clone(config.Unread), func(name string) bool {
+			return !doctrineFile.MatchString(name)
+		})
+	}
 	err := l.mergeMessenger()
 	config.Assumed = slices.Sorted(maps.Keys(l.assumed))
-	for _, block := range l.doctrine {
-		config.Doctrine.merge(l.resolve(block, fileReference))
+	unset := map[string]bool{}
+	for name := range l.used {
+		maps.Copy(unset, options.unset[name])
 	}
-	config.Doctrine.defaultURL = l.lookup("%env(DATABASE_URL)%")
+	config.Unset = slices.Sorted(maps.Keys(unset))
+	l.mergeDoctrine()
 	if l.size > maxExpansion {
 		return nil, fmt.Errorf("the parameters expand to more than %d MiB", maxExpansion>>20)
 	}
@@ -78,7 +89,7 @@ type loader struct {
 	config  *Configuration
 	options Options
 
-	dump                           Value
+	dump, doctrineDump             Value
 	framework, messenger, doctrine []Value
 	// parseErr is the first error in a project file that configures Messenger.
 	parseErr error
@@ -98,12 +109,15 @@ func (l *loader) readNamedFile(source Source) error {
 			return nil
 		}
 	}
+	if isDoctrineDump(root.Get("doctrine")) {
+		l.doctrineDump = root.Get("doctrine")
+	}
 	// A failed debug:config prints an error message. Ignoring it would silently fall back to the
 	// project's YAML files, which may be incomplete.
 	if isProse(root) {
 		return fmt.Errorf("%s looks like an error message, not configuration: check the command that wrote it", source.Name)
 	}
-	l.collect(root, true)
+	l.collect(root)
 	return nil
 }
 
@@ -123,7 +137,15 @@ func isDump(block Value) bool {
 		})
 }
 
-func (l *loader) readProjectFile(source Source, withWhen bool) {
+// isDoctrineDump is like isDump, for the doctrine section.
+func isDoctrineDump(block Value) bool {
+	connections := block.Get("dbal", "connections").children
+	return len(connections) > 0 && !slices.ContainsFunc(connections, func(c Value) bool {
+		return !c.has("driver", "logging", "profiling", "options", "mapping_types")
+	})
+}
+
+func (l *loader) readProjectFile(source Source) {
 	configuresMessenger := messengerSection.Match(source.Content)
 	if !configuresMessenger && !otherSection.Match(source.Content) {
 		return // Files such as security.yaml often use syntax that only Symfony accepts.
@@ -136,16 +158,20 @@ func (l *loader) readProjectFile(source Source, withWhen bool) {
 		l.config.Unread = append(l.config.Unread, source.Name)
 	default:
 		l.importing = append(l.importing, source.Name)
-		l.collect(root, withWhen)
+		l.collect(root)
 		l.importing = l.importing[:len(l.importing)-1]
 	}
 }
 
-// collect gathers a file's imports, sections and when@ block, in that order. Symfony ignores when@
-// in files that a when@ block imports.
-func (l *loader) collect(root Value, withWhen bool) {
+// collect gathers a file's imports, sections and when@ block, in that order.
+func (l *loader) collect(root Value) {
+	l.collectSections(root)
+	l.collectSections(root.Get("when@" + l.config.Environment))
+}
+
+func (l *loader) collectSections(root Value) {
 	for _, entry := range root.Get("imports").children {
-		l.readImport(entry, withWhen)
+		l.readImport(entry)
 	}
 	for _, parameter := range root.Get("parameters").children {
 		l.parameters[parameter.name] = parameter
@@ -162,12 +188,9 @@ func (l *loader) collect(root Value, withWhen bool) {
 	if root.Get("framework").has("messenger") {
 		l.framework = append(l.framework, root.Get("framework", "messenger"))
 	}
-	if withWhen {
-		l.collect(root.Get("when@"+l.config.Environment), false)
-	}
 }
 
-func (l *loader) readImport(entry Value, withWhen bool) {
+func (l *loader) readImport(entry Value) {
 	resource := cmp.Or(entry.Text(), entry.Get("resource").Text())
 	var sources []Source
 	var ok bool
@@ -179,8 +202,19 @@ func (l *loader) readImport(entry Value, withWhen bool) {
 		l.config.Unread = append(l.config.Unread, cmp.Or(MaskValue(resource), entry.At.String()))
 	}
 	for _, source := range sources {
-		l.readProjectFile(source, withWhen)
+		l.readProjectFile(source)
 	}
+}
+
+func (l *loader) mergeDoctrine() {
+	blocks, reference := l.doctrine, fileReference
+	if l.doctrineDump.IsSet() {
+		blocks, reference = []Value{l.doctrineDump}, dumpReference
+	}
+	for _, block := range blocks {
+		l.config.Doctrine.merge(l.resolve(block, reference))
+	}
+	l.config.Doctrine.defaultURL = l.lookup("%env(DATABASE_URL)%")
 }
 
 func (l *loader) mergeMessenger() error {

@@ -30,6 +30,8 @@ type resolver struct {
 	given, dotenv map[string]string
 	// assumed collects the variables whose value came from a .env file or a default.
 	assumed map[string]bool
+	// used collects all variables that were looked up.
+	used map[string]bool
 
 	depth, size int
 }
@@ -50,17 +52,19 @@ func (r *resolver) resolve(value Value, reference *regexp.Regexp) Value {
 	children := make([]Value, len(value.children))
 	for i, child := range value.children {
 		children[i] = r.resolve(child, reference)
-		children[i].name = r.expand(child.name, reference)
+		children[i].name, _ = r.expand(child.name, reference)
 	}
-	value.text, value.children = r.expand(value.text, reference), children
+	value.text, value.firstVariable = r.expand(value.text, reference)
+	value.children = children
 	return value
 }
 
-func (r *resolver) expand(text string, reference *regexp.Regexp) string {
+// expand also returns the variable that provides the start of the result, if any.
+func (r *resolver) expand(text string, reference *regexp.Regexp) (expanded, firstVariable string) {
 	if r.size += len(text); r.size > maxExpansion {
-		return unknown("")
+		return unknown(""), ""
 	}
-	return reference.ReplaceAllStringFunc(text, func(match string) string {
+	expanded = reference.ReplaceAllStringFunc(text, func(match string) string {
 		if match == "%%" {
 			return "%"
 		}
@@ -68,8 +72,12 @@ func (r *resolver) expand(text string, reference *regexp.Regexp) string {
 		if r.size += len(target.text); target.kind != textKind || r.size > maxExpansion {
 			return unknownReference(match)
 		}
+		if strings.HasPrefix(text, match) {
+			firstVariable = target.firstVariable
+		}
 		return target.text
 	})
+	return expanded, firstVariable
 }
 
 // envExpression returns the text inside %env(...)%, and false for a parameter.
@@ -88,6 +96,7 @@ func (r *resolver) lookup(reference string) Value {
 	if expression, ok := envExpression(reference); ok && strings.Count(expression, ":") < maxDepth {
 		value := r.evaluate(expression)
 		value.variable = expression[strings.LastIndexByte(expression, ':')+1:]
+		value.firstVariable, r.used[value.variable] = value.variable, true
 		return value
 	}
 	if value, ok := r.parameters[strings.Trim(reference, "%")]; ok {

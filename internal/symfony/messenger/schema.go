@@ -19,6 +19,8 @@ type schema struct {
 	enables bool
 	// kind is the required kind of a leaf. nullKind allows any value, even an unresolved one.
 	kind kind
+	// inlined is true if Symfony reads a boolean leaf's variable while it compiles the container.
+	inlined bool
 }
 
 var (
@@ -42,7 +44,8 @@ var transportSchema = &schema{shorthand: "dsn", keys: map[string]*schema{
 	"claim_check": anyLeaf, "priority": anyLeaf, "rate_limiter": anyLeaf, "serializer": anyLeaf, "sign": anyLeaf,
 	"options": {each: anyLeaf},
 	"inbox": {enables: true, keys: map[string]*schema{
-		"enabled": boolLeaf, "connection": nameLeaf, "table_name": nameLeaf, "retention": anyLeaf,
+		"enabled":    {kind: boolKind, inlined: true},
+		"connection": nameLeaf, "table_name": nameLeaf, "retention": anyLeaf,
 	}},
 	"retry_strategy": {shorthand: "service", keys: map[string]*schema{
 		"service": nameLeaf, "max_retries": anyLeaf,
@@ -64,7 +67,7 @@ var busSchema = &schema{keys: map[string]*schema{
 // merge returns base with value merged into it.
 func (c *Configuration) merge(base, value Value, s *schema) (Value, error) {
 	if s.keys == nil && s.each == nil {
-		return c.leaf(value, s.kind)
+		return c.leaf(value, s)
 	}
 	entries, ok := s.entries(value)
 	if !ok {
@@ -104,6 +107,9 @@ func (s *schema) entries(value Value) ([]Value, bool) {
 	isSwitch := value.kind == boolKind || value.kind == nullKind
 	if s.enables || isSwitch && s.keys["enabled"] != nil {
 		entries = []Value{{At: value.At, name: "enabled", kind: boolKind, text: strconv.FormatBool(!value.IsFalse())}}
+		if value.kind == boolKind && s.keys["enabled"].inlined {
+			entries[0].variable = value.variable
+		}
 	}
 	switch value.kind {
 	case textKind:
@@ -118,11 +124,13 @@ func (s *schema) entries(value Value) ([]Value, bool) {
 	}
 }
 
-func (c *Configuration) leaf(value Value, want kind) (Value, error) {
-	switch {
+func (c *Configuration) leaf(value Value, s *schema) (Value, error) {
+	switch want := s.kind; {
+	case s.inlined && value.variable != "" && !value.IsUnknown():
+		value.kind, value.text = boolKind, strconv.FormatBool(value.IsTrue())
 	case want == boolKind && (!value.IsSet() || value.variable != ""):
-		// Symfony reads null as true. An %env()% value is also always true, because Symfony tests it
-		// while compiling the container, when it is still a non-empty placeholder string.
+		// Symfony reads null as true. A variable that is not inlined is also true, because Symfony
+		// tests its non-empty placeholder. An unknown one counts as true, which keeps more records.
 		value.kind, value.text = boolKind, "true"
 	case want == boolKind && value.kind != boolKind:
 		return value, c.unsupported(value, "is neither true nor false")

@@ -61,7 +61,8 @@ func (c *Configuration) readTransports() error {
 
 func (c *Configuration) addTransport(value, address Value) *Transport {
 	if c.isDevelopmentDSN(address) {
-		address.text = unknownVariable(address.variable)
+		// Keep the rest, which distinguishes the queues of transports that share the variable.
+		address.text = unknownVariable(address.firstVariable) + address.text
 	}
 	t := &Transport{Value: value, Name: value.name, DSN: address, parsed: dsn.Parse(address.text)}
 	t.Type = t.parsed.Type
@@ -87,12 +88,13 @@ func (c *Configuration) addTransport(value, address Value) *Transport {
 // it empty, or names no broker. Assuming no broker would also drop the failure transport, and so
 // permit deleting the records of waiting messages.
 func (c *Configuration) isDevelopmentDSN(address Value) bool {
-	if address.variable == "" || address.IsUnknown() {
+	if address.firstVariable == "" || strings.HasPrefix(address.text, string(dsn.PlaceholderStart)) {
 		return false
 	}
 	parsed := dsn.Parse(address.text)
 	replacesBroker := !parsed.Type.HasBroker() && parsed.Scheme != "schedule"
-	return parsed.Scheme == "" || replacesBroker && slices.Contains(c.Assumed, address.variable)
+	return parsed.Scheme == "" && !address.IsUnknown() ||
+		replacesBroker && slices.Contains(c.Assumed, address.firstVariable)
 }
 
 func (t *Transport) readOptions() {

@@ -39,6 +39,17 @@ func TestTransport_DoesNotAssumeAbsenceOfBroker(t *testing.T) {
 	}
 }
 
+func TestTransport_DoesNotAssumeAbsenceOfBrokerBeforeSuffix(t *testing.T) {
+	files := sources("parameters: {dsn: '%env(DSN)%'}", withTransport(
+		"'%env(DSN)%?queue_name=a', b: '%dsn%?queue_name=b', c: '%env(DSN)%?queue_name=%env(QUEUE)%'"))
+	config := must.Get(Load(files, Options{Dotenv: map[string]string{"DSN": "sync://"}})).Or(t)
+	for _, each := range config.Transports {
+		must.Equal(t, each.DSNKnown(), false, each.Name)
+		must.Contain(t, config.Advice(each.DSN), "--set-env DSN=")
+	}
+	must.Equal(t, slices.Equal(config.Transports[0].QueueIDs(), config.Transports[1].QueueIDs()), false, "same queue")
+}
+
 func TestTransport_DSNKnown(t *testing.T) {
 	for address, want := range map[string]bool{
 		"amqp://%env(USER)%:%env(PASSWORD)%@%env(HOST)%/shop/orders": true,

@@ -34,6 +34,8 @@ type Value struct {
 	text     string // may contain placeholders
 	variable string // the environment variable that provides the whole value, if any
 	children []Value
+	// firstVariable is the environment variable that provides the start of the value, if any.
+	firstVariable string
 }
 
 // Get returns the value at a path of keys, or null if it is absent. If the path leads through an
@@ -140,6 +142,9 @@ func (v Value) MissingVariables() []string {
 	}
 	return names
 }
+
+// Variable returns the environment variable that provides the whole value, or "".
+func (v Value) Variable() string { return MaskValue(v.variable) }
 
 // IsVariable reports whether an environment variable provides the whole value.
 func (v Value) IsVariable() bool { return v.variable != "" }

@@ -30,8 +30,8 @@ type directory struct {
 
 var customKernel = regexp.MustCompile(`function (?:configureContainer|registerContainerConfiguration)`)
 
-// addTo adds the project's files and variables to the options.
-func (d *directory) addTo(options *messenger.Options) error {
+// addTo adds the project's files to the options, and its variables to dotenv.
+func (d *directory) addTo(options *messenger.Options, dotenv *messenger.Dotenv) error {
 	if !d.exists("config") && !d.exists("bin/console") {
 		return fmt.Errorf("%s has no config directory: pass the application's root with --project", d.path)
 	}
@@ -52,7 +52,7 @@ func (d *directory) addTo(options *messenger.Options) error {
 		options.Unread = append(options.Unread, kernel.Name)
 	}
 	options.Import, options.Migrations = d.readImport, new(d.usesMigrations())
-	return d.addDotenv(options)
+	return d.addDotenv(dotenv, env)
 }
 
 // usesMigrations reports whether DoctrineMigrationsBundle is installed or a migration exists. The
@@ -65,12 +65,11 @@ func (d *directory) usesMigrations() bool {
 
 // addDotenv reads the committed .env files. It skips the .local files, which describe a developer's
 // machine and not production.
-func (d *directory) addDotenv(options *messenger.Options) error {
-	names := []string{".env", ".env." + options.Environment}
+func (d *directory) addDotenv(dotenv *messenger.Dotenv, env string) error {
+	names := []string{".env", ".env." + env}
 	if !d.exists(".env") {
 		names[0] = ".env.dist"
 	}
-	dotenv := messenger.NewDotenv(options.Variables)
 	for _, name := range names {
 		source, err := d.read(name)
 		if err == nil {
@@ -80,7 +79,6 @@ func (d *directory) addDotenv(options *messenger.Options) error {
 			return err
 		}
 	}
-	options.Dotenv = dotenv.Variables()
 	return nil
 }
 

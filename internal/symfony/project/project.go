@@ -41,7 +41,7 @@ func Load(ctx context.Context, in Input) (*messenger.Configuration, error) {
 	if in.Dir == "" && len(in.Files) == 0 {
 		return nil, errors.New("no input: pass the output of bin/console debug:config messenger, or --project DIR")
 	}
-	variables, err := in.readVariables()
+	given, err := in.givenVariables()
 	if err != nil {
 		return nil, err
 	}
@@ -49,26 +49,29 @@ func Load(ctx context.Context, in Input) (*messenger.Configuration, error) {
 	if err != nil {
 		return nil, err
 	}
-	options := messenger.Options{Environment: in.Environment, Variables: variables}
-	if in.Dir == "" {
-		return messenger.Load(sources, options)
+	options, dotenv := messenger.Options{Environment: in.Environment}, messenger.NewDotenv(given)
+	if in.Dir != "" {
+		root, openErr := os.OpenRoot(in.Dir)
+		if openErr != nil {
+			return nil, fmt.Errorf("--project must be an application directory: %w", openErr)
+		}
+		defer func() { _ = root.Close() }() // read-only
+		dir := &directory{path: in.Dir, files: root.FS()}
+		if err = dir.addTo(&options, dotenv); err != nil {
+			return nil, err
+		}
 	}
-	root, err := os.OpenRoot(in.Dir)
-	if err != nil {
-		return nil, fmt.Errorf("--project must be an application directory: %w", err)
-	}
-	defer func() { _ = root.Close() }() // read-only
-	dir := &directory{path: in.Dir, files: root.FS()}
-	if err = dir.addTo(&options); err != nil {
+	if err = in.readEnvFiles(dotenv); err != nil {
 		return nil, err
 	}
+	dotenv.AddTo(&options)
 	if in.Console {
 		return in.loadFromConsole(ctx, sources, options)
 	}
 	return messenger.Load(sources, options)
 }
 
-func (in Input) readVariables() (map[string]string, error) {
+func (in Input) givenVariables() (map[string]string, error) {
 	given := map[string]string{"APP_ENV": in.Environment}
 	for _, pair := range in.Variables {
 		name, value, found := strings.Cut(pair, "=")
@@ -77,17 +80,20 @@ func (in Input) readVariables() (map[string]string, error) {
 		}
 		given[name] = value
 	}
-	dotenv := messenger.NewDotenv(given)
+	return given, nil
+}
+
+func (in Input) readEnvFiles(dotenv *messenger.Dotenv) error {
 	for _, file := range in.EnvFiles {
 		source, err := messenger.ReadSource(file)
 		if err != nil {
-			return nil, err
+			return err
 		}
-		if err = dotenv.Read(source); err != nil {
-			return nil, err
+		if err = dotenv.ReadGiven(source); err != nil {
+			return err
 		}
 	}
-	return dotenv.Variables(), nil
+	return nil
 }
 
 var manifestKind = regexp.MustCompile(`(?m)^[^#\n]*\bkind["']?:\s*["']?MessagingInbox\b`)
@@ -124,6 +130,10 @@ func (in Input) loadFromConsole(
 		dump, err = in.debugConfig(ctx, options.Variables, "framework", "messenger")
 	}
 	if err == nil {
+		// This fails without DoctrineBundle. Load then reports any unread Doctrine file.
+		if doctrine, doctrineErr := in.debugConfig(ctx, options.Variables, "doctrine"); doctrineErr == nil {
+			sources = append(sources, doctrine)
+		}
 		config, loadErr := messenger.Load(append(sources, dump), options)
 		if loadErr != nil || config.Complete {
 			return config, loadErr

@@ -38,7 +38,7 @@ func TestLoad_FollowsKernelOrder(t *testing.T) {
 
 func TestLoad_VariablePrecedence(t *testing.T) {
 	writeFiles(t, map[string]string{
-		"config/services.yaml": withDSN("%env(A)% %env(B)% %env(C)% %env(D)% %env(APP_ENV)%"),
+		"config/services.yaml": withDSN("kafka://%env(A)% %env(B)% %env(C)% %env(D)% %env(APP_ENV)%"),
 		".env":                 "A=env\nB=env\nC=env\nD=env\nAPP_ENV=dev",
 		".env.local":           "A=local",
 		".env.prod":            "B=prod\nC=prod\nD=prod",
@@ -46,8 +46,19 @@ func TestLoad_VariablePrecedence(t *testing.T) {
 	})
 	input := Input{Dir: ".", Environment: "prod", EnvFiles: []string{"extra"}, Variables: []string{"D=flag"}}
 	config := must.Get(Load(t.Context(), input)).Or(t)
-	must.Equal(t, config.Transports[0].DSN.Text(), "env prod file flag prod")
+	must.Equal(t, config.Transports[0].DSN.Text(), "kafka://env prod file flag prod")
 	must.EqualList(t, config.Assumed, []string{"A", "B"})
+}
+
+func TestLoad_ExpandsReferencesAcrossEnvFiles(t *testing.T) {
+	writeFiles(t, map[string]string{
+		"config/services.yaml": withDSN("kafka://%env(A)% %env(C)%"),
+		".env":                 "A=${B}\nB=env\nD=env",
+		"extra":                "B=file\nC=${D}",
+	})
+	config := must.Get(Load(t.Context(), Input{Dir: ".", Environment: "prod", EnvFiles: []string{"extra"}})).Or(t)
+	must.Equal(t, config.Transports[0].DSN.Text(), "kafka://file env")
+	must.EqualList(t, config.Assumed, []string{"A", "C"})
 }
 
 func TestLoad_ListsUnreadFiles(t *testing.T) {
