@@ -87,24 +87,24 @@ var situations = map[string]struct {
 		s.execute("CREATE TABLE failed_messages (LIKE messenger_messages INCLUDING ALL)",
 			"REVOKE ALL ON failed_messages FROM {role}")
 		m := s.handleAndKeep("php-plain", "failed_messages", "failed")
-		s.waitForWarning(8, "GRANT SELECT", "failed_messages", "scan: false")
+		s.waitForWarning("GRANT SELECT", "failed_messages", "scan: false")
 		s.redeliver(m)
 		s.execute("GRANT SELECT ON failed_messages TO {role}")
 	}},
 	"unreadable row in an undeclared table": {readmeTransports, func(s *shop) {
 		s.execute("CREATE TABLE failed_messages (LIKE messenger_messages INCLUDING ALL)")
 		m := s.handleAndKeep("undecodable-custom-gzip", "failed_messages", "failed")
-		s.waitForWarning(8, "no readable id", "failed_messages", "scan: false")
+		s.waitForWarning("no readable id", "failed_messages", "scan: false")
 		s.redeliver(m)
 	}},
 	"unreadable row in an undeclared queue": {namedFailureQueue, func(s *shop) {
 		m := s.handleAndKeep("undecodable-custom-gzip", "messenger_messages", "failed_high")
-		s.waitForWarning(8, "no readable id", "failed_high")
+		s.waitForWarning("no readable id", "failed_high")
 		s.redeliver(m)
 	}},
 	"unreadable row stuck in a work queue": {namedFailureQueue, func(s *shop) {
 		m := s.handleAndKeep("claim-pending", "messenger_messages", "default")
-		s.waitForWarning(8, "no readable id", "maxDowntime")
+		s.waitForWarning("no readable id", "maxDowntime")
 		s.redeliver(m)
 	}},
 }
@@ -286,9 +286,10 @@ func (s *shop) wait(days int) {
 	}
 }
 
-// waitForWarning is like wait, but the runs may fail, and the last of them must name the risk.
-func (s *shop) waitForWarning(days int, wantText ...string) {
+// waitForWarning waits for longer than a week. The runs may fail, and the last of them must name the risk.
+func (s *shop) waitForWarning(wantText ...string) {
 	s.t.Helper()
+	const days = 8
 	for day := 1; day <= days; day++ {
 		if s.spec != "" {
 			if o := s.prune(); day == days {

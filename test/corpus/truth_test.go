@@ -37,7 +37,7 @@ type trueTransport struct {
 	FailureTransport string `json:"failure_transport"`
 	Retry            struct {
 		MaxRetries                              int32
-		DelayMilliseconds, MaxDelayMilliseconds time.Duration
+		DelayMilliseconds, MaxDelayMilliseconds int64
 		Multiplier, Jitter                      json.Number
 	}
 	Inbox struct {
@@ -155,8 +155,8 @@ func (want trueTransport) check(t *testing.T, got v1alpha1.Transport, inboxConne
 
 	retry := cmp.Or(settings.RetryStrategy, &v1alpha1.RetryStrategy{})
 	must.Equal(t, *cmp.Or(retry.MaxRetries, new(int32(3))), want.Retry.MaxRetries, got.Name, "retries")
-	must.Equal(t, durationOr(retry.Delay, time.Second), want.Retry.DelayMilliseconds*time.Millisecond, got.Name)
-	must.Equal(t, durationOr(retry.MaxDelay, 0), want.Retry.MaxDelayMilliseconds*time.Millisecond, got.Name)
+	must.Equal(t, durationOr(retry.Delay, time.Second), time.Duration(want.Retry.DelayMilliseconds)*time.Millisecond, got.Name)
+	must.Equal(t, durationOr(retry.MaxDelay, 0), time.Duration(want.Retry.MaxDelayMilliseconds)*time.Millisecond, got.Name)
 	must.Equal(t, numberOr(retry.Multiplier, "2"), want.Retry.Multiplier, got.Name)
 	must.Equal(t, numberOr(retry.Jitter, "0.1"), want.Retry.Jitter, got.Name)
 }

@@ -22,7 +22,7 @@ import (
 // The namespace has no MessagingInbox, so the operator takes no part.
 func TestCronJob_RunsAsDocumented(t *testing.T) {
 	t.Parallel()
-	guide := string(must.Get(os.ReadFile(filepath.Join(env.Root(), "docs/guides/cron.md"))).Or(t))
+	guide := string(must.Get(os.ReadFile(filepath.Join(env.Root(), "docs", "guides", "cron.md"))).Or(t))
 	block := func(start string) string {
 		found := regexp.MustCompile("(?s)```\\w+\n(" + start + ".*?)```").FindStringSubmatch(guide)
 		if found == nil {

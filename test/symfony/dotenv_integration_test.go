@@ -43,8 +43,7 @@ var dotenvPieces = []string{
 	"${M:-d}", "${M:=e}", "$", "{", "}", "\\", "\\\\", "\\n", ":-", "=", "%2f", "é", "\t", "\r\n",
 }
 
-func TestDotenv_MatchesSymfony(t *testing.T) {
-	var inputs []dotenvInput
+func dotenvInputs() (inputs []dotenvInput) {
 	for _, files := range dotenvFiles {
 		inputs = append(inputs, dotenvInput{Given: map[string]string{"G": "given"}, Files: files})
 	}
@@ -57,7 +56,11 @@ func TestDotenv_MatchesSymfony(t *testing.T) {
 		}
 		inputs = append(inputs, dotenvInput{Given: map[string]string{"G": "given"}, Files: []string{"A=first\n", text.String()}})
 	}
-	inputs = slices.DeleteFunc(inputs, refersAhead)
+	return slices.DeleteFunc(inputs, refersAhead)
+}
+
+func TestDotenv_MatchesSymfony(t *testing.T) {
+	inputs := dotenvInputs()
 	var accepted, different int
 	for i, symfony := range runPHP[dotenvResult](t, "dotenv.php", inputs) {
 		input := inputs[i]
