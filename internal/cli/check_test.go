@@ -19,7 +19,7 @@ func TestCheck_SaysWhenSymfonyDeletesFirst(t *testing.T) {
 		"Lower or unset spec.retention.period.": func(spec *v1alpha1.MessagingInboxSpec) {
 			must.Succeed(t, json.Unmarshal([]byte(`{"period": "168h"}`), &spec.Retention))
 		},
-		"Make spec.pruning.schedule more frequent.": func(spec *v1alpha1.MessagingInboxSpec) {
+		"Prune more often.": func(spec *v1alpha1.MessagingInboxSpec) {
 			spec.Pruning.Schedule = "*/30 1-5 * * *"
 		},
 	} {

@@ -83,7 +83,7 @@ func (e *evaluation) symfonyFirstNote() string {
 	case e.Spec.Retention.Period != nil:
 		return note + "Lower or unset spec.retention.period."
 	default:
-		return note + "Make spec.pruning.schedule more frequent."
+		return note + "Prune more often."
 	}
 }
 

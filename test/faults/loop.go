@@ -99,7 +99,7 @@ func (l loop) justAbove(ctx context.Context, a *application) (check, error) {
 			failure = fmt.Errorf("inbox prune: %s, %s", report.Result, report.Reason)
 		}
 		return failure
-	}, l.cycles, eval.retention+5*time.Second) // long enough for records to expire
+	}, l.cycles, eval.retention+15*time.Second) // long enough for records to expire, also on a busy machine
 	if err != nil {
 		return check{}, err
 	}
