@@ -45,7 +45,8 @@ const passwordSpec = `
   - {name: orders, type: redis, observe: {secretRef: {name: redis}, queue: orders, group: workers}}
   - {name: late, type: redis, observe: {secretRef: {name: sentinels}}}
   - {name: mail, type: amqp, failureTransport: failed, observe: {secretRef: {name: rabbitmq}, queue: mail}}
-  - {name: failed, type: doctrine, inbox: false, scan: false, redelivery: {maxAge: 72h}, observe: {secretRef: {name: database}}}`
+  - {name: failed, type: doctrine, inbox: false, scan: false, redelivery: {maxAge: 72h}, observe: {secretRef: {name: database}}}
+  - {name: unscanned, type: doctrine, inbox: false, scan: false, observe: {table: messenger_messages}}`
 
 // servers holds real PostgreSQL, Redis, Redis Sentinel and RabbitMQ servers.
 type servers struct {

@@ -21,14 +21,16 @@ import (
 	"github.com/messaginginbox/operator/test/symfony"
 )
 
-// observedSpec has a Redis transport, and a Doctrine failure transport in the inbox's database.
+// observedSpec has a Redis transport, and a Doctrine failure transport in the inbox's database. The
+// last transport keeps scans away from that table, which a transport with a Secret cannot do.
 const observedSpec = `
   database: {secretRef: {name: database}}
   retention: {period: 1000h, applicationPeriod: 1000h}
   pruning: {schedule: '* * * * *'}
   transports:
   - {name: orders, type: redis, failureTransport: failed, observe: {secretRef: {name: redis}}}
-  - {name: failed, type: doctrine, scan: false, inbox: false, redelivery: {maxAge: 336h}, observe: {secretRef: {name: failed}}}`
+  - {name: failed, type: doctrine, scan: false, inbox: false, redelivery: {maxAge: 336h}, observe: {secretRef: {name: failed}}}
+  - {name: unscanned, type: doctrine, inbox: false, scan: false, observe: {table: messenger_messages}}`
 
 // In the most common setup, the failure transport is in the inbox's database and needs no Secret of
 // its own.

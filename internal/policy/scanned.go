@@ -90,8 +90,8 @@ func doctrineTable(t *v1alpha1.Transport) string {
 	return scannedKinds[redelivery.Doctrine].source(cmp.Or(t.Observe, &v1alpha1.ObserveSpec{}))
 }
 
-// DoctrineTables returns tables as SCHEMA.NAME. excluded are those with scan: false, which the search for
-// undeclared tables skips. work are those of the other Doctrine transports on the inbox's connection.
+// DoctrineTables returns the tables of the Doctrine transports on the inbox's connection, as SCHEMA.NAME.
+// excluded are those with scan: false, which the search for undeclared tables skips. work are the others.
 // They hold work queues, unless the run has already scanned them as declared queues.
 func DoctrineTables(spec *v1alpha1.MessagingInboxSpec, schema string) (excluded, work []string) {
 	for i := range spec.Transports {
@@ -102,9 +102,10 @@ func DoctrineTables(spec *v1alpha1.MessagingInboxSpec, schema string) (excluded,
 		}
 		switch {
 		case t.Type != v1alpha1.TransportDoctrine:
-		case !canScan(t): // also with a Secret, which may hold doctrine://default
+		case t.Observe != nil && t.Observe.SecretRef != nil: // A table of that name in the inbox's database is another one.
+		case !canScan(t):
 			excluded = append(excluded, table)
-		case (t.Observe == nil || t.Observe.SecretRef == nil) && !slices.Contains(work, table):
+		case !slices.Contains(work, table):
 			work = append(work, table)
 		}
 	}

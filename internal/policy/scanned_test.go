@@ -42,6 +42,12 @@ func TestEvaluate_NeitherScansNorProbesExcludedTable(t *testing.T) {
 	must.Equal(t, unprotectedTransports(&w.Spec), "", "a backup copy is no gap in the coverage")
 }
 
+func TestDoctrineTables_IgnoresTransportInAnotherDatabase(t *testing.T) {
+	excluded, _ := DoctrineTables(declared(t, "transports: [{name: orders, type: amqp}, "+
+		"{name: legacy, type: doctrine, scan: false, observe: {secretRef: {name: legacy}}}]"), "public")
+	must.Equal(t, len(excluded), 0, "excluded tables")
+}
+
 func TestEvaluate_SecondTableShortensDeadline(t *testing.T) {
 	outage := func(tables ...string) time.Duration {
 		return newWorld(t, ordinary).findTables(tables...).Status.Renewal.Deadline.Sub(start).Truncate(time.Hour)
