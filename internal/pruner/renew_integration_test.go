@@ -424,7 +424,7 @@ func TestPrune_ReleasesScanForMigrationOfBothTables(t *testing.T) {
 				started = true
 				pgtest.Execute(t, migration, "BEGIN", "SET LOCAL lock_timeout = '15s'", "LOCK TABLE messenger_inbox")
 				go func() {
-					_, err := migration.Exec(ctx, "LOCK TABLE messenger_messages; COMMIT")
+					_, err := migration.Exec(t.Context(), "LOCK TABLE messenger_messages; COMMIT") // ctx ends with the scan
 					migrated <- err
 				}()
 			}
