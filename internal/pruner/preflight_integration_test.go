@@ -209,6 +209,9 @@ func TestPrune_RefusesConcurrentRun(t *testing.T) {
 		if !refused {
 			refused = true
 			i.expect(i.prune(o), ResultRefused, ReasonAlreadyRunning, 0)
+			trial := o
+			trial.DryRun = true
+			must.Equal(t, i.prune(trial).Result, ResultDone, "a dry run needs no lock")
 		}
 	})
 	must.Succeed(t, err)

@@ -1,6 +1,7 @@
 package pruner
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -91,15 +92,13 @@ func (r *run) prune(ctx context.Context) (err error) {
 	if r.table.deletionRefusal != nil {
 		return r.table.deletionRefusal
 	}
-	unlock, err := takeLock(ctx, r.session, r.table)
-	if err != nil {
-		return err
-	}
-	defer func() {
-		if unlockErr := unlock(ctx); err == nil {
-			err = unlockErr
+	if !r.options.DryRun { // A trial must not keep a real run from deleting.
+		unlock, lockErr := takeLock(ctx, r.session, r.table)
+		if lockErr != nil {
+			return lockErr
 		}
-	}()
+		defer func() { err = cmp.Or(err, unlock(ctx)) }()
+	}
 	s, err := r.prepare(ctx)
 	if err != nil {
 		return err
