@@ -145,10 +145,21 @@ func TestCommands_NameSessionThatLocksTable(t *testing.T) {
 
 	started := time.Now()
 	finish(t, command(target, "check", "-f", writeManifest(t, spec)), nil).must(t, exitFailure, locked)
-	must.Equal(t, time.Since(started) < 5*time.Minute, true, "the check ends long before the default maxDuration")
+	must.Equal(t, time.Since(started) < time.Minute, true, "the check ends long before the default maxDuration")
 
 	out := finish(t, command(target, "prune", "-f", writeManifest(t, spec+"pruning: {maxDuration: 1s}")), nil)
 	must.Contain(t, out.stderr, "Warning: "+locked, "The run waits for up to 1s.")
+}
+
+func TestCommands_NameSessionThatLocksQueue(t *testing.T) {
+	t.Parallel()
+	target, file := newApplication(t), writeManifest(t, withFailureQueue(inInboxDatabase))
+	holder := pgtest.Connect(t, target)
+	pgtest.Execute(t, holder, `BEGIN; LOCK TABLE messenger_messages`)
+	for _, name := range []string{"check", "prune", "audit"} {
+		finish(t, command(target, name, "-f", file), nil).
+			must(t, exitFailure, fmt.Sprintf(`"messenger_messages" is locked by pid %d `, holder.PgConn().PID()))
+	}
 }
 
 func TestPrune_DryRunNeedsOnlySelect(t *testing.T) {

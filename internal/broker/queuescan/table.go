@@ -89,7 +89,27 @@ func scanTable(ctx context.Context, target probe.Target, details bool, visit fun
 			return visit(m)
 		})
 	})
-	return source, cmp.Or(partial, err)
+	return source, cmp.Or(partial, nameLockHolders(ctx, pool, target, err))
+}
+
+// nameLockHolders replaces a lock timeout with a failure that names the blocking sessions, if it finds them.
+func nameLockHolders(ctx context.Context, q postgres.Querier, target probe.Target, err error) error {
+	if err == nil || postgres.Classify(err).Reason != errclass.ReasonLockTimeout {
+		return err
+	}
+	name, _ := target.DoctrineTable()
+	var oid uint32
+	if q.QueryRow(ctx, "SELECT $1::text::regclass::oid", name.Sanitize()).Scan(&oid) != nil {
+		return err
+	}
+	holders, _ := postgres.LockHolders(ctx, q, oid) // empty after an error
+	if holders == "" {
+		return err
+	}
+	return &errclass.Failure{
+		Class: errclass.Transient, Reason: errclass.ReasonLockTimeout,
+		Message: fmt.Sprintf("%s is locked by %s: wait for that transaction to end", name.Sanitize(), holders),
+	}
 }
 
 // keepSnapshot makes all queries of a new transaction see one snapshot, and reports whether it could.
