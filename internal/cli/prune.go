@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"strings"
@@ -55,12 +54,7 @@ or a missed renewal deadline.`,
 		Example: `  inbox prune -f inbox.yaml --dry-run
   INBOX_QUEUE_FAILED_URL=redis://redis/failed inbox prune -f inbox.yaml -o json`,
 		Args: noResource("prune %s --now"),
-		RunE: func(command *cobra.Command, _ []string) error {
-			if p.quiet {
-				return quietly(command, p.run)
-			}
-			return p.run(command)
-		},
+		RunE: func(command *cobra.Command, _ []string) error { return p.run(command) },
 	}
 	command.SetFlagErrorFunc(func(command *cobra.Command, err error) error {
 		if strings.Contains(err.Error(), "--now") { // the plugin's flag
@@ -71,22 +65,8 @@ or a missed renewal deadline.`,
 	addSingleManifestFlags(command, &p.files, &p.output)
 	addLeaseFlag(command, &p.leaseID)
 	command.Flags().BoolVar(&p.dryRun, "dry-run", false, "count the expired records and change nothing")
-	command.Flags().BoolVarP(&p.quiet, "quiet", "q", false, "print nothing unless the run fails")
+	command.Flags().BoolVarP(&p.quiet, "quiet", "q", false, "print only warnings, failures and dry runs")
 	return command
-}
-
-// quietly holds back the output of run, and prints it only if run fails.
-func quietly(command *cobra.Command, run func(*cobra.Command) error) error {
-	stdout, stderr := command.OutOrStdout(), command.ErrOrStderr()
-	var result, notes bytes.Buffer
-	command.SetOut(&result)
-	command.SetErr(&notes)
-	err := run(command)
-	if err != nil { // The exit code reports the failure even if these writes fail.
-		_, _ = notes.WriteTo(stderr)
-		_, _ = result.WriteTo(stdout)
-	}
-	return err
 }
 
 func (p *pruneFlags) run(command *cobra.Command) error {
@@ -102,6 +82,9 @@ func (p *pruneFlags) run(command *cobra.Command) error {
 	scan := runner.ScanResult(report.Scan)
 	// The scan's errors come first, so that they decide the exit code.
 	err = errors.Join(scanError(scan), lateError(report.Scan), runner.PruneError(report, err))
+	if p.quiet && err == nil && !report.DryRun { // A forgotten dry run renews nothing.
+		return nil
+	}
 	if p.output == outputJSON {
 		report = withScanOutcome(report)
 		return errors.Join(runner.Publish(command.OutOrStdout(), "", report), err)
@@ -134,6 +117,9 @@ func (p *pruneFlags) prune(command *cobra.Command, inbox *v1alpha1.MessagingInbo
 	}
 	ctx, stop := untilSignal(command.Context())
 	defer stop()
+	if p.quiet {
+		return plan.Execute(ctx, env, nil)
+	}
 	progress := runner.NewProgressPrinter(command.ErrOrStderr())
 	defer progress.Finish()
 	return plan.Execute(ctx, env, progress.Show)

@@ -209,6 +209,18 @@ func TestPrune_KeepsAndNamesUndeclaredTransports(t *testing.T) {
 	must.Equal(t, recordsLeft(t, url), 40, "remaining records")
 }
 
+func TestPrune_QuietPrintsOnlyWarnings(t *testing.T) {
+	t.Parallel()
+	run := func(transports string) string {
+		arguments := append(pruneArgs(t, "discardsFailedMessages: true, transports: "+transports), "--quiet")
+		o := finish(t, command(newExpiredInbox(t, 30), arguments...), nil).must(t, exitDone)
+		return o.stdout + o.stderr
+	}
+	must.Equal(t, run("[{name: orders, type: amqp}, {name: mails, type: amqp, batchHandlers: true}]"), "", "a declared gap")
+	must.Contain(t, run("[{name: ordrs, type: amqp}]"), "Warning:", "ordrs")
+	must.Contain(t, run("[{name: orders, type: amqp}], pruning: {dryRun: true}"), "Would delete 30 records")
+}
+
 // newSlowInbox returns an inbox with 3000 expired records, in which every DELETE takes two seconds.
 func newSlowInbox(t *testing.T) string {
 	t.Helper()

@@ -23,7 +23,7 @@ type Pruning struct {
 	Run *runconfig.Config
 	// Refusal reports why no record may be deleted. It is nil if deletion is allowed.
 	Refusal *pruner.Report
-	// Warning describes a gap in the coverage, such as a misspelled transport, or is empty.
+	// Warning names transports that have records but are not declared, as after a misspelling, or is empty.
 	Warning string
 	// Locks names the sessions that have locked the table, or is empty.
 	Locks string
@@ -58,7 +58,7 @@ func PlanPruning(ctx context.Context, inbox *v1alpha1.MessagingInbox, env runcon
 		}
 	}
 	coverage := meta.FindStatusCondition(decision.Status.Conditions, v1alpha1.ConditionCoverageComplete)
-	if coverage.Status == metav1.ConditionFalse {
+	if coverage.Reason == v1alpha1.ReasonUncoveredRecords { // Cron must not mail the declared gaps every hour.
 		plan.Warning = coverage.Message
 	}
 	return plan
