@@ -74,7 +74,7 @@ func pruningHealthy(spec *v1alpha1.MessagingInboxSpec, state pruningState) metav
 	case state.TableBlocker != nil && state.TableBlocker.Class == errclass.Transient && state.AwaitsMigration:
 		return isUnknown(conditionType, v1alpha1.ReasonPending, "%s", state.TableBlocker.Message)
 	case state.TableBlocker != nil:
-		return isFalse(conditionType, v1alpha1.ReasonBlocked, "%s", state.TableBlocker.Message)
+		return isFalse(conditionType, v1alpha1.ReasonSchemaMismatch, "%s", state.TableBlocker.Message)
 	case state.Role.Denied != nil:
 		return isFalse(conditionType, state.Role.Denied.Reason, "spec.database.pruningSecretRef: %s", state.Role.Denied.Message)
 	case state.NotStarted != "":
