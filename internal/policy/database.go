@@ -106,7 +106,7 @@ func (e *evaluation) describeSchema() string {
 func (e *evaluation) planAdvice() string {
 	spec, schema := &e.Spec, e.facts.Database.Schema
 	sql, printed := "status.schema.plan", "It is in status.schema.plan, and inbox migrate --dry-run prints it."
-	if e.standalone {
+	if e.facts.Standalone {
 		sql, printed = "the output of inbox migrate --dry-run", "inbox migrate --dry-run prints it."
 	}
 	switch plan := schema.Plan; {
@@ -122,7 +122,7 @@ func (e *evaluation) planAdvice() string {
 		return "The migration failed: " + schema.ApplyFailure.Message
 	case awaitsApproval(spec, plan):
 		return "Review " + sql + " and set spec.schema.approvedPlan: " + plan.Digest
-	case e.standalone:
+	case e.facts.Standalone:
 		return "Without the operator, run inbox migrate."
 	default:
 		return "The operator will migrate the table."

@@ -175,11 +175,12 @@ func (e *evaluation) recordsRenewed() metav1.Condition {
 	}
 	database := &e.facts.Database
 	renewed := renewalCondition(&e.Spec, e.Status.Renewal, cmp.Or(e.facts.Scan, e.pruning.lastScan()), e.clock)
-	if status := e.Status.Renewal; e.standalone && renewed.Status == metav1.ConditionTrue &&
+	if status := e.Status.Renewal; e.facts.Standalone && renewed.Status != metav1.ConditionFalse &&
 		status != nil && status.LastScan != nil {
-		renewed = e.lastRenewal(status)
+		renewed = e.lastRenewal(status, renewed)
 	}
-	if renewed.Status != metav1.ConditionTrue || !database.Inspected || database.Schema.Renewable {
+	if renewed.Status == metav1.ConditionFalse || renewed.Reason == v1alpha1.ReasonSuspended ||
+		!database.Inspected || database.Schema.Renewable {
 		return renewed
 	}
 	gate := v1alpha1.ConditionSchemaReady
@@ -194,13 +195,19 @@ const maxCronPause = 25 * time.Hour
 
 // lastRenewal is RecordsRenewed for a check, which cannot know whether runs continue. Runs from cron have
 // no alerts, so they are overdue well before the deadline. status.LastScan must be set.
-func (e *evaluation) lastRenewal(status *v1alpha1.RenewalStatus) metav1.Condition {
-	const conditionType = v1alpha1.ConditionRecordsRenewed
-	last := "Records were last renewed at " + instantText(status.LastScan.Time)
-	if e.ownsManifestLease() && e.clock.Sub(status.LastScan.Time) > maxCronPause {
-		return isFalse(conditionType, v1alpha1.ReasonRenewalOverdue, "%s, over a day ago. Run inbox prune every hour.", last)
+func (e *evaluation) lastRenewal(status *v1alpha1.RenewalStatus, renewed metav1.Condition) metav1.Condition {
+	last, next := "Records were last renewed at "+instantText(status.LastScan.Time), "Run inbox prune every hour."
+	if renewed.Reason == v1alpha1.ReasonSuspended {
+		next = renewed.Message
 	}
-	return isTrue(conditionType, v1alpha1.ReasonSucceeded, "%s.%s", last, holdNote(status))
+	switch {
+	case e.ownsManifestLease() && e.clock.Sub(status.LastScan.Time) > maxCronPause:
+		return isFalse(renewed.Type, v1alpha1.ReasonRenewalOverdue, "%s, over a day ago. %s", last, next)
+	case renewed.Status == metav1.ConditionTrue:
+		return isTrue(renewed.Type, v1alpha1.ReasonSucceeded, "%s.%s", last, holdNote(status))
+	default:
+		return renewed
+	}
 }
 
 // holdNote returns a space and a sentence about the hold, or "".

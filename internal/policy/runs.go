@@ -57,7 +57,7 @@ func (d *Decision) recordPruningRuns(jobs PruningJobs) {
 		}
 		d.Status.Pruning = cmp.Or(d.Status.Pruning, &v1alpha1.PruningStatus{})
 		d.Status.Pruning.LastRun = new(*result)
-		if result.Result == v1alpha1.RunDone && result.Scan != nil && result.Cutoff == nil {
+		if onHold := result.Result == v1alpha1.RunDone && result.Scan != nil && result.Cutoff == nil; onHold {
 			d.Status.Pruning.LastRun.Message = "" // It would outlast the hold, which the conditions report.
 		}
 		if !result.DryRun {

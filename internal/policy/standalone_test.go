@@ -39,6 +39,20 @@ func TestRecordsRenewed_ReportsOverdueRunFromCron(t *testing.T) {
 	}
 }
 
+func TestRecordsRenewed_ReportsForgottenDryRunFromCron(t *testing.T) {
+	w := newCheck(t, "pruning: {dryRun: true}", "").step()
+	w.scannedAt(start)
+	mustBe(t, conditionOf(w.advance(26*time.Hour).Decision, v1alpha1.ConditionRecordsRenewed),
+		metav1.ConditionFalse, v1alpha1.ReasonRenewalOverdue, "Set spec.pruning.dryRun to false")
+}
+
+func TestRetentionSafe_NamesNoScheduleThatManifestOmits(t *testing.T) {
+	const fast = "type: doctrine, redelivery: {redeliverTimeout: 10s}"
+	w := newWorld(t, "transports: [{name: orders, failureTransport: failed, "+fast+"}, {name: failed, inbox: false, "+fast+"}]\n"+
+		"  redelivery: {maxDowntime: 1m}\n  retention: {applicationPeriod: 1h}")
+	w.step().mustBe(v1alpha1.ConditionRetentionSafe, metav1.ConditionFalse, v1alpha1.ReasonTooShort, "Hourly runs are too rare")
+}
+
 func TestEvaluate_OffersNoClusterStepToManifest(t *testing.T) {
 	clusterTerm := regexp.MustCompile(`kubectl|(?i:secret|schedule)|Job|status\.schema`)
 	missing := func(w *world) { w.facts.Database.Schema = missingTable() }
@@ -75,5 +89,4 @@ func TestEvaluate_OffersNoClusterStepToManifest(t *testing.T) {
 			must.Equal(t, clusterTerm.FindString(printed), "", printed)
 		})
 	}
-	must.Equal(t, runsAre(declared(t, ordinary)), "Hourly runs are")
 }

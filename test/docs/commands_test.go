@@ -27,7 +27,6 @@ var coveredBy = map[string]string{
 	"make demo":             "TestTutorial_RunsAsDocumented",
 	"make install-manifest": "TestTutorial_RunsAsDocumented",
 	"make image":            "TestImage_ArchivesAndPushesEveryArchitecture",
-	"make release":          "TestRelease_InstallsAndPrunes",
 	"tar -xzf inbox_":       "TestRelease_CLIMatchesChecksumsAndKrew",
 	"helm install":          "TestHelm_AdoptsUpgradesAndUninstalls",
 	"kubectl get inbox":     "TestTutorial_RunsAsDocumented",
@@ -39,12 +38,14 @@ var coveredBy = map[string]string{
 	"kubectl create configmap inbox":                     "TestCronJob_RunsAsDocumented",
 	"kubectl apply --server-side -k dist/shop":           "TestInstall_Namespaced",
 	"kubectl delete -f install.yaml":                     "TestRelease_InstallsAndPrunes",
+	`INBOX_DATABASE_URL="$DATABASE_URL" inbox check`:     "TestCronGuide_RunsAsDocumented",
 	`INBOX_DATABASE_URL="$DATABASE_URL" bin/inbox audit`: "TestAudit_ReportsRisksWithReadOnlyRole",
 }
 
 // untested lists the documented commands that no test runs.
 var untested = []string{
 	"make test",
+	"make release PUSH=1 VERSION=v0.1.0 IMG=your.registry/messaging-inbox-operator:v0.1.0", // the release workflow
 	"docker compose exec -T php bin/console debug:config messenger --env=prod | inbox import - --project .",
 	"sudo install inbox /usr/local/bin/",
 	"sudo ln -s inbox /usr/local/bin/kubectl-inbox",

@@ -50,7 +50,7 @@ func TestCronGuide_RunsAsDocumented(t *testing.T) {
 	server, dir := pgtest.Run(t, pgtest.Options{}), t.TempDir()
 	manifest := search(t, "(?s)```yaml\n(.*?)```", cronGuide)[0].text
 	must.Succeed(t, os.WriteFile(filepath.Join(dir, "inbox.yaml"), []byte(manifest), 0o600))
-	monitor := `INBOX_DATABASE_URL="$DATABASE_URL" ` + search(t, "(?s)## Monitor.*?```sh\n(.*?)\n", cronGuide)[0].text
+	monitor := strings.Replace(search(t, "(?s)## Monitor.*?```sh\n(.*?)\n", cronGuide)[0].text, "/etc/", "", 1)
 	for name, prune := range map[string]string{"crontab": crontabCommand(t), "Compose": composeCommand(t)} {
 		t.Run(name, func(t *testing.T) {
 			url := server.NewDatabase(t)
