@@ -129,7 +129,11 @@ func Import(config *messenger.Configuration, options Options) (*Result, error) {
 		r.transports = append(r.transports, r.importTransport(t))
 	}
 	if len(r.problems) > 0 {
-		return nil, errors.Join(r.Unsupported, r.problems)
+		err = errors.Join(r.Unsupported, r.problems)
+		if len(config.Unset) > 0 {
+			err = fmt.Errorf("%w\n%s", err, r.unsetNote())
+		}
+		return nil, err
 	}
 	r.importDiscards()
 	content, err := r.Manifest()
@@ -304,8 +308,7 @@ func (r *Result) noteAssumptions() {
 			messenger.MaskValue(strings.Join(r.config.Assumed, ", ")))
 	}
 	if len(r.config.Unset) > 0 {
-		r.note("The .env files refer to variables that nothing sets: %s. Pass --set-env if production sets them.",
-			strings.Join(r.config.Unset, ", "))
+		r.note("%s", r.unsetNote())
 	}
 	if !r.config.Doctrine.Declared && len(r.config.Doctrine.Unread) == 0 {
 		r.note(`No Doctrine settings were read, so connection %q is assumed to hold the inbox. `+
@@ -314,4 +317,9 @@ func (r *Result) noteAssumptions() {
 	if !r.config.Complete && len(r.shared.todos) == 0 {
 		r.note("Files do not show the settings that bundles add. %s", r.config.DumpAdvice())
 	}
+}
+
+func (r *Result) unsetNote() string {
+	return "The .env files refer to variables that nothing sets: " + strings.Join(r.config.Unset, ", ") +
+		". Pass --set-env if production sets them."
 }

@@ -26,7 +26,7 @@ func (r *Result) Manifest() ([]byte, error) {
 	err := head.encode(root)
 	spec := section{fields: r.shared.fields}
 	err = errors.Join(err, spec.encode(nodeAt(root, "spec")))
-	root.Content[len(root.Content)-2].HeadComment = r.advice // the key "spec"
+	root.Content[len(root.Content)-2].HeadComment = r.advice // the key "spec", which nodeAt has just appended
 	list := nodeAt(root, "spec.transports")
 	list.Kind = yaml.SequenceNode
 	for _, s := range r.transports {

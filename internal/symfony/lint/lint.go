@@ -112,11 +112,6 @@ func (r Report) Count(severity Severity) int {
 
 // String renders the report. It shows no source lines, which may contain credentials.
 func (r Report) String() string {
-	return fmt.Sprintf("%serrors: %d, warnings: %d, notes: %d\n", r.Details(), r.Count(Error), r.Count(Warning), r.Count(Note))
-}
-
-// Details renders the findings without the totals.
-func (r Report) Details() string {
 	var out strings.Builder
 	for _, finding := range r.Findings {
 		fmt.Fprintf(&out, "%s[%s]: %s\n", finding.Severity, finding.ID, finding.Summary)
@@ -125,6 +120,7 @@ func (r Report) Details() string {
 		}
 		fmt.Fprintf(&out, "  fix: %s\n\n", finding.Fix)
 	}
+	fmt.Fprintf(&out, "errors: %d, warnings: %d, notes: %d\n", r.Count(Error), r.Count(Warning), r.Count(Note))
 	return out.String()
 }
 

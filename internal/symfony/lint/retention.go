@@ -84,7 +84,7 @@ var failureQueueNotRenewed = &Rule{
 	ID:       "failure-queue-not-renewed",
 	Severity: Warning,
 	Summary:  "Symfony deletes records even while their messages wait in a failure queue, so a late retry repeats the work.",
-	Fix:      "Run the operator, which renews these records, and pass its manifest with -f.",
+	Fix:      "Run the operator or inbox prune, which renew these records, and pass the manifest with -f.",
 	check: func(s *subject, report reporter) {
 		for _, spec := range s.specs {
 			for _, scanned := range policy.ScannedTransports(spec.MessagingInboxSpec) {

@@ -42,7 +42,11 @@ func (c *Configuration) DumpAdvice() string {
 // Advice returns a sentence that says how to provide an unknown value.
 func (c *Configuration) Advice(value Value) string {
 	if names := value.MissingVariables(); len(names) > 0 {
-		return "Pass --set-env " + strings.Join(names, "=VALUE --set-env ") + "=VALUE (credentials are not needed)."
+		advice := "Pass --set-env " + strings.Join(names, "=VALUE --set-env ") + "=VALUE (credentials are not needed)."
+		if slices.Contains(c.Assumed, names[0]) {
+			return "The value in .env or the default says nothing about production. " + advice
+		}
+		return advice
 	}
 	if c.Complete {
 		return "Replace it with a plain value in the dump."
