@@ -22,7 +22,8 @@ PostgreSQL 13 to 18. The command does not connect to a database.
 
 Manifests do not contain role names, so pass them as flags. If migrationSecretRef or
 pruningSecretRef is unset, the observing role receives those privileges and the corresponding
-flag is ignored. The roles must exist. In the example, ADMIN_URL connects as a superuser.`,
+flag is ignored. Pass --handler-role unless the workers' role owns the table or is the observing
+role. The roles must exist. In the example, ADMIN_URL connects as a superuser.`,
 		Example: `  psql "$ADMIN_URL" -c 'CREATE ROLE shop_inbox LOGIN'
   inbox grants -f inbox.yaml --observing-role=shop_inbox | psql "$ADMIN_URL"
 

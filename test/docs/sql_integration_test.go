@@ -39,13 +39,14 @@ func TestAdministratorGuide_RunsAsDocumented(t *testing.T) {
 	sql, terminal := search(t, "(?s)```sql(.*?)```", dbaGuide), newShell(t, dir)
 	must.Equal(t, len(sql), 2, "SQL blocks")
 
-	pgtest.Execute(t, conn, sql[0].text, "ALTER ROLE shop_inbox PASSWORD 'secret'")
+	pgtest.Execute(t, conn, sql[0].text, "ALTER ROLE shop_inbox PASSWORD 'secret'", "CREATE ROLE shop")
 	terminal.run(t, command{text: "export INBOX_DATABASE_URL='" + pgtest.As(t, url, "shop_inbox", "secret") + "' ADMIN_URL='" + url +
 		"'; psql() { '" + server.Binary("psql") + `' --no-psqlrc -v ON_ERROR_STOP=1 "$@"; }`})
 	for _, c := range parseCommands(t, dbaGuide) {
 		terminal.run(t, c)
 	}
 	must.Equal(t, pgtest.Value[int](t, conn, "SELECT count(*) FROM messenger_inbox"), 1, "rows after the trial")
+	must.Equal(t, pgtest.Value[bool](t, conn, "SELECT has_table_privilege('shop', 'messenger_inbox', 'INSERT')"), true, "workers may record")
 
 	// The grants suffice for a run, whose settings are those of the page's table.
 	must.Get(conn.Exec(t.Context(), "INSERT INTO messenger_messages (headers, body, queue_name) VALUES ($1, $2, 'failed')",
