@@ -237,7 +237,7 @@ func auditFindings(r audit.Report, retention time.Duration) []string {
 		}
 		lines = append(lines, fmt.Sprintf("Waiting messages that have a record: %d", r.WithRecord),
 			"  The first record can be deleted "+when+", with a retention of "+display.WithDays(retention)+".",
-			"  A later retry repeats the work. Run the operator to renew these records, or check its RecordsRenewed condition.")
+			"  A later retry repeats the work. Run the operator, or inbox prune every hour, to renew these records.")
 	}
 	if r.WithoutID > 0 {
 		lines = append(lines, fmt.Sprintf("Waiting messages without an id: %d", r.WithoutID),

@@ -165,6 +165,6 @@ func TestAudit_CountsFailedMessagesWithoutInbox(t *testing.T) {
 	t.Parallel()
 	url := newDatabase(t, symfony.MessagesTable, `INSERT INTO messenger_messages (headers, body, queue_name)
 		SELECT '{}', '{}', unnest(ARRAY['failed', 'failed', 'default'])`)
-	finish(t, command(url, "audit"), nil).must(t, exitFailure, "the inbox is not enabled", "without its protection: 2. ")
-	finish(t, command(pgtest.NewRole(t, url).URL, "audit"), nil).must(t, exitFailure, "protection: 0 or more, because")
+	finish(t, command(url, "audit"), nil).must(t, exitFailure, "the inbox is not enabled", "Failed messages that wait: 2. Set")
+	finish(t, command(pgtest.NewRole(t, url).URL, "audit"), nil).must(t, exitFailure, "wait: 0. The count is incomplete")
 }

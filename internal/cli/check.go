@@ -35,7 +35,7 @@ func newCheckCommand() *cobra.Command {
 		Short: "Evaluate manifests as the operator would, without a cluster",
 		Long: `Evaluates MessagingInbox manifests and prints the conditions that the operator would set. With
 --database-url or INBOX_DATABASE_URL, it also inspects the database and scans the queues.
-The command is read-only.
+The command is read-only, and does not require the secretRef fields that a cluster needs.
 
 ` + environmentHelp + `
 

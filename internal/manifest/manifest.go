@@ -167,6 +167,8 @@ func addSecretRefs(spec map[string]any) {
 	for _, item := range transports {
 		if t, _ := item.(map[string]any); t["type"] == "redis" || t["type"] == "amqp" {
 			// Queues with equal references count as one, but each transport has its own variable.
+			// The reference is part of the lease's scope, so it must not depend on the order of the transports.
+			// A digest is a valid Secret name for any transport name.
 			add(t["observe"], fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, t["name"]))))
 		}
 	}

@@ -95,8 +95,8 @@ func conditionReason(finding dbschema.Finding) string {
 	}
 }
 
-// FindLocks looks for sessions that have locked the table, and names them in the queries that have timed
-// out. The controller does not call it, because process ids would keep changing the status.
+// FindLocks looks for sessions that have locked the table, and adds them to the messages of lock
+// timeouts. The controller does not call it, because process ids would keep changing the status.
 func (o *Observer) FindLocks(ctx context.Context) {
 	holders, err := postgres.LockHolders(ctx, o.DB, o.Table.OID)
 	if err != nil || holders == "" { // The failures keep their general advice.

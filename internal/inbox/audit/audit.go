@@ -187,11 +187,11 @@ func (a *auditor) explainMissingTable(ctx context.Context, config *postgres.Conf
 	if err := a.scanQueues(ctx, config); err != nil {
 		return errors.Join(missing, err)
 	}
-	count := fmt.Sprint(a.unprotected)
+	count := fmt.Sprintf("Failed messages that wait: %d", a.unprotected)
 	if len(a.report.Problems) > 0 {
-		count += " or more, because " + display.OneLine(strings.Join(a.report.Problems, "; "))
+		count += ". The count is incomplete: " + display.OneLine(strings.Join(a.report.Problems, "; "))
 	}
-	return fmt.Errorf("the inbox is not enabled: %w. Failed messages that wait without its protection: %s. "+
+	return fmt.Errorf("the inbox is not enabled: %w. %s. "+
 		"Set inbox: true on your transports (Symfony 8.2), unless the table has another name (--table)", missing, count)
 }
 

@@ -101,7 +101,7 @@ func (r *Report) conclude(err error) {
 		r.Result, r.Reason = ResultBroken, failed[0].Reason
 		_, _ = fmt.Fprintf(&message, "%d of %d checks failed; %s on the %s connection: expected %s; %s.",
 			len(failed), len(r.Checks), failed[0].Name, failed[0].Connection, failed[0].Expected,
-			strings.TrimSuffix(failed[0].Happened, "."))
+			strings.TrimRight(failed[0].Happened, ".;"))
 		if err != nil {
 			_, _ = fmt.Fprintf(&message, " The drill ended early: %s.", describe(err))
 		}
@@ -148,7 +148,7 @@ func reasonOf(err error) string {
 func describe(err error) string {
 	var known *abortError
 	if errors.As(err, &known) {
-		return strings.TrimSuffix(known.message, ".")
+		return strings.TrimRight(known.message, ".;")
 	}
-	return strings.TrimSuffix(postgres.Classify(err).Message, ".")
+	return strings.TrimRight(postgres.Classify(err).Message, ".;")
 }
