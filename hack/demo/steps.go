@@ -205,7 +205,7 @@ func (d *demo) failOrder(ctx context.Context, server *pgtest.Server, database st
 // audit lists the shipped order with two messages that have no record, and then removes those two.
 func (d *demo) audit(ctx context.Context, server *pgtest.Server) error {
 	for _, age := range []time.Duration{48 * time.Hour, 90 * 24 * time.Hour} {
-		headers, body := symfony.FailedJSON(symfony.UUIDv7(time.Now().Add(-age)), "async")
+		headers, body := symfony.FailedJSON(symfony.UUIDv7(time.Now().Add(-age-time.Minute)), "async")
 		err := server.Exec(ctx, database, fmt.Sprintf(`INSERT INTO messenger_messages (headers, body, queue_name, created_at)
 			VALUES ('%s', '%s', 'failed', now() AT TIME ZONE 'utc' - interval '%f hours')`, headers, body, age.Hours()))
 		if err != nil {
