@@ -10,10 +10,10 @@ import (
 	"github.com/messaginginbox/operator/test/support/consumer"
 )
 
-// whilePruning calls prune repeatedly while it runs fault cycles. It stops when both the number of
-// cycles and minDuration are reached.
+// whilePruning calls prune repeatedly while it runs fault cycles. It stops after the number of cycles,
+// or later if more still returns true.
 func (a *application) whilePruning(
-	ctx context.Context, pause time.Duration, prune func(context.Context) error, cycles int, minDuration time.Duration,
+	ctx context.Context, pause time.Duration, prune func(context.Context) error, cycles int, more func() bool,
 ) error {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
@@ -34,8 +34,7 @@ func (a *application) whilePruning(
 		}
 	}()
 	var failure error
-	started := time.Now()
-	for n := 0; failure == nil && (n < cycles || time.Since(started) < minDuration); n++ {
+	for n := 0; failure == nil && (n < cycles || more()); n++ {
 		failure = a.cycle(ctx)
 	}
 	stop()

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"sync/atomic"
 	"time"
 
 	"github.com/messaginginbox/operator/test/faults/brokers"
@@ -91,15 +92,17 @@ func (l loop) justAbove(ctx context.Context, a *application) (check, error) {
 	if err != nil {
 		return check{}, err
 	}
-	deleted := 0
+	var deleted atomic.Int64
+	deadline := time.Now().Add(eval.retention + 2*time.Minute)
+	awaitsDeletion := func() bool { return deleted.Load() == 0 && time.Now().Before(deadline) }
 	err = a.whilePruning(ctx, time.Second, func(ctx context.Context) error {
 		report, failure := l.inbox.prune(ctx, a.url, eval.manifest)
-		deleted += report.RowsDeleted
+		deleted.Add(int64(report.RowsDeleted))
 		if failure == nil && report.code != exitDone {
 			failure = fmt.Errorf("inbox prune: %s, %s", report.Result, report.Reason)
 		}
 		return failure
-	}, l.cycles, eval.retention+15*time.Second) // long enough for records to expire, also on a busy machine
+	}, l.cycles, awaitsDeletion)
 	if err != nil {
 		return check{}, err
 	}
@@ -109,10 +112,10 @@ func (l loop) justAbove(ctx context.Context, a *application) (check, error) {
 	tooEarly := a.handledAgainWithin(eval.required)
 	return newCheck("pruning on, retention just above the required window",
 		"inbox check passes, records are pruned, and every redelivery within the window is skipped",
-		eval.code == exitDone && deleted > 0 && skipped > 0 && tooEarly == 0 && sum.lost == 0,
+		eval.code == exitDone && deleted.Load() > 0 && skipped > 0 && tooEarly == 0 && sum.lost == 0,
 		"required %s, retention %s, inbox check: %s; records pruned: %d; redeliveries skipped: %d, up to %s after the commit; "+
 			"duplicated: %d (%d within the window); lost: %d",
-		eval.required, eval.retention, eval.reason, deleted, skipped, latest.Round(100*time.Millisecond),
+		eval.required, eval.retention, eval.reason, deleted.Load(), skipped, latest.Round(100*time.Millisecond),
 		sum.duplicated, tooEarly, sum.lost), err
 }
 
@@ -153,7 +156,7 @@ func (l loop) bypassed(ctx context.Context, a *application) (check, error) {
 		_, failure := conn.Exec(ctx, `DELETE FROM messenger_inbox
 			WHERE handled_at < clock_timestamp() AT TIME ZONE 'UTC' - make_interval(secs => $1)`, retention.Seconds())
 		return failure
-	}, 1, 0)
+	}, 1, func() bool { return false })
 	if err != nil {
 		return check{}, err
 	}
