@@ -1,8 +1,8 @@
 # Pushes the image and the chart, and creates a draft release for a version tag.
 #
 # Set the repository variable IMAGE_REPOSITORY to HOST/OWNER/NAME. The chart is pushed below
-# HOST/OWNER/charts. A registry other than GitHub's also needs the secrets REGISTRY_USERNAME and
-# REGISTRY_PASSWORD.
+# HOST/OWNER/charts, which Docker Hub does not allow. A registry other than GitHub's also needs the
+# secrets REGISTRY_USERNAME and REGISTRY_PASSWORD.
 name: release
 
 on:
