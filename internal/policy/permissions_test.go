@@ -71,6 +71,9 @@ func TestEvaluate_DoubtStopsOnlyWhatItMakesUnsafe(t *testing.T) {
 		"referenced table": {"", func(w *world) {
 			w.facts.Database.Schema = SchemaFacts{Renewable: true, Reason: "SchemaMismatch", Violations: []string{"a foreign key"}}
 		}, "renew", "SchemaMismatch"},
+		"missing index": {"", func(w *world) {
+			w.facts.Database.Schema.DeletionBlocker = &errclass.Failure{Class: errclass.Transient, Message: "no index"}
+		}, "renew ready", "SchemaMismatch"},
 		"Jobs not read":        {"", func(w *world) { w.facts.Cluster = nil }, "renew ready", ""},
 		"unbounded lease":      {"", otherLease(lease.Unbounded), "renew ready", "TooShortForOthers"},
 		"longer lease":         {"", otherLease(440 * time.Hour), "renew delete ready", ""},
