@@ -272,6 +272,13 @@ func TestEvaluate_ReportsRenewalThatCannotRun(t *testing.T) {
 	w.change(ordinary+"suspend: true").mustBe(v1alpha1.ConditionRecordsRenewed, metav1.ConditionUnknown, v1alpha1.ReasonSuspended)
 }
 
+// Scans may have completed, but the lease cannot be read.
+func TestEvaluate_DoesNotDenyScansWhileDatabaseIsUnreachable(t *testing.T) {
+	w := newWorld(t, ordinary)
+	unreachable(w)
+	w.step().mustBe(v1alpha1.ConditionRecordsRenewed, metav1.ConditionUnknown, v1alpha1.ReasonBlocked, "DatabaseReachable is False")
+}
+
 func BenchmarkEvaluate(b *testing.B) {
 	w := newWorld(b, "transports: [{name: orders, type: amqp, failureTransport: failed}, "+
 		"{name: mails, type: redis, failureTransport: failed}, {name: failed, type: doctrine, inbox: false}]").sample(true)
