@@ -45,8 +45,9 @@ func newHarness(t *testing.T, spec string) *harness {
 	s := &harness{inbox: newInbox(t, namespace, spec), events: events.NewFakeRecorder(100)}
 	apply(t, s.inbox)
 	// Start ten seconds into a minute, so that the next tick comes only when the test advances the
-	// clock.
-	s.now = s.inbox.CreationTimestamp.Truncate(time.Hour).Add(time.Hour + 10*time.Second)
+	// clock. Stay at least three minutes ahead of the API server, so that a tick is also due for a
+	// resource that the test creates later.
+	s.now = s.inbox.CreationTimestamp.Add(3 * time.Minute).Truncate(time.Hour).Add(time.Hour + 10*time.Second)
 	s.Reconciler = &Reconciler{
 		Client: kube, Live: kube, Events: s.events, Pools: postgres.NewPools(postgres.PoolOptions{}),
 		JobTemplate: jobs.Template{Image: "localhost/inbox:test", PullPolicy: corev1.PullNever},
@@ -69,7 +70,7 @@ func newReconciled(t *testing.T, spec string) *harness {
 func newWithFirstJob(t *testing.T, spec string) (*harness, *batchv1.Job) {
 	t.Helper()
 	s := newHarness(t, spec)
-	s.now = s.inbox.CreationTimestamp.Truncate(time.Hour).Add(time.Hour + time.Second)
+	s.now = s.now.Truncate(time.Hour).Add(time.Second)
 	s.step(t)
 	return s, &s.mustHaveJobs(t, 1)[0]
 }
