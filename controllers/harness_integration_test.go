@@ -57,11 +57,11 @@ func newHarness(t *testing.T, spec string) *harness {
 	return s
 }
 
-// newReconciled creates a resource and reconciles it once at the current time.
+// newReconciled creates a resource and reconciles it once at its creation time, when no tick is due.
 func newReconciled(t *testing.T, spec string) *harness {
 	t.Helper()
 	s := newHarness(t, spec)
-	s.now = time.Now()
+	s.now = s.inbox.CreationTimestamp.Time
 	s.step(t)
 	return s
 }

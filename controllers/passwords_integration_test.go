@@ -318,7 +318,8 @@ func (w *transcript) resetReconciler(t *testing.T) {
 // nothing about the password.
 func TestOutput_IsIndependentOfPassword(t *testing.T) {
 	t.Parallel()
-	servers, base := startServers(t), time.Now().Truncate(time.Hour).Add(time.Hour+10*time.Second)
+	// The subtests may start minutes later, and their first tick must be due.
+	servers, base := startServers(t), time.Now().Add(15*time.Minute).Truncate(time.Hour).Add(time.Hour+10*time.Second)
 	passwords := []string{"Xk29-fqLm-77-zzQ4-unusual", "a", "password"}
 	outputs := make([][]string, len(passwords))
 	t.Run("with", func(t *testing.T) {

@@ -22,7 +22,7 @@ import (
 func TestPruning_CreatesAndReportsOneJobPerTick(t *testing.T) {
 	t.Parallel()
 	s := newHarness(t, "pruning: {schedule: '*/15 * * * *', maxDuration: 2m, maxReplicaLag: 30s}")
-	s.now = s.inbox.CreationTimestamp.Add(time.Second)
+	s.now = s.inbox.CreationTimestamp.Time
 	next := s.now.Truncate(15 * time.Minute).Add(15 * time.Minute)
 	s.step(t)
 	s.mustHaveJobs(t, 0)
