@@ -98,6 +98,9 @@ type message struct {
 	row     int // its id in messenger_messages
 	queue   string
 	leaveAt time.Duration
+	// seen is true if a scan saw the message in its current queue. unseenRedispatch is true if it has been
+	// redispatched without that since a scan last saw it.
+	seen, unseenRedispatch bool
 }
 
 func (m *message) id() string { return fmt.Sprintf("%032x", m.row) }
@@ -212,6 +215,12 @@ func (m *renewalModel) runWorkers() {
 
 // deliver takes a message from its queue, and reports whether it was acknowledged for good.
 func (m *renewalModel) deliver(msg *message) bool {
+	if msg.queue == "failed" && !msg.seen && m.workQueue != redelivery.Doctrine {
+		if msg.unseenRedispatch { // The window covers only one: see Limits in docs/concepts/renewal.md.
+			return false
+		}
+		msg.unseenRedispatch = true
+	}
 	m.exec("DELETE FROM messenger_messages WHERE id = $1", msg.row)
 	switch {
 	case m.random.chance(15):
@@ -226,7 +235,7 @@ func (m *renewalModel) deliver(msg *message) bool {
 }
 
 func (m *renewalModel) enqueue(msg *message, queue string, maxStay time.Duration) {
-	msg.queue, msg.leaveAt = queue, m.now+m.random.within(maxStay)
+	msg.queue, msg.leaveAt, msg.seen = queue, m.now+m.random.within(maxStay), false
 	if queue == "failed" || m.workQueue == redelivery.Doctrine {
 		headers, body := pick(m.random, symfony.PHP, symfony.JSON)(msg.id())
 		m.exec("INSERT INTO messenger_messages (id, headers, body, queue_name) VALUES ($1, $2, $3, $4)",
@@ -251,6 +260,11 @@ func (m *renewalModel) prune() {
 	report := must.Get(pruner.Prune(m.t.Context(), m.prunerConn, m.options, nil)).Or(m.t)
 	if report.Result != pruner.ResultDone || report.Scan != nil && report.Scan.Problem != "" {
 		m.t.Fatalf("the run after %s ended as %s: %s", m.now, report.Result, report.Message)
+	}
+	for _, msg := range m.messages {
+		if msg.queue == "failed" {
+			msg.seen, msg.unseenRedispatch = true, false
+		}
 	}
 }
 
