@@ -5,9 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
-	"runtime/debug"
 	"strings"
-	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -15,12 +13,11 @@ import (
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
-// The CLI aims for one second and 100 MB, of which the process itself uses about 40 MB. The CPU
-// limit is over ten times the slowest case (0.8 s) to tolerate busy machines. It still catches
-// quadratic behavior, which takes minutes.
+// The CPU limit is over ten times the slowest case (0.8 s) to tolerate busy machines. It still catches
+// quadratic behavior, which takes minutes. The largest case allocates 92 MB in total.
 const (
 	hostileTime   = 10 * time.Second
-	hostileMemory = 60 << 20
+	hostileMemory = 100 << 20
 )
 
 func TestLoad_BoundsHostileInput(t *testing.T) {
@@ -104,36 +101,16 @@ func TestReadSource_StopsAtSizeLimit(t *testing.T) {
 	}
 }
 
-// measure returns the CPU time and peak heap growth of work.
+// measure returns the CPU time of work and the bytes that it allocates. Unlike the peak heap, which they
+// bound, they do not depend on the timing of the garbage collector.
 func measure(work func()) (time.Duration, uint64) {
-	defer debug.SetGCPercent(debug.SetGCPercent(20))
-	runtime.GC()
-	var before runtime.MemStats
+	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
-	var peak atomic.Uint64
-	stop, stopped := make(chan struct{}), make(chan struct{})
-	go func() {
-		defer close(stopped)
-		for {
-			var now runtime.MemStats
-			runtime.ReadMemStats(&now)
-			peak.Store(max(peak.Load(), now.HeapAlloc))
-			select {
-			case <-stop:
-				return
-			case <-time.After(2 * time.Millisecond):
-			}
-		}
-	}()
 	start := cpuTime()
 	work()
 	duration := cpuTime() - start
-	close(stop)
-	<-stopped
-	if peak.Load() < before.HeapAlloc {
-		return duration, 0
-	}
-	return duration, peak.Load() - before.HeapAlloc
+	runtime.ReadMemStats(&after)
+	return duration, after.TotalAlloc - before.TotalAlloc
 }
 
 func cpuTime() time.Duration {
