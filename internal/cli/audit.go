@@ -187,7 +187,7 @@ func failureQueues(spec *v1alpha1.MessagingInboxSpec) (names []string) {
 func reportOmissions(command *cobra.Command, r audit.Report) error {
 	for _, queue := range r.Unlisted {
 		command.PrintErrf("Not listed: %s without a failure stamp in queue %q of %s. Use --failure-queue to list a queue.\n",
-			display.Count(queue.Messages, "message"), queue.Name, display.OneLine(queue.Source))
+			display.Count(queue.Messages, "message"), queue.Name, display.OneLine(queue.Source.String()))
 	}
 	if len(r.Problems) > 0 {
 		return fmt.Errorf("the list is incomplete: %s", display.OneLine(strings.Join(r.Problems, "; ")))
@@ -215,7 +215,7 @@ func printAudit(out io.Writer, r audit.Report, retention time.Duration) error {
 	_, _ = fmt.Fprintln(table, "\nQUEUE\tTABLE\tMESSAGES\tOLDEST MESSAGE")
 	for _, queue := range r.Queues {
 		_, _ = fmt.Fprintf(table, "%s\t%s\t%d\t%s\n",
-			cmp.Or(display.OneLine(queue.Name), "-"), display.OneLine(queue.Source), queue.Messages, age(queue.Oldest))
+			cmp.Or(display.OneLine(queue.Name), "-"), display.OneLine(queue.Source.String()), queue.Messages, age(queue.Oldest))
 	}
 	_, _ = fmt.Fprintf(table, "\n%s\n", strings.Join(auditFindings(r, retention), "\n"))
 	return table.Flush()

@@ -16,6 +16,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/broker/queuestate"
 	"github.com/messaginginbox/operator/internal/dbschema"
 	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/internal/manifest"
@@ -101,7 +102,7 @@ func editScanState(t *testing.T, url, spec string, report pruner.Report, edit fu
 	conn, config := pgtest.Connect(t, url), pruneConfig(t, spec).Prune
 	table := leasetable.New(publicTable(), must.Get(dbschema.Inspect(t.Context(), conn, publicTable())).Or(t))
 	must.Succeed(t,
-		table.AdvanceScan(t.Context(), conn, config.Lease, config.Renewal.Scope, []string{report.Scan.Queues[0].Source},
+		table.AdvanceScan(t.Context(), conn, config.Lease, config.Renewal.Scope, []queuestate.Source{report.Scan.Queues[0].Source},
 			func(state redelivery.ScanState, _ time.Time) redelivery.ScanState {
 				must.Equal(t, state.HoldUntil.After(state.LastScan), true, "the run has stored a hold")
 				edit(&state)

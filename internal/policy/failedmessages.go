@@ -11,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/broker/queuestate"
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
@@ -46,7 +47,7 @@ func failedMessagesMayWait(spec *v1alpha1.MessagingInboxSpec, scan *v1alpha1.Sca
 		}
 	}
 	return slices.ContainsFunc(scan.Queues, func(q v1alpha1.ScannedQueue) bool {
-		table, _, _ := strings.Cut(q.Source, " at ")
+		table := queuestate.ParseSource(q.Source).Name
 		work, named := workTables[q.Queue]
 		return q.Messages > q.WithoutID && (!named || !strings.HasSuffix("."+table, "."+work))
 	})

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/messaginginbox/operator/internal/broker/queuescan"
+	"github.com/messaginginbox/operator/internal/broker/queuestate"
 	"github.com/messaginginbox/operator/internal/display"
 	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/internal/inbox/leasetable"
@@ -20,10 +21,10 @@ import (
 type Renewal struct {
 	// Scan streams the waiting messages and returns the sources that it read, like queuescan.Scan.
 	// It must not use the run's connection.
-	Scan func(ctx context.Context, visit func(queuescan.Message) error) (sources []string, err error)
+	Scan func(ctx context.Context, visit func(queuescan.Message) error) ([]queuestate.Source, error)
 	// ScanUndeclared is called after Scan, for the queue tables that are not among the sources that Scan
 	// has read, like queuescan.ScanSchema. It may be nil.
-	ScanUndeclared func(ctx context.Context, read []string, visit func(queuescan.Message) error) (sources []string, err error)
+	ScanUndeclared func(ctx context.Context, read []string, visit func(queuescan.Message) error) ([]queuestate.Source, error)
 	// Policy turns complete scans into a safe cutoff.
 	Policy redelivery.RenewalPolicy
 	// Scope identifies the scanned queues and the covered transports. It must equal
@@ -176,7 +177,7 @@ func (r *run) newRenewer(ctx context.Context) (*renewer, error) {
 }
 
 // scan reads the declared queues and then, even if one has failed, the undeclared tables.
-func (n *renewer) scan(ctx context.Context) ([]string, error) {
+func (n *renewer) scan(ctx context.Context) ([]queuestate.Source, error) {
 	limited, cancel := context.WithTimeout(ctx, queuescan.Timeout)
 	defer cancel()
 	renewal, visit := n.options.Renewal, func(m queuescan.Message) error { return n.visit(ctx, m) }
@@ -186,7 +187,7 @@ func (n *renewer) scan(ctx context.Context) ([]string, error) {
 	}
 	var read []string // unlike sources, it includes a table that was read in part
 	for _, queue := range n.queues.Queues(sources) {
-		read = append(read, queue.Source)
+		read = append(read, queue.Source.String())
 	}
 	n.undeclared = true
 	found, foundErr := renewal.ScanUndeclared(limited, read, visit)
@@ -219,7 +220,7 @@ func (n *renewer) visit(ctx context.Context, m queuescan.Message) error {
 	case m.InWorkQueue:
 		n.countUnreadable(m, "That row is older than maxDowntime: unless it is delayed, check the workers of its queue")
 	case n.undeclared:
-		n.countUnreadable(m, "If it is a work queue, set observe.table on its transport. "+queuescan.ExclusionAdvice(m.Source))
+		n.countUnreadable(m, "If it is a work queue, set observe.table on its transport. "+queuescan.ExclusionAdvice(m.Source.String()))
 	case renewal.Policy.Declared == 0 || exceedsMaxAge:
 		n.countUnreadable(m, redelivery.UnreadableAdvice)
 	}
@@ -313,7 +314,7 @@ func (n *renewer) problem(scanErr error) string {
 	return ""
 }
 
-func (n *renewer) advanceLease(ctx context.Context, sources []string) error {
+func (n *renewer) advanceLease(ctx context.Context, sources []queuestate.Source) error {
 	if err := n.session.checkUnchanged(ctx, n.table); err != nil {
 		return err
 	}
@@ -322,8 +323,7 @@ func (n *renewer) advanceLease(ctx context.Context, sources []string) error {
 		policy := renewal.Policy
 		next := policy.Advance(state, redelivery.Scan{
 			Start: n.start, End: now, Unreadable: n.report.Scan.Unreadable > 0,
-			// An undeclared table has no maxAge, and is not part of the declared table's snapshot.
-			ExceedsMaxAge: n.exceedsMaxAge || n.undeclared, Ignored: n.ignored || n.undeclared, IgnoredAge: n.ignoredAge,
+			ExceedsMaxAge: n.exceedsMaxAge, Ignored: n.ignored, IgnoredAge: n.ignoredAge, UndeclaredTable: n.undeclared,
 		})
 		if next.LastLate.After(state.LastLate) {
 			n.report.Scan.MissedDeadline = policy.Deadline(state, policy.ApplicationPeriod).Truncate(time.Second)

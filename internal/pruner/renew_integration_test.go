@@ -11,6 +11,7 @@ import (
 
 	"github.com/messaginginbox/operator/internal/broker/probe"
 	"github.com/messaginginbox/operator/internal/broker/queuescan"
+	"github.com/messaginginbox/operator/internal/broker/queuestate"
 	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/internal/postgres"
@@ -60,10 +61,10 @@ func (i *inbox) renewalOptionsFor(dsn string) Options {
 	o.Renewal = &Renewal{
 		Scope: scope, MaxDowntime: day,
 		Policy: redelivery.RenewalPolicy{Interval: time.Hour, Threshold: day / 2, Lag: 2 * day, Hold: day},
-		Scan: func(ctx context.Context, visit func(queuescan.Message) error) ([]string, error) {
+		Scan: func(ctx context.Context, visit func(queuescan.Message) error) ([]queuestate.Source, error) {
 			return queuescan.Scan(ctx, []probe.Target{target}, visit)
 		},
-		ScanUndeclared: func(ctx context.Context, read []string, visit func(queuescan.Message) error) ([]string, error) {
+		ScanUndeclared: func(ctx context.Context, read []string, visit func(queuescan.Message) error) ([]queuestate.Source, error) {
 			return queuescan.ScanSchema(ctx, target, read, visit)
 		},
 	}
@@ -79,7 +80,7 @@ func (i *inbox) enqueue(body string, age time.Duration) {
 // scannedAgo stores the state of a lease whose hold had passed at its last scan.
 func (i *inbox) scannedAgo(id string, ago time.Duration) {
 	i.t.Helper()
-	must.Succeed(i.t, i.leases().AdvanceScan(i.t.Context(), i.conn, id, scope, []string{"public.messenger_messages"},
+	must.Succeed(i.t, i.leases().AdvanceScan(i.t.Context(), i.conn, id, scope, []queuestate.Source{{Name: "public.messenger_messages"}},
 		func(_ redelivery.ScanState, now time.Time) redelivery.ScanState {
 			return redelivery.ScanState{LastScan: now.Add(-ago), SafeCutoff: now.Add(-ago - 2*day)}
 		}, lease.Completeness{}))
@@ -113,7 +114,7 @@ func TestPrune_RenewsAtOnceAndDeletesAfterTheHold(t *testing.T) {
 			report := i.prune(o)
 			i.expect(report, ResultDone, ReasonHeld, 0)
 			must.Equal(t, report.Scan.RecordsRenewed, 1)
-			must.Equal(t, report.Scan.Queues[0].Source, "public.messenger_messages")
+			must.Equal(t, report.Scan.Queues[0].Source.String(), "public.messenger_messages")
 			must.Contain(t, report.Message, "on hold until a run after")
 			i.expect(i.prune(o), ResultDone, ReasonHeld, 0)
 
@@ -294,7 +295,7 @@ func TestPrune_DoesNotMistakeFailedCatalogQueryForNoTables(t *testing.T) {
 	t.Parallel()
 	i, o := newApplication(t)
 	find := o.Renewal.ScanUndeclared
-	o.Renewal.ScanUndeclared = func(ctx context.Context, read []string, visit func(queuescan.Message) error) ([]string, error) {
+	o.Renewal.ScanUndeclared = func(ctx context.Context, read []string, visit func(queuescan.Message) error) ([]queuestate.Source, error) {
 		expired, cancel := context.WithTimeout(ctx, 0)
 		defer cancel()
 		return find(expired, read, visit)
@@ -418,7 +419,7 @@ func TestPrune_ReleasesScanForMigrationOfBothTables(t *testing.T) {
 	migration, migrated := i.connect(i.url), make(chan error, 1)
 	scan, started := o.Renewal.Scan, false
 	o.MaxDuration = time.Hour
-	o.Renewal.Scan = func(ctx context.Context, visit func(queuescan.Message) error) ([]string, error) {
+	o.Renewal.Scan = func(ctx context.Context, visit func(queuescan.Message) error) ([]queuestate.Source, error) {
 		return scan(ctx, func(m queuescan.Message) error {
 			if !started {
 				started = true

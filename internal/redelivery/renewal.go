@@ -159,17 +159,19 @@ func (p RenewalPolicy) WithoutSnapshot() RenewalPolicy {
 type Scan struct {
 	// Start and End are read from the database's clock.
 	Start, End time.Time
-	// ExceedsMaxAge reports that the scan saw a message older than a declared maxAge, or an undeclared table.
+	// ExceedsMaxAge reports that the scan saw a message older than a declared maxAge.
 	ExceedsMaxAge bool
 	// Unreadable reports that the scan saw a message without a readable id that is neither ignored
 	// nor covered by a maxAge, or that it could not read an undeclared table or find a stream.
 	Unreadable bool
 	// Ignored reports that the scan saw a young message without a readable id in a work queue. The window
-	// covers such a message like one in a queue that is not scanned. An undeclared table has the same
-	// effect, because a message can move unseen between two tables.
+	// covers such a message like one in a queue that is not scanned.
 	Ignored bool
 	// IgnoredAge is how long the oldest ignored message has been in its queue.
 	IgnoredAge time.Duration
+	// UndeclaredTable reports that the scan found a queue table that no transport declares. No maxAge
+	// applies to that table, and a message can move unseen between it and the declared table.
+	UndeclaredTable bool
 }
 
 // Gap runs from the start of one scan to the end of the next, if that is longer than the interval.
@@ -193,8 +195,8 @@ type ScanState struct {
 	HoldUntil time.Time
 	// LastUnreadable is the start of the last scan with Scan.Unreadable.
 	LastUnreadable time.Time
-	// LastIgnored is the start of the last scan with Scan.Ignored, while that scan keeps the cutoff
-	// from relying on OneSnapshot.
+	// LastIgnored is the start of the last scan with Scan.Ignored or Scan.UndeclaredTable, while that
+	// scan keeps the cutoff from relying on OneSnapshot.
 	LastIgnored time.Time
 	// LastLate is the start of the last scan that missed its deadline.
 	LastLate time.Time
@@ -210,7 +212,8 @@ func (p RenewalPolicy) Advance(state ScanState, scan Scan) ScanState {
 	if p.Lag == 0 {
 		return ScanState{}
 	}
-	if !p.OneSnapshot || !scan.Ignored && state.LastIgnored.IsZero() {
+	outsideSnapshot := scan.Ignored || scan.UndeclaredTable
+	if !p.OneSnapshot || !outsideSnapshot && state.LastIgnored.IsZero() {
 		state.LastIgnored = time.Time{}
 		return p.advance(state, scan, p)
 	}
@@ -220,7 +223,7 @@ func (p RenewalPolicy) Advance(state ScanState, scan Scan) ScanState {
 	if state.LastIgnored.IsZero() && !state.HoldUntil.IsZero() {
 		state.HoldUntil = later(state.HoldUntil, scan.End.Add(unseen.Hold))
 	}
-	if scan.Ignored || state.LastIgnored.After(scan.Start) { // The clock may have been set back.
+	if outsideSnapshot || state.LastIgnored.After(scan.Start) { // The clock may have been set back.
 		state.LastIgnored = scan.Start
 	}
 	state = unseen.advance(state, scan, p)
@@ -278,7 +281,7 @@ func (p RenewalPolicy) safeCutoff(state ScanState, scan Scan) time.Time {
 	switch {
 	case state.HoldUntil.IsZero():
 		return earlier(limit, p.oldestRequired(state))
-	case p.Declared > 0 && !scan.ExceedsMaxAge && state.LastUnreadable.IsZero():
+	case p.Declared > 0 && !scan.ExceedsMaxAge && !scan.UndeclaredTable && state.LastUnreadable.IsZero():
 		return limit
 	default:
 		return earlier(limit, state.SafeCutoff)

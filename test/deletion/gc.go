@@ -12,6 +12,7 @@ import (
 
 	"github.com/messaginginbox/operator/internal/broker/probe"
 	"github.com/messaginginbox/operator/internal/broker/queuescan"
+	"github.com/messaginginbox/operator/internal/broker/queuestate"
 	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/pruner"
@@ -186,7 +187,7 @@ func (b *benchmark) passDay(ctx context.Context, conn *pgx.Conn, s setup) error 
 	options.Renewal = &pruner.Renewal{
 		Scope:  "orders",
 		Policy: redelivery.RenewalPolicy{Interval: time.Hour, Threshold: 12 * time.Hour, Lag: 48 * time.Hour},
-		Scan: func(ctx context.Context, visit func(queuescan.Message) error) ([]string, error) {
+		Scan: func(ctx context.Context, visit func(queuescan.Message) error) ([]queuestate.Source, error) {
 			return queuescan.Scan(ctx, []probe.Target{queue}, visit)
 		},
 	}

@@ -16,6 +16,7 @@ import (
 
 	"github.com/messaginginbox/operator/internal/broker/probe"
 	"github.com/messaginginbox/operator/internal/broker/queuescan"
+	"github.com/messaginginbox/operator/internal/broker/queuestate"
 	"github.com/messaginginbox/operator/internal/dbschema"
 	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/internal/postgres"
@@ -149,7 +150,7 @@ func newRenewalModel(t *testing.T, server *pgtest.Server, d deployment, seed uin
 	m.renewal = pruner.Renewal{
 		Scope:  "model",
 		Policy: requirement.RenewalPolicy(0),
-		Scan: func(ctx context.Context, visit func(queuescan.Message) error) ([]string, error) {
+		Scan: func(ctx context.Context, visit func(queuescan.Message) error) ([]queuestate.Source, error) {
 			return queuescan.Scan(ctx, []probe.Target{target}, visit)
 		},
 	}
@@ -288,7 +289,7 @@ func (m *renewalModel) advance() {
 		}
 		return state
 	}
-	sources := []string{"public.messenger_messages"}
+	sources := []queuestate.Source{{Name: "public.messenger_messages"}}
 	must.Succeed(m.t, m.leases.AdvanceScan(m.t.Context(), m.conn, m.options.Lease, m.renewal.Scope, sources, backdate,
 		lease.Completeness{}))
 	m.exec("UPDATE messenger_inbox SET handled_at = handled_at - $1::interval", step)

@@ -8,6 +8,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/messaginginbox/operator/internal/broker/probe"
+	"github.com/messaginginbox/operator/internal/broker/queuestate"
 	"github.com/messaginginbox/operator/internal/postgres"
 )
 
@@ -39,7 +40,9 @@ func FindTables(ctx context.Context, db postgres.Beginner, schema, inboxTable st
 // ScanSchema is like Scan for the tables that FindTables finds in inbox.InboxSchema, except those in
 // skip. inbox is a Doctrine target on the inbox's connection. A table that cannot be read gives an
 // *UnreadError, because it may be a mere copy.
-func ScanSchema(ctx context.Context, inbox probe.Target, skip []string, visit func(Message) error) ([]string, error) {
+func ScanSchema(
+	ctx context.Context, inbox probe.Target, skip []string, visit func(Message) error,
+) ([]queuestate.Source, error) {
 	var tables []string
 	pool, err := inbox.Open(ctx)
 	if err == nil {

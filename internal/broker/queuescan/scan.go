@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/messaginginbox/operator/internal/broker/probe"
+	"github.com/messaginginbox/operator/internal/broker/queuestate"
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
@@ -34,8 +35,8 @@ func (e *UnreadError) add(source, format string, args ...any) {
 
 // Message describes one waiting message.
 type Message struct {
-	// Source is the table or stream that holds the message, without credentials.
-	Source string
+	// Source is the table or stream that holds the message.
+	Source queuestate.Source
 	// Queue is the queue_name of a Doctrine row, or the transport's name for a stream.
 	Queue string
 	// Row is the id of the table row or stream entry.
@@ -67,8 +68,8 @@ type Message struct {
 	Available time.Time
 }
 
-// scanFunc visits every message of one table or stream, and returns its name without credentials.
-type scanFunc func(ctx context.Context, target probe.Target, details bool, visit func(Message) error) (source string, err error)
+// scanFunc visits every message of one table or stream, and returns that source.
+type scanFunc func(ctx context.Context, target probe.Target, details bool, visit func(Message) error) (queuestate.Source, error)
 
 var scanners = redelivery.Registry[scanFunc]{redelivery.Doctrine: scanTable, redelivery.Redis: scanStream}
 
@@ -76,7 +77,7 @@ var scanners = redelivery.Registry[scanFunc]{redelivery.Doctrine: scanTable, red
 func Types() []redelivery.Type { return scanners.Types() }
 
 // Scan calls visit for every message of the targets, including delayed and delivered ones, and
-// returns the names of the tables and streams that it read. Memory use does not depend on the
+// returns the tables and streams that it read. Memory use does not depend on the
 // number of messages. A message can be visited twice.
 //
 // A target must precede the targets that its messages can move to, such as its failure transport.
@@ -87,23 +88,23 @@ func Types() []redelivery.Type { return scanners.Types() }
 // still scanned and the first such error is returned. A table or stream that may lack messages, such
 // as a replica, is read and then counts as failed. If only streams are missing, the error is an
 // *UnreadError.
-func Scan(ctx context.Context, targets []probe.Target, visit func(Message) error) ([]string, error) {
+func Scan(ctx context.Context, targets []probe.Target, visit func(Message) error) ([]queuestate.Source, error) {
 	return scanAll(ctx, targets, mode{}, visit)
 }
 
 // ScanDetails is like Scan, but sets every field of Message. It costs more, because it reads up to
 // 1 MiB of each message.
-func ScanDetails(ctx context.Context, targets []probe.Target, visit func(Message) error) ([]string, error) {
+func ScanDetails(ctx context.Context, targets []probe.Target, visit func(Message) error) ([]queuestate.Source, error) {
 	return scanAll(ctx, targets, mode{details: true}, visit)
 }
 
 // mode selects the behavior of ScanDetails or ScanSchema.
 type mode struct{ details, undeclared bool }
 
-func scanAll(ctx context.Context, targets []probe.Target, how mode, visit func(Message) error) ([]string, error) {
+func scanAll(ctx context.Context, targets []probe.Target, how mode, visit func(Message) error) ([]queuestate.Source, error) {
 	ctx, cancel := context.WithTimeout(ctx, Timeout)
 	defer cancel()
-	var sources []string
+	var sources []queuestate.Source
 	var firstErr error
 	var unread UnreadError
 	for _, target := range slices.CompactFunc(slices.Clone(targets), probe.Target.SameTable) {
@@ -128,7 +129,7 @@ func scanAll(ctx context.Context, targets []probe.Target, how mode, visit func(M
 			unread.add(table, "%s looks like a queue table but cannot be read: %s. %s",
 				table, probe.Explain(target, err), ExclusionAdvice(table))
 		case errors.Is(err, errNoStream):
-			unread.add(source, "%s does not exist. If the name is wrong, no record of transport %q is renewed: "+
+			unread.add(source.String(), "%s does not exist. If the name is wrong, no record of transport %q is renewed: "+
 				"correct observe.queue, or else run messenger:setup-transports", source, target.Transport)
 		default:
 			firstErr = cmp.Or(firstErr, fmt.Errorf("scan transport %q: %w", target.Transport, probe.Explain(target, err)))

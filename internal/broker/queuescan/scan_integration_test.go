@@ -66,7 +66,7 @@ func newStream(t *testing.T) (probe.Target, *redis.Client) {
 type scanResult struct {
 	IDs        []string // sorted
 	Unreadable int
-	Sources    []string
+	Sources    []queuestate.Source
 }
 
 // retryTimeouts repeats read while it times out, as it can on a busy machine.
@@ -144,7 +144,7 @@ func TestScan_ReadsEveryQueueOfATableOnce(t *testing.T) {
 	pgtest.Execute(t, conn, `UPDATE messenger_messages SET queue_name = 'another name'`)
 	result := mustScan(t, failed, failed)
 	must.EqualList(t, result.IDs, []string{"a"})
-	must.EqualList(t, result.Sources, []string{"public.messenger_messages"})
+	must.EqualList(t, result.Sources, []queuestate.Source{{Name: "public.messenger_messages"}})
 }
 
 func TestScan_ReadsTheStartOfOversizedMessages(t *testing.T) {
@@ -182,7 +182,7 @@ func TestScan_ReportsMissingStreamAndContinues(t *testing.T) {
 	must.Fail(t, err, "stream failed", "If the name is wrong", "messenger:setup-transports")
 	must.Equal(t, errors.As(err, new(*UnreadError)), true, "the rest of the scan is complete")
 	must.EqualList(t, ids, []string{id})
-	must.EqualList(t, sources, []string{"public.messenger_messages"})
+	must.EqualList(t, sources, []queuestate.Source{{Name: "public.messenger_messages"}})
 
 	must.Succeed(t, client.Set(t.Context(), "failed", "no stream", 0).Err())
 	must.Equal(t, errors.As(scanError(t, outbox), new(*UnreadError)), false, "a key of another type is tolerated")
@@ -210,5 +210,6 @@ func TestScan_DistinguishesTablesBySearchPath(t *testing.T) {
 		target.InboxSchema = schema
 		targets = append(targets, target)
 	}
-	must.EqualList(t, mustScan(t, targets...).Sources, []string{"t1.messenger_messages", "t2.messenger_messages"})
+	must.EqualList(t, mustScan(t, targets...).Sources,
+		[]queuestate.Source{{Name: "t1.messenger_messages"}, {Name: "t2.messenger_messages"}})
 }

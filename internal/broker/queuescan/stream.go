@@ -23,19 +23,19 @@ var errNoStream = errors.New("the stream does not exist")
 // scanStream reads a stream and its delayed messages. Symfony writes the next copy of a retried
 // message before it removes the old one, so a message that moves is seen at least once. The end of
 // the stream is read again for delayed messages that became due during the scan.
-func scanStream(ctx context.Context, target probe.Target, details bool, visit func(Message) error) (string, error) {
+func scanStream(ctx context.Context, target probe.Target, details bool, visit func(Message) error) (queuestate.Source, error) {
 	client, err := probe.NewRedis(target)
 	if err != nil {
-		return "", err
+		return queuestate.Source{}, err
 	}
 	defer func() { _ = client.Close() }() // nothing was written
 	replica, err := probe.IsReplica(ctx, client)
 	if err != nil {
-		return "", err
+		return queuestate.Source{}, err
 	}
 
 	stream, delayed, _ := target.StreamKeys()
-	source := "stream " + stream + " at " + target.Broker()
+	source := queuestate.Source{Name: "stream " + stream, Server: target.Broker()}
 	visitEntry := func(row, entry string) error {
 		m := Message{Source: source, Queue: target.Transport, Row: row, Created: probe.EntryTime(row)}
 		readEntry(entry).fill(&m, details)

@@ -5,6 +5,8 @@ import (
 	"maps"
 	"slices"
 	"time"
+
+	"github.com/messaginginbox/operator/internal/broker/queuestate"
 )
 
 // maxQueues limits the queues that a Summary distinguishes.
@@ -14,8 +16,8 @@ const maxQueues = 1000
 type Queue struct {
 	// Source and Name are Message.Source and Message.Queue. Name is empty if the table or stream has
 	// no messages.
-	Source string `json:"source"`
-	Name   string `json:"queue,omitempty"`
+	Source queuestate.Source `json:"source"`
+	Name   string            `json:"queue,omitempty"`
 	// Messages is the number of messages.
 	Messages int64 `json:"messages"`
 	// WithoutID is the number of those messages that are known to have no id.
@@ -26,21 +28,27 @@ type Queue struct {
 
 // Summary counts messages by queue. The zero value is ready for use.
 type Summary struct {
-	queues map[[2]string]Queue
+	queues map[queueKey]Queue
+}
+
+type queueKey struct {
+	source queuestate.Source
+	name   string
 }
 
 // Add counts a message. Beyond 1000 queues, it is counted under the name "(other)".
 func (s *Summary) Add(m Message) {
 	if s.queues == nil {
-		s.queues = map[[2]string]Queue{}
+		s.queues = map[queueKey]Queue{}
 	}
-	key := [2]string{m.Source, m.Queue}
+	key := queueKey{source: m.Source, name: m.Queue}
 	q, found := s.queues[key]
 	if !found && len(s.queues) >= maxQueues {
-		key[1] = "(other)"
+		key.name = "(other)"
 		q = s.queues[key]
 	}
-	q.Source, q.Name = key[0], key[1]
+	q.Source = key.source
+	q.Name = key.name
 	q.Messages++
 	if len(m.IDs) == 0 && !m.Unreadable {
 		q.WithoutID++
@@ -53,9 +61,9 @@ func (s *Summary) Add(m Message) {
 }
 
 // Queues returns the queues, oldest message first, followed by the sources that had no message.
-func (s *Summary) Queues(sources []string) []Queue {
+func (s *Summary) Queues(sources []queuestate.Source) []Queue {
 	queues := slices.SortedFunc(maps.Values(s.queues), func(a, b Queue) int {
-		return cmp.Or(a.Oldest.Compare(b.Oldest), cmp.Compare(a.Source, b.Source), cmp.Compare(a.Name, b.Name))
+		return cmp.Or(a.Oldest.Compare(b.Oldest), a.Source.Compare(b.Source), cmp.Compare(a.Name, b.Name))
 	})
 	for _, source := range sources {
 		if !slices.ContainsFunc(queues, func(q Queue) bool { return q.Source == source }) {

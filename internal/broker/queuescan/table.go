@@ -15,6 +15,7 @@ import (
 	"github.com/jackc/pgx/v5/pgtype"
 
 	"github.com/messaginginbox/operator/internal/broker/probe"
+	"github.com/messaginginbox/operator/internal/broker/queuestate"
 	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/internal/postgres"
 )
@@ -49,15 +50,15 @@ SELECT EXISTS (SELECT FROM pg_catalog.pg_subscription_rel WHERE srrelid = $1::te
 
 // scanTable reads all queues of a Doctrine table in a single snapshot, so it cannot miss a message
 // that moves from one queue to another during the scan.
-func scanTable(ctx context.Context, target probe.Target, details bool, visit func(Message) error) (string, error) {
+func scanTable(ctx context.Context, target probe.Target, details bool, visit func(Message) error) (queuestate.Source, error) {
 	pool, err := target.Open(ctx)
 	if err != nil {
-		return "", err
+		return queuestate.Source{}, err
 	}
 	// Raise the idle timeout too: the server considers the transaction idle while visit handles the
 	// rows that it has already sent.
 	limits := postgres.Limits{StatementTimeout: Timeout, IdleInTransactionTimeout: Timeout}
-	var source string
+	var source queuestate.Source
 	var partial error
 	err = limits.Read(ctx, pool, func(tx pgx.Tx) (err error) {
 		var repeatable bool
@@ -76,10 +77,7 @@ func scanTable(ctx context.Context, target probe.Target, details bool, visit fun
 		if err != nil {
 			return err
 		}
-		source = strings.ReplaceAll(table, `"`, "")
-		if !target.InInboxDatabase() {
-			source += " at " + target.Broker()
-		}
+		source = tableSource(target, table)
 		reader := newTableReader(tx, table, source, details)
 		if repeatable {
 			return reader.readPrefixesFirst(ctx, visit)
@@ -90,6 +88,15 @@ func scanTable(ctx context.Context, target probe.Target, details bool, visit fun
 		})
 	})
 	return source, cmp.Or(partial, nameLockHolders(ctx, pool, target, err))
+}
+
+// tableSource returns the source of a target whose table has this quoted name.
+func tableSource(target probe.Target, quoted string) queuestate.Source {
+	name := strings.ReplaceAll(quoted, `"`, "")
+	if target.InInboxDatabase() {
+		return queuestate.ParseSource(name) // Whatever its name, the source must equal the one parsed from a report.
+	}
+	return queuestate.Source{Name: name, Server: target.Broker()}
 }
 
 // nameLockHolders replaces a lock timeout with a failure that names the blocking sessions, if it finds them.
@@ -132,12 +139,13 @@ func keepSnapshot(ctx context.Context, tx pgx.Tx, target probe.Target) (bool, er
 
 // tableReader queries the messages of one table.
 type tableReader struct {
-	tx            pgx.Tx
-	query, source string
-	maxListed     int
+	tx        pgx.Tx
+	query     string
+	source    queuestate.Source
+	maxListed int
 }
 
-func newTableReader(tx pgx.Tx, table, source string, details bool) tableReader {
+func newTableReader(tx pgx.Tx, table string, source queuestate.Source, details bool) tableReader {
 	available := `'0001-01-01'::timestamp` // the zero time, so that renewal needs no privilege on the column
 	if details {
 		available = "available_at"

@@ -18,6 +18,7 @@ import (
 
 	"github.com/messaginginbox/operator/internal/broker/probe"
 	"github.com/messaginginbox/operator/internal/broker/queuescan"
+	"github.com/messaginginbox/operator/internal/broker/queuestate"
 	"github.com/messaginginbox/operator/internal/dbschema"
 	"github.com/messaginginbox/operator/internal/display"
 	"github.com/messaginginbox/operator/internal/errclass"
@@ -136,12 +137,12 @@ type auditor struct {
 	transports []string
 	report     Report
 	leases     lease.Set
-	lastScans  map[string]time.Time // caches leases.LastScan
+	lastScans  map[queuestate.Source]time.Time // caches leases.LastScan
 
 	tableMissing bool
 	unprotected  int64 // failed messages, if tableMissing
 
-	sources          []string
+	sources          []queuestate.Source
 	queues, unlisted queuescan.Summary
 	failed           int64 // messages with a failure stamp
 	pending          []queuescan.Message
@@ -250,7 +251,7 @@ func (a *auditor) readTable(ctx context.Context, contract dbschema.Contract) (er
 	if err != nil {
 		return err
 	}
-	a.leases, a.lastScans = leases, map[string]time.Time{}
+	a.leases, a.lastScans = leases, map[queuestate.Source]time.Time{}
 	return a.readTransports(ctx, contract, observed, reserved)
 }
 
@@ -388,7 +389,7 @@ func (a *auditor) count(m queuescan.Message, handled time.Time) {
 }
 
 // isRenewed reports whether a lease shows a recent scan of a table or stream.
-func (a *auditor) isRenewed(source string) bool {
+func (a *auditor) isRenewed(source queuestate.Source) bool {
 	if _, cached := a.lastScans[source]; !cached {
 		a.lastScans[source] = a.leases.LastScan(source)
 	}

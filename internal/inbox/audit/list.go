@@ -32,8 +32,7 @@ type Entry struct {
 // isFailed reports whether a message belongs in the list. A message without a readable failure stamp
 // can be recognized only by its queue.
 func (a *auditor) isFailed(m queuescan.Message) bool {
-	table, _, _ := strings.Cut(m.Source, " at ") // SCHEMA.TABLE at HOST
-	table = table[strings.IndexByte(table, '.')+1:]
+	table := m.Source.Name[strings.IndexByte(m.Source.Name, '.')+1:] // without the schema
 	return m.FailedIn != "" || slices.Contains(a.options.FailureQueues, m.Queue) ||
 		failureName.MatchString(m.Queue) || failureName.MatchString(table)
 }
@@ -44,7 +43,7 @@ func (a *auditor) list(found records, oldest []Transport, leases lease.Set) erro
 	now := a.report.Time.Add(time.Since(a.started))
 	for _, m := range a.pending {
 		entry := Entry{
-			Row: display.Printable(m.Row), Source: display.Printable(m.Source), Queue: display.Printable(m.Queue),
+			Row: display.Printable(m.Row), Source: display.Printable(m.Source.String()), Queue: display.Printable(m.Queue),
 			Class: display.Printable(m.Class), MessageID: display.Printable(m.ID), FailedIn: display.Printable(m.FailedIn),
 			Finding: a.finding(m, found, oldest, leases),
 		}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/messaginginbox/operator/internal/broker/probe"
 	"github.com/messaginginbox/operator/internal/broker/queuescan"
+	"github.com/messaginginbox/operator/internal/broker/queuestate"
 	"github.com/messaginginbox/operator/internal/postgres"
 )
 
@@ -31,7 +32,7 @@ func (a *auditor) scanQueues(ctx context.Context, config *postgres.Config) error
 		a.problem("the database has no table of a Doctrine transport (use -f to read queues elsewhere)")
 	}
 	for _, table := range tables {
-		if slices.Contains(a.sources, table) {
+		if slices.Contains(a.sources, queuestate.ParseSource(table)) {
 			continue
 		}
 		target, err := probe.NewDoctrineTarget(table, "doctrine://default", probe.Place{Table: table}, config, pools, "audit")
@@ -88,10 +89,10 @@ func (a *auditor) scan(ctx context.Context, target probe.Target) error {
 		return a.err
 	}
 	target.InboxSchema = a.schema
-	var visited []string // A scan that fails does not return its source.
+	var visited []queuestate.Source // A scan that fails does not return its source.
 	read, err := queuescan.ScanDetails(ctx, []probe.Target{target}, func(m queuescan.Message) error {
 		if visited == nil {
-			visited = []string{m.Source}
+			visited = []queuestate.Source{m.Source}
 		}
 		a.err = a.visit(ctx, m)
 		return a.err

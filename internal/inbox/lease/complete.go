@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/messaginginbox/operator/internal/broker/queuestate"
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
@@ -24,7 +25,7 @@ type Completeness struct {
 }
 
 // completeRows returns the rows of a scan that has read these sources and resulted in this state.
-func (s Set) completeRows(id string, sources []string, state redelivery.ScanState, c Completeness) (rows []row) {
+func (s Set) completeRows(id string, sources []queuestate.Source, state redelivery.ScanState, c Completeness) (rows []row) {
 	var deadline time.Time
 	lifetime := min(c.Collected, c.Pruned)
 	if p := c.Policy; p.Lag > 0 && c.Collected > p.Lag {
@@ -35,7 +36,7 @@ func (s Set) completeRows(id string, sources []string, state redelivery.ScanStat
 	oldest := sync.OnceValue(c.Oldest)
 	for _, transport := range slices.Compact(slices.Sorted(slices.Values(c.Transports))) {
 		since := s.storedSince(transport)
-		if len(sources) == 0 || slices.ContainsFunc(sources, func(source string) bool { return !s.renews(id, transport, source) }) {
+		if len(sources) == 0 || slices.ContainsFunc(sources, func(source queuestate.Source) bool { return !s.renews(id, transport, source) }) {
 			// This is the first scan, is late or has a new source, so only the remaining records are evidence.
 			first, found := oldest()[transport]
 			if !found || first.After(s.Now) {
@@ -72,7 +73,7 @@ func (s Set) tracks(transport string) bool {
 }
 
 // renews reports whether a lease scans the source for the transport, and has not missed its deadline.
-func (s Set) renews(id, transport, source string) bool {
+func (s Set) renews(id, transport string, source queuestate.Source) bool {
 	return s.Scanned(id, source) && slices.ContainsFunc(s.rowsOf(id, kindComplete),
 		func(r row) bool { return r.transport == RowName(transport) && s.Now.Before(r.deadline) })
 }
@@ -91,6 +92,6 @@ func (s Set) CompleteSince(transport string) time.Time {
 
 // Renewed reports whether some lease renews a transport's records for the messages in a source, and has
 // not missed its deadline. It checks the clock, because an operator that is gone records no late scan.
-func (s Set) Renewed(transport, source string) bool {
+func (s Set) Renewed(transport string, source queuestate.Source) bool {
 	return slices.ContainsFunc(s.rows, func(r row) bool { return r.kind == kindScan && s.renews(r.lease, transport, source) })
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/messaginginbox/operator/internal/broker/queuestate"
 	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/test/support/must"
 )
@@ -58,7 +59,7 @@ func (i *completeInbox) truncate() (dump []string) {
 
 func (i *completeInbox) scanAfter(pause time.Duration) {
 	i.Now = i.Now.Add(pause)
-	i.store(i.AdvanceScan(i.lease, "scope", i.sources, func(state redelivery.ScanState, now time.Time) redelivery.ScanState {
+	i.store(i.AdvanceScan(i.lease, "scope", parseSources(i.sources), func(state redelivery.ScanState, now time.Time) redelivery.ScanState {
 		return i.Policy.Advance(state, redelivery.Scan{Start: now, End: now})
 	}, i.Completeness))
 }
@@ -156,7 +157,7 @@ func TestCompleteSince_MovesForward(t *testing.T) {
 		test.event(i)
 		i.Now = i.Now.Add(time.Hour)
 		must.Equal(t, i.CompleteSince("async").Sub(installed), test.since, name)
-		must.Equal(t, i.Renewed("async", failedTable), test.renewed, name)
+		must.Equal(t, i.Renewed("async", queuestate.ParseSource(failedTable)), test.renewed, name)
 	}
 }
 

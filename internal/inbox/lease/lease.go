@@ -16,6 +16,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/messaginginbox/operator/internal/broker/queuestate"
 )
 
 // TransportName is the reserved transport name of lease rows.
@@ -112,7 +114,7 @@ func (s Set) Retention(id string) (longest time.Duration) {
 }
 
 // LastScan returns the latest start of a scan that read the source, in any lease, or the zero time.
-func (s Set) LastScan(source string) (latest time.Time) {
+func (s Set) LastScan(source queuestate.Source) (latest time.Time) {
 	for _, r := range s.rows {
 		if r.kind == kindScan && s.Scanned(r.lease, source) {
 			latest = later(latest, r.last)

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/messaginginbox/operator/internal/broker/queuestate"
 	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/test/support/must"
 )
@@ -55,8 +56,16 @@ func onOrders(id string, retention time.Duration) row {
 }
 
 func store(s Set, id, scope string, sources []string, state redelivery.ScanState) Set {
-	return apply(s, s.AdvanceScan(id, scope, sources, func(redelivery.ScanState, time.Time) redelivery.ScanState { return state },
+	return apply(s, s.AdvanceScan(id, scope, parseSources(sources),
+		func(redelivery.ScanState, time.Time) redelivery.ScanState { return state },
 		Completeness{}))
+}
+
+func parseSources(texts []string) (sources []queuestate.Source) {
+	for _, text := range texts {
+		sources = append(sources, queuestate.ParseSource(text))
+	}
+	return sources
 }
 
 func scanRows(id, scope string, sources []string, state redelivery.ScanState) []row {

@@ -3,9 +3,9 @@ package lease
 import (
 	"cmp"
 	"slices"
-	"strings"
 	"time"
 
+	"github.com/messaginginbox/operator/internal/broker/queuestate"
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
@@ -68,9 +68,9 @@ func (s Set) ScanState(id, scope string) redelivery.ScanState {
 	return stored.stateIf(stored.scope == scopeDigest(scope))
 }
 
-// Scanned reports whether the last scan of the lease read a source, as package queuescan names it. It
-// is false while the scan state exists twice.
-func (s Set) Scanned(id, source string) bool {
+// Scanned reports whether the last scan of the lease read a source. It is false
+// while the scan state exists twice.
+func (s Set) Scanned(id string, source queuestate.Source) bool {
 	stored := s.storedScan(id)
 	return stored.intact && slices.Contains(stored.sources, sourceRow(source).source())
 }
@@ -78,12 +78,13 @@ func (s Set) Scanned(id, source string) bool {
 // AdvanceScan returns the writes that replace the lease's scan state with the result of advance. If the
 // scope or the scanned sources have changed, advance receives a state with Restart set.
 func (s Set) AdvanceScan(
-	id, scope string, sources []string, advance func(state redelivery.ScanState, now time.Time) redelivery.ScanState,
+	id, scope string, sources []queuestate.Source,
+	advance func(state redelivery.ScanState, now time.Time) redelivery.ScanState,
 	complete Completeness,
 ) []Write {
 	var rows []row
 	var names []string
-	for _, source := range slices.Compact(slices.Sorted(slices.Values(sources))) {
+	for _, source := range slices.Compact(slices.SortedFunc(slices.Values(sources), queuestate.Source.Compare)) {
 		rows, names = append(rows, sourceRow(source)), append(names, sourceRow(source).source())
 	}
 	slices.Sort(names)
@@ -106,13 +107,12 @@ func (s Set) AdvanceScan(
 	}))
 }
 
-// sourceRow returns the row of a source. Package queuescan names a source outside the inbox's database
-// "... at HOST", which RowName turns into a digest.
-func sourceRow(source string) row {
-	if strings.Contains(source, " at ") {
-		return row{kind: kindSource, elsewhere: RowName(source)}
+// sourceRow returns the row of a source. RowName turns a source outside the inbox's database into a digest.
+func sourceRow(source queuestate.Source) row {
+	if !source.InInboxDatabase() {
+		return row{kind: kindSource, elsewhere: RowName(source.String())}
 	}
-	return row{kind: kindSource, table: RowName(source)}
+	return row{kind: kindSource, table: RowName(source.String())}
 }
 
 func (r row) source() string { return r.table + r.elsewhere }

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/messaginginbox/operator/internal/broker/queuestate"
 	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/test/support/must"
 )
@@ -13,7 +14,7 @@ import (
 // scanAtNoon stores a scan, and returns the resulting state.
 func scanAtNoon(s Set, scope string, sources ...string) redelivery.ScanState {
 	p := redelivery.RenewalPolicy{Interval: time.Hour, Threshold: day / 2, Lag: 2 * day, Hold: day, ApplicationPeriod: week}
-	return apply(s, s.AdvanceScan(own, scope, sources, func(state redelivery.ScanState, now time.Time) redelivery.ScanState {
+	return apply(s, s.AdvanceScan(own, scope, parseSources(sources), func(state redelivery.ScanState, now time.Time) redelivery.ScanState {
 		return p.Advance(state, redelivery.Scan{Start: now, End: now})
 	}, Completeness{})).ScanState(own, scope)
 }
@@ -56,10 +57,10 @@ func TestScanState_MergesDuplicates(t *testing.T) {
 	must.Equal(t, fmt.Sprint(set.ScanState(own, "queues")), fmt.Sprint(redelivery.ScanState{
 		LastScan: noon.Add(-5 * day), LastUnreadable: newer.LastUnreadable, LastIgnored: newer.LastIgnored, Restart: true,
 	}))
-	must.Equal(t, set.Scanned(own, messages), false, "before the repair")
+	must.Equal(t, set.Scanned(own, queuestate.ParseSource(messages)), false, "before the repair")
 	set = store(set, own, "queues", []string{messages, stream}, newer)
-	must.Equal(t, set.Scanned(own, messages) && set.Scanned(own, stream), true, "after the repair")
-	must.Equal(t, set.Scanned(own, "public.failed") || set.Scanned(other, messages), false)
+	must.Equal(t, set.Scanned(own, queuestate.ParseSource(messages)) && set.Scanned(own, queuestate.ParseSource(stream)), true, "after the repair")
+	must.Equal(t, set.Scanned(own, queuestate.ParseSource("public.failed")) || set.Scanned(other, queuestate.ParseSource(messages)), false)
 }
 
 func TestAdvanceScan_ReusesSurplusRows(t *testing.T) {

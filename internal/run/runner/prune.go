@@ -8,6 +8,7 @@ import (
 
 	"github.com/messaginginbox/operator/internal/broker/probe"
 	"github.com/messaginginbox/operator/internal/broker/queuescan"
+	"github.com/messaginginbox/operator/internal/broker/queuestate"
 	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/pruner"
 	"github.com/messaginginbox/operator/internal/run/runconfig"
@@ -63,18 +64,18 @@ func prunerOptions(config runconfig.Config, env runconfig.Connections, pools *po
 			Policy: prune.Renewal.Policy, Scope: prune.Renewal.Scope, MaxAge: prune.Renewal.MaxAge,
 			MaxDowntime: prune.Renewal.MaxDowntime,
 			Recorded:    prune.Recorded, Collected: prune.Renewal.Collected,
-			Scan: func(ctx context.Context, visit func(queuescan.Message) error) ([]string, error) {
+			Scan: func(ctx context.Context, visit func(queuescan.Message) error) ([]queuestate.Source, error) {
 				targets, unresolved := ScanTargets(config, env, pools)
 				sources, err := queuescan.Scan(ctx, targets, visit)
 				return sources, cmp.Or(unresolved, err)
 			},
-			ScanUndeclared: func(ctx context.Context, read []string, visit func(queuescan.Message) error) ([]string, error) {
+			ScanUndeclared: func(ctx context.Context, read []string, visit func(queuescan.Message) error) ([]queuestate.Source, error) {
 				inbox, err := env.Target(runconfig.InboxQueue, config.Table.Schema, pools)
 				if err != nil {
 					return nil, fmt.Errorf("find the queue tables: %s", postgres.Classify(err).Message)
 				}
 				return queuescan.ScanSchema(ctx, inbox, slices.Concat(read, prune.ExcludedTables), func(m queuescan.Message) error {
-					m.InWorkQueue = slices.Contains(prune.WorkTables, m.Source)
+					m.InWorkQueue = slices.Contains(prune.WorkTables, m.Source.String())
 					return visit(m)
 				})
 			},

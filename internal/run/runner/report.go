@@ -146,7 +146,7 @@ func ScanResult(report *pruner.ScanReport) *v1alpha1.ScanResult {
 		FirstUnreadable: report.FirstUnreadable,
 	}
 	for _, q := range report.Queues {
-		queue := v1alpha1.ScannedQueue{Source: q.Source, Queue: q.Name, Messages: q.Messages, WithoutID: q.WithoutID}
+		queue := v1alpha1.ScannedQueue{Source: q.Source.String(), Queue: q.Name, Messages: q.Messages, WithoutID: q.WithoutID}
 		if !q.Oldest.IsZero() {
 			queue.OldestMessage = &metav1.Time{Time: q.Oldest.Truncate(time.Second)}
 		}

@@ -1,0 +1,46 @@
+package queuestate
+
+import "strings"
+
+// serverSeparator precedes the server in the text form of a Source.
+const serverSeparator = " at "
+
+// Source identifies a table or stream that holds waiting messages. It never contains credentials.
+// Reports, the status and leases use its text form, NAME or "NAME at SERVER".
+type Source struct {
+	// Name is SCHEMA.TABLE for a Doctrine table, and "stream KEY" for a Redis stream.
+	Name string
+	// Server is the address of the database or broker. It is empty for a table of the inbox's database.
+	Server string
+}
+
+// ParseSource is the inverse of Source.String. A name that contains " at " is taken for a source on
+// another server, which only keeps records longer.
+func ParseSource(text string) Source {
+	name, server, _ := strings.Cut(text, serverSeparator)
+	return Source{Name: name, Server: server}
+}
+
+// InInboxDatabase reports whether the source is a table of the inbox's database. Only such a source
+// means the same to every writer of a lease: a host name can mean another server in another cluster.
+func (s Source) InInboxDatabase() bool { return s.Server == "" }
+
+// String returns the text form.
+func (s Source) String() string {
+	if s.InInboxDatabase() {
+		return s.Name
+	}
+	return s.Name + serverSeparator + s.Server
+}
+
+// Compare orders sources by their text form.
+func (s Source) Compare(other Source) int { return strings.Compare(s.String(), other.String()) }
+
+// MarshalText returns the text form.
+func (s Source) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
+
+// UnmarshalText parses the text form.
+func (s *Source) UnmarshalText(text []byte) error {
+	*s = ParseSource(string(text))
+	return nil
+}
