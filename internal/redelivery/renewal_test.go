@@ -294,3 +294,50 @@ func TestDeadline_DefaultsTolerateWeekendOutage(t *testing.T) {
 		}
 	}
 }
+
+// This is the timeline at the top of advance.go.
+func TestAdvance_FollowsDocumentedTimeline(t *testing.T) {
+	p := RenewalPolicy{Interval: 2 * hour, Threshold: 12 * hour, Hold: 40 * hour, Lag: 54 * hour}
+	monday := time.Date(2026, time.March, 2, 0, 0, 0, 0, time.UTC)
+	const format = "Mon 15:04"
+
+	cutoffs := map[string]string{}
+	var state ScanState
+	for now := monday; now.Before(monday.Add(168 * hour)); now = now.Add(hour) {
+		if now.Weekday() == time.Friday && now.Hour() > 0 {
+			continue
+		}
+		state = p.Advance(state, Scan{Start: now, End: now})
+		if !state.SafeCutoff.IsZero() {
+			cutoffs[now.Format(format)] = state.SafeCutoff.Format(format)
+		}
+	}
+	for scan, want := range map[string]string{
+		"Mon 00:00": "", "Tue 15:00": "", "Tue 16:00": "Sun 10:00", "Fri 00:00": "Tue 18:00",
+		"Sat 00:00": "Tue 18:00", "Sun 15:00": "Thu 09:00", "Sun 16:00": "Fri 10:00",
+	} {
+		must.Equal(t, cutoffs[scan], want, scan)
+	}
+}
+
+func TestAdvance_StartsHoldAfterRestart(t *testing.T) {
+	before := scanState(199, 0, 0)
+	before.Restart = true
+	got := testPolicy().Advance(before, Scan{Start: atHour(200), End: atHour(201)})
+	must.Equal(t, fmt.Sprint(got), fmt.Sprint(scanState(200, 0, 231)))
+}
+
+func TestAdvance_UndeclaredTableSuspendsOneSnapshotAndMaxAge(t *testing.T) {
+	p := testPolicy()
+	p.OneSnapshot = true
+	p.LagWithoutSnapshot = 60 * hour
+	p.Declared = 80 * hour
+	got := p.Advance(ScanState{}, Scan{Start: atHour(200), End: atHour(201), UndeclaredTable: true})
+	must.Equal(t, fmt.Sprint(got), fmt.Sprint(scanState(200, 0, 241).ignoredAt(200)))
+}
+
+func TestDeadline_CountsRecentGapWithOneSnapshot(t *testing.T) {
+	p := testPolicy()
+	p.OneSnapshot = true
+	must.Equal(t, p.Deadline(scanState(200, 150, 0).withGaps(180, 200), 168*hour), atHour(298))
+}
