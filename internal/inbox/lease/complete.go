@@ -36,7 +36,7 @@ func (s Set) completeRows(id string, sources []queuestate.Source, state redelive
 	oldest := sync.OnceValue(c.Oldest)
 	for _, transport := range slices.Compact(slices.Sorted(slices.Values(c.Transports))) {
 		since := s.storedSince(transport)
-		if len(sources) == 0 || slices.ContainsFunc(sources, func(source queuestate.Source) bool { return !s.renews(id, transport, source) }) {
+		if !s.renewsAll(id, transport, sources) {
 			// This is the first scan, is late or has a new source, so only the remaining records are evidence.
 			first, found := oldest()[transport]
 			if !found || first.After(s.Now) {
@@ -62,7 +62,12 @@ func (s Set) storedSince(transport string) time.Time {
 			latest = r
 		}
 	}
-	if latest.kind != "" && (latest.node != s.FileNode || !s.storedScan(latest.lease).intact) {
+	if latest.since.IsZero() {
+		return lost
+	}
+	filesChanged := latest.node != s.FileNode
+	duplicated := !s.storedScan(latest.lease).intact
+	if filesChanged || duplicated {
 		lost = later(lost, s.Now)
 	}
 	return later(latest.since, lost)
@@ -76,6 +81,16 @@ func (s Set) tracks(transport string) bool {
 func (s Set) renews(id, transport string, source queuestate.Source) bool {
 	return s.Scanned(id, source) && slices.ContainsFunc(s.rowsOf(id, kindComplete),
 		func(r row) bool { return r.transport == RowName(transport) && s.Now.Before(r.deadline) })
+}
+
+// renewsAll reports whether there are sources, and the lease renews each for the transport.
+func (s Set) renewsAll(id, transport string, sources []queuestate.Source) bool {
+	for _, source := range sources {
+		if !s.renews(id, transport, source) {
+			return false
+		}
+	}
+	return len(sources) > 0
 }
 
 // CompleteSince returns the time from which the records of a transport are complete. It returns the

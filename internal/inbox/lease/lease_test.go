@@ -324,3 +324,30 @@ func TestContested_DetectsScopeThatReturns(t *testing.T) {
 		must.Equal(t, got, want, runs)
 	}
 }
+
+func TestPublish_KeepsUnboundedRetentionOnlyWhileProvisional(t *testing.T) {
+	for name, test := range map[string]struct {
+		claim  Claim
+		stored int
+		want   time.Duration
+	}{
+		"provisional": {Claim{Provisional: true}, 1, Unbounded},
+		"final":       {Claim{}, 1, day},
+		"duplicated":  {Claim{}, 2, day},
+		"standalone":  {Claim{Standalone: true}, 1, day},
+	} {
+		set := setOf(0, slices.Repeat([]row{onOrders(own, Unbounded)}, test.stored)...)
+		c := test.claim
+		c.ID = own
+		c.Transports = []string{"orders"}
+		c.Retention = day
+		must.Equal(t, apply(set, set.Publish(c)).rowsOf(own, kindClaim)[0].retention, test.want, name)
+	}
+}
+
+func TestStored_RequiresRecentRowWithSameID(t *testing.T) {
+	r := onOrders(own, week)
+	must.Equal(t, setOf(day-1, r).Stored(Write{ID: r.id()}), true)
+	must.Equal(t, setOf(day, r).Stored(Write{ID: r.id()}), false, "a trigger has changed the time")
+	must.Equal(t, setOf(0, onOrders(own, week)).Stored(Write{ID: r.id()}), false, "a row of another write")
+}

@@ -28,23 +28,31 @@ type Abandoned struct {
 	rowIDs []string
 }
 
+// fresh reports whether a row was written within abandonedAfter.
 func (s Set) fresh(r row) bool { return s.Now.Sub(r.written) <= abandonedAfter }
 
 // staleRows returns the rows that may be released: all rows of a lease that nothing writes any more,
-// and the retention rows of transports that a live resource no longer covers. A lease that only runs
+// and the claims of transports that a live resource no longer covers. A lease that only runs
 // write, as during an outage of its manager, is live as a whole.
-func (s Set) staleRows() []row {
-	published, written := map[string]bool{}, map[string]bool{}
+func (s Set) staleRows() (stale []row) {
+	live := map[string]bool{}      // by lease id: some row is fresh
+	published := map[string]bool{} // by lease id: some claim is fresh
 	for _, r := range s.rows {
-		if s.fresh(r) {
-			written[r.lease] = true
-			published[r.lease] = published[r.lease] || r.kind == kindClaim
+		if !s.fresh(r) {
+			continue
+		}
+		live[r.lease] = true
+		if r.kind == kindClaim {
+			published[r.lease] = true
 		}
 	}
-	return slices.DeleteFunc(slices.Clone(s.rows), func(r row) bool {
-		dropped := published[r.lease] && r.kind == kindClaim && !s.fresh(r)
-		return written[r.lease] && !dropped
-	})
+	for _, r := range s.rows {
+		droppedTransport := published[r.lease] && r.kind == kindClaim && !s.fresh(r)
+		if !live[r.lease] || droppedTransport {
+			stale = append(stale, r)
+		}
+	}
+	return stale
 }
 
 // abandoned returns the stale rows of a lease, or nil if it has none.
@@ -98,7 +106,11 @@ func (s Set) Release(id string, refreshed time.Time) (rowIDs []string, err error
 		return nil, ErrNoLease
 	}
 	a := s.abandoned(id)
-	if a == nil || !refreshed.IsZero() && a.Refreshed.After(refreshed) {
+	if a == nil {
+		return nil, ErrRefreshed
+	}
+	writtenSince := !refreshed.IsZero() && a.Refreshed.After(refreshed)
+	if writtenSince {
 		return nil, ErrRefreshed
 	}
 	return a.rowIDs, nil

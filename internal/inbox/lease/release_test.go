@@ -1,6 +1,7 @@
 package lease
 
 import (
+	"errors"
 	"slices"
 	"testing"
 	"time"
@@ -41,5 +42,31 @@ func TestAbandoned_NamesStaleRowsThatDelayDeletion(t *testing.T) {
 			must.Equal(t, len(a.rowIDs), test.released, name)
 			must.Equal(t, a.Partial, test.partial, name)
 		}
+	}
+}
+
+func TestAbandoned_ExpiresWithLastClaim(t *testing.T) {
+	rows := slices.Concat([]row{onOrders(other, 2*week), retentionRow(other, "mail", week, "")}, scannedAgo(other, week))
+	a := setOf(2*day, rows...).Abandoned(Deletion{ID: own, Retention: day})
+	must.Equal(t, a.Expires, noon.Add(2*week))
+}
+
+func TestRelease_RefusesLeaseThatIsStillWritten(t *testing.T) {
+	r := onOrders(other, week)
+	for name, test := range map[string]struct {
+		id        string
+		age       time.Duration
+		refreshed time.Time
+		want      error
+	}{
+		"abandoned":                   {other, 2 * day, time.Time{}, nil},
+		"unchanged since the request": {other, 2 * day, noon.Add(-2 * day), nil},
+		"written since the request":   {other, 2 * day, noon.Add(-3 * day), ErrRefreshed},
+		"fresh":                       {other, day, time.Time{}, ErrRefreshed},
+		"unknown id":                  {third, 2 * day, time.Time{}, ErrNoLease},
+	} {
+		rowIDs, err := setOf(test.age, r).Release(test.id, test.refreshed)
+		must.Equal(t, errors.Is(err, test.want), true, name, err)
+		must.Equal(t, slices.Contains(rowIDs, r.id()), test.want == nil, name)
 	}
 }

@@ -16,20 +16,19 @@ import (
 //
 // Unset values are omitted. The suffix is random and changes with every write, so a restored row
 // never has the key of a row that was written since the dump. The row's handled-at column holds the
-// time of the write, always in UTC.
+// time of the write, always in UTC. The package comment describes the kinds.
 const (
-	kindClaim = "claim" // one row per transport
-	// kindManifest has the scope of the last standalone claim, and kindReplaced an earlier one.
+	kindClaim    = "claim"
 	kindManifest = "manifest"
 	kindReplaced = "replaced"
-	// The rows of the following five kinds form a scan state, and share the suffix of its write.
+	kindUnused   = "unused"
+
+	// The rows of the following kinds form a scan state, and share the suffix of its write.
 	kindScan     = "scan"
 	kindSeen     = "seen" // absent until one of its times is set
 	kindGap      = "gap"
 	kindSource   = "source"
-	kindComplete = "complete" // one row per transport; see Completeness
-	// kindUnused is a surplus row. It is not deleted, because renewal must work without that privilege.
-	kindUnused = "unused"
+	kindComplete = "complete"
 )
 
 // row is one row of a lease. Its kind determines which fields are stored.
@@ -112,7 +111,8 @@ func (f field) set(text string) {
 	case *int:
 		*v, _ = strconv.Atoi(text)
 	case *time.Duration:
-		if *v, _ = time.ParseDuration(text); text == "unbounded" {
+		*v, _ = time.ParseDuration(text)
+		if text == "unbounded" {
 			*v = Unbounded
 		}
 	case *time.Time:
@@ -148,6 +148,7 @@ func parseRow(id string, written time.Time) (row, bool) {
 	return r, r.fields() != nil && r.id() == id
 }
 
+// expires returns when the row ends unless it is written again.
 func (r row) expires() time.Time {
 	lifetime := min(r.retention, maxLifetime)
 	if r.kind != kindClaim || r.scope != "" {

@@ -22,22 +22,24 @@ type storedScan struct {
 // storedScan merges the scan states of a lease. No write is trusted over another for being newer. The
 // result has the deadline of the earliest scan, because restored records were last renewed by it.
 func (s Set) storedScan(id string) storedScan {
-	stored := storedScan{rows: s.rowsOf(id, kindScan, kindSeen, kindGap, kindSource, kindComplete)}
-	slices.SortFunc(stored.rows, func(a, b row) int { return cmp.Compare(a.index, b.index) })
-	var first row
-	for _, r := range stored.rows {
-		if r.kind == kindScan && !r.last.IsZero() && (first.last.IsZero() || r.last.Before(first.last)) {
-			first = r
-		}
+	rows := s.rowsOf(id, kindScan, kindSeen, kindGap, kindSource, kindComplete)
+	slices.SortFunc(rows, func(a, b row) int { return cmp.Compare(a.index, b.index) }) // orders the gaps
+	first := s.earliestScan(id)
+	stored := storedScan{
+		rows:   rows,
+		state:  redelivery.ScanState{LastScan: first.last, SafeCutoff: first.cutoff, HoldUntil: first.hold},
+		scope:  first.scope,
+		intact: first.count > 0 && first.count == len(rows),
 	}
 	state := &stored.state
-	state.LastScan, state.SafeCutoff, state.HoldUntil = first.last, first.cutoff, first.hold
-	stored.scope, stored.intact = first.scope, first.count > 0 && first.count == len(stored.rows)
-	for _, r := range stored.rows {
-		state.LastUnreadable, state.LastIgnored = later(state.LastUnreadable, r.unreadable), later(state.LastIgnored, r.ignored)
+	for _, r := range rows {
+		// Sources and unreadable or ignored messages count from every write.
+		state.LastUnreadable = later(state.LastUnreadable, r.unreadable)
+		state.LastIgnored = later(state.LastIgnored, r.ignored)
 		if r.kind == kindSource {
 			stored.sources = append(stored.sources, r.source())
 		}
+		// The inputs of the deadline count only from the write of the earliest scan.
 		switch {
 		case r.suffix != first.suffix:
 			stored.intact = false
@@ -51,13 +53,29 @@ func (s Set) storedScan(id string) storedScan {
 	return stored
 }
 
+// earliestScan returns the lease's scan row with the earliest start, or the zero row.
+func (s Set) earliestScan(id string) (first row) {
+	for _, r := range s.rowsOf(id, kindScan) {
+		if r.last.IsZero() { // The window was unbounded.
+			continue
+		}
+		if first.last.IsZero() || r.last.Before(first.last) {
+			first = r
+		}
+	}
+	return first
+}
+
 // stateIf returns the scan state. Unless that is intact and current, it has no safe cutoff, and the next
 // scan starts a hold.
 func (stored storedScan) stateIf(current bool) redelivery.ScanState {
 	state := stored.state
-	if !stored.intact || !current {
-		state.SafeCutoff, state.HoldUntil, state.Restart = time.Time{}, time.Time{}, !state.LastScan.IsZero()
+	if stored.intact && current {
+		return state
 	}
+	state.SafeCutoff = time.Time{}
+	state.HoldUntil = time.Time{}
+	state.Restart = !state.LastScan.IsZero()
 	return state
 }
 
@@ -85,11 +103,14 @@ func (s Set) AdvanceScan(
 	var rows []row
 	var names []string
 	for _, source := range slices.Compact(slices.SortedFunc(slices.Values(sources), queuestate.Source.Compare)) {
-		rows, names = append(rows, sourceRow(source)), append(names, sourceRow(source).source())
+		r := sourceRow(source)
+		rows = append(rows, r)
+		names = append(names, r.source())
 	}
 	slices.Sort(names)
 	stored := s.storedScan(id)
-	state := advance(stored.stateIf(stored.scope == scopeDigest(scope) && slices.Equal(stored.sources, names)), s.Now)
+	sameQueues := stored.scope == scopeDigest(scope) && slices.Equal(stored.sources, names)
+	state := advance(stored.stateIf(sameQueues), s.Now)
 	rows = append(rows, s.completeRows(id, sources, state, complete)...)
 
 	// Round in the direction that keeps records longer: the ends of holds and gaps up, the others down.
@@ -116,25 +137,6 @@ func sourceRow(source queuestate.Source) row {
 }
 
 func (r row) source() string { return r.table + r.elsewhere }
-
-// superseded reports whether the scans of the lease own replace those of another lease's claim, as after
-// a resource was renamed. That lease must be abandoned, and must have scanned only tables of the inbox's
-// database that own scans too. A source elsewhere does not count, because a host name can mean another
-// server in another cluster.
-func (s Set) superseded(claim row, own string) bool {
-	if slices.ContainsFunc(s.rows, func(r row) bool { return r.lease == claim.lease && s.fresh(r) }) ||
-		!slices.ContainsFunc(s.rowsOf(own, kindClaim), func(r row) bool { return r.scope != "" && s.fresh(r) }) {
-		return false
-	}
-	theirs, ours := s.storedScan(claim.lease), s.storedScan(own)
-	// A scan that could not read one of its queues does not list that queue as a source.
-	if !theirs.state.LastUnreadable.Before(theirs.state.LastScan) && theirs.scope != ours.scope {
-		return false
-	}
-	return len(theirs.sources) > 0 &&
-		slices.ContainsFunc(theirs.rows, func(r row) bool { return r.scope == claim.scope }) &&
-		!slices.ContainsFunc(theirs.rows, func(r row) bool { return r.kind == kindSource && !slices.Contains(ours.sources, r.table) })
-}
 
 func later(a, b time.Time) time.Time {
 	if a.After(b) {

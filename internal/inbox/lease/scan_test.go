@@ -111,3 +111,16 @@ func TestEvaluate_IgnoresOnlyCutoffOfSupersededLease(t *testing.T) {
 		}
 	}
 }
+
+func TestScanState_IgnoresDuplicateWithoutScanTime(t *testing.T) {
+	unbounded := scanRows(own, "queues", nil, redelivery.ScanState{})
+	set := setOf(0, slices.Concat(scannedAgo(own, day, messages), unbounded)...)
+	must.Equal(t, set.ScanState(own, "queues").LastScan, noon.Add(-day))
+}
+
+func TestLastScan_IsLatestScanOfSourceInAnyLease(t *testing.T) {
+	set := setOf(0, slices.Concat(
+		scannedAgo(own, week, messages), scannedAgo(other, day, messages), scannedAgo(third, time.Hour, stream))...)
+	must.Equal(t, set.LastScan(queuestate.Source{Name: messages}), noon.Add(-day))
+	must.Equal(t, set.LastScan(queuestate.Source{Name: "public.failed"}), time.Time{})
+}

@@ -1,0 +1,59 @@
+package lease
+
+import "slices"
+
+// superseded reports whether the writer of the lease own may ignore the safe cutoff of another lease's
+// claim. That permits deletion, so every doubt answers false. The claim's retention binds regardless.
+//
+// After a rename, nothing advances the old lease's cutoff, which would stop pruning until the lease
+// expires. The cutoff protects only the messages in that lease's queues. If we scan all of them, our
+// own cutoff protects the same messages.
+func (s Set) superseded(claim row, own string) bool {
+	if s.stillWritten(claim.lease) || !s.claimsQueues(own) {
+		return false
+	}
+	theirs := s.storedScan(claim.lease)
+	ours := s.storedScan(own)
+	return theirs.listsAllQueues(claim.scope, ours.scope) && ours.readAllSourcesOf(theirs)
+}
+
+// stillWritten reports whether any row of the lease is fresh.
+func (s Set) stillWritten(id string) bool {
+	return slices.ContainsFunc(s.rows, func(r row) bool { return r.lease == id && s.fresh(r) })
+}
+
+// claimsQueues reports whether the lease has a fresh claim with scanned queues. Without one, its scan
+// state is a leftover, and no cutoff of its own limits its DELETE.
+func (s Set) claimsQueues(id string) bool {
+	return slices.ContainsFunc(s.rowsOf(id, kindClaim), func(r row) bool { return r.scope != "" && s.fresh(r) })
+}
+
+// listsAllQueues reports whether we know all queues of a claim from this scan state, which belongs to
+// the claim's lease.
+func (stored storedScan) listsAllQueues(claimScope, ourScope string) bool {
+	// A spec that changed after its last scan may have queues that no scan has listed.
+	scannedForClaim := slices.ContainsFunc(stored.rows, func(r row) bool { return r.scope == claimScope })
+	if !scannedForClaim || len(stored.sources) == 0 {
+		return false
+	}
+	// A scan that could not read a queue omits that queue from its sources, and is marked as unreadable.
+	// If we declare the same queues, our own scan reads that queue or holds our cutoff.
+	mayOmitQueue := !stored.state.LastUnreadable.Before(stored.state.LastScan)
+	sameDeclaredQueues := stored.scope == ourScope
+	return !mayOmitQueue || sameDeclaredQueues
+}
+
+// readAllSourcesOf reports whether this scan read every source of another scan. Only tables of the
+// inbox's database can be compared, because a host name can mean another server in another cluster.
+func (stored storedScan) readAllSourcesOf(other storedScan) bool {
+	for _, r := range other.rows {
+		if r.kind != kindSource {
+			continue
+		}
+		inInboxDatabase := r.table != ""
+		if !inInboxDatabase || !slices.Contains(stored.sources, r.table) {
+			return false
+		}
+	}
+	return true
+}
