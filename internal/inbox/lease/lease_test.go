@@ -351,3 +351,17 @@ func TestStored_RequiresRecentRowWithSameID(t *testing.T) {
 	must.Equal(t, setOf(day, r).Stored(Write{ID: r.id()}), false, "a trigger has changed the time")
 	must.Equal(t, setOf(0, onOrders(own, week)).Stored(Write{ID: r.id()}), false, "a row of another write")
 }
+
+func TestPublish_KeepsPreviousRetentionOfManifestForItsLength(t *testing.T) {
+	c := Claim{ID: own, Transports: []string{"orders"}, Retention: day, Standalone: true}
+	set := setOf(0, onOrders(own, week))
+	for days, want := range []time.Duration{week, week, week, week, week, week, week, day} {
+		set = apply(set, set.Publish(c))
+		must.Equal(t, set.Retention(own), want, "day", days)
+		must.EqualList(t, set.rowsOf(own, kindReplaced), nil, "an unchanged scope is not replaced")
+		set.Now = set.Now.Add(day)
+	}
+
+	expired := setOf(9*day, onOrders(own, week))
+	must.Equal(t, apply(expired, expired.Publish(c)).Retention(own), day, "expired row")
+}
