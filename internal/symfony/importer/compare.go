@@ -58,7 +58,8 @@ func Compare(config *messenger.Configuration, resource *v1alpha1.MessagingInbox)
 		if compareErr != nil {
 			return nil, compareErr
 		}
-		differences, missing = append(differences, own...), slices.Delete(missing, i, i+1)
+		differences = append(differences, own...)
+		missing = slices.Delete(missing, i, i+1)
 	}
 	for _, s := range missing {
 		differences = append(differences, Difference{Transport: s.name, Configured: "present"})
@@ -92,12 +93,15 @@ func (s *section) compare(object any) ([]Difference, error) {
 		value, _, _ := unstructured.NestedFieldNoCopy(content, strings.Split(path, ".")...) // nil if absent
 		return value
 	}
+	isUnobserved := get("scan") == false && get("observe") == nil
 	var differences []Difference
 	for _, f := range s.fields {
-		if f.match == nil || strings.HasPrefix(f.path, "observe.") && get("scan") == false && get("observe") == nil {
+		isUnused := isUnobserved && strings.HasPrefix(f.path, "observe.")
+		if f.match == nil || isUnused {
 			continue
 		}
-		configured, declared := fmt.Sprint(readable(f.value)), fmt.Sprint(cmp.Or(get(f.path), readable(f.fallback)))
+		configured := fmt.Sprint(readable(f.value))
+		declared := fmt.Sprint(cmp.Or(get(f.path), readable(f.fallback)))
 		if configured == declared || f.match(configured, declared) {
 			continue
 		}

@@ -193,14 +193,15 @@ func (r *Result) importDatabase() {
 		}
 		r.shared.set("suspend", true, false, nil)
 	}
-	name, key := r.options.Secret, r.options.SecretKey
+	name := r.options.Secret
+	key := r.options.SecretKey
+	needsKey := key == "" && variable != "DATABASE_URL"
 	switch {
 	case name == "":
 		name = r.secretFor("database", "", "the URL of Doctrine connection "+r.inbox.Connection)
-	case key != "" || variable == "DATABASE_URL":
-	case variable != "":
+	case needsKey && variable != "":
 		key = variable // By default the operator would read DATABASE_URL, which is another database.
-	default:
+	case needsKey:
 		r.note("The input shows no variable with the URL of connection %q, so the operator reads the default keys of Secret %s, "+
 			"such as DATABASE_URL. If they are for another database, pass --secret-key.", r.inbox.Connection, name)
 	}

@@ -36,7 +36,8 @@ func (r *Result) importTransport(t *messenger.Transport) *section {
 		r.requireBool(t.Option("retry"))
 		r.requireBool(t.Option("failure_transport"))
 	}
-	if t.Type.HasBroker() || t.Type == redelivery.Sync && t.Option("retry").IsTrue() {
+	syncRetries := t.Type == redelivery.Sync && t.Option("retry").IsTrue()
+	if t.Type.HasBroker() || syncRetries {
 		r.importRetries(s, t)
 	}
 	r.importObserve(s, t)
@@ -81,7 +82,8 @@ func (r *Result) importSetting(s *section, t *messenger.Transport, setting *rede
 	if setting.Option == "" {
 		return
 	}
-	option, addend := t.Option(setting.Option), t.Option(setting.Addend)
+	option := t.Option(setting.Option)
+	addend := t.Option(setting.Addend)
 	if deletes := t.Option("delete_on_rejection"); t.Type == redelivery.SQS && deletes.IsSet() && !deletes.IsTrue() {
 		addend = t.Option("retry_delay") // SQS hides a rejected message for this long.
 	}
@@ -147,8 +149,9 @@ func intOrString(number float64) any {
 func (r *Result) importObserve(s *section, t *messenger.Transport) {
 	queues := t.Queues()
 	isDoctrine := t.Type == redelivery.Doctrine
+	isOutsidePostgreSQL := isDoctrine && r.config.Doctrine.OtherDatabase(t.Connection()) != ""
 	switch {
-	case r.Unsupported != nil || isDoctrine && r.config.Doctrine.OtherDatabase(t.Connection()) != "":
+	case r.Unsupported != nil || isOutsidePostgreSQL:
 		s.set("scan", !isDoctrine, true, equal)
 		return
 	case len(queues) == 0 || t.Type == redelivery.SQS || t.Type == redelivery.Beanstalkd: // no probe
@@ -211,12 +214,14 @@ func Relevant(spec *v1alpha1.MessagingInboxSpec) []string {
 // addTodos asks for the facts on which the window depends but that no configuration contains.
 func (r *Result) addTodos() {
 	r.pauseForUnreadFiles()
-	relevant, scanned := Relevant(r.Spec), policy.ScannedTransports(r.Spec)
+	relevant := Relevant(r.Spec)
+	scanned := policy.ScannedTransports(r.Spec)
 	for i, t := range r.config.Transports {
 		if !slices.Contains(relevant, t.Name) {
 			continue
 		}
-		s, isScanned := r.transports[i], slices.Contains(scanned, &r.Spec.Transports[i])
+		s := r.transports[i]
+		isScanned := slices.Contains(scanned, &r.Spec.Transports[i])
 		switch {
 		case t.Type == redelivery.Custom:
 			s.todos = append(s.todos, "Set redelivery.window to the longest time until this broker redelivers a handled message.")

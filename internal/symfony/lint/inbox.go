@@ -72,9 +72,13 @@ var inboxMiddlewareMisplaced = &Rule{
 	Fix:      "Use this order: flow_context, the transaction, send_message, inbox, handle_message.",
 	check: func(s *subject, report reporter) {
 		for _, bus := range s.Buses {
-			inbox, handler, ids := bus.Index("inbox"), bus.Index("handle_message"), bus.Index("flow_context")
+			if !s.mayUseInbox(bus) {
+				continue
+			}
+			inbox := bus.Index("inbox")
+			handler := bus.Index("handle_message")
+			ids := bus.Index("flow_context")
 			switch {
-			case !s.mayUseInbox(bus):
 			case inbox < 0:
 				report(bus.At, "bus %q has no inbox middleware", bus.Name)
 			case handler >= 0 && handler < inbox:

@@ -70,8 +70,9 @@ var amqpWithoutRetries = &Rule{
 	Fix:      "Set max_retries to 1 or more.",
 	check: func(s *subject, report reporter) {
 		for _, t := range s.covered {
-			retries, service := t.Get("retry_strategy", "max_retries"), t.Get("retry_strategy", "service")
-			if t.Type == redelivery.AMQP && retries.Text() == "0" && !service.IsSet() && s.RejectsRedelivered() {
+			retries := t.Get("retry_strategy", "max_retries")
+			neverRetries := retries.Text() == "0" && !t.Get("retry_strategy", "service").IsSet()
+			if t.Type == redelivery.AMQP && neverRetries && s.RejectsRedelivered() {
 				report(retries.At, "%q has max_retries: 0", t.Name)
 			}
 		}
@@ -105,7 +106,8 @@ var redisConsumerShared = &Rule{
 	check: func(s *subject, report reporter) {
 		for _, t := range s.Transports {
 			consumer := t.Option("consumer")
-			if t.Type == redelivery.Redis && t.DSNKnown() && !consumer.IsUnknown() && !consumer.IsVariable() {
+			hasFixedName := !consumer.IsUnknown() && !consumer.IsVariable()
+			if t.Type == redelivery.Redis && t.DSNKnown() && hasFixedName {
 				report(consumer.At, "all workers of %q have the same name", t.Name)
 			}
 		}
@@ -126,7 +128,8 @@ var redeliverTimeoutTooShort = &Rule{
 			option := t.Option(setting.Option)
 			timeout, known := option.Duration(setting.Unit)
 			if !option.IsSet() {
-				timeout, known = setting.Default, !setting.DefaultIsLimit
+				timeout = setting.Default
+				known = !setting.DefaultIsLimit
 			}
 			if handlerTime := s.handlerTime(t); known && timeout <= handlerTime {
 				report(option.At, "%s of %q is %s, but a handler may take %s",
@@ -154,8 +157,10 @@ var handledMessagesKept = &Rule{
 		for _, spec := range s.specs {
 			relevant := importer.Relevant(spec.MessagingInboxSpec)
 			for _, t := range s.Transports {
-				option, declared := t.KeepsHandled(), spec.redeliveryOf(t)
-				if option.IsSet() && slices.Contains(relevant, t.Name) && declared.ReplayWindow == nil && declared.Window == nil {
+				option := t.KeepsHandled()
+				declared := spec.redeliveryOf(t)
+				boundsReplay := declared.ReplayWindow != nil || declared.Window != nil
+				if option.IsSet() && slices.Contains(relevant, t.Name) && !boundsReplay {
 					report(option.At, "%s keeps handled messages", option.Key)
 				}
 			}

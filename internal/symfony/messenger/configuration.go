@@ -135,16 +135,20 @@ func (c *Configuration) readBuses() error {
 // readMiddleware reads one item or a list. An item is NAME, {NAME: ARGUMENTS} or {id, arguments}.
 func (c *Configuration) readMiddleware(value Value) ([]Middleware, error) {
 	items := value.Children()
-	if value.kind == textKind || value.kind == mapKind && len(items) > 0 {
+	isSingleMap := value.kind == mapKind && len(items) > 0
+	if value.kind == textKind || isSingleMap {
 		items = []Value{value}
 	}
 	var list []Middleware
 	for _, item := range items {
-		name, arguments := item.text, Value{}
+		name := item.text
+		var arguments Value
 		if item.has("id") {
-			name, arguments = item.Get("id").text, item.Get("arguments")
+			name = item.Get("id").text
+			arguments = item.Get("arguments")
 		} else if len(item.children) == 1 {
-			name, arguments = item.children[0].name, item.children[0]
+			name = item.children[0].name
+			arguments = item.children[0]
 		}
 		if name == "" || !isName(name) {
 			return nil, c.unsupported(item.withText(name), "is not a middleware")

@@ -116,7 +116,8 @@ func (d *Doctrine) TransactionConnection(m Middleware) string {
 func (d *Doctrine) url(connection string) Value {
 	url, found := d.connections.get(connection, "url")
 	isDefault := !found && connection == d.connections.defaultEntry()
-	if isDefault || url.IsUnknown() && url.variable == d.defaultURL.variable {
+	readsDefaultVariable := url.IsUnknown() && url.variable == d.defaultURL.variable
+	if isDefault || readsDefaultVariable {
 		return d.defaultURL
 	}
 	return url

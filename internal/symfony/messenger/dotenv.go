@@ -54,11 +54,14 @@ func (d *Dotenv) Variables() map[string]string {
 
 // AddTo sets the variables of the options. No file may be read afterwards.
 func (d *Dotenv) AddTo(options *Options) {
-	options.Dotenv, options.Variables, options.unset = d.Variables(), map[string]string{}, map[string]map[string]bool{}
+	options.Dotenv = d.Variables()
+	options.Variables = map[string]string{}
+	options.unset = map[string]map[string]bool{}
 	for name, value := range options.Dotenv {
 		_, isGiven := d.given[name]
 		if !isGiven {
-			isGiven, options.unset[name] = d.latest[name].isGiven, d.latest[name].unset
+			isGiven = d.latest[name].isGiven
+			options.unset[name] = d.latest[name].unset
 		}
 		if isGiven {
 			options.Variables[name] = value
@@ -93,7 +96,8 @@ func (d *Dotenv) read(source Source, isGiven bool) error {
 		if _, err := r.value(); err != nil {
 			return err
 		}
-		d.assignments, d.latest[a.name] = append(d.assignments, a), a
+		d.assignments = append(d.assignments, a)
+		d.latest[a.name] = a
 	}
 	return nil
 }
@@ -103,7 +107,9 @@ func (d *Dotenv) expand(a *assignment) {
 	if a.isExpanded {
 		return
 	}
-	a.isExpanded, a.value, a.unset = true, unknownVariable(a.name), map[string]bool{}
+	a.isExpanded = true
+	a.value = unknownVariable(a.name)
+	a.unset = map[string]bool{}
 	if d.depth > maxDepth {
 		return
 	}
@@ -119,30 +125,42 @@ func (d *Dotenv) expand(a *assignment) {
 
 // lookup returns the value of a reference in an assignment, or "" if it is empty or unset.
 func (d *Dotenv) lookup(from *assignment, v variable) string {
-	value, isGiven := d.given[v.name]
-	target := d.latest[v.name]
-	if v.name == from.name {
-		target = from.earlier
-	}
-	switch {
-	case d.size > maxExpansion:
+	if d.size > maxExpansion {
 		return unknownVariable(from.name)
-	case isGiven || v.name == "":
-	case target != nil:
-		d.expand(target)
-		value, from.isGiven = target.value, from.isGiven && target.isGiven
-		maps.Copy(from.unset, target.unset)
-		d.size += valueSize * len(target.unset)
-	case v.opening == "" && (v.inCredentials || credentialName.MatchString(from.name)):
-		from.unset["$"+Masked+" in "+from.name] = true // The name may be the rest of a password.
-	default:
-		from.unset[v.name] = true
 	}
-	if value == "" && v.name != from.name && strings.HasPrefix(v.fallback, ":=") {
+	value, isGiven := d.given[v.name]
+	if !isGiven && v.name != "" {
+		value = d.lookupInFiles(from, v)
+	}
+	assignsDefault := v.name != from.name && strings.HasPrefix(v.fallback, ":=")
+	if value == "" && assignsDefault {
 		d.latest[v.name] = &assignment{isExpanded: true, value: v.fallback[2:]}
 	}
 	d.size += len(value)
 	return value
+}
+
+// lookupInFiles returns the value that the files assign to a reference. If they assign none, it
+// records the reference as unset and returns "".
+func (d *Dotenv) lookupInFiles(from *assignment, v variable) string {
+	target := d.latest[v.name]
+	if v.name == from.name {
+		target = from.earlier
+	}
+	if target == nil {
+		name := v.name
+		mayBePartOfPassword := v.opening == "" && (v.inCredentials || credentialName.MatchString(from.name))
+		if mayBePartOfPassword {
+			name = "$" + Masked + " in " + from.name
+		}
+		from.unset[name] = true
+		return ""
+	}
+	d.expand(target)
+	from.isGiven = from.isGiven && target.isGiven
+	maps.Copy(from.unset, target.unset)
+	d.size += valueSize * len(target.unset)
+	return target.value
 }
 
 type dotenvReader struct {
@@ -233,7 +251,8 @@ func (r *dotenvReader) doubleQuoted() (string, error) {
 // dotenvQuoteEnd returns the index of the unescaped closing double quote, or -1.
 func dotenvQuoteEnd(text string) int {
 	for i := 1; i < len(text); i++ {
-		if text[i] == '"' && (text[i-1] != '\\' || i > 1 && text[i-2] == '\\') {
+		isEscaped := text[i-1] == '\\' && !strings.HasSuffix(text[:i], `\\`)
+		if text[i] == '"' && !isEscaped {
 			return i
 		}
 	}
@@ -247,7 +266,8 @@ func (r *dotenvReader) unquoted() (string, error) {
 	previous := r.text[start-1]
 	for r.offset < len(r.text) {
 		character := r.text[r.offset]
-		if strings.IndexByte("\n\"'", character) >= 0 || character == '#' && (previous == ' ' || previous == '\t') {
+		startsComment := character == '#' && (previous == ' ' || previous == '\t')
+		if startsComment || strings.IndexByte("\n\"'", character) >= 0 {
 			break
 		}
 		if character == '\\' && r.offset+1 < len(r.text) && strings.IndexByte(`"'`, r.text[r.offset+1]) >= 0 {
@@ -283,7 +303,8 @@ func (r *dotenvReader) resolve(text string) (string, error) {
 		return strings.ReplaceAll(text, `\\`, `\`), nil
 	}
 	var result strings.Builder
-	end, inCredentials := 0, strings.Contains(text, "@") || MaskValue(text) != text
+	inCredentials := strings.Contains(text, "@") || MaskValue(text) != text
+	end := 0
 	for _, match := range variablePattern.FindAllStringSubmatchIndex(text, -1) {
 		result.WriteString(text[end:match[0]])
 		end = match[1]

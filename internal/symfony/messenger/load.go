@@ -207,9 +207,11 @@ func (l *loader) readImport(entry Value) {
 }
 
 func (l *loader) mergeDoctrine() {
-	blocks, reference := l.doctrine, fileReference
+	blocks := l.doctrine
+	reference := fileReference
 	if l.doctrineDump.IsSet() {
-		blocks, reference = []Value{l.doctrineDump}, dumpReference
+		blocks = []Value{l.doctrineDump}
+		reference = dumpReference
 	}
 	for _, block := range blocks {
 		l.config.Doctrine.merge(l.resolve(block, reference))
@@ -221,10 +223,13 @@ func (l *loader) mergeMessenger() error {
 	config := l.config
 	// Symfony 8.2 treats framework.messenger as an alias of messenger (UPGRADE-8.2.md). We assume
 	// that messenger takes precedence; this is unconfirmed.
-	blocks, reference := slices.Concat(l.framework, l.messenger), fileReference
+	blocks := slices.Concat(l.framework, l.messenger)
+	reference := fileReference
 	if l.dump.IsSet() {
-		blocks, reference = []Value{l.dump}, dumpReference
-		config.Complete, config.Unread = true, nil
+		blocks = []Value{l.dump}
+		reference = dumpReference
+		config.Complete = true
+		config.Unread = nil
 	} else if l.parseErr != nil {
 		return fmt.Errorf("%w. %s", l.parseErr, config.DumpAdvice())
 	}

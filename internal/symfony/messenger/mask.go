@@ -37,13 +37,20 @@ func MaskValue(text string) string {
 // whole text if it is not a DSN.
 func maskDSN(text string) string {
 	start := dsnStart.FindString(text)
+	if start == "" {
+		return Masked
+	}
 	rest := text[len(start):]
-	if start == "" || !strings.HasSuffix(start, "//") && rest != "" && rest[0] != '?' && rest[0] != '/' &&
-		!strings.Contains(rest, "@") {
+	// A Redis DSN may omit the slashes, but "redis:word" may also be a user and a password.
+	hasSlashes := strings.HasSuffix(start, "//")
+	omitsHost := rest == "" || rest[0] == '?' || rest[0] == '/'
+	hasLogin := strings.Contains(rest, "@")
+	if !hasSlashes && !omitsHost && !hasLogin {
 		return Masked
 	}
 	if at := strings.LastIndexByte(rest, '@'); at >= 0 {
-		start, rest = start+Masked+"@", rest[at+1:]
+		start += Masked + "@"
+		rest = rest[at+1:]
 	} else if !plainHosts.MatchString(dsn.Authority(rest)) {
 		return start + Masked
 	}

@@ -46,7 +46,8 @@ func (r *resolver) resolve(value Value, reference *regexp.Regexp) Value {
 	case len(value.text) > len("%%") && reference.FindString(value.text) == value.text:
 		// A string that is exactly one reference takes the type of its target.
 		target := r.lookup(value.text)
-		target.name, target.At = value.name, value.At
+		target.name = value.name
+		target.At = value.At
 		return target
 	}
 	children := make([]Value, len(value.children))
@@ -96,7 +97,8 @@ func (r *resolver) lookup(reference string) Value {
 	if expression, ok := envExpression(reference); ok && strings.Count(expression, ":") < maxDepth {
 		value := r.evaluate(expression)
 		value.variable = expression[strings.LastIndexByte(expression, ':')+1:]
-		value.firstVariable, r.used[value.variable] = value.variable, true
+		value.firstVariable = value.variable
+		r.used[value.variable] = true
 		return value
 	}
 	if value, ok := r.parameters[strings.Trim(reference, "%")]; ok {
@@ -150,7 +152,8 @@ func (r *resolver) assume(name string) Value {
 // withDefault evaluates the PARAMETER:EXPRESSION that follows the default processor.
 func (r *resolver) withDefault(arguments string) (Value, bool) {
 	parameter, expression, _ := strings.Cut(arguments, ":")
-	value, fallback := r.evaluate(expression), r.lookup("%"+parameter+"%")
+	value := r.evaluate(expression)
+	fallback := r.lookup("%" + parameter + "%")
 	name := expression[strings.LastIndexByte(expression, ':')+1:]
 	switch {
 	case value.text == "":

@@ -45,12 +45,13 @@ func (t *Transport) Queues() []Queue {
 func (t *Transport) amqpQueues() []Value {
 	var queues []Value
 	for _, option := range t.options {
-		switch {
-		case option.name != "queues":
-		case option.IsUnknown():
+		if option.name != "queues" {
+			continue
+		}
+		if option.IsUnknown() {
 			option.name = option.text
 			queues = append(queues, option)
-		default:
+		} else {
 			queues = append(queues, option.Children()...)
 		}
 	}

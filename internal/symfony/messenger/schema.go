@@ -105,7 +105,8 @@ func (c *Configuration) merge(base, value Value, s *schema) (Value, error) {
 func (s *schema) entries(value Value) ([]Value, bool) {
 	var entries []Value
 	isSwitch := value.kind == boolKind || value.kind == nullKind
-	if s.enables || isSwitch && s.keys["enabled"] != nil {
+	togglesSection := isSwitch && s.keys["enabled"] != nil
+	if s.enables || togglesSection {
 		entries = []Value{{At: value.At, name: "enabled", kind: boolKind, text: strconv.FormatBool(!value.IsFalse())}}
 		if value.kind == boolKind && s.keys["enabled"].inlined {
 			entries[0].variable = value.variable
@@ -127,15 +128,19 @@ func (s *schema) entries(value Value) ([]Value, bool) {
 func (c *Configuration) leaf(value Value, s *schema) (Value, error) {
 	switch want := s.kind; {
 	case s.inlined && value.variable != "" && !value.IsUnknown():
-		value.kind, value.text = boolKind, strconv.FormatBool(value.IsTrue())
+		value.text = strconv.FormatBool(value.IsTrue())
+		value.kind = boolKind
 	case want == boolKind && (!value.IsSet() || value.variable != ""):
 		// Symfony reads null as true. A variable that is not inlined is also true, because Symfony
 		// tests its non-empty placeholder. An unknown one counts as true, which keeps more records.
-		value.kind, value.text = boolKind, "true"
+		value.text = "true"
+		value.kind = boolKind
 	case want == boolKind && value.kind != boolKind:
 		return value, c.unsupported(value, "is neither true nor false")
-	case want == textKind && value.IsSet() && (value.kind != textKind || !isName(value.text)):
-		return value, c.unsupported(value, "is not a name")
+	case want == textKind && value.IsSet():
+		if value.kind != textKind || !isName(value.text) {
+			return value, c.unsupported(value, "is not a name")
+		}
 	}
 	return value, nil
 }
@@ -143,7 +148,10 @@ func (c *Configuration) leaf(value Value, s *schema) (Value, error) {
 // isName reports whether text is known and safe to print. A misplaced DSN is not.
 func isName(text string) bool {
 	const maxName = 1000
-	return len(text) <= maxName && !hasPlaceholder(text) && !strings.Contains(text, "://") && MaskValue(text) == text
+	if len(text) > maxName || hasPlaceholder(text) {
+		return false
+	}
+	return !strings.Contains(text, "://") && MaskValue(text) == text
 }
 
 func (c *Configuration) unsupported(value Value, problem string) error {

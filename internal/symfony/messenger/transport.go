@@ -44,9 +44,12 @@ func (c *Configuration) readTransports() error {
 	for _, value := range c.Get("transports").Children() {
 		t := c.addTransport(value, value.Get("dsn"))
 		outbox := value.Get("outbox")
+		if outbox.text == "" || outbox.IsFalse() {
+			continue
+		}
+		isPlainName := isName(outbox.text) && !strings.Contains(outbox.text, ":")
 		switch {
-		case outbox.text == "" || outbox.IsFalse():
-		case c.Get("transports").has(outbox.text) || isName(outbox.text) && !strings.Contains(outbox.text, ":"):
+		case c.Get("transports").has(outbox.text) || isPlainName:
 			t.Outbox = outbox
 		case c.Get("transports").has(t.Name + ".outbox"):
 			return errorAt(outbox.At, "%s creates the transport %s.outbox, which already exists", outbox.Key, t.Name)
@@ -76,7 +79,8 @@ func (c *Configuration) addTransport(value, address Value) *Transport {
 	if failure.text == "" {
 		failure = c.Get("failure_transport")
 	}
-	forwards := t.Type.HasBroker() || t.Type == redelivery.Sync && t.Option("failure_transport").IsTrue()
+	syncForwards := t.Type == redelivery.Sync && t.Option("failure_transport").IsTrue()
+	forwards := t.Type.HasBroker() || syncForwards
 	if forwards && failure.text != "" && failure.text != t.Name {
 		t.FailureTransport = failure
 	}
@@ -92,9 +96,11 @@ func (c *Configuration) isDevelopmentDSN(address Value) bool {
 		return false
 	}
 	parsed := dsn.Parse(address.text)
+	if parsed.Scheme == "" && !address.IsUnknown() {
+		return true
+	}
 	replacesBroker := !parsed.Type.HasBroker() && parsed.Scheme != "schedule"
-	return parsed.Scheme == "" && !address.IsUnknown() ||
-		replacesBroker && slices.Contains(c.Assumed, address.firstVariable)
+	return replacesBroker && slices.Contains(c.Assumed, address.firstVariable)
 }
 
 func (t *Transport) readOptions() {
@@ -108,7 +114,8 @@ func (t *Transport) readOptions() {
 			value.name = name
 			value = Value{At: t.DSN.At, kind: mapKind, children: []Value{value}}
 		}
-		value.name, value.Key = option.Name, t.DSN.Key+"?"+option.Name
+		value.name = option.Name
+		value.Key = t.DSN.Key + "?" + option.Name
 		inDSN = append(inDSN, value)
 	}
 	switch inMap := t.Get("options").Children(); t.Type {
@@ -175,7 +182,9 @@ func (c *Configuration) CustomSerializer(t *Transport) Value {
 // UsesClaimCheck reports whether the transport stores large envelopes outside its queue.
 func (t *Transport) UsesClaimCheck() bool {
 	claim := t.Get("claim_check")
-	return (claim.Get("cache_pool").IsSet() || claim.text != "") && !claim.IsFalse() && !claim.Get("enabled").IsFalse()
+	isConfigured := claim.Get("cache_pool").IsSet() || claim.text != ""
+	isDisabled := claim.IsFalse() || claim.Get("enabled").IsFalse()
+	return isConfigured && !isDisabled
 }
 
 // KeepsHandled returns an option that makes, or may make, the broker keep handled messages. The

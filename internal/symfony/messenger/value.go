@@ -41,17 +41,18 @@ type Value struct {
 // Get returns the value at a path of keys, or null if it is absent. If the path leads through an
 // unknown value, Get returns that value, because everything below it is unknown too.
 func (v Value) Get(path ...string) Value {
+	current := v
 	for _, name := range path {
-		if v.IsUnknown() {
+		if current.IsUnknown() {
 			break
 		}
-		child := Value{At: v.At, name: name}
-		if i := v.index(name); i >= 0 {
-			child = v.children[i]
+		child := Value{At: current.At, name: name}
+		if i := current.index(name); i >= 0 {
+			child = current.children[i]
 		}
-		v = v.withKey(child)
+		current = current.withKey(child)
 	}
-	return v
+	return current
 }
 
 // Children returns the items of a list or the entries of a map, in order.

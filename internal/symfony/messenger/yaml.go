@@ -106,6 +106,7 @@ func scalar(node *yaml.Node) (kind, string) {
 	case node.Style&(yaml.LiteralStyle|yaml.FoldedStyle) != 0 && (lower == "" || strings.Contains(lower, "\n")):
 		return textKind, unknown(node.Value)
 	case node.Style != 0: // quoted, or a block scalar
+		return textKind, node.Value
 	case lower == "" || lower == "~" || lower == "null":
 		return nullKind, ""
 	case lower == "true" || lower == "false":
@@ -128,17 +129,21 @@ func (c *converter) convertMap(value Value, node *yaml.Node, depth int) (Value, 
 			return value, err
 		}
 		child, err := c.convert(node.Content[i+1], depth+1)
-		switch {
-		case err != nil:
+		if err != nil {
 			return value, err
+		}
+		isPlainKey := key.kind == textKind && key.text != "<<" && !isAmbiguousKey(node, node.Content[i])
+		switch {
 		case key.text == "<<" && child.kind == mapKind:
 			merged = append(merged, child)
 		case key.text == "<<" && child.kind == listKind:
 			merged = append(merged, child.children...)
-		case key.text == "<<" || key.kind != textKind || seen[key.text] || isAmbiguousKey(node, node.Content[i]):
+		case !isPlainKey || seen[key.text]:
 			return value, errorAt(key.At, "this key is repeated or needs quotes")
 		default:
-			child.name, child.At, seen[key.text] = key.text, key.At, true
+			seen[key.text] = true
+			child.name = key.text
+			child.At = key.At
 			value.children = append(value.children, child)
 		}
 	}
@@ -159,5 +164,7 @@ func (c *converter) convertMap(value Value, node *yaml.Node, depth int) (Value, 
 // isAmbiguousKey reports whether Symfony may read a key differently than a standard parser. Symfony
 // treats an anchor as part of the key, and ends an unquoted key between braces at the first space.
 func isAmbiguousKey(parent, key *yaml.Node) bool {
-	return key.Anchor != "" || parent.Style == yaml.FlowStyle && key.Style == 0 && strings.Contains(key.Value, " ")
+	isUnquotedInBraces := parent.Style == yaml.FlowStyle && key.Style == 0
+	endsAtSpace := isUnquotedInBraces && strings.Contains(key.Value, " ")
+	return key.Anchor != "" || endsAtSpace
 }

@@ -51,7 +51,8 @@ func (d *directory) addTo(options *messenger.Options, dotenv *messenger.Dotenv) 
 	if kernel, err := d.read("src/Kernel.php"); err == nil && customKernel.Match(kernel.Content) {
 		options.Unread = append(options.Unread, kernel.Name)
 	}
-	options.Import, options.Migrations = d.readImport, new(d.usesMigrations())
+	options.Import = d.readImport
+	options.Migrations = new(d.usesMigrations())
 	return d.addDotenv(dotenv, env)
 }
 
@@ -59,8 +60,9 @@ func (d *directory) addTo(options *messenger.Options, dotenv *messenger.Dotenv) 
 // bundle alone counts, because make:migration adds the inbox table to the first migration.
 func (d *directory) usesMigrations() bool {
 	bundles, err := d.read("config/bundles.php")
-	return err == nil && bytes.Contains(bundles.Content, []byte("DoctrineMigrationsBundle")) ||
-		len(d.glob("config/packages/doctrine_migrations.*")) > 0 || len(d.glob("migrations/Version*.php")) > 0
+	isRegistered := err == nil && bytes.Contains(bundles.Content, []byte("DoctrineMigrationsBundle"))
+	isConfigured := len(d.glob("config/packages/doctrine_migrations.*")) > 0
+	return isRegistered || isConfigured || len(d.glob("migrations/Version*.php")) > 0
 }
 
 // addDotenv reads the committed .env files. It skips the .local files, which describe a developer's

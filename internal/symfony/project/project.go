@@ -49,7 +49,8 @@ func Load(ctx context.Context, in Input) (*messenger.Configuration, error) {
 	if err != nil {
 		return nil, err
 	}
-	options, dotenv := messenger.Options{Environment: in.Environment}, messenger.NewDotenv(given)
+	options := messenger.Options{Environment: in.Environment}
+	dotenv := messenger.NewDotenv(given)
 	if in.Dir != "" {
 		root, openErr := os.OpenRoot(in.Dir)
 		if openErr != nil {
@@ -150,7 +151,8 @@ func (in Input) debugConfig(ctx context.Context, variables map[string]string, pa
 	defer cancel()
 	args := []string{"-d", "display_errors=stderr", "bin/console", "debug:config", "--no-ansi", "--env=" + in.Environment}
 	cmd := exec.CommandContext(ctx, "php", append(args, path...)...) // #nosec G204 -- the user asked for it with --console
-	cmd.Dir, cmd.Env = in.Dir, os.Environ()
+	cmd.Dir = in.Dir
+	cmd.Env = os.Environ()
 	for name, value := range variables {
 		cmd.Env = append(cmd.Env, name+"="+value)
 	}
