@@ -51,8 +51,6 @@ type DSN struct {
 	Host string
 	// Path includes the leading slash. With several addresses, the last non-empty path applies.
 	Path string
-	// Address is the host and path of every address, separated by commas.
-	Address string
 	// Query lists the query options in order.
 	Query []Option
 	// RawLogins lists the user[:password] part of every address that has one, still escaped.
@@ -64,7 +62,8 @@ func Parse(text string) *DSN {
 	d := &DSN{Type: redelivery.Custom}
 	scheme, rest, found := strings.Cut(text, ":")
 	if found && scheme != "" && !strings.ContainsAny(scheme, "/?#@"+string(PlaceholderStart)) {
-		d.Scheme, d.Type = scheme, typeOf(text)
+		d.Scheme = scheme
+		d.Type = typeOf(text)
 	} else {
 		rest = text
 	}
@@ -72,16 +71,15 @@ func Parse(text string) *DSN {
 	if d.Type == redelivery.Redis {
 		nodes = splitRedisNodes(rest)
 	}
-	var hosts, addresses []string
+	var hosts []string
 	for _, node := range nodes {
 		host, path := d.parseNode(node)
 		hosts = append(hosts, host)
-		addresses = append(addresses, host+path)
 		if path != "" {
 			d.Path = path
 		}
 	}
-	d.Host, d.Address = strings.Join(hosts, ","), strings.Join(addresses, ",")
+	d.Host = strings.Join(hosts, ",")
 	return d
 }
 
@@ -155,8 +153,13 @@ func Authority(address string) string {
 
 // endsInPassword reports whether authority is a truncated user:password rather than host:port.
 func endsInPassword(authority string) bool {
+	hasWholeLogin := strings.Contains(authority, "@")
+	isIPv6 := strings.HasPrefix(authority, "[")
+	if hasWholeLogin || isIPv6 {
+		return false
+	}
 	_, port, hasPort := strings.Cut(authority, ":")
-	return hasPort && !strings.Contains(authority, "@") && !strings.HasPrefix(authority, "[") && !isPort(port)
+	return hasPort && !isPort(port)
 }
 
 func isPort(text string) bool {

@@ -67,7 +67,8 @@ func (d *DSN) PathOptions() []Option {
 	case d.Type == redelivery.Redis && d.Host != "": // without a host, the path is a Unix socket
 		names = []string{"stream", "group", "consumer"}
 	case d.Type == redelivery.SQS && len(segments) > 0:
-		names, segments = []string{"queue_name"}, segments[len(segments)-1:]
+		names = []string{"queue_name"}
+		segments = segments[len(segments)-1:]
 	}
 	var options []Option
 	for i, name := range names {

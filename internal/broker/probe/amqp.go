@@ -38,7 +38,8 @@ func newAMQPProbe(t Target) *amqpProbe {
 	host := (&url.URL{Host: t.dsn.Host}).Hostname()
 	switch {
 	case t.isManagementURL():
-		p.endpoint, p.virtualHost = t.Broker()+strings.TrimSuffix(t.dsn.Path, "/"), t.option("vhost", "/")
+		p.endpoint = t.Broker() + strings.TrimSuffix(t.dsn.Path, "/")
+		p.virtualHost = t.option("vhost", "/")
 		p.queues = []string{"messages"}
 	case t.dsn.Scheme == "amqps":
 		p.endpoint = "https://" + net.JoinHostPort(host, "15671")

@@ -45,7 +45,9 @@ func (c *respConn) inspect(arrived []byte) (err error) {
 	for len(arrived) > 0 {
 		if c.body > 0 {
 			part := min(c.body, int64(len(arrived)))
-			if arrived, c.body = arrived[part:], c.body-part; c.body == 0 {
+			arrived = arrived[part:]
+			c.body -= part
+			if c.body == 0 {
 				c.endValue()
 			}
 			continue
@@ -55,7 +57,8 @@ func (c *respConn) inspect(arrived []byte) (err error) {
 		if end == 0 {
 			part = arrived
 		}
-		c.line, arrived = append(c.line, part...), arrived[len(part):]
+		c.line = append(c.line, part...)
+		arrived = arrived[len(part):]
 		if err = c.checkPrefix(c.line); err != nil {
 			return err
 		}
@@ -102,7 +105,8 @@ func (c *respConn) checkPrefix(line []byte) error {
 // parseLine reserves memory for the value that the line contains or announces. It returns the
 // length of the body that follows, including the line ending, or 0 if there is no body.
 func (c *respConn) parseLine(line []byte) (body int64, err error) {
-	kind, text := line[0], string(bytes.TrimRight(line[1:], "\r\n"))
+	kind := line[0]
+	text := string(bytes.TrimRight(line[1:], "\r\n"))
 	if kind != '$' && kind != '*' {
 		if err = c.add(int64(len(text)) + elementWeight); err == nil {
 			c.endValue()

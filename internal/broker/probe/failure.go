@@ -68,7 +68,8 @@ func explainNetwork(target Target, err error) *queuestate.Failure {
 	)
 	where := target.Broker()
 	if errors.As(err, &node) {
-		err, where = node.cause, where+node.suffix
+		err = node.cause
+		where += node.suffix
 	}
 	if problem := describeTLSError(err); problem != "" {
 		return failed(ReasonTLSFailed, "%s: %s", where, problem)
@@ -105,9 +106,11 @@ func explainNetwork(target Target, err error) *queuestate.Failure {
 }
 
 func timedOut(err error) bool {
+	if errors.Is(err, context.DeadlineExceeded) || errors.Is(err, os.ErrDeadlineExceeded) {
+		return true
+	}
 	var network net.Error
-	return errors.Is(err, context.DeadlineExceeded) || errors.Is(err, os.ErrDeadlineExceeded) ||
-		errors.As(err, &network) && network.Timeout()
+	return errors.As(err, &network) && network.Timeout()
 }
 
 // describeTLSError returns a message for a TLS error, or "" for any other error.

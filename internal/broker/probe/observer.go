@@ -112,7 +112,8 @@ func (o *Observer) start(owner string, w *watch) {
 	if w.busy || len(w.targets) == 0 || o.ctx.Err() != nil {
 		return
 	}
-	w.busy, w.due = true, o.clock().Add(o.interval)
+	w.busy = true
+	w.due = o.clock().Add(o.interval)
 	targets := slices.Clone(w.targets)
 	o.running.Go(func() { o.probeAll(owner, w, targets) })
 }
@@ -148,10 +149,14 @@ func (o *Observer) probeAll(owner string, w *watch, targets []Target) {
 		if fresh[i].Seen == nil {
 			fresh[i].Seen = previous.Seen // keep the last successful observation
 		}
-		changed = changed || !reflect.DeepEqual(previous.Seen, fresh[i].Seen) ||
-			!reflect.DeepEqual(previous.Failure, fresh[i].Failure) || previous.At.IsZero()
+		isFirstResult := previous.At.IsZero()
+		isSame := reflect.DeepEqual(previous.Seen, fresh[i].Seen) && reflect.DeepEqual(previous.Failure, fresh[i].Failure)
+		if isFirstResult || !isSame {
+			changed = true
+		}
 	}
-	w.results, w.busy = fresh, false
+	w.results = fresh
+	w.busy = false
 	current := o.owners[owner] == w
 	o.mutex.Unlock()
 	if changed && current && o.ctx.Err() == nil {
@@ -190,7 +195,9 @@ func (o *Observer) probeIfResponsive(target Target, b *limiter, queuedAt time.Ti
 	seen, err := Probe(o.ctx, target)
 	var failure *queuestate.Failure
 	if errors.As(err, &failure) && failure.Reason == ReasonNoAnswer && !target.timesOutAlone() {
-		b.timeouts, b.lastTimeout, b.lastTimeoutAt = b.timeouts+1, failure, o.clock()
+		b.timeouts++
+		b.lastTimeout = failure
+		b.lastTimeoutAt = o.clock()
 	} else {
 		b.timeouts = 0
 	}

@@ -42,7 +42,8 @@ func NewResult(target Target, seen queuestate.Observation, err error, at time.Ti
 func run(ctx context.Context, target Target) (seen queuestate.Observation, err error) {
 	defer func() {
 		if recover() != nil {
-			seen, err = queuestate.Observation{}, egress.WrongProtocol(string(target.Type))
+			seen = queuestate.Observation{}
+			err = egress.WrongProtocol(string(target.Type))
 		}
 	}()
 	switch target.Type {

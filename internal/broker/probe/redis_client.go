@@ -41,7 +41,8 @@ func NewRedis(target Target) (redis.UniversalClient, error) {
 	}
 	user, password := target.dsn.Login()
 	if auth := target.option("auth", ""); auth != "" { // takes precedence, as in Symfony
-		user, password = "", auth
+		user = ""
+		password = auth
 	}
 	options := target.redisOptions(addresses[0], user, password)
 	options.DB = database
@@ -49,7 +50,9 @@ func NewRedis(target Target) (redis.UniversalClient, error) {
 	case target.masterName() != "":
 		options.Dialer = target.dialMaster
 	case target.isCluster():
-		options.Addrs, options.IsClusterMode, options.Dialer = addresses, true, target.dialClusterNode
+		options.Addrs = addresses
+		options.IsClusterMode = true
+		options.Dialer = target.dialClusterNode
 	}
 	client := redis.NewUniversalClient(options)
 	if clusterClient, ok := client.(*redis.ClusterClient); ok {
@@ -83,8 +86,11 @@ func (t Target) masterName() string {
 
 // isCluster reports whether Symfony would treat the DSN as a Redis cluster.
 func (t Target) isCluster() bool {
-	return t.masterName() == "" &&
-		(len(redisAddresses(t)) > 1 || len(t.subOptions("host")) > 0 || dsn.IsTrue(t.dsn.Option("redis_cluster")))
+	if t.masterName() != "" {
+		return false
+	}
+	listsNodes := len(redisAddresses(t)) > 1 || len(t.subOptions("host")) > 0
+	return listsNodes || dsn.IsTrue(t.dsn.Option("redis_cluster"))
 }
 
 // redisAddresses returns the DSN's hosts. It falls back to the host[...] options, then to a Unix

@@ -42,15 +42,17 @@ func (t Target) dialRedis(ctx context.Context, _, address string) (net.Conn, err
 
 // usesRedisTLS follows Symfony, where the scheme or any ssl[...] option enables TLS.
 func (t Target) usesRedisTLS() bool {
-	return t.dsn.Scheme == "rediss" || t.dsn.Scheme == "valkeys" || dsn.IsTrue(t.dsn.Option("tls")) ||
-		len(t.subOptions("ssl")) > 0
+	hasTLSScheme := t.dsn.Scheme == "rediss" || t.dsn.Scheme == "valkeys"
+	hasTLSOption := dsn.IsTrue(t.dsn.Option("tls")) || len(t.subOptions("ssl")) > 0
+	return hasTLSScheme || hasTLSOption
 }
 
 // redisTLSConfig applies PHP's SSL context options peer_name, verify_peer and verify_peer_name. If
 // the target has a CA bundle, the certificate chain is verified even if verify_peer is off.
 func (t Target) redisTLSConfig(host string) *tls.Config {
 	isOn := func(name string) bool { return dsn.IsTrue(cmp.Or(t.dsn.Option("ssl", name), "1")) }
-	checkCA, checkName := t.CA != nil || isOn("verify_peer"), isOn("verify_peer_name")
+	checkCA := t.CA != nil || isOn("verify_peer")
+	checkName := isOn("verify_peer_name")
 	config := t.tlsConfig()
 	config.ServerName = cmp.Or(t.dsn.Option("ssl", "peer_name"), host)
 	if checkCA && checkName {

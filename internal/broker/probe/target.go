@@ -72,13 +72,14 @@ func NewTarget(name string, transportType redelivery.Type, rawURL string, place 
 		Transport: name, Type: transportType, Place: place, rawURL: rawURL, dsn: dsn.Parse(rawURL),
 		RedeliverTimeout: redelivery.RedeliverTimeout.Default, Timeout: DefaultTimeout,
 	}
-	switch {
-	case transportType == redelivery.Doctrine: // the DSN is optional and has no credentials
-	case isAmbiguous(transportType, rawURL):
+	needsURL := transportType != redelivery.Doctrine // Doctrine's DSN is optional and has no credentials.
+	if needsURL && isAmbiguous(transportType, rawURL) {
 		return Target{}, failed(ReasonInvalidURL,
 			"the URL is ambiguous: in a user name, password or option write @ as %%40, / as %%2F, ? as %%3F, "+
 				"# as %%23 and , as %%2C")
-	case target.dsn.Type != transportType && !target.isManagementURL():
+	}
+	fitsType := target.dsn.Type == transportType || target.isManagementURL()
+	if needsURL && !fitsType {
 		return Target{}, failed(ReasonInvalidURL,
 			"the URL is not valid for a transport of type %s: use the transport's DSN", transportType)
 	}
@@ -115,7 +116,8 @@ func (t Target) brokerKey() string {
 // timesOutAlone reports whether t can time out while other targets on its broker respond, because
 // of a locked table or one dead cluster node.
 func (t Target) timesOutAlone() bool {
-	return t.database != nil || t.Type == redelivery.Redis && t.isCluster()
+	isRedisCluster := t.Type == redelivery.Redis && t.isCluster()
+	return t.database != nil || isRedisCluster
 }
 
 // String returns the transport name and broker address, without credentials.
@@ -214,15 +216,20 @@ var nextNode = regexp.MustCompile(`,\s*(?:redis|valkey)s?:`)
 // Redis option contains a comma.
 func isAmbiguous(transportType redelivery.Type, rawURL string) bool {
 	_, rest, _ := strings.Cut(rawURL, ":")
-	nodes, ends := []string{rest}, "/?#"
-	if transportType == redelivery.Redis {
-		nodes, ends = nextNode.Split(rest, -1), "/?#,"
+	isRedis := transportType == redelivery.Redis
+	nodes := []string{rest}
+	ends := "/?#"
+	if isRedis {
+		nodes = nextNode.Split(rest, -1)
+		ends += ","
 	}
 	return slices.ContainsFunc(nodes, func(node string) bool {
 		node = strings.TrimPrefix(node, "//")
 		end := strings.IndexAny(node, ends)
+		if end >= 0 && strings.Contains(node[end:], "@") {
+			return true
+		}
 		_, query, _ := strings.Cut(node, "?")
-		return end >= 0 && strings.Contains(node[end:], "@") ||
-			transportType == redelivery.Redis && strings.Contains(query, ",")
+		return isRedis && strings.Contains(query, ",")
 	})
 }
