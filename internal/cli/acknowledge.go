@@ -74,7 +74,9 @@ func (a *acknowledgeCommand) run(command *cobra.Command, arguments []string) err
 	if err != nil {
 		return err
 	}
-	ctx, out, name := command.Context(), command.OutOrStdout(), inboxName(arguments[0])
+	ctx := command.Context()
+	out := command.OutOrStdout()
+	name := inboxName(arguments[0])
 	inbox, err := connected.inbox(ctx, name)
 	if err != nil {
 		return err

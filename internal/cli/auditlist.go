@@ -53,10 +53,11 @@ func (p *listPrinter) print(e audit.Entry, now time.Time) error {
 		_, _ = fmt.Fprintln(p.table, "ROW\tQUEUE\tCLASS\tAGE\tMESSAGE ID\tVERDICT") // Flush reports write errors.
 	}
 	p.caveat = p.caveat || e.Verdict == audit.NotHandled
-	queue, age := e.Queue, "-"
+	queue := e.Queue
 	if !strings.HasSuffix(e.Source, ".messenger_messages") { // Row ids are unique only within a source.
 		queue += " (" + e.Source + ")"
 	}
+	age := "-"
 	if !e.Queued.IsZero() {
 		age = duration.HumanDuration(max(now.Sub(e.Queued), 0))
 	}

@@ -152,9 +152,10 @@ func printChecks(out io.Writer, format string, checks []checkReport) error {
 		}
 		// Neither PruningHealthy=False nor an incomplete scan affects Ready. Fail anyway, so that the
 		// cause is corrected before the manifest is deployed.
-		if meta.IsStatusConditionFalse(report.Conditions, v1alpha1.ConditionPruningHealthy) ||
-			meta.IsStatusConditionFalse(report.Conditions, v1alpha1.ConditionRecordsRenewed) ||
-			report.Scan != nil && report.Scan.Unreadable > 0 {
+		isUnhealthy := meta.IsStatusConditionFalse(report.Conditions, v1alpha1.ConditionPruningHealthy)
+		isNotRenewed := meta.IsStatusConditionFalse(report.Conditions, v1alpha1.ConditionRecordsRenewed)
+		isScanIncomplete := report.Scan != nil && report.Scan.Unreadable > 0
+		if isUnhealthy || isNotRenewed || isScanIncomplete {
 			return fmt.Errorf("%s would not be pruned", qualified(report.Namespace, report.Name))
 		}
 	}

@@ -128,12 +128,15 @@ func (p *pruneFlags) prune(command *cobra.Command, inbox *v1alpha1.MessagingInbo
 // withScanOutcome turns a Done report into a Failed one if its scan makes the command fail. A Job's
 // report stays Done in that case, because the operator evaluates the scan separately.
 func withScanOutcome(report pruner.Report) pruner.Report {
-	reason, err := v1alpha1.ReasonRenewalIncomplete, scanError(runner.ScanResult(report.Scan))
+	reason := v1alpha1.ReasonRenewalIncomplete
+	err := scanError(runner.ScanResult(report.Scan))
 	if err == nil {
-		reason, err = v1alpha1.ReasonRenewalOverdue, lateError(report.Scan)
+		reason = v1alpha1.ReasonRenewalOverdue
+		err = lateError(report.Scan)
 	}
 	if err != nil && report.Result == pruner.ResultDone {
-		report.Result, report.Reason = pruner.ResultFailed, reason
+		report.Result = pruner.ResultFailed
+		report.Reason = reason
 		report.Message = fmt.Sprintf("The run failed: %s. %s", strings.TrimSuffix(err.Error(), "."), report.Message)
 	}
 	return report

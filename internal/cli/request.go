@@ -36,7 +36,8 @@ type runRequest struct {
 
 func newRunRequest(command *cobra.Command) *runRequest {
 	r := &runRequest{cluster: newCluster(), output: newOutput()}
-	command.Args, command.ValidArgsFunction = exactlyOneName, r.completeName
+	command.Args = exactlyOneName
+	command.ValidArgsFunction = r.completeName
 	r.addFlags(command)
 	r.output.addFlags(command)
 	command.Flags().BoolVar(&r.wait, "wait", true, "wait for the run to finish and print its result")
@@ -86,11 +87,14 @@ func (r *runRequest) run(command *cobra.Command, name, kind string) error {
 	if err != nil {
 		return err
 	}
-	ctx, out := command.Context(), command.OutOrStdout()
+	ctx := command.Context()
+	out := command.OutOrStdout()
 	id := kind + "@" + time.Now().UTC().Format(time.RFC3339Nano)
 	inbox, err := connected.annotate(ctx, name, v1alpha1.RequestAnnotation, id)
+	if err != nil {
+		return err
+	}
 	switch {
-	case err != nil:
 	case r.output.humanReadable():
 		err = printLine(out, "%s %s requested", resourceName(name), kind)
 	case !r.wait || r.output.format == outputName:

@@ -43,7 +43,8 @@ func (f *symfonyFlags) load(command *cobra.Command, files []string) (*messenger.
 	if f.manifest == "-" && slices.Contains(files, "-") {
 		return nil, nil, errors.New("the configuration and the manifest cannot both be standard input")
 	}
-	f.input.Files, f.input.Stdin = files, command.InOrStdin()
+	f.input.Files = files
+	f.input.Stdin = command.InOrStdin()
 	config, err := project.Load(command.Context(), f.input)
 	if err != nil || f.manifest == "" {
 		return config, nil, err
@@ -149,10 +150,14 @@ func printLintReport(out io.Writer, report lint.Report, format string, strict bo
 	default:
 		err = fmt.Errorf("--output is %q; it can be text or json", format)
 	}
-	if err == nil && (report.Count(lint.Error) > 0 || strict && report.Count(lint.Note) > 0) {
+	if err != nil {
+		return err
+	}
+	failsStrictly := strict && report.Count(lint.Note) > 0
+	if report.Count(lint.Error) > 0 || failsStrictly {
 		return errors.New("lint failed")
 	}
-	return err
+	return nil
 }
 
 func newDiffCommand() *cobra.Command {

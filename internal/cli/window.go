@@ -98,8 +98,8 @@ func (w *windowCommand) read(command *cobra.Command, arguments []string) ([]*v1a
 // isFile reports whether an argument looks like a file name rather than a resource name.
 func isFile(argument string) bool {
 	extension := filepath.Ext(argument)
-	return extension == ".yaml" || extension == ".yml" || extension == ".json" || strings.Contains(argument, "/") ||
-		argument == "-"
+	hasFileExtension := extension == ".yaml" || extension == ".yml" || extension == ".json"
+	return hasFileExtension || strings.Contains(argument, "/") || argument == "-"
 }
 
 func printWindow(out io.Writer, format string, inbox *v1alpha1.MessagingInbox) error {

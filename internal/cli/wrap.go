@@ -57,12 +57,17 @@ func unwrap(text string) string {
 	var lines []string
 	previous := ""
 	for line := range strings.SplitSeq(text, "\n") {
-		before, now := indentation(previous), indentation(line)
-		if previous != "" && line != "" && (before+now == 0 || before > 0 && now > before) {
-			lines[len(lines)-1] += " " + line[now:]
+		previousIndent := indentation(previous)
+		indent := indentation(line)
+		bothHaveText := previous != "" && line != ""
+		continuesParagraph := previousIndent == 0 && indent == 0
+		continuesEntry := previousIndent > 0 && indent > previousIndent
+		if bothHaveText && (continuesParagraph || continuesEntry) {
+			lines[len(lines)-1] += " " + line[indent:]
 			continue
 		}
-		lines, previous = append(lines, line), line
+		lines = append(lines, line)
+		previous = line
 	}
 	return strings.Join(lines, "\n")
 }

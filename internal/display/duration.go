@@ -21,7 +21,8 @@ func Duration(d time.Duration) string {
 // WithDays formats d as in a manifest. From two days on, it adds the days and whole hours:
 // "402h (16d 18h)".
 func WithDays(d time.Duration) string {
-	days, hours := int64(d/time.Hour)/24, int64(d/time.Hour)%24
+	days := int64(d/time.Hour) / 24
+	hours := int64(d/time.Hour) % 24
 	switch {
 	case days < 2:
 		return Duration(d)

@@ -58,7 +58,8 @@ func List(out io.Writer, inboxes []v1alpha1.MessagingInbox, options Options) err
 
 // Show writes the status of one resource.
 func Show(out io.Writer, inbox *v1alpha1.MessagingInbox, options Options) error {
-	v, status := &view{Options: options}, &inbox.Status
+	v := &view{Options: options}
+	status := &inbox.Status
 	v.row("Name:", inbox.Namespace+"/"+inbox.Name)
 	v.row("Status:", v.readiness(inbox))
 	v.retention(status.Retention)
@@ -266,12 +267,14 @@ func grouped(n int64) string {
 
 // size formats bytes in binary units, such as 1.5 KiB.
 func size(bytes int64) string {
-	value, unit := float64(bytes), "B"
+	value := float64(bytes)
+	unit := "B"
 	for _, larger := range []string{"KiB", "MiB", "GiB", "TiB"} {
 		if value < 1024 {
 			break
 		}
-		value, unit = value/1024, larger
+		value /= 1024
+		unit = larger
 	}
 	if unit == "B" || value >= 100 {
 		return fmt.Sprintf("%.0f %s", value, unit)
