@@ -31,7 +31,8 @@ func (b backoff) total(retries int64) Setting {
 func (b backoff) sum(retries int64) time.Duration {
 	var sum time.Duration
 	base := milliseconds{whole: b.delay}
-	step, growth := int64(1), b.multiplier // growth is multiplier^step
+	step := int64(1)
+	growth := b.multiplier // multiplier^step
 	for done := int64(0); done < retries && sum < overflow; {
 		delay := b.longest(base)
 		if b.staysAt(delay) {
@@ -41,7 +42,8 @@ func (b backoff) sum(retries int64) time.Duration {
 		sum = add(sum, multiply(b.effectiveDelay(delay), count))
 		done += count
 		if done >= summedExactly*step {
-			step, growth = 2*step, growth.squared()
+			step *= 2
+			growth = growth.squared()
 		}
 		base = base.times(growth)
 	}

@@ -59,8 +59,11 @@ func (t Type) AckTimeout() *Definition { return kindOf(t).ackTimeout }
 // Redelivers reports whether the transport can redeliver a message, directly or through a failure
 // transport.
 func (t Transport) Redelivers() bool {
+	if t.Type.HasBroker() {
+		return true
+	}
 	redelivers := kindOf(t.Type).redelivers
-	return t.Type.HasBroker() || redelivers != nil && redelivers(t)
+	return redelivers != nil && redelivers(t)
 }
 
 // forwards reports whether the transport sends failed messages to another transport. The global
@@ -69,8 +72,11 @@ func (t Transport) forwards() bool {
 	if t.FailureTransport == "" || t.FailureTransport == t.Name {
 		return false
 	}
+	if t.Type.HasBroker() {
+		return true
+	}
 	forwards := kindOf(t.Type).forwards
-	return t.Type.HasBroker() || forwards != nil && forwards(t)
+	return forwards != nil && forwards(t)
 }
 
 // redelivery returns the maximum time until a message whose acknowledgement was lost is redelivered

@@ -48,7 +48,8 @@ func eachRoute(transports []Transport, named map[string]*Transport, window func(
 	auxiliary := map[string]bool{} // outboxes and failure transports are part of other windows
 	for _, t := range transports {
 		windows = append(windows, window(routeOf(named[t.Name], named)))
-		auxiliary[t.Outbox], auxiliary[t.FailureTransport] = true, true
+		auxiliary[t.Outbox] = true
+		auxiliary[t.FailureTransport] = true
 	}
 	// The spec does not describe Symfony's message routing, so assume that a redispatch from any
 	// transport can reach a covered transport.
@@ -72,12 +73,17 @@ func requirementOf(windows []Window) Requirement {
 
 func (r *Requirement) include(w Window) {
 	r.Undeclared = appendNew(r.Undeclared, w.Undeclared...)
+	if !r.Bounded {
+		return
+	}
 	switch {
-	case !r.Bounded:
 	case !w.Bounded:
-		r.Bounded, r.Required, r.Deciding = false, 0, w.Transport
+		r.Bounded = false
+		r.Required = 0
+		r.Deciding = w.Transport
 	case r.Deciding == "" || w.Duration > r.Required:
-		r.Required, r.Deciding = w.Duration, w.Transport
+		r.Required = w.Duration
+		r.Deciding = w.Transport
 	}
 }
 

@@ -29,14 +29,17 @@ func routeOf(t *Transport, transports map[string]*Transport) route {
 	case !exists:
 		found.noOutbox = noSuchTransport(t.Path+".outbox", t.Outbox)
 	case outbox.Window.IsSet() || outbox.Redelivers():
-		found.outbox, found.outboxChain = outbox, failureChain(outbox, transports)
+		found.outbox = outbox
+		found.outboxChain = failureChain(outbox, transports)
 	}
 	return found
 }
 
 // redelivers reports whether any transport on the route can redeliver a message.
 func (p route) redelivers() bool {
-	return p.transport.Window.IsSet() || p.transport.Redelivers() || p.outbox != nil || p.noOutbox != ""
+	transportRedelivers := p.transport.Window.IsSet() || p.transport.Redelivers()
+	outboxMayRedeliver := p.outbox != nil || p.noOutbox != ""
+	return transportRedelivers || outboxMayRedeliver
 }
 
 // hops returns the transports whose replay window and downtime count. The route's own transport

@@ -140,7 +140,8 @@ func (w *Window) addHop(t, hop Transport, role hopRole) {
 	retries := retryDelays(hop)
 	if hop.scanInterval > 0 { // Scans also see a message that waits for a delayed retry.
 		w.add(hop, Term{Name: TermScanInterval, Transport: name}, known(byDefault(hop.scanInterval)))
-		waits, retries = false, noDelay(hop)
+		waits = false
+		retries = noDelay(hop)
 	}
 	if hop.Window.IsSet() {
 		w.add(hop, Term{Name: TermDeclaredWindow, Transport: name}, declaredWindow(t, hop, retries, role == ownHop, waits))
@@ -211,7 +212,8 @@ func (w *Window) add(hop Transport, term Term, p part) {
 		return
 	}
 	if p.known.Value > w.longest.value {
-		w.longest.value, w.longest.field = p.known.Value, windowField(hop)
+		w.longest.value = p.known.Value
+		w.longest.field = windowField(hop)
 		if hop.Window.IsSet() {
 			w.longest.field += " (too long)"
 		}
@@ -224,7 +226,8 @@ func (w *Window) add(hop Transport, term Term, p part) {
 	if p.known.Value == 0 && p.known.Origin == OriginDefault {
 		return
 	}
-	term.Value, term.Origin = p.known.Value, p.known.Origin
+	term.Value = p.known.Value
+	term.Origin = p.known.Origin
 	w.Terms = append(w.Terms, term)
 	if w.Bounded {
 		w.Duration = sum
@@ -240,7 +243,8 @@ func (w *Window) sum() time.Duration {
 }
 
 func (w *Window) markUnbounded(fields ...string) {
-	w.Bounded, w.Duration = false, 0
+	w.Bounded = false
+	w.Duration = 0
 	w.Undeclared = appendNew(w.Undeclared, fields...)
 }
 
@@ -261,8 +265,10 @@ func shorterThan(t Transport) *time.Duration {
 // transport's and the hop's value. It is at least 1, because a broker that never loses an
 // acknowledgement would need no inbox.
 func lostAcks(t, hop Transport) Count {
-	k, other := t.LostAcks.or(DefaultLostAcks), hop.LostAcks.or(DefaultLostAcks)
-	if other.Value > k.Value || hop.Window.IsSet() && k.Origin == OriginDefault {
+	k := t.LostAcks.or(DefaultLostAcks)
+	other := hop.LostAcks.or(DefaultLostAcks)
+	hopOverridesDefault := hop.Window.IsSet() && k.Origin == OriginDefault
+	if other.Value > k.Value || hopOverridesDefault {
 		k = other
 	}
 	k.Value = max(k.Value, 1)

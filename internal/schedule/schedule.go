@@ -174,15 +174,19 @@ func (s *Schedule) offsetValidUntil(t time.Time) time.Time {
 // set back during the longest interval, so it may be too long by that shift.
 func (s *Schedule) LongestInterval() time.Duration {
 	var longest int
-	first, last := -1, -1 // minutes of the day
+	// The first and the last tick of a day, in minutes since midnight.
+	first := -1
+	last := -1
 	for minute := range 24 * 60 {
 		if s.sparsest.Hour&(1<<(minute/60)) == 0 || s.sparsest.Minute&(1<<(minute%60)) == 0 {
 			continue
 		}
 		if first < 0 {
-			first, last = minute, minute
+			first = minute
+			last = minute
 		}
-		longest, last = max(longest, minute-last), minute
+		longest = max(longest, minute-last)
+		last = minute
 	}
 	interval := max(time.Duration(longest)*time.Minute, s.longestDayGap()-time.Duration(last-first)*time.Minute)
 	if interval <= time.Hour {
@@ -198,7 +202,9 @@ var reference = time.Date(2026, time.January, 1, 0, 0, 0, 0, time.UTC)
 func (s *Schedule) longestDayGap() time.Duration {
 	const allDays, allMonths = 1<<32 - 2, 1<<13 - 2
 	midnights := *s.spec
-	midnights.Hour, midnights.Minute = 1, 1
+	midnights.Hour = 1   // the bit of hour 0
+	midnights.Minute = 1 // the bit of minute 0
+
 	end := reference.AddDate(28, 0, 0) // Dates and weekdays repeat after 28 years.
 	if midnights.Dom&allDays == allDays && midnights.Month&allMonths == allMonths {
 		end = reference.Add(7 * day)
@@ -206,16 +212,19 @@ func (s *Schedule) longestDayGap() time.Duration {
 	var longest time.Duration
 	for tick := firstTick(midnights, reference, 0); !tick.IsZero() && tick.Before(end); {
 		next := firstTick(midnights, tick.Add(day), 0)
-		longest, tick = max(longest, next.Sub(tick)), next
+		longest = max(longest, next.Sub(tick))
+		tick = next
 	}
 	return longest
 }
 
 // daylightShift returns the difference between the zone's largest and smallest offset in a year.
 func (s *Schedule) daylightShift() time.Duration {
-	least, most := s.offsetAt(reference), s.offsetAt(reference)
+	least := s.offsetAt(reference)
+	most := least
 	for t := reference; t.Year() == reference.Year(); t = s.offsetValidUntil(t) {
-		least, most = min(least, s.offsetAt(t)), max(most, s.offsetAt(t))
+		least = min(least, s.offsetAt(t))
+		most = max(most, s.offsetAt(t))
 	}
 	return most - least
 }
