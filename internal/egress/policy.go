@@ -94,7 +94,8 @@ func withEmbeddedIPv4(address netip.Addr) []netip.Addr {
 func (p Policy) refusal(names []string, address netip.Addr) string {
 	allowed := len(p.AllowedHosts) == 0 || slices.ContainsFunc(names, p.allowsName)
 	for _, form := range withEmbeddedIPv4(address) {
-		if !p.AllowLinkLocal && (form.IsLinkLocalUnicast() || form.IsLinkLocalMulticast() || within(metadata, form)) {
+		linkLocal := form.IsLinkLocalUnicast() || form.IsLinkLocalMulticast()
+		if !p.AllowLinkLocal && (linkLocal || within(metadata, form)) {
 			return isLinkLocal
 		}
 		if within(p.Denied, form) {
@@ -121,8 +122,9 @@ func (p Policy) allowsName(host string) bool {
 	host = strings.ToLower(strings.TrimSuffix(host, "."))
 	for _, allowed := range p.AllowedHosts {
 		allowed = strings.ToLower(strings.TrimSuffix(allowed, "."))
-		if parent, isWildcard := strings.CutPrefix(allowed, "*."); host == allowed || isWildcard &&
-			strings.HasSuffix(host, "."+parent) {
+		parent, isWildcard := strings.CutPrefix(allowed, "*.")
+		matchesWildcard := isWildcard && strings.HasSuffix(host, "."+parent)
+		if host == allowed || matchesWildcard {
 			return true
 		}
 	}
