@@ -140,13 +140,14 @@ func DescribeError(err error, prefix string) (message string, found bool) {
 	case errors.As(err, &rejected):
 		message = fmt.Sprintf("the server's certificate is not valid (x509 reason %d): renew it", rejected.Reason)
 	case alert == nil:
+		return "", false
 	case alert[1] == "certificate required":
 		message = "the server requires a client certificate: set " + client
 	default:
 		message = "the server refuses the client certificate (" + alert[1] + "): " +
 			"reference one that it trusts in " + client
 	}
-	return message, message != ""
+	return message, true
 }
 
 func unusable(message string) error {
