@@ -166,9 +166,9 @@ func addSecretRefs(spec map[string]any) {
 	transports, _ := spec["transports"].([]any)
 	for _, item := range transports {
 		if t, _ := item.(map[string]any); t["type"] == "redis" || t["type"] == "amqp" {
-			// Queues with equal references count as one, but each transport has its own variable.
-			// The reference is part of the lease's scope, so it must not depend on the order of the transports.
-			// A digest is a valid Secret name for any transport name.
+			// Each transport has its own variable, but queues with equal references count as one. A digest
+			// of the transport's name is distinct and always a valid Secret name. Unlike an index, it also
+			// keeps the lease's scope the same when the transports are reordered.
 			add(t["observe"], fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, t["name"]))))
 		}
 	}
