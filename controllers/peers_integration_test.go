@@ -200,9 +200,9 @@ func TestSharedTable_ConflictHidesOtherNamespace(t *testing.T) {
 	short.Name = "webshop"
 	apply(t, short)
 	refused := await(t, short, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse,
-		v1alpha1.ReasonTooShortForOthers, "of another MessagingInbox", "unbounded")
+		v1alpha1.ReasonLeaseUnbounded, "of another MessagingInbox", "unbounded")
 
-	event := awaitEvent(t, short, v1alpha1.ReasonTooShortForOthers)
+	event := awaitEvent(t, short, v1alpha1.ReasonLeaseUnbounded)
 	for _, secret := range []string{longNamespace, "payroll"} {
 		if strings.Contains(event+describe(refused), secret) {
 			t.Errorf("the event or status reveals the other team: %s\n%s", event, describe(refused))

@@ -121,7 +121,7 @@ func TestRequest_KeepsOtherResourcesRecords(t *testing.T) {
 	})
 	s.step(t)
 	s.mustHaveOutcome(t, "Stopped")
-	s.mustRefuse(t, v1alpha1.ReasonTooShortForOthers)
+	s.mustRefuse(t, v1alpha1.ReasonLeaseUnbounded)
 	s.mustHaveJobs(t, 0)
 }
 

@@ -87,7 +87,7 @@ const (
 	ReasonRunNotStarted     = "RunNotStarted" // the Job was rejected or its pod cannot start
 	ReasonRunFailed         = "RunFailed"
 	ReasonRunIncomplete     = "RunIncomplete" // the next run continues
-	ReasonTooShortForOthers = "TooShortForOthers"
+	ReasonLeaseUnbounded    = "LeaseUnbounded"
 	ReasonLeaseUnreadable   = "LeaseUnreadable"
 	ReasonRenewalIncomplete = "RenewalIncomplete"
 

@@ -155,7 +155,7 @@ func (e *evaluation) updateOtherLeases() {
 	}
 	e.pruning.LeaseUnreadable = lease.Verdict{Unreadable: e.State.LeasesUnreadable}.Refusal(deletion)
 	if l := e.State.BlockingLease; l != nil && l.ID != deletion.ID {
-		e.pruning.TooShortForOthers = lease.Verdict{Blocking: l}.Refusal(deletion)
+		e.pruning.LeaseUnbounded = lease.Verdict{Blocking: l}.Refusal(deletion)
 	}
 	e.Status.Retention.PruneAfter = &v1alpha1.CompactDuration{Duration: e.PruneAfter()}
 }

@@ -75,7 +75,7 @@ func TestEvaluate_DoubtStopsOnlyWhatItMakesUnsafe(t *testing.T) {
 			w.facts.Database.Schema.DeletionBlocker = &errclass.Failure{Class: errclass.Transient, Message: "no index"}
 		}, "renew ready", "SchemaMismatch"},
 		"Jobs not read":        {"", func(w *world) { w.facts.Cluster = nil }, "renew ready", ""},
-		"unbounded lease":      {"", otherLease(lease.Unbounded), "renew ready", "TooShortForOthers"},
+		"unbounded lease":      {"", otherLease(lease.Unbounded), "renew ready", "LeaseUnbounded"},
 		"longer lease":         {"", otherLease(440 * time.Hour), "renew delete ready", ""},
 		"longer lease, period": {"retention: {period: 168h}", otherLease(440 * time.Hour), "renew delete ready", ""},
 		"unreadable lease":     {"", func(w *world) { w.facts.Leases.Current.Add("newer format", start) }, "renew ready", "LeaseUnreadable"},

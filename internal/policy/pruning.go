@@ -21,8 +21,8 @@ type pruningState struct {
 	TableBlocker *errclass.Failure
 	// AwaitsMigration is true in the CLI if the controller would have migrated the table by now.
 	AwaitsMigration bool
-	// TooShortForOthers describes another resource whose lease is unbounded.
-	TooShortForOthers string
+	// LeaseUnbounded describes another resource whose lease is unbounded.
+	LeaseUnbounded string
 	// LeaseUnreadable explains why the leases of other resources cannot be evaluated.
 	LeaseUnreadable string
 	// HeldBy is the lease id of another resource that delays the deletion of expired records, because
@@ -49,7 +49,7 @@ func (f RoleFacts) deniesRenewal() bool { return f.Denied != nil && !f.MayRenew 
 
 // blockedByLeases reports whether pruning is refused to protect other resources that share the table.
 func (f pruningState) blockedByLeases() bool {
-	return f.TooShortForOthers != "" || f.LeaseUnreadable != ""
+	return f.LeaseUnbounded != "" || f.LeaseUnreadable != ""
 }
 
 // pruningHealthy reports whether expired records are being deleted.
@@ -81,8 +81,8 @@ func pruningHealthy(spec *v1alpha1.MessagingInboxSpec, state pruningState) metav
 		return isFalse(conditionType, v1alpha1.ReasonRunNotStarted, "%s", state.NotStarted)
 	case state.Overdue != "":
 		return isFalse(conditionType, v1alpha1.ReasonRunFailed, "%s", state.Overdue)
-	case state.TooShortForOthers != "":
-		return isFalse(conditionType, v1alpha1.ReasonTooShortForOthers, "Nothing is deleted: %s", state.TooShortForOthers)
+	case state.LeaseUnbounded != "":
+		return isFalse(conditionType, v1alpha1.ReasonLeaseUnbounded, "Nothing is deleted: %s", state.LeaseUnbounded)
 	case state.LeaseUnreadable != "":
 		return isFalse(conditionType, v1alpha1.ReasonLeaseUnreadable, "Nothing is deleted: %s", state.LeaseUnreadable)
 	case state.JobRejected != "":

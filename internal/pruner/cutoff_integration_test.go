@@ -132,7 +132,7 @@ func TestPrune_KeepsRecordsForLongerLease(t *testing.T) {
 			i.expect(i.prune(o), ResultDone, ReasonCompleted, 241-int64(test.want/hour))
 
 			i.publish(green, lease.Unbounded, "orders")
-			i.expect(i.prune(o), ResultRefused, ReasonTooShortForOthers, 0)
+			i.expect(i.prune(o), ResultRefused, ReasonLeaseUnbounded, 0)
 		})
 	}
 }

@@ -45,7 +45,7 @@ func (r *run) readLeases(ctx context.Context) (safe safeCutoff, err error) {
 		safe = safeCutoff{set.Now.Add(-l.Retention), "because lease " + l.ID + " requires them", true}
 	}
 	if why := verdict.Refusal(deletion); why != "" {
-		reason := ReasonTooShortForOthers
+		reason := ReasonLeaseUnbounded
 		if verdict.Unreadable {
 			reason = ReasonLeaseUnreadable
 		} else if verdict.Blocking.ID == deletion.ID {

@@ -23,24 +23,24 @@ const (
 // Reasons of a result. A refused or failed run can also carry one of the reasons of
 // the packages postgres and dbschema.
 const (
-	ReasonCompleted         = "Completed"
-	ReasonHeld              = "Held"                         // a safe cutoff permits no deletion yet
-	ReasonTimeLimit         = "TimeLimit"                    // MaxDuration has passed
-	ReasonInterrupted       = "Interrupted"                  // the caller asked the run to stop
-	ReasonRecordsLocked     = "RecordsLocked"                // other sessions held locks on expired records
-	ReasonLockTimeout       = errclass.ReasonLockTimeout     // a lock blocked the run until the time limit
-	ReasonReplicaLag        = "ReplicaLag"                   // a replica was behind until the time limit
-	ReasonAlreadyRunning    = "AlreadyRunning"               // another run is pruning the table
-	ReasonDeleteSwallowed   = dbschema.ReasonDeleteSwallowed // a trigger or rule discards the DELETE
-	ReasonRecordsLeft       = "RecordsLeft"                  // expired records were written to an already scanned range
-	ReasonTableChanged      = "TableChanged"                 // the table or the time type changed
-	ReasonClockMovedBack    = "ClockMovedBack"               // the database's clock was set back
-	ReasonClockSkew         = "ClockSkew"                    // the database's clock is far ahead of the pod's
-	ReasonTooShort          = "TooShort"                     // the retention does not cover the required window
-	ReasonTooShortForOthers = "TooShortForOthers"            // another resource's lease is unbounded
-	ReasonLeaseUnreadable   = "LeaseUnreadable"              // a lease row cannot be parsed
-	ReasonRetentionZero     = "RetentionZero"                // the retention is zero or negative
-	ReasonInvalidOptions    = "InvalidOptions"               // another option is out of its range
+	ReasonCompleted       = "Completed"
+	ReasonHeld            = "Held"                         // a safe cutoff permits no deletion yet
+	ReasonTimeLimit       = "TimeLimit"                    // MaxDuration has passed
+	ReasonInterrupted     = "Interrupted"                  // the caller asked the run to stop
+	ReasonRecordsLocked   = "RecordsLocked"                // other sessions held locks on expired records
+	ReasonLockTimeout     = errclass.ReasonLockTimeout     // a lock blocked the run until the time limit
+	ReasonReplicaLag      = "ReplicaLag"                   // a replica was behind until the time limit
+	ReasonAlreadyRunning  = "AlreadyRunning"               // another run is pruning the table
+	ReasonDeleteSwallowed = dbschema.ReasonDeleteSwallowed // a trigger or rule discards the DELETE
+	ReasonRecordsLeft     = "RecordsLeft"                  // expired records were written to an already scanned range
+	ReasonTableChanged    = "TableChanged"                 // the table or the time type changed
+	ReasonClockMovedBack  = "ClockMovedBack"               // the database's clock was set back
+	ReasonClockSkew       = "ClockSkew"                    // the database's clock is far ahead of the pod's
+	ReasonTooShort        = "TooShort"                     // the retention does not cover the required window
+	ReasonLeaseUnbounded  = "LeaseUnbounded"               // another resource's lease is unbounded
+	ReasonLeaseUnreadable = "LeaseUnreadable"              // a lease row cannot be parsed
+	ReasonRetentionZero   = "RetentionZero"                // the retention is zero or negative
+	ReasonInvalidOptions  = "InvalidOptions"               // another option is out of its range
 )
 
 // maxReportBytes is the kubelet's limit of a termination message.
