@@ -33,7 +33,7 @@ func TestPeriod_PrecedesSymfonyUnlessRecordsAreRequired(t *testing.T) {
 		"short applicationPeriod": {1, "8h", func(*Resource) {}, 6},
 		"window just within 168h": {168, "168h", func(*Resource) {}, 168},
 		"window beyond 168h":      {400, "720h", func(*Resource) {}, 400},
-		"previous retention":      {47, "168h", func(r *Resource) { r.State.Previous = r.State.Previous.extend(165*hour, start) }, 165},
+		"previous retention":      {47, "168h", func(r *Resource) { r.State.Previous = r.State.Previous.extended(165*hour, start) }, 165},
 		"backlog":                 {47, "720h", func(r *Resource) { r.State.Backlog = 200 * hour }, 200},
 	} {
 		t.Run(name, func(t *testing.T) {

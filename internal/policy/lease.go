@@ -89,7 +89,7 @@ func (r *Resource) inheritLease(leases lease.Set, observations Observations) {
 	claim := r.leaseClaim(planRenewal(&r.Spec, observations, nil), observations)
 	inherited := leases.Retention(claim.ID)
 	if inherited > 0 && (claim.Retention == lease.Unbounded || inherited > redelivery.RoundUp(claim.Retention)) {
-		r.State.Previous = r.State.Previous.extend(inherited, leases.Now)
+		r.State.Previous = r.State.Previous.extended(inherited, leases.Now)
 	}
 }
 

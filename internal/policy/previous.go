@@ -13,37 +13,57 @@ import (
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
 
-// PreviousRetention is the retention that was required before a spec change. Messages sent earlier
-// still follow the old settings, such as a removed failure transport or a longer delay.
+// A spec change does not affect the messages that were sent before it. They still follow the old
+// settings, such as a removed failure transport or a longer delay. A retention that the spec lowers
+// therefore stays in force for its own length. Four fields of State track this:
+//
+//	Previous  A lowered retention that messages have relied on. It binds pruning and has a warning.
+//	Reverted  A lowered retention that applied only briefly, or to no record. It binds pruning too,
+//	          but has no warning.
+//	Raise     When the required retention last grew. It decides between Previous and Reverted.
+//	Kept      How long Symfony keeps required records, and when that last grew. It decides whether a
+//	          lowered applicationPeriod deletes records that Previous requires.
+//
+// Raise and Kept each have their own time, because the required retention and applicationPeriod can
+// change in different commits.
+//
+// For example, a resource requires 50h and has an applicationPeriod of 168h. One commit raises both
+// to 400h, and is then reverted. Pruning keeps records for 400h in each case:
+//
+//	Reverted after  State           Result
+//	1 minute        Reverted: 400h  No warning.
+//	24 hours        Previous: 400h  A critical warning: Symfony will delete records that are required.
+//	200 hours       Previous: 400h  RetentionSafe is False too: some of these records are already older
+//	                                than 168h, so the rollout would delete them at once.
+
+// briefChange is how long a setting may be in force before its reversal causes a warning. Raises that
+// follow each other within this time count as one.
+const briefChange = time.Hour
+
+// PreviousRetention is a retention that was required before a spec change.
 type PreviousRetention struct {
 	// Required is the value before the change.
 	Required time.Duration `json:"required"`
 	// Until is the last time at which a message from before the change can be redelivered.
 	Until time.Time `json:"until"`
-	// Kept and InForceFor are set if applicationPeriod was lowered below Required. They are Kept.Age at that
-	// time, and how long it had exceeded the new period.
-	Kept       time.Duration `json:"kept,omitempty"`
+	// Kept is the part of Required for which Symfony kept records before applicationPeriod was
+	// lowered. It is 0 unless applicationPeriod was lowered below that part.
+	Kept time.Duration `json:"kept,omitempty"`
+	// InForceFor is how long Kept.Age had exceeded the lowered applicationPeriod. No record that
+	// relied on the longer period was older than this at the time.
 	InForceFor time.Duration `json:"inForceFor,omitempty"`
 }
 
 // Kept tracks the age up to which records are both required and not deleted by Symfony. It distinguishes
 // a commit that is reverted after a minute from a setting that messages have relied on for weeks.
 type Kept struct {
+	// Age is the required or previous retention, but at most applicationPeriod. It is 0 until the
+	// resource has had a bounded window that applicationPeriod covers.
 	Age time.Duration `json:"age"`
 	// RaisedAt is when Age last grew, and RaisedFrom is its value before. They are zero if it never has.
 	RaisedAt   time.Time     `json:"raisedAt,omitzero"`
 	RaisedFrom time.Duration `json:"raisedFrom,omitempty"`
 }
-
-// Raise describes the last spec change that raised the required retention.
-type Raise struct {
-	At   time.Time     `json:"at"`
-	From time.Duration `json:"from"`
-}
-
-// briefChange is how long a setting may be in force before its reversal causes a warning. Raises that
-// follow each other within this time count as one.
-const briefChange = time.Hour
 
 // exceededFor returns an upper bound on how long Age has exceeded period.
 func (k Kept) exceededFor(period time.Duration, now time.Time) time.Duration {
@@ -51,6 +71,42 @@ func (k Kept) exceededFor(period time.Duration, now time.Time) time.Duration {
 		return math.MaxInt64
 	}
 	return now.Sub(k.RaisedAt)
+}
+
+// Raise describes the last spec change that raised the required retention.
+type Raise struct {
+	// At is the time of the change, and From is the required retention before it.
+	At   time.Time     `json:"at"`
+	From time.Duration `json:"from"`
+}
+
+// isRecent reports whether the raise has been in force only briefly. It is false for the zero Raise.
+func (r Raise) isRecent(now time.Time) bool { return now.Sub(r.At) <= briefChange }
+
+// requirementChange compares the required retention of this evaluation with the stored one.
+type requirementChange struct {
+	// before and after are nil if the window is unbounded. before is also nil for a new resource.
+	before, after *time.Duration
+	// specChanged is false if the spec is the same, so that only a broker's settings can have changed.
+	specChanged bool
+}
+
+// grows reports whether a bounded retention becomes longer or unbounded.
+func (c requirementChange) grows() bool {
+	if c.before == nil {
+		return false
+	}
+	return c.after == nil || *c.after > *c.before
+}
+
+// dropsRetention reports whether the spec no longer states the retention that was required. That
+// includes a window that becomes unbounded, because the next spec may bound it at a shorter length.
+// An unbounded window has no length to carry over.
+func (c requirementChange) dropsRetention() bool {
+	if !c.specChanged || c.before == nil {
+		return false
+	}
+	return c.after == nil || *c.after < *c.before
 }
 
 // updateRequirement records the windows of the transports and the retention that they require.
@@ -68,56 +124,152 @@ func (r *Resource) setTransports(requirement redelivery.Requirement, observation
 	r.State.Backlog = r.backlogRetention(observations)
 }
 
-// setRequirement records the required retention in the status and the state. If a spec change has
-// lowered it, the old value becomes the previous retention. now is the database's time.
+// setRequirement records the required retention in the state and the status, and carries over a
+// retention that a spec change has lowered. now is the database's time.
 func (r *Resource) setRequirement(requirement redelivery.Requirement, now time.Time) {
-	r.Status.Retention = cmp.Or(r.Status.Retention, &v1alpha1.RetentionStatus{})
-	status, before, after := r.Status.Retention, r.State.Required, requiredRetention(&r.Spec, requirement)
-	specChanged := r.Status.ObservedGeneration != r.Generation
-	if before != nil && (after == nil || *after > *before) {
-		r.recordSharedCutoff(now)
-		if specChanged && now.Sub(r.State.Raise.At) > briefChange {
-			r.State.Raise = Raise{At: now, From: *before}
-		}
-	}
-	// An unbounded window is not carried over. A bounded one is carried over in full, even if the
-	// configured retention was shorter: pruning was blocked then, so the older records may still
-	// exist.
-	if specChanged && before != nil && (after == nil || *after < *before) {
-		r.carryOver(*before, after, now)
-	}
-	if after != nil && *after <= r.State.Raise.From {
-		r.State.Raise = Raise{}
-	}
-	if r.State.Required = after; after != nil {
-		r.trackKept(now)
-		if reset := r.State.Reset; reset != nil && reset.Until.IsZero() {
-			reset.Until = endOf(*after, now)
-		}
+	change := requirementChange{
+		before:      r.State.Required,
+		after:       requiredRetention(&r.Spec, requirement),
+		specChanged: r.Status.ObservedGeneration != r.Generation,
 	}
 
-	effective := effectiveRetention(&r.Spec, r.State.Required)
-	status.ApplicationPeriod = r.Spec.Retention.ApplicationPeriod.Compact()
-	status.Required = nil
-	if rounded, bounded := requirement.Recommended(int64(r.Spec.Retention.MarginPercent), effective); bounded {
-		status.Required = &v1alpha1.CompactDuration{Duration: rounded}
+	// These steps read the state and the transports' windows from before the change.
+	if change.grows() {
+		r.recordSharedCutoff(now) // Other resources may have pruned up to the shorter retention.
+		r.recordRaise(change, now)
+	}
+	if change.dropsRetention() {
+		r.carryOver(change, now)
+	}
+
+	r.State.Required = change.after
+	if required := change.after; required != nil {
+		r.forgetUndoneRaise(*required)
+		r.trackKept(*required, now)
+		r.setEndOfReset(*required, now)
+	}
+	r.setRetentionStatus(requirement)
+}
+
+// recordRaise notes when the spec raised the required retention. A recent raise stays, so that
+// several commits in a row can be reverted together.
+func (r *Resource) recordRaise(change requirementChange, now time.Time) {
+	if change.specChanged && !r.State.Raise.isRecent(now) {
+		r.State.Raise = Raise{At: now, From: *change.before}
 	}
 }
 
-// carryOver keeps a retention in force that a spec change has lowered. Only the part that messages have
-// relied on becomes the previous retention, which has a warning.
-func (r *Resource) carryOver(before time.Duration, after *time.Duration, now time.Time) {
-	relied := before
-	if after != nil && !r.recordedWindowExceeds(*after) {
-		relied = 0
-	} else if now.Sub(r.State.Raise.At) <= briefChange {
-		relied = min(before, r.State.Raise.From)
+// forgetUndoneRaise clears State.Raise once the required retention is back at its earlier value or
+// below, so that the next raise is timed from its own start.
+func (r *Resource) forgetUndoneRaise(required time.Duration) {
+	if required <= r.State.Raise.From {
+		r.State.Raise = Raise{}
 	}
-	if relied < before {
-		r.State.Reverted = r.State.Reverted.extend(before, now)
+}
+
+// carryOver keeps the retention from before a spec change in force. The part that messages have relied
+// on becomes State.Previous. If that is not the whole retention, State.Reverted covers the whole.
+//
+// This applies even if the configured period was shorter than the retention: pruning was blocked then,
+// so the older records may still exist.
+func (r *Resource) carryOver(change requirementChange, now time.Time) {
+	relied := r.reliedRetention(change, now)
+	if relied < *change.before {
+		r.State.Reverted = r.State.Reverted.extended(*change.before, now)
 	}
-	if after == nil || relied > *after {
-		r.State.Previous = r.State.Previous.extend(relied, now)
+	stillRequired := change.after != nil && relied <= *change.after
+	if !stillRequired {
+		r.State.Previous = r.State.Previous.extended(relied, now)
+	}
+}
+
+// reliedRetention returns how much of the retention from before a change messages have relied on.
+func (r *Resource) reliedRetention(change requirementChange, now time.Time) time.Duration {
+	if change.after != nil && !r.recordedWindowExceeds(*change.after) {
+		return 0 // Only transports without a record required more.
+	}
+	if raise := r.State.Raise; raise.isRecent(now) {
+		return min(*change.before, raise.From)
+	}
+	return *change.before
+}
+
+// recordedWindowExceeds reports whether a record may depend on a window in the status that requires
+// more than the retention. It is false only if all such transports are known to have had no record.
+func (r *Resource) recordedWindowExceeds(retention time.Duration) bool {
+	anyLonger := false
+	for _, t := range r.Status.Transports {
+		if !t.Covered || t.Window == nil || r.withMargin(t.Window.Duration) <= retention {
+			continue
+		}
+		anyLonger = true
+		knownUnused := t.LastRecord == nil && r.State.NoRecordsBefore[t.Name] != 0
+		if !knownUnused {
+			return true
+		}
+	}
+	// If no window is longer, the margin was lowered, which affects every record.
+	return !anyLonger
+}
+
+// trackKept compares applicationPeriod with the age that Symfony has kept so far, and then updates
+// that age.
+func (r *Resource) trackKept(required time.Duration, now time.Time) {
+	application := r.Spec.Retention.ApplicationPeriod.Duration()
+	if application < required {
+		return // RetentionSafe is False, so this spec is not rolled out.
+	}
+	r.recordLoweredApplicationPeriod(application, now)
+
+	longestRequired := r.State.Previous.atLeast(redelivery.RoundUp(required))
+	r.setKeptAge(min(longestRequired, application), now)
+}
+
+// recordLoweredApplicationPeriod notes in State.Previous that Symfony will no longer keep records
+// that it has kept so far, and that earlier messages require. checkApplicationPeriod and
+// previousRetention report this.
+func (r *Resource) recordLoweredApplicationPeriod(application time.Duration, now time.Time) {
+	previous := r.State.Previous
+	if previous == nil {
+		return
+	}
+	keptAndRequired := min(r.State.Kept.Age, previous.Required)
+	if application >= keptAndRequired {
+		return
+	}
+	previous.Kept = max(previous.Kept, keptAndRequired)
+	previous.InForceFor = max(previous.InForceFor, r.State.Kept.exceededFor(application, now))
+}
+
+// setKeptAge sets State.Kept.Age, and notes when it grew. As in recordRaise, a recent raise stays.
+func (r *Resource) setKeptAge(age time.Duration, now time.Time) {
+	kept := &r.State.Kept
+	grows := kept.Age > 0 && age > kept.Age // The first age is not a raise.
+	raisedRecently := now.Sub(kept.RaisedAt) <= briefChange
+	if grows && !raisedRecently {
+		kept.RaisedAt = now.Truncate(time.Second)
+		kept.RaisedFrom = kept.Age
+	}
+	kept.Age = age
+}
+
+// setEndOfReset limits the hold after a lost state to the first bounded retention that is known.
+func (r *Resource) setEndOfReset(required time.Duration, now time.Time) {
+	if reset := r.State.Reset; reset != nil && reset.Until.IsZero() {
+		reset.Until = endOf(required, now)
+	}
+}
+
+// setRetentionStatus shows applicationPeriod and the required retention, rounded up, in the status.
+func (r *Resource) setRetentionStatus(requirement redelivery.Requirement) {
+	r.Status.Retention = cmp.Or(r.Status.Retention, &v1alpha1.RetentionStatus{})
+	status := r.Status.Retention
+	status.ApplicationPeriod = r.Spec.Retention.ApplicationPeriod.Compact()
+	status.Required = nil
+
+	effective := effectiveRetention(&r.Spec, r.State.Required)
+	if rounded, bounded := requirement.Recommended(int64(r.Spec.Retention.MarginPercent), effective); bounded {
+		status.Required = &v1alpha1.CompactDuration{Duration: rounded}
 	}
 }
 
@@ -126,40 +278,9 @@ func endOf(retention time.Duration, now time.Time) time.Time {
 	return now.Add(retention).Add(time.Second).Truncate(time.Second)
 }
 
-// recordedWindowExceeds reports whether a record may depend on a window in the status that requires
-// more than the retention. It is false only if all such transports are known to have had no record.
-func (r *Resource) recordedWindowExceeds(retention time.Duration) bool {
-	found := false
-	for _, t := range r.Status.Transports {
-		if !t.Covered || t.Window == nil || r.withMargin(t.Window.Duration) <= retention {
-			continue
-		}
-		if found = true; t.LastRecord != nil || r.State.NoRecordsBefore[t.Name] == 0 {
-			return true
-		}
-	}
-	return !found // The margin was lowered.
-}
-
 func (r *Resource) withMargin(window time.Duration) time.Duration {
 	required, _ := redelivery.Requirement{Bounded: true, Required: window}.WithMargin(int64(r.Spec.Retention.MarginPercent))
 	return required
-}
-
-// trackKept updates State.Kept, and notes in the previous retention if applicationPeriod was lowered.
-func (r *Resource) trackKept(now time.Time) {
-	kept, application := &r.State.Kept, r.Spec.Retention.ApplicationPeriod.Duration()
-	if application < *r.State.Required {
-		return // RetentionSafe is False, so this spec is not rolled out.
-	}
-	if p := r.State.Previous; p != nil && application < min(kept.Age, p.Required) {
-		p.Kept, p.InForceFor = max(p.Kept, min(kept.Age, p.Required)), max(p.InForceFor, kept.exceededFor(application, now))
-	}
-	age := min(r.State.Previous.atLeast(redelivery.RoundUp(*r.State.Required)), application)
-	if age > kept.Age && kept.Age > 0 && now.Sub(kept.RaisedAt) > briefChange {
-		kept.RaisedAt, kept.RaisedFrom = now.Truncate(time.Second), kept.Age
-	}
-	kept.Age = age
 }
 
 // requiredRetention returns the longest window plus the margin, or nil if it is unbounded.
@@ -171,21 +292,25 @@ func requiredRetention(spec *v1alpha1.MessagingInboxSpec, requirement redelivery
 	return &required
 }
 
-// extend keeps the required retention in force for its own length, counted from now. It never shortens
-// p, which may be nil.
-func (p *PreviousRetention) extend(required time.Duration, now time.Time) *PreviousRetention {
+// extended returns a copy of p that keeps the required retention in force for its own length, counted
+// from now. The copy is never shorter than p, which may be nil.
+func (p *PreviousRetention) extended(required time.Duration, now time.Time) *PreviousRetention {
+	var next PreviousRetention
+	if p != nil {
+		next = *p
+	}
 	// Round up as leases do. Otherwise, if two resources of one table lowered their retention
 	// together, each would find the other's lease slightly longer than its own retention and stop
 	// pruning.
-	required = redelivery.RoundUp(required)
-	p = cmp.Or(p, &PreviousRetention{})
-	p.Required = max(p.Required, required)
-	if until := endOf(required, now); until.After(p.Until) {
-		p.Until = until
+	rounded := redelivery.RoundUp(required)
+	next.Required = max(next.Required, rounded)
+	if until := endOf(rounded, now); until.After(next.Until) {
+		next.Until = until
 	}
-	return p
+	return &next
 }
 
+// atLeast raises d to the retention of p, which may be nil.
 func (p *PreviousRetention) atLeast(d time.Duration) time.Duration {
 	return max(d, cmp.Or(p, &PreviousRetention{}).Required)
 }
