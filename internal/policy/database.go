@@ -83,7 +83,7 @@ func (e *evaluation) schemaReady() metav1.Condition {
 		return isFalse(conditionType, schema.ApplyFailure.Reason, "%s", schema.ApplyFailure.Message)
 	case schema.Building != "":
 		return isFalse(conditionType, v1alpha1.ReasonProgressing, "%s", schema.Building)
-	case e.facts.Standalone && e.mayMigrate(): // The controller would have migrated the table by now.
+	case e.awaitsMigration():
 		return isUnknown(conditionType, v1alpha1.ReasonPending, "%s", e.describeSchema())
 	case awaitsApproval(spec, schema.Plan):
 		return isFalse(conditionType, v1alpha1.ReasonApprovalRequired, "%s", e.describeSchema())
@@ -91,6 +91,9 @@ func (e *evaluation) schemaReady() metav1.Condition {
 		return isFalse(conditionType, schema.Reason, "%s", e.describeSchema())
 	}
 }
+
+// awaitsMigration reports whether the CLI has found a plan that the controller would have applied by now.
+func (e *evaluation) awaitsMigration() bool { return e.facts.Standalone && e.mayMigrate() }
 
 func awaitsApproval(spec *v1alpha1.MessagingInboxSpec, plan *v1alpha1.PlanStatus) bool {
 	return spec.Schema.Policy == v1alpha1.SchemaPolicyPlan && plan != nil && spec.Schema.ApprovedPlan != plan.Digest
@@ -105,27 +108,22 @@ func (e *evaluation) describeSchema() string {
 // planAdvice returns the next step for a pending plan, or "".
 func (e *evaluation) planAdvice() string {
 	spec, schema := &e.Spec, e.facts.Database.Schema
-	sql, printed := "status.schema.plan", "It is in status.schema.plan, and inbox migrate --dry-run prints it."
-	if e.facts.Standalone {
-		sql, printed = "the output of inbox migrate --dry-run", "inbox migrate --dry-run prints it."
-	}
+	advice := e.wording()
 	switch plan := schema.Plan; {
 	case plan == nil:
 		return ""
 	case schema.Building != "":
 		return schema.Building
 	case spec.Schema.Policy == v1alpha1.SchemaPolicyObserve:
-		return "spec.schema.policy is Observe, so add the SQL to your own migration. " + printed
+		return "spec.schema.policy is Observe, so add the SQL to your own migration. " + advice.findPlanSQL
 	case spec.Suspend:
-		return "Set spec.suspend to false to apply " + sql + "."
+		return "Set spec.suspend to false to apply " + advice.planSQL + "."
 	case schema.ApplyFailure != nil:
 		return "The migration failed: " + schema.ApplyFailure.Message
 	case awaitsApproval(spec, plan):
-		return "Review " + sql + " and set spec.schema.approvedPlan: " + plan.Digest
-	case e.facts.Standalone:
-		return "Without the operator, run inbox migrate."
+		return "Review " + advice.planSQL + " and set spec.schema.approvedPlan: " + plan.Digest
 	default:
-		return "The operator will migrate the table."
+		return advice.applyPlan
 	}
 }
 

@@ -78,11 +78,8 @@ func (r *Resource) renewalOverdue(f warningEvidence) *v1alpha1.Warning {
 
 // untilDrained ends the message of a warning that lasts while failed messages wait.
 func (r *Resource) untilDrained(id string) string {
-	if r.standalone {
-		return "The warning ends when the failure queues are empty, delayed retries included. " + checkBeforeRetry
-	}
-	return fmt.Sprintf("The warning ends when the failure queues are empty, delayed retries included, or with %s. %s",
-		r.acknowledgeCommand(id), checkBeforeRetry)
+	return fmt.Sprintf("The warning ends when the failure queues are empty, delayed retries included%s. %s",
+		r.offerAcknowledge(", or with %s", id), checkBeforeRetry)
 }
 
 // recordsProtected extends RecordsProtected with messages that may have lost their records before renewal

@@ -356,9 +356,7 @@ func (r *Resource) previousRetention() *v1alpha1.Warning {
 	if application < p.Required {
 		risk = fmt.Sprintf("Symfony deletes their records after %s.", display.WithDays(application))
 	}
-	if !r.standalone {
-		risk += fmt.Sprintf(" If none of them can be redelivered, run %s.", r.acknowledgeCommand(id))
-	}
+	risk += r.offerAcknowledge(" If none of them can be redelivered, run %s.", id)
 	return &v1alpha1.Warning{
 		Reason: v1alpha1.ReasonPreviousRetention, Until: wholeSeconds(p.Until), ID: id,
 		Critical: application < p.Kept && p.InForceFor > briefChange,

@@ -40,7 +40,7 @@ func (e *evaluation) recordRuns() {
 	e.Status.Pruning = cmp.Or(e.Status.Pruning, &v1alpha1.PruningStatus{})
 	e.pruning.LastRun, e.pruning.Role = e.Status.Pruning.LastRun, e.facts.PruningRole
 	e.pruning.ScheduleError, e.pruning.TableBlocker = scheduleError(&e.Spec), e.facts.Database.Schema.DeletionBlocker
-	e.pruning.AwaitsMigration = e.facts.Standalone && e.mayMigrate()
+	e.pruning.AwaitsMigration = e.awaitsMigration()
 }
 
 func (d *Decision) recordPruningRuns(jobs PruningJobs) {

@@ -98,7 +98,7 @@ type Resource struct {
 	State State
 	// SchemaName is the schema of the table, or "" while it is unresolved.
 	SchemaName string
-	// standalone is Facts.Standalone. Messages then offer no step that needs a cluster.
+	// standalone is Facts.Standalone. It only selects the wording of advice.
 	standalone bool
 }
 

@@ -133,8 +133,3 @@ func (r *Resource) acknowledge(history *lossdetect.History) *lossdetect.History 
 
 // eventID returns the id of a warning about an event of the given kind.
 func eventID(kind string, at time.Time) string { return kind + at.UTC().Format("-20060102-150405") }
-
-// acknowledgeCommand returns the command that ends a warning early.
-func (r *Resource) acknowledgeCommand(id string) string {
-	return fmt.Sprintf("kubectl inbox acknowledge -n %s %s %s", r.Namespace, r.Name, id)
-}
