@@ -20,13 +20,22 @@ type overdueWait struct {
 	renewed bool
 }
 
+// worseThan ranks a message whose record is not renewed first, and then the longer wait.
+func (w overdueWait) worseThan(other overdueWait) bool {
+	if w.renewed != other.renewed {
+		return !w.renewed
+	}
+	return w.wait > other.wait
+}
+
 // overdueWaits returns the backlogs by transport name. The size of a backlog is irrelevant, because
 // any waiting message may duplicate a handled one.
 func overdueWaits(spec *v1alpha1.MessagingInboxSpec, observations Observations) map[string]overdueWait {
 	if len(observations.Oldest) == 0 {
 		return nil
 	}
-	waits, delivering := map[string]overdueWait{}, delivering(spec)
+	waits := map[string]overdueWait{}
+	delivers := delivering(spec)
 	for i := range spec.Transports {
 		t := &spec.Transports[i]
 		w := overdueWait{
@@ -34,9 +43,10 @@ func overdueWaits(spec *v1alpha1.MessagingInboxSpec, observations Observations) 
 			field: "maxDowntime", limit: spec.Redelivery.MaxDowntime.Duration.Duration,
 		}
 		if t.Redelivery != nil && t.Redelivery.Window != nil {
-			w.field, w.limit = "window", t.Redelivery.Window.Duration.Duration
+			w.field = "window"
+			w.limit = t.Redelivery.Window.Duration.Duration
 		}
-		if delivering[t.Name] && w.wait > w.limit {
+		if delivers[t.Name] && w.wait > w.limit {
 			w.renewed = isInScannedTable(spec, t)
 			waits[string(t.Name)] = w
 		}
@@ -47,10 +57,12 @@ func overdueWaits(spec *v1alpha1.MessagingInboxSpec, observations Observations) 
 // delivering returns the covered transports and their outboxes. A message waiting in one of them
 // may be a duplicate that has yet to be delivered.
 func delivering(spec *v1alpha1.MessagingInboxSpec) map[v1alpha1.TransportName]bool {
-	found, chains := map[v1alpha1.TransportName]bool{}, FailureTransports(spec)
+	found := map[v1alpha1.TransportName]bool{}
+	chains := FailureTransports(spec)
 	for i := range spec.Transports {
 		if transport := &spec.Transports[i]; transport.Inbox || len(chains[string(transport.Name)]) > 0 {
-			found[transport.Name], found[transport.Outbox] = true, true
+			found[transport.Name] = true
+			found[transport.Outbox] = true
 		}
 	}
 	return found
@@ -99,8 +111,7 @@ func (r *Resource) backlog(observations Observations) *v1alpha1.Warning {
 	waits := overdueWaits(&r.Spec, observations)
 	for i := range r.Spec.Transports {
 		w, found := waits[string(r.Spec.Transports[i].Name)]
-		worse := worst.renewed && !w.renewed || worst.renewed == w.renewed && w.wait > worst.wait
-		if found && (worst.transport == nil || worse) {
+		if found && (worst.transport == nil || w.worseThan(worst)) {
 			worst = w
 		}
 	}
@@ -117,7 +128,8 @@ func (r *Resource) backlog(observations Observations) *v1alpha1.Warning {
 	case worst.renewed:
 		risk = "Each scan renews its record, if its id is readable."
 	case r.State.Backlog > r.Spec.Retention.ApplicationPeriod.Duration():
-		warning.Critical, warning.HoldsDeletion = true, true
+		warning.Critical = true
+		warning.HoldsDeletion = true
 		risk = "Symfony may delete its record, and nothing is pruned until it is handled."
 	case r.State.Required != nil:
 		risk = "The retention still covers it."

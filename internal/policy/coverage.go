@@ -60,7 +60,9 @@ func (e *evaluation) coverage() coverageEvidence {
 // was found.
 func coverageComplete(spec *v1alpha1.MessagingInboxSpec, seen coverageEvidence) metav1.Condition {
 	const conditionType = v1alpha1.ConditionCoverageComplete
-	uncovered, unprotected, unrecorded := neverPruned(spec, seen.Uncovered), unprotectedTransports(spec), ""
+	uncovered := neverPruned(spec, seen.Uncovered)
+	unprotected := unprotectedTransports(spec)
+	var unrecorded string
 	if seen.LastRecords != nil {
 		unrecorded = neverRecorded(spec, seen.LastRecords)
 	}
@@ -86,14 +88,17 @@ func coverageComplete(spec *v1alpha1.MessagingInboxSpec, seen coverageEvidence) 
 
 // unprotectedTransports describes the transports whose messages can be handled twice, or returns "".
 func unprotectedTransports(spec *v1alpha1.MessagingInboxSpec) string {
-	auxiliary, unused := auxiliaryTransports(spec), UnusedFailureTransports(spec)
+	auxiliary := auxiliaryTransports(spec)
+	unused := UnusedFailureTransports(spec)
 	var without, batch, chained []string
 	for i, window := range routes(spec) {
-		switch transport := &spec.Transports[i]; {
+		transport := &spec.Transports[i]
+		// An unused failure transport gets its own advice below.
+		exempt := auxiliary[transport.Name] || slices.Contains(unused, window.Transport) || OnlyExcludesTable(spec, transport)
+		switch {
 		case transport.BatchHandlers:
 			batch = append(batch, window.Transport)
-		case slices.Contains(unused, window.Transport), OnlyExcludesTable(spec, transport):
-		case !transport.Inbox && !auxiliary[transport.Name] && canRedeliver(transport):
+		case redeliversWithoutInbox(transport) && !exempt:
 			without = append(without, window.Transport)
 		}
 		if window.Covered {
@@ -128,12 +133,19 @@ func UnusedFailureTransports(spec *v1alpha1.MessagingInboxSpec) []string {
 	var names []string
 	for i := range spec.Transports {
 		t := &spec.Transports[i]
-		isolated := !auxiliary[t.Name] && t.FailureTransport == "" && t.Outbox == "" && !OnlyExcludesTable(spec, t)
-		if isolated && !t.Inbox && canRedeliver(t) && failureName.MatchString(string(t.Name)) {
+		if !failureName.MatchString(string(t.Name)) || OnlyExcludesTable(spec, t) {
+			continue
+		}
+		isolated := !auxiliary[t.Name] && t.FailureTransport == "" && t.Outbox == ""
+		if isolated && redeliversWithoutInbox(t) {
 			names = append(names, string(t.Name))
 		}
 	}
 	return names
+}
+
+func redeliversWithoutInbox(transport *v1alpha1.Transport) bool {
+	return !transport.Inbox && canRedeliver(transport)
 }
 
 // canRedeliver reports whether a transport's messages can be redelivered. Without a broker, this

@@ -50,9 +50,12 @@ func (e *evaluation) updateSchema() {
 		e.endHarmlessLoss()
 		e.recreateRefusal = e.refuseNewTable(e.evidence())
 	}
-	// If inspection fails, keep the last status, because CheckResolvedSchema depends on it.
+	// Without a connection or an inspection, keep the last status, because CheckResolvedSchema depends on it.
+	if !e.connected {
+		return
+	}
 	before := e.Status.Schema
-	if !e.connected || schema.Failure != nil && before != nil {
+	if schema.Failure != nil && before != nil {
 		return
 	}
 	e.Status.Schema = &v1alpha1.SchemaStatus{
@@ -68,7 +71,7 @@ func (e *evaluation) updateSchema() {
 // schemaReady reports whether the table meets the contract.
 func (e *evaluation) schemaReady() metav1.Condition {
 	const conditionType = v1alpha1.ConditionSchemaReady
-	spec, schema := &e.Spec, e.facts.Database.Schema
+	schema := e.facts.Database.Schema
 	switch {
 	case !e.connected:
 		return isUnknown(conditionType, v1alpha1.ReasonNotInspected, "The table was not inspected.")
@@ -85,7 +88,7 @@ func (e *evaluation) schemaReady() metav1.Condition {
 		return isFalse(conditionType, v1alpha1.ReasonProgressing, "%s", schema.Building)
 	case e.awaitsMigration():
 		return isUnknown(conditionType, v1alpha1.ReasonPending, "%s", e.describeSchema())
-	case awaitsApproval(spec, schema.Plan):
+	case awaitsApproval(&e.Spec, schema.Plan):
 		return isFalse(conditionType, v1alpha1.ReasonApprovalRequired, "%s", e.describeSchema())
 	default:
 		return isFalse(conditionType, schema.Reason, "%s", e.describeSchema())
@@ -107,7 +110,8 @@ func (e *evaluation) describeSchema() string {
 
 // planAdvice returns the next step for a pending plan, or "".
 func (e *evaluation) planAdvice() string {
-	spec, schema := &e.Spec, e.facts.Database.Schema
+	spec := &e.Spec
+	schema := e.facts.Database.Schema
 	advice := e.wording()
 	switch plan := schema.Plan; {
 	case plan == nil:

@@ -99,7 +99,9 @@ func Evaluate(inbox *v1alpha1.MessagingInbox, facts *Facts, now time.Time) *Deci
 		coverageComplete(&e.Spec, e.coverage()),
 		transportsObserved(&e.Spec, e.Observations),
 	)
-	e.MayRenew, e.MayDelete, e.MayMigrate = e.mayRenew(), e.mayDelete(), e.mayMigrate()
+	e.MayRenew = e.mayRenew()
+	e.MayDelete = e.mayDelete()
+	e.MayMigrate = e.mayMigrate()
 	e.planLease()
 	e.planRuns()
 
@@ -122,12 +124,17 @@ const clockTolerance = time.Minute
 
 func newEvaluation(inbox *v1alpha1.MessagingInbox, facts *Facts, now time.Time) *evaluation {
 	e := &evaluation{facts: facts, now: now}
-	e.Resource, e.clock, e.earliest = Load(inbox), now, now
-	e.standalone, e.pruning.Standalone = facts.Standalone, facts.Standalone
+	e.Resource = Load(inbox)
+	e.clock = now
+	e.earliest = now
+	e.standalone = facts.Standalone
+	e.pruning.Standalone = facts.Standalone
 	e.storedJobs = e.State.PruneJobs.Created
-	e.SchemaName, e.connected = cmp.Or(facts.Database.SchemaName, e.SchemaName), facts.Database.Connected()
+	e.SchemaName = cmp.Or(facts.Database.SchemaName, e.SchemaName)
+	e.connected = facts.Database.Connected()
 	if ahead := facts.Database.ClockAhead; ahead.Abs() >= clockTolerance {
-		e.clock, e.earliest = now.Add(ahead), now.Add(min(ahead, 0))
+		e.clock = now.Add(ahead)
+		e.earliest = now.Add(min(ahead, 0))
 	}
 	e.Observations = mergeProbes(facts.Probes, e.Status.Transports, e.State.Brokers, now)
 	e.History = e.acknowledge(facts.Records.History)
@@ -145,7 +152,8 @@ func (e *evaluation) set(conditions ...metav1.Condition) {
 			meta.RemoveStatusCondition(&e.Status.Conditions, c.Type)
 			continue
 		}
-		c.ObservedGeneration, c.LastTransitionTime = e.Generation, metav1.NewTime(e.now)
+		c.ObservedGeneration = e.Generation
+		c.LastTransitionTime = metav1.NewTime(e.now)
 		meta.SetStatusCondition(&e.Status.Conditions, c)
 	}
 }

@@ -85,32 +85,61 @@ func (r *Resource) untilDrained(id string) string {
 // recordsProtected extends RecordsProtected with messages that may have lost their records before renewal
 // began. Nothing can restore those records, so this is no warning, and only the first scan emits an event.
 func (e *evaluation) recordsProtected() metav1.Condition {
-	protected, scan := RecordsProtected(e.Status.Warnings), e.evidence().Scan
-	first, isNew := e.State.FirstScan, e.State.FirstScan.IsZero()
-	switch renewal, leases := e.Status.Renewal, e.facts.Leases.Current; {
-	case scan == nil || scan.Problem != "" && scan.Unreadable == 0:
+	protected := RecordsProtected(e.Status.Warnings)
+	scan := e.evidence().Scan
+	if scan == nil || scanFailed(scan) {
 		return protected
-	case e.facts.Standalone && leases != nil && len(leases.RowIDs) == 0: // Nothing has renewed records yet.
-		first = e.clock
-	case isNew && !e.facts.Standalone && renewal != nil && renewal.LastScan != nil:
-		first = renewal.LastScan.UTC()
-		e.State.FirstScan = first
+	}
+	isFirstScan := e.State.FirstScan.IsZero()
+	if isFirstScan {
+		e.recordFirstScan()
 	}
 	// A longer applicationPeriod is usually set together with the installation.
-	expired := first.Add(-min(e.Spec.Retention.ApplicationPeriod.Duration(), redelivery.DefaultInboxRetention))
-	if !slices.ContainsFunc(scan.Queues, func(q v1alpha1.ScannedQueue) bool {
-		return q.Messages > q.WithoutID && q.OldestMessage != nil && q.OldestMessage.Time.Before(expired)
-	}) {
+	collectedAfter := min(e.Spec.Retention.ApplicationPeriod.Duration(), redelivery.DefaultInboxRetention)
+	if !foundMessageBefore(scan, e.renewalStart().Add(-collectedAfter)) {
 		return protected
 	}
 	note := "Symfony may have deleted the records of old waiting messages before renewal began. " + checkBeforeRetry
-	if isNew {
+	if isFirstScan {
 		e.Events = append(e.Events, Event{Reason: "OldMessages", Action: "Scan", Message: note})
 	}
 	if protected.Status == metav1.ConditionTrue {
 		protected.Message = note
 	}
 	return protected
+}
+
+// recordFirstScan stores the time of the last scan, if there was one, as State.FirstScan. A manifest has
+// no stored state, so the CLI cannot know whether that scan was the first.
+func (e *evaluation) recordFirstScan() {
+	if e.facts.Standalone {
+		return
+	}
+	if renewal := e.Status.Renewal; renewal != nil && renewal.LastScan != nil {
+		e.State.FirstScan = renewal.LastScan.UTC()
+	}
+}
+
+// renewalStart returns when renewal began, or zero if that is unknown. If the CLI finds no lease,
+// nothing has renewed records yet, so renewal begins now at the earliest.
+func (e *evaluation) renewalStart() time.Time {
+	leases := e.facts.Leases.Current
+	noLease := leases != nil && len(leases.RowIDs) == 0
+	if e.facts.Standalone && noLease {
+		return e.clock
+	}
+	return e.State.FirstScan
+}
+
+// scanFailed reports whether a scan has a problem other than unreadable messages, which have their own
+// warning.
+func scanFailed(scan *v1alpha1.ScanResult) bool { return scan.Problem != "" && scan.Unreadable == 0 }
+
+// foundMessageBefore reports whether a queue has messages with an id, and a message from before the instant.
+func foundMessageBefore(scan *v1alpha1.ScanResult, instant time.Time) bool {
+	return slices.ContainsFunc(scan.Queues, func(q v1alpha1.ScannedQueue) bool {
+		return q.Messages > q.WithoutID && q.OldestMessage != nil && q.OldestMessage.Time.Before(instant)
+	})
 }
 
 // unreadableMessages warns about messages, tables or streams whose records cannot be renewed. The

@@ -24,8 +24,12 @@ func (r *Resource) windowGrew(now time.Time) *v1alpha1.Warning {
 	)
 	for _, t := range r.Status.Transports {
 		hadRecords := t.LastRecord != nil && r.State.NoRecordsBefore[t.Name] < cutoff.Unix()
-		if t.Covered && hadRecords && t.Window != nil && t.Window.Duration > window {
-			name, window = t.Name, t.Window.Duration
+		if !t.Covered || !hadRecords {
+			continue
+		}
+		if t.Window != nil && t.Window.Duration > window {
+			name = t.Name
+			window = t.Window.Duration
 		}
 	}
 	until := cutoff.Add(r.withMargin(window)).Add(time.Second - 1)
@@ -54,10 +58,11 @@ func (r *Resource) requiresRecordsBefore(cutoff *metav1.Time, now time.Time) boo
 // recordUnusedTransports notes the covered transports that never had a record, after a sample has
 // queried for them. However long the window of such a transport is, none of its records was deleted.
 func (r *Resource) recordUnusedTransports(now time.Time) {
-	cutoff, unused := r.State.PrunedBefore, map[string]int64{}
+	cutoff := r.State.PrunedBefore
 	if cutoff == nil {
 		return
 	}
+	unused := map[string]int64{}
 	for _, t := range r.Status.Transports {
 		if since := r.State.NoRecordsBefore[t.Name]; since >= cutoff.Unix() {
 			unused[t.Name] = since
@@ -73,7 +78,10 @@ func (r *Resource) recordUnusedTransports(now time.Time) {
 // recordCutoff advances State.PrunedBefore to the run's cutoff, unless the run is known to have
 // deleted nothing. A killed pod may have committed deletions without reporting them.
 func (r *Resource) recordCutoff(run *v1alpha1.PruningRun) {
-	if !run.DryRun && run.Cutoff != nil && (run.RowsDeleted > 0 || run.Uncounted) {
+	if run.DryRun || run.Cutoff == nil {
+		return
+	}
+	if run.RowsDeleted > 0 || run.Uncounted {
 		r.advancePrunedBefore(run.Cutoff)
 	}
 }

@@ -15,7 +15,8 @@ import (
 
 // updateLease adopts the resource's lease id.
 func (e *evaluation) updateLease() {
-	leases, retention := &e.facts.Leases, e.Status.Retention
+	leases := &e.facts.Leases
+	retention := e.Status.Retention
 	e.Lease = cmp.Or(leases.ID, leaseID(e.MessagingInbox))
 	if leases.Found == nil {
 		return
@@ -30,13 +31,18 @@ func (e *evaluation) updateLease() {
 // ownsManifestLease reports whether the lease is that of a manifest, which no manager writes.
 func (e *evaluation) ownsManifestLease() bool { return e.facts.Standalone && e.facts.Leases.ID == "" }
 
+// borrowsManagerLease reports whether the CLI uses the lease of a deployed resource, which the user named.
+func (e *evaluation) borrowsManagerLease() bool { return e.facts.Standalone && e.facts.Leases.ID != "" }
+
 // planLease decides whether the lease must be written. A failure to write it does not stop pruning,
 // because that would protect no record.
 func (e *evaluation) planLease() {
 	claim := e.leaseClaim(e.Renewal, e.Observations)
 	claim.Standalone = e.ownsManifestLease()
 	// Only the manager knows when the retention in its lease may be lowered.
-	claim.Provisional = claim.Provisional || e.facts.Standalone && !claim.Standalone
+	if e.borrowsManagerLease() {
+		claim.Provisional = true
+	}
 	if leases := e.facts.Leases.Current; leases != nil && leases.Outdated(claim) {
 		e.PublishLease = &claim
 	}
@@ -110,9 +116,11 @@ func (r *Resource) abandonedLease(f warningEvidence) *v1alpha1.Warning {
 	if a == nil {
 		return nil
 	}
-	fact, condition := "has not been refreshed", "that resource is gone and none of its messages"
+	fact := "has not been refreshed"
+	condition := "that resource is gone and none of its messages"
 	if a.Partial {
-		fact, condition = "has not covered a shared transport", "none of that resource's messages on the transport"
+		fact = "has not covered a shared transport"
+		condition = "none of that resource's messages on the transport"
 	}
 	next := fmt.Sprintf("If %s can be redelivered, run %s.", condition, r.acknowledgeCommand(abandonedID(a)))
 	if f.ReleaseFailure != "" {
@@ -147,7 +155,8 @@ func (e *evaluation) updateOtherLeases() {
 		if len(verdict.Others) == 0 { // The last other lease may have just ended.
 			e.recordSharedCutoff(e.earliest)
 		}
-		e.State.BlockingLease, e.State.LeasesUnreadable = verdict.Blocking, verdict.Unreadable
+		e.State.BlockingLease = verdict.Blocking
+		e.State.LeasesUnreadable = verdict.Unreadable
 		e.Status.Retention.OtherLeases = otherLeases(verdict)
 		if verdict.SafeCutoff.Before(leases.Now.Add(-deletion.Retention)) {
 			e.pruning.HeldBy = verdict.HeldBy

@@ -54,7 +54,8 @@ func (r *Resource) recordsLost(f warningEvidence) *v1alpha1.Warning {
 	case f.Now.Before(until.Time):
 		risk = fmt.Sprintf("Messages can be handled twice until %s. %s", instantText(until.Time), restore)
 	case renews(&r.Spec, r.State.QueueTables) && failedMessagesMayWait(&r.Spec, f.Scan):
-		warning.Critical, warning.Until = false, nil
+		warning.Critical = false
+		warning.Until = nil
 		risk = "Failed messages may be that old. " + r.untilDrained(loss.ID)
 	default:
 		return nil
@@ -95,7 +96,9 @@ func (r *Resource) soleQueueTable() *v1alpha1.Transport {
 	if shared || r.State.QueueTables > 1 {
 		return nil
 	}
-	if r.State.Required == nil || r.State.Previous != nil || r.State.Reset != nil || !Requirement(&r.Spec).Scans.OneSnapshot {
+	// Messages from before a spec change or a lost state may be in transports that the spec no longer has.
+	earlierSpecApplies := r.State.Previous != nil || r.State.Reset != nil
+	if r.State.Required == nil || earlierSpecApplies || !Requirement(&r.Spec).Scans.OneSnapshot {
 		return nil
 	}
 	return ScannedTransports(&r.Spec)[0]
@@ -126,11 +129,12 @@ func (r *Resource) refuseNewTable(f warningEvidence) string {
 	if history == nil || history.Lost == nil || history.Lost.Cause != lossdetect.CauseDropped {
 		return ""
 	}
-	until, end := r.lossUntil(f), ""
-	if until != nil {
-		if end = " until " + instantText(until.Time); !f.Now.Before(until.Time) {
+	var end string
+	if until := r.lossUntil(f); until != nil {
+		if !f.Now.Before(until.Time) {
 			return "" // Failed messages are redelivered only by a manual retry.
 		}
+		end = " until " + instantText(until.Time)
 	}
 	return fmt.Sprintf("%s was dropped with required records. It is not recreated%s, because messages could be handled twice. "+
 		"Restore it from a backup (id of the loss: %s).", r.tableName(), end, history.Lost.ID)

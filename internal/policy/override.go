@@ -65,8 +65,12 @@ func (r *overrider) applyToWindow() {
 		return
 	}
 	own := *r.transport
-	own.Window, own.Outbox, own.FailureTransport, own.FailureTransportUndeclared = redelivery.Setting{}, "", "", false
-	own.MaxDowntime, own.ReplayWindow = redelivery.Declared(0), redelivery.Declared(0)
+	own.Window = redelivery.Setting{}
+	own.Outbox = ""
+	own.FailureTransport = ""
+	own.FailureTransportUndeclared = false
+	own.MaxDowntime = redelivery.Declared(0)
+	own.ReplayWindow = redelivery.Declared(0)
 	least := redelivery.Require([]redelivery.Transport{own}).Windows[0]
 	observed := slices.ContainsFunc(least.Terms,
 		func(term redelivery.Term) bool { return term.Origin == redelivery.OriginObserved })
@@ -80,14 +84,17 @@ func (r *overrider) applyToWindow() {
 // raise applies an observed value if it allows later redelivery than the declared value. If the
 // setting is undeclared, the observed value must be at least setting.least().
 func (r *overrider) raise(setting apiSetting, observed *metav1.Duration) {
+	if observed == nil {
+		return
+	}
 	declared := setting.In(r.transport)
+	if setting.ZeroIsLongest && declared.IsSet() && declared.Value == 0 {
+		return // The declared zero is already the longest value.
+	}
 	switch {
-	case observed == nil:
 	case setting.ZeroIsLongest && observed.Duration == 0 && declared.Value > 0:
 		r.record(setting.Field, "0s (disabled)", display.Duration(declared.Value))
 		*declared = redelivery.Setting{Origin: setting.Observed}
-	case setting.ZeroIsLongest && declared.IsSet() && declared.Value == 0:
-		// The declared zero is already the longest value.
 	case !declared.IsSet() && observed.Duration >= setting.least():
 		*declared = redelivery.Setting{Value: observed.Duration, Origin: setting.Observed}
 	case declared.IsSet() && observed.Duration > declared.Value:

@@ -17,20 +17,29 @@ var deletionGates = []string{
 // A permitted run deletes only records that are older than both Resource.PruneAfter and the
 // safe cutoff of the queue scans. It checks the table, the clock and the leases again.
 func (e *evaluation) mayDelete() bool {
-	switch {
-	case e.facts.Cluster == nil: // A run might be active.
-	case e.Spec.Suspend || e.Spec.Pruning.Suspend: // With spec.pruning.dryRun, a permitted run only counts.
-	case len(CoveredTransports(&e.Spec)) == 0:
-	case e.pruning.ScheduleError != nil:
-	case e.failingGate() != nil:
-	case e.pruning.TableBlocker != nil: // An extra column or a missing index.
-	case deletionHold(e.Status.Warnings) != nil: // MaxAgeExceeded, StatusUnreadable or a long Backlog
-	case e.pruning.blockedByLeases(): // A lease is unbounded or unreadable.
-	case e.facts.PruningRole.Denied != nil:
-	default:
-		return true
+	if e.facts.Cluster == nil {
+		return false // A run might be active.
 	}
-	return false
+	if e.failingGate() != nil || e.deletionIsHeld() {
+		return false
+	}
+	tableFits := e.pruning.TableBlocker == nil // It has no extra column and lacks no index.
+	roleMayDelete := e.facts.PruningRole.Denied == nil
+	return e.specPermitsDeletion() && tableFits && roleMayDelete
+}
+
+// specPermitsDeletion reports whether the spec asks for pruning. With spec.pruning.dryRun, a permitted run
+// only counts.
+func (e *evaluation) specPermitsDeletion() bool {
+	suspended := e.Spec.Suspend || e.Spec.Pruning.Suspend
+	coversTransports := len(CoveredTransports(&e.Spec)) > 0
+	return !suspended && coversTransports && e.pruning.ScheduleError == nil
+}
+
+// deletionIsHeld reports whether a warning (MaxAgeExceeded, StatusUnreadable or a long Backlog), or an
+// unbounded or unreadable lease, forbids deletion.
+func (e *evaluation) deletionIsHeld() bool {
+	return deletionHold(e.Status.Warnings) != nil || e.pruning.blockedByLeases()
 }
 
 // mustWait reports whether a permitted run cannot start yet. Runs never overlap, and after a restart the
@@ -46,22 +55,21 @@ func (e *evaluation) mustStop(run *ActiveRun) bool {
 	if run.RenewOnly {
 		return false
 	}
-	return e.condition(v1alpha1.ConditionRetentionSafe).Status != metav1.ConditionTrue ||
-		deletionHold(e.Status.Warnings) != nil || e.pruning.blockedByLeases() || e.PruneAfter() > run.Retention
+	retentionSafe := e.condition(v1alpha1.ConditionRetentionSafe).Status == metav1.ConditionTrue
+	deletesTooEarly := run.Retention < e.PruneAfter()
+	return !retentionSafe || e.deletionIsHeld() || deletesTooEarly
 }
 
 // mayRenew reports whether a run may renew records. It depends on nothing that protects records from
 // deletion, because renewal only keeps them longer, and Symfony's garbage collection does not wait.
 func (e *evaluation) mayRenew() bool {
-	switch {
-	case e.Spec.Suspend || e.Spec.Pruning.DryRun:
-	case !renews(&e.Spec, e.State.QueueTables):
-	case !e.facts.Database.Schema.Renewable:
-	case e.facts.PruningRole.deniesRenewal():
-	default:
-		return true
+	if e.Spec.Suspend || e.Spec.Pruning.DryRun {
+		return false
 	}
-	return false
+	if !renews(&e.Spec, e.State.QueueTables) {
+		return false // There is no queue to scan.
+	}
+	return e.facts.Database.Schema.Renewable && !e.facts.PruningRole.deniesRenewal()
 }
 
 // mayMigrate reports whether the pending plan may be applied now.
@@ -76,8 +84,10 @@ func PermitsPlan(spec *v1alpha1.MessagingInboxSpec, plan *v1alpha1.PlanStatus) b
 	if spec.Suspend || plan == nil {
 		return false
 	}
-	return spec.Schema.Policy == v1alpha1.SchemaPolicyApply ||
-		spec.Schema.Policy == v1alpha1.SchemaPolicyPlan && spec.Schema.ApprovedPlan == plan.Digest
+	if spec.Schema.Policy == v1alpha1.SchemaPolicyPlan {
+		return spec.Schema.ApprovedPlan == plan.Digest
+	}
+	return spec.Schema.Policy == v1alpha1.SchemaPolicyApply
 }
 
 // failingGate returns the first deletion gate that is not True, or nil.

@@ -119,7 +119,8 @@ func (e *evaluation) updateRequirement() {
 // setTransports records the windows and the probe results of the transports. setRequirement must be
 // called first.
 func (r *Resource) setTransports(requirement redelivery.Requirement, observations Observations) {
-	r.Status.Transports, r.State.Brokers = transportStatuses(requirement), observations.Settings
+	r.Status.Transports = transportStatuses(requirement)
+	r.State.Brokers = observations.Settings
 	addObservations(r.Status.Transports, observations)
 	r.State.Backlog = r.backlogRetention(observations)
 }
@@ -333,7 +334,8 @@ func (r *Resource) revertedNote() string {
 // checkApplicationPeriod returns a False RetentionSafe if rolling out a lowered applicationPeriod would
 // delete required records at once.
 func (r *Resource) checkApplicationPeriod() *metav1.Condition {
-	p, application := r.State.Previous, r.Spec.Retention.ApplicationPeriod.Duration()
+	p := r.State.Previous
+	application := r.Spec.Retention.ApplicationPeriod.Duration()
 	// A record that was written under the previous spec is at most InForceFor old, and at most Kept.
 	if p == nil || application >= min(p.Kept, p.InForceFor) {
 		return nil
@@ -347,7 +349,8 @@ func (r *Resource) checkApplicationPeriod() *metav1.Condition {
 // previousRetention warns while messages from before a spec change require more than the effective
 // retention. The operator keeps their records, but Symfony may not.
 func (r *Resource) previousRetention() *v1alpha1.Warning {
-	p, application := r.State.Previous, r.Spec.Retention.ApplicationPeriod.Duration()
+	p := r.State.Previous
+	application := r.Spec.Retention.ApplicationPeriod.Duration()
 	if p == nil || p.Required <= effectiveRetention(&r.Spec, r.State.Required) {
 		return nil
 	}

@@ -70,7 +70,7 @@ func mergeProbes(
 
 // remember carries over the oldest message of an earlier probe, unless the latest probe found the
 // same or an older message. It allows for the status truncating times to seconds.
-func (o Observations) remember(newest queuestate.Result, entered time.Time) {
+func (o *Observations) remember(newest queuestate.Result, entered time.Time) {
 	if known, found := o.Oldest[newest.Transport]; found && known.Before(entered.Add(time.Second)) {
 		return
 	}
@@ -157,9 +157,11 @@ func (r *Resource) maxAgeExceeded(observations Observations) *v1alpha1.Warning {
 	for i := range r.Spec.Transports {
 		failure := &r.Spec.Transports[i]
 		name := string(failure.Name)
+		if canScan(failure) || !slices.Contains(failureTransports, name) {
+			continue
+		}
 		field, longest := DeclaredMaxAge(failure)
-		if longest == nil || canScan(failure) || !slices.Contains(failureTransports, name) ||
-			observations.wait(name) <= longest.Duration.Duration {
+		if longest == nil || observations.wait(name) <= longest.Duration.Duration {
 			continue
 		}
 		return &v1alpha1.Warning{

@@ -89,7 +89,7 @@ func pruningHealthy(spec *v1alpha1.MessagingInboxSpec, state pruningState) metav
 		return isFalse(conditionType, v1alpha1.ReasonRunNotStarted, "The pruning Job was rejected: %s", state.JobRejected)
 	case state.Standalone:
 		return isUnknown(conditionType, v1alpha1.ReasonPending, "A check does not prune, and cannot see the results of runs.")
-	case state.LastRun == nil || state.LastRun.RenewOnly && state.LastRun.Result == v1alpha1.RunDone:
+	case state.LastRun == nil || onlyRenewed(state.LastRun):
 		return isUnknown(conditionType, v1alpha1.ReasonPending,
 			"Waiting for a pruning run to finish. The schedule is %s (%s).", spec.Pruning.Schedule, spec.Pruning.TimeZone)
 	case state.LastRun.DryRun && !spec.Pruning.DryRun:
@@ -102,6 +102,11 @@ func pruningHealthy(spec *v1alpha1.MessagingInboxSpec, state pruningState) metav
 	default:
 		return afterRun(*state.LastRun)
 	}
+}
+
+// onlyRenewed reports whether a run succeeded without trying to delete, which says nothing about pruning.
+func onlyRenewed(run *v1alpha1.PruningRun) bool {
+	return run.RenewOnly && run.Result == v1alpha1.RunDone
 }
 
 // blocked returns PruningHealthy for a failing gate. The status is Unknown if the database is

@@ -153,8 +153,10 @@ func Concerns(conditions []metav1.Condition) []metav1.Condition {
 	var failed, unknown []metav1.Condition
 	for _, conditionType := range Checks() {
 		c := meta.FindStatusCondition(conditions, conditionType)
+		if c == nil {
+			continue
+		}
 		switch {
-		case c == nil:
 		case c.Status == metav1.ConditionFalse && c.Reason != v1alpha1.ReasonBlocked:
 			failed = append(failed, *c)
 		case c.Status == metav1.ConditionUnknown && !slices.Contains(benignReasons, c.Reason):

@@ -58,22 +58,31 @@ func saveLastRecords(
 ) {
 	fresh := map[string]time.Time{}
 	for i := range spec.Transports {
-		name, kind := string(spec.Transports[i].Name), redelivery.Type(spec.Transports[i].Type)
+		name := string(spec.Transports[i].Name)
+		kind := redelivery.Type(spec.Transports[i].Type)
 		waits := queuestate.AgesFromPublish(kind) && observations.waitForWorkers(name, kind) > 0
 		if at, seen := found[name]; seen && !waits {
 			fresh[name] = at
 		}
 	}
-	due := false
-	for i := range statuses {
-		at, seen := fresh[statuses[i].Name]
-		due = due || seen && (statuses[i].LastRecord == nil || at.Sub(statuses[i].LastRecord.Time) >= lastRecordInterval)
+	// If one time is due, all are saved, so that the status changes only once.
+	due := slices.ContainsFunc(statuses, func(status v1alpha1.TransportStatus) bool {
+		at, seen := fresh[status.Name]
+		return seen && lastRecordLags(status.LastRecord, at)
+	})
+	if !due {
+		return
 	}
 	for i := range statuses {
-		if at, seen := fresh[statuses[i].Name]; due && seen {
-			statuses[i].LastRecord = &metav1.Time{Time: at.Truncate(time.Second)}
+		if at, seen := fresh[statuses[i].Name]; seen {
+			statuses[i].LastRecord = wholeSeconds(at)
 		}
 	}
+}
+
+// lastRecordLags reports whether the stored time, which may be nil, must be updated to the newest record.
+func lastRecordLags(stored *metav1.Time, newest time.Time) bool {
+	return stored == nil || newest.Sub(stored.Time) >= lastRecordInterval
 }
 
 // stallThreshold is how long a transport must have no new record before its workers count as
@@ -89,7 +98,11 @@ func (o Observations) waitForWorkers(name string, kind redelivery.Type) time.Dur
 		return wait
 	}
 	last, recorded := o.LastRecords[name]
-	if wait = min(wait, o.Now.Sub(last)); !recorded || wait < stallThreshold {
+	if !recorded {
+		return 0
+	}
+	wait = min(wait, o.Now.Sub(last))
+	if wait < stallThreshold {
 		return 0
 	}
 	return wait
@@ -102,9 +115,10 @@ func neverRecorded(spec *v1alpha1.MessagingInboxSpec, last map[string]time.Time)
 	var missing []v1alpha1.TransportName
 	for i := range spec.Transports {
 		transport := &spec.Transports[i]
+		recordsMessages := transport.Inbox && !transport.BatchHandlers
+		hasOwnMessages := !auxiliary[transport.Name] && redelivery.Type(transport.Type).HasBroker()
 		_, seen := last[string(transport.Name)]
-		if !seen && transport.Inbox && !transport.BatchHandlers && !auxiliary[transport.Name] &&
-			redelivery.Type(transport.Type).HasBroker() {
+		if recordsMessages && hasOwnMessages && !seen {
 			missing = append(missing, transport.Name)
 		}
 	}
@@ -139,10 +153,13 @@ func uncoveredTransports(
 	var uncovered []v1alpha1.UncoveredTransport
 	for _, old := range before {
 		seen := slices.Contains(found.Others, old.Name)
-		if hasWindow(old.Name) || !seen && (found.All || now.Sub(old.LastSeen.Time) > retention+lastSeenInterval) {
+		sinceSeen := now.Sub(old.LastSeen.Time)
+		expired := sinceSeen > retention+lastSeenInterval
+		gone := !seen && (found.All || expired)
+		if hasWindow(old.Name) || gone {
 			continue
 		}
-		if seen && now.Sub(old.LastSeen.Time) >= lastSeenInterval {
+		if seen && sinceSeen >= lastSeenInterval {
 			old.LastSeen = *wholeSeconds(now)
 		}
 		uncovered = append(uncovered, old)

@@ -26,7 +26,9 @@ func require(spec *v1alpha1.MessagingInboxSpec, transports []redelivery.Transpor
 	for i, t := range transports {
 		declared := &spec.Transports[i]
 		inTable := t.Type == redelivery.Doctrine && canScan(declared) && queueLocation(declared) == queueLocation(scanned[0])
-		if t.Redelivers() && !inTable || t.Window.IsSet() || t.ReplayWindow.Value > 0 {
+		waitsElsewhere := t.Redelivers() && !inTable
+		declaresRedelivery := t.Window.IsSet() || t.ReplayWindow.Value > 0 // from a place that no scan sees
+		if waitsElsewhere || declaresRedelivery {
 			oneSnapshot = false
 		}
 	}
@@ -58,7 +60,8 @@ func planRenewal(spec *v1alpha1.MessagingInboxSpec, observations Observations, h
 	transports := backloggedTransports(spec, observations)
 	margin := int64(spec.Retention.MarginPercent)
 	requirement := require(spec, transports)
-	scanned, maxDowntime := ScannedTransports(spec), spec.Redelivery.MaxDowntime.Duration.Duration
+	scanned := ScannedTransports(spec)
+	maxDowntime := spec.Redelivery.MaxDowntime.Duration.Duration
 	plan := RenewalPlan{Policy: requirement.RenewalPolicy(margin), MaxAge: math.MaxInt64, MaxDowntime: maxDowntime}
 	if len(scanned) == 0 { // Undeclared tables affect the safe cutoff, but not the required retention.
 		plan.Policy = redelivery.RequireWithRenewal(transports, redelivery.NewScans(maxDowntime, false)).RenewalPolicy(margin)
@@ -103,9 +106,12 @@ func (e *evaluation) updateRenewal() {
 		return
 	}
 	state := leases.ScanState(e.Lease, e.Renewal.Scope)
-	// A manifest has no deadline for its first scan. Without a lease id, it has only the scan state that CLI
-	// runs wrote, which is obsolete once an operator scans the queues under its own lease.
-	if e.facts.Standalone && (state.LastScan.IsZero() || e.facts.Leases.ID == "" && leases.Evaluate(e.deletion()).HeldBy != "") {
+	if e.facts.Standalone && state.LastScan.IsZero() {
+		return // A manifest has no deadline for its first scan.
+	}
+	// Without a lease id, a manifest has only the scan state that CLI runs wrote. That state is obsolete
+	// once an operator scans the queues under its own lease.
+	if e.ownsManifestLease() && leases.Evaluate(e.deletion()).HeldBy != "" {
 		return
 	}
 	e.Status.Renewal = renewalStatus(&e.Spec, e.Renewal.Policy, state, e.Status.Renewal, e.clock)
@@ -129,8 +135,10 @@ func renewalStatus(
 	default: // The lease keeps a late scan after its warning has ended.
 		status.LastLateScan = previous.LastLateScan
 	}
+	if policy.ApplicationPeriod == 0 {
+		return status // Scans have no deadline.
+	}
 	switch {
-	case policy.ApplicationPeriod == 0:
 	case !state.LastScan.IsZero():
 		status.Deadline = timeOrNil(policy.Deadline(state, policy.ApplicationPeriod))
 	case previous.Deadline != nil:
@@ -175,12 +183,17 @@ func (e *evaluation) recordsRenewed() metav1.Condition {
 	}
 	database := &e.facts.Database
 	renewed := renewalCondition(&e.Spec, e.Status.Renewal, cmp.Or(e.facts.Scan, e.pruning.lastScan()), e.clock)
-	if status := e.Status.Renewal; e.facts.Standalone && renewed.Status != metav1.ConditionFalse &&
-		status != nil && status.LastScan != nil {
+	if renewed.Status == metav1.ConditionFalse {
+		return renewed
+	}
+	status := e.Status.Renewal
+	hasScanned := status != nil && status.LastScan != nil
+	if e.facts.Standalone && hasScanned {
 		renewed = e.lastRenewal(status, renewed)
 	}
-	if renewed.Status == metav1.ConditionFalse || renewed.Reason == v1alpha1.ReasonSuspended ||
-		!database.Inspected || database.Schema.Renewable {
+	alreadyStopped := renewed.Status == metav1.ConditionFalse || renewed.Reason == v1alpha1.ReasonSuspended
+	preventsRuns := database.Inspected && !database.Schema.Renewable
+	if alreadyStopped || !preventsRuns {
 		return renewed
 	}
 	gate := v1alpha1.ConditionSchemaReady
@@ -196,7 +209,8 @@ const maxCronPause = 25 * time.Hour
 // lastRenewal is RecordsRenewed for a check, which cannot know whether runs continue. Runs from cron have
 // no alerts, so they are overdue well before the deadline. status.LastScan must be set.
 func (e *evaluation) lastRenewal(status *v1alpha1.RenewalStatus, renewed metav1.Condition) metav1.Condition {
-	last, next := "Records were last renewed at "+instantText(status.LastScan.Time), "Run inbox prune every hour."
+	last := "Records were last renewed at " + instantText(status.LastScan.Time)
+	next := "Run inbox prune every hour."
 	if renewed.Reason == v1alpha1.ReasonSuspended {
 		next = renewed.Message
 	}
@@ -225,9 +239,10 @@ func renewalCondition(
 	spec *v1alpha1.MessagingInboxSpec, status *v1alpha1.RenewalStatus, scan *v1alpha1.ScanResult, now time.Time,
 ) metav1.Condition {
 	const conditionType = v1alpha1.ConditionRecordsRenewed
-	status, scan = cmp.Or(status, &v1alpha1.RenewalStatus{}), cmp.Or(scan, &v1alpha1.ScanResult{})
+	status = cmp.Or(status, &v1alpha1.RenewalStatus{})
+	scan = cmp.Or(scan, &v1alpha1.ScanResult{})
 	var problem string
-	if scan.Problem != "" && scan.Unreadable == 0 { // Unreadable messages have their own warning.
+	if scanFailed(scan) {
 		problem = "The last scan is incomplete: " + strings.TrimSuffix(scan.Problem, ".") + "."
 	}
 	paused := spec.Suspend || spec.Pruning.DryRun

@@ -30,8 +30,11 @@ func (r *Resource) pruningRequested() bool {
 
 // refuseInvalidRequest refuses a request that is malformed or contradicts the spec.
 func (r *Resource) refuseInvalidRequest() {
-	switch kind := r.pendingRequest(); {
-	case kind == "":
+	kind := r.pendingRequest()
+	if kind == "" {
+		return
+	}
+	switch {
 	case kind != v1alpha1.RequestPrune && kind != v1alpha1.RequestDryRun:
 		r.refuseRequest("The annotation " + v1alpha1.RequestAnnotation + " must start with prune@ or dry-run@.")
 	case r.Spec.Suspend:
@@ -66,6 +69,7 @@ func (r *Resource) refuseRequest(message string) {
 // finishRequest records the outcome of a Job if the last request started it.
 func (r *Resource) finishRequest(job, result, message string) {
 	if last := r.Status.LastRequest; last != nil && last.Job == job {
-		last.Result, last.Message = result, message
+		last.Result = result
+		last.Message = message
 	}
 }

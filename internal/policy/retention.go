@@ -28,7 +28,8 @@ func describeLimit(spec *v1alpha1.MessagingInboxSpec) string {
 // RetentionSafe reports whether the retention covers the redelivery window and its margin.
 func RetentionSafe(spec *v1alpha1.MessagingInboxSpec, requirement redelivery.Requirement) metav1.Condition {
 	const conditionType = v1alpha1.ConditionRetentionSafe
-	effective, margin := effectiveRetention(spec, requiredRetention(spec, requirement)), int64(spec.Retention.MarginPercent)
+	effective := effectiveRetention(spec, requiredRetention(spec, requirement))
+	margin := int64(spec.Retention.MarginPercent)
 	period := describeLimit(spec)
 	required, bounded := requirement.Recommended(margin, effective)
 	switch {
@@ -75,7 +76,9 @@ func (e *evaluation) symfonyFirstNote() string {
 		return ""
 	}
 	const note = "Symfony deletes records first, inside a handler. "
-	switch application, age := e.Spec.Retention.ApplicationPeriod.Duration(), e.PruneAfter(); {
+	application := e.Spec.Retention.ApplicationPeriod.Duration()
+	age := e.PruneAfter()
+	switch {
 	case age <= application-Schedule(e.MessagingInbox).LongestInterval():
 		return ""
 	case age > Period(&e.Spec):

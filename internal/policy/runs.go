@@ -38,8 +38,10 @@ func (e *evaluation) recordRuns() {
 		e.recordPruningRuns(cluster.Pruning)
 	}
 	e.Status.Pruning = cmp.Or(e.Status.Pruning, &v1alpha1.PruningStatus{})
-	e.pruning.LastRun, e.pruning.Role = e.Status.Pruning.LastRun, e.facts.PruningRole
-	e.pruning.ScheduleError, e.pruning.TableBlocker = scheduleError(&e.Spec), e.facts.Database.Schema.DeletionBlocker
+	e.pruning.LastRun = e.Status.Pruning.LastRun
+	e.pruning.Role = e.facts.PruningRole
+	e.pruning.ScheduleError = scheduleError(&e.Spec)
+	e.pruning.TableBlocker = e.facts.Database.Schema.DeletionBlocker
 	e.pruning.AwaitsMigration = e.awaitsMigration()
 }
 
@@ -79,7 +81,8 @@ func (e *evaluation) planRuns() {
 		return
 	}
 	jobs := &cluster.Pruning
-	e.pruning.Blocker, e.pruning.JobRejected = cmp.Or(e.falseGate(), deletionHold(e.Status.Warnings)), jobs.StartRejection
+	e.pruning.Blocker = cmp.Or(e.falseGate(), deletionHold(e.Status.Warnings))
+	e.pruning.JobRejected = jobs.StartRejection
 	if jobs.Active != nil {
 		e.superviseRun(jobs.Active, jobs.StopRejection)
 	}
@@ -117,7 +120,8 @@ const overdueSlack = 5 * time.Minute
 // superviseRun stops the active run if it is unsafe, or if it cannot start and newer settings may fix
 // that. Otherwise it reports any delay.
 func (e *evaluation) superviseRun(run *ActiveRun, stopRejection string) {
-	e.StopRun = e.mustStop(run) || run.NotStarted != "" && run.Outdated
+	stuckWithOldSettings := run.NotStarted != "" && run.Outdated
+	e.StopRun = e.mustStop(run) || stuckWithOldSettings
 	if e.StopRun {
 		if stopRejection != "" {
 			e.pruning.NotStopped = fmt.Sprintf(

@@ -35,8 +35,11 @@ func scannedKindOf(t *v1alpha1.Transport) (scannedKind, bool) {
 
 func canScan(t *v1alpha1.Transport) bool {
 	kind, found := scannedKindOf(t)
-	return found && (!kind.needsURL || t.Observe != nil && t.Observe.SecretRef != nil)
+	return found && (!kind.needsURL || hasOwnURL(t))
 }
+
+// hasOwnURL reports whether the transport is reached through a Secret, not the inbox's connection.
+func hasOwnURL(t *v1alpha1.Transport) bool { return t.Observe != nil && t.Observe.SecretRef != nil }
 
 // queueLocation returns a key that is equal for transports that the spec places in the same table or
 // stream. canScan must be true for the transport.
@@ -82,7 +85,8 @@ func Renews(spec *v1alpha1.MessagingInboxSpec) bool { return len(ScannedTranspor
 
 // renews reports whether runs scan queues: declared ones, or tables that the catalog has revealed.
 func renews(spec *v1alpha1.MessagingInboxSpec, queueTables int) bool {
-	return Renews(spec) || queueTables > 0 && len(CoveredTransports(spec)) > 0
+	scansFoundTables := queueTables > 0 && len(CoveredTransports(spec)) > 0
+	return Renews(spec) || scansFoundTables
 }
 
 // doctrineTable returns the table that the spec assigns to a Doctrine transport.
@@ -96,13 +100,15 @@ func doctrineTable(t *v1alpha1.Transport) string {
 func DoctrineTables(spec *v1alpha1.MessagingInboxSpec, schema string) (excluded, work []string) {
 	for i := range spec.Transports {
 		t := &spec.Transports[i]
+		// If the transport has its own URL, a table of that name in the inbox's database is another one.
+		if t.Type != v1alpha1.TransportDoctrine || hasOwnURL(t) {
+			continue
+		}
 		table := doctrineTable(t)
 		if !strings.Contains(table, ".") {
 			table = schema + "." + table
 		}
 		switch {
-		case t.Type != v1alpha1.TransportDoctrine:
-		case t.Observe != nil && t.Observe.SecretRef != nil: // A table of that name in the inbox's database is another one.
 		case !canScan(t):
 			excluded = append(excluded, table)
 		case !slices.Contains(work, table):
@@ -115,8 +121,12 @@ func DoctrineTables(spec *v1alpha1.MessagingInboxSpec, schema string) (excluded,
 // OnlyExcludesTable reports whether a transport is declared only to keep scans away from a table, such as a
 // backup copy.
 func OnlyExcludesTable(spec *v1alpha1.MessagingInboxSpec, t *v1alpha1.Transport) bool {
-	return t.Type == v1alpha1.TransportDoctrine && !canScan(t) && t.Observe != nil && t.Observe.Table != "" &&
-		!t.Inbox && t.FailureTransport == "" && !auxiliaryTransports(spec)[t.Name]
+	namesTable := t.Type == v1alpha1.TransportDoctrine && t.Observe != nil && t.Observe.Table != ""
+	if !namesTable || canScan(t) {
+		return false
+	}
+	carriesMessages := t.Inbox || t.FailureTransport != "" || auxiliaryTransports(spec)[t.Name]
+	return !carriesMessages
 }
 
 // updateQueueTables counts the tables that runs find in the catalog. The last count stays while the catalog

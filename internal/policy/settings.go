@@ -95,8 +95,14 @@ func withFailed(last *ObservedSettings, result queuestate.Result) *ObservedSetti
 	}
 	settings.KeepsHandled = settings.KeepsHandled || result.Settings.KeepsHandled
 	for _, known := range probedSettings {
-		value, field := known.found(&result.Settings, result.Declared), known.observed(settings)
-		if value != nil && (*field == nil || known.seen == nil || value.Duration > (*field).Duration) {
+		value := known.found(&result.Settings, result.Declared)
+		if value == nil {
+			continue
+		}
+		// The DSN is read in full even if the probe fails. A broker's partial answer may only raise a value.
+		fromDSN := known.seen == nil
+		field := known.observed(settings)
+		if *field == nil || fromDSN || value.Duration > (*field).Duration {
 			*field = value
 		}
 	}

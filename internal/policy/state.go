@@ -112,11 +112,10 @@ func Load(inbox *v1alpha1.MessagingInbox) *Resource {
 		MessagingInbox: &copied, SchemaName: string(inbox.Spec.Database.Schema),
 	}
 	isNew := status.WorkingState == "" && status.ObservedGeneration <= 0
-	valid := isNew || json.Unmarshal([]byte(status.WorkingState), &r.State) == nil && r.State.Version == stateVersion
-	if !valid {
-		r.State = State{}
-	}
-	if !valid || status.Undecodable {
+	state, valid := decodeState(status.WorkingState)
+	r.State = state
+	lost := !isNew && !valid
+	if lost || status.Undecodable {
 		// The resource version keeps an old acknowledgement from covering a new reset.
 		r.State.Reset = &Reset{ID: fmt.Sprintf("reset-%.6x", sha256.Sum256([]byte(string(inbox.UID)+inbox.ResourceVersion)))}
 		if status.Retention != nil {
@@ -124,6 +123,15 @@ func Load(inbox *v1alpha1.MessagingInbox) *Resource {
 		}
 	}
 	return r
+}
+
+// decodeState returns the zero State and false if the text is invalid or has an unknown version.
+func decodeState(encoded string) (State, bool) {
+	var state State
+	if err := json.Unmarshal([]byte(encoded), &state); err != nil || state.Version != stateVersion {
+		return State{}, false
+	}
+	return state, true
 }
 
 // save encodes the state into the status. A state that cannot be stored is replaced by one that Load
@@ -134,7 +142,8 @@ func (r *Resource) save() {
 	if err != nil || len(encoded) > maxStateBytes {
 		encoded = []byte("{}")
 	}
-	r.Status.WorkingState, r.Status.Undecodable = string(encoded), false
+	r.Status.WorkingState = string(encoded)
+	r.Status.Undecodable = false
 }
 
 // expireHolds drops an expired previous retention or reset.

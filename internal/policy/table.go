@@ -16,8 +16,10 @@ import (
 func (e *evaluation) updateTable() {
 	if sample := e.facts.Records.Sample; sample != nil {
 		table := e.tableStatus()
-		table.Rows, table.Bytes = max(sample.Rows-e.leaseRows(), 0), sample.Bytes
-		table.OldestRecord, e.State.NewestRecord = timestamp(sample.Oldest), timestamp(sample.Newest)
+		table.Rows = max(sample.Rows-e.leaseRows(), 0)
+		table.Bytes = sample.Bytes
+		table.OldestRecord = timestamp(sample.Oldest)
+		e.State.NewestRecord = timestamp(sample.Newest)
 	}
 }
 
@@ -62,7 +64,9 @@ func (e *evaluation) updateHistory() {
 	}
 	if e.facts.Records.Sample != nil {
 		sample := *e.facts.Records.Sample
-		sample.Leases, sample.Protected, sample.Retention = e.leaseRows(), e.ProtectedAge(), e.lifetime()
+		sample.Leases = e.leaseRows()
+		sample.Protected = e.ProtectedAge()
+		sample.Retention = e.lifetime()
 		sample.Cutoff, sample.PruningIdle = e.pruningCutoff(e.now)
 		if e.sharesTable() {
 			// Another resource may prune any record that the lease does not require, which includes all
@@ -109,6 +113,7 @@ func (e *evaluation) endHarmlessLoss() {
 	if e.CheckQueue != nil && e.facts.Records.QueuesEmpty {
 		e.Events = append(e.Events, Event{Reason: v1alpha1.ReasonRecordsLost, Action: "EndWarning", Warning: true, Message: fmt.Sprintf(
 			"%s lost records (%s). No message waits now, but some may have been handled twice.", e.tableName(), e.History.Lost.Cause)})
-		e.History, e.CheckQueue = e.endLoss(e.History), nil
+		e.History = e.endLoss(e.History)
+		e.CheckQueue = nil
 	}
 }

@@ -36,7 +36,9 @@ func (e *evaluation) evidence() warningEvidence {
 	}
 	if !e.facts.Standalone { // The warning about a lease asks for an annotation, which a manifest cannot get.
 		leases := &e.facts.Leases
-		f.Leases, f.WriteFailure, f.ReleaseFailure = leases.Current, leases.WriteFailure, leases.ReleaseFailure
+		f.Leases = leases.Current
+		f.WriteFailure = leases.WriteFailure
+		f.ReleaseFailure = leases.ReleaseFailure
 	}
 	return f
 }
@@ -69,7 +71,8 @@ func (r *Resource) warnings(f warningEvidence) []v1alpha1.Warning {
 		if w == nil {
 			continue
 		}
-		if w.Message = displayText(w.Message); w.Critical {
+		w.Message = displayText(w.Message)
+		if w.Critical {
 			critical = append(critical, *w)
 		} else {
 			others = append(others, *w)
@@ -108,7 +111,8 @@ func deletionHold(warnings []v1alpha1.Warning) *metav1.Condition {
 // on. Only a warning in the status can be acknowledged, because the user has seen no other. The
 // state may already hold a later event, so its id must match too.
 func (r *Resource) acknowledge(history *lossdetect.History) *lossdetect.History {
-	id, state := r.Annotations[v1alpha1.AcknowledgeAnnotation], &r.State
+	id := r.Annotations[v1alpha1.AcknowledgeAnnotation]
+	state := &r.State
 	if p := state.Reverted; p != nil && id == eventID("reverted", p.Until) { // RetentionSafe shows this id.
 		state.Reverted = nil
 	}

@@ -22,11 +22,13 @@ func routes(spec *v1alpha1.MessagingInboxSpec) []redelivery.Window {
 }
 
 func declaredTransports(spec *v1alpha1.MessagingInboxSpec) []redelivery.Transport {
-	transports, senders := make([]redelivery.Transport, 0, len(spec.Transports)), map[v1alpha1.TransportName]bool{}
+	transports := make([]redelivery.Transport, 0, len(spec.Transports))
+	senders := map[v1alpha1.TransportName]bool{}
 	for i := range spec.Transports {
 		if transport := &spec.Transports[i]; transport.Inbox {
 			// An outbox needs a failure transport too, for messages that the relay cannot publish.
-			senders[transport.Name], senders[transport.Outbox] = true, true
+			senders[transport.Name] = true
+			senders[transport.Outbox] = true
 		}
 	}
 	for i := range spec.Transports {
