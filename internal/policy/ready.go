@@ -13,8 +13,8 @@ import (
 
 // A resource is Ready unless one of requiredTypes is False, or a condition has one of blockingReasons.
 // Ready gates rollouts, including the one with the fix, so it describes only what is wrong now and can be
-// corrected at once. Events, such as a loss, are warnings. Ready is Unknown if the check of a deletion gate
-// has failed without a result.
+// corrected at once. Events, such as a loss, are warnings. A failed check makes a deletion gate False,
+// never Unknown.
 
 var (
 	// summaryTypes summarize the other conditions.
@@ -89,11 +89,11 @@ func (e *evaluation) summary() []metav1.Condition {
 // transient failure is being retried or a migration is running. Stalled means that the user must
 // change the spec or the database, and takes precedence.
 func Summarize(conditions []metav1.Condition, failures ...*errclass.Failure) []metav1.Condition {
-	cause, status := notReadyCause(conditions)
-	if status == metav1.ConditionTrue {
+	cause := notReadyCause(conditions)
+	if cause == nil {
 		return []metav1.Condition{isTrue(v1alpha1.ConditionReady, v1alpha1.ReasonSucceeded, "%s", readyMessage(conditions))}
 	}
-	summary := []metav1.Condition{condition(v1alpha1.ConditionReady, status, cause.Reason, "%s", cause.Message)}
+	summary := []metav1.Condition{isFalse(v1alpha1.ConditionReady, cause.Reason, "%s", cause.Message)}
 	switch {
 	case slices.Contains(stalledReasons, cause.Reason) || hasClass(failures, errclass.Terminal):
 		return append(summary, isTrue(v1alpha1.ConditionStalled, cause.Reason, "%s", cause.Message))
@@ -104,21 +104,15 @@ func Summarize(conditions []metav1.Condition, failures ...*errclass.Failure) []m
 	}
 }
 
-// notReadyCause returns the condition that prevents Ready, if any, and the status of Ready.
-func notReadyCause(conditions []metav1.Condition) (metav1.Condition, metav1.ConditionStatus) {
-	concerns := Concerns(conditions)
-	for _, c := range concerns {
+// notReadyCause returns the first condition that prevents Ready, or nil.
+func notReadyCause(conditions []metav1.Condition) *metav1.Condition {
+	for _, c := range Concerns(conditions) {
 		failed := c.Status == metav1.ConditionFalse && slices.Contains(requiredTypes, c.Type)
 		if failed || slices.Contains(blockingReasons, c.Reason) {
-			return c, metav1.ConditionFalse
+			return &c
 		}
 	}
-	for _, c := range concerns {
-		if slices.Contains(deletionGates, c.Type) {
-			return c, metav1.ConditionUnknown
-		}
-	}
-	return metav1.Condition{}, metav1.ConditionTrue
+	return nil
 }
 
 func hasClass(failures []*errclass.Failure, class errclass.Class) bool {

@@ -40,7 +40,6 @@ func TestSummarize_FollowsKstatus(t *testing.T) {
 		"SchemaReady False ApprovalRequired":          "False ApprovalRequired",
 		"SchemaReady False Progressing":               "False Progressing Reconciling",
 		"SchemaReady False RunNotStarted":             "False RunNotStarted",
-		"SchemaReady Unknown UnexpectedError":         "Unknown UnexpectedError",
 
 		"PruningHealthy False RunFailed":         ready,
 		"PruningHealthy False RunNotStarted":     ready,
@@ -80,6 +79,26 @@ func TestSummarize_FollowsKstatus(t *testing.T) {
 			}
 			must.Equal(t, got, want)
 		})
+	}
+}
+
+// Summarize has no rule for a gate that is Unknown, so every failure must make its gate False.
+func TestEvaluate_IsNotReadyIfCheckOfGateFails(t *testing.T) {
+	for _, class := range []errclass.Class{errclass.Transient, errclass.WaitingOnUser, errclass.Terminal} {
+		failure := &errclass.Failure{Class: class, Reason: v1alpha1.ReasonUnexpectedError}
+		for _, test := range []struct {
+			gate     string
+			database DatabaseFacts
+		}{
+			{v1alpha1.ConditionDatabaseReachable, DatabaseFacts{Inspected: true, Connection: failure}},
+			{v1alpha1.ConditionSchemaReady, DatabaseFacts{Inspected: true, Schema: SchemaFacts{Failure: failure}}},
+			{v1alpha1.ConditionSchemaReady, DatabaseFacts{Inspected: true, Schema: SchemaFacts{ApplyFailure: failure}}},
+		} {
+			w := newWorld(t, ordinary)
+			w.facts.Database = test.database
+			w.step().mustBe(test.gate, metav1.ConditionFalse, v1alpha1.ReasonUnexpectedError)
+			w.mustBe(v1alpha1.ConditionReady, metav1.ConditionFalse, v1alpha1.ReasonUnexpectedError)
+		}
 	}
 }
 

@@ -58,6 +58,14 @@ func reconciled(conditionType string, value metav1.ConditionStatus, reason strin
 	}
 }
 
+// withUnknownReady returns an inbox whose Ready has no result.
+func withUnknownReady() *api.MessagingInbox {
+	inbox := reconciled(api.ConditionPruningHealthy, "True", api.ReasonSucceeded)
+	meta.SetStatusCondition(&inbox.Status.Conditions,
+		metav1.Condition{Type: api.ConditionReady, Status: "Unknown", Reason: api.ReasonUnexpectedError, Message: "No result."})
+	return inbox
+}
+
 func TestHealth_FollowsConditions(t *testing.T) {
 	transient, terminal := &errclass.Failure{Class: errclass.Transient}, &errclass.Failure{Class: errclass.Terminal}
 	for name, test := range map[string]struct {
@@ -71,7 +79,7 @@ func TestHealth_FollowsConditions(t *testing.T) {
 		"warning":         {reconciled(api.ConditionCoverageComplete, "False", api.ReasonUnprotectedTransports), healthy},
 		"migrating":       {reconciled(api.ConditionSchemaReady, "False", api.ReasonProgressing), progressing},
 		"unreachable":     {reconciled(api.ConditionDatabaseReachable, "False", api.ReasonUnreachable, transient), progressing},
-		"unknown":         {reconciled(api.ConditionDatabaseReachable, "Unknown", api.ReasonUnexpectedError), progressing},
+		"unknown":         {withUnknownReady(), progressing},
 		"needs approval":  {reconciled(api.ConditionSchemaReady, "False", api.ReasonApprovalRequired), suspended},
 		"missing Secret":  {reconciled(api.ConditionDatabaseReachable, "False", api.ReasonSecretNotFound), degraded},
 		"renewal overdue": {reconciled(api.ConditionRecordsRenewed, "False", api.ReasonRenewalOverdue), healthy},
