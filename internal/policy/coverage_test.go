@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/messaginginbox/operator/test/support/must"
 )
 
 func TestCoverage_NamesUnprotectedTransports(t *testing.T) {
@@ -60,5 +62,21 @@ func TestCoverage_AdvisesToUseUnusedFailureTransport(t *testing.T) {
 	const want = "No transport sends its failed messages to failed. Set failure_transport in the application, and failureTransport here."
 	if got := coverageOf(declared(t, transports), nil).Message; got != want {
 		t.Errorf("CoverageComplete: %s", got)
+	}
+}
+
+func TestUnusedFailureTransports_ListsOnlyIsolatedTransportsWithoutInbox(t *testing.T) {
+	const orders = "{name: orders, type: amqp}, "
+	for transports, want := range map[string][]string{
+		orders + "{name: failed, type: doctrine, inbox: false}":                                              {"failed"},
+		orders + "{name: failed, type: doctrine}":                                                            nil,
+		orders + "{name: failed, type: sync, inbox: false}":                                                  nil,
+		orders + "{name: reports, type: doctrine, inbox: false}":                                             nil,
+		orders + "{name: failed, type: doctrine, inbox: false, scan: false, observe: {table: backup}}":       nil,
+		orders + "{name: failed, type: doctrine, inbox: false, failureTransport: orders}":                    nil,
+		"{name: out, type: doctrine}, {name: failed, type: amqp, inbox: false, outbox: out}":                 nil,
+		"{name: orders, type: amqp, failureTransport: failed}, {name: failed, type: doctrine, inbox: false}": nil,
+	} {
+		must.EqualList(t, UnusedFailureTransports(declared(t, "transports: ["+transports+"]")), want, transports)
 	}
 }

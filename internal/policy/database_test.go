@@ -76,3 +76,46 @@ func TestSchemaReady_ReportsFindingAndPlan(t *testing.T) {
 	must.Equal(t, schemaReady("", check).Reason, v1alpha1.ReasonPending, "a check of a plan that will be applied")
 	must.Equal(t, schemaReady("schema: {policy: Observe}\n  ", check).Reason, v1alpha1.ReasonTableMissing, "a check under policy Observe")
 }
+
+func TestUpdateSchema_KeepsLastTableUntilAnotherIsInspected(t *testing.T) {
+	denied := func(w *world) {
+		w.facts.Database.Schema = SchemaFacts{Failure: &errclass.Failure{Reason: v1alpha1.ReasonPermissionDenied}}
+	}
+	for name, test := range map[string]struct {
+		edit        func(*world)
+		tableID     string
+		knowsRecord bool
+	}{
+		"same table":        {func(*world) {}, "a", true},
+		"unreachable":       {unreachable, "a", true},
+		"failed inspection": {denied, "a", true},
+		"another table":     {func(w *world) { w.facts.Database.Schema.TableID = "b" }, "b", false},
+	} {
+		w := newWorld(t, ordinary).sample(true)
+		w.facts.Records = RecordFacts{}
+		test.edit(w)
+		must.Equal(t, w.step().Status.Schema.TableID, test.tableID, name)
+		must.Equal(t, w.Status.Transports[0].LastRecord != nil, test.knowsRecord, name)
+	}
+
+	w := newWorld(t, ordinary)
+	denied(w)
+	must.Equal(t, w.step().Status.Schema.Table, "public.messenger_inbox", "if the first inspection fails")
+}
+
+func TestCheckResolvedSchema_RefusesOnlyManagedTableInAnotherSchema(t *testing.T) {
+	for name, test := range map[string]struct {
+		managed *v1alpha1.SchemaStatus
+		refused bool
+	}{
+		"new resource":   {nil, false},
+		"no table yet":   {&v1alpha1.SchemaStatus{Table: "shop.messenger_inbox"}, false},
+		"same schema":    {&v1alpha1.SchemaStatus{Table: "public.messenger_inbox", TableID: "a"}, false},
+		"renamed table":  {&v1alpha1.SchemaStatus{Table: "shop.inbox", TableID: "a"}, false},
+		"another schema": {&v1alpha1.SchemaStatus{Table: "shop.messenger_inbox", TableID: "a"}, true},
+	} {
+		inbox := newWorld(t, ordinary).inbox
+		inbox.Status.Schema = test.managed
+		must.Equal(t, CheckResolvedSchema(inbox, "public") != nil, test.refused, name)
+	}
+}

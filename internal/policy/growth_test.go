@@ -132,3 +132,21 @@ func TestRecordApplicationCutoff_IgnoresRefusedPeriod(t *testing.T) {
 	r.recordApplicationCutoff(lossdetect.Ages{}, start)
 	must.Equal(t, *r.State.PrunedBefore, *hoursAgo(100))
 }
+
+func TestRequiresRecordsBefore_NeedsCutoffBoundedWindowAndCoveredTransport(t *testing.T) {
+	must.Equal(t, evaluated(t, 300, 400).requiresRecordsBefore(hoursAgo(100), start), true)
+	must.Equal(t, evaluated(t, 300, 400).requiresRecordsBefore(nil, start), false, "nothing was pruned")
+	must.Equal(t, evaluated(t, 0, 400).requiresRecordsBefore(hoursAgo(100), start), false, "unbounded")
+
+	uncovered := evaluated(t, 300, 400)
+	uncovered.Spec.Transports[0].Inbox = false
+	must.Equal(t, uncovered.requiresRecordsBefore(hoursAgo(100), start), false, "no covered transport")
+}
+
+func TestWindowGrew_NamesLongestWindow(t *testing.T) {
+	r := grown(t, 168*time.Hour)
+	r.Status.Transports = append(r.Status.Transports, v1alpha1.TransportStatus{
+		Name: "mails", Covered: true, LastRecord: hoursAgo(1), Window: &metav1.Duration{Duration: 200 * time.Hour},
+	})
+	must.Equal(t, r.windowGrew(start).Subject, "transport orders")
+}

@@ -189,3 +189,44 @@ func TestEvaluate_WarnsOnlyOfRetentionThatWasInForce(t *testing.T) {
 	w.mustBe(v1alpha1.ConditionRetentionSafe, metav1.ConditionTrue, v1alpha1.ReasonSucceeded, "400h", id)
 	must.Equal(t, w.annotate(v1alpha1.AcknowledgeAnnotation, id).PruneAfter(), 60*time.Hour)
 }
+
+func TestRecordedWindowExceeds_CountsOnlyLongerWindowsOfCoveredTransports(t *testing.T) {
+	window := func(hours time.Duration) *metav1.Duration { return &metav1.Duration{Duration: hours * time.Hour} }
+	unused := v1alpha1.TransportStatus{Name: "unused", Covered: true, Window: window(400)}
+	for name, test := range map[string]struct {
+		other v1alpha1.TransportStatus
+		want  bool
+	}{
+		"longer with a record": {v1alpha1.TransportStatus{Covered: true, Window: window(51), LastRecord: hoursAgo(1)}, true},
+		"longer, not sampled":  {v1alpha1.TransportStatus{Covered: true, Window: window(51)}, true},
+		"as long":              {v1alpha1.TransportStatus{Covered: true, Window: window(50), LastRecord: hoursAgo(1)}, false},
+		"not covered":          {v1alpha1.TransportStatus{Window: window(51), LastRecord: hoursAgo(1)}, false},
+		"unbounded":            {v1alpha1.TransportStatus{Covered: true, LastRecord: hoursAgo(1)}, false},
+	} {
+		r := evaluated(t, 400, 400)
+		r.Status.Transports = []v1alpha1.TransportStatus{unused, test.other}
+		r.State.NoRecordsBefore = map[string]int64{unused.Name: start.Unix()}
+		must.Equal(t, r.recordedWindowExceeds(50*time.Hour), test.want, name)
+	}
+}
+
+func TestPreviousRetention_IsCriticalOnlyIfSymfonyDeletesRecordsThatItKept(t *testing.T) {
+	const required = 400 * time.Hour
+	for name, test := range map[string]struct {
+		application v1alpha1.ApplicationPeriod
+		inForceFor  time.Duration
+		critical    bool
+		says        string
+	}{
+		"lowered":                    {"168h", briefChange + time.Second, true, "Symfony deletes their records after 168h"},
+		"lowered after a brief time": {"168h", briefChange, false, "Symfony deletes their records after 168h"},
+		"restored":                   {"400h", briefChange + time.Second, false, "The operator keeps records that long"},
+	} {
+		r := evaluated(t, 50, 72)
+		r.Spec.Retention.ApplicationPeriod = test.application
+		r.State.Previous = &PreviousRetention{Required: required, Kept: required, InForceFor: test.inForceFor}
+		warning := r.previousRetention()
+		must.Equal(t, warning.Critical, test.critical, name)
+		must.Contain(t, warning.Message, test.says, "kubectl inbox acknowledge")
+	}
+}

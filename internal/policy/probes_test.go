@@ -400,3 +400,43 @@ func TestObservation_ComparesBacklogWithDeclaredDowntime(t *testing.T) {
 		must.Equal(t, observed(spec, backlog).State.Backlog > 0, raised, downtime)
 	}
 }
+
+func TestMergeProbes_KeepsOlderMessageIfAgeIsUnknown(t *testing.T) {
+	stored := noon.Add(-5 * time.Hour)
+	earlier := []v1alpha1.TransportStatus{{Name: "a", OldestMessage: &metav1.Time{Time: stored}}}
+	for name, test := range map[string]struct {
+		probed, want time.Time
+		unconfirmed  bool
+	}{
+		"older message":   {stored.Add(-time.Hour), stored.Add(-time.Hour), false},
+		"same message":    {stored.Add(time.Second / 2), stored.Add(time.Second / 2), false},
+		"younger message": {stored.Add(time.Second), stored, true},
+	} {
+		result := seen("a", queuestate.Observation{Oldest: &test.probed, AgeUnknown: true})
+		observations := mergeProbes([]queuestate.Result{result}, earlier, nil, noon)
+		must.Equal(t, observations.Oldest["a"], test.want, name)
+		must.Equal(t, observations.Unconfirmed["a"], test.unconfirmed, name)
+	}
+}
+
+func TestObservedTransports_TreatsZeroAsLongestOnlyForHeartbeat(t *testing.T) {
+	const minute = time.Minute
+	for _, test := range []struct {
+		setting        *redelivery.Definition
+		kind, declared string
+		observed, want time.Duration
+	}{
+		{redelivery.Heartbeat, "amqp", "heartbeat: 2m", 0, 0},
+		{redelivery.Heartbeat, "amqp", "heartbeat: 2m", minute, 2 * minute},
+		{redelivery.Heartbeat, "amqp", "heartbeat: 2m", 3 * minute, 3 * minute},
+		{redelivery.Heartbeat, "amqp", "heartbeat: 0s", minute, 0},
+		{redelivery.RedeliverTimeout, "doctrine", "redeliverTimeout: 2m", 0, 2 * minute},
+		{redelivery.RedeliverTimeout, "doctrine", "redeliverTimeout: 0s", minute, minute},
+	} {
+		result := seen("a", queuestate.Observation{})
+		result.Declared = queuestate.Declared{test.setting: test.observed}
+		observations := mergeProbes([]queuestate.Result{result}, nil, nil, noon)
+		transports, _ := observedTransports(withSettings(t, test.kind, test.declared), observations)
+		must.Equal(t, test.setting.In(&transports[0]).Value, test.want, test.declared, test.observed)
+	}
+}

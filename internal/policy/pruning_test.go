@@ -6,6 +6,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/errclass"
 )
 
 func TestPruningHealthy_ReportsLastRun(t *testing.T) {
@@ -63,4 +64,34 @@ func TestPruningHealthy_NamesLeaseThatHoldsDeletion(t *testing.T) {
 	facts := pruningState{LastRun: &v1alpha1.PruningRun{Result: v1alpha1.RunDone}, HeldBy: "0123456789"}
 	mustBe(t, pruningHealthy(spec, facts), metav1.ConditionTrue, v1alpha1.ReasonSucceeded,
 		"lease 0123456789", v1alpha1.ReasonAbandonedLease)
+}
+
+func TestPruningHealthy_IgnoresOnlySuccessfulRenewalRun(t *testing.T) {
+	spec := declared(t, ordinary)
+	after := func(result v1alpha1.PruningRun) metav1.Condition {
+		return pruningHealthy(spec, pruningState{LastRun: &result})
+	}
+	mustBe(t, after(v1alpha1.PruningRun{RenewOnly: true, Result: v1alpha1.RunDone}), metav1.ConditionUnknown, v1alpha1.ReasonPending)
+	mustBe(t, after(v1alpha1.PruningRun{RenewOnly: true, Result: v1alpha1.RunFailed}), metav1.ConditionFalse, v1alpha1.ReasonRunFailed)
+}
+
+func TestPruningHealthy_IsPendingOnlyIfCheckFindsIndexThatMigrationAdds(t *testing.T) {
+	for name, test := range map[string]struct {
+		standalone bool
+		class      errclass.Class
+		status     metav1.ConditionStatus
+		reason     string
+	}{
+		"check, missing index":   {true, errclass.Transient, metav1.ConditionUnknown, v1alpha1.ReasonPending},
+		"check, extra column":    {true, errclass.WaitingOnUser, metav1.ConditionFalse, v1alpha1.ReasonSchemaMismatch},
+		"manager, missing index": {false, errclass.Transient, metav1.ConditionFalse, v1alpha1.ReasonSchemaMismatch},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(t, ordinary)
+			w.facts.Standalone = test.standalone
+			w.facts.Database.Schema.Plan = &v1alpha1.PlanStatus{Digest: "sha256:1"}
+			w.facts.Database.Schema.DeletionBlocker = &errclass.Failure{Class: test.class, Message: "blocker"}
+			w.step().mustBe(v1alpha1.ConditionPruningHealthy, test.status, test.reason, "blocker")
+		})
+	}
 }

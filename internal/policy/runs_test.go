@@ -118,3 +118,39 @@ func TestEvaluate_StartsOneRunAfterMissedDeadline(t *testing.T) {
 		must.EqualList(t, w.warnings(), []string{v1alpha1.ReasonRenewalOverdue})
 	}
 }
+
+func TestRecordRuns_AssumesDeletionUnlessStoppedJobNeverStarted(t *testing.T) {
+	cutoff := hoursAgo(200)
+	for name, test := range map[string]struct {
+		run     v1alpha1.PruningRun
+		started bool
+		deleted bool
+	}{
+		"stopped while running":  {v1alpha1.PruningRun{Result: v1alpha1.RunStopped}, true, true},
+		"stopped before a start": {v1alpha1.PruningRun{Result: v1alpha1.RunStopped}, false, false},
+		"failed without a pod":   {v1alpha1.PruningRun{Result: v1alpha1.RunFailed}, false, true},
+	} {
+		test.run.Cutoff = cutoff
+		test.run.Uncounted = true
+		jobs := PruningJobs{Ended: []EndedRun{{Result: &test.run, MayHaveStarted: test.started}}}
+		must.Equal(t, RecordRuns(newWorld(t, ordinary).inbox, jobs).State.PrunedBefore != nil, test.deleted, name)
+	}
+}
+
+func TestEvaluate_ReportsRunThatCannotBeStopped(t *testing.T) {
+	w := newWorld(t, everyMinute).step()
+	w.startRun().SpecChanged = true
+	w.step().mustBe(v1alpha1.ConditionPruningHealthy, metav1.ConditionUnknown, v1alpha1.ReasonPending)
+	w.facts.Cluster.Pruning.StopRejection = "forbidden"
+	w.step().mustBe(v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonRunFailed,
+		"(forbidden). Run kubectl -n shop delete job prune.")
+}
+
+func TestEvaluate_StartsRequestedKindOfRun(t *testing.T) {
+	for kind, want := range map[string]Run{
+		v1alpha1.RequestPrune:  {Requested: true},
+		v1alpha1.RequestDryRun: {Requested: true, DryRun: true},
+	} {
+		must.Equal(t, *newWorld(t, ordinary).annotate(v1alpha1.RequestAnnotation, kind+"@1").StartRun, want, kind)
+	}
+}

@@ -1,6 +1,7 @@
 package policy
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -61,4 +62,39 @@ func TestFailedMessagesMayWait_DistinguishesQueuesByTable(t *testing.T) {
 		scan := &v1alpha1.ScanResult{Queues: []v1alpha1.ScannedQueue{{Source: source, Queue: "default", Messages: 1}}}
 		must.Equal(t, failedMessagesMayWait(declared(t, doctrineOnly), scan), want, source)
 	}
+}
+
+func TestOnlyExcludesTable_NeedsUnscannedDoctrineTableWithoutMessages(t *testing.T) {
+	const orders, backup = "{name: orders, type: amqp}", "type: doctrine, inbox: false, scan: false, observe: {table: backup}"
+	for name, test := range map[string]struct {
+		fields, other string
+		want          bool
+	}{
+		"backup copy":            {backup, orders, true},
+		"scanned":                {"type: doctrine, inbox: false, observe: {table: backup}", orders, false},
+		"not observed":           {"type: doctrine, inbox: false, scan: false", orders, false},
+		"no table":               {"type: doctrine, inbox: false, scan: false, observe: {}", orders, false},
+		"has an inbox":           {"type: doctrine, scan: false, observe: {table: backup}", orders, false},
+		"has failed messages":    {backup + ", failureTransport: orders", orders, false},
+		"is a failure transport": {backup, "{name: orders, type: amqp, failureTransport: copy}", false},
+	} {
+		spec := declared(t, "transports: [{name: copy, "+test.fields+"}, "+test.other+"]")
+		must.Equal(t, OnlyExcludesTable(spec, &spec.Transports[0]), test.want, name)
+	}
+
+	spec := declared(t, "transports: [{name: copy, "+backup+"}]")
+	spec.Transports[0].Type = v1alpha1.TransportRedis
+	must.Equal(t, OnlyExcludesTable(spec, &spec.Transports[0]), false, "another type")
+}
+
+func TestDoctrineTables_ListsEachWorkTableOnce(t *testing.T) {
+	_, work := DoctrineTables(declared(t, "transports: [{name: a, type: doctrine}, {name: b, type: doctrine}, "+
+		"{name: c, type: doctrine, observe: {table: mail.queue}}]"), "public")
+	must.EqualList(t, work, []string{"public.messenger_messages", "mail.queue"})
+}
+
+func TestRequirement_HasNoSnapshotOfTransportWithoutScan(t *testing.T) {
+	unscanned := strings.Replace(ordinary, "name: orders,", "name: orders, scan: false,", 1)
+	must.Equal(t, Requirement(declared(t, ordinary)).Scans.OneSnapshot, true)
+	must.Equal(t, Requirement(declared(t, unscanned)).Scans.OneSnapshot, false)
 }

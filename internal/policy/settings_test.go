@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/broker/queuestate"
 	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/test/support/must"
 )
@@ -41,5 +42,20 @@ func TestSettings_HaveAPIFields(t *testing.T) {
 		}
 		must.Equal(t, setting.seen == nil, setting.Observed == redelivery.OriginDSN, setting.Field,
 			"a value with the origin", setting.Observed, "comes from elsewhere")
+	}
+}
+
+func TestWithFailed_ReplacesDSNOptionButOnlyRaisesBrokerSetting(t *testing.T) {
+	hour := &metav1.Duration{Duration: time.Hour}
+	last := &ObservedSettings{Heartbeat: hour, ConsumerTimeout: hour}
+	for _, found := range []time.Duration{time.Minute, 2 * time.Hour} {
+		result := queuestate.Result{
+			Declared: queuestate.Declared{redelivery.Heartbeat: found},
+			Settings: queuestate.Settings{ConsumerTimeout: &found},
+		}
+		merged := withFailed(last, result)
+		must.Equal(t, merged.Heartbeat.Duration, found)
+		must.Equal(t, merged.ConsumerTimeout.Duration, max(found, time.Hour))
+		must.Equal(t, withFailed(nil, result).ConsumerTimeout.Duration, found, "without an earlier value")
 	}
 }

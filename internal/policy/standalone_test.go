@@ -2,6 +2,7 @@ package policy
 
 import (
 	"regexp"
+	"strings"
 	"testing"
 	"time"
 
@@ -89,4 +90,61 @@ func TestEvaluate_OffersNoClusterStepToManifest(t *testing.T) {
 			must.Equal(t, clusterTerm.FindString(printed), "", printed)
 		})
 	}
+}
+
+func TestUpdateRenewal_DropsScanStateOfManifestOnceOperatorScans(t *testing.T) {
+	for name, test := range map[string]struct {
+		leaseID           string
+		scanned, operator bool
+		shown             bool
+	}{
+		"no scan yet":                {"", false, false, false},
+		"runs from cron":             {"", true, false, true},
+		"operator has taken over":    {"", true, true, false},
+		"lease of deployed resource": {"0123456789", true, true, true},
+	} {
+		w := newCheck(t, "", test.leaseID).step()
+		if test.scanned {
+			w.scannedAt(start)
+		}
+		if test.operator {
+			otherScanningLease(w)
+		}
+		must.Equal(t, w.step().Status.Renewal != nil, test.shown, name)
+	}
+}
+
+func TestRecordsRenewed_GivesTimeOfLastScanOnlyInCheck(t *testing.T) {
+	for standalone, says := range map[bool]string{true: "last renewed at", false: "in the scanned queues are renewed"} {
+		w := newWorld(t, ordinary)
+		w.facts.Standalone = standalone
+		w.step().scannedAt(start)
+		w.step().mustBe(v1alpha1.ConditionRecordsRenewed, metav1.ConditionTrue, v1alpha1.ReasonSucceeded, says)
+	}
+}
+
+func TestRecordsRenewed_SaysWhatReadOnlyScanCanRenew(t *testing.T) {
+	w := newCheck(t, "", "")
+	w.facts.Scan = &v1alpha1.ScanResult{Queues: []v1alpha1.ScannedQueue{{Source: "failed"}}}
+	w.step().mustBe(v1alpha1.ConditionRecordsRenewed, metav1.ConditionTrue, v1alpha1.ReasonSucceeded,
+		"of the messages in failed can be renewed")
+	w.facts.Scan.Unreadable = 1
+	w.step().mustBe(v1alpha1.ConditionRecordsRenewed, metav1.ConditionTrue, v1alpha1.ReasonSucceeded,
+		"of the readable messages in failed")
+}
+
+func TestRetentionSafe_TellsCheckHowToPruneBeforeSymfony(t *testing.T) {
+	for spec, want := range map[string]string{
+		"":                                 "",
+		"retention: {period: 168h}":        "Lower or unset spec.retention.period.",
+		"pruning: {schedule: '0 0 * * *'}": "Prune more often.",
+	} {
+		_, advice, _ := strings.Cut(conditionOf(newCheck(t, spec, "").step().Decision, v1alpha1.ConditionRetentionSafe).Message,
+			"Symfony deletes records first, inside a handler. ")
+		must.Equal(t, advice, want, spec)
+	}
+
+	w := newCheck(t, "", "")
+	otherLease(200 * time.Hour)(w)
+	w.step().mustBe(v1alpha1.ConditionRetentionSafe, metav1.ConditionTrue, v1alpha1.ReasonSucceeded, "Raise its inbox.retention")
 }

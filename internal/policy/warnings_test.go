@@ -197,3 +197,31 @@ func TestEvaluate_NotesMessagesFromBeforeRenewalWithoutWarning(t *testing.T) {
 		})
 	}
 }
+
+func TestRecordsProtected_TakesFirstScanOnlyFromRunThatReadTheQueues(t *testing.T) {
+	for name, test := range map[string]struct {
+		scan v1alpha1.ScanResult
+		want time.Time
+	}{
+		"complete":            {v1alpha1.ScanResult{}, start},
+		"unreadable messages": {v1alpha1.ScanResult{Problem: "no id", Unreadable: 1}, start},
+		"failed":              {v1alpha1.ScanResult{Problem: "denied"}, time.Time{}},
+	} {
+		w := newWorld(t, ordinary).step()
+		w.startRun()
+		w.scannedAt(start)
+		w.endRun(v1alpha1.PruningRun{Result: v1alpha1.RunDone, Scan: &test.scan})
+		must.Equal(t, w.State.FirstScan, test.want, name)
+	}
+}
+
+func TestRecordsProtected_NotesNoOldMessageWhileStartOfRenewalIsUnknown(t *testing.T) {
+	old := &v1alpha1.ScanResult{Queues: []v1alpha1.ScannedQueue{{Queue: "failed", Messages: 1, OldestMessage: hoursAgo(900)}}}
+	manager := newWorld(t, ordinary) // Its table has no lease.
+	check := newCheck(t, "", "")
+	check.facts.Leases = LeaseFacts{}
+	for _, w := range []*world{manager, check} {
+		w.facts.Scan = old
+		w.step().mustBe(v1alpha1.ConditionRecordsProtected, metav1.ConditionTrue, v1alpha1.ReasonSucceeded, "No record is known")
+	}
+}
