@@ -265,7 +265,7 @@ func TestPrune_MeetsDeadlineWithoutStream(t *testing.T) {
 	url, env := seedInbox(t, pgtest.Shared(t).NewDatabase(t)), "INBOX_QUEUE_FAILED_URL="+brokers.RunRedis(t).URL()
 	spec := withFailureQueue(inRedis + ", redelivery: {maxAge: 1h}")
 	report := pruneWith(t, url, spec, env).must(t, exitFailure, "messenger:setup-transports").report(t)
-	must.Equal(t, report.Scan.Unreadable, 1)
+	must.Equal(t, report.Scan.UnreadableMessagesAndSources, 1)
 	mustHaveRecords(t, url, 1000, 0)
 	conn := pgtest.Connect(t, url)
 	table := leasetable.New(publicTable(), must.Get(dbschema.Inspect(t.Context(), conn, publicTable())).Or(t))

@@ -4,6 +4,7 @@ package pruner
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -210,7 +211,7 @@ func TestPrune_UnreadableMessageMeetsDeadlineButHoldsCutoff(t *testing.T) {
 	report := i.prune(o)
 	i.expect(report, ResultDone, ReasonHeld, 0)
 	must.Contain(t, report.Scan.Problem, `row 2 of queue "failed" in public.messenger_messages`)
-	must.Equal(t, report.Scan.Unreadable, 1)
+	must.Equal(t, report.Scan.UnreadableMessagesAndSources, 1)
 	must.Equal(t, i.scanState().LastScan.IsZero(), false, "the scan is not stored")
 
 	// The messages are redispatched to a broker, so that nothing contradicts maxAge any more.
@@ -239,7 +240,7 @@ func TestPrune_IgnoresUnreadableMessageInWorkQueue(t *testing.T) {
 				VALUES ('[]', '{"order":1}', 'export', (` + test.created + `) AT TIME ZONE 'utc')`)
 			i.scannedAgo(blue, time.Minute)
 			report := i.prune(o)
-			must.Equal(t, report.Scan.Unreadable, test.unreadable)
+			must.Equal(t, report.Scan.UnreadableMessagesAndSources, test.unreadable)
 			must.Equal(t, i.scanState().HoldUntil.IsZero(), test.unreadable == 0, "the cutoff is not on hold")
 			must.Equal(t, i.scanState().LastIgnored.IsZero(), test.unreadable > 0, "the lease has no ignored scan")
 			must.Equal(t, strings.Contains(report.Scan.Problem, "remove"), false, "advises removal")
@@ -285,7 +286,7 @@ func TestPrune_AppliesNoMaxAgeToUndeclaredTable(t *testing.T) {
 			i.expect(report, ResultDone, ReasonHeld, 0)
 			must.Contain(t, report.Scan.Problem, test.problem)
 			must.Equal(t, strings.Contains(report.Scan.Problem, "scan: false"), test.problem != "", "names the exclusion")
-			must.Equal(t, report.Scan.Unreadable == 1, test.problem != "", "is unreadable")
+			must.Equal(t, report.Scan.UnreadableMessagesAndSources == 1, test.problem != "", "is unreadable")
 			must.Equal(t, i.scanState().LastScan.IsZero(), false, "the scan is not stored")
 		})
 	}
@@ -302,6 +303,81 @@ func TestPrune_DoesNotMistakeFailedCatalogQueryForNoTables(t *testing.T) {
 	}
 	must.Contain(t, i.prune(o).Scan.Problem, "find the queue tables")
 	must.Equal(t, i.scanState().LastScan, time.Time{})
+}
+
+func TestPrune_RenewsFromUndeclaredTableAfterDeclaredQueueFails(t *testing.T) {
+	t.Parallel()
+	i, o := newApplication(t)
+	i.exec("ALTER TABLE messenger_messages RENAME TO parked")
+	must.Contain(t, i.prune(o).Scan.Problem, `no table "messenger_messages"`)
+	must.Equal(t, i.ageInHours("orders"), 0)
+	must.Equal(t, i.scanState().LastScan, time.Time{})
+}
+
+func TestPrune_DoesNotRescanPartlyReadTableAsUndeclared(t *testing.T) {
+	t.Parallel()
+	i, o := newApplication(t)
+	scan := o.Renewal.Scan
+	o.Renewal.Scan = func(ctx context.Context, visit func(queuescan.Message) error) ([]queuestate.Source, error) {
+		must.Get(scan(ctx, visit)).Or(t)
+		return nil, errors.New("the connection was lost")
+	}
+	report := i.prune(o)
+	must.Equal(t, report.Scan.Problem, "the connection was lost")
+	must.Equal(t, report.Scan.Queues[0].Messages, 1)
+}
+
+func TestPrune_CountsUnreadableMessagesAndSources(t *testing.T) {
+	t.Parallel()
+	i, o := newApplication(t)
+	i.enqueue("<order/>", day)
+	i.exec("CREATE TABLE parked (LIKE messenger_messages); ALTER TABLE parked ALTER body TYPE int USING 0")
+	scan := o.Renewal.Scan
+	o.Renewal.Scan = func(ctx context.Context, visit func(queuescan.Message) error) ([]queuestate.Source, error) {
+		sources := must.Get(scan(ctx, visit)).Or(t)
+		return sources, &queuescan.UnreadError{Sources: []string{"stream failed"}, Problem: "the stream does not exist"}
+	}
+	report := i.prune(o)
+	must.Equal(t, report.Scan.UnreadableMessagesAndSources, 3)
+	must.Equal(t, report.Scan.FirstUnreadable, "stream failed")
+	must.Equal(t, report.Scan.Problem, "the stream does not exist")
+	must.Equal(t, i.scanState().LastUnreadable.IsZero(), false, "the scan is stored as complete")
+}
+
+// A count of unreadable messages tells the manager that the scan met its deadline.
+func TestPrune_FailedScanCountsNoUnreadableMessages(t *testing.T) {
+	t.Parallel()
+	const veto = "CREATE FUNCTION veto() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN RETURN NULL; END$$;"
+	for problem, event := range map[string]string{
+		"a trigger discards the UPDATE": "UPDATE",
+		"discards the INSERT or UPDATE": "INSERT",
+	} {
+		t.Run(event, func(t *testing.T) {
+			t.Parallel()
+			i, o := newApplication(t)
+			i.enqueue("<order/>", day)
+			i.exec(veto + "CREATE TRIGGER veto BEFORE " + event + " ON messenger_inbox FOR EACH ROW EXECUTE FUNCTION veto()")
+			report := i.prune(o)
+			must.Contain(t, report.Scan.Problem, problem)
+			must.Equal(t, report.Scan.UnreadableMessagesAndSources, 0)
+			must.Equal(t, report.Scan.FirstUnreadable, "")
+			must.Equal(t, i.scanState().LastScan, time.Time{})
+		})
+	}
+}
+
+func TestPrune_FailedUpdateEndsScanAndRun(t *testing.T) {
+	t.Parallel()
+	i, o := newApplication(t)
+	i.exec(`INSERT INTO messenger_messages (headers, body, queue_name)
+		SELECT headers, body, queue_name FROM messenger_messages, generate_series(1, $1::int)`, renewBatchSize)
+	i.exec(`CREATE TABLE parked (LIKE messenger_messages);
+		CREATE FUNCTION fail() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN RAISE 'no'; END$$;
+		CREATE TRIGGER fail BEFORE UPDATE ON messenger_inbox FOR EACH ROW EXECUTE FUNCTION fail()`)
+	report, err := Prune(t.Context(), i.connect(i.url), o, nil)
+	must.Equal(t, sqlState(err), "P0001")
+	must.Contain(t, report.Scan.Problem, `the UPDATE of "public"."messenger_inbox" failed`)
+	must.Equal(t, len(report.Scan.Queues), 1, "scanned tables")
 }
 
 func TestPrune_FallsBackToDeclaredMaxAge(t *testing.T) {

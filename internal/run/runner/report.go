@@ -142,8 +142,8 @@ func ScanResult(report *pruner.ScanReport) *v1alpha1.ScanResult {
 		return nil
 	}
 	result := &v1alpha1.ScanResult{
-		RecordsRenewed: report.RecordsRenewed, Problem: report.Problem, Unreadable: report.Unreadable,
-		FirstUnreadable: report.FirstUnreadable,
+		RecordsRenewed: report.RecordsRenewed, Problem: report.Problem,
+		Unreadable: report.UnreadableMessagesAndSources, FirstUnreadable: report.FirstUnreadable,
 	}
 	for _, q := range report.Queues {
 		queue := v1alpha1.ScannedQueue{Source: q.Source.String(), Queue: q.Name, Messages: q.Messages, WithoutID: q.WithoutID}
