@@ -115,7 +115,7 @@ func (r *run) deleteExpiredLeases(ctx context.Context) error {
 		return nil
 	}
 	var rows int64
-	where := predicate{condition: `{time} < $1`, arguments: []any{r.table.value(r.cutoff)}}.
+	where := predicate{condition: `"handled_at" < $1`, arguments: []any{r.table.value(r.cutoff)}}.
 		and(r.table.leases.OneOf(), r.expiredLeases)
 	err := r.retry(ctx, func() error { return r.session.transaction(ctx, r.deleter.delete(where, &rows)) })
 	var early *stopped

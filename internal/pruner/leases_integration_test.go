@@ -230,7 +230,7 @@ func (i *inbox) deletion(known ...string) (*deleter, statement) {
 	}
 	d := &deleter{knownLeases: append([]string{}, known...), session: db, table: table}
 	var rows int64
-	where := predicate{condition: `{time} < $1`, arguments: []any{table.value(time.Now().Add(-week))}}
+	where := predicate{condition: `"handled_at" < $1`, arguments: []any{table.value(time.Now().Add(-week))}}
 	deletion := d.delete(table.onlyCovered(where), &rows)
 	return d, deletion
 }

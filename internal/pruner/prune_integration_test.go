@@ -167,7 +167,7 @@ func TestPrune_AcceptsEmptyTable(t *testing.T) {
 func TestPrune_QuotesIdentifiers(t *testing.T) {
 	t.Parallel()
 	c := defaultContract
-	c.Schema, c.Table = `Sch"ema`, `in'box; DROP TABLE {time} $1 ž`
+	c.Schema, c.Table = `Sch"ema`, `in'box; DROP TABLE {schema} $1 ž`
 	i := newInboxOf(t, c, "timestamp")
 	i.fill(300, week+time.Hour)
 	i.expect(i.prune(i.options()), ResultDone, ReasonCompleted, 300)

@@ -296,7 +296,9 @@ func TestPrune_DoesNotMistakeFailedCatalogQueryForNoTables(t *testing.T) {
 	t.Parallel()
 	i, o := newApplication(t)
 	find := o.Renewal.ScanUndeclared
-	o.Renewal.ScanUndeclared = func(ctx context.Context, read []string, visit func(queuescan.Message) error) ([]queuestate.Source, error) {
+	o.Renewal.ScanUndeclared = func(
+		ctx context.Context, read []string, visit func(queuescan.Message) error,
+	) ([]queuestate.Source, error) {
 		expired, cancel := context.WithTimeout(ctx, 0)
 		defer cancel()
 		return find(expired, read, visit)

@@ -11,12 +11,12 @@ import (
 // staleSQL matches the records that are due for renewal: those of the ids $1 that are older than $2.
 // Adding a zero interval prevents the planner from using an index on the time, so that it uses the
 // unique key. The operand is a transport condition.
-const staleSQL = `%s AND {id} = ANY ($1::text[]) AND {time} + interval '0' < $2`
+const staleSQL = `%s AND "message_id" = ANY ($1::text[]) AND "handled_at" + interval '0' < $2`
 
 // everyTransportSQL is equivalent to leasetable.IsRecord, but lets PostgreSQL search the unique key,
 // which starts with the transport.
-const everyTransportSQL = `{transport} = ANY (ARRAY(` + withTransportsSQL + `
-	SELECT {transport} FROM transports WHERE ` + leasetable.IsRecord + `))`
+const everyTransportSQL = `"consumer" = ANY (ARRAY(` + withTransportsSQL + `
+	SELECT "consumer" FROM transports WHERE ` + leasetable.IsRecord + `))`
 
 // renewalSQL completes a statement that contains staleSQL. It matches the records of all transports,
 // because Symfony's garbage collection also deletes those that the spec does not declare.
@@ -30,7 +30,7 @@ const renewSQL = `
 	WITH stale AS MATERIALIZED (
 		SELECT tableoid, ctid FROM {table} WHERE ` + staleSQL + ` FOR NO KEY UPDATE SKIP LOCKED
 	)
-	UPDATE {table} AS record SET {time} = $3
+	UPDATE {table} AS record SET "handled_at" = $3
 	FROM stale WHERE record.ctid = stale.ctid AND record.tableoid = stale.tableoid`
 
 const countStaleSQL = `SELECT count(*) FROM {table} WHERE ` + staleSQL

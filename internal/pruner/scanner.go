@@ -17,7 +17,7 @@ const timestampResolution = time.Microsecond
 // none. PostgreSQL merges the branches without sorting, and reads only up to the offset.
 const (
 	nthTimeSQL      = `SELECT (SELECT at FROM (%s) AS merged ORDER BY at OFFSET %s LIMIT 1)`
-	orderedTimesSQL = `(SELECT {time} AS at FROM {table} WHERE %s ORDER BY 1)`
+	orderedTimesSQL = `(SELECT "handled_at" AS at FROM {table} WHERE %s ORDER BY 1)`
 )
 
 // scanner deletes ranges of an index, oldest records first. Its positions are values of the
@@ -39,7 +39,7 @@ type batchEnd struct {
 // newScanner starts at the oldest record. Records dated -infinity have no age and are kept.
 func newScanner(ctx context.Context, d *deleter, cutoff time.Time) (*scanner, error) {
 	s := &scanner{deleter: d}
-	expired := predicate{condition: `{time} > '-infinity' AND {time} < $1`, arguments: []any{d.table.value(cutoff)}}
+	expired := predicate{condition: `"handled_at" > '-infinity' AND "handled_at" < $1`, arguments: []any{d.table.value(cutoff)}}
 	var oldest *time.Time
 	if err := d.session.transaction(ctx, s.nthTime(expired, 0, &oldest)); err != nil {
 		return nil, fmt.Errorf("find the oldest record of %s: %w", d.table.name, err)
@@ -53,21 +53,21 @@ func newScanner(ctx context.Context, d *deleter, cutoff time.Time) (*scanner, er
 // between selects the records in a half-open time range.
 func (s *scanner) between(from, to time.Time) predicate {
 	return predicate{
-		condition: `{time} >= $1 AND {time} < $2`,
+		condition: `"handled_at" >= $1 AND "handled_at" < $2`,
 		arguments: []any{s.table.value(from), s.table.value(to)},
 	}
 }
 
 // deletable restricts a predicate to the transports whose records this scanner deletes.
 func (s *scanner) deletable(where predicate) predicate {
-	return where.and(`{transport} = ANY ($%d)`, s.table.covered)
+	return where.and(`"consumer" = ANY ($%d)`, s.table.covered)
 }
 
 // nthTime builds nthTimeSQL. It filters on indexed columns only, to allow an index-only scan.
 func (s *scanner) nthTime(where predicate, offset int, result **time.Time) statement {
 	var branches []string
 	for _, transport := range s.table.covered { // Symfony's index is in time order only within a transport.
-		condition := where.condition + where.bind(` AND {transport} = $%d`, transport)
+		condition := where.condition + where.bind(` AND "consumer" = $%d`, transport)
 		branches = append(branches, fmt.Sprintf(orderedTimesSQL, condition))
 	}
 	sql := fmt.Sprintf(nthTimeSQL, strings.Join(branches, " UNION ALL "), where.bind("$%d", int64(offset)))
@@ -152,7 +152,7 @@ const listTiesSQL = `SELECT tableoid, ctid FROM {table} WHERE %s LIMIT %s`
 // tiesAtLocations selects records by the physical locations that listTies returned. It checks the
 // time again, because a location can hold another record by now. It uses IS DISTINCT FROM, which no
 // index can serve, so that PostgreSQL fetches the rows by location.
-const tiesAtLocations = `tableoid = $1::bigint::oid AND ctid = ANY ($2::tid[]) AND NOT ({time} IS DISTINCT FROM $3)`
+const tiesAtLocations = `tableoid = $1::bigint::oid AND ctid = ANY ($2::tid[]) AND NOT ("handled_at" IS DISTINCT FROM $3)`
 
 // ties tracks records that share one timestamp and exceed the batch size, as renewed records do. No
 // time range can divide them, so they are listed and then deleted by physical location.
@@ -183,7 +183,7 @@ func (t *ties) nextBatch(size int) []pgtype.TID {
 
 func (s *scanner) listTies(ctx context.Context, size int) error {
 	limit := s.ties.kept + min(size*batchesPerListing, maxListedTies)
-	where := s.deletable(predicate{condition: `{time} = $1`, arguments: []any{s.table.value(s.pending[0].from)}})
+	where := s.deletable(predicate{condition: `"handled_at" = $1`, arguments: []any{s.table.value(s.pending[0].from)}})
 	sql := s.table.sql(fmt.Sprintf(listTiesSQL, where.condition, where.bind("$%d", int64(limit))))
 	listed := make([]location, 0, limit)
 	var l location

@@ -38,18 +38,18 @@ type Uncovered struct {
 // newest record, which avoids the dead entries that pruning leaves at the old end. Records
 // without a transport are never deleted, and are not reported.
 const withTransportsSQL = `WITH RECURSIVE transports AS (
-		(SELECT {transport} FROM {table} WHERE {transport} IS NOT NULL ORDER BY {transport} DESC LIMIT 1)
+		(SELECT "consumer" FROM {table} WHERE "consumer" IS NOT NULL ORDER BY "consumer" DESC LIMIT 1)
 		UNION ALL
-		SELECT (SELECT r.{transport} FROM {table} r WHERE r.{transport} < t.{transport} ORDER BY 1 DESC LIMIT 1)
-		FROM transports t WHERE t.{transport} IS NOT NULL)`
+		SELECT (SELECT r."consumer" FROM {table} r WHERE r."consumer" < t."consumer" ORDER BY 1 DESC LIMIT 1)
+		FROM transports t WHERE t."consumer" IS NOT NULL)`
 
 // firstRecordsSQL returns the transport ("name") and the time ("at") of the first records in time order.
 // Its operands are a transport condition, a time condition and the limit.
 const firstRecordsSQL = withTransportsSQL + `
 	SELECT t.name, head.at
-	FROM (SELECT {transport} AS name FROM transports WHERE %[1]s) t, LATERAL (
-		SELECT {time} AS at FROM {table} r
-		WHERE r.{transport} = t.name AND %[2]s ORDER BY 1 LIMIT %[3]d) head
+	FROM (SELECT "consumer" AS name FROM transports WHERE %[1]s) t, LATERAL (
+		SELECT "handled_at" AS at FROM {table} r
+		WHERE r."consumer" = t.name AND %[2]s ORDER BY 1 LIMIT %[3]d) head
 	ORDER BY 2 LIMIT %[3]d`
 
 // summarize adds to the report what was deleted and what remains.
@@ -80,7 +80,7 @@ func (r *run) summarize(ctx context.Context) error {
 // oldestTime returns the time of the oldest record at or after from, or nil if there is none.
 // The lower bound avoids reading past deleted records.
 func (r *run) oldestTime(ctx context.Context, from time.Time) (*time.Time, error) {
-	sql := r.table.sql(fmt.Sprintf(firstRecordsSQL, leasetable.IsRecord, `{time} >= $1 AND {time} < 'infinity'`, 1))
+	sql := r.table.sql(fmt.Sprintf(firstRecordsSQL, leasetable.IsRecord, `"handled_at" >= $1 AND "handled_at" < 'infinity'`, 1))
 	var at *time.Time
 	err := r.session.read(ctx, &at, `SELECT min(at) FROM (`+sql+`) AS found`, r.table.value(from))
 	if err != nil || at == nil {
@@ -102,8 +102,8 @@ const countUncoveredSQL = `WITH sample AS (%s)
 // the time column's value for the oldest of them, or the cutoff if there is none.
 func (r *run) noteUncovered(ctx context.Context) (oldest time.Time, err error) {
 	oldest = r.cutoff
-	transports := leasetable.IsRecord + ` AND {transport}::text <> ALL ($2::text[])`
-	sample := fmt.Sprintf(firstRecordsSQL, transports, `{time} < $1 AND {time} > '-infinity'`, maxSampled)
+	transports := leasetable.IsRecord + ` AND "consumer"::text <> ALL ($2::text[])`
+	sample := fmt.Sprintf(firstRecordsSQL, transports, `"handled_at" < $1 AND "handled_at" > '-infinity'`, maxSampled)
 	var largest []Uncovered
 	var names, records int64
 	err = r.session.transaction(ctx, statement{

@@ -64,7 +64,7 @@ func (t table) value(position time.Time) any {
 // rows. Appending an empty string to the column keeps the planner from searching the unique key by
 // transport, which would read far more than the batch's range of times.
 func (t table) onlyCovered(where predicate) predicate {
-	return where.and(`({transport} || '') = ANY ($%d::text[])`, t.covered)
+	return where.and(`("consumer" || '') = ANY ($%d::text[])`, t.covered)
 }
 
 // errTableChanged ends a run whose preflight no longer describes the table.

@@ -102,7 +102,7 @@ type obstacle struct {
 var obstacles = []obstacle{
 	{name: "none"},
 	{name: "row-level security hides records",
-		make:    []string{"ALTER TABLE {table} ENABLE ROW LEVEL SECURITY", "CREATE POLICY few ON {table} USING ({transport} = 'orders')"},
+		make:    []string{"ALTER TABLE {table} ENABLE ROW LEVEL SECURITY", `CREATE POLICY few ON {table} USING ("consumer" = 'orders')`},
 		undo:    []string{"ALTER TABLE {table} DISABLE ROW LEVEL SECURITY", "DROP POLICY few ON {table}"},
 		refused: true},
 	{name: "row-level security that hides nothing today",
@@ -111,7 +111,7 @@ var obstacles = []obstacle{
 		refused: true},
 	{name: "a trigger keeps the records of a transport",
 		make: []string{"CREATE OR REPLACE FUNCTION {schema}.keep() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN " +
-			"IF OLD.{transport} = 'orders' THEN RETURN NULL; END IF; RETURN OLD; END$$",
+			`IF OLD."consumer" = 'orders' THEN RETURN NULL; END IF; RETURN OLD; END$$`,
 			"CREATE TRIGGER keep BEFORE DELETE ON {table} FOR EACH ROW EXECUTE FUNCTION {schema}.keep()"},
 		undo: []string{"DROP TRIGGER keep ON {table}"}},
 	{name: "a rule swallows deletes",
@@ -120,7 +120,7 @@ var obstacles = []obstacle{
 	{name: "a foreign key points at the table",
 		make: []string{"CREATE TABLE {schema}.receipt (transport text, id text)",
 			"ALTER TABLE {schema}.receipt ALTER transport TYPE {transportType}, ALTER id TYPE {idType} USING NULL, " +
-				"ADD CONSTRAINT back FOREIGN KEY (transport, id) REFERENCES {table} ({transport}, {id}) ON DELETE CASCADE"},
+				`ADD CONSTRAINT back FOREIGN KEY (transport, id) REFERENCES {table} ("consumer", "message_id") ON DELETE CASCADE`},
 		undo:    []string{"DROP TABLE {schema}.receipt"},
 		refused: true},
 }
@@ -217,7 +217,7 @@ func (s *injector) inject(ctx context.Context) (fired bool, err error) {
 	case partLocked:
 		return s.lock(ctx, "LOCK TABLE "+s.table.anyPartition(s.records)+" IN "+lockMode(s.records)+" MODE")
 	case recordsLocked:
-		return s.lock(ctx, fmt.Sprintf("SELECT 1 FROM {table} ORDER BY {id} LIMIT %d FOR UPDATE", s.records))
+		return s.lock(ctx, fmt.Sprintf(`SELECT 1 FROM {table} ORDER BY "message_id" LIMIT %d FOR UPDATE`, s.records))
 	case lateLease:
 		return s.publishLateLease(ctx)
 	case networkFailed:

@@ -91,7 +91,7 @@ func (s *harness) set(ctx context.Context, d random, t table, c *content) error 
 	if t.garbage > 0 {
 		// Leave free space, so that the physical order differs from the insertion order.
 		statements = append(statements,
-			t.sql(fmt.Sprintf("INSERT INTO {table} ({transport}, {id}, {time}) SELECT 'orders', md5(n::text)::%s, now() "+
+			t.sql(fmt.Sprintf(`INSERT INTO {table} ("consumer", "message_id", "handled_at") SELECT 'orders', md5(n::text)::%s, now() `+
 				"FROM generate_series(1, %d) n", t.id, t.garbage)),
 			t.sql("DELETE FROM {table}"), t.sql("VACUUM {table}"))
 	}
@@ -100,7 +100,7 @@ func (s *harness) set(ctx context.Context, d random, t table, c *content) error 
 			return errors.Join(fmt.Errorf("%s: %w", statement, err), conn.Close(ctx))
 		}
 	}
-	_, err = conn.Exec(ctx, t.sql(fmt.Sprintf(`INSERT INTO {table} ({transport}, {id}, {time})
+	_, err = conn.Exec(ctx, t.sql(fmt.Sprintf(`INSERT INTO {table} ("consumer", "message_id", "handled_at")
 		SELECT transport, id::%s, at::%s FROM unnest($1::text[], $2::text[], $3::text[]) AS made (transport, id, at)
 			ON CONFLICT DO NOTHING`, t.id, t.time)), c.transports, c.ids, c.times)
 	if err == nil && d.chance(50) {
@@ -126,9 +126,9 @@ func (s *harness) build(ctx context.Context, t table, statements []string) error
 // snapshot reads the whole table and the database's clock.
 func snapshot(ctx context.Context, conn *pgx.Conn, t table) (records, time.Time, error) {
 	rows, err := conn.Query(ctx,
-		t.sql(`SELECT coalesce({transport}::text, ''), {transport} IS NULL, coalesce({id}::text, ''), {id} IS NULL,
-		{time} IS NULL, {time} IS NOT DISTINCT FROM '-infinity', {time} IS NOT DISTINCT FROM 'infinity',
-		CASE WHEN isfinite({time}) THEN (extract(epoch FROM {time}) * 1000000)::bigint ELSE 0 END FROM {table}`))
+		t.sql(`SELECT coalesce("consumer"::text, ''), "consumer" IS NULL, coalesce("message_id"::text, ''), "message_id" IS NULL,
+		"handled_at" IS NULL, "handled_at" IS NOT DISTINCT FROM '-infinity', "handled_at" IS NOT DISTINCT FROM 'infinity',
+		CASE WHEN isfinite("handled_at") THEN (extract(epoch FROM "handled_at") * 1000000)::bigint ELSE 0 END FROM {table}`))
 	if err != nil {
 		return nil, time.Time{}, err
 	}

@@ -153,7 +153,7 @@ func (s *injector) publishLateLease(ctx context.Context) (fired bool, err error)
 		script := "SET lock_timeout = '5s'; LOCK TABLE {table} IN EXCLUSIVE MODE"
 		for _, name := range append([]string{"never used"}, transports...) {
 			l := leaseRow{lease: lateLeaseID, transport: lease.RowName(name), seconds: unboundedSeconds}
-			script += fmt.Sprintf("; INSERT INTO {table} ({transport}, {id}, {time}) VALUES ('%s', '%s', '%s')",
+			script += fmt.Sprintf(`; INSERT INTO {table} ("consumer", "message_id", "handled_at") VALUES ('%s', '%s', '%s')`,
 				lease.TransportName, l.id(), leaseTime(time.Now()))
 		}
 		if _, err = tx.Exec(ctx, s.table.sql(script)); err != nil {
@@ -166,7 +166,7 @@ func (s *injector) publishLateLease(ctx context.Context) (fired bool, err error)
 }
 
 func (s *harness) releaseLateLease(ctx context.Context, t table) error {
-	return s.execute(ctx, t.sql(fmt.Sprintf("DELETE FROM {table} WHERE {transport} = '%s' AND left({id}::text, 10) = '%s'",
+	return s.execute(ctx, t.sql(fmt.Sprintf(`DELETE FROM {table} WHERE "consumer" = '%s' AND left("message_id"::text, 10) = '%s'`,
 		lease.TransportName, lateLeaseID)))
 }
 

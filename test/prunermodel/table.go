@@ -83,11 +83,9 @@ func (t table) indexed() bool { return t.index == ofSymfony }
 
 func (t table) name() string { return pgx.Identifier{t.contract.Schema, t.contract.Table}.Sanitize() }
 
-// sql fills in the names.
+// sql fills in {table} and {schema}.
 func (t table) sql(statement string) string {
-	return strings.NewReplacer("{table}", t.name(), "{transport}", quoted(dbschema.ColumnTransport), "{id}",
-		quoted(dbschema.ColumnMessageID), "{time}", quoted(dbschema.ColumnHandledAt),
-		"{schema}", quoted(t.contract.Schema)).Replace(statement)
+	return strings.NewReplacer("{table}", t.name(), "{schema}", quoted(t.contract.Schema)).Replace(statement)
 }
 
 func (t table) String() string {
@@ -112,7 +110,7 @@ func (t table) create() []string {
 	if !t.nullable {
 		null = " NOT NULL"
 	}
-	columns := []string{t.sql("{transport} " + t.transport + null), t.sql("{id} " + t.id + null), t.sql("{time} " + t.time + null)}
+	columns := []string{`"consumer" ` + t.transport + null, `"message_id" ` + t.id + null, `"handled_at" ` + t.time + null}
 	columns = append(columns, "dropped integer")
 	statements := []string{t.sql("CREATE SCHEMA {schema}")}
 	body := " (" + strings.Join(columns, ", ") + ")"
@@ -134,11 +132,11 @@ func (t table) create() []string {
 
 func (t table) partitionKey() string {
 	return t.sql(map[string]string{
-		byTransport:     "LIST ({transport})",
-		byTransportHash: "LIST ({transport})",
-		byID:            "RANGE ({id})",
-		byIDHash:        "HASH ({id})",
-		byBothHash:      "HASH ({transport}, {id})",
+		byTransport:     `LIST ("consumer")`,
+		byTransportHash: `LIST ("consumer")`,
+		byID:            `RANGE ("message_id")`,
+		byIDHash:        `HASH ("message_id")`,
+		byBothHash:      `HASH ("consumer", "message_id")`,
 	}[t.parts.kind])
 }
 
@@ -161,7 +159,7 @@ func (t table) partition(n int) []string {
 	switch {
 	case t.parts.kind == byTransportHash:
 		return []string{
-			t.sql("CREATE TABLE " + name + " PARTITION OF {table} " + values + " PARTITION BY HASH ({id})"),
+			t.sql("CREATE TABLE " + name + " PARTITION OF {table} " + values + ` PARTITION BY HASH ("message_id")`),
 			"CREATE TABLE " + name + "a PARTITION OF " + name + " FOR VALUES WITH (MODULUS 2, REMAINDER 0)",
 			"CREATE TABLE " + name + "b PARTITION OF " + name + " FOR VALUES WITH (MODULUS 2, REMAINDER 1)",
 		}
@@ -169,7 +167,7 @@ func (t table) partition(n int) []string {
 		// Attach a table whose columns are in another order.
 		return []string{
 			t.sql("CREATE TABLE " + name + " (LIKE {table} INCLUDING ALL)"),
-			t.sql(fmt.Sprintf("ALTER TABLE %s DROP COLUMN {transport}, ADD {transport} %s%s", name, t.transport, t.notNull())),
+			t.sql(fmt.Sprintf(`ALTER TABLE %s DROP COLUMN "consumer", ADD "consumer" %s%s`, name, t.transport, t.notNull())),
 			t.sql("ALTER TABLE {table} ATTACH PARTITION " + name + " " + values),
 		}
 	default:

@@ -48,7 +48,8 @@ func runWorkers(ctx context.Context, url string, t table, before records, d rand
 func (l *workerLog) insert(ctx context.Context, conn *pgx.Conn, t table, d random) error {
 	k := key{transport: pick(d, transports...), id: randomID(d, t)}
 	err := conn.QueryRow(ctx,
-		t.sql("INSERT INTO {table} ({transport}, {id}, {time}) VALUES ($1, $2, clock_timestamp() AT TIME ZONE 'UTC') RETURNING {id}::text"),
+		t.sql(`INSERT INTO {table} ("consumer", "message_id", "handled_at") `+
+			`VALUES ($1, $2, clock_timestamp() AT TIME ZONE 'UTC') RETURNING "message_id"::text`),
 		k.transport, k.id).Scan(&k.id)
 	if err != nil {
 		l.uncertain[k] = true
@@ -64,8 +65,8 @@ func (l *workerLog) renew(ctx context.Context, conn *pgx.Conn, t table, some []k
 	err := pgx.BeginFunc(ctx, conn, func(tx pgx.Tx) error {
 		for _, k := range some {
 			tag, err := tx.Exec(ctx,
-				t.sql("UPDATE {table} SET {time} = clock_timestamp() AT TIME ZONE 'UTC' WHERE {transport} IS NOT DISTINCT "+
-					"FROM $1 AND {id}::text IS NOT DISTINCT FROM $2"),
+				t.sql(`UPDATE {table} SET "handled_at" = clock_timestamp() AT TIME ZONE 'UTC' WHERE "consumer" IS NOT DISTINCT `+
+					`FROM $1 AND "message_id"::text IS NOT DISTINCT FROM $2`),
 				optional(k.transport, k.noTransport), optional(k.id, k.noID))
 			if err != nil {
 				return err

@@ -46,16 +46,16 @@ const (
 )
 
 const countRecordsSQL = `
-SELECT count(*) FROM (SELECT FROM {table} WHERE {transport} <> ALL ($1::text[]) LIMIT $2) AS records`
+SELECT count(*) FROM (SELECT FROM {table} WHERE "consumer" <> ALL ($1::text[]) LIMIT $2) AS records`
 
 const selectOldestSQL = `
 SELECT wanted.name, oldest.handled AT TIME ZONE 'UTC' FROM unnest($1::text[]) AS wanted (name),
-LATERAL (SELECT {time} AS handled FROM {table} WHERE {transport} = wanted.name ORDER BY {time} LIMIT 1) AS oldest
+LATERAL (SELECT "handled_at" AS handled FROM {table} WHERE "consumer" = wanted.name ORDER BY "handled_at" LIMIT 1) AS oldest
 ORDER BY 2, 1`
 
 const selectRecordsSQL = `
-SELECT {id}::text, {transport}::text, {time} AT TIME ZONE 'UTC' FROM {table}
-WHERE {transport} = ANY ($1::text[]) AND {id} = ANY ($2::text[])`
+SELECT "message_id"::text, "consumer"::text, "handled_at" AT TIME ZONE 'UTC' FROM {table}
+WHERE "consumer" = ANY ($1::text[]) AND "message_id" = ANY ($2::text[])`
 
 var limits = postgres.Limits{ApplicationName: "messaging-inbox audit"}
 

@@ -21,14 +21,14 @@ import (
 
 var limits = postgres.Limits{StatementTimeout: 5 * time.Second, LockTimeout: 500 * time.Millisecond}
 
-// IsRecord is an SQL condition that excludes lease rows. The caller fills in {transport}.
-const IsRecord = `{transport} IS DISTINCT FROM '` + lease.TransportName + `'`
+// IsRecord is an SQL condition that excludes lease rows.
+const IsRecord = `"consumer" IS DISTINCT FROM '` + lease.TransportName + `'`
 
 // isLease is an SQL condition that selects lease rows.
-const isLease = `{transport} = '` + lease.TransportName + `'`
+const isLease = `"consumer" = '` + lease.TransportName + `'`
 
 // rowID is a row's message id as lease.Set.Add expects it.
-const rowID = `coalesce({id}::text, '')`
+const rowID = `coalesce("message_id"::text, '')`
 
 const (
 	// selectClock also returns the sum of the file nodes of table $1 and its partitions. It avoids
@@ -40,16 +40,16 @@ SELECT clock_timestamp(), (SELECT coalesce(sum(pg_relation_filenode(id)::bigint)
 FROM set_config('enable_seqscan', 'off', true)`
 	selectOldest = `
 SELECT wanted.name, oldest.at FROM unnest($1::text[]) AS wanted (name),
-LATERAL (SELECT {time} AS at FROM {table} WHERE {transport} = wanted.name ORDER BY 1 LIMIT 1) AS oldest`
-	selectRows = `SELECT left(` + rowID + `, $2), {time} FROM {table} WHERE ` + isLease + ` LIMIT $1`
+LATERAL (SELECT "handled_at" AS at FROM {table} WHERE "consumer" = wanted.name ORDER BY 1 LIMIT 1) AS oldest`
+	selectRows = `SELECT left(` + rowID + `, $2), "handled_at" FROM {table} WHERE ` + isLease + ` LIMIT $1`
 	lockLease  = `SELECT pg_advisory_xact_lock(hashtextextended('` + lease.TransportName + `' || $1::text, 0))`
 	insertRow  = `
-INSERT INTO {table} ({transport}, {id}, {time})
+INSERT INTO {table} ("consumer", "message_id", "handled_at")
 VALUES ('` + lease.TransportName + `', $1::text, {now})`
 	// Rows are updated in place, so that they do not count as inserted or deleted records.
 	updateRow = `
-UPDATE {table} SET {id} = $1::text, {time} = {now}
-WHERE ` + isLease + ` AND {id} = $2::text`
+UPDATE {table} SET "message_id" = $1::text, "handled_at" = {now}
+WHERE ` + isLease + ` AND "message_id" = $2::text`
 )
 
 // ErrSwallowed reports that a lease was written without an error, but is not in the table.
@@ -80,14 +80,14 @@ func (t Table) sql(statement string) string {
 }
 
 // Changed returns an SQL condition that is true if a lease has changed since it was read. Its
-// parameter, whose number replaces %d, is lease.Set.RowIDs. The caller fills in {table}, {transport},
-// {id} and {time}. PostgreSQL evaluates it once per statement.
+// parameter, whose number replaces %d, is lease.Set.RowIDs. The caller fills in {table}.
+// PostgreSQL evaluates it once per statement.
 func (t Table) Changed() string {
 	return `EXISTS (SELECT FROM {table} AS lease WHERE ` + isLease + ` AND ` + rowID + ` <> ALL ($%d::text[]))`
 }
 
 // OneOf returns an SQL condition that selects lease rows by message id. Its parameter, whose number
-// replaces %d, is the list of ids. The caller fills in {transport} and {id}.
+// replaces %d, is the list of ids.
 func (t Table) OneOf() string { return isLease + ` AND ` + rowID + ` = ANY ($%d::text[])` }
 
 // Read returns all leases. It needs SELECT.
