@@ -40,9 +40,9 @@ func (p *predicate) bind(sql string, argument any) string {
 
 // and returns p restricted by a condition, in which %d stands for the position of the argument.
 func (p predicate) and(condition string, argument any) predicate {
-	bound := p.bind(condition, argument)
-	p.condition += " AND " + bound
-	return p
+	restricted := predicate{arguments: p.arguments}
+	restricted.condition = p.condition + " AND " + restricted.bind(condition, argument)
+	return restricted
 }
 
 // deleter deletes the batches that a scanner selects.

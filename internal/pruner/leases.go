@@ -53,7 +53,8 @@ func (r *run) readLeases(ctx context.Context) (safe safeCutoff, err error) {
 		}
 		return safe, refuse(reason, "%s", strings.TrimSuffix(why, "."))
 	}
-	r.deleter.knownLeases, r.expiredLeases = set.RowIDs, verdict.Expired
+	r.deleter.knownLeases = set.RowIDs
+	r.expiredLeases = verdict.Expired
 
 	if verdict.HeldBy != "" && (!safe.set || verdict.SafeCutoff.Before(safe.at)) {
 		safe = safeCutoff{verdict.SafeCutoff, "until the MessagingInbox with lease " + verdict.HeldBy + " catches up on its scans", true}

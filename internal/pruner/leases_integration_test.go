@@ -219,7 +219,8 @@ func TestDelete_IsBlockedByUnknownLease(t *testing.T) {
 func (i *inbox) deletion(known ...string) (*deleter, statement) {
 	i.t.Helper()
 	conn := i.connect(i.url)
-	o := i.options().withDefaults()
+	o := i.options()
+	o.setDefaults()
 	db, err := openSession(context.Background(), conn, o)
 	if err != nil {
 		i.t.Fatal(err)

@@ -53,15 +53,15 @@ const (
 	defaultStatementTimeout = 10 * time.Second
 )
 
-func (o Options) withDefaults() Options {
+// setDefaults fills in the limits that are not set.
+func (o *Options) setDefaults() {
 	o.BatchSize = cmp.Or(o.BatchSize, defaultBatchSize)
 	o.LockTimeout = cmp.Or(o.LockTimeout, defaultLockTimeout)
 	o.StatementTimeout = cmp.Or(o.StatementTimeout, defaultStatementTimeout)
-	return o
 }
 
 // check validates the options without querying the database.
-func (o Options) check() *refusal {
+func (o *Options) check() *refusal {
 	switch {
 	case len(o.Transports) == 0:
 		return refuse(ReasonInvalidOptions, "there is no transport to prune. Set inbox: true on a transport")

@@ -118,7 +118,8 @@ func (m *replicaMonitor) lag(ctx context.Context, s *session) (time.Duration, er
 	}
 	m.checkedAt = time.Now()
 	if reached {
-		m.mark, m.markedAt = position, m.checkedAt
+		m.mark = position
+		m.markedAt = m.checkedAt
 	}
 	return max(time.Duration(seconds*float64(time.Second)), m.checkedAt.Sub(m.markedAt)), nil
 }

@@ -66,7 +66,8 @@ func checkDatabase(ctx context.Context, conn pgx.Tx, o Options) (table, error) {
 		return t, err
 	}
 	if err = requirePrivileges(ctx, conn, o, "INSERT"); errors.As(err, &refused) {
-		t.scanProblem, err = "the lease cannot be written. "+refused.message, nil
+		t.scanProblem = "the lease cannot be written. " + refused.message
+		return t, nil
 	}
 	return t, err
 }

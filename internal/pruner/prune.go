@@ -30,7 +30,7 @@ func Prune(ctx context.Context, conn *pgx.Conn, o Options, progress func(Progres
 }
 
 func newRun(conn *pgx.Conn, o Options, progress func(Progress)) *run {
-	o = o.withDefaults()
+	o.setDefaults()
 	started := time.Now()
 	r := &run{
 		options: o, conn: conn, progress: progress, started: started, until: started.Add(o.MaxDuration),
@@ -86,7 +86,7 @@ func (r *run) prune(ctx context.Context) (err error) {
 		}
 	}
 	if r.options.RenewOnly {
-		r.report.Result, r.report.Reason = ResultDone, ReasonCompleted
+		r.report.setResult(ResultDone, ReasonCompleted)
 		return nil
 	}
 	if r.table.deletionRefusal != nil {
@@ -149,6 +149,17 @@ func (r *run) prepare(ctx context.Context) (s *scanner, err error) {
 	return s, err
 }
 
+// wasInterrupted reports whether err is merely the effect of canceling ctx. Once deletion has begun,
+// any other error from the server is a failure.
+func (r *run) wasInterrupted(ctx context.Context, err error) bool {
+	if ctx.Err() == nil || r.report.OutcomeUnknown {
+		return false
+	}
+	deletionBegan := r.report.Cutoff != nil
+	serverFailed := sqlState(err) != "" && sqlState(err) != queryCanceled
+	return !deletionBegan || !serverFailed
+}
+
 // complete sets the result and duration of the report from the error that ended the run.
 func (r *run) complete(ctx context.Context, err error) (Report, error) {
 	report := &r.report
@@ -163,32 +174,31 @@ func (r *run) complete(ctx context.Context, err error) (Report, error) {
 	case err == nil:
 		return *report, nil
 	case errors.Is(err, errHeld):
-		report.Result, report.Reason = ResultDone, ReasonHeld
+		report.setResult(ResultDone, ReasonHeld)
 		report.note("%v", err)
 		return *report, nil
 	case errors.As(err, &refused):
-		report.Result, report.Reason = ResultRefused, refused.reason
+		report.setResult(ResultRefused, refused.reason)
 		report.note("%s", refused.message)
 		return *report, nil
 	case errors.As(err, &early):
 		r.stop(ctx, early.reason)
 		return *report, nil
 	case errors.Is(err, errClockMovedBack):
-		report.Result, report.Reason = ResultRefused, ReasonClockMovedBack
+		report.setResult(ResultRefused, ReasonClockMovedBack)
 		report.note("%v during the run. Check the database's clock", err)
 		return *report, nil
-	case ctx.Err() != nil && !report.OutcomeUnknown &&
-		(report.Cutoff == nil || sqlState(err) == "" || sqlState(err) == queryCanceled):
+	case r.wasInterrupted(ctx, err):
 		r.stop(ctx, ReasonInterrupted)
 		return *report, nil
 	}
-	report.Result, report.Message = ResultFailed, ""
-	switch failure := postgres.Classify(err); {
-	case ctx.Err() != nil && report.OutcomeUnknown:
-		report.Reason = ReasonInterrupted
+	report.Message = ""
+	if ctx.Err() != nil && report.OutcomeUnknown {
+		report.setResult(ResultFailed, ReasonInterrupted)
 		report.note("the run was interrupted, and the database did not respond within a second. Check the database")
-	default:
-		report.Reason = failure.Reason
+	} else {
+		failure := postgres.Classify(err)
+		report.setResult(ResultFailed, failure.Reason)
 		report.note("%s", failure.Message)
 	}
 	report.note("deleted %s before the failure", display.Count(report.RowsDeleted, "record"))

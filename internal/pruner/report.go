@@ -93,19 +93,23 @@ type Progress struct {
 // JSON encodes the report on one line of less than 4096 bytes. It truncates the message and the
 // lists to fit, and clamps times to the years 1 to 9999.
 func (r Report) JSON() ([]byte, error) {
-	r.Cutoff, r.OldestRemaining = clampToRFC3339(r.Cutoff), clampToRFC3339(r.OldestRemaining)
-	r.boundScan()
-	if err := r.boundUncovered(); err != nil {
+	uncovered, err := boundUncovered(r.Uncovered)
+	if err != nil {
 		return nil, err
 	}
+	bounded := r
+	bounded.Cutoff = clampToRFC3339(r.Cutoff)
+	bounded.OldestRemaining = clampToRFC3339(r.OldestRemaining)
+	bounded.Scan = boundScan(r.Scan)
+	bounded.Uncovered = uncovered
 	for {
-		encoded, err := json.Marshal(r)
-		if err != nil || len(encoded) < maxReportBytes {
-			return encoded, err
+		encoded, encodeErr := json.Marshal(bounded)
+		if encodeErr != nil || len(encoded) < maxReportBytes {
+			return encoded, encodeErr
 		}
 		// JSON can expand a byte to six, so cutting a sixth of the excess never cuts too much.
 		excess := max((len(encoded)-maxReportBytes)/6, 1)
-		r.Message = truncateText(r.Message, len(r.Message)-excess-len(ellipsis))
+		bounded.Message = truncateText(bounded.Message, len(bounded.Message)-excess-len(ellipsis))
 	}
 }
 
@@ -114,7 +118,8 @@ func clampToRFC3339(at *time.Time) *time.Time {
 	if at == nil {
 		return nil
 	}
-	first, last := time.Date(1, 1, 1, 0, 0, 0, 0, time.UTC), time.Date(9999, 12, 31, 23, 59, 59, 0, time.UTC)
+	first := time.Date(1, 1, 1, 0, 0, 0, 0, time.UTC)
+	last := time.Date(9999, 12, 31, 23, 59, 59, 0, time.UTC)
 	switch {
 	case at.Before(first):
 		return &first
@@ -124,27 +129,26 @@ func clampToRFC3339(at *time.Time) *time.Time {
 	return at
 }
 
-// boundUncovered truncates Uncovered to a quarter of the maximum report size.
-func (r *Report) boundUncovered() error {
+// boundUncovered returns the start of the list that fits in a quarter of the maximum report size.
+func boundUncovered(uncovered []Uncovered) ([]Uncovered, error) {
 	for {
-		encoded, err := json.Marshal(r.Uncovered)
+		encoded, err := json.Marshal(uncovered)
 		if err != nil || len(encoded) <= maxReportBytes/4 {
-			return err
+			return uncovered, err
 		}
-		r.Uncovered = r.Uncovered[:len(r.Uncovered)-1]
+		uncovered = uncovered[:len(uncovered)-1]
 	}
 }
 
-// boundScan shortens a copy of the scan report to at most 1500 bytes.
-func (r *Report) boundScan() {
-	if r.Scan == nil {
-		return
+// boundScan returns a copy of the scan report that is shortened to at most 1500 bytes.
+func boundScan(full *ScanReport) *ScanReport {
+	if full == nil {
+		return nil
 	}
-	scan := *r.Scan
-	r.Scan = &scan
+	scan := *full
 	for {
 		if encoded, _ := json.Marshal(scan); len(encoded) <= 1500 { // Report.JSON returns any encoding error
-			return
+			return &scan
 		}
 		if len(scan.Queues) > 0 {
 			scan.Queues = scan.Queues[:len(scan.Queues)*3/4]
@@ -165,6 +169,11 @@ func truncateText(text string, length int) string {
 		length--
 	}
 	return text[:length] + ellipsis
+}
+
+func (r *Report) setResult(result, reason string) {
+	r.Result = result
+	r.Reason = reason
 }
 
 // note adds a sentence to the message, with a capital letter and a full stop.

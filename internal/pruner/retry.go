@@ -54,11 +54,11 @@ func (r *run) retry(ctx context.Context, attempt func() error) error {
 		if !isContention(err) {
 			return err
 		}
-		switch reason := r.stopReason(ctx); reason {
-		case "":
-		case ReasonTimeLimit:
+		reason := r.stopReason(ctx)
+		if reason == ReasonTimeLimit {
 			return &stopped{reason: ReasonLockTimeout}
-		default:
+		}
+		if reason != "" {
 			return &stopped{reason: reason}
 		}
 		r.progress(Progress{RowsDeleted: r.report.RowsDeleted, Waiting: waitingForLock})
@@ -101,7 +101,8 @@ func (r *run) handleBatchError(
 	}
 	p.failed()
 
-	exhausted, stuck := retries.failures > maxFailures, retries.smallestAttempts >= maxSmallestAttempts
+	exhausted := retries.failures > maxFailures
+	stuck := retries.smallestAttempts >= maxSmallestAttempts
 	switch {
 	case (exhausted || stuck) && !retries.locked:
 		return "", cause

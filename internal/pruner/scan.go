@@ -40,7 +40,8 @@ func (s *spans) skipTo(to time.Time, last bool) {
 
 // requeueSkipped makes the skipped ranges pending again, and reports whether there are any.
 func (s *spans) requeueSkipped() bool {
-	s.pending, s.skipped = slices.Concat(s.pending, s.skipped), nil
+	s.pending = slices.Concat(s.pending, s.skipped)
+	s.skipped = nil
 	return len(s.pending) > 0
 }
 
@@ -49,7 +50,8 @@ const scanPasses = 2
 
 // deleteExpired deletes batches until no expired record is left or the run must stop, and sets the result.
 func (r *run) deleteExpired(ctx context.Context, s *scanner) error {
-	pacing, retries := newPacer(r.options.BatchSize), newRetryState()
+	pacing := newPacer(r.options.BatchSize)
+	retries := newRetryState()
 	for range scanPasses {
 		for !s.finished() {
 			reason, err := r.runBatch(ctx, s, pacing, &retries)
@@ -62,7 +64,7 @@ func (r *run) deleteExpired(ctx context.Context, s *scanner) error {
 			}
 		}
 		if !s.requeueSkipped() {
-			r.report.Result, r.report.Reason = ResultDone, ReasonCompleted
+			r.report.setResult(ResultDone, ReasonCompleted)
 			return nil
 		}
 	}
@@ -118,7 +120,7 @@ func (r *run) stopReason(ctx context.Context) string {
 
 // stop records in the report that the run ended early.
 func (r *run) stop(ctx context.Context, reason string) {
-	r.report.Result, r.report.Reason = ResultTimeLimit, reason
+	r.report.setResult(ResultTimeLimit, reason)
 	r.report.note("%s; the next run continues", map[string]string{
 		ReasonTimeLimit:     "the time limit of " + display.Duration(r.options.MaxDuration) + " was reached",
 		ReasonInterrupted:   "the run was interrupted",

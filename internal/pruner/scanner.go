@@ -77,7 +77,8 @@ func (s *scanner) nthTime(where predicate, offset int, result **time.Time) state
 // nextBatch returns the end of a batch of size records at the current position. last reports that
 // the batch ends the current range, and tied that more than size records share its first timestamp.
 func (s *scanner) nextBatch(ctx context.Context, size int) (end time.Time, last, tied bool, err error) {
-	current, next := s.pending[0], s.next
+	current := s.pending[0]
+	next := s.next
 	s.next = nil
 	if next == nil || next.size > size+size/2 {
 		next = &batchEnd{size: size}
@@ -193,7 +194,8 @@ func (s *scanner) listTies(ctx context.Context, size int) error {
 		return err
 	}})
 	if err == nil {
-		s.ties.listed, s.ties.complete = listed, len(listed) < limit
+		s.ties.listed = listed
+		s.ties.complete = len(listed) < limit
 	}
 	return err
 }

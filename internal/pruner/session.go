@@ -147,7 +147,8 @@ func (s *session) read(ctx context.Context, value any, sql string, arguments ...
 func (s *session) transaction(ctx context.Context, statements ...statement) error {
 	ctx, done := s.requestContext(ctx, s.timeFor(len(statements)+1))
 	defer done()
-	batch, writes := &pgx.Batch{}, false
+	batch := &pgx.Batch{}
+	writes := false
 	settings := statement{
 		sql:       transactionSettingsSQL,
 		arguments: []any{postgres.Milliseconds(s.lockTimeout), postgres.Milliseconds(s.statementTimeout)},

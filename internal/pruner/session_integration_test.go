@@ -24,7 +24,9 @@ func TestOpenSession_EnablesKeepalives(t *testing.T) {
 	t.Parallel()
 	i := newInbox(t)
 	conn := i.connect(i.url)
-	must.Get(openSession(t.Context(), conn, i.options().withDefaults())).Or(t)
+	o := i.options()
+	o.setDefaults()
+	must.Get(openSession(t.Context(), conn, o)).Or(t)
 	for name, want := range map[string]string{"tcp_keepalives_idle": "30", "tcp_keepalives_interval": "10",
 		"tcp_keepalives_count": "3", "tcp_user_timeout": "60000"} {
 		must.Equal(t, pgtest.Value[string](t, conn, "SELECT setting FROM pg_settings WHERE name = $1", name), want, name)

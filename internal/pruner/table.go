@@ -43,7 +43,8 @@ func newTable(c dbschema.Contract, o dbschema.Observed, covered []string) table 
 		t.deletionRefusal = refuse(dbschema.ReasonExtraColumn, "%s", extra)
 	}
 	if column, found := o.Column(dbschema.ColumnHandledAt); found {
-		t.zoneless, t.timeType = column.WithoutTimeZone(), column.TypeOID
+		t.zoneless = column.WithoutTimeZone()
+		t.timeType = column.TypeOID
 	}
 	return t
 }

@@ -82,12 +82,12 @@ func (r *run) checkLeftovers(ctx context.Context) error {
 	r.report.Left = left
 	count := expiredRecords(left, left == maxLeft)
 	if len(triggers) > 0 {
-		r.report.Result, r.report.Reason = ResultRefused, ReasonDeleteSwallowed
+		r.report.setResult(ResultRefused, ReasonDeleteSwallowed)
 		r.report.note("could not delete %s from %s because a BEFORE DELETE trigger returned NULL. "+
 			"Make the trigger return OLD for expired records: %s", count, r.table.name, strings.Join(triggers, ", "))
 		return nil
 	}
-	r.report.Result, r.report.Reason = ResultTimeLimit, ReasonRecordsLeft
+	r.report.setResult(ResultTimeLimit, ReasonRecordsLeft)
 	r.report.note("the next run deletes %s written to %s during this run", count, r.table.name)
 	return nil
 }
@@ -109,7 +109,8 @@ func (r *run) countLeftovers(ctx context.Context) (left int64, err error) {
 			return stepErr
 		})
 		if sqlState(err) == queryCanceled && size > 1 {
-			size, err = max(size/8, 1), nil
+			size = max(size/8, 1)
+			err = nil
 		}
 	}
 	if err != nil {
