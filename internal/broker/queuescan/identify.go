@@ -71,21 +71,33 @@ func read(headers, body []byte) *reading {
 
 // unreadable reports whether the message may have an id that is not among the candidates.
 func (r *reading) unreadable() bool {
-	return len(r.ids) > maxIDs || len(r.ids) == 0 && (r.hidden || !r.allStamps)
+	if len(r.ids) == 0 {
+		return !r.sawEverything()
+	}
+	return len(r.ids) > maxIDs
+}
+
+// sawEverything reports whether every place that can hold an id was read.
+func (r *reading) sawEverything() bool {
+	return r.allStamps && !r.hidden
 }
 
 // conclusive reports whether the rest of a truncated message is irrelevant to renewal.
 func (r *reading) conclusive() bool {
-	return r.hasIDStamp || r.allStamps && !r.hidden
+	return r.hasIDStamp || r.sawEverything()
 }
 
 // fill copies the result to m.
 func (r *reading) fill(m *Message, details bool) {
-	m.IDs, m.Unreadable = r.ids[:min(len(r.ids), maxIDs)], r.unreadable()
+	m.IDs = r.ids[:min(len(r.ids), maxIDs)]
+	m.Unreadable = r.unreadable()
 	if !details {
 		return
 	}
-	m.ID, m.Class, m.FailedIn, m.FailedElsewhere = r.id, r.class, r.failedIn, r.failedElsewhere
+	m.ID = r.id
+	m.Class = r.class
+	m.FailedIn = r.failedIn
+	m.FailedElsewhere = r.failedElsewhere
 	if !r.hasIDStamp {
 		m.ID = only(r.ids)
 	}
@@ -110,20 +122,26 @@ func (r *reading) addIDs(ids []string) {
 func (r *reading) addIDStamps(class string, stamps [][]string) {
 	r.addIDs(slices.Concat(stamps...))
 	if class == idStamp && len(stamps) > 0 {
-		r.id, r.hasIDStamp = only(stamps[len(stamps)-1]), true
+		r.id = only(stamps[len(stamps)-1])
+		r.hasIDStamp = true
 	}
 }
 
 // addFailure adds the transport of the next failure stamp, which is "" if the stamp is unreadable.
 func (r *reading) addFailure(transport string) {
-	r.failedElsewhere = r.failedElsewhere || r.hasFailureStamp && transport != r.failedIn
-	r.failedIn, r.hasFailureStamp = transport, true
+	if r.hasFailureStamp && transport != r.failedIn {
+		r.failedElsewhere = true
+	}
+	r.failedIn = transport
+	r.hasFailureStamp = true
 }
 
 // checkName records whether the name of a header or class indicates a claim check.
 func (r *reading) checkName(name string) {
 	// The substring search is much faster than the regular expression.
-	r.hidden = r.hidden || strings.Contains(name, "laim") && claimCheck.MatchString(name)
+	if strings.Contains(name, "laim") && claimCheck.MatchString(name) {
+		r.hidden = true
+	}
 }
 
 // readHeaders reads a JSON object of headers, as far as it is well-formed.
@@ -361,19 +379,27 @@ func (r *reading) merge(original *reading) {
 		r.id = cmp.Or(original.id, r.id)
 	}
 	r.hasIDStamp = r.hasIDStamp || original.hasIDStamp
-	r.hidden = r.hidden || original.hidden || !original.allStamps
+	r.hidden = r.hidden || !original.sawEverything()
 	r.class = original.class
 	if r.hasFailureStamp {
 		original.addFailure(r.failedIn)
 	}
-	r.failedIn, r.hasFailureStamp = original.failedIn, original.hasFailureStamp
+	r.failedIn = original.failedIn
+	r.hasFailureStamp = original.hasFailureStamp
 	r.failedElsewhere = r.failedElsewhere || original.failedElsewhere
+}
+
+// isStorable reports whether a record can have this id.
+func isStorable(id string) bool {
+	if id == "" || len(id) > maxIDBytes {
+		return false
+	}
+	return utf8.ValidString(id) && !strings.ContainsRune(id, 0)
 }
 
 // appendID ignores duplicates and text that no record can have as its id.
 func appendID(ids []string, id string) []string {
-	storable := id != "" && len(id) <= maxIDBytes && utf8.ValidString(id) && !strings.ContainsRune(id, 0)
-	if !storable || len(ids) > maxIDs || slices.Contains(ids, id) {
+	if !isStorable(id) || len(ids) > maxIDs || slices.Contains(ids, id) {
 		return ids
 	}
 	return append(ids, id)

@@ -30,7 +30,8 @@ type UnreadError struct {
 func (e *UnreadError) Error() string { return e.Problem }
 
 func (e *UnreadError) add(source, format string, args ...any) {
-	e.Sources, e.Problem = append(e.Sources, source), cmp.Or(e.Problem, fmt.Sprintf(format, args...))
+	e.Sources = append(e.Sources, source)
+	e.Problem = cmp.Or(e.Problem, fmt.Sprintf(format, args...))
 }
 
 // Message describes one waiting message.

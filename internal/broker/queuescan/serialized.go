@@ -70,8 +70,9 @@ func (p *phpParser) each(member func(key []byte) bool) bool {
 		return false
 	}
 	for range count {
-		key, ok := p.str()
-		if !ok && !p.value(0, ignore) || !member(key) {
+		key, isString := p.str()
+		hasKey := isString || p.value(0, ignore)
+		if !hasKey || !member(key) {
 			return false
 		}
 	}

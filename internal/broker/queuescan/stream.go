@@ -77,7 +77,8 @@ func scanEntries(ctx context.Context, client redis.UniversalClient, stream, star
 		}
 		if pages.skip(err) {
 			if id := findOversized(ctx, client, stream, start); id != "" {
-				entries, err = []redis.XMessage{{ID: id}}, nil
+				entries = []redis.XMessage{{ID: id}}
+				err = nil
 			}
 		}
 		if err != nil {
@@ -88,7 +89,8 @@ func scanEntries(ctx context.Context, client redis.UniversalClient, stream, star
 			if err = visit(entry.ID, message); err != nil {
 				return "", err
 			}
-			pages.largest, start = max(pages.largest, len(message)), "("+entry.ID
+			pages.largest = max(pages.largest, len(message))
+			start = "(" + entry.ID
 		}
 		if int64(len(entries)) < page {
 			return start, nil
@@ -112,7 +114,8 @@ func findOversized(ctx context.Context, client redis.UniversalClient, stream, st
 			return true
 		}
 		entries, err := client.XRangeN(ctx, stream, start, end, 1).Result()
-		failed = len(entries) > 0 || err != nil && !isOversized(err)
+		otherError := err != nil && !isOversized(err)
+		failed = len(entries) > 0 || otherError
 		return failed || err != nil
 	}
 	millis := sort.Search(maxEntryTime, func(millis int) bool { return includes(strconv.Itoa(millis)) })
@@ -138,7 +141,8 @@ func scanDelayed(ctx context.Context, client redis.UniversalClient, key string, 
 			continue
 		}
 		if pages.skip(err) {
-			members, err = []string{""}, nil
+			members = []string{""}
+			err = nil
 		}
 		if err != nil {
 			return err

@@ -54,7 +54,9 @@ func (s *Summary) Add(m Message) {
 		q.WithoutID++
 	}
 	// Ignore the zero time, and years that time.Time may fail to encode as JSON.
-	if year := m.Created.Year(); year > 1 && year < 9999 && (q.Oldest.IsZero() || m.Created.Before(q.Oldest)) {
+	encodable := m.Created.Year() > 1 && m.Created.Year() < 9999
+	isOldest := q.Oldest.IsZero() || m.Created.Before(q.Oldest)
+	if encodable && isOldest {
 		q.Oldest = m.Created.UTC().Truncate(time.Second)
 	}
 	s.queues[key] = q

@@ -71,7 +71,8 @@ func scanTable(ctx context.Context, target probe.Target, details bool, visit fun
 		if refused := (*errclass.Failure)(nil); errors.As(err, &refused) {
 			// The table may lack messages, but the records of the visible ones must still be renewed.
 			name, _ := target.DoctrineTable()
-			table, partial = name.Sanitize(), err
+			table = name.Sanitize()
+			partial = err
 			_, err = tx.Exec(ctx, "SET LOCAL row_security = on")
 		}
 		if err != nil {
@@ -195,13 +196,15 @@ func readPrefix(headers, body []byte) (*reading, bool) {
 func (t tableReader) each(
 	ctx context.Context, length int, rowIDs []string, visit func(m Message, headers, body []byte) error,
 ) error {
-	query, arguments := t.query, [][]byte{[]byte(strconv.Itoa(length))}
+	query := t.query
+	arguments := [][]byte{[]byte(strconv.Itoa(length))}
 	if rowIDs != nil {
 		list, err := json.Marshal(rowIDs)
 		if err != nil {
 			return err
 		}
-		query, arguments = query+whereListed, append(arguments, list)
+		query = query + whereListed
+		arguments = append(arguments, list)
 	}
 	// tx.Query would request the text format, in which bytes travel as hex at twice their size.
 	const text, binary = pgx.TextFormatCode, pgx.BinaryFormatCode
