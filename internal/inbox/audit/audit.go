@@ -177,8 +177,9 @@ func Run(ctx context.Context, config *postgres.Config, options Options) (Report,
 		return Report{}, err
 	}
 	report := a.report
-	report.AtRisk = report.WithRecord > 0 || report.OlderThanRecords > 0 || report.WithoutID > 0 ||
-		len(report.Problems) > 0
+	mayRepeatWork := report.WithRecord > 0 || report.OlderThanRecords > 0 || report.WithoutID > 0
+	incomplete := len(report.Problems) > 0
+	report.AtRisk = mayRepeatWork || incomplete
 	return report, nil
 }
 
@@ -200,11 +201,9 @@ func (a *auditor) explainMissingTable(ctx context.Context, config *postgres.Conf
 func SymfonyTable(name string) dbschema.Contract {
 	schema, table, qualified := strings.Cut(name, ".")
 	if !qualified {
-		schema, table = "", name
+		return dbschema.Contract{Table: name}
 	}
-	return dbschema.Contract{
-		Schema: schema, Table: table,
-	}
+	return dbschema.Contract{Schema: schema, Table: table}
 }
 
 func (a *auditor) readTable(ctx context.Context, contract dbschema.Contract) (err error) {
@@ -251,7 +250,8 @@ func (a *auditor) readTable(ctx context.Context, contract dbschema.Contract) (er
 	if err != nil {
 		return err
 	}
-	a.leases, a.lastScans = leases, map[queuestate.Source]time.Time{}
+	a.leases = leases
+	a.lastScans = map[queuestate.Source]time.Time{}
 	return a.readTransports(ctx, contract, observed, reserved)
 }
 
@@ -311,7 +311,10 @@ func (a *auditor) visit(ctx context.Context, m queuescan.Message) error {
 
 // flush looks up the records of the pending messages, and lists or counts the messages.
 func (a *auditor) flush(ctx context.Context) error {
-	defer func() { a.pending, a.pendingIDs = a.pending[:0], a.pendingIDs[:0] }()
+	defer func() {
+		a.pending = a.pending[:0]
+		a.pendingIDs = a.pendingIDs[:0]
+	}()
 	var found records
 	var oldest []Transport
 	anyFailed := slices.ContainsFunc(a.pending, func(m queuescan.Message) bool { return m.FailedIn != "" })
@@ -417,7 +420,10 @@ func (a *auditor) problem(format string, args ...any) {
 
 // earliest returns the earlier of two times, ignoring a zero time.
 func earliest(a, b time.Time) time.Time {
-	if a.IsZero() || !b.IsZero() && b.Before(a) {
+	if a.IsZero() {
+		return b
+	}
+	if !b.IsZero() && b.Before(a) {
 		return b
 	}
 	return a

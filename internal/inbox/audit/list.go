@@ -32,9 +32,12 @@ type Entry struct {
 // isFailed reports whether a message belongs in the list. A message without a readable failure stamp
 // can be recognized only by its queue.
 func (a *auditor) isFailed(m queuescan.Message) bool {
+	if m.FailedIn != "" {
+		return true
+	}
 	table := m.Source.Name[strings.IndexByte(m.Source.Name, '.')+1:] // without the schema
-	return m.FailedIn != "" || slices.Contains(a.options.FailureQueues, m.Queue) ||
-		failureName.MatchString(m.Queue) || failureName.MatchString(table)
+	namedLikeFailureQueue := failureName.MatchString(m.Queue) || failureName.MatchString(table)
+	return slices.Contains(a.options.FailureQueues, m.Queue) || namedLikeFailureQueue
 }
 
 // list reports the pending messages that have failed. oldest and leases must have been read after

@@ -41,8 +41,10 @@ func (a *auditor) scanQueues(ctx context.Context, config *postgres.Config) error
 		}
 		failedBefore := a.failed
 		err = a.scan(ctx, target)
-		found := strings.HasPrefix(table, a.schema+".") // Runs find the tables of the inbox's schema too.
-		if a.options.Targets != nil && a.options.List == nil && a.failed > failedBefore && !found {
+		checksManifest := a.options.Targets != nil && a.options.List == nil
+		hasFailedMessages := a.failed > failedBefore
+		foundByRuns := strings.HasPrefix(table, a.schema+".") // Runs scan all tables of the inbox's schema.
+		if checksManifest && hasFailedMessages && !foundByRuns {
 			a.problem("%s has failed messages, but the manifest does not renew their records: "+
 				"set observe.table on its failure transport", table)
 		}
@@ -51,7 +53,8 @@ func (a *auditor) scanQueues(ctx context.Context, config *postgres.Config) error
 			a.problem("%s (use --queue-table to read another table)", manifestHints.Replace(cause.Error()))
 		}
 	}
-	a.report.Queues, a.report.Unlisted = a.queues.Queues(a.sources), a.unlisted.Queues(nil)
+	a.report.Queues = a.queues.Queues(a.sources)
+	a.report.Unlisted = a.unlisted.Queues(nil)
 	if a.err != nil || a.tableMissing {
 		return a.err
 	}

@@ -102,7 +102,12 @@ func evaluate(m queuescan.Message, e evidence) Finding {
 // because one in 64 of Symfony's random ids of 32 hexadecimal digits has the same version bits.
 func idTime(id string) time.Time {
 	var uuid pgtype.UUID
-	if uuid.Scan(id) != nil || uuid.String() != id || uuid.Bytes[6]>>4 != 7 || uuid.Bytes[8]>>6 != 2 {
+	if uuid.Scan(id) != nil || uuid.String() != id {
+		return time.Time{}
+	}
+	version := uuid.Bytes[6] >> 4
+	variant := uuid.Bytes[8] >> 6
+	if version != 7 || variant != 2 {
 		return time.Time{}
 	}
 	return time.UnixMilli(int64(binary.BigEndian.Uint64(uuid.Bytes[:8]) >> 16)) // #nosec G115 -- 48 bits

@@ -181,7 +181,8 @@ func (t Table) write(ctx context.Context, db postgres.Beginner, id string, chang
 		if err != nil {
 			return err
 		}
-		writes, batch := change(set, tx), &pgx.Batch{}
+		writes := change(set, tx)
+		batch := &pgx.Batch{}
 		for _, w := range writes {
 			if w.Replaces != "" {
 				batch.Queue(t.sql(updateRow), w.ID, w.Replaces)
