@@ -146,3 +146,54 @@ func TestAbortedInserts_NeedsComparableCounters(t *testing.T) {
 		must.Equal(t, abortedInserts(Counters{Live: 100}, test.after), test.want, name)
 	}
 }
+
+func TestAbortedInserts_IgnoresCountersThatRestarted(t *testing.T) {
+	before := Counters{Table: 1, Inserted: 100, Deleted: 50, Live: 50}
+	for name, after := range map[string]Counters{
+		"another table":  {Table: 9, Inserted: 110, Deleted: 50, Live: 50},
+		"fewer inserts":  {Table: 1, Inserted: 90, Deleted: 50, Live: 50},
+		"fewer deletes":  {Table: 1, Inserted: 110, Deleted: 40, Live: 50},
+		"server restart": {Table: 1, Inserted: 110, Deleted: 50, Live: 50, ServerStart: &start},
+	} {
+		must.Equal(t, abortedInserts(before, after), 0, name)
+	}
+}
+
+func TestNeedsSaving_OnlyIfFindingChanged(t *testing.T) {
+	lost := func(id string, cause Cause) History { return History{Lost: &Loss{ID: id, Cause: cause}} }
+	purged := func(age time.Duration, seenAt time.Time) History {
+		return History{EarlyPurge: &EarlyPurge{Age: age, SeenAt: seenAt}}
+	}
+	for name, test := range map[string]struct {
+		saved, next History
+		want        bool
+	}{
+		"the same loss":            {lost("a", CauseDropped), lost("a", CauseDropped), false},
+		"another loss":             {lost("a", CauseDeleted), lost("b", CauseDeleted), true},
+		"another cause":            {lost("a", CauseDropped), lost("a", CauseReplaced), true},
+		"the loss ended":           {lost("a", CauseDeleted), History{}, true},
+		"the same purge, repeated": {purged(day, start), purged(day, start.Add(time.Minute)), false},
+		"a purge at a lower age":   {purged(day, start), purged(time.Hour, start), true},
+		"the purge ended":          {purged(day, start), History{}, true},
+	} {
+		must.Equal(t, test.next.NeedsSaving(&test.saved), test.want, name)
+	}
+}
+
+func TestAfterDrop_StartsLossAtOldestRecord(t *testing.T) {
+	const protected = 10 * day
+	young := follow(at(0, oldest(day)))
+	must.Equal(t, young.AfterDrop(start, protected).Lost.From, start.Add(-day), "known oldest record")
+	unknown := follow(at(0, nil))
+	must.Equal(t, unknown.AfterDrop(start, protected).Lost.From, start.Add(-protected), "unknown oldest record")
+}
+
+func TestWithoutLoss_KeepsHistoryUnlessTableIsMissing(t *testing.T) {
+	emptied := &History{Lost: &Loss{Cause: CauseEmptied}, Retention: day}
+	cleared := emptied.WithoutLoss()
+	must.Equal(t, cleared.Lost, nil)
+	must.Equal(t, cleared.Retention, day)
+
+	dropped := &History{Lost: &Loss{Cause: CauseDropped}}
+	must.Equal(t, dropped.WithoutLoss(), nil)
+}

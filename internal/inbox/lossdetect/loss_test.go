@@ -254,3 +254,49 @@ func TestAdvance_ReplacesCanariesWhileJobsStayActive(t *testing.T) {
 	must.Equal(t, history.Canaries[0], busy.Check.Next[0])
 	must.Equal(t, history.Last.Clock, start, "the counters must not advance")
 }
+
+// After a pause of 11 days, the canary has left the protected period, but not the retention.
+func TestAdvance_DetectsEmptiedTableAfterLongPause(t *testing.T) {
+	for name, test := range map[string]struct {
+		edit func(*Sample)
+		lost bool
+	}{
+		"deleted":   {nil, false},
+		"truncated": {func(sample *Sample) { sample.Files = 9 }, true},
+		"replaced":  {func(sample *Sample) { sample.Table = 9 }, true},
+	} {
+		history := follow(protectedSample(0, nil, nil), protectedSample(11*day, records(-day), test.edit))
+		must.Equal(t, history.Lost != nil, test.lost, name)
+	}
+}
+
+func TestAdvance_EndsPurgeOnlyWithOldCanaryOfSameTransport(t *testing.T) {
+	history := follow(protectedSample(0, nil, nil))
+	history.EarlyPurge = &EarlyPurge{Age: day, Transport: "orders", SeenAt: start}
+	for name, test := range map[string]struct {
+		checked []Checked
+		ended   bool
+	}{
+		"the same transport": {ofTransports(records(2*day), "orders"), true},
+		"another transport":  {ofTransports(records(2*day), "mail"), false},
+		"a missing canary":   {ofTransports(records(-2*day), "orders"), false},
+	} {
+		next := Advance(history, protectedSample(time.Hour, test.checked, nil))
+		must.Equal(t, next.EarlyPurge == nil, test.ended, name)
+	}
+}
+
+func TestAdvance_ReportsPurgeOnlyFromComparableSamples(t *testing.T) {
+	for name, test := range map[string]struct {
+		before, after func(*Sample)
+		purge         bool
+	}{
+		"comparable":            {oldest(12 * day), oldest(11 * day), true},
+		"no earlier record":     {nil, oldest(11 * day), false},
+		"the ages are unknown":  {oldest(12 * day), func(sample *Sample) { oldest(11 * day)(sample); sample.Known = false }, false},
+		"the table is replaced": {oldest(12 * day), func(sample *Sample) { oldest(11 * day)(sample); sample.Table = 9 }, false},
+	} {
+		history := follow(at(0, test.before), at(time.Hour, test.after))
+		must.Equal(t, history.EarlyPurge != nil, test.purge, name)
+	}
+}
