@@ -78,7 +78,8 @@ func trimForCache(object any) (any, error) {
 	metadata.SetManagedFields(nil)
 	switch object := object.(type) {
 	case *metav1.PartialObjectMetadata:
-		object.Labels, object.Annotations = nil, nil
+		object.Labels = nil
+		object.Annotations = nil
 	case *batchv1.Job:
 		*object = *jobs.Trim(object)
 	case *v1alpha1.MessagingInbox:
@@ -90,7 +91,9 @@ func trimForCache(object any) (any, error) {
 // keepIndexed reduces a cached resource to the fields that the index and the watch use: its
 // Secret references and two annotations. Decisions use the full resource from the API server.
 func keepIndexed(inbox *v1alpha1.MessagingInbox) {
-	inbox.Labels, inbox.OwnerReferences, inbox.Finalizers = nil, nil, nil
+	inbox.Labels = nil
+	inbox.OwnerReferences = nil
+	inbox.Finalizers = nil
 	inbox.Annotations = map[string]string{ // A change triggers a reconcile.
 		v1alpha1.RequestAnnotation:     policy.RequestID(inbox),
 		v1alpha1.AcknowledgeAnnotation: fmt.Sprintf("%.100s", inbox.Annotations[v1alpha1.AcknowledgeAnnotation]),

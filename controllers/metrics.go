@@ -25,7 +25,8 @@ func (r *Reconciler) publishMetrics(s *scope, d *policy.Decision) {
 
 // snapshotOf builds the metric values from the status, the table history and the probes.
 func snapshotOf(d *policy.Decision, now time.Time) *metrics.Snapshot {
-	inbox, status := d.MessagingInbox, &d.Status
+	inbox := d.MessagingInbox
+	status := &d.Status
 	snapshot := &metrics.Snapshot{
 		Table:      tableSnapshot(status.Table, d.History),
 		Renewal:    renewalSnapshot(inbox, d.Renewal.Policy.Interval),
@@ -110,11 +111,13 @@ func tableSnapshot(table *v1alpha1.TableStatus, history *lossdetect.History) *me
 func transportSnapshots(
 	inbox *v1alpha1.MessagingInbox, observations policy.Observations, now time.Time,
 ) []metrics.Transport {
-	outboxes, failures := map[v1alpha1.TransportName]bool{}, map[v1alpha1.TransportName]bool{}
+	outboxes := map[v1alpha1.TransportName]bool{}
+	failures := map[v1alpha1.TransportName]bool{}
 	maxAges := map[v1alpha1.TransportName]*time.Duration{}
 	for i := range inbox.Spec.Transports {
 		declared := &inbox.Spec.Transports[i]
-		outboxes[declared.Outbox], failures[declared.FailureTransport] = true, true
+		outboxes[declared.Outbox] = true
+		failures[declared.FailureTransport] = true
 		if _, longest := policy.DeclaredMaxAge(declared); longest != nil {
 			maxAges[declared.Name] = &longest.Duration.Duration
 		}
@@ -190,7 +193,8 @@ func addProbe(snapshot *metrics.Transport, result queuestate.Result, now time.Ti
 		return
 	}
 	seen := result.Seen
-	snapshot.Pending, snapshot.Stuck = new(seen.Pending), new(seen.Stuck)
+	snapshot.Pending = new(seen.Pending)
+	snapshot.Stuck = new(seen.Stuck)
 	if seen.AgeUnknown && seen.Oldest == nil {
 		return
 	}

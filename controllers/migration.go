@@ -16,30 +16,41 @@ import (
 // stopOutdatedMigrations deletes active migration Jobs whose plan must no longer be applied,
 // because the resource is suspended or the policy or plan has changed.
 func (r *Reconciler) stopOutdatedMigrations(ctx context.Context, s *scope) error {
-	tracker, plan := r.tracker(s), s.Facts.Database.Schema.Plan
+	tracker := r.tracker(s)
 	cached, err := tracker.List(ctx, jobs.Migrate)
 	for _, job := range cached {
 		run, getErr := tracker.Get(ctx, job.Name)
 		if getErr != nil {
 			return getErr
 		}
-		// An empty plan means that the migration is complete, so let its Job exit normally.
-		keep := plan == nil && !s.Inbox.Spec.Suspend ||
-			policy.PermitsPlan(&s.Inbox.Spec, plan) && job.Name == r.JobTemplate.Migrate(s.Inbox, s.Contract, s.Verdict.Plan).Name
-		if end := run.End(); end != nil { // Enforce the TTL here, because Kubernetes does not while a sidecar runs.
-			keep = s.now.Sub(end.Time.Time) < jobs.MigrationTTL
-		}
-		if !keep {
+		if !r.keepsMigration(s, run) {
 			err = errors.Join(err, tracker.Delete(ctx, &job))
 		}
 	}
 	return err
 }
 
+// keepsMigration reports whether a migration Job may continue to exist.
+func (r *Reconciler) keepsMigration(s *scope, run *jobs.Run) bool {
+	if end := run.End(); end != nil { // Enforce the TTL here, because Kubernetes does not while a sidecar runs.
+		return s.now.Sub(end.Time.Time) < jobs.MigrationTTL
+	}
+	plan := s.Facts.Database.Schema.Plan
+	if plan == nil && !s.Inbox.Spec.Suspend {
+		return true // The migration is complete, so let its Job exit normally.
+	}
+	if !policy.PermitsPlan(&s.Inbox.Spec, plan) {
+		return false
+	}
+	wanted := r.JobTemplate.Migrate(s.Inbox, s.Contract, s.Verdict.Plan)
+	return run.Job.Name == wanted.Name
+}
+
 // migrateInJob creates the migration Job if necessary and describes its progress. A failed Job is
 // recreated after jobs.MigrationTTL.
 func (r *Reconciler) migrateInJob(ctx context.Context, s *scope, plan dbschema.Plan) (string, *errclass.Failure) {
-	tracker, job := r.tracker(s), r.JobTemplate.Migrate(s.Inbox, s.Contract, plan)
+	tracker := r.tracker(s)
+	job := r.JobTemplate.Migrate(s.Inbox, s.Contract, plan)
 	building := fmt.Sprintf("Job %s is building the indexes", job.Name)
 	s.pollPods = true
 	run, err := tracker.Get(ctx, job.Name)

@@ -9,39 +9,71 @@ import (
 )
 
 // observePruning describes the pruning Jobs that follow the stored sequence, and returns the active run or nil.
+// The returned sequence marks the ended runs as recorded.
 func (r *Reconciler) observePruning(ctx context.Context, s *scope, stored policy.JobSequence) (policy.PruningJobs, *jobs.Run, error) {
 	facts := policy.PruningJobs{Sequence: stored}
-	ended, active, err := r.readRuns(ctx, s, &facts.Sequence)
-	for _, run := range ended {
-		facts.Ended = append(facts.Ended, s.endedRun(run))
-	}
-	if active == nil {
+	runs, err := r.tracker(s).Unrecorded(ctx, &facts.Sequence)
+	if err != nil {
 		return facts, nil, err
 	}
-	job, config := active.Job, &active.Prune
-	facts.Active = &policy.ActiveRun{
-		Job: job.Name, Created: job.CreationTimestamp.Time, NotStarted: active.NotStarted(s.now),
-		SpecChanged: jobs.SpecChanged(s.Inbox, job), Outdated: r.JobTemplate.Outdated(s.Inbox, job),
-		RenewOnly: config.RenewOnly, Retention: config.Retention.Duration,
-		MaxDuration: config.MaxDuration.Duration,
+	for i, run := range runs {
+		if !jobs.Finished(run.Job) && !jobs.Ready(run.Job) {
+			s.pollPods = true
+		}
+		isNewest := i == len(runs)-1
+		if isNewest && !run.Deleted && run.End() == nil {
+			facts.Active = r.activeRun(s, run)
+			return facts, run, nil
+		}
+		facts.Ended = append(facts.Ended, s.endedRun(run))
+		facts.Sequence.Recorded = jobs.Number(run.Job)
 	}
-	return facts, active, nil
+	return facts, nil, nil
+}
+
+func (r *Reconciler) activeRun(s *scope, run *jobs.Run) *policy.ActiveRun {
+	return &policy.ActiveRun{
+		Job:         run.Job.Name,
+		Created:     run.Job.CreationTimestamp.Time,
+		NotStarted:  run.NotStarted(s.now),
+		SpecChanged: jobs.SpecChanged(s.Inbox, run.Job),
+		Outdated:    r.JobTemplate.Outdated(s.Inbox, run.Job),
+		RenewOnly:   run.Prune.RenewOnly,
+		Retention:   run.Prune.Retention.Duration,
+		MaxDuration: run.Prune.MaxDuration.Duration,
+	}
 }
 
 func (s *scope) endedRun(run *jobs.Run) policy.EndedRun {
 	return policy.EndedRun{Result: run.PruningResult(s.now), MayHaveStarted: run.MayHaveStarted()}
 }
 
-// startPruning creates the Job of d.StartRun.
-func (r *Reconciler) startPruning(ctx context.Context, s *scope, d *policy.Decision) (err error) {
-	facts, run, config := &s.Facts.Cluster.Pruning, d.StartRun, runconfig.ForPrune(d)
+// startPruning creates the Job of d.StartRun. If the API server rejects the Job, it records the
+// message as a fact instead of returning an error.
+func (r *Reconciler) startPruning(ctx context.Context, s *scope, d *policy.Decision) error {
+	run := d.StartRun
+	config := runconfig.ForPrune(d)
 	config.Prune.DryRun = config.Prune.DryRun || run.DryRun
+	job := r.JobTemplate.Prune(s.Inbox, config)
+
+	facts := &s.Facts.Cluster.Pruning
 	facts.Started = new(facts.Sequence)
-	facts.StartRejection, err = r.startJob(ctx, s, r.JobTemplate.Prune(s.Inbox, config), facts.Started, run.Requested)
-	if err == nil && facts.StartRejection == "" && !run.DryRun {
+	err := r.tracker(s).Start(ctx, job, facts.Started)
+	facts.StartRejection = jobs.Rejection(err)
+	if facts.StartRejection != "" {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	s.pollPods = true
+	if run.Requested {
+		s.Facts.Cluster.RequestedJob = job.Name
+	}
+	if !run.DryRun {
 		facts.Started.LastStart = s.now.Unix()
 	}
-	return err
+	return nil
 }
 
 // stopPruning deletes the Job of the active run. A scheduled run becomes due again.
@@ -50,7 +82,8 @@ func (r *Reconciler) stopPruning(ctx context.Context, s *scope, run *jobs.Run, f
 		facts.StopRejection = jobs.Rejection(err)
 		return err
 	}
-	facts.Ended, facts.Active = append(facts.Ended, s.endedRun(run)), nil
+	facts.Ended = append(facts.Ended, s.endedRun(run))
+	facts.Active = nil
 	facts.Sequence.Recorded = facts.Sequence.Created
 	if request := s.Inbox.Status.LastRequest; request == nil || request.Job != run.Job.Name {
 		facts.Sequence.LastStart = 0

@@ -204,7 +204,8 @@ func (r *Reconciler) forget(name types.NamespacedName) {
 // nextReconcile requeues at the earliest of the next tick, recheck, server retry, pod start check and end
 // of a hold. Resources with an unreachable server retry often, so they get the lowest priority.
 func (r *Reconciler) nextReconcile(s *scope, status *v1alpha1.MessagingInboxStatus) ctrl.Result {
-	wait, priority := r.Recheck, priorityDue
+	wait := r.Recheck
+	priority := priorityDue
 	if backoff := r.serverBackoff(s); backoff > 0 {
 		wait = min(wait, backoff+time.Second)
 	}

@@ -5,8 +5,6 @@ import (
 	"errors"
 	"time"
 
-	batchv1 "k8s.io/api/batch/v1"
-
 	"github.com/messaginginbox/operator/controllers/jobs"
 	"github.com/messaginginbox/operator/internal/policy"
 )
@@ -29,51 +27,19 @@ func (r *Reconciler) observeCluster(ctx context.Context, s *scope, draft *policy
 	return active, nil
 }
 
-// readRuns returns the runs that have ended since the status was stored, and the active run or nil. It
-// marks the ended runs as recorded in sequence.
-func (r *Reconciler) readRuns(ctx context.Context, s *scope, sequence *policy.JobSequence) (ended []*jobs.Run, active *jobs.Run, err error) {
-	runs, err := r.tracker(s).Unrecorded(ctx, sequence)
-	for i, run := range runs {
-		s.pollPods = s.pollPods || !jobs.Finished(run.Job) && !jobs.Ready(run.Job)
-		if i == len(runs)-1 && !run.Deleted && run.End() == nil {
-			return runs[:i], run, nil
-		}
-		sequence.Recorded = jobs.Number(run.Job)
-	}
-	return runs, nil, err
-}
-
 // reconcileJobs stops and starts Jobs as decided. Each outcome is a new fact, so it evaluates again after
 // each step, and returns the last decision.
 func (r *Reconciler) reconcileJobs(ctx context.Context, s *scope, d *policy.Decision, active *jobs.Run) (*policy.Decision, error) {
-	var errs []error
-	step := func(err error) { errs, d = append(errs, err), s.evaluate() }
+	var stopErr, startErr error
 	if d.StopRun {
-		step(r.stopPruning(ctx, s, active, &s.Facts.Cluster.Pruning))
+		stopErr = r.stopPruning(ctx, s, active, &s.Facts.Cluster.Pruning)
+		d = s.evaluate()
 	}
 	if d.StartRun != nil {
-		step(r.startPruning(ctx, s, d))
+		startErr = r.startPruning(ctx, s, d)
+		d = s.evaluate()
 	}
-	return d, errors.Join(errs...)
-}
-
-// startJob creates the next Job of a sequence. If the API server rejects the Job, it returns the
-// message instead of an error. requested is true if the Job answers the pending request.
-func (r *Reconciler) startJob(
-	ctx context.Context, s *scope, job *batchv1.Job, sequence *policy.JobSequence, requested bool,
-) (rejection string, err error) {
-	err = r.tracker(s).Start(ctx, job, sequence)
-	if rejection = jobs.Rejection(err); rejection != "" {
-		return rejection, nil
-	}
-	if err != nil {
-		return "", err
-	}
-	s.pollPods = true
-	if requested {
-		s.Facts.Cluster.RequestedJob = job.Name
-	}
-	return "", nil
+	return d, errors.Join(stopErr, startErr)
 }
 
 // cleanUpJobs deletes old Jobs. The draft was evaluated before the Jobs were read, so its state tells which

@@ -28,15 +28,18 @@ func (r *Reconciler) reconcileSchema(ctx context.Context, s *scope) {
 	}
 	s.InspectTable(ctx)
 	facts := &s.Facts.Database.Schema
-	switch err := r.stopOutdatedMigrations(ctx, s); {
-	case err != nil:
+	if err := r.stopOutdatedMigrations(ctx, s); err != nil {
 		facts.ApplyFailure = jobFailure(err)
-	case facts.Plan == nil || !r.decide(ctx, s).MayMigrate:
-	case s.Table.Bytes > inlineBuildLimit:
-		facts.Building, facts.ApplyFailure = r.migrateInJob(ctx, s, s.Verdict.Plan)
-	default:
-		facts.ApplyFailure = r.apply(ctx, s)
+		return
 	}
+	if facts.Plan == nil || !r.decide(ctx, s).MayMigrate {
+		return
+	}
+	if s.Table.Bytes > inlineBuildLimit {
+		facts.Building, facts.ApplyFailure = r.migrateInJob(ctx, s, s.Verdict.Plan)
+		return
+	}
+	facts.ApplyFailure = r.apply(ctx, s)
 }
 
 // apply runs the plan and inspects the table again. All steps use one session, which holds the

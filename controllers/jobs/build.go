@@ -117,7 +117,8 @@ func (t Template) newJob(
 	owner.BlockOwnerDeletion = nil // would require permission on the resource's finalizers
 	settings := t.withDefaults(inbox.Spec.Pruning.Job)
 	config.Database = &inbox.Spec.Database
-	config.Network, config.ReportFile = t.Network, corev1.TerminationMessagePathDefault
+	config.Network = t.Network
+	config.ReportFile = corev1.TerminationMessagePathDefault
 	config.ConnectWait.Duration = connectWait
 	return &batchv1.Job{
 		ObjectMeta: metav1.ObjectMeta{
@@ -241,7 +242,8 @@ const secretsVolumeName = "secrets"
 // exceed the size limit of an environment variable. They are optional because the list covers every
 // supported Secret format, and a given Secret has only some of the keys.
 func secretsVolume(config runconfig.Config) corev1.Volume {
-	keys, projected := config.SecretKeys(), &corev1.ProjectedVolumeSource{}
+	keys := config.SecretKeys()
+	projected := &corev1.ProjectedVolumeSource{}
 	for _, name := range slices.Sorted(maps.Keys(keys)) {
 		secret := &corev1.SecretProjection{LocalObjectReference: corev1.LocalObjectReference{Name: name}, Optional: new(true)}
 		for _, key := range keys[name] {

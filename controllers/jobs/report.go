@@ -39,7 +39,8 @@ func (r *Run) PruningResult(now time.Time) *v1alpha1.PruningRun {
 	if end == nil {
 		return result
 	}
-	result.Result, result.Message = v1alpha1.RunDone, end.Failure
+	result.Result = v1alpha1.RunDone
+	result.Message = end.Failure
 	if end.Failure != "" {
 		result.Result = v1alpha1.RunFailed
 	}

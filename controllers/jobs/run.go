@@ -101,8 +101,12 @@ func (r *Run) End() *End {
 
 // MayHaveStarted reports whether a pod may have reached a node, and so may have deleted records.
 func (r *Run) MayHaveStarted() bool {
-	return r.Deleted || Finished(r.Job) || Ready(r.Job) || r.Job.Status.Failed > 0 ||
-		slices.ContainsFunc(r.pods, func(pod corev1.Pod) bool { return pod.Spec.NodeName != "" })
+	if r.Deleted || Finished(r.Job) {
+		return true
+	}
+	podRan := Ready(r.Job) || r.Job.Status.Failed > 0
+	podScheduled := slices.ContainsFunc(r.pods, func(pod corev1.Pod) bool { return pod.Spec.NodeName != "" })
+	return podRan || podScheduled
 }
 
 // NotStarted explains why the newest pod of an active run has not started. It returns "" if the pod

@@ -70,7 +70,8 @@ func (t Tracker) Get(ctx context.Context, name string) (*Run, error) {
 // getAll is Get for several Jobs. It lists their pods at once, because the API server may read every pod of
 // the namespace for each list.
 func (t Tracker) getAll(ctx context.Context, names []string) ([]*Run, error) {
-	runs, byUID := make([]*Run, len(names)), map[string]*Run{}
+	runs := make([]*Run, len(names))
+	byUID := map[string]*Run{}
 	for i, name := range names {
 		job := &batchv1.Job{}
 		switch err := t.Live.Get(ctx, client.ObjectKey{Namespace: t.Inbox.Namespace, Name: name}, job); {
@@ -150,7 +151,8 @@ func (t Tracker) Start(ctx context.Context, job *batchv1.Job, sequence *policy.J
 }
 
 func advance(sequence *policy.JobSequence, run *Run) {
-	sequence.Created, sequence.RetentionSeconds = Number(run.Job), int64(run.retention/time.Second)
+	sequence.Created = Number(run.Job)
+	sequence.RetentionSeconds = int64(run.retention / time.Second)
 }
 
 // Create creates a Job.
@@ -179,12 +181,17 @@ func (t Tracker) CleanUp(ctx context.Context, recorded int64, rejection string) 
 	if err != nil {
 		return err
 	}
-	quotaExceeded, kept := strings.Contains(rejection, "exceeded quota"), 0
+	quotaExceeded := strings.Contains(rejection, "exceeded quota")
+	finished := 0
 	for _, job := range slices.Backward(cached) {
 		if Finished(&job) {
-			kept++
+			finished++
 		}
-		if kept > FinishedKept || Number(&job) <= recorded && (quotaExceeded || !Finished(&job)) {
+		isRecorded := Number(&job) <= recorded
+		tooOld := finished > FinishedKept
+		occupiesQuota := isRecorded && quotaExceeded
+		keptAliveBySidecar := isRecorded && !Finished(&job)
+		if tooOld || occupiesQuota || keptAliveBySidecar {
 			err = errors.Join(err, t.Delete(ctx, &job))
 		}
 	}
@@ -240,7 +247,11 @@ func Events() predicate.Predicate {
 		UpdateFunc: func(update event.UpdateEvent) bool {
 			before, wasJob := update.ObjectOld.(*batchv1.Job)
 			after, isJob := update.ObjectNew.(*batchv1.Job)
-			return wasJob && isJob && !Finished(before) && (Finished(after) || Ready(before) && !Ready(after))
+			if !wasJob || !isJob || Finished(before) {
+				return false
+			}
+			stoppedBeingReady := Ready(before) && !Ready(after)
+			return Finished(after) || stoppedBeingReady
 		},
 		DeleteFunc: func(deletion event.DeleteEvent) bool {
 			job, isJob := deletion.Object.(*batchv1.Job)
