@@ -213,10 +213,12 @@ func (c *boundedConn) beginMessage(kind byte, length int64) error {
 	if length < 4 || (length == 4 && kind == errorResponse) {
 		return egress.WrongProtocol("PostgreSQL")
 	}
-	maxMessage, maxResponse := c.limits.MaxMessage, c.limits.MaxResponse
+	maxMessage := c.limits.MaxMessage
+	maxResponse := c.limits.MaxResponse
 	switch {
 	case !c.loggedIn.Load():
-		maxMessage, maxResponse = maxLogin, maxLogin
+		maxMessage = maxLogin
+		maxResponse = maxLogin
 	case kind == 'S':
 		maxMessage = maxParameter
 	case kind == 'T':
@@ -242,7 +244,8 @@ func (c *boundedConn) beginMessage(kind byte, length int64) error {
 			return err
 		}
 	}
-	c.kind, c.remaining = kind, length+1
+	c.kind = kind
+	c.remaining = length + 1
 	if kind == 'Z' {
 		c.loggedIn.Store(true)
 		c.slot.Release()

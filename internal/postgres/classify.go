@@ -42,8 +42,8 @@ func At(c *Config, err error) error {
 	return &queryError{config: c, cause: err}
 }
 
-// Classify converts a connection or query error into a Failure, and nil into the zero Failure. The
-// message names the target if the error carries one, and quotes the server only after login.
+// Classify converts a connection or query error into an errclass.Failure, and nil into the zero value.
+// The message names the target if the error carries one, and quotes the server only after login.
 func Classify(err error) errclass.Failure {
 	if err == nil {
 		return errclass.Failure{}
@@ -113,9 +113,11 @@ func classify(err error) errclass.Failure {
 
 func classifyTLS(err error) (errclass.Failure, bool) {
 	message, found := tlscert.DescribeError(err, "")
+	if found {
+		return waitingOnUser(errclass.ReasonTLSFailed, message), true
+	}
 	var header tls.RecordHeaderError
 	switch {
-	case found:
 	case strings.Contains(err.Error(), "server refused TLS connection"):
 		message = "the server does not offer TLS, which the URL's sslmode requires: enable ssl on the server"
 	case errors.As(err, &header), strings.Contains(err.Error(), "tls: "):
@@ -157,8 +159,11 @@ func classifyNetwork(err error) errclass.Failure {
 }
 
 func timedOut(err error) bool {
+	if errors.Is(err, context.DeadlineExceeded) || pgconn.Timeout(err) {
+		return true
+	}
 	var network net.Error
-	return errors.Is(err, context.DeadlineExceeded) || pgconn.Timeout(err) || errors.As(err, &network) && network.Timeout()
+	return errors.As(err, &network) && network.Timeout()
 }
 
 // rootCause returns the text of the innermost error. The outer errors only repeat addresses.
@@ -180,14 +185,17 @@ func rootCause(err error) string {
 
 // targetOf is Config.String for pgx's own configuration.
 func targetOf(config *pgconn.Config) string {
-	hosts, ports := []string{config.Host}, []string{fmt.Sprint(config.Port)}
+	hosts := []string{config.Host}
+	ports := []string{fmt.Sprint(config.Port)}
 	for _, fallback := range config.Fallbacks {
-		host, port := fallback.Host, fmt.Sprint(fallback.Port)
+		host := fallback.Host
+		port := fmt.Sprint(fallback.Port)
 		// sslmode=prefer has each host twice: with TLS and without.
 		if last := len(hosts) - 1; hosts[last] == host && ports[last] == port {
 			continue
 		}
-		hosts, ports = append(hosts, host), append(ports, port)
+		hosts = append(hosts, host)
+		ports = append(ports, port)
 	}
 	return Config{settings: map[string]string{
 		"host": strings.Join(hosts, ","), "port": strings.Join(ports, ","), "dbname": config.Database, "user": config.User,

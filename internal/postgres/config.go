@@ -95,7 +95,7 @@ var defaultSettings = map[string]string{
 }
 
 // NewConfig validates the settings and applies the options. Host and user are required. The error
-// is a *Failure.
+// is an *errclass.Failure.
 func NewConfig(settings Settings, options Options) (*Config, error) {
 	settings = maps.Clone(settings)
 	settings["dbname"] = cmp.Or(settings["dbname"], settings["user"])
@@ -142,7 +142,8 @@ func (o Options) configure(config *tls.Config) {
 }
 
 func (s Settings) validate() error {
-	hosts, ports := strings.Split(s["host"], ","), strings.Split(s["port"], ",")
+	hosts := strings.Split(s["host"], ",")
+	ports := strings.Split(s["port"], ",")
 	switch {
 	case slices.Contains(hosts, ""):
 		return invalid("the connection names no host: expected a URL such as " + example)
@@ -188,7 +189,9 @@ func (s Settings) applyTLS(options Options) error {
 	}
 	if options.Client != nil {
 		atLeast("require")
-		s["sslcert"], s["sslkey"], s["sslpassword"] = "", "", ""
+		s["sslcert"] = ""
+		s["sslkey"] = ""
+		s["sslpassword"] = ""
 	}
 	return nil
 }
@@ -196,8 +199,10 @@ func (s Settings) applyTLS(options Options) error {
 // refuseLocalFiles rejects sockets and file paths unless the policy allows them. Otherwise a Secret
 // could probe the pod's file system or authenticate with the pod's keys.
 func (s Settings) refuseLocalFiles() error {
+	if egress.Current().LocalFiles {
+		return nil
+	}
 	switch {
-	case egress.Current().LocalFiles:
 	case s["sslcert"] != "" || s["sslkey"] != "":
 		return invalid("sslcert and sslkey name files that the operator cannot read: set clientCertificateSecretRef")
 	case s["sslrootcert"] != "" && s["sslrootcert"] != "system":

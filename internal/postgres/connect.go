@@ -35,41 +35,39 @@ func Short() Limits {
 	return Limits{ResponseTimeout: 15 * time.Second, MaxMessage: 1 << 20, MaxResponse: 4 << 20}
 }
 
+// withDefaults returns a copy in which unset limits have their defaults.
 func (l Limits) withDefaults() Limits {
-	for _, field := range []struct {
-		value    *time.Duration
-		fallback time.Duration
-	}{
-		{&l.ConnectTimeout, 5 * time.Second},
-		{&l.StatementTimeout, 10 * time.Second},
-		{&l.LockTimeout, 2 * time.Second},
-		{&l.IdleInTransactionTimeout, 30 * time.Second},
-	} {
-		if *field.value <= 0 {
-			*field.value = field.fallback
-		}
-	}
-	if l.MaxMessage <= 0 {
-		l.MaxMessage = 16 << 20
-	}
+	filled := l
+	filled.ConnectTimeout = positiveOr(l.ConnectTimeout, 5*time.Second)
+	filled.StatementTimeout = positiveOr(l.StatementTimeout, 10*time.Second)
+	filled.LockTimeout = positiveOr(l.LockTimeout, 2*time.Second)
+	filled.IdleInTransactionTimeout = positiveOr(l.IdleInTransactionTimeout, 30*time.Second)
+	filled.MaxMessage = positiveOr(l.MaxMessage, 16<<20)
 	if l.ApplicationName == "" {
-		l.ApplicationName = "messaging-inbox"
+		filled.ApplicationName = "messaging-inbox"
 	}
-	return l
+	return filled
+}
+
+func positiveOr[T ~int64](value, fallback T) T {
+	if value > 0 {
+		return value
+	}
+	return fallback
 }
 
 // parameters returns the server settings that implement the limits.
 func (l Limits) parameters() map[string]string {
-	l = l.withDefaults()
+	limits := l.withDefaults()
 	parameters := map[string]string{
-		"statement_timeout":                   Milliseconds(l.StatementTimeout),
-		"lock_timeout":                        Milliseconds(l.LockTimeout),
-		"idle_in_transaction_session_timeout": Milliseconds(l.IdleInTransactionTimeout),
+		"statement_timeout":                   Milliseconds(limits.StatementTimeout),
+		"lock_timeout":                        Milliseconds(limits.LockTimeout),
+		"idle_in_transaction_session_timeout": Milliseconds(limits.IdleInTransactionTimeout),
 		// Catalog queries run in milliseconds, but their cost estimates trigger JIT compilation,
 		// which takes seconds on a busy server.
 		"jit": "off",
 	}
-	if !l.FilteredRows {
+	if !limits.FilteredRows {
 		parameters["row_security"] = "off"
 	}
 	return parameters

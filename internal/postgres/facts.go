@@ -43,7 +43,7 @@ func ReadFacts(ctx context.Context, q Querier) (Facts, error) {
 	return f, err
 }
 
-// Check returns a *Failure unless the server is supported and writable.
+// Check returns an *errclass.Failure unless the server is supported and writable.
 func (f Facts) Check() error {
 	switch {
 	case f.VersionNum < MinimumMajor*10000:
@@ -59,7 +59,7 @@ func (f Facts) Check() error {
 	return nil
 }
 
-// CheckSearchPath returns a *Failure if another schema could shadow pg_catalog. It does not
+// CheckSearchPath returns an *errclass.Failure if another schema could shadow pg_catalog. It does not
 // change search_path: behind a pooler that would affect other clients, and the path may be needed to
 // find the application's tables.
 func CheckSearchPath(ctx context.Context, q Querier) error {

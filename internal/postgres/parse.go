@@ -42,7 +42,7 @@ func Parse(raw string) (*Config, error) {
 
 // ParseURL reads a DATABASE_URL as Symfony's resolve: processor and Doctrine do. It also accepts
 // libpq's host lists and options. Unlike Doctrine, it refuses an unknown option, so that a misspelled
-// sslmode is noticed. The error is a *Failure and quotes no value of the URL.
+// sslmode is noticed. The error is an *errclass.Failure and quotes no value of the URL.
 func ParseURL(raw string) (Settings, error) {
 	raw = parameter.ReplaceAllStringFunc(strings.TrimSpace(raw), func(match string) string {
 		return strings.ReplaceAll(match, "%%", "%")
@@ -63,14 +63,18 @@ func ParseURL(raw string) (Settings, error) {
 	rest, fragment, _ := strings.Cut(rest, "#")
 	rest, query, _ := strings.Cut(rest, "?")
 	hosts, path, hasPath := strings.Cut(rest, "/")
-	if strings.Contains(path+fragment, "@") || !hasPath && strings.Contains(query, "@") {
+	passwordHasSlashOrHash := strings.Contains(path+fragment, "@")
+	passwordHasQuestionMark := !hasPath && strings.Contains(query, "@")
+	if passwordHasSlashOrHash || passwordHasQuestionMark {
 		// Part of the password would be taken for the host, which appears in messages.
 		return nil, invalid("the URL is ambiguous: " + encodeHint)
 	}
 	settings := Settings{"dbname": unescape(path)}
 	if at := strings.LastIndexByte(hosts, '@'); at >= 0 {
 		user, password, _ := strings.Cut(hosts[:at], ":")
-		settings["user"], settings["password"], hosts = unescape(user), unescape(password), hosts[at+1:]
+		settings["user"] = unescape(user)
+		settings["password"] = unescape(password)
+		hosts = hosts[at+1:]
 	}
 	if err := settings.SetHosts(hosts); err != nil {
 		return nil, err
@@ -99,9 +103,11 @@ func (s Settings) SetHosts(list string) error {
 		if err != nil {
 			return invalid("the host is not valid: write an IPv6 address as [2001:db8::1]:5432")
 		}
-		hosts, ports = append(hosts, unescape(host)), append(ports, cmp.Or(port, s["port"], "5432"))
+		hosts = append(hosts, unescape(host))
+		ports = append(ports, cmp.Or(port, s["port"], "5432"))
 	}
-	s["host"], s["port"] = strings.Join(hosts, ","), strings.Join(ports, ",")
+	s["host"] = strings.Join(hosts, ",")
+	s["port"] = strings.Join(ports, ",")
 	return nil
 }
 
@@ -111,13 +117,18 @@ func (s Settings) setOptions(query string) error {
 	maySpill := strings.Contains(query, "@") || strings.Contains(query, "password=")
 	for pair := range strings.SplitSeq(strings.ReplaceAll(query, "+", " "), "&") {
 		key, value, _ := strings.Cut(pair, "=")
-		key, value = unescape(key), unescape(value)
-		values, known := libpqOptions[key]
-		switch {
-		case strings.Contains(key, "@"): // the end of a password that contains @, / and ?
+		key = unescape(key)
+		value = unescape(value)
+		if strings.Contains(key, "@") { // the end of a password that contains @, / and ?
 			return invalid("the URL is ambiguous: " + encodeHint)
-		case value == "", strings.Contains(key, "["), slices.Contains(ignoredOptions, strings.ToLower(key)):
-		case known && (values == nil || slices.Contains(values, value)):
+		}
+		if value == "" || isIgnoredOption(key) {
+			continue
+		}
+		values, known := libpqOptions[key]
+		allowed := values == nil || slices.Contains(values, value)
+		switch {
+		case known && allowed:
 			s[key] = value
 		case known:
 			return invalid(key + " must be one of " + strings.Join(values, ", "))
@@ -130,6 +141,12 @@ func (s Settings) setOptions(query string) error {
 		}
 	}
 	return nil
+}
+
+// isIgnoredOption reports whether key is in ignoredOptions, or is an element of a PHP array such as
+// defaultTableOptions[charset].
+func isIgnoredOption(key string) bool {
+	return strings.Contains(key, "[") || slices.Contains(ignoredOptions, strings.ToLower(key))
 }
 
 // sslModes are ordered from weakest to strongest.

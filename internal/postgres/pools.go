@@ -137,7 +137,8 @@ func (p *Pools) get(ctx context.Context, owner string, c *Config, async bool) (*
 		case t.pool != nil:
 			if p.owners[owner] != t {
 				p.removeOwnerLocked(owner)
-				p.owners[owner], t.owners[owner] = t, true
+				p.owners[owner] = t
+				t.owners[owner] = true
 			}
 			return t.pool, nil
 		case errors.Is(t.err, errClosed):
@@ -155,7 +156,7 @@ func (p *Pools) get(ctx context.Context, owner string, c *Config, async bool) (*
 func (p *Pools) targetLocked(fingerprint string, c *Config) *target {
 	now := p.options.Clock()
 	existing := p.targets[fingerprint]
-	if existing != nil && (existing.dialing || existing.pool != nil || now.Before(existing.retryAt)) {
+	if existing != nil && !existing.needsRedial(now) {
 		existing.lastUsed = now
 		return existing
 	}
@@ -168,7 +169,8 @@ func (p *Pools) targetLocked(fingerprint string, c *Config) *target {
 		waiters:     map[string]bool{},
 	}
 	if existing != nil {
-		t.err, t.backoff = existing.err, existing.backoff
+		t.err = existing.err
+		t.backoff = existing.backoff
 	}
 	p.targets[fingerprint] = t
 	// The dial occupies a database slot of its own, because it may continue after the caller has
@@ -212,10 +214,13 @@ func (p *Pools) dial(t *target, c *Config) {
 	if err == nil || t.err == nil || classifyLogin(err) != classifyLogin(t.err) {
 		p.notifyLocked(t.waiters, err == nil)
 	}
-	t.dialing, t.err, t.lastUsed = false, err, p.options.Clock()
+	t.dialing = false
+	t.err = err
+	t.lastUsed = p.options.Clock()
 	switch {
 	case err == nil:
-		t.pool, t.backoff = pool, 0
+		t.pool = pool
+		t.backoff = 0
 		t.addPools(1)
 		if p.closed {
 			p.removeLocked(t)
@@ -235,6 +240,20 @@ func (p *Pools) dial(t *target, c *Config) {
 	p.wakeQueueLocked(t.server)
 }
 
+// needsRedial reports whether the target is closed and its backoff has expired.
+func (t *target) needsRedial(now time.Time) bool {
+	closed := !t.dialing && t.pool == nil
+	return closed && !now.Before(t.retryAt)
+}
+
+// busy reports whether the target is dialing or has a connection in use.
+func (t *target) busy() bool {
+	if t.dialing {
+		return true
+	}
+	return t.pool != nil && t.pool.Stat().AcquiredConns() > 0
+}
+
 func (t *target) backOff(now time.Time) {
 	t.backoff = max(minBackoff, min(2*t.backoff, maxBackoff))
 	t.retryAt = now.Add(t.backoff)
@@ -245,7 +264,8 @@ func (t *target) closePool(cause error) {
 		return
 	}
 	go t.pool.Close() // blocks until all connections are released
-	t.pool, t.err = nil, cause
+	t.pool = nil
+	t.err = cause
 	t.addPools(-1)
 }
 
@@ -301,8 +321,7 @@ func (p *Pools) CloseIdle() {
 	defer p.mu.Unlock()
 	cutoff := p.options.Clock().Add(-p.options.IdleTimeout)
 	for _, t := range p.targets {
-		busy := t.dialing || t.pool != nil && t.pool.Stat().AcquiredConns() > 0
-		if !busy && t.lastUsed.Before(cutoff) {
+		if !t.busy() && t.lastUsed.Before(cutoff) {
 			p.removeLocked(t)
 		}
 	}

@@ -62,7 +62,8 @@ func (p *Pools) startHealthChecks(ctx context.Context) {
 			}
 			t.addActive(1)
 		}
-		t.checking, t.lastChecked = true, time.Now()
+		t.checking = true
+		t.lastChecked = time.Now()
 		go p.checkHealth(ctx, t, t.pool, needsSlot)
 	}
 }

@@ -72,10 +72,12 @@ func (p *Pools) scopeLocked(c *Config) scope {
 func (p *Pools) deleteUnusedLimitersLocked() {
 	used := map[*limiter]bool{}
 	for _, t := range p.targets {
-		used[t.server], used[t.database] = true, true
+		used[t.server] = true
+		used[t.database] = true
 	}
 	for _, r := range p.queue {
-		used[r.server], used[r.database] = true, true
+		used[r.server] = true
+		used[r.database] = true
 	}
 	maps.DeleteFunc(p.limiters, func(_ string, l *limiter) bool { return l.active == 0 && !used[l] })
 }
@@ -113,10 +115,12 @@ func (p *Pools) dequeueLocked(owner string) {
 
 // wakeQueueLocked dequeues and notifies as many of the server's queued owners as have a free slot.
 func (p *Pools) wakeQueueLocked(server *limiter) {
-	woken, perDatabase := map[string]bool{}, map[*limiter]int{}
+	woken := map[string]bool{}
+	perDatabase := map[*limiter]int{}
 	p.queue = slices.DeleteFunc(p.queue, func(r slotRequest) bool {
-		if r.server != server || server.active+len(woken) >= server.slots ||
-			r.database.active+perDatabase[r.database] >= r.database.slots {
+		serverFull := server.active+len(woken) >= server.slots
+		databaseFull := r.database.active+perDatabase[r.database] >= r.database.slots
+		if r.server != server || serverFull || databaseFull {
 			return false
 		}
 		woken[r.owner] = true

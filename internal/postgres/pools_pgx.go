@@ -99,7 +99,8 @@ func (h poolHooks) ping(ctx context.Context, conn *pgx.Conn, isNew bool) error {
 
 // onTimeout closes an open pool and starts its backoff, so that its owners fail fast.
 func (h poolHooks) onTimeout(err error) {
-	p, t := h.pools, h.target
+	p := h.pools
+	t := h.target
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if t.pool != nil {

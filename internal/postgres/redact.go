@@ -67,7 +67,8 @@ func redactError(e *pgconn.PgError, loggedIn bool) *pgconn.PgError {
 	}
 	for _, severity := range []string{"ERROR", "FATAL", "PANIC"} {
 		if strings.EqualFold(severity, e.SeverityUnlocalized) || strings.EqualFold(severity, e.Severity) {
-			clean.Severity, clean.SeverityUnlocalized = severity, severity
+			clean.Severity = severity
+			clean.SeverityUnlocalized = severity
 		}
 	}
 	if loggedIn && len(e.ConstraintName) <= maxIdentifier {
@@ -101,10 +102,8 @@ func knownPhrases(e *pgconn.PgError) string {
 
 // isState reports whether code is a well-formed SQLSTATE.
 func isState(code string) bool {
-	if len(code) != 5 {
-		return false
-	}
-	return strings.IndexFunc(code, func(r rune) bool { return (r < '0' || r > '9') && (r < 'A' || r > 'Z') }) < 0
+	const alphabet = "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZ"
+	return len(code) == 5 && strings.Trim(code, alphabet) == ""
 }
 
 // classifyLogin classifies a connection error. It omits the server's message, which could echo the

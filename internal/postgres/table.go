@@ -33,7 +33,7 @@ var otherKinds = map[string]string{"v": "a view", "m": "a materialized view", "f
 // HoldTable resolves a table name and returns it quoted and schema-qualified. It locks the table
 // against being dropped or renamed until the transaction ends.
 //
-// It returns a *Failure if a query might miss rows:
+// It returns an *errclass.Failure if a query might miss rows:
 //   - The name is a view, a foreign table, a partition or a temporary table.
 //   - Row-level security applies to the role.
 //   - The name is unqualified, exists in several schemas, and does not resolve to expectedSchema.
@@ -81,7 +81,7 @@ func resolve(ctx context.Context, tx pgx.Tx, name pgx.Identifier) (r relation, e
 	return r, err
 }
 
-// validate returns a *Failure if querying the relation might not return all rows.
+// validate returns an *errclass.Failure if querying the relation might not return all rows.
 func (r relation) validate(qualified string, mustBeUnique bool) error {
 	switch {
 	case r.kind != "r" && r.kind != "p":

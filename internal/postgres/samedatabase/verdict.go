@@ -53,13 +53,14 @@ func Evaluate(o Observation) Verdict {
 
 // describeOther returns the verdict for a handler connection that reaches a different database.
 func describeOther(o Observation) Verdict {
-	inbox, handler := o.Inbox, o.Handler
+	inbox := o.Inbox
+	handler := o.Handler
 	difference := "is not the inbox's database"
+	serversKnown := inbox.SystemIdentifier != "" && handler.SystemIdentifier != ""
 	switch {
-	case inbox.SystemIdentifier == "" || handler.SystemIdentifier == "":
-	case inbox.SystemIdentifier != handler.SystemIdentifier:
+	case serversKnown && inbox.SystemIdentifier != handler.SystemIdentifier:
 		difference = "is on another server than the inbox's database"
-	case inbox.DatabaseOID == handler.DatabaseOID:
+	case serversKnown && inbox.DatabaseOID == handler.DatabaseOID:
 		difference = "is a copy of the inbox's database"
 	}
 	return notShared(ReasonDatabaseMismatch, "database %q%s %s %q. Point this Secret and spec.database.secretRef at the same database",
