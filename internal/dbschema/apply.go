@@ -45,12 +45,14 @@ type ApplyOptions struct {
 	BuildTimeout time.Duration
 }
 
+// withDefaults returns a copy in which unset timeouts have their defaults.
 func (o ApplyOptions) withDefaults() ApplyOptions {
-	o.AdvisoryLockTimeout = cmp.Or(o.AdvisoryLockTimeout, defaultAdvisoryLockTimeout)
-	o.LockTimeout = cmp.Or(o.LockTimeout, defaultLockTimeout)
-	o.StatementTimeout = cmp.Or(o.StatementTimeout, defaultStatementTimeout)
-	o.BuildTimeout = cmp.Or(o.BuildTimeout, defaultBuildTimeout)
-	return o
+	filled := o
+	filled.AdvisoryLockTimeout = cmp.Or(o.AdvisoryLockTimeout, defaultAdvisoryLockTimeout)
+	filled.LockTimeout = cmp.Or(o.LockTimeout, defaultLockTimeout)
+	filled.StatementTimeout = cmp.Or(o.StatementTimeout, defaultStatementTimeout)
+	filled.BuildTimeout = cmp.Or(o.BuildTimeout, defaultBuildTimeout)
+	return filled
 }
 
 // Apply applies the plan with the given digest and returns the resulting state. It is safe to kill

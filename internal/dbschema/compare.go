@@ -98,10 +98,12 @@ func Compare(c Contract, o Observed) Verdict {
 	}
 
 	findings := slices.Concat(compareColumns(c, o), compareTable(c, o), compareRules(c, o), compareNarrowKeys(c, o))
-	key, index := compareUniqueKey(c, o), compareTimestampIndex(c, o)
+	key := compareUniqueKey(c, o)
+	index := compareTimestampIndex(c, o)
 	verdict := Verdict{Findings: slices.Concat(findings, key.Findings, index.Findings)}
 	slices.SortStableFunc(verdict.Findings, blockingFirst)
-	if !anyBlocking(findings) && (key.Met() || !key.Plan.Empty()) {
+	keyExistsOrPlanned := key.Met() || !key.Plan.Empty()
+	if !anyBlocking(findings) && keyExistsOrPlanned {
 		verdict.Plan.Steps = slices.Concat(key.Plan.Steps, index.Plan.Steps)
 	}
 	return verdict
@@ -186,14 +188,16 @@ func compareTable(c Contract, o Observed) []Finding {
 // compareRules reports DO INSTEAD rules on INSERT or DELETE. With such a rule, the server returns
 // the result of the rule's statement instead of the original's.
 func compareRules(c Contract, o Observed) []Finding {
+	const message = "The rule %s of %s replaces %s, so %s. " + checkTableName
 	var findings []Finding
 	for _, rule := range o.ReplacingRules {
-		newFinding, reason, consequence := blocking, ReasonInsertSwallowed, "consumers handle messages without recording them"
 		if rule.Statement == "DELETE" {
-			newFinding, reason, consequence = blocksOnlyDeletion, ReasonDeleteSwallowed, "deletions cannot be verified and nothing is pruned"
+			findings = append(findings, blocksOnlyDeletion(ReasonDeleteSwallowed, message,
+				quote(rule.Name), c.QualifiedTable(), rule.Statement, "deletions cannot be verified and nothing is pruned"))
+			continue
 		}
-		findings = append(findings, newFinding(reason, "The rule %s of %s replaces %s, so %s. "+checkTableName,
-			quote(rule.Name), c.QualifiedTable(), rule.Statement, consequence))
+		findings = append(findings, blocking(ReasonInsertSwallowed, message,
+			quote(rule.Name), c.QualifiedTable(), rule.Statement, "consumers handle messages without recording them"))
 	}
 	return findings
 }

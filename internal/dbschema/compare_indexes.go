@@ -39,15 +39,18 @@ func mayAddUniqueKey(c Contract, o Observed) bool {
 		return false
 	}
 	onlyInboxColumns := len(o.Columns) == 3 && len(missingColumns(o)) == 0
-	return o.Kind == KindTable && !o.RowSecurity.Active && onlyInboxColumns &&
-		!anyBlocking(compareColumns(c, o)) && !anyBlocking(compareNarrowKeys(c, o))
+	if o.Kind != KindTable || o.RowSecurity.Active || !onlyInboxColumns {
+		return false
+	}
+	return !anyBlocking(compareColumns(c, o)) && !anyBlocking(compareNarrowKeys(c, o))
 }
 
 // isBeingBuilt reports whether a session is building an index for which the function serves will
 // return true once the build is complete.
 func isBeingBuilt(o Observed, serves func(Index) bool) bool {
 	return slices.ContainsFunc(o.Indexes, func(index Index) bool {
-		index.Valid, index.Ready = true, true
+		index.Valid = true
+		index.Ready = true
 		return index.BeingBuilt && serves(index)
 	})
 }
@@ -56,8 +59,8 @@ func isBeingBuilt(o Observed, serves func(Index) bool) bool {
 func nearMisses(o Observed) string {
 	var reasons []string
 	for _, index := range o.Indexes {
-		if index.BeingBuilt || !index.Unique || !slices.Contains(index.Columns, ColumnTransport) ||
-			!slices.Contains(index.Columns, ColumnMessageID) {
+		coversKey := slices.Contains(index.Columns, ColumnTransport) && slices.Contains(index.Columns, ColumnMessageID)
+		if index.BeingBuilt || !index.Unique || !coversKey {
 			continue
 		}
 		reasons = append(reasons, fmt.Sprintf("%s %s", quote(index.Name), whyNotTheKey(index)))
@@ -124,14 +127,20 @@ func MissingTimestampIndex(c Contract, o Observed) string {
 // servesPruning reports whether the index finds expired records without a table scan: it is a valid,
 // non-partial btree that starts like Symfony's.
 func servesPruning(index Index) bool {
-	usable := index.Method == methodBtree && index.Valid && index.Ready && !index.Partial && !index.Opposed
-	return usable && len(index.Columns) >= 2 && index.Columns[0] == ColumnTransport && index.Columns[1] == ColumnHandledAt
+	ordered := index.Method == methodBtree && !index.Opposed
+	startsLikeSymfonys := len(index.Columns) >= 2 && index.Columns[0] == ColumnTransport && index.Columns[1] == ColumnHandledAt
+	return coversAllRows(index) && ordered && startsLikeSymfonys
 }
 
 func isUniqueKey(index Index) bool {
-	pair := slices.Equal(index.Columns, []string{ColumnTransport, ColumnMessageID})
-	usable := index.Valid && index.Ready && index.Immediate && !index.Partial && !index.NondeterministicCollation
-	return index.Unique && pair && usable
+	onKeyColumns := slices.Equal(index.Columns, []string{ColumnTransport, ColumnMessageID})
+	rejectsExactDuplicates := index.Unique && index.Immediate && !index.NondeterministicCollation
+	return coversAllRows(index) && onKeyColumns && rejectsExactDuplicates
+}
+
+// coversAllRows reports whether the index is completely built and has no WHERE clause.
+func coversAllRows(index Index) bool {
+	return index.Valid && index.Ready && !index.Partial
 }
 
 // compareNarrowKeys reports unique indexes and exclusion constraints that reject distinct messages.
@@ -141,7 +150,8 @@ func compareNarrowKeys(c Contract, o Observed) []Finding {
 	var findings []Finding
 	for _, index := range o.Indexes {
 		excludes := len(index.ExclusionOperators) > 0
-		if !index.Unique && !excludes || distinguishesMessages(index) || mayDiffer(index) {
+		rejectsRows := index.Unique || excludes
+		if !rejectsRows || distinguishesMessages(index) || mayDiffer(index) {
 			continue
 		}
 		what := "Unique index"

@@ -43,18 +43,19 @@ type Contract struct {
 
 // TimestampIndexName returns the name that Doctrine gives Symfony's index on the transport and the time.
 func (c Contract) TimestampIndexName() string {
-	return generatedName("idx_", c.Table, ColumnTransport, ColumnHandledAt)
+	return generatedName("idx_", c.Table, ColumnHandledAt)
 }
 
 // UniqueIndexName returns the name for a unique key that is added to an existing table.
 func (c Contract) UniqueIndexName() string {
-	return generatedName("uniq_", c.Table, ColumnTransport, ColumnMessageID)
+	return generatedName("uniq_", c.Table, ColumnMessageID)
 }
 
 // generatedName joins the unpadded CRC-32 sums of the table and column names, as Doctrine does.
-func generatedName(prefix, table, first, second string) string {
+// The first column of both indexes is the transport.
+func generatedName(prefix, table, secondColumn string) string {
 	sum := func(name string) uint32 { return crc32.ChecksumIEEE([]byte(name)) }
-	return fmt.Sprintf("%s%x%x%x", prefix, sum(table), sum(first), sum(second))
+	return fmt.Sprintf("%s%x%x%x", prefix, sum(table), sum(ColumnTransport), sum(secondColumn))
 }
 
 // Validate rejects names that PostgreSQL would truncate or reject. The error wraps ErrInvalidContract.

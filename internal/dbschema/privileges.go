@@ -57,9 +57,11 @@ func RequirePrivileges(ctx context.Context, q postgres.Querier, c Contract, want
 	if err = q.QueryRow(ctx, "SELECT current_user").Scan(&role); err != nil {
 		return err
 	}
-	statements, onTable := "", missing
+	statements := ""
+	onTable := missing
 	if missing[0] == "USAGE" {
-		statements, onTable = fmt.Sprintf(" GRANT USAGE ON SCHEMA %s TO %s;", quote(c.Schema), quote(role)), missing[1:]
+		statements = fmt.Sprintf(" GRANT USAGE ON SCHEMA %s TO %s;", quote(c.Schema), quote(role))
+		onTable = missing[1:]
 	}
 	if len(onTable) > 0 {
 		statements += fmt.Sprintf(" GRANT %s ON %s TO %s;", strings.Join(onTable, ", "), c.QualifiedTable(), quote(role))

@@ -10,8 +10,6 @@ import (
 
 // Finding says whether one key is enforced.
 type Finding struct {
-	// Key is the evaluated key.
-	Key Key
 	// Enforced is true if PostgreSQL rejects a duplicate immediately.
 	Enforced bool
 	// Index that enforces the key.
@@ -37,7 +35,7 @@ var otherKinds = map[string]string{
 // Evaluate determines whether table enforces key. It is a pure function.
 func Evaluate(key Key, table Table) Finding {
 	if problem := tableProblem(key, table); problem != "" {
-		return Finding{Key: key, Missing: problem}
+		return Finding{Missing: problem}
 	}
 	var nullable []string
 	for _, column := range key.Columns {
@@ -55,7 +53,7 @@ func Evaluate(key Key, table Table) Finding {
 			return acceptsNulls(key, table, index, nullable)
 		}
 		if flaw == "" {
-			return Finding{Key: key, Enforced: true, Index: index.Name}
+			return Finding{Enforced: true, Index: index.Name}
 		}
 		flawed = append(flawed, fmt.Sprintf("%s %s", quote(index.Name), flaw))
 	}
@@ -100,7 +98,7 @@ func acceptsNulls(key Key, table Table, index Index, nullable []string) Finding 
 	if table.NullsNotDistinct {
 		missing += " (an index with NULLS NOT DISTINCT would also be enough)"
 	}
-	return Finding{Key: key, Missing: missing,
+	return Finding{Missing: missing,
 		SQL: fmt.Sprintf("ALTER TABLE %s %s", key.table(), strings.Join(changes, ", "))}
 }
 
@@ -125,7 +123,7 @@ func noIndex(key Key, table Table, flawed []string, nullable bool) Finding {
 		}
 		missing += ", and one of its columns can be NULL"
 	}
-	return Finding{Key: key, Missing: missing,
+	return Finding{Missing: missing,
 		SQL: fmt.Sprintf("CREATE UNIQUE INDEX%s ON %s (%s)%s", concurrently, key.table(), list, nulls)}
 }
 
@@ -145,8 +143,7 @@ func indexProblem(index Index) string {
 }
 
 func sameColumns(a, b []string) bool {
-	a, b = slices.Sorted(slices.Values(a)), slices.Sorted(slices.Values(b))
-	return slices.Equal(a, b)
+	return slices.Equal(slices.Sorted(slices.Values(a)), slices.Sorted(slices.Values(b)))
 }
 
 func quote(name string) string { return pgx.Identifier{name}.Sanitize() }

@@ -113,7 +113,9 @@ func queueGrants(spec *v1alpha1.MessagingInboxSpec, role string) (grants []grant
 		transport := &spec.Transports[i]
 		observe := cmp.Or(transport.Observe, &v1alpha1.ObserveSpec{})
 		scanned := transport.Type == v1alpha1.TransportDoctrine && (transport.Scan == nil || *transport.Scan)
-		if !scanned && !policy.IsProbed(spec, transport) || observe.SecretRef != nil {
+		isRead := scanned || policy.IsProbed(spec, transport)
+		hasOwnConnection := observe.SecretRef != nil
+		if !isRead || hasOwnConnection {
 			continue
 		}
 		name := strings.SplitN(cmp.Or(string(observe.Table), "messenger_messages"), ".", 2)
