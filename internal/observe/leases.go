@@ -17,10 +17,12 @@ func (o *Observer) ReadLeases(ctx context.Context) {
 	}
 	facts := &o.Facts.Leases
 	leases, err := o.LeaseTable().Read(ctx, o.DB)
-	if facts.ReadFailure = logFailure(ctx, "cannot read the leases", err); err != nil {
+	facts.ReadFailure = logFailure(ctx, "cannot read the leases", err)
+	if err != nil {
 		return
 	}
-	facts.Found, facts.Current = cmp.Or(facts.Found, &leases), &leases
+	facts.Found = cmp.Or(facts.Found, &leases)
+	facts.Current = &leases
 }
 
 // LeaseTable returns the leases of the inspected table.

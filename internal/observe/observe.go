@@ -60,14 +60,16 @@ func New(inbox *v1alpha1.MessagingInbox) *Observer {
 
 // ConnectionFailed records that the database is unreachable.
 func (o *Observer) ConnectionFailed(err error) {
-	o.Facts.Database.Inspected, o.Facts.Database.Connection = true, Failure(err)
+	o.Facts.Database.Inspected = true
+	o.Facts.Database.Connection = Failure(err)
 }
 
 // Connected checks the server and resolves the table's schema. It sets DB unless the server is unusable,
 // for example too old or a replica. clock is compared with the database's.
 func (o *Observer) Connected(ctx context.Context, db DB, config *postgres.Config, clock func() time.Time) {
 	facts := &o.Facts.Database
-	facts.Inspected, facts.Target = true, config.String()
+	facts.Inspected = true
+	facts.Target = config.String()
 	server, err := postgres.ReadFacts(ctx, db)
 	if err == nil {
 		err = server.Check()
@@ -76,7 +78,8 @@ func (o *Observer) Connected(ctx context.Context, db DB, config *postgres.Config
 		facts.Connection = o.resolveSchema(ctx, db)
 	}
 	if facts.Connection == nil {
-		o.DB, o.database = db, config.Database()
+		o.DB = db
+		o.database = config.Database()
 		facts.ClockAhead = server.Now.Sub(clock())
 	}
 }
@@ -91,7 +94,8 @@ func (o *Observer) resolveSchema(ctx context.Context, db DB) *errclass.Failure {
 	if err != nil {
 		return Failure(err)
 	}
-	o.Contract.Schema, o.Facts.Database.SchemaName = schema, schema
+	o.Contract.Schema = schema
+	o.Facts.Database.SchemaName = schema
 	return policy.CheckResolvedSchema(o.Inbox, schema)
 }
 

@@ -52,9 +52,12 @@ func (o *Observer) compare(
 // database. The operator must not modify any other. It ignores search_path, because the operator's Jobs use
 // schema-qualified names.
 func DatabaseMismatch(verdict samedatabase.Verdict, failure *errclass.Failure) *errclass.Failure {
-	if failure != nil || verdict.Shared || verdict.Reason == samedatabase.ReasonTableMissing ||
-		verdict.Reason == samedatabase.ReasonAmbiguousTable {
+	if failure != nil {
 		return failure
+	}
+	onlyTableDiffers := verdict.Reason == samedatabase.ReasonTableMissing || verdict.Reason == samedatabase.ReasonAmbiguousTable
+	if verdict.Shared || onlyTableDiffers {
+		return nil
 	}
 	return &errclass.Failure{Class: errclass.WaitingOnUser, Reason: verdict.Reason, Message: verdict.Message}
 }

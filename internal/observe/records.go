@@ -34,7 +34,8 @@ func (o *Observer) InspectRecords(ctx context.Context, draft *policy.Decision) {
 // sampleTable reads the table's statistics and checks that the canaries, a few records remembered from
 // earlier samples, still exist.
 func (o *Observer) sampleTable(ctx context.Context, protected time.Duration) (err error) {
-	sample, history := &lossdetect.Sample{}, cmp.Or(o.Memory.History, &lossdetect.History{})
+	sample := &lossdetect.Sample{}
+	history := cmp.Or(o.Memory.History, &lossdetect.History{})
 	if sample.Ages, err = tablestats.ReadAges(ctx, o.DB, o.Contract, o.Table); err != nil {
 		return err
 	}

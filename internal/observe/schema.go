@@ -24,7 +24,8 @@ func (o *Observer) InspectTable(ctx context.Context) {
 	}
 	table, err := dbschema.Inspect(ctx, o.DB, o.Contract)
 	if err != nil {
-		o.Table, o.Verdict = dbschema.Observed{}, dbschema.Verdict{}
+		o.Table = dbschema.Observed{}
+		o.Verdict = dbschema.Verdict{}
 		o.Facts.Database.Schema = policy.SchemaFacts{Failure: Failure(err), WasMissing: o.Facts.Database.Schema.WasMissing}
 		return
 	}
@@ -33,7 +34,8 @@ func (o *Observer) InspectTable(ctx context.Context) {
 
 // SetTable is InspectTable for a table that the same role has just inspected.
 func (o *Observer) SetTable(ctx context.Context, table dbschema.Observed) {
-	o.Table, o.Verdict = table, dbschema.Compare(o.Contract, table)
+	o.Table = table
+	o.Verdict = dbschema.Compare(o.Contract, table)
 	facts := SchemaFacts(o.Verdict)
 	facts.WasMissing = !table.Exists || o.Facts.Database.Schema.WasMissing
 	facts.TableID = o.tableID()
@@ -41,16 +43,26 @@ func (o *Observer) SetTable(ctx context.Context, table dbschema.Observed) {
 		facts.Failure = o.missingPrivileges(ctx, o.DB, o.mainPrivileges()...)
 		facts.DeletionBlocker = o.deletionBlocker()
 	}
-	facts.Renewable = facts.Usable() ||
-		o.Verdict.RenewalBlocker() == nil && (o.Inbox.Spec.Database.PruningSecretRef != nil || o.mayRenew(ctx, o.DB))
+	facts.Renewable = facts.Usable() || o.renewableDespiteFindings(ctx)
 	if table.Exists {
 		// A failure is no empty result: it makes the table unusable, which stops deletion.
 		tables, err := queuescan.FindTables(ctx, o.DB, o.Contract.Schema, "")
-		if facts.Failure = cmp.Or(facts.Failure, Failure(err)); err == nil {
+		facts.Failure = cmp.Or(facts.Failure, Failure(err))
+		if err == nil {
 			facts.QueueTables = &tables
 		}
 	}
 	o.Facts.Database.Schema = facts
+}
+
+// renewableDespiteFindings reports whether the records of a table that is not usable can still be renewed.
+func (o *Observer) renewableDespiteFindings(ctx context.Context) bool {
+	if o.Verdict.RenewalBlocker() != nil {
+		return false
+	}
+	// CheckPruningRole checks the privileges of a separate role.
+	hasPruningRole := o.Inbox.Spec.Database.PruningSecretRef != nil
+	return hasPruningRole || o.mayRenew(ctx, o.DB)
 }
 
 func (o *Observer) deletionBlocker() *errclass.Failure {
