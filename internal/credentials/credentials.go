@@ -186,7 +186,8 @@ func (r Resolver) connectQueue(queue Queue, pools *postgres.Pools, owner string)
 	if queue.Type != redelivery.Doctrine {
 		target, urlErr := probe.NewTarget(queue.Name, queue.Type, url, place)
 		target.Access, err = r.access(observe.CASecretRef, observe.ClientCertificateSecretRef)
-		target.SentinelUsername, target.SentinelPassword = values[KeySentinelUsername], values[KeySentinelPassword]
+		target.SentinelUsername = values[KeySentinelUsername]
+		target.SentinelPassword = values[KeySentinelPassword]
 		return target, cmp.Or(r.wrap(secret.name, urlErr), err)
 	}
 	config := r.Inbox

@@ -135,8 +135,10 @@ func runManager(ctx context.Context, o managerOptions) error {
 	if err != nil {
 		return err
 	}
-	template.Network, template.Defaults = o.jobs.network.Network, defaults.JobSpec
-	template.PriorityClassName, template.Locked = defaults.PriorityClassName, defaults.Locked
+	template.Network = o.jobs.network.Network
+	template.Defaults = defaults.JobSpec
+	template.PriorityClassName = defaults.PriorityClassName
+	template.Locked = defaults.Locked
 	if err = checkCRD(ctx, config, log); err != nil {
 		return err
 	}
@@ -179,7 +181,8 @@ func (o managerOptions) metricsServer() server.Options {
 		FilterProvider: filters.WithAuthenticationAndAuthorization,
 		// Disable HTTP/2: scrapes do not need it, and it permits rapid reset attacks.
 		TLSOpts: []func(*tls.Config){func(config *tls.Config) {
-			config.MinVersion, config.NextProtos = tls.VersionTLS12, []string{"http/1.1"}
+			config.MinVersion = tls.VersionTLS12
+			config.NextProtos = []string{"http/1.1"}
 		}},
 	}
 }

@@ -47,7 +47,8 @@ func PlanPruning(ctx context.Context, inbox *v1alpha1.MessagingInbox, env runcon
 		plan.Refusal = refusal(decision.Refusal, inbox.Spec.Pruning.DryRun)
 	}
 	if claim := decision.PublishLease; claim != nil && !inbox.Spec.Pruning.DryRun {
-		plan.claim, plan.leases = claim, o.LeaseTable()
+		plan.claim = claim
+		plan.leases = o.LeaseTable()
 		if o.Facts.Leases.Current.Contested(*claim) {
 			plan.Refusal = &pruner.Report{Result: pruner.ResultFailed, Reason: reasonLeaseContested, Message: fmt.Sprintf(
 				"Manifests named %q with different queues take turns with lease %s, so nothing is deleted. "+
@@ -101,7 +102,9 @@ func (p Pruning) Execute(ctx context.Context, env runconfig.Env, progress func(p
 	}
 	report, err := runner.Prune(ctx, *p.Run, env, progress)
 	if p.Refusal != nil && report.Result == pruner.ResultDone {
-		report.Result, report.Reason, report.Message = p.Refusal.Result, p.Refusal.Reason, p.Refusal.Message
+		report.Result = p.Refusal.Result
+		report.Reason = p.Refusal.Reason
+		report.Message = p.Refusal.Message
 	}
 	return report, err
 }

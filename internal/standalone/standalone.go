@@ -72,7 +72,8 @@ func gather(ctx context.Context, manifest *v1alpha1.MessagingInbox, env runconfi
 	o := observe.New(&v1alpha1.MessagingInbox{
 		ObjectMeta: metav1.ObjectMeta{Namespace: manifest.Namespace, Name: manifest.Name}, Spec: manifest.Spec,
 	})
-	o.Facts.Standalone, o.Facts.Cluster = true, &policy.ClusterFacts{}
+	o.Facts.Standalone = true
+	o.Facts.Cluster = &policy.ClusterFacts{}
 	o.ReadOnly = readOnly
 	if retention := manifest.Status.Retention; retention != nil {
 		o.Facts.Leases.ID = retention.Lease
@@ -123,7 +124,8 @@ func probeTransports(ctx context.Context, o *observe.Observer, env runconfig.Env
 // scanQueues executes the renewal step of the resource's Job as a dry run.
 func scanQueues(ctx context.Context, decision *policy.Decision, env runconfig.Env) *v1alpha1.ScanResult {
 	config := runconfig.ForPrune(decision)
-	config.Prune.RenewOnly, config.Prune.DryRun = true, true
+	config.Prune.RenewOnly = true
+	config.Prune.DryRun = true
 	config.Prune.MaxDuration.Duration = 2 * time.Second // It limits only the wait for a lock, not the scan.
 	report, _ := runner.Prune(ctx, config, env, nil)    // The report describes the error.
 	if report.Result != pruner.ResultDone {

@@ -35,12 +35,16 @@ func ForScan(spec *v1alpha1.MessagingInboxSpec) Config {
 
 // ForPrune builds the configuration of a pruning run. The run only renews unless d permits deletion.
 func ForPrune(d *policy.Decision) Config {
-	config, pruning := ForScan(&d.Spec), &d.Spec.Pruning
+	config := ForScan(&d.Spec)
+	pruning := &d.Spec.Pruning
 	config.Table.Schema = d.SchemaName
 	prune := config.Prune
-	prune.RenewOnly, prune.DryRun = !d.MayDelete, pruning.DryRun
+	prune.RenewOnly = !d.MayDelete
+	prune.DryRun = pruning.DryRun
 	prune.Retention.Duration = d.PruneAfter()
-	prune.Lease, prune.Renewal, prune.MaxDuration = d.Lease, d.Renewal, pruning.MaxDuration.Duration
+	prune.Lease = d.Lease
+	prune.Renewal = d.Renewal
+	prune.MaxDuration = pruning.MaxDuration.Duration
 	prune.ExcludedTables, prune.WorkTables = policy.DoctrineTables(&d.Spec, d.SchemaName)
 	for i := range d.Spec.Transports {
 		if t := &d.Spec.Transports[i]; !t.BatchHandlers && slices.Contains(prune.Transports, string(t.Name)) {

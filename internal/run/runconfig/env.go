@@ -107,13 +107,15 @@ func (e Env) certificates(prefix string) (ca *v1alpha1.SecretKeyReference, clien
 
 func (e Env) read(variable string) (map[string][]byte, error) {
 	if certificateName, keyName, found := strings.Cut(variable, " or "); found {
-		certificate, key := e[certificateName], e[keyName]
+		certificate := e[certificateName]
+		key := e[keyName]
 		if certificate == "" || key == "" {
 			return nil, invalidURL("only one of the environment variables %s and %s is set; set both", certificateName, keyName)
 		}
 		return map[string][]byte{credentials.KeyCertificate: []byte(certificate), credentials.KeyPrivateKey: []byte(key)}, nil
 	}
-	value, prefix := []byte(e[variable]), strings.TrimSuffix(variable, URLSuffix)
+	value := []byte(e[variable])
+	prefix := strings.TrimSuffix(variable, URLSuffix)
 	if len(value) == 0 {
 		return nil, invalidURL("the environment variable %s is empty; set it to the connection URL", variable)
 	}
