@@ -30,7 +30,8 @@ func (t *target) drill(ctx context.Context) error {
 		return err
 	}
 	defer closeQuietly(ctx, second)
-	t.first, t.second = &worker{run: t.run, conn: first}, &worker{run: t.run, conn: second}
+	t.first = &worker{run: t.run, conn: first}
+	t.second = &worker{run: t.run, conn: second}
 	return t.runChecks(ctx)
 }
 
@@ -76,7 +77,8 @@ func (t *target) check(ctx context.Context, name, expected string, try func(cont
 		if lost := t.run.verifyLock(ctx); lost != nil {
 			return false, lost
 		}
-		result.Happened, result.Reason = broken.happened, broken.reason
+		result.Happened = broken.happened
+		result.Reason = broken.reason
 	default:
 		return false, err
 	}

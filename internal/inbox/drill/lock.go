@@ -153,31 +153,43 @@ func (r *run) countCommitted(ctx context.Context, ids ...string) (count int64, e
 // isDone reports whether ctx is canceled or past its deadline. A connection can hit the deadline just
 // before the context's timer fires.
 func isDone(ctx context.Context) bool {
+	if ctx.Err() != nil {
+		return true
+	}
 	deadline, limited := ctx.Deadline()
-	return ctx.Err() != nil || limited && !time.Now().Before(deadline)
+	return limited && !time.Now().Before(deadline)
 }
 
 // explain converts err into an abortError that names the connection and, after a lock timeout, the
 // lock holder. An error that was already converted is returned unchanged.
 func (r *run) explain(ctx context.Context, connection string, err error) error {
+	if err == nil {
+		return nil
+	}
 	var known *abortError
-	isKnown := errors.As(err, &known)
-	if err == nil || isKnown && known.located {
+	if errors.As(err, &known) && known.located {
 		return err
 	}
-	reason, message := reasonOf(err), describe(err)
+	reason, message := r.diagnose(ctx, err)
+	return &abortError{reason: reason, message: "on the " + connection + " connection: " + message, located: true}
+}
+
+// diagnose returns the reason and message of an error that ends the drill.
+func (r *run) diagnose(ctx context.Context, err error) (reason, message string) {
+	var known *abortError
 	switch {
 	case isDone(ctx):
-		reason, message = ReasonInterrupted, "the drill was canceled or timed out"
-	case isKnown:
+		return ReasonInterrupted, "the drill was canceled or timed out"
+	case errors.As(err, &known):
+		return reasonOf(err), describe(err)
 	case errors.Is(err, context.DeadlineExceeded):
-		reason = ReasonNoAnswer
-		message = "the server did not answer in time; " +
+		return ReasonNoAnswer, "the server did not answer in time; " +
 			"check that any pooler has three free server connections and any synchronous standby is connected"
-	case reason == errclass.ReasonLockTimeout:
-		message += r.lockHolder(ctx)
+	case reasonOf(err) == errclass.ReasonLockTimeout:
+		return errclass.ReasonLockTimeout, describe(err) + r.lockHolder(ctx)
+	default:
+		return reasonOf(err), describe(err)
 	}
-	return &abortError{reason: reason, message: "on the " + connection + " connection: " + message, located: true}
 }
 
 // lockHolder names the sessions whose lock on the table prevents a drill from writing.

@@ -51,8 +51,9 @@ func (r *run) findings() (problems []violation, proceed bool) {
 		// workers are configured for it.
 		otherTable := finding.Reason == dbschema.ReasonAmbiguousTable && len(r.options.Handlers) == 0 &&
 			r.options.Contract.Schema == "public"
+		violates := finding.Blocking || otherTable
 		// Row-level security is skipped here, because it aborts the drill in catalogProblems.
-		if !finding.Blocking && !otherTable || finding.Reason == dbschema.ReasonRowLevelSecurity {
+		if !violates || finding.Reason == dbschema.ReasonRowLevelSecurity {
 			continue
 		}
 		problems = append(problems, violation{finding.Reason, finding.Message})

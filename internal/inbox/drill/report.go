@@ -78,11 +78,13 @@ func (r Report) JSON() ([]byte, error) { return json.Marshal(r) }
 
 // add adds one failed check for each violation. If there are none, it adds the check as passed.
 func (r *Report) add(check Check, violations ...violation) {
-	if check.Passed = len(violations) == 0; check.Passed {
+	check.Passed = len(violations) == 0
+	if check.Passed {
 		r.Checks = append(r.Checks, check)
 	}
 	for _, found := range violations {
-		check.Reason, check.Happened = found.reason, found.happened
+		check.Reason = found.reason
+		check.Happened = found.happened
 		r.Checks = append(r.Checks, check)
 	}
 }
@@ -98,7 +100,8 @@ func (r *Report) conclude(err error) {
 	var message strings.Builder
 	switch {
 	case len(failed) > 0:
-		r.Result, r.Reason = ResultBroken, failed[0].Reason
+		r.Result = ResultBroken
+		r.Reason = failed[0].Reason
 		_, _ = fmt.Fprintf(&message, "%d of %d checks failed; %s on the %s connection: expected %s; %s.",
 			len(failed), len(r.Checks), failed[0].Name, failed[0].Connection, failed[0].Expected,
 			strings.TrimRight(failed[0].Happened, ".;"))
@@ -106,13 +109,15 @@ func (r *Report) conclude(err error) {
 			_, _ = fmt.Fprintf(&message, " The drill ended early: %s.", describe(err))
 		}
 	case err != nil:
-		r.Result, r.Reason = ResultNotTried, reasonOf(err)
+		r.Result = ResultNotTried
+		r.Reason = reasonOf(err)
 		if r.Reason == errclass.ReasonUnexpectedError {
 			r.Result = ResultFailed
 		}
 		_, _ = fmt.Fprintf(&message, "The drill could not finish: %s.", describe(err))
 	default:
-		r.Result, r.Reason = ResultProven, ReasonProven
+		r.Result = ResultProven
+		r.Reason = ReasonProven
 		_, _ = fmt.Fprintf(&message, "All %d checks passed.", len(r.Checks))
 	}
 	if r.LeftoversRemoved > 0 {

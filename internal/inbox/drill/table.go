@@ -41,8 +41,12 @@ type table struct {
 
 func newTable(c dbschema.Contract, o dbschema.Observed) table {
 	t := table{oid: o.OID, name: c.QualifiedTable()}
-	const clock, began = "clock_timestamp() AT TIME ZONE 'UTC'", "transaction_timestamp() AT TIME ZONE 'UTC'"
-	clocks, names := strings.NewReplacer("{clock}", clock, "{began}", began, "{tolerance}", timeTolerance), c.Names()
+	const (
+		clock = "clock_timestamp() AT TIME ZONE 'UTC'"
+		began = "transaction_timestamp() AT TIME ZONE 'UTC'"
+	)
+	clocks := strings.NewReplacer("{clock}", clock, "{began}", began, "{tolerance}", timeTolerance)
+	names := c.Names()
 	fill := func(statement string) string { return names.Replace(clocks.Replace(statement)) }
 	t.insert = fill(`INSERT INTO {table} ({transport}, {id}, {time}) VALUES ($1::text, $2::text, {clock})`)
 	t.gc = fill(`DELETE FROM {table}
@@ -53,7 +57,8 @@ func newTable(c dbschema.Contract, o dbschema.Observed) table {
 			coalesce(record.{time}::text, 'NULL'), clocks.now::text
 		FROM {table} AS record, (SELECT {began} AS began, {clock} AS now) AS clocks
 		WHERE record.{transport} = $1::text AND record.{id} = $2::text`)
-	t.count, t.remove = "SELECT count(*)"+condition, "DELETE"+condition
+	t.count = "SELECT count(*)" + condition
+	t.remove = "DELETE" + condition
 	return t
 }
 

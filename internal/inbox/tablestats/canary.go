@@ -58,7 +58,8 @@ type candidate struct {
 // choose picks one candidate per target age. It prefers the transport with the fewest canaries, so
 // that low-traffic transports are covered too.
 func choose(candidates []candidate, now time.Time, protected time.Duration) []lossdetect.Canary {
-	taken, perTransport := map[lossdetect.Key]lossdetect.Canary{}, map[string]int{}
+	taken := map[lossdetect.Key]lossdetect.Canary{}
+	perTransport := map[string]int{}
 	bySlot := map[int][]candidate{}
 	for _, found := range candidates {
 		if age := now.Sub(found.Handled); age >= minCanaryAge && age <= protected && storable(found.Key) {
@@ -113,7 +114,9 @@ func CheckCanaries(ctx context.Context, on postgres.Beginner, contract dbschema.
 		if err != nil {
 			return err
 		}
-		check.OldestGone, check.Checked = query.Oldest != lossdetect.Key{} && !checked[0].Present, checked[1:]
+		hadOldest := query.Oldest != lossdetect.Key{}
+		check.OldestGone = hadOldest && !checked[0].Present
+		check.Checked = checked[1:]
 		slices.SortStableFunc(check.Checked, func(a, b lossdetect.Checked) int { return a.Handled.Compare(b.Handled) })
 		check.Next, err = o.nextCanaries(ctx, tx, query)
 		return err
@@ -134,7 +137,8 @@ const recordsByKey = `SELECT wanted.transport, wanted.id, CASE WHEN isfinite(fou
 func (o orderedReader) lookUp(ctx context.Context, tx pgx.Tx, canaries []lossdetect.Canary) ([]lossdetect.Checked, error) {
 	var transports, ids []string
 	for _, canary := range canaries {
-		transports, ids = append(transports, canary.Transport), append(ids, canary.ID)
+		transports = append(transports, canary.Transport)
+		ids = append(ids, canary.ID)
 	}
 	statement := fmt.Sprintf(recordsByKey, o.inZone("found.at"))
 	rows, err := tx.Query(ctx, o.names.Replace(statement), transports, ids) //nolint:rowserrcheck // ForEachRow checks it

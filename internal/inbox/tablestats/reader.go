@@ -20,7 +20,6 @@ const maxSteps = 1000
 
 // orderedReader reads records in time order through an index.
 type orderedReader struct {
-	contract dbschema.Contract
 	observed dbschema.Observed
 	names    *strings.Replacer
 	// hasTransportIndex is true if the table has Symfony's index, which sorts each transport by time.
@@ -29,7 +28,7 @@ type orderedReader struct {
 
 func newOrderedReader(contract dbschema.Contract, observed dbschema.Observed) orderedReader {
 	_, hasTransportIndex := observed.TransportIndex()
-	return orderedReader{contract: contract, observed: observed, names: contract.Names(), hasTransportIndex: hasTransportIndex}
+	return orderedReader{observed: observed, names: contract.Names(), hasTransportIndex: hasTransportIndex}
 }
 
 // withIndexScans calls read in a transaction that disables sequential scans and sorts, which forces
