@@ -91,10 +91,14 @@ func Advance(history *History, sample Sample) *History {
 		return history.withLoss(lost, sample)
 	}
 	next := *history
-	next.Last, next.Oldest, next.OldestKey = sample.Counters, sample.Oldest, sample.OldestKey
-	next.Retention, next.Protected = sample.Retention, sample.Protected
+	next.Last = sample.Counters
+	next.Oldest = sample.Oldest
+	next.OldestKey = sample.OldestKey
+	next.Retention = sample.Retention
+	next.Protected = sample.Protected
 	next.DuplicatesAndRollbacks += abortedInserts(history.Last, sample.Counters)
-	next.Lost, next.EarlyPurge = lost, detectEarlyPurge(history, sample)
+	next.Lost = lost
+	next.EarlyPurge = detectEarlyPurge(history, sample)
 	if sample.Check.Known {
 		next.Canaries = sample.Check.Next
 	}
@@ -110,7 +114,8 @@ func (h *History) withLoss(lost *Loss, sample Sample) *History {
 		return h
 	}
 	next := *h
-	next.Lost, next.EarlyPurge = lost, detectEarlyPurge(h, sample)
+	next.Lost = lost
+	next.EarlyPurge = detectEarlyPurge(h, sample)
 	if sample.Check.Known {
 		next.Canaries = sample.Check.Next
 	}
@@ -131,10 +136,11 @@ func (h *History) NeedsSaving(saved *History) bool {
 	case len(saved.Canaries) == 0 && len(h.Canaries) > 0:
 		return true
 	}
-	unchanged := saved.Last.Inserted == h.Last.Inserted && saved.Last.Deleted == h.Last.Deleted &&
-		saved.Retention == h.Retention && saved.Protected == h.Protected &&
-		sameInstant(saved.Oldest, h.Oldest)
-	return !unchanged && h.Last.Clock.Sub(saved.Last.Clock) >= saveInterval
+	rowsChanged := saved.Last.Inserted != h.Last.Inserted || saved.Last.Deleted != h.Last.Deleted ||
+		!sameInstant(saved.Oldest, h.Oldest)
+	periodsChanged := saved.Retention != h.Retention || saved.Protected != h.Protected
+	changed := rowsChanged || periodsChanged
+	return changed && h.Last.Clock.Sub(saved.Last.Clock) >= saveInterval
 }
 
 func sameInstant(a, b *time.Time) bool {
@@ -163,14 +169,20 @@ func sameEarlyPurge(a, b *EarlyPurge) bool {
 // rolled back with their handler; the counters cannot tell the two apart. An UPDATE changes none of
 // the counters used here, so renewals do not count. It returns 0 if the readings are not comparable.
 func abortedInserts(before, after Counters) int64 {
-	inserted, deleted := after.Inserted-before.Inserted, after.Deleted-before.Deleted
-	reset := before.Table != after.Table || inserted < 0 || deleted < 0 ||
-		!sameInstant(before.StatsReset, after.StatsReset) || !sameInstant(before.ServerStart, after.ServerStart)
-	// VACUUM, ANALYZE and TRUNCATE overwrite the live count.
-	if reset || before.Recounts != after.Recounts || before.Files != after.Files {
+	inserted := after.Inserted - before.Inserted
+	deleted := after.Deleted - before.Deleted
+	if before.Table != after.Table || inserted < 0 || deleted < 0 {
 		return 0
 	}
-	return min(max(inserted-deleted-(after.Live-before.Live), 0), inserted)
+	statsReset := !sameInstant(before.StatsReset, after.StatsReset)
+	restarted := !sameInstant(before.ServerStart, after.ServerStart)
+	// VACUUM, ANALYZE and TRUNCATE overwrite the live count.
+	recounted := before.Recounts != after.Recounts || before.Files != after.Files
+	if statsReset || restarted || recounted {
+		return 0
+	}
+	committed := after.Live - before.Live + deleted
+	return min(max(inserted-committed, 0), inserted)
 }
 
 // AfterDrop records that the table was dropped. It keeps the canaries, so that the loss is cleared

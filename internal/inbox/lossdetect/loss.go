@@ -53,10 +53,11 @@ func lossID(foundAt time.Time) string { return foundAt.UTC().Format("lost-200601
 func openLoss(history *History, sample Sample) *Loss {
 	open := history.Lost
 	found, complete := detectLoss(history, sample)
+	wasDropped := open != nil && open.Cause == CauseDropped
 	switch {
-	case open != nil && open.Cause == CauseDropped && found == nil && complete:
+	case wasDropped && found == nil && complete:
 		return nil // the table is back with its records
-	case open != nil && open.Cause == CauseDropped:
+	case wasDropped:
 		known := *open
 		known.Cause = CauseReplaced
 		return &known // already reported when the table was dropped
@@ -90,7 +91,8 @@ func detectLoss(history *History, sample Sample) (found *Loss, complete bool) {
 			last = i
 		}
 	}
-	from, to := oldestProtected(history, sample), sample.Clock
+	from := oldestProtected(history, sample)
+	to := sample.Clock
 	if isContiguousLoss(due, due[first:last+1]) {
 		if first > 0 {
 			from = due[first-1].Handled
@@ -107,7 +109,8 @@ func detectLoss(history *History, sample Sample) (found *Loss, complete bool) {
 // canary to the last. If the loss is contiguous, the surviving canaries on either side bound it.
 // Otherwise records of any age may be affected.
 func isContiguousLoss(due, span []Checked) bool {
-	transports, lost := map[string]bool{}, map[string]bool{}
+	transports := map[string]bool{}
+	lost := map[string]bool{}
 	for _, record := range due {
 		transports[record.Transport] = true
 	}
@@ -189,34 +192,62 @@ type Cutoff struct {
 // for eight days after it was last confirmed.
 func detectEarlyPurge(history *History, sample Sample) *EarlyPurge {
 	found := history.EarlyPurge
-	if found != nil &&
-		(found.Age >= sample.Retention || outlived(found, sample) || sample.Clock.Sub(found.SeenAt) > forgetAfter) {
+	if found != nil && purgeEnded(found, sample) {
 		found = nil
 	}
-	confirm := func(age time.Duration, transport string) {
-		if found != nil {
-			age, transport = min(age, found.Age), cmp.Or(transport, found.Transport)
-		}
-		found = &EarlyPurge{Age: age, Transport: transport, SeenAt: sample.Clock}
-	}
 	if age, early := oldestDeletedEarly(history, sample); early && sample.PruningIdle {
-		confirm(age, "")
+		found = confirmPurge(found, EarlyPurge{Age: age, SeenAt: sample.Clock})
 	}
-	// Symfony collects garbage per transport, so the table's oldest record can survive it. A purge by age
-	// takes the oldest canaries of a transport, and leaves a younger one.
-	missing, survived := map[string]time.Time{}, map[string]bool{}
-	for _, record := range sample.Check.Checked {
-		switch name := record.Transport; {
-		case survived[name] || !mustBePresent(history, sample, record):
-		case !record.Present:
-			missing[name] = record.Handled
-		default:
-			if survived[name] = true; !missing[name].IsZero() && causeOf(history, sample) == CauseDeleted {
-				confirm(sample.Clock.Sub(missing[name]), name)
-			}
-		}
+	for _, seen := range transportPurges(history, sample) {
+		found = confirmPurge(found, seen)
 	}
 	return found
+}
+
+// purgeEnded reports whether an earlier finding no longer applies.
+func purgeEnded(found *EarlyPurge, sample Sample) bool {
+	coveredByRetention := found.Age >= sample.Retention
+	unconfirmed := sample.Clock.Sub(found.SeenAt) > forgetAfter
+	return coveredByRetention || unconfirmed || outlived(found, sample)
+}
+
+// confirmPurge merges a new observation with the earlier finding, which may be nil.
+func confirmPurge(found *EarlyPurge, seen EarlyPurge) *EarlyPurge {
+	if found == nil {
+		return &seen
+	}
+	return &EarlyPurge{
+		Age:       min(seen.Age, found.Age),
+		Transport: cmp.Or(seen.Transport, found.Transport),
+		SeenAt:    seen.SeenAt,
+	}
+}
+
+// transportPurges returns the purges that the canaries show. Symfony collects garbage per transport, so
+// the table's oldest record can survive it. A purge by age takes the oldest canaries of a transport, and
+// leaves a younger one.
+func transportPurges(history *History, sample Sample) []EarlyPurge {
+	if causeOf(history, sample) != CauseDeleted {
+		return nil
+	}
+	var purges []EarlyPurge
+	newestMissing := map[string]time.Time{}
+	hasSurvivor := map[string]bool{}
+	for _, record := range sample.Check.Checked { // oldest first
+		transport := record.Transport
+		if hasSurvivor[transport] || !mustBePresent(history, sample, record) {
+			continue
+		}
+		if !record.Present {
+			newestMissing[transport] = record.Handled
+			continue
+		}
+		hasSurvivor[transport] = true
+		if handled := newestMissing[transport]; !handled.IsZero() {
+			purges = append(purges, EarlyPurge{Age: sample.Clock.Sub(handled), Transport: transport, SeenAt: sample.Clock})
+		}
+	}
+	return purges
 }
 
 // outlived reports whether the early purges appear to have stopped: a record is 25 % older than the
@@ -239,7 +270,8 @@ func oldestDeletedEarly(history *History, sample Sample) (time.Duration, bool) {
 		return 0, false
 	}
 	// A renewal also moves the oldest time forward, but keeps the record.
-	if !sample.Check.OldestGone || sample.Oldest != nil && !sample.Oldest.After(*watermark) {
+	oldestAdvanced := sample.Oldest == nil || sample.Oldest.After(*watermark)
+	if !sample.Check.OldestGone || !oldestAdvanced {
 		return 0, false
 	}
 	// A table that was emptied, as in a staging reset, says nothing about the application's retention.
