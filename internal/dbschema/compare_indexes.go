@@ -14,7 +14,7 @@ func compareUniqueKey(c Contract, o Observed) Verdict {
 	if _, found := o.UniqueKey(); found {
 		return Verdict{}
 	}
-	missing := c.sql("{table} has no valid unique key on exactly ({transport}, {id})") + nearMisses(o)
+	missing := c.sql(`{table} has no valid unique key on exactly ("consumer", "message_id")`) + nearMisses(o)
 	switch duplicates := o.Duplicates; {
 	case isBeingBuilt(o, isUniqueKey):
 		return refuse(ReasonUniqueKeyMissing, "%s. It is currently being built.", missing)
@@ -94,7 +94,7 @@ func compareTimestampIndex(c Contract, o Observed) (verdict Verdict) {
 	if _, found := o.TransportIndex(); found {
 		return verdict
 	}
-	message := c.sql("{table} has no index on ({transport}, {time}), so no record is pruned.")
+	message := c.sql(`{table} has no index on ("consumer", "handled_at"), so no record is pruned.`)
 	switch {
 	case isBeingBuilt(o, servesPruning):
 		message += " The index is currently being built."

@@ -87,7 +87,7 @@ func inspect(ctx context.Context, q Querier, c Contract, countLimit time.Duratio
 
 const countDuplicatesSQL = `
 	SELECT count(*), coalesce(sum(n), 0)::bigint
-	FROM (SELECT count(*) AS n FROM {table} GROUP BY {transport}, {id} HAVING count(*) > 1) AS repeated`
+	FROM (SELECT count(*) AS n FROM {table} GROUP BY "consumer", "message_id" HAVING count(*) > 1) AS repeated`
 
 // countSettingsSQL limits countDuplicatesSQL. The lock timeout distinguishes a locked table from one
 // that is too large to count.

@@ -59,15 +59,15 @@ func (p Plan) Digest() string {
 // createTableSQL creates Symfony's inbox table. Pruning constantly leaves dead rows, so autovacuum is
 // set to start when only 2 % of the rows have changed. Doctrine's schema comparison ignores storage
 // parameters, so the application's migrations see no difference.
-const createTableSQL = `CREATE TABLE {table} ({transport} varchar(190) NOT NULL, {id} varchar(190) NOT NULL, ` +
-	`{time} timestamp(0) without time zone NOT NULL, PRIMARY KEY ({transport}, {id})) ` +
+const createTableSQL = `CREATE TABLE {table} ("consumer" varchar(190) NOT NULL, "message_id" varchar(190) NOT NULL, ` +
+	`"handled_at" timestamp(0) without time zone NOT NULL, PRIMARY KEY ("consumer", "message_id")) ` +
 	`WITH (autovacuum_vacuum_scale_factor = 0.02, autovacuum_analyze_scale_factor = 0.02)`
 
 const (
-	createTimestampIndexSQL = `CREATE INDEX {timestamp_index} ON {table} ({transport}, {time})`
+	createTimestampIndexSQL = `CREATE INDEX {timestamp_index} ON {table} ("consumer", "handled_at")`
 	setOwnerSQL             = `ALTER TABLE {table} OWNER TO {owner}`
-	addTimestampIndexSQL    = `CREATE INDEX CONCURRENTLY {timestamp_index} ON {table} ({transport}, {time})`
-	addUniqueIndexSQL       = `CREATE UNIQUE INDEX CONCURRENTLY {unique_index} ON {table} ({transport}, {id})`
+	addTimestampIndexSQL    = `CREATE INDEX CONCURRENTLY {timestamp_index} ON {table} ("consumer", "handled_at")`
+	addUniqueIndexSQL       = `CREATE UNIQUE INDEX CONCURRENTLY {unique_index} ON {table} ("consumer", "message_id")`
 )
 
 // planTable returns the steps that create the table.

@@ -48,15 +48,15 @@ func newTable(c dbschema.Contract, o dbschema.Observed) table {
 	clocks := strings.NewReplacer("{clock}", clock, "{began}", began, "{tolerance}", timeTolerance)
 	names := c.Names()
 	fill := func(statement string) string { return names.Replace(clocks.Replace(statement)) }
-	t.insert = fill(`INSERT INTO {table} ({transport}, {id}, {time}) VALUES ($1::text, $2::text, {clock})`)
+	t.insert = fill(`INSERT INTO {table} ("consumer", "message_id", "handled_at") VALUES ($1::text, $2::text, {clock})`)
 	t.gc = fill(`DELETE FROM {table}
-		WHERE {transport} = $1::text AND {id} = $2::text AND {time} < {clock} - interval '7 days'`)
-	condition := fill(` FROM {table} WHERE {transport} = $1::text AND {id} = ANY ($2::text[])`)
-	t.time = fill(`SELECT coalesce(record.{time} BETWEEN least(clocks.began, clocks.now) - {tolerance}
+		WHERE "consumer" = $1::text AND "message_id" = $2::text AND "handled_at" < {clock} - interval '7 days'`)
+	condition := fill(` FROM {table} WHERE "consumer" = $1::text AND "message_id" = ANY ($2::text[])`)
+	t.time = fill(`SELECT coalesce(record."handled_at" BETWEEN least(clocks.began, clocks.now) - {tolerance}
 				AND greatest(clocks.began, clocks.now) + {tolerance}, false),
-			coalesce(record.{time}::text, 'NULL'), clocks.now::text
+			coalesce(record."handled_at"::text, 'NULL'), clocks.now::text
 		FROM {table} AS record, (SELECT {began} AS began, {clock} AS now) AS clocks
-		WHERE record.{transport} = $1::text AND record.{id} = $2::text`)
+		WHERE record."consumer" = $1::text AND record."message_id" = $2::text`)
 	t.count = "SELECT count(*)" + condition
 	t.remove = "DELETE" + condition
 	return t

@@ -19,10 +19,10 @@ import (
 // transports listed in $1. finiteEnds wraps it and turns infinite times into NULL.
 const (
 	endsOfEach = `SELECT name::text, oldest.id, oldest.at, max(newest.at) OVER () FROM unnest($1::text[]) AS name,
-		LATERAL (SELECT {id}::text AS id, {time} AS at FROM {table}
-			WHERE {transport} = name AND {time} IS NOT NULL ORDER BY {time} LIMIT 1) AS oldest,
-		LATERAL (SELECT {time} AS at FROM {table}
-			WHERE {transport} = name AND {time} IS NOT NULL ORDER BY {time} DESC LIMIT 1) AS newest
+		LATERAL (SELECT "message_id"::text AS id, "handled_at" AS at FROM {table}
+			WHERE "consumer" = name AND "handled_at" IS NOT NULL ORDER BY "handled_at" LIMIT 1) AS oldest,
+		LATERAL (SELECT "handled_at" AS at FROM {table}
+			WHERE "consumer" = name AND "handled_at" IS NOT NULL ORDER BY "handled_at" DESC LIMIT 1) AS newest
 		ORDER BY oldest.at LIMIT 1`
 	finiteEnds = `SELECT isfinite(low), CASE WHEN isfinite(low) THEN %s END, CASE WHEN isfinite(high) THEN %s END,
 		coalesce(transport, ''), coalesce(id, '') FROM (%s) AS ends (transport, id, low, high)`

@@ -130,8 +130,8 @@ func CheckCanaries(ctx context.Context, on postgres.Beginner, contract dbschema.
 // recordsByKey returns the time of each existing record with a transport of $1 and its id in $2.
 const recordsByKey = `SELECT wanted.transport, wanted.id, CASE WHEN isfinite(found.at) THEN %s END
 	FROM unnest($1::text[], $2::text[]) AS wanted (transport, id), LATERAL (
-		SELECT {time} AS at FROM {table}
-		WHERE {transport} = wanted.transport AND {id} = wanted.id LIMIT 1) AS found`
+		SELECT "handled_at" AS at FROM {table}
+		WHERE "consumer" = wanted.transport AND "message_id" = wanted.id LIMIT 1) AS found`
 
 // lookUp returns one result per canary, in the same order.
 func (o orderedReader) lookUp(ctx context.Context, tx pgx.Tx, canaries []lossdetect.Canary) ([]lossdetect.Checked, error) {
@@ -169,8 +169,8 @@ func (o orderedReader) lookUp(ctx context.Context, tx pgx.Tx, canaries []lossdet
 // transport of $2 among the $3 records before that instant.
 const canaryCandidates = `SELECT DISTINCT ON (slot, transport) slot::int - 1, transport, id, %s
 	FROM unnest($1::bigint[]) WITH ORDINALITY AS wanted (instant, slot), LATERAL (
-		SELECT {time} AS at, {transport}::text AS transport, {id}::text AS id FROM %s AS records
-		WHERE {time} <= %s ORDER BY records.{time} DESC LIMIT $3::bigint) AS near
+		SELECT "handled_at" AS at, "consumer"::text AS transport, "message_id"::text AS id FROM %s AS records
+		WHERE "handled_at" <= %s ORDER BY records."handled_at" DESC LIMIT $3::bigint) AS near
 	WHERE transport = ANY ($2::text[]) AND isfinite(near.at) AND id IS NOT NULL
 	ORDER BY slot, transport, near.at DESC, id`
 

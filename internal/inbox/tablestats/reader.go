@@ -50,13 +50,13 @@ func withIndexScans(ctx context.Context, on postgres.Beginner, limits postgres.L
 // The last name is NULL unless maxSteps was reached. It scans backward to land on each transport's
 // newest records, because pruning leaves dead index entries at the old end until the next vacuum.
 func (o orderedReader) distinctTransportsSQL() string {
-	by := "{transport} DESC"
+	by := `"consumer" DESC`
 	if o.hasTransportIndex {
-		by += ", {time} DESC"
+		by += `, "handled_at" DESC`
 	}
 	return fmt.Sprintf(`WITH RECURSIVE found (name, step) AS (
-		SELECT (SELECT {transport} FROM {table} WHERE {transport} IS NOT NULL ORDER BY %[1]s LIMIT 1), 1
-		UNION ALL SELECT (SELECT {transport} FROM {table} WHERE {transport} < name ORDER BY %[1]s LIMIT 1), step + 1
+		SELECT (SELECT "consumer" FROM {table} WHERE "consumer" IS NOT NULL ORDER BY %[1]s LIMIT 1), 1
+		UNION ALL SELECT (SELECT "consumer" FROM {table} WHERE "consumer" < name ORDER BY %[1]s LIMIT 1), step + 1
 		FROM found WHERE name IS NOT NULL AND step < %[2]d)`, by, maxSteps)
 }
 
@@ -82,8 +82,8 @@ func (o orderedReader) records(args *arguments, transports []string) string {
 	names := args.add(transports)
 	scans := make([]string, len(transports))
 	for n := range scans {
-		scans[n] = fmt.Sprintf("(SELECT {transport}, {id}, {time} FROM {table} WHERE {transport} = "+
-			"(%s::text[])[%d] ORDER BY {time} DESC)", names, n+1)
+		scans[n] = fmt.Sprintf(`(SELECT "consumer", "message_id", "handled_at" FROM {table} WHERE "consumer" = `+
+			`(%s::text[])[%d] ORDER BY "handled_at" DESC)`, names, n+1)
 	}
 	return "(" + strings.Join(scans, " UNION ALL ") + ")"
 }

@@ -104,20 +104,20 @@ func ReadTransports(
 // If newestOfEach finds only renewed records, it returns the earliest time that it saw.
 const newestOfEach = `SELECT name::text, at FROM unnest($1::text[]) AS name, LATERAL (
 		WITH RECURSIVE steps (at, renewed, step) AS (
-			(SELECT {time}, NOT xmax = 0, 1 FROM {table}
-				WHERE {transport} >= name AND {transport} <= name AND {time} > '-infinity' AND {time} < 'infinity'
-				ORDER BY {transport} DESC, {time} DESC LIMIT 1)
+			(SELECT "handled_at", NOT xmax = 0, 1 FROM {table}
+				WHERE "consumer" >= name AND "consumer" <= name AND "handled_at" > '-infinity' AND "handled_at" < 'infinity'
+				ORDER BY "consumer" DESC, "handled_at" DESC LIMIT 1)
 			UNION ALL
-			SELECT older.*, step + 1 FROM steps, LATERAL (SELECT {time}, NOT xmax = 0 FROM {table}
-				WHERE {transport} = name AND {time} > '-infinity' AND {time} < steps.at
-				ORDER BY {time} DESC LIMIT 1) AS older
+			SELECT older.*, step + 1 FROM steps, LATERAL (SELECT "handled_at", NOT xmax = 0 FROM {table}
+				WHERE "consumer" = name AND "handled_at" > '-infinity' AND "handled_at" < steps.at
+				ORDER BY "handled_at" DESC LIMIT 1) AS older
 			WHERE renewed AND step < %d)
 		SELECT min(at) AS at FROM steps) AS newest`
 
 // anyOfEach finds an arbitrary record of a transport by the unique key, which only shows that the
 // transport has records. A condition on the time would let PostgreSQL scan the time index instead.
-const anyOfEach = `SELECT name::text, at FROM unnest($1::text[]) AS name, LATERAL (SELECT {time} AS at FROM {table}
-	WHERE {transport} = name LIMIT 1) AS one`
+const anyOfEach = `SELECT name::text, at FROM unnest($1::text[]) AS name, LATERAL (SELECT "handled_at" AS at FROM {table}
+	WHERE "consumer" = name LIMIT 1) AS one`
 
 // lastRecords returns the newest record time per transport, as far as the indexes allow.
 func (o orderedReader) lastRecords(ctx context.Context, tx pgx.Tx, names Names) (map[string]time.Time, error) {
