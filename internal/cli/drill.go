@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -67,17 +68,50 @@ func (d *drillFlags) run(command *cobra.Command) error {
 	}
 	ctx, stop := untilSignal(command.Context())
 	defer stop()
-	report := runner.Drill(ctx, table, runconfig.ProcessEnv())
+	report := drillTable(ctx, table, runconfig.ProcessEnv())
 	if d.output == outputJSON {
-		return errors.Join(runner.Publish(command.OutOrStdout(), "", report), runner.DrillError(report))
+		return errors.Join(runner.Publish(command.OutOrStdout(), "", report), drillError(report))
 	}
-	err := runner.DrillError(report)
+	err := drillError(report)
 	if err != nil { // The table already shows the message.
 		err = &runner.ExitError{
 			Code: runner.ExitCode(err), Err: fmt.Errorf("the drill ended: %s (%s)", report.Result, report.Reason),
 		}
 	}
 	return errors.Join(printDrill(command.OutOrStdout(), report, terminalWidth(command.OutOrStdout())), err)
+}
+
+// drillTable tests the inbox's contract on the table, through the inbox and handler connections.
+func drillTable(ctx context.Context, table dbschema.Contract, env runconfig.Env) drill.Report {
+	var options drill.Options
+	var err error
+	if options.Inbox, err = env.Database(); err == nil {
+		options.Handlers, err = env.Handlers()
+	}
+	if err == nil {
+		options.Contract, err = runner.ResolveSchema(ctx, table, env)
+	}
+	if err != nil {
+		failure := dbschema.Classify(err)
+		return drill.Report{
+			Result: drill.ResultNotTried, Reason: failure.Reason, Message: "The drill could not finish: " + failure.Message,
+		}
+	}
+	return drill.Run(ctx, options)
+}
+
+// drillError maps the outcome of a drill to an error with an exit code.
+func drillError(report drill.Report) error {
+	switch report.Result {
+	case drill.ResultProven:
+		return nil
+	case drill.ResultBroken:
+		return &runner.ExitError{Code: runner.ExitBroken, Err: errors.New("the contract is broken: " + report.Message)}
+	case drill.ResultNotTried:
+		return &runner.ExitError{Code: runner.ExitNotTried, Err: errors.New(report.Message)}
+	default:
+		return errors.New(report.Message)
+	}
 }
 
 func printDrill(out io.Writer, report drill.Report, width int) error {

@@ -13,7 +13,6 @@ import (
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/dbschema"
 	"github.com/messaginginbox/operator/internal/display"
-	"github.com/messaginginbox/operator/internal/inbox/drill"
 	"github.com/messaginginbox/operator/internal/pruner"
 )
 
@@ -65,20 +64,6 @@ func PruneError(report pruner.Report, err error) error {
 		return err
 	}
 	return errors.New(report.Message) // Unlike err, the message has a next step.
-}
-
-// DrillError maps the outcome of a drill to an error with an exit code.
-func DrillError(report drill.Report) error {
-	switch report.Result {
-	case drill.ResultProven:
-		return nil
-	case drill.ResultBroken:
-		return &ExitError{Code: ExitBroken, Err: errors.New("the contract is broken: " + report.Message)}
-	case drill.ResultNotTried:
-		return &ExitError{Code: ExitNotTried, Err: errors.New(report.Message)}
-	default:
-		return errors.New(report.Message)
-	}
 }
 
 // SchemaReport describes the table before or after a migration.

@@ -12,7 +12,6 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/messaginginbox/operator/internal/dbschema"
-	"github.com/messaginginbox/operator/internal/inbox/drill"
 	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/run/runconfig"
@@ -62,25 +61,6 @@ func withTable(
 		return dbschema.Verdict{}, errors.New(dbschema.Classify(err).Message)
 	}
 	return dbschema.Compare(table, observed), nil
-}
-
-// Drill tests the inbox's contract on the table, through the inbox and handler connections.
-func Drill(ctx context.Context, table dbschema.Contract, env runconfig.Env) drill.Report {
-	var options drill.Options
-	var err error
-	if options.Inbox, err = env.Database(); err == nil {
-		options.Handlers, err = env.Handlers()
-	}
-	if err == nil {
-		options.Contract, err = ResolveSchema(ctx, table, env)
-	}
-	if err != nil {
-		failure := dbschema.Classify(err)
-		return drill.Report{
-			Result: drill.ResultNotTried, Reason: failure.Reason, Message: "The drill could not finish: " + failure.Message,
-		}
-	}
-	return drill.Run(ctx, options)
 }
 
 // ReleaseLease removes an abandoned retention lease from the table. A missing lease is an error.
