@@ -15,6 +15,12 @@ import (
 	"github.com/messaginginbox/operator/internal/run/runner"
 )
 
+// Exit codes of a drill.
+const (
+	exitNotTried = runner.ExitTimeLimit // the drill could not finish
+	exitBroken   = runner.ExitRefused   // the drill found the contract broken
+)
+
 // symfonyTable is the inbox table with Symfony's default names.
 var symfonyTable = dbschema.Contract{
 	Table: "messenger_inbox",
@@ -106,9 +112,9 @@ func drillError(report drill.Report) error {
 	case drill.ResultProven:
 		return nil
 	case drill.ResultBroken:
-		return &runner.ExitError{Code: runner.ExitBroken, Err: errors.New("the contract is broken: " + report.Message)}
+		return &runner.ExitError{Code: exitBroken, Err: errors.New("the contract is broken: " + report.Message)}
 	case drill.ResultNotTried:
-		return &runner.ExitError{Code: runner.ExitNotTried, Err: errors.New(report.Message)}
+		return &runner.ExitError{Code: exitNotTried, Err: errors.New(report.Message)}
 	default:
 		return errors.New(report.Message)
 	}

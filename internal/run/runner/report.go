@@ -22,9 +22,6 @@ const (
 	ExitFailure   = 1
 	ExitTimeLimit = 3 // stopped by a time limit or a signal, with work left
 	ExitRefused   = 4 // refused to start; a retry would be refused too
-
-	ExitNotTried = ExitTimeLimit // a drill could not finish
-	ExitBroken   = ExitRefused   // a drill found the contract broken
 )
 
 // ExitError is an error that sets the exit code of the process.
