@@ -33,8 +33,8 @@ linters:
       # Imports run downwards only: internal/cli or internal/operator, controllers, internal/observe,
       # internal/policy, then the domain packages, then internal/postgres.
       rules:
-        # The policy and every internal package that it imports. The list is closed, so that no database,
-        # broker or cloud client can come in indirectly.
+        # The policy and every internal package that it imports. The list is closed, so that no database
+        # or broker client can come in indirectly.
         pure:
           list-mode: strict
           files:

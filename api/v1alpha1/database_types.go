@@ -55,8 +55,8 @@ type DatabaseSpec struct {
 	// +optional
 	MigrationSecretRef *SecretKeyReference `json:"migrationSecretRef,omitempty"`
 
-	// pruningSecretRef names the credentials of the role that prunes and renews records, writes the
-	// retention lease. It needs SELECT, INSERT, UPDATE and DELETE on the inbox table.
+	// pruningSecretRef names the credentials of the role that prunes and renews records, and
+	// writes the retention lease. It needs SELECT, INSERT, UPDATE and DELETE on the inbox table.
 	// Default: secretRef.
 	// +optional
 	PruningSecretRef *SecretKeyReference `json:"pruningSecretRef,omitempty"`

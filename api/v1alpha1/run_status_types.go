@@ -6,7 +6,8 @@ import (
 
 // PruningStatus describes the last and the next run.
 type PruningStatus struct {
-	// nextRun is the time of the next scheduled run. It is omitted while pruning is disabled.
+	// nextRun is the time of the next scheduled run. It is omitted while a run may neither delete
+	// nor renew records.
 	// +optional
 	NextRun *metav1.Time `json:"nextRun,omitempty"`
 	// lastRun is the last finished run. It is a dry run only if spec.pruning.dryRun was true.
@@ -23,7 +24,8 @@ type PruningStatus struct {
 type RunResult string
 
 const (
-	// RunDone means that no expired record is left.
+	// RunDone means that the run completed its work. Expired records remain after a dry run, after a
+	// run that only renews, and while deletion is on hold.
 	RunDone RunResult = "Done"
 	// RunTimeLimit means that expired records were left for the next run.
 	RunTimeLimit RunResult = "TimeLimit"

@@ -2,7 +2,7 @@
 // status, the observed [Facts] and the time into a [Decision]. The controller and the CLI both act on
 // it, so "inbox check" and the status agree.
 //
-// The package does no I/O and depends on no database, broker or cloud client. Start with these files:
+// The package does no I/O and depends on no database or broker client. Start with these files:
 //
 //   - evaluate.go: the steps of an evaluation, in order
 //   - permissions.go: when a run may renew or delete, and when the table may be migrated

@@ -143,8 +143,7 @@ func (s Settings) setOptions(query string) error {
 	return nil
 }
 
-// isIgnoredOption reports whether key is in ignoredOptions, or is an element of a PHP array such as
-// defaultTableOptions[charset].
+// isIgnoredOption reports whether key is in ignoredOptions, or is nested, like driverOptions[1].
 func isIgnoredOption(key string) bool {
 	return strings.Contains(key, "[") || slices.Contains(ignoredOptions, strings.ToLower(key))
 }
@@ -163,8 +162,7 @@ var libpqOptions = map[string][]string{
 	"target_session_attrs": {"any", "read-write", "read-only", "primary", "standby", "prefer-standby"},
 }
 
-// ignoredOptions, in lower case, have no effect. Nested options, such as driverOptions[1], are
-// ignored too.
+// ignoredOptions, in lower case, have no effect.
 var ignoredOptions = []string{
 	// Doctrine's own options
 	"serverversion", "server_version", "charset", "driver", "driverclass", "driver_class", "wrapperclass",

@@ -14,7 +14,7 @@ import (
 
 // Results of a run. They are the values of PruningRun.Result in the API.
 const (
-	ResultDone      = "Done"      // nothing expired is left
+	ResultDone      = "Done"      // the run completed its work
 	ResultTimeLimit = "TimeLimit" // expired records are left for the next run
 	ResultRefused   = "Refused"   // the run was not allowed to start or continue
 	ResultFailed    = "Failed"    // an error ended the run

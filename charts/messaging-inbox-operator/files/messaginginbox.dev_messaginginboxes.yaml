@@ -240,8 +240,8 @@ spec:
                       rule: '!self.contains(''\u0000'')'
                   pruningSecretRef:
                     description: |-
-                      pruningSecretRef names the credentials of the role that prunes and renews records, writes the
-                      retention lease. It needs SELECT, INSERT, UPDATE and DELETE on the inbox table.
+                      pruningSecretRef names the credentials of the role that prunes and renews records, and
+                      writes the retention lease. It needs SELECT, INSERT, UPDATE and DELETE on the inbox table.
                       Default: secretRef.
                     properties:
                       key:
@@ -1341,8 +1341,9 @@ spec:
                     - result
                     type: object
                   nextRun:
-                    description: nextRun is the time of the next scheduled run. It
-                      is omitted while pruning is disabled.
+                    description: |-
+                      nextRun is the time of the next scheduled run. It is omitted while a run may neither delete
+                      nor renew records.
                     format: date-time
                     type: string
                   rowsDeleted:

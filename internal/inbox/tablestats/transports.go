@@ -98,7 +98,7 @@ func ReadTransports(
 // additional index on the time and scan all of it for a transport without records.
 //
 // It skips renewed records, because their time was written by the operator and says nothing
-// about worker activity. They recognize these records by a nonzero xmax: renewal locks each row
+// about worker activity. It recognizes these records by a nonzero xmax: renewal locks each row
 // before the UPDATE, which leaves xmax set in the new row version until VACUUM freezes it. All
 // records that one run renews get the same timestamp, so each step of newestOfEach skips all of them.
 // If newestOfEach finds only renewed records, it returns the earliest time that it saw.

@@ -29,7 +29,7 @@ const Command = "job"
 // everyone who can read the Job, so it must not contain credentials.
 type Config struct {
 	Version int `json:"version"`
-	// Table names the inbox table and its columns.
+	// Table names the inbox table.
 	Table dbschema.Contract `json:"table,omitzero"`
 	// Database references the Secrets in SecretsDir. If nil, the run reads environment variables.
 	Database *v1alpha1.DatabaseSpec `json:"database,omitempty"`
