@@ -119,10 +119,15 @@ test-race: ## Run the tests of concurrent code with the race detector.
 	tests=$$(hack/select-tests internal/pruner -- $(PRUNER_RACE)) && \
 		CGO_ENABLED=1 go test -race $(INTEGRATION) -run "$$tests" ./internal/pruner
 
+# make test uses fixed seeds. -rapid.seed=0 and PRUNER_EPISODES select random seeds.
+OTHER_PROPERTIES = ./internal/redelivery ./internal/postgres
+PRUNER_MODEL     = -run 'Episodes|KeepsExactlyTheNeededRecords' ./test/prunermodel
+
 .PHONY: test-model
-test-model: ## Run the simulator and the pruner model for longer than make test does.
-	go test -count=1 -run 'Window|Renewal' ./test/simulation -rapid.checks=2000
-	PRUNER_EPISODES=50 go test -count=1 $(INTEGRATION) -run Episodes ./test/prunermodel
+test-model: ## Run the simulator, the property tests and the pruner model with random seeds.
+	go test -count=1 -run 'Window|Renewal' ./test/simulation -rapid.seed=0 -rapid.checks=2000
+	go test -count=1 $(OTHER_PROPERTIES) -rapid.seed=0
+	PRUNER_EPISODES=50 go test -count=1 $(INTEGRATION) $(PRUNER_MODEL)
 
 .PHONY: test-faults
 test-faults: ## Run a short version of make faults, and the tests of its brokers.
@@ -174,9 +179,10 @@ SOAK_TOPOLOGIES ?= 300000
 SOAK_EPISODES ?= 1000
 
 .PHONY: soak
-soak: ## Run the randomized tests for longer (SOAK_TOPOLOGIES, SOAK_EPISODES).
-	go test -count=1 -timeout 60m -run 'Window|Renewal' ./test/simulation -rapid.checks=$(SOAK_TOPOLOGIES)
-	PRUNER_EPISODES=$(SOAK_EPISODES) go test -count=1 -tags integration -timeout 8h -run Episodes ./test/prunermodel
+soak: ## Run the tests of make test-model for longer (SOAK_TOPOLOGIES, SOAK_EPISODES).
+	go test -count=1 -timeout 60m -run 'Window|Renewal' ./test/simulation -rapid.seed=0 -rapid.checks=$(SOAK_TOPOLOGIES)
+	go test -count=1 $(OTHER_PROPERTIES) -rapid.seed=0
+	PRUNER_EPISODES=$(SOAK_EPISODES) go test -count=1 -tags integration -timeout 8h $(PRUNER_MODEL)
 
 .PHONY: bench
 bench: ## Run the benchmarks of docs/reference/benchmarks.md.

@@ -15,6 +15,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/property"
 )
 
 // connectErrors are typical errors from servers, poolers and the network.
@@ -53,7 +54,7 @@ func messageWith(t *rapid.T, password string, cause error) string {
 
 // If the message depended on the password, its gaps would reveal the password.
 func TestClassify_IsIndependentOfPassword(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		cause := rapid.SampledFrom(connectErrors).Draw(t, "failure")
 		one, other := passwords().Draw(t, "one"), passwords().Draw(t, "other")
 		if first, second := messageWith(t, one, cause), messageWith(t, other, cause); first != second {
@@ -65,7 +66,7 @@ func TestClassify_IsIndependentOfPassword(t *testing.T) {
 // No error shows an echoed password during login. After login, classes 08 and 28 and the Detail
 // field do not.
 func TestClassify_OmitsEchoedPassword(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		one, other := passwords().Draw(t, "one"), passwords().Draw(t, "other")
 		for _, code := range []string{"28000", "3D000", "42501", "XX000", "P0001", "", "not a code"} {
 			echo := func(password string) error {

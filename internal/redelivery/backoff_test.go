@@ -8,6 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/property"
 )
 
 func delaysOf(strategy RetryStrategy) time.Duration {
@@ -204,7 +205,7 @@ func simulate(retries, delay int64, multiplier float64, maxDelay int64, jitter f
 }
 
 func TestBackoff_BoundsPHPFloats(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		// Vary the step to cover ratios with and without an exact binary representation.
 		step := rapid.SampledFrom([]Ratio{1, 1000, One / 128, One / 100, One / 10, One / 8, One / 4, One / 2, One})
 		ratioUpTo := func(label string, low, high Ratio) Ratio {

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"pgregory.net/rapid"
+
+	"github.com/messaginginbox/operator/test/support/property"
 )
 
 var (
@@ -77,7 +79,7 @@ func drawTransports(t *rapid.T) []Transport {
 }
 
 func TestTerms_AreNonNegativeAndAddUp(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		transports := drawTransports(t)
 		for i, w := range Require(transports).Windows {
 			sum := sumOfTerms(t, w, transports[i].Outbox)
@@ -116,7 +118,7 @@ func sumOfTerms(t *rapid.T, w Window, outbox string) (sum time.Duration) {
 // the window. Ratios grow by more than floatError.
 func TestWindow_IsMonotonic(t *testing.T) {
 	growing := slices.Concat([]string{"multiplier", "jitter"}, settingNames, countNames)
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		before := drawTransports(t)
 		which := rapid.IntRange(0, 2).Draw(t, "which transport grows")
 		field := rapid.SampledFrom(growing).Draw(t, "what grows")

@@ -6,25 +6,14 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"math/rand/v2"
 	"os"
 	"slices"
-	"strconv"
 	"testing"
 	"time"
 
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
 )
-
-// Environment variables for the number of episodes and the first of their consecutive seeds.
-const (
-	episodesVariable = "PRUNER_EPISODES"
-	seedVariable     = "PRUNER_SEED"
-)
-
-// defaultEpisodes is the number of episodes in make test.
-const defaultEpisodes = 10
 
 // maxFailedEpisodes is the number of failed episodes that ends the test.
 const maxFailedEpisodes = 10
@@ -38,13 +27,18 @@ func TestMain(m *testing.M) {
 
 func TestPrune_MatchesModelInRandomEpisodes(t *testing.T) {
 	t.Parallel()
-	count := number(t, episodesVariable, defaultEpisodes)
-	first := number(t, seedVariable, rand.Uint64N(1<<40))
-	t.Logf("%d episodes from %s=%d", count, seedVariable, first)
+	seeds := requestedSeeds(t)
+	if seeds == nil {
+		seeds = fixedEpisodeSeeds
+	}
 	s := must.Get(newHarness(t.Context(), pgtest.Run(t, pgtest.Options{Settings: map[string]string{"deadlock_timeout": "50ms"}}))).Or(t)
 	failed := 0
-	for seed := first; seed < first+count && failed < maxFailedEpisodes; seed++ {
+	for _, seed := range seeds {
+		if failed == maxFailedEpisodes {
+			break
+		}
 		passed := t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
+			explainReplay(t, seed, "fixedEpisodeSeeds")
 			began := time.Now()
 			description, violations, err := s.play(t.Context(), seed)
 			if err == nil && len(violations) == 0 {
@@ -57,7 +51,7 @@ func TestPrune_MatchesModelInRandomEpisodes(t *testing.T) {
 			if err != nil {
 				t.Error("the episode could not be played: ", err)
 			}
-			t.Logf("%d violations; again with %s=%d %s=1\n%s", len(violations), seedVariable, seed, episodesVariable, description)
+			t.Logf("%d violations\n%s", len(violations), description)
 		})
 		if !passed {
 			failed++
@@ -66,17 +60,4 @@ func TestPrune_MatchesModelInRandomEpisodes(t *testing.T) {
 	for _, what := range slices.Sorted(maps.Keys(s.coverage)) {
 		t.Logf("%5d %s", s.coverage[what], what)
 	}
-}
-
-func number(t *testing.T, variable string, otherwise uint64) uint64 {
-	t.Helper()
-	text := os.Getenv(variable)
-	if text == "" {
-		return otherwise
-	}
-	n, err := strconv.ParseUint(text, 10, 64)
-	if err != nil {
-		t.Fatalf("%s: %v", variable, err)
-	}
-	return n
 }

@@ -5,7 +5,6 @@ package prunermodel
 import (
 	"context"
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"testing"
 	"time"
@@ -53,21 +52,26 @@ var (
 func TestRenewal_KeepsExactlyTheNeededRecords(t *testing.T) {
 	t.Parallel()
 	server := pgtest.Run(t, pgtest.Options{})
-	seed := number(t, seedVariable, rand.Uint64N(1<<40))
-	t.Logf("%s=%d", seedVariable, seed)
-	for name, d := range map[string]deployment{"doctrine": onDoctrine, "amqp": onAMQP, "suspended": suspended} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			m := newRenewalModel(t, server, d, seed)
-			must.Succeed(t, m.play())
-			t.Logf("retention %s, %d redispatches, %d missed runs", m.options.Retention, m.redispatches, m.missedRuns)
-			if m.redispatches == 0 || m.missedRuns == 0 {
-				t.Error("the episode lacks a redispatch or an outage")
-			}
-			m.settle()
-			must.Succeed(t, m.checkRecords("the pruner"))
-			must.Equal(t, len(m.recordIDs()), len(m.messages), "records left")
-		})
+	seeds := fixedRenewalSeeds
+	if requested := requestedSeeds(t); requested != nil {
+		seeds = requested[:1] // one of these episodes takes as long as many of the pruner's
+	}
+	for _, seed := range seeds {
+		for name, d := range map[string]deployment{"doctrine": onDoctrine, "amqp": onAMQP, "suspended": suspended} {
+			t.Run(fmt.Sprint(name, " seed ", seed), func(t *testing.T) {
+				t.Parallel()
+				explainReplay(t, seed, "fixedRenewalSeeds")
+				m := newRenewalModel(t, server, d, seed)
+				must.Succeed(t, m.play())
+				t.Logf("retention %s, %d redispatches, %d missed runs", m.options.Retention, m.redispatches, m.missedRuns)
+				if m.redispatches == 0 || m.missedRuns == 0 {
+					t.Error("the episode lacks a redispatch or an outage")
+				}
+				m.settle()
+				must.Succeed(t, m.checkRecords("the pruner"))
+				must.Equal(t, len(m.recordIDs()), len(m.messages), "records left")
+			})
+		}
 	}
 }
 

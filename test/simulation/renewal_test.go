@@ -9,6 +9,7 @@ import (
 
 	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/property"
 )
 
 const episodesPerDeployment = 10
@@ -65,7 +66,7 @@ func (d *deployment) exceedMaxAge() {
 }
 
 func TestRenewal_KeepsNeededRecords(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		d, seed := drawDeployment(t), rapid.Uint64().Draw(t, "seed")
 		if rapid.Bool().Draw(t, "shared") {
 			d.retention = 0 // another resource prunes the transport, limited only by the safe cutoff
@@ -85,7 +86,7 @@ func TestRenewal_KeepsNeededRecords(t *testing.T) {
 // Scans ignore unreadable messages in work queues: the simulated one, others, or both. Every episode
 // also checks that the safe cutoff keeps advancing.
 func TestRenewal_IgnoresUnreadableMessagesInWorkQueues(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		d, seed := drawDeployment(t), rapid.Uint64().Draw(t, "seed")
 		d.retention, d.namesQueues = 0, true
 		d.unreadable = rapid.IntRange(0, 3).Draw(t, "unreadable") < 3

@@ -1,7 +1,6 @@
 package simulation
 
 import (
-	"math/rand/v2"
 	"testing"
 	"time"
 
@@ -177,9 +176,11 @@ func TestRun_IsDeterministic(t *testing.T) {
 		{Name: "failed", Type: redelivery.Doctrine, MaxAge: declared(time.Hour)},
 	}
 	route := must.Get(RouteOf("orders", transports)).Or(t)
-	seed := rand.Uint64()
-	first, second := Run(route, NewRandom(seed)), Run(route, NewRandom(seed))
-	must.EqualList(t, texts(first), texts(second), "seed", seed)
+	for seed := range uint64(10) {
+		first := Run(route, NewRandom(seed))
+		second := Run(route, NewRandom(seed))
+		must.EqualList(t, texts(first), texts(second), "seed", seed)
+	}
 }
 
 func texts(s Result) (texts []string) {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/property"
 )
 
 // undeclaredQueue is a Doctrine failure transport that the manifest omits.
@@ -78,7 +79,7 @@ func (e *episode) overstay(s *hop) {
 // With the operator, no message has more effects than with Symfony alone, which keeps the record for
 // inbox.retention. Once the message is gone, the safe cutoff catches up.
 func TestRenewal_IsNeverWorseThanSymfonyAlone(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		d, seed := drawUndeclared(t), rapid.Uint64().Draw(t, "seed")
 		var e *episode
 		for i := uint64(0); i < episodesPerDeployment && (e == nil || e.violation == ""); i++ {

@@ -9,15 +9,16 @@ import (
 
 	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/property"
 )
 
 // adversaries is the number of Random adversaries per topology, in addition to WorstCase.
 const adversaries = 8
 
 // No topology or adversary may cause a redelivery after the window. A failure prints the timeline
-// and a seed for -rapid.seed. "make soak" checks more topologies.
+// and a seed for -rapid.seed. "make soak" checks more topologies, with random seeds.
 func TestWindow_CoversEveryRedelivery(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		transports := topology(t, false)
 		for _, window := range redelivery.Require(transports).Windows {
 			if window.Covered {
@@ -48,7 +49,7 @@ func checkResult(t *rapid.T, window redelivery.Window, result Result) {
 // If all transports share the settings of spec.redelivery, the window must be close to the latest
 // redelivery. withUniformSettings removes the cases that the formula overestimates.
 func TestWindow_IsTight(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		transports := withUniformSettings(topology(t, false))
 		for _, window := range redelivery.Require(transports).Windows {
 			if !window.Covered {
@@ -90,7 +91,7 @@ func withUniformSettings(transports []redelivery.Transport) []redelivery.Transpo
 
 // Endless and unbounded routes have no finite window.
 func TestWindow_EndlessRouteIsUnbounded(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		transports := topology(t, true)
 		for i := range transports {
 			if rapid.IntRange(0, 3).Draw(t, "undeclared") == 3 {
