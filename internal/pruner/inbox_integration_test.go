@@ -64,10 +64,12 @@ func newInboxAt(t testing.TB, url string, c dbschema.Contract, columnType string
 	return i
 }
 
-// connect opens a connection as the command line does.
+// connect opens a connection as the command line does, but with long timeouts. The server must not end
+// a session that holds a lock for a test.
 func (i *inbox) connect(url string) *pgx.Conn {
 	i.t.Helper()
-	return connect.Limited(i.t, connect.Config(i.t, url), postgres.Limits{StatementTimeout: 10 * time.Minute})
+	limits := postgres.Limits{StatementTimeout: 10 * time.Minute, IdleInTransactionTimeout: 10 * time.Minute}
+	return connect.Limited(i.t, connect.Config(i.t, url), limits)
 }
 
 func (i *inbox) exec(statement string, arguments ...any) {
@@ -117,6 +119,35 @@ func (i *inbox) prune(o Options) Report {
 func (i *inbox) pruneSlowly(o Options, pause time.Duration) Report {
 	i.t.Helper()
 	return must.Get(Prune(i.t.Context(), i.connect(i.url), o, func(Progress) { time.Sleep(pause) })).Or(i.t)
+}
+
+// pruneWatching is like prune, but passes every progress report to watch. watch runs between two
+// statements of the run, so it can change the database or the run's limits at an exact point.
+func (i *inbox) pruneWatching(o Options, watch func(*run, Progress)) Report {
+	i.t.Helper()
+	var r *run
+	r = newRun(i.connect(i.url), o, func(p Progress) { watch(r, p) })
+	err := r.prune(i.t.Context())
+	return must.Get(r.complete(i.t.Context(), err)).Or(i.t)
+}
+
+// expire lets the run reach its time limit now. A short MaxDuration would also limit the preflight.
+func expire(r *run) { r.until = time.Now() }
+
+// pruneWhileLocked is like prune, but reaches the time limit after it has waited for a lock several
+// times: often enough to shrink the batch to one record and to consider skipping that record.
+func (i *inbox) pruneWhileLocked(o Options) Report {
+	i.t.Helper()
+	const maxWaits = 10
+	waits := 0
+	return i.pruneWatching(o, func(r *run, p Progress) {
+		if p.Waiting == waitingForLock {
+			waits++
+		}
+		if waits == maxWaits {
+			expire(r)
+		}
+	})
 }
 
 // expect checks the result, reason and row count of a report.

@@ -36,9 +36,7 @@ func TestPrune_ReportsLockedPartition(t *testing.T) {
 			i.fill(200, week+time.Hour)
 			other := i.connect(i.url)
 			pgtest.Execute(t, other, "BEGIN", "LOCK TABLE part1 IN "+mode+" MODE")
-			o := i.options()
-			o.MaxDuration = 3 * time.Second
-			r := i.prune(o)
+			r := i.pruneWhileLocked(i.options())
 			i.expect(r, ResultTimeLimit, ReasonLockTimeout, 0)
 			must.Contain(t, r.Message, "Lock on part1")
 			pgtest.Execute(t, other, "COMMIT")

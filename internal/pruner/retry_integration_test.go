@@ -13,7 +13,6 @@ import (
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgbouncer"
 	"github.com/messaginginbox/operator/test/support/pgtest"
-	"github.com/messaginginbox/operator/test/support/wait"
 )
 
 func TestPrune_SkipsLockedRecords(t *testing.T) {
@@ -40,10 +39,16 @@ func TestPrune_RetriesSkippedRecords(t *testing.T) {
 	i.fill(20000, week+time.Hour)
 	worker := i.connect(i.url)
 	pgtest.Execute(t, worker, "BEGIN", "SELECT 1 FROM messenger_inbox ORDER BY handled_at LIMIT 2 FOR UPDATE")
-	execLater(t, 700*time.Millisecond, worker, "COMMIT")
 	o := i.options()
 	o.BatchSize = 500
-	i.expect(i.pruneSlowly(o, 50*time.Millisecond), ResultDone, ReasonCompleted, 20000)
+	locked := true
+	r := i.pruneWatching(o, func(_ *run, p Progress) {
+		if locked && p.RowsDeleted > 0 { // the run has skipped the two oldest records
+			locked = false
+			pgtest.Execute(t, worker, "COMMIT")
+		}
+	})
+	i.expect(r, ResultDone, ReasonCompleted, 20000)
 }
 
 func TestPrune_WaitsForTableLockDuringRun(t *testing.T) {
@@ -51,16 +56,18 @@ func TestPrune_WaitsForTableLockDuringRun(t *testing.T) {
 	i := newInbox(t)
 	i.fill(1000, week+time.Hour)
 	worker := i.connect(i.url)
-	conn := i.connect(i.url)
-	locked := false
-	r, err := Prune(context.Background(), conn, func() Options { o := i.options(); o.BatchSize = 100; return o }(), func(p Progress) {
-		if !locked && p.RowsDeleted >= 300 {
-			locked = true
+	o := i.options()
+	o.BatchSize = 100
+	hasLocked := false
+	r := i.pruneWatching(o, func(_ *run, p Progress) {
+		switch {
+		case p.Waiting == waitingForLock:
+			pgtest.Execute(t, worker, "COMMIT")
+		case !hasLocked && p.RowsDeleted >= 300:
+			hasLocked = true
 			pgtest.Execute(t, worker, "BEGIN", "LOCK TABLE messenger_inbox IN ACCESS EXCLUSIVE MODE")
-			execLater(t, time.Second, worker, "COMMIT")
 		}
 	})
-	must.Succeed(t, err)
 	i.expect(r, ResultDone, ReasonCompleted, 1000)
 	if r.Retries == 0 {
 		t.Error("the run did not meet the lock")
@@ -84,10 +91,8 @@ func expectWaitForTableLock(t *testing.T, i *inbox, mode string) {
 	worker := i.connect(i.url)
 	pgtest.Execute(t, worker, "BEGIN", "LOCK TABLE messenger_inbox IN "+mode+" MODE")
 	o := i.options()
-	o.MaxDuration = 3 * time.Second
-	i.expect(i.prune(o), ResultTimeLimit, ReasonLockTimeout, 0)
+	i.expect(i.pruneWhileLocked(o), ResultTimeLimit, ReasonLockTimeout, 0)
 	waits := 0
-	o.MaxDuration = time.Minute
 	r, err := Prune(t.Context(), i.connect(i.url), o, func(p Progress) {
 		if p.Waiting == waitingForLock {
 			if waits++; waits == 3 {
@@ -110,22 +115,36 @@ func TestPrune_AppliesLockTimeoutBehindPooler(t *testing.T) {
 	pooler := pgbouncer.Run(t, pgtest.Shared(t), pgbouncer.Options{Mode: pgbouncer.Transaction})
 	i.url = pooler.URL(i.conn.Config().Database)
 	o := i.options()
-	o.MaxDuration = 3 * time.Second
-	i.expect(i.prune(o), ResultTimeLimit, ReasonLockTimeout, 0)
+	i.expect(i.pruneWhileLocked(o), ResultTimeLimit, ReasonLockTimeout, 0)
 }
 
 func TestPrune_ShrinksBatchesAfterStatementTimeout(t *testing.T) {
 	t.Parallel()
 	i := newInbox(t)
 	i.fill(600, week+time.Hour)
-	i.exec(`CREATE FUNCTION slow() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM pg_sleep(0.002); RETURN OLD; END'`)
-	i.exec("CREATE TRIGGER slow BEFORE DELETE ON messenger_inbox FOR EACH ROW EXECUTE FUNCTION slow()")
+	i.exec("CREATE SEQUENCE batches")
+	i.exec(`CREATE FUNCTION hang_once() RETURNS trigger LANGUAGE plpgsql
+		AS $$ BEGIN IF nextval('public.batches') = 2 THEN PERFORM pg_sleep(3600); END IF; RETURN NULL; END $$`)
+	i.exec("CREATE TRIGGER hang_once BEFORE DELETE ON messenger_inbox EXECUTE FUNCTION hang_once()")
 	o := i.options()
-	o.StatementTimeout = 500 * time.Millisecond
-	r := i.prune(o)
+	o.BatchSize = 100
+	var deleted []int64 // the total after each batch
+	r := i.pruneWatching(o, func(r *run, p Progress) {
+		r.session.statementTimeout = defaultStatementTimeout
+		if p.Waiting != "" {
+			return
+		}
+		deleted = append(deleted, p.RowsDeleted)
+		if len(deleted) == 1 { // only the batch that hangs gets a short timeout
+			r.session.statementTimeout = 2 * time.Second
+		}
+	})
 	i.expect(r, ResultDone, ReasonCompleted, 600)
-	if r.Retries == 0 || r.Batches < 3 {
-		t.Errorf("%d retries, %d batches", r.Retries, r.Batches)
+	if r.Retries == 0 || len(deleted) < 2 {
+		t.Fatalf("%d retries, %d batches", r.Retries, r.Batches)
+	}
+	if before, after := deleted[0], deleted[1]-deleted[0]; after > before/2 {
+		t.Errorf("a batch has %d records before the timeout and %d after it", before, after)
 	}
 }
 
@@ -160,34 +179,24 @@ func TestPrune_YieldsBeforeDeadlockAbortsHandler(t *testing.T) {
 	i.exec(`ALTER DATABASE ` + pgx.Identifier{i.conn.Config().Database}.Sanitize() + ` SET deadlock_timeout = '200ms'`)
 	i.exec(`INSERT INTO messenger_inbox VALUES ('orders', 'first', now() - interval '9 days'),
 		('orders', 'second', now() - interval '8 days')`)
+	// A sequence keeps its value when the batch is rolled back.
+	i.exec("CREATE SEQUENCE lock_timeout_ms MINVALUE 0")
+	i.exec(`CREATE FUNCTION note_timeout() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
+		PERFORM setval('public.lock_timeout_ms', setting::bigint) FROM pg_settings WHERE name = 'lock_timeout';
+		RETURN NULL; END $$`)
+	i.exec("CREATE TRIGGER note_timeout BEFORE DELETE ON messenger_inbox EXECUTE FUNCTION note_timeout()")
 	handler := i.connect(i.url)
 	pgtest.Execute(t, handler, "BEGIN", "DELETE FROM messenger_inbox WHERE message_id = 'second'")
 	o := i.options()
 	o.LockTimeout = time.Minute
-	conn := i.connect(i.url)
-	ended := async.Run(t, func(ctx context.Context) Report {
-		report, _ := Prune(ctx, conn, o, nil) // the report includes any failure
-		return report
-	})
-	wait.Until(t, "the run waits for the handler", func() bool {
-		return i.number("SELECT count(*) FROM pg_stat_activity WHERE $1::int = ANY (pg_blocking_pids(pid))", handler.PgConn().PID()) > 0
-	})
-	time.Sleep(300 * time.Millisecond) // PostgreSQL checks for a deadlock once, after deadlock_timeout
-	pgtest.Execute(t, handler, "DELETE FROM messenger_inbox WHERE message_id = 'first'", "COMMIT")
-	must.Equal(t, (<-ended).Result, ResultDone, "result of the run")
-}
-
-// execLater executes the statement after a delay. The test's cleanup waits for it.
-func execLater(t *testing.T, after time.Duration, conn *pgx.Conn, statement string) {
-	t.Helper()
-	done := make(chan error, 1)
-	time.AfterFunc(after, func() {
-		_, err := conn.Exec(context.Background(), statement)
-		done <- err
-	})
-	t.Cleanup(func() {
-		if err := <-done; err != nil {
-			t.Errorf("%s: %v", statement, err)
+	r := i.pruneWatching(o, func(_ *run, p Progress) {
+		if p.Waiting != waitingForLock {
+			return
 		}
+		must.Equal(t, i.number("SELECT last_value FROM lock_timeout_ms"), 100, "the run's lock_timeout in ms")
+		// The run has released the first record, so the handler can take it.
+		pgtest.Execute(t, handler, "DELETE FROM messenger_inbox WHERE message_id = 'first'", "COMMIT")
 	})
+	must.Equal(t, r.Result, ResultDone, "result of the run")
+	must.Equal(t, r.Retries, 1, "retries")
 }
