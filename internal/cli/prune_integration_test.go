@@ -235,11 +235,18 @@ func TestPrune_StopsAtTimeLimit(t *testing.T) {
 	t.Parallel()
 	url := newSlowInbox(t)
 	const spec = "pruning: {maxDuration: 3s}"
-	o := finish(t, command(url, pruneArgs(t, spec)...), nil)
-	if r := o.report(t); o.code != 3 || r.Result != "TimeLimit" || r.RowsDeleted == 0 || r.RowsDeleted == 3000 {
-		t.Errorf("exit code %d, %s%s", o.code, o.stdout, o.stderr)
+	// The limit includes the preflight, so a run on a busy machine may stop before its first batch.
+	wait.Until(t, "a run deletes records before its time limit", func() bool {
+		o := finish(t, command(url, pruneArgs(t, spec)...), nil).must(t, 3)
+		r := o.report(t)
+		must.Equal(t, r.Result, "TimeLimit")
+		must.Equal(t, recordsLeft(t, url), 3010-r.RowsDeleted, "remaining records")
+		return r.RowsDeleted > 0
+	})
+	if recordsLeft(t, url) == 10 {
+		t.Error("the run deleted all expired records despite its time limit")
 	}
-	o = finish(t, command(url, pruneConfig(t, spec).Args()...), nil)
+	o := finish(t, command(url, pruneConfig(t, spec).Args()...), nil)
 	if r := o.report(t); o.code != 0 || r.Result != "TimeLimit" {
 		t.Errorf("as a Job: exit code %d, %s%s", o.code, o.stdout, o.stderr)
 	}
