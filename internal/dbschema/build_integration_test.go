@@ -15,6 +15,7 @@ import (
 	"github.com/messaginginbox/operator/test/support/async"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
+	"github.com/messaginginbox/operator/test/support/wait"
 	"github.com/messaginginbox/operator/test/symfony"
 )
 
@@ -33,13 +34,19 @@ func startBuild(t *testing.T, db *testDatabase, options ApplyOptions) *build {
 	return startBuildAt(t, db, db.url, options)
 }
 
+// prepareBuild opens the writer's transaction and connects the builder to url, but does not call Apply.
+func prepareBuild(t *testing.T, db *testDatabase, url string) *build {
+	t.Helper()
+	b := &build{db: db, builder: pgtest.Connect(t, url), digest: db.compare(defaultContract).Plan.Digest()}
+	b.writer = must.Get(pgtest.Connect(t, db.url).Begin(t.Context())).Or(t)
+	pgtest.Execute(t, b.writer, oneRecord)
+	return b
+}
+
 // startBuildAt is like startBuild, but the build connects to url.
 func startBuildAt(t *testing.T, db *testDatabase, url string, options ApplyOptions) *build {
 	t.Helper()
-	b := &build{db: db, builder: pgtest.Connect(t, url), digest: db.compare(defaultContract).Plan.Digest()}
-	writer := must.Get(pgtest.Connect(t, db.url).Begin(t.Context())).Or(t)
-	pgtest.Execute(t, writer, oneRecord)
-	b.writer = writer
+	b := prepareBuild(t, db, url)
 	ctx, cancel := context.WithCancel(t.Context())
 	t.Cleanup(cancel)
 	b.cancel = cancel
@@ -94,8 +101,14 @@ func TestIndexBuild_RecoversFromTerminatedSession(t *testing.T) {
 
 func TestIndexBuild_RecoversFromTimeout(t *testing.T) {
 	t.Parallel()
-	b := startBuild(t, newDatabase(t, symfony.InboxTable), ApplyOptions{BuildTimeout: 3 * time.Second})
-	assertFailure(t, <-b.done, errclass.Transient, errclass.ReasonStatementTimeout, "timed out after 3s")
+	db := newDatabase(t, symfony.InboxTable)
+	b := prepareBuild(t, db, db.url)
+	// On a busy machine, a build may time out before it has created the index.
+	wait.Until(t, "a build leaves an invalid index", func() bool {
+		_, err := Apply(t.Context(), b.builder, defaultContract, b.digest, ApplyOptions{BuildTimeout: time.Second})
+		assertFailure(t, err, errclass.Transient, errclass.ReasonStatementTimeout, "timed out after 1s")
+		return t.Failed() || db.count("SELECT count(*) FROM pg_index WHERE NOT indisvalid") > 0
+	})
 	b.recovers()
 }
 
