@@ -17,6 +17,16 @@ func (p *Pools) Len() int {
 	return p.count(func(t *target) bool { return t.pool != nil })
 }
 
+// Dials returns the number of dials in progress.
+func (p *Pools) Dials() int {
+	return p.count(func(t *target) bool { return t.dialing })
+}
+
+// SetConnectTimeout changes the timeout of later dials. No dial may be in progress.
+func (p *Pools) SetConnectTimeout(timeout time.Duration) {
+	p.options.Limits.ConnectTimeout = timeout
+}
+
 // CheckHealth runs rounds of health checks, and waits for each to finish.
 func (p *Pools) CheckHealth(ctx context.Context, rounds int) {
 	for range rounds {

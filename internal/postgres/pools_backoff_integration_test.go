@@ -68,46 +68,40 @@ func TestGet_BacksOffExponentially(t *testing.T) {
 	t.Parallel()
 	clock := new(manualClock)
 	p := newPools(t, postgres.PoolOptions{Clock: clock.now, Limits: postgres.Limits{ConnectTimeout: 200 * time.Millisecond}})
-	address, connections := countingHost(t)
-	unresponsive := "postgresql://u:hunter22@" + address + "/d?sslmode=disable"
-	getTimesOut := func(url string) {
+	address := unresponsiveHost(t)
+	// backoffAfterGet returns the remaining backoff once Get and any dial that it started have ended.
+	backoffAfterGet := func(password string) time.Duration {
 		t.Helper()
-		_, err := p.Get(t.Context(), "a", connect.Config(t, url))
+		config := connect.Config(t, "postgresql://u:"+password+"@"+address+"/d?sslmode=disable")
+		_, err := p.Get(t.Context(), "a", config)
 		assertTimeout(t, err, address)
+		wait.Until(t, "the dial has ended", func() bool { return p.Dials() == 0 })
+		return p.RetryAfter(config)
 	}
-	getTimesOut(unresponsive)
-	attempts := int64(1)
-	for _, backoff := range []time.Duration{15, 30, 60, 60} {
-		clock.advance(backoff*time.Second - 1)
-		getTimesOut(unresponsive)
-		if got := connections.Load(); got != attempts {
-			t.Errorf("%d attempts within %ds, want %d", got, backoff, attempts)
-		}
-		clock.advance(1)
-		getTimesOut(unresponsive)
-		attempts++
-		wait.Until(t, "another attempt", func() bool { return connections.Load() == attempts })
+	for _, backoff := range []time.Duration{15 * time.Second, 30 * time.Second, time.Minute, time.Minute} {
+		must.Equal(t, backoffAfterGet("hunter22"), backoff, "backoff after a dial")
+		clock.advance(backoff - time.Nanosecond)
+		must.Equal(t, backoffAfterGet("hunter22"), time.Nanosecond, "rest of the backoff, which a dial would restart")
+		clock.advance(time.Nanosecond)
 	}
-	getTimesOut(strings.Replace(unresponsive, "hunter22", "hunter23", 1))
-	wait.Until(t, "an attempt with another password", func() bool { return connections.Load() == attempts+1 })
+	must.Equal(t, backoffAfterGet("hunter22"), time.Minute, "backoff after the last dial")
+	must.Equal(t, backoffAfterGet("hunter23"), 15*time.Second, "backoff with another password")
 }
 
 func TestGet_WaitsBrieflyForRedial(t *testing.T) {
 	t.Parallel()
-	const timeout = 3 * time.Second
 	clock := new(manualClock)
-	p := newPools(t, postgres.PoolOptions{Clock: clock.now, Limits: postgres.Limits{ConnectTimeout: timeout}})
+	p := newPools(t, postgres.PoolOptions{Clock: clock.now, Limits: postgres.Limits{ConnectTimeout: 200 * time.Millisecond}})
 	address := unresponsiveHost(t)
 	unresponsive := connect.Config(t, "postgresql://u:p@"+address+"/d?sslmode=disable")
 	_, err := p.Get(t.Context(), "a", unresponsive)
 	assertTimeout(t, err, address)
+
 	clock.advance(15 * time.Second)
-	started := time.Now()
+	p.SetConnectTimeout(3 * time.Minute)
 	_, err = p.Get(t.Context(), "a", unresponsive)
 	assertTimeout(t, err, address)
-	if took := time.Since(started); took > timeout-time.Second {
-		t.Errorf("Get took %s", took)
-	}
+	must.Equal(t, p.Dials(), 1, "dials in progress after Get")
 }
 
 func TestGet_DoesNotCacheFastFailure(t *testing.T) {
