@@ -68,6 +68,7 @@ func TestProbe_SurvivesHostileServers(t *testing.T) {
 	server := brokers.RunRedis(t)
 	redisDo(t, brokers.Dial(t, server.URL()), "XGROUP CREATE orders symfony 0 MKSTREAM")
 	healthy := newTarget(t, redelivery.Redis, server.URL()+"/orders", probe.Place{})
+	healthy.Timeout = retryTimeout
 	retained := hostile.PeakLiveHeap(func() {
 		var probes sync.WaitGroup
 		slots := make(chan struct{}, concurrentProbes)
@@ -78,20 +79,13 @@ func TestProbe_SurvivesHostileServers(t *testing.T) {
 				mustFailSafely(t, name, target)
 			})
 		}
-		// Allow for a busy machine stalling a single probe.
-		timeouts := 0
 		for range 20 {
-			if _, err := probe.Probe(t.Context(), healthy); isTimeout(err) {
-				timeouts++
-			} else if err != nil {
+			if _, err := probe.Probe(t.Context(), healthy); err != nil {
 				t.Errorf("the healthy Redis failed: %v", err)
 			}
 			time.Sleep(50 * time.Millisecond)
 		}
 		probes.Wait()
-		if timeouts > 1 {
-			t.Errorf("%d of 20 probes of the healthy Redis timed out", timeouts)
-		}
 	})
 	t.Logf("%d servers, %d at once, retained %d KiB", len(targets), concurrentProbes, retained>>10)
 	if retained > maxRetainedBytes {
@@ -146,7 +140,10 @@ func mustFailSafely(t *testing.T, name string, target probe.Target) {
 // Unresponsive brokers delay only the probes of their own namespace.
 func TestObserver_IsolatesNamespaces(t *testing.T) {
 	t.Parallel()
-	const brokerCount = 40
+	const (
+		brokerCount        = 40
+		probesPerNamespace = concurrentProbes / 4
+	)
 	var requests atomic.Int64
 	servers := map[string]hostile.Behavior{}
 	for i := range brokerCount {
@@ -155,30 +152,29 @@ func TestObserver_IsolatesNamespaces(t *testing.T) {
 			hostile.Unresponsive(ctx, connection)
 		}
 	}
-	var unresponsive []probe.Target
-	for _, address := range hostile.Run(t, servers) {
-		unresponsive = append(unresponsive, newTarget(t, redelivery.Redis, "redis://"+address+"/orders", probe.Place{}))
-	}
 	server := brokers.RunRedis(t)
 	redisDo(t, brokers.Dial(t, server.URL()), "XGROUP CREATE orders symfony 0 MKSTREAM")
-	ended := make(chan string, 2)
-	observer := probe.NewObserver(time.Hour, time.Now, func(owner string) { ended <- owner })
-	t.Cleanup(observer.Close)
-	observer.Results("hostile/orders", unresponsive)
-	observer.Results("hostile/others", unresponsive[:brokerCount/2])
-	time.Sleep(100 * time.Millisecond) // let the other namespace's probes start or queue
-	healthy := []probe.Target{newTarget(t, redelivery.Redis, server.URL()+"/orders", probe.Place{})}
-	observer.Results("shop/orders", healthy)
-	must.Equal(t, <-ended, "shop/orders", "the first owner to finish")
-	// If our probe had waited for a slot, the other namespace's queued probes would have started.
-	if otherProbes := requests.Load(); otherProbes >= concurrentProbes {
-		t.Errorf("the healthy probe ended after %d probes of the other namespace had started", otherProbes)
+	observer := probe.NewObserver(time.Hour, time.Now, func(string) {})
+	t.Cleanup(observer.Close) // runs after the brokers have closed their connections, which ends the probes
+	// No probe times out, so the unresponsive brokers keep their slots until the test ends.
+	targetsAt := func(url string) []probe.Target {
+		target := newTarget(t, redelivery.Redis, url+"/orders", probe.Place{})
+		target.Timeout = time.Hour
+		return []probe.Target{target}
 	}
-	for resultTimedOut(observer.Results("shop/orders", healthy)[0]) {
-		restartProbes(observer, "shop/orders", healthy)
-		wait.Until(t, "the healthy target is probed again", func() bool { return <-ended == "shop/orders" })
+	for name, address := range hostile.Run(t, servers) {
+		observer.Results("hostile/"+name, targetsAt("redis://"+address))
 	}
-	if seen := observer.Results("shop/orders", healthy)[0]; seen.Seen == nil {
-		t.Errorf("no observation: %v", seen.Failure)
+	wait.Until(t, "the other namespace uses all its slots", func() bool { return requests.Load() >= probesPerNamespace })
+
+	healthy := targetsAt(server.URL())
+	var result queuestate.Result
+	wait.Until(t, "the healthy probe has ended", func() bool {
+		result = observer.Results("shop/orders", healthy)[0]
+		return !result.At.IsZero()
+	})
+	if result.Seen == nil {
+		t.Errorf("no observation: %v", result.Failure)
 	}
+	must.Equal(t, requests.Load(), probesPerNamespace, "probes of the other namespace")
 }
