@@ -42,9 +42,9 @@ func newAMQPProbe(t Target) *amqpProbe {
 		p.virtualHost = t.option("vhost", "/")
 		p.queues = []string{"messages"}
 	case t.dsn.Scheme == "amqps":
-		p.endpoint = "https://" + net.JoinHostPort(host, "15671")
+		p.endpoint = "https://" + net.JoinHostPort(host, cmp.Or(t.managementPort, "15671"))
 	default:
-		p.endpoint = "http://" + net.JoinHostPort(host, "15672")
+		p.endpoint = "http://" + net.JoinHostPort(host, cmp.Or(t.managementPort, "15672"))
 	}
 	if t.Place.Queue != "" {
 		p.queues = []string{t.Place.Queue}

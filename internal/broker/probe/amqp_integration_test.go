@@ -4,9 +4,6 @@ package probe_test
 
 import (
 	"fmt"
-	"io"
-	"math/rand/v2"
-	"net"
 	"net/http/httptest"
 	"net/http/httputil"
 	"net/url"
@@ -252,7 +249,6 @@ func testAMQPMissingCounts(t *testing.T, server *brokers.RabbitMQ) {
 }
 
 // testAMQPDSN probes through a DSN that sets the virtual host and several queues.
-// The management API must listen on its default port.
 func testAMQPDSN(t *testing.T, server *brokers.RabbitMQ) {
 	server.Manage(t, "vhosts/shop%2Feu", "")
 	server.Manage(t, "permissions/shop%2Feu/guest", `{"configure": ".*", "write": ".*", "read": ".*"}`)
@@ -262,36 +258,11 @@ func testAMQPDSN(t *testing.T, server *brokers.RabbitMQ) {
 	publish(t, channel, "low", amqp.Table{"x-message-ttl": int64(7_200_000)}, amqp.Publishing{Timestamp: first},
 		amqp.Publishing{Timestamp: first})
 	publish(t, channel, "other", nil, amqp.Publishing{})
-	host := serveOnDefaultPort(t, server.ManagementURL())
-	dsn := fmt.Sprintf("amqp://guest:guest@%s:5672/shop%%2Feu/orders?queues[high][binding_keys][]=a&queues[low]", host)
-	awaitObservation(t, newTarget(t, redelivery.AMQP, dsn, probe.Place{}), queuestate.Observation{
-		Pending: 3, Oldest: new(first),
-	})
-	mustFail(t, newTarget(t, redelivery.AMQP, fmt.Sprintf("amqp://guest:hunter2@%s/shop%%2Feu/orders?queues[high]", host),
-		probe.Place{}), probe.ReasonAuthenticationFailed)
-}
-
-// serveOnDefaultPort also serves the management API on its default port, at a unique loopback address.
-func serveOnDefaultPort(t *testing.T, managementURL string) (host string) {
-	t.Helper()
-	management := must.Get(url.Parse(managementURL)).Or(t)
-	host = fmt.Sprintf("127.%d.%d.%d", 1+rand.IntN(254), rand.IntN(256), 1+rand.IntN(254))
-	listener := must.Get(net.Listen("tcp", host+":15672")).Or(t)
-	t.Cleanup(func() { _ = listener.Close() })
-	go func() {
-		for {
-			client, err := listener.Accept()
-			if err != nil {
-				return
-			}
-			broker, err := net.Dial("tcp", management.Host)
-			if err != nil {
-				_ = client.Close()
-				return
-			}
-			go func() { _, _ = io.Copy(broker, client); _ = broker.Close() }()
-			go func() { _, _ = io.Copy(client, broker); _ = client.Close() }()
-		}
-	}()
-	return host
+	throughDSN := func(format string) probe.Target {
+		target := newTarget(t, redelivery.AMQP, fmt.Sprintf(format, server.ManagementHost()), probe.Place{})
+		return probe.WithManagementPort(target, server.ManagementPort())
+	}
+	awaitObservation(t, throughDSN("amqp://guest:guest@%s:5672/shop%%2Feu/orders?queues[high][binding_keys][]=a&queues[low]"),
+		queuestate.Observation{Pending: 3, Oldest: new(first)})
+	mustFail(t, throughDSN("amqp://guest:hunter2@%s/shop%%2Feu/orders?queues[high]"), probe.ReasonAuthenticationFailed)
 }

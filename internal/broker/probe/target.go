@@ -49,6 +49,8 @@ type Target struct {
 	rawURL   string
 	dsn      *dsn.DSN
 	database *pooled // set for Doctrine transports
+
+	managementPort string // set only by tests, to replace the default port of an AMQP DSN's management API
 }
 
 // Access holds the parts of a broker connection that do not come from its URL. All are optional.

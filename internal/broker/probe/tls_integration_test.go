@@ -152,7 +152,13 @@ func TestAMQP_TLS(t *testing.T) {
 		amqp.Publishing{Timestamp: first.Add(time.Minute)})
 	host := server.ManagementHost()
 	want := queuestate.Observation{Pending: 2, Oldest: new(first)}
-	place := probe.Place{Queue: "orders"}
+	targetAt := func(url string, trusted []byte) probe.Target {
+		target := withCA(newTarget(t, redelivery.AMQP, url, probe.Place{Queue: "orders"}), trusted)
+		if strings.HasPrefix(url, "amqps:") {
+			return probe.WithManagementPort(target, server.ManagementTLSPort())
+		}
+		return probe.WithManagementPort(target, server.ManagementPort())
+	}
 	for name, test := range map[string]struct {
 		url string
 		ca  []byte
@@ -164,7 +170,7 @@ func TestAMQP_TLS(t *testing.T) {
 		"from an amqps DSN with no port": {"amqps://guest:guest@" + host, ca.PEM},
 	} {
 		t.Run(name, func(t *testing.T) {
-			awaitObservation(t, withCA(newTarget(t, redelivery.AMQP, test.url, place), test.ca), want)
+			awaitObservation(t, targetAt(test.url, test.ca), want)
 		})
 	}
 	for name, test := range map[string]struct {
@@ -176,15 +182,14 @@ func TestAMQP_TLS(t *testing.T) {
 		"with another CA":          {server.ManagementTLSURL(), otherCA.PEM, []string{host, untrustedCA, caField}},
 		"amqps DSN without the CA": {"amqps://guest:hunter2@" + host, nil, []string{host, untrustedCA, caField}},
 		"TLS on a plaintext port": {
-			"https://guest:hunter2@" + net.JoinHostPort(host, "15672"), ca.PEM, []string{"does not use TLS"},
+			"https://guest:hunter2@" + net.JoinHostPort(host, server.ManagementPort()), ca.PEM, []string{"does not use TLS"},
 		},
 		"plaintext on a TLS port": {
-			"http://guest:hunter2@" + net.JoinHostPort(host, "15671"), ca.PEM, []string{"https"},
+			"http://guest:hunter2@" + net.JoinHostPort(host, server.ManagementTLSPort()), ca.PEM, []string{"https"},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			mustFail(t, withCA(newTarget(t, redelivery.AMQP, test.url, place), test.ca), probe.ReasonTLSFailed,
-				test.wantText...)
+			mustFail(t, targetAt(test.url, test.ca), probe.ReasonTLSFailed, test.wantText...)
 		})
 	}
 }

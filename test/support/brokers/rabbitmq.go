@@ -2,7 +2,6 @@ package brokers
 
 import (
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"net"
@@ -27,15 +26,10 @@ type RabbitMQ struct {
 	dir         string
 	port        int
 	management  string                    // host:port of the management API
+	tlsPort     int                       // of the management API, if it has a certificate
 	certificate *certificates.Certificate // for the management API; nil disables TLS
 	settings    []string                  // extra lines for rabbitmq.conf
 }
-
-// Default ports of the management API.
-const (
-	managementPort    = "15672"
-	managementTLSPort = "15671"
-)
 
 // serverVariable names the environment variable that selects another rabbitmq-server binary. A
 // matching Erlang must be on PATH.
@@ -50,21 +44,19 @@ func StartRabbitMQ(ctx context.Context) (*RabbitMQ, error) {
 	return startRabbitMQ(ctx, &RabbitMQ{management: net.JoinHostPort(host, strconv.Itoa(ports[0]))})
 }
 
-// StartRabbitMQTLS is like StartRabbitMQ, but serves the management API over HTTP and HTTPS on the
-// default ports of a random loopback address. ca signs the certificate for that address. settings
-// are extra lines for rabbitmq.conf.
+// StartRabbitMQTLS is like StartRabbitMQ, but also serves the management API over HTTPS. ca signs the
+// certificate. settings are extra lines for rabbitmq.conf.
 func StartRabbitMQTLS(ctx context.Context, ca *certificates.CA, settings ...string) (*RabbitMQ, error) {
-	random := make([]byte, 3)
-	if _, err := rand.Read(random); err != nil {
+	ports, err := process.FreePorts(ctx, host, 2)
+	if err != nil {
 		return nil, err
 	}
-	address := net.IPv4(127, 1+random[0]%254, random[1], 1+random[2]%254).String()
-	certificate, err := ca.Issue(address)
+	certificate, err := ca.Issue(host)
 	if err != nil {
 		return nil, err
 	}
 	return startRabbitMQ(ctx, &RabbitMQ{
-		management: net.JoinHostPort(address, managementPort), certificate: &certificate, settings: settings,
+		management: net.JoinHostPort(host, strconv.Itoa(ports[0])), tlsPort: ports[1], certificate: &certificate, settings: settings,
 	})
 }
 
@@ -151,7 +143,7 @@ func (s *RabbitMQ) configure() error {
 		}
 		settings = append(settings,
 			"management.ssl.ip = "+address,
-			"management.ssl.port = "+managementTLSPort,
+			"management.ssl.port = "+s.ManagementTLSPort(),
 			"management.ssl.cacertfile = "+filepath.Join(s.dir, certificates.CAFile),
 			"management.ssl.certfile = "+filepath.Join(s.dir, certificates.CertificateFile),
 			"management.ssl.keyfile = "+filepath.Join(s.dir, certificates.KeyFile))
@@ -202,9 +194,15 @@ func (s *RabbitMQ) prefix() string {
 // ManagementHost returns the loopback address of the management API.
 func (s *RabbitMQ) ManagementHost() string { return strings.Split(s.management, ":")[0] }
 
+// ManagementPort returns the HTTP port of the management API.
+func (s *RabbitMQ) ManagementPort() string { return strings.Split(s.management, ":")[1] }
+
+// ManagementTLSPort returns the HTTPS port of the management API. It requires StartRabbitMQTLS.
+func (s *RabbitMQ) ManagementTLSPort() string { return strconv.Itoa(s.tlsPort) }
+
 // ManagementTLSURL is the HTTPS variant of ManagementURL. It requires StartRabbitMQTLS.
 func (s *RabbitMQ) ManagementTLSURL() string {
-	return "https://guest:guest@" + net.JoinHostPort(s.ManagementHost(), managementTLSPort) + s.prefix()
+	return "https://guest:guest@" + net.JoinHostPort(s.ManagementHost(), s.ManagementTLSPort()) + s.prefix()
 }
 
 // Stop stops the node and its port mapper, and removes their files.
