@@ -4,6 +4,7 @@ package controllers
 
 import (
 	"encoding/json"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -19,6 +20,7 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/controllers/jobs"
+	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/pruner"
 	"github.com/messaginginbox/operator/internal/run/runconfig"
@@ -37,17 +39,28 @@ type harness struct {
 	now    time.Time
 }
 
+// clockLead is how far a new harness's clock is ahead of the servers, counted in whole minutes. Every
+// schedule that is at least hourly then has a tick due, whenever the test starts.
+const clockLead = time.Hour
+
 // newHarness creates a database, its Secret and a resource. spec holds additional fields as YAML.
 func newHarness(t *testing.T, spec string) *harness {
 	t.Helper()
+	// Start ten seconds into a minute, so that the time to the next tick is the same in every run.
+	return newHarnessAt(t, spec, time.Now().Truncate(time.Minute).Add(clockLead+10*time.Second))
+}
+
+// newHarnessAt is like newHarness, but its clock starts at now. An hourly schedule ticks in the minute
+// of now, so that its next tick depends on neither the time of day nor the namespace's name.
+func newHarnessAt(t *testing.T, spec string, now time.Time) *harness {
+	t.Helper()
 	namespace := newNamespace(t)
 	putSecret(t, namespace, "url", pgtest.Shared(t).NewDatabase(t))
-	s := &harness{inbox: newInbox(t, namespace, spec), events: events.NewFakeRecorder(100)}
+	s := &harness{inbox: newInbox(t, namespace, spec), events: events.NewFakeRecorder(100), now: now}
+	if pruning := &s.inbox.Spec.Pruning; pruning.Schedule == policy.DefaultSchedule || pruning.Schedule == "@hourly" {
+		pruning.Schedule = v1alpha1.Schedule(fmt.Sprintf("%d * * * *", now.UTC().Minute()))
+	}
 	apply(t, s.inbox)
-	// Start ten seconds into a minute, so that the next tick comes only when the test advances the
-	// clock. Stay at least three minutes ahead of the API server, so that a tick is also due for a
-	// resource that the test creates later.
-	s.now = s.inbox.CreationTimestamp.Add(3 * time.Minute).Truncate(time.Hour).Add(time.Hour + 10*time.Second)
 	s.Reconciler = &Reconciler{
 		Client: kube, Live: kube, Events: s.events, Pools: postgres.NewPools(postgres.PoolOptions{}),
 		JobTemplate: jobs.Template{Image: "localhost/inbox:test", PullPolicy: corev1.PullNever},
@@ -70,7 +83,6 @@ func newReconciled(t *testing.T, spec string) *harness {
 func newWithFirstJob(t *testing.T, spec string) (*harness, *batchv1.Job) {
 	t.Helper()
 	s := newHarness(t, spec)
-	s.now = s.now.Truncate(time.Hour).Add(time.Second)
 	s.step(t)
 	return s, &s.mustHaveJobs(t, 1)[0]
 }

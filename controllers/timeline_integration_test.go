@@ -57,7 +57,7 @@ type timeline struct {
 func newTimeline(t *testing.T, spec string) *timeline {
 	t.Helper()
 	l := &timeline{
-		harness: newHarness(t, spec), t: t, stride: day, ready: v1alpha1.ReasonSucceeded,
+		harness: newHarnessAt(t, spec, timelineStart), t: t, stride: day, ready: v1alpha1.ReasonSucceeded,
 		required: map[string]time.Time{},
 	}
 	l.conn, l.symfonyRetention = pgtest.Connect(t, l.target(t)), l.inbox.Spec.Retention.ApplicationPeriod.Duration()
