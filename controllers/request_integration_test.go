@@ -134,19 +134,43 @@ func TestRequest_FailsOnIncompleteScan(t *testing.T) {
 	s.mustHaveOutcome(t, "Failed", "messenger_messages")
 }
 
-// The annotation and a pod that stops being ready each trigger a reconcile through the cache.
-func TestRequest_ManagerCompletesRunWithSidecar(t *testing.T) {
+// startManagerWithoutRechecks starts a manager that does not recheck a resource during the test.
+func startManagerWithoutRechecks(t *testing.T, namespace string) {
+	t.Helper()
+	startManagerAs(t, apiConfig, func(r *Reconciler) {
+		r.Recheck = time.Hour
+		r.SlowRecheck = time.Hour
+	}, namespace)
+}
+
+func TestRequest_AnnotationTriggersReconcile(t *testing.T) {
 	t.Parallel()
 	s := newHarness(t, noTickSpec)
-	startManager(t, s.inbox.Namespace)
+	startManagerWithoutRechecks(t, s.inbox.Namespace)
 	annotateRequest(t, awaitReady(t, s.inbox), v1alpha1.RequestPrune)
 	wait.Until(t, "the run starts", func() bool { return get(t, s.inbox).Status.LastRequest != nil })
-	job := &s.mustHaveJobs(t, 1)[0]
-	s.finishWithSidecar(t, job, 0, `{"result":"Done"}`)
-	for _, ready := range []int32{1, 0} {
-		job.Status.StartTime, job.Status.Active, job.Status.Ready = new(job.CreationTimestamp), 1, &ready
+	s.mustHaveJobs(t, 1)
+}
+
+// The manager starts when the pod is ready, so it does not poll. Only the Job's event can make it
+// notice that the run has ended.
+func TestRequest_ManagerCompletesRunWithSidecar(t *testing.T) {
+	t.Parallel()
+	s := newReconciled(t, noTickSpec)
+	job := s.request(t, v1alpha1.RequestPrune)
+	setReadyPods := func(count int32) {
+		job.Status.StartTime = new(job.CreationTimestamp)
+		job.Status.Active = 1
+		job.Status.Ready = &count
 		must.Succeed(t, kube.Status().Update(t.Context(), job))
 	}
-	done := func() bool { return get(t, s.inbox).Status.LastRequest.Result == "Done" }
-	must.Equal(t, wait.Within(podRecheck-5*time.Second, 50*time.Millisecond, done), true, "recorded before the next poll")
+	setReadyPods(1)
+	s.inbox.Status.Conditions = nil // so that awaitReady waits for the manager's first reconcile
+	must.Succeed(t, kube.Status().Update(t.Context(), s.inbox))
+	startManagerWithoutRechecks(t, s.inbox.Namespace)
+	awaitReady(t, s.inbox)
+
+	s.finishWithSidecar(t, job, 0, `{"result":"Done"}`)
+	setReadyPods(0)
+	wait.Until(t, "the result is recorded", func() bool { return get(t, s.inbox).Status.LastRequest.Result == "Done" })
 }
