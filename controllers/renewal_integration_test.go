@@ -147,7 +147,6 @@ func TestRenewal_ContinuesWithExtraColumn(t *testing.T) {
 	s.step(t)
 	run := s.runJob(t)
 	must.Equal(t, run.Scan.RecordsRenewed, 1)
-	s.mustBe(t, v1alpha1.ConditionReady, metav1.ConditionTrue, v1alpha1.ReasonSucceeded)
 	s.mustBe(t, v1alpha1.ConditionRecordsRenewed, metav1.ConditionTrue, v1alpha1.ReasonSucceeded)
 	s.mustBe(t, v1alpha1.ConditionPruningHealthy, metav1.ConditionFalse, v1alpha1.ReasonSchemaMismatch, `extra column "payload"`)
 	s.mustBe(t, v1alpha1.ConditionReady, metav1.ConditionTrue, v1alpha1.ReasonSucceeded, "see the warning in PruningHealthy")
