@@ -114,13 +114,11 @@ func quoteAll(columns []string) string {
 }
 
 // Names returns the replacer that renders every statement on the inbox table. It replaces {schema},
-// {table} (schema-qualified), {transport}, {id}, {time}, {owner}, {unique_index} and {timestamp_index}
-// with quoted identifiers. It must be applied last, because an identifier may contain braces or a
-// percent sign.
+// {table} (schema-qualified), {owner}, {unique_index} and {timestamp_index} with quoted identifiers.
+// It must be applied last, because an identifier may contain braces or a percent sign.
 func (c Contract) Names() *strings.Replacer {
 	return strings.NewReplacer(
 		"{schema}", quote(c.Schema), "{table}", c.QualifiedTable(), "{owner}", quote(c.Owner),
-		"{transport}", quote(ColumnTransport), "{id}", quote(ColumnMessageID), "{time}", quote(ColumnHandledAt),
 		"{unique_index}", quote(c.UniqueIndexName()), "{timestamp_index}", quote(c.TimestampIndexName()),
 	)
 }
