@@ -197,3 +197,33 @@ func TestWithoutLoss_KeepsHistoryUnlessTableIsMissing(t *testing.T) {
 	dropped := &History{Lost: &Loss{Cause: CauseDropped}}
 	must.Equal(t, dropped.WithoutLoss(), nil)
 }
+
+func TestNeedsSaving_AfterAnHourIfEitherPeriodChanged(t *testing.T) {
+	saved := History{Last: Counters{Clock: start}, Retention: 7 * day, Protected: 2 * day}
+	later := Counters{Clock: start.Add(time.Hour)}
+	for name, test := range map[string]struct {
+		next History
+		want bool
+	}{
+		"neither":   {History{Last: later, Retention: 7 * day, Protected: 2 * day}, false},
+		"retention": {History{Last: later, Retention: 8 * day, Protected: 2 * day}, true},
+		"protected": {History{Last: later, Retention: 7 * day, Protected: 3 * day}, true},
+	} {
+		must.Equal(t, test.next.NeedsSaving(&saved), test.want, name)
+	}
+}
+
+func TestPurgeEnded_WhenRetentionCoversItOrNothingConfirmsIt(t *testing.T) {
+	found := &EarlyPurge{Age: 3 * day, SeenAt: start}
+	for name, test := range map[string]struct {
+		elapsed, retention time.Duration
+		want               bool
+	}{
+		"recent and too early":      {8 * day, 7 * day, false},
+		"the retention was lowered": {day, 3 * day, true},
+		"not seen for eight days":   {8*day + time.Second, 7 * day, true},
+	} {
+		sample := Sample{Counters: Counters{Clock: start.Add(test.elapsed)}, Retention: test.retention}
+		must.Equal(t, purgeEnded(found, sample), test.want, name)
+	}
+}
