@@ -17,10 +17,10 @@ import (
 // settings, such as a removed failure transport or a longer delay. A retention that the spec lowers
 // therefore stays in force for its own length. Four fields of State track this:
 //
-//	Previous  A lowered retention that messages have relied on. It binds pruning and has a warning.
-//	Reverted  A lowered retention that applied only briefly, or to no record. It binds pruning too,
-//	          but has no warning.
-//	Raise     When the required retention last grew. It decides between Previous and Reverted.
+//	Previous  A lowered retention that messages have relied on. It postpones pruning and has a warning.
+//	Reverted  A lowered retention that applied only briefly, or to no record. It postpones pruning
+//	          too, but has no warning.
+//	Raise     When the spec last raised the required retention. It decides between Previous and Reverted.
 //	Kept      How long Symfony keeps required records, and when that last grew. It decides whether a
 //	          lowered applicationPeriod deletes records that Previous requires.
 //
@@ -46,10 +46,10 @@ type PreviousRetention struct {
 	Required time.Duration `json:"required"`
 	// Until is the last time at which a message from before the change can be redelivered.
 	Until time.Time `json:"until"`
-	// Kept is the part of Required for which Symfony kept records before applicationPeriod was
+	// KeptBefore is the part of Required for which Symfony kept records before applicationPeriod was
 	// lowered. It is 0 unless applicationPeriod was lowered below that part.
-	Kept time.Duration `json:"kept,omitempty"`
-	// InForceFor is how long Kept.Age had exceeded the lowered applicationPeriod. No record that
+	KeptBefore time.Duration `json:"kept,omitempty"`
+	// InForceFor is how long State.Kept.Age had exceeded the lowered applicationPeriod. No record that
 	// relied on the longer period was older than this at the time.
 	InForceFor time.Duration `json:"inForceFor,omitempty"`
 }
@@ -126,7 +126,7 @@ func (r *Resource) setTransports(requirement redelivery.Requirement, observation
 }
 
 // setRequirement records the required retention in the state and the status, and carries over a
-// retention that a spec change has lowered. now is the database's time.
+// retention that a spec change has lowered or made unbounded. now is the database's time.
 func (r *Resource) setRequirement(requirement redelivery.Requirement, now time.Time) {
 	change := requirementChange{
 		before:      r.State.Required,
@@ -169,7 +169,8 @@ func (r *Resource) forgetUndoneRaise(required time.Duration) {
 }
 
 // carryOver keeps the retention from before a spec change in force. The part that messages have relied
-// on becomes State.Previous. If that is not the whole retention, State.Reverted covers the whole.
+// on becomes State.Previous, unless the new spec still requires that much. If that part is not the whole
+// retention, State.Reverted covers the whole.
 //
 // This applies even if the configured period was shorter than the retention: pruning was blocked then,
 // so the older records may still exist.
@@ -213,8 +214,8 @@ func (r *Resource) recordedWindowExceeds(retention time.Duration) bool {
 	return !anyLonger
 }
 
-// trackKept compares applicationPeriod with the age that Symfony has kept so far, and then updates
-// that age.
+// trackKept notes in State.Previous if a lowered applicationPeriod deletes required records, and then
+// updates State.Kept.
 func (r *Resource) trackKept(required time.Duration, now time.Time) {
 	application := r.Spec.Retention.ApplicationPeriod.Duration()
 	if application < required {
@@ -238,7 +239,7 @@ func (r *Resource) recordLoweredApplicationPeriod(application time.Duration, now
 	if application >= keptAndRequired {
 		return
 	}
-	previous.Kept = max(previous.Kept, keptAndRequired)
+	previous.KeptBefore = max(previous.KeptBefore, keptAndRequired)
 	previous.InForceFor = max(previous.InForceFor, r.State.Kept.exceededFor(application, now))
 }
 
@@ -254,7 +255,8 @@ func (r *Resource) setKeptAge(age time.Duration, now time.Time) {
 	kept.Age = age
 }
 
-// setEndOfReset limits the hold after a lost state to the first bounded retention that is known.
+// setEndOfReset sets when deletion resumes after State was unreadable: once the first bounded
+// retention that is known has passed.
 func (r *Resource) setEndOfReset(required time.Duration, now time.Time) {
 	if reset := r.State.Reset; reset != nil && reset.Until.IsZero() {
 		reset.Until = endOf(required, now)
@@ -337,13 +339,13 @@ func (r *Resource) checkApplicationPeriod() *metav1.Condition {
 	p := r.State.Previous
 	application := r.Spec.Retention.ApplicationPeriod.Duration()
 	// A record that was written under the previous spec is at most InForceFor old, and at most Kept.
-	if p == nil || application >= min(p.Kept, p.InForceFor) {
+	if p == nil || application >= min(p.KeptBefore, p.InForceFor) {
 		return nil
 	}
 	return new(isFalse(v1alpha1.ConditionRetentionSafe, v1alpha1.ReasonTooShort,
 		"With an applicationPeriod of %s, Symfony would delete records that messages from before the spec changed require "+
 			"until %s. Restore Symfony's inbox.retention and spec.retention.applicationPeriod to %s or more until then.",
-		display.WithDays(application), instantText(p.Until), display.Duration(p.Kept)))
+		display.WithDays(application), instantText(p.Until), display.Duration(p.KeptBefore)))
 }
 
 // previousRetention warns while messages from before a spec change require more than the effective
@@ -362,7 +364,7 @@ func (r *Resource) previousRetention() *v1alpha1.Warning {
 	risk += r.offerAcknowledge(" If none of them can be redelivered, run %s.", id)
 	return &v1alpha1.Warning{
 		Reason: v1alpha1.ReasonPreviousRetention, Until: wholeSeconds(p.Until), ID: id,
-		Critical: application < p.Kept && p.InForceFor > briefChange,
+		Critical: application < p.KeptBefore && p.InForceFor > briefChange,
 		Message: fmt.Sprintf("Until %s, messages from before the spec changed require %s. %s",
 			instantText(p.Until), display.WithDays(p.Required), risk),
 	}

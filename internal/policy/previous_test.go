@@ -224,7 +224,7 @@ func TestPreviousRetention_IsCriticalOnlyIfSymfonyDeletesRecordsThatItKept(t *te
 	} {
 		r := evaluated(t, 50, 72)
 		r.Spec.Retention.ApplicationPeriod = test.application
-		r.State.Previous = &PreviousRetention{Required: required, Kept: required, InForceFor: test.inForceFor}
+		r.State.Previous = &PreviousRetention{Required: required, KeptBefore: required, InForceFor: test.inForceFor}
 		warning := r.previousRetention()
 		must.Equal(t, warning.Critical, test.critical, name)
 		must.Contain(t, warning.Message, test.says, "kubectl inbox acknowledge")

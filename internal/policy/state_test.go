@@ -66,7 +66,7 @@ func TestState_RoundTrips(t *testing.T) {
 		Reset: &Reset{ID: "reset-1", Until: at}, Backlog: 1, Kept: Kept{Age: 1, RaisedAt: at, RaisedFrom: 2},
 		NoRecordsBefore: map[string]int64{"mail": 1}, AcknowledgedGrowth: "grown-1",
 		Required: new(time.Duration), PrunedBefore: whole, NewestRecord: whole,
-		Previous: &PreviousRetention{Required: 1, Kept: 2, InForceFor: math.MaxInt64, Until: at},
+		Previous: &PreviousRetention{Required: 1, KeptBefore: 2, InForceFor: math.MaxInt64, Until: at},
 		History: &lossdetect.History{
 			Last: lossdetect.Counters{
 				Clock: at, Table: 1, Files: 2, StatsReset: &at, ServerStart: &at,

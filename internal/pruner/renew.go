@@ -28,7 +28,7 @@ type Renewal struct {
 	// Policy turns complete scans into a safe cutoff.
 	Policy redelivery.RenewalPolicy
 	// Scope identifies the scanned queues and the covered transports. It must equal
-	// the lease.Claim.Scope that the manager publishes.
+	// the published lease.Claim.Scope.
 	Scope string
 	// MaxAge is the shortest declared maxAge of the scanned queues. It matters only if
 	// Policy.Declared is set.
@@ -62,8 +62,8 @@ type ScanReport struct {
 type scanOutcome int
 
 const (
-	// scanFailed means that a queue failed or a due record was not renewed. The scan is not stored, so
-	// the previous safe cutoff and deadline stay in force.
+	// scanFailed means that a queue failed, or a record that needed renewal was not renewed. The scan is
+	// not stored, so the previous safe cutoff and deadline stay in force.
 	scanFailed scanOutcome = iota
 	// scanPartlyUnreadable means that the record of every readable message was renewed, but some
 	// messages or sources were unreadable. The scan is stored: it meets the deadline, but holds the safe cutoff.
@@ -115,8 +115,8 @@ func (u *unreadableMessages) add(m queuescan.Message, advice string) {
 // it failed. A failed scan is reported, but is not an error, because the run may still delete up to the
 // previous safe cutoff. Only trouble with the inbox table, or a canceled ctx, ends the run.
 func (r *run) renew(ctx context.Context) error {
-	// Extend the time limit by the duration of the scan. A scan cannot be continued by the next run, so
-	// it does not count towards MaxDuration.
+	// Extend the time limit by the duration of the scan. A scan cannot resume in the next run, so
+	// MaxDuration must not cut it short.
 	defer func(started time.Time) { r.until = r.until.Add(time.Since(started)) }(time.Now())
 	n, err := r.newRenewer(ctx)
 	if err != nil {
@@ -202,8 +202,8 @@ func (n *renewer) scanUndeclared(ctx, reading context.Context) {
 // addResult records the result of Renewal.Scan or Renewal.ScanUndeclared. The first problem of each kind is kept.
 func (n *renewer) addResult(sources []queuestate.Source, err error) {
 	n.sources = append(n.sources, sources...)
-	unread, onlyUnread := errors.AsType[*queuescan.UnreadError](err)
-	if !onlyUnread {
+	unread, isUnread := errors.AsType[*queuescan.UnreadError](err)
+	if !isUnread {
 		n.scanErr = cmp.Or(n.scanErr, err)
 		return
 	}

@@ -5,16 +5,20 @@ import (
 	"time"
 )
 
-// This file turns scans into a safe cutoff.
+// This file turns scans into a safe cutoff. It uses three durations of RenewalPolicy:
 //
-// A scan renews the record of every message that it sees. A message that it does not see is on its way
-// through a broker or a worker, and within Hold it is either handled or back in a scanned queue. So a
-// needed record was renewed by a scan that ran about Hold ago, or later. The safe cutoff is the oldest
-// timestamp that this scan left in place.
+//   - Interval: the longest regular time between two scans. A longer pause is a gap.
+//   - Threshold: the age from which a scan renews the record of a waiting message.
+//   - Hold: how long a message can be on its way through a broker or a worker, where no scan sees it.
+//     With OneSnapshot, a scan reads all queues at once from one table, so Hold is only minutes.
+//
+// A message that can still be redelivered was in a scanned queue at most Hold ago. A scan saw it there
+// at most Interval before that, and left its record at most Threshold old. No older record is needed.
 //
 // Before the first scan, nothing renewed records, so a message on its way can have a record of any age.
-// The same is true after a restore, a change of the queues or an unreadable message. Each starts a hold:
-// the safe cutoff does not advance until Hold has passed.
+// The same is true after a restore, a change of the queues, an unreadable message or a clock that was
+// set back. Each starts "a hold": the safe cutoff does not advance for at least the duration Hold. The
+// exception is a spec that declares how long failed messages may wait (maxAge); see safeCutoff.
 //
 // For example, take hourly scans and about the defaults for RabbitMQ: a Hold of 40h, an Interval of 2h
 // and a Threshold of 12h. The safe cutoff then trails each scan by their sum, the Lag of 54h.
@@ -24,7 +28,7 @@ import (
 //	Tue 15:00   none          A message that left its queue before Mon 00:00 can still be redelivered.
 //	Tue 16:00   Sun 10:00     The hold has passed, and the cutoff is 54h before the scan.
 //	Fri 00:00   Tue 18:00     Still 54h. Then the scans stop for a day, which is a gap.
-//	Sat 00:00   Tue 18:00     78h: a message may have waited through the gap without being seen.
+//	Sat 00:00   Tue 18:00     78h, which is 54h plus the gap: a message may have waited through it.
 //	Sun 15:00   Thu 09:00     Still 78h.
 //	Sun 16:00   Fri 10:00     54h again, because the gap ended 40h ago.
 //
@@ -69,7 +73,7 @@ type ScanState struct {
 	// be needed.
 	SafeCutoff time.Time
 	// HoldUntil is the earliest time at which a scan advances SafeCutoff again. It is set while a
-	// needed record can have any age: after the first scan, and after an unreadable message.
+	// needed record can have any age; see startsHold.
 	HoldUntil time.Time
 	// LastUnreadable is the start of the last scan with Scan.Unreadable.
 	LastUnreadable time.Time
@@ -85,13 +89,17 @@ type ScanState struct {
 	Restart bool
 }
 
+// LastScanUnreadable reports whether the last scan had Scan.Unreadable set. It is true before the first scan.
+func (s ScanState) LastScanUnreadable() bool { return !s.LastUnreadable.Before(s.LastScan) }
+
 // Advance returns the state after a scan. If the window is unbounded, it returns the zero state.
 func (p RenewalPolicy) Advance(previous ScanState, scan Scan) ScanState {
 	if p.Lag == 0 {
 		return ScanState{}
 	}
-	// The deadline was published before this scan, so lateness is measured with p. The hold and the
-	// cutoff use durations that this scan's findings may have lengthened.
+	// The hold and the cutoff use the effective policy, whose durations this scan's findings may have
+	// lengthened. p still decides whether the scan is late, because its deadline was published before the
+	// scan, and whether the snapshot is suspended, because the effective policy then lacks OneSnapshot.
 	next := p.recordScan(previous, scan)
 	effective := p.effectivePolicy(previous, scan)
 
@@ -183,8 +191,7 @@ func startsHold(previous ScanState, scan Scan) bool {
 		return true
 	}
 	// The previous scan's unreadable message may have stayed in its queue until just before this scan.
-	previousSawUnreadable := !previous.LastUnreadable.Before(previous.LastScan)
-	return scan.Unreadable || previousSawUnreadable
+	return scan.Unreadable || previous.LastScanUnreadable()
 }
 
 // holdLength returns the length of a hold that starts now.

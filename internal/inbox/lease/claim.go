@@ -20,7 +20,7 @@ type Claim struct {
 	// Provisional reports that Retention may still be too low, because some transports have not been
 	// probed yet. A provisional claim never lowers the stored retention.
 	Provisional bool
-	// Lost is when a loss of records was last detected, in whole seconds, or zero. It moves "complete since" forward.
+	// Lost is when a loss of records was last detected, in whole seconds, or zero. See Completeness.
 	Lost time.Time
 	// Standalone reports that a run publishes the claim of a manifest. A manifest has no status, so its
 	// lease remembers the previous retention and scope.
@@ -52,6 +52,7 @@ func (s Set) claimOutdated(c Claim, transport string) bool {
 // is one stored row, except before the first write and after a restore that has added another.
 //
 // The new row has the longest of the claim's retention and the stored retentions that must be kept.
+// It also keeps the time of the latest loss.
 func (s Set) claimRows(c Claim, transport string) (stored []row, wanted row) {
 	wanted = row{
 		kind:      kindClaim,
@@ -75,7 +76,7 @@ func (s Set) claimRows(c Claim, transport string) (stored []row, wanted row) {
 // keepsRetention reports whether the retention of a stored row must survive a claim that asks for less.
 // If until is not zero, it is the time to store as the end of that retention.
 func (s Set) keepsRetention(c Claim, stored row, duplicated bool) (keep bool, until time.Time) {
-	// An unbounded retention has no end to wait for. The first final claim replaces it.
+	// An unbounded retention has no end to wait for. The first claim that is not provisional replaces it.
 	if stored.retention == Unbounded {
 		return c.Provisional, time.Time{}
 	}
@@ -97,7 +98,8 @@ func (s Set) keepsRetention(c Claim, stored row, duplicated bool) (keep bool, un
 }
 
 // Contested reports whether a standalone claim brings back a scope that was replaced in the last two
-// days. Manifests that share a lease do that in turn, and an edit does not, unless it is reverted.
+// days. Two manifests that share a lease keep replacing each other's scope. An edit brings a scope
+// back only if it is reverted.
 func (s Set) Contested(c Claim) bool {
 	if !c.Standalone {
 		return false

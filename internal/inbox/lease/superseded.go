@@ -2,22 +2,22 @@ package lease
 
 import "slices"
 
-// superseded reports whether the writer of the lease own may ignore the safe cutoff of another lease's
+// superseded reports whether we, the writer of lease ownID, may ignore the safe cutoff of another lease's
 // claim. That permits deletion, so every doubt answers false. The claim's retention binds regardless.
 //
 // After a rename, nothing advances the old lease's cutoff, which would stop pruning until the lease
 // expires. The cutoff protects only the messages in that lease's queues. If we scan all of them, our
 // own cutoff protects the same messages.
-func (s Set) superseded(claim row, own string) bool {
-	if s.stillWritten(claim.lease) || !s.claimsQueues(own) {
+func (s Set) superseded(claim row, ownID string) bool {
+	if s.stillWritten(claim.lease) || !s.claimsQueues(ownID) {
 		return false
 	}
 	theirs := s.storedScan(claim.lease)
-	ours := s.storedScan(own)
+	ours := s.storedScan(ownID)
 	return theirs.listsAllQueues(claim.scope, ours.scope) && ours.readAllSourcesOf(theirs)
 }
 
-// stillWritten reports whether any row of the lease is fresh.
+// stillWritten reports whether any row of the lease was written in the last 25 hours.
 func (s Set) stillWritten(id string) bool {
 	return slices.ContainsFunc(s.rows, func(r row) bool { return r.lease == id && s.fresh(r) })
 }
@@ -28,8 +28,8 @@ func (s Set) claimsQueues(id string) bool {
 	return slices.ContainsFunc(s.rowsOf(id, kindClaim), func(r row) bool { return r.scope != "" && s.fresh(r) })
 }
 
-// listsAllQueues reports whether we know all queues of a claim from this scan state, which belongs to
-// the claim's lease.
+// listsAllQueues reports whether this scan state names every queue of its lease's claim. Its sources are
+// the queue tables and streams that the scan read.
 func (stored storedScan) listsAllQueues(claimScope, ourScope string) bool {
 	// A spec that changed after its last scan may have queues that no scan has listed.
 	scannedForClaim := slices.ContainsFunc(stored.rows, func(r row) bool { return r.scope == claimScope })
@@ -38,7 +38,7 @@ func (stored storedScan) listsAllQueues(claimScope, ourScope string) bool {
 	}
 	// A scan that could not read a queue omits that queue from its sources, and is marked as unreadable.
 	// If we declare the same queues, our own scan reads that queue or holds our cutoff.
-	mayOmitQueue := !stored.state.LastUnreadable.Before(stored.state.LastScan)
+	mayOmitQueue := stored.state.LastScanUnreadable()
 	sameDeclaredQueues := stored.scope == ourScope
 	return !mayOmitQueue || sameDeclaredQueues
 }

@@ -75,10 +75,10 @@ func (s Set) evaluate(d Deletion, rows []row) Verdict {
 	return v
 }
 
-// cutoffBinds reports whether the writer of the lease own must honor the safe cutoff of a claim.
-func (s Set) cutoffBinds(claim row, own string) bool {
+// cutoffBinds reports whether the writer of lease ownID must honor the safe cutoff of a claim.
+func (s Set) cutoffBinds(claim row, ownID string) bool {
 	hasQueues := claim.scope != ""
-	return claim.lease != own && hasQueues && !s.superseded(claim, own)
+	return claim.lease != ownID && hasQueues && !s.superseded(claim, ownID)
 }
 
 // cutoffOf returns the safe cutoff of a claim. It is the zero time, which keeps every record, unless the
