@@ -80,9 +80,13 @@ func TestEvaluate_IgnoresOnlyCutoffOfSupersededLease(t *testing.T) {
 		return slices.Concat(claim(id, "queues"), scannedAgo(id, week, sources...))
 	}
 	ours := lease(own, messages, "public.failed", stream)
-	unreadable := func(scope string) []row {
+	onlyTables := lease(own, messages, "public.failed")
+	unreadable := func(id, scope string) []row {
 		state := redelivery.ScanState{LastScan: noon.Add(-week), LastUnreadable: noon.Add(-week)}
-		return slices.Concat(claim(other, scope), scanRows(other, scope, []string{messages}, state))
+		return slices.Concat(claim(id, scope), scanRows(id, scope, []string{messages}, state))
+	}
+	changedTo := func(scope, source string) []row {
+		return slices.Concat(claim(other, scope), scanRows(other, "old queues", []string{source}, redelivery.ScanState{LastScan: noon.Add(-week)}))
 	}
 	for name, test := range map[string]struct {
 		theirs, ours []row
@@ -90,25 +94,45 @@ func TestEvaluate_IgnoresOnlyCutoffOfSupersededLease(t *testing.T) {
 	}{
 		"same table":              {lease(other, messages), ours, true},
 		"restored twice":          {slices.Concat(lease(other, messages), lease(other, "public.failed")), ours, true},
-		"unreadable, same queues": {unreadable("queues"), ours, true},
-		"unreadable, more queues": {unreadable("more queues"), ours, false},
+		"unreadable, same queues": {unreadable(other, "queues"), ours, true},
+		"unreadable, more queues": {unreadable(other, "more queues"), ours, false},
 		"another table":           {lease(other, messages, "public.outbox"), ours, false},
 		"another table in a dump": {slices.Concat(lease(other, messages), lease(other, "public.outbox")), ours, false},
 		"same stream":             {lease(other, messages, stream), ours, false},
-		"never scanned":           {claim(other, "queues"), ours, false},
 		"no source":               {lease(other), ours, false},
-		"changed since its scan":  {slices.Concat(claim(other, "more queues"), scannedAgo(other, week, messages)), ours, false},
 		"we have not scanned":     {lease(other, messages), ours[:1], false},
 		"we no longer scan":       {lease(other, messages), slices.Concat(claim(own, ""), ours[1:]), false},
+
+		"never scanned, same tables":        {claim(other, "queues"), onlyTables, true},
+		"never scanned, other queues":       {claim(other, "more queues"), onlyTables, false},
+		"never scanned, scope has a stream": {claim(other, "queues"), ours, false},
+		"never scanned, we missed a queue":  {claim(other, "queues"), unreadable(own, "queues"), false},
+		"never scanned, neither have we":    {claim(other, "queues"), claim(own, "queues"), false},
+		"never scanned, we read nothing":    {claim(other, "queues"), lease(own), false},
+		"never scanned, ours is restored":   {claim(other, "queues"), slices.Concat(onlyTables, lease(own, messages)), false},
+
+		"changed since its scan":          {changedTo("more queues", messages), onlyTables, false},
+		"changed to our tables":           {changedTo("queues", messages), onlyTables, true},
+		"changed from a table we lack":    {changedTo("queues", "public.outbox"), onlyTables, false},
+		"changed to a scope with streams": {changedTo("queues", messages), ours, false},
 	} {
-		for _, age := range []time.Duration{stale, stale - time.Second} {
-			set := Set{Now: noon, rows: slices.Concat(setOf(age, test.theirs...).rows, setOf(0, test.ours...).rows)}
+		// A suspended resource keeps refreshing its claim, and a deleted one does not.
+		for _, written := range []time.Duration{0, stale - time.Second, stale} {
+			set := Set{Now: noon, rows: slices.Concat(setOf(written, test.theirs...).rows, setOf(0, test.ours...).rows)}
 			d := Deletion{ID: own, Transports: []string{"orders"}, Retention: week}
-			must.Equal(t, set.Evaluate(d).HeldBy == "", test.ignored && age == stale, name, age)
-			must.Equal(t, set.Abandoned(d) != nil, !test.ignored && age == stale, name, age)
+			must.Equal(t, set.Evaluate(d).HeldBy == "", test.ignored, name, written)
+			must.Equal(t, set.Abandoned(d) != nil, !test.ignored && written == stale, name, written)
 			d.Retention = day
 			must.Equal(t, set.Evaluate(d).Blocking.ID, other, name)
 		}
+	}
+}
+
+func TestEvaluate_HonorsCutoffFor25HoursAfterScan(t *testing.T) {
+	for age, heldBy := range map[time.Duration]string{25 * time.Hour: other, 25*time.Hour + time.Second: ""} {
+		claims := []row{retentionRow(own, "orders", day, "queues"), retentionRow(other, "orders", day, "queues")}
+		set := setOf(0, slices.Concat(claims, scannedAgo(own, 0, messages), scannedAgo(other, age, messages))...)
+		must.Equal(t, set.Evaluate(Deletion{ID: own, Retention: week}).HeldBy, heldBy, age)
 	}
 }
 

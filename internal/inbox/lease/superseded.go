@@ -5,21 +5,22 @@ import "slices"
 // superseded reports whether we, the writer of lease ownID, may ignore the safe cutoff of another lease's
 // claim. That permits deletion, so every doubt answers false. The claim's retention binds regardless.
 //
-// After a rename, nothing advances the old lease's cutoff, which would stop pruning until the lease
-// expires. The cutoff protects only the messages in that lease's queues. If we scan all of them, our
-// own cutoff protects the same messages.
+// Nothing advances the cutoff of a renamed, suspended or dry-run resource, which would stop pruning for
+// as long as its lease lasts. The cutoff protects only the messages in that lease's queues. If we scan
+// all of them, our own cutoff protects the same messages.
 func (s Set) superseded(claim row, ownID string) bool {
-	if s.stillWritten(claim.lease) || !s.claimsQueues(ownID) {
+	if s.Scanning(claim.lease) || !s.claimsQueues(ownID) {
 		return false
 	}
 	theirs := s.storedScan(claim.lease)
 	ours := s.storedScan(ownID)
-	return theirs.listsAllQueues(claim.scope, ours.scope) && ours.readAllSourcesOf(theirs)
+	queuesKnown := theirs.listsAllQueues(claim.scope, ours.scope) || ours.readAllTablesOf(claim.scope)
+	return queuesKnown && ours.readAllSourcesOf(theirs)
 }
 
-// stillWritten reports whether any row of the lease was written in the last 25 hours.
-func (s Set) stillWritten(id string) bool {
-	return slices.ContainsFunc(s.rows, func(r row) bool { return r.lease == id && s.fresh(r) })
+// Scanning reports whether the lease has stored a scan that started in the last 25 hours.
+func (s Set) Scanning(id string) bool {
+	return slices.ContainsFunc(s.rowsOf(id, kindScan), func(r row) bool { return s.Now.Sub(r.last) <= abandonedAfter })
 }
 
 // claimsQueues reports whether the lease has a fresh claim with scanned queues. Without one, its scan
@@ -41,6 +42,15 @@ func (stored storedScan) listsAllQueues(claimScope, ourScope string) bool {
 	mayOmitQueue := stored.state.LastScanUnreadable()
 	sameDeclaredQueues := stored.scope == ourScope
 	return !mayOmitQueue || sameDeclaredQueues
+}
+
+// readAllTablesOf reports whether this scan read every queue of a scope, and all of them are tables of the
+// inbox's database. It stands in for the scan of a lease that has never scanned that scope. An equal scope
+// alone is not enough: it names Secrets, which can lead to other servers in another namespace.
+func (stored storedScan) readAllTablesOf(scope string) bool {
+	readEveryQueue := stored.intact && len(stored.sources) > 0 && !stored.state.LastScanUnreadable()
+	readElsewhere := slices.ContainsFunc(stored.rows, func(r row) bool { return r.elsewhere != "" })
+	return stored.scope == scope && readEveryQueue && !readElsewhere
 }
 
 // readAllSourcesOf reports whether this scan read every source of another scan. Only tables of the

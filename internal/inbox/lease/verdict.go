@@ -26,8 +26,8 @@ type Verdict struct {
 	// resource's window has grown since the run was configured.
 	Blocking *Lease
 	// SafeCutoff is the earliest safe cutoff of the other leases that share a transport, and HeldBy
-	// is the id of that lease. If HeldBy is empty, no such lease has a cutoff. The cutoff of an abandoned
-	// lease does not count if the caller scans its queues.
+	// is the id of that lease. If HeldBy is empty, no such lease has a cutoff. The cutoff of a lease
+	// that has stopped scanning does not count if the caller scans its queues.
 	SafeCutoff time.Time
 	HeldBy     string
 	// Others are the unexpired leases of other resources, longest retention first.
