@@ -46,8 +46,9 @@ The check has no pruning history. If a window has grown, required records may al
 deleted, and the deployed resource warns about that (WindowGrew).
 
 Exit code 0: every resource would be Ready. 1: a resource would not be Ready or not be pruned,
-a manifest is invalid, or the table or a queue could not be read. Also 1 if "inbox prune"
-has scanned the queues before, but not in the last 25 hours.`,
+a manifest is invalid, or the table or a queue could not be read. Also 1 if the queues
+have been scanned before, but not in the last 25 hours. For tables of the inbox's database, a
+scan by the operator or under another name counts too.`,
 		Example: `  inbox check -f inbox.yaml
   inbox check -f orders.yaml -f shop.yaml -o json
   INBOX_DATABASE_URL=postgresql://... inbox check -f inbox.yaml \

@@ -106,13 +106,11 @@ func (e *evaluation) updateRenewal() {
 		return
 	}
 	state := leases.ScanState(e.Lease, e.Renewal.Scope)
+	if e.ownsManifestLease() {
+		state = e.manifestScanState(*leases, state)
+	}
 	if e.facts.Standalone && state.LastScan.IsZero() {
 		return // A manifest has no deadline for its first scan.
-	}
-	// Without a lease id, a manifest has only the scan state that CLI runs wrote. That state is obsolete
-	// once an operator scans the queues under its own lease.
-	if e.ownsManifestLease() && leases.Evaluate(e.deletion()).HeldBy != "" {
-		return
 	}
 	e.Status.Renewal = renewalStatus(&e.Spec, e.Renewal.Policy, state, e.Status.Renewal, e.clock)
 }
@@ -127,7 +125,7 @@ func renewalStatus(
 		status.HoldUntil = timeOrNil(state.HoldUntil)
 	}
 	previous = cmp.Or(previous, &v1alpha1.RenewalStatus{})
-	switch late := timeOrNil(state.LastLate); {
+	switch late := timeOrNil(state.LastMissed()); {
 	case previous.Deadline.Before(status.LastScan): // A run does not know the deadline of the first scan.
 		status.LastLateScan = status.LastScan
 	case late != nil && (previous.LastScan == nil || previous.LastScan.Before(late)):
@@ -202,9 +200,6 @@ func (e *evaluation) recordsRenewed() metav1.Condition {
 	}
 	return isUnknown(renewed.Type, v1alpha1.ReasonBlocked, "Nothing is renewed while %s is False.", gate)
 }
-
-// maxCronPause is how long inbox prune may pause: a day, and an hour for the end of summer time.
-const maxCronPause = 25 * time.Hour
 
 // lastRenewal is RecordsRenewed for a check, which cannot know whether runs continue. Runs from cron have
 // no alerts, so they are overdue well before the deadline. status.LastScan must be set.

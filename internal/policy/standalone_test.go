@@ -9,7 +9,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/broker/queuestate"
 	"github.com/messaginginbox/operator/internal/inbox/lease"
+	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
@@ -92,25 +94,65 @@ func TestEvaluate_OffersNoClusterStepToManifest(t *testing.T) {
 	}
 }
 
-func TestUpdateRenewal_DropsScanStateOfManifestOnceOperatorScans(t *testing.T) {
+// storeScan adds a scan to the leases.
+func (w *world) storeScan(id string, at time.Time, sources ...string) {
+	leases := w.facts.Leases.Current
+	var parsed []queuestate.Source
+	for _, source := range sources {
+		parsed = append(parsed, queuestate.ParseSource(source))
+	}
+	scan := func(redelivery.ScanState, time.Time) redelivery.ScanState { return redelivery.ScanState{LastScan: at} }
+	for _, write := range leases.AdvanceScan(id, w.Renewal.Scope, parsed, scan, lease.Completeness{}) {
+		leases.Add(write.ID, at)
+	}
+}
+
+func TestRecordsRenewed_AsksWhetherAnyLeaseScannedTheQueues(t *testing.T) {
+	const (
+		table  = "public.messenger_messages"
+		stream = "stream failed at redis:6379"
+		never  = time.Duration(0)
+		recent = 25 * time.Hour
+		old    = 26 * time.Hour
+		trial  = 240 * time.Hour
+	)
 	for name, test := range map[string]struct {
-		leaseID           string
-		scanned, operator bool
-		shown             bool
+		spec, leaseID string
+		queues        []string
+		own, other    time.Duration // the ages of the last scans
+		overdue       bool
 	}{
-		"no scan yet":                {"", false, false, false},
-		"runs from cron":             {"", true, false, true},
-		"operator has taken over":    {"", true, true, false},
-		"lease of deployed resource": {"0123456789", true, true, true},
+		"never scanned":                  {queues: []string{table}},
+		"renamed, and cron runs":         {queues: []string{table}, own: time.Hour, other: trial},
+		"renamed, then cron stopped":     {queues: []string{table}, own: old, other: trial, overdue: true},
+		"renamed, and never run":         {queues: []string{table}, other: old, overdue: true},
+		"the operator has taken over":    {queues: []string{table}, own: trial, other: recent},
+		"the operator has stopped too":   {queues: []string{table}, own: trial, other: old, overdue: true},
+		"the operator omits a table":     {queues: []string{table, "public.outbox"}, own: old, other: recent, overdue: true},
+		"the stream may be another":      {queues: []string{table, stream}, own: old, other: recent, overdue: true},
+		"only others scanned the stream": {queues: []string{stream}, other: old},
+		"suspended, and taken over":      {spec: "suspend: true", own: trial, other: recent},
+		"suspended, and nothing scans":   {spec: "suspend: true", other: old, overdue: true},
+		"with --lease":                   {leaseID: "0123456789", queues: []string{table}, own: trial, other: recent, overdue: true},
 	} {
-		w := newCheck(t, "", test.leaseID).step()
-		if test.scanned {
-			w.scannedAt(start)
+		w := newCheck(t, test.spec, test.leaseID)
+		w.facts.Database.Schema.QueueTables = &[]string{table}
+		w.step()
+		if test.queues != nil {
+			w.facts.Scan = &v1alpha1.ScanResult{}
 		}
-		if test.operator {
-			otherScanningLease(w)
+		for _, source := range test.queues {
+			w.facts.Scan.Queues = append(w.facts.Scan.Queues, v1alpha1.ScannedQueue{Source: source})
 		}
-		must.Equal(t, w.step().Status.Renewal != nil, test.shown, name)
+		if test.own != never {
+			w.storeScan(w.Lease, start.Add(-test.own), test.queues...)
+		}
+		if test.other != never {
+			w.storeScan("abcdef0123", start.Add(-test.other), table, stream)
+		}
+		w.inbox.Status.Renewal = nil // A check has no stored status.
+		renewed := conditionOf(w.step().Decision, v1alpha1.ConditionRecordsRenewed)
+		must.Equal(t, renewed.Reason == v1alpha1.ReasonRenewalOverdue, test.overdue, name, renewed.Message)
 	}
 }
 

@@ -328,7 +328,7 @@ func (n *renewer) advanceLease(ctx context.Context, outcome scanOutcome) (missed
 			IgnoredAge:      n.ignoredAge,
 			UndeclaredTable: n.foundUndeclaredTable,
 		})
-		if next.LastLate.After(state.LastLate) {
+		if next.LastMissed().After(state.LastLate) {
 			missedDeadline = policy.Deadline(state, policy.ApplicationPeriod).Truncate(time.Second)
 		}
 		return next

@@ -82,15 +82,28 @@ type ScanState struct {
 	LastIgnored time.Time
 	// LastLate is the start of the last scan that missed its deadline.
 	LastLate time.Time
+	// LastCovered is the start of the last late scan that put no record at risk; see ScannedByOthers.
+	LastCovered time.Time
 	// Gaps are the gaps that still affect the cutoff, oldest first.
 	Gaps []Gap
 	// Restart reports that the scans read other queues, or that records were restored since. The next scan
 	// starts a hold like a first scan, but must still meet the deadline.
 	Restart bool
+	// ScannedByOthers reports that another writer has scanned the same queues in time since LastScan. Like
+	// Restart, it is an input of the next scan only. It affects nothing but LastMissed.
+	ScannedByOthers bool
 }
 
 // LastScanUnreadable reports whether the last scan had Scan.Unreadable set. It is true before the first scan.
 func (s ScanState) LastScanUnreadable() bool { return !s.LastUnreadable.Before(s.LastScan) }
+
+// LastMissed returns the late scan to report: LastLate, or the zero time if another writer covered it.
+func (s ScanState) LastMissed() time.Time {
+	if s.LastCovered.Equal(s.LastLate) {
+		return time.Time{}
+	}
+	return s.LastLate
+}
 
 // Advance returns the state after a scan. If the window is unbounded, it returns the zero state.
 func (p RenewalPolicy) Advance(previous ScanState, scan Scan) ScanState {
@@ -127,6 +140,7 @@ func (p RenewalPolicy) recordScan(previous ScanState, scan Scan) ScanState {
 		SafeCutoff:     previous.SafeCutoff,
 		LastUnreadable: previous.LastUnreadable,
 		LastLate:       previous.LastLate,
+		LastCovered:    previous.LastCovered,
 		LastIgnored:    previous.LastIgnored,
 		Gaps:           slices.Clone(previous.Gaps),
 	}
@@ -145,6 +159,7 @@ func (p RenewalPolicy) recordScan(previous ScanState, scan Scan) ScanState {
 		next.Gaps = slices.DeleteFunc(next.Gaps, func(g Gap) bool { return g.End.After(scan.End) })
 		next.LastUnreadable = earlier(next.LastUnreadable, scan.Start)
 		next.LastLate = earlier(next.LastLate, scan.Start)
+		next.LastCovered = earlier(next.LastCovered, scan.Start)
 		return next
 	}
 
@@ -152,6 +167,9 @@ func (p RenewalPolicy) recordScan(previous ScanState, scan Scan) ScanState {
 		next.Gaps = append(next.Gaps, Gap{Start: previous.LastScan, End: scan.End, Length: pause})
 		if p.ApplicationPeriod > 0 && scan.End.After(p.Deadline(previous, p.ApplicationPeriod)) {
 			next.LastLate = scan.Start
+			if previous.ScannedByOthers {
+				next.LastCovered = scan.Start
+			}
 		}
 	}
 	return next

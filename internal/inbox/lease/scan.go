@@ -45,6 +45,7 @@ func (s Set) storedScan(id string) storedScan {
 			stored.intact = false
 		case r.kind == kindSeen:
 			state.LastLate = r.late
+			state.LastCovered = r.covered
 		case r.kind == kindGap:
 			state.Gaps = append(state.Gaps, redelivery.Gap{Start: r.start, End: r.end, Length: r.length})
 		}
@@ -110,12 +111,17 @@ func (s Set) AdvanceScan(
 	slices.Sort(names)
 	stored := s.storedScan(id)
 	sameQueues := stored.scope == scopeDigest(scope) && slices.Equal(stored.sources, names)
-	state := advance(stored.stateIf(sameQueues), s.Now)
+	previous := stored.stateIf(sameQueues)
+	previous.ScannedByOthers = s.coveredByOtherLease(id, sources, previous.LastScan, complete.Policy)
+	state := advance(previous, s.Now)
 	rows = append(rows, s.completeRows(id, sources, state, complete)...)
 
 	// Round in the direction that keeps records longer: the ends of holds and gaps up, the others down.
 	const up = time.Second - 1
-	seen := row{kind: kindSeen, unreadable: state.LastUnreadable, ignored: state.LastIgnored, late: state.LastLate}
+	seen := row{
+		kind: kindSeen, unreadable: state.LastUnreadable, ignored: state.LastIgnored,
+		late: state.LastLate, covered: state.LastCovered,
+	}
 	if seen != (row{kind: kindSeen}) {
 		rows = append(rows, seen)
 	}
