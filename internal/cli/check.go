@@ -223,6 +223,9 @@ func readManifests(files []string) ([]*v1alpha1.MessagingInbox, error) {
 	)
 	for _, file := range files {
 		read, err := manifest.Read(file)
+		for _, inbox := range read {
+			metav1.SetMetaDataAnnotation(&inbox.ObjectMeta, standalone.FileAnnotation, file)
+		}
 		inboxes = append(inboxes, read...)
 		if err != nil {
 			errs = append(errs, err)

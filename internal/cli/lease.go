@@ -6,25 +6,33 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/display"
 	"github.com/messaginginbox/operator/internal/inbox/lease"
+	"github.com/messaginginbox/operator/internal/redelivery"
 	"github.com/messaginginbox/operator/internal/run/runconfig"
 	"github.com/messaginginbox/operator/internal/run/runner"
+	"github.com/messaginginbox/operator/internal/standalone"
 )
 
 func newReleaseLeaseCommand() *cobra.Command {
 	var files []string
 	command := &cobra.Command{
 		Use:   "release-lease ID -f FILE",
-		Short: "Remove the retention lease of a deleted MessagingInbox",
+		Short: "Remove the lease of a deleted MessagingInbox, or correct a manifest's own",
 		Long: `Removes a retention lease from the inbox table of the manifest, before it expires. Other
 resources may then delete the records that it protected. Release a lease only if its resource
 is gone and none of its messages can be redelivered. Only rows that have not been refreshed for
 25 hours are removed. "kubectl inbox acknowledge" does the same without database access.
 
+If ID is the manifest's own lease, and an earlier version of the manifest required a longer
+retention, the command lowers the lease to the present retention and restarts the hold. Do that
+only if the longer value was a mistake. The role then needs SELECT, INSERT and UPDATE.
+
 "inbox check" and status.retention.otherLeases list the ids. The connection URL comes from the
 environment variable ` + databaseURLVariable + `; its role needs SELECT and DELETE.
 
-Exit code 0: the lease was removed. 1: there is no such lease, it is still being refreshed, or an error.`,
+Exit code 0: the lease was removed or lowered. 1: there is no such lease, it is still being
+refreshed, or an error.`,
 		Example: "  inbox release-lease 3f2a91bc07 -f inbox.yaml",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(command *cobra.Command, arguments []string) error {
@@ -36,7 +44,16 @@ Exit code 0: the lease was removed. 1: there is no such lease, it is still being
 			if err != nil {
 				return err
 			}
-			err = runner.ReleaseLease(command.Context(), runconfig.Contract(&inbox.Spec), runconfig.ProcessEnv(), id)
+			env := runconfig.ProcessEnv()
+			retention, err := standalone.LowerLease(command.Context(), inbox, env, id)
+			if err != nil {
+				return err
+			}
+			if retention > 0 {
+				return printLine(command.OutOrStdout(), "Lowered lease %s to %s. The next run restarts the hold.",
+					id, display.WithDays(redelivery.RoundUp(retention)))
+			}
+			err = runner.ReleaseLease(command.Context(), runconfig.Contract(&inbox.Spec), env, id)
 			if err != nil {
 				return err
 			}

@@ -3,6 +3,9 @@
 package cli
 
 import (
+	"encoding/json"
+	"os"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -12,6 +15,7 @@ import (
 
 	"github.com/messaginginbox/operator/internal/dbschema"
 	"github.com/messaginginbox/operator/internal/inbox/lease"
+	"github.com/messaginginbox/operator/internal/manifest"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
 )
@@ -125,4 +129,95 @@ func TestPrune_ReportsMissedDeadlineDespiteNewTransport(t *testing.T) {
 	spec = strings.Replace(spec, "transports: [", "transports: [{name: mails, type: doctrine, failureTransport: failed}, ", 1)
 	pruneWith(t, url, spec).must(t, exitFailure, "renewal was due at")
 	mustHaveRecords(t, url, 1000, 1)
+}
+
+// leaseCommand returns the arguments of the release-lease command that a warning names.
+func leaseCommand(t *testing.T, output string) []string {
+	t.Helper()
+	found := regexp.MustCompile(`inbox (release-lease [0-9a-f]{10} -f \S+)\.`).FindStringSubmatch(strings.Join(strings.Fields(output), " "))
+	if found == nil {
+		t.Fatalf("no release-lease command in:\n%s", output)
+	}
+	return strings.Fields(found[1])
+}
+
+// renamed returns a copy of a manifest file with another metadata.name.
+func renamed(t *testing.T, file string) string {
+	t.Helper()
+	inbox := must.Get(manifest.Read(file)).Or(t)[0]
+	inbox.Name = "trial"
+	copied := filepath.Join(t.TempDir(), "trial.json")
+	must.Succeed(t, os.WriteFile(copied, must.Get(json.Marshal(inbox)).Or(t), 0o600))
+	return copied
+}
+
+func TestPrune_NamesCommandThatReleasesLeaseOfTrial(t *testing.T) {
+	t.Parallel()
+	for name, test := range map[string]struct {
+		trial               string
+		trialExit, heldExit int
+	}{
+		"no failure transport": {"discardsFailedMessages: false, transports: [{name: orders, type: doctrine}], ", exitRefused, exitRefused},
+		"no Redis URL":         {withFailureQueue(inRedis), exitFailure, exitDone},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			url := newApplication(t)
+			file := writeManifest(t, withFailureQueue(inInboxDatabase))
+			run := func(arguments ...string) outcome { return finish(t, command(url, arguments...), nil) }
+			run("prune", "-f", renamed(t, writeManifest(t, test.trial))).must(t, test.trialExit)
+			must.Equal(t, strings.Contains(run("prune", "--quiet", "-f", file).stderr, "release-lease"), false, "at once")
+
+			ageLeases(t, url, 13*time.Hour)
+			run("prune", "-f", file).must(t, test.heldExit)
+			ageLeases(t, url, 13*time.Hour)
+			mail := run("prune", "--quiet", "-f", file).must(t, test.heldExit, "AbandonedLease", "is gone and none of its messages")
+			mustHaveRecords(t, url, 1000, 1)
+			release := leaseCommand(t, mail.stderr)
+			must.EqualList(t, leaseCommand(t, run("check", "-f", file).stdout), release)
+
+			run(release...).must(t, exitDone, "Released")
+			must.Equal(t, run("prune", "--quiet", "-f", file).must(t, exitDone).stderr, "")
+			mustHaveRecords(t, url, 1, 1)
+		})
+	}
+}
+
+func TestReleaseLease_CorrectsTypoInFirstRun(t *testing.T) {
+	t.Parallel()
+	const rabbitMQ = "transports: [{name: orders, type: amqp, failureTransport: failed}, {name: failed, type: doctrine, inbox: false}], "
+	url := newApplication(t)
+	file := writeManifest(t, rabbitMQ)
+	run := func(arguments ...string) outcome { return finish(t, command(url, arguments...), nil) }
+	run("prune", "-f", writeManifest(t, rabbitMQ+"redelivery: {maxDowntime: 24000h}")).must(t, exitRefused)
+
+	release := leaseCommand(t, run("prune", "--quiet", "-f", file).must(t, exitDone, "Only if that value was a mistake").stderr)
+	must.Equal(t, run("prune", "--quiet", "-f", file).must(t, exitDone).stderr, "", "only the first run warns")
+	must.EqualList(t, leaseCommand(t, run("check", "-f", file).must(t, exitDone, "PreviousRetention").stdout), release)
+
+	run(release...).must(t, exitDone, "Lowered lease")
+	run(release...).must(t, exitFailure, "still being refreshed")
+	run("prune", "-f", file).must(t, exitDone, "Deletion is on hold")
+	mustHaveRecords(t, url, 1000, 1)
+	for range 3 { // The hold lasts almost 40 hours, plus the longest pause between two runs.
+		ageLeases(t, url, 22*time.Hour)
+		run("prune", "-f", file).must(t, exitDone)
+	}
+	mustHaveRecords(t, url, 1, 1)
+}
+
+func TestPrune_MissesNoDeadlineThatAnotherManifestMet(t *testing.T) {
+	t.Parallel()
+	url := newApplication(t)
+	file := writeManifest(t, withFailureQueue(inInboxDatabase))
+	other := renamed(t, file)
+	run := func(arguments ...string) outcome { return finish(t, command(url, arguments...), nil) }
+	run("prune", "-f", file).must(t, exitDone)
+	for range 3 {
+		run("prune", "-f", other).must(t, exitDone)
+		ageLeases(t, url, 3*24*time.Hour)
+	}
+	run("check", "-f", file).must(t, exitFailure, "overdue")
+	run("prune", "-f", file).must(t, exitDone)
+	must.Equal(t, strings.Contains(run("check", "-f", file).must(t, exitDone).stdout, "RenewalOverdue"), false)
 }

@@ -105,8 +105,8 @@ func (p *pruneFlags) run(command *cobra.Command) error {
 func (p *pruneFlags) prune(command *cobra.Command, inbox *v1alpha1.MessagingInbox) (pruner.Report, error) {
 	env := runconfig.ProcessEnv()
 	plan := standalone.PlanPruning(command.Context(), inbox, env)
-	if plan.Warning != "" {
-		command.PrintErrln("Warning:", plan.Warning)
+	for _, warning := range plan.Warnings {
+		command.PrintErrln("Warning:", warning)
 	}
 	if plan.Locks != "" && plan.Run != nil {
 		command.PrintErrln("Warning:", plan.Locks, "The run waits for up to", display.Duration(plan.Run.Prune.MaxDuration.Duration)+".")

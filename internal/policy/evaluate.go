@@ -128,6 +128,7 @@ func newEvaluation(inbox *v1alpha1.MessagingInbox, facts *Facts, now time.Time) 
 	e.clock = now
 	e.earliest = now
 	e.standalone = facts.Standalone
+	e.manifestFile = facts.ManifestFile
 	e.pruning.Standalone = facts.Standalone
 	e.storedJobs = e.State.PruneJobs.Created
 	e.SchemaName = cmp.Or(facts.Database.SchemaName, e.SchemaName)

@@ -15,7 +15,9 @@ type Facts struct {
 	// Standalone is true for a manifest that the CLI evaluates without a cluster. The conditions then
 	// predict those of the controller.
 	Standalone bool
-	Database   DatabaseFacts
+	// ManifestFile is the file of a standalone manifest, as the user named it. It may be empty.
+	ManifestFile string
+	Database     DatabaseFacts
 	// Probes must have one result per observed transport, even before its first probe. The stored settings
 	// of any other broker are dropped.
 	Probes  []queuestate.Result

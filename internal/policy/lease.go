@@ -9,6 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/display"
 	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/internal/redelivery"
 )
@@ -34,15 +35,21 @@ func (e *evaluation) ownsManifestLease() bool { return e.facts.Standalone && e.f
 // borrowsManagerLease reports whether the CLI uses the lease of a deployed resource, which the user named.
 func (e *evaluation) borrowsManagerLease() bool { return e.facts.Standalone && e.facts.Leases.ID != "" }
 
-// planLease decides whether the lease must be written. A failure to write it does not stop pruning,
-// because that would protect no record.
-func (e *evaluation) planLease() {
+// claim returns what the resource's lease should state now.
+func (e *evaluation) claim() lease.Claim {
 	claim := e.leaseClaim(e.Renewal, e.Observations)
 	claim.Standalone = e.ownsManifestLease()
 	// Only the manager knows when the retention in its lease may be lowered.
 	if e.borrowsManagerLease() {
 		claim.Provisional = true
 	}
+	return claim
+}
+
+// planLease decides whether the lease must be written. A failure to write it does not stop pruning,
+// because that would protect no record.
+func (e *evaluation) planLease() {
+	claim := e.claim()
 	if leases := e.facts.Leases.Current; leases != nil && leases.Outdated(claim) {
 		e.PublishLease = &claim
 	}
@@ -122,7 +129,7 @@ func (r *Resource) abandonedLease(f warningEvidence) *v1alpha1.Warning {
 		fact = "has not covered a shared transport"
 		condition = "none of that resource's messages on the transport"
 	}
-	next := fmt.Sprintf("If %s can be redelivered, run %s.", condition, r.acknowledgeCommand(abandonedID(a)))
+	next := fmt.Sprintf("If %s can be redelivered, run %s.", condition, r.releaseCommand(a.ID, abandonedID(a)))
 	if f.ReleaseFailure != "" {
 		next = "It cannot be released: " + f.ReleaseFailure
 	}
@@ -130,6 +137,32 @@ func (r *Resource) abandonedLease(f warningEvidence) *v1alpha1.Warning {
 		Reason: v1alpha1.ReasonAbandonedLease, Subject: "lease " + a.ID, Until: wholeSeconds(a.Expires), ID: abandonedID(a),
 		Message: fmt.Sprintf("Lease %s of another MessagingInbox delays deletion, but %s since %s. %s",
 			a.ID, fact, instantText(a.Refreshed), next),
+	}
+}
+
+// awaitsTakeover reports whether the manifest's next scan may still make the cutoffs of former writers
+// irrelevant, as after a rename. Nobody should be asked to release their leases before that scan.
+func (e *evaluation) awaitsTakeover() bool {
+	leases := e.facts.Leases.Current
+	if !e.ownsManifestLease() || leases == nil || e.Renewal.Scope == "" {
+		return false
+	}
+	return e.State.BlockingLease == nil && !leases.Scanning(e.Lease)
+}
+
+// loweredManifestRetention warns while the lease of a manifest postpones pruning, because an earlier
+// version of the manifest required more. It is the counterpart of previousRetention, which needs a status.
+func (r *Resource) loweredManifestRetention(f warningEvidence) *v1alpha1.Warning {
+	previous := f.ManifestRetention
+	if previous == nil || previous.Retention <= r.deletion().Retention {
+		return nil
+	}
+	id := leaseID(r.MessagingInbox)
+	return &v1alpha1.Warning{
+		Reason: v1alpha1.ReasonPreviousRetention, Subject: "lease " + id, Until: wholeSeconds(previous.Until),
+		Message: fmt.Sprintf("Until %s, runs keep records for the %s that an earlier version of this manifest required. "+
+			"Only if that value was a mistake, run %s.",
+			instantText(previous.Until), display.WithDays(redelivery.RoundUp(previous.Retention)), r.releaseCommand(id, "")),
 	}
 }
 

@@ -100,6 +100,8 @@ type Resource struct {
 	SchemaName string
 	// standalone is Facts.Standalone. It only selects the wording of advice.
 	standalone bool
+	// manifestFile is Facts.ManifestFile.
+	manifestFile string
 }
 
 // Load copies the status of inbox and decodes its state. It sets State.Reset if the status is undecodable,

@@ -21,8 +21,10 @@ type warningEvidence struct {
 	Observations Observations
 	// Scan is the scan of the last run, or nil.
 	Scan *v1alpha1.ScanResult
-	// Leases are the leases in the table, or nil if they were not read.
+	// Leases are the leases in the table, or nil if they were not read or cannot be assessed yet.
 	Leases *lease.Set
+	// ManifestRetention is the longer retention of an earlier version of a manifest, or nil.
+	ManifestRetention *lease.Previous
 	// WriteFailure and ReleaseFailure are those of LeaseFacts.
 	WriteFailure, ReleaseFailure string
 	// Now is the time of the evaluation.
@@ -34,11 +36,14 @@ func (e *evaluation) evidence() warningEvidence {
 	if pruning := e.Status.Pruning; f.Scan == nil && pruning != nil && pruning.LastRun != nil {
 		f.Scan = pruning.LastRun.Scan
 	}
-	if !e.facts.Standalone { // The warning about a lease asks for an annotation, which a manifest cannot get.
-		leases := &e.facts.Leases
+	leases := &e.facts.Leases
+	f.WriteFailure = leases.WriteFailure
+	f.ReleaseFailure = leases.ReleaseFailure
+	if !e.awaitsTakeover() {
 		f.Leases = leases.Current
-		f.WriteFailure = leases.WriteFailure
-		f.ReleaseFailure = leases.ReleaseFailure
+	}
+	if e.ownsManifestLease() && leases.Current != nil {
+		f.ManifestRetention = leases.Current.PreviousRetention(e.claim())
 	}
 	return f
 }
@@ -63,7 +68,7 @@ func (r *Resource) warnings(f warningEvidence) []v1alpha1.Warning {
 		r.maxAgeExceeded(f.Observations),
 		r.backlog(f.Observations),
 		r.statusUnreadable(),
-		r.previousRetention(),
+		cmp.Or(r.previousRetention(), r.loweredManifestRetention(f)),
 		unreadableMessages(f.Scan),
 		r.abandonedLease(f),
 		leaseUnwritable(f.WriteFailure),

@@ -3,6 +3,7 @@ package standalone
 import (
 	"context"
 	"fmt"
+	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -10,6 +11,7 @@ import (
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/internal/inbox/leasetable"
+	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/internal/postgres"
 	"github.com/messaginginbox/operator/internal/pruner"
 	"github.com/messaginginbox/operator/internal/run/runconfig"
@@ -23,8 +25,9 @@ type Pruning struct {
 	Run *runconfig.Config
 	// Refusal reports why no record may be deleted. It is nil if deletion is allowed.
 	Refusal *pruner.Report
-	// Warning names transports that have records but are not declared, as after a misspelling, or is empty.
-	Warning string
+	// Warnings name what would otherwise keep records silently: transports that have records but are not
+	// declared, and leases that postpone deletion.
+	Warnings []string
 	// Locks names the sessions that have locked the table, or is empty.
 	Locks string
 
@@ -60,9 +63,46 @@ func PlanPruning(ctx context.Context, inbox *v1alpha1.MessagingInbox, env runcon
 	}
 	coverage := meta.FindStatusCondition(decision.Status.Conditions, v1alpha1.ConditionCoverageComplete)
 	if coverage.Reason == v1alpha1.ReasonUncoveredRecords { // Cron must not mail the declared gaps every hour.
-		plan.Warning = coverage.Message
+		plan.Warnings = append(plan.Warnings, coverage.Message)
 	}
+	plan.Warnings = append(plan.Warnings, leaseWarnings(decision, o.Facts.Leases.Current)...)
 	return plan
+}
+
+// leaseWarnings returns the warnings about leases that postpone deletion. A lowered retention is usually
+// intended and can last for months, so only the first run after the change reports it.
+func leaseWarnings(decision *policy.Decision, leases *lease.Set) (messages []string) {
+	justLowered := false
+	if claim := decision.PublishLease; claim != nil {
+		previous := leases.PreviousRetention(*claim)
+		justLowered = previous != nil && previous.IsNew
+	}
+	for _, w := range decision.Status.Warnings {
+		newlyLowered := w.Reason == v1alpha1.ReasonPreviousRetention && justLowered
+		if w.Reason == v1alpha1.ReasonAbandonedLease || newlyLowered {
+			messages = append(messages, w.Reason+": "+w.Message)
+		}
+	}
+	return messages
+}
+
+// LowerLease replaces the longer retention of an earlier version of a manifest with the present one, and
+// restarts the hold. It returns the new retention. It returns 0 and writes nothing unless id is the
+// manifest's own lease and has such a retention.
+func LowerLease(ctx context.Context, inbox *v1alpha1.MessagingInbox, env runconfig.Env, id string) (time.Duration, error) {
+	if id != lease.ID(inbox.Namespace, inbox.Name) {
+		return 0, nil
+	}
+	o := gather(ctx, inbox, env, false)
+	claim := evaluate(o).PublishLease
+	if claim == nil || o.Facts.Leases.Current.PreviousRetention(*claim) == nil {
+		return 0, nil
+	}
+	claim.DropPrevious = true
+	if err := (Pruning{claim: claim, leases: o.LeaseTable()}).PublishLease(ctx, env); err != nil {
+		return 0, fmt.Errorf("lease %s cannot be written: %s", id, postgres.Classify(err).Message)
+	}
+	return claim.Retention, nil
 }
 
 // refusal describes the condition that forbids deletion.

@@ -1,6 +1,6 @@
 // Package standalone evaluates and prunes manifests without a cluster. It gathers the facts that the
 // controller would gather for a new resource, and passes them to the same policy.Evaluate. Only
-// the methods of Pruning write to a database.
+// LowerLease and the methods of Pruning write to a database.
 package standalone
 
 import (
@@ -21,6 +21,10 @@ import (
 	"github.com/messaginginbox/operator/internal/run/runconfig"
 	"github.com/messaginginbox/operator/internal/run/runner"
 )
+
+// FileAnnotation may hold the name of a manifest's file, so that messages can give complete commands.
+// The caller sets it in memory only. Kustomize uses the same annotation for this purpose.
+const FileAnnotation = "internal.config.kubernetes.io/path"
 
 // Result is the verdict on one manifest.
 type Result struct {
@@ -73,6 +77,7 @@ func gather(ctx context.Context, manifest *v1alpha1.MessagingInbox, env runconfi
 		ObjectMeta: metav1.ObjectMeta{Namespace: manifest.Namespace, Name: manifest.Name}, Spec: manifest.Spec,
 	})
 	o.Facts.Standalone = true
+	o.Facts.ManifestFile = manifest.Annotations[FileAnnotation]
 	o.Facts.Cluster = &policy.ClusterFacts{}
 	o.ReadOnly = readOnly
 	if retention := manifest.Status.Retention; retention != nil {

@@ -25,6 +25,33 @@ type Claim struct {
 	// Standalone reports that a run publishes the claim of a manifest. A manifest has no status, so its
 	// lease remembers the previous retention and scope.
 	Standalone bool
+	// DropPrevious reports that a person has declared the longer stored retention a mistake, so that
+	// it is replaced at once.
+	DropPrevious bool
+}
+
+// Previous is the longer retention that an earlier version of a manifest required.
+type Previous struct {
+	Retention time.Duration
+	// Until is when the retention ends.
+	Until time.Time
+	// IsNew reports that no claim for less has been published yet.
+	IsNew bool
+}
+
+// PreviousRetention returns the longest stored retention that outlasts a standalone claim, or nil.
+func (s Set) PreviousRetention(c Claim) (longest *Previous) {
+	for _, transport := range c.Transports {
+		stored, wanted := s.claimRows(c, transport)
+		if wanted.until.IsZero() {
+			continue
+		}
+		if longest == nil || wanted.retention > longest.Retention {
+			isStored := slices.ContainsFunc(stored, func(r row) bool { return r.until.Equal(wanted.until) })
+			longest = &Previous{Retention: wanted.retention, Until: wanted.until, IsNew: !isStored}
+		}
+	}
+	return longest
 }
 
 // Outdated reports whether the claim must be published: it has changed, exists twice, or is due for a refresh.
@@ -76,6 +103,10 @@ func (s Set) claimRows(c Claim, transport string) (stored []row, wanted row) {
 // keepsRetention reports whether the retention of a stored row must survive a claim that asks for less.
 // If until is not zero, it is the time to store as the end of that retention.
 func (s Set) keepsRetention(c Claim, stored row, duplicated bool) (keep bool, until time.Time) {
+	if c.DropPrevious {
+		return false, time.Time{}
+	}
+
 	// An unbounded retention has no end to wait for. The first claim that is not provisional replaces it.
 	if stored.retention == Unbounded {
 		return c.Provisional, time.Time{}

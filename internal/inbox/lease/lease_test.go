@@ -365,3 +365,44 @@ func TestPublish_KeepsPreviousRetentionOfManifestForItsLength(t *testing.T) {
 	expired := setOf(9*day, onOrders(own, week))
 	must.Equal(t, apply(expired, expired.Publish(c)).Retention(own), day, "expired row")
 }
+
+func TestPreviousRetention_IsNewUntilLowerClaimIsPublished(t *testing.T) {
+	c := Claim{ID: own, Transports: []string{"orders"}, Retention: day, Standalone: true}
+	must.Equal(t, setOf(0, onOrders(own, day)).PreviousRetention(c), nil, "unchanged")
+	set := setOf(0, onOrders(own, week))
+	must.Equal(t, *set.PreviousRetention(c), Previous{Retention: week, Until: noon.Add(week), IsNew: true})
+	set = apply(set, set.Publish(c))
+	set.Now = noon.Add(day)
+	must.Equal(t, *set.PreviousRetention(c), Previous{Retention: week, Until: noon.Add(week)})
+}
+
+func TestPublish_RestartsHoldOfMistakenRetention(t *testing.T) {
+	const years = 1000 * day
+	for name, test := range map[string]struct {
+		claim           Claim
+		hold, retention time.Duration
+		restarts        bool
+	}{
+		"corrected manifest":    {Claim{Retention: 2 * day, Standalone: true}, years, years, false},
+		"released manifest":     {Claim{Retention: 2 * day, Standalone: true, DropPrevious: true}, years, 2 * day, true},
+		"released, no hold":     {Claim{Retention: 2 * day, Standalone: true, DropPrevious: true}, 0, 2 * day, true},
+		"acknowledged resource": {Claim{Retention: 2 * day}, years, 2 * day, true},
+		"lowered, short hold":   {Claim{Retention: 2 * day}, day, 2 * day, false},
+		"refreshed, long hold":  {Claim{Retention: years}, 2 * years, years, false},
+	} {
+		state := redelivery.ScanState{LastScan: noon, SafeCutoff: noon.Add(-week), HoldUntil: noon.Add(test.hold)}
+		set := store(setOf(0, retentionRow(own, "orders", years, "queues")), own, "queues", []string{messages}, state)
+		c := test.claim
+		c.ID = own
+		c.Transports = []string{"orders"}
+		c.Scope = "queues"
+		set = apply(set, set.Publish(c))
+
+		must.Equal(t, set.Retention(own), test.retention, name)
+		if test.restarts {
+			state = redelivery.ScanState{LastScan: noon, Restart: true}
+		}
+		must.Equal(t, fmt.Sprint(set.ScanState(own, "queues")), fmt.Sprint(state), name)
+		must.Equal(t, set.LastScan(queuestate.Source{Name: messages}), noon, name)
+	}
+}

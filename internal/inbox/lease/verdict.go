@@ -123,6 +123,7 @@ func (v Verdict) Refusal(d Deletion) string {
 			"Check the RetentionSafe condition if the next run is refused too.", l.ID)
 	default:
 		return fmt.Sprintf("Lease %s of another MessagingInbox, which expires at %s, has an unbounded window for a shared "+
-			"transport. Fix RetentionSafe of that resource.", l.ID, l.Expires.UTC().Format(time.RFC3339))
+			"transport. If that resource still exists, fix its RetentionSafe; otherwise see the warning AbandonedLease, "+
+			"which appears 25 hours after the lease's last refresh.", l.ID, l.Expires.UTC().Format(time.RFC3339))
 	}
 }

@@ -3,6 +3,7 @@ package lease
 import (
 	"crypto/rand"
 	"slices"
+	"time"
 )
 
 // Write stores one lease row.
@@ -13,7 +14,8 @@ type Write struct {
 	Replaces string
 }
 
-// Publish returns the writes that store a claim.
+// Publish returns the writes that store a claim. If a person has had a mistaken retention dropped, they
+// also restart the hold, whose end may stem from the same mistake.
 func (s Set) Publish(c Claim) []Write {
 	var stored, wanted []row
 	for _, transport := range slices.Compact(slices.Sorted(slices.Values(c.Transports))) {
@@ -21,12 +23,45 @@ func (s Set) Publish(c Claim) []Write {
 		stored = append(stored, rows...)
 		wanted = append(wanted, next)
 	}
+	restartsHold := c.DropPrevious || s.holdOutlasts(c.ID, stored, wanted)
 	if c.Standalone {
 		rows, next := s.manifestRows(c)
 		stored = append(stored, rows...)
 		wanted = append(wanted, next...)
 	}
-	return s.writes(c.ID, stored, wanted)
+	writes := s.writes(c.ID, stored, wanted)
+	if restartsHold {
+		writes = append(writes, s.restartHold(c.ID)...)
+	}
+	return writes
+}
+
+// holdOutlasts reports whether the wanted claims lower the retention to less than the rest of the
+// lease's hold. A retention that ends by itself has outlasted its hold, so this happens only if a
+// person has acknowledged that retention as a mistake.
+func (s Set) holdOutlasts(id string, stored, wanted []row) bool {
+	longest := func(claims []row) (retention time.Duration) {
+		for _, r := range claims {
+			retention = max(retention, r.retention)
+		}
+		return retention
+	}
+	lowered := longest(wanted) < longest(stored)
+	return lowered && s.storedScan(id).state.HoldUntil.Sub(s.Now) > longest(wanted)
+}
+
+// restartHold returns the writes that rewrite the lease's scan state without its scope. The state then
+// has no safe cutoff, and the next scan starts a new hold. The deadline of that scan stays the same.
+func (s Set) restartHold(id string) []Write {
+	stored := s.storedScan(id)
+	if !stored.intact { // The next scan starts a hold anyway.
+		return nil
+	}
+	wanted := slices.Clone(stored.rows)
+	for i := range wanted {
+		wanted[i].scope = ""
+	}
+	return s.writes(id, stored.rows, wanted)
 }
 
 // manifestRows returns the stored rows that remember a manifest's scope, and the rows that replace them.
