@@ -8,6 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/internal/inbox/lossdetect"
 	"github.com/messaginginbox/operator/test/support/must"
 )
@@ -189,6 +190,48 @@ func TestForeignPurge_ExcusesWhatAnotherResourceMayPrune(t *testing.T) {
 				w.step()
 			}
 			must.EqualList(t, w.warnings(), test.want)
+		})
+	}
+}
+
+func TestForeignPurge_IsNotExcusedByFormerWriter(t *testing.T) {
+	former := lease.Claim{ID: "abcdef0123", Transports: []string{"orders"}, Retention: time.Hour}
+	purge := []string{v1alpha1.ReasonForeignPurge}
+	for name, test := range map[string]struct {
+		written, previousSample time.Duration // how long before the second sample
+		unread                  bool
+		want                    []string
+	}{
+		"written in the last 25 hours":      {25 * time.Hour, time.Minute, false, nil},
+		"written earlier":                   {25*time.Hour + 2*time.Minute, time.Minute, false, purge},
+		"written since the previous sample": {30 * time.Hour, 31 * time.Hour, false, nil},
+		"written a day before that sample":  {46 * time.Hour, 20 * time.Hour, false, purge},
+		"leases not read":                   {32 * time.Hour, time.Minute, true, nil},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(t, everyMinute)
+			end := start.Add(test.previousSample)
+			written := end.Add(-test.written)
+			sample := func(now time.Time, oldestAge time.Duration) {
+				w.now = now
+				if !now.Before(written) {
+					w.facts.Leases.Current = leasesWith(former, written)
+					w.facts.Leases.Current.Now = now
+				}
+				if test.unread && now.Equal(end) {
+					w.facts.Leases = LeaseFacts{ID: w.facts.Leases.ID}
+				}
+				w.facts.Records.Sample = &lossdetect.Sample{
+					Counters: lossdetect.Counters{Clock: now, Table: 1},
+					Ages:     lossdetect.Ages{Known: true, Oldest: new(end.Add(-oldestAge)), OldestKey: lossdetect.Key{Transport: "orders"}},
+					Check:    lossdetect.CanaryCheck{Known: true, OldestGone: true},
+				}
+				w.step()
+			}
+			sample(start, 73*time.Hour)
+			sample(end, 72*time.Hour)
+			must.EqualList(t, w.warnings(), test.want)
+			must.Equal(t, w.sharesTable(), true, "the lease still counts otherwise")
 		})
 	}
 }

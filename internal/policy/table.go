@@ -68,7 +68,7 @@ func (e *evaluation) updateHistory() {
 		sample.Protected = e.ProtectedAge()
 		sample.Retention = e.lifetime()
 		sample.Cutoff, sample.PruningIdle = e.pruningCutoff(e.now)
-		if e.sharesTable() {
+		if e.othersMayHavePruned() {
 			// Another resource may prune any record that the lease does not require, which includes all
 			// records of other transports.
 			sample.Retention = sample.Protected
@@ -88,6 +88,20 @@ func (e *evaluation) updateHistory() {
 		e.State.LastLoss = e.History.Lost.FoundAt.UTC()
 	}
 	e.endHarmlessLoss()
+}
+
+// othersMayHavePruned reports whether another resource can explain a deletion since the previous sample.
+// The lease that a trial or a rename has left behind explains none.
+func (e *evaluation) othersMayHavePruned() bool {
+	leases := e.facts.Leases.Current
+	if leases == nil {
+		return e.sharesTable()
+	}
+	previousSample := leases.Now
+	if e.History != nil {
+		previousSample = e.History.Last.Clock
+	}
+	return leases.OtherWriterActive(e.Lease, previousSample)
 }
 
 // terminationDelay is how long the pod of a deleted Job may keep running.
