@@ -112,7 +112,7 @@ func TestWindowGrew_AssumesThatOtherResourcesPrune(t *testing.T) {
 	must.EqualList(t, newWorld(t, spec("100h")).sample(true).change(spec("200h")).warnings(), nil)
 
 	w := shared()
-	must.Equal(t, w.advance(time.Hour).State.PrunedBefore, nil, "while nothing changes")
+	must.Equal(t, w.advance(time.Hour).latestCutoff(), nil, "while nothing changes")
 	must.EqualList(t, w.change(spec("200h")).warnings(), grew)
 	must.Equal(t, w.Status.Warnings[0].Until.Sub(w.now).Round(time.Minute), 110*time.Hour)
 
@@ -122,6 +122,46 @@ func TestWindowGrew_AssumesThatOtherResourcesPrune(t *testing.T) {
 	w = shared()
 	w.facts.Leases.Current = w.facts.Leases.Found // The other lease was released.
 	must.EqualList(t, w.step().change(spec("200h")).warnings(), grew)
+}
+
+func TestWindowGrew_AssumesNoPruningPastOldestRecord(t *testing.T) {
+	spec := func(downtime string) string {
+		return everyMinute + "retention: {period: 1000h, applicationPeriod: Never}\n  redelivery: {maxDowntime: " + downtime + "}"
+	}
+	setOldest := func(w *world, transport string, age time.Duration) *world {
+		w.facts.Records.Transports.OldestRecords = map[string]time.Time{transport: w.now.Add(-age)}
+		return w
+	}
+	shared := func(transport string, oldestAge time.Duration) *world {
+		w := newWorld(t, spec("100h"))
+		otherLease(time.Hour)(w)
+		return setOldest(w.sample(true), transport, oldestAge)
+	}
+	grew := []string{v1alpha1.ReasonWindowGrew}
+
+	w := shared("orders", 300*time.Hour).change(spec("200h"))
+	must.EqualList(t, w.warnings(), nil, "the records cover the new window")
+	must.EqualList(t, setOldest(w, "orders", time.Hour).step().warnings(), nil, "after the oldest record has expired")
+	must.EqualList(t, w.change(spec("250h")).warnings(), grew, "a further growth needs a new sample of an old record")
+
+	w = shared("orders", 300*time.Hour).change(spec("200h"))
+	must.EqualList(t, w.change(spec("250h")).warnings(), nil, "the records cover a further growth")
+
+	w = shared("orders", 150*time.Hour).change(spec("200h"))
+	must.EqualList(t, w.warnings(), grew, "the records cover a part of the new window")
+	must.Equal(t, w.Status.Warnings[0].Until.Sub(w.now).Round(time.Minute), (*w.State.Required - 150*time.Hour).Round(time.Minute))
+
+	must.EqualList(t, shared("mail", 300*time.Hour).change(spec("200h")).warnings(), grew, "only another transport has a record left")
+
+	w = shared("orders", 300*time.Hour)
+	w.inbox = withPrunedBefore(w, hoursAgo(150))
+	must.EqualList(t, w.change(spec("200h")).warnings(), grew, "our own run has deleted required records")
+}
+
+// withPrunedBefore returns the world's resource after a run that deleted records up to the cutoff.
+func withPrunedBefore(w *world, cutoff *metav1.Time) *v1alpha1.MessagingInbox {
+	run := &v1alpha1.PruningRun{Result: v1alpha1.RunDone, RowsDeleted: 1, Cutoff: cutoff}
+	return RecordRuns(w.inbox, PruningJobs{Ended: []EndedRun{{run, true}}}).MessagingInbox
 }
 
 func TestRecordApplicationCutoff_IgnoresRefusedPeriod(t *testing.T) {
