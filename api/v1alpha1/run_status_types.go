@@ -25,7 +25,7 @@ type RunResult string
 
 const (
 	// RunDone means that the run completed its work. Expired records remain after a dry run, after a
-	// run that only renews, and while deletion is on hold.
+	// run that only renews, while deletion is on hold, and if another run was deleting at the same time.
 	RunDone RunResult = "Done"
 	// RunTimeLimit means that expired records were left for the next run.
 	RunTimeLimit RunResult = "TimeLimit"

@@ -72,8 +72,8 @@ func copyReport(run *v1alpha1.PruningRun, report pruner.Report) {
 	run.Scan = runner.ScanResult(report.Scan)
 	if report.Cutoff != nil {
 		run.Cutoff = new(metav1.Unix(report.Cutoff.Unix(), 0))
-	} else if report.Reason == pruner.ReasonHeld {
-		run.Cutoff = nil
+	} else if report.Reason == pruner.ReasonHeld || report.Reason == pruner.ReasonAlreadyRunning {
+		run.Cutoff = nil // Deletion did not start, so the run does not count as complete.
 	}
 }
 

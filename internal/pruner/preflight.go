@@ -118,6 +118,9 @@ func checkReplicasVisible(ctx context.Context, conn postgres.Querier, user strin
 	return nil
 }
 
+// errAlreadyRunning ends a run without a failure: it has renewed, and another run deletes.
+var errAlreadyRunning = errors.New("another run is pruning the table now, so this one deleted nothing")
+
 // takeLock acquires an advisory lock that excludes other runs on the table. Behind a pooler it does
 // nothing, which is safe: concurrent runs only compete for the same expired records.
 func takeLock(ctx context.Context, db *session, t table) (unlock func(context.Context) error, err error) {
@@ -132,7 +135,7 @@ func takeLock(ctx context.Context, db *session, t table) (unlock func(context.Co
 		return nil, fmt.Errorf("acquire the advisory lock: %w", err)
 	}
 	if !taken {
-		return nil, refuse(ReasonAlreadyRunning, "another run is pruning %s now, so this one is not needed", t.name)
+		return nil, errAlreadyRunning
 	}
 	return func(ctx context.Context) error {
 		if db.conn.IsClosed() {

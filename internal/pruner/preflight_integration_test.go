@@ -198,17 +198,19 @@ func TestPrune_RefusesMissingReplicaIdentity(t *testing.T) {
 	i.expect(i.prune(i.options()), ResultDone, ReasonCompleted, 100)
 }
 
-func TestPrune_RefusesConcurrentRun(t *testing.T) {
+func TestPrune_LeavesDeletionToConcurrentRun(t *testing.T) {
 	t.Parallel()
 	i := newInbox(t)
 	i.fill(2000, week+time.Hour)
 	o := i.options()
 	o.BatchSize = 1000
-	refused := false
+	overlapped := false
 	r, err := Prune(context.Background(), i.connect(i.url), o, func(Progress) {
-		if !refused {
-			refused = true
-			i.expect(i.prune(o), ResultRefused, ReasonAlreadyRunning, 0)
+		if !overlapped {
+			overlapped = true
+			second := i.prune(o)
+			i.expect(second, ResultDone, ReasonAlreadyRunning, 0)
+			must.Equal(t, second.Cutoff, nil, "the cutoff of a run that is not complete")
 			trial := o
 			trial.DryRun = true
 			must.Equal(t, i.prune(trial).Result, ResultDone, "a dry run needs no lock")

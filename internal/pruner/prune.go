@@ -177,6 +177,10 @@ func (r *run) complete(ctx context.Context, err error) (Report, error) {
 		report.setResult(ResultDone, ReasonHeld)
 		report.note("%v", err)
 		return *report, nil
+	case errors.Is(err, errAlreadyRunning):
+		report.setResult(ResultDone, ReasonAlreadyRunning)
+		report.note("%v", err)
+		return *report, nil
 	case errors.As(err, &refused):
 		report.setResult(ResultRefused, refused.reason)
 		report.note("%s", refused.message)
