@@ -52,13 +52,17 @@ func newHarness(t *testing.T, spec string) *harness {
 
 // newHarnessAt is like newHarness, but its clock starts at now. An hourly schedule ticks in the minute
 // of now, so that its next tick depends on neither the time of day nor the namespace's name.
+// A yearly schedule ticks half a year later, so that it has no tick even on New Year's Eve.
 func newHarnessAt(t *testing.T, spec string, now time.Time) *harness {
 	t.Helper()
 	namespace := newNamespace(t)
 	putSecret(t, namespace, "url", pgtest.Shared(t).NewDatabase(t))
 	s := &harness{inbox: newInbox(t, namespace, spec), events: events.NewFakeRecorder(100), now: now}
-	if pruning := &s.inbox.Spec.Pruning; pruning.Schedule == policy.DefaultSchedule || pruning.Schedule == "@hourly" {
+	switch pruning := &s.inbox.Spec.Pruning; pruning.Schedule {
+	case policy.DefaultSchedule, "@hourly":
 		pruning.Schedule = v1alpha1.Schedule(fmt.Sprintf("%d * * * *", now.UTC().Minute()))
+	case "@yearly", "0 0 1 1 *":
+		pruning.Schedule = v1alpha1.Schedule(fmt.Sprintf("0 0 1 %d *", now.AddDate(0, 6, 0).Month()))
 	}
 	apply(t, s.inbox)
 	s.Reconciler = &Reconciler{
