@@ -1,15 +1,13 @@
-# Adds the MessagingInbox health check to Argo CD's ConfigMap. Apply it server-side to preserve the
-# other keys:
+# A patch that adds the MessagingInbox health check to Argo CD's ConfigMap:
 #
-#   kubectl apply --server-side --field-manager=messaging-inbox-operator -k config/argocd
+#   kubectl -n argocd patch configmap argocd-cm --patch "$(kubectl kustomize config/argocd)"
 #
+# Do not apply it: even a server-side apply can erase the ConfigMap's other keys.
 # If other manifests manage argocd-cm, copy the key into them instead.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
-namespace: argocd
 generatorOptions:
   disableNameSuffixHash: true
-  labels: {app.kubernetes.io/name: argocd-cm, app.kubernetes.io/part-of: argocd}
 configMapGenerator:
 - name: argocd-cm
   files:
