@@ -21,14 +21,12 @@ if status.observedGeneration ~= obj.metadata.generation or not ready.message the
   return { status = "Progressing", message = "Waiting for the operator to reconcile the resource." }
 end
 
+-- Progressing and Suspended keep a sync running, so Argo CD would never apply the commit with the
+-- fix. Only a migration, which ends without a commit, may keep it waiting.
 local health = "Degraded"
 if ready.status == "True" then
   health = "Healthy"
-elseif condition("Stalled").status == "True" then
-  health = "Degraded"
-elseif ready.reason == "ApprovalRequired" then
-  health = "Suspended"
-elseif condition("Reconciling").status == "True" or ready.status == "Unknown" then
+elseif ready.reason == "Progressing" then
   health = "Progressing"
 end
 return { status = health, message = ready.message }

@@ -30,7 +30,6 @@ var (
 	healthy     = health{"Healthy", status.CurrentStatus}
 	progressing = health{"Progressing", status.InProgressStatus}
 	degraded    = health{"Degraded", status.InProgressStatus}
-	suspended   = health{"Suspended", status.InProgressStatus}
 	failed      = health{"Degraded", status.FailedStatus}
 	terminating = health{"Progressing", status.TerminatingStatus}
 )
@@ -78,9 +77,10 @@ func TestHealth_FollowsConditions(t *testing.T) {
 		"failed run":      {reconciled(api.ConditionPruningHealthy, "False", api.ReasonRunFailed), healthy},
 		"warning":         {reconciled(api.ConditionCoverageComplete, "False", api.ReasonUnprotectedTransports), healthy},
 		"migrating":       {reconciled(api.ConditionSchemaReady, "False", api.ReasonProgressing), progressing},
-		"unreachable":     {reconciled(api.ConditionDatabaseReachable, "False", api.ReasonUnreachable, transient), progressing},
-		"unknown":         {withUnknownReady(), progressing},
-		"needs approval":  {reconciled(api.ConditionSchemaReady, "False", api.ReasonApprovalRequired), suspended},
+		"unreachable":     {reconciled(api.ConditionDatabaseReachable, "False", api.ReasonUnreachable, transient), degraded},
+		"unknown":         {withUnknownReady(), degraded},
+		"needs approval":  {reconciled(api.ConditionSchemaReady, "False", api.ReasonApprovalRequired), degraded},
+		"missing table":   {reconciled(api.ConditionSchemaReady, "False", api.ReasonTableMissing), degraded},
 		"missing Secret":  {reconciled(api.ConditionDatabaseReachable, "False", api.ReasonSecretNotFound), degraded},
 		"renewal overdue": {reconciled(api.ConditionRecordsRenewed, "False", api.ReasonRenewalOverdue), healthy},
 		"lost records":    {reconciled(api.ConditionRecordsProtected, "False", api.ReasonRecordsLost), healthy},
