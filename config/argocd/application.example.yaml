@@ -16,7 +16,8 @@ spec:
   syncPolicy:
     automated: {prune: true, selfHeal: true}
     syncOptions: [CreateNamespace=true, ServerSideApply=true]
-    # Another controller may create the database Secret late.
+    # Retry until the inbox is Ready, each time with the newest commit. refresh needs Argo CD 3.2.
     retry:
-      limit: 5
+      limit: -1
+      refresh: true
       backoff: {duration: 10s, factor: 2, maxDuration: 1m}
