@@ -51,12 +51,11 @@ func (r *Reconciler) keepsMigration(s *scope, run *jobs.Run) bool {
 func (r *Reconciler) migrateInJob(ctx context.Context, s *scope, plan dbschema.Plan) (string, *errclass.Failure) {
 	tracker := r.tracker(s)
 	job := r.JobTemplate.Migrate(s.Inbox, s.Contract, plan)
-	building := fmt.Sprintf("Job %s is building the indexes", job.Name)
 	s.pollPods = true
 	run, err := tracker.Get(ctx, job.Name)
 	if err == nil && run.Deleted {
 		if err = tracker.Create(ctx, job); err == nil {
-			return building + ".", nil
+			return describeBuild(job.Name), nil
 		}
 	}
 	if err != nil {
@@ -76,7 +75,26 @@ func (r *Reconciler) migrateInJob(ctx context.Context, s *scope, plan dbschema.P
 		}
 		return fmt.Sprintf("Job %s did not start and is recreated with the new settings.", job.Name), nil
 	}
-	return building + ".", nil
+	return describeBuild(job.Name), nil
+}
+
+// runningMigration describes the migration Job that has not finished, or returns "" if there is none.
+func (r *Reconciler) runningMigration(ctx context.Context, s *scope) (string, *errclass.Failure) {
+	cached, err := r.tracker(s).List(ctx, jobs.Migrate)
+	if err != nil {
+		return "", jobFailure(err)
+	}
+	for _, job := range cached {
+		if !jobs.Finished(&job) {
+			s.pollPods = true
+			return describeBuild(job.Name), nil
+		}
+	}
+	return "", nil
+}
+
+func describeBuild(jobName string) string {
+	return fmt.Sprintf("Job %s is building the indexes.", jobName)
 }
 
 // jobFailure classifies an error from the API server.

@@ -32,6 +32,10 @@ func (r *Reconciler) reconcileSchema(ctx context.Context, s *scope) {
 		facts.ApplyFailure = jobFailure(err)
 		return
 	}
+	if s.Verdict.AwaitsUniqueKey() { // There is no plan while the key is being built.
+		facts.Building, facts.ApplyFailure = r.runningMigration(ctx, s)
+		return
+	}
 	if facts.Plan == nil || !r.decide(ctx, s).MayMigrate {
 		return
 	}

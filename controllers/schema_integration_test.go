@@ -13,6 +13,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/controllers/jobs"
+	"github.com/messaginginbox/operator/internal/dbschema"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
 	"github.com/messaginginbox/operator/test/support/wait"
@@ -105,6 +107,38 @@ func TestSchema_RejectsUnrelatedTable(t *testing.T) {
 						"LIKE '%pkey'"), 0, "added indexes")
 		})
 	}
+}
+
+func TestSchema_ProgressesWhileOwnJobBuildsUniqueKey(t *testing.T) {
+	t.Parallel()
+	s := newReconciled(t, "")
+	target := s.target(t)
+	writer, builder := pgtest.Connect(t, target), pgtest.Connect(t, target)
+	pgtest.Execute(t, writer, "ALTER TABLE messenger_inbox DROP CONSTRAINT messenger_inbox_pkey")
+	// The build waits for this transaction.
+	pgtest.Execute(t, writer, "BEGIN", "LOCK TABLE messenger_inbox IN ROW EXCLUSIVE MODE")
+	built := make(chan error, 1)
+	go func() {
+		_, err := builder.Exec(t.Context(), "CREATE UNIQUE INDEX CONCURRENTLY new_key ON messenger_inbox (consumer, message_id)")
+		built <- err
+	}()
+	wait.Until(t, "the build has started", func() bool {
+		return pgtest.ValueAt[bool](t, target, "SELECT to_regclass('new_key') IS NOT NULL")
+	})
+	s.step(t)
+	s.mustBe(t, v1alpha1.ConditionStalled, metav1.ConditionTrue, v1alpha1.ReasonSchemaMismatch, "currently being built")
+
+	// The same build, but now the operator has a Job.
+	job := s.JobTemplate.Migrate(s.inbox, dbschema.Contract{Schema: "public", Table: "messenger_inbox"}, dbschema.Plan{})
+	must.Succeed(t, jobs.Tracker{Client: kube, Inbox: s.inbox}.Create(t.Context(), job))
+	s.step(t)
+	s.mustBe(t, v1alpha1.ConditionReady, metav1.ConditionFalse, v1alpha1.ReasonProgressing, job.Name)
+	must.Equal(t, meta.IsStatusConditionTrue(s.inbox.Status.Conditions, v1alpha1.ConditionStalled), false, "Stalled")
+
+	pgtest.Execute(t, writer, "COMMIT")
+	must.Succeed(t, <-built)
+	s.step(t)
+	s.mustBe(t, v1alpha1.ConditionReady, metav1.ConditionTrue, v1alpha1.ReasonSucceeded)
 }
 
 func TestSchema_UnchangedWhileSuspended(t *testing.T) {

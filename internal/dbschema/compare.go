@@ -46,6 +46,8 @@ type Finding struct {
 	Blocking bool
 	// allowsRenewal marks a blocking finding with which the table is still a writable inbox.
 	allowsRenewal bool
+	// endsWithBuild marks a blocking finding that a running index build will resolve.
+	endsWithBuild bool
 }
 
 // Verdict is the outcome of a comparison.
@@ -60,6 +62,12 @@ type Verdict struct {
 // Met reports whether the contract holds: no finding is blocking.
 func (v Verdict) Met() bool {
 	return !anyBlocking(v.Findings)
+}
+
+// AwaitsUniqueKey reports whether the only violation is a unique key that a session is building now.
+func (v Verdict) AwaitsUniqueKey() bool {
+	outlastsBuild := func(f Finding) bool { return f.Blocking && !f.endsWithBuild }
+	return !v.Met() && !slices.ContainsFunc(v.Findings, outlastsBuild)
 }
 
 // RenewalBlocker returns the first finding that forbids renewal, because the table may not be an

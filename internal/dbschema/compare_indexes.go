@@ -17,7 +17,9 @@ func compareUniqueKey(c Contract, o Observed) Verdict {
 	missing := c.sql(`{table} has no valid unique key on exactly ("consumer", "message_id")`) + nearMisses(o)
 	switch duplicates := o.Duplicates; {
 	case isBeingBuilt(o, isUniqueKey):
-		return refuse(ReasonUniqueKeyMissing, "%s. It is currently being built.", missing)
+		finding := blocking(ReasonUniqueKeyMissing, "%s. It is currently being built.", missing)
+		finding.endsWithBuild = true
+		return Verdict{Findings: []Finding{finding}}
 	case duplicates == nil || !mayAddUniqueKey(c, o):
 		return refuse(ReasonUniqueKeyMissing, "%s. "+checkTableName, missing)
 	case duplicates.TimedOut:

@@ -229,3 +229,14 @@ func TestDigest_IdentifiesPlan(t *testing.T) {
 	again.Indexes[1].Valid = false
 	must.Equal(t, Compare(contract(), first).Plan.Digest(), Compare(contract(), again).Plan.Digest(), "digest of a retried build")
 }
+
+func TestVerdict_AwaitsUniqueKeyOnlyIfBuildEndsEveryViolation(t *testing.T) {
+	table := complete()
+	must.Equal(t, Compare(contract(), table).AwaitsUniqueKey(), false, "valid key")
+	table.Indexes[0].Valid = false
+	must.Equal(t, Compare(contract(), table).AwaitsUniqueKey(), false, "interrupted build")
+	table.Indexes[0].BeingBuilt = true
+	must.Equal(t, Compare(contract(), table).AwaitsUniqueKey(), true, "running build")
+	table.ReferencedBy = []string{"orders_message_fkey"}
+	must.Equal(t, Compare(contract(), table).AwaitsUniqueKey(), false, "running build and a foreign key")
+}
