@@ -46,14 +46,23 @@ func (v *view) write(out io.Writer) error {
 	return cmp.Or(err, table.Flush())
 }
 
-// List writes one line for each resource.
+// List writes one line for each resource. The line includes the lease id, so that a reader can find
+// the owner of a lease that another resource reports.
 func List(out io.Writer, inboxes []v1alpha1.MessagingInbox, options Options) error {
 	v := &view{Options: options}
-	v.row("NAMESPACE", "NAME", "STATUS")
+	v.row("NAMESPACE", "NAME", "LEASE", "STATUS")
 	for i := range inboxes {
-		v.row(inboxes[i].Namespace, inboxes[i].Name, v.readiness(&inboxes[i]))
+		v.row(inboxes[i].Namespace, inboxes[i].Name, leaseID(&inboxes[i]), v.readiness(&inboxes[i]))
 	}
 	return v.write(out)
+}
+
+func leaseID(inbox *v1alpha1.MessagingInbox) string {
+	retention := inbox.Status.Retention
+	if retention == nil || retention.Lease == "" {
+		return "-"
+	}
+	return retention.Lease
 }
 
 // Show writes the status of one resource.

@@ -93,6 +93,19 @@ func TestShowAndList_ReportReadiness(t *testing.T) {
 	}
 }
 
+func TestList_ShowsOwnLeaseOfEachResource(t *testing.T) {
+	owner, unreconciled := read(t), read(t)
+	owner.Status.Retention.Lease = "0a1b2c3d4e"
+	unreconciled.Name = "new"
+	unreconciled.Status = v1alpha1.MessagingInboxStatus{}
+	var list bytes.Buffer
+	must.Succeed(t, List(&list, []v1alpha1.MessagingInbox{*owner, *unreconciled}, Options{Now: now}))
+	must.Contain(t, list.String(),
+		"NAMESPACE  NAME    LEASE       STATUS\n",
+		"shop       orders  0a1b2c3d4e  Ready",
+		"shop       new     -           Not reconciled")
+}
+
 func TestShow_OmitsEndedHold(t *testing.T) {
 	inbox := read(t)
 	inbox.Status.Renewal.HoldUntil.Time = now.Add(-time.Second)
