@@ -15,6 +15,7 @@ import (
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/cli/statusview"
 	"github.com/messaginginbox/operator/internal/display"
+	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/internal/run/runner"
 )
 
@@ -34,6 +35,17 @@ var acknowledgeEffects = map[string]string{
 
 const onlyEndsWarning = "only ends the warning and its alert. It restores no record and permits no deletion."
 
+// revertedEffect is like acknowledgeEffects for a reverted change, which has an id but no warning.
+const revertedEffect = "permits deleting records that only the reverted spec requires. " +
+	"A message from that time that is redelivered after that is handled twice."
+
+// acknowledgeable is an event that the user can acknowledge.
+type acknowledgeable struct {
+	id string
+	// description gives the event and the effect of acknowledging it.
+	description string
+}
+
 // acknowledgeCommand holds the options of the acknowledge command.
 type acknowledgeCommand struct {
 	*cluster
@@ -50,6 +62,7 @@ changes nothing.
 
 With an ID, prints the same for that warning, sets the annotation ` + v1alpha1.AcknowledgeAnnotation + `
 and waits until the warning has ended. An ID names one event and never covers a later one.
+The ID of a reverted change, which the condition RetentionSafe shows, works in the same way.
 
 Exit code 0: the warnings were listed, or the warning has ended. 3: --timeout expired.
 1: no warning has the ID, or an error.`,
@@ -86,11 +99,11 @@ func (a *acknowledgeCommand) run(command *cobra.Command, arguments []string) err
 		return listAcknowledgeable(out, inbox, invocation)
 	}
 	id := arguments[1]
-	warning := findWarning(inbox, id)
-	if warning == nil {
+	event := findAcknowledgeable(inbox, id)
+	if event == nil {
 		return explainUnknownID(inbox, id, invocation)
 	}
-	if err = printLine(out, "%s", describeAcknowledgement(warning)); err != nil {
+	if err = printLine(out, "%s", event.description); err != nil {
 		return err
 	}
 	if _, err = connected.annotate(ctx, name, v1alpha1.AcknowledgeAnnotation, id); err != nil {
@@ -115,12 +128,27 @@ func (a *acknowledgeCommand) target(inbox *v1alpha1.MessagingInbox) string {
 	return target
 }
 
-func findWarning(inbox *v1alpha1.MessagingInbox, id string) *v1alpha1.Warning {
-	i := slices.IndexFunc(inbox.Status.Warnings, func(w v1alpha1.Warning) bool { return w.ID == id })
-	if id == "" || i < 0 {
-		return nil
+// acknowledgeables returns the warnings that have an id, and a reverted change that postpones pruning.
+func acknowledgeables(inbox *v1alpha1.MessagingInbox) []acknowledgeable {
+	var events []acknowledgeable
+	for i := range inbox.Status.Warnings {
+		if w := &inbox.Status.Warnings[i]; w.ID != "" {
+			events = append(events, acknowledgeable{id: w.ID, description: describeAcknowledgement(w)})
+		}
 	}
-	return &inbox.Status.Warnings[i]
+	if note, id := policy.Load(inbox).RevertedRetention(); id != "" {
+		events = append(events, acknowledgeable{id: id, description: note + "\nAcknowledging " + revertedEffect})
+	}
+	return events
+}
+
+func findAcknowledgeable(inbox *v1alpha1.MessagingInbox, id string) *acknowledgeable {
+	for _, event := range acknowledgeables(inbox) {
+		if event.id == id {
+			return &event
+		}
+	}
+	return nil
 }
 
 func describeAcknowledgement(w *v1alpha1.Warning) string {
@@ -130,10 +158,8 @@ func describeAcknowledgement(w *v1alpha1.Warning) string {
 
 func listAcknowledgeable(out io.Writer, inbox *v1alpha1.MessagingInbox, invocation string) error {
 	var entries []string
-	for i := range inbox.Status.Warnings {
-		if w := &inbox.Status.Warnings[i]; w.ID != "" {
-			entries = append(entries, describeAcknowledgement(w)+"\n  "+invocation+" "+display.OneLine(w.ID))
-		}
+	for _, event := range acknowledgeables(inbox) {
+		entries = append(entries, event.description+"\n  "+invocation+" "+display.OneLine(event.id))
 	}
 	if len(entries) == 0 {
 		return printLine(out, "%s has no warning that can be acknowledged.", resourceName(inbox.Name))
@@ -162,7 +188,7 @@ func (a *acknowledgeCommand) await(ctx context.Context, connected *connection, n
 		switch {
 		case err != nil:
 			return err
-		case findWarning(inbox, id) == nil:
+		case findAcknowledgeable(inbox, id) == nil:
 			return nil
 		case inbox.Annotations[v1alpha1.AcknowledgeAnnotation] != id:
 			return errors.New("another client replaced or removed the annotation; run the command again")

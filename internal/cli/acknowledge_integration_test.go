@@ -3,11 +3,14 @@
 package cli
 
 import (
+	"encoding/json"
 	"os"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/wait"
 )
@@ -56,4 +59,28 @@ func TestAcknowledge_ExplainsAnnotatesAndWaits(t *testing.T) {
 		inbox.Status.Warnings = inbox.Status.Warnings[1:]
 		must.Succeed(t, kubeClient(t).Status().Update(t.Context(), inbox))
 	}).must(t, exitDone, "Records are gone.\nAcknowledging ends the warning", "the warning has ended\n")
+}
+
+func TestAcknowledge_AcceptsRevertedChange(t *testing.T) {
+	t.Parallel()
+	const id = "reverted-20260521-040001"
+	inbox := createInbox(t, newNamespace(t), "orders")
+	state := policy.Evaluate(inbox, &policy.Facts{}, time.Now()).State
+	storeReverted := func(reverted *policy.PreviousRetention) {
+		state.Reverted = reverted
+		inbox = reread(t, inbox)
+		inbox.Status.WorkingState = string(must.Get(json.Marshal(state)).Or(t))
+		must.Succeed(t, kubeClient(t).Status().Update(t.Context(), inbox))
+	}
+	storeReverted(&policy.PreviousRetention{Required: 4000 * time.Hour, Until: time.Date(2026, 5, 21, 4, 0, 1, 0, time.UTC)})
+	run := func(arguments ...string) outcome {
+		return runPlugin(t, append([]string{"acknowledge", "-n", inbox.Namespace, "orders"}, arguments...)...)
+	}
+
+	run().must(t, exitDone, "only the reverted spec requires", " orders "+id+"\n")
+	run("reverted-20250101-000000").must(t, exitFailure, "no warning with the id")
+	run(id, "--timeout", "0s").must(t, exitTimeLimit, "has not ended after 0s")
+	must.Equal(t, reread(t, inbox).Annotations[v1alpha1.AcknowledgeAnnotation], id)
+	storeReverted(nil)
+	run().must(t, exitDone, "has no warning that can be acknowledged")
 }

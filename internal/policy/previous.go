@@ -323,6 +323,16 @@ func (r *Resource) atLeastPrevious(d time.Duration) time.Duration {
 	return r.State.Reverted.atLeast(r.State.Previous.atLeast(d))
 }
 
+// RevertedRetention returns the note of RetentionSafe about a reverted change, and the id that
+// acknowledges the change. Both are "" unless such a change postpones pruning.
+func (r *Resource) RevertedRetention() (note, id string) {
+	note = r.revertedNote()
+	if note == "" {
+		return "", ""
+	}
+	return note, eventID("reverted", r.State.Reverted.Until)
+}
+
 // revertedNote explains why a reverted change postpones pruning, or returns "".
 func (r *Resource) revertedNote() string {
 	p := r.State.Reverted
