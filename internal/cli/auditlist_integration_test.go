@@ -216,6 +216,7 @@ func TestAuditList_TrustsRenewalUntilOutageOrRestore(t *testing.T) {
 			}
 			prune()
 			for range 5 {
+				pgtest.Execute(t, conn, `INSERT INTO messenger_inbox VALUES ('async', md5(random()::text), now() - interval '1 hour')`)
 				wait(2)
 				prune()
 			}

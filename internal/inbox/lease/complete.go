@@ -34,14 +34,18 @@ func (s Set) completeRows(id string, sources []queuestate.Source, state redelive
 		lifetime = min(lifetime, c.Collected-p.Hold-p.Interval)
 	}
 	oldest := sync.OnceValue(c.Oldest)
+	previousScan := s.storedScan(id).state.LastScan
 	for _, transport := range slices.Compact(slices.Sorted(slices.Values(c.Transports))) {
 		since := s.storedSince(transport)
-		if !s.renewsAll(id, transport, sources) {
-			// This is the first scan, is late or has a new source, so only the remaining records are evidence.
-			first, found := oldest()[transport]
-			if !found || first.After(s.Now) {
-				first = s.Now
-			}
+		first, found := oldest()[transport]
+		if !found || first.After(s.Now) {
+			first = s.Now
+		}
+		// Renewal is no evidence if this scan is the first, is late or has a new source.
+		renewed := s.renewsAll(id, transport, sources)
+		// Without a record from before the previous scan, Symfony's inbox may have been off since that scan.
+		inboxWasOn := found && !first.After(previousScan)
+		if !renewed || !inboxWasOn {
 			since = later(since, later(first, s.Now.Add(-lifetime)))
 		}
 		rows = append(rows, row{kind: kindComplete, transport: RowName(transport), since: since, deadline: deadline, node: s.FileNode})

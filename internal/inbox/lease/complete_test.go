@@ -115,7 +115,13 @@ func TestCompleteSince_MovesForward(t *testing.T) {
 		"loss":            {lose, 10 * day, true},
 		"loss, scan":      {func(i *completeInbox) { lose(i); i.scanAfter(day) }, 10 * day, true},
 		"restored":        {func(i *completeInbox) { i.restore(i.truncate()) }, 10*day + time.Hour, true},
-		"restored, scans": {func(i *completeInbox) { i.restore(i.truncate()); i.scanAfter(day); i.scanAfter(day) }, 11 * day, true},
+		"restored, scans": {func(i *completeInbox) {
+			i.restore(i.truncate())
+			i.oldest = newCompleteInbox().oldest
+			i.scanAfter(day)
+			i.scanAfter(day)
+		}, 11 * day, true},
+		"idle transport": {func(i *completeInbox) { i.oldest = nil; i.scanAfter(day) }, 11 * day, true},
 		"restored, renamed": {func(i *completeInbox) {
 			i.FileNode, i.lease = "2", "aaaaaaaaaa"
 			i.scanAfter(0)
@@ -159,6 +165,26 @@ func TestCompleteSince_MovesForward(t *testing.T) {
 		must.Equal(t, i.CompleteSince("async").Sub(installed), test.since, name)
 		must.Equal(t, i.Renewed("async", queuestate.ParseSource(failedTable)), test.renewed, name)
 	}
+}
+
+func TestCompleteSince_StartsWhenInboxIsEnabled(t *testing.T) {
+	t.Parallel()
+	i := newCompleteInbox()
+	i.oldest = map[string]time.Time{}
+	i.scanAfter(0)
+	i.scanAfter(day)
+	must.Equal(t, i.CompleteSince("async").Sub(installed), day, "without a record")
+
+	const enabled = day + 5*time.Hour
+	i.oldest["async"] = installed.Add(enabled)
+	i.scanAfter(day)
+	must.Equal(t, i.CompleteSince("async").Sub(installed), enabled, "after the first record")
+
+	for range 10 {
+		i.oldest["async"] = i.Now.Add(-time.Hour) // Older records were pruned.
+		i.scanAfter(day)
+	}
+	must.Equal(t, i.CompleteSince("async").Sub(installed), enabled, "ten days later")
 }
 
 func TestCompleteRows_FitTheColumn(t *testing.T) {
