@@ -158,7 +158,11 @@ func (a *auditFlags) options(env runconfig.Env) (audit.Options, error) {
 	}
 	options.FailureQueues = append(options.FailureQueues, failureQueues(&inbox.Spec)...)
 	for i := range inbox.Spec.Transports {
-		switch transport := &inbox.Spec.Transports[i]; {
+		transport := &inbox.Spec.Transports[i]
+		if observe := transport.Observe; observe != nil && observe.Table != "" && observe.SecretRef == nil {
+			options.Declared = append(options.Declared, string(observe.Table))
+		}
+		switch {
 		case policy.OnlyExcludesTable(&inbox.Spec, transport) && transport.Observe.SecretRef == nil:
 			options.Excluded = append(options.Excluded, string(transport.Observe.Table))
 		case !transport.Inbox:
@@ -189,10 +193,22 @@ func reportOmissions(command *cobra.Command, r audit.Report) error {
 		command.PrintErrf("Not listed: %s without a failure stamp in queue %q of %s. Use --failure-queue to list a queue.\n",
 			display.Count(queue.Messages, "message"), queue.Name, display.OneLine(queue.Source.String()))
 	}
+	for _, line := range skippedTables(r) {
+		command.PrintErrln(line)
+	}
 	if len(r.Problems) > 0 {
 		return fmt.Errorf("the list is incomplete: %s", display.OneLine(strings.Join(r.Problems, "; ")))
 	}
 	return nil
+}
+
+// skippedTables returns a line for each copy of a queue table that the audit did not read.
+func skippedTables(r audit.Report) (lines []string) {
+	for _, table := range r.SkippedTables {
+		lines = append(lines, fmt.Sprintf("Skipped: %s looks like a copy, because its id has no default. "+
+			"If its rows will be moved back into a queue, declare it in the manifest.", display.OneLine(table)))
+	}
+	return lines
 }
 
 func printAudit(out io.Writer, r audit.Report, retention time.Duration) error {
@@ -222,7 +238,7 @@ func printAudit(out io.Writer, r audit.Report, retention time.Duration) error {
 }
 
 func auditFindings(r audit.Report, retention time.Duration) []string {
-	var lines []string
+	lines := skippedTables(r)
 	if r.Renewed > 0 {
 		lines = append(lines, fmt.Sprintf("Waiting messages whose records are renewed on time: %d (last scan %s ago)",
 			r.Renewed, duration.HumanDuration(max(r.Time.Sub(r.LastRenewal), 0))))

@@ -115,6 +115,21 @@ func TestAudit_FindsQueueTablesInCatalog(t *testing.T) {
 	finish(t, command(url, "audit"), nil).must(t, exitFailure, "no table of a Doctrine transport")
 }
 
+func TestAudit_NamesSkippedCopy(t *testing.T) {
+	t.Parallel()
+	url := newApplication(t)
+	pgtest.ExecuteAt(t, url, "CREATE TABLE parked AS TABLE messenger_messages", "DELETE FROM messenger_messages")
+	finish(t, command(url, "audit"), nil).must(t, exitDone, "Skipped: public.parked")
+	finish(t, command(url, "audit", "--list"), nil).must(t, exitDone, "Skipped: public.parked")
+
+	declaring := writeManifest(t, "discardsFailedMessages: true, transports: [{name: orders, type: doctrine}, "+
+		"{name: parked, type: doctrine, inbox: false, observe: {table: parked}}]")
+	o := finish(t, command(url, "audit", "-f", declaring, "-o", "json"), nil).must(t, exitFailure)
+	report := decode[audit.Report](t, o.stdout)
+	must.Equal(t, report.WithRecord, 1, "messages with a record")
+	must.Equal(t, len(report.SkippedTables), 0, "skipped tables")
+}
+
 func TestAudit_AcceptsRecordsThatAreRenewedOnTime(t *testing.T) {
 	t.Parallel()
 	url, spec := newApplication(t), withFailureQueue(inInboxDatabase)
@@ -125,7 +140,8 @@ func TestAudit_AcceptsRecordsThatAreRenewedOnTime(t *testing.T) {
 	run("-f", writeManifest(t, spec)).must(t, exitDone, "renewed on time: 1", "No message in these queues is at risk")
 
 	// No run has scanned the copy.
-	pgtest.ExecuteAt(t, url, "CREATE TABLE parked AS TABLE messenger_messages")
+	pgtest.ExecuteAt(t, url, "CREATE TABLE parked (LIKE messenger_messages INCLUDING ALL)",
+		"INSERT INTO parked TABLE messenger_messages")
 	run().must(t, exitFailure, "renewed on time: 1", "have a record: 1")
 
 	pgtest.ExecuteAt(t, url, "DROP TABLE parked",

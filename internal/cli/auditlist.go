@@ -21,7 +21,8 @@ const alignedLines = 1000
 
 // notHandledCaveat follows a table that has the verdict not-handled.
 const notHandledCaveat = "not-handled cannot know of a time with the inbox switched off, undeclared batch handlers, " +
-	"a restored queue, a week's backlog in an unscanned queue, or an unnoticed loss of records."
+	"a restored queue, rows moved back from a copy of a queue table, " +
+	"a week's backlog in an unscanned queue, or an unnoticed loss of records."
 
 // listPrinter formats failed messages as a table or a JSON array. It keeps the text in memory until
 // the scan has ended, because a slow reader such as a pager would keep the queue table locked.

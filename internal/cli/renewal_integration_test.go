@@ -236,13 +236,28 @@ func TestPrune_FindsTableWithoutDeclaredQueue(t *testing.T) {
 	)
 	url := newApplication(t)
 	role := pgtest.NewRole(t, url, "GRANT ALL ON messenger_inbox, messenger_messages TO {role}",
-		"CREATE TABLE backup AS TABLE messenger_messages", "CREATE SCHEMA other", "CREATE TABLE other.queue AS TABLE backup")
+		"CREATE TABLE backup (LIKE messenger_messages INCLUDING ALL)",
+		"CREATE SCHEMA other", "CREATE TABLE other.queue (LIKE backup INCLUDING ALL)")
 	check := func(spec string) outcome {
 		return finish(t, command(role.URL, "check", "-f", writeManifest(t, spec)), nil)
 	}
 	check(orders+"]").must(t, exitFailure, "UnreadableMessages", `GRANT SELECT ON "public"."backup"`, "scan: false")
 	check(orders+excluded+"]").must(t, exitDone, "Records to renew: 1")
 	pruneWith(t, role.URL, orders+excluded+"], ").must(t, exitDone, pruner.ReasonHeld)
+	mustHaveRecords(t, url, 1000, 1)
+}
+
+func TestPrune_RenewsFromCopyOnlyIfDeclared(t *testing.T) {
+	t.Parallel()
+	const (
+		orders = "discardsFailedMessages: true, transports: [{name: orders, type: doctrine}"
+		parked = ", {name: parked, type: doctrine, inbox: false, observe: {table: parked}}"
+	)
+	url := newApplication(t)
+	pgtest.ExecuteAt(t, url, "CREATE TABLE parked AS TABLE messenger_messages", "DELETE FROM messenger_messages")
+	pruneWith(t, url, orders+"], ").must(t, exitDone)
+	mustHaveRecords(t, url, 1000, 0)
+	pruneWith(t, url, orders+parked+"], ").must(t, exitDone)
 	mustHaveRecords(t, url, 1000, 1)
 }
 

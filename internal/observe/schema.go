@@ -46,10 +46,11 @@ func (o *Observer) SetTable(ctx context.Context, table dbschema.Observed) {
 	facts.Renewable = facts.Usable() || o.renewableDespiteFindings(ctx)
 	if table.Exists {
 		// A failure is no empty result: it makes the table unusable, which stops deletion.
-		tables, err := queuescan.FindTables(ctx, o.DB, o.Contract.Schema, "")
+		found, err := queuescan.FindTables(ctx, o.DB, o.Contract.Schema, "")
 		facts.Failure = cmp.Or(facts.Failure, Failure(err))
 		if err == nil {
-			facts.QueueTables = &tables
+			_, declared := policy.DoctrineTables(&o.Inbox.Spec, o.Contract.Schema)
+			facts.QueueTables = new(found.ToScan(declared))
 		}
 	}
 	o.Facts.Database.Schema = facts

@@ -91,8 +91,8 @@ type SchemaFacts struct {
 	DeletionBlocker *errclass.Failure
 	// Renewable is true if the table is an inbox that can be written, even if it has violations.
 	Renewable bool
-	// QueueTables are the tables of the inbox's schema that have the columns of a Doctrine transport, as
-	// SCHEMA.NAME. It is nil if the catalog was not read.
+	// QueueTables are the tables of the inbox's schema that Symfony can use as a queue or the spec declares as
+	// one, as SCHEMA.NAME. It is nil if the catalog was not read.
 	QueueTables *[]string
 	// Plan is the pending migration, or nil.
 	Plan *v1alpha1.PlanStatus

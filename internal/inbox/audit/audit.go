@@ -70,6 +70,8 @@ type Options struct {
 	QueueTables []string
 	// Excluded are the tables of the catalog that are not read, in the same form.
 	Excluded []string
+	// Declared are the tables of the catalog that are read even if they look like copies, in the same form.
+	Declared []string
 	// Targets resolves further queues, and may return some along with an error. It can be nil.
 	Targets func(*postgres.Pools) ([]probe.Target, error)
 
@@ -96,6 +98,8 @@ type Report struct {
 	// Transports and Queues are sorted by age, oldest first.
 	Transports []Transport       `json:"transports,omitempty"`
 	Queues     []queuescan.Queue `json:"queues,omitempty"`
+	// SkippedTables have the columns of a queue, but were not read because Symfony cannot insert into them.
+	SkippedTables []string `json:"skippedTables,omitempty"`
 	// Renewed counts the waiting messages whose records are renewed on time.
 	Renewed int64 `json:"renewed"`
 	// LastRenewal is the last scan of their queues, or the earliest if these scans differ.

@@ -20,7 +20,7 @@ var manifestHints = strings.NewReplacer(
 
 // scanQueues reads the declared queues, and then the tables that were not among them.
 func (a *auditor) scanQueues(ctx context.Context, config *postgres.Config) error {
-	tables, err := a.queueTables(ctx)
+	tables, copies, err := a.queueTables(ctx)
 	if err != nil {
 		return fmt.Errorf("find the queue tables: %s", postgres.Classify(err).Message)
 	}
@@ -32,7 +32,7 @@ func (a *auditor) scanQueues(ctx context.Context, config *postgres.Config) error
 		a.problem("the database has no table of a Doctrine transport (use -f to read queues elsewhere)")
 	}
 	for _, table := range tables {
-		if slices.Contains(a.sources, queuestate.ParseSource(table)) {
+		if a.hasRead(table) {
 			continue
 		}
 		target, err := probe.NewDoctrineTarget(table, "doctrine://default", probe.Place{Table: table}, config, pools, "audit")
@@ -53,6 +53,7 @@ func (a *auditor) scanQueues(ctx context.Context, config *postgres.Config) error
 			a.problem("%s (use --queue-table to read another table)", manifestHints.Replace(cause.Error()))
 		}
 	}
+	a.report.SkippedTables = slices.DeleteFunc(copies, a.hasRead)
 	a.report.Queues = a.queues.Queues(a.sources)
 	a.report.Unlisted = a.unlisted.Queues(nil)
 	if a.err != nil || a.tableMissing {
@@ -61,14 +62,34 @@ func (a *auditor) scanQueues(ctx context.Context, config *postgres.Config) error
 	return a.flush(ctx)
 }
 
-func (a *auditor) queueTables(ctx context.Context) ([]string, error) {
+func (a *auditor) hasRead(table string) bool {
+	return slices.Contains(a.sources, queuestate.ParseSource(table))
+}
+
+// queueTables returns the tables to read, and the copies that are neither declared nor excluded.
+func (a *auditor) queueTables(ctx context.Context) (tables, copies []string, err error) {
 	if len(a.options.QueueTables) > 0 {
-		return a.options.QueueTables, nil
+		return a.options.QueueTables, nil, nil
 	}
-	tables, err := queuescan.FindTables(ctx, a.conn, a.schema, a.options.Table.Table)
-	return slices.DeleteFunc(tables, func(table string) bool {
-		return slices.Contains(a.options.Excluded, table) || slices.Contains(a.options.Excluded, strings.TrimPrefix(table, a.schema+"."))
-	}), err
+	found, err := queuescan.FindTables(ctx, a.conn, a.schema, a.options.Table.Table)
+	declared := a.qualify(a.options.Declared)
+	excluded := a.qualify(a.options.Excluded)
+	return without(found.ToScan(declared), excluded), without(found.Copies, slices.Concat(declared, excluded)), err
+}
+
+// qualify returns the tables as SCHEMA.NAME. The default schema is the inbox's.
+func (a *auditor) qualify(tables []string) (qualified []string) {
+	for _, table := range tables {
+		if !strings.Contains(table, ".") {
+			table = a.schema + "." + table
+		}
+		qualified = append(qualified, table)
+	}
+	return qualified
+}
+
+func without(tables, unwanted []string) []string {
+	return slices.DeleteFunc(tables, func(table string) bool { return slices.Contains(unwanted, table) })
 }
 
 func (a *auditor) scanDeclared(ctx context.Context, pools *postgres.Pools) {

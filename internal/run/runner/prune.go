@@ -74,7 +74,8 @@ func prunerOptions(config runconfig.Config, env runconfig.Connections, pools *po
 				if err != nil {
 					return nil, fmt.Errorf("find the queue tables: %s", postgres.Classify(err).Message)
 				}
-				return queuescan.ScanSchema(ctx, inbox, slices.Concat(read, prune.ExcludedTables), func(m queuescan.Message) error {
+				skip := slices.Concat(read, prune.ExcludedTables)
+				return queuescan.ScanSchema(ctx, inbox, prune.WorkTables, skip, func(m queuescan.Message) error {
 					m.InWorkQueue = slices.Contains(prune.WorkTables, m.Source.String())
 					return visit(m)
 				})
