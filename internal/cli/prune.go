@@ -82,7 +82,10 @@ func (p *pruneFlags) run(command *cobra.Command) error {
 	scan := runner.ScanResult(report.Scan)
 	// The scan's errors come first, so that they decide the exit code.
 	err = errors.Join(scanError(scan), lateError(report.Scan), runner.PruneError(report, err))
-	if p.quiet && err == nil && !report.DryRun { // A forgotten dry run renews nothing.
+	// A forgotten dry run renews nothing, and a hold that restarts every night lets no run delete.
+	queuesChanged := report.Scan != nil && report.Scan.QueuesChanged
+	noteworthy := err != nil || report.DryRun || queuesChanged
+	if p.quiet && !noteworthy {
 		return nil
 	}
 	if p.output == outputJSON {

@@ -261,6 +261,19 @@ func TestPrune_RenewsFromCopyOnlyIfDeclared(t *testing.T) {
 	mustHaveRecords(t, url, 1000, 1)
 }
 
+func TestPrune_QuietReportsChangeOfQueues(t *testing.T) {
+	t.Parallel()
+	url := newApplication(t)
+	file := writeManifest(t, withFailureQueue(inInboxDatabase))
+	prune := func() string {
+		return finish(t, command(url, "prune", "--quiet", "-f", file), nil).must(t, exitDone).stdout
+	}
+	must.Equal(t, prune(), "", "first run")
+	pgtest.ExecuteAt(t, url, "CREATE TABLE monday (LIKE messenger_messages INCLUDING ALL)")
+	must.Contain(t, prune(), "public.monday", "The scanned queues have changed, which restarts the hold.")
+	must.Equal(t, prune(), "", "same queues")
+}
+
 func TestPrune_JobFindsTableWithObservingRole(t *testing.T) {
 	t.Parallel()
 	url := newApplication(t)

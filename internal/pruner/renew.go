@@ -54,6 +54,8 @@ type ScanReport struct {
 	FirstUnreadable string `json:"firstUnreadable,omitempty"`
 	// MissedDeadline is the deadline by which the scan should have completed, if it was late.
 	MissedDeadline time.Time `json:"missedDeadline,omitzero"`
+	// QueuesChanged reports that the previous scan read other tables or streams, so this scan restarted the hold.
+	QueuesChanged bool `json:"queuesChanged,omitempty"`
 	// Queues are the scanned queues, oldest message first.
 	Queues []queuescan.Queue `json:"queues,omitempty"`
 }
@@ -298,7 +300,13 @@ func (n *renewer) scanReport(outcome scanOutcome, problem string) *ScanReport {
 // store writes the scan to the lease and completes its report. If a trigger discards the write, the scan
 // has failed after all.
 func (n *renewer) store(ctx context.Context, outcome scanOutcome) error {
+	queuesChanged := n.queuesChanged(ctx)
 	missedDeadline, err := n.advanceLease(ctx, outcome)
+	if err == nil && queuesChanged {
+		n.report.Scan.QueuesChanged = true
+		n.report.note("the scanned queues have changed, which restarts the hold")
+		n.report.note("if this recurs, move copies of the queue table to another schema")
+	}
 	if errors.Is(err, leasetable.ErrSwallowed) {
 		n.report.Scan = n.scanReport(scanFailed, err.Error())
 		err = nil
@@ -308,6 +316,15 @@ func (n *renewer) store(ctx context.Context, outcome scanOutcome) error {
 		return fmt.Errorf("store the safe cutoff in %s: %w", n.table.name, err)
 	}
 	return nil
+}
+
+// queuesChanged reports whether the lease's last scan read other sources. The result only affects the
+// report, so a failed query must not keep the scan from being stored.
+func (n *renewer) queuesChanged(ctx context.Context) bool {
+	request, done := n.session.requestContext(ctx, n.session.timeFor(preflightStatements))
+	defer done()
+	leases, err := n.table.leases.Read(request, n.conn)
+	return err == nil && leases.SourcesChanged(n.options.Lease, n.sources)
 }
 
 // advanceLease applies the scan to the lease's scan state. If the scan was late, it returns the missed
