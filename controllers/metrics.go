@@ -62,6 +62,7 @@ func snapshotOf(d *policy.Decision, now time.Time) *metrics.Snapshot {
 			snapshot.Pruning.LastDuration = duration(run.Duration)
 		}
 	}
+	snapshot.Pruning.BehindSince = d.State.BehindSince
 	return snapshot
 }
 

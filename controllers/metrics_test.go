@@ -67,6 +67,13 @@ func TestSnapshot_UsesCutoffOfLastRun(t *testing.T) {
 	must.Equal(t, snapshotOf(&policy.Decision{Resource: policy.Load(inbox)}, now).Pruning.LastCutoff, cutoff, "the cutoff")
 }
 
+func TestSnapshot_ReportsSinceWhenPruningIsBehind(t *testing.T) {
+	now := time.Now()
+	resource := policy.Load(&v1alpha1.MessagingInbox{})
+	resource.State.BehindSince = now.Add(-time.Hour)
+	must.Equal(t, snapshotOf(&policy.Decision{Resource: resource}, now).Pruning.BehindSince, now.Add(-time.Hour))
+}
+
 func TestSnapshot_ReportsWhetherLastRunWasComplete(t *testing.T) {
 	for result, want := range map[v1alpha1.RunResult]bool{v1alpha1.RunDone: true, v1alpha1.RunTimeLimit: false} {
 		inbox := &v1alpha1.MessagingInbox{}

@@ -187,14 +187,26 @@ spec:
           kubectl inbox status -n {{ or $labels.exported_namespace $labels.namespace }} {{ $labels.name }} -o wide shows the cause.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxpruningfails
     - alert: InboxPruningBehind
-      # Uses the last run's cutoff, so that a hold or a shortened retention does not fire the alert.
+      # The first clause uses the last run's cutoff, so that a hold or a shortened retention does not fire it.
       # With the default period, it fires before Symfony's garbage collection takes over after six hours.
       # A complete run leaves only records of transports that the resource does not prune.
+      # The second clause reports a lasting hold, and excludes the causes that have their own alert.
       expr: |-
         max by (cluster, namespace, exported_namespace, name) (
-          messaginginbox_prune_last_cutoff_timestamp_seconds - messaginginbox_table_oldest_record_timestamp_seconds > 10800
-          and messaginginbox_prune_next_run_timestamp_seconds
-          unless messaginginbox_prune_last_complete == 1
+          (
+            messaginginbox_prune_last_cutoff_timestamp_seconds - messaginginbox_table_oldest_record_timestamp_seconds > 10800
+            and messaginginbox_prune_next_run_timestamp_seconds
+            unless messaginginbox_prune_last_complete == 1
+          ) or (
+            time() - messaginginbox_prune_behind_since_timestamp_seconds > 7 * 86400
+            unless on (cluster, namespace, exported_namespace, name) (
+              messaginginbox_condition_status{condition=~"RetentionSafe|DatabaseReachable|PruningHealthy|RecordsRenewed"} == 0
+              or (messaginginbox_condition_status{condition="SchemaReady"} == 0
+                unless on (cluster, namespace, exported_namespace, name) messaginginbox_schema_inspected == 0)
+              or messaginginbox_warning{holds_deletion="true"}
+              or messaginginbox_warning{reason="AbandonedLease"}
+            )
+          )
         )
       for: 1h
       keep_firing_for: 10m
@@ -203,7 +215,7 @@ spec:
       annotations:
         summary: Pruning of inbox {{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.name }} is behind.
         description: >-
-          When the last run began, the oldest record had been expired for {{ $value | humanizeDuration }}, and it still exists.
+          The table has had expired records for at least {{ $value | humanizeDuration }}.
           kubectl inbox status -n {{ or $labels.exported_namespace $labels.namespace }} {{ $labels.name }} -o wide shows the cause.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxpruningbehind
     - alert: InboxProbeFails

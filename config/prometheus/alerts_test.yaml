@@ -294,6 +294,67 @@ tests:
           kubectl inbox status -n shop unseen -o wide shows the cause.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxpruningfails
 
+# Seven days have passed at minute 10. The manager restarts at minute 80.
+- name: a hold lasts for seven days
+  interval: 1m
+  input_series:
+  - series: messaginginbox_prune_behind_since_timestamp_seconds{namespace="shop",name="orders",pod="a"}
+    values: -604200x80 stale
+  - series: messaginginbox_prune_behind_since_timestamp_seconds{namespace="shop",name="orders",pod="b"}
+    values: _x84 -604200x36
+  - series: messaginginbox_prune_last_complete{namespace="shop",name="orders",pod="a"}
+    values: 1x80 stale
+  - series: messaginginbox_condition_status{namespace="shop",name="orders",condition="PruningHealthy"}
+    values: 1x120
+  - series: messaginginbox_prune_behind_since_timestamp_seconds{namespace="shop",name="recent"}
+    values: -518400x120
+  # Another alert names the cause.
+  - series: messaginginbox_prune_behind_since_timestamp_seconds{namespace="shop",name="unsafe"}
+    values: -604200x120
+  - series: messaginginbox_condition_status{namespace="shop",name="unsafe",condition="RetentionSafe"}
+    values: 0x120
+  - series: messaginginbox_prune_behind_since_timestamp_seconds{namespace="shop",name="unreachable"}
+    values: -604200x120
+  - series: messaginginbox_condition_status{namespace="shop",name="unreachable",condition="DatabaseReachable"}
+    values: 0x120
+  - series: messaginginbox_prune_behind_since_timestamp_seconds{namespace="shop",name="failing"}
+    values: -604200x120
+  - series: messaginginbox_condition_status{namespace="shop",name="failing",condition="PruningHealthy"}
+    values: 0x120
+  - series: messaginginbox_prune_behind_since_timestamp_seconds{namespace="shop",name="unrenewed"}
+    values: -604200x120
+  - series: messaginginbox_condition_status{namespace="shop",name="unrenewed",condition="RecordsRenewed"}
+    values: 0x120
+  - series: messaginginbox_prune_behind_since_timestamp_seconds{namespace="shop",name="broken"}
+    values: -604200x120
+  - series: messaginginbox_condition_status{namespace="shop",name="broken",condition="SchemaReady"}
+    values: 0x120
+  - series: messaginginbox_prune_behind_since_timestamp_seconds{namespace="shop",name="unreadable"}
+    values: -604200x120
+  - series: messaginginbox_warning{namespace="shop",name="unreadable",reason="UnreadableMessages",holds_deletion="true"}
+    values: 1x120
+  - series: messaginginbox_prune_behind_since_timestamp_seconds{namespace="shop",name="abandoned"}
+    values: -604200x120
+  - series: messaginginbox_warning{namespace="shop",name="abandoned",reason="AbandonedLease",holds_deletion="false"}
+    values: 1x120
+  alert_rule_test:
+  - {alertname: InboxPruningBehind, eval_time: 70m, exp_alerts: []}
+  - alertname: InboxPruningBehind
+    eval_time: 71m
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: shop, name: orders}
+      exp_annotations:
+        summary: Pruning of inbox shop/orders is behind.
+        description: >-
+          The table has had expired records for at least 7d 1h 1m 0s.
+          kubectl inbox status -n shop orders -o wide shows the cause.
+        runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxpruningbehind
+  promql_expr_test:
+  - expr: count_over_time(ALERTS{alertname="InboxPruningBehind",alertstate="firing"}[44m30s])
+    eval_time: 2h
+    exp_samples:
+    - {labels: '{alertname="InboxPruningBehind",alertstate="firing",namespace="shop",name="orders",severity="warning"}', value: 45}
+
 # promtool's clock starts at 0: a record of -630000 expired 630000 - 604800 = 25200 s (7 h) before it.
 - name: expired records remain after a run
   interval: 1m
@@ -351,7 +412,7 @@ tests:
       exp_annotations:
         summary: Pruning of inbox shop/orders is behind.
         description: >-
-          When the last run began, the oldest record had been expired for 7h 0m 0s, and it still exists.
+          The table has had expired records for at least 7h 0m 0s.
           kubectl inbox status -n shop orders -o wide shows the cause.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxpruningbehind
   - alertname: InboxPruningBehind
@@ -361,7 +422,7 @@ tests:
       exp_annotations:
         summary: Pruning of inbox shop/orders is behind.
         description: >-
-          When the last run began, the oldest record had been expired for 7h 0m 0s, and it still exists.
+          The table has had expired records for at least 7h 0m 0s.
           kubectl inbox status -n shop orders -o wide shows the cause.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxpruningbehind
   - alertname: InboxPruningBehind
@@ -371,7 +432,7 @@ tests:
       exp_annotations:
         summary: Pruning of inbox shop/orders is behind.
         description: >-
-          When the last run began, the oldest record had been expired for 7h 0m 0s, and it still exists.
+          The table has had expired records for at least 7h 0m 0s.
           kubectl inbox status -n shop orders -o wide shows the cause.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxpruningbehind
 

@@ -87,6 +87,7 @@ func Evaluate(inbox *v1alpha1.MessagingInbox, facts *Facts, now time.Time) *Deci
 	e.recordRuns()        // what the operator has deleted
 	e.updateHistory()     // what other clients have deleted
 	e.updateRenewal()     // whether the scans are in time
+	e.updateBehind()      // whether expired records remain
 	e.updateWarnings()    // which records are at risk
 
 	e.set(

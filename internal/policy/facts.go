@@ -125,6 +125,8 @@ type RecordFacts struct {
 	History *lossdetect.History
 	// Sample has the table's statistics and the canary check. Evaluate fills in its other fields.
 	Sample *lossdetect.Sample
+	// OldestCovered is the time of the oldest record of the covered transports, or nil. It is part of Sample.
+	OldestCovered *time.Time
 	// SampleFailure is the error from sampling. Sample is still set if only the canary check failed.
 	SampleFailure *errclass.Failure
 	// Transports is nil if the database is unreachable, or the query ended in TransportsFailure.

@@ -66,6 +66,8 @@ type State struct {
 	LeasesUnreadable bool         `json:"leasesUnreadable,omitempty"`
 	// QueueTables counts the last known SchemaFacts.QueueTables, except those with scan: false.
 	QueueTables int `json:"queueTables,omitempty"`
+	// BehindSince is the time since which pruning has been behind, or zero. See updateBehind.
+	BehindSince time.Time `json:"behindSince,omitzero"`
 	// PruneJobs tracks the resource's pruning Jobs.
 	PruneJobs JobSequence `json:"pruneJobs,omitzero"`
 	// FirstScan is the first complete scan whose result the resource has seen.

@@ -35,6 +35,19 @@ const (
 func ReadAges(
 	ctx context.Context, on postgres.Beginner, contract dbschema.Contract, observed dbschema.Observed,
 ) (lossdetect.Ages, error) {
+	return readAges(ctx, on, contract, observed, func(transport string) bool { return transport == lease.TransportName })
+}
+
+// ReadAgesOf is like ReadAges for the records of some transports.
+func ReadAgesOf(
+	ctx context.Context, on postgres.Beginner, contract dbschema.Contract, observed dbschema.Observed, transports []string,
+) (lossdetect.Ages, error) {
+	return readAges(ctx, on, contract, observed, func(transport string) bool { return !slices.Contains(transports, transport) })
+}
+
+func readAges(
+	ctx context.Context, on postgres.Beginner, contract dbschema.Contract, observed dbschema.Observed, ignore func(transport string) bool,
+) (lossdetect.Ages, error) {
 	reader := newOrderedReader(contract, observed)
 	if !reader.hasTransportIndex {
 		return lossdetect.Ages{}, nil
@@ -45,7 +58,7 @@ func ReadAges(
 		if err != nil || !all {
 			return err
 		}
-		args := arguments{slices.DeleteFunc(transports, func(name string) bool { return name == lease.TransportName })}
+		args := arguments{slices.DeleteFunc(transports, ignore)}
 		query := fmt.Sprintf(finiteEnds, reader.inZone("low"), reader.inZone("high"), endsOfEach)
 		var key lossdetect.Key
 		err = tx.QueryRow(ctx, reader.names.Replace(query), args...).Scan(&ages.Known, &ages.Oldest, &ages.Newest,

@@ -131,6 +131,13 @@ func TestReadAges_IgnoresLeases(t *testing.T) {
 	must.Equal(t, g.now.Sub(*ages.Newest), 10*time.Minute, "age of the newest record")
 }
 
+func TestReadAgesOf_IgnoresOtherTransports(t *testing.T) {
+	g := newSteadyTable(t, naiveShape)
+	g.run("INSERT INTO messenger_inbox VALUES ('removed', 'a', '2000-01-01')")
+	ages := must.Get(ReadAgesOf(t.Context(), g.conn, g.contract, g.observed(), []string{"orders"})).Or(t)
+	must.Equal(t, g.now.Sub(*ages.Oldest), steadyPeriod, "age of the oldest record")
+}
+
 func TestReadTransports_RenewalIsNoWorkerActivity(t *testing.T) {
 	g := newSteadyTable(t, naiveShape)
 	last := func() time.Time {

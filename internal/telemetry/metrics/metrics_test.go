@@ -37,7 +37,7 @@ func fullSnapshot() *Snapshot {
 			{Reason: "Backlog", Subject: "row 7 of transport orders", HoldsDeletion: true},
 		},
 		Pruning: Pruning{RowsDeleted: 77, LastDuration: new(1500 * time.Millisecond), LastEnd: at,
-			NextRun: at.Add(time.Minute), LastCutoff: at.Add(-194 * time.Hour), LastComplete: new(true)},
+			NextRun: at.Add(time.Minute), LastCutoff: at.Add(-194 * time.Hour), LastComplete: new(true), BehindSince: at},
 		Conditions: map[string]float64{"Ready": 1, "RetentionSafe": 1, "PruningHealthy": 0, "CoverageComplete": -1},
 		Transports: []Transport{
 			{Name: "orders", Window: new(30 * time.Hour), Observed: new(true),

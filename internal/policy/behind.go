@@ -1,0 +1,29 @@
+package policy
+
+import "time"
+
+// behindTolerance is how much older than pruneAfter a record may be before pruning counts as behind.
+const behindTolerance = 24 * time.Hour
+
+// updateBehind records since when the covered transports have had a record that is long expired. The time
+// is part of the state, so that the alert InboxPruningBehind survives a restart of the manager.
+func (e *evaluation) updateBehind() {
+	paused := e.Spec.Suspend || e.Spec.Pruning.Suspend || e.Spec.Pruning.DryRun
+	sampled := e.facts.Records.Sample != nil
+	switch {
+	case paused, sampled && !e.hasLongExpiredRecord():
+		e.State.BehindSince = time.Time{}
+	case sampled && e.State.BehindSince.IsZero():
+		e.State.BehindSince = e.now.UTC().Truncate(time.Second)
+	}
+}
+
+func (e *evaluation) hasLongExpiredRecord() bool {
+	oldest := e.facts.Records.OldestCovered
+	retention := e.Status.Retention
+	if oldest == nil || retention == nil || retention.PruneAfter == nil {
+		return false
+	}
+	expired := oldest.Add(retention.PruneAfter.Duration)
+	return e.clock.Sub(expired) > behindTolerance
+}
