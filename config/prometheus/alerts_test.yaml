@@ -331,7 +331,11 @@ tests:
     values: 0x120
   - series: messaginginbox_prune_behind_since_timestamp_seconds{namespace="shop",name="unreadable"}
     values: -604200x120
-  - series: messaginginbox_warning{namespace="shop",name="unreadable",reason="UnreadableMessages",holds_deletion="true"}
+  - series: messaginginbox_warning{namespace="shop",name="unreadable",reason="UnreadableMessages",holds_deletion="false"}
+    values: 1x120
+  - series: messaginginbox_prune_behind_since_timestamp_seconds{namespace="shop",name="held"}
+    values: -604200x120
+  - series: messaginginbox_warning{namespace="shop",name="held",reason="MaxAgeExceeded",holds_deletion="true"}
     values: 1x120
   - series: messaginginbox_prune_behind_since_timestamp_seconds{namespace="shop",name="abandoned"}
     values: -604200x120
