@@ -35,6 +35,7 @@ func newCheckCommand() *cobra.Command {
 		Short: "Evaluate manifests as the operator would, without a cluster",
 		Long: `Evaluates MessagingInbox manifests and prints the conditions that the operator would set. With
 --database-url or INBOX_DATABASE_URL, it also inspects the database and scans the queues.
+An empty value is an error.
 The command is read-only, and does not require the secretRef fields that a cluster needs.
 
 ` + environmentHelp + `
@@ -61,12 +62,8 @@ scan by the operator or under another name counts too.`,
 			if err = useLease(leaseID, inboxes...); err != nil {
 				return err
 			}
-			if databaseURL == "" {
-				if command.Flags().Changed("database-url") { // Probably an unset variable in a CI pipeline.
-					return errors.New("--database-url is empty, so no database would be inspected: " +
-						"leave it out to check the manifests alone")
-				}
-				databaseURL = os.Getenv(databaseURLVariable)
+			if databaseURL, err = databaseToCheck(command, databaseURL); err != nil {
+				return err
 			}
 			return printChecks(command.OutOrStdout(), output, checkAll(command.Context(), inboxes, databaseURL))
 		},
@@ -76,6 +73,23 @@ scan by the operator or under another name counts too.`,
 		"URL of the database to inspect; prefer "+databaseURLVariable+", because arguments are visible to other processes")
 	addLeaseFlag(command, &leaseID)
 	return command
+}
+
+// databaseToCheck returns the URL from --database-url or the environment, or "" if neither is set. An empty
+// value is an error: it usually comes from an unset shell variable, and a monitor would then always pass.
+func databaseToCheck(command *cobra.Command, flagValue string) (string, error) {
+	if command.Flags().Changed("database-url") {
+		if flagValue == "" {
+			return "", errors.New("--database-url is empty, so no database would be inspected: " +
+				"leave it out to check the manifests alone")
+		}
+		return flagValue, nil
+	}
+	url, isSet := os.LookupEnv(databaseURLVariable)
+	if isSet && url == "" {
+		return "", fmt.Errorf("the environment variable %s is empty; set it to the connection URL", databaseURLVariable)
+	}
+	return url, nil
 }
 
 // checkReport is the result of checking one resource.

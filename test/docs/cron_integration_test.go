@@ -71,6 +71,7 @@ func TestCronGuide_RunsAsDocumented(t *testing.T) {
 			must.Equal(t, pgtest.ValueAt[string](t, url, `SELECT string_agg(message_id, ' ') FROM messenger_inbox
 				WHERE consumer = 'async' AND handled_at > now() - interval '1 day'`), "1", "renewed records")
 			run(monitor, 0)
+			must.Contain(t, run("unset DATABASE_URL; "+monitor, 1), "INBOX_DATABASE_URL is empty")
 
 			last := time.Now().Add(-26 * time.Hour).UTC().Format(time.RFC3339)
 			pgtest.ExecuteAt(t, url, `UPDATE messenger_inbox SET message_id = regexp_replace(message_id, ' last=\S+', ' last=`+last+`')`)
