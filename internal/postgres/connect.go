@@ -28,6 +28,10 @@ type Limits struct {
 	MaxResponse     int64         // bytes per response; default unlimited
 }
 
+// QueryTimeout is how long a command waits for the response to a short query. It exceeds the default
+// statement timeout, so it ends only a wait for a server or a proxy that has stopped answering.
+const QueryTimeout = 30 * time.Second
+
 // Short returns the limits for the manager, where no single database may exhaust memory or time.
 // Catalog queries stay well below them. The response timeout covers servers that ignore
 // statement_timeout.

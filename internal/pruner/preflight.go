@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/jackc/pgx/v5"
 
@@ -17,6 +18,12 @@ const lockClass = 0x70727565 // "prue"
 
 // preflightStatements is how many statements preflight needs at most.
 const preflightStatements = 12
+
+// preflightTimeout returns the client-side timeout of preflight. Its statements only read the catalog, so
+// a minute without a result means that the server or a proxy has stopped answering.
+func (s *session) preflightTimeout() time.Duration {
+	return min(s.timeFor(preflightStatements), time.Minute)
+}
 
 // preflight checks the server, the table and the role's privileges. The error is a *refusal if the
 // run must not start. It uses one transaction, because behind a pooler only a transaction can have a

@@ -67,7 +67,7 @@ func (r *run) begin(ctx context.Context) (err error) {
 		return err
 	}
 	return r.retry(ctx, func() (err error) {
-		request, done := r.session.requestContext(ctx, r.session.timeFor(preflightStatements))
+		request, done := r.session.requestContext(ctx, r.session.preflightTimeout())
 		defer done()
 		r.table, err = preflight(request, r.conn, r.options)
 		return err

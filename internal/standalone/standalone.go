@@ -26,6 +26,9 @@ import (
 // The caller sets it in memory only. Kustomize uses the same annotation for this purpose.
 const FileAnnotation = "internal.config.kubernetes.io/path"
 
+// inspectionLimits apply to the queries that precede a scan.
+var inspectionLimits = postgres.Limits{ResponseTimeout: postgres.QueryTimeout}
+
 // Result is the verdict on one manifest.
 type Result struct {
 	// Decision has the status that the controller would set.
@@ -89,7 +92,7 @@ func gather(ctx context.Context, manifest *v1alpha1.MessagingInbox, env runconfi
 	var connection *pgx.Conn
 	config, err := env.Database()
 	if err == nil {
-		connection, err = config.Connect(ctx, postgres.Limits{})
+		connection, err = config.Connect(ctx, inspectionLimits)
 	}
 	if err != nil {
 		o.ConnectionFailed(err)

@@ -6,6 +6,9 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/policy"
+	"github.com/messaginginbox/operator/internal/pruner"
+	"github.com/messaginginbox/operator/internal/run/runconfig"
+	"github.com/messaginginbox/operator/test/support/hostile"
 	"github.com/messaginginbox/operator/test/support/must"
 )
 
@@ -29,4 +32,20 @@ func TestManifests_ReportsOnlyFeaturesInUse(t *testing.T) {
 		{Name: "failed", Type: v1alpha1.TransportDoctrine, Observe: &v1alpha1.ObserveSpec{}},
 	}
 	must.EqualList(t, checks(), policy.Checks())
+}
+
+func TestInspection_FailsIfProxyStopsAnswering(t *testing.T) {
+	original := inspectionLimits
+	t.Cleanup(func() { inspectionLimits = original })
+	inspectionLimits.ResponseTimeout /= 1000
+	address := hostile.Run(t, map[string]hostile.Behavior{"proxy": hostile.StalledProxy})["proxy"]
+	env := runconfig.Env{"INBOX_DATABASE_URL": "postgresql://app@" + address + "/app?sslmode=disable"}
+	inbox := &v1alpha1.MessagingInbox{}
+
+	check := Manifests(t.Context(), []*v1alpha1.MessagingInbox{inbox}, env)[0]
+	must.Equal(t, check.Refusal.Reason, v1alpha1.ReasonUnreachable, "check")
+
+	refusal := PlanPruning(t.Context(), inbox, env).Refusal
+	must.Equal(t, refusal.Result, pruner.ResultFailed, "prune")
+	must.Contain(t, refusal.Message, "did not answer within 30ms")
 }

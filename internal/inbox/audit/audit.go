@@ -57,7 +57,7 @@ const selectRecordsSQL = `
 SELECT "message_id"::text, "consumer"::text, "handled_at" AT TIME ZONE 'UTC' FROM {table}
 WHERE "consumer" = ANY ($1::text[]) AND "message_id" = ANY ($2::text[])`
 
-var limits = postgres.Limits{ApplicationName: "messaging-inbox audit"}
+var limits = postgres.Limits{ApplicationName: "messaging-inbox audit", ResponseTimeout: postgres.QueryTimeout}
 
 // Options configures an audit.
 type Options struct {

@@ -31,7 +31,7 @@ func ResolveSchema(ctx context.Context, table dbschema.Contract, env runconfig.C
 	if table.Schema != "" {
 		return table, nil
 	}
-	conn, err := connect(ctx, env, postgres.Limits{})
+	conn, err := connect(ctx, env, postgres.Limits{ResponseTimeout: postgres.QueryTimeout})
 	if err != nil {
 		return table, err
 	}
@@ -69,7 +69,8 @@ func ReleaseLease(ctx context.Context, table dbschema.Contract, env runconfig.Co
 	if err != nil {
 		return err
 	}
-	conn, err := connect(ctx, env, postgres.Limits{ApplicationName: "messaging-inbox release-lease"})
+	limits := postgres.Limits{ApplicationName: "messaging-inbox release-lease", ResponseTimeout: postgres.QueryTimeout}
+	conn, err := connect(ctx, env, limits)
 	if err != nil {
 		return err
 	}
@@ -90,6 +91,10 @@ func ReleaseLease(ctx context.Context, table dbschema.Contract, env runconfig.Co
 	}
 }
 
+// searchPathTimeout limits the first query of a connection. Runs and migrations have long statements, so
+// their connections have no response timeout that would cover it.
+var searchPathTimeout = postgres.QueryTimeout
+
 func connect(ctx context.Context, env runconfig.Connections, limits postgres.Limits) (*pgx.Conn, error) {
 	config, err := env.Database()
 	if err != nil {
@@ -99,7 +104,9 @@ func connect(ctx context.Context, env runconfig.Connections, limits postgres.Lim
 	if err != nil {
 		return nil, err
 	}
-	if err := postgres.CheckSearchPath(ctx, conn); err != nil {
+	request, cancel := context.WithTimeout(ctx, searchPathTimeout)
+	defer cancel()
+	if err := postgres.CheckSearchPath(request, conn); err != nil {
 		return nil, errors.Join(err, conn.Close(context.WithoutCancel(ctx)))
 	}
 	return conn, nil

@@ -63,14 +63,25 @@ func duringLogin(behave Behavior) Behavior {
 	}
 }
 
+func acceptLogin(c net.Conn) {
+	send(c, bytes.Join([][]byte{
+		accepted, parameter("server_version", "15.0"), parameter("client_encoding", "UTF8"),
+		parameter("standard_conforming_strings", "on"), ready,
+	}, nil))
+}
+
+// StalledProxy is a Behavior that accepts any login, keeps the connection open and answers no query.
+func StalledProxy(_ context.Context, c net.Conn) {
+	readStartup(c)
+	acceptLogin(c)
+	discardInput(c)
+}
+
 // afterLogin returns a server that accepts any login and responds normally to pings and the search
 // path query. It runs behave for every other query.
 func afterLogin(behave Behavior) Behavior {
 	return duringLogin(func(ctx context.Context, c net.Conn) {
-		send(c, bytes.Join([][]byte{
-			accepted, parameter("server_version", "15.0"), parameter("client_encoding", "UTF8"),
-			parameter("standard_conforming_strings", "on"), ready,
-		}, nil))
+		acceptLogin(c)
 		for {
 			switch request := receive(c); {
 			case request == nil:
