@@ -133,7 +133,7 @@ func (e *ConnectError) Unwrap() error { return e.cause }
 
 // Connect opens one connection. The error is a *ConnectError.
 //
-// The limits are sent as startup parameters. PgBouncer refuses those: then the connection is
+// The limits are sent as startup parameters. PgBouncer and RDS Proxy refuse those: then the connection is
 // opened without them, and only ApplyLocal sets limits. A SET for the session would stay on the
 // pooler's server connection and apply to its next user. The time zone (UTC), the style of dates
 // (ISO), the encoding and the application name are always sent: PgBouncer keeps them for each
@@ -190,10 +190,19 @@ func (c *Config) dialTimeout(limits Limits) time.Duration {
 	return c.timeoutPerHost(limits) * time.Duration(len(c.hosts()))
 }
 
-// refusesStartupParameter reports whether PgBouncer rejected a startup parameter.
+// featureNotSupported is the text with which RDS Proxy is reported to refuse a startup parameter. Its
+// SQLSTATE is not documented.
+const featureNotSupported = "Feature not supported"
+
+// refusesStartupParameter reports whether PgBouncer or RDS Proxy rejected a startup parameter.
 func refusesStartupParameter(err error) bool {
 	var server *pgconn.PgError
-	return errors.As(err, &server) && server.Code == "08P01" && strings.Contains(server.Message, "startup parameter")
+	if !errors.As(err, &server) {
+		return false
+	}
+	byPgBouncer := server.Code == "08P01" && strings.Contains(server.Message, "startup parameter")
+	byRDSProxy := strings.Contains(server.Message, featureNotSupported)
+	return byPgBouncer || byRDSProxy
 }
 
 // Planned prepares a statement once per session if it is the first query argument. Use it for

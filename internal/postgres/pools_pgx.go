@@ -25,7 +25,7 @@ type poolHooks struct {
 }
 
 // open creates the pool and verifies it with one connection. Like Config.Connect, it retries without
-// the limits if PgBouncer refuses them as startup parameters.
+// the limits if a pooler refuses them as startup parameters.
 func (h poolHooks) open() (*pgxpool.Pool, error) {
 	limits := h.pools.options.Limits
 	ctx, cancel := context.WithTimeout(context.Background(), h.config.dialTimeout(limits))

@@ -80,7 +80,8 @@ func redactError(e *pgconn.PgError, loggedIn bool) *pgconn.PgError {
 	return clean
 }
 
-// knownPhrases returns the fragments of the error's message that lookupState matches.
+// knownPhrases returns the fragments of the error's message that lookupState or
+// refusesStartupParameter matches.
 func knownPhrases(e *pgconn.PgError) string {
 	var phrases []string
 	switch e.Code {
@@ -96,6 +97,7 @@ func knownPhrases(e *pgconn.PgError) string {
 			phrases = append(phrases, refusal.text)
 		}
 	}
+	phrases = append(phrases, featureNotSupported)
 	phrases = slices.DeleteFunc(phrases, func(phrase string) bool { return !strings.Contains(e.Message, phrase) })
 	return strings.Join(phrases, "; ")
 }
