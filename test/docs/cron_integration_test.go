@@ -33,16 +33,19 @@ func composeCommand(t *testing.T) string {
 	t.Helper()
 	var compose struct {
 		Services map[string]struct {
-			Image                                   string
-			Profiles, Command, Environment, Volumes []string
+			Image                         string
+			Command, Environment, Volumes []string
 		}
 	}
 	must.Succeed(t, yaml.UnmarshalStrict([]byte(search(t, "(?s)```yaml\n(services:.*?)```", cronGuide)[0].text), &compose))
-	service := compose.Services[search(t, "`docker compose run --rm (\\w+)`", cronGuide)[0].text]
+	service := compose.Services[search(t, `docker compose .* run --rm -T (\w+)`, cronGuide)[0].text]
 	mount := strings.Split(service.Volumes[0], ":")
 	arguments := strings.Join(service.Command, " ")
 	must.Contain(t, arguments, " "+mount[1])
-	return strings.Join(service.Environment, " ") + " inbox " + strings.Replace(arguments, mount[1], mount[0], 1)
+	variable := search(t, "```crontab\n(\\w+)=.*\n.*docker compose", cronGuide)[0].text
+	// Compose takes DATABASE_URL from Symfony's committed .env.
+	crontab := variable + `="$DATABASE_URL"; DATABASE_URL=postgresql://placeholder.invalid/app; `
+	return crontab + strings.Join(service.Environment, " ") + " inbox " + strings.Replace(arguments, mount[1], mount[0], 1)
 }
 
 func TestCronGuide_RunsAsDocumented(t *testing.T) {
