@@ -153,7 +153,7 @@ func TestParity_Renewal(t *testing.T) {
 			predicted := runCheck(t, inbox)
 			want := verdictOf(predicted, v1alpha1.ConditionRecordsRenewed)
 			must.Contain(t, want, test.want...)
-			if policy.Renews(&inbox.Spec) && meta.IsStatusConditionTrue(predicted.Status.Conditions, v1alpha1.ConditionSchemaReady) {
+			if policy.Renews(&inbox.Spec, 0) && meta.IsStatusConditionTrue(predicted.Status.Conditions, v1alpha1.ConditionSchemaReady) {
 				var list []batchv1.Job
 				wait.Until(t, "a Job is created", func() bool {
 					list = listJobs(t, inbox, jobs.Prune)

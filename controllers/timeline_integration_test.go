@@ -64,7 +64,7 @@ func newTimeline(t *testing.T, spec string) *timeline {
 	l.Live, l.wallClock = backdatedReader{kube}, l.Clock
 	l.events.Events = nil // discards events
 	l.sql("SET allow_system_table_mods = on", symfony.InboxTable, symfony.InboxIndex)
-	if policy.Renews(&l.inbox.Spec) { // Runs would scan even an undeclared table.
+	if policy.Renews(&l.inbox.Spec, 0) { // Runs would scan even an undeclared table.
 		l.sql(symfony.MessagesTable)
 	}
 	l.setClock(timelineStart.Add(-3 * day))

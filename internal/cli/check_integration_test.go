@@ -13,6 +13,7 @@ import (
 
 	"github.com/messaginginbox/operator/test/support/must"
 	"github.com/messaginginbox/operator/test/support/pgtest"
+	"github.com/messaginginbox/operator/test/symfony"
 )
 
 const checkedManifest = `apiVersion: messaginginbox.dev/v1alpha1
@@ -66,6 +67,25 @@ func TestCheck_ReportsRowLevelSecurity(t *testing.T) {
 		`ALTER TABLE messenger_inbox ENABLE ROW LEVEL SECURITY`, `CREATE POLICY everybody ON messenger_inbox USING (true)`)
 	runCheck(t, role.URL).must(t, 1, "SchemaReady        False    RowLevelSecurity",
 		role.In(`ALTER ROLE "{role}" BYPASSRLS`))
+}
+
+// Runs scan an undeclared queue table too, and then need UPDATE.
+func TestCheck_AgreesWithPruneOnUpdatePrivilege(t *testing.T) {
+	t.Parallel()
+	target := newDatabase(t, symfony.InboxTable, symfony.InboxIndex)
+	role := pgtest.NewRole(t, target, `GRANT SELECT, INSERT, DELETE ON messenger_inbox TO {role}`)
+	file := writeManifest(t, "discardsFailedMessages: true, transports: [{name: orders, type: doctrine}]")
+	run := func(name string) outcome { return finish(t, command(role.URL, name, "-f", file), nil) }
+	run("check").must(t, exitDone)
+	run("prune").must(t, exitDone)
+
+	pgtest.ExecuteAt(t, target, symfony.MessagesTable, role.In(`GRANT SELECT ON messenger_messages TO {role}`))
+	run("check").must(t, exitFailure, "PermissionDenied", "UPDATE")
+	run("prune").must(t, exitRefused, "PermissionDenied", "UPDATE")
+
+	pgtest.ExecuteAt(t, target, role.In(`GRANT UPDATE ON messenger_inbox TO {role}`))
+	run("check").must(t, exitDone)
+	run("prune").must(t, exitDone)
 }
 
 // A transport that is missing from the manifest is reported before its records expire.

@@ -90,7 +90,7 @@ func (o *Observer) CheckPruningRole(ctx context.Context) {
 // pruningPrivileges checks the table privileges that a run requires, and that no row is hidden.
 func (o *Observer) pruningPrivileges(ctx context.Context, connection *pgx.Conn) policy.RoleFacts {
 	wanted := []string{"SELECT", "DELETE"}
-	if policy.Renews(&o.Inbox.Spec) {
+	if o.renews(o.Facts.Database.Schema) {
 		wanted = []string{"SELECT", "INSERT", "UPDATE", "DELETE"}
 	}
 	hidden := o.hiddenRecords(ctx, connection)

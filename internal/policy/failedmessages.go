@@ -22,7 +22,7 @@ const checkBeforeRetry = "Check failed messages with inbox audit --list before a
 // there at the given time. Only an empty queue rules that out, because created_at restarts at each
 // retry.
 func (r *Resource) failedMessagesMayPredate(instant time.Time, scan *v1alpha1.ScanResult) bool {
-	if !renews(&r.Spec, r.State.QueueTables) {
+	if !Renews(&r.Spec, r.State.QueueTables) {
 		return false
 	}
 	last := cmp.Or(r.Status.Renewal, &v1alpha1.RenewalStatus{}).LastScan

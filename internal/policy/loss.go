@@ -53,7 +53,7 @@ func (r *Resource) recordsLost(f warningEvidence) *v1alpha1.Warning {
 		risk = "Messages can be handled twice. " + restore
 	case f.Now.Before(until.Time):
 		risk = fmt.Sprintf("Messages can be handled twice until %s. %s", instantText(until.Time), restore)
-	case renews(&r.Spec, r.State.QueueTables) && failedMessagesMayWait(&r.Spec, f.Scan):
+	case Renews(&r.Spec, r.State.QueueTables) && failedMessagesMayWait(&r.Spec, f.Scan):
 		warning.Critical = false
 		warning.Until = nil
 		risk = "Failed messages may be that old. " + r.untilDrained(loss.ID)

@@ -66,7 +66,7 @@ func (e *evaluation) mayRenew() bool {
 	if e.Spec.Suspend || e.Spec.Pruning.DryRun {
 		return false
 	}
-	if !renews(&e.Spec, e.State.QueueTables) {
+	if !Renews(&e.Spec, e.State.QueueTables) {
 		return false // There is no queue to scan.
 	}
 	return e.facts.Database.Schema.Renewable && !e.facts.PruningRole.deniesRenewal()

@@ -54,7 +54,7 @@ type RenewalPlan struct {
 // planRenewal derives the renewal settings from the spec, the observed broker settings and the age at
 // which records were seen to be deleted. history may be nil.
 func planRenewal(spec *v1alpha1.MessagingInboxSpec, observations Observations, history *lossdetect.History) RenewalPlan {
-	if !renews(spec, observations.QueueTables) {
+	if !Renews(spec, observations.QueueTables) {
 		return RenewalPlan{}
 	}
 	transports := backloggedTransports(spec, observations)

@@ -80,13 +80,18 @@ func ScannedTransports(spec *v1alpha1.MessagingInboxSpec) []*v1alpha1.Transport 
 	return scanned
 }
 
-// Renews reports whether the spec declares queues to scan.
-func Renews(spec *v1alpha1.MessagingInboxSpec) bool { return len(ScannedTransports(spec)) > 0 }
-
-// renews reports whether runs scan queues: declared ones, or tables that the catalog has revealed.
-func renews(spec *v1alpha1.MessagingInboxSpec, queueTables int) bool {
+// Renews reports whether runs scan queues: declared ones, or tables that the catalog has revealed.
+// queueTables is the result of CountQueueTables.
+func Renews(spec *v1alpha1.MessagingInboxSpec, queueTables int) bool {
+	scansDeclaredQueues := len(ScannedTransports(spec)) > 0
 	scansFoundTables := queueTables > 0 && len(CoveredTransports(spec)) > 0
-	return Renews(spec) || scansFoundTables
+	return scansDeclaredQueues || scansFoundTables
+}
+
+// CountQueueTables counts the queue tables that were found in the schema, except those with scan: false.
+func CountQueueTables(spec *v1alpha1.MessagingInboxSpec, schema string, found []string) int {
+	excluded, _ := DoctrineTables(spec, schema)
+	return len(slices.DeleteFunc(slices.Clone(found), func(table string) bool { return slices.Contains(excluded, table) }))
 }
 
 // doctrineTable returns the table that the spec assigns to a Doctrine transport.
@@ -133,8 +138,7 @@ func OnlyExcludesTable(spec *v1alpha1.MessagingInboxSpec, t *v1alpha1.Transport)
 // cannot be read, so that an outage ends neither the deadline nor the lease's safe cutoff.
 func (e *evaluation) updateQueueTables() {
 	if found := e.facts.Database.Schema.QueueTables; found != nil {
-		excluded, _ := DoctrineTables(&e.Spec, e.SchemaName)
-		e.State.QueueTables = len(slices.DeleteFunc(slices.Clone(*found), func(t string) bool { return slices.Contains(excluded, t) }))
+		e.State.QueueTables = CountQueueTables(&e.Spec, e.SchemaName, *found)
 	}
 	e.Observations.QueueTables = e.State.QueueTables
 }
