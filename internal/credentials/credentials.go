@@ -34,7 +34,7 @@ const (
 
 // The keys of a database Secret, in order of precedence. partKeys is indexed by libpq keyword.
 var (
-	urlKeys  = []string{"DATABASE_URL", KeyURL, "uri"}
+	urlKeys  = []string{"DATABASE_URL", KeyURL, "uri", "database-url"}
 	partKeys = map[string][]string{
 		"host": {"host", "endpoint"}, "port": {"port"}, "dbname": {"dbname", "database"},
 		"user": {"username", "user"}, "password": {"password"},
@@ -124,7 +124,7 @@ func parseSecret(values map[string]string, key string) (postgres.Settings, error
 		settings[keyword] = first(values, keys)
 	}
 	if settings["user"] == "" {
-		return nil, invalid("none of the keys DATABASE_URL, url, uri, username and user has a value: " +
+		return nil, invalid("none of the keys DATABASE_URL, url, uri, database-url, username and user has a value: " +
 			"set key to the key that holds the URL or, if there is only a password, add username")
 	}
 	if net.ParseIP(settings["host"]) != nil {

@@ -53,6 +53,7 @@ func TestDatabase_ReadsSecretLayouts(t *testing.T) {
 		"no database":                 {v1alpha1.DatabaseSpec{Host: "h"}, data{"user": "postgres"}, "set spec.database.name"},
 		"only a password":             {literals, data{"password": "hunter2"}, "add username"},
 		"DATABASE_URL overrides url":  {literals, data{"DATABASE_URL": url, "url": "https://shop"}, "h:5432/d as u"},
+		"key of Helm charts":          {literals, data{"database-url": url}, "h:5432/d as u"},
 		"oversized value":             {literals, data{"url": strings.Repeat(url, 2000)}, "url is larger than 32 KiB"},
 		"missing CA":                  {withCA, data{"url": url}, `the key "ca.crt" has no value`},
 		"invalid CA":                  {withCA, data{"url": url, "ca.crt": "hunter2"}, "no PEM certificate"},
