@@ -36,7 +36,8 @@ const auditHelp = `Compares the inbox table with the Doctrine queues in the same
 messages whose records Symfony's garbage collection will delete, or may have deleted.
 A record of the last minute is ignored if its message has waited less than an hour, because the
 message may be about to be acknowledged. A record is not at risk if the operator or inbox prune
-has scanned its queue within 72 hours and half the retention.
+has scanned its queue within 72 hours and half the retention. A message without an id that failed
+over 7 days ago is counted, but does not affect the exit code, because nothing can protect it.
 
 It needs only SELECT on the tables, and the connection URL in ` + databaseURLVariable + `.
 It assumes Symfony's default retention of 7 days, and for --list the operator's of 162h. With -f,
@@ -243,8 +244,16 @@ func auditFindings(r audit.Report, retention time.Duration) []string {
 		lines = append(lines, fmt.Sprintf("Waiting messages whose records are renewed on time: %d (last scan %s ago)",
 			r.Renewed, duration.HumanDuration(max(r.Time.Sub(r.LastRenewal), 0))))
 	}
+	if r.WithoutID > 0 {
+		lines = append(lines, fmt.Sprintf("Waiting messages without an id: %d", r.WithoutID),
+			"  They have no MessageIdStamp, so the inbox cannot protect them. Find them with inbox audit --list.")
+	}
 	if !r.AtRisk {
-		return append(lines, "No message in these queues is at risk. Other tables and brokers were not read.")
+		verdict := "No message in these queues is at risk."
+		if r.WithoutID > 0 {
+			verdict = "All of them failed over 7 days ago, and no other message in these queues is at risk."
+		}
+		return append(lines, verdict+" Other tables and brokers were not read.")
 	}
 	if r.WithRecord > 0 {
 		when := "at any moment"
@@ -254,10 +263,6 @@ func auditFindings(r audit.Report, retention time.Duration) []string {
 		lines = append(lines, fmt.Sprintf("Waiting messages that have a record: %d", r.WithRecord),
 			"  The first record can be deleted "+when+", with a retention of "+display.WithDays(retention)+".",
 			"  A later retry repeats the work. Run the operator, or inbox prune every hour, to renew these records.")
-	}
-	if r.WithoutID > 0 {
-		lines = append(lines, fmt.Sprintf("Waiting messages without an id: %d", r.WithoutID),
-			"  They have no MessageIdStamp, so the inbox cannot protect them. Find them with inbox audit --list.")
 	}
 	if r.OlderThanRecords > 0 {
 		lines = append(lines, fmt.Sprintf("Waiting messages older than the oldest record: at least %d", r.OlderThanRecords),

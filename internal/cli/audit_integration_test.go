@@ -73,6 +73,20 @@ func TestAudit_CountsMessagesWithoutID(t *testing.T) {
 	must.Equal(t, strings.Contains(o.stdout, "may be gone"), false, "lost records are reported")
 }
 
+func TestAudit_OnlyCountsOldFailedMessagesWithoutID(t *testing.T) {
+	t.Parallel()
+	url := newDatabase(t, symfony.InboxTable, symfony.InboxIndex, symfony.MessagesTable,
+		`INSERT INTO messenger_messages (headers, body, queue_name, created_at)
+		VALUES ('{"X-Message-Stamp-BusNameStamp":"[]"}', '{}', 'failed', now() - interval '8 days')`)
+	finish(t, command(url, "audit"), nil).must(t, exitDone, "without an id: 1", "no other message")
+
+	pgtest.ExecuteAt(t, url, "UPDATE messenger_messages SET queue_name = 'orders'")
+	finish(t, command(url, "audit"), nil).must(t, exitFailure, "without an id: 1")
+
+	pgtest.ExecuteAt(t, url, "UPDATE messenger_messages SET queue_name = 'failed', created_at = now() - interval '6 days'")
+	finish(t, command(url, "audit"), nil).must(t, exitFailure, "without an id: 1")
+}
+
 func TestAudit_IgnoresMessageAboutToBeAcknowledged(t *testing.T) {
 	t.Parallel()
 	url := newDatabase(t, symfony.InboxTable, symfony.InboxIndex, symfony.MessagesTable,

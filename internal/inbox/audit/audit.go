@@ -40,6 +40,9 @@ const (
 	// recentScan is the longest time since a scan for which renewal counts as on time. It allows a pause
 	// over a weekend, and is when the alert InboxRenewalDue fires.
 	recentScan = 72 * time.Hour
+	// oldFailureAge is the age above which a failed message without an id no longer suggests that a sender
+	// still omits ids.
+	oldFailureAge = 7 * 24 * time.Hour
 	// CountLimit is the number of records at which counting stops. For a larger table, the report uses
 	// PostgreSQL's estimate.
 	CountLimit = 100_000
@@ -114,6 +117,9 @@ type Report struct {
 	OlderThanRecords int64 `json:"olderThanRecords"`
 	// WithoutID counts the messages that have no MessageIdStamp.
 	WithoutID int64 `json:"withoutId"`
+	// OldFailedWithoutID counts those of them that failed over 7 days ago. Nothing can protect these
+	// messages any more, so they do not set AtRisk.
+	OldFailedWithoutID int64 `json:"oldFailedWithoutId"`
 	// Unreadable counts the messages whose id could not be read.
 	Unreadable int64 `json:"unreadable"`
 	// Problems say why the audit is incomplete.
@@ -181,7 +187,8 @@ func Run(ctx context.Context, config *postgres.Config, options Options) (Report,
 		return Report{}, err
 	}
 	report := a.report
-	mayRepeatWork := report.WithRecord > 0 || report.OlderThanRecords > 0 || report.WithoutID > 0
+	sendersOmitIDs := report.WithoutID > report.OldFailedWithoutID
+	mayRepeatWork := report.WithRecord > 0 || report.OlderThanRecords > 0 || sendersOmitIDs
 	incomplete := len(report.Problems) > 0
 	report.AtRisk = mayRepeatWork || incomplete
 	return report, nil
@@ -377,6 +384,10 @@ func (a *auditor) count(m queuescan.Message, handled time.Time) {
 	switch {
 	case len(m.IDs) == 0 && !m.Unreadable:
 		r.WithoutID++
+		isOld := !m.Created.IsZero() && r.Time.Sub(m.Created) > oldFailureAge
+		if isOld && a.isFailed(m) {
+			r.OldFailedWithoutID++
+		}
 	case handled.IsZero():
 		// A delayed message cannot have been handled before it became available.
 		since := cmp.Or(m.Available, m.Created)
