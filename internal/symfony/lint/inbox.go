@@ -44,6 +44,20 @@ var transactionMissing = &Rule{
 	check:    func(s *subject, report reporter) { s.requireTransaction(s.Buses[:1], report) },
 }
 
+// transactionNotFound replaces transactionMissing while an unread file may add the middleware.
+var transactionNotFound = &Rule{
+	ID:       "transaction-not-found",
+	Severity: Warning,
+	Summary:  "The default bus opens no transaction in the files that were read. Without one, the inbox fails every message.",
+	Fix:      "Add the middleware doctrine_transaction or doctrine_dbal_transaction, or pass a dump if an unread file adds it.",
+	Causes:   []*Rule{transactionMissing},
+	check: func(s *subject, report reporter) {
+		if len(s.Unread) > 0 {
+			s.requireTransaction(s.Buses[:1], report)
+		}
+	},
+}
+
 var otherBusWithoutTransaction = &Rule{
 	ID:       "other-bus-without-transaction",
 	Severity: Warning,

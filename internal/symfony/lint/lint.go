@@ -46,8 +46,8 @@ type reporter func(at messenger.Position, format string, args ...any)
 func Rules() []*Rule {
 	return []*Rule{
 		databaseNotPostgreSQL, fileNotRead, valueUnknown, valueInvalid, manifestDiffers,
-		inboxAbsent, identityStampsOff, transactionMissing, otherBusWithoutTransaction, inboxMiddlewareMisplaced,
-		inboxOnAnotherConnection, workInTwoDatabases, connectionUnknown,
+		inboxAbsent, identityStampsOff, transactionMissing, transactionNotFound, otherBusWithoutTransaction,
+		inboxMiddlewareMisplaced, inboxOnAnotherConnection, workInTwoDatabases, connectionUnknown,
 		failureTransportAbsent, failureTransportCycle, failureTransportChained, amqpWithoutRetries,
 		transportsShareQueue, redisConsumerShared, redeliverTimeoutTooShort,
 		windowUnbounded, retentionTooShort, failureQueueNotRenewed, messageIDsHidden, handledMessagesKept,

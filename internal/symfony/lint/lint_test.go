@@ -117,6 +117,16 @@ func TestRun_ReportsEachMistakeOnce(t *testing.T) {
 	}
 }
 
+func TestRun_WarnsOfMissingTransactionDespiteUnreadFile(t *testing.T) {
+	config := load(t, "imports: [a.php]\n"+middleware("validation"))
+	report := must.Get(Run(config, nil, []string{failureQueueNotRenewed.ID})).Or(t)
+	must.Equal(t, ids(report), "file-not-read transaction-not-found")
+	must.Equal(t, report.Count(Warning), 1)
+
+	report = must.Get(Run(config, nil, []string{fileNotRead.ID, failureQueueNotRenewed.ID})).Or(t)
+	must.Equal(t, ids(report), transactionMissing.ID, "if the file is known to be irrelevant")
+}
+
 func TestRun_IgnoresRules(t *testing.T) {
 	config := load(t, "imports: [a.php]\nmessenger: {identity_stamps: false}")
 	report := must.Get(Run(config, nil, []string{fileNotRead.ID, failureQueueNotRenewed.ID})).Or(t)
