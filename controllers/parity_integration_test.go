@@ -65,6 +65,9 @@ func verdictOf(inbox *v1alpha1.MessagingInbox, further ...string) string {
 			if found.Reason == v1alpha1.ReasonLeaseUnwritable { // inbox check writes no lease, so it has no such warning.
 				found = new(policy.RecordsProtected(nil))
 			}
+			if found.Type == v1alpha1.ConditionRecordsProtected && found.Reason == v1alpha1.ReasonNotInspected {
+				found = new(policy.RecordsProtected(nil)) // inbox check cannot know of an earlier connection.
+			}
 			fmt.Fprintf(&verdict, "%s=%s/%s ", found.Type, found.Status, found.Reason)
 		}
 	}

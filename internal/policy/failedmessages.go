@@ -86,6 +86,10 @@ func (r *Resource) untilDrained(id string) string {
 // began. Nothing can restore those records, so this is no warning, and only the first scan emits an event.
 func (e *evaluation) recordsProtected() metav1.Condition {
 	protected := RecordsProtected(e.Status.Warnings)
+	neverConnected := e.Status.Schema == nil // updateSchema sets it, and keeps it during an outage.
+	if neverConnected && protected.Status == metav1.ConditionTrue {
+		return isUnknown(protected.Type, v1alpha1.ReasonNotInspected, "The records were not inspected.")
+	}
 	scan := e.evidence().Scan
 	if scan == nil || scanFailed(scan) {
 		return protected

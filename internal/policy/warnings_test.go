@@ -10,6 +10,7 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/broker/queuestate"
+	"github.com/messaginginbox/operator/internal/errclass"
 	"github.com/messaginginbox/operator/internal/inbox/lossdetect"
 	"github.com/messaginginbox/operator/test/support/must"
 )
@@ -196,6 +197,22 @@ func TestEvaluate_NotesMessagesFromBeforeRenewalWithoutWarning(t *testing.T) {
 			must.Equal(t, noted(check.step()), false, "inbox check of an installation")
 		})
 	}
+}
+
+func TestRecordsProtected_IsUnknownUntilFirstConnection(t *testing.T) {
+	w := newWorld(t, ordinary)
+	reachable := w.facts.Database
+	unreachable := DatabaseFacts{Inspected: true, Connection: &errclass.Failure{Reason: v1alpha1.ReasonUnreachable}}
+
+	w.facts.Database = unreachable
+	w.step().mustBe(v1alpha1.ConditionRecordsProtected, metav1.ConditionUnknown, v1alpha1.ReasonNotInspected)
+	must.Equal(t, len(w.warnings()), 0, "warnings")
+
+	w.facts.Database = reachable
+	w.step().mustBe(v1alpha1.ConditionRecordsProtected, metav1.ConditionTrue, v1alpha1.ReasonSucceeded)
+
+	w.facts.Database = unreachable
+	w.step().mustBe(v1alpha1.ConditionRecordsProtected, metav1.ConditionTrue, v1alpha1.ReasonSucceeded)
 }
 
 func TestRecordsProtected_TakesFirstScanOnlyFromRunThatReadTheQueues(t *testing.T) {
