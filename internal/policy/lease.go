@@ -161,7 +161,7 @@ func (r *Resource) loweredManifestRetention(f warningEvidence) *v1alpha1.Warning
 	return &v1alpha1.Warning{
 		Reason: v1alpha1.ReasonPreviousRetention, Subject: "lease " + id, Until: wholeSeconds(previous.Until),
 		Message: fmt.Sprintf("Until %s, runs keep records for the %s that an earlier version of this manifest required. "+
-			"Only if that value was a mistake, run %s.",
+			"Only if that value was a mistake, and no earlier message needs more than the present one, run %s.",
 			instantText(previous.Until), display.WithDays(redelivery.RoundUp(previous.Retention)), r.releaseCommand(id, "")),
 	}
 }

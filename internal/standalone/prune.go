@@ -98,6 +98,9 @@ func LowerLease(ctx context.Context, inbox *v1alpha1.MessagingInbox, env runconf
 	if claim == nil || o.Facts.Leases.Current.PreviousRetention(*claim) == nil {
 		return 0, nil
 	}
+	if claim.Provisional {
+		return 0, fmt.Errorf("lease %s is unchanged, because a broker's settings are unknown; run inbox check to see which", id)
+	}
 	claim.DropPrevious = true
 	if err := (Pruning{claim: claim, leases: o.LeaseTable()}).PublishLease(ctx, env); err != nil {
 		return 0, fmt.Errorf("lease %s cannot be written: %s", id, postgres.Classify(err).Message)

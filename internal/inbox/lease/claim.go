@@ -26,7 +26,7 @@ type Claim struct {
 	// lease remembers the previous retention and scope.
 	Standalone bool
 	// DropPrevious reports that a person has declared the longer stored retention a mistake, so that
-	// it is replaced at once.
+	// it is replaced at once. It does not lower the retention if the claim is provisional.
 	DropPrevious bool
 }
 
@@ -35,7 +35,7 @@ type Previous struct {
 	Retention time.Duration
 	// Until is when the retention ends.
 	Until time.Time
-	// IsNew reports that no claim for less has been published yet.
+	// IsNew reports that this is the first run since the retention was lowered.
 	IsNew bool
 }
 
@@ -103,7 +103,7 @@ func (s Set) claimRows(c Claim, transport string) (stored []row, wanted row) {
 // keepsRetention reports whether the retention of a stored row must survive a claim that asks for less.
 // If until is not zero, it is the time to store as the end of that retention.
 func (s Set) keepsRetention(c Claim, stored row, duplicated bool) (keep bool, until time.Time) {
-	if c.DropPrevious {
+	if c.DropPrevious && !c.Provisional {
 		return false, time.Time{}
 	}
 

@@ -385,6 +385,7 @@ func TestPublish_RestartsHoldOfMistakenRetention(t *testing.T) {
 	}{
 		"corrected manifest":    {Claim{Retention: 2 * day, Standalone: true}, years, years, false},
 		"released manifest":     {Claim{Retention: 2 * day, Standalone: true, DropPrevious: true}, years, 2 * day, true},
+		"released, provisional": {Claim{Retention: 2 * day, Standalone: true, DropPrevious: true, Provisional: true}, 0, years, true},
 		"released, no hold":     {Claim{Retention: 2 * day, Standalone: true, DropPrevious: true}, 0, 2 * day, true},
 		"acknowledged resource": {Claim{Retention: 2 * day}, years, 2 * day, true},
 		"lowered, short hold":   {Claim{Retention: 2 * day}, day, 2 * day, false},
