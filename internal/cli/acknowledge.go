@@ -37,7 +37,7 @@ const onlyEndsWarning = "only ends the warning and its alert. It restores no rec
 
 // revertedEffect is like acknowledgeEffects for a reverted change, which has an id but no warning.
 const revertedEffect = "permits deleting records that only the reverted spec requires. " +
-	"A message from that time that is redelivered after that is handled twice."
+	"A message that was sent under that spec can then be handled twice."
 
 // acknowledgeable is an event that the user can acknowledge.
 type acknowledgeable struct {
@@ -65,7 +65,7 @@ and waits until the warning has ended. An ID names one event and never covers a 
 The ID of a reverted change, which the condition RetentionSafe shows, works in the same way.
 
 Exit code 0: the warnings were listed, or the warning has ended. 3: --timeout expired.
-1: no warning has the ID, or an error.`,
+1: the ID is unknown, or an error.`,
 		Example: `  kubectl inbox acknowledge orders -n shop
   kubectl inbox acknowledge orders -n shop lost-20260504-100000`,
 		Args: func(command *cobra.Command, arguments []string) error {

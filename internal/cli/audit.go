@@ -37,7 +37,7 @@ messages whose records Symfony's garbage collection will delete, or may have del
 A record of the last minute is ignored if its message has waited less than an hour, because the
 message may be about to be acknowledged. A record is not at risk if the operator or inbox prune
 has scanned its queue within 72 hours and half the retention. A message without an id that failed
-over 7 days ago is counted, but does not affect the exit code, because nothing can protect it.
+over 7 days ago is counted, but does not affect the exit code: its sender may have been fixed since.
 
 It needs only SELECT on the tables, and the connection URL in ` + databaseURLVariable + `.
 It assumes Symfony's default retention of 7 days, and for --list the operator's of 162h. With -f,
@@ -251,7 +251,7 @@ func auditFindings(r audit.Report, retention time.Duration) []string {
 	if !r.AtRisk {
 		verdict := "No message in these queues is at risk."
 		if r.WithoutID > 0 {
-			verdict = "All of them failed over 7 days ago, and no other message in these queues is at risk."
+			verdict = "The messages without an id all failed over 7 days ago. No other message in these queues is at risk."
 		}
 		return append(lines, verdict+" Other tables and brokers were not read.")
 	}

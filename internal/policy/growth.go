@@ -135,8 +135,8 @@ func (r *Resource) recordSharedCutoff(now time.Time) {
 }
 
 // limitSharedCutoff notes the transports whose oldest record is older than State.SharedCutoff. Runs delete
-// a transport's oldest records first, so no other resource has pruned past that record. The first time
-// is kept, because the record's later expiry does not make the assumed deletion any more likely.
+// a transport's oldest records first, so no other resource has pruned past that record. An entry is
+// never advanced: if that record expires later, that is no early deletion by another resource.
 func (r *Resource) limitSharedCutoff(oldestRecords map[string]time.Time) {
 	if r.State.SharedCutoff == nil {
 		return

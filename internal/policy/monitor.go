@@ -26,7 +26,7 @@ func (e *evaluation) manifestScanState(leases lease.Set, own redelivery.ScanStat
 	if e.clock.Sub(last) > maxCronPause {
 		return redelivery.ScanState{LastScan: last}
 	}
-	return redelivery.ScanState{}
+	return redelivery.ScanState{} // Another lease scans the queues, so there is nothing to report.
 }
 
 // manifestSources returns the tables and streams that a run of the manifest scans.
@@ -38,7 +38,7 @@ func (e *evaluation) manifestSources() (sources []queuestate.Source) {
 		return sources
 	}
 
-	// A suspended manifest is not scanned, so the catalog and the spec must do.
+	// A suspended manifest is not scanned, so derive the sources from the catalog and the spec.
 	if tables := e.facts.Database.Schema.QueueTables; tables != nil {
 		excluded, _ := DoctrineTables(&e.Spec, e.SchemaName)
 		for _, table := range *tables {
@@ -49,6 +49,7 @@ func (e *evaluation) manifestSources() (sources []queuestate.Source) {
 	}
 	for _, t := range ScannedTransports(&e.Spec) {
 		if t.Observe != nil && t.Observe.SecretRef != nil {
+			// Only a scan learns the address. Any Server keeps the scans of other leases from counting.
 			sources = append(sources, queuestate.Source{Name: string(t.Name), Server: "another server"})
 		}
 	}

@@ -125,7 +125,7 @@ func checkReplicasVisible(ctx context.Context, conn postgres.Querier, user strin
 	return nil
 }
 
-// errAlreadyRunning ends a run without a failure: it has renewed, and another run deletes.
+// errAlreadyRunning ends a run without a failure: any renewal is done, and another run deletes.
 var errAlreadyRunning = errors.New("another run is pruning the table now, so this one deleted nothing")
 
 // takeLock acquires an advisory lock that excludes other runs on the table. Behind a pooler it does

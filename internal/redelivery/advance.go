@@ -82,8 +82,8 @@ type ScanState struct {
 	LastIgnored time.Time
 	// LastLate is the start of the last scan that missed its deadline.
 	LastLate time.Time
-	// LastCovered is the start of the last late scan that put no record at risk; see ScannedByOthers.
-	LastCovered time.Time
+	// LastExcused is the start of the last late scan that followed ScannedByOthers.
+	LastExcused time.Time
 	// Gaps are the gaps that still affect the cutoff, oldest first.
 	Gaps []Gap
 	// Restart reports that the scans read other queues, or that records were restored since. The next scan
@@ -97,9 +97,9 @@ type ScanState struct {
 // LastScanUnreadable reports whether the last scan had Scan.Unreadable set. It is true before the first scan.
 func (s ScanState) LastScanUnreadable() bool { return !s.LastUnreadable.Before(s.LastScan) }
 
-// LastMissed returns the late scan to report: LastLate, or the zero time if another writer covered it.
+// LastMissed returns the late scan to report: LastLate, or the zero time if that scan is LastExcused.
 func (s ScanState) LastMissed() time.Time {
-	if s.LastCovered.Equal(s.LastLate) {
+	if s.LastExcused.Equal(s.LastLate) {
 		return time.Time{}
 	}
 	return s.LastLate
@@ -140,7 +140,7 @@ func (p RenewalPolicy) recordScan(previous ScanState, scan Scan) ScanState {
 		SafeCutoff:     previous.SafeCutoff,
 		LastUnreadable: previous.LastUnreadable,
 		LastLate:       previous.LastLate,
-		LastCovered:    previous.LastCovered,
+		LastExcused:    previous.LastExcused,
 		LastIgnored:    previous.LastIgnored,
 		Gaps:           slices.Clone(previous.Gaps),
 	}
@@ -159,7 +159,7 @@ func (p RenewalPolicy) recordScan(previous ScanState, scan Scan) ScanState {
 		next.Gaps = slices.DeleteFunc(next.Gaps, func(g Gap) bool { return g.End.After(scan.End) })
 		next.LastUnreadable = earlier(next.LastUnreadable, scan.Start)
 		next.LastLate = earlier(next.LastLate, scan.Start)
-		next.LastCovered = earlier(next.LastCovered, scan.Start)
+		next.LastExcused = earlier(next.LastExcused, scan.Start)
 		return next
 	}
 
@@ -168,7 +168,7 @@ func (p RenewalPolicy) recordScan(previous ScanState, scan Scan) ScanState {
 		if p.ApplicationPeriod > 0 && scan.End.After(p.Deadline(previous, p.ApplicationPeriod)) {
 			next.LastLate = scan.Start
 			if previous.ScannedByOthers {
-				next.LastCovered = scan.Start
+				next.LastExcused = scan.Start
 			}
 		}
 	}

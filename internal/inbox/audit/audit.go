@@ -117,8 +117,8 @@ type Report struct {
 	OlderThanRecords int64 `json:"olderThanRecords"`
 	// WithoutID counts the messages that have no MessageIdStamp.
 	WithoutID int64 `json:"withoutId"`
-	// OldFailedWithoutID counts those of them that failed over 7 days ago. Nothing can protect these
-	// messages any more, so they do not set AtRisk.
+	// OldFailedWithoutID counts those of them that failed over 7 days ago. They do not show that a
+	// sender still omits ids, so they do not set AtRisk.
 	OldFailedWithoutID int64 `json:"oldFailedWithoutId"`
 	// Unreadable counts the messages whose id could not be read.
 	Unreadable int64 `json:"unreadable"`

@@ -41,7 +41,7 @@ func (s Set) completeRows(id string, sources []queuestate.Source, state redelive
 		if !found || first.After(s.Now) {
 			first = s.Now
 		}
-		// Renewal is no evidence if this scan is the first, is late or has a new source.
+		// renewed is false for a first scan, a late scan or a new source.
 		renewed := s.renewsAll(id, transport, sources)
 		// Without a record from before the previous scan, Symfony's inbox may have been off since that scan.
 		inboxWasOn := found && !first.After(previousScan)

@@ -44,7 +44,7 @@ type row struct {
 	count                     int // of the rows of the scan state
 	last, cutoff, hold        time.Time
 	unreadable, ignored, late time.Time
-	covered                   time.Time
+	excused                   time.Time
 	index                     int // of the gap
 	start, end                time.Time
 	length                    time.Duration
@@ -71,7 +71,7 @@ func (r *row) fields() []field {
 	case kindScan:
 		return []field{{"scope", &r.scope}, {"last", &r.last}, {"cutoff", &r.cutoff}, {"hold", &r.hold}, {"rows", &r.count}}
 	case kindSeen:
-		return []field{{"unreadable", &r.unreadable}, {"ignored", &r.ignored}, {"late", &r.late}, {"covered", &r.covered}}
+		return []field{{"unreadable", &r.unreadable}, {"ignored", &r.ignored}, {"late", &r.late}, {"excused", &r.excused}}
 	case kindGap:
 		return []field{{"number", &r.index}, {"start", &r.start}, {"end", &r.end}, {"length", &r.length}}
 	case kindSource:

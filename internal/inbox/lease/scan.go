@@ -45,7 +45,7 @@ func (s Set) storedScan(id string) storedScan {
 			stored.intact = false
 		case r.kind == kindSeen:
 			state.LastLate = r.late
-			state.LastCovered = r.covered
+			state.LastExcused = r.excused
 		case r.kind == kindGap:
 			state.Gaps = append(state.Gaps, redelivery.Gap{Start: r.start, End: r.end, Length: r.length})
 		}
@@ -112,7 +112,7 @@ func (s Set) AdvanceScan(
 	stored := s.storedScan(id)
 	sameQueues := stored.scope == scopeDigest(scope) && slices.Equal(stored.sources, names)
 	previous := stored.stateIf(sameQueues)
-	previous.ScannedByOthers = s.coveredByOtherLease(id, sources, previous.LastScan, complete.Policy)
+	previous.ScannedByOthers = s.scannedByOtherLease(id, sources, previous.LastScan, complete.Policy)
 	state := advance(previous, s.Now)
 	rows = append(rows, s.completeRows(id, sources, state, complete)...)
 
@@ -120,7 +120,7 @@ func (s Set) AdvanceScan(
 	const up = time.Second - 1
 	seen := row{
 		kind: kindSeen, unreadable: state.LastUnreadable, ignored: state.LastIgnored,
-		late: state.LastLate, covered: state.LastCovered,
+		late: state.LastLate, excused: state.LastExcused,
 	}
 	if seen != (row{kind: kindSeen}) {
 		rows = append(rows, seen)

@@ -14,8 +14,9 @@ func (s Set) superseded(claim row, ownID string) bool {
 	}
 	theirs := s.storedScan(claim.lease)
 	ours := s.storedScan(ownID)
-	queuesKnown := theirs.listsAllQueues(claim.scope, ours.scope) || ours.readAllTablesOf(claim.scope)
-	return queuesKnown && ours.readAllSourcesOf(theirs)
+	knownFromTheirScan := theirs.listsAllQueues(claim.scope, ours.scope)
+	knownFromOurScan := ours.coversScopeLocally(claim.scope)
+	return (knownFromTheirScan || knownFromOurScan) && ours.readAllSourcesOf(theirs)
 }
 
 // Scanning reports whether the lease has stored a scan that started in the last 25 hours.
@@ -44,10 +45,10 @@ func (stored storedScan) listsAllQueues(claimScope, ourScope string) bool {
 	return !mayOmitQueue || sameDeclaredQueues
 }
 
-// readAllTablesOf reports whether this scan read every queue of a scope, and all of them are tables of the
+// coversScopeLocally reports whether this scan read every queue of a scope, and all of them are tables of the
 // inbox's database. It stands in for the scan of a lease that has never scanned that scope. An equal scope
 // alone is not enough: it names Secrets, which can lead to other servers in another namespace.
-func (stored storedScan) readAllTablesOf(scope string) bool {
+func (stored storedScan) coversScopeLocally(scope string) bool {
 	readEveryQueue := stored.intact && len(stored.sources) > 0 && !stored.state.LastScanUnreadable()
 	readElsewhere := slices.ContainsFunc(stored.rows, func(r row) bool { return r.elsewhere != "" })
 	return stored.scope == scope && readEveryQueue && !readElsewhere

@@ -14,8 +14,8 @@ import (
 //
 // This file affects only what the CLI reports. A hold, a cutoff and a verdict rest on a lease's own scans.
 
-// LastRenewal returns the time of the last scan of the source that has waited longest, counting the
-// lease's own scans and those of other leases. It returns the zero time if no source was ever scanned.
+// LastRenewal finds each source's latest scan, in the lease id or in another lease, and returns the
+// earliest of these times. Sources that were never scanned are ignored. If all are, the time is zero.
 func (s Set) LastRenewal(id string, sources []queuestate.Source) time.Time {
 	own := s.storedScan(id).state.LastScan
 	var oldest time.Time
@@ -37,9 +37,12 @@ func (s Set) LastRenewal(id string, sources []queuestate.Source) time.Time {
 	return oldest
 }
 
-// coveredByOtherLease reports whether another lease has scanned all sources in time since previous, the
+// scannedByOtherLease reports whether another lease has scanned all sources in time since previous, the
 // start of the last scan of a manifest's lease. It is false for the lease of a deployed resource.
-func (s Set) coveredByOtherLease(id string, sources []queuestate.Source, previous time.Time, p redelivery.RenewalPolicy) bool {
+//
+// A lease does not store its first scan, so a pause before the other lease began goes unreported, as it
+// would in a new installation. Verdicts allow for that pause; see Completeness.
+func (s Set) scannedByOtherLease(id string, sources []queuestate.Source, previous time.Time, p redelivery.RenewalPolicy) bool {
 	isManifest := len(s.rowsOf(id, kindManifest)) > 0
 	if !isManifest || len(sources) == 0 {
 		return false

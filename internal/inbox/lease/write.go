@@ -14,7 +14,7 @@ type Write struct {
 	Replaces string
 }
 
-// Publish returns the writes that store a claim. If a person has had a mistaken retention dropped, they
+// Publish returns the writes that store a claim. If the claim drops a mistaken retention, the writes
 // also restart the hold, whose end may stem from the same mistake.
 func (s Set) Publish(c Claim) []Write {
 	var stored, wanted []row
@@ -23,7 +23,7 @@ func (s Set) Publish(c Claim) []Write {
 		stored = append(stored, rows...)
 		wanted = append(wanted, next)
 	}
-	restartsHold := c.DropPrevious || s.holdOutlasts(c.ID, stored, wanted)
+	restartsHold := c.DropPrevious || s.holdExceedsNewRetention(c.ID, stored, wanted)
 	if c.Standalone {
 		rows, next := s.manifestRows(c)
 		stored = append(stored, rows...)
@@ -36,10 +36,10 @@ func (s Set) Publish(c Claim) []Write {
 	return writes
 }
 
-// holdOutlasts reports whether the wanted claims lower the retention to less than the rest of the
-// lease's hold. A retention that ends by itself has outlasted its hold, so this happens only if a
+// holdExceedsNewRetention reports whether the wanted claims lower the retention below the time that is
+// left of the hold. A retention that ends by itself has outlasted its hold, so this happens only if a
 // person has acknowledged that retention as a mistake.
-func (s Set) holdOutlasts(id string, stored, wanted []row) bool {
+func (s Set) holdExceedsNewRetention(id string, stored, wanted []row) bool {
 	longest := func(claims []row) (retention time.Duration) {
 		for _, r := range claims {
 			retention = max(retention, r.retention)
