@@ -204,7 +204,7 @@ spec:
               or (messaginginbox_condition_status{condition="SchemaReady"} == 0
                 unless on (cluster, namespace, exported_namespace, name) messaginginbox_schema_inspected == 0)
               or messaginginbox_warning{holds_deletion="true"}
-              or messaginginbox_warning{reason="AbandonedLease"}
+              or messaginginbox_warning{reason=~"AbandonedLease|UnreadableMessages"}
             )
           )
         )

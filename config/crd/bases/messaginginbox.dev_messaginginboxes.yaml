@@ -276,9 +276,9 @@ spec:
                   secretRef:
                     description: |-
                       secretRef names the Secret with the credentials. If key is set, its value is a Doctrine
-                      DATABASE_URL or a libpq URL. Otherwise the URL is read from DATABASE_URL, url or uri. Without
-                      any of these, the keys are host (or endpoint), port, dbname (or database), username (or user)
-                      and password. The Secrets of the other roles have the same format.
+                      DATABASE_URL or a libpq URL. Otherwise the URL is read from DATABASE_URL, url, uri or
+                      database-url. Without any of these, the keys are host (or endpoint), port, dbname (or database),
+                      username (or user) and password. The Secrets of the other roles have the same format.
                     properties:
                       key:
                         description: key within the Secret. The default depends on
