@@ -203,7 +203,7 @@ func (t tableReader) each(
 		if err != nil {
 			return err
 		}
-		query = query + whereListed
+		query += whereListed
 		arguments = append(arguments, list)
 	}
 	// tx.Query would request the text format, in which bytes travel as hex at twice their size.

@@ -30,8 +30,8 @@ func records(ages ...time.Duration) []Checked {
 
 // ofTransports gives each record a transport.
 func ofTransports(checked []Checked, transports ...string) []Checked {
-	for i := range checked {
-		checked[i].Transport = transports[i]
+	for i, transport := range transports {
+		checked[i].Transport = transport
 	}
 	return checked
 }
