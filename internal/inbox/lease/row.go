@@ -48,7 +48,8 @@ type row struct {
 	index                     int // of the gap
 	start, end                time.Time
 	length                    time.Duration
-	table, elsewhere          string // a source is a table of the inbox's database, or is elsewhere
+	table, elsewhere          string    // a source is a table of the inbox's database, or is elsewhere
+	first                     time.Time // of a table: see storedScan.scannedSince
 	since, deadline           time.Time
 	node                      string // Set.FileNode at the write
 }
@@ -75,7 +76,7 @@ func (r *row) fields() []field {
 	case kindGap:
 		return []field{{"number", &r.index}, {"start", &r.start}, {"end", &r.end}, {"length", &r.length}}
 	case kindSource:
-		return []field{{"table", &r.table}, {"elsewhere", &r.elsewhere}}
+		return []field{{"table", &r.table}, {"elsewhere", &r.elsewhere}, {"first", &r.first}}
 	case kindComplete:
 		return []field{{"transport", &r.transport}, {"since", &r.since}, {"deadline", &r.deadline}, {"node", &r.node}}
 	case kindUnused:

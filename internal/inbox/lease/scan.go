@@ -112,8 +112,13 @@ func (s Set) AdvanceScan(
 	stored := s.storedScan(id)
 	sameQueues := stored.scope == scopeDigest(scope) && slices.Equal(stored.sources, names)
 	previous := stored.stateIf(sameQueues)
-	previous.ScannedByOthers = s.scannedByOtherLease(id, sources, previous.LastScan, complete.Policy)
+	previous.ScannedByOthers = s.scannedByOtherLeases(id, sources, previous, complete.Policy)
 	state := advance(previous, s.Now)
+	for i, r := range rows {
+		if r.table != "" {
+			rows[i].first = stored.scannedSince(r, state)
+		}
+	}
 	rows = append(rows, s.completeRows(id, sources, state, complete)...)
 
 	// Round in the direction that keeps records longer: the ends of holds and gaps up, the others down.

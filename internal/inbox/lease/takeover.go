@@ -37,33 +37,52 @@ func (s Set) LastRenewal(id string, sources []queuestate.Source) time.Time {
 	return oldest
 }
 
-// scannedByOtherLease reports whether another lease has scanned all sources in time since previous, the
-// start of the last scan of a manifest's lease. It is false for the lease of a deployed resource.
-//
-// A lease does not store its first scan, so a pause before the other lease began goes unreported, as it
-// would in a new installation. Verdicts allow for that pause; see Completeness.
-func (s Set) scannedByOtherLease(id string, sources []queuestate.Source, previous time.Time, p redelivery.RenewalPolicy) bool {
+// scannedByOtherLeases reports whether other leases have scanned all sources in time since the last scan
+// of a manifest's lease, whose state is own. It is false for the lease of a deployed resource.
+func (s Set) scannedByOtherLeases(id string, sources []queuestate.Source, own redelivery.ScanState, p redelivery.RenewalPolicy) bool {
 	isManifest := len(s.rowsOf(id, kindManifest)) > 0
-	if !isManifest || len(sources) == 0 {
+	if !isManifest || own.LastScan.IsZero() {
 		return false
 	}
-	return slices.ContainsFunc(s.rows, func(r row) bool {
-		if r.kind != kindScan || r.lease == id || !s.scannedTables(r.lease, sources) {
-			return false
-		}
-		theirs := s.storedScan(r.lease).state
-		missedMeanwhile := theirs.LastMissed().After(previous)
-		overdue := s.Now.After(p.Deadline(theirs, p.ApplicationPeriod))
-		return !missedMeanwhile && !overdue
-	})
-}
-
-// scannedTables reports whether all sources are tables of the inbox's database that the lease's last scan read.
-func (s Set) scannedTables(id string, sources []queuestate.Source) bool {
+	ownDeadline := p.Deadline(own, p.ApplicationPeriod)
 	for _, source := range sources {
-		if !source.InInboxDatabase() || !s.Scanned(id, source) {
+		if !source.InInboxDatabase() || s.Now.After(s.extendDeadline(ownDeadline, id, source, p)) {
 			return false
 		}
 	}
-	return true
+	return len(sources) > 0
+}
+
+// extendDeadline returns the deadline for the next scan of a source, after the scans of leases other than
+// ownID. Such a lease extends the deadline only if it began to scan the source before the deadline.
+func (s Set) extendDeadline(deadline time.Time, ownID string, source queuestate.Source, p redelivery.RenewalPolicy) time.Time {
+	name := sourceRow(source).source()
+	var others []row
+	for _, r := range s.rows {
+		if r.lease != ownID && r.source() == name && !r.first.IsZero() {
+			others = append(others, r)
+		}
+	}
+	slices.SortFunc(others, func(a, b row) int { return a.first.Compare(b.first) })
+	for _, r := range others {
+		if theirs := s.storedScan(r.lease); theirs.intact && !r.first.After(deadline) {
+			deadline = later(deadline, p.Deadline(theirs.state, p.ApplicationPeriod))
+		}
+	}
+	return deadline
+}
+
+// scannedSince returns the time since which the lease has scanned a source without missing a deadline.
+// next is the state that replaces this one.
+func (stored storedScan) scannedSince(source row, next redelivery.ScanState) time.Time {
+	isLate := next.LastLate.After(stored.state.LastLate)
+	if !stored.intact || isLate {
+		return next.LastScan
+	}
+	for _, r := range stored.rows {
+		if r.source() == source.source() && !r.first.IsZero() {
+			return r.first
+		}
+	}
+	return next.LastScan
 }

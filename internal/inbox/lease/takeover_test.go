@@ -14,23 +14,33 @@ func TestAdvanceScan_ReportsNoLateScanIfAnotherLeaseScannedInTime(t *testing.T) 
 	advance := func(state redelivery.ScanState, now time.Time) redelivery.ScanState {
 		return p.Advance(state, redelivery.Scan{Start: now, End: now})
 	}
-	lateAgo := func(age time.Duration) []row {
-		return scanRows(other, "queues", []string{messages}, redelivery.ScanState{LastScan: noon, LastLate: noon.Add(-age)})
+	// scans returns the rows of a lease that has scanned the sources so many days ago.
+	scans := func(id string, sources []string, daysAgo ...time.Duration) []row {
+		var set Set
+		for _, days := range daysAgo {
+			set.Now = noon.Add(-days * day)
+			set = apply(set, set.AdvanceScan(id, "queues", parseSources(sources), advance, Completeness{}))
+		}
+		return set.rows
 	}
 	table := []string{messages}
+	withStream := []string{messages, stream}
 	for name, test := range map[string]struct {
 		sources            []string
 		theirs             []row
 		deployed, reported bool
 	}{
-		"scanned in time":      {sources: table, theirs: scannedAgo(other, 3*day, messages)},
-		"late before our scan": {sources: table, theirs: lateAgo(11 * day)},
+		// Our last scan was ten days ago, and a scan is due within about five days.
+		"scanned in time":      {sources: table, theirs: scans(other, table, 6, 5, 4, 3)},
+		"late before our scan": {sources: table, theirs: scans(other, table, 20, 11, 9, 7, 5, 3, 1)},
+		"renamed meanwhile":    {sources: table, theirs: slices.Concat(scans(third, table, 3, 1), scans(other, table, 7))},
 		"no other lease":       {sources: table, reported: true},
-		"stopped too":          {sources: table, theirs: scannedAgo(other, 6*day, messages), reported: true},
-		"late too":             {sources: table, theirs: lateAgo(time.Hour), reported: true},
-		"another table":        {sources: table, theirs: scannedAgo(other, 0, "public.failed"), reported: true},
-		"a stream":             {sources: []string{messages, stream}, theirs: scannedAgo(other, 0, messages, stream), reported: true},
-		"deployed resource":    {sources: table, theirs: scannedAgo(other, 0, messages), deployed: true, reported: true},
+		"began too late":       {sources: table, theirs: scans(other, table, 2, 1), reported: true},
+		"stopped too":          {sources: table, theirs: scans(other, table, 9, 6), reported: true},
+		"late too":             {sources: table, theirs: scans(other, table, 9, 1), reported: true},
+		"another table":        {sources: table, theirs: scans(other, []string{"public.failed"}, 6, 5, 4, 3), reported: true},
+		"a stream":             {sources: withStream, theirs: scans(other, withStream, 6, 5, 4, 3), reported: true},
+		"deployed resource":    {sources: table, theirs: scans(other, table, 6, 5, 4, 3), deployed: true, reported: true},
 	} {
 		scanAfter := func(theirs []row) redelivery.ScanState {
 			set := setOf(0, slices.Concat(scannedAgo(own, 10*day, test.sources...), theirs)...)
