@@ -134,7 +134,7 @@ func TestPrune_ReportsMissedDeadlineDespiteNewTransport(t *testing.T) {
 // leaseCommand returns the arguments of the release-lease command that a warning names.
 func leaseCommand(t *testing.T, output string) []string {
 	t.Helper()
-	found := regexp.MustCompile(`inbox (release-lease [0-9a-f]{10} -f \S+)\.`).FindStringSubmatch(strings.Join(strings.Fields(output), " "))
+	found := regexp.MustCompile(`inbox (release-lease [0-9a-f]{10} -f \S+) `).FindStringSubmatch(strings.Join(strings.Fields(output), " "))
 	if found == nil {
 		t.Fatalf("no release-lease command in:\n%s", output)
 	}
@@ -192,7 +192,7 @@ func TestReleaseLease_CorrectsTypoInFirstRun(t *testing.T) {
 	run("prune", "-f", writeManifest(t, rabbitMQ+"redelivery: {maxDowntime: 24000h}")).must(t, exitRefused)
 
 	release := leaseCommand(t, run("prune", "--quiet", "-f", file).must(t, exitDone, "Only if that value was a mistake").stderr)
-	must.Equal(t, run("prune", "--quiet", "-f", file).must(t, exitDone).stderr, "", "only the first run warns")
+	run("prune", "--quiet", "-f", file).must(t, exitDone, "PreviousRetention")
 	must.EqualList(t, leaseCommand(t, run("check", "-f", file).must(t, exitDone, "PreviousRetention").stdout), release)
 
 	run(release...).must(t, exitDone, "Lowered lease")
@@ -220,4 +220,16 @@ func TestPrune_MissesNoDeadlineThatAnotherManifestMet(t *testing.T) {
 	run("check", "-f", file).must(t, exitFailure, "overdue")
 	run("prune", "-f", file).must(t, exitDone)
 	must.Equal(t, strings.Contains(run("check", "-f", file).must(t, exitDone).stdout, "RenewalOverdue"), false)
+}
+
+func TestPrune_ReportsIntendedLowerRetentionOnce(t *testing.T) {
+	t.Parallel()
+	const year = "retention: {applicationPeriod: 365d}, "
+	url := newExpiredInbox(t, 10)
+	quietly := func(spec string) string {
+		return finish(t, command(url, "prune", "--quiet", "-f", writeManifest(t, spec)), nil).must(t, exitDone).stderr
+	}
+	must.Equal(t, quietly(year+"redelivery: {maxDowntime: 300h}"), "")
+	must.Contain(t, quietly(year), "PreviousRetention")
+	must.Equal(t, quietly(year), "")
 }

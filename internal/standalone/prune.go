@@ -70,16 +70,18 @@ func PlanPruning(ctx context.Context, inbox *v1alpha1.MessagingInbox, env runcon
 }
 
 // leaseWarnings returns the warnings about leases that postpone deletion. A lowered retention is usually
-// intended and can last for months, so only the first run after the change reports it.
+// intended and can last for months, so only the first run after the change reports it. Every run does if
+// it exceeds Symfony's retention: then it was a typo, or Symfony deletes records that are still required.
 func leaseWarnings(decision *policy.Decision, leases *lease.Set) (messages []string) {
-	justLowered := false
+	reportLowered := false
 	if claim := decision.PublishLease; claim != nil {
-		previous := leases.PreviousRetention(*claim)
-		justLowered = previous != nil && previous.IsNew
+		if previous := leases.PreviousRetention(*claim); previous != nil {
+			reportLowered = previous.IsNew || previous.Retention > decision.Spec.Retention.ApplicationPeriod.Duration()
+		}
 	}
 	for _, w := range decision.Status.Warnings {
-		newlyLowered := w.Reason == v1alpha1.ReasonPreviousRetention && justLowered
-		if w.Reason == v1alpha1.ReasonAbandonedLease || newlyLowered {
+		isLowered := w.Reason == v1alpha1.ReasonPreviousRetention && reportLowered
+		if w.Reason == v1alpha1.ReasonAbandonedLease || isLowered {
 			messages = append(messages, w.Reason+": "+w.Message)
 		}
 	}

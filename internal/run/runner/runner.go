@@ -83,7 +83,8 @@ func ReleaseLease(ctx context.Context, table dbschema.Contract, env runconfig.Co
 	case errors.Is(err, lease.ErrNoLease):
 		return fmt.Errorf("%s.%s has no lease %s; run inbox check to list the leases", table.Schema, table.Table, id)
 	case errors.Is(err, lease.ErrRefreshed):
-		return fmt.Errorf("lease %s is still being refreshed; delete its MessagingInbox and try again after 25 hours", id)
+		return fmt.Errorf("lease %s is still being refreshed; delete its MessagingInbox and try again after 25 hours. "+
+			"To lower this manifest's own lease, correct the manifest first", id)
 	case err != nil:
 		return errors.New(dbschema.Classify(err).Message)
 	default:
