@@ -178,11 +178,16 @@ SOAK_TOPOLOGIES ?= 300000
 # Random pruner episodes per soak, at about one per second.
 SOAK_EPISODES ?= 1000
 
+# Random histories of an installation per soak, at a few seconds each.
+SOAK_HISTORIES ?= 200
+
 .PHONY: soak
-soak: ## Run the tests of make test-model for longer (SOAK_TOPOLOGIES, SOAK_EPISODES).
+soak: ## Run the models with many random seeds (SOAK_TOPOLOGIES, SOAK_EPISODES, SOAK_HISTORIES).
 	go test -count=1 -timeout 60m -run 'Window|Renewal' ./test/simulation -rapid.seed=0 -rapid.checks=$(SOAK_TOPOLOGIES)
 	go test -count=1 $(OTHER_PROPERTIES) -rapid.seed=0
 	PRUNER_EPISODES=$(SOAK_EPISODES) go test -count=1 -tags integration -timeout 8h $(PRUNER_MODEL)
+	$(with_api_server) HISTORY_COUNT=$(SOAK_HISTORIES) \
+		go test -count=1 -tags integration -timeout 8h -run TestHistory_RandomLeavesNoTrace ./controllers
 
 .PHONY: bench
 bench: ## Run the benchmarks of docs/reference/benchmarks.md.

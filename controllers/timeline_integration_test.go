@@ -18,6 +18,7 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/broker/probe"
+	"github.com/messaginginbox/operator/internal/inbox/lease"
 	"github.com/messaginginbox/operator/internal/policy"
 	"github.com/messaginginbox/operator/internal/run/runconfig"
 	"github.com/messaginginbox/operator/internal/run/runner"
@@ -56,6 +57,15 @@ type timeline struct {
 // day.
 func newTimeline(t *testing.T, spec string) *timeline {
 	t.Helper()
+	l := newUnmanagedTimeline(t, spec)
+	l.operate()
+	l.pass(day)
+	return l
+}
+
+// newUnmanagedTimeline is like newTimeline, but stops before the first reconcile.
+func newUnmanagedTimeline(t *testing.T, spec string) *timeline {
+	t.Helper()
 	l := &timeline{
 		harness: newHarnessAt(t, spec, timelineStart), t: t, stride: day, ready: v1alpha1.ReasonSucceeded,
 		required: map[string]time.Time{},
@@ -72,8 +82,6 @@ func newTimeline(t *testing.T, spec string) *timeline {
 		l.defineClock(builtIn, "simulated_time()")
 	}
 	l.work(3 * day)
-	l.operate()
-	l.pass(day)
 	return l
 }
 
@@ -120,8 +128,10 @@ func (l *timeline) work(d time.Duration) {
 		l.handle("orders", at.Format(time.RFC3339), at, window)
 	}
 	l.setClock(end)
-	const gc = "DELETE FROM messenger_inbox WHERE handled_at < $1"
-	l.collected += must.Get(l.conn.Exec(l.t.Context(), gc, end.Add(-l.symfonyRetention))).Or(l.t).RowsAffected()
+	// Each worker collects the records of its own transport, so Symfony never deletes a lease.
+	const gc = "DELETE FROM messenger_inbox WHERE handled_at < $1 AND consumer <> $2"
+	cutoff := end.Add(-l.symfonyRetention)
+	l.collected += must.Get(l.conn.Exec(l.t.Context(), gc, cutoff, lease.TransportName)).Or(l.t).RowsAffected()
 	l.mustHaveRequiredRecords("Symfony's garbage collection")
 }
 

@@ -1,0 +1,230 @@
+//go:build integration
+
+package controllers
+
+import (
+	"encoding/json"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/internal/run/runner"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
+)
+
+// keepsNeededRecords is the first invariant: a run deletes no record whose message can be redelivered.
+func (s *installation) keepsNeededRecords(w *writer) {
+	s.t.Helper()
+	s.mustHaveRequiredRecords(fmt.Sprintf("the run of %s (%s)", w.name, w.kind))
+}
+
+// neededRecords returns the ids of the needed records that start with prefix.
+func (s *installation) neededRecords(prefix string) (ids []string) {
+	for id := range s.required {
+		if strings.HasPrefix(id, prefix) {
+			ids = append(ids, id)
+		}
+	}
+	return ids
+}
+
+// settlingDays is how long a history, or a command that repairs it, may show.
+const settlingDays = 10
+
+// leavesNoTrace is the second invariant: after settlingDays, the active writer behaves like a fresh
+// installation, or a message names a command after which it does. Both must then react alike to later,
+// unless that is zero.
+func (s *installation) leavesNoTrace(later action) {
+	s.t.Helper()
+	s.passDays(settlingDays)
+	fresh := freshBehaviorOf(s.t, s.active.kind, later)
+	if s.behavior() != fresh.settled && s.followAdvice() {
+		for days := 0; days < settlingDays && s.behavior() != fresh.settled; days++ {
+			s.passDays(1)
+		}
+	}
+	if !s.behavesLike(fresh.settled, "after the history") || later.play == nil {
+		return
+	}
+	if len(s.paused) > 0 { // While a lease is being written, it rightly explains deletions.
+		deletePaused.play(s)
+		s.passDays(2)
+	}
+	later.play(s)
+	s.behavesLike(fresh.later, fmt.Sprintf("after %q", later.name))
+}
+
+// checkNoticesStop is the third invariant: inbox check fails within 26 hours of the last scan. The
+// paused writers keep running.
+func (s *installation) checkNoticesStop() {
+	s.t.Helper()
+	stopped := s.active
+	s.active = nil
+	s.passDays(1)
+	s.work(2 * time.Hour)
+	if result := s.command("check", "-f", stopped.file); result.exitCode != runner.ExitFailure {
+		s.t.Errorf("26 hours after the last scan, inbox check exits with %d, want 1:\n%s", result.exitCode, result.stdout)
+	}
+}
+
+// behavior is what a user sees of the active writer after its run.
+type behavior struct {
+	// OldestRecord is the age of the oldest record that was never renewed.
+	OldestRecord string
+	RunExitCode  int
+	// RunPrints is true if cron would send a mail.
+	RunPrints     bool
+	CheckExitCode int
+	// CheckWarnings and ResourceWarnings are lists of reasons.
+	CheckWarnings, ResourceWarnings string
+}
+
+func (s *installation) behavior() behavior {
+	s.t.Helper()
+	w := s.active
+	oldest := pgtest.Value[time.Time](s.t, s.conn,
+		"SELECT min(handled_at) FROM messenger_inbox WHERE consumer = 'orders' AND NOT starts_with(message_id, $1)", failedPrefix)
+	exitCode, warnings := s.check(w)
+	seen := behavior{
+		OldestRecord:  s.now.Sub(oldest).String(),
+		RunExitCode:   w.lastRun.exitCode,
+		RunPrints:     w.lastRun.stdout+w.lastRun.stderr != "",
+		CheckExitCode: exitCode,
+		CheckWarnings: warningReasons(warnings),
+	}
+	if w.resource != nil {
+		seen.ResourceWarnings = warningReasons(w.resource.Status.Warnings)
+	}
+	return seen
+}
+
+func (s *installation) behavesLike(fresh behavior, when string) bool {
+	s.t.Helper()
+	got := s.behavior()
+	if got != fresh {
+		s.t.Errorf("%s, the writer differs from a fresh installation:\n  got %+v\nfresh %+v\n%s", when, got, fresh, s.messages())
+	}
+	return got == fresh
+}
+
+// check runs inbox check with the writer's manifest.
+func (s *installation) check(w *writer) (exitCode int, warnings []v1alpha1.Warning) {
+	s.t.Helper()
+	result := s.command("check", "-o", "json", "-f", w.file)
+	var report struct {
+		Inboxes []v1alpha1.MessagingInboxStatus
+	}
+	must.Succeed(s.t, json.Unmarshal([]byte(result.stdout), &report))
+	return result.exitCode, report.Inboxes[0].Warnings
+}
+
+func warningReasons(warnings []v1alpha1.Warning) string {
+	var reasons []string
+	for _, warning := range warnings {
+		if warning.Critical {
+			warning.Reason = critical(warning.Reason)
+		}
+		reasons = append(reasons, warning.Reason)
+	}
+	return strings.Join(reasons, ", ")
+}
+
+// messages returns what the writers tell their user: in a resource's status, or through the CLI.
+func (s *installation) messages() string {
+	s.t.Helper()
+	var text strings.Builder
+	for _, w := range s.writers() {
+		fmt.Fprintf(&text, "%s (%s):\n", w.name, w.kind)
+		if w.kind == byCron {
+			text.WriteString(w.lastRun.stderr)
+		} else {
+			text.WriteString(describe(w.resource))
+			for _, warning := range w.resource.Status.Warnings {
+				fmt.Fprintf(&text, "  %s: %s\n", warning.Reason, warning.Message)
+			}
+		}
+		text.WriteString(s.command("check", "-f", w.file).stdout)
+	}
+	return text.String()
+}
+
+// The complete commands that a message can name.
+var (
+	releaseAdvice     = regexp.MustCompile(`inbox (release-lease [0-9a-f]{10} -f \S+\.yaml)`)
+	acknowledgeAdvice = regexp.MustCompile(`kubectl inbox acknowledge -n \S+ (\S+) ([\w-]+)`)
+)
+
+// followAdvice runs the commands that the messages name, and reports whether there were any. A message
+// names only one lease, so it reads the messages again after each command.
+func (s *installation) followAdvice() (followed bool) {
+	s.t.Helper()
+	const maxCommands = 10
+	for range maxCommands {
+		messages := s.messages()
+		if advice := acknowledgeAdvice.FindStringSubmatch(messages); advice != nil {
+			s.t.Log("Following the advice:", advice[0])
+			s.acknowledgeFor(advice[1], advice[2])
+		} else if advice = releaseAdvice.FindStringSubmatch(messages); advice != nil {
+			s.t.Log("Following the advice:", advice[0])
+			result := s.command(strings.Fields(advice[1])...)
+			must.Equal(s.t, result.exitCode, runner.ExitDone, "the exit code of the advice: "+result.stderr)
+		} else {
+			return followed
+		}
+		followed = true
+		for _, w := range s.writers() {
+			s.run(w)
+		}
+	}
+	s.t.Fatalf("after %d commands, the messages still name one:\n%s", maxCommands, s.messages())
+	return followed
+}
+
+// acknowledgeFor acknowledges an id on the resource with the given name.
+func (s *installation) acknowledgeFor(name, id string) {
+	s.t.Helper()
+	writers := s.writers()
+	s.inbox = writers[slices.IndexFunc(writers, func(w *writer) bool { return w.name == name })].resource
+	s.acknowledge(s.t, id)
+}
+
+// freshBehavior is the behavior of an installation without a history: after settlingDays, and after
+// one more action.
+type freshBehavior struct{ settled, later behavior }
+
+// freshBehaviors caches the results of freshBehaviorOf, by the kind and the action's name.
+var freshBehaviors = struct {
+	sync.Mutex
+	known map[[2]string]freshBehavior
+}{known: map[[2]string]freshBehavior{}}
+
+// freshBehaviorOf plays an installation without a history in a database of its own. later may be zero.
+func freshBehaviorOf(t *testing.T, kind writerKind, later action) freshBehavior {
+	t.Helper()
+	freshBehaviors.Lock()
+	defer freshBehaviors.Unlock()
+	key := [2]string{string(kind), later.name}
+	if fresh, known := freshBehaviors.known[key]; known {
+		return fresh
+	}
+	site := newInstallation(t, kind)
+	site.passDays(settlingDays)
+	fresh := freshBehavior{settled: site.behavior()}
+	// Records are written at full hours, so the oldest one is ten minutes younger than the period.
+	healthy := behavior{OldestRecord: (historyPeriod - 10*time.Minute).String()}
+	if fresh.settled != healthy {
+		t.Fatalf("a fresh installation shows %+v, want %+v\n%s", fresh.settled, healthy, site.messages())
+	}
+	if later.play != nil {
+		later.play(site)
+		fresh.later = site.behavior()
+	}
+	freshBehaviors.known[key] = fresh
+	return fresh
+}

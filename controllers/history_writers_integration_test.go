@@ -1,0 +1,184 @@
+//go:build integration
+
+package controllers
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/messaginginbox/operator/api/v1alpha1"
+	"github.com/messaginginbox/operator/controllers/jobs"
+	"github.com/messaginginbox/operator/internal/cli" //nolint:depguard // The model plays the CLI and the reconciler on one table.
+	"github.com/messaginginbox/operator/internal/manifest"
+	"github.com/messaginginbox/operator/internal/run/runconfig"
+	"github.com/messaginginbox/operator/internal/run/runner"
+	"github.com/messaginginbox/operator/test/support/must"
+)
+
+// writerKind says what runs a writer's manifest.
+type writerKind string
+
+const (
+	byCron     writerKind = "cron"
+	byOperator writerKind = "operator"
+)
+
+func (k writerKind) other() writerKind {
+	if k == byCron {
+		return byOperator
+	}
+	return byCron
+}
+
+// writer is a manifest that writes a lease: through inbox prune, or as a resource of the operator.
+type writer struct {
+	kind writerKind
+	name string
+	file string
+	// resource is nil for cron.
+	resource *v1alpha1.MessagingInbox
+	// lastRun is the result of the last inbox prune or Job. A Job has no output.
+	lastRun commandResult
+}
+
+// settings are the deviations from the correct manifest.
+type settings struct{ suspend, dryRun, typo, noFailureTransport, rabbitMQ bool }
+
+// historyPeriod is the retention period of every writer. It lies between Symfony's default retention
+// and the one of shortenSymfonyRetention.
+const historyPeriod = 4 * day
+
+func (c settings) manifest(namespace, name string) string {
+	transports := "{name: orders, type: doctrine, failureTransport: failed}, " + failureQueue
+	if c.noFailureTransport {
+		transports = "{name: orders, type: doctrine}"
+	}
+	if c.rabbitMQ {
+		transports += ", {name: events, type: amqp, failureTransport: failed}"
+	}
+	maxDowntime := "24h"
+	if c.typo {
+		maxDowntime = "24000h"
+	}
+	return fmt.Sprintf(`apiVersion: messaginginbox.dev/v1alpha1
+kind: MessagingInbox
+metadata: {namespace: %s, name: %s}
+spec:
+  database: {secretRef: {name: database}}
+  transports: [%s]
+  redelivery: {maxDowntime: %s}
+  retention: {period: %.0fh}
+  pruning: {schedule: '%d * * * *', dryRun: %t}
+  suspend: %t
+`, namespace, name, transports, maxDowntime, historyPeriod.Hours(), timelineStart.Minute(), c.dryRun, c.suspend)
+}
+
+// install creates a writer, but does not run it.
+func (s *installation) install(kind writerKind, name string, c settings) *writer {
+	s.t.Helper()
+	w := &writer{kind: kind, name: name, file: filepath.Join(s.directory, name+".yaml")}
+	s.configure(w, c)
+	return w
+}
+
+// configure writes the writer's manifest, and applies it if the operator runs it.
+func (s *installation) configure(w *writer, c settings) {
+	s.t.Helper()
+	text := []byte(c.manifest(s.inbox.Namespace, w.name))
+	must.Succeed(s.t, os.WriteFile(w.file, text, 0o600))
+	if w.kind == byCron {
+		return
+	}
+	desired := must.Get(manifest.Parse(w.file, text)).Or(s.t)[0]
+	if w.resource == nil {
+		apply(s.t, desired)
+		w.resource = desired
+		return
+	}
+	change(s.t, w.resource, func(spec *v1alpha1.MessagingInboxSpec) { *spec = desired.Spec })
+}
+
+// uninstall deletes the writer's resource, if it has one, and does the work of the garbage collector.
+func (s *installation) uninstall(w *writer) {
+	s.t.Helper()
+	if w.kind == byCron {
+		return
+	}
+	ctx := s.t.Context()
+	for _, job := range listJobs(s.t, w.resource, jobs.Prune) {
+		must.Succeed(s.t, kube.Delete(ctx, &job, client.PropagationPolicy(metav1.DeletePropagationBackground)))
+	}
+	must.Succeed(s.t, kube.DeleteAllOf(ctx, &corev1.Pod{}, client.InNamespace(w.resource.Namespace)))
+	must.Succeed(s.t, kube.Delete(ctx, w.resource))
+	s.forget(client.ObjectKeyFromObject(w.resource))
+}
+
+// run runs inbox prune, or reconciles the resource and executes its Job if one is due.
+func (s *installation) run(w *writer) {
+	s.t.Helper()
+	if w.kind == byCron {
+		w.lastRun = s.command("prune", "--quiet", "-f", w.file)
+	} else {
+		s.runOperator(w)
+	}
+	s.keepsNeededRecords(w)
+	// A run may be refused, but nothing in a history is an error or misses a deadline.
+	if w.lastRun.exitCode == runner.ExitFailure {
+		s.t.Errorf("at %s, the run of %s (%s) failed: %s", s.now.Format(time.DateOnly), w.name, w.kind, w.lastRun.stderr)
+	}
+}
+
+func (s *installation) runOperator(w *writer) {
+	s.t.Helper()
+	s.inbox = w.resource
+	s.step(s.t)
+	if s.state().PruneJobs.Active() {
+		job := activeJob(s.t, s.jobs(s.t))
+		report, err := runner.Prune(s.t.Context(), configOf(s.t, job), runconfig.Env{databaseURLVariable: s.target(s.t)}, nil)
+		w.lastRun = commandResult{exitCode: runner.ExitCode(runner.PruneError(report, err))}
+		s.finishJob(s.t, job, int32(w.lastRun.exitCode), &report) //nolint:gosec // Exit codes are small.
+		s.step(s.t)
+	}
+	w.resource = s.inbox
+}
+
+const databaseURLVariable = runconfig.DatabasePrefix + runconfig.URLSuffix
+
+// commandResult is the result of an inbox command.
+type commandResult struct {
+	exitCode       int
+	stdout, stderr string
+}
+
+// environmentLock guards databaseURLVariable, which the commands read from the process's environment.
+var environmentLock sync.Mutex
+
+// command runs the inbox command on the installation's database. The command's own clock is real, but
+// its decisions follow the database's clock.
+func (s *installation) command(arguments ...string) commandResult {
+	s.t.Helper()
+	url := s.target(s.t)
+	environmentLock.Lock()
+	defer environmentLock.Unlock()
+	must.Succeed(s.t, os.Setenv(databaseURLVariable, url))
+	defer func() { must.Succeed(s.t, os.Unsetenv(databaseURLVariable)) }()
+
+	var stdout, stderr strings.Builder
+	root := cli.NewRootCommand()
+	root.SetArgs(arguments)
+	root.SetOut(&stdout)
+	root.SetErr(&stderr)
+	err := root.ExecuteContext(s.t.Context())
+	if err != nil {
+		fmt.Fprintln(&stderr, err)
+	}
+	return commandResult{exitCode: runner.ExitCode(err), stdout: stdout.String(), stderr: stderr.String()}
+}
