@@ -339,8 +339,9 @@ func (r *Resource) revertedNote() string {
 	if p == nil || p.Required <= Period(&r.Spec) {
 		return ""
 	}
-	return fmt.Sprintf("Until %s, the operator keeps records for the %s that an earlier spec required (id: %s).",
-		instantText(p.Until), display.WithDays(p.Required), eventID("reverted", p.Until))
+	next := r.offerAcknowledge(" If that spec was a mistake, run %s.", eventID("reverted", p.Until))
+	return fmt.Sprintf("Until %s, the operator keeps records for the %s that an earlier spec required.%s",
+		instantText(p.Until), display.WithDays(p.Required), next)
 }
 
 // checkApplicationPeriod returns a False RetentionSafe if rolling out a lowered applicationPeriod would
