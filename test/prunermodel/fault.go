@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
 )
 
 // fault is injected once into a run.
@@ -245,6 +246,12 @@ func (s *injector) terminate(ctx context.Context) (bool, error) {
 	return count > 0, errors.Join(err, conn.Close(ctx))
 }
 
+// isDeadlock reports whether PostgreSQL aborted the transaction to resolve a deadlock.
+func isDeadlock(err error) bool {
+	server, ok := errors.AsType[*pgconn.PgError](err)
+	return ok && server.Code == "40P01"
+}
+
 // lock holds a lock for a while, at most until the run has ended.
 func (s *injector) lock(ctx context.Context, statement string) (bool, error) {
 	conn, err := s.harness.connect(ctx)
@@ -259,7 +266,12 @@ func (s *injector) lock(ctx context.Context, statement string) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	if _, err = tx.Exec(ctx, s.table.sql(statement)); err != nil {
+	_, err = tx.Exec(ctx, s.table.sql(statement))
+	if isDeadlock(err) {
+		// Workers lock records in another order. The fault ends early, but may have delayed the run.
+		return true, nil
+	}
+	if err != nil {
 		return false, err
 	}
 	hold := time.NewTimer(s.hold)
