@@ -78,7 +78,7 @@ func TestAudit_OnlyCountsOldFailedMessagesWithoutID(t *testing.T) {
 	url := newDatabase(t, symfony.InboxTable, symfony.InboxIndex, symfony.MessagesTable,
 		`INSERT INTO messenger_messages (headers, body, queue_name, created_at)
 		VALUES ('{"X-Message-Stamp-BusNameStamp":"[]"}', '{}', 'failed', now() - interval '8 days')`)
-	finish(t, command(url, "audit"), nil).must(t, exitDone, "without an id: 1", "no other message")
+	finish(t, command(url, "audit"), nil).must(t, exitDone, "without an id: 1", "No other message")
 
 	pgtest.ExecuteAt(t, url, "UPDATE messenger_messages SET queue_name = 'orders'")
 	finish(t, command(url, "audit"), nil).must(t, exitFailure, "without an id: 1")

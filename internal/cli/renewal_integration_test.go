@@ -523,10 +523,12 @@ func TestCheck_ReportsOverdueRenewal(t *testing.T) {
 	run := func() outcome { return finish(t, command(url, "check", "-f", writeManifest(t, spec)), nil) }
 	run().must(t, exitFailure, "RenewalOverdue")
 
-	// An operator takes over from the manual runs.
+	// An operator takes over from the manual runs. Its claim is not enough: it must scan.
 	conn := pgtest.Connect(t, url)
 	table := leasetable.New(publicTable(), must.Get(dbschema.Inspect(t.Context(), conn, publicTable())).Or(t))
 	claim := lease.Claim{ID: testLease, Transports: []string{"orders"}, Retention: time.Hour, Scope: "failed"}
 	must.Succeed(t, table.Publish(t.Context(), conn, claim))
+	run().must(t, exitFailure, "RenewalOverdue")
+	finish(t, command(url, pruneArgs(t, spec, "--lease", testLease)...), nil).must(t, exitDone)
 	run().must(t, exitDone)
 }

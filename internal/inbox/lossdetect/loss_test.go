@@ -30,7 +30,7 @@ func records(ages ...time.Duration) []Checked {
 
 // ofTransports gives each record a transport.
 func ofTransports(checked []Checked, transports ...string) []Checked {
-	for i, transport := range transports {
+	for i, transport := range transports[:len(checked)] {
 		checked[i].Transport = transport
 	}
 	return checked
