@@ -14,7 +14,7 @@ import (
 )
 
 // fixedHistorySeeds are the seeds of make test. Add the seed of every failure that a random run finds.
-var fixedHistorySeeds = []uint64{1, 2, 3, 4}
+var fixedHistorySeeds = []uint64{1, 2, 3, 4, 772151628756}
 
 // If either of these environment variables is set, consecutive seeds replace the fixed seeds.
 const (

@@ -38,7 +38,7 @@ func (s *installation) neededRecords(prefix string) (ids []string) {
 const settlingDays = 10
 
 // leavesNoTrace is the second invariant: after settlingDays, the active writer behaves like a fresh
-// installation, or a message names a command after which it does. Both must then react alike to later,
+// installation, or a message names a command after which it does. The same must then hold for later,
 // unless that is zero.
 func (s *installation) leavesNoTrace(later action) {
 	s.t.Helper()
@@ -57,6 +57,10 @@ func (s *installation) leavesNoTrace(later action) {
 		s.passDays(2)
 	}
 	later.play(s)
+	if s.behavior() != fresh.later {
+		// A lease that never scanned is ignored only while we declare the same transports and queues.
+		s.followAdvice()
+	}
 	s.behavesLike(fresh.later, fmt.Sprintf("after %q", later.name))
 }
 
