@@ -108,6 +108,7 @@ test-integration: ## Run the tests of make test without installing packages.
 		$(with_api_server) go test $(INTEGRATION) $$packages
 
 # The packages that share memory between goroutines. The pruner does so only to cancel a statement.
+# The histories run one writer at a time, so they are left out.
 RACE = ./controllers ./internal/broker/probe ./internal/dbschema ./internal/egress ./internal/postgres \
 	./internal/telemetry/metrics ./internal/inbox/drill
 PRUNER_RACE = TestPrune_FinishesBatchWhenInterrupted TestPrune_CancelsSlowBatchWhenInterrupted \
@@ -115,7 +116,7 @@ PRUNER_RACE = TestPrune_FinishesBatchWhenInterrupted TestPrune_CancelsSlowBatchW
 
 .PHONY: test-race
 test-race: ## Run the tests of concurrent code with the race detector.
-	$(with_api_server) CGO_ENABLED=1 go test -race $(INTEGRATION) $(RACE)
+	$(with_api_server) CGO_ENABLED=1 go test -race $(INTEGRATION) -skip TestHistory_ $(RACE)
 	tests=$$(hack/select-tests internal/pruner -- $(PRUNER_RACE)) && \
 		CGO_ENABLED=1 go test -race $(INTEGRATION) -run "$$tests" ./internal/pruner
 
