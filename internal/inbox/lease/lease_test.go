@@ -407,3 +407,9 @@ func TestPublish_RestartsHoldOfMistakenRetention(t *testing.T) {
 		must.Equal(t, set.LastScan(queuestate.Source{Name: messages}), noon, name)
 	}
 }
+
+func TestPreviousRetention_IsLongestOfAllTransports(t *testing.T) {
+	c := Claim{ID: own, Transports: []string{"orders", "mail"}, Retention: day, Standalone: true}
+	set := setOf(0, onOrders(own, week), retentionRow(own, "mail", 2*week, ""))
+	must.Equal(t, set.PreviousRetention(c).Retention, 2*week)
+}

@@ -57,3 +57,22 @@ func TestAdvanceScan_ReportsNoLateScanIfAnotherLeaseScannedInTime(t *testing.T) 
 		must.Equal(t, p.Deadline(state, week), p.Deadline(alone, week), name, "deadline")
 	}
 }
+
+func TestLastRenewal_IsThatOfSourceScannedLongestAgo(t *testing.T) {
+	set := setOf(0, slices.Concat(scannedAgo(other, time.Hour, messages), scannedAgo(third, 2*day, "public.failed"))...)
+	sources := parseSources([]string{messages, "public.failed"})
+	must.Equal(t, set.LastRenewal(own, sources), noon.Add(-2*day))
+	slices.Reverse(sources)
+	must.Equal(t, set.LastRenewal(own, sources), noon.Add(-2*day), "in the other order")
+}
+
+func TestAdvanceScan_DatesEachTableFromItsOwnFirstScan(t *testing.T) {
+	set := setOf(0, scannedAgo(own, day, messages)...)
+	set = store(set, own, "queues", []string{messages, "public.failed"}, redelivery.ScanState{LastScan: noon})
+	first := map[string]time.Time{}
+	for _, r := range set.rowsOf(own, kindSource) {
+		first[r.table] = r.first
+	}
+	must.Equal(t, first[messages], noon.Add(-day))
+	must.Equal(t, first["public.failed"], noon)
+}
