@@ -39,6 +39,7 @@ nav:
   - Staging, previews and restores: docs/guides/staging.md
   - Monitoring: docs/guides/monitoring.md
   - kubectl plugin: docs/guides/kubectl-plugin.md
+  - Rename, move or retire: docs/guides/move.md
   - Scaling: docs/guides/scaling.md
   - Runbook: docs/guides/runbook.md
 - Concepts:
@@ -58,4 +59,5 @@ nav:
 - For contributors:
   - Architecture: docs/concepts/architecture.md
   - Safety case: docs/concepts/safety.md
+  - Retention leases: docs/concepts/leases.md
   - Testing: docs/concepts/testing.md
