@@ -207,14 +207,17 @@ func Warning(w *v1alpha1.Warning, now time.Time) string {
 
 // runOutcome summarizes a pruning run.
 func runOutcome(run *v1alpha1.PruningRun) string {
-	outcome := grouped(run.RowsDeleted) + " rows deleted"
+	outcome := records(run.RowsDeleted) + " deleted"
 	switch {
 	case run.DryRun:
-		outcome = "dry run, " + grouped(run.RowsDeleted) + " rows are expired and none was deleted"
+		outcome = "dry run, " + records(run.RowsDeleted) + " expired and none deleted"
 	case run.RenewOnly:
-		outcome = "renewal only"
+		outcome = "deletion skipped"
 	case run.Uncounted:
-		outcome = grouped(run.RowsDeleted) + " or more rows deleted"
+		outcome = "at least " + outcome
+	}
+	if run.Scan != nil && !run.DryRun {
+		outcome = records(run.Scan.RecordsRenewed) + " renewed, " + outcome
 	}
 	if run.Duration != nil {
 		outcome += " in " + run.Duration.Duration.String()
@@ -259,6 +262,14 @@ func missedReconcile(inbox *v1alpha1.MessagingInbox, now time.Time) (due *metav1
 		due = pruning.NextRun
 	}
 	return due, due != nil && now.Sub(due.Time) > reconcileSlack
+}
+
+// records formats a number of records, such as "1 record" or "1,833 records".
+func records(n int64) string {
+	if n == 1 {
+		return "1 record"
+	}
+	return grouped(n) + " records"
 }
 
 // grouped formats 1234567 as 1,234,567.

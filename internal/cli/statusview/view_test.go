@@ -122,10 +122,14 @@ func TestShow_RemovesControlCharacters(t *testing.T) {
 }
 
 func TestRunOutcome_QualifiesCount(t *testing.T) {
+	scan := &v1alpha1.ScanResult{RecordsRenewed: 1}
 	for want, run := range map[string]v1alpha1.PruningRun{
-		"Done, 7 rows deleted":           {Result: v1alpha1.RunDone, RowsDeleted: 7},
-		"Failed, 7 or more rows deleted": {Result: v1alpha1.RunFailed, RowsDeleted: 7, Uncounted: true},
-		"Done, renewal only":             {Result: v1alpha1.RunDone, RenewOnly: true},
+		"Done, 7 records deleted":                   {Result: v1alpha1.RunDone, RowsDeleted: 7},
+		"Done, 1 record renewed, 7 records deleted": {Result: v1alpha1.RunDone, RowsDeleted: 7, Scan: scan},
+		"Failed, at least 7 records deleted":        {Result: v1alpha1.RunFailed, RowsDeleted: 7, Uncounted: true},
+		"Done, 1 record renewed, deletion skipped":  {Result: v1alpha1.RunDone, RenewOnly: true, Scan: scan},
+
+		"Done, dry run, 7 records expired and none deleted": {Result: v1alpha1.RunDone, RowsDeleted: 7, DryRun: true, Scan: scan},
 	} {
 		must.Equal(t, runOutcome(&run), want)
 	}

@@ -18,6 +18,7 @@ status:
       duration: 412ms
       rowsDeleted: 1833
       scan:
+        recordsRenewed: 2
         queues: [{source: public.messenger_messages, queue: failed, messages: 3, oldestMessage: "2026-10-21T12:00:00Z"}]
   transports:
   - {name: orders, covered: true, window: 98h46m43.4s, lastRecord: "2026-11-30T11:30:00Z", oldestMessage: "2026-11-30T11:58:00Z"}
