@@ -164,7 +164,7 @@ test-e2e: ## Run the end-to-end tests on a local node, or in the kubeconfig cont
 	@[ -n "$$INBOX_TEST_CONTEXT" ] || go -C hack/cluster run . check || \
 		{ echo "NOT TESTED: end-to-end tests, because this host cannot run a Kubernetes node"; exit 1; }
 	go test -tags e2e -count=1 -parallel 8 -timeout 40m -v ./test/e2e
-	go test -tags e2e -count=1 -timeout 40m -v -run Tutorial ./test/docs # not in parallel: both write dist/install.yaml
+	go test -tags e2e -count=1 -timeout 40m -v -run 'Tutorial|Setup' ./test/docs # not in parallel: all write dist/install.yaml
 
 # Random kills per fault and broker; 200 take about four minutes.
 SOAK ?= 10

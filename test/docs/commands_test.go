@@ -15,6 +15,7 @@ import (
 
 // These pages have their own tests.
 const (
+	readme      = "README.md"
 	tutorial    = "docs/getting-started/tutorial.md"
 	importGuide = "docs/guides/import.md"
 	lintGuide   = "docs/guides/lint.md"
@@ -23,23 +24,18 @@ const (
 
 // coveredBy maps the prefix of a command that needs a server to a test that runs its equivalent.
 var coveredBy = map[string]string{
-	"make build":            "TestTutorial_RunsAsDocumented",
 	"make demo":             "TestTutorial_RunsAsDocumented",
 	"make install-manifest": "TestTutorial_RunsAsDocumented",
 	"make image":            "TestImage_ArchivesAndPushesEveryArchitecture",
-	"tar -xzf inbox_":       "TestRelease_CLIMatchesChecksumsAndKrew",
 	"helm install":          "TestHelm_AdoptsUpgradesAndUninstalls",
 	"kubectl get inbox":     "TestTutorial_RunsAsDocumented",
 	"kubectl inbox prune":   "TestPlugin_PrunesAndSuspends",
 
-	"pg_restore --data-only":                             "TestPrune_ResumesAfterRestore",
-	"kubectl apply --server-side -f dist/install.yaml":   "TestTutorial_RunsAsDocumented",
-	"kubectl apply --server-side -f install.yaml":        "TestRelease_InstallsAndPrunes",
-	"kubectl create configmap inbox":                     "TestCronJob_RunsAsDocumented",
-	"kubectl apply --server-side -k dist/shop":           "TestInstall_Namespaced",
-	"kubectl delete -f install.yaml":                     "TestRelease_InstallsAndPrunes",
-	`INBOX_DATABASE_URL="$DATABASE_URL" inbox check`:     "TestCronGuide_RunsAsDocumented",
-	`INBOX_DATABASE_URL="$DATABASE_URL" bin/inbox audit`: "TestAudit_ReportsRisksWithReadOnlyRole",
+	"pg_restore --data-only":                         "TestPrune_ResumesAfterRestore",
+	"kubectl create configmap inbox":                 "TestCronJob_RunsAsDocumented",
+	"kubectl apply --server-side -k dist/shop":       "TestInstall_Namespaced",
+	"kubectl delete -f dist/install.yaml":            "TestTutorial_RunsAsDocumented",
+	`INBOX_DATABASE_URL="$DATABASE_URL" inbox check`: "TestCronGuide_RunsAsDocumented",
 }
 
 // untested lists the documented commands that no test runs.
@@ -47,30 +43,29 @@ var untested = []string{
 	"make test",
 	"make release PUSH=1 VERSION=v0.1.0 IMG=your.registry/messaging-inbox-operator:v0.1.0", // the release workflow
 	"docker compose exec -T php bin/console debug:config messenger --env=prod | inbox import - --project .",
-	"sudo install inbox /usr/local/bin/",
-	"sudo ln -s inbox /usr/local/bin/kubectl-inbox",
 }
 
 func TestMain(m *testing.M) {
 	testscript.Main(m, map[string]func(){"inbox": func() { os.Exit(cli.Main(os.Args)) }})
 }
 
-// The commands of each page run in a directory that has the README's manifest as inbox.yaml.
+// The commands of each page run in the README's application.
 func TestCommands_RunAsDocumented(t *testing.T) {
 	t.Parallel()
 	tests := testNames(t)
-	manifest := search(t, "(?s)```yaml\n(.*?)```", "README.md")[0].text
-	for _, page := range append(files(t, "docs", ".md"), "README.md") {
+	setup := setupCommands(t)
+	for _, page := range append(files(t, "docs", ".md"), readme) {
 		commands := parseCommands(t, page)
 		if page == tutorial || page == importGuide || page == lintGuide || page == dbaGuide || len(commands) == 0 {
 			continue
 		}
 		t.Run(page, func(t *testing.T) {
 			t.Parallel()
-			dir := t.TempDir()
-			must.Succeed(t, os.WriteFile(filepath.Join(dir, "inbox.yaml"), []byte(manifest), 0o600))
-			terminal := newShell(t, dir)
+			terminal := newShell(t, readmeApplication(t))
 			for _, c := range commands {
+				if slices.Contains(setup, c) {
+					continue // TestSetup_RenewsAndExposesMetrics runs it
+				}
 				if strings.HasPrefix(c.text, "inbox ") {
 					terminal.run(t, c)
 				} else if !tests[coveringTest(c)] && !slices.Contains(untested, c.text) {

@@ -18,19 +18,35 @@ type command struct{ text, output string }
 // fails reports whether the documented output includes the CLI's error line.
 func (c command) fails() bool { return strings.Contains("\n"+c.output, "\ninbox: ") }
 
-// parseCommands returns each line of the page's sh blocks, and each "$ " line of its console blocks
-// with the output that follows.
+// parseCommands returns the commands of a whole page.
 func parseCommands(t *testing.T, page string) []command {
 	t.Helper()
+	return commandsIn(t, read(t, page))
+}
+
+// section returns the text of a page from a heading to the next heading of the same or a higher level.
+func section(t *testing.T, page, title string) string {
+	t.Helper()
+	hashes := search(t, `(?m)^(#+) `+regexp.QuoteMeta(title)+`$`, page)[0].text
+	_, text, _ := strings.Cut(read(t, page), "\n"+hashes+" "+title+"\n")
+	// A single hash is a comment in a code block, because a page has only one title.
+	nextHeading := regexp.MustCompile(fmt.Sprintf(`\n#{2,%d} `, len(hashes)))
+	return nextHeading.Split(text, 2)[0]
+}
+
+// commandsIn returns each line of the sh blocks, and each "$ " line of the console blocks with the
+// output that follows.
+func commandsIn(t *testing.T, markdown string) []command {
+	t.Helper()
 	var commands []command
-	for _, block := range codeBlock.FindAllStringSubmatch(read(t, page), -1) {
+	for _, block := range codeBlock.FindAllStringSubmatch(markdown, -1) {
 		separator, isShell := map[string]string{"sh": "\n", "console": "\n$ "}[block[1]]
 		if !isShell {
 			continue
 		}
 		entries := strings.Split("\n"+strings.ReplaceAll(block[2], "\\\n", ""), separator)
 		if entries[0] != "" {
-			t.Fatalf("%s has a console block that does not start with a command:\n%s", page, block[2])
+			t.Fatalf("a console block does not start with a command:\n%s", block[2])
 		}
 		for _, entry := range entries[1:] {
 			text, output, _ := strings.Cut(entry, "\n")

@@ -1,0 +1,104 @@
+//go:build e2e
+
+package docs
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/messaginginbox/operator/test/support/environment"
+	"github.com/messaginginbox/operator/test/support/must"
+	"github.com/messaginginbox/operator/test/support/pgtest"
+	"github.com/messaginginbox/operator/test/symfony"
+)
+
+// A new user follows the README and the monitoring guide. The application is deployed, and one of
+// its messages failed three days ago, after its work was committed.
+func TestSetup_RenewsAndExposesMetrics(t *testing.T) {
+	ctx := t.Context()
+	env := must.Get(environment.Prepare(ctx, "setup", t.Output())).Or(t)
+	must.Cleanup(t, func() error { return env.Down(context.Background()) })
+	must.Succeed(t, env.CreateNamespace(ctx, "shop"))
+	addPrometheus(t, env)
+	url := env.Postgres.NewDatabase(t)
+	pgtest.ExecuteAt(t, url, symfony.InboxTable, symfony.InboxIndex, symfony.MessagesTable,
+		`INSERT INTO messenger_inbox VALUES ('async', 'order-1', now() - interval '3 days')`,
+		`INSERT INTO messenger_messages (queue_name, headers, body, created_at, available_at)
+			VALUES ('failed', '{"message_id":"order-1"}', '{}', now() - interval '3 days', now() - interval '3 days')`)
+
+	// The pages install the CLI into /usr/local/bin, for which the test substitutes its own directory.
+	binaries := t.TempDir()
+	application := readmeApplication(t)
+	terminal := newShell(t, root)
+	terminal.run(t, command{text: fmt.Sprintf(`sudo() { "$@"; }; export KUBECONFIG='%s' DATABASE_URL='%s' PATH="%s:%s:$PATH"`,
+		env.Kubeconfig, url, binaries, filepath.Dir(env.KubectlPath()))})
+	for _, step := range setupSteps {
+		dir := env.Root()
+		if step.inApplication {
+			dir = application
+		}
+		terminal.run(t, command{text: "cd '" + dir + "'"})
+		for _, c := range step.commands(t) {
+			c.text = strings.ReplaceAll(c.text, "/usr/local/bin", binaries)
+			terminal.run(t, c)
+		}
+		if step.page == monitoringGuide {
+			requireMonitoring(t, env)
+		}
+	}
+	must.Equal(t, pgtest.ValueAt[bool](t, url,
+		`SELECT handled_at > now() - interval '1 day' FROM messenger_inbox WHERE message_id = 'order-1'`), true, "renewed")
+}
+
+// addPrometheus creates the objects of a Prometheus installation that the monitoring guide uses. No
+// Prometheus runs. hack/promtool tests the monitor and the rules with Prometheus's own code.
+func addPrometheus(t *testing.T, env *environment.Environment) {
+	t.Helper()
+	ctx := t.Context()
+	const definition = `apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata: {name: %[2]s.monitoring.coreos.com}
+spec:
+  group: monitoring.coreos.com
+  scope: Namespaced
+  names: {kind: %[1]s, plural: %[2]s}
+  versions:
+  - {name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}}`
+	const installation = `{apiVersion: v1, kind: ServiceAccount, metadata: {name: prometheus}}
+---
+apiVersion: monitoring.coreos.com/v1
+kind: Prometheus
+metadata: {name: main}
+spec:
+  serviceAccountName: prometheus
+  serviceMonitorSelector: {matchLabels: {release: metrics}}
+  ruleSelector: {matchLabels: {release: metrics}}`
+	must.Succeed(t, env.CreateNamespace(ctx, "monitoring"))
+	for kind, plural := range map[string]string{
+		"Prometheus": "prometheuses", "PrometheusRule": "prometheusrules", "ServiceMonitor": "servicemonitors",
+	} {
+		must.Succeed(t, env.Apply(ctx, "monitoring", fmt.Sprintf(definition, kind, plural)))
+		must.Get(env.Kubectl(ctx, "wait", "--for=condition=Established", "crd/"+plural+".monitoring.coreos.com")).Or(t)
+	}
+	must.Succeed(t, env.Apply(ctx, "monitoring", installation))
+}
+
+// requireMonitoring checks that Prometheus would select the monitor and the rules, and that its
+// ServiceAccount can read the series that the guide queries.
+func requireMonitoring(t *testing.T, env *environment.Environment) {
+	t.Helper()
+	ctx := t.Context()
+	selected := must.Get(env.Kubectl(ctx, "get", "servicemonitors,prometheusrules", "-A", "-l", "release=metrics", "-o", "name")).Or(t)
+	must.Contain(t, selected, "/messaging-inbox-manager", "/messaging-inbox-alerts")
+
+	token := must.Get(env.Token(ctx, "monitoring", "prometheus")).Or(t)
+	status, metrics, err := env.Metrics(ctx, token)
+	must.Succeed(t, err)
+	must.Equal(t, status, http.StatusOK, metrics)
+	query := search(t, "```promql\n(.*)}\n", monitoringGuide)[0].text
+	must.Contain(t, metrics, query+`,name="orders",namespace="shop"} 1`)
+}
