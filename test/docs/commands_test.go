@@ -20,6 +20,7 @@ const (
 	importGuide = "docs/guides/import.md"
 	lintGuide   = "docs/guides/lint.md"
 	dbaGuide    = "docs/guides/dba.md"
+	moveGuide   = "docs/guides/move.md"
 )
 
 // coveredBy maps the prefix of a command that needs a server to a test that runs its equivalent.
@@ -30,6 +31,12 @@ var coveredBy = map[string]string{
 	"helm install":          "TestHelm_AdoptsUpgradesAndUninstalls",
 	"kubectl get inbox":     "TestTutorial_RunsAsDocumented",
 	"kubectl inbox prune":   "TestPlugin_PrunesAndSuspends",
+
+	"kubectl apply -f inbox.yaml":              "TestTutorial_RunsAsDocumented",
+	"kubectl delete inbox orders":              "TestDelete_CompletesWithoutDatabase",
+	"kubectl inbox status -A":                  "TestPlugin_PrunesAndSuspends",
+	"kubectl inbox acknowledge orders -n shop": "TestAcknowledge_AcceptsRevertedChange",
+	"kubectl inbox acknowledge -n shop orders": "TestAcknowledge_ExplainsAnnotatesAndWaits",
 
 	"pg_restore --data-only":                         "TestPrune_ResumesAfterRestore",
 	"kubectl create configmap inbox":                 "TestCronJob_RunsAsDocumented",
@@ -66,7 +73,11 @@ func TestCommands_RunAsDocumented(t *testing.T) {
 				if slices.Contains(setup, c) {
 					continue // TestSetup_RenewsAndExposesMetrics runs it
 				}
-				if strings.HasPrefix(c.text, "inbox ") {
+				isCLI := strings.HasPrefix(c.text, "inbox ")
+				if isCLI && page == moveGuide {
+					continue // The tests in move_integration_test.go run it against a database.
+				}
+				if isCLI {
 					terminal.run(t, c)
 				} else if !tests[coveringTest(c)] && !slices.Contains(untested, c.text) {
 					t.Errorf("no test runs %q: name an existing test in coveredBy", c.text)
