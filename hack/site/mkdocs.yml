@@ -54,7 +54,7 @@ nav:
   - Manager flags: docs/reference/inbox-operator.md
   - Metrics: docs/reference/metrics.md
   - Lint rules: docs/reference/lint.md
-  - Glossary of durations: docs/reference/glossary.md
+  - Glossary: docs/reference/glossary.md
   - Benchmarks: docs/reference/benchmarks.md
 - For contributors:
   - Architecture: docs/concepts/architecture.md
