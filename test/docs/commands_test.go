@@ -66,6 +66,9 @@ func TestCommands_RunAsDocumented(t *testing.T) {
 		if page == tutorial || page == importGuide || page == lintGuide || page == dbaGuide || len(commands) == 0 {
 			continue
 		}
+		if slices.Contains(connectionGuides, page) {
+			continue
+		}
 		t.Run(page, func(t *testing.T) {
 			t.Parallel()
 			terminal := newShell(t, readmeApplication(t))
@@ -94,7 +97,7 @@ func TestSymfonyGuides_RunAsDocumented(t *testing.T) {
 	const configFile = "config/packages/messenger.yaml"
 	correct := read(t, "test/docs/testdata/application/"+configFile)
 	mistaken := map[string]string{
-		importGuide: strings.Replace(correct, "inbox: true", "inbox: true\n      retry_strategy: {max_retries: 10}", 1),
+		importGuide: strings.Replace(correct, "inbox:", "retry_strategy: {max_retries: 10}\n      inbox:", 1),
 		lintGuide:   strings.Replace(correct, "doctrine_transaction", "validation", 1),
 	}
 	dir := t.TempDir()
@@ -119,8 +122,13 @@ func TestSymfonyGuides_RunAsDocumented(t *testing.T) {
 			terminal.run(t, c)
 		}
 	}
-	manifest := search(t, "(?s)```yaml\n(.*?)```", importGuide)[0].text
-	terminal.run(t, command{"cat deploy/inbox.yaml", manifest})
+	must.Equal(t, search(t, "(?s)```yaml\n(.*?)```", importGuide)[0].text, correct, configFile)
+	manifests := search(t, manifestBlock, importGuide)
+	imported, annotated := manifests[0].text, manifests[1].text
+	terminal.run(t, command{"cat deploy/inbox.yaml", imported})
+
+	must.Succeed(t, os.WriteFile(filepath.Join(dir, "deploy/inbox.yaml"), []byte(annotated), 0o600))
+	terminal.run(t, command{"inbox diff --project . -f deploy/inbox.yaml", "orders matches the configuration."})
 }
 
 func coveringTest(c command) string {

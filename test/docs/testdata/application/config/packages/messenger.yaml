@@ -4,7 +4,7 @@ messenger:
   transports:
     async:
       dsn: '%env(MESSENGER_TRANSPORT_DSN)%'
-      inbox: true
+      inbox: {retention: 31536000}
     failed: 'doctrine://default?queue_name=failed'
   buses:
     messenger.bus.default:
