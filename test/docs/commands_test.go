@@ -20,6 +20,7 @@ const (
 	importGuide = "docs/guides/import.md"
 	lintGuide   = "docs/guides/lint.md"
 	dbaGuide    = "docs/guides/dba.md"
+	cronGuide   = "docs/guides/cron.md"
 	moveGuide   = "docs/guides/move.md"
 )
 
@@ -38,11 +39,10 @@ var coveredBy = map[string]string{
 	"kubectl inbox acknowledge orders -n shop": "TestAcknowledge_AcceptsRevertedChange",
 	"kubectl inbox acknowledge -n shop orders": "TestAcknowledge_ExplainsAnnotatesAndWaits",
 
-	"pg_restore --data-only":                         "TestPrune_ResumesAfterRestore",
-	"kubectl create configmap inbox":                 "TestCronJob_RunsAsDocumented",
-	"kubectl apply --server-side -k dist/shop":       "TestInstall_Namespaced",
-	"kubectl delete -f dist/install.yaml":            "TestTutorial_RunsAsDocumented",
-	`INBOX_DATABASE_URL="$DATABASE_URL" inbox check`: "TestCronGuide_RunsAsDocumented",
+	"pg_restore --data-only":                   "TestPrune_ResumesAfterRestore",
+	"kubectl create configmap inbox":           "TestCronJob_RunsAsDocumented",
+	"kubectl apply --server-side -k dist/shop": "TestInstall_Namespaced",
+	"kubectl delete -f dist/install.yaml":      "TestTutorial_RunsAsDocumented",
 }
 
 // untested lists the documented commands that no test runs.
@@ -50,6 +50,14 @@ var untested = []string{
 	"make test",
 	"make release PUSH=1 VERSION=v0.1.0 IMG=your.registry/messaging-inbox-operator:v0.1.0", // the release workflow
 	"docker compose exec -T php bin/console debug:config messenger --env=prod | inbox import - --project .",
+
+	// These need Symfony 8.2.
+	"bin/console doctrine:migrations:diff",
+	"bin/console doctrine:migrations:migrate --no-interaction",
+
+	// These need a Docker engine.
+	"make docker-image IMG=messaging-inbox-operator:local",
+	"docker save messaging-inbox-operator:local | ssh server docker load",
 }
 
 func TestMain(m *testing.M) {
@@ -63,7 +71,8 @@ func TestCommands_RunAsDocumented(t *testing.T) {
 	setup := setupCommands(t)
 	for _, page := range append(files(t, "docs", ".md"), readme) {
 		commands := parseCommands(t, page)
-		if page == tutorial || page == importGuide || page == lintGuide || page == dbaGuide || len(commands) == 0 {
+		hasOwnTest := slices.Contains([]string{tutorial, importGuide, lintGuide, dbaGuide, cronGuide}, page)
+		if hasOwnTest || len(commands) == 0 {
 			continue
 		}
 		if slices.Contains(connectionGuides, page) {
