@@ -39,6 +39,9 @@ var coveredBy = map[string]string{
 	"kubectl inbox acknowledge orders -n shop": "TestAcknowledge_AcceptsRevertedChange",
 	"kubectl inbox acknowledge -n shop orders": "TestAcknowledge_ExplainsAnnotatesAndWaits",
 
+	"kubectl inbox status orders": "TestShow_MatchesPluginGuide",
+	"kubectl inbox acknowledge":   "TestAcknowledge_MatchesPluginGuide",
+
 	"pg_restore --data-only":                   "TestPrune_ResumesAfterRestore",
 	"kubectl create configmap inbox":           "TestCronJob_RunsAsDocumented",
 	"kubectl apply --server-side -k dist/shop": "TestInstall_Namespaced",
