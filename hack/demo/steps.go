@@ -28,16 +28,19 @@ const (
 	// initialHold covers the manifest's maxHandlerTime plus the margin. A new resource deletes no
 	// records for that long after its first scan.
 	initialHold = 3 * time.Second
+	// ageMargin makes a message slightly older than its nominal age. PostgreSQL rounds created_at to
+	// the nearest second, which can be in the future, and the audit rounds ages down: 2d would be 47h.
+	ageMargin = time.Minute
 )
 
 // backdateSQL moves the only message to the failure queue, makes it and its record 8 days old,
-// and adds 999 other expired records.
+// and adds 999 other expired records. The extra minute is ageMargin.
 const backdateSQL = `
 	UPDATE messenger_messages SET queue_name = 'failed', delivered_at = NULL,
 		headers = headers::jsonb || jsonb_build_object('type', 'App\Message\Order',
 			'X-Message-Stamp-Symfony\Component\Messenger\Stamp\SentToFailureTransportStamp',
 			'[{"originalReceiverName":"async"}]'),
-		created_at = created_at - interval '8 days', available_at = available_at - interval '8 days';
+		created_at = created_at - interval '8 days 1 minute', available_at = available_at - interval '8 days';
 	UPDATE messenger_inbox SET handled_at = handled_at - interval '8 days';
 	INSERT INTO messenger_inbox
 	SELECT 'async', md5(n::text), (now() AT TIME ZONE 'utc') - interval '8 days' FROM generate_series(1, 999) n`
@@ -205,9 +208,10 @@ func (d *demo) failOrder(ctx context.Context, server *pgtest.Server, database st
 // audit lists the shipped order with two messages that have no record, and then removes those two.
 func (d *demo) audit(ctx context.Context, server *pgtest.Server) error {
 	for _, age := range []time.Duration{48 * time.Hour, 90 * 24 * time.Hour} {
-		headers, body := symfony.FailedJSON(symfony.UUIDv7(time.Now().Add(-age-time.Minute)), "async")
+		created := time.Now().UTC().Add(-age - ageMargin)
+		headers, body := symfony.FailedJSON(symfony.UUIDv7(created), "async")
 		err := server.Exec(ctx, database, fmt.Sprintf(`INSERT INTO messenger_messages (headers, body, queue_name, created_at)
-			VALUES ('%s', '%s', 'failed', now() AT TIME ZONE 'utc' - interval '%f hours')`, headers, body, age.Hours()))
+			VALUES ('%s', '%s', 'failed', '%s')`, headers, body, created.Format(time.DateTime)))
 		if err != nil {
 			return err
 		}
