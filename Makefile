@@ -263,7 +263,7 @@ SOURCE = https://github.com/messaginginbox/operator/blob/main/
 .PHONY: site
 site: ## Build the documentation site in dist/site (needs mkdocs-material).
 	rm -rf dist/site-pages && mkdir -p dist/site-pages
-	cp -r README.md docs dist/site-pages/
+	cp -r README.md docs hack/site/site.css dist/site-pages/
 	sed -E -i 's,\]\(([^):]+)\),](SOURCE/\1),g; s,SOURCE/(docs/|#),\1,g; s,SOURCE/,$(SOURCE),g' dist/site-pages/README.md
 	sed -E -i 's,\]\(\.\./\.\./,](SOURCE/,g; s,SOURCE/README,../../README,g; s,SOURCE/,$(SOURCE),g' dist/site-pages/docs/*/*.md
 	mkdocs build --quiet --config-file hack/site/mkdocs.yml

@@ -1,7 +1,7 @@
 # Configuration of "make site". The site loads nothing from other hosts, so it sets no repo_url: the
 # theme would query GitHub.
 site_name: Messaging inbox operator
-docs_dir: ../../dist/site-pages # README.md and docs, copied by the Makefile
+docs_dir: ../../dist/site-pages # README.md, docs and site.css, copied by the Makefile
 site_dir: ../../dist/site
 use_directory_urls: false # the pages also work without a server, except for the search
 strict: true
@@ -16,6 +16,7 @@ theme:
   - media: "(prefers-color-scheme: dark)"
     scheme: slate
     toggle: {icon: material/weather-sunny, name: Switch to light mode}
+extra_css: [site.css]
 markdown_extensions:
 - toc: {permalink: true}
 - pymdownx.highlight
