@@ -18,7 +18,8 @@ const exitRefused = 4
 var renewedLine = regexp.MustCompile(`Records renewed: (\d+)`)
 
 func (d *demo) runWithCLI(ctx context.Context) (err error) {
-	d.printf("Using the CLI, which runs the same code as the operator's Jobs.")
+	d.printf("The demo runs without a cluster. The command \"inbox prune\" stands in for the\n" +
+		"operator, whose hourly Job runs the same code.")
 	server, err := pgtest.Start(ctx, pgtest.Options{})
 	if err != nil {
 		return fmt.Errorf("start PostgreSQL: %w", err)
@@ -27,7 +28,7 @@ func (d *demo) runWithCLI(ctx context.Context) (err error) {
 	if err = d.play(ctx, server, cliDriver{d}); err != nil {
 		return err
 	}
-	return d.finish(ctx, server, map[string]string{
+	return d.finish(ctx, server, "make demo CLI=1", map[string]string{
 		"INBOX_DATABASE_URL": server.URL(database),
 		"KUBECONFIG":         os.DevNull, // keeps the tutorial's commands away from the user's own cluster
 	})

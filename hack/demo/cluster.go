@@ -33,7 +33,7 @@ func (d *demo) runInCluster(ctx context.Context) (err error) {
 	if err = d.play(ctx, env.Postgres, clusterDriver{d, env}); err != nil {
 		return err
 	}
-	return d.finish(ctx, env.Postgres, map[string]string{
+	return d.finish(ctx, env.Postgres, "make demo", map[string]string{
 		"KUBECONFIG": env.Kubeconfig,
 		"PATH":       "$PATH:" + filepath.Dir(env.KubectlPath()),
 	})

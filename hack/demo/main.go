@@ -39,6 +39,7 @@ func run(ctx context.Context, cli, keep bool) error {
 	}
 	d := &demo{out: os.Stdout, binary: binary, keep: keep}
 	if !cli {
+		d.printf("Checking whether this host can run a Kubernetes node.")
 		if err = environment.Check(ctx); err == nil {
 			return d.runInCluster(ctx)
 		}
@@ -48,11 +49,12 @@ func run(ctx context.Context, cli, keep bool) error {
 }
 
 // finish returns at once, unless -keep is set. Then it creates an empty database for the tutorial,
-// writes the variables for a second shell to a file, and waits for Ctrl-C.
-func (d *demo) finish(ctx context.Context, server *pgtest.Server, variables map[string]string) error {
+// writes the variables for a second shell to a file, and waits for Ctrl-C. command is the command
+// line that repeats this demo.
+func (d *demo) finish(ctx context.Context, server *pgtest.Server, command string, variables map[string]string) error {
 	const file, tutorialDatabase = "dist/demo.env", "shop"
 	if !d.keep {
-		d.printf("\nCleaning up. To explore on your own, run: make demo KEEP=1")
+		d.printf("\nCleaning up. To explore on your own, run: %s KEEP=1", command)
 		return nil
 	}
 	if err := server.CreateDatabase(ctx, tutorialDatabase); err != nil {

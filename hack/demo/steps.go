@@ -33,6 +33,33 @@ const (
 	ageMargin = time.Minute
 )
 
+// The explanations that the demo prints.
+const (
+	introduction = `When a Symfony worker handles a message, it writes a record to the inbox table.
+If the message arrives again, the worker finds that record and skips the message.
+
+This demo takes one order through the same events twice: with Symfony alone, and
+then with the operator. The database is a real PostgreSQL server. No PHP runs:
+the worker is a Go program that reproduces Symfony's SQL.
+After each step, a line that starts with "=>" shows what is in the database.`
+
+	failureNote = `The worker shipped the order, but crashed before it acknowledged the message.
+The demo moves the message to the failure queue, as if every redelivery had
+failed during a database outage. It then makes the message and its record
+8 days old, and adds 999 old records of other messages.`
+
+	renewalNote = `Renewing resets the record's age, so Symfony keeps it. The first run puts
+deletion on hold, in case a worker is handling an old message right now.
+The run uses this manifest, inbox.yaml:`
+
+	auditNote = `Row 1 is our order. For comparison, the demo adds two messages without a record.
+Row 2 is recent: had it been handled, its record would still be there.
+Row 3 is so old that its record may have been deleted.`
+
+	refusalNote = `A message can be redelivered much later than that, and would find no record.
+The demo adds "retention: {period: 1h}" to the manifest.`
+)
+
 // backdateSQL moves the only message to the failure queue, makes it and its record 8 days old,
 // and adds 999 other expired records. The extra minute is ageMargin.
 const backdateSQL = `
@@ -90,7 +117,7 @@ type step struct {
 func (d *demo) play(ctx context.Context, server *pgtest.Server, operator driver) (err error) {
 	// The next scheduled run is 55 minutes away, so it cannot interfere with the steps.
 	minute := time.Now().UTC().Add(-5 * time.Minute).Minute()
-	manifest := baseManifest + fmt.Sprintf("  pruning: {schedule: '%d * * * *'}\n", minute)
+	manifest := baseManifest + fmt.Sprintf("  pruning: {schedule: '%d * * * *'} # hourly, but not during the demo\n", minute)
 	const (
 		failed  = "An order was shipped 8 days ago, but its message is in the failure queue."
 		cleanup = "Symfony's garbage collection deletes records that are older than 7 days."
@@ -99,14 +126,11 @@ func (d *demo) play(ctx context.Context, server *pgtest.Server, operator driver)
 	input := state{1, 1000, "8 days old"}
 	collect := func() error { return d.shop.CollectGarbage(ctx) }
 
-	d.printf("\nOne order goes through the same events twice, on a real PostgreSQL server.\n" +
-		"No PHP runs: the worker is a Go program that reproduces Symfony's SQL.")
+	d.printf("\n%s", introduction)
 	d.printf("\n=== Act one: Symfony alone ===")
 	d.result.shipmentsAlone, err = d.act(ctx, server.URL(aloneDatabase), []step{
 		{failed, func() error {
-			d.indent("The worker committed and crashed before its acknowledgement. The demo then\n" +
-				"moves the message, as if its redeliveries had failed during a database outage.\n" +
-				"It backdates the message and its record, and adds 999 other old records.")
+			d.indent(failureNote)
 			return d.failOrder(ctx, server, aloneDatabase)
 		}, input},
 		{cleanup, collect, state{1, 0, "deleted"}},
@@ -120,18 +144,21 @@ func (d *demo) play(ctx context.Context, server *pgtest.Server, operator driver)
 	d.result.shipmentsWithOperator, err = d.act(ctx, server.URL(database), []step{
 		{failed, func() error { return d.failOrder(ctx, server, database) }, input},
 		{"The operator's first run finds the message and renews its record.", func() (err error) {
-			d.indent(manifest)
+			d.indent(renewalNote + "\n\n" + manifest)
+			d.printf("")
 			d.result.renewed, err = operator.start(ctx, manifest)
 			return err
 		}, state{1, 1000, "0 days old"}},
-		{"The audit says whether this message and two other failed ones were handled.", func() error {
+		{"Before you retry failed messages, the audit tells you which were already handled.", func() error {
+			d.indent(auditNote)
 			return d.audit(ctx, server)
 		}, state{1, 1000, "0 days old"}},
 		{"The next run has nothing left to renew, and deletes the other 999 records.", func() error {
 			time.Sleep(initialHold)
 			return operator.prune(ctx, manifest)
 		}, state{1, 1, "0 days old"}},
-		{"A retention of one hour would be unsafe, so the operator refuses it.", func() error {
+		{"Keeping records for only one hour would be unsafe, so the operator refuses it.", func() error {
+			d.indent(refusalNote)
 			return operator.refuse(ctx, manifest+unsafeRetention)
 		}, state{1, 1, "0 days old"}},
 		{cleanup, collect, state{1, 1, "0 days old"}},

@@ -35,7 +35,7 @@ func (e *Environment) loadOperator(ctx context.Context) error {
 
 // buildAndLoad builds the release image for this host's architecture and loads it.
 func (e *Environment) buildAndLoad(ctx context.Context, image string) error {
-	e.logf("building the operator image")
+	e.logf("building the operator image; the first build takes a few minutes")
 	archive := filepath.Join(e.root, "dist", "operator.tar")
 	if _, err := e.run(ctx, nil, "make", "-C", e.root, "image", "IMG="+image,
 		"IMAGE_ARCHIVE="+archive, "ARCHITECTURES="+runtime.GOARCH); err != nil {
