@@ -61,13 +61,21 @@ help: ## Show this help.
 # The demo is built first because "go run" reports Ctrl-C as an error.
 .PHONY: demo
 demo: PURPOSE = $(if $(CLI),cli,demo)
-demo: dependencies build ## Run the demo on a local cluster. KEEP=1 keeps it running; CLI=1 uses no cluster.
-	@go build -o bin/demo ./hack/demo
+demo: demo-notice dependencies build ## Run the demo on a local cluster. KEEP=1 keeps it running; CLI=1 uses no cluster.
+	@hack/with-progress "Still compiling the demo" go build -o bin/demo ./hack/demo
 	@bin/demo $(if $(KEEP),-keep) $(if $(CLI),-cli)
+
+# Warns if the demo will compile Kubernetes. The CLI and an existing cluster need no local node.
+.PHONY: demo-notice
+demo-notice:
+	@[ -n "$(CLI)$(INBOX_TEST_CONTEXT)" ] || \
+		hack/with-progress "Checking whether Kubernetes must be compiled" go -C hack/cluster run ./notice
 
 .PHONY: test
 test: PURPOSE = test
 test: dependencies ## Run the unit and integration tests against PostgreSQL, brokers and an API server.
+	@echo "The first run downloads and compiles for several minutes before it prints a result."
+	@for module in . hack/cluster; do hack/with-progress "Still downloading Go modules" go -C $$module mod download || exit; done
 	@hack/run-parts test-integration
 
 # The end-to-end tests mostly wait, so the parts without timeouts run meanwhile.
@@ -231,7 +239,7 @@ lint: ## Run golangci-lint, which includes go vet, on every module.
 .PHONY: build
 build: ## Build the CLI, bin/inbox.
 	@[ -e bin/inbox ] || echo "Compiling bin/inbox. The first build takes a few minutes."
-	@$(build) -o bin/inbox ./cmd/inbox
+	@hack/with-progress "Still compiling bin/inbox" $(build) -o bin/inbox ./cmd/inbox
 
 # The operator binary. The Dockerfile uses this target too, so both images contain the same binary.
 ARCHITECTURE = $(shell go env GOARCH)

@@ -166,3 +166,37 @@ func TestLinkPrebuilt_UsesPathOnlyIfComplete(t *testing.T) {
 		t.Errorf("missing = %v, error = %v", missing, err)
 	}
 }
+
+func TestCompilesKubernetes_OnlyWithoutAnotherSource(t *testing.T) {
+	for name, test := range map[string]struct {
+		cached, onPath []Binary
+		want           bool
+	}{
+		"new host":               {want: true},
+		"only kubectl on PATH":   {onPath: []Binary{{Name: "kubectl"}}, want: true},
+		"cached only by envtest": {cached: Envtest(), want: true},
+		"cached":                 {cached: All()},
+		"on PATH":                {onPath: All()},
+		"conda client on PATH":   {onPath: []Binary{{Name: "mamba"}}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Setenv("PATH", directoryWith(t, test.onPath))
+			got, err := CompilesKubernetes(directoryWith(t, test.cached))
+			if err != nil || got != test.want {
+				t.Errorf("got %t, %v; want %t", got, err, test.want)
+			}
+		})
+	}
+}
+
+// directoryWith returns a new directory that has an executable for each binary.
+func directoryWith(t *testing.T, set []Binary) string {
+	t.Helper()
+	directory := t.TempDir()
+	for _, binary := range set {
+		if err := os.Symlink("/bin/sh", filepath.Join(directory, binary.Name)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return directory
+}

@@ -23,25 +23,52 @@ var condaPackages = map[string][]string{
 	"coredns":    {"coredns>=1.8.4"}, // the first version that reads discovery.k8s.io/v1
 }
 
+// CompilesKubernetes reports whether Ensure would compile Kubernetes to complete a node's binaries in
+// directory. It changes nothing, and assumes that a conda client will succeed.
+func CompilesKubernetes(directory string) (bool, error) {
+	const module = "kubernetes"
+	missing, err := missingIn(directory, ofModule(All(), module))
+	if err != nil || len(missing) == 0 {
+		return false, err
+	}
+	_, installed := findInstalled(condaPrefix(directory, module), missing)
+	return !installed && condaClient() == "", nil
+}
+
 // linkPrebuilt links the missing binaries of a module into directory, from PATH if all of them are
 // there, and otherwise from conda-forge. A lone kubectl on PATH may not match the server's version.
 func linkPrebuilt(ctx context.Context, directory, module string, missing []Binary, show *progress.Printer) error {
-	wanted := slices.DeleteFunc(slices.Clone(missing), func(b Binary) bool { return b.Module != module })
-	prefix := filepath.Join(directory, ".conda-"+module)
-	bin := filepath.Join(prefix, "bin")
-	for _, from := range []string{bin, ""} {
-		if paths, err := lookUp(from, wanted); err == nil {
-			return link(directory, paths)
-		}
+	wanted := ofModule(missing, module)
+	prefix := condaPrefix(directory, module)
+	if paths, found := findInstalled(prefix, wanted); found {
+		return link(directory, paths)
 	}
 	if err := condaCreate(ctx, prefix, condaPackages[module], show); err != nil {
 		return errors.Join(err, os.RemoveAll(prefix))
 	}
-	paths, err := lookUp(bin, wanted)
+	paths, err := lookUp(filepath.Join(prefix, "bin"), wanted)
 	if err != nil {
 		return err
 	}
 	return link(directory, paths)
+}
+
+func ofModule(set []Binary, module string) []Binary {
+	return slices.DeleteFunc(slices.Clone(set), func(b Binary) bool { return b.Module != module })
+}
+
+func condaPrefix(directory, module string) string {
+	return filepath.Join(directory, ".conda-"+module)
+}
+
+// findInstalled returns the paths of the binaries if all are in the conda prefix, or all are on PATH.
+func findInstalled(prefix string, set []Binary) (paths []string, found bool) {
+	for _, from := range []string{filepath.Join(prefix, "bin"), ""} {
+		if all, err := lookUp(from, set); err == nil {
+			return all, true
+		}
+	}
+	return nil, false
 }
 
 // lookUp returns the paths of the binaries in directory, or on PATH if directory is empty.
@@ -71,17 +98,25 @@ func link(directory string, paths []string) error {
 	return nil
 }
 
-func condaCreate(ctx context.Context, prefix string, packages []string, show *progress.Printer) error {
+// condaClient returns the name of a conda client on PATH, or "" if there is none.
+func condaClient() string {
 	for _, client := range []string{"micromamba", "mamba", "conda"} {
-		if _, err := exec.LookPath(client); err != nil {
-			continue
+		if _, err := exec.LookPath(client); err == nil {
+			return client
 		}
-		show.Step("installing %s with %s", strings.Join(packages, " "), client)
-		args := []string{"create", "--yes", "--quiet", "--prefix", prefix, "--override-channels", "--channel", "conda-forge"}
-		if output, err := exec.CommandContext(ctx, client, append(args, packages...)...).CombinedOutput(); err != nil {
-			return fmt.Errorf("%s create: %w\n%s", client, err, output)
-		}
-		return nil
 	}
-	return errors.New("to download it instead, put micromamba, mamba or conda on PATH and run this command again")
+	return ""
+}
+
+func condaCreate(ctx context.Context, prefix string, packages []string, show *progress.Printer) error {
+	client := condaClient()
+	if client == "" {
+		return errors.New("to download it instead, put micromamba, mamba or conda on PATH and run this command again")
+	}
+	show.Step("installing %s with %s", strings.Join(packages, " "), client)
+	args := []string{"create", "--yes", "--quiet", "--prefix", prefix, "--override-channels", "--channel", "conda-forge"}
+	if output, err := exec.CommandContext(ctx, client, append(args, packages...)...).CombinedOutput(); err != nil {
+		return fmt.Errorf("%s create: %w\n%s", client, err, output)
+	}
+	return nil
 }
