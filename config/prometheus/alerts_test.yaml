@@ -26,8 +26,10 @@ tests:
       exp_annotations:
         summary: Records of inbox shop/orders can be deleted before their messages are redelivered.
         description: >-
-          RetentionSafe is False. Pruning has stopped, but Symfony's garbage collection continues.
-          kubectl inbox status -n shop orders names the field to change.
+          RetentionSafe is False: a message that is redelivered late may find no record, and be handled twice.
+          The operator has stopped deleting records, but Symfony still deletes them after inbox.retention.
+          For the field to change, run:
+          kubectl inbox status -n shop orders
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxretentionunsafe
 
 - name: broken, healthy, unknown and briefly broken inboxes
@@ -65,14 +67,16 @@ tests:
         summary: Inbox shop/orders may not detect redelivered messages.
         description: >-
           SchemaReady has been False for 5 minutes. Messages may be handled twice right now, or workers may fail.
-          kubectl inbox status -n shop orders shows the cause.
+          For the cause, run:
+          kubectl inbox status -n shop orders
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxunprotected
     - exp_labels: {severity: critical, namespace: shop, name: billing, condition: TransactionShared}
       exp_annotations:
         summary: Inbox shop/billing may not detect redelivered messages.
         description: >-
           TransactionShared has been False for 5 minutes. Messages may be handled twice right now, or workers may fail.
-          kubectl inbox status -n shop billing shows the cause.
+          For the cause, run:
+          kubectl inbox status -n shop billing
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxunprotected
 
 - name: critical warnings alert unless they end soon or another critical alert covers them
@@ -102,14 +106,16 @@ tests:
         summary: Messages of inbox shop/orders can be handled twice (RecordsLost).
         description: >-
           The inbox has the critical warning RecordsLost.
-          kubectl inbox status -n shop orders shows its end and the next step.
+          For what happened and what to do, run:
+          kubectl inbox status -n shop orders
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxrecordsatrisk
     - exp_labels: {severity: critical, namespace: shop, name: lowered, reason: PreviousRetention}
       exp_annotations:
         summary: Messages of inbox shop/lowered can be handled twice (PreviousRetention).
         description: >-
           The inbox has the critical warning PreviousRetention.
-          kubectl inbox status -n shop lowered shows its end and the next step.
+          For what happened and what to do, run:
+          kubectl inbox status -n shop lowered
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxrecordsatrisk
   - {alertname: InboxRecordsAtRisk, eval_time: 36m, exp_alerts: []}
 
@@ -134,7 +140,8 @@ tests:
         summary: Inbox shop/orders has a warning (Backlog).
         description: >-
           The inbox has the warning Backlog for row 8 of transport orders.
-          kubectl inbox status -n shop orders shows its end and the next step.
+          For what happened and what to do, run:
+          kubectl inbox status -n shop orders
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxwarning
   - {alertname: InboxMessageUnreadable, eval_time: 14m, exp_alerts: []}
   - alertname: InboxMessageUnreadable
@@ -145,7 +152,8 @@ tests:
         summary: Inbox shop/orders cannot read a waiting message or a queue.
         description: >-
           The records of unreadable messages in row 3 of queue failed cannot be renewed, so Symfony will delete them.
-          kubectl inbox status -n shop orders shows the next step.
+          For what to do, run:
+          kubectl inbox status -n shop orders
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxmessageunreadable
 
 - name: a warning that holds deletion fires one alert
@@ -284,14 +292,16 @@ tests:
         summary: Inbox shop/orders is not pruned.
         description: >-
           PruningHealthy has been False for 90 minutes; the table is 3GiB and growing.
-          kubectl inbox status -n shop orders -o wide shows the cause.
+          For the cause, run:
+          kubectl inbox status -n shop orders -o wide
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxpruningfails
     - exp_labels: {severity: warning, namespace: shop, name: unseen, condition: PruningHealthy}
       exp_annotations:
         summary: Inbox shop/unseen is not pruned.
         description: >-
           PruningHealthy has been False for 90 minutes; the table is 1GiB and growing.
-          kubectl inbox status -n shop unseen -o wide shows the cause.
+          For the cause, run:
+          kubectl inbox status -n shop unseen -o wide
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxpruningfails
 
 # Seven days have passed at minute 10. The manager restarts at minute 80.
@@ -351,7 +361,8 @@ tests:
         summary: Pruning of inbox shop/orders is behind.
         description: >-
           The table has had expired records for at least 7d 1h 1m 0s.
-          kubectl inbox status -n shop orders -o wide shows the cause.
+          For the cause, run:
+          kubectl inbox status -n shop orders -o wide
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxpruningbehind
   promql_expr_test:
   - expr: count_over_time(ALERTS{alertname="InboxPruningBehind",alertstate="firing"}[44m30s])
@@ -417,7 +428,8 @@ tests:
         summary: Pruning of inbox shop/orders is behind.
         description: >-
           The table has had expired records for at least 7h 0m 0s.
-          kubectl inbox status -n shop orders -o wide shows the cause.
+          For the cause, run:
+          kubectl inbox status -n shop orders -o wide
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxpruningbehind
   - alertname: InboxPruningBehind
     eval_time: 23h
@@ -427,7 +439,8 @@ tests:
         summary: Pruning of inbox shop/orders is behind.
         description: >-
           The table has had expired records for at least 7h 0m 0s.
-          kubectl inbox status -n shop orders -o wide shows the cause.
+          For the cause, run:
+          kubectl inbox status -n shop orders -o wide
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxpruningbehind
   - alertname: InboxPruningBehind
     eval_time: 24h59m
@@ -437,7 +450,8 @@ tests:
         summary: Pruning of inbox shop/orders is behind.
         description: >-
           The table has had expired records for at least 7h 0m 0s.
-          kubectl inbox status -n shop orders -o wide shows the cause.
+          For the cause, run:
+          kubectl inbox status -n shop orders -o wide
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxpruningbehind
 
 - name: unreachable broker and database
@@ -462,8 +476,9 @@ tests:
       exp_annotations:
         summary: The operator cannot probe transport orders of inbox shop/orders.
         description: >-
-          Probes have failed for 30 minutes, so the declared window is not verified.
-          kubectl inbox status -n shop orders shows the cause.
+          The operator has failed to read this transport's queue for 30 minutes, so it would not notice a backlog.
+          For the cause, run:
+          kubectl inbox status -n shop orders
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxprobefails
   - alertname: InboxDatabaseUnreachable
     eval_time: 25m
@@ -476,7 +491,8 @@ tests:
         summary: The operator cannot reach the database of inbox shop/orders.
         description: >-
           DatabaseReachable has been False for 15 minutes: nothing is renewed, pruned or monitored.
-          kubectl inbox status -n shop orders shows the cause.
+          For the cause, run:
+          kubectl inbox status -n shop orders
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxdatabaseunreachable
 
 - name: leader stops and the standby cannot take over
@@ -499,7 +515,7 @@ tests:
       exp_annotations:
         summary: A messaging inbox operator is not running, or Prometheus cannot scrape it.
         description: >-
-          There has been no stable leader for 10 minutes, so nothing is renewed, pruned or monitored.
+          For 10 minutes, no pod of the operator has stayed up as the leader, so nothing is renewed, pruned or monitored.
           Check the Deployment messaging-inbox-manager and its Prometheus target.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxoperatordown
 
@@ -519,7 +535,7 @@ tests:
       exp_annotations:
         summary: A messaging inbox operator is not running, or Prometheus cannot scrape it.
         description: >-
-          There has been no stable leader for 10 minutes, so nothing is renewed, pruned or monitored.
+          For 10 minutes, no pod of the operator has stayed up as the leader, so nothing is renewed, pruned or monitored.
           Check the Deployment messaging-inbox-manager and its Prometheus target.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxoperatordown
 
@@ -569,7 +585,8 @@ tests:
         summary: Inbox shop/orders may not detect redelivered messages.
         description: >-
           SchemaReady has been False for 5 minutes. Messages may be handled twice right now, or workers may fail.
-          kubectl inbox status -n shop orders shows the cause.
+          For the cause, run:
+          kubectl inbox status -n shop orders
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxunprotected
   - alertname: InboxRecordsAtRisk
     eval_time: 15m
@@ -579,7 +596,8 @@ tests:
         summary: Messages of inbox shop/orders can be handled twice (Backlog).
         description: >-
           The inbox has the critical warning Backlog for transport mail.
-          kubectl inbox status -n shop orders shows its end and the next step.
+          For what happened and what to do, run:
+          kubectl inbox status -n shop orders
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxrecordsatrisk
 
 # Thanos or Mimir can evaluate the rules for several clusters at once.
@@ -607,7 +625,8 @@ tests:
         summary: Messages of inbox shop/orders can be handled twice (WindowGrew).
         description: >-
           The inbox has the critical warning WindowGrew for transport mail.
-          kubectl inbox status -n shop orders shows its end and the next step.
+          For what happened and what to do, run:
+          kubectl inbox status -n shop orders
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxrecordsatrisk
   - alertname: InboxPruningFails
     eval_time: 90m
@@ -617,7 +636,8 @@ tests:
         summary: Inbox shop/orders is not pruned.
         description: >-
           PruningHealthy has been False for 90 minutes; the table is 1MiB and growing.
-          kubectl inbox status -n shop orders -o wide shows the cause.
+          For the cause, run:
+          kubectl inbox status -n shop orders -o wide
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxpruningfails
 
 - name: renewal deadline approaches while the operator runs
@@ -660,17 +680,21 @@ tests:
       exp_annotations:
         summary: The records of inbox shop/orders are not being renewed.
         description: >-
-          No scan has completed for 72 hours, or the deadline is less than 48 hours away. Without scans, Symfony deletes
-          the records of waiting messages.
-          kubectl inbox status -n shop orders -o wide shows the cause in the condition RecordsRenewed.
+          The operator renews the records of messages that wait in a queue, so that Symfony does not delete them.
+          It has not done so for 72 hours, or has less than 48 hours left to do so. Without its record, a retried
+          message can be handled twice.
+          For the cause, read the condition RecordsRenewed in the output of:
+          kubectl inbox status -n shop orders -o wide
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxrenewaldue
     - exp_labels: {severity: critical, namespace: shop, name: never-scanned}
       exp_annotations:
         summary: The records of inbox shop/never-scanned are not being renewed.
         description: >-
-          No scan has completed for 72 hours, or the deadline is less than 48 hours away. Without scans, Symfony deletes
-          the records of waiting messages.
-          kubectl inbox status -n shop never-scanned -o wide shows the cause in the condition RecordsRenewed.
+          The operator renews the records of messages that wait in a queue, so that Symfony does not delete them.
+          It has not done so for 72 hours, or has less than 48 hours left to do so. Without its record, a retried
+          message can be handled twice.
+          For the cause, read the condition RecordsRenewed in the output of:
+          kubectl inbox status -n shop never-scanned -o wide
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxrenewaldue
 
 # Scans stop at time 0. The deadline of orders is in 151 hours, and that of year in 364 days.
@@ -749,7 +773,8 @@ tests:
       exp_annotations:
         summary: A messaging inbox operator has been down for 24 hours, or Prometheus cannot scrape it.
         description: >-
-          Nothing is renewed, so Symfony will delete the records of waiting messages.
+          Without the operator, Symfony will delete the records of messages that wait in a queue, and a retry can then
+          handle a message twice.
           Check the Deployment messaging-inbox-manager and its Prometheus target.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxoperatorgone
   promql_expr_test:
@@ -826,8 +851,10 @@ tests:
       exp_annotations:
         summary: Renewal of inbox shop/orders is failing.
         description: >-
-          RecordsRenewed has been False for 90 minutes.
-          kubectl inbox status -n shop orders shows the cause and the deadline.
+          RecordsRenewed has been False for 90 minutes. If that lasts, Symfony deletes the records of messages that
+          wait in a queue, and a retry can handle a message twice.
+          For the cause and the deadline, run:
+          kubectl inbox status -n shop orders
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxrenewalfails
 
 - name: scanned queue alerts only beyond maxAge
@@ -849,7 +876,8 @@ tests:
         summary: A failed message of inbox shop/orders is near or past its maxAge.
         description: >-
           The oldest message of failure transport failed is 1d 0h 30m 0s old; maxAge is 1d 0h 0m 0s.
-          Check it with inbox audit --list, then retry or remove it.
+          Find out whether it was handled, then retry or remove it. For a Doctrine or Redis queue, inbox audit --list
+          gives a verdict. For other brokers, look at the application's data.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxfailedmessageold
 
 - name: stock setup with Symfony's garbage collection, the initial hold and a 40-day-old failed message

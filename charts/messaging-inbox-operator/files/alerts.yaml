@@ -25,8 +25,10 @@ spec:
           Records of inbox {{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.name }} can be deleted before
           their messages are redelivered.
         description: >-
-          RetentionSafe is False. Pruning has stopped, but Symfony's garbage collection continues.
-          kubectl inbox status -n {{ or $labels.exported_namespace $labels.namespace }} {{ $labels.name }} names the field to change.
+          RetentionSafe is False: a message that is redelivered late may find no record, and be handled twice.
+          The operator has stopped deleting records, but Symfony still deletes them after inbox.retention.
+          For the field to change, run:
+          kubectl inbox status -n {{ or $labels.exported_namespace $labels.namespace }} {{ $labels.name }}
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxretentionunsafe
     - alert: InboxUnprotected
       # SchemaReady is also False if the table cannot be inspected, which does not mean that it is broken.
@@ -44,7 +46,8 @@ spec:
         summary: Inbox {{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.name }} may not detect redelivered messages.
         description: >-
           {{ $labels.condition }} has been False for 5 minutes. Messages may be handled twice right now, or workers may fail.
-          kubectl inbox status -n {{ or $labels.exported_namespace $labels.namespace }} {{ $labels.name }} shows the cause.
+          For the cause, run:
+          kubectl inbox status -n {{ or $labels.exported_namespace $labels.namespace }} {{ $labels.name }}
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxunprotected
     # The next three alerts look up the subject instead of keeping its label, so that they do not
     # restart whenever another row becomes the oldest.
@@ -69,7 +72,8 @@ spec:
           `messaginginbox_warning{cluster=%q,namespace=%q,exported_namespace=%q,name=%q,reason=%q,subject!=""}`
           $labels.cluster $labels.namespace $labels.exported_namespace $labels.name $labels.reason | query
           }} for {{ . | first | label "subject" }}{{ end }}.
-          kubectl inbox status -n {{ or $labels.exported_namespace $labels.namespace }} {{ $labels.name }} shows its end and the next step.
+          For what happened and what to do, run:
+          kubectl inbox status -n {{ or $labels.exported_namespace $labels.namespace }} {{ $labels.name }}
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxrecordsatrisk
     - alert: InboxWarning
       expr: |-
@@ -87,7 +91,8 @@ spec:
           `messaginginbox_warning{cluster=%q,namespace=%q,exported_namespace=%q,name=%q,reason=%q,subject!=""}`
           $labels.cluster $labels.namespace $labels.exported_namespace $labels.name $labels.reason | query
           }} for {{ . | first | label "subject" }}{{ end }}.
-          kubectl inbox status -n {{ or $labels.exported_namespace $labels.namespace }} {{ $labels.name }} shows its end and the next step.
+          For what happened and what to do, run:
+          kubectl inbox status -n {{ or $labels.exported_namespace $labels.namespace }} {{ $labels.name }}
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxwarning
     - alert: InboxMessageUnreadable
       expr: |-
@@ -103,7 +108,8 @@ spec:
           `messaginginbox_warning{cluster=%q,namespace=%q,exported_namespace=%q,name=%q,reason=%q,subject!=""}`
           $labels.cluster $labels.namespace $labels.exported_namespace $labels.name $labels.reason | query
           }} in {{ . | first | label "subject" }}{{ end }} cannot be renewed, so Symfony will delete them.
-          kubectl inbox status -n {{ or $labels.exported_namespace $labels.namespace }} {{ $labels.name }} shows the next step.
+          For what to do, run:
+          kubectl inbox status -n {{ or $labels.exported_namespace $labels.namespace }} {{ $labels.name }}
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxmessageunreadable
     - alert: InboxFailedMessageOld
       # The records of a scanned queue are renewed, so it needs no early warning. Once an unscanned
@@ -130,7 +136,8 @@ spec:
           `messaginginbox_failure_max_age_seconds{cluster=%q,namespace=%q,exported_namespace=%q,name=%q,transport=%q}`
           $labels.cluster $labels.namespace $labels.exported_namespace $labels.name $labels.transport | query
           }}{{ . | first | value | humanizeDuration }}{{ end }}.
-          Check it with inbox audit --list, then retry or remove it.
+          Find out whether it was handled, then retry or remove it. For a Doctrine or Redis queue, inbox audit --list
+          gives a verdict. For other brokers, look at the application's data.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxfailedmessageold
     - alert: InboxOutboxStuck
       expr: |-
@@ -184,7 +191,8 @@ spec:
           {{ with printf `messaginginbox_table_size_bytes{cluster=%q,namespace=%q,exported_namespace=%q,name=%q}`
           $labels.cluster $labels.namespace $labels.exported_namespace $labels.name | query
           }}{{ . | first | value | humanize1024 }}B{{ end }} and growing.
-          kubectl inbox status -n {{ or $labels.exported_namespace $labels.namespace }} {{ $labels.name }} -o wide shows the cause.
+          For the cause, run:
+          kubectl inbox status -n {{ or $labels.exported_namespace $labels.namespace }} {{ $labels.name }} -o wide
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxpruningfails
     - alert: InboxPruningBehind
       # The first clause uses the last run's cutoff, so that a hold or a shortened retention does not fire it.
@@ -216,7 +224,8 @@ spec:
         summary: Pruning of inbox {{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.name }} is behind.
         description: >-
           The table has had expired records for at least {{ $value | humanizeDuration }}.
-          kubectl inbox status -n {{ or $labels.exported_namespace $labels.namespace }} {{ $labels.name }} -o wide shows the cause.
+          For the cause, run:
+          kubectl inbox status -n {{ or $labels.exported_namespace $labels.namespace }} {{ $labels.name }} -o wide
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxpruningbehind
     - alert: InboxProbeFails
       expr: |-
@@ -230,8 +239,9 @@ spec:
           The operator cannot probe transport {{ $labels.transport }} of inbox
           {{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.name }}.
         description: >-
-          Probes have failed for 30 minutes, so the declared window is not verified.
-          kubectl inbox status -n {{ or $labels.exported_namespace $labels.namespace }} {{ $labels.name }} shows the cause.
+          The operator has failed to read this transport's queue for 30 minutes, so it would not notice a backlog.
+          For the cause, run:
+          kubectl inbox status -n {{ or $labels.exported_namespace $labels.namespace }} {{ $labels.name }}
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxprobefails
     - alert: InboxDatabaseUnreachable
       expr: |-
@@ -246,7 +256,8 @@ spec:
         summary: The operator cannot reach the database of inbox {{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.name }}.
         description: >-
           DatabaseReachable has been False for 15 minutes: nothing is renewed, pruned or monitored.
-          kubectl inbox status -n {{ or $labels.exported_namespace $labels.namespace }} {{ $labels.name }} shows the cause.
+          For the cause, run:
+          kubectl inbox status -n {{ or $labels.exported_namespace $labels.namespace }} {{ $labels.name }}
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxdatabaseunreachable
     - alert: InboxRenewalFails
       expr: |-
@@ -260,9 +271,10 @@ spec:
       annotations:
         summary: Renewal of inbox {{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.name }} is failing.
         description: >-
-          RecordsRenewed has been False for 90 minutes.
-          kubectl inbox status -n {{ or $labels.exported_namespace $labels.namespace }} {{ $labels.name }} shows the cause
-          and the deadline.
+          RecordsRenewed has been False for 90 minutes. If that lasts, Symfony deletes the records of messages that
+          wait in a queue, and a retry can handle a message twice.
+          For the cause and the deadline, run:
+          kubectl inbox status -n {{ or $labels.exported_namespace $labels.namespace }} {{ $labels.name }}
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxrenewalfails
     - alert: InboxRenewalDue
       # The deadline can be close although scans keep to their schedule, so the first clause waits
@@ -287,10 +299,11 @@ spec:
       annotations:
         summary: The records of inbox {{ or $labels.exported_namespace $labels.namespace }}/{{ $labels.name }} are not being renewed.
         description: >-
-          No scan has completed for 72 hours, or the deadline is less than 48 hours away. Without scans, Symfony deletes
-          the records of waiting messages.
-          kubectl inbox status -n {{ or $labels.exported_namespace $labels.namespace }} {{ $labels.name }} -o wide shows the cause
-          in the condition RecordsRenewed.
+          The operator renews the records of messages that wait in a queue, so that Symfony does not delete them.
+          It has not done so for 72 hours, or has less than 48 hours left to do so. Without its record, a retried
+          message can be handled twice.
+          For the cause, read the condition RecordsRenewed in the output of:
+          kubectl inbox status -n {{ or $labels.exported_namespace $labels.namespace }} {{ $labels.name }} -o wide
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxrenewaldue
     # The next two alerts count the leaders, and expect 1. Raise that number for each further shard or
     # cluster; the Helm chart does so for its shards. In a crash loop, a manager leads briefly after each
@@ -307,7 +320,7 @@ spec:
       annotations:
         summary: A messaging inbox operator is not running, or Prometheus cannot scrape it.
         description: >-
-          There has been no stable leader for 10 minutes, so nothing is renewed, pruned or monitored.
+          For 10 minutes, no pod of the operator has stayed up as the leader, so nothing is renewed, pruned or monitored.
           Check the Deployment messaging-inbox-manager and its Prometheus target.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxoperatordown
     - alert: InboxOperatorGone
@@ -323,6 +336,7 @@ spec:
       annotations:
         summary: A messaging inbox operator has been down for 24 hours, or Prometheus cannot scrape it.
         description: >-
-          Nothing is renewed, so Symfony will delete the records of waiting messages.
+          Without the operator, Symfony will delete the records of messages that wait in a queue, and a retry can then
+          handle a message twice.
           Check the Deployment messaging-inbox-manager and its Prometheus target.
         runbook_url: https://github.com/messaginginbox/operator/blob/main/docs/guides/runbook.md#inboxoperatorgone
