@@ -20,7 +20,7 @@ import (
 //
 // +kubebuilder:validation:Type=string
 // +kubebuilder:validation:MaxLength=40
-// +kubebuilder:validation:XValidation:rule="self.matches('^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}[hms]){0,3})$') || (self.matches('^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$') ? duration(self) >= duration('0s') : false)",message="must be a duration such as 90s, 15m, 36h, 30d or 1d12h"
+// +kubebuilder:validation:XValidation:rule="self.matches('^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}[hms]){0,3})$') || (self.matches('^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$') ? duration(self) >= duration('0s') : false)",message="must be a duration such as 90s, 15m, 36h, 1d12h or 365d"
 type Duration struct {
 	metav1.Duration `json:",inline"`
 }
@@ -71,15 +71,15 @@ func ParseDuration(text string) (time.Duration, error) {
 	}
 	d, err := time.ParseDuration(hours)
 	if err != nil {
-		return 0, fmt.Errorf("%q is not a duration such as 90s, 15m, 36h, 30d or 1d12h", text)
+		return 0, fmt.Errorf("%q is not a duration such as 90s, 15m, 36h, 1d12h or 365d", text)
 	}
 	return d, nil
 }
 
-// ApplicationPeriod is a duration such as 168h or 30d, or Never.
+// ApplicationPeriod is a duration such as 168h or 365d, or Never.
 //
 // +kubebuilder:validation:MaxLength=40
-// +kubebuilder:validation:XValidation:rule="self.matches('^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}[hms]){0,3})$') || (self.matches('^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$') ? duration(self) >= duration('0s') : self == 'Never')",message="must be Never or a duration such as 168h or 30d"
+// +kubebuilder:validation:XValidation:rule="self.matches('^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}[hms]){0,3})$') || (self.matches('^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$') ? duration(self) >= duration('0s') : self == 'Never')",message="must be Never or a duration such as 168h or 365d"
 type ApplicationPeriod string
 
 // ApplicationNeverDeletes declares that the application deletes no records.

@@ -12,17 +12,17 @@ import (
 // +kubebuilder:resource:shortName=inbox,categories=messaging
 // +kubebuilder:printcolumn:name="Ready",type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].status`
 // +kubebuilder:printcolumn:name="Reason",type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].reason`
-// +kubebuilder:printcolumn:name="Required",type=string,JSONPath=`.status.retention.required`
-// +kubebuilder:printcolumn:name="App-Period",type=string,JSONPath=`.status.retention.applicationPeriod`
-// +kubebuilder:printcolumn:name="Prune-After",type=string,JSONPath=`.status.retention.pruneAfter`
 // +kubebuilder:printcolumn:name="Pruning",type=string,JSONPath=`.status.conditions[?(@.type=="PruningHealthy")].reason`
 // +kubebuilder:printcolumn:name="Renewal",type=string,JSONPath=`.status.conditions[?(@.type=="RecordsRenewed")].reason`
 // +kubebuilder:printcolumn:name="Last-Scan",type=date,JSONPath=`.status.renewal.lastScan`
 // +kubebuilder:printcolumn:name="Warning",type=string,JSONPath=`.status.warnings[0].reason`
-// +kubebuilder:printcolumn:name="Rows",type=integer,JSONPath=`.status.table.rows`
+// +kubebuilder:printcolumn:name="Age",type=date,JSONPath=`.metadata.creationTimestamp`
+// +kubebuilder:printcolumn:name="Required",type=string,JSONPath=`.status.retention.required`,priority=1
+// +kubebuilder:printcolumn:name="App-Period",type=string,JSONPath=`.status.retention.applicationPeriod`,priority=1
+// +kubebuilder:printcolumn:name="Prune-After",type=string,JSONPath=`.status.retention.pruneAfter`,priority=1
+// +kubebuilder:printcolumn:name="Rows",type=integer,JSONPath=`.status.table.rows`,priority=1
 // +kubebuilder:printcolumn:name="Next-Prune",type=string,JSONPath=`.status.pruning.nextRun`,priority=1
 // +kubebuilder:printcolumn:name="Message",type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].message`,priority=1
-// +kubebuilder:printcolumn:name="Age",type=date,JSONPath=`.metadata.creationTimestamp`
 type MessagingInbox struct {
 	metav1.TypeMeta   `json:",inline"`
 	metav1.ObjectMeta `json:"metadata,omitempty"`

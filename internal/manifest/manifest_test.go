@@ -255,6 +255,21 @@ func TestParse_RejectsInvalidManifests(t *testing.T) {
 	}
 }
 
+func TestParse_ShowsValidDurationForYearsAndBareNumbers(t *testing.T) {
+	for field, spec := range map[string]string{
+		"spec.retention.applicationPeriod":     oneTransport + "  retention: {applicationPeriod: VALUE}",
+		"spec.retention.period":                oneTransport + "  retention: {period: VALUE}",
+		"spec.pruning.maxReplicaLag":           oneTransport + "  pruning: {maxReplicaLag: VALUE}",
+		"spec.transports[0].redelivery.maxAge": "  transports: [{name: a, type: amqp, redelivery: {maxAge: VALUE}}]",
+	} {
+		for _, value := range []string{"1y", "31536000", `"31536000"`, "0", "1.5"} {
+			content := fmt.Appendf(nil, minimalManifest, strings.Replace(spec, "VALUE", value, 1))
+			_, err := Parse("shop.yaml", content)
+			must.Fail(t, err, field, "a duration such as", "365d")
+		}
+	}
+}
+
 func TestParse_HandlesMultipleDocuments(t *testing.T) {
 	secret := "apiVersion: v1\nkind: Secret\nmetadata: {name: shop-database}\n"
 	good := fmt.Sprintf(minimalManifest, oneTransport)

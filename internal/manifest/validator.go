@@ -6,6 +6,8 @@ package manifest
 import (
 	"context"
 	"fmt"
+	"slices"
+	"strings"
 
 	"k8s.io/apiextensions-apiserver/pkg/apis/apiextensions"
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
@@ -74,6 +76,7 @@ func (v *validator) admit(object *unstructured.Unstructured) field.ErrorList {
 	defaulting.PruneNonNullableNullsWithoutDefaults(content, v.structural)
 	defaulting.Default(content, v.structural)
 	delete(content, "status")
+	quoteDurations(content, v.structural)
 
 	var errs field.ErrorList
 	for _, path := range v.unknownFields(content) {
@@ -87,6 +90,38 @@ func (v *validator) admit(object *unstructured.Unstructured) field.ErrorList {
 	}
 	violated, _ := v.rules.Validate(context.Background(), nil, v.structural, content, nil, celconfig.RuntimeCELCostBudget)
 	return violated
+}
+
+// quoteDurations turns each number in a duration field into a string, and returns the changed value.
+// A duration needs a unit, so the field stays invalid. But the error is then that of the field's rule,
+// which shows a valid value, and not "must be of type string".
+func quoteDurations(value any, s *schema.Structural) any {
+	switch typed := value.(type) {
+	case map[string]any:
+		for name, child := range typed {
+			if property, known := s.Properties[name]; known {
+				typed[name] = quoteDurations(child, &property)
+			}
+		}
+	case []any:
+		if s.Items == nil {
+			return value
+		}
+		for i, item := range typed {
+			typed[i] = quoteDurations(item, s.Items)
+		}
+	case int64, float64:
+		if isDuration(s) {
+			return fmt.Sprint(value)
+		}
+	}
+	return value
+}
+
+func isDuration(s *schema.Structural) bool {
+	return slices.ContainsFunc(s.XValidations, func(r apiextensionsv1.ValidationRule) bool {
+		return strings.Contains(r.Rule, "duration(self)")
+	})
 }
 
 func (v *validator) unknownFields(content map[string]any) []string {

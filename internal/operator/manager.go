@@ -96,7 +96,11 @@ func newManagerCommand() *cobra.Command {
 		"maximum number of resources reconciled at once")
 	flags.BoolVar(&o.watchSecrets, "watch-secrets", true,
 		"reconcile as soon as a Secret changes; needs list and watch on Secrets, while false needs only get")
-	flags.DurationVar(&o.recheck, "resync", 5*time.Minute, "interval between reconciles of an unchanged resource")
+	o.recheck = 5 * time.Minute
+	flags.Func("resync", "`duration` between reconciles of an unchanged resource (default 5m)", func(text string) (err error) {
+		o.recheck, err = v1alpha1.ParseDuration(text)
+		return err
+	})
 	flags.BoolVar(&o.verbose, "verbose", false, "log debug messages")
 	o.jobs.add(flags)
 	return command

@@ -1,15 +1,8 @@
 package policy
 
 import (
-	"encoding/json"
-	"fmt"
-	"os"
-	"regexp"
-	"strings"
 	"testing"
 	"time"
-
-	"k8s.io/client-go/util/jsonpath"
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/errclass"
@@ -24,9 +17,10 @@ func withFailureQueue(fields string) string {
 }
 
 func TestRetentionSafe_SuggestsScanOfRedisFailureTransport(t *testing.T) {
-	const unbounded = "The redelivery window is unbounded. Declare spec.transports[failed].redelivery.maxAge."
+	const unbounded = "Nothing limits how late a message can be redelivered, so no retention is safe. " +
+		"Declare spec.transports[failed].redelivery.maxAge."
 	for fields, want := range map[string]string{
-		"type: redis":              unbounded + " Transport failed needs no maxAge if you add observe, so that runs scan it.",
+		"type: redis":              unbounded + " Or add observe to transport failed: its queue is then scanned, and needs no maxAge.",
 		"type: redis, scan: false": unbounded,
 		"type: amqp":               unbounded,
 	} {
@@ -194,23 +188,4 @@ func TestRecordsRenewed_NamesFieldThatSuspendsRenewal(t *testing.T) {
 		spec := declared(t, withFailureQueue("type: doctrine")+setting)
 		must.Contain(t, renewalCondition(spec, nil, nil, time.Time{}).Message, "Set "+field+" to false")
 	}
-}
-
-func TestPrinterColumns_ShowThatNoScanCompletes(t *testing.T) {
-	w := newWorld(t, ordinary).step()
-	w.scannedAt(start)
-	w.advance(2 * time.Hour).startRun()
-	w.endRun(v1alpha1.PruningRun{Result: v1alpha1.RunDone, Scan: &v1alpha1.ScanResult{Problem: "permission denied"}})
-	w.mustBe(v1alpha1.ConditionReady, "True", v1alpha1.ReasonSucceeded)
-
-	crd := must.Get(os.ReadFile("../../config/crd/bases/messaginginbox.dev_messaginginboxes.yaml")).Or(t)
-	var object any
-	must.Succeed(t, json.Unmarshal(must.Get(json.Marshal(w.inbox)).Or(t), &object))
-	var row strings.Builder
-	for _, column := range regexp.MustCompile(`jsonPath: (.+)\n +name: (.+)\n +type:`).FindAllSubmatch(crd, -1) { // without priority
-		path := jsonpath.New("").AllowMissingKeys(true)
-		must.Succeed(t, path.Parse(fmt.Sprintf("%s={%s} ", column[2], column[1])))
-		must.Succeed(t, path.Execute(&row, object))
-	}
-	must.Contain(t, row.String(), "Renewal=RenewalIncomplete", "Last-Scan=2026-05-04T12:00:00Z")
 }

@@ -25,15 +25,6 @@ spec:
     - jsonPath: .status.conditions[?(@.type=="Ready")].reason
       name: Reason
       type: string
-    - jsonPath: .status.retention.required
-      name: Required
-      type: string
-    - jsonPath: .status.retention.applicationPeriod
-      name: App-Period
-      type: string
-    - jsonPath: .status.retention.pruneAfter
-      name: Prune-After
-      type: string
     - jsonPath: .status.conditions[?(@.type=="PruningHealthy")].reason
       name: Pruning
       type: string
@@ -46,8 +37,24 @@ spec:
     - jsonPath: .status.warnings[0].reason
       name: Warning
       type: string
+    - jsonPath: .metadata.creationTimestamp
+      name: Age
+      type: date
+    - jsonPath: .status.retention.required
+      name: Required
+      priority: 1
+      type: string
+    - jsonPath: .status.retention.applicationPeriod
+      name: App-Period
+      priority: 1
+      type: string
+    - jsonPath: .status.retention.pruneAfter
+      name: Prune-After
+      priority: 1
+      type: string
     - jsonPath: .status.table.rows
       name: Rows
+      priority: 1
       type: integer
     - jsonPath: .status.pruning.nextRun
       name: Next-Prune
@@ -57,9 +64,6 @@ spec:
       name: Message
       priority: 1
       type: string
-    - jsonPath: .metadata.creationTimestamp
-      name: Age
-      type: date
     name: v1alpha1
     schema:
       openAPIV3Schema:
@@ -468,7 +472,8 @@ spec:
                     - message: maxDuration must be from 1s to 24h
                       rule: 'self.contains(''d'') ? self == ''1d'' : duration(self)
                         >= duration(''1s'') && duration(self) <= duration(''24h'')'
-                    - message: must be a duration such as 90s, 15m, 36h, 30d or 1d12h
+                    - message: must be a duration such as 90s, 15m, 36h, 1d12h or
+                        365d
                       rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}[hms]){0,3})$'')
                         || (self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
                         ? duration(self) >= duration(''0s'') : false)'
@@ -483,7 +488,8 @@ spec:
                         replication lag'
                       rule: 'self.contains(''d'') ? self != ''0d'' : duration(self)
                         > duration(''0s'')'
-                    - message: must be a duration such as 90s, 15m, 36h, 30d or 1d12h
+                    - message: must be a duration such as 90s, 15m, 36h, 1d12h or
+                        365d
                       rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}[hms]){0,3})$'')
                         || (self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
                         ? duration(self) >= duration(''0s'') : false)'
@@ -534,7 +540,8 @@ spec:
                     maxLength: 40
                     type: string
                     x-kubernetes-validations:
-                    - message: must be a duration such as 90s, 15m, 36h, 30d or 1d12h
+                    - message: must be a duration such as 90s, 15m, 36h, 1d12h or
+                        365d
                       rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}[hms]){0,3})$'')
                         || (self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
                         ? duration(self) >= duration(''0s'') : false)'
@@ -546,7 +553,8 @@ spec:
                     maxLength: 40
                     type: string
                     x-kubernetes-validations:
-                    - message: must be a duration such as 90s, 15m, 36h, 30d or 1d12h
+                    - message: must be a duration such as 90s, 15m, 36h, 1d12h or
+                        365d
                       rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}[hms]){0,3})$'')
                         || (self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
                         ? duration(self) >= duration(''0s'') : false)'
@@ -557,7 +565,8 @@ spec:
                     maxLength: 40
                     type: string
                     x-kubernetes-validations:
-                    - message: must be a duration such as 90s, 15m, 36h, 30d or 1d12h
+                    - message: must be a duration such as 90s, 15m, 36h, 1d12h or
+                        365d
                       rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}[hms]){0,3})$'')
                         || (self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
                         ? duration(self) >= duration(''0s'') : false)'
@@ -574,7 +583,7 @@ spec:
                     maxLength: 40
                     type: string
                     x-kubernetes-validations:
-                    - message: must be Never or a duration such as 168h or 30d
+                    - message: must be Never or a duration such as 168h or 365d
                       rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}[hms]){0,3})$'')
                         || (self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
                         ? duration(self) >= duration(''0s'') : self == ''Never'')'
@@ -594,7 +603,8 @@ spec:
                     maxLength: 40
                     type: string
                     x-kubernetes-validations:
-                    - message: must be a duration such as 90s, 15m, 36h, 30d or 1d12h
+                    - message: must be a duration such as 90s, 15m, 36h, 1d12h or
+                        365d
                       rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}[hms]){0,3})$'')
                         || (self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
                         ? duration(self) >= duration(''0s'') : false)'
@@ -813,8 +823,8 @@ spec:
                           maxLength: 40
                           type: string
                           x-kubernetes-validations:
-                          - message: must be a duration such as 90s, 15m, 36h, 30d
-                              or 1d12h
+                          - message: must be a duration such as 90s, 15m, 36h, 1d12h
+                              or 365d
                             rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}[hms]){0,3})$'')
                               || (self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
                               ? duration(self) >= duration(''0s'') : false)'
@@ -824,8 +834,8 @@ spec:
                           maxLength: 40
                           type: string
                           x-kubernetes-validations:
-                          - message: must be a duration such as 90s, 15m, 36h, 30d
-                              or 1d12h
+                          - message: must be a duration such as 90s, 15m, 36h, 1d12h
+                              or 365d
                             rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}[hms]){0,3})$'')
                               || (self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
                               ? duration(self) >= duration(''0s'') : false)'
@@ -835,8 +845,8 @@ spec:
                           maxLength: 40
                           type: string
                           x-kubernetes-validations:
-                          - message: must be a duration such as 90s, 15m, 36h, 30d
-                              or 1d12h
+                          - message: must be a duration such as 90s, 15m, 36h, 1d12h
+                              or 365d
                             rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}[hms]){0,3})$'')
                               || (self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
                               ? duration(self) >= duration(''0s'') : false)'
@@ -846,8 +856,8 @@ spec:
                           maxLength: 40
                           type: string
                           x-kubernetes-validations:
-                          - message: must be a duration such as 90s, 15m, 36h, 30d
-                              or 1d12h
+                          - message: must be a duration such as 90s, 15m, 36h, 1d12h
+                              or 365d
                             rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}[hms]){0,3})$'')
                               || (self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
                               ? duration(self) >= duration(''0s'') : false)'
@@ -859,8 +869,8 @@ spec:
                           maxLength: 40
                           type: string
                           x-kubernetes-validations:
-                          - message: must be a duration such as 90s, 15m, 36h, 30d
-                              or 1d12h
+                          - message: must be a duration such as 90s, 15m, 36h, 1d12h
+                              or 365d
                             rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}[hms]){0,3})$'')
                               || (self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
                               ? duration(self) >= duration(''0s'') : false)'
@@ -871,8 +881,8 @@ spec:
                           maxLength: 40
                           type: string
                           x-kubernetes-validations:
-                          - message: must be a duration such as 90s, 15m, 36h, 30d
-                              or 1d12h
+                          - message: must be a duration such as 90s, 15m, 36h, 1d12h
+                              or 365d
                             rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}[hms]){0,3})$'')
                               || (self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
                               ? duration(self) >= duration(''0s'') : false)'
@@ -890,8 +900,8 @@ spec:
                           maxLength: 40
                           type: string
                           x-kubernetes-validations:
-                          - message: must be a duration such as 90s, 15m, 36h, 30d
-                              or 1d12h
+                          - message: must be a duration such as 90s, 15m, 36h, 1d12h
+                              or 365d
                             rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}[hms]){0,3})$'')
                               || (self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
                               ? duration(self) >= duration(''0s'') : false)'
@@ -902,8 +912,8 @@ spec:
                           maxLength: 40
                           type: string
                           x-kubernetes-validations:
-                          - message: must be a duration such as 90s, 15m, 36h, 30d
-                              or 1d12h
+                          - message: must be a duration such as 90s, 15m, 36h, 1d12h
+                              or 365d
                             rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}[hms]){0,3})$'')
                               || (self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
                               ? duration(self) >= duration(''0s'') : false)'
@@ -918,7 +928,7 @@ spec:
                               type: string
                               x-kubernetes-validations:
                               - message: must be a duration such as 90s, 15m, 36h,
-                                  30d or 1d12h
+                                  1d12h or 365d
                                 rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}[hms]){0,3})$'')
                                   || (self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
                                   ? duration(self) >= duration(''0s'') : false)'
@@ -939,7 +949,7 @@ spec:
                               type: string
                               x-kubernetes-validations:
                               - message: must be a duration such as 90s, 15m, 36h,
-                                  30d or 1d12h
+                                  1d12h or 365d
                                 rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}[hms]){0,3})$'')
                                   || (self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
                                   ? duration(self) >= duration(''0s'') : false)'
@@ -958,7 +968,7 @@ spec:
                               type: string
                               x-kubernetes-validations:
                               - message: must be a duration such as 90s, 15m, 36h,
-                                  30d or 1d12h
+                                  1d12h or 365d
                                 rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}[hms]){0,3})$'')
                                   || (self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
                                   ? duration(self) >= duration(''0s'') : false)'
@@ -993,8 +1003,8 @@ spec:
                           maxLength: 40
                           type: string
                           x-kubernetes-validations:
-                          - message: must be a duration such as 90s, 15m, 36h, 30d
-                              or 1d12h
+                          - message: must be a duration such as 90s, 15m, 36h, 1d12h
+                              or 365d
                             rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}[hms]){0,3})$'')
                               || (self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
                               ? duration(self) >= duration(''0s'') : false)'
@@ -1005,8 +1015,8 @@ spec:
                           maxLength: 40
                           type: string
                           x-kubernetes-validations:
-                          - message: must be a duration such as 90s, 15m, 36h, 30d
-                              or 1d12h
+                          - message: must be a duration such as 90s, 15m, 36h, 1d12h
+                              or 365d
                             rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}[hms]){0,3})$'')
                               || (self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
                               ? duration(self) >= duration(''0s'') : false)'
@@ -1019,8 +1029,8 @@ spec:
                           maxLength: 40
                           type: string
                           x-kubernetes-validations:
-                          - message: must be a duration such as 90s, 15m, 36h, 30d
-                              or 1d12h
+                          - message: must be a duration such as 90s, 15m, 36h, 1d12h
+                              or 365d
                             rule: 'self.matches(''^(0d|[1-9][0-9]{0,4}d([0-9]{1,4}[hms]){0,3})$'')
                               || (self.matches(''^([0-9]+([.][0-9]+)?(ns|us|ms|s|m|h))+$'')
                               ? duration(self) >= duration(''0s'') : false)'
