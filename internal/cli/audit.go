@@ -32,38 +32,49 @@ type auditFlags struct {
 	list                                 bool
 }
 
-const auditHelp = `Compares the inbox table with the Doctrine queues in the same database. It counts the waiting
-messages whose records Symfony's garbage collection will delete, or may have deleted.
-A record of the last minute is ignored if its message has waited less than an hour, because the
-message may be about to be acknowledged. A record is not at risk if the operator or inbox prune
-has scanned its queue within 72 hours and half the retention. A message without an id that failed
-over 7 days ago is counted, but does not affect the exit code: its sender may have been fixed since.
+const auditHelp = `Finds the waiting messages whose retry could repeat their work. The inbox table has a record of each
+handled message, and that record makes Symfony skip the message if it arrives again. But Symfony
+deletes old records, even while their messages wait in a queue. This command counts the waiting
+messages whose records Symfony will delete, or may have deleted.
 
-It needs only SELECT on the tables, and the connection URL in ` + databaseURLVariable + `.
-It assumes Symfony's default retention of 7 days, and for --list the operator's of 162h. With -f,
-it uses the manifest's table and retention, and also reads its failure queues and outboxes in
-Redis or other databases.
+It reads the inbox table and the Doctrine queues in the same database. It needs only SELECT on these
+tables, and the connection URL in ` + databaseURLVariable + `. With -f, it takes the table and the
+retention from a manifest, and also reads its failure queues and outboxes in Redis or other databases.
+Without -f, it assumes that records last for Symfony's default of 7 days. --list then assumes 162h,
+after which the operator would delete them.
 
---list prints each failed message instead, with the row id that messenger:failed:retry takes, the
-time since it entered the queue, and a verdict for the transport in which it last failed:
+These messages do not count as at risk:
 
-  handled      It has a record. Do not retry it.
-  not-handled  It has no record, although one would still exist: its UUIDv7 id is younger than
-               the retention and than a surviving record of the transport, or the operator
-               renews its queue on time. With the operator, the id must also be younger than
-               the start of the complete records, which a loss or a restore moves forward.
-  unknown      Its record may be gone, or its failure stamps do not name exactly one transport.
-  no-id        It has no id, so the inbox cannot protect it.
-  unreadable   Its id cannot be read, as with a claim check or a custom serializer.
+  renewed      The operator or inbox prune keeps its record. Their last scan of its queue must be
+               younger than 72 hours, and younger than half the retention.
+  in progress  It was handled within the last minute, and has waited for less than an hour. Its
+               worker may be about to acknowledge it.
+  old, no id   It has no id and failed over 7 days ago. Its sender may have been fixed since.
 
-For the last three, only the application's data can tell whether the work was done. No verdict
-covers batch handlers, effects outside the transaction, deliveries before the message got its id or
-while the inbox was off, or the other transports that a retry with --redispatch reaches. If some
-records were lost and the operator did not notice, not-handled is invalid for earlier messages.
+--list prints each failed message instead. ROW is the id that messenger:failed:retry takes, and AGE
+is the time since the message entered the queue. Long class names are shortened, except with -o json.
+VERDICT says whether the transport in which the message last failed has handled it:
 
-A message without a readable failure stamp is listed if the manifest or --failure-queue names its
-queue, or if the name of its queue or table contains fail, dead, dlq or error.
-The list is printed after the scan, and needs about 1 KiB of memory per listed message.
+  handled      The inbox has a record of the message. Do not retry it.
+  not-handled  The inbox has no record, and would still have one if the message had been handled.
+               You can retry it. This verdict needs a UUIDv7 id, which shows when the message was sent.
+  unknown      The inbox cannot tell, for example because the record may have been deleted. The
+               reason is printed below the list.
+  no-id        The message has no id, so the inbox cannot record it.
+  unreadable   The id cannot be read, as with a claim check or a custom serializer.
+
+Before you retry a message with one of the last three verdicts, check in the application's data
+whether its work was done.
+
+not-handled can be wrong, for example if the inbox was switched off for a while, or if the queue was
+restored from a backup. All such cases are printed below the list. No verdict covers effects outside
+the transaction, such as HTTP calls, or a delivery before the message got its id. A retry with
+--redispatch also reaches the message's other transports, which the verdict does not cover either.
+
+A message counts as failed if it has Symfony's failure stamp. Without a readable stamp, it is listed if
+the manifest or --failure-queue names its queue. It is also listed if the name of its queue or table
+contains fail, dead, dlq or error. The list is printed after all queues were read, and needs about
+1 KiB of memory per message.
 
 ` + environmentHelp + `
 
@@ -191,11 +202,12 @@ func failureQueues(spec *v1alpha1.MessagingInboxSpec) (names []string) {
 // reportOmissions prints which messages the list leaves out, and fails if a queue was not read.
 func reportOmissions(command *cobra.Command, r audit.Report) error {
 	for _, queue := range r.Unlisted {
-		command.PrintErrf("Not listed: %s without a failure stamp in queue %q of %s. Use --failure-queue to list a queue.\n",
+		line := fmt.Sprintf("Not listed: %s without a failure stamp in queue %q of %s. Use --failure-queue to list a queue.",
 			display.Count(queue.Messages, "message"), queue.Name, display.OneLine(queue.Source.String()))
+		command.PrintErrln(wrap(line, listWidth, ""))
 	}
 	for _, line := range skippedTables(r) {
-		command.PrintErrln(line)
+		command.PrintErrln(wrap(line, listWidth, ""))
 	}
 	if len(r.Problems) > 0 {
 		return fmt.Errorf("the list is incomplete: %s", display.OneLine(strings.Join(r.Problems, "; ")))
@@ -246,7 +258,7 @@ func auditFindings(r audit.Report, retention time.Duration) []string {
 	}
 	if r.WithoutID > 0 {
 		lines = append(lines, fmt.Sprintf("Waiting messages without an id: %d", r.WithoutID),
-			"  They have no MessageIdStamp, so the inbox cannot protect them. Find them with inbox audit --list.")
+			"  They have no MessageIdStamp, so the inbox cannot protect them. inbox audit --list shows them.")
 	}
 	if !r.AtRisk {
 		verdict := "No message in these queues is at risk."
@@ -261,12 +273,13 @@ func auditFindings(r audit.Report, retention time.Duration) []string {
 			when = "in " + duration.HumanDuration(left)
 		}
 		lines = append(lines, fmt.Sprintf("Waiting messages that have a record: %d", r.WithRecord),
+			"  They were already handled, and only their records stop a retry from repeating the work.",
 			"  The first record can be deleted "+when+", with a retention of "+display.WithDays(retention)+".",
-			"  A later retry repeats the work. Run the operator, or inbox prune every hour, to renew these records.")
+			"  To keep these records, run the operator, or run inbox prune every hour.")
 	}
 	if r.OlderThanRecords > 0 {
 		lines = append(lines, fmt.Sprintf("Waiting messages older than the oldest record: at least %d", r.OlderThanRecords),
-			"  Their records may be gone. Check them with inbox audit --list before you retry them.")
+			"  If they were handled, their records may be gone. Check them with inbox audit --list before you retry them.")
 	}
 	for _, problem := range r.Problems {
 		lines = append(lines, "Incomplete: "+display.OneLine(problem))

@@ -6,39 +6,60 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strings"
 	"text/tabwriter"
 	"time"
+	"unicode/utf8"
 
 	"k8s.io/apimachinery/pkg/util/duration"
 
 	"github.com/messaginginbox/operator/internal/inbox/audit"
 )
 
-// alignedLines is the number of lines that are buffered to align their columns.
-const alignedLines = 1000
+const (
+	// alignedLines is the number of lines that are buffered to align their columns.
+	alignedLines = 1000
+	// listWidth is the width of the list. Only class names are shortened to fit it, so an unusually
+	// long id can exceed it.
+	listWidth = 100
+	// minClassWidth is the width below which no class name is shortened.
+	minClassWidth = 20
+	columnGap     = 2
+)
 
-// notHandledCaveat follows a table that has the verdict not-handled.
-const notHandledCaveat = "not-handled cannot know of a time with the inbox switched off, undeclared batch handlers, " +
-	"a restored queue, rows moved back from a copy of a queue table, " +
-	"a week's backlog in an unscanned queue, or an unnoticed loss of records."
-
-// listPrinter formats failed messages as a table or a JSON array. It keeps the text in memory until
-// the scan has ended, because a slow reader such as a pager would keep the queue table locked.
-type listPrinter struct {
-	table    *tabwriter.Writer
-	out      *bytes.Buffer
-	asJSON   bool
-	verdicts []string // if empty, all verdicts are printed
-	printed  int
-	caveat   bool // whether notHandledCaveat applies
+// notHandledExceptions are the cases in which the verdict not-handled is wrong.
+var notHandledExceptions = []string{
+	"the inbox was switched off for a while",
+	"a batch handler got the message, and the manifest lacks batchHandlers",
+	"the queue was restored from a backup, or refilled from a copy of its table",
+	"the message waited for a week in a queue that the operator does not scan",
+	"records were lost, and the operator did not notice",
 }
 
+const checkApplicationData = "Before you retry it, check in the application's data whether its work was done."
+
+// listPrinter formats failed messages as tables or a JSON array. It keeps them in memory until the
+// scan has ended, because a slow reader such as a pager would keep the queue table locked.
+type listPrinter struct {
+	asJSON   bool
+	verdicts []string // if empty, all verdicts are printed
+
+	json bytes.Buffer
+	// tables has the rows of each queue by heading. Row ids are unique only within a queue's source.
+	tables map[string][]listRow
+	// found has the verdicts that occur, and reasons the reasons for Unknown, in the order of their numbers.
+	found   map[audit.Verdict]bool
+	reasons []string
+}
+
+// listRow holds the cells of one message.
+type listRow struct{ row, age, class, id, verdict string }
+
 func newListPrinter(format string, verdicts []string) *listPrinter {
-	out := &bytes.Buffer{}
 	return &listPrinter{
-		table: tabwriter.NewWriter(out, 0, 0, 2, ' ', 0), out: out, asJSON: format == outputJSON, verdicts: verdicts,
+		asJSON: format == outputJSON, verdicts: verdicts, tables: map[string][]listRow{}, found: map[audit.Verdict]bool{},
 	}
 }
 
@@ -46,29 +67,30 @@ func (p *listPrinter) print(e audit.Entry, now time.Time) error {
 	if len(p.verdicts) > 0 && !slices.Contains(p.verdicts, string(e.Verdict)) {
 		return nil
 	}
-	p.printed++
+	p.found[e.Verdict] = true
 	if p.asJSON {
 		return p.printElement(e)
 	}
-	if p.printed == 1 {
-		_, _ = fmt.Fprintln(p.table, "ROW\tQUEUE\tCLASS\tAGE\tMESSAGE ID\tVERDICT") // Flush reports write errors.
-	}
-	p.caveat = p.caveat || e.Verdict == audit.NotHandled
-	queue := e.Queue
-	if !strings.HasSuffix(e.Source, ".messenger_messages") { // Row ids are unique only within a source.
-		queue += " (" + e.Source + ")"
-	}
-	age := "-"
+	row := listRow{row: e.Row, age: "-", class: cmp.Or(e.Class, "-"), id: cmp.Or(e.MessageID, "-"), verdict: string(e.Verdict)}
 	if !e.Queued.IsZero() {
-		age = duration.HumanDuration(max(now.Sub(e.Queued), 0))
+		row.age = duration.HumanDuration(max(now.Sub(e.Queued), 0))
 	}
-	_, _ = fmt.Fprintf(p.table, "%s\t%s\t%s\t%s\t%s\t%s\n",
-		e.Row, queue, cmp.Or(e.Class, "-"), age, cmp.Or(e.MessageID, "-"), verdictText(e.Finding))
-	if p.printed%alignedLines == 0 {
-		return p.table.Flush()
+	if e.Verdict == audit.Unknown {
+		if !slices.Contains(p.reasons, e.Reason) {
+			p.reasons = append(p.reasons, e.Reason)
+		}
+		row.verdict = unknownLabel(slices.Index(p.reasons, e.Reason))
 	}
+	heading := e.Source + ":"
+	if e.Queue != "" {
+		heading = fmt.Sprintf("Queue %q in %s:", e.Queue, e.Source)
+	}
+	p.tables[heading] = append(p.tables[heading], row)
 	return nil
 }
+
+// unknownLabel returns the verdict that refers to the reason with the given index.
+func unknownLabel(index int) string { return fmt.Sprintf("%s (%d)", audit.Unknown, index+1) }
 
 func (p *listPrinter) printElement(e audit.Entry) error {
 	encoded, err := json.Marshal(e)
@@ -76,37 +98,95 @@ func (p *listPrinter) printElement(e audit.Entry) error {
 		return err
 	}
 	separator := ","
-	if p.printed == 1 {
+	if p.json.Len() == 0 {
 		separator = "["
 	}
-	_, err = fmt.Fprintf(p.out, "%s\n%s", separator, encoded)
+	_, err = fmt.Fprintf(&p.json, "%s\n%s", separator, encoded)
 	return err
 }
 
 // finish writes the list to out.
 func (p *listPrinter) finish(out io.Writer) error {
 	switch {
-	case p.asJSON && p.printed == 0:
+	case p.asJSON && len(p.found) == 0:
 		return printLine(out, "[]")
 	case p.asJSON:
-		p.out.WriteString("\n]\n")
-	case p.printed == 0:
+		p.json.WriteString("\n]\n")
+		_, err := p.json.WriteTo(out)
+		return err
+	case len(p.found) == 0:
 		return printLine(out, "No messages to list.")
 	}
-	_ = p.table.Flush() // A write to a buffer cannot fail.
-	if p.caveat {
-		p.out.WriteString("\n" + notHandledCaveat + "\n")
+	var text bytes.Buffer
+	for _, heading := range slices.Sorted(maps.Keys(p.tables)) {
+		text.WriteString(wrap(heading, listWidth, "") + "\n")
+		writeListTable(&text, p.tables[heading])
+		text.WriteString("\n")
 	}
-	_, err := p.out.WriteTo(out)
+	text.WriteString(wrap(p.legend(), listWidth, ""))
+	_, err := text.WriteTo(out)
 	return err
 }
 
-func verdictText(f audit.Finding) string {
-	switch {
-	case f.Verdict == audit.Handled:
-		return "handled: do not retry"
-	case f.Reason != "":
-		return string(f.Verdict) + ": " + f.Reason
+// writeListTable aligns the rows below a header. Class names get the width that the other columns leave.
+func writeListTable(text *bytes.Buffer, messages []listRow) {
+	rows := append([]listRow{{"ROW", "AGE", "CLASS", "MESSAGE ID", "VERDICT"}}, messages...)
+	var widths [4]int
+	for _, r := range rows {
+		for i, cell := range []string{r.row, r.age, r.id, r.verdict} {
+			widths[i] = max(widths[i], utf8.RuneCountInString(cell))
+		}
 	}
-	return string(f.Verdict)
+	classWidth := listWidth
+	for _, width := range widths {
+		classWidth -= width + columnGap
+	}
+	classWidth = max(classWidth, minClassWidth)
+
+	table := tabwriter.NewWriter(text, 0, 0, columnGap, ' ', 0) // A write to a buffer cannot fail.
+	for i, r := range rows {
+		_, _ = fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\n", r.row, r.age, shortenClass(r.class, classWidth), r.id, r.verdict)
+		if (i+1)%alignedLines == 0 {
+			_ = table.Flush()
+		}
+	}
+	_ = table.Flush()
+}
+
+// shortenClass drops the namespace of a class that is too long, and then the end of its name.
+func shortenClass(class string, width int) string {
+	if utf8.RuneCountInString(class) <= width {
+		return class
+	}
+	name := []rune(class[strings.LastIndexByte(class, '\\')+1:])
+	if len(name) <= width {
+		return string(name)
+	}
+	return string(name[:width-len("...")]) + "..."
+}
+
+// legend explains the verdicts that occur in the list.
+func (p *listPrinter) legend() string {
+	text := "What the verdicts mean:\n"
+	line := func(label, meaning string) { text += fmt.Sprintf("  %-11s  %s\n", label, meaning) }
+	if p.found[audit.Handled] {
+		line(string(audit.Handled), "The inbox has a record of the message: do not retry it.")
+	}
+	if p.found[audit.NotHandled] {
+		line(string(audit.NotHandled), "The inbox has no record of the message, and would still have one if it had been handled. "+
+			"You can retry it, but effects outside the transaction, such as HTTP calls, may repeat. This verdict can be wrong if:")
+		for _, exception := range notHandledExceptions {
+			line("", "- "+exception)
+		}
+	}
+	for i, reason := range p.reasons {
+		line(unknownLabel(i), reason+" "+checkApplicationData)
+	}
+	if p.found[audit.NoID] {
+		line(string(audit.NoID), "The message has no id, so the inbox cannot record it. "+checkApplicationData)
+	}
+	if p.found[audit.Unreadable] {
+		line(string(audit.Unreadable), "The id of the message cannot be read. "+checkApplicationData)
+	}
+	return text
 }

@@ -22,6 +22,9 @@ import (
 	"github.com/messaginginbox/operator/test/symfony"
 )
 
+// listedRow matches a whole row of the list.
+var listedRow = regexp.MustCompile(`(?m)^\d+ .* (handled|unknown \(\d\))$`)
+
 func auditList(t *testing.T, url string, flags ...string) []audit.Entry {
 	t.Helper()
 	arguments := append([]string{"audit", "--list", "-o", "json"}, flags...)
@@ -79,14 +82,15 @@ func TestAuditList_YearsOldFailureQueue(t *testing.T) {
 			must.Equal(t, got.Verdict, want, name)
 		}
 	}
-	finish(t, command(url, "audit", "--list"), nil).must(t, exitDone, "3y", plain.ID, "handled: do not retry")
+	finish(t, command(url, "audit", "--list"), nil).must(t, exitDone, "3y", plain.ID, " handled\n", "do not retry")
 
 	for _, entry := range auditList(t, url, "--verdict", "unreadable") {
 		must.Get(conn.Exec(t.Context(), `DELETE FROM messenger_messages WHERE id::text = $1`, entry.Row)).Or(t)
 	}
 	readme := must.Get(os.ReadFile("../../README.md")).Or(t)
+	example := regexp.MustCompile("(?s)```yaml\n(apiVersion: messaginginbox.*?)```").FindSubmatch(readme)[1]
 	file := filepath.Join(t.TempDir(), "inbox.yaml")
-	must.Succeed(t, os.WriteFile(file, regexp.MustCompile("(?s)```yaml\n(.*?)```").FindSubmatch(readme)[1], 0o600))
+	must.Succeed(t, os.WriteFile(file, example, 0o600))
 	prune := command(url, "prune", "-f", file, "-o", "json")
 	first := finish(t, prune, nil).must(t, exitDone).report(t)
 	must.Equal(t, first.Scan.RecordsRenewed, int64(2*len(ids)), "renewed records")
@@ -121,8 +125,8 @@ func TestAuditList_UsesLatestStampAndSelectsFailedMessages(t *testing.T) {
 
 	enqueue("evil\x1b[2J\n", "\x1b[2J\t\n", 2500, "a")
 	o := finish(t, command(url, "audit", "--list"), nil).must(t, exitDone,
-		`App\Message\Order`, "handled: do not retry", `Not listed: 1 message without a failure stamp in queue "parked"`)
-	must.Equal(t, strings.Count(o.stdout, "\n"), 1+2+2500, "lines")
+		`App\Message\Order`, " handled\n", "do not retry", `Not listed: 1 message without a failure stamp in queue "parked"`)
+	must.Equal(t, len(listedRow.FindAllString(o.stdout, -1)), 2+2500, "rows")
 	must.Equal(t, strings.ContainsAny(o.stdout, "\x1b{"), false, "an escape or a payload is printed")
 
 	finish(t, command(url, "audit", "--list", "--queue-table", "missing"), nil).must(t, exitFailure, "list is incomplete")
@@ -142,7 +146,7 @@ func TestAuditList_HoldsNoLockWhileReaderWaits(t *testing.T) {
 
 	pgtest.ExecuteAt(t, url, "SET lock_timeout = '1s'", "ALTER TABLE messenger_messages ADD priority int")
 
-	must.Equal(t, strings.Count(string(must.Get(io.ReadAll(pager)).Or(t)), "\n"), 1+5000, "lines")
+	must.Equal(t, len(listedRow.FindAll(must.Get(io.ReadAll(pager)).Or(t), -1)), 5000, "rows")
 	must.Succeed(t, list.Wait())
 }
 
@@ -225,7 +229,7 @@ func TestAuditList_TrustsRenewalUntilOutageOrRestore(t *testing.T) {
 			enqueue(2, "async")
 			enqueue(2, "batch")
 			mustHaveVerdicts(t, auditList(t, url), unknown, notHandled, notHandled, unknown)
-			finish(t, command(url, "audit", "--list"), nil).must(t, exitDone, notHandledCaveat)
+			finish(t, command(url, "audit", "--list"), nil).must(t, exitDone, notHandledExceptions...)
 			finish(t, command(url, "audit"), nil).must(t, exitFailure, "older than the oldest record: at least 1\n")
 
 			pgtest.Execute(t, conn, `INSERT INTO messenger_inbox VALUES ('async', '2', now() - interval '1 day')`)

@@ -38,7 +38,7 @@ type Finding struct {
 	// RecordExpires is set for Handled. It is when the record expires unless it is renewed, and can be
 	// in the past.
 	RecordExpires time.Time `json:"recordExpires,omitzero"`
-	// Reason is set for Unknown. It names the missing evidence.
+	// Reason is set for Unknown. It names the missing evidence, in whole sentences.
 	Reason string `json:"reason,omitempty"`
 }
 
@@ -70,30 +70,32 @@ func evaluate(m queuescan.Message, e evidence) Finding {
 	case len(m.IDs) == 0:
 		return Finding{Verdict: NoID}
 	case m.ID == "":
-		return unknown("the id is ambiguous")
+		return unknown("The message contains several ids, and it is not clear which one is its own.")
 	case m.FailedIn == "":
-		return unknown("no readable failure stamp")
+		return unknown("The message has no readable failure stamp, which would name the transport in which it failed.")
 	case e.disabled:
-		return unknown("the transport has no inbox")
+		return unknown("The message failed in a transport that has no inbox.")
 	case !e.record.IsZero():
 		return Finding{Verdict: Handled, RecordExpires: e.record.Add(e.retention).UTC()}
 	case m.FailedElsewhere:
-		return unknown("it also failed in another transport")
+		return unknown("The message also failed in another transport, which may have handled it.")
 	case e.batched:
-		return unknown("batch handlers leave no record")
+		return unknown("The message failed in a transport with batch handlers, which leave no record.")
 	// Created restarts at each retry, so only the id can say when the message was first sent. An id
 	// that is younger than its row does not.
 	case sent.IsZero(), sent.Sub(earliest(e.now, m.Created)) > clockSkew:
-		return unknown("the record may be gone (first send time unknown)")
+		return unknown("The id does not show when the message was first sent, so its record may have expired.")
 	case !e.renewed && e.now.Sub(sent) >= e.retention-clockSkew:
-		return unknown("the record may be gone (older than the retention)")
+		return unknown("The message is older than the retention, so its record may have been deleted.")
 	// An older record shows that the inbox was in use when the message was sent, and has not been
 	// emptied or purged that far since. Renewal cannot fake this, because it makes records younger.
 	case !e.renewed && (e.oldest.IsZero() || sent.Sub(e.oldest) < clockSkew):
-		return unknown("the record may be gone (older than the transport's records)")
+		return unknown("The transport has no record that is older than the message, " +
+			"so the inbox may have been off or emptied since it was sent.")
 	// Both kinds of evidence need this. After a restore, old records survive although newer ones are gone.
 	case sent.Sub(e.completeSince) <= clockSkew:
-		return unknown("the record may be gone (older than the complete records)")
+		return unknown("The message dates from before renewal began, or from before a gap in renewal, a loss or a restore, " +
+			"so its record may have been deleted.")
 	}
 	return Finding{Verdict: NotHandled}
 }
