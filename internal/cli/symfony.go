@@ -62,6 +62,9 @@ func newImportCommand() *cobra.Command {
 		Long: `Prints a MessagingInbox manifest for a Symfony application. The manifest contains no credentials.
 Facts that only you know become TODO comments, and are also listed on standard error.
 
+With --secret or --namespace, standard error has the kubectl commands that create the missing Secrets.
+Without them, it lists the environment variables that inbox check and inbox prune need.
+
 The findings of inbox lint also go to standard error. They concern the application and not the
 manifest, so the exit code stays 0; use inbox lint to fail a pipeline. Exit code 1 means that there
 is no manifest to apply.` + symfonyInputHelp,

@@ -58,6 +58,8 @@ type section struct {
 	todos  []string
 	// required is the path of a field without which the manifest must not be applied, if any.
 	required string
+	// url describes the URL with which a transport is observed. It is empty if none is needed.
+	url string
 }
 
 type field struct {
@@ -198,7 +200,7 @@ func (r *Result) importDatabase() {
 	needsKey := key == "" && variable != "DATABASE_URL"
 	switch {
 	case name == "":
-		name = r.secretFor("database", "", "the URL of Doctrine connection "+r.inbox.Connection)
+		name = r.secretFor("database", "", r.databaseURL())
 	case needsKey && variable != "":
 		key = variable // By default the operator would read DATABASE_URL, which is another database.
 	case needsKey:
@@ -208,6 +210,9 @@ func (r *Result) importDatabase() {
 	r.shared.set("database.secretRef.name", name, "", nil)
 	r.shared.set("database.secretRef.key", key, "", nil)
 }
+
+// databaseURL describes the URL of the inbox's database.
+func (r *Result) databaseURL() string { return "the URL of Doctrine connection " + r.inbox.Connection }
 
 // tableName matches an unquoted table name with an optional schema.
 var tableName = regexp.MustCompile(`^(?:([a-z_][a-z0-9_$]*)\.)?([a-z_][a-z0-9_$]*)$`)
@@ -226,7 +231,7 @@ func (r *Result) importInbox() {
 			r.reject(t.Get("inbox", "table_name"), notTableName)
 			return
 		}
-		periods = append(periods, r.duration(t.Get("inbox", "retention"), time.Second, redelivery.DefaultInboxRetention))
+		periods = append(periods, r.retention(t))
 	}
 	if len(periods) == 0 {
 		r.note("No transport has inbox: true, so the manifest protects nothing yet.")
@@ -239,15 +244,31 @@ func (r *Result) importInbox() {
 	r.shared.set("retention.applicationPeriod", slices.Min(periods), redelivery.DefaultInboxRetention, equal)
 	if slices.Min(periods) > redelivery.DefaultInboxRetention {
 		r.note("The operator prunes after spec.retention.period (168h by default), even if inbox.retention is longer. " +
-			"Declare every failure queue outside the inbox's schema.")
+			"It keeps the records of the messages that it finds in a queue, " +
+			"so declare every failure queue that is outside the inbox table's PostgreSQL schema.")
 	} else if r.Unsupported == nil {
 		r.advice = retentionAdvice
 	}
 }
 
-const retentionAdvice = `We recommend a long inbox.retention, such as a year, so that an operator outage loses nothing.
-Change Symfony first, then retention.applicationPeriod. The operator still prunes after 7 days
-by default, so declare every failure queue outside the inbox's schema.`
+// retention returns the inbox.retention of a transport.
+func (r *Result) retention(t *messenger.Transport) time.Duration {
+	value := t.Get("inbox", "retention")
+	if !value.IsSet() {
+		return redelivery.DefaultInboxRetention
+	}
+	retention, ok := value.Duration(time.Second)
+	if !ok {
+		r.reject(value, "must be a number of seconds, such as 31536000 for a year.")
+	}
+	return retention
+}
+
+const retentionAdvice = `We recommend that Symfony keeps records for a year, which leaves more time to fix an operator outage:
+  1. In messenger.yaml, set "inbox: {retention: 31536000}" on each transport with an inbox, and deploy it.
+  2. Then set "retention: {applicationPeriod: 365d}" in the spec below.
+By default the operator still prunes records after 7 days, unless it finds their messages in a queue.
+So declare every failure queue that is outside the inbox table's PostgreSQL schema.`
 
 // importSchemaPolicy leaves the table to Doctrine migrations. If the operator created it first, the
 // application's next migration would fail on its CREATE TABLE.

@@ -130,7 +130,7 @@ func TestImport_RequiresReplayWindow(t *testing.T) {
 func TestImport_SharesSecretsPerBroker(t *testing.T) {
 	config := load(t, `a: 'amqp://u:S3cr3t@h/%2f/a', b: 'amqp://h:5672/%2f/b', c: 'amqp://other/%2f/c', d: 'redis://h/d',
 		e: 'redis://h/e/group', f: 'redis://h/f?dbindex=1', g: {dsn: 'doctrine://ledger', outbox: 'redis://S3cr3t@h/o'}`)
-	result, text := render(t, config, Options{Name: "s"})
+	result, text := render(t, config, Options{Name: "s", Namespace: "shop"})
 	var names []string
 	for _, transport := range result.Spec.Transports {
 		names = append(names, transport.Observe.SecretRef.Name)
@@ -138,6 +138,26 @@ func TestImport_SharesSecretsPerBroker(t *testing.T) {
 	must.Equal(t, strings.Join(names, " "), "s-amqp s-amqp s-amqp-2 s-redis s-redis s-redis-2 s-database-2 s-redis")
 	must.Equal(t, strings.Count(result.Messages(), "kubectl create secret"), 6)
 	must.Equal(t, strings.Contains(text+result.Messages(), "S3cr3t"), false, "the password is printed")
+}
+
+func TestImport_MentionsKubectlOnlyWithSecretOrNamespace(t *testing.T) {
+	config := load(t, `async: {dsn: 'doctrine://default', inbox: true, failure_transport: failed-mail},
+		failed-mail: 'redis://S3cr3t@h/failed', events: 'redis://S3cr3t@h/events'`)
+	for _, options := range []Options{{Secret: "shop-env"}, {Namespace: "shop"}} {
+		result, _ := render(t, config, options)
+		must.Contain(t, result.Messages(), "kubectl create secret")
+		must.Equal(t, strings.Contains(result.Messages(), "INBOX_"), false, result.Messages())
+	}
+
+	result, _ := render(t, config, Options{})
+	must.Contain(t, result.Messages(), `Set:
+  INBOX_DATABASE_URL='<the URL of Doctrine connection default>'
+  INBOX_QUEUE_FAILED_MAIL_URL='<the DSN of failed-mail>'
+  INBOX_QUEUE_EVENTS_URL='<the DSN of events>'
+`)
+	for _, unwanted := range []string{"kubectl", "Secret", "S3cr3t"} {
+		must.Equal(t, strings.Contains(result.Messages(), unwanted), false, unwanted)
+	}
 }
 
 func TestImport_SelectsInbox(t *testing.T) {

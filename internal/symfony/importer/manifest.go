@@ -12,6 +12,7 @@ import (
 
 	"github.com/messaginginbox/operator/api/v1alpha1"
 	"github.com/messaginginbox/operator/internal/display"
+	"github.com/messaginginbox/operator/internal/run/runconfig"
 )
 
 // Manifest returns the resource as YAML. It omits defaults, and has TODOs and advice as comments.
@@ -105,7 +106,7 @@ func (r *Result) secretFor(kind, server, content string) string {
 	return name
 }
 
-// Messages returns the TODOs, the notes and the commands that create the Secrets, one per line.
+// Messages returns the TODOs, the notes and how to provide the URLs, one per line.
 func (r *Result) Messages() string {
 	var out strings.Builder
 	for _, todo := range r.shared.todos {
@@ -119,12 +120,41 @@ func (r *Result) Messages() string {
 	for _, note := range r.notes {
 		fmt.Fprintf(&out, "note: %s\n", note)
 	}
+	forKubernetes := r.options.Secret != "" || r.options.Namespace != ""
+	if forKubernetes {
+		return out.String() + r.secretCommands()
+	}
+	return out.String() + r.variableNotes()
+}
+
+// secretCommands returns the commands that create the Secrets.
+func (r *Result) secretCommands() string {
 	command := "kubectl create secret generic"
 	if r.options.Namespace != "" {
 		command += " --namespace " + r.options.Namespace
 	}
+	var out strings.Builder
 	for _, s := range r.secrets {
-		fmt.Fprintf(&out, "run: %s %s --from-literal=url='<%s>'\n", command, s.name, strings.ReplaceAll(s.content, "'", ""))
+		fmt.Fprintf(&out, "run: %s %s --from-literal=url=%s\n", command, s.name, placeholder(s.content))
 	}
 	return out.String()
+}
+
+// variableNotes lists the environment variables from which the CLI reads the URLs.
+func (r *Result) variableNotes() string {
+	var out strings.Builder
+	out.WriteString("note: inbox check and inbox prune read their URLs from the environment. Set:\n")
+	fmt.Fprintf(&out, "  %s=%s\n", runconfig.DatabasePrefix+runconfig.URLSuffix, placeholder(r.databaseURL()))
+	for i, queue := range runconfig.Queues(r.Spec) {
+		if url := r.transports[i].url; url != "" {
+			fmt.Fprintf(&out, "  %s=%s\n", queue.EnvPrefix+runconfig.URLSuffix, placeholder(url))
+		}
+	}
+	out.WriteString("note: If you deploy to Kubernetes, import again with --namespace or --secret.\n")
+	return out.String()
+}
+
+// placeholder formats the description of a value as one word for a shell.
+func placeholder(description string) string {
+	return "'<" + strings.ReplaceAll(description, "'", "") + ">'"
 }

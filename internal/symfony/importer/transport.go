@@ -163,10 +163,11 @@ func (r *Result) importObserve(s *section, t *messenger.Transport) {
 		r.note("Transport %q is not observed, because its options select the server. Move them into the DSN.", t.Name)
 		return
 	case !isDoctrine:
-		s.set("observe.secretRef.name", r.secretFor(string(t.Type), t.BrokerID(), brokerURL(t)), "", nil)
+		s.url = brokerURL(t)
+		s.set("observe.secretRef.name", r.secretFor(string(t.Type), t.BrokerID(), s.url), "", nil)
 	case t.Connection() != r.inbox.Connection:
-		name := r.secretFor("database", t.Connection(), "the URL of the Doctrine connection of "+t.Name)
-		s.set("observe.secretRef.name", name, "", present)
+		s.url = "the URL of the Doctrine connection of " + t.Name
+		s.set("observe.secretRef.name", r.secretFor("database", t.Connection(), s.url), "", present)
 	}
 	queue := queues[0]
 	s.set("observe.queue", r.name(queue.Name), "", equalIfSet)

@@ -39,9 +39,10 @@ var transactionMissing = &Rule{
 	ID:       "inbox-without-transaction",
 	Severity: Error,
 	Summary:  "The default bus opens no transaction, so the inbox fails every message.",
-	Fix:      "Add the middleware doctrine_transaction or doctrine_dbal_transaction. Ignore this rule if yours does the same.",
-	Causes:   []*Rule{fileNotRead},
-	check:    func(s *subject, report reporter) { s.requireTransaction(s.Buses[:1], report) },
+	Fix: "Add the middleware doctrine_transaction or doctrine_dbal_transaction to the bus. " +
+		"If your own middleware opens the transaction, pass --ignore inbox-without-transaction to inbox lint.",
+	Causes: []*Rule{fileNotRead},
+	check:  func(s *subject, report reporter) { s.requireTransaction(s.Buses[:1], report) },
 }
 
 // transactionNotFound replaces transactionMissing while an unread file may add the middleware.

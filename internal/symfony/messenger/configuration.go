@@ -42,9 +42,10 @@ func (c *Configuration) DumpAdvice() string {
 // Advice returns a sentence that says how to provide an unknown value.
 func (c *Configuration) Advice(value Value) string {
 	if names := value.MissingVariables(); len(names) > 0 {
-		advice := "Pass --set-env " + strings.Join(names, "=VALUE --set-env ") + "=VALUE (credentials are not needed)."
+		advice := "Pass --set-env " + strings.Join(names, "=VALUE --set-env ") + "=VALUE with what production uses. " +
+			"You can leave out credentials."
 		if slices.Contains(c.Assumed, names[0]) {
-			return "The value in .env or the default says nothing about production. " + advice
+			return "The value of " + names[0] + " in .env, or its default, was ignored because production may use another one. " + advice
 		}
 		return advice
 	}
