@@ -157,7 +157,8 @@ func TestStatus_OutageIsWrittenOnce(t *testing.T) {
 func TestStatus_OfHealthyResourceIsShortAndCurrent(t *testing.T) {
 	t.Parallel()
 	readme := must.Get(os.ReadFile("../README.md")).Or(t)
-	example := must.Get(manifest.Parse("README.md", regexp.MustCompile("(?s)```yaml\n(.*?)```").FindSubmatch(readme)[1])).Or(t)[0]
+	block := regexp.MustCompile("(?s)```yaml\n(apiVersion: messaginginbox.*?)```").FindSubmatch(readme)[1]
+	example := must.Get(manifest.Parse("README.md", block)).Or(t)[0]
 	s := newHarness(t, "")
 	change(t, s.inbox, func(spec *v1alpha1.MessagingInboxSpec) {
 		*spec = example.Spec

@@ -72,7 +72,7 @@ func mustDetectPurge(t *testing.T, s *harness) {
 	pgtest.ExecuteAt(t, target,
 		"DELETE FROM messenger_inbox WHERE handled_at < now() AT TIME ZONE 'utc' - interval '167 hours'")
 	s.step(t)
-	s.mustWarn(t, v1alpha1.ReasonForeignPurge, "should last 336h", "at most 167h old", "applicationPeriod")
+	s.mustWarn(t, v1alpha1.ReasonForeignPurge, "should last 336h", "after 167h or less", "applicationPeriod")
 	s.mustBe(t, v1alpha1.ConditionReady, metav1.ConditionTrue, v1alpha1.ReasonSucceeded)
 	if observed := s.state().History.EarlyPurge; observed == nil || observed.Age.Truncate(time.Minute) != 167*time.Hour {
 		t.Errorf("early purge = %v, want 167h", observed)

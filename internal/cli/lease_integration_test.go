@@ -134,7 +134,7 @@ func TestPrune_ReportsMissedDeadlineDespiteNewTransport(t *testing.T) {
 // leaseCommand returns the arguments of the release-lease command that a warning names.
 func leaseCommand(t *testing.T, output string) []string {
 	t.Helper()
-	found := regexp.MustCompile(`inbox (release-lease [0-9a-f]{10} -f \S+) `).FindStringSubmatch(strings.Join(strings.Fields(output), " "))
+	found := regexp.MustCompile(`inbox (release-lease [0-9a-f]{10} -f \S+)`).FindStringSubmatch(strings.Join(strings.Fields(output), " "))
 	if found == nil {
 		t.Fatalf("no release-lease command in:\n%s", output)
 	}

@@ -89,13 +89,15 @@ func anyBlocking(findings []Finding) bool {
 // Such findings never advise changing columns or keys, because that could break the application.
 const checkTableName = "Check that spec.table describes the table of Symfony's inbox."
 
+const checkDatabase = "If that is the wrong database, correct the connection URL."
+
 // Compare returns the differences between the observed table and the contract, and a plan for those
 // that the operator can fix. It is a pure function.
 func Compare(c Contract, o Observed) Verdict {
 	switch {
 	case !o.SchemaExists:
-		return refuse(ReasonSchemaNotFound, "Schema %s does not exist. Set spec.database.schema to an existing schema.",
-			quote(c.Schema))
+		return refuse(ReasonSchemaNotFound, "Schema %s does not exist in database %s. "+checkDatabase+
+			" Otherwise set spec.database.schema to an existing schema.", quote(c.Schema), quote(o.Database))
 	case !o.Exists:
 		return compareMissingTable(c, o)
 	case o.Kind != KindTable && o.Kind != KindPartitioned:
@@ -153,7 +155,8 @@ func compareMissingTable(c Contract, o Observed) Verdict {
 				"If spec.database.schema is right, create the table in an application migration.",
 			c.QualifiedTable(), o.ResolvedTable)
 	}
-	missing := blocking(ReasonTableMissing, "Table %s does not exist.", c.QualifiedTable())
+	missing := blocking(ReasonTableMissing, "Table %s does not exist in database %s. "+checkDatabase,
+		c.QualifiedTable(), quote(o.Database))
 	return Verdict{Findings: []Finding{missing}, Plan: Plan{Steps: planTable(c)}}
 }
 
@@ -167,7 +170,7 @@ func compareTable(c Contract, o Observed) []Finding {
 	}
 	if o.Persistence != Permanent {
 		findings = append(findings, blocksOnlyDeletion(ReasonUnloggedTable, "%s is %s, so a server crash would delete every record. "+
-			"Run ALTER TABLE %s SET LOGGED.", c.QualifiedTable(), o.Persistence, c.QualifiedTable()))
+			"Run ALTER TABLE %s SET LOGGED to prevent that.", c.QualifiedTable(), o.Persistence, c.QualifiedTable()))
 	}
 	if o.RowSecurity.Active {
 		findings = append(findings,
@@ -183,7 +186,7 @@ func compareTable(c Contract, o Observed) []Finding {
 	if o.NoReplicaIdentity != "" {
 		findings = append(findings, blocking(ReasonReplicaIdentityMissing,
 			"%s is published without a replica identity, so PostgreSQL refuses to delete from it. "+
-				"Run ALTER TABLE %[1]s REPLICA IDENTITY FULL.", o.NoReplicaIdentity))
+				"Run ALTER TABLE %[1]s REPLICA IDENTITY FULL to give it one.", o.NoReplicaIdentity))
 	}
 	if names := slices.Concat(o.Triggers, o.Rules); len(names) > 0 {
 		findings = append(findings, advisory(ReasonTriggersOrRules,

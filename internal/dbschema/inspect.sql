@@ -47,6 +47,7 @@ WITH RECURSIVE namespace AS (
 	WHERE p.datname = current_database()
 )
 SELECT json_build_object(
+	'database', current_database(),
 	'schemaExists', EXISTS (SELECT FROM namespace),
 	'exists', EXISTS (SELECT FROM relation) OR EXISTS (
 		SELECT FROM pg_catalog.pg_type t JOIN namespace n ON t.typnamespace = n.oid

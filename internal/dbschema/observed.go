@@ -27,6 +27,8 @@ const (
 
 // Observed is a snapshot of the table's catalog entries.
 type Observed struct {
+	// Database is the name of the database that was inspected.
+	Database string `json:"database"`
 	// SchemaExists reports whether the contract's schema exists.
 	SchemaExists bool `json:"schemaExists"`
 	// Exists reports whether any relation or type has the table's name.

@@ -130,7 +130,7 @@ func (r *Resource) backlog(observations Observations) *v1alpha1.Warning {
 	case r.State.Backlog > r.Spec.Retention.ApplicationPeriod.Duration():
 		warning.Critical = true
 		warning.HoldsDeletion = true
-		risk = "Symfony may delete its record, and nothing is pruned until it is handled."
+		risk = "Symfony may delete its record meanwhile, so it can be handled twice. Nothing is pruned while it waits."
 	case r.State.Required != nil:
 		risk = "The retention still covers it."
 	}

@@ -119,7 +119,8 @@ func (e *evaluation) planAdvice() string {
 	case schema.Building != "":
 		return schema.Building
 	case spec.Schema.Policy == v1alpha1.SchemaPolicyObserve:
-		return "spec.schema.policy is Observe, so add the SQL to your own migration. " + advice.findPlanSQL
+		return "spec.schema.policy is Observe, so the operator does not create or change the table. " +
+			"Add the SQL to your own migration. " + advice.findPlanSQL
 	case spec.Suspend:
 		return "Set spec.suspend to false to apply " + advice.planSQL + "."
 	case schema.ApplyFailure != nil:

@@ -62,15 +62,16 @@ func (r *Resource) renewalOverdue(f warningEvidence) *v1alpha1.Warning {
 	case status.Deadline != nil && f.Now.After(status.Deadline.Time):
 		return &v1alpha1.Warning{
 			Reason: v1alpha1.ReasonRenewalOverdue, Critical: true,
-			Message: fmt.Sprintf("Renewal was due at %s, so Symfony may be deleting records of waiting messages until "+
-				"a scan completes. See the condition RecordsRenewed.", instantText(status.Deadline.Time)),
+			Message: fmt.Sprintf("The records of waiting messages had to be renewed by %s, and were not. "+
+				"Symfony may be deleting them, so a retry can handle a message twice. "+
+				"The condition RecordsRenewed has the next step.", instantText(status.Deadline.Time)),
 		}
 	case status.LastLateScan != nil:
 		id := eventID("late", status.LastLateScan.Time)
 		return &v1alpha1.Warning{
 			Reason: v1alpha1.ReasonRenewalOverdue, ID: id,
-			Message: fmt.Sprintf("Renewal resumed late, at %s, so failed messages may have lost their records. %s",
-				instantText(status.LastLateScan.Time), r.untilDrained(id)),
+			Message: fmt.Sprintf("Renewal resumed late, at %s. Symfony may have deleted records of failed messages by then, "+
+				"so a retry can handle a message twice. %s", instantText(status.LastLateScan.Time), r.untilDrained(id)),
 		}
 	}
 	return nil
@@ -78,8 +79,8 @@ func (r *Resource) renewalOverdue(f warningEvidence) *v1alpha1.Warning {
 
 // untilDrained ends the message of a warning that lasts while failed messages wait.
 func (r *Resource) untilDrained(id string) string {
-	return fmt.Sprintf("The warning ends when the failure queues are empty, delayed retries included%s. %s",
-		r.offerAcknowledge(", or with %s", id), checkBeforeRetry)
+	return checkBeforeRetry + " The warning ends when the failure queues are empty, including delayed retries." +
+		r.offerAcknowledge(" To end it sooner, run: %s", id)
 }
 
 // recordsProtected extends RecordsProtected with messages that may have lost their records before renewal

@@ -41,8 +41,9 @@ func (r *Resource) windowGrew(now time.Time) *v1alpha1.Warning {
 	}
 	return &v1alpha1.Warning{
 		Reason: v1alpha1.ReasonWindowGrew, Critical: true, Subject: "transport " + name, Until: wholeSeconds(until), ID: id,
-		Message: fmt.Sprintf("The window of transport %s grew, and its records from before %s may be deleted. "+
-			"Older messages can be handled twice until %s. %s", name, instantText(cutoff), instantText(until), checkBeforeRetry),
+		Message: fmt.Sprintf("Transport %s can now redeliver messages later than it used to, but its records from before %s "+
+			"may already be deleted. Their messages can be handled twice until %s. %s",
+			name, instantText(cutoff), instantText(until), checkBeforeRetry),
 	}
 }
 

@@ -129,7 +129,7 @@ func (r *Resource) abandonedLease(f warningEvidence) *v1alpha1.Warning {
 		fact = "has not covered a shared transport"
 		condition = "none of that resource's messages on the transport"
 	}
-	next := fmt.Sprintf("If %s can be redelivered, run %s to release it.", condition, r.releaseCommand(a.ID, abandonedID(a)))
+	next := fmt.Sprintf("If %s can be redelivered, release the lease with: %s", condition, r.releaseCommand(a.ID, abandonedID(a)))
 	if f.ReleaseFailure != "" {
 		next = "It cannot be released: " + f.ReleaseFailure
 	}
@@ -161,7 +161,7 @@ func (r *Resource) loweredManifestRetention(f warningEvidence) *v1alpha1.Warning
 	return &v1alpha1.Warning{
 		Reason: v1alpha1.ReasonPreviousRetention, Subject: "lease " + id, Until: wholeSeconds(previous.Until),
 		Message: fmt.Sprintf("Until %s, runs keep records for the %s that an earlier version of this manifest required. "+
-			"Only if that value was a mistake, and no earlier message needs more than the present one, run %s to lower it.",
+			"Only if that value was a mistake, and no earlier message needs more than the present one, lower it with: %s",
 			instantText(previous.Until), display.WithDays(redelivery.RoundUp(previous.Retention)), r.releaseCommand(id, "")),
 	}
 }

@@ -48,7 +48,7 @@ func TestUpdateOtherLeases_ReportsHoldOnlyWhileSafeCutoffKeepsExpiredRecords(t *
 	otherScanningLease(w)
 	w.startRun()
 	w.endRun(v1alpha1.PruningRun{Result: v1alpha1.RunDone})
-	w.mustBe(v1alpha1.ConditionPruningHealthy, metav1.ConditionTrue, v1alpha1.ReasonSucceeded, "on hold for lease abcdef0123")
+	w.mustBe(v1alpha1.ConditionPruningHealthy, metav1.ConditionTrue, v1alpha1.ReasonSucceeded, "kept for now", "lease abcdef0123")
 
 	leases := w.facts.Leases.Current
 	caughtUp := func(redelivery.ScanState, time.Time) redelivery.ScanState {

@@ -46,21 +46,21 @@ func (r *Resource) recordsLost(f warningEvidence) *v1alpha1.Warning {
 	}
 	loss := f.History.Lost
 	warning := &v1alpha1.Warning{Reason: v1alpha1.ReasonRecordsLost, ID: loss.ID, Critical: true, Until: r.lossUntil(f)}
-	const restore = "Unless this was intended, pause the workers and restore the records."
+	const restore = "Unless this was intended, pause the workers and restore the records from a backup."
 	var risk string
 	switch until := warning.Until; {
 	case until == nil:
-		risk = "Messages can be handled twice. " + restore
+		risk = "These messages can be handled twice. " + restore
 	case f.Now.Before(until.Time):
-		risk = fmt.Sprintf("Messages can be handled twice until %s. %s", instantText(until.Time), restore)
+		risk = fmt.Sprintf("These messages can be handled twice until %s. %s", instantText(until.Time), restore)
 	case Renews(&r.Spec, r.State.QueueTables) && failedMessagesMayWait(&r.Spec, f.Scan):
 		warning.Critical = false
 		warning.Until = nil
-		risk = "Failed messages may be that old. " + r.untilDrained(loss.ID)
+		risk = "Some of these messages may wait in a failure queue, and a retry would handle them twice. " + r.untilDrained(loss.ID)
 	default:
 		return nil
 	}
-	warning.Message = fmt.Sprintf("%s lost records from %s to %s (%s). %s",
+	warning.Message = fmt.Sprintf("Table %s lost records of messages that were handled from %s to %s (cause: %s). %s",
 		r.tableName(), instantText(loss.From), instantText(loss.To), loss.Cause, risk)
 	return warning
 }
@@ -123,8 +123,9 @@ func (r *Resource) heldRecords(history *lossdetect.History, now time.Time) bool 
 func (r *Resource) refuseNewTable(f warningEvidence) string {
 	history := f.History
 	if reset := r.State.Reset; reset != nil {
-		return fmt.Sprintf("%s is missing and may have held records, but the stored status was unreadable. "+
-			"If no message can be redelivered, run %s.", r.tableName(), r.acknowledgeCommand(reset.ID))
+		return fmt.Sprintf("Table %s is missing. It is not recreated, because the resource's status was unreadable, "+
+			"so the operator cannot tell whether the table held records. Restore it from a backup. "+
+			"Only if no message can be redelivered, allow an empty table with: %s", r.tableName(), r.acknowledgeCommand(reset.ID))
 	}
 	if history == nil || history.Lost == nil || history.Lost.Cause != lossdetect.CauseDropped {
 		return ""
@@ -136,7 +137,8 @@ func (r *Resource) refuseNewTable(f warningEvidence) string {
 		}
 		end = " until " + instantText(until.Time)
 	}
-	return fmt.Sprintf("%s was dropped with required records. It is not recreated%s, because messages could be handled twice. "+
+	return fmt.Sprintf("Table %s was dropped while its records were still needed. "+
+		"It is not recreated%s, because with an empty table messages could be handled twice. "+
 		"Restore it from a backup (id of the loss: %s).", r.tableName(), end, history.Lost.ID)
 }
 
@@ -147,14 +149,16 @@ func (r *Resource) foreignPurge(history *lossdetect.History) *v1alpha1.Warning {
 	if history == nil || history.EarlyPurge == nil || history.EarlyPurge.Age >= effective {
 		return nil
 	}
-	warning := &v1alpha1.Warning{Reason: v1alpha1.ReasonForeignPurge, Critical: history.EarlyPurge.Age < r.ProtectedAge()}
-	risk := "Records of that age are no longer required."
+	purge := history.EarlyPurge
+	warning := &v1alpha1.Warning{Reason: v1alpha1.ReasonForeignPurge, Critical: purge.Age < r.ProtectedAge()}
+	risk := "No message is expected to be redelivered that late."
 	if warning.Critical {
-		risk = "Records of that age are still required."
+		risk = "A message can be redelivered later than that, and would be handled twice."
 	}
-	warning.Message = fmt.Sprintf("Another client deletes records of %s that are at most %s old, but they should last %s. "+
-		"%s The warning ends when records last a quarter longer. Check that Symfony's inbox.retention matches "+
-		"spec.retention.applicationPeriod.",
-		r.tableName(), display.Duration(history.EarlyPurge.Age.Truncate(time.Minute)), display.WithDays(r.lifetime()), risk)
+	warning.Message = fmt.Sprintf("Records of table %s should last %s, but Symfony or another client deleted some after %s or less. "+
+		"%s Check that inbox.retention on every worker matches spec.retention.applicationPeriod, and that no cleanup job "+
+		"deletes from the table. The warning ends once records reach an age of %s.",
+		r.tableName(), display.WithDays(r.lifetime()), display.Duration(purge.Age.Truncate(time.Minute)), risk,
+		display.Duration(purge.RecoveryAge(r.lifetime()).Round(time.Minute)))
 	return warning
 }

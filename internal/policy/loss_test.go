@@ -37,7 +37,8 @@ func TestRecordsLost_EndsWithTheWindow(t *testing.T) {
 	warning := r.warnings(warningEvidence{History: history, Now: start})[0]
 	must.Equal(t, warning.Until.Sub(start), 98*time.Hour+time.Second, "rounded up")
 	must.Equal(t, strings.HasPrefix(warning.Message,
-		"messenger_inbox lost records from 2026-05-02T10:00:00Z to 2026-05-04T10:00:00Z"), true, warning.Message)
+		"Table messenger_inbox lost records of messages that were handled from 2026-05-02T10:00:00Z to 2026-05-04T10:00:00Z"),
+		true, warning.Message)
 }
 
 // created_at restarts at each retry, so only an empty queue shows that no message predates the loss.
@@ -268,5 +269,12 @@ func TestEvaluate_ReportsShortGarbageCollectionWhileQueuesAreEmpty(t *testing.T)
 			must.Contain(t, w.Events[0].Message, "No message waits now", "may have been handled twice")
 		}
 		must.EqualList(t, w.collect(never).warnings(), nil)
+	}
+}
+
+func TestForeignPurge_NamesAgeThatEndsWarning(t *testing.T) {
+	for age, want := range map[time.Duration]string{24 * time.Hour: "30h", 160 * time.Hour: "168h"} {
+		warning := evaluated(t, 100, 168).foreignPurge(&lossdetect.History{EarlyPurge: &lossdetect.EarlyPurge{Age: age}})
+		must.Contain(t, warning.Message, "should last 168h", "ends once records reach an age of "+want+".")
 	}
 }

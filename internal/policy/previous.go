@@ -339,7 +339,7 @@ func (r *Resource) revertedNote() string {
 	if p == nil || p.Required <= Period(&r.Spec) {
 		return ""
 	}
-	next := r.offerAcknowledge(" If that spec was a mistake, run %s.", eventID("reverted", p.Until))
+	next := r.offerAcknowledge(" If that spec was a mistake, run: %s", eventID("reverted", p.Until))
 	return fmt.Sprintf("Until %s, the operator keeps records for the %s that an earlier spec required.%s",
 		instantText(p.Until), display.WithDays(p.Required), next)
 }
@@ -354,8 +354,8 @@ func (r *Resource) checkApplicationPeriod() *metav1.Condition {
 		return nil
 	}
 	return new(isFalse(v1alpha1.ConditionRetentionSafe, v1alpha1.ReasonTooShort,
-		"With an applicationPeriod of %s, Symfony would delete records that messages from before the spec changed require "+
-			"until %s. Restore Symfony's inbox.retention and spec.retention.applicationPeriod to %s or more until then.",
+		"spec.retention.applicationPeriod was lowered to %s. With that retention, Symfony would delete records that earlier "+
+			"messages need until %s. Restore Symfony's inbox.retention and spec.retention.applicationPeriod to %s or more until then.",
 		display.WithDays(application), instantText(p.Until), display.Duration(p.KeptBefore)))
 }
 
@@ -370,13 +370,15 @@ func (r *Resource) previousRetention() *v1alpha1.Warning {
 	id := eventID("previous", p.Until)
 	risk := "The operator keeps records that long."
 	if application < p.Required {
-		risk = fmt.Sprintf("Symfony deletes their records after %s.", display.WithDays(application))
+		risk = fmt.Sprintf("Symfony deletes their records after %s, so they can be handled twice. "+
+			"Raise Symfony's inbox.retention, then spec.retention.applicationPeriod, to %s until this warning ends.",
+			display.WithDays(application), display.Duration(p.Required))
 	}
-	risk += r.offerAcknowledge(" If none of them can be redelivered, run %s.", id)
+	risk += r.offerAcknowledge(" Only if no such message is left, run: %s", id)
 	return &v1alpha1.Warning{
 		Reason: v1alpha1.ReasonPreviousRetention, Until: wholeSeconds(p.Until), ID: id,
 		Critical: application < p.KeptBefore && p.InForceFor > briefChange,
-		Message: fmt.Sprintf("Until %s, messages from before the spec changed require %s. %s",
+		Message: fmt.Sprintf("Until %s, messages from before the spec changed can be redelivered, and need records that last %s. %s",
 			instantText(p.Until), display.WithDays(p.Required), risk),
 	}
 }

@@ -56,7 +56,7 @@ func TestPreviousRetention_LimitsPruningUntilReleased(t *testing.T) {
 	r := evaluated(t, 150, 168)
 	changeSpec(t, r, 50, 72, start)
 	must.Equal(t, warningsOf(r, warningEvidence{Now: start}), "PreviousRetention")
-	must.Contain(t, r.Status.Warnings[0].Message, "require 150h", "acknowledge -n shop orders previous-20260510-180001")
+	must.Contain(t, r.Status.Warnings[0].Message, "records that last 150h", "acknowledge -n shop orders previous-20260510-180001")
 	acknowledge(r, "previous-20260101-000000", nil)
 	must.Equal(t, r.PruneAfter(), 150*time.Hour)
 	must.Equal(t, claimOf(r, Observations{}).Retention, 150*time.Hour)
@@ -182,7 +182,7 @@ func TestEvaluate_WarnsOnlyOfRetentionThatWasInForce(t *testing.T) {
 	must.Equal(t, w.advance(time.Hour).change(spec("400h")).change(spec("50h")).Status.Warnings[0].Message, warning.Message)
 
 	w = newWorld(t, spec("150h")).sample(true).change(spec("400h")).change(spec("50h"))
-	must.Contain(t, w.Status.Warnings[0].Message, "require 150h")
+	must.Contain(t, w.Status.Warnings[0].Message, "records that last 150h")
 	const id = "reverted-20260521-040001"
 	w.annotate(v1alpha1.AcknowledgeAnnotation, w.Status.Warnings[0].ID)
 	must.Equal(t, w.PruneAfter(), 400*time.Hour)

@@ -166,10 +166,12 @@ func (r *Resource) maxAgeExceeded(observations Observations) *v1alpha1.Warning {
 		}
 		return &v1alpha1.Warning{
 			Reason: v1alpha1.ReasonMaxAgeExceeded, Critical: true, HoldsDeletion: true, Subject: "transport " + name,
-			Message: fmt.Sprintf("spec.transports[%s].redelivery.%s is %s, but its oldest message has waited since %s%s. "+
-				"Nothing is pruned while it waits. Check such messages with inbox audit --list, then retry or remove them.",
-				name, field, display.WithDays(longest.Duration.Duration), instantText(observations.Oldest[name]),
-				observations.unconfirmedNote(name)),
+			Message: fmt.Sprintf("The oldest message of failure transport %[1]s has waited since %[2]s%[3]s, "+
+				"but spec.transports[%[1]s].redelivery.%[4]s is %[5]s. Its record may be gone, so a retry can handle it twice. "+
+				"Nothing is pruned while it waits. Check in the application's data whether its work was done, "+
+				"then retry or remove it.",
+				name, instantText(observations.Oldest[name]), observations.unconfirmedNote(name),
+				field, display.WithDays(longest.Duration.Duration)),
 		}
 	}
 	return nil

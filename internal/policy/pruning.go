@@ -97,8 +97,9 @@ func pruningHealthy(spec *v1alpha1.MessagingInboxSpec, state pruningState) metav
 			"Job %s was a dry run. The next run deletes expired records.", state.LastRun.Job)
 	case state.HeldBy != "":
 		return withNotes(afterRun(*state.LastRun),
-			"Deletion is on hold for lease "+state.HeldBy+" of another MessagingInbox, whose queue scans are behind. "+
-				"If that resource is gone, wait for the warning AbandonedLease, which says how to release the lease.")
+			"Some expired records are kept for now. Another MessagingInbox (lease "+state.HeldBy+") shares the table, "+
+				"and has not yet confirmed that its messages no longer need them. This needs no action. "+
+				"If that resource was deleted, the warning AbandonedLease appears after 25 hours and says what to do.")
 	default:
 		return afterRun(*state.LastRun)
 	}

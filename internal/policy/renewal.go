@@ -238,7 +238,7 @@ func renewalCondition(
 	scan = cmp.Or(scan, &v1alpha1.ScanResult{})
 	var problem string
 	if scanFailed(scan) {
-		problem = "The last scan is incomplete: " + strings.TrimSuffix(scan.Problem, ".") + "."
+		problem = "The last scan of the queues is incomplete, so some records may not be renewed: " + strings.TrimSuffix(scan.Problem, ".") + "."
 	}
 	paused := spec.Suspend || spec.Pruning.DryRun
 	resume := "Set spec.pruning.dryRun to false to resume."

@@ -36,7 +36,8 @@ func RetentionSafe(spec *v1alpha1.MessagingInboxSpec, requirement redelivery.Req
 	case effective <= 0:
 		return isFalse(conditionType, v1alpha1.ReasonTooShort, "%s, so records expire immediately. Set a longer period.", period)
 	case len(requirement.Undeclared) > 0:
-		return isFalse(conditionType, v1alpha1.ReasonUnbounded, "The redelivery window is unbounded. Declare %s.%s%s",
+		return isFalse(conditionType, v1alpha1.ReasonUnbounded,
+			"Nothing limits how late a message can be redelivered, so no retention is safe. Declare %s.%s%s",
 			joinNames(requirement.Undeclared), scanHint(spec, requirement), replayWindowHint(requirement))
 	case !bounded:
 		return isFalse(conditionType, v1alpha1.ReasonUnbounded,
@@ -66,7 +67,8 @@ func (e *evaluation) retentionSafe() metav1.Condition {
 	if len(overrides) > 0 {
 		safe = condition(safe.Type, safe.Status, safe.Reason, "%s Observed: %s.", safe.Message, joinNames(overrides))
 	}
-	return withNotes(safe, e.revertedNote(), e.facts.Records.lossDetectionNote(), e.symfonyFirstNote())
+	// revertedNote comes last, because it can end with a command.
+	return withNotes(safe, e.facts.Records.lossDetectionNote(), e.symfonyFirstNote(), e.revertedNote())
 }
 
 // symfonyFirstNote says, in the CLI, that records can reach applicationPeriod before a run deletes them.
@@ -96,7 +98,7 @@ func scanHint(spec *v1alpha1.MessagingInboxSpec, requirement redelivery.Requirem
 		t := &spec.Transports[i]
 		maxAge := fmt.Sprintf("spec.transports[%s].redelivery.maxAge", t.Name)
 		if kind, found := scannedKindOf(t); found && kind.needsURL && slices.Contains(requirement.Undeclared, maxAge) {
-			return fmt.Sprintf(" Transport %s needs no maxAge if you add observe, so that runs scan it.", t.Name)
+			return fmt.Sprintf(" Or add observe to transport %s: its queue is then scanned, and needs no maxAge.", t.Name)
 		}
 	}
 	return ""

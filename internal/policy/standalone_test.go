@@ -65,7 +65,7 @@ func TestEvaluate_OffersNoClusterStepToManifest(t *testing.T) {
 		says string
 	}{
 		"healthy":        {"", func(*world) {}, "A check does not prune"},
-		"missing table":  {"", missing, "run inbox migrate."},
+		"missing table":  {"", missing, "run inbox migrate on this manifest."},
 		"policy Observe": {"schema: {policy: Observe}", missing, "--dry-run"},
 		"policy Plan":    {"schema: {policy: Plan}", missing, "--dry-run and set"},
 		"suspended":      {"suspend: true", missing, "--dry-run"},

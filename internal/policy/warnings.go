@@ -93,12 +93,12 @@ func RecordsProtected(warnings []v1alpha1.Warning) metav1.Condition {
 		return isTrue(conditionType, v1alpha1.ReasonSucceeded, "No record is known to be at risk.")
 	}
 	var reasons []string
-	for _, w := range warnings[1:] {
+	for _, w := range warnings {
 		reasons = append(reasons, w.Reason)
 	}
 	message := warnings[0].Message
-	if len(reasons) > 0 {
-		message += fmt.Sprintf(" status.warnings also has %s.", joinNames(reasons))
+	if len(warnings) > 1 { // The list comes first, because the message can end with a command.
+		message = fmt.Sprintf("status.warnings has %s. %s: %s", joinNames(reasons), reasons[0], message)
 	}
 	return isFalse(conditionType, warnings[0].Reason, "%s", message)
 }

@@ -28,7 +28,7 @@ var (
 	standaloneWording = wording{
 		planSQL:     "the output of inbox migrate --dry-run",
 		findPlanSQL: "inbox migrate --dry-run prints it.",
-		applyPlan:   "Without the operator, run inbox migrate.",
+		applyPlan:   "Without the operator, run inbox migrate on this manifest.",
 	}
 )
 
@@ -46,7 +46,7 @@ func (r *Resource) acknowledgeCommand(id string) string {
 }
 
 // offerAcknowledge inserts acknowledgeCommand at the %s of offer. It returns "" if the reader cannot run
-// the command.
+// the command. Nothing may follow the command, not even a full stop, so that it can be pasted.
 func (r *Resource) offerAcknowledge(offer, id string) string {
 	if !r.wording().canAcknowledge {
 		return ""

@@ -250,10 +250,15 @@ func transportPurges(history *History, sample Sample) []EarlyPurge {
 	return purges
 }
 
-// outlived reports whether the early purges appear to have stopped: a record is 25 % older than the
-// age at which records were purged, or has reached the retention.
+// RecoveryAge returns the age that a record must reach to show that the early purges have stopped:
+// 25 % more than the age at which records were purged, or the retention if that is shorter.
+func (p *EarlyPurge) RecoveryAge(retention time.Duration) time.Duration {
+	return min(p.Age+p.Age/4, retention)
+}
+
+// outlived reports whether a record has reached the RecoveryAge.
 func outlived(found *EarlyPurge, sample Sample) bool {
-	limit := sample.Clock.Add(-min(found.Age+found.Age/4, sample.Retention))
+	limit := sample.Clock.Add(-found.RecoveryAge(sample.Retention))
 	if found.Transport == "" {
 		return sample.Oldest != nil && !sample.Oldest.After(limit)
 	}
