@@ -72,7 +72,7 @@ func retentionSafe(t *testing.T, content string) metav1.Condition {
 	command := cli.NewRootCommand()
 	command.SetArgs([]string{"check", "-f", file, "-o", "json"})
 	command.SetOut(&out)
-	if err := command.Execute(); err != nil && !strings.Contains(err.Error(), "Ready would not be True") {
+	if err := command.Execute(); err != nil && !strings.Contains(err.Error(), "would not be Ready") {
 		t.Fatal(err)
 	}
 	var answer struct {
