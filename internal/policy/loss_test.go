@@ -137,7 +137,7 @@ func TestRefuseNewTable_UntilTheLossEnds(t *testing.T) {
 	must.Equal(t, r.refuseNewTable(warningEvidence{History: dropped, Now: start.Add(100 * time.Hour)}), "")
 	must.Contain(t, evaluated(t, 0, 168).refuseNewTable(warningEvidence{History: dropped, Now: start.Add(9999 * time.Hour)}), "not recreated")
 	r.State.Reset = &Reset{ID: "reset-1"}
-	must.Contain(t, r.refuseNewTable(warningEvidence{History: nil, Now: start}), "may have held records")
+	must.Contain(t, r.refuseNewTable(warningEvidence{History: nil, Now: start}), "cannot tell whether the table held records")
 }
 
 func TestProtectedAge_IsShorterOfRequiredAndEffective(t *testing.T) {
@@ -158,7 +158,7 @@ func TestForeignPurge_IsCriticalOnlyForRequiredRecords(t *testing.T) {
 	must.Equal(t, warningsOf(evaluated(t, 200, 336), facts), "ForeignPurge critical")
 	r := evaluated(t, 100, 336)
 	must.Equal(t, warningsOf(r, facts), "ForeignPurge")
-	must.Contain(t, r.Status.Warnings[0].Message, "at most 168h5m old", "336h", "spec.retention.applicationPeriod")
+	must.Contain(t, r.Status.Warnings[0].Message, "after 168h5m or less", "336h", "spec.retention.applicationPeriod")
 
 	spec := declared(t, "retention: {period: 720h, applicationPeriod: Never}\n  "+doctrineOnly)
 	must.Equal(t, planRenewal(spec, Observations{}, facts.History).Policy.ApplicationPeriod, age,
@@ -262,7 +262,7 @@ func TestEvaluate_ReportsShortGarbageCollectionWhileQueuesAreEmpty(t *testing.T)
 		}
 		for range 3 {
 			w.now = w.now.Add(time.Hour)
-			w.collect(24*time.Hour).mustBe(v1alpha1.ConditionRecordsProtected, metav1.ConditionFalse, v1alpha1.ReasonForeignPurge, "at most 25h old")
+			w.collect(24*time.Hour).mustBe(v1alpha1.ConditionRecordsProtected, metav1.ConditionFalse, v1alpha1.ReasonForeignPurge, "after 25h or less")
 			w.mustBe(v1alpha1.ConditionReady, metav1.ConditionTrue, v1alpha1.ReasonSucceeded)
 			must.Equal(t, len(w.Status.Warnings) == 1 && w.Status.Warnings[0].Critical, true, "critical", duringRun)
 			must.Equal(t, w.Events[0].Warning, true, "the event is a Warning")

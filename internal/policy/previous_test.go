@@ -187,7 +187,7 @@ func TestEvaluate_WarnsOnlyOfRetentionThatWasInForce(t *testing.T) {
 	w.annotate(v1alpha1.AcknowledgeAnnotation, w.Status.Warnings[0].ID)
 	must.Equal(t, w.PruneAfter(), 400*time.Hour)
 	w.mustBe(v1alpha1.ConditionRetentionSafe, metav1.ConditionTrue, v1alpha1.ReasonSucceeded, "400h",
-		"run kubectl inbox acknowledge", id)
+		"run: kubectl inbox acknowledge", id)
 	_, offered := Load(w.inbox).RevertedRetention()
 	must.Equal(t, offered, id, "in the stored status")
 	must.Equal(t, w.annotate(v1alpha1.AcknowledgeAnnotation, id).PruneAfter(), 60*time.Hour)

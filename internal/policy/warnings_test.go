@@ -75,7 +75,7 @@ func TestRecordsProtected_ShowsCriticalWarningFirstAndLeavesReadyAlone(t *testin
 		"RenewalOverdue critical, ForeignPurge, StatusUnreadable holds")
 
 	protected := RecordsProtected(r.Status.Warnings)
-	mustBe(t, protected, metav1.ConditionFalse, v1alpha1.ReasonRenewalOverdue, "also has ForeignPurge, StatusUnreadable")
+	mustBe(t, protected, metav1.ConditionFalse, v1alpha1.ReasonRenewalOverdue, "has RenewalOverdue, ForeignPurge, StatusUnreadable")
 	must.Equal(t, deletionHold(r.Status.Warnings).Reason, v1alpha1.ReasonStatusUnreadable)
 	must.Equal(t, deletionHold(r.Status.Warnings[:2]), nil)
 	for _, w := range r.Status.Warnings {
