@@ -131,7 +131,7 @@ func (a *auditFlags) run(command *cobra.Command) error {
 	case a.output == outputJSON:
 		err = printJSON(command.OutOrStdout(), result)
 	default:
-		err = printAudit(command.OutOrStdout(), result, options.Retention)
+		err = printAudit(command.OutOrStdout(), result, a.retentionNote(options.Retention))
 	}
 	if err == nil && result.AtRisk {
 		return errors.New("a retry may repeat work")
@@ -186,6 +186,14 @@ func (a *auditFlags) options(env runconfig.Env) (audit.Options, error) {
 	return options, nil
 }
 
+// retentionNote says which retention the audit assumed, because Symfony may keep records for longer.
+func (a *auditFlags) retentionNote(retention time.Duration) string {
+	if len(a.files) == 0 {
+		return "That assumes Symfony's default retention of " + display.WithDays(retention) + "."
+	}
+	return "With this manifest, a record that is not renewed lasts " + display.WithDays(retention) + "."
+}
+
 // failureQueues returns the names under which a scan can report the spec's failure transports.
 func failureQueues(spec *v1alpha1.MessagingInboxSpec) (names []string) {
 	for _, chain := range policy.FailureTransports(spec) {
@@ -224,7 +232,7 @@ func skippedTables(r audit.Report) (lines []string) {
 	return lines
 }
 
-func printAudit(out io.Writer, r audit.Report, retention time.Duration) error {
+func printAudit(out io.Writer, r audit.Report, retentionNote string) error {
 	age := func(at time.Time) string {
 		if at.IsZero() {
 			return "-"
@@ -236,8 +244,8 @@ func printAudit(out io.Writer, r audit.Report, retention time.Duration) error {
 		estimate = " (estimate)"
 	}
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0) // Flush reports write errors.
-	_, _ = fmt.Fprintf(table, "Table %s: %.1f MiB, %d records%s\n\nTRANSPORT\tOLDEST RECORD\n",
-		r.Table, float64(r.Bytes)/(1<<20), r.EstimatedRecords, estimate)
+	_, _ = fmt.Fprintf(table, "Table %s: %.1f MiB, %s%s\n\nTRANSPORT\tOLDEST RECORD\n",
+		r.Table, float64(r.Bytes)/(1<<20), display.Count(r.EstimatedRecords, "record"), estimate)
 	for _, transport := range r.Transports {
 		_, _ = fmt.Fprintf(table, "%s\t%s\n", display.OneLine(transport.Name), age(transport.OldestRecord))
 	}
@@ -246,11 +254,11 @@ func printAudit(out io.Writer, r audit.Report, retention time.Duration) error {
 		_, _ = fmt.Fprintf(table, "%s\t%s\t%d\t%s\n",
 			cmp.Or(display.OneLine(queue.Name), "-"), display.OneLine(queue.Source.String()), queue.Messages, age(queue.Oldest))
 	}
-	_, _ = fmt.Fprintf(table, "\n%s\n", strings.Join(auditFindings(r, retention), "\n"))
+	_, _ = fmt.Fprintf(table, "\n%s\n", strings.Join(auditFindings(r, retentionNote), "\n"))
 	return table.Flush()
 }
 
-func auditFindings(r audit.Report, retention time.Duration) []string {
+func auditFindings(r audit.Report, retentionNote string) []string {
 	lines := skippedTables(r)
 	if r.Renewed > 0 {
 		lines = append(lines, fmt.Sprintf("Waiting messages whose records are renewed on time: %d (last scan %s ago)",
@@ -274,12 +282,13 @@ func auditFindings(r audit.Report, retention time.Duration) []string {
 		}
 		lines = append(lines, fmt.Sprintf("Waiting messages that have a record: %d", r.WithRecord),
 			"  They were already handled, and only their records stop a retry from repeating the work.",
-			"  The first record can be deleted "+when+", with a retention of "+display.WithDays(retention)+".",
+			"  The first record can be deleted "+when+". "+retentionNote,
 			"  To keep these records, run the operator, or run inbox prune every hour.")
 	}
 	if r.OlderThanRecords > 0 {
 		lines = append(lines, fmt.Sprintf("Waiting messages older than the oldest record: at least %d", r.OlderThanRecords),
-			"  If they were handled, their records may be gone. Check them with inbox audit --list before you retry them.")
+			"  They failed before the inbox was enabled, or their records may have been deleted.",
+			"  Check them with inbox audit --list before you retry them.")
 	}
 	for _, problem := range r.Problems {
 		lines = append(lines, "Incomplete: "+display.OneLine(problem))

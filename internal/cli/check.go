@@ -157,8 +157,10 @@ func printChecks(out io.Writer, format string, checks []checkReport) error {
 	if err != nil {
 		return err
 	}
-	if !allReady {
-		return errors.New("the condition Ready would not be True")
+	for _, report := range checks {
+		if !report.Ready {
+			return fmt.Errorf("%s would not be Ready; see its conditions", qualified(report.Namespace, report.Name))
+		}
 	}
 	for _, report := range checks {
 		renewed := meta.FindStatusCondition(report.Conditions, v1alpha1.ConditionRecordsRenewed)

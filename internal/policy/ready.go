@@ -2,7 +2,6 @@ package policy
 
 import (
 	"slices"
-	"strings"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -136,7 +135,7 @@ func readyMessage(conditions []metav1.Condition) string {
 		}
 	}
 	if len(warnings) > 0 {
-		text += "; see the warning in " + strings.Join(warnings, " and ")
+		text += "; see the warning in " + joinNames(warnings)
 	}
 	return text + "."
 }

@@ -131,7 +131,7 @@ func scanAll(ctx context.Context, targets []probe.Target, how mode, visit func(M
 				table, probe.Explain(target, err), ExclusionAdvice(table))
 		case errors.Is(err, errNoStream):
 			unread.add(source.String(), "%s does not exist. If the name is wrong, no record of transport %q is renewed: "+
-				"correct observe.queue, or else run messenger:setup-transports", source, target.Transport)
+				"correct it in the DSN or in observe.queue. Otherwise run messenger:setup-transports", source, target.Transport)
 		default:
 			firstErr = cmp.Or(firstErr, fmt.Errorf("scan transport %q: %w", target.Transport, probe.Explain(target, err)))
 		}

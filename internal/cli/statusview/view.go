@@ -73,7 +73,7 @@ func Show(out io.Writer, inbox *v1alpha1.MessagingInbox, options Options) error 
 	v.row("Status:", v.readiness(inbox))
 	v.retention(status.Retention)
 	if t := status.Table; t != nil {
-		v.row("Table:", "about "+grouped(t.Rows)+" rows, "+size(t.Bytes)+v.clause("oldest record", t.OldestRecord))
+		v.row("Table:", estimatedRows(t.Rows)+", "+size(t.Bytes)+v.clause("oldest record", t.OldestRecord))
 	}
 	v.renewal(status)
 	if p := status.Pruning; p != nil {
@@ -283,6 +283,14 @@ func grouped(n int64) string {
 		digits = digits[:i] + "," + digits[i:]
 	}
 	return digits
+}
+
+// estimatedRows formats the number of rows in PostgreSQL's statistics.
+func estimatedRows(n int64) string {
+	if n == 1 {
+		return "about 1 row"
+	}
+	return "about " + grouped(n) + " rows"
 }
 
 // size formats bytes in binary units, such as 1.5 KiB.

@@ -117,7 +117,7 @@ func (e Env) read(variable string) (map[string][]byte, error) {
 	value := []byte(e[variable])
 	prefix := strings.TrimSuffix(variable, URLSuffix)
 	if len(value) == 0 {
-		return nil, invalidURL("the environment variable %s is empty; set it to the connection URL", variable)
+		return nil, invalidURL("the environment variable %s is unset or empty; set it to the connection URL", variable)
 	}
 	return map[string][]byte{
 		credentials.KeyURL:              value,
